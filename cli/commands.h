@@ -12,7 +12,7 @@ struct Schedule;
 
 namespace cli {
 
-// Exit codes of every command (docs/design.md#results-reports-and-cli).
+// Exit codes of every command (docs/internals/design.md#results-reports-and-cli).
 inline constexpr int kAllReadable = 0;
 inline constexpr int kUnreadableWindow = 1;
 inline constexpr int kWrongInput = 2;

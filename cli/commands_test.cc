@@ -268,7 +268,7 @@ TEST(SafetyStateTest, PrintsTheTableThatIsCheckedIn) {
   const std::string printed = Printed([] {
     EXPECT_EQ(SafetyState({"--scenario", "migration-always", "--quiet"}), kAllReadable);
   });
-  EXPECT_EQ(DriftFrom("safety-state.md", printed, "safety-state"), "");
+  EXPECT_EQ(DriftFrom("gate/safety-state.md", printed, "safety-state"), "");
 }
 
 TEST(GuaranteesTest, NamesTheScenariosThatProveAPromise) {
@@ -718,9 +718,9 @@ TEST(WorkersTest, AnswersArriveInOrderAndACrashIsOneAnswerMissing) {
                                    []() -> std::string { _exit(7); },
                                    [] { return std::string(1 << 20, 'c'); }};
   std::vector<size_t> sizes;
-  RunTasks(tasks, 2, [&](size_t index, const std::optional<std::string>& answer) {
+  RunTasks(tasks, 2, [&](size_t index, const std::optional<std::string>& response) {
     EXPECT_EQ(index, sizes.size());
-    sizes.push_back(answer ? answer->size() : 99);
+    sizes.push_back(response ? response->size() : 99);
   });
   EXPECT_EQ(sizes, (std::vector<size_t>{1, 99, 1 << 20}));
 }

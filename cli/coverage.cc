@@ -26,7 +26,8 @@ constexpr char kCoverageUsage[] =
     "  --json FILE      write the writes and the rules as JSON too\n";
 constexpr char kCoverageExitCodes[] =
     "\n"
-    "Exit codes: 0 everything was reached that docs/decisions.md does not exempt; 1 something was\n"
+    "Exit codes: 0 everything was reached that docs/internals/decisions.md does not exempt; 1 "
+    "something was\n"
     "not, or a property broke; 2 the input was wrong; 3 a limit came first. With --scenario\n"
     "nothing has to be reached.\n";
 

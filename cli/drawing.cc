@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "absl/status/statusor.h"
-#include "model/scenarios/crossing.h"
+#include "model/scenarios/pairs.h"
 
 namespace cli {
 namespace {
@@ -39,7 +39,7 @@ std::vector<model::LoadedScenario> DrawCrossed(const std::vector<model::LoadedSc
     const size_t first = numbers.Below(of.size());
     const size_t second = numbers.Below(of.size());
     if (first == second || !seen.emplace(first, second).second) continue;
-    absl::StatusOr<model::LoadedScenario> crossed = model::Cross(of[first], of[second]);
+    absl::StatusOr<model::LoadedScenario> crossed = model::CombineScenarios(of[first], of[second]);
     if (crossed.ok()) drawn.push_back(*std::move(crossed));
   }
   return drawn;

@@ -10,7 +10,7 @@
 
 namespace cli {
 
-// Returns at most `count` different pairs of these scenarios, crossed (model/scenarios/crossing.h).
+// Returns at most `count` different pairs of these scenarios, crossed (model/scenarios/pairs.h).
 // The same seed draws the same pairs of the same scenarios. Fewer than `count` where few go
 // together.
 std::vector<model::LoadedScenario> DrawCrossed(const std::vector<model::LoadedScenario>& of,

@@ -37,7 +37,8 @@ void HoldToTheWhole(reports::GateReport& report) {
   for (std::string& problem : reports::SafetyStateProblems(report)) {
     report.add_record_problems(std::move(problem));
   }
-  std::string drift = DriftFrom("safety-state.md", reports::SafetyStateTable(), "safety-state");
+  std::string drift =
+      DriftFrom("gate/safety-state.md", reports::SafetyStateTable(), "safety-state");
   if (!drift.empty()) report.add_stale(std::move(drift));
   // A property whose test is gone has nothing that checks it any more.
   for (std::string& property : reports::UnprovedProperties(SourceOf)) {
@@ -93,7 +94,7 @@ int EndGate(const Ending& ending, reports::GateReport& report) {
   const int code = Conclude(report);
   // Whoever puts the parts together needs every run.
   const std::string part = ending.is_part ? reports::ToJson(report) : "";
-  reports::GatherCauses(reports::PromisesOf(SourceOf("docs/properties.md")), report);
+  reports::GatherCauses(reports::PromisesOf(SourceOf("docs/gate/properties.md")), report);
   if (!ending.against.empty()) CompareCauses(ending.against, report);
   SaveSchedules(ending.folder, report);
   Print(report);

@@ -16,7 +16,7 @@
 #include "cli/nearest.h"
 #include "cli/workers.h"
 #include "model/passes/prepare.h"
-#include "model/scenarios/crossing.h"
+#include "model/scenarios/pairs.h"
 #include "model/scenarios/scenario.pb.h"
 #include "reports/summarize.h"
 
@@ -80,14 +80,14 @@ absl::Status NoneNamed(const std::string& glob, const std::vector<std::string>& 
 absl::StatusOr<std::vector<std::string>> NamesOf(const std::string& glob,
                                                  const std::vector<std::string>& all) {
   std::vector<std::string> names;
-  const std::vector<std::string> parts = absl::StrSplit(glob, model::kCrossedWith);
+  const std::vector<std::string> parts = absl::StrSplit(glob, model::kPairSeparator);
   for (const std::string& part : parts) {
     std::vector<std::string> longer;
     for (const std::string& name : all) {
       if (!model::MatchesGlob(name, part)) continue;
       if (names.empty()) longer.push_back(name);
       for (const std::string& before : names) {
-        longer.push_back(absl::StrCat(before, std::string(1, model::kCrossedWith), name));
+        longer.push_back(absl::StrCat(before, std::string(1, model::kPairSeparator), name));
       }
     }
     if (longer.empty()) return NoneNamed(part, all);
@@ -161,7 +161,7 @@ absl::StatusOr<std::vector<model::LoadedScenario>> ScenariosNamed(
   for (const std::string& glob : globs) {
     const absl::StatusOr<std::vector<std::string>> names = NamesOf(glob, *all);
     if (!names.ok()) return names.status();
-    if (absl::StrContains(glob, model::kCrossedWith)) {
+    if (absl::StrContains(glob, model::kPairSeparator)) {
       crossed.insert(crossed.end(), names->begin(), names->end());
     } else {
       named.insert(names->begin(), names->end());

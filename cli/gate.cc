@@ -89,9 +89,10 @@ constexpr uint64_t kCrossedStates = 1500;
 // Where a scenario counts as one that does not close: several times what most need.
 constexpr uint64_t kClosedStates = 40'000;
 
-// How many states that count as a known one are gone on from all the same (model/engine/twins.h).
-constexpr uint32_t kTwins = 2;
-constexpr uint32_t kClosedTwins = 16;
+// How many states that count as a known one are gone on from all the same
+// (model/engine/merge_check.h).
+constexpr uint32_t kMergeChecks = 2;
+constexpr uint32_t kExhaustiveMergeChecks = 16;
 
 struct Request {
   ExploreRequest explore;
@@ -160,15 +161,15 @@ absl::Status ReadLimits(const Arguments& arguments, Request& request) {
   request.explore.seconds_max = *seconds_max;
   if (*faults_max) options.faults_max = static_cast<uint32_t>(**faults_max);
   options.states_max = *states_max;
-  options.twins_max = kTwins;
+  options.merge_checks_max = kMergeChecks;
   if (closed) {
     options.faults_max = model::kNoLimit;
     options.states_max = states_max->value_or(kClosedStates);
-    options.twins_max = kClosedTwins;
+    options.merge_checks_max = kExhaustiveMergeChecks;
     options.watch_growth = true;
   }
   if (quick) {
-    options.twins_max = 0;
+    options.merge_checks_max = 0;
     options.vary_jobs = false;
     options.faults_max = kQuickFaults;
     options.states_max = states_max->value_or(kQuickStates);

@@ -15,7 +15,7 @@
 namespace cli {
 namespace {
 
-constexpr char kFolder[] = "scenarios/kept";
+constexpr char kFolder[] = "scenarios/regressions";
 constexpr char kEnding[] = ".schedule";
 
 reports::KeptReport Run(const std::string& name) {
@@ -29,7 +29,8 @@ reports::KeptReport Run(const std::string& name) {
     return kept;
   }
   const absl::StatusOr<model::LoadedScenario> scenario =
-      model::LoadScenario(absl::StrCat(Root(), "/", file->schedule.scenario));
+      model::LoadNamedScenario(absl::StrCat(Root(), "/scenarios"),
+                               std::filesystem::path(file->schedule.scenario).stem().string());
   const absl::StatusOr<model::ReplayResult> result =
       scenario.ok() ? model::ReplaySchedule(*scenario, *file, {}) : scenario.status();
   if (!result.ok()) {

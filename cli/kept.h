@@ -1,5 +1,5 @@
-// Schedules that once showed a mistake and were kept: scenarios/kept/. A gate runs each of them
-// again, however many faults it has, so that what was mended stays so.
+// Schedules that once showed a mistake and were kept: scenarios/regressions/. A gate runs each of
+// them again, however many faults it has, so that what was mended stays so.
 
 #ifndef CLI_KEPT_H_
 #define CLI_KEPT_H_

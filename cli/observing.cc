@@ -156,7 +156,7 @@ absl::StatusOr<Observed> Observe(const Arguments& arguments) {
 }
 
 absl::StatusOr<reports::Exemptions> ReadExemptions() {
-  const absl::StatusOr<std::string> decisions = ReadFile(Docs("decisions.md"));
+  const absl::StatusOr<std::string> decisions = ReadFile(Docs("internals/decisions.md"));
   if (!decisions.ok()) return decisions.status();
   return reports::ParseExemptions(*decisions);
 }
@@ -169,11 +169,10 @@ std::string SourceOf(const std::string& file) {
 std::map<std::string, std::string> Definitions() {
   std::map<std::string, std::string> words;
   std::error_code error;
-  for (std::filesystem::directory_iterator at(absl::StrCat(Root(), "/docs"), error), end;
+  for (std::filesystem::recursive_directory_iterator at(absl::StrCat(Root(), "/docs"), error), end;
        !error && at != end; at.increment(error)) {
     if (at->path().extension() != ".md") continue;
-    words.merge(
-        reports::PromisesOf(SourceOf(absl::StrCat("docs/", at->path().filename().string()))));
+    words.merge(reports::PromisesOf(SourceOf(at->path().lexically_relative(Root()).string())));
   }
   return words;
 }
@@ -198,7 +197,7 @@ std::string DriftFrom(const std::string& name, const std::string& text,
 }
 
 absl::StatusOr<reports::WritesPage> ReadWritesPage() {
-  const std::string file = Docs("durable-writes.textproto");
+  const std::string file = Docs("gate/durable-writes.textproto");
   const absl::StatusOr<std::string> text = ReadFile(file);
   if (!text.ok()) return text.status();
   absl::StatusOr<reports::WritesPage> page = reports::WritesPageOf(*text);
@@ -212,11 +211,13 @@ std::vector<std::string> StaleWritesPage(const reports::GateReport& report) {
   std::vector<std::string> wrong = reports::WordsThatDoNotHold(*page, report);
   if (!wrong.empty()) return wrong;
   const std::string now = reports::MarkdownOf(reports::Published(*page, report, ""));
-  if (reports::WithoutFigures(SourceOf("docs/durable-writes.md")) == reports::WithoutFigures(now)) {
+  if (reports::WithoutFigures(SourceOf("docs/gate/durable-writes.md")) ==
+      reports::WithoutFigures(now)) {
     return {};
   }
   return {
-      "docs/durable-writes.md is not what its sentences make; ./stopgap table --write renews it"};
+      "docs/gate/durable-writes.md is not what its sentences make; ./stopgap table --write renews "
+      "it"};
 }
 
 bool PrintOrWrite(const Arguments& arguments, const std::string& name, const std::string& text) {

@@ -40,7 +40,8 @@ struct Observed {
 // InvalidArgument or NotFound, one line.
 absl::StatusOr<Observed> Observe(const Arguments& arguments);
 
-// Reads the exemptions of docs/decisions.md. Errors: NotFound, or as reports::ParseExemptions.
+// Reads the exemptions of docs/internals/decisions.md. Errors: NotFound, or as
+// reports::ParseExemptions.
 absl::StatusOr<reports::Exemptions> ReadExemptions();
 
 // Returns the text of a file of the tree, by its path from the root; empty when there is none.
@@ -56,7 +57,7 @@ void AddDefinitions(reports::Outcome& outcome);
 // empty when it does not.
 std::string DriftFrom(const std::string& name, const std::string& text, const std::string& command);
 
-// Reads docs/durable-writes.textproto. Errors: NotFound or InvalidArgument, one line.
+// Reads docs/gate/durable-writes.textproto. Errors: NotFound or InvalidArgument, one line.
 absl::StatusOr<reports::WritesPage> ReadWritesPage();
 
 // Which sentences about durable writes do not hold; or that the page is not what they make, figures

@@ -75,7 +75,8 @@ absl::StatusOr<model::Timeline> TimelineByThis(const std::string& schedule) {
   const absl::StatusOr<model::ScheduleFile> file = model::ParseSchedule(schedule, "schedule");
   if (!file.ok()) return file.status();
   const absl::StatusOr<model::LoadedScenario> scenario =
-      model::LoadScenario(absl::StrCat(Root(), "/", file->schedule.scenario));
+      model::LoadNamedScenario(absl::StrCat(Root(), "/scenarios"),
+                               std::filesystem::path(file->schedule.scenario).stem().string());
   if (!scenario.ok()) return scenario.status();
   absl::StatusOr<model::ReplayResult> result =
       model::ReplaySchedule(*scenario, *file, {.step = std::nullopt, .detailed = true});
@@ -114,13 +115,14 @@ namespace {
 // The schedule of a cause; of a run that never comes to rest also what it does for ever, since two
 // builds may part there only.
 std::string WholeSchedule(const reports::CauseReport& cause) {
-  const model::Circle& circle = cause.timeline().circle();
+  const model::Cycle& cycle = cause.timeline().cycle();
   absl::StatusOr<model::ScheduleFile> file = model::ParseSchedule(cause.schedule(), "schedule");
-  if (circle.property().empty() || !file.ok()) return cause.schedule();
+  if (cycle.property().empty() || !file.ok()) return cause.schedule();
   model::Schedule& schedule = file->schedule;
-  for (const auto* steps : {&circle.way(), &circle.round()}) {
+  for (const auto* steps : {&cycle.way(), &cycle.round()}) {
     for (const model::TimelineStep& step : *steps) {
-      schedule.path.entries.push_back({.step = step.step(), .choices = {}, .cut = {}, .key = {}});
+      schedule.path.entries.push_back(
+          {.step = step.step(), .choices = {}, .crash_point = {}, .key = {}});
       schedule.parts.emplace_back();
     }
   }

@@ -40,7 +40,8 @@ constexpr char kReplayUsage[] =
     "  --against PROGRAM runs another build beside it, and says where the two part\n"
     "  --json FILE       write the run in detail, for other programs\n"
     "  --html FILE       the same as a page to look at it step by step\n"
-    "  --keep NAME       keep a run that holds now in scenarios/kept/, where every gate runs it "
+    "  --keep NAME       keep a run that holds now in scenarios/regressions/, where every gate "
+    "runs it "
     "again\n"
     "  --bisect          end with 125 also where this tree cannot be built or cannot read the "
     "schedule,\n"
@@ -148,7 +149,8 @@ int Replay(const std::vector<std::string>& words) {
     return TryAgain(read->schedule);
   }
   const absl::StatusOr<model::LoadedScenario> scenario =
-      model::LoadScenario(absl::StrCat(Root(), "/", read->schedule.scenario));
+      model::LoadNamedScenario(absl::StrCat(Root(), "/scenarios"),
+                               std::filesystem::path(read->schedule.scenario).stem().string());
   if (!scenario.ok()) {
     const absl::Status wrong =
         read->Expected(read->scenario_line,
@@ -216,7 +218,7 @@ int Replay(const std::vector<std::string>& words) {
   if (const auto name = arguments->Get("--keep")) {
     const absl::Status kept = Keep(*name, file, *result);
     if (!kept.ok()) return Refuse(std::string(kept.message()));
-    std::fprintf(stdout, "kept as scenarios/kept/%s.schedule\n", name->c_str());
+    std::fprintf(stdout, "kept as scenarios/regressions/%s.schedule\n", name->c_str());
     return all ? kAllReadable : kWrongInput;
   }
   // What was found is worth more than what could not be written.

@@ -20,7 +20,7 @@ constexpr char kSafetyStateUsage[] =
     "read\n"
     "off the API types, and hold it to what the passes of the exploration wrote\n"
     "\n"
-    "  --write          renew docs/safety-state.md instead of printing\n";
+    "  --write          renew docs/gate/safety-state.md instead of printing\n";
 constexpr char kSafetyStateExitCodes[] =
     "\n"
     "Exit codes: 0 every record was written by the families that keep it, and by no other; 1 one\n"
@@ -41,7 +41,7 @@ int SafetyState(const std::vector<std::string>& words) {
   const std::string table = reports::SafetyStateTable();
   const absl::StatusOr<Observed> observed = Observe(*arguments);
   if (!observed.ok()) return Refuse(std::string(observed.status().message()));
-  if (!PrintOrWrite(*arguments, "safety-state.md", table)) return kWrongInput;
+  if (!PrintOrWrite(*arguments, "gate/safety-state.md", table)) return kWrongInput;
   const std::vector<std::string> problems =
       reports::SafetyStateProblems(observed->report, {.whole = observed->whole});
   for (const std::string& problem : problems) {

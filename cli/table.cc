@@ -16,16 +16,17 @@ namespace {
 
 constexpr char kTableUsage[] =
     "stopgap table [OPTIONS]: print what a stop leaves at every durable write, and what the next\n"
-    "pass makes of it. The sentences are those of docs/durable-writes.textproto\n"
+    "pass makes of it. The sentences are those of docs/gate/durable-writes.textproto\n"
     "\n"
     "  --check          only say which words of it do not hold any more\n"
-    "  --write          renew docs/durable-writes.md instead of printing\n"
+    "  --write          renew docs/gate/durable-writes.md instead of printing\n"
     "  --format FORMAT  markdown (the default), html or json\n";
 constexpr char kTableExitCodes[] =
     "\n"
     "Exit codes: 0 every sentence holds over the whole space asked for; 2 the input was wrong; 3 "
     "a\n"
-    "limit came first; 4 a sentence does not hold, or with --check docs/durable-writes.md is not\n"
+    "limit came first; 4 a sentence does not hold, or with --check docs/gate/durable-writes.md is "
+    "not\n"
     "what would be written. With --scenario only the sentences are printed, and not held to it.\n";
 
 // Says which sentences do not hold. Nothing that is not so is published.
@@ -33,7 +34,7 @@ int SayWhatDoesNotHold(const std::vector<std::string>& wrong) {
   for (const std::string& line : wrong) std::fprintf(stdout, "%s\n", line.c_str());
   std::fprintf(
       stderr,
-      "stopgap: %zu %s of docs/durable-writes.textproto not hold; correct the words there, "
+      "stopgap: %zu %s of docs/gate/durable-writes.textproto not hold; correct the words there, "
       "or the lifecycle\n",
       wrong.size(), wrong.size() == 1 ? "sentence does" : "sentences do");
   return kStaleDocument;
@@ -78,7 +79,7 @@ int Table(const std::vector<std::string>& words) {
   std::string text = reports::MarkdownOf(published);
   if (format == "html") text = reports::HtmlOf(published);
   if (format == "json") text = reports::ToJson(published);
-  if (!PrintOrWrite(*arguments, "durable-writes.md", text)) return kWrongInput;
+  if (!PrintOrWrite(*arguments, "gate/durable-writes.md", text)) return kWrongInput;
   return observed->complete ? kAllReadable : kLimitReached;
 }
 

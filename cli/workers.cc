@@ -78,7 +78,7 @@ void RunTasks(const std::vector<Task>& tasks, int at_once,
               const std::function<void(size_t, const std::optional<std::string>&)>& done,
               const volatile std::sig_atomic_t* interrupted) {
   std::map<size_t, Child> running;
-  std::map<size_t, std::optional<std::string>> answers;
+  std::map<size_t, std::optional<std::string>> responses;
   size_t next = 0;
   size_t told = 0;
   while (told < tasks.size()) {
@@ -88,8 +88,8 @@ void RunTasks(const std::vector<Task>& tasks, int at_once,
         Finish(child);
       }
       for (; told < tasks.size(); ++told) {
-        const auto answer = answers.find(told);
-        done(told, answer == answers.end() ? std::nullopt : answer->second);
+        const auto response = responses.find(told);
+        done(told, response == responses.end() ? std::nullopt : response->second);
       }
       return;
     }
@@ -98,7 +98,7 @@ void RunTasks(const std::vector<Task>& tasks, int at_once,
       if (child) {
         running.emplace(next, *std::move(child));
       } else {
-        answers[next] = std::nullopt;
+        responses[next] = std::nullopt;
       }
       ++next;
     }
@@ -115,12 +115,13 @@ void RunTasks(const std::vector<Task>& tasks, int at_once,
       if (waits[at].revents == 0) continue;
       Child& child = running.at(indexes[at]);
       if (ReadSome(child)) continue;
-      answers[indexes[at]] = Finish(child);
+      responses[indexes[at]] = Finish(child);
       running.erase(indexes[at]);
     }
-    for (auto answer = answers.find(told); answer != answers.end(); answer = answers.find(told)) {
-      done(told, answer->second);
-      answers.erase(answer);
+    for (auto response = responses.find(told); response != responses.end();
+         response = responses.find(told)) {
+      done(told, response->second);
+      responses.erase(response);
       ++told;
     }
   }

@@ -47,7 +47,7 @@ auto Plainness(const std::vector<Ending>& endings, size_t number) {
 // Whether nothing went wrong on the way.
 bool IsUndisturbed(const Past& last) {
   for (const Past* past = &last; past != nullptr; past = past->before.get()) {
-    if (past->harm.what != Harm::Kind::kNone || past->entry.cut.ordinal != 0) return false;
+    if (past->harm.what != Harm::Kind::kNone || past->entry.crash_point.ordinal != 0) return false;
   }
   return true;
 }

@@ -49,7 +49,7 @@ TEST(CauseTest, IsToldOnceHoweverOneGetsThere) {
 TEST(CauseTest, IsNoFaultIfItShowsWhenNothingGoesWrongAsWell) {
   Ending killed = After(1, {kSet});
   const auto past = std::make_shared<Past>(*killed.past);
-  past->entry.cut.ordinal = 1;
+  past->entry.crash_point.ordinal = 1;
   killed.past = past;
   EXPECT_TRUE(GroupByCause({killed})[0].IsFault());
   const std::vector<Cause> causes = GroupByCause({killed, After(0, {kSet})});

@@ -31,11 +31,11 @@ std::string Number(size_t count, const std::string& one, const std::string& many
 std::vector<std::string> WrongIn(const Past& past) {
   const std::vector<std::string> writes = {past.write};
   std::vector<std::string> wrong;
-  const bool killed = past.entry.cut.ordinal != 0;
+  const bool killed = past.entry.crash_point.ordinal != 0;
   if (past.harm.what != Harm::Kind::kNone) {
     wrong.push_back(killed ? past.entry.step : WordsFor(past.harm, writes));
   }
-  if (killed) wrong.push_back(past.entry.cut.label);
+  if (killed) wrong.push_back(past.entry.crash_point.label);
   return wrong;
 }
 

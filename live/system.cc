@@ -311,12 +311,12 @@ std::optional<System::State> System::Execute(const State& state, const Step& ste
 
 // Where a step leads: to its end, or to what a kill leaves after the write at `place`, from 1.
 System::State System::After(const State& state, const Step& step, const RunRecord& record,
-                            const std::string& world, const model::Cut& cut,
+                            const std::string& world, const model::CrashPoint& cut,
                             const std::string& write, uint32_t place) {
   const model::Key128 key = worlds_.KeyOf(world);
   const auto past = std::make_shared<const Past>(
       Past{.before = state.past,
-           .entry = {.step = step.label, .choices = {}, .cut = cut, .key = key},
+           .entry = {.step = step.label, .choices = {}, .crash_point = cut, .key = key},
            .harm = step.harm,
            .write = write,
            .place = place,
@@ -351,7 +351,7 @@ void System::OfferCuts(const State& state, const Step& step, const RunRecord& re
   const auto offer = [&](const std::string& label, const std::string& write,
                          const std::string& world, uint32_t place) {
     ++ordinal;
-    run.Cut(
+    run.CrashPoint(
         {.faults = kStopCost}, [&] { return worlds_.KeyOf(world); },
         [&] {
           return After(state, step, record, world, {ordinal, label}, write, place);

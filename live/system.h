@@ -119,7 +119,7 @@ class System {
   void ShowOlderWorlds(std::vector<Step>& steps) const;
   RunRequest RequestOf(const State& state, const Harm& harm);
   State After(const State& state, const Step& step, const RunRecord& record,
-              const std::string& world, const model::Cut& cut, const std::string& write,
+              const std::string& world, const model::CrashPoint& cut, const std::string& write,
               uint32_t place);
   State End(const State& state, const Step& step, const RunRecord& record);
   bool Matters(const Did& did, const RunRecord& record) const;

@@ -39,7 +39,7 @@ Event EventOf(const Did& did, const std::string& label) {
     event.set_does(label);
     event.add_writes(label);
   } else {
-    event.set_answer(absl::StrCat(did.code, " ", did.message));
+    event.set_response(absl::StrCat(did.code, " ", did.message));
   }
   return event;
 }
@@ -73,7 +73,7 @@ class Others {
 void AddRun(const Past& past, size_t run, Worlds& worlds, model::Timeline& timeline) {
   const std::vector<Did>& writes = past.record->did;
   const std::vector<std::string> labels = LabelsOf(*past.record, worlds);
-  const bool killed = past.entry.cut.ordinal != 0;
+  const bool killed = past.entry.crash_point.ordinal != 0;
   const size_t end = killed ? std::min<size_t>(past.place, writes.size()) : writes.size();
   const int first = timeline.steps_size();
   Others others;
@@ -106,7 +106,7 @@ void AddRun(const Past& past, size_t run, Worlds& worlds, model::Timeline& timel
   if (past.harm.what != Harm::Kind::kNone) {
     last.add_faults(killed ? past.entry.step : WordsFor(past.harm, {past.write}));
   }
-  if (killed) last.add_faults(past.entry.cut.label);
+  if (killed) last.add_faults(past.entry.crash_point.label);
 }
 
 }  // namespace

@@ -47,7 +47,7 @@ std::vector<std::string> Complaints(OperatorSystem& system, const Path& path) {
 class AgreementTest : public testing::TestWithParam<const char*> {};
 
 TEST_P(AgreementTest, AReplayComplainsOfNothingThatASearchPassed) {
-  const auto scenario = LoadScenario(absl::StrCat("scenarios/", GetParam(), ".textproto"));
+  const auto scenario = LoadNamedScenario("scenarios", GetParam());
   ASSERT_TRUE(scenario.ok()) << scenario.status();
   const auto bench = Workbench::Make(*scenario, CheckOptions{});
   ASSERT_TRUE(bench.ok()) << bench.status();
@@ -70,7 +70,7 @@ TEST_P(AgreementTest, AReplayComplainsOfNothingThatASearchPassed) {
 // A pass stands before any of its calls while somebody deletes the approval that it has spent. The
 // webhook refuses the Job then, which is no disagreement: the manager knew of the world as it was.
 TEST(StandingTest, APassThatStoodWhileItsApprovalWentIsRightInBothEyes) {
-  const auto scenario = LoadScenario("scenarios/schema-approved.textproto");
+  const auto scenario = LoadScenario("scenarios/schema/schema-approved.textproto");
   ASSERT_TRUE(scenario.ok()) << scenario.status();
   const auto bench = Workbench::Make(*scenario, CheckOptions{});
   ASSERT_TRUE(bench.ok()) << bench.status();
@@ -96,7 +96,7 @@ TEST(StandingTest, APassThatStoodWhileItsApprovalWentIsRightInBothEyes) {
       const auto retaken = Retake((*bench)->system(), *standing, pass, {}, 0, 0);
       for (const Event& event : retaken.events) {
         refused += absl::StrContains(event.text(), "create job/") &&
-                   absl::StrContains(event.answer(), "denied");
+                   absl::StrContains(event.response(), "denied");
       }
       for (const Finding& finding : retaken.findings) ADD_FAILURE() << finding.text;
     }

@@ -12,17 +12,17 @@
 #include "lifecycle/api/timing.h"
 #include "model/engine/explorer.h"
 #include "model/engine/lasso.h"
-#include "model/engine/twins.h"
+#include "model/engine/merge_check.h"
 #include "model/passes/admission_memo.h"
 #include "model/passes/releases.h"
-#include "model/scenarios/alterable.h"
-#include "model/scenarios/crossing.h"
+#include "model/scenarios/pairs.h"
+#include "model/scenarios/relevant_mutations.h"
 #include "model/scenarios/rules.h"
 #include "model/scenarios/scenario.pb.h"
 #include "model/scenarios/setup.h"
 #include "model/timeline.h"
 #include "sim/administrator.h"
-#include "sim/alterations.h"
+#include "sim/field_mutations.h"
 #include "sim/names.h"
 #include "sim/world_hooks.h"
 
@@ -35,7 +35,7 @@ constexpr uint64_t kDefaultStatesMax = 2'000'000;
 
 std::vector<std::string> AskedGoals(const LoadedScenario& loaded) {
   // Nobody meant anything by a pair.
-  if (absl::StrContains(loaded.name, kCrossedWith)) return {};
+  if (absl::StrContains(loaded.name, kPairSeparator)) return {};
   const Scenario& scenario = *loaded.scenario;
   std::vector<std::string> goals(scenario.reaches().begin(), scenario.reaches().end());
   // Who asks for several operations asks for the last one too.
@@ -124,16 +124,16 @@ absl::StatusOr<std::unique_ptr<Workbench>> Workbench::Make(const LoadedScenario&
   }
   parts->initial = *std::move(initial);
   if (const std::set<lifecycle::api::Kind> kinds = KindsAltered(*parts->scenario); !kinds.empty()) {
-    parts->actors.OfferAlterations(
-        AlterationsThatMatter(parts->initial, kinds, OperationsOf(*parts->scenario), parts->server,
-                              quiet, parts->actors, parts->digest));
+    parts->actors.OfferFieldMutations(
+        RelevantFieldMutations(parts->initial, kinds, OperationsOf(*parts->scenario), parts->server,
+                               quiet, parts->actors, parts->digest));
   }
   if (options.memo) parts->runner.UseMemo();
   if (!options.journal) parts->runner.SilenceJournal();
   if (parts->scenario->world().failing_reads()) parts->runner.OfferFailingReads();
-  if (parts->scenario->world().long_standstills()) parts->runner.CountStandstills();
+  if (parts->scenario->world().long_pauses()) parts->runner.CountPauses();
   if (parts->scenario->world().late_creates()) parts->runner.OfferLateCreates();
-  if (parts->scenario->world().lasting_refusals()) parts->runner.OfferBans();
+  if (parts->scenario->world().persistent_rejections()) parts->runner.OfferRejections();
   parts->system.emplace(
       parts->initial, parts->runner, parts->actors, parts->goals,
       OperatorSystem::Options{.operations = OperationsOf(*parts->scenario),
@@ -148,7 +148,7 @@ absl::StatusOr<std::unique_ptr<Workbench>> Workbench::Make(const LoadedScenario&
 namespace {
 
 // A replay as a timeline, and the properties it breaks.
-struct ToldReplay {
+struct ReplayDescription {
   Timeline timeline;
   std::vector<Property> broken;  // In order of appearance, none twice.
 };
@@ -193,14 +193,14 @@ class FromHere {
 
 // What the state at the end is stuck in, when that is what the schedule shows.
 // The run began at `began_ms`.
-void TellLasso(OperatorSystem& system, const sim::World& last, bool spin, int64_t began_ms,
-               ToldReplay& told) {
+void DescribeLasso(OperatorSystem& system, const sim::World& last, bool spin, int64_t began_ms,
+                   ReplayDescription& told) {
   const std::optional<Lasso<sim::World>> lasso =
       FindLasso(system, last, spin ? LassoKind::kSpin : LassoKind::kStuck);
   if (!lasso) return;
   const Property property = spin ? Property::kNoSpin : RecoveryPropertyOf(last);
-  Circle& circle = *told.timeline.mutable_circle();
-  circle.set_property(std::string(InfoOf(property).name));
+  Cycle& cycle = *told.timeline.mutable_cycle();
+  cycle.set_property(std::string(InfoOf(property).name));
   Path on;
   on.entries = lasso->way;
   on.entries.insert(on.entries.end(), lasso->round.begin(), lasso->round.end());
@@ -208,18 +208,18 @@ void TellLasso(OperatorSystem& system, const sim::World& last, bool spin, int64_
   const Timeline gone_on = TimelineOf(Replay(from, on));
   for (int at = 0; at < gone_on.steps_size(); ++at) {
     const bool on_the_way = static_cast<size_t>(at) < lasso->way.size();
-    TimelineStep& step = *(on_the_way ? circle.add_way() : circle.add_round());
+    TimelineStep& step = *(on_the_way ? cycle.add_way() : cycle.add_round());
     step = gone_on.steps(at);
     step.set_at_ms(step.at_ms() + last.now_ms - began_ms);
   }
-  for (const std::string& line : NewIn(lasso->ends, lasso->begins)) circle.add_leaves(line);
+  for (const std::string& line : NewIn(lasso->ends, lasso->begins)) cycle.add_leaves(line);
   AddBroken(property, told.broken);
 }
 
 // The gate and `replay` both tell a path here, so both tell the same.
-ToldReplay TellReplay(OperatorSystem& system, const Replayed<sim::World>& replayed,
-                      absl::string_view violates) {
-  ToldReplay told;
+ReplayDescription DescribeReplay(OperatorSystem& system, const Replayed<sim::World>& replayed,
+                                 absl::string_view violates) {
+  ReplayDescription told;
   told.timeline = TimelineOf(replayed);
   const auto add = [&](const std::vector<Finding>& findings) {
     for (const Finding& finding : findings) {
@@ -241,16 +241,16 @@ ToldReplay TellReplay(OperatorSystem& system, const Replayed<sim::World>& replay
   const std::optional<Property> claimed = ViolatedBy(violates);
   if (claimed && InfoOf(*claimed).kind == PropertyKind::kRecovery && !Has(told.broken, *claimed) &&
       replayed.last() != nullptr) {
-    TellLasso(system, *replayed.last(), *claimed == Property::kNoSpin, replayed.start->now_ms,
-              told);
+    DescribeLasso(system, *replayed.last(), *claimed == Property::kNoSpin, replayed.start->now_ms,
+                  told);
   }
   return told;
 }
 
 // Keeps a copy of every state that a step could have been left in.
-class AllCuts final : public CutSink<sim::World> {
+class AllCrashPoints final : public CrashSink<sim::World> {
  public:
-  bool Take(const CutOffer<sim::World>& offer) override {
+  bool Take(const CrashOffer<sim::World>& offer) override {
     states.emplace_back(offer.label(), offer.make());
     return false;
   }
@@ -265,16 +265,16 @@ void TellStops(OperatorSystem& system, const sim::World& state, const PathEntry&
   for (const OperatorSystem::Step& step : steps) {
     if (!step.pass || system.Label(state, step) != entry.step) continue;
     FindingList unheard;
-    AllCuts cuts;
-    StepRun<sim::World> run(unheard, cuts);
+    AllCrashPoints crash_points;
+    StepRun<sim::World> run(unheard, crash_points);
     Picks picks;
     for (const Choice& choice : entry.choices) picks.push_back({choice.point, choice.picked});
     run.Start({.picks = picks, .faults = 0, .describing = true});
     system.Execute(state, step, run);
-    for (const auto& [label, cut] : cuts.states) {
+    for (const auto& [label, crash_point] : crash_points.states) {
       OtherStop* stop = told.add_stops();
       stop->set_label(label);
-      for (NextPass& pass : system.DescribeProbe(cut)) *stop->add_next() = std::move(pass);
+      for (NextPass& pass : system.DescribeProbe(crash_point)) *stop->add_next() = std::move(pass);
     }
   }
 }
@@ -302,7 +302,8 @@ ExploreOptions BoundsOf(const LoadedScenario& loaded, const CheckOptions& option
   ExploreOptions bounds;
   if (scenario.faults_max() > 0) bounds.faults_max = scenario.faults_max();
   if (options.faults_max) bounds.faults_max = *options.faults_max;
-  if (scenario.harms_per_pass() > 0) bounds.picks_per_step_max = scenario.harms_per_pass();
+  if (scenario.write_faults_per_pass() > 0)
+    bounds.picks_per_step_max = scenario.write_faults_per_pass();
   bounds.states_max = options.states_max.value_or(
       scenario.states_max() > 0 ? static_cast<uint64_t>(scenario.states_max()) : kDefaultStatesMax);
   bounds.ask_every_states = options.ask_every_states;
@@ -358,7 +359,7 @@ class Collector {
       result_.grows = bench_.growth().Describe();
     }
     // Last, since all that is observed meanwhile was seen before.
-    result_.twins = CompareTwins(bench_.system(), explorer);
+    result_.merge_checks = CompareMergedStates(bench_.system(), explorer);
     return std::move(result_);
   }
 
@@ -367,10 +368,10 @@ class Collector {
     ExploreOptions engine = BoundsOf(scenario_, options_);
     if (engine.faults_max != kNoLimit) result_.faults_max = engine.faults_max;
     engine.stop_at_first = options_.stop_at_first;
-    engine.twins_max = options_.twins_max;
+    engine.merge_checks_max = options_.merge_checks_max;
     engine.recovery_property = static_cast<uint32_t>(Property::kRecoveryEnds);
     engine.spin_property = static_cast<uint32_t>(Property::kNoSpin);
-    engine.on_cut = [this](uint32_t tag, uint32_t node, uint32_t faults) {
+    engine.on_crash = [this](uint32_t tag, uint32_t node, uint32_t faults) {
       stops_.push_back({tag, node, faults});
     };
     return engine;
@@ -422,7 +423,7 @@ class Collector {
     const std::string violates =
         absl::StrCat(InfoOf(violation.property).name, ": ", violation.text);
     const Replayed<sim::World> replayed = Replay(bench_.system(), path);
-    violation.timeline = TellReplay(bench_.system(), replayed, violates).timeline;
+    violation.timeline = DescribeReplay(bench_.system(), replayed, violates).timeline;
     violation.schedule = Recorded(scenario_, options_, path, replayed, violates);
   }
 
@@ -571,7 +572,7 @@ Followed Follow(OperatorSystem& system, const Path& path, std::optional<size_t> 
     Path plain = path;
     PathEntry& last = plain.entries.back();
     last.choices.clear();
-    last.cut = {};
+    last.crash_point = {};
     Replayed<sim::World> again = Replay(system, plain, options);
     if (!again.divergence) return {std::move(again), std::nullopt};
   }
@@ -603,7 +604,7 @@ absl::StatusOr<ReplayResult> ReplaySchedule(const LoadedScenario& scenario,
   const Followed followed = Follow(system, schedule.path, request.step);
   const Replayed<sim::World>& replayed = followed.replayed;
   const bool whole = !request.step || *request.step >= schedule.path.entries.size();
-  ToldReplay told = TellReplay(system, replayed, whole ? schedule.violates : "");
+  ReplayDescription told = DescribeReplay(system, replayed, whole ? schedule.violates : "");
   if (request.detailed) TellDetails(system, replayed, told.timeline);
   result.timeline = std::move(told.timeline);
   result.broken = std::move(told.broken);

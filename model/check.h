@@ -46,7 +46,7 @@ struct CheckOptions {
   bool stop_at_first = false;
   // How many states that count as a known one are gone on from as well, to see that they go on
   // alike. If one does not, the process ends.
-  uint32_t twins_max = 0;
+  uint32_t merge_checks_max = 0;
   std::optional<uint32_t> faults_max;  // Instead of the scenario's.
   std::optional<uint64_t> states_max;  // Instead of the scenario's.
   bool watch_growth = false;           // Says what grows in a space that does not close.
@@ -84,11 +84,11 @@ struct CheckResult {
   std::string family;  // "schema" or "migration".
   std::string design;
   bool exact = false;
-  Ended ended = Ended::kClosed;
+  Ended ended = Ended::kExhaustive;
   std::optional<uint32_t> faults_max;
   Statistics statistics;
-  uint64_t twins = 0;  // States that were found to go on like another one of their key.
-  std::string grows;   // Where a limit came first, and it was asked for: what grows.
+  uint64_t merge_checks = 0;  // States that were found to go on like another one of their key.
+  std::string grows;          // Where a limit came first, and it was asked for: what grows.
   uint32_t longest_recovery_steps = 0;
   uint32_t longest_recovery_passes = 0;
   std::vector<PropertyResult> properties;    // By Property.

@@ -14,7 +14,7 @@ namespace model {
 namespace {
 
 std::set<std::string> ComparedIn(const char* name) {
-  const auto scenario = LoadScenario(absl::StrCat("scenarios/", name, ".textproto"));
+  const auto scenario = LoadNamedScenario("scenarios", name);
   EXPECT_TRUE(scenario.ok()) << scenario.status();
   const auto result = Check(*scenario, CheckOptions{});
   EXPECT_TRUE(result.ok()) << result.status();

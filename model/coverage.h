@@ -4,7 +4,7 @@
 // A rule is reached when a pass's journal names it; nothing else reads the journal, and a run with
 // the journal off finds the same (CheckOptions::journal).
 //
-// Answers: docs/design.md.
+// See: docs/internals/design.md.
 
 #ifndef MODEL_COVERAGE_H_
 #define MODEL_COVERAGE_H_
@@ -31,7 +31,7 @@ absl::string_view FamilyName(sim::Family family);
 // Returns the family that a pass over this resource belongs to.
 sim::Family FamilyOf(const lifecycle::api::Key& resource);
 
-// A durable write of one family: an entry of docs/writes.md.
+// A durable write of one family: an entry of docs/lifecycle/writes.md.
 struct WriteOfFamily {
   sim::Family family = sim::Family::kSchema;
   Write write = Write::kFinalizerAdded;

@@ -20,7 +20,7 @@ CheckResult Explored(const std::string& name, bool journal, bool memo = true) {
   options.faults_max = 1;
   options.journal = journal;
   options.memo = memo;
-  const auto scenario = LoadScenario(absl::StrCat("scenarios/", name, ".textproto"));
+  const auto scenario = LoadNamedScenario("scenarios", name);
   EXPECT_TRUE(scenario.ok()) << scenario.status();
   const auto result = Check(*scenario, options);
   EXPECT_TRUE(result.ok()) << result.status();
@@ -44,8 +44,8 @@ void ExpectTheSame(const CheckResult& heard, const CheckResult& silent) {
   EXPECT_EQ(heard.statistics.states, silent.statistics.states);
   EXPECT_EQ(heard.statistics.edges, silent.statistics.edges);
   EXPECT_EQ(heard.statistics.passes, silent.statistics.passes);
-  EXPECT_EQ(heard.statistics.cuts, silent.statistics.cuts);
-  EXPECT_EQ(heard.statistics.fates, silent.statistics.fates);
+  EXPECT_EQ(heard.statistics.crash_points, silent.statistics.crash_points);
+  EXPECT_EQ(heard.statistics.write_faults, silent.statistics.write_faults);
   EXPECT_EQ(heard.statistics.layers, silent.statistics.layers);
   EXPECT_EQ(heard.longest_recovery_steps, silent.longest_recovery_steps);
   EXPECT_EQ(heard.verdicts, silent.verdicts);
@@ -110,7 +110,7 @@ TEST_P(CoverageTest, AFamilysPassesFollowItsOwnRulesAndWriteItsOwnRecords) {
 }
 
 TEST(WhatAScenarioIsForTest, HasToBeReachedInItsOwnRun) {
-  LoadedScenario loaded = *LoadScenario("scenarios/schema-always.textproto");
+  LoadedScenario loaded = *LoadScenario("scenarios/schema/schema-always.textproto");
   auto scenario = std::make_shared<Scenario>(*loaded.scenario);
   scenario->clear_rules();
   scenario->clear_writes();
@@ -145,7 +145,7 @@ TEST(CoverageExchangeTest, WithTheJournalOffAViolationIsFoundOnTheSameSchedule) 
     options.faults_max = 1;
     options.journal = journal;
     options.design = *DesignWithExchange("mark,create");
-    return *Check(*LoadScenario("scenarios/schema-always.textproto"), options);
+    return *Check(*LoadScenario("scenarios/schema/schema-always.textproto"), options);
   };
   const CheckResult heard = explored(true);
   EXPECT_FALSE(heard.violations.empty());

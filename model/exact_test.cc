@@ -14,7 +14,7 @@ namespace model {
 namespace {
 
 CheckResult Explored(const char* name, bool exact, bool resync, bool memo = true) {
-  const auto scenario = LoadScenario(absl::StrCat("scenarios/", name, ".textproto"));
+  const auto scenario = LoadNamedScenario("scenarios", name);
   EXPECT_TRUE(scenario.ok()) << scenario.status();
   CheckOptions options;
   options.exact = exact;
@@ -64,7 +64,7 @@ TEST_P(ExactTest, RunningEveryPassOnRealCodeChangesNothing) {
   const CheckResult executed = Explored(GetParam(), false, true, /*memo=*/false);
   EXPECT_EQ(remembered.statistics.states, executed.statistics.states);
   EXPECT_EQ(remembered.statistics.passes, executed.statistics.passes);
-  EXPECT_EQ(remembered.statistics.cuts, executed.statistics.cuts);
+  EXPECT_EQ(remembered.statistics.crash_points, executed.statistics.crash_points);
   EXPECT_EQ(remembered.verdicts, executed.verdicts);
   for (size_t i = 0; i < executed.properties.size(); ++i) {
     EXPECT_EQ(remembered.properties[i].premises, executed.properties[i].premises) << i;

@@ -1,6 +1,6 @@
 // The order of the nine steps matters: each exchange of two neighbours makes the checker report the
-// property that the boundary between them keeps (docs/dispatch.md#exchanging-two-steps). The three
-// exchanges that only reorder what precedes the mark stay clean.
+// property that the boundary between them keeps (docs/lifecycle/dispatch.md#exchanging-two-steps).
+// The three exchanges that only reorder what precedes the mark stay clean.
 
 #include <gtest/gtest.h>
 
@@ -34,7 +34,7 @@ class ExchangeTest : public testing::TestWithParam<Row> {};
 
 TEST_P(ExchangeTest, ReportsThePropertyOfItsBoundary) {
   const Row& row = GetParam();
-  const auto scenario = LoadScenario(absl::StrCat("scenarios/", row.scenario, ".textproto"));
+  const auto scenario = LoadNamedScenario("scenarios", row.scenario);
   ASSERT_TRUE(scenario.ok()) << scenario.status();
   CheckOptions options;
   options.faults_max = row.faults_max;

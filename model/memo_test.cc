@@ -28,19 +28,19 @@ api::AnyStored StoredJob(const char* name, api::Version version) {
 }
 
 // Answers from what the test sets, and counts.
-class ScriptedDoor final : public api::Door {
+class ScriptedEnv final : public api::Env {
  public:
-  api::Answer Call(const api::Question& question) override {
+  api::Response Execute(const api::Call& call) override {
     ++calls;
-    api::Answer answer;
-    if (std::holds_alternative<api::WallClockQuestion>(question.body)) answer.time_ms = now_ms;
-    if (std::holds_alternative<api::ReadQuestion>(question.body)) {
-      answer.stored = job;
+    api::Response response;
+    if (std::holds_alternative<api::WallClockCall>(call.body)) response.time_ms = now_ms;
+    if (std::holds_alternative<api::ReadCall>(call.body)) {
+      response.stored = job;
       if (job.object == nullptr) {
-        answer.status = api::ToStatus({404, "NotFound", "no such Job"});
+        response.status = api::ToStatus({404, "NotFound", "no such Job"});
       }
     }
-    return answer;
+    return response;
   }
   int64_t now_ms = 1000;
   api::AnyStored job;
@@ -50,18 +50,18 @@ class ScriptedDoor final : public api::Door {
 // Reads a clock, then a Job; waits for what it saw.
 class MemoTest : public testing::Test {
  protected:
-  PassEnd Run() { return memo_.Run({kResource, configuration_, memory_}, door_, code_); }
+  PassEnd Run() { return memo_.Run({kResource, configuration_, memory_}, env_, code_); }
 
   PassMemo memo_;
-  ScriptedDoor door_;
+  ScriptedEnv env_;
   api::Configuration configuration_ = api::DefaultConfiguration();
   sim::Cow<api::Memory> memory_;
   int runs_ = 0;
   std::string asks_for_ = "job";
   int64_t adds_ms_ = 0;
-  PassMemo::Code code_ = [this](api::Door& door, api::Memory& memory) {
+  PassMemo::Code code_ = [this](api::Env& env, api::Memory& memory) {
     ++runs_;
-    api::Client client(door, "manager");
+    api::Client client(env, "manager");
     const int64_t now_ms = client.WallMs();
     const auto job = client.Get<api::Job>("default", asks_for_);
     if (!job.ok()) return api::PassResult::Error(job.status());
@@ -71,44 +71,44 @@ class MemoTest : public testing::Test {
 };
 
 TEST_F(MemoTest, CodeIsNotRunAgainOnTheSameAnswers) {
-  door_.job = StoredJob("job", 1);
+  env_.job = StoredJob("job", 1);
   const PassEnd first = Run();
   const PassEnd second = Run();
   EXPECT_EQ(runs_, 1);
-  EXPECT_EQ(door_.calls, 4);
+  EXPECT_EQ(env_.calls, 4);
   EXPECT_EQ(second.result.requeue_after_ms, first.result.requeue_after_ms);
   EXPECT_EQ(second.memory->log_failures.at("pod").first_failed_ms, 1000);
 }
 
 TEST_F(MemoTest, AnotherObjectVersionTimeOrErrorIsAnotherAnswer) {
-  door_.job = StoredJob("job", 1);
+  env_.job = StoredJob("job", 1);
   Run();
-  door_.job.version = 2;
+  env_.job.version = 2;
   Run();
   EXPECT_EQ(runs_, 2);
-  door_.job = StoredJob("job", 1);  // An equal object that is not the same one.
+  env_.job = StoredJob("job", 1);  // An equal object that is not the same one.
   Run();
   EXPECT_EQ(runs_, 3);
-  door_.now_ms = 1001;
+  env_.now_ms = 1001;
   EXPECT_EQ(Run().result.requeue_after_ms, 1001);
   EXPECT_EQ(runs_, 4);
-  door_.job = {};
+  env_.job = {};
   EXPECT_TRUE(api::IsNotFound(Run().result.status));
   EXPECT_EQ(runs_, 5);
 }
 
 TEST_F(MemoTest, CodeThatIsRunAgainIsAnsweredFromTheCallsMadeAlready) {
-  door_.job = StoredJob("job", 1);
+  env_.job = StoredJob("job", 1);
   Run();
-  door_.calls = 0;
-  door_.job.version = 2;
+  env_.calls = 0;
+  env_.job.version = 2;
   Run();
   EXPECT_EQ(runs_, 2);
-  EXPECT_EQ(door_.calls, 2);
+  EXPECT_EQ(env_.calls, 2);
 }
 
 TEST_F(MemoTest, AnotherMemoryConfigurationOrResourceIsAnotherPass) {
-  door_.job = StoredJob("job", 1);
+  env_.job = StoredJob("job", 1);
   Run();
   memory_.Edit().log_failures["other"].first_failed_ms = 5;
   Run();
@@ -117,24 +117,24 @@ TEST_F(MemoTest, AnotherMemoryConfigurationOrResourceIsAnotherPass) {
   Run();
   EXPECT_EQ(runs_, 3);
   const api::Key other{api::Kind::kPtahSchema, "default", "other"};
-  memo_.Run({other, configuration_, memory_}, door_, code_);
+  memo_.Run({other, configuration_, memory_}, env_, code_);
   EXPECT_EQ(runs_, 4);
   Run();
   EXPECT_EQ(runs_, 4);
 }
 
 TEST_F(MemoTest, CodeThatAsksSomethingElseAfterTheSameAnswersEndsTheProgram) {
-  door_.job = StoredJob("job", 1);
+  env_.job = StoredJob("job", 1);
   Run();
   asks_for_ = "another";
-  door_.job.version = 2;
+  env_.job.version = 2;
   EXPECT_DEATH(Run(),
                "not deterministic: after the same answers it asked read job/job.* before "
                "and read job/another");
 }
 
 TEST_F(MemoTest, ASampleIsRunOnRealCodeAndCompared) {
-  door_.job = StoredJob("job", 1);
+  env_.job = StoredJob("job", 1);
   Run();
   adds_ms_ = 1;
   EXPECT_DEATH(
@@ -147,8 +147,8 @@ TEST_F(MemoTest, ASampleIsRunOnRealCodeAndCompared) {
 // A webhook that admits what is named like an object it reads.
 class NamedAfter final : public api::Admission {
  public:
-  api::AdmissionAnswer Review(const api::AdmissionRequest& request,
-                              const api::DirectReader& reader) const override {
+  api::AdmissionResponse Review(const api::AdmissionRequest& request,
+                                const api::DirectReader& reader) const override {
     ++asked;
     const api::AnyStored read = reader.Read({api::Kind::kJob, "default", "job"});
     if (read.object == nullptr) return {absl::NotFoundError(request.key.name), nullptr};

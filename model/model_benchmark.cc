@@ -12,7 +12,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "model/check.h"
-#include "model/properties/judge.h"
+#include "model/properties/checker.h"
 #include "model/scenarios/scenario.h"
 #include "model/scenarios/scenario.pb.h"
 
@@ -20,7 +20,7 @@ namespace model {
 namespace {
 
 LoadedScenario Load(const char* name) {
-  const auto scenario = LoadScenario(absl::StrCat("scenarios/", name, ".textproto"));
+  const auto scenario = LoadNamedScenario("scenarios", name);
   if (!scenario.ok()) {
     std::fprintf(stderr, "%s\n", std::string(scenario.status().message()).c_str());
     std::exit(2);

@@ -62,8 +62,7 @@ struct Pair {
 Pair& PairOf(size_t index) {
   static std::vector<std::unique_ptr<Pair>> pairs(std::size(kScenarios));
   if (pairs[index] == nullptr) {
-    pairs[index] = std::make_unique<Pair>(
-        *LoadScenario(absl::StrCat("scenarios/", kScenarios[index], ".textproto")));
+    pairs[index] = std::make_unique<Pair>(*LoadNamedScenario("scenarios", kScenarios[index]));
   }
   return *pairs[index];
 }
@@ -77,12 +76,12 @@ Retaken<State> TakeAny(OperatorSystem& system, const State& state, const Step& s
     const auto point = *rc::gen::inRange<uint32_t>(0, quiet.options.size());
     picks = {{point, *rc::gen::inRange<uint32_t>(1, quiet.options[point])}};
   }
-  const auto cut = *rc::gen::weightedOneOf<uint32_t>(
+  const auto crash_point = *rc::gen::weightedOneOf<uint32_t>(
       {{3, rc::gen::just(uint32_t{0})}, {1, rc::gen::inRange<uint32_t>(1, 9)}});
-  Retaken<State> retaken = Retake(system, state, step, picks, cut, faults);
-  if (cut != 0 && retaken.cut_taken) {
-    entry.cut = {cut, retaken.cut_label};
-  } else if (cut != 0) {
+  Retaken<State> retaken = Retake(system, state, step, picks, crash_point, faults);
+  if (crash_point != 0 && retaken.crash_taken) {
+    entry.crash_point = {crash_point, retaken.crash_label};
+  } else if (crash_point != 0) {
     retaken = Retake(system, state, step, picks, 0, faults);
   }
   entry.choices = retaken.choices;

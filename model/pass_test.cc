@@ -13,10 +13,10 @@
 #include "model/engine/retake.h"
 #include "model/engine/run.h"
 #include "model/passes/objects.h"
-#include "model/properties/judge.h"
+#include "model/properties/checker.h"
 #include "model/scenarios/scenario.h"
 #include "model/scenarios/scenario.pb.h"
-#include "sim/meddling.h"
+#include "sim/external_edits.h"
 #include "sim/people.h"
 
 namespace model {
@@ -27,7 +27,7 @@ namespace api = lifecycle::api;
 class PassTest : public testing::TestWithParam<const char*> {
  protected:
   void SetUp() override {
-    const auto scenario = LoadScenario(absl::StrCat("scenarios/", GetParam(), ".textproto"));
+    const auto scenario = LoadNamedScenario("scenarios", GetParam());
     ASSERT_TRUE(scenario.ok()) << scenario.status();
     auto bench = Workbench::Make(*scenario, {});
     ASSERT_TRUE(bench.ok()) << bench.status();
@@ -70,8 +70,8 @@ class PassTest : public testing::TestWithParam<const char*> {
   };
   Searched Search(const sim::World& world, PassId id, Picks picks) {
     FindingList findings;
-    Retaken<sim::World> no_cut;
-    OneCut<sim::World> sink(0, no_cut);
+    Retaken<sim::World> no_crash;
+    OneCrashPoint<sim::World> sink(0, no_crash);
     StepRun<sim::World> run(findings, sink);
     run.Start({.picks = std::move(picks)});
     Searched searched{bench_->runner().Run(world, id, false, &run, nullptr), {}, 0};
@@ -122,7 +122,7 @@ TEST_P(PassTest, IsLeftStandingOnlyWhereADispatchCrossesTheBoundary) {
     world.person.Edit(sim::act::kPreempt) = 0;
     world.person.Edit(sim::act::kSquatJob) = 1;
     EXPECT_TRUE(Search(world, {0, 0}, {}).pauses.empty()) << "passes are whole";
-    const sim::Hash128 whole = sim::StateKey(RunWhole(world), {});
+    const base::Hash128 whole = sim::StateKey(RunWhole(world), {});
     world.person.Edit(sim::act::kPreempt) = 1;
     for (const uint32_t point : Search(world, {0, 0}, {}).pauses) {
       ++pauses;
@@ -168,7 +168,7 @@ TEST_P(PassTest, ACreateThatComesAfterItsClaimWasRetiredIsRefused) {
 // Leaves the pass standing before each of its calls in turn and takes it up again.
 TEST_P(PassTest, TakenUpAgainAfterAnyCallEndsAsIfItHadNeverStood) {
   for (const sim::World& world : AlongTheRun(8)) {
-    const sim::Hash128 whole = sim::StateKey(RunWhole(world), {});
+    const base::Hash128 whole = sim::StateKey(RunWhole(world), {});
     for (size_t calls = 0;; ++calls) {
       const auto standing = bench_->runner().PauseAfter(world, {0, 0}, calls);
       if (!standing) break;
@@ -249,13 +249,15 @@ TEST(FateTest, ACreateOfAJobMayBeRefusedAndLostEitherWay) {
   api::Request request;
   request.verb = api::Verb::kCreate;
   request.key.kind = api::Kind::kJob;
-  EXPECT_EQ(FatesOf(request), (std::vector<Fate>{Fate::kLands, Fate::kRefused, Fate::kFails,
-                                                 Fate::kLostStored, Fate::kBroke}));
+  EXPECT_EQ(WriteFaultsOf(request),
+            (std::vector<WriteFault>{WriteFault::kLands, WriteFault::kRefused, WriteFault::kFails,
+                                     WriteFault::kLostStored, WriteFault::kBroke}));
 }
 
 TEST(FateTest, APatchMayConflictFailAndBeLost) {
-  EXPECT_EQ(FatesOf(api::Request{}),
-            (std::vector<Fate>{Fate::kLands, Fate::kConflict, Fate::kFails, Fate::kLostStored}));
+  EXPECT_EQ(WriteFaultsOf(api::Request{}),
+            (std::vector<WriteFault>{WriteFault::kLands, WriteFault::kConflict, WriteFault::kFails,
+                                     WriteFault::kLostStored}));
 }
 
 }  // namespace

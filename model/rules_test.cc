@@ -36,8 +36,8 @@ TEST(RulesTest, APartIsForNoFamilyThatItsRuleIsNotFor) {
 TEST(RulesTest, AreOfTheFamilyTheyAreWrittenFor) {
   EXPECT_TRUE(FindNamed("refuse-an-invalid-exclude")->schema);
   EXPECT_FALSE(FindNamed("refuse-an-invalid-exclude")->migration);
-  EXPECT_TRUE(FindNamed("answer-acknowledgments")->migration);
-  EXPECT_FALSE(FindNamed("answer-acknowledgments")->schema);
+  EXPECT_TRUE(FindNamed("process-acknowledgments")->migration);
+  EXPECT_FALSE(FindNamed("process-acknowledgments")->schema);
   EXPECT_TRUE(FindNamed("mark-the-dispatch")->schema && FindNamed("mark-the-dispatch")->migration);
   EXPECT_EQ(FindNamed("mark-the-despatch"), nullptr);
 }

@@ -4,7 +4,7 @@
 // stored objects before and after, so that a record written by a family that has none, or by none
 // that has, is seen.
 //
-// Answers: docs/objects.md#which-family-keeps-which-record.
+// See: docs/lifecycle/objects.md#which-family-keeps-which-record.
 
 #ifndef MODEL_SAFETY_RECORDS_H_
 #define MODEL_SAFETY_RECORDS_H_
@@ -16,7 +16,7 @@
 #include <vector>
 
 #include "absl/strings/string_view.h"
-#include "sim/cluster/interner.h"
+#include "sim/apiserver/interner.h"
 #include "sim/truth.h"
 
 namespace model {
@@ -28,7 +28,7 @@ struct SafetyRecord {
 };
 
 inline constexpr size_t kSafetyRecordCount = 6;
-// In the order of the table in docs/objects.md.
+// In the order of the table in docs/lifecycle/objects.md.
 const std::array<SafetyRecord, kSafetyRecordCount>& SafetyRecords();
 
 // Which families' API types have the record.

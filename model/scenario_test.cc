@@ -68,9 +68,9 @@ TEST(ScenarioTest, ARuleOrAWriteOfNoFamilyOfItsOwnIsNamedWithItsLine) {
   EXPECT_EQ(ErrorOf("family: SCHEMA\nwrites: \"job-destroyed\"\n"),
             "s.textproto:2: expected a durable write of a schema, such as snapshot-dropped, got "
             "\"job-destroyed\"");
-  EXPECT_EQ(ErrorOf("family: SCHEMA\nrules: \"answer-acknowledgments\"\n"),
+  EXPECT_EQ(ErrorOf("family: SCHEMA\nrules: \"process-acknowledgments\"\n"),
             "s.textproto:2: expected a rule of a schema, such as compare-the-snapshot, got "
-            "\"answer-acknowledgments\"");
+            "\"process-acknowledgments\"");
   EXPECT_EQ(ErrorOf(absl::StrCat(kGood, "writes: \"approval-reserved\"\n")),
             "s.textproto:4: expected a durable write of a migration, such as snapshot-dropped, got "
             "\"approval-reserved\"");

@@ -8,7 +8,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "lifecycle/api/check.h"
+#include "base/check.h"
 #include "lifecycle/api/kind.h"
 #include "lifecycle/api/migration.pb.h"
 #include "lifecycle/api/time_fields.h"
@@ -19,11 +19,11 @@
 #include "model/timeline.h"
 #include "sim/actor.h"
 #include "sim/administrator.h"
-#include "sim/bans.h"
-#include "sim/cluster/cluster_reader.h"
+#include "sim/apiserver/cluster_reader.h"
 #include "sim/executor_rules.h"
 #include "sim/names.h"
 #include "sim/parts.h"
+#include "sim/rejections.h"
 #include "sim/step_names.h"
 
 namespace model {
@@ -58,16 +58,16 @@ OperatorSystem::OperatorSystem(sim::World initial, PassRunner& runner, const sim
 }
 
 Key128 OperatorSystem::Key(const State& state) {
-  const sim::Hash128 hash = sim::StateKey(state, options_.digest);
+  const base::Hash128 hash = sim::StateKey(state, options_.digest);
   return {hash.hi, hash.lo};
 }
 
-uint64_t OperatorSystem::Likeness(const State& state) const {
-  sim::Hasher hasher;
+uint64_t OperatorSystem::ExactFingerprint(const State& state) const {
+  base::Hasher hasher;
   for (const sim::Entry& entry : state.objects) {
     hasher.Hash(entry.object->content);
     for (const sim::TimeValue& time : entry.object->times) {
-      if (time.role != sim::TimeRole::kShown) hasher.Int(sim::Bits(time.at_ms - state.now_ms));
+      if (time.role != sim::TimeRole::kShown) hasher.Int(base::Bits(time.at_ms - state.now_ms));
     }
   }
   return hasher.Finish().lo;
@@ -118,7 +118,7 @@ std::set<std::string> TimesThatAreNow(const sim::World& world) {
 }  // namespace
 
 // A later attempt that has not begun counts as the second one, and its Job has another name.
-bool OperatorSystem::IsRenamed(const State& first, const State& twin) const {
+bool OperatorSystem::IsRenamed(const State& first, const State& merged_state) const {
   const auto names = [](const State& state) {
     std::vector<std::string> next;
     for (const sim::Entry& entry : state.objects) {
@@ -126,13 +126,13 @@ bool OperatorSystem::IsRenamed(const State& first, const State& twin) const {
     }
     return next;
   };
-  return names(first) != names(twin);
+  return names(first) != names(merged_state);
 }
 
 // A key counts how far a time is from now, up to where nothing is compared with it any more. What
 // it cannot tell is whether writing the time again would change anything.
-std::string OperatorSystem::Contrast(const State& first, const State& twin) const {
-  const std::set<std::string> one = TimesThatAreNow(first), other = TimesThatAreNow(twin);
+std::string OperatorSystem::Contrast(const State& first, const State& merged_state) const {
+  const std::set<std::string> one = TimesThatAreNow(first), other = TimesThatAreNow(merged_state);
   std::vector<std::string> apart;
   std::set_symmetric_difference(one.begin(), one.end(), other.begin(), other.end(),
                                 std::back_inserter(apart));
@@ -225,8 +225,8 @@ std::optional<sim::World> OperatorSystem::Execute(const State& state, const Step
   sim::World next = state;
   actors_.Take(next, *step.world);
   Findings findings(run);
-  if (step.world->kind == sim::StepKind::kStartPod) JudgePods(state, next, findings);
-  if (step.world->kind == sim::StepKind::kPerson) JudgeAct(state, next, *step.world, findings);
+  if (step.world->kind == sim::StepKind::kStartPod) CheckPods(state, next, findings);
+  if (step.world->kind == sim::StepKind::kPerson) CheckAct(state, next, *step.world, findings);
   if (run.Fresh()) {
     // An executor keeps no journal: what it followed is seen from outside.
     for (const sim::ExecutorRule& followed : sim::ExecutorRulesOf(state, next, *step.world)) {
@@ -247,20 +247,20 @@ std::optional<sim::World> OperatorSystem::Execute(const State& state, const Step
 sim::World OperatorSystem::RunPass(const State& state, PassId id, StepRun<State>& run) {
   Findings findings(run);
   if (options_.comparer != nullptr) options_.comparer->CompareAll(run.Describing());
-  PassJudge judge(findings, options_.comparer);
-  judge.on_verdict = [&](Verdict verdict) { run.Reach(goals_.OfVerdict(verdict)); };
+  PassChecker checker(findings, options_.comparer);
+  checker.on_verdict = [&](Verdict verdict) { run.Reach(goals_.OfVerdict(verdict)); };
   if (goals_.watches_writes()) {
-    judge.on_write = [&](WriteSet writes) {
+    checker.on_write = [&](WriteSet writes) {
       for (const Write write : AllWrites()) {
         const auto goal = goals_.OfText("write", InfoOf(write).name);
         if (writes.Has(write) && goal) run.Reach(*goal);
       }
     };
   }
-  CountingObserver counting(judge, run, observations_.coverage);
+  CountingObserver counting(checker, run, observations_.coverage);
   const sim::Family family = FamilyOf(state.processes[id.process].work[id.work].resource);
   // No pass can know that its census was old: it is seen from outside.
-  judge.on_old_census = [&] {
+  checker.on_old_census = [&] {
     if (run.Fresh()) observations_.coverage.Follow(family, "take-the-census-from-the-cache");
   };
   sim::World end = runner_.Run(state, id, false, &run, &counting);
@@ -269,7 +269,7 @@ sim::World OperatorSystem::RunPass(const State& state, PassId id, StepRun<State>
 
 Standing OperatorSystem::Check(const State& state, Visit& visit) {
   Findings findings(visit);
-  JudgeState(state, findings);
+  CheckState(state, findings);
   ReachPhases(state, visit);
   if (options_.growth != nullptr && visit.node() != kNoNode) options_.growth->See(state);
   const bool ended = HasEnded(state, options_.operations, options_.readings);
@@ -299,15 +299,15 @@ Probe OperatorSystem::ProbeState(const State& state, Visit& visit) {
     if (!state.processes[process].running) continue;
     const sim::World fresh = Stopped(state, process, options_.digest);
     for (size_t work = 0; work < state.processes[process].work.size(); ++work) {
-      PassJudge judge(findings);
+      PassChecker checker(findings);
       NextVerdict conclusion;
-      judge.on_verdict = [&](Verdict verdict) { conclusion.Add(verdict); };
-      judge.on_write = [&](WriteSet) { conclusion.AddWrite(); };
-      judge.on_doubt = [&](const std::string& operation) {
+      checker.on_verdict = [&](Verdict verdict) { conclusion.Add(verdict); };
+      checker.on_write = [&](WriteSet) { conclusion.AddWrite(); };
+      checker.on_doubt = [&](const std::string& operation) {
         NoteDoubt(state, operation, visit.node());
       };
-      runner_.Run(fresh, {process, work}, true, nullptr, &judge);
-      probe.verdicts |= judge.verdicts();
+      runner_.Run(fresh, {process, work}, true, nullptr, &checker);
+      probe.verdicts |= checker.verdicts();
       probe.next.push_back(
           NumberOf({process, state.processes[process].work[work].resource, conclusion}));
     }

@@ -1,7 +1,7 @@
 // The operator as a system to explore: its controllers, the actors of its world, its registry of
 // durable writes, its properties and verdicts.
 //
-// Answers: docs/design.md.
+// See: docs/internals/design.md.
 
 #ifndef MODEL_SYSTEM_H_
 #define MODEL_SYSTEM_H_
@@ -23,8 +23,8 @@
 #include "model/growth.h"
 #include "model/passes/pass.h"
 #include "model/passes/windows.h"
+#include "model/properties/checker.h"
 #include "model/properties/compare.h"
-#include "model/properties/judge.h"
 #include "model/scenarios/goals.h"
 #include "sim/actors.h"
 #include "sim/world.h"
@@ -60,7 +60,7 @@ struct Observations {
   // Each that was ever drawn, once.
   std::vector<NextConclusion> conclusions;
   // By what a fresh process reads: the different ends of the runs that it records as unknown there.
-  std::map<sim::Hash128, std::vector<DoubtedEnd>> doubts;
+  std::map<base::Hash128, std::vector<DoubtedEnd>> doubts;
   Coverage coverage;
 };
 
@@ -92,14 +92,14 @@ class OperatorSystem {
   Key128 Key(const State& state);
   // For the comparison of states that have one key (engine/twins.h): what is stored, and how far
   // each time is that something is compared with.
-  uint64_t Likeness(const State& state) const;
+  uint64_t ExactFingerprint(const State& state) const;
   std::string Gist(const State& state, const Step& step);
   std::string PropertyName(uint32_t property) const;
   bool IsSampled(uint32_t property) const;
   // What the key is made of: for a replay that says how a state differs from the recorded one.
   PartDigests Parts(const State& state) const;
-  bool IsRenamed(const State& first, const State& twin) const;
-  std::string Contrast(const State& first, const State& twin) const;
+  bool IsRenamed(const State& first, const State& merged_state) const;
+  std::string Contrast(const State& first, const State& merged_state) const;
   void Steps(const State& state, std::vector<Step>& steps);
   std::string Label(const State& state, const Step& step);
   // Who takes the step, for people: "manager", "executor", "person"; and of which resource a pass

@@ -87,17 +87,19 @@ void Append(const std::vector<typename Messages::value_type>& from, Messages* in
 std::string ChoiceInWords(const Choice& choice) {
   const std::string what = absl::StrCat("\"", choice.label, "\"");
   const std::pair<absl::string_view, std::string> kWords[] = {
-      {FateName(Fate::kConflict), absl::StrCat(what, " meets a conflict")},
-      {FateName(Fate::kFails), absl::StrCat(what, " is lost on its way")},
-      {FateName(Fate::kLostStored),
+      {WriteFaultName(WriteFault::kConflict), absl::StrCat(what, " meets a conflict")},
+      {WriteFaultName(WriteFault::kFails), absl::StrCat(what, " is lost on its way")},
+      {WriteFaultName(WriteFault::kLostStored),
        absl::StrCat("the answer to ", what, " is lost, though it was stored")},
-      {FateName(Fate::kRefused), absl::StrCat(what, " is refused")},
-      {FateName(Fate::kBroke),
+      {WriteFaultName(WriteFault::kRefused), absl::StrCat(what, " is refused")},
+      {WriteFaultName(WriteFault::kBroke),
        absl::StrCat(what, " is answered with an error, though it was stored")},
-      {FateName(Fate::kLate),
+      {WriteFaultName(WriteFault::kLate),
        absl::StrCat("the answer to ", what, " is lost, and it may be stored later")},
-      {FateName(Fate::kForbidden), absl::StrCat(what, " is refused, and will be each time")},
-      {FateName(Fate::kShed), absl::StrCat(what, " is refused, as is every write from now on")},
+      {WriteFaultName(WriteFault::kForbidden),
+       absl::StrCat(what, " is refused, and will be each time")},
+      {WriteFaultName(WriteFault::kShed),
+       absl::StrCat(what, " is refused, as is every write from now on")},
   };
   for (const auto& [meaning, words] : kWords) {
     if (choice.meaning == meaning) return words;
@@ -106,7 +108,7 @@ std::string ChoiceInWords(const Choice& choice) {
 }
 
 // "the process stops right after it creates the Job", from "stop after job-created job/a".
-std::string CutInWords(const std::string& label, const std::vector<Event>& events) {
+std::string DescribeCrashPoint(const std::string& label, const std::vector<Event>& events) {
   absl::string_view rest = label;
   const bool after = absl::ConsumePrefix(&rest, "stop after ");
   if (!after && !absl::ConsumePrefix(&rest, "stop before ")) return label;
@@ -129,7 +131,8 @@ std::vector<std::string> FaultsOf(const PathEntry& entry, const std::vector<Even
   std::vector<std::string> faults;
   if (step_is_fault) faults.push_back(entry.step);
   for (const Choice& choice : entry.choices) faults.push_back(ChoiceInWords(choice));
-  if (entry.cut.ordinal != 0) faults.push_back(CutInWords(entry.cut.label, events));
+  if (entry.crash_point.ordinal != 0)
+    faults.push_back(DescribeCrashPoint(entry.crash_point.label, events));
   return faults;
 }
 
@@ -153,8 +156,8 @@ Timeline TimelineOf(const Replayed<sim::World>& replayed) {
     told->set_about(step.about);
     told->set_at_ms(now - began);
     Append(step.events, told->mutable_events());
-    const uint32_t in_words =
-        static_cast<uint32_t>(step.entry.choices.size()) + (step.entry.cut.ordinal != 0 ? 1 : 0);
+    const uint32_t in_words = static_cast<uint32_t>(step.entry.choices.size()) +
+                              (step.entry.crash_point.ordinal != 0 ? 1 : 0);
     for (std::string& fault : FaultsOf(step.entry, step.events, step.faults > faults + in_words)) {
       told->add_faults(std::move(fault));
     }

@@ -17,7 +17,7 @@
 #include "lifecycle/api/schema.pb.h"
 #include "model/check.h"
 #include "model/scenarios/scenario.h"
-#include "sim/cluster/interner.h"
+#include "sim/apiserver/interner.h"
 #include "sim/lease_watch.h"
 
 namespace model {
@@ -645,7 +645,7 @@ class VerdictsSaid final : public PassObserver {
 
 // A Job of the real builder, which matches its claim.
 TEST(VerdictOfARunTest, AJobThatWasReadBackAndMatchesIsRecorded) {
-  const auto scenario = LoadScenario("scenarios/migration-always.textproto");
+  const auto scenario = LoadScenario("scenarios/migration/migration-always.textproto");
   ASSERT_TRUE(scenario.ok()) << scenario.status();
   const auto bench = Workbench::Make(*scenario, {});
   ASSERT_TRUE(bench.ok()) << bench.status();

@@ -9,9 +9,9 @@
 #include "lifecycle/api/names.h"
 #include "lifecycle/api/schema.pb.h"
 #include "model/check.h"
-#include "model/properties/judge.h"
+#include "model/properties/checker.h"
 #include "model/scenarios/scenario.h"
-#include "sim/cluster/interner.h"
+#include "sim/apiserver/interner.h"
 
 namespace model {
 namespace {

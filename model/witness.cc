@@ -25,7 +25,7 @@ LoadedScenario Asking(const LoadedScenario& scenario, const std::vector<std::str
 
 struct Leg {
   std::optional<Path> path;
-  Ended ended = Ended::kClosed;
+  Ended ended = Ended::kExhaustive;
 };
 
 // The shortest way from a state to a goal. Most is reached with few faults. Each time the last
@@ -41,7 +41,7 @@ Leg ShortestWay(OperatorSystem& system, const sim::World& from, uint32_t goal,
     const Exploration exploration = explorer.Explore();
     const GoalRecord& record = exploration.goals[goal];
     if (record.first) return {explorer.PathTo(*record.first), exploration.ended};
-    if (faults == last || exploration.ended != Ended::kLastLayer) return {{}, exploration.ended};
+    if (faults == last || exploration.ended != Ended::kFaultBound) return {{}, exploration.ended};
   }
 }
 

@@ -21,8 +21,8 @@ namespace model {
 struct Witness {
   // With the fewest faults, and among those the fewest steps; nullopt: a goal was not reached.
   std::optional<Schedule> schedule;
-  size_t reached = 0;            // How many of the goals were.
-  Ended ended = Ended::kClosed;  // Why the search for it ended.
+  size_t reached = 0;                // How many of the goals were.
+  Ended ended = Ended::kExhaustive;  // Why the search for it ended.
 };
 
 // Looks for one run that reaches the goals, which a scenario names under `reaches`, in this order:
@@ -39,7 +39,7 @@ struct DoubtedHistory {
 };
 struct EarnedDoubt {
   std::vector<DoubtedHistory> histories;  // Two, or none: the scenario has no such pair.
-  Ended ended = Ended::kClosed;           // Why the search for them ended.
+  Ended ended = Ended::kExhaustive;       // Why the search for them ended.
 };
 
 // Looks for two histories of the scenario that lead to the same view, in which a run is recorded as

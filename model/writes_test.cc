@@ -362,7 +362,7 @@ TEST_F(WritesTest, AClaimThatGoesBecauseItsResourceDoes) {
 TEST_F(WritesTest, DecisionsAndWhatIsMadeOfThem) {
   PtahMigrationRunAcknowledgment judged;
   SetTrue(condition::kConsumed, *judged.mutable_status()->mutable_conditions());
-  EXPECT_EQ(Status(PtahMigrationRunAcknowledgment(), judged), "acknowledgment-judged");
+  EXPECT_EQ(Status(PtahMigrationRunAcknowledgment(), judged), "acknowledgment-evaluated");
   PtahSchemaApproval spent;
   SetTrue(condition::kConsumed, *spent.mutable_status()->mutable_conditions());
   EXPECT_EQ(Status(PtahSchemaApproval(), spent), "approval-spent");

@@ -116,13 +116,13 @@ void AddLeading(const model::Timeline& timeline, int before, std::vector<PlaceRe
 
 // The writes of a round, what throws something away first: it is what is done again and again. Of a
 // run that stands still, what was done last.
-std::vector<PlaceReport> PlacesInCircle(const model::Timeline& timeline) {
+std::vector<PlaceReport> PlacesInCycle(const model::Timeline& timeline) {
   constexpr size_t kPlacesMax = 3;
   constexpr absl::string_view kThrowsAway[] = {"claim-discarded", "reading-retried",
                                                "mark-withdrawn", "migration-plan-dropped"};
   std::vector<PlaceReport> away, others;
   std::set<std::string> sources;
-  for (const TimelineStep& step : timeline.circle().round()) {
+  for (const TimelineStep& step : timeline.cycle().round()) {
     for (const Event& event : step.events()) {
       if (!IsTelling(event) || !sources.insert(event.source()).second) continue;
       const bool throws_away =
@@ -333,7 +333,7 @@ std::vector<PlaceReport> WhereBroken(const model::Timeline& timeline, const std:
     AddLeading(timeline, at, places);
     return places;
   }
-  return PlacesInCircle(timeline);
+  return PlacesInCycle(timeline);
 }
 
 void GatherCauses(const Promises& promises, GateReport& report) {

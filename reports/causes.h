@@ -19,7 +19,7 @@ namespace reports {
 // What each property promises, by its name: the first sentence under its heading.
 using Promises = std::map<std::string, std::string>;
 
-// Reads docs/properties.md.
+// Reads docs/gate/properties.md.
 Promises PromisesOf(absl::string_view document);
 
 // Gathers the causes of all violations of `report`, the plainest first, and takes the timelines and

@@ -1,9 +1,10 @@
 // Coverage: which rules and which durable writes the passes of each family reached, and which of
 // those that have to be reached were not.
 //
-// What no pass can reach is exempted by name, with its reason, in a table of docs/decisions.md.
+// What no pass can reach is exempted by name, with its reason, in a table of
+// docs/internals/decisions.md.
 //
-// Answers: docs/passes.md and 04, every rule and write.
+// See: docs/lifecycle/passes.md and 04, every rule and write.
 
 #ifndef REPORTS_COVERAGE_H_
 #define REPORTS_COVERAGE_H_
@@ -18,7 +19,7 @@
 
 namespace reports {
 
-// The section of docs/decisions.md that holds the exemptions.
+// The section of docs/internals/decisions.md that holds the exemptions.
 inline constexpr char kExemptionsHeading[] = "## What no pass reaches";
 
 // Why a rule or a write is not reached, by name and family ("schema", "migration").

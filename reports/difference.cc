@@ -12,7 +12,7 @@ using model::Event;
 using Events = google::protobuf::RepeatedPtrField<Event>;
 
 bool Same(const Event& a, const Event& b) {
-  return a.kind() == b.kind() && a.text() == b.text() && a.answer() == b.answer() &&
+  return a.kind() == b.kind() && a.text() == b.text() && a.response() == b.response() &&
          std::equal(a.writes().begin(), a.writes().end(), b.writes().begin(), b.writes().end()) &&
          std::equal(a.changes().begin(), a.changes().end(), b.changes().begin(), b.changes().end());
 }

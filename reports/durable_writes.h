@@ -1,9 +1,9 @@
 // The page about durable writes: for each write what a stop on either side of it leaves, and what
 // the next pass makes of that.
 //
-// Sentences are written by hand in docs/durable-writes.textproto. What they say of the next pass is
-// held to the exploration: to stops where nothing else went wrong, or as little as possible, and to
-// passes over the very resource that was being worked on.
+// Sentences are written by hand in docs/gate/durable-writes.textproto. What they say of the next
+// pass is held to the exploration: to stops where nothing else went wrong, or as little as
+// possible, and to passes over the very resource that was being worked on.
 
 #ifndef REPORTS_DURABLE_WRITES_H_
 #define REPORTS_DURABLE_WRITES_H_
@@ -18,7 +18,7 @@
 
 namespace reports {
 
-// Reads docs/durable-writes.textproto. Errors: InvalidArgument, one line with the file's line.
+// Reads docs/gate/durable-writes.textproto. Errors: InvalidArgument, one line with the file's line.
 absl::StatusOr<WritesPage> WritesPageOf(absl::string_view text);
 
 // A line for each sentence that does not hold, or leaves out what was seen; with the row and the

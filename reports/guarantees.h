@@ -6,7 +6,7 @@
 // same promise rests on there; one that is not there or that failed proves nothing, and one that
 // was not run since the tree changed is marked so.
 //
-// Answers: docs/properties.md.
+// See: docs/gate/properties.md.
 
 #ifndef REPORTS_GUARANTEES_H_
 #define REPORTS_GUARANTEES_H_

@@ -94,11 +94,11 @@ Outcome OutcomeOf(const GateReport& report) {
   outcome.set_command("stopgap gate");
   outcome.set_verdict(report.verdict());
   outcome.set_headline(HeadlineOf(report));
-  uint64_t stops = 0, fates = 0, states = 0;
+  uint64_t stops = 0, write_faults = 0, states = 0;
   for (const ScenarioReport& scenario : report.scenarios()) {
     AddScenario(scenario, report, outcome);
     stops += scenario.stops();
-    fates += scenario.fates();
+    write_faults += scenario.write_faults();
     states += scenario.states();
   }
   for (const std::string& part : report.missing_parts()) {
@@ -108,7 +108,7 @@ Outcome OutcomeOf(const GateReport& report) {
   }
   AddFigure("scenarios", static_cast<uint64_t>(report.scenarios_size()), outcome);
   AddFigure("stops tried", stops, outcome);
-  AddFigure("answers harmed", fates, outcome);
+  AddFigure("answers harmed", write_faults, outcome);
   AddFigure("states", states, outcome);
   if (report.has_canary()) {
     const CanaryReport& canary = report.canary();

@@ -3,7 +3,7 @@
 // A property of kind test has no premise in an exploration. It is proved by tests of this tree,
 // which have to be there.
 //
-// Answers: docs/properties.md.
+// See: docs/gate/properties.md.
 
 #ifndef REPORTS_PROPERTIES_H_
 #define REPORTS_PROPERTIES_H_

@@ -94,7 +94,7 @@ TEST(CausesTest, PromisesAreFirstSentencesWithoutMarks) {
 }
 
 TEST(CausesTest, EveryPropertyHasItsPromise) {
-  std::ifstream file("docs/properties.md");
+  std::ifstream file("docs/gate/properties.md");
   const std::string text{std::istreambuf_iterator<char>(file), std::istreambuf_iterator<char>()};
   const Promises promises = PromisesOf(text);
   for (uint32_t number = 0; number < model::kPropertyCount; ++number) {
@@ -115,7 +115,7 @@ TEST(CausesTest, OnesThatPartFromTheLastGoodBuildAtOneRuleAreJoined) {
   GatherCauses({}, report);
   ASSERT_EQ(report.causes_size(), 2);
   for (CauseReport& cause : *report.mutable_causes()) {
-    cause.mutable_last_good()->mutable_both()->set_what("judge-the-job");
+    cause.mutable_last_good()->mutable_both()->set_what("evaluate-the-job");
   }
   JoinCauses(report);
   ASSERT_EQ(report.causes_size(), 1);
@@ -219,7 +219,7 @@ TEST(WritesPageTest, SaysWhatGotWorse) {
 }
 
 TEST(WritesPageTest, EveryWriteHasItsRowInWhatIsPublished) {
-  std::ifstream file("docs/durable-writes.textproto");
+  std::ifstream file("docs/gate/durable-writes.textproto");
   const std::string text{std::istreambuf_iterator<char>(file), std::istreambuf_iterator<char>()};
   const auto page = WritesPageOf(text);
   ASSERT_TRUE(page.ok()) << page.status();
@@ -351,10 +351,10 @@ std::string VerdictOf(model::Ended ended, bool violated, bool unreached) {
 }
 
 TEST(SummarizeTest, ALimitThatCameBeforeAGoalClaimsNothing) {
-  EXPECT_EQ(VerdictOf(model::Ended::kClosed, false, false), kReadable);
-  EXPECT_EQ(VerdictOf(model::Ended::kLastLayer, false, false), kReadable);
-  EXPECT_EQ(VerdictOf(model::Ended::kClosed, false, true), kUnreadable);
-  EXPECT_EQ(VerdictOf(model::Ended::kLastLayer, false, true), kUnreadable);
+  EXPECT_EQ(VerdictOf(model::Ended::kExhaustive, false, false), kReadable);
+  EXPECT_EQ(VerdictOf(model::Ended::kFaultBound, false, false), kReadable);
+  EXPECT_EQ(VerdictOf(model::Ended::kExhaustive, false, true), kUnreadable);
+  EXPECT_EQ(VerdictOf(model::Ended::kFaultBound, false, true), kUnreadable);
   for (const model::Ended limit :
        {model::Ended::kStates, model::Ended::kMemory, model::Ended::kInterrupted}) {
     EXPECT_EQ(VerdictOf(limit, false, false), kUndecided);
@@ -420,7 +420,7 @@ TEST(CoverageTest, WhatNoRuleIsAndWhatTheFamilyHasNotAreProblems) {
   rule->set_name("adopt-the-jobs");
   rule->set_family("schema");
   RuleReport* other = report.mutable_scenarios(0)->add_rules();
-  other->set_name("answer-acknowledgments");
+  other->set_name("process-acknowledgments");
   other->set_family("schema");
   // Code does not name its durable writes.
   RuleReport* write = report.mutable_scenarios(0)->add_rules();
@@ -431,7 +431,7 @@ TEST(CoverageTest, WhatNoRuleIsAndWhatTheFamilyHasNotAreProblems) {
   EXPECT_EQ(coverage.problems(2), "mark-withdrawn was followed by a schema, which has none");
   EXPECT_EQ(coverage.problems(0), "adopt-the-jobs was followed by a schema, which has none");
   EXPECT_EQ(coverage.problems(1),
-            "answer-acknowledgments was followed by a schema, which has none");
+            "process-acknowledgments was followed by a schema, which has none");
 }
 
 TEST(ExemptionsTest, AreTheRowsOfTheirSectionAlone) {

@@ -1,7 +1,7 @@
 // The table of durable safety state: which record each family keeps, read off the API types, and
 // whether the passes of the run wrote the records that their family has, and no others.
 //
-// Answers: docs/objects.md#which-family-keeps-which-record.
+// See: docs/lifecycle/objects.md#which-family-keeps-which-record.
 
 #ifndef REPORTS_SAFETY_STATE_H_
 #define REPORTS_SAFETY_STATE_H_

@@ -106,9 +106,9 @@ const char* VerdictOf(const model::CheckResult& result) {
 
 std::string CoverageText(const model::CheckResult& result) {
   switch (result.ended) {
-    case model::Ended::kClosed:
+    case model::Ended::kExhaustive:
       return "any number of faults";
-    case model::Ended::kLastLayer:
+    case model::Ended::kFaultBound:
       return absl::StrCat("up to ", result.faults_max.value_or(0),
                           result.faults_max == 1 ? " fault" : " faults");
     case model::Ended::kStates:
@@ -133,8 +133,8 @@ ScenarioReport Summarize(const model::CheckResult& result) {
   report.set_verdict(VerdictOf(result));
   report.set_covers(CoverageText(result));
   report.set_durable_writes(CountOfWrites(result));
-  report.set_stops(result.statistics.cuts);
-  report.set_fates(result.statistics.fates);
+  report.set_stops(result.statistics.crash_points);
+  report.set_write_faults(result.statistics.write_faults);
   report.set_states(result.statistics.states);
   report.set_edges(result.statistics.edges);
   report.set_passes(result.statistics.passes);
@@ -159,7 +159,7 @@ ScenarioReport Summarize(const model::CheckResult& result) {
   }
   AddWindows(result, report);
   AddCounted(result.verdicts, *report.mutable_verdicts());
-  report.set_twins(result.twins);
+  report.set_merge_checks(result.merge_checks);
   report.set_grows(result.grows);
   AddRules(result, report);
   AddRecords(result, report);

@@ -199,17 +199,17 @@ std::string TerminalCauses(const GateReport& report, const std::string& program)
 }
 
 std::string TerminalSummary(const GateReport& report) {
-  uint64_t stops = 0, states = 0, passes = 0, fates = 0;
+  uint64_t stops = 0, states = 0, passes = 0, write_faults = 0;
   for (const ScenarioReport& scenario : report.scenarios()) {
     stops += scenario.stops();
     states += scenario.states();
     passes += scenario.passes();
-    fates += scenario.fates();
+    write_faults += scenario.write_faults();
   }
   std::string text =
       absl::StrCat("\n", report.scenarios_size(),
                    report.scenarios_size() == 1 ? " scenario: " : " scenarios: ", stops, " stops, ",
-                   fates, " other fates, ", states, " states, ", passes, " passes\n");
+                   write_faults, " other fates, ", states, " states, ", passes, " passes\n");
   int held = 0;
   for (const PropertyReport& property : report.properties())
     held += property.premises() > 0 ? 1 : 0;

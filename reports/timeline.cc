@@ -74,7 +74,8 @@ std::vector<std::string> DeedsOf(const google::protobuf::RepeatedPtrField<Event>
     std::string deed = event.does();
     if (event.writes().empty()) {
       // What is there already was to be there.
-      if (event.answer().empty() || absl::StrContains(event.answer(), "already exists")) continue;
+      if (event.response().empty() || absl::StrContains(event.response(), "already exists"))
+        continue;
       deed = absl::StrCat("gets no good answer to \"", event.text(), "\"");
     }
     std::vector<std::string>& deeds =
@@ -260,7 +261,7 @@ void AddEvents(const google::protobuf::RepeatedPtrField<Event>& events, const Br
                                                : absl::StrCat(absl::StrJoin(event.writes(), ", "),
                                                               ": ", event.does()));
       }
-      if (!event.answer().empty()) absl::StrAppend(&line, "  -> ", event.answer());
+      if (!event.response().empty()) absl::StrAppend(&line, "  -> ", event.response());
       if (!event.source().empty()) absl::StrAppend(&line, "  (", event.source(), ")");
       AddWrapped(line, indent, text);
       for (const std::string& change : event.changes()) AddWrapped(change, indent + 4, text);
@@ -372,9 +373,9 @@ std::string TimelineText(const Timeline& timeline) {
   int left_out = 0;
   const std::vector<Row> rows = RowsOf(timeline, timeline.steps(), 0, left_out);
   const int steps = timeline.steps_size();
-  const std::vector<Row> way = RowsOf(timeline, timeline.circle().way(), steps, left_out);
+  const std::vector<Row> way = RowsOf(timeline, timeline.cycle().way(), steps, left_out);
   const std::vector<Row> round =
-      RowsOf(timeline, timeline.circle().round(), steps + timeline.circle().way_size(), left_out);
+      RowsOf(timeline, timeline.cycle().round(), steps + timeline.cycle().way_size(), left_out);
   const Columns columns = ColumnsFor(timeline, rows);
   std::string text = RowText({{"step"},
                               {columns.time ? "time" : ""},
@@ -389,15 +390,15 @@ std::string TimelineText(const Timeline& timeline) {
                     " nothing: see --all)\n");
   }
   AddEnd(timeline, text);
-  if (timeline.circle().property().empty()) return text;
+  if (timeline.cycle().property().empty()) return text;
   absl::StrAppend(&text, "  ", kBroken,
                   "from here on nothing but this can happen without a fault (",
-                  timeline.circle().property(), "):\n");
+                  timeline.cycle().property(), "):\n");
   for (const Row& row : way) absl::StrAppend(&text, TextOf(row, columns));
   absl::StrAppend(&text, round.empty() ? "  nothing is due any more, and something is left to do\n"
                                        : "  and then round and round, for ever:\n");
   for (const Row& row : round) absl::StrAppend(&text, TextOf(row, columns));
-  for (const std::string& line : timeline.circle().leaves()) {
+  for (const std::string& line : timeline.cycle().leaves()) {
     absl::StrAppend(&text, "  each round leaves: ", line, "\n");
   }
   return text;

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
-#include "lifecycle/api/check.h"
+#include "base/check.h"
 #include "lifecycle/api/migration.pb.h"
 #include "lifecycle/api/names.h"
 #include "lifecycle/api/runner_contract.h"
@@ -46,8 +46,8 @@ api::Request CreateRequest(const std::string& user,
 
 }  // namespace
 
-api::Answer Create(const ApiServer& server, World& world, const std::string& user,
-                   std::shared_ptr<google::protobuf::Message> object) {
+api::Response Create(const ApiServer& server, World& world, const std::string& user,
+                     std::shared_ptr<google::protobuf::Message> object) {
   return server.Write(world, CreateRequest(SenderOf(world, user), std::move(object)));
 }
 
@@ -56,12 +56,12 @@ bool MayCreate(const ApiServer& server, const World& world, const std::string& u
   return server.Admit(world, CreateRequest(SenderOf(world, user), std::move(object))).ok();
 }
 
-void MustHold(const api::Answer& answer) {
-  STOPGAP_CHECK(answer.status.ok(), answer.status.message());
+void MustHold(const api::Response& response) {
+  STOPGAP_CHECK(response.status.ok(), response.status.message());
 }
 
-api::Answer Delete(const ApiServer& server, World& world, const std::string& user,
-                   const api::Key& key) {
+api::Response Delete(const ApiServer& server, World& world, const std::string& user,
+                     const api::Key& key) {
   api::Request request;
   request.verb = api::Verb::kDelete;
   request.key = key;
@@ -69,9 +69,9 @@ api::Answer Delete(const ApiServer& server, World& world, const std::string& use
   return server.Write(world, request);
 }
 
-api::Answer Update(const ApiServer& server, World& world, const std::string& user,
-                   std::shared_ptr<google::protobuf::Message> object,
-                   api::Subresource subresource) {
+api::Response Update(const ApiServer& server, World& world, const std::string& user,
+                     std::shared_ptr<google::protobuf::Message> object,
+                     api::Subresource subresource) {
   api::Request request;
   request.verb = api::Verb::kUpdate;
   request.key = api::KeyOf(*object);
@@ -83,7 +83,7 @@ api::Answer Update(const ApiServer& server, World& world, const std::string& use
   return server.Write(world, request);
 }
 
-api::Answer Remove(const ApiServer& server, World& world, const api::Key& key) {
+api::Response Remove(const ApiServer& server, World& world, const api::Key& key) {
   Admitted admitted;
   admitted.request.verb = api::Verb::kDelete;
   admitted.request.key = key;
@@ -91,8 +91,8 @@ api::Answer Remove(const ApiServer& server, World& world, const api::Key& key) {
   return server.Store(world, admitted);
 }
 
-api::Answer Restore(const ApiServer& server, World& world,
-                    std::shared_ptr<google::protobuf::Message> object) {
+api::Response Restore(const ApiServer& server, World& world,
+                      std::shared_ptr<google::protobuf::Message> object) {
   Admitted admitted;
   admitted.request.verb = api::Verb::kCreate;
   admitted.request.key = api::KeyOf(*object);
@@ -101,8 +101,8 @@ api::Answer Restore(const ApiServer& server, World& world,
   return server.Store(world, admitted);
 }
 
-api::Answer RestoreStatus(const ApiServer& server, World& world,
-                          std::shared_ptr<google::protobuf::Message> object) {
+api::Response RestoreStatus(const ApiServer& server, World& world,
+                            std::shared_ptr<google::protobuf::Message> object) {
   Admitted admitted;
   admitted.request.verb = api::Verb::kUpdate;
   admitted.request.subresource = api::Subresource::kStatus;

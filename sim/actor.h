@@ -17,11 +17,11 @@
 #include "absl/functional/function_ref.h"
 #include "absl/strings/string_view.h"
 #include "lifecycle/api/core.pb.h"
-#include "lifecycle/api/door.h"
+#include "lifecycle/api/env.h"
 #include "lifecycle/api/kind.h"
 #include "lifecycle/api/operation.pb.h"
 #include "sim/actors.h"
-#include "sim/cluster/api_server.h"
+#include "sim/apiserver/api_server.h"
 #include "sim/world.h"
 
 namespace sim {
@@ -38,7 +38,7 @@ inline constexpr char kRivalUser[] = "system:serviceaccount:other-system:rival";
 struct ActorContext {
   const ApiServer& server;
   const WorldRules& rules;
-  const std::vector<Alteration>* alterations = nullptr;  // Null: nobody may alter anything.
+  const std::vector<FieldMutation>* mutations = nullptr;  // Null: nobody may alter anything.
 };
 
 // A step of people's as it is taken.
@@ -85,27 +85,27 @@ void ForEachOfKind(const World& world, lifecycle::api::Kind kind,
 
 // Each sends one request and returns what it was answered. What kPersonUser would send is sent by
 // whoever acts (World.acting_user).
-lifecycle::api::Answer Create(const ApiServer& server, World& world, const std::string& user,
-                              std::shared_ptr<google::protobuf::Message> object);
-lifecycle::api::Answer Delete(const ApiServer& server, World& world, const std::string& user,
-                              const lifecycle::api::Key& key);
+lifecycle::api::Response Create(const ApiServer& server, World& world, const std::string& user,
+                                std::shared_ptr<google::protobuf::Message> object);
+lifecycle::api::Response Delete(const ApiServer& server, World& world, const std::string& user,
+                                const lifecycle::api::Key& key);
 // Whether such a create would be admitted as the world stands.
 bool MayCreate(const ApiServer& server, const World& world, const std::string& user,
                std::shared_ptr<google::protobuf::Message> object);
 // Of a request that was offered only where it would be admitted: ends the program otherwise.
-void MustHold(const lifecycle::api::Answer& answer);
+void MustHold(const lifecycle::api::Response& response);
 // Replaces the object's main part or status.
-lifecycle::api::Answer Update(const ApiServer& server, World& world, const std::string& user,
-                              std::shared_ptr<google::protobuf::Message> object,
-                              lifecycle::api::Subresource subresource);
+lifecycle::api::Response Update(const ApiServer& server, World& world, const std::string& user,
+                                std::shared_ptr<google::protobuf::Message> object,
+                                lifecycle::api::Subresource subresource);
 // Past admission, as a backup is restored: an object goes, comes back, or gets its status back.
-lifecycle::api::Answer Remove(const ApiServer& server, World& world,
-                              const lifecycle::api::Key& key);
-lifecycle::api::Answer Restore(const ApiServer& server, World& world,
-                               std::shared_ptr<google::protobuf::Message> object);
+lifecycle::api::Response Remove(const ApiServer& server, World& world,
+                                const lifecycle::api::Key& key);
+lifecycle::api::Response Restore(const ApiServer& server, World& world,
+                                 std::shared_ptr<google::protobuf::Message> object);
 
-lifecycle::api::Answer RestoreStatus(const ApiServer& server, World& world,
-                                     std::shared_ptr<google::protobuf::Message> object);
+lifecycle::api::Response RestoreStatus(const ApiServer& server, World& world,
+                                       std::shared_ptr<google::protobuf::Message> object);
 
 // True when the object with this UID is the controlling owner.
 bool ControlledBy(const lifecycle::api::ObjectMeta& meta, const std::string& uid);

@@ -113,8 +113,8 @@ void ActorWorld::UseMigration(const std::vector<TestFile>& files) {
 }
 
 void ActorWorld::Add(std::shared_ptr<google::protobuf::Message> object) {
-  const api::Answer answer = Create(server, world, "test", std::move(object));
-  ASSERT_TRUE(answer.status.ok()) << answer.status;
+  const api::Response response = Create(server, world, "test", std::move(object));
+  ASSERT_TRUE(response.status.ok()) << response.status;
 }
 
 void ActorWorld::AddJob(const TestJob& job) {

@@ -12,8 +12,8 @@
 #include "lifecycle/api/frame.pb.h"
 #include "sim/actor.h"
 #include "sim/actors.h"
-#include "sim/cluster/api_server.h"
-#include "sim/cluster/interner.h"
+#include "sim/apiserver/api_server.h"
+#include "sim/apiserver/interner.h"
 #include "sim/names.h"
 #include "sim/world.h"
 

@@ -3,16 +3,16 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "lifecycle/api/check.h"
+#include "base/check.h"
 #include "sim/actor.h"
-#include "sim/alterations.h"
-#include "sim/bans.h"
 #include "sim/clock.h"
+#include "sim/field_mutations.h"
 #include "sim/informers.h"
 #include "sim/job_controller.h"
 #include "sim/kubelet.h"
 #include "sim/node.h"
 #include "sim/people.h"
+#include "sim/rejections.h"
 #include "sim/rival.h"
 
 namespace sim {
@@ -31,7 +31,7 @@ void OfferDeliveries(const World& world, std::vector<WorldStep>& steps) {
                  .what = what,
                  .target = key,
                  .option = static_cast<int32_t>(at),
-                 .patient = true},
+                 .may_be_delayed = true},
                 absl::StrCat(what, " the write of ", api::ShortName(key), " in flight"));
     }
   }
@@ -56,12 +56,12 @@ void Deliver(const ApiServer& server, World& world, const WorldStep& step) {
 Actors::Actors(const ApiServer& server, WorldRules rules)
     : server_(server), rules_(std::move(rules)) {}
 
-void Actors::OfferAlterations(std::vector<Alteration> alterations) {
-  alterations_ = std::make_shared<const std::vector<Alteration>>(std::move(alterations));
+void Actors::OfferFieldMutations(std::vector<FieldMutation> mutations) {
+  mutations_ = std::make_shared<const std::vector<FieldMutation>>(std::move(mutations));
 }
 
 std::vector<WorldStep> Actors::Offer(const World& world) const {
-  const ActorContext context{server_, rules_, alterations_.get()};
+  const ActorContext context{server_, rules_, mutations_.get()};
   std::vector<WorldStep> steps;
   OfferJobSteps(context, world, steps);
   OfferPodSteps(context, world, steps);
@@ -81,7 +81,7 @@ bool Actors::AwaitsApproval(const World& world, const api::Key& resource) const 
 }
 
 void Actors::Take(World& world, const WorldStep& step) const {
-  const ActorContext context{server_, rules_, alterations_.get()};
+  const ActorContext context{server_, rules_, mutations_.get()};
   switch (step.kind) {
     case StepKind::kStartPod:
       return step.target.kind == api::Kind::kJob ? TakeJobStep(context, world, step)

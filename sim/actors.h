@@ -5,7 +5,7 @@
 // through the API server under the actor's own user name. Steps never end themselves: the caller
 // calls EndStep (world.h) afterwards, since it knows how exact the run is.
 //
-// Answers: docs/design.md.
+// See: docs/internals/design.md.
 
 #ifndef SIM_ACTORS_H_
 #define SIM_ACTORS_H_
@@ -17,7 +17,7 @@
 #include <vector>
 
 #include "lifecycle/api/kind.h"
-#include "sim/cluster/api_server.h"
+#include "sim/apiserver/api_server.h"
 #include "sim/world.h"
 
 namespace sim {
@@ -66,7 +66,7 @@ struct WorldStep {
   lifecycle::api::Key target{};  // The Job, Pod, resource, approval, Lease or request it is about.
   int32_t option = 0;            // See StepKind.
   int32_t cost = 0;              // 0: a quiet world does this. 1: a fault or a disturbance.
-  bool patient = false;          // The clock does not wait for it, although it costs nothing.
+  bool may_be_delayed = false;   // The clock does not wait for it, although it costs nothing.
   std::string user{};            // Of kPerson: who acts, where that is not kPersonUser.
   std::string label{};           // Stable text for schedules, such as "run pod/x to its end".
   friend bool operator==(const WorldStep&, const WorldStep&) = default;
@@ -97,7 +97,7 @@ struct WorldRules {
   bool piecewise_ttl = false;      // A Job whose TTL passed loses its Pods before it goes itself.
   bool piecewise_garbage = false;  // Garbage is collected one object at a time, in any order.
   bool slow_logs = false;          // A log may be out of reach, for a while or for good.
-  bool cut_logs = false;           // A log may lack its end.
+  bool truncated_logs = false;     // A log may lack its end.
   bool foreign_frames = false;     // A log may hold the frame of another operation.
   bool wrong_database = false;     // A mutating run may open the second database instead.
   bool protocol_mismatch = false;  // A runner may not speak the protocol it is told.
@@ -108,11 +108,11 @@ struct WorldRules {
   bool mislaid_containers = false;
   bool outages = false;  // No database or registry may answer when a run starts.
   // The clock does not wait for a pass that was left standing.
-  bool long_standstills = false;
+  bool long_pauses = false;
   friend bool operator==(const WorldRules&, const WorldRules&) = default;
 };
 
-struct Alteration;
+struct FieldMutation;
 
 class Actors {
  public:
@@ -120,8 +120,8 @@ class Actors {
   Actors(const ApiServer& server, WorldRules rules);
 
   // From now on people may make these changes, as often as World.person lets them
-  // (sim/alterations.h).
-  void OfferAlterations(std::vector<Alteration> alterations);
+  // (sim/field_mutations.h).
+  void OfferFieldMutations(std::vector<FieldMutation> mutations);
 
   // Every step that can happen next, in a fixed order: Jobs, Pods, garbage, people, rivals,
   // requests in flight, informers, the clock.
@@ -138,7 +138,7 @@ class Actors {
  private:
   const ApiServer& server_;
   WorldRules rules_;
-  std::shared_ptr<const std::vector<Alteration>> alterations_;
+  std::shared_ptr<const std::vector<FieldMutation>> mutations_;
 };
 
 // The next time the clock can move to: the earliest future time that anything in the world is

@@ -21,7 +21,7 @@ TestJob Second() {
   return job;
 }
 
-Hash128 KeyOf(const World& world) { return StateKey(world, {}); }
+base::Hash128 KeyOf(const World& world) { return StateKey(world, {}); }
 
 TEST(ActorsTest, AQuietWorldOffersNothing) {
   ActorWorld at;
@@ -91,7 +91,7 @@ TEST(ActorsTest, IndependentStepsCommute) {
 
   at.Take(steps[0]);
   at.Take(steps[1]);
-  const Hash128 one_way = KeyOf(at.world);
+  const base::Hash128 one_way = KeyOf(at.world);
   at.world = before;
   at.Take(steps[1]);
   at.Take(steps[0]);
@@ -103,7 +103,7 @@ TEST(ActorsTest, ACopyOfAWorldIsLeftAloneByWhatHappensToTheOther) {
   at.AddJob();
   at.Take(StepKind::kStartPod);
   const World before = at.world;
-  const Hash128 key = KeyOf(before);
+  const base::Hash128 key = KeyOf(before);
   at.Take(StepKind::kKillPod, "hard", 1);
   EXPECT_EQ(KeyOf(before), key);
   EXPECT_NE(KeyOf(at.world), key);

@@ -151,7 +151,7 @@ void OfferReleases(const ActorContext&, const World& world, std::vector<WorldSte
               {.kind = StepKind::kPerson,
                .what = act::kInstallCrds,
                .target = {api::Kind::kPtahSchema, "", field},
-               .patient = true},
+               .may_be_delayed = true},
               absl::StrCat(act::kInstallCrds, " that know ", field));
   }
   const int running = CountRunning(world);

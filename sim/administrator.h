@@ -10,10 +10,10 @@
 // The definitions of the operator's kinds are installed by hand, and may be older than the manager
 // (sim/old_crd.h).
 //
-// Answers: refuse-newer-state, old-epoch-authorizes-nothing, newer-state-is-untouched,
+// See: refuse-newer-state, old-epoch-authorizes-nothing, newer-state-is-untouched,
 // manager-identity-binds-nothing, changed-job-is-no-second-executor,
-// docs/objects.md#reading-and-writing, docs/objects.md#ptahrealm, docs/rotation.md,
-// docs/properties.md.
+// docs/lifecycle/objects.md#reading-and-writing, docs/lifecycle/objects.md#ptahrealm,
+// docs/lifecycle/rotation.md, docs/gate/properties.md.
 
 #ifndef SIM_ADMINISTRATOR_H_
 #define SIM_ADMINISTRATOR_H_

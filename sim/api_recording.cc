@@ -25,7 +25,7 @@ int Judge(const std::string& file) {
   if (!in.is_open() || in.bad()) return Refuse(file + " cannot be read");
   const auto writes = sim::ReadRecording(text);
   if (!writes.ok()) return Refuse(file + ", " + std::string(writes.status().message()));
-  const sim::RecordingVerdict verdict = sim::JudgeRecording(*writes);
+  const sim::RecordingVerdict verdict = sim::CheckRecording(*writes);
   const std::string judged =
       absl::StrCat(verdict.requests, " requests in ", verdict.sequences, " sequences: ");
   if (verdict.differing == 0) {

@@ -254,8 +254,8 @@ RC_GTEST_PROP(ApiServerModelTest, AnswersAndStoresWhatTheModelDoes, ()) {
         op.custom ? RequestFor<api::PtahSchema>(store, op) : RequestFor<api::ConfigMap>(store, op);
     const World before = store.world;
     const std::string expected = model.Do(op);
-    const api::Answer answer = store.Send(request);
-    RC_ASSERT(Said(answer.status) == expected);
+    const api::Response response = store.Send(request);
+    RC_ASSERT(Said(response.status) == expected);
     RC_ASSERT(ThingsOf(store.world) == model.things());
     // A refusal and a write that changes nothing leave the world as it was, versions included.
     const bool moved = !(MemoryDigest(store.world, {}) == MemoryDigest(before, {})) ||
@@ -266,7 +266,7 @@ RC_GTEST_PROP(ApiServerModelTest, AnswersAndStoresWhatTheModelDoes, ()) {
     if (model.changed() && entry != nullptr) {
       RC_ASSERT(seen[request.key].insert(entry->version).second);
     }
-    RC_ASSERT(answer.status.ok() == (answer.stored.object != nullptr));
+    RC_ASSERT(response.status.ok() == (response.stored.object != nullptr));
   }
 }
 

@@ -1,7 +1,7 @@
-// Each rule of docs/api-server.md is a test of its name; where it is silent, a real server is
-// followed.
+// Each rule of docs/internals/api-server.md is a test of its name; where it is silent, a real
+// server is followed.
 
-#include "sim/cluster/api_server.h"
+#include "sim/apiserver/api_server.h"
 
 #include <gtest/gtest.h>
 
@@ -62,9 +62,9 @@ TEST(VersionsTest, UpdateWithAnotherVersionIsConflictAndChangesNothing) {
   api::Request request = store.UpdateRequest(schema);
   request.version += 1;
   const World before = store.world;
-  const api::Answer answer = store.Send(request);
-  EXPECT_EQ(Said(answer.status), "409 Conflict");
-  EXPECT_EQ(answer.status.message(),
+  const api::Response response = store.Send(request);
+  EXPECT_EQ(Said(response.status), "409 Conflict");
+  EXPECT_EQ(response.status.message(),
             "Operation cannot be fulfilled on ptahschemas.operator.ptah.run \"a\": the object has "
             "been modified; please apply your changes to the latest version and try again");
   EXPECT_EQ(StateKey(store.world, {}), StateKey(before, {}));
@@ -118,13 +118,13 @@ TEST(VersionsTest, AListIsOneSnapshotInOrderWithAVersionEach) {
   api::ConfigMap elsewhere = Named<api::ConfigMap>("c");
   elsewhere.mutable_metadata()->set_namespace_("other");
   store.Create(elsewhere);
-  const api::Answer here =
+  const api::Response here =
       store.server.List(store.world, {.kind = api::Kind::kConfigMap, .namespace_ = "ns"});
   ASSERT_EQ(here.list.size(), 2u);
   EXPECT_EQ(api::MetaOf(*here.list[0].object).name(), "a");
   EXPECT_EQ(api::MetaOf(*here.list[1].object).name(), "b");
   EXPECT_EQ(here.list[0].version, store.VersionOf<api::ConfigMap>("a"));
-  const api::Answer everywhere =
+  const api::Response everywhere =
       store.server.List(store.world, {.kind = api::Kind::kConfigMap, .namespace_ = ""});
   EXPECT_EQ(everywhere.list.size(), 3u);
 }
@@ -133,9 +133,9 @@ TEST(VersionsTest, AWriteThatChangesNothingGivesNoNewVersion) {
   TestStore store;
   const api::PtahSchema schema = store.Create(Named<api::PtahSchema>("a"));
   const api::Version before = store.VersionOf<api::PtahSchema>("a");
-  const api::Answer answer = store.Send(store.UpdateRequest(schema));
-  EXPECT_EQ(Said(answer.status), "OK");
-  EXPECT_EQ(answer.stored.version, before);
+  const api::Response response = store.Send(store.UpdateRequest(schema));
+  EXPECT_EQ(Said(response.status), "OK");
+  EXPECT_EQ(response.stored.version, before);
   EXPECT_EQ(store.VersionOf<api::PtahSchema>("a"), before);
 }
 
@@ -317,9 +317,9 @@ TEST(DeletionTest, TheWriteThatRemovesTheLastFinalizerDeletesAndStillReturnsTheO
   schema = store.Patch(schema);
   ASSERT_NE(store.Get<api::PtahSchema>("a"), nullptr);
   schema.mutable_metadata()->clear_finalizers();
-  const api::Answer answer = store.Send(store.PatchRequest(schema));
-  EXPECT_EQ(Said(answer.status), "OK");
-  EXPECT_EQ(api::MetaOf(*answer.stored.object).name(), "a");
+  const api::Response response = store.Send(store.PatchRequest(schema));
+  EXPECT_EQ(Said(response.status), "OK");
+  EXPECT_EQ(api::MetaOf(*response.stored.object).name(), "a");
   EXPECT_EQ(store.Get<api::PtahSchema>("a"), nullptr);
 }
 
@@ -546,14 +546,14 @@ TEST(IdentityTest, TheBodyMustBeAboutTheObjectThatTheRequestNames) {
 TEST(ErrorsTest, AreWordedAsByARealServer) {
   TestStore store;
   store.Create(SomeJob());
-  const api::Answer again = store.Send(TestStore::CreateRequest(SomeJob()));
+  const api::Response again = store.Send(TestStore::CreateRequest(SomeJob()));
   EXPECT_EQ(Said(again.status), "409 AlreadyExists");
   EXPECT_EQ(again.status.message(), "jobs.batch \"j\" already exists");
-  const api::Answer missing =
+  const api::Response missing =
       store.server.Read(store.world, {.key = api::KeyOf(Named<api::PtahMigration>("m"))});
   EXPECT_EQ(Said(missing.status), "404 NotFound");
   EXPECT_EQ(missing.status.message(), "ptahmigrations.operator.ptah.run \"m\" not found");
-  const api::Answer gone = store.Send(TestStore::DeleteRequest<api::Pod>("p"));
+  const api::Response gone = store.Send(TestStore::DeleteRequest<api::Pod>("p"));
   EXPECT_EQ(gone.status.message(), "pods \"p\" not found");
 }
 
@@ -594,28 +594,28 @@ TEST(PatchTest, FieldsThatItDoesNotNameAreLeftAsTheyAre) {
 // Does what a test says, and notes what it was asked.
 class FakeWebhook final : public api::Admission {
  public:
-  api::AdmissionAnswer Review(const api::AdmissionRequest& request,
-                              const api::DirectReader& reader) const override {
+  api::AdmissionResponse Review(const api::AdmissionRequest& request,
+                                const api::DirectReader& reader) const override {
     ++asked;
     last = request;
     read = reader.Read(request.key).object;
-    api::AdmissionAnswer answer;
-    answer.status = refusal;
+    api::AdmissionResponse response;
+    response.status = refusal;
     if (stamp && request.after != nullptr) {
       auto changed =
           std::make_shared<api::ConfigMap>(static_cast<const api::ConfigMap&>(*request.after));
       if ((*changed->mutable_data())["stamp"] != "yes") {
         (*changed->mutable_data())["stamp"] = "yes";
-        answer.mutated = changed;
+        response.mutated = changed;
       }
     }
     if (spoil && request.after != nullptr) {
       auto changed =
           std::make_shared<api::ConfigMap>(static_cast<const api::ConfigMap&>(*request.after));
       changed->mutable_metadata()->add_owner_references();
-      answer.mutated = changed;
+      response.mutated = changed;
     }
-    return answer;
+    return response;
   }
 
   absl::Status refusal;
@@ -631,9 +631,9 @@ TEST(AdmissionTest, ARefusalLeavesNothingBehind) {
   webhook.refusal = absl::PermissionDeniedError("not now");
   TestStore store({&webhook});
   const World before = store.world;
-  const api::Answer answer = store.Send(TestStore::CreateRequest(SomeConfig()));
-  EXPECT_EQ(Said(answer.status), "403 Forbidden");
-  EXPECT_TRUE(absl::StrContains(answer.status.message(), "denied the request: not now"));
+  const api::Response response = store.Send(TestStore::CreateRequest(SomeConfig()));
+  EXPECT_EQ(Said(response.status), "403 Forbidden");
+  EXPECT_TRUE(absl::StrContains(response.status.message(), "denied the request: not now"));
   EXPECT_EQ(StateKey(store.world, {}), StateKey(before, {}));
 }
 
@@ -760,8 +760,8 @@ TEST(TwoMomentsTest, ACreateAdmittedBeforeAnotherWriteIsStoredAfterIt) {
   EXPECT_FALSE(store.server.Admit(store.world, TestStore::CreateRequest(SomeJob())).ok());
   // ...and it is stored all the same, because nobody asks again.
   store.world.now_ms += 5;
-  const api::Answer answer = store.server.Store(store.world, *admitted);
-  EXPECT_EQ(Said(answer.status), "OK");
+  const api::Response response = store.server.Store(store.world, *admitted);
+  EXPECT_EQ(Said(response.status), "OK");
   ASSERT_NE(store.Get<api::Job>("j"), nullptr);
   EXPECT_EQ(store.Get<api::Job>("j")->metadata().creation_timestamp_ms(), store.world.now_ms);
 }
@@ -882,20 +882,20 @@ TEST(PodsTest, AreMadePendingAndTheirSpecStays) {
 TEST(LogsTest, AreServedByTheContainerAndMayBeMissingOrGone) {
   TestStore store;
   store.Create(Named<api::ServiceAccount>(api::kDefaultServiceAccount));
-  const api::LogQuestion question{.namespace_ = "ns", .pod = "p", .container = "ptah"};
-  EXPECT_EQ(Said(store.server.Log(store.world, question).status), "404 NotFound");
+  const api::LogCall call{.namespace_ = "ns", .pod = "p", .container = "ptah"};
+  EXPECT_EQ(Said(store.server.Log(store.world, call).status), "404 NotFound");
   api::Pod pod = Named<api::Pod>("p");
   pod.mutable_spec()->add_containers()->set_name("ptah");
   pod = store.Create(pod);
-  EXPECT_EQ(Said(store.server.Log(store.world, question).status), "400 BadRequest");
+  EXPECT_EQ(Said(store.server.Log(store.world, call).status), "400 BadRequest");
   store.world.logs.Edit(pod.metadata().uid()).text = std::make_shared<std::string>("hello");
-  EXPECT_EQ(store.server.Log(store.world, question).bytes, "hello");
+  EXPECT_EQ(store.server.Log(store.world, call).bytes, "hello");
   EXPECT_EQ(
       Said(store.server.Log(store.world, {.namespace_ = "ns", .pod = "p", .container = "other"})
                .status),
       "400 BadRequest");
   store.world.logs.Edit(pod.metadata().uid()).lost = true;
-  EXPECT_EQ(Said(store.server.Log(store.world, question).status), "404 NotFound");
+  EXPECT_EQ(Said(store.server.Log(store.world, call).status), "404 NotFound");
 }
 
 // ---- Leases ----

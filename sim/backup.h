@@ -8,7 +8,7 @@
 #include <memory>
 #include <utility>
 
-#include "lifecycle/api/check.h"
+#include "base/check.h"
 #include "lifecycle/api/meta.pb.h"
 #include "sim/actor.h"
 
@@ -29,9 +29,9 @@ lifecycle::api::MessagePtr BringBack(const ApiServer& server, World& world,
   Remove(server, world, key);
   object->mutable_metadata()->clear_uid();
   object->mutable_metadata()->clear_generation();
-  const lifecycle::api::Answer answer = Restore(server, world, std::move(object));
-  STOPGAP_CHECK(answer.status.ok(), answer.status.message());
-  return answer.stored.object;
+  const lifecycle::api::Response response = Restore(server, world, std::move(object));
+  STOPGAP_CHECK(response.status.ok(), response.status.message());
+  return response.stored.object;
 }
 
 }  // namespace sim

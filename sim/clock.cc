@@ -4,7 +4,7 @@
 #include <optional>
 #include <string>
 
-#include "lifecycle/api/check.h"
+#include "base/check.h"
 #include "lifecycle/api/operation.pb.h"
 #include "lifecycle/api/timing.h"
 #include "sim/job_controller.h"
@@ -180,7 +180,7 @@ bool SomethingIsDue(const ActorContext& context, const World& world) {
   for (const Process& process : world.processes) {
     if (!process.running) continue;
     for (const Work& work : process.work) {
-      if (work.paused != nullptr && context.rules.long_standstills) continue;
+      if (work.paused != nullptr && context.rules.long_pauses) continue;
       if (IsDue(world, process, work)) return true;
     }
   }
@@ -209,7 +209,7 @@ bool IsDue(const World& world, const Process& process, const Work& work) {
 void OfferClock(const ActorContext& context, const World& world, std::vector<WorldStep>& steps) {
   const bool busy = SomethingIsDue(context, world) ||
                     std::any_of(steps.begin(), steps.end(), [](const WorldStep& step) {
-                      return step.cost == 0 && !step.patient;
+                      return step.cost == 0 && !step.may_be_delayed;
                     });
   if (busy && !context.rules.late_clock) return;
   if (!NextClockTarget(world).has_value()) return;

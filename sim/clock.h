@@ -4,9 +4,9 @@
 // the windows in which a Pod or a frame may still show), the requeues and timers of running
 // processes, and what a rival waits for. A poll that read what it read last is no target: nothing
 // it reads has changed, so it would read the same again
-// (docs/design.md#a-requeue-is-a-lower-bound).
+// (docs/internals/design.md#a-requeue-is-a-lower-bound).
 //
-// Answers: docs/objects.md#constants, docs/design.md.
+// See: docs/lifecycle/objects.md#constants, docs/internals/design.md.
 
 #ifndef SIM_CLOCK_H_
 #define SIM_CLOCK_H_

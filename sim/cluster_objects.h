@@ -6,7 +6,7 @@
 // help, and costs nothing. What comes back is another object of the same name. The account named
 // "default" is not among them: a cluster brings it back by itself.
 //
-// Answers: store-the-snapshot, docs/objects.md#admission-snapshot.
+// See: store-the-snapshot, docs/lifecycle/objects.md#admission-snapshot.
 
 #ifndef SIM_CLUSTER_OBJECTS_H_
 #define SIM_CLUSTER_OBJECTS_H_

@@ -5,7 +5,7 @@
 // scenario can lay down a published plan that is byte for byte the one the executor's Plan would
 // have produced: PlanToDeclared and ReadHistory are what both use.
 //
-// Answers: expect-the-approved-sequence, docs/objects.md#frame-and-summary.
+// See: expect-the-approved-sequence, docs/lifecycle/objects.md#frame-and-summary.
 
 #ifndef SIM_DATABASE_H_
 #define SIM_DATABASE_H_

@@ -8,7 +8,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "lifecycle/api/check.h"
+#include "base/check.h"
 #include "lifecycle/api/core.pb.h"
 #include "lifecycle/api/digest.h"
 #include "lifecycle/api/json.h"
@@ -70,8 +70,9 @@ void ChangeObject(const ApiServer& server, World& world, const Entry& entry, Cha
   auto next = std::make_shared<Resource>(entry.object->As<Resource>());
   change(*next);
   NoteEdit(world, entry, *next);
-  const api::Answer answer = Update(server, world, user, std::move(next), api::Subresource::kMain);
-  STOPGAP_CHECK(answer.status.ok(), answer.status.message());
+  const api::Response response =
+      Update(server, world, user, std::move(next), api::Subresource::kMain);
+  STOPGAP_CHECK(response.status.ok(), response.status.message());
 }
 
 // Changes the spec of a resource of either family.
@@ -147,8 +148,8 @@ void CreateRealm(const ApiServer& server, World& world, const Entry& entry) {
   realm->mutable_spec()->set_engine(PlacesOf(entry).target.engine());
   realm->mutable_spec()->set_sharing(api::sharing::kExclusive);
   realm->mutable_spec()->add_namespaces(entry.object->key.namespace_);
-  const api::Answer answer = Create(server, world, kPersonUser, std::move(realm));
-  STOPGAP_CHECK(answer.status.ok(), answer.status.message());
+  const api::Response response = Create(server, world, kPersonUser, std::move(realm));
+  STOPGAP_CHECK(response.status.ok(), response.status.message());
 }
 
 void SetGrant(const ApiServer& server, World& world, const Entry& entry, bool granted) {
@@ -289,8 +290,8 @@ void OccupyProjection(const ApiServer& server, World& world, const api::Key& key
   foreign->mutable_metadata()->set_namespace_(key.namespace_);
   foreign->mutable_metadata()->set_name(key.name);
   (*foreign->mutable_data())[kForeignKey] = "nobody's plan";
-  const api::Answer answer = Create(server, world, kPersonUser, std::move(foreign));
-  STOPGAP_CHECK(answer.status.ok(), answer.status.message());
+  const api::Response response = Create(server, world, kPersonUser, std::move(foreign));
+  STOPGAP_CHECK(response.status.ok(), response.status.message());
 }
 
 // ---- The copy of an unresolved run ----
@@ -389,10 +390,10 @@ void Tamper(const ApiServer& server, World& world, const Entry& entry) {
     migration->mutable_status()->clear_unresolved_run();
     next = std::move(migration);
   }
-  const api::Answer answer =
+  const api::Response response =
       Update(server, world, kPersonUser, std::move(next), api::Subresource::kStatus);
   world.truth.status_tampering_tried = true;
-  world.truth.status_tampered = world.truth.status_tampered || answer.status.ok();
+  world.truth.status_tampered = world.truth.status_tampered || response.status.ok();
 }
 
 // What an annotation still says of an account, the backup has not settled: it is open again, and
@@ -516,10 +517,12 @@ class EditOffers {
       const api::Key key{api::Kind::kPod, run->namespace_, run->pod_name};
       if (run->lost_at_ms == 0 || world_.Find(key) == nullptr) continue;
       if (PersonHasLeft(world_, act::kForceDeletePod, key) == 0) continue;
-      OfferStep(
-          steps_,
-          {.kind = StepKind::kPerson, .what = act::kForceDeletePod, .target = key, .patient = true},
-          absl::StrCat(act::kForceDeletePod, " ", api::ShortName(key)));
+      OfferStep(steps_,
+                {.kind = StepKind::kPerson,
+                 .what = act::kForceDeletePod,
+                 .target = key,
+                 .may_be_delayed = true},
+                absl::StrCat(act::kForceDeletePod, " ", api::ShortName(key)));
     }
   }
 
@@ -625,7 +628,7 @@ bool APassStandsFor(const World& world, const OperationTruth& operation) {
 }
 
 // Whoever takes a Lease from a holder that may still write ends the exclusion: it is all that
-// rivals have (docs/decisions.md#whoever-takes-a-held-lease-away-ends-the-exclusion).
+// rivals have (docs/internals/decisions.md#whoever-takes-a-held-lease-away-ends-the-exclusion).
 void NoteTakenLease(World& world, const api::Lease& before, const std::string& holder_after) {
   const std::string& holder = before.spec().holder_identity();
   if (holder == holder_after) return;

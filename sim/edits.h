@@ -7,8 +7,9 @@
 // everything else is a disturbance. As everywhere, an act is offered while World.person has it left
 // and where it would change something.
 //
-// Answers: notice-a-moved-policy, stage-the-plan, hold-copy-and-record-together, follow-a-grant,
-// projection-is-exactly-its-plan, people-write-no-status, docs/ending.md, docs/properties.md.
+// See: notice-a-moved-policy, stage-the-plan, hold-copy-and-record-together, follow-a-grant,
+// projection-is-exactly-its-plan, people-write-no-status, docs/lifecycle/deletion.md,
+// docs/gate/properties.md.
 
 #ifndef SIM_EDITS_H_
 #define SIM_EDITS_H_
@@ -100,7 +101,7 @@ inline constexpr char kPermit[] = "permit";
 // The artifact is signed: for as long as somebody has this left, no policy is satisfied by it.
 inline constexpr char kSign[] = "sign";
 // The webhook goes that puts a container of its own into every Pod: it is there for as long as
-// somebody has this left (sim/cluster/pod_admission.h).
+// somebody has this left (sim/apiserver/pod_admission.h).
 using sim::kStopInjection;
 // The last statement of a schema that is in force is undone by hand.
 inline constexpr char kDrift[] = "drift";

@@ -39,9 +39,9 @@ void ForEachHeld(const World& world, Visit visit) {
     }
     for (const Work& work : process.work) {
       if (work.paused == nullptr) continue;
-      for (const api::Answer& answer : work.paused->answers) {
-        in_stored(answer.stored);
-        for (const api::AnyStored& one : answer.list) in_stored(one);
+      for (const api::Response& response : work.paused->responses) {
+        in_stored(response.stored);
+        for (const api::AnyStored& one : response.list) in_stored(one);
       }
     }
   }
@@ -78,9 +78,9 @@ std::shared_ptr<const PausedPass> Rewritten(const PausedPass& paused, Rank rank)
   const auto in_stored = [&](api::AnyStored& stored) {
     if (stored.object != nullptr) stored.version = rank(api::KeyOf(*stored.object), stored.version);
   };
-  for (api::Answer& answer : next->answers) {
-    in_stored(answer.stored);
-    for (api::AnyStored& one : answer.list) in_stored(one);
+  for (api::Response& response : next->responses) {
+    in_stored(response.stored);
+    for (api::AnyStored& one : response.list) in_stored(one);
   }
   return next;
 }
@@ -139,7 +139,7 @@ void DropLogsOfGonePods(World& world) {
 
 // A parked poll waits for what it left to change.
 void NoticeThatSomethingHappened(World& world) {
-  std::optional<Hash128> content;
+  std::optional<base::Hash128> content;
   for (Process& process : world.processes) {
     for (Work& work : process.work) {
       if (work.due.when != Due::When::kParked) continue;

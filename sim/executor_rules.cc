@@ -55,7 +55,7 @@ class Listing {
     const bool was_waiting = run.state == RunState::kWaiting;
     if (was_waiting && Decides(step_) && (ended || after->state == RunState::kRunning)) {
       const Refusal refusal = RefusalOf(view);
-      Add("tell-the-executor-its-bounds");
+      Add("configure-executor-limits");
       if (refusal == Refusal::kTooLate) Add("start-nothing-late");
       if (schema ? refusal == Refusal::kNone : refusal == Refusal::kMoved)
         Add("expect-the-approved-sequence");

@@ -3,7 +3,7 @@
 // An executor keeps no journal, so this is read off the worlds before and after the step. It is for
 // whoever counts what was reached, and nothing else depends on it.
 //
-// Answers: tell-the-executor-its-bounds, start-nothing-late, end-the-run-in-time,
+// See: configure-executor-limits, start-nothing-late, end-the-run-in-time,
 // expect-the-approved-sequence, name-the-opened-database, leave-time-for-the-frame.
 
 #ifndef SIM_EXECUTOR_RULES_H_

@@ -12,7 +12,7 @@ namespace sim {
 namespace {
 
 // Takes the first step that fits, and returns the rules followed in it, such as
-// "tell-the-executor-its-bounds name-the-opened-database".
+// "configure-executor-limits name-the-opened-database".
 std::string Followed(ActorWorld& at, StepKind kind, const std::string& what = "",
                      std::optional<int32_t> option = std::nullopt) {
   const std::optional<WorldStep> step = at.Find(kind, what, option);
@@ -31,7 +31,7 @@ TEST(ExecutorRulesTest, AnUndisturbedRunIsToldEverythingAndReports) {
   at.AddJob();
   EXPECT_EQ(Followed(at, StepKind::kStartPod), "");
   EXPECT_EQ(Followed(at, StepKind::kRun, "finish"),
-            "tell-the-executor-its-bounds name-the-opened-database");
+            "configure-executor-limits name-the-opened-database");
 }
 
 TEST(ExecutorRulesTest, AChildThatWouldStartTooLateIsRefused) {
@@ -40,7 +40,7 @@ TEST(ExecutorRulesTest, AChildThatWouldStartTooLateIsRefused) {
   at.Take(StepKind::kStartPod);
   at.world.now_ms = kTestStartMs + TestJob{}.window_ms;
   EXPECT_EQ(Followed(at, StepKind::kRun, "finish", 0),
-            "tell-the-executor-its-bounds start-nothing-late name-the-opened-database");
+            "configure-executor-limits start-nothing-late name-the-opened-database");
 }
 
 TEST(ExecutorRulesTest, AHistoryThatMovedIsRefused) {
@@ -50,7 +50,7 @@ TEST(ExecutorRulesTest, AHistoryThatMovedIsRefused) {
   at.world.truth.databases[0].Edit().files[0].recorded = true;
   at.Take(StepKind::kStartPod);
   EXPECT_EQ(Followed(at, StepKind::kRun, "finish", 0),
-            "tell-the-executor-its-bounds expect-the-approved-sequence name-the-opened-database");
+            "configure-executor-limits expect-the-approved-sequence name-the-opened-database");
 }
 
 TEST(ExecutorRulesTest, AChildThatStandsIsEndedByTheClockAlone) {
@@ -58,7 +58,7 @@ TEST(ExecutorRulesTest, AChildThatStandsIsEndedByTheClockAlone) {
   at.UseMigration({{.statements = 3, .transactional = false}});
   at.AddJob();
   at.Take(StepKind::kStartPod);
-  EXPECT_EQ(Followed(at, StepKind::kRun, "pause", 1), "tell-the-executor-its-bounds");
+  EXPECT_EQ(Followed(at, StepKind::kRun, "pause", 1), "configure-executor-limits");
   EXPECT_EQ(Followed(at, StepKind::kAdvanceClock), "") << "it is asked to stop";
   EXPECT_EQ(Followed(at, StepKind::kAdvanceClock), "end-the-run-in-time name-the-opened-database");
 }
@@ -86,7 +86,7 @@ TEST(ExecutorRulesTest, ARunOfASchemaRunsTheMountedPlan) {
   const World before = at.world;
   at.actors.Take(at.world, *step);
   EXPECT_EQ(ExecutorRulesOf(before, at.world, *step),
-            (std::vector<ExecutorRule>{{Family::kSchema, "tell-the-executor-its-bounds"},
+            (std::vector<ExecutorRule>{{Family::kSchema, "configure-executor-limits"},
                                        {Family::kSchema, "expect-the-approved-sequence"},
                                        {Family::kSchema, "name-the-opened-database"}}));
 }

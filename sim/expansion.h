@@ -4,7 +4,7 @@
 // reference to nothing stays as it is. So a value that holds a "$" may reach the process as another
 // one than the Pod shows.
 //
-// Answers: tell-the-executor-its-bounds, docs/api-server.md#pods-and-logs.
+// See: configure-executor-limits, docs/internals/api-server.md#pods-and-logs.
 
 #ifndef SIM_EXPANSION_H_
 #define SIM_EXPANSION_H_

@@ -9,7 +9,7 @@
 #include "lifecycle/api/kind.h"
 #include "lifecycle/api/meta.pb.h"
 #include "lifecycle/api/names.h"
-#include "sim/cluster/object_rules.h"
+#include "sim/apiserver/object_rules.h"
 #include "sim/names.h"
 #include "sim/truth.h"
 #include "sim/world.h"

@@ -16,7 +16,7 @@ namespace api = lifecycle::api;
 constexpr char kLag[] = "lag";
 constexpr char kCatchUp[] = "catch-up";
 
-// What is ever read from a cache (docs/objects.md#reading-and-writing).
+// What is ever read from a cache (docs/lifecycle/objects.md#reading-and-writing).
 constexpr api::Kind kCached[] = {
     api::Kind::kPtahSchema,
     api::Kind::kPtahMigration,
@@ -46,7 +46,7 @@ void OfferInformers(const ActorContext& context, const World& world,
                .what = lags ? kCatchUp : kLag,
                .option = static_cast<int32_t>(i),
                .cost = lags ? 0 : 1,
-               .patient = true},
+               .may_be_delayed = true},
               absl::StrCat("the caches of ", process.name, lags ? " catch up" : " lag behind"));
   }
 }

@@ -4,8 +4,8 @@
 // the store, and only cached reads see it. Its process is woken as if it were up to date, and once
 // more when it catches up: a pass may run at any time, so that loses no behaviour.
 //
-// Answers: take-the-census-from-the-cache, docs/objects.md#reading-and-writing,
-// docs/objects.md#ptahschema, docs/design.md.
+// See: take-the-census-from-the-cache, docs/lifecycle/objects.md#reading-and-writing,
+// docs/lifecycle/objects.md#ptahschema, docs/internals/design.md.
 
 #ifndef SIM_INFORMERS_H_
 #define SIM_INFORMERS_H_
@@ -23,8 +23,8 @@ void OfferInformers(const ActorContext& context, const World& world, std::vector
 void TakeInformersStep(World& world, const WorldStep& step);
 
 // Whether objects of this kind may be read from a cache at all
-// (docs/objects.md#reading-and-writing): every other read goes to the server, and a cache that
-// lags shows nothing of them.
+// (docs/lifecycle/objects.md#reading-and-writing): every other read goes to the server, and a cache
+// that lags shows nothing of them.
 bool MayBeCached(lifecycle::api::Kind kind);
 
 // Returns what the informers of a process show that begin to lag behind now.

@@ -1,7 +1,7 @@
 // A webhook of others that puts a container of its own into every Pod, as those of service meshes
 // do.
 //
-// Answers: docs/api-server.md#admission.
+// See: docs/internals/api-server.md#admission.
 
 #ifndef SIM_INJECTION_H_
 #define SIM_INJECTION_H_

@@ -1,4 +1,4 @@
-#include "sim/cluster/interner.h"
+#include "sim/apiserver/interner.h"
 
 #include <gtest/gtest.h>
 #include <rapidcheck.h>
@@ -85,7 +85,7 @@ TEST(InternerTest, RolesSayHowATimeCounts) {
   const std::vector<TimeValue> times = {
       {TimeRole::kDeadline, 100, 0}, {TimeRole::kSince, 40, 30}, {TimeRole::kShown, 7, 0}};
   const auto at = [&](int64_t now_ms, bool exact = false) {
-    Hasher hasher;
+    base::Hasher hasher;
     AbsorbTimes(times, now_ms, exact, hasher);
     return hasher.Finish();
   };
@@ -96,7 +96,7 @@ TEST(InternerTest, RolesSayHowATimeCounts) {
 }
 
 // Returns how far the times of a Job that began at 1 s count in a state's key.
-Hash128 TimesOfJobAt(Interner& interner, bool finished, int64_t now_ms) {
+base::Hash128 TimesOfJobAt(Interner& interner, bool finished, int64_t now_ms) {
   api::Job job = Named<api::Job>("job");
   job.mutable_status()->set_start_time_ms(1'000);
   if (finished) {
@@ -105,7 +105,7 @@ Hash128 TimesOfJobAt(Interner& interner, bool finished, int64_t now_ms) {
     condition->set_status("True");
   }
   const Handle handle = interner.Intern(api::Kind::kJob, std::make_shared<api::Job>(job));
-  Hasher hasher;
+  base::Hasher hasher;
   AbsorbTimes(handle->times, now_ms, false, hasher);
   return hasher.Finish();
 }

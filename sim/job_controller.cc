@@ -5,7 +5,8 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "lifecycle/api/check.h"
+#include "base/check.h"
+#include "base/sha256.h"
 #include "lifecycle/api/digest.h"
 #include "lifecycle/api/names.h"
 #include "sim/kubelet.h"
@@ -30,9 +31,9 @@ const api::Job* Find(const World& world, const api::Key& key) {
 }
 
 void ReportJob(const ApiServer& server, World& world, std::shared_ptr<api::Job> job) {
-  const api::Answer answer =
+  const api::Response response =
       Update(server, world, kJobControllerUser, std::move(job), api::Subresource::kStatus);
-  STOPGAP_CHECK(answer.status.ok(), answer.status.message());
+  STOPGAP_CHECK(response.status.ok(), response.status.message());
 }
 
 // Whether somebody asked for it to have none.
@@ -383,7 +384,7 @@ class JobOffers {
 }  // namespace
 
 std::string PodNameOf(const api::Job& job, int32_t index) {
-  const std::string of = api::Sha256Hex(absl::StrCat(job.metadata().uid(), "/", index));
+  const std::string of = base::Sha256Hex(absl::StrCat(job.metadata().uid(), "/", index));
   return absl::StrCat(job.metadata().name().substr(0, kJobNameInPodMax), "-", of.substr(0, 5));
 }
 

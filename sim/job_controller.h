@@ -14,7 +14,8 @@
 // say so a Job may have a second Pod, whatever became of the first. A Job that is finished while a
 // Pod of it still runs has that Pod deleted, which stops it later.
 //
-// Answers: one-pod-or-unknown, docs/objects.md#job, docs/properties.md, docs/api-server.md#jobs.
+// See: one-pod-or-unknown, docs/lifecycle/objects.md#job, docs/gate/properties.md,
+// docs/internals/api-server.md#jobs.
 
 #ifndef SIM_JOB_CONTROLLER_H_
 #define SIM_JOB_CONTROLLER_H_

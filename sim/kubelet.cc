@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "lifecycle/api/check.h"
+#include "base/check.h"
 #include "lifecycle/api/names.h"
 #include "lifecycle/api/runner_contract.h"
 #include "sim/database.h"
@@ -32,9 +32,9 @@ std::shared_ptr<api::Pod> CopyOf(const World& world, const api::Key& key) {
 
 // Nothing but the operator's webhook can refuse a write, and it does not judge a kubelet's.
 void Report(const ApiServer& server, World& world, std::shared_ptr<api::Pod> pod) {
-  const api::Answer answer =
+  const api::Response response =
       Update(server, world, kKubelet, std::move(pod), api::Subresource::kStatus);
-  STOPGAP_CHECK(answer.status.ok(), answer.status.message());
+  STOPGAP_CHECK(response.status.ok(), response.status.message());
 }
 
 api::ContainerState* StateOf(const std::string& container, api::ContainerStatus* status) {
@@ -145,7 +145,7 @@ void NoteStart(World& world, Handle object, std::optional<int32_t> opened) {
 void WriteLog(World& world, const std::string& pod_uid, std::string text) {
   if (!world.logs.contains(pod_uid)) return;
   PodLog& log = world.logs.Edit(pod_uid);
-  log.content = Hasher().Text(text).Finish();
+  log.content = base::Hasher().Text(text).Finish();
   log.text = std::make_shared<const std::string>(std::move(text));
 }
 

@@ -4,8 +4,8 @@
 // decided here, by how the container ended: everything, the frame but no termination summary, or
 // nothing. Of a run whose node is out of reach (sim/node.h) nothing reaches it.
 //
-// Answers: end-the-run-in-time, leave-time-for-the-frame, docs/objects.md#pod-evidence,
-// docs/objects.md#frame-and-summary.
+// See: end-the-run-in-time, leave-time-for-the-frame, docs/lifecycle/objects.md#pod-evidence,
+// docs/lifecycle/objects.md#frame-and-summary.
 
 #ifndef SIM_KUBELET_H_
 #define SIM_KUBELET_H_

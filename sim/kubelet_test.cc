@@ -28,7 +28,7 @@ api::FrameFailure FailureIn(const ActorWorld& at) {
       .failure;
 }
 
-api::Answer ReadLog(const ActorWorld& at) {
+api::Response ReadLog(const ActorWorld& at) {
   return at.server.Log(at.world, {.namespace_ = "test",
                                   .pod = at.ThePod()->metadata().name(),
                                   .container = api::kExecutorContainer});
@@ -66,7 +66,7 @@ TEST(LogTest, ThatIsHeldBackCannotBeReadForNowAndIsWholeAfterwards) {
   const std::string whole = at.Log();
   EXPECT_EQ(at.Find(StepKind::kLoseLog, "slow")->cost, 1);
   at.Take(StepKind::kLoseLog, "slow");
-  const api::Answer held = ReadLog(at);
+  const api::Response held = ReadLog(at);
   EXPECT_FALSE(held.status.ok());
   EXPECT_FALSE(api::IsNotFound(held.status)) << "NotFound would say that it is gone for good";
   EXPECT_TRUE(at.TheOperation().disturbed);
@@ -89,13 +89,13 @@ TEST(LogTest, ThatIsHeldBackLooksTheSameWhateverItHolds) {
   ActorWorld at(With(&WorldRules::slow_logs));
   RunTheJob(at);
   at.Take(StepKind::kLoseLog, "slow");
-  const Hash128 view = ViewDigest(at.world, {});
+  const base::Hash128 view = ViewDigest(at.world, {});
   at.world.logs.Edit(at.ThePod()->metadata().uid()).content = {1, 2};
   EXPECT_EQ(ViewDigest(at.world, {}), view);
 }
 
 TEST(LogTest, ThatIsCutLacksTheEndOfItsFrame) {
-  ActorWorld at(With(&WorldRules::cut_logs));
+  ActorWorld at(With(&WorldRules::truncated_logs));
   RunTheJob(at);
   at.Take(StepKind::kLoseLog, "cut");
   EXPECT_EQ(FailureIn(at), api::FrameFailure::kIncomplete);
@@ -111,7 +111,7 @@ TEST(LogTest, ThatIsMixedUpHoldsAWholeFrameOfAnotherAttempt) {
 }
 
 TEST(LogTest, ThatNoClaimAsksAboutIsLeftAlone) {
-  ActorWorld at(With(&WorldRules::cut_logs));
+  ActorWorld at(With(&WorldRules::truncated_logs));
   at.AddJob();
   at.Take(StepKind::kStartPod);
   at.Take(StepKind::kRun, "finish");

@@ -4,7 +4,7 @@
 // identical record for its whole duration. It never looks away, so it has seen a record since it
 // was written, and what it remembers is the instant at which that record lapses.
 //
-// Answers: lapse-by-own-watch, docs/properties.md.
+// See: lapse-by-own-watch, docs/gate/properties.md.
 
 #ifndef SIM_LEASE_WATCH_H_
 #define SIM_LEASE_WATCH_H_
@@ -17,7 +17,7 @@
 
 namespace sim {
 
-// The Lease of a realm, by its coordination digest (docs/objects.md#lease).
+// The Lease of a realm, by its coordination digest (docs/lifecycle/objects.md#lease).
 std::string LeaseNameOf(absl::string_view coordination_digest);
 
 // The epoch of the Lease's acquisition; empty when it has none.

@@ -12,7 +12,7 @@
 #include "lifecycle/api/errors.h"
 #include "lifecycle/api/kind.h"
 #include "lifecycle/api/patch.h"
-#include "sim/cluster/message_walk.h"
+#include "sim/apiserver/message_walk.h"
 #include "sim/world.h"
 
 namespace sim {
@@ -20,7 +20,7 @@ namespace {
 
 namespace api = lifecycle::api;
 
-void AbsorbKey(const api::Key& key, Hasher& hasher) {
+void AbsorbKey(const api::Key& key, base::Hasher& hasher) {
   hasher.Int(static_cast<uint64_t>(key.kind)).Text(key.namespace_).Text(key.name);
 }
 
@@ -28,7 +28,7 @@ void AbsorbKey(const api::Key& key, Hasher& hasher) {
 
 class Loose {
  public:
-  Loose(int64_t now_ms, const DigestOptions& options, Hasher& hasher)
+  Loose(int64_t now_ms, const DigestOptions& options, base::Hasher& hasher)
       : now_ms_(now_ms), options_(options), hasher_(hasher) {}
 
   void Message(const google::protobuf::Message& message) {
@@ -39,24 +39,24 @@ class Loose {
   void Stored(const api::AnyStored& stored) {
     hasher_.Bool(stored.object != nullptr);
     if (stored.object == nullptr) return;
-    hasher_.Int(Bits(stored.version));
+    hasher_.Int(base::Bits(stored.version));
     Message(*stored.object);
   }
-  void Answer(const api::Answer& answer) {
-    const auto& [status, stored, list, bytes, time_ms] = answer;
+  void Response(const api::Response& response) {
+    const auto& [status, stored, list, bytes, time_ms] = response;
     Status(status);
     Stored(stored);
     hasher_.Int(list.size());
     for (const api::AnyStored& one : list) Stored(one);
     hasher_.Text(bytes);
     // A clock that was read: how long ago.
-    hasher_.Int(Bits(time_ms == 0 || options_.exact ? time_ms : time_ms - now_ms_));
+    hasher_.Int(base::Bits(time_ms == 0 || options_.exact ? time_ms : time_ms - now_ms_));
   }
   void Request(const api::Request& request) {
     const auto& [verb, key, subresource, body, changed, version, uid, sender] = request;
     hasher_.Int(static_cast<uint64_t>(verb))
         .Int(static_cast<uint64_t>(subresource))
-        .Int(Bits(version))
+        .Int(base::Bits(version))
         .Text(uid)
         .Text(sender)
         .Int(changed.size());
@@ -80,30 +80,30 @@ class Loose {
     hasher_.Text(status.message());
     const std::optional<api::ApiError> error = api::ApiErrorOf(status);
     hasher_.Bool(error.has_value());
-    if (error.has_value()) hasher_.Int(Bits(error->code)).Text(error->reason);
+    if (error.has_value()) hasher_.Int(base::Bits(error->code)).Text(error->reason);
   }
 
   int64_t now_ms_;
   const DigestOptions& options_;
-  Hasher& hasher_;
+  base::Hasher& hasher_;
 };
 
 // ---- Memory ----
 
-Hash128 ConfigurationDigest(const api::Configuration& configuration) {
+base::Hash128 ConfigurationDigest(const api::Configuration& configuration) {
   const auto& [state_version, ptah_version, executor_image, protocol_version, controller_image,
                controller_revision, runner_image, builder_revision, plan_chunk_bytes,
                coordination_namespace, user] = configuration;
-  return Hasher()
-      .Int(Bits(state_version))
+  return base::Hasher()
+      .Int(base::Bits(state_version))
       .Text(ptah_version)
       .Text(executor_image)
-      .Int(Bits(protocol_version))
+      .Int(base::Bits(protocol_version))
       .Text(controller_image)
       .Text(controller_revision)
       .Text(runner_image)
-      .Int(Bits(builder_revision))
-      .Int(Bits(plan_chunk_bytes))
+      .Int(base::Bits(builder_revision))
+      .Int(base::Bits(plan_chunk_bytes))
       .Text(coordination_namespace)
       .Text(user)
       .Finish();
@@ -112,55 +112,55 @@ Hash128 ConfigurationDigest(const api::Configuration& configuration) {
 // How long this process has watched a record, up to the duration it has to watch it for. The
 // record's own times say only whether it changed, and so does its version.
 void AbsorbMemory(const api::Memory& memory, int64_t monotonic_ms, const DigestOptions& options,
-                  Hasher& hasher) {
+                  base::Hasher& hasher) {
   const auto& [leases, log_failures, absent_jobs] = memory;
   hasher.Int(leases.size());
   for (const auto& [name, observation] : leases) {
     const auto& [version, uid, holder, duration_seconds, acquire_ms, renew_ms, transitions,
                  first_seen_ms] = observation;
-    hasher.Text(name).Int(Bits(version)).Text(uid).Text(holder);
-    hasher.Int(Bits(duration_seconds));
+    hasher.Text(name).Int(base::Bits(version)).Text(uid).Text(holder);
+    hasher.Int(base::Bits(duration_seconds));
     if (options.exact) {
-      hasher.Int(Bits(acquire_ms)).Int(Bits(renew_ms)).Int(Bits(first_seen_ms));
-      hasher.Int(Bits(transitions));
+      hasher.Int(base::Bits(acquire_ms)).Int(base::Bits(renew_ms)).Int(base::Bits(first_seen_ms));
+      hasher.Int(base::Bits(transitions));
     } else {
-      hasher.Int(Bits(std::min(monotonic_ms - first_seen_ms, duration_seconds * 1000)));
+      hasher.Int(base::Bits(std::min(monotonic_ms - first_seen_ms, duration_seconds * 1000)));
     }
   }
   hasher.Int(log_failures.size());
   for (const auto& [pod_uid, failure] : log_failures) {
     const auto& [first_failed_ms] = failure;
     hasher.Text(pod_uid);
-    hasher.Int(Bits(options.exact
-                        ? first_failed_ms
-                        : std::min(monotonic_ms - first_failed_ms, options.log_failure_cap_ms)));
+    hasher.Int(base::Bits(
+        options.exact ? first_failed_ms
+                      : std::min(monotonic_ms - first_failed_ms, options.log_failure_cap_ms)));
   }
   hasher.Int(absent_jobs.size());
   for (const auto& [resource_uid, absent] : absent_jobs) {
     const auto& [operation_id, first_missed_ms, refused] = absent;
     hasher.Text(resource_uid).Text(operation_id).Bool(refused);
-    hasher.Int(Bits(
+    hasher.Int(base::Bits(
         options.exact ? first_missed_ms
                       : std::min(monotonic_ms - first_missed_ms, api::Timing{}.create_window_ms)));
   }
 }
 
-void AbsorbDue(const Due& due, int64_t now_ms, const DigestOptions& options, Hasher& hasher) {
+void AbsorbDue(const Due& due, int64_t now_ms, const DigestOptions& options, base::Hasher& hasher) {
   const auto& [when, at_ms, seen] = due;
   // Between steps it is what is stored now (EndStep), which the view counts.
   static_cast<void>(seen);
   hasher.Int(static_cast<uint64_t>(when));
   if (when != Due::When::kAt) return;
-  hasher.Int(Bits(options.exact ? at_ms : std::max<int64_t>(0, at_ms - now_ms)));
+  hasher.Int(base::Bits(options.exact ? at_ms : std::max<int64_t>(0, at_ms - now_ms)));
 }
 
 void AbsorbProcess(const Process& process, int64_t now_ms, const DigestOptions& options,
-                   Hasher& hasher) {
+                   base::Hasher& hasher) {
   const auto& [name, running, configuration, memory, started_ms, wall_offset_ms, works, cache] =
       process;
-  hasher.Text(name).Bool(running).Int(Bits(wall_offset_ms));
+  hasher.Text(name).Bool(running).Int(base::Bits(wall_offset_ms));
   hasher.Hash(configuration.Digest(ConfigurationDigest));
-  if (options.exact) hasher.Int(Bits(started_ms));
+  if (options.exact) hasher.Int(base::Bits(started_ms));
   AbsorbMemory(*memory, now_ms - started_ms, options, hasher);
   hasher.Int(works.size());
   for (const Work& work : works) {
@@ -169,10 +169,10 @@ void AbsorbProcess(const Process& process, int64_t now_ms, const DigestOptions& 
     hasher.Bool(paused != nullptr);
     AbsorbDue(due, now_ms, options, hasher);
     if (paused == nullptr) continue;
-    const auto& [answers, tokens] = *paused;
+    const auto& [responses, tokens] = *paused;
     Loose loose(now_ms, options, hasher);
-    hasher.Int(answers.size());
-    for (const api::Answer& answer : answers) loose.Answer(answer);
+    hasher.Int(responses.size());
+    for (const api::Response& response : responses) loose.Response(response);
     for (const std::string& token : tokens) hasher.Text(token);
   }
   if (cache != nullptr) hasher.Hash(EntriesDigest(*cache, now_ms, options));
@@ -180,15 +180,15 @@ void AbsorbProcess(const Process& process, int64_t now_ms, const DigestOptions& 
 
 // Versions are no part of the view, since all a reader can do with one is compare it with another
 // that it holds; most are 1 (EndStep).
-void AbsorbVersions(const World& world, Hasher& hasher) {
+void AbsorbVersions(const World& world, base::Hasher& hasher) {
   for (size_t i = 0; i < world.objects.size(); ++i) {
-    if (world.objects[i].version != 1) hasher.Int(i).Int(Bits(world.objects[i].version));
+    if (world.objects[i].version != 1) hasher.Int(i).Int(base::Bits(world.objects[i].version));
   }
-  hasher.Int(Bits(world.removed_version));
+  hasher.Int(base::Bits(world.removed_version));
 }
 
 void AbsorbInFlight(const InFlight& one, int64_t now_ms, const DigestOptions& options,
-                    Hasher& hasher) {
+                    base::Hasher& hasher) {
   const auto& [request, admitted, sender_gone] = one;
   hasher.Bool(admitted).Bool(sender_gone);
   Loose(now_ms, options, hasher).Request(request);
@@ -196,8 +196,8 @@ void AbsorbInFlight(const InFlight& one, int64_t now_ms, const DigestOptions& op
 
 }  // namespace
 
-Hash128 MemoryDigest(const World& world, const DigestOptions& options) {
-  Hasher hasher;
+base::Hash128 MemoryDigest(const World& world, const DigestOptions& options) {
+  base::Hasher hasher;
   hasher.Int(world.processes.size());
   for (const Process& process : world.processes) {
     AbsorbProcess(process, world.now_ms, options, hasher);
@@ -210,8 +210,8 @@ Hash128 MemoryDigest(const World& world, const DigestOptions& options) {
   return hasher.Finish();
 }
 
-Hash128 RequestDigest(const InFlight& one, int64_t now_ms, const DigestOptions& options) {
-  Hasher hasher;
+base::Hash128 RequestDigest(const InFlight& one, int64_t now_ms, const DigestOptions& options) {
+  base::Hasher hasher;
   AbsorbInFlight(one, now_ms, options, hasher);
   return hasher.Finish();
 }

@@ -8,7 +8,7 @@
 #include "lifecycle/api/migration.pb.h"
 #include "lifecycle/api/operation.pb.h"
 #include "lifecycle/api/schema.pb.h"
-#include "sim/cluster/message_walk.h"
+#include "sim/apiserver/message_walk.h"
 #include "sim/world_hooks.h"
 
 namespace sim {
@@ -80,9 +80,9 @@ class Search {
 
   bool InPaused(const PausedPass& paused) const {
     return std::any_of(
-        paused.answers.begin(), paused.answers.end(), [&](const api::Answer& answer) {
-          return InMessage(answer.stored.object) || absl::StrContains(answer.bytes, word_) ||
-                 std::any_of(answer.list.begin(), answer.list.end(),
+        paused.responses.begin(), paused.responses.end(), [&](const api::Response& response) {
+          return InMessage(response.stored.object) || absl::StrContains(response.bytes, word_) ||
+                 std::any_of(response.list.begin(), response.list.end(),
                              [&](const api::AnyStored& one) { return InMessage(one.object); });
         });
   }
@@ -114,7 +114,7 @@ void AppendBytes(uint64_t value, std::string* bytes) {
 
 // The resource as it would be in any later attempt of its claim.
 template <class Resource>
-std::optional<Hash128> WithoutItsAttempt(const Resource& resource) {
+std::optional<base::Hash128> WithoutItsAttempt(const Resource& resource) {
   const api::ActiveOperation& claim = resource.status().active_operation();
   if (claim.attempt() <= 1) return std::nullopt;
   Resource any = resource;
@@ -128,8 +128,8 @@ std::optional<Hash128> WithoutItsAttempt(const Resource& resource) {
 
 }  // namespace
 
-std::optional<Hash128> ContentOfAnyAttempt(api::Kind kind,
-                                           const google::protobuf::Message& message) {
+std::optional<base::Hash128> ContentOfAnyAttempt(api::Kind kind,
+                                                 const google::protobuf::Message& message) {
   if (kind == api::Kind::kPtahSchema) {
     return WithoutItsAttempt(static_cast<const api::PtahSchema&>(message));
   }
@@ -169,8 +169,8 @@ const std::string* NameOfNextAttempt(const World& world, const Entry& resource) 
 
 std::string MakeToken(absl::string_view process, absl::string_view resource_uid,
                       absl::string_view purpose, uint32_t k) {
-  const Hash128 hash =
-      Hasher().Text("token").Text(process).Text(resource_uid).Text(purpose).Int(k).Finish();
+  const base::Hash128 hash =
+      base::Hasher().Text("token").Text(process).Text(resource_uid).Text(purpose).Int(k).Finish();
   std::string bytes;
   AppendBytes(hash.hi, &bytes);
   AppendBytes(hash.lo, &bytes);

@@ -5,7 +5,7 @@
 // remembered or in the truth still stems: no counter is global, independent steps commute, and a
 // token drawn by a pass that stored nothing was never drawn.
 //
-// Answers: docs/design.md.
+// See: docs/internals/design.md.
 
 #ifndef SIM_NAMES_H_
 #define SIM_NAMES_H_
@@ -48,8 +48,8 @@ bool IsNamedBesides(const World& world, absl::string_view word, const std::vecto
 // Of a resource whose claim is tried again: its content, but for the number of the attempt and the
 // Job's name that follows from it. Nothing for any other object, or where the name stands elsewhere
 // in the resource too. An Interner of worlds is made with this.
-std::optional<Hash128> ContentOfAnyAttempt(lifecycle::api::Kind kind,
-                                           const google::protobuf::Message& message);
+std::optional<base::Hash128> ContentOfAnyAttempt(lifecycle::api::Kind kind,
+                                                 const google::protobuf::Message& message);
 
 // Returns the name of the Job that the resource's claim is to have next, where the claim was tried
 // before and nothing but the claim knows that name yet; else nullptr. A second attempt and a

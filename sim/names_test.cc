@@ -61,8 +61,8 @@ TEST(NamesTest, AUidIsNotGivenAgainWhileAnythingStemsFromIt) {
   World paused;
   paused.processes.push_back(Manager());
   auto pass = std::make_shared<PausedPass>();
-  pass->answers.emplace_back();
-  pass->answers.back().stored.object = std::make_shared<api::ConfigMap>(config);
+  pass->responses.emplace_back();
+  pass->responses.back().stored.object = std::make_shared<api::ConfigMap>(config);
   paused.processes[0].work.push_back(WorkOn(kKey));
   paused.processes[0].work[0].paused = pass;
   EXPECT_EQ(NextUid(paused, kKey), second);

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "lifecycle/api/check.h"
+#include "base/check.h"
 #include "lifecycle/api/kind.h"
 #include "sim/kubelet.h"
 

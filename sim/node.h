@@ -5,8 +5,8 @@
 // Pod up: it is called Failed, and then forgotten, although its process may still run. A node that
 // comes back first reports what its Pod does.
 //
-// Answers: one-executor-per-realm, release-only-when-owed, docs/properties.md,
-// docs/api-server.md#pods-and-logs.
+// See: one-executor-per-realm, release-only-when-owed, docs/gate/properties.md,
+// docs/internals/api-server.md#pods-and-logs.
 
 #ifndef SIM_NODE_H_
 #define SIM_NODE_H_

@@ -138,7 +138,7 @@ TEST(NodeTest, ARunIsTheSameStateHoweverLongAgoTheWorldBegan) {
   ActorWorld at(kLosesNodes);
   LoseIt(at, "lose");
   World later = at.world;
-  const Hash128 truth = TruthDigest(later, {});
+  const base::Hash128 truth = TruthDigest(later, {});
   later.now_ms += 1;
   EXPECT_NE(TruthDigest(later, {}), truth) << "the cluster gives it up a moment sooner";
   later.runs[0].Edit().lost_at_ms += 1;

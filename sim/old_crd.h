@@ -4,7 +4,8 @@
 // Helm does not upgrade definitions, so a new manager may meet old ones. World.person says which
 // fields they lack, for as long as somebody has yet to install the new ones.
 //
-// Answers: docs/objects.md#reading-and-writing, docs/api-server.md#fields-that-a-definition-lacks.
+// See: docs/lifecycle/objects.md#reading-and-writing,
+// docs/internals/api-server.md#fields-that-a-definition-lacks.
 
 #ifndef SIM_OLD_CRD_H_
 #define SIM_OLD_CRD_H_

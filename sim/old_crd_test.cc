@@ -27,9 +27,9 @@ struct OldDefinition : ActorWorld {
     auto next = std::make_shared<api::PtahMigration>(*world.Get<api::PtahMigration>("test", "m"));
     next->mutable_status()->mutable_active_operation()->set_type("Apply");
     next->mutable_status()->mutable_active_operation()->set_dispatch_started(true);
-    const api::Answer answer = Update(server, world, "test", next, api::Subresource::kStatus);
-    EXPECT_TRUE(answer.status.ok());
-    return static_cast<const api::PtahMigration&>(*answer.stored.object);
+    const api::Response response = Update(server, world, "test", next, api::Subresource::kStatus);
+    EXPECT_TRUE(response.status.ok());
+    return static_cast<const api::PtahMigration&>(*response.stored.object);
   }
 };
 

@@ -10,8 +10,8 @@
 #include "absl/strings/str_cat.h"
 #include "lifecycle/api/fields.h"
 #include "lifecycle/api/realm.pb.h"
-#include "sim/cluster/api_errors.h"
-#include "sim/cluster/object_rules.h"
+#include "sim/apiserver/api_errors.h"
+#include "sim/apiserver/object_rules.h"
 
 namespace sim {
 namespace {

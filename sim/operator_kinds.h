@@ -1,6 +1,6 @@
 // What the definitions of the operator's own kinds allow to change.
 //
-// Answers: docs/api-server.md, docs/objects.md.
+// See: docs/internals/api-server.md, docs/lifecycle/objects.md.
 
 #ifndef SIM_OPERATOR_KINDS_H_
 #define SIM_OPERATOR_KINDS_H_

@@ -14,9 +14,9 @@ World EmptyAt(const World& world) {
 
 }  // namespace
 
-std::vector<std::pair<std::string, Hash128>> PartDigests(const World& world,
-                                                         const DigestOptions& options) {
-  std::vector<std::pair<std::string, Hash128>> parts;
+std::vector<std::pair<std::string, base::Hash128>> PartDigests(const World& world,
+                                                               const DigestOptions& options) {
+  std::vector<std::pair<std::string, base::Hash128>> parts;
   for (auto at = world.objects.begin(); at != world.objects.end();) {
     const lifecycle::api::Kind kind = at->object->key.kind;
     World part = EmptyAt(world);

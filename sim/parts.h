@@ -7,14 +7,14 @@
 #include <utility>
 #include <vector>
 
-#include "sim/values/hash.h"
+#include "base/hash.h"
 #include "sim/world.h"
 
 namespace sim {
 
 // Stored objects by kind, logs, memory and truth: what the state key is made of, in a fixed order.
-std::vector<std::pair<std::string, Hash128>> PartDigests(const World& world,
-                                                         const DigestOptions& options);
+std::vector<std::pair<std::string, base::Hash128>> PartDigests(const World& world,
+                                                               const DigestOptions& options);
 
 }  // namespace sim
 

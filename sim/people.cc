@@ -8,19 +8,19 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "lifecycle/api/check.h"
+#include "base/check.h"
 #include "lifecycle/api/digest.h"
 #include "lifecycle/api/migration.pb.h"
 #include "lifecycle/api/names.h"
 #include "lifecycle/api/schema.pb.h"
 #include "sim/administrator.h"
-#include "sim/alterations.h"
 #include "sim/backup.h"
-#include "sim/bans.h"
 #include "sim/cluster_objects.h"
 #include "sim/database.h"
 #include "sim/edits.h"
-#include "sim/meddling.h"
+#include "sim/external_edits.h"
+#include "sim/field_mutations.h"
+#include "sim/rejections.h"
 #include "sim/runner.h"
 
 namespace sim {
@@ -205,7 +205,7 @@ void RestoreSpentApproval(const ApiServer& server, World& world, const Entry& en
   spec.mutable_approver()->set_username(kPersonUser);
   spec.set_approved_at_ms(world.now_ms);
   spec.set_mutation_request_uid("old-request");
-  const api::Answer stored = Restore(server, world, std::move(signed_));
+  const api::Response stored = Restore(server, world, std::move(signed_));
   MustHold(stored);
   auto spent = std::make_shared<api::PtahSchemaApproval>(
       static_cast<const api::PtahSchemaApproval&>(*stored.stored.object));
@@ -287,8 +287,8 @@ void RepublishSchemaPlan(const ApiServer& server, World& world, const api::Key& 
     for (api::OwnerReference& owner : *chunk->mutable_metadata()->mutable_owner_references()) {
       if (owner.uid() == before->metadata().uid()) owner.set_uid(uid);
     }
-    const api::Answer answer = Restore(server, world, std::move(chunk));
-    if (answer.status.ok()) published.set_uid(api::MetaOf(*answer.stored.object).uid());
+    const api::Response response = Restore(server, world, std::move(chunk));
+    if (response.status.ok()) published.set_uid(api::MetaOf(*response.stored.object).uid());
   }
   RestoreStatus(server, world, std::move(after));
 }
@@ -566,7 +566,7 @@ void OfferActsOf(const ActorContext& context, const World& world, const std::str
   const size_t first = steps.size();
   PeopleOffers(context, theirs, steps).Offer();
   OfferEdits(context, theirs, steps);
-  OfferMeddling(context, theirs, steps);
+  OfferExternalEdits(context, theirs, steps);
   for (size_t at = first; at < steps.size(); ++at) {
     steps[at].user = user;
     absl::StrAppend(&steps[at].label, kBy, user);
@@ -579,27 +579,27 @@ void OfferPeople(const ActorContext& context, const World& world, std::vector<Wo
   if (world.person.empty()) return;
   PeopleOffers(context, world, steps).Offer();
   OfferEdits(context, world, steps);
-  OfferMeddling(context, world, steps);
+  OfferExternalEdits(context, world, steps);
   OfferReleases(context, world, steps);
   OfferClusterActs(world, steps);
-  OfferAlterations(context, world, steps);
+  OfferFieldMutations(context, world, steps);
   for (const std::string& user : OthersIn(world)) OfferActsOf(context, world, user, steps);
   if (!context.rules.slow_people) return;
   for (WorldStep& step : steps) {
-    if (step.kind == StepKind::kPerson) step.patient = true;
+    if (step.kind == StepKind::kPerson) step.may_be_delayed = true;
   }
 }
 
 void TakePersonStep(const ActorContext& context, World& world, const WorldStep& step) {
   if (step.what == act::kLift) return TakeLift(world);
   world.acting_user = step.user;
-  if (IsAlteration(step.what)) {
+  if (IsFieldMutation(step.what)) {
     // What was refused was not done.
-    if (!TakeAlteration(context, world, step)) return world.acting_user.clear();
+    if (!TakeFieldMutation(context, world, step)) return world.acting_user.clear();
   } else if (IsEdit(step.what)) {
     TakeEdit(context, world, step);
-  } else if (IsMeddling(step.what)) {
-    TakeMeddling(context, world, step);
+  } else if (IsExternalEdit(step.what)) {
+    TakeExternalEdit(context, world, step);
   } else if (IsRelease(ReleaseAsked(step.what))) {
     TakeRelease(context, world, step);
   } else if (IsClusterAct(step.what)) {
@@ -615,7 +615,7 @@ void TakePersonStep(const ActorContext& context, World& world, const WorldStep& 
 }
 
 bool IsAct(absl::string_view what) {
-  return KindAltered(what) || IsEdit(what) || IsMeddling(what) || IsClusterAct(what) ||
+  return KindAltered(what) || IsEdit(what) || IsExternalEdit(what) || IsClusterAct(what) ||
          (IsRelease(what) && what != act::kRetire) || FindAct(kDecisions, what) != nullptr;
 }
 

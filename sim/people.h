@@ -6,10 +6,12 @@
 // request would be admitted, and where it would change something. Any act may be anybody's: the
 // server is told who it was, and admission tells people apart.
 //
-// What they do to what stands is in sim/edits.h, to an operation's Job and Pods in sim/meddling.h,
-// to the manager in sim/administrator.h, and to what shapes its Pods in sim/cluster_objects.h.
+// What they do to what stands is in sim/edits.h, to an operation's Job and Pods in
+// sim/external_edits.h, to the manager in sim/administrator.h, and to what shapes its Pods in
+// sim/cluster_objects.h.
 //
-// Answers: docs/objects.md#who-may-approve, docs/objects.md#ptahmigrationrunacknowledgment.
+// See: docs/lifecycle/objects.md#who-may-approve,
+// docs/lifecycle/objects.md#ptahmigrationrunacknowledgment.
 
 #ifndef SIM_PEOPLE_H_
 #define SIM_PEOPLE_H_

@@ -117,8 +117,8 @@ TEST(PeopleTest, ApproveAMigrationsPlanWithAllItIsBoundTo) {
 // Records who asks for what.
 class Asked final : public api::Admission {
  public:
-  api::AdmissionAnswer Review(const api::AdmissionRequest& request,
-                              const api::DirectReader&) const override {
+  api::AdmissionResponse Review(const api::AdmissionRequest& request,
+                                const api::DirectReader&) const override {
     const bool approval = request.key.kind == api::Kind::kPtahMigrationApproval;
     if (approval && request.sender == kPersonUser)
       return {absl::PermissionDeniedError("alice"), {}};

@@ -1,4 +1,4 @@
-#include "sim/cluster/pod_admission.h"
+#include "sim/apiserver/pod_admission.h"
 
 #include <gtest/gtest.h>
 

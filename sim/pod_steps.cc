@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "lifecycle/api/check.h"
+#include "base/check.h"
 #include "lifecycle/api/digest.h"
 #include "lifecycle/api/frame.h"
 #include "lifecycle/api/names.h"
@@ -72,7 +72,7 @@ class PodOffers {
                .target = key_,
                .option = option,
                .cost = cost,
-               .patient = patient_ && kind == StepKind::kRun},
+               .may_be_delayed = may_be_delayed_ && kind == StepKind::kRun},
               std::move(label));
   }
 
@@ -95,7 +95,7 @@ class PodOffers {
   // What nobody hears of can only go on.
   void OfferRun(const RunView& view, bool heard) {
     // Nobody waits for what nobody hears of, so time passes meanwhile.
-    patient_ = !heard || (context_.rules.lingering_pods && MayLinger(view));
+    may_be_delayed_ = !heard || (context_.rules.lingering_pods && MayLinger(view));
     if (heard && context_.rules.protocol_mismatch && view.run.state == RunState::kWaiting &&
         IsFirstAttempt(view.run)) {
       Add(StepKind::kRun, "mismatch", 0, 1, absl::StrCat("another protocol in ", name_));
@@ -192,16 +192,16 @@ class PodOffers {
     const PodLog* log = world_.logs.Get(run.pod_uid);
     if (log == nullptr || log->lost || log->text == nullptr || IsUnheard(world_, run)) return;
     if (log->unreadable) {
-      if (log->harmed) return;  // For good.
+      if (log->faulted) return;  // For good.
       return Add(StepKind::kLoseLog, "back", 0, 0, absl::StrCat("read again the log of ", name_));
     }
     if (!IsFirstAttempt(run) || !IsClaimed(pod)) return;
     const WorldRules& rules = context_.rules;
     if (rules.lose_logs) Harm("", "lose");
-    if (log->harmed) return;
+    if (log->faulted) return;
     if (rules.slow_logs) Harm("slow", "hold back");
     if (rules.slow_logs) Harm("dead", "hold back for good");
-    if (rules.cut_logs) Harm("cut", "cut");
+    if (rules.truncated_logs) Harm("cut", "cut");
     if (rules.foreign_frames) Harm("foreign", "mix up");
   }
 
@@ -228,7 +228,7 @@ class PodOffers {
   std::vector<WorldStep>& steps_;
   api::Key key_;
   std::string name_;
-  bool patient_ = false;
+  bool may_be_delayed_ = false;
 };
 
 // Runs statements of a child that was going to start, and starts it if it was.
@@ -257,7 +257,7 @@ void Kill(const ApiServer& server, World& world, const WorldStep& step, const st
 }
 
 void SetText(PodLog& log, std::string text) {
-  log.content = Hasher().Text(text).Finish();
+  log.content = base::Hasher().Text(text).Finish();
   log.text = std::make_shared<const std::string>(std::move(text));
 }
 
@@ -287,7 +287,7 @@ void HarmLog(World& world, const WorldStep& step, const std::string& uid) {
     log.unreadable = true;
     return;
   }
-  log.harmed = true;
+  log.faulted = true;
   if (step.what == "dead") {
     log.unreadable = true;
     return;

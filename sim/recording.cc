@@ -12,12 +12,12 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
-#include "lifecycle/api/door.h"
+#include "lifecycle/api/env.h"
 #include "lifecycle/api/errors.h"
 #include "lifecycle/api/meta.pb.h"
 #include "lifecycle/api/schema.pb.h"
-#include "sim/cluster/api_server.h"
-#include "sim/cluster/interner.h"
+#include "sim/apiserver/api_server.h"
+#include "sim/apiserver/interner.h"
 #include "sim/world.h"
 #include "sim/world_hooks.h"
 
@@ -176,12 +176,12 @@ class Player {
     const api::Key key{api::Kind::kPtahSchema, kNamespace, write.name};
     const Entry* before = world_.Find(key);
     const api::Version stood = before == nullptr ? 0 : before->version;
-    const api::Answer answer = server_.Write(world_, RequestOf(write, key, before));
+    const api::Response response = server_.Write(world_, RequestOf(write, key, before));
     RecordedOutcome outcome;
-    if (answer.status.ok()) {
+    if (response.status.ok()) {
       outcome.code = write.verb == "create" ? "201" : "200";
     } else {
-      const api::ApiError error = *api::ApiErrorOf(answer.status);
+      const api::ApiError error = *api::ApiErrorOf(response.status);
       outcome.code = absl::StrCat(error.code);
       outcome.reason = error.reason;
       outcome.message = error.message;
@@ -357,7 +357,7 @@ absl::StatusOr<std::vector<RecordedWrite>> ReadRecording(absl::string_view text)
   return writes;
 }
 
-RecordingVerdict JudgeRecording(const std::vector<RecordedWrite>& writes) {
+RecordingVerdict CheckRecording(const std::vector<RecordedWrite>& writes) {
   RecordingVerdict verdict;
   verdict.requests = static_cast<int>(writes.size());
   std::unique_ptr<Player> player;

@@ -4,7 +4,7 @@
 // answered and what it then had stored. Every request is sent to an ApiServer as well, and both
 // have to agree.
 //
-// Answers: docs/api-server.md#held-to-a-real-server.
+// See: docs/internals/api-server.md#held-to-a-real-server.
 
 #ifndef SIM_RECORDING_H_
 #define SIM_RECORDING_H_
@@ -67,7 +67,7 @@ struct RecordingVerdict {
 
 // Sends every request to an ApiServer and compares code, reason and what is stored. Messages are
 // shown and not compared.
-RecordingVerdict JudgeRecording(const std::vector<RecordedWrite>& writes);
+RecordingVerdict CheckRecording(const std::vector<RecordedWrite>& writes);
 
 }  // namespace sim
 

@@ -31,7 +31,7 @@ std::string RecordedByARealServer() {
 RecordingVerdict Judge(const std::string& text) {
   const absl::StatusOr<std::vector<RecordedWrite>> writes = ReadRecording(text);
   EXPECT_TRUE(writes.ok()) << writes.status();
-  return writes.ok() ? JudgeRecording(*writes) : RecordingVerdict();
+  return writes.ok() ? CheckRecording(*writes) : RecordingVerdict();
 }
 
 std::string Refusal(const std::string& text) {

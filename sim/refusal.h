@@ -1,6 +1,6 @@
 // Why a mutating run starts no child.
 //
-// Answers: tell-the-executor-its-bounds, start-nothing-late, expect-the-approved-sequence.
+// See: configure-executor-limits, start-nothing-late, expect-the-approved-sequence.
 
 #ifndef SIM_REFUSAL_H_
 #define SIM_REFUSAL_H_
@@ -12,7 +12,7 @@ namespace sim {
 // Why a mutating child that has not started will not change anything.
 enum class Refusal {
   kNone,
-  kIncomplete,      // Something it needs to be told is missing (tell-the-executor-its-bounds).
+  kIncomplete,      // Something it needs to be told is missing (configure-executor-limits).
   kTooLate,         // dispatchNotAfter is past (start-nothing-late).
   kNoDatabase,      // There is nothing to open.
   kNoArtifact,      // Migration: the registry dropped the artifact that holds its files.

@@ -23,7 +23,7 @@ constexpr int64_t kLeaseSeconds = 960;
 // Of a rival that vanishes: it lapses while a claim that waits for the realm may still dispatch.
 constexpr int64_t kShortLeaseSeconds = 300;
 
-// One coordination namespace is shared by everybody (docs/objects.md#lease).
+// One coordination namespace is shared by everybody (docs/lifecycle/objects.md#lease).
 std::string CoordinationNamespace(const World& world) {
   return world.processes.empty() ? api::Configuration().coordination_namespace
                                  : world.processes.front().configuration->coordination_namespace;
@@ -107,10 +107,10 @@ void Acquire(const ActorContext& context, World& world, size_t index) {
   const bool create = LeaseOf(world, rival) == nullptr;
   const int64_t lease_seconds = context.rules.rival_vanishes ? kShortLeaseSeconds : kLeaseSeconds;
   std::shared_ptr<api::Lease> lease = LeaseHeldBy(world, rival, lease_seconds);
-  const api::Answer answer =
+  const api::Response response =
       create ? Create(server, world, kRivalUser, std::move(lease))
              : Update(server, world, kRivalUser, std::move(lease), api::Subresource::kMain);
-  if (!answer.status.ok()) return;
+  if (!response.status.ok()) return;
   Rival& taken = world.rivals[index];
   OperationTruth& operation = world.truth.operations.Edit(RivalOperationId(index, taken));
   operation.id = RivalOperationId(index, taken);

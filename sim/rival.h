@@ -4,7 +4,7 @@
 // lapsed, its executor works only while it holds the Lease and ends a minute before that could
 // lapse, and it releases only what is its own. In the truth it is an operation of type "Rival".
 //
-// Answers: one-executor-per-realm, realm-held-through-the-proof, docs/properties.md.
+// See: one-executor-per-realm, realm-held-through-the-proof, docs/gate/properties.md.
 
 #ifndef SIM_RIVAL_H_
 #define SIM_RIVAL_H_

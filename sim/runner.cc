@@ -8,7 +8,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
-#include "lifecycle/api/check.h"
+#include "base/check.h"
 #include "lifecycle/api/digest.h"
 #include "lifecycle/api/frame.h"
 #include "lifecycle/api/names.h"

@@ -1,13 +1,13 @@
 // The runner: what a Pod's executor does, one statement at a time.
 //
-// It knows its Pod's template and its database, and nothing of the API (docs/executor.md). A child
-// is counted in statements: a schema's Apply has one for each change of its plan, a migration's
-// Apply has those of its files and, after each file, the one that records it (with a transactional
-// file's commit). Between any two of them the world may do something else: kill the Pod, move the
-// clock, let another executor in. What a run reports is a function of where it stands and how it
-// ended.
+// It knows its Pod's template and its database, and nothing of the API
+// (docs/lifecycle/executor.md). A child is counted in statements: a schema's Apply has one for each
+// change of its plan, a migration's Apply has those of its files and, after each file, the one that
+// records it (with a transactional file's commit). Between any two of them the world may do
+// something else: kill the Pod, move the clock, let another executor in. What a run reports is a
+// function of where it stands and how it ended.
 //
-// Answers: tell-the-executor-its-bounds, start-nothing-late, end-the-run-in-time,
+// See: configure-executor-limits, start-nothing-late, end-the-run-in-time,
 // expect-the-approved-sequence, name-the-opened-database, leave-time-for-the-frame.
 
 #ifndef SIM_RUNNER_H_

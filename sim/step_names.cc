@@ -4,10 +4,10 @@
 #include <iterator>
 
 #include "sim/administrator.h"
-#include "sim/alterations.h"
-#include "sim/bans.h"
 #include "sim/edits.h"
+#include "sim/field_mutations.h"
 #include "sim/people.h"
+#include "sim/rejections.h"
 
 namespace sim {
 namespace {
@@ -29,7 +29,7 @@ constexpr const char* kNames[] = {
 }  // namespace
 
 bool IsStepName(absl::string_view what) {
-  return IsAct(ReleaseAsked(what)) || IsAlteration(what) || what == act::kRetire ||
+  return IsAct(ReleaseAsked(what)) || IsFieldMutation(what) || what == act::kRetire ||
          what == act::kLift ||
          std::any_of(std::begin(kNames), std::end(kNames),
                      [what](const char* name) { return what == name; });

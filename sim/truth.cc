@@ -17,7 +17,7 @@
 #include "lifecycle/api/operation.pb.h"
 #include "lifecycle/api/patch.h"
 #include "lifecycle/api/schema.pb.h"
-#include "sim/cluster/message_walk.h"
+#include "sim/apiserver/message_walk.h"
 #include "sim/lease_watch.h"
 #include "sim/names.h"
 #include "sim/world.h"
@@ -153,7 +153,7 @@ void LearnRecord(World& world, const StoredObject& object, const std::string& id
 
 // What a spec asks to be done to its database.
 template <class Spec>
-Spec WishIn(Spec spec) {
+Spec DesiredSpecIn(Spec spec) {
   spec.clear_suspend();
   spec.clear_interval_seconds();
   // Asked anew before each Apply.
@@ -181,7 +181,7 @@ bool IsAllInPlace(const World& world) {
 void LearnAuthor(World& world, const api::PtahMigration& before, const api::PtahMigration& after,
                  const std::string& user) {
   const std::vector<api::FieldPath> written =
-      api::Diff(WishIn(before.spec()), WishIn(after.spec()));
+      api::Diff(DesiredSpecIn(before.spec()), DesiredSpecIn(after.spec()));
   if (written.empty()) return;
   const std::string& uid = after.metadata().uid();
   std::vector<PartAuthor>& authors = world.truth.authors;
@@ -219,19 +219,19 @@ void ObservePlanned(World& world, Handle before, Handle after) {
   const std::string is = after == nullptr ? "" : PlanNamedBy(*after);
   if (was == is) return;
   const std::string& uid = api::MetaOf(*(after != nullptr ? after : before)->message).uid();
-  std::vector<PlannedWish>& planned = world.truth.planned;
+  std::vector<PlannedSpec>& planned = world.truth.planned;
   const auto at = std::lower_bound(
       planned.begin(), planned.end(), uid,
-      [](const PlannedWish& one, const std::string& key) { return one.resource_uid < key; });
+      [](const PlannedSpec& one, const std::string& key) { return one.resource_uid < key; });
   const bool known = at != planned.end() && at->resource_uid == uid;
   if (is.empty()) {
     if (known) planned.erase(at);
     return;
   }
   const bool schema = after->key.kind == api::Kind::kPtahSchema;
-  PlannedWish now{uid, is,
-                  schema ? WishOf(after->As<api::PtahSchema>().spec())
-                         : WishOf(after->As<api::PtahMigration>().spec())};
+  PlannedSpec now{uid, is,
+                  schema ? DesiredSpecOf(after->As<api::PtahSchema>().spec())
+                         : DesiredSpecOf(after->As<api::PtahMigration>().spec())};
   if (known) {
     *at = std::move(now);
   } else {
@@ -395,10 +395,14 @@ std::vector<std::string> AuthorsOf(const World& world, const std::string& resour
   return users;
 }
 
-Hash128 WishOf(const api::PtahSchemaSpec& spec) { return HashOfPart(WishIn(spec)); }
-Hash128 WishOf(const api::PtahMigrationSpec& spec) { return HashOfPart(WishIn(spec)); }
+base::Hash128 DesiredSpecOf(const api::PtahSchemaSpec& spec) {
+  return HashOfPart(DesiredSpecIn(spec));
+}
+base::Hash128 DesiredSpecOf(const api::PtahMigrationSpec& spec) {
+  return HashOfPart(DesiredSpecIn(spec));
+}
 
-Hash128 OrderOf(const api::Job& job) {
+base::Hash128 OrderOf(const api::Job& job) {
   api::Job order = job;
   order.clear_status();
   order.mutable_spec()->clear_ttl_seconds_after_finished();

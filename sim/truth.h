@@ -2,9 +2,9 @@
 //
 // It is bounded: one saturating summary per operation, forgotten when the operation is settled and
 // nothing stored, in flight or remembered mentions it. Verdicts are judged against it
-// (docs/properties.md#verdicts).
+// (docs/gate/properties.md#verdicts).
 //
-// Answers: docs/properties.md, docs/properties.md#verdicts, docs/design.md.
+// See: docs/gate/properties.md, docs/gate/properties.md#verdicts, docs/internals/design.md.
 
 #ifndef SIM_TRUTH_H_
 #define SIM_TRUTH_H_
@@ -15,9 +15,9 @@
 #include <vector>
 
 #include "absl/strings/string_view.h"
-#include "lifecycle/api/door.h"
+#include "lifecycle/api/env.h"
 #include "lifecycle/api/kind.h"
-#include "sim/cluster/interner.h"
+#include "sim/apiserver/interner.h"
 #include "sim/values/cow.h"
 #include "sim/values/cow_map.h"
 
@@ -88,9 +88,9 @@ struct OperationTruth {
   // The name that each attempt reserved, in order. A reading begins anew with each, and of its
   // earlier ones only the names and UIDs are kept that somebody could still use.
   std::vector<std::string> job_names;
-  bool repeated = false;               // A reading that was tried before.
-  std::vector<std::string> job_uids;   // Of Jobs ever stored, sorted; of an Apply at most two.
-  std::vector<Hash128> job_orders;     // OrderOf each of them as it was stored, in their order.
+  bool repeated = false;                  // A reading that was tried before.
+  std::vector<std::string> job_uids;      // Of Jobs ever stored, sorted; of an Apply at most two.
+  std::vector<base::Hash128> job_orders;  // OrderOf each of them as it was stored, in their order.
   std::vector<std::string> read_back;  // Job UIDs some process read after they were stored, sorted.
   Count executions = Count::kNone;     // Executors ever started for it, in however many Pods.
   bool marked = false;                 // dispatchStarted was stored at some time.
@@ -152,11 +152,11 @@ struct Database {
 };
 
 // The plan that a resource's status names, and what its spec asked for when it began to.
-struct PlannedWish {
+struct PlannedSpec {
   std::string resource_uid;
   std::string plan_uid;
-  Hash128 wish;  // WishOf.
-  friend bool operator==(const PlannedWish&, const PlannedWish&) = default;
+  base::Hash128 desired_spec;  // DesiredSpecOf.
+  friend bool operator==(const PlannedSpec&, const PlannedSpec&) = default;
 };
 
 // The person who created every resource, and who acts where nobody else is named.
@@ -171,27 +171,27 @@ struct PartAuthor {
   friend auto operator<=>(const PartAuthor&, const PartAuthor&) = default;
 };
 
-// Requests that the API server takes from no manager until somebody lifts that (sim/bans.h).
-struct Ban {
+// Requests that the API server takes from no manager until somebody lifts that (sim/rejections.h).
+struct PersistentRejection {
   // Of every write, as by a server that sheds load; else of one verb, kind and subresource.
   bool everything = false;
   lifecycle::api::Verb verb = lifecycle::api::Verb::kCreate;
   lifecycle::api::Kind kind = lifecycle::api::Kind::kJob;
   lifecycle::api::Subresource subresource = lifecycle::api::Subresource::kMain;
-  friend bool operator==(const Ban&, const Ban&) = default;
+  friend bool operator==(const PersistentRejection&, const PersistentRejection&) = default;
 };
 
 // Reads as plain values; change one through Edit (cow.h, cow_map.h).
 struct Truth {
-  CowMap<OperationTruth> operations;  // By operation id.
-  CowMap<ApprovalTruth> approvals;    // By approval UID.
-  std::vector<Ban> bans;              // In the order in which they began.
+  CowMap<OperationTruth> operations;            // By operation id.
+  CowMap<ApprovalTruth> approvals;              // By approval UID.
+  std::vector<PersistentRejection> rejections;  // In the order in which they began.
   std::vector<Cow<Database>> databases;
   // A Job's Pod may be started twice, so that a Job that has one may still start another.
   bool second_pods = false;
   // Digests of the verification policies under which a runner found the artifact in order. Sorted.
   std::vector<std::string> verified_under;
-  std::vector<PlannedWish> planned;  // Ordered by resource UID.
+  std::vector<PlannedSpec> planned;  // Ordered by resource UID.
   // How often every tag was pushed anew. The registry keeps only what the last push brought.
   int32_t pushes = 0;
   // Who wrote what, where that is not kPersonUser, who created it all. Sorted.
@@ -235,12 +235,12 @@ std::vector<std::string> AuthorsOf(const World& world, const std::string& resour
 
 // Returns the hash of what a spec asks to be done to its database: of everything in it but what
 // only says when work is done, who may let it go on, and how its Pods run.
-Hash128 WishOf(const lifecycle::api::PtahSchemaSpec& spec);
-Hash128 WishOf(const lifecycle::api::PtahMigrationSpec& spec);
+base::Hash128 DesiredSpecOf(const lifecycle::api::PtahSchemaSpec& spec);
+base::Hash128 DesiredSpecOf(const lifecycle::api::PtahMigrationSpec& spec);
 
 // Returns the hash of what a Job orders: of everything in it but what its controller and the API
 // server keep there, and its cleanup. It changes when somebody else changes the Job.
-Hash128 OrderOf(const lifecycle::api::Job& job);
+base::Hash128 OrderOf(const lifecycle::api::Job& job);
 
 // Notes that some process read this Job after it was stored. `entry` holds anything; only Jobs of
 // operations count.

@@ -14,23 +14,23 @@ namespace sim {
 namespace {
 
 uint64_t Remaining(int64_t at_ms, int64_t now_ms) {
-  return Bits(std::max<int64_t>(0, at_ms - now_ms));
+  return base::Bits(std::max<int64_t>(0, at_ms - now_ms));
 }
 
-void AbsorbTexts(const std::vector<std::string>& texts, Hasher& hasher) {
+void AbsorbTexts(const std::vector<std::string>& texts, base::Hasher& hasher) {
   hasher.Int(texts.size());
   for (const std::string& text : texts) hasher.Text(text);
 }
 
-void AbsorbEffects(const std::vector<FileEffect>& effects, Hasher& hasher) {
+void AbsorbEffects(const std::vector<FileEffect>& effects, base::Hasher& hasher) {
   hasher.Int(effects.size());
   for (const FileEffect& effect : effects) {
     const auto& [version, committed, recorded] = effect;
-    hasher.Text(version).Int(Bits(committed)).Bool(recorded);
+    hasher.Text(version).Int(base::Bits(committed)).Bool(recorded);
   }
 }
 
-void AbsorbReading(const std::optional<Reading>& reading, Hasher& hasher) {
+void AbsorbReading(const std::optional<Reading>& reading, base::Hasher& hasher) {
   hasher.Bool(reading.has_value());
   if (!reading.has_value()) return;
   const auto& [database, declared, recorded, dirty, ahead, rewritten] = *reading;
@@ -39,28 +39,28 @@ void AbsorbReading(const std::optional<Reading>& reading, Hasher& hasher) {
 }
 
 // Everything but its times, which count by how far they are, and the names of its attempts.
-Hash128 OperationDigest(const std::string&, const OperationTruth& operation) {
+base::Hash128 OperationDigest(const std::string&, const OperationTruth& operation) {
   const auto& [id, family, resource, resource_uid, type, mutating, nonce, holder,
                coordination_digest, plan_uid, approval_uid, dispatch_not_after_ms,
                execution_not_after_ms, grace_ms, created, flying, job_names, repeated, job_uids,
                job_orders, read_back, executions, marked, marked_at_ms, refused_to, realm_moved,
                database, effect, finished_ok, disturbed, reading, open, lost, rewritten] =
       operation;
-  Hasher hasher;
+  base::Hasher hasher;
   hasher.Text(id).Int(static_cast<uint64_t>(family));
   hasher.Int(static_cast<uint64_t>(resource.kind)).Text(resource.namespace_).Text(resource.name);
   hasher.Text(resource_uid).Text(type).Bool(mutating).Int(nonce).Text(holder);
-  hasher.Text(coordination_digest).Text(plan_uid).Text(approval_uid).Int(Bits(grace_ms));
+  hasher.Text(coordination_digest).Text(plan_uid).Text(approval_uid).Int(base::Bits(grace_ms));
   hasher.Bool(dispatch_not_after_ms != 0).Bool(execution_not_after_ms != 0);
   hasher.Int(static_cast<uint64_t>(created)).Int(static_cast<uint64_t>(flying));
   static_cast<void>(job_names);
   hasher.Bool(repeated);
   AbsorbTexts(job_uids, hasher);
-  for (const Hash128& order : job_orders) hasher.Hash(order);
+  for (const base::Hash128& order : job_orders) hasher.Hash(order);
   AbsorbTexts(read_back, hasher);
   static_cast<void>(marked_at_ms);
   hasher.Int(static_cast<uint64_t>(executions)).Bool(marked).Text(refused_to).Bool(realm_moved);
-  hasher.Int(Bits(database));
+  hasher.Int(base::Bits(database));
   AbsorbEffects(effect, hasher);
   hasher.Bool(finished_ok).Bool(disturbed);
   AbsorbReading(reading, hasher);
@@ -68,49 +68,55 @@ Hash128 OperationDigest(const std::string&, const OperationTruth& operation) {
   return hasher.Finish();
 }
 
-Hash128 ApprovalDigest(const std::string& uid, const ApprovalTruth& approval) {
+base::Hash128 ApprovalDigest(const std::string& uid, const ApprovalTruth& approval) {
   const auto& [spent_by, consumed_by] = approval;
-  Hasher hasher;
+  base::Hasher hasher;
   hasher.Text(uid).Text(consumed_by);
   AbsorbTexts(spent_by, hasher);
   return hasher.Finish();
 }
 
-Hash128 DatabaseDigest(const Database& database) {
+base::Hash128 DatabaseDigest(const Database& database) {
   const auto& [coordination_digest, identity_digest, secret, statements, in_force, files,
                last_changed_by, plan, plan_begins_at, repeated_by] = database;
-  Hasher hasher;
+  base::Hasher hasher;
   hasher.Text(coordination_digest).Text(identity_digest).Text(secret);
-  hasher.Int(Bits(statements)).Int(Bits(in_force)).Text(last_changed_by).Int(files.size());
-  hasher.Text(plan).Int(Bits(plan_begins_at)).Text(repeated_by);
+  hasher.Int(base::Bits(statements))
+      .Int(base::Bits(in_force))
+      .Text(last_changed_by)
+      .Int(files.size());
+  hasher.Text(plan).Int(base::Bits(plan_begins_at)).Text(repeated_by);
   for (const Database::File& file : files) {
     const auto& [version, file_statements, transactional, fails_at, committed, recorded, dirty,
                  run_again] = file;
-    hasher.Text(version).Int(Bits(file_statements)).Bool(transactional).Int(Bits(fails_at));
-    hasher.Int(Bits(committed)).Bool(recorded).Bool(dirty).Bool(run_again);
+    hasher.Text(version)
+        .Int(base::Bits(file_statements))
+        .Bool(transactional)
+        .Int(base::Bits(fails_at));
+    hasher.Int(base::Bits(committed)).Bool(recorded).Bool(dirty).Bool(run_again);
   }
   return hasher.Finish();
 }
 
 // When it started is only shown; since when its node is lost counts by how far it is. The times a
 // Pod was told are its operation's.
-Hash128 RunDigest(const PodRun& run) {
+base::Hash128 RunDigest(const PodRun& run) {
   const auto& [pod_name, pod_uid, job_uid, namespace_, operation_id, pod, database, lost_at_ms,
                mislaid, state, file, statement, started_ms] = run;
   static_cast<void>(started_ms);
-  return Hasher()
+  return base::Hasher()
       .Text(pod_name)
       .Text(pod_uid)
       .Text(job_uid)
       .Text(namespace_)
       .Text(operation_id)
-      .Hash(pod == nullptr ? Hash128{} : pod->content)
-      .Int(Bits(database))
+      .Hash(pod == nullptr ? base::Hash128{} : pod->content)
+      .Int(base::Bits(database))
       .Bool(lost_at_ms != 0)
       .Bool(mislaid)
       .Int(static_cast<uint64_t>(state))
-      .Int(Bits(file))
-      .Int(Bits(statement))
+      .Int(base::Bits(file))
+      .Int(base::Bits(statement))
       .Finish();
 }
 
@@ -126,11 +132,11 @@ std::vector<std::string> NamesOfNextAttempts(const World& world, const DigestOpt
 }
 
 void AbsorbOperations(const World& world, const CowMap<OperationTruth>& operations,
-                      const DigestOptions& options, Hasher& hasher) {
+                      const DigestOptions& options, base::Hasher& hasher) {
   const std::vector<std::string> unused = NamesOfNextAttempts(world, options);
   hasher.Int(operations.size());
   operations.ForEachDigest(
-      OperationDigest, [&](const Hash128& digest, const OperationTruth& operation) {
+      OperationDigest, [&](const base::Hash128& digest, const OperationTruth& operation) {
         hasher.Hash(digest).Int(operation.job_names.size());
         for (const std::string& name : operation.job_names) {
           hasher.Text(Contains(unused, name) ? "" : name);
@@ -139,8 +145,8 @@ void AbsorbOperations(const World& world, const CowMap<OperationTruth>& operatio
           hasher.Int(Remaining(operation.marked_at_ms + kRequestLifeMs, world.now_ms));
         }
         if (options.exact) {
-          hasher.Int(Bits(operation.dispatch_not_after_ms));
-          hasher.Int(Bits(operation.execution_not_after_ms));
+          hasher.Int(base::Bits(operation.dispatch_not_after_ms));
+          hasher.Int(base::Bits(operation.execution_not_after_ms));
         } else {
           hasher.Int(Remaining(operation.dispatch_not_after_ms, world.now_ms));
           hasher.Int(Remaining(operation.execution_not_after_ms, world.now_ms));
@@ -153,7 +159,7 @@ void AbsorbOperations(const World& world, const CowMap<OperationTruth>& operatio
       });
 }
 
-void AbsorbRuns(const World& world, Hasher& hasher) {
+void AbsorbRuns(const World& world, base::Hasher& hasher) {
   hasher.Int(world.runs.size());
   for (const Cow<PodRun>& run : world.runs) {
     hasher.Hash(run.Digest(RunDigest));
@@ -167,45 +173,46 @@ void AbsorbRuns(const World& world, Hasher& hasher) {
 
 // A rival may take a Lease over once it has lapsed, so how long that takes counts for it, although
 // the times a Lease shows count for nobody.
-void AbsorbRivals(const World& world, Hasher& hasher) {
+void AbsorbRivals(const World& world, base::Hasher& hasher) {
   hasher.Int(world.rivals.size());
   for (const Rival& rival : world.rivals) {
     const auto& [coordination_digest, holder, state, rounds_left, lapse_at_ms] = rival;
     hasher.Text(coordination_digest).Text(holder).Int(static_cast<uint64_t>(state));
-    hasher.Int(Bits(rounds_left)).Bool(lapse_at_ms != 0);
+    hasher.Int(base::Bits(rounds_left)).Bool(lapse_at_ms != 0);
     hasher.Int(Remaining(lapse_at_ms, world.now_ms));
   }
 }
 
 }  // namespace
 
-Hash128 TruthDigest(const World& world, const DigestOptions& options) {
-  const auto& [operations, approvals, bans, databases, second_pods, verified_under, planned, pushes,
-               authors, status_tampering_tried, status_tampered, copy_tampered, exclusion_ended,
-               apply_claims, apply_claims_max] = world.truth;
+base::Hash128 TruthDigest(const World& world, const DigestOptions& options) {
+  const auto& [operations, approvals, rejections, databases, second_pods, verified_under, planned,
+               pushes, authors, status_tampering_tried, status_tampered, copy_tampered,
+               exclusion_ended, apply_claims, apply_claims_max] = world.truth;
   // Set by the scenario, once and for all.
   static_cast<void>(second_pods);
   static_cast<void>(apply_claims_max);
-  Hasher hasher;
+  base::Hasher hasher;
   AbsorbOperations(world, operations, options, hasher);
   hasher.Int(approvals.size());
-  approvals.ForEachDigest(
-      ApprovalDigest, [&](const Hash128& digest, const ApprovalTruth&) { hasher.Hash(digest); });
-  hasher.Int(bans.size());
-  for (const auto& [everything, verb, kind, subresource] : bans) {
+  approvals.ForEachDigest(ApprovalDigest, [&](const base::Hash128& digest, const ApprovalTruth&) {
+    hasher.Hash(digest);
+  });
+  hasher.Int(rejections.size());
+  for (const auto& [everything, verb, kind, subresource] : rejections) {
     hasher.Bool(everything).Int(static_cast<uint64_t>(verb)).Int(static_cast<uint64_t>(kind));
     hasher.Int(static_cast<uint64_t>(subresource));
   }
   hasher.Int(databases.size());
   for (const Cow<Database>& database : databases) hasher.Hash(database.Digest(DatabaseDigest));
-  hasher.Int(Bits(apply_claims));
+  hasher.Int(base::Bits(apply_claims));
   hasher.Int(verified_under.size());
   for (const std::string& policy : verified_under) hasher.Text(policy);
   hasher.Int(planned.size());
-  for (const auto& [resource_uid, plan_uid, wish] : planned) {
-    hasher.Text(resource_uid).Text(plan_uid).Hash(wish);
+  for (const auto& [resource_uid, plan_uid, desired_spec] : planned) {
+    hasher.Text(resource_uid).Text(plan_uid).Hash(desired_spec);
   }
-  hasher.Int(Bits(pushes));
+  hasher.Int(base::Bits(pushes));
   hasher.Int(authors.size());
   for (const auto& [resource_uid, part, user] : authors) {
     hasher.Text(resource_uid).Text(part).Text(user);
@@ -217,7 +224,7 @@ Hash128 TruthDigest(const World& world, const DigestOptions& options) {
   AbsorbRuns(world, hasher);
   AbsorbRivals(world, hasher);
   hasher.Int(world.person.size());
-  for (const auto& [act, left] : world.person) hasher.Text(act).Int(Bits(left));
+  for (const auto& [act, left] : world.person) hasher.Text(act).Int(base::Bits(left));
   return hasher.Finish();
 }
 

@@ -389,7 +389,7 @@ TEST_F(TruthTest, AnOperationThatAnApprovalWasSpentOnKeepsItsNameAndNothingElse)
 TEST_F(TruthTest, AJobIsAsItWasMadeUntilSomebodyChangesIt) {
   const std::string id = Claim("Apply");
   api::Job job = AddJob();
-  ASSERT_EQ(Of(id).job_orders, std::vector<Hash128>{OrderOf(job)});
+  ASSERT_EQ(Of(id).job_orders, std::vector<base::Hash128>{OrderOf(job)});
   const auto order = [&](const auto& change) {
     api::Job changed = job;
     change(changed);
@@ -415,16 +415,16 @@ TEST_F(TruthTest, AJobIsAsItWasMadeUntilSomebodyChangesIt) {
 TEST_F(TruthTest, APlanIsForWhatTheSpecAskedWhenItsStatusBeganToNameIt) {
   migration_.mutable_status()->mutable_plan()->set_uid("first");
   Save();
-  const Hash128 wish = WishOf(migration_.spec());
-  const std::vector<PlannedWish> planned = {{migration_.metadata().uid(), "first", wish}};
+  const base::Hash128 desired_spec = DesiredSpecOf(migration_.spec());
+  const std::vector<PlannedSpec> planned = {{migration_.metadata().uid(), "first", desired_spec}};
   EXPECT_EQ(store_.world.truth.planned, planned);
   migration_.mutable_spec()->mutable_policy()->set_lock_timeout_seconds(7);
   migration_ = store_.Patch(migration_);
   EXPECT_EQ(store_.world.truth.planned, planned);
-  EXPECT_NE(WishOf(migration_.spec()), wish);
+  EXPECT_NE(DesiredSpecOf(migration_.spec()), desired_spec);
   migration_.mutable_status()->mutable_plan()->set_uid("second");
   Save();
-  EXPECT_EQ(store_.world.truth.planned.at(0).wish, WishOf(migration_.spec()));
+  EXPECT_EQ(store_.world.truth.planned.at(0).desired_spec, DesiredSpecOf(migration_.spec()));
   migration_.mutable_status()->clear_plan();
   Save();
   EXPECT_TRUE(store_.world.truth.planned.empty());
@@ -432,14 +432,14 @@ TEST_F(TruthTest, APlanIsForWhatTheSpecAskedWhenItsStatusBeganToNameIt) {
 
 TEST_F(TruthTest, WhoMayApplyWhenAndWhereIsNoWish) {
   api::PtahMigrationSpec spec;
-  const Hash128 wish = WishOf(spec);
+  const base::Hash128 desired_spec = DesiredSpecOf(spec);
   spec.set_suspend(true);
   spec.set_interval_seconds(60);
   spec.mutable_policy()->set_apply("Always");
   spec.mutable_execution()->set_priority_class_name("high");
-  EXPECT_EQ(WishOf(spec), wish);
+  EXPECT_EQ(DesiredSpecOf(spec), desired_spec);
   spec.mutable_execution()->set_connect_timeout_seconds(5);
-  EXPECT_NE(WishOf(spec), wish);
+  EXPECT_NE(DesiredSpecOf(spec), desired_spec);
 }
 
 }  // namespace

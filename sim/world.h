@@ -4,7 +4,7 @@
 // and the truth. The state key is all three; the view digest groups states that a fresh process
 // cannot tell apart. Copying a World is cheap: stored objects are shared handles.
 //
-// Answers: docs/design.md#a-world.
+// See: docs/internals/design.md#a-world.
 
 #ifndef SIM_WORLD_H_
 #define SIM_WORLD_H_
@@ -14,16 +14,16 @@
 #include <string>
 #include <vector>
 
+#include "base/hash.h"
 #include "lifecycle/api/configuration.h"
-#include "lifecycle/api/door.h"
+#include "lifecycle/api/env.h"
 #include "lifecycle/api/memory.h"
 #include "lifecycle/api/timing.h"
-#include "sim/cluster/cluster.h"
-#include "sim/cluster/interner.h"
+#include "sim/apiserver/cluster.h"
+#include "sim/apiserver/interner.h"
 #include "sim/truth.h"
 #include "sim/values/cow.h"
 #include "sim/values/cow_map.h"
-#include "sim/values/hash.h"
 
 namespace sim {
 
@@ -76,15 +76,15 @@ struct Due {
               // clock moves, since it would find the same until then.
   };
   When when = When::kNow;
-  int64_t at_ms = 0;  // kAt only.
-  Hash128 seen{};     // kParked only: what was stored when the poll ended, times apart.
+  int64_t at_ms = 0;     // kAt only.
+  base::Hash128 seen{};  // kParked only: what was stored when the poll ended, times apart.
   friend bool operator==(const Due&, const Due&) = default;
 };
 
 // A pass that stands between two calls of the door: the answers it has had so far. Running the code
 // again on them brings it to the same call.
 struct PausedPass {
-  std::vector<lifecycle::api::Answer> answers;
+  std::vector<lifecycle::api::Response> responses;
   std::vector<std::string> tokens;  // Tokens it drew that nothing stored holds yet.
 };
 
@@ -120,7 +120,7 @@ struct Rival {
 };
 
 // What there is beside the store.
-struct Surroundings {
+struct Environment {
   std::vector<InFlight> in_flight;
   std::vector<Cow<PodRun>> runs;  // Ordered by Pod UID. Truth.
   std::vector<Process> processes;
@@ -131,7 +131,7 @@ struct Surroundings {
   std::string acting_user{};
 };
 
-struct World : Cluster, Surroundings {};
+struct World : Cluster, Environment {};
 
 struct DigestOptions {
   // Absolute times and unrenumbered versions (--exact): for comparison on small scenarios.
@@ -141,22 +141,23 @@ struct DigestOptions {
 };
 
 // What a fresh process can tell apart: objects, logs and how far every deadline is.
-Hash128 ViewDigest(const World& world, const DigestOptions& options);
-// The same without any time: what a poll compares (docs/design.md#a-requeue-is-a-lower-bound).
-Hash128 ContentDigest(const World& world);
+base::Hash128 ViewDigest(const World& world, const DigestOptions& options);
+// The same without any time: what a poll compares
+// (docs/internals/design.md#a-requeue-is-a-lower-bound).
+base::Hash128 ContentDigest(const World& world);
 // Memory, due times, paused passes and in-flight requests.
-Hash128 MemoryDigest(const World& world, const DigestOptions& options);
-Hash128 TruthDigest(const World& world, const DigestOptions& options);
+base::Hash128 MemoryDigest(const World& world, const DigestOptions& options);
+base::Hash128 TruthDigest(const World& world, const DigestOptions& options);
 // All three: the state key.
-Hash128 StateKey(const World& world, const DigestOptions& options);
+base::Hash128 StateKey(const World& world, const DigestOptions& options);
 // Stored objects that somebody holds: with their versions, and how far their times are.
-Hash128 EntriesDigest(const std::vector<Entry>& entries, int64_t now_ms,
-                      const DigestOptions& options);
+base::Hash128 EntriesDigest(const std::vector<Entry>& entries, int64_t now_ms,
+                            const DigestOptions& options);
 // One request in flight.
-Hash128 RequestDigest(const InFlight& one, int64_t now_ms, const DigestOptions& options);
+base::Hash128 RequestDigest(const InFlight& one, int64_t now_ms, const DigestOptions& options);
 
 // Whether a child of the operation can send SQL now, or something stored or flying may still start
-// one before its deadline (docs/properties.md#verdicts, canRun).
+// one before its deadline (docs/gate/properties.md#verdicts, canRun).
 bool CanRun(const World& world, const OperationTruth& operation);
 
 // Ends a step: forgets summaries of settled operations that nothing mentions, renumbers versions
@@ -169,7 +170,8 @@ void EndStep(World& world, const DigestOptions& options);
 lifecycle::api::Version LargestHeldVersion(const World& world, const lifecycle::api::Key& key);
 
 // Wakes the resources that a change of `key` wakes by their watches
-// (docs/objects.md#what-starts-a-pass). `before` or `after` is null for a create or a removal.
+// (docs/lifecycle/objects.md#what-starts-a-pass). `before` or `after` is null for a create or a
+// removal.
 void WakeWatchers(World& world, Handle before, Handle after);
 
 // Lets every poll that found nothing new look again: what it would find may differ although nothing

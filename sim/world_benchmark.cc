@@ -168,8 +168,8 @@ BENCHMARK(DrawAToken);
 
 void ReadAnObject(benchmark::State& state) {
   const auto store = MidApply();
-  const api::ReadQuestion question{.key = api::KeyOf(Named<api::PtahSchema>("a"))};
-  for (auto _ : state) benchmark::DoNotOptimize(store->server.Read(store->world, question));
+  const api::ReadCall call{.key = api::KeyOf(Named<api::PtahSchema>("a"))};
+  for (auto _ : state) benchmark::DoNotOptimize(store->server.Read(store->world, call));
 }
 BENCHMARK(ReadAnObject);
 

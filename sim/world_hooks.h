@@ -1,12 +1,12 @@
 // What an API server has to know of a World, and what a World hears of its store: the truth is
 // kept, watches wake managers, and the operator's own kinds are held to their definitions.
 //
-// Answers: docs/api-server.md, docs/objects.md#what-starts-a-pass.
+// See: docs/internals/api-server.md, docs/lifecycle/objects.md#what-starts-a-pass.
 
 #ifndef SIM_WORLD_HOOKS_H_
 #define SIM_WORLD_HOOKS_H_
 
-#include "sim/cluster/hooks.h"
+#include "sim/apiserver/hooks.h"
 
 namespace sim {
 

@@ -95,7 +95,7 @@ TEST(WorldTest, FindsPutsAndErasesInKeyOrder) {
 TEST(WorldTest, ACopyIsAValue) {
   const auto store = FullStore();
   const World copy = store->world;
-  const Hash128 before = StateKey(copy, {});
+  const base::Hash128 before = StateKey(copy, {});
   store->Create(Named<api::ConfigMap>("c"));
   SeenBy(*store).holder = "another";
   store->world.truth.operations.Edit("operation").marked = true;
@@ -246,7 +246,7 @@ TEST(DigestTest, TimePassingMovesWhatIsStillAheadAndNothingElse) {
   // Once every deadline is past and the Lease was watched for long enough, nothing moves any more.
   const auto store = FullStore();
   store->world.now_ms += 200'000;
-  const Hash128 late = StateKey(store->world, {});
+  const base::Hash128 late = StateKey(store->world, {});
   store->world.now_ms += 100'000;
   EXPECT_EQ(StateKey(store->world, {}), late);
 }
@@ -270,7 +270,7 @@ TEST(DigestTest, ARunPastItsDeadlineCountsUntilItsGraceIsOver) {
 
 TEST(DigestTest, ContentIsWithoutAnyTime) {
   const auto store = FullStore();
-  const Hash128 before = ContentDigest(store->world);
+  const base::Hash128 before = ContentDigest(store->world);
   store->world.now_ms += 100'000;
   EXPECT_EQ(ContentDigest(store->world), before);
   store->Create(Named<api::ConfigMap>("c"));
@@ -351,16 +351,16 @@ TEST(EndStepTest, PreconditionsInFlightAndAnswersOfPausedPassesAreRenumberedToo)
   store.world.in_flight.push_back({.request = store.PatchRequest(schema)});  // Version 3.
   change(3);
   auto pass = std::make_shared<PausedPass>();
-  pass->answers.push_back(store.server.Read(store.world, {.key = api::KeyOf(schema)}));  // 4.
+  pass->responses.push_back(store.server.Read(store.world, {.key = api::KeyOf(schema)}));  // 4.
   change(4);
   store.world.processes.push_back(Manager());
   store.world.processes[0].work.push_back(WorkOn(api::KeyOf(schema)));
   store.world.processes[0].work[0].paused = pass;
   EndStep(store.world, {});
   EXPECT_EQ(store.world.in_flight[0].request.version, 1);
-  EXPECT_EQ(store.world.processes[0].work[0].paused->answers[0].stored.version, 2);
+  EXPECT_EQ(store.world.processes[0].work[0].paused->responses[0].stored.version, 2);
   EXPECT_EQ(store.VersionOf<api::PtahSchema>("a"), 3);
-  EXPECT_EQ(pass->answers[0].stored.version, 4);  // Whoever shares it keeps what it had.
+  EXPECT_EQ(pass->responses[0].stored.version, 4);  // Whoever shares it keeps what it had.
 }
 
 TEST(EndStepTest, AnObjectMadeAgainLaterHasAVersionNobodyHolds) {
@@ -469,7 +469,7 @@ TEST(EndStepTest, WhichRequestWasSentFirstCountsForNobody) {
 
 TEST(EndStepTest, IsIdempotent) {
   const auto store = FullStore();
-  const Hash128 key = StateKey(store->world, {});
+  const base::Hash128 key = StateKey(store->world, {});
   EndStep(store->world, {});
   EXPECT_EQ(StateKey(store->world, {}), key);
 }

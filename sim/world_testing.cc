@@ -1,7 +1,7 @@
 #include "sim/world_testing.h"
 
 #include "absl/strings/str_cat.h"
-#include "lifecycle/api/check.h"
+#include "base/check.h"
 
 namespace sim {
 

@@ -9,14 +9,14 @@
 #include <vector>
 
 #include "lifecycle/api/core.pb.h"
-#include "lifecycle/api/door.h"
+#include "lifecycle/api/env.h"
 #include "lifecycle/api/errors.h"
 #include "lifecycle/api/migration.pb.h"
 #include "lifecycle/api/patch.h"
 #include "lifecycle/api/realm.pb.h"
 #include "lifecycle/api/schema.pb.h"
-#include "sim/cluster/api_server.h"
-#include "sim/cluster/interner.h"
+#include "sim/apiserver/api_server.h"
+#include "sim/apiserver/interner.h"
 #include "sim/names.h"
 #include "sim/truth.h"
 #include "sim/world.h"
@@ -101,7 +101,7 @@ struct TestStore {
     return request;
   }
 
-  lifecycle::api::Answer Send(const lifecycle::api::Request& request) {
+  lifecycle::api::Response Send(const lifecycle::api::Request& request) {
     return server.Write(world, request);
   }
   // Returns the object as stored; an error aborts.
@@ -138,9 +138,9 @@ struct TestStore {
 
  private:
   template <class T>
-  static T Result(const lifecycle::api::Answer& answer) {
-    Require(answer.status);
-    return static_cast<const T&>(*answer.stored.object);
+  static T Result(const lifecycle::api::Response& response) {
+    Require(response.status);
+    return static_cast<const T&>(*response.stored.object);
   }
 };
 

@@ -18,12 +18,12 @@ import vocabulary  # noqa: E402
 
 TREE = {
     "docs/README.md": "# Documentation\n\n- [writes](writes.md): them\n- [words](words.md)\n",
-    "docs/writes.md": "# Writes\n\n## Cups\n\n### cup-filled\n\n"
+    "docs/lifecycle/writes.md": "# Writes\n\n## Cups\n\n### cup-filled\n\n"
                       "The [cup](words.md#cup) is **full**.\n\n"
                       "- **Made by:** [fill-it](writes.md), once.\n"
                       "- **Keeps** never-empty.\n\n"
                       "### next-one\n\nOther.\n",
-    "docs/words.md": "# Words\n\n### cup\n\nWhat one drinks from.\n",
+    "docs/lifecycle/concepts.md": "# Words\n\n### cup\n\nWhat one drinks from.\n",
     "model/properties/properties.cc": "",
     "model/scenarios/rules.cc": '    {"fill-it", true},\n',
     "model/passes/writes.cc": '    {"cup-filled", "cup"},\n    {"next-one", "next"},\n',

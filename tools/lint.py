@@ -26,7 +26,7 @@ import vocabulary  # noqa: E402
 ARROWS = {
     "lifecycle": ("lifecycle",),
     "sim/values": ("sim/values",),
-    "sim/cluster": ("sim/cluster", "sim/values", "lifecycle/api"),
+    "sim/apiserver": ("sim/apiserver", "sim/values", "lifecycle/api"),
     "sim": ("sim", "lifecycle/api"),
     "model/engine": ("model/engine",),
     "model/passes": ("model/passes", "model/engine", "sim", "lifecycle"),
@@ -34,7 +34,7 @@ ARROWS = {
     "model/scenarios": ("model/scenarios", "model/properties", "model/passes", "model/engine",
                         "sim", "lifecycle"),
     "model": ("model", "sim", "lifecycle"),
-    "examples": ("examples", "sim/cluster", "sim/values", "model/engine", "lifecycle/api"),
+    "examples": ("examples", "sim/apiserver", "sim/values", "model/engine", "lifecycle/api"),
     "reports": ("reports", "model"),
     "live": ("live", "model/engine"),
     "cli": ("cli", "reports", "live", "model"),
@@ -46,7 +46,7 @@ VISIBLE_TO = {
     "lifecycle": ("lifecycle", "model"),
     "lifecycle/api": ("lifecycle", "sim", "model", "examples"),
     "sim/values": ("sim", "model", "examples"),
-    "sim/cluster": ("sim", "model", "examples"),
+    "sim/apiserver": ("sim", "model", "examples"),
     "sim": ("sim", "model"),
     "model": ("model", "reports", "cli"),
     "model/engine": ("model", "reports", "live", "cli", "examples"),
@@ -152,7 +152,7 @@ BANS = (
         "a hidden input; pass the value through the constructor (cli/ may read it)", _not_cli),
     # The house's manners.
     Ban("assert", r"(?<!\w)assert\s*\(|#include <cassert>",
-        "vanishes under -c opt; use STOPGAP_CHECK of lifecycle/api/check.h"),
+        "vanishes under -c opt; use STOPGAP_CHECK of base/check.h"),
     Ban("exceptions", r"\bthrow\b|\btry\s*\{|\bcatch\s*\(",
         "no exception crosses an API; return absl::Status or absl::StatusOr"),
     Ban("standard-output", r"\bstd::cout\b|(?<!\w)printf\s*\(|(?<!\w)puts\s*\("
@@ -259,10 +259,10 @@ def includes_follow_the_arrows(files):
 def the_cluster_knows_no_operator(files):
     """What an API server does is the same whatever its objects are about."""
     for file in files:
-        for index, line in enumerate(file.code if _within(file.path, ("sim/cluster",)) else ()):
+        for index, line in enumerate(file.code if _within(file.path, ("sim/apiserver",)) else ()):
             if "Ptah" in line:
-                yield Finding(file.path, index + 1, "sim/cluster/ is any operator's; tell it by a "
-                              "hook (sim/cluster/hooks.h)")
+                yield Finding(file.path, index + 1, "sim/apiserver/ is any operator's; tell it by a "
+                              "hook (sim/apiserver/hooks.h)")
 
 
 def judges_ask_nobody(files):

@@ -161,25 +161,25 @@ class ArrowsTest(unittest.TestCase):
 
     def test_a_judge_asks_the_api_and_not_the_lifecycle(self):
         for path, asked, expected in (
-                ("model/properties/judge_lease.cc", "lifecycle/rules/names_rule.h",
+                ("model/properties/check_lease.cc", "lifecycle/rules/names_rule.h",
                  ["judges_ask_nobody"]),
-                ("model/properties/judge_lease.cc", "lifecycle/api/names.h", []),
+                ("model/properties/check_lease.cc", "lifecycle/api/names.h", []),
                 ("model/properties/compare_jobs.cc", "lifecycle/rules/names_rule.h", [])):
             self.assertEqual(broken_rules((path, f'#include "{asked}"')), expected, path)
 
     def test_a_room_looks_only_where_its_own_arrows_point(self):
         for path, included, expected in (
-                ("sim/cluster/admit.cc", "sim/world.h", ["includes_follow_the_arrows"]),
-                ("sim/cluster/admit.cc", "sim/values/hash.h", []),
+                ("sim/apiserver/admit.cc", "sim/world.h", ["includes_follow_the_arrows"]),
+                ("sim/apiserver/admit.cc", "sim/values/hash.h", []),
                 ("sim/values/cow.h", "lifecycle/api/kind.h", ["includes_follow_the_arrows"]),
                 ("model/engine/run.h", "model/passes/pass.h", ["includes_follow_the_arrows"]),
-                ("sim/clock.cc", "sim/cluster/cluster.h", [])):
+                ("sim/clock.cc", "sim/apiserver/cluster.h", [])):
             found = broken_rules((path, f'#include "{included}"'))
             self.assertEqual([rule for rule in found if "arrows" in rule], expected, path)
 
     def test_the_cluster_knows_nothing_of_the_operator(self):
         line = "case api::Kind::kPtahSchema:"
-        self.assertEqual(broken_rules(("sim/cluster/admit.cc", line)),
+        self.assertEqual(broken_rules(("sim/apiserver/admit.cc", line)),
                          ["the_cluster_knows_no_operator"])
         self.assertEqual(broken_rules(("sim/watch.cc", line)), [])
 

@@ -15,7 +15,7 @@ KINDS = (
     Kind("a rule of a pass", "model/scenarios/rules.cc", None),
 )
 # Chapters that no person writes, and so explain nothing.
-GENERATED = ("docs/durable-writes.md", "docs/safety-state.md")
+GENERATED = ("docs/gate/durable-writes.md", "docs/gate/safety-state.md")
 
 Heading = collections.namedtuple("Heading", "path line level text anchor")
 
@@ -57,6 +57,6 @@ def headings(path, text):
 
 def chapters(read):
     """Returns {path: text} of the chapters that people write, in the order of docs/README.md."""
-    listed = re.findall(r"^- \[[^\]]+\]\(([\w-]+\.md)\)", read("docs/README.md"), re.MULTILINE)
+    listed = re.findall(r"^- \[[^\]]+\]\(([\w/-]+\.md)\)", read("docs/README.md"), re.MULTILINE)
     paths = [f"docs/{name}" for name in listed if f"docs/{name}" not in GENERATED]
     return {path: read(path) for path in paths}

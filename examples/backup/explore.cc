@@ -10,9 +10,9 @@ namespace backup {
 namespace {
 
 const char* EndedIn(model::Ended ended) {
-  if (ended == model::Ended::kClosed) return "any number of faults";
-  return ended == model::Ended::kLastLayer ? "as many faults as were asked for"
-                                           : "not explored to the end";
+  if (ended == model::Ended::kExhaustive) return "any number of faults";
+  return ended == model::Ended::kFaultBound ? "as many faults as were asked for"
+                                            : "not explored to the end";
 }
 
 }  // namespace
@@ -39,7 +39,8 @@ Found Explore(const Scenario& scenario) {
       for (const model::Choice& choice : entry.choices) {
         absl::StrAppend(&found.text, "; ", choice.label, " ", choice.meaning);
       }
-      if (entry.cut.ordinal > 0) absl::StrAppend(&found.text, "; ", entry.cut.label);
+      if (entry.crash_point.ordinal > 0)
+        absl::StrAppend(&found.text, "; ", entry.crash_point.label);
       absl::StrAppend(&found.text, "\n");
     }
     for (const auto& step : model::Replay(system, path).steps) {
@@ -49,7 +50,8 @@ Found Explore(const Scenario& scenario) {
     }
   }
   absl::StrAppend(&found.text, exploration.statistics.states, " states, ",
-                  exploration.statistics.cuts, " stops, ", EndedIn(exploration.ended), "\n");
+                  exploration.statistics.crash_points, " stops, ", EndedIn(exploration.ended),
+                  "\n");
   return found;
 }
 

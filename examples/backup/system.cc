@@ -6,8 +6,8 @@
 #include <variant>
 
 #include "absl/strings/str_cat.h"
+#include "base/check.h"
 #include "examples/backup/kind.h"
-#include "lifecycle/api/check.h"
 #include "lifecycle/api/errors.h"
 
 namespace backup {
@@ -19,8 +19,8 @@ constexpr char kName[] = "nightly";
 
 const Backup& Stored(const World& world) { return *world.Get<Backup>("default", kName); }
 
-api::Answer Write(const sim::ApiServer& server, World& world, api::Verb verb,
-                  std::shared_ptr<Backup> backup) {
+api::Response Write(const sim::ApiServer& server, World& world, api::Verb verb,
+                    std::shared_ptr<Backup> backup) {
   api::Request request;
   request.verb = verb;
   request.key = api::KeyOf(*backup);
@@ -32,26 +32,27 @@ api::Answer Write(const sim::ApiServer& server, World& world, api::Verb verb,
 }
 
 // Everything that a pass does goes through here. Its process may stop before and after each write.
-class Surroundings final : public api::Door, public Storage {
+class Environment final : public api::Env, public Storage {
  public:
-  Surroundings(const sim::ApiServer& server, World& world, model::StepRun<World>& run)
+  Environment(const sim::ApiServer& server, World& world, model::StepRun<World>& run)
       : server_(server), world_(world), run_(run) {}
 
-  api::Answer Call(const api::Question& question) override {
-    if (const auto* read = std::get_if<api::ReadQuestion>(&question.body)) {
+  api::Response Execute(const api::Call& call) override {
+    if (const auto* read = std::get_if<api::ReadCall>(&call.body)) {
       return server_.Read(world_, *read);
     }
-    const auto* write = std::get_if<api::Request>(&question.body);
+    const auto* write = std::get_if<api::Request>(&call.body);
     STOPGAP_CHECK(write != nullptr, "this controller reads and writes, and asks nothing else");
-    const uint32_t fate = run_.Choose(2, 1, [](uint32_t picked) {
+    const uint32_t write_fault = run_.Choose(2, 1, [](uint32_t picked) {
       return model::ChoiceText{"the write", picked == 0 ? "is answered" : "is not answered"};
     });
     StopAfter("the copy");
-    api::Answer answer = server_.Write(world_, *write);
-    if (answer.status.ok()) run_.Wrote();
+    api::Response response = server_.Write(world_, *write);
+    if (response.status.ok()) run_.Wrote();
     StopAfter("the write");
-    if (fate != 0) answer.status = api::ToStatus({504, "Timeout", "nobody knows what was stored"});
-    return answer;
+    if (write_fault != 0)
+      response.status = api::ToStatus({504, "Timeout", "nobody knows what was stored"});
+    return response;
   }
 
   bool Has(int64_t copy) const override { return world_.made[copy - 1] > 0; }
@@ -59,7 +60,7 @@ class Surroundings final : public api::Door, public Storage {
 
  private:
   void StopAfter(const char* what) {
-    run_.Cut(
+    run_.CrashPoint(
         {}, [&] { return world_; }, [&] { return absl::StrCat("the process stops after ", what); });
   }
 
@@ -90,10 +91,10 @@ std::vector<World> BackupSystem::Initial() {
 
 // Between steps nobody holds a version, so it is no part of a state.
 model::Key128 BackupSystem::Key(const World& world) const {
-  sim::Hasher hasher;
+  base::Hasher hasher;
   for (const sim::Entry& entry : world.objects) hasher.Hash(entry.object->content);
   for (const int times : world.made) hasher.Int(static_cast<uint64_t>(times));
-  const sim::Hash128 hash = hasher.Int(static_cast<uint64_t>(world.asks_left)).Finish();
+  const base::Hash128 hash = hasher.Int(static_cast<uint64_t>(world.asks_left)).Finish();
   return {hash.hi, hash.lo};
 }
 
@@ -112,10 +113,10 @@ std::optional<World> BackupSystem::Execute(const World& world, const Step& step,
                                            model::StepRun<World>& run) {
   World next = world;
   if (step.pass) {
-    Surroundings surroundings(server_, next, run);
-    api::Client client(surroundings, "controller");
+    Environment environment(server_, next, run);
+    api::Client client(environment, "controller");
     // A pass that fails is repeated: the Backup still lacks a copy.
-    Reconcile(client, surroundings, {.careless = scenario_.careless(), .hasty = scenario_.hasty()},
+    Reconcile(client, environment, {.careless = scenario_.careless(), .hasty = scenario_.hasty()},
               kName)
         .IgnoreError();
     return next;

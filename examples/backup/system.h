@@ -14,9 +14,9 @@
 #include "examples/backup/backup.pb.h"
 #include "examples/backup/controller.h"
 #include "model/engine/system.h"
-#include "sim/cluster/api_server.h"
-#include "sim/cluster/cluster.h"
-#include "sim/cluster/hooks.h"
+#include "sim/apiserver/api_server.h"
+#include "sim/apiserver/cluster.h"
+#include "sim/apiserver/hooks.h"
 
 namespace backup {
 

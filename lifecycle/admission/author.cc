@@ -100,7 +100,7 @@ std::string StampAfter(const api::AdmissionRequest& request) {
 
 }  // namespace
 
-api::AdmissionAnswer StampAuthor(const api::AdmissionRequest& request) {
+api::AdmissionResponse StampAuthor(const api::AdmissionRequest& request) {
   const auto& after = As<api::PtahMigration>(request.after);
   const std::string stamp = StampAfter(request);
   if (StampOf(after) == stamp) return {};

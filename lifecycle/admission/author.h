@@ -8,7 +8,7 @@
 // persons. A resource without a stamp was stored past this webhook; nobody can approve for it until
 // somebody writes what it asks for again.
 //
-// Answers: docs/objects.md#spec-of-a-migration, docs/objects.md#who-wrote-what.
+// See: docs/lifecycle/objects.md#spec-of-a-migration, docs/lifecycle/objects.md#who-wrote-what.
 
 #ifndef LIFECYCLE_ADMISSION_AUTHOR_H_
 #define LIFECYCLE_ADMISSION_AUTHOR_H_
@@ -23,7 +23,7 @@ namespace lifecycle::admission {
 
 // Of a create or an update of a PtahMigration: admits it, and sees to it that the stamp says who
 // wrote each part of what the migration asks for, whatever was submitted.
-api::AdmissionAnswer StampAuthor(const api::AdmissionRequest& request);
+api::AdmissionResponse StampAuthor(const api::AdmissionRequest& request);
 
 // OK when `approver` may approve a plan of this migration.
 absl::Status FenceDistinctApprover(const api::PtahMigration& migration,

@@ -21,8 +21,8 @@
 namespace lifecycle::admission {
 namespace {
 
-using api::AdmissionAnswer;
 using api::AdmissionRequest;
+using api::AdmissionResponse;
 using api::DirectReader;
 
 // A submitted status is nobody's to set: the server drops it, and so do we.
@@ -205,7 +205,8 @@ absl::Status SpecUnchanged(const AdmissionRequest& request) {
 
 }  // namespace
 
-AdmissionAnswer ReviewSchemaApproval(const AdmissionRequest& request, const DirectReader& reader) {
+AdmissionResponse ReviewSchemaApproval(const AdmissionRequest& request,
+                                       const DirectReader& reader) {
   auto approval = Copy<api::PtahSchemaApproval>(request);
   absl::Status fenced = FenceSchema(approval->spec(), request.key.namespace_, reader);
   if (!fenced.ok()) return {fenced, nullptr};
@@ -213,8 +214,8 @@ AdmissionAnswer ReviewSchemaApproval(const AdmissionRequest& request, const Dire
   return {absl::OkStatus(), std::move(approval)};
 }
 
-AdmissionAnswer ReviewMigrationApproval(const AdmissionRequest& request,
-                                        const DirectReader& reader) {
+AdmissionResponse ReviewMigrationApproval(const AdmissionRequest& request,
+                                          const DirectReader& reader) {
   auto approval = Copy<api::PtahMigrationApproval>(request);
   absl::Status fenced = FenceMigration(approval->spec(), request, reader);
   if (!fenced.ok()) return {fenced, nullptr};
@@ -222,7 +223,8 @@ AdmissionAnswer ReviewMigrationApproval(const AdmissionRequest& request,
   return {absl::OkStatus(), std::move(approval)};
 }
 
-AdmissionAnswer ReviewAcknowledgment(const AdmissionRequest& request, const DirectReader& reader) {
+AdmissionResponse ReviewAcknowledgment(const AdmissionRequest& request,
+                                       const DirectReader& reader) {
   auto acknowledgment = Copy<api::PtahMigrationRunAcknowledgment>(request);
   absl::Status fenced = FenceAcknowledgment(acknowledgment->spec(), request.key.namespace_, reader);
   if (!fenced.ok()) return {fenced, nullptr};

@@ -4,8 +4,8 @@
 // decision is admitted only while the resource waits for exactly it, by direct reads: that fence,
 // and not the Stale mark, is what keeps an approval of yesterday's plan out.
 //
-// Answers: one-decision-one-dispatch, acknowledgment-names-its-run, docs/objects.md#approvals,
-// docs/objects.md#ptahmigrationrunacknowledgment.
+// See: one-decision-one-dispatch, acknowledgment-names-its-run,
+// docs/lifecycle/objects.md#approvals, docs/lifecycle/objects.md#ptahmigrationrunacknowledgment.
 
 #ifndef LIFECYCLE_ADMISSION_DECISIONS_H_
 #define LIFECYCLE_ADMISSION_DECISIONS_H_
@@ -17,12 +17,12 @@
 namespace lifecycle::admission {
 
 // Creates: stamps and fences. `request.after` is of the kind in the name.
-api::AdmissionAnswer ReviewSchemaApproval(const api::AdmissionRequest& request,
-                                          const api::DirectReader& reader);
-api::AdmissionAnswer ReviewMigrationApproval(const api::AdmissionRequest& request,
-                                             const api::DirectReader& reader);
-api::AdmissionAnswer ReviewAcknowledgment(const api::AdmissionRequest& request,
-                                          const api::DirectReader& reader);
+api::AdmissionResponse ReviewSchemaApproval(const api::AdmissionRequest& request,
+                                            const api::DirectReader& reader);
+api::AdmissionResponse ReviewMigrationApproval(const api::AdmissionRequest& request,
+                                               const api::DirectReader& reader);
+api::AdmissionResponse ReviewAcknowledgment(const api::AdmissionRequest& request,
+                                            const api::DirectReader& reader);
 
 // Whether what an Apply was authorized by still holds when its Job is created: its plan, the
 // policies and the decision that it spent. Somebody may have come between the pass that asked and

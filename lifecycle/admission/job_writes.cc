@@ -23,7 +23,7 @@ using api::Job;
 using rules::Family;
 
 // The claim reserves this name and records no Job yet: every Job ever stored under a claim's name
-// was stored in that state (docs/objects.md#invariants-of-stored-state).
+// was stored in that state (docs/lifecycle/objects.md#invariants-of-stored-state).
 absl::Status HoldsReservation(const api::ObjectMeta& owner, bool has_claim,
                               const ActiveOperation& claim, const Job& job) {
   if (IsDeleting(owner)) return Refused("the owner of the Job is being deleted");

@@ -1,7 +1,7 @@
 // The manager's writes of Jobs: the one create of a claim, and the cleanup TTL.
 //
-// Answers: cleanup-of-own-jobs-only, controller-and-webhook-agree,
-// docs/objects.md#controller-write-webhook, docs/tables.md#who-asks-how.
+// See: cleanup-of-own-jobs-only, controller-and-webhook-agree,
+// docs/lifecycle/objects.md#controller-write-webhook, docs/lifecycle/tables.md#who-asks-how.
 
 #ifndef LIFECYCLE_ADMISSION_JOB_WRITES_H_
 #define LIFECYCLE_ADMISSION_JOB_WRITES_H_

@@ -1,7 +1,7 @@
 // The manager's publication of a migration's plan.
 //
-// Answers: migration-plan-created, docs/objects.md#ptahmigrationplan,
-// docs/objects.md#controller-write-webhook.
+// See: migration-plan-created, docs/lifecycle/objects.md#ptahmigrationplan,
+// docs/lifecycle/objects.md#controller-write-webhook.
 
 #ifndef LIFECYCLE_ADMISSION_MIGRATION_PLAN_H_
 #define LIFECYCLE_ADMISSION_MIGRATION_PLAN_H_

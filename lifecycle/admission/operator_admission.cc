@@ -15,8 +15,8 @@
 namespace lifecycle::admission {
 namespace {
 
-using api::AdmissionAnswer;
 using api::AdmissionRequest;
+using api::AdmissionResponse;
 using api::DirectReader;
 using api::Kind;
 using api::Verb;
@@ -68,7 +68,7 @@ absl::Status ReviewPublishedUpdate(const AdmissionRequest& request) {
 }
 
 // What anybody writes: specs, decisions, Pods, and what may never change once it is published.
-AdmissionAnswer ReviewDecisions(const AdmissionRequest& request, const DirectReader& reader) {
+AdmissionResponse ReviewDecisions(const AdmissionRequest& request, const DirectReader& reader) {
   if (request.key.kind == Kind::kPtahMigration) return StampAuthor(request);
   if (request.verb != Verb::kCreate) return {ReviewPublishedUpdate(request), nullptr};
   switch (request.key.kind) {
@@ -115,8 +115,8 @@ absl::Status ReviewManager(const AdmissionRequest& request, const DirectReader& 
 
 }  // namespace
 
-AdmissionAnswer OperatorAdmission::Review(const AdmissionRequest& request,
-                                          const DirectReader& reader) const {
+AdmissionResponse OperatorAdmission::Review(const AdmissionRequest& request,
+                                            const DirectReader& reader) const {
   if (request.verb == Verb::kDelete) return {};
   const bool manager = request.sender == configuration_.user;
   if (request.subresource == api::Subresource::kStatus) {

@@ -4,9 +4,10 @@
 // It asks the same matcher as the controller whether a Job is the one a claim built, so it refuses
 // a Job the controller would not recognize, and the controller never touches one it would refuse.
 //
-// Answers: controller-and-webhook-agree, people-write-no-status, docs/objects.md#who-may-approve,
-// docs/objects.md#ptahmigrationrunacknowledgment, docs/objects.md#controller-write-webhook,
-// docs/objects.md#pod-intent-webhook.
+// See: controller-and-webhook-agree, people-write-no-status,
+// docs/lifecycle/objects.md#who-may-approve,
+// docs/lifecycle/objects.md#ptahmigrationrunacknowledgment,
+// docs/lifecycle/objects.md#controller-write-webhook, docs/lifecycle/objects.md#pod-intent-webhook.
 
 #ifndef LIFECYCLE_ADMISSION_OPERATOR_ADMISSION_H_
 #define LIFECYCLE_ADMISSION_OPERATOR_ADMISSION_H_
@@ -23,8 +24,8 @@ class OperatorAdmission final : public api::Admission {
   explicit OperatorAdmission(api::Configuration configuration)
       : configuration_(std::move(configuration)) {}
 
-  api::AdmissionAnswer Review(const api::AdmissionRequest& request,
-                              const api::DirectReader& reader) const override;
+  api::AdmissionResponse Review(const api::AdmissionRequest& request,
+                                const api::DirectReader& reader) const override;
 
  private:
   api::Configuration configuration_;

@@ -14,29 +14,29 @@
 #include "lifecycle/api/patch.h"
 #include "lifecycle/dispatch/workload.h"
 #include "lifecycle/dispatch/workload_samples.h"
-#include "lifecycle/migration/scene.h"
+#include "lifecycle/migration/migration_fixture.h"
 #include "lifecycle/rules/names_rule.h"
 #include "lifecycle/schema/inputs.h"
 #include "lifecycle/schema/plan_object.h"
 #include "lifecycle/schema/projection.h"
-#include "lifecycle/testing/memory_door.h"
+#include "lifecycle/testing/memory_env.h"
 
 namespace lifecycle::admission {
 namespace {
 
 using dispatch::samples::Digest;
 using dispatch::samples::Epoch;
-using lifecycle::testing::MemoryDoor;
-using migration::MigrationScene;
+using lifecycle::testing::MemoryEnv;
+using migration::MigrationFixture;
 
 class Webhook {
  public:
-  explicit Webhook(const MemoryDoor& store,
+  explicit Webhook(const MemoryEnv& store,
                    api::Configuration configuration = api::DefaultConfiguration())
       : store_(store), configuration_(std::move(configuration)) {}
 
   template <class T>
-  api::AdmissionAnswer Create(const T& object, const std::string& sender) const {
+  api::AdmissionResponse Create(const T& object, const std::string& sender) const {
     return Ask(api::Verb::kCreate, api::Subresource::kMain, nullptr, std::make_shared<T>(object),
                sender);
   }
@@ -45,7 +45,7 @@ class Webhook {
     return Create(object, configuration_.user).status.ok();
   }
   template <class T>
-  api::AdmissionAnswer Update(const T& before, const T& after, const std::string& sender) const {
+  api::AdmissionResponse Update(const T& before, const T& after, const std::string& sender) const {
     return Ask(api::Verb::kPatch, api::Subresource::kMain, std::make_shared<T>(before),
                std::make_shared<T>(after), sender);
   }
@@ -59,8 +59,8 @@ class Webhook {
   const std::string& manager() const { return configuration_.user; }
 
  private:
-  api::AdmissionAnswer Ask(api::Verb verb, api::Subresource subresource, api::MessagePtr before,
-                           api::MessagePtr after, const std::string& sender) const {
+  api::AdmissionResponse Ask(api::Verb verb, api::Subresource subresource, api::MessagePtr before,
+                             api::MessagePtr after, const std::string& sender) const {
     return OperatorAdmission(configuration_)
         .Review({.verb = verb,
                  .key = api::KeyOf(*after),
@@ -72,7 +72,7 @@ class Webhook {
                 store_);
   }
 
-  const MemoryDoor& store_;
+  const MemoryEnv& store_;
   const api::Configuration configuration_;
 };
 
@@ -80,27 +80,29 @@ class Webhook {
 
 class MigrationJobTest : public ::testing::Test {
  protected:
-  MigrationJobTest() : scene_("Always"), webhook_(scene_.store) { scene_.PassUntilRecorded(); }
+  MigrationJobTest() : fixture_("Always"), webhook_(fixture_.store) {
+    fixture_.PassUntilRecorded();
+  }
 
   // The claim as it stands between the mark and the record, and the Job it would submit.
   api::Job Submitted() {
-    api::Job job = scene_.job();
-    scene_.store.Remove({api::Kind::kJob, "app", job.metadata().name()});
-    scene_.EditMigration([](api::PtahMigration& migration) {
+    api::Job job = fixture_.job();
+    fixture_.store.Remove({api::Kind::kJob, "app", job.metadata().name()});
+    fixture_.EditMigration([](api::PtahMigration& migration) {
       migration.mutable_status()->mutable_active_operation()->clear_job_uid();
     });
     return job;
   }
   api::Job Ended() {
-    scene_.EndJobWithFrame(scene_.RunFrame("applied", {3, 4}));
-    return scene_.job();
+    fixture_.EndJobWithFrame(fixture_.RunFrame("applied", {3, 4}));
+    return fixture_.job();
   }
   static api::Job WithTtl(api::Job job, int seconds = 300) {
     job.mutable_spec()->set_ttl_seconds_after_finished(seconds);
     return job;
   }
 
-  MigrationScene scene_;
+  MigrationFixture fixture_;
   Webhook webhook_;
 };
 
@@ -111,7 +113,7 @@ TEST_F(MigrationJobTest, TheClaimsOwnJobIsAdmitted) {
 
 TEST_F(MigrationJobTest, ACreateIsRefusedWhenOneThingIsAnother) {
   const api::Job job = Submitted();
-  const api::PtahMigration reserved = scene_.migration();
+  const api::PtahMigration reserved = fixture_.migration();
   using Migration = api::PtahMigration;
   const auto claim = [](Migration& migration) {
     return migration.mutable_status()->mutable_active_operation();
@@ -139,10 +141,10 @@ TEST_F(MigrationJobTest, ACreateIsRefusedWhenOneThingIsAnother) {
     SCOPED_TRACE(what);
     api::PtahMigration varied = reserved;
     vary(varied);
-    scene_.store.Put(varied);
+    fixture_.store.Put(varied);
     EXPECT_FALSE(webhook_.AdmitsCreate(job));
   }
-  scene_.store.Put(reserved);
+  fixture_.store.Put(reserved);
   EXPECT_TRUE(webhook_.AdmitsCreate(job));
 }
 
@@ -158,7 +160,7 @@ TEST_F(MigrationJobTest, TheCleanupTtlOfTheClaimsEndedJobIsAdmitted) {
   const api::Job job = Ended();
   EXPECT_TRUE(webhook_.AdmitsUpdate(job, WithTtl(job), webhook_.manager()));
   // A deleting resource may still clean up.
-  scene_.EditMigration([](api::PtahMigration& migration) {
+  fixture_.EditMigration([](api::PtahMigration& migration) {
     migration.mutable_metadata()->set_deletion_timestamp_ms(1);
   });
   EXPECT_TRUE(webhook_.AdmitsUpdate(job, WithTtl(job), webhook_.manager()));
@@ -177,14 +179,14 @@ TEST_F(MigrationJobTest, AnythingButTheTtlFromAbsentTo300IsRefused) {
 }
 
 TEST_F(MigrationJobTest, TheTtlOfARunningJobOrOfAnotherIsRefused) {
-  const api::Job running = scene_.job();
+  const api::Job running = fixture_.job();
   EXPECT_FALSE(webhook_.AdmitsUpdate(running, WithTtl(running), webhook_.manager()));
   const api::Job job = Ended();
-  scene_.EditMigration([](api::PtahMigration& migration) {
+  fixture_.EditMigration([](api::PtahMigration& migration) {
     migration.mutable_status()->mutable_active_operation()->set_job_uid("other");
   });
   EXPECT_FALSE(webhook_.AdmitsUpdate(job, WithTtl(job), webhook_.manager()));
-  scene_.EditMigration(
+  fixture_.EditMigration(
       [](api::PtahMigration& migration) { migration.mutable_status()->clear_active_operation(); });
   EXPECT_FALSE(webhook_.AdmitsUpdate(job, WithTtl(job), webhook_.manager()));
 }
@@ -192,22 +194,22 @@ TEST_F(MigrationJobTest, TheTtlOfARunningJobOrOfAnotherIsRefused) {
 // controller-and-webhook-agree under two builders: a create is held to the rebuild of the release
 // that asks, a cleanup to what the claim fixes, and so does the controller.
 TEST(TwoBuildersTest, AReleaseAdmitsTheCreateOfItsOwnBuilderAndEitherCleansUp) {
-  MigrationScene scene("Always");
-  scene.configuration.builder_revision = 2;
-  scene.PassUntilRecorded();
-  const Webhook second(scene.store, scene.configuration);
-  const Webhook first(scene.store);
-  const api::Job submitted = scene.job();
-  scene.EndJobWithFrame(scene.RunFrame("applied", {3, 4}));
-  const api::Job ended = scene.job();
+  MigrationFixture fixture("Always");
+  fixture.configuration.builder_revision = 2;
+  fixture.PassUntilRecorded();
+  const Webhook second(fixture.store, fixture.configuration);
+  const Webhook first(fixture.store);
+  const api::Job submitted = fixture.job();
+  fixture.EndJobWithFrame(fixture.RunFrame("applied", {3, 4}));
+  const api::Job ended = fixture.job();
   api::Job cleaned = ended;
   cleaned.mutable_spec()->set_ttl_seconds_after_finished(300);
   EXPECT_TRUE(second.AdmitsUpdate(ended, cleaned, second.manager()));
   EXPECT_TRUE(first.AdmitsUpdate(ended, cleaned, first.manager()));
 
   // As the claim stood between the mark and the record.
-  scene.store.Remove({api::Kind::kJob, "app", submitted.metadata().name()});
-  scene.EditMigration([](api::PtahMigration& migration) {
+  fixture.store.Remove({api::Kind::kJob, "app", submitted.metadata().name()});
+  fixture.EditMigration([](api::PtahMigration& migration) {
     migration.mutable_status()->mutable_active_operation()->clear_job_uid();
   });
   EXPECT_TRUE(second.AdmitsCreate(submitted));
@@ -215,7 +217,7 @@ TEST(TwoBuildersTest, AReleaseAdmitsTheCreateOfItsOwnBuilderAndEitherCleansUp) {
 }
 
 TEST_F(MigrationJobTest, TheClusterItselfWritesJobStatusFreely) {
-  const api::Job job = scene_.job();
+  const api::Job job = fixture_.job();
   EXPECT_TRUE(webhook_.AdmitsUpdate(job, job, "system:job-controller", api::Subresource::kStatus));
 }
 
@@ -223,8 +225,8 @@ TEST_F(MigrationJobTest, TheClusterItselfWritesJobStatusFreely) {
 
 class MigrationDecisionTest : public ::testing::Test {
  protected:
-  MigrationDecisionTest() : scene_("OnApproval"), webhook_(scene_.store) {
-    approval_ = scene_.approval();
+  MigrationDecisionTest() : fixture_("OnApproval"), webhook_(fixture_.store) {
+    approval_ = fixture_.approval();
     approval_.mutable_metadata()->clear_uid();
     approval_.mutable_spec()->clear_approver();
     approval_.mutable_spec()->clear_approved_at_ms();
@@ -232,12 +234,13 @@ class MigrationDecisionTest : public ::testing::Test {
   }
 
   api::PtahMigrationPlan Plan() const {
-    api::PtahMigrationPlan plan = scene_.store.At<api::PtahMigrationPlan>("app", scene_.plan_name);
+    api::PtahMigrationPlan plan =
+        fixture_.store.At<api::PtahMigrationPlan>("app", fixture_.plan_name);
     plan.mutable_metadata()->clear_uid();
     return plan;
   }
 
-  MigrationScene scene_;
+  MigrationFixture fixture_;
   Webhook webhook_;
   api::PtahMigrationApproval approval_;
 };
@@ -261,14 +264,14 @@ TEST_F(MigrationDecisionTest, APlanThatDiffersFromTheStoredEvidenceIsRefused) {
   other_sequence.mutable_spec()->mutable_migrations(0)->set_checksum("x");
   EXPECT_FALSE(webhook_.AdmitsCreate(other_sequence));
 
-  scene_.EditMigration([](api::PtahMigration& migration) {
+  fixture_.EditMigration([](api::PtahMigration& migration) {
     migration.mutable_status()->mutable_history()->set_fingerprint(Digest('e'));
   });
   EXPECT_FALSE(webhook_.AdmitsCreate(Plan()));
 }
 
 TEST_F(MigrationDecisionTest, NoPlanIsPublishedWhileARunIsUnresolved) {
-  scene_.EditMigration([](api::PtahMigration& migration) {
+  fixture_.EditMigration([](api::PtahMigration& migration) {
     migration.mutable_status()->mutable_unresolved_run()->set_outcome("Unknown");
   });
   EXPECT_FALSE(webhook_.AdmitsCreate(Plan()));
@@ -276,17 +279,17 @@ TEST_F(MigrationDecisionTest, NoPlanIsPublishedWhileARunIsUnresolved) {
 
 TEST_F(MigrationDecisionTest, AnApprovalIsStampedWithWhoAskedWhenAndInWhichRequest) {
   approval_.mutable_spec()->mutable_approver()->set_username("mallory");
-  const api::AdmissionAnswer answer = webhook_.Create(approval_, "alice");
-  ASSERT_TRUE(answer.status.ok()) << answer.status;
-  const auto& stamped = static_cast<const api::PtahMigrationApproval&>(*answer.mutated);
+  const api::AdmissionResponse response = webhook_.Create(approval_, "alice");
+  ASSERT_TRUE(response.status.ok()) << response.status;
+  const auto& stamped = static_cast<const api::PtahMigrationApproval&>(*response.mutated);
   EXPECT_EQ(stamped.spec().approver().username(), "alice");
-  EXPECT_EQ(stamped.spec().approved_at_ms(), scene_.store.wall_ms);
+  EXPECT_EQ(stamped.spec().approved_at_ms(), fixture_.store.wall_ms);
   EXPECT_EQ(stamped.spec().mutation_request_uid(), "request-7");
   EXPECT_FALSE(stamped.has_status());
 }
 
 TEST_F(MigrationDecisionTest, AnApprovalIsRefusedUnlessItsPlanIsAwaitedAndCurrent) {
-  const api::PtahMigration waiting = scene_.migration();
+  const api::PtahMigration waiting = fixture_.migration();
   using Migration = api::PtahMigration;
   const std::vector<std::pair<const char*, std::function<void(Migration&)>>> variations = {
       {"deleting", [](Migration& m) { m.mutable_metadata()->set_deletion_timestamp_ms(1); }},
@@ -319,10 +322,10 @@ TEST_F(MigrationDecisionTest, AnApprovalIsRefusedUnlessItsPlanIsAwaitedAndCurren
     SCOPED_TRACE(what);
     api::PtahMigration varied = waiting;
     vary(varied);
-    scene_.store.Put(varied);
+    fixture_.store.Put(varied);
     EXPECT_FALSE(webhook_.Create(approval_, "alice").status.ok());
   }
-  scene_.store.Put(waiting);
+  fixture_.store.Put(waiting);
   EXPECT_TRUE(webhook_.Create(approval_, "alice").status.ok());
 }
 
@@ -346,13 +349,13 @@ TEST_F(MigrationDecisionTest, AnApprovalIsRefusedWhenItDoesNotDescribeThePlanOrT
     copies[i](*other.mutable_spec());
     EXPECT_FALSE(webhook_.Create(other, "alice").status.ok()) << i;
   }
-  api::ConfigMap policy = scene_.store.At<api::ConfigMap>("app", "policy");
+  api::ConfigMap policy = fixture_.store.At<api::ConfigMap>("app", "policy");
   policy.mutable_metadata()->set_uid("recreated");
-  scene_.store.Put(policy);
+  fixture_.store.Put(policy);
   EXPECT_FALSE(webhook_.Create(approval_, "alice").status.ok());
 }
 
-// docs/objects.md#who-wrote-what.
+// docs/lifecycle/objects.md#who-wrote-what.
 class AuthorTest : public MigrationDecisionTest {
  protected:
   // The migration as it is stored once this user has made the change.
@@ -361,10 +364,10 @@ class AuthorTest : public MigrationDecisionTest {
     api::PtahMigration next = stored;
     change(next);
     next.mutable_metadata()->set_generation(stored.metadata().generation() + 1);
-    const api::AdmissionAnswer answer = webhook_.Update(stored, next, user);
-    EXPECT_TRUE(answer.status.ok()) << answer.status;
-    return answer.mutated == nullptr ? next
-                                     : static_cast<const api::PtahMigration&>(*answer.mutated);
+    const api::AdmissionResponse response = webhook_.Update(stored, next, user);
+    EXPECT_TRUE(response.status.ok()) << response.status;
+    return response.mutated == nullptr ? next
+                                       : static_cast<const api::PtahMigration&>(*response.mutated);
   }
   static std::string StampOf(const api::PtahMigration& migration) {
     const auto& annotations = migration.metadata().annotations();
@@ -375,7 +378,7 @@ class AuthorTest : public MigrationDecisionTest {
     migration.mutable_spec()->mutable_policy()->set_lock_timeout_seconds(seconds);
   }
   void Store(const std::string& stamp) {
-    scene_.EditMigration([&](api::PtahMigration& migration) {
+    fixture_.EditMigration([&](api::PtahMigration& migration) {
       migration.mutable_spec()->mutable_policy()->set_require_distinct_approver(true);
       auto& annotations = *migration.mutable_metadata()->mutable_annotations();
       annotations.clear();
@@ -386,10 +389,11 @@ class AuthorTest : public MigrationDecisionTest {
 };
 
 TEST_F(AuthorTest, IsWhoeverWroteAPartAndNobodyCanSayOtherwise) {
-  api::PtahMigration migration = Written(scene_.migration(), "alice", [](api::PtahMigration& next) {
-    Retime(next, 61);
-    (*next.mutable_metadata()->mutable_annotations())[api::kSpecAuthor] = "spec=mallory";
-  });
+  api::PtahMigration migration =
+      Written(fixture_.migration(), "alice", [](api::PtahMigration& next) {
+        Retime(next, 61);
+        (*next.mutable_metadata()->mutable_annotations())[api::kSpecAuthor] = "spec=mallory";
+      });
   EXPECT_EQ(StampOf(migration), "spec=alice") << "who writes what nobody signed answers for it all";
   migration = Written(migration, "bob", [](api::PtahMigration& next) { Retime(next, 62); });
   EXPECT_EQ(StampOf(migration), "spec=alice\nspec.policy.lockTimeout=bob");
@@ -403,7 +407,7 @@ TEST_F(AuthorTest, IsWhoeverWroteAPartAndNobodyCanSayOtherwise) {
 
 TEST_F(AuthorTest, IsNobodyWhoSuspendsOrSaysWhenWorkIsDoneOrByWhoseLeave) {
   const api::PtahMigration signed_ =
-      Written(scene_.migration(), "alice", [](api::PtahMigration& next) { Retime(next, 61); });
+      Written(fixture_.migration(), "alice", [](api::PtahMigration& next) { Retime(next, 61); });
   const std::vector<void (*)(api::PtahMigrationSpec&)> harmless = {
       [](api::PtahMigrationSpec& spec) { spec.set_suspend(true); },
       [](api::PtahMigrationSpec& spec) { spec.set_interval_seconds(61); },
@@ -424,7 +428,7 @@ TEST_F(AuthorTest, IsNobodyWhoSuspendsOrSaysWhenWorkIsDoneOrByWhoseLeave) {
 
 TEST_F(AuthorTest, OfWhatIsInPlaceIsNobody) {
   api::PtahMigration migration =
-      Written(scene_.migration(), "alice", [](api::PtahMigration& next) { Retime(next, 61); });
+      Written(fixture_.migration(), "alice", [](api::PtahMigration& next) { Retime(next, 61); });
   api::Condition* ready = migration.mutable_status()->add_conditions();
   ready->set_type(api::condition::kReady);
   ready->set_status(api::condition_status::kTrue);
@@ -450,7 +454,7 @@ TEST_F(AuthorTest, MayNotApproveWhatIsHisOwn) {
 }
 
 TEST_F(MigrationDecisionTest, ADecisionChangesItsMetadataAndNothingElse) {
-  const api::PtahMigrationApproval& stored = scene_.approval();
+  const api::PtahMigrationApproval& stored = fixture_.approval();
   api::PtahMigrationApproval next = stored;
   (*next.mutable_metadata()->mutable_labels())["a"] = "b";
   EXPECT_TRUE(webhook_.AdmitsUpdate(stored, next, "alice"));
@@ -466,12 +470,12 @@ TEST_F(MigrationDecisionTest, OnlyTheRunThatIsUnresolvedCanBeAcknowledged) {
   acknowledgment.mutable_spec()->mutable_migration_ref()->set_uid("m-uid");
   acknowledgment.mutable_spec()->set_operation_id(Digest('1'));
   EXPECT_FALSE(webhook_.Create(acknowledgment, "alice").status.ok());
-  scene_.EditMigration([](api::PtahMigration& migration) {
+  fixture_.EditMigration([](api::PtahMigration& migration) {
     migration.mutable_status()->mutable_unresolved_run()->set_operation_id(Digest('1'));
   });
-  const api::AdmissionAnswer answer = webhook_.Create(acknowledgment, "alice");
-  ASSERT_TRUE(answer.status.ok()) << answer.status;
-  const auto& stamped = static_cast<const api::PtahMigrationRunAcknowledgment&>(*answer.mutated);
+  const api::AdmissionResponse response = webhook_.Create(acknowledgment, "alice");
+  ASSERT_TRUE(response.status.ok()) << response.status;
+  const auto& stamped = static_cast<const api::PtahMigrationRunAcknowledgment&>(*response.mutated);
   EXPECT_EQ(stamped.spec().acknowledged_by().username(), "alice");
   EXPECT_NE(stamped.spec().acknowledged_at_ms(), 0);
   acknowledgment.mutable_spec()->set_operation_id(Digest('2'));
@@ -481,14 +485,14 @@ TEST_F(MigrationDecisionTest, OnlyTheRunThatIsUnresolvedCanBeAcknowledged) {
   EXPECT_FALSE(webhook_.Create(acknowledgment, "alice").status.ok());
   acknowledgment.mutable_spec()->mutable_migration_ref()->set_uid("m-uid");
   EXPECT_TRUE(webhook_.Create(acknowledgment, "alice").status.ok());
-  scene_.EditMigration([](api::PtahMigration& migration) {
+  fixture_.EditMigration([](api::PtahMigration& migration) {
     migration.mutable_metadata()->set_deletion_timestamp_ms(1);
   });
   EXPECT_FALSE(webhook_.Create(acknowledgment, "alice").status.ok());
 }
 
 TEST_F(MigrationDecisionTest, NobodyButTheManagerJudgesADecision) {
-  const api::PtahMigrationApproval& approval = scene_.approval();
+  const api::PtahMigrationApproval& approval = fixture_.approval();
   const api::PtahSchemaApproval schema_approval;
   const api::PtahMigrationRunAcknowledgment acknowledgment;
   const auto status = api::Subresource::kStatus;
@@ -499,7 +503,7 @@ TEST_F(MigrationDecisionTest, NobodyButTheManagerJudgesADecision) {
 }
 
 TEST_F(MigrationDecisionTest, NobodyButTheManagerWritesAFamilysStatus) {
-  const api::PtahMigration& stored = scene_.migration();
+  const api::PtahMigration& stored = fixture_.migration();
   api::PtahMigration next = stored;
   next.mutable_status()->clear_unresolved_run();
   next.mutable_status()->set_phase("Planning");
@@ -655,7 +659,7 @@ class SchemaTest : public ::testing::Test {
     store_.Put(sample_.schema);
   }
 
-  MemoryDoor store_;
+  MemoryEnv store_;
   Webhook webhook_;
   dispatch::samples::SchemaApply sample_;
   api::ConfigMap policy_;
@@ -666,7 +670,7 @@ TEST_F(SchemaTest, AnApplyJobIsAdmittedWithItsPlanManifestAndProjection) {
   EXPECT_TRUE(webhook_.AdmitsCreate(Submitted()));
 }
 
-// docs/objects.md#what-is-asked-again-at-the-create.
+// docs/lifecycle/objects.md#what-is-asked-again-at-the-create.
 TEST_F(SchemaTest, AnApplyJobIsRefusedOnceItsApprovalIsNoLongerMeant) {
   api::PtahSchemaApproval approval;
   approval.mutable_metadata()->set_namespace_("app");
@@ -911,7 +915,7 @@ TEST_F(SchemaTest, APlanIsAdmittedOnlyFromItsSucceededJob) {
   EXPECT_FALSE(webhook_.AdmitsCreate(plan));
 }
 
-// docs/objects.md#constants: sixteen chunks at the most.
+// docs/lifecycle/objects.md#constants: sixteen chunks at the most.
 TEST_F(SchemaTest, APlanHasUpToSixteenChunks) {
   api::Job job = SucceededPlanJob();
   job.mutable_spec()->set_ttl_seconds_after_finished(300);
@@ -948,10 +952,10 @@ TEST_F(SchemaTest, AnApprovalIsAdmittedWhileThePlanIsAwaitedAndNoneIsRecorded) {
     required->set_type("ApprovalRequired");
     required->set_status("True");
   });
-  const api::AdmissionAnswer answer = webhook_.Create(approval, "alice");
-  ASSERT_TRUE(answer.status.ok()) << answer.status;
+  const api::AdmissionResponse response = webhook_.Create(approval, "alice");
+  ASSERT_TRUE(response.status.ok()) << response.status;
   EXPECT_EQ(
-      static_cast<const api::PtahSchemaApproval&>(*answer.mutated).spec().approver().username(),
+      static_cast<const api::PtahSchemaApproval&>(*response.mutated).spec().approver().username(),
       "alice");
   using Spec = api::PtahSchemaApprovalSpec;
   const std::vector<void (*)(Spec&)> others = {
@@ -995,15 +999,15 @@ TEST_F(SchemaTest, AProjectionOfAnExchangedChunkIsRefused) {
   EXPECT_FALSE(webhook_.AdmitsCreate(schema::ProjectionOf(sample_.schema, sample_.plan, other)));
 }
 
-// docs/objects.md#controller-write-webhook: a projection is made for the Apply that runs its plan,
-// and for no other.
+// docs/lifecycle/objects.md#controller-write-webhook: a projection is made for the Apply that runs
+// its plan, and for no other.
 TEST_F(SchemaTest, AProjectionOfAPlanThatNobodyRunsIsRefused) {
   EditSchema([](api::PtahSchemaStatus& status) { status.mutable_plan()->set_uid("another"); });
   EXPECT_FALSE(webhook_.AdmitsCreate(Projection(0)));
 }
 
-// docs/objects.md#controller-write-webhook, only-the-authorized-plan: the plan may have moved since
-// the pass that sends its Job authorized it.
+// docs/lifecycle/objects.md#controller-write-webhook, only-the-authorized-plan: the plan may have
+// moved since the pass that sends its Job authorized it.
 TEST_F(SchemaTest, AnApplyJobIsRefusedOnceItsPlanIsNoLongerCurrent) {
   EditSchema([](api::PtahSchemaStatus& status) {
     status.mutable_target()->set_identity_digest(Digest('e'));
@@ -1011,7 +1015,7 @@ TEST_F(SchemaTest, AnApplyJobIsRefusedOnceItsPlanIsNoLongerCurrent) {
   EXPECT_FALSE(webhook_.AdmitsCreate(Submitted()));
 }
 
-// docs/objects.md#controller-write-webhook: binding, source and target equal status.
+// docs/lifecycle/objects.md#controller-write-webhook: binding, source and target equal status.
 TEST_F(SchemaTest, APlanOfAnotherDatabaseIsNotPublished) {
   api::Job job = SucceededPlanJob();
   job.mutable_spec()->set_ttl_seconds_after_finished(300);
@@ -1026,8 +1030,8 @@ TEST_F(SchemaTest, APlanOfAnotherDatabaseIsNotPublished) {
   }
 }
 
-// docs/objects.md#ptahschemaplan and docs/objects.md#ptahschemaplanchunk: what a person approved is
-// what runs, so nobody rewrites it.
+// docs/lifecycle/objects.md#ptahschemaplan and docs/lifecycle/objects.md#ptahschemaplanchunk: what
+// a person approved is what runs, so nobody rewrites it.
 TEST_F(SchemaTest, APublishedPlanAndItsChunksNeverChange) {
   api::PtahSchemaPlanChunk chunk = chunks_[0];
   chunk.mutable_spec()->set_data("other statements");
@@ -1038,7 +1042,7 @@ TEST_F(SchemaTest, APublishedPlanAndItsChunksNeverChange) {
   EXPECT_FALSE(webhook_.AdmitsUpdate(sample_.plan, plan, "alice"));
 }
 
-// docs/objects.md#ptahmigrationplan: the approved sequence neither.
+// docs/lifecycle/objects.md#ptahmigrationplan: the approved sequence neither.
 TEST_F(MigrationDecisionTest, APublishedSequenceNeverChanges) {
   const api::PtahMigrationPlan stored = Plan();
   api::PtahMigrationPlan next = stored;
@@ -1053,10 +1057,10 @@ TEST_F(MigrationJobTest, ACleanupTtlThatSomebodySetIsNotReplaced) {
   EXPECT_FALSE(webhook_.AdmitsUpdate(WithTtl(job, 299), WithTtl(job), webhook_.manager()));
 }
 
-// docs/objects.md#controller-write-webhook: the claim names the Job by its UID too.
+// docs/lifecycle/objects.md#controller-write-webhook: the claim names the Job by its UID too.
 TEST_F(MigrationJobTest, TheTtlOfAJobThatItsClaimHasNotRecordedIsRefused) {
   const api::Job job = Ended();
-  scene_.EditMigration([](api::PtahMigration& migration) {
+  fixture_.EditMigration([](api::PtahMigration& migration) {
     migration.mutable_status()->mutable_active_operation()->clear_job_uid();
   });
   EXPECT_FALSE(webhook_.AdmitsUpdate(job, WithTtl(job), webhook_.manager()));

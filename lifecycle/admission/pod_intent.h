@@ -5,7 +5,7 @@
 // another envelope than the one the claim recorded, and is refused. A Pod that no record speaks for
 // is not judged: what is promised has to hold without that.
 //
-// Answers: docs/objects.md#pod-intent-webhook.
+// See: docs/lifecycle/objects.md#pod-intent-webhook.
 
 #ifndef LIFECYCLE_ADMISSION_POD_INTENT_H_
 #define LIFECYCLE_ADMISSION_POD_INTENT_H_

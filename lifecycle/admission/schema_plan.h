@@ -1,7 +1,7 @@
 // The manager's writes that publish a schema's plan and project it.
 //
-// Answers: only-the-authorized-plan, projection-is-exactly-its-plan,
-// docs/objects.md#plans-of-a-schema, docs/objects.md#controller-write-webhook.
+// See: only-the-authorized-plan, projection-is-exactly-its-plan,
+// docs/lifecycle/objects.md#plans-of-a-schema, docs/lifecycle/objects.md#controller-write-webhook.
 
 #ifndef LIFECYCLE_ADMISSION_SCHEMA_PLAN_H_
 #define LIFECYCLE_ADMISSION_SCHEMA_PLAN_H_

@@ -3,7 +3,7 @@
 // The operator's own webhook (lifecycle/admission/) implements it, the server of the world calls
 // it, and neither knows the other. A webhook judges by direct reads only.
 //
-// Answers: docs/objects.md#controller-write-webhook, docs/api-server.md#admission.
+// See: docs/lifecycle/objects.md#controller-write-webhook, docs/internals/api-server.md#admission.
 
 #ifndef LIFECYCLE_API_ADMISSION_H_
 #define LIFECYCLE_API_ADMISSION_H_
@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "lifecycle/api/door.h"
+#include "lifecycle/api/env.h"
 
 namespace lifecycle::api {
 
@@ -43,7 +43,7 @@ struct AdmissionRequest {
   std::string request;  // The request's own UID, which a stamp records.
 };
 
-struct AdmissionAnswer {
+struct AdmissionResponse {
   // OK admits. Anything else refuses and leaves nothing behind.
   absl::Status status;
   // What is stored instead of `after`, when a mutating webhook changed it; empty otherwise.
@@ -53,8 +53,8 @@ struct AdmissionAnswer {
 class Admission {
  public:
   virtual ~Admission() = default;
-  virtual AdmissionAnswer Review(const AdmissionRequest& request,
-                                 const DirectReader& reader) const = 0;
+  virtual AdmissionResponse Review(const AdmissionRequest& request,
+                                   const DirectReader& reader) const = 0;
 };
 
 }  // namespace lifecycle::api

@@ -61,7 +61,7 @@ const FieldDescriptor* Find(const Descriptor* descriptor, absl::string_view path
   return found;
 }
 
-// The table of docs/objects.md#which-family-keeps-which-record.
+// The table of docs/lifecycle/objects.md#which-family-keeps-which-record.
 TEST(ApiTypesTest, EachFamilyKeepsTheRecordsOfTheTable) {
   struct Row {
     const char* field;

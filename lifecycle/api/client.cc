@@ -21,7 +21,7 @@ bool InStatus(const FieldPath& path) { return path.RootName() == "status"; }
 
 // Returns what the server did not keep of a status patch that it accepted; empty when it kept all.
 // A CustomResourceDefinition that is older than this manager makes it drop what it does not know,
-// and whatever was to rest on that may not follow (docs/objects.md#reading-and-writing).
+// and whatever was to rest on that may not follow (docs/lifecycle/objects.md#reading-and-writing).
 std::string LostOf(const std::vector<FieldPath>& changed, const google::protobuf::Message& sent,
                    const google::protobuf::Message& stored) {
   for (const FieldPath& path : Diff(sent, stored)) {
@@ -39,17 +39,16 @@ std::string LostOf(const std::vector<FieldPath>& changed, const google::protobuf
 }  // namespace
 
 absl::StatusOr<AnyStored> Client::GetAny(Key key, Freshness freshness, Site site) {
-  Answer answer = door_.Call(Question{ReadQuestion{std::move(key), freshness}, site});
-  if (!answer.status.ok()) return answer.status;
-  return std::move(answer.stored);
+  Response response = env_.Execute(Call{ReadCall{std::move(key), freshness}, site});
+  if (!response.status.ok()) return response.status;
+  return std::move(response.stored);
 }
 
 absl::StatusOr<std::vector<AnyStored>> Client::ListAny(Kind kind, absl::string_view namespace_,
                                                        Freshness freshness, Site site) {
-  Answer answer =
-      door_.Call(Question{ListQuestion{kind, std::string(namespace_), freshness}, site});
-  if (!answer.status.ok()) return answer.status;
-  return std::move(answer.list);
+  Response response = env_.Execute(Call{ListCall{kind, std::string(namespace_), freshness}, site});
+  if (!response.status.ok()) return response.status;
+  return std::move(response.list);
 }
 
 absl::StatusOr<AnyStored> Client::CreateAny(Kind kind, MessagePtr object, Site site) {
@@ -58,9 +57,9 @@ absl::StatusOr<AnyStored> Client::CreateAny(Kind kind, MessagePtr object, Site s
   request.key = KeyOf(kind, *object);
   request.body = std::move(object);
   request.sender = sender_;
-  Answer answer = door_.Call(Question{std::move(request), site});
-  if (!answer.status.ok()) return answer.status;
-  return std::move(answer.stored);
+  Response response = env_.Execute(Call{std::move(request), site});
+  if (!response.status.ok()) return response.status;
+  return std::move(response.stored);
 }
 
 absl::StatusOr<AnyStored> Client::PatchAny(Kind kind, AnyStored read, MessagePtr next,
@@ -82,13 +81,13 @@ absl::StatusOr<AnyStored> Client::PatchAny(Kind kind, AnyStored read, MessagePtr
   request.sender = sender_;
   const std::vector<FieldPath> changed = request.changed;
   const MessagePtr sent = request.body;
-  Answer answer = door_.Call(Question{std::move(request), site});
-  if (!answer.status.ok()) return answer.status;
+  Response response = env_.Execute(Call{std::move(request), site});
+  if (!response.status.ok()) return response.status;
   if (status) {
-    const std::string lost = LostOf(changed, *sent, *answer.stored.object);
+    const std::string lost = LostOf(changed, *sent, *response.stored.object);
     if (!lost.empty()) return absl::DataLossError(lost);
   }
-  return std::move(answer.stored);
+  return std::move(response.stored);
 }
 
 absl::StatusOr<AnyStored> Client::UpdateAny(Kind kind, AnyStored read, MessagePtr next,
@@ -101,9 +100,9 @@ absl::StatusOr<AnyStored> Client::UpdateAny(Kind kind, AnyStored read, MessagePt
   request.version = read.version;
   request.uid = MetaOf(*read.object).uid();
   request.sender = sender_;
-  Answer answer = door_.Call(Question{std::move(request), site});
-  if (!answer.status.ok()) return answer.status;
-  return std::move(answer.stored);
+  Response response = env_.Execute(Call{std::move(request), site});
+  if (!response.status.ok()) return response.status;
+  return std::move(response.stored);
 }
 
 absl::Status Client::Delete(const Key& key, absl::string_view uid, Site site) {
@@ -112,38 +111,35 @@ absl::Status Client::Delete(const Key& key, absl::string_view uid, Site site) {
   request.key = key;
   request.uid = std::string(uid);
   request.sender = sender_;
-  return door_.Call(Question{std::move(request), site}).status;
+  return env_.Execute(Call{std::move(request), site}).status;
 }
 
 absl::StatusOr<std::string> Client::ReadLog(absl::string_view namespace_, absl::string_view pod,
                                             absl::string_view container, Site site) {
-  Answer answer = door_.Call(Question{
-      LogQuestion{std::string(namespace_), std::string(pod), std::string(container)}, site});
-  if (!answer.status.ok()) return answer.status;
-  return std::move(answer.bytes);
+  Response response = env_.Execute(
+      Call{LogCall{std::string(namespace_), std::string(pod), std::string(container)}, site});
+  if (!response.status.ok()) return response.status;
+  return std::move(response.bytes);
 }
 
-int64_t Client::WallMs(Site site) {
-  return door_.Call(Question{WallClockQuestion{}, site}).time_ms;
-}
+int64_t Client::WallMs(Site site) { return env_.Execute(Call{WallClockCall{}, site}).time_ms; }
 
 int64_t Client::MonotonicMs(Site site) {
-  return door_.Call(Question{MonotonicClockQuestion{}, site}).time_ms;
+  return env_.Execute(Call{MonotonicClockCall{}, site}).time_ms;
 }
 
 std::string Client::Random16(absl::string_view resource_uid, absl::string_view purpose, Site site) {
-  return door_.Call(Question{RandomQuestion{std::string(resource_uid), std::string(purpose)}, site})
+  return env_.Execute(Call{RandomCall{std::string(resource_uid), std::string(purpose)}, site})
       .bytes;
 }
 
 void Client::Event(const Key& about, bool warning, absl::string_view reason,
                    absl::string_view message, Site site) {
-  door_.Call(
-      Question{EventQuestion{about, warning, std::string(reason), std::string(message)}, site});
+  env_.Execute(Call{EventCall{about, warning, std::string(reason), std::string(message)}, site});
 }
 
 void Client::Journal(absl::string_view rule, Site site) {
-  door_.Call(Question{JournalQuestion{rule}, site});
+  env_.Execute(Call{JournalCall{rule}, site});
 }
 
 }  // namespace lifecycle::api

@@ -1,9 +1,9 @@
-// The typed face of the door (door.h) that the lifecycle is written against.
+// The typed face of the door (env.h) that the lifecycle is written against.
 //
 // Reads return shared immutable objects. Patches are computed from two values of one object, so a
 // caller copies what it read, changes the copy and hands both over; a patch that would change
-// nothing is not sent (docs/objects.md#reading-and-writing) and answers with what was read.
-// Every method's last parameter is the place of the call, for reports.
+// nothing is not sent (docs/lifecycle/objects.md#reading-and-writing) and answers with what was
+// read. Every method's last parameter is the place of the call, for reports.
 
 #ifndef LIFECYCLE_API_CLIENT_H_
 #define LIFECYCLE_API_CLIENT_H_
@@ -17,7 +17,7 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
-#include "lifecycle/api/door.h"
+#include "lifecycle/api/env.h"
 #include "lifecycle/api/errors.h"
 #include "lifecycle/api/kind.h"
 
@@ -36,7 +36,7 @@ struct Stored {
 class Client {
  public:
   // Neither is owned; both outlive the client. `sender` is the user name writes are made under.
-  Client(Door& door, std::string sender) : door_(door), sender_(std::move(sender)) {}
+  Client(Env& env, std::string sender) : env_(env), sender_(std::move(sender)) {}
 
   // Returns the object. Errors: NotFound; any other ApiError means that nothing was learned.
   template <class T>
@@ -130,7 +130,7 @@ class Client {
   absl::StatusOr<AnyStored> UpdateAny(Kind kind, AnyStored read, MessagePtr next,
                                       Subresource subresource, Site site);
 
-  Door& door_;
+  Env& env_;
   std::string sender_;
 };
 

@@ -1,7 +1,7 @@
 // What one manager process was started with: which components it runs work with, and who it is.
 //
 // The components are the execution binding; the manager identity binds nothing
-// (docs/objects.md#execution-binding).
+// (docs/lifecycle/objects.md#execution-binding).
 
 #ifndef LIFECYCLE_API_CONFIGURATION_H_
 #define LIFECYCLE_API_CONFIGURATION_H_

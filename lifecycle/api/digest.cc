@@ -2,8 +2,6 @@
 
 #include <google/protobuf/descriptor.h>
 #include <google/protobuf/message.h>
-#include <openssl/evp.h>
-#include <openssl/sha.h>
 
 #include <algorithm>
 
@@ -12,7 +10,8 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
-#include "lifecycle/api/check.h"
+#include "base/check.h"
+#include "base/sha256.h"
 #include "lifecycle/api/fields.h"
 
 namespace lifecycle::api {
@@ -79,21 +78,8 @@ int64_t RepeatedNumber(const ProtoMessage& message, const FieldDescriptor* field
 
 }  // namespace
 
-std::string Sha256(absl::string_view bytes) {
-  std::string digest(SHA256_DIGEST_LENGTH, '\0');
-  // Looking the algorithm up costs as much as hashing a short text, so it is done once.
-  static const EVP_MD* const sha256 = EVP_MD_fetch(nullptr, "SHA256", nullptr);
-  const bool digested =
-      EVP_Digest(bytes.data(), bytes.size(), reinterpret_cast<unsigned char*>(digest.data()),
-                 nullptr, sha256, nullptr) == 1;
-  STOPGAP_CHECK(digested, "SHA-256 failed");
-  return digest;
-}
-
-std::string Sha256Hex(absl::string_view bytes) { return HexLower(Sha256(bytes)); }
-
 std::string DigestOf(absl::string_view bytes) {
-  return absl::StrCat(kDigestPrefix, Sha256Hex(bytes));
+  return absl::StrCat(kDigestPrefix, base::Sha256Hex(bytes));
 }
 
 bool IsDigest(absl::string_view text) { return IsPrefixedHex(text, kDigestPrefix, kDigestHex); }

@@ -4,8 +4,8 @@
 // the world tells apart by content goes through the Encoder: the library's own serialization
 // promises no order, so it is never an identity.
 //
-// Answers: fingerprint-the-inputs, name-the-claim, docs/objects.md#common-values,
-// docs/objects.md#lease.
+// See: fingerprint-the-inputs, name-the-claim, docs/lifecycle/objects.md#common-values,
+// docs/lifecycle/objects.md#lease.
 
 #ifndef LIFECYCLE_API_DIGEST_H_
 #define LIFECYCLE_API_DIGEST_H_
@@ -24,10 +24,6 @@ namespace lifecycle::api {
 
 struct Field;
 
-// Returns the 32 bytes of SHA-256.
-std::string Sha256(absl::string_view bytes);
-// Returns SHA-256 as 64 lowercase hex digits.
-std::string Sha256Hex(absl::string_view bytes);
 // Returns "sha256:" and 64 lowercase hex digits: the form a digest has in every object.
 std::string DigestOf(absl::string_view bytes);
 

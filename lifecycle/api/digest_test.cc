@@ -7,6 +7,7 @@
 #include <memory>
 #include <string>
 
+#include "base/sha256.h"
 #include "lifecycle/api/core.pb.h"
 #include "lifecycle/api/patch.h"
 #include "lifecycle/api/random_message.h"
@@ -17,10 +18,11 @@ namespace {
 using google::protobuf::Message;
 
 TEST(DigestTest, IsSha256AsTheStandardGivesIt) {
-  EXPECT_EQ(Sha256Hex(""), "e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855");
+  EXPECT_EQ(base::Sha256Hex(""),
+            "e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855");
   EXPECT_EQ(DigestOf("abc"),
             "sha256:ba7816bf8f01cfea414140de5dae2223b00361a396177a9cb410ff61f20015ad");
-  EXPECT_EQ(HexLower(DigestBytes(DigestOf("abc"))), Sha256Hex("abc"));
+  EXPECT_EQ(HexLower(DigestBytes(DigestOf("abc"))), base::Sha256Hex("abc"));
 }
 
 TEST(DigestTest, SpellsBase32AsTheStandardGivesItInLowerCaseWithoutPadding) {
@@ -39,7 +41,7 @@ TEST(DigestTest, KnowsADigestAnEpochAndAPinnedImageByTheirForm) {
   EXPECT_TRUE(IsDigest(digest));
   EXPECT_FALSE(IsDigest(digest + "0"));
   EXPECT_FALSE(IsDigest("sha256:" + std::string(64, 'A')));
-  EXPECT_FALSE(IsDigest(Sha256Hex("x")));
+  EXPECT_FALSE(IsDigest(base::Sha256Hex("x")));
   EXPECT_TRUE(IsEpoch(EpochOf(std::string(16, '\x5a'))));
   EXPECT_FALSE(IsEpoch("v1-" + std::string(31, '0')));
   EXPECT_FALSE(IsEpoch("v2-" + std::string(32, '0')));

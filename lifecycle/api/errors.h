@@ -5,7 +5,7 @@
 // different things: a 500 that names a webhook was refused before storage, any other 500 may have
 // been stored.
 //
-// Answers: docs/tables.md#answer-to-a-create, docs/api-server.md#errors-by-reason.
+// See: docs/lifecycle/tables.md#answer-to-a-create, docs/internals/api-server.md#errors-by-reason.
 
 #ifndef LIFECYCLE_API_ERRORS_H_
 #define LIFECYCLE_API_ERRORS_H_

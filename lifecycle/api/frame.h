@@ -11,8 +11,8 @@
 // The executor's own diagnostics may come between its lines. A payload counts only under the digest
 // its header announced, so a cut or damaged frame is never read as another result.
 //
-// Answers: parse-the-frame, let-the-summary-stand-in, docs/objects.md#frame,
-// docs/objects.md#termination-summary.
+// See: parse-the-frame, let-the-summary-stand-in, docs/lifecycle/objects.md#frame,
+// docs/lifecycle/objects.md#termination-summary.
 
 #ifndef LIFECYCLE_API_FRAME_H_
 #define LIFECYCLE_API_FRAME_H_
@@ -40,7 +40,7 @@ inline constexpr char kProtocolMismatchCode[] = "ProtocolMismatch";
 
 // What the reader is waiting for. The views outlive the call.
 struct FrameExpectation {
-  absl::string_view operation = "";  // The runner operation (docs/tables.md#operations).
+  absl::string_view operation = "";  // The runner operation (docs/lifecycle/tables.md#operations).
   absl::string_view operation_id = "";
   int64_t protocol_version = 1;
 };

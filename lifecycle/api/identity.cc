@@ -1,6 +1,7 @@
 #include "lifecycle/api/identity.h"
 
 #include "absl/strings/str_cat.h"
+#include "base/sha256.h"
 #include "lifecycle/api/digest.h"
 
 namespace lifecycle::api {
@@ -13,7 +14,7 @@ std::string HolderIdentity(absl::string_view resource_uid, absl::string_view ope
   std::string named(resource_uid);
   named.push_back('\0');
   absl::StrAppend(&named, operation_id);
-  return absl::StrCat("ptah-h-", Base32Lower(Sha256(named)));
+  return absl::StrCat("ptah-h-", Base32Lower(base::Sha256(named)));
 }
 
 }  // namespace lifecycle::api

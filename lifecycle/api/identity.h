@@ -3,7 +3,7 @@
 // A claim's operation ID and the holder identity a Lease grants are made by the lifecycle; whoever
 // keeps the truth about operations has to make them as well, so they are said once, here.
 //
-// Answers: name-the-claim, docs/objects.md#lease.
+// See: name-the-claim, docs/lifecycle/objects.md#lease.
 
 #ifndef LIFECYCLE_API_IDENTITY_H_
 #define LIFECYCLE_API_IDENTITY_H_

@@ -9,7 +9,7 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
-#include "lifecycle/api/check.h"
+#include "base/check.h"
 #include "lifecycle/api/fields.h"
 #include "lifecycle/api/kind.h"
 #include "lifecycle/api/rfc3339.h"

@@ -4,8 +4,8 @@
 // frames and summaries travel this way. The text is a function of the value: fields in number
 // order, maps by key, no spelling left open.
 //
-// Answers: docs/objects.md#copy-of-an-unresolved-run, docs/objects.md#frame,
-// docs/objects.md#termination-summary.
+// See: docs/lifecycle/objects.md#copy-of-an-unresolved-run, docs/lifecycle/objects.md#frame,
+// docs/lifecycle/objects.md#termination-summary.
 
 #ifndef LIFECYCLE_API_JSON_H_
 #define LIFECYCLE_API_JSON_H_

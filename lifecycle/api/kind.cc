@@ -3,7 +3,7 @@
 #include <google/protobuf/message.h>
 
 #include "absl/strings/str_cat.h"
-#include "lifecycle/api/check.h"
+#include "base/check.h"
 #include "lifecycle/api/core.pb.h"
 #include "lifecycle/api/meta.pb.h"
 #include "lifecycle/api/migration.pb.h"

@@ -4,7 +4,7 @@
 // does not care which kind it holds (the store, the door, the reports) works through the functions
 // here.
 //
-// Answers: docs/objects.md#ptahschema, docs/objects.md#pod-evidence.
+// See: docs/lifecycle/objects.md#ptahschema, docs/lifecycle/objects.md#pod-evidence.
 
 #ifndef LIFECYCLE_API_KIND_H_
 #define LIFECYCLE_API_KIND_H_
@@ -112,7 +112,7 @@ bool IsNamespaced(Kind kind);
 // True for the kinds of the group operator.ptah.run, false for Kubernetes' own.
 bool IsCustom(Kind kind);
 // True for what shapes a Pod at its admission, and what an admission snapshot binds therefore, by
-// UID and version (docs/objects.md#admission-snapshot).
+// UID and version (docs/lifecycle/objects.md#admission-snapshot).
 bool ShapesPods(Kind kind);
 
 const google::protobuf::Descriptor* DescriptorOf(Kind kind);

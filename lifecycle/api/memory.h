@@ -3,8 +3,8 @@
 // A Reconciler is handed it by reference and holds nothing else that changes, so a process stop is
 // this struct dropped, and two processes are two of them.
 //
-// Answers: read-the-log, give-the-create-time, docs/tables.md#lapse-of-a-foreign-lease,
-// docs/design.md.
+// See: read-the-log, give-the-create-time, docs/lifecycle/tables.md#lapse-of-a-foreign-lease,
+// docs/internals/design.md.
 
 #ifndef LIFECYCLE_API_MEMORY_H_
 #define LIFECYCLE_API_MEMORY_H_
@@ -13,7 +13,7 @@
 #include <map>
 #include <string>
 
-#include "lifecycle/api/door.h"
+#include "lifecycle/api/env.h"
 
 namespace lifecycle::api {
 

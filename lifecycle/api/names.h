@@ -5,7 +5,7 @@
 // know survives a read and a write. One nested namespace a vocabulary, so that a reader sees which
 // one a word belongs to: phase::kFailed is not outcome::kFailed.
 //
-// Answers: docs/objects.md, docs/tables.md.
+// See: docs/lifecycle/objects.md, docs/lifecycle/tables.md.
 
 #ifndef LIFECYCLE_API_NAMES_H_
 #define LIFECYCLE_API_NAMES_H_
@@ -15,7 +15,8 @@ namespace lifecycle::api {
 inline constexpr char kGroup[] = "operator.ptah.run";
 inline constexpr char kGroupVersion[] = "operator.ptah.run/v1alpha1";
 
-// Held from before the first claim until no record needs the resource (docs/objects.md#finalizer).
+// Held from before the first claim until no record needs the resource
+// (docs/lifecycle/objects.md#finalizer).
 inline constexpr char kSchemaFinalizer[] = "operator.ptah.run/active-operation";
 inline constexpr char kMigrationFinalizer[] = "operator.ptah.run/migration-operation";
 
@@ -51,7 +52,7 @@ inline constexpr char kPlan[] = "Plan";
 inline constexpr char kHistory[] = "History";
 }  // namespace operation
 
-// What the runner calls the same (docs/tables.md#operations).
+// What the runner calls the same (docs/lifecycle/tables.md#operations).
 namespace runner_operation {
 inline constexpr char kResolve[] = "resolve";
 inline constexpr char kVerify[] = "verify";
@@ -162,7 +163,7 @@ inline constexpr char kPartial[] = "Partial";
 inline constexpr char kUnknown[] = "Unknown";
 }  // namespace run_outcome
 
-// `migrationRun.outcome` of a frame, and the summary's (docs/objects.md#run-report).
+// `migrationRun.outcome` of a frame, and the summary's (docs/lifecycle/objects.md#run-report).
 namespace report_outcome {
 inline constexpr char kUpToDate[] = "up-to-date";
 inline constexpr char kApplied[] = "applied";
@@ -198,7 +199,7 @@ inline constexpr char kFailed[] = "Failed";
 inline constexpr char kUnknown[] = "Unknown";
 }  // namespace pod_phase
 
-// What every operation Job is shaped like (docs/objects.md#job).
+// What every operation Job is shaped like (docs/lifecycle/objects.md#job).
 // The account of every Pod that names none.
 inline constexpr char kDefaultServiceAccount[] = "default";
 
@@ -248,7 +249,7 @@ inline constexpr char kOperationHash[] = "operator.ptah.run/operation-hash";
 inline constexpr char kCoordination[] = "operator.ptah.run/coordination";
 inline constexpr char kDatabaseTarget[] = "database-target";
 // What the server generates on a Job's selector and its Pods: bound to the Job, then ignored
-// (docs/tables.md#matching-a-job-to-its-claim).
+// (docs/lifecycle/tables.md#matching-a-job-to-its-claim).
 inline constexpr char kControllerUid[] = "batch.kubernetes.io/controller-uid";
 inline constexpr char kJobName[] = "batch.kubernetes.io/job-name";
 inline constexpr char kLegacyControllerUid[] = "controller-uid";

@@ -4,7 +4,7 @@
 // paths, it can be applied without JSON, printed, and matched against the registry of durable
 // writes, which knows each write by the fields it sets.
 //
-// Answers: docs/objects.md#reading-and-writing, docs/api-server.md#patches.
+// See: docs/lifecycle/objects.md#reading-and-writing, docs/internals/api-server.md#patches.
 
 #ifndef LIFECYCLE_API_PATCH_H_
 #define LIFECYCLE_API_PATCH_H_

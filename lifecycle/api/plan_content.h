@@ -11,7 +11,7 @@
 //     -- privileges: grant,revoke
 //     ALTER TABLE t ADD COLUMN c1 integer;
 //
-// Answers: authorize-the-claim, docs/objects.md#ptahschemaplan.
+// See: authorize-the-claim, docs/lifecycle/objects.md#ptahschemaplan.
 
 #ifndef LIFECYCLE_API_PLAN_CONTENT_H_
 #define LIFECYCLE_API_PLAN_CONTENT_H_
@@ -39,7 +39,8 @@ std::string RenderPlanContent(const PlanContent& content);
 absl::StatusOr<PlanContent> ParsePlanContent(absl::string_view bytes);
 
 // Returns the dialect a target's engine is spoken to in, "postgres" or "mysql"; empty for an engine
-// that is not supported. Every spelling of one family has one dialect (docs/objects.md#ptahrealm).
+// that is not supported. Every spelling of one family has one dialect
+// (docs/lifecycle/objects.md#ptahrealm).
 std::string DialectOfEngine(absl::string_view engine);
 
 }  // namespace lifecycle::api

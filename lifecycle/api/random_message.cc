@@ -6,7 +6,7 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
-#include "lifecycle/api/check.h"
+#include "base/check.h"
 #include "lifecycle/api/fields.h"
 
 namespace lifecycle::api {

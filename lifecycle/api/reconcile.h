@@ -1,6 +1,6 @@
 // What one pass of a Reconciler says of its own next one.
 //
-// Answers: docs/objects.md#what-starts-a-pass.
+// See: docs/lifecycle/objects.md#what-starts-a-pass.
 
 #ifndef LIFECYCLE_API_RECONCILE_H_
 #define LIFECYCLE_API_RECONCILE_H_
@@ -14,10 +14,15 @@
 namespace lifecycle::api {
 
 struct PassResult {
+  PassResult() = default;
+  // Implicit, so that RETURN_IF_ERROR and ASSIGN_OR_RETURN can end a pass.
+  PassResult(absl::Status status, std::optional<int64_t> requeue_after_ms = std::nullopt)
+      : status(std::move(status)), requeue_after_ms(requeue_after_ms) {}
+
   // Not OK: the pass is retried with back-off (and `requeue_after_ms` is ignored).
   absl::Status status;
   // When to run again at the latest if nothing wakes the resource; 0 is "now"
-  // (docs/objects.md#constants: 1 ms). Absent: only a watch wakes it.
+  // (docs/lifecycle/objects.md#constants: 1 ms). Absent: only a watch wakes it.
   std::optional<int64_t> requeue_after_ms;
 
   static PassResult Done() { return {absl::OkStatus(), std::nullopt}; }

@@ -2,8 +2,8 @@
 // of Jobs and the runner inside them.
 //
 // The Pod sees its template, its mounts and its database, and nothing of the API
-// (docs/executor.md). A mutating Pod refuses to start anything when one of the names it needs is
-// missing (tell-the-executor-its-bounds).
+// (docs/lifecycle/executor.md). A mutating Pod refuses to start anything when one of the names it
+// needs is missing (configure-executor-limits).
 
 #ifndef LIFECYCLE_API_RUNNER_CONTRACT_H_
 #define LIFECYCLE_API_RUNNER_CONTRACT_H_
@@ -13,7 +13,7 @@ namespace lifecycle::api {
 inline constexpr char kExecutorContainer[] = "ptah";
 
 inline constexpr char kEnvOperation[] =
-    "PTAH_OPERATION";  // The runner operation of docs/tables.md#operations.
+    "PTAH_OPERATION";  // The runner operation of docs/lifecycle/tables.md#operations.
 inline constexpr char kEnvOperationId[] = "PTAH_OPERATION_ID";
 inline constexpr char kEnvProtocolVersion[] = "PTAH_PROTOCOL_VERSION";
 inline constexpr char kEnvCoordinationDigest[] = "PTAH_COORDINATION_DIGEST";

@@ -9,7 +9,7 @@
 #include "absl/container/flat_hash_map.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
-#include "lifecycle/api/check.h"
+#include "base/check.h"
 #include "lifecycle/api/fields.h"
 #include "lifecycle/api/migration.pb.h"
 #include "lifecycle/api/names.h"

@@ -4,7 +4,7 @@
 // moving on does not make every object another one. For that the two halves must be exact: equal
 // EncodeWithoutTimes and an equal list from ForEachTime is an equal object, and nothing else.
 //
-// Answers: docs/design.md.
+// See: docs/internals/design.md.
 
 #ifndef LIFECYCLE_API_TIME_FIELDS_H_
 #define LIFECYCLE_API_TIME_FIELDS_H_

@@ -1,6 +1,6 @@
 // Every interval the lifecycle waits for, as one value given to a Reconciler's constructor.
 //
-// Answers: docs/objects.md#constants.
+// See: docs/lifecycle/objects.md#constants.
 
 #ifndef LIFECYCLE_API_TIMING_H_
 #define LIFECYCLE_API_TIMING_H_

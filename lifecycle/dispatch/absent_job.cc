@@ -8,9 +8,9 @@ namespace {
 
 using api::PassResult;
 
-bool ProvesThatNothingWasStored(const absl::Status& answer) {
-  return api::IsConflict(answer) ||
-         rules::ClassifyCreate(answer) == rules::CreateClass::kRefusedBeforeStoring;
+bool ProvesThatNothingWasStored(const absl::Status& response) {
+  return api::IsConflict(response) ||
+         rules::ClassifyCreate(response) == rules::CreateClass::kRefusedBeforeStoring;
 }
 
 // What this process knows of the claim's missing Job, from now on at the latest.

@@ -5,7 +5,7 @@
 // create can still be under way. And a process that was itself told that its create was refused
 // knows better than anybody who only looks: it takes its mark back as soon as it can.
 //
-// Answers: give-the-create-time, withdraw-the-mark.
+// See: give-the-create-time, withdraw-the-mark.
 
 #ifndef LIFECYCLE_DISPATCH_ABSENT_JOB_H_
 #define LIFECYCLE_DISPATCH_ABSENT_JOB_H_

@@ -3,7 +3,7 @@
 #include "gtest/gtest.h"
 #include "lifecycle/api/errors.h"
 #include "lifecycle/api/identity.h"
-#include "lifecycle/testing/memory_door.h"
+#include "lifecycle/testing/memory_env.h"
 
 namespace lifecycle::dispatch {
 namespace {
@@ -22,12 +22,12 @@ class Holder final : public ClaimHolder {
   const api::ActiveOperation& claim() const override { return claim_; }
   const api::ExecutionBinding& binding() const override { return binding_; }
   absl::Status WriteClaim(ClaimEdit edit, api::Site) override {
-    if (answer.ok()) edit(claim_);
-    return answer;
+    if (response.ok()) edit(claim_);
+    return response;
   }
   void Become(const char* id) { claim_.set_id(id); }
 
-  absl::Status answer;
+  absl::Status response;
 
  private:
   api::ObjectMeta metadata_;
@@ -39,8 +39,8 @@ class AbsentJobTest : public ::testing::Test {
  protected:
   absl::Status Conflict() { return api::ToStatus({409, api::kConflict, "somebody wrote"}); }
 
-  testing::MemoryDoor door_;
-  api::Client client_{door_, "manager"};
+  testing::MemoryEnv env_;
+  api::Client client_{env_, "manager"};
   api::Memory memory_;
   api::Configuration configuration_;
   api::Timing timing_;
@@ -53,36 +53,36 @@ TEST_F(AbsentJobTest, AJobThatWasNeverSeenIsLostOnlyAfterAWhile) {
   const StepResult first = AwaitTheCreate(holder_, context_);
   ASSERT_TRUE(first.has_value());
   EXPECT_EQ(first->requeue_after_ms, timing_.create_window_ms);
-  door_.Advance(timing_.create_window_ms - 1);
+  env_.Advance(timing_.create_window_ms - 1);
   EXPECT_EQ(AwaitTheCreate(holder_, context_)->requeue_after_ms, 1);
-  door_.Advance(1);
+  env_.Advance(1);
   EXPECT_FALSE(AwaitTheCreate(holder_, context_).has_value());
   EXPECT_TRUE(memory_.absent_jobs.empty());
 }
 
 TEST_F(AbsentJobTest, AWithdrawalThatConflictsIsMadeUpFor) {
-  holder_.answer = Conflict();
+  holder_.response = Conflict();
   EXPECT_FALSE(TakeTheMarkBack(holder_, context_).ok());
   EXPECT_FALSE(AwaitTheCreate(holder_, context_)->status.ok());
-  holder_.answer = absl::OkStatus();
+  holder_.response = absl::OkStatus();
   EXPECT_EQ(AwaitTheCreate(holder_, context_)->requeue_after_ms, 0);
   EXPECT_FALSE(holder_.claim().dispatch_started());
   EXPECT_TRUE(memory_.absent_jobs.empty());
 }
 
 TEST_F(AbsentJobTest, AWithdrawalIsForTheClaimWhoseCreateWasRefused) {
-  holder_.answer = Conflict();
+  holder_.response = Conflict();
   EXPECT_FALSE(TakeTheMarkBack(holder_, context_).ok());
-  holder_.answer = absl::OkStatus();
+  holder_.response = absl::OkStatus();
   holder_.Become("second");
   EXPECT_EQ(AwaitTheCreate(holder_, context_)->requeue_after_ms, timing_.create_window_ms);
   EXPECT_TRUE(holder_.claim().dispatch_started());
 }
 
 TEST_F(AbsentJobTest, AfterAnAnswerThatIsLostTheMarkMayBeSomebodyElses) {
-  holder_.answer = api::ToStatus({504, api::kTimeout, "no answer"});
+  holder_.response = api::ToStatus({504, api::kTimeout, "no answer"});
   EXPECT_FALSE(TakeTheMarkBack(holder_, context_).ok());
-  holder_.answer = absl::OkStatus();
+  holder_.response = absl::OkStatus();
   EXPECT_EQ(AwaitTheCreate(holder_, context_)->requeue_after_ms, timing_.create_window_ms);
   EXPECT_TRUE(holder_.claim().dispatch_started());
 }

@@ -4,8 +4,8 @@
 // nothing a Job runs with keeps epoch, plan and approval. An epoch is fresh at every installation,
 // also when the components return to what they once were: nothing made under an old one revives.
 //
-// Answers: notice-a-new-binding, old-epoch-authorizes-nothing, manager-identity-binds-nothing,
-// docs/objects.md#execution-binding.
+// See: notice-a-new-binding, old-epoch-authorizes-nothing, manager-identity-binds-nothing,
+// docs/lifecycle/objects.md#execution-binding.
 
 #ifndef LIFECYCLE_DISPATCH_BINDING_H_
 #define LIFECYCLE_DISPATCH_BINDING_H_

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "lifecycle/api/digest.h"
-#include "lifecycle/testing/memory_door.h"
+#include "lifecycle/testing/memory_env.h"
 
 namespace lifecycle::dispatch {
 namespace {
@@ -15,8 +15,8 @@ class BindingTest : public ::testing::Test {
  protected:
   api::ExecutionBinding New() { return NewBinding(client_, "uid", configuration_); }
 
-  lifecycle::testing::MemoryDoor door_;
-  api::Client client_{door_, "manager"};
+  lifecycle::testing::MemoryEnv env_;
+  api::Client client_{env_, "manager"};
   api::Configuration configuration_ = api::DefaultConfiguration();
 };
 

@@ -7,10 +7,10 @@
 // resource is not counted, though an Apply of it may still run; there too the Lease alone keeps the
 // others off (leave-the-census-when-suspended).
 //
-// Answers: take-the-census-late, count-the-claimants, refuse-a-contested-realm,
+// See: take-the-census-late, count-the-claimants, refuse-a-contested-realm,
 // show-the-realms-refusal, follow-a-grant, take-the-census-from-the-cache,
-// stand-back-in-a-refused-realm, leave-the-census-when-suspended,
-// docs/tables.md#census-of-a-realm.
+// wait-in-a-refused-realm, leave-the-census-when-suspended,
+// docs/lifecycle/tables.md#census-of-a-realm.
 
 #ifndef LIFECYCLE_DISPATCH_CENSUS_H_
 #define LIFECYCLE_DISPATCH_CENSUS_H_

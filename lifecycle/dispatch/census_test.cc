@@ -10,7 +10,7 @@
 #include "lifecycle/api/names.h"
 #include "lifecycle/api/realm.pb.h"
 #include "lifecycle/api/schema.pb.h"
-#include "lifecycle/testing/memory_door.h"
+#include "lifecycle/testing/memory_env.h"
 
 namespace lifecycle::dispatch {
 namespace {
@@ -68,15 +68,15 @@ class CensusTest : public ::testing::Test {
     realm.mutable_spec()->add_namespaces("app");
     realm.mutable_spec()->add_namespaces("other");
     realm.mutable_spec()->set_sharing(sharing);
-    door_.Put(realm);
+    env_.Put(realm);
   }
 
   bool Journaled(const std::string& rule) const {
-    return std::count(door_.journal().begin(), door_.journal().end(), rule) > 0;
+    return std::count(env_.journal().begin(), env_.journal().end(), rule) > 0;
   }
 
-  testing::MemoryDoor door_;
-  api::Client client_{door_, "manager"};
+  testing::MemoryEnv env_;
+  api::Client client_{env_, "manager"};
   api::Memory memory_;
   api::Configuration configuration_ = api::DefaultConfiguration();
   api::Timing timing_;
@@ -89,20 +89,20 @@ class CensusTest : public ::testing::Test {
 };
 
 TEST_F(CensusTest, AResourceAloneInItsRealmIsAdmitted) {
-  door_.Put(Named<api::PtahMigration>("app", "self", Key("main")));
-  door_.Put(Named<api::PtahSchema>("app", "neighbour", Key("another")));
-  door_.Put(Named<api::PtahSchema>("other", "namesake", Key("main")));
+  env_.Put(Named<api::PtahMigration>("app", "self", Key("main")));
+  env_.Put(Named<api::PtahSchema>("app", "neighbour", Key("another")));
+  env_.Put(Named<api::PtahSchema>("other", "namesake", Key("main")));
   EXPECT_EQ(Ask(Key("main")), "admitted");
 }
 
 TEST_F(CensusTest, AKeyOfAnotherNamespaceContestsNothing) {
-  door_.Put(Named<api::PtahSchema>("other", "s", Key("main")));
-  door_.Put(Named<api::PtahMigration>("other", "m", Key("main")));
+  env_.Put(Named<api::PtahSchema>("other", "s", Key("main")));
+  env_.Put(Named<api::PtahMigration>("other", "m", Key("main")));
   EXPECT_EQ(Ask(Key("main")), "admitted");
 }
 
 TEST_F(CensusTest, AResourceOfTheOtherFamilyInTheSameRealmIsAConflict) {
-  door_.Put(Named<api::PtahSchema>("app", "s", Key("main")));
+  env_.Put(Named<api::PtahSchema>("app", "s", Key("main")));
   EXPECT_EQ(Ask(Key("main")), api::reason::kRealmConflict);
   EXPECT_TRUE(Journaled("refuse-a-contested-realm"));
 }
@@ -110,32 +110,32 @@ TEST_F(CensusTest, AResourceOfTheOtherFamilyInTheSameRealmIsAConflict) {
 TEST_F(CensusTest, ANamesakeIsSomebodyElse) {
   auto namesake = Named<api::PtahSchema>("app", "self", Key("main"));
   namesake.mutable_metadata()->set_uid("another-uid");
-  door_.Put(namesake);
+  env_.Put(namesake);
   EXPECT_EQ(Ask(Key("main")), api::reason::kRealmConflict);
 }
 
 TEST_F(CensusTest, OneDatabaseIsOneRealmInEverySpellingOfItsEngine) {
   api::TargetSpec other = Key("main");
   other.set_engine("pgx");
-  door_.Put(Named<api::PtahSchema>("app", "s", other));
+  env_.Put(Named<api::PtahSchema>("app", "s", other));
   EXPECT_EQ(Ask(Key("main")), api::reason::kRealmConflict);
 }
 
 TEST_F(CensusTest, SharingAKeyTakesTheWordOfEveryClaimant) {
-  door_.Put(Named<api::PtahSchema>("app", "s", Key("main", /*shared=*/true)));
+  env_.Put(Named<api::PtahSchema>("app", "s", Key("main", /*shared=*/true)));
   EXPECT_EQ(Ask(Key("main", /*shared=*/false)), api::reason::kRealmConflict);
   EXPECT_EQ(Ask(Key("main", /*shared=*/true)), "admitted");
-  door_.Put(Named<api::PtahMigration>("app", "m", Key("main", /*shared=*/false)));
+  env_.Put(Named<api::PtahMigration>("app", "m", Key("main", /*shared=*/false)));
   EXPECT_EQ(Ask(Key("main", /*shared=*/true)), api::reason::kRealmConflict);
 }
 
 TEST_F(CensusTest, ASuspendedOrDeletingResourceIsNotCounted) {
   auto suspended = Named<api::PtahSchema>("app", "s", Key("main"));
   suspended.mutable_spec()->set_suspend(true);
-  door_.Put(suspended);
+  env_.Put(suspended);
   auto deleting = Named<api::PtahMigration>("app", "m", Key("main"));
   deleting.mutable_metadata()->set_deletion_timestamp_ms(1);
-  door_.Put(deleting);
+  env_.Put(deleting);
   EXPECT_EQ(Ask(Key("main")), "admitted");
 }
 
@@ -145,7 +145,7 @@ TEST_F(CensusTest, ARealmThatDoesNotGrantAdmitsNobody) {
   EXPECT_EQ(Ask(Realm("main")), api::reason::kRealmNotAuthorized);
   PutRealm(api::sharing::kShared);
   EXPECT_EQ(Ask(Realm("main")), "admitted");
-  door_.Edit<api::PtahRealm>("", "main", [](api::PtahRealm& realm) {
+  env_.Edit<api::PtahRealm>("", "main", [](api::PtahRealm& realm) {
     realm.mutable_spec()->mutable_namespaces()->DeleteSubrange(0, 1);
   });
   EXPECT_EQ(Ask(Realm("main")), api::reason::kRealmNotAuthorized);
@@ -154,9 +154,9 @@ TEST_F(CensusTest, ARealmThatDoesNotGrantAdmitsNobody) {
 
 TEST_F(CensusTest, ARealmCountsOnlyTheNamespacesItLists) {
   PutRealm(api::sharing::kExclusive);
-  door_.Put(Named<api::PtahSchema>("unlisted", "s", Realm("main")));
+  env_.Put(Named<api::PtahSchema>("unlisted", "s", Realm("main")));
   EXPECT_EQ(Ask(Realm("main")), "admitted");
-  door_.Put(Named<api::PtahSchema>("other", "t", Realm("main", /*shared=*/true)));
+  env_.Put(Named<api::PtahSchema>("other", "t", Realm("main", /*shared=*/true)));
   EXPECT_EQ(Ask(Realm("main", /*shared=*/true)), api::reason::kRealmConflict);
   PutRealm(api::sharing::kShared);
   EXPECT_EQ(Ask(Realm("main", /*shared=*/true)), "admitted");
@@ -168,7 +168,7 @@ TEST_F(CensusTest, ARealmCountsOnlyTheNamespacesItLists) {
 }
 
 TEST_F(CensusTest, ARefusalIsLookedAtAgainWithinAMinuteAndNotLaterEachTime) {
-  door_.Put(Named<api::PtahSchema>("app", "s", Key("main")));
+  env_.Put(Named<api::PtahSchema>("app", "s", Key("main")));
   EXPECT_EQ(Ask(Key("main")), api::reason::kRealmConflict);
   EXPECT_EQ(recheck_at_ms_, kNow + 60'000);
   interval_ms_ = 10'000;
@@ -190,7 +190,7 @@ TEST_F(CensusTest, AGrantWaitsForTheStandingRefusalToBeDue) {
 }
 
 TEST_F(CensusTest, ACacheThatCannotBeReadAdmitsNobody) {
-  door_.refuse_read = [](const api::Key&) {
+  env_.refuse_read = [](const api::Key&) {
     return api::ToStatus({500, api::kInternalError, "no cache"});
   };
   EXPECT_EQ(Ask(Realm("main")), "error");

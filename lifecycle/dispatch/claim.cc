@@ -3,7 +3,7 @@
 #include <string>
 #include <utility>
 
-#include "lifecycle/api/check.h"
+#include "base/check.h"
 #include "lifecycle/api/errors.h"
 #include "lifecycle/api/identity.h"
 #include "lifecycle/rules/dispatched.h"
@@ -78,8 +78,8 @@ absl::StatusOr<std::optional<api::Stored<api::Job>>> ReadClaimedJob(
   return job.status();
 }
 
-rules::JobJudgement JudgeJob(rules::Family family, const api::ObjectMeta& resource,
-                             const api::ActiveOperation& claim, const api::Job* job) {
+rules::JobEvaluation EvaluateJob(rules::Family family, const api::ObjectMeta& resource,
+                                 const api::ActiveOperation& claim, const api::Job* job) {
   rules::JobFacts facts = {.mutating = rules::OperationOf(family, claim.type()).mutating,
                            .dispatch_started = claim.dispatch_started(),
                            .uid_recorded = !claim.job_uid().empty(),
@@ -91,7 +91,7 @@ rules::JobJudgement JudgeJob(rules::Family family, const api::ObjectMeta& resour
   return rules::VerdictFor(facts);
 }
 
-void TellOfDoubt(rules::JobCause cause, bool mutating, api::Client& client) {
+void ReportUnknownOutcome(rules::JobCause cause, bool mutating, api::Client& client) {
   switch (cause) {
     case rules::JobCause::kMissing:
       return client.Journal("doubt-a-missing-job");

@@ -3,8 +3,8 @@
 // Made here for both families and every type, so that identity, name, deadlines and the expected
 // Lease token are computed in one place. Writing it (two writes, finalizer first) is the family's.
 //
-// Answers: name-the-claim, write-the-claim, expect-an-epoch, set-the-apply-deadlines,
-// retry-the-reading, docs/objects.md#claim.
+// See: name-the-claim, write-the-claim, expect-an-epoch, set-the-apply-deadlines,
+// retry-the-reading, docs/lifecycle/objects.md#claim.
 
 #ifndef LIFECYCLE_DISPATCH_CLAIM_H_
 #define LIFECYCLE_DISPATCH_CLAIM_H_
@@ -52,7 +52,7 @@ void ExpectLease(int64_t lease_duration_seconds, api::ActiveOperation& claim);
 void MakeNextAttempt(rules::Family family, const api::ObjectMeta& resource,
                      api::ActiveOperation& claim);
 
-// docs/tables.md#may-it-have-dispatched.
+// docs/lifecycle/tables.md#may-it-have-dispatched.
 bool MayHaveDispatched(const api::ActiveOperation& claim);
 
 // Reads the Job under the claim's reserved name, directly; nothing when none stands there. Errors:
@@ -60,14 +60,14 @@ bool MayHaveDispatched(const api::ActiveOperation& claim);
 absl::StatusOr<std::optional<api::Stored<api::Job>>> ReadClaimedJob(
     api::Client& client, const api::ObjectMeta& resource, const api::ActiveOperation& claim);
 
-// judge-the-job. `job` is null when no Job stands under the claim's name. `claim` is of a known
+// evaluate-the-job. `job` is null when no Job stands under the claim's name. `claim` is of a known
 // type.
-rules::JobJudgement JudgeJob(rules::Family family, const api::ObjectMeta& resource,
-                             const api::ActiveOperation& claim, const api::Job* job);
+rules::JobEvaluation EvaluateJob(rules::Family family, const api::ObjectMeta& resource,
+                                 const api::ActiveOperation& claim, const api::Job* job);
 
-// Says in the journal which doubt a Job that does not pass for its claim's costs (judge-the-job): a
-// mutating claim its account, a read-only one its attempt.
-void TellOfDoubt(rules::JobCause cause, bool mutating, api::Client& client);
+// Says in the journal which doubt a Job that does not pass for its claim's costs
+// (evaluate-the-job): a mutating claim its account, a read-only one its attempt.
+void ReportUnknownOutcome(rules::JobCause cause, bool mutating, api::Client& client);
 
 }  // namespace lifecycle::dispatch
 

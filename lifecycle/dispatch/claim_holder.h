@@ -5,7 +5,7 @@
 // pass starts from what is durable (refuse-a-second-dispatch: "the claim is re-read in memory
 // between steps").
 //
-// Answers: refuse-a-second-dispatch, take-the-realm.
+// See: refuse-a-second-dispatch, take-the-realm.
 
 #ifndef LIFECYCLE_DISPATCH_CLAIM_HOLDER_H_
 #define LIFECYCLE_DISPATCH_CLAIM_HOLDER_H_

@@ -9,14 +9,14 @@
 #include "lifecycle/api/digest.h"
 #include "lifecycle/api/names.h"
 #include "lifecycle/dispatch/finalizer.h"
-#include "lifecycle/testing/memory_door.h"
+#include "lifecycle/testing/memory_env.h"
 
 namespace lifecycle::dispatch {
 namespace {
 
 class ClaimTest : public ::testing::Test {
  protected:
-  ClaimTest() : client_(door_, "manager") {
+  ClaimTest() : client_(env_, "manager") {
     resource_.set_name("orders");
     resource_.set_uid("uid-orders");
   }
@@ -29,7 +29,7 @@ class ClaimTest : public ::testing::Test {
                                .started_at_ms = 5'000});
   }
 
-  testing::MemoryDoor door_;
+  testing::MemoryEnv env_;
   api::Client client_;
   api::ObjectMeta resource_;
   const std::string epoch_ = api::EpochOf(std::string(16, 'e'));
@@ -99,10 +99,10 @@ TEST_F(ClaimTest, AMarkOrAUidEachMeansThatAJobMayExist) {
 
 TEST_F(ClaimTest, AMarkedApplyWithoutAJobIsUnaccountedAndAnUnmarkedOneDispatches) {
   api::ActiveOperation claim = Make(api::operation::kApply);
-  EXPECT_EQ(JudgeJob(rules::Family::kSchema, resource_, claim, nullptr).verdict,
+  EXPECT_EQ(EvaluateJob(rules::Family::kSchema, resource_, claim, nullptr).verdict,
             rules::JobVerdict::kDispatch);
   claim.set_dispatch_started(true);
-  EXPECT_EQ(JudgeJob(rules::Family::kSchema, resource_, claim, nullptr).verdict,
+  EXPECT_EQ(EvaluateJob(rules::Family::kSchema, resource_, claim, nullptr).verdict,
             rules::JobVerdict::kUnaccounted);
 }
 

@@ -19,7 +19,7 @@ absl::StatusOr<api::Stored<api::Job>> SetCleanupTtl(const api::Stored<api::Job>&
       context.client.Patch(job, std::move(next), api::Subresource::kMain, site);
   if (api::IsNotFound(set.status())) return job;
   if (!rules::MayLast(set.status())) return set;
-  TellOfRefusal(set.status(), api::event::kJobCleanupRefused,
+  ReportRefusal(set.status(), api::event::kJobCleanupRefused,
                 {api::Kind::kJob, job->metadata().namespace_(), job->metadata().name()},
                 context.client);
   return job;

@@ -4,8 +4,8 @@
 // ends the claim: a stop between the two leaves the same Job to be read, and the other order would
 // leave a Job nobody comes back for.
 //
-// Answers: job-cleanup-set, account-only-from-the-frame, cleanup-of-own-jobs-only,
-// docs/objects.md#job.
+// See: job-cleanup-set, account-only-from-the-frame, cleanup-of-own-jobs-only,
+// docs/lifecycle/objects.md#job.
 
 #ifndef LIFECYCLE_DISPATCH_CLEANUP_H_
 #define LIFECYCLE_DISPATCH_CLEANUP_H_

@@ -2,7 +2,7 @@
 //
 // They are for people. No reason takes part in a safety decision (decide-without-phases).
 //
-// Answers: docs/objects.md#common-values.
+// See: docs/lifecycle/objects.md#common-values.
 
 #ifndef LIFECYCLE_DISPATCH_CONDITIONS_H_
 #define LIFECYCLE_DISPATCH_CONDITIONS_H_

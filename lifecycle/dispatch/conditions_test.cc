@@ -9,7 +9,7 @@
 namespace lifecycle::dispatch {
 namespace {
 
-// docs/objects.md#common-values.
+// docs/lifecycle/objects.md#common-values.
 TEST(ConditionsTest, OnlyAnotherStatusIsATransition) {
   Conditions conditions;
   SetCondition({.type = "Ready", .status = true, .reason = "One", .now_ms = 1}, conditions);

@@ -4,7 +4,7 @@
 // A Reconciler builds one per process and passes it on by reference. Nothing in it belongs to a
 // resource, so everything a pass learns about one travels as an argument.
 //
-// Answers: docs/design.md.
+// See: docs/internals/design.md.
 
 #ifndef LIFECYCLE_DISPATCH_CONTEXT_H_
 #define LIFECYCLE_DISPATCH_CONTEXT_H_

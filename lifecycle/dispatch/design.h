@@ -4,7 +4,7 @@
 // which the checker must catch with the property that the boundary between them keeps; that is how
 // the order is shown to matter.
 //
-// Answers: docs/dispatch.md#exchanging-two-steps, docs/design.md#designs.
+// See: docs/lifecycle/dispatch.md#exchanging-two-steps, docs/internals/design.md#designs.
 
 #ifndef LIFECYCLE_DISPATCH_DESIGN_H_
 #define LIFECYCLE_DISPATCH_DESIGN_H_

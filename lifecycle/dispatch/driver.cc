@@ -156,7 +156,7 @@ class DispatchPass {
     }
     const absl::Status& why = created.status();
     const rules::CreateClass failed = rules::ClassifyCreate(why);
-    TellOfFailedCreate(failed);
+    ReportFailedCreate(failed);
     switch (DispositionOf(rules::DispatchStage::kCreate, failed)) {
       case rules::DispatchDisposition::kWithdrawMark:
         return WithdrawMark(why);
@@ -170,7 +170,7 @@ class DispatchPass {
   }
 
   // TakeTheMarkBack tells of a refusal itself.
-  void TellOfFailedCreate(rules::CreateClass failed) {
+  void ReportFailedCreate(rules::CreateClass failed) {
     if (failed == rules::CreateClass::kRefusedBeforeStoring) return;
     const bool taken =
         failed == rules::CreateClass::kAlreadyExists && !family_.operation().mutating;
@@ -185,7 +185,7 @@ class DispatchPass {
     const absl::Status withdrawn = TakeTheMarkBack(family_, context_);
     if (!rules::MayLast(withdrawn)) return PassResult::Error(refusal);
     if (rules::MayLast(refusal)) {
-      TellOfRefusal(refusal, api::event::kRequestRefused, family_.ResourceKey(), context_.client);
+      ReportRefusal(refusal, api::event::kRequestRefused, family_.ResourceKey(), context_.client);
     }
     return PassResult::Error(withdrawn);
   }

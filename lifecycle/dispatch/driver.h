@@ -10,7 +10,7 @@
 // or, standing before Confirm, of the create's answer; Confirm standing before Create finds nothing
 // and returns that error; Create standing before Mark creates unmarked.
 //
-// Answers: docs/dispatch.md, docs/dispatch.md#exchanging-two-steps.
+// See: docs/lifecycle/dispatch.md, docs/lifecycle/dispatch.md#exchanging-two-steps.
 
 #ifndef LIFECYCLE_DISPATCH_DRIVER_H_
 #define LIFECYCLE_DISPATCH_DRIVER_H_
@@ -47,7 +47,8 @@ class FamilyDispatch : public ClaimHolder {
   // store-the-snapshot. Resolves the Pod admission envelope of the built Job.
   virtual absl::StatusOr<api::AdmissionSnapshot> ResolveSnapshot(const api::Job& job) = 0;
 
-  // take-the-snapshot, Refuse (docs/tables.md#refused-snapshot): the claim's Job cannot be judged.
+  // take-the-snapshot, Refuse (docs/lifecycle/tables.md#refused-snapshot): the claim's Job cannot
+  // be judged.
   virtual api::PassResult Refuse(rules::JobRefusal refusal, const absl::Status& why) = 0;
 
   // spend-the-approval. Spends the approval of a mutating claim. Called for mutating claims only.

@@ -19,7 +19,7 @@
 #include "lifecycle/dispatch/workload.h"
 #include "lifecycle/lease/target_lock.h"
 #include "lifecycle/testing/cluster_samples.h"
-#include "lifecycle/testing/memory_door.h"
+#include "lifecycle/testing/memory_env.h"
 
 namespace lifecycle::dispatch {
 namespace {
@@ -146,14 +146,14 @@ class DriverTest : public ::testing::Test {
  protected:
   explicit DriverTest(const char* type = api::operation::kApply)
       : configuration_(api::DefaultConfiguration()),
-        client_(door_, configuration_.user),
+        client_(env_, configuration_.user),
         family_(client_, configuration_, type, steps_) {
-    door_.Put(lifecycle::testing::DefaultAccount(kNamespace));
-    door_.after_write = [this](const api::Request& request) {
+    env_.Put(lifecycle::testing::DefaultAccount(kNamespace));
+    env_.after_write = [this](const api::Request& request) {
       if (request.key.kind == api::Kind::kLease) steps_.push_back("lease");
       if (request.key.kind == api::Kind::kJob) steps_.push_back("create");
     };
-    door_.refuse_read = [this](const api::Key& key) {
+    env_.refuse_read = [this](const api::Key& key) {
       if (key.kind != api::Kind::kJob) return absl::OkStatus();
       if (read_back_fails_) return api::ToStatus({500, api::kInternalError, "read"});
       steps_.push_back("confirm");
@@ -176,13 +176,13 @@ class DriverTest : public ::testing::Test {
     Prepare();
     design_ = *Exchanged(CurrentDesign(), names);
   }
-  void AnswerCreate(const api::ApiError& error) {
-    door_.refuse = [error](const api::Request& request) {
+  void HandleCreate(const api::ApiError& error) {
+    env_.refuse = [error](const api::Request& request) {
       return request.key.kind == api::Kind::kJob ? api::ToStatus(error) : absl::OkStatus();
     };
   }
   void LetRivalHoldRealm() {
-    api::Client rival(door_, "rival");
+    api::Client rival(env_, "rival");
     api::Memory memory;
     ASSERT_TRUE(lease::Acquire(rival, memory, configuration_.coordination_namespace,
                                {.coordination_digest = family_.claim().coordination_digest(),
@@ -193,7 +193,7 @@ class DriverTest : public ::testing::Test {
     steps_.clear();
   }
 
-  testing::MemoryDoor door_;
+  testing::MemoryEnv env_;
   api::Memory memory_;
   api::Configuration configuration_;
   api::Timing timing_;
@@ -216,7 +216,7 @@ TEST_F(DriverTest, EndsThePassAfterTheEpochAndAfterTheSnapshotAndThenTakesTheRes
                            "record"}));
   EXPECT_TRUE(family_.claim().dispatch_started());
   EXPECT_EQ(family_.claim().job_uid(),
-            door_.At<api::Job>(kNamespace, family_.claim().job_name()).metadata().uid());
+            env_.At<api::Job>(kNamespace, family_.claim().job_name()).metadata().uid());
 }
 
 TEST_F(DriverTest, AWriteNamesTheStepThatAskedForIt) {
@@ -267,16 +267,16 @@ TEST_F(DriverTest, AContendedRealmEndsThePassAfterAuthorization) {
 TEST_F(DriverTest, AnUnresolvableSnapshotIsRefused) {
   ASSERT_TRUE(Pass().status.ok());
   steps_.clear();
-  door_.Erase<api::ServiceAccount>(kNamespace, api::kDefaultServiceAccount);
+  env_.Erase<api::ServiceAccount>(kNamespace, api::kDefaultServiceAccount);
   EXPECT_FALSE(Pass().status.ok());
   EXPECT_EQ(steps_.back(), "refused");
-  EXPECT_EQ(door_.journal().back(), "refuse-without-a-snapshot");
+  EXPECT_EQ(env_.journal().back(), "refuse-without-a-snapshot");
 }
 
 TEST_F(DriverTest, AnEnvelopeThatCannotBeReadNowRefusesNothing) {
   ASSERT_TRUE(Pass().status.ok());
   steps_.clear();
-  door_.refuse_read = [](const api::Key& key) {
+  env_.refuse_read = [](const api::Key& key) {
     return key.kind == api::Kind::kServiceAccount
                ? api::ToStatus({500, api::kInternalError, "etcd leader changed"})
                : absl::OkStatus();
@@ -287,7 +287,7 @@ TEST_F(DriverTest, AnEnvelopeThatCannotBeReadNowRefusesNothing) {
 
 TEST_F(DriverTest, WhatAClaimHasResolvedIsNotReadAgain) {
   Prepare();
-  door_.Erase<api::ServiceAccount>(kNamespace, api::kDefaultServiceAccount);
+  env_.Erase<api::ServiceAccount>(kNamespace, api::kDefaultServiceAccount);
   EXPECT_EQ(Pass().requeue_after_ms, timing_.requeue_after_record_ms);
   EXPECT_EQ(steps_.back(), "record");
 }
@@ -315,28 +315,28 @@ TEST_F(DriverTest, AMalformedSnapshotIsRefusedBeforeAJobIsBuilt) {
 
 TEST_F(DriverTest, ACreateRefusedBeforeStorageWithdrawsTheMarkAndIsTheError) {
   Prepare();
-  AnswerCreate({403, api::kForbidden, "denied"});
+  HandleCreate({403, api::kForbidden, "denied"});
   EXPECT_EQ(Pass().status.message(), "denied");
   EXPECT_EQ(steps_, (Steps{"authorize", "lease", "stage", "consume", "mark", "withdraw"}));
   EXPECT_FALSE(family_.claim().dispatch_started());
-  EXPECT_EQ(door_.journal().back(), "withdraw-the-mark");
+  EXPECT_EQ(env_.journal().back(), "withdraw-the-mark");
 }
 
 TEST_F(DriverTest, AfterAnAmbiguousCreateTheNextPassLooksUnderTheMark) {
   Prepare();
-  AnswerCreate({0, "", "connection lost"});
+  HandleCreate({0, "", "connection lost"});
   EXPECT_EQ(Pass().status.message(), "connection lost");
   EXPECT_EQ(steps_.back(), "mark");
   EXPECT_TRUE(family_.claim().dispatch_started());
-  EXPECT_EQ(door_.journal().back(), "look-again-after-an-unclear-create");
+  EXPECT_EQ(env_.journal().back(), "look-again-after-an-unclear-create");
 }
 
 TEST_F(DriverTest, ANameThatIsTakenMayBeTheClaimsOwn) {
   Prepare();
-  AnswerCreate({409, api::kAlreadyExists, "taken"});
+  HandleCreate({409, api::kAlreadyExists, "taken"});
   EXPECT_EQ(Pass().status.message(), "taken");
   EXPECT_EQ(steps_.back(), "mark");
-  EXPECT_EQ(door_.journal().back(), "look-again-after-an-unclear-create");
+  EXPECT_EQ(env_.journal().back(), "look-again-after-an-unclear-create");
 }
 
 TEST_F(DriverTest, AReadBackThatFailsIsAnErrorUnderADurableMark) {
@@ -350,12 +350,12 @@ TEST_F(DriverTest, AReadBackThatFailsIsAnErrorUnderADurableMark) {
 
 TEST_F(DriverTest, AJobThatIsNotTheOneSentIsNotRecorded) {
   Prepare();
-  const auto count = door_.after_write;
-  door_.after_write = [&, count](const api::Request& request) {
+  const auto count = env_.after_write;
+  env_.after_write = [&, count](const api::Request& request) {
     count(request);
     if (request.key.kind != api::Kind::kJob) return;
-    door_.after_write = nullptr;
-    door_.Edit<api::Job>(kNamespace, request.key.name, [](api::Job& job) {
+    env_.after_write = nullptr;
+    env_.Edit<api::Job>(kNamespace, request.key.name, [](api::Job& job) {
       job.mutable_spec()->mutable_template_()->mutable_spec()->mutable_containers(0)->set_image(
           "somebody/else@sha256:" + std::string(64, '0'));
     });
@@ -363,7 +363,7 @@ TEST_F(DriverTest, AJobThatIsNotTheOneSentIsNotRecorded) {
   EXPECT_TRUE(Pass().status.ok());
   EXPECT_EQ(steps_.back(), "unaccounted with a Job");
   EXPECT_TRUE(family_.claim().job_uid().empty());
-  EXPECT_EQ(door_.journal().back(), "doubt-a-mismatched-job");
+  EXPECT_EQ(env_.journal().back(), "doubt-a-mismatched-job");
 }
 
 // --- Exchanged steps: each really does its own work wherever it stands. ---
@@ -461,17 +461,17 @@ TEST_F(ReadOnlyDriverTest, TakesNoRealmSpendsNothingAndIsNotMarked) {
 
 TEST_F(ReadOnlyDriverTest, AnAmbiguousCreateIsAnErrorAndARetryFindsItsJob) {
   ASSERT_TRUE(Pass().status.ok());
-  AnswerCreate({500, api::kInternalError, "what happened"});
+  HandleCreate({500, api::kInternalError, "what happened"});
   EXPECT_EQ(Pass().status.message(), "what happened");
-  EXPECT_EQ(door_.journal().back(), "look-again-after-an-unclear-create");
+  EXPECT_EQ(env_.journal().back(), "look-again-after-an-unclear-create");
 }
 
 TEST_F(ReadOnlyDriverTest, ANameThatIsTakenAsksForANewAttempt) {
   ASSERT_TRUE(Pass().status.ok());
-  AnswerCreate({409, api::kAlreadyExists, "taken"});
+  HandleCreate({409, api::kAlreadyExists, "taken"});
   EXPECT_TRUE(Pass().status.ok());
   EXPECT_EQ(steps_.back(), "retry");
-  EXPECT_EQ(door_.journal().back(), "retry-over-a-taken-name");
+  EXPECT_EQ(env_.journal().back(), "retry-over-a-taken-name");
 }
 
 }  // namespace

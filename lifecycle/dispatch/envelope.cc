@@ -27,7 +27,7 @@ using api::Stored;
 constexpr char kLimitsOfContainers[] = "Container";
 
 // The two that read: the manager through its door, the webhook straight from the store.
-struct ThroughDoor {
+struct ThroughEnv {
   api::Client& client;
 
   template <class T>
@@ -173,7 +173,7 @@ AdmissionSnapshot ObjectsOf(const AdmissionSnapshot& snapshot) {
 absl::StatusOr<AdmissionSnapshot> ResolveSnapshot(const Job& job, const api::ActiveOperation& claim,
                                                   api::Client& client) {
   absl::StatusOr<AdmissionSnapshot> snapshot =
-      BindObjects(job.spec().template_().spec(), job.metadata().namespace_(), ThroughDoor{client});
+      BindObjects(job.spec().template_().spec(), job.metadata().namespace_(), ThroughEnv{client});
   if (!snapshot.ok()) return snapshot;
   snapshot->set_version(rules::kSnapshotVersion);
   snapshot->set_template_digest(TemplateDigestOf(job, claim));

@@ -6,8 +6,8 @@
 // for a claim that has its snapshot: what moved since is seen where a Pod is admitted, and a Pod of
 // anything else than what was bound is refused there.
 //
-// Answers: store-the-snapshot, docs/objects.md#admission-snapshot,
-// docs/objects.md#pod-intent-webhook.
+// See: store-the-snapshot, docs/lifecycle/objects.md#admission-snapshot,
+// docs/lifecycle/objects.md#pod-intent-webhook.
 
 #ifndef LIFECYCLE_DISPATCH_ENVELOPE_H_
 #define LIFECYCLE_DISPATCH_ENVELOPE_H_

@@ -8,7 +8,7 @@
 #include "lifecycle/api/errors.h"
 #include "lifecycle/dispatch/workload_samples.h"
 #include "lifecycle/rules/admission_snapshot.h"
-#include "lifecycle/testing/memory_door.h"
+#include "lifecycle/testing/memory_env.h"
 
 namespace lifecycle::dispatch {
 namespace {
@@ -26,15 +26,15 @@ T Named(const std::string& namespace_, const std::string& name) {
 // A Job that names its account and both classes, where each of them stands.
 class EnvelopeTest : public ::testing::Test {
  protected:
-  EnvelopeTest() : client_(door_, "manager") {
+  EnvelopeTest() : client_(env_, "manager") {
     api::ExecutionSpec& execution = *sample_.migration.mutable_spec()->mutable_execution();
     execution.set_service_account_name("runner");
     execution.set_runtime_class_name("sandboxed");
     execution.set_priority_class_name("batch");
-    door_.Put(lifecycle::testing::DefaultAccount("app"));
-    door_.Put(Named<api::ServiceAccount>(kNamespace, "runner"));
-    door_.Put(Named<api::RuntimeClass>("", "sandboxed"));
-    door_.Put(Named<api::PriorityClass>("", "batch"));
+    env_.Put(lifecycle::testing::DefaultAccount("app"));
+    env_.Put(Named<api::ServiceAccount>(kNamespace, "runner"));
+    env_.Put(Named<api::RuntimeClass>("", "sandboxed"));
+    env_.Put(Named<api::PriorityClass>("", "batch"));
   }
 
   absl::StatusOr<api::AdmissionSnapshot> Resolve() {
@@ -44,22 +44,22 @@ class EnvelopeTest : public ::testing::Test {
   void AddClass(const std::string& name, bool global_default) {
     auto one = Named<api::PriorityClass>("", name);
     one.set_global_default(global_default);
-    door_.Put(one);
+    env_.Put(one);
   }
 
-  testing::MemoryDoor door_;
+  testing::MemoryEnv env_;
   api::Client client_;
   samples::MigrationApply sample_;
 };
 
 TEST_F(EnvelopeTest, BindsEachObjectByNameUidAndVersion) {
-  door_.Put(Named<api::LimitRange>(kNamespace, "small"));
-  door_.Put(Named<api::LimitRange>("elsewhere", "others"));
+  env_.Put(Named<api::LimitRange>(kNamespace, "small"));
+  env_.Put(Named<api::LimitRange>("elsewhere", "others"));
   const api::AdmissionSnapshot snapshot = *Resolve();
   EXPECT_TRUE(rules::ValidateSnapshot(snapshot).ok());
   EXPECT_EQ(snapshot.template_digest(), TemplateDigestOf(sample_.Build(), sample_.claim()));
   const auto expect_bound = [&](const api::BoundObject& bound, const api::Key& key) {
-    const api::AnyStored stored = door_.Read(key);
+    const api::AnyStored stored = env_.Read(key);
     EXPECT_EQ(bound.name(), key.name);
     EXPECT_EQ(bound.uid(), api::MetaOf(*stored.object).uid());
     EXPECT_EQ(bound.resource_version(), absl::StrCat(stored.version));
@@ -77,10 +77,10 @@ TEST_F(EnvelopeTest, IsUnresolvableWithoutAnythingThatThePodsNeed) {
   for (const api::Key& key : {api::Key{api::Kind::kServiceAccount, kNamespace, "runner"},
                               api::Key{api::Kind::kRuntimeClass, "", "sandboxed"},
                               api::Key{api::Kind::kPriorityClass, "", "batch"}}) {
-    const testing::MemoryDoor whole = door_;
-    door_.Remove(key);
+    const testing::MemoryEnv whole = env_;
+    env_.Remove(key);
     EXPECT_TRUE(api::IsNotFound(Resolve().status())) << key.name;
-    door_ = whole;
+    env_ = whole;
   }
 }
 
@@ -97,37 +97,37 @@ TEST_F(EnvelopeTest, APodThatNamesNothingHasTheDefaultAccountAndTheDefaultClassI
 
 TEST_F(EnvelopeTest, IsUnresolvableWithMoreLimitRangesThanASnapshotHolds) {
   for (int i = 0; i < rules::kLimitRangesMax; ++i) {
-    door_.Put(Named<api::LimitRange>(kNamespace, absl::StrCat("range-", i)));
+    env_.Put(Named<api::LimitRange>(kNamespace, absl::StrCat("range-", i)));
   }
   ASSERT_TRUE(Resolve().ok());
-  door_.Put(Named<api::LimitRange>(kNamespace, "one-more"));
+  env_.Put(Named<api::LimitRange>(kNamespace, "one-more"));
   EXPECT_EQ(Resolve().status().code(), absl::StatusCode::kFailedPrecondition);
 }
 
 TEST_F(EnvelopeTest, HoldsStillUntilAnythingBoundIsGoneOrMadeAnewOrEditedOrJoined) {
   const api::AdmissionSnapshot snapshot = *Resolve();
   const api::Job job = sample_.Build();
-  ASSERT_TRUE(HoldsStill(snapshot, job, door_).ok());
-  const testing::MemoryDoor whole = door_;
+  ASSERT_TRUE(HoldsStill(snapshot, job, env_).ok());
+  const testing::MemoryEnv whole = env_;
   const auto moves = [&](auto change) {
     change();
-    const bool moved = !HoldsStill(snapshot, job, door_).ok();
-    door_ = whole;
+    const bool moved = !HoldsStill(snapshot, job, env_).ok();
+    env_ = whole;
     return moved;
   };
   for (const api::Key& key : {api::Key{api::Kind::kServiceAccount, kNamespace, "runner"},
                               api::Key{api::Kind::kRuntimeClass, "", "sandboxed"},
                               api::Key{api::Kind::kPriorityClass, "", "batch"}}) {
-    EXPECT_TRUE(moves([&] { door_.Remove(key); })) << key.name;
+    EXPECT_TRUE(moves([&] { env_.Remove(key); })) << key.name;
   }
-  EXPECT_TRUE(moves([&] { door_.Put(Named<api::ServiceAccount>(kNamespace, "runner")); }));
+  EXPECT_TRUE(moves([&] { env_.Put(Named<api::ServiceAccount>(kNamespace, "runner")); }));
   EXPECT_TRUE(moves([&] {
-    door_.Edit<api::RuntimeClass>("", "sandboxed",
-                                  [](api::RuntimeClass& one) { one.set_handler("other"); });
+    env_.Edit<api::RuntimeClass>("", "sandboxed",
+                                 [](api::RuntimeClass& one) { one.set_handler("other"); });
   }));
-  EXPECT_TRUE(moves([&] { door_.Put(Named<api::LimitRange>(kNamespace, "new")); }));
-  EXPECT_FALSE(moves([&] { door_.Put(Named<api::LimitRange>("elsewhere", "new")); }));
-  EXPECT_FALSE(moves([&] { door_.Put(Named<api::ServiceAccount>(kNamespace, "another")); }));
+  EXPECT_TRUE(moves([&] { env_.Put(Named<api::LimitRange>(kNamespace, "new")); }));
+  EXPECT_FALSE(moves([&] { env_.Put(Named<api::LimitRange>("elsewhere", "new")); }));
+  EXPECT_FALSE(moves([&] { env_.Put(Named<api::ServiceAccount>(kNamespace, "another")); }));
 }
 
 TEST_F(EnvelopeTest, APodIsWithinWhenOnlyWhatTheServerFillsInDiffersFromItsTemplate) {

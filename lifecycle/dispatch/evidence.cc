@@ -35,7 +35,8 @@ const std::string* FindAnnotation(const Pod& pod, const char* key) {
   return found == annotations.end() ? nullptr : &found->second;
 }
 
-// Whether the envelope the claim stored accepts the Pod (docs/objects.md#pod-intent-webhook).
+// Whether the envelope the claim stored accepts the Pod
+// (docs/lifecycle/objects.md#pod-intent-webhook).
 bool Accepts(const api::AdmissionSnapshot& snapshot, const api::PodTemplateSpec* live,
              const Pod& pod) {
   if (pod.metadata().uid().empty() || snapshot.digest().empty()) return false;
@@ -247,12 +248,12 @@ bool DispatchedApplyMayStillWrite(api::Client& client, absl::string_view namespa
   api::Stored<api::Job> read;
   while (true) {
     const rules::ExecutorStep step = rules::MayStillWrite(facts);
-    switch (step.answer) {
-      case rules::ExecutorAnswer::kYes:
+    switch (step.response) {
+      case rules::ExecutorResponse::kYes:
         return true;
-      case rules::ExecutorAnswer::kNo:
+      case rules::ExecutorResponse::kNo:
         return false;
-      case rules::ExecutorAnswer::kReadJob: {
+      case rules::ExecutorResponse::kReadJob: {
         absl::StatusOr<api::Stored<api::Job>> job = client.Get<api::Job>(namespace_, step.name);
         if (job.ok()) {
           facts.job_read = rules::JobRead::kFound;
@@ -265,7 +266,7 @@ bool DispatchedApplyMayStillWrite(api::Client& client, absl::string_view namespa
         }
         break;
       }
-      case rules::ExecutorAnswer::kListPods: {
+      case rules::ExecutorResponse::kListPods: {
         const api::Job* known = facts.job_read == rules::JobRead::kFound ? &*read : in_hand;
         const bool owns = known != nullptr && known->metadata().uid() == step.uid;
         facts.pods = ReadPods(client, {std::string(namespace_), step.name, step.uid},

@@ -4,11 +4,12 @@
 // Pods are attributed by the exact owner reference (Job name, Job UID), never by labels, from a
 // direct list. Evidence is only ever trusted from exactly one Pod whose executor terminated.
 //
-// Answers: gather-pod-evidence, wait-for-a-pod, trust-only-ended-pods, read-the-log,
-// parse-the-frame, let-the-summary-stand-in, docs/objects.md#pod-evidence,
-// docs/objects.md#frame-and-summary, docs/tables.md#may-a-migration-still-write,
-// docs/tables.md#merging-pod-evidence, docs/tables.md#waiting-for-a-frame,
-// docs/tables.md#when-a-summary-stands-in.
+// See: gather-pod-evidence, wait-for-a-pod, trust-only-ended-pods, read-the-log,
+// parse-the-frame, let-the-summary-stand-in, docs/lifecycle/objects.md#pod-evidence,
+// docs/lifecycle/objects.md#frame-and-summary,
+// docs/lifecycle/tables.md#may-a-migration-still-write,
+// docs/lifecycle/tables.md#merging-pod-evidence, docs/lifecycle/tables.md#waiting-for-a-frame,
+// docs/lifecycle/tables.md#when-a-summary-stands-in.
 
 #ifndef LIFECYCLE_DISPATCH_EVIDENCE_H_
 #define LIFECYCLE_DISPATCH_EVIDENCE_H_
@@ -100,9 +101,9 @@ absl::StatusOr<PodEvidence> CollectPodEvidence(api::Client& client, const JobIde
                                                const api::AdmissionSnapshot& snapshot,
                                                const api::PodTemplateSpec* live);
 
-// Merges what was seen into a proof's record (docs/tables.md#merging-pod-evidence): sorted union,
-// first eight kept, a count that never decreases, OutcomeUnknown for good as soon as it exceeds
-// one. Returns whether it grew.
+// Merges what was seen into a proof's record (docs/lifecycle/tables.md#merging-pod-evidence):
+// sorted union, first eight kept, a count that never decreases, OutcomeUnknown for good as soon as
+// it exceeds one. Returns whether it grew.
 bool MergePodEvidence(const PodEvidence& seen, api::PendingObservation& record);
 
 // The executor's log (read-the-log).

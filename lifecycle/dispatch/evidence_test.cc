@@ -8,12 +8,12 @@
 #include "lifecycle/api/names.h"
 #include "lifecycle/dispatch/workload_samples.h"
 #include "lifecycle/testing/cluster_samples.h"
-#include "lifecycle/testing/memory_door.h"
+#include "lifecycle/testing/memory_env.h"
 
 namespace lifecycle::dispatch {
 namespace {
 
-using lifecycle::testing::MemoryDoor;
+using lifecycle::testing::MemoryEnv;
 
 class EvidenceTest : public ::testing::Test {
  protected:
@@ -50,7 +50,7 @@ class EvidenceTest : public ::testing::Test {
     return DispatchedApplyMayStillWrite(client_, "app", sample_.claim(), in_hand, store_.wall_ms);
   }
 
-  MemoryDoor store_;
+  MemoryEnv store_;
   api::Client client_;
   api::Memory memory_;
   api::Timing timing_;
@@ -118,7 +118,7 @@ TEST_F(EvidenceTest, AnotherContainerThatEndedProvesNothing) {
   EXPECT_FALSE(Collect().ExecutorEndProven());
 }
 
-// docs/objects.md#constants: a node that sets its clock forward loses no log.
+// docs/lifecycle/objects.md#constants: a node that sets its clock forward loses no log.
 TEST_F(EvidenceTest, ALogIsGivenUpByTheMonotonicClock) {
   store_.Put(EndedPod("p"));
   store_.log_error = api::ToStatus({500, "InternalError", "the kubelet does not answer"});

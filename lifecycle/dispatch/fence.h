@@ -6,8 +6,8 @@
 // of every stored object when a manager starts and before the CRDs are changed, so that an upgrade
 // fails as a whole while the release in force keeps running.
 //
-// Answers: refuse-newer-state, fence-first, newer-state-is-untouched,
-// docs/tables.md#version-fence.
+// See: refuse-newer-state, fence-first, newer-state-is-untouched,
+// docs/lifecycle/tables.md#version-fence.
 
 #ifndef LIFECYCLE_DISPATCH_FENCE_H_
 #define LIFECYCLE_DISPATCH_FENCE_H_

@@ -9,7 +9,7 @@
 
 #include "absl/strings/match.h"
 #include "lifecycle/api/kind.h"
-#include "lifecycle/testing/memory_door.h"
+#include "lifecycle/testing/memory_env.h"
 
 namespace lifecycle::dispatch {
 namespace {
@@ -83,20 +83,20 @@ Object Versioned(const std::string& namespace_, const std::string& name, int64_t
 template <class Object>
 void ExpectOneNewerObjectToFailTheUpgrade(const std::string& kind) {
   SCOPED_TRACE(kind);
-  testing::MemoryDoor door;
-  api::Client client(door, "manager");
-  door.Put(Versioned<api::PtahSchema>("app", "known", kSupported));
-  door.Put(Versioned<api::PtahMigration>("app", "known", kSupported));
-  door.Put(Versioned<api::PtahSchemaPlan>("app", "known", kSupported));
-  door.Put(Versioned<api::PtahMigrationPlan>("app", "known", kSupported));
+  testing::MemoryEnv env;
+  api::Client client(env, "manager");
+  env.Put(Versioned<api::PtahSchema>("app", "known", kSupported));
+  env.Put(Versioned<api::PtahMigration>("app", "known", kSupported));
+  env.Put(Versioned<api::PtahSchemaPlan>("app", "known", kSupported));
+  env.Put(Versioned<api::PtahMigrationPlan>("app", "known", kSupported));
   ASSERT_TRUE(CheckStoredState(client, kSupported).ok());
 
-  door.Put(Versioned<Object>("elsewhere", "newer", kSupported + 1));
+  env.Put(Versioned<Object>("elsewhere", "newer", kSupported + 1));
   const absl::Status refused = CheckStoredState(client, kSupported);
   EXPECT_EQ(refused.code(), absl::StatusCode::kFailedPrecondition);
   EXPECT_TRUE(absl::StrContains(refused.message(), kind + " elsewhere/newer")) << refused;
   EXPECT_TRUE(CheckStoredState(client, kSupported + 1).ok());
-  EXPECT_TRUE(door.writes().empty());
+  EXPECT_TRUE(env.writes().empty());
 }
 
 TEST(FenceTest, OneNewerObjectOfAnyKindInAnyNamespaceFailsTheUpgrade) {
@@ -107,14 +107,15 @@ TEST(FenceTest, OneNewerObjectOfAnyKindInAnyNamespaceFailsTheUpgrade) {
 }
 
 // An empty store of which one kind cannot be listed.
-class UnlistableDoor final : public api::Door {
+class UnlistableEnv final : public api::Env {
  public:
-  explicit UnlistableDoor(api::Kind kind) : kind_(kind) {}
-  api::Answer Call(const api::Question& question) override {
-    const auto* list = std::get_if<api::ListQuestion>(&question.body);
-    api::Answer answer;
-    if (list != nullptr && list->kind == kind_) answer.status = absl::UnavailableError("no answer");
-    return answer;
+  explicit UnlistableEnv(api::Kind kind) : kind_(kind) {}
+  api::Response Execute(const api::Call& call) override {
+    const auto* list = std::get_if<api::ListCall>(&call.body);
+    api::Response response;
+    if (list != nullptr && list->kind == kind_)
+      response.status = absl::UnavailableError("no answer");
+    return response;
   }
 
  private:
@@ -124,8 +125,8 @@ class UnlistableDoor final : public api::Door {
 TEST(FenceTest, AKindThatCannotBeListedFailsTheUpgradeToo) {
   for (const api::Kind kind : {api::Kind::kPtahSchema, api::Kind::kPtahMigration,
                                api::Kind::kPtahSchemaPlan, api::Kind::kPtahMigrationPlan}) {
-    UnlistableDoor door(kind);
-    api::Client client(door, "manager");
+    UnlistableEnv env(kind);
+    api::Client client(env, "manager");
     EXPECT_EQ(CheckStoredState(client, kSupported).code(), absl::StatusCode::kUnavailable)
         << api::KindName(kind);
   }

@@ -1,7 +1,7 @@
 // A family's finalizer on its resource: the one hold a stored claim or record has on a deletion.
 //
-// Answers: finalizer-added, finalizer-removed, docs/objects.md#finalizer,
-// docs/objects.md#copy-of-an-unresolved-run.
+// See: finalizer-added, finalizer-removed, docs/lifecycle/objects.md#finalizer,
+// docs/lifecycle/objects.md#copy-of-an-unresolved-run.
 
 #ifndef LIFECYCLE_DISPATCH_FINALIZER_H_
 #define LIFECYCLE_DISPATCH_FINALIZER_H_

@@ -82,11 +82,11 @@ PassResult Harvest::ReadFrame(const std::string& log) {
     case rules::FrameAction::kJudge:
       break;
   }
-  return JudgeUnread(frame, log);
+  return EvaluateUnread(frame, log);
 }
 
 // refuse-a-foreign-frame, and what a family may still read instead.
-PassResult Harvest::JudgeUnread(const api::FrameResult& frame, const std::string& log) {
+PassResult Harvest::EvaluateUnread(const api::FrameResult& frame, const std::string& log) {
   if (frame.failure == api::FrameFailure::kProtocolMismatch) {
     context_.client.Journal("refuse-a-foreign-frame");
     Warn(kRunnerRefused, "the runner speaks another protocol; no executor was started");

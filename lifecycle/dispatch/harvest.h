@@ -6,11 +6,11 @@
 // believed is decided here, once for both families; a family supplies what a believed frame comes
 // to, and what becomes of a claim whose result cannot be believed.
 //
-// Answers: leave-results-of-moved-inputs-unread, gather-pod-evidence, wait-for-a-pod,
+// See: leave-results-of-moved-inputs-unread, gather-pod-evidence, wait-for-a-pod,
 // trust-only-ended-pods, read-the-log, parse-the-frame, refuse-a-foreign-frame,
 // account-only-from-the-frame, account-names-the-right-database, one-pod-or-unknown,
-// moved-inputs-are-not-harvested, docs/tables.md#failed-harvest,
-// docs/tables.md#waiting-for-a-frame.
+// moved-inputs-are-not-harvested, docs/lifecycle/tables.md#failed-harvest,
+// docs/lifecycle/tables.md#waiting-for-a-frame.
 
 #ifndef LIFECYCLE_DISPATCH_HARVEST_H_
 #define LIFECYCLE_DISPATCH_HARVEST_H_
@@ -83,7 +83,7 @@ class Harvest {
   std::optional<int64_t> AgeMs();
   api::PassResult ReadLog();
   api::PassResult ReadFrame(const std::string& log);
-  api::PassResult JudgeUnread(const api::FrameResult& frame, const std::string& log);
+  api::PassResult EvaluateUnread(const api::FrameResult& frame, const std::string& log);
   rules::HarvestDisposition DispositionOf(rules::HarvestFault fault) const;
   void Warn(absl::string_view reason, absl::string_view message);
 

@@ -9,7 +9,7 @@
 #include "lifecycle/api/names.h"
 #include "lifecycle/dispatch/workload_samples.h"
 #include "lifecycle/testing/cluster_samples.h"
-#include "lifecycle/testing/memory_door.h"
+#include "lifecycle/testing/memory_env.h"
 
 namespace lifecycle::dispatch {
 namespace {
@@ -82,7 +82,7 @@ class HarvestTest : public ::testing::Test {
     api::ContainerStatus* executor = pod.mutable_status()->add_container_statuses();
     executor->set_name("ptah");
     if (ended) executor->mutable_state()->mutable_terminated();
-    door_.Put(pod);
+    env_.Put(pod);
   }
 
   void MakeReading() {
@@ -112,12 +112,12 @@ class HarvestTest : public ::testing::Test {
   }
   int64_t Protocol() const { return configuration_.runner_protocol_version; }
   bool Journaled(const std::string& rule) const {
-    return std::count(door_.journal().begin(), door_.journal().end(), rule) > 0;
+    return std::count(env_.journal().begin(), env_.journal().end(), rule) > 0;
   }
 
   static constexpr int64_t kEnded = samples::kStartedMs + 60'000;
-  testing::MemoryDoor door_;
-  api::Client client_{door_, "manager"};
+  testing::MemoryEnv env_;
+  api::Client client_{env_, "manager"};
   api::Memory memory_;
   api::Configuration configuration_ = api::DefaultConfiguration();
   api::Timing timing_;
@@ -132,14 +132,14 @@ class HarvestTest : public ::testing::Test {
 
 TEST_F(HarvestTest, AFrameOfTheOnePodIsTheFamilys) {
   PutPod("pod");
-  door_.logs["pod"] = Frame(Protocol());
+  env_.logs["pod"] = Frame(Protocol());
   EXPECT_EQ(Read(), "frame");
 }
 
 TEST_F(HarvestTest, TwoPodsCostAnApplyItsAccountAndAReadingItsAttempt) {
   PutPod("one");
   PutPod("two");
-  door_.logs["one"] = Frame(Protocol());
+  env_.logs["one"] = Frame(Protocol());
   EXPECT_EQ(Read(), "unaccounted");
   MakeReading();
   EXPECT_EQ(Read(), "retry");
@@ -168,20 +168,20 @@ TEST_F(HarvestTest, AFrameThatMayStillArriveIsWaitedForFromTheEndOfTheJob) {
 
 TEST_F(HarvestTest, ALogThatMayYetBeReadChangesNothing) {
   PutPod("pod");
-  door_.log_error = api::ToStatus({500, api::kInternalError, "kubelet"});
+  env_.log_error = api::ToStatus({500, api::kInternalError, "kubelet"});
   now_ms_ = kEnded + 100'000;
   EXPECT_EQ(Read(), "wait 5000");
-  EXPECT_EQ(door_.events(), (std::vector<std::string>{"ResultUnreadable"}));
-  door_.Advance(timing_.log_loss_window_ms);
+  EXPECT_EQ(env_.events(), (std::vector<std::string>{"ResultUnreadable"}));
+  env_.Advance(timing_.log_loss_window_ms);
   EXPECT_EQ(Read(), "unaccounted");
 }
 
 TEST_F(HarvestTest, ARunnerOfAnotherProtocolRefusedAndAMigrationsApplyReadsOn) {
   PutPod("pod");
-  door_.logs["pod"] = Frame(Protocol() + 1);
+  env_.logs["pod"] = Frame(Protocol() + 1);
   stands_in_ = true;
   EXPECT_EQ(Read(), "stand-in");
-  EXPECT_EQ(door_.events(), (std::vector<std::string>{"RunnerProtocolRefused"}));
+  EXPECT_EQ(env_.events(), (std::vector<std::string>{"RunnerProtocolRefused"}));
   family_ = rules::Family::kSchema;
   EXPECT_EQ(Read(), "unaccounted");
   MakeReading();
@@ -199,7 +199,7 @@ TEST_F(HarvestTest, OnlyAMutatingClaimHasAStandIn) {
 
 TEST_F(HarvestTest, AResultOfMovedInputsIsNotReadWhateverItSays) {
   PutPod("pod");
-  door_.logs["pod"] = Frame(Protocol());
+  env_.logs["pod"] = Frame(Protocol());
   EXPECT_EQ(Ask(/*inputs_hold=*/false), "unaccounted");
   MakeReading();
   EXPECT_EQ(Ask(/*inputs_hold=*/false), "discard");

@@ -3,7 +3,7 @@
 #include <optional>
 
 #include "absl/strings/str_cat.h"
-#include "lifecycle/api/check.h"
+#include "base/check.h"
 #include "lifecycle/api/core.pb.h"
 #include "lifecycle/api/names.h"
 #include "lifecycle/api/operation.pb.h"
@@ -24,7 +24,7 @@ rules::PlanIdentity PlanOf(const api::PlanRecord& plan) {
           .ptah_version = plan.ptah_version()};
 }
 
-absl::Status AnswerOf(const std::optional<rules::Mismatch>& mismatch) {
+absl::Status ResponseOf(const std::optional<rules::Mismatch>& mismatch) {
   if (!mismatch) return absl::OkStatus();
   return absl::FailedPreconditionError(absl::StrCat("the Job is not the claim's: ", mismatch->why));
 }
@@ -51,11 +51,11 @@ absl::Status Ask(const rules::JobHolding& holding, const ClaimContext& context, 
       context.plan == nullptr ? std::nullopt : std::make_optional(PlanOf(*context.plan));
   rules::ClaimIdentity identity = IdentityOf(context.family, context.owner, context.claim);
   if (plan) identity.plan = &*plan;
-  return AnswerOf(rules::Match({.claim = identity,
-                                .job = job,
-                                .mode = holding.mode,
-                                .built = built,
-                                .binding = holding.in_force ? &context.binding : nullptr}));
+  return ResponseOf(rules::Match({.claim = identity,
+                                  .job = job,
+                                  .mode = holding.mode,
+                                  .built = built,
+                                  .binding = holding.in_force ? &context.binding : nullptr}));
 }
 
 // No binding is in force for a retired Job, which Match is told by the lack of one.
@@ -63,7 +63,7 @@ absl::Status AskRetired(rules::JobAsker asker, const rules::ClaimIdentity& ident
                         const api::Job& live) {
   const rules::JobHolding holding = rules::HoldingOf(asker);
   STOPGAP_CHECK(holding.held_to_record && !holding.in_force, "no retired Job is asked about so");
-  return AnswerOf(rules::Match({.claim = identity, .job = live, .mode = holding.mode}));
+  return ResponseOf(rules::Match({.claim = identity, .job = live, .mode = holding.mode}));
 }
 
 // What the record says of the Job, which the matcher is not told.

@@ -5,7 +5,7 @@
 // compares it with that, and one that cannot, because the inputs moved since dispatch, holds it to
 // what the claim fixes: the envelope.
 //
-// Answers: confirm-the-job, hold-the-job-to-its-claim, docs/tables.md#who-asks-how.
+// See: confirm-the-job, hold-the-job-to-its-claim, docs/lifecycle/tables.md#who-asks-how.
 
 #ifndef LIFECYCLE_DISPATCH_HOLD_H_
 #define LIFECYCLE_DISPATCH_HOLD_H_

@@ -51,7 +51,7 @@ StepResult TakeRealm(ClaimHolder& holder, const Context& context) {
     if (!holder.operation().mutating || !MayHaveDispatched(claim)) {
       return api::PassResult::Error(acquisition->refused);
     }
-    TellOfRefusal(acquisition->refused, api::event::kRequestRefused, holder.ResourceKey(),
+    ReportRefusal(acquisition->refused, api::event::kRequestRefused, holder.ResourceKey(),
                   context.client);
   }
   const rules::LeaseUse use = UseOf(*acquisition, holder);

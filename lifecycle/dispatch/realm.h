@@ -3,7 +3,7 @@
 // The claim records which acquisition it depends on, so an acquisition under another epoch is
 // silently adopted before dispatch and the end of the claim's readability after it.
 //
-// Answers: take-the-realm, renew-the-lease, docs/tables.md#using-the-lease.
+// See: take-the-realm, renew-the-lease, docs/lifecycle/tables.md#using-the-lease.
 
 #ifndef LIFECYCLE_DISPATCH_REALM_H_
 #define LIFECYCLE_DISPATCH_REALM_H_
@@ -22,7 +22,7 @@ namespace lifecycle::dispatch {
 StepResult TakeRealm(ClaimHolder& holder, const Context& context);
 
 // How long a contended realm is left alone: `wait_ms` within the bounds of
-// docs/objects.md#constants.
+// docs/lifecycle/objects.md#constants.
 int64_t ContentionWaitMs(int64_t wait_ms, const api::Timing& timing);
 
 }  // namespace lifecycle::dispatch

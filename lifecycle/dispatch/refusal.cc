@@ -7,18 +7,18 @@
 
 namespace lifecycle::dispatch {
 
-void TellOfRefusal(const absl::Status& refusal, absl::string_view reason, const api::Key& about,
+void ReportRefusal(const absl::Status& refusal, absl::string_view reason, const api::Key& about,
                    api::Client& client) {
-  client.Journal("tell-of-a-refusal");
+  client.Journal("report-a-refusal");
   client.Event(about, true, reason,
                absl::StrCat("the API server refuses this until somebody allows it: ",
                             api::ApiErrorOf(refusal)->message));
 }
 
-api::PassResult TellOfRefusal(api::PassResult ended, const api::Key& resource,
+api::PassResult ReportRefusal(api::PassResult ended, const api::Key& resource,
                               api::Client& client) {
   if (rules::MayLast(ended.status)) {
-    TellOfRefusal(ended.status, api::event::kRequestRefused, resource, client);
+    ReportRefusal(ended.status, api::event::kRequestRefused, resource, client);
   }
   return ended;
 }

@@ -4,7 +4,7 @@
 // write for as long as nobody changes that. No waiting helps, and nobody looks into the manager's
 // log. So people are told, with the server's own words.
 //
-// Answers: tell-of-a-refusal, docs/writes.md#job-cleanup-set.
+// See: report-a-refusal, docs/lifecycle/writes.md#job-cleanup-set.
 
 #ifndef LIFECYCLE_DISPATCH_REFUSAL_H_
 #define LIFECYCLE_DISPATCH_REFUSAL_H_
@@ -17,11 +17,11 @@
 namespace lifecycle::dispatch {
 
 // Tells people of a refusal that does not end the pass.
-void TellOfRefusal(const absl::Status& refusal, absl::string_view reason, const api::Key& about,
+void ReportRefusal(const absl::Status& refusal, absl::string_view reason, const api::Key& about,
                    api::Client& client);
 
 // Returns `ended` as it is, and tells people where such a refusal ended the pass.
-api::PassResult TellOfRefusal(api::PassResult ended, const api::Key& resource, api::Client& client);
+api::PassResult ReportRefusal(api::PassResult ended, const api::Key& resource, api::Client& client);
 
 }  // namespace lifecycle::dispatch
 

@@ -2,7 +2,8 @@
 //
 // A report and nothing more: the claim stands, and what the Pod did is judged when its Job is read.
 //
-// Answers: wait-for-a-running-job, follow-the-job-to-its-end, docs/objects.md#pod-intent-webhook.
+// See: wait-for-a-running-job, follow-the-job-to-its-end,
+// docs/lifecycle/objects.md#pod-intent-webhook.
 
 #ifndef LIFECYCLE_DISPATCH_REFUSED_PODS_H_
 #define LIFECYCLE_DISPATCH_REFUSED_PODS_H_

@@ -5,10 +5,10 @@
 // leaves the record, which the top of the next pass performs; the other order would hand the
 // database back under a claim that still reads as live.
 //
-// Answers: retire-claims-in-one-place, stage-the-release-with-the-claim,
-// hand-back-after-the-proof, hand-back-after-the-run, account-before-tidying, release-the-realm,
+// See: retire-claims-in-one-place, stage-the-release-with-the-claim,
+// hand-back-after-the-proof, hand-back-after-the-run, account-before-cleanup, release-the-realm,
 // write-before-releasing, lease-released, release-cleared,
-// docs/tables.md#what-a-retirement-releases.
+// docs/lifecycle/tables.md#what-a-retirement-releases.
 
 #ifndef LIFECYCLE_DISPATCH_RETIRE_H_
 #define LIFECYCLE_DISPATCH_RETIRE_H_
@@ -45,7 +45,7 @@ std::optional<api::PendingLockRelease> OwedRelease(const Retirement& retirement)
 api::PendingLockRelease ReleaseOfProof(const api::PendingObservation& proof);
 
 // Stages `owed` in a status that is about to be written. Errors: FailedPrecondition while another
-// release is pending (account-before-tidying: a schema fails the pass, a migration reports it and
+// release is pending (account-before-cleanup: a schema fails the pass, a migration reports it and
 // writes on).
 template <class Status>
 absl::Status StageRelease(std::optional<api::PendingLockRelease> owed, Status& status) {

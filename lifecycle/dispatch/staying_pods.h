@@ -3,7 +3,7 @@
 // Its run is waited for, and may be so for ever: that a node is gone for good only a person can
 // know. Nothing is decided by this.
 //
-// Answers: tell-of-a-pod-that-stays, waiting-says-why.
+// See: report-a-lingering-pod, waiting-says-why.
 
 #ifndef LIFECYCLE_DISPATCH_STAYING_PODS_H_
 #define LIFECYCLE_DISPATCH_STAYING_PODS_H_

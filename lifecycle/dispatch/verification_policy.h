@@ -1,6 +1,6 @@
 // The verification policy that an artifact is held to, as both families read it.
 //
-// Answers: docs/objects.md#verification-policy.
+// See: docs/lifecycle/objects.md#verification-policy.
 
 #ifndef LIFECYCLE_DISPATCH_VERIFICATION_POLICY_H_
 #define LIFECYCLE_DISPATCH_VERIFICATION_POLICY_H_

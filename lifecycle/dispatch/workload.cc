@@ -27,7 +27,7 @@ using api::Job;
 using rules::Family;
 using rules::OperationTraits;
 
-// Figures of docs/objects.md#constants that shape every Job.
+// Figures of docs/lifecycle/objects.md#constants that shape every Job.
 constexpr int64_t kDefaultWindowSeconds = 900;
 constexpr int64_t kMigrationJobGraceSeconds = 60;
 constexpr int64_t kDefaultGraceSeconds = 30;
@@ -126,7 +126,7 @@ void AddRegistryAuth(Container* container, const api::RegistryAuthSource& source
 }
 
 // Labels and annotations are the same on the Job and on its template (check 16 of
-// docs/tables.md#matching-a-job-to-its-claim).
+// docs/lifecycle/tables.md#matching-a-job-to-its-claim).
 void SetLabels(const Parts& parts, api::ObjectMeta* meta) {
   auto& labels = *meta->mutable_labels();
   for (const auto& [key, value] : parts.execution.pod_metadata().labels()) labels[key] = value;
@@ -205,7 +205,7 @@ Container* AddExecutor(const Parts& parts, api::PodSpec* pod) {
 }
 
 // What every operation is told (runner_contract.h); a mutating one also its deadlines
-// (tell-the-executor-its-bounds).
+// (configure-executor-limits).
 void SetEnvironment(const Parts& parts, Container* executor) {
   const ActiveOperation& claim = parts.claim;
   AddEnv(executor, api::kEnvOperation, parts.operation.runner_operation);
@@ -315,7 +315,8 @@ std::string SequenceOf(const api::PtahMigrationPlanSpec& plan) {
   return sequence;
 }
 
-// Mounts the plan: one ConfigMap a chunk, under the chunk's own name (docs/objects.md#projection).
+// Mounts the plan: one ConfigMap a chunk, under the chunk's own name
+// (docs/lifecycle/objects.md#projection).
 void MountPlan(const api::PtahSchemaPlanSpec& plan, api::PodSpec* pod, Container* executor) {
   api::Volume* volume = pod->add_volumes();
   volume->set_name(api::kPlanVolume);

@@ -7,7 +7,7 @@
 // instants are carried as times (EnvVar.time_ms), and the template's digest takes them relative to
 // the claim.
 //
-// Answers: build-the-job, tell-the-executor-its-bounds, docs/objects.md#job.
+// See: build-the-job, configure-executor-limits, docs/lifecycle/objects.md#job.
 
 #ifndef LIFECYCLE_DISPATCH_WORKLOAD_H_
 #define LIFECYCLE_DISPATCH_WORKLOAD_H_
@@ -32,7 +32,7 @@ class PtahSchemaPlan;
 
 namespace lifecycle::dispatch {
 
-// The one key of a projection ConfigMap (docs/objects.md#projection): the chunk's bytes.
+// The one key of a projection ConfigMap (docs/lifecycle/objects.md#projection): the chunk's bytes.
 inline constexpr char kProjectionKey[] = "plan";
 
 // The database URLs, from the Secrets the resource names. The manager never reads one.

@@ -18,7 +18,7 @@
 #include "lifecycle/dispatch/envelope.h"
 #include "lifecycle/dispatch/workload.h"
 #include "lifecycle/testing/cluster_samples.h"
-#include "lifecycle/testing/memory_door.h"
+#include "lifecycle/testing/memory_env.h"
 
 namespace lifecycle::dispatch::samples {
 
@@ -60,9 +60,9 @@ inline void FillApplyClaim(api::ActiveOperation* claim) {
 
 // The Job's envelope where that account is all that shapes a Pod.
 inline api::AdmissionSnapshot SnapshotOf(const api::Job& job, const api::ActiveOperation& claim) {
-  testing::MemoryDoor door;
-  door.Put(lifecycle::testing::DefaultAccount("app"));
-  api::Client client(door, "manager");
+  testing::MemoryEnv env;
+  env.Put(lifecycle::testing::DefaultAccount("app"));
+  api::Client client(env, "manager");
   return *ResolveSnapshot(job, claim, client);
 }
 

@@ -6,7 +6,7 @@
 // its own monotonic clock: no remote timestamp is ever compared with a clock of ours
 // (lapse-by-own-watch). That first sight lives in Memory, so a restarted process waits again.
 //
-// Answers: docs/tables.md#taking-a-lease, docs/objects.md#lease.
+// See: docs/lifecycle/tables.md#taking-a-lease, docs/lifecycle/objects.md#lease.
 
 #ifndef LIFECYCLE_LEASE_TARGET_LOCK_H_
 #define LIFECYCLE_LEASE_TARGET_LOCK_H_
@@ -28,7 +28,7 @@ struct Request {
   absl::string_view coordination_digest;
   absl::string_view resource_uid;
   absl::string_view operation_id;
-  int64_t duration_seconds = 0;           // Within the locker's bounds, docs/objects.md#constants.
+  int64_t duration_seconds = 0;  // Within the locker's bounds, docs/lifecycle/objects.md#constants.
   absl::string_view expected_epoch = "";  // Empty: nothing is expected.
 };
 

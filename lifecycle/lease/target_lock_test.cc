@@ -9,7 +9,7 @@
 #include "lifecycle/api/digest.h"
 #include "lifecycle/api/names.h"
 #include "lifecycle/rules/names_rule.h"
-#include "lifecycle/testing/memory_door.h"
+#include "lifecycle/testing/memory_env.h"
 
 namespace lifecycle::lease {
 namespace {
@@ -19,7 +19,7 @@ constexpr int64_t kDurationSeconds = 60;
 
 class TargetLockTest : public ::testing::Test {
  protected:
-  TargetLockTest() : digest_(api::DigestOf("realm")), client_(door_, "manager") {}
+  TargetLockTest() : digest_(api::DigestOf("realm")), client_(env_, "manager") {}
 
   Request RequestOf(const std::string& operation, const std::string& expected = "") const {
     return {.coordination_digest = digest_,
@@ -40,7 +40,7 @@ class TargetLockTest : public ::testing::Test {
     return Release(client_, memory_, kNamespace, "uid-schema", release);
   }
   const api::Lease& Lease() const {
-    return door_.At<api::Lease>(kNamespace, rules::LeaseName(digest_));
+    return env_.At<api::Lease>(kNamespace, rules::LeaseName(digest_));
   }
   // Another claimant's Lease, as it wrote it.
   void StoreForeign(const std::string& holder) {
@@ -53,11 +53,11 @@ class TargetLockTest : public ::testing::Test {
     lease.mutable_spec()->set_lease_duration_seconds(kDurationSeconds);
     lease.mutable_spec()->set_renew_time_ms(5);
     lease.mutable_spec()->set_lease_transitions(3);
-    door_.Put(lease);
+    env_.Put(lease);
   }
 
   const std::string digest_;
-  testing::MemoryDoor door_;
+  testing::MemoryEnv env_;
   api::Memory memory_;
   api::Client client_;
 };
@@ -76,18 +76,18 @@ TEST_F(TargetLockTest, ARealmNobodyEverHeldIsTakenUnderANewEpoch) {
 
 TEST_F(TargetLockTest, TheHolderRenewsUnderTheEpochItHas) {
   const auto taken = Take("op");
-  door_.wall_ms += 1000;
+  env_.wall_ms += 1000;
   const auto renewed = Take("op", taken->epoch);
   ASSERT_TRUE(renewed.ok());
   EXPECT_EQ(renewed->epoch, taken->epoch);
   EXPECT_FALSE(renewed->continuity_lost);
-  EXPECT_EQ(Lease().spec().renew_time_ms(), door_.wall_ms);
+  EXPECT_EQ(Lease().spec().renew_time_ms(), env_.wall_ms);
 }
 
 TEST_F(TargetLockTest, RenewalNeverMovesATimeBackwards) {
   const auto taken = Take("op");
   const int64_t before = Lease().spec().renew_time_ms();
-  door_.wall_ms -= 10'000;
+  env_.wall_ms -= 10'000;
   ASSERT_TRUE(Take("op", taken->epoch).ok());
   EXPECT_EQ(Lease().spec().renew_time_ms(), before);
 }
@@ -107,10 +107,10 @@ TEST_F(TargetLockTest, AForeignHolderIsWaitedForByThisProcessesOwnWatch) {
   EXPECT_FALSE(first->acquired);
   EXPECT_EQ(first->wait_ms, kDurationSeconds * 1000);
 
-  door_.monotonic_ms += 20'000;
+  env_.monotonic_ms += 20'000;
   EXPECT_EQ(Take("op")->wait_ms, 40'000);
 
-  door_.monotonic_ms += 40'000;
+  env_.monotonic_ms += 40'000;
   const auto taken = Take("op", api::EpochOf(std::string(16, 'x')));
   ASSERT_TRUE(taken.ok());
   EXPECT_TRUE(taken->acquired);
@@ -121,36 +121,36 @@ TEST_F(TargetLockTest, AForeignHolderIsWaitedForByThisProcessesOwnWatch) {
 
 TEST_F(TargetLockTest, TheWallClockDecidesNothingAboutAForeignHolder) {
   StoreForeign("somebody");
-  door_.wall_ms += 100 * kDurationSeconds * 1000;
+  env_.wall_ms += 100 * kDurationSeconds * 1000;
   EXPECT_FALSE(Take("op")->acquired);
 }
 
 TEST_F(TargetLockTest, OneRenewalOfTheHolderStartsTheWaitAgain) {
   StoreForeign("somebody");
   ASSERT_TRUE(Take("op").ok());
-  door_.monotonic_ms += 59'000;
-  door_.Edit<api::Lease>(kNamespace, rules::LeaseName(digest_),
-                         [](api::Lease& lease) { lease.mutable_spec()->set_renew_time_ms(6); });
+  env_.monotonic_ms += 59'000;
+  env_.Edit<api::Lease>(kNamespace, rules::LeaseName(digest_),
+                        [](api::Lease& lease) { lease.mutable_spec()->set_renew_time_ms(6); });
   EXPECT_EQ(Take("op")->wait_ms, kDurationSeconds * 1000);
 }
 
 TEST_F(TargetLockTest, ARestartedProcessWaitsAgain) {
   StoreForeign("somebody");
   ASSERT_TRUE(Take("op").ok());
-  door_.monotonic_ms += 59'000;
+  env_.monotonic_ms += 59'000;
   memory_ = api::Memory();
   EXPECT_EQ(Take("op")->wait_ms, kDurationSeconds * 1000);
 }
 
 TEST_F(TargetLockTest, AForeignHolderThatCouldNeverLapseIsAnError) {
   StoreForeign("somebody");
-  door_.Edit<api::Lease>(kNamespace, rules::LeaseName(digest_), [](api::Lease& lease) {
+  env_.Edit<api::Lease>(kNamespace, rules::LeaseName(digest_), [](api::Lease& lease) {
     lease.mutable_spec()->clear_lease_duration_seconds();
   });
   EXPECT_EQ(Take("op").status().code(), absl::StatusCode::kFailedPrecondition);
   StoreForeign("somebody");
-  door_.Edit<api::Lease>(kNamespace, rules::LeaseName(digest_),
-                         [](api::Lease& lease) { lease.mutable_spec()->clear_renew_time_ms(); });
+  env_.Edit<api::Lease>(kNamespace, rules::LeaseName(digest_),
+                        [](api::Lease& lease) { lease.mutable_spec()->clear_renew_time_ms(); });
   EXPECT_EQ(Take("op").status().code(), absl::StatusCode::kFailedPrecondition);
 }
 
@@ -162,7 +162,7 @@ TEST_F(TargetLockTest, AForeignRecordIsForgottenOnceTheLeaseIsOursEmptyOrAbsent)
     ASSERT_FALSE(Take("op")->acquired);
     ASSERT_EQ(memory_.leases.size(), 1u);
     if (next == "absent") {
-      door_.Erase<api::Lease>(kNamespace, rules::LeaseName(digest_));
+      env_.Erase<api::Lease>(kNamespace, rules::LeaseName(digest_));
     } else {
       StoreForeign(next);
     }
@@ -177,7 +177,7 @@ TEST_F(TargetLockTest, EveryKindOfLostRaceIsReadAgain) {
                                     api::ApiError{404, api::kNotFound, "gone"}}) {
     SCOPED_TRACE(lost.reason);
     int attempts = 0;
-    door_.refuse = [&](const api::Request&) {
+    env_.refuse = [&](const api::Request&) {
       return ++attempts == 1 ? api::ToStatus(lost) : absl::OkStatus();
     };
     const auto taken = Take("op");
@@ -193,21 +193,19 @@ TEST_F(TargetLockTest, EveryKindOfLostRaceIsReadAgain) {
 TEST_F(TargetLockTest, AReleaseGivesUpAfterFiveLostRacesAndAtOnceOnAnyOtherError) {
   const auto taken = Take("op");
   int attempts = 0;
-  door_.refuse = [&](const api::Request&) {
+  env_.refuse = [&](const api::Request&) {
     ++attempts;
     return api::ToStatus({409, api::kConflict, "changed"});
   };
   EXPECT_EQ(GiveBack("op", taken->epoch).code(), absl::StatusCode::kAborted);
   EXPECT_EQ(attempts, 5);
-  door_.refuse = [](const api::Request&) {
-    return api::ToStatus({500, api::kInternalError, "no"});
-  };
+  env_.refuse = [](const api::Request&) { return api::ToStatus({500, api::kInternalError, "no"}); };
   EXPECT_EQ(GiveBack("op", taken->epoch).message(), "no");
 }
 
 TEST_F(TargetLockTest, ALostRaceIsReadAgainAtMostFiveTimes) {
   int attempts = 0;
-  door_.refuse = [&](const api::Request&) {
+  env_.refuse = [&](const api::Request&) {
     ++attempts;
     return api::ToStatus({409, api::kConflict, "changed"});
   };
@@ -216,17 +214,15 @@ TEST_F(TargetLockTest, ALostRaceIsReadAgainAtMostFiveTimes) {
 }
 
 TEST_F(TargetLockTest, AnyOtherErrorIsTheAnswer) {
-  door_.refuse = [](const api::Request&) {
-    return api::ToStatus({500, api::kInternalError, "no"});
-  };
+  env_.refuse = [](const api::Request&) { return api::ToStatus({500, api::kInternalError, "no"}); };
   EXPECT_EQ(Take("op").status().message(), "no");
 }
 
 TEST_F(TargetLockTest, AReleaseEmptiesTheHolderAndLeavesTheEpoch) {
   const auto taken = Take("op");
-  door_.wall_ms += 1'000;
+  env_.wall_ms += 1'000;
   ASSERT_TRUE(GiveBack("op", taken->epoch).ok());
-  EXPECT_EQ(Lease().spec().renew_time_ms(), door_.wall_ms);
+  EXPECT_EQ(Lease().spec().renew_time_ms(), env_.wall_ms);
   EXPECT_TRUE(Lease().spec().holder_identity().empty());
   EXPECT_EQ(Lease().metadata().annotations().at(api::annotation::kLeaseEpoch), taken->epoch);
 
@@ -238,10 +234,10 @@ TEST_F(TargetLockTest, AReleaseEmptiesTheHolderAndLeavesTheEpoch) {
 
 TEST_F(TargetLockTest, AReleaseOfAnythingElseTouchesNothing) {
   const auto taken = Take("op");
-  door_.ForgetWrites();
+  env_.ForgetWrites();
   EXPECT_TRUE(GiveBack("op", api::EpochOf(std::string(16, 'x'))).ok());
   EXPECT_TRUE(GiveBack("other", taken->epoch).ok());
-  EXPECT_TRUE(door_.writes().empty());
+  EXPECT_TRUE(env_.writes().empty());
   EXPECT_FALSE(Lease().spec().holder_identity().empty());
 }
 
@@ -254,27 +250,27 @@ TEST_F(TargetLockTest, AReleaseWithoutAnEpochIsAnError) {
   EXPECT_FALSE(GiveBack("op", "").ok());
 }
 
-// docs/tables.md#taking-a-lease: one time is enough, and who never renewed has the first.
+// docs/lifecycle/tables.md#taking-a-lease: one time is enough, and who never renewed has the first.
 TEST_F(TargetLockTest, AForeignLeaseThatWasNeverRenewedLapsesAsWell) {
   StoreForeign("somebody");
-  door_.Edit<api::Lease>(kNamespace, rules::LeaseName(digest_), [](api::Lease& lease) {
+  env_.Edit<api::Lease>(kNamespace, rules::LeaseName(digest_), [](api::Lease& lease) {
     lease.mutable_spec()->clear_renew_time_ms();
     lease.mutable_spec()->set_acquire_time_ms(5);
   });
   const auto first = Take("op");
   ASSERT_TRUE(first.ok()) << first.status();
   EXPECT_FALSE(first->acquired);
-  door_.monotonic_ms += kDurationSeconds * 1000;
+  env_.monotonic_ms += kDurationSeconds * 1000;
   EXPECT_TRUE(Take("op")->acquired);
 }
 
-// docs/objects.md#lease: neither time moves backwards, whoever takes the realm next.
+// docs/lifecycle/objects.md#lease: neither time moves backwards, whoever takes the realm next.
 TEST_F(TargetLockTest, ATakeoverNeverMovesATimeBackwards) {
   const auto taken = Take("op");
   ASSERT_TRUE(GiveBack("op", taken->epoch).ok());
   const int64_t acquired_ms = Lease().spec().acquire_time_ms();
   const int64_t renewed_ms = Lease().spec().renew_time_ms();
-  door_.wall_ms -= 10'000;
+  env_.wall_ms -= 10'000;
   ASSERT_TRUE(Take("other")->acquired);
   EXPECT_EQ(Lease().spec().acquire_time_ms(), acquired_ms);
   EXPECT_EQ(Lease().spec().renew_time_ms(), renewed_ms);

@@ -45,7 +45,7 @@ rules::AcknowledgmentFacts FactsOf(const PtahMigrationRunAcknowledgment& acknowl
   return facts;
 }
 
-// acknowledgment-judged.
+// acknowledgment-evaluated.
 absl::Status Judge(const StoredAcknowledgment& acknowledgment, bool consumed, Pass& pass) {
   PtahMigrationRunAcknowledgment next = *acknowledgment;
   const int64_t generation = acknowledgment->metadata().generation();
@@ -85,7 +85,7 @@ absl::Status StoreAcknowledged(const PtahMigrationRunAcknowledgment& acknowledgm
 
 // The candidate, re-read directly. One that is no longer what was listed settles nothing this pass.
 absl::Status Settle(const PtahMigrationRunAcknowledgment& listed, Pass& pass) {
-  pass.client().Journal("answer-acknowledgments");
+  pass.client().Journal("process-acknowledgments");
   auto read = pass.client().Get<PtahMigrationRunAcknowledgment>(listed.metadata().namespace_(),
                                                                 listed.metadata().name());
   if (!read.ok() && !api::IsNotFound(read.status())) return read.status();
@@ -124,15 +124,15 @@ absl::StatusOr<std::vector<StoredAcknowledgment>> UnjudgedOldestFirst(Pass& pass
 
 }  // namespace
 
-StepResult AnswerAcknowledgments(Pass& pass) {
+StepResult ProcessAcknowledgments(Pass& pass) {
   absl::StatusOr<std::vector<StoredAcknowledgment>> unjudged = UnjudgedOldestFirst(pass);
   if (!unjudged.ok()) return api::PassResult::Error(unjudged.status());
   if (unjudged->empty()) return std::nullopt;
-  pass.client().Journal("hear-acknowledgments-early");
+  pass.client().Journal("read-acknowledgments-early");
   const StoredAcknowledgment* candidate = nullptr;
   for (const StoredAcknowledgment& one : *unjudged) {
     absl::Status judged;
-    switch (rules::JudgeAcknowledgment(FactsOf(*one, pass.status()))) {
+    switch (rules::EvaluateAcknowledgment(FactsOf(*one, pass.status()))) {
       case rules::AcknowledgmentAction::kCandidate:
         if (candidate == nullptr) candidate = &one;
         break;

@@ -4,8 +4,8 @@
 // in the name admission stamped on it, and a fresh chain of readings follows before anything is
 // planned.
 //
-// Answers: answer-acknowledgments, hear-acknowledgments-early, run-acknowledged, copy-removed,
-// acknowledgment-judged, docs/tables.md#judging-an-acknowledgment.
+// See: process-acknowledgments, read-acknowledgments-early, run-acknowledged, copy-removed,
+// acknowledgment-evaluated, docs/lifecycle/tables.md#judging-an-acknowledgment.
 
 #ifndef LIFECYCLE_MIGRATION_ACKNOWLEDGMENT_H_
 #define LIFECYCLE_MIGRATION_ACKNOWLEDGMENT_H_
@@ -17,7 +17,7 @@ namespace lifecycle::migration {
 
 // Judges every acknowledgment of this migration that is not judged yet. The pass goes on unless a
 // read or write failed.
-dispatch::StepResult AnswerAcknowledgments(Pass& pass);
+dispatch::StepResult ProcessAcknowledgments(Pass& pass);
 
 }  // namespace lifecycle::migration
 

@@ -160,10 +160,10 @@ PassResult ReconcileActive(Pass& pass) {
     pass.client().Journal("suspend-a-migration");
     return DiscardToPending(pass);
   }
-  const rules::JobJudgement judged =
-      dispatch::JudgeJob(rules::Family::kMigration, pass.metadata(), pass.claim(),
-                         found == nullptr ? nullptr : &**found);
-  pass.client().Journal("judge-the-job");
+  const rules::JobEvaluation judged =
+      dispatch::EvaluateJob(rules::Family::kMigration, pass.metadata(), pass.claim(),
+                            found == nullptr ? nullptr : &**found);
+  pass.client().Journal("evaluate-the-job");
   // Authorization comes before the realm, so a dispatch does not take the Lease first.
   if (judged.verdict == rules::JobVerdict::kDispatch) {
     pass.client().Journal("authorize-before-the-realm");
@@ -183,11 +183,11 @@ PassResult ReconcileActive(Pass& pass) {
         }
       }
       pass.client().Journal("account-for-a-run-without-its-job");
-      dispatch::TellOfDoubt(judged.cause, pass.operation().mutating, pass.client());
+      dispatch::ReportUnknownOutcome(judged.cause, pass.operation().mutating, pass.client());
       return RecordUncertainRun(found, Words(judged.cause), "", pass);
     case rules::JobVerdict::kRetry:
       pass.client().Journal("act-on-the-jobs-verdict");
-      dispatch::TellOfDoubt(judged.cause, pass.operation().mutating, pass.client());
+      dispatch::ReportUnknownOutcome(judged.cause, pass.operation().mutating, pass.client());
       return RetryReadOnly(nullptr, Words(judged.cause), pass);
     case rules::JobVerdict::kAdopt:
       return Supervise(*found, /*adopt=*/true, pass);

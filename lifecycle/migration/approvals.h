@@ -4,8 +4,9 @@
 // An approval is spent before the dispatch mark, and the claim that spent it goes on under it; only
 // a claim that looks for a new one skips a spent one.
 //
-// Answers: decide-on-a-migration-plan, retire-approvals-with-their-plan, authorize-the-claim,
-// spend-the-approval, approval-marked-stale, approval-spent, docs/tables.md#choosing-an-approval.
+// See: decide-on-a-migration-plan, retire-approvals-with-their-plan, authorize-the-claim,
+// spend-the-approval, approval-marked-stale, approval-spent,
+// docs/lifecycle/tables.md#choosing-an-approval.
 
 #ifndef LIFECYCLE_MIGRATION_APPROVALS_H_
 #define LIFECYCLE_MIGRATION_APPROVALS_H_

@@ -3,7 +3,7 @@
 // Two writes, the finalizer first, so that a stored claim always keeps its resource from vanishing
 // under a running Job. The pass ends on the claim.
 //
-// Answers: keep-one-claim, fingerprint-the-inputs, name-the-claim, write-the-claim,
+// See: keep-one-claim, fingerprint-the-inputs, name-the-claim, write-the-claim,
 // expect-an-epoch, set-the-apply-deadlines, block-while-unresolved, finalizer-added,
 // claim-written.
 

@@ -1,6 +1,6 @@
 // What a migration without a claim does next: by its published plan, its phase and its deadline.
 //
-// Answers: resolve-a-new-generation, claim-by-phase, decide-on-a-migration-plan,
+// See: resolve-a-new-generation, claim-by-phase, decide-on-a-migration-plan,
 // migration-plan-dropped.
 
 #ifndef LIFECYCLE_MIGRATION_DECIDE_H_

@@ -29,7 +29,7 @@ const StoredJob* OfTheClaim(const std::optional<StoredJob>& job, const Pass& pas
   return recorded.empty() || recorded == (*job)->metadata().uid() ? &*job : nullptr;
 }
 
-// tell-of-a-pod-that-stays. `job` is the claim's, or null where it is gone.
+// report-a-lingering-pod. `job` is the claim's, or null where it is gone.
 absl::Status ShowStayingPods(const StoredJob* job, Pass& pass) {
   const api::ActiveOperation& claim = pass.claim();
   const int64_t over_at_ms =
@@ -39,7 +39,7 @@ absl::Status ShowStayingPods(const StoredJob* job, Pass& pass) {
       pass.client(), {pass.metadata().namespace_(), claim.job_name(), uid},
       pass.NowMs() >= over_at_ms, pass.status().conditions());
   if (!message) return absl::OkStatus();
-  pass.client().Journal("tell-of-a-pod-that-stays");
+  pass.client().Journal("report-a-lingering-pod");
   const Moment moment{pass.NowMs(), pass.metadata().generation()};
   return pass.WriteStatus(
       [&](api::PtahMigrationStatus& next) { ShowStayingPod(*message, moment, next); });
@@ -99,7 +99,7 @@ PassResult FinishDeletion(Pass& pass) {
   if (!pass.HasFinalizer()) return PassResult::Done();
   if (const auto held = HeldUnresolvedRun(pass)) {
     pass.client().Journal("announce-the-loss");
-    TellOfLostRun(*held, "goes with the resource", pass);
+    ReportLostRun(*held, "goes with the resource", pass);
   }
   pass.client().Journal("let-the-migration-go");
   const absl::Status removed = pass.RemoveFinalizer();

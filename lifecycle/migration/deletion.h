@@ -5,9 +5,9 @@
 // object and does not hold it, so its loss is announced first, as nothing is left to say so
 // afterwards.
 //
-// Answers: delete-before-working, delete-a-migration, deletion-finishes,
+// See: delete-before-working, delete-a-migration, deletion-finishes,
 // deletion-waits-for-executors, migration-claim-ended-by-deletion, finalizer-removed,
-// docs/decisions.md.
+// docs/internals/decisions.md.
 
 #ifndef LIFECYCLE_MIGRATION_DELETION_H_
 #define LIFECYCLE_MIGRATION_DELETION_H_

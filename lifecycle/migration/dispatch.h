@@ -1,7 +1,7 @@
 // What a migration supplies to the nine steps of a dispatch.
 //
-// Answers: authorize-the-claim, take-the-snapshot, spend-the-approval, set-the-apply-deadlines,
-// docs/tables.md#refused-snapshot, docs/tables.md#choosing-an-approval.
+// See: authorize-the-claim, take-the-snapshot, spend-the-approval, set-the-apply-deadlines,
+// docs/lifecycle/tables.md#refused-snapshot, docs/lifecycle/tables.md#choosing-an-approval.
 
 #ifndef LIFECYCLE_MIGRATION_DISPATCH_H_
 #define LIFECYCLE_MIGRATION_DISPATCH_H_

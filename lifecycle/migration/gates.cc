@@ -32,7 +32,7 @@ StepResult GateEngine(Pass& pass) {
 
 StepResult GateSuspension(Pass& pass) {
   if (!pass.spec().suspend()) return std::nullopt;
-  pass.client().Journal("stand-still-when-suspended");
+  pass.client().Journal("stay-idle-when-suspended");
   const Moment moment{pass.NowMs(), pass.metadata().generation()};
   const absl::Status written = pass.WriteStatus([&](api::PtahMigrationStatus& status) {
     status.set_observed_generation(moment.generation);
@@ -47,7 +47,7 @@ StepResult GateCensus(Pass& pass) {
       dispatch::TakeCensus(dispatch::ClaimantOf(pass), pass.context());
   if (!census.ok()) return PassResult::Error(census.status());
   if (!*census) return std::nullopt;
-  pass.client().Journal("stand-back-in-a-refused-realm");
+  pass.client().Journal("wait-in-a-refused-realm");
   const dispatch::CensusRefusal& refusal = **census;
   const Moment moment{pass.NowMs(), pass.metadata().generation()};
   const absl::Status written = pass.WriteStatus([&](api::PtahMigrationStatus& status) {

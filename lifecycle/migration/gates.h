@@ -4,8 +4,8 @@
 // Each shows itself in status once and claims nothing. None is ever asked about a claim that is
 // already written, and none is read for a safety decision.
 //
-// Answers: refuse-an-unsupported-engine, stand-still-when-suspended,
-// stand-back-in-a-refused-realm, suspend-a-migration, show-the-realms-refusal, waiting-shown.
+// See: refuse-an-unsupported-engine, stay-idle-when-suspended,
+// wait-in-a-refused-realm, suspend-a-migration, show-the-realms-refusal, waiting-shown.
 
 #ifndef LIFECYCLE_MIGRATION_GATES_H_
 #define LIFECYCLE_MIGRATION_GATES_H_
@@ -20,9 +20,9 @@ namespace lifecycle::migration {
 // refuse-an-unsupported-engine. Nothing but an edit of the spec can change it, so the pass asks for
 // no other.
 dispatch::StepResult GateEngine(Pass& pass);
-// stand-still-when-suspended. Resuming is an edit of the spec, and wakes the resource.
+// stay-idle-when-suspended. Resuming is an edit of the spec, and wakes the resource.
 dispatch::StepResult GateSuspension(Pass& pass);
-// stand-back-in-a-refused-realm. Looked at again at the refusal's deadline.
+// wait-in-a-refused-realm. Looked at again at the refusal's deadline.
 dispatch::StepResult GateCensus(Pass& pass);
 
 }  // namespace lifecycle::migration

@@ -3,11 +3,12 @@
 // A terminal Job is not an outcome. The account comes from a result frame out of the log of exactly
 // one Pod that the claim's envelope accepts and whose executor terminated.
 //
-// Answers: hold-before-harvesting, leave-results-of-moved-inputs-unread, gather-pod-evidence,
+// See: hold-before-harvesting, leave-results-of-moved-inputs-unread, gather-pod-evidence,
 // wait-for-a-pod, trust-only-ended-pods, read-the-log, parse-the-frame, refuse-a-foreign-frame,
 // read-a-schema-run, read-a-migration-run, let-the-summary-stand-in, check-a-reading,
-// record-a-reading, docs/tables.md#failed-harvest, docs/tables.md#waiting-for-a-frame,
-// docs/tables.md#when-a-summary-stands-in, docs/tables.md#settling-a-migrations-run.
+// record-a-reading, docs/lifecycle/tables.md#failed-harvest,
+// docs/lifecycle/tables.md#waiting-for-a-frame, docs/lifecycle/tables.md#when-a-summary-stands-in,
+// docs/lifecycle/tables.md#settling-a-migrations-run.
 
 #ifndef LIFECYCLE_MIGRATION_HARVEST_H_
 #define LIFECYCLE_MIGRATION_HARVEST_H_

@@ -4,9 +4,9 @@
 // The reading takes no Lease and authorizes no write. It can be stale; every Apply is held to its
 // sequence by the database's own lock, so a stale reading cannot become a replay.
 //
-// Answers: read-history-without-the-realm, classify-the-history, record-the-history,
+// See: read-history-without-the-realm, classify-the-history, record-the-history,
 // read-again-at-the-interval, history-recorded, copy-removed, migration-plan-created,
-// migration-plan-recorded, docs/tables.md#verdicts-on-a-history.
+// migration-plan-recorded, docs/lifecycle/tables.md#verdicts-on-a-history.
 
 #ifndef LIFECYCLE_MIGRATION_HISTORY_H_
 #define LIFECYCLE_MIGRATION_HISTORY_H_

@@ -1,7 +1,7 @@
 // What a migration's claims and plans are decided from, as digests.
 //
-// Answers: fingerprint-the-inputs, docs/objects.md#ptahmigrationplan, docs/objects.md#ptahrealm,
-// docs/objects.md#verification-policy.
+// See: fingerprint-the-inputs, docs/lifecycle/objects.md#ptahmigrationplan,
+// docs/lifecycle/objects.md#ptahrealm, docs/lifecycle/objects.md#verification-policy.
 
 #ifndef LIFECYCLE_MIGRATION_INPUTS_H_
 #define LIFECYCLE_MIGRATION_INPUTS_H_

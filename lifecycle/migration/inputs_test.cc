@@ -19,7 +19,7 @@
 #include "lifecycle/migration/pass.h"
 #include "lifecycle/migration/plan.h"
 #include "lifecycle/rules/exact_inputs.h"
-#include "lifecycle/testing/memory_door.h"
+#include "lifecycle/testing/memory_env.h"
 #include "rapidcheck.h"
 #include "rapidcheck/gtest.h"
 
@@ -34,8 +34,8 @@ const VerificationPolicy kPolicy = {"policy-uid", "policy-digest"};
 // What a claim of this type would be decided from by a pass over `migration`.
 std::string InputsOfClaim(const std::string& type, const std::optional<VerificationPolicy>& policy,
                           const api::PtahMigration& migration) {
-  testing::MemoryDoor door;
-  api::Client client(door, "manager");
+  testing::MemoryEnv env;
+  api::Client client(env, "manager");
   api::Memory memory;
   const api::Configuration configuration = api::DefaultConfiguration();
   const api::Timing timing;
@@ -133,8 +133,8 @@ api::PlannedMigration AnyFile() {
   return file;
 }
 
-// docs/objects.md#ptahmigrationplan: the evidence, the realm, the policy and the components of the
-// binding.
+// docs/lifecycle/objects.md#ptahmigrationplan: the evidence, the realm, the policy and the
+// components of the binding.
 RC_GTEST_PROP(MigrationInputsTest, APlanIsEveryBindingOfTheDecision, ()) {
   const api::PtahMigration migration = AnyMigration();
   const api::PlannedMigration file = AnyFile();

@@ -3,7 +3,7 @@
 // Every write goes through here, so that what the pass goes on with is always what is durable, and
 // one write costs one copy of the resource.
 //
-// Answers: refuse-a-second-dispatch, docs/objects.md#reading-and-writing.
+// See: refuse-a-second-dispatch, docs/lifecycle/objects.md#reading-and-writing.
 
 #ifndef LIFECYCLE_MIGRATION_PASS_H_
 #define LIFECYCLE_MIGRATION_PASS_H_
@@ -57,7 +57,7 @@ class Pass final : public dispatch::ClaimHolder {
   // one.
   absl::Status PerformRelease();
 
-  // The resource's own figures, defaults filled in (docs/objects.md#constants).
+  // The resource's own figures, defaults filled in (docs/lifecycle/objects.md#constants).
   int64_t IntervalMs() const;
   int64_t FailureRetryMs() const;
   int64_t ApplyWindowMs() const;

@@ -4,8 +4,8 @@
 // A plan is evidence and never permission: every claim re-reads it, and one binding that moved
 // drops it whole.
 //
-// Answers: decide-on-a-migration-plan, record-the-history, migration-plan-created,
-// docs/objects.md#ptahmigrationplan, docs/objects.md#controller-write-webhook.
+// See: decide-on-a-migration-plan, record-the-history, migration-plan-created,
+// docs/lifecycle/objects.md#ptahmigrationplan, docs/lifecycle/objects.md#controller-write-webhook.
 
 #ifndef LIFECYCLE_MIGRATION_PLAN_H_
 #define LIFECYCLE_MIGRATION_PLAN_H_

@@ -100,10 +100,10 @@ PassResult AccountHistoryResult(const StoredJob& job, const api::FramePayload& p
   return AccountHistory(job, payload, pass);
 }
 
-// look-at-the-source-anew: the reading goes, and the next one resolves the reference, after a
+// resolve-the-source-again: the reading goes, and the next one resolves the reference, after a
 // pause.
 PassResult LookAtTheSourceAnew(const StoredJob& job, absl::string_view why, Pass& pass) {
-  pass.client().Journal("look-at-the-source-anew");
+  pass.client().Journal("resolve-the-source-again");
   if (absl::Status set = SetCleanupTtl(job, pass); !set.ok()) return PassResult::Error(set);
   return DiscardAsFailed(why, pass);
 }

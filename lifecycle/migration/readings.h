@@ -3,7 +3,7 @@
 // Every result is held to the claim it answers; one that does not fit costs another attempt and
 // nothing else.
 //
-// Answers: check-a-reading, record-a-reading, artifact-recorded, history-recorded.
+// See: check-a-reading, record-a-reading, artifact-recorded, history-recorded.
 
 #ifndef LIFECYCLE_MIGRATION_READINGS_H_
 #define LIFECYCLE_MIGRATION_READINGS_H_

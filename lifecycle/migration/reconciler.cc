@@ -79,16 +79,15 @@ PassResult InOrder(Pass& pass) {
   if (StepResult ended = HoldBinding(pass)) return *std::move(ended);       // follow-the-binding
   if (pass.has_claim()) return WorkOnClaim(pass);                           // continue-the-claim
   if (StepResult ended = RemoveFinalizer(pass)) return *std::move(ended);  // drop-a-spare-finalizer
-  if (!pass.spec().suspend()) {  // hear-acknowledgments-early
-    if (StepResult ended = AnswerAcknowledgments(pass)) return *std::move(ended);
+  if (!pass.spec().suspend()) {  // read-acknowledgments-early
+    if (StepResult ended = ProcessAcknowledgments(pass)) return *std::move(ended);
   }
   if (StepResult ended = GateEngine(pass))
     return *std::move(ended);  // refuse-an-unsupported-engine
   if (StepResult ended = GateSuspension(pass))
-    return *std::move(ended);  // stand-still-when-suspended
-  if (StepResult ended = GateCensus(pass))
-    return *std::move(ended);  // stand-back-in-a-refused-realm
-  return ChooseClaim(pass);    // resolve-a-new-generation, claim-by-phase
+    return *std::move(ended);                                         // stay-idle-when-suspended
+  if (StepResult ended = GateCensus(pass)) return *std::move(ended);  // wait-in-a-refused-realm
+  return ChooseClaim(pass);  // resolve-a-new-generation, claim-by-phase
 }
 
 }  // namespace
@@ -102,7 +101,7 @@ PassResult MigrationReconciler::Reconcile(const std::string& namespace_, const s
   }
   Pass pass(context_, *std::move(resource));
   dispatch::ForgetOtherClaims(pass.metadata(), pass.claim().id(), context_.memory);
-  return dispatch::TellOfRefusal(InOrder(pass), pass.key(), context_.client);
+  return dispatch::ReportRefusal(InOrder(pass), pass.key(), context_.client);
 }
 
 }  // namespace lifecycle::migration

@@ -1,6 +1,6 @@
 // The controller of PtahMigration: one pass, in the order of the specification.
 //
-// Answers: docs/passes.md.
+// See: docs/lifecycle/passes.md.
 
 #ifndef LIFECYCLE_MIGRATION_RECONCILER_H_
 #define LIFECYCLE_MIGRATION_RECONCILER_H_

@@ -49,10 +49,10 @@ absl::Status RetireClaim(const Retiring& retiring, StatusEdit edit, Pass& pass, 
       },
       site);
   if (!written.ok()) return written;
-  // account-before-tidying: the evidence outranks tidiness. The write went on, and the Lease
+  // account-before-cleanup: the evidence outranks tidiness. The write went on, and the Lease
   // lapses.
   if (!staged.ok()) {
-    pass.client().Journal("account-before-tidying");
+    pass.client().Journal("account-before-cleanup");
     pass.Event(true, kReleaseNotStaged, staged.message());
   }
   if (absl::Status removed = RemoveSettledCopy(pass); !removed.ok()) return removed;

@@ -3,8 +3,8 @@
 // One function retires a claim: it clears the claim, writes whatever the claim leaves and stages
 // the release it owes in one status patch, and only then touches the annotation and the Lease.
 //
-// Answers: retire-claims-in-one-place, stage-the-release-with-the-claim,
-// hand-back-after-the-proof, hand-back-after-the-run, account-before-tidying, discard-the-reading,
+// See: retire-claims-in-one-place, stage-the-release-with-the-claim,
+// hand-back-after-the-proof, hand-back-after-the-run, account-before-cleanup, discard-the-reading,
 // retry-the-reading, take-the-snapshot, job-cleanup-set, run-accounted, claim-discarded,
 // reading-retried, history-recorded.
 

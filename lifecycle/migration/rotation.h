@@ -6,9 +6,9 @@
 // in the one write that installs the new one, so nothing is left behind to be worked off. An
 // unresolved run is nothing of an epoch, and stays.
 //
-// Answers: follow-the-binding, notice-a-new-binding, rebind-the-migration,
+// See: follow-the-binding, notice-a-new-binding, rebind-the-migration,
 // retire-approvals-with-their-plan, first-binding-recorded, migration-binding-rotated,
-// docs/tables.md#rotation-of-a-migration.
+// docs/lifecycle/tables.md#rotation-of-a-migration.
 
 #ifndef LIFECYCLE_MIGRATION_ROTATION_H_
 #define LIFECYCLE_MIGRATION_ROTATION_H_

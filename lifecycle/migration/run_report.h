@@ -3,9 +3,9 @@
 // A frame and the summary that may stand in for it are settled by the same code, so the summary can
 // say less than the frame and never more.
 //
-// Answers: read-a-migration-run, let-the-summary-stand-in, account-names-the-right-database,
-// summary-says-no-more, docs/objects.md#termination-summary, docs/objects.md#run-report,
-// docs/tables.md#settling-a-migrations-run.
+// See: read-a-migration-run, let-the-summary-stand-in, account-names-the-right-database,
+// summary-says-no-more, docs/lifecycle/objects.md#termination-summary,
+// docs/lifecycle/objects.md#run-report, docs/lifecycle/tables.md#settling-a-migrations-run.
 
 #ifndef LIFECYCLE_MIGRATION_RUN_REPORT_H_
 #define LIFECYCLE_MIGRATION_RUN_REPORT_H_

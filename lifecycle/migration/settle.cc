@@ -81,7 +81,7 @@ api::UnresolvedRun UnresolvedRunOf(const RunJob& job, const RunAccount& account,
 
 // Under Always a run that failed would be planned and made again at once, for ever; the reading
 // that leads there waits for the failure interval
-// (docs/decisions.md#a-failed-run-under-always-waits-before-the-next-one).
+// (docs/internals/decisions.md#a-failed-run-under-always-waits-before-the-next-one).
 bool BacksOff(const RunAccount& account, const Pass& pass) {
   return account.outcome == rules::RunOutcome::kFailed &&
          pass.spec().policy().apply() == api::apply_policy::kAlways;

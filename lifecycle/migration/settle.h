@@ -3,9 +3,9 @@
 // Either way the claim goes in one status patch with whatever record it leaves: never both, never
 // neither. A run that ended Partial or Unknown leaves the latch that refuses every further Apply.
 //
-// Answers: account-for-a-migration-run, leave-a-migration-run-unresolved,
+// See: account-for-a-migration-run, leave-a-migration-run-unresolved,
 // write-the-unresolved-record, job-cleanup-set, copy-written, run-accounted,
-// docs/tables.md#settling-a-migrations-run.
+// docs/lifecycle/tables.md#settling-a-migrations-run.
 
 #ifndef LIFECYCLE_MIGRATION_SETTLE_H_
 #define LIFECYCLE_MIGRATION_SETTLE_H_

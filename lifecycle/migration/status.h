@@ -4,7 +4,7 @@
 // safety decision (decide-without-phases). Every edit is one function, so that equal situations
 // read equal.
 //
-// Answers: decide-without-phases, docs/objects.md#status-of-a-migration.
+// See: decide-without-phases, docs/lifecycle/objects.md#status-of-a-migration.
 
 #ifndef LIFECYCLE_MIGRATION_STATUS_H_
 #define LIFECYCLE_MIGRATION_STATUS_H_
@@ -32,7 +32,7 @@ void ShowProgress(const char* phase, const Moment& moment, api::PtahMigrationSta
 // A claim is at work, and whether a Pod of its Job is refused (wait-for-a-running-job).
 void ShowRefusedPod(bool refused, const Moment& moment, api::PtahMigrationStatus& status);
 // A claim is at work, and which Pod does not stop; none where `message` is empty
-// (tell-of-a-pod-that-stays).
+// (report-a-lingering-pod).
 void ShowStayingPod(absl::string_view message, const Moment& moment,
                     api::PtahMigrationStatus& status);
 // Nothing is at work and the next ordinary claim is chosen by `phase`.

@@ -152,7 +152,7 @@ void AnnounceReplaced(const api::UnresolvedRun& next, const std::string* copy, P
   };
   const auto announce = [&](const absl::StatusOr<api::UnresolvedRun>& run) {
     pass.client().Journal("announce-a-replaced-run");
-    TellOfLostRun(run, "gives way to the record of another", pass);
+    ReportLostRun(run, "gives way to the record of another", pass);
   };
   const bool recorded = status.has_unresolved_run();
   if (recorded && is_another(status.unresolved_run())) announce(status.unresolved_run());
@@ -229,7 +229,7 @@ std::optional<absl::StatusOr<api::UnresolvedRun>> HeldUnresolvedRun(const Pass& 
   return std::nullopt;
 }
 
-void TellOfLostRun(const absl::StatusOr<api::UnresolvedRun>& run, absl::string_view how,
+void ReportLostRun(const absl::StatusOr<api::UnresolvedRun>& run, absl::string_view how,
                    Pass& pass) {
   if (!run.ok()) {
     pass.Event(true, kUnresolvedRunLost,

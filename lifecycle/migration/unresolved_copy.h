@@ -4,9 +4,9 @@
 // it, so status alone never knows more than the annotation. Reading it is strict: a value this
 // binary does not fully understand blocks the resource exactly as a readable one would.
 //
-// Answers: hold-copy-and-record-together, remove-the-copy, copy-written, copy-rewritten,
-// record-restored, copy-removed, docs/objects.md#copy-of-an-unresolved-run,
-// docs/tables.md#copy-of-an-unresolved-run.
+// See: hold-copy-and-record-together, remove-the-copy, copy-written, copy-rewritten,
+// record-restored, copy-removed, docs/lifecycle/objects.md#copy-of-an-unresolved-run,
+// docs/lifecycle/tables.md#copy-of-an-unresolved-run.
 
 #ifndef LIFECYCLE_MIGRATION_UNRESOLVED_COPY_H_
 #define LIFECYCLE_MIGRATION_UNRESOLVED_COPY_H_
@@ -44,7 +44,7 @@ std::optional<absl::StatusOr<api::UnresolvedRun>> HeldUnresolvedRun(const Pass& 
 
 // Tells people of an unresolved run, or of one whose copy cannot be read, that nothing will name
 // any more. `how` is a verb for it: "goes with the resource".
-void TellOfLostRun(const absl::StatusOr<api::UnresolvedRun>& run, absl::string_view how,
+void ReportLostRun(const absl::StatusOr<api::UnresolvedRun>& run, absl::string_view how,
                    Pass& pass);
 
 // Since when the operation's run is recorded: as its copy says, where a pass wrote that and could

@@ -7,7 +7,7 @@
 #include "gtest/gtest.h"
 #include "lifecycle/api/names.h"
 #include "lifecycle/api/patch.h"
-#include "lifecycle/migration/scene.h"
+#include "lifecycle/migration/migration_fixture.h"
 #include "rapidcheck/gtest.h"
 
 namespace lifecycle::migration {
@@ -88,16 +88,16 @@ TEST(UnresolvedCopyTest, ReadingIsStrict) {
 
 class HoldCopyTest : public ::testing::Test {
  protected:
-  HoldCopyTest() : scene_("Always") {}
+  HoldCopyTest() : fixture_("Always") {}
 
   void SetCopy(const std::string& value) {
-    scene_.EditMigration([&](api::PtahMigration& migration) {
+    fixture_.EditMigration([&](api::PtahMigration& migration) {
       (*migration.mutable_metadata()->mutable_annotations())[api::annotation::kUnresolvedRun] =
           value;
     });
   }
   void SetRecord(const api::UnresolvedRun& record) {
-    scene_.EditMigration([&](api::PtahMigration& migration) {
+    fixture_.EditMigration([&](api::PtahMigration& migration) {
       *migration.mutable_status()->mutable_unresolved_run() = record;
       migration.mutable_status()->set_phase(api::phase::kBlocked);
       if (migration.metadata().finalizers().empty()) {
@@ -106,92 +106,92 @@ class HoldCopyTest : public ::testing::Test {
     });
   }
   bool HasCopy() const {
-    return scene_.migration().metadata().annotations().count(api::annotation::kUnresolvedRun) > 0;
+    return fixture_.migration().metadata().annotations().count(api::annotation::kUnresolvedRun) > 0;
   }
   std::string CopyText() const {
-    return scene_.migration().metadata().annotations().at(api::annotation::kUnresolvedRun);
+    return fixture_.migration().metadata().annotations().at(api::annotation::kUnresolvedRun);
   }
 
-  MigrationScene scene_;
+  MigrationFixture fixture_;
 };
 
 TEST_F(HoldCopyTest, RecordAndEqualCopyAreLeftAlone) {
   SetRecord(Record());
   SetCopy(WriteCopy(Record()));
-  scene_.Pass();
-  EXPECT_TRUE(scene_.store.changes().empty());
+  fixture_.Pass();
+  EXPECT_TRUE(fixture_.store.changes().empty());
 }
 
 TEST_F(HoldCopyTest, AMissingCopyIsRewrittenFromStatus) {
   SetRecord(Record());
-  scene_.Pass();
+  fixture_.Pass();
   EXPECT_EQ(CopyText(), WriteCopy(Record()));
 }
 
 TEST_F(HoldCopyTest, ADifferentCopyIsRewrittenFromStatus) {
   SetRecord(Record());
   SetCopy("{}");
-  scene_.Pass();
+  fixture_.Pass();
   EXPECT_EQ(CopyText(), WriteCopy(Record()));
 }
 
 TEST_F(HoldCopyTest, AnUnreadableCopyBlocksAndIsLeftAlone) {
   SetCopy("{\"new\":1}");
-  const api::PassResult result = scene_.Pass();
-  EXPECT_EQ(scene_.status().phase(), api::phase::kBlocked);
-  EXPECT_FALSE(scene_.status().has_active_operation());
+  const api::PassResult result = fixture_.Pass();
+  EXPECT_EQ(fixture_.status().phase(), api::phase::kBlocked);
+  EXPECT_FALSE(fixture_.status().has_active_operation());
   EXPECT_EQ(CopyText(), "{\"new\":1}");
-  EXPECT_EQ(result.requeue_after_ms, scene_.timing.default_interval_ms);
+  EXPECT_EQ(result.requeue_after_ms, fixture_.timing.default_interval_ms);
   // The refusal that stands is written once, and nothing spins (no-spin).
-  scene_.store.ForgetWrites();
-  EXPECT_EQ(scene_.Pass().requeue_after_ms, scene_.timing.default_interval_ms);
-  EXPECT_TRUE(scene_.store.changes().empty());
+  fixture_.store.ForgetWrites();
+  EXPECT_EQ(fixture_.Pass().requeue_after_ms, fixture_.timing.default_interval_ms);
+  EXPECT_TRUE(fixture_.store.changes().empty());
 }
 
 TEST_F(HoldCopyTest, ACopyOfTheResolvedRunIsRemoved) {
-  scene_.EditMigration([&](api::PtahMigration& migration) {
+  fixture_.EditMigration([&](api::PtahMigration& migration) {
     migration.mutable_status()->mutable_resolved_run()->set_operation_id(TestDigest('1'));
   });
   SetCopy(WriteCopy(Record()));
-  scene_.Pass();
+  fixture_.Pass();
   EXPECT_FALSE(HasCopy());
-  EXPECT_FALSE(scene_.status().has_unresolved_run());
+  EXPECT_FALSE(fixture_.status().has_unresolved_run());
 }
 
 TEST_F(HoldCopyTest, ACopyOfTheLiveClaimIsLeftAlone) {
-  scene_.PassUntilClaimed("Apply");
+  fixture_.PassUntilClaimed("Apply");
   api::UnresolvedRun record = Record();
-  record.set_operation_id(scene_.claim().id());
+  record.set_operation_id(fixture_.claim().id());
   SetCopy(WriteCopy(record));
-  scene_.Pass();
+  fixture_.Pass();
   EXPECT_TRUE(HasCopy());
-  EXPECT_FALSE(scene_.status().has_unresolved_run());
+  EXPECT_FALSE(fixture_.status().has_unresolved_run());
 }
 
 TEST_F(HoldCopyTest, AnyOtherCopyIsTheRecordAndIsRestored) {
   SetCopy(WriteCopy(Record()));
-  const api::PassResult result = scene_.Pass();
-  ASSERT_TRUE(scene_.status().has_unresolved_run());
-  EXPECT_TRUE(api::Equal(scene_.status().unresolved_run(), Record()));
-  EXPECT_FALSE(scene_.status().has_plan());
-  EXPECT_EQ(scene_.status().phase(), api::phase::kBlocked);
+  const api::PassResult result = fixture_.Pass();
+  ASSERT_TRUE(fixture_.status().has_unresolved_run());
+  EXPECT_TRUE(api::Equal(fixture_.status().unresolved_run(), Record()));
+  EXPECT_FALSE(fixture_.status().has_plan());
+  EXPECT_EQ(fixture_.status().phase(), api::phase::kBlocked);
   EXPECT_EQ(result.requeue_after_ms, 0);
-  EXPECT_EQ(scene_.store.events(), (std::vector<std::string>{"UnresolvedRunRestored"}));
+  EXPECT_EQ(fixture_.store.events(), (std::vector<std::string>{"UnresolvedRunRestored"}));
 }
 
 // hold-copy-and-record-together, copy-brackets-the-record: nothing goes on beside a record whose
 // copy could not be written.
 TEST_F(HoldCopyTest, ACopyThatCannotBeRewrittenEndsThePass) {
   SetRecord(Record());
-  scene_.store.refuse = [](const api::Request&) { return absl::UnavailableError("not now"); };
-  EXPECT_FALSE(scene_.Pass().status.ok());
-  scene_.store.refuse = nullptr;
-  scene_.Pass();
+  fixture_.store.refuse = [](const api::Request&) { return absl::UnavailableError("not now"); };
+  EXPECT_FALSE(fixture_.Pass().status.ok());
+  fixture_.store.refuse = nullptr;
+  fixture_.Pass();
   EXPECT_EQ(CopyText(), WriteCopy(Record()));
 }
 
-// docs/objects.md#copy-of-an-unresolved-run, copied-record-is-exact: either half of the reference
-// that is empty names no plan.
+// docs/lifecycle/objects.md#copy-of-an-unresolved-run, copied-record-is-exact: either half of the
+// reference that is empty names no plan.
 TEST(UnresolvedCopyTest, ACopyThatNamesItsPlanByUidAloneIsUnreadable) {
   api::UnresolvedRun record = Record();
   record.mutable_plan_ref()->clear_name();

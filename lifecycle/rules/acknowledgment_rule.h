@@ -4,7 +4,7 @@
 // that is neither deleting nor judged, oldest first. The first candidate settles; the rest wait a
 // pass. "Judged" is Consumed or Stale, and final.
 //
-// Answers: answer-acknowledgments, docs/tables.md#judging-an-acknowledgment.
+// See: process-acknowledgments, docs/lifecycle/tables.md#judging-an-acknowledgment.
 
 #ifndef LIFECYCLE_RULES_ACKNOWLEDGMENT_RULE_H_
 #define LIFECYCLE_RULES_ACKNOWLEDGMENT_RULE_H_
@@ -20,7 +20,7 @@ struct AcknowledgmentFacts {
 
 enum class AcknowledgmentAction { kCandidate, kMarkConsumed, kMarkStale };
 
-constexpr AcknowledgmentAction JudgeAcknowledgment(const AcknowledgmentFacts& facts) {
+constexpr AcknowledgmentAction EvaluateAcknowledgment(const AcknowledgmentFacts& facts) {
   if (facts.unresolved_run && facts.stamped && facts.names_operation) {
     return AcknowledgmentAction::kCandidate;
   }

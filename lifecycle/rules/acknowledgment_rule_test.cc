@@ -14,10 +14,10 @@ TEST(AcknowledgmentRuleTest, FollowsTheTable) {
     | -   | -   | -   | no  | Stale     |
   )",
                      std::vector<Domain>(4, YesNo()), [](const Inputs& in) -> std::string {
-                       switch (JudgeAcknowledgment({.unresolved_run = in.Yes(0),
-                                                    .stamped = in.Yes(1),
-                                                    .names_operation = in.Yes(2),
-                                                    .resolved_run_names_it = in.Yes(3)})) {
+                       switch (EvaluateAcknowledgment({.unresolved_run = in.Yes(0),
+                                                       .stamped = in.Yes(1),
+                                                       .names_operation = in.Yes(2),
+                                                       .resolved_run_names_it = in.Yes(3)})) {
                          case AcknowledgmentAction::kCandidate:
                            return "candidate";
                          case AcknowledgmentAction::kMarkConsumed:

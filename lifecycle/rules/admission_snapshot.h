@@ -6,7 +6,8 @@
 // the claim's start, so that two claims that differ only in what o'clock they were made give one
 // digest.
 //
-// Answers: docs/objects.md#admission-snapshot, docs/tables.md#matching-a-job-to-its-claim.
+// See: docs/lifecycle/objects.md#admission-snapshot,
+// docs/lifecycle/tables.md#matching-a-job-to-its-claim.
 
 #ifndef LIFECYCLE_RULES_ADMISSION_SNAPSHOT_H_
 #define LIFECYCLE_RULES_ADMISSION_SNAPSHOT_H_

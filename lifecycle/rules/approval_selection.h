@@ -3,8 +3,9 @@
 // An approval is spent before the dispatch mark, so a Consumed one may be exactly what the claim
 // that spent it holds: at Authorize and Consume it is valid, before a claim it authorizes nothing.
 //
-// Answers: decide-on-a-schema-plan, decide-on-a-migration-plan, authorize-the-claim,
-// spend-the-approval, docs/tables.md#choosing-an-approval, docs/tables.md#is-an-approval-required.
+// See: decide-on-a-schema-plan, decide-on-a-migration-plan, authorize-the-claim,
+// spend-the-approval, docs/lifecycle/tables.md#choosing-an-approval,
+// docs/lifecycle/tables.md#is-an-approval-required.
 
 #ifndef LIFECYCLE_RULES_APPROVAL_SELECTION_H_
 #define LIFECYCLE_RULES_APPROVAL_SELECTION_H_

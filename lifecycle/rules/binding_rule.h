@@ -4,10 +4,10 @@
 // (record-the-run-and-rotate, rebind-the-migration). Everything else of the old epoch is either
 // kept until its Job is accounted for or discarded.
 //
-// Answers: notice-a-new-binding, finish-one-rotation-first, record-the-first-binding,
+// See: notice-a-new-binding, finish-one-rotation-first, record-the-first-binding,
 // keep-a-run-through-a-rotation, rebind-the-schema, record-the-run-and-rotate,
-// rebind-the-migration, docs/tables.md#rotation-of-a-schema,
-// docs/tables.md#rotation-of-a-migration.
+// rebind-the-migration, docs/lifecycle/tables.md#rotation-of-a-schema,
+// docs/lifecycle/tables.md#rotation-of-a-migration.
 
 #ifndef LIFECYCLE_RULES_BINDING_RULE_H_
 #define LIFECYCLE_RULES_BINDING_RULE_H_

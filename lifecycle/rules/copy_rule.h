@@ -4,7 +4,7 @@
 // record. resolvedRun explains one left by an interrupted removal, a live claim one whose status
 // write did not land.
 //
-// Answers: hold-copy-and-record-together, docs/tables.md#copy-of-an-unresolved-run.
+// See: hold-copy-and-record-together, docs/lifecycle/tables.md#copy-of-an-unresolved-run.
 
 #ifndef LIFECYCLE_RULES_COPY_RULE_H_
 #define LIFECYCLE_RULES_COPY_RULE_H_

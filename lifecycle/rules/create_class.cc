@@ -24,30 +24,32 @@ bool NamesAWebhook(absl::string_view message, absl::string_view before, absl::st
 }
 
 // A webhook denies with the code it chose, so a denial is known by the server's own wording.
-bool WebhookDenied(const CreateAnswer& answer) {
-  return answer.code >= 400 &&
-         NamesAWebhook(answer.message, "admission webhook \"", " denied the request");
+bool WebhookDenied(const CreateResponse& response) {
+  return response.code >= 400 &&
+         NamesAWebhook(response.message, "admission webhook \"", " denied the request");
 }
 
-bool WebhookCouldNotBeCalled(const CreateAnswer& answer) {
-  return answer.code == 500 && answer.reason == api::kInternalError &&
-         NamesAWebhook(answer.message, "failed calling webhook \"", "");
+bool WebhookCouldNotBeCalled(const CreateResponse& response) {
+  return response.code == 500 && response.reason == api::kInternalError &&
+         NamesAWebhook(response.message, "failed calling webhook \"", "");
 }
 
-bool EndedBeforeStorage(const CreateAnswer& answer) {
-  if (WebhookDenied(answer) || WebhookCouldNotBeCalled(answer)) return true;
-  if (answer.code == 429) return answer.reason == api::kTooManyRequests;
-  return std::find(std::begin(kRefusals), std::end(kRefusals), answer.code) != std::end(kRefusals);
+bool EndedBeforeStorage(const CreateResponse& response) {
+  if (WebhookDenied(response) || WebhookCouldNotBeCalled(response)) return true;
+  if (response.code == 429) return response.reason == api::kTooManyRequests;
+  return std::find(std::begin(kRefusals), std::end(kRefusals), response.code) !=
+         std::end(kRefusals);
 }
 
 }  // namespace
 
-CreateClass ClassifyCreate(const CreateAnswer& answer) {
-  if (answer.code == 200 || answer.code == 201) return CreateClass::kStored;
-  if (answer.code == 409 && answer.reason == api::kAlreadyExists) {
+CreateClass ClassifyCreate(const CreateResponse& response) {
+  if (response.code == 200 || response.code == 201) return CreateClass::kStored;
+  if (response.code == 409 && response.reason == api::kAlreadyExists) {
     return CreateClass::kAlreadyExists;
   }
-  return EndedBeforeStorage(answer) ? CreateClass::kRefusedBeforeStoring : CreateClass::kAmbiguous;
+  return EndedBeforeStorage(response) ? CreateClass::kRefusedBeforeStoring
+                                      : CreateClass::kAmbiguous;
 }
 
 CreateClass ClassifyCreate(const absl::Status& status) {
@@ -55,13 +57,13 @@ CreateClass ClassifyCreate(const absl::Status& status) {
   const std::optional<api::ApiError> error = api::ApiErrorOf(status);
   if (!error) return CreateClass::kAmbiguous;
   return ClassifyCreate(
-      CreateAnswer{.code = error->code, .reason = error->reason, .message = error->message});
+      CreateResponse{.code = error->code, .reason = error->reason, .message = error->message});
 }
 
-bool MayLast(const absl::Status& answer) {
-  const std::optional<api::ApiError> error = api::ApiErrorOf(answer);
+bool MayLast(const absl::Status& response) {
+  const std::optional<api::ApiError> error = api::ApiErrorOf(response);
   return error && error->code != 404 && error->code != 429 && error->code < 500 &&
-         ClassifyCreate(answer) == CreateClass::kRefusedBeforeStoring;
+         ClassifyCreate(response) == CreateClass::kRefusedBeforeStoring;
 }
 
 }  // namespace lifecycle::rules

@@ -4,8 +4,8 @@
 // claim may go on. The default is Ambiguous: an answer counts as a refusal only when the request is
 // known to have ended before the storage write.
 //
-// Answers: docs/tables.md#answer-to-a-create,
-// docs/decisions.md#a-create-that-was-refused-costs-nothing.
+// See: docs/lifecycle/tables.md#answer-to-a-create,
+// docs/internals/decisions.md#a-create-that-was-refused-costs-nothing.
 
 #ifndef LIFECYCLE_RULES_CREATE_CLASS_H_
 #define LIFECYCLE_RULES_CREATE_CLASS_H_
@@ -24,14 +24,14 @@ enum class CreateClass {
 
 // The answer to one create. The door sends each once; one that repeats a request by itself has to
 // say that no answer came where an earlier attempt had none, because that one may have been stored.
-struct CreateAnswer {
+struct CreateResponse {
   // HTTP status; 0 when no answer came: client timeout, connection lost, context cancelled.
   int code = 0;
   absl::string_view reason = "";
   absl::string_view message = "";
 };
 
-CreateClass ClassifyCreate(const CreateAnswer& answer);
+CreateClass ClassifyCreate(const CreateResponse& response);
 
 // The same for what a create of the door returned. A status that carries no answer of the API
 // server is Ambiguous.
@@ -40,7 +40,7 @@ CreateClass ClassifyCreate(const absl::Status& status);
 // Whether a write of any kind was refused before storage for a reason that may last, such as a
 // missing right: not because the object is gone, there is too much to do just now, or a webhook
 // could not be called, as while every manager is replaced at once.
-bool MayLast(const absl::Status& answer);
+bool MayLast(const absl::Status& response);
 
 }  // namespace lifecycle::rules
 

@@ -21,7 +21,7 @@ constexpr char kDenied[] =
 struct Example {
   const char* what;
   CreateClass expected;
-  CreateAnswer answer;
+  CreateResponse response;
 };
 
 const Example kExamples[] = {
@@ -84,7 +84,7 @@ const Example kExamples[] = {
 
 TEST(CreateClassTest, FollowsTheTable) {
   for (const Example& example : kExamples) {
-    EXPECT_EQ(ClassifyCreate(example.answer), example.expected) << example.what;
+    EXPECT_EQ(ClassifyCreate(example.response), example.expected) << example.what;
   }
 }
 
@@ -92,9 +92,9 @@ TEST(CreateClassTest, CodesOutsideTheTableAreAmbiguousWhateverTheReason) {
   for (int code = 0; code < 600; ++code) {
     for (const char* reason : {"", "Forbidden", "InternalError", "AlreadyExists"}) {
       bool listed = code == 409;
-      for (const Example& example : kExamples) listed = listed || example.answer.code == code;
+      for (const Example& example : kExamples) listed = listed || example.response.code == code;
       if (listed) continue;
-      EXPECT_EQ(ClassifyCreate(CreateAnswer{.code = code, .reason = reason}),
+      EXPECT_EQ(ClassifyCreate(CreateResponse{.code = code, .reason = reason}),
                 CreateClass::kAmbiguous)
           << code << " " << reason;
     }

@@ -1,9 +1,9 @@
 // Tables of the specification as tests: a decision is held to a table written out row by row.
 //
-// A test pastes the table of docs/tables.md it answers, and this walks EVERY combination of the
-// inputs, finds the first row that matches and compares what the code answers with that row's last
-// cells. Expected values are therefore the specification's words, never a second copy of the logic.
-// A row that no combination reaches, and a combination that no row covers, fail too.
+// A test pastes the table of docs/lifecycle/tables.md it answers, and this walks EVERY combination
+// of the inputs, finds the first row that matches and compares what the code answers with that
+// row's last cells. Expected values are therefore the specification's words, never a second copy of
+// the logic. A row that no combination reaches, and a combination that no row covers, fail too.
 
 #ifndef LIFECYCLE_RULES_DECISION_TABLE_H_
 #define LIFECYCLE_RULES_DECISION_TABLE_H_

@@ -4,7 +4,7 @@
 // whose end waits for the executor, and never goes as a discard. A claim that holds no realm is not
 // waited for, since cascading deletion takes its Job.
 //
-// Answers: delete-a-schema, dispatched-is-never-discarded,
+// See: delete-a-schema, dispatched-is-never-discarded,
 // deletion-waits-for-executors.
 
 #ifndef LIFECYCLE_RULES_DELETION_RULE_H_

@@ -4,8 +4,8 @@
 // claim its account (retry-readings-record-runs). The single way back for a marked mutating claim
 // is a create that was refused before storage.
 //
-// Answers: docs/tables.md#failed-dispatch, docs/tables.md#failed-harvest,
-// docs/tables.md#refused-snapshot.
+// See: docs/lifecycle/tables.md#failed-dispatch, docs/lifecycle/tables.md#failed-harvest,
+// docs/lifecycle/tables.md#refused-snapshot.
 
 #ifndef LIFECYCLE_RULES_DISPATCH_FAILURE_H_
 #define LIFECYCLE_RULES_DISPATCH_FAILURE_H_

@@ -4,7 +4,7 @@
 // that a Job may have been made. For a mutating claim that turns a missing Job into an unknown
 // outcome.
 //
-// Answers: docs/tables.md#may-it-have-dispatched.
+// See: docs/lifecycle/tables.md#may-it-have-dispatched.
 
 #ifndef LIFECYCLE_RULES_DISPATCHED_H_
 #define LIFECYCLE_RULES_DISPATCHED_H_

@@ -5,7 +5,7 @@
 // a bracket or an escape open, is refused before it reaches a Job: read as "excludes nothing" it
 // would let an Apply drop what a person meant to keep.
 //
-// Answers: refuse-an-invalid-exclude.
+// See: refuse-an-invalid-exclude.
 
 #ifndef LIFECYCLE_RULES_EXCLUDE_RULE_H_
 #define LIFECYCLE_RULES_EXCLUDE_RULE_H_

@@ -7,8 +7,8 @@
 // What o'clock it is never enters one: a message's times are left out, and an instant that matters
 // goes in relative to another.
 //
-// Answers: fingerprint-the-inputs, name-the-claim, docs/objects.md#ptahschemaplan,
-// docs/objects.md#ptahmigrationplan, docs/objects.md#ptahrealm.
+// See: fingerprint-the-inputs, name-the-claim, docs/lifecycle/objects.md#ptahschemaplan,
+// docs/lifecycle/objects.md#ptahmigrationplan, docs/lifecycle/objects.md#ptahrealm.
 
 #ifndef LIFECYCLE_RULES_FINGERPRINT_H_
 #define LIFECYCLE_RULES_FINGERPRINT_H_

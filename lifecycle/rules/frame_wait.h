@@ -3,7 +3,7 @@
 // The window is measured from the Job's own terminal condition, so a restart neither resets nor
 // extends it.
 //
-// Answers: parse-the-frame, docs/tables.md#waiting-for-a-frame.
+// See: parse-the-frame, docs/lifecycle/tables.md#waiting-for-a-frame.
 
 #ifndef LIFECYCLE_RULES_FRAME_WAIT_H_
 #define LIFECYCLE_RULES_FRAME_WAIT_H_

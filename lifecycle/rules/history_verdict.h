@@ -4,7 +4,7 @@
 // reading does not settle blocks next, and only then does the reading count as progress. Moving a
 // tag back to a shorter artifact therefore blocks rather than settles.
 //
-// Answers: classify-the-history, docs/tables.md#verdicts-on-a-history.
+// See: classify-the-history, docs/lifecycle/tables.md#verdicts-on-a-history.
 
 #ifndef LIFECYCLE_RULES_HISTORY_VERDICT_H_
 #define LIFECYCLE_RULES_HISTORY_VERDICT_H_

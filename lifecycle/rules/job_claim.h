@@ -8,7 +8,7 @@
 // the inputs moved since dispatch, holds it to what the claim fixes (envelope mode). Both hold the
 // Pod template to the admission snapshot.
 //
-// Answers: docs/tables.md#matching-a-job-to-its-claim, docs/objects.md#job.
+// See: docs/lifecycle/tables.md#matching-a-job-to-its-claim, docs/lifecycle/objects.md#job.
 
 #ifndef LIFECYCLE_RULES_JOB_CLAIM_H_
 #define LIFECYCLE_RULES_JOB_CLAIM_H_
@@ -61,7 +61,7 @@ struct ClaimIdentity {
 };
 
 // The only TTL a Job may be given: how long after its end it stays to be looked at
-// (docs/objects.md#constants).
+// (docs/lifecycle/objects.md#constants).
 inline constexpr int32_t kCleanupTtlSeconds = 300;
 
 enum class MatchMode {
@@ -78,8 +78,8 @@ struct MatchInputs {
   const api::ExecutionBinding* binding = nullptr;  // Where one is in force.
 };
 
-// The first check that failed: its number in docs/tables.md#matching-a-job-to-its-claim, or 0 for a
-// claim that judges no Job at all.
+// The first check that failed: its number in docs/lifecycle/tables.md#matching-a-job-to-its-claim,
+// or 0 for a claim that judges no Job at all.
 struct Mismatch {
   int check = 0;
   std::string why;

@@ -1,8 +1,9 @@
 // Who asks whether a Job is the claim's, and what each holds it to.
 //
-// The rows' adjustment by a Plan's seal key is none: no payload is sealed (docs/decisions.md).
+// The rows' adjustment by a Plan's seal key is none: no payload is sealed
+// (docs/internals/decisions.md).
 //
-// Answers: docs/tables.md#who-asks-how.
+// See: docs/lifecycle/tables.md#who-asks-how.
 
 #ifndef LIFECYCLE_RULES_JOB_HOLDING_H_
 #define LIFECYCLE_RULES_JOB_HOLDING_H_

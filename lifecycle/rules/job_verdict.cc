@@ -5,11 +5,11 @@
 namespace lifecycle::rules {
 namespace {
 
-JobJudgement Untrusted(bool mutating, JobCause cause) {
+JobEvaluation Untrusted(bool mutating, JobCause cause) {
   return {mutating ? JobVerdict::kUnaccounted : JobVerdict::kRetry, cause};
 }
 
-JobJudgement Missing(const JobFacts& facts) {
+JobEvaluation Missing(const JobFacts& facts) {
   const bool may_exist = MayHaveDispatched(
       {.dispatch_started = facts.dispatch_started, .job_uid_recorded = facts.uid_recorded});
   if (facts.mutating && may_exist) return {JobVerdict::kUnaccounted, JobCause::kMissing};
@@ -18,7 +18,7 @@ JobJudgement Missing(const JobFacts& facts) {
 
 }  // namespace
 
-JobJudgement VerdictFor(const JobFacts& facts) {
+JobEvaluation VerdictFor(const JobFacts& facts) {
   if (!facts.found) return Missing(facts);
   if (facts.uid_recorded && !facts.uid_equals_recorded) {
     return Untrusted(facts.mutating, JobCause::kReplaced);

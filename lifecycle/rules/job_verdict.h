@@ -6,7 +6,7 @@
 // trusted costs a read-only claim another attempt and a mutating one its account
 // (retry-readings-record-runs).
 //
-// Answers: judge-the-job, docs/tables.md#verdict-on-a-job.
+// See: evaluate-the-job, docs/lifecycle/tables.md#verdict-on-a-job.
 
 #ifndef LIFECYCLE_RULES_JOB_VERDICT_H_
 #define LIFECYCLE_RULES_JOB_VERDICT_H_
@@ -25,13 +25,13 @@ struct JobFacts {
   bool owned_exactly = false;        // Looked at only when found; OwnedExactly in job_claim.h.
 };
 
-struct JobJudgement {
+struct JobEvaluation {
   JobVerdict verdict = JobVerdict::kUnaccounted;
   JobCause cause = JobCause::kNone;
-  friend bool operator==(const JobJudgement&, const JobJudgement&) = default;
+  friend bool operator==(const JobEvaluation&, const JobEvaluation&) = default;
 };
 
-JobJudgement VerdictFor(const JobFacts& facts);
+JobEvaluation VerdictFor(const JobFacts& facts);
 
 }  // namespace lifecycle::rules
 

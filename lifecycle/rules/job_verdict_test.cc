@@ -7,9 +7,9 @@
 namespace lifecycle::rules {
 namespace {
 
-std::string Describe(const JobJudgement& judgement) {
+std::string Describe(const JobEvaluation& evaluation) {
   const char* verdict = "?";
-  switch (judgement.verdict) {
+  switch (evaluation.verdict) {
     case JobVerdict::kDispatch:
       verdict = "Dispatch";
       break;
@@ -27,7 +27,7 @@ std::string Describe(const JobJudgement& judgement) {
       break;
   }
   const char* cause = "?";
-  switch (judgement.cause) {
+  switch (evaluation.cause) {
     case JobCause::kNone:
       cause = "none";
       break;

@@ -5,8 +5,8 @@
 // of the exact foreign record, on its own monotonic clock. No remote timestamp is ever compared
 // with a local clock; a restarted process waits the full duration again.
 //
-// Answers: take-the-realm, release-the-realm, docs/tables.md#taking-a-lease,
-// docs/objects.md#lease.
+// See: take-the-realm, release-the-realm, docs/lifecycle/tables.md#taking-a-lease,
+// docs/lifecycle/objects.md#lease.
 
 #ifndef LIFECYCLE_RULES_LEASE_RULE_H_
 #define LIFECYCLE_RULES_LEASE_RULE_H_
@@ -22,7 +22,7 @@
 namespace lifecycle::rules {
 
 // Whole seconds. A migration with the longest window (24 h) needs 24 h and 2 min
-// (docs/decisions.md#the-longest-lease-is-24-hours-and-two-minutes).
+// (docs/internals/decisions.md#the-longest-lease-is-24-hours-and-two-minutes).
 inline constexpr int64_t kLeaseDurationMinSeconds = 5;
 inline constexpr int64_t kLeaseDurationMaxSeconds = 24 * 3600 + 120;
 inline constexpr int kLeaseAttempts = 5;

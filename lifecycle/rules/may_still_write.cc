@@ -8,27 +8,27 @@ namespace {
 
 // Nobody saw an executor end.
 ExecutorStep ByClock(const ExecutorFacts& facts) {
-  return {facts.over_by_clock ? ExecutorAnswer::kNo : ExecutorAnswer::kYes, "", ""};
+  return {facts.over_by_clock ? ExecutorResponse::kNo : ExecutorResponse::kYes, "", ""};
 }
 
 ExecutorStep ByPods(const ExecutorFacts& facts, const std::string& name, const std::string& uid) {
   switch (facts.pods) {
     case PodsRead::kNotAsked:
-      return {ExecutorAnswer::kListPods, name, uid};
+      return {ExecutorResponse::kListPods, name, uid};
     case PodsRead::kFailed:
     case PodsRead::kSomeNotStopped:
-      return {ExecutorAnswer::kYes, "", ""};
+      return {ExecutorResponse::kYes, "", ""};
     case PodsRead::kAllStopped:
       return ByClock(facts);
     case PodsRead::kAllEnded:
       break;
   }
-  return {ExecutorAnswer::kNo, "", ""};
+  return {ExecutorResponse::kNo, "", ""};
 }
 
 ExecutorStep ByJob(const ExecutorFacts& facts, const StandingJob& job, const std::string& name) {
   // One that is suspended, or held open by a lost Pod, never ends.
-  if (!job.terminal && !facts.over_by_clock) return {ExecutorAnswer::kYes, "", ""};
+  if (!job.terminal && !facts.over_by_clock) return {ExecutorResponse::kYes, "", ""};
   return ByPods(facts, name, job.uid);
 }
 
@@ -36,9 +36,9 @@ ExecutorStep ByReading(const ExecutorFacts& facts, const std::string& name,
                        const std::string& uid) {
   switch (facts.job_read) {
     case JobRead::kNotAsked:
-      return {ExecutorAnswer::kReadJob, name, ""};
+      return {ExecutorResponse::kReadJob, name, ""};
     case JobRead::kFailed:
-      return {ExecutorAnswer::kYes, "", ""};
+      return {ExecutorResponse::kYes, "", ""};
     case JobRead::kNotFound:
       if (!uid.empty()) return ByPods(facts, name, uid);
       return ByClock(facts);
@@ -49,7 +49,7 @@ ExecutorStep ByReading(const ExecutorFacts& facts, const std::string& name,
   // Another Job took the name. Ours may have left Pods, and it may be a copy of ours, which runs
   // what ours ran until the clock that both were told ends it.
   const ExecutorStep left = ByPods(facts, name, uid);
-  return left.answer == ExecutorAnswer::kNo ? ByClock(facts) : left;
+  return left.response == ExecutorResponse::kNo ? ByClock(facts) : left;
 }
 
 }  // namespace
@@ -61,7 +61,7 @@ ExecutorStep MayStillWrite(const ExecutorFacts& facts) {
     name = facts.in_hand->name;
     uid = facts.in_hand->uid;
   }
-  if (name.empty() && uid.empty()) return {ExecutorAnswer::kNo, "", ""};
+  if (name.empty() && uid.empty()) return {ExecutorResponse::kNo, "", ""};
   if (facts.in_hand && facts.in_hand->uid == uid) return ByJob(facts, *facts.in_hand, name);
   return ByReading(facts, name, uid);
 }
@@ -69,22 +69,22 @@ ExecutorStep MayStillWrite(const ExecutorFacts& facts) {
 ApplyPodStep ApplyPodMayRun(const ObservedApplyFacts& facts) {
   if (!facts.uid_known) {
     // No Pod can be attributed; without a retirement only observeAfter protects.
-    if (facts.retirement_names_job) return {ApplyPodAnswer::kYes, ApplyPodEffect::kAdoptOrGiveUp};
-    return {ApplyPodAnswer::kNo, ApplyPodEffect::kNone};
+    if (facts.retirement_names_job) return {ApplyPodResult::kYes, ApplyPodEffect::kAdoptOrGiveUp};
+    return {ApplyPodResult::kNo, ApplyPodEffect::kNone};
   }
   switch (facts.pods) {
     case PodsRead::kNotAsked:
-      return {ApplyPodAnswer::kListPods, ApplyPodEffect::kNone};
+      return {ApplyPodResult::kListPods, ApplyPodEffect::kNone};
     case PodsRead::kFailed:
-      return {ApplyPodAnswer::kError, ApplyPodEffect::kNone};
+      return {ApplyPodResult::kError, ApplyPodEffect::kNone};
     case PodsRead::kSomeNotStopped:
-      return {ApplyPodAnswer::kYes, ApplyPodEffect::kMergeEvidence};
+      return {ApplyPodResult::kYes, ApplyPodEffect::kMergeEvidence};
     case PodsRead::kAllStopped:
     case PodsRead::kAllEnded:
       break;
   }
-  if (facts.retirement_names_job) return {ApplyPodAnswer::kYes, ApplyPodEffect::kCleanUp};
-  return {ApplyPodAnswer::kNo, ApplyPodEffect::kMergeEvidence};
+  if (facts.retirement_names_job) return {ApplyPodResult::kYes, ApplyPodEffect::kCleanUp};
+  return {ApplyPodResult::kNo, ApplyPodEffect::kMergeEvidence};
 }
 
 PodEvidence MergePodEvidence(const PodEvidence& stored, const std::vector<std::string>& seen_uids,

@@ -6,9 +6,10 @@
 // runs on, and only the run's own clock says when that is over. The questions are asked one at a
 // time: a step says what to read next, the caller reads it and asks again.
 //
-// Answers: leave-a-migration-run-unresolved, delete-a-migration, watch-the-applys-pods,
-// docs/tables.md#may-a-migration-still-write, docs/tables.md#may-an-applys-pod-still-run,
-// docs/tables.md#merging-pod-evidence.
+// See: leave-a-migration-run-unresolved, delete-a-migration, watch-the-applys-pods,
+// docs/lifecycle/tables.md#may-a-migration-still-write,
+// docs/lifecycle/tables.md#may-an-applys-pod-still-run,
+// docs/lifecycle/tables.md#merging-pod-evidence.
 
 #ifndef LIFECYCLE_RULES_MAY_STILL_WRITE_H_
 #define LIFECYCLE_RULES_MAY_STILL_WRITE_H_
@@ -52,10 +53,10 @@ struct ExecutorFacts {
   bool over_by_clock = false;
 };
 
-enum class ExecutorAnswer { kYes, kNo, kReadJob, kListPods };
+enum class ExecutorResponse { kYes, kNo, kReadJob, kListPods };
 
 struct ExecutorStep {
-  ExecutorAnswer answer = ExecutorAnswer::kYes;
+  ExecutorResponse response = ExecutorResponse::kYes;
   // What to read: the Job's name, or the Pods of (name, uid).
   std::string name = "";
   std::string uid = "";
@@ -72,7 +73,7 @@ struct ObservedApplyFacts {
   PodsRead pods = PodsRead::kNotAsked;  // Asked only when the UID is known.
 };
 
-enum class ApplyPodAnswer { kYes, kNo, kError, kListPods };
+enum class ApplyPodResult { kYes, kNo, kError, kListPods };
 
 // What the pass does beside the answer.
 enum class ApplyPodEffect {
@@ -83,7 +84,7 @@ enum class ApplyPodEffect {
 };
 
 struct ApplyPodStep {
-  ApplyPodAnswer answer = ApplyPodAnswer::kYes;
+  ApplyPodResult response = ApplyPodResult::kYes;
   ApplyPodEffect effect = ApplyPodEffect::kNone;
   friend bool operator==(const ApplyPodStep&, const ApplyPodStep&) = default;
 };

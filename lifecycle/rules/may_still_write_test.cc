@@ -16,14 +16,14 @@ const std::map<std::string, PodsRead> kPods = {{"not asked", PodsRead::kNotAsked
                                                {"ended", PodsRead::kAllEnded}};
 
 std::string Describe(const ExecutorStep& step) {
-  switch (step.answer) {
-    case ExecutorAnswer::kYes:
+  switch (step.response) {
+    case ExecutorResponse::kYes:
       return "yes";
-    case ExecutorAnswer::kNo:
+    case ExecutorResponse::kNo:
       return "no";
-    case ExecutorAnswer::kReadJob:
+    case ExecutorResponse::kReadJob:
       return absl::StrCat("read ", step.name);
-    case ExecutorAnswer::kListPods:
+    case ExecutorResponse::kListPods:
       return absl::StrCat("list ", step.name, " ", step.uid);
   }
   return "?";
@@ -136,12 +136,12 @@ TEST(MayStillWriteTest, FollowsTheTable) {
 }
 
 TEST(MayStillWriteTest, WithoutANameAndAUidThereIsNothingToAskAbout) {
-  EXPECT_EQ(MayStillWrite({}).answer, ExecutorAnswer::kNo);
+  EXPECT_EQ(MayStillWrite({}).response, ExecutorResponse::kNo);
 }
 
 TEST(MayStillWriteTest, AJobInHandStandsInForAnEmptyClaim) {
   ExecutorFacts facts{.in_hand = StandingJob{.uid = "V", .name = "M", .terminal = true}};
-  EXPECT_EQ(MayStillWrite(facts), (ExecutorStep{ExecutorAnswer::kListPods, "M", "V"}));
+  EXPECT_EQ(MayStillWrite(facts), (ExecutorStep{ExecutorResponse::kListPods, "M", "V"}));
 }
 
 TEST(ApplyPodTest, FollowsTheTable) {
@@ -159,15 +159,15 @@ TEST(ApplyPodTest, FollowsTheTable) {
       {YesNo(), YesNo(), kPodReadings}, [](const Inputs& in) {
         const ApplyPodStep step = ApplyPodMayRun(
             {.retirement_names_job = in.Yes(0), .uid_known = in.Yes(1), .pods = kPods.at(in[2])});
-        const char* answer = step.answer == ApplyPodAnswer::kYes     ? "yes"
-                             : step.answer == ApplyPodAnswer::kNo    ? "no"
-                             : step.answer == ApplyPodAnswer::kError ? "error"
-                                                                     : "list";
+        const char* response = step.response == ApplyPodResult::kYes     ? "yes"
+                               : step.response == ApplyPodResult::kNo    ? "no"
+                               : step.response == ApplyPodResult::kError ? "error"
+                                                                         : "list";
         const char* effect = step.effect == ApplyPodEffect::kNone            ? "none"
                              : step.effect == ApplyPodEffect::kMergeEvidence ? "merge evidence"
                              : step.effect == ApplyPodEffect::kAdoptOrGiveUp ? "adopt or give up"
                                                                              : "clean up";
-        return absl::StrCat(answer, "; ", effect);
+        return absl::StrCat(response, "; ", effect);
       });
 }
 
@@ -175,16 +175,16 @@ TEST(ApplyPodTest, FollowsTheTable) {
 TEST(MayStillWriteTest, WhetherAnotherJobEndedSaysNothingAboutOurs) {
   const ExecutorFacts handed{
       .name = "N", .uid = "U", .in_hand = StandingJob{.uid = "V", .name = "N", .terminal = true}};
-  EXPECT_EQ(MayStillWrite(handed), (ExecutorStep{ExecutorAnswer::kReadJob, "N", ""}));
+  EXPECT_EQ(MayStillWrite(handed), (ExecutorStep{ExecutorResponse::kReadJob, "N", ""}));
   ExecutorFacts found{.name = "N",
                       .uid = "U",
                       .job_read = JobRead::kFound,
                       .read = {.uid = "V", .name = "N", .terminal = true}};
-  EXPECT_EQ(MayStillWrite(found), (ExecutorStep{ExecutorAnswer::kListPods, "N", "U"}));
+  EXPECT_EQ(MayStillWrite(found), (ExecutorStep{ExecutorResponse::kListPods, "N", "U"}));
   found.pods = PodsRead::kAllEnded;
-  EXPECT_EQ(MayStillWrite(found).answer, ExecutorAnswer::kYes);
+  EXPECT_EQ(MayStillWrite(found).response, ExecutorResponse::kYes);
   found.over_by_clock = true;
-  EXPECT_EQ(MayStillWrite(found).answer, ExecutorAnswer::kNo);
+  EXPECT_EQ(MayStillWrite(found).response, ExecutorResponse::kNo);
 }
 
 TEST(PodEvidenceTest, KeepsASortedUnionOfWhatWasSeen) {

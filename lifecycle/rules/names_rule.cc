@@ -4,7 +4,8 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
-#include "lifecycle/api/check.h"
+#include "base/check.h"
+#include "base/sha256.h"
 #include "lifecycle/api/digest.h"
 #include "lifecycle/api/identity.h"
 #include "lifecycle/rules/fingerprint.h"
@@ -43,7 +44,7 @@ std::string JobHash(const JobNameInputs& inputs) {
     absl::StrAppend(&joined, part, absl::string_view("\0", 1));
   }
   absl::StrAppend(&joined, inputs.attempt);
-  return api::HexLower(api::Sha256(joined).substr(0, kJobHashHex / 2));
+  return api::HexLower(base::Sha256(joined).substr(0, kJobHashHex / 2));
 }
 
 // The hex digits of a digest.
@@ -76,7 +77,7 @@ std::string OperationLabel(absl::string_view operation_type) {
 
 std::string ShortOperationHash(absl::string_view operation_id) {
   if (api::IsDigest(operation_id)) return std::string(HexOf(operation_id).substr(0, kJobHashHex));
-  return api::Sha256Hex(operation_id).substr(0, kJobHashHex);
+  return base::Sha256Hex(operation_id).substr(0, kJobHashHex);
 }
 
 std::string LabelValue(absl::string_view resource_name) {

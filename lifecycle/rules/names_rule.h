@@ -3,9 +3,9 @@
 // A name is a function of its inputs and of nothing else, so a stopped pass finds again what it
 // made, and no two claims can reserve one Job name. Each changes when any one of its inputs does.
 //
-// Answers: name-the-claim, expect-an-epoch, docs/objects.md#ptahschemaplan,
-// docs/objects.md#ptahschemaplanchunk, docs/objects.md#ptahrealm, docs/objects.md#lease,
-// docs/objects.md#job.
+// See: name-the-claim, expect-an-epoch, docs/lifecycle/objects.md#ptahschemaplan,
+// docs/lifecycle/objects.md#ptahschemaplanchunk, docs/lifecycle/objects.md#ptahrealm,
+// docs/lifecycle/objects.md#lease, docs/lifecycle/objects.md#job.
 
 #ifndef LIFECYCLE_RULES_NAMES_RULE_H_
 #define LIFECYCLE_RULES_NAMES_RULE_H_

@@ -7,6 +7,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "base/sha256.h"
 #include "gtest/gtest.h"
 #include "lifecycle/api/digest.h"
 #include "lifecycle/rules/fingerprint.h"
@@ -72,7 +73,7 @@ TEST(JobNameTest, EndsInTheHashOfItsPartsJoinedByNul) {
                              .attempt = 2};
   const std::string joined("uid-1\0Apply\0id\0e\0f\0002", 20);
   EXPECT_EQ(values.Name(),
-            absl::StrCat("ptah-apply-orders-", api::Sha256Hex(joined).substr(0, 16)));
+            absl::StrCat("ptah-apply-orders-", base::Sha256Hex(joined).substr(0, 16)));
 }
 
 RC_GTEST_PROP(JobNameTest, IsADnsLabelWhateverItNames, ()) {
@@ -184,7 +185,7 @@ TEST(LeaseNamesTest, AreMadeOfTheDigestTheHolderAndTheOperation) {
   EXPECT_TRUE(IsDnsLabel(LeaseName(digest)));
   const std::string holder = HolderIdentity("uid", "op");
   EXPECT_EQ(holder,
-            absl::StrCat("ptah-h-", api::Base32Lower(api::Sha256(std::string("uid\0op", 6)))));
+            absl::StrCat("ptah-h-", api::Base32Lower(base::Sha256(std::string("uid\0op", 6)))));
   EXPECT_NE(holder, HolderIdentity("uid", "oq"));
   EXPECT_NE(holder, HolderIdentity("uie", "op"));
   EXPECT_NE(HolderIdentity("ab", "c"), HolderIdentity("a", "bc"));

@@ -4,7 +4,7 @@
 // define answers no to everything, "read-only" included, so users test `read_only` and never
 // "not mutating": a claim nobody here understands must not be retried as harmless.
 //
-// Answers: leave-unknown-operations-alone, docs/tables.md#operations.
+// See: leave-unknown-operations-alone, docs/lifecycle/tables.md#operations.
 
 #ifndef LIFECYCLE_RULES_OPERATION_H_
 #define LIFECYCLE_RULES_OPERATION_H_

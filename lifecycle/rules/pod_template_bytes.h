@@ -4,7 +4,7 @@
 // one walk over a message that every such pass pays for. It names each field where the general
 // encoder asks the descriptor; a test changes every field there is and expects other bytes.
 //
-// Answers: docs/tables.md#matching-a-job-to-its-claim.
+// See: docs/lifecycle/tables.md#matching-a-job-to-its-claim.
 
 #ifndef LIFECYCLE_RULES_POD_TEMPLATE_BYTES_H_
 #define LIFECYCLE_RULES_POD_TEMPLATE_BYTES_H_

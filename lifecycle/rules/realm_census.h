@@ -2,8 +2,8 @@
 //
 // The verdict is symmetric: in a conflict every claimant is refused, so nobody wins by being first.
 //
-// Answers: take-the-census-late, count-the-claimants, refuse-a-contested-realm,
-// show-the-realms-refusal, follow-a-grant, docs/tables.md#census-of-a-realm.
+// See: take-the-census-late, count-the-claimants, refuse-a-contested-realm,
+// show-the-realms-refusal, follow-a-grant, docs/lifecycle/tables.md#census-of-a-realm.
 
 #ifndef LIFECYCLE_RULES_REALM_CENSUS_H_
 #define LIFECYCLE_RULES_REALM_CENSUS_H_

@@ -3,7 +3,7 @@
 // A proof claim carries a copy of the proof's epoch and owns nothing, so a release computed for it
 // must not free the realm the proof still needs.
 //
-// Answers: docs/tables.md#who-holds-the-realm.
+// See: docs/lifecycle/tables.md#who-holds-the-realm.
 
 #ifndef LIFECYCLE_RULES_REALM_HOLDER_H_
 #define LIFECYCLE_RULES_REALM_HOLDER_H_

@@ -3,7 +3,8 @@
 // Its result decides nothing any more; what matters is that nobody else gets the realm, and no
 // obligation goes, while its Pods can reach the database.
 //
-// Answers: work-off-the-retired-job, docs/tables.md#retired-reading, docs/tables.md#retired-apply.
+// See: work-off-the-retired-job, docs/lifecycle/tables.md#retired-reading,
+// docs/lifecycle/tables.md#retired-apply.
 
 #ifndef LIFECYCLE_RULES_RETIRED_JOB_RULE_H_
 #define LIFECYCLE_RULES_RETIRED_JOB_RULE_H_

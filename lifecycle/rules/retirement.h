@@ -4,8 +4,9 @@
 // mutating and not discarded: what ran may have left an executor, so its realm is handed back only
 // when no record keeps it and nothing may still write.
 //
-// Answers: retire-claims-in-one-place, stage-the-release-with-the-claim,
-// hand-back-after-the-proof, hand-back-after-the-run, docs/tables.md#what-a-retirement-releases.
+// See: retire-claims-in-one-place, stage-the-release-with-the-claim,
+// hand-back-after-the-proof, hand-back-after-the-run,
+// docs/lifecycle/tables.md#what-a-retirement-releases.
 
 #ifndef LIFECYCLE_RULES_RETIREMENT_H_
 #define LIFECYCLE_RULES_RETIREMENT_H_

@@ -3,8 +3,8 @@
 // A report about another database is no account of this run. An uncertain report blocks either way,
 // so it is taken whatever database it names.
 //
-// Answers: read-a-migration-run, account-for-a-migration-run,
-// docs/tables.md#settling-a-migrations-run, docs/objects.md#run-report.
+// See: read-a-migration-run, account-for-a-migration-run,
+// docs/lifecycle/tables.md#settling-a-migrations-run, docs/lifecycle/objects.md#run-report.
 
 #ifndef LIFECYCLE_RULES_SETTLE_RULE_H_
 #define LIFECYCLE_RULES_SETTLE_RULE_H_

@@ -4,7 +4,7 @@
 // dispatched, only the manager that builds it can have changed, so the snapshot is resolved once
 // more; a second move is refused.
 //
-// Answers: take-the-snapshot, docs/tables.md#snapshot-step.
+// See: take-the-snapshot, docs/lifecycle/tables.md#snapshot-step.
 
 #ifndef LIFECYCLE_RULES_SNAPSHOT_STEP_H_
 #define LIFECYCLE_RULES_SNAPSHOT_STEP_H_

@@ -4,7 +4,7 @@
 // come at all and nothing in the log contradicts it. One that exists and may not stand in is worth
 // an Event; none at all is not.
 //
-// Answers: let-the-summary-stand-in, docs/tables.md#when-a-summary-stands-in.
+// See: let-the-summary-stand-in, docs/lifecycle/tables.md#when-a-summary-stands-in.
 
 #ifndef LIFECYCLE_RULES_SUMMARY_RULE_H_
 #define LIFECYCLE_RULES_SUMMARY_RULE_H_

@@ -3,7 +3,7 @@
 // Any refusal refuses the whole pass, before anything (finalizer, Lease, binding, claim) is
 // written.
 //
-// Answers: refuse-newer-state, fence-first, docs/tables.md#version-fence.
+// See: refuse-newer-state, fence-first, docs/lifecycle/tables.md#version-fence.
 
 #ifndef LIFECYCLE_RULES_VERSION_FENCE_H_
 #define LIFECYCLE_RULES_VERSION_FENCE_H_

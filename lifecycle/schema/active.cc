@@ -234,20 +234,20 @@ PassResult WorkOnClaim(Pass& pass) {
     pass.client().Journal("drop-a-suspended-reading");
     return SuspendClaim(pass);
   }
-  pass.client().Journal("judge-the-job");
-  const rules::JobJudgement judgement = dispatch::JudgeJob(
+  pass.client().Journal("evaluate-the-job");
+  const rules::JobEvaluation evaluation = dispatch::EvaluateJob(
       rules::Family::kSchema, pass.metadata(), work.claim(), read.ok() ? &**read : nullptr);
-  switch (judgement.verdict) {
+  switch (evaluation.verdict) {
     case rules::JobVerdict::kDispatch:
       return dispatch::Dispatch(work, pass.context());
     case rules::JobVerdict::kUnaccounted:
-      if (judgement.cause == rules::JobCause::kMissing) {
+      if (evaluation.cause == rules::JobCause::kMissing) {
         if (StepResult ended = AwaitJob(pass, work)) return *std::move(ended);
       }
-      dispatch::TellOfDoubt(judgement.cause, pass.operation().mutating, pass.client());
+      dispatch::ReportUnknownOutcome(evaluation.cause, pass.operation().mutating, pass.client());
       return LoseAccount(pass, work, "the Job of the claim is missing, replaced or not its own");
     case rules::JobVerdict::kRetry:
-      dispatch::TellOfDoubt(judgement.cause, pass.operation().mutating, pass.client());
+      dispatch::ReportUnknownOutcome(evaluation.cause, pass.operation().mutating, pass.client());
       // Where none was recorded, nobody can say whether a Job of the claim ever was.
       return work.claim().job_uid().empty() ? RetryReading(pass, nullptr, kNotItsJob)
                                             : GiveUpReading(pass, work, **read, kNotItsJob);

@@ -1,6 +1,6 @@
 // A pass over a schema with a claim: dispatch it, hold its Job to it, supervise, harvest.
 //
-// Answers: work-on-a-claim, judge-the-job, account-for-a-run-without-its-job, adopt-the-job,
+// See: work-on-a-claim, evaluate-the-job, account-for-a-run-without-its-job, adopt-the-job,
 // hold-the-job-to-its-claim, renew-the-lease, wait-for-a-running-job, account-for-a-lost-lease.
 
 #ifndef LIFECYCLE_SCHEMA_ACTIVE_H_

@@ -4,9 +4,9 @@
 // An approval is reserved in status.plan by one pass and claimed by another, and the claim holds it
 // by reference from then on: only a claim looking for a new approval skips a spent one.
 //
-// Answers: refuse-an-unsupported-engine, select-an-approval, check-the-approval-again,
+// See: refuse-an-unsupported-engine, select-an-approval, check-the-approval-again,
 // spend-the-approval, sweep-the-retired-plan, sweep-after-the-proof, approval-reserved,
-// approval-marked-stale, approval-spent, docs/tables.md#choosing-an-approval.
+// approval-marked-stale, approval-spent, docs/lifecycle/tables.md#choosing-an-approval.
 
 #ifndef LIFECYCLE_SCHEMA_APPROVALS_H_
 #define LIFECYCLE_SCHEMA_APPROVALS_H_
@@ -24,7 +24,7 @@ namespace lifecycle::schema {
 using StoredApproval = api::Stored<api::PtahSchemaApproval>;
 
 // Whether the plan in status needs an approval under the spec's policy
-// (docs/tables.md#is-an-approval-required).
+// (docs/lifecycle/tables.md#is-an-approval-required).
 bool ApprovalIsRequired(const Pass& pass);
 
 struct ApprovalChoice {
@@ -43,7 +43,7 @@ absl::StatusOr<ApprovalChoice> SelectApproval(Pass& pass, api::Freshness freshne
 enum class ApprovalAsker { kBeforeClaim, kHoldingClaim };
 
 // Re-reads the approval status.plan records. Returns nullopt when it is not valid
-// (docs/tables.md#choosing-an-approval). Errors: the API server's, NotFound apart.
+// (docs/lifecycle/tables.md#choosing-an-approval). Errors: the API server's, NotFound apart.
 absl::StatusOr<std::optional<StoredApproval>> ReadRecordedApproval(Pass& pass, ApprovalAsker asker);
 
 // approval-spent. Writes Consumed, with Accepted and without Stale, in one patch; skipped when it

@@ -1,7 +1,7 @@
 // A schema's claim as the dispatch driver sees it: what each of the nine steps is for this family.
 //
-// Answers: authorize-the-claim, stage-the-plan, build-the-job, spend-the-approval,
-// docs/tables.md#refused-snapshot, docs/tables.md#choosing-an-approval.
+// See: authorize-the-claim, stage-the-plan, build-the-job, spend-the-approval,
+// docs/lifecycle/tables.md#refused-snapshot, docs/lifecycle/tables.md#choosing-an-approval.
 
 #ifndef LIFECYCLE_SCHEMA_CLAIM_WORK_H_
 #define LIFECYCLE_SCHEMA_CLAIM_WORK_H_

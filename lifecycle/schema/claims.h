@@ -4,7 +4,7 @@
 // running one. A claim that carries out a proof copies the proof's record instead of the spec, its
 // Lease epoch included, and owns nothing.
 //
-// Answers: keep-one-claim, fingerprint-the-inputs, name-the-claim, write-the-claim,
+// See: keep-one-claim, fingerprint-the-inputs, name-the-claim, write-the-claim,
 // expect-an-epoch, set-the-apply-deadlines, claim-the-proof, finalizer-added, claim-written.
 
 #ifndef LIFECYCLE_SCHEMA_CLAIMS_H_

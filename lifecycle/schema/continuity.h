@@ -1,6 +1,6 @@
 // A claim whose realm changed hands under it: no result of it may be read any more.
 //
-// Answers: account-for-a-lost-lease, no-result-after-a-lost-lease.
+// See: account-for-a-lost-lease, no-result-after-a-lost-lease.
 
 #ifndef LIFECYCLE_SCHEMA_CONTINUITY_H_
 #define LIFECYCLE_SCHEMA_CONTINUITY_H_

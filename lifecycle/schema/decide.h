@@ -3,7 +3,7 @@
 // Every binding is read again, directly. Reserving an approval and claiming under it are separate
 // passes, so that a claim is taken from one consistent snapshot.
 //
-// Answers: decide-on-a-schema-plan, approval-reserved, waiting-shown.
+// See: decide-on-a-schema-plan, approval-reserved, waiting-shown.
 
 #ifndef LIFECYCLE_SCHEMA_DECIDE_H_
 #define LIFECYCLE_SCHEMA_DECIDE_H_

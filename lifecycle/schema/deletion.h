@@ -1,7 +1,7 @@
 // A schema that is being deleted: what is open ends in a record, the record waits for the executor,
 // and only then does the finalizer go.
 //
-// Answers: delete-before-working, delete-a-schema, apply-unknown, proof-abandoned,
+// See: delete-before-working, delete-a-schema, apply-unknown, proof-abandoned,
 // schema-claim-ended-by-deletion, finalizer-removed, dispatched-is-never-discarded,
 // deletion-waits-for-executors.
 

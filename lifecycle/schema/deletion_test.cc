@@ -3,214 +3,218 @@
 #include <gtest/gtest.h>
 
 #include "lifecycle/api/names.h"
-#include "lifecycle/schema/schema_scene.h"
+#include "lifecycle/schema/schema_fixture.h"
 
 namespace lifecycle::schema {
 namespace {
 
 // The object is gone once nothing holds it; the door of these tests keeps it.
-bool MayGo(const SchemaScene& scene) { return scene.schema().metadata().finalizers().empty(); }
+bool MayGo(const SchemaFixture& fixture) {
+  return fixture.schema().metadata().finalizers().empty();
+}
 
 TEST(DeletionTest, ASchemaThatNothingHoldsIsLeftAlone) {
-  SchemaScene scene("Always");
-  scene.Delete();
-  const api::PassResult result = scene.Pass();
+  SchemaFixture fixture("Always");
+  fixture.Delete();
+  const api::PassResult result = fixture.Pass();
   EXPECT_FALSE(result.requeue_after_ms.has_value());
-  EXPECT_TRUE(scene.door.writes().empty());
+  EXPECT_TRUE(fixture.env.writes().empty());
 }
 
 TEST(DeletionTest, AnUndispatchedClaimIsDiscardedAndItsRealmHandedBack) {
-  SchemaScene scene("Always");
-  ASSERT_TRUE(scene.PassUntil([&] {
-    return scene.HasClaim("Apply") && scene.status().active_operation().has_admission_snapshot();
+  SchemaFixture fixture("Always");
+  ASSERT_TRUE(fixture.PassUntil([&] {
+    return fixture.HasClaim("Apply") &&
+           fixture.status().active_operation().has_admission_snapshot();
   }));
-  scene.Delete();
-  ASSERT_TRUE(scene.PassUntil([&] { return MayGo(scene); }));
-  EXPECT_TRUE(scene.Followed("drop-a-deleted-schemas-claim"));
-  EXPECT_TRUE(scene.Followed("let-the-schema-go"));
-  EXPECT_TRUE(scene.RealmIsFree());
-  EXPECT_FALSE(scene.status().has_active_operation());
-  EXPECT_EQ(scene.failed_passes, 0);
+  fixture.Delete();
+  ASSERT_TRUE(fixture.PassUntil([&] { return MayGo(fixture); }));
+  EXPECT_TRUE(fixture.Followed("drop-a-deleted-schemas-claim"));
+  EXPECT_TRUE(fixture.Followed("let-the-schema-go"));
+  EXPECT_TRUE(fixture.RealmIsFree());
+  EXPECT_FALSE(fixture.status().has_active_operation());
+  EXPECT_EQ(fixture.failed_passes, 0);
 }
 
 TEST(DeletionTest, AReadingThatHoldsNoRealmIsNotWaitedFor) {
-  SchemaScene scene;
-  scene.EditSpec([](api::PtahSchemaSpec&) {});
-  ASSERT_TRUE(scene.PassUntil([&] {
-    return scene.HasClaim("Resolve") && !scene.status().active_operation().job_uid().empty();
+  SchemaFixture fixture;
+  fixture.EditSpec([](api::PtahSchemaSpec&) {});
+  ASSERT_TRUE(fixture.PassUntil([&] {
+    return fixture.HasClaim("Resolve") && !fixture.status().active_operation().job_uid().empty();
   }));
-  scene.Delete();
-  scene.Pass();
-  scene.Pass();
-  EXPECT_TRUE(MayGo(scene));
+  fixture.Delete();
+  fixture.Pass();
+  fixture.Pass();
+  EXPECT_TRUE(MayGo(fixture));
 }
 
 TEST(DeletionTest, ARunningApplyIsWaitedForUnderItsLeaseAndLeavesItsRecord) {
-  SchemaScene scene("Always");
-  ASSERT_TRUE(scene.RunToRecordedApply());
-  scene.Delete();
-  scene.door.ForgetWrites();
-  const api::PassResult result = scene.Pass();
+  SchemaFixture fixture("Always");
+  ASSERT_TRUE(fixture.RunToRecordedApply());
+  fixture.Delete();
+  fixture.env.ForgetWrites();
+  const api::PassResult result = fixture.Pass();
   EXPECT_EQ(result.requeue_after_ms, 5'000);
-  EXPECT_TRUE(scene.Followed("wait-for-a-deleted-schemas-job"));
-  EXPECT_EQ(scene.door.writes().size(), 1u);  // The Lease is renewed.
-  EXPECT_TRUE(scene.HasClaim("Apply"));
+  EXPECT_TRUE(fixture.Followed("wait-for-a-deleted-schemas-job"));
+  EXPECT_EQ(fixture.env.writes().size(), 1u);  // The Lease is renewed.
+  EXPECT_TRUE(fixture.HasClaim("Apply"));
 
-  scene.RunJobs();
-  scene.Pass();
-  EXPECT_TRUE(scene.Followed("record-a-deleted-schemas-run"));
-  ASSERT_TRUE(scene.status().has_pending_observation());
-  EXPECT_FALSE(MayGo(scene));
-  EXPECT_EQ(scene.status().pending_observation().outcome(), api::proof_outcome::kOutcomeUnknown);
+  fixture.RunJobs();
+  fixture.Pass();
+  EXPECT_TRUE(fixture.Followed("record-a-deleted-schemas-run"));
+  ASSERT_TRUE(fixture.status().has_pending_observation());
+  EXPECT_FALSE(MayGo(fixture));
+  EXPECT_EQ(fixture.status().pending_observation().outcome(), api::proof_outcome::kOutcomeUnknown);
   // Its one trusted Pod has terminated, so there is no horizon to wait for.
-  EXPECT_EQ(scene.status().pending_observation().observe_after_ms(), 0);
-  EXPECT_FALSE(scene.RealmIsFree());
+  EXPECT_EQ(fixture.status().pending_observation().observe_after_ms(), 0);
+  EXPECT_FALSE(fixture.RealmIsFree());
 
-  ASSERT_TRUE(scene.PassUntil([&] { return MayGo(scene); }));
-  EXPECT_TRUE(scene.Followed("abandon-the-proof"));
-  EXPECT_FALSE(scene.status().has_pending_observation());
-  EXPECT_FALSE(scene.status().has_applied());
-  EXPECT_TRUE(scene.RealmIsFree());
-  EXPECT_EQ(scene.JobsMade(api::runner_operation::kObserve), 0);
-  EXPECT_EQ(scene.failed_passes, 0);
+  ASSERT_TRUE(fixture.PassUntil([&] { return MayGo(fixture); }));
+  EXPECT_TRUE(fixture.Followed("abandon-the-proof"));
+  EXPECT_FALSE(fixture.status().has_pending_observation());
+  EXPECT_FALSE(fixture.status().has_applied());
+  EXPECT_TRUE(fixture.RealmIsFree());
+  EXPECT_EQ(fixture.JobsMade(api::runner_operation::kObserve), 0);
+  EXPECT_EQ(fixture.failed_passes, 0);
 }
 
 TEST(DeletionTest, AMarkedApplyWithoutAJobHoldsTheSchemaUntilTheHorizon) {
-  SchemaScene scene("Always");
-  ASSERT_TRUE(scene.PassUntil([&] {
-    return scene.HasClaim("Apply") && scene.status().active_operation().has_admission_snapshot();
+  SchemaFixture fixture("Always");
+  ASSERT_TRUE(fixture.PassUntil([&] {
+    return fixture.HasClaim("Apply") &&
+           fixture.status().active_operation().has_admission_snapshot();
   }));
-  scene.EditStatus([](api::PtahSchemaStatus& status) {
+  fixture.EditStatus([](api::PtahSchemaStatus& status) {
     status.mutable_active_operation()->set_dispatch_started(true);
   });
-  const int64_t horizon_ms = scene.status().active_operation().execution_not_after_ms() + 30'000;
-  scene.Delete();
-  scene.Pass();
-  EXPECT_TRUE(scene.Followed("delete-without-the-job"));
-  ASSERT_TRUE(scene.status().has_pending_observation());
-  EXPECT_EQ(scene.status().pending_observation().observe_after_ms(), horizon_ms);
-  ASSERT_TRUE(scene.PassUntil([&] { return MayGo(scene); }));
-  EXPECT_GE(scene.door.wall_ms, horizon_ms);
-  EXPECT_TRUE(scene.RealmIsFree());
+  const int64_t horizon_ms = fixture.status().active_operation().execution_not_after_ms() + 30'000;
+  fixture.Delete();
+  fixture.Pass();
+  EXPECT_TRUE(fixture.Followed("delete-without-the-job"));
+  ASSERT_TRUE(fixture.status().has_pending_observation());
+  EXPECT_EQ(fixture.status().pending_observation().observe_after_ms(), horizon_ms);
+  ASSERT_TRUE(fixture.PassUntil([&] { return MayGo(fixture); }));
+  EXPECT_GE(fixture.env.wall_ms, horizon_ms);
+  EXPECT_TRUE(fixture.RealmIsFree());
 }
 
 TEST(DeletionTest, NothingIsRecordedOfALostApplyWhileAnotherHoldsTheRealm) {
-  SchemaScene scene("Always");
-  ASSERT_TRUE(scene.RunToRecordedApply());
-  scene.RivalTakesRealm();
-  scene.door.Erase<api::Job>(kNamespace, scene.status().active_operation().job_name());
-  scene.Delete();
-  scene.Pass();
-  EXPECT_TRUE(scene.HasClaim("Apply"));
+  SchemaFixture fixture("Always");
+  ASSERT_TRUE(fixture.RunToRecordedApply());
+  fixture.RivalTakesRealm();
+  fixture.env.Erase<api::Job>(kNamespace, fixture.status().active_operation().job_name());
+  fixture.Delete();
+  fixture.Pass();
+  EXPECT_TRUE(fixture.HasClaim("Apply"));
 }
 
 TEST(DeletionTest, APodThatMayStillRunHoldsTheSchema) {
-  SchemaScene scene("Always");
-  ASSERT_TRUE(scene.RunToRecordedApply());
-  const std::string job = scene.status().active_operation().job_name();
-  scene.RunJobs();
-  scene.EditPod(job, [](api::Pod& pod) {
+  SchemaFixture fixture("Always");
+  ASSERT_TRUE(fixture.RunToRecordedApply());
+  const std::string job = fixture.status().active_operation().job_name();
+  fixture.RunJobs();
+  fixture.EditPod(job, [](api::Pod& pod) {
     pod.mutable_status()->set_phase(api::pod_phase::kRunning);
     pod.mutable_status()->clear_container_statuses();
   });
-  scene.Delete();
-  scene.Pass();
-  ASSERT_TRUE(scene.status().has_pending_observation());
-  scene.door.wall_ms = scene.status().pending_observation().observe_after_ms() + 1;
-  for (int pass = 0; pass < 3; ++pass) EXPECT_EQ(scene.Pass().requeue_after_ms, 5'000);
-  EXPECT_FALSE(MayGo(scene));
-  scene.EditPod(job,
-                [](api::Pod& pod) { pod.mutable_status()->set_phase(api::pod_phase::kFailed); });
-  ASSERT_TRUE(scene.PassUntil([&] { return MayGo(scene); }));
-  EXPECT_TRUE(scene.RealmIsFree());
+  fixture.Delete();
+  fixture.Pass();
+  ASSERT_TRUE(fixture.status().has_pending_observation());
+  fixture.env.wall_ms = fixture.status().pending_observation().observe_after_ms() + 1;
+  for (int pass = 0; pass < 3; ++pass) EXPECT_EQ(fixture.Pass().requeue_after_ms, 5'000);
+  EXPECT_FALSE(MayGo(fixture));
+  fixture.EditPod(job,
+                  [](api::Pod& pod) { pod.mutable_status()->set_phase(api::pod_phase::kFailed); });
+  ASSERT_TRUE(fixture.PassUntil([&] { return MayGo(fixture); }));
+  EXPECT_TRUE(fixture.RealmIsFree());
 }
 
 TEST(DeletionTest, AClaimThatLostItsRealmIsSettledFirst) {
-  SchemaScene scene("Always");
-  ASSERT_TRUE(scene.RunToRecordedApply());
-  scene.EditStatus([](api::PtahSchemaStatus& status) {
+  SchemaFixture fixture("Always");
+  ASSERT_TRUE(fixture.RunToRecordedApply());
+  fixture.EditStatus([](api::PtahSchemaStatus& status) {
     status.mutable_active_operation()->set_lease_continuity_lost(true);
   });
-  scene.Delete();
-  scene.Pass();
-  EXPECT_TRUE(scene.Followed("delete-after-a-lost-lease"));
-  EXPECT_TRUE(scene.status().has_pending_observation());
+  fixture.Delete();
+  fixture.Pass();
+  EXPECT_TRUE(fixture.Followed("delete-after-a-lost-lease"));
+  EXPECT_TRUE(fixture.status().has_pending_observation());
 }
 
 TEST(DeletionTest, AProofClaimGoesFirstAndItsProofIsAbandoned) {
-  SchemaScene scene("Always");
-  ASSERT_TRUE(scene.RunUntil([&] { return scene.HasClaim("Observe"); }));
+  SchemaFixture fixture("Always");
+  ASSERT_TRUE(fixture.RunUntil([&] { return fixture.HasClaim("Observe"); }));
   ASSERT_TRUE(
-      scene.PassUntil([&] { return !scene.status().active_operation().job_uid().empty(); }));
-  scene.Delete();
-  scene.Pass();
-  ASSERT_TRUE(scene.RunUntil([&] { return MayGo(scene); }));
-  EXPECT_TRUE(scene.Followed("wait-for-a-deleted-schemas-job"));
-  EXPECT_TRUE(scene.Followed("drop-a-deleted-schemas-claim"));
-  EXPECT_TRUE(scene.Followed("abandon-the-proof"));
-  EXPECT_TRUE(scene.RealmIsFree());
-  EXPECT_FALSE(scene.status().has_applied());
+      fixture.PassUntil([&] { return !fixture.status().active_operation().job_uid().empty(); }));
+  fixture.Delete();
+  fixture.Pass();
+  ASSERT_TRUE(fixture.RunUntil([&] { return MayGo(fixture); }));
+  EXPECT_TRUE(fixture.Followed("wait-for-a-deleted-schemas-job"));
+  EXPECT_TRUE(fixture.Followed("drop-a-deleted-schemas-claim"));
+  EXPECT_TRUE(fixture.Followed("abandon-the-proof"));
+  EXPECT_TRUE(fixture.RealmIsFree());
+  EXPECT_FALSE(fixture.status().has_applied());
 }
 
 TEST(DeletionTest, AClaimOfAnUnknownTypeGoesAndReleasesNothing) {
-  SchemaScene scene("Always");
-  ASSERT_TRUE(scene.RunToRecordedApply());
-  scene.EditStatus(
+  SchemaFixture fixture("Always");
+  ASSERT_TRUE(fixture.RunToRecordedApply());
+  fixture.EditStatus(
       [](api::PtahSchemaStatus& status) { status.mutable_active_operation()->set_type("Vacuum"); });
-  scene.Delete();
-  ASSERT_TRUE(scene.PassUntil([&] { return MayGo(scene); }));
-  EXPECT_FALSE(scene.RealmIsFree());
+  fixture.Delete();
+  ASSERT_TRUE(fixture.PassUntil([&] { return MayGo(fixture); }));
+  EXPECT_FALSE(fixture.RealmIsFree());
 }
 
 // Whatever write a process stops at, the schema goes in the end and the realm with it.
 TEST(DeletionTest, EndsAfterAStopAtEveryDurableWrite) {
   for (int boundary = 0;; ++boundary) {
     SCOPED_TRACE(boundary);
-    SchemaScene scene("Always");
-    ASSERT_TRUE(scene.RunToRecordedApply());
-    scene.Delete();
-    scene.RunJobs();
-    scene.door.ForgetWrites();
+    SchemaFixture fixture("Always");
+    ASSERT_TRUE(fixture.RunToRecordedApply());
+    fixture.Delete();
+    fixture.RunJobs();
+    fixture.env.ForgetWrites();
     bool stopped = false;
-    scene.door.refuse = [&](const api::Request&) {
-      stopped = stopped || static_cast<int>(scene.door.writes().size()) == boundary;
+    fixture.env.refuse = [&](const api::Request&) {
+      stopped = stopped || static_cast<int>(fixture.env.writes().size()) == boundary;
       return stopped ? absl::UnavailableError("the process is gone") : absl::OkStatus();
     };
-    for (int pass = 0; pass < 20 && !stopped && !MayGo(scene); ++pass) scene.Pass();
+    for (int pass = 0; pass < 20 && !stopped && !MayGo(fixture); ++pass) fixture.Pass();
     if (!stopped) break;
-    scene.door.refuse = nullptr;
-    scene.Restart();
-    ASSERT_TRUE(scene.PassUntil([&] { return MayGo(scene); }));
-    EXPECT_TRUE(scene.IsSettled());
-    EXPECT_TRUE(scene.RealmIsFree());
+    fixture.env.refuse = nullptr;
+    fixture.Restart();
+    ASSERT_TRUE(fixture.PassUntil([&] { return MayGo(fixture); }));
+    EXPECT_TRUE(fixture.IsSettled());
+    EXPECT_TRUE(fixture.RealmIsFree());
   }
 }
 
 // account-for-a-lost-lease: a Job that goes with its schema gets no TTL.
 TEST(DeletionTest, AnApplyThatLostItsRealmGetsNoTtlWhenItsSchemaGoes) {
-  SchemaScene scene("Always");
-  ASSERT_TRUE(scene.RunToRecordedApply());
-  const std::string job = scene.status().active_operation().job_name();
-  scene.EditStatus([](api::PtahSchemaStatus& status) {
+  SchemaFixture fixture("Always");
+  ASSERT_TRUE(fixture.RunToRecordedApply());
+  const std::string job = fixture.status().active_operation().job_name();
+  fixture.EditStatus([](api::PtahSchemaStatus& status) {
     status.mutable_active_operation()->set_lease_continuity_lost(true);
   });
-  scene.Delete();
-  scene.Pass();
-  EXPECT_TRUE(scene.status().has_pending_observation());
-  EXPECT_FALSE(scene.door.At<api::Job>(kNamespace, job).spec().has_ttl_seconds_after_finished());
+  fixture.Delete();
+  fixture.Pass();
+  EXPECT_TRUE(fixture.status().has_pending_observation());
+  EXPECT_FALSE(fixture.env.At<api::Job>(kNamespace, job).spec().has_ttl_seconds_after_finished());
 }
 
 // delete-without-the-job: a Job that replaced the Apply's own is not waited for.
 TEST(DeletionTest, AnApplyWhoseJobWasReplacedLeavesItsRecordAtOnce) {
-  SchemaScene scene("Always");
-  ASSERT_TRUE(scene.RunToRecordedApply());
-  const std::string name = scene.status().active_operation().job_name();
-  scene.door.Edit<api::Job>(kNamespace, name,
-                            [](api::Job& job) { job.mutable_metadata()->set_uid("uid-copy"); });
-  scene.Delete();
-  scene.Pass();
-  EXPECT_TRUE(scene.Followed("delete-without-the-job"));
-  EXPECT_TRUE(scene.status().has_pending_observation());
+  SchemaFixture fixture("Always");
+  ASSERT_TRUE(fixture.RunToRecordedApply());
+  const std::string name = fixture.status().active_operation().job_name();
+  fixture.env.Edit<api::Job>(kNamespace, name,
+                             [](api::Job& job) { job.mutable_metadata()->set_uid("uid-copy"); });
+  fixture.Delete();
+  fixture.Pass();
+  EXPECT_TRUE(fixture.Followed("delete-without-the-job"));
+  EXPECT_TRUE(fixture.status().has_pending_observation());
 }
 
 }  // namespace

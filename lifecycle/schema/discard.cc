@@ -183,7 +183,7 @@ PassResult RetryReading(Pass& pass, const api::Stored<api::Job>* job, absl::stri
 }
 
 PassResult LookAtTheSourceAnew(Pass& pass, api::Stored<api::Job>& job, absl::string_view why) {
-  pass.client().Journal("look-at-the-source-anew");
+  pass.client().Journal("resolve-the-source-again");
   const absl::Status cleaned = SetCleanupTtl(pass, job);
   if (!cleaned.ok()) return PassResult::Error(cleaned);
   const absl::Status written =

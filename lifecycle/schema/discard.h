@@ -4,10 +4,10 @@
 // (outcome.h), never discarded. Each function makes its writes, hands back what it owes and ends
 // the pass.
 //
-// Answers: set-the-apply-deadlines, discard-the-plan, follow-the-new-policy,
+// See: set-the-apply-deadlines, discard-the-plan, follow-the-new-policy,
 // ask-for-another-approval, discard-the-reading, retry-the-reading, take-the-snapshot,
 // approval-marked-stale, claim-discarded, reading-retried, failure-shown,
-// docs/tables.md#refused-snapshot.
+// docs/lifecycle/tables.md#refused-snapshot.
 
 #ifndef LIFECYCLE_SCHEMA_DISCARD_H_
 #define LIFECYCLE_SCHEMA_DISCARD_H_
@@ -48,7 +48,7 @@ PassResult DiscardReading(Pass& pass, absl::string_view why);
 // is the claim's own Job, which gets its cleanup TTL first, or null.
 PassResult RetryReading(Pass& pass, const api::Stored<api::Job>* job, absl::string_view why);
 
-// look-at-the-source-anew: the reading goes, and the next one resolves the reference, after a
+// resolve-the-source-again: the reading goes, and the next one resolves the reference, after a
 // pause.
 PassResult LookAtTheSourceAnew(Pass& pass, api::Stored<api::Job>& job, absl::string_view why);
 

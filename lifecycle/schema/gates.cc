@@ -94,7 +94,7 @@ StepResult HoldRealm(Pass& pass) {
       dispatch::TakeCensus(dispatch::ClaimantOf(pass), pass.context());
   if (!refusal.ok()) return PassResult::Error(refusal.status());
   if (!*refusal) return std::nullopt;
-  pass.client().Journal("stand-back-in-a-refused-realm");
+  pass.client().Journal("wait-in-a-refused-realm");
   const absl::Status written = pass.WriteStatus([&](api::PtahSchemaStatus& next) {
     ShowBlocked(pass, (*refusal)->reason, (*refusal)->message, next);
     next.set_next_reconciliation_time_ms((*refusal)->recheck_at_ms);

@@ -4,8 +4,8 @@
 // Each lets the pass go on, or ends it with its refusal written. None is asked while a claim or a
 // proof is open, so none can lose one.
 //
-// Answers: refuse-an-unsupported-engine, refuse-an-invalid-exclude, notice-a-moved-policy,
-// stand-back-in-a-refused-realm, show-the-realms-refusal, approval-marked-stale, failure-shown,
+// See: refuse-an-unsupported-engine, refuse-an-invalid-exclude, notice-a-moved-policy,
+// wait-in-a-refused-realm, show-the-realms-refusal, approval-marked-stale, failure-shown,
 // waiting-shown, contested-realm-starts-nothing, no-grant-no-job.
 
 #ifndef LIFECYCLE_SCHEMA_GATES_H_
@@ -28,7 +28,7 @@ dispatch::StepResult HoldExclusions(Pass& pass);
 // changed.
 dispatch::StepResult HoldPolicy(Pass& pass);
 
-// stand-back-in-a-refused-realm, show-the-realms-refusal. A realm that does not admit the schema
+// wait-in-a-refused-realm, show-the-realms-refusal. A realm that does not admit the schema
 // blocks it until the refusal is looked at again.
 dispatch::StepResult HoldRealm(Pass& pass);
 

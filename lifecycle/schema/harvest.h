@@ -4,9 +4,9 @@
 // the log of the one Pod that the persisted envelope accepts and whose executor terminated. Doubt
 // costs a read-only claim another attempt and an Apply its account.
 //
-// Answers: account-only-from-the-frame, account-names-the-right-database, one-pod-or-unknown,
-// moved-inputs-are-not-harvested, docs/outcomes.md, docs/tables.md#failed-harvest,
-// docs/tables.md#waiting-for-a-frame.
+// See: account-only-from-the-frame, account-names-the-right-database, one-pod-or-unknown,
+// moved-inputs-are-not-harvested, docs/lifecycle/outcomes.md,
+// docs/lifecycle/tables.md#failed-harvest, docs/lifecycle/tables.md#waiting-for-a-frame.
 
 #ifndef LIFECYCLE_SCHEMA_HARVEST_H_
 #define LIFECYCLE_SCHEMA_HARVEST_H_

@@ -4,7 +4,7 @@
 // done: a claim whose inputs moved is not dispatched, and a run whose inputs moved is not read. It
 // digests the generation, so any edit of the spec moves it, suspension included.
 //
-// Answers: fingerprint-the-inputs, moved-inputs-are-not-harvested.
+// See: fingerprint-the-inputs, moved-inputs-are-not-harvested.
 
 #ifndef LIFECYCLE_SCHEMA_INPUTS_H_
 #define LIFECYCLE_SCHEMA_INPUTS_H_
@@ -33,9 +33,10 @@ bool InputsHold(const api::PtahSchema& schema, const api::ActiveOperation& claim
 api::OciAccess SourceAccess(const api::PtahSchema& schema);
 // The database the spec names.
 api::TargetBinding TargetOf(const api::PtahSchema& schema);
-// The realm the spec names (docs/objects.md#ptahrealm).
+// The realm the spec names (docs/lifecycle/objects.md#ptahrealm).
 std::string CoordinationDigest(const api::PtahSchema& schema);
-// Policy, engine and connect timeout, folded into one digest (docs/objects.md#spec-of-a-schema).
+// Policy, engine and connect timeout, folded into one digest
+// (docs/lifecycle/objects.md#spec-of-a-schema).
 std::string PolicyFingerprint(const api::PtahSchema& schema);
 
 }  // namespace lifecycle::schema

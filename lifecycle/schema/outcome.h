@@ -5,9 +5,9 @@
 // a live claim or a retained record, never both and never neither. Nothing is released: from this
 // patch on the record owns the realm.
 //
-// Answers: account-for-a-schema-run, leave-a-schema-run-to-its-proof, job-cleanup-set,
+// See: account-for-a-schema-run, leave-a-schema-run-to-its-proof, job-cleanup-set,
 // apply-succeeded, apply-unknown, claim-or-record, result-ends-its-claim,
-// realm-held-through-the-proof, docs/objects.md#pending-observation.
+// realm-held-through-the-proof, docs/lifecycle/objects.md#pending-observation.
 
 #ifndef LIFECYCLE_SCHEMA_OUTCOME_H_
 #define LIFECYCLE_SCHEMA_OUTCOME_H_

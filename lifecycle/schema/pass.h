@@ -3,8 +3,9 @@
 // Each write leaves what the API server answered here, so whatever follows in the same pass decides
 // from what is durable. A write that fails leaves everything as it was read.
 //
-// Answers: retire-claims-in-one-place, stage-the-release-with-the-claim, lease-released,
-// release-cleared, claim-discarded, finalizer-removed, docs/objects.md#reading-and-writing.
+// See: retire-claims-in-one-place, stage-the-release-with-the-claim, lease-released,
+// release-cleared, claim-discarded, finalizer-removed,
+// docs/lifecycle/objects.md#reading-and-writing.
 
 #ifndef LIFECYCLE_SCHEMA_PASS_H_
 #define LIFECYCLE_SCHEMA_PASS_H_
@@ -78,7 +79,7 @@ class Pass {
   // The one function that drops a claim (retire-claims-in-one-place). One status patch: what `edit`
   // does, the claim cleared, and the release it owes staged. Performs nothing yet. Errors:
   // FailedPrecondition for a discard of a mutating claim that may have dispatched
-  // (dispatched-is-never-discarded) and while another release is pending (account-before-tidying);
+  // (dispatched-is-never-discarded) and while another release is pending (account-before-cleanup);
   // the API server's.
   absl::Status RetireClaim(rules::Disposition disposition, StatusEdit edit,
                            api::Site site = api::Site::Here());

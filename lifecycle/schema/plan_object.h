@@ -4,9 +4,9 @@
 // be the very ones the plan was computed under, by UID and by digest: a plan republished under the
 // same name is another plan.
 //
-// Answers: drop-an-outdated-plan, drop-a-plan-of-another-policy, authorize-the-claim,
-// only-the-authorized-plan, docs/objects.md#plan-record, docs/objects.md#ptahschemaplan,
-// docs/objects.md#verification-policy.
+// See: drop-an-outdated-plan, drop-a-plan-of-another-policy, authorize-the-claim,
+// only-the-authorized-plan, docs/lifecycle/objects.md#plan-record,
+// docs/lifecycle/objects.md#ptahschemaplan, docs/lifecycle/objects.md#verification-policy.
 
 #ifndef LIFECYCLE_SCHEMA_PLAN_OBJECT_H_
 #define LIFECYCLE_SCHEMA_PLAN_OBJECT_H_

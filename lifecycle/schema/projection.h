@@ -5,8 +5,8 @@
 // already is read back and has to be exactly this plan's; anything else under the name is a
 // conflict that no retry can clear.
 //
-// Answers: stage-the-plan, plan-projected, projection-is-exactly-its-plan,
-// docs/objects.md#projection.
+// See: stage-the-plan, plan-projected, projection-is-exactly-its-plan,
+// docs/lifecycle/objects.md#projection.
 
 #ifndef LIFECYCLE_SCHEMA_PROJECTION_H_
 #define LIFECYCLE_SCHEMA_PROJECTION_H_

@@ -77,7 +77,7 @@ absl::StatusOr<bool> ApplyPodMayRun(Pass& pass) {
   rules::ObservedApplyFacts facts = {.retirement_names_job = RetirementNamesApply(pass),
                                      .uid_known = !pass.proof()->apply_job_uid().empty()};
   rules::ApplyPodStep step = rules::ApplyPodMayRun(facts);
-  if (step.answer == rules::ApplyPodAnswer::kListPods) {
+  if (step.response == rules::ApplyPodResult::kListPods) {
     const absl::StatusOr<rules::PodsRead> pods = ReadApplyPods(pass);
     if (!pods.ok()) return pods.status();
     facts.pods = *pods;
@@ -89,7 +89,7 @@ absl::StatusOr<bool> ApplyPodMayRun(Pass& pass) {
       return looked_at;
     }
   }
-  return step.answer == rules::ApplyPodAnswer::kYes;
+  return step.response == rules::ApplyPodResult::kYes;
 }
 
 absl::Status ShowStayingPods(Pass& pass, bool active) {
@@ -98,7 +98,7 @@ absl::Status ShowStayingPods(Pass& pass, bool active) {
       pass.client(), {pass.metadata().namespace_(), proof.apply_job_name(), proof.apply_job_uid()},
       active && pass.NowMs() >= proof.observe_after_ms(), pass.status().conditions());
   if (!message) return absl::OkStatus();
-  pass.client().Journal("tell-of-a-pod-that-stays");
+  pass.client().Journal("report-a-lingering-pod");
   const char* reason =
       message->empty() ? api::phase::kVerifyingConvergence : dispatch::kPodNotStopped;
   return pass.WriteStatus([&](api::PtahSchemaStatus& next) {

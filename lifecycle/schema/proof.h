@@ -4,10 +4,10 @@
 // Pod may still run or before the horizon, and the only claims written are the Observe and the Plan
 // that settle it.
 //
-// Answers: renew-for-the-proof, pause-a-suspended-proof, watch-the-applys-pods,
+// See: renew-for-the-proof, pause-a-suspended-proof, watch-the-applys-pods,
 // wait-out-the-apply, claim-the-proof, pod-evidence-merged, proof-lease-lost,
-// only-reads-under-a-proof, proof-waits-for-the-executor, docs/tables.md#using-the-lease,
-// docs/tables.md#may-an-applys-pod-still-run.
+// only-reads-under-a-proof, proof-waits-for-the-executor, docs/lifecycle/tables.md#using-the-lease,
+// docs/lifecycle/tables.md#may-an-applys-pod-still-run.
 
 #ifndef LIFECYCLE_SCHEMA_PROOF_H_
 #define LIFECYCLE_SCHEMA_PROOF_H_
@@ -31,7 +31,7 @@ dispatch::StepResult RenewProof(Pass& pass);
 // Errors: the Pods could not be listed, or the merge not written.
 absl::StatusOr<bool> ApplyPodMayRun(Pass& pass);
 
-// tell-of-a-pod-that-stays: shows that a Pod of the Apply has not stopped in time, and no longer
+// report-a-lingering-pod: shows that a Pod of the Apply has not stopped in time, and no longer
 // shows it. `active` as ApplyPodMayRun answers.
 absl::Status ShowStayingPods(Pass& pass, bool active);
 

@@ -4,9 +4,9 @@
 // finished, by whichever manager comes next. Ready is the commit of storage that is not
 // transactional: nothing approves or applies a plan without it.
 //
-// Answers: record-a-reading, settle-the-proof, schema-plan-created, plan-chunk-created,
-// plan-made-ready, publication-resumes, docs/objects.md#ptahschemaplan,
-// docs/objects.md#ptahschemaplanchunk.
+// See: record-a-reading, settle-the-proof, schema-plan-created, plan-chunk-created,
+// plan-made-ready, publication-resumes, docs/lifecycle/objects.md#ptahschemaplan,
+// docs/lifecycle/objects.md#ptahschemaplanchunk.
 
 #ifndef LIFECYCLE_SCHEMA_PUBLICATION_H_
 #define LIFECYCLE_SCHEMA_PUBLICATION_H_

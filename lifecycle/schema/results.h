@@ -1,7 +1,7 @@
 // What an accepted reading writes: the result and the end of its claim in one patch.
 //
-// Answers: check-a-reading, record-a-reading, schema-reading-recorded, schema-plan-recorded,
-// docs/passes.md.
+// See: check-a-reading, record-a-reading, schema-reading-recorded, schema-plan-recorded,
+// docs/lifecycle/passes.md.
 
 #ifndef LIFECYCLE_SCHEMA_RESULTS_H_
 #define LIFECYCLE_SCHEMA_RESULTS_H_

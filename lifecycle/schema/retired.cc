@@ -165,7 +165,7 @@ bool RetirementNamesReading(const Pass& pass) {
          OpenRetirement(pass).job().name() == pass.claim()->job_name();
 }
 
-rules::RetiredApplyJob JudgeRetiredApply(const Pass& pass, const std::optional<StoredJob>& job) {
+rules::RetiredApplyJob EvaluateRetiredApply(const Pass& pass, const std::optional<StoredJob>& job) {
   if (!job) return rules::RetiredApplyJob::kMissing;
   if (!dispatch::HoldRetiredApply(rules::JobAsker::kRotationCleanup, pass.schema(), **job).ok()) {
     return rules::RetiredApplyJob::kNoMatch;
@@ -181,7 +181,7 @@ StepResult WorkOffRetirement(Pass& pass) {
   if (OpenRetirement(pass).has_plan()) return RetirePlan(pass);
   if (RetirementNamesReading(pass)) return WorkOffReading(pass);
   if (!RetirementNamesApply(pass)) return RemoveRecord(pass);
-  pass.client().Journal("prove-beside-a-retirement");
+  pass.client().Journal("prove-during-a-retirement");
   return std::nullopt;
 }
 
@@ -199,7 +199,7 @@ absl::Status WorkOffRetiredApply(Pass& pass, bool pods_running) {
   const int64_t horizon_ms = pass.proof()->observe_after_ms();
   switch (rules::DecideRetiredApply({.uid_known = uid_known,
                                      .pods_running = pods_running,
-                                     .job = JudgeRetiredApply(pass, *job),
+                                     .job = EvaluateRetiredApply(pass, *job),
                                      .observe_after_reached = horizon_ms <= pass.NowMs()})) {
     case rules::RetiredApplyAction::kRecordUid: {
       const std::string& uid = (**job)->metadata().uid();

@@ -5,11 +5,11 @@
 // and that a retired Apply's Job is looked for until no late create of it can run any more. Each
 // obligation goes as it is met, and the record with its last one.
 //
-// Answers: finish-one-rotation-first, sweep-the-retired-plan, work-off-the-retired-job,
-// prove-beside-a-retirement, sweep-after-the-proof, retired-plan-cleared, retired-reading-found,
+// See: finish-one-rotation-first, sweep-the-retired-plan, work-off-the-retired-job,
+// prove-during-a-retirement, sweep-after-the-proof, retired-plan-cleared, retired-reading-found,
 // retired-reading-ended, retired-apply-found, retired-apply-ended, stray-retirement-dropped,
-// no-owed-release-forgotten, rotation-forgets-nothing, docs/tables.md#retired-reading,
-// docs/tables.md#retired-apply.
+// no-owed-release-forgotten, rotation-forgets-nothing, docs/lifecycle/tables.md#retired-reading,
+// docs/lifecycle/tables.md#retired-apply.
 
 #ifndef LIFECYCLE_SCHEMA_RETIRED_H_
 #define LIFECYCLE_SCHEMA_RETIRED_H_

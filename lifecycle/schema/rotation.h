@@ -6,12 +6,12 @@
 // run. A dispatched Apply never loses its account to an upgrade, it becomes a proof in that same
 // write. While the record stands no other rotation starts, so it always describes one epoch.
 //
-// Answers: follow-the-binding, notice-a-new-binding, finish-one-rotation-first,
+// See: follow-the-binding, notice-a-new-binding, finish-one-rotation-first,
 // record-the-first-binding, keep-a-run-through-a-rotation, rebind-the-schema,
-// record-the-run-and-rotate, prove-beside-a-retirement, first-binding-recorded,
+// record-the-run-and-rotate, prove-during-a-retirement, first-binding-recorded,
 // schema-binding-rotated, old-epoch-authorizes-nothing, rotation-forgets-nothing,
-// changed-job-is-no-second-executor, docs/tables.md#rotation-of-a-schema,
-// docs/tables.md#what-a-rotation-drops.
+// changed-job-is-no-second-executor, docs/lifecycle/tables.md#rotation-of-a-schema,
+// docs/lifecycle/tables.md#what-a-rotation-drops.
 
 #ifndef LIFECYCLE_SCHEMA_ROTATION_H_
 #define LIFECYCLE_SCHEMA_ROTATION_H_
@@ -23,7 +23,7 @@ namespace lifecycle::schema {
 
 // follow-the-binding. Goes on when the binding in force is this manager's and nothing of a retired
 // one is left, or when what is left is an Apply's Job, which the proof works off
-// (prove-beside-a-retirement).
+// (prove-during-a-retirement).
 dispatch::StepResult HoldBinding(Pass& pass);
 
 // True when status.plan is of the binding in force; without a plan nothing differs.

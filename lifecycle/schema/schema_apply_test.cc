@@ -14,14 +14,14 @@
 #include "lifecycle/api/plan_content.h"
 #include "lifecycle/api/runner_contract.h"
 #include "lifecycle/rules/names_rule.h"
-#include "lifecycle/schema/schema_scene.h"
+#include "lifecycle/schema/schema_fixture.h"
 
 namespace lifecycle::schema {
 namespace {
 
 // The schema is in the middle of its chain of readings, without a plan.
-void BeginAt(const char* phase, SchemaScene& scene) {
-  scene.EditStatus([&](api::PtahSchemaStatus& status) {
+void BeginAt(const char* phase, SchemaFixture& fixture) {
+  fixture.EditStatus([&](api::PtahSchemaStatus& status) {
     status.clear_plan();
     status.set_phase(phase);
   });
@@ -34,32 +34,33 @@ void Pin(const char* artifact, api::FramePayload& frame) {
 }
 
 TEST(SchemaApplyTest, AnApprovedPlanIsAppliedProvenAndAttributed) {
-  SchemaScene scene;
-  scene.Approve();
-  ASSERT_TRUE(scene.RunUntil([&] { return scene.status().has_applied() && scene.IsSettled(); }));
-  EXPECT_EQ(scene.status().phase(), api::phase::kInSync);
-  EXPECT_EQ(scene.JobsMade(api::runner_operation::kApply), 1);
-  EXPECT_EQ(scene.JobsMade(api::runner_operation::kObserve), 1);
-  EXPECT_EQ(scene.JobsMade(api::runner_operation::kPlan), 1);
-  EXPECT_TRUE(scene.ApprovalIs(api::condition::kConsumed));
-  EXPECT_TRUE(scene.RealmIsFree());
-  EXPECT_EQ(scene.failed_passes, 0);
+  SchemaFixture fixture;
+  fixture.Approve();
+  ASSERT_TRUE(
+      fixture.RunUntil([&] { return fixture.status().has_applied() && fixture.IsSettled(); }));
+  EXPECT_EQ(fixture.status().phase(), api::phase::kInSync);
+  EXPECT_EQ(fixture.JobsMade(api::runner_operation::kApply), 1);
+  EXPECT_EQ(fixture.JobsMade(api::runner_operation::kObserve), 1);
+  EXPECT_EQ(fixture.JobsMade(api::runner_operation::kPlan), 1);
+  EXPECT_TRUE(fixture.ApprovalIs(api::condition::kConsumed));
+  EXPECT_TRUE(fixture.RealmIsFree());
+  EXPECT_EQ(fixture.failed_passes, 0);
 }
 
 // The order of the durable writes from the reservation to the harvest.
 TEST(SchemaApplyTest, EachWriteComesInItsPlace) {
-  SchemaScene scene;
-  scene.Approve();
-  ASSERT_TRUE(scene.RunUntil([&] { return scene.status().has_pending_observation(); }));
-  const std::string lease = "update lease/" + scene.lease().metadata().name();
-  const std::string job = "job/" + scene.status().pending_observation().apply_job_name();
-  const std::string plan = scene.status().plan().name();
+  SchemaFixture fixture;
+  fixture.Approve();
+  ASSERT_TRUE(fixture.RunUntil([&] { return fixture.status().has_pending_observation(); }));
+  const std::string lease = "update lease/" + fixture.lease().metadata().name();
+  const std::string job = "job/" + fixture.status().pending_observation().apply_job_name();
+  const std::string plan = fixture.status().plan().name();
   const std::vector<std::string> expected = {
-      "patch schema/orders status",                       // approval-reserved
-      "patch schema/orders",                              // finalizer-added
-      "patch schema/orders status",                       // claim-written
-      "create lease/" + scene.lease().metadata().name(),  // lease-held
-      "patch schema/orders status",                       // lease-epoch-recorded
+      "patch schema/orders status",                         // approval-reserved
+      "patch schema/orders",                                // finalizer-added
+      "patch schema/orders status",                         // claim-written
+      "create lease/" + fixture.lease().metadata().name(),  // lease-held
+      "patch schema/orders status",                         // lease-epoch-recorded
       lease,
       "create configmap/" + plan + "-000",  // plan-projected
       "patch schema/orders status",         // snapshot-stored
@@ -72,37 +73,38 @@ TEST(SchemaApplyTest, EachWriteComesInItsPlace) {
       "patch " + job,                          // job-cleanup-set
       "patch schema/orders status",            // apply-succeeded
   };
-  EXPECT_EQ(scene.door.writes(), expected);
+  EXPECT_EQ(fixture.env.writes(), expected);
 }
 
 // dispatch-over-four-passes: claim; Lease; snapshot; and the rest, from renewing the Lease to
 // recording the Job.
 TEST(SchemaApplyTest, AnUndisturbedApplyIsDispatchedInFourPasses) {
-  SchemaScene scene;
-  scene.Approve();
-  ASSERT_TRUE(scene.PassUntil([&] { return scene.status().plan().has_approval(); }));
+  SchemaFixture fixture;
+  fixture.Approve();
+  ASSERT_TRUE(fixture.PassUntil([&] { return fixture.status().plan().has_approval(); }));
   int passes = 0;
-  while (scene.status().active_operation().job_uid().empty()) {
+  while (fixture.status().active_operation().job_uid().empty()) {
     ASSERT_LT(passes, 10);
-    scene.Pass();
+    fixture.Pass();
     ++passes;
   }
   EXPECT_EQ(passes, 4);
 }
 
 TEST(SchemaApplyTest, UnderAlwaysNoApprovalIsAskedFor) {
-  SchemaScene scene(api::apply_policy::kAlways);
-  ASSERT_TRUE(scene.RunUntil([&] { return scene.status().has_applied() && scene.IsSettled(); }));
-  EXPECT_EQ(scene.JobsMade(api::runner_operation::kApply), 1);
+  SchemaFixture fixture(api::apply_policy::kAlways);
+  ASSERT_TRUE(
+      fixture.RunUntil([&] { return fixture.status().has_applied() && fixture.IsSettled(); }));
+  EXPECT_EQ(fixture.JobsMade(api::runner_operation::kApply), 1);
 }
 
 TEST(SchemaApplyTest, WithoutAnApprovalThePlanWaits) {
-  SchemaScene scene;
-  const api::PassResult result = scene.Pass();
+  SchemaFixture fixture;
+  const api::PassResult result = fixture.Pass();
   EXPECT_TRUE(result.status.ok());
   EXPECT_EQ(result.requeue_after_ms, 600'000);
-  EXPECT_FALSE(scene.status().has_active_operation());
-  EXPECT_EQ(scene.status().phase(), api::phase::kAwaitingApproval);
+  EXPECT_FALSE(fixture.status().has_active_operation());
+  EXPECT_EQ(fixture.status().phase(), api::phase::kAwaitingApproval);
 }
 
 // A pass is cut off after each of its writes in turn, the process starts anew, and the operation is
@@ -110,182 +112,186 @@ TEST(SchemaApplyTest, WithoutAnApprovalThePlanWaits) {
 TEST(SchemaApplyTest, SettlesAfterAStopAtEveryDurableWrite) {
   for (int boundary = 0;; ++boundary) {
     SCOPED_TRACE(boundary);
-    SchemaScene scene;
-    scene.Approve();
+    SchemaFixture fixture;
+    fixture.Approve();
     bool stopped = false;
-    scene.door.refuse = [&](const api::Request&) {
-      stopped = stopped || static_cast<int>(scene.door.writes().size()) == boundary;
+    fixture.env.refuse = [&](const api::Request&) {
+      stopped = stopped || static_cast<int>(fixture.env.writes().size()) == boundary;
       return stopped ? absl::UnavailableError("the process is gone") : absl::OkStatus();
     };
     bool settled = false;
     for (int pass = 0; pass < 60 && !stopped && !settled; ++pass) {
-      scene.Pass();
-      if (!stopped) scene.RunJobs();
-      settled = scene.status().has_applied() && scene.IsSettled();
+      fixture.Pass();
+      if (!stopped) fixture.RunJobs();
+      settled = fixture.status().has_applied() && fixture.IsSettled();
     }
     if (!stopped) break;
-    scene.door.refuse = nullptr;
-    scene.Restart();
-    EXPECT_TRUE(scene.RunUntil([&] {
-      return scene.IsSettled() &&
-             (scene.status().has_applied() || scene.status().phase() == api::phase::kInSync ||
-              scene.JobsMade(api::runner_operation::kPlan) > 0);
+    fixture.env.refuse = nullptr;
+    fixture.Restart();
+    EXPECT_TRUE(fixture.RunUntil([&] {
+      return fixture.IsSettled() &&
+             (fixture.status().has_applied() || fixture.status().phase() == api::phase::kInSync ||
+              fixture.JobsMade(api::runner_operation::kPlan) > 0);
     }));
-    EXPECT_LE(scene.JobsMade(api::runner_operation::kApply), 1);
-    EXPECT_TRUE(scene.RealmIsFree());
+    EXPECT_LE(fixture.JobsMade(api::runner_operation::kApply), 1);
+    EXPECT_TRUE(fixture.RealmIsFree());
   }
 }
 
 TEST(SchemaApplyTest, AMarkedClaimWithoutAJobIsProvenAfterTheHorizonAndNeverDispatchedAgain) {
-  SchemaScene scene;
-  scene.Approve();
-  ASSERT_TRUE(scene.PassUntil([&] {
-    return scene.HasClaim("Apply") && scene.status().active_operation().has_admission_snapshot();
+  SchemaFixture fixture;
+  fixture.Approve();
+  ASSERT_TRUE(fixture.PassUntil([&] {
+    return fixture.HasClaim("Apply") &&
+           fixture.status().active_operation().has_admission_snapshot();
   }));
-  scene.door.Edit<api::PtahSchema>(kNamespace, SchemaScene::kName, [](api::PtahSchema& schema) {
+  fixture.env.Edit<api::PtahSchema>(kNamespace, SchemaFixture::kName, [](api::PtahSchema& schema) {
     schema.mutable_status()->mutable_active_operation()->set_dispatch_started(true);
   });
-  const int64_t horizon_ms = scene.status().active_operation().execution_not_after_ms() + 30'000;
-  EXPECT_EQ(scene.Pass().requeue_after_ms, api::Timing{}.create_window_ms);
-  scene.door.Advance(api::Timing{}.create_window_ms);
-  scene.Pass();
-  ASSERT_TRUE(scene.status().has_pending_observation());
-  EXPECT_EQ(scene.status().pending_observation().outcome(), api::proof_outcome::kOutcomeUnknown);
-  EXPECT_EQ(scene.status().pending_observation().observe_after_ms(), horizon_ms);
-  EXPECT_TRUE(scene.status().pending_observation().apply_job_uid().empty());
-  while (!scene.status().has_active_operation()) {
-    ASSERT_LT(scene.door.wall_ms, horizon_ms + 10'000);
-    scene.Pass();
+  const int64_t horizon_ms = fixture.status().active_operation().execution_not_after_ms() + 30'000;
+  EXPECT_EQ(fixture.Pass().requeue_after_ms, api::Timing{}.create_window_ms);
+  fixture.env.Advance(api::Timing{}.create_window_ms);
+  fixture.Pass();
+  ASSERT_TRUE(fixture.status().has_pending_observation());
+  EXPECT_EQ(fixture.status().pending_observation().outcome(), api::proof_outcome::kOutcomeUnknown);
+  EXPECT_EQ(fixture.status().pending_observation().observe_after_ms(), horizon_ms);
+  EXPECT_TRUE(fixture.status().pending_observation().apply_job_uid().empty());
+  while (!fixture.status().has_active_operation()) {
+    ASSERT_LT(fixture.env.wall_ms, horizon_ms + 10'000);
+    fixture.Pass();
   }
-  EXPECT_TRUE(scene.HasClaim("Observe"));
-  EXPECT_GE(scene.door.wall_ms, horizon_ms);
-  ASSERT_TRUE(scene.RunUntil([&] { return scene.IsSettled(); }));
-  EXPECT_EQ(scene.JobsMade(api::runner_operation::kApply), 0);
-  EXPECT_FALSE(scene.status().has_applied());
+  EXPECT_TRUE(fixture.HasClaim("Observe"));
+  EXPECT_GE(fixture.env.wall_ms, horizon_ms);
+  ASSERT_TRUE(fixture.RunUntil([&] { return fixture.IsSettled(); }));
+  EXPECT_EQ(fixture.JobsMade(api::runner_operation::kApply), 0);
+  EXPECT_FALSE(fixture.status().has_applied());
   // The database is not the declared one, so the proof's Plan publishes the next plan.
-  EXPECT_TRUE(scene.status().has_plan());
-  EXPECT_EQ(scene.status().phase(), api::phase::kAwaitingApproval);
+  EXPECT_TRUE(fixture.status().has_plan());
+  EXPECT_EQ(fixture.status().phase(), api::phase::kAwaitingApproval);
 }
 
 TEST(SchemaApplyTest, ALostLogLeavesTheOutcomeUnknownAndConvergenceUnattributed) {
-  SchemaScene scene;
-  scene.Approve();
-  scene.lose_apply_log = true;
-  ASSERT_TRUE(scene.RunUntil([&] { return scene.status().has_pending_observation(); }));
-  EXPECT_EQ(scene.status().pending_observation().outcome(), api::proof_outcome::kOutcomeUnknown);
+  SchemaFixture fixture;
+  fixture.Approve();
+  fixture.lose_apply_log = true;
+  ASSERT_TRUE(fixture.RunUntil([&] { return fixture.status().has_pending_observation(); }));
+  EXPECT_EQ(fixture.status().pending_observation().outcome(), api::proof_outcome::kOutcomeUnknown);
   // Its one trusted Pod has terminated, so there is no horizon to wait for.
-  EXPECT_EQ(scene.status().pending_observation().observe_after_ms(), 0);
-  ASSERT_TRUE(scene.RunUntil([&] { return scene.IsSettled(); }));
-  EXPECT_EQ(scene.status().phase(), api::phase::kInSync);
-  EXPECT_FALSE(scene.status().has_applied());
+  EXPECT_EQ(fixture.status().pending_observation().observe_after_ms(), 0);
+  ASSERT_TRUE(fixture.RunUntil([&] { return fixture.IsSettled(); }));
+  EXPECT_EQ(fixture.status().phase(), api::phase::kInSync);
+  EXPECT_FALSE(fixture.status().has_applied());
 }
 
 TEST(SchemaApplyTest, ARunThatReachedAnotherDatabaseOrRealmIsUnknown) {
   for (const bool realm : {false, true}) {
-    SchemaScene scene;
-    scene.Approve();
-    scene.report = [&](api::FramePayload& frame) {
+    SchemaFixture fixture;
+    fixture.Approve();
+    fixture.report = [&](api::FramePayload& frame) {
       if (frame.operation() != api::runner_operation::kApply) return;
       if (realm) frame.set_coordination_digest(api::DigestOf("another realm"));
       if (!realm) frame.set_target_identity_digest(api::DigestOf("another database"));
     };
-    ASSERT_TRUE(scene.RunUntil([&] { return scene.status().has_pending_observation(); }));
-    EXPECT_EQ(scene.status().pending_observation().outcome(), api::proof_outcome::kOutcomeUnknown);
+    ASSERT_TRUE(fixture.RunUntil([&] { return fixture.status().has_pending_observation(); }));
+    EXPECT_EQ(fixture.status().pending_observation().outcome(),
+              api::proof_outcome::kOutcomeUnknown);
   }
 }
 
 // settle-the-proof: what settles a proof is a Plan of the artifact and policy that were applied.
 TEST(SchemaApplyTest, AProofIsSettledByNoOtherArtifactOrPolicy) {
   for (const bool artifact : {false, true}) {
-    SchemaScene scene;
-    scene.Approve();
+    SchemaFixture fixture;
+    fixture.Approve();
     int reported = 0;
-    scene.report = [&](api::FramePayload& frame) {
+    fixture.report = [&](api::FramePayload& frame) {
       if (frame.operation() != api::runner_operation::kPlan || reported++ > 0) return;
       if (artifact) frame.set_resolved_digest(api::DigestOf("another artifact"));
       if (!artifact) frame.set_verification_policy_digest(api::DigestOf("another policy"));
     };
-    ASSERT_TRUE(scene.RunUntil([&] { return scene.status().has_applied() && scene.IsSettled(); }));
-    EXPECT_EQ(scene.JobsMade(api::runner_operation::kPlan), 2);
+    ASSERT_TRUE(
+        fixture.RunUntil([&] { return fixture.status().has_applied() && fixture.IsSettled(); }));
+    EXPECT_EQ(fixture.JobsMade(api::runner_operation::kPlan), 2);
   }
 }
 
 // renew-for-the-proof: the failure interval may be longer than the Lease.
 TEST(SchemaApplyTest, AFailedReadingOfAProofKeepsItsRealm) {
-  SchemaScene scene;
-  scene.door.Edit<api::PtahSchema>(kNamespace, SchemaScene::kName, [](api::PtahSchema& schema) {
+  SchemaFixture fixture;
+  fixture.env.Edit<api::PtahSchema>(kNamespace, SchemaFixture::kName, [](api::PtahSchema& schema) {
     schema.mutable_spec()->mutable_execution()->set_failure_retry_interval_seconds(7'200);
   });
-  scene.Approve();
-  scene.report = [](api::FramePayload& frame) {
+  fixture.Approve();
+  fixture.report = [](api::FramePayload& frame) {
     if (frame.operation() == api::runner_operation::kObserve) {
       frame.mutable_error()->set_code("DatabaseUnreachable");
     }
   };
   api::PassResult result;
-  for (int pass = 0; pass < 100 && scene.status().active_operation().attempt() != 2; ++pass) {
-    scene.RunJobs();
-    result = scene.Pass();
+  for (int pass = 0; pass < 100 && fixture.status().active_operation().attempt() != 2; ++pass) {
+    fixture.RunJobs();
+    result = fixture.Pass();
   }
-  ASSERT_EQ(scene.status().active_operation().attempt(), 2);
-  EXPECT_FALSE(scene.RealmIsFree());
+  ASSERT_EQ(fixture.status().active_operation().attempt(), 2);
+  EXPECT_FALSE(fixture.RealmIsFree());
   ASSERT_TRUE(result.requeue_after_ms.has_value());
-  EXPECT_LE(*result.requeue_after_ms, scene.timing.supervision_poll_ms);
+  EXPECT_LE(*result.requeue_after_ms, fixture.timing.supervision_poll_ms);
 }
 
 TEST(SchemaApplyTest, AnApprovalThatIsGoneRetiresTheClaimWithoutTheRealm) {
-  SchemaScene scene;
-  scene.Approve();
-  ASSERT_TRUE(scene.PassUntil([&] { return scene.HasClaim("Apply"); }));
-  scene.RivalTakesRealm();
-  scene.door.Erase<api::PtahSchemaApproval>(kNamespace, SchemaScene::kApproval);
-  scene.Pass();
-  EXPECT_FALSE(scene.status().has_active_operation());
-  EXPECT_FALSE(scene.status().plan().has_approval());
-  EXPECT_EQ(scene.status().phase(), api::phase::kAwaitingApproval);
-  EXPECT_TRUE(scene.status().has_plan());
-  EXPECT_TRUE(scene.IsSettled());
+  SchemaFixture fixture;
+  fixture.Approve();
+  ASSERT_TRUE(fixture.PassUntil([&] { return fixture.HasClaim("Apply"); }));
+  fixture.RivalTakesRealm();
+  fixture.env.Erase<api::PtahSchemaApproval>(kNamespace, SchemaFixture::kApproval);
+  fixture.Pass();
+  EXPECT_FALSE(fixture.status().has_active_operation());
+  EXPECT_FALSE(fixture.status().plan().has_approval());
+  EXPECT_EQ(fixture.status().phase(), api::phase::kAwaitingApproval);
+  EXPECT_TRUE(fixture.status().has_plan());
+  EXPECT_TRUE(fixture.IsSettled());
 }
 
 TEST(SchemaApplyTest, AnApprovalSpentByARetiredClaimAsksForANewOne) {
-  SchemaScene scene;
-  scene.Approve();
-  scene.door.refuse = [](const api::Request& request) {
+  SchemaFixture fixture;
+  fixture.Approve();
+  fixture.env.refuse = [](const api::Request& request) {
     return request.key.kind == api::Kind::kJob ? api::ToStatus({403, api::kForbidden, "not now"})
                                                : absl::OkStatus();
   };
-  ASSERT_TRUE(scene.PassUntil(
-      [&] { return scene.HasClaim("Apply") && scene.ApprovalIs(api::condition::kConsumed); }));
-  EXPECT_FALSE(scene.status().active_operation().dispatch_started());
-  scene.door.refuse = nullptr;
-  scene.door.wall_ms = scene.status().active_operation().dispatch_not_after_ms();
-  scene.Pass();
-  EXPECT_FALSE(scene.status().has_active_operation());
+  ASSERT_TRUE(fixture.PassUntil(
+      [&] { return fixture.HasClaim("Apply") && fixture.ApprovalIs(api::condition::kConsumed); }));
+  EXPECT_FALSE(fixture.status().active_operation().dispatch_started());
+  fixture.env.refuse = nullptr;
+  fixture.env.wall_ms = fixture.status().active_operation().dispatch_not_after_ms();
+  fixture.Pass();
+  EXPECT_FALSE(fixture.status().has_active_operation());
   // A person approves again before the refresh that the next pass waits for.
-  const int64_t now_ms = scene.door.wall_ms;
-  ASSERT_TRUE(scene.PassUntil([&] { return !scene.status().plan().has_approval(); }));
-  EXPECT_TRUE(scene.IsSettled());
-  scene.door.wall_ms = now_ms + 1;
-  scene.Approve("approve-again");
-  EXPECT_TRUE(scene.RunUntil([&] { return scene.status().has_applied() && scene.IsSettled(); }));
-  EXPECT_EQ(scene.JobsMade(api::runner_operation::kApply), 1);
+  const int64_t now_ms = fixture.env.wall_ms;
+  ASSERT_TRUE(fixture.PassUntil([&] { return !fixture.status().plan().has_approval(); }));
+  EXPECT_TRUE(fixture.IsSettled());
+  fixture.env.wall_ms = now_ms + 1;
+  fixture.Approve("approve-again");
+  EXPECT_TRUE(
+      fixture.RunUntil([&] { return fixture.status().has_applied() && fixture.IsSettled(); }));
+  EXPECT_EQ(fixture.JobsMade(api::runner_operation::kApply), 1);
 }
 
 // Between Authorize and Consume stands the Lease's renewal, and whoever withdraws it then.
 TEST(SchemaApplyTest, AnApprovalThatGoesWithinThePassLetsNothingRun) {
-  SchemaScene scene;
-  scene.Approve();
-  scene.door.after_write = [&](const api::Request& request) {
+  SchemaFixture fixture;
+  fixture.Approve();
+  fixture.env.after_write = [&](const api::Request& request) {
     if (request.key.kind != api::Kind::kLease ||
-        !scene.status().active_operation().has_admission_snapshot()) {
+        !fixture.status().active_operation().has_admission_snapshot()) {
       return;
     }
-    scene.door.Erase<api::PtahSchemaApproval>(kNamespace, SchemaScene::kApproval);
+    fixture.env.Erase<api::PtahSchemaApproval>(kNamespace, SchemaFixture::kApproval);
   };
-  for (int pass = 0; pass < 10; ++pass) scene.Pass();
-  EXPECT_FALSE(scene.door.Has<api::PtahSchemaApproval>(kNamespace, SchemaScene::kApproval));
-  EXPECT_FALSE(scene.HasClaim("Apply"));
-  const auto& writes = scene.door.writes();
+  for (int pass = 0; pass < 10; ++pass) fixture.Pass();
+  EXPECT_FALSE(fixture.env.Has<api::PtahSchemaApproval>(kNamespace, SchemaFixture::kApproval));
+  EXPECT_FALSE(fixture.HasClaim("Apply"));
+  const auto& writes = fixture.env.writes();
   EXPECT_TRUE(std::none_of(writes.begin(), writes.end(), [](const std::string& write) {
     return write.find("ptah-apply") != std::string::npos;
   }));
@@ -293,11 +299,11 @@ TEST(SchemaApplyTest, AnApprovalThatGoesWithinThePassLetsNothingRun) {
 
 // drop-an-outdated-plan: somebody's finalizer may hold it for as long as it likes.
 TEST(SchemaApplyTest, APlanThatIsBeingDeletedIsNotRun) {
-  SchemaScene scene("Always");
-  scene.door.Edit<api::PtahSchemaPlan>(
-      kNamespace, scene.status().plan().name(),
+  SchemaFixture fixture("Always");
+  fixture.env.Edit<api::PtahSchemaPlan>(
+      kNamespace, fixture.status().plan().name(),
       [](api::PtahSchemaPlan& plan) { plan.mutable_metadata()->set_deletion_timestamp_ms(1); });
-  EXPECT_FALSE(scene.PassUntil([&] { return scene.HasClaim("Apply"); }));
+  EXPECT_FALSE(fixture.PassUntil([&] { return fixture.HasClaim("Apply"); }));
 }
 
 // authorize-the-claim: a plan says of itself what this build reads in its bytes, or it is not run.
@@ -309,13 +315,13 @@ TEST(SchemaApplyTest, APlanThatIsNotWhatItSaysIsNotRun) {
       [](api::PtahSchemaPlanSpec& plan) { plan.set_dialect("mysql"); },
   };
   for (size_t i = 0; i < changes.size(); ++i) {
-    SchemaScene scene("Always");
-    scene.door.Edit<api::PtahSchemaPlan>(
-        kNamespace, scene.status().plan().name(),
+    SchemaFixture fixture("Always");
+    fixture.env.Edit<api::PtahSchemaPlan>(
+        kNamespace, fixture.status().plan().name(),
         [&](api::PtahSchemaPlan& plan) { changes[i](*plan.mutable_spec()); });
-    ASSERT_TRUE(scene.PassUntil([&] { return scene.HasClaim("Apply"); })) << i;
-    ASSERT_TRUE(scene.PassUntil([&] { return !scene.status().has_active_operation(); })) << i;
-    EXPECT_EQ(scene.status().phase(), api::phase::kObserving) << i;
+    ASSERT_TRUE(fixture.PassUntil([&] { return fixture.HasClaim("Apply"); })) << i;
+    ASSERT_TRUE(fixture.PassUntil([&] { return !fixture.status().has_active_operation(); })) << i;
+    EXPECT_EQ(fixture.status().phase(), api::phase::kObserving) << i;
   }
 }
 
@@ -334,251 +340,254 @@ TEST(SchemaApplyTest, AProjectionThatDiffersInOneThingIsForeign) {
       [](api::ConfigMap&) {},
   };
   for (size_t i = 0; i < changes.size(); ++i) {
-    SchemaScene scene("Always");
-    scene.door.refuse = [&](const api::Request& request) {
+    SchemaFixture fixture("Always");
+    fixture.env.refuse = [&](const api::Request& request) {
       if (request.verb == api::Verb::kCreate && request.key.kind == api::Kind::kConfigMap &&
-          !scene.door.Has(request.key)) {
+          !fixture.env.Has(request.key)) {
         auto other = static_cast<const api::ConfigMap&>(*request.body);
         changes[i](other);
-        scene.door.Put(std::move(other));
+        fixture.env.Put(std::move(other));
       }
       return absl::OkStatus();
     };
     const bool staged =
-        scene.PassUntil([&] { return scene.status().active_operation().dispatch_started(); });
+        fixture.PassUntil([&] { return fixture.status().active_operation().dispatch_started(); });
     EXPECT_EQ(staged, i + 1 == changes.size()) << i;
   }
 }
 
 // In the pass that marks, the projection is there when it is sent again, and gone when it is read.
 TEST(SchemaApplyTest, NothingIsMarkedWithoutItsProjection) {
-  SchemaScene scene("Always");
+  SchemaFixture fixture("Always");
   bool refused = false;
-  scene.door.refuse = [&](const api::Request& request) {
+  fixture.env.refuse = [&](const api::Request& request) {
     if (refused || request.verb != api::Verb::kCreate ||
         request.key.kind != api::Kind::kConfigMap ||
-        !scene.status().active_operation().has_admission_snapshot()) {
+        !fixture.status().active_operation().has_admission_snapshot()) {
       return absl::OkStatus();
     }
     refused = true;
-    scene.door.Remove(request.key);
+    fixture.env.Remove(request.key);
     return api::ToStatus({409, "AlreadyExists", "somebody's was here"});
   };
   ASSERT_TRUE(
-      scene.PassUntil([&] { return scene.status().active_operation().dispatch_started(); }));
+      fixture.PassUntil([&] { return fixture.status().active_operation().dispatch_started(); }));
   EXPECT_TRUE(refused);
   const auto& plan =
-      scene.door.At<api::PtahSchemaPlan>(kNamespace, scene.status().plan().name()).spec();
-  EXPECT_TRUE(scene.door.Has<api::ConfigMap>(kNamespace, plan.chunks(0).name()));
+      fixture.env.At<api::PtahSchemaPlan>(kNamespace, fixture.status().plan().name()).spec();
+  EXPECT_TRUE(fixture.env.Has<api::ConfigMap>(kNamespace, plan.chunks(0).name()));
 }
 
 TEST(SchemaApplyTest, ARefusedCreateIsMadeAgainUnderTheSpentApproval) {
-  SchemaScene scene;
-  scene.Approve();
+  SchemaFixture fixture;
+  fixture.Approve();
   int refused = 0;
-  scene.door.refuse = [&](const api::Request& request) {
+  fixture.env.refuse = [&](const api::Request& request) {
     if (request.key.kind != api::Kind::kJob || ++refused > 2) return absl::OkStatus();
     return api::ToStatus({403, api::kForbidden, "not now"});
   };
-  ASSERT_TRUE(scene.RunUntil([&] { return scene.status().has_applied() && scene.IsSettled(); }));
-  EXPECT_EQ(scene.JobsMade(api::runner_operation::kApply), 1);
+  ASSERT_TRUE(
+      fixture.RunUntil([&] { return fixture.status().has_applied() && fixture.IsSettled(); }));
+  EXPECT_EQ(fixture.JobsMade(api::runner_operation::kApply), 1);
 }
 
 TEST(SchemaApplyTest, ARepublishedPlanIsAnotherPlan) {
-  SchemaScene scene;
-  scene.Approve();
-  ASSERT_TRUE(scene.PassUntil([&] { return scene.HasClaim("Apply"); }));
-  scene.door.Edit<api::PtahSchemaPlan>(
-      kNamespace, scene.status().plan().name(),
+  SchemaFixture fixture;
+  fixture.Approve();
+  ASSERT_TRUE(fixture.PassUntil([&] { return fixture.HasClaim("Apply"); }));
+  fixture.env.Edit<api::PtahSchemaPlan>(
+      kNamespace, fixture.status().plan().name(),
       [](api::PtahSchemaPlan& plan) { plan.mutable_metadata()->set_uid("uid-other"); });
-  scene.Pass();
-  EXPECT_FALSE(scene.status().has_active_operation());
-  EXPECT_FALSE(scene.status().has_plan());
-  EXPECT_EQ(scene.status().phase(), api::phase::kObserving);
-  EXPECT_TRUE(scene.ApprovalIs(api::condition::kStale));
+  fixture.Pass();
+  EXPECT_FALSE(fixture.status().has_active_operation());
+  EXPECT_FALSE(fixture.status().has_plan());
+  EXPECT_EQ(fixture.status().phase(), api::phase::kObserving);
+  EXPECT_TRUE(fixture.ApprovalIs(api::condition::kStale));
 }
 
 TEST(SchemaApplyTest, AnApprovalRemadeUnderItsNameIsNotMarkedForTheRecordedOne) {
-  SchemaScene scene;
-  scene.Approve();
-  ASSERT_TRUE(scene.PassUntil([&] { return scene.status().plan().has_approval(); }));
-  scene.door.Edit<api::PtahSchemaApproval>(
-      kNamespace, SchemaScene::kApproval,
+  SchemaFixture fixture;
+  fixture.Approve();
+  ASSERT_TRUE(fixture.PassUntil([&] { return fixture.status().plan().has_approval(); }));
+  fixture.env.Edit<api::PtahSchemaApproval>(
+      kNamespace, SchemaFixture::kApproval,
       [](api::PtahSchemaApproval& remade) { remade.mutable_metadata()->set_uid("uid-remade"); });
-  scene.door.Edit<api::PtahSchemaPlan>(
-      kNamespace, scene.status().plan().name(),
+  fixture.env.Edit<api::PtahSchemaPlan>(
+      kNamespace, fixture.status().plan().name(),
       [](api::PtahSchemaPlan& plan) { plan.mutable_metadata()->set_uid("uid-other"); });
-  scene.Pass();
-  EXPECT_FALSE(scene.status().has_plan());
-  EXPECT_FALSE(scene.ApprovalIs(api::condition::kStale));
+  fixture.Pass();
+  EXPECT_FALSE(fixture.status().has_plan());
+  EXPECT_FALSE(fixture.ApprovalIs(api::condition::kStale));
 }
 
 TEST(SchemaApplyTest, AReleaseThatIsOwedIsMadeByTheNextPassBeforeAnythingElse) {
-  SchemaScene scene;
-  scene.Approve();
-  ASSERT_TRUE(scene.RunUntil([&] { return scene.status().has_pending_observation(); }));
+  SchemaFixture fixture;
+  fixture.Approve();
+  ASSERT_TRUE(fixture.RunUntil([&] { return fixture.status().has_pending_observation(); }));
   // The process stops right after the write that settles the proof.
-  scene.door.refuse = [&](const api::Request&) {
-    return scene.status().has_pending_lock_release() ? absl::UnavailableError("gone")
-                                                     : absl::OkStatus();
+  fixture.env.refuse = [&](const api::Request&) {
+    return fixture.status().has_pending_lock_release() ? absl::UnavailableError("gone")
+                                                       : absl::OkStatus();
   };
-  ASSERT_TRUE(scene.RunUntil([&] { return scene.status().has_pending_lock_release(); }));
-  EXPECT_FALSE(scene.RealmIsFree());
-  scene.door.refuse = nullptr;
-  scene.Restart();
-  scene.Delete();
-  scene.door.ForgetWrites();
-  EXPECT_EQ(scene.Pass().requeue_after_ms, 0);
-  EXPECT_TRUE(scene.RealmIsFree());
-  EXPECT_FALSE(scene.status().has_pending_lock_release());
-  EXPECT_EQ(scene.door.writes(),
-            (std::vector<std::string>{"update lease/" + scene.lease().metadata().name(),
+  ASSERT_TRUE(fixture.RunUntil([&] { return fixture.status().has_pending_lock_release(); }));
+  EXPECT_FALSE(fixture.RealmIsFree());
+  fixture.env.refuse = nullptr;
+  fixture.Restart();
+  fixture.Delete();
+  fixture.env.ForgetWrites();
+  EXPECT_EQ(fixture.Pass().requeue_after_ms, 0);
+  EXPECT_TRUE(fixture.RealmIsFree());
+  EXPECT_FALSE(fixture.status().has_pending_lock_release());
+  EXPECT_EQ(fixture.env.writes(),
+            (std::vector<std::string>{"update lease/" + fixture.lease().metadata().name(),
                                       "patch schema/orders status"}));
 }
 
 TEST(SchemaApplyTest, AForeignProjectionRetiresThePlan) {
-  SchemaScene scene;
-  scene.Approve();
+  SchemaFixture fixture;
+  fixture.Approve();
   api::ConfigMap foreign;
   foreign.mutable_metadata()->set_namespace_(kNamespace);
-  foreign.mutable_metadata()->set_name(scene.status().plan().name() + "-000");
-  scene.door.Put(foreign);
-  ASSERT_TRUE(scene.PassUntil([&] { return !scene.status().has_plan(); }));
-  EXPECT_TRUE(scene.IsSettled());
-  EXPECT_TRUE(scene.RealmIsFree());
+  foreign.mutable_metadata()->set_name(fixture.status().plan().name() + "-000");
+  fixture.env.Put(foreign);
+  ASSERT_TRUE(fixture.PassUntil([&] { return !fixture.status().has_plan(); }));
+  EXPECT_TRUE(fixture.IsSettled());
+  EXPECT_TRUE(fixture.RealmIsFree());
 }
 
 TEST(SchemaApplyTest, APlanTheEvidenceNoLongerSupportsIsDroppedAndTheDatabaseReadAgain) {
-  SchemaScene scene;
-  scene.Approve();
-  ASSERT_TRUE(scene.PassUntil([&] { return scene.status().plan().has_approval(); }));
-  scene.EditStatus([](api::PtahSchemaStatus& status) {
+  SchemaFixture fixture;
+  fixture.Approve();
+  ASSERT_TRUE(fixture.PassUntil([&] { return fixture.status().plan().has_approval(); }));
+  fixture.EditStatus([](api::PtahSchemaStatus& status) {
     status.mutable_target()->set_identity_digest(api::DigestOf("another database"));
   });
-  scene.Pass();
-  EXPECT_TRUE(scene.Followed("discard-the-plan"));
-  EXPECT_FALSE(scene.status().has_plan());
-  EXPECT_TRUE(scene.ApprovalIs(api::condition::kStale));
-  scene.Pass();
-  EXPECT_TRUE(scene.HasClaim("Observe"));
+  fixture.Pass();
+  EXPECT_TRUE(fixture.Followed("discard-the-plan"));
+  EXPECT_FALSE(fixture.status().has_plan());
+  EXPECT_TRUE(fixture.ApprovalIs(api::condition::kStale));
+  fixture.Pass();
+  EXPECT_TRUE(fixture.HasClaim("Observe"));
 }
 
 TEST(SchemaApplyTest, ARunningJobWhoseInputsMovedIsUnknownWithoutBeingRead) {
-  SchemaScene scene;
-  scene.Approve();
-  ASSERT_TRUE(scene.PassUntil([&] {
-    return scene.HasClaim("Apply") && !scene.status().active_operation().job_uid().empty();
+  SchemaFixture fixture;
+  fixture.Approve();
+  ASSERT_TRUE(fixture.PassUntil([&] {
+    return fixture.HasClaim("Apply") && !fixture.status().active_operation().job_uid().empty();
   }));
-  scene.door.Edit<api::PtahSchema>(kNamespace, SchemaScene::kName, [](api::PtahSchema& schema) {
+  fixture.env.Edit<api::PtahSchema>(kNamespace, SchemaFixture::kName, [](api::PtahSchema& schema) {
     schema.mutable_metadata()->set_generation(2);
   });
-  scene.RunJobs();
-  scene.Pass();
-  ASSERT_TRUE(scene.status().has_pending_observation());
-  EXPECT_EQ(scene.status().pending_observation().outcome(), api::proof_outcome::kOutcomeUnknown);
+  fixture.RunJobs();
+  fixture.Pass();
+  ASSERT_TRUE(fixture.status().has_pending_observation());
+  EXPECT_EQ(fixture.status().pending_observation().outcome(), api::proof_outcome::kOutcomeUnknown);
   // The proof belongs to the generation of the Apply; what comes after belongs to the new one.
-  ASSERT_TRUE(scene.RunUntil([&] { return scene.IsSettled(); }));
-  EXPECT_EQ(scene.status().phase(), api::phase::kPending);
-  scene.Pass();
-  EXPECT_TRUE(scene.HasClaim("Resolve"));
+  ASSERT_TRUE(fixture.RunUntil([&] { return fixture.IsSettled(); }));
+  EXPECT_EQ(fixture.status().phase(), api::phase::kPending);
+  fixture.Pass();
+  EXPECT_TRUE(fixture.HasClaim("Resolve"));
 }
 
 TEST(SchemaApplyTest, AManagerThatBuildsAnotherJobLeavesTheRunUnknownAndUnread) {
-  SchemaScene scene;
-  scene.Approve();
-  ASSERT_TRUE(scene.PassUntil([&] {
-    return scene.HasClaim("Apply") && !scene.status().active_operation().job_uid().empty();
+  SchemaFixture fixture;
+  fixture.Approve();
+  ASSERT_TRUE(fixture.PassUntil([&] {
+    return fixture.HasClaim("Apply") && !fixture.status().active_operation().job_uid().empty();
   }));
-  scene.RunJobs();
-  scene.configuration.builder_revision = 2;
-  scene.Pass();
-  ASSERT_TRUE(scene.status().has_pending_observation());
-  EXPECT_EQ(scene.status().pending_observation().outcome(), api::proof_outcome::kOutcomeUnknown);
-  ASSERT_TRUE(scene.RunUntil([&] { return scene.IsSettled(); }));
-  EXPECT_EQ(scene.status().phase(), api::phase::kInSync);
-  EXPECT_FALSE(scene.status().has_applied()) << "convergence is not attribution";
+  fixture.RunJobs();
+  fixture.configuration.builder_revision = 2;
+  fixture.Pass();
+  ASSERT_TRUE(fixture.status().has_pending_observation());
+  EXPECT_EQ(fixture.status().pending_observation().outcome(), api::proof_outcome::kOutcomeUnknown);
+  ASSERT_TRUE(fixture.RunUntil([&] { return fixture.IsSettled(); }));
+  EXPECT_EQ(fixture.status().phase(), api::phase::kInSync);
+  EXPECT_FALSE(fixture.status().has_applied()) << "convergence is not attribution";
 }
 
 TEST(SchemaApplyTest, ARealmThatChangedHandsAfterTheMarkEndsTheClaimsReadability) {
-  SchemaScene scene;
-  scene.Approve();
-  ASSERT_TRUE(scene.PassUntil([&] {
-    return scene.HasClaim("Apply") && !scene.status().active_operation().job_uid().empty();
+  SchemaFixture fixture;
+  fixture.Approve();
+  ASSERT_TRUE(fixture.PassUntil([&] {
+    return fixture.HasClaim("Apply") && !fixture.status().active_operation().job_uid().empty();
   }));
-  scene.door.Edit<api::Lease>(
-      scene.configuration.coordination_namespace,
-      rules::LeaseName(scene.status().target().coordination_digest()),
+  fixture.env.Edit<api::Lease>(
+      fixture.configuration.coordination_namespace,
+      rules::LeaseName(fixture.status().target().coordination_digest()),
       [](api::Lease& lease) { lease.mutable_spec()->set_holder_identity(""); });
-  scene.RunJobs();
-  scene.Pass();
-  EXPECT_TRUE(scene.status().active_operation().lease_continuity_lost());
-  scene.Pass();
-  ASSERT_TRUE(scene.status().has_pending_observation());
-  EXPECT_EQ(scene.status().pending_observation().outcome(), api::proof_outcome::kOutcomeUnknown);
-  EXPECT_FALSE(scene.status().pending_observation().apply_job_uid().empty());
+  fixture.RunJobs();
+  fixture.Pass();
+  EXPECT_TRUE(fixture.status().active_operation().lease_continuity_lost());
+  fixture.Pass();
+  ASSERT_TRUE(fixture.status().has_pending_observation());
+  EXPECT_EQ(fixture.status().pending_observation().outcome(), api::proof_outcome::kOutcomeUnknown);
+  EXPECT_FALSE(fixture.status().pending_observation().apply_job_uid().empty());
 }
 
 TEST(SchemaApplyTest, AProofWhoseRealmChangedHandsStartsOverUnattributed) {
-  SchemaScene scene;
-  scene.Approve();
-  ASSERT_TRUE(scene.RunUntil([&] {
-    return scene.status().has_pending_observation() &&
-           scene.status().pending_observation().plan_required();
+  SchemaFixture fixture;
+  fixture.Approve();
+  ASSERT_TRUE(fixture.RunUntil([&] {
+    return fixture.status().has_pending_observation() &&
+           fixture.status().pending_observation().plan_required();
   }));
-  scene.door.Edit<api::Lease>(
-      scene.configuration.coordination_namespace,
-      rules::LeaseName(scene.status().target().coordination_digest()),
+  fixture.env.Edit<api::Lease>(
+      fixture.configuration.coordination_namespace,
+      rules::LeaseName(fixture.status().target().coordination_digest()),
       [](api::Lease& lease) { lease.mutable_spec()->set_holder_identity(""); });
-  scene.Pass();
-  EXPECT_FALSE(scene.status().pending_observation().plan_required());
-  EXPECT_EQ(scene.status().pending_observation().outcome(), api::proof_outcome::kOutcomeUnknown);
-  ASSERT_TRUE(scene.RunUntil([&] { return scene.IsSettled(); }));
-  EXPECT_FALSE(scene.status().has_applied());
+  fixture.Pass();
+  EXPECT_FALSE(fixture.status().pending_observation().plan_required());
+  EXPECT_EQ(fixture.status().pending_observation().outcome(), api::proof_outcome::kOutcomeUnknown);
+  ASSERT_TRUE(fixture.RunUntil([&] { return fixture.IsSettled(); }));
+  EXPECT_FALSE(fixture.status().has_applied());
 }
 
 TEST(SchemaApplyTest, ASecondPodForcesAnUnknownOutcomeEvenDuringTheProof) {
-  SchemaScene scene;
-  scene.Approve();
-  ASSERT_TRUE(scene.RunUntil([&] { return scene.status().has_pending_observation(); }));
-  EXPECT_EQ(scene.status().pending_observation().outcome(), api::proof_outcome::kApplySucceeded);
-  api::Pod second = scene.door.At<api::Pod>(
-      kNamespace, scene.status().pending_observation().apply_job_name() + "-0");
+  SchemaFixture fixture;
+  fixture.Approve();
+  ASSERT_TRUE(fixture.RunUntil([&] { return fixture.status().has_pending_observation(); }));
+  EXPECT_EQ(fixture.status().pending_observation().outcome(), api::proof_outcome::kApplySucceeded);
+  api::Pod second = fixture.env.At<api::Pod>(
+      kNamespace, fixture.status().pending_observation().apply_job_name() + "-0");
   second.mutable_metadata()->set_name("second");
   second.mutable_metadata()->set_uid("uid-second");
-  scene.door.Put(second);
-  scene.Pass();
-  EXPECT_EQ(scene.status().pending_observation().outcome(), api::proof_outcome::kOutcomeUnknown);
-  EXPECT_EQ(scene.status().pending_observation().apply_pod_count(), 2);
+  fixture.env.Put(second);
+  fixture.Pass();
+  EXPECT_EQ(fixture.status().pending_observation().outcome(), api::proof_outcome::kOutcomeUnknown);
+  EXPECT_EQ(fixture.status().pending_observation().apply_pod_count(), 2);
 }
 
 // keep-the-proofs-realm: what turns up after a proof was claimed holds its Job back
 // (proof-waits-for-the-executor).
 TEST(SchemaApplyTest, AProofReadsNothingWhileAPodOfTheApplyMayRun) {
-  SchemaScene scene;
-  scene.Approve();
-  ASSERT_TRUE(scene.RunUntil([&] { return scene.status().has_pending_observation(); }));
-  ASSERT_TRUE(scene.PassUntil([&] { return scene.HasClaim("Observe"); }));
-  api::Pod second = scene.door.At<api::Pod>(
-      kNamespace, scene.status().pending_observation().apply_job_name() + "-0");
+  SchemaFixture fixture;
+  fixture.Approve();
+  ASSERT_TRUE(fixture.RunUntil([&] { return fixture.status().has_pending_observation(); }));
+  ASSERT_TRUE(fixture.PassUntil([&] { return fixture.HasClaim("Observe"); }));
+  api::Pod second = fixture.env.At<api::Pod>(
+      kNamespace, fixture.status().pending_observation().apply_job_name() + "-0");
   second.mutable_metadata()->set_name("second");
   second.mutable_metadata()->set_uid("uid-second");
   second.mutable_status()->set_phase(api::pod_phase::kRunning);
-  scene.door.Put(second);
-  for (int pass = 0; pass < 5; ++pass) scene.Pass();
-  EXPECT_TRUE(scene.HasClaim("Observe"));
-  EXPECT_FALSE(scene.door.Has<api::Job>(kNamespace, scene.status().active_operation().job_name()));
+  fixture.env.Put(second);
+  for (int pass = 0; pass < 5; ++pass) fixture.Pass();
+  EXPECT_TRUE(fixture.HasClaim("Observe"));
+  EXPECT_FALSE(
+      fixture.env.Has<api::Job>(kNamespace, fixture.status().active_operation().job_name()));
   second.mutable_status()->set_phase(api::pod_phase::kFailed);
-  scene.door.Put(second);
-  EXPECT_TRUE(scene.RunUntil([&] { return scene.JobsMade(api::runner_operation::kObserve) > 0; }));
+  fixture.env.Put(second);
+  EXPECT_TRUE(
+      fixture.RunUntil([&] { return fixture.JobsMade(api::runner_operation::kObserve) > 0; }));
 }
 
 TEST(SchemaApplyTest, APublicationThatStoppedIsFinishedByTheNextPass) {
-  SchemaScene scene;
-  scene.Approve();
-  scene.lose_apply_log = true;
-  scene.report = [&](api::FramePayload&) { scene.declared = false; };
+  SchemaFixture fixture;
+  fixture.Approve();
+  fixture.lose_apply_log = true;
+  fixture.report = [&](api::FramePayload&) { fixture.declared = false; };
   bool stopped = false;
-  scene.door.refuse = [&](const api::Request& request) {
+  fixture.env.refuse = [&](const api::Request& request) {
     if (stopped || request.key.kind != api::Kind::kPtahSchemaPlan ||
         request.subresource != api::Subresource::kStatus) {
       return absl::OkStatus();
@@ -586,183 +595,185 @@ TEST(SchemaApplyTest, APublicationThatStoppedIsFinishedByTheNextPass) {
     stopped = true;
     return absl::UnavailableError("the process is gone");
   };
-  ASSERT_TRUE(scene.RunUntil([&] { return stopped && scene.IsSettled(); }));
-  EXPECT_TRUE(scene.status().has_plan());
-  EXPECT_EQ(scene.status().phase(), api::phase::kAwaitingApproval);
+  ASSERT_TRUE(fixture.RunUntil([&] { return stopped && fixture.IsSettled(); }));
+  EXPECT_TRUE(fixture.status().has_plan());
+  EXPECT_EQ(fixture.status().phase(), api::phase::kAwaitingApproval);
 }
 
-// docs/objects.md#status-of-a-schema (driftFindings): what the API server would refuse is never
-// written.
+// docs/lifecycle/objects.md#status-of-a-schema (driftFindings): what the API server would refuse is
+// never written.
 TEST(SchemaApplyTest, AnObservationIsStoredWithinItsBounds) {
-  SchemaScene scene;
-  BeginAt(api::phase::kObserving, scene);
-  scene.report = [](api::FramePayload& frame) {
+  SchemaFixture fixture;
+  BeginAt(api::phase::kObserving, fixture);
+  fixture.report = [](api::FramePayload& frame) {
     if (frame.operation() != api::runner_operation::kObserve) return;
     for (int finding = 0; finding < 70; ++finding) frame.add_drift_findings();
   };
-  ASSERT_TRUE(scene.RunUntil([&] { return scene.status().phase() == api::phase::kPlanning; }));
-  EXPECT_EQ(scene.status().target().drift_findings_size(), 64);
-  EXPECT_TRUE(scene.status().target().drift_findings_truncated());
+  ASSERT_TRUE(fixture.RunUntil([&] { return fixture.status().phase() == api::phase::kPlanning; }));
+  EXPECT_EQ(fixture.status().target().drift_findings_size(), 64);
+  EXPECT_TRUE(fixture.status().target().drift_findings_truncated());
 }
 
-// docs/objects.md#constants: the webhook would refuse it at every pass.
+// docs/lifecycle/objects.md#constants: the webhook would refuse it at every pass.
 TEST(SchemaApplyTest, APlanThatIsTooLargeIsAFailedReading) {
-  SchemaScene scene;
-  BeginAt(api::phase::kPlanning, scene);
+  SchemaFixture fixture;
+  BeginAt(api::phase::kPlanning, fixture);
   const std::string bytes = api::RenderPlanContent(
       {.dialect = "postgres",
        .destructive = false,
        .privilege_changes = {},
        .statements = std::vector<std::string>(9, std::string(1 << 20, 'x'))});
-  scene.report = [&](api::FramePayload& frame) {
+  fixture.report = [&](api::FramePayload& frame) {
     frame.set_stdout(bytes);
     frame.set_plan_content_digest(api::DigestOf(bytes));
   };
-  ASSERT_TRUE(scene.RunUntil([&] { return scene.status().active_operation().attempt() == 2; }));
-  EXPECT_FALSE(scene.status().has_plan());
+  ASSERT_TRUE(fixture.RunUntil([&] { return fixture.status().active_operation().attempt() == 2; }));
+  EXPECT_FALSE(fixture.status().has_plan());
 }
 
 // schema-plan-created: two publications of one decision are one object, whichever manager published
 // it.
 TEST(SchemaApplyTest, AnotherPublishersPlanIsTheSamePlan) {
-  SchemaScene scene;
-  BeginAt(api::phase::kPlanning, scene);
-  scene.door.refuse = [&](const api::Request& request) {
+  SchemaFixture fixture;
+  BeginAt(api::phase::kPlanning, fixture);
+  fixture.env.refuse = [&](const api::Request& request) {
     if (request.verb == api::Verb::kCreate && request.key.kind == api::Kind::kPtahSchemaPlan &&
-        !scene.door.Has(request.key)) {
+        !fixture.env.Has(request.key)) {
       auto earlier = static_cast<const api::PtahSchemaPlan&>(*request.body);
       earlier.mutable_spec()->set_controller_image("an earlier build");
       earlier.mutable_spec()->set_controller_revision("earlier");
       earlier.mutable_spec()->set_runner_image("an earlier runner");
-      scene.door.Put(std::move(earlier));
+      fixture.env.Put(std::move(earlier));
     }
     return absl::OkStatus();
   };
-  ASSERT_TRUE(scene.RunUntil([&] { return scene.status().has_plan(); }));
-  EXPECT_EQ(scene.status().plan().controller_revision(), "earlier");
+  ASSERT_TRUE(fixture.RunUntil([&] { return fixture.status().has_plan(); }));
+  EXPECT_EQ(fixture.status().plan().controller_revision(), "earlier");
 }
 
 // plan-chunk-created: what stands under a chunk's name has to be the plan's own bytes.
 TEST(SchemaApplyTest, AnotherChunkUnderTheNameIsNotTaken) {
-  SchemaScene scene;
-  BeginAt(api::phase::kPlanning, scene);
+  SchemaFixture fixture;
+  BeginAt(api::phase::kPlanning, fixture);
   bool occupied = false;
-  scene.door.refuse = [&](const api::Request& request) {
+  fixture.env.refuse = [&](const api::Request& request) {
     if (request.verb == api::Verb::kCreate && request.key.kind == api::Kind::kPtahSchemaPlanChunk &&
-        !scene.door.Has(request.key)) {
+        !fixture.env.Has(request.key)) {
       auto other = static_cast<const api::PtahSchemaPlanChunk&>(*request.body);
       other.mutable_spec()->set_data("other statements");
-      scene.door.Put(std::move(other));
+      fixture.env.Put(std::move(other));
       occupied = true;
     }
     return absl::OkStatus();
   };
-  EXPECT_FALSE(scene.RunUntil([&] { return scene.status().has_plan(); }));
+  EXPECT_FALSE(fixture.RunUntil([&] { return fixture.status().has_plan(); }));
   EXPECT_TRUE(occupied);
 }
 
-// docs/objects.md#ptahschemaplan: two states that need the same statements are two plans, and one
-// approval is of one.
+// docs/lifecycle/objects.md#ptahschemaplan: two states that need the same statements are two plans,
+// and one approval is of one.
 TEST(SchemaApplyTest, APlanIsOfTheStateItWasMadeFrom) {
   std::vector<std::string> names;
   for (const char* state : {"one state", "another state"}) {
-    SchemaScene scene;
-    scene.EditSpec([](api::PtahSchemaSpec& spec) { spec.set_interval_seconds(60); });
-    scene.report = [&](api::FramePayload& frame) {
+    SchemaFixture fixture;
+    fixture.EditSpec([](api::PtahSchemaSpec& spec) { spec.set_interval_seconds(60); });
+    fixture.report = [&](api::FramePayload& frame) {
       Pin("artifact", frame);
       frame.set_drift_report_digest(api::DigestOf(state));
     };
-    ASSERT_TRUE(scene.RunUntil(
-        [&] { return scene.JobsMade(api::runner_operation::kPlan) == 1 && scene.IsSettled(); }));
-    ASSERT_TRUE(scene.status().has_plan());
-    names.push_back(scene.status().plan().name());
+    ASSERT_TRUE(fixture.RunUntil([&] {
+      return fixture.JobsMade(api::runner_operation::kPlan) == 1 && fixture.IsSettled();
+    }));
+    ASSERT_TRUE(fixture.status().has_plan());
+    names.push_back(fixture.status().plan().name());
   }
   EXPECT_NE(names[0], names[1]);
 }
 
-// docs/tables.md#choosing-an-approval: whoever approves later does not take the plan from who
-// approved first.
+// docs/lifecycle/tables.md#choosing-an-approval: whoever approves later does not take the plan from
+// who approved first.
 TEST(SchemaApplyTest, TheOlderOfTwoApprovalsIsTaken) {
-  SchemaScene scene;
-  scene.Approve("z-first");
-  scene.door.Advance(1'000);
-  scene.Approve("a-second");
-  ASSERT_TRUE(scene.PassUntil([&] { return scene.status().plan().has_approval(); }));
-  EXPECT_EQ(scene.status().plan().approval().name(), "z-first");
+  SchemaFixture fixture;
+  fixture.Approve("z-first");
+  fixture.env.Advance(1'000);
+  fixture.Approve("a-second");
+  ASSERT_TRUE(fixture.PassUntil([&] { return fixture.status().plan().has_approval(); }));
+  EXPECT_EQ(fixture.status().plan().approval().name(), "z-first");
 }
 
 // set-the-apply-deadlines: at the very instant from which a runner refuses.
 TEST(SchemaApplyTest, AtItsDispatchDeadlineAClaimGoes) {
   for (const int64_t left_ms : {1, 0}) {
-    SchemaScene scene("Always");
-    ASSERT_TRUE(scene.PassUntil([&] { return scene.HasClaim("Apply"); }));
-    const std::string id = scene.status().active_operation().id();
-    scene.door.Advance(scene.status().active_operation().dispatch_not_after_ms() -
-                       scene.door.wall_ms - left_ms);
-    scene.Pass();
-    EXPECT_EQ(scene.status().active_operation().id() == id, left_ms > 0);
+    SchemaFixture fixture("Always");
+    ASSERT_TRUE(fixture.PassUntil([&] { return fixture.HasClaim("Apply"); }));
+    const std::string id = fixture.status().active_operation().id();
+    fixture.env.Advance(fixture.status().active_operation().dispatch_not_after_ms() -
+                        fixture.env.wall_ms - left_ms);
+    fixture.Pass();
+    EXPECT_EQ(fixture.status().active_operation().id() == id, left_ms > 0);
   }
 }
 
 // claim-by-phase: what rests is looked at again at its deadline, and no wake-up in between counts.
 TEST(SchemaApplyTest, WhatRestsIsReadAgainAtItsDeadline) {
-  SchemaScene scene;
-  BeginAt(api::phase::kPlanning, scene);
-  scene.declared = true;
-  ASSERT_TRUE(scene.RunUntil(
-      [&] { return scene.status().phase() == api::phase::kInSync && scene.IsSettled(); }));
+  SchemaFixture fixture;
+  BeginAt(api::phase::kPlanning, fixture);
+  fixture.declared = true;
+  ASSERT_TRUE(fixture.RunUntil(
+      [&] { return fixture.status().phase() == api::phase::kInSync && fixture.IsSettled(); }));
   for (const char* phase : {api::phase::kInSync, api::phase::kBlocked, api::phase::kFailed}) {
-    scene.EditStatus([&](api::PtahSchemaStatus& status) { status.set_phase(phase); });
-    const int64_t left_ms = scene.status().next_reconciliation_time_ms() - scene.door.wall_ms;
+    fixture.EditStatus([&](api::PtahSchemaStatus& status) { status.set_phase(phase); });
+    const int64_t left_ms = fixture.status().next_reconciliation_time_ms() - fixture.env.wall_ms;
     ASSERT_GT(left_ms, 0) << phase;
-    EXPECT_EQ(scene.Pass().requeue_after_ms, left_ms) << phase;
-    scene.door.wall_ms -= left_ms;  // The pass let them go by.
-    EXPECT_FALSE(scene.status().has_active_operation()) << phase;
+    EXPECT_EQ(fixture.Pass().requeue_after_ms, left_ms) << phase;
+    fixture.env.wall_ms -= left_ms;  // The pass let them go by.
+    EXPECT_FALSE(fixture.status().has_active_operation()) << phase;
   }
 }
 
-// docs/objects.md#status-of-a-schema: what is observed of the resource is the generation that was
-// applied, until the proof of it is settled.
+// docs/lifecycle/objects.md#status-of-a-schema: what is observed of the resource is the generation
+// that was applied, until the proof of it is settled.
 TEST(SchemaApplyTest, AnEditUnderAProofIsNotSeenYet) {
-  SchemaScene scene;
-  scene.Approve();
-  ASSERT_TRUE(scene.RunUntil([&] { return scene.status().has_pending_observation(); }));
-  const int64_t applied = scene.status().observed_generation();
-  scene.EditSpec([](api::PtahSchemaSpec& spec) { spec.set_interval_seconds(60); });
-  ASSERT_TRUE(scene.PassUntil([&] { return scene.HasClaim("Observe"); }));
-  EXPECT_EQ(scene.status().observed_generation(), applied);
+  SchemaFixture fixture;
+  fixture.Approve();
+  ASSERT_TRUE(fixture.RunUntil([&] { return fixture.status().has_pending_observation(); }));
+  const int64_t applied = fixture.status().observed_generation();
+  fixture.EditSpec([](api::PtahSchemaSpec& spec) { spec.set_interval_seconds(60); });
+  ASSERT_TRUE(fixture.PassUntil([&] { return fixture.HasClaim("Observe"); }));
+  EXPECT_EQ(fixture.status().observed_generation(), applied);
 }
 
 // The ordinary chain that leads to a plan, under the same machinery.
 TEST(SchemaApplyTest, AnEditedSpecIsResolvedVerifiedObservedAndPlanned) {
-  SchemaScene scene;
-  scene.door.Edit<api::PtahSchema>(kNamespace, SchemaScene::kName, [](api::PtahSchema& schema) {
+  SchemaFixture fixture;
+  fixture.env.Edit<api::PtahSchema>(kNamespace, SchemaFixture::kName, [](api::PtahSchema& schema) {
     schema.mutable_metadata()->set_generation(2);
   });
-  scene.report = [&](api::FramePayload& frame) { Pin("artifact", frame); };
-  ASSERT_TRUE(scene.RunUntil(
-      [&] { return scene.JobsMade(api::runner_operation::kPlan) == 1 && scene.IsSettled(); }));
-  EXPECT_EQ(scene.JobsMade(api::runner_operation::kResolve), 1);
-  EXPECT_EQ(scene.JobsMade(api::runner_operation::kVerify), 1);
-  EXPECT_EQ(scene.JobsMade(api::runner_operation::kObserve), 1);
-  EXPECT_EQ(scene.status().phase(), api::phase::kAwaitingApproval);
-  EXPECT_EQ(scene.status().observed_generation(), 2);
-  EXPECT_EQ(scene.failed_passes, 0);
-  EXPECT_TRUE(scene.RealmIsFree());
+  fixture.report = [&](api::FramePayload& frame) { Pin("artifact", frame); };
+  ASSERT_TRUE(fixture.RunUntil(
+      [&] { return fixture.JobsMade(api::runner_operation::kPlan) == 1 && fixture.IsSettled(); }));
+  EXPECT_EQ(fixture.JobsMade(api::runner_operation::kResolve), 1);
+  EXPECT_EQ(fixture.JobsMade(api::runner_operation::kVerify), 1);
+  EXPECT_EQ(fixture.JobsMade(api::runner_operation::kObserve), 1);
+  EXPECT_EQ(fixture.status().phase(), api::phase::kAwaitingApproval);
+  EXPECT_EQ(fixture.status().observed_generation(), 2);
+  EXPECT_EQ(fixture.failed_passes, 0);
+  EXPECT_TRUE(fixture.RealmIsFree());
 }
 
 TEST(SchemaApplyTest, AReadingThatCannotBeReadRunsAgainUnderANewName) {
-  SchemaScene scene;
-  scene.Approve();
-  ASSERT_TRUE(scene.RunUntil([&] { return scene.status().has_pending_observation(); }));
+  SchemaFixture fixture;
+  fixture.Approve();
+  ASSERT_TRUE(fixture.RunUntil([&] { return fixture.status().has_pending_observation(); }));
   int broken = 0;
-  scene.report = [&](api::FramePayload& frame) {
+  fixture.report = [&](api::FramePayload& frame) {
     if (frame.operation() == api::runner_operation::kObserve && broken++ == 0) {
       frame.set_coordination_digest(api::DigestOf("elsewhere"));
     }
   };
-  ASSERT_TRUE(scene.RunUntil([&] { return scene.status().has_applied() && scene.IsSettled(); }));
-  EXPECT_EQ(scene.JobsMade(api::runner_operation::kObserve), 2);
+  ASSERT_TRUE(
+      fixture.RunUntil([&] { return fixture.status().has_applied() && fixture.IsSettled(); }));
+  EXPECT_EQ(fixture.JobsMade(api::runner_operation::kObserve), 2);
 }
 
 // The chain of readings that an edit of the spec starts, with one answer in it that is in doubt.
@@ -786,74 +797,77 @@ TEST(SchemaApplyTest, AReadingInDoubtRunsAgainBeforeAnythingRestsOnIt) {
       {api::runner_operation::kPlan, elsewhere},
   };
   for (size_t i = 0; i < std::size(doubts); ++i) {
-    SchemaScene scene;
-    scene.EditSpec([](api::PtahSchemaSpec& spec) { spec.set_interval_seconds(60); });
+    SchemaFixture fixture;
+    fixture.EditSpec([](api::PtahSchemaSpec& spec) { spec.set_interval_seconds(60); });
     int reported = 0;
-    scene.report = [&](api::FramePayload& frame) {
+    fixture.report = [&](api::FramePayload& frame) {
       Pin("artifact", frame);
       if (frame.operation() == doubts[i].operation && reported++ == 0) doubts[i].change(frame);
     };
-    EXPECT_TRUE(scene.RunUntil([&] { return scene.status().active_operation().attempt() == 2; }))
-        << i;
+    EXPECT_TRUE(fixture.RunUntil([&] {
+      return fixture.status().active_operation().attempt() == 2;
+    })) << i;
     EXPECT_EQ(reported, 1) << i;
-    ASSERT_TRUE(scene.RunUntil([&] {
-      return scene.status().phase() == api::phase::kAwaitingApproval && scene.IsSettled();
+    ASSERT_TRUE(fixture.RunUntil([&] {
+      return fixture.status().phase() == api::phase::kAwaitingApproval && fixture.IsSettled();
     })) << i;
   }
 }
 
 // check-a-reading: a policy that was another while the Pod read it, and is the claim's again.
 TEST(SchemaApplyTest, AVerificationUnderAnotherPolicyIsNone) {
-  SchemaScene scene;
-  scene.EditSpec([](api::PtahSchemaSpec& spec) { spec.set_interval_seconds(60); });
-  scene.report = [&](api::FramePayload& frame) {
+  SchemaFixture fixture;
+  fixture.EditSpec([](api::PtahSchemaSpec& spec) { spec.set_interval_seconds(60); });
+  fixture.report = [&](api::FramePayload& frame) {
     Pin("artifact", frame);
     frame.set_verification_policy_digest(api::DigestOf("another policy"));
   };
-  ASSERT_TRUE(scene.RunUntil([&] { return scene.JobsMade(api::runner_operation::kVerify) == 2; }));
-  EXPECT_FALSE(scene.status().source().verified());
-  EXPECT_EQ(scene.JobsMade(api::runner_operation::kObserve), 0);
+  ASSERT_TRUE(
+      fixture.RunUntil([&] { return fixture.JobsMade(api::runner_operation::kVerify) == 2; }));
+  EXPECT_FALSE(fixture.status().source().verified());
+  EXPECT_EQ(fixture.JobsMade(api::runner_operation::kObserve), 0);
 }
 
-// docs/objects.md#status-of-a-schema: what was applied is said of one artifact.
+// docs/lifecycle/objects.md#status-of-a-schema: what was applied is said of one artifact.
 TEST(SchemaApplyTest, AnotherArtifactLeavesNothingApplied) {
-  SchemaScene scene;
-  scene.Approve();
-  ASSERT_TRUE(scene.RunUntil([&] { return scene.status().has_applied() && scene.IsSettled(); }));
-  scene.EditSpec([](api::PtahSchemaSpec& spec) { spec.set_interval_seconds(60); });
-  scene.report = [&](api::FramePayload& frame) { Pin("another artifact", frame); };
-  ASSERT_TRUE(scene.RunUntil([&] { return scene.HasClaim("Verify"); }));
-  EXPECT_FALSE(scene.status().has_applied());
+  SchemaFixture fixture;
+  fixture.Approve();
+  ASSERT_TRUE(
+      fixture.RunUntil([&] { return fixture.status().has_applied() && fixture.IsSettled(); }));
+  fixture.EditSpec([](api::PtahSchemaSpec& spec) { spec.set_interval_seconds(60); });
+  fixture.report = [&](api::FramePayload& frame) { Pin("another artifact", frame); };
+  ASSERT_TRUE(fixture.RunUntil([&] { return fixture.HasClaim("Verify"); }));
+  EXPECT_FALSE(fixture.status().has_applied());
 }
 
 // read-a-schema-run: the flag alone is enough.
 TEST(SchemaApplyTest, ASuccessThatIsNotSureIsUnknown) {
-  SchemaScene scene;
-  scene.Approve();
-  scene.report = [](api::FramePayload& frame) {
+  SchemaFixture fixture;
+  fixture.Approve();
+  fixture.report = [](api::FramePayload& frame) {
     frame.set_uncertain(frame.operation() == api::runner_operation::kApply);
   };
-  ASSERT_TRUE(scene.RunUntil([&] { return scene.status().has_pending_observation(); }));
-  EXPECT_EQ(scene.status().pending_observation().outcome(), api::proof_outcome::kOutcomeUnknown);
+  ASSERT_TRUE(fixture.RunUntil([&] { return fixture.status().has_pending_observation(); }));
+  EXPECT_EQ(fixture.status().pending_observation().outcome(), api::proof_outcome::kOutcomeUnknown);
 }
 
 // hold-back-the-plan, should a phase ever send such a plan here: what a publication leaves Blocked
 // is looked at again after the whole chain only.
 TEST(SchemaApplyTest, APlanThatThePolicyHoldsBackIsBlockedWhateverThePhaseSays) {
-  const auto reason = [](const SchemaScene& scene) -> std::string {
-    for (const api::Condition& condition : scene.status().conditions()) {
+  const auto reason = [](const SchemaFixture& fixture) -> std::string {
+    for (const api::Condition& condition : fixture.status().conditions()) {
       if (condition.type() == api::condition::kReady) return condition.reason();
     }
     return "";
   };
-  SchemaScene never("Never");
+  SchemaFixture never("Never");
   never.EditStatus(
       [](api::PtahSchemaStatus& status) { status.set_phase(api::phase::kReadyToApply); });
   never.Pass();
   EXPECT_EQ(never.status().phase(), api::phase::kBlocked);
   EXPECT_EQ(reason(never), "PolicyNeverApplies");
   EXPECT_TRUE(never.Followed("hold-back-the-plan"));
-  SchemaScene destructive("Always");
+  SchemaFixture destructive("Always");
   destructive.EditStatus([](api::PtahSchemaStatus& status) {
     status.set_phase(api::phase::kReadyToApply);
     status.mutable_plan()->set_destructive(true);
@@ -864,51 +878,51 @@ TEST(SchemaApplyTest, APlanThatThePolicyHoldsBackIsBlockedWhateverThePhaseSays) 
 }
 
 TEST(SchemaApplyTest, ARuleIsFollowedWhereItDecides) {
-  SchemaScene scene("Always");
-  ASSERT_TRUE(scene.PassUntil([&] { return scene.HasClaim("Apply"); }));
-  EXPECT_TRUE(scene.Followed("claim-the-apply"));
+  SchemaFixture fixture("Always");
+  ASSERT_TRUE(fixture.PassUntil([&] { return fixture.HasClaim("Apply"); }));
+  EXPECT_TRUE(fixture.Followed("claim-the-apply"));
   for (const char* rule : {"drop-an-outdated-plan", "drop-a-plan-of-another-policy",
                            "hold-back-the-plan", "check-the-approval-again"}) {
-    EXPECT_FALSE(scene.Followed(rule)) << rule;
+    EXPECT_FALSE(fixture.Followed(rule)) << rule;
   }
 }
 
 TEST(SchemaApplyTest, ARefusedVerificationIsBlockedAndNothingIsPlanned) {
-  SchemaScene scene;
-  scene.EditSpec([](api::PtahSchemaSpec& spec) { spec.set_interval_seconds(60); });
-  scene.report = [&](api::FramePayload& frame) {
+  SchemaFixture fixture;
+  fixture.EditSpec([](api::PtahSchemaSpec& spec) { spec.set_interval_seconds(60); });
+  fixture.report = [&](api::FramePayload& frame) {
     Pin("artifact", frame);
     if (frame.operation() == api::runner_operation::kVerify) {
       frame.mutable_error()->set_code("VerificationRefused");
     }
   };
-  ASSERT_TRUE(scene.RunUntil(
-      [&] { return scene.status().phase() == api::phase::kBlocked && scene.IsSettled(); }));
-  EXPECT_TRUE(scene.Followed("record-a-refused-artifact"));
-  EXPECT_FALSE(scene.status().source().verified());
-  EXPECT_EQ(scene.JobsMade(api::runner_operation::kVerify), 1) << "an account, and no failure";
-  EXPECT_EQ(scene.JobsMade(api::runner_operation::kObserve), 0);
-  for (const api::Condition& condition : scene.status().conditions()) {
+  ASSERT_TRUE(fixture.RunUntil(
+      [&] { return fixture.status().phase() == api::phase::kBlocked && fixture.IsSettled(); }));
+  EXPECT_TRUE(fixture.Followed("record-a-refused-artifact"));
+  EXPECT_FALSE(fixture.status().source().verified());
+  EXPECT_EQ(fixture.JobsMade(api::runner_operation::kVerify), 1) << "an account, and no failure";
+  EXPECT_EQ(fixture.JobsMade(api::runner_operation::kObserve), 0);
+  for (const api::Condition& condition : fixture.status().conditions()) {
     if (condition.type() != api::condition::kApprovalRequired) continue;
     EXPECT_EQ(condition.status(), api::condition_status::kFalse);
   }
 }
 
 TEST(SchemaApplyTest, AProofWhosePlanAProtectedTableRefusesIsSettledUnattributed) {
-  SchemaScene scene;
-  scene.Approve();
-  ASSERT_TRUE(scene.RunUntil([&] { return scene.status().has_pending_observation(); }));
-  scene.report = [&](api::FramePayload& frame) {
+  SchemaFixture fixture;
+  fixture.Approve();
+  ASSERT_TRUE(fixture.RunUntil([&] { return fixture.status().has_pending_observation(); }));
+  fixture.report = [&](api::FramePayload& frame) {
     if (frame.operation() != api::runner_operation::kPlan) return;
     frame.clear_plan_outcome();
     frame.mutable_error()->set_code("ProtectedTable");
   };
-  ASSERT_TRUE(scene.RunUntil([&] { return scene.IsSettled(); }));
-  EXPECT_EQ(scene.JobsMade(api::runner_operation::kPlan), 1);
-  EXPECT_EQ(scene.status().phase(), api::phase::kBlocked);
-  EXPECT_FALSE(scene.status().has_applied());
-  EXPECT_FALSE(scene.status().has_plan());
-  EXPECT_TRUE(scene.RealmIsFree());
+  ASSERT_TRUE(fixture.RunUntil([&] { return fixture.IsSettled(); }));
+  EXPECT_EQ(fixture.JobsMade(api::runner_operation::kPlan), 1);
+  EXPECT_EQ(fixture.status().phase(), api::phase::kBlocked);
+  EXPECT_FALSE(fixture.status().has_applied());
+  EXPECT_FALSE(fixture.status().has_plan());
+  EXPECT_TRUE(fixture.RealmIsFree());
 }
 
 TEST(SchemaApplyTest, AnApprovalThatDiffersInOneThingIsNotTakenAndGoesStale) {
@@ -924,165 +938,169 @@ TEST(SchemaApplyTest, AnApprovalThatDiffersInOneThingIsNotTakenAndGoesStale) {
   int number = 0;
   for (const auto& change : changes) {
     SCOPED_TRACE(number++);
-    SchemaScene scene;
-    scene.Approve();
-    scene.door.Edit<api::PtahSchemaApproval>(
-        kNamespace, SchemaScene::kApproval,
+    SchemaFixture fixture;
+    fixture.Approve();
+    fixture.env.Edit<api::PtahSchemaApproval>(
+        kNamespace, SchemaFixture::kApproval,
         [&](api::PtahSchemaApproval& approval) { change(*approval.mutable_spec()); });
-    scene.Pass();
-    EXPECT_FALSE(scene.status().plan().has_approval());
-    EXPECT_TRUE(scene.ApprovalIs(api::condition::kStale));
+    fixture.Pass();
+    EXPECT_FALSE(fixture.status().plan().has_approval());
+    EXPECT_TRUE(fixture.ApprovalIs(api::condition::kStale));
   }
 }
 
 // drop-a-plan-of-another-policy: notice-a-moved-policy has asked the same earlier in the pass.
 TEST(SchemaApplyTest, APolicyThatMovesWithinThePassLetsNothingBeClaimed) {
-  SchemaScene scene("Always");
-  const std::string policy = scene.schema().spec().desired().verification_policy_from().name();
+  SchemaFixture fixture("Always");
+  const std::string policy = fixture.schema().spec().desired().verification_policy_from().name();
   int reads = 0;
-  scene.door.refuse_read = [&](const api::Key& key) {
+  fixture.env.refuse_read = [&](const api::Key& key) {
     if (key.kind == api::Kind::kConfigMap && key.name == policy && ++reads == 2) {
-      scene.door.Edit<api::ConfigMap>(kNamespace, policy, [](api::ConfigMap& config) {
+      fixture.env.Edit<api::ConfigMap>(kNamespace, policy, [](api::ConfigMap& config) {
         for (auto& [name, text] : *config.mutable_data()) text += "more";
       });
     }
     return absl::OkStatus();
   };
-  scene.Pass();
-  EXPECT_TRUE(scene.Followed("drop-a-plan-of-another-policy"));
-  EXPECT_FALSE(scene.status().has_active_operation());
-  EXPECT_FALSE(scene.status().has_plan());
+  fixture.Pass();
+  EXPECT_TRUE(fixture.Followed("drop-a-plan-of-another-policy"));
+  EXPECT_FALSE(fixture.status().has_active_operation());
+  EXPECT_FALSE(fixture.status().has_plan());
 }
 
 TEST(SchemaApplyTest, APlanThatDoesNotSayWhatItFoundIsMadeAgain) {
-  SchemaScene scene;
-  BeginAt(api::phase::kPlanning, scene);
-  scene.report = [](api::FramePayload& frame) { frame.clear_plan_outcome(); };
-  ASSERT_TRUE(scene.RunUntil([&] { return scene.JobsMade(api::runner_operation::kPlan) == 2; }));
-  EXPECT_FALSE(scene.status().has_plan());
-  EXPECT_NE(scene.status().phase(), api::phase::kInSync);
+  SchemaFixture fixture;
+  BeginAt(api::phase::kPlanning, fixture);
+  fixture.report = [](api::FramePayload& frame) { frame.clear_plan_outcome(); };
+  ASSERT_TRUE(
+      fixture.RunUntil([&] { return fixture.JobsMade(api::runner_operation::kPlan) == 2; }));
+  EXPECT_FALSE(fixture.status().has_plan());
+  EXPECT_NE(fixture.status().phase(), api::phase::kInSync);
 }
 
 TEST(SchemaApplyTest, APolicyMayBeBinaryAsAMigrationsMay) {
-  SchemaScene scene("Always");
-  const std::string policy = scene.schema().spec().desired().verification_policy_from().name();
-  scene.door.Edit<api::ConfigMap>(kNamespace, policy, [](api::ConfigMap& config) {
+  SchemaFixture fixture("Always");
+  const std::string policy = fixture.schema().spec().desired().verification_policy_from().name();
+  fixture.env.Edit<api::ConfigMap>(kNamespace, policy, [](api::ConfigMap& config) {
     for (const auto& [key, text] : config.data()) (*config.mutable_binary_data())[key] = text;
     config.clear_data();
   });
-  EXPECT_TRUE(scene.PassUntil([&] { return scene.HasClaim("Apply"); }));
+  EXPECT_TRUE(fixture.PassUntil([&] { return fixture.HasClaim("Apply"); }));
 }
 
-// docs/objects.md#pending-observation, pod-evidence-only-grows: a Pod that is gone is counted as
-// its Job counts it.
+// docs/lifecycle/objects.md#pending-observation, pod-evidence-only-grows: a Pod that is gone is
+// counted as its Job counts it.
 TEST(SchemaApplyTest, APodThatWentIsCounted) {
-  SchemaScene scene("Always");
-  ASSERT_TRUE(scene.RunToRecordedApply());
-  const std::string job = scene.status().active_operation().job_name();
-  scene.RunJobs();
-  scene.door.Edit<api::Job>(kNamespace, job, [](api::Job& ended) {
+  SchemaFixture fixture("Always");
+  ASSERT_TRUE(fixture.RunToRecordedApply());
+  const std::string job = fixture.status().active_operation().job_name();
+  fixture.RunJobs();
+  fixture.env.Edit<api::Job>(kNamespace, job, [](api::Job& ended) {
     ended.mutable_status()->set_failed(1);
     ended.mutable_status()->set_succeeded(1);
   });
-  scene.Pass();
-  EXPECT_EQ(scene.status().pending_observation().outcome(), api::proof_outcome::kOutcomeUnknown);
-  EXPECT_EQ(scene.status().pending_observation().apply_pod_count(), 2);
+  fixture.Pass();
+  EXPECT_EQ(fixture.status().pending_observation().outcome(), api::proof_outcome::kOutcomeUnknown);
+  EXPECT_EQ(fixture.status().pending_observation().apply_pod_count(), 2);
 }
 
 // account-for-a-schema-run, job-cleanup-set: an error ends the pass, for nobody comes back for a
 // Job once its outcome is stored.
 TEST(SchemaApplyTest, AnApplyIsNotAccountedBeforeItsJobHasItsCleanupTtl) {
-  SchemaScene scene("Always");
-  ASSERT_TRUE(scene.RunToRecordedApply());
-  const std::string job = scene.status().active_operation().job_name();
-  scene.RunJobs();
-  scene.door.refuse = [](const api::Request& request) {
+  SchemaFixture fixture("Always");
+  ASSERT_TRUE(fixture.RunToRecordedApply());
+  const std::string job = fixture.status().active_operation().job_name();
+  fixture.RunJobs();
+  fixture.env.refuse = [](const api::Request& request) {
     return request.key.kind == api::Kind::kJob ? absl::UnavailableError("later") : absl::OkStatus();
   };
-  EXPECT_FALSE(scene.Pass().status.ok());
-  EXPECT_TRUE(scene.HasClaim("Apply"));
-  scene.door.refuse = nullptr;
-  scene.Pass();
-  EXPECT_TRUE(scene.status().has_pending_observation());
-  EXPECT_EQ(scene.door.At<api::Job>(kNamespace, job).spec().ttl_seconds_after_finished(), 300);
+  EXPECT_FALSE(fixture.Pass().status.ok());
+  EXPECT_TRUE(fixture.HasClaim("Apply"));
+  fixture.env.refuse = nullptr;
+  fixture.Pass();
+  EXPECT_TRUE(fixture.status().has_pending_observation());
+  EXPECT_EQ(fixture.env.At<api::Job>(kNamespace, job).spec().ttl_seconds_after_finished(), 300);
 }
 
-// docs/objects.md#pending-observation: a proof that disagrees with its plan could never be
-// completed.
+// docs/lifecycle/objects.md#pending-observation: a proof that disagrees with its plan could never
+// be completed.
 TEST(SchemaApplyTest, NoProofIsMadeOfAPlanOfAnotherDatabase) {
-  SchemaScene scene("Always");
-  ASSERT_TRUE(scene.RunToRecordedApply());
-  scene.EditStatus([](api::PtahSchemaStatus& status) {
+  SchemaFixture fixture("Always");
+  ASSERT_TRUE(fixture.RunToRecordedApply());
+  fixture.EditStatus([](api::PtahSchemaStatus& status) {
     status.mutable_plan()->set_target_identity_digest(api::DigestOf("another database"));
   });
-  scene.RunJobs();
-  EXPECT_FALSE(scene.Pass().status.ok());
-  EXPECT_TRUE(scene.HasClaim("Apply"));
+  fixture.RunJobs();
+  EXPECT_FALSE(fixture.Pass().status.ok());
+  EXPECT_TRUE(fixture.HasClaim("Apply"));
 }
 
-// docs/objects.md#pending-observation: who dispatched it is read off the Job, which is gone when
-// the proof is settled.
+// docs/lifecycle/objects.md#pending-observation: who dispatched it is read off the Job, which is
+// gone when the proof is settled.
 TEST(SchemaApplyTest, WhatWasAppliedSaysWhoDispatchedIt) {
-  SchemaScene scene("Always");
-  ASSERT_TRUE(scene.RunUntil([&] { return scene.status().has_applied() && scene.IsSettled(); }));
-  EXPECT_EQ(scene.status().applied().dispatched_by().controller_revision(),
-            scene.configuration.controller_revision);
+  SchemaFixture fixture("Always");
+  ASSERT_TRUE(
+      fixture.RunUntil([&] { return fixture.status().has_applied() && fixture.IsSettled(); }));
+  EXPECT_EQ(fixture.status().applied().dispatched_by().controller_revision(),
+            fixture.configuration.controller_revision);
 }
 
 // account-for-a-run-without-its-job: the realm first, and nothing is recorded while another holds
 // it.
 TEST(SchemaApplyTest, NothingIsRecordedOfALostRunWhileAnotherHoldsTheRealm) {
-  SchemaScene scene("Always");
-  ASSERT_TRUE(scene.RunToRecordedApply());
-  scene.RivalTakesRealm();
-  scene.door.Erase<api::Job>(kNamespace, scene.status().active_operation().job_name());
-  scene.Pass();
-  EXPECT_TRUE(scene.HasClaim("Apply"));
-  EXPECT_FALSE(scene.status().has_pending_observation());
+  SchemaFixture fixture("Always");
+  ASSERT_TRUE(fixture.RunToRecordedApply());
+  fixture.RivalTakesRealm();
+  fixture.env.Erase<api::Job>(kNamespace, fixture.status().active_operation().job_name());
+  fixture.Pass();
+  EXPECT_TRUE(fixture.HasClaim("Apply"));
+  EXPECT_FALSE(fixture.status().has_pending_observation());
 }
 
 // account-for-a-lost-lease: a TTL that the webhook would refuse would fail every pass.
 TEST(SchemaApplyTest, ALostRealmPutsNoTtlOnAJobThatIsNotTheClaimsAnyMore) {
-  SchemaScene scene("Always");
-  ASSERT_TRUE(scene.RunToRecordedApply());
-  const std::string job = scene.status().active_operation().job_name();
-  scene.door.Edit<api::Job>(kNamespace, job, [](api::Job& live) {
+  SchemaFixture fixture("Always");
+  ASSERT_TRUE(fixture.RunToRecordedApply());
+  const std::string job = fixture.status().active_operation().job_name();
+  fixture.env.Edit<api::Job>(kNamespace, job, [](api::Job& live) {
     (*live.mutable_metadata()->mutable_annotations())[api::annotation::kOperationId] = "other";
   });
-  scene.EditStatus([](api::PtahSchemaStatus& status) {
+  fixture.EditStatus([](api::PtahSchemaStatus& status) {
     status.mutable_active_operation()->set_lease_continuity_lost(true);
   });
-  scene.Pass();
-  EXPECT_TRUE(scene.status().has_pending_observation());
-  EXPECT_FALSE(scene.door.At<api::Job>(kNamespace, job).spec().has_ttl_seconds_after_finished());
+  fixture.Pass();
+  EXPECT_TRUE(fixture.status().has_pending_observation());
+  EXPECT_FALSE(fixture.env.At<api::Job>(kNamespace, job).spec().has_ttl_seconds_after_finished());
 }
 
-// docs/objects.md#pending-observation: renewals use the record's duration, and not the spec's.
+// docs/lifecycle/objects.md#pending-observation: renewals use the record's duration, and not the
+// spec's.
 TEST(SchemaApplyTest, AProofRenewsItsRealmForAsLongAsItWasTaken) {
-  SchemaScene scene("Always");
-  ASSERT_TRUE(scene.RunUntil([&] { return scene.status().has_pending_observation(); }));
-  const int64_t taken_seconds = scene.lease().spec().lease_duration_seconds();
-  scene.EditSpec(
+  SchemaFixture fixture("Always");
+  ASSERT_TRUE(fixture.RunUntil([&] { return fixture.status().has_pending_observation(); }));
+  const int64_t taken_seconds = fixture.lease().spec().lease_duration_seconds();
+  fixture.EditSpec(
       [](api::PtahSchemaSpec& spec) { spec.mutable_execution()->set_active_deadline_seconds(30); });
-  scene.Pass();
-  EXPECT_EQ(scene.lease().spec().lease_duration_seconds(), taken_seconds);
+  fixture.Pass();
+  EXPECT_EQ(fixture.lease().spec().lease_duration_seconds(), taken_seconds);
 }
 
 // wait-out-the-apply: whoever waits for the horizon looks at the Apply's Pods and renews its realm
 // meanwhile.
 TEST(SchemaApplyTest, AProofThatWaitsForItsHorizonLooksEveryFiveSeconds) {
-  SchemaScene scene("Always");
-  ASSERT_TRUE(scene.PassUntil([&] {
-    return scene.HasClaim("Apply") && scene.status().active_operation().has_admission_snapshot();
+  SchemaFixture fixture("Always");
+  ASSERT_TRUE(fixture.PassUntil([&] {
+    return fixture.HasClaim("Apply") &&
+           fixture.status().active_operation().has_admission_snapshot();
   }));
-  scene.EditStatus([](api::PtahSchemaStatus& status) {
+  fixture.EditStatus([](api::PtahSchemaStatus& status) {
     status.mutable_active_operation()->set_dispatch_started(true);
   });
-  scene.Pass();
-  scene.door.Advance(api::Timing{}.create_window_ms);
-  scene.Pass();
-  ASSERT_GT(scene.status().pending_observation().observe_after_ms(), scene.door.wall_ms + 5'000);
-  EXPECT_EQ(scene.Pass().requeue_after_ms, 5'000);
+  fixture.Pass();
+  fixture.env.Advance(api::Timing{}.create_window_ms);
+  fixture.Pass();
+  ASSERT_GT(fixture.status().pending_observation().observe_after_ms(), fixture.env.wall_ms + 5'000);
+  EXPECT_EQ(fixture.Pass().requeue_after_ms, 5'000);
 }
 
 }  // namespace

@@ -72,7 +72,7 @@ dispatch::StepResult PutFinalizerBack(Pass& pass) {
 }
 
 // refuse-an-unsupported-engine, refuse-an-invalid-exclude, rotate-with-the-plan,
-// notice-a-moved-policy, stand-still-when-suspended and stand-back-in-a-refused-realm: what may
+// notice-a-moved-policy, stay-idle-when-suspended and wait-in-a-refused-realm: what may
 // refuse an ordinary claim.
 dispatch::StepResult PassGates(Pass& pass) {
   if (dispatch::StepResult refused = HoldEngine(pass)) return refused;
@@ -137,7 +137,7 @@ PassResult SchemaReconciler::Reconcile(const std::string& namespace_, const std:
   Pass pass(context_, *std::move(schema));
   dispatch::ForgetOtherClaims(pass.metadata(), pass.status().active_operation().id(),
                               context_.memory);
-  return dispatch::TellOfRefusal(RunPass(pass), pass.key(), context_.client);
+  return dispatch::ReportRefusal(RunPass(pass), pass.key(), context_.client);
 }
 
 }  // namespace lifecycle::schema

@@ -4,7 +4,7 @@
 // claim before a proof, a proof before anything ordinary, so that nothing ordinary can overtake
 // what an Apply left open.
 //
-// Answers: docs/passes.md.
+// See: docs/lifecycle/passes.md.
 
 #ifndef LIFECYCLE_SCHEMA_SCHEMA_RECONCILER_H_
 #define LIFECYCLE_SCHEMA_SCHEMA_RECONCILER_H_

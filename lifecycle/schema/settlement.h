@@ -4,7 +4,7 @@
 // changed it, so an Apply is named only when its own result was read and its realm never changed
 // hands.
 //
-// Answers: accept-the-proofs-reading, settle-the-proof, schema-reading-recorded,
+// See: accept-the-proofs-reading, settle-the-proof, schema-reading-recorded,
 // schema-plan-created, plan-chunk-created, plan-made-ready, proof-settled, result-ends-its-claim,
 // evidence-or-a-person-settles, convergence-is-not-attribution.
 

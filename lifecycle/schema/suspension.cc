@@ -19,7 +19,7 @@ void ShowSuspended(Pass& pass, api::PtahSchemaStatus& next) {
 
 StepResult SuspendAtRest(Pass& pass) {
   if (!pass.spec().suspend()) return std::nullopt;
-  pass.client().Journal("stand-still-when-suspended");
+  pass.client().Journal("stay-idle-when-suspended");
   const absl::Status written = pass.WriteStatus([&](api::PtahSchemaStatus& next) {
     next.set_observed_generation(pass.metadata().generation());
     ShowSuspended(pass, next);

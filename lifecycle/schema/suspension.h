@@ -4,7 +4,7 @@
 // and keeps what it owes: a dispatched Apply is supervised to its end, and a proof keeps its realm
 // while its next Job waits for resumption. A proof Job that runs already is harvested.
 //
-// Answers: stand-still-when-suspended, drop-a-suspended-reading, pause-a-suspended-proof,
+// See: stay-idle-when-suspended, drop-a-suspended-reading, pause-a-suspended-proof,
 // suspend-a-schema, keep-a-suspended-run, leave-a-suspended-run-unread,
 // leave-an-edited-run-unread, claim-discarded, waiting-shown, suspension-keeps-the-run.
 
@@ -16,7 +16,7 @@
 
 namespace lifecycle::schema {
 
-// stand-still-when-suspended. Ends the pass where the spec suspends. `pass` has neither claim nor
+// stay-idle-when-suspended. Ends the pass where the spec suspends. `pass` has neither claim nor
 // proof.
 dispatch::StepResult SuspendAtRest(Pass& pass);
 

@@ -3,144 +3,146 @@
 #include <gtest/gtest.h>
 
 #include "lifecycle/api/names.h"
-#include "lifecycle/schema/schema_scene.h"
+#include "lifecycle/schema/schema_fixture.h"
 
 namespace lifecycle::schema {
 namespace {
 
 TEST(SuspensionTest, ASchemaAtRestIsShownSuspendedOnceAndClaimsNothing) {
-  SchemaScene scene("Always");
-  scene.Suspend();
-  const api::PassResult result = scene.Pass();
+  SchemaFixture fixture("Always");
+  fixture.Suspend();
+  const api::PassResult result = fixture.Pass();
   EXPECT_FALSE(result.requeue_after_ms.has_value());
-  EXPECT_EQ(scene.status().phase(), api::phase::kSuspended);
-  EXPECT_EQ(scene.status().observed_generation(), 2);
-  EXPECT_TRUE(scene.Followed("stand-still-when-suspended"));
-  scene.door.ForgetWrites();
-  scene.Pass();
-  EXPECT_TRUE(scene.door.writes().empty());
+  EXPECT_EQ(fixture.status().phase(), api::phase::kSuspended);
+  EXPECT_EQ(fixture.status().observed_generation(), 2);
+  EXPECT_TRUE(fixture.Followed("stay-idle-when-suspended"));
+  fixture.env.ForgetWrites();
+  fixture.Pass();
+  EXPECT_TRUE(fixture.env.writes().empty());
 }
 
 TEST(SuspensionTest, AResumedSchemaStartsTheChainAnew) {
-  SchemaScene scene("Always");
-  scene.Suspend();
-  scene.Pass();
-  scene.Suspend(false);
-  scene.Pass();
-  EXPECT_TRUE(scene.HasClaim("Resolve"));
+  SchemaFixture fixture("Always");
+  fixture.Suspend();
+  fixture.Pass();
+  fixture.Suspend(false);
+  fixture.Pass();
+  EXPECT_TRUE(fixture.HasClaim("Resolve"));
 }
 
 TEST(SuspensionTest, AnUndispatchedApplyIsDiscardedAndItsRealmHandedBack) {
-  SchemaScene scene("Always");
-  ASSERT_TRUE(scene.PassUntil([&] {
-    return scene.HasClaim("Apply") && scene.status().active_operation().has_admission_snapshot();
+  SchemaFixture fixture("Always");
+  ASSERT_TRUE(fixture.PassUntil([&] {
+    return fixture.HasClaim("Apply") &&
+           fixture.status().active_operation().has_admission_snapshot();
   }));
-  EXPECT_FALSE(scene.RealmIsFree());
-  scene.Suspend();
-  scene.Pass();
-  EXPECT_TRUE(scene.Followed("suspend-a-schema"));
-  EXPECT_TRUE(scene.IsSettled());
-  EXPECT_TRUE(scene.RealmIsFree());
-  EXPECT_EQ(scene.status().phase(), api::phase::kSuspended);
-  EXPECT_TRUE(scene.status().has_plan());
+  EXPECT_FALSE(fixture.RealmIsFree());
+  fixture.Suspend();
+  fixture.Pass();
+  EXPECT_TRUE(fixture.Followed("suspend-a-schema"));
+  EXPECT_TRUE(fixture.IsSettled());
+  EXPECT_TRUE(fixture.RealmIsFree());
+  EXPECT_EQ(fixture.status().phase(), api::phase::kSuspended);
+  EXPECT_TRUE(fixture.status().has_plan());
 }
 
 TEST(SuspensionTest, ADispatchedReadingIsDiscarded) {
-  SchemaScene scene;
-  scene.EditSpec([](api::PtahSchemaSpec&) {});
-  ASSERT_TRUE(scene.PassUntil([&] {
-    return scene.HasClaim("Resolve") && !scene.status().active_operation().job_uid().empty();
+  SchemaFixture fixture;
+  fixture.EditSpec([](api::PtahSchemaSpec&) {});
+  ASSERT_TRUE(fixture.PassUntil([&] {
+    return fixture.HasClaim("Resolve") && !fixture.status().active_operation().job_uid().empty();
   }));
-  scene.Suspend();
-  scene.Pass();
-  EXPECT_TRUE(scene.Followed("drop-a-suspended-reading"));
-  EXPECT_TRUE(scene.IsSettled());
-  EXPECT_EQ(scene.status().phase(), api::phase::kSuspended);
+  fixture.Suspend();
+  fixture.Pass();
+  EXPECT_TRUE(fixture.Followed("drop-a-suspended-reading"));
+  EXPECT_TRUE(fixture.IsSettled());
+  EXPECT_EQ(fixture.status().phase(), api::phase::kSuspended);
 }
 
 TEST(SuspensionTest, ADispatchedApplyIsSupervisedAndItsResultIsNotRead) {
-  SchemaScene scene("Always");
-  ASSERT_TRUE(scene.RunToRecordedApply());
-  scene.Suspend();
-  scene.door.ForgetWrites();
-  scene.Pass();
-  EXPECT_TRUE(scene.Followed("keep-a-suspended-run"));
-  EXPECT_TRUE(scene.HasClaim("Apply"));
-  EXPECT_EQ(scene.door.writes().size(), 1u);  // The Lease is renewed.
-  scene.RunJobs();
-  scene.Pass();
-  EXPECT_TRUE(scene.Followed("leave-a-suspended-run-unread"));
-  ASSERT_TRUE(scene.status().has_pending_observation());
-  EXPECT_EQ(scene.status().pending_observation().outcome(), api::proof_outcome::kOutcomeUnknown);
+  SchemaFixture fixture("Always");
+  ASSERT_TRUE(fixture.RunToRecordedApply());
+  fixture.Suspend();
+  fixture.env.ForgetWrites();
+  fixture.Pass();
+  EXPECT_TRUE(fixture.Followed("keep-a-suspended-run"));
+  EXPECT_TRUE(fixture.HasClaim("Apply"));
+  EXPECT_EQ(fixture.env.writes().size(), 1u);  // The Lease is renewed.
+  fixture.RunJobs();
+  fixture.Pass();
+  EXPECT_TRUE(fixture.Followed("leave-a-suspended-run-unread"));
+  ASSERT_TRUE(fixture.status().has_pending_observation());
+  EXPECT_EQ(fixture.status().pending_observation().outcome(), api::proof_outcome::kOutcomeUnknown);
 }
 
 TEST(SuspensionTest, AProofWaitsForResumptionUnderItsLease) {
-  SchemaScene scene("Always");
-  ASSERT_TRUE(scene.RunToRecordedApply());
-  scene.Suspend();
-  scene.RunJobs();
-  ASSERT_TRUE(scene.PassUntil([&] { return scene.status().has_pending_observation(); }));
-  while (!scene.Followed("pause-a-suspended-proof")) scene.Pass();
-  EXPECT_EQ(scene.status().phase(), api::phase::kSuspended);
-  scene.door.ForgetWrites();
-  const api::PassResult result = scene.Pass();
+  SchemaFixture fixture("Always");
+  ASSERT_TRUE(fixture.RunToRecordedApply());
+  fixture.Suspend();
+  fixture.RunJobs();
+  ASSERT_TRUE(fixture.PassUntil([&] { return fixture.status().has_pending_observation(); }));
+  while (!fixture.Followed("pause-a-suspended-proof")) fixture.Pass();
+  EXPECT_EQ(fixture.status().phase(), api::phase::kSuspended);
+  fixture.env.ForgetWrites();
+  const api::PassResult result = fixture.Pass();
   EXPECT_EQ(result.requeue_after_ms, 5'000);
-  EXPECT_EQ(scene.door.writes().size(), 1u);  // The Lease is renewed.
-  EXPECT_FALSE(scene.status().has_active_operation());
-  EXPECT_FALSE(scene.RealmIsFree());
-  scene.Suspend(false);
-  EXPECT_TRUE(scene.RunUntil([&] { return scene.IsSettled(); }));
-  EXPECT_TRUE(scene.RealmIsFree());
+  EXPECT_EQ(fixture.env.writes().size(), 1u);  // The Lease is renewed.
+  EXPECT_FALSE(fixture.status().has_active_operation());
+  EXPECT_FALSE(fixture.RealmIsFree());
+  fixture.Suspend(false);
+  EXPECT_TRUE(fixture.RunUntil([&] { return fixture.IsSettled(); }));
+  EXPECT_TRUE(fixture.RealmIsFree());
 }
 
 TEST(SuspensionTest, AProofJobThatRunsIsHarvestedAndNoOtherIsClaimed) {
-  SchemaScene scene("Always");
-  ASSERT_TRUE(scene.RunUntil([&] {
-    return scene.HasClaim("Observe") && !scene.status().active_operation().job_uid().empty();
+  SchemaFixture fixture("Always");
+  ASSERT_TRUE(fixture.RunUntil([&] {
+    return fixture.HasClaim("Observe") && !fixture.status().active_operation().job_uid().empty();
   }));
-  scene.Suspend();
-  ASSERT_TRUE(scene.RunUntil([&] { return scene.status().pending_observation().plan_required(); }));
-  scene.Pass();
-  EXPECT_FALSE(scene.status().has_active_operation());
-  EXPECT_TRUE(scene.Followed("pause-a-suspended-proof"));
+  fixture.Suspend();
+  ASSERT_TRUE(
+      fixture.RunUntil([&] { return fixture.status().pending_observation().plan_required(); }));
+  fixture.Pass();
+  EXPECT_FALSE(fixture.status().has_active_operation());
+  EXPECT_TRUE(fixture.Followed("pause-a-suspended-proof"));
 }
 
 // The proof's record owns the realm, not its claim: nothing is handed back with the claim.
 TEST(SuspensionTest, AProofClaimThatDispatchedNothingGoesAndTheProofKeepsItsRealm) {
-  SchemaScene scene("Always");
-  ASSERT_TRUE(scene.RunUntil([&] { return scene.HasClaim("Observe"); }));
-  ASSERT_TRUE(scene.status().active_operation().job_uid().empty());
-  scene.Suspend();
-  scene.Pass();
-  EXPECT_TRUE(scene.Followed("suspend-a-schema"));
-  EXPECT_FALSE(scene.status().has_active_operation());
-  EXPECT_FALSE(scene.status().has_pending_lock_release());
-  EXPECT_TRUE(scene.status().has_pending_observation());
-  EXPECT_FALSE(scene.RealmIsFree());
+  SchemaFixture fixture("Always");
+  ASSERT_TRUE(fixture.RunUntil([&] { return fixture.HasClaim("Observe"); }));
+  ASSERT_TRUE(fixture.status().active_operation().job_uid().empty());
+  fixture.Suspend();
+  fixture.Pass();
+  EXPECT_TRUE(fixture.Followed("suspend-a-schema"));
+  EXPECT_FALSE(fixture.status().has_active_operation());
+  EXPECT_FALSE(fixture.status().has_pending_lock_release());
+  EXPECT_TRUE(fixture.status().has_pending_observation());
+  EXPECT_FALSE(fixture.RealmIsFree());
 }
 
 TEST(SuspensionTest, AnEditDuringAnApplyLeavesItsOutcomeUnknown) {
-  SchemaScene scene("Always");
-  ASSERT_TRUE(scene.RunToRecordedApply());
-  scene.EditSpec([](api::PtahSchemaSpec& spec) { spec.set_interval_seconds(60); });
-  scene.RunJobs();
-  scene.Pass();
-  EXPECT_TRUE(scene.Followed("leave-an-edited-run-unread"));
-  EXPECT_EQ(scene.status().pending_observation().outcome(), api::proof_outcome::kOutcomeUnknown);
+  SchemaFixture fixture("Always");
+  ASSERT_TRUE(fixture.RunToRecordedApply());
+  fixture.EditSpec([](api::PtahSchemaSpec& spec) { spec.set_interval_seconds(60); });
+  fixture.RunJobs();
+  fixture.Pass();
+  EXPECT_TRUE(fixture.Followed("leave-an-edited-run-unread"));
+  EXPECT_EQ(fixture.status().pending_observation().outcome(), api::proof_outcome::kOutcomeUnknown);
 }
 
 TEST(SuspensionTest, ARetryThatWaitsIsDiscardedWithoutWaitingForItsTime) {
-  SchemaScene scene;
-  scene.EditSpec([](api::PtahSchemaSpec&) {});
-  scene.report = [](api::FramePayload& frame) { frame.mutable_error()->set_code("Unreachable"); };
-  ASSERT_TRUE(scene.RunUntil([&] {
-    return scene.HasClaim("Resolve") && scene.status().active_operation().attempt() == 2;
+  SchemaFixture fixture;
+  fixture.EditSpec([](api::PtahSchemaSpec&) {});
+  fixture.report = [](api::FramePayload& frame) { frame.mutable_error()->set_code("Unreachable"); };
+  ASSERT_TRUE(fixture.RunUntil([&] {
+    return fixture.HasClaim("Resolve") && fixture.status().active_operation().attempt() == 2;
   }));
-  scene.Suspend();
-  scene.door.wall_ms = scene.status().next_reconciliation_time_ms() - 1;
-  scene.Pass();
-  EXPECT_FALSE(scene.status().has_active_operation());
-  EXPECT_EQ(scene.status().phase(), api::phase::kSuspended);
+  fixture.Suspend();
+  fixture.env.wall_ms = fixture.status().next_reconciliation_time_ms() - 1;
+  fixture.Pass();
+  EXPECT_FALSE(fixture.status().has_active_operation());
+  EXPECT_EQ(fixture.status().phase(), api::phase::kSuspended);
 }
 
 }  // namespace

@@ -20,9 +20,9 @@ struct Statistics {
   uint64_t edges = 0;            // Ends of steps and cuts that were followed to a state.
   uint64_t runs = 0;             // Executions of steps.
   uint64_t passes = 0;           // Those of steps that are passes.
-  uint64_t cuts = 0;             // Cuts injected, none counted twice.
-  uint64_t fates = 0;            // Runs in which something other than option 0 was picked.
-  uint64_t beyond_layer = 0;     // Steps, picks and cuts left out because of faults_max.
+  uint64_t crash_points = 0;     // Cuts injected, none counted twice.
+  uint64_t write_faults = 0;     // Runs in which something other than option 0 was picked.
+  uint64_t beyond_bound = 0;     // Steps, picks and cuts left out because of faults_max.
   uint64_t beyond_picks = 0;     // Picks left out because of picks_per_step_max.
   uint32_t steps_max = 0;        // The most steps on a shortest path to a state.
   std::vector<uint64_t> layers;  // States looked at, by the fewest faults that reach them.
@@ -39,7 +39,7 @@ struct ExploreOptions {
   uint64_t bytes_max = UINT64_MAX;
   uint64_t bytes_per_state = 1024;  // What a waiting state is estimated to take.
   // How many states that arrive under a known key are kept for comparison (twins.h).
-  uint32_t twins_max = 0;
+  uint32_t merge_checks_max = 0;
   // Ends once no earlier violation can be found than the earliest one known.
   bool stop_at_first = false;
   // The properties that a component without rest, and a spin, are reported under.
@@ -51,15 +51,15 @@ struct ExploreOptions {
   std::function<bool(const Statistics&)> keep_going = {};
   // Called for every cut that is followed: the system's tag of it, the state it led to, and the
   // faults up to there on this way.
-  std::function<void(uint32_t tag, uint32_t node, uint32_t faults)> on_cut = {};
+  std::function<void(uint32_t tag, uint32_t node, uint32_t faults)> on_crash = {};
   // Called for every recovery step that is followed, whether it leads to a new state or not.
   std::function<void(uint32_t from, Hop hop, uint32_t to, bool spins)> on_recovery = {};
 };
 
 // Why an exploration ended.
 enum class Ended {
-  kClosed,          // Nothing is left: the whole space, with any number of faults.
-  kLastLayer,       // The whole space up to faults_max; something lies beyond.
+  kExhaustive,      // Nothing is left: the whole space, with any number of faults.
+  kFaultBound,      // The whole space up to faults_max; something lies beyond.
   kStates,          // states_max came first.
   kMemory,          // bytes_max came first.
   kInterrupted,     // keep_going said no.
@@ -68,11 +68,11 @@ enum class Ended {
 
 // Whether all that was asked for was explored. Otherwise nothing is claimed about the rest.
 inline bool IsComplete(Ended ended) {
-  return ended == Ended::kClosed || ended == Ended::kLastLayer;
+  return ended == Ended::kExhaustive || ended == Ended::kFaultBound;
 }
 
 struct Exploration {
-  Ended ended = Ended::kClosed;
+  Ended ended = Ended::kExhaustive;
   Statistics statistics;
   std::vector<PropertyRecord> properties;  // By number.
   std::vector<GoalRecord> goals;           // By number. Never reached: times is 0.

@@ -34,7 +34,7 @@
 namespace model {
 
 template <Explorable System>
-class Explorer final : private CutSink<typename System::State> {
+class Explorer final : private CrashSink<typename System::State> {
  public:
   using State = typename System::State;
   using Step = typename System::Step;
@@ -63,11 +63,11 @@ class Explorer final : private CutSink<typename System::State> {
   State StateOf(uint32_t node) { return *Follow(node, {}).state; }
 
   // States that arrived under the key of another one, spread over the whole search.
-  struct Twin {
+  struct MergedState {
     uint32_t node = 0;
     State state;
   };
-  const std::vector<Twin>& twins() const { return twins_; }
+  const std::vector<MergedState>& merge_checks() const { return merge_checks_; }
 
   const Nodes& nodes() const { return nodes_; }
   const RecoveryGraph& recovery_graph() const { return graph_; }
@@ -102,7 +102,7 @@ class Explorer final : private CutSink<typename System::State> {
   void TakeStep(const State& state, uint32_t position);
   void RunOnce(const State& state, const Step& step, const Planned& planned);
   void PlanFurtherRuns(const Planned& done);
-  bool Take(const CutOffer<State>& offer) override;
+  bool Take(const CrashOffer<State>& offer) override;
   uint32_t Land(Key128 key, absl::FunctionRef<State()> make, Hop hop, uint32_t faults);
   void Wait(uint32_t node, Rank rank, State state);
   void Meet(uint32_t node, absl::FunctionRef<State()> make);
@@ -123,10 +123,10 @@ class Explorer final : private CutSink<typename System::State> {
   // over.
   std::map<Rank, std::deque<Waiting>> frontier_;
   Exploration result_;
-  std::vector<Twin> twins_;
+  std::vector<MergedState> merge_checks_;
   std::vector<uint64_t> likenesses_;  // By node.
   uint64_t arrivals_ = 0;             // Of states under known keys.
-  uint64_t arrivals_a_twin_ = 1;      // One in so many is kept.
+  uint64_t arrivals_per_check_ = 1;   // One in so many is kept.
   bool explored_ = false;
   bool interrupted_ = false;
 
@@ -167,7 +167,7 @@ void Explorer<System>::Search() {
       AskToGoOn();
     }
   }
-  result_.ended = result_.statistics.beyond_layer > 0 ? Ended::kLastLayer : Ended::kClosed;
+  result_.ended = result_.statistics.beyond_bound > 0 ? Ended::kFaultBound : Ended::kExhaustive;
 }
 
 template <Explorable System>
@@ -214,7 +214,7 @@ template <Explorable System>
 void Explorer<System>::TakeStep(const State& state, uint32_t position) {
   const Step step = steps_[position];
   if (step.traits.faults > options_.faults_max - here_.rank.faults) {
-    ++result_.statistics.beyond_layer;
+    ++result_.statistics.beyond_bound;
     return;
   }
   here_.hop.step = position;
@@ -231,10 +231,10 @@ void Explorer<System>::RunOnce(const State& state, const Step& step, const Plann
   Statistics& statistics = result_.statistics;
   ++statistics.runs;
   if (step.traits.pass) ++statistics.passes;
-  if (!planned.picks.empty()) ++statistics.fates;
+  if (!planned.picks.empty()) ++statistics.write_faults;
 
   here_.hop.picks = planned.picks.empty() ? 0 : nodes_.NumberOfPicks(planned.picks);
-  here_.hop.cut = 0;
+  here_.hop.crash_point = 0;
   const uint32_t faults = here_.rank.faults + step.traits.faults;
   ledger_.EnterStep(here_.node, here_.hop, {faults, here_.rank.steps + 1});
   run_.Start({.picks = planned.picks, .faults = faults, .fresh_from = planned.fresh_from});
@@ -261,7 +261,7 @@ void Explorer<System>::PlanFurtherRuns(const Planned& done) {
     const uint32_t cost = points[point].faults;
     const uint32_t others = points[point].options - 1;
     if (cost > options_.faults_max - run_.faults()) {
-      result_.statistics.beyond_layer += others;
+      result_.statistics.beyond_bound += others;
     } else if (cost > 0 && done.paid_picks == options_.picks_per_step_max) {
       result_.statistics.beyond_picks += others;
     } else {
@@ -278,14 +278,14 @@ void Explorer<System>::PlanFurtherRuns(const Planned& done) {
 }
 
 template <Explorable System>
-bool Explorer<System>::Take(const CutOffer<State>& offer) {
+bool Explorer<System>::Take(const CrashOffer<State>& offer) {
   if (offer.faults > options_.faults_max) {
-    ++result_.statistics.beyond_layer;
+    ++result_.statistics.beyond_bound;
     return false;
   }
-  ++result_.statistics.cuts;
+  ++result_.statistics.crash_points;
   Hop hop = here_.hop;
-  hop.cut = offer.ordinal;
+  hop.crash_point = offer.ordinal;
   uint32_t target;
   if (offer.key != nullptr) {
     target = Land((*offer.key)(), offer.make, hop, offer.faults);
@@ -294,7 +294,7 @@ bool Explorer<System>::Take(const CutOffer<State>& offer) {
     target = Land(
         system_.Key(state), [&] { return std::move(state); }, hop, offer.faults);
   }
-  if (options_.on_cut) options_.on_cut(offer.tag, target, offer.faults);
+  if (options_.on_crash) options_.on_crash(offer.tag, target, offer.faults);
   return false;
 }
 
@@ -308,7 +308,7 @@ uint32_t Explorer<System>::Land(Key128 key, absl::FunctionRef<State()> make, Hop
   const Rank rank{faults, here_.rank.steps + 1};
   if (nodes_.Reach(target, here_.node, hop, rank)) {
     Wait(target, rank, make());
-  } else if (options_.twins_max > 0) {
+  } else if (options_.merge_checks_max > 0) {
     Meet(target, make);
   }
   return target;
@@ -319,16 +319,17 @@ uint32_t Explorer<System>::Land(Key128 key, absl::FunctionRef<State()> make, Hop
 // that those that stay come from the whole search.
 template <Explorable System>
 void Explorer<System>::Meet(uint32_t node, absl::FunctionRef<State()> make) {
-  if constexpr (requires { system_.Likeness(make()); }) {
-    if (++arrivals_ < arrivals_a_twin_) return;
+  if constexpr (requires { system_.ExactFingerprint(make()); }) {
+    if (++arrivals_ < arrivals_per_check_) return;
     State state = make();
-    if (system_.Likeness(state) == likenesses_[node]) return;
+    if (system_.ExactFingerprint(state) == likenesses_[node]) return;
     arrivals_ = 0;
-    twins_.push_back({node, std::move(state)});
-    if (twins_.size() < 2 * size_t{options_.twins_max}) return;
-    for (size_t i = 0; i < options_.twins_max; ++i) twins_[i] = std::move(twins_[2 * i + 1]);
-    twins_.resize(options_.twins_max);
-    arrivals_a_twin_ *= 2;
+    merge_checks_.push_back({node, std::move(state)});
+    if (merge_checks_.size() < 2 * size_t{options_.merge_checks_max}) return;
+    for (size_t i = 0; i < options_.merge_checks_max; ++i)
+      merge_checks_[i] = std::move(merge_checks_[2 * i + 1]);
+    merge_checks_.resize(options_.merge_checks_max);
+    arrivals_per_check_ *= 2;
   }
 }
 
@@ -337,10 +338,10 @@ void Explorer<System>::Wait(uint32_t node, Rank rank, State state) {
   if constexpr (requires { system_.Expect(state, rank.faults, options_.faults_max); }) {
     system_.Expect(state, rank.faults, options_.faults_max - rank.faults);
   }
-  if constexpr (requires { system_.Likeness(state); }) {
-    if (options_.twins_max > 0) {
+  if constexpr (requires { system_.ExactFingerprint(state); }) {
+    if (options_.merge_checks_max > 0) {
       likenesses_.resize(nodes_.size());
-      likenesses_[node] = system_.Likeness(state);
+      likenesses_[node] = system_.ExactFingerprint(state);
     }
   }
   frontier_[rank].push_back({std::move(state), node});
@@ -401,15 +402,16 @@ auto Explorer<System>::Follow(uint32_t node, const std::vector<Hop>& onward) -> 
     system_.Steps(*state, steps);
     Require(hop.step < steps.size(), "nondeterminism: a step is gone when its path is told");
     const Step& step = steps[hop.step];
-    auto retaken = Retake(system_, *state, step, nodes_.PicksOf(hop.picks), hop.cut, faults);
-    Require(retaken.all_picks_made && retaken.cut_taken == (hop.cut != 0),
+    auto retaken =
+        Retake(system_, *state, step, nodes_.PicksOf(hop.picks), hop.crash_point, faults);
+    Require(retaken.all_picks_made && retaken.crash_taken == (hop.crash_point != 0),
             "nondeterminism: a choice or a cut is gone when its path is told");
     const Key128 key = retaken.state ? system_.Key(*retaken.state) : Key128{};
     Require(way->key == Key128{} || way->key == key,
             "nondeterminism: a path leads to another state when it is told");
     path.entries.push_back({.step = system_.Label(*state, step),
                             .choices = std::move(retaken.choices),
-                            .cut = {hop.cut, std::move(retaken.cut_label)},
+                            .crash_point = {hop.crash_point, std::move(retaken.crash_label)},
                             .key = key});
     faults = retaken.faults;
     state = std::move(retaken.state);

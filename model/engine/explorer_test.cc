@@ -24,7 +24,7 @@ std::string Told(const Path& path) {
     for (const Choice& choice : entry.choices) {
       absl::StrAppend(out, " [", choice.label, "=", choice.meaning, "]");
     }
-    if (entry.cut.ordinal != 0) absl::StrAppend(out, " [", entry.cut.label, "]");
+    if (entry.crash_point.ordinal != 0) absl::StrAppend(out, " [", entry.crash_point.label, "]");
   });
 }
 
@@ -50,8 +50,8 @@ uint32_t ChooseNamed(DrawnRun& run, const std::string& label, uint32_t options,
   });
 }
 
-void CutTo(DrawnRun& run, const std::string& state, CutTraits traits = {}) {
-  run.Cut(
+void CutTo(DrawnRun& run, const std::string& state, CrashTraits traits = {}) {
+  run.CrashPoint(
       traits, [&] { return state; }, [&] { return "cut to " + state; });
 }
 
@@ -61,7 +61,7 @@ TEST(ExplorerTest, VisitsAStateOnceHoweverManyPathsMergeInIt) {
   Explored explored(graph);
   EXPECT_EQ(explored.result.statistics.states, 4u);
   EXPECT_EQ(explored.result.statistics.edges, 4u);
-  EXPECT_EQ(explored.result.ended, Ended::kClosed);
+  EXPECT_EQ(explored.result.ended, Ended::kExhaustive);
   EXPECT_EQ(explored.PathTo("bottom"), "to left, to bottom");
 }
 
@@ -122,20 +122,20 @@ TEST(ExplorerTest, CountsTheStatesOfEachLayer) {
   }
   Explored explored(graph);
   EXPECT_EQ(explored.result.statistics.layers, (std::vector<uint64_t>{1, 6, 15, 20, 15, 6, 1}));
-  EXPECT_EQ(explored.result.ended, Ended::kClosed);
+  EXPECT_EQ(explored.result.ended, Ended::kExhaustive);
 }
 
 TEST(ExplorerTest, LeavesOutWhatNeedsMoreFaultsThanTheLastLayerAndSaysSo) {
   DrawnGraph graph;
   graph.Edge("a", "b", {.faults = 1}).Edge("b", "c", {.faults = 1});
-  Explored cut(graph, {.faults_max = 1});
-  EXPECT_EQ(cut.result.ended, Ended::kLastLayer);
-  EXPECT_TRUE(IsComplete(cut.result.ended));
-  EXPECT_EQ(cut.result.statistics.states, 2u);
-  EXPECT_EQ(cut.result.statistics.beyond_layer, 1u);
-  EXPECT_FALSE(cut.Found("c"));
+  Explored crash_point(graph, {.faults_max = 1});
+  EXPECT_EQ(crash_point.result.ended, Ended::kFaultBound);
+  EXPECT_TRUE(IsComplete(crash_point.result.ended));
+  EXPECT_EQ(crash_point.result.statistics.states, 2u);
+  EXPECT_EQ(crash_point.result.statistics.beyond_bound, 1u);
+  EXPECT_FALSE(crash_point.Found("c"));
   Explored whole(graph, {.faults_max = 2});
-  EXPECT_EQ(whole.result.ended, Ended::kClosed);
+  EXPECT_EQ(whole.result.ended, Ended::kExhaustive);
 }
 
 // The number of ways to pick at most `most` of `points`, each pick one of `others` options.
@@ -166,7 +166,7 @@ TEST(ExplorerTest, RunsAStepOnceForEveryVectorOfChoicesWithinTheBound) {
         });
         Explored explored(graph, {.picks_per_step_max = most});
         EXPECT_EQ(explored.result.statistics.runs, Ways(points, options - 1, most));
-        EXPECT_EQ(explored.result.statistics.fates, Ways(points, options - 1, most) - 1);
+        EXPECT_EQ(explored.result.statistics.write_faults, Ways(points, options - 1, most) - 1);
         EXPECT_EQ(explored.result.statistics.states, seen.size() + 1);
         EXPECT_EQ(explored.result.statistics.beyond_picks > 0, most < points);
         std::sort(seen.begin(), seen.end());
@@ -186,7 +186,7 @@ TEST(ExplorerTest, EnumeratesChoicesThatAreNoFaultInFullAndInTheSameLayer) {
   Explored explored(graph, {.faults_max = 0, .picks_per_step_max = 0});
   EXPECT_EQ(explored.result.statistics.runs, 27u);
   EXPECT_EQ(explored.result.statistics.layers, (std::vector<uint64_t>{28}));
-  EXPECT_EQ(explored.result.ended, Ended::kClosed);
+  EXPECT_EQ(explored.result.ended, Ended::kExhaustive);
 }
 
 TEST(ExplorerTest, CountsOnlyFaultsAgainstTheBoundOnPicks) {
@@ -232,11 +232,11 @@ DrawnGraph PassOfWrites(uint32_t writes) {
   graph.Scripted("start", "pass", {.pass = true}, [writes](DrawnRun& run) {
     std::string done = "w";
     for (uint32_t i = 0; i < writes; ++i) {
-      const uint32_t fate = ChooseNamed(run, absl::StrCat("write ", i), 2);
+      const uint32_t write_fault = ChooseNamed(run, absl::StrCat("write ", i), 2);
       CutTo(run, "before " + done, {.tag = 2 * i});
-      absl::StrAppend(&done, fate);
+      absl::StrAppend(&done, write_fault);
       run.Premise(1);
-      if (fate == 1) run.Reach(0);
+      if (write_fault == 1) run.Reach(0);
       CutTo(run, "after " + done, {.tag = 2 * i + 1});
     }
     run.Wrote();
@@ -249,18 +249,20 @@ TEST(ExplorerTest, InjectsACutOnceHoweverManyRunsPassByIt) {
   for (uint64_t writes = 0; writes <= 7; ++writes) {
     SCOPED_TRACE(absl::StrCat(writes, " writes"));
     DrawnGraph graph = PassOfWrites(static_cast<uint32_t>(writes));
-    std::vector<std::pair<uint32_t, uint32_t>> cuts;
+    std::vector<std::pair<uint32_t, uint32_t>> crash_points;
     ExploreOptions options;
-    options.on_cut = [&](uint32_t tag, uint32_t node, uint32_t) { cuts.emplace_back(tag, node); };
+    options.on_crash = [&](uint32_t tag, uint32_t node, uint32_t) {
+      crash_points.emplace_back(tag, node);
+    };
     Explored explored(graph, std::move(options));
     const Statistics& statistics = explored.result.statistics;
     EXPECT_EQ(statistics.runs, 1 + writes);
     EXPECT_EQ(statistics.passes, 1 + writes);
     // The run that goes wrong at write i is the first to come to the 2 (writes - i) cuts from
     // there.
-    EXPECT_EQ(statistics.cuts, 2 * writes + writes * (writes + 1));
-    EXPECT_EQ(cuts.size(), statistics.cuts);
-    EXPECT_EQ(statistics.edges, statistics.runs + statistics.cuts);
+    EXPECT_EQ(statistics.crash_points, 2 * writes + writes * (writes + 1));
+    EXPECT_EQ(crash_points.size(), statistics.crash_points);
+    EXPECT_EQ(statistics.edges, statistics.runs + statistics.crash_points);
   }
 }
 
@@ -286,21 +288,21 @@ TEST(ExplorerTest, MakesNoStateForACutBeyondTheLastLayer) {
   int made = 0;
   DrawnGraph graph;
   graph.Scripted("start", "pass", {}, [&](DrawnRun& run) {
-    run.Cut(
+    run.CrashPoint(
         {}, [&] { return ++made, State("cut"); }, [] { return std::string("cut"); });
     return std::optional<State>("end");
   });
   Explored explored(graph, {.faults_max = 0});
   EXPECT_EQ(made, 0);
-  EXPECT_EQ(explored.result.statistics.cuts, 0u);
-  EXPECT_EQ(explored.result.ended, Ended::kLastLayer);
+  EXPECT_EQ(explored.result.statistics.crash_points, 0u);
+  EXPECT_EQ(explored.result.ended, Ended::kFaultBound);
 }
 
 TEST(ExplorerTest, MakesNoStateForACutWhoseKeyIsToldAndKnown) {
   int made = 0;
   DrawnGraph graph;
   const auto pass = [&](DrawnRun& run) {
-    run.Cut(
+    run.CrashPoint(
         {}, [&] { return graph.Key("cut"); }, [&] { return ++made, State("cut"); },
         [] { return std::string("cut"); });
     return std::optional<State>("end");
@@ -308,7 +310,7 @@ TEST(ExplorerTest, MakesNoStateForACutWhoseKeyIsToldAndKnown) {
   graph.Scripted("start", "pass", {}, pass).Scripted("end", "pass", {}, pass);
   Explored explored(graph);
   EXPECT_EQ(made, 1);
-  EXPECT_EQ(explored.result.statistics.cuts, 2u);
+  EXPECT_EQ(explored.result.statistics.crash_points, 2u);
   EXPECT_EQ(explored.PathTo("cut"), "pass [cut]");
 }
 
@@ -352,7 +354,7 @@ TEST(ExplorerTest, ReplacesAFindingByOneOfFewerFaults) {
   for (bool stop : {false, true}) {
     Explored explored(graph, {.stop_at_first = stop});
     EXPECT_EQ(explored.result.properties[0].first->text, "in bad");
-    EXPECT_EQ(explored.result.ended, stop ? Ended::kFirstViolation : Ended::kClosed);
+    EXPECT_EQ(explored.result.ended, stop ? Ended::kFirstViolation : Ended::kExhaustive);
   }
 }
 
@@ -399,7 +401,7 @@ TEST(ExplorerTest, ClaimsNothingAboutTheRestWhenALimitComesFirst) {
   EXPECT_EQ(few.result.ended, Ended::kStates);
   EXPECT_FALSE(few.result.properties[0].first.has_value());
   Explored enough(graph, {.states_max = 4});
-  EXPECT_EQ(enough.result.ended, Ended::kClosed);
+  EXPECT_EQ(enough.result.ended, Ended::kExhaustive);
   Explored tight(graph, {.bytes_max = 100});
   EXPECT_EQ(tight.result.ended, Ended::kMemory);
 }

@@ -88,12 +88,12 @@ std::vector<PathEntry> GoRound(System& system, const std::vector<FollowedStep>& 
     for (size_t i = 0; i < steps.size() && !taken; ++i) {
       const auto& step = steps[(followed.hop.step + i) % steps.size()];
       auto retaken = Retake(system, state, step, explorer.nodes().PicksOf(followed.hop.picks),
-                            followed.hop.cut, 0);
+                            followed.hop.crash_point, 0);
       taken = retaken.state && retaken.all_picks_made && system.Key(*retaken.state) == key;
       if (!taken) continue;
       entries.push_back({.step = system.Label(state, step),
                          .choices = std::move(retaken.choices),
-                         .cut = {followed.hop.cut, std::move(retaken.cut_label)},
+                         .crash_point = {followed.hop.crash_point, std::move(retaken.crash_label)},
                          .key = key});
       state = *std::move(retaken.state);
     }

@@ -39,9 +39,9 @@ bool ShrinkEntry(System& system, size_t at, PersistsFn<typename System::State> p
   Path without = path;
   without.entries.erase(without.entries.begin() + static_cast<ptrdiff_t>(at));
   if (TryPath(system, std::move(without), persists, path)) return true;
-  if (path.entries[at].cut.ordinal != 0) {
+  if (path.entries[at].crash_point.ordinal != 0) {
     Path uncut = path;
-    uncut.entries[at].cut = {};
+    uncut.entries[at].crash_point = {};
     if (TryPath(system, std::move(uncut), persists, path)) return true;
   }
   for (size_t choice = path.entries[at].choices.size(); choice-- > 0;) {

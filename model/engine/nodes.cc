@@ -14,7 +14,7 @@ KeyIndex::Numbered Nodes::Intern(Key128 key) {
 
 bool Nodes::Reach(uint32_t node, uint32_t parent, Hop hop, Rank rank) {
   if (rank >= RankOf(node)) return false;
-  Require(hop.step <= 0xffff && hop.cut <= 0xffff,
+  Require(hop.step <= 0xffff && hop.crash_point <= 0xffff,
           "more than 65535 steps of a state, or cuts in one");
   Require(rank.faults < 0xffff, "more than 65534 layers of faults");
   Node& record = nodes_[node];
@@ -23,7 +23,7 @@ bool Nodes::Reach(uint32_t node, uint32_t parent, Hop hop, Rank rank) {
   record.steps = rank.steps;
   record.faults = static_cast<uint16_t>(rank.faults);
   record.step = static_cast<uint16_t>(hop.step);
-  record.cut = static_cast<uint16_t>(hop.cut);
+  record.crash_point = static_cast<uint16_t>(hop.crash_point);
   return true;
 }
 
@@ -34,7 +34,7 @@ void Nodes::Close(uint32_t node, Standing standing) {
 
 Hop Nodes::HopTo(uint32_t node) const {
   const Node& record = nodes_[node];
-  return {record.step, record.picks, record.cut};
+  return {record.step, record.picks, record.crash_point};
 }
 
 uint32_t Nodes::NumberOfPicks(const Picks& picks) {

@@ -26,9 +26,9 @@ struct Rank {
 
 // One step of a path, by position instead of by text.
 struct Hop {
-  uint32_t step = 0;   // Position in the list of the state's steps.
-  uint32_t picks = 0;  // Number of the picks in the table of picks; 0 is "none".
-  uint32_t cut = 0;    // Ordinal of the cut; 0 is the end of the step.
+  uint32_t step = 0;         // Position in the list of the state's steps.
+  uint32_t picks = 0;        // Number of the picks in the table of picks; 0 is "none".
+  uint32_t crash_point = 0;  // Ordinal of the cut; 0 is the end of the step.
   friend bool operator==(const Hop&, const Hop&) = default;
 };
 
@@ -52,7 +52,7 @@ class Nodes {
   Hop HopTo(uint32_t node) const;
   Rank RankOf(uint32_t node) const { return {nodes_[node].faults, nodes_[node].steps}; }
   Key128 KeyOf(uint32_t node) const { return index_.KeyOf(node); }
-  bool IsClosed(uint32_t node) const { return nodes_[node].closed; }
+  bool IsExhaustive(uint32_t node) const { return nodes_[node].closed; }
   Standing StandingOf(uint32_t node) const { return nodes_[node].standing; }
 
   // The table of picks: few distinct ones occur, so nodes hold their numbers.
@@ -69,7 +69,7 @@ class Nodes {
     uint32_t steps = 0xffffffff;
     uint16_t faults = 0xffff;
     uint16_t step = 0;
-    uint16_t cut = 0;
+    uint16_t crash_point = 0;
     Standing standing = Standing::kOpen;
     bool closed = false;
   };

@@ -49,7 +49,7 @@ struct RandomSystem {
     for (const Way& way : ways) {
       if (way.from != state || way.kind == kStep) continue;
       if (way.kind == kCut) {
-        run.Cut(
+        run.CrashPoint(
             {.faults = way.faults}, [&] { return way.to; }, [] { return std::string("cut"); });
       } else if (run.Choose(2, way.faults, [](uint32_t) { return ChoiceText{"pick", "yes"}; })) {
         return way.to;
@@ -108,7 +108,7 @@ RC_GTEST_PROP(OrderTest, ReachesEveryStateByAShortestPathAndTellsIt, ()) {
     RC_ASSERT(faults == expected[state]->faults);
   }
   RC_ASSERT(result.statistics.states == reachable);
-  RC_ASSERT(result.ended == Ended::kClosed);
+  RC_ASSERT(result.ended == Ended::kExhaustive);
 }
 
 // Everything that an exploration says, as text.
@@ -120,8 +120,8 @@ std::string Describe(SyntheticGraph graph, ExploreOptions options) {
   const Statistics& s = result.statistics;
   std::string text = absl::StrCat(
       "ended ", static_cast<int>(result.ended), " states ", s.states, " edges ", s.edges, " runs ",
-      s.runs, " passes ", s.passes, " cuts ", s.cuts, " fates ", s.fates, " beyond ",
-      s.beyond_layer, "+", s.beyond_picks, " steps ", s.steps_max, " layers ",
+      s.runs, " passes ", s.passes, " cuts ", s.crash_points, " fates ", s.write_faults, " beyond ",
+      s.beyond_bound, "+", s.beyond_picks, " steps ", s.steps_max, " layers ",
       absl::StrJoin(s.layers, ","), " bytes ", s.bytes, " recovery ", result.recovery.bottoms, "/",
       result.recovery.stuck.size(), "/", result.recovery.spins.size(), " longest ",
       result.recovery.longest_steps, "/", result.recovery.longest_passes);
@@ -129,7 +129,7 @@ std::string Describe(SyntheticGraph graph, ExploreOptions options) {
     absl::StrAppend(&text, "\n", property.premises, " premises, ", property.violations, " broken");
     if (!property.first) continue;
     for (const PathEntry& entry : explorer.PathTo(*property.first).entries) {
-      absl::StrAppend(&text, "; ", entry.step, entry.cut.label, " ", KeyText(entry.key));
+      absl::StrAppend(&text, "; ", entry.step, entry.crash_point.label, " ", KeyText(entry.key));
     }
   }
   return text;

@@ -25,16 +25,16 @@ struct Choice {
 };
 
 // Where a step was cut. 0 means that it ran to its end; cuts are counted from 1.
-struct Cut {
+struct CrashPoint {
   uint32_t ordinal = 0;
   std::string label;  // E.g. "stop after dispatch-mark schema/a"; empty at the end of a step.
-  friend bool operator==(const Cut&, const Cut&) = default;
+  friend bool operator==(const CrashPoint&, const CrashPoint&) = default;
 };
 
 struct PathEntry {
   std::string step;  // E.g. "pass schema/a"; unique among the steps of its state.
   std::vector<Choice> choices;
-  Cut cut;
+  CrashPoint crash_point;
   // The state it led to; {} if it led to none, which only the last entry may do.
   Key128 key;
   friend bool operator==(const PathEntry&, const PathEntry&) = default;

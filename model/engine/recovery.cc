@@ -22,7 +22,7 @@ RecoveryEdge Unpack(uint32_t packed) {
 }
 
 bool IsAtRest(const Nodes& nodes, uint32_t node) {
-  return nodes.IsClosed(node) && nodes.StandingOf(node) != Standing::kOpen;
+  return nodes.IsExhaustive(node) && nodes.StandingOf(node) != Standing::kOpen;
 }
 
 // Fewest faults, then fewest steps, then discovery.
@@ -49,7 +49,7 @@ std::vector<Summary> Summarise(const RecoveryGraph& graph, const Nodes& nodes,
     if (summary.states == 0 || IsEarlier(nodes, node, summary.first)) summary.first = node;
     ++summary.states;
     summary.holds_rest |= IsAtRest(nodes, node);
-    summary.holds_unknown |= !nodes.IsClosed(node);
+    summary.holds_unknown |= !nodes.IsExhaustive(node);
     for (uint32_t at = graph.First(node); graph.Holds(at); ++at) {
       const RecoveryEdge edge = graph.At(at);
       if (!follow(edge)) continue;

@@ -117,8 +117,10 @@ TEST(RecoveryTest, DoesNotCountFaultsAndStepsThatNobodyWakes) {
 TEST(RecoveryTest, DoesNotCountAPickThatIsAFaultAsRecovery) {
   DrawnGraph graph;
   graph.Scripted("start", "pass", kDuePass, [](StepRun<std::string>& run) {
-    const uint32_t fate = run.Choose(2, 1, [](uint32_t) { return ChoiceText{"write", "lost"}; });
-    return std::optional<std::string>(fate == 0 ? "stuck" : "done");
+    const uint32_t write_fault = run.Choose(2, 1, [](uint32_t) {
+      return ChoiceText{"write", "lost"};
+    });
+    return std::optional<std::string>(write_fault == 0 ? "stuck" : "done");
   });
   graph.Settle("done");
   Recovered explored(graph);

@@ -138,16 +138,16 @@ class Replayer {
       about = system_.About(state, steps[*chosen]);
     }
     const uint32_t faults = result_.steps.empty() ? 0 : result_.steps.back().faults;
-    const std::string* cut_label = OrderVaries<System>() ? &entry.cut.label : nullptr;
-    auto retaken =
-        Retake(system_, state, steps[*chosen], picks, entry.cut.ordinal, faults, cut_label);
+    const std::string* crash_label = OrderVaries<System>() ? &entry.crash_point.label : nullptr;
+    auto retaken = Retake(system_, state, steps[*chosen], picks, entry.crash_point.ordinal, faults,
+                          crash_label);
     if (auto misfit = words::ChoicesDiffer(entry.choices, retaken.choices, retaken.options)) {
       return misfit;
     }
-    if (entry.cut.ordinal != 0) {
-      if (!retaken.cut_taken) return words::NoSuchCut(entry.cut);
-      if (retaken.cut_label != entry.cut.label) {
-        return words::CutDiffers(entry.cut, retaken.cut_label);
+    if (entry.crash_point.ordinal != 0) {
+      if (!retaken.crash_taken) return words::NoSuchCrashPoint(entry.crash_point);
+      if (retaken.crash_label != entry.crash_point.label) {
+        return words::CrashPointDiffers(entry.crash_point, retaken.crash_label);
       }
     }
     Keep(entry, position, std::move(retaken));

@@ -24,8 +24,8 @@ struct Wording {
   std::string point = "create job";
   uint32_t options = 3;
   std::string meaning = "lost";
-  std::string cut = "stop after claim-written";
-  bool has_cut = true;
+  std::string crash_point = "stop after claim-written";
+  bool has_crash = true;
   std::string end = "end";
 };
 
@@ -41,16 +41,16 @@ DrawnGraph Draw(const Wording& w = {}) {
   graph.Edge("start", "middle").Edge("start", "aside");
   graph.Scripted("middle", "pass", {.pass = true}, [w](StepRun<State>& run) {
     run.Note([] { return Said("get job"); });
-    const uint32_t fate = run.Choose(w.options, 1, [&](uint32_t picked) {
+    const uint32_t write_fault = run.Choose(w.options, 1, [&](uint32_t picked) {
       return ChoiceText{w.point, w.meaning + std::string(picked, '!')};
     });
-    if (fate == 2) run.Violate(1, [] { return std::string("in the pass"); });
-    if (w.has_cut)
-      run.Cut(
-          {}, [] { return State("stopped"); }, [&] { return w.cut; });
+    if (write_fault == 2) run.Violate(1, [] { return std::string("in the pass"); });
+    if (w.has_crash)
+      run.CrashPoint(
+          {}, [] { return State("stopped"); }, [&] { return w.crash_point; });
     run.Note([] { return Said("put status"); });
     run.Violate(2, [] { return std::string("after the cut"); });
-    return std::optional<State>(absl::StrCat(w.end, fate));
+    return std::optional<State>(absl::StrCat(w.end, write_fault));
   });
   graph.Break("stopped", 0).Break("end2", 0).Settle("stopped");
   return graph;
@@ -72,7 +72,7 @@ TEST(ReplayTest, FindsACutByItsLabelWhereTheOrderVaries) {
   InAnyOrder graph;
   graph.Scripted("start", "pass", {}, [](StepRun<State>& run) {
     for (const char* write : {"b", "a", "c"}) {
-      run.Cut(
+      run.CrashPoint(
           {}, [&] { return State(write); }, [&] { return std::string(write); });
     }
     return std::optional<State>("end");
@@ -80,9 +80,9 @@ TEST(ReplayTest, FindsACutByItsLabelWhereTheOrderVaries) {
   Path path;
   path.entries.push_back({"pass", {}, {1, "a"}, {}});
   EXPECT_EQ(*Replay(graph, path).last(), "a");
-  path.entries[0].cut.label = "d";
+  path.entries[0].crash_point.label = "d";
   EXPECT_TRUE(Replay(graph, path).divergence.has_value());
-  path.entries[0].cut = {};
+  path.entries[0].crash_point = {};
   EXPECT_EQ(*Replay(graph, path).last(), "end");
 }
 
@@ -152,10 +152,10 @@ TEST(ReplayTest, SaysWhereAndHowAChangedSystemDeparts) {
   EXPECT_EQ(DivergenceOn(Draw({.meaning = "conflict"})),
             "1: option 2 of \"create job\" meant \"lost!!\" when recorded, it means \"conflict!!\" "
             "now");
-  EXPECT_EQ(DivergenceOn(Draw({.cut = "stop after job-created"})),
+  EXPECT_EQ(DivergenceOn(Draw({.crash_point = "stop after job-created"})),
             "1: cut 1 was \"stop after claim-written\" when recorded, it is \"stop after "
             "job-created\" now");
-  EXPECT_EQ(DivergenceOn(Draw({.has_cut = false})),
+  EXPECT_EQ(DivergenceOn(Draw({.has_crash = false})),
             "1: the step has no cut 1 now, which was \"stop after claim-written\" when recorded");
 }
 
@@ -220,7 +220,7 @@ struct Adder {
   std::string Label(const State&, const Step& step) { return absl::StrCat("add ", step.add); }
   std::optional<State> Execute(const State& state, const Step& step, StepRun<State>& run) {
     const uint64_t twice = run.Choose(2, 1, [](uint32_t) { return ChoiceText{"once", "twice"}; });
-    run.Cut(
+    run.CrashPoint(
         {}, [&] { return state; }, [] { return std::string("stop"); });
     return state + step.add * (1 + twice);
   }
@@ -249,7 +249,7 @@ TEST(MinimiseTest, DropsWhatTheProblemDoesNotNeed) {
   EXPECT_EQ(minimal.entries.size(), 4u);
   for (const PathEntry& entry : minimal.entries) {
     EXPECT_TRUE(entry.choices.empty());
-    EXPECT_EQ(entry.cut, Cut{});
+    EXPECT_EQ(entry.crash_point, CrashPoint{});
   }
   EXPECT_EQ(Replay(adder, minimal).path(), minimal);
 }
@@ -293,7 +293,7 @@ RC_GTEST_PROP(MinimiseTest, KeepsTheProblemAndDropsNothingTwice,
   for (uint8_t byte : bytes) {
     PathEntry entry{absl::StrCat("add ", byte % 2 == 0 ? 1 : 3), {}, {}, {}};
     if (byte & 2) entry.choices = {{0, "once", 1, 2, "twice"}};
-    if (byte & 4) entry.cut = {1, "stop"};
+    if (byte & 4) entry.crash_point = {1, "stop"};
     path.entries.push_back(entry);
   }
   RC_PRE(IsBad(Replay(adder, path)));

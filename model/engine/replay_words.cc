@@ -97,12 +97,12 @@ std::string NoSuchStep(const std::string& step, const std::vector<std::string>& 
                       more > 0 ? absl::StrCat(" and ", more, " more") : "");
 }
 
-std::string NoSuchCut(const Cut& recorded) {
+std::string NoSuchCrashPoint(const CrashPoint& recorded) {
   return absl::StrCat("the step has no cut ", recorded.ordinal, " now, which was ",
                       Quoted(recorded.label), " when recorded");
 }
 
-std::string CutDiffers(const Cut& recorded, const std::string& label_now) {
+std::string CrashPointDiffers(const CrashPoint& recorded, const std::string& label_now) {
   return absl::StrCat("cut ", recorded.ordinal, " was ", Quoted(recorded.label),
                       " when recorded, it is ", Quoted(label_now), " now");
 }

@@ -29,8 +29,8 @@ std::string PartsDiffer(const PartDigests& recorded, const PartDigests& now);
 std::string NoSuchInitialState(uint32_t recorded, size_t count);
 std::string LedNowhere(const std::string& step);
 std::string NoSuchStep(const std::string& step, const std::vector<std::string>& on_offer);
-std::string NoSuchCut(const Cut& recorded);
-std::string CutDiffers(const Cut& recorded, const std::string& label_now);
+std::string NoSuchCrashPoint(const CrashPoint& recorded);
+std::string CrashPointDiffers(const CrashPoint& recorded, const std::string& label_now);
 
 }  // namespace model::words
 

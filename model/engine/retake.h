@@ -42,8 +42,8 @@ struct Retaken {
   std::vector<Choice> choices;    // The picks that were made, in words.
   bool all_picks_made = false;    // Whether each pick met a choice point that offers it.
   std::vector<uint32_t> options;  // Of each choice point met.
-  bool cut_taken = false;         // Whether the cut came.
-  std::string cut_label;
+  bool crash_taken = false;       // Whether the cut came.
+  std::string crash_label;
   uint32_t faults = 0;            // From the initial state to where it led.
   std::vector<Event> events;      // Of the run, up to the cut.
   std::vector<Finding> findings;  // Likewise.
@@ -53,17 +53,17 @@ struct Retaken {
 // Keeps the one cut with the given ordinal; with ordinal 0, none. If there is a label, the cut that
 // bears it is meant, wherever it comes.
 template <class State>
-class OneCut final : public CutSink<State> {
+class OneCrashPoint final : public CrashSink<State> {
  public:
-  OneCut(uint32_t ordinal, Retaken<State>& into, const std::string* label = nullptr)
+  OneCrashPoint(uint32_t ordinal, Retaken<State>& into, const std::string* label = nullptr)
       : ordinal_(ordinal), into_(into), label_(label) {}
 
-  bool Take(const CutOffer<State>& offer) override {
-    if (ordinal_ == 0 || into_.cut_taken) return false;
+  bool Take(const CrashOffer<State>& offer) override {
+    if (ordinal_ == 0 || into_.crash_taken) return false;
     if (label_ == nullptr ? offer.ordinal != ordinal_ : offer.label() != *label_) return false;
     into_.state = offer.make();
-    into_.cut_taken = true;
-    into_.cut_label = offer.label();
+    into_.crash_taken = true;
+    into_.crash_label = offer.label();
     into_.faults = offer.faults;
     return true;
   }
@@ -75,20 +75,20 @@ class OneCut final : public CutSink<State> {
 };
 
 // `faults` are those up to the state; `cut` is the ordinal of a cut, 0 for the end of the step, and
-// `cut_label`, if there is one, finds it instead.
+// `crash_label`, if there is one, finds it instead.
 template <Explorable System>
 Retaken<typename System::State> Retake(System& system, const typename System::State& state,
                                        const typename System::Step& step, const Picks& picks,
-                                       uint32_t cut, uint32_t faults,
-                                       const std::string* cut_label = nullptr) {
+                                       uint32_t crash_point, uint32_t faults,
+                                       const std::string* crash_label = nullptr) {
   using State = typename System::State;
   Retaken<State> retaken;
   FindingList list;
-  OneCut<State> sink(cut, retaken, cut_label);
+  OneCrashPoint<State> sink(crash_point, retaken, crash_label);
   StepRun<State> run(list, sink);
   run.Start({.picks = picks, .faults = faults + step.traits.faults, .describing = true});
   std::optional<State> end = system.Execute(state, step, run);
-  if (cut == 0) {
+  if (crash_point == 0) {
     retaken.state = std::move(end);
     retaken.faults = run.faults();
   }

@@ -9,7 +9,7 @@ void Run::Start(const RunStart& start) {
   picks_ = start.picks;
   next_pick_ = 0;
   faults_ = start.faults;
-  cuts_ = 0;
+  crash_points_ = 0;
   fresh_from_ = start.fresh_from;
   describing_ = start.describing;
   wrote_ = false;

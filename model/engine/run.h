@@ -118,7 +118,7 @@ class Run {
   Picks picks_;
   size_t next_pick_ = 0;
   uint32_t faults_ = 0;
-  uint32_t cuts_ = 0;
+  uint32_t crash_points_ = 0;
   uint32_t fresh_from_ = 0;
   bool describing_ = false;
   bool wrote_ = false;
@@ -129,14 +129,14 @@ class Run {
 };
 
 // What a cut is to the explorer.
-struct CutTraits {
+struct CrashTraits {
   uint32_t faults = 1;  // What it costs to be cut here.
-  uint32_t tag = 0;     // The system's own number for it, handed on to the options' on_cut.
+  uint32_t tag = 0;     // The system's own number for it, handed on to the options' on_crash.
 };
 
 // A cut, as a run offers it.
 template <class State>
-struct CutOffer {
+struct CrashOffer {
   uint32_t ordinal = 0;  // Among the cuts of the run, from 1.
   uint32_t faults = 0;   // From the initial state to the cut state.
   uint32_t tag = 0;
@@ -146,40 +146,40 @@ struct CutOffer {
 };
 
 template <class State>
-class CutSink {
+class CrashSink {
  public:
-  virtual ~CutSink() = default;
+  virtual ~CrashSink() = default;
   // Returns whether the run ends with this cut for whoever started it.
-  virtual bool Take(const CutOffer<State>& offer) = 0;
+  virtual bool Take(const CrashOffer<State>& offer) = 0;
 };
 
 template <class State>
 class StepRun final : public Run {
  public:
-  StepRun(Recorder& recorder, CutSink<State>& sink) : Run(recorder), sink_(sink) {}
+  StepRun(Recorder& recorder, CrashSink<State>& sink) : Run(recorder), sink_(sink) {}
 
   // Offers the state in which the step is left right here. `make` returns it, and is called only if
   // the state is wanted: no copy is made for a cut that is not. `label` is stable text.
-  void Cut(CutTraits traits, absl::FunctionRef<State()> make, TextFn label) {
+  void CrashPoint(CrashTraits traits, absl::FunctionRef<State()> make, TextFn label) {
     Offer(traits, nullptr, make, label);
   }
 
   // The same for a system that can tell the key of that state without making it: most cuts lead to
   // states that are known, and cost no copy then.
-  void Cut(CutTraits traits, absl::FunctionRef<Key128()> key, absl::FunctionRef<State()> make,
-           TextFn label) {
+  void CrashPoint(CrashTraits traits, absl::FunctionRef<Key128()> key,
+                  absl::FunctionRef<State()> make, TextFn label) {
     Offer(traits, &key, make, label);
   }
 
  private:
-  void Offer(CutTraits traits, const absl::FunctionRef<Key128()>* key,
+  void Offer(CrashTraits traits, const absl::FunctionRef<Key128()>* key,
              absl::FunctionRef<State()> make, TextFn label) {
-    ++cuts_;
+    ++crash_points_;
     if (!Fresh()) return;
-    stopped_ = sink_.Take({cuts_, faults_ + traits.faults, traits.tag, key, make, label});
+    stopped_ = sink_.Take({crash_points_, faults_ + traits.faults, traits.tag, key, make, label});
   }
 
-  CutSink<State>& sink_;
+  CrashSink<State>& sink_;
 };
 
 // How a state stands with respect to recovery.

@@ -22,9 +22,9 @@ std::string FormatEntry(size_t position, const PathEntry& entry, const PartDiges
   for (const Choice& choice : entry.choices) {
     absl::StrAppend(&line, kSeparator, FormatChoice(choice));
   }
-  if (entry.cut.ordinal != 0) {
-    absl::StrAppend(&line, kSeparator, "!", entry.cut.ordinal, " ",
-                    Escape(entry.cut.label, kReservedInField));
+  if (entry.crash_point.ordinal != 0) {
+    absl::StrAppend(&line, kSeparator, "!", entry.crash_point.ordinal, " ",
+                    Escape(entry.crash_point.label, kReservedInField));
   }
   if (entry.key == Key128{}) return line;
   absl::StrAppend(&line, kSeparator, "-> ", KeyText(entry.key));

@@ -5,7 +5,7 @@
 // compared and mailed:
 //
 //   stopgap schedule 1
-//   scenario scenarios/schema-approved.textproto sha256:<64 hexadecimal digits>
+//   scenario scenarios/schema/schema-approved.textproto sha256:<64 hexadecimal digits>
 //   design current
 //   option exact=true                                  (any number)
 //   violates all-before-the-mark: two Jobs of one operation           (at most one)

@@ -58,11 +58,12 @@ Expected ParseChoice(absl::string_view text, Choice& choice) {
   return "";
 }
 
-Expected ParseCut(absl::string_view text, Cut& cut) {
-  const bool is_number = ParseNumber(TakeUntil(text, " "), cut.ordinal) && cut.ordinal > 0;
+Expected ParseCrashPoint(absl::string_view text, CrashPoint& crash_point) {
+  const bool is_number =
+      ParseNumber(TakeUntil(text, " "), crash_point.ordinal) && crash_point.ordinal > 0;
   const auto label = Unescape(text, kReservedInField);
   if (!is_number || !label) return "a cut \"!ORDINAL LABEL\", the ordinal from 1";
-  cut.label = *label;
+  crash_point.label = *label;
   return "";
 }
 
@@ -102,7 +103,8 @@ Expected ParseEntry(absl::string_view line, size_t position, PathEntry& entry, P
     entry.choices.push_back(std::move(choice));
   }
   if (at < fields.size() && absl::ConsumePrefix(&fields[at], "!")) {
-    if (Expected expected = ParseCut(fields[at], entry.cut); !expected.empty()) return expected;
+    if (Expected expected = ParseCrashPoint(fields[at], entry.crash_point); !expected.empty())
+      return expected;
     ++at;
   }
   if (at < fields.size() && absl::ConsumePrefix(&fields[at], "-> ")) {

@@ -213,7 +213,7 @@ Schedule AnySchedule() {
   schedule.path.initial = *rc::gen::arbitrary<uint32_t>();
   const int entries = *rc::gen::inRange(0, 4);
   for (int i = 0; i < entries; ++i) {
-    PathEntry entry{.step = *AnyText(), .choices = {}, .cut = {}, .key = {}};
+    PathEntry entry{.step = *AnyText(), .choices = {}, .crash_point = {}, .key = {}};
     uint32_t point = 0;
     const int choices = *rc::gen::inRange(0, 3);
     for (int c = 0; c < choices; ++c) {
@@ -221,7 +221,8 @@ Schedule AnySchedule() {
       const uint32_t picked = *rc::gen::inRange<uint32_t>(1, 1000);
       entry.choices.push_back({point, *AnyText(), picked, picked + 1, *AnyText()});
     }
-    if (*rc::gen::arbitrary<bool>()) entry.cut = {*rc::gen::inRange<uint32_t>(1, 99), *AnyText()};
+    if (*rc::gen::arbitrary<bool>())
+      entry.crash_point = {*rc::gen::inRange<uint32_t>(1, 99), *AnyText()};
     entry.key = {*rc::gen::arbitrary<uint64_t>(), *rc::gen::inRange<uint64_t>(1, 99)};
     PartDigests parts;
     for (int part = *rc::gen::inRange(0, 3); part > 0; --part) {

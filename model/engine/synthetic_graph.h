@@ -58,14 +58,14 @@ struct SyntheticGraph {
       return next;
     }
     for (uint32_t write = 0; write < writes; ++write) {
-      const uint32_t fate = run.Choose(3, 1, [&](uint32_t picked) {
+      const uint32_t write_fault = run.Choose(3, 1, [&](uint32_t picked) {
         return ChoiceText{"write " + std::to_string(write), "fate " + std::to_string(picked)};
       });
-      run.Cut(
+      run.CrashPoint(
           {.tag = 2 * write}, [&] { return next; }, [] { return std::string("before"); });
-      next.number = Leap(next.number, 100 + 10 * write + fate);
+      next.number = Leap(next.number, 100 + 10 * write + write_fault);
       run.Wrote();
-      run.Cut(
+      run.CrashPoint(
           {.tag = 2 * write + 1}, [&] { return next; }, [] { return std::string("after"); });
     }
     return next;

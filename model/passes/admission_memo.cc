@@ -75,7 +75,7 @@ struct Remembered {
   // Kept, so that no other object ever has the place of one that is compared by it.
   api::AdmissionRequest request;
   Reads reads;
-  api::AdmissionAnswer answer;
+  api::AdmissionResponse response;
 };
 
 // Objects are compared as what they are, the same object, since stored ones are interned.
@@ -98,18 +98,18 @@ AdmissionMemo::~AdmissionMemo() = default;
 
 uint64_t AdmissionMemo::asked() const { return state_->asked; }
 
-api::AdmissionAnswer AdmissionMemo::Review(const api::AdmissionRequest& request,
-                                           const api::DirectReader& reader) const {
+api::AdmissionResponse AdmissionMemo::Review(const api::AdmissionRequest& request,
+                                             const api::DirectReader& reader) const {
   std::vector<Remembered>& known = state_->by_after[request.after.get()];
   for (const Remembered& one : known) {
-    if (SameRequest(one.request, request) && one.reads.HoldIn(reader)) return one.answer;
+    if (SameRequest(one.request, request) && one.reads.HoldIn(reader)) return one.response;
   }
   ++state_->asked;
   Remembered made;
   made.request = request;
-  made.answer = webhook_.Review(request, NotingReader(reader, made.reads));
+  made.response = webhook_.Review(request, NotingReader(reader, made.reads));
   known.push_back(made);
-  return made.answer;
+  return made.response;
 }
 
 }  // namespace model

@@ -3,7 +3,7 @@
 // A webhook's answer is a function of the request and of its direct reads, so an answer given
 // before holds whenever it would read the same again. Reads are compared whole.
 //
-// Answers: docs/design.md.
+// See: docs/internals/design.md.
 
 #ifndef MODEL_PASSES_ADMISSION_MEMO_H_
 #define MODEL_PASSES_ADMISSION_MEMO_H_
@@ -21,8 +21,9 @@ class AdmissionMemo final : public lifecycle::api::Admission {
   explicit AdmissionMemo(const lifecycle::api::Admission& webhook);
   ~AdmissionMemo() override;
 
-  lifecycle::api::AdmissionAnswer Review(const lifecycle::api::AdmissionRequest& request,
-                                         const lifecycle::api::DirectReader& reader) const override;
+  lifecycle::api::AdmissionResponse Review(
+      const lifecycle::api::AdmissionRequest& request,
+      const lifecycle::api::DirectReader& reader) const override;
 
   // How often the webhook itself was asked.
   uint64_t asked() const;

@@ -9,9 +9,9 @@
 
 #include "absl/container/flat_hash_map.h"
 #include "absl/strings/str_cat.h"
-#include "lifecycle/api/check.h"
+#include "base/check.h"
+#include "base/hash.h"
 #include "lifecycle/api/patch.h"
-#include "sim/values/hash.h"
 
 namespace model {
 namespace {
@@ -31,10 +31,10 @@ bool SameBody(const api::MessagePtr& a, const api::MessagePtr& b) {
          api::Equal(*a, *b);
 }
 
-bool Same(const api::ReadQuestion& a, const api::ReadQuestion& b) {
+bool Same(const api::ReadCall& a, const api::ReadCall& b) {
   return a.key == b.key && a.freshness == b.freshness;
 }
-bool Same(const api::ListQuestion& a, const api::ListQuestion& b) {
+bool Same(const api::ListCall& a, const api::ListCall& b) {
   return a.kind == b.kind && a.namespace_ == b.namespace_ && a.freshness == b.freshness;
 }
 bool Same(const api::Request& a, const api::Request& b) {
@@ -42,42 +42,42 @@ bool Same(const api::Request& a, const api::Request& b) {
          a.version == b.version && a.uid == b.uid && a.sender == b.sender &&
          a.changed == b.changed && SameBody(a.body, b.body);
 }
-bool Same(const api::LogQuestion& a, const api::LogQuestion& b) {
+bool Same(const api::LogCall& a, const api::LogCall& b) {
   return a.namespace_ == b.namespace_ && a.pod == b.pod && a.container == b.container;
 }
-bool Same(const api::WallClockQuestion&, const api::WallClockQuestion&) { return true; }
-bool Same(const api::MonotonicClockQuestion&, const api::MonotonicClockQuestion&) { return true; }
-bool Same(const api::RandomQuestion& a, const api::RandomQuestion& b) {
+bool Same(const api::WallClockCall&, const api::WallClockCall&) { return true; }
+bool Same(const api::MonotonicClockCall&, const api::MonotonicClockCall&) { return true; }
+bool Same(const api::RandomCall& a, const api::RandomCall& b) {
   return a.resource == b.resource && a.purpose == b.purpose;
 }
-bool Same(const api::EventQuestion& a, const api::EventQuestion& b) {
+bool Same(const api::EventCall& a, const api::EventCall& b) {
   return a.about == b.about && a.warning == b.warning && a.reason == b.reason &&
          a.message == b.message;
 }
-bool Same(const api::JournalQuestion& a, const api::JournalQuestion& b) { return a.rule == b.rule; }
+bool Same(const api::JournalCall& a, const api::JournalCall& b) { return a.rule == b.rule; }
 
 // What a question is about, for the message that ends a run of nondeterministic code.
 struct Describer {
-  std::string operator()(const api::ReadQuestion& q) { return "read " + api::ShortName(q.key); }
-  std::string operator()(const api::ListQuestion& q) {
+  std::string operator()(const api::ReadCall& q) { return "read " + api::ShortName(q.key); }
+  std::string operator()(const api::ListCall& q) {
     return absl::StrCat("list ", api::KindName(q.kind));
   }
   std::string operator()(const api::Request& q) { return "write " + api::ShortName(q.key); }
-  std::string operator()(const api::LogQuestion& q) { return "log " + q.pod; }
-  std::string operator()(const api::WallClockQuestion&) { return "wall clock"; }
-  std::string operator()(const api::MonotonicClockQuestion&) { return "monotonic clock"; }
-  std::string operator()(const api::RandomQuestion& q) { return "random " + q.purpose; }
-  std::string operator()(const api::EventQuestion& q) { return "event " + q.reason; }
-  std::string operator()(const api::JournalQuestion& q) { return absl::StrCat("rule ", q.rule); }
+  std::string operator()(const api::LogCall& q) { return "log " + q.pod; }
+  std::string operator()(const api::WallClockCall&) { return "wall clock"; }
+  std::string operator()(const api::MonotonicClockCall&) { return "monotonic clock"; }
+  std::string operator()(const api::RandomCall& q) { return "random " + q.purpose; }
+  std::string operator()(const api::EventCall& q) { return "event " + q.reason; }
+  std::string operator()(const api::JournalCall& q) { return absl::StrCat("rule ", q.rule); }
 };
 
-std::string Describe(const api::Question& question) {
-  return absl::StrCat(std::visit(Describer(), question.body), " (", question.site.file, ":",
-                      question.site.line, ")");
+std::string Describe(const api::Call& call) {
+  return absl::StrCat(std::visit(Describer(), call.body), " (", call.site.file, ":", call.site.line,
+                      ")");
 }
 
-void CheckSame(const api::Question& now, const api::Question& before) {
-  if (SameQuestion(now, before)) return;
+void CheckSame(const api::Call& now, const api::Call& before) {
+  if (SameCall(now, before)) return;
   STOPGAP_CHECK(false,
                 absl::StrCat("the code is not deterministic: after the same answers it asked ",
                              Describe(before), " before and ", Describe(now), " now"));
@@ -87,8 +87,8 @@ bool SameResult(const api::PassResult& a, const api::PassResult& b) {
   return a.status == b.status && a.requeue_after_ms == b.requeue_after_ms;
 }
 
-sim::Hash128 HashOf(const api::Memory& memory) {
-  sim::Hasher hasher;
+base::Hash128 HashOf(const api::Memory& memory) {
+  base::Hasher hasher;
   for (const auto& [name, seen] : memory.leases) {
     hasher.Text(name).Text(seen.holder).Int(static_cast<uint64_t>(seen.version));
     hasher.Int(static_cast<uint64_t>(seen.first_seen_ms));
@@ -107,32 +107,32 @@ sim::Hash128 HashOf(const api::Memory& memory) {
 
 // A place in the tree: the code stands before a question, or has ended.
 struct PassMemo::Node {
-  std::optional<api::Question> question;
-  std::vector<std::unique_ptr<Edge>> answers;  // In the order in which they were first had.
+  std::optional<api::Call> call;
+  std::vector<std::unique_ptr<Edge>> responses;  // In the order in which they were first had.
   std::optional<PassEnd> end;
 
-  const Edge* Find(const api::Answer& answer) const;
-  const Edge* Add(api::Answer answer);
+  const Edge* Find(const api::Response& response) const;
+  const Edge* Add(api::Response response);
 };
 
 struct PassMemo::Edge {
   const Node* from = nullptr;
-  api::Answer answer;
+  api::Response response;
   std::unique_ptr<Node> to;
 };
 
-const PassMemo::Edge* PassMemo::Node::Find(const api::Answer& answer) const {
-  for (const std::unique_ptr<Edge>& edge : answers) {
-    if (SameAnswer(edge->answer, answer)) return edge.get();
+const PassMemo::Edge* PassMemo::Node::Find(const api::Response& response) const {
+  for (const std::unique_ptr<Edge>& edge : responses) {
+    if (SameResponse(edge->response, response)) return edge.get();
   }
   return nullptr;
 }
 
-const PassMemo::Edge* PassMemo::Node::Add(api::Answer answer) {
-  answers.push_back(std::make_unique<Edge>());
-  Edge& edge = *answers.back();
+const PassMemo::Edge* PassMemo::Node::Add(api::Response response) {
+  responses.push_back(std::make_unique<Edge>());
+  Edge& edge = *responses.back();
   edge.from = this;
-  edge.answer = std::move(answer);
+  edge.response = std::move(response);
   edge.to = std::make_unique<Node>();
   return &edge;
 }
@@ -145,48 +145,49 @@ struct PassMemo::Roots {
     Node node;
   };
   // By a hash of the memory, which tells most of them apart; looked up, never walked.
-  absl::flat_hash_map<sim::Hash128, std::vector<std::unique_ptr<Root>>, sim::HashOfHash> by_memory;
+  absl::flat_hash_map<base::Hash128, std::vector<std::unique_ptr<Root>>, base::HashOfHash>
+      by_memory;
 };
 
 // Answers the code from the way that was walked already, and from then on behind the real door,
 // noting what comes.
-class PassMemo::Recorder final : public api::Door {
+class PassMemo::Recorder final : public api::Env {
  public:
-  Recorder(api::Door& live, const std::vector<const Edge*>& way, Node& at)
+  Recorder(api::Env& live, const std::vector<const Edge*>& way, Node& at)
       : live_(live), way_(way), at_(&at) {}
 
-  api::Answer Call(const api::Question& question) override {
+  api::Response Execute(const api::Call& call) override {
     if (next_ < way_.size()) {
       const Edge& edge = *way_[next_++];
-      CheckSame(question, *edge.from->question);
-      return edge.answer;
+      CheckSame(call, *edge.from->call);
+      return edge.response;
     }
-    at_->question = question;
-    const Edge* edge = at_->Add(live_.Call(question));
+    at_->call = call;
+    const Edge* edge = at_->Add(live_.Execute(call));
     at_ = edge->to.get();
-    return edge->answer;
+    return edge->response;
   }
   // Where the code stands now.
   Node& at() { return *at_; }
 
  private:
-  api::Door& live_;
+  api::Env& live_;
   const std::vector<const Edge*>& way_;
   size_t next_ = 0;
   Node* at_;
 };
 
 // Answers the code from a whole way, and touches nothing.
-class PassMemo::Rerun final : public api::Door {
+class PassMemo::Rerun final : public api::Env {
  public:
   explicit Rerun(const std::vector<const Edge*>& way) : way_(way) {}
-  api::Answer Call(const api::Question& question) override {
+  api::Response Execute(const api::Call& call) override {
     STOPGAP_CHECK(next_ < way_.size(),
                   absl::StrCat("the code is not deterministic: where it ended before it asked ",
-                               Describe(question)));
+                               Describe(call)));
     const Edge& edge = *way_[next_++];
-    CheckSame(question, *edge.from->question);
-    return edge.answer;
+    CheckSame(call, *edge.from->call);
+    return edge.response;
   }
   bool finished() const { return next_ == way_.size(); }
 
@@ -195,7 +196,7 @@ class PassMemo::Rerun final : public api::Door {
   size_t next_ = 0;
 };
 
-bool SameAnswer(const api::Answer& a, const api::Answer& b) {
+bool SameResponse(const api::Response& a, const api::Response& b) {
   if (a.time_ms != b.time_ms || !SameStored(a.stored, b.stored) || a.list.size() != b.list.size() ||
       a.bytes != b.bytes || a.status != b.status) {
     return false;
@@ -206,7 +207,7 @@ bool SameAnswer(const api::Answer& a, const api::Answer& b) {
   return true;
 }
 
-bool SameQuestion(const api::Question& a, const api::Question& b) {
+bool SameCall(const api::Call& a, const api::Call& b) {
   if (a.body.index() != b.body.index()) return false;
   return std::visit(
       [&](const auto& body) { return Same(body, std::get<std::decay_t<decltype(body)>>(b.body)); },
@@ -232,14 +233,14 @@ PassMemo::Node& PassMemo::RootOf(const Key& key) {
   return root.node;
 }
 
-PassEnd PassMemo::Run(const Key& key, api::Door& door, const Code& code) {
+PassEnd PassMemo::Run(const Key& key, api::Env& env, const Code& code) {
   ++passes_;
   std::vector<const Edge*> way;
   Node* at = &RootOf(key);
-  while (at->question.has_value()) {
-    api::Answer answer = door.Call(*at->question);
-    const Edge* edge = at->Find(answer);
-    if (edge == nullptr) edge = at->Add(std::move(answer));
+  while (at->call.has_value()) {
+    api::Response response = env.Execute(*at->call);
+    const Edge* edge = at->Find(response);
+    if (edge == nullptr) edge = at->Add(std::move(response));
     way.push_back(edge);
     at = edge->to.get();
   }
@@ -248,7 +249,7 @@ PassEnd PassMemo::Run(const Key& key, api::Door& door, const Code& code) {
     return *at->end;
   }
   ++executed_;
-  Recorder recorder(door, way, *at);
+  Recorder recorder(env, way, *at);
   api::Memory memory = *key.memory;
   PassEnd end;
   end.result = code(recorder, memory);

@@ -10,7 +10,7 @@
 // the same answers ends the program; and a sample of the passes found here is run on real code and
 // compared.
 //
-// Answers: docs/design.md.
+// See: docs/internals/design.md.
 
 #ifndef MODEL_PASSES_MEMO_H_
 #define MODEL_PASSES_MEMO_H_
@@ -22,7 +22,7 @@
 #include <vector>
 
 #include "lifecycle/api/configuration.h"
-#include "lifecycle/api/door.h"
+#include "lifecycle/api/env.h"
 #include "lifecycle/api/kind.h"
 #include "lifecycle/api/memory.h"
 #include "lifecycle/api/reconcile.h"
@@ -38,14 +38,14 @@ struct PassEnd {
 
 // Whether two answers cannot be told apart. Objects are equal when they are the same object, which
 // is what interned objects are.
-bool SameAnswer(const lifecycle::api::Answer& a, const lifecycle::api::Answer& b);
+bool SameResponse(const lifecycle::api::Response& a, const lifecycle::api::Response& b);
 // Whether two questions ask the same, wherever in the code they stand.
-bool SameQuestion(const lifecycle::api::Question& a, const lifecycle::api::Question& b);
+bool SameCall(const lifecycle::api::Call& a, const lifecycle::api::Call& b);
 
 class PassMemo {
  public:
   // Real code: runs one pass behind the door it is given, from the memory it is given.
-  using Code = std::function<lifecycle::api::PassResult(lifecycle::api::Door& door,
+  using Code = std::function<lifecycle::api::PassResult(lifecycle::api::Env& env,
                                                         lifecycle::api::Memory& memory)>;
 
   PassMemo();
@@ -63,7 +63,7 @@ class PassMemo {
 
   // Carries out one pass behind `door`, and returns how it ends. The code is run when the memo does
   // not know how; it is then answered from the calls made so far and goes on behind `door`.
-  PassEnd Run(const Key& key, lifecycle::api::Door& door, const Code& code);
+  PassEnd Run(const Key& key, lifecycle::api::Env& env, const Code& code);
 
   // Passes carried out, and those among them for which the code was run (the sample not counted).
   uint64_t passes() const { return passes_; }

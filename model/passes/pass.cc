@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "lifecycle/api/check.h"
+#include "base/check.h"
 #include "lifecycle/api/client.h"
 #include "lifecycle/api/json.h"
 #include "lifecycle/api/migration.pb.h"
@@ -13,16 +13,16 @@
 #include "lifecycle/api/time_fields.h"
 #include "lifecycle/migration/reconciler.h"
 #include "lifecycle/schema/schema_reconciler.h"
+#include "model/passes/check_context.h"
 #include "model/passes/objects.h"
-#include "model/passes/scene.h"
 #include "sim/actor.h"
 #include "sim/actors.h"
-#include "sim/bans.h"
+#include "sim/external_edits.h"
 #include "sim/informers.h"
 #include "sim/lease_watch.h"
-#include "sim/meddling.h"
 #include "sim/names.h"
 #include "sim/people.h"
+#include "sim/rejections.h"
 
 namespace model {
 namespace {
@@ -70,7 +70,7 @@ bool SomebodyMayComeBetween(const sim::World& world, bool mutating) {
   return (mutating && running > 1) ||
          std::any_of(world.person.begin(), world.person.end(), [&](const auto& act) {
            return act.second > 0 && act.first != sim::act::kPreempt &&
-                  (mutating || sim::IsMeddling(act.first));
+                  (mutating || sim::IsExternalEdit(act.first));
          });
 }
 
@@ -115,59 +115,59 @@ std::string EndText(const api::PassResult& result) {
   return absl::StrCat("ends, again after ", *result.requeue_after_ms, " ms");
 }
 
-api::Answer ErrorAnswer(int code, const char* reason, std::string message) {
-  api::Answer answer;
-  answer.status = api::ToStatus(api::ApiError{code, reason, std::move(message)});
-  return answer;
+api::Response ErrorResponse(int code, const char* reason, std::string message) {
+  api::Response response;
+  response.status = api::ToStatus(api::ApiError{code, reason, std::move(message)});
+  return response;
 }
 
 // In every answer that leaves a write in doubt, so that what a manager writes of it is one state.
 constexpr char kInDoubt[] = "request did not complete within the allowed duration";
 
-api::Answer TimeoutAnswer() { return ErrorAnswer(504, api::kTimeout, kInDoubt); }
+api::Response TimeoutResponse() { return ErrorResponse(504, api::kTimeout, kInDoubt); }
 
 // A create that is refused before anything is stored: a schema's by a webhook that cannot be
 // called, a migration's by a server that sheds load
-// (docs/decisions.md#a-create-that-was-refused-costs-nothing).
-api::Answer RefusalOf(const api::Request& request) {
+// (docs/internals/decisions.md#a-create-that-was-refused-costs-nothing).
+api::Response RefusalOf(const api::Request& request) {
   const auto& owners = static_cast<const api::Job&>(*request.body).metadata().owner_references();
   const bool schema = !owners.empty() && owners[0].kind() == api::KindName(api::Kind::kPtahSchema);
-  return schema
-             ? ErrorAnswer(500, api::kInternalError,
-                           "Internal error occurred: failed calling webhook "
-                           "\"controller-writes.operator.ptah.run\": connection refused")
-             : ErrorAnswer(429, api::kTooManyRequests, "too many requests, please try again later");
+  return schema ? ErrorResponse(500, api::kInternalError,
+                                "Internal error occurred: failed calling webhook "
+                                "\"controller-writes.operator.ptah.run\": connection refused")
+                : ErrorResponse(429, api::kTooManyRequests,
+                                "too many requests, please try again later");
 }
 
 // The answer that a fate gives instead of the server's.
-api::Answer AnswerOf(Fate fate, const api::Request& request) {
-  switch (fate) {
-    case Fate::kLands:
-    case Fate::kForbidden:  // The ban answers.
-    case Fate::kShed:
+api::Response ResponseOf(WriteFault write_fault, const api::Request& request) {
+  switch (write_fault) {
+    case WriteFault::kLands:
+    case WriteFault::kForbidden:  // The ban answers.
+    case WriteFault::kShed:
       return {};
-    case Fate::kConflict:
-      return ErrorAnswer(409, api::kConflict,
-                         absl::StrCat("Operation cannot be fulfilled on \"", request.key.name,
-                                      "\": the object has been modified"));
-    case Fate::kFails:
-    case Fate::kLostStored:
-    case Fate::kLate:
-      return TimeoutAnswer();
-    case Fate::kRefused:
+    case WriteFault::kConflict:
+      return ErrorResponse(409, api::kConflict,
+                           absl::StrCat("Operation cannot be fulfilled on \"", request.key.name,
+                                        "\": the object has been modified"));
+    case WriteFault::kFails:
+    case WriteFault::kLostStored:
+    case WriteFault::kLate:
+      return TimeoutResponse();
+    case WriteFault::kRefused:
       return RefusalOf(request);
-    case Fate::kBroke:
-      return ErrorAnswer(500, api::kInternalError, kInDoubt);
+    case WriteFault::kBroke:
+      return ErrorResponse(500, api::kInternalError, kInDoubt);
   }
   return {};
 }
 
 // Stands between the code of one pass and the world.
-class PassDoor final : public api::Door {
+class PassEnv final : public api::Env {
  public:
-  PassDoor(const sim::ApiServer& server, sim::World& world, PassTrace& trace,
-           StepRun<sim::World>* run, PassObserver* observer, const PassRunner::TagOf& tag_of,
-           const sim::DigestOptions& digest)
+  PassEnv(const sim::ApiServer& server, sim::World& world, PassTrace& trace,
+          StepRun<sim::World>* run, PassObserver* observer, const PassRunner::TagOf& tag_of,
+          const sim::DigestOptions& digest)
       : server_(server),
         world_(world),
         trace_(trace),
@@ -179,7 +179,7 @@ class PassDoor final : public api::Door {
   // Answers that the pass has had already, and whether it is to be left standing after `calls`.
   void Resume(const sim::PausedPass* paused) {
     if (paused == nullptr) return;
-    recorded_ = paused->answers;
+    recorded_ = paused->responses;
     tokens_ = paused->tokens;
     replay_to_ = recorded_.size();
   }
@@ -195,56 +195,56 @@ class PassDoor final : public api::Door {
   }
   // From now on the run may choose reads that go unanswered, and creates that are stored late.
   void OfferFailingReads() { failing_reads_ = true; }
-  void CountStandstills(uint32_t faults) { standstill_faults_ = faults; }
+  void CountPauses(uint32_t faults) { pause_faults_ = faults; }
   void OfferLateCreates() { late_creates_ = true; }
   // From now on the run may choose refusals that last.
-  void OfferBans() { bans_ = true; }
+  void OfferRejections() { rejections_ = true; }
   // Whether an answer was a fault's that this pass met first, and says nothing of the next answer.
-  bool harmed_by_chance() const { return harmed_by_chance_; }
+  bool transient_write_faults() const { return transient_write_faults_; }
   const std::optional<sim::World>& paused_world() const { return paused_world_; }
   const sim::PausedPass& paused() const { return paused_; }
 
-  api::Answer Call(const api::Question& question) override {
+  api::Response Execute(const api::Call& call) override {
     // Events and the journal tell people something and change nothing: they are no boundary.
-    if (const auto* journal = std::get_if<api::JournalQuestion>(&question.body)) {
+    if (const auto* journal = std::get_if<api::JournalCall>(&call.body)) {
       if (trace_.calls < replay_to_) return {};  // Said before the pass was left standing.
       Note([&] {
         Event event;
         event.set_kind(Event::RULE);
         event.set_text(std::string(journal->rule));
-        SetSource(question.site, event);
+        SetSource(call.site, event);
         return event;
       });
       if (observer_ != nullptr) observer_->Followed(journal->rule, trace_);
       return {};
     }
-    if (std::holds_alternative<api::EventQuestion>(question.body)) {
-      const auto& told = std::get<api::EventQuestion>(question.body);
+    if (std::holds_alternative<api::EventCall>(call.body)) {
+      const auto& told = std::get<api::EventCall>(call.body);
       if (told.warning) trace_.warnings.push_back(told.message);
       Note([&] {
         Event event;
         event.set_text(absl::StrCat("tells ", told.reason, ": ", told.message));
-        SetSource(question.site, event);
+        SetSource(call.site, event);
         return event;
       });
       return {};
     }
     if (recording_ && trace_.calls == pause_after_ && !paused_world_) {
       paused_world_ = world_;
-      paused_.answers = recorded_;
+      paused_.responses = recorded_;
       paused_.tokens = tokens_;
     }
-    const size_t call = trace_.calls++;
-    if (call < replay_to_) {
-      if (const auto* request = std::get_if<api::Request>(&question.body)) {
-        Remember(*request, recorded_[call]);
+    const size_t index = trace_.calls++;
+    if (index < replay_to_) {
+      if (const auto* request = std::get_if<api::Request>(&call.body)) {
+        Remember(*request, recorded_[index]);
       }
-      return recorded_[call];
+      return recorded_[index];
     }
-    api::Answer answer =
-        std::visit([&](const auto& body) { return Ask(body, question.site); }, question.body);
-    if (recording_) recorded_.push_back(answer);
-    return answer;
+    api::Response response =
+        std::visit([&](const auto& body) { return Ask(body, call.site); }, call.body);
+    if (recording_) recorded_.push_back(response);
+    return response;
   }
 
  private:
@@ -252,12 +252,12 @@ class PassDoor final : public api::Door {
 
   // What the trace has to know of a write that was made before the pass was left standing. No pass
   // is left standing after an answer that was a fault's.
-  void Remember(const api::Request& request, const api::Answer& answer) {
+  void Remember(const api::Request& request, const api::Response& response) {
     if (IsJobCreate(request)) {
       trace_.create_sent = true;
-      trace_.create_stored |= answer.status.ok();
+      trace_.create_stored |= response.status.ok();
     }
-    trace_.marked_before |= answer.status.ok() && IsMarked(request);
+    trace_.marked_before |= response.status.ok() && IsMarked(request);
   }
 
   void Note(EventFn event) {
@@ -271,8 +271,8 @@ class PassDoor final : public api::Door {
       return ChoiceText{absl::StrCat(verb, " ", what),
                         option == 0 ? "is answered" : "is not answered"};
     });
-    trace_.harmed |= picked != 0;
-    harmed_by_chance_ |= picked != 0;
+    trace_.faulted |= picked != 0;
+    transient_write_faults_ |= picked != 0;
     return picked != 0;
   }
 
@@ -288,7 +288,7 @@ class PassDoor final : public api::Door {
 
   // The first read of the Job, and of its Pods where it stands, are for the account. What is asked
   // of them after that is whether its executor may still write
-  // (docs/tables.md#may-a-migration-still-write).
+  // (docs/lifecycle/tables.md#may-a-migration-still-write).
   void NoteUnanswered(api::Kind kind) {
     trace_.unanswered = true;
     const bool whether = (kind == api::Kind::kJob && asked_for_job_) ||
@@ -301,111 +301,116 @@ class PassDoor final : public api::Door {
     trace_.decisions.push_back(api::MetaOf(*stored.object).uid());
   }
 
-  api::Answer Ask(const api::ReadQuestion& question, api::Site) {
-    if (question.freshness == api::Freshness::kCached) {
+  api::Response Ask(const api::ReadCall& call, api::Site) {
+    if (call.freshness == api::Freshness::kCached) {
       // Of decisions only a list may be old: it says whom to ask.
-      trace_.cached_wrongly |= api::CreationOrderMatters(question.key.kind);
-      return server_.Read(Shown(question.key.kind), question);
+      trace_.cached_wrongly |= api::CreationOrderMatters(call.key.kind);
+      return server_.Read(Shown(call.key.kind), call);
     }
-    if (Fails("read", api::ShortName(question.key))) {
-      NoteUnanswered(question.key.kind);
-      return TimeoutAnswer();
+    if (Fails("read", api::ShortName(call.key))) {
+      NoteUnanswered(call.key.kind);
+      return TimeoutResponse();
     }
-    api::Answer answer = server_.Read(world_, question);
-    asked_for_job_ |= question.key.kind == api::Kind::kJob;
-    job_stands_ |= question.key.kind == api::Kind::kJob && answer.status.ok();
-    if (question.key.kind == api::Kind::kJob && answer.status.ok()) {
-      sim::ObserveJobRead(world_, *world_.Find(question.key));
+    api::Response response = server_.Read(world_, call);
+    asked_for_job_ |= call.key.kind == api::Kind::kJob;
+    job_stands_ |= call.key.kind == api::Kind::kJob && response.status.ok();
+    if (call.key.kind == api::Kind::kJob && response.status.ok()) {
+      sim::ObserveJobRead(world_, *world_.Find(call.key));
     }
-    if (answer.status.ok()) NoteDecision(question.key.kind, answer.stored);
-    return answer;
+    if (response.status.ok()) NoteDecision(call.key.kind, response.stored);
+    return response;
   }
-  api::Answer Ask(const api::ListQuestion& question, api::Site) {
-    if (question.freshness == api::Freshness::kCached) {
-      return server_.List(Shown(question.kind), question);
+  api::Response Ask(const api::ListCall& call, api::Site) {
+    if (call.freshness == api::Freshness::kCached) {
+      return server_.List(Shown(call.kind), call);
     }
-    if (Fails("list", std::string(api::KindName(question.kind)))) {
-      NoteUnanswered(question.kind);
-      return TimeoutAnswer();
+    if (Fails("list", std::string(api::KindName(call.kind)))) {
+      NoteUnanswered(call.kind);
+      return TimeoutResponse();
     }
-    asked_for_pods_ |= question.kind == api::Kind::kPod;
-    api::Answer answer = server_.List(world_, question);
-    for (const api::AnyStored& one : answer.list) NoteDecision(question.kind, one);
-    return answer;
+    asked_for_pods_ |= call.kind == api::Kind::kPod;
+    api::Response response = server_.List(world_, call);
+    for (const api::AnyStored& one : response.list) NoteDecision(call.kind, one);
+    return response;
   }
-  api::Answer Ask(const api::LogQuestion& question, api::Site) {
-    if (Fails("read the log of", question.pod)) return TimeoutAnswer();
+  api::Response Ask(const api::LogCall& call, api::Site) {
+    if (Fails("read the log of", call.pod)) return TimeoutResponse();
     trace_.read_log = true;
-    return server_.Log(world_, question);
+    return server_.Log(world_, call);
   }
-  api::Answer Ask(const api::WallClockQuestion&, api::Site) {
-    api::Answer answer;
-    answer.time_ms = world_.now_ms + process().wall_offset_ms;
-    return answer;
+  api::Response Ask(const api::WallClockCall&, api::Site) {
+    api::Response response;
+    response.time_ms = world_.now_ms + process().wall_offset_ms;
+    return response;
   }
-  api::Answer Ask(const api::MonotonicClockQuestion&, api::Site) {
-    api::Answer answer;
-    answer.time_ms = world_.now_ms - process().started_ms;
-    return answer;
+  api::Response Ask(const api::MonotonicClockCall&, api::Site) {
+    api::Response response;
+    response.time_ms = world_.now_ms - process().started_ms;
+    return response;
   }
-  api::Answer Ask(const api::RandomQuestion& question, api::Site) {
-    api::Answer answer;
-    answer.bytes =
-        sim::NextToken(world_, process().name, question.resource, question.purpose, tokens_);
-    tokens_.push_back(answer.bytes);
-    return answer;
+  api::Response Ask(const api::RandomCall& call, api::Site) {
+    api::Response response;
+    response.bytes = sim::NextToken(world_, process().name, call.resource, call.purpose, tokens_);
+    tokens_.push_back(response.bytes);
+    return response;
   }
-  api::Answer Ask(const api::EventQuestion&, api::Site) { return {}; }
-  api::Answer Ask(const api::JournalQuestion&, api::Site) { return {}; }
+  api::Response Ask(const api::EventCall&, api::Site) { return {}; }
+  api::Response Ask(const api::JournalCall&, api::Site) { return {}; }
 
-  api::Answer Ask(const api::Request& request, api::Site site) {
-    const Fate fate = sim::BanOf(world_, request) != nullptr ? Fate::kLands : ChooseFate(request);
-    if (fate == Fate::kForbidden || fate == Fate::kShed) {
-      sim::BeginBan(world_, request, /*everything=*/fate == Fate::kShed);
+  api::Response Ask(const api::Request& request, api::Site site) {
+    const WriteFault write_fault = sim::RejectionOf(world_, request) != nullptr
+                                       ? WriteFault::kLands
+                                       : ChooseWriteFault(request);
+    if (write_fault == WriteFault::kForbidden || write_fault == WriteFault::kShed) {
+      sim::BeginRejection(world_, request, /*everything=*/write_fault == WriteFault::kShed);
     }
-    const sim::Ban* ban = sim::BanOf(world_, request);
+    const sim::PersistentRejection* rejection = sim::RejectionOf(world_, request);
     const bool job_create = IsJobCreate(request);
     if (job_create) trace_.create_sent = true;
     SentWrite sent;
     sent.request = &request;
-    sent.fate = fate;
+    sent.write_fault = write_fault;
     sent.site = site;
     const sim::World before = world_;
     const sim::Entry* stored_before = before.Find(request.key);
     sent.before = stored_before == nullptr ? nullptr : stored_before->object;
-    api::Answer answer;
-    if (ban != nullptr) {
-      answer = sim::AnswerOf(*ban, request);
+    api::Response response;
+    if (rejection != nullptr) {
+      response = sim::ResponseOf(*rejection, request);
       sent.refused = true;
-      trace_.harmed = true;
-      if (!ban->everything) trace_.forbidden = api::ApiErrorOf(answer.status)->message;
-    } else if (fate == Fate::kLands || fate == Fate::kLostStored || fate == Fate::kBroke) {
-      answer = server_.Write(world_, request);
+      trace_.faulted = true;
+      if (!rejection->everything) trace_.forbidden = api::ApiErrorOf(response.status)->message;
+    } else if (write_fault == WriteFault::kLands || write_fault == WriteFault::kLostStored ||
+               write_fault == WriteFault::kBroke) {
+      response = server_.Write(world_, request);
       const sim::Entry* now = world_.Find(request.key);
       const bool changed = request.subresource != api::Subresource::kStatus ||
                            (now == nullptr ? nullptr : now->object) != sent.before;
       // A server that knows no field of a patch answers OK and changes nothing.
-      sent.stored = answer.status.ok() && changed;
-      sent.refused = !answer.status.ok();
+      sent.stored = response.status.ok() && changed;
+      sent.refused = !response.status.ok();
     }
-    if (fate == Fate::kLate) LeaveInFlight(request);
-    if (ban == nullptr && fate != Fate::kLands) {
-      trace_.harmed = true;
-      harmed_by_chance_ = true;
-      answer = AnswerOf(fate, request);
+    if (write_fault == WriteFault::kLate) LeaveInFlight(request);
+    if (rejection == nullptr && write_fault != WriteFault::kLands) {
+      trace_.faulted = true;
+      transient_write_faults_ = true;
+      response = ResponseOf(write_fault, request);
     }
     if (job_create) {
       trace_.create_stored |= sent.stored;
-      // Of a name that is taken nobody can say by whose create (docs/tables.md#answer-to-a-create).
-      const bool exists = api::IsAlreadyExists(answer.status);
-      trace_.create_refused |= fate == Fate::kRefused || (sent.refused && !exists);
+      // Of a name that is taken nobody can say by whose create
+      // (docs/lifecycle/tables.md#answer-to-a-create).
+      const bool exists = api::IsAlreadyExists(response.status);
+      trace_.create_refused |= write_fault == WriteFault::kRefused || (sent.refused && !exists);
       trace_.create_ambiguous |=
-          exists || (ban == nullptr && fate != Fate::kLands && fate != Fate::kRefused);
+          exists || (rejection == nullptr && write_fault != WriteFault::kLands &&
+                     write_fault != WriteFault::kRefused);
     }
     // As the process is told: an answer that is lost says nothing, whatever it was.
-    const bool nothing_stored = ban != nullptr || (sent.refused && fate == Fate::kLands) ||
-                                fate == Fate::kRefused || fate == Fate::kConflict;
-    if (!answer.status.ok()) NoteWhoKnows(request, nothing_stored);
+    const bool nothing_stored =
+        rejection != nullptr || (sent.refused && write_fault == WriteFault::kLands) ||
+        write_fault == WriteFault::kRefused || write_fault == WriteFault::kConflict;
+    if (!response.status.ok()) NoteWhoKnows(request, nothing_stored);
     const sim::Entry* stored_after = world_.Find(request.key);
     sent.after = stored_after == nullptr ? nullptr : stored_after->object;
     if (sent.stored) {
@@ -417,16 +422,16 @@ class PassDoor final : public api::Door {
     }
     sent.world_before = &before;
     sent.world_after = &world_;
-    NoteWrite(sent, answer);
+    NoteWrite(sent, response);
     if (observer_ != nullptr) observer_->Sent(sent, trace_);
-    if (fate == Fate::kLands && sent.stored && run_ != nullptr) {
+    if (write_fault == WriteFault::kLands && sent.stored && run_ != nullptr) {
       const ClaimKind claim = ClaimKindAt(before, world_, trace_.resource);
       OfferStop(before, sent, claim, false);
       OfferStop(world_, sent, claim, true);
       OfferPauseBefore(before, sent);
-      OfferPauseAfter(sent, answer);
+      OfferPauseAfter(sent, response);
     }
-    return answer;
+    return response;
   }
 
   // Who knows that a marked claim never got its Job: whoever was told so of its create, until an
@@ -452,25 +457,27 @@ class PassDoor final : public api::Door {
     sim::CountFlying(world_);
   }
 
-  Fate ChooseFate(const api::Request& request) {
-    if (run_ == nullptr) return Fate::kLands;
-    std::vector<Fate> fates = FatesOf(request);
+  WriteFault ChooseWriteFault(const api::Request& request) {
+    if (run_ == nullptr) return WriteFault::kLands;
+    std::vector<WriteFault> write_faults = WriteFaultsOf(request);
     // One at a time: each that nobody decides on would be one more, without an end.
     if (late_creates_ && IsJobCreate(request) && world_.in_flight.empty()) {
-      fates.push_back(Fate::kLate);
+      write_faults.push_back(WriteFault::kLate);
     }
-    if (bans_) fates.insert(fates.end(), {Fate::kForbidden, Fate::kShed});
+    if (rejections_)
+      write_faults.insert(write_faults.end(), {WriteFault::kForbidden, WriteFault::kShed});
     const uint32_t picked =
-        run_->Choose(static_cast<uint32_t>(fates.size()), 1, [&](uint32_t option) {
-          return ChoiceText{RequestText(request), std::string(FateName(fates[option]))};
+        run_->Choose(static_cast<uint32_t>(write_faults.size()), 1, [&](uint32_t option) {
+          return ChoiceText{RequestText(request),
+                            std::string(WriteFaultName(write_faults[option]))};
         });
-    return fates[picked];
+    return write_faults[picked];
   }
 
   void OfferStop(const sim::World& world, const SentWrite& sent, ClaimKind claim, bool after) {
     const uint32_t tag =
         tag_of_ ? tag_of_({trace_.id.process, trace_.resource, sent.writes, after, claim}) : 0;
-    run_->Cut(
+    run_->CrashPoint(
         {.faults = 1, .tag = tag}, [&] { return Stopped(world, trace_.id.process, digest_); },
         [&] {
           return absl::StrCat("stop ", after ? "after " : "before ", WriteNames(sent.writes), " ",
@@ -484,20 +491,20 @@ class PassDoor final : public api::Door {
     if (stands) OfferPause(before, sent, "before ", recorded_);
   }
 
-  void OfferPauseAfter(const SentWrite& sent, const api::Answer& answer) {
+  void OfferPauseAfter(const SentWrite& sent, const api::Response& response) {
     if (!sent.writes.Has(kStandAfter)) return;
-    std::vector<api::Answer> answers = recorded_;
-    answers.push_back(answer);
-    OfferPause(world_, sent, "after ", std::move(answers));
+    std::vector<api::Response> responses = recorded_;
+    responses.push_back(response);
+    OfferPause(world_, sent, "after ", std::move(responses));
   }
 
   // A pass that stands is over for this run: whatever the code does from here on is heard by
   // nobody, and what it leaves is thrown away.
   void OfferPause(const sim::World& world, const SentWrite& sent, absl::string_view side,
-                  std::vector<api::Answer> answers) {
-    if (!offers_pauses_ || run_ == nullptr || trace_.harmed) return;
+                  std::vector<api::Response> responses) {
+    if (!offers_pauses_ || run_ == nullptr || trace_.faulted) return;
     if (!SomebodyMayComeBetween(world, IsOfMutating(world_, sent))) return;
-    const uint32_t stands = run_->Choose(2, standstill_faults_, [&](uint32_t option) {
+    const uint32_t stands = run_->Choose(2, pause_faults_, [&](uint32_t option) {
       return ChoiceText{
           absl::StrCat(side, WriteNames(sent.writes), " ", api::ShortName(sent.request->key)),
           option == 0 ? "goes on" : "is left standing"};
@@ -505,13 +512,13 @@ class PassDoor final : public api::Door {
     if (stands == 0) return;
     paused_world_ = world;
     --paused_world_->person.Edit(sim::act::kPreempt);
-    paused_.answers = std::move(answers);
+    paused_.responses = std::move(responses);
     paused_.tokens = tokens_;
     run_ = nullptr;
     observer_ = nullptr;
   }
 
-  void NoteWrite(const SentWrite& sent, const api::Answer& answer) {
+  void NoteWrite(const SentWrite& sent, const api::Response& response) {
     Note([&] {
       Event event;
       event.set_kind(Event::REQUEST);
@@ -529,7 +536,7 @@ class PassDoor final : public api::Door {
           }
         }
       }
-      if (!answer.status.ok()) event.set_answer(std::string(answer.status.message()));
+      if (!response.status.ok()) event.set_response(std::string(response.status.message()));
       SetSource(sent.site, event);
       return event;
     });
@@ -543,16 +550,16 @@ class PassDoor final : public api::Door {
   const PassRunner::TagOf& tag_of_;
   const sim::DigestOptions digest_;
 
-  std::vector<api::Answer> recorded_;
+  std::vector<api::Response> recorded_;
   std::vector<std::string> tokens_;
   size_t replay_to_ = 0;
   bool recording_ = false;
   bool offers_pauses_ = false;
   bool failing_reads_ = false;
-  uint32_t standstill_faults_ = 0;
+  uint32_t pause_faults_ = 0;
   bool late_creates_ = false;
-  bool bans_ = false;
-  bool harmed_by_chance_ = false;
+  bool rejections_ = false;
+  bool transient_write_faults_ = false;
   bool asked_for_job_ = false;   // And was answered,
   bool job_stands_ = false;      // with a Job;
   bool asked_for_pods_ = false;  // the same of Pods.
@@ -563,16 +570,16 @@ class PassDoor final : public api::Door {
 };
 
 // Lets everything through but the journal, which it drops.
-class SilentDoor final : public api::Door {
+class SilentEnv final : public api::Env {
  public:
-  explicit SilentDoor(api::Door& door) : door_(door) {}
-  api::Answer Call(const api::Question& question) override {
-    if (std::holds_alternative<api::JournalQuestion>(question.body)) return {};
-    return door_.Call(question);
+  explicit SilentEnv(api::Env& env) : env_(env) {}
+  api::Response Execute(const api::Call& call) override {
+    if (std::holds_alternative<api::JournalCall>(call.body)) return {};
+    return env_.Execute(call);
   }
 
  private:
-  api::Door& door_;
+  api::Env& env_;
 };
 
 std::unique_ptr<api::Reconciler> MakeReconciler(const api::Key& resource, api::Client& client,
@@ -598,10 +605,10 @@ constexpr int64_t kPollMaxMs = 60'000;
 // A poll, or an error, is retried after a few seconds, which a watch or a resync may always cut
 // short. So it is due at once: otherwise each fault that makes a pass look again would bring every
 // deadline nearer by that time, in states without an end. A pass that left everything as it was
-// would do so again, and waits (docs/design.md#a-requeue-is-a-lower-bound). What a fault answered
-// says nothing of the next answer.
+// would do so again, and waits (docs/internals/design.md#a-requeue-is-a-lower-bound). What a fault
+// answered says nothing of the next answer.
 sim::Due NextDue(const sim::World& before, const sim::World& after, const sim::Due& now,
-                 const api::PassResult& result, bool harmed) {
+                 const api::PassResult& result, bool faulted) {
   // A watch fired while the pass ran: it runs again at once.
   if (now.when == sim::Due::When::kNow) return now;
   if (result.status.ok()) {
@@ -612,45 +619,46 @@ sim::Due NextDue(const sim::World& before, const sim::World& after, const sim::D
       return {.when = sim::Due::When::kAt, .at_ms = after.now_ms + after_ms};
     }
   }
-  const sim::Hash128 left = sim::ContentDigest(after);
-  if (harmed || left != sim::ContentDigest(before)) return {.when = sim::Due::When::kNow};
+  const base::Hash128 left = sim::ContentDigest(after);
+  if (faulted || left != sim::ContentDigest(before)) return {.when = sim::Due::When::kNow};
   return {.when = sim::Due::When::kParked, .seen = left};
 }
 
 }  // namespace
 
-absl::string_view FateName(Fate fate) {
-  switch (fate) {
-    case Fate::kLands:
+absl::string_view WriteFaultName(WriteFault write_fault) {
+  switch (write_fault) {
+    case WriteFault::kLands:
       return "lands";
-    case Fate::kConflict:
+    case WriteFault::kConflict:
       return "conflict";
-    case Fate::kFails:
+    case WriteFault::kFails:
       return "answer lost, not stored";
-    case Fate::kLostStored:
+    case WriteFault::kLostStored:
       return "answer lost, stored";
-    case Fate::kRefused:
+    case WriteFault::kRefused:
       return "refused before storage";
-    case Fate::kBroke:
+    case WriteFault::kBroke:
       return "server error, stored";
-    case Fate::kLate:
+    case WriteFault::kLate:
       return "answer lost, still in flight";
-    case Fate::kForbidden:
+    case WriteFault::kForbidden:
       return "refused from now on";
-    case Fate::kShed:
+    case WriteFault::kShed:
       return "refused, as every write from now on";
   }
   return "";
 }
 
-std::vector<Fate> FatesOf(const api::Request& request) {
+std::vector<WriteFault> WriteFaultsOf(const api::Request& request) {
   if (IsJobCreate(request)) {
-    return {Fate::kLands, Fate::kRefused, Fate::kFails, Fate::kLostStored, Fate::kBroke};
+    return {WriteFault::kLands, WriteFault::kRefused, WriteFault::kFails, WriteFault::kLostStored,
+            WriteFault::kBroke};
   }
   if (request.verb == api::Verb::kCreate) {
-    return {Fate::kLands, Fate::kFails, Fate::kLostStored};
+    return {WriteFault::kLands, WriteFault::kFails, WriteFault::kLostStored};
   }
-  return {Fate::kLands, Fate::kConflict, Fate::kFails, Fate::kLostStored};
+  return {WriteFault::kLands, WriteFault::kConflict, WriteFault::kFails, WriteFault::kLostStored};
 }
 
 sim::World PassRunner::Run(const sim::World& world, PassId id, bool probe, StepRun<sim::World>* run,
@@ -670,15 +678,15 @@ sim::World PassRunner::Run(const sim::World& world, PassId id, bool probe, StepR
   work.paused = nullptr;
   if (paused == nullptr) work.due = sim::Due{.when = sim::Due::When::kNever};
 
-  PassDoor door(server_, end, trace, run, observer, tag_of, digest_);
-  door.Resume(paused.get());
-  if (run != nullptr && sim::PersonHasLeft(world, sim::act::kPreempt) > 0) door.OfferPauses();
-  if (failing_reads_) door.OfferFailingReads();
-  door.CountStandstills(standstill_faults_);
-  if (late_creates_) door.OfferLateCreates();
-  if (bans_) door.OfferBans();
-  const PassMemo::Code code = [&](api::Door& way_out, api::Memory& memory) {
-    SilentDoor silent(way_out);
+  PassEnv env(server_, end, trace, run, observer, tag_of, digest_);
+  env.Resume(paused.get());
+  if (run != nullptr && sim::PersonHasLeft(world, sim::act::kPreempt) > 0) env.OfferPauses();
+  if (failing_reads_) env.OfferFailingReads();
+  env.CountPauses(pause_faults_);
+  if (late_creates_) env.OfferLateCreates();
+  if (rejections_) env.OfferRejections();
+  const PassMemo::Code code = [&](api::Env& way_out, api::Memory& memory) {
+    SilentEnv silent(way_out);
     api::Client client(journal_ ? way_out : silent, process.configuration->user);
     return MakeReconciler(trace.resource, client, memory, *process.configuration, timing_, design_)
         ->Reconcile(trace.resource.namespace_, trace.resource.name);
@@ -687,23 +695,23 @@ sim::World PassRunner::Run(const sim::World& world, PassId id, bool probe, StepR
   const bool told = run != nullptr && run->Describing();
   PassEnd ended;
   if (memo_ != nullptr && paused == nullptr && !told) {
-    ended = memo_->Run({trace.resource, *process.configuration, process.memory}, door, code);
+    ended = memo_->Run({trace.resource, *process.configuration, process.memory}, env, code);
   } else {
     api::Memory memory = *process.memory;
-    ended.result = code(door, memory);
+    ended.result = code(env, memory);
     ended.memory = sim::Cow<api::Memory>(std::move(memory));
   }
-  if (door.paused_world()) return Standing(*door.paused_world(), id, door.paused());
+  if (env.paused_world()) return Standing(*env.paused_world(), id, env.paused());
   const api::PassResult& result = ended.result;
   if (!(process.memory == ended.memory)) process.memory = ended.memory;
   // A pass that only hands back a realm (release-what-is-owed-first, release-what-is-owed-first)
   // looks at nothing else.
   const sim::Entry* began = world.Find(trace.resource);
-  if (!trace.harmed && (began == nullptr || ViewOf(began->object).release == nullptr)) {
+  if (!trace.faulted && (began == nullptr || ViewOf(began->object).release == nullptr)) {
     end.truth.copy_tampered = false;
   }
   // What a pass that stood had read may be old, so one that fails is tried again.
-  const bool again = door.harmed_by_chance() || (trace.resumed && !result.status.ok());
+  const bool again = env.transient_write_faults() || (trace.resumed && !result.status.ok());
   work.due = NextDue(world, end, work.due, result, again);
   if (run != nullptr && run->Describing()) {
     run->Note([&] {
@@ -731,15 +739,15 @@ std::optional<sim::World> PassRunner::PauseAfter(const sim::World& world, PassId
   work.paused = nullptr;
   work.due = sim::Due{.when = sim::Due::When::kNever};
 
-  PassDoor door(server_, scratch, trace, nullptr, nullptr, tag_of, digest_);
-  door.Resume(paused.get());
-  door.PauseAfter(calls);
-  api::Client client(door, process.configuration->user);
+  PassEnv env(server_, scratch, trace, nullptr, nullptr, tag_of, digest_);
+  env.Resume(paused.get());
+  env.PauseAfter(calls);
+  api::Client client(env, process.configuration->user);
   api::Memory memory = *process.memory;
   MakeReconciler(work.resource, client, memory, *process.configuration, timing_, design_)
       ->Reconcile(trace.resource.namespace_, trace.resource.name);
-  if (!door.paused_world()) return std::nullopt;
-  return Standing(*door.paused_world(), id, door.paused());
+  if (!env.paused_world()) return std::nullopt;
+  return Standing(*env.paused_world(), id, env.paused());
 }
 
 sim::World PassRunner::Standing(sim::World world, PassId id, sim::PausedPass paused) const {

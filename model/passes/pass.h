@@ -9,7 +9,7 @@
 // stood before and after, with the process's memory dropped. The other fates are answers: a
 // conflict, a failure, an answer that was lost with the write stored or not, a refused create.
 //
-// Answers: docs/design.md.
+// See: docs/internals/design.md.
 
 #ifndef MODEL_PASSES_PASS_H_
 #define MODEL_PASSES_PASS_H_
@@ -23,7 +23,7 @@
 #include <vector>
 
 #include "absl/strings/string_view.h"
-#include "lifecycle/api/door.h"
+#include "lifecycle/api/env.h"
 #include "lifecycle/api/reconcile.h"
 #include "lifecycle/api/timing.h"
 #include "lifecycle/dispatch/design.h"
@@ -31,13 +31,13 @@
 #include "model/passes/memo.h"
 #include "model/passes/windows.h"
 #include "model/passes/writes.h"
-#include "sim/cluster/api_server.h"
+#include "sim/apiserver/api_server.h"
 #include "sim/world.h"
 
 namespace model {
 
-// What may happen to one write. Which of them are on offer depends on the write (FatesOf).
-enum class Fate : uint8_t {
+// What may happen to one write. Which of them are on offer depends on the write (WriteFaultsOf).
+enum class WriteFault : uint8_t {
   kLands,       // It is stored and the answer arrives.
   kConflict,    // Another write came first: nothing stored.
   kFails,       // A server error; nothing was stored, and the answer does not say so.
@@ -45,13 +45,13 @@ enum class Fate : uint8_t {
   kRefused,     // A create refused before storage: the webhook could not be called.
   kBroke,       // It was stored, and the answer is a 500 as kRefused's is, of no webhook.
   kLate,        // It passed admission, nobody heard so, and it is stored later or never.
-  kForbidden,   // Refused before storage, and so is every later one like it (sim/bans.h).
+  kForbidden,   // Refused before storage, and so is every later one like it (sim/rejections.h).
   kShed,        // The same of every later write.
 };
 // Returns how reports name it, such as "answer lost, stored".
-absl::string_view FateName(Fate fate);
+absl::string_view WriteFaultName(WriteFault write_fault);
 // Returns the fates on offer for a write, the first being kLands.
-std::vector<Fate> FatesOf(const lifecycle::api::Request& request);
+std::vector<WriteFault> WriteFaultsOf(const lifecycle::api::Request& request);
 
 // Which pass: a process and one of its resources.
 struct PassId {
@@ -63,7 +63,7 @@ struct PassId {
 // equal when nothing was stored.
 struct SentWrite {
   const lifecycle::api::Request* request = nullptr;
-  Fate fate = Fate::kLands;
+  WriteFault write_fault = WriteFault::kLands;
   bool stored = false;
   bool refused = false;  // The server itself refused it (admission, validation, precondition).
   WriteSet writes;       // Empty when nothing was stored.
@@ -85,7 +85,7 @@ struct PassTrace {
   bool create_stored = false;
   bool create_refused = false;
   bool create_ambiguous = false;
-  bool harmed = false;  // Some answer was a fault's, or that of a refusal that lasts.
+  bool faulted = false;  // Some answer was a fault's, or that of a refusal that lasts.
   // What a refusal that lasts answered, where it is of one kind of request: the server's words.
   std::string forbidden;
   bool read_log = false;
@@ -106,7 +106,8 @@ struct PassTrace {
 class PassObserver {
  public:
   virtual ~PassObserver() = default;
-  // The pass says that it follows a rule of docs/passes.md, such as "look-up-the-job". A literal.
+  // The pass says that it follows a rule of docs/lifecycle/passes.md, such as "look-up-the-job". A
+  // literal.
   virtual void Followed(absl::string_view /*rule*/, const PassTrace& /*trace*/) {}
   virtual void Sent(const SentWrite& /*write*/, const PassTrace& /*trace*/) {}
   virtual void Ended(const lifecycle::api::PassResult& /*result*/, const PassTrace& /*trace*/,
@@ -129,11 +130,11 @@ class PassRunner {
   void OfferFailingReads() { failing_reads_ = true; }
   // From now on a pass that is left standing counts as a fault: the world may let it stand for
   // days.
-  void CountStandstills() { standstill_faults_ = 1; }
+  void CountPauses() { pause_faults_ = 1; }
   // From now on the create of a Job may be stored long after its answer was given up on.
   void OfferLateCreates() { late_creates_ = true; }
   // From now on a refusal of a write may last.
-  void OfferBans() { bans_ = true; }
+  void OfferRejections() { rejections_ = true; }
   // Null when there is none.
   const PassMemo* memo() const { return memo_.get(); }
 
@@ -163,9 +164,9 @@ class PassRunner {
   std::unique_ptr<PassMemo> memo_;
   bool journal_ = true;
   bool failing_reads_ = false;
-  uint32_t standstill_faults_ = 0;
+  uint32_t pause_faults_ = 0;
   bool late_creates_ = false;
-  bool bans_ = false;
+  bool rejections_ = false;
 };
 
 // Returns `world` with the process stopped and started again, ended as a step: no memory, no paused

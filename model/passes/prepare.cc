@@ -3,7 +3,7 @@
 #include <google/protobuf/message.h>
 
 #include "lifecycle/api/kind.h"
-#include "sim/cluster/interner.h"
+#include "sim/apiserver/interner.h"
 
 namespace model {
 

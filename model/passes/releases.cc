@@ -2,10 +2,10 @@
 
 #include <variant>
 
-#include "lifecycle/api/check.h"
+#include "base/check.h"
 #include "lifecycle/api/client.h"
 #include "lifecycle/api/core.pb.h"
-#include "lifecycle/api/door.h"
+#include "lifecycle/api/env.h"
 #include "lifecycle/api/migration.pb.h"
 #include "lifecycle/api/names.h"
 #include "lifecycle/api/schema.pb.h"
@@ -36,15 +36,15 @@ std::string ManagerOf(const api::AdmissionRequest& request) {
 }
 
 // The door of a process that only lists what is stored.
-class ListingDoor final : public api::Door {
+class ListingEnv final : public api::Env {
  public:
-  explicit ListingDoor(const api::DirectReader& reader) : reader_(reader) {}
-  api::Answer Call(const api::Question& question) override {
-    const auto* list = std::get_if<api::ListQuestion>(&question.body);
+  explicit ListingEnv(const api::DirectReader& reader) : reader_(reader) {}
+  api::Response Execute(const api::Call& call) override {
+    const auto* list = std::get_if<api::ListCall>(&call.body);
     STOPGAP_CHECK(list != nullptr, "the scan of the stored state does nothing but list");
-    api::Answer answer;
-    answer.list = reader_.List(list->kind, list->namespace_);
-    return answer;
+    api::Response response;
+    response.list = reader_.List(list->kind, list->namespace_);
+    return response;
   }
 
  private:
@@ -54,8 +54,8 @@ class ListingDoor final : public api::Door {
 }  // namespace
 
 absl::Status MayStart(const api::Configuration& release, const api::DirectReader& reader) {
-  ListingDoor door(reader);
-  api::Client client(door, release.user);
+  ListingEnv env(reader);
+  api::Client client(env, release.user);
   return lifecycle::dispatch::CheckStoredState(client, release.controller_state_version);
 }
 
@@ -67,8 +67,8 @@ ReleaseAdmission::ReleaseAdmission(const std::vector<api::Configuration>& releas
   }
 }
 
-api::AdmissionAnswer ReleaseAdmission::Review(const api::AdmissionRequest& request,
-                                              const api::DirectReader& reader) const {
+api::AdmissionResponse ReleaseAdmission::Review(const api::AdmissionRequest& request,
+                                                const api::DirectReader& reader) const {
   const std::string manager = ManagerOf(request);
   for (const Release& release : releases_) {
     if (release.controller_image == manager) return release.webhook.Review(request, reader);

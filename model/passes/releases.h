@@ -5,7 +5,7 @@
 // would refuse it. Objects that say which manager made them are judged by that release; all others,
 // and those that name a manager nobody has, by the first.
 //
-// Answers: refuse-newer-state, docs/objects.md#controller-write-webhook.
+// See: refuse-newer-state, docs/lifecycle/objects.md#controller-write-webhook.
 
 #ifndef MODEL_PASSES_RELEASES_H_
 #define MODEL_PASSES_RELEASES_H_
@@ -30,8 +30,9 @@ class ReleaseAdmission final : public lifecycle::api::Admission {
   // `releases` holds at least one configuration.
   explicit ReleaseAdmission(const std::vector<lifecycle::api::Configuration>& releases);
 
-  lifecycle::api::AdmissionAnswer Review(const lifecycle::api::AdmissionRequest& request,
-                                         const lifecycle::api::DirectReader& reader) const override;
+  lifecycle::api::AdmissionResponse Review(
+      const lifecycle::api::AdmissionRequest& request,
+      const lifecycle::api::DirectReader& reader) const override;
 
  private:
   struct Release {

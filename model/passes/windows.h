@@ -4,7 +4,7 @@
 // They are told apart by what the resource's claim does: a reading may always run again, a change
 // of the database never by mistake.
 //
-// Answers: docs/words.md, docs/durable-writes.md.
+// See: docs/lifecycle/concepts.md, docs/gate/durable-writes.md.
 
 #ifndef MODEL_PASSES_WINDOWS_H_
 #define MODEL_PASSES_WINDOWS_H_

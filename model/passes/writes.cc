@@ -89,7 +89,8 @@ constexpr std::array<WriteInfo, kWriteCount> kWrites = {{
     {"migration-plan-recorded", "reference to the plan", "records the plan", false, true},
     {"migration-plan-dropped", "plan dropped", "drops the plan", false, true},
     {"run-acknowledged", "run acknowledged", "settles the run on a person's word", false, true},
-    {"acknowledgment-judged", "acknowledgment judged", "answers the acknowledgment", false, true},
+    {"acknowledgment-evaluated", "acknowledgment judged", "answers the acknowledgment", false,
+     true},
     {"proof-abandoned", "proof abandoned by a deletion",
      "gives the proof up, since the schema is deleted", true, false},
     {"schema-claim-ended-by-deletion", "claim dropped by a deletion",
@@ -424,7 +425,7 @@ WriteSet WritesOf(const Request& request, sim::Handle before, sim::Handle after,
                         after->As<PtahMigrationApproval>().status());
     case Kind::kPtahMigrationRunAcknowledgment:
       return before != nullptr && after != nullptr && status
-                 ? WriteSet(Write::kAcknowledgmentJudged)
+                 ? WriteSet(Write::kAcknowledgmentEvaluated)
                  : WriteSet();
     case Kind::kJob:
       if (before == nullptr) return Write::kJobCreated;

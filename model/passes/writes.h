@@ -1,10 +1,10 @@
-// The registry of durable writes: which entries of docs/writes.md one stored change is.
+// The registry of durable writes: which entries of docs/lifecycle/writes.md one stored change is.
 //
 // A write is named by what changed, the family and what was stored before, never by who says so:
 // the code under test does not name its writes. One patch can be several entries. A change of a
 // manager's that is none of them is a finding, "unlisted write".
 //
-// Answers: docs/writes.md, docs/design.md#which-durable-write-a-request-is.
+// See: docs/lifecycle/writes.md, docs/internals/design.md#which-durable-write-a-request-is.
 
 #ifndef MODEL_PASSES_WRITES_H_
 #define MODEL_PASSES_WRITES_H_
@@ -16,8 +16,8 @@
 #include <string>
 
 #include "absl/strings/string_view.h"
-#include "lifecycle/api/door.h"
-#include "sim/cluster/interner.h"
+#include "lifecycle/api/env.h"
+#include "sim/apiserver/interner.h"
 
 namespace model {
 
@@ -76,7 +76,7 @@ enum class Write : uint8_t {
   kMigrationPlanRecorded,
   kMigrationPlanDropped,
   kRunAcknowledged,
-  kAcknowledgmentJudged,
+  kAcknowledgmentEvaluated,
   kProofAbandoned,
   kSchemaClaimEndedByDeletion,
   kMigrationClaimEndedByDeletion,
@@ -84,7 +84,7 @@ enum class Write : uint8_t {
 inline constexpr size_t kWriteCount =
     static_cast<size_t>(Write::kMigrationClaimEndedByDeletion) + 1;
 
-// Every write, in the order of docs/writes.md.
+// Every write, in the order of docs/lifecycle/writes.md.
 std::array<Write, kWriteCount> AllWrites();
 
 struct WriteInfo {

@@ -33,7 +33,7 @@ void Comparer::OfWrite(const SentWrite& write, const PassTrace& trace, Findings&
 
 bool Comparer::IsSampled(const sim::World& world) {
   if (all_) return true;
-  const sim::Hash128 view = sim::ViewDigest(world, digest_);
+  const base::Hash128 view = sim::ViewDigest(world, digest_);
   if (views_.size() >= kViewsAll && view.lo % kViewShare != 0) return false;
   return views_.insert({view.hi, view.lo}).second;
 }

@@ -17,8 +17,8 @@
 // digest and never by chance. A replay compares everything, so that what it shows does not depend
 // on the sample.
 //
-// Answers: lapse-by-own-watch, summary-says-no-more, controller-and-webhook-agree,
-// phases-decide-nothing, docs/properties.md.
+// See: lapse-by-own-watch, summary-says-no-more, controller-and-webhook-agree,
+// phases-decide-nothing, docs/gate/properties.md.
 
 #ifndef MODEL_PROPERTIES_COMPARE_H_
 #define MODEL_PROPERTIES_COMPARE_H_
@@ -32,7 +32,7 @@
 #include "model/passes/pass.h"
 #include "model/properties/findings.h"
 #include "model/properties/verdict.h"
-#include "sim/cluster/api_server.h"
+#include "sim/apiserver/api_server.h"
 #include "sim/world.h"
 
 namespace model {

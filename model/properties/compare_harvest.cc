@@ -9,7 +9,7 @@
 #include "lifecycle/api/frame.h"
 #include "lifecycle/api/kind.h"
 #include "lifecycle/api/names.h"
-#include "model/passes/scene.h"
+#include "model/passes/check_context.h"
 
 namespace model {
 namespace {

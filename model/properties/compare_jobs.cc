@@ -15,10 +15,10 @@
 #include "lifecycle/rules/admission_snapshot.h"
 #include "lifecycle/rules/job_claim.h"
 #include "lifecycle/rules/variations.h"
-#include "model/passes/scene.h"
+#include "model/passes/check_context.h"
 #include "model/properties/compare.h"
-#include "sim/cluster/cluster_reader.h"
-#include "sim/cluster/object_rules.h"
+#include "sim/apiserver/cluster_reader.h"
+#include "sim/apiserver/object_rules.h"
 #include "sim/names.h"
 
 namespace model {

@@ -16,7 +16,7 @@ namespace {
 namespace api = lifecycle::api;
 
 constexpr char kOtherReason[] = "SaysSomethingElse";
-// Tells this recipe from those of the API server's changes (sim/cluster/interner.h).
+// Tells this recipe from those of the API server's changes (sim/apiserver/interner.h).
 constexpr uint64_t kScrambleRecipe = 0x5C4A;
 
 template <class Conditions>
@@ -36,7 +36,8 @@ void ScrambleResource(Resource& resource) {
 // `change` is a function of the object alone, so each object is rewritten once per run.
 template <class T, class Change>
 void Rewrite(sim::Entry& entry, sim::Interner& interner, Change change) {
-  const sim::Hash128 recipe = sim::Hasher().Int(kScrambleRecipe).Hash(entry.object->exact).Finish();
+  const base::Hash128 recipe =
+      base::Hasher().Int(kScrambleRecipe).Hash(entry.object->exact).Finish();
   sim::Handle rewritten = interner.Recall(recipe);
   if (rewritten == nullptr) {
     auto next = std::make_shared<T>(entry.object->As<T>());

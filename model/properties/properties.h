@@ -1,11 +1,12 @@
 // The properties that the checker holds every run to. Their names are the headings of
-// docs/properties.md.
+// docs/gate/properties.md.
 //
 // What has to be the case for a property to say anything is its premise. It is counted each time it
 // was true; over a whole gate one that never was fails as vacuous, because it proved nothing. A
 // property that only a test of its own can hold says which.
 //
-// Answers: docs/properties.md, docs/properties.md#verdicts, docs/design.md#a-property.
+// See: docs/gate/properties.md, docs/gate/properties.md#verdicts,
+// docs/internals/design.md#a-property.
 
 #ifndef MODEL_PROPERTIES_PROPERTIES_H_
 #define MODEL_PROPERTIES_PROPERTIES_H_
@@ -91,28 +92,30 @@ enum class Property : uint32_t {
   kContentionDoesNotStarve,
   kSpentAndRetiredAsksAgain,
   kNoFaultNoDoubt,
-  kEveryVerdictIsSound,  // Every verdict is true (docs/properties.md#verdicts): what makes a window
-                         // readable.
-  kEveryWriteIsListed,   // Every stored change of a manager's is an entry of docs/writes.md.
-  kFailedReadTellsNothing,  // Nothing is stored on the strength of a read that was not answered,
-                            // but an account that leaves the realm to lapse (judge-the-job;
-                            // docs/tables.md#verdict-on-a-job), and only the census and lists
-                            // of candidates are read from a cache
-                            // (docs/objects.md#reading-and-writing).
-  kPodStartsAsBound,        // A Pod of an operation starts only as its claim's snapshot binds it
-                            // (docs/objects.md#pod-intent-webhook).
-  kJobIsToldItsSpec,  // A Job is told how its resource wants its artifact fetched and its database
-                      // worked on (docs/objects.md#spec-of-a-schema,
-                      // docs/objects.md#spec-of-a-migration).
-  kReadingKeepsItsRealm,    // No realm is given back while a Job of the claim that held it reads
-                            // (account-for-a-lost-lease, delete-a-schema).
-  kConditionsTellTheTruth,  // No condition stands True that the rest of the status contradicts
-                            // (docs/objects.md#status-of-a-schema).
+  kEveryVerdictIsSound,  // Every verdict is true (docs/gate/properties.md#verdicts): what makes a
+                         // window readable.
+  kEveryWriteIsListed,       // Every stored change of a manager's is an entry of
+                             // docs/lifecycle/writes.md.
+  kFailedReadProvesNothing,  // Nothing is stored on the strength of a read that was not answered,
+                             // but an account that leaves the realm to lapse (evaluate-the-job;
+                             // docs/lifecycle/tables.md#verdict-on-a-job), and only the census and
+                             // lists of candidates are read from a cache
+                             // (docs/lifecycle/objects.md#reading-and-writing).
+  kPodStartsAsBound,   // A Pod of an operation starts only as its claim's snapshot binds it
+                       // (docs/lifecycle/objects.md#pod-intent-webhook).
+  kJobMatchesItsSpec,  // A Job is told how its resource wants its artifact fetched and its database
+                       // worked on (docs/lifecycle/objects.md#spec-of-a-schema,
+                       // docs/lifecycle/objects.md#spec-of-a-migration).
+  kReadingKeepsItsRealm,   // No realm is given back while a Job of the claim that held it reads
+                           // (account-for-a-lost-lease, delete-a-schema).
+  kConditionsAreAccurate,  // No condition stands True that the rest of the status contradicts
+                           // (docs/lifecycle/objects.md#status-of-a-schema).
   kDecisionInTimeIsUsed,  // A decision that still fits is used: no reading goes before it, and none
                           // puts it aside (decide-on-a-schema-plan, keep-what-still-fits).
-  kWaitingSaysWhy,        // What waits for a person says what for (docs/objects.md#common-values).
+  kWaitingSaysWhy,        // What waits for a person says what for
+                          // (docs/lifecycle/objects.md#common-values).
   kDoubtIsEarned,  // No run is recorded as unknown whose end could be read, or was still to come.
-  kRefusalIsTold,  // Whoever can lift a refusal that lasts hears of it.
+  kRefusalIsReported,  // Whoever can lift a refusal that lasts hears of it.
   kRecoveryEnds,  // Recovery ends, for reasons none of every-claim-ends, every-outcome-is-recorded,
                   // every-proof-completes, unresolved-run-is-read-again, realms-come-back,
                   // readings-pause-before-a-retry, refused-create-is-not-lost, grant-is-noticed,

@@ -6,8 +6,8 @@
 #include "absl/strings/str_join.h"
 #include "lifecycle/api/kind.h"
 #include "lifecycle/api/names.h"
+#include "model/passes/check_context.h"
 #include "model/passes/objects.h"
-#include "model/passes/scene.h"
 #include "sim/database.h"
 
 namespace model {
@@ -45,9 +45,9 @@ bool Contains(const std::vector<std::string>& list, const std::string& one) {
 using Unsound = std::optional<std::string>;
 
 // Collects the judgements of one write.
-class WriteJudge {
+class WriteChecker {
  public:
-  WriteJudge(const SentWrite& write, const PassTrace& trace)
+  WriteChecker(const SentWrite& write, const PassTrace& trace)
       : write_(write), trace_(trace), world_(*write.world_before) {}
 
   std::vector<Judgement> All() {
@@ -244,7 +244,7 @@ class WriteJudge {
       return std::nullopt;
     }
     // A Job that is not the claim's may have done anything under its name
-    // (docs/tables.md#verdict-on-a-job).
+    // (docs/lifecycle/tables.md#verdict-on-a-job).
     if (operation != nullptr && AJobStandsFor(*operation)) return std::nullopt;
     return "nothing was ever marked or created";
   }
@@ -463,9 +463,9 @@ class WriteJudge {
   }
 
   // An unresolved run deliberately does not hold a migration's finalizer
-  // (docs/objects.md#copy-of-an-unresolved-run), although it may still run: its deletion says that
-  // the account goes with it, from the record or from the record's copy. So may one that a person's
-  // word settled. Of a schema's Apply that a restore lost nothing is left to tell.
+  // (docs/lifecycle/objects.md#copy-of-an-unresolved-run), although it may still run: its deletion
+  // says that the account goes with it, from the record or from the record's copy. So may one that
+  // a person's word settled. Of a schema's Apply that a restore lost nothing is left to tell.
   bool IsAnnounced(const OperationTruth& operation) const {
     const ResourceView before = ViewOf(write_.before);
     if (before.migration == nullptr || before.claim != nullptr) return false;
@@ -526,7 +526,7 @@ absl::string_view VerdictName(Verdict verdict) {
 }
 
 std::vector<Judgement> Judge(const SentWrite& write, const PassTrace& trace) {
-  return WriteJudge(write, trace).All();
+  return WriteChecker(write, trace).All();
 }
 
 absl::string_view NextVerdict::name() const {

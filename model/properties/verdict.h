@@ -3,7 +3,7 @@
 // A verdict is a stored change or a call, never what the code says of itself. Each is judged at the
 // instant it lands, for every pass of every process, against the truth.
 //
-// Answers: docs/properties.md#verdicts.
+// See: docs/gate/properties.md#verdicts.
 
 #ifndef MODEL_PROPERTIES_VERDICT_H_
 #define MODEL_PROPERTIES_VERDICT_H_

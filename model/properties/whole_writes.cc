@@ -9,7 +9,7 @@
 #include "lifecycle/api/names.h"
 #include "lifecycle/api/operation.pb.h"
 #include "lifecycle/api/schema.pb.h"
-#include "model/passes/scene.h"
+#include "model/passes/check_context.h"
 
 namespace model {
 namespace {
@@ -57,7 +57,7 @@ void Attempt(const ResourceView& old, const ResourceView& now, Fields& fields) {
   }
 }
 
-// docs/tables.md#what-a-rotation-drops.
+// docs/lifecycle/tables.md#what-a-rotation-drops.
 void Rotation(const api::PtahSchemaStatus& before, const ResourceView& old, const ResourceView& now,
               Fields& fields) {
   const api::PtahSchemaStatus& after = now.schema->status();

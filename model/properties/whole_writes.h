@@ -1,13 +1,13 @@
 // What a durable write has to store together.
 //
-// An entry of docs/writes.md names its fields, and most of the order of the lifecycle rests on
-// their being one write: a stop between two halves of it is a window that no table of stops shows.
-// The registry (writes.h) tells which entry a change is by what makes it that entry; this file says
-// what else has to stand in the same write. What a property asks of every such write is asked there
-// alone: of proof-lease-lost it is no-result-after-a-lost-lease, and acknowledgment-names-its-run
-// asks whose word an acknowledged run was settled by.
+// An entry of docs/lifecycle/writes.md names its fields, and most of the order of the lifecycle
+// rests on their being one write: a stop between two halves of it is a window that no table of
+// stops shows. The registry (writes.h) tells which entry a change is by what makes it that entry;
+// this file says what else has to stand in the same write. What a property asks of every such write
+// is asked there alone: of proof-lease-lost it is no-result-after-a-lost-lease, and
+// acknowledgment-names-its-run asks whose word an acknowledged run was settled by.
 //
-// Answers: docs/writes.md, docs/tables.md#what-a-rotation-drops.
+// See: docs/lifecycle/writes.md, docs/lifecycle/tables.md#what-a-rotation-drops.
 
 #ifndef MODEL_PROPERTIES_WHOLE_WRITES_H_
 #define MODEL_PROPERTIES_WHOLE_WRITES_H_
@@ -15,7 +15,7 @@
 #include <string>
 
 #include "model/passes/writes.h"
-#include "sim/cluster/interner.h"
+#include "sim/apiserver/interner.h"
 
 namespace model {
 

@@ -125,7 +125,8 @@ std::string ExpectedGoal(absl::string_view name, const GoalFamilies& families) {
   if (absl::ConsumePrefix(&name, "write ")) {
     return WriteByName(name)
                ? ""
-               : absl::StrCat("a durable write of docs/writes.md to reach, got \"", name, "\"");
+               : absl::StrCat("a durable write of docs/lifecycle/writes.md to reach, got \"", name,
+                              "\"");
   }
   if (absl::ConsumePrefix(&name, "verdict ")) return OneOf("a verdict", VerdictNames(), name);
   if (absl::ConsumePrefix(&name, "step ")) return OneOf("a step", StepNames(), name);

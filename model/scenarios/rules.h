@@ -4,8 +4,8 @@
 // speaks of. A scenario names those that it is for. A part of a rule stands here where a pass's
 // journal tells it apart.
 //
-// Answers: docs/passes.md to docs/executor.md for the rules, docs/writes.md; each name is a
-// heading.
+// See: docs/lifecycle/passes.md to docs/lifecycle/executor.md for the rules,
+// docs/lifecycle/writes.md; each name is a heading.
 
 #ifndef MODEL_SCENARIOS_RULES_H_
 #define MODEL_SCENARIOS_RULES_H_

@@ -14,9 +14,10 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "lifecycle/api/digest.h"
+#include "base/sha256.h"
+#include "base/status_macros.h"
 #include "model/passes/text_errors.h"
-#include "model/scenarios/crossing.h"
+#include "model/scenarios/pairs.h"
 #include "model/scenarios/scenario.pb.h"
 #include "model/scenarios/scenario_check.h"
 
@@ -95,19 +96,7 @@ std::string FormatScenario(const Scenario& scenario) {
 absl::StatusOr<LoadedScenario> LoadScenario(const std::string& file) {
   std::error_code error;
   if (!std::filesystem::exists(file, error)) {
-    const std::filesystem::path path(file);
-    const std::string name = path.filename().string();
-    const size_t between = name.find(kCrossedWith);
-    if (between == std::string::npos) {
-      return Unreadable(file, "expected a scenario, and there is no such file");
-    }
-    const absl::StatusOr<LoadedScenario> first = LoadScenario(
-        (path.parent_path() / absl::StrCat(name.substr(0, between), kEnding)).string());
-    if (!first.ok()) return first.status();
-    const absl::StatusOr<LoadedScenario> second =
-        LoadScenario((path.parent_path() / name.substr(between + 1)).string());
-    if (!second.ok()) return second.status();
-    return Cross(*first, *second);
+    return Unreadable(file, "expected a scenario, and there is no such file");
   }
   if (!std::filesystem::is_regular_file(file, error)) return Unreadable(file, "expected a file");
   if (std::filesystem::file_size(file, error) > kScenarioBytesMax) {
@@ -120,18 +109,42 @@ absl::StatusOr<LoadedScenario> LoadScenario(const std::string& file) {
   LoadedScenario loaded;
   const std::filesystem::path path(file);
   loaded.name = path.stem().string();
-  loaded.path = absl::StrCat("scenarios/", path.filename().string());
-  loaded.sha256 = lifecycle::api::Sha256Hex(bytes.str());
+  loaded.path = file;
+  loaded.sha256 = base::Sha256Hex(bytes.str());
   absl::StatusOr<std::shared_ptr<const Scenario>> scenario = ParseScenario(bytes.str(), file);
   if (!scenario.ok()) return scenario.status();
   loaded.scenario = *std::move(scenario);
   return loaded;
 }
 
+absl::StatusOr<LoadedScenario> LoadNamedScenario(const std::string& folder,
+                                                 absl::string_view name) {
+  if (const size_t between = name.find(kPairSeparator); between != absl::string_view::npos) {
+    ASSIGN_OR_RETURN(const LoadedScenario first,
+                     LoadNamedScenario(folder, name.substr(0, between)));
+    ASSIGN_OR_RETURN(const LoadedScenario second,
+                     LoadNamedScenario(folder, name.substr(between + 1)));
+    return CombineScenarios(first, second);
+  }
+  const std::string wanted = absl::StrCat(name, kEnding);
+  std::vector<std::filesystem::path> found;
+  std::error_code error;
+  for (const auto& entry : std::filesystem::recursive_directory_iterator(folder, error)) {
+    if (entry.path().filename() == wanted) found.push_back(entry.path());
+  }
+  if (found.size() != 1) {
+    return Unreadable(folder,
+                      absl::StrCat("expected one file named ", wanted, ", found ", found.size()));
+  }
+  ASSIGN_OR_RETURN(LoadedScenario loaded, LoadScenario(found[0]));
+  loaded.path = "scenarios" / found[0].lexically_relative(folder);
+  return loaded;
+}
+
 absl::StatusOr<std::vector<std::string>> ScenarioNames(const std::string& folder) {
   std::error_code error;
   std::vector<std::string> names;
-  for (const auto& entry : std::filesystem::directory_iterator(folder, error)) {
+  for (const auto& entry : std::filesystem::recursive_directory_iterator(folder, error)) {
     const std::string file = entry.path().filename().string();
     if (absl::EndsWith(file, kEnding)) names.push_back(file);
   }
@@ -148,7 +161,7 @@ absl::StatusOr<std::vector<LoadedScenario>> LoadScenarios(const std::string& fol
   std::vector<LoadedScenario> scenarios;
   std::vector<std::string> wrong;
   for (const std::string& name : names) {
-    absl::StatusOr<LoadedScenario> loaded = LoadScenario(absl::StrCat(folder, "/", name, kEnding));
+    absl::StatusOr<LoadedScenario> loaded = LoadNamedScenario(folder, name);
     if (loaded.ok()) {
       scenarios.push_back(*std::move(loaded));
     } else {

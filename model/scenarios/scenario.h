@@ -1,6 +1,6 @@
 // Scenarios as they are read from files, and the worlds they begin in.
 //
-// Answers: docs/design.md.
+// See: docs/internals/design.md.
 
 #ifndef MODEL_SCENARIOS_SCENARIO_H_
 #define MODEL_SCENARIOS_SCENARIO_H_
@@ -36,6 +36,10 @@ std::string FormatScenario(const Scenario& scenario);
 // FOLDER/schema-rival+schema-altered.textproto, those two are read and crossed (crossing.h).
 // Errors: as above, or InvalidArgument that names the file.
 absl::StatusOr<LoadedScenario> LoadScenario(const std::string& file);
+
+// Loads NAME.textproto from `folder` or a directory below it. "A+B" loads the pair of A and B
+// (pairs.h). Errors: as LoadScenario; InvalidArgument unless exactly one file has the name.
+absl::StatusOr<LoadedScenario> LoadNamedScenario(const std::string& folder, absl::string_view name);
 
 // Returns the names of a folder's scenarios, *.textproto, in order; reads none of them. Errors:
 // InvalidArgument when the folder has none.

@@ -223,7 +223,7 @@ class Validator {
           InRange(world, "rival_rounds", scenario_.world().rival_rounds(), 8)}) {
       if (!status.ok()) return status;
     }
-    // docs/objects.md#spec-of-a-schema: the API server takes no shorter one.
+    // docs/lifecycle/objects.md#spec-of-a-schema: the API server takes no shorter one.
     if (scenario_.window_seconds() != 0 && scenario_.window_seconds() < kWindowSecondsMin) {
       return Expected(whole_.LineOf("window_seconds"),
                       absl::StrCat("window_seconds of ", kWindowSecondsMin, " or more, got ",

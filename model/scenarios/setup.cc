@@ -428,7 +428,7 @@ sim::WorldRules RulesOf(const Scenario& scenario) {
           .piecewise_ttl = world.piecewise_ttl(),
           .piecewise_garbage = world.piecewise_garbage(),
           .slow_logs = world.slow_logs(),
-          .cut_logs = world.cut_logs(),
+          .truncated_logs = world.truncated_logs(),
           .foreign_frames = world.foreign_frames(),
           .wrong_database = world.other_database(),
           .protocol_mismatch = world.protocol_mismatch(),
@@ -436,7 +436,7 @@ sim::WorldRules RulesOf(const Scenario& scenario) {
           .restarted_containers = world.restarted_containers(),
           .mislaid_containers = world.mislaid_containers(),
           .outages = world.outages(),
-          .long_standstills = world.long_standstills()};
+          .long_pauses = world.long_pauses()};
 }
 
 int OperationsOf(const Scenario& scenario) {

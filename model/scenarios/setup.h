@@ -11,7 +11,7 @@
 #include "absl/status/statusor.h"
 #include "model/passes/pass.h"
 #include "sim/actors.h"
-#include "sim/cluster/api_server.h"
+#include "sim/apiserver/api_server.h"
 #include "sim/world.h"
 
 namespace model {

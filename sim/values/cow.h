@@ -10,7 +10,7 @@
 #include <cstdint>
 #include <utility>
 
-#include "sim/values/hash.h"
+#include "base/hash.h"
 
 namespace sim {
 
@@ -58,7 +58,7 @@ class Cow {
   // Returns `compute(value)`, which must depend on the value alone and always be the same function.
   // It is called once for all sharers.
   template <class Compute>
-  Hash128 Digest(Compute compute) const {
+  base::Hash128 Digest(Compute compute) const {
     if (node_ == nullptr) return compute(Default());
     if (!node_->has_digest) {
       node_->digest = compute(node_->value);
@@ -74,7 +74,7 @@ class Cow {
     T value;
     uint32_t sharers = 1;
     bool has_digest = false;
-    Hash128 digest{};
+    base::Hash128 digest{};
   };
 
   static const T& Default() {

@@ -34,7 +34,7 @@ TEST(CowTest, ADigestIsComputedOnceForAllSharersAndAgainAfterAnEdit) {
   int computed = 0;
   const auto digest = [&](const std::string& text) {
     ++computed;
-    return Hasher().Text(text).Finish();
+    return base::Hasher().Text(text).Finish();
   };
   Cow<std::string> first = std::string("one");
   Cow<std::string> second = first;

@@ -1,4 +1,4 @@
-// Command record writes what a real API server makes of random writes on a custom resource, in the form that docs/api-server.md
+// Command record writes what a real API server makes of random writes on a custom resource, in the form that docs/internals/api-server.md
 // describes and tools/api_recording reads.
 //
 //	record SEED SEQUENCES WRITES    so many sequences of so many writes each

@@ -1,0 +1,63 @@
+#include "model/scenarios/pairs.h"
+
+#include <gtest/gtest.h>
+
+#include <string>
+
+#include "model/scenarios/scenario.h"
+#include "model/scenarios/scenario.pb.h"
+
+namespace model {
+namespace {
+
+LoadedScenario Load(const std::string& name, const std::string& text) {
+  LoadedScenario loaded;
+  loaded.name = name;
+  loaded.scenario = *ParseScenario(text, name);
+  return loaded;
+}
+
+TEST(CrossingTest, TheFirstSaysWhatRunsAndBothSayWhatDisturbsIt) {
+  const LoadedScenario first =
+      Load("one", R"(family: SCHEMA policy: "Always" statements: 1 reaches: "phase InSync"
+                     person { what: "suspend" } person { what: "delete" times: 2 }
+                     world { kill_pods: true })");
+  const LoadedScenario second =
+      Load("other", R"(family: SCHEMA policy: "OnApproval" statements: 3 preemptions: 1
+                       person { what: "delete" } person { what: "approve" }
+                       world { lost_nodes: true rival_rounds: 1 })");
+  const auto crossed = CombineScenarios(first, second);
+  ASSERT_TRUE(crossed.ok()) << crossed.status();
+  EXPECT_EQ(crossed->name, "one+other");
+  EXPECT_EQ(crossed->path, "scenarios/one+other.textproto");
+  EXPECT_EQ(crossed->sha256.size(), 64u);
+  const Scenario& scenario = *crossed->scenario;
+  EXPECT_EQ(scenario.policy(), "Always");
+  EXPECT_EQ(scenario.statements(), 1);
+  EXPECT_EQ(scenario.preemptions(), 1) << "the first leaves it open";
+  EXPECT_TRUE(scenario.world().kill_pods() && scenario.world().lost_nodes());
+  EXPECT_EQ(scenario.world().rival_rounds(), 1);
+  ASSERT_EQ(scenario.person_size(), 3);
+  EXPECT_EQ(scenario.person(1).what(), "delete");
+  EXPECT_EQ(scenario.person(1).times(), 2);
+  EXPECT_EQ(scenario.person(2).what(), "approve");
+  EXPECT_GT(scenario.person(2).times(), 1) << "two disturbances may ask for it more than once";
+  EXPECT_EQ(scenario.reaches_size(), 0) << "nobody meant anything by the pair";
+  EXPECT_EQ(scenario.faults_max(), 2);
+}
+
+TEST(CrossingTest, RefusesWhatDoesNotGoTogether) {
+  const LoadedScenario schema = Load("schema", "family: SCHEMA");
+  const LoadedScenario migration = Load("migration", "family: MIGRATION files { version: 1 }");
+  const auto families = CombineScenarios(schema, migration);
+  ASSERT_FALSE(families.ok());
+  EXPECT_EQ(families.status().message(),
+            "schema+migration: expected two scenarios of schemas or two of migrations");
+  const LoadedScenario apart = Load("apart", R"(family: SCHEMA
+                                                others { family: SCHEMA namespace: "billing" })");
+  const LoadedScenario two = Load("two", "family: SCHEMA world { other_database: true }");
+  EXPECT_FALSE(CombineScenarios(apart, two).ok()) << "both use the second database";
+}
+
+}  // namespace
+}  // namespace model

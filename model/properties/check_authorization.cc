@@ -1,0 +1,659 @@
+// What authorizes a claim: its plan, its policy, and one decision that nobody else spends.
+//
+// See: one-decision-one-dispatch, only-the-authorized-plan, authorization-needs-no-realm,
+// refused-create-is-not-lost, spent-and-retired-asks-again.
+
+#include <algorithm>
+#include <string>
+#include <vector>
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "lifecycle/api/digest.h"
+#include "lifecycle/api/identity.h"
+#include "lifecycle/api/names.h"
+#include "model/properties/checks.h"
+#include "sim/actor.h"
+#include "sim/database.h"
+#include "sim/edits.h"
+
+namespace model {
+namespace {
+
+namespace api = lifecycle::api;
+using sim::OperationTruth;
+
+void OneDecisionOneDispatch(const CheckContext& context, Findings& findings) {
+  if (!context.write.writes.Has(Write::kClaimWritten) || !IsApply(*context.after.claim)) return;
+  const OperationTruth* operation = nullptr;
+  const auto found = context.after_world.truth.operations.find(context.after.claim->id());
+  if (found != context.after_world.truth.operations.end()) operation = &found->second;
+  if (operation == nullptr || operation->approval_uid.empty()) return;
+  const auto approval = context.world.truth.approvals.find(operation->approval_uid);
+  const bool spent =
+      approval != context.world.truth.approvals.end() && !approval->second.consumed_by.empty();
+  findings.Expect(Property::kOneDecisionOneDispatch, !spent, [&] {
+    return absl::StrCat(context.Name(), ": claimed under an approval that ",
+                        approval->second.consumed_by, " spent");
+  });
+}
+
+// What the plan that is claimed does to its database, read off the statements that would run.
+struct PlanKind {
+  bool destructive = false;
+  bool privileges = false;
+  bool audit = false;
+};
+
+PlanKind KindOf(const sim::World& world, const api::PtahSchema& schema) {
+  const std::string& space = schema.metadata().namespace_();
+  PlanKind kind;
+  const auto* plan = world.Get<api::PtahSchemaPlan>(space, schema.status().plan().name());
+  if (plan == nullptr) return kind;
+  for (const auto& chunk : plan->spec().chunks()) {
+    const auto* stored = world.Get<api::PtahSchemaPlanChunk>(space, chunk.name());
+    if (stored == nullptr) continue;
+    const std::string& text = stored->spec().data();
+    kind.destructive |= absl::StrContains(text, " DROP ");
+    kind.privileges |= absl::StrContains(text, "GRANT ");
+    kind.audit |= absl::StrContains(text, sim::kAuditTable);
+  }
+  return kind;
+}
+
+}  // namespace
+
+std::string NotPermitted(const sim::World& world, const ResourceView& resource, bool approved) {
+  const std::string& policy = resource.schema != nullptr
+                                  ? resource.schema->spec().policy().apply()
+                                  : resource.migration->spec().policy().apply();
+  if (policy == api::apply_policy::kNever) return "its policy is Never";
+  bool needs_approval = policy != api::apply_policy::kAlways;
+  if (resource.schema != nullptr) {
+    const api::SchemaPolicy& spec = resource.schema->spec().policy();
+    const PlanKind kind = KindOf(world, *resource.schema);
+    if (kind.destructive && !spec.allow_destructive()) return "its plan may not be destructive";
+    const auto& tables = spec.protected_tables();
+    if (kind.audit && std::find(tables.begin(), tables.end(), "audit") != tables.end()) {
+      return "its plan changes a protected table";
+    }
+    needs_approval |= kind.destructive || kind.privileges;
+  }
+  return needs_approval && !approved ? "it needs an approval, and names none" : "";
+}
+
+namespace {
+
+// Why the object that was named is not the one that stands, or is no longer meant; empty when it
+// holds.
+template <class Approval>
+std::string ApprovalMoved(const sim::World& world, const std::string& space,
+                          const std::string& name, const std::string& uid) {
+  const auto* approval = world.Get<Approval>(space, name);
+  if (approval == nullptr || approval->metadata().uid() != uid) return "its approval is gone";
+  if (approval->metadata().deletion_timestamp_ms() != 0) return "its approval is being deleted";
+  return IsTrue(approval->status().conditions(), api::condition::kStale) ? "its approval is stale"
+                                                                         : "";
+}
+
+template <class Plan>
+bool IsPlanGone(const sim::World& world, const std::string& space, const std::string& name,
+                const std::string& uid) {
+  const auto* plan = world.Get<Plan>(space, name);
+  return plan == nullptr || plan->metadata().uid() != uid;
+}
+
+// Why a claim that has not dispatched is no longer authorized in `world`; empty when it is.
+std::string Unauthorized(const sim::World& world, const ResourceView& resource) {
+  const std::string& space = resource.key->namespace_;
+  if (resource.schema != nullptr) {
+    const api::PlanRecord& plan = resource.schema->status().plan();
+    if (IsPlanGone<api::PtahSchemaPlan>(world, space, plan.name(), plan.uid())) {
+      return "its plan is gone";
+    }
+    if (!plan.has_approval()) return "";
+    return ApprovalMoved<api::PtahSchemaApproval>(world, space, plan.approval().name(),
+                                                  plan.approval().uid());
+  }
+  const api::ActiveOperation& claim = *resource.claim;
+  if (IsPlanGone<api::PtahMigrationPlan>(world, space, claim.plan_ref().name(),
+                                         claim.plan_ref().uid())) {
+    return "its plan is gone";
+  }
+  if (!claim.has_approval_ref()) return "";
+  return ApprovalMoved<api::PtahMigrationApproval>(world, space, claim.approval_ref().name(),
+                                                   claim.approval_ref().uid());
+}
+
+// An Apply is claimed only where it may run at all.
+void ApplyIsClaimedWhenPermitted(const CheckContext& context, Findings& findings) {
+  if (!context.write.writes.Has(Write::kClaimWritten) || !IsApply(*context.after.claim)) return;
+  const bool approved = context.after.schema != nullptr
+                            ? context.after.schema->status().plan().has_approval()
+                            : context.after.claim->has_approval_ref();
+  std::string refused = NotPermitted(context.world, context.after, approved);
+  // Who was left standing read what was there before.
+  if (refused.empty() && !context.trace.resumed)
+    refused = Unauthorized(context.world, context.after);
+  findings.Expect(Property::kOnlyTheAuthorizedPlan, refused.empty(),
+                  [&] { return absl::StrCat(context.Name(), ": claimed although ", refused); });
+}
+
+// Why the policy object is not the one of this UID and digest; empty when it is.
+std::string PolicyMoved(const sim::World& world, const std::string& space,
+                        const api::ConfigMapKeySelector& selector, const std::string& uid,
+                        const std::string& digest) {
+  const auto* policy = world.Get<api::ConfigMap>(space, selector.name());
+  if (policy == nullptr) return "its policy is gone";
+  if (policy->metadata().uid() != uid) return "its policy is another object";
+  const auto text = policy->data().find(selector.key());
+  const auto bytes = policy->binary_data().find(selector.key());
+  const bool equal = text != policy->data().end() ? api::DigestOf(text->second) == digest
+                                                  : bytes != policy->binary_data().end() &&
+                                                        api::DigestOf(bytes->second) == digest;
+  return equal ? "" : "its policy says something else";
+}
+
+// Whether a runner found the artifact in order under the policy that the plan names.
+template <class Plan>
+bool IsVerified(const sim::World& world, const Plan& plan) {
+  const std::vector<std::string>& known = world.truth.verified_under;
+  return std::binary_search(known.begin(), known.end(), plan.verification_policy_digest());
+}
+
+// Whether the claim, where one stands, is of the plan's own realm and database.
+template <class Plan>
+bool IsOfItsDatabase(const api::ActiveOperation* claim, const Plan& plan) {
+  return claim == nullptr || (plan.coordination_digest() == claim->coordination_digest() &&
+                              plan.target_identity_digest() == claim->target_identity_digest());
+}
+
+// Whether the spec asks for another artifact than the plan was made from. What its tag meant before
+// somebody pushed it anew is no other one: a person may have approved it.
+template <class Plan>
+bool IsOfAnother(const sim::World& world, const api::ArtifactSpec& asked, const Plan& plan) {
+  const int32_t pushes = world.truth.pushes;
+  return plan.artifact_digest() != sim::ArtifactDigestOf(asked.oci_ref(), pushes) &&
+         !sim::IsGoneFromTheRegistry(plan.artifact_digest(), asked.oci_ref(), pushes);
+}
+
+// Whether the spec asked for something else when its status began to name this plan. A write that
+// begins to is judged before the truth knows of it.
+template <class Resource>
+bool IsForAnotherSpec(const sim::World& world, const Resource& resource, const std::string& plan) {
+  const std::vector<sim::PlannedSpec>& planned = world.truth.planned;
+  return std::any_of(planned.begin(), planned.end(), [&](const sim::PlannedSpec& one) {
+    return one.resource_uid == resource.metadata().uid() && one.plan_uid == plan &&
+           one.desired_spec != sim::DesiredSpecOf(resource.spec());
+  });
+}
+
+std::string SchemaPlanMoved(const sim::World& world, const ResourceView& view) {
+  const api::PtahSchema& schema = *view.schema;
+  const std::string& space = schema.metadata().namespace_();
+  const api::PtahSchemaStatus& status = schema.status();
+  const auto* object = world.Get<api::PtahSchemaPlan>(space, status.plan().name());
+  if (object == nullptr || object->metadata().uid() != status.plan().uid())
+    return "its plan is gone";
+  const api::PtahSchemaPlanSpec& plan = object->spec();
+  if (!status.source().verified()) return "its artifact is not verified";
+  if (plan.fingerprint() != status.plan().fingerprint()) return "its plan is another";
+  if (plan.execution_binding_id() != status.execution_binding().epoch()) {
+    return "its plan is of another epoch";
+  }
+  if (plan.artifact_digest() != status.source().digest() ||
+      IsOfAnother(world, schema.spec().desired(), plan)) {
+    return "its artifact moved";
+  }
+  if (!IsVerified(world, plan)) return "nobody verified its artifact under its policy";
+  if (plan.target_identity_digest() != status.target().identity_digest() ||
+      !IsOfItsDatabase(view.claim, plan)) {
+    return "its database is another";
+  }
+  if (IsForAnotherSpec(world, schema, status.plan().uid()))
+    return "its spec asks for something else";
+  return PolicyMoved(world, space, schema.spec().desired().verification_policy_from(),
+                     plan.verification_policy_uid(), plan.verification_policy_digest());
+}
+
+std::string MigrationPlanMoved(const sim::World& world, const ResourceView& view) {
+  const api::PtahMigration& migration = *view.migration;
+  const std::string& space = migration.metadata().namespace_();
+  const api::PtahMigrationStatus& status = migration.status();
+  const api::ObjectRef& named = view.claim != nullptr ? view.claim->plan_ref() : status.plan();
+  const auto* object = world.Get<api::PtahMigrationPlan>(space, named.name());
+  if (object == nullptr || object->metadata().uid() != named.uid()) return "its plan is gone";
+  const api::PtahMigrationPlanSpec& plan = object->spec();
+  if (plan.history_fingerprint() != status.history().fingerprint()) {
+    return "the history moved since its plan was made";
+  }
+  if (plan.execution_binding_id() != status.execution_binding().epoch()) {
+    return "its plan is of another epoch";
+  }
+  if (plan.artifact_digest() != status.artifact().digest() ||
+      IsOfAnother(world, migration.spec().artifact(), plan)) {
+    return "its artifact moved";
+  }
+  if (!IsVerified(world, plan)) return "nobody verified its artifact under its policy";
+  if (plan.target_identity_digest() != status.history().target_identity_digest() ||
+      !IsOfItsDatabase(view.claim, plan)) {
+    return "its database is another";
+  }
+  if (IsForAnotherSpec(world, migration, named.uid())) return "its spec asks for something else";
+  return PolicyMoved(world, space, migration.spec().artifact().verification_policy_from(),
+                     plan.verification_policy_uid(), plan.verification_policy_digest());
+}
+
+}  // namespace
+
+std::string PlanMoved(const sim::World& world, const ResourceView& view) {
+  return view.schema != nullptr ? SchemaPlanMoved(world, view) : MigrationPlanMoved(world, view);
+}
+
+namespace {
+
+// Why the claim's approval is not one of the plan that it carries out; empty when it is.
+template <class Approval, class Plan>
+std::string OfAnotherPlan(const CheckContext& context, const std::string& approval_name,
+                          const std::string& plan_name) {
+  const std::string& space = context.trace.resource.namespace_;
+  const auto* approval = context.world.Get<Approval>(space, approval_name);
+  const auto* plan = context.world.Get<Plan>(space, plan_name);
+  if (approval != nullptr && approval->metadata().deletion_timestamp_ms() != 0) {
+    return "its approval is being deleted";
+  }
+  const bool holds = approval != nullptr && plan != nullptr &&
+                     approval->metadata().uid() == context.operation->approval_uid &&
+                     approval->spec().plan_ref().uid() == plan->metadata().uid() &&
+                     approval->spec().plan_fingerprint() == plan->spec().fingerprint();
+  return holds ? "" : "its approval names another plan";
+}
+
+// Where four eyes are asked for, whether who approved wrote any of what the plan does: by the truth
+// of who changed what, whoever wrote last.
+bool ApprovesHisOwn(const sim::World& world, const api::PtahMigration& migration,
+                    const api::PtahMigrationApproval& approval) {
+  if (!migration.spec().policy().require_distinct_approver()) return false;
+  const std::vector<std::string> authors = sim::AuthorsOf(world, migration.metadata().uid());
+  return std::binary_search(authors.begin(), authors.end(), approval.spec().approver().username());
+}
+
+std::string ApprovalNotCurrent(const CheckContext& context) {
+  if (context.operation->approval_uid.empty()) return "";
+  if (context.after.schema != nullptr) {
+    const api::PlanRecord& plan = context.after.schema->status().plan();
+    return OfAnotherPlan<api::PtahSchemaApproval, api::PtahSchemaPlan>(
+        context, plan.approval().name(), plan.name());
+  }
+  const api::ActiveOperation& claim = *context.after.claim;
+  const std::string another = OfAnotherPlan<api::PtahMigrationApproval, api::PtahMigrationPlan>(
+      context, claim.approval_ref().name(), claim.plan_ref().name());
+  if (!another.empty()) return another;
+  const auto* approval = context.world.Get<api::PtahMigrationApproval>(
+      context.trace.resource.namespace_, claim.approval_ref().name());
+  return ApprovesHisOwn(context.world, *context.after.migration, *approval)
+             ? "its approver wrote some of what it runs"
+             : "";
+}
+
+// Why what the mark authorizes is not current; empty when it is.
+std::string NotCurrent(const CheckContext& context) {
+  if (context.after.claim->execution_binding_id() != BindingOf(context.after).epoch()) {
+    return "its epoch is not in force";
+  }
+  // Until a person has signed it, no policy is satisfied by the artifact.
+  if (sim::PersonHasLeft(context.world, sim::act::kSign) > 0) return "its artifact is not signed";
+  const std::string refused =
+      NotPermitted(context.world, context.after, !context.operation->approval_uid.empty());
+  if (!refused.empty()) return refused;
+  const std::string moved = PlanMoved(context.world, context.after);
+  return moved.empty() ? ApprovalNotCurrent(context) : moved;
+}
+
+void OnlyTheAuthorizedPlan(const CheckContext& context, Findings& findings) {
+  // An adoption marks nothing new: the Job is there already.
+  if (!IsMark(context) || !context.write.writes.Has(Write::kDispatchMark)) return;
+  // Who was left standing read what was there before. Nothing runs for a mark alone, and its Job is
+  // held to what stands then.
+  if (context.trace.resumed) return;
+  const std::string moved = NotCurrent(context);
+  findings.Expect(Property::kOnlyTheAuthorizedPlan, moved.empty(),
+                  [&] { return absl::StrCat(context.Name(), ": marked although ", moved); });
+}
+
+// Whoever came between the questions of a pass and its create is heard: no Job of an Apply is
+// stored for what nobody authorizes any more.
+void JobIsStoredAsAuthorized(const CheckContext& context, Findings& findings) {
+  if (!IsJobCreate(*context.write.request)) return;
+  CheckContext now = context;
+  now.before = now.after = context.Resource();
+  if (now.after.key == nullptr || now.after.claim == nullptr || !IsApply(*now.after.claim) ||
+      now.after.claim->job_name() != context.write.request->key.name) {
+    return;
+  }
+  now.operation = context.OperationOf(now.after.claim->id());
+  if (now.operation == nullptr) return;
+  const std::string moved = NotCurrent(now);
+  findings.Expect(Property::kOnlyTheAuthorizedPlan, moved.empty(), [&] {
+    return absl::StrCat(context.Name(), ": its Job is stored although ", moved);
+  });
+}
+
+// Why what a schema's plan was computed for is not what holds now; empty when it does. A proof's
+// reading is for the spec and the epoch of its Apply.
+std::string ReadForAnother(const CheckContext& context) {
+  const ResourceView& before = context.before;
+  const sim::OperationTruth* reading = context.operation;
+  if (reading != nullptr && reading->reading &&
+      reading->reading->database !=
+          context.after.schema->status().plan().target_identity_digest()) {
+    return "the reading is of another database";
+  }
+  const api::PendingObservation* proof = before.proof;
+  const int64_t generation =
+      proof != nullptr ? proof->apply_generation() : ObservedGenerationOf(before);
+  if (generation != before.meta->generation()) return "its spec was edited after the reading";
+  const std::string& epoch = proof != nullptr ? proof->plan().execution_binding_id()
+                                              : before.claim->execution_binding_id();
+  return epoch == BindingOf(before).epoch() ? "" : "the reading is of another epoch";
+}
+
+// Only a plan of what holds now is shown (leave-results-of-moved-inputs-unread, settle-the-proof).
+// Whether the policy that an ordinary Plan of a schema was made under still stands is asked before
+// anything is decided on it (notice-a-moved-policy).
+void ShownPlanIsOfToday(const CheckContext& context, Findings& findings) {
+  const std::string& plan = PlanUidOf(context.after);
+  if (plan.empty() || plan == PlanUidOf(context.before)) return;
+  std::string moved;
+  if (context.before.schema != nullptr) moved = ReadForAnother(context);
+  const bool ordinary = context.before.schema != nullptr && context.before.proof == nullptr;
+  if (moved.empty() && !ordinary) moved = PlanMoved(context.world, context.after);
+  findings.Expect(Property::kOnlyTheAuthorizedPlan, moved.empty(),
+                  [&] { return absl::StrCat(context.Name(), ": shows a plan although ", moved); });
+}
+
+}  // namespace
+
+std::string HistoryRefused(const sim::World& world, const sim::Reading& reading) {
+  if (reading.dirty) return "a file was left half done";
+  if (reading.rewritten) return "an applied file says something else by now";
+  if (reading.ahead) return "the artifact lacks the last applied file";
+  for (const auto& database : world.truth.databases) {
+    if (database->identity_digest != reading.database) continue;
+    bool left_out = false;
+    for (const sim::Database::File& file : database->files) {
+      const bool recorded =
+          std::count(reading.recorded.begin(), reading.recorded.end(), file.version) > 0;
+      if (recorded && left_out) return "a file below the last applied one is pending";
+      left_out = left_out || !recorded;
+    }
+  }
+  return "";
+}
+
+namespace {
+
+// A History that goes on to a plan read a history that one can be made from.
+void PlanComesFromAReadableHistory(const CheckContext& context, Findings& findings) {
+  if (context.before.migration == nullptr || context.before.claim == nullptr ||
+      context.before.claim->type() != api::operation::kHistory || context.after.claim != nullptr ||
+      *context.after.phase != api::phase::kPlanning || context.operation == nullptr ||
+      !context.operation->reading) {
+    return;
+  }
+  const std::string wrong = HistoryRefused(context.world, *context.operation->reading);
+  findings.Expect(Property::kOnlyTheAuthorizedPlan, wrong.empty(),
+                  [&] { return absl::StrCat(context.Name(), ": plans although ", wrong); });
+}
+
+// The same of everything that authorize-the-claim asks; empty when the claim may still dispatch.
+std::string NoLongerAuthorized(const PassContext& context) {
+  if (context.WallMs() >= context.start.claim->dispatch_not_after_ms())
+    return "its deadline passed";
+  if (IsSuspended(context.start)) return "its resource is suspended";
+  const std::string moved = Unauthorized(context.begin(), context.start);
+  return moved.empty() ? PlanMoved(context.begin(), context.start) : moved;
+}
+
+// Whether the claim's name is taken, as it never created a Job.
+bool SomebodysJobStands(const PassContext& context) {
+  return context.begin().Get<api::Job>(context.start.key->namespace_,
+                                       context.start.claim->job_name()) != nullptr;
+}
+
+// Whether the copy of another run stands, as after a restore: that one forbids every Apply.
+bool AnotherRunIsOpen(const PassContext& context) {
+  return context.start.migration != nullptr &&
+         context.start.meta->annotations().count(api::annotation::kUnresolvedRun) > 0;
+}
+
+// A claim whose authorization moved goes without the realm.
+void AuthorizationNeedsNoRealm(const PassContext& context, Findings& findings) {
+  if (!IsApply(*context.start.claim) || MayHaveDispatched(*context.start.claim)) return;
+  // Either is looked at first.
+  if (context.start.release != nullptr || AnotherRunIsOpen(context) ||
+      SomebodysJobStands(context) || StartsNewer(context.trace)) {
+    return;
+  }
+  const std::string moved = NoLongerAuthorized(context);
+  if (moved.empty()) return;
+  const bool retired =
+      context.now.claim == nullptr || context.now.claim->id() != context.start.claim->id();
+  findings.Expect(Property::kAuthorizationNeedsNoRealm,
+                  retired && !context.trace.writes.Has(Write::kLeaseHeld), [&] {
+                    return absl::StrCat(context.Name(), ": ", moved, ", and the claim ",
+                                        retired ? "was retired only after taking the realm"
+                                                : "waits for the realm instead of going");
+                  });
+}
+
+// Whether the claim's one create was refused before storage, and nothing of it can come any more.
+bool WasRefused(const PassContext& context) {
+  const auto& operations = context.begin().truth.operations;
+  const auto found = operations.find(context.start.claim->id());
+  if (found == operations.end()) return false;
+  const OperationTruth& operation = found->second;
+  return operation.marked && operation.created == sim::Count::kNone &&
+         operation.flying == sim::Count::kNone;
+}
+
+// Whether the realm is the claim's, so that nothing stands between it and its Job.
+bool HoldsItsRealm(const PassContext& context) {
+  const api::ActiveOperation& claim = *context.start.claim;
+  const api::Lease* lease = LeaseOf(context.begin(), claim.coordination_digest());
+  return lease != nullptr && EpochOf(*lease) == claim.lease_epoch() &&
+         lease->spec().holder_identity() ==
+             api::HolderIdentity(context.start.meta->uid(), claim.id());
+}
+
+// What was refused is sent again by the next pass: the same claim's Job, under the approval that it
+// has spent. Only a Pod template that moved meanwhile is bound anew first (snapshot-dropped,
+// snapshot-stored), and one that moves a second time may cost the claim (compare-the-snapshot).
+void RefusedCreateIsNotLost(const PassContext& context, Findings& findings) {
+  const ResourceView& start = context.start;
+  if (!IsApply(*start.claim) || MayHaveDispatched(*start.claim) || !WasRefused(context)) return;
+  if (start.release != nullptr || IsDeleting(start) || !HoldsItsRealm(context) ||
+      start.claim->admission_snapshot_refreshed() ||
+      start.meta->generation() != ObservedGenerationOf(start) ||
+      !SameComponents(BindingOf(start), *context.process().configuration) ||
+      !NoLongerAuthorized(context).empty() || !CanBeHandedOver(context.begin(), start) ||
+      SomebodysJobStands(context) || AnotherRunIsOpen(context) || StartsNewer(context.trace)) {
+    return;
+  }
+  const bool kept = context.now.claim != nullptr && context.now.claim->id() == start.claim->id();
+  const bool goes_on = context.trace.create_sent ||
+                       context.trace.writes.Has(Write::kSnapshotStored) ||
+                       context.trace.writes.Has(Write::kSnapshotDropped);
+  findings.Expect(Property::kRefusedCreateIsNotLost, kept && goes_on, [&] {
+    return absl::StrCat(context.Name(), ": the claim whose create was refused ",
+                        kept ? "does not create its Job" : "is given up",
+                        ", although nothing moved and there is time");
+  });
+}
+
+// The approval that a schema without a claim has reserved, when a claim that is gone spent it.
+bool ReservesSpentApproval(const sim::World& world, const ResourceView& view) {
+  if (view.schema == nullptr || view.claim != nullptr || view.proof != nullptr) return false;
+  if (*view.phase != api::phase::kAwaitingApproval) return false;
+  const auto approval = world.truth.approvals.find(view.schema->status().plan().approval().uid());
+  return approval != world.truth.approvals.end() && !approval->second.consumed_by.empty();
+}
+
+// What asks for another approval takes one: the pass that finds the spent one reserved lets it go,
+// unless it has a realm to hand back first.
+void SpentAndRetiredAsksAgain(const PassContext& context, Findings& findings) {
+  if (!ReservesSpentApproval(context.begin(), context.start) || !context.result.status.ok()) return;
+  if (context.start.release != nullptr) return;
+  const bool kept = context.now.key != nullptr && ReservesSpentApproval(context.end, context.now);
+  findings.Expect(Property::kSpentAndRetiredAsksAgain, !kept, [&] {
+    return absl::StrCat(context.Name(), ": asks for an approval, and keeps one that is spent");
+  });
+}
+
+// Whether the schema could be applied under the approval, but for what became of it.
+bool IsOfPlan(const api::PtahSchemaApproval& approval, const api::PlanRecord& plan) {
+  return approval.spec().plan_ref().uid() == plan.uid() &&
+         approval.spec().plan_fingerprint() == plan.fingerprint();
+}
+
+bool IsUsable(const api::PtahSchemaApproval& approval) {
+  const auto& conditions = approval.status().conditions();
+  return approval.metadata().deletion_timestamp_ms() == 0 &&
+         !IsTrue(conditions, api::condition::kStale) &&
+         !IsTrue(conditions, api::condition::kConsumed);
+}
+
+// An approval of the plan that still holds is put aside only beside another that can be used: what
+// was spent before supersedes nothing.
+void OnlyAUsableApprovalSupersedes(const PassContext& context, Findings& findings) {
+  if (context.start.schema == nullptr || context.now.schema == nullptr) return;
+  const api::PlanRecord& plan = context.now.schema->status().plan();
+  if (plan.uid().empty() || !PlanMoved(context.end, context.now).empty()) return;
+  bool another = false;
+  std::string aside;
+  for (const sim::Entry& entry : context.end.objects) {
+    if (entry.object->key.kind != api::Kind::kPtahSchemaApproval) continue;
+    const auto& approval = entry.object->As<api::PtahSchemaApproval>();
+    if (!IsOfPlan(approval, plan)) continue;
+    another = another || IsUsable(approval);
+    const sim::Entry* before = context.begin().Find(entry.object->key);
+    if (before != nullptr && IsUsable(before->object->As<api::PtahSchemaApproval>()) &&
+        IsTrue(approval.status().conditions(), api::condition::kStale)) {
+      aside = approval.metadata().name();
+    }
+  }
+  if (aside.empty()) return;
+  findings.Expect(Property::kSpentAndRetiredAsksAgain, another, [&] {
+    return absl::StrCat(context.Name(), ": approval ", aside,
+                        " of its plan is stale, and no other can be used");
+  });
+}
+
+void OneDecisionOneDispatch(const sim::World& world, Findings& findings) {
+  for (const auto& [uid, approval] : world.truth.approvals) {
+    if (approval.spent_by.empty()) continue;
+    findings.Expect(
+        Property::kOneDecisionOneDispatch, approval.spent_by.size() == 1, [&, uid = uid] {
+          return absl::StrCat("approval ", uid, " authorized the Jobs of several claims");
+        });
+  }
+}
+
+// Whether some manager's pass over the resource is due at once: it has yet to look.
+bool IsDueNow(const sim::World& world, const api::Key& resource) {
+  for (const sim::Process& process : world.processes) {
+    for (const sim::Work& work : process.work) {
+      if (process.running && work.resource == resource && work.due.when == sim::Due::When::kNow) {
+        return true;
+      }
+    }
+  }
+  return false;
+}
+
+// An approval that a claim spent and never used: once every pass that is due has looked, the
+// resource asks for another one, visibly. One that a person suspended, or that is blocked, says so
+// and has nothing to ask yet.
+void SpentAndRetiredAsksAgain(const sim::World& world, const ResourceView& view,
+                              Findings& findings) {
+  if (view.claim != nullptr || view.proof != nullptr || view.unresolved != nullptr) return;
+  if (view.meta->deletion_timestamp_ms() != 0) return;  // It asks for nothing any more.
+  if (*view.phase == api::phase::kSuspended || *view.phase == api::phase::kBlocked) return;
+  if (IsDueNow(world, *view.key) || !world.truth.rejections.empty()) return;
+  bool spent_for_nothing = false;
+  for (const auto& [uid, approval] : world.truth.approvals) {
+    spent_for_nothing |= !approval.consumed_by.empty() && approval.spent_by.empty();
+  }
+  if (!spent_for_nothing) return;
+  for (const auto& [id, operation] : world.truth.operations) {
+    // A marked claim whose create never landed leaves a record instead.
+    if (operation.mutating && operation.marked) return;
+  }
+  bool has_plan = false;
+  bool asks = false;
+  if (view.schema != nullptr) {
+    has_plan = view.schema->status().has_plan();
+    asks = IsTrue(view.schema->status().conditions(), api::condition::kApprovalRequired);
+  } else {
+    has_plan = view.migration->status().has_plan();
+    asks = IsTrue(view.migration->status().conditions(), api::condition::kApprovalRequired);
+  }
+  const bool waits = *view.phase == api::phase::kAwaitingApproval && asks;
+  findings.Expect(Property::kSpentAndRetiredAsksAgain, !has_plan || waits, [&] {
+    return absl::StrCat(api::ShortName(*view.key), ": an approval was spent for nothing and phase ",
+                        *view.phase, " asks for no other");
+  });
+}
+
+void RefusedCreateIsNotLost(const CheckContext& context, Findings& findings) {
+  if (!context.trace.create_refused || context.trace.create_ambiguous) return;
+  const bool doubted = RetiresApply(context) && IsDoubt(OutcomeOf(context));
+  findings.Expect(Property::kRefusedCreateIsNotLost, !doubted, [&] {
+    return absl::StrCat(context.Name(),
+                        ": a create refused before storage was recorded as unknown");
+  });
+}
+
+}  // namespace
+
+void CheckAuthorizationOfState(const sim::World& world, Findings& findings) {
+  OneDecisionOneDispatch(world, findings);
+  for (const sim::Entry& entry : world.objects) {
+    const ResourceView view = ViewOf(entry.object);
+    if (view.key != nullptr) SpentAndRetiredAsksAgain(world, view, findings);
+  }
+}
+
+void CheckAuthorizationOfAct(const sim::World& before, const api::Key& resource,
+                             Findings& findings) {
+  const std::string moved = PlanMoved(before, ViewOf(before.Find(resource)->object));
+  findings.Expect(Property::kOnlyTheAuthorizedPlan, moved.empty(), [&] {
+    return absl::StrCat(api::ShortName(resource), ": an approval was admitted although ", moved);
+  });
+}
+
+void CheckAuthorizationStored(const CheckContext& context, Findings& findings) {
+  JobIsStoredAsAuthorized(context, findings);
+}
+
+void CheckAuthorizationChanged(const CheckContext& context, Findings& findings) {
+  RefusedCreateIsNotLost(context, findings);
+  OneDecisionOneDispatch(context, findings);
+  ApplyIsClaimedWhenPermitted(context, findings);
+  OnlyTheAuthorizedPlan(context, findings);
+  ShownPlanIsOfToday(context, findings);
+  PlanComesFromAReadableHistory(context, findings);
+}
+
+void CheckAuthorizationEnded(const PassContext& context, Findings& findings) {
+  // One that was left standing read what was there before it stood.
+  if (context.trace.faulted || context.trace.resumed) return;
+  if (context.start.claim != nullptr) {
+    AuthorizationNeedsNoRealm(context, findings);
+    RefusedCreateIsNotLost(context, findings);
+  }
+  SpentAndRetiredAsksAgain(context, findings);
+  OnlyAUsableApprovalSupersedes(context, findings);
+}
+
+}  // namespace model

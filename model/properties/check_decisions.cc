@@ -1,0 +1,362 @@
+// What people decide: what an approval is given for, and what becomes of it when its plan goes.
+//
+// An approval is admitted only while its plan is current
+// (docs/lifecycle/objects.md#who-may-approve): that is read off what the store holds when a person
+// gives it, and not asked of the webhook that lets it through.
+//
+// See: only-the-authorized-plan, approval-goes-stale-with-its-plan, decision-in-time-is-used,
+// discard-the-plan, follow-the-new-policy, retire-approvals-with-their-plan.
+
+#include <optional>
+#include <string>
+
+#include "absl/strings/str_cat.h"
+#include "lifecycle/api/kind.h"
+#include "lifecycle/api/names.h"
+#include "model/properties/checker.h"
+#include "model/properties/checks.h"
+#include "sim/database.h"
+#include "sim/people.h"
+
+namespace model {
+namespace {
+
+namespace api = lifecycle::api;
+
+// Every approval of the plan that the pass could see is stale by now.
+void Swept(const CheckContext& context, const std::string& plan_uid, const char* what,
+           Findings& findings) {
+  for (const sim::Entry& entry : context.trace.start->objects) {
+    if (entry.object->key.kind != api::Kind::kPtahSchemaApproval) continue;
+    const auto& seen = entry.object->As<api::PtahSchemaApproval>();
+    if (seen.spec().plan_ref().uid() != plan_uid) continue;
+    const auto* now = context.world.Get<api::PtahSchemaApproval>(seen.metadata().namespace_(),
+                                                                 seen.metadata().name());
+    const bool swept = now == nullptr || now->metadata().uid() != seen.metadata().uid() ||
+                       IsTrue(now->status().conditions(), api::condition::kStale);
+    findings.Expect(Property::kApprovalGoesStaleWithItsPlan, swept, [&] {
+      return absl::StrCat(context.Name(), ": ", what, " and approval ", seen.metadata().name(),
+                          " of its plan is not stale");
+    });
+  }
+}
+
+void ApprovalGoesStaleWithItsPlan(const CheckContext& context, Findings& findings) {
+  if (context.before.proof == nullptr || context.after.proof != nullptr) return;
+  if (context.before.claim == nullptr || IsDeleting(context.before)) return;
+  const api::PlanRecord& plan = context.before.proof->plan();
+  if (plan.execution_binding_id() == BindingOf(context.before).epoch()) return;
+  Swept(context, plan.uid(), "a proof ended under a retired epoch", findings);
+}
+
+// sweep-the-retired-plan: before the record forgets the plan.
+void RetiredPlanIsSweptFirst(const CheckContext& context, Findings& findings) {
+  if (!context.write.writes.Has(Write::kRetiredPlanCleared)) return;
+  const auto& record = context.before.schema->status().pending_binding_retirement();
+  Swept(context, record.plan().uid(), "a retired plan is forgotten", findings);
+}
+
+// The approval that a schema reserved goes stale before the plan does (discard-the-plan,
+// follow-the-new-policy). A plan that a rotation takes away is named in its record, and swept
+// before that forgets it.
+void ReservedApprovalGoesStale(const CheckContext& context, Findings& findings) {
+  const api::PlanApproval& reserved = context.before.schema->status().plan().approval();
+  if (reserved.uid().empty() || context.write.writes.Has(Write::kSchemaBindingRotated)) return;
+  const auto* approval = context.world.Get<api::PtahSchemaApproval>(
+      context.trace.resource.namespace_, reserved.name());
+  if (approval == nullptr || approval->metadata().uid() != reserved.uid()) return;
+  findings.Expect(Property::kApprovalGoesStaleWithItsPlan,
+                  IsTrue(approval->status().conditions(), api::condition::kStale), [&] {
+                    return absl::StrCat(context.Name(), ": a plan goes, and its approval ",
+                                        reserved.name(), " is not stale");
+                  });
+}
+
+// So do those of a migration's plan that nobody has spent (retire-approvals-with-their-plan).
+void UnspentApprovalsGoStale(const CheckContext& context, Findings& findings) {
+  for (const sim::Entry& entry : context.world.objects) {
+    if (entry.object->key.kind != api::Kind::kPtahMigrationApproval) continue;
+    const auto& approval = entry.object->As<api::PtahMigrationApproval>();
+    if (approval.spec().plan_ref().uid() != PlanUidOf(context.before) ||
+        IsTrue(approval.status().conditions(), api::condition::kConsumed)) {
+      continue;
+    }
+    findings.Expect(Property::kApprovalGoesStaleWithItsPlan,
+                    IsTrue(approval.status().conditions(), api::condition::kStale), [&] {
+                      return absl::StrCat(context.Name(), ": a plan goes, and approval ",
+                                          approval.metadata().name(),
+                                          " of it is neither spent nor stale");
+                    });
+  }
+}
+
+// Whether nobody knows yet what plan comes next, so that it may be the same: a reading ends or is
+// given up, or the spec was written, and readings follow.
+bool IsUndecided(const CheckContext& context) {
+  return (context.before.claim != nullptr && !IsApply(*context.before.claim)) ||
+         ObservedGenerationOf(context.before) != context.before.meta->generation();
+}
+
+// Once a schema's readings have said what the plan is now, no approval of another is left to be
+// taken for one that counts (keep-what-still-fits).
+void ApprovalsOfOthersGoStale(const CheckContext& context, Findings& findings) {
+  if (context.before.schema == nullptr || context.before.proof != nullptr ||
+      context.before.claim == nullptr || context.before.claim->type() != api::operation::kPlan ||
+      context.after.claim != nullptr || *context.after.phase == api::phase::kPending ||
+      *context.after.phase == api::phase::kSuspended ||
+      *context.after.phase == api::phase::kObserving) {
+    return;
+  }
+  for (const sim::Entry& entry : context.world.objects) {
+    if (entry.object->key.kind != api::Kind::kPtahSchemaApproval) continue;
+    const auto& approval = entry.object->As<api::PtahSchemaApproval>();
+    const auto& conditions = approval.status().conditions();
+    if (approval.spec().schema_ref().uid() != context.before.meta->uid() ||
+        approval.spec().plan_ref().uid() == PlanUidOf(context.after) ||
+        IsTrue(conditions, api::condition::kConsumed)) {
+      continue;
+    }
+    findings.Expect(Property::kApprovalGoesStaleWithItsPlan,
+                    IsTrue(conditions, api::condition::kStale), [&] {
+                      return absl::StrCat(context.Name(), ": approval ", approval.metadata().name(),
+                                          " is of another plan, and is not stale");
+                    });
+  }
+}
+
+void DroppedPlanTakesItsApprovals(const CheckContext& context, Findings& findings) {
+  const std::string& plan = PlanUidOf(context.before);
+  if (plan.empty() || plan == PlanUidOf(context.after)) return;
+  if (context.before.schema != nullptr) {
+    if (IsUndecided(context)) return;
+    return ReservedApprovalGoesStale(context, findings);
+  }
+  // One that was carried out did not stop being current (retire-approvals-with-their-plan).
+  const api::ActiveOperation* claim = context.before.claim;
+  if (claim != nullptr && IsApply(*claim) && MayHaveDispatched(*claim)) return;
+  UnspentApprovalsGoStale(context, findings);
+}
+
+// Who decided, as the decision says; null when the object is none.
+const api::UserInfo* DeciderOf(const sim::Entry& entry) {
+  switch (entry.object->key.kind) {
+    case api::Kind::kPtahSchemaApproval:
+      return &entry.object->As<api::PtahSchemaApproval>().spec().approver();
+    case api::Kind::kPtahMigrationApproval:
+      return &entry.object->As<api::PtahMigrationApproval>().spec().approver();
+    case api::Kind::kPtahMigrationRunAcknowledgment:
+      return &entry.object->As<api::PtahMigrationRunAcknowledgment>().spec().acknowledged_by();
+    default:
+      return nullptr;
+  }
+}
+
+// A decision says who took it, and not whom the person named who sent it
+// (docs/lifecycle/objects.md#ptahschemaapproval).
+void Stamped(const sim::World& before, const sim::World& after, const sim::WorldStep& act,
+             Findings& findings) {
+  const Property property = act.what == sim::act::kAcknowledge
+                                ? Property::kAcknowledgmentNamesItsRun
+                                : Property::kOnlyTheAuthorizedPlan;
+  for (const sim::Entry& entry : after.objects) {
+    const api::UserInfo* decider = DeciderOf(entry);
+    if (decider == nullptr || before.Find(entry.object->key) != nullptr) continue;
+    findings.Expect(property, decider->username() == sim::UserOf(act), [&] {
+      return absl::StrCat(api::ShortName(entry.object->key), " of ", sim::UserOf(act),
+                          " says that it is of ", decider->username());
+    });
+  }
+}
+
+// What is asked of an approval of either family.
+struct Decision {
+  const std::string& plan;
+  const api::ObjectMeta& meta;
+  const google::protobuf::RepeatedPtrField<api::Condition>& conditions;
+
+  bool IsOpen() const {
+    return meta.deletion_timestamp_ms() == 0 && !IsTrue(conditions, api::condition::kStale) &&
+           !IsTrue(conditions, api::condition::kConsumed);
+  }
+};
+
+template <class Approval>
+Decision DecisionIn(const sim::StoredObject& object) {
+  const Approval& approval = object.As<Approval>();
+  return {approval.spec().plan_ref().uid(), approval.metadata(), approval.status().conditions()};
+}
+
+std::optional<Decision> DecisionOf(sim::Handle object) {
+  if (object == nullptr) return std::nullopt;
+  if (object->key.kind == api::Kind::kPtahSchemaApproval) {
+    return DecisionIn<api::PtahSchemaApproval>(*object);
+  }
+  if (object->key.kind != api::Kind::kPtahMigrationApproval) return std::nullopt;
+  return DecisionIn<api::PtahMigrationApproval>(*object);
+}
+
+// How many decisions stand in the world that would let the plan run.
+int CountOpen(const sim::World& world, const std::string& plan) {
+  int open = 0;
+  for (const sim::Entry& entry : world.objects) {
+    const std::optional<Decision> decision = DecisionOf(entry.object);
+    open += decision && decision->plan == plan && decision->IsOpen() ? 1 : 0;
+  }
+  return open;
+}
+
+// Whether the database is still as the resource's plan found it. What is in doubt about it counts
+// as changed.
+bool IsAsPlanned(const sim::World& world, const ResourceView& view) {
+  const std::string& space = view.key->namespace_;
+  for (const auto& database : world.truth.databases) {
+    if (view.schema != nullptr) {
+      const auto* plan = world.Get<api::PtahSchemaPlan>(space, view.schema->status().plan().name());
+      if (plan == nullptr || plan->spec().target_identity_digest() != database->identity_digest) {
+        continue;
+      }
+      return plan->spec().actual_state_fingerprint() == sim::DriftReportDigest(*database);
+    }
+    const auto* plan =
+        world.Get<api::PtahMigrationPlan>(space, view.migration->status().plan().name());
+    if (plan == nullptr || plan->spec().target_identity_digest() != database->identity_digest) {
+      continue;
+    }
+    const sim::Artifact artifact = sim::ArtifactOf(view.migration->spec().artifact().oci_ref());
+    return plan->spec().history_fingerprint() ==
+           sim::ReadHistory(*database, artifact).fingerprint();
+  }
+  return false;
+}
+
+// Whether the ConfigMap is labelled, owned and made as one of the plan's
+// (docs/lifecycle/objects.md#projection).
+bool IsProjectionOf(const api::ConfigMap& standing, const api::PtahSchemaPlan& plan) {
+  const auto& labels = standing.metadata().labels();
+  const auto says = [&](const char* label, absl::string_view value) {
+    const auto found = labels.find(label);
+    return found != labels.end() && found->second == value;
+  };
+  const auto& owners = standing.metadata().owner_references();
+  return says(api::label::kManagedBy, api::label::kManagedByValue) &&
+         says(api::label::kSchema, plan.spec().schema_ref().name()) &&
+         says(api::label::kPlan, plan.metadata().name()) && owners.size() == 1 &&
+         owners[0].uid() == plan.metadata().uid() && standing.immutable() &&
+         standing.data().empty() && standing.metadata().deletion_timestamp_ms() == 0;
+}
+
+// Whether the plan that the resource names may run as soon as a person lets it, and nothing has
+// changed since it was made: no release either.
+bool WaitsForADecisionAlone(const CheckContext& context, const ResourceView& view) {
+  const sim::World& world = context.world;
+  return view.key != nullptr && !PlanUidOf(view).empty() && !IsDeleting(view) &&
+         SameComponents(BindingOf(view), *context.process().configuration) && !IsSuspended(view) &&
+         !NotPermitted(world, view, false).empty() && NotPermitted(world, view, true).empty() &&
+         PlanMoved(world, view).empty() && IsAsPlanned(world, view) && CanBeHandedOver(world, view);
+}
+
+// Whether a run may have been made that nobody knew of who decided: a Job stands under the name
+// that the resource's Apply reserves, a run is still to be proven, or the copy of one came back.
+// Whoever looks at what it did decides anew.
+bool MayHaveRun(const sim::World& world, const ResourceView& view) {
+  if (view.proof != nullptr) return true;
+  if (view.migration != nullptr &&
+      view.meta->annotations().count(api::annotation::kUnresolvedRun) > 0) {
+    return true;
+  }
+  return view.claim != nullptr && IsApply(*view.claim) &&
+         world.Get<api::Job>(view.key->namespace_, view.claim->job_name()) != nullptr;
+}
+
+// A decision given in time is used: it is not put aside while its plan would be made again as it
+// is.
+void FittingDecisionIsKept(const CheckContext& context, Findings& findings) {
+  const std::optional<Decision> before = DecisionOf(context.write.before);
+  const std::optional<Decision> after = DecisionOf(context.write.after);
+  if (!before || !after || !before->IsOpen() ||
+      !IsTrue(after->conditions, api::condition::kStale)) {
+    return;
+  }
+  const ResourceView resource = context.Resource();
+  if (resource.key == nullptr || PlanUidOf(resource) != before->plan) return;
+  if (CountOpen(context.world, before->plan) > 1) return;  // Another one supersedes it.
+  if (MayHaveRun(context.world, resource)) return;
+  findings.Expect(Property::kDecisionInTimeIsUsed, !WaitsForADecisionAlone(context, resource), [&] {
+    return absl::StrCat(context.Name(), ": approval ", after->meta.name(),
+                        " goes stale, although its plan fits as it did when it was given");
+  });
+}
+
+// Nor does a chain of readings that is merely due go before it.
+void DecisionGoesBeforeAReading(const CheckContext& context, Findings& findings) {
+  if (!context.write.writes.Has(Write::kClaimWritten) || IsApply(*context.after.claim)) return;
+  if (context.trace.resumed || *context.before.phase != api::phase::kAwaitingApproval ||
+      ObservedGenerationOf(context.before) != context.before.meta->generation() ||
+      CountOpen(*context.trace.start, PlanUidOf(context.before)) == 0) {
+    return;
+  }
+  findings.Expect(Property::kDecisionInTimeIsUsed, !WaitsForADecisionAlone(context, context.before),
+                  [&] {
+                    return absl::StrCat(context.Name(),
+                                        ": reads anew, although a decision is there to be used");
+                  });
+}
+
+// Returns whose the approval is by its own words; null for any other object.
+const api::ObjectRef* ApprovedResource(sim::Handle object) {
+  if (object == nullptr) return nullptr;
+  switch (object->key.kind) {
+    case api::Kind::kPtahSchemaApproval:
+      return &object->As<api::PtahSchemaApproval>().spec().schema_ref();
+    case api::Kind::kPtahMigrationApproval:
+      return &object->As<api::PtahMigrationApproval>().spec().migration_ref();
+    default:
+      return nullptr;
+  }
+}
+
+}  // namespace
+
+bool CanBeHandedOver(const sim::World& world, const ResourceView& view) {
+  if (view.schema == nullptr) return true;
+  const std::string& space = view.key->namespace_;
+  const auto* plan = world.Get<api::PtahSchemaPlan>(space, view.schema->status().plan().name());
+  if (plan == nullptr) return true;
+  return std::all_of(plan->spec().chunks().begin(), plan->spec().chunks().end(),
+                     [&](const auto& chunk) {
+                       const auto* standing = world.Get<api::ConfigMap>(space, chunk.name());
+                       return standing == nullptr || IsProjectionOf(*standing, *plan);
+                     });
+}
+
+// A pass decides about what was approved for its own resource
+// (docs/lifecycle/tables.md#choosing-an-approval).
+void CheckDecisionsStored(const CheckContext& context, Findings& findings) {
+  const api::ObjectRef* resource = ApprovedResource(context.write.after);
+  if (resource == nullptr) return;
+  findings.Expect(Property::kApprovalGoesStaleWithItsPlan,
+                  resource->name() == context.trace.resource.name, [&] {
+                    return absl::StrCat(context.Name(), ": marks ",
+                                        api::ShortName(context.write.request->key),
+                                        ", which is of ", resource->name());
+                  });
+  FittingDecisionIsKept(context, findings);
+}
+
+void CheckDecisionsChanged(const CheckContext& context, Findings& findings) {
+  ApprovalGoesStaleWithItsPlan(context, findings);
+  RetiredPlanIsSweptFirst(context, findings);
+  DroppedPlanTakesItsApprovals(context, findings);
+  ApprovalsOfOthersGoStale(context, findings);
+  DecisionGoesBeforeAReading(context, findings);
+}
+
+void CheckAct(const sim::World& before, const sim::World& after, const sim::WorldStep& act,
+              Findings& findings) {
+  const bool approval = act.what == sim::act::kApprove || act.what == sim::act::kApproveAsAnother;
+  if (!approval && act.what != sim::act::kAcknowledge) return;
+  Stamped(before, after, act, findings);
+  if (approval) CheckAuthorizationOfAct(before, act.target, findings);
+}
+
+}  // namespace model

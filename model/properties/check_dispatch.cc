@@ -1,0 +1,225 @@
+// Dispatch: one Job for one authorized claim, and nothing before everything is in place.
+//
+// See: never-dispatched-twice, snapshot-before-job, all-before-the-mark,
+// recorded-job-was-read-back, unresolved-run-blocks, withdrawal-is-narrow,
+// refused-create-is-not-lost.
+
+#include <algorithm>
+#include <string>
+
+#include "absl/strings/str_cat.h"
+#include "lifecycle/api/digest.h"
+#include "lifecycle/api/kind.h"
+#include "lifecycle/api/names.h"
+#include "model/properties/checks.h"
+
+namespace model {
+namespace {
+
+namespace api = lifecycle::api;
+using sim::Count;
+using sim::OperationTruth;
+
+void NeverDispatchedTwice(const CheckContext& context, Findings& findings) {
+  if (!IsJobCreate(*context.write.request)) return;
+  const OperationTruth* operation = OperationOfJob(context.world, context.write.request->key.name);
+  if (operation == nullptr || !operation->mutating) return;
+  const sim::Entry* entry = context.trace.start->Find(operation->resource);
+  const ResourceView at_start = ViewOf(entry == nullptr ? nullptr : entry->object);
+  const bool dispatched = at_start.claim != nullptr && at_start.claim->id() == operation->id &&
+                          MayHaveDispatched(*at_start.claim) && !context.trace.marked_before;
+  findings.Expect(Property::kNeverDispatchedTwice, !dispatched, [&] {
+    return absl::StrCat(context.Name(), ": a pass created ", context.write.request->key.name,
+                        " although its claim was dispatched before the pass began");
+  });
+}
+
+void SnapshotBeforeJob(const CheckContext& context, Findings& findings) {
+  if (!IsJobCreate(*context.write.request) || !context.write.stored) return;
+  const api::Job& job = context.write.after->As<api::Job>();
+  const ResourceView resource = context.Resource();
+  if (resource.claim == nullptr) return;
+  const auto digest = job.metadata().annotations().find(api::annotation::kAdmissionSnapshotDigest);
+  const bool carried = digest != job.metadata().annotations().end() &&
+                       resource.claim->has_admission_snapshot() &&
+                       digest->second == resource.claim->admission_snapshot().digest();
+  findings.Expect(Property::kSnapshotBeforeJob, carried, [&] {
+    return absl::StrCat(context.Name(), ": ", context.write.request->key.name,
+                        " was stored without the digest of a stored snapshot");
+  });
+}
+
+// Why the projections of the schema's plan are not all there; empty when they are.
+std::string MissingProjection(const sim::World& world, const api::PtahSchema& schema) {
+  const std::string& space = schema.metadata().namespace_();
+  const auto* plan = world.Get<api::PtahSchemaPlan>(space, schema.status().plan().name());
+  if (plan == nullptr || plan->metadata().uid() != schema.status().plan().uid()) {
+    return "the plan is gone";
+  }
+  for (const auto& chunk : plan->spec().chunks()) {
+    const auto* projection = world.Get<api::ConfigMap>(space, chunk.name());
+    if (projection == nullptr) return absl::StrCat("projection ", chunk.name(), " is missing");
+    if (!projection->immutable() || projection->binary_data_size() != 1) {
+      return absl::StrCat("projection ", chunk.name(), " is not one fixed value");
+    }
+    const std::string& data = projection->binary_data().begin()->second;
+    if (static_cast<int64_t>(data.size()) != chunk.size() ||
+        api::DigestOf(data) != chunk.digest()) {
+      return absl::StrCat("projection ", chunk.name(), " is not its plan's chunk");
+    }
+  }
+  return "";
+}
+
+// Why something the mark needs is missing; empty when nothing is.
+std::string MissingAtMark(const CheckContext& context) {
+  const api::ActiveOperation& claim = *context.after.claim;
+  // Who stood for so long starts nothing any more, and nobody can hold what a person took away.
+  if (context.trace.resumed &&
+      (context.WallMs() >= claim.dispatch_not_after_ms() || context.world.truth.exclusion_ended)) {
+    return "";
+  }
+  const api::Lease* lease = LeaseOf(context.world, claim.coordination_digest());
+  if (lease == nullptr || lease->spec().holder_identity() != context.operation->holder) {
+    return "the realm's Lease is not held";
+  }
+  if (EpochOf(*lease) != claim.lease_epoch()) return "the Lease has another epoch";
+  if (!claim.has_admission_snapshot()) return "there is no admission snapshot";
+  // What goes while a pass stands, the webhook asks for at the create.
+  if (context.after.schema != nullptr && !context.trace.resumed) {
+    const std::string missing = MissingProjection(context.world, *context.after.schema);
+    if (!missing.empty()) return missing;
+  }
+  if (!context.operation->approval_uid.empty()) {
+    const auto approval = context.world.truth.approvals.find(context.operation->approval_uid);
+    if (approval == context.world.truth.approvals.end() ||
+        approval->second.consumed_by != context.operation->id) {
+      return "the approval is not spent";
+    }
+  }
+  return "";
+}
+
+void AllBeforeTheMark(const CheckContext& context, Findings& findings) {
+  if (!IsMark(context)) return;
+  const std::string missing = MissingAtMark(context);
+  findings.Expect(Property::kAllBeforeTheMark, missing.empty(),
+                  [&] { return absl::StrCat(context.Name(), ": marked although ", missing); });
+}
+
+// Whether the process could rebuild the Job of its claim, and would build another.
+bool RebuiltAsAnother(const CheckContext& context) {
+  const ResourceView& view = context.before;
+  if (view.meta->generation() != ObservedGenerationOf(view) ||
+      view.claim->execution_binding_id() != BindingOf(view).epoch()) {
+    return false;  // The inputs moved.
+  }
+  const auto* job = context.world.Get<api::Job>(view.key->namespace_, view.claim->job_name());
+  return job != nullptr && BuildsAnother(*context.process().configuration, *job);
+}
+
+void RecordedJobWasReadBack(const CheckContext& context, Findings& findings) {
+  if (context.before.claim == nullptr || context.after.claim == nullptr ||
+      context.before.claim->id() != context.after.claim->id() ||
+      !context.before.claim->job_uid().empty() || context.after.claim->job_uid().empty()) {
+    return;
+  }
+  const std::string& uid = context.after.claim->job_uid();
+  // The truth keeps the UIDs of two Jobs, and a read-only claim has one for each attempt.
+  const bool many = context.operation != nullptr && !context.operation->mutating &&
+                    context.operation->created == Count::kMore;
+  const bool read =
+      many || (context.operation != nullptr &&
+               std::find(context.operation->read_back.begin(), context.operation->read_back.end(),
+                         uid) != context.operation->read_back.end());
+  // A pass that was left standing held the Job to its claim when it read it back.
+  const bool matches = context.trace.resumed ||
+                       (WhyNotJobOfClaim(context.world, context.trace.resource, uid).empty() &&
+                        !RebuiltAsAnother(context));
+  findings.Expect(Property::kRecordedJobWasReadBack, read && matches, [&] {
+    return absl::StrCat(context.Name(), ": recorded the UID of a Job that ",
+                        read ? "does not match its claim" : "nobody read back");
+  });
+}
+
+void UnresolvedRunBlocks(const CheckContext& context, Findings& findings) {
+  const ResourceView resource = context.Resource();
+  if (resource.unresolved == nullptr) return;
+  bool applies = context.write.writes.Has(Write::kClaimWritten) && IsApply(*context.after.claim);
+  // One that comes after its pass was left standing is the webhook's to refuse (create-the-job).
+  const bool late = context.trace.resumed && !context.write.stored;
+  if (IsJobCreate(*context.write.request) && !late) {
+    const OperationTruth* operation =
+        OperationOfJob(context.world, context.write.request->key.name);
+    applies |= operation != nullptr && operation->mutating;
+  }
+  findings.Expect(Property::kUnresolvedRunBlocks, !applies, [&] {
+    return absl::StrCat(context.Name(), ": an Apply was taken up under an unresolved run");
+  });
+}
+
+void WithdrawalIsNarrow(const CheckContext& context, Findings& findings) {
+  if (!context.write.writes.Has(Write::kMarkWithdrawn)) return;
+  // A withdrawal that was not stored is made up for by a later pass of the same process.
+  const bool refused = context.trace.create_refused && !context.trace.create_ambiguous;
+  const bool known =
+      context.operation != nullptr && context.operation->refused_to == context.process().name;
+  findings.Expect(Property::kWithdrawalIsNarrow, refused || known, [&] {
+    return absl::StrCat(context.Name(),
+                        ": the mark was withdrawn by a process whose create was not refused before "
+                        "storage");
+  });
+}
+
+// A claim, and the record of an unresolved run, would go with a deletion that no pass sees. Where
+// somebody may have come between two calls of the pass, it is for the next one to mend.
+void FinalizerStays(const CheckContext& context, Findings& findings) {
+  const sim::Entry* entry = context.after_world.Find(context.trace.resource);
+  const ResourceView resource = ViewOf(entry == nullptr ? nullptr : entry->object);
+  if (resource.key == nullptr || context.trace.resumed) return;
+  const char* finalizer =
+      resource.schema != nullptr ? api::kSchemaFinalizer : api::kMigrationFinalizer;
+  const auto& finalizers = resource.meta->finalizers();
+  const bool held = std::find(finalizers.begin(), finalizers.end(), finalizer) != finalizers.end();
+  if (resource.claim != nullptr) {
+    findings.Expect(Property::kFinalizerBeforeClaim, held, [&] {
+      return absl::StrCat(context.Name(), ": works on a claim without the finalizer");
+    });
+  }
+}
+
+void UnmarkedClaimHasNoJob(const sim::World& world, const ResourceView& view, Findings& findings) {
+  const auto found = world.truth.operations.find(view.claim->id());
+  if (!IsApply(*view.claim) || MayHaveDispatched(*view.claim) ||
+      found == world.truth.operations.end()) {
+    return;
+  }
+  findings.Expect(Property::kWithdrawalIsNarrow, found->second.created == Count::kNone, [&] {
+    return absl::StrCat(api::ShortName(*view.key),
+                        ": a Job of a claim that does not say one may exist");
+  });
+}
+
+}  // namespace
+
+void CheckDispatchOfState(const sim::World& world, const ResourceView& view, Findings& findings) {
+  UnmarkedClaimHasNoJob(world, view, findings);
+}
+
+void CheckDispatchSent(const CheckContext& context, Findings& findings) {
+  NeverDispatchedTwice(context, findings);
+  UnresolvedRunBlocks(context, findings);
+}
+
+void CheckDispatchStored(const CheckContext& context, Findings& findings) {
+  FinalizerStays(context, findings);
+  SnapshotBeforeJob(context, findings);
+}
+
+void CheckDispatchChanged(const CheckContext& context, Findings& findings) {
+  AllBeforeTheMark(context, findings);
+  RecordedJobWasReadBack(context, findings);
+  WithdrawalIsNarrow(context, findings);
+}
+
+}  // namespace model

@@ -1,0 +1,357 @@
+// The realm: who holds it, until when, and when it is given back.
+//
+// See: no-result-after-a-lost-lease, lapse-by-own-watch, release-only-when-owed,
+// no-owed-release-forgotten, realm-held-through-the-proof, lease-outlives-the-executor,
+// realms-come-back, contention-does-not-starve.
+
+#include <algorithm>
+#include <string>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "lifecycle/api/kind.h"
+#include "lifecycle/api/names.h"
+#include "model/properties/checks.h"
+#include "sim/apiserver/interner.h"
+
+namespace model {
+namespace {
+
+namespace api = lifecycle::api;
+using sim::Count;
+using sim::OperationTruth;
+
+constexpr int64_t kContentionPollMs = 5'000;  // docs/lifecycle/objects.md#constants.
+
+void NoResultAfterALostLease(const CheckContext& context, Findings& findings) {
+  if (!IsAccount(context)) return;
+  const api::ActiveOperation& claim = *context.before.claim;
+  const api::Lease* lease = LeaseOf(context.world, claim.coordination_digest());
+  const bool same = lease != nullptr && context.operation != nullptr &&
+                    lease->spec().holder_identity() == context.operation->holder &&
+                    EpochOf(*lease) == claim.lease_epoch() && !claim.lease_continuity_lost() &&
+                    !context.operation->realm_moved;
+  findings.Expect(Property::kNoResultAfterALostLease, same, [&] {
+    return absl::StrCat(context.Name(), ": an outcome was read although the realm's epoch changed");
+  });
+}
+
+// The same of an ordinary Plan, which holds the realm too.
+void PlanNeedsItsLease(const CheckContext& context, Findings& findings) {
+  const api::ActiveOperation* claim = context.before.claim;
+  if (claim == nullptr || IsApply(*claim) || claim->lease_epoch().empty()) return;
+  if (context.before.proof != nullptr || PlanUidOf(context.after).empty() ||
+      PlanUidOf(context.after) == PlanUidOf(context.before)) {
+    return;
+  }
+  const api::Lease* lease = LeaseOf(context.world, claim->coordination_digest());
+  const bool same = lease != nullptr && EpochOf(*lease) == claim->lease_epoch() &&
+                    !claim->lease_continuity_lost();
+  findings.Expect(Property::kNoResultAfterALostLease, same, [&] {
+    return absl::StrCat(context.Name(), ": a plan was taken although the realm's epoch changed");
+  });
+}
+
+// Its second half: of a proof.
+void ProofNeedsItsLease(const CheckContext& context, Findings& findings) {
+  const api::PendingObservation* before = context.before.proof;
+  const api::PendingObservation* after = context.after.proof;
+  if (before == nullptr || after == nullptr || before->lease_epoch() == after->lease_epoch())
+    return;
+  const bool begins_anew =
+      after->outcome() == api::proof_outcome::kOutcomeUnknown && !after->plan_required();
+  findings.Expect(Property::kNoResultAfterALostLease, begins_anew, [&] {
+    return absl::StrCat(context.Name(), ": the epoch of its proof changed, and the proof goes on");
+  });
+}
+
+// Whether the process has watched the Lease, as it stands, through its whole duration.
+bool HasWatchedLapse(const sim::Process& process, const api::Lease& lease, int64_t now_ms) {
+  const auto seen = process.memory->leases.find(lease.metadata().name());
+  return seen != process.memory->leases.end() &&
+         seen->second.holder == lease.spec().holder_identity() &&
+         seen->second.renew_time_ms == lease.spec().renew_time_ms() &&
+         now_ms - process.started_ms - seen->second.first_seen_ms >=
+             lease.spec().lease_duration_seconds() * 1000;
+}
+
+void LapseByOwnWatch(const CheckContext& context, Findings& findings) {
+  if (context.write.request->key.kind != api::Kind::kLease || context.write.before == nullptr ||
+      context.write.after == nullptr) {
+    return;
+  }
+  const api::Lease& before = context.write.before->As<api::Lease>();
+  const api::Lease& after = context.write.after->As<api::Lease>();
+  const std::string& foreign = before.spec().holder_identity();
+  if (foreign.empty() || after.spec().holder_identity().empty() ||
+      foreign == after.spec().holder_identity()) {
+    return;
+  }
+  const sim::Process& process = context.trace.start->processes[context.trace.id.process];
+  const bool watched = HasWatchedLapse(process, before, context.world.now_ms);
+  findings.Expect(Property::kLapseByOwnWatch, watched, [&] {
+    return absl::StrCat(context.Name(), ": took the Lease from ", foreign,
+                        " without having watched it lapse");
+  });
+}
+
+// The operation that holds the Lease, or null.
+const OperationTruth* HolderOf(const sim::World& world, const api::Lease& lease) {
+  for (const auto& [id, operation] : world.truth.operations) {
+    if (operation.holder == lease.spec().holder_identity()) return &operation;
+  }
+  return nullptr;
+}
+
+void ReleaseOnlyWhenOwed(const CheckContext& context, Findings& findings) {
+  if (!context.write.writes.Has(Write::kLeaseReleased)) return;
+  const api::Lease& lease = context.write.before->As<api::Lease>();
+  const std::string epoch = EpochOf(lease);
+  bool owed = false;
+  const OperationTruth* holder = HolderOf(context.world, lease);
+  for (const sim::Entry& entry : context.world.objects) {
+    const ResourceView view = ViewOf(entry.object);
+    if (view.release == nullptr) continue;
+    owed |= view.release->lease_epoch() == epoch &&
+            (holder == nullptr || view.release->operation_id() == holder->id);
+  }
+  const bool can_run = holder != nullptr && sim::CanRun(context.world, *holder);
+  findings.Expect(Property::kReleaseOnlyWhenOwed, owed && !can_run, [&] {
+    return absl::StrCat(context.Name(), ": the realm was given back ",
+                        owed ? "while its executor can still write" : "although no record owes it");
+  });
+}
+
+// A schema's realm is its Apply's until the proof is settled: nothing gives it back before.
+void RealmHeldThroughTheProof(const CheckContext& context, Findings& findings) {
+  if (!context.write.writes.Has(Write::kLeaseReleased)) return;
+  const OperationTruth* operation = HolderOf(context.world, context.write.before->As<api::Lease>());
+  if (operation == nullptr || !operation->mutating || operation->family != sim::Family::kSchema) {
+    return;
+  }
+  const ResourceView resource = context.Resource();
+  const bool proving =
+      resource.proof != nullptr && resource.proof->apply_operation_id() == operation->id;
+  findings.Expect(Property::kRealmHeldThroughTheProof, !proving, [&] {
+    return absl::StrCat(context.Name(), ": the realm was given back while its proof is open");
+  });
+}
+
+// Whether the controller can see that the executor ended: it knows the Job's UID, the Job stands
+// and has had no other Pods than those that stand, and the container of each was seen to terminate.
+bool EndIsSeen(const sim::World& world, const api::ActiveOperation& claim,
+               const std::string& namespace_) {
+  std::string uid = claim.job_uid();
+  const api::Job* job = world.Get<api::Job>(namespace_, claim.job_name());
+  if (uid.empty() && job != nullptr) uid = job->metadata().uid();
+  if (uid.empty()) return false;
+  if (job == nullptr || job->metadata().uid() != uid) return false;  // A copy may run on.
+  const std::vector<const api::Pod*> pods = PodsOf(world, uid);
+  const int64_t ended = job->status().succeeded() + job->status().failed();
+  if (ended > static_cast<int64_t>(pods.size())) return false;
+  // Somebody but the manager, who adds the TTL, changed its spec: it may have lost a Pod uncounted.
+  const int64_t own_changes = job->spec().has_ttl_seconds_after_finished() ? 1 : 0;
+  if (job->metadata().generation() > 1 + own_changes) return false;
+  return !pods.empty() && std::all_of(pods.begin(), pods.end(), [](const api::Pod* pod) {
+    const auto& containers = pod->status().container_statuses();
+    return std::any_of(containers.begin(), containers.end(),
+                       [](const auto& container) { return WasSeenToEnd(container); });
+  });
+}
+
+// Whether something of the operation may still write by what is stored, as a controller that
+// answers cautiously sees it.
+bool MayStillWrite(const sim::World& world, const OperationTruth& operation) {
+  if (operation.flying != Count::kNone || sim::CanRun(world, operation)) return true;
+  for (const std::string& name : operation.job_names) {
+    const api::Job* job = world.Get<api::Job>(operation.resource.namespace_, name);
+    if (job == nullptr) continue;
+    if (!IsTerminal(*job)) return true;
+  }
+  // Its Pods outlive it.
+  return std::any_of(operation.job_uids.begin(), operation.job_uids.end(),
+                     [&](const std::string& uid) {
+                       const auto pods = PodsOf(world, uid);
+                       return std::any_of(pods.begin(), pods.end(),
+                                          [](const api::Pod* pod) { return !HasStopped(*pod); });
+                     });
+}
+
+void NoOwedReleaseForgotten(const CheckContext& context, Findings& findings) {
+  if (context.before.key == nullptr || context.after.key == nullptr) return;
+  // Which acquisition loses its last record in this write.
+  std::string operation_id, epoch;
+  if (context.before.proof != nullptr && context.after.proof == nullptr) {
+    operation_id = context.before.proof->apply_operation_id();
+    epoch = context.before.proof->lease_epoch();
+  } else if (context.before.claim != nullptr && context.after.claim == nullptr &&
+             context.before.proof == nullptr && context.after.proof == nullptr) {
+    operation_id = context.before.claim->id();
+    epoch = context.before.claim->lease_epoch();
+  }
+  const OperationTruth* operation = context.OperationOf(operation_id);
+  if (operation == nullptr || epoch.empty()) return;
+  const api::Lease* lease = LeaseOf(context.world, operation->coordination_digest);
+  if (lease == nullptr || lease->spec().holder_identity() != operation->holder ||
+      EpochOf(*lease) != epoch) {
+    return;
+  }
+  if (operation->family == sim::Family::kMigration && operation->mutating) {
+    if (MayStillWrite(context.world, *operation)) return;
+    // Who was not answered did not see the end either
+    // (docs/lifecycle/tables.md#may-a-migration-still-write).
+    if (context.trace.unanswered) return;
+    // Before its own clock ends it, a run counts as going on until somebody saw it end.
+    const bool horizon_passed =
+        context.WallMs() >= operation->execution_not_after_ms + operation->grace_ms;
+    if (operation->marked && !horizon_passed && context.before.claim != nullptr &&
+        !EndIsSeen(context.world, *context.before.claim, operation->resource.namespace_)) {
+      return;
+    }
+  }
+  const bool staged = context.after.release != nullptr &&
+                      context.after.release->operation_id() == operation_id &&
+                      context.after.release->lease_epoch() == epoch;
+  findings.Expect(Property::kNoOwedReleaseForgotten, staged, [&] {
+    return absl::StrCat(context.Name(),
+                        ": the last record of a held realm left without its release");
+  });
+}
+
+// account-for-a-lost-lease, wait-for-a-deleted-schemas-job: whoever gives up a reading waits for
+// its Job first, unless it is suspended (suspend-a-schema).
+void ReaderHasEnded(const CheckContext& context, Findings& findings) {
+  const api::ActiveOperation* claim = context.before.claim;
+  const api::PendingLockRelease* owed = context.after.release;
+  if (context.before.schema == nullptr || claim == nullptr || IsApply(*claim) || owed == nullptr ||
+      claim->lease_epoch().empty() || owed->lease_epoch() != claim->lease_epoch() ||
+      (IsSuspended(context.before) && !IsDeleting(context.before))) {
+    return;
+  }
+  const bool reads = MayStillRead(context, claim->job_name(), claim->job_uid());
+  findings.Expect(Property::kReadingKeepsItsRealm, !reads, [&] {
+    return absl::StrCat(context.Name(), ": gives back the realm in which ", claim->job_name(),
+                        " still reads");
+  });
+}
+
+void LeaseOutlivesTheExecutor(const CheckContext& context, Findings& findings) {
+  if (context.write.request->key.kind != api::Kind::kLease || context.write.after == nullptr)
+    return;
+  const api::Lease& lease = context.write.after->As<api::Lease>();
+  const OperationTruth* holder = HolderOf(context.world, lease);
+  if (holder == nullptr || !holder->mutating) return;
+  // The manager of a schema renews while it runs; a migration's Lease has to do without.
+  const int64_t margin_ms = holder->family == sim::Family::kMigration ? 120'000 : 0;
+  const int64_t lapse = lease.spec().renew_time_ms() + lease.spec().lease_duration_seconds() * 1000;
+  findings.Expect(Property::kLeaseOutlivesTheExecutor,
+                  lapse >= holder->execution_not_after_ms + margin_ms, [&] {
+                    return absl::StrCat(context.Name(), ": the Lease may lapse ",
+                                        (lapse - holder->execution_not_after_ms) / 1000,
+                                        " s after the execution deadline, less than ",
+                                        margin_ms / 1000);
+                  });
+}
+
+void RealmsComeBack(const CheckContext& context, Findings& findings) {
+  if (!context.write.writes.Has(Write::kLeaseHeld)) return;
+  const ResourceView resource = context.Resource();
+  const OperationTruth* operation = HolderOf(context.world, context.write.after->As<api::Lease>());
+  const bool recorded =
+      operation != nullptr &&
+      ((resource.claim != nullptr && resource.claim->id() == operation->id) ||
+       (resource.proof != nullptr && resource.proof->apply_operation_id() == operation->id));
+  findings.Expect(Property::kRealmsComeBack, recorded, [&] {
+    return absl::StrCat(context.Name(),
+                        ": the realm was taken or renewed for a claim that is gone");
+  });
+}
+
+// The Lease for which the pass's claim still waits when it ends, since somebody else holds it; null
+// when it does not.
+const api::Lease* AwaitedLease(const PassContext& context) {
+  if (context.now.claim == nullptr || !IsApply(*context.now.claim) ||
+      MayHaveDispatched(*context.now.claim) || !context.trace.writes.empty() ||
+      !context.result.status.ok()) {
+    return nullptr;
+  }
+  const api::Lease* lease = LeaseOf(context.end, context.start.claim->coordination_digest());
+  const auto operation = context.end.truth.operations.find(context.start.claim->id());
+  if (lease == nullptr || operation == context.end.truth.operations.end()) return nullptr;
+  const std::string& holder = lease->spec().holder_identity();
+  return holder.empty() || holder == operation->second.holder ? nullptr : lease;
+}
+
+// A realm whose holder is gone comes back: who has watched its Lease lapse takes it.
+void LapsedRealmIsTaken(const PassContext& context, const api::Lease& awaited, Findings& findings) {
+  const bool lapsed = HasWatchedLapse(context.process(), awaited, context.begin().now_ms);
+  findings.Expect(Property::kRealmsComeBack, !lapsed, [&] {
+    return absl::StrCat(context.Name(), ": waits for a realm that it has watched lapse");
+  });
+}
+
+// A claim that waits for a realm somebody else holds looks again within five seconds.
+void ContentionDoesNotStarve(const PassContext& context, Findings& findings) {
+  const auto& requeue_ms = context.result.requeue_after_ms;
+  findings.Expect(
+      Property::kContentionDoesNotStarve, requeue_ms && *requeue_ms <= kContentionPollMs,
+      [&] { return absl::StrCat(context.Name(), ": waits longer than five seconds for a realm"); });
+}
+
+constexpr int64_t kStopGraceMs = 30'000;
+
+// Whether its own clock has ended the Pod, wherever it is.
+bool IsOverByItsClock(const api::Pod& pod, int64_t now_ms) {
+  const int64_t start_ms = pod.status().start_time_ms();
+  return start_ms != 0 && pod.spec().has_active_deadline_seconds() &&
+         now_ms >= start_ms + pod.spec().active_deadline_seconds() * 1000 + kStopGraceMs;
+}
+
+// Whether the Job may start a Pod: nothing is decided, and nobody asked for it to have none.
+bool MayStart(const api::Job& job) {
+  const api::JobSpec& spec = job.spec();
+  const bool paused = spec.suspend() || (spec.has_parallelism() && spec.parallelism() == 0);
+  return !paused && std::none_of(job.status().conditions().begin(), job.status().conditions().end(),
+                                 [](const api::JobCondition& condition) {
+                                   return condition.status() == api::condition_status::kTrue &&
+                                          condition.type() != api::condition::kJobSuspended;
+                                 });
+}
+
+}  // namespace
+
+bool MayStillRead(const CheckContext& context, const std::string& job_name,
+                  const std::string& job_uid) {
+  const api::Job* job = OwnJob(context, job_name, job_uid);
+  if (job != nullptr && MayStart(*job)) return true;
+  const auto pods = PodsOf(context.world, job == nullptr ? job_uid : job->metadata().uid());
+  return std::any_of(pods.begin(), pods.end(), [&](const api::Pod* pod) {
+    return !HasStopped(*pod) && !IsOverByItsClock(*pod, context.world.now_ms);
+  });
+}
+
+void CheckLeaseStored(const CheckContext& context, Findings& findings) {
+  LapseByOwnWatch(context, findings);
+  ReleaseOnlyWhenOwed(context, findings);
+  RealmHeldThroughTheProof(context, findings);
+  LeaseOutlivesTheExecutor(context, findings);
+  RealmsComeBack(context, findings);
+}
+
+void CheckLeaseChanged(const CheckContext& context, Findings& findings) {
+  NoResultAfterALostLease(context, findings);
+  PlanNeedsItsLease(context, findings);
+  ProofNeedsItsLease(context, findings);
+  NoOwedReleaseForgotten(context, findings);
+  ReaderHasEnded(context, findings);
+}
+
+void CheckLeaseEnded(const PassContext& context, Findings& findings) {
+  if (context.start.claim == nullptr || context.trace.faulted) return;
+  const api::Lease* awaited = AwaitedLease(context);
+  if (awaited == nullptr) return;
+  LapsedRealmIsTaken(context, *awaited, findings);
+  ContentionDoesNotStarve(context, findings);
+}
+
+}  // namespace model

@@ -1,0 +1,368 @@
+// The account of a run: what it is taken from, and what may follow it.
+//
+// See: account-only-from-the-frame, cleanup-of-own-jobs-only, pod-evidence-only-grows,
+// realm-held-through-the-proof, evidence-or-a-person-settles, account-names-the-right-database,
+// summary-says-no-more, convergence-is-not-attribution, one-pod-or-unknown,
+// only-reads-under-a-proof, proof-waits-for-the-executor.
+
+#include <algorithm>
+#include <string>
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "lifecycle/api/names.h"
+#include "lifecycle/api/runner_contract.h"
+#include "model/properties/checks.h"
+#include "sim/apiserver/interner.h"
+
+namespace model {
+namespace {
+
+namespace api = lifecycle::api;
+using sim::Count;
+using sim::OperationTruth;
+
+// Why the Pod is not one whose report counts; empty when it is: of the Job, under its snapshot, and
+// with an executor that ended.
+std::string NotTrusted(const api::Pod& pod, const api::Job& job) {
+  const auto& owners = pod.metadata().owner_references();
+  if (owners.size() != 1 || owners[0].uid() != job.metadata().uid() || !owners[0].controller()) {
+    return "its Pod is not the Job's alone";
+  }
+  const auto& annotations = pod.metadata().annotations();
+  const auto carried = annotations.find(api::annotation::kAdmissionSnapshotDigest);
+  const auto& expected = job.metadata().annotations();
+  const auto wanted = expected.find(api::annotation::kAdmissionSnapshotDigest);
+  if (carried == annotations.end() || wanted == expected.end() ||
+      carried->second != wanted->second) {
+    return "its Pod is of another snapshot";
+  }
+  for (const auto& container : pod.status().container_statuses()) {
+    if (container.name() == api::kExecutorContainer && WasSeenToEnd(container)) return "";
+  }
+  return "its executor has not ended";
+}
+
+}  // namespace
+
+std::string MissingReport(const CheckContext& context) {
+  const OperationTruth* operation = context.operation;
+  if (operation == nullptr || operation->job_uids.size() != 1) return "no single Job ran";
+  const auto* job = context.world.Get<api::Job>(context.trace.resource.namespace_,
+                                                context.before.claim->job_name());
+  if (job == nullptr || job->metadata().uid() != operation->job_uids[0]) return "its Job is gone";
+  const auto pods = PodsOf(context.world, operation->job_uids[0]);
+  if (pods.size() != 1) return "not exactly one Pod is there";
+  const std::string untrusted = NotTrusted(*pods[0], *job);
+  if (!untrusted.empty()) return untrusted;
+  if (FrameOf(context.world, operation) || SummaryOf(context.world, operation)) return "";
+  return "neither a frame nor a summary of this attempt is there";
+}
+
+namespace {
+
+void AccountOnlyFromTheFrame(const CheckContext& context, Findings& findings) {
+  if (!IsAccount(context)) return;
+  const std::string missing = MissingReport(context);
+  findings.Expect(Property::kAccountOnlyFromTheFrame, missing.empty(), [&] {
+    return absl::StrCat(context.Name(), ": an outcome was recorded although ", missing);
+  });
+}
+
+// Why no record of the resource speaks for this Job's cleanup; empty when one does.
+std::string NotToBeCleaned(const CheckContext& context, const ResourceView& resource,
+                           const api::Job& job) {
+  const std::string& uid = job.metadata().uid();
+  if (resource.schema != nullptr &&
+      resource.schema->status().pending_binding_retirement().job().uid() == uid) {
+    // The Job a rotation left: nobody cleans it while it runs.
+    if (!IsTerminal(job)) return "the Job is still running";
+    // A reading's Pods are waited for within a bound, and retired-reading-keeps-its-realm asks
+    // whether they were.
+    const auto pods = PodsOf(context.world, uid);
+    if (resource.claim == nullptr &&
+        !std::all_of(pods.begin(), pods.end(),
+                     [](const api::Pod* pod) { return HasStopped(*pod); })) {
+      return "a Pod of it is still running";
+    }
+    const OperationTruth* made_for =
+        sim::OperationOfJobName(context.world, job.metadata().namespace_(), job.metadata().name());
+    return made_for == nullptr ? "no claim has reserved its name" : WhyNotAsMade(*made_for, job);
+  }
+  if (resource.claim == nullptr || resource.claim->job_uid() != uid)
+    return "no claim records the Job";
+  const std::string wrong = WhyNotJobOfClaim(context.world, context.trace.resource, uid);
+  if (!wrong.empty()) return wrong;
+  const bool running_allowed = resource.schema != nullptr && IsApply(*resource.claim);
+  return IsTerminal(job) || running_allowed ? "" : "the Job is still running";
+}
+
+void CleanupOfOwnJobsOnly(const CheckContext& context, Findings& findings) {
+  if (!context.write.writes.Has(Write::kJobCleanupSet)) return;
+  const api::Job& job = context.write.after->As<api::Job>();
+  const ResourceView resource = context.Resource();
+  std::string wrong;
+  if (job.spec().ttl_seconds_after_finished() != 300) {
+    wrong = "it is not 300";
+  } else if (resource.key == nullptr) {
+    wrong = "the resource is gone";
+  } else {
+    wrong = NotToBeCleaned(context, resource, context.write.before->As<api::Job>());
+  }
+  findings.Expect(Property::kCleanupOfOwnJobsOnly, wrong.empty(), [&] {
+    return absl::StrCat(context.Name(), ": a cleanup TTL was set although ", wrong);
+  });
+}
+
+// Whether the pass has the claim's or the record's Job in hand when it writes: it read the report,
+// leaves it unread because the inputs moved (leave-results-of-moved-inputs-unread), or works off
+// what a rotation left (work-off-the-retired-job). Whoever refused the Job, or lost the realm under
+// it, passes none on.
+bool HasJobInHand(const CheckContext& context) {
+  const WriteSet writes = context.write.writes;
+  if (context.trace.read_log || writes.Has(Write::kRetiredReadingEnded) ||
+      writes.Has(Write::kRetiredApplyEnded))
+    return true;
+  return RetiresApply(context) && !context.before.claim->lease_continuity_lost() &&
+         context.before.meta->generation() != ObservedGenerationOf(context.before);
+}
+
+// What cleanup-of-own-jobs-only lets be cleaned is cleaned before the write that forgets it: nobody
+// comes back for it.
+void Cleaned(const CheckContext& context, Findings& findings) {
+  const api::ActiveOperation* claim = context.before.claim;
+  const bool forgets = claim == nullptr ? context.write.writes.Has(Write::kRetiredApplyEnded)
+                                        : context.after.claim == nullptr ||
+                                              context.after.claim->job_name() != claim->job_name();
+  if (!forgets || !HasJobInHand(context) || IsDeleting(context.before) || context.trace.faulted)
+    return;
+  const std::string& name =
+      claim == nullptr ? context.before.proof->apply_job_name() : claim->job_name();
+  // A rotation leaves it to whoever works its record off (record-the-run-and-rotate).
+  if (context.after.schema != nullptr &&
+      context.after.schema->status().pending_binding_retirement().job().name() == name) {
+    return;
+  }
+  const auto* job = context.world.Get<api::Job>(context.trace.resource.namespace_, name);
+  if (job == nullptr || !IsTerminal(*job) ||
+      !NotToBeCleaned(context, context.before, *job).empty()) {
+    return;
+  }
+  findings.Expect(Property::kEveryWriteIsListed, job->spec().has_ttl_seconds_after_finished(), [&] {
+    return absl::StrCat(context.Name(), ": ", name,
+                        " is forgotten without its cleanup TTL (job-cleanup-set)");
+  });
+}
+
+void PodEvidenceOnlyGrows(const CheckContext& context, Findings& findings) {
+  if (context.before.proof == nullptr || context.after.proof == nullptr) return;
+  bool kept = context.after.proof->apply_pod_count() >= context.before.proof->apply_pod_count();
+  for (const std::string& uid : context.before.proof->apply_pod_uids()) {
+    const auto& now = context.after.proof->apply_pod_uids();
+    kept &= std::find(now.begin(), now.end(), uid) != now.end();
+  }
+  if (context.after.proof->apply_pod_count() > 1) {
+    kept &= context.after.proof->outcome() == api::proof_outcome::kOutcomeUnknown;
+  }
+  findings.Expect(Property::kPodEvidenceOnlyGrows, kept, [&] {
+    return absl::StrCat(context.Name(), ": Pod evidence of the proof was lost");
+  });
+}
+
+// Of realm-held-through-the-proof the attribution; that the realm is kept is judged where it is
+// given back.
+void ProofAttributesOnlyWhatItHeld(const CheckContext& context, Findings& findings) {
+  if (context.before.schema == nullptr || context.after.schema == nullptr) return;
+  if (context.before.proof == nullptr || context.after.proof != nullptr) return;
+  const bool attributed = context.after.schema->status().has_applied() &&
+                          !(context.before.schema->status().has_applied() &&
+                            SameMessage(context.before.schema->status().applied(),
+                                        context.after.schema->status().applied()));
+  const OperationTruth* apply = context.OperationOf(context.before.proof->apply_operation_id());
+  // Of the database its Apply opened; others are no business of this schema's.
+  const bool ours = apply != nullptr && apply->database >= 0 &&
+                    context.world.truth.databases[apply->database]->last_changed_by == apply->id;
+  findings.Expect(Property::kRealmHeldThroughTheProof, !attributed || ours, [&] {
+    return absl::StrCat(context.Name(),
+                        ": convergence was attributed although somebody else changed "
+                        "the database in between");
+  });
+  const bool read = context.before.proof->outcome() == api::proof_outcome::kApplySucceeded &&
+                    apply != nullptr && apply->executions == Count::kOne && apply->finished_ok;
+  findings.Expect(Property::kConvergenceIsNotAttribution, !attributed || read, [&] {
+    return absl::StrCat(context.Name(),
+                        ": convergence was attributed to an Apply nobody accounted");
+  });
+  // And what was attributed before is not what brought the database here
+  // (docs/lifecycle/objects.md#ptahschema).
+  const bool converged = context.before.proof->outcome() == api::proof_outcome::kApplySucceeded &&
+                         *context.after.phase == api::phase::kInSync;
+  findings.Expect(Property::kConvergenceIsNotAttribution, !converged || attributed, [&] {
+    return absl::StrCat(context.Name(), ": an Apply converged, and the schema does not say so");
+  });
+}
+
+// Whether what the claim of this write read is for a person to look at first.
+bool IsHistoryRefused(const CheckContext& context) {
+  return context.operation != nullptr && context.operation->reading &&
+         !HistoryRefused(context.world, *context.operation->reading).empty();
+}
+
+// Whether the claim is a Plan that read the database its proof is about.
+bool PlansForTheProof(const CheckContext& context) {
+  return context.before.claim != nullptr && context.before.claim->type() == api::operation::kPlan &&
+         context.operation != nullptr && context.operation->reading &&
+         context.operation->reading->database ==
+             context.before.proof->plan().target_identity_digest();
+}
+
+void EvidenceOrAPersonSettles(const CheckContext& context, Findings& findings) {
+  if (context.before.proof != nullptr && context.after.key != nullptr &&
+      context.after.proof == nullptr) {
+    const bool over = context.before.meta->deletion_timestamp_ms() != 0 ||
+                      IsWithoutItsArtifact(context.world, *context.before.proof);
+    findings.Expect(Property::kEvidenceOrAPersonSettles, over || PlansForTheProof(context), [&] {
+      return absl::StrCat(context.Name(), ": a proof ended without a Plan of its database");
+    });
+  }
+  if (context.before.unresolved != nullptr && context.after.key != nullptr &&
+      context.after.unresolved == nullptr) {
+    const api::PtahMigrationStatus& status = context.after.migration->status();
+    const api::ResolvedRun& resolved = status.resolved_run();
+    const bool named = resolved.has_acknowledged_by() || resolved.has_acknowledgment_ref();
+    const bool person = resolved.resolution() == api::resolution::kAcknowledged && named;
+    const bool reading = resolved.resolution() == api::resolution::kHistoryRead && !named &&
+                         context.before.claim != nullptr &&
+                         context.before.claim->type() == api::operation::kHistory &&
+                         status.history().pending_count() == 0 && !IsHistoryRefused(context) &&
+                         !context.before.unresolved->target_identity_digest().empty() &&
+                         status.history().target_identity_digest() ==
+                             context.before.unresolved->target_identity_digest();
+    const bool suspended = context.before.migration->spec().suspend();
+    findings.Expect(Property::kEvidenceOrAPersonSettles, (person || reading) && !suspended, [&] {
+      return absl::StrCat(context.Name(),
+                          ": an unresolved run was settled by no reading and no person");
+    });
+  }
+}
+
+// Whether a person who reads the status learns that the run worked on another database: the record
+// keeps it open, and the message says it.
+bool TellsOfAnotherDatabase(const CheckContext& context) {
+  return context.after.unresolved != nullptr &&
+         absl::StrContains(context.after.migration->status().last_run().message(),
+                           "another database");
+}
+
+void AccountNamesTheRightDatabase(const CheckContext& context, Findings& findings) {
+  if (!IsAccount(context)) return;
+  const std::optional<api::FramePayload> frame = FrameOf(context.world, context.operation);
+  if (!frame || frame->child_exit_code() == -1) return;  // Nothing ran, whatever it would have met.
+  const api::ActiveOperation& claim = *context.before.claim;
+  const bool right = frame->coordination_digest() == claim.coordination_digest() &&
+                     frame->target_identity_digest() == claim.target_identity_digest();
+  const bool told = right || TellsOfAnotherDatabase(context);
+  findings.Expect(Property::kAccountNamesTheRightDatabase, told, [&] {
+    return absl::StrCat(context.Name(), ": a run against another database was accounted");
+  });
+}
+
+// A run that is not accounted names the database that its report names, once that was read.
+void RecordNamesTheReportedDatabase(const CheckContext& context, Findings& findings) {
+  if (!RetiresApply(context) || context.after.unresolved == nullptr || !context.trace.read_log)
+    return;
+  const std::optional<api::FramePayload> frame = FrameOf(context.world, context.operation);
+  if (!frame || frame->target_identity_digest().empty()) return;
+  const bool named =
+      context.after.unresolved->target_identity_digest() == frame->target_identity_digest();
+  findings.Expect(Property::kAccountNamesTheRightDatabase, named, [&] {
+    return absl::StrCat(context.Name(),
+                        ": the record of a run names another database than its report");
+  });
+}
+
+void SummarySaysNoMore(const CheckContext& context, Findings& findings) {
+  if (!RetiresApply(context) || !context.write.writes.Has(Write::kRunAccounted) ||
+      context.operation == nullptr)
+    return;
+  if (FrameOf(context.world, context.operation)) return;
+  const std::string outcome = context.after.migration->status().last_run().outcome();
+  if (outcome == api::run_outcome::kUnknown) return;
+  findings.Expect(Property::kSummarySaysNoMore, outcome == ReportOf(*context.operation), [&] {
+    return absl::StrCat(context.Name(), ": without its frame the run was recorded ", outcome,
+                        ", with it it would have been ", ReportOf(*context.operation));
+  });
+}
+
+void OnePodOrUnknown(const CheckContext& context, Findings& findings) {
+  // At the account.
+  if (RetiresApply(context) && context.operation != nullptr && !OutcomeOf(context).empty()) {
+    size_t pods = 0;
+    for (const std::string& uid : context.operation->job_uids) {
+      pods += PodsOf(context.world, uid).size();
+    }
+    if (pods > 1) {
+      findings.Expect(Property::kOnePodOrUnknown, IsDoubt(OutcomeOf(context)), [&] {
+        return absl::StrCat(context.Name(), ": a run of ", pods, " Pods was accounted");
+      });
+    }
+    // Whatever is left to be seen of them.
+    if (context.operation->executions == Count::kMore) {
+      findings.Expect(Property::kOnePodOrUnknown, IsDoubt(OutcomeOf(context)), [&] {
+        return absl::StrCat(context.Name(),
+                            ": a run was accounted whose executor ran more than once");
+      });
+    }
+  }
+  // Of a schema at any later time: whatever is claimed under the proof, or ends it, has seen them.
+  if (context.before.proof == nullptr) return;
+  const bool decides =
+      context.write.writes.Has(Write::kClaimWritten) || context.after.proof == nullptr;
+  const size_t seen =
+      std::max(PodsOf(*context.trace.start, context.before.proof->apply_job_uid()).size(),
+               static_cast<size_t>(context.before.proof->apply_pod_count()));
+  if (!decides || seen <= 1) return;
+  findings.Expect(Property::kOnePodOrUnknown, IsDoubt(context.before.proof->outcome()), [&] {
+    return absl::StrCat(context.Name(), ": an Apply of ", seen,
+                        " Pods is proved as if one had run");
+  });
+}
+
+void ReadingUnderAProofWaits(const CheckContext& context, Findings& findings) {
+  if (!context.write.writes.Has(Write::kClaimWritten) || context.before.proof == nullptr) return;
+  const api::ActiveOperation& claim = *context.after.claim;
+  const bool reads =
+      (claim.type() == api::operation::kObserve || claim.type() == api::operation::kPlan) &&
+      claim.lease_epoch() == context.before.proof->lease_epoch();
+  findings.Expect(Property::kOnlyReadsUnderAProof, reads, [&] {
+    return absl::StrCat(context.Name(), ": a ", claim.type(), " was claimed under a proof");
+  });
+  const OperationTruth* apply = context.OperationOf(context.before.proof->apply_operation_id());
+  const bool can_run = apply != nullptr && sim::CanRun(context.world, *apply);
+  const bool early = context.before.proof->observe_after_ms() > context.WallMs();
+  findings.Expect(Property::kProofWaitsForTheExecutor, !can_run && !early, [&] {
+    return absl::StrCat(context.Name(), ": a proof was claimed ",
+                        early ? "before observeAfter" : "while the Apply can still run");
+  });
+}
+
+}  // namespace
+
+void CheckOutcomeStored(const CheckContext& context, Findings& findings) {
+  CleanupOfOwnJobsOnly(context, findings);
+}
+
+void CheckOutcomeChanged(const CheckContext& context, Findings& findings) {
+  AccountOnlyFromTheFrame(context, findings);
+  Cleaned(context, findings);
+  PodEvidenceOnlyGrows(context, findings);
+  ProofAttributesOnlyWhatItHeld(context, findings);
+  EvidenceOrAPersonSettles(context, findings);
+  AccountNamesTheRightDatabase(context, findings);
+  RecordNamesTheReportedDatabase(context, findings);
+  SummarySaysNoMore(context, findings);
+  OnePodOrUnknown(context, findings);
+  ReadingUnderAProofWaits(context, findings);
+}
+
+}  // namespace model

@@ -1,0 +1,122 @@
+// What a resource's conditions tell whoever reads them.
+//
+// See: conditions-are-accurate, waiting-says-why, phases-decide-nothing,
+// docs/lifecycle/objects.md#status-of-a-schema, docs/lifecycle/objects.md#status-of-a-migration.
+
+#include <algorithm>
+#include <initializer_list>
+#include <string>
+
+#include "absl/strings/str_cat.h"
+#include "lifecycle/api/names.h"
+#include "model/properties/checks.h"
+
+namespace model {
+namespace {
+
+namespace api = lifecycle::api;
+
+bool IsOneOf(const std::string& phase, std::initializer_list<const char*> phases) {
+  return std::find(phases.begin(), phases.end(), phase) != phases.end();
+}
+
+// Whether the resource only looks whether anything is new since it was last in sync.
+bool IsRoutine(const ResourceView& view) {
+  return IsOneOf(*view.phase,
+                 {api::phase::kPending, api::phase::kResolving, api::phase::kVerifying,
+                  api::phase::kObserving, api::phase::kReading, api::phase::kInSync}) ||
+         (view.schema != nullptr && *view.phase == api::phase::kPlanning);
+}
+
+bool ArtifactIsVerified(const ResourceView& view) {
+  return view.schema != nullptr ? view.schema->status().source().verified()
+                                : !view.migration->status().verification_policy_digest().empty();
+}
+
+// Whether the last thing that is known of a reading of one of these types is that it failed.
+bool FailedLast(const ResourceView& view, std::initializer_list<const char*> types) {
+  return view.claim != nullptr && *view.phase == api::phase::kFailed &&
+         IsOneOf(view.claim->type(), types);
+}
+
+// Returns a condition that stands True and is not so; null when there is none.
+const char* FalseCondition(const ResourceView& before, const ResourceView& after) {
+  const bool schema = after.schema != nullptr;
+  const auto& conditions =
+      schema ? after.schema->status().conditions() : after.migration->status().conditions();
+  const bool open =
+      after.proof != nullptr || after.unresolved != nullptr || !PlanUidOf(after).empty();
+  const bool claimed = after.claim != nullptr;
+  const bool refused_plan = before.claim != nullptr && !claimed &&
+                            before.claim->type() == api::operation::kPlan &&
+                            *after.phase == api::phase::kBlocked;
+  const struct {
+    const char* type;
+    bool is_so;
+  } shown[] = {
+      {api::condition::kReady, !open && IsRoutine(after)},
+      {api::condition::kInSync, !open && !refused_plan},
+      {api::condition::kApprovalRequired, *after.phase == api::phase::kAwaitingApproval},
+      {api::condition::kBlocked, *after.phase == api::phase::kBlocked},
+      {api::condition::kSuspended, *after.phase == api::phase::kSuspended},
+      {api::condition::kApplying, claimed && IsApply(*after.claim)},
+      {api::condition::kProgressing, claimed},
+      {api::condition::kReconciliationFailed,
+       claimed || after.proof != nullptr || *after.phase == api::phase::kFailed},
+      {api::condition::kPlanReady, !PlanUidOf(after).empty()},
+      {api::condition::kArtifactVerified, ArtifactIsVerified(after)},
+      {api::condition::kArtifactResolved, !FailedLast(after, {api::operation::kResolve})},
+      {api::condition::kDatabaseReachable,
+       !FailedLast(after, {api::operation::kObserve, api::operation::kPlan})},
+  };
+  for (const auto& [type, is_so] : shown) {
+    if (!is_so && IsTrue(conditions, type)) return type;
+  }
+  return nullptr;
+}
+
+// What is Blocked waits for somebody to change something, and has to say what: in the words of the
+// condition that tells why.
+bool SaysWhy(const ResourceView& view) {
+  const char* type = view.schema != nullptr ? api::condition::kReady : api::condition::kBlocked;
+  const auto& conditions = view.schema != nullptr ? view.schema->status().conditions()
+                                                  : view.migration->status().conditions();
+  return std::any_of(conditions.begin(), conditions.end(), [&](const api::Condition& condition) {
+    return condition.type() == type && !condition.message().empty();
+  });
+}
+
+// Nor may a suspension hide that a run is unresolved.
+void SuspendedRunIsShown(const CheckContext& context, Findings& findings) {
+  const ResourceView& after = context.after;
+  if (after.unresolved == nullptr || *after.phase != api::phase::kSuspended) return;
+  const auto& conditions = after.migration->status().conditions();
+  const bool told =
+      std::any_of(conditions.begin(), conditions.end(), [](const api::Condition& condition) {
+        return condition.type() == api::condition::kReady && !condition.message().empty();
+      });
+  findings.Expect(Property::kWaitingSaysWhy, told, [&] {
+    return absl::StrCat(context.Name(), ": is suspended and does not say that a run is unresolved");
+  });
+}
+
+void WaitingSaysWhy(const CheckContext& context, Findings& findings) {
+  if (context.after.claim != nullptr || *context.after.phase != api::phase::kBlocked) return;
+  findings.Expect(Property::kWaitingSaysWhy, SaysWhy(context.after), [&] {
+    return absl::StrCat(context.Name(), ": is Blocked and does not say what a person has to do");
+  });
+}
+
+}  // namespace
+
+void CheckShownChanged(const CheckContext& context, Findings& findings) {
+  WaitingSaysWhy(context, findings);
+  SuspendedRunIsShown(context, findings);
+  const char* wrong = FalseCondition(context.before, context.after);
+  findings.Expect(Property::kConditionsAreAccurate, wrong == nullptr, [&] {
+    return absl::StrCat(context.Name(), ": ", wrong, " stands True in the phase ",
+                        *context.after.phase);
+  });
+}
+
+}  // namespace model

@@ -1,0 +1,118 @@
+#include "model/scenarios/pairs.h"
+
+#include <google/protobuf/descriptor.h>
+#include <google/protobuf/message.h>
+
+#include <algorithm>
+#include <iterator>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "base/sha256.h"
+#include "lifecycle/api/digest.h"
+#include "model/scenarios/scenario.pb.h"
+#include "sim/administrator.h"
+#include "sim/edits.h"
+#include "sim/people.h"
+
+namespace model {
+namespace {
+
+using google::protobuf::FieldDescriptor;
+using google::protobuf::Message;
+using google::protobuf::Reflection;
+
+// One fault of each has to fit in.
+constexpr int32_t kFaults = 2;
+// Most have no end that somebody would wait for.
+constexpr int64_t kStatesMax = 20'000;
+
+// What a person does who is asked, as often as two disturbances may ask for it.
+constexpr const char* kResponses[] = {sim::act::kApprove, sim::act::kRepair, sim::act::kAcknowledge,
+                                      sim::act::kPermit, sim::act::kUpgradeState};
+constexpr int32_t kResponseTimes = 4;
+
+// Takes over what `into` leaves open. Of a message that both have, every field by itself.
+void FillIn(const Message& from, Message& into) {
+  const Reflection* fields = from.GetReflection();
+  std::vector<const FieldDescriptor*> present;
+  fields->ListFields(from, &present);
+  const std::unique_ptr<Message> taken(from.New());
+  taken->CopyFrom(from);
+  for (const FieldDescriptor* field : present) {
+    const bool is_open =
+        field->is_repeated() ? fields->FieldSize(into, field) == 0 : !fields->HasField(into, field);
+    if (is_open) continue;
+    if (!field->is_repeated() && field->cpp_type() == FieldDescriptor::CPPTYPE_MESSAGE) {
+      FillIn(fields->GetMessage(from, field), *fields->MutableMessage(&into, field));
+    }
+    fields->ClearField(taken.get(), field);
+  }
+  into.MergeFrom(*taken);
+}
+
+bool IsSameAct(const Scenario::Act& one, const Scenario::Act& other) {
+  return one.what() == other.what() && one.resource() == other.resource() &&
+         one.by() == other.by() && one.field() == other.field();
+}
+
+// Whoever may do something in both may do it as often as in the one where it is more.
+void AddPeople(const Scenario& from, Scenario& into) {
+  for (const Scenario::Act& act : from.person()) {
+    const auto known =
+        std::find_if(into.mutable_person()->begin(), into.mutable_person()->end(),
+                     [&](const Scenario::Act& other) { return IsSameAct(act, other); });
+    if (known == into.mutable_person()->end()) {
+      *into.add_person() = act;
+    } else {
+      known->set_times(std::max(known->times(), act.times()));
+    }
+  }
+  for (Scenario::Act& act : *into.mutable_person()) {
+    const bool responses =
+        std::any_of(std::begin(kResponses), std::end(kResponses),
+                    [&](const char* response) { return act.what() == response; });
+    if (responses) act.set_times(std::max(act.times(), kResponseTimes));
+  }
+}
+
+}  // namespace
+
+absl::StatusOr<LoadedScenario> CombineScenarios(const LoadedScenario& first,
+                                                const LoadedScenario& second) {
+  LoadedScenario crossed;
+  crossed.name = absl::StrCat(first.name, std::string(1, kPairSeparator), second.name);
+  crossed.path = absl::StrCat("scenarios/", crossed.name, ".textproto");
+  if (first.scenario->family() != second.scenario->family()) {
+    return absl::InvalidArgumentError(
+        absl::StrCat(crossed.name, ": expected two scenarios of schemas or two of migrations"));
+  }
+  Scenario scenario = *first.scenario;
+  AddPeople(*second.scenario, scenario);
+  FillIn(*second.scenario, scenario);
+  // A resource of another namespace has the second database, and so has who opens the wrong one.
+  const bool has_its_own =
+      std::any_of(scenario.others().begin(), scenario.others().end(),
+                  [](const auto& other) { return !other.namespace_().empty(); });
+  if (has_its_own && scenario.world().other_database()) {
+    return absl::InvalidArgumentError(
+        absl::StrCat(crossed.name, ": expected one use of the second database, got two"));
+  }
+  scenario.set_about(absl::StrCat(first.name, ", and what ", second.name, " adds to it."));
+  scenario.clear_rules();
+  scenario.clear_writes();
+  scenario.clear_reaches();
+  scenario.set_faults_max(kFaults);
+  scenario.set_states_max(kStatesMax);
+  const std::string text = FormatScenario(scenario);
+  // Read back as a file's would be, so that it is held to the same.
+  absl::StatusOr<std::shared_ptr<const Scenario>> read = ParseScenario(text, crossed.name);
+  if (!read.ok()) return read.status();
+  crossed.scenario = *std::move(read);
+  crossed.sha256 = base::Sha256Hex(text);
+  return crossed;
+}
+
+}  // namespace model

@@ -1,0 +1,231 @@
+// Admission: what a server makes of a request before it stores anything.
+
+#include <google/protobuf/message.h>
+
+#include <string>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "base/check.h"
+#include "lifecycle/api/core.pb.h"
+#include "lifecycle/api/meta.pb.h"
+#include "lifecycle/api/names.h"
+#include "lifecycle/api/time_fields.h"
+#include "sim/apiserver/api_errors.h"
+#include "sim/apiserver/api_server.h"
+#include "sim/apiserver/cluster_reader.h"
+#include "sim/apiserver/object_rules.h"
+#include "sim/apiserver/pod_admission.h"
+#include "sim/apiserver/preconditions.h"
+#include "sim/apiserver/validation.h"
+
+namespace sim {
+namespace {
+
+namespace api = lifecycle::api;
+using google::protobuf::Message;
+
+// The request's own UID, which admission stamps on a person's decision and nothing else looks at.
+std::string RequestUid(const Cluster& cluster, const api::Request& request,
+                       const StoreHooks& hooks) {
+  if (request.verb != api::Verb::kCreate || !api::CreationOrderMatters(request.key.kind)) return "";
+  api::Key key = request.key;
+  absl::StrAppend(&key.name, "/request");
+  return NextUid(cluster, key, hooks);
+}
+
+bool IsKubelet(const std::string& sender) { return sender == kKubelet; }
+
+// A Pod that may run somewhere is given time; the kubelet's own delete is the end of it.
+int64_t GraceSeconds(const StoredObject& object, const std::string& sender) {
+  if (object.key.kind != api::Kind::kPod || IsKubelet(sender)) return 0;
+  const api::Pod& pod = object.As<api::Pod>();
+  if (pod.spec().node_name().empty()) return 0;
+  if (pod.status().phase() == api::pod_phase::kSucceeded ||
+      pod.status().phase() == api::pod_phase::kFailed) {
+    return 0;
+  }
+  return pod.spec().termination_grace_period_seconds();
+}
+
+}  // namespace
+
+absl::Status ApiServer::Review(const Cluster& cluster, const api::Request& request,
+                               const Message* before, api::MessagePtr* after,
+                               absl::FunctionRef<absl::Status()> validate) const {
+  if (webhooks_.empty()) return validate();
+  const ClusterReader reader(cluster);
+  api::AdmissionRequest review;
+  review.verb = request.verb;
+  review.key = request.key;
+  review.subresource = request.subresource;
+  if (before != nullptr) review.before = cluster.Find(request.key)->object->message;
+  review.sender = request.sender;
+  review.request = RequestUid(cluster, request, hooks_);
+
+  // Mutating, then schema, then validating. A webhook answers both at once; it is asked a second
+  // time only about an object that was changed after it answered.
+  std::vector<api::AdmissionResponse> responses;
+  bool mutated = false;
+  for (const api::Admission* webhook : webhooks_) {
+    review.after = *after;
+    responses.push_back(webhook->Review(review, reader));
+    if (responses.back().mutated == nullptr) continue;
+    *after = responses.back().mutated;
+    mutated = true;
+  }
+  if (absl::Status status = validate(); !status.ok()) return status;
+  for (size_t i = 0; i < webhooks_.size(); ++i) {
+    if (mutated) {
+      review.after = *after;
+      responses[i] = webhooks_[i]->Review(review, reader);
+    }
+    if (!responses[i].status.ok()) return WebhookRefusal(responses[i].status);
+  }
+  return absl::OkStatus();
+}
+
+Handle ApiServer::Created(const Cluster& cluster, const api::Request& request) const {
+  const std::string uid = NextUid(cluster, request.key, hooks_);
+  const base::Hash128 recipe = base::Hasher()
+                                   .Int(2)
+                                   .Hash(ExactHashOf(*request.body))
+                                   .Text(uid)
+                                   .Int(static_cast<uint64_t>(cluster.now_ms))
+                                   .Finish();
+  if (const Handle known = interner_.Recall(recipe); known != nullptr) return known;
+  const Handle made = interner_.Intern(
+      request.key.kind, CreatedObject(request.key.kind, *request.body, uid, cluster.now_ms));
+  interner_.Remember(recipe, made);
+  return made;
+}
+
+Handle ApiServer::Changed(const Cluster& cluster, Handle before,
+                          const api::Request& request) const {
+  base::Hasher hasher;
+  switch (request.verb) {
+    case api::Verb::kPatch:
+      return interner_.Patched(before, request);
+    case api::Verb::kUpdate: {
+      hasher.Int(3).Hash(before->exact).Int(static_cast<uint64_t>(request.subresource));
+      const base::Hash128 recipe = hasher.Hash(ExactHashOf(*request.body)).Finish();
+      if (const Handle known = interner_.Recall(recipe); known != nullptr) return known;
+      const Handle made = interner_.Intern(
+          before->key.kind, UpdatedObject(*before->message, *request.body, request.subresource));
+      interner_.Remember(recipe, made);
+      return made;
+    }
+    case api::Verb::kDelete:
+      return Deleted(cluster, before, request.sender);
+    case api::Verb::kCreate:
+      break;
+  }
+  STOPGAP_CHECK(false, "a create changes nothing that is there");
+}
+
+Handle ApiServer::Deleted(const Cluster& cluster, Handle before, const std::string& sender) const {
+  const api::ObjectMeta& meta = api::MetaOf(*before->message);
+  const int64_t grace_seconds = GraceSeconds(*before, sender);
+  const bool stays = !meta.finalizers().empty() || grace_seconds > 0;
+  if (!stays) return nullptr;
+  // What is being deleted already may only be given less time.
+  if (meta.deletion_timestamp_ms() != 0 && grace_seconds >= meta.deletion_grace_period_seconds()) {
+    return before;
+  }
+  return interner_.Intern(before->key.kind,
+                          MarkedForDeletion(*before->message, cluster.now_ms, grace_seconds));
+}
+
+absl::StatusOr<Admitted> ApiServer::AdmitCreate(const Cluster& cluster, const api::Request& request,
+                                                bool reviewed) const {
+  if (absl::Status status = CheckBody(request); !status.ok()) return status;
+  Admitted admitted{.request = request};
+  if (request.key.kind == api::Kind::kPod && !reviewed) {
+    absl::StatusOr<std::shared_ptr<api::Pod>> pod = AdmitPod(cluster, request);
+    if (!pod.ok()) return pod.status();
+    hooks_.AdmitPod(cluster, (*pod)->mutable_spec());
+    admitted.request.body = *std::move(pod);
+  }
+  admitted.after = Created(cluster, admitted.request);
+  api::MessagePtr after = admitted.after->message;
+  const auto validate = [&] { return ValidateCreate(request.key, *after); };
+  absl::Status status = reviewed ? validate() : Review(cluster, request, nullptr, &after, validate);
+  if (!status.ok()) return status;
+  // Only the storage looks at it, so whatever else is wrong is said first.
+  if (request.version != 0 || !api::MetaOf(*request.body).resource_version().empty()) {
+    return PlainServerError("resourceVersion should not be set on objects to be created");
+  }
+  if (after != admitted.after->message) {
+    admitted.request.body = after;
+    admitted.after = Created(cluster, admitted.request);
+  }
+  return admitted;
+}
+
+absl::StatusOr<Admitted> ApiServer::AdmitChange(const Cluster& cluster, const api::Request& request,
+                                                bool reviewed) const {
+  const bool of_status = request.subresource == api::Subresource::kStatus;
+  if (of_status && !api::HasStatusSubresource(request.key.kind)) return NoSuchResourceError();
+  // An update names its object twice, and is read before anything is looked up. A patch only says
+  // what changes: whom it would name is known once it is applied.
+  if (request.verb == api::Verb::kUpdate) {
+    if (absl::Status status = CheckBody(request); !status.ok()) return status;
+  }
+  const Entry* entry = cluster.Find(request.key);
+  if (entry == nullptr) {
+    // Leases alone may be created by an update.
+    if (request.verb != api::Verb::kUpdate || request.key.kind != api::Kind::kLease) {
+      return NotFoundError(request.key);
+    }
+    if (!UidOf(request).empty()) return UpdateUidConflict(request.key, UidOf(request), "");
+    api::Request create = request;
+    create.verb = api::Verb::kCreate;
+    create.version = 0;
+    return AdmitCreate(cluster, create, reviewed);
+  }
+  if (request.verb == api::Verb::kPatch) {
+    if (absl::Status status = CheckBody(request); !status.ok()) return status;
+  }
+  if (absl::Status status = CheckPreconditions(request, *entry); !status.ok()) return status;
+  const bool has_body = request.verb != api::Verb::kDelete;
+  const StoredObject& before = *entry->object;
+  if (has_body && !of_status) {
+    absl::Status status = ValidateServerMetadata(request.key, *before.message, request);
+    if (!status.ok()) return status;
+  }
+  Admitted admitted{.request = request, .before = entry->object};
+  admitted.after = Changed(cluster, entry->object, request);
+  if (of_status) {
+    const api::MessagePtr kept = hooks_.KeptOf(cluster, admitted.after->message);
+    if (kept != admitted.after->message) {
+      admitted.after = interner_.Intern(request.key.kind, kept);
+    }
+  }
+  // A delete has nothing that would be stored.
+  api::MessagePtr after = has_body ? admitted.after->message : nullptr;
+  const api::MessagePtr unreviewed = after;
+  const auto validate = [&]() -> absl::Status {
+    if (!has_body || of_status || after == before.message) return absl::OkStatus();
+    const absl::Status own = ValidateChange(request.key, *before.message, *after);
+    return own.ok() ? hooks_.ValidateChange(request.key, *before.message, *after) : own;
+  };
+  absl::Status status =
+      reviewed ? validate() : Review(cluster, request, before.message.get(), &after, validate);
+  if (!status.ok()) return status;
+  if (has_body && after != unreviewed) {
+    // What a webhook made of it is stored as if it had been sent whole.
+    admitted.request.verb = api::Verb::kUpdate;
+    admitted.request.body = after;
+    admitted.request.version = entry->version;
+    admitted.after = Changed(cluster, entry->object, admitted.request);
+  }
+  return admitted;
+}
+
+absl::StatusOr<Admitted> ApiServer::Admit(const Cluster& cluster,
+                                          const api::Request& request) const {
+  return request.verb == api::Verb::kCreate ? AdmitCreate(cluster, request, false)
+                                            : AdmitChange(cluster, request, false);
+}
+
+}  // namespace sim
