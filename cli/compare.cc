@@ -9,7 +9,7 @@
 #include "cli/commands.h"
 #include "cli/files.h"
 #include "reports/revisions.h"
-#include "reports/terminal.h"
+#include "reports/render/terminal.h"
 
 namespace cli {
 namespace {

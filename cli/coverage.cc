@@ -1,7 +1,7 @@
 // `stopgap coverage`: which durable writes and which rules the passes of each family reached,
 // and how often each property had something to check.
 
-#include "reports/coverage.h"
+#include "reports/tables/coverage.h"
 
 #include <cstdio>
 #include <string>
@@ -13,7 +13,7 @@
 #include "cli/files.h"
 #include "cli/observing.h"
 #include "reports/properties.h"
-#include "reports/terminal.h"
+#include "reports/render/terminal.h"
 
 namespace cli {
 namespace {

@@ -12,12 +12,12 @@
 #include "cli/other_build.h"
 #include "cli/run_folder.h"
 #include "reports/causes.h"
-#include "reports/coverage.h"
+#include "reports/tables/coverage.h"
 #include "reports/outcome.h"
 #include "reports/properties.h"
-#include "reports/safety_state.h"
+#include "reports/tables/safety_state.h"
 #include "reports/summarize.h"
-#include "reports/terminal.h"
+#include "reports/render/terminal.h"
 
 namespace cli {
 namespace {

@@ -25,7 +25,7 @@
 #include "cli/outputs.h"
 #include "cli/results.h"
 #include "reports/summarize.h"
-#include "reports/terminal.h"
+#include "reports/render/terminal.h"
 
 namespace cli {
 namespace {

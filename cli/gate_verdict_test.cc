@@ -8,7 +8,7 @@
 #include "cli/commands.h"
 #include "model/properties/properties.h"
 #include "reports/summarize.h"
-#include "reports/terminal.h"
+#include "reports/render/terminal.h"
 
 namespace cli {
 namespace {

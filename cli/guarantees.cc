@@ -1,6 +1,6 @@
 // `stopgap guarantees`: what is promised, where it is enforced, and what proved it in this run.
 
-#include "reports/guarantees.h"
+#include "reports/tables/guarantees.h"
 
 #include <cstdio>
 #include <string>

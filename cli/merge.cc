@@ -13,7 +13,7 @@
 #include "cli/files.h"
 #include "cli/other_build.h"
 #include "reports/summarize.h"
-#include "reports/terminal.h"
+#include "reports/render/terminal.h"
 
 namespace cli {
 namespace {

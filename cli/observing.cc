@@ -13,9 +13,9 @@
 #include "cli/files.h"
 #include "cli/tree.h"
 #include "reports/causes.h"
-#include "reports/durable_writes.h"
+#include "reports/tables/durable_writes.h"
 #include "reports/summarize.h"
-#include "reports/terminal.h"
+#include "reports/render/terminal.h"
 
 namespace cli {
 namespace {

@@ -10,9 +10,9 @@
 
 #include "absl/status/statusor.h"
 #include "cli/arguments.h"
-#include "reports/coverage.h"
+#include "reports/tables/coverage.h"
 #include "reports/outcome.pb.h"
-#include "reports/published.pb.h"
+#include "reports/tables/published.pb.h"
 #include "reports/report.pb.h"
 
 namespace cli {

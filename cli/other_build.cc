@@ -19,7 +19,7 @@
 #include "model/engine/schedule.h"
 #include "reports/causes.h"
 #include "reports/difference.h"
-#include "reports/terminal.h"
+#include "reports/render/terminal.h"
 
 extern char** environ;
 

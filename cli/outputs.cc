@@ -9,7 +9,7 @@
 #include "cli/commands.h"
 #include "cli/files.h"
 #include "reports/outcome.h"
-#include "reports/page.h"
+#include "reports/render/page.h"
 
 namespace cli {
 

@@ -22,9 +22,9 @@
 #include "model/scenarios/scenario.h"
 #include "reports/causes.h"
 #include "reports/difference.h"
-#include "reports/page.h"
+#include "reports/render/page.h"
 #include "reports/report.pb.h"
-#include "reports/terminal.h"
+#include "reports/render/terminal.h"
 #include "reports/timeline.h"
 
 namespace cli {

@@ -1,7 +1,7 @@
 // `stopgap safety-state`: which safety record each family keeps, and whether it was written by
 // them.
 
-#include "reports/safety_state.h"
+#include "reports/tables/safety_state.h"
 
 #include <cstdio>
 #include <string>

@@ -8,8 +8,8 @@
 #include "cli/arguments.h"
 #include "cli/commands.h"
 #include "cli/observing.h"
-#include "reports/durable_writes.h"
-#include "reports/terminal.h"
+#include "reports/tables/durable_writes.h"
+#include "reports/render/terminal.h"
 
 namespace cli {
 namespace {

@@ -5,9 +5,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "reports/coverage.h"
+#include "reports/tables/coverage.h"
 #include "reports/summarize.h"
-#include "reports/terminal.h"
+#include "reports/render/terminal.h"
 
 namespace reports {
 namespace {

@@ -11,7 +11,7 @@
 #include "absl/strings/str_join.h"
 #include "reports/outcome.h"
 #include "reports/summarize.h"
-#include "reports/terminal.h"
+#include "reports/render/terminal.h"
 
 namespace reports {
 namespace {

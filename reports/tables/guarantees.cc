@@ -1,4 +1,4 @@
-#include "reports/guarantees.h"
+#include "reports/tables/guarantees.h"
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"

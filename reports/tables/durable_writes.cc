@@ -1,4 +1,4 @@
-#include "reports/durable_writes.h"
+#include "reports/tables/durable_writes.h"
 
 #include <google/protobuf/io/tokenizer.h>
 #include <google/protobuf/text_format.h>

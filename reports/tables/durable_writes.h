@@ -5,15 +5,15 @@
 // pass is held to the exploration: to stops where nothing else went wrong, or as little as
 // possible, and to passes over the very resource that was being worked on.
 
-#ifndef REPORTS_DURABLE_WRITES_H_
-#define REPORTS_DURABLE_WRITES_H_
+#ifndef REPORTS_TABLES_DURABLE_WRITES_H_
+#define REPORTS_TABLES_DURABLE_WRITES_H_
 
 #include <string>
 #include <vector>
 
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
-#include "reports/published.pb.h"
+#include "reports/tables/published.pb.h"
 #include "reports/report.pb.h"
 
 namespace reports {
@@ -37,4 +37,4 @@ std::string WithoutFigures(const std::string& markdown);
 
 }  // namespace reports
 
-#endif  // REPORTS_DURABLE_WRITES_H_
+#endif  // REPORTS_TABLES_DURABLE_WRITES_H_

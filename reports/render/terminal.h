@@ -1,8 +1,8 @@
 // The gate's report on a terminal: a line a scenario, what is wrong, a summary. The same bytes for
 // the same report; nothing measured in real time is in it.
 
-#ifndef REPORTS_TERMINAL_H_
-#define REPORTS_TERMINAL_H_
+#ifndef REPORTS_RENDER_TERMINAL_H_
+#define REPORTS_RENDER_TERMINAL_H_
 
 #include <google/protobuf/message.h>
 
@@ -45,4 +45,4 @@ absl::StatusOr<ReplayReport> ReplayReportOf(const std::string& json);
 
 }  // namespace reports
 
-#endif  // REPORTS_TERMINAL_H_
+#endif  // REPORTS_RENDER_TERMINAL_H_

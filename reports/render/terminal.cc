@@ -1,4 +1,4 @@
-#include "reports/terminal.h"
+#include "reports/render/terminal.h"
 
 #include <google/protobuf/struct.pb.h>
 #include <google/protobuf/util/json_util.h>
@@ -12,7 +12,7 @@
 #include "absl/strings/str_join.h"
 #include "model/passes/writes.h"
 #include "model/properties/properties.h"
-#include "reports/coverage.h"
+#include "reports/tables/coverage.h"
 #include "reports/difference.h"
 #include "reports/summarize.h"
 #include "reports/timeline.h"

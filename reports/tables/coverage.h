@@ -6,8 +6,8 @@
 //
 // See: docs/lifecycle/passes.md and 04, every rule and write.
 
-#ifndef REPORTS_COVERAGE_H_
-#define REPORTS_COVERAGE_H_
+#ifndef REPORTS_TABLES_COVERAGE_H_
+#define REPORTS_TABLES_COVERAGE_H_
 
 #include <map>
 #include <string>
@@ -41,4 +41,4 @@ std::string CoverageSummary(const CoverageReport& coverage);
 
 }  // namespace reports
 
-#endif  // REPORTS_COVERAGE_H_
+#endif  // REPORTS_TABLES_COVERAGE_H_

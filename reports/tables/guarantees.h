@@ -8,8 +8,8 @@
 //
 // See: docs/gate/properties.md.
 
-#ifndef REPORTS_GUARANTEES_H_
-#define REPORTS_GUARANTEES_H_
+#ifndef REPORTS_TABLES_GUARANTEES_H_
+#define REPORTS_TABLES_GUARANTEES_H_
 
 #include <string>
 #include <vector>
@@ -54,4 +54,4 @@ GuaranteesReport GuaranteesOf(const GateReport& report, const ReadSource& read,
 
 }  // namespace reports
 
-#endif  // REPORTS_GUARANTEES_H_
+#endif  // REPORTS_TABLES_GUARANTEES_H_

@@ -13,8 +13,8 @@
 #include "absl/strings/str_split.h"
 #include "reports/difference.h"
 #include "reports/outcome.h"
-#include "reports/sarif.pb.h"
-#include "reports/terminal.h"
+#include "reports/render/sarif.pb.h"
+#include "reports/render/terminal.h"
 #include "reports/timeline.h"
 
 namespace reports {

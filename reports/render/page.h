@@ -1,7 +1,7 @@
 // An outcome as a page for a browser: one file that needs nothing else, not even a network.
 
-#ifndef REPORTS_PAGE_H_
-#define REPORTS_PAGE_H_
+#ifndef REPORTS_RENDER_PAGE_H_
+#define REPORTS_RENDER_PAGE_H_
 
 #include <string>
 
@@ -14,4 +14,4 @@ std::string PageOf(const Outcome& outcome);
 
 }  // namespace reports
 
-#endif  // REPORTS_PAGE_H_
+#endif  // REPORTS_RENDER_PAGE_H_

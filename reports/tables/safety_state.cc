@@ -1,4 +1,4 @@
-#include "reports/safety_state.h"
+#include "reports/tables/safety_state.h"
 
 #include <map>
 #include <tuple>

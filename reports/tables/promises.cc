@@ -1,6 +1,6 @@
 // The promises to those who use the operator, and what this tree keeps each of them with.
 
-#include "reports/guarantees.h"
+#include "reports/tables/guarantees.h"
 
 namespace reports {
 namespace {

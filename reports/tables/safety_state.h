@@ -3,8 +3,8 @@
 //
 // See: docs/lifecycle/objects.md#which-family-keeps-which-record.
 
-#ifndef REPORTS_SAFETY_STATE_H_
-#define REPORTS_SAFETY_STATE_H_
+#ifndef REPORTS_TABLES_SAFETY_STATE_H_
+#define REPORTS_TABLES_SAFETY_STATE_H_
 
 #include <string>
 #include <vector>
@@ -27,4 +27,4 @@ std::vector<std::string> SafetyStateProblems(const GateReport& report,
 
 }  // namespace reports
 
-#endif  // REPORTS_SAFETY_STATE_H_
+#endif  // REPORTS_TABLES_SAFETY_STATE_H_

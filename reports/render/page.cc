@@ -1,4 +1,4 @@
-#include "reports/page.h"
+#include "reports/render/page.h"
 
 #include <google/protobuf/util/json_util.h>
 

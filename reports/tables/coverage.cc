@@ -1,4 +1,4 @@
-#include "reports/coverage.h"
+#include "reports/tables/coverage.h"
 
 #include <algorithm>
 #include <vector>
