@@ -17,8 +17,8 @@
 #include "model/engine/retake.h"
 #include "model/properties/properties.h"
 #include "model/scenarios/scenario.h"
-#include "sim/actor.h"
-#include "sim/people.h"
+#include "sim/state/actor.h"
+#include "sim/users/users.h"
 
 namespace model {
 namespace {

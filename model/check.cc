@@ -21,10 +21,10 @@
 #include "model/scenarios/scenario.pb.h"
 #include "model/scenarios/setup.h"
 #include "model/timeline.h"
-#include "sim/administrator.h"
-#include "sim/field_mutations.h"
-#include "sim/names.h"
-#include "sim/world_hooks.h"
+#include "sim/state/names.h"
+#include "sim/state/world_hooks.h"
+#include "sim/users/administrator.h"
+#include "sim/users/field_mutations.h"
 
 namespace model {
 namespace {

@@ -22,7 +22,7 @@
 #include "model/engine/run.h"
 #include "model/passes/pass.h"
 #include "model/safety_records.h"
-#include "sim/truth.h"
+#include "sim/state/truth.h"
 
 namespace model {
 

@@ -6,7 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "model/timeline.h"
-#include "sim/parts.h"
+#include "sim/state/parts.h"
 
 namespace model {
 namespace {

@@ -13,7 +13,7 @@
 #include <vector>
 
 #include "absl/container/flat_hash_set.h"
-#include "sim/world.h"
+#include "sim/state/world.h"
 
 namespace model {
 

@@ -16,8 +16,8 @@
 #include "model/properties/checker.h"
 #include "model/scenarios/scenario.h"
 #include "model/scenarios/scenario.pb.h"
-#include "sim/external_edits.h"
-#include "sim/people.h"
+#include "sim/users/external_edits.h"
+#include "sim/users/users.h"
 
 namespace model {
 namespace {

@@ -17,7 +17,7 @@
 
 #include "absl/strings/string_view.h"
 #include "sim/apiserver/interner.h"
-#include "sim/truth.h"
+#include "sim/state/truth.h"
 
 namespace model {
 

@@ -17,14 +17,14 @@
 #include "model/properties/findings.h"
 #include "model/properties/properties.h"
 #include "model/timeline.h"
-#include "sim/actor.h"
-#include "sim/administrator.h"
 #include "sim/apiserver/cluster_reader.h"
-#include "sim/executor_rules.h"
-#include "sim/names.h"
-#include "sim/parts.h"
-#include "sim/rejections.h"
+#include "sim/ptah/executor_rules.h"
+#include "sim/state/actor.h"
+#include "sim/state/names.h"
+#include "sim/state/parts.h"
 #include "sim/step_names.h"
+#include "sim/users/administrator.h"
+#include "sim/users/rejections.h"
 
 namespace model {
 

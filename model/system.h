@@ -27,7 +27,7 @@
 #include "model/properties/compare.h"
 #include "model/scenarios/goals.h"
 #include "sim/actors.h"
-#include "sim/world.h"
+#include "sim/state/world.h"
 
 namespace model {
 

@@ -8,7 +8,7 @@
 
 #include "model/engine/replay.h"
 #include "model/engine/timeline.pb.h"
-#include "sim/world.h"
+#include "sim/state/world.h"
 
 namespace model {
 

@@ -18,7 +18,7 @@
 #include "model/check.h"
 #include "model/scenarios/scenario.h"
 #include "sim/apiserver/interner.h"
-#include "sim/lease_watch.h"
+#include "sim/state/lease_watch.h"
 
 namespace model {
 namespace {

@@ -4,16 +4,16 @@
 
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
-#include "sim/actor.h"
-#include "sim/clock.h"
-#include "sim/field_mutations.h"
-#include "sim/informers.h"
-#include "sim/job_controller.h"
-#include "sim/kubelet.h"
-#include "sim/node.h"
-#include "sim/people.h"
-#include "sim/rejections.h"
-#include "sim/rival.h"
+#include "sim/kube/clock.h"
+#include "sim/kube/informers.h"
+#include "sim/kube/job_controller.h"
+#include "sim/kube/kubelet.h"
+#include "sim/kube/node.h"
+#include "sim/ptah/rival.h"
+#include "sim/state/actor.h"
+#include "sim/users/field_mutations.h"
+#include "sim/users/rejections.h"
+#include "sim/users/users.h"
 
 namespace sim {
 

@@ -18,7 +18,7 @@
 
 #include "lifecycle/api/kind.h"
 #include "sim/apiserver/api_server.h"
-#include "sim/world.h"
+#include "sim/state/world.h"
 
 namespace sim {
 
@@ -48,7 +48,7 @@ enum class StepKind : uint8_t {
   kCollect,    // what: "ttl" (a finished Job's TTL passed), "ttl-pods" (the same, its Pods first)
                // or "garbage" (owners are gone), "one" (of the garbage, only the target).
   kAdvanceClock,  // The clock moves to the next target.
-  kPerson,        // A person acts: `what` is one of sim::act (sim/people.h).
+  kPerson,        // A person acts: `what` is one of sim::act (sim/users/users.h).
   kRival,         // The rival acts: `what` is acquire, run, begin, end, move-history or release;
                   // `option` is which rival.
   kDeliver,    // A request in flight (`option`: which) is stored, or lost for good. what: "store"
@@ -120,7 +120,7 @@ class Actors {
   Actors(const ApiServer& server, WorldRules rules);
 
   // From now on people may make these changes, as often as World.person lets them
-  // (sim/field_mutations.h).
+  // (sim/users/field_mutations.h).
   void OfferFieldMutations(std::vector<FieldMutation> mutations);
 
   // Every step that can happen next, in a fixed order: Jobs, Pods, garbage, people, rivals,
@@ -142,7 +142,7 @@ class Actors {
 };
 
 // The next time the clock can move to: the earliest future time that anything in the world is
-// compared with (sim/clock.h). Returns nullopt when there is none.
+// compared with (sim/kube/clock.h). Returns nullopt when there is none.
 std::optional<int64_t> NextClockTarget(const World& world);
 
 // Whether the pass of `work` is due now; one that was left standing always is.

@@ -6,7 +6,7 @@
 #include "gtest/gtest.h"
 #include "lifecycle/api/digest.h"
 #include "lifecycle/api/names.h"
-#include "sim/actor_testing.h"
+#include "sim/testing/actor_testing.h"
 
 namespace sim {
 namespace {

@@ -3,11 +3,11 @@
 #include <algorithm>
 #include <iterator>
 
-#include "sim/administrator.h"
-#include "sim/edits.h"
-#include "sim/field_mutations.h"
-#include "sim/people.h"
-#include "sim/rejections.h"
+#include "sim/users/administrator.h"
+#include "sim/users/edits.h"
+#include "sim/users/field_mutations.h"
+#include "sim/users/rejections.h"
+#include "sim/users/users.h"
 
 namespace sim {
 namespace {

@@ -37,9 +37,9 @@ for flag in "$@"; do
 done
 [[ -e slow ]] && sleep 1
 [[ -e broken ]] && exit 1
-mkdir -p "$bin/cli" "$bin/sim"
-printf '#!/bin/bash\\ncat "$1"\\nexit 1\\n' >"$bin/sim/api_recording"
-chmod 755 "$bin/sim/api_recording"
+mkdir -p "$bin/cli" "$bin/sim/apiserver/recording"
+printf '#!/bin/bash\\ncat "$1"\\nexit 1\\n' >"$bin/sim/apiserver/recording/api_recording"
+chmod 755 "$bin/sim/apiserver/recording/api_recording"
 rm -f "$bin/cli/stopgap"
 cat >"$bin/cli/stopgap" <<END
 #!/bin/bash

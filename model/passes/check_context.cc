@@ -7,9 +7,9 @@
 #include "lifecycle/api/kind.h"
 #include "lifecycle/api/names.h"
 #include "lifecycle/api/runner_contract.h"
-#include "sim/administrator.h"
-#include "sim/database.h"
-#include "sim/kubelet.h"
+#include "sim/kube/kubelet.h"
+#include "sim/ptah/database.h"
+#include "sim/users/administrator.h"
 
 namespace model {
 

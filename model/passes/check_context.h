@@ -16,7 +16,7 @@
 #include "lifecycle/api/reconcile.h"
 #include "model/passes/objects.h"
 #include "model/passes/pass.h"
-#include "sim/world.h"
+#include "sim/state/world.h"
 
 namespace model {
 

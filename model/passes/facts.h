@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "model/engine/timeline.pb.h"
-#include "sim/world.h"
+#include "sim/state/world.h"
 
 namespace model {
 

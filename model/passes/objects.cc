@@ -4,7 +4,7 @@
 #include "lifecycle/api/kind.h"
 #include "lifecycle/api/names.h"
 #include "lifecycle/api/patch.h"
-#include "sim/lease_watch.h"
+#include "sim/state/lease_watch.h"
 
 namespace model {
 

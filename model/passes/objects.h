@@ -12,8 +12,8 @@
 #include "lifecycle/api/migration.pb.h"
 #include "lifecycle/api/operation.pb.h"
 #include "lifecycle/api/schema.pb.h"
-#include "sim/lease_watch.h"
-#include "sim/world.h"
+#include "sim/state/lease_watch.h"
+#include "sim/state/world.h"
 
 namespace model {
 

@@ -15,14 +15,14 @@
 #include "lifecycle/schema/schema_reconciler.h"
 #include "model/passes/check_context.h"
 #include "model/passes/objects.h"
-#include "sim/actor.h"
 #include "sim/actors.h"
-#include "sim/external_edits.h"
-#include "sim/informers.h"
-#include "sim/lease_watch.h"
-#include "sim/names.h"
-#include "sim/people.h"
-#include "sim/rejections.h"
+#include "sim/kube/informers.h"
+#include "sim/state/actor.h"
+#include "sim/state/lease_watch.h"
+#include "sim/state/names.h"
+#include "sim/users/external_edits.h"
+#include "sim/users/rejections.h"
+#include "sim/users/users.h"
 
 namespace model {
 namespace {

@@ -32,7 +32,7 @@
 #include "model/passes/windows.h"
 #include "model/passes/writes.h"
 #include "sim/apiserver/api_server.h"
-#include "sim/world.h"
+#include "sim/state/world.h"
 
 namespace model {
 
@@ -45,7 +45,7 @@ enum class WriteFault : uint8_t {
   kRefused,     // A create refused before storage: the webhook could not be called.
   kBroke,       // It was stored, and the answer is a 500 as kRefused's is, of no webhook.
   kLate,        // It passed admission, nobody heard so, and it is stored later or never.
-  kForbidden,   // Refused before storage, and so is every later one like it (sim/rejections.h).
+  kForbidden,   // Refused before storage, and so is every later one like it (sim/users/rejections.h).
   kShed,        // The same of every later write.
 };
 // Returns how reports name it, such as "answer lost, stored".

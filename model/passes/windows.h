@@ -17,8 +17,8 @@
 #include "absl/strings/string_view.h"
 #include "lifecycle/api/kind.h"
 #include "model/passes/writes.h"
-#include "sim/truth.h"
-#include "sim/world.h"
+#include "sim/state/truth.h"
+#include "sim/state/world.h"
 
 namespace model {
 

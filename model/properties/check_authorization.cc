@@ -13,9 +13,9 @@
 #include "lifecycle/api/identity.h"
 #include "lifecycle/api/names.h"
 #include "model/properties/checks.h"
-#include "sim/actor.h"
-#include "sim/database.h"
-#include "sim/edits.h"
+#include "sim/ptah/database.h"
+#include "sim/state/actor.h"
+#include "sim/users/edits.h"
 
 namespace model {
 namespace {

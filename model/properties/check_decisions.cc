@@ -15,8 +15,8 @@
 #include "lifecycle/api/names.h"
 #include "model/properties/checker.h"
 #include "model/properties/checks.h"
-#include "sim/database.h"
-#include "sim/people.h"
+#include "sim/ptah/database.h"
+#include "sim/users/users.h"
 
 namespace model {
 namespace {

@@ -14,8 +14,8 @@
 #include "lifecycle/api/names.h"
 #include "lifecycle/api/runner_contract.h"
 #include "model/properties/checks.h"
-#include "sim/actor.h"
-#include "sim/expansion.h"
+#include "sim/kube/expansion.h"
+#include "sim/state/actor.h"
 
 namespace model {
 namespace {

@@ -17,7 +17,7 @@
 #include "lifecycle/api/plan_content.h"
 #include "lifecycle/api/realm.pb.h"
 #include "model/properties/checks.h"
-#include "sim/informers.h"
+#include "sim/kube/informers.h"
 
 namespace model {
 namespace {

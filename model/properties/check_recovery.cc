@@ -12,7 +12,7 @@
 #include "lifecycle/api/plan_content.h"
 #include "model/properties/checker.h"
 #include "model/properties/checks.h"
-#include "sim/kubelet.h"
+#include "sim/kube/kubelet.h"
 
 namespace model {
 namespace {

@@ -14,7 +14,7 @@
 #include "model/properties/checks.h"
 #include "model/properties/compare.h"
 #include "model/properties/whole_writes.h"
-#include "sim/old_crd.h"
+#include "sim/state/old_crd.h"
 
 namespace model {
 

@@ -5,7 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "lifecycle/api/kind.h"
 #include "model/properties/compare_harvest.h"
-#include "sim/world_hooks.h"
+#include "sim/state/world_hooks.h"
 
 namespace model {
 namespace {

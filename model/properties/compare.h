@@ -33,7 +33,7 @@
 #include "model/properties/findings.h"
 #include "model/properties/verdict.h"
 #include "sim/apiserver/api_server.h"
-#include "sim/world.h"
+#include "sim/state/world.h"
 
 namespace model {
 

@@ -7,7 +7,7 @@
 #include <string>
 
 #include "model/passes/pass.h"
-#include "sim/world.h"
+#include "sim/state/world.h"
 
 namespace model {
 

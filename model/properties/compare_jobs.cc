@@ -19,7 +19,7 @@
 #include "model/properties/compare.h"
 #include "sim/apiserver/cluster_reader.h"
 #include "sim/apiserver/object_rules.h"
-#include "sim/names.h"
+#include "sim/state/names.h"
 
 namespace model {
 namespace {

@@ -8,7 +8,7 @@
 #include "lifecycle/api/names.h"
 #include "model/passes/check_context.h"
 #include "model/passes/objects.h"
-#include "sim/database.h"
+#include "sim/ptah/database.h"
 
 namespace model {
 namespace {

@@ -16,7 +16,7 @@
 
 #include "absl/strings/string_view.h"
 #include "model/passes/pass.h"
-#include "sim/world.h"
+#include "sim/state/world.h"
 
 namespace model {
 

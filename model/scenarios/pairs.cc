@@ -13,9 +13,9 @@
 #include "base/sha256.h"
 #include "lifecycle/api/digest.h"
 #include "model/scenarios/scenario.pb.h"
-#include "sim/administrator.h"
-#include "sim/edits.h"
-#include "sim/people.h"
+#include "sim/users/administrator.h"
+#include "sim/users/edits.h"
+#include "sim/users/users.h"
 
 namespace model {
 namespace {

@@ -1,6 +1,6 @@
 // Which changes of a field make a difference to somebody, found out and not listed.
 //
-// A scenario that lets people alter objects (sim/field_mutations.h) is run once in quiet, to its
+// A scenario that lets people alter objects (sim/users/field_mutations.h) is run once in quiet, to its
 // end. In every world on the way each change of each field is tried: whether it is made before or
 // after what happens next, a pass of a controller or a step of the cluster, has to come to the
 // same. Where it does not, somebody reads the field, and a run offers the change. So a field that a
@@ -17,8 +17,8 @@
 #include "model/passes/pass.h"
 #include "model/properties/checker.h"
 #include "sim/actors.h"
-#include "sim/field_mutations.h"
-#include "sim/world.h"
+#include "sim/state/world.h"
+#include "sim/users/field_mutations.h"
 
 namespace model {
 

@@ -15,12 +15,12 @@
 #include "model/scenarios/goals.h"
 #include "model/scenarios/rules.h"
 #include "model/scenarios/scenario.pb.h"
-#include "sim/administrator.h"
-#include "sim/cluster_objects.h"
-#include "sim/edits.h"
-#include "sim/old_crd.h"
-#include "sim/people.h"
+#include "sim/state/old_crd.h"
 #include "sim/step_names.h"
+#include "sim/users/administrator.h"
+#include "sim/users/cluster_objects.h"
+#include "sim/users/edits.h"
+#include "sim/users/users.h"
 
 namespace model {
 namespace {

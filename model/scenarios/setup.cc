@@ -18,12 +18,12 @@
 #include "lifecycle/rules/names_rule.h"
 #include "model/passes/objects.h"
 #include "model/scenarios/scenario.pb.h"
-#include "sim/actor.h"
-#include "sim/cluster_objects.h"
-#include "sim/database.h"
-#include "sim/informers.h"
-#include "sim/names.h"
-#include "sim/people.h"
+#include "sim/kube/informers.h"
+#include "sim/ptah/database.h"
+#include "sim/state/actor.h"
+#include "sim/state/names.h"
+#include "sim/users/cluster_objects.h"
+#include "sim/users/users.h"
 
 namespace model {
 namespace {

@@ -12,7 +12,7 @@
 #include "model/passes/pass.h"
 #include "sim/actors.h"
 #include "sim/apiserver/api_server.h"
-#include "sim/world.h"
+#include "sim/state/world.h"
 
 namespace model {
 

@@ -1,0 +1,76 @@
+#include "sim/kube/expansion.h"
+
+#include <string>
+
+#include "gtest/gtest.h"
+#include "lifecycle/api/names.h"
+#include "lifecycle/api/runner_contract.h"
+#include "sim/ptah/runner.h"
+#include "sim/testing/actor_testing.h"
+
+namespace sim {
+namespace {
+
+namespace api = lifecycle::api;
+
+std::string Expanded(absl::string_view text) {
+  static const std::string& value = *new std::string("value");
+  return Expand(text, [](absl::string_view name) { return name == "NAME" ? &value : nullptr; });
+}
+
+TEST(ExpansionTest, IsAKubelets) {
+  const std::pair<const char*, const char*> cases[] = {
+      {"", ""},
+      {"plain", "plain"},
+      {"$(NAME)", "value"},
+      {"a$(NAME)b$(NAME)", "avaluebvalue"},
+      {"$$(NAME)", "$(NAME)"},
+      {"$$$(NAME)", "$value"},
+      {"$$$$", "$$"},
+      {"$(OTHER)", "$(OTHER)"},
+      {"$(NAME", "$(NAME"},
+      {"$()", "$()"},
+      {"$NAME", "$NAME"},
+      {"cost: 5$", "cost: 5$"},
+      {"$(NAME)$", "value$"},
+  };
+  for (const auto& [text, expected] : cases) EXPECT_EQ(Expanded(text), expected) << text;
+}
+
+TEST(ExpansionTest, AVariableKnowsThoseBeforeIt) {
+  api::Container container;
+  const auto add = [&](const char* name, const char* value) {
+    container.add_env()->set_name(name);
+    container.mutable_env(container.env_size() - 1)->set_value(value);
+  };
+  add("A", "1");
+  add("B", "$(A)$(C)");
+  add("C", "3");
+  container.add_args("--b=$(B)");
+  const api::Container started = AsStarted(container);
+  EXPECT_EQ(started.env(1).value(), "1$(C)");
+  EXPECT_EQ(started.args(0), "--b=1$(C)");
+  EXPECT_TRUE(HoldsReferences(container));
+  EXPECT_FALSE(HoldsReferences(api::Container()));
+}
+
+// What a run is told is what its kubelet made of the Pod, and the stored Pod stays as it was.
+TEST(ExpansionTest, IsWhatARunIsTold) {
+  ActorWorld at;
+  at.AddJob();
+  auto job = std::make_shared<api::Job>(*at.TheJob());
+  for (api::EnvVar& variable : *job->mutable_spec()
+                                    ->mutable_template_()
+                                    ->mutable_spec()
+                                    ->mutable_containers(0)
+                                    ->mutable_env()) {
+    if (variable.name() == api::kEnvExpectSequence) variable.set_value("1:a$$b");
+  }
+  at.world.Put({.object = at.interner.Intern(api::Kind::kJob, std::move(job))});
+  at.Take(StepKind::kStartPod);
+  EXPECT_EQ(InstructionsOf(*at.ThePod()).expect_sequence, "1:a$$b");
+  EXPECT_EQ(ViewOf(at.world, *at.world.runs[0]).told.expect_sequence, "1:a$b");
+}
+
+}  // namespace
+}  // namespace sim

@@ -1,0 +1,467 @@
+#include "sim/kube/job_controller.h"
+
+#include <algorithm>
+#include <memory>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "base/check.h"
+#include "base/sha256.h"
+#include "lifecycle/api/digest.h"
+#include "lifecycle/api/names.h"
+#include "sim/kube/kubelet.h"
+
+namespace sim {
+
+namespace api = lifecycle::api;
+
+namespace {
+
+constexpr size_t kJobNameInPodMax = 57;
+constexpr char kNode[] = "node-1";
+// Beside the one a world is about.
+constexpr int32_t kOtherDatabase = 1;
+constexpr char kForegroundDeletion[] = "foregroundDeletion";
+constexpr char kSuspended[] = "JobSuspended";
+constexpr char kResumed[] = "JobResumed";
+
+const api::Job* Find(const World& world, const api::Key& key) {
+  const Entry* entry = world.Find(key);
+  return entry == nullptr ? nullptr : &entry->object->As<api::Job>();
+}
+
+void ReportJob(const ApiServer& server, World& world, std::shared_ptr<api::Job> job) {
+  const api::Response response =
+      Update(server, world, kJobControllerUser, std::move(job), api::Subresource::kStatus);
+  STOPGAP_CHECK(response.status.ok(), response.status.message());
+}
+
+// Whether somebody asked for it to have none.
+bool IsToHaveNoPod(const api::Job& job) {
+  return job.spec().suspend() || (job.spec().has_parallelism() && job.spec().parallelism() == 0);
+}
+
+// True when the Job may have a Pod, and has none that counts.
+bool WantsPod(const api::Job& job) {
+  const api::JobStatus& status = job.status();
+  return !IsToHaveNoPod(job) && job.metadata().deletion_timestamp_ms() == 0 &&
+         status.active() == 0 && status.succeeded() == 0 && status.failed() == 0;
+}
+
+// The condition of that type, or nullptr. It is there once it has been True.
+const api::JobCondition* ConditionOf(const api::Job& job, absl::string_view type) {
+  for (const api::JobCondition& condition : job.status().conditions()) {
+    if (condition.type() == type) return &condition;
+  }
+  return nullptr;
+}
+
+bool IsShownSuspended(const api::Job& job) {
+  const api::JobCondition* suspended = ConditionOf(job, api::condition::kJobSuspended);
+  return suspended != nullptr && suspended->status() == api::condition_status::kTrue;
+}
+
+void SetJobCondition(int64_t now_ms, const char* type, bool status, const std::string& reason,
+                     api::Job& job) {
+  auto* conditions = job.mutable_status()->mutable_conditions();
+  auto at = std::find_if(conditions->begin(), conditions->end(),
+                         [&](const api::JobCondition& one) { return one.type() == type; });
+  api::JobCondition* condition = at == conditions->end() ? conditions->Add() : &*at;
+  condition->set_type(type);
+  condition->set_status(status ? api::condition_status::kTrue : api::condition_status::kFalse);
+  condition->set_reason(reason);
+  condition->set_last_transition_time_ms(now_ms);
+}
+
+// The number of the Job's next Pod: the first that neither a stored Pod nor a run has in its name.
+int32_t NextIndex(const World& world, const api::Job& job) {
+  for (int32_t index = 0;; ++index) {
+    const std::string name = PodNameOf(job, index);
+    const bool runs = std::any_of(world.runs.begin(), world.runs.end(),
+                                  [&](const PodRun& run) { return run.pod_name == name; });
+    if (!runs && world.Find({api::Kind::kPod, job.metadata().namespace_(), name}) == nullptr) {
+      return index;
+    }
+  }
+}
+
+std::shared_ptr<api::Pod> PodFor(const api::Job& job, int32_t index) {
+  auto pod = std::make_shared<api::Pod>();
+  api::ObjectMeta* meta = pod->mutable_metadata();
+  meta->set_name(PodNameOf(job, index));
+  meta->set_namespace_(job.metadata().namespace_());
+  const api::PodTemplateSpec& made_of = job.spec().template_();
+  *meta->mutable_labels() = made_of.metadata().labels();
+  *meta->mutable_annotations() = made_of.metadata().annotations();
+  api::OwnerReference* owner = meta->add_owner_references();
+  owner->set_api_version(api::ApiVersionOf(api::Kind::kJob));
+  owner->set_kind(api::KindName(api::Kind::kJob));
+  owner->set_name(job.metadata().name());
+  owner->set_uid(job.metadata().uid());
+  owner->set_controller(true);
+  owner->set_block_owner_deletion(true);
+  *pod->mutable_spec() = made_of.spec();
+  pod->mutable_spec()->set_node_name(kNode);  // What the scheduler does, in the same step.
+  return pod;
+}
+
+// A Pod that admission refuses is not there, and the Job controller tries again. The Job has begun
+// all the same, and its time runs.
+void StartPod(const ApiServer& server, World& world, const api::Key& key, int32_t index,
+              std::optional<int32_t> database) {
+  std::shared_ptr<api::Pod> pod = PodFor(*Find(world, key), index);
+  const api::Key pod_key = api::KeyOf(*pod);
+  const bool created = Create(server, world, kJobControllerUser, std::move(pod)).status.ok();
+  auto job = std::make_shared<api::Job>(*Find(world, key));
+  const bool resumed = IsShownSuspended(*job);
+  if (resumed) SetJobCondition(world.now_ms, api::condition::kJobSuspended, false, kResumed, *job);
+  if (created) job->mutable_status()->set_active(job->status().active() + 1);
+  if (resumed || job->status().start_time_ms() == 0) {
+    job->mutable_status()->set_start_time_ms(world.now_ms);
+  }
+  ReportJob(server, world, std::move(job));
+  if (created) StartContainers(server, world, pod_key, database);
+}
+
+void Finish(const ApiServer& server, World& world, const api::Key& key, bool complete,
+            const std::string& reason) {
+  auto job = std::make_shared<api::Job>(*Find(world, key));
+  api::JobStatus* status = job->mutable_status();
+  // Every Pod it ever had is counted, those too that are deleted now and gone before long.
+  const int32_t pods = status->active();
+  status->set_active(0);
+  SetJobCondition(world.now_ms,
+                  complete ? api::condition::kJobComplete : api::condition::kJobFailed, true,
+                  reason, *job);
+  // A server takes the end of a Job only with what foretold it.
+  const char* foretold =
+      complete ? api::condition::kJobSuccessCriteriaMet : api::condition::kJobFailureTarget;
+  if (ConditionOf(*job, foretold) == nullptr) {
+    SetJobCondition(world.now_ms, foretold, true, reason, *job);
+  }
+  if (complete) {
+    status->set_succeeded(1);
+    status->set_failed(std::max(0, pods - 1));
+    status->set_completion_time_ms(world.now_ms);
+  } else {
+    status->set_failed(pods);
+  }
+  ReportJob(server, world, std::move(job));
+}
+
+// Pods of a finished Job that still run are deleted: their kubelets stop them when they get to it.
+void DeleteRunningPods(const ApiServer& server, World& world, const api::Key& job) {
+  std::vector<api::Key> running;
+  for (const api::Pod* pod : PodsOf(world, *Find(world, job))) {
+    if (!HasEnded(*pod)) running.push_back(api::KeyOf(*pod));
+  }
+  for (const api::Key& pod : running) Delete(server, world, kJobControllerUser, pod);
+  RemoveEndedPods(server, world);
+}
+
+// Whether a Pod of it has not ended by what is stored, and its node or its kubelet will not say so.
+bool HasUnheardPod(const World& world, const api::Job& job) {
+  const std::vector<const api::Pod*> pods = PodsOf(world, job);
+  return std::any_of(pods.begin(), pods.end(), [&](const api::Pod* pod) {
+    const PodRun* run = RunOf(world, pod->metadata().uid());
+    return !HasEnded(*pod) && run != nullptr && IsUnheard(world, *run);
+  });
+}
+
+// The end of a Job that is decided. Pods that still run are deleted. While one of them is not heard
+// of, the Job only says how it will end.
+void Conclude(const ApiServer& server, World& world, const api::Key& key, bool complete,
+              const std::string& reason) {
+  if (HasUnheardPod(world, *Find(world, key))) {
+    auto job = std::make_shared<api::Job>(*Find(world, key));
+    SetJobCondition(
+        world.now_ms,
+        complete ? api::condition::kJobSuccessCriteriaMet : api::condition::kJobFailureTarget, true,
+        reason, *job);
+    ReportJob(server, world, std::move(job));
+  } else {
+    Finish(server, world, key, complete, reason);
+  }
+  DeleteRunningPods(server, world, key);
+}
+
+void FinishAfterPods(const ApiServer& server, World& world, const api::Key& key) {
+  const api::Job& job = *Find(world, key);
+  if (const api::JobCondition* failing = ConditionOf(job, api::condition::kJobFailureTarget)) {
+    return Finish(server, world, key, /*complete=*/false, std::string(failing->reason()));
+  }
+  const std::vector<const api::Pod*> pods = PodsOf(world, job);
+  const bool complete = EndingSince(job).has_value() ||
+                        std::any_of(pods.begin(), pods.end(), [](const api::Pod* pod) {
+                          return pod->status().phase() == api::pod_phase::kSucceeded;
+                        });
+  Conclude(server, world, key, complete, complete ? "" : api::reason::kBackoffLimitExceeded);
+}
+
+// What becomes of the Pods of a Job that is to have none: they go, and nobody counts them.
+void WithdrawPods(const ApiServer& server, World& world, const api::Key& key) {
+  auto job = std::make_shared<api::Job>(*Find(world, key));
+  job->mutable_status()->set_active(0);
+  if (job->spec().suspend()) {
+    SetJobCondition(world.now_ms, api::condition::kJobSuspended, true, kSuspended, *job);
+  }
+  ReportJob(server, world, std::move(job));
+  DeleteRunningPods(server, world, key);
+}
+
+// Before Kubernetes 1.31.
+void FinishAndLinger(const ApiServer& server, World& world, const api::Key& key) {
+  Finish(server, world, key, /*complete=*/false, api::reason::kDeadlineExceeded);
+  DeleteRunningPods(server, world, key);
+}
+
+// The Pods are stopped with their grace: a child obeys and its runner reports
+// (leave-time-for-the-frame).
+void FinishAtDeadline(const ApiServer& server, World& world, const api::Key& key) {
+  std::vector<std::string> running;
+  std::vector<api::Key> pending;
+  for (const api::Pod* pod : PodsOf(world, *Find(world, key))) {
+    if (HasEnded(*pod)) continue;
+    const PodRun* run = RunOf(world, pod->metadata().uid());
+    if (run == nullptr) {
+      pending.push_back(api::KeyOf(*pod));
+    } else if (!IsUnheard(world, *run)) {
+      running.push_back(run->pod_uid);
+    }
+  }
+  for (const std::string& pod : running) {
+    EndContainer(server, world, pod,
+                 {.ending = Ending::kStopped,
+                  .disturbed = true,
+                  .pod_reason = api::reason::kDeadlineExceeded});
+  }
+  for (const api::Key& pod : pending) {
+    FailPod(server, world, pod, api::reason::kDeadlineExceeded);
+  }
+  Conclude(server, world, key, /*complete=*/false, api::reason::kDeadlineExceeded);
+}
+
+// Once the TTL has passed the Job's Pods go first, as its collector asks: until they have, the Job
+// is still there, being deleted.
+void CollectPods(const ApiServer& server, World& world, const api::Key& key) {
+  auto job = std::make_shared<api::Job>(*Find(world, key));
+  std::vector<api::Key> pods;
+  for (const api::Pod* pod : PodsOf(world, *job)) pods.push_back(api::KeyOf(*pod));
+  job->mutable_metadata()->add_finalizers(kForegroundDeletion);
+  Update(server, world, kTtlControllerUser, std::move(job), api::Subresource::kMain);
+  Delete(server, world, kTtlControllerUser, key);
+  for (const api::Key& pod : pods) Delete(server, world, kGarbageCollectorUser, pod);
+  RemoveEndedPods(server, world);
+}
+
+void CollectJob(const ApiServer& server, World& world, const api::Key& key) {
+  if (Find(world, key)->metadata().deletion_timestamp_ms() == 0) {
+    Delete(server, world, kTtlControllerUser, key);
+    return;
+  }
+  auto job = std::make_shared<api::Job>(*Find(world, key));
+  job->mutable_metadata()->clear_finalizers();
+  Update(server, world, kGarbageCollectorUser, std::move(job), api::Subresource::kMain);
+}
+
+class JobOffers {
+ public:
+  JobOffers(const ActorContext& context, const World& world, std::vector<WorldStep>& steps)
+      : server_(context.server), rules_(context.rules), world_(world), steps_(steps) {}
+
+  void Offer(const api::Key& key, const api::Job& job) {
+    if (IsFinished(job, nullptr)) return OfferRemoval(key, job);
+    const std::vector<const api::Pod*> pods = PodsOf(world_, job);
+    if (EndingSince(job).has_value()) return OfferEnd(key, pods);
+    if (IsToHaveNoPod(job) && OfferWithdrawal(key, job, pods)) return;
+    if (pods.empty() && WantsPod(job) && IsTriedNow(job)) {
+      Add(StepKind::kStartPod, "", key, absl::StrCat("start ", Short(key)));
+      if (rules_.wrong_database && IsMutating(key)) {
+        Add(StepKind::kStartPod, "elsewhere", key,
+            absl::StrCat("start ", Short(key), " against another database"), 1);
+      }
+      return;
+    }
+    if (IsTriedAgain(job, pods)) {
+      Add(StepKind::kStartPod, "again", key, absl::StrCat("start ", Short(key), " again"));
+      return;
+    }
+    const std::optional<int64_t> deadline = DeadlineOf(job);
+    if (IsDecided(pods) && job.status().active() > 0) {
+      Add(StepKind::kFinishJob, "", key, absl::StrCat("finish ", api::ShortName(key)));
+    } else if (deadline.has_value() && world_.now_ms >= *deadline) {
+      Add(StepKind::kFinishJob, "deadline", key,
+          absl::StrCat("stop ", api::ShortName(key), " at its deadline"));
+      if (rules_.lingering_pods && !pods.empty()) {
+        Add(StepKind::kFinishJob, "linger", key,
+            absl::StrCat("fail ", api::ShortName(key), " at its deadline"), 1);
+      }
+    }
+    OfferSecondPod(key, job);
+  }
+
+ private:
+  // A Pod that was refused is tried again when it would not be.
+  bool IsTriedNow(const api::Job& job) const {
+    const std::optional<int64_t> deadline = DeadlineOf(job);
+    if (!deadline.has_value()) return true;
+    return world_.now_ms < *deadline &&
+           MayCreate(server_, world_, kJobControllerUser, PodFor(job, 0));
+  }
+
+  // As often as the Job says, a Pod that failed is followed by another.
+  static bool IsTriedAgain(const api::Job& job, const std::vector<const api::Pod*>& pods) {
+    return !pods.empty() && static_cast<int64_t>(pods.size()) <= job.spec().backoff_limit() &&
+           std::all_of(pods.begin(), pods.end(), [](const api::Pod* pod) {
+             return pod->status().phase() == api::pod_phase::kFailed;
+           });
+  }
+
+  // Of a Job that says how it will end.
+  void OfferEnd(const api::Key& key, const std::vector<const api::Pod*>& pods) {
+    if (std::all_of(pods.begin(), pods.end(), [](const api::Pod* pod) { return HasEnded(*pod); })) {
+      Add(StepKind::kFinishJob, "", key, absl::StrCat("finish ", Short(key)));
+    }
+  }
+
+  // Returns whether nothing else happens to the Job: one whose Pod has ended is finished first.
+  bool OfferWithdrawal(const api::Key& key, const api::Job& job,
+                       const std::vector<const api::Pod*>& pods) {
+    if (job.status().active() > 0 && IsDecided(pods)) return false;
+    if (job.status().active() > 0 || (job.spec().suspend() && !IsShownSuspended(job))) {
+      Add(StepKind::kFinishJob, "withdraw", key, absl::StrCat("withdraw the Pods of ", Short(key)));
+    }
+    return true;
+  }
+
+  // One Pod that has ended decides it: one success is enough, and one failure is too many.
+  static bool IsDecided(const std::vector<const api::Pod*>& pods) {
+    return pods.empty() || std::any_of(pods.begin(), pods.end(),
+                                       [](const api::Pod* pod) { return HasEnded(*pod); });
+  }
+
+  // Two is as many as there are ever: a third would show nothing new.
+  void OfferSecondPod(const api::Key& key, const api::Job& job) {
+    if (!rules_.second_pods || job.status().active() != 1 ||
+        job.metadata().deletion_timestamp_ms() != 0) {
+      return;
+    }
+    // Readers repeat under another name, and nothing they do twice matters.
+    if (!IsMutating(key)) return;
+    Add(StepKind::kStartPod, "second", key,
+        absl::StrCat("start a second Pod of ", api::ShortName(key)), 1);
+  }
+
+  bool IsMutating(const api::Key& job) const {
+    const OperationTruth* operation = OperationOfJobName(world_, job.namespace_, job.name);
+    return operation != nullptr && operation->mutating;
+  }
+
+  void OfferRemoval(const api::Key& key, const api::Job& job) {
+    const std::optional<int64_t> removal = RemovalTimeOf(job);
+    if (!removal.has_value() || world_.now_ms < *removal) return;
+    const bool begun = job.metadata().deletion_timestamp_ms() != 0;
+    if (rules_.piecewise_ttl && !begun) {
+      Add(StepKind::kCollect, "ttl-pods", key, absl::StrCat("collect the Pods of ", Short(key)));
+    } else if (!begun || PodsOf(world_, job).empty()) {
+      Add(StepKind::kCollect, "ttl", key, absl::StrCat("collect ", Short(key)));
+    }
+  }
+
+  static std::string Short(const api::Key& key) { return api::ShortName(key); }
+
+  void Add(StepKind kind, const char* what, const api::Key& key, std::string label,
+           int32_t cost = 0) {
+    OfferStep(steps_, {.kind = kind, .what = what, .target = key, .cost = cost}, std::move(label));
+  }
+
+  const ApiServer& server_;
+  const WorldRules& rules_;
+  const World& world_;
+  std::vector<WorldStep>& steps_;
+};
+
+}  // namespace
+
+std::string PodNameOf(const api::Job& job, int32_t index) {
+  const std::string of = base::Sha256Hex(absl::StrCat(job.metadata().uid(), "/", index));
+  return absl::StrCat(job.metadata().name().substr(0, kJobNameInPodMax), "-", of.substr(0, 5));
+}
+
+std::optional<int64_t> DeadlineOf(const api::Job& job) {
+  if (job.status().start_time_ms() == 0 || !job.spec().has_active_deadline_seconds() ||
+      IsFinished(job, nullptr) || EndingSince(job).has_value() || job.spec().suspend()) {
+    return std::nullopt;
+  }
+  return job.status().start_time_ms() + job.spec().active_deadline_seconds() * 1000;
+}
+
+std::optional<int64_t> EndingSince(const api::Job& job) {
+  if (IsFinished(job, nullptr)) return std::nullopt;
+  for (const char* type :
+       {api::condition::kJobFailureTarget, api::condition::kJobSuccessCriteriaMet}) {
+    if (const api::JobCondition* ending = ConditionOf(job, type)) {
+      return ending->last_transition_time_ms();
+    }
+  }
+  return std::nullopt;
+}
+
+std::optional<int64_t> RemovalTimeOf(const api::Job& job) {
+  int64_t finished_ms = 0;
+  if (!job.spec().has_ttl_seconds_after_finished() || !IsFinished(job, &finished_ms)) {
+    return std::nullopt;
+  }
+  return finished_ms + job.spec().ttl_seconds_after_finished() * int64_t{1000};
+}
+
+void OfferJobSteps(const ActorContext& context, const World& world, std::vector<WorldStep>& steps) {
+  JobOffers offers(context, world, steps);
+  ForEachOfKind(world, api::Kind::kJob, [&](const Entry& entry) {
+    offers.Offer(entry.object->key, entry.object->As<api::Job>());
+    return true;
+  });
+}
+
+void OfferGarbage(const ActorContext& context, const World& world, std::vector<WorldStep>& steps) {
+  if (!context.server.HasGarbage(world)) return;
+  if (context.rules.piecewise_garbage) {
+    for (const api::Key& key : context.server.Garbage(world)) {
+      OfferStep(steps, {.kind = StepKind::kCollect, .what = "one", .target = key},
+                absl::StrCat("collect ", api::ShortName(key)));
+    }
+    return;
+  }
+  OfferStep(steps, {.kind = StepKind::kCollect, .what = "garbage"}, "collect garbage");
+}
+
+void TakeJobStep(const ActorContext& context, World& world, const WorldStep& step) {
+  const ApiServer& server = context.server;
+  switch (step.kind) {
+    case StepKind::kStartPod:
+      return StartPod(
+          server, world, step.target,
+          step.what == "second" || step.what == "again"
+              ? 1
+              : NextIndex(world, *Find(world, step.target)),
+          step.what == "elsewhere" ? std::optional<int32_t>(kOtherDatabase) : std::nullopt);
+    case StepKind::kFinishJob:
+      if (step.what == "deadline") return FinishAtDeadline(server, world, step.target);
+      if (step.what == "linger") return FinishAndLinger(server, world, step.target);
+      if (step.what == "withdraw") return WithdrawPods(server, world, step.target);
+      return FinishAfterPods(server, world, step.target);
+    default:
+      break;
+  }
+  if (step.what == "ttl-pods") return CollectPods(server, world, step.target);
+  if (step.what == "one") {
+    server.Collect(world, step.target);
+    return RemoveEndedPods(server, world);
+  }
+  if (step.what == "ttl") CollectJob(server, world, step.target);
+  // Piecemeal, the rest is garbage that waits.
+  if (!context.rules.piecewise_garbage) server.CollectGarbage(world);
+  RemoveEndedPods(server, world);
+}
+
+}  // namespace sim

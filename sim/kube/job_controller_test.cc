@@ -1,0 +1,437 @@
+#include "sim/kube/job_controller.h"
+
+#include <algorithm>
+#include <memory>
+
+#include "gtest/gtest.h"
+#include "lifecycle/api/names.h"
+#include "lifecycle/api/runner_contract.h"
+#include "sim/testing/actor_testing.h"
+
+namespace sim {
+namespace {
+
+namespace api = lifecycle::api;
+
+std::shared_ptr<api::ConfigMap> PlanChunk() {
+  auto chunk = std::make_shared<api::ConfigMap>();
+  chunk->mutable_metadata()->set_namespace_("test");
+  chunk->mutable_metadata()->set_name("chunk");
+  return chunk;
+}
+
+// What the manager does with a Job it has accounted for.
+void SetTtl(ActorWorld& at) {
+  auto job = std::make_shared<api::Job>(*at.TheJob());
+  job->mutable_spec()->set_ttl_seconds_after_finished(300);
+  ASSERT_TRUE(Update(at.server, at.world, "test", job, api::Subresource::kMain).status.ok());
+}
+
+TEST(JobControllerTest, AStoredJobsPodIsCreatedAndRunningInOneStep) {
+  ActorWorld at;
+  at.AddJob();
+  at.Take(StepKind::kStartPod);
+
+  const api::Pod& pod = *at.ThePod();
+  const api::Job& job = *at.TheJob();
+  EXPECT_EQ(pod.metadata().name(), PodNameOf(job, 0));
+  EXPECT_TRUE(ControlledBy(pod.metadata(), job.metadata().uid()));
+  ASSERT_EQ(pod.metadata().owner_references_size(), 1);
+  EXPECT_TRUE(pod.metadata().owner_references(0).block_owner_deletion());
+  EXPECT_EQ(pod.status().phase(), api::pod_phase::kRunning);
+  EXPECT_TRUE(ExecutorStatusOf(pod)->state().has_running());
+  EXPECT_EQ(job.status().active(), 1);
+  EXPECT_EQ(job.status().start_time_ms(), kTestStartMs);
+  EXPECT_EQ(at.TheOperation().executions, Count::kOne);
+  EXPECT_FALSE(at.Find(StepKind::kStartPod).has_value());
+}
+
+TEST(JobControllerTest, ThePodCarriesItsTemplatesLabelsAndSpec) {
+  ActorWorld at;
+  at.AddJob();
+  at.Take(StepKind::kStartPod);
+
+  const api::PodTemplateSpec& made_of = at.TheJob()->spec().template_();
+  for (const auto& [key, value] : made_of.metadata().labels()) {
+    EXPECT_EQ(at.ThePod()->metadata().labels().at(key), value);
+  }
+  EXPECT_EQ(at.ThePod()->spec().containers_size(), made_of.spec().containers_size());
+}
+
+TEST(JobControllerTest, AJobIsCompleteOnceItsPodSucceeded) {
+  ActorWorld at;
+  at.AddJob();
+  at.Take(StepKind::kStartPod);
+  EXPECT_FALSE(at.Find(StepKind::kFinishJob).has_value());
+  at.Take(StepKind::kRun, "finish");
+  EXPECT_FALSE(IsFinished(*at.TheJob(), nullptr));
+  at.Take(StepKind::kFinishJob);
+
+  int64_t finished_ms = 0;
+  ASSERT_TRUE(IsFinished(*at.TheJob(), &finished_ms));
+  EXPECT_EQ(finished_ms, at.world.now_ms);
+  EXPECT_EQ(at.TheJob()->status().conditions(0).type(), api::condition::kJobComplete);
+}
+
+TEST(JobControllerTest, AFailedPodFailsTheJobAndHasNoSuccessor) {
+  ActorWorld at;
+  at.AddJob();
+  at.Take(StepKind::kStartPod);
+  at.Take(StepKind::kKillPod, "hard", 0);
+  at.Take(StepKind::kFinishJob);
+
+  EXPECT_EQ(at.TheJob()->status().conditions(0).type(), api::condition::kJobFailed);
+  EXPECT_EQ(at.TheJob()->status().conditions(0).reason(), api::reason::kBackoffLimitExceeded);
+  EXPECT_FALSE(at.Find(StepKind::kStartPod).has_value());
+}
+
+TEST(JobControllerTest, AJobPastItsDeadlineHasItsPodStopped) {
+  ActorWorld at;
+  at.UseMigration({{.statements = 3, .transactional = false}});
+  at.AddJob({.window_ms = 900'000, .deadline_seconds = 60});
+  at.Take(StepKind::kStartPod);
+  at.Take(StepKind::kRun, "pause", 1);
+  EXPECT_FALSE(at.Find(StepKind::kFinishJob, "deadline").has_value());
+  at.Take(StepKind::kAdvanceClock);
+  ASSERT_EQ(at.world.now_ms, kTestStartMs + 60'000);
+  at.Take(StepKind::kFinishJob, "deadline");
+
+  EXPECT_EQ(at.ThePod()->status().phase(), api::pod_phase::kFailed);
+  EXPECT_EQ(at.ThePod()->status().reason(), api::reason::kDeadlineExceeded);
+  EXPECT_EQ(at.TheJob()->status().conditions(0).reason(), api::reason::kDeadlineExceeded);
+  EXPECT_EQ(at.Frame()->migration_run().outcome(), api::report_outcome::kPartial);
+}
+
+TEST(JobControllerTest, APodWaitsForTheVolumeItMounts) {
+  ActorWorld at;
+  at.AddJob({.mounts = "chunk"});
+  at.Take(StepKind::kStartPod);
+  EXPECT_EQ(at.ThePod()->status().phase(), api::pod_phase::kPending);
+  EXPECT_TRUE(at.world.runs.empty());
+  EXPECT_FALSE(at.Find(StepKind::kStartPod).has_value());
+  EXPECT_TRUE(CanRun(at.world, at.TheOperation()));
+
+  at.Add(PlanChunk());
+  at.Take(StepKind::kStartPod);
+  EXPECT_EQ(at.ThePod()->status().phase(), api::pod_phase::kRunning);
+  EXPECT_EQ(at.world.runs.size(), 1u);
+}
+
+TEST(JobControllerTest, APodThatNeverStartedFailsAtTheDeadline) {
+  ActorWorld at;
+  at.AddJob({.mounts = "chunk", .deadline_seconds = 60});
+  at.Take(StepKind::kStartPod);
+  at.world.now_ms += 60'000;
+  at.Take(StepKind::kFinishJob, "deadline");
+
+  EXPECT_EQ(at.ThePod()->status().phase(), api::pod_phase::kFailed);
+  EXPECT_TRUE(IsFinished(*at.TheJob(), nullptr));
+}
+
+TEST(CollectionTest, AJobGoesWithItsPodsAndLogsWhenItsTtlIsOver) {
+  ActorWorld at;
+  at.AddJob();
+  at.Take(StepKind::kStartPod);
+  at.Take(StepKind::kRun, "finish");
+  at.Take(StepKind::kFinishJob);
+  SetTtl(at);
+  EXPECT_FALSE(at.Find(StepKind::kCollect).has_value());
+  at.world.now_ms += 300'000;
+  at.Take(StepKind::kCollect, "ttl");
+
+  EXPECT_EQ(at.TheJob(), nullptr);
+  EXPECT_EQ(at.ThePod(), nullptr);
+  EXPECT_TRUE(at.world.logs.empty());
+  EXPECT_TRUE(at.world.runs.empty());
+}
+
+TEST(CollectionTest, DeletingAJobDoesNotStopItsPodAtThatMoment) {
+  ActorWorld at;
+  at.AddJob();
+  at.Take(StepKind::kStartPod);
+  ASSERT_TRUE(Delete(at.server, at.world, "test", api::KeyOf(*at.TheJob())).status.ok());
+  at.Take(StepKind::kCollect, "garbage");
+
+  ASSERT_NE(at.ThePod(), nullptr);
+  EXPECT_NE(at.ThePod()->metadata().deletion_timestamp_ms(), 0);
+  EXPECT_TRUE(at.Find(StepKind::kRun, "finish").has_value()) << "its child may still run";
+  EXPECT_TRUE(CanRun(at.world, at.TheOperation()));
+
+  at.Take(StepKind::kKillPod, "grace", 0);
+  EXPECT_EQ(at.ThePod(), nullptr);
+  EXPECT_FALSE(CanRun(at.world, at.TheOperation()));
+}
+
+// ---- What a quiet world does not do ----
+
+TEST(SecondPodTest, IsNotStartedInAQuietWorld) {
+  ActorWorld at;
+  at.AddJob();
+  at.Take(StepKind::kStartPod);
+  EXPECT_FALSE(at.Find(StepKind::kStartPod).has_value());
+}
+
+TEST(SecondPodTest, RunsBesideTheFirstUnderTheSameJob) {
+  ActorWorld at({.kills = false, .late_clock = false, .second_pods = true});
+  at.UseSchema(3);
+  TestJob job{.operation = api::runner_operation::kApply};
+  at.AddJob(job);
+  at.Take(StepKind::kStartPod);
+  at.Take(StepKind::kRun, "pause", 1);
+  EXPECT_EQ(at.Find(StepKind::kStartPod, "second")->cost, 1);
+  at.Take(StepKind::kStartPod, "second");
+
+  EXPECT_EQ(at.TheOperation(job).executions, Count::kMore);
+  EXPECT_EQ(at.TheOperation(job).effect[0].committed, 1) << "what the first did stays known";
+  EXPECT_EQ(PodsOf(at.world, *at.TheJob()).size(), 2u);
+  EXPECT_EQ(at.TheJob()->status().active(), 2);
+  EXPECT_FALSE(at.Find(StepKind::kStartPod).has_value()) << "two are enough";
+}
+
+TEST(SecondPodTest, OfAMigrationIsKeptOutByTheDatabasesOwnLock) {
+  ActorWorld at({.kills = false, .late_clock = false, .second_pods = true});
+  at.UseMigration({{.statements = 3, .transactional = true}});
+  at.AddJob();
+  at.Take(StepKind::kStartPod);
+  at.Take(StepKind::kRun, "pause", 1);
+  const std::string first = at.ThePod()->metadata().name();
+  at.Take(StepKind::kStartPod, "second");
+  for (const WorldStep& step : at.Offer()) {
+    if (step.kind == StepKind::kRun && step.target.name != first && step.what == "finish") {
+      EXPECT_EQ(step.option, 0);
+      at.Take(step);
+      break;
+    }
+  }
+  EXPECT_EQ(at.TheDatabase().files[0].committed, 0);
+  EXPECT_EQ(at.TheOperation().effect.size(), 1u);
+}
+
+TEST(SecondPodTest, IsDeletedWhenTheFirstDecidesTheJobAndRunsOnMeanwhile) {
+  ActorWorld at({.late_clock = false, .second_pods = true});
+  at.UseSchema(3);
+  TestJob job{.operation = api::runner_operation::kApply};
+  at.AddJob(job);
+  at.Take(StepKind::kStartPod);
+  at.Take(StepKind::kKillPod, "hard", 1);
+  at.Take(StepKind::kStartPod, "second");
+  at.Take(StepKind::kFinishJob);
+  EXPECT_EQ(at.TheJob()->status().conditions(0).type(), api::condition::kJobFailed);
+  EXPECT_EQ(at.TheJob()->status().failed(), 2) << "what is gone later has been counted";
+  EXPECT_TRUE(CanRun(at.world, at.TheOperation(job)));
+  at.Take(StepKind::kRun, "pause", 2);
+  EXPECT_EQ(at.TheDatabase().in_force, 2);
+  EXPECT_EQ(at.TheDatabase().repeated_by, job.operation_id) << "it began where the first began";
+  at.Take(StepKind::kKillPod, "grace");
+  EXPECT_FALSE(CanRun(at.world, at.TheOperation(job)));
+}
+
+TEST(SecondPodTest, MayReplaceOneThatIsForgotten) {
+  ActorWorld at({.kills = false, .late_clock = false, .second_pods = true, .lost_nodes = true});
+  at.AddJob();
+  at.Take(StepKind::kStartPod);
+  at.Take(StepKind::kNode, "lose");
+  at.world.now_ms += kNodeForgottenAfterMs;
+  at.Take(StepKind::kNode, "fail");
+  at.Take(StepKind::kNode, "forget");
+  at.Take(StepKind::kStartPod, "second");
+  EXPECT_EQ(at.world.runs.size(), 2u);
+  EXPECT_EQ(at.TheOperation().executions, Count::kMore);
+}
+
+// ---- Jobs that are to have no Pods ----
+
+template <class Change>
+void ChangeSpec(ActorWorld& at, Change change) {
+  auto job = std::make_shared<api::Job>(*at.TheJob());
+  change(*job->mutable_spec());
+  ASSERT_TRUE(Update(at.server, at.world, "somebody", job, api::Subresource::kMain).status.ok());
+}
+
+TEST(SuspendedJobTest, LosesItsPodUncountedAndMakesAnotherWhenResumed) {
+  ActorWorld at({.kills = false, .late_clock = false});
+  at.AddJob();
+  at.Take(StepKind::kStartPod);
+  at.world.now_ms += 10'000;
+  ChangeSpec(at, [](api::JobSpec& spec) { spec.set_suspend(true); });
+  at.Take(StepKind::kFinishJob, "withdraw");
+  EXPECT_TRUE(CanRun(at.world, at.TheOperation())) << "its Pod has yet to stop";
+  EXPECT_FALSE(DeadlineOf(*at.TheJob()).has_value());
+  at.Take(StepKind::kKillPod, "grace");
+  EXPECT_EQ(at.ThePod(), nullptr);
+  EXPECT_FALSE(at.Find(StepKind::kStartPod).has_value());
+  EXPECT_FALSE(at.Find(StepKind::kFinishJob).has_value());
+
+  ChangeSpec(at, [](api::JobSpec& spec) { spec.set_suspend(false); });
+  at.Take(StepKind::kStartPod);
+  const api::JobStatus& status = at.TheJob()->status();
+  EXPECT_EQ(status.active(), 1);
+  EXPECT_EQ(status.succeeded() + status.failed(), 0);
+  EXPECT_EQ(status.start_time_ms(), at.world.now_ms) << "its time begins anew";
+  EXPECT_EQ(status.conditions(0).type(), api::condition::kJobSuspended);
+  EXPECT_EQ(status.conditions(0).status(), api::condition_status::kFalse);
+  EXPECT_EQ(at.TheOperation().executions, Count::kMore);
+}
+
+TEST(SuspendedJobTest, LosesNothingWhenItIsResumedInTime) {
+  ActorWorld at({.kills = false, .late_clock = false});
+  at.AddJob();
+  at.Take(StepKind::kStartPod);
+  ChangeSpec(at, [](api::JobSpec& spec) { spec.set_suspend(true); });
+  ChangeSpec(at, [](api::JobSpec& spec) { spec.set_suspend(false); });
+  EXPECT_FALSE(at.Find(StepKind::kFinishJob).has_value());
+  at.Take(StepKind::kRun, "finish");
+  at.Take(StepKind::kFinishJob);
+  EXPECT_EQ(at.TheJob()->status().succeeded(), 1);
+}
+
+TEST(SuspendedJobTest, IsFinishedWhenItsPodHasEnded) {
+  ActorWorld at({.kills = false, .late_clock = false});
+  at.AddJob();
+  at.Take(StepKind::kStartPod);
+  at.Take(StepKind::kRun, "finish");
+  ChangeSpec(at, [](api::JobSpec& spec) { spec.set_suspend(true); });
+  EXPECT_FALSE(at.Find(StepKind::kFinishJob, "withdraw").has_value());
+  at.Take(StepKind::kFinishJob);
+  EXPECT_TRUE(IsFinished(*at.TheJob(), nullptr));
+}
+
+TEST(SuspendedJobTest, WithoutParallelismLosesItsPodAndKeepsItsTime) {
+  ActorWorld at({.kills = false, .late_clock = false});
+  at.AddJob();
+  at.Take(StepKind::kStartPod);
+  at.world.now_ms += 10'000;
+  ChangeSpec(at, [](api::JobSpec& spec) { spec.set_parallelism(0); });
+  at.Take(StepKind::kFinishJob, "withdraw");
+  at.Take(StepKind::kKillPod, "grace");
+  ChangeSpec(at, [](api::JobSpec& spec) { spec.set_parallelism(1); });
+  at.Take(StepKind::kStartPod);
+  EXPECT_TRUE(at.TheJob()->status().conditions().empty());
+  EXPECT_EQ(at.TheJob()->status().start_time_ms(), kTestStartMs);
+}
+
+TEST(LostPodTest, HoldsItsJobOpenThatIsPastItsDeadline) {
+  ActorWorld at({.kills = false, .late_clock = false, .lost_nodes = true});
+  at.AddJob({.window_ms = 900'000, .deadline_seconds = 60});
+  at.Take(StepKind::kStartPod);
+  at.Take(StepKind::kNode, "lose");
+  at.world.now_ms += 60'000;
+  at.Take(StepKind::kFinishJob, "deadline");
+  EXPECT_FALSE(IsFinished(*at.TheJob(), nullptr));
+  EXPECT_EQ(EndingSince(*at.TheJob()), at.world.now_ms);
+  EXPECT_EQ(at.TheJob()->status().conditions(0).type(), api::condition::kJobFailureTarget);
+  EXPECT_FALSE(at.Find(StepKind::kFinishJob).has_value());
+
+  at.world.now_ms += kNodeForgottenAfterMs;
+  at.Take(StepKind::kNode, "fail");
+  at.Take(StepKind::kFinishJob);
+  EXPECT_TRUE(IsFinished(*at.TheJob(), nullptr));
+  EXPECT_EQ(at.TheJob()->status().conditions(1).reason(), api::reason::kDeadlineExceeded);
+}
+
+TEST(LingeringPodTest, OutlivesItsJobAtTheDeadline) {
+  ActorWorld at({.late_clock = false, .lingering_pods = true});
+  at.UseMigration({{.statements = 3, .transactional = false}});
+  at.AddJob({.window_ms = 900'000, .deadline_seconds = 60});
+  at.Take(StepKind::kStartPod);
+  at.Take(StepKind::kRun, "pause", 1);
+  at.world.now_ms += 60'000;
+  EXPECT_EQ(at.Find(StepKind::kFinishJob, "linger")->cost, 1);
+  at.Take(StepKind::kFinishJob, "linger");
+
+  EXPECT_TRUE(IsFinished(*at.TheJob(), nullptr));
+  EXPECT_EQ(at.ThePod()->status().phase(), api::pod_phase::kRunning);
+  EXPECT_NE(at.ThePod()->metadata().deletion_timestamp_ms(), 0);
+  EXPECT_TRUE(CanRun(at.world, at.TheOperation()));
+  at.Take(StepKind::kKillPod, "grace");
+  EXPECT_EQ(at.ThePod(), nullptr);
+}
+
+TEST(CollectionTest, PiecewiseTheTtlTakesThePodsBeforeTheJob) {
+  ActorWorld at({.late_clock = false, .piecewise_ttl = true});
+  at.AddJob();
+  at.Take(StepKind::kStartPod);
+  at.Take(StepKind::kRun, "finish");
+  at.Take(StepKind::kFinishJob);
+  SetTtl(at);
+  at.world.now_ms += 300'000;
+  EXPECT_FALSE(at.Find(StepKind::kCollect, "ttl").has_value());
+  at.Take(StepKind::kCollect, "ttl-pods");
+  EXPECT_EQ(at.ThePod(), nullptr);
+  ASSERT_NE(at.TheJob(), nullptr) << "a reader finds the Job without its evidence";
+  at.Take(StepKind::kCollect, "ttl");
+  EXPECT_EQ(at.TheJob(), nullptr);
+}
+
+TEST(CollectionTest, PiecewiseGarbageGoesInAnyOrder) {
+  ActorWorld at({.late_clock = false, .piecewise_garbage = true});
+  at.AddJob();
+  at.Take(StepKind::kStartPod);
+  at.Take(StepKind::kRun, "finish");
+  ASSERT_TRUE(Delete(at.server, at.world, "test", api::KeyOf(*at.TheJob())).status.ok());
+  at.Take(StepKind::kCollect, "one");
+  EXPECT_EQ(at.ThePod(), nullptr);
+  EXPECT_FALSE(at.Find(StepKind::kCollect).has_value());
+}
+
+// What the Pod needs and finds missing.
+void TakeAccountAway(ActorWorld& at) {
+  Delete(at.server, at.world, "test", {api::Kind::kServiceAccount, "test", "default"});
+}
+void BringAccountBack(ActorWorld& at) {
+  auto account = std::make_shared<api::ServiceAccount>();
+  account->mutable_metadata()->set_namespace_("test");
+  account->mutable_metadata()->set_name("default");
+  at.Add(std::move(account));
+}
+
+TEST(JobControllerTest, AJobWhosePodIsRefusedHasBegunAndTriesAgainWhenItWouldNotBe) {
+  ActorWorld at;
+  at.AddJob();
+  TakeAccountAway(at);
+  at.Take(StepKind::kStartPod);
+  EXPECT_EQ(at.ThePod(), nullptr);
+  EXPECT_EQ(at.TheJob()->status().active(), 0);
+  EXPECT_EQ(at.TheJob()->status().start_time_ms(), kTestStartMs);
+  EXPECT_FALSE(at.Find(StepKind::kStartPod).has_value());
+
+  at.world.now_ms += 1000;
+  BringAccountBack(at);
+  at.Take(StepKind::kStartPod);
+  ASSERT_NE(at.ThePod(), nullptr);
+  EXPECT_EQ(at.TheJob()->status().active(), 1);
+  EXPECT_EQ(at.TheJob()->status().start_time_ms(), kTestStartMs);
+}
+
+TEST(JobControllerTest, AJobThatNeverHadAPodFailsAtItsDeadlineAndStartsNoneAfterIt) {
+  ActorWorld at;
+  at.AddJob();
+  TakeAccountAway(at);
+  at.Take(StepKind::kStartPod);
+  at.world.now_ms = *DeadlineOf(*at.TheJob());
+  BringAccountBack(at);
+  EXPECT_FALSE(at.Find(StepKind::kStartPod).has_value());
+  at.Take(StepKind::kFinishJob, "deadline");
+  EXPECT_TRUE(IsFinished(*at.TheJob(), nullptr));
+  EXPECT_EQ(at.TheJob()->status().failed(), 0);
+  EXPECT_EQ(at.TheJob()->status().conditions(0).reason(), api::reason::kDeadlineExceeded);
+  EXPECT_FALSE(at.Find(StepKind::kStartPod).has_value());
+}
+
+TEST(JobControllerTest, StartsAnotherPodForOneThatFailedAsOftenAsTheJobSays) {
+  ActorWorld at({.kills = true});
+  at.AddJob();
+  auto job = std::make_shared<api::Job>(*at.TheJob());
+  job->mutable_spec()->set_backoff_limit(1);
+  ASSERT_TRUE(Update(at.server, at.world, "test", job, api::Subresource::kMain).status.ok());
+  at.Take(StepKind::kStartPod);
+  at.Take(StepKind::kKillPod, "hard");
+  EXPECT_FALSE(at.Find(StepKind::kFinishJob).has_value());
+  at.Take(StepKind::kStartPod, "again");
+  at.Take(StepKind::kKillPod, "hard");
+  EXPECT_FALSE(at.Find(StepKind::kStartPod, "again").has_value());
+  EXPECT_TRUE(at.Find(StepKind::kFinishJob).has_value());
+}
+
+}  // namespace
+}  // namespace sim

@@ -1,0 +1,85 @@
+#include "sim/state/operator_kinds.h"
+
+#include <google/protobuf/descriptor.h>
+#include <google/protobuf/message.h>
+
+#include <algorithm>
+#include <iterator>
+#include <string>
+
+#include "absl/strings/str_cat.h"
+#include "lifecycle/api/fields.h"
+#include "lifecycle/api/realm.pb.h"
+#include "sim/apiserver/api_errors.h"
+#include "sim/apiserver/object_rules.h"
+
+namespace sim {
+namespace {
+
+namespace api = lifecycle::api;
+using google::protobuf::Message;
+
+// What the schemas of the operator's kinds ask for, by the full names of fields.
+constexpr const char* kRequired[] = {
+    "lifecycle.api.PtahSchema.spec",          "lifecycle.api.PtahSchemaSpec.target",
+    "lifecycle.api.PtahSchemaSpec.desired",   "lifecycle.api.PtahMigration.spec",
+    "lifecycle.api.PtahMigrationSpec.target", "lifecycle.api.PtahMigrationSpec.artifact",
+    "lifecycle.api.TargetSpec.engine",        "lifecycle.api.TargetSpec.url_from",
+    "lifecycle.api.ArtifactSpec.oci_ref",     "lifecycle.api.SecretKeySelector.name",
+    "lifecycle.api.SecretKeySelector.key",    "lifecycle.api.ConfigMapKeySelector.name",
+    "lifecycle.api.ConfigMapKeySelector.key"};
+
+bool IsRequired(const google::protobuf::FieldDescriptor* field) {
+  return std::any_of(std::begin(kRequired), std::end(kRequired),
+                     [&](const char* name) { return field->full_name() == name; });
+}
+
+// A server takes an update that leaves out what was missing before, and no other.
+absl::Status ValidateRequired(const api::Key& key, const Message& before, const Message& after,
+                              const std::string& path) {
+  for (const api::Field& field : api::FieldsOf(after.GetDescriptor())) {
+    if (field.shape != api::Shape::kScalar && field.shape != api::Shape::kMessage) continue;
+    const std::string name = absl::StrCat(path, field.descriptor->json_name());
+    const bool was = api::IsPresent(before, field);
+    if (!api::IsPresent(after, field)) {
+      if (!was || !IsRequired(field.descriptor)) continue;
+      return InvalidError(key, absl::StrCat(name, ": Required value"));
+    }
+    if (field.shape != api::Shape::kMessage) continue;
+    absl::Status below = ValidateRequired(
+        key, before.GetReflection()->GetMessage(before, field.descriptor),
+        after.GetReflection()->GetMessage(after, field.descriptor), absl::StrCat(name, "."));
+    if (!below.ok()) return below;
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+absl::Status ValidateOperatorKind(const api::Key& key, const Message& before,
+                                  const Message& after) {
+  switch (key.kind) {
+    case api::Kind::kPtahSchema:
+    case api::Kind::kPtahMigration:
+      return ValidateRequired(key, before, after, "");
+    case api::Kind::kPtahRealm:
+      if (static_cast<const api::PtahRealm&>(before).spec().engine() !=
+          static_cast<const api::PtahRealm&>(after).spec().engine()) {
+        return InvalidError(key, "spec.engine: Invalid value: \"string\": engine is immutable");
+      }
+      return absl::OkStatus();
+    // Their specs say once and for all what they say.
+    case api::Kind::kPtahSchemaPlan:
+    case api::Kind::kPtahSchemaPlanChunk:
+    case api::Kind::kPtahMigrationPlan:
+    case api::Kind::kPtahSchemaApproval:
+    case api::Kind::kPtahMigrationApproval:
+    case api::Kind::kPtahMigrationRunAcknowledgment:
+      if (SameSpec(before, after)) return absl::OkStatus();
+      return InvalidError(key, "spec: Invalid value: \"object\": spec is immutable");
+    default:
+      return absl::OkStatus();
+  }
+}
+
+}  // namespace sim

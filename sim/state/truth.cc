@@ -1,0 +1,469 @@
+#include "sim/state/truth.h"
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "lifecycle/api/core.pb.h"
+#include "lifecycle/api/identity.h"
+#include "lifecycle/api/json.h"
+#include "lifecycle/api/kind.h"
+#include "lifecycle/api/meta.pb.h"
+#include "lifecycle/api/migration.pb.h"
+#include "lifecycle/api/names.h"
+#include "lifecycle/api/operation.pb.h"
+#include "lifecycle/api/patch.h"
+#include "lifecycle/api/schema.pb.h"
+#include "sim/apiserver/message_walk.h"
+#include "sim/state/lease_watch.h"
+#include "sim/state/names.h"
+#include "sim/state/world.h"
+
+namespace sim {
+namespace {
+
+namespace api = lifecycle::api;
+
+constexpr char kApply[] = "Apply";
+
+// The operation names in a resource's status: its claim, and the record of a run that left one.
+struct Accounts {
+  const api::ActiveOperation* claim = nullptr;
+  std::string record;
+
+  bool Name(absl::string_view id) const {
+    return (claim != nullptr && claim->id() == id) || (!record.empty() && record == id);
+  }
+};
+
+Accounts AccountsOf(Handle object) {
+  Accounts accounts;
+  if (object == nullptr) return accounts;
+  if (object->key.kind == api::Kind::kPtahSchema) {
+    const api::PtahSchemaStatus& status = object->As<api::PtahSchema>().status();
+    if (status.has_active_operation()) accounts.claim = &status.active_operation();
+    accounts.record = status.pending_observation().apply_operation_id();
+  } else {
+    const api::PtahMigrationStatus& status = object->As<api::PtahMigration>().status();
+    if (status.has_active_operation()) accounts.claim = &status.active_operation();
+    accounts.record = status.unresolved_run().operation_id();
+  }
+  return accounts;
+}
+
+// The number its nonce was drawn with: found by drawing again. A claim that somebody laid down by
+// hand was drawn by nobody, and takes the smallest number that is free.
+uint32_t NonceOf(const World& world, const std::string& resource_uid,
+                 const api::ActiveOperation& claim) {
+  std::vector<uint32_t> taken;
+  for (const auto& [id, operation] : world.truth.operations) {
+    if (operation.resource_uid == resource_uid) taken.push_back(operation.nonce);
+  }
+  const uint32_t tries = static_cast<uint32_t>(taken.size()) + 4;
+  for (uint32_t k = 0; k < tries; ++k) {
+    for (const Process& process : world.processes) {
+      const std::string nonce = MakeToken(process.name, resource_uid, api::kOperationPurpose, k);
+      if (api::OperationId(claim.input_fingerprint(), nonce) == claim.id()) return k;
+    }
+  }
+  uint32_t k = 0;
+  while (std::find(taken.begin(), taken.end(), k) != taken.end()) ++k;
+  return k;
+}
+
+void BindPlanAndApproval(const StoredObject& object, const api::ActiveOperation& claim,
+                         OperationTruth* operation) {
+  if (object.key.kind == api::Kind::kPtahSchema) {
+    const api::PlanRecord& plan = object.As<api::PtahSchema>().status().plan();
+    operation->plan_uid = plan.uid();
+    operation->approval_uid = plan.approval().uid();
+  } else {
+    operation->plan_uid = claim.plan_ref().uid();
+    operation->approval_uid = claim.approval_ref().uid();
+  }
+}
+
+OperationTruth NewOperation(const StoredObject& object, const std::string& id) {
+  OperationTruth operation;
+  operation.id = id;
+  operation.family =
+      object.key.kind == api::Kind::kPtahSchema ? Family::kSchema : Family::kMigration;
+  operation.resource = object.key;
+  operation.resource_uid = api::MetaOf(*object.message).uid();
+  operation.holder = api::HolderIdentity(operation.resource_uid, id);
+  return operation;
+}
+
+void LearnClaim(World& world, const StoredObject& object, const api::ActiveOperation& claim) {
+  OperationTruth operation = NewOperation(object, claim.id());
+  operation.type = claim.type();
+  operation.mutating = claim.type() == kApply;
+  operation.nonce = NonceOf(world, operation.resource_uid, claim);
+  operation.coordination_digest = claim.coordination_digest();
+  operation.dispatch_not_after_ms = claim.dispatch_not_after_ms();
+  operation.execution_not_after_ms = claim.execution_not_after_ms();
+  operation.grace_ms = claim.termination_grace_period_seconds() * 1000;
+  if (operation.mutating) {
+    BindPlanAndApproval(object, claim, &operation);
+    world.truth.apply_claims = std::min(world.truth.apply_claims + 1, world.truth.apply_claims_max);
+  }
+  world.truth.operations.Edit(claim.id()) = std::move(operation);
+}
+
+// What a reading did in an earlier attempt says nothing of this one.
+void BeginAgain(OperationTruth& operation) {
+  operation.repeated = true;
+  operation.created = Count::kNone;
+  operation.executions = Count::kNone;
+  operation.marked = false;
+  operation.database = -1;
+  operation.reading.reset();
+}
+
+// What a claim adds to its operation after it was first written.
+void FollowClaim(World& world, const api::ActiveOperation& claim, bool marked_before) {
+  const OperationTruth& known = *world.truth.operations.Get(claim.id());
+  const bool new_name =
+      !claim.job_name().empty() && std::find(known.job_names.begin(), known.job_names.end(),
+                                             claim.job_name()) == known.job_names.end();
+  const bool new_mark = claim.dispatch_started() && !marked_before;
+  if (!new_name && !new_mark) return;
+  OperationTruth& operation = world.truth.operations.Edit(claim.id());
+  if (new_name) {
+    if (!operation.mutating && !operation.job_names.empty()) BeginAgain(operation);
+    operation.job_names.push_back(claim.job_name());
+  }
+  if (!new_mark) return;
+  operation.marked = true;
+  operation.marked_at_ms = operation.mutating ? world.now_ms : 0;
+  operation.refused_to.clear();
+}
+
+// A record whose claim the world never saw: a scenario laid it down, or it was restored.
+void LearnRecord(World& world, const StoredObject& object, const std::string& id) {
+  OperationTruth operation = NewOperation(object, id);
+  operation.type = kApply;
+  operation.mutating = true;
+  operation.marked = true;
+  world.truth.operations.Edit(id) = std::move(operation);
+}
+
+// What a spec asks to be done to its database.
+template <class Spec>
+Spec DesiredSpecIn(Spec spec) {
+  spec.clear_suspend();
+  spec.clear_interval_seconds();
+  // Asked anew before each Apply.
+  spec.mutable_policy()->clear_apply();
+  // It says who else changes the database, and nothing of what is to be done to it.
+  spec.mutable_target()->clear_shared_realm();
+  // Its other fields say how the Pods run.
+  const int64_t connect_timeout_seconds = spec.execution().connect_timeout_seconds();
+  spec.clear_execution();
+  spec.mutable_execution()->set_connect_timeout_seconds(connect_timeout_seconds);
+  return spec;
+}
+
+// Whether all that was ever asked for is done, in every database.
+bool IsAllInPlace(const World& world) {
+  return std::all_of(world.truth.databases.begin(), world.truth.databases.end(),
+                     [](const Cow<Database>& database) {
+                       return database->in_force == database->statements &&
+                              std::all_of(database->files.begin(), database->files.end(),
+                                          [](const Database::File& file) { return file.recorded; });
+                     });
+}
+
+// Whoever wrote a part takes the word of it from whoever did before.
+void LearnAuthor(World& world, const api::PtahMigration& before, const api::PtahMigration& after,
+                 const std::string& user) {
+  const std::vector<api::FieldPath> written =
+      api::Diff(DesiredSpecIn(before.spec()), DesiredSpecIn(after.spec()));
+  if (written.empty()) return;
+  const std::string& uid = after.metadata().uid();
+  std::vector<PartAuthor>& authors = world.truth.authors;
+  const auto forget = [&](const std::string& part) {
+    authors.erase(std::remove_if(authors.begin(), authors.end(),
+                                 [&](const PartAuthor& one) {
+                                   return one.resource_uid == uid &&
+                                          (part.empty() || one.part == part);
+                                 }),
+                  authors.end());
+  };
+  if (IsAllInPlace(world)) {
+    forget("");
+    authors.push_back({uid, "", ""});
+  }
+  const bool others = std::any_of(authors.begin(), authors.end(), [&](const PartAuthor& one) {
+    return one.resource_uid == uid && one.part.empty();
+  });
+  for (const api::FieldPath& path : written) {
+    const std::string part = path.ToString();
+    forget(part);
+    if (others || user != kPersonUser) authors.push_back({uid, part, user});
+  }
+  std::sort(authors.begin(), authors.end());
+}
+
+const std::string& PlanNamedBy(const StoredObject& resource) {
+  return resource.key.kind == api::Kind::kPtahSchema
+             ? resource.As<api::PtahSchema>().status().plan().uid()
+             : resource.As<api::PtahMigration>().status().plan().uid();
+}
+
+void ObservePlanned(World& world, Handle before, Handle after) {
+  const std::string was = before == nullptr ? "" : PlanNamedBy(*before);
+  const std::string is = after == nullptr ? "" : PlanNamedBy(*after);
+  if (was == is) return;
+  const std::string& uid = api::MetaOf(*(after != nullptr ? after : before)->message).uid();
+  std::vector<PlannedSpec>& planned = world.truth.planned;
+  const auto at = std::lower_bound(
+      planned.begin(), planned.end(), uid,
+      [](const PlannedSpec& one, const std::string& key) { return one.resource_uid < key; });
+  const bool known = at != planned.end() && at->resource_uid == uid;
+  if (is.empty()) {
+    if (known) planned.erase(at);
+    return;
+  }
+  const bool schema = after->key.kind == api::Kind::kPtahSchema;
+  PlannedSpec now{uid, is,
+                  schema ? DesiredSpecOf(after->As<api::PtahSchema>().spec())
+                         : DesiredSpecOf(after->As<api::PtahMigration>().spec())};
+  if (known) {
+    *at = std::move(now);
+  } else {
+    planned.insert(at, std::move(now));
+  }
+}
+
+const std::string& CopyOf(Handle object) {
+  static const std::string& none = *new std::string;
+  if (object == nullptr || object->key.kind != api::Kind::kPtahMigration) return none;
+  const auto& annotations = api::MetaOf(*object->message).annotations();
+  const auto copy = annotations.find(api::annotation::kUnresolvedRun);
+  return copy == annotations.end() ? none : copy->second;
+}
+
+// An account that stood nowhere but in the copy is lost with it. One that nobody can read may be of
+// any run.
+void ObserveCopy(World& world, Handle before, Handle after) {
+  if (after == nullptr || CopyOf(before).empty() || CopyOf(before) == CopyOf(after)) return;
+  api::UnresolvedRun named;
+  if (!CopyOf(after).empty() && !api::FromJson(CopyOf(after), &named).ok()) return;
+  const std::string& uid = api::MetaOf(*after->message).uid();
+  std::vector<std::string> lost;
+  for (const auto& [id, operation] : world.truth.operations) {
+    const bool stands = id == named.operation_id() || AccountsOf(after).Name(id);
+    if (operation.open && operation.resource_uid == uid && !stands) lost.push_back(id);
+  }
+  for (const std::string& id : lost) {
+    OperationTruth& operation = world.truth.operations.Edit(id);
+    operation.open = false;
+    operation.lost = true;
+  }
+}
+
+void ObserveResource(World& world, Handle before, Handle after) {
+  ObservePlanned(world, before, after);
+  const Accounts was = AccountsOf(before);
+  const Accounts is = AccountsOf(after);
+  if (is.claim != nullptr) {
+    if (!world.truth.operations.contains(is.claim->id())) LearnClaim(world, *after, *is.claim);
+    const bool same = was.claim != nullptr && was.claim->id() == is.claim->id();
+    FollowClaim(world, *is.claim, same && was.claim->dispatch_started());
+  }
+  if (!is.record.empty() && !world.truth.operations.contains(is.record)) {
+    LearnRecord(world, *after, is.record);
+  }
+  const StoredObject& object = after != nullptr ? *after : *before;
+  const std::string& uid = api::MetaOf(*object.message).uid();
+  std::vector<std::string> moved;
+  for (const auto& [id, operation] : world.truth.operations) {
+    if (operation.resource_uid != uid || operation.type == kRivalType) continue;
+    // With the resource goes whatever it still owed; that was said aloud before.
+    const bool settled = after == nullptr || (was.Name(id) && !is.Name(id));
+    if (operation.open ? settled : is.Name(id)) moved.push_back(id);
+  }
+  for (const std::string& id : moved) {
+    OperationTruth& operation = world.truth.operations.Edit(id);
+    operation.open = !operation.open;
+  }
+  ObserveCopy(world, before, after);
+}
+
+// Returns where it was added; nothing when it is there already, or the list has `max` values.
+std::optional<ptrdiff_t> AddSorted(const std::string& value, size_t max,
+                                   std::vector<std::string>* list) {
+  const auto at = std::lower_bound(list->begin(), list->end(), value);
+  if ((at != list->end() && *at == value) || list->size() >= max) return std::nullopt;
+  const ptrdiff_t place = at - list->begin();
+  list->insert(at, value);
+  return place;
+}
+
+void ObserveNewJob(World& world, const StoredObject& job) {
+  const OperationTruth* reserved = OperationOfJobName(world, job.key.namespace_, job.key.name);
+  if (reserved == nullptr) return;
+  OperationTruth& operation = world.truth.operations.Edit(reserved->id);
+  // A reading's earlier attempt may still be created late.
+  const bool current = operation.mutating || job.key.name == operation.job_names.back();
+  if (current) operation.created = Increment(operation.created);
+  const size_t uids_max = operation.mutating ? 2 : SIZE_MAX;
+  const auto added = AddSorted(api::MetaOf(*job.message).uid(), uids_max, &operation.job_uids);
+  if (added.has_value()) {
+    operation.job_orders.insert(operation.job_orders.begin() + *added, OrderOf(job.As<api::Job>()));
+  }
+  if (operation.approval_uid.empty()) return;
+  AddSorted(operation.id, 2, &world.truth.approvals.Edit(operation.approval_uid).spent_by);
+}
+
+bool IsConsumed(const api::DecisionStatus& status) {
+  return std::any_of(status.conditions().begin(), status.conditions().end(),
+                     [](const api::Condition& condition) {
+                       return condition.type() == api::condition::kConsumed &&
+                              condition.status() == api::condition_status::kTrue;
+                     });
+}
+
+template <class Approval>
+void ObserveApproval(World& world, Handle before, Handle after) {
+  if (after == nullptr || !IsConsumed(after->As<Approval>().status())) return;
+  if (before != nullptr && IsConsumed(before->As<Approval>().status())) return;
+  const std::string& uid = after->As<Approval>().metadata().uid();
+  ApprovalTruth& approval = world.truth.approvals.Edit(uid);
+  for (const auto& [id, operation] : world.truth.operations) {
+    if (operation.open && operation.approval_uid == uid) approval.consumed_by = id;
+  }
+}
+
+void ObserveLease(World& world, Handle before, Handle after) {
+  if (before == nullptr) return;
+  const api::Lease& was = before->As<api::Lease>();
+  const std::string& holder = was.spec().holder_identity();
+  if (holder.empty()) return;
+  if (after != nullptr && after->As<api::Lease>().spec().holder_identity() == holder &&
+      EpochOf(after->As<api::Lease>()) == EpochOf(was)) {
+    return;
+  }
+  for (const auto& [id, operation] : world.truth.operations) {
+    if (operation.holder != holder || operation.type == kRivalType) continue;
+    const bool dispatched = operation.created != Count::kNone || operation.flying != Count::kNone;
+    if (operation.open && dispatched && !operation.realm_moved) {
+      world.truth.operations.Edit(id).realm_moved = true;
+    }
+    return;
+  }
+}
+
+}  // namespace
+
+Count Increment(Count count) { return count == Count::kNone ? Count::kOne : Count::kMore; }
+
+bool Contains(const std::vector<std::string>& list, const std::string& value) {
+  return std::find(list.begin(), list.end(), value) != list.end();
+}
+
+const OperationTruth* OperationOfJobName(const World& world, absl::string_view namespace_,
+                                         absl::string_view name) {
+  for (const auto& [id, operation] : world.truth.operations) {
+    if (operation.resource.namespace_ != namespace_) continue;
+    for (const std::string& reserved : operation.job_names) {
+      if (reserved == name) return &operation;
+    }
+  }
+  return nullptr;
+}
+
+void ObserveAuthor(World& world, Handle before, Handle after, const std::string& user) {
+  if (after->key.kind != api::Kind::kPtahMigration) return;
+  LearnAuthor(world, before->As<api::PtahMigration>(), after->As<api::PtahMigration>(), user);
+}
+
+std::vector<std::string> AuthorsOf(const World& world, const std::string& resource_uid) {
+  std::vector<std::string> users = {kPersonUser};
+  for (const auto& [uid, part, user] : world.truth.authors) {
+    if (uid != resource_uid) continue;
+    // Sorted, so what stands for the rest comes first.
+    if (part.empty()) users.clear();
+    if (!user.empty()) users.push_back(user);
+  }
+  std::sort(users.begin(), users.end());
+  users.erase(std::unique(users.begin(), users.end()), users.end());
+  return users;
+}
+
+base::Hash128 DesiredSpecOf(const api::PtahSchemaSpec& spec) {
+  return HashOfPart(DesiredSpecIn(spec));
+}
+base::Hash128 DesiredSpecOf(const api::PtahMigrationSpec& spec) {
+  return HashOfPart(DesiredSpecIn(spec));
+}
+
+base::Hash128 OrderOf(const api::Job& job) {
+  api::Job order = job;
+  order.clear_status();
+  order.mutable_spec()->clear_ttl_seconds_after_finished();
+  api::ObjectMeta* meta = order.mutable_metadata();
+  meta->clear_resource_version();
+  meta->clear_generation();
+  meta->clear_creation_timestamp_ms();
+  meta->clear_deletion_timestamp_ms();
+  meta->clear_deletion_grace_period_seconds();
+  meta->clear_finalizers();
+  return HashOfPart(order);
+}
+
+void ForgetRefusals(World& world, const std::string& process) {
+  std::vector<std::string> known;
+  for (const auto& [id, operation] : world.truth.operations) {
+    if (operation.refused_to == process) known.push_back(id);
+  }
+  for (const std::string& id : known) world.truth.operations.Edit(id).refused_to.clear();
+}
+
+void ObserveStore(World& world, Handle before, Handle after) {
+  switch ((after != nullptr ? after : before)->key.kind) {
+    case api::Kind::kPtahSchema:
+    case api::Kind::kPtahMigration:
+      return ObserveResource(world, before, after);
+    case api::Kind::kJob:
+      if (before == nullptr) ObserveNewJob(world, *after);
+      return;
+    case api::Kind::kPtahSchemaApproval:
+      return ObserveApproval<api::PtahSchemaApproval>(world, before, after);
+    case api::Kind::kPtahMigrationApproval:
+      return ObserveApproval<api::PtahMigrationApproval>(world, before, after);
+    case api::Kind::kPtahSchemaPlan:
+    case api::Kind::kPtahSchemaPlanChunk:
+    case api::Kind::kPtahMigrationPlan:
+    case api::Kind::kPtahRealm:
+    case api::Kind::kPtahMigrationRunAcknowledgment:
+    case api::Kind::kConfigMap:
+    case api::Kind::kPod:
+    case api::Kind::kServiceAccount:
+    case api::Kind::kLimitRange:
+    case api::Kind::kRuntimeClass:
+    case api::Kind::kPriorityClass:
+      return;
+    case api::Kind::kLease:
+      ObserveLease(world, before, after);
+      return WatchLease(world, after);
+  }
+}
+
+void ObserveJobRead(World& world, const Entry& entry) {
+  if (entry.object->key.kind != api::Kind::kJob) return;
+  const std::string& uid = entry.object->As<api::Job>().metadata().uid();
+  for (const auto& [id, operation] : world.truth.operations) {
+    if (!Contains(operation.job_uids, uid)) continue;
+    if (!Contains(operation.read_back, uid)) {
+      AddSorted(uid, SIZE_MAX, &world.truth.operations.Edit(id).read_back);
+    }
+    return;
+  }
+}
+
+}  // namespace sim

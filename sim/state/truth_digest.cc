@@ -1,0 +1,231 @@
+// The digest of what really happened.
+
+#include <algorithm>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "lifecycle/api/timing.h"
+#include "sim/state/names.h"
+#include "sim/state/truth.h"
+#include "sim/state/world.h"
+
+namespace sim {
+namespace {
+
+uint64_t Remaining(int64_t at_ms, int64_t now_ms) {
+  return base::Bits(std::max<int64_t>(0, at_ms - now_ms));
+}
+
+void AbsorbTexts(const std::vector<std::string>& texts, base::Hasher& hasher) {
+  hasher.Int(texts.size());
+  for (const std::string& text : texts) hasher.Text(text);
+}
+
+void AbsorbEffects(const std::vector<FileEffect>& effects, base::Hasher& hasher) {
+  hasher.Int(effects.size());
+  for (const FileEffect& effect : effects) {
+    const auto& [version, committed, recorded] = effect;
+    hasher.Text(version).Int(base::Bits(committed)).Bool(recorded);
+  }
+}
+
+void AbsorbReading(const std::optional<Reading>& reading, base::Hasher& hasher) {
+  hasher.Bool(reading.has_value());
+  if (!reading.has_value()) return;
+  const auto& [database, declared, recorded, dirty, ahead, rewritten] = *reading;
+  hasher.Text(database).Bool(declared).Bool(dirty).Bool(ahead).Bool(rewritten);
+  AbsorbTexts(recorded, hasher);
+}
+
+// Everything but its times, which count by how far they are, and the names of its attempts.
+base::Hash128 OperationDigest(const std::string&, const OperationTruth& operation) {
+  const auto& [id, family, resource, resource_uid, type, mutating, nonce, holder,
+               coordination_digest, plan_uid, approval_uid, dispatch_not_after_ms,
+               execution_not_after_ms, grace_ms, created, flying, job_names, repeated, job_uids,
+               job_orders, read_back, executions, marked, marked_at_ms, refused_to, realm_moved,
+               database, effect, finished_ok, disturbed, reading, open, lost, rewritten] =
+      operation;
+  base::Hasher hasher;
+  hasher.Text(id).Int(static_cast<uint64_t>(family));
+  hasher.Int(static_cast<uint64_t>(resource.kind)).Text(resource.namespace_).Text(resource.name);
+  hasher.Text(resource_uid).Text(type).Bool(mutating).Int(nonce).Text(holder);
+  hasher.Text(coordination_digest).Text(plan_uid).Text(approval_uid).Int(base::Bits(grace_ms));
+  hasher.Bool(dispatch_not_after_ms != 0).Bool(execution_not_after_ms != 0);
+  hasher.Int(static_cast<uint64_t>(created)).Int(static_cast<uint64_t>(flying));
+  static_cast<void>(job_names);
+  hasher.Bool(repeated);
+  AbsorbTexts(job_uids, hasher);
+  for (const base::Hash128& order : job_orders) hasher.Hash(order);
+  AbsorbTexts(read_back, hasher);
+  static_cast<void>(marked_at_ms);
+  hasher.Int(static_cast<uint64_t>(executions)).Bool(marked).Text(refused_to).Bool(realm_moved);
+  hasher.Int(base::Bits(database));
+  AbsorbEffects(effect, hasher);
+  hasher.Bool(finished_ok).Bool(disturbed);
+  AbsorbReading(reading, hasher);
+  hasher.Bool(open).Bool(lost).Bool(rewritten);
+  return hasher.Finish();
+}
+
+base::Hash128 ApprovalDigest(const std::string& uid, const ApprovalTruth& approval) {
+  const auto& [spent_by, consumed_by] = approval;
+  base::Hasher hasher;
+  hasher.Text(uid).Text(consumed_by);
+  AbsorbTexts(spent_by, hasher);
+  return hasher.Finish();
+}
+
+base::Hash128 DatabaseDigest(const Database& database) {
+  const auto& [coordination_digest, identity_digest, secret, statements, in_force, files,
+               last_changed_by, plan, plan_begins_at, repeated_by] = database;
+  base::Hasher hasher;
+  hasher.Text(coordination_digest).Text(identity_digest).Text(secret);
+  hasher.Int(base::Bits(statements))
+      .Int(base::Bits(in_force))
+      .Text(last_changed_by)
+      .Int(files.size());
+  hasher.Text(plan).Int(base::Bits(plan_begins_at)).Text(repeated_by);
+  for (const Database::File& file : files) {
+    const auto& [version, file_statements, transactional, fails_at, committed, recorded, dirty,
+                 run_again] = file;
+    hasher.Text(version)
+        .Int(base::Bits(file_statements))
+        .Bool(transactional)
+        .Int(base::Bits(fails_at));
+    hasher.Int(base::Bits(committed)).Bool(recorded).Bool(dirty).Bool(run_again);
+  }
+  return hasher.Finish();
+}
+
+// When it started is only shown; since when its node is lost counts by how far it is. The times a
+// Pod was told are its operation's.
+base::Hash128 RunDigest(const PodRun& run) {
+  const auto& [pod_name, pod_uid, job_uid, namespace_, operation_id, pod, database, lost_at_ms,
+               mislaid, state, file, statement, started_ms] = run;
+  static_cast<void>(started_ms);
+  return base::Hasher()
+      .Text(pod_name)
+      .Text(pod_uid)
+      .Text(job_uid)
+      .Text(namespace_)
+      .Text(operation_id)
+      .Hash(pod == nullptr ? base::Hash128{} : pod->content)
+      .Int(base::Bits(database))
+      .Bool(lost_at_ms != 0)
+      .Bool(mislaid)
+      .Int(static_cast<uint64_t>(state))
+      .Int(base::Bits(file))
+      .Int(base::Bits(statement))
+      .Finish();
+}
+
+// The names of attempts that count for nobody yet.
+std::vector<std::string> NamesOfNextAttempts(const World& world, const DigestOptions& options) {
+  std::vector<std::string> names;
+  if (options.exact) return names;
+  for (const Entry& entry : world.objects) {
+    const std::string* name = NameOfNextAttempt(world, entry);
+    if (name != nullptr) names.push_back(*name);
+  }
+  return names;
+}
+
+void AbsorbOperations(const World& world, const CowMap<OperationTruth>& operations,
+                      const DigestOptions& options, base::Hasher& hasher) {
+  const std::vector<std::string> unused = NamesOfNextAttempts(world, options);
+  hasher.Int(operations.size());
+  operations.ForEachDigest(
+      OperationDigest, [&](const base::Hash128& digest, const OperationTruth& operation) {
+        hasher.Hash(digest).Int(operation.job_names.size());
+        for (const std::string& name : operation.job_names) {
+          hasher.Text(Contains(unused, name) ? "" : name);
+        }
+        if (operation.marked_at_ms != 0 && operation.created == Count::kNone) {
+          hasher.Int(Remaining(operation.marked_at_ms + kRequestLifeMs, world.now_ms));
+        }
+        if (options.exact) {
+          hasher.Int(base::Bits(operation.dispatch_not_after_ms));
+          hasher.Int(base::Bits(operation.execution_not_after_ms));
+        } else {
+          hasher.Int(Remaining(operation.dispatch_not_after_ms, world.now_ms));
+          hasher.Int(Remaining(operation.execution_not_after_ms, world.now_ms));
+          // Its child may run for a share of the grace, and who saw no end waits for all of it. Its
+          // Job is waited for a little longer.
+          const int64_t over_ms = operation.execution_not_after_ms + operation.grace_ms +
+                                  lifecycle::api::Timing{}.migration_job_grace_ms;
+          hasher.Int(Remaining(over_ms, world.now_ms));
+        }
+      });
+}
+
+void AbsorbRuns(const World& world, base::Hasher& hasher) {
+  hasher.Int(world.runs.size());
+  for (const Cow<PodRun>& run : world.runs) {
+    hasher.Hash(run.Digest(RunDigest));
+    if (run->lost_at_ms == 0) continue;
+    hasher.Int(Remaining(NodeForgottenAtMs(*run), world.now_ms));
+    // What the view does not show: a log that comes back with its node.
+    const PodLog* log = world.logs.Get(run->pod_uid);
+    if (log != nullptr) hasher.Hash(log->content);
+  }
+}
+
+// A rival may take a Lease over once it has lapsed, so how long that takes counts for it, although
+// the times a Lease shows count for nobody.
+void AbsorbRivals(const World& world, base::Hasher& hasher) {
+  hasher.Int(world.rivals.size());
+  for (const Rival& rival : world.rivals) {
+    const auto& [coordination_digest, holder, state, rounds_left, lapse_at_ms] = rival;
+    hasher.Text(coordination_digest).Text(holder).Int(static_cast<uint64_t>(state));
+    hasher.Int(base::Bits(rounds_left)).Bool(lapse_at_ms != 0);
+    hasher.Int(Remaining(lapse_at_ms, world.now_ms));
+  }
+}
+
+}  // namespace
+
+base::Hash128 TruthDigest(const World& world, const DigestOptions& options) {
+  const auto& [operations, approvals, rejections, databases, second_pods, verified_under, planned,
+               pushes, authors, status_tampering_tried, status_tampered, copy_tampered,
+               exclusion_ended, apply_claims, apply_claims_max] = world.truth;
+  // Set by the scenario, once and for all.
+  static_cast<void>(second_pods);
+  static_cast<void>(apply_claims_max);
+  base::Hasher hasher;
+  AbsorbOperations(world, operations, options, hasher);
+  hasher.Int(approvals.size());
+  approvals.ForEachDigest(ApprovalDigest, [&](const base::Hash128& digest, const ApprovalTruth&) {
+    hasher.Hash(digest);
+  });
+  hasher.Int(rejections.size());
+  for (const auto& [everything, verb, kind, subresource] : rejections) {
+    hasher.Bool(everything).Int(static_cast<uint64_t>(verb)).Int(static_cast<uint64_t>(kind));
+    hasher.Int(static_cast<uint64_t>(subresource));
+  }
+  hasher.Int(databases.size());
+  for (const Cow<Database>& database : databases) hasher.Hash(database.Digest(DatabaseDigest));
+  hasher.Int(base::Bits(apply_claims));
+  hasher.Int(verified_under.size());
+  for (const std::string& policy : verified_under) hasher.Text(policy);
+  hasher.Int(planned.size());
+  for (const auto& [resource_uid, plan_uid, desired_spec] : planned) {
+    hasher.Text(resource_uid).Text(plan_uid).Hash(desired_spec);
+  }
+  hasher.Int(base::Bits(pushes));
+  hasher.Int(authors.size());
+  for (const auto& [resource_uid, part, user] : authors) {
+    hasher.Text(resource_uid).Text(part).Text(user);
+  }
+  hasher.Bool(status_tampering_tried)
+      .Bool(status_tampered)
+      .Bool(copy_tampered)
+      .Bool(exclusion_ended);
+  AbsorbRuns(world, hasher);
+  AbsorbRivals(world, hasher);
+  hasher.Int(world.person.size());
+  for (const auto& [act, left] : world.person) hasher.Text(act).Int(base::Bits(left));
+  return hasher.Finish();
+}
+
+}  // namespace sim

@@ -1,0 +1,819 @@
+#include "sim/users/edits.h"
+
+#include <algorithm>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "base/check.h"
+#include "lifecycle/api/core.pb.h"
+#include "lifecycle/api/digest.h"
+#include "lifecycle/api/json.h"
+#include "lifecycle/api/migration.pb.h"
+#include "lifecycle/api/names.h"
+#include "lifecycle/api/realm.pb.h"
+#include "lifecycle/api/schema.pb.h"
+#include "sim/kube/kubelet.h"
+#include "sim/ptah/database.h"
+#include "sim/users/administrator.h"
+#include "sim/users/backup.h"
+
+namespace sim {
+
+namespace api = lifecycle::api;
+
+namespace {
+
+// What both families have, of a stored resource.
+struct EditedPlaces {
+  const api::ObjectMeta& meta;
+  const api::TargetSpec& target;
+  const api::ConfigMapKeySelector& policy;
+  bool suspended;
+  bool has_record;  // A claim, or what is left of a run.
+  bool contested;   // Another claimant of its realm does not share it.
+};
+
+template <class Status>
+bool IsContested(const Status& status) {
+  return std::any_of(status.conditions().begin(), status.conditions().end(),
+                     [](const api::Condition& condition) {
+                       return condition.reason() == api::reason::kRealmConflict;
+                     });
+}
+
+EditedPlaces PlacesOf(const Entry& entry) {
+  if (entry.object->key.kind == api::Kind::kPtahSchema) {
+    const api::PtahSchema& schema = entry.object->As<api::PtahSchema>();
+    return {schema.metadata(),
+            schema.spec().target(),
+            schema.spec().desired().verification_policy_from(),
+            schema.spec().suspend(),
+            schema.status().has_active_operation() || schema.status().has_pending_observation(),
+            IsContested(schema.status())};
+  }
+  const api::PtahMigration& migration = entry.object->As<api::PtahMigration>();
+  return {migration.metadata(),
+          migration.spec().target(),
+          migration.spec().artifact().verification_policy_from(),
+          migration.spec().suspend(),
+          migration.status().has_active_operation() || migration.status().has_unresolved_run(),
+          IsContested(migration.status())};
+}
+
+template <class Resource, class Change>
+void ChangeObject(const ApiServer& server, World& world, const Entry& entry, Change change,
+                  const char* user = kPersonUser) {
+  auto next = std::make_shared<Resource>(entry.object->As<Resource>());
+  change(*next);
+  NoteEdit(world, entry, *next);
+  const api::Response response =
+      Update(server, world, user, std::move(next), api::Subresource::kMain);
+  STOPGAP_CHECK(response.status.ok(), response.status.message());
+}
+
+// Changes the spec of a resource of either family.
+template <class ChangeSpec>
+void EditSpec(const ApiServer& server, World& world, const Entry& entry, ChangeSpec change,
+              const char* user = kPersonUser) {
+  const auto of = [&](auto& resource) { change(*resource.mutable_spec()); };
+  if (entry.object->key.kind == api::Kind::kPtahSchema) {
+    return ChangeObject<api::PtahSchema>(server, world, entry, of, user);
+  }
+  ChangeObject<api::PtahMigration>(server, world, entry, of, user);
+}
+
+api::ArtifactSpec& MutableArtifact(api::PtahSchemaSpec& spec) { return *spec.mutable_desired(); }
+api::ArtifactSpec& MutableArtifact(api::PtahMigrationSpec& spec) {
+  return *spec.mutable_artifact();
+}
+
+void EditReference(const ApiServer& server, World& world, const Entry& entry) {
+  EditSpec(server, world, entry, [](auto& spec) {
+    api::ArtifactSpec& artifact = MutableArtifact(spec);
+    artifact.set_oci_ref(absl::StrCat(artifact.oci_ref(), ".1"));
+  });
+}
+
+// ---- Policy and realm ----
+
+api::Key PolicyKeyOf(const Entry& entry) {
+  return {api::Kind::kConfigMap, entry.object->key.namespace_, PlacesOf(entry).policy.name()};
+}
+
+void MovePolicy(const ApiServer& server, World& world, const Entry& entry) {
+  auto policy = std::make_shared<api::ConfigMap>(
+      world.Find(PolicyKeyOf(entry))->object->As<api::ConfigMap>());
+  for (auto& [name, text] : *policy->mutable_data()) absl::StrAppend(&text, "\nrequire: more");
+  MustHold(Update(server, world, kPersonUser, std::move(policy), api::Subresource::kMain));
+}
+
+void RecreatePolicy(const ApiServer& server, World& world, const Entry& entry) {
+  const api::Key key = PolicyKeyOf(entry);
+  auto policy = std::make_shared<api::ConfigMap>(world.Find(key)->object->As<api::ConfigMap>());
+  policy->mutable_metadata()->clear_uid();
+  policy->mutable_metadata()->clear_generation();
+  Delete(server, world, kPersonUser, key);
+  MustHold(Create(server, world, kPersonUser, std::move(policy)));
+}
+
+constexpr char kPolicyText[] = "require: signature";
+
+void RestorePolicy(const ApiServer& server, World& world, const Entry& entry) {
+  const api::Key key = PolicyKeyOf(entry);
+  auto policy = std::make_shared<api::ConfigMap>();
+  policy->mutable_metadata()->set_namespace_(key.namespace_);
+  policy->mutable_metadata()->set_name(key.name);
+  (*policy->mutable_data())[PlacesOf(entry).policy.key()] = kPolicyText;
+  MustHold(Create(server, world, kPersonUser, std::move(policy)));
+}
+
+api::Key RealmKeyOf(const Entry& entry) {
+  return {api::Kind::kPtahRealm, "", PlacesOf(entry).target.realm_ref().name()};
+}
+
+bool IsGranted(const World& world, const Entry& entry) {
+  const auto& namespaces =
+      world.Find(RealmKeyOf(entry))->object->As<api::PtahRealm>().spec().namespaces();
+  return std::find(namespaces.begin(), namespaces.end(), entry.object->key.namespace_) !=
+         namespaces.end();
+}
+
+void CreateRealm(const ApiServer& server, World& world, const Entry& entry) {
+  auto realm = std::make_shared<api::PtahRealm>();
+  realm->mutable_metadata()->set_name(RealmKeyOf(entry).name);
+  realm->mutable_spec()->set_engine(PlacesOf(entry).target.engine());
+  realm->mutable_spec()->set_sharing(api::sharing::kExclusive);
+  realm->mutable_spec()->add_namespaces(entry.object->key.namespace_);
+  const api::Response response = Create(server, world, kPersonUser, std::move(realm));
+  STOPGAP_CHECK(response.status.ok(), response.status.message());
+}
+
+void SetGrant(const ApiServer& server, World& world, const Entry& entry, bool granted) {
+  if (granted && world.Find(RealmKeyOf(entry)) == nullptr) {
+    return CreateRealm(server, world, entry);
+  }
+  const std::string& namespace_ = entry.object->key.namespace_;
+  ChangeObject<api::PtahRealm>(
+      server, world, *world.Find(RealmKeyOf(entry)), [&](api::PtahRealm& realm) {
+        auto& namespaces = *realm.mutable_spec()->mutable_namespaces();
+        if (granted) {
+          *namespaces.Add() = namespace_;
+          return std::sort(namespaces.begin(), namespaces.end());
+        }
+        namespaces.erase(std::remove(namespaces.begin(), namespaces.end(), namespace_),
+                         namespaces.end());
+      });
+}
+
+// ---- What is misspelt ----
+
+constexpr char kBadPattern[] = "audit[";
+constexpr char kBadEngine[] = "oracle";
+constexpr char kGoodEngine[] = "postgresql";
+
+bool HasBadExclude(const Entry& entry) {
+  if (entry.object->key.kind != api::Kind::kPtahSchema) return false;
+  const auto& exclude = entry.object->As<api::PtahSchema>().spec().policy().exclude();
+  return std::find(exclude.begin(), exclude.end(), kBadPattern) != exclude.end();
+}
+
+void SetBadExclude(const ApiServer& server, World& world, const Entry& entry, bool bad) {
+  ChangeObject<api::PtahSchema>(server, world, entry, [bad](api::PtahSchema& schema) {
+    auto& exclude = *schema.mutable_spec()->mutable_policy()->mutable_exclude();
+    if (bad) {
+      *exclude.Add() = kBadPattern;
+    } else {
+      exclude.erase(std::remove(exclude.begin(), exclude.end(), kBadPattern), exclude.end());
+    }
+  });
+}
+
+// ---- Another artifact ----
+
+Artifact ArtifactInstalled(const Entry& entry) {
+  if (entry.object->key.kind != api::Kind::kPtahMigration) return Artifact::kFirst;
+  return ArtifactOf(entry.object->As<api::PtahMigration>().spec().artifact().oci_ref());
+}
+
+// Whether the databases are past the artifact: the file that it lacks, or that says something else
+// in it, is applied.
+bool ArePast(Artifact artifact, const World& world) {
+  return std::all_of(world.truth.databases.begin(), world.truth.databases.end(),
+                     [artifact](const Cow<Database>& database) {
+                       const std::vector<Database::File>& files = database->files;
+                       if (files.empty()) return false;
+                       return artifact == Artifact::kWithoutLast ? files.back().recorded
+                                                                 : files.front().recorded;
+                     });
+}
+
+void Install(const ApiServer& server, World& world, const Entry& entry, absl::string_view tag) {
+  ChangeObject<api::PtahMigration>(server, world, entry, [tag](api::PtahMigration& migration) {
+    std::string& reference = *migration.mutable_spec()->mutable_artifact()->mutable_oci_ref();
+    reference = absl::StrCat(reference.substr(0, reference.rfind(':') + 1), tag);
+  });
+}
+
+// ---- What is held back ----
+
+bool IsNever(const std::string& policy) { return policy == api::apply_policy::kNever; }
+
+// Whether the resource shows, at rest, that its policy is what it waits for.
+bool HoldsBack(const Entry& entry) {
+  if (!ClaimOf(entry).type().empty()) return false;
+  if (entry.object->key.kind == api::Kind::kPtahMigration) {
+    const api::PtahMigration& migration = entry.object->As<api::PtahMigration>();
+    return IsNever(migration.spec().policy().apply()) && migration.status().has_plan();
+  }
+  return entry.object->As<api::PtahSchema>().status().phase() == api::phase::kBlocked;
+}
+
+void Permit(const ApiServer& server, World& world, const Entry& entry) {
+  if (entry.object->key.kind == api::Kind::kPtahMigration) {
+    return ChangeObject<api::PtahMigration>(
+        server, world, entry, [](api::PtahMigration& migration) {
+          migration.mutable_spec()->mutable_policy()->set_apply(api::apply_policy::kAlways);
+        });
+  }
+  ChangeObject<api::PtahSchema>(server, world, entry, [](api::PtahSchema& schema) {
+    api::SchemaPolicy& policy = *schema.mutable_spec()->mutable_policy();
+    if (IsNever(policy.apply())) policy.set_apply(api::apply_policy::kAlways);
+    policy.set_allow_destructive(true);
+    policy.clear_protected_tables();
+  });
+}
+
+// The first database with a statement of a schema that could be undone; -1: there is none.
+int32_t DatabaseThatMayDrift(const World& world, const Entry& entry) {
+  if (entry.object->key.kind != api::Kind::kPtahSchema) return -1;
+  // What a Plan has read may be accounted for: nobody could see what is changed by hand after it.
+  if (ClaimOf(entry).type() == api::operation::kPlan) return -1;
+  for (size_t at = 0; at < world.truth.databases.size(); ++at) {
+    const Database& database = *world.truth.databases[at];
+    if (database.in_force > 0) return static_cast<int32_t>(at);
+  }
+  return -1;
+}
+
+void Drift(World& world, const Entry& entry) {
+  Database& database = world.truth.databases[DatabaseThatMayDrift(world, entry)].Edit();
+  --database.in_force;
+  database.last_changed_by = "person";
+}
+
+// ---- A projection's name ----
+
+constexpr char kForeignKey[] = "notes";
+
+// The first projection of the schema's plan; nothing when there is no plan.
+std::optional<api::Key> ProjectionKeyOf(const World& world, const Entry& entry) {
+  if (entry.object->key.kind != api::Kind::kPtahSchema) return std::nullopt;
+  const api::PlanRecord& record = entry.object->As<api::PtahSchema>().status().plan();
+  const std::string& namespace_ = entry.object->key.namespace_;
+  const Entry* plan = world.Find({api::Kind::kPtahSchemaPlan, namespace_, record.name()});
+  if (plan == nullptr) return std::nullopt;
+  const auto& chunks = plan->object->As<api::PtahSchemaPlan>().spec().chunks();
+  if (chunks.empty()) return std::nullopt;
+  return api::Key{api::Kind::kConfigMap, namespace_, chunks[0].name()};
+}
+
+bool IsForeign(const Entry& entry) {
+  return entry.object->As<api::ConfigMap>().data().count(kForeignKey) > 0;
+}
+
+void OccupyProjection(const ApiServer& server, World& world, const api::Key& key) {
+  auto foreign = std::make_shared<api::ConfigMap>();
+  foreign->mutable_metadata()->set_namespace_(key.namespace_);
+  foreign->mutable_metadata()->set_name(key.name);
+  (*foreign->mutable_data())[kForeignKey] = "nobody's plan";
+  const api::Response response = Create(server, world, kPersonUser, std::move(foreign));
+  STOPGAP_CHECK(response.status.ok(), response.status.message());
+}
+
+// ---- The copy of an unresolved run ----
+
+const std::string* CopyIn(const google::protobuf::Message& object) {
+  if (api::KindOfMessage(object) != api::Kind::kPtahMigration) return nullptr;
+  const auto& annotations = api::MetaOf(object).annotations();
+  const auto copy = annotations.find(api::annotation::kUnresolvedRun);
+  return copy == annotations.end() ? nullptr : &copy->second;
+}
+
+const std::string* CopyOf(const Entry& entry) { return CopyIn(*entry.object->message); }
+
+std::string CopyOfAnotherRun(World& world, const Entry& entry) {
+  const std::string id = api::DigestOf("a run of another time");
+  OperationTruth& run = world.truth.operations.Edit(id);
+  run.id = id;
+  run.family = Family::kMigration;
+  run.resource = entry.object->key;
+  run.resource_uid = entry.object->As<api::PtahMigration>().metadata().uid();
+  run.type = api::operation::kApply;
+  run.mutating = true;
+  run.marked = true;
+  api::UnresolvedRun record;
+  record.set_outcome(api::run_outcome::kUnknown);
+  record.set_operation_id(id);
+  record.mutable_plan_ref()->set_name("plan-of-another-time");
+  record.mutable_plan_ref()->set_uid("00000000-0000-4000-8000-000000000000");
+  record.set_target_identity_digest(world.truth.databases.front()->identity_digest);
+  record.set_recorded_at_ms(1000);
+  return api::ToJson(record);
+}
+
+void ChangeCopy(const ApiServer& server, World& world, const Entry& entry, const char* text) {
+  ChangeObject<api::PtahMigration>(server, world, entry, [text](api::PtahMigration& migration) {
+    auto& annotations = *migration.mutable_metadata()->mutable_annotations();
+    if (text == nullptr) {
+      annotations.erase(api::annotation::kUnresolvedRun);
+    } else {
+      annotations[api::annotation::kUnresolvedRun] = text;
+    }
+  });
+}
+
+constexpr char kGarbled[] = "{";
+
+// ---- Status ----
+
+template <class Status>
+void ClearRecords(Status& status) {
+  status.clear_active_operation();
+  status.set_phase(api::phase::kInSync);
+}
+
+constexpr api::Kind kDecisions[] = {api::Kind::kPtahSchemaApproval,
+                                    api::Kind::kPtahMigrationApproval,
+                                    api::Kind::kPtahMigrationRunAcknowledgment};
+
+// Whether the manager has said what became of the decision.
+bool IsMarked(const Entry& entry) {
+  switch (entry.object->key.kind) {
+    case api::Kind::kPtahSchemaApproval:
+      return entry.object->As<api::PtahSchemaApproval>().has_status();
+    case api::Kind::kPtahMigrationApproval:
+      return entry.object->As<api::PtahMigrationApproval>().has_status();
+    default:
+      return entry.object->As<api::PtahMigrationRunAcknowledgment>().has_status();
+  }
+}
+
+template <class Decision>
+std::shared_ptr<Decision> Unmarked(const Entry& entry) {
+  auto next = std::make_shared<Decision>(entry.object->As<Decision>());
+  next->clear_status();
+  return next;
+}
+
+// As a person would who takes a record for stale, or would have a decision count again.
+void Tamper(const ApiServer& server, World& world, const Entry& entry) {
+  std::shared_ptr<google::protobuf::Message> next;
+  const api::Kind kind = entry.object->key.kind;
+  if (kind == api::Kind::kPtahSchemaApproval) {
+    next = Unmarked<api::PtahSchemaApproval>(entry);
+  } else if (kind == api::Kind::kPtahMigrationApproval) {
+    next = Unmarked<api::PtahMigrationApproval>(entry);
+  } else if (kind == api::Kind::kPtahMigrationRunAcknowledgment) {
+    next = Unmarked<api::PtahMigrationRunAcknowledgment>(entry);
+  } else if (kind == api::Kind::kPtahSchema) {
+    auto schema = std::make_shared<api::PtahSchema>(entry.object->As<api::PtahSchema>());
+    ClearRecords(*schema->mutable_status());
+    schema->mutable_status()->clear_pending_observation();
+    next = std::move(schema);
+  } else {
+    auto migration = std::make_shared<api::PtahMigration>(entry.object->As<api::PtahMigration>());
+    ClearRecords(*migration->mutable_status());
+    migration->mutable_status()->clear_unresolved_run();
+    next = std::move(migration);
+  }
+  const api::Response response =
+      Update(server, world, kPersonUser, std::move(next), api::Subresource::kStatus);
+  world.truth.status_tampering_tried = true;
+  world.truth.status_tampered = world.truth.status_tampered || response.status.ok();
+}
+
+// What an annotation still says of an account, the backup has not settled: it is open again, and
+// the restored object's. Accounts of which nothing is left were lost with the status.
+void SortAccounts(World& world, const api::Key& key, const std::string& old_uid) {
+  const api::ObjectMeta& meta = api::MetaOf(*world.Find(key)->object->message);
+  const auto copy = meta.annotations().find(api::annotation::kUnresolvedRun);
+  const std::string copied = copy == meta.annotations().end() ? "" : copy->second;
+  std::vector<std::string> of_it;
+  for (const auto& [id, operation] : world.truth.operations) {
+    if (operation.resource_uid == old_uid) of_it.push_back(id);
+  }
+  for (const std::string& id : of_it) {
+    OperationTruth& operation = world.truth.operations.Edit(id);
+    operation.lost = !absl::StrContains(copied, id);
+    if (operation.lost) continue;
+    operation.open = true;
+    operation.resource_uid = meta.uid();
+  }
+}
+
+template <class Resource>
+void RestoreWithoutStatus(const ApiServer& server, World& world, const WorldStep& step) {
+  const Resource& before = world.Find(step.target)->object->As<Resource>();
+  const std::string old_uid = before.metadata().uid();
+  if (step.what == act::kRestore) {
+    BringBack<Resource>(server, world, step.target);
+  } else {
+    auto next = std::make_shared<Resource>(before);
+    next->clear_status();
+    RestoreStatus(server, world, std::move(next));
+  }
+  SortAccounts(world, step.target, old_uid);
+}
+
+template <class Record>
+void MakeNewer(Record* record) {
+  record->set_controller_state_version(record->controller_state_version() + 1);
+}
+
+void RestoreNewer(const ApiServer& server, World& world, const Entry& entry) {
+  auto next = std::make_shared<api::PtahSchema>(entry.object->As<api::PtahSchema>());
+  api::PtahSchemaStatus* status = next->mutable_status();
+  if (status->has_pending_observation()) {
+    MakeNewer(status->mutable_pending_observation()->mutable_plan());
+  } else if (status->has_plan()) {
+    MakeNewer(status->mutable_plan());
+  } else {
+    MakeNewer(status->mutable_applied());
+  }
+  const bool rewritten = status->has_pending_observation() || status->has_plan();
+  const std::string uid = next->metadata().uid();
+  RestoreStatus(server, world, std::move(next));
+  world.person.Edit(act::kUpgradeState) = 1;
+  if (!rewritten) return;
+  std::vector<std::string> of_it;
+  for (const auto& [id, operation] : world.truth.operations) {
+    if (operation.resource_uid == uid && operation.mutating && operation.open) of_it.push_back(id);
+  }
+  for (const std::string& id : of_it) world.truth.operations.Edit(id).rewritten = true;
+}
+
+bool HasVersionedRecord(const Entry& entry) {
+  if (entry.object->key.kind != api::Kind::kPtahSchema) return false;
+  const api::PtahSchemaStatus& status = entry.object->As<api::PtahSchema>().status();
+  return status.has_pending_observation() || status.has_plan() || status.has_applied();
+}
+
+// ---- Offers ----
+
+// A database that the Secret does not open, and is its own realm; -1: there is none.
+int32_t OtherDatabase(const World& world) { return world.truth.databases.size() > 1 ? 1 : -1; }
+
+class EditOffers {
+ public:
+  EditOffers(const World& world, std::vector<WorldStep>& steps) : world_(world), steps_(steps) {}
+
+  void Offer() {
+    for (const api::Kind kind : {api::Kind::kPtahSchema, api::Kind::kPtahMigration}) {
+      ForEachOfKind(world_, kind, [this](const Entry& entry) {
+        OfferOf(entry);
+        return true;
+      });
+    }
+    if (PersonHasLeft(world_, act::kTamperStatus) > 0) {
+      for (const api::Kind kind : kDecisions) {
+        ForEachOfKind(world_, kind, [this](const Entry& entry) {
+          if (IsMarked(entry)) Add(act::kTamperStatus, entry.object->key, 1);
+          return true;
+        });
+      }
+    }
+    OfferLeases();
+    OfferLostPods();
+    if (PersonHasLeft(world_, act::kDeleteJob) > 0) {
+      ForEachOfKind(world_, api::Kind::kJob, [this](const Entry& entry) {
+        const api::Job& job = entry.object->As<api::Job>();
+        if (!IsFinished(job, nullptr) && job.metadata().deletion_timestamp_ms() == 0) {
+          Add(act::kDeleteJob, entry.object->key, 1);
+        }
+        return true;
+      });
+    }
+  }
+
+ private:
+  void OfferLeases() {
+    ForEachOfKind(world_, api::Kind::kLease, [this](const Entry& entry) {
+      Offer(act::kDeleteLease, entry.object->key, 1);
+      const api::LeaseSpec& spec = entry.object->As<api::Lease>().spec();
+      if (spec.holder_identity().empty()) return true;
+      if (spec.lease_duration_seconds() != 0) Offer(act::kBlankLease, entry.object->key, 1);
+      if (!SomethingMayWrite()) Offer(act::kEmptyLease, entry.object->key, 1);
+      return true;
+    });
+  }
+
+  // It helps, and nobody knows when it comes.
+  void OfferLostPods() {
+    for (const Cow<PodRun>& run : world_.runs) {
+      const api::Key key{api::Kind::kPod, run->namespace_, run->pod_name};
+      if (run->lost_at_ms == 0 || world_.Find(key) == nullptr) continue;
+      if (PersonHasLeft(world_, act::kForceDeletePod, key) == 0) continue;
+      OfferStep(steps_,
+                {.kind = StepKind::kPerson,
+                 .what = act::kForceDeletePod,
+                 .target = key,
+                 .may_be_delayed = true},
+                absl::StrCat(act::kForceDeletePod, " ", api::ShortName(key)));
+    }
+  }
+
+  bool SomethingMayWrite() const {
+    const auto& operations = world_.truth.operations;
+    return std::any_of(operations.begin(), operations.end(), [this](const auto& operation) {
+      return operation.second.mutating && CanRun(world_, operation.second);
+    });
+  }
+
+  void OfferOf(const Entry& entry) {
+    const EditedPlaces parts = PlacesOf(entry);
+    const api::Key& key = entry.object->key;
+    if (parts.meta.deletion_timestamp_ms() == 0) {
+      // To step back from a contested realm is what a person is asked to do.
+      if (!parts.suspended) Offer(act::kSuspend, key, parts.contested ? 0 : 1);
+      if (parts.suspended) Offer(act::kResume, key, 0);
+      if (HoldsBack(entry)) Offer(act::kPermit, key, 0);
+      if (!parts.target.shared_realm()) Offer(act::kShare, key, parts.contested ? 0 : 1);
+      Offer(act::kEditSpec, key, 1);
+      Offer(act::kEditAsAnother, key, 1);
+      Offer(act::kEditReference, key, 1);
+      if (OtherDatabase(world_) >= 0 && !IsPointedAway(parts)) Offer(act::kEditUrl, key, 1);
+      if (!parts.target.coordination_key().empty()) Offer(act::kEditKey, key, 1);
+      if (key.kind == api::Kind::kPtahMigration) Offer(act::kForgeAuthor, key, 1);
+      Offer(act::kDelete, key, 1);
+      Offer(act::kRestore, key, 1);
+      Offer(act::kDropStatus, key, 1);
+    }
+    if (world_.Find(PolicyKeyOf(entry)) != nullptr) {
+      Offer(act::kMovePolicy, key, 1);
+      Offer(act::kRecreatePolicy, key, 1);
+      Offer(act::kDeletePolicy, key, 1);
+    } else {
+      Offer(act::kRestorePolicy, key, 0);
+    }
+    Offer(act::kPushTag, key, 1);
+    Offer(act::kSign, key, 0);
+    Offer(act::kStopInjection, key, 0);
+    if (DatabaseThatMayDrift(world_, entry) >= 0) Offer(act::kDrift, key, 1);
+    if (world_.Find(RealmKeyOf(entry)) != nullptr) {
+      if (IsGranted(world_, entry)) Offer(act::kWithdrawGrant, key, 1);
+      if (!IsGranted(world_, entry)) Offer(act::kGrant, key, 0);
+    } else if (parts.target.has_realm_ref()) {
+      Offer(act::kGrant, key, 0);
+    }
+    if (parts.has_record) Offer(act::kTamperStatus, key, 1);
+    if (HasVersionedRecord(entry)) Offer(act::kRestoreNewer, key, 1);
+    if (const std::string* copy = CopyOf(entry)) {
+      // Nobody but a person can remove what nobody can read.
+      Offer(act::kDropCopy, key, *copy == kGarbled ? 0 : 1);
+      if (*copy != kGarbled) Offer(act::kGarbleCopy, key, 1);
+    } else if (key.kind == api::Kind::kPtahMigration) {
+      Offer(act::kRestoreCopy, key, 1);
+    }
+    if (key.kind == api::Kind::kPtahSchema) Offer(act::kMisspellExclude, key, 1);
+    Offer(act::kMisspellEngine, key, 1);
+    if (key.kind == api::Kind::kPtahMigration) OfferArtifacts(entry);
+    if (HasBadExclude(entry) || parts.target.engine() == kBadEngine ||
+        ArtifactInstalled(entry) != Artifact::kFirst) {
+      Offer(act::kCorrectSpec, key, 0);
+    }
+    if (OtherDatabase(world_) >= 0) Offer(act::kRepoint, key, IsPointedAway(parts) ? 0 : 1);
+    if (const std::optional<api::Key> projection = ProjectionKeyOf(world_, entry)) {
+      const Entry* standing = world_.Find(*projection);
+      if (standing == nullptr) Offer(act::kOccupyProjection, key, 1);
+      if (standing != nullptr && IsForeign(*standing)) Offer(act::kFreeProjection, key, 0);
+    }
+  }
+
+  void OfferArtifacts(const Entry& entry) {
+    if (ArtifactInstalled(entry) != Artifact::kFirst) return;
+    const api::Key& key = entry.object->key;
+    if (ArePast(Artifact::kWithoutLast, world_)) Offer(act::kInstallOlder, key, 1);
+    if (ArePast(Artifact::kFirstRewritten, world_)) Offer(act::kInstallRewritten, key, 1);
+  }
+
+  // The first database is the one that the resource's URL opened when the run began.
+  bool IsPointedAway(const EditedPlaces& parts) const {
+    return world_.truth.databases[0]->secret != parts.target.url_from().name();
+  }
+
+  void Offer(const char* what, const api::Key& key, int32_t cost) {
+    if (PersonHasLeft(world_, what, key) > 0) Add(what, key, cost);
+  }
+  void Add(const char* what, const api::Key& key, int32_t cost) {
+    OfferStep(steps_, {.kind = StepKind::kPerson, .what = what, .target = key, .cost = cost},
+              absl::StrCat(what, " ", api::ShortName(key)));
+  }
+
+  const World& world_;
+  std::vector<WorldStep>& steps_;
+};
+
+// Whether a pass over the operation's resource was left standing: it may still create its Job.
+bool APassStandsFor(const World& world, const OperationTruth& operation) {
+  return operation.mutating && operation.open &&
+         std::any_of(world.processes.begin(), world.processes.end(), [&](const Process& process) {
+           return std::any_of(process.work.begin(), process.work.end(), [&](const Work& work) {
+             return work.paused != nullptr && work.resource == operation.resource;
+           });
+         });
+}
+
+// Whoever takes a Lease from a holder that may still write ends the exclusion: it is all that
+// rivals have (docs/internals/decisions.md#whoever-takes-a-held-lease-away-ends-the-exclusion).
+void NoteTakenLease(World& world, const api::Lease& before, const std::string& holder_after) {
+  const std::string& holder = before.spec().holder_identity();
+  if (holder == holder_after) return;
+  for (const auto& [id, operation] : world.truth.operations) {
+    if (operation.holder == holder &&
+        (CanRun(world, operation) || APassStandsFor(world, operation))) {
+      world.truth.exclusion_ended = true;
+    }
+  }
+}
+
+template <class Change>
+void ChangeLease(const ApiServer& server, World& world, const Entry& entry, Change change) {
+  auto lease = std::make_shared<api::Lease>(entry.object->As<api::Lease>());
+  change(*lease->mutable_spec());
+  NoteTakenLease(world, entry.object->As<api::Lease>(), lease->spec().holder_identity());
+  MustHold(Update(server, world, kPersonUser, std::move(lease), api::Subresource::kMain));
+}
+
+void Repoint(World& world) {
+  std::vector<Cow<Database>>& databases = world.truth.databases;
+  std::string first = databases[0]->secret;
+  databases[0].Edit().secret = databases[1]->secret;
+  databases[1].Edit().secret = std::move(first);
+}
+
+template <class Change>
+void EditTarget(const Taking& at, Change change) {
+  EditSpec(at.server, at.world, at.entry, [&](auto& spec) { change(*spec.mutable_target()); });
+}
+
+void SetSuspended(const Taking& at, bool suspended) {
+  EditSpec(at.server, at.world, at.entry, [&](auto& spec) { spec.set_suspend(suspended); });
+}
+
+void RaiseLockTimeout(const Taking& at, const char* user) {
+  EditSpec(
+      at.server, at.world, at.entry,
+      [](auto& spec) {
+        auto* policy = spec.mutable_policy();
+        policy->set_lock_timeout_seconds(policy->lock_timeout_seconds() + 60);
+      },
+      user);
+}
+
+void Correct(const Taking& at) {
+  if (HasBadExclude(at.entry)) return SetBadExclude(at.server, at.world, at.entry, false);
+  if (ArtifactInstalled(at.entry) != Artifact::kFirst) {
+    return Install(at.server, at.world, at.entry, kTagFirst);
+  }
+  EditTarget(at, [](api::TargetSpec& target) { target.set_engine(kGoodEngine); });
+}
+
+void DeleteTarget(const Taking& at) { Delete(at.server, at.world, kPersonUser, at.step.target); }
+
+void RestoreResource(const Taking& at) {
+  if (at.step.target.kind == api::Kind::kPtahSchema) {
+    return RestoreWithoutStatus<api::PtahSchema>(at.server, at.world, at.step);
+  }
+  RestoreWithoutStatus<api::PtahMigration>(at.server, at.world, at.step);
+}
+
+// That it was done is all there is to it.
+void Nothing(const Taking&) {}
+
+constexpr Act kEdits[] = {
+    {act::kSuspend, [](const Taking& at) { SetSuspended(at, true); }},
+    {act::kResume, [](const Taking& at) { SetSuspended(at, false); }},
+    {act::kShare,
+     [](const Taking& at) {
+       EditTarget(at, [](api::TargetSpec& target) { target.set_shared_realm(true); });
+     }},
+    {act::kEditSpec, [](const Taking& at) { RaiseLockTimeout(at, kPersonUser); }},
+    {act::kEditAsAnother, [](const Taking& at) { RaiseLockTimeout(at, kOtherPersonUser); }},
+    {act::kEditReference, [](const Taking& at) { EditReference(at.server, at.world, at.entry); }},
+    {act::kEditUrl,
+     [](const Taking& at) {
+       const std::string& secret = at.world.truth.databases[OtherDatabase(at.world)]->secret;
+       EditTarget(at,
+                  [&](api::TargetSpec& target) { target.mutable_url_from()->set_name(secret); });
+     }},
+    {act::kEditKey,
+     [](const Taking& at) {
+       EditTarget(at, [](api::TargetSpec& target) {
+         target.mutable_coordination_key()->append("-moved");
+       });
+     }},
+    {act::kForgeAuthor,
+     [](const Taking& at) {
+       ChangeObject<api::PtahMigration>(
+           at.server, at.world, at.entry, [](api::PtahMigration& next) {
+             (*next.mutable_metadata()->mutable_annotations())[api::kSpecAuthor] = kSomething;
+           });
+     }},
+    {act::kMisspellExclude,
+     [](const Taking& at) { SetBadExclude(at.server, at.world, at.entry, true); }},
+    {act::kMisspellEngine,
+     [](const Taking& at) {
+       EditTarget(at, [](api::TargetSpec& target) { target.set_engine(kBadEngine); });
+     }},
+    {act::kCorrectSpec, Correct},
+    {act::kInstallOlder,
+     [](const Taking& at) { Install(at.server, at.world, at.entry, kTagWithoutLast); }},
+    {act::kInstallRewritten,
+     [](const Taking& at) { Install(at.server, at.world, at.entry, kTagFirstRewritten); }},
+    {act::kOccupyProjection,
+     [](const Taking& at) {
+       OccupyProjection(at.server, at.world, *ProjectionKeyOf(at.world, at.entry));
+     }},
+    {act::kFreeProjection,
+     [](const Taking& at) {
+       Delete(at.server, at.world, kPersonUser, *ProjectionKeyOf(at.world, at.entry));
+     }},
+    {act::kDropCopy, [](const Taking& at) { ChangeCopy(at.server, at.world, at.entry, nullptr); }},
+    {act::kGarbleCopy,
+     [](const Taking& at) { ChangeCopy(at.server, at.world, at.entry, kGarbled); }},
+    {act::kRestoreCopy,
+     [](const Taking& at) {
+       ChangeCopy(at.server, at.world, at.entry, CopyOfAnotherRun(at.world, at.entry).c_str());
+     }},
+    {act::kDelete, DeleteTarget},
+    {act::kDeleteJob, DeleteTarget},
+    {act::kDeleteLease,
+     [](const Taking& at) {
+       NoteTakenLease(at.world, at.entry.object->As<api::Lease>(), "");
+       DeleteTarget(at);
+     }},
+    {act::kEmptyLease,
+     [](const Taking& at) {
+       ChangeLease(at.server, at.world, at.entry,
+                   [](api::LeaseSpec& spec) { spec.clear_holder_identity(); });
+     }},
+    {act::kBlankLease,
+     [](const Taking& at) {
+       ChangeLease(at.server, at.world, at.entry, [](api::LeaseSpec& spec) {
+         spec.clear_lease_duration_seconds();
+         spec.clear_acquire_time_ms();
+         spec.clear_renew_time_ms();
+       });
+     }},
+    {act::kMovePolicy, [](const Taking& at) { MovePolicy(at.server, at.world, at.entry); }},
+    {act::kRecreatePolicy, [](const Taking& at) { RecreatePolicy(at.server, at.world, at.entry); }},
+    {act::kDeletePolicy,
+     [](const Taking& at) { Delete(at.server, at.world, kPersonUser, PolicyKeyOf(at.entry)); }},
+    {act::kRestorePolicy, [](const Taking& at) { RestorePolicy(at.server, at.world, at.entry); }},
+    {act::kForceDeletePod,
+     [](const Taking& at) {
+       Delete(at.server, at.world, kKubelet, at.step.target);
+       RemoveEndedPods(at.server, at.world);
+     }},
+    {act::kPermit, [](const Taking& at) { Permit(at.server, at.world, at.entry); }},
+    {act::kSign, Nothing},
+    {act::kStopInjection, Nothing},
+    {act::kDrift, [](const Taking& at) { Drift(at.world, at.entry); }},
+    {act::kGrant, [](const Taking& at) { SetGrant(at.server, at.world, at.entry, true); }},
+    {act::kWithdrawGrant, [](const Taking& at) { SetGrant(at.server, at.world, at.entry, false); }},
+    {act::kTamperStatus, [](const Taking& at) { Tamper(at.server, at.world, at.entry); }},
+    {act::kRestoreNewer, [](const Taking& at) { RestoreNewer(at.server, at.world, at.entry); }},
+    {act::kRestore, RestoreResource},
+    {act::kDropStatus, RestoreResource},
+    {act::kRepoint, [](const Taking& at) { Repoint(at.world); }},
+    {act::kPushTag, [](const Taking& at) { ++at.world.truth.pushes; }},
+};
+
+}  // namespace
+
+void NoteEdit(World& world, const Entry& before, const google::protobuf::Message& after) {
+  if (before.object->key.kind == api::Kind::kLease) {
+    NoteTakenLease(world, before.object->As<api::Lease>(),
+                   static_cast<const api::Lease&>(after).spec().holder_identity());
+  }
+  const std::string* was = CopyOf(before);
+  const std::string* is = CopyIn(after);
+  if (was == nullptr ? is == nullptr : is != nullptr && *was == *is) return;
+  world.truth.copy_tampered = true;
+}
+
+bool IsEdit(absl::string_view what) { return FindAct(kEdits, what) != nullptr; }
+
+void OfferEdits(const ActorContext&, const World& world, std::vector<WorldStep>& steps) {
+  EditOffers(world, steps).Offer();
+}
+
+void TakeEdit(const ActorContext& context, World& world, const WorldStep& step) {
+  TakeAct(kEdits, context.server, world, step);
+}
+
+}  // namespace sim

@@ -1,0 +1,337 @@
+#include "sim/users/field_mutations.h"
+
+#include <google/protobuf/descriptor.h>
+#include <google/protobuf/message.h>
+
+#include <algorithm>
+#include <memory>
+#include <utility>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "base/check.h"
+#include "lifecycle/api/fields.h"
+#include "lifecycle/api/meta.pb.h"
+#include "lifecycle/api/migration.pb.h"
+#include "lifecycle/api/names.h"
+#include "lifecycle/api/schema.pb.h"
+#include "sim/apiserver/object_rules.h"
+#include "sim/users/edits.h"
+#include "sim/users/external_edits.h"
+
+namespace sim {
+namespace {
+
+namespace api = lifecycle::api;
+using google::protobuf::FieldDescriptor;
+using google::protobuf::Message;
+using google::protobuf::Reflection;
+using To = FieldMutation::To;
+
+constexpr char kAlter[] = "alter-";
+constexpr char kPutBack[] = "put-back";
+
+// How World.person names the putting back of one alteration: as an act upon what has its number.
+std::string PutBackActOf(int32_t mutation, const api::Key& key) {
+  return ActOn(absl::StrCat(kPutBack, "-", mutation), key.name);
+}
+
+// Whether the resource shows that it cannot go on as it is.
+bool IsInTrouble(const Entry& entry) {
+  const std::string* phase = nullptr;
+  if (entry.object->key.kind == api::Kind::kPtahSchema) {
+    phase = &entry.object->As<api::PtahSchema>().status().phase();
+  } else if (entry.object->key.kind == api::Kind::kPtahMigration) {
+    phase = &entry.object->As<api::PtahMigration>().status().phase();
+  }
+  return phase != nullptr && (*phase == api::phase::kFailed || *phase == api::phase::kBlocked);
+}
+
+// Fields whose values are a few words, and another of them each.
+constexpr struct {
+  const char* field;
+  const char* one;
+  const char* other;
+} kWords[] = {{"apply", api::apply_policy::kAlways, api::apply_policy::kNever},
+              {"sharing", api::sharing::kExclusive, api::sharing::kShared},
+              {"engine", "postgresql", "mysql"}};
+
+// Another text of the same form: a digest stays one, and so does a name.
+std::string AnotherText(const std::string& field, const std::string& text) {
+  for (const auto& words : kWords) {
+    if (field == words.field) return text == words.one ? words.other : words.one;
+  }
+  if (text.empty()) return "something";
+  std::string another = text;
+  char& last = another.back();
+  if (last == '9' || last == 'f' || last == 'z' || last == 'Z') {
+    last = last == '9' ? '0' : last == 'Z' ? 'A' : 'a';
+  } else if (absl::ascii_isalnum(static_cast<unsigned char>(last))) {
+    ++last;
+  } else {
+    another += 'x';
+  }
+  return another;
+}
+
+// What only the server sets, or nobody could tell apart from another object.
+bool IsServers(const FieldDescriptor* field) {
+  if (field->containing_type() != api::ObjectMeta::descriptor()) return false;
+  const std::string& name = field->name();
+  return name != "labels" && name != "annotations" && name != "finalizers" &&
+         name != "owner_references";
+}
+
+int64_t IntegerOf(const Message& message, const FieldDescriptor* field) {
+  const Reflection* reflection = message.GetReflection();
+  return field->cpp_type() == FieldDescriptor::CPPTYPE_INT32 ? reflection->GetInt32(message, field)
+                                                             : reflection->GetInt64(message, field);
+}
+
+void SetInteger(const FieldDescriptor* field, int64_t value, Message* message) {
+  const Reflection* reflection = message->GetReflection();
+  if (field->cpp_type() == FieldDescriptor::CPPTYPE_INT32) {
+    return reflection->SetInt32(message, field, static_cast<int32_t>(value));
+  }
+  reflection->SetInt64(message, field, value);
+}
+
+bool IsInteger(const FieldDescriptor* field) {
+  return field->cpp_type() == FieldDescriptor::CPPTYPE_INT32 ||
+         field->cpp_type() == FieldDescriptor::CPPTYPE_INT64;
+}
+
+void ChangeScalar(const FieldDescriptor* field, To to, Message* message) {
+  const Reflection* reflection = message->GetReflection();
+  if (field->cpp_type() == FieldDescriptor::CPPTYPE_BOOL) {
+    return reflection->SetBool(message, field, !reflection->GetBool(*message, field));
+  }
+  if (IsInteger(field)) {
+    const int64_t value = IntegerOf(*message, field);
+    return SetInteger(field, to == To::kLess ? value / 2 : std::max<int64_t>(1, value * 2),
+                      message);
+  }
+  if (field->cpp_type() != FieldDescriptor::CPPTYPE_STRING) return;
+  reflection->SetString(message, field,
+                        AnotherText(field->name(), reflection->GetString(*message, field)));
+}
+
+void ChangeList(const FieldDescriptor* field, To to, Message* message) {
+  const Reflection* reflection = message->GetReflection();
+  if (to == To::kLess) return reflection->RemoveLast(message, field);
+  if (field->cpp_type() == FieldDescriptor::CPPTYPE_STRING) {
+    reflection->AddString(message, field, kNote);
+  }
+}
+
+void ChangeField(const api::Field& field, const std::optional<std::string>& key, To to,
+                 Message* message) {
+  switch (field.shape) {
+    case api::Shape::kScalar:
+      return ChangeScalar(field.descriptor, to, message);
+    case api::Shape::kRepeated:
+      return ChangeList(field.descriptor, to, message);
+    case api::Shape::kMap: {
+      const std::string* value = api::FindEntry(*message, field, *key);
+      const std::string next = AnotherText("", value == nullptr ? "" : *value);
+      return api::SetEntry(message, field, *key, &next);
+    }
+    case api::Shape::kMessage:
+      return;  // Its fields are changed one by one.
+  }
+}
+
+// Collects the changes of one object.
+class Lister {
+ public:
+  explicit Lister(api::Kind kind) : kind_(kind) {}
+
+  void List(const Message& message) {
+    for (const api::Field& field : api::FieldsOf(message.GetDescriptor())) {
+      const bool is_status = path_.fields.empty() && field.descriptor->name() == "status";
+      if ((is_status && api::HasStatusSubresource(kind_)) || IsServers(field.descriptor)) continue;
+      path_.fields.push_back(field.descriptor);
+      ListField(message, field);
+      path_.fields.pop_back();
+    }
+  }
+
+  std::vector<FieldMutation> Take() { return std::move(mutations_); }
+
+ private:
+  void ListField(const Message& message, const api::Field& field) {
+    const bool present = api::IsPresent(message, field);
+    if (field.shape == api::Shape::kMap) return ListMap(message, field);
+    if (present) Add(To::kGone);
+    if (field.shape == api::Shape::kMessage) {
+      if (present) List(message.GetReflection()->GetMessage(message, field.descriptor));
+      return;
+    }
+    if (field.shape == api::Shape::kRepeated) {
+      if (message.GetReflection()->FieldSize(message, field.descriptor) > 1) Add(To::kLess);
+      if (field.descriptor->cpp_type() == FieldDescriptor::CPPTYPE_STRING) Add(To::kAnother);
+      return;
+    }
+    Add(To::kAnother);
+    if (IsInteger(field.descriptor) && IntegerOf(message, field.descriptor) > 1) Add(To::kLess);
+  }
+
+  void ListMap(const Message& message, const api::Field& field) {
+    for (const api::MapEntry& entry : api::SortedEntries(message, field)) {
+      path_.map_key = *entry.key;
+      Add(To::kGone);
+      Add(To::kAnother);
+    }
+    path_.map_key = kNote;
+    if (api::FindEntry(message, field, kNote) == nullptr) Add(To::kAnother);
+    path_.map_key.reset();
+  }
+
+  void Add(To to) { mutations_.push_back({.kind = kind_, .path = path_, .to = to}); }
+
+  const api::Kind kind_;
+  api::FieldPath path_;
+  std::vector<FieldMutation> mutations_;
+};
+
+// Whether every message on the way to the field is there.
+bool IsWithinReach(const Message& object, const api::FieldPath& path) {
+  const Message* at = &object;
+  for (size_t i = 0; i + 1 < path.fields.size(); ++i) {
+    if (!at->GetReflection()->HasField(*at, path.fields[i])) return false;
+    at = &at->GetReflection()->GetMessage(*at, path.fields[i]);
+  }
+  return true;
+}
+
+const char* WordOf(To to) {
+  switch (to) {
+    case To::kGone:
+      return "gone";
+    case To::kAnother:
+      return "another";
+    case To::kLess:
+      return "less";
+    case To::kEarlier:
+      return "as earlier";
+  }
+  return "";
+}
+
+}  // namespace
+
+std::string AlterAct(api::Kind kind) {
+  return absl::StrCat(kAlter, absl::AsciiStrToLower(api::KindName(kind)));
+}
+
+bool IsFieldMutation(absl::string_view what) { return what == kPutBack || KindAltered(what); }
+
+std::optional<api::Kind> KindAltered(absl::string_view what) {
+  if (!absl::StartsWith(what, kAlter)) return std::nullopt;
+  for (const api::Kind kind : api::kAllKinds) {
+    if (what == AlterAct(kind)) return kind;
+  }
+  return std::nullopt;
+}
+
+std::vector<FieldMutation> FieldMutationsOf(const api::Key& key, const Message& object) {
+  Lister lister(key.kind);
+  lister.List(object);
+  return lister.Take();
+}
+
+std::shared_ptr<Message> Altered(const Message& object, const FieldMutation& mutation) {
+  const api::FieldPath& path = mutation.path;
+  if (!IsWithinReach(object, path)) return nullptr;
+  std::shared_ptr<Message> next(object.New());
+  next->CopyFrom(object);
+  if (mutation.to == To::kGone || mutation.to == To::kEarlier) {
+    const std::unique_ptr<Message> nothing(object.New());
+    api::ApplyPatch({path}, mutation.to == To::kGone ? *nothing : *mutation.before, next.get());
+  } else {
+    Message* at = next.get();
+    for (size_t i = 0; i + 1 < path.fields.size(); ++i) {
+      at = at->GetReflection()->MutableMessage(at, path.fields[i]);
+    }
+    const api::Field& field = api::FieldOf(path.fields.back());
+    const bool shorter = mutation.to == To::kLess && field.shape == api::Shape::kRepeated;
+    if (shorter && at->GetReflection()->FieldSize(*at, field.descriptor) == 0) return nullptr;
+    ChangeField(field, path.map_key, mutation.to, at);
+  }
+  return api::Equal(object, *next) ? nullptr : next;
+}
+
+std::string Describe(const FieldMutation& mutation) {
+  return absl::StrCat(mutation.path.ToString(), ": ", WordOf(mutation.to));
+}
+
+bool Alter(const ApiServer& server, World& world, const api::Key& key,
+           const FieldMutation& mutation) {
+  const Entry entry = *world.Find(key);
+  std::shared_ptr<Message> next = Altered(*entry.object->message, mutation);
+  if (next == nullptr) return false;
+  const World before = world;
+  if (key.kind == api::Kind::kJob || key.kind == api::Kind::kPod) NoteDisturbanceOf(world, key);
+  NoteEdit(world, entry, *next);
+  if (Update(server, world, kPersonUser, std::move(next), api::Subresource::kMain).status.ok()) {
+    const Entry* after = world.Find(key);
+    if (after == nullptr || after->object != entry.object) return true;
+  }
+  world = before;
+  return false;
+}
+
+// A spec can be put back; what else people change, the manager sees to.
+void OfferPuttingBack(const World& world, const Entry& entry,
+                      const std::vector<FieldMutation>& mutations, std::vector<WorldStep>& steps) {
+  const api::Key& key = entry.object->key;
+  if (!IsInTrouble(entry)) return;
+  for (size_t at = 0; at < mutations.size(); ++at) {
+    const auto option = static_cast<int32_t>(at);
+    if (PersonHasLeft(world, PutBackActOf(option, key)) == 0) continue;
+    OfferStep(steps, {.kind = StepKind::kPerson, .what = kPutBack, .target = key, .option = option},
+              absl::StrCat("put back ", api::ShortName(key), " ", mutations[at].path.ToString()));
+  }
+}
+
+void OfferFieldMutations(const ActorContext& context, const World& world,
+                         std::vector<WorldStep>& steps) {
+  if (context.mutations == nullptr) return;
+  const std::vector<FieldMutation>& mutations = *context.mutations;
+  for (const Entry& entry : world.objects) {
+    const api::Key& key = entry.object->key;
+    const std::string what = AlterAct(key.kind);
+    OfferPuttingBack(world, entry, mutations, steps);
+    if (PersonHasLeft(world, what, key) == 0) continue;
+    for (size_t at = 0; at < mutations.size(); ++at) {
+      if (mutations[at].kind != key.kind) continue;
+      if (Altered(*entry.object->message, mutations[at]) == nullptr) continue;
+      OfferStep(steps,
+                {.kind = StepKind::kPerson,
+                 .what = what,
+                 .target = key,
+                 .option = static_cast<int32_t>(at),
+                 .cost = 1},
+                absl::StrCat("alter ", api::ShortName(key), " ", Describe(mutations[at])));
+    }
+  }
+}
+
+bool TakeFieldMutation(const ActorContext& context, World& world, const WorldStep& step) {
+  FieldMutation mutation = (*context.mutations)[step.option];
+  const std::string put_back = PutBackActOf(step.option, step.target);
+  if (step.what == kPutBack) {
+    mutation.to = To::kEarlier;
+    world.person.Edit(put_back) = 0;
+    Alter(context.server, world, step.target, mutation);
+    return false;  // There is nothing else to count.
+  }
+  if (!Alter(context.server, world, step.target, mutation)) return false;
+  if (mutation.path.RootName() == "spec" && mutation.before != nullptr) {
+    world.person.Edit(put_back) = 1;
+  }
+  return true;
+}
+
+}  // namespace sim

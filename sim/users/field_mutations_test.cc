@@ -1,0 +1,135 @@
+#include "sim/users/field_mutations.h"
+
+#include <gtest/gtest.h>
+
+#include <algorithm>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "lifecycle/api/core.pb.h"
+#include "lifecycle/api/migration.pb.h"
+#include "sim/testing/actor_testing.h"
+
+namespace sim {
+namespace {
+
+namespace api = lifecycle::api;
+
+api::Job AJob() {
+  api::Job job;
+  job.mutable_metadata()->set_namespace_("test");
+  job.mutable_metadata()->set_name("job");
+  (*job.mutable_metadata()->mutable_labels())["app"] = "sha256:9";
+  job.mutable_spec()->set_active_deadline_seconds(60);
+  job.mutable_status()->set_active(1);
+  return job;
+}
+
+std::vector<std::string> ChangesOf(const api::Job& job) {
+  std::vector<std::string> changes;
+  for (const FieldMutation& one : FieldMutationsOf(api::KeyOf(job), job)) {
+    changes.push_back(Describe(one));
+  }
+  return changes;
+}
+
+// The Job with the change made that is described so.
+api::Job Changed(const std::string& described) {
+  const api::Job job = AJob();
+  for (const FieldMutation& one : FieldMutationsOf(api::KeyOf(job), job)) {
+    if (Describe(one) == described) return static_cast<const api::Job&>(*Altered(job, one));
+  }
+  ADD_FAILURE() << "no such change: " << described;
+  return job;
+}
+
+TEST(AlterationTest, AreOfEveryFieldThatAClientWrites) {
+  const std::vector<std::string> changes = ChangesOf(AJob());
+  const auto has = [&](const char* change) {
+    return std::find(changes.begin(), changes.end(), change) != changes.end();
+  };
+  for (const char* change :
+       {"spec.suspend: another", "spec.activeDeadlineSeconds: gone",
+        "spec.activeDeadlineSeconds: less", "metadata.labels[app]: another",
+        "metadata.labels[example.com/note]: another", "metadata.finalizers: another"}) {
+    EXPECT_TRUE(has(change)) << change;
+  }
+  for (const std::string& change : changes) {
+    EXPECT_EQ(change.find("status"), std::string::npos) << change;
+    EXPECT_EQ(change.find("metadata.uid"), std::string::npos) << change;
+  }
+}
+
+TEST(AlterationTest, GiveAValueOfTheSameForm) {
+  EXPECT_TRUE(Changed("spec.suspend: another").spec().suspend());
+  EXPECT_EQ(Changed("spec.activeDeadlineSeconds: another").spec().active_deadline_seconds(), 120);
+  EXPECT_EQ(Changed("spec.activeDeadlineSeconds: less").spec().active_deadline_seconds(), 30);
+  EXPECT_FALSE(Changed("spec.activeDeadlineSeconds: gone").spec().has_active_deadline_seconds());
+  EXPECT_EQ(Changed("metadata.labels[app]: another").metadata().labels().at("app"), "sha256:0");
+  EXPECT_TRUE(Changed("metadata.labels[app]: gone").metadata().labels().empty());
+}
+
+// A Job of an operation, and one change that may be made to whatever Job stands.
+struct Changing : ActorWorld {
+  explicit Changing(const std::string& described) {
+    AddJob();
+    for (FieldMutation& one : FieldMutationsOf(api::KeyOf(*TheJob()), *TheJob())) {
+      if (Describe(one) == described) actors.OfferFieldMutations({std::move(one)});
+    }
+    world.person.Edit(AlterAct(api::Kind::kJob)) = 1;
+  }
+};
+
+TEST(AlterationTest, IsADisturbanceThatIsSpentAndNoted) {
+  Changing at("spec.suspend: another");
+  const auto step = at.Find(StepKind::kPerson, "alter-job");
+  ASSERT_TRUE(step.has_value());
+  EXPECT_EQ(step->cost, 1);
+  EXPECT_EQ(step->label, "alter job/apply spec.suspend: another");
+  at.Take(*step);
+  EXPECT_TRUE(at.TheJob()->spec().suspend());
+  EXPECT_TRUE(at.TheOperation().disturbed);
+  EXPECT_FALSE(at.Find(StepKind::kPerson, "alter-job").has_value());
+}
+
+TEST(AlterationTest, ThatTheServerRefusesWasNotMade) {
+  Changing at("spec.template: gone");
+  const Handle before = at.world.Find(api::KeyOf(*at.TheJob()))->object;
+  at.Take(StepKind::kPerson, "alter-job");
+  EXPECT_EQ(at.world.Find(api::KeyOf(*at.TheJob()))->object, before);
+  EXPECT_FALSE(at.TheOperation().disturbed);
+  EXPECT_EQ(PersonHasLeft(at.world, "alter-job"), 1);
+}
+
+TEST(AlterationTest, OfASpecIsPutBackOnceNothingComesOfIt) {
+  ActorWorld at;
+  auto migration = std::make_shared<api::PtahMigration>();
+  migration->mutable_metadata()->set_namespace_("test");
+  migration->mutable_metadata()->set_name("m");
+  migration->mutable_spec()->mutable_execution()->set_service_account_name("runner");
+  at.Add(migration);
+  for (FieldMutation& one : FieldMutationsOf(api::KeyOf(*migration), *migration)) {
+    if (Describe(one) != "spec.execution.serviceAccountName: another") continue;
+    one.before = migration;
+    at.actors.OfferFieldMutations({std::move(one)});
+  }
+  at.world.person.Edit("alter-ptahmigration") = 1;
+  const auto account = [&]() -> const std::string& {
+    return at.world.Get<api::PtahMigration>("test", "m")->spec().execution().service_account_name();
+  };
+  at.Take(StepKind::kPerson, "alter-ptahmigration");
+  EXPECT_EQ(account(), "runnes");
+  EXPECT_FALSE(at.Find(StepKind::kPerson, "put-back").has_value()) << "it may do yet";
+  auto failed =
+      std::make_shared<api::PtahMigration>(*at.world.Get<api::PtahMigration>("test", "m"));
+  failed->mutable_status()->set_phase("Failed");
+  ASSERT_TRUE(Update(at.server, at.world, "test", failed, api::Subresource::kStatus).status.ok());
+  EXPECT_EQ(at.Find(StepKind::kPerson, "put-back")->cost, 0);
+  at.Take(StepKind::kPerson, "put-back");
+  EXPECT_EQ(account(), "runner");
+  EXPECT_FALSE(at.Find(StepKind::kPerson, "put-back").has_value());
+}
+
+}  // namespace
+}  // namespace sim

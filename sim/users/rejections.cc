@@ -1,0 +1,79 @@
+#include "sim/users/rejections.h"
+
+#include <algorithm>
+
+#include "absl/strings/str_cat.h"
+#include "lifecycle/api/errors.h"
+#include "sim/state/actor.h"
+
+namespace sim {
+
+namespace api = lifecycle::api;
+
+namespace {
+
+const char* NameOf(api::Verb verb) {
+  switch (verb) {
+    case api::Verb::kCreate:
+      return "create";
+    case api::Verb::kUpdate:
+      return "update";
+    case api::Verb::kPatch:
+      return "patch";
+    case api::Verb::kDelete:
+      return "delete";
+  }
+  return "";
+}
+
+PersistentRejection RejectionLike(const api::Request& request, bool everything) {
+  if (everything) return {.everything = true};
+  return {.verb = request.verb, .kind = request.key.kind, .subresource = request.subresource};
+}
+
+}  // namespace
+
+void BeginRejection(World& world, const api::Request& request, bool everything) {
+  world.truth.rejections.push_back(RejectionLike(request, everything));
+}
+
+const PersistentRejection* RejectionOf(const World& world, const api::Request& request) {
+  const std::vector<PersistentRejection>& rejections = world.truth.rejections;
+  const auto found =
+      std::find_if(rejections.begin(), rejections.end(), [&](const PersistentRejection& rejection) {
+        return rejection.everything || rejection == RejectionLike(request, false);
+      });
+  return found == rejections.end() ? nullptr : &*found;
+}
+
+std::string DescribeRejection(const PersistentRejection& rejection) {
+  if (rejection.everything) return "every write";
+  return absl::StrCat(NameOf(rejection.verb), " ", api::KindName(rejection.kind),
+                      rejection.subresource == api::Subresource::kStatus ? "/status" : "");
+}
+
+api::Response ResponseOf(const PersistentRejection& rejection, const api::Request& request) {
+  api::Response response;
+  response.status = api::ToStatus(
+      rejection.everything
+          ? api::ApiError{429, api::kTooManyRequests, "too many requests, please try again later"}
+          : api::ApiError{403, api::kForbidden,
+                          absl::StrCat("\"", request.key.name, "\" is forbidden: no manager may ",
+                                       DescribeRejection(rejection))});
+  return response;
+}
+
+void OfferLift(const World& world, std::vector<WorldStep>& steps) {
+  if (world.truth.rejections.empty()) return;
+  OfferStep(steps, {.kind = StepKind::kPerson, .what = act::kLift, .may_be_delayed = true},
+            "lift what is forbidden");
+}
+
+void TakeLift(World& world) {
+  world.truth.rejections.clear();
+  // Nothing that is stored has changed, so no poll would notice; but whoever was refused tries
+  // again before long, as a back-off does.
+  WakeParked(world);
+}
+
+}  // namespace sim
