@@ -3,20 +3,15 @@
 
 Prints `N passed, M failed`, and exits with 1 when anything failed or nothing ran.
 
-    tools/count_tests.py --bazel_exit_code N [--record FILE --since FILE] EVENTS
+    tools/count_tests.py --bazel_exit_code N EVENTS
 
 EVENTS is what --build_event_json_file wrote: one JSON object a line. Cases are counted in the XML
 that each test left. What left none counts as one failed case: a test that was not built or not
 run, one that died or hung, and, when Bazel itself gave up without naming a test, that.
-
---record writes down how each case went, as `passed SUITE.NAME` or `failed SUITE.NAME`, for reports
-that rest on tests. It gets the time of --since, which was made before Bazel looked at the tree, so
-that whatever is newer was changed afterwards.
 """
 
 import argparse
 import json
-import os
 import sys
 import urllib.parse
 import xml.etree.ElementTree as ElementTree
@@ -83,32 +78,14 @@ def count(events, bazel_exit_code):
     return passed, failed
 
 
-def outcomes(events):
-    """Returns, as lines in order, how each case went; one that ran more than once passed when it
-    always did."""
-    went = {}
-    for cases, _ in results_of(events)[0]:
-        for name, ok in cases:
-            went[name] = went.get(name, True) and ok
-    return "".join(f"{'passed' if ok else 'failed'} {name}\n" for name, ok in sorted(went.items()))
-
-
 def main():
     parser = argparse.ArgumentParser()
     parser.add_argument("--bazel_exit_code", type=int, required=True)
-    parser.add_argument("--record")
-    parser.add_argument("--since")
     parser.add_argument("events")
     arguments = parser.parse_args()
     with open(arguments.events, encoding="utf-8") as lines:
         events = [json.loads(line) for line in lines if line.strip()]
     passed, failed = count(events, arguments.bazel_exit_code)
-    if arguments.record:
-        with open(arguments.record + ".new", "w", encoding="utf-8") as record:
-            record.write(outcomes(events))
-        since = os.stat(arguments.since).st_mtime_ns
-        os.utime(arguments.record + ".new", ns=(since, since))
-        os.replace(arguments.record + ".new", arguments.record)
     print(f"{passed} passed, {failed} failed")
     return 0 if failed == 0 and passed > 0 else 1
 

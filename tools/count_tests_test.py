@@ -49,23 +49,6 @@ class CountTest(unittest.TestCase):
         events = [configured(), self.result("FAILED", xml)]
         self.assertEqual(count_tests.count(events, 3), (1, 1))
 
-    def test_how_each_case_went_is_told_by_name(self):
-        xml = ('<testsuites><testsuite><testcase classname="Claim" name="Stands" status="run"/>'
-               '<testcase classname="Claim" name="Goes" status="run"><failure/></testcase>'
-               '<testcase classname="Claim" name="Sleeps" status="notrun"/>'
-               '</testsuite></testsuites>')
-        events = [configured(), self.result("FAILED", xml)]
-        self.assertEqual(count_tests.outcomes(events),
-                         "failed Claim.Goes\npassed Claim.Stands\n")
-
-    def test_a_case_that_failed_once_did_not_pass(self):
-        good = '<testsuites><testsuite><testcase classname="A" name="b" status="run"/>'
-        bad = good.replace("/>", "><failure/></testcase>")
-        events = [configured(),
-                  self.result("FAILED", bad + "</testsuite></testsuites>"),
-                  self.result("PASSED", good + "</testsuite></testsuites>", shard=2)]
-        self.assertEqual(count_tests.outcomes(events), "failed A.b\n")
-
     def test_disabled_and_skipped_cases_are_not_passed(self):
         xml = ('<testsuites><testsuite><testcase name="a" status="notrun"/>'
                '<testcase name="b" status="run"><skipped/></testcase></testsuite></testsuites>')
