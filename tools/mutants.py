@@ -16,6 +16,7 @@ import fnmatch
 import json
 import os
 import pathlib
+import random
 import shutil
 import subprocess
 import sys
@@ -59,7 +60,7 @@ def read_entries(path=ENTRIES, root=ROOT):
             if found != 1:
                 problems.append(
                     f"{name}: its text stands {found} times in {edit['file']}, not once")
-        scenarios = [one.stem for one in (root / "scenarios").glob("*.textproto")]
+        scenarios = [one.stem for one in (root / "scenarios").rglob("*.textproto")]
         for glob in entry.get("scenarios", []):
             if not fnmatch.filter(scenarios, glob):
                 problems.append(f"{name}: no scenario is called {glob}")
@@ -200,8 +201,12 @@ def main():
     parser.add_argument("glob", nargs="*", default=["*"],
                         help="which mutants, by name or by property (* and ?; default: all)")
     parser.add_argument("--list", action="store_true", help="only name them")
+    parser.add_argument("--sample", type=int, metavar="N", help="run N randomly chosen mutants")
+    parser.add_argument("--seed", type=int, default=1, help="seed for --sample (default: 1)")
     add_copy_option(parser, "mutants")
     arguments = parser.parse_args()
+    if arguments.sample is not None and arguments.sample < 1:
+        parser.error("--sample needs a positive integer")
 
     entries, problems = read_entries()
     for problem in problems:
@@ -214,6 +219,8 @@ def main():
     if not chosen:
         print("tools/mutants.py: no mutant is called that", file=sys.stderr)
         return 2
+    if arguments.sample:
+        chosen = random.Random(arguments.seed).sample(chosen, min(arguments.sample, len(chosen)))
     if arguments.list:
         for entry in chosen:
             print(f"{' '.join(entry['fails']):14} {entry['name']}")

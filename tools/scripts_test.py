@@ -352,6 +352,32 @@ class TestTest(Machine):
         self.assertTrue(self.calls("apt-get")[-1].endswith(" libgtest-dev"))
 
 
+class NightlyTest(Machine):
+    def setUp(self):
+        super().setUp()
+        shutil.copy(os.path.join(TREE, "tools/nightly"), os.path.join(self.clone, "tools"))
+        for name in ("stopgap", "tools/test", "tools/go", "tools/mutants.py"):
+            self.write(f"a clone/{name}", '#!/bin/bash\necho "$*" >>"$LOG/stages"\n'
+                                          '[[ $* != *-race* ]]\n')
+            os.chmod(os.path.join(self.clone, name), 0o755)
+
+    def test_a_failed_stage_fails_the_run_without_stopping_the_others(self):
+        run = self.run_script("tools/nightly", "--seed", "7", "--mutants", "3")
+        self.assertEqual((run.returncode, run.out.count(" passed ")), (1, 4))
+        self.assertIn("race FAILED", run.out)
+        self.assertIn("RC_PARAMS=seed=7 ", self.calls("stages")[2])
+        self.assertEqual(self.calls("stages")[4], "--seed 7 --sample 3")
+
+    def test_only_the_named_stages_run(self):
+        self.assertEqual(self.run_script("tools/nightly", "pairs").returncode, 0)
+        self.assertEqual(len(self.calls("stages")), 1)
+
+    def test_bad_input_runs_nothing(self):
+        for arguments in (["pairs", "unknown"], ["--seed"], ["--mutants", "0"]):
+            self.assertEqual(self.run_script("tools/nightly", *arguments).returncode, 2)
+        self.assertEqual(self.calls("stages"), [])
+
+
 class ProgressTest(unittest.TestCase):
     def told(self, *lines):
         """What is said of these lines of Bazel."""
