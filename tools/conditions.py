@@ -301,7 +301,7 @@ def ask_all(copy, arguments):
     if code != 0:
         sys.stderr.write(said)
         return 2
-    scenarios = sorted(path.stem for path in (copy / "scenarios").glob("*.textproto")
+    scenarios = sorted(path.stem for path in (copy / "scenarios").rglob("*.textproto")
                        if fnmatch.fnmatch(path.stem, arguments.scenario))
     missed = 0
     with tempfile.TemporaryDirectory() as folder:

@@ -89,7 +89,7 @@ def code_places(root, pattern, folder):
 
 def scenarios_about(root, name):
     """Returns the scenarios that were written for it or speak of it."""
-    return [path.stem for path in sorted((root / "scenarios").glob("*.textproto"))
+    return [path.stem for path in sorted((root / "scenarios").rglob("*.textproto"))
             if mentions(name).search(path.read_text(encoding="utf-8").replace('"\n       "', ""))]
 
 
@@ -146,14 +146,15 @@ def explain_heading(root, text, heading, names, known):
 
 def explain_scenario(root, name):
     """Returns the lines that say what a scenario is about."""
-    text = (root / "scenarios" / f"{name}.textproto").read_text(encoding="utf-8")
+    path = next((root / "scenarios").rglob(f"{name}.textproto"))
+    text = path.read_text(encoding="utf-8")
     about = re.search(r'^about: ((?:\s*"[^\n]*"\n)+)', text, re.MULTILINE)
     said = "".join(re.findall(r'"(.*)"\n', about.group(1))) if about else ""
     return [f"{name}: a scenario", "",
             *textwrap.wrap(said, COLUMNS, initial_indent="  ", subsequent_indent="  "), "",
             *row("for", re.findall(r'^(?:rules|writes): "([^"]+)"', text, re.MULTILINE)),
-            *row("explore it", [f"./stopgap gate --scenario {name}"]),
-            *row("read on", [f"scenarios/{name}.textproto"])]
+            *row("explore it", [f"./stopgap gate {name}"]),
+            *row("read on", [path.relative_to(root).as_posix()])]
 
 
 def explain_rows(read, wanted):
@@ -261,7 +262,7 @@ def explain(root, word):
                                                                names, coded)
         return lines, []
     declared = explain_declared(root, wanted) if wanted else []
-    scenarios = [path.stem for path in sorted((root / "scenarios").glob("*.textproto"))]
+    scenarios = [path.stem for path in sorted((root / "scenarios").rglob("*.textproto"))]
     if wanted in scenarios:
         return explain_scenario(root, wanted), []
     rows = explain_rows(read, wanted) if wanted else []

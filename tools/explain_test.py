@@ -17,7 +17,8 @@ import explain  # noqa: E402
 import vocabulary  # noqa: E402
 
 TREE = {
-    "docs/README.md": "# Documentation\n\n- [writes](writes.md): them\n- [words](words.md)\n",
+    "docs/README.md": "# Documentation\n\n- [writes](lifecycle/writes.md): them\n"
+                      "- [concepts](lifecycle/concepts.md)\n",
     "docs/lifecycle/writes.md": "# Writes\n\n## Cups\n\n### cup-filled\n\n"
                       "The [cup](words.md#cup) is **full**.\n\n"
                       "- **Made by:** [fill-it](writes.md), once.\n"
@@ -36,7 +37,7 @@ TREE = {
     "model/scenarios/scenario.proto": "  // A cup may be cold.\n  bool cold_cups = 3;\n",
     "lifecycle/api/names.h": 'inline constexpr char kCupEmpty[] = "CupEmpty";\n',
     "lifecycle/tell.cc": "Show(kCupEmpty);\n",
-    "scenarios/tea.textproto": 'about: "Tea is poured, "\n       "and drunk."\n'
+    "scenarios/hot/tea.textproto": 'about: "Tea is poured, "\n       "and drunk."\n'
                               'writes: "cup-filled"\n',
     "tools/mutants.toml": '[[mutant]]\nname = "spills"\nfails = ["next-one"]\n',
 }
@@ -84,7 +85,7 @@ made in     lifecycle/pour.cc:2
 kept in     lifecycle/pour.cc:1
 used in     model/judge.cc:3
 scenarios   tea
-read on     """ + "docs/" + "writes.md#cup-filled")
+read on     """ + "docs/" + "lifecycle/writes.md#cup-filled")
 
     def test_a_word_of_the_documentation_and_a_scenario_are_explained_too(self):
         self.assertIn("What one drinks from.", self.said("Cup"))
