@@ -15,48 +15,33 @@ import re
 import shutil
 import subprocess
 import sys
+import tomllib
 
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.dirname(os.path.realpath(__file__)))
 import cases  # noqa: E402
 import vocabulary  # noqa: E402
 
-# Where a source file of each room may look: by #include and by dependency. A room is a folder, and
-# what lies below it unless that is a room of its own.
-ARROWS = {
+# The directories that each directory may include, in addition to base/. The longest matching key
+# applies. Bazel visibility restricts direct dependencies; this also covers transitive includes.
+ALLOWED_INCLUDES = {
+    "base": ("base",),
     "lifecycle": ("lifecycle",),
-    "sim/values": ("sim/values",),
-    "sim/apiserver": ("sim/apiserver", "sim/values", "lifecycle/api"),
     "sim": ("sim", "lifecycle/api"),
     "model/engine": ("model/engine",),
-    "model/passes": ("model/passes", "model/engine", "sim", "lifecycle"),
-    "model/properties": ("model/properties", "model/passes", "model/engine", "sim", "lifecycle"),
-    "model/scenarios": ("model/scenarios", "model/properties", "model/passes", "model/engine",
-                        "sim", "lifecycle"),
     "model": ("model", "sim", "lifecycle"),
     "examples": ("examples", "sim/apiserver", "sim/values", "model/engine", "lifecycle/api"),
     "reports": ("reports", "model"),
     "live": ("live", "model/engine"),
     "cli": ("cli", "reports", "live", "model"),
 }
-# What is no code of ours, and any folder may name in its BUILD.bazel.
-OUTSIDE = ("bazel", "third_party", "scenarios", "docs")
-# Who may depend on a folder: the arrows read backwards. The longest name that fits counts.
-VISIBLE_TO = {
-    "lifecycle": ("lifecycle", "model"),
-    "lifecycle/api": ("lifecycle", "sim", "model", "examples"),
-    "sim/values": ("sim", "model", "examples"),
-    "sim/apiserver": ("sim", "model", "examples"),
-    "sim": ("sim", "model"),
-    "model": ("model", "reports", "cli"),
-    "model/engine": ("model", "reports", "live", "cli", "examples"),
-    "examples": ("examples",),
-    "reports": ("reports", "cli"),
-    "live": ("live", "cli"),
-    "cli": ("",),
-}
-FOLDERS = tuple(dict.fromkeys(room.split("/")[0] for room in ARROWS))
+FOLDERS = tuple(dict.fromkeys(directory.split("/")[0] for directory in ALLOWED_INCLUDES))
+RETIRED_TERMS = os.path.join(os.path.dirname(os.path.realpath(__file__)), "retired_terms.toml")
+# These files have to quote retired terms.
+QUOTES_RETIRED_TERMS = ("CHANGELOG.md", "tools/retired_terms.toml")
 COLUMNS = 100
+# File types without a column limit.
+UNWRAPPED = (".go", ".html", ".js", ".schedule", ".yaml", ".yml")
 # Words of English, and of file formats, that look like one of our names.
 PLAIN_WORDS = ("up-to-date", "out-of-order", "ptah-result-begin", "ptah-result-end")
 
@@ -194,8 +179,9 @@ def opening_comments(files):
 def line_lengths(files):
     """No line is longer than 100 columns, but for one that cannot be broken."""
     for file in files:
+        exempt = file.is_prose or file.name.endswith(UNWRAPPED)
         # Tables, drawings and what a program printed have the width that they have.
-        for index, line in enumerate(() if file.is_prose else file.lines):
+        for index, line in enumerate(() if exempt else file.lines):
             unbreakable = re.match(r"\s*(#include|#ifndef|#define|//|# )?\s*\S+$", line)
             if len(line) > COLUMNS and not unbreakable:
                 yield Finding(file.path, index + 1, f"{len(line)} columns; break it at {COLUMNS}")
@@ -237,23 +223,40 @@ def texts_by_address(files):
                                   "compared by its address; hold an absl::string_view")
 
 
-def _room(path):
-    return max((room for room in ARROWS if _within(path, (room,))), key=len)
-
-
 def _within(path, folders):
     return any(path == folder or path.startswith(folder + "/") for folder in folders)
 
 
-def includes_follow_the_arrows(files):
-    """lifecycle/ includes nothing of the others, sim/ of lifecycle/ only the api, and so on up."""
+def include_direction(files):
+    """A source file includes only the directories that ALLOWED_INCLUDES lists for it."""
     for file in files:
-        for index, line in enumerate(file.lines if file.is_cpp and file.folder in FOLDERS else ()):
+        if not file.is_cpp or file.folder not in FOLDERS:
+            continue
+        directory = max((key for key in ALLOWED_INCLUDES if _within(file.path, (key,))), key=len)
+        allowed = sorted({"base", *ALLOWED_INCLUDES[directory]})
+        for index, line in enumerate(file.lines):
             match = re.match(r'#include "([^"]+)"', line)
-            room = _room(file.path)
-            if match and match.group(1).split("/")[0] in FOLDERS and not _within(
-                    match.group(1), ARROWS[room]):
-                yield Finding(file.path, index + 1, _arrow_message(room, match.group(1)))
+            if match and _within(match[1], FOLDERS) and not _within(match[1], allowed):
+                yield Finding(file.path, index + 1,
+                              f"{match[1]}: {directory}/ may include only {', '.join(allowed)}")
+
+
+def retired_terms(files):
+    """No path or line uses a term from retired_terms.toml, even as part of an identifier."""
+    with open(RETIRED_TERMS, "rb") as toml:
+        replacements = tomllib.load(toml)
+    retired = re.compile(rf" ({'|'.join(replacements)})(?= )")
+    word = re.compile(r"[A-Z]+(?![a-z])|[A-Z]?[a-z]+")
+    for file in files:
+        if file.path in QUOTES_RETIRED_TERMS:
+            continue
+        for index, text in ((0, file.path), *enumerate(file.lines)):
+            words = " ".join(word.findall(text.replace("\\n", " "))).lower()
+            for match in retired.finditer(f" {words} "):
+                if not file.excuses(index, "retired-term"):
+                    instead = next(new for old, new in replacements.items()
+                                   if re.fullmatch(old, match[1]))
+                    yield Finding(file.path, index + 1, f'"{match[1]}" is retired; use {instead}')
 
 
 def the_cluster_knows_no_operator(files):
@@ -277,45 +280,6 @@ def judges_ask_nobody(files):
             if match:
                 yield Finding(file.path, index + 1, f"a judge does not ask {match.group(1)}; "
                               "work from the truth and the stored objects")
-
-
-def dependencies_follow_the_arrows(files):
-    """The same, for what a BUILD.bazel depends on."""
-    for file, index, label in _labels(files):
-        package = label[2:].split(":")[0]
-        room = _room(file.path)
-        if not _is_visibility(label) and not _within(package, ARROWS[room] + OUTSIDE):
-            yield Finding(file.path, index + 1, _arrow_message(room, label))
-
-
-def visibility_follows_the_arrows(files):
-    """A target is shown to those folders alone whose arrows point at it."""
-    for file, index, label in _labels(files):
-        package = os.path.dirname(file.path)
-        shown_to = VISIBLE_TO[max((f for f in VISIBLE_TO if _within(package, (f,))), key=len)]
-        if not _is_visibility(label) or label == "//visibility:private" or "" in shown_to:
-            continue
-        # //bazel compiles the headers that all share.
-        if label == "//visibility:public" or not _within(label[2:].split(":")[0],
-                                                         shown_to + ("bazel",)):
-            yield Finding(file.path, index + 1,
-                          f"{label}: {package} may be visible to {', '.join(shown_to)} only")
-
-
-def _labels(files):
-    for file in files:
-        if file.name == "BUILD.bazel" and file.folder in FOLDERS:
-            for index, line in enumerate(file.lines):
-                for label in re.findall(r'"(//[^"]*)"', line):
-                    yield file, index, label
-
-
-def _is_visibility(label):
-    return label.startswith("//visibility:") or label.endswith((":__pkg__", ":__subpackages__"))
-
-
-def _arrow_message(folder, target):
-    return f"{target}: {folder}/ may use {', '.join(ARROWS[folder])} only"
 
 
 def tests_are_built(files):
@@ -456,8 +420,8 @@ def formatting(files, root):
 
 
 LAYOUT = (include_guards, opening_comments, line_lengths, hash_iteration, texts_by_address,
-          includes_follow_the_arrows, the_cluster_knows_no_operator, judges_ask_nobody,
-          dependencies_follow_the_arrows, visibility_follows_the_arrows, tests_are_built,
+          include_direction, the_cluster_knows_no_operator, judges_ask_nobody,
+          retired_terms, tests_are_built,
           tests_have_names_of_their_own, names_are_headings, enumerators_are_names, names_exist,
           links_lead_somewhere)
 
@@ -474,7 +438,7 @@ def check(files, root=None):
 def read_tree(root):
     """Returns our text files under `root`, in the order of their paths."""
     files = []
-    for folder in (*FOLDERS, "third_party", "tools", ".ci", "docs", "scenarios"):
+    for folder in (*FOLDERS, "bazel", "third_party", "tools", ".ci", "docs", "scenarios"):
         for directory, _, names in os.walk(os.path.join(root, folder)):
             for name in names:
                 path = os.path.join(directory, name)
@@ -482,7 +446,8 @@ def read_tree(root):
                 if _is_ours(relative):
                     with open(path, encoding="utf-8") as text:
                         files.append(File(relative, text.read()))
-    for name in ("stopgap", "WORKSPACE", "BUILD.bazel", "README.md", "CONTRIBUTING.md"):
+    for name in ("stopgap", "WORKSPACE", "BUILD.bazel", ".bazelrc", "README.md", "CONTRIBUTING.md",
+                 "CHANGELOG.md"):
         with open(os.path.join(root, name), encoding="utf-8") as text:
             files.append(File(name, text.read()))
     return sorted(files, key=lambda file: file.path)
@@ -491,7 +456,7 @@ def read_tree(root):
 def _is_ours(path):
     extension = os.path.splitext(path)[1]
     return extension in (".h", ".cc", ".proto", ".bazel", ".bzl", ".sh", ".py", ".md", ".toml",
-                         ".textproto") or (
+                         ".textproto", *UNWRAPPED) or (
         extension == "" and path.startswith(("tools/", ".ci/")))
 
 

@@ -46,8 +46,8 @@ LINES = {
         "  friend bool operator==(const Rule&, const Rule&) = default;\n};",
         'struct Rule {\n  const char* name = "";\n};\nstruct Time {\n  int ms = 0;\n'
         "  friend bool operator==(const Time&, const Time&) = default;\n};"),
-    "includes_follow_the_arrows": ('#include "lifecycle/rules/frame.h"',
-                                   '#include "lifecycle/api/frame.h"'),
+    "include_direction": ('#include "lifecycle/rules/frame.h"',
+                          '#include "lifecycle/api/frame.h"'),
 }
 
 
@@ -154,11 +154,6 @@ class WordsTest(unittest.TestCase):
 
 
 class ArrowsTest(unittest.TestCase):
-    def test_the_lifecycle_depends_on_nothing_of_ours_but_itself(self):
-        for label in ("//sim:world", "//model", "//reports:text", "//cli:stopgap"):
-            build = ("lifecycle/rules/BUILD.bazel", f'deps = ["{label}"],')
-            self.assertEqual(broken_rules(build), ["dependencies_follow_the_arrows"], label)
-
     def test_a_judge_asks_the_api_and_not_the_lifecycle(self):
         for path, asked, expected in (
                 ("model/properties/check_lease.cc", "lifecycle/rules/names_rule.h",
@@ -167,15 +162,16 @@ class ArrowsTest(unittest.TestCase):
                 ("model/properties/compare_jobs.cc", "lifecycle/rules/names_rule.h", [])):
             self.assertEqual(broken_rules((path, f'#include "{asked}"')), expected, path)
 
-    def test_a_room_looks_only_where_its_own_arrows_point(self):
-        for path, included, expected in (
-                ("sim/apiserver/admit.cc", "sim/world.h", ["includes_follow_the_arrows"]),
-                ("sim/apiserver/admit.cc", "sim/values/hash.h", []),
-                ("sim/values/cow.h", "lifecycle/api/kind.h", ["includes_follow_the_arrows"]),
-                ("model/engine/run.h", "model/passes/pass.h", ["includes_follow_the_arrows"]),
-                ("sim/clock.cc", "sim/apiserver/cluster.h", [])):
-            found = broken_rules((path, f'#include "{included}"'))
-            self.assertEqual([rule for rule in found if "arrows" in rule], expected, path)
+    def test_includes_follow_the_dependency_direction(self):
+        for path, included, allowed in (
+                ("lifecycle/rules/a.cc", "sim/a.h", False),
+                ("lifecycle/rules/a.cc", "model/a.h", False),
+                ("lifecycle/rules/a.cc", "base/a.h", True),
+                ("base/a.cc", "lifecycle/api/a.h", False),
+                ("model/engine/a.cc", "model/passes/a.h", False),
+                ("sim/a.cc", "lifecycle/apiary/a.h", False)):
+            self.assertEqual(broken_rules((path, f'#include "{included}"')),
+                             [] if allowed else ["include_direction"], (path, included))
 
     def test_the_cluster_knows_nothing_of_the_operator(self):
         line = "case api::Kind::kPtahSchema:"
@@ -183,26 +179,20 @@ class ArrowsTest(unittest.TestCase):
                          ["the_cluster_knows_no_operator"])
         self.assertEqual(broken_rules(("sim/watch.cc", line)), [])
 
-    def test_the_world_depends_on_the_api_and_not_on_the_rules(self):
-        api = ("sim/BUILD.bazel", 'deps = ["//lifecycle/api", "//lifecycle/api:client"],')
-        self.assertEqual(broken_rules(api), [])
-        rules = ("sim/BUILD.bazel", 'deps = ["//lifecycle/rules:frame"],')
-        self.assertEqual(broken_rules(rules), ["dependencies_follow_the_arrows"])
-        # A folder whose name only begins the same is not the api.
-        other = ("sim/BUILD.bazel", 'deps = ["//lifecycle/apiary"],')
-        self.assertEqual(broken_rules(other), ["dependencies_follow_the_arrows"])
 
-    def test_the_controllers_are_not_shown_to_the_world(self):
-        shown = ("lifecycle/schema/BUILD.bazel", 'visibility = ["//sim:__subpackages__"],')
-        self.assertEqual(broken_rules(shown), ["visibility_follows_the_arrows"])
-        public = ("lifecycle/schema/BUILD.bazel", 'visibility = ["//visibility:public"],')
-        self.assertEqual(broken_rules(public), ["visibility_follows_the_arrows"])
-        right = ("lifecycle/schema/BUILD.bazel", 'visibility = ["//model:__subpackages__"],')
-        self.assertEqual(broken_rules(right), [])
+class RetiredTermsTest(unittest.TestCase):
+    TERM = "harm"  # NOLINT(retired-term)
 
-    def test_the_api_is_shown_to_the_world(self):
-        shown = ("lifecycle/api/BUILD.bazel", 'visibility = ["//sim:__subpackages__"],')
-        self.assertEqual(broken_rules(shown), [])
+    def test_a_term_is_found_in_prose_identifiers_and_paths(self):
+        term = self.TERM
+        for file in (("README.md", f"Two {term}s."), ("sim/a.cc", f"int k{term.title()}Max;"),
+                     ("live/a.go", f"MAX_{term.upper()} := 1"), (f"sim/{term}.cc", ""),
+                     ("cli/a.cc", f'"one\\n{term}"')):
+            self.assertEqual(broken_rules(file), ["retired_terms"], file)
+
+    def test_longer_words_and_the_changelog_are_accepted(self):
+        self.assertEqual(broken_rules(("README.md", "A harmless charm.")), [])
+        self.assertEqual(broken_rules(("CHANGELOG.md", self.TERM)), [])
 
 
 if __name__ == "__main__":
