@@ -35,7 +35,7 @@ LINES = {
     "standard-output": ("std::cout << x;", "snprintf(buffer, 3, x);"),
     "pragma-once": ("#pragma once", "#pragma GCC poison x"),
     "using-namespace": ("using namespace std;", "using std::string;"),
-    "later": ("// " + "TODO: later", "// todos are banned"),
+    "later": ("// " + "TODO: later", "// lowercase todo"),
     "codes": ("// As S-" + "12 asks.", "// UTF-8, SHA-256, ISO-8601 and a-b."),
     "disabled-test": ("TEST(A, DISABLED_B) {}", "TEST(A, IsDisabled) {}"),
     "line_lengths": ("int a;" + " " * 90 + "int b;", "// " + "u" * 120),
