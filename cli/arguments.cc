@@ -4,7 +4,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "cli/nearest.h"
-#include "model/passes/text_errors.h"
+#include "model/engine/text_errors.h"
 
 namespace cli {
 

@@ -708,7 +708,7 @@ TEST(ExploringTest, SaysHowFarItIs) {
   model::Statistics statistics;
   statistics.states = 20'000;
   statistics.waiting = 153;
-  statistics.layers = {500, 6'000, 13'500};
+  statistics.states_by_faults = {500, 6'000, 13'500};
   EXPECT_EQ(Progress("schema-x", {.number = 41, .count = 174}, statistics),
             "schema-x (41 of 174): 20000 states, 153 waiting, 2 faults");
 }

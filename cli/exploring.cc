@@ -118,7 +118,8 @@ absl::Status LoadCrossed(const std::string& folder, const std::vector<std::strin
 std::string Progress(const std::string& scenario, Place place,
                      const model::Statistics& statistics) {
   // Layers are explored one after the other, so the last is the one that it is in.
-  const size_t faults = statistics.layers.empty() ? 0 : statistics.layers.size() - 1;
+  const size_t faults =
+      statistics.states_by_faults.empty() ? 0 : statistics.states_by_faults.size() - 1;
   return absl::StrCat(scenario, " (", place.number, " of ", place.count, "): ", statistics.states,
                       " states, ", statistics.waiting, " waiting, ", faults,
                       faults == 1 ? " fault" : " faults");

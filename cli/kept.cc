@@ -21,7 +21,7 @@ constexpr char kEnding[] = ".schedule";
 reports::KeptReport Run(const std::string& name) {
   reports::KeptReport kept;
   kept.set_file(absl::StrCat(kFolder, "/", name));
-  kept.set_verdict(VerdictName(model::ReplayResult::Says::kNothing));
+  kept.set_verdict(VerdictName(model::ReplayResult::Outcome::kDiverged));
   const absl::StatusOr<model::ScheduleFile> file =
       model::LoadSchedule(absl::StrCat(Root(), "/", kept.file()));
   if (!file.ok()) {
@@ -37,7 +37,7 @@ reports::KeptReport Run(const std::string& name) {
     kept.set_text(std::string(result.status().message()));
     return kept;
   }
-  kept.set_verdict(VerdictName(result->says));
+  kept.set_verdict(VerdictName(result->outcome));
   kept.set_text(Conclusion(*file, *result));
   return kept;
 }
@@ -47,30 +47,30 @@ reports::KeptReport Run(const std::string& name) {
 std::string Conclusion(const model::ScheduleFile& file, const model::ReplayResult& result) {
   const std::string claimed =
       result.claimed ? std::string(model::InfoOf(*result.claimed).name) : "every property";
-  if (result.says == model::ReplayResult::Says::kHolds) {
+  if (result.outcome == model::ReplayResult::Outcome::kHolds) {
     return absl::StrCat("holds now: ", claimed,
                         result.claimed ? ", which this schedule was saved for" : "");
   }
-  if (result.says == model::ReplayResult::Says::kNothing) {
+  if (result.outcome == model::ReplayResult::Outcome::kDiverged) {
     return absl::StrCat("cannot be compared from step ", result.divergence->entry, " on (",
                         file.file, ":", file.entry_lines[result.divergence->entry],
                         "): ", result.divergence->text, "; up to there, and in what still fits, ",
                         claimed, " holds");
   }
   std::vector<std::string> broken;
-  for (const model::Property property : result.broken) {
+  for (const model::Property property : result.violated) {
     broken.emplace_back(model::InfoOf(property).name);
   }
   return absl::StrCat("broken: ", absl::StrJoin(broken, ", "));
 }
 
-const char* VerdictName(model::ReplayResult::Says says) {
+const char* VerdictName(model::ReplayResult::Outcome says) {
   switch (says) {
-    case model::ReplayResult::Says::kHolds:
+    case model::ReplayResult::Outcome::kHolds:
       return "holds";
-    case model::ReplayResult::Says::kBroken:
+    case model::ReplayResult::Outcome::kViolated:
       return "broken";
-    case model::ReplayResult::Says::kNothing:
+    case model::ReplayResult::Outcome::kDiverged:
       break;
   }
   return "cannot be compared";
@@ -84,13 +84,13 @@ absl::Status Keep(const std::string& name, const std::string& from,
   }
   const std::string file = absl::StrCat(Root(), "/", kFolder, "/", name, kEnding);
   const bool renews = AreOneFile(file, from);
-  if (result.says == model::ReplayResult::Says::kBroken) {
+  if (result.outcome == model::ReplayResult::Outcome::kViolated) {
     return absl::FailedPreconditionError(
         "only a run that holds can be kept, and this one does not");
   }
   // What is left of a run that goes another way now may show nothing; whoever renews one has
   // looked.
-  if (result.says == model::ReplayResult::Says::kNothing &&
+  if (result.outcome == model::ReplayResult::Outcome::kDiverged &&
       (!renews || result.recorded.path.entries.empty())) {
     return absl::FailedPreconditionError(
         "only a run that holds can be kept, and this one goes another way now");

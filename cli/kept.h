@@ -16,7 +16,7 @@ namespace cli {
 std::string Conclusion(const model::ScheduleFile& file, const model::ReplayResult& result);
 
 // "holds", "broken" or "cannot be compared".
-const char* VerdictName(model::ReplayResult::Says says);
+const char* VerdictName(model::ReplayResult::Outcome says);
 
 // Keeps a run that holds now, as it goes now, under a name of its own; one that is kept already is
 // renewed from its own file. Errors: FailedPrecondition when it does not hold; AlreadyExists when

@@ -119,7 +119,7 @@ std::string WholeSchedule(const reports::CauseReport& cause) {
   absl::StatusOr<model::ScheduleFile> file = model::ParseSchedule(cause.schedule(), "schedule");
   if (cycle.property().empty() || !file.ok()) return cause.schedule();
   model::Schedule& schedule = file->schedule;
-  for (const auto* steps : {&cycle.way(), &cycle.round()}) {
+  for (const auto* steps : {&cycle.stem(), &cycle.loop()}) {
     for (const model::TimelineStep& step : *steps) {
       schedule.path.entries.push_back(
           {.step = step.step(), .choices = {}, .crash_point = {}, .key = {}});

@@ -52,12 +52,12 @@ constexpr char kReplayUsage[] =
     "revision). What `stopgap try` saved ends as `try` does: 0 when the fault does not show.\n";
 
 int CodeOf(const model::ReplayResult& result) {
-  switch (result.says) {
-    case model::ReplayResult::Says::kHolds:
+  switch (result.outcome) {
+    case model::ReplayResult::Outcome::kHolds:
       return kAllReadable;
-    case model::ReplayResult::Says::kBroken:
+    case model::ReplayResult::Outcome::kViolated:
       return kUnreadableWindow;
-    case model::ReplayResult::Says::kNothing:
+    case model::ReplayResult::Outcome::kDiverged:
       return kCannotCompare;
   }
   return kWrongInput;
@@ -74,7 +74,7 @@ int CannotRead(const Arguments& arguments, const absl::Status& why) {
 reports::Outcome OutcomeOf(const model::ScheduleFile& file, const model::ReplayResult& result) {
   reports::Outcome outcome;
   outcome.set_command("stopgap replay");
-  outcome.set_verdict(VerdictName(result.says));
+  outcome.set_verdict(VerdictName(result.outcome));
   outcome.set_headline(Conclusion(file, result));
   outcome.set_program(Program());
   outcome.set_revision(Revision());
@@ -84,7 +84,7 @@ reports::Outcome OutcomeOf(const model::ScheduleFile& file, const model::ReplayR
   run->set_title(absl::StrCat("A run of ", file.schedule.scenario));
   run->add_seen_in(file.schedule.scenario);
   run->set_scenario(file.schedule.scenario);
-  if (result.claimed && result.says == model::ReplayResult::Says::kBroken) {
+  if (result.claimed && result.outcome == model::ReplayResult::Outcome::kViolated) {
     const model::PropertyInfo& info = model::InfoOf(*result.claimed);
     run->set_title(std::string(info.broken));
     run->set_property(std::string(info.name));
@@ -107,8 +107,8 @@ reports::Outcome OutcomeOf(const model::ScheduleFile& file, const model::ReplayR
 reports::ReplayReport ReportOf(const model::ReplayResult& result) {
   reports::ReplayReport report;
   report.set_version(reports::kReportVersion);
-  report.set_verdict(VerdictName(result.says));
-  for (const model::Property property : result.broken) {
+  report.set_verdict(VerdictName(result.outcome));
+  for (const model::Property property : result.violated) {
     report.add_broken(std::string(model::InfoOf(property).name));
   }
   *report.mutable_timeline() = result.timeline;

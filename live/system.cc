@@ -164,8 +164,8 @@ model::Key128 System::Key(const State& state) {
   return {state.key.hi, state.key.lo ^ (state.rests ? 1 : 0)};
 }
 
-model::Standing System::Check(const State& state, model::Visit&) {
-  return state.rests ? model::Standing::kSettled : model::Standing::kOpen;
+model::StateStatus System::Check(const State& state, model::Visit&) {
+  return state.rests ? model::StateStatus::kSettled : model::StateStatus::kOpen;
 }
 
 void System::Steps(const State& state, std::vector<Step>& steps) {

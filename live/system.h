@@ -94,7 +94,7 @@ class System {
   void Steps(const State& state, std::vector<Step>& steps);
   std::string Label(const State&, const Step& step) { return step.label; }
   std::optional<State> Execute(const State& state, const Step& step, model::StepRun<State>& run);
-  model::Standing Check(const State& state, model::Visit& visit);
+  model::StateStatus Check(const State& state, model::Visit& visit);
   void Expect(const State& state, uint32_t faults, uint32_t faults_left);
   size_t PropertyCount() { return kProperties; }
   size_t GoalCount() { return 0; }

@@ -121,7 +121,7 @@ model::Timeline TimelineOf(const Ending& ending, Worlds& worlds) {
   if (timeline.steps().empty()) return timeline;
   TimelineStep& last = *timeline.mutable_steps(timeline.steps_size() - 1);
   for (const Difference& difference : ending.differences) {
-    model::Broken* broken = last.add_broken();
+    model::PropertyViolation* broken = last.add_violations();
     broken->set_text(absl::StrCat(difference.object, " ", Say(difference)));
     broken->set_event(-1);
   }

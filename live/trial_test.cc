@@ -75,7 +75,7 @@ TEST_F(TrialTest, FindsWhatAStopLeavesBehindAndShowsItAgain) {
   ASSERT_EQ(timeline.steps(0).faults_size(), 1);
   EXPECT_TRUE(absl::StrContains(timeline.steps(0).faults(0), "the process is killed right after"));
   EXPECT_EQ(timeline.steps(1).about(), "process 2");
-  EXPECT_TRUE(absl::StrContains(timeline.steps().rbegin()->broken(0).text(), "is left over"));
+  EXPECT_TRUE(absl::StrContains(timeline.steps().rbegin()->violations(0).text(), "is left over"));
 }
 
 TEST_F(TrialTest, FindsAControllerThatNeverComesToRestAfterAStop) {

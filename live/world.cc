@@ -12,9 +12,9 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
+#include "base/check.h"
 #include "live/digest.h"
 #include "live/tidy.h"
-#include "model/engine/require.h"
 
 namespace live {
 namespace {
@@ -229,7 +229,7 @@ class Worlds::Speaker {
 
 World Worlds::Make(const std::string& id) {
   const std::optional<Json> world = ParseJson(ReadAll(absl::StrCat(folder_, "/worlds/", id)));
-  model::Require(world.has_value(), "a world that a sandbox named is not there");
+  STOPGAP_CHECK(world.has_value(), "a world that a sandbox named is not there");
   std::vector<const Stored*> objects;
   if (const Json* hashes = world->Find("objects")) {
     for (const auto& [key, hash] : hashes->fields) objects.push_back(&Read(hash.text));

@@ -27,11 +27,11 @@ constexpr uint64_t kStates = 2'000;
 constexpr uint32_t kReplays = 12;
 
 // What a replay of the path complains about, a line each.
-std::vector<std::string> Complaints(OperatorSystem& system, const Path& path) {
-  std::vector<std::string> complaints;
+std::vector<std::string> ViolationsOnReplay(OperatorSystem& system, const Path& path) {
+  std::vector<std::string> violations;
   const auto add = [&](const std::vector<Finding>& findings) {
     for (const Finding& finding : findings) {
-      complaints.push_back(
+      violations.push_back(
           absl::StrCat(InfoOf(static_cast<Property>(finding.property)).name, ": ", finding.text));
     }
   };
@@ -41,7 +41,7 @@ std::vector<std::string> Complaints(OperatorSystem& system, const Path& path) {
     add(step.findings);
     add(step.state_findings);
   }
-  return complaints;
+  return violations;
 }
 
 class AgreementTest : public testing::TestWithParam<const char*> {};
@@ -62,7 +62,8 @@ TEST_P(AgreementTest, AReplayComplainsOfNothingThatASearchPassed) {
   const auto states = static_cast<uint32_t>(exploration.statistics.states);
   for (uint32_t at = 1; at <= kReplays; ++at) {
     const uint32_t node = at * (states - 1) / kReplays;
-    EXPECT_EQ(Complaints((*bench)->system(), explorer.PathTo(node)), std::vector<std::string>())
+    EXPECT_EQ(ViolationsOnReplay((*bench)->system(), explorer.PathTo(node)),
+              std::vector<std::string>())
         << "at state " << node;
   }
 }
@@ -87,13 +88,13 @@ TEST(StandingTest, APassThatStoodWhileItsApprovalWentIsRightInBothEyes) {
   int refused = 0;
   for (int passes = 0; passes < 6; ++passes) {
     for (size_t calls = 0;; ++calls) {
-      std::optional<sim::World> standing = (*bench)->runner().PauseAfter(world, {0, 0}, calls);
-      if (!standing) break;
+      std::optional<sim::World> paused = (*bench)->runner().PauseAfter(world, {0, 0}, calls);
+      if (!paused) break;
       const lifecycle::api::Key approval{lifecycle::api::Kind::kPtahSchemaApproval, "shop",
                                          "a-approval-1"};
-      sim::Delete((*bench)->server(), *standing, sim::kPersonUser, approval);
-      sim::EndStep(*standing, {});
-      const auto retaken = Retake((*bench)->system(), *standing, pass, {}, 0, 0);
+      sim::Delete((*bench)->server(), *paused, sim::kPersonUser, approval);
+      sim::EndStep(*paused, {});
+      const auto retaken = Retake((*bench)->system(), *paused, pass, {}, 0, 0);
       for (const Event& event : retaken.events) {
         refused += absl::StrContains(event.text(), "create job/") &&
                    absl::StrContains(event.response(), "denied");

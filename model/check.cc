@@ -115,9 +115,9 @@ absl::StatusOr<std::unique_ptr<Workbench>> Workbench::Make(const LoadedScenario&
   auto parts = std::make_unique<Tools>(scenario, options);
   // The setting is laid down by the current design: what is under test begins with the run.
   const lifecycle::dispatch::Design current = lifecycle::dispatch::CurrentDesign();
-  const PassRunner quiet(parts->server, current, parts->timing, parts->digest);
+  const PassRunner setup_runner(parts->server, current, parts->timing, parts->digest);
   absl::StatusOr<sim::World> initial =
-      InitialWorld(*parts->scenario, parts->server, quiet, parts->actors, parts->digest);
+      InitialWorld(*parts->scenario, parts->server, setup_runner, parts->actors, parts->digest);
   if (!initial.ok()) {
     return absl::Status(initial.status().code(),
                         absl::StrCat(scenario.path, ": ", initial.status().message()));
@@ -126,7 +126,7 @@ absl::StatusOr<std::unique_ptr<Workbench>> Workbench::Make(const LoadedScenario&
   if (const std::set<lifecycle::api::Kind> kinds = KindsAltered(*parts->scenario); !kinds.empty()) {
     parts->actors.OfferFieldMutations(
         RelevantFieldMutations(parts->initial, kinds, OperationsOf(*parts->scenario), parts->server,
-                               quiet, parts->actors, parts->digest));
+                               setup_runner, parts->actors, parts->digest));
   }
   if (options.memo) parts->runner.UseMemo();
   if (!options.journal) parts->runner.SilenceJournal();
@@ -150,15 +150,15 @@ namespace {
 // A replay as a timeline, and the properties it breaks.
 struct ReplayDescription {
   Timeline timeline;
-  std::vector<Property> broken;  // In order of appearance, none twice.
+  std::vector<Property> violated;  // In order of appearance, none twice.
 };
 
-bool Has(const std::vector<Property>& broken, Property property) {
-  return std::find(broken.begin(), broken.end(), property) != broken.end();
+bool Has(const std::vector<Property>& violated, Property property) {
+  return std::find(violated.begin(), violated.end(), property) != violated.end();
 }
 
-void AddBroken(Property property, std::vector<Property>& broken) {
-  if (!Has(broken, property)) broken.push_back(property);
+void AddViolated(Property property, std::vector<Property>& violated) {
+  if (!Has(violated, property)) violated.push_back(property);
 }
 
 // The property that stands first in what a schedule says it violates, "withdrawal-is-narrow: ...".
@@ -182,7 +182,7 @@ class FromHere {
   std::optional<State> Execute(const State& state, const Step& step, StepRun<State>& run) {
     return system_.Execute(state, step, run);
   }
-  Standing Check(const State& state, Visit& visit) { return system_.Check(state, visit); }
+  StateStatus Check(const State& state, Visit& visit) { return system_.Check(state, visit); }
   size_t PropertyCount() { return system_.PropertyCount(); }
   size_t GoalCount() { return system_.GoalCount(); }
 
@@ -194,36 +194,36 @@ class FromHere {
 // What the state at the end is stuck in, when that is what the schedule shows.
 // The run began at `began_ms`.
 void DescribeLasso(OperatorSystem& system, const sim::World& last, bool spin, int64_t began_ms,
-                   ReplayDescription& told) {
+                   ReplayDescription& description) {
   const std::optional<Lasso<sim::World>> lasso =
       FindLasso(system, last, spin ? LassoKind::kSpin : LassoKind::kStuck);
   if (!lasso) return;
   const Property property = spin ? Property::kNoSpin : RecoveryPropertyOf(last);
-  Cycle& cycle = *told.timeline.mutable_cycle();
+  Cycle& cycle = *description.timeline.mutable_cycle();
   cycle.set_property(std::string(InfoOf(property).name));
   Path on;
-  on.entries = lasso->way;
-  on.entries.insert(on.entries.end(), lasso->round.begin(), lasso->round.end());
+  on.entries = lasso->stem;
+  on.entries.insert(on.entries.end(), lasso->loop.begin(), lasso->loop.end());
   FromHere from(system, last);
-  const Timeline gone_on = TimelineOf(Replay(from, on));
-  for (int at = 0; at < gone_on.steps_size(); ++at) {
-    const bool on_the_way = static_cast<size_t>(at) < lasso->way.size();
-    TimelineStep& step = *(on_the_way ? cycle.add_way() : cycle.add_round());
-    step = gone_on.steps(at);
+  const Timeline continuation = TimelineOf(Replay(from, on));
+  for (int at = 0; at < continuation.steps_size(); ++at) {
+    const bool in_stem = static_cast<size_t>(at) < lasso->stem.size();
+    TimelineStep& step = *(in_stem ? cycle.add_stem() : cycle.add_loop());
+    step = continuation.steps(at);
     step.set_at_ms(step.at_ms() + last.now_ms - began_ms);
   }
   for (const std::string& line : NewIn(lasso->ends, lasso->begins)) cycle.add_leaves(line);
-  AddBroken(property, told.broken);
+  AddViolated(property, description.violated);
 }
 
 // The gate and `replay` both tell a path here, so both tell the same.
 ReplayDescription DescribeReplay(OperatorSystem& system, const Replayed<sim::World>& replayed,
                                  absl::string_view violates) {
-  ReplayDescription told;
-  told.timeline = TimelineOf(replayed);
+  ReplayDescription description;
+  description.timeline = TimelineOf(replayed);
   const auto add = [&](const std::vector<Finding>& findings) {
     for (const Finding& finding : findings) {
-      AddBroken(static_cast<Property>(finding.property), told.broken);
+      AddViolated(static_cast<Property>(finding.property), description.violated);
     }
   };
   add(replayed.start_findings);
@@ -235,16 +235,16 @@ ReplayDescription DescribeReplay(OperatorSystem& system, const Replayed<sim::Wor
       !replayed.steps.empty() && !replayed.steps.back().state_findings.empty();
   if (in_last_state && replayed.last() != nullptr) {
     for (NextPass& pass : system.DescribeProbe(*replayed.last())) {
-      *told.timeline.add_next() = std::move(pass);
+      *description.timeline.add_next() = std::move(pass);
     }
   }
   const std::optional<Property> claimed = ViolatedBy(violates);
-  if (claimed && InfoOf(*claimed).kind == PropertyKind::kRecovery && !Has(told.broken, *claimed) &&
-      replayed.last() != nullptr) {
+  if (claimed && InfoOf(*claimed).kind == PropertyKind::kRecovery &&
+      !Has(description.violated, *claimed) && replayed.last() != nullptr) {
     DescribeLasso(system, *replayed.last(), *claimed == Property::kNoSpin, replayed.start->now_ms,
-                  told);
+                  description);
   }
-  return told;
+  return description;
 }
 
 // Keeps a copy of every state that a step could have been left in.
@@ -258,21 +258,21 @@ class AllCrashPoints final : public CrashSink<sim::World> {
 };
 
 // What would have come of a stop at each write of this step.
-void TellStops(OperatorSystem& system, const sim::World& state, const PathEntry& entry,
-               TimelineStep& told) {
+void AddAlternativeStops(OperatorSystem& system, const sim::World& state, const PathEntry& entry,
+                         TimelineStep& description) {
   std::vector<OperatorSystem::Step> steps;
   system.Steps(state, steps);
   for (const OperatorSystem::Step& step : steps) {
     if (!step.pass || system.Label(state, step) != entry.step) continue;
-    FindingList unheard;
+    FindingList ignored;
     AllCrashPoints crash_points;
-    StepRun<sim::World> run(unheard, crash_points);
+    StepRun<sim::World> run(ignored, crash_points);
     Picks picks;
     for (const Choice& choice : entry.choices) picks.push_back({choice.point, choice.picked});
     run.Start({.picks = picks, .faults = 0, .describing = true});
     system.Execute(state, step, run);
     for (const auto& [label, crash_point] : crash_points.states) {
-      OtherStop* stop = told.add_stops();
+      OtherStop* stop = description.add_stops();
       stop->set_label(label);
       for (NextPass& pass : system.DescribeProbe(crash_point)) *stop->add_next() = std::move(pass);
     }
@@ -280,17 +280,18 @@ void TellStops(OperatorSystem& system, const sim::World& state, const PathEntry&
 }
 
 // Adds to each step what only who looks at that step wants to know.
-void TellDetails(OperatorSystem& system, const Replayed<sim::World>& replayed, Timeline& timeline) {
+void AddDetails(OperatorSystem& system, const Replayed<sim::World>& replayed, Timeline& timeline) {
   const sim::World* before = replayed.start ? &*replayed.start : nullptr;
   for (size_t at = 0; at < replayed.steps.size(); ++at) {
     const auto& step = replayed.steps[at];
     if (before == nullptr || !step.state) return;
-    TimelineStep& told = *timeline.mutable_steps(static_cast<int>(at));
+    TimelineStep& description = *timeline.mutable_steps(static_cast<int>(at));
     for (std::string& line : ChangedObjects(*before, *step.state)) {
-      told.add_objects(std::move(line));
+      description.add_objects(std::move(line));
     }
-    for (NextPass& pass : system.DescribeProbe(*step.state)) *told.add_next() = std::move(pass);
-    TellStops(system, *before, step.entry, told);
+    for (NextPass& pass : system.DescribeProbe(*step.state))
+      *description.add_next() = std::move(pass);
+    AddAlternativeStops(system, *before, step.entry, description);
     before = &*step.state;
   }
 }
@@ -327,7 +328,7 @@ Schedule Recorded(const LoadedScenario& scenario, const CheckOptions& options, c
 namespace {
 
 // A stop: at which side of a write, in which state the process left all, and after how many faults.
-struct StopMade {
+struct InjectedStop {
   uint32_t tag = 0;
   uint32_t node = 0;
   uint32_t faults = 0;
@@ -354,7 +355,7 @@ class Collector {
     AddProperties(explorer, exploration);
     AddGoals(exploration);
     AddTable();
-    AddWhatItIsFor();
+    AddUnreachedRulesAndWrites();
     if (options_.watch_growth && !IsComplete(result_.ended)) {
       result_.grows = bench_.growth().Describe();
     }
@@ -391,7 +392,7 @@ class Collector {
       if (property == Property::kRecoveryEnds) property = Refine(path, violation.text);
       result_.properties[static_cast<uint32_t>(property)].violations += record.violations;
       violation.property = property;
-      Tell(path, violation);
+      AddSchedule(path, violation);
       result_.violations.push_back(std::move(violation));
     }
     std::stable_sort(result_.violations.begin(), result_.violations.end(),
@@ -419,7 +420,7 @@ class Collector {
   }
 
   // Every reported schedule is run again on real code, and told from that run.
-  void Tell(const Path& path, Violation& violation) {
+  void AddSchedule(const Path& path, Violation& violation) {
     const std::string violates =
         absl::StrCat(InfoOf(violation.property).name, ": ", violation.text);
     const Replayed<sim::World> replayed = Replay(bench_.system(), path);
@@ -438,7 +439,7 @@ class Collector {
 
   // The writes and rules that the scenario is for, by passes of whichever family. Without a
   // journal nobody knows which rules were followed.
-  void AddWhatItIsFor() {
+  void AddUnreachedRulesAndWrites() {
     if (!options_.hold_to_goals) return;
     for (const std::string& name : scenario_.scenario->writes()) {
       const bool reached =
@@ -457,7 +458,7 @@ class Collector {
   }
 
   // What the next pass over the same resource concludes; empty: there is none, or nobody looked.
-  static std::string ConclusionOf(const Observations& seen, const StopMade& stop) {
+  static std::string ConclusionOf(const Observations& seen, const InjectedStop& stop) {
     if (stop.node >= seen.probes.size()) return "";
     const Boundary& boundary = seen.boundaries[stop.tag];
     for (const uint32_t number : seen.probes[stop.node].next) {
@@ -476,7 +477,7 @@ class Collector {
     result_.compared_jobs = bench_.comparer().compared_jobs();
     for (const auto& [write, stored] : seen.coverage.writes())
       result_.writes[write].stored = stored;
-    for (const StopMade& stop : stops_) {
+    for (const InjectedStop& stop : stops_) {
       const Boundary& boundary = seen.boundaries[stop.tag];
       const sim::Family family = FamilyOf(boundary.resource);
       const std::string* conclusion = nullptr;
@@ -504,7 +505,7 @@ class Collector {
   const CheckOptions& options_;
   Workbench& bench_;
   CheckResult result_;
-  std::vector<StopMade> stops_;
+  std::vector<InjectedStop> stops_;
 };
 
 }  // namespace
@@ -604,25 +605,27 @@ absl::StatusOr<ReplayResult> ReplaySchedule(const LoadedScenario& scenario,
   const Followed followed = Follow(system, schedule.path, request.step);
   const Replayed<sim::World>& replayed = followed.replayed;
   const bool whole = !request.step || *request.step >= schedule.path.entries.size();
-  ReplayDescription told = DescribeReplay(system, replayed, whole ? schedule.violates : "");
-  if (request.detailed) TellDetails(system, replayed, told.timeline);
-  result.timeline = std::move(told.timeline);
-  result.broken = std::move(told.broken);
+  ReplayDescription description = DescribeReplay(system, replayed, whole ? schedule.violates : "");
+  if (request.detailed) AddDetails(system, replayed, description.timeline);
+  result.timeline = std::move(description.timeline);
+  result.violated = std::move(description.violated);
   result.claimed = ViolatedBy(schedule.violates);
   result.divergence = followed.divergence;
   result.recorded = Recorded(scenario, *options, replayed.path(), replayed, schedule.violates);
-  const bool shows = result.claimed ? Has(result.broken, *result.claimed) : !result.broken.empty();
-  if (shows || (!result.broken.empty() && !result.divergence)) {
-    result.says = ReplayResult::Says::kBroken;
+  const bool shows =
+      result.claimed ? Has(result.violated, *result.claimed) : !result.violated.empty();
+  if (shows || (!result.violated.empty() && !result.divergence)) {
+    result.outcome = ReplayResult::Outcome::kViolated;
   } else if (result.divergence) {
-    result.says = ReplayResult::Says::kNothing;
+    result.outcome = ReplayResult::Outcome::kDiverged;
   }
   if (const std::optional<size_t> other = replayed.first_other_key;
       other && !followed.divergence && *other < replayed.steps.size()) {
     result.warnings.push_back(
         At(file, file.entry_lines[*other],
-           absl::StrCat("entry ", *other, " leads to another state than it was recorded with: ",
-                        words::PartsDiffer(schedule.parts[*other], replayed.steps[*other].parts))));
+           absl::StrCat(
+               "entry ", *other, " leads to another state than it was recorded with: ",
+               replay_diff::PartsDiffer(schedule.parts[*other], replayed.steps[*other].parts))));
   }
   if (request.step && replayed.last() != nullptr) result.view = DescribeView(*replayed.last());
   return result;

@@ -141,17 +141,17 @@ absl::StatusOr<CheckResult> Check(const LoadedScenario& scenario, const CheckOpt
 // begin with the schedule's file and line.
 struct ReplayResult {
   // What a run that was recorded says of the code as it is now.
-  enum class Says {
-    kBroken,   // A property breaks on the way.
-    kHolds,    // Nothing does, the property included that the schedule says it violates.
-    kNothing,  // The run goes another way now, so the rest of it cannot be compared.
+  enum class Outcome {
+    kViolated,  // A property breaks on the way.
+    kHolds,     // Nothing does, the property included that the schedule says it violates.
+    kDiverged,  // The run goes another way now, so the rest of it cannot be compared.
   };
-  Says says = Says::kHolds;
+  Outcome outcome = Outcome::kHolds;
   std::vector<std::string> warnings;  // The scenario changed, a state differs.
   Timeline timeline;
   std::optional<Divergence> divergence;  // Where the run began to go another way.
   std::optional<Property> claimed;       // What the schedule says it violates.
-  std::vector<Property> broken;          // In order of appearance, none twice.
+  std::vector<Property> violated;        // In order of appearance, none twice.
   std::vector<std::string> view;         // Whole objects at the end, when asked for.
   Schedule recorded;                     // As it went this time, entries that do not fit left out.
 };

@@ -31,51 +31,51 @@ class CoverageTest : public testing::TestWithParam<const char*> {};
 
 // What passes did in a timeline, less what they said of rules.
 std::vector<std::string> WithoutRules(const Timeline& timeline) {
-  std::vector<std::string> kept;
+  std::vector<std::string> texts;
   for (const TimelineStep& step : timeline.steps()) {
     for (const Event& event : step.events()) {
-      if (event.kind() != Event::RULE) kept.push_back(event.text());
+      if (event.kind() != Event::RULE) texts.push_back(event.text());
     }
   }
-  return kept;
+  return texts;
 }
 
-void ExpectTheSame(const CheckResult& heard, const CheckResult& silent) {
-  EXPECT_EQ(heard.statistics.states, silent.statistics.states);
-  EXPECT_EQ(heard.statistics.edges, silent.statistics.edges);
-  EXPECT_EQ(heard.statistics.passes, silent.statistics.passes);
-  EXPECT_EQ(heard.statistics.crash_points, silent.statistics.crash_points);
-  EXPECT_EQ(heard.statistics.write_faults, silent.statistics.write_faults);
-  EXPECT_EQ(heard.statistics.layers, silent.statistics.layers);
-  EXPECT_EQ(heard.longest_recovery_steps, silent.longest_recovery_steps);
-  EXPECT_EQ(heard.verdicts, silent.verdicts);
-  EXPECT_EQ(heard.records, silent.records);
-  ASSERT_EQ(heard.writes.size(), silent.writes.size());
-  for (const auto& [which, row] : heard.writes) {
+void ExpectTheSame(const CheckResult& journaled, const CheckResult& silent) {
+  EXPECT_EQ(journaled.statistics.states, silent.statistics.states);
+  EXPECT_EQ(journaled.statistics.edges, silent.statistics.edges);
+  EXPECT_EQ(journaled.statistics.passes, silent.statistics.passes);
+  EXPECT_EQ(journaled.statistics.crash_points, silent.statistics.crash_points);
+  EXPECT_EQ(journaled.statistics.write_faults, silent.statistics.write_faults);
+  EXPECT_EQ(journaled.statistics.states_by_faults, silent.statistics.states_by_faults);
+  EXPECT_EQ(journaled.longest_recovery_steps, silent.longest_recovery_steps);
+  EXPECT_EQ(journaled.verdicts, silent.verdicts);
+  EXPECT_EQ(journaled.records, silent.records);
+  ASSERT_EQ(journaled.writes.size(), silent.writes.size());
+  for (const auto& [which, row] : journaled.writes) {
     const WriteRow& other = silent.writes.at(which);
     EXPECT_EQ(row.stored, other.stored) << InfoOf(which.write).name;
     EXPECT_EQ(row.stops_before, other.stops_before) << InfoOf(which.write).name;
     EXPECT_EQ(row.stops_after, other.stops_after) << InfoOf(which.write).name;
   }
-  EXPECT_EQ(heard.windows, silent.windows);
-  for (size_t i = 0; i < heard.properties.size(); ++i) {
-    EXPECT_EQ(heard.properties[i].premises, silent.properties[i].premises) << i;
+  EXPECT_EQ(journaled.windows, silent.windows);
+  for (size_t i = 0; i < journaled.properties.size(); ++i) {
+    EXPECT_EQ(journaled.properties[i].premises, silent.properties[i].premises) << i;
   }
-  ASSERT_EQ(heard.violations.size(), silent.violations.size());
-  for (size_t i = 0; i < heard.violations.size(); ++i) {
-    EXPECT_EQ(FormatSchedule(heard.violations[i].schedule),
+  ASSERT_EQ(journaled.violations.size(), silent.violations.size());
+  for (size_t i = 0; i < journaled.violations.size(); ++i) {
+    EXPECT_EQ(FormatSchedule(journaled.violations[i].schedule),
               FormatSchedule(silent.violations[i].schedule));
-    EXPECT_EQ(WithoutRules(heard.violations[i].timeline),
+    EXPECT_EQ(WithoutRules(journaled.violations[i].timeline),
               WithoutRules(silent.violations[i].timeline));
   }
 }
 
 TEST_P(CoverageTest, WithTheJournalOffTheResultIsTheSame) {
-  const CheckResult heard = Explored(GetParam(), true);
+  const CheckResult journaled = Explored(GetParam(), true);
   const CheckResult silent = Explored(GetParam(), false);
-  EXPECT_GT(heard.rules.size(), 20u);
+  EXPECT_GT(journaled.rules.size(), 20u);
   EXPECT_TRUE(silent.rules.empty());
-  ExpectTheSame(heard, silent);
+  ExpectTheSame(journaled, silent);
 }
 
 TEST_P(CoverageTest, ARememberedPassIsHeardAsOneThatIsRun) {
@@ -147,9 +147,9 @@ TEST(CoverageExchangeTest, WithTheJournalOffAViolationIsFoundOnTheSameSchedule) 
     options.design = *DesignWithExchange("mark,create");
     return *Check(*LoadScenario("scenarios/schema/schema-always.textproto"), options);
   };
-  const CheckResult heard = explored(true);
-  EXPECT_FALSE(heard.violations.empty());
-  ExpectTheSame(heard, explored(false));
+  const CheckResult journaled = explored(true);
+  EXPECT_FALSE(journaled.violations.empty());
+  ExpectTheSame(journaled, explored(false));
 }
 
 }  // namespace

@@ -51,16 +51,16 @@ TEST_P(ExchangeTest, ReportsThePropertyOfItsBoundary) {
   options.design = *exchanged;
   const auto result = Check(*scenario, options);
   ASSERT_TRUE(result.ok()) << result.status();
-  std::string broken;
+  std::string violated;
   for (const Violation& violation : result->violations) {
-    absl::StrAppend(&broken, " ", InfoOf(violation.property).name);
+    absl::StrAppend(&violated, " ", InfoOf(violation.property).name);
   }
   if (row.property == nullptr) {
-    EXPECT_EQ(broken, "");
+    EXPECT_EQ(violated, "");
   } else {
-    EXPECT_NE(absl::StrCat(broken, " ").find(absl::StrCat(" ", row.property, " ")),
+    EXPECT_NE(absl::StrCat(violated, " ").find(absl::StrCat(" ", row.property, " ")),
               std::string::npos)
-        << "expected " << row.property << ", reported:" << broken;
+        << "expected " << row.property << ", reported:" << violated;
   }
 }
 

@@ -14,7 +14,7 @@ namespace {
 // How many of the last states count.
 constexpr uint64_t kLastStates = 1000;
 // Every so many values one is kept to be shown.
-constexpr uint64_t kKeptOneIn = 64;
+constexpr uint64_t kSampleInterval = 64;
 constexpr size_t kLinesShown = 4;
 
 }  // namespace
@@ -26,7 +26,7 @@ void Growth::See(const sim::World& state) {
     if (!part.seen.insert(digest.lo).second) continue;
     part.new_at.push_back(states_);
     if (part.new_at.size() > kLastStates) part.new_at.erase(part.new_at.begin());
-    if (part.seen.size() % kKeptOneIn != 0) continue;
+    if (part.seen.size() % kSampleInterval != 0) continue;
     part.before_last = std::exchange(part.last, state);
   }
 }

@@ -33,7 +33,7 @@ CheckOptions RememberingPasses(bool memo) {
   return options;
 }
 
-OperatorSystem::Options LookingAtNoState() {
+OperatorSystem::Options WithoutProbes() {
   OperatorSystem::Options options;
   options.probe = false;
   return options;
@@ -44,7 +44,7 @@ struct Bench {
   Bench(const LoadedScenario& scenario, bool memo)
       : workbench(std::move(*Workbench::Make(scenario, RememberingPasses(memo)))),
         system(workbench->initial(), workbench->runner(), workbench->actors(), workbench->goals(),
-               LookingAtNoState()) {}
+               WithoutProbes()) {}
 
   std::unique_ptr<Workbench> workbench;
   OperatorSystem system;
@@ -70,11 +70,11 @@ Pair& PairOf(size_t index) {
 // Takes a step at random, its choices and its cut too.
 Retaken<State> TakeAny(OperatorSystem& system, const State& state, const Step& step,
                        uint32_t faults, PathEntry& entry) {
-  const Retaken<State> quiet = Retake(system, state, step, {}, 0, faults);
+  const Retaken<State> fault_free = Retake(system, state, step, {}, 0, faults);
   Picks picks;
-  if (!quiet.options.empty() && *rc::gen::inRange(0, 3) == 0) {
-    const auto point = *rc::gen::inRange<uint32_t>(0, quiet.options.size());
-    picks = {{point, *rc::gen::inRange<uint32_t>(1, quiet.options[point])}};
+  if (!fault_free.options.empty() && *rc::gen::inRange(0, 3) == 0) {
+    const auto point = *rc::gen::inRange<uint32_t>(0, fault_free.options.size());
+    picks = {{point, *rc::gen::inRange<uint32_t>(1, fault_free.options[point])}};
   }
   const auto crash_point = *rc::gen::weightedOneOf<uint32_t>(
       {{3, rc::gen::just(uint32_t{0})}, {1, rc::gen::inRange<uint32_t>(1, 9)}});

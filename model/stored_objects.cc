@@ -35,7 +35,7 @@ using google::protobuf::Message;
 using Objects = std::map<std::string, api::MessagePtr>;
 
 // Of these the value says what kind of thing it is.
-bool IsWord(absl::string_view name) {
+bool IsEnumLike(absl::string_view name) {
   return name == "type" || name == "status" || name == "phase" || name == "restartPolicy";
 }
 
@@ -57,7 +57,7 @@ void AddShape(const Message& message, const std::string& path, std::set<std::str
       for (int i = 0; i < size; ++i) {
         AddShape(reflection->GetRepeatedMessage(message, field.descriptor, i), here, shape);
       }
-    } else if (field.shape == api::Shape::kScalar && IsWord(field.json_name)) {
+    } else if (field.shape == api::Shape::kScalar && IsEnumLike(field.json_name)) {
       shape->insert(absl::StrCat(here, "=", reflection->GetString(message, field.descriptor)));
     }
   }
@@ -78,7 +78,7 @@ class Watched {
   std::optional<State> Execute(const State& state, const Step& step, StepRun<State>& run) {
     return system_.Execute(state, step, run);
   }
-  Standing Check(const State& state, Visit& visit) {
+  StateStatus Check(const State& state, Visit& visit) {
     for (const sim::Entry& entry : state.objects) {
       if (api::IsCustom(entry.object->key.kind) || !seen_.insert(entry.object).second) continue;
       std::set<std::string> shape;
@@ -110,10 +110,10 @@ absl::Status Collect(const LoadedScenario& scenario, Objects& objects) {
   return absl::OkStatus();
 }
 
-absl::Status CollectAll(const std::string& folder, Objects& objects) {
-  const absl::StatusOr<std::vector<std::string>> names = ScenarioNames(folder);
+absl::Status CollectAll(const std::string& directory, Objects& objects) {
+  const absl::StatusOr<std::vector<std::string>> names = ScenarioNames(directory);
   if (!names.ok()) return names.status();
-  const absl::StatusOr<std::vector<LoadedScenario>> scenarios = LoadScenarios(folder, *names);
+  const absl::StatusOr<std::vector<LoadedScenario>> scenarios = LoadScenarios(directory, *names);
   if (!scenarios.ok()) return scenarios.status();
   for (const LoadedScenario& scenario : *scenarios) {
     if (absl::Status status = Collect(scenario, objects); !status.ok()) return status;
@@ -124,10 +124,10 @@ absl::Status CollectAll(const std::string& folder, Objects& objects) {
 }  // namespace
 }  // namespace model
 
-int main(int count, char** words) {
-  if (count != 2) return 2;
+int main(int argc, char** argv) {
+  if (argc != 2) return 2;
   model::Objects objects;
-  if (const absl::Status status = model::CollectAll(words[1], objects); !status.ok()) {
+  if (const absl::Status status = model::CollectAll(argv[1], objects); !status.ok()) {
     std::fprintf(stderr, "%s\n", status.ToString().c_str());
     return 2;
   }

@@ -74,22 +74,22 @@ uint64_t OperatorSystem::ExactFingerprint(const State& state) const {
 }
 
 // Made-up names end in hexadecimal digits.
-std::string OperatorSystem::Gist(const State& state, const Step& step) {
+std::string OperatorSystem::CanonicalLabel(const State& state, const Step& step) {
   constexpr size_t kDigitsMin = 5;
   const std::string label = Label(state, step);
-  std::string gist;
+  std::string canonical;
   for (size_t at = 0; at < label.size();) {
     size_t end = at;
     while (end < label.size() && absl::ascii_isxdigit(label[end])) ++end;
     if (end - at >= kDigitsMin) {
-      gist += '*';
+      canonical += '*';
     } else {
       end = std::max(end, at + 1);
-      gist.append(label, at, end - at);
+      canonical.append(label, at, end - at);
     }
     at = end;
   }
-  return gist;
+  return canonical;
 }
 
 std::string OperatorSystem::PropertyName(uint32_t property) const {
@@ -131,7 +131,8 @@ bool OperatorSystem::IsRenamed(const State& first, const State& merged_state) co
 
 // A key counts how far a time is from now, up to where nothing is compared with it any more. What
 // it cannot tell is whether writing the time again would change anything.
-std::string OperatorSystem::Contrast(const State& first, const State& merged_state) const {
+std::string OperatorSystem::DescribeDifference(const State& first,
+                                               const State& merged_state) const {
   const std::set<std::string> one = TimesThatAreNow(first), other = TimesThatAreNow(merged_state);
   std::vector<std::string> apart;
   std::set_symmetric_difference(one.begin(), one.end(), other.begin(), other.end(),
@@ -267,7 +268,7 @@ sim::World OperatorSystem::RunPass(const State& state, PassId id, StepRun<State>
   return end;
 }
 
-Standing OperatorSystem::Check(const State& state, Visit& visit) {
+StateStatus OperatorSystem::Check(const State& state, Visit& visit) {
   Findings findings(visit);
   CheckState(state, findings);
   ReachPhases(state, visit);
@@ -285,11 +286,11 @@ Standing OperatorSystem::Check(const State& state, Visit& visit) {
       observations_.probes[visit.node()] = probe;
     }
   }
-  if (ended) return Standing::kSettled;
+  if (ended) return StateStatus::kSettled;
   if (state.truth.apply_claims > 0 && !AccountOpen(state) && !DecisionOpen(state)) {
-    return Standing::kSettled;
+    return StateStatus::kSettled;
   }
-  return WaitsForPeople(state, actors_) ? Standing::kWaiting : Standing::kOpen;
+  return WaitsForPeople(state, actors_) ? StateStatus::kWaiting : StateStatus::kOpen;
 }
 
 Probe OperatorSystem::ProbeState(const State& state, Visit& visit) {
@@ -355,8 +356,8 @@ std::vector<NextPass> OperatorSystem::DescribeProbe(const State& state) {
         const std::string& name = goals_.NameOf(goal);
         if (absl::StartsWith(name, kOfVerdict)) pass.add_concludes(name.substr(kOfVerdict.size()));
       }
-      for (Broken& broken : BrokenBy(retaken.findings, false)) {
-        *pass.add_broken() = std::move(broken);
+      for (PropertyViolation& violation : ViolationsOf(retaken.findings, false)) {
+        *pass.add_violations() = std::move(violation);
       }
       passes.push_back(std::move(pass));
     }

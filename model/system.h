@@ -93,13 +93,13 @@ class OperatorSystem {
   // For the comparison of states that have one key (engine/twins.h): what is stored, and how far
   // each time is that something is compared with.
   uint64_t ExactFingerprint(const State& state) const;
-  std::string Gist(const State& state, const Step& step);
+  std::string CanonicalLabel(const State& state, const Step& step);
   std::string PropertyName(uint32_t property) const;
   bool IsSampled(uint32_t property) const;
   // What the key is made of: for a replay that says how a state differs from the recorded one.
   PartDigests Parts(const State& state) const;
   bool IsRenamed(const State& first, const State& merged_state) const;
-  std::string Contrast(const State& first, const State& merged_state) const;
+  std::string DescribeDifference(const State& first, const State& merged_state) const;
   void Steps(const State& state, std::vector<Step>& steps);
   std::string Label(const State& state, const Step& step);
   // Who takes the step, for people: "manager", "executor", "person"; and of which resource a pass
@@ -107,7 +107,7 @@ class OperatorSystem {
   std::string Who(const State& state, const Step& step) const;
   std::string About(const State& state, const Step& step) const;
   std::optional<State> Execute(const State& state, const Step& step, StepRun<State>& run);
-  Standing Check(const State& state, Visit& visit);
+  StateStatus Check(const State& state, Visit& visit);
   size_t PropertyCount() const { return kPropertyCount; }
   size_t GoalCount() const { return goals_.size(); }
 

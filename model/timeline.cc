@@ -64,14 +64,14 @@ void AddObject(const sim::Entry& entry, std::vector<std::string>& lines) {
 
 }  // namespace
 
-std::vector<Broken> BrokenBy(const std::vector<Finding>& findings, bool of_state) {
-  std::vector<Broken> all;
+std::vector<PropertyViolation> ViolationsOf(const std::vector<Finding>& findings, bool of_state) {
+  std::vector<PropertyViolation> all;
   for (const Finding& finding : findings) {
-    Broken broken;
-    broken.set_property(std::string(InfoOf(static_cast<Property>(finding.property)).name));
-    broken.set_text(api::WithShortDigests(finding.text));
-    broken.set_event(of_state ? -1 : static_cast<int32_t>(finding.after) - 1);
-    all.push_back(std::move(broken));
+    PropertyViolation violation;
+    violation.set_property(std::string(InfoOf(static_cast<Property>(finding.property)).name));
+    violation.set_text(api::WithShortDigests(finding.text));
+    violation.set_event(of_state ? -1 : static_cast<int32_t>(finding.after) - 1);
+    all.push_back(std::move(violation));
   }
   return all;
 }
@@ -84,9 +84,9 @@ void Append(const std::vector<typename Messages::value_type>& from, Messages* in
 }
 
 // What a choice means for a request, a read or a pass, for people.
-std::string ChoiceInWords(const Choice& choice) {
+std::string DescribeChoice(const Choice& choice) {
   const std::string what = absl::StrCat("\"", choice.label, "\"");
-  const std::pair<absl::string_view, std::string> kWords[] = {
+  const std::pair<absl::string_view, std::string> kDescriptions[] = {
       {WriteFaultName(WriteFault::kConflict), absl::StrCat(what, " meets a conflict")},
       {WriteFaultName(WriteFault::kFails), absl::StrCat(what, " is lost on its way")},
       {WriteFaultName(WriteFault::kLostStored),
@@ -101,8 +101,8 @@ std::string ChoiceInWords(const Choice& choice) {
       {WriteFaultName(WriteFault::kShed),
        absl::StrCat(what, " is refused, as is every write from now on")},
   };
-  for (const auto& [meaning, words] : kWords) {
-    if (choice.meaning == meaning) return words;
+  for (const auto& [meaning, description] : kDescriptions) {
+    if (choice.meaning == meaning) return description;
   }
   return absl::StrCat(what, " ", choice.meaning);
 }
@@ -130,7 +130,7 @@ std::vector<std::string> FaultsOf(const PathEntry& entry, const std::vector<Even
                                   bool step_is_fault) {
   std::vector<std::string> faults;
   if (step_is_fault) faults.push_back(entry.step);
-  for (const Choice& choice : entry.choices) faults.push_back(ChoiceInWords(choice));
+  for (const Choice& choice : entry.choices) faults.push_back(DescribeChoice(choice));
   if (entry.crash_point.ordinal != 0)
     faults.push_back(DescribeCrashPoint(entry.crash_point.label, events));
   return faults;
@@ -146,30 +146,30 @@ Timeline TimelineOf(const Replayed<sim::World>& replayed) {
   std::vector<Fact> truth = TrueFacts(*replayed.start);
   Append(stored, timeline.mutable_stored());
   Append(truth, timeline.mutable_truth());
-  Append(BrokenBy(replayed.start_findings, true), timeline.mutable_broken());
+  Append(ViolationsOf(replayed.start_findings, true), timeline.mutable_violations());
   uint32_t faults = 0;
   int64_t now = began;
   for (const auto& step : replayed.steps) {
-    TimelineStep* told = timeline.add_steps();
-    told->set_step(step.entry.step);
-    told->set_who(step.who);
-    told->set_about(step.about);
-    told->set_at_ms(now - began);
-    Append(step.events, told->mutable_events());
-    const uint32_t in_words = static_cast<uint32_t>(step.entry.choices.size()) +
+    TimelineStep* described = timeline.add_steps();
+    described->set_step(step.entry.step);
+    described->set_who(step.who);
+    described->set_about(step.about);
+    described->set_at_ms(now - began);
+    Append(step.events, described->mutable_events());
+    const uint32_t injected = static_cast<uint32_t>(step.entry.choices.size()) +
                               (step.entry.crash_point.ordinal != 0 ? 1 : 0);
-    for (std::string& fault : FaultsOf(step.entry, step.events, step.faults > faults + in_words)) {
-      told->add_faults(std::move(fault));
+    for (std::string& fault : FaultsOf(step.entry, step.events, step.faults > faults + injected)) {
+      described->add_faults(std::move(fault));
     }
     faults = step.faults;
-    Append(BrokenBy(step.findings, false), told->mutable_broken());
-    Append(BrokenBy(step.state_findings, true), told->mutable_broken());
+    Append(ViolationsOf(step.findings, false), described->mutable_violations());
+    Append(ViolationsOf(step.state_findings, true), described->mutable_violations());
     if (!step.state) continue;
     now = step.state->now_ms;
     std::vector<Fact> stored_now = StoredFacts(*step.state, began);
     std::vector<Fact> truth_now = TrueFacts(*step.state);
-    Append(ChangedFacts(stored, stored_now), told->mutable_stored());
-    Append(ChangedFacts(truth, truth_now), told->mutable_truth());
+    Append(ChangedFacts(stored, stored_now), described->mutable_stored());
+    Append(ChangedFacts(truth, truth_now), described->mutable_truth());
     stored = std::move(stored_now);
     truth = std::move(truth_now);
   }
@@ -252,14 +252,14 @@ std::vector<std::string> DescribeTruth(const sim::World& world) {
 }
 
 std::vector<std::string> NewIn(const sim::World& world, const sim::World& before) {
-  const auto in_words = [](const sim::World& of) {
+  const auto describe = [](const sim::World& of) {
     std::vector<std::string> lines = DescribeView(of);
     for (std::string& line : DescribeTruth(of)) lines.push_back(std::move(line));
     return lines;
   };
-  const std::vector<std::string> known = in_words(before);
+  const std::vector<std::string> known = describe(before);
   std::vector<std::string> lines;
-  for (const std::string& line : in_words(world)) {
+  for (const std::string& line : describe(world)) {
     // Times are written as "1970-01-12T13:46:40Z".
     if (absl::StrContains(line, "Z\"") && absl::StrContains(line, "T")) continue;
     if (std::find(known.begin(), known.end(), line) != known.end()) continue;

@@ -16,7 +16,7 @@ namespace model {
 Timeline TimelineOf(const Replayed<sim::World>& replayed);
 
 // The findings as a timeline has them.
-std::vector<Broken> BrokenBy(const std::vector<Finding>& findings, bool of_state);
+std::vector<PropertyViolation> ViolationsOf(const std::vector<Finding>& findings, bool of_state);
 
 // What a fresh process can read in this world: objects as JSON, a field a line, and logs.
 std::vector<std::string> DescribeView(const sim::World& world);

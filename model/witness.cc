@@ -15,12 +15,12 @@ namespace model {
 namespace {
 
 // The scenario with more goals, so that they are watched for.
-LoadedScenario Asking(const LoadedScenario& scenario, const std::vector<std::string>& goals) {
-  LoadedScenario asking = scenario;
+LoadedScenario WithGoals(const LoadedScenario& scenario, const std::vector<std::string>& goals) {
+  LoadedScenario with_goals = scenario;
   auto text = std::make_shared<Scenario>(*scenario.scenario);
   for (const std::string& goal : goals) text->add_reaches(goal);
-  asking.scenario = std::move(text);
-  return asking;
+  with_goals.scenario = std::move(text);
+  return with_goals;
 }
 
 struct Leg {
@@ -31,8 +31,8 @@ struct Leg {
 // The shortest way from a state to a goal. Most is reached with few faults. Each time the last
 // layer is twice as far, so that all searches together cost little more than the one that would
 // have done.
-Leg ShortestWay(OperatorSystem& system, const sim::World& from, uint32_t goal,
-                ExploreOptions bounds) {
+Leg ShortestPath(OperatorSystem& system, const sim::World& from, uint32_t goal,
+                 ExploreOptions bounds) {
   const uint32_t last = bounds.faults_max;
   for (uint32_t faults = 0;; faults = std::min(std::max(1u, 2 * faults), last)) {
     bounds.faults_max = faults;
@@ -53,16 +53,16 @@ absl::StatusOr<Witness> FindWitness(const LoadedScenario& scenario, const CheckO
     const std::string expected = ExpectedGoal(goal, FamiliesOf(*scenario.scenario));
     if (!expected.empty()) return absl::InvalidArgumentError(absl::StrCat("expected ", expected));
   }
-  const LoadedScenario asking = Asking(scenario, goals);
-  absl::StatusOr<std::unique_ptr<Workbench>> bench = Workbench::Make(asking, options);
+  const LoadedScenario with_goals = WithGoals(scenario, goals);
+  absl::StatusOr<std::unique_ptr<Workbench>> bench = Workbench::Make(with_goals, options);
   if (!bench.ok()) return bench.status();
   OperatorSystem& system = (*bench)->system();
   Witness witness;
   Path path;
   for (const std::string& goal : goals) {
     const Replayed<sim::World> so_far = Replay(system, path);
-    const Leg leg = ShortestWay(system, *so_far.last(), *(*bench)->goals().OfName(goal),
-                                BoundsOf(asking, options));
+    const Leg leg = ShortestPath(system, *so_far.last(), *(*bench)->goals().OfName(goal),
+                                 BoundsOf(with_goals, options));
     witness.ended = leg.ended;
     if (!leg.path) return witness;
     ++witness.reached;

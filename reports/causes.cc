@@ -17,8 +17,8 @@
 namespace reports {
 namespace {
 
-using model::Broken;
 using model::Event;
+using model::PropertyViolation;
 using model::TimelineStep;
 
 // Text of a document as people read it on a terminal: links are their words, nothing is marked.
@@ -122,7 +122,7 @@ std::vector<PlaceReport> PlacesInCycle(const model::Timeline& timeline) {
                                                "mark-withdrawn", "migration-plan-dropped"};
   std::vector<PlaceReport> away, others;
   std::set<std::string> sources;
-  for (const TimelineStep& step : timeline.cycle().round()) {
+  for (const TimelineStep& step : timeline.cycle().loop()) {
     for (const Event& event : step.events()) {
       if (!IsTelling(event) || !sources.insert(event.source()).second) continue;
       const bool throws_away =
@@ -207,7 +207,7 @@ class Gatherer {
       const auto& violations = report_.scenarios(run.scenario);
       const std::string& property = violations.violations(what.violation).property();
       for (const TimelineStep& step : violations.violations(run.violation).timeline().steps()) {
-        for (const Broken& broken : step.broken()) {
+        for (const PropertyViolation& broken : step.violations()) {
           if (broken.property() == property) return true;
         }
       }
@@ -312,18 +312,20 @@ std::vector<std::string> FaultsIn(const model::Timeline& timeline) {
 }
 
 std::vector<PlaceReport> WhereBroken(const model::Timeline& timeline, const std::string& property) {
-  const auto breaks = [&](const Broken& broken) { return broken.property() == property; };
+  const auto breaks = [&](const PropertyViolation& broken) {
+    return broken.property() == property;
+  };
   for (int at = 0; at < timeline.steps_size(); ++at) {
     const TimelineStep& step = timeline.steps(at);
-    const auto broken = std::find_if(step.broken().begin(), step.broken().end(), breaks);
-    if (broken == step.broken().end()) continue;
+    const auto broken = std::find_if(step.violations().begin(), step.violations().end(), breaks);
+    if (broken == step.violations().end()) continue;
     std::vector<PlaceReport> places;
     if (broken->event() >= 0) {
       places = PlacesOf(step.events(), broken->event());
     } else {
       for (const model::NextPass& pass : timeline.next()) {
-        const auto there = std::find_if(pass.broken().begin(), pass.broken().end(), breaks);
-        if (!places.empty() || there == pass.broken().end()) continue;
+        const auto there = std::find_if(pass.violations().begin(), pass.violations().end(), breaks);
+        if (!places.empty() || there == pass.violations().end()) continue;
         places = PlacesOf(pass.events(), there->event());
         AddLeading(timeline, at + 1, places);
         return places;

@@ -46,7 +46,7 @@ ViolationReport& AddViolation(const std::string& property, const std::string& so
   event->set_does("creates the Job");
   event->add_writes("job-created");
   event->set_source(source);
-  model::Broken* broken = step->add_broken();
+  model::PropertyViolation* broken = step->add_violations();
   broken->set_property(property);
   return *violation;
 }
@@ -79,7 +79,8 @@ TEST(CausesTest, OneRunThatBreaksTwoPropertiesIsOneCause) {
   scenario->set_scenario("one");
   AddViolation("every-verdict-is-sound", "a.cc:5", 0, *scenario);
   ViolationReport& both = AddViolation("withdrawal-is-narrow", "b.cc:7", 1, *scenario);
-  both.mutable_timeline()->mutable_steps(0)->add_broken()->set_property("every-verdict-is-sound");
+  both.mutable_timeline()->mutable_steps(0)->add_violations()->set_property(
+      "every-verdict-is-sound");
   GatherCauses({}, report);
   ASSERT_EQ(report.causes_size(), 1);
   EXPECT_EQ(report.causes(0).property(), "withdrawal-is-narrow") << "what says most";

@@ -138,7 +138,8 @@ ScenarioReport Summarize(const model::CheckResult& result) {
   report.set_states(result.statistics.states);
   report.set_edges(result.statistics.edges);
   report.set_passes(result.statistics.passes);
-  for (const uint64_t states : result.statistics.layers) report.add_states_by_faults(states);
+  for (const uint64_t states : result.statistics.states_by_faults)
+    report.add_states_by_faults(states);
   report.set_longest_recovery_steps(result.longest_recovery_steps);
   report.set_longest_recovery_passes(result.longest_recovery_passes);
   for (uint32_t number = 0; number < result.properties.size(); ++number) {

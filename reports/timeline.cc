@@ -12,10 +12,10 @@
 namespace reports {
 namespace {
 
-using model::Broken;
 using model::Event;
 using model::Fact;
 using model::NextPass;
+using model::PropertyViolation;
 using model::Timeline;
 using model::TimelineStep;
 
@@ -30,7 +30,7 @@ constexpr char kBroken[] = "BROKEN  ";
 
 std::string Indent(size_t columns) { return std::string(columns, ' '); }
 
-std::string BrokenText(const Broken& broken) {
+std::string BrokenText(const PropertyViolation& broken) {
   return absl::StrCat(kBroken, broken.text(),
                       broken.property().empty() ? "" : absl::StrCat(" (", broken.property(), ")"));
 }
@@ -111,13 +111,13 @@ std::string FactText(const Fact& fact) {
 }
 
 // Whether it is the next process that breaks it, which is told below the table.
-bool IsOfNextPass(const Timeline& timeline, const Broken& broken) {
-  const auto is_it = [&](const Broken& other) {
+bool IsOfNextPass(const Timeline& timeline, const PropertyViolation& broken) {
+  const auto is_it = [&](const PropertyViolation& other) {
     return other.property() == broken.property() && other.text() == broken.text();
   };
   return broken.event() < 0 &&
          std::any_of(timeline.next().begin(), timeline.next().end(), [&](const NextPass& pass) {
-           return std::any_of(pass.broken().begin(), pass.broken().end(), is_it);
+           return std::any_of(pass.violations().begin(), pass.violations().end(), is_it);
          });
 }
 
@@ -136,7 +136,7 @@ Row RowOf(const Timeline& timeline, const TimelineStep& step, int at) {
     row.deeds = DeedsOf(step.events());
   }
   for (const std::string& fault : step.faults()) row.marked.push_back(kFault + fault);
-  for (const Broken& broken : step.broken()) {
+  for (const PropertyViolation& broken : step.violations()) {
     if (!IsOfNextPass(timeline, broken)) row.marked.push_back(BrokenText(broken));
   }
   AddFacts(step.stored(), row);
@@ -266,7 +266,7 @@ void AddEvents(const google::protobuf::RepeatedPtrField<Event>& events, const Br
       AddWrapped(line, indent, text);
       for (const std::string& change : event.changes()) AddWrapped(change, indent + 4, text);
     }
-    for (const Broken& one : broken) {
+    for (const PropertyViolation& one : broken) {
       if (one.event() != at) continue;
       end_rules();
       AddWrapped(BrokenText(one), indent, text);
@@ -278,9 +278,9 @@ void AddEvents(const google::protobuf::RepeatedPtrField<Event>& events, const Br
 std::string WholeStepText(const TimelineStep& step, int at) {
   std::string text = absl::StrCat(Indent(at < 10 ? 2 : (at < 100 ? 1 : 0)), at, "  ",
                                   Seconds(step.at_ms()), "  ", step.step(), "\n");
-  AddEvents(step.events(), step.broken(), 7, text);
+  AddEvents(step.events(), step.violations(), 7, text);
   for (const std::string& fault : step.faults()) AddWrapped(kFault + fault, 5, text);
-  for (const Broken& broken : step.broken()) {
+  for (const PropertyViolation& broken : step.violations()) {
     if (broken.event() >= 0) continue;
     AddWrapped(BrokenText(broken), 5, text);
   }
@@ -295,7 +295,7 @@ std::string NextPassText(const NextPass& pass) {
           ? ""
           : absl::StrCat("; concludes ", absl::StrJoin(pass.concludes(), ", "));
   std::string text;
-  if (pass.broken().empty()) {
+  if (pass.violations().empty()) {
     const std::vector<std::string> deeds = DeedsOf(pass.events());
     AddWrapped(
         absl::StrCat(pass.about(), ": ",
@@ -306,14 +306,14 @@ std::string NextPassText(const NextPass& pass) {
   AddWrapped(absl::StrCat(pass.about(), concludes), 4, text);
   for (int at = 0; at < pass.events_size(); ++at) {
     const Event& event = pass.events(at);
-    const auto breaks = [at](const Broken& broken) { return broken.event() == at; };
+    const auto breaks = [at](const PropertyViolation& broken) { return broken.event() == at; };
     const bool is_told = event.kind() == Event::REQUEST && !event.writes().empty();
-    if (is_told || std::any_of(pass.broken().begin(), pass.broken().end(), breaks)) {
+    if (is_told || std::any_of(pass.violations().begin(), pass.violations().end(), breaks)) {
       const std::string& does = event.does().empty() ? event.text() : event.does();
       AddWrapped(event.source().empty() ? does : absl::StrCat(does, "  (", event.source(), ")"), 6,
                  text);
     }
-    for (const Broken& broken : pass.broken()) {
+    for (const PropertyViolation& broken : pass.violations()) {
       if (breaks(broken)) AddWrapped(BrokenText(broken), 6, text);
     }
   }
@@ -321,7 +321,7 @@ std::string NextPassText(const NextPass& pass) {
 }
 
 void AddBeginning(const Timeline& timeline, std::string& text) {
-  for (const Broken& broken : timeline.broken()) {
+  for (const PropertyViolation& broken : timeline.violations()) {
     AddWrapped(absl::StrCat(kBroken, "before anything happens: ", broken.text(), " (",
                             broken.property(), ")"),
                2, text);
@@ -373,9 +373,9 @@ std::string TimelineText(const Timeline& timeline) {
   int left_out = 0;
   const std::vector<Row> rows = RowsOf(timeline, timeline.steps(), 0, left_out);
   const int steps = timeline.steps_size();
-  const std::vector<Row> way = RowsOf(timeline, timeline.cycle().way(), steps, left_out);
+  const std::vector<Row> way = RowsOf(timeline, timeline.cycle().stem(), steps, left_out);
   const std::vector<Row> round =
-      RowsOf(timeline, timeline.cycle().round(), steps + timeline.cycle().way_size(), left_out);
+      RowsOf(timeline, timeline.cycle().loop(), steps + timeline.cycle().stem_size(), left_out);
   const Columns columns = ColumnsFor(timeline, rows);
   std::string text = RowText({{"step"},
                               {columns.time ? "time" : ""},
@@ -440,7 +440,7 @@ std::string StepText(const Timeline& timeline, int at) {
     AddWrapped(absl::StrCat(pass.step(), pass.concludes().empty() ? "" : ": concludes ",
                             absl::StrJoin(pass.concludes(), ", ")),
                2, text);
-    AddEvents(pass.events(), pass.broken(), 4, text);
+    AddEvents(pass.events(), pass.violations(), 4, text);
   }
   return text;
 }

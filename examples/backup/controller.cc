@@ -19,10 +19,10 @@ absl::Status Reconcile(api::Client& client, Storage& storage, const Design& desi
   if (!design.hasty && (design.careless || !storage.Has(copy))) storage.Make(copy);
   Backup next = backup;
   next.mutable_status()->set_made(copy);
-  const absl::Status said =
+  const absl::Status patched =
       client.Patch(*read, std::move(next), api::Subresource::kStatus).status();
-  if (design.hasty && said.ok()) storage.Make(copy);
-  return said;
+  if (design.hasty && patched.ok()) storage.Make(copy);
+  return patched;
 }
 
 }  // namespace backup

@@ -128,7 +128,7 @@ std::optional<World> BackupSystem::Execute(const World& world, const Step& step,
   return next;
 }
 
-model::Standing BackupSystem::Check(const World& world, model::Visit& visit) const {
+model::StateStatus BackupSystem::Check(const World& world, model::Visit& visit) const {
   visit.Premise(kNoCopyIsMadeTwice);
   visit.Premise(kEveryCopyIsMade);
   const auto twice =
@@ -141,8 +141,8 @@ model::Standing BackupSystem::Check(const World& world, model::Visit& visit) con
   // By what is true, and not by what the controller says of it.
   const auto there =
       std::count_if(world.made.begin(), world.made.end(), [](int times) { return times > 0; });
-  const bool rests = there == Stored(world).spec().wanted();
-  return rests ? model::Standing::kSettled : model::Standing::kOpen;
+  const bool settled = there == Stored(world).spec().wanted();
+  return settled ? model::StateStatus::kSettled : model::StateStatus::kOpen;
 }
 
 }  // namespace backup

@@ -49,7 +49,7 @@ class BackupSystem {
   void Steps(const World& world, std::vector<Step>& steps) const;
   std::string Label(const World& world, const Step& step) const;
   std::optional<World> Execute(const World& world, const Step& step, model::StepRun<World>& run);
-  model::Standing Check(const World& world, model::Visit& visit) const;
+  model::StateStatus Check(const World& world, model::Visit& visit) const;
   size_t PropertyCount() const { return kPropertyCount; }
   size_t GoalCount() const { return 0; }
 

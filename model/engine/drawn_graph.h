@@ -55,12 +55,12 @@ class DrawnGraph {
     return *this;
   }
 
-  DrawnGraph& Settle(const std::string& node) { return Stand(node, Standing::kSettled); }
-  DrawnGraph& Wait(const std::string& node) { return Stand(node, Standing::kWaiting); }
+  DrawnGraph& Settle(const std::string& node) { return SetStatus(node, StateStatus::kSettled); }
+  DrawnGraph& Wait(const std::string& node) { return SetStatus(node, StateStatus::kWaiting); }
 
   // The node breaks the property.
   DrawnGraph& Break(const std::string& node, uint32_t property) {
-    broken_[node].push_back(property);
+    violated_[node].push_back(property);
     return *this;
   }
 
@@ -87,13 +87,13 @@ class DrawnGraph {
     return (*step.script)(run);
   }
 
-  Standing Check(const State& state, Visit& visit) {
-    for (uint32_t property : broken_[state]) {
+  StateStatus Check(const State& state, Visit& visit) {
+    for (uint32_t property : violated_[state]) {
       visit.Premise(property);
       visit.Violate(property, [&] { return "in " + state; });
     }
-    const auto standing = standings_.find(state);
-    return standing == standings_.end() ? Standing::kOpen : standing->second;
+    const auto status = statuses_.find(state);
+    return status == statuses_.end() ? StateStatus::kOpen : status->second;
   }
 
   size_t PropertyCount() { return kProperties; }
@@ -106,15 +106,15 @@ class DrawnGraph {
     Script script;
   };
 
-  DrawnGraph& Stand(const std::string& node, Standing standing) {
-    standings_[node] = standing;
+  DrawnGraph& SetStatus(const std::string& node, StateStatus status) {
+    statuses_[node] = status;
     return *this;
   }
 
   std::vector<State> initial_;
   std::map<State, std::vector<DrawnStep>> steps_;
-  std::map<State, Standing> standings_;
-  std::map<State, std::vector<uint32_t>> broken_;
+  std::map<State, StateStatus> statuses_;
+  std::map<State, std::vector<uint32_t>> violated_;
 };
 
 }  // namespace model

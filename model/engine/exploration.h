@@ -16,18 +16,19 @@ inline constexpr uint32_t kNoLimit = 0xffffffff;
 
 // Figures of an exploration: each a function of the system and the options, never of the machine.
 struct Statistics {
-  uint64_t states = 0;           // Distinct states looked at.
-  uint64_t edges = 0;            // Ends of steps and cuts that were followed to a state.
-  uint64_t runs = 0;             // Executions of steps.
-  uint64_t passes = 0;           // Those of steps that are passes.
-  uint64_t crash_points = 0;     // Cuts injected, none counted twice.
-  uint64_t write_faults = 0;     // Runs in which something other than option 0 was picked.
-  uint64_t beyond_bound = 0;     // Steps, picks and cuts left out because of faults_max.
-  uint64_t beyond_picks = 0;     // Picks left out because of picks_per_step_max.
-  uint32_t steps_max = 0;        // The most steps on a shortest path to a state.
-  std::vector<uint64_t> layers;  // States looked at, by the fewest faults that reach them.
-  uint64_t waiting = 0;          // States found and not yet looked at.
-  uint64_t bytes = 0;            // Memory in use, estimated from counts.
+  uint64_t states = 0;        // Distinct states looked at.
+  uint64_t edges = 0;         // Ends of steps and cuts that were followed to a state.
+  uint64_t runs = 0;          // Executions of steps.
+  uint64_t passes = 0;        // Those of steps that are passes.
+  uint64_t crash_points = 0;  // Cuts injected, none counted twice.
+  uint64_t write_faults = 0;  // Runs in which something other than option 0 was picked.
+  uint64_t beyond_bound = 0;  // Steps, picks and cuts left out because of faults_max.
+  uint64_t beyond_picks = 0;  // Picks left out because of picks_per_step_max.
+  uint32_t steps_max = 0;     // The most steps on a shortest path to a state.
+  std::vector<uint64_t>
+      states_by_faults;  // States looked at, by the fewest faults that reach them.
+  uint64_t waiting = 0;  // States found and not yet looked at.
+  uint64_t bytes = 0;    // Memory in use, estimated from counts.
 };
 
 struct ExploreOptions {

@@ -24,10 +24,10 @@
 #include <utility>
 #include <vector>
 
+#include "base/check.h"
 #include "model/engine/exploration.h"
 #include "model/engine/nodes.h"
 #include "model/engine/path.h"
-#include "model/engine/require.h"
 #include "model/engine/retake.h"
 #include "model/engine/system.h"
 
@@ -73,7 +73,7 @@ class Explorer final : private CrashSink<typename System::State> {
   const RecoveryGraph& recovery_graph() const { return graph_; }
 
  private:
-  struct Waiting {
+  struct Queued {
     State state;
     uint32_t node;
   };
@@ -103,11 +103,11 @@ class Explorer final : private CrashSink<typename System::State> {
   void RunOnce(const State& state, const Step& step, const Planned& planned);
   void PlanFurtherRuns(const Planned& done);
   bool Take(const CrashOffer<State>& offer) override;
-  uint32_t Land(Key128 key, absl::FunctionRef<State()> make, Hop hop, uint32_t faults);
-  void Wait(uint32_t node, Rank rank, State state);
-  void Meet(uint32_t node, absl::FunctionRef<State()> make);
+  uint32_t FollowEdge(Key128 key, absl::FunctionRef<State()> make, Hop hop, uint32_t faults);
+  void Enqueue(uint32_t node, Rank rank, State state);
+  void SampleMergedState(uint32_t node, absl::FunctionRef<State()> make);
   Followed Follow(uint32_t node, const std::vector<Hop>& onward);
-  void AskToGoOn();
+  void PollKeepGoing();
   void ReportRecovery();
   void ReportComponents(std::optional<uint32_t> property, uint64_t premises,
                         const std::vector<BadComponent>& bad, const char* text);
@@ -121,12 +121,12 @@ class Explorer final : private CrashSink<typename System::State> {
   // Ordered by rank, which is the whole order of exploration. A state that is reached again by a
   // better path waits twice; whoever finds it under a rank that is no longer its own passes it
   // over.
-  std::map<Rank, std::deque<Waiting>> frontier_;
+  std::map<Rank, std::deque<Queued>> frontier_;
   Exploration result_;
   std::vector<MergedState> merge_checks_;
-  std::vector<uint64_t> likenesses_;  // By node.
-  uint64_t arrivals_ = 0;             // Of states under known keys.
-  uint64_t arrivals_per_check_ = 1;   // One in so many is kept.
+  std::vector<uint64_t> fingerprints_;  // By node.
+  uint64_t arrivals_ = 0;               // Of states under known keys.
+  uint64_t arrivals_per_check_ = 1;     // One in so many is kept.
   bool explored_ = false;
   bool interrupted_ = false;
 
@@ -137,11 +137,11 @@ class Explorer final : private CrashSink<typename System::State> {
 
 template <Explorable System>
 Exploration Explorer<System>::Explore() {
-  Require(!std::exchange(explored_, true), "an explorer explores once");
+  STOPGAP_CHECK(!std::exchange(explored_, true), "an explorer explores once");
   std::vector<State> initial = system_.Initial();
   for (uint32_t i = 0; i < initial.size(); ++i) {
     const uint32_t node = nodes_.Intern(system_.Key(initial[i])).number;
-    if (nodes_.Reach(node, kNoNode, {.step = i}, {})) Wait(node, {}, std::move(initial[i]));
+    if (nodes_.Reach(node, kNoNode, {.step = i}, {})) Enqueue(node, {}, std::move(initial[i]));
   }
   Search();
   ReportRecovery();
@@ -155,16 +155,16 @@ void Explorer<System>::Search() {
   while (!frontier_.empty()) {
     auto bucket = frontier_.extract(frontier_.begin());
     here_.rank = bucket.key();
-    std::deque<Waiting>& waiting = bucket.mapped();
+    std::deque<Queued>& waiting = bucket.mapped();
     while (!waiting.empty()) {
-      const Waiting next = std::move(waiting.front());
+      const Queued next = std::move(waiting.front());
       waiting.pop_front();
       --result_.statistics.waiting;
       if (nodes_.RankOf(next.node) != here_.rank) continue;
       if (IsOver()) return;
       here_.node = next.node;
       Expand(next.state);
-      AskToGoOn();
+      PollKeepGoing();
     }
   }
   result_.ended = result_.statistics.beyond_bound > 0 ? Ended::kFaultBound : Ended::kExhaustive;
@@ -175,7 +175,7 @@ bool Explorer<System>::IsOver() {
   Statistics& statistics = result_.statistics;
   statistics.bytes =
       nodes_.bytes() + graph_.bytes() + (statistics.waiting + 1) * options_.bytes_per_state;
-  if (options_.stop_at_first && ledger_.BrokeBy(here_.rank)) {
+  if (options_.stop_at_first && ledger_.HasViolationWithin(here_.rank)) {
     result_.ended = Ended::kFirstViolation;
   } else if (statistics.states >= options_.states_max) {
     result_.ended = Ended::kStates;
@@ -193,13 +193,13 @@ template <Explorable System>
 void Explorer<System>::Expand(const State& state) {
   Statistics& statistics = result_.statistics;
   ++statistics.states;
-  statistics.layers.resize(here_.rank.faults + 1);
-  ++statistics.layers.back();
+  statistics.states_by_faults.resize(here_.rank.faults + 1);
+  ++statistics.states_by_faults.back();
   statistics.steps_max = std::max(statistics.steps_max, here_.rank.steps);
 
   ledger_.EnterState(here_.node, here_.rank);
   Visit visit(ledger_, here_.node, here_.rank.faults);
-  nodes_.Close(here_.node, system_.Check(state, visit));
+  nodes_.MarkExpanded(here_.node, system_.Check(state, visit));
 
   steps_.clear();
   system_.Steps(state, steps_);
@@ -241,11 +241,11 @@ void Explorer<System>::RunOnce(const State& state, const Step& step, const Plann
   std::optional<State> end = system_.Execute(state, step, run_);
   if (run_.picks_made() != run_.picks_given() ||
       run_.TrailOf(planned.fresh_from) != planned.trail) {
-    Die("nondeterminism: step \"" + system_.Label(state, step) +
-        "\" offered other choices after the same ones");
+    STOPGAP_UNREACHABLE("nondeterminism: step \"" + system_.Label(state, step) +
+                        "\" offered other choices after the same ones");
   }
   if (!end) return;
-  const uint32_t target = Land(
+  const uint32_t target = FollowEdge(
       system_.Key(*end), [&] { return *std::move(end); }, here_.hop, run_.faults());
   if (step.traits.recovers && run_.faults() == here_.rank.faults) {
     const bool spins = step.traits.pass && step.traits.due_now && !run_.wrote();
@@ -288,10 +288,10 @@ bool Explorer<System>::Take(const CrashOffer<State>& offer) {
   hop.crash_point = offer.ordinal;
   uint32_t target;
   if (offer.key != nullptr) {
-    target = Land((*offer.key)(), offer.make, hop, offer.faults);
+    target = FollowEdge((*offer.key)(), offer.make, hop, offer.faults);
   } else {
     State state = offer.make();
-    target = Land(
+    target = FollowEdge(
         system_.Key(state), [&] { return std::move(state); }, hop, offer.faults);
   }
   if (options_.on_crash) options_.on_crash(offer.tag, target, offer.faults);
@@ -301,15 +301,15 @@ bool Explorer<System>::Take(const CrashOffer<State>& offer) {
 // Follows an edge out of the current state; returns the number of the state it leads to. `make`
 // gives that state, and is called only if there is a reason to go on from it.
 template <Explorable System>
-uint32_t Explorer<System>::Land(Key128 key, absl::FunctionRef<State()> make, Hop hop,
-                                uint32_t faults) {
+uint32_t Explorer<System>::FollowEdge(Key128 key, absl::FunctionRef<State()> make, Hop hop,
+                                      uint32_t faults) {
   ++result_.statistics.edges;
   const uint32_t target = nodes_.Intern(key).number;
   const Rank rank{faults, here_.rank.steps + 1};
   if (nodes_.Reach(target, here_.node, hop, rank)) {
-    Wait(target, rank, make());
+    Enqueue(target, rank, make());
   } else if (options_.merge_checks_max > 0) {
-    Meet(target, make);
+    SampleMergedState(target, make);
   }
   return target;
 }
@@ -318,11 +318,11 @@ uint32_t Explorer<System>::Land(Key128 key, absl::FunctionRef<State()> make, Hop
 // the search went on from. Whenever there are twice as many as wanted, every other one goes, so
 // that those that stay come from the whole search.
 template <Explorable System>
-void Explorer<System>::Meet(uint32_t node, absl::FunctionRef<State()> make) {
+void Explorer<System>::SampleMergedState(uint32_t node, absl::FunctionRef<State()> make) {
   if constexpr (requires { system_.ExactFingerprint(make()); }) {
     if (++arrivals_ < arrivals_per_check_) return;
     State state = make();
-    if (system_.ExactFingerprint(state) == likenesses_[node]) return;
+    if (system_.ExactFingerprint(state) == fingerprints_[node]) return;
     arrivals_ = 0;
     merge_checks_.push_back({node, std::move(state)});
     if (merge_checks_.size() < 2 * size_t{options_.merge_checks_max}) return;
@@ -334,14 +334,14 @@ void Explorer<System>::Meet(uint32_t node, absl::FunctionRef<State()> make) {
 }
 
 template <Explorable System>
-void Explorer<System>::Wait(uint32_t node, Rank rank, State state) {
+void Explorer<System>::Enqueue(uint32_t node, Rank rank, State state) {
   if constexpr (requires { system_.Expect(state, rank.faults, options_.faults_max); }) {
     system_.Expect(state, rank.faults, options_.faults_max - rank.faults);
   }
   if constexpr (requires { system_.ExactFingerprint(state); }) {
     if (options_.merge_checks_max > 0) {
-      likenesses_.resize(nodes_.size());
-      likenesses_[node] = system_.ExactFingerprint(state);
+      fingerprints_.resize(nodes_.size());
+      fingerprints_[node] = system_.ExactFingerprint(state);
     }
   }
   frontier_[rank].push_back({std::move(state), node});
@@ -349,7 +349,7 @@ void Explorer<System>::Wait(uint32_t node, Rank rank, State state) {
 }
 
 template <Explorable System>
-void Explorer<System>::AskToGoOn() {
+void Explorer<System>::PollKeepGoing() {
   if (!options_.keep_going || options_.ask_every_states == 0) return;
   if (result_.statistics.states % options_.ask_every_states != 0) return;
   interrupted_ = interrupted_ || !options_.keep_going(result_.statistics);
@@ -382,33 +382,33 @@ void Explorer<System>::ReportComponents(std::optional<uint32_t> property, uint64
 // Walks back to the initial state, then runs forward again in words.
 template <Explorable System>
 auto Explorer<System>::Follow(uint32_t node, const std::vector<Hop>& onward) -> Followed {
-  struct Way {
+  struct PathHop {
     Hop hop;
     Key128 key;  // Of the state it led to when it was explored; {}: not compared.
   };
-  std::vector<Way> ways;
-  for (auto hop = onward.rbegin(); hop != onward.rend(); ++hop) ways.push_back({*hop, {}});
+  std::vector<PathHop> hops;
+  for (auto hop = onward.rbegin(); hop != onward.rend(); ++hop) hops.push_back({*hop, {}});
   for (; nodes_.ParentOf(node) != kNoNode; node = nodes_.ParentOf(node)) {
-    ways.push_back({nodes_.HopTo(node), nodes_.KeyOf(node)});
+    hops.push_back({nodes_.HopTo(node), nodes_.KeyOf(node)});
   }
   Path path;
   path.initial = nodes_.HopTo(node).step;
   std::optional<State> state = std::move(system_.Initial()[path.initial]);
   uint32_t faults = 0;
-  for (auto way = ways.rbegin(); way != ways.rend(); ++way) {
-    const Hop hop = way->hop;
-    Require(state.has_value(), "nondeterminism: a path leads nowhere before its end");
+  for (auto next = hops.rbegin(); next != hops.rend(); ++next) {
+    const Hop hop = next->hop;
+    STOPGAP_CHECK(state.has_value(), "nondeterminism: a path leads nowhere before its end");
     std::vector<Step> steps;
     system_.Steps(*state, steps);
-    Require(hop.step < steps.size(), "nondeterminism: a step is gone when its path is told");
+    STOPGAP_CHECK(hop.step < steps.size(), "nondeterminism: a step is gone when its path is told");
     const Step& step = steps[hop.step];
     auto retaken =
         Retake(system_, *state, step, nodes_.PicksOf(hop.picks), hop.crash_point, faults);
-    Require(retaken.all_picks_made && retaken.crash_taken == (hop.crash_point != 0),
-            "nondeterminism: a choice or a cut is gone when its path is told");
+    STOPGAP_CHECK(retaken.all_picks_made && retaken.crash_taken == (hop.crash_point != 0),
+                  "nondeterminism: a choice or a cut is gone when its path is told");
     const Key128 key = retaken.state ? system_.Key(*retaken.state) : Key128{};
-    Require(way->key == Key128{} || way->key == key,
-            "nondeterminism: a path leads to another state when it is told");
+    STOPGAP_CHECK(next->key == Key128{} || next->key == key,
+                  "nondeterminism: a path leads to another state when it is told");
     path.entries.push_back({.step = system_.Label(*state, step),
                             .choices = std::move(retaken.choices),
                             .crash_point = {hop.crash_point, std::move(retaken.crash_label)},

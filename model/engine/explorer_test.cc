@@ -18,7 +18,7 @@ using State = DrawnGraph::State;
 using DrawnRun = StepRun<State>;
 
 // The labels of a path's steps, with what went wrong in them.
-std::string Told(const Path& path) {
+std::string PathText(const Path& path) {
   return absl::StrJoin(path.entries, ", ", [](std::string* out, const PathEntry& entry) {
     absl::StrAppend(out, entry.step);
     for (const Choice& choice : entry.choices) {
@@ -36,7 +36,7 @@ struct Explored {
   uint32_t Node(const State& state) { return *explorer.nodes().Find(graph.Key(state)); }
   bool Found(const State& state) { return explorer.nodes().Find(graph.Key(state)).has_value(); }
   Rank RankOf(const State& state) { return explorer.nodes().RankOf(Node(state)); }
-  std::string PathTo(const State& state) { return Told(explorer.PathTo(Node(state))); }
+  std::string PathTo(const State& state) { return PathText(explorer.PathTo(Node(state))); }
 
   DrawnGraph& graph;
   Explorer<DrawnGraph> explorer;
@@ -50,7 +50,7 @@ uint32_t ChooseNamed(DrawnRun& run, const std::string& label, uint32_t options,
   });
 }
 
-void CutTo(DrawnRun& run, const std::string& state, CrashTraits traits = {}) {
+void CrashTo(DrawnRun& run, const std::string& state, CrashTraits traits = {}) {
   run.CrashPoint(
       traits, [&] { return state; }, [&] { return "cut to " + state; });
 }
@@ -88,7 +88,7 @@ TEST(ExplorerTest, PutsAStateInTheLayerOfItsFewestFaultsEvenIfThatTakesMoreSteps
   Explored explored(graph);
   EXPECT_EQ(explored.RankOf("goal"), (Rank{0, 3}));
   EXPECT_EQ(explored.PathTo("goal"), "to a, to b, to goal");
-  EXPECT_EQ(explored.result.statistics.layers, (std::vector<uint64_t>{4}));
+  EXPECT_EQ(explored.result.statistics.states_by_faults, (std::vector<uint64_t>{4}));
 }
 
 TEST(ExplorerTest, TakesTheFewestStepsAmongPathsOfEqualFaults) {
@@ -107,7 +107,7 @@ TEST(ExplorerTest, GoesLayerByLayerWhateverAStepCosts) {
   graph.Edge("one", "far").Edge("far", "farther").Edge("farther", "two", {.faults = 0});
   Explored explored(graph);
   EXPECT_EQ(explored.RankOf("two"), (Rank{1, 4}));
-  EXPECT_EQ(explored.result.statistics.layers, (std::vector<uint64_t>{1, 4}));
+  EXPECT_EQ(explored.result.statistics.states_by_faults, (std::vector<uint64_t>{1, 4}));
 }
 
 TEST(ExplorerTest, CountsTheStatesOfEachLayer) {
@@ -121,32 +121,33 @@ TEST(ExplorerTest, CountsTheStatesOfEachLayer) {
     }
   }
   Explored explored(graph);
-  EXPECT_EQ(explored.result.statistics.layers, (std::vector<uint64_t>{1, 6, 15, 20, 15, 6, 1}));
+  EXPECT_EQ(explored.result.statistics.states_by_faults,
+            (std::vector<uint64_t>{1, 6, 15, 20, 15, 6, 1}));
   EXPECT_EQ(explored.result.ended, Ended::kExhaustive);
 }
 
 TEST(ExplorerTest, LeavesOutWhatNeedsMoreFaultsThanTheLastLayerAndSaysSo) {
   DrawnGraph graph;
   graph.Edge("a", "b", {.faults = 1}).Edge("b", "c", {.faults = 1});
-  Explored crash_point(graph, {.faults_max = 1});
-  EXPECT_EQ(crash_point.result.ended, Ended::kFaultBound);
-  EXPECT_TRUE(IsComplete(crash_point.result.ended));
-  EXPECT_EQ(crash_point.result.statistics.states, 2u);
-  EXPECT_EQ(crash_point.result.statistics.beyond_bound, 1u);
-  EXPECT_FALSE(crash_point.Found("c"));
+  Explored bounded(graph, {.faults_max = 1});
+  EXPECT_EQ(bounded.result.ended, Ended::kFaultBound);
+  EXPECT_TRUE(IsComplete(bounded.result.ended));
+  EXPECT_EQ(bounded.result.statistics.states, 2u);
+  EXPECT_EQ(bounded.result.statistics.beyond_bound, 1u);
+  EXPECT_FALSE(bounded.Found("c"));
   Explored whole(graph, {.faults_max = 2});
   EXPECT_EQ(whole.result.ended, Ended::kExhaustive);
 }
 
 // The number of ways to pick at most `most` of `points`, each pick one of `others` options.
-uint64_t Ways(uint64_t points, uint64_t others, uint64_t most) {
-  uint64_t ways = 0;
+uint64_t Combinations(uint64_t points, uint64_t others, uint64_t most) {
+  uint64_t total = 0;
   uint64_t of_size = 1;
   for (uint64_t size = 0; size <= most && size <= points; ++size) {
-    ways += of_size;
+    total += of_size;
     of_size = of_size * (points - size) / (size + 1) * others;
   }
-  return ways;
+  return total;
 }
 
 TEST(ExplorerTest, RunsAStepOnceForEveryVectorOfChoicesWithinTheBound) {
@@ -165,8 +166,9 @@ TEST(ExplorerTest, RunsAStepOnceForEveryVectorOfChoicesWithinTheBound) {
           return std::optional<State>(picks);
         });
         Explored explored(graph, {.picks_per_step_max = most});
-        EXPECT_EQ(explored.result.statistics.runs, Ways(points, options - 1, most));
-        EXPECT_EQ(explored.result.statistics.write_faults, Ways(points, options - 1, most) - 1);
+        EXPECT_EQ(explored.result.statistics.runs, Combinations(points, options - 1, most));
+        EXPECT_EQ(explored.result.statistics.write_faults,
+                  Combinations(points, options - 1, most) - 1);
         EXPECT_EQ(explored.result.statistics.states, seen.size() + 1);
         EXPECT_EQ(explored.result.statistics.beyond_picks > 0, most < points);
         std::sort(seen.begin(), seen.end());
@@ -185,7 +187,7 @@ TEST(ExplorerTest, EnumeratesChoicesThatAreNoFaultInFullAndInTheSameLayer) {
   });
   Explored explored(graph, {.faults_max = 0, .picks_per_step_max = 0});
   EXPECT_EQ(explored.result.statistics.runs, 27u);
-  EXPECT_EQ(explored.result.statistics.layers, (std::vector<uint64_t>{28}));
+  EXPECT_EQ(explored.result.statistics.states_by_faults, (std::vector<uint64_t>{28}));
   EXPECT_EQ(explored.result.ended, Ended::kExhaustive);
 }
 
@@ -233,11 +235,11 @@ DrawnGraph PassOfWrites(uint32_t writes) {
     std::string done = "w";
     for (uint32_t i = 0; i < writes; ++i) {
       const uint32_t write_fault = ChooseNamed(run, absl::StrCat("write ", i), 2);
-      CutTo(run, "before " + done, {.tag = 2 * i});
+      CrashTo(run, "before " + done, {.tag = 2 * i});
       absl::StrAppend(&done, write_fault);
       run.Premise(1);
       if (write_fault == 1) run.Reach(0);
-      CutTo(run, "after " + done, {.tag = 2 * i + 1});
+      CrashTo(run, "after " + done, {.tag = 2 * i + 1});
     }
     run.Wrote();
     return std::optional<State>(done);
@@ -317,7 +319,7 @@ TEST(ExplorerTest, MakesNoStateForACutWhoseKeyIsToldAndKnown) {
 TEST(ExplorerTest, KeepsTheCutsAndFindingsOfARunThatLeadsNowhere) {
   DrawnGraph graph;
   graph.Scripted("start", "pass", {}, [&](DrawnRun& run) {
-    CutTo(run, "cut");
+    CrashTo(run, "cut");
     run.Violate(2, [] { return std::string("broke on the way"); });
     return std::optional<State>();
   });
@@ -325,7 +327,7 @@ TEST(ExplorerTest, KeepsTheCutsAndFindingsOfARunThatLeadsNowhere) {
   EXPECT_EQ(explored.result.statistics.states, 2u);
   ASSERT_TRUE(explored.result.properties[2].first.has_value());
   const Path path = explored.explorer.PathTo(*explored.result.properties[2].first);
-  EXPECT_EQ(Told(path), "pass");
+  EXPECT_EQ(PathText(path), "pass");
   EXPECT_EQ(path.entries[0].key, Key128{});
 }
 
@@ -339,7 +341,7 @@ TEST(ExplorerTest, ReportsTheFirstOccurrenceByFaultsThenSteps) {
   ASSERT_TRUE(record.first.has_value());
   EXPECT_EQ(record.first->text, "in bad late");
   EXPECT_EQ(record.first->rank, (Rank{0, 3}));
-  EXPECT_EQ(Told(explored.explorer.PathTo(*record.first)), "to a, to b, to bad late");
+  EXPECT_EQ(PathText(explored.explorer.PathTo(*record.first)), "to a, to b, to bad late");
 }
 
 // A finding in a step of layer 1 is made while layer 0 is explored; a later one of layer 0 comes
@@ -389,7 +391,7 @@ TEST(ExplorerTest, TellsHowAGoalWasReachedAndWhichWasNot) {
   Explored explored(graph);
   ASSERT_TRUE(explored.result.goals[0].first.has_value());
   EXPECT_EQ(explored.result.goals[0].first->rank, (Rank{1, 1}));
-  EXPECT_EQ(Told(explored.explorer.PathTo(*explored.result.goals[0].first)),
+  EXPECT_EQ(PathText(explored.explorer.PathTo(*explored.result.goals[0].first)),
             "pass [write 0=option 1]");
   EXPECT_EQ(explored.result.goals[1].times, 0u);
 }
@@ -442,9 +444,9 @@ struct WithHistory {
   std::optional<State> Execute(const State& state, const Step& step, StepRun<State>&) {
     return State{step.to, absl::StrCat(state.history, ">", step.to)};
   }
-  Standing Check(const State& state, Visit& visit) {
+  StateStatus Check(const State& state, Visit& visit) {
     if (state.place == 10) visit.Violate(0, [&] { return state.history; });
-    return Standing::kOpen;
+    return StateStatus::kOpen;
   }
   size_t PropertyCount() { return 1; }
   size_t GoalCount() { return 0; }
@@ -455,7 +457,7 @@ TEST(ExplorerTest, GoesOnFromTheStateOfTheBestPathNotOfTheFirstOneFound) {
   Explorer explorer(system, {});
   const Exploration result = explorer.Explore();
   EXPECT_EQ(result.properties[0].first->text, ">1>9>10");
-  EXPECT_EQ(Told(explorer.PathTo(*result.properties[0].first)), "to 1, to 9, to 10");
+  EXPECT_EQ(PathText(explorer.PathTo(*result.properties[0].first)), "to 1, to 9, to 10");
 }
 
 // Begins steps that take long as soon as it is known that they will be taken.

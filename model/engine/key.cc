@@ -2,7 +2,7 @@
 
 #include <cstdio>
 
-#include "model/engine/require.h"
+#include "base/check.h"
 
 namespace model {
 namespace {
@@ -63,7 +63,7 @@ KeyIndex::Numbered KeyIndex::Intern(Key128 key) {
   const uint64_t mixed = Mix(key);
   Slot& slot = slots_[SlotOf(key, mixed)];
   if (slot.number_plus_one != 0) return {slot.number_plus_one - 1, false};
-  Require(keys_.size() < 0x3fffffff, "more than 2^30 states");
+  STOPGAP_CHECK(keys_.size() < 0x3fffffff, "more than 2^30 states");
   keys_.push_back(key);
   const uint32_t number = static_cast<uint32_t>(keys_.size() - 1);
   slot = {number + 1, static_cast<uint32_t>(mixed >> 32)};

@@ -6,8 +6,8 @@
 
 namespace model {
 
-std::vector<FollowedStep> ShortestRound(uint32_t start, const std::vector<uint32_t>& members,
-                                        const std::vector<FollowedStep>& steps, bool only_spins) {
+std::vector<FollowedStep> ShortestLoop(uint32_t start, const std::vector<uint32_t>& members,
+                                       const std::vector<FollowedStep>& steps, bool only_spins) {
   const auto is_member = [&](uint32_t node) {
     return std::binary_search(members.begin(), members.end(), node);
   };
@@ -24,15 +24,15 @@ std::vector<FollowedStep> ShortestRound(uint32_t start, const std::vector<uint32
       if (reached_by.try_emplace(step->to, step).second) queue.push_back(step->to);
     }
   }
-  std::vector<FollowedStep> round;
-  if (!reached_by.contains(start)) return round;
+  std::vector<FollowedStep> loop;
+  if (!reached_by.contains(start)) return loop;
   uint32_t node = start;
   do {
-    round.push_back(*reached_by.at(node));
+    loop.push_back(*reached_by.at(node));
     node = reached_by.at(node)->from;
   } while (node != start);
-  std::reverse(round.begin(), round.end());
-  return round;
+  std::reverse(loop.begin(), loop.end());
+  return loop;
 }
 
 }  // namespace model

@@ -38,7 +38,7 @@ class RecoveryOf {
   std::optional<State> Execute(const State& state, const Step& step, StepRun<State>& run) {
     return system_.Execute(state, step, run);
   }
-  Standing Check(const State& state, Visit& visit) { return system_.Check(state, visit); }
+  StateStatus Check(const State& state, Visit& visit) { return system_.Check(state, visit); }
   size_t PropertyCount() { return system_.PropertyCount(); }
   size_t GoalCount() { return system_.GoalCount(); }
 
@@ -54,8 +54,8 @@ enum class LassoKind {
 
 template <class State>
 struct Lasso {
-  std::vector<PathEntry> way;    // From the state to the component; empty if it is in it already.
-  std::vector<PathEntry> round;  // Once round; empty if the component is a dead end.
+  std::vector<PathEntry> stem;  // From the state to the component; empty if it is in it already.
+  std::vector<PathEntry> loop;  // Once round; empty if the component is a dead end.
   // Where the round begins and where it ends. The two have one key and need not be the same: what
   // the key leaves out, such as the number of an attempt, is what each round leaves behind.
   State begins, ends;
@@ -70,17 +70,17 @@ struct FollowedStep {
 };
 
 // The shortest way from `start` back to it, over steps between `members`; empty if there is none.
-std::vector<FollowedStep> ShortestRound(uint32_t start, const std::vector<uint32_t>& members,
-                                        const std::vector<FollowedStep>& steps, bool only_spins);
+std::vector<FollowedStep> ShortestLoop(uint32_t start, const std::vector<uint32_t>& members,
+                                       const std::vector<FollowedStep>& steps, bool only_spins);
 
 // Takes the steps of a round from `state` on, which becomes where they end. They were found on
 // states that count as the same as those on the way, and may stand elsewhere in the list here: each
 // is the one that leads to the same key.
 template <Explorable System>
-std::vector<PathEntry> GoRound(System& system, const std::vector<FollowedStep>& round,
-                               const Explorer<System>& explorer, typename System::State& state) {
+std::vector<PathEntry> ReplayLoop(System& system, const std::vector<FollowedStep>& loop,
+                                  const Explorer<System>& explorer, typename System::State& state) {
   std::vector<PathEntry> entries;
-  for (const FollowedStep& followed : round) {
+  for (const FollowedStep& followed : loop) {
     const Key128 key = explorer.nodes().KeyOf(followed.to);
     std::vector<typename System::Step> steps;
     system.Steps(state, steps);
@@ -97,7 +97,8 @@ std::vector<PathEntry> GoRound(System& system, const std::vector<FollowedStep>& 
                          .key = key});
       state = *std::move(retaken.state);
     }
-    Require(taken, "a round cannot be gone again: states that count as one go on differently");
+    STOPGAP_CHECK(taken,
+                  "a round cannot be gone again: states that count as one go on differently");
   }
   return entries;
 }
@@ -122,10 +123,10 @@ std::optional<Lasso<typename System::State>> FindLasso(System& system,
   const auto& bad = spin ? exploration.recovery.spins : exploration.recovery.stuck;
   if (bad.empty()) return std::nullopt;
   const uint32_t first = bad.front().first;
-  const std::vector<FollowedStep> round = ShortestRound(first, bad.front().members, steps, spin);
+  const std::vector<FollowedStep> loop = ShortestLoop(first, bad.front().members, steps, spin);
   typename System::State end = explorer.StateOf(first);
   Lasso<typename System::State> lasso{explorer.PathTo(first).entries, {}, end, end};
-  lasso.round = GoRound(recovery, round, explorer, lasso.ends);
+  lasso.loop = ReplayLoop(recovery, loop, explorer, lasso.ends);
   return lasso;
 }
 

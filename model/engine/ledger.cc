@@ -1,6 +1,6 @@
 #include "model/engine/ledger.h"
 
-#include "model/engine/require.h"
+#include "base/check.h"
 
 namespace model {
 
@@ -19,7 +19,7 @@ void Ledger::EnterStep(uint32_t node, Hop hop, Rank rank) {
 Occurrence Ledger::Here(Rank rank) const { return {node_, hop_, rank, ""}; }
 
 void Ledger::Violation(uint32_t property, uint32_t faults, TextFn text) {
-  Require(property < properties_.size(), "a property beyond the system's PropertyCount");
+  STOPGAP_CHECK(property < properties_.size(), "a property beyond the system's PropertyCount");
   PropertyRecord& record = properties_[property];
   ++record.violations;
   const Rank rank{faults, rank_.steps};
@@ -30,12 +30,12 @@ void Ledger::Violation(uint32_t property, uint32_t faults, TextFn text) {
 }
 
 void Ledger::AddPremises(uint32_t property, uint64_t count) {
-  Require(property < properties_.size(), "a property beyond the system's PropertyCount");
+  STOPGAP_CHECK(property < properties_.size(), "a property beyond the system's PropertyCount");
   properties_[property].premises += count;
 }
 
 void Ledger::Goal(uint32_t goal, uint32_t faults) {
-  Require(goal < goals_.size(), "a goal beyond the system's GoalCount");
+  STOPGAP_CHECK(goal < goals_.size(), "a goal beyond the system's GoalCount");
   GoalRecord& record = goals_[goal];
   ++record.times;
   const Rank rank{faults, rank_.steps};

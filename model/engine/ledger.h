@@ -50,7 +50,7 @@ class Ledger final : public Recorder {
   void AddPremises(uint32_t property, uint64_t count);
 
   // Whether some property broke at a rank no worse than this one.
-  bool BrokeBy(Rank rank) const { return best_ && *best_ <= rank; }
+  bool HasViolationWithin(Rank rank) const { return best_ && *best_ <= rank; }
 
   const std::vector<PropertyRecord>& properties() const { return properties_; }
   const std::vector<GoalRecord>& goals() const { return goals_; }

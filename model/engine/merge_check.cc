@@ -36,7 +36,7 @@ std::optional<std::string> OutcomesDiffer(const Outcomes& first, const Outcomes&
              *steps.begin() + "\"";
     }
   }
-  return OnlyOne(first.broken, merged_state.broken, "breaks");
+  return OnlyOne(first.violated, merged_state.violated, "breaks");
 }
 
 }  // namespace model

@@ -27,7 +27,7 @@ namespace model {
 struct Outcomes {
   std::set<std::string> steps;             // What it offers, in words that hold no made-up name.
   std::map<Key128, std::string> leads_to;  // The step that leads there.
-  std::set<std::string> broken;            // Properties, in the state or on the way out of it.
+  std::set<std::string> violated;          // Properties, in the state or on the way out of it.
 };
 
 // Says in what two of them differ, in one line; nothing if they are alike.
@@ -45,27 +45,27 @@ class OneStepOf {
   std::vector<State> Initial() { return {start_}; }
   Key128 Key(const State& state) { return system_.Key(state); }
   void Steps(const State& state, std::vector<Step>& steps) {
-    if (std::exchange(looked_, true)) return;
+    if (std::exchange(expanded_, true)) return;
     system_.Steps(state, steps);
-    for (const Step& step : steps) said_.push_back(system_.Gist(state, step));
+    for (const Step& step : steps) labels_.push_back(system_.CanonicalLabel(state, step));
   }
   std::string Label(const State& state, const Step& step) { return system_.Label(state, step); }
   std::optional<State> Execute(const State& state, const Step& step, StepRun<State>& run) {
     return system_.Execute(state, step, run);
   }
-  Standing Check(const State& state, Visit& visit) {
-    return looked_ ? Standing::kSettled : system_.Check(state, visit);
+  StateStatus Check(const State& state, Visit& visit) {
+    return expanded_ ? StateStatus::kSettled : system_.Check(state, visit);
   }
   size_t PropertyCount() { return system_.PropertyCount(); }
   size_t GoalCount() { return system_.GoalCount(); }
 
-  const std::vector<std::string>& said() const { return said_; }
+  const std::vector<std::string>& labels() const { return labels_; }
 
  private:
   System& system_;
   const State& start_;
-  bool looked_ = false;
-  std::vector<std::string> said_;  // Of each step, its gist.
+  bool expanded_ = false;
+  std::vector<std::string> labels_;  // Of each step, its gist.
 };
 
 template <Explorable System>
@@ -74,14 +74,14 @@ Outcomes OutcomesOf(System& system, const typename System::State& state) {
   Explorer<OneStepOf<System>> explorer(one_step, {});
   const Exploration exploration = explorer.Explore();
   Outcomes outcomes;
-  outcomes.steps = {one_step.said().begin(), one_step.said().end()};
+  outcomes.steps = {one_step.labels().begin(), one_step.labels().end()};
   for (uint32_t node = 1; node < explorer.nodes().size(); ++node) {
     const Hop hop = explorer.nodes().HopTo(node);
-    outcomes.leads_to[explorer.nodes().KeyOf(node)] = one_step.said()[hop.step];
+    outcomes.leads_to[explorer.nodes().KeyOf(node)] = one_step.labels()[hop.step];
   }
   for (uint32_t number = 0; number < exploration.properties.size(); ++number) {
     if (!exploration.properties[number].first || system.IsSampled(number)) continue;
-    outcomes.broken.insert(system.PropertyName(number));
+    outcomes.violated.insert(system.PropertyName(number));
   }
   return outcomes;
 }
@@ -110,17 +110,18 @@ uint64_t CompareMergedStates(System& system, Explorer<System>& explorer) {
     const std::optional<std::string> difference =
         OutcomesDiffer(OutcomesOf(system, first), OutcomesOf(system, merged_state.state));
     if (!difference) continue;
-    std::string way;
+    std::string trace;
     for (const PathEntry& entry : explorer.PathTo(merged_state.node).entries) {
-      way += (way.empty() ? "" : "; ") + entry.step;
+      trace += (trace.empty() ? "" : "; ") + entry.step;
       for (const Choice& choice : entry.choices) {
-        way += ", " + choice.label + " " + choice.meaning;
+        trace += ", " + choice.label + " " + choice.meaning;
       }
-      if (entry.crash_point.ordinal != 0) way += ", " + entry.crash_point.label;
+      if (entry.crash_point.ordinal != 0) trace += ", " + entry.crash_point.label;
     }
-    Die("two states count as one and go on differently: " + *difference +
-        ". What the key leaves out: " + system.Contrast(first, merged_state.state) +
-        ". The first is reached by: " + way);
+    STOPGAP_UNREACHABLE(
+        "two states count as one and go on differently: " + *difference +
+        ". What the key leaves out: " + system.DescribeDifference(first, merged_state.state) +
+        ". The first is reached by: " + trace);
   }
   return compared;
 }

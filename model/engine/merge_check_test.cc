@@ -40,11 +40,11 @@ class Rounds {
     const int place = state.place + step.by;
     return State{place % 3, state.rounds + place / 3};
   }
-  Standing Check(const State& state, Visit& visit) {
+  StateStatus Check(const State& state, Visit& visit) {
     if (HasChanged(state) && change_ == Change::kBreaks) {
       visit.Violate(0, [] { return std::string("late"); });
     }
-    return Standing::kSettled;
+    return StateStatus::kSettled;
   }
   size_t PropertyCount() { return 1; }
   size_t GoalCount() { return 0; }
@@ -52,11 +52,11 @@ class Rounds {
   uint64_t ExactFingerprint(const State& state) const {
     return static_cast<uint64_t>(state.rounds);
   }
-  std::string Gist(const State&, const Step& step) { return step.label; }
+  std::string CanonicalLabel(const State&, const Step& step) { return step.label; }
   std::string PropertyName(uint32_t) const { return "in time"; }
   bool IsSampled(uint32_t) const { return false; }
   bool IsRenamed(const State&, const State&) const { return false; }
-  std::string Contrast(const State&, const State&) const { return "nothing"; }
+  std::string DescribeDifference(const State&, const State&) const { return "nothing"; }
 
  private:
   bool HasChanged(const State& state) const {

@@ -40,15 +40,15 @@ bool ShrinkEntry(System& system, size_t at, PersistsFn<typename System::State> p
   without.entries.erase(without.entries.begin() + static_cast<ptrdiff_t>(at));
   if (TryPath(system, std::move(without), persists, path)) return true;
   if (path.entries[at].crash_point.ordinal != 0) {
-    Path uncut = path;
-    uncut.entries[at].crash_point = {};
-    if (TryPath(system, std::move(uncut), persists, path)) return true;
+    Path without_crash = path;
+    without_crash.entries[at].crash_point = {};
+    if (TryPath(system, std::move(without_crash), persists, path)) return true;
   }
   for (size_t choice = path.entries[at].choices.size(); choice-- > 0;) {
-    Path calmer = path;
-    auto& choices = calmer.entries[at].choices;
+    Path fewer_choices = path;
+    auto& choices = fewer_choices.entries[at].choices;
     choices.erase(choices.begin() + static_cast<ptrdiff_t>(choice));
-    if (TryPath(system, std::move(calmer), persists, path)) return true;
+    if (TryPath(system, std::move(fewer_choices), persists, path)) return true;
   }
   return false;
 }

@@ -33,11 +33,11 @@ class NumberModel {
   Key128 Key(const State& state) { return {0, state + 1}; }
   std::string Label(const State&, const Step& step) { return step.label; }
   std::optional<State> Execute(const State&, const Step& step, StepRun<State>&) { return step.to; }
-  Standing Check(const State& state, Visit& visit) {
+  StateStatus Check(const State& state, Visit& visit) {
     visit.Premise(0);
-    if (!IsGoal(state)) return Standing::kOpen;
+    if (!IsGoal(state)) return StateStatus::kOpen;
     visit.Violate(0, [] { return std::string("the goal"); });
-    return Standing::kSettled;
+    return StateStatus::kSettled;
   }
   size_t PropertyCount() { return 1; }
   size_t GoalCount() { return 0; }

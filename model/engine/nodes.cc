@@ -1,6 +1,6 @@
 #include "model/engine/nodes.h"
 
-#include "model/engine/require.h"
+#include "base/check.h"
 
 namespace model {
 
@@ -14,9 +14,9 @@ KeyIndex::Numbered Nodes::Intern(Key128 key) {
 
 bool Nodes::Reach(uint32_t node, uint32_t parent, Hop hop, Rank rank) {
   if (rank >= RankOf(node)) return false;
-  Require(hop.step <= 0xffff && hop.crash_point <= 0xffff,
-          "more than 65535 steps of a state, or cuts in one");
-  Require(rank.faults < 0xffff, "more than 65534 layers of faults");
+  STOPGAP_CHECK(hop.step <= 0xffff && hop.crash_point <= 0xffff,
+                "more than 65535 steps of a state, or cuts in one");
+  STOPGAP_CHECK(rank.faults < 0xffff, "more than 65534 layers of faults");
   Node& record = nodes_[node];
   record.parent = parent;
   record.picks = hop.picks;
@@ -27,9 +27,9 @@ bool Nodes::Reach(uint32_t node, uint32_t parent, Hop hop, Rank rank) {
   return true;
 }
 
-void Nodes::Close(uint32_t node, Standing standing) {
-  nodes_[node].standing = standing;
-  nodes_[node].closed = true;
+void Nodes::MarkExpanded(uint32_t node, StateStatus status) {
+  nodes_[node].status = status;
+  nodes_[node].expanded = true;
 }
 
 Hop Nodes::HopTo(uint32_t node) const {

@@ -46,14 +46,14 @@ class Nodes {
   bool Reach(uint32_t node, uint32_t parent, Hop hop, Rank rank);
 
   // Says that the state was looked at, and how it stands.
-  void Close(uint32_t node, Standing standing);
+  void MarkExpanded(uint32_t node, StateStatus status);
 
   uint32_t ParentOf(uint32_t node) const { return nodes_[node].parent; }
   Hop HopTo(uint32_t node) const;
   Rank RankOf(uint32_t node) const { return {nodes_[node].faults, nodes_[node].steps}; }
   Key128 KeyOf(uint32_t node) const { return index_.KeyOf(node); }
-  bool IsExhaustive(uint32_t node) const { return nodes_[node].closed; }
-  Standing StandingOf(uint32_t node) const { return nodes_[node].standing; }
+  bool IsExpanded(uint32_t node) const { return nodes_[node].expanded; }
+  StateStatus StatusOf(uint32_t node) const { return nodes_[node].status; }
 
   // The table of picks: few distinct ones occur, so nodes hold their numbers.
   uint32_t NumberOfPicks(const Picks& picks);
@@ -70,8 +70,8 @@ class Nodes {
     uint16_t faults = 0xffff;
     uint16_t step = 0;
     uint16_t crash_point = 0;
-    Standing standing = Standing::kOpen;
-    bool closed = false;
+    StateStatus status = StateStatus::kOpen;
+    bool expanded = false;
   };
 
   KeyIndex index_;

@@ -21,8 +21,8 @@ namespace {
 
 // A random graph in which a way on is a step, a cut inside a step, or a pick inside a step.
 struct RandomSystem {
-  enum Kind : uint8_t { kStep, kCut, kPick };
-  struct Way {
+  enum Kind : uint8_t { kStep, kCrash, kPick };
+  struct Edge {
     uint32_t from;
     uint32_t to;
     uint32_t faults;
@@ -31,33 +31,33 @@ struct RandomSystem {
   using State = uint32_t;
   struct Step {
     StepTraits traits;
-    uint32_t way = 0;  // ways.size() is the pass, with all cuts and picks of the state.
+    uint32_t edge = 0;  // ways.size() is the pass, with all cuts and picks of the state.
   };
-  std::vector<Way> ways;
+  std::vector<Edge> edges;
 
   std::vector<State> Initial() { return {0}; }
   Key128 Key(const State& state) { return {1, state}; }
   void Steps(const State& state, std::vector<Step>& steps) {
-    for (uint32_t i = 0; i < ways.size(); ++i) {
-      if (ways[i].from == state && ways[i].kind == kStep) steps.push_back({{ways[i].faults}, i});
+    for (uint32_t i = 0; i < edges.size(); ++i) {
+      if (edges[i].from == state && edges[i].kind == kStep) steps.push_back({{edges[i].faults}, i});
     }
-    steps.push_back({{}, static_cast<uint32_t>(ways.size())});
+    steps.push_back({{}, static_cast<uint32_t>(edges.size())});
   }
-  std::string Label(const State&, const Step& step) { return absl::StrCat("way ", step.way); }
+  std::string Label(const State&, const Step& step) { return absl::StrCat("way ", step.edge); }
   std::optional<State> Execute(const State& state, const Step& step, StepRun<State>& run) {
-    if (step.way < ways.size()) return ways[step.way].to;
-    for (const Way& way : ways) {
-      if (way.from != state || way.kind == kStep) continue;
-      if (way.kind == kCut) {
+    if (step.edge < edges.size()) return edges[step.edge].to;
+    for (const Edge& edge : edges) {
+      if (edge.from != state || edge.kind == kStep) continue;
+      if (edge.kind == kCrash) {
         run.CrashPoint(
-            {.faults = way.faults}, [&] { return way.to; }, [] { return std::string("cut"); });
-      } else if (run.Choose(2, way.faults, [](uint32_t) { return ChoiceText{"pick", "yes"}; })) {
-        return way.to;
+            {.faults = edge.faults}, [&] { return edge.to; }, [] { return std::string("cut"); });
+      } else if (run.Choose(2, edge.faults, [](uint32_t) { return ChoiceText{"pick", "yes"}; })) {
+        return edge.to;
       }
     }
     return state;
   }
-  Standing Check(const State&, Visit&) { return Standing::kOpen; }
+  StateStatus Check(const State&, Visit&) { return StateStatus::kOpen; }
   size_t PropertyCount() { return 0; }
   size_t GoalCount() { return 0; }
 
@@ -67,11 +67,11 @@ struct RandomSystem {
     ranks[0] = Rank{};
     for (bool changed = true; changed;) {
       changed = false;
-      for (const Way& way : ways) {
-        if (!ranks[way.from]) continue;
-        const Rank rank{ranks[way.from]->faults + way.faults, ranks[way.from]->steps + 1};
-        if (ranks[way.to] && *ranks[way.to] <= rank) continue;
-        ranks[way.to] = rank;
+      for (const Edge& edge : edges) {
+        if (!ranks[edge.from]) continue;
+        const Rank rank{ranks[edge.from]->faults + edge.faults, ranks[edge.from]->steps + 1};
+        if (ranks[edge.to] && *ranks[edge.to] <= rank) continue;
+        ranks[edge.to] = rank;
         changed = true;
       }
     }
@@ -82,12 +82,12 @@ struct RandomSystem {
 RC_GTEST_PROP(OrderTest, ReachesEveryStateByAShortestPathAndTellsIt, ()) {
   const uint32_t size = *rc::gen::inRange<uint32_t>(1, 10);
   RandomSystem system;
-  const int ways = *rc::gen::inRange(0, 25);
-  for (int i = 0; i < ways; ++i) {
-    system.ways.push_back(
+  const int edges = *rc::gen::inRange(0, 25);
+  for (int i = 0; i < edges; ++i) {
+    system.edges.push_back(
         {*rc::gen::inRange<uint32_t>(0, size), *rc::gen::inRange<uint32_t>(0, size),
          *rc::gen::inRange<uint32_t>(0, 3),
-         *rc::gen::element(RandomSystem::kStep, RandomSystem::kCut, RandomSystem::kPick)});
+         *rc::gen::element(RandomSystem::kStep, RandomSystem::kCrash, RandomSystem::kPick)});
   }
   Explorer explorer(system, {});
   const Exploration result = explorer.Explore();
@@ -122,9 +122,9 @@ std::string Describe(SyntheticGraph graph, ExploreOptions options) {
       "ended ", static_cast<int>(result.ended), " states ", s.states, " edges ", s.edges, " runs ",
       s.runs, " passes ", s.passes, " cuts ", s.crash_points, " fates ", s.write_faults, " beyond ",
       s.beyond_bound, "+", s.beyond_picks, " steps ", s.steps_max, " layers ",
-      absl::StrJoin(s.layers, ","), " bytes ", s.bytes, " recovery ", result.recovery.bottoms, "/",
-      result.recovery.stuck.size(), "/", result.recovery.spins.size(), " longest ",
-      result.recovery.longest_steps, "/", result.recovery.longest_passes);
+      absl::StrJoin(s.states_by_faults, ","), " bytes ", s.bytes, " recovery ",
+      result.recovery.bottoms, "/", result.recovery.stuck.size(), "/", result.recovery.spins.size(),
+      " longest ", result.recovery.longest_steps, "/", result.recovery.longest_passes);
   for (const PropertyRecord& property : result.properties) {
     absl::StrAppend(&text, "\n", property.premises, " premises, ", property.violations, " broken");
     if (!property.first) continue;

@@ -4,7 +4,7 @@
 #include <deque>
 #include <utility>
 
-#include "model/engine/require.h"
+#include "base/check.h"
 
 namespace model {
 namespace {
@@ -21,8 +21,8 @@ RecoveryEdge Unpack(uint32_t packed) {
   return {packed & (kPassBit - 1), (packed & kPassBit) != 0, (packed & kSpinBit) != 0};
 }
 
-bool IsAtRest(const Nodes& nodes, uint32_t node) {
-  return nodes.IsExhaustive(node) && nodes.StandingOf(node) != Standing::kOpen;
+bool IsRecovered(const Nodes& nodes, uint32_t node) {
+  return nodes.IsExpanded(node) && nodes.StatusOf(node) != StateStatus::kOpen;
 }
 
 // Fewest faults, then fewest steps, then discovery.
@@ -34,10 +34,10 @@ bool IsEarlier(const Nodes& nodes, uint32_t a, uint32_t b) {
 struct Summary {
   uint32_t first = kNoNode;
   uint32_t states = 0;
-  bool has_way_out = false;
+  bool has_exit = false;
   bool has_cycle = false;
-  bool holds_rest = false;
-  bool holds_unknown = false;
+  bool has_recovered_state = false;
+  bool has_unexpanded_state = false;
 };
 
 std::vector<Summary> Summarise(const RecoveryGraph& graph, const Nodes& nodes,
@@ -48,13 +48,13 @@ std::vector<Summary> Summarise(const RecoveryGraph& graph, const Nodes& nodes,
     Summary& summary = summaries[components.of[node]];
     if (summary.states == 0 || IsEarlier(nodes, node, summary.first)) summary.first = node;
     ++summary.states;
-    summary.holds_rest |= IsAtRest(nodes, node);
-    summary.holds_unknown |= !nodes.IsExhaustive(node);
+    summary.has_recovered_state |= IsRecovered(nodes, node);
+    summary.has_unexpanded_state |= !nodes.IsExpanded(node);
     for (uint32_t at = graph.First(node); graph.Holds(at); ++at) {
       const RecoveryEdge edge = graph.At(at);
       if (!follow(edge)) continue;
       const bool stays = components.of[edge.target] == components.of[node];
-      (stays ? summary.has_cycle : summary.has_way_out) = true;
+      (stays ? summary.has_cycle : summary.has_exit) = true;
     }
   }
   return summaries;
@@ -86,11 +86,11 @@ void FindStuck(const RecoveryGraph& graph, const Nodes& nodes, RecoveryReport& r
   const auto all = [](RecoveryEdge) { return true; };
   const Components components = StronglyConnected(graph, nodes.size(), all);
   const auto summaries = Summarise(graph, nodes, components, all);
-  const auto is_bottom = [](const Summary& s) { return !s.has_way_out && !s.holds_unknown; };
+  const auto is_bottom = [](const Summary& s) { return !s.has_exit && !s.has_unexpanded_state; };
   report.bottoms =
       static_cast<uint32_t>(std::count_if(summaries.begin(), summaries.end(), is_bottom));
   report.stuck = Collect(nodes, components, summaries, [&](const Summary& summary) {
-    return is_bottom(summary) && !summary.holds_rest;
+    return is_bottom(summary) && !summary.has_recovered_state;
   });
 }
 
@@ -130,7 +130,7 @@ std::vector<uint32_t> Distances(const Reversed& reversed, const Nodes& nodes,
   std::vector<uint32_t> distance(nodes.size(), kNever);
   std::deque<std::pair<uint32_t, uint32_t>> queue;  // {node, distance when it was queued}
   for (uint32_t node = 0; node < nodes.size(); ++node) {
-    if (!IsAtRest(nodes, node)) continue;
+    if (!IsRecovered(nodes, node)) continue;
     distance[node] = 0;
     queue.emplace_back(node, 0);
   }
@@ -171,8 +171,8 @@ void MeasureLongest(const RecoveryGraph& graph, const Nodes& nodes, RecoveryRepo
 
 void RecoveryGraph::Open(uint32_t node) {
   if (first_.size() <= node) first_.resize(node + 1, 0);
-  Require(first_[node] == 0, "a second list of recovery edges for one state");
-  Require(edges_.size() < kEnd - 0xffff, "more than 2^32 recovery edges");
+  STOPGAP_CHECK(first_[node] == 0, "a second list of recovery edges for one state");
+  STOPGAP_CHECK(edges_.size() < kEnd - 0xffff, "more than 2^32 recovery edges");
   open_at_ = edges_.size();
   first_[node] = static_cast<uint32_t>(open_at_);
 }

@@ -180,8 +180,8 @@ TEST(LassoTest, ShowsTheWayInAndOnceRound) {
   graph.Edge("y", "z", kWorldStep).Edge("z", "in", kDuePass).Edge("y", "in", kDuePass);
   const auto lasso = FindLasso(graph, "start", LassoKind::kStuck);
   ASSERT_TRUE(lasso.has_value());
-  EXPECT_EQ(Recovered::Labels(lasso->way), (Labels{"to in"}));
-  EXPECT_EQ(Recovered::Labels(lasso->round), (Labels{"to x", "to y", "to in"}));
+  EXPECT_EQ(Recovered::Labels(lasso->stem), (Labels{"to in"}));
+  EXPECT_EQ(Recovered::Labels(lasso->loop), (Labels{"to x", "to y", "to in"}));
 }
 
 TEST(LassoTest, HasNoRoundAtADeadEndAndShowsASelfLoop) {
@@ -189,12 +189,12 @@ TEST(LassoTest, HasNoRoundAtADeadEndAndShowsASelfLoop) {
   graph.Edge("start", "end", kDuePass).Edge("loop", "loop", kDueNow, /*wrote=*/false);
   const auto dead_end = FindLasso(graph, "start", LassoKind::kStuck);
   ASSERT_TRUE(dead_end.has_value());
-  EXPECT_EQ(Recovered::Labels(dead_end->way), (Labels{"to end"}));
-  EXPECT_TRUE(dead_end->round.empty());
+  EXPECT_EQ(Recovered::Labels(dead_end->stem), (Labels{"to end"}));
+  EXPECT_TRUE(dead_end->loop.empty());
   const auto spin = FindLasso(graph, "loop", LassoKind::kSpin);
   ASSERT_TRUE(spin.has_value());
-  EXPECT_TRUE(spin->way.empty());
-  EXPECT_EQ(Recovered::Labels(spin->round), (Labels{"to loop"}));
+  EXPECT_TRUE(spin->stem.empty());
+  EXPECT_EQ(Recovered::Labels(spin->loop), (Labels{"to loop"}));
 }
 
 TEST(LassoTest, IsNoneWhereRecoveryEnds) {
@@ -219,8 +219,8 @@ RandomGraph Draw(uint32_t size, const Drawn& edges, const std::vector<bool>& set
   for (uint32_t node = 0; node < size; ++node) {
     random.nodes.Intern({1, node});
     random.nodes.Reach(node, kNoNode, {}, {});
-    random.nodes.Close(
-        node, node < settled.size() && settled[node] ? Standing::kSettled : Standing::kOpen);
+    random.nodes.MarkExpanded(
+        node, node < settled.size() && settled[node] ? StateStatus::kSettled : StateStatus::kOpen);
     random.reaches[node][node] = true;
     random.graph.Open(node);
     for (const auto& [from, to] : edges) {
@@ -260,7 +260,7 @@ RC_GTEST_PROP(RecoveryTest, IsStuckExactlyWhereNoSettledStateCanBeReached,
   const RandomGraph random = Draw(size, edges, settled);
   const RecoveryReport report = AnalyseRecovery(random.graph, random.nodes);
   const auto is_settled = [&](uint32_t node) {
-    return random.nodes.StandingOf(node) == Standing::kSettled;
+    return random.nodes.StatusOf(node) == StateStatus::kSettled;
   };
   std::vector<uint32_t> stuck;  // Members of bottom components without a settled state.
   for (uint32_t a = 0; a < size; ++a) {

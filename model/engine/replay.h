@@ -18,7 +18,7 @@
 #include "absl/functional/function_ref.h"
 #include "model/engine/part.h"
 #include "model/engine/path.h"
-#include "model/engine/replay_words.h"
+#include "model/engine/replay_diff.h"
 #include "model/engine/retake.h"
 #include "model/engine/system.h"
 
@@ -42,21 +42,21 @@ struct Replayed {
   // One entry, as it went this time.
   struct Step {
     PathEntry entry;
-    std::string who;                      // Took the step, where the system tells that,
-    std::string about;                    // and of what.
-    std::vector<Event> events;            // Of the run, up to the cut.
-    std::vector<Finding> findings;        // In the step, up to the cut.
-    std::optional<State> state;           // Where it led; nothing if nowhere.
-    PartDigests parts;                    // Of that state, where the system tells them.
-    std::vector<Finding> state_findings;  // In that state.
-    Standing standing = Standing::kOpen;  // Of that state.
-    uint32_t faults = 0;                  // From the initial state to that state.
+    std::string who;                          // Took the step, where the system tells that,
+    std::string about;                        // and of what.
+    std::vector<Event> events;                // Of the run, up to the cut.
+    std::vector<Finding> findings;            // In the step, up to the cut.
+    std::optional<State> state;               // Where it led; nothing if nowhere.
+    PartDigests parts;                        // Of that state, where the system tells them.
+    std::vector<Finding> state_findings;      // In that state.
+    StateStatus status = StateStatus::kOpen;  // Of that state.
+    uint32_t faults = 0;                      // From the initial state to that state.
   };
 
   uint32_t initial = 0;
   std::optional<State> start;
   std::vector<Finding> start_findings;
-  Standing start_standing = Standing::kOpen;
+  StateStatus start_status = StateStatus::kOpen;
   std::vector<Step> steps;
   std::optional<Divergence> divergence;
   std::optional<size_t> first_other_key;  // The first entry that led to a state with another key.
@@ -111,24 +111,24 @@ class Replayer {
     std::vector<State> initial = system_.Initial();
     result_.initial = path.initial;
     if (path.initial >= initial.size()) {
-      result_.divergence = {0, words::NoSuchInitialState(path.initial, initial.size())};
+      result_.divergence = {0, replay_diff::NoSuchInitialState(path.initial, initial.size())};
       return false;
     }
     result_.start = std::move(initial[path.initial]);
-    result_.start_standing = Look(*result_.start, 0, result_.start_findings);
+    result_.start_status = CheckState(*result_.start, 0, result_.start_findings);
     return true;
   }
 
   // Takes one entry; returns what does not fit, in which case nothing was taken.
   std::optional<std::string> Follow(const PathEntry& entry, size_t position) {
-    if (result_.last() == nullptr) return words::LedNowhere(entry.step);
+    if (result_.last() == nullptr) return replay_diff::LedNowhere(entry.step);
     const State& state = *result_.last();
     std::vector<Step> steps;
     system_.Steps(state, steps);
     std::vector<std::string> labels;
     for (const Step& step : steps) labels.push_back(system_.Label(state, step));
-    const std::optional<size_t> chosen = words::OnlyMatch(labels, entry.step);
-    if (!chosen) return words::NoSuchStep(entry.step, labels);
+    const std::optional<size_t> chosen = replay_diff::OnlyMatch(labels, entry.step);
+    if (!chosen) return replay_diff::NoSuchStep(entry.step, labels);
 
     Picks picks;
     for (const Choice& choice : entry.choices) picks.push_back({choice.point, choice.picked});
@@ -141,16 +141,16 @@ class Replayer {
     const std::string* crash_label = OrderVaries<System>() ? &entry.crash_point.label : nullptr;
     auto retaken = Retake(system_, state, steps[*chosen], picks, entry.crash_point.ordinal, faults,
                           crash_label);
-    if (auto misfit = words::ChoicesDiffer(entry.choices, retaken.choices, retaken.options)) {
+    if (auto misfit = replay_diff::ChoicesDiffer(entry.choices, retaken.choices, retaken.options)) {
       return misfit;
     }
     if (entry.crash_point.ordinal != 0) {
-      if (!retaken.crash_taken) return words::NoSuchCrashPoint(entry.crash_point);
+      if (!retaken.crash_taken) return replay_diff::NoSuchCrashPoint(entry.crash_point);
       if (retaken.crash_label != entry.crash_point.label) {
-        return words::CrashPointDiffers(entry.crash_point, retaken.crash_label);
+        return replay_diff::CrashPointDiffers(entry.crash_point, retaken.crash_label);
       }
     }
-    Keep(entry, position, std::move(retaken));
+    Append(entry, position, std::move(retaken));
     if constexpr (requires { system_.Who(state, steps[*chosen]); }) {
       result_.steps.back().who = std::move(who);
       result_.steps.back().about = std::move(about);
@@ -158,7 +158,7 @@ class Replayer {
     return std::nullopt;
   }
 
-  void Keep(const PathEntry& recorded, size_t position, Retaken<State> retaken) {
+  void Append(const PathEntry& recorded, size_t position, Retaken<State> retaken) {
     typename Replayed<State>::Step step;
     step.entry = recorded;
     step.entry.key = retaken.state ? system_.Key(*retaken.state) : Key128{};
@@ -169,18 +169,18 @@ class Replayer {
     step.findings = std::move(retaken.findings);
     step.state = std::move(retaken.state);
     step.faults = retaken.faults;
-    if (step.state) step.standing = Look(*step.state, step.faults, step.state_findings);
+    if (step.state) step.status = CheckState(*step.state, step.faults, step.state_findings);
     const bool differs = recorded.key != Key128{} && recorded.key != step.entry.key;
     if (differs && !result_.first_other_key) result_.first_other_key = position;
     result_.steps.push_back(std::move(step));
   }
 
-  Standing Look(const State& state, uint32_t faults, std::vector<Finding>& findings) {
+  StateStatus CheckState(const State& state, uint32_t faults, std::vector<Finding>& findings) {
     FindingList list;
     Visit visit(list, kNoNode, faults);
-    const Standing standing = system_.Check(state, visit);
+    const StateStatus status = system_.Check(state, visit);
     findings = std::move(list.findings);
-    return standing;
+    return status;
   }
 
   System& system_;

@@ -1,12 +1,12 @@
-#include "model/engine/replay_words.h"
+#include "model/engine/replay_diff.h"
 
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "model/engine/require.h"
+#include "base/check.h"
 
-namespace model::words {
+namespace model::replay_diff {
 namespace {
 
 std::string Quoted(const std::string& text) { return absl::StrCat("\"", text, "\""); }
@@ -22,7 +22,7 @@ std::optional<size_t> OnlyMatch(const std::vector<std::string>& labels, const st
   const auto first = std::find(labels.begin(), labels.end(), label);
   if (first == labels.end()) return std::nullopt;
   if (std::find(first + 1, labels.end(), label) != labels.end()) {
-    Die(absl::StrCat("two steps of one state are called ", Quoted(label)));
+    STOPGAP_UNREACHABLE(absl::StrCat("two steps of one state are called ", Quoted(label)));
   }
   return static_cast<size_t>(first - labels.begin());
 }
@@ -84,16 +84,16 @@ std::string LedNowhere(const std::string& step) {
   return absl::StrCat("step ", Quoted(step), " was recorded after a step that leads nowhere now");
 }
 
-std::string NoSuchStep(const std::string& step, const std::vector<std::string>& on_offer) {
+std::string NoSuchStep(const std::string& step, const std::vector<std::string>& enabled) {
   constexpr size_t kShown = 12;
   std::vector<std::string> shown;
-  for (const std::string& label : on_offer) {
+  for (const std::string& label : enabled) {
     if (shown.size() == kShown) break;
     shown.push_back(Quoted(label));
   }
-  const size_t more = on_offer.size() - shown.size();
+  const size_t more = enabled.size() - shown.size();
   return absl::StrCat("step ", Quoted(step), " is not on offer now; on offer: ",
-                      on_offer.empty() ? "nothing" : absl::StrJoin(shown, ", "),
+                      enabled.empty() ? "nothing" : absl::StrJoin(shown, ", "),
                       more > 0 ? absl::StrCat(" and ", more, " more") : "");
 }
 
@@ -107,4 +107,4 @@ std::string CrashPointDiffers(const CrashPoint& recorded, const std::string& lab
                       " when recorded, it is ", Quoted(label_now), " now");
 }
 
-}  // namespace model::words
+}  // namespace model::replay_diff

@@ -1,6 +1,6 @@
 // What a replay says when it cannot follow its path, one line each, and the comparisons behind it.
-#ifndef MODEL_ENGINE_REPLAY_WORDS_H_
-#define MODEL_ENGINE_REPLAY_WORDS_H_
+#ifndef MODEL_ENGINE_REPLAY_DIFF_H_
+#define MODEL_ENGINE_REPLAY_DIFF_H_
 
 #include <cstddef>
 #include <cstdint>
@@ -11,7 +11,7 @@
 #include "model/engine/part.h"
 #include "model/engine/path.h"
 
-namespace model::words {
+namespace model::replay_diff {
 
 // The position of `label` in `labels`, if it is there. Dies if it is there twice: a system promises
 // that the labels of a state's steps differ.
@@ -28,10 +28,10 @@ std::string PartsDiffer(const PartDigests& recorded, const PartDigests& now);
 
 std::string NoSuchInitialState(uint32_t recorded, size_t count);
 std::string LedNowhere(const std::string& step);
-std::string NoSuchStep(const std::string& step, const std::vector<std::string>& on_offer);
+std::string NoSuchStep(const std::string& step, const std::vector<std::string>& enabled);
 std::string NoSuchCrashPoint(const CrashPoint& recorded);
 std::string CrashPointDiffers(const CrashPoint& recorded, const std::string& label_now);
 
-}  // namespace model::words
+}  // namespace model::replay_diff
 
-#endif  // MODEL_ENGINE_REPLAY_WORDS_H_
+#endif  // MODEL_ENGINE_REPLAY_DIFF_H_

@@ -29,7 +29,7 @@ struct Wording {
   std::string end = "end";
 };
 
-Event Said(const char* text) {
+Event NoteEvent(const char* text) {
   Event event;
   event.set_text(text);
   return event;
@@ -40,7 +40,7 @@ DrawnGraph Draw(const Wording& w = {}) {
   DrawnGraph graph;
   graph.Edge("start", "middle").Edge("start", "aside");
   graph.Scripted("middle", "pass", {.pass = true}, [w](StepRun<State>& run) {
-    run.Note([] { return Said("get job"); });
+    run.Note([] { return NoteEvent("get job"); });
     const uint32_t write_fault = run.Choose(w.options, 1, [&](uint32_t picked) {
       return ChoiceText{w.point, w.meaning + std::string(picked, '!')};
     });
@@ -48,7 +48,7 @@ DrawnGraph Draw(const Wording& w = {}) {
     if (w.has_crash)
       run.CrashPoint(
           {}, [] { return State("stopped"); }, [&] { return w.crash_point; });
-    run.Note([] { return Said("put status"); });
+    run.Note([] { return NoteEvent("put status"); });
     run.Violate(2, [] { return std::string("after the cut"); });
     return std::optional<State>(absl::StrCat(w.end, write_fault));
   });
@@ -112,7 +112,7 @@ TEST(ReplayTest, TellsWhatHappenedUpToTheCutAndNothingAfterIt) {
   EXPECT_EQ(pass.findings, (std::vector<Finding>{{1, "in the pass", 1}}));
   EXPECT_EQ(pass.state, "stopped");
   EXPECT_EQ(pass.state_findings, (std::vector<Finding>{{0, "in stopped", 0}}));
-  EXPECT_EQ(pass.standing, Standing::kSettled);
+  EXPECT_EQ(pass.status, StateStatus::kSettled);
   EXPECT_EQ(pass.faults, 2u);
   EXPECT_TRUE(replayed.Breaks(0));
   EXPECT_TRUE(replayed.Breaks(1));
@@ -189,9 +189,9 @@ TEST(ReplayTest, PointsOutTheFirstStateWithAnotherKeyAndGoesOn) {
 
 TEST(ReplayTest, SaysInWhichPartsAStateDiffers) {
   const PartDigests recorded = {{"job", "1"}, {"lease", "2"}, {"memory", "3"}};
-  EXPECT_EQ(words::PartsDiffer(recorded, recorded), "no part differs");
-  EXPECT_EQ(words::PartsDiffer({}, recorded), "the schedule does not say what differs");
-  EXPECT_EQ(words::PartsDiffer(recorded, {{"job", "1"}, {"pod", "4"}, {"memory", "5"}}),
+  EXPECT_EQ(replay_diff::PartsDiffer(recorded, recorded), "no part differs");
+  EXPECT_EQ(replay_diff::PartsDiffer({}, recorded), "the schedule does not say what differs");
+  EXPECT_EQ(replay_diff::PartsDiffer(recorded, {{"job", "1"}, {"pod", "4"}, {"memory", "5"}}),
             "there is no lease, another memory, there was no pod");
 }
 
@@ -224,9 +224,9 @@ struct Adder {
         {}, [&] { return state; }, [] { return std::string("stop"); });
     return state + step.add * (1 + twice);
   }
-  Standing Check(const State& state, Visit& visit) {
+  StateStatus Check(const State& state, Visit& visit) {
     if (state >= limit) visit.Violate(0, [] { return std::string("too much"); });
-    return Standing::kOpen;
+    return StateStatus::kOpen;
   }
   size_t PropertyCount() { return 1; }
   size_t GoalCount() { return 0; }

@@ -31,9 +31,9 @@ uint32_t Run::Choose(uint32_t options, uint32_t faults,
   ++next_pick_;
   faults_ += faults;
   if (describing_ && !stopped_) {
-    ChoiceText words = text(picked);
+    ChoiceText description = text(picked);
     described_.push_back(
-        {point, std::move(words.label), picked, options, std::move(words.meaning)});
+        {point, std::move(description.label), picked, options, std::move(description.meaning)});
   }
   return picked;
 }

@@ -169,14 +169,14 @@ TEST(ScheduleTest, RefusesWhatIsTooBig) {
 }
 
 TEST(ScheduleTest, LoadsAFileAndNothingElse) {
-  const std::string folder = testing::TempDir();
-  const std::string file = absl::StrCat(folder, "/example.schedule");
+  const std::string directory = testing::TempDir();
+  const std::string file = absl::StrCat(directory, "/example.schedule");
   std::ofstream(file, std::ios::binary) << kExampleText;
   const auto read = LoadSchedule(file);
   ASSERT_TRUE(read.ok()) << read.status().message();
   EXPECT_EQ(read->schedule, Example());
-  EXPECT_EQ(LoadSchedule(folder).status().message(),
-            absl::StrCat(folder, ": expected a schedule, and this is a folder"));
+  EXPECT_EQ(LoadSchedule(directory).status().message(),
+            absl::StrCat(directory, ": expected a schedule, and this is a folder"));
   EXPECT_EQ(LoadSchedule(file + ".none").status().message(),
             absl::StrCat(file, ".none: expected a schedule, and there is no such file"));
   EXPECT_EQ(LoadSchedule("/dev/null").status().message(),

@@ -29,7 +29,7 @@ class StartingAt {
   std::optional<State> Execute(const State& state, const Step& step, StepRun<State>& run) {
     return system_.Execute(state, step, run);
   }
-  Standing Check(const State& state, Visit& visit) { return system_.Check(state, visit); }
+  StateStatus Check(const State& state, Visit& visit) { return system_.Check(state, visit); }
   size_t PropertyCount() { return system_.PropertyCount(); }
   size_t GoalCount() { return system_.GoalCount(); }
 

@@ -71,10 +71,10 @@ struct SyntheticGraph {
     return next;
   }
 
-  Standing Check(const State& state, Visit& visit) {
+  StateStatus Check(const State& state, Visit& visit) {
     visit.Premise(0);
     if (state.number % 1009 == 1008) visit.Violate(0, [] { return std::string("a bad number"); });
-    return state.number % 3 == 0 ? Standing::kSettled : Standing::kOpen;
+    return state.number % 3 == 0 ? StateStatus::kSettled : StateStatus::kOpen;
   }
 
   size_t PropertyCount() { return 3; }

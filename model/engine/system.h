@@ -70,7 +70,7 @@ concept Explorable = std::copyable<typename S::State> && std::copyable<typename 
   { step.traits } -> std::convertible_to<StepTraits>;
   { system.Label(state, step) } -> std::convertible_to<std::string>;
   { system.Execute(state, step, run) } -> std::convertible_to<std::optional<typename S::State>>;
-  { system.Check(state, visit) } -> std::same_as<Standing>;
+  { system.Check(state, visit) } -> std::same_as<StateStatus>;
   { system.PropertyCount() } -> std::convertible_to<size_t>;
   { system.GoalCount() } -> std::convertible_to<size_t>;
 };

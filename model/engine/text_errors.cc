@@ -1,4 +1,4 @@
-#include "model/passes/text_errors.h"
+#include "model/engine/text_errors.h"
 
 #include <google/protobuf/descriptor.h>
 

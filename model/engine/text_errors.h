@@ -1,7 +1,7 @@
 // What a parser of text format says, in this project's words: what was expected, on one line.
 
-#ifndef MODEL_PASSES_TEXT_ERRORS_H_
-#define MODEL_PASSES_TEXT_ERRORS_H_
+#ifndef MODEL_ENGINE_TEXT_ERRORS_H_
+#define MODEL_ENGINE_TEXT_ERRORS_H_
 
 #include <cstddef>
 #include <optional>
@@ -33,4 +33,4 @@ int LineAt(absl::string_view text, size_t at);
 
 }  // namespace model
 
-#endif  // MODEL_PASSES_TEXT_ERRORS_H_
+#endif  // MODEL_ENGINE_TEXT_ERRORS_H_

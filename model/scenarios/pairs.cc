@@ -30,9 +30,10 @@ constexpr int32_t kFaults = 2;
 constexpr int64_t kStatesMax = 20'000;
 
 // What a person does who is asked, as often as two disturbances may ask for it.
-constexpr const char* kResponses[] = {sim::act::kApprove, sim::act::kRepair, sim::act::kAcknowledge,
-                                      sim::act::kPermit, sim::act::kUpgradeState};
-constexpr int32_t kResponseTimes = 4;
+constexpr const char* kRecoveryActs[] = {sim::act::kApprove, sim::act::kRepair,
+                                         sim::act::kAcknowledge, sim::act::kPermit,
+                                         sim::act::kUpgradeState};
+constexpr int32_t kRecoveryActTimes = 4;
 
 // Takes over what `into` leaves open. Of a message that both have, every field by itself.
 void FillIn(const Message& from, Message& into) {
@@ -71,10 +72,9 @@ void AddPeople(const Scenario& from, Scenario& into) {
     }
   }
   for (Scenario::Act& act : *into.mutable_person()) {
-    const bool responses =
-        std::any_of(std::begin(kResponses), std::end(kResponses),
-                    [&](const char* response) { return act.what() == response; });
-    if (responses) act.set_times(std::max(act.times(), kResponseTimes));
+    const bool helps = std::any_of(std::begin(kRecoveryActs), std::end(kRecoveryActs),
+                                   [&](const char* name) { return act.what() == name; });
+    if (helps) act.set_times(std::max(act.times(), kRecoveryActTimes));
   }
 }
 
@@ -82,12 +82,12 @@ void AddPeople(const Scenario& from, Scenario& into) {
 
 absl::StatusOr<LoadedScenario> CombineScenarios(const LoadedScenario& first,
                                                 const LoadedScenario& second) {
-  LoadedScenario crossed;
-  crossed.name = absl::StrCat(first.name, std::string(1, kPairSeparator), second.name);
-  crossed.path = absl::StrCat("scenarios/", crossed.name, ".textproto");
+  LoadedScenario combined;
+  combined.name = absl::StrCat(first.name, std::string(1, kPairSeparator), second.name);
+  combined.path = absl::StrCat("scenarios/", combined.name, ".textproto");
   if (first.scenario->family() != second.scenario->family()) {
     return absl::InvalidArgumentError(
-        absl::StrCat(crossed.name, ": expected two scenarios of schemas or two of migrations"));
+        absl::StrCat(combined.name, ": expected two scenarios of schemas or two of migrations"));
   }
   Scenario scenario = *first.scenario;
   AddPeople(*second.scenario, scenario);
@@ -98,7 +98,7 @@ absl::StatusOr<LoadedScenario> CombineScenarios(const LoadedScenario& first,
                   [](const auto& other) { return !other.namespace_().empty(); });
   if (has_its_own && scenario.world().other_database()) {
     return absl::InvalidArgumentError(
-        absl::StrCat(crossed.name, ": expected one use of the second database, got two"));
+        absl::StrCat(combined.name, ": expected one use of the second database, got two"));
   }
   scenario.set_about(absl::StrCat(first.name, ", and what ", second.name, " adds to it."));
   scenario.clear_rules();
@@ -108,11 +108,11 @@ absl::StatusOr<LoadedScenario> CombineScenarios(const LoadedScenario& first,
   scenario.set_states_max(kStatesMax);
   const std::string text = FormatScenario(scenario);
   // Read back as a file's would be, so that it is held to the same.
-  absl::StatusOr<std::shared_ptr<const Scenario>> read = ParseScenario(text, crossed.name);
+  absl::StatusOr<std::shared_ptr<const Scenario>> read = ParseScenario(text, combined.name);
   if (!read.ok()) return read.status();
-  crossed.scenario = *std::move(read);
-  crossed.sha256 = base::Sha256Hex(text);
-  return crossed;
+  combined.scenario = *std::move(read);
+  combined.sha256 = base::Sha256Hex(text);
+  return combined;
 }
 
 }  // namespace model

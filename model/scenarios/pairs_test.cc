@@ -26,12 +26,12 @@ TEST(CrossingTest, TheFirstSaysWhatRunsAndBothSayWhatDisturbsIt) {
       Load("other", R"(family: SCHEMA policy: "OnApproval" statements: 3 preemptions: 1
                        person { what: "delete" } person { what: "approve" }
                        world { lost_nodes: true rival_rounds: 1 })");
-  const auto crossed = CombineScenarios(first, second);
-  ASSERT_TRUE(crossed.ok()) << crossed.status();
-  EXPECT_EQ(crossed->name, "one+other");
-  EXPECT_EQ(crossed->path, "scenarios/one+other.textproto");
-  EXPECT_EQ(crossed->sha256.size(), 64u);
-  const Scenario& scenario = *crossed->scenario;
+  const auto combined = CombineScenarios(first, second);
+  ASSERT_TRUE(combined.ok()) << combined.status();
+  EXPECT_EQ(combined->name, "one+other");
+  EXPECT_EQ(combined->path, "scenarios/one+other.textproto");
+  EXPECT_EQ(combined->sha256.size(), 64u);
+  const Scenario& scenario = *combined->scenario;
   EXPECT_EQ(scenario.policy(), "Always");
   EXPECT_EQ(scenario.statements(), 1);
   EXPECT_EQ(scenario.preemptions(), 1) << "the first leaves it open";

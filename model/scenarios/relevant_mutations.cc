@@ -18,7 +18,7 @@ using sim::FieldMutation;
 constexpr int kStepsMax = 600;
 
 // What a quiet world does by itself, people's help included.
-bool IsQuiet(const sim::WorldStep& step) {
+bool IsFaultFree(const sim::WorldStep& step) {
   return step.cost == 0 && step.kind != sim::StepKind::kRival &&
          step.kind != sim::StepKind::kInformers && step.what != "pause";
 }
@@ -62,7 +62,7 @@ class Finder {
       }
     }
     for (const sim::WorldStep& step : actors_.Offer(world)) {
-      if (!IsQuiet(step)) continue;
+      if (!IsFaultFree(step)) continue;
       next.labels.push_back(step.label);
       next.worlds.push_back(world);
       actors_.Take(next.worlds.back(), step);

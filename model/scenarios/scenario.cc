@@ -16,7 +16,7 @@
 #include "absl/strings/str_join.h"
 #include "base/sha256.h"
 #include "base/status_macros.h"
-#include "model/passes/text_errors.h"
+#include "model/engine/text_errors.h"
 #include "model/scenarios/pairs.h"
 #include "model/scenarios/scenario.pb.h"
 #include "model/scenarios/scenario_check.h"
@@ -25,7 +25,7 @@ namespace model {
 namespace {
 
 constexpr size_t kScenarioBytesMax = 1 << 20;
-constexpr absl::string_view kEnding = ".textproto";
+constexpr absl::string_view kExtension = ".textproto";
 
 // Keeps the first error of a parse, in words of what was expected.
 class FirstError final : public google::protobuf::io::ErrorCollector {
@@ -117,51 +117,51 @@ absl::StatusOr<LoadedScenario> LoadScenario(const std::string& file) {
   return loaded;
 }
 
-absl::StatusOr<LoadedScenario> LoadNamedScenario(const std::string& folder,
+absl::StatusOr<LoadedScenario> LoadNamedScenario(const std::string& directory,
                                                  absl::string_view name) {
   if (const size_t between = name.find(kPairSeparator); between != absl::string_view::npos) {
     ASSIGN_OR_RETURN(const LoadedScenario first,
-                     LoadNamedScenario(folder, name.substr(0, between)));
+                     LoadNamedScenario(directory, name.substr(0, between)));
     ASSIGN_OR_RETURN(const LoadedScenario second,
-                     LoadNamedScenario(folder, name.substr(between + 1)));
+                     LoadNamedScenario(directory, name.substr(between + 1)));
     return CombineScenarios(first, second);
   }
-  const std::string wanted = absl::StrCat(name, kEnding);
+  const std::string wanted = absl::StrCat(name, kExtension);
   std::vector<std::filesystem::path> found;
   std::error_code error;
-  for (const auto& entry : std::filesystem::recursive_directory_iterator(folder, error)) {
+  for (const auto& entry : std::filesystem::recursive_directory_iterator(directory, error)) {
     if (entry.path().filename() == wanted) found.push_back(entry.path());
   }
   if (found.size() != 1) {
-    return Unreadable(folder,
+    return Unreadable(directory,
                       absl::StrCat("expected one file named ", wanted, ", found ", found.size()));
   }
   ASSIGN_OR_RETURN(LoadedScenario loaded, LoadScenario(found[0]));
-  loaded.path = "scenarios" / found[0].lexically_relative(folder);
+  loaded.path = "scenarios" / found[0].lexically_relative(directory);
   return loaded;
 }
 
-absl::StatusOr<std::vector<std::string>> ScenarioNames(const std::string& folder) {
+absl::StatusOr<std::vector<std::string>> ScenarioNames(const std::string& directory) {
   std::error_code error;
   std::vector<std::string> names;
-  for (const auto& entry : std::filesystem::recursive_directory_iterator(folder, error)) {
+  for (const auto& entry : std::filesystem::recursive_directory_iterator(directory, error)) {
     const std::string file = entry.path().filename().string();
-    if (absl::EndsWith(file, kEnding)) names.push_back(file);
+    if (absl::EndsWith(file, kExtension)) names.push_back(file);
   }
-  if (error) return Unreadable(folder, "expected a folder of scenarios");
-  if (names.empty()) return Unreadable(folder, "expected at least one *.textproto");
+  if (error) return Unreadable(directory, "expected a folder of scenarios");
+  if (names.empty()) return Unreadable(directory, "expected at least one *.textproto");
   // With their endings, so that reports and `ls` list them in the same order.
   std::sort(names.begin(), names.end());
-  for (std::string& name : names) name.resize(name.size() - kEnding.size());
+  for (std::string& name : names) name.resize(name.size() - kExtension.size());
   return names;
 }
 
-absl::StatusOr<std::vector<LoadedScenario>> LoadScenarios(const std::string& folder,
+absl::StatusOr<std::vector<LoadedScenario>> LoadScenarios(const std::string& directory,
                                                           const std::vector<std::string>& names) {
   std::vector<LoadedScenario> scenarios;
   std::vector<std::string> wrong;
   for (const std::string& name : names) {
-    absl::StatusOr<LoadedScenario> loaded = LoadNamedScenario(folder, name);
+    absl::StatusOr<LoadedScenario> loaded = LoadNamedScenario(directory, name);
     if (loaded.ok()) {
       scenarios.push_back(*std::move(loaded));
     } else {

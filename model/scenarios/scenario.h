@@ -39,15 +39,16 @@ absl::StatusOr<LoadedScenario> LoadScenario(const std::string& file);
 
 // Loads NAME.textproto from `folder` or a directory below it. "A+B" loads the pair of A and B
 // (pairs.h). Errors: as LoadScenario; InvalidArgument unless exactly one file has the name.
-absl::StatusOr<LoadedScenario> LoadNamedScenario(const std::string& folder, absl::string_view name);
+absl::StatusOr<LoadedScenario> LoadNamedScenario(const std::string& directory,
+                                                 absl::string_view name);
 
 // Returns the names of a folder's scenarios, *.textproto, in order; reads none of them. Errors:
 // InvalidArgument when the folder has none.
-absl::StatusOr<std::vector<std::string>> ScenarioNames(const std::string& folder);
+absl::StatusOr<std::vector<std::string>> ScenarioNames(const std::string& directory);
 
 // Reads the scenarios of a folder that have these names. Errors: InvalidArgument, with
 // every one that cannot be read.
-absl::StatusOr<std::vector<LoadedScenario>> LoadScenarios(const std::string& folder,
+absl::StatusOr<std::vector<LoadedScenario>> LoadScenarios(const std::string& directory,
                                                           const std::vector<std::string>& names);
 
 // Returns whether `name` matches a glob of `*` and `?`.

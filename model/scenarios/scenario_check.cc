@@ -11,7 +11,7 @@
 #include "absl/strings/str_cat.h"
 #include "lifecycle/api/configuration.h"
 #include "lifecycle/api/plan_content.h"
-#include "model/passes/text_errors.h"
+#include "model/engine/text_errors.h"
 #include "model/scenarios/goals.h"
 #include "model/scenarios/rules.h"
 #include "model/scenarios/scenario.pb.h"
@@ -82,9 +82,9 @@ class Validator {
   absl::Status Check() const {
     if (absl::Status status = CheckEnumerators(scenario_, whole_); !status.ok()) return status;
     for (absl::Status (Validator::*check)() const :
-         {&Validator::CheckWords, &Validator::CheckClaimants, &Validator::CheckDatabase,
+         {&Validator::CheckNames, &Validator::CheckClaimants, &Validator::CheckDatabase,
           &Validator::CheckNumbers, &Validator::CheckFiles, &Validator::CheckPeople,
-          &Validator::CheckGoals, &Validator::CheckWhatItIsFor}) {
+          &Validator::CheckGoals, &Validator::CheckRulesAndWrites}) {
       if (absl::Status status = (this->*check)(); !status.ok()) return status;
     }
     return absl::OkStatus();
@@ -137,7 +137,7 @@ class Validator {
         absl::StrCat(name, " to be one of ", ValuesOf(field->enum_type()), ", got ", value));
   }
 
-  absl::Status CheckWords() const {
+  absl::Status CheckNames() const {
     if (scenario_.family() == Scenario::FAMILY_UNSPECIFIED) {
       return Expected(whole_.LineOf("family"), "family: SCHEMA or MIGRATION");
     }
@@ -251,7 +251,7 @@ class Validator {
   }
 
   // Who administers the manager or the cluster makes no difference to anybody.
-  static bool IsSomebodyElse(const Scenario::Act& act) {
+  static bool HasValidOtherUser(const Scenario::Act& act) {
     return act.by() != sim::kPersonUser && !sim::IsRelease(act.what()) &&
            !sim::IsClusterAct(act.what()) &&
            std::all_of(act.by().begin(), act.by().end(),
@@ -280,7 +280,7 @@ class Validator {
                                      "with any other act, got \"",
                                      act.field(), "\""));
       }
-      if (!act.by().empty() && !IsSomebodyElse(act)) {
+      if (!act.by().empty() && !HasValidOtherUser(act)) {
         return Expected(
             part.LineOf("by"),
             absl::StrCat("a name in small letters that is not ", sim::kPersonUser,
@@ -308,7 +308,7 @@ class Validator {
     return absl::OkStatus();
   }
 
-  absl::Status CheckWhatItIsFor() const {
+  absl::Status CheckRulesAndWrites() const {
     for (int i = 0; i < scenario_.rules_size(); ++i) {
       if (IsOurs(FindIn(Rules(), scenario_.rules(i)))) continue;
       return Expected(

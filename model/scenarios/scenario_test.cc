@@ -14,7 +14,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "model/passes/text_errors.h"
+#include "model/engine/text_errors.h"
 #include "model/scenarios/goals.h"
 #include "model/scenarios/scenario.pb.h"
 
@@ -48,7 +48,7 @@ TEST(ScenarioTest, NamesFileAndLineOfWhatIsWrong) {
 }
 
 // One case: the line of the fault, and a part of what is said about it.
-struct Fault {
+struct BadInput {
   const char* text;
   int line;
   const char* expected;
@@ -89,7 +89,7 @@ TEST(ScenarioTest, EachSaysWhatItIsFor) {
 }
 
 TEST(ScenarioTest, NamesTheLineOfTheValueAndNotOfAWordLikeIt) {
-  const Fault faults[] = {
+  const BadInput inputs[] = {
       {"about: \"statements of a family\"\nfamily: SCHEMA\nstatements: 65\n", 3,
        "statements from 0 to 64, got 65"},
       {"# the policy\nfamily: SCHEMA\npolicy: \"Sometimes\"\n", 3,
@@ -118,16 +118,16 @@ TEST(ScenarioTest, NamesTheLineOfTheValueAndNotOfAWordLikeIt) {
       {"about: \"no family\"\npolicy: \"Always\"", 1, "family: SCHEMA or MIGRATION"},
       {"family: SCHEMA\nreaches: \"step run\"\nreaches: \"job-destroyed\"", 3, "\"step NAME\""},
   };
-  for (const Fault& fault : faults) {
-    const std::string error = ErrorOf(fault.text);
-    const std::string where = absl::StrCat("s.textproto:", fault.line, ": expected ");
+  for (const BadInput& input : inputs) {
+    const std::string error = ErrorOf(input.text);
+    const std::string where = absl::StrCat("s.textproto:", input.line, ": expected ");
     EXPECT_EQ(error.rfind(where, 0), 0u) << error;
-    EXPECT_TRUE(absl::StrContains(error, fault.expected)) << error;
+    EXPECT_TRUE(absl::StrContains(error, input.expected)) << error;
   }
 }
 
 TEST(ScenarioTest, RefusesNamesThatNothingHas) {
-  const Fault faults[] = {
+  const BadInput inputs[] = {
       {"family: SCHEMA\nreaches: \"phase Nonsense\"", 2, "a phase to reach (Pending, "},
       {"family: SCHEMA\nreaches: \"phase Reading\"", 2, "got \"Reading\""},
       {"family: SCHEMA\nreaches: \"outcome Nonsense\"", 2,
@@ -145,11 +145,11 @@ TEST(ScenarioTest, RefusesNamesThatNothingHas) {
       {"family: SCHEMA\nothers { family: SCHEMA namespace: \"Bad Name!\" }", 2, "a namespace of"},
       {"family: SCHEMA\nothers { family: SCHEMA namespace: \"-x\" }", 2, "a namespace of"},
   };
-  for (const Fault& fault : faults) {
-    const std::string error = ErrorOf(fault.text);
-    const std::string where = absl::StrCat("s.textproto:", fault.line, ": expected ");
+  for (const BadInput& input : inputs) {
+    const std::string error = ErrorOf(input.text);
+    const std::string where = absl::StrCat("s.textproto:", input.line, ": expected ");
     EXPECT_EQ(error.rfind(where, 0), 0u) << error;
-    EXPECT_TRUE(absl::StrContains(error, fault.expected)) << error;
+    EXPECT_TRUE(absl::StrContains(error, input.expected)) << error;
   }
   for (const char* goal : {"phase VerifyingConvergence", "outcome OutcomeUnknown", "act evict",
                            "act retire", "verdict adopt", "step kill", "log lost, summarized"}) {
@@ -161,7 +161,7 @@ TEST(ScenarioTest, RefusesNamesThatNothingHas) {
 }
 
 TEST(ScenarioTest, SaysWhatTheParserExpected) {
-  const Fault faults[] = {
+  const BadInput inputs[] = {
       {"family: SCHEMA\ncolour: RED\n", 2, "expected a field of Scenario (about, rules, "},
       {"family: SCHEMA\nworld { colour: 1 }", 2, "expected a field of World (kill_pods, "},
       {"family: PLAN\n", 1, "expected family to be one of SCHEMA, MIGRATION, got \"PLAN\""},
@@ -180,10 +180,10 @@ TEST(ScenarioTest, SaysWhatTheParserExpected) {
       {"family: SCHEMA\nabout: \"\xc0\x80\"\n", 2, "expected UTF-8 text"},
       {"family: SCHEMA\nabout: \"\\377\"\n", 2, "expected UTF-8 text"},
   };
-  for (const Fault& fault : faults) {
-    const std::string error = ErrorOf(fault.text);
-    EXPECT_EQ(error.rfind(absl::StrCat("s.textproto:", fault.line, ":"), 0), 0u) << error;
-    EXPECT_TRUE(absl::StrContains(error, fault.expected)) << error;
+  for (const BadInput& input : inputs) {
+    const std::string error = ErrorOf(input.text);
+    EXPECT_EQ(error.rfind(absl::StrCat("s.textproto:", input.line, ":"), 0), 0u) << error;
+    EXPECT_TRUE(absl::StrContains(error, input.expected)) << error;
     EXPECT_FALSE(absl::StrContains(error, "\n")) << error;
   }
 }
@@ -191,20 +191,20 @@ TEST(ScenarioTest, SaysWhatTheParserExpected) {
 // Puts a number that no enumerator has into every field of a message that holds one, here and
 // further in, one at a time; tells `broken` the field's name.
 void BreakEachEnumerator(google::protobuf::Message& message,
-                         const std::function<void(const std::string&)>& broken) {
+                         const std::function<void(const std::string&)>& visit) {
   using google::protobuf::FieldDescriptor;
-  constexpr int kNobody = 77;
+  constexpr int kUndefined = 77;
   const google::protobuf::Reflection* r = message.GetReflection();
   for (int i = 0; i < message.GetDescriptor()->field_count(); ++i) {
     const FieldDescriptor* field = message.GetDescriptor()->field(i);
     if (field->cpp_type() == FieldDescriptor::CPPTYPE_MESSAGE) {
       BreakEachEnumerator(field->is_repeated() ? *r->AddMessage(&message, field)
                                                : *r->MutableMessage(&message, field),
-                          broken);
+                          visit);
     } else if (field->cpp_type() == FieldDescriptor::CPPTYPE_ENUM) {
       ASSERT_FALSE(field->is_repeated()) << field->full_name() << " is not broken by this test";
-      r->SetEnumValue(&message, field, kNobody);
-      broken(field->name());
+      r->SetEnumValue(&message, field, kUndefined);
+      visit(field->name());
       r->ClearField(&message, field);
     }
   }

@@ -31,7 +31,7 @@ namespace {
 namespace api = lifecycle::api;
 
 constexpr int64_t kStartMs = 1'000'000'000;
-constexpr int kQuietStepsMax = 400;
+constexpr int kSetupStepsMax = 400;
 constexpr int64_t kOwedLeaseSeconds = 900;
 constexpr char kPolicyName[] = "verification-policy";
 constexpr char kEngine[] = "postgresql";
@@ -93,7 +93,7 @@ std::string SecretOf(const Scenario& scenario, const std::string& namespace_) {
 
 // Puts an object into the store as if it had been there for ever.
 template <class T>
-void LayDown(T object, sim::World& world, const sim::ApiServer& server) {
+void Seed(T object, sim::World& world, const sim::ApiServer& server) {
   const api::Key key{api::KindOf<T>(), object.metadata().namespace_(), object.metadata().name()};
   object.mutable_metadata()->set_uid(sim::NextUid(world, key));
   object.mutable_metadata()->set_generation(1);
@@ -170,7 +170,7 @@ void FillExecution(const Scenario& scenario, api::ExecutionSpec& execution) {
 // No field has its default, so that whoever forgets one does something else. The interval is
 // shorter and the retry longer than what a manager does by itself: either shows.
 template <class Spec>
-void FillHowToWork(Spec* spec) {
+void FillNonDefaultSettings(Spec* spec) {
   spec->set_interval_seconds(540);
   spec->mutable_execution()->set_failure_retry_interval_seconds(45);
   spec->mutable_execution()->set_connect_timeout_seconds(7);
@@ -178,33 +178,33 @@ void FillHowToWork(Spec* spec) {
   spec->mutable_policy()->set_transaction_mode("perFile");
 }
 
-void LayDownAccount(const std::string& namespace_, const std::string& name, sim::World& world,
-                    const sim::ApiServer& server) {
+void SeedAccount(const std::string& namespace_, const std::string& name, sim::World& world,
+                 const sim::ApiServer& server) {
   if (world.Get<api::ServiceAccount>(namespace_, name) != nullptr) return;
   api::ServiceAccount account;
   *account.mutable_metadata() = Meta(namespace_, name);
-  LayDown(std::move(account), world, server);
+  Seed(std::move(account), world, server);
 }
 
 // What shapes the Pods of a namespace: the account that every namespace has, and what is named.
-void LayDownClusterObjects(const Scenario& scenario, const std::string& namespace_,
-                           sim::World& world, const sim::ApiServer& server) {
-  LayDownAccount(namespace_, api::kDefaultServiceAccount, world, server);
+void SeedClusterObjects(const Scenario& scenario, const std::string& namespace_, sim::World& world,
+                        const sim::ApiServer& server) {
+  SeedAccount(namespace_, api::kDefaultServiceAccount, world, server);
   if (!NamesClusterObjects(scenario)) return;
-  LayDownAccount(namespace_, kAccountName, world, server);
+  SeedAccount(namespace_, kAccountName, world, server);
   if (world.Get<api::RuntimeClass>("", kRuntimeName) != nullptr) return;
   api::RuntimeClass runtime;
   *runtime.mutable_metadata() = Meta("", kRuntimeName);
   runtime.set_handler(sim::kRuntimeHandler);
-  LayDown(std::move(runtime), world, server);
+  Seed(std::move(runtime), world, server);
   api::PriorityClass priority;
   *priority.mutable_metadata() = Meta("", kPriorityName);
-  LayDown(std::move(priority), world, server);
+  Seed(std::move(priority), world, server);
 }
 
 // A resource as a person created it, or one that a manager has installed its binding for.
-void LayDownResource(const Scenario& scenario, const Claimant& claimant, bool installed,
-                     sim::World& world, const sim::ApiServer& server) {
+void SeedResource(const Scenario& scenario, const Claimant& claimant, bool installed,
+                  sim::World& world, const sim::ApiServer& server) {
   const api::Configuration configuration = api::DefaultConfiguration();
   const auto fill = [&](auto& resource, api::ArtifactSpec& artifact) {
     *resource.mutable_metadata() = Meta(claimant.namespace_, claimant.name);
@@ -215,7 +215,7 @@ void LayDownResource(const Scenario& scenario, const Claimant& claimant, bool in
     }
     FillTarget(scenario, claimant, *resource.mutable_spec()->mutable_target());
     FillArtifact(artifact);
-    FillHowToWork(resource.mutable_spec());
+    FillNonDefaultSettings(resource.mutable_spec());
     resource.mutable_spec()->mutable_policy()->set_apply(scenario.policy());
     if (scenario.window_seconds() != 0) {
       resource.mutable_spec()->mutable_execution()->set_active_deadline_seconds(
@@ -227,7 +227,7 @@ void LayDownResource(const Scenario& scenario, const Claimant& claimant, bool in
     if (installed) {
       FillBinding(configuration, *resource.mutable_status()->mutable_execution_binding());
     }
-    LayDown(std::move(resource), world, server);
+    Seed(std::move(resource), world, server);
   };
   if (claimant.family == Scenario::SCHEMA) {
     api::PtahSchema schema;
@@ -252,17 +252,17 @@ void LayDownResource(const Scenario& scenario, const Claimant& claimant, bool in
   }
 }
 
-void LayDownPolicy(const std::string& namespace_, sim::World& world, const sim::ApiServer& server) {
+void SeedPolicy(const std::string& namespace_, sim::World& world, const sim::ApiServer& server) {
   if (world.Get<api::ConfigMap>(namespace_, kPolicyName) != nullptr) return;
   api::ConfigMap policy;
   *policy.mutable_metadata() = Meta(namespace_, kPolicyName);
   (*policy.mutable_data())["policy.yaml"] = "require: signature";
   (*policy.mutable_data())["another.yaml"] = "require: nothing";
-  LayDown(std::move(policy), world, server);
+  Seed(std::move(policy), world, server);
 }
 
 // Every namespace of the scenario is granted the realm until the run begins.
-void LayDownRealm(const Scenario& scenario, sim::World& world, const sim::ApiServer& server) {
+void SeedRealm(const Scenario& scenario, sim::World& world, const sim::ApiServer& server) {
   if (!scenario.has_realm() || scenario.realm().absent()) return;
   api::PtahRealm realm;
   realm.mutable_metadata()->set_name(kRealmName);
@@ -273,7 +273,7 @@ void LayDownRealm(const Scenario& scenario, sim::World& world, const sim::ApiSer
   std::set<std::string> namespaces;
   for (const Claimant& claimant : ClaimantsOf(scenario)) namespaces.insert(claimant.namespace_);
   for (const std::string& namespace_ : namespaces) realm.mutable_spec()->add_namespaces(namespace_);
-  LayDown(std::move(realm), world, server);
+  Seed(std::move(realm), world, server);
 }
 
 void AddFiles(const Scenario& scenario, sim::Database& database) {
@@ -347,27 +347,27 @@ bool IsAtLastReading(const ResourceView& view) {
 }
 
 // Whether the resource stands where the run begins.
-using Stands = bool (*)(const ResourceView& view);
+using StartCondition = bool (*)(const ResourceView& view);
 
-bool Is(Stands stands, const sim::World& world, const api::Key& resource) {
+bool Is(StartCondition condition, const sim::World& world, const api::Key& resource) {
   const sim::Entry* entry = world.Find(resource);
-  return entry != nullptr && stands(ViewOf(entry->object));
+  return entry != nullptr && condition(ViewOf(entry->object));
 }
 
-bool AllAre(Stands stands, const sim::World& world) {
+bool AllAre(StartCondition condition, const sim::World& world) {
   const std::vector<sim::Work>& works = world.processes[0].work;
   return std::all_of(works.begin(), works.end(),
-                     [&](const sim::Work& work) { return Is(stands, world, work.resource); });
+                     [&](const sim::Work& work) { return Is(condition, world, work.resource); });
 }
 
 // Takes the one thing a quiet world does next: a due pass of a resource that is not ready, else a
 // step without a fault.
-bool TakeQuietStep(Stands stands, sim::World& world, const PassRunner& runner,
+bool TakeSetupStep(StartCondition condition, sim::World& world, const PassRunner& runner,
                    const sim::Actors& actors, const sim::DigestOptions& digest) {
   const sim::Process& process = world.processes[0];
   for (size_t work = 0; work < process.work.size(); ++work) {
     if (!sim::IsDue(world, process, process.work[work])) continue;
-    if (Is(stands, world, process.work[work].resource)) continue;
+    if (Is(condition, world, process.work[work].resource)) continue;
     world = runner.Run(world, {0, work}, false, nullptr, nullptr);
     return true;
   }
@@ -399,7 +399,7 @@ void Sweep(sim::World& world) {
   world.runs.clear();
 }
 
-std::string WhereItStands(const sim::World& world) {
+std::string DescribeProgress(const sim::World& world) {
   for (const sim::Entry& entry : world.objects) {
     const ResourceView view = ViewOf(entry.object);
     if (view.key == nullptr) continue;
@@ -446,12 +446,12 @@ int OperationsOf(const Scenario& scenario) {
 namespace {
 
 // Everything up to where the run begins, by the real lifecycle in a quiet world.
-absl::Status RunQuietly(Stands stands, sim::World& world, const PassRunner& runner,
-                        const sim::Actors& actors, const sim::DigestOptions& digest) {
-  for (int steps = 0; !AllAre(stands, world); ++steps) {
-    if (steps == kQuietStepsMax || !TakeQuietStep(stands, world, runner, actors, digest)) {
+absl::Status RunSetup(StartCondition condition, sim::World& world, const PassRunner& runner,
+                      const sim::Actors& actors, const sim::DigestOptions& digest) {
+  for (int steps = 0; !AllAre(condition, world); ++steps) {
+    if (steps == kSetupStepsMax || !TakeSetupStep(condition, world, runner, actors, digest)) {
       return absl::FailedPreconditionError(
-          absl::StrCat("the quiet run publishes no plan; it stands at ", WhereItStands(world)));
+          absl::StrCat("the quiet run publishes no plan; it stands at ", DescribeProgress(world)));
     }
   }
   Sweep(world);
@@ -565,8 +565,8 @@ void PrepareRun(const Scenario& scenario, sim::World& world, const sim::ApiServe
   }
   if (scenario.foreign() == Scenario::NEWER_VERSION) {
     const std::string& uid = api::MetaOf(*world.Find(key)->object->message).uid();
-    LayDown(OwedLeaseOf(uid, OwedRelease(CoordinationDigest(scenario, key.namespace_))), world,
-            server);
+    Seed(OwedLeaseOf(uid, OwedRelease(CoordinationDigest(scenario, key.namespace_))), world,
+         server);
   }
   if (scenario.realm().denied() && !scenario.realm().absent()) {
     Rewrite<api::PtahRealm>(
@@ -615,16 +615,16 @@ absl::StatusOr<sim::World> InitialWorld(const Scenario& scenario, const sim::Api
   world.truth.apply_claims_max = OperationsOf(scenario) + 1;
   world.truth.second_pods = scenario.world().second_pods();
   AddManager(scenario, world);
-  LayDownRealm(scenario, world, server);
+  SeedRealm(scenario, world, server);
   // Where several claim the realm, no cache shows any of them yet: each sees itself alone.
   std::shared_ptr<const std::vector<sim::Entry>> shown;
   if (scenario.world().old_caches() && scenario.others_size() > 0) shown = sim::CacheOf(world);
   world.processes.front().cache = shown;
   const std::vector<Claimant> claimants = ClaimantsOf(scenario);
   const auto begin = [&](const Claimant& claimant) {
-    LayDownPolicy(claimant.namespace_, world, server);
-    LayDownClusterObjects(scenario, claimant.namespace_, world, server);
-    LayDownResource(scenario, claimant, !scenario.from_start() && !claimant.later, world, server);
+    SeedPolicy(claimant.namespace_, world, server);
+    SeedClusterObjects(scenario, claimant.namespace_, world, server);
+    SeedResource(scenario, claimant, !scenario.from_start() && !claimant.later, world, server);
     AddWork(claimant, world);
   };
   for (const Claimant& claimant : claimants) {
@@ -633,8 +633,8 @@ absl::StatusOr<sim::World> InitialWorld(const Scenario& scenario, const sim::Api
   }
   AddOtherDatabase(scenario, world);
   if (!scenario.from_start()) {
-    const Stands stands = scenario.from_last_reading() ? IsAtLastReading : IsReady;
-    absl::Status arrived = RunQuietly(stands, world, runner, actors, digest);
+    const StartCondition condition = scenario.from_last_reading() ? IsAtLastReading : IsReady;
+    absl::Status arrived = RunSetup(condition, world, runner, actors, digest);
     if (!arrived.ok()) return arrived;
   }
   for (const Claimant& claimant : claimants) {
