@@ -160,8 +160,8 @@ class StopgapTest(Machine):
     def test_programs_in_go_are_built_for_those_who_need_them(self):
         self.write("a clone/tools/build_go", '#!/bin/bash\necho "$1" >>"$LOG/build_go"\n')
         os.chmod(os.path.join(self.clone, "tools/build_go"), 0o755)
-        self.write("elsewhere/own.schedule", "design current\n")
-        self.write("elsewhere/try.schedule", "design the controller's own\n")
+        self.write("elsewhere/own.schedule", 'design: "current"\n')
+        self.write("elsewhere/try.schedule", 'design: "live"\n')
         for arguments in (["gate"], ["try", "--help"], ["replay", "own.schedule"]):
             self.run_script("stopgap", *arguments)
         self.assertEqual(self.calls("build_go"), [])

@@ -1,37 +1,160 @@
 #include "model/engine/schedule.h"
 
+#include <google/protobuf/text_format.h>
+
+#include <algorithm>
 #include <filesystem>
 #include <fstream>
 #include <system_error>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "model/engine/escape.h"
-#include "model/engine/schedule_format.h"
+#include "absl/strings/str_split.h"
+#include "base/status_macros.h"
+#include "model/engine/schedule.pb.h"
+#include "model/engine/text_errors.h"
 
 namespace model {
 namespace {
 
-std::string FormatChoice(const Choice& choice) {
-  return absl::StrCat("@", choice.point, " ", Escape(choice.label, kReservedInChoice), "=",
-                      choice.picked, "/", choice.options, " (",
-                      Escape(choice.meaning, kReservedInField), ")");
-}
+using google::protobuf::TextFormat;
 
-std::string FormatEntry(size_t position, const PathEntry& entry, const PartDigests& parts) {
-  std::string line = absl::StrCat(position, kSeparator, Escape(entry.step, kReservedInField));
+constexpr uint32_t kScheduleVersion = 2;
+
+ScheduleProto::Step StepToProto(const PathEntry& entry, const PartDigests& parts) {
+  ScheduleProto::Step step;
+  step.set_label(entry.step);
   for (const Choice& choice : entry.choices) {
-    absl::StrAppend(&line, kSeparator, FormatChoice(choice));
+    ScheduleProto::Choice& out = *step.add_choice();
+    out.set_point(choice.point);
+    out.set_label(choice.label);
+    out.set_picked(choice.picked);
+    out.set_options(choice.options);
+    out.set_meaning(choice.meaning);
   }
   if (entry.crash_point.ordinal != 0) {
-    absl::StrAppend(&line, kSeparator, "!", entry.crash_point.ordinal, " ",
-                    Escape(entry.crash_point.label, kReservedInField));
+    step.mutable_crash()->set_ordinal(entry.crash_point.ordinal);
+    step.mutable_crash()->set_label(entry.crash_point.label);
   }
-  if (entry.key == Key128{}) return line;
-  absl::StrAppend(&line, kSeparator, "-> ", KeyText(entry.key));
+  if (entry.key == Key128{}) return step;
+  step.set_key(KeyText(entry.key));
   for (const PartDigest& part : parts) {
-    absl::StrAppend(&line, " ", part.name, ":", part.digest);
+    absl::StrAppend(step.mutable_parts(), step.parts().empty() ? "" : " ", part.name, ":",
+                    part.digest);
   }
-  return line;
+  return step;
+}
+
+ScheduleProto ScheduleToProto(const Schedule& schedule) {
+  ScheduleProto proto;
+  proto.set_version(kScheduleVersion);
+  proto.set_scenario(schedule.scenario);
+  proto.set_scenario_sha256(schedule.scenario_sha256);
+  proto.set_design(schedule.design);
+  for (const auto& [name, value] : schedule.options) {
+    ScheduleProto::Option& option = *proto.add_option();
+    option.set_name(name);
+    option.set_value(value);
+  }
+  if (!schedule.violates.empty()) proto.set_violates(schedule.violates);
+  proto.set_initial(schedule.path.initial);
+  for (size_t i = 0; i < schedule.path.entries.size(); ++i) {
+    *proto.add_step() = StepToProto(schedule.path.entries[i],
+                                    i < schedule.parts.size() ? schedule.parts[i] : PartDigests());
+  }
+  proto.set_step_count(static_cast<uint32_t>(proto.step_size()));
+  return proto;
+}
+
+// Prints each top-level field on one line, so that schedules are easy to diff and grep.
+std::string PrintOneFieldPerLine(const ScheduleProto& proto) {
+  TextFormat::Printer printer;
+  printer.SetSingleLineMode(true);
+  std::vector<const google::protobuf::FieldDescriptor*> fields;
+  proto.GetReflection()->ListFields(proto, &fields);
+  std::string text, value;
+  for (const auto* field : fields) {
+    const int count = field->is_repeated() ? proto.GetReflection()->FieldSize(proto, field) : 1;
+    const bool nested = field->message_type() != nullptr;
+    for (int i = 0; i < count; ++i) {
+      printer.PrintFieldValueToString(proto, field, field->is_repeated() ? i : -1, &value);
+      absl::StrAppend(&text, field->name(), nested ? " { " : ": ", value, nested ? "}\n" : "\n");
+    }
+  }
+  return text;
+}
+
+bool IsHex(absl::string_view text, size_t digits) {
+  return text.size() == digits && text.find_first_not_of("0123456789abcdef") == text.npos;
+}
+
+// Returns the 1-based line of a top-level field, or 1 if the parser did not record one.
+size_t FieldLine(const TextFormat::ParseInfoTree& locations, const char* name, int index = -1) {
+  const auto* field = ScheduleProto::descriptor()->FindFieldByName(name);
+  return static_cast<size_t>(std::max(locations.GetLocation(field, index).line, 0)) + 1;
+}
+
+// Validates `step`, which starts at `line`, and appends it to `read`.
+absl::Status ReadStep(const ScheduleProto::Step& step, size_t line, ScheduleFile& read) {
+  read.entry_lines.push_back(line);
+  PathEntry& entry = read.schedule.path.entries.emplace_back();
+  if (!step.has_label()) return read.Expected(line, "a step label");
+  entry.step = step.label();
+  for (const ScheduleProto::Choice& choice : step.choice()) {
+    if (choice.picked() == 0 || choice.picked() >= choice.options()) {
+      return read.Expected(line, absl::StrCat("0 < picked < options at point ", choice.point()));
+    }
+    if (!entry.choices.empty() && entry.choices.back().point >= choice.point()) {
+      return read.Expected(line, "choices in increasing order of point");
+    }
+    entry.choices.push_back(
+        {choice.point(), choice.label(), choice.picked(), choice.options(), choice.meaning()});
+  }
+  if (step.has_crash() && step.crash().ordinal() == 0) {
+    return read.Expected(line, "a crash ordinal of at least 1");
+  }
+  entry.crash_point = {step.crash().ordinal(), step.crash().label()};
+  entry.key = ParseKey(step.key()).value_or(Key128{});
+  if ((step.has_key() || step.has_parts()) && entry.key == Key128{}) {
+    return read.Expected(line, "a nonzero key of 32 hex digits");
+  }
+  PartDigests& parts = read.schedule.parts.emplace_back();
+  for (const absl::string_view part : absl::StrSplit(step.parts(), ' ', absl::SkipEmpty())) {
+    const size_t colon = part.find(':');
+    if (colon == 0 || colon == part.npos || !IsHex(part.substr(colon + 1), 8)) {
+      return read.Expected(line, "parts as NAME:HASH with 8 hex digits each");
+    }
+    parts.push_back({std::string(part.substr(0, colon)), std::string(part.substr(colon + 1))});
+  }
+  return absl::OkStatus();
+}
+
+// Validates the fields of `proto` and copies them, with their line numbers, into `read`.
+absl::Status ReadFields(const ScheduleProto& proto, const TextFormat::ParseInfoTree& locations,
+                        ScheduleFile& read) {
+  if (!proto.has_scenario()) return read.Expected(1, "a scenario field");
+  if (!proto.has_design()) return read.Expected(1, "a design field");
+  if (!IsHex(proto.scenario_sha256(), 64)) {
+    return read.Expected(FieldLine(locations, "scenario_sha256"),
+                         "a scenario_sha256 of 64 hex digits");
+  }
+  read.schedule.scenario = proto.scenario();
+  read.schedule.scenario_sha256 = proto.scenario_sha256();
+  read.schedule.design = proto.design();
+  read.schedule.violates = proto.violates();
+  read.schedule.path.initial = proto.initial();
+  read.scenario_line = FieldLine(locations, "scenario");
+  read.design_line = FieldLine(locations, "design");
+  read.violates_line = proto.has_violates() ? FieldLine(locations, "violates") : 0;
+  read.initial_line = FieldLine(locations, "initial");
+  for (int i = 0; i < proto.option_size(); ++i) {
+    read.schedule.options.emplace_back(proto.option(i).name(), proto.option(i).value());
+    read.option_lines.push_back(FieldLine(locations, "option", i));
+  }
+  for (int i = 0; i < proto.step_size(); ++i) {
+    RETURN_IF_ERROR(ReadStep(proto.step(i), FieldLine(locations, "step", i), read));
+  }
+  return absl::OkStatus();
 }
 
 // A comment is for people and is not read back: it only has to stay one line of ASCII.
@@ -46,27 +169,43 @@ std::string AsComment(absl::string_view text) {
 }  // namespace
 
 std::string FormatSchedule(const Schedule& schedule, const std::vector<std::string>& comments) {
-  std::string text = absl::StrCat(kHeader, "\n");
+  std::string text;
   for (const std::string& comment : comments) absl::StrAppend(&text, AsComment(comment), "\n");
-  absl::StrAppend(&text, "scenario ", Escape(schedule.scenario, kReservedInWord),
-                  " sha256:", schedule.scenario_sha256, "\n");
-  absl::StrAppend(&text, "design ", Escape(schedule.design, ""), "\n");
-  for (const auto& [name, value] : schedule.options) {
-    absl::StrAppend(&text, "option ", Escape(name, kReservedInOption), "=", Escape(value, ""),
-                    "\n");
+  return text + PrintOneFieldPerLine(ScheduleToProto(schedule));
+}
+
+absl::StatusOr<ScheduleFile> ParseSchedule(absl::string_view text, absl::string_view file) {
+  ScheduleFile read;
+  read.file = std::string(file);
+  if (text.size() > kScheduleBytesMax) {
+    return read.Expected(1, absl::StrCat("at most ", kScheduleBytesMax, " bytes"));
   }
-  if (!schedule.violates.empty()) {
-    absl::StrAppend(&text, "violates ", Escape(schedule.violates, ""), "\n");
+  const std::string version = absl::StrCat("schedule version ", kScheduleVersion);
+  if (absl::StartsWith(text, "stopgap schedule 1")) {
+    return read.Expected(1, version + ", got the obsolete version 1; record the schedule again");
   }
-  absl::StrAppend(&text, "initial ", schedule.path.initial, "\n");
-  const std::vector<PathEntry>& entries = schedule.path.entries;
-  for (size_t i = 0; i < entries.size(); ++i) {
-    const bool told = i < schedule.parts.size();
-    absl::StrAppend(&text, FormatEntry(i, entries[i], told ? schedule.parts[i] : PartDigests()),
-                    "\n");
+  ScheduleProto proto;
+  TextFormat::ParseInfoTree locations;
+  const absl::Status parsed = ParseTextProto(text, file, proto, locations);
+  // A different version or a truncated line explains a syntax error, so those are reported first.
+  if (proto.has_version() && proto.version() != kScheduleVersion) {
+    return read.Expected(FieldLine(locations, "version"),
+                         absl::StrCat(version, ", got ", proto.version()));
   }
-  absl::StrAppend(&text, "end ", entries.size(), "\n");
-  return text;
+  const size_t last_line = static_cast<size_t>(LineAt(text, text.size()));
+  if (proto.has_version() && !absl::EndsWith(text, "\n")) {
+    return read.Expected(last_line, "a final newline: the file is truncated");
+  }
+  RETURN_IF_ERROR(parsed);
+  if (!proto.has_version()) return read.Expected(1, version);
+  if (!proto.has_step_count()) return read.Expected(last_line, "step_count: the file is truncated");
+  if (proto.step_count() != static_cast<uint32_t>(proto.step_size())) {
+    return read.Expected(
+        FieldLine(locations, "step_count"),
+        absl::StrCat("step_count ", proto.step_size(), ", got ", proto.step_count()));
+  }
+  RETURN_IF_ERROR(ReadFields(proto, locations, read));
+  return read;
 }
 
 absl::Status ScheduleFile::Expected(size_t line, absl::string_view what) const {
@@ -82,7 +221,7 @@ absl::StatusOr<ScheduleFile> LoadSchedule(const std::string& file) {
   if (about.type() == std::filesystem::file_type::not_found) {
     return not_one("there is no such file");
   }
-  if (std::filesystem::is_directory(about)) return not_one("this is a folder");
+  if (std::filesystem::is_directory(about)) return not_one("this is a directory");
   std::ifstream stream(file, std::ios::binary);
   if (!stream) return not_one("this file cannot be read");
   // A device tells no size and may have no end, so a byte too many is all that is read of any file.

@@ -48,7 +48,6 @@ struct Schedule {
 };
 
 inline constexpr size_t kScheduleBytesMax = 1 << 20;
-inline constexpr size_t kScheduleLineBytesMax = 64 << 10;
 
 // The schedule as a file. `comments` come after the header line, one a line.
 std::string FormatSchedule(const Schedule& schedule, const std::vector<std::string>& comments = {});

@@ -30,7 +30,7 @@ Schedule Example() {
                     .violates = "all-before-the-mark: two Jobs of one operation",
                     .path = {}};
   schedule.path.entries = {
-      {"pass schema/a", {{3, "create job/a", 2, 4, "answer lost, stored"}}, {}, {0, 0x2a}},
+      {"pass schema/a", {{3, "create job/a", 2, 4, "response lost, stored"}}, {}, {0, 0x2a}},
       {"clock +5s", {}, {}, {1, 1}},
       {"pass schema/a", {}, {2, "stop after dispatch-mark schema/a"}, {2, 2}},
       {"a | b = c", {{0, "x=y", 1, 2, "(z)"}, {1, "", 1, 3, ""}}, {}, {}},
@@ -40,23 +40,24 @@ Schedule Example() {
 }
 
 const char kExampleText[] =
-    "stopgap schedule 1\n"
     "# shown by the gate\n"
-    "scenario scenarios/schema\\x20approved.textproto "
-    "sha256:0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef\n"
-    "design current\n"
-    "option exact=true\n"
-    "option operations=2\n"
-    "violates all-before-the-mark: two Jobs of one operation\n"
-    "initial 0\n"
-    "0 | pass schema/a | @3 create job/a=2/4 (answer lost, stored) | "
-    "-> 0000000000000000000000000000002a\n"
-    "1 | clock +5s | -> 00000000000000010000000000000001\n"
-    "2 | pass schema/a | !2 stop after dispatch-mark schema/a | -> "
-    "00000000000000020000000000000002 "
-    "migration-plan:0123abcd memory:00000000\n"
-    "3 | a \\x7c b = c | @0 x\\x3dy=1/2 ((z)) | @1 \\e=1/3 (\\e)\n"
-    "end 4\n";
+    "version: 2\n"
+    "scenario: \"scenarios/schema approved.textproto\"\n"
+    "scenario_sha256: \"0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef\"\n"
+    "design: \"current\"\n"
+    "option { name: \"exact\" value: \"true\" }\n"
+    "option { name: \"operations\" value: \"2\" }\n"
+    "violates: \"all-before-the-mark: two Jobs of one operation\"\n"
+    "initial: 0\n"
+    "step { label: \"pass schema/a\" choice { point: 3 label: \"create job/a\" picked: 2 options: "
+    "4 meaning: \"response lost, stored\" } key: \"0000000000000000000000000000002a\" }\n"
+    "step { label: \"clock +5s\" key: \"00000000000000010000000000000001\" }\n"
+    "step { label: \"pass schema/a\" crash { ordinal: 2 label: \"stop after dispatch-mark "
+    "schema/a\" } key: \"00000000000000020000000000000002\" parts: \"migration-plan:0123abcd "
+    "memory:00000000\" }\n"
+    "step { label: \"a | b = c\" choice { point: 0 label: \"x=y\" picked: 1 options: 2 meaning: "
+    "\"(z)\" } choice { point: 1 label: \"\" picked: 1 options: 3 meaning: \"\" } }\n"
+    "step_count: 4\n";
 
 // The parser's message about a text; "" if it accepts it.
 std::string ErrorOf(const std::string& text) {
@@ -86,71 +87,61 @@ TEST(ScheduleTest, KnowsTheLineOfEveryPart) {
   const auto read = ParseSchedule(kExampleText, "f");
   ASSERT_TRUE(read.ok()) << read.status().message();
   EXPECT_EQ(read->scenario_line, 3u);
-  EXPECT_EQ(read->design_line, 4u);
-  EXPECT_EQ(read->option_lines, (std::vector<size_t>{5, 6}));
-  EXPECT_EQ(read->violates_line, 7u);
-  EXPECT_EQ(read->initial_line, 8u);
-  EXPECT_EQ(read->entry_lines, (std::vector<size_t>{9, 10, 11, 12}));
+  EXPECT_EQ(read->design_line, 5u);
+  EXPECT_EQ(read->option_lines, (std::vector<size_t>{6, 7}));
+  EXPECT_EQ(read->violates_line, 8u);
+  EXPECT_EQ(read->initial_line, 9u);
+  EXPECT_EQ(read->entry_lines, (std::vector<size_t>{10, 11, 12, 13}));
   EXPECT_EQ(read->Expected(7, "more").message(), "f:7: expected more");
 }
 
 TEST(ScheduleTest, PassesOverCommentsAndCarriageReturns) {
   const std::string text = absl::StrReplaceAll(kExampleText, {{"\n", "\r\n#\r\n# more\n"}});
-  const size_t end = text.find("end 4\r\n") + 7;
-  const auto read = ParseSchedule(text.substr(0, end), "f");
+  const auto read = ParseSchedule(text, "f");
   ASSERT_TRUE(read.ok()) << read.status().message();
   EXPECT_EQ(read->schedule, Example());
 }
 
-TEST(ScheduleTest, NamesTheLineAndWhatItExpected) {
-  EXPECT_EQ(ErrorOf(""), "f:1: expected more lines up to \"end NUMBER\": the file is cut short");
-  EXPECT_EQ(ErrorOf("hello\n"), "f:1: expected the line \"stopgap schedule 1\"");
-  EXPECT_EQ(ErrorWith("schedule 1", "schedule 2"), "f:1: expected the line \"stopgap schedule 1\"");
-  EXPECT_EQ(ErrorWith("cdef\ndesign", "cdeg\ndesign"),
-            "f:3: expected \"scenario FILE sha256:\" and 64 hexadecimal digits");
-  EXPECT_EQ(ErrorWith("design current", "designs current"), "f:4: expected \"design NAME\"");
-  EXPECT_EQ(ErrorWith("design current", "design "), "f:4: expected \"design NAME\"");
-  EXPECT_EQ(ErrorWith("exact=true", "exact"), "f:5: expected \"option NAME=VALUE\"");
-  EXPECT_EQ(ErrorWith("initial 0", "initial -1"),
-            "f:8: expected \"option NAME=VALUE\", \"violates TEXT\" or \"initial NUMBER\"");
-  EXPECT_EQ(ErrorWith("initial 0", "initial 99999999999"),
-            "f:8: expected \"option NAME=VALUE\", \"violates TEXT\" or \"initial NUMBER\"");
-  EXPECT_EQ(ErrorWith("1 | clock", "2 | clock"),
-            "f:10: expected step 1 as \"1 | LABEL | ...\", or \"end 1\"");
-  EXPECT_EQ(ErrorWith("end 4", "end 5"),
-            "f:13: expected step 4 as \"4 | LABEL | ...\", or \"end 4\"");
-  EXPECT_EQ(ErrorWith("clock +5s", "clock \\5s"),
-            "f:10: expected the step's label as printable text without a bare \"\\\" or \"|\"");
-  EXPECT_EQ(ErrorWith("clock", "cl\tck"), "f:10: expected printable ASCII text");
+TEST(ScheduleTest, RejectsOtherVersions) {
+  EXPECT_EQ(ErrorOf(""), "f:1: expected schedule version 2");
+  EXPECT_EQ(ErrorWith("version: 2", ""), "f:1: expected schedule version 2");
+  EXPECT_EQ(ErrorWith("version: 2", "version: 3 new_field: 1"),
+            "f:2: expected schedule version 2, got 3");
+  EXPECT_EQ(
+      ErrorOf("stopgap schedule 1\n"),
+      "f:1: expected schedule version 2, got the obsolete version 1; record the schedule again");
 }
 
-TEST(ScheduleTest, RefusesPicksCutsAndKeysOutOfRange) {
-  const std::string shape = "expected a pick \"@POINT LABEL=PICKED/OPTIONS (MEANING)\"";
-  EXPECT_EQ(ErrorWith("=2/4", "=4/4"),
-            "f:9: expected the option picked at point 3 to be from 1 to 3");
-  EXPECT_EQ(ErrorWith("=2/4", "=0/4"),
-            "f:9: expected the option picked at point 3 to be from 1 to 3");
-  EXPECT_EQ(ErrorWith("=2/4", "=2/0"),
-            "f:9: expected the option picked at point 3 to be from 1 to 1");
-  EXPECT_EQ(ErrorWith("=2/4", "=2"), "f:9: " + shape);
-  EXPECT_EQ(ErrorWith("=2/4", "=two/4"), "f:9: " + shape);
-  EXPECT_EQ(ErrorWith("@3", "@99999999999"), "f:9: " + shape);
-  EXPECT_EQ(ErrorWith("lost, stored)", "lost, stored"), "f:9: " + shape);
-  EXPECT_EQ(ErrorWith("@1", "@0"), "f:12: expected picks in the order of their points");
-  EXPECT_EQ(ErrorWith("!2", "!0"), "f:11: expected a cut \"!ORDINAL LABEL\", the ordinal from 1");
-  EXPECT_EQ(ErrorWith("-> 00000000000000010000000000000001", "-> 1"),
-            "f:10: expected a key \"-> \" of 32 hexadecimal digits, not all 0");
-  const std::string parts = "f:11: expected after the key parts \"NAME:\" of 8 hexadecimal digits";
-  EXPECT_EQ(ErrorWith("memory:00000000", "memory:0000000"), parts);
-  EXPECT_EQ(ErrorWith("memory:00000000", "memory"), parts);
-  EXPECT_EQ(ErrorWith("memory:00000000", ":00000000"), parts);
-  EXPECT_EQ(ErrorWith("clock +5s | ", "clock +5s | ?x | "),
-            "f:10: expected picks \"@...\", then a cut \"!...\", then a key \"-> ...\"");
+TEST(ScheduleTest, ReportsTheLineOfAnInvalidField) {
+  EXPECT_EQ(ErrorWith("cdef\"", "cdeg\""), "f:4: expected a scenario_sha256 of 64 hex digits");
+  EXPECT_EQ(ErrorWith("scenario:", "#"), "f:1: expected a scenario field");
+  EXPECT_EQ(ErrorWith("design:", "#"), "f:1: expected a design field");
+  EXPECT_EQ(ErrorWith("name:", "key:"),
+            "f:6: expected a field of Option (name, value), got \"key\"");
+  EXPECT_EQ(ErrorWith("initial: 0", "initial: -1"), "f:9: expected integer, got: -");
+  EXPECT_EQ(ErrorWith("step_count: 4", "step_count: 5"), "f:14: expected step_count 4, got 5");
+  EXPECT_EQ(ErrorWith("step_count: 4\n", ""), "f:14: expected step_count: the file is truncated");
+  EXPECT_EQ(ErrorWith("_count: 4\n", ""), "f:14: expected a final newline: the file is truncated");
+  EXPECT_EQ(ErrorWith("count: 4\n", "count: 4\nversion: 2\n"), "f:15: expected version only once");
 }
 
-TEST(ScheduleTest, RefusesWhatComesAfterTheEnd) {
-  EXPECT_EQ(ErrorOf(absl::StrCat(kExampleText, "x\n")), "f:14: expected nothing after the end");
+TEST(ScheduleTest, RejectsInvalidSteps) {
+  EXPECT_EQ(ErrorWith("label: \"clock +5s\"", ""), "f:11: expected a step label");
+  EXPECT_EQ(ErrorWith("picked: 2", "picked: 4"), "f:10: expected 0 < picked < options at point 3");
+  EXPECT_EQ(ErrorWith("picked: 2", "picked: 0"), "f:10: expected 0 < picked < options at point 3");
+  EXPECT_EQ(ErrorWith("options: 4", ""), "f:10: expected 0 < picked < options at point 3");
+  EXPECT_EQ(ErrorWith("point: 1", "point: 0"),
+            "f:13: expected choices in increasing order of point");
+  EXPECT_EQ(ErrorWith("ordinal: 2", "ordinal: 0"), "f:12: expected a crash ordinal of at least 1");
+  EXPECT_EQ(ErrorWith("02a", "2a"), "f:10: expected a nonzero key of 32 hex digits");
+  EXPECT_EQ(ErrorWith("02a", "000"), "f:10: expected a nonzero key of 32 hex digits");
+  EXPECT_EQ(ErrorWith("memory:0", "memory:"),
+            "f:12: expected parts as NAME:HASH with 8 hex digits each");
+  EXPECT_EQ(ErrorWith("memory:", ""), "f:12: expected parts as NAME:HASH with 8 hex digits each");
+  EXPECT_EQ(ErrorWith("memory:", ":"), "f:12: expected parts as NAME:HASH with 8 hex digits each");
 }
+
+TEST(ScheduleTest, AcceptsOtherLayouts) { EXPECT_EQ(ErrorWith(" { ", ": {\n  "), ""); }
 
 TEST(ScheduleTest, RefusesAFileCutShortAnywhere) {
   const std::string whole = kExampleText;
@@ -162,10 +153,6 @@ TEST(ScheduleTest, RefusesAFileCutShortAnywhere) {
 TEST(ScheduleTest, RefusesWhatIsTooBig) {
   EXPECT_EQ(ErrorOf(std::string(kScheduleBytesMax + 1, 'x')),
             "f:1: expected at most 1048576 bytes");
-  const std::string long_line(kScheduleLineBytesMax + 1, 'x');
-  EXPECT_EQ(ErrorWith("current", long_line), "f:4: expected at most 65536 bytes in a line");
-  EXPECT_EQ(ErrorOf(std::string(kScheduleBytesMax, 'x')),
-            "f:1: expected at most 65536 bytes in a line");
 }
 
 TEST(ScheduleTest, LoadsAFileAndNothingElse) {
@@ -176,7 +163,7 @@ TEST(ScheduleTest, LoadsAFileAndNothingElse) {
   ASSERT_TRUE(read.ok()) << read.status().message();
   EXPECT_EQ(read->schedule, Example());
   EXPECT_EQ(LoadSchedule(directory).status().message(),
-            absl::StrCat(directory, ": expected a schedule, and this is a folder"));
+            absl::StrCat(directory, ": expected a schedule, and this is a directory"));
   EXPECT_EQ(LoadSchedule(file + ".none").status().message(),
             absl::StrCat(file, ".none: expected a schedule, and there is no such file"));
   EXPECT_EQ(LoadSchedule("/dev/null").status().message(),
@@ -198,7 +185,7 @@ TEST(ScheduleTest, SaysWhenTheScenarioHasChanged) {
 // Any bytes at all, with the characters the format uses for itself more often than not.
 rc::Gen<std::string> AnyText() {
   return rc::gen::container<std::string>(rc::gen::oneOf(
-      rc::gen::element('|', '=', ' ', '\\', '(', ')', '@', '!', '/', '#', '\n', 'e', 'x'),
+      rc::gen::element('"', '\'', ' ', '\\', '{', '}', ':', '/', '#', '\n', 'e', 'x'),
       rc::gen::arbitrary<char>()));
 }
 
@@ -246,7 +233,7 @@ RC_GTEST_PROP(ScheduleTest, SurvivesARoundTripWhateverItsWords, ()) {
 RC_GTEST_PROP(ScheduleTest, NeverCrashesOnGarbage, ()) {
   const std::string text = *AnyText();
   RC_ASSERT(!ParseSchedule(text, "f").ok());
-  RC_ASSERT(!ParseSchedule(absl::StrCat("stopgap schedule 1\n", text), "f").ok());
+  RC_ASSERT(!ParseSchedule(absl::StrCat("version: 2\n", text), "f").ok());
 }
 
 // One byte of a good file changed: it is refused, or it is read as what it now says.

@@ -1,6 +1,7 @@
 #include "model/engine/text_errors.h"
 
 #include <google/protobuf/descriptor.h>
+#include <google/protobuf/io/tokenizer.h>
 
 #include <algorithm>
 #include <cctype>
@@ -111,6 +112,60 @@ bool IsCharacter(absl::string_view bytes) {
   return bytes.size() < 2 || MayFollow(byte(0), byte(1));
 }
 
+// Rewords a protobuf parse error as "expected ...".
+std::string ExpectedByParser(absl::string_view error, const Descriptor* root) {
+  std::string expected = AboutNames(error, root);
+  if (expected.empty()) expected = AboutTokens(error);
+  if (expected.empty()) expected = absl::StrCat("expected text format: ", error);
+  // What is quoted can be anything that stands in the file.
+  std::replace_if(
+      expected.begin(), expected.end(), [](unsigned char c) { return std::iscntrl(c) != 0; }, '?');
+  return expected;
+}
+
+// Returns the invalid enum or bool value that `error` quotes, or "" for other errors.
+absl::string_view RefusedValue(absl::string_view error) {
+  const std::vector<absl::string_view> parts = absl::StrSplit(error, '"');
+  if (parts.size() < 4) return "";
+  if (absl::StartsWith(error, "Unknown enumeration value ")) return parts[1];
+  if (absl::StartsWith(error, "Invalid value for boolean field ")) return parts[3];
+  return "";
+}
+
+// Records the first parse error as "file:line: expected ...".
+class FirstError final : public google::protobuf::io::ErrorCollector {
+ public:
+  FirstError(absl::string_view file, absl::string_view text, const Descriptor* root)
+      : file_(file), source_(text), root_(root) {}
+  void AddError(int line, int, const std::string& message) override {
+    if (!text_.empty()) return;
+    text_ = absl::StrCat(file_, ":", LineOf(message, std::max(line, 0) + 1), ": ",
+                         ExpectedByParser(message, root_));
+  }
+  void AddWarning(int line, int column, const std::string& message) override {
+    AddError(line, column, message);
+  }
+  const std::string& text() const { return text_; }
+
+ private:
+  // For an invalid value, protobuf reports the line of the next token. Returns that of the value.
+  int LineOf(absl::string_view message, int line) const {
+    const absl::string_view value = RefusedValue(message);
+    if (value.empty()) return line;
+    size_t end = 0;
+    for (int passed = 0; passed < line && end != absl::string_view::npos; ++passed) {
+      end = source_.find('\n', end + (passed == 0 ? 0 : 1));
+    }
+    const size_t at = source_.rfind(value, end);
+    return at == absl::string_view::npos ? line : LineAt(source_, at);
+  }
+
+  std::string file_;
+  absl::string_view source_;
+  const Descriptor* root_;
+  std::string text_;
+};
+
 }  // namespace
 
 std::string ValuesOf(const EnumDescriptor* type) {
@@ -123,22 +178,20 @@ std::string ValuesOf(const EnumDescriptor* type) {
   return absl::StrJoin(names, ", ");
 }
 
-std::string ExpectedByParser(absl::string_view error, const Descriptor* root) {
-  std::string expected = AboutNames(error, root);
-  if (expected.empty()) expected = AboutTokens(error);
-  if (expected.empty()) expected = absl::StrCat("expected text format: ", error);
-  // What is quoted can be anything that stands in the file.
-  std::replace_if(
-      expected.begin(), expected.end(), [](unsigned char c) { return std::iscntrl(c) != 0; }, '?');
-  return expected;
-}
-
-absl::string_view RefusedValue(absl::string_view error) {
-  const std::vector<absl::string_view> parts = absl::StrSplit(error, '"');
-  if (parts.size() < 4) return "";
-  if (absl::StartsWith(error, "Unknown enumeration value ")) return parts[1];
-  if (absl::StartsWith(error, "Invalid value for boolean field ")) return parts[3];
-  return "";
+absl::Status ParseTextProto(absl::string_view text, absl::string_view file,
+                            google::protobuf::Message& message,
+                            google::protobuf::TextFormat::ParseInfoTree& locations) {
+  if (const std::optional<size_t> at = FirstNotUtf8(text)) {
+    return absl::InvalidArgumentError(
+        absl::StrCat(file, ":", LineAt(text, *at), ": expected UTF-8 text"));
+  }
+  FirstError errors(file, text, message.GetDescriptor());
+  google::protobuf::TextFormat::Parser parser;
+  parser.RecordErrorsTo(&errors);
+  parser.WriteLocationsTo(&locations);
+  if (parser.ParseFromString(std::string(text), &message)) return absl::OkStatus();
+  return absl::InvalidArgumentError(
+      errors.text().empty() ? absl::StrCat(file, ":1: expected text format") : errors.text());
 }
 
 std::optional<size_t> FirstNotUtf8(absl::string_view text) {

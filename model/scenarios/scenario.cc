@@ -1,17 +1,15 @@
 #include "model/scenarios/scenario.h"
 
-#include <google/protobuf/io/tokenizer.h>
+#include <fnmatch.h>
 #include <google/protobuf/text_format.h>
 
-#include <algorithm>
 #include <filesystem>
 #include <fstream>
-#include <optional>
+#include <map>
 #include <sstream>
 #include <system_error>
 #include <utility>
 
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "base/sha256.h"
@@ -27,61 +25,52 @@ namespace {
 constexpr size_t kScenarioBytesMax = 1 << 20;
 constexpr absl::string_view kExtension = ".textproto";
 
-// Keeps the first error of a parse, in words of what was expected.
-class FirstError final : public google::protobuf::io::ErrorCollector {
- public:
-  FirstError(absl::string_view file, absl::string_view text) : file_(file), source_(text) {}
-  void AddError(int line, int, const std::string& message) override {
-    if (!text_.empty()) return;
-    text_ = absl::StrCat(file_, ":", LineOf(message, std::max(line, 0) + 1), ": ",
-                         ExpectedByParser(message, Scenario::descriptor()));
-  }
-  void AddWarning(int line, int column, const std::string& message) override {
-    AddError(line, column, message);
-  }
-  const std::string& text() const { return text_; }
-
- private:
-  // Of a value that a field cannot hold the parser says where the next token stands.
-  int LineOf(absl::string_view message, int line) const {
-    const absl::string_view value = RefusedValue(message);
-    if (value.empty()) return line;
-    size_t end = 0;
-    for (int passed = 0; passed < line && end != absl::string_view::npos; ++passed) {
-      end = source_.find('\n', end + (passed == 0 ? 0 : 1));
-    }
-    const size_t at = source_.rfind(value, end);
-    return at == absl::string_view::npos ? line : LineAt(source_, at);
-  }
-
-  std::string file_;
-  absl::string_view source_;
-  std::string text_;
-};
-
 absl::Status Unreadable(const std::string& file, absl::string_view why) {
   return absl::InvalidArgumentError(absl::StrCat(file, ": ", why));
+}
+
+// Scenario files by file name. The key includes the extension, so the order is that of `ls`.
+using FileIndex = std::multimap<std::string, std::filesystem::path>;
+
+absl::StatusOr<FileIndex> IndexDirectory(const std::string& directory) {
+  FileIndex index;
+  std::error_code error;
+  // A range-based loop would throw on an unreadable subdirectory.
+  for (std::filesystem::recursive_directory_iterator entry(directory, error), end;
+       !error && entry != end; entry.increment(error)) {
+    const std::filesystem::path& path = entry->path();
+    if (path.extension().string() == kExtension) index.emplace(path.filename().string(), path);
+  }
+  if (error) return Unreadable(directory, "expected a directory of scenarios");
+  return index;
+}
+
+absl::StatusOr<LoadedScenario> LoadIndexed(const std::string& directory, const FileIndex& index,
+                                           absl::string_view name) {
+  if (const size_t at = name.find(kPairSeparator); at != absl::string_view::npos) {
+    ASSIGN_OR_RETURN(const auto first, LoadIndexed(directory, index, name.substr(0, at)));
+    ASSIGN_OR_RETURN(const auto second, LoadIndexed(directory, index, name.substr(at + 1)));
+    return CombineScenarios(first, second);
+  }
+  const std::string file = absl::StrCat(name, kExtension);
+  if (const size_t count = index.count(file); count != 1) {
+    return Unreadable(directory, absl::StrCat("expected a scenario in exactly one file named ",
+                                              file, ", found ", count));
+  }
+  const std::filesystem::path& path = index.find(file)->second;
+  ASSIGN_OR_RETURN(LoadedScenario loaded, LoadScenario(path));
+  loaded.path = "scenarios" / path.lexically_relative(directory);
+  return loaded;
 }
 
 }  // namespace
 
 absl::StatusOr<std::shared_ptr<const Scenario>> ParseScenario(absl::string_view text,
                                                               absl::string_view file) {
-  if (const std::optional<size_t> at = FirstNotUtf8(text)) {
-    return absl::InvalidArgumentError(
-        absl::StrCat(file, ":", LineAt(text, *at), ": expected UTF-8 text"));
-  }
   auto scenario = std::make_shared<Scenario>();
-  FirstError errors(file, text);
   google::protobuf::TextFormat::ParseInfoTree places;
-  google::protobuf::TextFormat::Parser parser;
-  parser.RecordErrorsTo(&errors);
-  parser.WriteLocationsTo(&places);
-  if (!parser.ParseFromString(std::string(text), scenario.get())) {
-    return absl::InvalidArgumentError(
-        errors.text().empty() ? absl::StrCat(file, ":1: expected a scenario") : errors.text());
-  }
-  if (absl::Status status = CheckScenario(*scenario, places, file); !status.ok()) return status;
+  RETURN_IF_ERROR(ParseTextProto(text, file, *scenario, places));
+  RETURN_IF_ERROR(CheckScenario(*scenario, places, file));
   return std::shared_ptr<const Scenario>(std::move(scenario));
 }
 
@@ -111,57 +100,31 @@ absl::StatusOr<LoadedScenario> LoadScenario(const std::string& file) {
   loaded.name = path.stem().string();
   loaded.path = file;
   loaded.sha256 = base::Sha256Hex(bytes.str());
-  absl::StatusOr<std::shared_ptr<const Scenario>> scenario = ParseScenario(bytes.str(), file);
-  if (!scenario.ok()) return scenario.status();
-  loaded.scenario = *std::move(scenario);
+  ASSIGN_OR_RETURN(loaded.scenario, ParseScenario(bytes.str(), file));
   return loaded;
 }
 
 absl::StatusOr<LoadedScenario> LoadNamedScenario(const std::string& directory,
                                                  absl::string_view name) {
-  if (const size_t between = name.find(kPairSeparator); between != absl::string_view::npos) {
-    ASSIGN_OR_RETURN(const LoadedScenario first,
-                     LoadNamedScenario(directory, name.substr(0, between)));
-    ASSIGN_OR_RETURN(const LoadedScenario second,
-                     LoadNamedScenario(directory, name.substr(between + 1)));
-    return CombineScenarios(first, second);
-  }
-  const std::string wanted = absl::StrCat(name, kExtension);
-  std::vector<std::filesystem::path> found;
-  std::error_code error;
-  for (const auto& entry : std::filesystem::recursive_directory_iterator(directory, error)) {
-    if (entry.path().filename() == wanted) found.push_back(entry.path());
-  }
-  if (found.size() != 1) {
-    return Unreadable(directory,
-                      absl::StrCat("expected one file named ", wanted, ", found ", found.size()));
-  }
-  ASSIGN_OR_RETURN(LoadedScenario loaded, LoadScenario(found[0]));
-  loaded.path = "scenarios" / found[0].lexically_relative(directory);
-  return loaded;
+  ASSIGN_OR_RETURN(const FileIndex index, IndexDirectory(directory));
+  return LoadIndexed(directory, index, name);
 }
 
 absl::StatusOr<std::vector<std::string>> ScenarioNames(const std::string& directory) {
-  std::error_code error;
+  ASSIGN_OR_RETURN(const FileIndex index, IndexDirectory(directory));
+  if (index.empty()) return Unreadable(directory, "expected at least one *.textproto");
   std::vector<std::string> names;
-  for (const auto& entry : std::filesystem::recursive_directory_iterator(directory, error)) {
-    const std::string file = entry.path().filename().string();
-    if (absl::EndsWith(file, kExtension)) names.push_back(file);
-  }
-  if (error) return Unreadable(directory, "expected a folder of scenarios");
-  if (names.empty()) return Unreadable(directory, "expected at least one *.textproto");
-  // With their endings, so that reports and `ls` list them in the same order.
-  std::sort(names.begin(), names.end());
-  for (std::string& name : names) name.resize(name.size() - kExtension.size());
+  for (const auto& [file, path] : index) names.push_back(path.stem().string());
   return names;
 }
 
 absl::StatusOr<std::vector<LoadedScenario>> LoadScenarios(const std::string& directory,
                                                           const std::vector<std::string>& names) {
+  ASSIGN_OR_RETURN(const FileIndex index, IndexDirectory(directory));
   std::vector<LoadedScenario> scenarios;
   std::vector<std::string> wrong;
   for (const std::string& name : names) {
-    absl::StatusOr<LoadedScenario> loaded = LoadNamedScenario(directory, name);
+    absl::StatusOr<LoadedScenario> loaded = LoadIndexed(directory, index, name);
     if (loaded.ok()) {
       scenarios.push_back(*std::move(loaded));
     } else {
@@ -173,23 +136,7 @@ absl::StatusOr<std::vector<LoadedScenario>> LoadScenarios(const std::string& dir
 }
 
 bool MatchesGlob(absl::string_view name, absl::string_view glob) {
-  size_t n = 0, g = 0, star = absl::string_view::npos, mark = 0;
-  while (n < name.size()) {
-    if (g < glob.size() && (glob[g] == '?' || glob[g] == name[n])) {
-      ++n;
-      ++g;
-    } else if (g < glob.size() && glob[g] == '*') {
-      star = g++;
-      mark = n;
-    } else if (star != absl::string_view::npos) {
-      g = star + 1;
-      n = ++mark;
-    } else {
-      return false;
-    }
-  }
-  while (g < glob.size() && glob[g] == '*') ++g;
-  return g == glob.size();
+  return fnmatch(std::string(glob).c_str(), std::string(name).c_str(), 0) == 0;
 }
 
 }  // namespace model

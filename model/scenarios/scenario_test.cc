@@ -5,6 +5,8 @@
 #include <rapidcheck/gtest.h>
 
 #include <algorithm>
+#include <filesystem>
+#include <fstream>
 #include <functional>
 #include <map>
 #include <optional>
@@ -278,6 +280,53 @@ TEST(ScenarioTest, AFileThatIsNotThereIsNamed) {
   ASSERT_FALSE(loaded.ok());
   EXPECT_EQ(loaded.status().message(),
             "no/such/file.textproto: expected a scenario, and there is no such file");
+}
+
+class ScenarioDirectoryTest : public testing::Test {
+ protected:
+  void SetUp() override {
+    Add("top", "family: SCHEMA policy: 'Always'");
+    Add("a/b/nested", "family: SCHEMA world { kill_pods: true }");
+  }
+  void TearDown() override { std::filesystem::remove_all(directory_); }
+
+  void Add(const std::string& name, const std::string& text) {
+    const std::filesystem::path file = absl::StrCat(directory_, "/", name, ".textproto");
+    std::filesystem::create_directories(file.parent_path());
+    std::ofstream(file) << text;
+  }
+
+  const std::string directory_ = testing::TempDir() + "/scenario-directory";
+};
+
+TEST_F(ScenarioDirectoryTest, FindsScenariosInSubdirectories) {
+  EXPECT_EQ(*ScenarioNames(directory_), (std::vector<std::string>{"nested", "top"}));
+  for (const char* suffix : {"", "/"}) {
+    const auto loaded = LoadNamedScenario(directory_ + suffix, "nested");
+    ASSERT_TRUE(loaded.ok()) << loaded.status();
+    EXPECT_EQ(loaded->name, "nested");
+    EXPECT_EQ(loaded->path, "scenarios/a/b/nested.textproto");
+  }
+}
+
+TEST_F(ScenarioDirectoryTest, ReportsEveryDuplicateAndMissingName) {
+  Add("a/top", "family: SCHEMA");
+  const absl::Status status = LoadScenarios(directory_, {"top", "nested", "none"}).status();
+  EXPECT_TRUE(absl::StrContains(status.message(), "top.textproto, found 2")) << status;
+  EXPECT_TRUE(absl::StrContains(status.message(), "none.textproto, found 0")) << status;
+  EXPECT_TRUE(LoadNamedScenario(directory_, "nested").ok());
+  EXPECT_FALSE(LoadNamedScenario(directory_ + "/none", "nested").ok());
+}
+
+TEST_F(ScenarioDirectoryTest, LoadsAPairAcrossDirectories) {
+  const auto pair = LoadNamedScenario(directory_, "top+nested");
+  ASSERT_TRUE(pair.ok()) << pair.status();
+  EXPECT_EQ(pair->name, "top+nested");
+  EXPECT_EQ(pair->scenario->policy(), "Always");
+  EXPECT_TRUE(pair->scenario->world().kill_pods());
+  for (const char* name : {"top+none", "none+top", "top+", "+"}) {
+    EXPECT_FALSE(LoadNamedScenario(directory_, name).ok()) << name;
+  }
 }
 
 TEST(GlobTest, StarAndQuestionMarkMatchAnything) {
