@@ -8,6 +8,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "base/status_macros.h"
 #include "lifecycle/api/json.h"
 #include "lifecycle/api/timing.h"
 #include "model/engine/explorer.h"
@@ -511,10 +512,9 @@ class Collector {
 }  // namespace
 
 absl::StatusOr<CheckResult> Check(const LoadedScenario& scenario, const CheckOptions& options) {
-  absl::StatusOr<std::unique_ptr<Workbench>> bench = Workbench::Make(scenario, options);
-  if (!bench.ok()) return bench.status();
-  CheckResult result = Collector(scenario, options, **bench).Run();
-  if (options.process_ends) static_cast<void>(bench->release());
+  ASSIGN_OR_RETURN(std::unique_ptr<Workbench> bench, Workbench::Make(scenario, options));
+  CheckResult result = Collector(scenario, options, *bench).Run();
+  if (options.process_ends) static_cast<void>(bench.release());
   return result;
 }
 
@@ -588,11 +588,9 @@ absl::StatusOr<ReplayResult> ReplaySchedule(const LoadedScenario& scenario,
                                             const ScheduleFile& file,
                                             const ReplayRequest& request) {
   const Schedule& schedule = file.schedule;
-  const absl::StatusOr<CheckOptions> options = OptionsOf(file);
-  if (!options.ok()) return options.status();
-  absl::StatusOr<std::unique_ptr<Workbench>> bench = Workbench::Make(scenario, *options);
-  if (!bench.ok()) return bench.status();
-  OperatorSystem& system = (*bench)->system();
+  ASSIGN_OR_RETURN(const CheckOptions options, OptionsOf(file));
+  ASSIGN_OR_RETURN(std::unique_ptr<Workbench> bench, Workbench::Make(scenario, options));
+  OperatorSystem& system = bench->system();
   if (const size_t count = system.Initial().size(); schedule.path.initial >= count) {
     return file.Expected(file.initial_line, absl::StrCat("initial from 0 to ", count - 1, ", got ",
                                                          schedule.path.initial));
@@ -611,7 +609,7 @@ absl::StatusOr<ReplayResult> ReplaySchedule(const LoadedScenario& scenario,
   result.violated = std::move(description.violated);
   result.claimed = ViolatedBy(schedule.violates);
   result.divergence = followed.divergence;
-  result.recorded = Recorded(scenario, *options, replayed.path(), replayed, schedule.violates);
+  result.recorded = Recorded(scenario, options, replayed.path(), replayed, schedule.violates);
   const bool shows =
       result.claimed ? Has(result.violated, *result.claimed) : !result.violated.empty();
   if (shows || (!result.violated.empty() && !result.divergence)) {

@@ -17,6 +17,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "base/status_macros.h"
 #include "lifecycle/api/fields.h"
 #include "lifecycle/api/json.h"
 #include "lifecycle/api/kind.h"
@@ -103,20 +104,17 @@ absl::Status Collect(const LoadedScenario& scenario, Objects& objects) {
   // A second fault only repeats what one has made of an object.
   options.faults_max = 1;
   options.states_max = 300;
-  absl::StatusOr<std::unique_ptr<Workbench>> bench = Workbench::Make(scenario, options);
-  if (!bench.ok()) return bench.status();
-  Watched watched((*bench)->system(), objects);
+  ASSIGN_OR_RETURN(std::unique_ptr<Workbench> bench, Workbench::Make(scenario, options));
+  Watched watched(bench->system(), objects);
   Explorer<Watched>(watched, BoundsOf(scenario, options)).Explore();
   return absl::OkStatus();
 }
 
 absl::Status CollectAll(const std::string& directory, Objects& objects) {
-  const absl::StatusOr<std::vector<std::string>> names = ScenarioNames(directory);
-  if (!names.ok()) return names.status();
-  const absl::StatusOr<std::vector<LoadedScenario>> scenarios = LoadScenarios(directory, *names);
-  if (!scenarios.ok()) return scenarios.status();
-  for (const LoadedScenario& scenario : *scenarios) {
-    if (absl::Status status = Collect(scenario, objects); !status.ok()) return status;
+  ASSIGN_OR_RETURN(const std::vector<std::string> names, ScenarioNames(directory));
+  ASSIGN_OR_RETURN(const std::vector<LoadedScenario> scenarios, LoadScenarios(directory, names));
+  for (const LoadedScenario& scenario : scenarios) {
+    RETURN_IF_ERROR(Collect(scenario, objects));
   }
   return absl::OkStatus();
 }

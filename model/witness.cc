@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "base/status_macros.h"
 #include "model/engine/explorer.h"
 #include "model/engine/replay.h"
 #include "model/engine/starting_at.h"
@@ -54,14 +55,13 @@ absl::StatusOr<Witness> FindWitness(const LoadedScenario& scenario, const CheckO
     if (!expected.empty()) return absl::InvalidArgumentError(absl::StrCat("expected ", expected));
   }
   const LoadedScenario with_goals = WithGoals(scenario, goals);
-  absl::StatusOr<std::unique_ptr<Workbench>> bench = Workbench::Make(with_goals, options);
-  if (!bench.ok()) return bench.status();
-  OperatorSystem& system = (*bench)->system();
+  ASSIGN_OR_RETURN(std::unique_ptr<Workbench> bench, Workbench::Make(with_goals, options));
+  OperatorSystem& system = bench->system();
   Witness witness;
   Path path;
   for (const std::string& goal : goals) {
     const Replayed<sim::World> so_far = Replay(system, path);
-    const Leg leg = ShortestPath(system, *so_far.last(), *(*bench)->goals().OfName(goal),
+    const Leg leg = ShortestPath(system, *so_far.last(), *bench->goals().OfName(goal),
                                  BoundsOf(with_goals, options));
     witness.ended = leg.ended;
     if (!leg.path) return witness;
@@ -74,9 +74,8 @@ absl::StatusOr<Witness> FindWitness(const LoadedScenario& scenario, const CheckO
 
 absl::StatusOr<EarnedDoubt> FindEarnedDoubt(const LoadedScenario& scenario,
                                             const CheckOptions& options) {
-  absl::StatusOr<std::unique_ptr<Workbench>> bench = Workbench::Make(scenario, options);
-  if (!bench.ok()) return bench.status();
-  OperatorSystem& system = (*bench)->system();
+  ASSIGN_OR_RETURN(std::unique_ptr<Workbench> bench, Workbench::Make(scenario, options));
+  OperatorSystem& system = bench->system();
   Explorer<OperatorSystem> explorer(system, BoundsOf(scenario, options));
   EarnedDoubt earned;
   earned.ended = explorer.Explore().ended;

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "base/status_macros.h"
 #include "examples/backup/kind.h"
 
 namespace backup {
@@ -10,9 +11,8 @@ namespace api = lifecycle::api;
 
 absl::Status Reconcile(api::Client& client, Storage& storage, const Design& design,
                        const std::string& name) {
-  const absl::StatusOr<api::Stored<Backup>> read = client.Get<Backup>("default", name);
-  if (!read.ok()) return read.status();
-  const Backup& backup = **read;
+  ASSIGN_OR_RETURN(const api::Stored<Backup> read, client.Get<Backup>("default", name));
+  const Backup& backup = *read;
   if (backup.status().made() >= backup.spec().wanted()) return absl::OkStatus();
   const int64_t copy = backup.status().made() + 1;
   // A process that stopped after this made the copy, and nothing stored says so.
@@ -20,7 +20,7 @@ absl::Status Reconcile(api::Client& client, Storage& storage, const Design& desi
   Backup next = backup;
   next.mutable_status()->set_made(copy);
   const absl::Status patched =
-      client.Patch(*read, std::move(next), api::Subresource::kStatus).status();
+      client.Patch(read, std::move(next), api::Subresource::kStatus).status();
   if (design.hasty && patched.ok()) storage.Make(copy);
   return patched;
 }

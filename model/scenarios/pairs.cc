@@ -11,6 +11,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "base/sha256.h"
+#include "base/status_macros.h"
 #include "lifecycle/api/digest.h"
 #include "model/scenarios/scenario.pb.h"
 #include "sim/users/administrator.h"
@@ -108,9 +109,7 @@ absl::StatusOr<LoadedScenario> CombineScenarios(const LoadedScenario& first,
   scenario.set_states_max(kStatesMax);
   const std::string text = FormatScenario(scenario);
   // Read back as a file's would be, so that it is held to the same.
-  absl::StatusOr<std::shared_ptr<const Scenario>> read = ParseScenario(text, combined.name);
-  if (!read.ok()) return read.status();
-  combined.scenario = *std::move(read);
+  ASSIGN_OR_RETURN(combined.scenario, ParseScenario(text, combined.name));
   combined.sha256 = base::Sha256Hex(text);
   return combined;
 }

@@ -9,6 +9,7 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
+#include "base/status_macros.h"
 #include "lifecycle/api/configuration.h"
 #include "lifecycle/api/plan_content.h"
 #include "model/engine/text_errors.h"
@@ -80,12 +81,12 @@ class Validator {
       : scenario_(scenario), whole_(scenario, &places, 1), file_(file) {}
 
   absl::Status Check() const {
-    if (absl::Status status = CheckEnumerators(scenario_, whole_); !status.ok()) return status;
+    RETURN_IF_ERROR(CheckEnumerators(scenario_, whole_));
     for (absl::Status (Validator::*check)() const :
          {&Validator::CheckNames, &Validator::CheckClaimants, &Validator::CheckDatabase,
           &Validator::CheckNumbers, &Validator::CheckFiles, &Validator::CheckPeople,
           &Validator::CheckGoals, &Validator::CheckRulesAndWrites}) {
-      if (absl::Status status = (this->*check)(); !status.ok()) return status;
+      RETURN_IF_ERROR((this->*check)());
     }
     return absl::OkStatus();
   }
@@ -109,9 +110,7 @@ class Validator {
     for (const FieldDescriptor* field : present) {
       const int count = field->is_repeated() ? fields->FieldSize(message, field) : 1;
       for (int i = 0; i < count; ++i) {
-        if (absl::Status status = CheckEnumerator(message, part, field, i); !status.ok()) {
-          return status;
-        }
+        RETURN_IF_ERROR(CheckEnumerator(message, part, field, i));
       }
     }
     return absl::OkStatus();
@@ -152,9 +151,7 @@ class Validator {
       return Expected(realm.LineOf("sharing"),
                       absl::StrCat("sharing Exclusive or Shared, got ", sharing));
     }
-    if (absl::Status status = CheckEngine(realm, scenario_.realm().engine()); !status.ok()) {
-      return status;
-    }
+    RETURN_IF_ERROR(CheckEngine(realm, scenario_.realm().engine()));
     if (FirstNotUtf8(scenario_.about())) return Expected(whole_.LineOf("about"), "UTF-8 text");
     return absl::OkStatus();
   }
@@ -183,7 +180,7 @@ class Validator {
         return Expected(part.LineOf("namespace"),
                         "a namespace of at most 63 small letters, digits and inner \"-\"");
       }
-      if (absl::Status status = CheckEngine(part, other.engine()); !status.ok()) return status;
+      RETURN_IF_ERROR(CheckEngine(part, other.engine()));
     }
     return absl::OkStatus();
   }
@@ -221,7 +218,7 @@ class Validator {
           InRange(whole_, "chunk_bytes", scenario_.chunk_bytes(),
                   lifecycle::api::kPlanChunkBytesMax),
           InRange(world, "rival_rounds", scenario_.world().rival_rounds(), 8)}) {
-      if (!status.ok()) return status;
+      RETURN_IF_ERROR(status);
     }
     // docs/lifecycle/objects.md#spec-of-a-schema: the API server takes no shorter one.
     if (scenario_.window_seconds() != 0 && scenario_.window_seconds() < kWindowSecondsMin) {
@@ -244,7 +241,7 @@ class Validator {
       const int32_t statements = file.statements() == 0 ? 2 : file.statements();
       for (const absl::Status& status : {InRange(part, "statements", file.statements(), 64),
                                          InRange(part, "fails_at", file.fails_at(), statements)}) {
-        if (!status.ok()) return status;
+        RETURN_IF_ERROR(status);
       }
     }
     return absl::OkStatus();
@@ -271,9 +268,7 @@ class Validator {
         return Expected(part.LineOf("what"),
                         "from_start where a person signs: what is laid down was signed before");
       }
-      if (absl::Status status = InRange(part, "times", act.times(), 16); !status.ok()) {
-        return status;
-      }
+      RETURN_IF_ERROR(InRange(part, "times", act.times(), 16));
       if ((act.what() == sim::act::kInstallCrds) != sim::IsStatusField(act.field())) {
         return Expected(part.LineOf("field"),
                         absl::StrCat("a field such as status.phase with install-crds, and none "

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "base/status_macros.h"
 #include "lifecycle/api/core.pb.h"
 #include "lifecycle/api/digest.h"
 #include "lifecycle/api/kind.h"
@@ -634,8 +635,7 @@ absl::StatusOr<sim::World> InitialWorld(const Scenario& scenario, const sim::Api
   AddOtherDatabase(scenario, world);
   if (!scenario.from_start()) {
     const StartCondition condition = scenario.from_last_reading() ? IsAtLastReading : IsReady;
-    absl::Status arrived = RunSetup(condition, world, runner, actors, digest);
-    if (!arrived.ok()) return arrived;
+    RETURN_IF_ERROR(RunSetup(condition, world, runner, actors, digest));
   }
   for (const Claimant& claimant : claimants) {
     if (claimant.later) begin(claimant);
