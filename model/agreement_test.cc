@@ -1,5 +1,5 @@
-// The gate and a replay say the same: whatever a search found nothing wrong with, a replay of it
-// finds nothing wrong with either, though it compares everything and not a sample.
+// Checks that replays agree with the search, although a replay runs every comparison property and
+// the search only samples them.
 
 #include <gtest/gtest.h>
 
@@ -26,7 +26,7 @@ namespace {
 constexpr uint64_t kStates = 2'000;
 constexpr uint32_t kReplays = 12;
 
-// What a replay of the path complains about, a line each.
+// Returns one line per violation found by replaying the path.
 std::vector<std::string> ViolationsOnReplay(OperatorSystem& system, const Path& path) {
   std::vector<std::string> violations;
   const auto add = [&](const std::vector<Finding>& findings) {
@@ -46,7 +46,7 @@ std::vector<std::string> ViolationsOnReplay(OperatorSystem& system, const Path& 
 
 class AgreementTest : public testing::TestWithParam<const char*> {};
 
-TEST_P(AgreementTest, AReplayComplainsOfNothingThatASearchPassed) {
+TEST_P(AgreementTest, ReplayFindsNoViolationThatTheSearchMissed) {
   const auto scenario = LoadNamedScenario("scenarios", GetParam());
   ASSERT_TRUE(scenario.ok()) << scenario.status();
   const auto bench = Workbench::Make(*scenario, CheckOptions{});
@@ -68,9 +68,9 @@ TEST_P(AgreementTest, AReplayComplainsOfNothingThatASearchPassed) {
   }
 }
 
-// A pass stands before any of its calls while somebody deletes the approval that it has spent. The
-// webhook refuses the Job then, which is no disagreement: the manager knew of the world as it was.
-TEST(StandingTest, APassThatStoodWhileItsApprovalWentIsRightInBothEyes) {
+// Pauses a pass before each call and deletes the approval it spent. The webhook then rejects the
+// Job. This is not a disagreement, because the manager acted on the earlier state.
+TEST(ApprovalRaceTest, DeletingTheApprovalDuringAPassViolatesNothing) {
   const auto scenario = LoadScenario("scenarios/schema/schema-approved.textproto");
   ASSERT_TRUE(scenario.ok()) << scenario.status();
   const auto bench = Workbench::Make(*scenario, CheckOptions{});

@@ -35,11 +35,11 @@ namespace api = lifecycle::api;
 constexpr uint64_t kDefaultStatesMax = 2'000'000;
 
 std::vector<std::string> AskedGoals(const LoadedScenario& loaded) {
-  // Nobody meant anything by a pair.
+  // Generated pairs have no goals.
   if (absl::StrContains(loaded.name, kPairSeparator)) return {};
   const Scenario& scenario = *loaded.scenario;
   std::vector<std::string> goals(scenario.reaches().begin(), scenario.reaches().end());
-  // Who asks for several operations asks for the last one too.
+  // A scenario with several operations must reach the last one.
   if (scenario.operations() > 1) goals.emplace_back(kLastOperation);
   return goals;
 }
@@ -73,7 +73,7 @@ struct Workbench::Tools {
   const AdmissionMemo remembered;
   const sim::ApiServer server;
   PassRunner runner;
-  const PassRunner varied;  // Runs passes in worlds that are never reached, and remembers none.
+  const PassRunner varied;  // Runs passes on modified states for comparisons; not memoized.
   Comparer comparer;
   sim::Actors actors;
   const Goals goals;
@@ -114,7 +114,7 @@ Readings ReadingsOf(const Scenario& scenario) {
 absl::StatusOr<std::unique_ptr<Workbench>> Workbench::Make(const LoadedScenario& scenario,
                                                            const CheckOptions& options) {
   auto parts = std::make_unique<Tools>(scenario, options);
-  // The setting is laid down by the current design: what is under test begins with the run.
+  // Setup always uses the current design. The design under test applies from the initial state on.
   const lifecycle::dispatch::Design current = lifecycle::dispatch::CurrentDesign();
   const PassRunner setup_runner(parts->server, current, parts->timing, parts->digest);
   absl::StatusOr<sim::World> initial =
@@ -148,10 +148,10 @@ absl::StatusOr<std::unique_ptr<Workbench>> Workbench::Make(const LoadedScenario&
 
 namespace {
 
-// A replay as a timeline, and the properties it breaks.
+// The timeline of a replay and the properties it violates.
 struct ReplayDescription {
   Timeline timeline;
-  std::vector<Property> violated;  // In order of appearance, none twice.
+  std::vector<Property> violated;  // In order of first occurrence.
 };
 
 bool Has(const std::vector<Property>& violated, Property property) {
@@ -162,12 +162,12 @@ void AddViolated(Property property, std::vector<Property>& violated) {
   if (!Has(violated, property)) violated.push_back(property);
 }
 
-// The property that stands first in what a schedule says it violates, "withdrawal-is-narrow: ...".
+// Parses the property from a schedule's `violates` field, "withdrawal-is-narrow: ...".
 std::optional<Property> ViolatedBy(absl::string_view violates) {
   return PropertyByName(violates.substr(0, violates.find(':')));
 }
 
-// The system with another beginning, to go on from a state with steps that were found there.
+// Like StartingAt, but also forwards Who() and About() for timelines.
 class FromHere {
  public:
   using State = sim::World;
@@ -192,8 +192,7 @@ class FromHere {
   const State start_;
 };
 
-// What the state at the end is stuck in, when that is what the schedule shows.
-// The run began at `began_ms`.
+// Adds the lasso reachable from `last`, if any. `began_ms` is the time of the initial state.
 void DescribeLasso(OperatorSystem& system, const sim::World& last, bool spin, int64_t began_ms,
                    ReplayDescription& description) {
   const std::optional<Lasso<sim::World>> lasso =
@@ -217,7 +216,7 @@ void DescribeLasso(OperatorSystem& system, const sim::World& last, bool spin, in
   AddViolated(property, description.violated);
 }
 
-// The gate and `replay` both tell a path here, so both tell the same.
+// Shared by `gate` and `replay`, so that both describe a path identically.
 ReplayDescription DescribeReplay(OperatorSystem& system, const Replayed<sim::World>& replayed,
                                  absl::string_view violates) {
   ReplayDescription description;
@@ -248,7 +247,7 @@ ReplayDescription DescribeReplay(OperatorSystem& system, const Replayed<sim::Wor
   return description;
 }
 
-// Keeps a copy of every state that a step could have been left in.
+// Collects the state at every crash point of a step.
 class AllCrashPoints final : public CrashSink<sim::World> {
  public:
   bool Take(const CrashOffer<sim::World>& offer) override {
@@ -258,7 +257,7 @@ class AllCrashPoints final : public CrashSink<sim::World> {
   std::vector<std::pair<std::string, sim::World>> states;
 };
 
-// What would have come of a stop at each write of this step.
+// Adds the passes that would follow a crash at each write of this step.
 void AddAlternativeStops(OperatorSystem& system, const sim::World& state, const PathEntry& entry,
                          TimelineStep& description) {
   std::vector<OperatorSystem::Step> steps;
@@ -280,7 +279,7 @@ void AddAlternativeStops(OperatorSystem& system, const sim::World& state, const 
   }
 }
 
-// Adds to each step what only who looks at that step wants to know.
+// Fills the fields of each step that only detailed replays show.
 void AddDetails(OperatorSystem& system, const Replayed<sim::World>& replayed, Timeline& timeline) {
   const sim::World* before = replayed.start ? &*replayed.start : nullptr;
   for (size_t at = 0; at < replayed.steps.size(); ++at) {
@@ -328,14 +327,14 @@ Schedule Recorded(const LoadedScenario& scenario, const CheckOptions& options, c
 
 namespace {
 
-// A stop: at which side of a write, in which state the process left all, and after how many faults.
+// An injected crash: its Boundary index, the resulting node and the fault count.
 struct InjectedStop {
   uint32_t tag = 0;
   uint32_t node = 0;
   uint32_t faults = 0;
 };
 
-// Turns an exploration into a result.
+// Runs the search and builds the CheckResult.
 class Collector {
  public:
   Collector(const LoadedScenario& scenario, const CheckOptions& options, Workbench& bench)
@@ -360,7 +359,7 @@ class Collector {
     if (options_.watch_growth && !IsComplete(result_.ended)) {
       result_.grows = bench_.growth().Describe();
     }
-    // Last, since all that is observed meanwhile was seen before.
+    // Must come last: it re-executes steps, which would inflate the counts above.
     result_.merge_checks = CompareMergedStates(bench_.system(), explorer);
     return std::move(result_);
   }
@@ -400,13 +399,13 @@ class Collector {
                      [](const Violation& a, const Violation& b) { return Rank(a) < Rank(b); });
   }
 
-  // A promise by its name says more than that some verdict is not sound; then the shortest first.
+  // Sort key: specific properties before generic ones, then shortest first.
   static std::tuple<bool, uint32_t, size_t> Rank(const Violation& violation) {
     return {violation.property >= Property::kEveryVerdictIsSound, violation.faults,
             violation.schedule.path.entries.size()};
   }
 
-  // Which promise of recovery the stuck state breaks.
+  // Returns the specific liveness property that the stuck state violates, and extends `text`.
   Property Refine(const Path& path, std::string& text) {
     const Replayed<sim::World> replayed = Replay(bench_.system(), path);
     if (replayed.last() == nullptr) return Property::kRecoveryEnds;
@@ -414,13 +413,13 @@ class Collector {
     text = absl::StrCat("after the last step ", text);
     const std::string help = HelpFor(*replayed.last());
     if (!help.empty()) {
-      absl::StrAppend(&text, "; a person could help it (", help,
-                      "), and none is left under `person` who does");
+      absl::StrAppend(&text, "; a user action would help (", help,
+                      "), but none remains under `person`");
     }
     return property;
   }
 
-  // Every reported schedule is run again on real code, and told from that run.
+  // Replays the path on the real controller code to build the schedule and timeline.
   void AddSchedule(const Path& path, Violation& violation) {
     const std::string violates =
         absl::StrCat(InfoOf(violation.property).name, ": ", violation.text);
@@ -438,8 +437,7 @@ class Collector {
     }
   }
 
-  // The writes and rules that the scenario is for, by passes of whichever family. Without a
-  // journal nobody knows which rules were followed.
+  // Reports the scenario's `writes` and `rules` that no pass reached. Rules require the journal.
   void AddUnreachedRulesAndWrites() {
     if (!options_.hold_to_goals) return;
     for (const std::string& name : scenario_.scenario->writes()) {
@@ -458,7 +456,7 @@ class Collector {
     }
   }
 
-  // What the next pass over the same resource concludes; empty: there is none, or nobody looked.
+  // Returns the verdict of the next pass over the same resource, or "" if it was not probed.
   static std::string ConclusionOf(const Observations& seen, const InjectedStop& stop) {
     if (stop.node >= seen.probes.size()) return "";
     const Boundary& boundary = seen.boundaries[stop.tag];
@@ -528,7 +526,7 @@ std::string At(const ScheduleFile& file, size_t line, absl::string_view text) {
   return absl::StrCat(file.file, ":", line, ": ", text);
 }
 
-// Reads what only this system can judge of a schedule.
+// Validates the schedule's design, options and property, and converts them to CheckOptions.
 absl::StatusOr<CheckOptions> OptionsOf(const ScheduleFile& file) {
   CheckOptions options;
   const Schedule& schedule = file.schedule;
@@ -549,15 +547,14 @@ absl::StatusOr<CheckOptions> OptionsOf(const ScheduleFile& file) {
   if (!schedule.violates.empty() && !ViolatedBy(schedule.violates)) {
     return file.Expected(
         file.violates_line,
-        absl::StrCat("a property and what broke, such as \"violates withdrawal-is-narrow: ...\", "
-                     "got \"",
+        absl::StrCat("a property and a message, such as \"withdrawal-is-narrow: ...\", got \"",
                      schedule.violates, "\""));
   }
   return options;
 }
 
-// Runs the path as far as it fits. A run whose last step goes another way than it was recorded, but
-// begins where it began, is whole: that step is what was to be looked at.
+// The result of replaying as much of a path as matches. Changed choices or crash points in the last
+// step are not a divergence, because a fix is expected to change that step.
 struct Followed {
   Replayed<sim::World> replayed;
   std::optional<Divergence> divergence;
@@ -622,7 +619,7 @@ absl::StatusOr<ReplayResult> ReplaySchedule(const LoadedScenario& scenario,
     result.warnings.push_back(
         At(file, file.entry_lines[*other],
            absl::StrCat(
-               "entry ", *other, " leads to another state than it was recorded with: ",
+               "entry ", *other, " leads to a different state than recorded: ",
                replay_diff::PartsDiffer(schedule.parts[*other], replayed.steps[*other].parts))));
   }
   if (request.step && replayed.last() != nullptr) result.view = DescribeView(*replayed.last());

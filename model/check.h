@@ -1,7 +1,7 @@
-// Checks one scenario under one design: explores it, judges it, and says what it found as a value.
+// Entry points of the model checker for the Ptah operator: Check() explores a scenario, and
+// ReplaySchedule() re-executes a recorded schedule.
 //
-// A Workbench holds what a run needs to live side by side with others: interner, server, webhook,
-// controllers' runner, actors, system. Two of them share nothing.
+// Each call builds its own Workbench, so calls share no simulator state.
 
 #ifndef MODEL_CHECK_H_
 #define MODEL_CHECK_H_
@@ -36,28 +36,27 @@ absl::StatusOr<lifecycle::dispatch::Design> DesignWithExchange(absl::string_view
 
 struct CheckOptions {
   lifecycle::dispatch::Design design;
-  bool exact = false;  // Absolute times, no renumbering.
-  bool resync = true;
-  bool memo = true;     // A pass is not run twice on the same answers.
-  bool journal = true;  // Passes are heard when they say which rule they follow.
-  bool vary_jobs =
-      true;  // controller-and-webhook-agree is asked of variations of Jobs, not of Jobs alone.
-  bool hold_to_goals = true;  // What the scenario must reach and does not is a failure.
+  bool exact = false;   // Hash absolute times and original resource versions.
+  bool resync = true;   // Also run passes that are not due.
+  bool memo = true;     // Memoize passes by the responses they receive.
+  bool journal = true;  // Record the rules that passes log.
+  // Check controller-and-webhook-agree on mutated Jobs as well as on the originals.
+  bool vary_jobs = true;
+  bool hold_to_goals = true;  // Fail if a goal of the scenario is not reached.
   bool stop_at_first = false;
-  // How many states that count as a known one are gone on from as well, to see that they go on
-  // alike. If one does not, the process ends.
+  // Target number of merged states to verify (engine/merge_check.h). A mismatch aborts.
   uint32_t merge_checks_max = 0;
-  std::optional<uint32_t> faults_max;  // Instead of the scenario's.
-  std::optional<uint64_t> states_max;  // Instead of the scenario's.
-  bool watch_growth = false;           // Says what grows in a space that does not close.
-  // The process ends with the check: the system takes back what it held, not each object itself.
+  std::optional<uint32_t> faults_max;  // Overrides the scenario's fault bound.
+  std::optional<uint64_t> states_max;  // Overrides the scenario's state limit.
+  bool watch_growth = false;           // Fill CheckResult::grows if a limit is reached.
+  // The process exits after this check, so skip freeing the simulator's memory.
   bool process_ends = false;
   uint64_t ask_every_states = 100;
-  // Called now and then; returning false ends the exploration (exit 3).
+  // Called every `ask_every_states` states. Returning false interrupts the search.
   std::function<bool(const Statistics&)> keep_going;
 };
 
-// A property that broke, and the shortest schedule that shows it, re-run on real code.
+// A violated property and the shortest schedule that reproduces it.
 struct Violation {
   Property property = Property::kRecoveryEnds;
   std::string text;
@@ -71,7 +70,7 @@ struct PropertyResult {
   uint64_t violations = 0;
 };
 
-// What the exploration saw of one durable write, for the table.
+// Counters for one row of the durable-write table.
 struct WriteRow {
   uint64_t stored = 0;        // Times a pass stored it.
   uint64_t stops_before = 0;  // Stops injected just before it.
@@ -87,24 +86,26 @@ struct CheckResult {
   Ended ended = Ended::kExhaustive;
   std::optional<uint32_t> faults_max;
   Statistics statistics;
-  uint64_t merge_checks = 0;  // States that were found to go on like another one of their key.
-  std::string grows;          // Where a limit came first, and it was asked for: what grows.
+  uint64_t merge_checks = 0;  // Merged states verified.
+  std::string grows;          // The result of Growth::Describe(); see watch_growth.
   uint32_t longest_recovery_steps = 0;
   uint32_t longest_recovery_passes = 0;
   std::vector<PropertyResult> properties;    // By Property.
-  std::vector<Violation> violations;         // The first of each property that broke.
+  std::vector<Violation> violations;         // The shortest one for each violated property.
   std::vector<std::string> unreached;        // Goals the scenario must reach and did not.
-  std::map<WriteOfFamily, WriteRow> writes;  // Those that were reached.
-  std::map<WindowKey, WindowRow> windows;    // Those that a stop left.
-  RuleCounts rules;                          // Those that were reached.
+  std::map<WriteOfFamily, WriteRow> writes;  // Durable writes that were reached.
+  std::map<WindowKey, WindowRow> windows;    // Crash windows that were reached.
+  RuleCounts rules;                          // Rules that were reached.
   std::map<RecordWrite, uint64_t> records;   // Changes of safety records by passes.
   std::set<std::string> compared_jobs;       // Kinds of Jobs: see Comparer::compared_jobs.
-  std::map<std::string, uint64_t> verdicts;  // By name: states whose probe concluded it.
+  std::map<std::string, uint64_t> verdicts;  // Number of probed states, by verdict name.
 
+  // Returns whether the scenario passed.
   bool readable() const { return violations.empty() && unreached.empty() && IsComplete(ended); }
 };
 
-// Everything one run needs. Not movable: its parts know each other.
+// Owns the simulator for one scenario: API server, webhook, pass runner, actors and initial state.
+// Not movable, because these components refer to each other.
 class Workbench {
  public:
   // Errors: FailedPrecondition when the scenario's world cannot be set up.
@@ -127,42 +128,42 @@ class Workbench {
   std::unique_ptr<Tools> parts_;
 };
 
-// How far the scenario is explored under these options; no last layer of faults is kNoLimit.
+// Returns the scenario's search limits with the overrides in `options` applied.
 ExploreOptions BoundsOf(const LoadedScenario& scenario, const CheckOptions& options);
 
-// The schedule of a path that was run again; `violates` says what it shows, empty: nothing.
+// Builds the schedule for `path` and its replay. `violates` is "PROPERTY: message" or empty.
 Schedule Recorded(const LoadedScenario& scenario, const CheckOptions& options, const Path& path,
                   const Replayed<sim::World>& replayed, std::string violates);
 
-// Explores the scenario. Errors: as Make.
+// Explores the scenario. Violations are part of the result. Errors: as Workbench::Make.
 absl::StatusOr<CheckResult> Check(const LoadedScenario& scenario, const CheckOptions& options);
 
-// Runs a schedule again on the scenario it names (`scenario` is that file as it is now). Messages
-// begin with the schedule's file and line.
+// The result of replaying a schedule against the current code.
 struct ReplayResult {
-  // What a run that was recorded says of the code as it is now.
+  // Whether the schedule still reproduces a violation.
   enum class Outcome {
-    kViolated,  // A property breaks on the way.
-    kHolds,     // Nothing does, the property included that the schedule says it violates.
-    kDiverged,  // The run goes another way now, so the rest of it cannot be compared.
+    kViolated,  // A property is violated.
+    kHolds,     // No property is violated, not even the recorded one.
+    kDiverged,  // The code no longer follows the schedule, so the replay is inconclusive.
   };
   Outcome outcome = Outcome::kHolds;
-  std::vector<std::string> warnings;  // The scenario changed, a state differs.
+  std::vector<std::string> warnings;  // "file:line: ..." for a changed scenario or state.
   Timeline timeline;
-  std::optional<Divergence> divergence;  // Where the run began to go another way.
-  std::optional<Property> claimed;       // What the schedule says it violates.
-  std::vector<Property> violated;        // In order of appearance, none twice.
-  std::vector<std::string> view;         // Whole objects at the end, when asked for.
-  Schedule recorded;                     // As it went this time, entries that do not fit left out.
+  std::optional<Divergence> divergence;  // The first entry that did not match.
+  std::optional<Property> claimed;       // The property in the schedule's `violates` field.
+  std::vector<Property> violated;        // In order of first occurrence.
+  std::vector<std::string> view;         // The final objects, if ReplayRequest::step is set.
+  Schedule recorded;                     // The schedule re-recorded, without mismatched entries.
 };
 struct ReplayRequest {
-  std::optional<size_t> step;  // Stops after so many entries and shows what stands there.
-  // Tells with each step which objects changed, what the next process would do, and what one would
-  // do after a stop at each of its writes.
+  std::optional<size_t> step;  // Stop after this many entries and dump the objects.
+  // Add to each step the changed objects and the passes that would follow a restart after the step
+  // or at each of its writes.
   bool detailed = false;
 };
-// Errors: InvalidArgument, one line "file:line: expected ...", for a schedule that no change of the
-// code explains; else as Make.
+// Replays `file` on `scenario`, the current version of the scenario that it names. Errors:
+// InvalidArgument, "file:line: expected ...", for an unknown design, option, property or initial
+// state; otherwise as Workbench::Make.
 absl::StatusOr<ReplayResult> ReplaySchedule(const LoadedScenario& scenario,
                                             const ScheduleFile& file, const ReplayRequest& request);
 

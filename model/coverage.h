@@ -1,8 +1,8 @@
-// What the passes of each family did: the rules they said they follow, the writes they stored, the
-// records they changed. Counted once however often a step is run for another choice.
+// Counts, per family, the rules that passes followed, the durable writes they made and the safety
+// records they changed. Re-executing a step for another choice does not count its prefix again.
 //
-// A rule is reached when a pass's journal names it; nothing else reads the journal, and a run with
-// the journal off finds the same (CheckOptions::journal).
+// A rule is reached when a pass logs it to the journal. The journal does not affect the search
+// (CheckOptions::journal).
 //
 // See: docs/internals/design.md.
 
@@ -42,7 +42,7 @@ using RuleCounts = std::map<std::pair<sim::Family, std::string>, uint64_t>;
 
 class Coverage {
  public:
-  // `rule` is a literal, as a journal's rules are.
+  // Counts one use of `rule`, which must have static storage duration.
   void Follow(sim::Family family, absl::string_view rule);
   void Store(sim::Family family, const SentWrite& write);
 
@@ -53,7 +53,7 @@ class Coverage {
 
  private:
   struct Rules {
-    absl::flat_hash_map<absl::string_view, size_t> places;  // Looked up, never walked.
+    absl::flat_hash_map<absl::string_view, size_t> places;  // Never iterated.
     std::vector<std::pair<absl::string_view, uint64_t>> counts;
   };
   Rules rules_[2];  // By family.
@@ -61,10 +61,10 @@ class Coverage {
   std::map<RecordWrite, uint64_t> records_;
 };
 
-// Counts what a pass does, and hands everything on to the observer that judges it.
+// A PassObserver that updates a Coverage and forwards every call to `next`.
 class CountingObserver final : public PassObserver {
  public:
-  // All outlive the observer.
+  // The arguments must outlive the observer.
   CountingObserver(PassObserver& next, const Run& run, Coverage& coverage)
       : next_(next), run_(run), coverage_(coverage) {}
 

@@ -29,7 +29,7 @@ CheckResult Explored(const std::string& name, bool journal, bool memo = true) {
 
 class CoverageTest : public testing::TestWithParam<const char*> {};
 
-// What passes did in a timeline, less what they said of rules.
+// Returns the timeline's events other than rules.
 std::vector<std::string> WithoutRules(const Timeline& timeline) {
   std::vector<std::string> texts;
   for (const TimelineStep& step : timeline.steps()) {
@@ -78,11 +78,11 @@ TEST_P(CoverageTest, WithTheJournalOffTheResultIsTheSame) {
   ExpectTheSame(journaled, silent);
 }
 
-TEST_P(CoverageTest, ARememberedPassIsHeardAsOneThatIsRun) {
+TEST_P(CoverageTest, MemoizationDoesNotChangeRuleCounts) {
   EXPECT_EQ(Explored(GetParam(), true).rules, Explored(GetParam(), true, /*memo=*/false).rules);
 }
 
-TEST_P(CoverageTest, AWriteOfAnUndisturbedRunIsStoppedBeforeAndAfter) {
+TEST_P(CoverageTest, CrashesBeforeAndAfterEachWriteOfAFaultFreeRun) {
   const CheckResult result = Explored(GetParam(), true);
   const bool schema = absl::StartsWith(GetParam(), "schema");
   const sim::Family family = schema ? sim::Family::kSchema : sim::Family::kMigration;
@@ -109,13 +109,13 @@ TEST_P(CoverageTest, AFamilysPassesFollowItsOwnRulesAndWriteItsOwnRecords) {
   }
 }
 
-TEST(WhatAScenarioIsForTest, HasToBeReachedInItsOwnRun) {
+TEST(ScenarioTargetsTest, ReportsUnreachedRulesAndWrites) {
   LoadedScenario loaded = *LoadScenario("scenarios/schema/schema-always.textproto");
   auto scenario = std::make_shared<Scenario>(*loaded.scenario);
   scenario->clear_rules();
   scenario->clear_writes();
-  // decide-on-a-schema-plan is said in parts. The others are of a rotation, a deletion and the
-  // other family.
+  // decide-on-a-schema-plan is reached through its sub-rules. The scenario has no rotation,
+  // deletion or migration.
   for (const char* rule :
        {"create-the-job", "decide-on-a-schema-plan", "delete-a-schema", "delete-a-migration"})
     scenario->add_rules(rule);
@@ -126,7 +126,7 @@ TEST(WhatAScenarioIsForTest, HasToBeReachedInItsOwnRun) {
   EXPECT_EQ(
       Check(loaded, options)->unreached,
       (std::vector<std::string>{"retired-apply-ended", "delete-a-schema", "delete-a-migration"}));
-  // Without a journal nobody knows which rules were followed.
+  // Rules are not checked without the journal.
   options.journal = false;
   EXPECT_EQ(Check(loaded, options)->unreached, std::vector<std::string>{"retired-apply-ended"});
 }

@@ -26,7 +26,7 @@ CheckResult Explored(const char* name, bool exact, bool resync, bool memo = true
   return *result;
 }
 
-// What a fresh process concludes after each write, without counts: those depend on what is merged.
+// Returns the verdicts after a crash at each write. Omits counts, which depend on state merging.
 std::set<std::string> Conclusions(const CheckResult& result) {
   std::set<std::string> conclusions;
   for (const auto& [which, row] : result.windows) {
@@ -50,7 +50,7 @@ TEST_P(ExactTest, GivesTheSameVerdicts) {
   EXPECT_GE(exact.statistics.states, relative.statistics.states);
 }
 
-TEST_P(ExactTest, PassesNobodyAskedForConcludeNothingNew) {
+TEST_P(ExactTest, DisablingResyncAddsNoVerdict) {
   const CheckResult all = Explored(GetParam(), false, true);
   const CheckResult due = Explored(GetParam(), false, false);
   EXPECT_EQ(due.violations.size(), 0u);

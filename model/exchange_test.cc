@@ -1,6 +1,5 @@
-// The order of the nine steps matters: each exchange of two neighbours makes the checker report the
-// property that the boundary between them keeps (docs/lifecycle/dispatch.md#exchanging-two-steps).
-// The three exchanges that only reorder what precedes the mark stay clean.
+// Checks that swapping two dispatch steps violates the property that their order protects
+// (docs/lifecycle/dispatch.md#exchanging-two-steps). Three swaps before the mark violate nothing.
 
 #include <gtest/gtest.h>
 
@@ -18,7 +17,7 @@ namespace {
 struct Row {
   const char* exchange;
   const char* scenario;
-  const char* property;  // Null: stays clean.
+  const char* property;  // Null if no violation is expected.
   uint32_t faults_max;
 };
 

@@ -11,9 +11,9 @@
 namespace model {
 namespace {
 
-// How many of the last states count.
+// Number of recent states to report on.
 constexpr uint64_t kLastStates = 1000;
-// Every so many values one is kept to be shown.
+// One in this many new values is saved as an example.
 constexpr uint64_t kSampleInterval = 64;
 constexpr size_t kLinesShown = 4;
 

@@ -1,8 +1,7 @@
-// What grows in a space of states that has no end.
+// Growth diagnoses a state space that does not converge.
 //
-// A search that never closes follows a counter: each layer adds about as many states as the one
-// before. This notes which part of the world was last new, and in what it differed from the value
-// before it, so that a person can see what counts up there.
+// The usual cause is an unbounded counter. Growth tracks which components of the simulated world
+// keep taking new values, and shows how two recent values differ.
 
 #ifndef MODEL_GROWTH_H_
 #define MODEL_GROWTH_H_
@@ -21,19 +20,18 @@ class Growth {
  public:
   explicit Growth(const sim::DigestOptions& digest) : digest_(digest) {}
 
-  // Of each distinct state, once, in the order of the search.
+  // Records a state. Call once per distinct state, in search order.
   void See(const sim::World& state);
 
-  // Returns the parts that were new most often among the last states, and the first few lines in
-  // which the last two values of the foremost one differ: "job (new in 412 of the last 1000
-  // states): ...".
+  // Lists the components that most often had a new value recently, with a sample diff of the first:
+  // "of the last 1000 states: job (new in 412); such as ...".
   std::string Describe() const;
 
  private:
   struct Part {
-    absl::flat_hash_set<uint64_t> seen;  // Looked up, never walked.
-    std::vector<uint64_t> new_at;        // The numbers of the last states in which it was new.
-    sim::World last, before_last;        // Two of the last states in which it was new.
+    absl::flat_hash_set<uint64_t> seen;  // Never iterated.
+    std::vector<uint64_t> new_at;        // Indices of recent states with a new value.
+    sim::World last, before_last;        // Two recent sampled states with a new value.
   };
 
   sim::DigestOptions digest_;

@@ -1,4 +1,4 @@
-// What a pass of real code, a copy and fingerprint of a world, and a search cost.
+// Benchmarks a controller pass, copying and hashing a World, and a complete search.
 //
 //   bazel run --config=release //model:model_benchmark
 
@@ -29,7 +29,7 @@ LoadedScenario Load(const char* name) {
 }
 
 std::unique_ptr<Workbench> Bench(const char* name) {
-  // Real code each time: a pass that is remembered is not run.
+  // Disable memoization, so that every pass runs the controller code.
   CheckOptions options;
   options.memo = false;
   auto bench = Workbench::Make(Load(name), options);
@@ -40,7 +40,7 @@ std::unique_ptr<Workbench> Bench(const char* name) {
   return *std::move(bench);
 }
 
-// Every world of an undisturbed run, before each of its passes.
+// Returns the state before each pass of a fault-free run.
 std::vector<sim::World> WorldsOf(Workbench& bench) {
   std::vector<sim::World> worlds;
   sim::World world = bench.initial();
@@ -64,7 +64,7 @@ std::vector<sim::World> WorldsOf(Workbench& bench) {
   return worlds;
 }
 
-// One pass, averaged over those of an undisturbed run, with what the simulator does around it.
+// The average pass of a fault-free run, including simulator overhead.
 void BM_Pass(benchmark::State& state, const char* scenario) {
   const auto bench = Bench(scenario);
   const std::vector<sim::World> worlds = WorldsOf(*bench);
@@ -95,7 +95,7 @@ void BM_WorldFingerprint(benchmark::State& state) {
 }
 BENCHMARK(BM_WorldFingerprint);
 
-// A whole search; the rate is of executed passes of real code, probes included.
+// A complete search. The pass rate includes probes.
 void BM_Search(benchmark::State& state, const char* name, bool memo) {
   const LoadedScenario scenario = Load(name);
   uint64_t passes = 0;

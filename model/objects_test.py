@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Whether a real cluster takes the objects that the simulated ones store, as they are.
+"""Checks that a real API server accepts the simulator's objects unchanged.
 
     objects_test.py STORED_OBJECTS SCENARIOS
 
@@ -23,7 +23,7 @@ KINDS = {"ConfigMap", "Job", "Lease", "LimitRange", "Pod", "PriorityClass", "Run
 
 
 def take(objects):
-    """Returns the exit code of live/sandbox/take, and what it says."""
+    """Returns the exit code and output of the program that submits the objects."""
     taken = subprocess.run([os.path.join(TREE, "tools/go"), "run", "./take"], input=objects,
                            cwd=os.path.join(TREE, "live/sandbox"), stdout=subprocess.PIPE,
                            text=True, check=False)
@@ -31,16 +31,16 @@ def take(objects):
 
 
 class ObjectsTest(unittest.TestCase):
-    """The objects of the simulation before a real API server."""
+    """Submits simulated objects to a real API server."""
 
-    def test_each_is_taken_as_it_is(self):
+    def test_objects_are_accepted_unchanged(self):
         stored = subprocess.run(sys.argv[1:3], stdout=subprocess.PIPE, text=True, check=True).stdout
         self.assertEqual({kind for kind in KINDS if f'"kind":"{kind}"' in stored}, KINDS)
         code, said = take(stored)
         self.assertEqual(code, 0, said)
 
     def test_an_unknown_field_and_another_form_of_time_are_noticed(self):
-        """Both stood in every Job and every Lease once."""
+        """Regression test: the simulator used to produce both errors."""
         lease = '{"kind":"Lease","metadata":{"name":"a","namespace":"a"},"spec":{%s}}\n'
         code, said = take(lease % '"renewTime":"2026-01-01T00:00:00Z"' + lease % '"until":"now"' +
                           lease % '"renewTime":"2026-01-01T00:00:00.000000Z"')

@@ -1,5 +1,4 @@
-// A recorded run of the operator replays to the same run, through a schedule's text, on another
-// workbench that remembers nothing.
+// Checks that a random execution, saved as a schedule, replays identically without memoization.
 
 #include <gtest/gtest.h>
 #include <rapidcheck/gtest.h>
@@ -39,7 +38,7 @@ OperatorSystem::Options WithoutProbes() {
   return options;
 }
 
-// A workbench and a system on it that looks at no state: what is asked here is where a run goes.
+// A workbench and a system with probing disabled, since only transitions matter here.
 struct Bench {
   Bench(const LoadedScenario& scenario, bool memo)
       : workbench(std::move(*Workbench::Make(scenario, RememberingPasses(memo)))),
@@ -50,7 +49,7 @@ struct Bench {
   OperatorSystem system;
 };
 
-// Both are made once for each scenario: a run leaves nothing behind but what was remembered.
+// Created once per scenario. Only the memo persists between executions.
 struct Pair {
   explicit Pair(const LoadedScenario& scenario)
       : scenario(scenario), recording(scenario, true), replaying(scenario, false) {}
@@ -67,7 +66,7 @@ Pair& PairOf(size_t index) {
   return *pairs[index];
 }
 
-// Takes a step at random, its choices and its cut too.
+// Executes `step` with a random choice and crash point.
 Retaken<State> TakeAny(OperatorSystem& system, const State& state, const Step& step,
                        uint32_t faults, PathEntry& entry) {
   const Retaken<State> fault_free = Retake(system, state, step, {}, 0, faults);
@@ -88,7 +87,7 @@ Retaken<State> TakeAny(OperatorSystem& system, const State& state, const Step& s
   return retaken;
 }
 
-// One run of at most kEntriesMax entries, and every line it told.
+// An execution of at most kEntriesMax entries, with its events and violations.
 struct Recorded {
   Path path;
   std::vector<PartDigests> parts;

@@ -17,17 +17,17 @@ namespace protobuf = google::protobuf;
 
 constexpr std::array<SafetyRecord, kSafetyRecordCount> kRecords = {{
     {"active_operation", "status.activeOperation",
-     "the claim: which one Job may be this resource's, and whether it may exist"},
+     "the claim: identifies the resource's only Job and records whether it may exist"},
     {"pending_lock_release", "status.pendingLockRelease",
-     "a realm that is owed back, until it has been given back"},
+     "a realm whose Lease still has to be released"},
     {"pending_binding_retirement", "status.pendingBindingRetirement",
-     "what a retired execution binding leaves to be worked off: its plan and its Job"},
+     "the plan and Job of a retired execution binding that still need cleanup"},
     {"pending_observation", "status.pendingObservation",
-     "an Apply whose outcome a fresh reading of the database has to prove"},
+     "an Apply whose outcome must be proved by reading the database again"},
     {"unresolved_run", "status.unresolvedRun",
-     "a run that ended Partial or Unknown, and refuses every further Apply"},
+     "a run that ended Partial or Unknown and blocks further Applies"},
     {"resolved_run", "status.resolvedRun",
-     "the run that was settled last: tells a left-over copy from a restored one"},
+     "the last settled run: distinguishes a leftover copy from a restored one"},
 }};
 
 const protobuf::Descriptor& StatusOf(sim::Family family) {

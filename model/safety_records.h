@@ -1,8 +1,8 @@
-// The durable safety state: which record each family keeps in its status.
+// The safety records: status fields that a controller relies on to recover from a crash.
 //
-// Who keeps what is read off the API types and never said twice. What a pass wrote is read off the
-// stored objects before and after, so that a record written by a family that has none, or by none
-// that has, is seen.
+// The records of each family are derived from the API types, and writes are detected by diffing
+// stored objects. Reports can therefore flag a record that is never written, or that is written by
+// the wrong family.
 //
 // See: docs/lifecycle/objects.md#which-family-keeps-which-record.
 
@@ -23,22 +23,22 @@ namespace model {
 
 struct SafetyRecord {
   absl::string_view field;    // The field of the status message.
-  absl::string_view path;     // As people write it: "status.activeOperation".
-  absl::string_view purpose;  // What it is for, in our words.
+  absl::string_view path;     // The JSON path: "status.activeOperation".
+  absl::string_view purpose;  // A description for the safety-state table.
 };
 
 inline constexpr size_t kSafetyRecordCount = 6;
-// In the order of the table in docs/lifecycle/objects.md.
+// Returns the records in the order of the table in docs/lifecycle/objects.md.
 const std::array<SafetyRecord, kSafetyRecordCount>& SafetyRecords();
 
-// Which families' API types have the record.
+// The families whose status type has a given record.
 struct RecordKeepers {
   bool schema = false;
   bool migration = false;
 };
 RecordKeepers KeepersOf(size_t record);
 
-// A record of an object of one family, written by a pass over a resource of another or the same.
+// A write to SafetyRecords()[record] in an object of family `of` by the controller of family `by`.
 struct RecordWrite {
   size_t record = 0;
   sim::Family of = sim::Family::kSchema;
@@ -46,8 +46,8 @@ struct RecordWrite {
   friend auto operator<=>(const RecordWrite&, const RecordWrite&) = default;
 };
 
-// Returns the records that a stored change touched. `before` and `after` are one object; other
-// kinds than the two families' have none. A null object has no record.
+// Returns the records that differ between two versions of an object. A null handle, or an object
+// that is neither a PtahSchema nor a PtahMigration, has no records.
 std::vector<RecordWrite> RecordsWritten(sim::Family by, sim::Handle before, sim::Handle after);
 
 }  // namespace model

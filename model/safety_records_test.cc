@@ -20,7 +20,7 @@ std::string PathOf(const RecordWrite& write) {
   return std::string(SafetyRecords()[write.record].path);
 }
 
-TEST(SafetyRecordsTest, EachFamilyKeepsWhatThePageSays) {
+TEST(SafetyRecordsTest, EachFamilyHasTheDocumentedRecords) {
   std::set<std::string> schema, migration;
   for (size_t record = 0; record < kSafetyRecordCount; ++record) {
     const std::string path(SafetyRecords()[record].path);
@@ -64,7 +64,7 @@ TEST(SafetyRecordsTest, EveryOtherMessageInAStatusIsEvidence) {
                                            "last_run", "plan", "source", "target"}));
 }
 
-TEST(SafetyRecordsTest, AChangedRecordIsWrittenByTheFamilyWhosePassItWas) {
+TEST(SafetyRecordsTest, AttributesAWriteToTheWritingFamily) {
   sim::Interner interner;
   api::PtahMigration before;
   before.mutable_metadata()->set_name("a");
@@ -82,10 +82,11 @@ TEST(SafetyRecordsTest, AChangedRecordIsWrittenByTheFamilyWhosePassItWas) {
   EXPECT_EQ(written[0].of, sim::Family::kMigration);
   EXPECT_EQ(written[0].by, sim::Family::kSchema);
   EXPECT_TRUE(RecordsWritten(sim::Family::kMigration, now, now).empty());
-  EXPECT_EQ(RecordsWritten(sim::Family::kMigration, now, nullptr).size(), 1u) << "it goes too";
+  EXPECT_EQ(RecordsWritten(sim::Family::kMigration, now, nullptr).size(), 1u)
+      << "deletion removes the record";
 }
 
-TEST(SafetyRecordsTest, WhatIsChangedInsideARecordIsAWriteOfIt) {
+TEST(SafetyRecordsTest, DetectsChangesInsideARecord) {
   sim::Interner interner;
   api::PtahSchema before;
   before.mutable_metadata()->set_name("a");

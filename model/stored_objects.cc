@@ -1,9 +1,9 @@
-// Prints the objects of Kubernetes' own kinds that the clusters of the scenarios hold: one of each
-// shape, as JSON, one a line.
+// Prints sample objects of built-in Kubernetes kinds from the simulated clusters, one per line as
+// JSON, and one per shape (set of populated fields).
 //
-//   stored_objects FOLDER     of scenarios
+//   stored_objects SCENARIO_DIRECTORY
 //
-// model/objects_test.py gives them to a real API server.
+// model/objects_test.py submits them to a real API server.
 
 #include <google/protobuf/message.h>
 
@@ -35,12 +35,12 @@ using google::protobuf::Message;
 // By shape.
 using Objects = std::map<std::string, api::MessagePtr>;
 
-// Of these the value says what kind of thing it is.
+// Returns whether the field's value is part of the shape.
 bool IsEnumLike(absl::string_view name) {
   return name == "type" || name == "status" || name == "phase" || name == "restartPolicy";
 }
 
-// What is there, and not what it says.
+// Adds the paths of the populated fields to `shape`.
 void AddShape(const Message& message, const std::string& path, std::set<std::string>* shape) {
   const google::protobuf::Reflection* reflection = message.GetReflection();
   for (const api::Field& field : api::FieldsOf(message.GetDescriptor())) {
@@ -64,7 +64,7 @@ void AddShape(const Message& message, const std::string& path, std::set<std::str
   }
 }
 
-// The operator's system, whose every state is looked at.
+// Wraps an OperatorSystem and collects the objects of every state.
 class Watched {
  public:
   using State = OperatorSystem::State;
@@ -94,14 +94,14 @@ class Watched {
  private:
   OperatorSystem& system_;
   Objects& objects_;
-  std::set<sim::Handle> seen_;  // Only asked, never walked.
+  std::set<sim::Handle> seen_;  // Never iterated.
 };
 
 absl::Status Collect(const LoadedScenario& scenario, Objects& objects) {
   CheckOptions options;
   options.journal = false;
   options.vary_jobs = false;
-  // A second fault only repeats what one has made of an object.
+  // A second fault yields no new shapes.
   options.faults_max = 1;
   options.states_max = 300;
   ASSIGN_OR_RETURN(std::unique_ptr<Workbench> bench, Workbench::Make(scenario, options));

@@ -32,7 +32,7 @@ namespace api = lifecycle::api;
 
 namespace {
 
-// A process has one worker a family: while a pass of it stands, its other resources wait.
+// A process has one worker per family, so a paused pass blocks the family's other resources.
 bool WaitsForWorker(const sim::Process& process, const sim::Work& work) {
   return std::any_of(process.work.begin(), process.work.end(), [&](const sim::Work& other) {
     return other.paused != nullptr && other.resource.kind == work.resource.kind &&
@@ -73,7 +73,7 @@ uint64_t OperatorSystem::ExactFingerprint(const State& state) const {
   return hasher.Finish().lo;
 }
 
-// Made-up names end in hexadecimal digits.
+// Masks the hexadecimal suffixes of generated names.
 std::string OperatorSystem::CanonicalLabel(const State& state, const Step& step) {
   constexpr size_t kDigitsMin = 5;
   const std::string label = Label(state, step);
@@ -102,7 +102,7 @@ bool OperatorSystem::IsSampled(uint32_t property) const {
 
 namespace {
 
-// The times in stored objects that are now, by name.
+// Returns the names of stored time fields that equal the current time.
 std::set<std::string> TimesThatAreNow(const sim::World& world) {
   std::set<std::string> names;
   for (const sim::Entry& entry : world.objects) {
@@ -117,7 +117,7 @@ std::set<std::string> TimesThatAreNow(const sim::World& world) {
 
 }  // namespace
 
-// A later attempt that has not begun counts as the second one, and its Job has another name.
+// The key merges all unstarted retries into the second attempt, but their Job names differ.
 bool OperatorSystem::IsRenamed(const State& first, const State& merged_state) const {
   const auto names = [](const State& state) {
     std::vector<std::string> next;
@@ -129,16 +129,17 @@ bool OperatorSystem::IsRenamed(const State& first, const State& merged_state) co
   return names(first) != names(merged_state);
 }
 
-// A key counts how far a time is from now, up to where nothing is compared with it any more. What
-// it cannot tell is whether writing the time again would change anything.
+// The key stores times relative to now and clamps them. It does not capture whether rewriting a
+// timestamp would be a no-op, so that is the likely cause of a mismatch.
 std::string OperatorSystem::DescribeDifference(const State& first,
                                                const State& merged_state) const {
   const std::set<std::string> one = TimesThatAreNow(first), other = TimesThatAreNow(merged_state);
   std::vector<std::string> apart;
   std::set_symmetric_difference(one.begin(), one.end(), other.begin(), other.end(),
                                 std::back_inserter(apart));
-  return apart.empty() ? "no time that is now"
-                       : absl::StrCat("is now in one of them: ", absl::StrJoin(apart, ", "));
+  return apart.empty() ? "no difference in current timestamps"
+                       : absl::StrCat("timestamps that are current in only one state: ",
+                                      absl::StrJoin(apart, ", "));
 }
 
 PartDigests OperatorSystem::Parts(const State& state) const {
@@ -183,7 +184,7 @@ std::string OperatorSystem::Label(const State& state, const Step& step) {
   if (!step.pass) return step.world->label;
   const sim::Process& process = state.processes[step.id.process];
   const sim::Work& work = process.work[step.id.work];
-  return absl::StrCat(work.paused != nullptr ? "take up the pass " : "pass ",
+  return absl::StrCat(work.paused != nullptr ? "resume pass " : "pass ",
                       api::ShortName(work.resource), " of ", process.name,
                       sim::IsDue(state, process, work) ? "" : " (not due)");
 }
@@ -229,7 +230,7 @@ std::optional<sim::World> OperatorSystem::Execute(const State& state, const Step
   if (step.world->kind == sim::StepKind::kStartPod) CheckPods(state, next, findings);
   if (step.world->kind == sim::StepKind::kPerson) CheckAct(state, next, *step.world, findings);
   if (run.Fresh()) {
-    // An executor keeps no journal: what it followed is seen from outside.
+    // An executor has no journal, so its rules are inferred from the state change.
     for (const sim::ExecutorRule& followed : sim::ExecutorRulesOf(state, next, *step.world)) {
       observations_.coverage.Follow(followed.family, followed.rule);
     }
@@ -260,7 +261,7 @@ sim::World OperatorSystem::RunPass(const State& state, PassId id, StepRun<State>
   }
   CountingObserver counting(checker, run, observations_.coverage);
   const sim::Family family = FamilyOf(state.processes[id.process].work[id.work].resource);
-  // No pass can know that its census was old: it is seen from outside.
+  // A pass cannot detect that its census was stale, so the checker reports this rule.
   checker.on_old_census = [&] {
     if (run.Fresh()) observations_.coverage.Follow(family, "take-the-census-from-the-cache");
   };

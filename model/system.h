@@ -1,5 +1,6 @@
-// The operator as a system to explore: its controllers, the actors of its world, its registry of
-// durable writes, its properties and verdicts.
+// OperatorSystem connects the Ptah operator to the model checker. It implements the Explorable
+// concept (engine/system.h): a state is a sim::World, and a step is a controller pass or an action
+// of the simulated environment. It checks the properties in every state and step.
 //
 // See: docs/internals/design.md.
 
@@ -31,35 +32,35 @@
 
 namespace model {
 
-// What the next pass of one resource makes of a state, by a process that was just started.
+// The verdict of a restarted process's first pass over one resource.
 struct NextConclusion {
   size_t process = 0;
   lifecycle::api::Key resource;
   NextVerdict conclusion;
 };
 
-// What the probe of a state showed: what a fresh process concludes there.
+// The result of probing a state: restarting each process in a copy and running its first passes.
 struct Probe {
   VerdictSet verdicts;
-  absl::InlinedVector<uint32_t, 2> next;  // Numbers of Observations::conclusions.
+  absl::InlinedVector<uint32_t, 2> next;  // Indices into Observations::conclusions.
 };
 
-// One end of a run that a fresh process doubts, and the first state in which that is so.
+// The true outcome of a run that a probe recorded as unknown, and the first node where it did so.
 struct DoubtedEnd {
-  std::string end;  // EndOf.
+  std::string end;  // As returned by EndOf().
   uint32_t node = 0;
 };
 
-// What a system wants to know of a run besides what the engine counts.
+// Operator-specific data collected during a search.
 struct Observations {
-  // By the number of a boundary: what it is. Cuts carry the number as their tag.
+  // Write boundaries, indexed by the tag of their crash points.
   std::vector<Boundary> boundaries;
   std::map<Boundary, uint32_t> boundary_numbers;
-  // By the number of a state.
+  // Indexed by node.
   std::vector<Probe> probes;
-  // Each that was ever drawn, once.
+  // The distinct conclusions of all probes.
   std::vector<NextConclusion> conclusions;
-  // By what a fresh process reads: the different ends of the runs that it records as unknown there.
+  // The distinct true outcomes of runs recorded as unknown, by hash of the readable state.
   std::map<base::Hash128, std::vector<DoubtedEnd>> doubts;
   Coverage coverage;
 };
@@ -70,40 +71,40 @@ class OperatorSystem {
   struct Step {
     StepTraits traits;
     bool pass = false;
-    PassId id;                                    // Of a pass.
-    std::shared_ptr<const sim::WorldStep> world;  // Of a step of the world.
+    PassId id;                                    // Set if `pass`.
+    std::shared_ptr<const sim::WorldStep> world;  // Set unless `pass`.
   };
 
   struct Options {
     int operations = 1;
     Readings readings = Readings::kOfRuns;
     sim::DigestOptions digest;
-    bool resync = true;            // Passes run in any state, due or not.
-    bool probe = true;             // Every state is probed with a fresh pass.
-    Comparer* comparer = nullptr;  // Compares what is sampled; null: nothing. Outlives the system.
-    Growth* growth = nullptr;      // Notes what grows; null: nothing. Outlives the system.
+    bool resync = true;            // Also run passes that are not due.
+    bool probe = true;             // Probe every state.
+    Comparer* comparer = nullptr;  // Checks comparison properties. Optional; not owned.
+    Growth* growth = nullptr;      // Optional; not owned.
   };
 
-  // All outlive the system.
+  // `runner`, `actors` and `goals` must outlive the system.
   OperatorSystem(sim::World initial, PassRunner& runner, const sim::Actors& actors,
                  const Goals& goals, Options options);
 
   std::vector<State> Initial() { return {initial_}; }
   Key128 Key(const State& state);
-  // For the comparison of states that have one key (engine/twins.h): what is stored, and how far
-  // each time is that something is compared with.
+  // Hashes the stored objects and their unclamped relative times. For this and the related members,
+  // see engine/merge_check.h.
   uint64_t ExactFingerprint(const State& state) const;
   std::string CanonicalLabel(const State& state, const Step& step);
   std::string PropertyName(uint32_t property) const;
   bool IsSampled(uint32_t property) const;
-  // What the key is made of: for a replay that says how a state differs from the recorded one.
+  // Returns per-component hashes, so that a replay can report how a state has changed.
   PartDigests Parts(const State& state) const;
   bool IsRenamed(const State& first, const State& merged_state) const;
   std::string DescribeDifference(const State& first, const State& merged_state) const;
   void Steps(const State& state, std::vector<Step>& steps);
   std::string Label(const State& state, const Step& step);
-  // Who takes the step, for people: "manager", "executor", "person"; and of which resource a pass
-  // is, such as "schema/a".
+  // Who() returns the step's actor, such as "manager" or "executor". About() returns the resource
+  // of a pass, such as "schema/a", and "" for other steps.
   std::string Who(const State& state, const Step& step) const;
   std::string About(const State& state, const Step& step) const;
   std::optional<State> Execute(const State& state, const Step& step, StepRun<State>& run);
@@ -114,7 +115,7 @@ class OperatorSystem {
   const Observations& observations() const { return observations_; }
   Observations& observations() { return observations_; }
 
-  // What a fresh process does in this state, of each resource.
+  // Returns the first pass over each resource after a restart in `state`.
   std::vector<NextPass> DescribeProbe(const State& state);
 
  private:

@@ -53,7 +53,7 @@ std::string EffectText(const sim::OperationTruth& operation) {
   return files.empty() ? "nothing" : absl::StrJoin(files, "; ");
 }
 
-// The text of an object, with its lines set in under its name.
+// Appends the object's name and its indented JSON.
 void AddObject(const sim::Entry& entry, std::vector<std::string>& lines) {
   lines.push_back(absl::StrCat(api::ShortName(entry.object->key), "  v", entry.version));
   const std::string json = api::ToJson(*entry.object->message, api::JsonStyle::kPretty);
@@ -83,21 +83,21 @@ void Append(const std::vector<typename Messages::value_type>& from, Messages* in
   for (const auto& one : from) *into->Add() = one;
 }
 
-// What a choice means for a request, a read or a pass, for people.
+// Describes the fault that a choice injects.
 std::string DescribeChoice(const Choice& choice) {
   const std::string what = absl::StrCat("\"", choice.label, "\"");
   const std::pair<absl::string_view, std::string> kDescriptions[] = {
-      {WriteFaultName(WriteFault::kConflict), absl::StrCat(what, " meets a conflict")},
-      {WriteFaultName(WriteFault::kFails), absl::StrCat(what, " is lost on its way")},
+      {WriteFaultName(WriteFault::kConflict), absl::StrCat(what, " fails with a conflict")},
+      {WriteFaultName(WriteFault::kFails), absl::StrCat(what, " is lost in transit")},
       {WriteFaultName(WriteFault::kLostStored),
-       absl::StrCat("the answer to ", what, " is lost, though it was stored")},
+       absl::StrCat("the response to ", what, " is lost, though it was stored")},
       {WriteFaultName(WriteFault::kRefused), absl::StrCat(what, " is refused")},
       {WriteFaultName(WriteFault::kBroke),
-       absl::StrCat(what, " is answered with an error, though it was stored")},
+       absl::StrCat(what, " returns an error, though it was stored")},
       {WriteFaultName(WriteFault::kLate),
-       absl::StrCat("the answer to ", what, " is lost, and it may be stored later")},
+       absl::StrCat("the response to ", what, " is lost, and it may be stored later")},
       {WriteFaultName(WriteFault::kForbidden),
-       absl::StrCat(what, " is refused, and will be each time")},
+       absl::StrCat(what, " is refused, as is every retry")},
       {WriteFaultName(WriteFault::kShed),
        absl::StrCat(what, " is refused, as is every write from now on")},
   };
@@ -125,7 +125,7 @@ std::string DescribeCrashPoint(const std::string& label, const std::vector<Event
              : absl::StrCat("the process stops right ", after ? "after" : "before", " it ", does);
 }
 
-// What was made to go wrong in a step. A step of the world that is a fault is told by its name.
+// Describes the faults injected in a step. A step that is itself a fault contributes its label.
 std::vector<std::string> FaultsOf(const PathEntry& entry, const std::vector<Event>& events,
                                   bool step_is_fault) {
   std::vector<std::string> faults;
@@ -191,7 +191,7 @@ std::vector<std::string> ChangedObjects(const sim::World& before, const sim::Wor
   }
   for (const sim::Entry& entry : before.objects) {
     if (now.Find(entry.object->key) == nullptr) {
-      lines.push_back(absl::StrCat(api::ShortName(entry.object->key), " is gone"));
+      lines.push_back(absl::StrCat(api::ShortName(entry.object->key), " is deleted"));
     }
   }
   return lines;
@@ -203,7 +203,7 @@ std::vector<std::string> DescribeView(const sim::World& world) {
   for (const auto& [uid, log] : world.logs) {
     lines.push_back(absl::StrCat("log of pod ", uid, "  ",
                                  log.lost              ? "lost"
-                                 : log.unreadable      ? "out of reach"
+                                 : log.unreadable      ? "unreachable"
                                  : log.text == nullptr ? "empty"
                                                        : absl::StrCat(log.text->size(), " bytes")));
   }
@@ -214,7 +214,7 @@ std::vector<std::string> DescribeView(const sim::World& world) {
       shown.push_back(absl::StrCat(api::ShortName(entry.object->key), " v", entry.version));
     }
     lines.push_back(
-        absl::StrCat("caches of ", process.name, " lag behind: ", absl::StrJoin(shown, ", ")));
+        absl::StrCat("caches of ", process.name, " are stale: ", absl::StrJoin(shown, ", ")));
   }
   return lines;
 }
@@ -231,7 +231,7 @@ std::vector<std::string> DescribeTruth(const sim::World& world) {
   }
   for (const auto& run : world.runs) {
     lines.push_back(absl::StrCat("executor in pod ", run->pod_name, ": ", RunText(run->state),
-                                 run->lost_at_ms == 0 ? "" : ", on a node out of reach"));
+                                 run->lost_at_ms == 0 ? "" : ", on an unreachable node"));
   }
   for (const auto& database : world.truth.databases) {
     if (database->files.empty()) {
@@ -245,8 +245,9 @@ std::vector<std::string> DescribeTruth(const sim::World& world) {
     }
   }
   for (const auto& [uid, approval] : world.truth.approvals) {
-    lines.push_back(absl::StrCat("approval ", uid, ": spent by ",
-                                 approval.consumed_by.empty() ? "nobody" : approval.consumed_by));
+    lines.push_back(
+        absl::StrCat("approval ", uid, ": spent by ",
+                     approval.consumed_by.empty() ? "no operation" : approval.consumed_by));
   }
   return lines;
 }

@@ -1,4 +1,4 @@
-// A replayed path as a timeline: what happened, what each pass did at the door, what broke.
+// Converts replays of the simulator to Timeline protos, and formats simulator states as text.
 
 #ifndef MODEL_TIMELINE_H_
 #define MODEL_TIMELINE_H_
@@ -12,22 +12,22 @@
 
 namespace model {
 
-// Returns the timeline, the same for the same path.
+// Returns the timeline of a replay. Deterministic.
 Timeline TimelineOf(const Replayed<sim::World>& replayed);
 
-// The findings as a timeline has them.
+// Converts findings to protos. Set `of_state` if they come from a state rather than a step.
 std::vector<PropertyViolation> ViolationsOf(const std::vector<Finding>& findings, bool of_state);
 
-// What a fresh process can read in this world: objects as JSON, a field a line, and logs.
+// Returns the state visible to a controller as lines: objects in JSON, logs and stale caches.
 std::vector<std::string> DescribeView(const sim::World& world);
 
-// Each object that differs between the two, with what changed, a line a field.
+// Lists created, changed and deleted objects, with one line per changed field.
 std::vector<std::string> ChangedObjects(const sim::World& before, const sim::World& now);
 
-// The lines of both that are in `world` and not in `before`, but for those that only tell a time.
+// Returns the lines of DescribeView and DescribeTruth that are new in `world`, except timestamps.
 std::vector<std::string> NewIn(const sim::World& world, const sim::World& before);
 
-// What really happened: operations, executors, databases. One line each.
+// Returns the ground truth, with one line per operation, executor, database and approval.
 std::vector<std::string> DescribeTruth(const sim::World& world);
 
 }  // namespace model

@@ -21,14 +21,14 @@ std::string TextOf(const std::vector<Fact>& facts) {
   return text;
 }
 
-TEST(FactsTest, TellsWhatChangedAndWhatIsGone) {
+TEST(FactsTest, ListsChangedAndRemovedFacts) {
   EXPECT_EQ(TextOf(ChangedFacts({Is("claim", "Apply"), Is("Lease", "free"), Is("phase", "Ready")},
                                 {Is("Lease", "held"), Is("phase", "Ready"), Is("Job", "created")})),
             "Lease=held;Job=created;claim=;");
   EXPECT_EQ(TextOf(ChangedFacts({Is("a", "b")}, {Is("a", "b")})), "");
 }
 
-TEST(TimelineTest, SaysWhoDidWhatAndWhatCameOfIt) {
+TEST(TimelineTest, RecordsActorsFaultsAndStateChanges) {
   const auto scenario = LoadScenario("scenarios/schema/schema-always.textproto");
   ASSERT_TRUE(scenario.ok()) << scenario.status();
   const auto bench = Workbench::Make(*scenario, CheckOptions{});

@@ -18,7 +18,7 @@ namespace {
 
 namespace api = lifecycle::api;
 
-// The world in which the run of a scenario begins, and what a test does to it.
+// A scenario's initial state, with helpers to edit it.
 class Stage {
  public:
   explicit Stage(const std::string& text) {
@@ -74,14 +74,14 @@ class Stage {
 
 constexpr char kAMigration[] = "family: MIGRATION\nfiles { version: 1 }\n";
 
-TEST(WaitsTest, WhatAsksForAnApprovalWaitsUntilOneStands) {
+TEST(WaitsTest, WaitsUntilAValidApprovalExists) {
   Stage stage("family: SCHEMA\n");
   EXPECT_TRUE(stage.Waits());
   stage.Approve("another plan", nullptr);
   EXPECT_TRUE(stage.Waits());
   const std::string uid = stage.Schema().status().plan().uid();
   stage.Approve(uid, nullptr);
-  EXPECT_FALSE(stage.Waits()) << "it has what it asks for";
+  EXPECT_FALSE(stage.Waits()) << "the plan is approved";
   stage.Approve(uid, api::condition::kConsumed);
   EXPECT_TRUE(stage.Waits());
   stage.Approve(uid, api::condition::kStale);
@@ -100,7 +100,7 @@ TEST(WaitsTest, ADecisionIsOpenUntilItIsUsedOrStale) {
   }
 }
 
-TEST(WaitsTest, WhatNobodyCouldApproveDoesNotWait) {
+TEST(WaitsTest, DoesNotWaitForAnImpossibleApproval) {
   Stage stage("family: SCHEMA\n");
   stage.ChangeSchema(
       [](auto& schema) { schema.mutable_status()->mutable_plan()->set_fingerprint("x"); });
@@ -108,25 +108,25 @@ TEST(WaitsTest, WhatNobodyCouldApproveDoesNotWait) {
       << "admission refuses an approval of a plan that is not the stored one";
 }
 
-TEST(WaitsTest, WhatMayGoOnDoesNot) {
+TEST(WaitsTest, DoesNotWaitIfItCanProceed) {
   EXPECT_FALSE(Stage("family: SCHEMA\npolicy: \"Always\"\n").Waits());
   EXPECT_FALSE(Stage(absl::StrCat(kAMigration, "policy: \"Always\"\n")).Waits());
   EXPECT_FALSE(Stage("family: SCHEMA\nfrom_start: true\n").Waits());
 }
 
-TEST(WaitsTest, WhatDoesNotShowWhatItWaitsForDoesNot) {
+TEST(WaitsTest, WaitingRequiresACondition) {
   Stage stage("family: SCHEMA\n");
   stage.ChangeSchema([](auto& schema) { schema.mutable_status()->clear_conditions(); });
   EXPECT_FALSE(stage.Waits());
 }
 
-TEST(WaitsTest, WhatAPlanIsThatIsNotThereIsNothingToApprove) {
+TEST(WaitsTest, DoesNotWaitForApprovalOfAMissingPlan) {
   Stage stage("family: SCHEMA\n");
   stage.ChangeSchema([](auto& schema) { schema.mutable_status()->mutable_plan()->set_uid("x"); });
   EXPECT_FALSE(stage.Waits());
 }
 
-TEST(WaitsTest, WhatIsBlockedWaitsWhereItIsBlockedForAReason) {
+TEST(WaitsTest, BlockedWaitsOnlyWithAValidReason) {
   for (const char* forbidden : {"policy: \"Never\"", "statements: 5"}) {
     EXPECT_TRUE(Stage(absl::StrCat("family: SCHEMA\n", forbidden, "\n")).Waits()) << forbidden;
   }
@@ -136,7 +136,7 @@ TEST(WaitsTest, WhatIsBlockedWaitsWhereItIsBlockedForAReason) {
   EXPECT_FALSE(blocked.Waits());
 }
 
-TEST(WaitsTest, WhatIsSuspendedWaitsWhereAPersonSaidSo) {
+TEST(WaitsTest, SuspendedWaitsOnlyIfTheSpecIsSuspended) {
   Stage stage("family: SCHEMA\npolicy: \"Always\"\nsuspended: true\n");
   stage.ChangeSchema(
       [](auto& schema) { schema.mutable_status()->set_phase(api::phase::kSuspended); });
@@ -145,7 +145,7 @@ TEST(WaitsTest, WhatIsSuspendedWaitsWhereAPersonSaidSo) {
   EXPECT_FALSE(stage.Waits());
 }
 
-TEST(WaitsTest, TheProofOfASuspendedRunWaitsWhereItShowsWhy) {
+TEST(WaitsTest, ASuspendedProofWaitsOnlyInPhaseSuspended) {
   Stage stage("family: SCHEMA\npolicy: \"Always\"\nsuspended: true\n");
   stage.ChangeSchema([](auto& schema) {
     schema.mutable_status()->mutable_pending_observation()->set_apply_operation_id("run");
@@ -158,14 +158,14 @@ TEST(WaitsTest, TheProofOfASuspendedRunWaitsWhereItShowsWhy) {
   stage.ChangeSchema([](auto& schema) {
     schema.mutable_status()->mutable_pending_binding_retirement()->set_retired_epoch("old");
   });
-  EXPECT_FALSE(stage.Waits()) << "a rotation is worked off under suspension too";
+  EXPECT_FALSE(stage.Waits()) << "a rotation continues during suspension";
 }
 
-TEST(WaitsTest, NobodyWaitsBesideOneThatGoesOn) {
+TEST(WaitsTest, DoesNotWaitIfAnotherResourceCanProceed) {
   EXPECT_FALSE(Stage("family: SCHEMA\nothers { family: SCHEMA later: true }\n").Waits());
 }
 
-TEST(WaitsTest, WhatIsOwedIsNoWait) {
+TEST(WaitsTest, DoesNotWaitWithAPendingRelease) {
   Stage stage("family: SCHEMA\n");
   stage.ChangeSchema([](auto& schema) {
     schema.mutable_status()->mutable_pending_lock_release()->set_lease_epoch("e");

@@ -15,7 +15,7 @@
 namespace model {
 namespace {
 
-// The scenario with more goals, so that they are watched for.
+// Returns a copy of the scenario with `goals` added.
 LoadedScenario WithGoals(const LoadedScenario& scenario, const std::vector<std::string>& goals) {
   LoadedScenario with_goals = scenario;
   auto text = std::make_shared<Scenario>(*scenario.scenario);
@@ -29,9 +29,8 @@ struct Leg {
   Ended ended = Ended::kExhaustive;
 };
 
-// The shortest way from a state to a goal. Most is reached with few faults. Each time the last
-// layer is twice as far, so that all searches together cost little more than the one that would
-// have done.
+// Finds the shortest path from a state to a goal. Most goals need few faults, so the fault bound
+// starts at 0 and doubles; the total cost is close to that of the last search.
 Leg ShortestPath(OperatorSystem& system, const sim::World& from, uint32_t goal,
                  ExploreOptions bounds) {
   const uint32_t last = bounds.faults_max;

@@ -1,8 +1,7 @@
-// The shortest way to something that was reached.
+// Finds witnesses: shortest schedules that reach given goals.
 //
-// A gate that passes says that a scenario's goals were reached, and not how. A witness shows one
-// way, as a counterexample shows how a property breaks, so that whoever writes a scenario sees
-// whether it shows its idea.
+// A passing gate reports only that a scenario's goals are reachable. A witness shows how, so the
+// author can confirm that the scenario exercises the intended case.
 
 #ifndef MODEL_WITNESS_H_
 #define MODEL_WITNESS_H_
@@ -19,31 +18,30 @@
 namespace model {
 
 struct Witness {
-  // With the fewest faults, and among those the fewest steps; nullopt: a goal was not reached.
+  // Nullopt if a goal was not reached.
   std::optional<Schedule> schedule;
-  size_t reached = 0;                // How many of the goals were.
-  Ended ended = Ended::kExhaustive;  // Why the search for it ended.
+  size_t reached = 0;                // Number of goals reached.
+  Ended ended = Ended::kExhaustive;  // The reason the last search ended.
 };
 
-// Looks for one run that reaches the goals, which a scenario names under `reaches`, in this order:
-// the shortest way to the first, from there the shortest to the next, and so on. Each is looked for
-// layer by layer of faults, up to the last one of the scenario or the options. Errors:
-// InvalidArgument for a goal that no exploration of the scenario's families has; as Check.
+// Finds a schedule that reaches `goals` in order, taking the shortest path from each to the next.
+// Goals use the syntax of a scenario's `reaches` field. The fault bound applies to each segment.
+// Errors: InvalidArgument for a goal that the scenario's families do not have; otherwise as Check.
 absl::StatusOr<Witness> FindWitness(const LoadedScenario& scenario, const CheckOptions& options,
                                     const std::vector<std::string>& goals);
 
-// One of two histories that a process which has just started cannot tell apart.
+// One of two histories that a restarted process cannot distinguish.
 struct DoubtedHistory {
-  std::string end;  // How the run really ended, in words.
+  std::string end;  // The true outcome of the run.
   Schedule schedule;
 };
 struct EarnedDoubt {
-  std::vector<DoubtedHistory> histories;  // Two, or none: the scenario has no such pair.
-  Ended ended = Ended::kExhaustive;       // Why the search for them ended.
+  std::vector<DoubtedHistory> histories;  // Two histories, or empty if there is no such pair.
+  Ended ended = Ended::kExhaustive;       // The reason the search ended.
 };
 
-// Looks for two histories of the scenario that lead to the same view, in which a run is recorded as
-// unknown, and ended differently: a doubt that is earned (doubt-is-earned). Errors: as Check.
+// Finds two histories with the same readable state but different true outcomes of a run that is
+// recorded as unknown. They justify the unknown outcome (doubt-is-earned). Errors: as Check.
 absl::StatusOr<EarnedDoubt> FindEarnedDoubt(const LoadedScenario& scenario,
                                             const CheckOptions& options);
 

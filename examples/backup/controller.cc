@@ -15,7 +15,7 @@ absl::Status Reconcile(api::Client& client, Storage& storage, const Design& desi
   const Backup& backup = *read;
   if (backup.status().made() >= backup.spec().wanted()) return absl::OkStatus();
   const int64_t copy = backup.status().made() + 1;
-  // A process that stopped after this made the copy, and nothing stored says so.
+  // After a crash between the copy and the patch, the copy exists but the status omits it.
   if (!design.hasty && (design.careless || !storage.Has(copy))) storage.Make(copy);
   Backup next = backup;
   next.mutable_status()->set_made(copy);

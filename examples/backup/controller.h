@@ -1,7 +1,6 @@
-// The controller under test: it makes one copy for each that a Backup asks for.
+// The example controller, which makes each copy that a Backup requests.
 //
-// It is written as any controller is: it reads and writes through a client, and does something
-// outside the cluster that cannot be undone.
+// Like a real controller, it uses an API client and has an irreversible external side effect.
 
 #ifndef EXAMPLES_BACKUP_CONTROLLER_H_
 #define EXAMPLES_BACKUP_CONTROLLER_H_
@@ -14,7 +13,7 @@
 
 namespace backup {
 
-// Where the copies are kept.
+// External storage for copies, which are numbered from 1.
 class Storage {
  public:
   virtual ~Storage() = default;
@@ -23,12 +22,12 @@ class Storage {
 };
 
 struct Design {
-  bool careless = false;  // It makes a copy without looking whether it is there.
-  bool hasty = false;     // It says that a copy is made, and makes it then.
+  bool careless = false;  // Bug: makes a copy without checking whether it exists.
+  bool hasty = false;     // Bug: updates the status before making the copy.
 };
 
-// One pass over the Backup of this name: makes the next copy that is missing, if one is. Errors:
-// what the API server answered; the pass is to be repeated then.
+// Makes the next missing copy of the named Backup, if any, and updates its status. Returns the API
+// server's error on failure; the caller should then retry.
 absl::Status Reconcile(lifecycle::api::Client& client, Storage& storage, const Design& design,
                        const std::string& name);
 

@@ -11,8 +11,7 @@ namespace {
 
 const char* EndedIn(model::Ended ended) {
   if (ended == model::Ended::kExhaustive) return "any number of faults";
-  return ended == model::Ended::kFaultBound ? "as many faults as were asked for"
-                                            : "not explored to the end";
+  return ended == model::Ended::kFaultBound ? "complete within the fault bound" : "incomplete";
 }
 
 }  // namespace
@@ -23,7 +22,7 @@ Found Explore(const Scenario& scenario) {
   if (scenario.faults_max() > 0) options.faults_max = scenario.faults_max();
   options.recovery_property = kEveryCopyIsMade;
   options.spin_property = kEveryCopyIsMade;
-  // A copy that is made without end would be another state each time.
+  // A bug that repeats a copy makes the state space infinite.
   options.states_max = 100'000;
   model::Explorer<BackupSystem> explorer(system, options);
   const model::Exploration exploration = explorer.Explore();
@@ -32,7 +31,7 @@ Found Explore(const Scenario& scenario) {
     const auto& first = exploration.properties[property].first;
     if (!first) continue;
     found.holds = false;
-    absl::StrAppend(&found.text, "BROKEN  ", PropertyName(property), "\n");
+    absl::StrAppend(&found.text, "VIOLATION  ", PropertyName(property), "\n");
     const model::Path path = explorer.PathTo(*first);
     for (const model::PathEntry& entry : path.entries) {
       absl::StrAppend(&found.text, "  ", entry.step);

@@ -1,4 +1,4 @@
-// Explores a scenario, and says what was found.
+// Runs the model checker on a Backup scenario and formats the result.
 
 #ifndef EXAMPLES_BACKUP_EXPLORE_H_
 #define EXAMPLES_BACKUP_EXPLORE_H_
@@ -10,8 +10,8 @@
 namespace backup {
 
 struct Found {
-  bool holds = true;  // Every property, in every state.
-  std::string text;   // For people: the shortest way to each property that broke, and the figures.
+  bool holds = true;  // No property was violated.
+  std::string text;   // The shortest trace for each violation, then statistics.
 };
 Found Explore(const Scenario& scenario);
 

@@ -1,4 +1,4 @@
-// Backup as a kind of the simulated API server.
+// Registers Backup as a kind in the simulated API server.
 
 #ifndef EXAMPLES_BACKUP_KIND_H_
 #define EXAMPLES_BACKUP_KIND_H_
@@ -10,7 +10,7 @@ STOPGAP_OTHER_KIND(backup::Backup, 0);
 
 namespace backup {
 
-// Makes the kind known. Once, before anything else.
+// Call once, before using any Backup object.
 inline void AddBackupKind() {
   lifecycle::api::AddKind<Backup>("Backup", "backup", "example.com/v1", {.has_status = true});
 }

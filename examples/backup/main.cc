@@ -1,4 +1,4 @@
-// Explores the scenario of a file: `main examples/backup/exactly_once.textproto`.
+// Checks a scenario file: `main examples/backup/exactly_once.textproto`.
 
 #include <google/protobuf/text_format.h>
 
@@ -15,7 +15,7 @@ int main(int count, char** arguments) {
   text << file.rdbuf();
   backup::Scenario scenario;
   if (!file.is_open() || !google::protobuf::TextFormat::ParseFromString(text.str(), &scenario)) {
-    std::fputs("expected the file of a scenario, such as exactly_once.textproto\n", stderr);
+    std::fputs("expected a scenario file, such as exactly_once.textproto\n", stderr);
     return 2;
   }
   backup::AddBackupKind();

@@ -31,7 +31,7 @@ api::Response Write(const sim::ApiServer& server, World& world, api::Verb verb,
   return server.Write(world, request);
 }
 
-// Everything that a pass does goes through here. Its process may stop before and after each write.
+// The API server and storage as seen by a pass. Injects crashes and lost responses at each write.
 class Environment final : public api::Env, public Storage {
  public:
   Environment(const sim::ApiServer& server, World& world, model::StepRun<World>& run)
@@ -42,16 +42,16 @@ class Environment final : public api::Env, public Storage {
       return server_.Read(world_, *read);
     }
     const auto* write = std::get_if<api::Request>(&call.body);
-    STOPGAP_CHECK(write != nullptr, "this controller reads and writes, and asks nothing else");
+    STOPGAP_CHECK(write != nullptr, "the controller may only read and write objects");
     const uint32_t write_fault = run_.Choose(2, 1, [](uint32_t picked) {
-      return model::ChoiceText{"the write", picked == 0 ? "is answered" : "is not answered"};
+      return model::ChoiceText{"the write", picked == 0 ? "succeeds" : "loses its response"};
     });
     StopAfter("the copy");
     api::Response response = server_.Write(world_, *write);
     if (response.status.ok()) run_.Wrote();
     StopAfter("the write");
     if (write_fault != 0)
-      response.status = api::ToStatus({504, "Timeout", "nobody knows what was stored"});
+      response.status = api::ToStatus({504, "Timeout", "the outcome is unknown"});
     return response;
   }
 
@@ -89,7 +89,7 @@ std::vector<World> BackupSystem::Initial() {
   return {std::move(world)};
 }
 
-// Between steps nobody holds a version, so it is no part of a state.
+// Resource versions are omitted, because no client holds one between steps.
 model::Key128 BackupSystem::Key(const World& world) const {
   base::Hasher hasher;
   for (const sim::Entry& entry : world.objects) hasher.Hash(entry.object->content);
@@ -106,7 +106,7 @@ void BackupSystem::Steps(const World& world, std::vector<Step>& steps) const {
 }
 
 std::string BackupSystem::Label(const World&, const Step& step) const {
-  return step.pass ? "a pass of the controller" : "a person asks for another copy";
+  return step.pass ? "a pass of the controller" : "the user requests another copy";
 }
 
 std::optional<World> BackupSystem::Execute(const World& world, const Step& step,
@@ -138,7 +138,7 @@ model::StateStatus BackupSystem::Check(const World& world, model::Visit& visit) 
       return absl::StrCat("copy ", twice - world.made.begin() + 1, " was made ", *twice, " times");
     });
   }
-  // By what is true, and not by what the controller says of it.
+  // Use the ground truth, not the status that the controller wrote.
   const auto there =
       std::count_if(world.made.begin(), world.made.end(), [](int times) { return times > 0; });
   const bool settled = there == Stored(world).spec().wanted();

@@ -1,6 +1,6 @@
-// What can happen to a Backup and its controller, as a system that the engine explores: a person
-// asks for copies, and passes run, each of which may be stopped before and after everything that it
-// does, or not hear the answer to what it wrote.
+// BackupSystem connects the example controller to the model checker (model/engine/system.h). A step
+// is either a user requesting a copy or a controller pass. A pass may crash before or after each
+// API write, or lose the response.
 
 #ifndef EXAMPLES_BACKUP_SYSTEM_H_
 #define EXAMPLES_BACKUP_SYSTEM_H_
@@ -20,17 +20,17 @@
 
 namespace backup {
 
-// What has to hold.
+// The properties to check.
 enum Property : uint32_t {
   kNoCopyIsMadeTwice,
-  kEveryCopyIsMade,  // A state from which no way leads to rest.
+  kEveryCopyIsMade,  // Liveness: every state can reach one with all requested copies.
   kPropertyCount,
 };
 const char* PropertyName(uint32_t property);
 
-// The store, and what is true beside it.
+// The API server's objects plus the ground truth about storage.
 struct World : sim::Cluster {
-  std::vector<int> made;  // How often each copy was made, by its number less one.
+  std::vector<int> made;  // made[i] is the number of times copy i + 1 was made.
   int asks_left = 0;
 };
 

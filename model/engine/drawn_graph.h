@@ -1,10 +1,10 @@
-// A system drawn by hand, node by node and edge by edge, for tests of the engine.
+// DrawnGraph is a hand-built state graph for testing the engine.
 //
 //   DrawnGraph graph;
 //   graph.Edge("start", "middle").Edge("middle", "end", {.faults = 1}).Settle("end");
 //
-// A node is its name. An edge is a step that is called after where it goes; a scripted step runs
-// any code, and so can choose, be cut and report.
+// A state is a node name. An edge is a step labelled with its destination. A scripted step runs
+// arbitrary code, so it can make choices, offer crash points and report violations.
 #ifndef MODEL_ENGINE_DRAWN_GRAPH_H_
 #define MODEL_ENGINE_DRAWN_GRAPH_H_
 
@@ -27,10 +27,10 @@ class DrawnGraph {
   struct Step {
     StepTraits traits;
     std::string label;
-    const Script* script = nullptr;  // Outlives the step: the graph is drawn before it is explored.
+    const Script* script = nullptr;  // Owned by the graph, which must not change during a search.
   };
 
-  // The properties and goals that tests use are numbered below these.
+  // Exclusive upper bounds on the property and goal numbers used by tests.
   static constexpr size_t kProperties = 8;
   static constexpr size_t kGoals = 4;
 
@@ -39,7 +39,7 @@ class DrawnGraph {
     return *this;
   }
 
-  // A step "to <to>". It wrote something unless `wrote` is false.
+  // Adds a step labelled "to <to>". The step counts as a write unless `wrote` is false.
   DrawnGraph& Edge(const std::string& from, const std::string& to, StepTraits traits = {},
                    bool wrote = true) {
     return Scripted(from, "to " + to, traits, [to, wrote](StepRun<State>& run) {
@@ -58,7 +58,7 @@ class DrawnGraph {
   DrawnGraph& Settle(const std::string& node) { return SetStatus(node, StateStatus::kSettled); }
   DrawnGraph& Wait(const std::string& node) { return SetStatus(node, StateStatus::kWaiting); }
 
-  // The node breaks the property.
+  // Makes `node` violate `property`.
   DrawnGraph& Break(const std::string& node, uint32_t property) {
     violated_[node].push_back(property);
     return *this;

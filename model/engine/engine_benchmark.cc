@@ -1,4 +1,4 @@
-// How fast the engine itself is: states a second on a graph that costs almost nothing to compute.
+// Measures the engine's overhead, in states per second, on a graph that is cheap to compute.
 #include "benchmark/benchmark.h"
 #include "model/engine/explorer.h"
 #include "model/engine/synthetic_graph.h"

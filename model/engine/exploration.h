@@ -1,4 +1,4 @@
-// What an exploration is asked to do, and what it found: plain values, whatever was explored.
+// Options and results of a state-space search (explorer.h).
 #ifndef MODEL_ENGINE_EXPLORATION_H_
 #define MODEL_ENGINE_EXPLORATION_H_
 
@@ -14,60 +14,60 @@ namespace model {
 
 inline constexpr uint32_t kNoLimit = 0xffffffff;
 
-// Figures of an exploration: each a function of the system and the options, never of the machine.
+// Search counters. They depend only on the system and the options, not on the machine.
 struct Statistics {
-  uint64_t states = 0;        // Distinct states looked at.
-  uint64_t edges = 0;         // Ends of steps and cuts that were followed to a state.
-  uint64_t runs = 0;          // Executions of steps.
-  uint64_t passes = 0;        // Those of steps that are passes.
-  uint64_t crash_points = 0;  // Cuts injected, none counted twice.
-  uint64_t write_faults = 0;  // Runs in which something other than option 0 was picked.
-  uint64_t beyond_bound = 0;  // Steps, picks and cuts left out because of faults_max.
-  uint64_t beyond_picks = 0;  // Picks left out because of picks_per_step_max.
-  uint32_t steps_max = 0;     // The most steps on a shortest path to a state.
-  std::vector<uint64_t>
-      states_by_faults;  // States looked at, by the fewest faults that reach them.
-  uint64_t waiting = 0;  // States found and not yet looked at.
+  uint64_t states = 0;        // Distinct states expanded.
+  uint64_t edges = 0;         // Transitions followed, including crashes.
+  uint64_t runs = 0;          // Step executions.
+  uint64_t passes = 0;        // Step executions that were controller passes.
+  uint64_t crash_points = 0;  // Crashes injected.
+  uint64_t write_faults = 0;  // Step executions with a non-default choice.
+  uint64_t beyond_bound = 0;  // Steps, choices and crashes skipped due to faults_max.
+  uint64_t beyond_picks = 0;  // Choices skipped due to picks_per_step_max.
+  uint32_t steps_max = 0;     // Length of the longest shortest path to a state.
+  // Element n counts the expanded states whose shortest path has exactly n faults.
+  std::vector<uint64_t> states_by_faults;
+  uint64_t waiting = 0;  // States queued but not yet expanded.
   uint64_t bytes = 0;    // Memory in use, estimated from counts.
 };
 
 struct ExploreOptions {
-  // The last layer: nothing is followed that needs more faults. kNoLimit: until nothing is new.
+  // The fault bound: paths with more faults are not followed. kNoLimit searches exhaustively.
   uint32_t faults_max = kNoLimit;
-  // The most picks that cost a fault in one run of one step.
+  // Maximum number of fault-injecting choices in one execution of a step.
   uint32_t picks_per_step_max = 1;
   uint64_t states_max = UINT64_MAX;
   uint64_t bytes_max = UINT64_MAX;
-  uint64_t bytes_per_state = 1024;  // What a waiting state is estimated to take.
-  // How many states that arrive under a known key are kept for comparison (twins.h).
+  uint64_t bytes_per_state = 1024;  // Estimated size of a queued state.
+  // Target number of merged states to sample for merge_check.h. Up to twice as many are retained.
   uint32_t merge_checks_max = 0;
-  // Ends once no earlier violation can be found than the earliest one known.
+  // Stop as soon as a violation is known and no shorter one can exist.
   bool stop_at_first = false;
-  // The properties that a component without rest, and a spin, are reported under.
+  // Property numbers under which stuck states and busy loops (recovery.h) are reported, if any.
   std::optional<uint32_t> recovery_property = {};
   std::optional<uint32_t> spin_property = {};
-  // Called after every so many states; returning false interrupts. A caller's clock stands behind
-  // it: time may end an exploration and never changes what it finds.
+  // `keep_going` is called every `ask_every_states` states and returns false to interrupt the
+  // search. Callers implement timeouts with it; the engine never reads a clock.
   uint64_t ask_every_states = 100;
   std::function<bool(const Statistics&)> keep_going = {};
-  // Called for every cut that is followed: the system's tag of it, the state it led to, and the
-  // faults up to there on this way.
+  // Called for each injected crash with its CrashTraits::tag, the resulting node and the number of
+  // faults on the path, including the crash.
   std::function<void(uint32_t tag, uint32_t node, uint32_t faults)> on_crash = {};
   // Called for every recovery step that is followed, whether it leads to a new state or not.
   std::function<void(uint32_t from, Hop hop, uint32_t to, bool spins)> on_recovery = {};
 };
 
-// Why an exploration ended.
+// The reason a search ended.
 enum class Ended {
-  kExhaustive,      // Nothing is left: the whole space, with any number of faults.
-  kFaultBound,      // The whole space up to faults_max; something lies beyond.
-  kStates,          // states_max came first.
-  kMemory,          // bytes_max came first.
-  kInterrupted,     // keep_going said no.
-  kFirstViolation,  // stop_at_first, and there was one.
+  kExhaustive,      // All states were explored, with any number of faults.
+  kFaultBound,      // All states within faults_max were explored; some transitions exceeded it.
+  kStates,          // Reached states_max.
+  kMemory,          // Exceeded bytes_max.
+  kInterrupted,     // keep_going returned false.
+  kFirstViolation,  // Found a violation with stop_at_first set.
 };
 
-// Whether all that was asked for was explored. Otherwise nothing is claimed about the rest.
+// Returns whether the search covered every state within the fault bound.
 inline bool IsComplete(Ended ended) {
   return ended == Ended::kExhaustive || ended == Ended::kFaultBound;
 }
@@ -75,8 +75,8 @@ inline bool IsComplete(Ended ended) {
 struct Exploration {
   Ended ended = Ended::kExhaustive;
   Statistics statistics;
-  std::vector<PropertyRecord> properties;  // By number.
-  std::vector<GoalRecord> goals;           // By number. Never reached: times is 0.
+  std::vector<PropertyRecord> properties;  // Indexed by property number.
+  std::vector<GoalRecord> goals;           // Indexed by goal number.
   RecoveryReport recovery;
 };
 

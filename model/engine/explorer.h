@@ -1,17 +1,16 @@
-// The explorer: visits every state a system can reach and collects what is wrong with it.
+// Explorer is an explicit-state model checker: it visits every reachable state of a system and
+// records property violations.
 //
-// What it explores is described in system.h, what a step may ask of it in run.h, what it can be
-// told and what it answers in exploration.h.
+// system.h defines the system interface, run.h the calls available inside a step, and exploration.h
+// the options and results.
 //
-// The order is by layers: a step, a pick or a cut that costs c faults leads c layers further, and
-// within a layer the search is breadth-first. So the first path to a state, or to a broken
-// property, has the fewest faults, and among those the fewest steps; what is left is decided by the
-// system's own order of steps. No budget of faults is part of a state, so a search without a last
-// layer covers any number of faults, and ends when a further fault adds no state.
+// States are expanded in order of fault count, then breadth-first. The first path to a state or
+// violation therefore has the fewest faults and, among those, the fewest steps. The system's step
+// order breaks ties. The fault count is not part of a state, so an unbounded search covers any
+// number of faults and ends when another fault yields no new state.
 //
-// States live only while they wait to be looked at. What stays is their key and how they were
-// reached (nodes.h); a path is told by running it again, so nothing is put into words until
-// somebody asks.
+// A state is stored only while it is queued. Afterwards only its key and parent remain (nodes.h),
+// and paths are reconstructed on demand by executing their steps again.
 #ifndef MODEL_ENGINE_EXPLORER_H_
 #define MODEL_ENGINE_EXPLORER_H_
 
@@ -46,11 +45,11 @@ class Explorer final : private CrashSink<typename System::State> {
         ledger_(system.PropertyCount(), system.GoalCount()),
         run_(ledger_, *this) {}
 
-  // Explores, once.
+  // Runs the search. May be called only once.
   Exploration Explore();
 
-  // The shortest path to a state, followed by these steps; and the shortest path to what happened
-  // in a state or in a step out of it. Runs the path again, and dies if that goes another way.
+  // Returns the shortest path to `node` followed by `onward`, or the shortest path to `occurrence`.
+  // Re-executes the path and aborts if the system turns out to be nondeterministic.
   Path PathTo(uint32_t node, const std::vector<Hop>& onward = {}) {
     return Follow(node, onward).path;
   }
@@ -59,10 +58,10 @@ class Explorer final : private CrashSink<typename System::State> {
                   occurrence.hop ? std::vector{*occurrence.hop} : std::vector<Hop>{});
   }
 
-  // The state that the search went on from under this number; its path is run again for it.
+  // Reconstructs the state of `node` by re-executing its path.
   State StateOf(uint32_t node) { return *Follow(node, {}).state; }
 
-  // States that arrived under the key of another one, spread over the whole search.
+  // A sampled state that was merged into `node` because their keys are equal.
   struct MergedState {
     uint32_t node = 0;
     State state;
@@ -77,19 +76,19 @@ class Explorer final : private CrashSink<typename System::State> {
     State state;
     uint32_t node;
   };
-  // A run that is still to be made of the current step.
+  // A pending execution of the current step.
   struct Planned {
     Picks picks;
-    uint32_t paid_picks = 0;  // Those that cost a fault.
+    uint32_t paid_picks = 0;  // Number of picks that cost a fault.
     uint32_t fresh_from = 0;  // One past the last picked point.
-    uint64_t trail = 0;       // What the points up to there must look like.
+    uint64_t trail = 0;       // Expected hash of the choice points before fresh_from.
   };
-  // A path that was run again, and where it ended.
+  // A re-executed path and its final state.
   struct Followed {
     Path path;
     std::optional<State> state;
   };
-  // Where the explorer is. Cuts arrive in the middle of a run and need it.
+  // The current search position, needed by Take(), which is called in the middle of a step.
   struct Here {
     uint32_t node = 0;
     Rank rank;
@@ -118,26 +117,25 @@ class Explorer final : private CrashSink<typename System::State> {
   StepRun<State> run_;
   Nodes nodes_;
   RecoveryGraph graph_;
-  // Ordered by rank, which is the whole order of exploration. A state that is reached again by a
-  // better path waits twice; whoever finds it under a rank that is no longer its own passes it
-  // over.
+  // Queued states by rank. A state reached again by a better path is queued twice; Search() skips
+  // the entry whose rank is out of date.
   std::map<Rank, std::deque<Queued>> frontier_;
   Exploration result_;
   std::vector<MergedState> merge_checks_;
   std::vector<uint64_t> fingerprints_;  // By node.
-  uint64_t arrivals_ = 0;               // Of states under known keys.
-  uint64_t arrivals_per_check_ = 1;     // One in so many is kept.
+  uint64_t arrivals_ = 0;               // Merges since the last sample.
+  uint64_t arrivals_per_check_ = 1;     // Sampling interval, in merges.
   bool explored_ = false;
   bool interrupted_ = false;
 
   Here here_;
-  std::vector<Step> steps_;       // Of the current state.
-  std::vector<Planned> planned_;  // Of the current step.
+  std::vector<Step> steps_;       // Steps enabled in the current state.
+  std::vector<Planned> planned_;  // Pending executions of the current step.
 };
 
 template <Explorable System>
 Exploration Explorer<System>::Explore() {
-  STOPGAP_CHECK(!std::exchange(explored_, true), "an explorer explores once");
+  STOPGAP_CHECK(!std::exchange(explored_, true), "Explore() was called twice");
   std::vector<State> initial = system_.Initial();
   for (uint32_t i = 0; i < initial.size(); ++i) {
     const uint32_t node = nodes_.Intern(system_.Key(initial[i])).number;
@@ -208,8 +206,8 @@ void Explorer<System>::Expand(const State& state) {
   graph_.Close();
 }
 
-// Runs a step once for every vector of choices: first with none, then with one more pick after the
-// last of each run made so far, so that runs with fewer picks come first.
+// Executes a step once per combination of choices. Each execution schedules those that add one
+// later pick, so combinations with fewer picks come first.
 template <Explorable System>
 void Explorer<System>::TakeStep(const State& state, uint32_t position) {
   const Step step = steps_[position];
@@ -242,7 +240,7 @@ void Explorer<System>::RunOnce(const State& state, const Step& step, const Plann
   if (run_.picks_made() != run_.picks_given() ||
       run_.TrailOf(planned.fresh_from) != planned.trail) {
     STOPGAP_UNREACHABLE("nondeterminism: step \"" + system_.Label(state, step) +
-                        "\" offered other choices after the same ones");
+                        "\" offered different choice points after the same choices");
   }
   if (!end) return;
   const uint32_t target = FollowEdge(
@@ -298,8 +296,8 @@ bool Explorer<System>::Take(const CrashOffer<State>& offer) {
   return false;
 }
 
-// Follows an edge out of the current state; returns the number of the state it leads to. `make`
-// gives that state, and is called only if there is a reason to go on from it.
+// Follows an edge from the current state and returns the target node. `make` builds the target
+// state and is called only if that state is queued or sampled.
 template <Explorable System>
 uint32_t Explorer<System>::FollowEdge(Key128 key, absl::FunctionRef<State()> make, Hop hop,
                                       uint32_t faults) {
@@ -314,9 +312,8 @@ uint32_t Explorer<System>::FollowEdge(Key128 key, absl::FunctionRef<State()> mak
   return target;
 }
 
-// Keeps one in so many of the states that arrive under a known key and are not the very state that
-// the search went on from. Whenever there are twice as many as wanted, every other one goes, so
-// that those that stay come from the whole search.
+// Samples states that have a known key but a different exact fingerprint. When the sample reaches
+// twice its target size, it is halved and the interval doubled, so that it spans the whole search.
 template <Explorable System>
 void Explorer<System>::SampleMergedState(uint32_t node, absl::FunctionRef<State()> make) {
   if constexpr (requires { system_.ExactFingerprint(make()); }) {
@@ -360,9 +357,9 @@ void Explorer<System>::ReportRecovery() {
   RecoveryReport& recovery = result_.recovery;
   recovery = AnalyseRecovery(graph_, nodes_);
   ReportComponents(options_.recovery_property, recovery.bottoms, recovery.stuck,
-                   "no way on leads to a settled state, or to a person who is asked");
+                   "no fault-free path reaches a state that is settled or waits for a user");
   ReportComponents(options_.spin_property, graph_.edges(), recovery.spins,
-                   "passes that are due now and write nothing go round for ever");
+                   "passes requeue immediately forever without writing");
 }
 
 template <Explorable System>
@@ -379,12 +376,12 @@ void Explorer<System>::ReportComponents(std::optional<uint32_t> property, uint64
   }
 }
 
-// Walks back to the initial state, then runs forward again in words.
+// Follows parent links to the initial state, then re-executes the steps to obtain their labels.
 template <Explorable System>
 auto Explorer<System>::Follow(uint32_t node, const std::vector<Hop>& onward) -> Followed {
   struct PathHop {
     Hop hop;
-    Key128 key;  // Of the state it led to when it was explored; {}: not compared.
+    Key128 key;  // The state reached during the search; {} skips the comparison.
   };
   std::vector<PathHop> hops;
   for (auto hop = onward.rbegin(); hop != onward.rend(); ++hop) hops.push_back({*hop, {}});
@@ -397,18 +394,18 @@ auto Explorer<System>::Follow(uint32_t node, const std::vector<Hop>& onward) -> 
   uint32_t faults = 0;
   for (auto next = hops.rbegin(); next != hops.rend(); ++next) {
     const Hop hop = next->hop;
-    STOPGAP_CHECK(state.has_value(), "nondeterminism: a path leads nowhere before its end");
+    STOPGAP_CHECK(state.has_value(), "nondeterminism: a path ends early on replay");
     std::vector<Step> steps;
     system_.Steps(*state, steps);
-    STOPGAP_CHECK(hop.step < steps.size(), "nondeterminism: a step is gone when its path is told");
+    STOPGAP_CHECK(hop.step < steps.size(), "nondeterminism: a step is missing on replay");
     const Step& step = steps[hop.step];
     auto retaken =
         Retake(system_, *state, step, nodes_.PicksOf(hop.picks), hop.crash_point, faults);
     STOPGAP_CHECK(retaken.all_picks_made && retaken.crash_taken == (hop.crash_point != 0),
-                  "nondeterminism: a choice or a cut is gone when its path is told");
+                  "nondeterminism: a choice or crash point is missing on replay");
     const Key128 key = retaken.state ? system_.Key(*retaken.state) : Key128{};
     STOPGAP_CHECK(next->key == Key128{} || next->key == key,
-                  "nondeterminism: a path leads to another state when it is told");
+                  "nondeterminism: a path leads to another state on replay");
     path.entries.push_back({.step = system_.Label(*state, step),
                             .choices = std::move(retaken.choices),
                             .crash_point = {hop.crash_point, std::move(retaken.crash_label)},

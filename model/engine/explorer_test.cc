@@ -1,5 +1,4 @@
-// The explorer on graphs small enough to count by hand: order, layers, choices, cuts, findings,
-// limits.
+// Tests the explorer on graphs small enough to count by hand.
 #include "model/engine/explorer.h"
 
 #include <algorithm>
@@ -17,7 +16,7 @@ namespace {
 using State = DrawnGraph::State;
 using DrawnRun = StepRun<State>;
 
-// The labels of a path's steps, with what went wrong in them.
+// Formats a path's step labels and faults.
 std::string PathText(const Path& path) {
   return absl::StrJoin(path.entries, ", ", [](std::string* out, const PathEntry& entry) {
     absl::StrAppend(out, entry.step);
@@ -28,7 +27,7 @@ std::string PathText(const Path& path) {
   });
 }
 
-// Explores a graph, and keeps what is needed to ask about it.
+// Explores a graph and provides queries on the result.
 struct Explored {
   explicit Explored(DrawnGraph& graph, ExploreOptions options = {})
       : graph(graph), explorer(graph, std::move(options)), result(explorer.Explore()) {}
@@ -52,7 +51,7 @@ uint32_t ChooseNamed(DrawnRun& run, const std::string& label, uint32_t options,
 
 void CrashTo(DrawnRun& run, const std::string& state, CrashTraits traits = {}) {
   run.CrashPoint(
-      traits, [&] { return state; }, [&] { return "cut to " + state; });
+      traits, [&] { return state; }, [&] { return "crash to " + state; });
 }
 
 TEST(ExplorerTest, VisitsAStateOnceHoweverManyPathsMergeInIt) {
@@ -81,7 +80,7 @@ TEST(ExplorerTest, StartsInEveryInitialStateButCountsEqualOnesOnce) {
   EXPECT_EQ(explored.explorer.PathTo(explored.Node("c")).initial, 1u);
 }
 
-TEST(ExplorerTest, PutsAStateInTheLayerOfItsFewestFaultsEvenIfThatTakesMoreSteps) {
+TEST(ExplorerTest, PrefersFewerFaultsOverFewerSteps) {
   DrawnGraph graph;
   graph.Edge("start", "goal", {.faults = 1});
   graph.Edge("start", "a").Edge("a", "b").Edge("b", "goal");
@@ -100,8 +99,8 @@ TEST(ExplorerTest, TakesTheFewestStepsAmongPathsOfEqualFaults) {
   EXPECT_EQ(explored.PathTo("goal"), "to a, to goal");
 }
 
-// A step of two faults overtakes nothing: layer 1 is finished before it.
-TEST(ExplorerTest, GoesLayerByLayerWhateverAStepCosts) {
+// All states with one fault are expanded before any with two.
+TEST(ExplorerTest, ExpandsStatesInOrderOfFaultCount) {
   DrawnGraph graph;
   graph.Edge("start", "two", {.faults = 2}).Edge("start", "one", {.faults = 1});
   graph.Edge("one", "far").Edge("far", "farther").Edge("farther", "two", {.faults = 0});
@@ -110,8 +109,8 @@ TEST(ExplorerTest, GoesLayerByLayerWhateverAStepCosts) {
   EXPECT_EQ(explored.result.statistics.states_by_faults, (std::vector<uint64_t>{1, 4}));
 }
 
-TEST(ExplorerTest, CountsTheStatesOfEachLayer) {
-  // A set of n things that go wrong one at a time: layer k holds n over k states.
+TEST(ExplorerTest, CountsStatesByFaults) {
+  // With n independent faults, C(n, k) states have k faults.
   DrawnGraph graph;
   constexpr uint32_t kThings = 6;
   for (uint32_t set = 0; set < 1u << kThings; ++set) {
@@ -126,7 +125,7 @@ TEST(ExplorerTest, CountsTheStatesOfEachLayer) {
   EXPECT_EQ(explored.result.ended, Ended::kExhaustive);
 }
 
-TEST(ExplorerTest, LeavesOutWhatNeedsMoreFaultsThanTheLastLayerAndSaysSo) {
+TEST(ExplorerTest, SkipsAndCountsStepsBeyondTheFaultBound) {
   DrawnGraph graph;
   graph.Edge("a", "b", {.faults = 1}).Edge("b", "c", {.faults = 1});
   Explored bounded(graph, {.faults_max = 1});
@@ -178,7 +177,7 @@ TEST(ExplorerTest, RunsAStepOnceForEveryVectorOfChoicesWithinTheBound) {
   }
 }
 
-TEST(ExplorerTest, EnumeratesChoicesThatAreNoFaultInFullAndInTheSameLayer) {
+TEST(ExplorerTest, EnumeratesAllFaultFreeChoices) {
   DrawnGraph graph;
   graph.Scripted("start", "choose", {}, [&](DrawnRun& run) {
     std::string picks = "picks";
@@ -195,7 +194,7 @@ TEST(ExplorerTest, CountsOnlyFaultsAgainstTheBoundOnPicks) {
   DrawnGraph graph;
   graph.Scripted("start", "choose", {}, [&](DrawnRun& run) {
     const uint32_t end = ChooseNamed(run, "end", 2, 0);
-    return std::optional<State>(absl::StrCat(end, ChooseNamed(run, "fate", 2, 1)));
+    return std::optional<State>(absl::StrCat(end, ChooseNamed(run, "fault", 2, 1)));
   });
   Explored explored(graph, {.picks_per_step_max = 1});
   EXPECT_EQ(explored.result.statistics.runs, 4u);
@@ -228,7 +227,7 @@ TEST(ExplorerTest, FollowsChoicesThatOnlyAppearAfterAnotherPick) {
   EXPECT_EQ(explored.PathTo("first 1 second 2"), "choose [first=option 1] [second=option 2]");
 }
 
-// A pass of n writes: before each a choice of its fate, then a cut before it and a cut after it.
+// A pass of n writes, each with a fault choice and a crash point before and after it.
 DrawnGraph PassOfWrites(uint32_t writes) {
   DrawnGraph graph;
   graph.Scripted("start", "pass", {.pass = true}, [writes](DrawnRun& run) {
@@ -247,7 +246,7 @@ DrawnGraph PassOfWrites(uint32_t writes) {
   return graph;
 }
 
-TEST(ExplorerTest, InjectsACutOnceHoweverManyRunsPassByIt) {
+TEST(ExplorerTest, InjectsEachCrashOnce) {
   for (uint64_t writes = 0; writes <= 7; ++writes) {
     SCOPED_TRACE(absl::StrCat(writes, " writes"));
     DrawnGraph graph = PassOfWrites(static_cast<uint32_t>(writes));
@@ -260,8 +259,8 @@ TEST(ExplorerTest, InjectsACutOnceHoweverManyRunsPassByIt) {
     const Statistics& statistics = explored.result.statistics;
     EXPECT_EQ(statistics.runs, 1 + writes);
     EXPECT_EQ(statistics.passes, 1 + writes);
-    // The run that goes wrong at write i is the first to come to the 2 (writes - i) cuts from
-    // there.
+    // The run with a fault at write i is the first to reach the remaining 2 (writes - i) crash
+    // points.
     EXPECT_EQ(statistics.crash_points, 2 * writes + writes * (writes + 1));
     EXPECT_EQ(crash_points.size(), statistics.crash_points);
     EXPECT_EQ(statistics.edges, statistics.runs + statistics.crash_points);
@@ -271,27 +270,26 @@ TEST(ExplorerTest, InjectsACutOnceHoweverManyRunsPassByIt) {
 TEST(ExplorerTest, CountsFindingsOfASharedPrefixOnce) {
   DrawnGraph graph = PassOfWrites(4);
   Explored explored(graph);
-  // As the cuts: one for each write of the first run, and one for each from the pick on in the
-  // others.
+  // One per write in the first run, and one per write from the fault onwards in the others.
   EXPECT_EQ(explored.result.properties[1].premises, 4u + 4 + 3 + 2 + 1);
   EXPECT_EQ(explored.result.goals[0].times, 4u);
 }
 
-TEST(ExplorerTest, AddsTheCostOfACutToWhatWentWrongBeforeIt) {
+TEST(ExplorerTest, AddsACrashToTheEarlierFaults) {
   DrawnGraph graph = PassOfWrites(2);
   Explored explored(graph, {.picks_per_step_max = 2});
   EXPECT_EQ(explored.RankOf("after w0"), (Rank{1, 1}));
   EXPECT_EQ(explored.RankOf("after w01"), (Rank{2, 1}));
   EXPECT_EQ(explored.RankOf("after w11"), (Rank{3, 1}));
-  EXPECT_EQ(explored.PathTo("after w01"), "pass [write 1=option 1] [cut to after w01]");
+  EXPECT_EQ(explored.PathTo("after w01"), "pass [write 1=option 1] [crash to after w01]");
 }
 
-TEST(ExplorerTest, MakesNoStateForACutBeyondTheLastLayer) {
+TEST(ExplorerTest, BuildsNoStateForACrashBeyondTheFaultBound) {
   int made = 0;
   DrawnGraph graph;
   graph.Scripted("start", "pass", {}, [&](DrawnRun& run) {
     run.CrashPoint(
-        {}, [&] { return ++made, State("cut"); }, [] { return std::string("cut"); });
+        {}, [&] { return ++made, State("crash"); }, [] { return std::string("crash"); });
     return std::optional<State>("end");
   });
   Explored explored(graph, {.faults_max = 0});
@@ -300,27 +298,27 @@ TEST(ExplorerTest, MakesNoStateForACutBeyondTheLastLayer) {
   EXPECT_EQ(explored.result.ended, Ended::kFaultBound);
 }
 
-TEST(ExplorerTest, MakesNoStateForACutWhoseKeyIsToldAndKnown) {
+TEST(ExplorerTest, BuildsNoStateForACrashWithAKnownKey) {
   int made = 0;
   DrawnGraph graph;
   const auto pass = [&](DrawnRun& run) {
     run.CrashPoint(
-        {}, [&] { return graph.Key("cut"); }, [&] { return ++made, State("cut"); },
-        [] { return std::string("cut"); });
+        {}, [&] { return graph.Key("crash"); }, [&] { return ++made, State("crash"); },
+        [] { return std::string("crash"); });
     return std::optional<State>("end");
   };
   graph.Scripted("start", "pass", {}, pass).Scripted("end", "pass", {}, pass);
   Explored explored(graph);
   EXPECT_EQ(made, 1);
   EXPECT_EQ(explored.result.statistics.crash_points, 2u);
-  EXPECT_EQ(explored.PathTo("cut"), "pass [cut]");
+  EXPECT_EQ(explored.PathTo("crash"), "pass [crash]");
 }
 
-TEST(ExplorerTest, KeepsTheCutsAndFindingsOfARunThatLeadsNowhere) {
+TEST(ExplorerTest, RecordsCrashesAndViolationsOfAStepWithNoSuccessor) {
   DrawnGraph graph;
   graph.Scripted("start", "pass", {}, [&](DrawnRun& run) {
-    CrashTo(run, "cut");
-    run.Violate(2, [] { return std::string("broke on the way"); });
+    CrashTo(run, "crash");
+    run.Violate(2, [] { return std::string("violated in the step"); });
     return std::optional<State>();
   });
   Explored explored(graph);
@@ -344,8 +342,7 @@ TEST(ExplorerTest, ReportsTheFirstOccurrenceByFaultsThenSteps) {
   EXPECT_EQ(PathText(explored.explorer.PathTo(*record.first)), "to a, to b, to bad late");
 }
 
-// A finding in a step of layer 1 is made while layer 0 is explored; a later one of layer 0 comes
-// first.
+// The one-fault violation is found first, but the later fault-free one must replace it.
 TEST(ExplorerTest, ReplacesAFindingByOneOfFewerFaults) {
   DrawnGraph graph;
   graph.Scripted("start", "fault", {.faults = 1}, [](DrawnRun& run) {
@@ -360,7 +357,7 @@ TEST(ExplorerTest, ReplacesAFindingByOneOfFewerFaults) {
   }
 }
 
-TEST(ExplorerTest, GoesOnPastAViolationUnlessToldToStop) {
+TEST(ExplorerTest, ContinuesAfterAViolationUnlessStopAtFirstIsSet) {
   DrawnGraph graph;
   graph.Edge("start", "bad").Break("bad", 0).Edge("bad", "worse").Break("worse", 1);
   graph.Edge("worse", "after");
@@ -386,7 +383,7 @@ TEST(ExplorerTest, ShowsAPropertyWhosePremiseNeverHeld) {
   EXPECT_EQ(explored.result.properties[6].premises, 0u);
 }
 
-TEST(ExplorerTest, TellsHowAGoalWasReachedAndWhichWasNot) {
+TEST(ExplorerTest, ReportsReachedAndUnreachedGoals) {
   DrawnGraph graph = PassOfWrites(2);
   Explored explored(graph);
   ASSERT_TRUE(explored.result.goals[0].first.has_value());
@@ -396,7 +393,7 @@ TEST(ExplorerTest, TellsHowAGoalWasReachedAndWhichWasNot) {
   EXPECT_EQ(explored.result.goals[1].times, 0u);
 }
 
-TEST(ExplorerTest, ClaimsNothingAboutTheRestWhenALimitComesFirst) {
+TEST(ExplorerTest, StopsAtStateAndMemoryLimits) {
   DrawnGraph graph;
   graph.Edge("a", "b").Edge("b", "c").Edge("c", "d").Break("d", 0);
   Explored few(graph, {.states_max = 3});
@@ -408,7 +405,7 @@ TEST(ExplorerTest, ClaimsNothingAboutTheRestWhenALimitComesFirst) {
   EXPECT_EQ(tight.result.ended, Ended::kMemory);
 }
 
-TEST(ExplorerTest, AsksWhetherToGoOnEverySoManyStates) {
+TEST(ExplorerTest, PollsKeepGoingPeriodically) {
   DrawnGraph graph;
   graph.Edge("a", "b").Edge("b", "c").Edge("c", "d").Edge("d", "e");
   std::vector<uint64_t> asked_at;
@@ -452,7 +449,7 @@ struct WithHistory {
   size_t GoalCount() { return 0; }
 };
 
-TEST(ExplorerTest, GoesOnFromTheStateOfTheBestPathNotOfTheFirstOneFound) {
+TEST(ExplorerTest, ExpandsTheStateFromTheBestPath) {
   WithHistory system;
   Explorer explorer(system, {});
   const Exploration result = explorer.Explore();
@@ -460,7 +457,7 @@ TEST(ExplorerTest, GoesOnFromTheStateOfTheBestPathNotOfTheFirstOneFound) {
   EXPECT_EQ(PathText(explorer.PathTo(*result.properties[0].first)), "to 1, to 9, to 10");
 }
 
-// Begins steps that take long as soon as it is known that they will be taken.
+// Records calls to Expect().
 struct WorksAhead : DrawnGraph {
   void Expect(const State& state, uint32_t faults, uint32_t faults_left) {
     expected.push_back(absl::StrCat(state, " ", faults, " of ", faults + faults_left));
@@ -468,16 +465,16 @@ struct WorksAhead : DrawnGraph {
   std::vector<std::string> expected;
 };
 
-TEST(ExplorerTest, TellsASystemThatWantsToKnowWhatComesNext) {
+TEST(ExplorerTest, CallsExpectForEachQueuedState) {
   WorksAhead graph;
-  graph.Edge("start", "middle").Edge("start", "harmed", {.faults = 1}).Edge("middle", "end");
+  graph.Edge("start", "middle").Edge("start", "faulted", {.faults = 1}).Edge("middle", "end");
   Explorer explorer(graph, {.faults_max = 2});
   explorer.Explore();
   EXPECT_EQ(graph.expected, (std::vector<std::string>{"start 0 of 2", "middle 0 of 2",
-                                                      "harmed 1 of 2", "end 0 of 2"}));
+                                                      "faulted 1 of 2", "end 0 of 2"}));
 }
 
-TEST(ExplorerDeathTest, StopsWhenEqualChoicesLeadToOtherChoices) {
+TEST(ExplorerDeathTest, AbortsOnNondeterministicChoices) {
   int runs = 0;
   DrawnGraph graph;
   graph.Scripted("start", "moody", {}, [&](DrawnRun& run) {
@@ -489,7 +486,7 @@ TEST(ExplorerDeathTest, StopsWhenEqualChoicesLeadToOtherChoices) {
   EXPECT_DEATH(explorer.Explore(), "nondeterminism: step \"moody\"");
 }
 
-TEST(ExplorerDeathTest, StopsWhenAToldPathLeadsElsewhere) {
+TEST(ExplorerDeathTest, AbortsOnANondeterministicSuccessor) {
   int runs = 0;
   DrawnGraph graph;
   graph.Scripted("start", "moody", {},

@@ -7,8 +7,8 @@
 namespace model {
 namespace {
 
-// Keys may be as plain as {0, 7} in a small system, so the table mixes them itself (the finalizer
-// of MurmurHash3). Only look-ups depend on it: numbers follow the order of first sight.
+// The MurmurHash3 finalizer. Small systems use poorly distributed keys such as {0, 7}. The hash
+// affects only lookups, not the numbering.
 uint64_t Mix(Key128 key) {
   uint64_t h = key.lo ^ (key.hi * 0x9e3779b97f4a7c15u);
   h = (h ^ (h >> 33)) * 0xff51afd7ed558ccdu;

@@ -1,8 +1,8 @@
-// The identity of a state, and the table that turns it into a small number.
+// State keys, and a hash table that maps them to dense node numbers.
 //
-// A key is a fingerprint of a state's content, made by the system that is explored. Two states with
-// one key are one state to the engine, so a key must hold all that can affect the future and
-// nothing else. With 128 bits, a million states collide with a probability below 10^-26.
+// A key is a hash of a state's content, computed by the system under test. The engine merges states
+// with equal keys, so a key must cover everything that affects future behaviour. With 128 bits, the
+// probability of a collision among a million states is below 10^-26.
 #ifndef MODEL_ENGINE_KEY_H_
 #define MODEL_ENGINE_KEY_H_
 
@@ -17,14 +17,14 @@
 
 namespace model {
 
-// A state's fingerprint: of content, never of addresses or handles. {0, 0} stands for "no state".
+// A hash of a state's content. Must not depend on addresses. {0, 0} means "no state".
 struct Key128 {
   uint64_t hi = 0;
   uint64_t lo = 0;
   friend auto operator<=>(const Key128&, const Key128&) = default;
 };
 
-// The key as 32 lower-case hexadecimal digits, and back. ParseKey returns nothing for other text.
+// Converts a key to and from 32 lower-case hex digits. ParseKey returns nullopt for other text.
 std::string KeyText(Key128 key);
 std::optional<Key128> ParseKey(absl::string_view text);
 
@@ -42,13 +42,13 @@ class KeyIndex {
   // Returns the number of `key`, giving it the next one if it has none.
   Numbered Intern(Key128 key);
 
-  // Returns the number of `key`, or nothing if it was never seen.
+  // Returns the number of `key`, or nullopt if it was never interned.
   std::optional<uint32_t> Find(Key128 key) const;
 
   Key128 KeyOf(uint32_t number) const { return keys_[number]; }
   size_t size() const { return keys_.size(); }
 
-  // Bytes in use: a figure of the content alone, so that it is the same on every run and machine.
+  // Estimated memory use. Computed from element counts, so it is the same on every machine.
   size_t bytes() const { return keys_.size() * sizeof(Key128) + slots_.size() * sizeof(Slot); }
 
  private:

@@ -33,8 +33,8 @@ TEST(KeyIndexTest, NumbersKeysInTheOrderOfFirstSight) {
   EXPECT_FALSE(index.Find({6, 6}).has_value());
 }
 
-// Keys as close together as a small system makes them, through many a growth of the table.
-TEST(KeyIndexTest, KeepsNeighbouringKeysApart) {
+// Uses consecutive keys, and enough of them to resize the table several times.
+TEST(KeyIndexTest, DistinguishesAdjacentKeys) {
   KeyIndex index;
   for (uint64_t hi = 0; hi < 300; ++hi) {
     for (uint64_t lo = 0; lo < 300; ++lo) ASSERT_TRUE(index.Intern({hi, lo}).is_new);
@@ -44,7 +44,7 @@ TEST(KeyIndexTest, KeepsNeighbouringKeysApart) {
   EXPECT_EQ(index.KeyOf(299 * 300 + 1), (Key128{299, 1}));
 }
 
-RC_GTEST_PROP(KeyIndexTest, AnswersAsAMapDoes, (std::vector<std::pair<uint8_t, uint8_t>> keys)) {
+RC_GTEST_PROP(KeyIndexTest, BehavesLikeAMap, (std::vector<std::pair<uint8_t, uint8_t>> keys)) {
   KeyIndex index;
   std::map<Key128, uint32_t> expected;
   for (const auto& [hi, lo] : keys) {

@@ -1,9 +1,8 @@
-// Shows why recovery does not end from a state: the way into a component that is never left, and
-// once round it.
+// Builds counterexamples for liveness violations.
 //
-// An exploration says that a state is stuck. For a person, and for a replay that has no exploration
-// at hand, this searches the fault-free future of one state alone, and tells the round step by
-// step.
+// A lasso is a path (the stem) into a set of states from which the system does not recover,
+// followed by one cycle (the loop) within that set. FindLasso searches the fault-free future of a
+// single state, so a replay can use it without the original search.
 #ifndef MODEL_ENGINE_LASSO_H_
 #define MODEL_ENGINE_LASSO_H_
 
@@ -18,7 +17,7 @@
 
 namespace model {
 
-// A system with one initial state and nothing but its recovery steps.
+// Adapts a system to start at a given state and offer only fault-free recovery steps.
 template <Explorable System>
 class RecoveryOf {
  public:
@@ -48,16 +47,16 @@ class RecoveryOf {
 };
 
 enum class LassoKind {
-  kStuck,  // A component without a settled or waiting state, and without a way out.
-  kSpin,   // Passes that are due now and write nothing, round and round.
+  kStuck,  // A strongly connected component with no exit and no settled or waiting state.
+  kSpin,   // A cycle of passes that requeue immediately and write nothing.
 };
 
 template <class State>
 struct Lasso {
-  std::vector<PathEntry> stem;  // From the state to the component; empty if it is in it already.
-  std::vector<PathEntry> loop;  // Once round; empty if the component is a dead end.
-  // Where the round begins and where it ends. The two have one key and need not be the same: what
-  // the key leaves out, such as the number of an attempt, is what each round leaves behind.
+  std::vector<PathEntry> stem;  // Path into the component; empty if the start is inside it.
+  std::vector<PathEntry> loop;  // One cycle; empty if the component is a dead end.
+  // The states before and after the loop. Their keys are equal, but they may differ in data that
+  // the key omits, such as an attempt counter.
   State begins, ends;
 };
 
@@ -69,13 +68,13 @@ struct FollowedStep {
   bool spins;
 };
 
-// The shortest way from `start` back to it, over steps between `members`; empty if there is none.
+// Returns the shortest cycle through `start` within the sorted `members`, or an empty vector. With
+// `only_spins`, follows only steps whose `spins` is set.
 std::vector<FollowedStep> ShortestLoop(uint32_t start, const std::vector<uint32_t>& members,
                                        const std::vector<FollowedStep>& steps, bool only_spins);
 
-// Takes the steps of a round from `state` on, which becomes where they end. They were found on
-// states that count as the same as those on the way, and may stand elsewhere in the list here: each
-// is the one that leads to the same key.
+// Executes `loop` from `state`, updates `state` and returns the entries. The loop was found on
+// equivalent states whose steps may be ordered differently, so steps are matched by resulting key.
 template <Explorable System>
 std::vector<PathEntry> ReplayLoop(System& system, const std::vector<FollowedStep>& loop,
                                   const Explorer<System>& explorer, typename System::State& state) {
@@ -97,14 +96,13 @@ std::vector<PathEntry> ReplayLoop(System& system, const std::vector<FollowedStep
                          .key = key});
       state = *std::move(retaken.state);
     }
-    STOPGAP_CHECK(taken,
-                  "a round cannot be gone again: states that count as one go on differently");
+    STOPGAP_CHECK(taken, "cannot replay a loop: merged states behave differently");
   }
   return entries;
 }
 
-// Returns the nearest lasso in the fault-free future of `state`, or nothing if recovery ends from
-// it (kSpin: if nothing spins), or if that future has more than `states_max` states.
+// Returns the nearest lasso of this kind in the fault-free future of `state`. Returns nullopt if
+// there is none, or if that future has more than `states_max` states.
 template <Explorable System>
 std::optional<Lasso<typename System::State>> FindLasso(System& system,
                                                        const typename System::State& state,

@@ -1,7 +1,7 @@
-// The book of findings of one exploration: how often each property's premise held, how often the
-// property broke and where it did so first, and how often each goal was reached.
+// Ledger accumulates the results of a search: how often each property applied and was violated, how
+// often each goal was reached, and the first occurrence of each.
 //
-// "First" is by rank, then by order of exploration, so it is the same on every run.
+// "First" means lowest Rank, then search order, so it is deterministic.
 #ifndef MODEL_ENGINE_LEDGER_H_
 #define MODEL_ENGINE_LEDGER_H_
 
@@ -16,16 +16,16 @@
 
 namespace model {
 
-// Where something happened: in a state, or during a step out of it.
+// The location of a violation or a reached goal: a state, or a step from that state.
 struct Occurrence {
   uint32_t node = 0;
-  std::optional<Hop> hop;  // The step during which it happened; none: in the state itself.
+  std::optional<Hop> hop;  // The step; nullopt if it occurred in the state itself.
   Rank rank;               // The faults and steps that lead to it.
-  std::string text;        // The system's own words.
+  std::string text;        // The violation message.
 };
 
 struct PropertyRecord {
-  uint64_t premises = 0;  // How often there was something to check. 0: it holds vacuously.
+  uint64_t premises = 0;  // Times the property applied; 0 means it holds vacuously.
   uint64_t violations = 0;
   std::optional<Occurrence> first;
 };
@@ -39,7 +39,7 @@ class Ledger final : public Recorder {
  public:
   Ledger(size_t properties, size_t goals) : properties_(properties), goals_(goals) {}
 
-  // What follows happens in this state, or in this step out of it.
+  // Sets the location to which subsequent reports are attributed.
   void EnterState(uint32_t node, Rank rank);
   void EnterStep(uint32_t node, Hop hop, Rank rank);
 
@@ -49,7 +49,7 @@ class Ledger final : public Recorder {
 
   void AddPremises(uint32_t property, uint64_t count);
 
-  // Whether some property broke at a rank no worse than this one.
+  // Returns whether a violation of at most this rank has been recorded.
   bool HasViolationWithin(Rank rank) const { return best_ && *best_ <= rank; }
 
   const std::vector<PropertyRecord>& properties() const { return properties_; }
@@ -62,7 +62,7 @@ class Ledger final : public Recorder {
   std::vector<GoalRecord> goals_;
   uint32_t node_ = 0;
   std::optional<Hop> hop_;
-  Rank rank_;  // Of the state, or of the step's end; faults are told with each finding.
+  Rank rank_;  // Only `steps` is used: each report carries its own fault count.
   std::optional<Rank> best_;
 };
 

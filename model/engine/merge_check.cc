@@ -3,7 +3,7 @@
 namespace model {
 namespace {
 
-// The first thing that one of them has and the other has not.
+// Describes the first element that is in only one of the two sets.
 template <class Sets>
 std::optional<std::string> OnlyOne(const Sets& first, const Sets& merged_state, const char* what) {
   for (const std::string& one : first) {
@@ -32,11 +32,11 @@ std::optional<std::string> OutcomesDiffer(const Outcomes& first, const Outcomes&
        {std::tuple(&first, &merged_state, "first"), std::tuple(&merged_state, &first, "second")}) {
     const std::set<std::string> steps = LeadingElsewhere(*from, *other);
     if (!steps.empty()) {
-      return "only the " + std::string(which) + " is led to one of its states by \"" +
+      return "only the " + std::string(which) + " reaches one of its successors by \"" +
              *steps.begin() + "\"";
     }
   }
-  return OnlyOne(first.violated, merged_state.violated, "breaks");
+  return OnlyOne(first.violated, merged_state.violated, "violates");
 }
 
 }  // namespace model

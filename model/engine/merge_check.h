@@ -1,13 +1,11 @@
-// Proves that states with one key go on alike.
+// Checks that states with equal keys behave the same.
 //
-// The search goes on from the first state that arrives under a key, and never looks at the others.
-// That is right only if the key holds all that can matter: one that leaves out too much hides
-// states, and with them what breaks there, in silence. So of the others, the *twins*, some are kept
-// and gone on from as well. A twin has to offer the same steps, lead to the same keys and break the
-// same properties as the first. If it does not, the program ends and says in what they differ,
-// since nothing that such a search found means anything.
+// The search expands only the first state with a given key and merges later ones into it. A key
+// that omits relevant data would silently hide states and their violations. This check expands a
+// sample of the merged states too. Each must offer the same steps, reach the same keys and violate
+// the same properties as the first. A difference invalidates the search and aborts the process.
 //
-// See: docs/internals/design.md#merged-states-go-on-alike.
+// See: docs/internals/design.md#checking-merged-states.
 #ifndef MODEL_ENGINE_MERGE_CHECK_H_
 #define MODEL_ENGINE_MERGE_CHECK_H_
 
@@ -23,17 +21,17 @@
 
 namespace model {
 
-// What a state leads to in one step.
+// The behaviour of a state over one step.
 struct Outcomes {
-  std::set<std::string> steps;             // What it offers, in words that hold no made-up name.
-  std::map<Key128, std::string> leads_to;  // The step that leads there.
-  std::set<std::string> violated;          // Properties, in the state or on the way out of it.
+  std::set<std::string> steps;             // Canonical labels of the enabled steps.
+  std::map<Key128, std::string> leads_to;  // Maps each successor to a step that reaches it.
+  std::set<std::string> violated;          // Properties violated in the state or its steps.
 };
 
-// Says in what two of them differ, in one line; nothing if they are alike.
+// Returns a one-line description of the first difference, or nullopt if there is none.
 std::optional<std::string> OutcomesDiffer(const Outcomes& first, const Outcomes& merged_state);
 
-// A system with one initial state that ends after every step.
+// Adapts a system to expand only the given start state.
 template <Explorable System>
 class OneStepOf {
  public:
@@ -65,7 +63,7 @@ class OneStepOf {
   System& system_;
   const State& start_;
   bool expanded_ = false;
-  std::vector<std::string> labels_;  // Of each step, its gist.
+  std::vector<std::string> labels_;  // Canonical label of each step.
 };
 
 template <Explorable System>
@@ -86,20 +84,20 @@ Outcomes OutcomesOf(System& system, const typename System::State& state) {
   return outcomes;
 }
 
-// Compares every twin that the explorer kept with the state it was taken for; returns how many it
-// compared. Dies if two of them differ. The system says a few things more for it:
+// Compares each sampled merged state with the state it was merged into and returns the number of
+// comparisons. Aborts on a difference. Requires these additional members of the system:
 //
-//   uint64_t Likeness(const State&);
-//       Differs for states of one key that are worth a comparison.
-//   std::string Gist(const State&, const Step&);
-//       What a step does, in words that are the same for states that differ in made-up names alone.
-//   bool IsRenamed(const State& first, const State& twin);
-//       Whether the two lead to the same under other names, so that their keys part at once.
-//   std::string Contrast(const State& first, const State& twin);
-//       What differs between two states of one key, in one line.
+//   uint64_t ExactFingerprint(const State&);
+//       A finer hash than the key. States with equal fingerprints are not sampled.
+//   std::string CanonicalLabel(const State&, const Step&);
+//       The step's label with generated names masked.
+//   bool IsRenamed(const State& first, const State& merged);
+//       Whether the successors will differ in generated names. Such pairs are skipped.
+//   std::string DescribeDifference(const State& first, const State& merged);
+//       One line for the error message.
 //   std::string PropertyName(uint32_t property);
 //   bool IsSampled(uint32_t property);
-//       Whether the property is not asked of every state, so that it may break in one of two.
+//       Whether the property is checked in only some states. Such properties are not compared.
 template <Explorable System>
 uint64_t CompareMergedStates(System& system, Explorer<System>& explorer) {
   uint64_t compared = 0;
@@ -118,10 +116,9 @@ uint64_t CompareMergedStates(System& system, Explorer<System>& explorer) {
       }
       if (entry.crash_point.ordinal != 0) trace += ", " + entry.crash_point.label;
     }
-    STOPGAP_UNREACHABLE(
-        "two states count as one and go on differently: " + *difference +
-        ". What the key leaves out: " + system.DescribeDifference(first, merged_state.state) +
-        ". The first is reached by: " + trace);
+    STOPGAP_UNREACHABLE("merged states behave differently: " + *difference +
+                        ". The key omits: " + system.DescribeDifference(first, merged_state.state) +
+                        ". The first is reached by: " + trace);
   }
   return compared;
 }

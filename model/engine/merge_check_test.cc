@@ -10,8 +10,8 @@
 namespace model {
 namespace {
 
-// Goes round three places and counts its rounds, which the key leaves out. From `changes_at` rounds
-// on it does something else.
+// Cycles through three places and counts the rounds, which the key omits. Its behaviour changes
+// after `changes_at` rounds.
 class Rounds {
  public:
   struct State {
@@ -74,18 +74,16 @@ uint64_t Compared(Rounds::Change change, int changes_at = 1) {
   return CompareMergedStates(system, explorer);
 }
 
-TEST(TwinsTest, StatesOfOneKeyThatGoOnAlikeAreOne) {
-  EXPECT_EQ(Compared(Rounds::Change::kNever), 1u);
-}
+TEST(MergeCheckTest, AcceptsEquivalentStates) { EXPECT_EQ(Compared(Rounds::Change::kNever), 1u); }
 
-TEST(TwinsDeathTest, AKeyThatLeavesOutWhatMattersEndsTheProgram) {
+TEST(MergeCheckDeathTest, AbortsIfTheKeyOmitsRelevantState) {
   EXPECT_DEATH(Compared(Rounds::Change::kStep),
-               "count as one and go on differently: only the second offers \"stay\"");
-  EXPECT_DEATH(Compared(Rounds::Change::kPlace), "led to one of its states by \"on\"");
-  EXPECT_DEATH(Compared(Rounds::Change::kBreaks), "only the second breaks \"in time\"");
+               "merged states behave differently: only the second offers \"stay\"");
+  EXPECT_DEATH(Compared(Rounds::Change::kPlace), "reaches one of its successors by \"on\"");
+  EXPECT_DEATH(Compared(Rounds::Change::kBreaks), "only the second violates \"in time\"");
 }
 
-TEST(TwinsTest, NoneIsKeptUnlessItIsAskedFor) {
+TEST(MergeCheckTest, SamplesNothingByDefault) {
   Rounds system(Rounds::Change::kStep, 1);
   Explorer<Rounds> explorer(system, {});
   explorer.Explore();

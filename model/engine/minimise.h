@@ -1,9 +1,7 @@
-// Makes a path as short as it can be while it still shows the same problem.
+// Shrinks a path while preserving the problem it reproduces.
 //
-// The explorer's own paths have the fewest faults and steps there are. A path that comes from
-// elsewhere (a longer run, an older version of the code, a person) need not: entries are dropped,
-// one at a time, whatever depended on them goes with them, and faults are taken back, until nothing
-// more can go.
+// Paths from the explorer are already minimal, but hand-written or older ones may not be. Minimise
+// removes steps, the steps that depend on them, and injected faults until no single removal works.
 #ifndef MODEL_ENGINE_MINIMISE_H_
 #define MODEL_ENGINE_MINIMISE_H_
 
@@ -20,8 +18,8 @@ namespace model {
 template <class State>
 using PersistsFn = absl::FunctionRef<bool(const Replayed<State>&)>;
 
-// Tries a smaller path; takes it over if it fits on the system and the problem persists. What does
-// not fit any more is left out, so the outcome may be smaller still.
+// Replays `candidate`, skipping entries that no longer apply. If the problem persists, stores the
+// replayed path in `path` and returns true.
 template <Explorable System>
 bool TryPath(System& system, Path candidate, PersistsFn<typename System::State> persists,
              Path& path) {
@@ -32,7 +30,7 @@ bool TryPath(System& system, Path candidate, PersistsFn<typename System::State> 
   return true;
 }
 
-// Tries `path` with its entry `at` gone, or else with less going wrong in it.
+// Tries to remove entry `at`, or else one of its faults. Returns whether `path` was changed.
 template <Explorable System>
 bool ShrinkEntry(System& system, size_t at, PersistsFn<typename System::State> persists,
                  Path& path) {
@@ -53,14 +51,14 @@ bool ShrinkEntry(System& system, size_t at, PersistsFn<typename System::State> p
   return false;
 }
 
-// Returns the shortened path, with the keys of this run. `persists` says of a replay whether it
-// still shows the problem; it must hold for `path` itself, which is otherwise returned as it is.
+// Returns the shrunk path with recomputed keys. `persists` returns whether a replay still shows the
+// problem. If it is false for `path` itself, the path is returned unchanged.
 template <Explorable System>
 Path Minimise(System& system, Path path, PersistsFn<typename System::State> persists) {
   if (!TryPath(system, path, persists, path)) return path;
   for (bool shrank = true; shrank;) {
     shrank = false;
-    // From the end: what comes after the problem goes at once, and what caused it is asked last.
+    // Work backwards, so that entries after the problem are dropped first.
     for (size_t at = path.entries.size(); at-- > 0;) {
       if (at < path.entries.size() && ShrinkEntry(system, at, persists, path)) shrank = true;
     }

@@ -79,8 +79,8 @@ TEST(ModelsTest, DieHardHasSixteenStatesAndTakesSixSteps) {
   EXPECT_EQ(result.recovery.stuck.size(), 0u);
 }
 
-// Three missionaries and three cannibals cross a river in a boat for two, and cannibals may nowhere
-// outnumber missionaries: 16 states can be reached, and the crossing takes 11 trips.
+// Three missionaries and three cannibals ferry over a river in a boat for two. Cannibals must never
+// outnumber missionaries. There are 16 reachable states, and the solution takes 11 trips.
 class Missionaries : public NumberModel {
  public:
   std::vector<State> Initial() override { return {Pack(3, 3, 1)}; }
@@ -109,7 +109,7 @@ class Missionaries : public NumberModel {
   }
 };
 
-TEST(ModelsTest, MissionariesReachSixteenStatesAndCrossInElevenTrips) {
+TEST(ModelsTest, MissionariesHasSixteenStatesAndTakesElevenTrips) {
   Missionaries model;
   const Exploration result = Explore(model);
   EXPECT_EQ(result.statistics.states, 16u);
@@ -257,9 +257,9 @@ TEST(ModelsTest, TwoPhaseCommitAlwaysComesToADecision) {
   EXPECT_GT(result.recovery.bottoms, 1u);
 }
 
-// Dining philosophers who pick up the left fork first. One who eats leaves the right neighbour
-// without a left fork, so the reachable states are the cyclic words over {thinks, has left, eats}
-// in which "eats" is followed by "thinks", and they all sit with a left fork in exactly one.
+// Dining philosophers who pick up the left fork first. The reachable states are the cyclic words
+// over {thinks, has left, eats} in which "eats" is followed by "thinks". Exactly one, where all
+// hold a left fork, is a deadlock.
 class Philosophers : public NumberModel {
  public:
   explicit Philosophers(uint32_t seats) : seats_(seats) {}
@@ -274,14 +274,14 @@ class Philosophers : public NumberModel {
       if (At(state, i) == 2) Go(steps, Say("leave ", i), Set(state, i, 0));
     }
   }
-  // Somebody eats.
+  // At least one philosopher eats.
   bool IsGoal(const State& state) override {
     for (uint32_t i = 0; i < seats_; ++i) {
       if (At(state, i) == 2) return true;
     }
     return false;
   }
-  // The trace of the seats-th power of the matrix that says what may follow what.
+  // The trace of the adjacency matrix raised to the number of seats.
   uint64_t CountByFormula() const {
     using Matrix = std::array<std::array<uint64_t, 3>, 3>;
     const Matrix may_follow = {{{1, 1, 1}, {1, 1, 1}, {1, 0, 0}}};

@@ -15,8 +15,8 @@ KeyIndex::Numbered Nodes::Intern(Key128 key) {
 bool Nodes::Reach(uint32_t node, uint32_t parent, Hop hop, Rank rank) {
   if (rank >= RankOf(node)) return false;
   STOPGAP_CHECK(hop.step <= 0xffff && hop.crash_point <= 0xffff,
-                "more than 65535 steps of a state, or cuts in one");
-  STOPGAP_CHECK(rank.faults < 0xffff, "more than 65534 layers of faults");
+                "more than 65535 steps in a state or crash points in a step");
+  STOPGAP_CHECK(rank.faults < 0xffff, "more than 65534 faults on a path");
   Node& record = nodes_[node];
   record.parent = parent;
   record.picks = hop.picks;

@@ -1,8 +1,7 @@
-// What the engine keeps of a state once the state itself is gone: its key, and how it was reached.
+// Nodes is the table of visited states: each state's key and the best known path to it.
 //
-// 40 bytes a state with its key (and the index over keys). A parent, the position of the step among
-// its parent's steps, the picks and the cut are enough to run the path again, so states, labels and
-// texts are kept only while they are being worked on.
+// A node takes about 40 bytes plus the key index. Its parent, step index, choices and crash point
+// suffice to re-execute the path, so states and labels need not be stored.
 #ifndef MODEL_ENGINE_NODES_H_
 #define MODEL_ENGINE_NODES_H_
 
@@ -17,18 +16,18 @@
 
 namespace model {
 
-// The order of exploration, and of everything called shortest: fewest faults, then fewest steps.
+// The cost of a path, which defines search order and "shortest": faults first, then steps.
 struct Rank {
   uint32_t faults = 0;
   uint32_t steps = 0;
   friend auto operator<=>(const Rank&, const Rank&) = default;
 };
 
-// One step of a path, by position instead of by text.
+// One step of a path, identified by indices instead of labels.
 struct Hop {
   uint32_t step = 0;         // Position in the list of the state's steps.
-  uint32_t picks = 0;        // Number of the picks in the table of picks; 0 is "none".
-  uint32_t crash_point = 0;  // Ordinal of the cut; 0 is the end of the step.
+  uint32_t picks = 0;        // Index from Nodes::NumberOfPicks; 0 means all defaults.
+  uint32_t crash_point = 0;  // Crash point ordinal; 0 if the step completed.
   friend bool operator==(const Hop&, const Hop&) = default;
 };
 
@@ -36,16 +35,16 @@ class Nodes {
  public:
   Nodes();
 
-  // Returns the number of the state with this key, and whether it is new. A new one is worse than
-  // every rank, until Reach gives it one.
+  // Returns the node for `key`, creating it if needed. A new node has the worst possible rank until
+  // Reach() is called.
   KeyIndex::Numbered Intern(Key128 key);
   std::optional<uint32_t> Find(Key128 key) const { return index_.Find(key); }
 
-  // Records that `node` is reached from `parent` (kNoNode: it is the initial state number
-  // `hop.step`) with this rank, if that is better than what is known. Returns whether it is.
+  // Records the path to `node` through `parent` and returns true if `rank` improves on the known
+  // one. For an initial state, `parent` is kNoNode and `hop.step` is its index.
   bool Reach(uint32_t node, uint32_t parent, Hop hop, Rank rank);
 
-  // Says that the state was looked at, and how it stands.
+  // Records that the state was expanded, and its status.
   void MarkExpanded(uint32_t node, StateStatus status);
 
   uint32_t ParentOf(uint32_t node) const { return nodes_[node].parent; }
@@ -55,7 +54,7 @@ class Nodes {
   bool IsExpanded(uint32_t node) const { return nodes_[node].expanded; }
   StateStatus StatusOf(uint32_t node) const { return nodes_[node].status; }
 
-  // The table of picks: few distinct ones occur, so nodes hold their numbers.
+  // Interns a list of picks. Few distinct lists occur, so nodes store only an index.
   uint32_t NumberOfPicks(const Picks& picks);
   const Picks& PicksOf(uint32_t number) const { return *picks_[number]; }
 

@@ -1,5 +1,4 @@
-// The order of exploration against the definition of "shortest", on random graphs; and the same
-// figures on every run, in every process and with every compiler.
+// Checks shortest paths against a reference algorithm on random graphs, and checks determinism.
 #include <algorithm>
 #include <cstdint>
 #include <optional>
@@ -19,7 +18,7 @@
 namespace model {
 namespace {
 
-// A random graph in which a way on is a step, a cut inside a step, or a pick inside a step.
+// A random graph in which each edge is a step, a crash point or a choice.
 struct RandomSystem {
   enum Kind : uint8_t { kStep, kCrash, kPick };
   struct Edge {
@@ -31,7 +30,7 @@ struct RandomSystem {
   using State = uint32_t;
   struct Step {
     StepTraits traits;
-    uint32_t edge = 0;  // ways.size() is the pass, with all cuts and picks of the state.
+    uint32_t edge = 0;  // edges.size() is the pass, with all crash points and choices.
   };
   std::vector<Edge> edges;
 
@@ -43,14 +42,14 @@ struct RandomSystem {
     }
     steps.push_back({{}, static_cast<uint32_t>(edges.size())});
   }
-  std::string Label(const State&, const Step& step) { return absl::StrCat("way ", step.edge); }
+  std::string Label(const State&, const Step& step) { return absl::StrCat("edge ", step.edge); }
   std::optional<State> Execute(const State& state, const Step& step, StepRun<State>& run) {
     if (step.edge < edges.size()) return edges[step.edge].to;
     for (const Edge& edge : edges) {
       if (edge.from != state || edge.kind == kStep) continue;
       if (edge.kind == kCrash) {
         run.CrashPoint(
-            {.faults = edge.faults}, [&] { return edge.to; }, [] { return std::string("cut"); });
+            {.faults = edge.faults}, [&] { return edge.to; }, [] { return std::string("crash"); });
       } else if (run.Choose(2, edge.faults, [](uint32_t) { return ChoiceText{"pick", "yes"}; })) {
         return edge.to;
       }
@@ -79,7 +78,7 @@ struct RandomSystem {
   }
 };
 
-RC_GTEST_PROP(OrderTest, ReachesEveryStateByAShortestPathAndTellsIt, ()) {
+RC_GTEST_PROP(OrderTest, FindsAReplayableShortestPathToEveryState, ()) {
   const uint32_t size = *rc::gen::inRange<uint32_t>(1, 10);
   RandomSystem system;
   const int edges = *rc::gen::inRange(0, 25);
@@ -111,7 +110,7 @@ RC_GTEST_PROP(OrderTest, ReachesEveryStateByAShortestPathAndTellsIt, ()) {
   RC_ASSERT(result.ended == Ended::kExhaustive);
 }
 
-// Everything that an exploration says, as text.
+// Formats the complete result of a search.
 std::string Describe(SyntheticGraph graph, ExploreOptions options) {
   options.recovery_property = 1;
   options.spin_property = 2;
@@ -120,13 +119,14 @@ std::string Describe(SyntheticGraph graph, ExploreOptions options) {
   const Statistics& s = result.statistics;
   std::string text = absl::StrCat(
       "ended ", static_cast<int>(result.ended), " states ", s.states, " edges ", s.edges, " runs ",
-      s.runs, " passes ", s.passes, " cuts ", s.crash_points, " fates ", s.write_faults, " beyond ",
-      s.beyond_bound, "+", s.beyond_picks, " steps ", s.steps_max, " layers ",
+      s.runs, " passes ", s.passes, " crashes ", s.crash_points, " write_faults ", s.write_faults,
+      " beyond ", s.beyond_bound, "+", s.beyond_picks, " steps ", s.steps_max, " by_faults ",
       absl::StrJoin(s.states_by_faults, ","), " bytes ", s.bytes, " recovery ",
       result.recovery.bottoms, "/", result.recovery.stuck.size(), "/", result.recovery.spins.size(),
       " longest ", result.recovery.longest_steps, "/", result.recovery.longest_passes);
   for (const PropertyRecord& property : result.properties) {
-    absl::StrAppend(&text, "\n", property.premises, " premises, ", property.violations, " broken");
+    absl::StrAppend(&text, "\n", property.premises, " premises, ", property.violations,
+                    " violations");
     if (!property.first) continue;
     for (const PathEntry& entry : explorer.PathTo(*property.first).entries) {
       absl::StrAppend(&text, "; ", entry.step, entry.crash_point.label, " ", KeyText(entry.key));
@@ -135,24 +135,25 @@ std::string Describe(SyntheticGraph graph, ExploreOptions options) {
   return text;
 }
 
-TEST(DeterminismTest, SaysTheSameInTwoExplorations) {
+TEST(DeterminismTest, TwoSearchesAgree) {
   const SyntheticGraph graph{.size = 3000};
   EXPECT_EQ(Describe(graph, {.faults_max = 3}), Describe(graph, {.faults_max = 3}));
 }
 
-// The bytes that any build on any machine must come to.
-TEST(DeterminismTest, SaysTheSameInEveryProcessAndBuild) {
-  EXPECT_EQ(Describe({.size = 2000, .world_steps = 2, .writes = 2}, {.picks_per_step_max = 2}),
-            "ended 0 states 2000 edges 70000 runs 22000 passes 18000 cuts 48000 fates 16000 "
-            "beyond 0+0 steps 20 layers 1390,587,20,3 bytes 140852 recovery 1/0/0 longest 3/1\n"
-            "2000 premises, 1 broken; pass 00000000000007d00000000000000684; "
-            "pass 00000000000007d000000000000007b2; world 1 00000000000007d0000000000000025a; "
-            "pass 00000000000007d0000000000000054f; pass 00000000000007d000000000000000c0; "
-            "world 1 00000000000007d00000000000000571; world 1 00000000000007d000000000000002d9; "
-            "world 1 00000000000007d00000000000000172; world 1 00000000000007d000000000000000c9; "
-            "world 1 00000000000007d000000000000004b4; world 1 00000000000007d000000000000003f1\n"
-            "1 premises, 0 broken\n"
-            "4000 premises, 0 broken");
+// The output must be identical for every compiler and machine.
+TEST(DeterminismTest, MatchesTheGoldenOutput) {
+  EXPECT_EQ(
+      Describe({.size = 2000, .world_steps = 2, .writes = 2}, {.picks_per_step_max = 2}),
+      "ended 0 states 2000 edges 70000 runs 22000 passes 18000 crashes 48000 write_faults 16000 "
+      "beyond 0+0 steps 20 by_faults 1390,587,20,3 bytes 140852 recovery 1/0/0 longest 3/1\n"
+      "2000 premises, 1 violations; pass 00000000000007d00000000000000684; "
+      "pass 00000000000007d000000000000007b2; world 1 00000000000007d0000000000000025a; "
+      "pass 00000000000007d0000000000000054f; pass 00000000000007d000000000000000c0; "
+      "world 1 00000000000007d00000000000000571; world 1 00000000000007d000000000000002d9; "
+      "world 1 00000000000007d00000000000000172; world 1 00000000000007d000000000000000c9; "
+      "world 1 00000000000007d000000000000004b4; world 1 00000000000007d000000000000003f1\n"
+      "1 premises, 0 violations\n"
+      "4000 premises, 0 violations");
 }
 
 }  // namespace

@@ -1,4 +1,4 @@
-// A digest of one part of a state, so that two states can be told apart in words.
+// Hashes of a state's components, which let a replay report where two states differ.
 #ifndef MODEL_ENGINE_PART_H_
 #define MODEL_ENGINE_PART_H_
 
@@ -8,7 +8,7 @@
 namespace model {
 
 struct PartDigest {
-  std::string name;    // "memory"; small letters and "-".
+  std::string name;    // For example "memory". Lower-case letters and "-".
   std::string digest;  // 8 lower-case hexadecimal digits.
   friend bool operator==(const PartDigest&, const PartDigest&) = default;
 };

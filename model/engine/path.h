@@ -1,8 +1,7 @@
-// A path from an initial state, as a person reads it and as a replay repeats it.
+// Path is a human-readable, replayable sequence of steps from an initial state.
 //
-// Every entry is one step of the system: which one (by its label), which of its choice points did
-// not take option 0, and whether the path goes on from its end or from a cut inside it. Together
-// with the system, that determines the run.
+// Each entry holds a step's label, its non-default choices and the crash point, if any, at which it
+// was interrupted. For a given system this determines the execution.
 #ifndef MODEL_ENGINE_PATH_H_
 #define MODEL_ENGINE_PATH_H_
 
@@ -17,14 +16,14 @@ namespace model {
 // One choice point of a step at which something other than option 0 was picked.
 struct Choice {
   uint32_t point = 0;    // Its position among the choice points of its step, from 0.
-  std::string label;     // What is chosen, e.g. "create job/a".
+  std::string label;     // The subject of the choice, e.g. "create job/a".
   uint32_t picked = 0;   // 1 to options - 1.
   uint32_t options = 0;  // At least 2.
-  std::string meaning;   // What the pick means, e.g. "answer lost, stored".
+  std::string meaning;   // Describes the option, e.g. "response lost, stored".
   friend bool operator==(const Choice&, const Choice&) = default;
 };
 
-// Where a step was cut. 0 means that it ran to its end; cuts are counted from 1.
+// The point at which a step was interrupted. Ordinals start at 1; 0 means the step completed.
 struct CrashPoint {
   uint32_t ordinal = 0;
   std::string label;  // E.g. "stop after dispatch-mark schema/a"; empty at the end of a step.
@@ -35,7 +34,7 @@ struct PathEntry {
   std::string step;  // E.g. "pass schema/a"; unique among the steps of its state.
   std::vector<Choice> choices;
   CrashPoint crash_point;
-  // The state it led to; {} if it led to none, which only the last entry may do.
+  // The resulting state; {} if it was not recorded or the step had no successor.
   Key128 key;
   friend bool operator==(const PathEntry&, const PathEntry&) = default;
 };

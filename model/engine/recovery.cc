@@ -30,7 +30,7 @@ bool IsEarlier(const Nodes& nodes, uint32_t a, uint32_t b) {
   return std::pair(nodes.RankOf(a), a) < std::pair(nodes.RankOf(b), b);
 }
 
-// What one look over the nodes and edges of each component collects.
+// Facts about one strongly connected component.
 struct Summary {
   uint32_t first = kNoNode;
   uint32_t states = 0;
@@ -60,12 +60,12 @@ std::vector<Summary> Summarise(const RecoveryGraph& graph, const Nodes& nodes,
   return summaries;
 }
 
-// The components that are `bad`, with their members, by first state.
+// Returns the components that satisfy `is_bad`, ordered by their first state.
 std::vector<BadComponent> Collect(const Nodes& nodes, const Components& components,
                                   const std::vector<Summary>& summaries,
                                   absl::FunctionRef<bool(const Summary&)> is_bad) {
   std::vector<BadComponent> bad;
-  std::vector<uint32_t> place(components.count, kNever);  // Of a bad component, in `bad`.
+  std::vector<uint32_t> place(components.count, kNever);  // Index into `bad`, by component.
   for (uint32_t component = 0; component < components.count; ++component) {
     if (!is_bad(summaries[component])) continue;
     place[component] = static_cast<uint32_t>(bad.size());
@@ -102,7 +102,7 @@ void FindSpins(const RecoveryGraph& graph, const Nodes& nodes, RecoveryReport& r
                          [](const Summary& summary) { return summary.has_cycle; });
 }
 
-// The graph with its edges turned round: for each node, where one comes from.
+// The reversed graph: the predecessors of each node.
 struct Reversed {
   std::vector<uint32_t> first;  // Per node; one more at the end.
   std::vector<uint32_t> edges;  // Packed, `target` being the source.
@@ -124,7 +124,7 @@ Reversed Reverse(const RecoveryGraph& graph, size_t nodes) {
   return reversed;
 }
 
-// The distance of every node to the nearest one at rest, an edge weighing 0 or 1; kNever: no way.
+// Returns each node's distance to a recovered state, or kNever. Edges weigh 0 or 1.
 std::vector<uint32_t> Distances(const Reversed& reversed, const Nodes& nodes,
                                 absl::FunctionRef<bool(RecoveryEdge)> weighs) {
   std::vector<uint32_t> distance(nodes.size(), kNever);
@@ -137,7 +137,7 @@ std::vector<uint32_t> Distances(const Reversed& reversed, const Nodes& nodes,
   while (!queue.empty()) {
     const auto [node, queued_at] = queue.front();
     queue.pop_front();
-    if (queued_at != distance[node]) continue;  // A shorter way was found meanwhile.
+    if (queued_at != distance[node]) continue;  // A shorter path was found since.
     for (uint32_t at = reversed.first[node]; at < reversed.first[node + 1]; ++at) {
       const RecoveryEdge edge = Unpack(reversed.edges[at]);
       const uint32_t weight = weighs(edge) ? 1 : 0;
@@ -190,8 +190,7 @@ void RecoveryGraph::Close() {
 
 RecoveryEdge RecoveryGraph::At(uint32_t at) const { return Unpack(edges_[at]); }
 
-// Tarjan's algorithm with its call stack as a value: recovery chains are as long as the space is
-// big.
+// Tarjan's algorithm with an explicit stack, because a chain can span the whole state space.
 Components StronglyConnected(const RecoveryGraph& graph, size_t nodes,
                              absl::FunctionRef<bool(RecoveryEdge)> follow) {
   struct Frame {

@@ -1,11 +1,11 @@
-// Does recovery end? The graph of fault-free recovery steps, and what is read off it.
+// Liveness analysis: checks that the system can recover from every state once faults stop.
 //
-// A recovery step is one that costs no fault and happens by itself: a due pass, a step of the
-// world. Recovery ends if from every state every bottom strongly connected component (one with no
-// way out) holds a state that is settled or waits for a person. A bottom component that does not is
-// a state in which nothing is due though something is open, or a livelock.
+// A recovery step costs no fault and happens unprompted, such as a due controller pass or a Pod
+// starting. In the graph of these steps, every bottom strongly connected component (one with no
+// outgoing edge) must contain a state that is settled or waits for a user. Any other bottom
+// component is a deadlock or a livelock.
 //
-// It also finds spins: cycles of passes that are due now and write nothing.
+// The analysis also finds spins: cycles of passes that requeue immediately and write nothing.
 #ifndef MODEL_ENGINE_RECOVERY_H_
 #define MODEL_ENGINE_RECOVERY_H_
 
@@ -20,17 +20,17 @@ namespace model {
 
 struct RecoveryEdge {
   uint32_t target = 0;
-  bool pass = false;   // A pass, as against a step of the world.
+  bool pass = false;   // A controller pass rather than a step of the environment.
   bool spins = false;  // A pass that was due at once and wrote nothing.
   friend bool operator==(const RecoveryEdge&, const RecoveryEdge&) = default;
 };
 
-// Adjacency lists, 4 bytes an edge: two flags and a node number below 2^30.
+// Adjacency lists with 4 bytes per edge: two flags and a node number below 2^30.
 class RecoveryGraph {
  public:
-  // Lists are written one node at a time: Open, any number of Adds, Close. A node has at most one.
+  // To write a node's edges, call Open, Add for each edge, then Close. At most once per node.
   void Open(uint32_t node);
-  void Add(RecoveryEdge edge);  // Again the same one: once is enough.
+  void Add(RecoveryEdge edge);  // Ignores duplicates.
   void Close();
 
   // The edges out of a node, in the order in which they were added. Usage:
@@ -45,39 +45,37 @@ class RecoveryGraph {
  private:
   static constexpr uint32_t kEnd = 0xffffffff;
 
-  std::vector<uint32_t> edges_ = {kEnd};  // Position 0 is the empty list of nodes without one.
+  std::vector<uint32_t> edges_ = {kEnd};  // Position 0 is a shared empty list.
   std::vector<uint32_t> first_;
   size_t lists_ = 0;
   size_t open_at_ = 0;
 };
 
-// A strongly connected component that should not be.
+// A strongly connected component that violates liveness.
 struct BadComponent {
-  uint32_t first = 0;  // Its state with fewest faults, then fewest steps, then discovery.
-  std::vector<uint32_t> members;  // All of its states, by number.
+  uint32_t first = 0;             // The member with the lowest rank, then node number.
+  std::vector<uint32_t> members;  // Sorted node numbers.
 };
 
 struct RecoveryReport {
-  uint32_t bottoms = 0;  // Bottom components looked at.
-  std::vector<BadComponent>
-      stuck;  // Those without a state that is settled or waits. By first state.
-  std::vector<BadComponent>
-      spins;  // Components in which due-now passes that write nothing go round.
-  // Over all states from which recovery can end: the most steps that the shortest way there takes,
-  // and the most passes that the way with the fewest of them takes.
+  uint32_t bottoms = 0;  // Number of bottom components.
+  // Bottom components with no settled or waiting state, ordered by `first`.
+  std::vector<BadComponent> stuck;
+  std::vector<BadComponent> spins;  // Components that contain a spin.
+  // The worst case, over all states that can recover, of the minimum number of steps and the
+  // minimum number of passes needed to do so.
   uint32_t longest_steps = 0;
   uint32_t longest_passes = 0;
   uint32_t longest_node = kNoNode;  // The first state with longest_steps.
 };
 
-// Reads the report off the graph. States that were never closed (a limit came first) count as a way
-// out: nothing is claimed of a component that leads to one.
+// Finds stuck components and spins. A component that leads to an unexpanded state (because the
+// search hit a limit) is not reported as stuck.
 RecoveryReport AnalyseRecovery(const RecoveryGraph& graph, const Nodes& nodes);
 
-// The strongly connected components of the part of a graph that `follow` accepts, without
-// recursion.
+// The strongly connected components of the subgraph of edges that `follow` accepts.
 struct Components {
-  std::vector<uint32_t> of;  // Per node, the number of its component; successors have smaller ones.
+  std::vector<uint32_t> of;  // Component number by node. Successors have smaller numbers.
   uint32_t count = 0;
 };
 Components StronglyConnected(const RecoveryGraph& graph, size_t nodes,

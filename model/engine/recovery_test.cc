@@ -1,4 +1,4 @@
-// Recovery on hand-drawn graphs: what ends, what is stuck, what spins, how long it takes.
+// Tests the liveness analysis on hand-built graphs.
 #include "model/engine/recovery.h"
 
 #include <algorithm>
@@ -51,7 +51,7 @@ struct Recovered {
 
 using Labels = std::vector<std::string>;
 
-TEST(RecoveryTest, EndsWhereEveryWayOnComesToASettledState) {
+TEST(RecoveryTest, HoldsIfEveryPathSettles) {
   DrawnGraph graph;
   graph.Edge("start", "a", kDuePass).Edge("start", "b", kWorldStep);
   graph.Edge("a", "done", kDuePass).Edge("b", "done", kDuePass).Settle("done");
@@ -98,7 +98,7 @@ TEST(RecoveryTest, AcceptsAStateThatWaitsForAPerson) {
   EXPECT_EQ(explored.result.recovery.longest_steps, 1u);
 }
 
-TEST(RecoveryTest, JudgesWhatAPersonsActLeadsTo) {
+TEST(RecoveryTest, ChecksStatesAfterAUserAction) {
   DrawnGraph graph;
   graph.Edge("start", "ask", kDuePass).Wait("ask").Edge("ask", "ignored").Edge("ignored", "end");
   graph.Settle("end");
@@ -106,7 +106,7 @@ TEST(RecoveryTest, JudgesWhatAPersonsActLeadsTo) {
   EXPECT_EQ(explored.PathTo(explored.recovery()), (Labels{"to ask", "to ignored"}));
 }
 
-TEST(RecoveryTest, DoesNotCountFaultsAndStepsThatNobodyWakes) {
+TEST(RecoveryTest, DoesNotRelyOnFaultsOrResyncs) {
   DrawnGraph graph;
   graph.Edge("start", "done", kResync).Edge("start", "done too", {.faults = 1, .recovers = true});
   graph.Settle("done").Settle("done too");
@@ -127,7 +127,7 @@ TEST(RecoveryTest, DoesNotCountAPickThatIsAFaultAsRecovery) {
   EXPECT_EQ(explored.PathTo(explored.recovery()), (Labels{"pass"}));
 }
 
-TEST(RecoveryTest, ClaimsNothingOfStatesThatLeadToUnexploredOnes) {
+TEST(RecoveryTest, IgnoresStatesThatLeadToUnexploredOnes) {
   DrawnGraph graph;
   graph.Edge("a", "b", kDuePass).Edge("b", "c", kDuePass).Edge("c", "d", kDuePass);
   Recovered explored(graph, {.states_max = 2});
@@ -135,7 +135,7 @@ TEST(RecoveryTest, ClaimsNothingOfStatesThatLeadToUnexploredOnes) {
   EXPECT_EQ(Recovered(graph).recovery().violations, 1u);
 }
 
-TEST(RecoveryTest, MeasuresTheLongestOfTheShortestWaysToRest) {
+TEST(RecoveryTest, MeasuresTheWorstCaseRecoveryLength) {
   DrawnGraph graph;
   graph.Edge("start", "short", kDuePass).Edge("start", "long", kFault);
   graph.Edge("short", "done", kDuePass).Settle("done");
@@ -174,7 +174,7 @@ TEST(SpinTest, IsNotACycleThatWritesOrThatWaitsForTheClock) {
   EXPECT_EQ(Recovered(graph).spin().violations, 0u);
 }
 
-TEST(LassoTest, ShowsTheWayInAndOnceRound) {
+TEST(LassoTest, HasAStemAndALoop) {
   DrawnGraph graph;
   graph.Edge("start", "in", kDuePass).Edge("in", "x", kDuePass).Edge("x", "y", kWorldStep);
   graph.Edge("y", "z", kWorldStep).Edge("z", "in", kDuePass).Edge("y", "in", kDuePass);
@@ -184,7 +184,7 @@ TEST(LassoTest, ShowsTheWayInAndOnceRound) {
   EXPECT_EQ(Recovered::Labels(lasso->loop), (Labels{"to x", "to y", "to in"}));
 }
 
-TEST(LassoTest, HasNoRoundAtADeadEndAndShowsASelfLoop) {
+TEST(LassoTest, HandlesDeadEndsAndSelfLoops) {
   DrawnGraph graph;
   graph.Edge("start", "end", kDuePass).Edge("loop", "loop", kDueNow, /*wrote=*/false);
   const auto dead_end = FindLasso(graph, "start", LassoKind::kStuck);
@@ -204,7 +204,7 @@ TEST(LassoTest, IsNoneWhereRecoveryEnds) {
   EXPECT_FALSE(FindLasso(graph, "start", LassoKind::kSpin).has_value());
 }
 
-// A random graph, and the answers by the definition: who reaches whom.
+// A random graph and its transitive closure.
 struct RandomGraph {
   RecoveryGraph graph;
   Nodes nodes;
@@ -240,7 +240,7 @@ RandomGraph Draw(uint32_t size, const Drawn& edges, const std::vector<bool>& set
   return random;
 }
 
-RC_GTEST_PROP(StronglyConnectedTest, PutsTogetherWhatReachesEachOther, (const Drawn& edges)) {
+RC_GTEST_PROP(StronglyConnectedTest, GroupsMutuallyReachableNodes, (const Drawn& edges)) {
   const uint32_t size = *rc::gen::inRange<uint32_t>(1, 12);
   const RandomGraph random = Draw(size, edges, {});
   const Components components =
@@ -278,7 +278,7 @@ RC_GTEST_PROP(RecoveryTest, IsStuckExactlyWhereNoSettledStateCanBeReached,
   RC_ASSERT(found == stuck);
 }
 
-// A chain as long as the space is big: nothing here may recurse.
+// A recursive implementation would overflow the stack.
 TEST(StronglyConnectedTest, FollowsAChainOfAMillionStates) {
   constexpr uint32_t kSize = 1000000;
   RecoveryGraph graph;

@@ -1,9 +1,8 @@
-// Runs a recorded path again, and says where and how it went another way.
+// Replays a recorded path and reports where the system diverges from it.
 //
-// Steps are found by their labels and picks by their choice points, and everything a path recorded
-// is compared: labels, numbers of options, meanings, cuts. Something missing or different ends the
-// replay there (a divergence). A state with another key does not: after an edit of the code it is
-// what one expects, so the first one is only pointed out.
+// Steps are matched by label and choices by index. A missing or changed step, choice or crash point
+// is a divergence and ends the replay. A changed state key is expected after a code change, so the
+// replay notes the first one and continues.
 #ifndef MODEL_ENGINE_REPLAY_H_
 #define MODEL_ENGINE_REPLAY_H_
 
@@ -25,32 +24,32 @@
 namespace model {
 
 struct ReplayOptions {
-  size_t entries_max = SIZE_MAX;  // Stops after so many entries.
-  // Passes over entries that do not fit instead of ending there. For shrinking, which asks "what if
-  // this had not happened?" and must let what followed from it go as well.
+  size_t entries_max = SIZE_MAX;  // Maximum number of entries to replay.
+  // Skip entries that do not match instead of stopping. Shrinking uses this to drop the steps that
+  // depended on a removed one.
   bool skip_misfits = false;
 };
 
-// Where a replay could not follow its path.
+// The first entry that a replay could not follow.
 struct Divergence {
   size_t entry = 0;  // Position in the path.
-  std::string text;  // One line: what was recorded, and what this run offers.
+  std::string text;  // One-line description of the mismatch.
 };
 
 template <class State>
 struct Replayed {
-  // One entry, as it went this time.
+  // The result of replaying one entry.
   struct Step {
     PathEntry entry;
-    std::string who;                          // Took the step, where the system tells that,
-    std::string about;                        // and of what.
-    std::vector<Event> events;                // Of the run, up to the cut.
-    std::vector<Finding> findings;            // In the step, up to the cut.
-    std::optional<State> state;               // Where it led; nothing if nowhere.
-    PartDigests parts;                        // Of that state, where the system tells them.
-    std::vector<Finding> state_findings;      // In that state.
-    StateStatus status = StateStatus::kOpen;  // Of that state.
-    uint32_t faults = 0;                      // From the initial state to that state.
+    std::string who;                          // The actor, if the system defines Who().
+    std::string about;                        // The resource, if the system defines About().
+    std::vector<Event> events;                // Events before the crash point, if any.
+    std::vector<Finding> findings;            // Violations before the crash point, if any.
+    std::optional<State> state;               // The resulting state, if any.
+    PartDigests parts;                        // Hashes of `state`, if the system defines Parts().
+    std::vector<Finding> state_findings;      // Violations in `state`.
+    StateStatus status = StateStatus::kOpen;  // Status of `state`.
+    uint32_t faults = 0;                      // Total faults on the path to `state`.
   };
 
   uint32_t initial = 0;
@@ -59,15 +58,15 @@ struct Replayed {
   StateStatus start_status = StateStatus::kOpen;
   std::vector<Step> steps;
   std::optional<Divergence> divergence;
-  std::optional<size_t> first_other_key;  // The first entry that led to a state with another key.
+  std::optional<size_t> first_other_key;  // First entry whose resulting key has changed.
 
-  // The state at the end; null if the path leads nowhere.
+  // Returns the final state, or null if the last step had no successor.
   const State* last() const {
     const std::optional<State>& state = steps.empty() ? start : steps.back().state;
     return state ? &*state : nullptr;
   }
 
-  // Whether the property breaks anywhere on the path.
+  // Returns whether `property` is violated anywhere on the path.
   bool Breaks(uint32_t property) const {
     const auto has = [property](const std::vector<Finding>& findings) {
       return std::any_of(findings.begin(), findings.end(),
@@ -78,7 +77,7 @@ struct Replayed {
            });
   }
 
-  // The path as it went this time: the entries that were run.
+  // Returns the entries that were replayed, with recomputed keys.
   Path path() const {
     Path path;
     path.initial = initial;
@@ -87,7 +86,7 @@ struct Replayed {
   }
 };
 
-// The replay of one path. Use Replay(), below.
+// Implementation of Replay(), below.
 template <Explorable System>
 class Replayer {
  public:
@@ -119,7 +118,7 @@ class Replayer {
     return true;
   }
 
-  // Takes one entry; returns what does not fit, in which case nothing was taken.
+  // Replays one entry. On a mismatch, appends nothing and returns a description.
   std::optional<std::string> Follow(const PathEntry& entry, size_t position) {
     if (result_.last() == nullptr) return replay_diff::LedNowhere(entry.step);
     const State& state = *result_.last();
@@ -188,7 +187,7 @@ class Replayer {
   Replayed<State> result_;
 };
 
-// Replays `path` on `system`. Never fails: a path that does not fit is a divergence.
+// Replays `path` on `system`. A mismatch is reported in Replayed::divergence.
 template <Explorable System>
 Replayed<typename System::State> Replay(System& system, const Path& path,
                                         const ReplayOptions& options = {}) {

@@ -53,7 +53,7 @@ std::optional<std::string> ChoicesDiffer(const std::vector<Choice>& recorded,
 }
 
 std::string PartsDiffer(const PartDigests& recorded, const PartDigests& now) {
-  if (recorded.empty()) return "the schedule does not say what differs";
+  if (recorded.empty()) return "the schedule has no component hashes";
   const auto find = [](const PartDigests& parts, const std::string& name) {
     return std::find_if(parts.begin(), parts.end(),
                         [&](const PartDigest& part) { return part.name == name; });
@@ -62,14 +62,14 @@ std::string PartsDiffer(const PartDigests& recorded, const PartDigests& now) {
   for (const PartDigest& before : recorded) {
     const auto found = find(now, before.name);
     if (found == now.end()) {
-      texts.push_back(absl::StrCat("there is no ", before.name));
+      texts.push_back(absl::StrCat("missing ", before.name));
     } else if (found->digest != before.digest) {
-      texts.push_back(absl::StrCat("another ", before.name));
+      texts.push_back(absl::StrCat("changed ", before.name));
     }
   }
   for (const PartDigest& part : now) {
     if (find(recorded, part.name) == recorded.end()) {
-      texts.push_back(absl::StrCat("there was no ", part.name));
+      texts.push_back(absl::StrCat("extra ", part.name));
     }
   }
   return texts.empty() ? "no part differs" : absl::StrJoin(texts, ", ");
@@ -81,7 +81,7 @@ std::string NoSuchInitialState(uint32_t recorded, size_t count) {
 }
 
 std::string LedNowhere(const std::string& step) {
-  return absl::StrCat("step ", Quoted(step), " was recorded after a step that leads nowhere now");
+  return absl::StrCat("step ", Quoted(step), " follows a step that no longer has a successor");
 }
 
 std::string NoSuchStep(const std::string& step, const std::vector<std::string>& enabled) {
@@ -92,18 +92,18 @@ std::string NoSuchStep(const std::string& step, const std::vector<std::string>& 
     shown.push_back(Quoted(label));
   }
   const size_t more = enabled.size() - shown.size();
-  return absl::StrCat("step ", Quoted(step), " is not on offer now; on offer: ",
+  return absl::StrCat("step ", Quoted(step), " is not enabled; enabled steps: ",
                       enabled.empty() ? "nothing" : absl::StrJoin(shown, ", "),
                       more > 0 ? absl::StrCat(" and ", more, " more") : "");
 }
 
 std::string NoSuchCrashPoint(const CrashPoint& recorded) {
-  return absl::StrCat("the step has no cut ", recorded.ordinal, " now, which was ",
+  return absl::StrCat("the step has no crash point ", recorded.ordinal, " now, which was ",
                       Quoted(recorded.label), " when recorded");
 }
 
 std::string CrashPointDiffers(const CrashPoint& recorded, const std::string& label_now) {
-  return absl::StrCat("cut ", recorded.ordinal, " was ", Quoted(recorded.label),
+  return absl::StrCat("crash point ", recorded.ordinal, " was ", Quoted(recorded.label),
                       " when recorded, it is ", Quoted(label_now), " now");
 }
 

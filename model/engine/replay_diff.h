@@ -1,4 +1,4 @@
-// What a replay says when it cannot follow its path, one line each, and the comparisons behind it.
+// Compares a replay with its recording and formats the differences as one-line messages.
 #ifndef MODEL_ENGINE_REPLAY_DIFF_H_
 #define MODEL_ENGINE_REPLAY_DIFF_H_
 
@@ -13,17 +13,16 @@
 
 namespace model::replay_diff {
 
-// The position of `label` in `labels`, if it is there. Dies if it is there twice: a system promises
-// that the labels of a state's steps differ.
+// Returns the index of `label`, or nullopt. Aborts on a duplicate: step labels must be unique.
 std::optional<size_t> OnlyMatch(const std::vector<std::string>& labels, const std::string& label);
 
-// What differs between the choices that were recorded and those made now, if anything does.
-// `options` is the number of options of each choice point that was met now.
+// Describes the first difference between the `recorded` choices and those `made` on replay, or
+// returns nullopt. `options` holds the option count of each choice point met on replay.
 std::optional<std::string> ChoicesDiffer(const std::vector<Choice>& recorded,
                                          const std::vector<Choice>& made,
                                          const std::vector<uint32_t>& options);
 
-// In what a state differs from the one that was recorded, by the digests of their parts.
+// Lists the state components that are changed, missing or extra compared with the recording.
 std::string PartsDiffer(const PartDigests& recorded, const PartDigests& now);
 
 std::string NoSuchInitialState(uint32_t recorded, size_t count);

@@ -1,5 +1,4 @@
-// A recorded path replays to the same run, shows where a changed system departs from it, and
-// shrinks.
+// Tests replaying, divergence messages and shrinking.
 #include "model/engine/replay.h"
 
 #include <optional>
@@ -19,7 +18,7 @@ namespace {
 
 using State = DrawnGraph::State;
 
-// What varies between the system that was recorded and the one that replays.
+// Parameters that vary between the recorded and the replayed system.
 struct Wording {
   std::string point = "create job";
   uint32_t options = 3;
@@ -35,7 +34,7 @@ Event NoteEvent(const char* text) {
   return event;
 }
 
-// start -to middle-> middle -pass-> end, where the pass has one choice and one cut after it.
+// start -> middle -> end. The second step is a pass with one choice followed by one crash point.
 DrawnGraph Draw(const Wording& w = {}) {
   DrawnGraph graph;
   graph.Edge("start", "middle").Edge("start", "aside");
@@ -49,7 +48,7 @@ DrawnGraph Draw(const Wording& w = {}) {
       run.CrashPoint(
           {}, [] { return State("stopped"); }, [&] { return w.crash_point; });
     run.Note([] { return NoteEvent("put status"); });
-    run.Violate(2, [] { return std::string("after the cut"); });
+    run.Violate(2, [] { return std::string("after the crash point"); });
     return std::optional<State>(absl::StrCat(w.end, write_fault));
   });
   graph.Break("stopped", 0).Break("end2", 0).Settle("stopped");
@@ -68,7 +67,7 @@ struct InAnyOrder : DrawnGraph {
   static constexpr bool kOrderVaries = true;
 };
 
-TEST(ReplayTest, FindsACutByItsLabelWhereTheOrderVaries) {
+TEST(ReplayTest, MatchesCrashPointsByLabelIfOrderVaries) {
   InAnyOrder graph;
   graph.Scripted("start", "pass", {}, [](StepRun<State>& run) {
     for (const char* write : {"b", "a", "c"}) {
@@ -86,7 +85,7 @@ TEST(ReplayTest, FindsACutByItsLabelWhereTheOrderVaries) {
   EXPECT_EQ(*Replay(graph, path).last(), "end");
 }
 
-TEST(ReplayTest, RepeatsWhatTheExplorerTold) {
+TEST(ReplayTest, ReproducesEveryExploredPath) {
   DrawnGraph graph = Draw();
   Explorer explorer(graph, {});
   explorer.Explore();
@@ -102,7 +101,7 @@ TEST(ReplayTest, RepeatsWhatTheExplorerTold) {
   }
 }
 
-TEST(ReplayTest, TellsWhatHappenedUpToTheCutAndNothingAfterIt) {
+TEST(ReplayTest, IgnoresEventsAfterTheCrashPoint) {
   DrawnGraph graph = Draw();
   const auto replayed = Replay(graph, Recorded());
   ASSERT_EQ(replayed.steps.size(), 2u);
@@ -119,7 +118,7 @@ TEST(ReplayTest, TellsWhatHappenedUpToTheCutAndNothingAfterIt) {
   EXPECT_FALSE(replayed.Breaks(2));
 }
 
-TEST(ReplayTest, StopsAfterSoManyEntries) {
+TEST(ReplayTest, StopsAtEntriesMax) {
   DrawnGraph graph = Draw();
   const auto replayed = Replay(graph, Recorded(), {.entries_max = 1});
   EXPECT_EQ(replayed.steps.size(), 1u);
@@ -127,7 +126,7 @@ TEST(ReplayTest, StopsAfterSoManyEntries) {
   EXPECT_FALSE(replayed.divergence.has_value());
 }
 
-// Replays the recorded path on a system that words, or does, something else.
+// Replays the path on a changed system and returns the divergence.
 std::string DivergenceOn(DrawnGraph graph, Path path = Recorded()) {
   const auto replayed = Replay(graph, path);
   if (!replayed.divergence) return "none";
@@ -135,7 +134,7 @@ std::string DivergenceOn(DrawnGraph graph, Path path = Recorded()) {
   return absl::StrCat(replayed.divergence->entry, ": ", replayed.divergence->text);
 }
 
-TEST(ReplayTest, SaysWhereAndHowAChangedSystemDeparts) {
+TEST(ReplayTest, DescribesDivergences) {
   EXPECT_EQ(DivergenceOn(Draw()), "none");
   EXPECT_EQ(DivergenceOn(Draw({.point = "patch status"})),
             "1: choice point 0 was \"create job\" with 3 options when recorded, it is "
@@ -153,25 +152,26 @@ TEST(ReplayTest, SaysWhereAndHowAChangedSystemDeparts) {
             "1: option 2 of \"create job\" meant \"lost!!\" when recorded, it means \"conflict!!\" "
             "now");
   EXPECT_EQ(DivergenceOn(Draw({.crash_point = "stop after job-created"})),
-            "1: cut 1 was \"stop after claim-written\" when recorded, it is \"stop after "
+            "1: crash point 1 was \"stop after claim-written\" when recorded, it is \"stop after "
             "job-created\" now");
-  EXPECT_EQ(DivergenceOn(Draw({.has_crash = false})),
-            "1: the step has no cut 1 now, which was \"stop after claim-written\" when recorded");
+  EXPECT_EQ(
+      DivergenceOn(Draw({.has_crash = false})),
+      "1: the step has no crash point 1 now, which was \"stop after claim-written\" when recorded");
 }
 
-TEST(ReplayTest, SaysWhatIsOnOfferInsteadOfAMissingStep) {
+TEST(ReplayTest, ListsEnabledStepsIfTheRecordedOneIsMissing) {
   Path path = Recorded();
   path.entries[0].step = "to nowhere";
   EXPECT_EQ(DivergenceOn(Draw(), path),
-            "0: step \"to nowhere\" is not on offer now; on offer: \"to middle\", \"to aside\"");
+            "0: step \"to nowhere\" is not enabled; enabled steps: \"to middle\", \"to aside\"");
   path.entries[0].step = "to aside";
-  EXPECT_EQ(DivergenceOn(Draw(), path), "1: step \"pass\" is not on offer now; on offer: nothing");
+  EXPECT_EQ(DivergenceOn(Draw(), path), "1: step \"pass\" is not enabled; enabled steps: nothing");
   path.initial = 5;
   EXPECT_EQ(DivergenceOn(Draw(), path),
             "0: the path starts in initial state 5, of which there are 1 now");
 }
 
-TEST(ReplayTest, PointsOutTheFirstStateWithAnotherKeyAndGoesOn) {
+TEST(ReplayTest, NotesTheFirstChangedKeyAndContinues) {
   DrawnGraph before;
   before.Edge("a", "b").Edge("b", "c").Edge("c", "d");
   Explorer explorer(before, {});
@@ -187,12 +187,12 @@ TEST(ReplayTest, PointsOutTheFirstStateWithAnotherKeyAndGoesOn) {
   EXPECT_EQ(replayed.steps.size(), 3u);
 }
 
-TEST(ReplayTest, SaysInWhichPartsAStateDiffers) {
+TEST(ReplayTest, ListsChangedStateComponents) {
   const PartDigests recorded = {{"job", "1"}, {"lease", "2"}, {"memory", "3"}};
   EXPECT_EQ(replay_diff::PartsDiffer(recorded, recorded), "no part differs");
-  EXPECT_EQ(replay_diff::PartsDiffer({}, recorded), "the schedule does not say what differs");
+  EXPECT_EQ(replay_diff::PartsDiffer({}, recorded), "the schedule has no component hashes");
   EXPECT_EQ(replay_diff::PartsDiffer(recorded, {{"job", "1"}, {"pod", "4"}, {"memory", "5"}}),
-            "there is no lease, another memory, there was no pod");
+            "missing lease, changed memory, extra pod");
 }
 
 TEST(ReplayDeathTest, RefusesASystemWithTwoStepsOfOneName) {
@@ -234,7 +234,7 @@ struct Adder {
 
 bool IsBad(const Replayed<uint64_t>& replayed) { return replayed.Breaks(0); }
 
-TEST(MinimiseTest, DropsWhatTheProblemDoesNotNeed) {
+TEST(MinimiseTest, DropsUnnecessaryStepsAndFaults) {
   Adder adder;
   const Choice twice{0, "once", 1, 2, "twice"};
   Path path;
@@ -254,7 +254,7 @@ TEST(MinimiseTest, DropsWhatTheProblemDoesNotNeed) {
   EXPECT_EQ(Replay(adder, minimal).path(), minimal);
 }
 
-TEST(MinimiseTest, LetsWhatDependedOnADroppedEntryGoWithIt) {
+TEST(MinimiseTest, DropsDependentEntries) {
   DrawnGraph graph;
   graph.Edge("start", "detour").Edge("detour", "start").Edge("start", "bad").Break("bad", 0);
   Path path;
@@ -274,7 +274,7 @@ TEST(MinimiseTest, LeavesAPathWithoutTheProblemAsItIs) {
   EXPECT_EQ(Minimise<Adder>(adder, path, IsBad), path);
 }
 
-TEST(MinimiseTest, FindsNothingToDropInWhatTheExplorerFound) {
+TEST(MinimiseTest, ExplorerPathsAreAlreadyMinimal) {
   Adder adder;
   for (uint64_t limit : {1u, 4u, 11u}) {
     adder.limit = limit;
@@ -286,7 +286,7 @@ TEST(MinimiseTest, FindsNothingToDropInWhatTheExplorerFound) {
   }
 }
 
-RC_GTEST_PROP(MinimiseTest, KeepsTheProblemAndDropsNothingTwice,
+RC_GTEST_PROP(MinimiseTest, PreservesTheProblemAndIsIdempotent,
               (const std::vector<uint8_t>& bytes)) {
   Adder adder;
   Path path;

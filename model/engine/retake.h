@@ -1,5 +1,5 @@
-// Takes one step again, in words: what the explorer and a replay both do to turn a compact hop, or
-// a line of a schedule, back into a run.
+// Re-executes a single step with labels, events and violation messages enabled. Used both to
+// reconstruct the explorer's paths and to replay schedules.
 #ifndef MODEL_ENGINE_RETAKE_H_
 #define MODEL_ENGINE_RETAKE_H_
 
@@ -14,16 +14,16 @@
 
 namespace model {
 
-// A property that broke, in the system's words.
+// A property violation and its message.
 struct Finding {
   uint32_t property = 0;
   std::string text;
-  // Of a step: how many of its events came before it. What breaks at a write comes right after it.
+  // For a violation during a step, the number of events that preceded it.
   size_t after = 0;
   friend bool operator==(const Finding&, const Finding&) = default;
 };
 
-// Keeps the violations of a run or a visit.
+// A Recorder that collects violations and reached goals.
 class FindingList final : public Recorder {
  public:
   void Violation(uint32_t property, uint32_t, TextFn text) override {
@@ -38,20 +38,20 @@ class FindingList final : public Recorder {
 
 template <class State>
 struct Retaken {
-  std::optional<State> state;     // Where it led; nothing if nowhere, or if the cut never came.
-  std::vector<Choice> choices;    // The picks that were made, in words.
-  bool all_picks_made = false;    // Whether each pick met a choice point that offers it.
-  std::vector<uint32_t> options;  // Of each choice point met.
-  bool crash_taken = false;       // Whether the cut came.
+  std::optional<State> state;     // Nullopt if there is no successor or the crash was not reached.
+  std::vector<Choice> choices;    // The non-default choices made.
+  bool all_picks_made = false;    // Whether every requested pick was available.
+  std::vector<uint32_t> options;  // Option count of each choice point met.
+  bool crash_taken = false;       // Whether the requested crash point was reached.
   std::string crash_label;
-  uint32_t faults = 0;            // From the initial state to where it led.
-  std::vector<Event> events;      // Of the run, up to the cut.
+  uint32_t faults = 0;            // Total faults on the path to `state`.
+  std::vector<Event> events;      // Excludes those after the crash point.
   std::vector<Finding> findings;  // Likewise.
   std::vector<uint32_t> goals;    // Likewise.
 };
 
-// Keeps the one cut with the given ordinal; with ordinal 0, none. If there is a label, the cut that
-// bears it is meant, wherever it comes.
+// Captures the state at the crash point with the given ordinal, or with `label` if that is not
+// null. Ordinal 0 captures nothing.
 template <class State>
 class OneCrashPoint final : public CrashSink<State> {
  public:
@@ -74,8 +74,9 @@ class OneCrashPoint final : public CrashSink<State> {
   const std::string* label_;
 };
 
-// `faults` are those up to the state; `cut` is the ordinal of a cut, 0 for the end of the step, and
-// `crash_label`, if there is one, finds it instead.
+// Executes `step` from `state` with `picks`. `faults` is the fault count on the path to `state`.
+// `crash_point` is the ordinal at which to crash, or 0 to complete the step. If `crash_label` is
+// not null, the crash point is matched by label instead.
 template <Explorable System>
 Retaken<typename System::State> Retake(System& system, const typename System::State& state,
                                        const typename System::Step& step, const Picks& picks,

@@ -27,7 +27,7 @@ uint32_t Run::Choose(uint32_t options, uint32_t faults,
   points_.push_back({options, faults, (TrailOf(point) ^ content) * 0x9e3779b97f4a7c15u});
   if (next_pick_ == picks_.size() || picks_[next_pick_].point != point) return 0;
   const uint32_t picked = picks_[next_pick_].option;
-  if (picked >= options) return 0;  // Left over: whoever started the run finds too few picks made.
+  if (picked >= options) return 0;  // The caller detects this through picks_made().
   ++next_pick_;
   faults_ += faults;
   if (describing_ && !stopped_) {

@@ -157,7 +157,7 @@ absl::Status ReadFields(const ScheduleProto& proto, const TextFormat::ParseInfoT
   return absl::OkStatus();
 }
 
-// A comment is for people and is not read back: it only has to stay one line of ASCII.
+// Formats `text` as a single-line ASCII comment.
 std::string AsComment(absl::string_view text) {
   std::string comment = absl::StrCat("# ", text);
   for (char& c : comment) {
@@ -224,7 +224,7 @@ absl::StatusOr<ScheduleFile> LoadSchedule(const std::string& file) {
   if (std::filesystem::is_directory(about)) return not_one("this is a directory");
   std::ifstream stream(file, std::ios::binary);
   if (!stream) return not_one("this file cannot be read");
-  // A device tells no size and may have no end, so a byte too many is all that is read of any file.
+  // A device may be endless, so read at most one byte more than the limit.
   std::string text(kScheduleBytesMax + 1, '\0');
   stream.read(text.data(), static_cast<std::streamsize>(text.size()));
   text.resize(static_cast<size_t>(stream.gcount()));

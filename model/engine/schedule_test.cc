@@ -1,5 +1,4 @@
-// Schedules survive a round trip, and whatever is not one gets one line that says what was
-// expected.
+// Tests schedule round trips and parse errors.
 #include "model/engine/schedule.h"
 
 #include <sys/stat.h>
@@ -95,7 +94,7 @@ TEST(ScheduleTest, KnowsTheLineOfEveryPart) {
   EXPECT_EQ(read->Expected(7, "more").message(), "f:7: expected more");
 }
 
-TEST(ScheduleTest, PassesOverCommentsAndCarriageReturns) {
+TEST(ScheduleTest, IgnoresCommentsAndCarriageReturns) {
   const std::string text = absl::StrReplaceAll(kExampleText, {{"\n", "\r\n#\r\n# more\n"}});
   const auto read = ParseSchedule(text, "f");
   ASSERT_TRUE(read.ok()) << read.status().message();
@@ -143,14 +142,14 @@ TEST(ScheduleTest, RejectsInvalidSteps) {
 
 TEST(ScheduleTest, AcceptsOtherLayouts) { EXPECT_EQ(ErrorWith(" { ", ": {\n  "), ""); }
 
-TEST(ScheduleTest, RefusesAFileCutShortAnywhere) {
+TEST(ScheduleTest, RejectsEveryTruncation) {
   const std::string whole = kExampleText;
   for (size_t size = 0; size < whole.size(); ++size) {
     EXPECT_NE(ErrorOf(whole.substr(0, size)), "") << size;
   }
 }
 
-TEST(ScheduleTest, RefusesWhatIsTooBig) {
+TEST(ScheduleTest, RejectsOversizedInput) {
   EXPECT_EQ(ErrorOf(std::string(kScheduleBytesMax + 1, 'x')),
             "f:1: expected at most 1048576 bytes");
 }
@@ -175,14 +174,14 @@ TEST(ScheduleTest, LoadsAFileAndNothingElse) {
             absl::StrCat(file, ":1: expected at most 1048576 bytes"));
 }
 
-TEST(ScheduleTest, SaysWhenTheScenarioHasChanged) {
+TEST(ScheduleTest, WarnsIfTheScenarioHasChanged) {
   EXPECT_FALSE(ScenarioChange(Example(), kDigest).has_value());
   EXPECT_EQ(ScenarioChange(Example(), std::string(64, 'f')),
             "scenario scenarios/schema approved.textproto has changed since this was recorded: "
             "sha256 0123456789ab then, ffffffffffff now");
 }
 
-// Any bytes at all, with the characters the format uses for itself more often than not.
+// Arbitrary bytes, biased towards the format's special characters.
 rc::Gen<std::string> AnyText() {
   return rc::gen::container<std::string>(rc::gen::oneOf(
       rc::gen::element('"', '\'', ' ', '\\', '{', '}', ':', '/', '#', '\n', 'e', 'x'),
@@ -222,7 +221,7 @@ Schedule AnySchedule() {
   return schedule;
 }
 
-RC_GTEST_PROP(ScheduleTest, SurvivesARoundTripWhateverItsWords, ()) {
+RC_GTEST_PROP(ScheduleTest, RoundTripsArbitraryStrings, ()) {
   const Schedule schedule = AnySchedule();
   const std::string text = FormatSchedule(schedule, {*AnyText()});
   const auto read = ParseSchedule(text, "f");
@@ -236,7 +235,7 @@ RC_GTEST_PROP(ScheduleTest, NeverCrashesOnGarbage, ()) {
   RC_ASSERT(!ParseSchedule(absl::StrCat("version: 2\n", text), "f").ok());
 }
 
-// One byte of a good file changed: it is refused, or it is read as what it now says.
+// A file with one changed byte is either rejected or still round-trips.
 RC_GTEST_PROP(ScheduleTest, ReadsOrRefusesAFileWithOneByteChanged, (char byte)) {
   std::string text = kExampleText;
   text[*rc::gen::inRange<size_t>(0, text.size())] = byte;

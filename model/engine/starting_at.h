@@ -1,6 +1,6 @@
-// A system that begins where a run of it has come to.
+// StartingAt adapts a system to start from a given state.
 //
-// Who looks for several things in one run looks for the first, and goes on from there.
+// A search for several goals in sequence uses it to continue from the previous goal.
 #ifndef MODEL_ENGINE_STARTING_AT_H_
 #define MODEL_ENGINE_STARTING_AT_H_
 
@@ -19,7 +19,7 @@ class StartingAt {
   using State = typename System::State;
   using Step = typename System::Step;
 
-  // The system outlives this one.
+  // `system` must outlive this object.
   StartingAt(System& system, State start) : system_(system), start_(std::move(start)) {}
 
   std::vector<State> Initial() { return {start_}; }

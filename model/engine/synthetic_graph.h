@@ -1,9 +1,8 @@
-// A large system that is computed instead of stored, for benchmarks and for golden figures.
+// SyntheticGraph is a large, procedurally generated system for benchmarks and golden tests.
 //
-// A state is a number below `size`. Each state offers `world_steps` steps of the world and one pass
-// of `writes` durable writes, each with a fate to choose and a cut before and after it. Where they
-// lead is a fixed mixture of the numbers, so the graph has merges, cycles and layers like a real
-// one.
+// A state is a number below `size`. It offers `world_steps` environment steps and one pass with
+// `writes` writes. Each write can fail and has a crash point before and after it. Successors are
+// chosen by a hash, so the graph has merges and cycles like a real state space.
 #ifndef MODEL_ENGINE_SYNTHETIC_GRAPH_H_
 #define MODEL_ENGINE_SYNTHETIC_GRAPH_H_
 
@@ -19,7 +18,7 @@ namespace model {
 struct SyntheticGraph {
   struct State {
     uint64_t number = 0;
-    uint64_t weight[31] = {};  // What a real state costs to copy: 256 bytes in all.
+    uint64_t weight[31] = {};  // Pads the state to 256 bytes for a realistic copy cost.
   };
   struct Step {
     StepTraits traits;
@@ -42,7 +41,7 @@ struct SyntheticGraph {
   void Steps(const State&, std::vector<Step>& steps) {
     steps.push_back({{.recovers = true, .pass = true, .due_now = true}, 0});
     for (uint32_t id = 1; id <= world_steps; ++id) {
-      const uint32_t faults = id == world_steps ? 1 : 0;  // The last one is a fault of the world.
+      const uint32_t faults = id == world_steps ? 1 : 0;  // The last step is a fault.
       steps.push_back({{.faults = faults, .recovers = true}, id});
     }
   }
@@ -59,7 +58,7 @@ struct SyntheticGraph {
     }
     for (uint32_t write = 0; write < writes; ++write) {
       const uint32_t write_fault = run.Choose(3, 1, [&](uint32_t picked) {
-        return ChoiceText{"write " + std::to_string(write), "fate " + std::to_string(picked)};
+        return ChoiceText{"write " + std::to_string(write), "fault " + std::to_string(picked)};
       });
       run.CrashPoint(
           {.tag = 2 * write}, [&] { return next; }, [] { return std::string("before"); });

@@ -1,42 +1,37 @@
-// What can be explored: the promises a system makes to the engine.
-//
-// A System is any class with these members; nothing is inherited. The engine knows nothing else.
+// The Explorable concept: the interface that a system must implement to be model checked.
 //
 //   using State = ...;  // A copyable value.
 //   using Step = ...;   // A small copyable value with a member `StepTraits traits`.
 //
 //   std::vector<State> Initial();
 //   Key128 Key(const State&);
-//       Equal keys: the engine goes on from one of the two states, and never looks at the other.
+//       Hashes a state. The engine expands only one of several states with equal keys.
 //   void Steps(const State&, std::vector<Step>& steps);
-//       Appends every step the state offers, in an order that is a function of the state's content.
+//       Appends the enabled steps, in an order that depends only on the state's content.
 //   std::string Label(const State&, const Step&);
-//       Stable text such as "pass schema/a", unique among the steps of the state. Called for
-//       schedules and replays only.
+//       Returns stable text such as "pass schema/a", unique among the state's steps. Called only
+//       for schedules and replays.
 //   std::optional<State> Execute(const State&, const Step&, StepRun<State>&);
-//       Runs the step to its end and returns the state it ends in; nothing if this run leads
-//       nowhere (its cuts and findings still count). Everything that is not determined by the state
-//       and the step is asked of the run (run.h).
-//   Standing Check(const State&, Visit&);
-//       Looks at a state, reports what it finds, and says how it stands. Called once per distinct
-//       state in an exploration, before its steps are taken.
+//       Executes the step and returns the successor, or nullopt if there is none (crash points and
+//       violations still count). All nondeterminism must go through the StepRun (run.h).
+//   StateStatus Check(const State&, Visit&);
+//       Checks invariants and classifies the state. Called once per distinct state in a search.
 //   size_t PropertyCount();
 //   size_t GoalCount();
-//       Properties and goals are numbers below these.
+//       Exclusive upper bounds on property and goal numbers.
 //
-// The promises: each member is a function of its arguments (a cache is fine, a clock is not), and
-// states with equal keys offer the same steps, choices and futures, up to what a key leaves out.
+// Every member must be deterministic (caching is fine, reading a clock is not), and states with
+// equal keys must behave the same.
 //
-// A real process need not do the same twice. A system of those keeps what it saw: a step that is
-// executed again tells the run that was made, and only another system, as in a replay, makes a new
-// one. Two more members are for it, and may be left out:
+// A system that runs real processes meets this requirement by caching each step's result. It may
+// also define:
 //
 //   void Expect(const State&, uint32_t faults, uint32_t faults_left);
-//       Told when a state begins to wait: it is reached with so many faults, and its steps will be
-//       taken if they cost no more than are left. A system whose steps take long begins them now.
+//       Called when a state is queued. Its steps that cost at most `faults_left` will be executed,
+//       so slow ones can be started now.
 //   static constexpr bool kOrderVaries = true;
-//       What happens in a step may come in another order the next time, so a replay finds a cut by
-//       its label, which is unique in its step, and not by its place.
+//       Events within a step may be reordered between executions. Replays then match crash points
+//       by label, which must be unique within the step, instead of by ordinal.
 #ifndef MODEL_ENGINE_SYSTEM_H_
 #define MODEL_ENGINE_SYSTEM_H_
 
@@ -52,12 +47,12 @@
 
 namespace model {
 
-// What a step is to the explorer.
+// Attributes of a step that the engine needs.
 struct StepTraits {
-  uint32_t faults = 0;    // What taking it costs: 0 for what may happen in a good run.
-  bool recovers = false;  // Counts as recovery: a due pass, a step of the world.
-  bool pass = false;      // A pass of a controller, for the figures.
-  bool due_now = false;   // A pass that asks to run at once: part of a spin if it writes nothing.
+  uint32_t faults = 0;    // Number of faults that the step counts as.
+  bool recovers = false;  // Happens unprompted, so recovery may rely on it.
+  bool pass = false;      // Is a controller pass (one Reconcile call).
+  bool due_now = false;   // Was requeued immediately; see spins in recovery.h.
 };
 
 template <class S>
@@ -75,7 +70,7 @@ concept Explorable = std::copyable<typename S::State> && std::copyable<typename 
   { system.GoalCount() } -> std::convertible_to<size_t>;
 };
 
-// Whether a replay finds cuts by their labels.
+// Returns whether replays of S match crash points by label.
 template <class S>
 constexpr bool OrderVaries() {
   if constexpr (requires { S::kOrderVaries; }) return S::kOrderVaries;

@@ -27,7 +27,7 @@ std::string FieldsOf(const Descriptor* type) {
   return absl::StrJoin(names, ", ");
 }
 
-// The first field of this name that holds an enumerator, here or further in.
+// Returns the type of the first enum field with this name in `type` or its nested types.
 const EnumDescriptor* EnumNamed(const Descriptor* type, absl::string_view field) {
   for (int i = 0; i < type->field_count(); ++i) {
     if (type->field(i)->name() == field && type->field(i)->enum_type() != nullptr) {
@@ -41,7 +41,7 @@ const EnumDescriptor* EnumNamed(const Descriptor* type, absl::string_view field)
 }
 
 std::string AboutNames(absl::string_view error, const Descriptor* root) {
-  // What the parser quotes: the odd parts.
+  // The odd elements are the quoted strings.
   const std::vector<std::string> parts = absl::StrSplit(error, '"');
   if (parts.size() < 4) return "";
   if (absl::StartsWith(error, "Message type ")) {
@@ -86,7 +86,7 @@ std::string AboutTokens(absl::string_view error) {
   return "";
 }
 
-// How many bytes a character has that starts with `byte`; 0: none starts so.
+// Returns the length of the UTF-8 sequence that starts with `byte`, or 0 if it is invalid.
 size_t LengthFrom(uint8_t byte) {
   if (byte < 0x80) return 1;
   if (byte >= 0xc2 && byte < 0xe0) return 2;
@@ -95,7 +95,7 @@ size_t LengthFrom(uint8_t byte) {
   return 0;
 }
 
-// Overlong forms, surrogates and what lies beyond Unicode show in the second byte.
+// Rejects overlong encodings, surrogates and code points beyond Unicode.
 bool MayFollow(uint8_t first, uint8_t second) {
   if (first == 0xe0) return second >= 0xa0;
   if (first == 0xed) return second < 0xa0;
@@ -117,7 +117,7 @@ std::string ExpectedByParser(absl::string_view error, const Descriptor* root) {
   std::string expected = AboutNames(error, root);
   if (expected.empty()) expected = AboutTokens(error);
   if (expected.empty()) expected = absl::StrCat("expected text format: ", error);
-  // What is quoted can be anything that stands in the file.
+  // The message may quote arbitrary input.
   std::replace_if(
       expected.begin(), expected.end(), [](unsigned char c) { return std::iscntrl(c) != 0; }, '?');
   return expected;

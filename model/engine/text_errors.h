@@ -1,4 +1,5 @@
-// What a parser of text format says, in this project's words: what was expected, on one line.
+// Parses protobuf text format with one-line "file:line: expected ..." errors. Used for scenarios
+// and schedules.
 
 #ifndef MODEL_ENGINE_TEXT_ERRORS_H_
 #define MODEL_ENGINE_TEXT_ERRORS_H_
@@ -21,13 +22,13 @@ absl::Status ParseTextProto(absl::string_view text, absl::string_view file,
                             google::protobuf::Message& message,
                             google::protobuf::TextFormat::ParseInfoTree& locations);
 
-// Returns the names that a field of this type may hold, as a list for such a message.
+// Returns the enum's value names, comma-separated, without *_UNSPECIFIED.
 std::string ValuesOf(const google::protobuf::EnumDescriptor* type);
 
-// Returns where the first byte stands that is no part of UTF-8; nullopt: all of it is text.
+// Returns the offset of the first invalid UTF-8 sequence, or nullopt if `text` is valid.
 std::optional<size_t> FirstNotUtf8(absl::string_view text);
 
-// Returns the line, from 1, on which the byte at `at` stands.
+// Returns the 1-based line number of byte offset `at`.
 int LineAt(absl::string_view text, size_t at);
 
 }  // namespace model

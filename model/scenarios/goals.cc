@@ -133,8 +133,7 @@ std::string ExpectedGoal(absl::string_view name, const GoalFamilies& families) {
   if (absl::ConsumePrefix(&name, "act ")) {
     return sim::IsStepName(name.substr(0, name.find(" by ")))
                ? ""
-               : absl::StrCat("something the world does to reach, such as suspend or evict, got \"",
-                              name, "\"");
+               : absl::StrCat("an action to reach, such as suspend or evict, got \"", name, "\"");
   }
   return absl::StrCat(
       "\"verdict NAME\", \"write NAME\", \"step NAME\", \"act NAME\", \"phase NAME\", "

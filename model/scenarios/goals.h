@@ -1,5 +1,5 @@
-// Goals: what an exploration reaches at some time, by name. A scenario says which it must reach,
-// and one that never reaches it fails, because a run in which nothing happened proves nothing.
+// Goals are named events that a search must reach, such as "phase InSync" or "act suspend". A
+// scenario fails if one of its goals is unreachable, so that it cannot pass vacuously.
 
 #ifndef MODEL_SCENARIOS_GOALS_H_
 #define MODEL_SCENARIOS_GOALS_H_
@@ -18,43 +18,41 @@ namespace model {
 
 class Scenario;
 
-// The goals of a state in which an ended run's log is lost, by whether it left a termination
-// summary.
+// Reached when a finished run's log is lost, with or without a termination summary.
 inline constexpr char kLogLostSummarized[] = "log lost, summarized";
 inline constexpr char kLogLostUnsummarized[] = "log lost, unsummarized";
 
-// The goal of a state in which the last Apply that a scenario follows has its account.
+// Reached when the account of the scenario's last Apply is settled.
 inline constexpr char kLastOperation[] = "last operation";
 
-// Whose phases and outcomes a world has.
+// The families present in a scenario, which determine the valid phases and outcomes.
 struct GoalFamilies {
   bool schema = true;
   bool migration = true;
 };
 
-// Those of a scenario's resources.
+// Returns the families of the scenario's resources.
 GoalFamilies FamiliesOf(const Scenario& scenario);
 
-// Returns what a scenario should have asked for instead of `name`, such as "a phase to reach: ...";
-// empty when an exploration of these families can reach what is called so.
+// Validates a goal name. Returns "" if it is valid for `families`, otherwise the text to follow
+// "expected " in an error message.
 std::string ExpectedGoal(absl::string_view name, const GoalFamilies& families);
 
-// The goals of every exploration, numbered once: verdicts, steps of the world, and the phases,
-// outcomes and acts (what a step of the world does, such as "act suspend") a scenario asks for.
+// Assigns the numbers by which the engine identifies goals.
 class Goals {
  public:
-  // `asked` are the goals a scenario must reach; phases, outcomes and acts are watched only when
-  // asked for.
+  // `asked` lists the scenario's goals. Verdicts and step kinds always have a number; other goals
+  // have one only if listed.
   explicit Goals(const std::vector<std::string>& asked);
 
   uint32_t OfVerdict(Verdict verdict) const;
   uint32_t OfStep(sim::StepKind kind) const;
-  // Returns the number of a phase, outcome or act somebody asked for; nullopt for the others.
+  // Returns the number of the goal "<kind> <name>", or nullopt if it is not tracked.
   std::optional<uint32_t> OfText(absl::string_view kind, absl::string_view name) const;
-  // The same by the whole name.
+  // As above, given the full name.
   std::optional<uint32_t> OfName(absl::string_view name) const;
 
-  // Whether somebody asked for a durable write.
+  // Returns whether any goal is a durable write.
   bool watches_writes() const { return watches_writes_; }
 
   size_t size() const { return names_.size(); }

@@ -25,18 +25,18 @@ using google::protobuf::FieldDescriptor;
 using google::protobuf::Message;
 using google::protobuf::Reflection;
 
-// One fault of each has to fit in.
+// Allows one fault from each scenario.
 constexpr int32_t kFaults = 2;
-// Most have no end that somebody would wait for.
+// Most pairs are too large to explore completely.
 constexpr int64_t kStatesMax = 20'000;
 
-// What a person does who is asked, as often as two disturbances may ask for it.
+// User actions that unblock the controller. Two faults may require each of them several times.
 constexpr const char* kRecoveryActs[] = {sim::act::kApprove, sim::act::kRepair,
                                          sim::act::kAcknowledge, sim::act::kPermit,
                                          sim::act::kUpgradeState};
 constexpr int32_t kRecoveryActTimes = 4;
 
-// Takes over what `into` leaves open. Of a message that both have, every field by itself.
+// Recursively copies the fields of `from` that are unset in `into`.
 void FillIn(const Message& from, Message& into) {
   const Reflection* fields = from.GetReflection();
   std::vector<const FieldDescriptor*> present;
@@ -60,7 +60,7 @@ bool IsSameAct(const Scenario::Act& one, const Scenario::Act& other) {
          one.by() == other.by() && one.field() == other.field();
 }
 
-// Whoever may do something in both may do it as often as in the one where it is more.
+// Merges the user actions. An action listed in both scenarios gets the larger count.
 void AddPeople(const Scenario& from, Scenario& into) {
   for (const Scenario::Act& act : from.person()) {
     const auto known =
@@ -93,7 +93,7 @@ absl::StatusOr<LoadedScenario> CombineScenarios(const LoadedScenario& first,
   Scenario scenario = *first.scenario;
   AddPeople(*second.scenario, scenario);
   FillIn(*second.scenario, scenario);
-  // A resource of another namespace has the second database, and so has who opens the wrong one.
+  // A resource in another namespace and `other_database` would both use the second database.
   const bool has_its_own =
       std::any_of(scenario.others().begin(), scenario.others().end(),
                   [](const auto& other) { return !other.namespace_().empty(); });
@@ -101,14 +101,15 @@ absl::StatusOr<LoadedScenario> CombineScenarios(const LoadedScenario& first,
     return absl::InvalidArgumentError(
         absl::StrCat(combined.name, ": expected one use of the second database, got two"));
   }
-  scenario.set_about(absl::StrCat(first.name, ", and what ", second.name, " adds to it."));
+  scenario.set_about(absl::StrCat(first.name, ", combined with the faults and user actions of ",
+                                  second.name, "."));
   scenario.clear_rules();
   scenario.clear_writes();
   scenario.clear_reaches();
   scenario.set_faults_max(kFaults);
   scenario.set_states_max(kStatesMax);
   const std::string text = FormatScenario(scenario);
-  // Read back as a file's would be, so that it is held to the same.
+  // Parse the text again to validate it like a file.
   ASSIGN_OR_RETURN(combined.scenario, ParseScenario(text, combined.name));
   combined.sha256 = base::Sha256Hex(text);
   return combined;

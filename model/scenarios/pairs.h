@@ -1,5 +1,5 @@
-// Two scenarios made into one: what disturbs the one meets what disturbs the other. Nobody has to
-// write it, and it has no file: its name says which two it is made of.
+// Combines two scenarios, to test interactions between faults that no hand-written scenario covers.
+// A pair has no file; its name identifies the two scenarios.
 
 #ifndef MODEL_SCENARIOS_PAIRS_H_
 #define MODEL_SCENARIOS_PAIRS_H_
@@ -10,12 +10,12 @@
 
 namespace model {
 
-// What stands between the names of the two, as in schema-rival+schema-altered.
+// Separates the two names, as in schema-rival+schema-altered.
 inline constexpr char kPairSeparator = '+';
 
-// Returns the first with the people and the world of the second added. What else the first says
-// counts, such as its policy and its files; what it leaves open the second says. Nothing has to be
-// reached. Errors: InvalidArgument where the two are of different families, or do not go together.
+// Returns `first` with the user actions and environment faults of `second` added. Other fields come
+// from `second` only if unset in `first`. The pair has no goals and a fault bound of 2. Errors:
+// InvalidArgument if the families differ or the combination is invalid.
 absl::StatusOr<LoadedScenario> CombineScenarios(const LoadedScenario& first,
                                                 const LoadedScenario& second);
 

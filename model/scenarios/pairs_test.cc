@@ -17,7 +17,7 @@ LoadedScenario Load(const std::string& name, const std::string& text) {
   return loaded;
 }
 
-TEST(CrossingTest, TheFirstSaysWhatRunsAndBothSayWhatDisturbsIt) {
+TEST(PairsTest, TakesSettingsFromTheFirstAndFaultsFromBoth) {
   const LoadedScenario first =
       Load("one", R"(family: SCHEMA policy: "Always" statements: 1 reaches: "phase InSync"
                      person { what: "suspend" } person { what: "delete" times: 2 }
@@ -34,19 +34,19 @@ TEST(CrossingTest, TheFirstSaysWhatRunsAndBothSayWhatDisturbsIt) {
   const Scenario& scenario = *combined->scenario;
   EXPECT_EQ(scenario.policy(), "Always");
   EXPECT_EQ(scenario.statements(), 1);
-  EXPECT_EQ(scenario.preemptions(), 1) << "the first leaves it open";
+  EXPECT_EQ(scenario.preemptions(), 1) << "unset in the first";
   EXPECT_TRUE(scenario.world().kill_pods() && scenario.world().lost_nodes());
   EXPECT_EQ(scenario.world().rival_rounds(), 1);
   ASSERT_EQ(scenario.person_size(), 3);
   EXPECT_EQ(scenario.person(1).what(), "delete");
   EXPECT_EQ(scenario.person(1).times(), 2);
   EXPECT_EQ(scenario.person(2).what(), "approve");
-  EXPECT_GT(scenario.person(2).times(), 1) << "two disturbances may ask for it more than once";
-  EXPECT_EQ(scenario.reaches_size(), 0) << "nobody meant anything by the pair";
+  EXPECT_GT(scenario.person(2).times(), 1) << "two faults may require several approvals";
+  EXPECT_EQ(scenario.reaches_size(), 0) << "pairs have no goals";
   EXPECT_EQ(scenario.faults_max(), 2);
 }
 
-TEST(CrossingTest, RefusesWhatDoesNotGoTogether) {
+TEST(PairsTest, RejectsIncompatibleScenarios) {
   const LoadedScenario schema = Load("schema", "family: SCHEMA");
   const LoadedScenario migration = Load("migration", "family: MIGRATION files { version: 1 }");
   const auto families = CombineScenarios(schema, migration);

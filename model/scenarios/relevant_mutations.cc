@@ -17,13 +17,13 @@ using sim::FieldMutation;
 
 constexpr int kStepsMax = 600;
 
-// What a quiet world does by itself, people's help included.
+// Returns whether the step belongs to a fault-free run, which includes helpful user actions.
 bool IsFaultFree(const sim::WorldStep& step) {
   return step.cost == 0 && step.kind != sim::StepKind::kRival &&
          step.kind != sim::StepKind::kInformers && step.what != "pause";
 }
 
-// Everything that may happen next in a world, and the worlds that it leads to.
+// The enabled steps of a state and their successors.
 struct Next {
   std::vector<std::string> labels;
   std::vector<sim::World> worlds;
@@ -35,7 +35,7 @@ class Finder {
          const sim::Actors& actors, const sim::DigestOptions& digest)
       : kinds_(kinds), server_(server), runner_(runner), actors_(actors), digest_(digest) {}
 
-  // Tries every change in this world. `next` is what may happen in it.
+  // Tries every mutation in `world`, whose successors are `next`.
   void Try(const sim::World& world, const Next& next) {
     for (const sim::Entry& entry : world.objects) {
       const api::Key& key = entry.object->key;
@@ -45,7 +45,7 @@ class Finder {
         TryOne(world, next, key, one);
       }
     }
-    // Trying adds none.
+    // TryOne does not modify earlier_.
     for (const auto& [name, one] : earlier_) {
       for (const sim::Entry& entry : world.objects) {
         if (entry.object->key.kind == one.kind) TryOne(world, next, entry.object->key, one);
@@ -74,7 +74,7 @@ class Finder {
   std::vector<FieldMutation> Take() { return std::move(found_); }
 
  private:
-  // What an object says now, others may be made to say again.
+  // Records the previous values of changed fields as candidate mutations.
   void Remember(const api::Key& key, const api::MessagePtr& object) {
     api::MessagePtr& last = last_[key];
     if (last != nullptr && last != object) {
@@ -109,7 +109,7 @@ class Finder {
     if (one.before == nullptr) found_.back().before = world.Find(key)->object->message;
   }
 
-  // Whether what happens next comes to the same, before the change and after it.
+  // Returns whether the mutation commutes with every enabled step.
   bool Commutes(const sim::World& altered, const Next& next, const api::Key& key,
                 const FieldMutation& one) const {
     const Next then = NextOf(altered);
@@ -134,12 +134,12 @@ class Finder {
   std::map<api::Key, api::MessagePtr> last_;
   std::map<std::string, FieldMutation> earlier_;
   std::set<std::string> known_;
-  std::set<api::Kind> unread_;  // Kinds with a change among those found that nobody notices.
+  std::set<api::Kind> unread_;  // Kinds for which found_ has a mutation with no effect.
   std::vector<FieldMutation> found_;
 };
 
-// Where a quiet run goes from here: the first pass that is due, else the first step that is
-// offered.
+// Returns the index of the next step of a fault-free run: the first due pass, otherwise the first
+// environment step.
 std::optional<size_t> FirstOf(const sim::World& world, const Next& next) {
   size_t at = 0;
   for (const sim::Process& process : world.processes) {

@@ -1,11 +1,9 @@
-// Which changes of a field make a difference to somebody, found out and not listed.
+// Determines which external field edits (sim/users/field_mutations.h) can affect a scenario.
 //
-// A scenario that lets people alter objects (sim/users/field_mutations.h) is run once in quiet, to its
-// end. In every world on the way each change of each field is tried: whether it is made before or
-// after what happens next, a pass of a controller or a step of the cluster, has to come to the
-// same. Where it does not, somebody reads the field, and a run offers the change. So a field that a
-// pass begins to read is altered from then on, without anybody saying so. Of the changes that
-// nobody would notice a run offers one for each kind of object.
+// The scenario is run once without faults. In each state, every mutation is applied before and
+// after each enabled step. If the order matters, some component reads the field, and the search
+// includes the mutation. A field that a controller starts to read is thus covered automatically.
+// One mutation with no effect is also included for each object kind.
 
 #ifndef MODEL_SCENARIOS_RELEVANT_MUTATIONS_H_
 #define MODEL_SCENARIOS_RELEVANT_MUTATIONS_H_
@@ -22,8 +20,8 @@
 
 namespace model {
 
-// Returns the changes of objects of these kinds, in the order in which the quiet run from `initial`
-// meets them. The run ends with the account of the last of the `operations`.
+// Returns the relevant mutations of objects of `kinds`, in order of discovery. The fault-free run
+// starts at `initial` and covers `operations` Applies.
 std::vector<sim::FieldMutation> RelevantFieldMutations(const sim::World& initial,
                                                        const std::set<lifecycle::api::Kind>& kinds,
                                                        int operations, const sim::ApiServer& server,

@@ -14,7 +14,7 @@
 namespace model {
 namespace {
 
-// What people may alter where the run of this scenario begins.
+// Returns the field mutations enabled in the scenario's initial state.
 std::set<std::string> Offered(const std::string& text) {
   LoadedScenario loaded;
   loaded.path = "s.textproto";
@@ -30,7 +30,7 @@ std::set<std::string> Offered(const std::string& text) {
   return offered;
 }
 
-TEST(AlterableTest, IsWhatSomebodyReadsAndOneThingThatNobodyDoes) {
+TEST(RelevantMutationsTest, IncludesFieldsThatAreReadAndOneThatIsNot) {
   const std::set<std::string> offered =
       Offered("family: SCHEMA policy: \"Always\" person { what: \"alter-ptahschema\" }");
   EXPECT_EQ(offered.count("alter schema/a spec.suspend: another"), 1);
@@ -39,7 +39,7 @@ TEST(AlterableTest, IsWhatSomebodyReadsAndOneThingThatNobodyDoes) {
   EXPECT_EQ(offered.count("alter schema/a metadata.annotations[example.com/note]: another"), 0);
 }
 
-TEST(AlterableTest, BeginsToBeAlteredWhereAPassBeginsToReadIt) {
+TEST(RelevantMutationsTest, IncludesAFieldOnlyIfAPassReadsIt) {
   constexpr char kAlone[] =
       "family: SCHEMA policy: \"Always\" realm {} person { what: \"alter-ptahrealm\" }";
   constexpr char kSharing[] = "alter realm/orders spec.sharing: another";

@@ -7,9 +7,8 @@
 namespace model {
 namespace {
 
-// In the order of the chapters that explain them, docs/lifecycle/passes.md to
-// docs/lifecycle/executor.md: name, for a schema, for a migration, and the rule that it is a part
-// of.
+// In the order of docs/lifecycle/. Columns: name, applies to schemas, applies to migrations, and
+// parent rule.
 constexpr Named kRules[] = {
     {"fence-first", true, true},
     {"keep-one-claim", true, true},

@@ -9,7 +9,7 @@
 namespace model {
 namespace {
 
-TEST(RulesTest, NoNameStandsTwice) {
+TEST(RulesTest, NamesAreUnique) {
   std::set<std::string> names;
   for (const std::vector<Named>* all : {&Rules(), &Writes()}) {
     for (const Named& one : *all)
@@ -23,7 +23,7 @@ TEST(RulesTest, EachIsForAFamily) {
   }
 }
 
-TEST(RulesTest, APartIsForNoFamilyThatItsRuleIsNotFor) {
+TEST(RulesTest, SubRulesApplyOnlyToTheFamiliesOfTheirParent) {
   for (const Named& part : Rules()) {
     if (part.part_of.empty()) continue;
     const Named* rule = FindIn(Rules(), part.part_of);
@@ -42,7 +42,7 @@ TEST(RulesTest, AreOfTheFamilyTheyAreWrittenFor) {
   EXPECT_EQ(FindNamed("mark-the-despatch"), nullptr);
 }
 
-TEST(RulesTest, APartMayHavePartsItself) {
+TEST(RulesTest, SubRulesCanBeNested) {
   EXPECT_TRUE(IsPartOf("check-the-approval-again", "decide-on-a-schema-plan"));
   EXPECT_TRUE(IsPartOf("restore-the-record", "hold-copy-and-record-together"));
   EXPECT_TRUE(IsPartOf("record-a-deleted-migrations-run", "delete-a-migration"));

@@ -1,4 +1,4 @@
-// Scenarios as they are read from files, and the worlds they begin in.
+// Finds, parses and validates scenario files. scenario.proto documents their format.
 //
 // See: docs/internals/design.md.
 
@@ -18,13 +18,13 @@ namespace model {
 class Scenario;
 
 struct LoadedScenario {
-  std::string name;    // The file's name without folder and ending.
-  std::string path;    // As reports and schedules name it: scenarios/NAME.textproto.
-  std::string sha256;  // Of the file's bytes, 64 hexadecimal digits.
+  std::string name;    // The file name without directory or extension.
+  std::string path;    // For reports: scenarios/schema/NAME.textproto.
+  std::string sha256;  // SHA-256 of the file, in hex.
   std::shared_ptr<const Scenario> scenario;
 };
 
-// Parses the text of a scenario. `file` is a name for messages. Errors: InvalidArgument, one line
+// Parses and validates a scenario. `file` is used only in errors. Errors: InvalidArgument,
 // "file:line: expected ...".
 absl::StatusOr<std::shared_ptr<const Scenario>> ParseScenario(absl::string_view text,
                                                               absl::string_view file);
@@ -32,26 +32,24 @@ absl::StatusOr<std::shared_ptr<const Scenario>> ParseScenario(absl::string_view 
 // Returns the text that ParseScenario reads back to an equal scenario.
 std::string FormatScenario(const Scenario& scenario);
 
-// Reads one file of at most 1 MiB. Where there is none of that name, and it is made of two as in
-// FOLDER/schema-rival+schema-altered.textproto, those two are read and crossed (crossing.h).
-// Errors: as above, or InvalidArgument that names the file.
+// Loads a file. Errors: as ParseScenario, or InvalidArgument if it is unreadable or exceeds 1 MiB.
 absl::StatusOr<LoadedScenario> LoadScenario(const std::string& file);
 
-// Loads NAME.textproto from `folder` or a directory below it. "A+B" loads the pair of A and B
+// Loads NAME.textproto from `directory` or a subdirectory. "A+B" loads the pair of A and B
 // (pairs.h). Errors: as LoadScenario; InvalidArgument unless exactly one file has the name.
 absl::StatusOr<LoadedScenario> LoadNamedScenario(const std::string& directory,
                                                  absl::string_view name);
 
-// Returns the names of a folder's scenarios, *.textproto, in order; reads none of them. Errors:
-// InvalidArgument when the folder has none.
+// Returns the names of all scenarios under `directory`, sorted by file name, without parsing them.
+// Errors: InvalidArgument if the directory is unreadable or has no *.textproto file.
 absl::StatusOr<std::vector<std::string>> ScenarioNames(const std::string& directory);
 
-// Reads the scenarios of a folder that have these names. Errors: InvalidArgument, with
-// every one that cannot be read.
+// Like LoadNamedScenario for each name, but scans the directory once. Errors: InvalidArgument that
+// lists every failure.
 absl::StatusOr<std::vector<LoadedScenario>> LoadScenarios(const std::string& directory,
                                                           const std::vector<std::string>& names);
 
-// Returns whether `name` matches a glob of `*` and `?`.
+// Returns whether `name` matches a shell pattern, as in fnmatch(3).
 bool MatchesGlob(absl::string_view name, absl::string_view glob);
 
 }  // namespace model

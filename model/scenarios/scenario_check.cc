@@ -36,14 +36,13 @@ using ParseInfoTree = google::protobuf::TextFormat::ParseInfoTree;
 constexpr int kNamespaceBytesMax = 63;
 constexpr int kWindowSecondsMin = 30;
 
-// A message of the file, and where it stands.
+// A parsed message and its location in the file.
 class Part {
  public:
   Part(const Message& message, const ParseInfoTree* places, int line)
       : message_(message), places_(places), line_(line) {}
 
-  // The line of a field's value, the `index`-th of a repeated one; the message's own where the
-  // field is left out.
+  // Returns the line of a field (element `index` if repeated), or of the message if it is unset.
   int LineOf(const char* field, int index = -1) const {
     if (places_ == nullptr) return line_;
     const int line = places_->GetLocation(Field(field), index).line;
@@ -66,7 +65,7 @@ class Part {
   const int line_;
 };
 
-// What Kubernetes takes for the name of a namespace.
+// Returns whether `name` is a valid Kubernetes namespace name.
 bool IsNamespace(const std::string& name) {
   if (name.empty() || name.size() > kNamespaceBytesMax) return false;
   if (name.front() == '-' || name.back() == '-') return false;
@@ -101,8 +100,7 @@ class Validator {
     return Expected(part.LineOf(field), absl::StrCat(field, " from 0 to ", max, ", got ", value));
   }
 
-  // The parser takes any number for an enumerator, and whoever reads one that has no name takes it
-  // for something else. So no field may hold one, whatever message it stands in.
+  // The proto3 parser accepts any number for an enum. Rejects undefined values, recursively.
   absl::Status CheckEnumerators(const Message& message, const Part& part) const {
     const Reflection* fields = message.GetReflection();
     std::vector<const FieldDescriptor*> present;
@@ -116,7 +114,7 @@ class Validator {
     return absl::OkStatus();
   }
 
-  // Of the `at`-th value of a field, and of what is inside it.
+  // Checks element `at` of a field.
   absl::Status CheckEnumerator(const Message& message, const Part& part,
                                const FieldDescriptor* field, int at) const {
     const Reflection* fields = message.GetReflection();
@@ -178,29 +176,29 @@ class Validator {
       }
       if (!other.namespace_().empty() && !IsNamespace(other.namespace_())) {
         return Expected(part.LineOf("namespace"),
-                        "a namespace of at most 63 small letters, digits and inner \"-\"");
+                        "a namespace of at most 63 lower-case letters, digits and inner \"-\"");
       }
       RETURN_IF_ERROR(CheckEngine(part, other.engine()));
     }
     return absl::OkStatus();
   }
 
-  // Statements are a schema's and files a migration's, whichever resource it is that is one.
+  // `statements` requires a schema among the resources, and `files` a migration.
   absl::Status CheckDatabase() const {
     const GoalFamilies has = Families();
     if (!has.migration && scenario_.files_size() > 0) {
-      return Expected(whole_.LineOf("files", 0), "no files: a schema has none");
+      return Expected(whole_.LineOf("files", 0), "no files: only migrations have files");
     }
     if (has.migration && scenario_.files_size() == 0) {
       return Expected(LineOfMigration(), "files of a migration");
     }
     if (!has.schema && scenario_.statements() != 0) {
       return Expected(whole_.LineOf("statements"),
-                      "no statements: those of a migration belong to its files");
+                      "no top-level statements: a migration sets them per file");
     }
     if (scenario_.foreign() == Scenario::STRAY_RETIREMENT &&
         scenario_.family() != Scenario::SCHEMA) {
-      return Expected(whole_.LineOf("foreign"), "no retirement: a migration keeps none");
+      return Expected(whole_.LineOf("foreign"), "family SCHEMA with STRAY_RETIREMENT");
     }
     return absl::OkStatus();
   }
@@ -220,7 +218,7 @@ class Validator {
           InRange(world, "rival_rounds", scenario_.world().rival_rounds(), 8)}) {
       RETURN_IF_ERROR(status);
     }
-    // docs/lifecycle/objects.md#spec-of-a-schema: the API server takes no shorter one.
+    // The API server rejects a shorter deadline (docs/lifecycle/objects.md#spec-of-a-schema).
     if (scenario_.window_seconds() != 0 && scenario_.window_seconds() < kWindowSecondsMin) {
       return Expected(whole_.LineOf("window_seconds"),
                       absl::StrCat("window_seconds of ", kWindowSecondsMin, " or more, got ",
@@ -235,7 +233,7 @@ class Validator {
       const Scenario::File& file = scenario_.files(i);
       const Part part = whole_.Inside("files", file, i);
       if (file.version() <= last) {
-        return Expected(part.LineOf("version"), "versions that rise from 1");
+        return Expected(part.LineOf("version"), "positive, increasing versions");
       }
       last = file.version();
       const int32_t statements = file.statements() == 0 ? 2 : file.statements();
@@ -247,7 +245,7 @@ class Validator {
     return absl::OkStatus();
   }
 
-  // Who administers the manager or the cluster makes no difference to anybody.
+  // `by` is not allowed on administrator actions, where the user's identity has no effect.
   static bool HasValidOtherUser(const Scenario::Act& act) {
     return act.by() != sim::kPersonUser && !sim::IsRelease(act.what()) &&
            !sim::IsClusterAct(act.what()) &&
@@ -260,13 +258,14 @@ class Validator {
       const Scenario::Act& act = scenario_.person(i);
       const Part part = whole_.Inside("person", act, i);
       if (!sim::IsAct(act.what())) {
-        return Expected(part.LineOf("what"),
-                        absl::StrCat("something a person does, such as approve or suspend, got \"",
-                                     act.what(), "\""));
+        return Expected(
+            part.LineOf("what"),
+            absl::StrCat("a user action, such as approve or suspend, got \"", act.what(), "\""));
       }
       if (act.what() == sim::act::kSign && !scenario_.from_start()) {
-        return Expected(part.LineOf("what"),
-                        "from_start where a person signs: what is laid down was signed before");
+        return Expected(
+            part.LineOf("what"),
+            "from_start with the sign action: otherwise the artifact is already signed");
       }
       RETURN_IF_ERROR(InRange(part, "times", act.times(), 16));
       if ((act.what() == sim::act::kInstallCrds) != sim::IsStatusField(act.field())) {
@@ -276,15 +275,14 @@ class Validator {
                                      act.field(), "\""));
       }
       if (!act.by().empty() && !HasValidOtherUser(act)) {
-        return Expected(
-            part.LineOf("by"),
-            absl::StrCat("a name in small letters that is not ", sim::kPersonUser,
-                         ", of an act upon a resource or a decision, got \"", act.by(), "\""));
+        return Expected(part.LineOf("by"),
+                        absl::StrCat("a lower-case user name other than ", sim::kPersonUser,
+                                     ", on a non-administrator action, got \"", act.by(), "\""));
       }
       if (act.resource().empty()) continue;
       if (!sim::IsActUponResource(act.what())) {
         return Expected(part.LineOf("resource"),
-                        absl::StrCat("no resource: ", act.what(), " is not done to one"));
+                        absl::StrCat("no resource: ", act.what(), " does not target a resource"));
       }
       if (!IsResource(act.resource())) {
         return Expected(part.LineOf("resource"),
@@ -320,7 +318,7 @@ class Validator {
     return absl::OkStatus();
   }
 
-  // Whether a pass of one of this scenario's families can follow it; false for null.
+  // Returns whether `one` is non-null and applies to a family in this scenario.
   bool IsOurs(const Named* one) const {
     const GoalFamilies has = Families();
     return one != nullptr && ((has.schema && one->schema) || (has.migration && one->migration));
@@ -334,7 +332,7 @@ class Validator {
 
   GoalFamilies Families() const { return FamiliesOf(scenario_); }
 
-  // Where it says that there is a migration.
+  // Returns the line that declares the first migration.
   int LineOfMigration() const {
     if (scenario_.family() == Scenario::MIGRATION) return whole_.LineOf("family");
     for (int i = 0; i < scenario_.others_size(); ++i) {

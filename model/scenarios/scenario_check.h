@@ -1,4 +1,4 @@
-// What a scenario may say beyond what its types allow: numbers in range, names that exist.
+// Semantic validation of a parsed scenario: value ranges, known names and field combinations.
 
 #ifndef MODEL_SCENARIOS_SCENARIO_CHECK_H_
 #define MODEL_SCENARIOS_SCENARIO_CHECK_H_
@@ -12,8 +12,8 @@ namespace model {
 
 class Scenario;
 
-// `places` is where the parser found each field. Errors: InvalidArgument, one line "file:line: what
-// was expected"; the line of what is missing is that of the message it is missing from.
+// Validates `scenario`, using `places` from the parser for line numbers. Errors: InvalidArgument,
+// "file:line: expected ...". A missing field is reported at the line of its parent message.
 absl::Status CheckScenario(const Scenario& scenario,
                            const google::protobuf::TextFormat::ParseInfoTree& places,
                            absl::string_view file);

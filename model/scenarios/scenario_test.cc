@@ -37,7 +37,7 @@ TEST(ScenarioTest, IsReadFromItsText) {
   EXPECT_EQ((*scenario)->files(0).statements(), 2);
 }
 
-TEST(ScenarioTest, NamesFileAndLineOfWhatIsWrong) {
+TEST(ScenarioTest, ErrorsIncludeFileAndLine) {
   EXPECT_EQ(ErrorOf(absl::StrCat(kGood, "colour: RED\n")).rfind("s.textproto:4:", 0), 0u);
   EXPECT_EQ(ErrorOf("family: SCHEMA\npolicy: \"Sometimes\"\n"),
             "s.textproto:2: expected policy OnApproval, Always or Never, got Sometimes");
@@ -49,14 +49,14 @@ TEST(ScenarioTest, NamesFileAndLineOfWhatIsWrong) {
             "s.textproto:2: expected statements from 0 to 64, got 65");
 }
 
-// One case: the line of the fault, and a part of what is said about it.
+// Invalid input, the line of the error, and a substring of the message.
 struct BadInput {
   const char* text;
   int line;
   const char* expected;
 };
 
-TEST(ScenarioTest, ARuleOrAWriteOfNoFamilyOfItsOwnIsNamedWithItsLine) {
+TEST(ScenarioTest, RejectsRulesAndWritesOfAnotherFamily) {
   EXPECT_EQ(ErrorOf("family: SCHEMA\nrules: \"refuse-an-invalid-exclude\"\nrules: "
                     "\"check-the-approval-again\"\nwrites: \"claim-written\"\n"),
             "");
@@ -81,7 +81,7 @@ TEST(ScenarioTest, ARuleOrAWriteOfNoFamilyOfItsOwnIsNamedWithItsLine) {
       "");
 }
 
-TEST(ScenarioTest, EachSaysWhatItIsFor) {
+TEST(ScenarioTest, EveryScenarioNamesARuleAndAWrite) {
   const auto scenarios = LoadScenarios("scenarios", *ScenarioNames("scenarios"));
   ASSERT_TRUE(scenarios.ok()) << scenarios.status();
   for (const LoadedScenario& loaded : *scenarios) {
@@ -90,7 +90,7 @@ TEST(ScenarioTest, EachSaysWhatItIsFor) {
   }
 }
 
-TEST(ScenarioTest, NamesTheLineOfTheValueAndNotOfAWordLikeIt) {
+TEST(ScenarioTest, ReportsTheLineOfTheInvalidValue) {
   const BadInput inputs[] = {
       {"about: \"statements of a family\"\nfamily: SCHEMA\nstatements: 65\n", 3,
        "statements from 0 to 64, got 65"},
@@ -99,13 +99,13 @@ TEST(ScenarioTest, NamesTheLineOfTheValueAndNotOfAWordLikeIt) {
       {"family: MIGRATION\nfiles { version: 1 fails_at: 1 }\nfiles {\n version: 2\n fails_at: 3 }",
        5, "fails_at from 0 to 2, got 3"},
       {"family: MIGRATION\nfiles { version: 2 }\nfiles {\n statements: 1\n version: 2 }", 5,
-       "versions that rise"},
+       "increasing versions"},
       {"family: MIGRATION\nfiles { version: 2 }\nfiles {\n statements: 1 }", 3,
-       "versions that rise"},
+       "increasing versions"},
       {"family: SCHEMA\nperson { what: \"approve\" }\nperson { what: \"approve\" times: 17 }", 3,
        "times from 0 to 16"},
       {"family: SCHEMA\nperson { what: \"approve\" }\nperson {\n\n what: \"sing\" }", 5,
-       "something a person does"},
+       "a user action"},
       {"family: SCHEMA\nothers { family: SCHEMA }\nothers { later: true }", 3,
        "family SCHEMA or MIGRATION"},
       {"family: SCHEMA\nothers { family: SCHEMA }\nothers {\n family: MIGRATION }", 4,
@@ -128,14 +128,14 @@ TEST(ScenarioTest, NamesTheLineOfTheValueAndNotOfAWordLikeIt) {
   }
 }
 
-TEST(ScenarioTest, RefusesNamesThatNothingHas) {
+TEST(ScenarioTest, RejectsUnknownNames) {
   const BadInput inputs[] = {
       {"family: SCHEMA\nreaches: \"phase Nonsense\"", 2, "a phase to reach (Pending, "},
       {"family: SCHEMA\nreaches: \"phase Reading\"", 2, "got \"Reading\""},
       {"family: SCHEMA\nreaches: \"outcome Nonsense\"", 2,
        "an outcome to reach (ApplySucceeded, OutcomeUnknown), got"},
       {"family: SCHEMA\nreaches: \"outcome Partial\"", 2, "an outcome to reach"},
-      {"family: SCHEMA\nreaches: \"act Nonsense\"", 2, "something the world does to reach"},
+      {"family: SCHEMA\nreaches: \"act Nonsense\"", 2, "an action to reach"},
       {"family: SCHEMA\nreaches: \"verdict Nonsense\"", 2, "a verdict to reach (dispatch, "},
       {"family: SCHEMA\nreaches: \"step Nonsense\"", 2, "a step to reach (start, "},
       {"family: SCHEMA\nreaches: \"phase \"", 2, "a phase to reach"},
@@ -143,7 +143,7 @@ TEST(ScenarioTest, RefusesNamesThatNothingHas) {
        "a resource of this scenario, \"a\" to \"a\", got \"zz\""},
       {"family: SCHEMA\nperson { what: \"delete\" resource: \"b\" }", 2, "got \"b\""},
       {"family: SCHEMA\nperson { what: \"delete-job\" resource: \"a\" }", 2,
-       "no resource: delete-job is not done to one"},
+       "no resource: delete-job does not target a resource"},
       {"family: SCHEMA\nothers { family: SCHEMA namespace: \"Bad Name!\" }", 2, "a namespace of"},
       {"family: SCHEMA\nothers { family: SCHEMA namespace: \"-x\" }", 2, "a namespace of"},
   };
@@ -162,7 +162,7 @@ TEST(ScenarioTest, RefusesNamesThatNothingHas) {
             "");
 }
 
-TEST(ScenarioTest, SaysWhatTheParserExpected) {
+TEST(ScenarioTest, ExplainsSyntaxErrors) {
   const BadInput inputs[] = {
       {"family: SCHEMA\ncolour: RED\n", 2, "expected a field of Scenario (about, rules, "},
       {"family: SCHEMA\nworld { colour: 1 }", 2, "expected a field of World (kill_pods, "},
@@ -190,8 +190,7 @@ TEST(ScenarioTest, SaysWhatTheParserExpected) {
   }
 }
 
-// Puts a number that no enumerator has into every field of a message that holds one, here and
-// further in, one at a time; tells `broken` the field's name.
+// Sets each enum field in turn, recursively, to an undefined value and calls `visit` with its name.
 void BreakEachEnumerator(google::protobuf::Message& message,
                          const std::function<void(const std::string&)>& visit) {
   using google::protobuf::FieldDescriptor;
@@ -204,7 +203,7 @@ void BreakEachEnumerator(google::protobuf::Message& message,
                                                : *r->MutableMessage(&message, field),
                           visit);
     } else if (field->cpp_type() == FieldDescriptor::CPPTYPE_ENUM) {
-      ASSERT_FALSE(field->is_repeated()) << field->full_name() << " is not broken by this test";
+      ASSERT_FALSE(field->is_repeated()) << field->full_name() << " is not covered by this test";
       r->SetEnumValue(&message, field, kUndefined);
       visit(field->name());
       r->ClearField(&message, field);
@@ -212,7 +211,7 @@ void BreakEachEnumerator(google::protobuf::Message& message,
   }
 }
 
-TEST(ScenarioTest, NoEnumeratorIsANumberWithoutAName) {
+TEST(ScenarioTest, RejectsUndefinedEnumValues) {
   Scenario scenario;
   int fields = 0;
   BreakEachEnumerator(scenario, [&](const std::string& field) {
@@ -231,7 +230,7 @@ TEST(ScenarioTest, NoEnumeratorIsANumberWithoutAName) {
   EXPECT_EQ(ErrorOf("family: 1\n"), "") << "the number of SCHEMA";
 }
 
-TEST(TextTest, TellsUtf8FromOtherBytes) {
+TEST(TextTest, DetectsInvalidUtf8) {
   for (const char* good : {"", "a", "\xc2\x80", "\xe0\xa0\x80", "\xed\x9f\xbf", "\xf0\x90\x80\x80",
                            "\xf4\x8f\xbf\xbf"}) {
     EXPECT_EQ(FirstNotUtf8(good), std::nullopt) << good;
@@ -242,7 +241,7 @@ TEST(TextTest, TellsUtf8FromOtherBytes) {
   }
 }
 
-TEST(ScenarioTest, RefusesWhatIsNoScenario) {
+TEST(ScenarioTest, RejectsInvalidFieldCombinations) {
   EXPECT_NE(ErrorOf(""), "");
   EXPECT_NE(ErrorOf("family: MIGRATION"), "");
   EXPECT_NE(ErrorOf("family: SCHEMA files { version: 1 }"), "");
@@ -254,14 +253,14 @@ TEST(ScenarioTest, RefusesWhatIsNoScenario) {
   EXPECT_EQ(ErrorOf("family: SCHEMA\nwindow_seconds: 29"),
             "s.textproto:2: expected window_seconds of 30 or more, got 29");
   EXPECT_EQ(ErrorOf("family: SCHEMA\nperson { what: \"sign\" }"),
-            "s.textproto:2: expected from_start where a person signs: what is laid down was "
-            "signed before");
+            "s.textproto:2: expected from_start with the sign action: otherwise the artifact is "
+            "already signed");
   EXPECT_EQ(ErrorOf("family: MIGRATION files { version: 1 }\nforeign: STRAY_RETIREMENT"),
-            "s.textproto:2: expected no retirement: a migration keeps none");
+            "s.textproto:2: expected family SCHEMA with STRAY_RETIREMENT");
   EXPECT_NE(ErrorOf("family: SCHEMA realm { sharing: \"Sometimes\" }"), "");
 }
 
-TEST(ScenarioTest, KnowsEveryActAPersonMayBeGiven) {
+TEST(ScenarioTest, AcceptsUserActions) {
   for (const char* act : {"approve",  "suspend",     "resume",        "edit-spec",
                           "delete",   "move-policy", "grant",         "restore-without-status",
                           "repoint",  "upgrade",     "rebuild",       "overlap",
@@ -275,7 +274,7 @@ TEST(ScenarioTest, KnowsEveryActAPersonMayBeGiven) {
       << "it follows an overlap by itself";
 }
 
-TEST(ScenarioTest, AFileThatIsNotThereIsNamed) {
+TEST(ScenarioTest, ReportsAMissingFile) {
   const auto loaded = LoadScenario("no/such/file.textproto");
   ASSERT_FALSE(loaded.ok());
   EXPECT_EQ(loaded.status().message(),
@@ -329,7 +328,7 @@ TEST_F(ScenarioDirectoryTest, LoadsAPairAcrossDirectories) {
   }
 }
 
-TEST(GlobTest, StarAndQuestionMarkMatchAnything) {
+TEST(GlobTest, MatchesWildcards) {
   EXPECT_TRUE(MatchesGlob("schema-always", "schema-*"));
   EXPECT_TRUE(MatchesGlob("schema-always", "*a*a?s"));
   EXPECT_TRUE(MatchesGlob("schema-always", "schema-always"));
@@ -405,7 +404,7 @@ class Filler {
         {"what", {"approve", "delete-job", "suspend"}},
         {"resource", {"", "a"}},
         {"by", {"", "bob"}},
-        {"field", {""}},  // Only one act has it, which is done to no resource.
+        {"field", {""}},  // Only install-crds uses this field.
         {"rules", {"mark-the-dispatch", "retire-a-late-apply"}},
         {"writes", {"claim-written", "dispatch-mark"}},
         {"reaches", {"step run", "verdict adopt", "log lost, summarized", "phase InSync"}},
@@ -421,7 +420,7 @@ class Filler {
     return texts->second[below_(static_cast<int>(texts->second.size()))];
   }
 
-  // What fields have to do with each other.
+  // Enforces the constraints between fields.
   static void MakeValid(Scenario& scenario) {
     if (scenario.family() == Scenario::FAMILY_UNSPECIFIED) scenario.set_family(Scenario::SCHEMA);
     bool schema = scenario.family() == Scenario::SCHEMA;
@@ -454,7 +453,7 @@ class Filler {
   std::function<int(int)> below_;
 };
 
-// The name of a field that nothing is in, here or further in; empty: all hold something.
+// Returns the name of an unset field, searching recursively, or "" if all are set.
 std::string EmptyFieldOf(const google::protobuf::Message& message) {
   const google::protobuf::Descriptor* type = message.GetDescriptor();
   const google::protobuf::Reflection* r = message.GetReflection();
@@ -482,7 +481,7 @@ TEST(ScenarioTest, SurvivesARoundTripWithEveryFieldSet) {
       << FormatScenario(scenario);
 }
 
-TEST(ScenarioTest, KeepsTheFieldThatTheStoredDefinitionsDoNotKnow) {
+TEST(ScenarioTest, RoundTripsTheInstallCrdsField) {
   const char* text =
       "family: SCHEMA\n"
       "person {\n  what: \"install-crds\"\n  field: \"status.phase\"\n}\n";
@@ -494,7 +493,7 @@ TEST(ScenarioTest, KeepsTheFieldThatTheStoredDefinitionsDoNotKnow) {
 RC_GTEST_PROP(ScenarioProperty, SurvivesARoundTrip, ()) {
   Scenario scenario = Filler([](int n) { return *rc::gen::inRange(0, n); }).Fill();
   if (*rc::gen::arbitrary<bool>()) scenario.set_about(*rc::gen::string<std::string>());
-  // Text formats are UTF-8: other bytes are not text, and are refused on the way in.
+  // The parser rejects invalid UTF-8.
   if (FirstNotUtf8(scenario.about())) {
     for (char& c : *scenario.mutable_about()) c = static_cast<char>(c & 0x7f);
   }

@@ -44,7 +44,7 @@ constexpr char kAccountName[] = "orders-runner";
 constexpr char kRuntimeName[] = "sandboxed";
 constexpr char kPriorityName[] = "background";
 
-// One resource that a scenario lays down.
+// One resource of a scenario.
 struct Claimant {
   Scenario::Family family;
   std::string name;
@@ -77,7 +77,7 @@ api::Key KeyOf(const Claimant& claimant) {
           claimant.name};
 }
 
-// A key in another namespace is another realm; the realm of a name is one everywhere.
+// A coordination key is scoped to its namespace; a PtahRealm is cluster-wide.
 std::string CoordinationDigest(const Scenario& scenario, const std::string& namespace_) {
   if (scenario.has_realm()) {
     return lifecycle::rules::CoordinationDigest({.engine = kEngine, .realm_name = kRealmName});
@@ -86,13 +86,13 @@ std::string CoordinationDigest(const Scenario& scenario, const std::string& name
       {.engine = kEngine, .namespace_ = namespace_, .coordination_key = kCoordinationKey});
 }
 
-// One URL for all of a realm.
+// All resources of a realm use the same database URL.
 std::string SecretOf(const Scenario& scenario, const std::string& namespace_) {
   const bool own = !scenario.has_realm() && namespace_ != kScenarioNamespace;
   return own ? absl::StrCat(kSecret, "-of-", namespace_) : kSecret;
 }
 
-// Puts an object into the store as if it had been there for ever.
+// Inserts an object directly into the store, bypassing admission.
 template <class T>
 void Seed(T object, sim::World& world, const sim::ApiServer& server) {
   const api::Key key{api::KindOf<T>(), object.metadata().namespace_(), object.metadata().name()};
@@ -144,7 +144,7 @@ bool HasAct(const Scenario& scenario, absl::string_view what) {
                      [what](const Scenario::Act& act) { return act.what() == what; });
 }
 
-// Where somebody else may approve, a migration asks for that.
+// Returns whether a second user may approve. Migrations then require a distinct approver.
 bool HasAnotherApprover(const Scenario& scenario) {
   return HasAct(scenario, sim::act::kApproveAsAnother) ||
          std::any_of(scenario.person().begin(), scenario.person().end(),
@@ -153,7 +153,7 @@ bool HasAnotherApprover(const Scenario& scenario) {
                      });
 }
 
-// Where what shapes Pods is at stake, the resources name an account and classes of their own.
+// Scenarios that edit ServiceAccounts or classes need resources that refer to them by name.
 bool NamesClusterObjects(const Scenario& scenario) {
   return std::any_of(scenario.person().begin(), scenario.person().end(),
                      [](const Scenario::Act& act) { return sim::IsClusterAct(act.what()); });
@@ -162,14 +162,14 @@ bool NamesClusterObjects(const Scenario& scenario) {
 void FillExecution(const Scenario& scenario, api::ExecutionSpec& execution) {
   execution.set_service_account_name(kAccountName);
   execution.set_runtime_class_name(kRuntimeName);
-  // A class of every Pod counts only for one that names none.
+  // A default PriorityClass applies only to Pods that name none.
   if (!HasAct(scenario, sim::act::kAddDefaultPriority)) {
     execution.set_priority_class_name(kPriorityName);
   }
 }
 
-// No field has its default, so that whoever forgets one does something else. The interval is
-// shorter and the retry longer than what a manager does by itself: either shows.
+// Uses non-default values, so that code that ignores a field behaves observably differently. The
+// interval is shorter and the retry delay longer than the manager's defaults.
 template <class Spec>
 void FillNonDefaultSettings(Spec* spec) {
   spec->set_interval_seconds(540);
@@ -187,7 +187,7 @@ void SeedAccount(const std::string& namespace_, const std::string& name, sim::Wo
   Seed(std::move(account), world, server);
 }
 
-// What shapes the Pods of a namespace: the account that every namespace has, and what is named.
+// Seeds the default ServiceAccount and, if needed, the named account and classes.
 void SeedClusterObjects(const Scenario& scenario, const std::string& namespace_, sim::World& world,
                         const sim::ApiServer& server) {
   SeedAccount(namespace_, api::kDefaultServiceAccount, world, server);
@@ -203,7 +203,7 @@ void SeedClusterObjects(const Scenario& scenario, const std::string& namespace_,
   Seed(std::move(priority), world, server);
 }
 
-// A resource as a person created it, or one that a manager has installed its binding for.
+// Seeds a resource. If `installed`, its status already has an execution binding.
 void SeedResource(const Scenario& scenario, const Claimant& claimant, bool installed,
                   sim::World& world, const sim::ApiServer& server) {
   const api::Configuration configuration = api::DefaultConfiguration();
@@ -232,9 +232,9 @@ void SeedResource(const Scenario& scenario, const Claimant& claimant, bool insta
   };
   if (claimant.family == Scenario::SCHEMA) {
     api::PtahSchema schema;
-    // The first is none that anybody changes.
+    // No plan changes this table.
     schema.mutable_spec()->mutable_policy()->add_protected_tables("accounts");
-    // Where somebody comes to protect the other, its plan may wait for a person until then.
+    // With protect-table, the audit table starts unprotected, so its plan can await approval.
     const bool protects = !HasAct(scenario, sim::act::kProtectTable);
     if (protects) schema.mutable_spec()->mutable_policy()->add_protected_tables(sim::kAuditTable);
     schema.mutable_spec()->mutable_policy()->set_allow_destructive(!protects);
@@ -262,7 +262,7 @@ void SeedPolicy(const std::string& namespace_, sim::World& world, const sim::Api
   Seed(std::move(policy), world, server);
 }
 
-// Every namespace of the scenario is granted the realm until the run begins.
+// During setup, the realm lists every namespace of the scenario.
 void SeedRealm(const Scenario& scenario, sim::World& world, const sim::ApiServer& server) {
   if (!scenario.has_realm() || scenario.realm().absent()) return;
   api::PtahRealm realm;
@@ -290,7 +290,7 @@ void AddFiles(const Scenario& scenario, sim::Database& database) {
   }
 }
 
-// Adds to the database of the claimant's realm what the claimant needs there.
+// Creates the database of the claimant's realm if needed, and adds its statements or files.
 void AddDatabase(const Scenario& scenario, const Claimant& claimant, sim::World& world) {
   const std::string digest = CoordinationDigest(scenario, claimant.namespace_);
   std::vector<sim::Cow<sim::Database>>& databases = world.truth.databases;
@@ -312,7 +312,7 @@ void AddDatabase(const Scenario& scenario, const Claimant& claimant, sim::World&
   }
 }
 
-// The database a person may point the URL at: of the same making, and another one.
+// Adds a copy of the first database with a different identity.
 void AddOtherDatabase(const Scenario& scenario, sim::World& world) {
   if (!scenario.world().other_database()) return;
   sim::Database other = *world.truth.databases.front();
@@ -332,8 +332,8 @@ void AddWork(const Claimant& claimant, sim::World& world) {
   works.insert(at, std::move(work));
 }
 
-// Whether the resource's plan is published and everything that led to it is put away, or there is
-// none to wait for: another claimant, or its realm, refuses it.
+// Returns whether the resource has published a plan or is Blocked, with no claim or pending
+// release.
 bool IsReady(const ResourceView& view) {
   const bool plan = view.schema != nullptr ? view.schema->status().has_plan()
                                            : view.migration->status().has_plan();
@@ -341,13 +341,13 @@ bool IsReady(const ResourceView& view) {
          view.release == nullptr;
 }
 
-// Whether everything is read but what the resource's plan is made from.
+// Returns whether only the reading that produces the plan remains.
 bool IsAtLastReading(const ResourceView& view) {
   const char* phase = view.schema != nullptr ? api::phase::kPlanning : api::phase::kReading;
   return *view.phase == phase && view.claim == nullptr && view.release == nullptr;
 }
 
-// Whether the resource stands where the run begins.
+// Returns whether a resource has reached the scenario's starting point.
 using StartCondition = bool (*)(const ResourceView& view);
 
 bool Is(StartCondition condition, const sim::World& world, const api::Key& resource) {
@@ -361,8 +361,8 @@ bool AllAre(StartCondition condition, const sim::World& world) {
                      [&](const sim::Work& work) { return Is(condition, world, work.resource); });
 }
 
-// Takes the one thing a quiet world does next: a due pass of a resource that is not ready, else a
-// step without a fault.
+// Runs a due pass of a resource that has not met `condition`, or else a fault-free environment
+// step. Returns false if there is neither.
 bool TakeSetupStep(StartCondition condition, sim::World& world, const PassRunner& runner,
                    const sim::Actors& actors, const sim::DigestOptions& digest) {
   const sim::Process& process = world.processes[0];
@@ -385,8 +385,7 @@ bool TakeSetupStep(StartCondition condition, sim::World& world, const PassRunner
   return false;
 }
 
-// Removes what only led to the plan: finished Jobs, their Pods, logs and runs, and given-back
-// Leases.
+// Removes the Jobs, Pods, logs, runs and Leases left by setup.
 void Sweep(sim::World& world) {
   std::vector<api::Key> gone;
   for (const sim::Entry& entry : world.objects) {
@@ -446,20 +445,20 @@ int OperationsOf(const Scenario& scenario) {
 
 namespace {
 
-// Everything up to where the run begins, by the real lifecycle in a quiet world.
+// Runs the real controllers without faults until every resource meets `condition`.
 absl::Status RunSetup(StartCondition condition, sim::World& world, const PassRunner& runner,
                       const sim::Actors& actors, const sim::DigestOptions& digest) {
   for (int steps = 0; !AllAre(condition, world); ++steps) {
     if (steps == kSetupStepsMax || !TakeSetupStep(condition, world, runner, actors, digest)) {
-      return absl::FailedPreconditionError(
-          absl::StrCat("the quiet run publishes no plan; it stands at ", DescribeProgress(world)));
+      return absl::FailedPreconditionError(absl::StrCat(
+          "scenario setup published no plan; it stopped at ", DescribeProgress(world)));
     }
   }
   Sweep(world);
   return absl::OkStatus();
 }
 
-// Puts another version of the object into the store, as if it had been there for ever.
+// Modifies an object directly in the store, bypassing admission.
 template <class T, class Change>
 void Rewrite(const api::Key& key, Change change, sim::World& world, const sim::ApiServer& server) {
   const sim::Entry before = *world.Find(key);
@@ -470,7 +469,7 @@ void Rewrite(const api::Key& key, Change change, sim::World& world, const sim::A
   sim::ObserveStore(world, before.object, after);
 }
 
-// The realm of an operation that is settled, and that is still to be given back.
+// Returns the pending Lease release of a settled operation.
 api::PendingLockRelease OwedRelease(const std::string& coordination_digest) {
   api::PendingLockRelease owed;
   owed.set_coordination_digest(coordination_digest);
@@ -480,7 +479,7 @@ api::PendingLockRelease OwedRelease(const std::string& coordination_digest) {
   return owed;
 }
 
-// Its Lease, as it stands until then.
+// Returns the still-held Lease that `owed` refers to.
 api::Lease OwedLeaseOf(const std::string& resource_uid, const api::PendingLockRelease& owed) {
   api::Lease lease;
   *lease.mutable_metadata() = Meta(api::Configuration().coordination_namespace,
@@ -495,7 +494,7 @@ api::Lease OwedLeaseOf(const std::string& resource_uid, const api::PendingLockRe
   return lease;
 }
 
-// What a newer manager left: its version, and a realm that it owed when it went.
+// Adds state left by a newer manager: its version and a pending release.
 template <class Status>
 void AddNewerState(const std::string& coordination_digest, Status& status) {
   api::ExecutionBinding& binding = *status.mutable_execution_binding();
@@ -507,7 +506,7 @@ template <class Status>
 void AddUnknownClaim(Status& status) {
   api::ActiveOperation& claim = *status.mutable_active_operation();
   claim.set_type("Compact");
-  claim.set_id(api::DigestOf("a claim of a type that nobody knows"));
+  claim.set_id(api::DigestOf("a claim of an unknown type"));
   claim.set_input_fingerprint(api::DigestOf("what it was decided from"));
   claim.set_job_name("ptah-compact-a");
   claim.set_attempt(1);
@@ -517,11 +516,11 @@ void AddUnknownClaim(Status& status) {
 
 void AddStrayRetirement(api::PtahSchemaStatus& status) {
   api::PendingBindingRetirement& retirement = *status.mutable_pending_binding_retirement();
-  retirement.set_retired_epoch(api::EpochOf("a binding nobody"));
+  retirement.set_retired_epoch(api::EpochOf("an unknown epoch"));
   retirement.mutable_job()->set_operation(api::operation::kPlan);
   retirement.mutable_job()->set_name("ptah-plan-a");
 }
-void AddStrayRetirement(api::PtahMigrationStatus&) {}  // It keeps none (scenario_check.h).
+void AddStrayRetirement(api::PtahMigrationStatus&) {}  // Rejected by CheckScenario.
 
 template <class Status>
 void AddForeign(const Scenario& scenario, const std::string& namespace_, Status& status) {
@@ -540,7 +539,7 @@ void AddForeign(const Scenario& scenario, const std::string& namespace_, Status&
   }
 }
 
-// What the scenario changes in the first resource just before the run begins.
+// Applies `suspended` and `foreign` to the first resource.
 template <class Resource>
 void Prepare(const Scenario& scenario, Resource& resource) {
   if (scenario.suspended()) {
@@ -617,7 +616,7 @@ absl::StatusOr<sim::World> InitialWorld(const Scenario& scenario, const sim::Api
   world.truth.second_pods = scenario.world().second_pods();
   AddManager(scenario, world);
   SeedRealm(scenario, world, server);
-  // Where several claim the realm, no cache shows any of them yet: each sees itself alone.
+  // With several claimants the cache starts without them, so each appears to be alone.
   std::shared_ptr<const std::vector<sim::Entry>> shown;
   if (scenario.world().old_caches() && scenario.others_size() > 0) shown = sim::CacheOf(world);
   world.processes.front().cache = shown;

@@ -1,9 +1,8 @@
-// The worlds that scenarios begin in.
+// Builds the initial state of a scenario.
 //
-// A scenario lays down resources, their database and policy; everything up to the published plans
-// is then done by the real lifecycle in a quiet world, so that no digest of a plan is ever copied
-// from the code under test into a scenario. What only leads there (finished Jobs and their Pods) is
-// swept away, and the run begins. Or it begins with the resource as a person created it.
+// Setup seeds the resources, database and policy, then runs the real controllers without faults
+// until the plans are published. Scenarios thus never hard-code digests computed by the code under
+// test. The Jobs and Pods used during setup are removed. With `from_start`, no controller is run.
 
 #ifndef MODEL_SCENARIOS_SETUP_H_
 #define MODEL_SCENARIOS_SETUP_H_
@@ -18,21 +17,20 @@ namespace model {
 
 class Scenario;
 
-// Names of what a scenario lays down.
+// The namespace and name of a scenario's first resource.
 inline constexpr char kScenarioNamespace[] = "shop";
 inline constexpr char kScenarioResource[] = "a";
 
-// Returns the world in which the run begins: plans are published, or (from_start) nothing is done
-// yet, and nothing is in flight.
-// Errors: FailedPrecondition when the quiet run does not lead there, with where it stands.
+// Returns the initial state, with no request in flight. Errors: FailedPrecondition, with the
+// resource's phase and claim, if setup does not reach the starting point.
 absl::StatusOr<sim::World> InitialWorld(const Scenario& scenario, const sim::ApiServer& server,
                                         const PassRunner& runner, const sim::Actors& actors,
                                         const sim::DigestOptions& digest);
 
-// Returns what the scenario lets the world do.
+// Returns the environment behaviours that the scenario enables.
 sim::WorldRules RulesOf(const Scenario& scenario);
 
-// Returns how many Apply claims a run follows.
+// Returns the number of Apply claims to follow, at least 1.
 int OperationsOf(const Scenario& scenario);
 
 }  // namespace model

@@ -22,7 +22,7 @@ namespace api = lifecycle::api;
 
 constexpr char kMigration[] = "family: MIGRATION\nfiles { version: 1 }\n";
 
-// Where the run of a scenario begins. The workbench keeps the objects that the world names.
+// A scenario's initial state, and the workbench that owns its objects.
 struct Began {
   std::unique_ptr<Workbench> bench;
   sim::World world;
@@ -56,7 +56,7 @@ const api::PtahMigration& Migration(const sim::World& world) {
   return *migration;
 }
 
-TEST(SetupTest, BeginsWithTheLastReadingToBeMadeWhereAsked) {
+TEST(SetupTest, FromLastReadingStartsBeforeThePlan) {
   const Began schema = Begin("family: SCHEMA\nfrom_last_reading: true\n");
   EXPECT_EQ(Schema(schema.world).status().phase(), api::phase::kPlanning);
   EXPECT_FALSE(Schema(schema.world).status().has_plan());
@@ -75,7 +75,7 @@ TEST(SetupTest, BeginsWithAPublishedPlanAndNothingElse) {
   EXPECT_EQ(world.truth.apply_claims, 0);
 }
 
-TEST(SetupTest, FromTheStartTheResourceIsAsAPersonCreatedIt) {
+TEST(SetupTest, FromStartHasNoStatus) {
   const Began began_schema = Begin("family: SCHEMA\nfrom_start: true\n");
   const sim::World& schema = began_schema.world;
   EXPECT_FALSE(Schema(schema).has_status());
@@ -86,7 +86,7 @@ TEST(SetupTest, FromTheStartTheResourceIsAsAPersonCreatedIt) {
   EXPECT_FALSE(Migration(migration).has_status());
 }
 
-TEST(SetupTest, AClaimantThatComesLaterIsThereAndNobodyHasLookedAtIt) {
+TEST(SetupTest, ALaterClaimantExistsButIsNotReconciled) {
   const Began began_world = Begin("family: SCHEMA\nothers { family: SCHEMA later: true }\n");
   const sim::World& world = began_world.world;
   EXPECT_TRUE(Schema(world).status().has_plan());
@@ -107,7 +107,7 @@ TEST(SetupTest, AKeyInAnotherNamespaceIsAnotherRealmAndDatabase) {
   EXPECT_NE(world.Get<api::ConfigMap>("other", "verification-policy"), nullptr);
 }
 
-TEST(SetupTest, APlanIsHeldBackByWhatItDoes) {
+TEST(SetupTest, PolicyAndStatementsDetermineThePhase) {
   const auto phase_of = [](const std::string& policy, int statements) {
     const Began began = Begin(
         absl::StrCat("family: SCHEMA\npolicy: \"", policy, "\"\nstatements: ", statements, "\n"));
@@ -120,7 +120,7 @@ TEST(SetupTest, APlanIsHeldBackByWhatItDoes) {
   EXPECT_EQ(phase_of("Never", 1), api::phase::kBlocked);
 }
 
-TEST(SetupTest, WhoeverWroteTheSpecIsStampedWhereAnotherPersonApproves) {
+TEST(SetupTest, RecordsTheAuthorIfAnotherUserApproves) {
   const Began asks = Begin(absl::StrCat(kMigration, "person { what: \"approve-as-another\" }\n"));
   EXPECT_TRUE(Migration(asks.world).spec().policy().require_distinct_approver());
   EXPECT_EQ(Migration(asks.world).metadata().annotations_size(), 1);
@@ -142,7 +142,7 @@ TEST(SetupTest, ARealmIsOneForAllNamespacesAndMayBeDenied) {
   EXPECT_EQ(world.truth.databases.size(), 1u);
 }
 
-TEST(SetupTest, AnEngineMayBeCalledByAnotherNameAndARealmBeOfAnotherEngine) {
+TEST(SetupTest, SupportsEngineAliasesAndMismatchedRealms) {
   const Began began_world = Begin(
       "family: SCHEMA\nfrom_start: true\nrealm { engine: \"mysql\" }\n"
       "others { family: SCHEMA engine: \"postgres\" }\n");
@@ -180,7 +180,7 @@ TEST(SetupTest, StateOfTheNextVersionIsMarkedSo) {
   EXPECT_EQ(Schema(world).status().execution_binding().controller_state_version(), 2);
 }
 
-TEST(SetupTest, ARealmThatIsAbsentDeniesNobody) {
+TEST(SetupTest, DeniedIsIgnoredForAnAbsentRealm) {
   const Began began_world = Begin("family: SCHEMA\nrealm { absent: true denied: true }\n");
   EXPECT_EQ(began_world.world.Get<api::PtahRealm>("", "orders"), nullptr);
 }
@@ -193,7 +193,7 @@ TEST(SetupTest, ASuspensionMovesTheGeneration) {
             Migration(world).status().observed_generation() + 1);
 }
 
-TEST(SetupTest, AnotherDatabaseStandsByForTheUrl) {
+TEST(SetupTest, OtherDatabaseAddsASecondDatabase) {
   const Began began_world = Begin("family: SCHEMA\nworld { other_database: true }\n");
   const sim::World& world = began_world.world;
   ASSERT_EQ(world.truth.databases.size(), 2u);
