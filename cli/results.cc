@@ -3,8 +3,8 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "base/sha256.h"
 #include "cli/files.h"
-#include "live/digest.h"
 #include "reports/summarize.h"
 
 namespace cli {
@@ -15,7 +15,7 @@ constexpr size_t kDigestSize = 64;
 }  // namespace
 
 const std::string& ProgramDigest() {
-  static const std::string digest = live::Sha256Hex(ReadFile("/proc/self/exe").value_or(""));
+  static const std::string digest = base::Sha256Hex(ReadFile("/proc/self/exe").value_or(""));
   return digest;
 }
 
@@ -24,7 +24,7 @@ Results::Results(std::string folder, const std::string& options)
 
 std::string Results::FileOf(const model::LoadedScenario& scenario) const {
   const std::string asked = absl::StrCat(question_, scenario.name, "\n", scenario.sha256);
-  return absl::StrCat(folder_, "/", live::Sha256Hex(asked));
+  return absl::StrCat(folder_, "/", base::Sha256Hex(asked));
 }
 
 std::optional<std::string> Results::Find(const model::LoadedScenario& scenario) const {
@@ -33,7 +33,7 @@ std::optional<std::string> Results::Find(const model::LoadedScenario& scenario) 
   // Its own digest comes first: half a file would read as a scenario in which nothing is wrong.
   if (!kept.ok() || kept->size() < kDigestSize) return std::nullopt;
   std::string bytes = kept->substr(kDigestSize);
-  if (live::Sha256Hex(bytes) != kept->substr(0, kDigestSize)) return std::nullopt;
+  if (base::Sha256Hex(bytes) != kept->substr(0, kDigestSize)) return std::nullopt;
   return bytes;
 }
 
@@ -43,7 +43,7 @@ void Results::Keep(const model::LoadedScenario& scenario,
   if (report.verdict() == reports::kUndecided && report.covers() != reports::kCutByStates) return;
   const std::string bytes = report.SerializeAsString();
   // One that cannot be kept is found again.
-  (void)WriteFile(FileOf(scenario), absl::StrCat(live::Sha256Hex(bytes), bytes));
+  (void)WriteFile(FileOf(scenario), absl::StrCat(base::Sha256Hex(bytes), bytes));
 }
 
 }  // namespace cli

@@ -17,6 +17,7 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
+#include "base/sha256.h"
 #include "cli/arguments.h"
 #include "cli/colour.h"
 #include "cli/commands.h"
@@ -26,10 +27,9 @@
 #include "cli/run_folder.h"
 #include "cli/try_outcome.h"
 #include "cli/work_folder.h"
-#include "live/digest.h"
+#include "live/campaign.h"
 #include "live/report.h"
 #include "live/timeline.h"
-#include "live/trial.h"
 #include "model/engine/schedule.h"
 #include "reports/timeline.h"
 
@@ -117,8 +117,9 @@ absl::Status TakeExample(std::vector<std::string> options, Request& request) {
   }
   request.command = {Part("STOPGAP_SPECIMENS", "specimens"), "random-name"};
   if (!is_mended) request.command.push_back("--with-fault");
-  const std::string folder = Part("STOPGAP_ROOT", "") + "/live/specimens/";
-  options.insert(options.end(), {"--crds", folder + "crds.yaml", "--given", folder + "task.yaml"});
+  const std::string directory = Part("STOPGAP_ROOT", "") + "/live/specimens/";
+  options.insert(options.end(),
+                 {"--crds", directory + "crds.yaml", "--given", directory + "task.yaml"});
   // It has no timers of its own.
   if (!request.arguments.Has("--settle")) options.push_back("--settle=2");
   absl::StatusOr<Arguments> arguments = ParseOptions(options);
@@ -144,68 +145,69 @@ absl::StatusOr<Request> ParseRequest(const std::vector<std::string>& words) {
 constexpr char kBusy[] = "busy";
 
 // What happens to the controller in every run. A busy cluster is tried beside a quiet one.
-std::vector<std::string> Misfortunes(const Arguments& arguments) {
+std::vector<std::string> ClusterFaults(const Arguments& arguments) {
   std::vector<std::string> unkind = arguments.All("--unkind");
   std::erase(unkind, kBusy);
   return unkind;
 }
 
-live::Json OpenRequest(const Arguments& arguments) {
-  std::vector<live::Json> wishes;
+live::protocol::OpenRequest OpenRequest(const Arguments& arguments) {
+  live::protocol::OpenRequest open;
   for (const auto& [option, value] : arguments.InOrder({"--then", "--then-delete"})) {
-    const char* what = option == "--then" ? "apply" : "delete";
-    wishes.push_back(live::Json::Object({{what, value}}));
+    if (option == "--then") {
+      open.add_workload()->set_apply_path(value);
+    } else {
+      open.add_workload()->set_delete_object(value);
+    }
   }
+  for (const std::string& path : arguments.All("--crds")) open.add_crds(path);
+  for (const std::string& path : arguments.All("--given")) open.add_apply(path);
+  for (const std::string& text : arguments.All("--rule")) open.add_invariants(text);
+  for (const std::string& name : ClusterFaults(arguments)) open.add_cluster_faults(name);
   const auto text = [&](const char* name) { return arguments.Get(name).value_or(""); };
-  return live::Json::Object({{"open", live::Json::Object({
-                                          {"crds", arguments.All("--crds")},
-                                          {"given", arguments.All("--given")},
-                                          {"wishes", std::move(wishes)},
-                                          {"beside", text("--beside")},
-                                          {"save", text("--save")},
-                                          {"load", text("--load")},
-                                          {"pod", text("--pod")},
-                                          {"exec", text("--exec")},
-                                          {"assets", Environment("KUBEBUILDER_ASSETS")},
-                                          {"rules", arguments.All("--rule")},
-                                          {"unkind", Misfortunes(arguments)},
-                                          {"thorough", arguments.Has("--thorough")},
-                                      })}});
+  open.set_dependency(text("--beside"));
+  open.set_dependency_dump(text("--save"));
+  open.set_dependency_restore(text("--load"));
+  open.set_pod_stub(text("--pod"));
+  open.set_exec_stub(text("--exec"));
+  open.set_assets(Environment("KUBEBUILDER_ASSETS"));
+  open.set_thorough(arguments.Has("--thorough"));
+  return open;
 }
 
-absl::StatusOr<live::TrialOptions> OptionsOf(const Request& request, const std::string& folder) {
+absl::StatusOr<live::CampaignOptions> OptionsOf(const Request& request,
+                                                const std::string& directory) {
   const Arguments& arguments = request.arguments;
   const auto limit = arguments.Count("--limit", 3600);
   if (!limit.ok()) return limit.status();
   const auto settle = arguments.Number("--settle", 3600);
   if (!settle.ok()) return settle.status();
-  const auto sandboxes = arguments.Count("--sandboxes", 64);
-  if (!sandboxes.ok()) return sandboxes.status();
+  const auto parallel = arguments.Count("--sandboxes", 64);
+  if (!parallel.ok()) return parallel.status();
   const auto cores = static_cast<uint64_t>(std::max(1L, sysconf(_SC_NPROCESSORS_ONLN)));
-  live::TrialOptions options;
-  options.crew.sandbox = {Part("STOPGAP_SANDBOX", "sandbox")};
-  options.crew.folder = folder;
-  options.crew.open = OpenRequest(arguments);
-  options.crew.command = request.command;
-  options.crew.sandboxes = static_cast<uint32_t>(sandboxes->value_or(2 * cores));
-  options.crew.limit_ms = static_cast<int64_t>(limit->value_or(30)) * 1000;
-  options.crew.interrupted = NoticeInterruptions();
+  live::CampaignOptions options;
+  options.pool.sandbox = {Part("STOPGAP_SANDBOX", "sandbox")};
+  options.pool.directory = directory;
+  options.pool.open = OpenRequest(arguments);
+  options.pool.command = request.command;
+  options.pool.parallel = static_cast<uint32_t>(parallel->value_or(2 * cores));
+  options.pool.timeout_ms = static_cast<int64_t>(limit->value_or(30)) * 1000;
+  options.pool.interrupted = NoticeInterruptions();
   for (const auto& [option, value] : arguments.InOrder({"--then", "--then-delete"})) {
-    options.wishes.push_back(absl::StrCat(option, " ", value));
+    options.workload.push_back(absl::StrCat(option, " ", value));
   }
-  options.once = arguments.All("--once");
+  options.at_most_once = arguments.All("--once");
   options.settle_ms = static_cast<int64_t>(settle->value_or(10)) * 1000;
   options.thorough = arguments.Has("--thorough");
-  options.unkind = !Misfortunes(arguments).empty();
-  options.busy = arguments.All("--unkind").size() > Misfortunes(arguments).size();
+  options.busy = arguments.All("--unkind").size() > ClusterFaults(arguments).size();
   return options;
 }
 
 // One line that is written over and over for people, and now and then for what keeps a log.
-void ShowProgress(const live::Trial& trial) {
+void ShowProgress(const live::Campaign& campaign) {
   static const bool is_terminal = isatty(STDERR_FILENO) == 1;
   if (is_terminal) {
-    std::fprintf(stderr, "\r\033[K%s", trial.Progress().c_str());
+    std::fprintf(stderr, "\r\033[K%s", campaign.Progress().c_str());
     return;
   }
   constexpr std::chrono::seconds kEvery(15);
@@ -213,19 +215,20 @@ void ShowProgress(const live::Trial& trial) {
   const auto now = std::chrono::steady_clock::now();
   if (now - last < kEvery) return;
   last = now;
-  std::fprintf(stderr, "stopgap: %s\n", trial.Progress().c_str());
+  std::fprintf(stderr, "stopgap: %s\n", campaign.Progress().c_str());
 }
 
 void ClearProgress() {
   if (isatty(STDERR_FILENO) == 1) std::fputs("\r\033[K", stderr);
 }
 
-int ExitCodeOf(const live::Trial& trial) {
-  if (trial.was_interrupted()) return kLimitReached;
-  for (const live::Cause& cause : trial.causes()) {
-    if (cause.IsFault()) return kUnreadableWindow;
+int ExitCodeOf(const live::Campaign& campaign) {
+  if (campaign.was_interrupted()) return kLimitReached;
+  for (const live::Cause& cause : campaign.causes()) {
+    if (cause.IsBug()) return kUnreadableWindow;
   }
-  const bool complete = IsComplete(trial.exploration().ended) && trial.system().broken().empty();
+  const bool complete =
+      IsComplete(campaign.exploration().ended) && campaign.system().errors().empty();
   return complete ? kAllReadable : kLimitReached;
 }
 
@@ -242,33 +245,32 @@ int RefuseToBegin(const absl::Status& status) {
   return kWrongInput;
 }
 
-model::Schedule ScheduleOf(const Request& request, const live::Trial& trial,
+model::Schedule ScheduleOf(const Request& request, const live::Campaign& campaign,
                            const live::Cause& cause) {
   model::Schedule schedule;
   schedule.scenario = request.command[0];
-  schedule.scenario_sha256 = live::Sha256Hex(ReadFile(request.command[0]).value_or(""));
+  schedule.scenario_sha256 = base::Sha256Hex(ReadFile(request.command[0]).value_or(""));
   schedule.design = kTryDesign;
   for (const std::string& word : request.words) schedule.options.emplace_back("word", word);
   schedule.violates = live::TitleOf(cause);
-  schedule.path.entries = live::EntriesOf(*trial.endings()[cause.ways[0]].past);
+  schedule.path.entries = live::EntriesOf(*campaign.results()[cause.results[0]].trace);
   return schedule;
 }
 
 // Saves the plainest way to each cause. Returns their files, in the order of the causes; empty for
 // what is so when nothing goes wrong as well.
-std::vector<std::string> SaveSchedules(const Request& request, const live::Trial& trial) {
-  RunFolder folder(request.arguments.Get("--schedules").value_or("schedules"));
+std::vector<std::string> SaveSchedules(const Request& request, const live::Campaign& campaign) {
+  RunFolder directory(request.arguments.Get("--schedules").value_or("schedules"));
   std::vector<std::string> files;
   size_t faults = 0, once = 0;
-  for (const live::Cause& cause : trial.causes()) {
-    if (cause.again == live::Cause::Again::kAlways) {
+  for (const live::Cause& cause : campaign.causes()) {
+    if (cause.reproduced == live::Cause::Reproduced::kWithoutFaults) {
       files.emplace_back();
       continue;
     }
-    const std::string name =
-        cause.IsFault() ? absl::StrCat(++faults) : absl::StrCat("once-", ++once);
-    files.push_back(folder.Save(absl::StrCat(name, ".schedule"),
-                                model::FormatSchedule(ScheduleOf(request, trial, cause))));
+    const std::string name = cause.IsBug() ? absl::StrCat(++faults) : absl::StrCat("once-", ++once);
+    files.push_back(directory.Save(absl::StrCat(name, ".schedule"),
+                                   model::FormatSchedule(ScheduleOf(request, campaign, cause))));
   }
   return files;
 }
@@ -290,12 +292,12 @@ std::string PlaceOf(const Request& request) {
 }
 
 // Writes all that was asked for; says what could not be, and returns whether nothing was lost.
-bool WriteReports(const Request& request, const Outputs& outputs, live::Trial& trial,
+bool WriteReports(const Request& request, const Outputs& outputs, live::Campaign& campaign,
                   const std::vector<std::string>& files) {
-  const std::string json = live::PrintJsonIndented(live::JsonReport(trial, ReplaysOf(files)));
-  bool all = outputs.Write(OutcomeOfTry(trial, files, PlaceOf(request)), json);
+  const std::string json = live::PrintJson(live::JsonReport(campaign, ReplaysOf(files)));
+  bool all = outputs.Write(OutcomeOfTry(campaign, files, PlaceOf(request)), json);
   if (const auto file = request.arguments.Get("--table")) {
-    const absl::Status written = WriteFile(*file, live::WriteTable(trial));
+    const absl::Status written = WriteFile(*file, live::WriteTable(campaign));
     if (!written.ok()) Refuse(std::string(written.message()));
     all &= written.ok();
   }
@@ -325,45 +327,46 @@ int Run(const Request& request, const model::Path* path) {
     const absl::Status may = MayWriteRest(request.arguments);
     if (!may.ok()) return Refuse(std::string(may.message()));
   }
-  const WorkFolder folder;
-  if (folder.name().empty()) return Refuse("there is no room for worlds in /dev/shm or /tmp");
-  absl::StatusOr<live::TrialOptions> options = OptionsOf(request, folder.name());
+  const WorkFolder directory;
+  if (directory.name().empty()) return Refuse("there is no room for worlds in /dev/shm or /tmp");
+  absl::StatusOr<live::CampaignOptions> options = OptionsOf(request, directory.name());
   if (!options.ok()) return Refuse(std::string(options.status().message()));
-  live::Trial* shown = nullptr;
-  options->crew.on_progress = [&shown] { ShowProgress(*shown); };
-  live::Trial trial(*std::move(options));
-  shown = &trial;
-  if (const absl::Status begun = trial.Begin(); !begun.ok()) return RefuseToBegin(begun);
-  for (const std::string& limit : trial.opened().limits) {
+  live::Campaign* shown = nullptr;
+  options->pool.on_progress = [&shown] { ShowProgress(*shown); };
+  live::Campaign campaign(*std::move(options));
+  shown = &campaign;
+  if (const absl::Status begun = campaign.Begin(); !begun.ok()) return RefuseToBegin(begun);
+  for (const std::string& limit : campaign.opened().limits()) {
     ClearProgress();
     std::fprintf(stderr, "stopgap: %s\n", limit.c_str());
   }
-  for (const auto& [file, why] : trial.opened().passed_over) {
+  for (const auto& skipped : campaign.opened().skipped()) {
     ClearProgress();
-    std::fprintf(stderr, "stopgap: passed over %s: %s\n", file.c_str(), why.c_str());
+    std::fprintf(stderr, "stopgap: skipped %s: %s\n", skipped.file().c_str(),
+                 skipped.reason().c_str());
   }
   std::vector<std::string> files;
   if (path == nullptr) {
-    trial.Explore();
-    files = SaveSchedules(request, trial);
-  } else if (const absl::Status status = trial.Replay(*path); !status.ok()) {
+    campaign.Explore();
+    files = SaveSchedules(request, campaign);
+  } else if (const absl::Status status = campaign.Replay(*path); !status.ok()) {
     ClearProgress();
     return Refuse(std::string(status.message()));
   }
   ClearProgress();
-  if (path != nullptr && !trial.endings().empty()) {
-    const live::Ending& ending = trial.endings().back();
-    Say(reports::TimelineText(live::TimelineOf(ending, trial.worlds())));
-    for (const std::string& line : live::LastOutput(ending)) {
+  if (path != nullptr && !campaign.results().empty()) {
+    const live::RunResult& result = campaign.results().back();
+    Describe(reports::TimelineText(live::TimelineOf(result, campaign.snapshots())));
+    for (const std::string& line : live::LastOutput(result)) {
       std::fprintf(stdout, "     | %s\n", line.c_str());
     }
     std::fputs("\n", stdout);
   }
-  Say(live::TerminalReport(trial, ReplaysOf(files)));
-  if (path != nullptr) return ExitCodeOf(trial);  // The files tell of the search that found it.
-  const bool written = WriteReports(request, *outputs, trial, files);
+  Describe(live::TerminalReport(campaign, ReplaysOf(files)));
+  if (path != nullptr) return ExitCodeOf(campaign);  // The files tell of the search that found it.
+  const bool written = WriteReports(request, *outputs, campaign, files);
   // What was found is worth more than what could not be written.
-  return written || ExitCodeOf(trial) == kUnreadableWindow ? ExitCodeOf(trial) : kWrongInput;
+  return written || ExitCodeOf(campaign) == kUnreadableWindow ? ExitCodeOf(campaign) : kWrongInput;
 }
 
 }  // namespace

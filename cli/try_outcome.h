@@ -6,15 +6,15 @@
 #include <string>
 #include <vector>
 
-#include "live/trial.h"
+#include "live/campaign.h"
 #include "reports/outcome.pb.h"
 
 namespace cli {
 
 // `schedules` has the file of each cause, in their order; empty where there is none. `place` is
 // what to show a fault beside, since nobody knows the controller's source: a file of the caller's.
-reports::Outcome OutcomeOfTry(live::Trial& trial, const std::vector<std::string>& schedules,
-                              const std::string& place);
+reports::Outcome OutcomeOfTry(live::Campaign& campaign, const std::vector<std::string>& schedules,
+                              const std::string& position);
 
 }  // namespace cli
 

@@ -1,7 +1,9 @@
-// Tries a controller: everything from the first sandbox to the causes of what went wrong.
+// A fault-injection campaign against one controller: the entry point of `stopgap try`.
+//
+// Call Begin, then Explore or Replay, then read the results through the accessors.
 
-#ifndef LIVE_TRIAL_H_
-#define LIVE_TRIAL_H_
+#ifndef LIVE_CAMPAIGN_H_
+#define LIVE_CAMPAIGN_H_
 
 #include <csignal>
 #include <cstdint>
@@ -13,69 +15,69 @@
 
 #include "absl/status/status.h"
 #include "live/cause.h"
-#include "live/crew.h"
-#include "live/judge.h"
+#include "live/oracles/oracle.h"
 #include "live/system.h"
+#include "live/worker_pool.h"
 #include "model/engine/exploration.h"
 #include "model/engine/path.h"
 
 namespace live {
 
-struct TrialOptions {
-  CrewOptions crew;                 // What it asks of the trial itself is filled in.
-  std::vector<std::string> wishes;  // What the user calls them: "--then changed.yaml".
-  std::vector<std::string> once;
-  bool thorough = false;
-  bool unkind = false;  // Whether something happens to the undisturbed controller as well.
-  bool busy = false;    // Also a cluster that acts while the controller works.
-  uint64_t worlds_max = 1000;
-  int64_t timer_max_ms = 12000;
-  int64_t settle_ms = 10500;  // A fault is only what stays as it is for so long.
+struct CampaignOptions {
+  WorkerPoolOptions pool;                 // The campaign sets `next_wait_ms` itself.
+  std::vector<std::string> workload;      // A label for each step: "--then-apply changed.yaml".
+  std::vector<std::string> at_most_once;  // Substrings of Pod commands that must not repeat.
+  bool thorough = false;                  // Inject all fault kinds, with no fault bound.
+  bool busy = false;                      // Inject kBusyCluster even if not thorough.
+  uint64_t snapshots_max = 1000;          // Limit on the number of distinct states.
+  int64_t timer_max_ms = 12000;           // The search ignores timers that are due later.
+  int64_t settle_ms = 10500;              // How long a difference must persist to be a bug.
 };
 
-class Trial {
+class Campaign {
  public:
-  explicit Trial(TrialOptions options);
+  explicit Campaign(CampaignOptions options);
 
-  // Opens a sandbox and makes the undisturbed runs. Errors: InvalidArgument, what is wrong with the
-  // input or with the controller; Unavailable, why there is no control plane; Cancelled,
-  // interrupted.
+  // Opens a sandbox and executes the reference runs. Errors: InvalidArgument if the input is
+  // invalid or the controller fails without faults; Unavailable if the sandbox cannot execute a
+  // run; Cancelled if interrupted.
   absl::Status Begin();
 
-  // Searches, groups what it finds, and makes every cause show itself again.
+  // Injects faults, groups the failing runs by cause, and tries to reproduce each cause.
   void Explore();
 
-  // Runs a recorded way again. Errors: FailedPrecondition, where the controller went another way.
+  // Executes a recorded schedule. Returns FailedPrecondition if the controller diverges from it.
   absl::Status Replay(const model::Path& path);
 
-  // How far it is and what it does, in one line, for whoever waits.
+  // Returns a one-line progress message.
   std::string Progress() const;
 
-  const Opened& opened() const { return opened_; }
+  // These accessors require a successful Begin.
+  const protocol::Opened& opened() const { return opened_; }
   const System& system() const { return *system_; }
-  const Judge& judge() const { return *judge_; }
-  Worlds& worlds() { return worlds_; }
-  const std::vector<Ending>& endings() const { return system_->endings(); }
+  const Oracle& oracle() const { return *oracle_; }
+  SnapshotStore& snapshots() { return snapshots_; }
+  const std::vector<RunResult>& results() const { return system_->results(); }
   const std::vector<Cause>& causes() const { return causes_; }
-  // What is different in the end because of what happens to the undisturbed controller.
-  const Differences& misfortunes() const { return misfortunes_; }
+  // How the requested cluster faults change the reference run's end state.
+  const Differences& cluster_fault_effects() const { return cluster_fault_effects_; }
   const model::Exploration& exploration() const { return exploration_; }
   bool was_interrupted() const;
 
  private:
-  bool ShowsAgain(const Cause& cause, size_t way);
+  bool Reproduces(const Cause& cause, size_t index);
 
-  TrialOptions options_;
-  Worlds worlds_;
-  Crew crew_;
-  Opened opened_;
-  std::unique_ptr<Judge> judge_;
+  CampaignOptions options_;
+  SnapshotStore snapshots_;
+  WorkerPool pool_;
+  protocol::Opened opened_;
+  std::unique_ptr<Oracle> oracle_;
   std::unique_ptr<System> system_;
   model::Exploration exploration_;
   std::vector<Cause> causes_;
-  Differences misfortunes_;
+  Differences cluster_fault_effects_;
 };
 
 }  // namespace live
 
-#endif  // LIVE_TRIAL_H_
+#endif  // LIVE_CAMPAIGN_H_

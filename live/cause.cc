@@ -12,9 +12,9 @@
 namespace live {
 namespace {
 
-using What = Difference::What;
+using Kind = Difference::Kind;
 
-// "Job default/a-*3" is one of "Job default/a-*".
+// Turns "Job default/a-*3" into "Job default/a-*".
 std::string WithoutNumbers(const std::string& title) {
   std::string text;
   bool after_star = false;
@@ -27,27 +27,27 @@ std::string WithoutNumbers(const std::string& title) {
 }
 
 bool IsAboutStatus(const Difference& difference) {
-  return difference.what == What::kField && absl::StartsWith(difference.field, "status");
+  return difference.kind == Kind::kField && absl::StartsWith(difference.field, "status");
 }
 
-// How plain a way is to somebody who wants to see for himself.
-auto Plainness(const std::vector<Ending>& endings, size_t number) {
-  const Ending& ending = endings[number];
+// Returns a sort key that puts the traces that are easiest to follow first.
+auto Complexity(const std::vector<RunResult>& results, size_t number) {
+  const RunResult& result = results[number];
   size_t steps = 0;
-  size_t harms = 0;
-  const Past* first = nullptr;
-  for (const Past* past = ending.past.get(); past != nullptr; past = past->before.get()) {
+  size_t faults = 0;
+  const TraceStep* first = nullptr;
+  for (const TraceStep* trace = result.trace.get(); trace != nullptr; trace = trace->before.get()) {
     ++steps;
-    if (past->harm.what != Harm::Kind::kNone) ++harms;
-    first = past;
+    if (trace->fault.kind != Fault::Kind::kNone) ++faults;
+    first = trace;
   }
-  return std::tuple(harms, steps, first == nullptr ? 0 : first->place, number);
+  return std::tuple(faults, steps, first == nullptr ? 0 : first->position, number);
 }
 
-// Whether nothing went wrong on the way.
-bool IsUndisturbed(const Past& last) {
-  for (const Past* past = &last; past != nullptr; past = past->before.get()) {
-    if (past->harm.what != Harm::Kind::kNone || past->entry.crash_point.ordinal != 0) return false;
+bool IsFaultFree(const TraceStep& last) {
+  for (const TraceStep* trace = &last; trace != nullptr; trace = trace->before.get()) {
+    if (trace->fault.kind != Fault::Kind::kNone || trace->entry.crash_point.ordinal != 0)
+      return false;
   }
   return true;
 }
@@ -55,30 +55,30 @@ bool IsUndisturbed(const Past& last) {
 }  // namespace
 
 Differences Roots(const Differences& differences) {
-  std::set<std::pair<What, std::string>> objects;
+  std::set<std::pair<Kind, std::string>> objects;
   for (const Difference& difference : differences) {
-    objects.emplace(difference.what, difference.object);
+    objects.emplace(difference.kind, difference.object);
   }
   std::set<Difference> roots;
   std::set<Difference> statuses;
   for (const Difference& difference : differences) {
-    if (objects.count({difference.what, difference.owner}) > 0) continue;
-    Difference root = {.what = difference.what,
+    if (objects.count({difference.kind, difference.owner}) > 0) continue;
+    Difference root = {.kind = difference.kind,
                        .object = WithoutNumbers(difference.object),
                        .field = difference.field};
     (IsAboutStatus(difference) ? statuses : roots).insert(std::move(root));
   }
-  const std::set<Difference>& told = roots.empty() ? statuses : roots;
-  return {told.begin(), told.end()};
+  const std::set<Difference>& listed = roots.empty() ? statuses : roots;
+  return {listed.begin(), listed.end()};
 }
 
-std::vector<Cause> GroupByCause(const std::vector<Ending>& endings) {
+std::vector<Cause> GroupByCause(const std::vector<RunResult>& results) {
   std::map<Differences, std::vector<size_t>> alike;
-  for (size_t i = 0; i < endings.size(); ++i) {
-    if (!endings[i].differences.empty()) alike[Roots(endings[i].differences)].push_back(i);
+  for (size_t i = 0; i < results.size(); ++i) {
+    if (!results[i].differences.empty()) alike[Roots(results[i].differences)].push_back(i);
   }
-  // An end that shows more than a known cause is that cause, and something that follows from it. So
-  // those that show least come first.
+  // A result whose roots include those of a known cause is attributed to that cause, so process the
+  // smallest sets first.
   std::vector<std::pair<Differences, std::vector<size_t>>> groups(alike.begin(), alike.end());
   std::stable_sort(groups.begin(), groups.end(), [](const auto& a, const auto& b) {
     return std::tuple(a.first.size(), a.second) < std::tuple(b.first.size(), b.second);
@@ -87,26 +87,27 @@ std::vector<Cause> GroupByCause(const std::vector<Ending>& endings) {
   for (const auto& [roots, numbers] : groups) {
     bool known = false;
     for (Cause& cause : causes) {
-      if (!std::includes(roots.begin(), roots.end(), cause.shows.begin(), cause.shows.end())) {
+      if (!std::includes(roots.begin(), roots.end(), cause.differences.begin(),
+                         cause.differences.end())) {
         continue;
       }
-      cause.ways.insert(cause.ways.end(), numbers.begin(), numbers.end());
+      cause.results.insert(cause.results.end(), numbers.begin(), numbers.end());
       known = true;
     }
-    if (!known) causes.push_back({.shows = roots, .ways = numbers});
+    if (!known) causes.push_back({.differences = roots, .results = numbers});
   }
-  const auto plainer = [&](size_t a, size_t b) {
-    return Plainness(endings, a) < Plainness(endings, b);
+  const auto simpler = [&](size_t a, size_t b) {
+    return Complexity(results, a) < Complexity(results, b);
   };
   for (Cause& cause : causes) {
-    std::sort(cause.ways.begin(), cause.ways.end(), plainer);
-    const auto undisturbed = [&](size_t way) { return IsUndisturbed(*endings[way].past); };
-    if (std::any_of(cause.ways.begin(), cause.ways.end(), undisturbed)) {
-      cause.again = Cause::Again::kAlways;
+    std::sort(cause.results.begin(), cause.results.end(), simpler);
+    const auto reference = [&](size_t index) { return IsFaultFree(*results[index].trace); };
+    if (std::any_of(cause.results.begin(), cause.results.end(), reference)) {
+      cause.reproduced = Cause::Reproduced::kWithoutFaults;
     }
   }
   std::sort(causes.begin(), causes.end(), [&](const Cause& a, const Cause& b) {
-    return plainer(a.ways.front(), b.ways.front());
+    return simpler(a.results.front(), b.results.front());
   });
   return causes;
 }

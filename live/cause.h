@@ -1,5 +1,4 @@
-// Many ends, few causes: the same thing that is missing, left over or different, however one got
-// there, is told once.
+// Groups failing runs by root cause, so that each bug is reported once.
 
 #ifndef LIVE_CAUSE_H_
 #define LIVE_CAUSE_H_
@@ -8,28 +7,34 @@
 #include <cstdint>
 #include <vector>
 
-#include "live/difference.h"
+#include "live/oracles/difference.h"
 #include "live/system.h"
 
 namespace live {
 
+// A set of root differences and the runs that produced them.
 struct Cause {
-  Differences shows;         // What every one of its ends shows.
-  std::vector<size_t> ways;  // The endings that show it, by number; the plainest first.
-  // Whether it showed again in a run of its own; `kAlways`: also when nothing goes wrong.
-  enum class Again : uint8_t { kNotTried, kNo, kYes, kAlways } again = Again::kNotTried;
-  // A fault for whoever reads of it: all but chance.
-  bool IsFault() const { return again == Again::kNotTried || again == Again::kYes; }
+  Differences differences;      // Common to all of `results`.
+  std::vector<size_t> results;  // Indexes into the run results, simplest trace first.
+  // Whether a rerun produced the same differences. kWithoutFaults: so did a run without faults.
+  enum class Reproduced : uint8_t { kNotTried, kNo, kYes, kWithoutFaults };
+  Reproduced reproduced = Reproduced::kNotTried;
+
+  // Returns false if the cause is flaky or also occurs without faults.
+  bool IsBug() const {
+    return reproduced == Reproduced::kNotTried || reproduced == Reproduced::kYes;
+  }
 };
 
-// What is wrong at its root: without the Pods of a StatefulSet that is missing too, and without
-// what a status says of objects that are wrong themselves. Numbers of objects made from one name
-// don't count: a second one that is left over is like a third.
+// Returns the differences that do not follow from others, sorted and without their values. Drops an
+// object whose owner differs in the same manner, such as the Pods of a missing StatefulSet, and
+// drops status fields unless nothing else differs. Generated names lose their ordinal, so "a-*2"
+// and "a-*3" count as one.
 Differences Roots(const Differences& differences);
 
-// Groups what ended badly, the plainest first: fewer things that go wrong, a stop before a lost
-// answer, an early write before a late one.
-std::vector<Cause> GroupByCause(const std::vector<Ending>& endings);
+// Groups the results that have differences. Causes are ordered by their simplest trace: fewest
+// faults other than crashes, then fewest runs, then earliest write.
+std::vector<Cause> GroupByCause(const std::vector<RunResult>& results);
 
 }  // namespace live
 

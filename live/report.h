@@ -6,8 +6,8 @@
 #include <string>
 #include <vector>
 
-#include "live/json.h"
-#include "live/trial.h"
+#include "live/campaign.h"
+#include "live/oracles/json.h"
 
 namespace live {
 
@@ -15,19 +15,19 @@ namespace live {
 std::string TitleOf(const Cause& cause);
 
 // What the trial comes to, in a line: "2 faults".
-std::string VerdictOf(const Trial& trial);
+std::string VerdictOf(const Campaign& campaign);
 
 // How a run came about, for people: "the process is killed right after ...".
-std::string HowOf(const Past& last);
+std::string HowOf(const TraceStep& last);
 
 // What the undisturbed run does and what was tried, then each cause with the command that shows it
 // again: `replays` has one for each. It means a trial that is over.
-std::string TerminalReport(Trial& trial, const std::vector<std::string>& replays);
+std::string TerminalReport(Campaign& campaign, const std::vector<std::string>& replays);
 
-Json JsonReport(Trial& trial, const std::vector<std::string>& replays);
+Json JsonReport(Campaign& campaign, const std::vector<std::string>& replays);
 
 // Each write in its order, and what a stop after it leads to, as a table in Markdown.
-std::string WriteTable(Trial& trial);
+std::string WriteTable(Campaign& campaign);
 
 }  // namespace live
 

@@ -1,114 +1,64 @@
-// One run of the controller: how it is started, what is done to it, and what it did.
+// The input and output of a run: one execution of the controller, starting from a snapshot.
 
 #ifndef LIVE_RUN_H_
 #define LIVE_RUN_H_
 
 #include <compare>
 #include <cstdint>
-#include <optional>
 #include <string>
 #include <vector>
 
-#include "live/json.h"
+#include "live/faults/fault.h"
+#include "live/sandbox.pb.h"
 
 namespace live {
 
-// What goes wrong in a run. Stops are none of these: every write's world is kept, so a process that
-// is killed right after a write needs no run of its own.
-struct Harm {
-  enum class Kind : uint8_t {
-    kNone,
-    kLostAnswer,   // The write is stored, and the controller is told that the connection broke.
-    kLostRequest,  // The same, and nothing is stored.
-    kRefused,      // The write is refused with `code`; if `lasts`, so are those after it.
-    kTerminated,   // The process is asked to end right after the write, as in every rollout.
-    kLateWatch,    // What happens to `kind` is told only when the controller is quiet.
-    kCutWatch,   // The watch of `kind` is away from before the write until the controller is quiet.
-    kBehind,     // The first lists show the older `world`.
-    kWishFirst,  // The user's next wish comes before the process starts; `kind` is its name.
-    kAbsent,     // Nobody was there for `seconds`.
-    kTwo,        // Two processes start at once.
-    kBusy,       // The cluster acts between the controller's writes as well.
-    kSpared,     // Nothing unkind happens, although it was asked for.
-  };
-  Kind what = Kind::kNone;
-  uint32_t write = 0;  // Among the controller's own writes of the run, from 1.
-  std::string kind = {};
-  std::string world = {};
-  uint32_t code = 0;
-  bool lasts = false;
-  uint32_t seconds = 0;
-  friend auto operator<=>(const Harm&, const Harm&) = default;
-};
-
+// Identifies a run. Equal requests share one cached result.
 struct RunRequest {
-  std::string world;
-  Harm harm = {};
-  // A real process need not do the same twice: another attempt is another run.
+  std::string snapshot;  // ID of the snapshot to start from.
+  Fault fault = {};
+  // Distinguishes repetitions, since a real controller is not deterministic.
   uint32_t attempt = 0;
-  // Whether it waits for the controller's timers even where it ends as expected.
-  bool patient = false;
+  // Wait for the controller's timers even if the state is already as expected.
+  bool wait_for_timers = false;
   friend auto operator<=>(const RunRequest&, const RunRequest&) = default;
 };
 
-// The same run, made anew, and with the time that a controller needs which only looks now and then.
-RunRequest Again(RunRequest request);
+// Returns a request to repeat the run, allowing time for periodic reconciles.
+inline RunRequest Rerun(RunRequest request) {
+  ++request.attempt;
+  request.wait_for_timers = true;
+  return request;
+}
 
-// One write, by whoever made it.
-struct Did {
-  enum class By : uint8_t { kController, kCluster, kUser, kOutside };
-  uint32_t number = 0;  // Among the controller's own, from 1; 0 for the writes of others.
-  By by = By::kController;
-  std::string verb;
-  std::string group;
-  std::string kind;
-  std::string name_space;
-  std::string name;
-  std::string generated;  // What the name was made from, ending in "-".
-  std::string subresource;
-  int64_t code = 0;
-  std::string message;  // What the server said if it refused.
-  std::string world;    // What a stop right after it leaves.
-  int64_t ms = 0;
-};
+using protocol::WriteRecord;
 
-// One of the user's own rules, and an object that breaks it.
-struct BrokenRule {
-  std::string rule;
-  std::string object;  // "Task default/a".
-};
+// Returns the written object's group and kind: "apps/StatefulSet", or "/Pod" for the core group.
+inline std::string KindOf(const WriteRecord& write) { return write.group() + "/" + write.kind(); }
 
+// Everything that a sandbox reported during one run.
 struct RunRecord {
   enum class End : uint8_t {
-    kQuiet,    // All was done, and the process was ended by us.
-    kStopped,  // It was asked to end, and did.
-    kExited,   // It ended by itself.
-    kLimit,    // It never became quiet.
-    kBroken,   // The sandbox could not do it; nothing is known.
+    kConverged,   // The controller became idle after the last workload step.
+    kTerminated,  // An injected SIGTERM ended the run.
+    kExited,      // The controller exited unexpectedly.
+    kTimeout,     // The controller did not become idle in time.
+    kError,       // The sandbox failed; `hint` has the reason.
   };
-  End end = End::kBroken;
-  std::vector<Did> did;
-  std::vector<std::string> rests;    // The worlds in which it was quiet, in their order.
-  std::vector<int64_t> waits;        // For how long its timers were waited for before each.
-  std::vector<std::string> watched;  // "apps/StatefulSet".
-  std::vector<BrokenRule> broken;    // Of the user's rules, in the last of those.
-  std::string world;                 // The last one.
-  int64_t code = 0;                  // Of a process that ended by itself.
-  std::vector<std::string> output;   // Its last lines.
-  std::string hint;                  // What a person would do about an end that is none.
-  int64_t next_timer_ms = 0;         // A timer that was not waited for; 0: none.
-  int64_t ms = 0;
+  End end = End::kError;
+  std::vector<WriteRecord> writes;
+  std::vector<std::string> idle_snapshots;  // The snapshot ID at each idle point, in order.
+  std::vector<int64_t> waits_ms;            // The wait for timers before each idle point.
+  std::vector<std::string> watched;         // Watched kinds, formatted as by KindOf.
+  std::vector<protocol::InvariantResult> violations;  // At the last idle point.
+
+  std::string snapshot;             // ID of the last snapshot.
+  int64_t code = 0;                 // The controller's exit code.
+  std::vector<std::string> output;  // The controller's last lines of output.
+  std::string hint;                 // Advice for the user if the run failed.
+  int64_t next_timer_ms = 0;        // Time from the last idle point to the next timer; 0 if none.
+  int64_t ms = 0;                   // Duration of the run.
 };
-
-// "apps/StatefulSet"; "/Pod" for the core group.
-std::string KindOf(const Did& did);
-
-// The protocol's spelling (see sandbox_client.h). `command` and `environment` are the controller's.
-Json RequestOf(const RunRequest& request, const std::vector<std::string>& command,
-               const Json& environment, int64_t limit_ms);
-Did DidOf(const Json& did);
-// Takes an "ended" into the record.
-void TakeEnd(const Json& ended, RunRecord& record);
 
 }  // namespace live
 

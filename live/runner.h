@@ -1,4 +1,4 @@
-// Who makes the runs that the search asks for: a crew of sandboxes, or a script in tests.
+// The interface through which the search and the oracle execute runs. WorkerPool implements it.
 
 #ifndef LIVE_RUNNER_H_
 #define LIVE_RUNNER_H_
@@ -13,13 +13,12 @@ class Runner {
  public:
   virtual ~Runner() = default;
 
-  // Says that this run will probably be asked for, so that it can be made ahead. The lower the
-  // `turn`, the sooner.
-  virtual void Expect(const RunRequest& request, uint32_t turn) = 0;
+  // Queues a run that will probably be needed, without blocking. Lower `priority` values run first.
+  virtual void Prefetch(const RunRequest& request, uint32_t priority) = 0;
 
-  // Makes a run, and keeps it: asked for it again, it tells what happened then. Returns null for a
-  // run that was not made because somebody interrupted the search.
-  virtual const RunRecord* Make(const RunRequest& request) = 0;
+  // Blocks until the run is complete, or returns its cached result. The runner owns the record.
+  // Returns null if interrupted.
+  virtual const RunRecord* Run(const RunRequest& request) = 0;
 };
 
 }  // namespace live

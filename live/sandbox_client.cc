@@ -3,110 +3,91 @@
 #include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
-#include <spawn.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include <cerrno>
 #include <fstream>
 #include <utility>
 
-#include "absl/strings/str_cat.h"
-
-extern char** environ;
+#include "base/check.h"
+#include "base/subprocess.h"
+#include "google/protobuf/util/json_util.h"
 
 namespace live {
 namespace {
 
-// How long a sandbox may take to put everything away before it is killed.
-constexpr int kPatienceMs = 5000;
+// Time that a sandbox gets to clean up before it is killed.
+constexpr int kShutdownMs = 5000;
 
 struct Pipe {
   int read = -1;
   int write = -1;
 };
 
-// Neither end is passed on to other programs: a sandbox that held a neighbour's pipe open would
-// keep it from ever seeing its end.
+// Uses O_CLOEXEC: a sandbox that inherited another sandbox's pipe would prevent its EOF.
 Pipe NewPipe() {
   int ends[2];
   if (pipe2(ends, O_CLOEXEC) != 0) return {};
   return {ends[0], ends[1]};
 }
 
-// In a process group of its own: the terminal's Ctrl-C is for us, who end the sandboxes in order.
-pid_t Spawn(const std::vector<std::string>& command, int in, int out, const std::string& log) {
-  std::vector<char*> words;
-  for (const std::string& word : command) words.push_back(const_cast<char*>(word.c_str()));
-  words.push_back(nullptr);
-  posix_spawn_file_actions_t files;
-  posix_spawn_file_actions_init(&files);
-  posix_spawn_file_actions_adddup2(&files, in, STDIN_FILENO);
-  posix_spawn_file_actions_adddup2(&files, out, STDOUT_FILENO);
-  posix_spawn_file_actions_addopen(&files, STDERR_FILENO, log.c_str(),
-                                   O_WRONLY | O_CREAT | O_APPEND, 0600);
-  posix_spawnattr_t attributes;
-  posix_spawnattr_init(&attributes);
-  posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETPGROUP);
-  pid_t pid = -1;
-  if (posix_spawnp(&pid, words[0], &files, &attributes, words.data(), environ) != 0) pid = -1;
-  posix_spawnattr_destroy(&attributes);
-  posix_spawn_file_actions_destroy(&files);
-  return pid;
-}
-
 }  // namespace
 
 SandboxClient::SandboxClient(const std::vector<std::string>& command, const std::string& log)
     : log_(log) {
-  // A sandbox that dies is noticed by reading from it; writing to it must not end us.
+  // Writing to a dead sandbox must not terminate this process.
   signal(SIGPIPE, SIG_IGN);
   const Pipe in = NewPipe();
   const Pipe out = NewPipe();
-  pid_ = Spawn(command, in.read, out.write, log);
+  // A separate process group shields the sandbox from Ctrl-C, so that it shuts down in order.
+  const absl::StatusOr<pid_t> pid = base::Spawn(
+      command,
+      {.stdin_fd = in.read, .stdout_fd = out.write, .stderr_file = log, .new_process_group = true});
+  pid_ = pid.value_or(-1);
   close(in.read);
   close(out.write);
   in_ = in.write;
   out_ = out.read;
   fcntl(out_, F_SETFL, O_NONBLOCK);
   if (pid_ >= 0) return;
-  GiveUp();
-  not_started_ = absl::StrCat(command[0], " cannot be started");
+  Kill();
+  not_started_ = std::string(pid.status().message());
 }
 
 SandboxClient::~SandboxClient() {
   CloseInput();
   while (IsAlive()) {
     pollfd wait = {.fd = out_, .events = POLLIN, .revents = 0};
-    const int ready = poll(&wait, 1, kPatienceMs);
+    const int ready = poll(&wait, 1, kShutdownMs);
     if (ready < 0 && errno == EINTR) continue;
     if (ready <= 0) break;
     Receive();
   }
-  GiveUp();
+  Kill();
 }
 
 void SandboxClient::CloseInput() {
   if (in_ >= 0) close(std::exchange(in_, -1));
 }
 
-void SandboxClient::GiveUp() {
+void SandboxClient::Kill() {
   CloseInput();
   if (out_ >= 0) close(std::exchange(out_, -1));
   if (pid_ < 0) return;
   kill(pid_, SIGKILL);
-  while (waitpid(pid_, nullptr, 0) < 0 && errno == EINTR) {
-  }
-  pid_ = -1;
+  base::Wait(std::exchange(pid_, -1));
 }
 
-void SandboxClient::Send(const Json& request) {
-  const std::string line = PrintJson(request) + "\n";
+void SandboxClient::Send(const protocol::Request& request) {
+  std::string line;
+  const auto printed = google::protobuf::util::MessageToJsonString(request, &line);
+  STOPGAP_CHECK(printed.ok(), printed.ToString());
+  line += '\n';
   size_t at = 0;
   while (in_ >= 0 && at < line.size()) {
     const ssize_t wrote = write(in_, line.data() + at, line.size() - at);
     if (wrote < 0 && errno == EINTR) continue;
-    if (wrote < 0) return GiveUp();
+    if (wrote < 0) return Kill();
     at += static_cast<size_t>(wrote);
   }
 }
@@ -117,23 +98,24 @@ void SandboxClient::Receive() {
     const ssize_t got = read(out_, buffer, sizeof(buffer));
     if (got < 0 && errno == EINTR) continue;
     if (got < 0 && errno == EAGAIN) return;
-    if (got <= 0) return GiveUp();
+    if (got <= 0) return Kill();
     received_.append(buffer, static_cast<size_t>(got));
   }
 }
 
-std::optional<Json> SandboxClient::Next() {
+std::optional<protocol::Response> SandboxClient::Next() {
   for (;;) {
     const size_t end = received_.find('\n');
     if (end == std::string::npos) return std::nullopt;
-    std::optional<Json> answer = ParseJson(absl::string_view(received_).substr(0, end));
+    const std::string line = received_.substr(0, end);
     received_.erase(0, end + 1);
-    // What is no answer comes from a library that prints: it is passed over.
-    if (answer && answer->IsObject()) return answer;
+    // Skip other lines: a library in the sandbox may print to standard output.
+    protocol::Response response;
+    if (google::protobuf::util::JsonStringToMessage(line, &response).ok()) return response;
   }
 }
 
-std::string SandboxClient::LastWords() const {
+std::string SandboxClient::LastLogLine() const {
   std::ifstream stream(log_);
   std::string last = not_started_;
   for (std::string line; std::getline(stream, line);) {

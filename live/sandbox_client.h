@@ -1,9 +1,7 @@
-// A sandbox: the program that holds a control plane and runs one controller at a time before it.
+// Starts a sandbox process and exchanges the messages of live/sandbox.proto with it.
 //
-// It is another process, since the API server that people run is a Go library. The two pass JSON, a
-// value a line. Whoever asks must never hang, and nothing may be left running, so a sandbox that is
-// dropped is told to end by closing its input, and killed when it doesn't. It takes whatever it
-// started with it.
+// A sandbox hosts a Kubernetes control plane and runs one controller at a time against it. It is a
+// separate process because the API server is a Go library.
 
 #ifndef LIVE_SANDBOX_CLIENT_H_
 #define LIVE_SANDBOX_CLIENT_H_
@@ -14,38 +12,42 @@
 #include <string>
 #include <vector>
 
-#include "live/json.h"
+#include "live/sandbox.pb.h"
 
 namespace live {
 
 class SandboxClient {
  public:
-  // Starts `command`, whose own log goes to the file `log`.
+  // Starts `command` and appends its standard error to the file `log`. On failure, IsAlive returns
+  // false and LastLogLine returns the reason.
   SandboxClient(const std::vector<std::string>& command, const std::string& log);
+  // Closes the sandbox's input, and kills it after five seconds without output if it has not
+  // exited. Its child processes end with it.
   ~SandboxClient();
   SandboxClient(const SandboxClient&) = delete;
   SandboxClient& operator=(const SandboxClient&) = delete;
 
-  // Whether it can still be asked. Once it is not, it never is again.
+  // Returns false, permanently, once the sandbox is known to have exited.
   bool IsAlive() const { return out_ >= 0; }
 
-  void Send(const Json& request);
+  // Writes one request. Kills the sandbox if the write fails.
+  void Send(const protocol::Request& request);
 
-  // Takes in what has arrived, without waiting.
+  // Buffers the available output without blocking.
   void Receive();
 
-  // The next answer that has arrived whole; nothing if there is none yet.
-  std::optional<Json> Next();
+  // Removes and returns the next complete response in the buffer, or nullopt if there is none.
+  std::optional<protocol::Response> Next();
 
-  // Readable when something may have arrived; -1 once it is dead.
+  // Returns the descriptor to poll before Receive, or -1 if the sandbox has exited.
   int fd() const { return out_; }
 
-  // The last line of its own log: what it said before it died.
-  std::string LastWords() const;
+  // Returns the last nonempty line of the log, for use in error messages.
+  std::string LastLogLine() const;
 
  private:
   void CloseInput();
-  void GiveUp();
+  void Kill();
 
   pid_t pid_ = -1;
   int in_ = -1;   // Its standard input.

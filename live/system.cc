@@ -5,22 +5,21 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_join.h"
 #include "live/cause.h"
 
 namespace live {
 namespace {
 
-constexpr uint32_t kStopCost = 1;
-constexpr uint32_t kHarmCost = 2;
-// Without --thorough.
-constexpr size_t kOrderlyEndsMax = 4;
-constexpr size_t kOlderWorldsMax = 10;
-// What the server answers.
+constexpr uint32_t kCrashCost = 1;
+constexpr uint32_t kFaultCost = 2;
+// Sample sizes without --thorough.
+constexpr size_t kTerminationsMax = 4;
+constexpr size_t kStaleStatesMax = 10;
+// HTTP status codes.
 constexpr int64_t kRefused = 400;
 constexpr int64_t kConflict = 409;
 constexpr char kStart[] = "start";
-constexpr char kKilledAtRest[] = "the process is killed when all is quiet";
+constexpr char kCrashWhenIdle[] = "the controller crashes while idle";
 
 std::string Ordinal(size_t number) {
   if (number == 2) return "2nd";
@@ -28,32 +27,35 @@ std::string Ordinal(size_t number) {
   return absl::StrCat(number, "th");
 }
 
-std::string LabelOf(const Did& did, Worlds& worlds) {
-  const char* by = did.by == Did::By::kCluster ? "the cluster: "
-                   : did.by == Did::By::kUser  ? "the user: "
-                                               : "";
-  if (did.by == Did::By::kOutside) return "a change outside the cluster";
-  if (did.verb == "exec") return absl::StrCat(by, "run a command in ", worlds.TitleOf(did));
-  const std::string part = did.subresource.empty() ? "" : absl::StrCat(" (", did.subresource, ")");
-  return absl::StrCat(by, did.verb, " ", worlds.TitleOf(did), part);
+std::string LabelOf(const WriteRecord& write, SnapshotStore& snapshots) {
+  const char* by = write.by() == WriteRecord::CLUSTER ? "the cluster: "
+                   : write.by() == WriteRecord::USER  ? "the user: "
+                                                      : "";
+  if (write.by() == WriteRecord::EXTERNAL) return "a change to external state";
+  if (write.verb() == "exec")
+    return absl::StrCat(by, "run a command in ", snapshots.TitleOf(write));
+  const std::string part =
+      write.subresource().empty() ? "" : absl::StrCat(" (", write.subresource(), ")");
+  return absl::StrCat(by, write.verb(), " ", snapshots.TitleOf(write), part);
 }
 
-// The places of the controller's own writes that changed something. Many write what is there
-// already, again and again: if such a write is lost, nothing is.
-std::vector<uint32_t> ChangesOf(const RunRecord& record, const std::string& start, Worlds& worlds) {
-  std::vector<uint32_t> places;
-  model::Key128 last = worlds.KeyOf(start);
-  for (uint32_t i = 0; i < record.did.size(); ++i) {
-    const Did& did = record.did[i];
-    if (did.world.empty()) continue;
-    const model::Key128 key = worlds.KeyOf(did.world);
-    if (key != last && did.by == Did::By::kController) places.push_back(i + 1);
+// Returns the 1-based positions of the controller's writes that changed the state. No-op writes are
+// common, and losing one has no effect.
+std::vector<uint32_t> ChangesOf(const RunRecord& record, const std::string& start,
+                                SnapshotStore& snapshots) {
+  std::vector<uint32_t> positions;
+  model::Key128 last = snapshots.KeyOf(start);
+  for (uint32_t i = 0; i < record.writes.size(); ++i) {
+    const WriteRecord& write = record.writes[i];
+    if (write.snapshot().empty()) continue;
+    const model::Key128 key = snapshots.KeyOf(write.snapshot());
+    if (key != last && write.by() == WriteRecord::CONTROLLER) positions.push_back(i + 1);
     last = key;
   }
-  return places;
+  return positions;
 }
 
-// At most so many of these, from the first to the last.
+// Returns up to `most` evenly spaced elements, including the first and the last.
 std::vector<uint32_t> Spread(const std::vector<uint32_t>& all, size_t most) {
   if (all.size() <= most) return all;
   std::vector<uint32_t> some;
@@ -61,209 +63,168 @@ std::vector<uint32_t> Spread(const std::vector<uint32_t>& all, size_t most) {
   return some;
 }
 
-std::string Listed(const std::vector<std::string>& writes) {
-  std::vector<std::string> quoted;
-  for (const std::string& write : writes) quoted.push_back(absl::StrCat("\"", write, "\""));
-  return absl::StrJoin(quoted, ", or ");
-}
-
-// "apps/StatefulSet" is "StatefulSet" to people.
-std::string PlainKind(const std::string& kind) { return kind.substr(kind.find('/') + 1); }
-
 }  // namespace
 
-std::string WordsFor(const Harm& harm, const std::vector<std::string>& writes) {
-  const std::string listed = Listed(writes);
-  const std::string kind = PlainKind(harm.kind);
-  switch (harm.what) {
-    case Harm::Kind::kNone:
-      return absl::StrCat("the process is killed right after ", listed);
-    case Harm::Kind::kLostAnswer:
-      return absl::StrCat("the answer to ", listed, " is lost, though it was stored");
-    case Harm::Kind::kLostRequest:
-      return absl::StrCat("the connection breaks before ", listed, " is stored");
-    case Harm::Kind::kRefused:
-      return absl::StrCat(listed, " is refused with ", harm.code, " for a while");
-    case Harm::Kind::kTerminated:
-      return absl::StrCat("the process is asked to end (SIGTERM) right after ", listed);
-    case Harm::Kind::kLateWatch:
-      return absl::StrCat("the controller is told late of what happens to every ", kind);
-    case Harm::Kind::kCutWatch:
-      return absl::StrCat("the controller's watch of every ", kind,
-                          " breaks, and what happens meanwhile is never told");
-    case Harm::Kind::kBehind:
-      return absl::StrCat("a new process first sees what was there before ", listed);
-    case Harm::Kind::kWishFirst:
-      return absl::StrCat("the user's change (", harm.kind, ") comes while no process runs");
-    case Harm::Kind::kAbsent:
-      return absl::StrCat("no process runs for ", harm.seconds / 3600, " hours");
-    case Harm::Kind::kTwo:
-      return "two processes are started at once";
-    case Harm::Kind::kBusy:
-      return "the cluster acts while the controller works";
-    case Harm::Kind::kSpared:
-      return "nothing unkind happens";
-  }
-  return "";
-}
-
-bool IsWishEarly(const Past& last) {
-  for (const Past* past = &last; past != nullptr; past = past->before.get()) {
-    if (past->harm.what == Harm::Kind::kWishFirst) return true;
+bool HasEarlyStep(const TraceStep& last) {
+  for (const TraceStep* trace = &last; trace != nullptr; trace = trace->before.get()) {
+    if (trace->fault.kind == Fault::Kind::kEarlyStep) return true;
   }
   return false;
 }
 
-std::vector<model::PathEntry> EntriesOf(const Past& last) {
+std::vector<model::PathEntry> EntriesOf(const TraceStep& last) {
   std::vector<model::PathEntry> entries;
-  for (const Past* past = &last; past != nullptr; past = past->before.get()) {
-    entries.push_back(past->entry);
+  for (const TraceStep* trace = &last; trace != nullptr; trace = trace->before.get()) {
+    entries.push_back(trace->entry);
   }
   std::reverse(entries.begin(), entries.end());
   return entries;
 }
 
-std::vector<std::string> LabelsOf(const RunRecord& record, Worlds& worlds) {
+std::vector<std::string> LabelsOf(const RunRecord& record, SnapshotStore& snapshots) {
   std::vector<std::string> labels;
   std::map<std::string, size_t> times;
-  for (const Did& did : record.did) {
-    const std::string label = LabelOf(did, worlds);
+  for (const WriteRecord& write : record.writes) {
+    const std::string label = LabelOf(write, snapshots);
     const size_t number = ++times[label];
     labels.push_back(number == 1 ? label : absl::StrCat(label, ", ", Ordinal(number), " time"));
   }
   return labels;
 }
 
-std::map<std::string, const Did*> RefusedIn(const RunRecord& record, Worlds& worlds) {
-  std::map<std::string, const Did*> last;
-  for (const Did& did : record.did) {
-    if (did.by == Did::By::kController) last[LabelOf(did, worlds)] = &did;
+std::map<std::string, const WriteRecord*> RejectedWrites(const RunRecord& record,
+                                                         SnapshotStore& snapshots) {
+  std::map<std::string, const WriteRecord*> last;
+  for (const WriteRecord& write : record.writes) {
+    if (write.by() == WriteRecord::CONTROLLER) last[LabelOf(write, snapshots)] = &write;
   }
   std::erase_if(last, [](const auto& write) {
-    return write.second->code < kRefused || write.second->code == kConflict;
+    return write.second->code() < kRefused || write.second->code() == kConflict;
   });
   return last;
 }
 
-System::System(Runner& runner, Worlds& worlds, Judge& judge, const RunRecord& undisturbed,
+System::System(Runner& runner, SnapshotStore& snapshots, Oracle& oracle, const RunRecord& reference,
                SystemOptions options)
     : runner_(runner),
-      worlds_(worlds),
-      judge_(judge),
-      undisturbed_(undisturbed),
+      snapshots_(snapshots),
+      oracle_(oracle),
+      reference_(reference),
       options_(std::move(options)),
-      labels_(LabelsOf(undisturbed, worlds)),
-      changes_(ChangesOf(undisturbed, options_.start, worlds)) {}
+      labels_(LabelsOf(reference, snapshots)),
+      changes_(ChangesOf(reference, options_.start, snapshots)) {}
 
 std::vector<System::State> System::Initial() {
-  return {{.world = options_.start, .key = worlds_.KeyOf(options_.start)}};
+  return {{.snapshot = options_.start, .key = snapshots_.KeyOf(options_.start)}};
 }
 
-// A world in which the controller runs and rests is no place to start it.
+// A converged state has no steps, so it must differ from a crash that leaves the same snapshot.
 model::Key128 System::Key(const State& state) {
-  return {state.key.hi, state.key.lo ^ (state.rests ? 1 : 0)};
+  return {state.key.hi, state.key.lo ^ (state.converged ? 1 : 0)};
 }
 
 model::StateStatus System::Check(const State& state, model::Visit&) {
-  return state.rests ? model::StateStatus::kSettled : model::StateStatus::kOpen;
+  return state.converged ? model::StateStatus::kSettled : model::StateStatus::kOpen;
 }
 
 void System::Steps(const State& state, std::vector<Step>& steps) {
-  if (state.rests) return;
+  if (state.converged) return;
   steps.push_back({.traits = {.recovers = true, .pass = true}, .label = kStart});
-  if (state.key == worlds_.KeyOf(options_.start)) {
-    HarmWrites(steps);
-    EndInOrder(steps);
-    HarmWatches(steps);
-    if (options_.thorough) AddHarm(kHarmCost, {.what = Harm::Kind::kTwo}, 0, steps);
+  if (state.key == snapshots_.KeyOf(options_.start)) {
+    AddWriteFaults(steps);
+    AddTerminations(steps);
+    AddWatchFaults(steps);
+    if (options_.thorough) AddFault(kFaultCost, {.kind = Fault::Kind::kSecondProcess}, 0, steps);
     if (options_.thorough || options_.busy) {
-      AddHarm(kHarmCost, {.what = Harm::Kind::kBusy}, 0, steps);
+      AddFault(kFaultCost, {.kind = Fault::Kind::kBusyCluster}, 0, steps);
     }
   }
-  if (state.key == worlds_.KeyOf(undisturbed_.world)) {
-    ShowOlderWorlds(steps);
+  if (state.key == snapshots_.KeyOf(reference_.snapshot)) {
+    AddStaleStates(steps);
     if (options_.thorough) {
       for (const uint32_t hours : {1u, 24u * 7}) {
-        AddHarm(kStopCost, {.what = Harm::Kind::kAbsent, .seconds = hours * 3600}, 0, steps);
+        AddFault(kCrashCost, {.kind = Fault::Kind::kDowntime, .seconds = hours * 3600}, 0, steps);
       }
     }
   }
-  const size_t wish = worlds_.Get(state.world).wishes;
-  if (wish < options_.wishes.size()) {
-    AddHarm(kStopCost, {.what = Harm::Kind::kWishFirst, .kind = options_.wishes[wish]}, 0, steps);
+  const size_t step = snapshots_.Get(state.snapshot).steps_done;
+  if (step < options_.workload.size()) {
+    AddFault(kCrashCost, {.kind = Fault::Kind::kEarlyStep, .target = options_.workload[step]}, 0,
+             steps);
   }
 }
 
-// `place` is that of the write which is harmed, from 1; 0: none is.
-void System::AddHarm(uint32_t cost, Harm harm, uint32_t place, std::vector<Step>& steps) const {
+// `position` is the 1-based position of the targeted write, or 0 if there is none.
+void System::AddFault(uint32_t cost, Fault fault, uint32_t position,
+                      std::vector<Step>& steps) const {
   std::vector<std::string> writes;
-  if (place > 0) writes.push_back(labels_[place - 1]);
+  if (position > 0) writes.push_back(labels_[position - 1]);
   steps.push_back({.traits = {.faults = cost},
-                   .label = absl::StrCat(kStart, ", and ", WordsFor(harm, writes)),
-                   .harm = std::move(harm),
-                   .place = place});
+                   .label = absl::StrCat(kStart, ", and ", Describe(fault, writes)),
+                   .fault = std::move(fault),
+                   .position = position});
 }
 
-void System::HarmWrites(std::vector<Step>& steps) const {
-  for (const uint32_t place : changes_) {
-    const uint32_t write = undisturbed_.did[place - 1].number;
-    AddHarm(kHarmCost, {.what = Harm::Kind::kLostAnswer, .write = write}, place, steps);
-    AddHarm(kHarmCost, {.what = Harm::Kind::kLostRequest, .write = write}, place, steps);
+void System::AddWriteFaults(std::vector<Step>& steps) const {
+  for (const uint32_t position : changes_) {
+    const uint32_t write = reference_.writes[position - 1].number();
+    AddFault(kFaultCost, {.kind = Fault::Kind::kLostResponse, .write = write}, position, steps);
+    AddFault(kFaultCost, {.kind = Fault::Kind::kLostRequest, .write = write}, position, steps);
     if (!options_.thorough) continue;
     for (const uint32_t code : {409u, 403u, 429u, 500u}) {
-      AddHarm(kHarmCost,
-              {.what = Harm::Kind::kRefused, .write = write, .code = code, .lasts = true}, place,
-              steps);
+      AddFault(kFaultCost, {.kind = Fault::Kind::kRejectedWrite, .write = write, .code = code},
+               position, steps);
     }
   }
 }
 
-// A process that is asked to end mostly leaves what one leaves that is killed, so a few times tell.
-void System::EndInOrder(std::vector<Step>& steps) const {
-  for (const uint32_t place : options_.thorough ? changes_ : Spread(changes_, kOrderlyEndsMax)) {
-    const uint32_t write = undisturbed_.did[place - 1].number;
-    AddHarm(kStopCost, {.what = Harm::Kind::kTerminated, .write = write}, place, steps);
+// SIGTERM usually leaves the same state as a crash, so a sample is enough.
+void System::AddTerminations(std::vector<Step>& steps) const {
+  for (const uint32_t position :
+       options_.thorough ? changes_ : Spread(changes_, kTerminationsMax)) {
+    const uint32_t write = reference_.writes[position - 1].number();
+    AddFault(kCrashCost, {.kind = Fault::Kind::kTermination, .write = write}, position, steps);
   }
 }
 
-// Of every kind that is watched and that changes: told late, or not seen while it changes.
-void System::HarmWatches(std::vector<Step>& steps) const {
-  const std::set<std::string> watched(undisturbed_.watched.begin(), undisturbed_.watched.end());
-  std::map<std::string, std::map<std::string, size_t>> changes;  // Of each object, by kind.
-  for (const Did& did : undisturbed_.did) {
-    if (watched.count(KindOf(did)) > 0) ++changes[KindOf(did)][worlds_.TitleOf(did)];
+// Delays or disconnects the watch on each kind that is both watched and written.
+void System::AddWatchFaults(std::vector<Step>& steps) const {
+  const std::set<std::string> watched(reference_.watched.begin(), reference_.watched.end());
+  std::map<std::string, std::map<std::string, size_t>> changes;  // Write counts by kind and object.
+  for (const WriteRecord& write : reference_.writes) {
+    if (watched.count(KindOf(write)) > 0) ++changes[KindOf(write)][snapshots_.TitleOf(write)];
   }
   for (const auto& [kind, objects] : changes) {
-    AddHarm(kHarmCost, {.what = Harm::Kind::kLateWatch, .kind = kind}, 0, steps);
-    // What changes only once leaves nothing in between to miss.
+    AddFault(kFaultCost, {.kind = Fault::Kind::kDelayedWatch, .target = kind}, 0, steps);
+    // An object that changes only once has no intermediate state to miss.
     const bool again = std::any_of(objects.begin(), objects.end(),
                                    [](const auto& object) { return object.second > 1; });
     if (!again && !options_.thorough) continue;
-    AddHarm(kHarmCost, {.what = Harm::Kind::kCutWatch, .write = 1, .kind = kind}, 0, steps);
+    AddFault(kFaultCost, {.kind = Fault::Kind::kDisconnectedWatch, .write = 1, .target = kind}, 0,
+             steps);
   }
 }
 
-// The world that the undisturbed run's write at `place`, from 1, was made in.
-const std::string& System::WorldBefore(uint32_t place) const {
-  for (uint32_t i = place - 1; i-- > 0;) {
-    if (!undisturbed_.did[i].world.empty()) return undisturbed_.did[i].world;
+// Returns the snapshot before the reference run's write at the 1-based `position`.
+const std::string& System::SnapshotBefore(uint32_t position) const {
+  for (uint32_t i = position - 1; i-- > 0;) {
+    if (!reference_.writes[i].snapshot().empty()) return reference_.writes[i].snapshot();
   }
   return options_.start;
 }
 
-// The next process reads from a server that lags behind what the last one wrote: it sees what was
-// there before one of the writes.
-void System::ShowOlderWorlds(std::vector<Step>& steps) const {
-  for (const uint32_t place : options_.thorough ? changes_ : Spread(changes_, kOlderWorldsMax)) {
-    const std::string& before = WorldBefore(place);
-    if (worlds_.KeyOf(before) == worlds_.KeyOf(undisturbed_.world)) continue;
-    AddHarm(kStopCost, {.what = Harm::Kind::kBehind, .world = before}, place, steps);
+// Restarts the controller against a lagging API server, which serves the state before a write.
+void System::AddStaleStates(std::vector<Step>& steps) const {
+  for (const uint32_t position : options_.thorough ? changes_ : Spread(changes_, kStaleStatesMax)) {
+    const std::string& before = SnapshotBefore(position);
+    if (snapshots_.KeyOf(before) == snapshots_.KeyOf(reference_.snapshot)) continue;
+    AddFault(kCrashCost, {.kind = Fault::Kind::kStaleState, .snapshot = before}, position, steps);
   }
 }
 
-// Equal worlds share their runs, whichever of them comes first.
-RunRequest System::RequestOf(const State& state, const Harm& harm) {
-  return {.world = known_.emplace(state.key, state.world).first->second, .harm = harm};
+// Snapshots with equal keys share their runs.
+RunRequest System::RequestOf(const State& state, const Fault& fault) {
+  return {.snapshot = known_.emplace(state.key, state.snapshot).first->second, .fault = fault};
 }
 
 void System::Expect(const State& state, uint32_t faults, uint32_t faults_left) {
@@ -271,101 +232,101 @@ void System::Expect(const State& state, uint32_t faults, uint32_t faults_left) {
   Steps(state, steps);
   for (const Step& step : steps) {
     if (step.traits.faults > faults_left) continue;
-    runner_.Expect(RequestOf(state, step.harm), faults + step.traits.faults);
+    runner_.Prefetch(RequestOf(state, step.fault), faults + step.traits.faults);
   }
 }
 
 std::optional<System::State> System::Execute(const State& state, const Step& step,
                                              model::StepRun<State>& run) {
-  const RunRequest request = RequestOf(state, step.harm);
-  const RunRecord* record = runner_.Make(request);
+  const RunRequest request = RequestOf(state, step.fault);
+  const RunRecord* record = runner_.Run(request);
   if (record == nullptr) return std::nullopt;
-  if (record->end == RunRecord::End::kBroken) {
-    broken_.push_back(record->hint);
+  if (record->end == RunRecord::End::kError) {
+    errors_.push_back(record->hint);
     return std::nullopt;
   }
-  if (!record->did.empty()) run.Wrote();
-  OfferCuts(state, step, *record, run);
-  if (record->end == RunRecord::End::kStopped) {
+  if (!record->writes.empty()) run.Wrote();
+  OfferCrashPoints(state, step, *record, run);
+  if (record->end == RunRecord::End::kTerminated) {
     return End(state, step, *record);
   }
-  const bool quiet = record->end == RunRecord::End::kQuiet;
+  const bool converged = record->end == RunRecord::End::kConverged;
   State end = End(state, step, *record);
-  end.rests = true;
-  Differences differences = judge_.Ask(*record, IsWishEarly(*end.past));
+  end.converged = true;
+  Differences differences = oracle_.Check(*record, HasEarlyStep(*end.trace));
   for (const Difference& difference : differences) {
-    run.Violate(static_cast<uint32_t>(difference.what),
-                [&] { return absl::StrCat(difference.object, " ", Say(difference)); });
+    run.Violate(static_cast<uint32_t>(difference.kind),
+                [&] { return absl::StrCat(difference.object, " ", Describe(difference)); });
   }
-  // What is new has to show itself again. That takes long and little work, so it begins now.
+  // A new finding must be reproduced. The rerun mostly waits, so start it now.
   if (!differences.empty() && seen_.insert(Roots(differences)).second) {
-    runner_.Expect(Again(request), 0);
+    runner_.Prefetch(Rerun(request), 0);
   }
-  endings_.push_back({.past = end.past,
+  results_.push_back({.trace = end.trace,
                       .request = request,
                       .faults = run.faults(),
                       .differences = std::move(differences)});
-  if (!quiet) return std::nullopt;
+  if (!converged) return std::nullopt;
   return end;
 }
 
-// Where a step leads: to its end, or to what a kill leaves after the write at `place`, from 1.
+// Returns the state after a step, or after a crash at the write at the 1-based `position`.
 System::State System::After(const State& state, const Step& step, const RunRecord& record,
-                            const std::string& world, const model::CrashPoint& cut,
-                            const std::string& write, uint32_t place) {
-  const model::Key128 key = worlds_.KeyOf(world);
-  const auto past = std::make_shared<const Past>(
-      Past{.before = state.past,
-           .entry = {.step = step.label, .choices = {}, .crash_point = cut, .key = key},
-           .harm = step.harm,
-           .write = write,
-           .place = place,
-           .record = &record});
-  return {.world = world, .key = key, .past = past};
+                            const std::string& snapshot, const model::CrashPoint& crash_point,
+                            const std::string& write, uint32_t position) {
+  const model::Key128 key = snapshots_.KeyOf(snapshot);
+  const auto trace = std::make_shared<const TraceStep>(TraceStep{
+      .before = state.trace,
+      .entry = {.step = step.label, .choices = {}, .crash_point = crash_point, .key = key},
+      .fault = step.fault,
+      .write = write,
+      .position = position,
+      .record = &record});
+  return {.snapshot = snapshot, .key = key, .trace = trace};
 }
 
 System::State System::End(const State& state, const Step& step, const RunRecord& record) {
-  std::string write = step.place == 0 ? "" : labels_[step.place - 1];
-  // A controller need not make the same writes each time: what counts is the one that was harmed.
-  for (size_t i = 0; step.place > 0 && i < record.did.size(); ++i) {
-    if (record.did[i].number > 0 && record.did[i].number == step.harm.write)
-      write = LabelsOf(record, worlds_)[i];
+  std::string write = step.position == 0 ? "" : labels_[step.position - 1];
+  // Writes vary between runs, so name the write that the fault actually hit.
+  for (size_t i = 0; step.position > 0 && i < record.writes.size(); ++i) {
+    if (record.writes[i].number() > 0 && record.writes[i].number() == step.fault.write)
+      write = LabelsOf(record, snapshots_)[i];
   }
-  return After(state, step, record, record.world, {}, write, step.place);
+  return After(state, step, record, record.snapshot, {}, write, step.position);
 }
 
-// What the cluster does to objects that the controller never looks at is no place of its own to
-// stop at: the next process would see what it saw before.
-bool System::Matters(const Did& did, const RunRecord& record) const {
-  if (did.world.empty()) return false;
+// A built-in controller's write to an unwatched kind is not a crash point, because the restarted
+// controller would observe no difference.
+bool System::IsCrashPoint(const WriteRecord& write, const RunRecord& record) const {
+  if (write.snapshot().empty()) return false;
   const std::vector<std::string>& watched = record.watched;
-  return did.by != Did::By::kCluster || watched.empty() ||
-         std::find(watched.begin(), watched.end(), KindOf(did)) != watched.end();
+  return write.by() != WriteRecord::CLUSTER || watched.empty() ||
+         std::find(watched.begin(), watched.end(), KindOf(write)) != watched.end();
 }
 
-void System::OfferCuts(const State& state, const Step& step, const RunRecord& record,
-                       model::StepRun<State>& run) {
-  const std::vector<std::string> labels = LabelsOf(record, worlds_);
-  std::string last = state.world;
+void System::OfferCrashPoints(const State& state, const Step& step, const RunRecord& record,
+                              model::StepRun<State>& run) {
+  const std::vector<std::string> labels = LabelsOf(record, snapshots_);
+  std::string last = state.snapshot;
   uint32_t ordinal = 0;
   const auto offer = [&](const std::string& label, const std::string& write,
-                         const std::string& world, uint32_t place) {
+                         const std::string& snapshot, uint32_t position) {
     ++ordinal;
     run.CrashPoint(
-        {.faults = kStopCost}, [&] { return worlds_.KeyOf(world); },
+        {.faults = kCrashCost}, [&] { return snapshots_.KeyOf(snapshot); },
         [&] {
-          return After(state, step, record, world, {ordinal, label}, write, place);
+          return After(state, step, record, snapshot, {ordinal, label}, write, position);
         },
         [&] { return label; });
   };
-  for (uint32_t i = 0; i < record.did.size(); ++i) {
-    const std::string& world = record.did[i].world;
-    if (!Matters(record.did[i], record) || world == last) continue;
-    last = world;
-    offer(WordsFor({}, {labels[i]}), labels[i], world, i + 1);
+  for (uint32_t i = 0; i < record.writes.size(); ++i) {
+    const std::string& snapshot = record.writes[i].snapshot();
+    if (!IsCrashPoint(record.writes[i], record) || snapshot == last) continue;
+    last = snapshot;
+    offer(Describe({}, {labels[i]}), labels[i], snapshot, i + 1);
   }
-  if (record.end == RunRecord::End::kQuiet) {
-    offer(kKilledAtRest, "", record.world, static_cast<uint32_t>(record.did.size() + 1));
+  if (record.end == RunRecord::End::kConverged) {
+    offer(kCrashWhenIdle, "", record.snapshot, static_cast<uint32_t>(record.writes.size() + 1));
   }
 }
 

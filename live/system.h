@@ -1,12 +1,10 @@
-// The worlds that a real controller leaves, as something that the engine explores.
+// Presents a real controller to the model checker (model/engine) as a transition system.
 //
-// A state is a world; its step is to start the controller in it. Every write of a run is a place to
-// stop: the next process is started in the world that is there. What else may go wrong is a step of
-// its own, beside the undisturbed one.
+// A state is a snapshot. A step runs the controller from that snapshot, with at most one injected
+// fault. Each write of the run is a crash point, whose snapshot becomes another state.
 //
-// What it costs decides how far it is tried. A stop costs 1, and so does whatever is done to a
-// process that starts after one. What is done to the undisturbed run costs 2, so that stops after
-// it are only tried by who asks for three.
+// Each fault has a cost that counts towards the search's fault bound. Crashes, SIGTERM and faults
+// at startup cost 1. The others cost 2, so the default bound does not combine them with a crash.
 
 #ifndef LIVE_SYSTEM_H_
 #define LIVE_SYSTEM_H_
@@ -20,73 +18,72 @@
 #include <string>
 #include <vector>
 
-#include "live/judge.h"
+#include "live/oracles/oracle.h"
+#include "live/oracles/snapshot.h"
 #include "live/runner.h"
-#include "live/world.h"
 #include "model/engine/path.h"
 #include "model/engine/system.h"
 
 namespace live {
 
-// One step on the way to a state or to an end. Those with a common way share it.
-struct Past {
-  std::shared_ptr<const Past> before;  // Null: this is the first step.
+// One run in a trace. Traces are linked backwards and share their common prefixes.
+struct TraceStep {
+  std::shared_ptr<const TraceStep> before;  // Null for the first step.
   model::PathEntry entry;
-  Harm harm = {};          // Of its run.
-  std::string write = {};  // The write that was harmed, or after which the process was killed.
-  uint32_t place = 0;      // That write's place in its run, from 1.
-  const RunRecord* record = nullptr;  // What its run did; kept by the runner.
+  Fault fault = {};                   // The fault injected into the run.
+  std::string write = {};             // Label of the write that the fault or crash targeted.
+  uint32_t position = 0;              // That write's 1-based position in its run.
+  const RunRecord* record = nullptr;  // Owned by the runner.
 };
-// What goes wrong, for people: "the process is killed right after "create Job default/a""; of
-// several writes, each is named. `harm` kNone stands for the kill.
-std::string WordsFor(const Harm& harm, const std::vector<std::string>& writes);
 
-// Whether a wish came before its time on this way.
-bool IsWishEarly(const Past& last);
+// Returns true if the trace up to `last` contains a kEarlyStep fault.
+bool HasEarlyStep(const TraceStep& last);
 
-// The whole way, as a schedule keeps it.
-std::vector<model::PathEntry> EntriesOf(const Past& last);
+// Returns the trace up to `last` as schedule entries, oldest first.
+std::vector<model::PathEntry> EntriesOf(const TraceStep& last);
 
-// One run that was judged.
-struct Ending {
-  std::shared_ptr<const Past> past;  // Its last step is the run itself.
+// A run and the oracle's findings about it.
+struct RunResult {
+  std::shared_ptr<const TraceStep> trace;  // The last step is the run itself.
   RunRequest request;
-  uint32_t faults = 0;
-  Differences differences;  // None: it ended well.
+  uint32_t faults = 0;      // Total fault cost of the trace.
+  Differences differences;  // Empty if the run passed.
 };
 
 struct SystemOptions {
-  std::string start;                     // The world before the controller ever ran.
-  std::vector<std::string> wishes = {};  // What the user calls them: "--then changed.yaml".
-  bool thorough = false;
-  bool busy = false;  // Also a cluster that acts while the controller works.
+  std::string start;                       // ID of the initial snapshot.
+  std::vector<std::string> workload = {};  // A label for each step: "--then-apply changed.yaml".
+  bool thorough = false;                   // Inject all fault kinds, without sampling.
+  bool busy = false;                       // Inject kBusyCluster even if not thorough.
 };
 
-// What each write of a run is called: "create Job default/a-*". Two of one run never bear one name.
-std::vector<std::string> LabelsOf(const RunRecord& record, Worlds& worlds);
+// Returns a unique label for each write of the run, such as "create Job default/a-*".
+std::vector<std::string> LabelsOf(const RunRecord& record, SnapshotStore& snapshots);
 
-// The controller's own writes that the server refused each time, by their names; conflicts are
-// none.
-std::map<std::string, const Did*> RefusedIn(const RunRecord& record, Worlds& worlds);
+// Returns, by label, the controller's writes whose last attempt failed with an error other than a
+// conflict. The pointers refer to `record`.
+std::map<std::string, const WriteRecord*> RejectedWrites(const RunRecord& record,
+                                                         SnapshotStore& snapshots);
 
+// Implements the system interface documented in model/engine/system.h.
 class System {
  public:
   struct State {
-    std::string world;
+    std::string snapshot;
     model::Key128 key;
-    bool rests = false;  // The controller runs, and all is quiet.
-    std::shared_ptr<const Past> past = {};
+    bool converged = false;  // The controller is still running, and idle.
+    std::shared_ptr<const TraceStep> trace = {};
   };
   struct Step {
     model::StepTraits traits;
     std::string label;
-    Harm harm = {};
-    uint32_t place = 0;  // Of the write that is harmed, in the undisturbed run, from 1; 0: none.
+    Fault fault = {};
+    uint32_t position = 0;  // 1-based position of the targeted write in the reference run, or 0.
   };
   static constexpr bool kOrderVaries = true;
 
-  // All of these must outlive the system. `undisturbed` is the run that the judge learnt from.
-  System(Runner& runner, Worlds& worlds, Judge& judge, const RunRecord& undisturbed,
+  // The referenced objects must outlive the system. `reference` is the result of Oracle::Learn.
+  System(Runner& runner, SnapshotStore& snapshots, Oracle& oracle, const RunRecord& reference,
          SystemOptions options);
 
   std::vector<State> Initial();
@@ -99,44 +96,44 @@ class System {
   size_t PropertyCount() { return kProperties; }
   size_t GoalCount() { return 0; }
 
-  // Every run that was judged, in the order of the search.
-  const std::vector<Ending>& endings() const { return endings_; }
-  // Runs that could not be made, and why.
-  const std::vector<std::string>& broken() const { return broken_; }
-  // The undisturbed run, and the names of its writes.
-  const RunRecord& undisturbed() const { return undisturbed_; }
+  // All checked runs, in search order.
+  const std::vector<RunResult>& results() const { return results_; }
+  // An error message for each run that the sandboxes failed to execute.
+  const std::vector<std::string>& errors() const { return errors_; }
+  // The reference run and the labels of its writes.
+  const RunRecord& reference() const { return reference_; }
   const std::vector<std::string>& labels() const { return labels_; }
 
  private:
   // One for each kind of difference.
-  static constexpr size_t kProperties = static_cast<size_t>(Difference::What::kEnded) + 1;
+  static constexpr size_t kProperties = static_cast<size_t>(Difference::Kind::kExited) + 1;
 
-  void AddHarm(uint32_t cost, Harm harm, uint32_t place, std::vector<Step>& steps) const;
-  void HarmWrites(std::vector<Step>& steps) const;
-  void EndInOrder(std::vector<Step>& steps) const;
-  void HarmWatches(std::vector<Step>& steps) const;
-  const std::string& WorldBefore(uint32_t place) const;
-  void ShowOlderWorlds(std::vector<Step>& steps) const;
-  RunRequest RequestOf(const State& state, const Harm& harm);
+  void AddFault(uint32_t cost, Fault fault, uint32_t position, std::vector<Step>& steps) const;
+  void AddWriteFaults(std::vector<Step>& steps) const;
+  void AddTerminations(std::vector<Step>& steps) const;
+  void AddWatchFaults(std::vector<Step>& steps) const;
+  const std::string& SnapshotBefore(uint32_t position) const;
+  void AddStaleStates(std::vector<Step>& steps) const;
+  RunRequest RequestOf(const State& state, const Fault& fault);
   State After(const State& state, const Step& step, const RunRecord& record,
-              const std::string& world, const model::CrashPoint& cut, const std::string& write,
-              uint32_t place);
+              const std::string& snapshot, const model::CrashPoint& crash_point,
+              const std::string& write, uint32_t position);
   State End(const State& state, const Step& step, const RunRecord& record);
-  bool Matters(const Did& did, const RunRecord& record) const;
-  void OfferCuts(const State& state, const Step& step, const RunRecord& record,
-                 model::StepRun<State>& run);
+  bool IsCrashPoint(const WriteRecord& write, const RunRecord& record) const;
+  void OfferCrashPoints(const State& state, const Step& step, const RunRecord& record,
+                        model::StepRun<State>& run);
 
   Runner& runner_;
-  Worlds& worlds_;
-  Judge& judge_;
-  const RunRecord& undisturbed_;
+  SnapshotStore& snapshots_;
+  Oracle& oracle_;
+  const RunRecord& reference_;
   const SystemOptions options_;
   const std::vector<std::string> labels_;
   const std::vector<uint32_t> changes_;  // Places of the controller's writes that changed anything.
-  std::map<model::Key128, std::string> known_;  // The world that stands for those with its key.
-  std::vector<Ending> endings_;
-  std::set<Differences> seen_;  // What went wrong so far, less what follows from it.
-  std::vector<std::string> broken_;
+  std::map<model::Key128, std::string> known_;  // The representative snapshot ID for each key.
+  std::vector<RunResult> results_;
+  std::set<Differences> seen_;  // Root differences found so far.
+  std::vector<std::string> errors_;
 };
 
 }  // namespace live

@@ -1,19 +1,19 @@
-// What happened on the way to an end, as the timeline that every report reads.
+// Converts a trace of `stopgap try` into the timeline format that reports render.
 
 #ifndef LIVE_TIMELINE_H_
 #define LIVE_TIMELINE_H_
 
-#include "live/trial.h"
+#include "live/campaign.h"
 #include "model/engine/timeline.pb.h"
 
 namespace live {
 
-// Returns every run on the way to this end: what the controller wrote and was answered, what the
-// cluster and people did in between, what went wrong, and what is wrong in the end.
-model::Timeline TimelineOf(const Ending& ending, Worlds& worlds);
+// Returns the writes and injected faults of every run in the result's trace. The result's
+// differences are attached to the last step.
+model::Timeline TimelineOf(const RunResult& result, SnapshotStore& snapshots);
 
-// The last lines that the controller said before this end.
-std::vector<std::string> LastOutput(const Ending& ending);
+// Returns up to eight final lines of the controller's output in the trace's last run.
+std::vector<std::string> LastOutput(const RunResult& result);
 
 }  // namespace live
 

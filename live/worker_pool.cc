@@ -1,4 +1,4 @@
-#include "live/crew.h"
+#include "live/worker_pool.h"
 
 #include <poll.h>
 
@@ -10,104 +10,101 @@
 namespace live {
 namespace {
 
-// What a sandbox may take beyond a run's own limit: to put a world back, and to start a control
-// plane on a machine with other things to do.
+// Time allowed beyond a run's timeout, for restoring a snapshot on a loaded machine.
 constexpr int64_t kGraceMs = 20000;
 constexpr int64_t kOpenMs = 120000;
-// How often whoever waits looks whether it was interrupted.
-constexpr int kLookMs = 100;
-// A run that a sandbox died of is given to another one once.
+// Interval between checks for an interruption.
+constexpr int kPollMs = 100;
+// A run whose sandbox failed is retried once.
 constexpr uint32_t kFailuresMax = 2;
-// After so many sandboxes that could not be opened, no other is tried.
+// The pool gives up after losing this many sandboxes in a row.
 constexpr uint32_t kLostMax = 4;
 
-// Real processes are waited for in real time. It decides how long, and never what is found.
+// The wall clock is used only to detect unresponsive sandboxes.
 int64_t NowMs() {
   const auto now = std::chrono::steady_clock::now();  // NOLINT(clock)
   return std::chrono::duration_cast<std::chrono::milliseconds>(now.time_since_epoch()).count();
 }
 
-std::vector<std::string> TextsOf(const Json* list) {
-  std::vector<std::string> texts;
-  if (list == nullptr) return texts;
-  for (const Json& item : list->items) texts.push_back(item.text);
-  return texts;
+RunRecord::End EndOf(protocol::Ended::Reason reason) {
+  if (reason == protocol::Ended::FINISHED) return RunRecord::End::kConverged;
+  if (reason == protocol::Ended::TERMINATED) return RunRecord::End::kTerminated;
+  if (reason == protocol::Ended::EXITED) return RunRecord::End::kExited;
+  return RunRecord::End::kTimeout;
 }
 
-Opened OpenedOf(const Json& answer) {
-  Opened opened = {.world = answer.TextOf("world"),
-                   .isolated = answer.IsTrue("isolated"),
-                   .version = answer.TextOf("version"),
-                   .passed_over = {},
-                   .limits = TextsOf(answer.Find("limits"))};
-  if (const Json* files = answer.Find("passed_over")) {
-    for (const Json& file : files->items) {
-      opened.passed_over.emplace_back(file.TextOf("file"), file.TextOf("why"));
-    }
-  }
-  return opened;
+void RecordEnd(const protocol::Ended& ended, RunRecord& record) {
+  record.end = EndOf(ended.reason());
+  record.code = ended.code();
+  record.hint = ended.hint();
+  record.ms = ended.ms();
+  if (!ended.snapshot().empty()) record.snapshot = ended.snapshot();
+  record.output.assign(ended.output().begin(), ended.output().end());
 }
 
 }  // namespace
 
-Crew::Crew(CrewOptions options) : options_(std::move(options)) {
-  // What is given may need the controller's own webhooks.
-  std::map<std::string, Json>& open = options_.open.fields["open"].fields;
-  open["command"] = options_.command;
-  open["environment"] = options_.environment;
+WorkerPool::WorkerPool(WorkerPoolOptions options) : options_(std::move(options)) {
+  // The initial objects may need the controller's webhooks.
+  options_.open.mutable_command()->Assign(options_.command.begin(), options_.command.end());
 }
 
-bool Crew::IsInterrupted() const {
+bool WorkerPool::IsInterrupted() const {
   return options_.interrupted != nullptr && *options_.interrupted != 0;
 }
 
-void Crew::Start(Worker& worker) {
+void WorkerPool::Start(Worker& worker) {
   std::vector<std::string> command = options_.sandbox;
-  command.insert(command.end(), {"--folder", options_.folder});
+  command.insert(command.end(), {"--directory", options_.directory});
   const size_t number = static_cast<size_t>(&worker - workers_.data());
   worker = {};
   worker.sandbox = std::make_unique<SandboxClient>(
-      command, absl::StrCat(options_.folder, "/sandbox-", number, ".log"));
-  Ask(worker, options_.open, kOpenMs);
+      command, absl::StrCat(options_.directory, "/sandbox-", number, ".log"));
+  protocol::Request request;
+  *request.mutable_open() = options_.open;
+  Send(worker, request, kOpenMs);
 }
 
-absl::StatusOr<Opened> Crew::Open() {
+absl::StatusOr<protocol::Opened> WorkerPool::Open() {
   workers_.resize(1);
   Start(workers_[0]);
-  while (!opened_ && !failed_ && !IsInterrupted()) Turn();
+  while (!opened_ && !failed_ && !IsInterrupted()) Poll();
   if (opened_) {
-    const Opened opened = OpenedOf(*opened_);
-    // Two controllers would ask for the same ports.
-    if (!opened.isolated) options_.sandboxes = 1;
-    return opened;
+    // Without network namespaces, two controllers would bind the same ports.
+    if (!opened_->isolated()) options_.parallel = 1;
+    return *opened_;
   }
   if (IsInterrupted()) return absl::CancelledError("interrupted");
-  const std::string message = failed_ ? failed_->TextOf("message") : "the sandbox did not start";
-  if (failed_ && failed_->TextOf("who") == "input") return absl::InvalidArgumentError(message);
+  const std::string message = failed_ ? failed_->message() : "the sandbox did not start";
+  if (failed_ && failed_->source() == protocol::Failure::INPUT) {
+    return absl::InvalidArgumentError(message);
+  }
   return absl::UnavailableError(message);
 }
 
-Crew::Job& Crew::Enqueue(const RunRequest& request, uint32_t turn) {
+WorkerPool::Job& WorkerPool::Enqueue(const RunRequest& request, uint32_t priority) {
   const auto [at, is_new] = jobs_.try_emplace(request);
   Job& job = at->second;
   if (is_new) job.request = request;
-  const bool sooner = job.place && turn < job.place->first;
+  const bool sooner = job.position && priority < job.position->first;
   if (!is_new && !sooner) return job;
-  if (job.place) queue_.erase(*job.place);
-  job.place = Place{turn, asked_++};
-  queue_.emplace(*job.place, request);
+  if (job.position) queue_.erase(*job.position);
+  job.position = Position{priority, sequence_++};
+  queue_.emplace(*job.position, request);
   return job;
 }
 
-void Crew::Expect(const RunRequest& request, uint32_t turn) { Enqueue(request, turn + 1); }
+void WorkerPool::Prefetch(const RunRequest& request, uint32_t priority) {
+  Enqueue(request, priority + 1);
+}
 
-const RunRecord* Crew::Make(const RunRequest& request) {
+const RunRecord* WorkerPool::Run(const RunRequest& request) {
   Job& job = Enqueue(request, 0);
-  while (!job.done && !IsInterrupted() && lost_in_a_row_ < kLostMax) Turn();
+  while (!job.done && !IsInterrupted() && lost_in_a_row_ < kLostMax) Poll();
   return job.done || !IsInterrupted() ? &job.record : nullptr;
 }
 
-std::vector<RunRequest> Crew::Running() const {
+std::vector<RunRequest> WorkerPool::Running() const {
   std::vector<RunRequest> running;
   for (const Worker& worker : workers_) {
     if (worker.job != nullptr) running.push_back(worker.job->request);
@@ -115,145 +112,153 @@ std::vector<RunRequest> Crew::Running() const {
   return running;
 }
 
-// One more sandbox when there is work for it. They are started one after the other: a control plane
-// that starts takes a whole core. Those that only wait for a timer leave room for others.
-void Crew::Hire() {
+// Adds a sandbox if runs are queued. Only one starts at a time, because startup uses a whole core.
+// Workers that are waiting for a timer use no CPU, so they raise the capacity.
+void WorkerPool::Grow() {
   const bool starting = std::any_of(workers_.begin(), workers_.end(),
                                     [](const Worker& worker) { return !worker.is_open; });
   const auto waiting = static_cast<size_t>(std::count_if(
       workers_.begin(), workers_.end(), [](const Worker& worker) { return worker.wait_ms > 0; }));
-  const size_t room = options_.sandboxes + std::min<size_t>(waiting, options_.sandboxes);
-  if (starting || queue_.empty() || workers_.size() >= room) return;
+  const size_t capacity = options_.parallel + std::min<size_t>(waiting, options_.parallel);
+  if (starting || queue_.empty() || workers_.size() >= capacity) return;
   workers_.emplace_back();
   Start(workers_.back());
 }
 
-void Crew::HandOut() {
+void WorkerPool::AssignJobs() {
   for (Worker& worker : workers_) {
     if (queue_.empty()) return;
     if (!worker.is_open || worker.job != nullptr) continue;
     Job& job = jobs_.at(queue_.begin()->second);
     queue_.erase(queue_.begin());
-    job.place.reset();
+    job.position.reset();
     Begin(worker, job);
   }
-  Hire();
+  Grow();
 }
 
-void Crew::Begin(Worker& worker, Job& job) {
+void WorkerPool::Begin(Worker& worker, Job& job) {
   worker.job = &job;
   worker.waited_ms = 0;
   worker.wait_ms = 0;
   job.record = {};
-  job.record.world = job.request.world;
-  Ask(worker, RequestOf(job.request, options_.command, options_.environment, options_.limit_ms),
-      options_.limit_ms);
+  job.record.snapshot = job.request.snapshot;
+  protocol::Request request;
+  protocol::RunRequest& run = *request.mutable_run();
+  run.set_snapshot(job.request.snapshot);
+  *run.mutable_command() = options_.open.command();
+  *run.mutable_environment() = options_.open.environment();
+  *run.mutable_fault() = ToProto(job.request.fault);
+  run.set_timeout_ms(options_.timeout_ms);
+  Send(worker, request, options_.timeout_ms);
 }
 
-void Crew::Ask(Worker& worker, const Json& request, int64_t limit_ms) {
-  worker.deadline_ms = NowMs() + limit_ms + kGraceMs;
+void WorkerPool::Send(Worker& worker, const protocol::Request& request, int64_t timeout_ms) {
+  worker.deadline_ms = NowMs() + timeout_ms + kGraceMs;
   worker.sandbox->Send(request);
 }
 
-// Waits for a moment, and takes in whatever any sandbox says.
-void Crew::Turn() {
-  HandOut();
-  std::vector<pollfd> waits;
+// Waits up to kPollMs and handles the responses of all sandboxes.
+void WorkerPool::Poll() {
+  AssignJobs();
+  std::vector<pollfd> fds;
   for (const Worker& worker : workers_) {
-    waits.push_back({.fd = worker.sandbox->fd(), .events = POLLIN, .revents = 0});
+    fds.push_back({.fd = worker.sandbox->fd(), .events = POLLIN, .revents = 0});
   }
-  poll(waits.data(), waits.size(), kLookMs);
-  for (size_t at = 0; at < waits.size(); ++at) {
+  poll(fds.data(), fds.size(), kPollMs);
+  for (size_t at = 0; at < fds.size(); ++at) {
     Worker& worker = workers_[at];
     worker.sandbox->Receive();
-    while (const std::optional<Json> answer = worker.sandbox->Next()) Take(worker, *answer);
+    while (const auto response = worker.sandbox->Next()) Handle(worker, *response);
     const bool busy = worker.job != nullptr || !worker.is_open;
     if (!worker.sandbox->IsAlive()) {
-      Replace(worker, absl::StrCat("the sandbox ended: ", worker.sandbox->LastWords()));
+      Replace(worker, absl::StrCat("the sandbox exited: ", worker.sandbox->LastLogLine()));
     } else if (busy && NowMs() > worker.deadline_ms) {
-      Replace(worker, "the sandbox gave no answer");
+      Replace(worker, "the sandbox did not respond");
     }
   }
   if (options_.on_progress) options_.on_progress();
 }
 
-void Crew::Take(Worker& worker, const Json& answer) {
-  if (const Json* opened = answer.Find("opened")) {
+void WorkerPool::Handle(Worker& worker, const protocol::Response& response) {
+  if (response.has_opened()) {
     worker.is_open = true;
     lost_in_a_row_ = 0;
-    if (!opened_) opened_ = *opened;
+    if (!opened_) opened_ = response.opened();
     return;
   }
-  if (const Json* failed = answer.Find("failed")) return TakeFailure(worker, *failed);
+  if (response.has_failed()) return HandleFailure(worker, response.failed());
   if (worker.job == nullptr) return;
   RunRecord& record = worker.job->record;
-  if (const Json* did = answer.Find("did")) {
-    record.did.push_back(DidOf(*did));
-    if (!record.did.back().world.empty()) record.world = record.did.back().world;
-  } else if (const Json* quiet = answer.Find("quiet")) {
-    TakeQuiet(worker, *quiet);
-  } else if (const Json* ended = answer.Find("ended")) {
-    TakeEnd(*ended, record);
+  if (response.has_write()) {
+    record.writes.push_back(response.write());
+    if (!response.write().snapshot().empty()) record.snapshot = response.write().snapshot();
+  } else if (response.has_idle()) {
+    HandleIdle(worker, response.idle());
+  } else if (response.has_ended()) {
+    RecordEnd(response.ended(), record);
     Finish(worker);
   }
 }
 
-void Crew::TakeQuiet(Worker& worker, const Json& quiet) {
+void WorkerPool::HandleIdle(Worker& worker, const protocol::Idle& idle) {
   RunRecord& record = worker.job->record;
-  record.world = quiet.TextOf("world");
-  record.rests.push_back(record.world);
-  record.waits.push_back(std::exchange(worker.wait_ms, 0));
-  record.watched = TextsOf(quiet.Find("watched"));
-  record.next_timer_ms = quiet.NumberOf("next_timer_ms");
-  record.broken.clear();
-  if (const Json* broken = quiet.Find("broken")) {
-    for (const Json& one : broken->items) {
-      record.broken.push_back({one.TextOf("rule"), one.TextOf("object")});
-    }
+  record.snapshot = idle.snapshot();
+  record.idle_snapshots.push_back(record.snapshot);
+  record.waits_ms.push_back(std::exchange(worker.wait_ms, 0));
+  record.watched.assign(idle.watched().begin(), idle.watched().end());
+  record.next_timer_ms = idle.next_timer_ms();
+  record.violations.assign(idle.violations().begin(), idle.violations().end());
+  protocol::Request request;
+  if (idle.steps_left() > 0) {
+    request.mutable_next_step();
+    return Send(worker, request, options_.timeout_ms);
   }
-  if (quiet.NumberOf("wishes_left") > 0) {
-    return Ask(worker, Json::Object({{"wish", Json::Object()}}), options_.limit_ms);
+  const int64_t more = options_.next_wait_ms
+                           ? options_.next_wait_ms(worker.job->request, record, worker.waited_ms)
+                           : 0;
+  if (more == 0) {
+    request.mutable_finish();
+    return Send(worker, request, options_.timeout_ms);
   }
-  const int64_t more =
-      options_.more_ms ? options_.more_ms(worker.job->request, record, worker.waited_ms) : 0;
-  if (more == 0) return Ask(worker, Json::Object({{"finish", Json::Object()}}), options_.limit_ms);
   worker.waited_ms += more;
   worker.wait_ms = more;
-  Ask(worker, Json::Object({{"wait", Json::Object({{"ms", more}})}}), more + options_.limit_ms);
+  request.mutable_wait()->set_ms(more);
+  Send(worker, request, more + options_.timeout_ms);
 }
 
-void Crew::TakeFailure(Worker& worker, const Json& failed) {
-  const std::string message = failed.TextOf("message");
+void WorkerPool::HandleFailure(Worker& worker, const protocol::Failure& failed) {
+  const std::string& message = failed.message();
   if (!worker.is_open) {
     failed_ = failed;
     return Replace(worker, message);
   }
-  // Another sandbox can't help a controller that cannot be started.
-  GiveBack(worker, message, failed.TextOf("who") == "server");
+  // Retrying does not help with invalid input or a controller that cannot start.
+  FailJob(worker, message, failed.source() == protocol::Failure::SERVER);
 }
 
-void Crew::Finish(Worker& worker) {
+void WorkerPool::Finish(Worker& worker) {
   worker.job->done = true;
   worker.job = nullptr;
   ++runs_done_;
 }
 
-// A run that could not be made is tried once more, elsewhere, if that may help.
-void Crew::GiveBack(Worker& worker, const std::string& why, bool try_again) {
+// Records the error, and requeues the job if `try_again` is set and attempts remain.
+void WorkerPool::FailJob(Worker& worker, const std::string& reason, bool try_again) {
   if (worker.job == nullptr) return;
   Job& job = *worker.job;
-  job.record.end = RunRecord::End::kBroken;
-  job.record.hint = why;
+  job.record.end = RunRecord::End::kError;
+  job.record.hint = reason;
   if (!try_again || ++job.failures == kFailuresMax) return Finish(worker);
   worker.job = nullptr;
-  job.place = Place{0, asked_++};
-  queue_.emplace(*job.place, job.request);
+  job.position = Position{0, sequence_++};
+  queue_.emplace(*job.position, job.request);
 }
 
-// Puts a new sandbox in the place of one that is of no use any more.
-void Crew::Replace(Worker& worker, const std::string& why) {
-  GiveBack(worker, why, true);
-  if (!failed_) failed_ = Json::Object({{"who", "server"}, {"message", why}});
+// Replaces a dead or unresponsive sandbox.
+void WorkerPool::Replace(Worker& worker, const std::string& reason) {
+  FailJob(worker, reason, true);
+  if (!failed_) failed_.emplace().set_message(reason);
   if (opened_ && ++lost_in_a_row_ < kLostMax) Start(worker);
 }
 

@@ -1,11 +1,10 @@
-// Several sandboxes that make runs side by side for one search.
+// A pool of sandbox processes that execute runs in parallel.
 //
-// The search asks for one run after the other and waits for each. What it will ask for next is
-// known, so the others work ahead. All of it happens in the one thread that asks: a sandbox is
-// another process, and whoever waits for one looks after them all.
+// The search requests one run at a time and blocks on it, while the other workers execute
+// prefetched runs. The pool has no threads: it services all sandboxes from inside Open and Run.
 
-#ifndef LIVE_CREW_H_
-#define LIVE_CREW_H_
+#ifndef LIVE_WORKER_POOL_H_
+#define LIVE_WORKER_POOL_H_
 
 #include <csignal>
 #include <cstdint>
@@ -23,52 +22,43 @@
 
 namespace live {
 
-struct CrewOptions {
-  std::vector<std::string> sandbox;  // The program and its arguments, but for --folder.
-  std::string folder;                // Where worlds are kept; it must be there.
-  Json open;                         // The request that every sandbox is opened with.
-  std::vector<std::string> command;  // The controller.
-  Json environment = Json::Object();
-  uint32_t sandboxes = 2;
-  int64_t limit_ms = 30000;  // For a run to become quiet.
-  // Asked when a run is quiet and the user has no wish left: for how long to wait for what the
-  // controller will look at again; 0: it is over.
-  std::function<int64_t(const RunRequest&, const RunRecord&, int64_t waited_ms)> more_ms = {};
+struct WorkerPoolOptions {
+  std::vector<std::string> sandbox;  // Program and arguments; the pool appends --directory.
+  std::string directory;             // Existing directory for snapshots and logs.
+  protocol::OpenRequest open;        // Sent to each sandbox; the pool fills in its command.
+  std::vector<std::string> command;  // The controller's program and arguments.
+  uint32_t parallel = 2;             // Sandboxes; up to twice as many while some wait for timers.
+  int64_t timeout_ms = 30000;        // Time limit for one run, excluding waits for timers.
+  // Called when a run is idle and has no workload steps left. Returns how long to wait for the
+  // controller's timers, or 0 to finish the run.
+  std::function<int64_t(const RunRequest&, const RunRecord&, int64_t waited_ms)> next_wait_ms = {};
+  // Called after each poll of the sandboxes.
   std::function<void()> on_progress = {};
+  // If set, Open and Run return as soon as the flag becomes nonzero.
   const volatile std::sig_atomic_t* interrupted = nullptr;
 };
 
-// What the first sandbox says when it has taken everything in.
-struct Opened {
-  std::string world;
-  bool isolated = false;
-  std::string version;
-  std::vector<std::pair<std::string, std::string>> passed_over;  // Each file, and why.
-  std::vector<std::string> limits;
-};
-
-class Crew final : public Runner {
+class WorkerPool final : public Runner {
  public:
-  explicit Crew(CrewOptions options);
+  explicit WorkerPool(WorkerPoolOptions options);
 
-  // Opens the first sandbox. Errors: InvalidArgument, what is wrong with the input; Unavailable,
-  // why there is no control plane; Cancelled, somebody interrupted it.
-  absl::StatusOr<Opened> Open();
+  // Starts the first sandbox and waits until it is ready. Errors: InvalidArgument for invalid user
+  // input; Unavailable if the control plane does not start; Cancelled if interrupted.
+  absl::StatusOr<protocol::Opened> Open();
 
-  void Expect(const RunRequest& request, uint32_t turn) override;
-  const RunRecord* Make(const RunRequest& request) override;
+  void Prefetch(const RunRequest& request, uint32_t priority) override;
+  const RunRecord* Run(const RunRequest& request) override;
 
   uint64_t runs_done() const { return runs_done_; }
   uint64_t runs_waiting() const { return queue_.size(); }
-  // What is being run now.
+  // Returns the requests that are currently executing.
   std::vector<RunRequest> Running() const;
 
  private:
-  using Place =
-      std::pair<uint32_t, uint64_t>;  // Its turn, and the order in which it was asked for.
+  using Position = std::pair<uint32_t, uint64_t>;  // Priority, then sequence number.
   struct Job {
     RunRequest request;
-    std::optional<Place> place;  // In the queue; nothing once it is begun.
+    std::optional<Position> position;  // Key in `queue_`; empty once the job has started.
     RunRecord record;
     bool done = false;
     uint32_t failures = 0;
@@ -77,37 +67,37 @@ class Crew final : public Runner {
     std::unique_ptr<SandboxClient> sandbox;
     bool is_open = false;
     Job* job = nullptr;
-    int64_t waited_ms = 0;  // For the controller's timers, in this run.
-    int64_t wait_ms = 0;    // The last of these waits, until it is quiet again.
+    int64_t waited_ms = 0;  // Total wait for the controller's timers in this run.
+    int64_t wait_ms = 0;    // Length of the wait in progress, or 0.
     int64_t deadline_ms = 0;
   };
 
-  Job& Enqueue(const RunRequest& request, uint32_t turn);
+  Job& Enqueue(const RunRequest& request, uint32_t priority);
   void Start(Worker& worker);
-  void Hire();
-  void HandOut();
+  void Grow();
+  void AssignJobs();
   void Begin(Worker& worker, Job& job);
-  void Turn();
-  void Take(Worker& worker, const Json& answer);
-  void TakeQuiet(Worker& worker, const Json& quiet);
-  void TakeFailure(Worker& worker, const Json& failed);
-  void Ask(Worker& worker, const Json& request, int64_t limit_ms);
+  void Poll();
+  void Handle(Worker& worker, const protocol::Response& response);
+  void HandleIdle(Worker& worker, const protocol::Idle& idle);
+  void HandleFailure(Worker& worker, const protocol::Failure& failed);
+  void Send(Worker& worker, const protocol::Request& request, int64_t timeout_ms);
   void Finish(Worker& worker);
-  void GiveBack(Worker& worker, const std::string& why, bool try_again);
-  void Replace(Worker& worker, const std::string& why);
+  void FailJob(Worker& worker, const std::string& reason, bool try_again);
+  void Replace(Worker& worker, const std::string& reason);
   bool IsInterrupted() const;
 
-  CrewOptions options_;
+  WorkerPoolOptions options_;
   std::vector<Worker> workers_;
   std::map<RunRequest, Job> jobs_;
-  std::map<Place, RunRequest> queue_;
-  uint64_t asked_ = 0;
+  std::map<Position, RunRequest> queue_;
+  uint64_t sequence_ = 0;
   uint64_t runs_done_ = 0;
-  std::optional<Json> opened_;
-  std::optional<Json> failed_;  // Why a sandbox could not be opened.
-  uint32_t lost_in_a_row_ = 0;  // Sandboxes since the last one that could be opened.
+  std::optional<protocol::Opened> opened_;
+  std::optional<protocol::Failure> failed_;  // Why a sandbox failed to open.
+  uint32_t lost_in_a_row_ = 0;               // Sandboxes lost since one last opened.
 };
 
 }  // namespace live
 
-#endif  // LIVE_CREW_H_
+#endif  // LIVE_WORKER_POOL_H_

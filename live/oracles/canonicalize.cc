@@ -1,4 +1,4 @@
-#include "live/tidy.h"
+#include "live/oracles/canonicalize.h"
 
 #include <algorithm>
 #include <vector>
@@ -12,7 +12,7 @@ namespace {
 
 constexpr char kRandom[] = "<random>";
 
-// 'd' stands for a digit and 'h' for a hexadecimal one.
+// Matches a prefix of `text`. In `form`, 'd' is a decimal and 'h' a hexadecimal digit.
 bool Fits(absl::string_view text, absl::string_view form) {
   if (text.size() < form.size()) return false;
   for (size_t i = 0; i < form.size(); ++i) {
@@ -29,7 +29,7 @@ size_t Digits(absl::string_view text) {
   return std::min(text.find_first_not_of("0123456789"), text.size());
 }
 
-// The length of a time such as 2026-12-18T17:40:30.123+01:00 at the beginning; 0: there is none.
+// Returns the length of a leading timestamp such as 2026-12-18T17:40:30.123+01:00, or 0.
 size_t DateLength(absl::string_view text) {
   if (!Fits(text, "dddd-dd-ddTdd:dd:dd")) return 0;
   size_t length = 19;
@@ -40,8 +40,7 @@ size_t DateLength(absl::string_view text) {
   return length;
 }
 
-// The length of a number that is a time between 2020 and 2033, in seconds or a thousandth, a
-// millionth or a billionth of them; 0: there is none.
+// Returns the length of a leading Unix time between 2020 and 2033 in s, ms, us or ns, or 0.
 size_t SecondsLength(absl::string_view text) {
   const size_t digits = Digits(text);
   const bool is_time = (digits == 10 || digits == 13 || digits == 16 || digits == 19) &&
@@ -49,8 +48,7 @@ size_t SecondsLength(absl::string_view text) {
   return is_time ? digits : 0;
 }
 
-// Fields that the server makes up, or that count writes.
-bool IsMadeUp(absl::string_view kind, absl::string_view path) {
+bool IsServerAssigned(absl::string_view kind, absl::string_view path) {
   constexpr absl::string_view kAnywhere[] = {
       "metadata.managedFields", "metadata.resourceVersion", "metadata.creationTimestamp",
       "metadata.generation",    "metadata.selfLink",        "metadata.uid"};
@@ -61,54 +59,45 @@ bool IsMadeUp(absl::string_view kind, absl::string_view path) {
          (kind == "Service" && std::any_of(std::begin(kOfServices), std::end(kOfServices), is));
 }
 
-// Keys and certificates are made anew each time, and so are containers.
+// Keys, certificates and container IDs differ in every run.
 bool IsRandom(absl::string_view field, absl::string_view text) {
   constexpr absl::string_view kPem = "-----BEGIN ";
   constexpr absl::string_view kPemInBase64 = "LS0tLS1CRUdJTi";
-  // Those of a template, which may hold a time, are said where the template is.
+  // Template hashes may depend on timestamps. The template itself is still compared.
   return field == "containerID" || field == "pod-template-hash" ||
          field == "controller-revision-hash" || absl::StrContains(text, kPem) ||
          absl::StrContains(text, kPemInBase64);
 }
 
-class Tidier {
+class Canonicalizer {
  public:
-  explicit Tidier(const Json& object) : kind_(object.TextOf("kind")) {
-    const Json* generation = object.Find("metadata", "generation");
-    if (generation != nullptr) generation_ = generation->text;
+  explicit Canonicalizer(const Json& object) : kind_(StringField(object, "kind")) {
+    const Json* generation = FindField(object, "metadata", "generation");
+    if (generation != nullptr) generation_ = ScalarText(*generation);
   }
 
   // The path has "[]" for every item of a list.
   void Visit(Json& value, const std::string& path) {
-    switch (value.kind) {
-      case Json::Kind::kObject:
-        return VisitFields(value, path);
-      case Json::Kind::kList:
-        return VisitItems(value, path);
-      case Json::Kind::kText:
-      case Json::Kind::kNumber:
-        value.text = WithoutTimes(value.text);
-        if (value.text == "<time>") value.kind = Json::Kind::kText;
-        return;
-      case Json::Kind::kBool:
-      case Json::Kind::kNull:
-        return;
-    }
+    if (value.is_object()) return VisitFields(value, path);
+    if (value.is_array()) return VisitItems(value, path);
+    const std::string text = ScalarText(value);
+    if (std::string replaced = WithoutTimes(text); replaced != text) value = std::move(replaced);
   }
 
  private:
   void VisitFields(Json& value, const std::string& path) {
-    for (auto field = value.fields.begin(); field != value.fields.end();) {
-      auto& [name, below] = *field;
+    for (auto field = value.begin(); field != value.end();) {
+      const std::string& name = field.key();
+      Json& below = *field;
       const std::string at = path.empty() ? name : absl::StrCat(path, ".", name);
-      if (IsMadeUp(kind_, at) || name == "resourceVersion") {
-        field = value.fields.erase(field);
+      if (IsServerAssigned(kind_, at) || name == "resourceVersion") {
+        field = value.erase(field);
         continue;
       }
-      // Of the generations only whether the status is up to date counts.
+      // Only whether the status is up to date matters.
       if (name == "observedGeneration") {
-        below = Json(below.text == generation_ ? "current" : "outdated");
-      } else if (below.IsText() && IsRandom(name, below.text)) {
+        below = ScalarText(below) == generation_ ? "current" : "outdated";
+      } else if (below.is_string() && IsRandom(name, ScalarText(below))) {
         below = Json(kRandom);
       }
       Visit(below, at);
@@ -119,19 +108,19 @@ class Tidier {
   void VisitItems(Json& value, const std::string& path) {
     std::vector<std::pair<std::string, Json>> sorted;
     bool is_set = true;
-    for (Json& item : value.items) {
+    for (Json& item : value) {
       const std::string name = NameOfItem(item);
       is_set = is_set && !name.empty();
       Visit(item, absl::StrCat(path, "[]"));
       const std::string text = WithUids(PrintJson(item), [](const std::string&) { return ""; });
       sorted.emplace_back(absl::StrCat(name, " ", text), std::move(item));
     }
-    // The order of arguments means something, and that of finalizers does not.
+    // Order is significant in other lists, such as arguments.
     if (is_set || absl::EndsWith(path, "finalizers")) {
       std::stable_sort(sorted.begin(), sorted.end(),
                        [](const auto& a, const auto& b) { return a.first < b.first; });
     }
-    for (size_t i = 0; i < sorted.size(); ++i) value.items[i] = std::move(sorted[i].second);
+    for (size_t i = 0; i < sorted.size(); ++i) value[i] = std::move(sorted[i].second);
   }
 
   const std::string kind_;
@@ -163,7 +152,7 @@ std::string WithoutTimes(absl::string_view text) {
 }
 
 std::string WithUids(absl::string_view text,
-                     absl::FunctionRef<std::string(const std::string& uid)> said) {
+                     absl::FunctionRef<std::string(const std::string& uid)> replacement) {
   constexpr absl::string_view kForm = "hhhhhhhh-hhhh-hhhh-hhhh-hhhhhhhhhhhh";
   constexpr size_t kFirstDash = 8;
   std::string out;
@@ -175,7 +164,7 @@ std::string WithUids(absl::string_view text,
       continue;
     }
     out.append(text.data() + copied, begin - copied);
-    out += said(std::string(text.substr(begin, kForm.size())));
+    out += replacement(std::string(text.substr(begin, kForm.size())));
     copied = begin + kForm.size();
     dash = copied;
   }
@@ -183,35 +172,39 @@ std::string WithUids(absl::string_view text,
 }
 
 std::string NameOfItem(const Json& item) {
-  if (!item.IsObject()) return "";
+  if (!item.is_object()) return "";
   for (const char* field : {"name", "type", "key", "containerPort", "port", "mountPath"}) {
-    const Json* name = item.Find(field);
-    if (name != nullptr && !name->text.empty()) return name->text;
+    const Json* name = FindField(item, field);
+    if (name == nullptr) continue;
+    if (std::string text = ScalarText(*name); !text.empty()) return text;
   }
   return "";
 }
 
 namespace {
 
-void LeaveOutBelow(const std::string& path, const std::set<std::string>& fields, Json& value) {
+void MaskFieldsBelow(const std::string& path, const std::set<std::string>& fields, Json& value) {
   if (fields.count(path) > 0) {
     value = Json(kRandom);
     return;
   }
-  for (auto& [name, below] : value.fields) {
-    LeaveOutBelow(path.empty() ? name : absl::StrCat(path, ".", name), fields, below);
+  if (value.is_object()) {
+    for (auto& [name, below] : value.get_ref<Json::object_t&>()) {
+      MaskFieldsBelow(path.empty() ? name : absl::StrCat(path, ".", name), fields, below);
+    }
   }
-  for (Json& item : value.items) {
-    LeaveOutBelow(absl::StrCat(path, "[", NameOfItem(item), "]"), fields, item);
+  if (!value.is_array()) return;
+  for (Json& item : value) {
+    MaskFieldsBelow(absl::StrCat(path, "[", NameOfItem(item), "]"), fields, item);
   }
 }
 
 }  // namespace
 
-void Tidy(Json& object) { Tidier(object).Visit(object, ""); }
+void Canonicalize(Json& object) { Canonicalizer(object).Visit(object, ""); }
 
-void LeaveOut(const std::set<std::string>& fields, Json& object) {
-  LeaveOutBelow("", fields, object);
+void MaskFields(const std::set<std::string>& fields, Json& object) {
+  MaskFieldsBelow("", fields, object);
 }
 
 }  // namespace live

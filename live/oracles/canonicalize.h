@@ -1,37 +1,38 @@
-// One stored object without what says nothing about it: times, versions, who wrote which field, and
-// the order of lists that are sets.
+// Canonicalizes Kubernetes objects so that they can be compared across runs.
 //
-// Two runs of a correct controller never leave equal bytes. What is left out here is what the
-// server makes up, and what a few writes more or fewer on the way would change.
+// Even with a correct controller, two runs differ in timestamps, server-assigned fields and values
+// that depend on the number of writes. These functions remove such differences.
 
-#ifndef LIVE_TIDY_H_
-#define LIVE_TIDY_H_
+#ifndef LIVE_ORACLES_CANONICALIZE_H_
+#define LIVE_ORACLES_CANONICALIZE_H_
 
 #include <set>
 #include <string>
 
 #include "absl/functional/function_ref.h"
 #include "absl/strings/string_view.h"
-#include "live/json.h"
+#include "live/oracles/json.h"
 
 namespace live {
 
-// Replaces times in a text, as dates or as seconds since 1970, by "<time>".
+// Returns `text` with RFC 3339 and Unix timestamps replaced by "<time>".
 std::string WithoutTimes(absl::string_view text);
 
-// Replaces whatever looks like a uid by what `said` gives for it.
+// Returns `text` with each UUID replaced by the result of `replacement`.
 std::string WithUids(absl::string_view text,
-                     absl::FunctionRef<std::string(const std::string& uid)> said);
+                     absl::FunctionRef<std::string(const std::string& uid)> replacement);
 
-// How an item of a list is found again in another version of the list: by its name, type or the
-// like. Empty: it has nothing of the sort.
+// Returns the key that identifies a list item (its name, type, port or similar), or "" if it has
+// none.
 std::string NameOfItem(const Json& item);
 
-void Tidy(Json& object);
+// Removes server-assigned fields, replaces timestamps and PEM data by placeholders, reduces
+// observedGeneration to "current" or "outdated", and sorts finalizers and lists of keyed items.
+void Canonicalize(Json& object);
 
 // Replaces the values at these paths, such as "data.password", by "<random>".
-void LeaveOut(const std::set<std::string>& fields, Json& object);
+void MaskFields(const std::set<std::string>& fields, Json& object);
 
 }  // namespace live
 
-#endif  // LIVE_TIDY_H_
+#endif  // LIVE_ORACLES_CANONICALIZE_H_

@@ -1,4 +1,4 @@
-#include "live/difference.h"
+#include "live/oracles/difference.h"
 
 #include <algorithm>
 #include <map>
@@ -10,14 +10,14 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
-#include "live/tidy.h"
+#include "live/oracles/canonicalize.h"
 
 namespace live {
 namespace {
 
-using What = Difference::What;
+using Kind = Difference::Kind;
 
-// Enough to recognise a value by.
+// Longer values are truncated in reports.
 constexpr size_t kValueBytesMax = 100;
 
 std::string Short(const Json* value) {
@@ -26,10 +26,10 @@ std::string Short(const Json* value) {
   return text.size() <= kValueBytesMax ? text : text.substr(0, kValueBytesMax) + "...";
 }
 
-// Items by name; nothing if one has none, or two have the same.
+// Indexes list items by key. Returns nullopt if a key is missing or duplicated.
 std::optional<std::map<std::string, const Json*>> ByName(const Json& list) {
   std::map<std::string, const Json*> items;
-  for (const Json& item : list.items) {
+  for (const Json& item : list) {
     const std::string name = NameOfItem(item);
     if (name.empty() || !items.emplace(name, &item).second) return std::nullopt;
   }
@@ -38,7 +38,7 @@ std::optional<std::map<std::string, const Json*>> ByName(const Json& list) {
 
 std::map<std::string, const Json*> FieldsOf(const Json& object) {
   std::map<std::string, const Json*> fields;
-  for (const auto& [name, value] : object.fields) fields.emplace(name, &value);
+  for (auto it = object.begin(); it != object.end(); ++it) fields.emplace(it.key(), &*it);
   return fields;
 }
 
@@ -47,17 +47,17 @@ class FieldComparer {
   FieldComparer(std::string object, Differences& into) : object_(std::move(object)), into_(into) {}
 
   void Compare(const Json* expected, const Json* found, const std::string& path) {
-    if (expected == nullptr || found == nullptr || expected->kind != found->kind) {
+    if (expected == nullptr || found == nullptr || expected->type() != found->type()) {
       if (expected != found) Add(expected, found, path);
       return;
     }
     if (*expected == *found) return;
-    if (expected->IsObject()) {
+    if (expected->is_object()) {
       return CompareNamed(FieldsOf(*expected), FieldsOf(*found), [&](const std::string& name) {
         return path.empty() ? name : absl::StrCat(path, ".", name);
       });
     }
-    if (!expected->IsList()) return Add(expected, found, path);
+    if (!expected->is_array()) return Add(expected, found, path);
     const auto expected_items = ByName(*expected);
     const auto found_items = ByName(*found);
     if (expected_items && found_items) {
@@ -65,9 +65,9 @@ class FieldComparer {
         return absl::StrCat(path, "[", name, "]");
       });
     }
-    if (expected->items.size() != found->items.size()) return Add(expected, found, path);
-    for (size_t i = 0; i < expected->items.size(); ++i) {
-      Compare(&expected->items[i], &found->items[i], absl::StrCat(path, "[]"));
+    if (expected->size() != found->size()) return Add(expected, found, path);
+    for (size_t i = 0; i < expected->size(); ++i) {
+      Compare(&(*expected)[i], &(*found)[i], absl::StrCat(path, "[]"));
     }
   }
 
@@ -82,7 +82,7 @@ class FieldComparer {
   }
 
   void Add(const Json* expected, const Json* found, const std::string& path) {
-    into_.push_back({.what = What::kField,
+    into_.push_back({.kind = Kind::kField,
                      .object = object_,
                      .field = path,
                      .expected = Short(expected),
@@ -93,20 +93,20 @@ class FieldComparer {
   Differences& into_;
 };
 
-// What a tidy object belongs to: its first owner's uid is said as "<StatefulSet default/a>".
+// Returns the title of the first owner, whose canonical UID is "<StatefulSet default/a>".
 std::string OwnerOf(const std::string& text) {
   const std::optional<Json> object = ParseJson(text);
-  const Json* owners = object ? object->Find("metadata", "ownerReferences") : nullptr;
-  if (owners == nullptr || owners->items.empty()) return "";
-  const std::string uid = owners->items[0].TextOf("uid");
+  const Json* owners = object ? FindField(*object, "metadata", "ownerReferences") : nullptr;
+  if (owners == nullptr || !owners->is_array() || owners->empty()) return "";
+  const std::string uid = StringField(owners->front(), "uid");
   return uid.size() < 2 ? "" : uid.substr(1, uid.size() - 2);
 }
 
-void CompareObjects(const World& expected, const World& found, Differences& differences) {
+void CompareObjects(const Snapshot& expected, const Snapshot& found, Differences& differences) {
   for (const auto& [title, text] : expected.objects) {
     const auto other = found.objects.find(title);
     if (other == found.objects.end()) {
-      differences.push_back({.what = What::kMissing, .object = title, .owner = OwnerOf(text)});
+      differences.push_back({.kind = Kind::kMissing, .object = title, .owner = OwnerOf(text)});
     } else if (other->second != text) {
       const std::optional<Json> a = ParseJson(text);
       const std::optional<Json> b = ParseJson(other->second);
@@ -115,25 +115,25 @@ void CompareObjects(const World& expected, const World& found, Differences& diff
   }
   for (const auto& [title, text] : found.objects) {
     if (expected.objects.count(title) == 0) {
-      differences.push_back({.what = What::kLeftOver, .object = title, .owner = OwnerOf(text)});
+      differences.push_back({.kind = Kind::kExtra, .object = title, .owner = OwnerOf(text)});
     }
   }
 }
 
-void CompareCommands(const World& expected, const World& found, Differences& differences) {
-  const std::set<std::string> commands(expected.ran.begin(), expected.ran.end());
+void CompareCommands(const Snapshot& expected, const Snapshot& found, Differences& differences) {
+  const std::set<std::string> commands(expected.execs.begin(), expected.execs.end());
   for (const std::string& command : commands) {
-    if (std::find(found.ran.begin(), found.ran.end(), command) == found.ran.end()) {
-      differences.push_back({.what = What::kNotRun, .object = command});
+    if (std::find(found.execs.begin(), found.execs.end(), command) == found.execs.end()) {
+      differences.push_back({.kind = Kind::kNotRun, .object = command});
     }
   }
 }
 
-// The first line that only one of two texts has.
-void CompareOutside(const World& expected, const World& found, Differences& differences) {
-  if (expected.outside == found.outside) return;
-  const std::vector<std::string> a = absl::StrSplit(expected.outside, '\n');
-  const std::vector<std::string> b = absl::StrSplit(found.outside, '\n');
+// Reports the first line unique to each dependency dump.
+void CompareExternal(const Snapshot& expected, const Snapshot& found, Differences& differences) {
+  if (expected.external == found.external) return;
+  const std::vector<std::string> a = absl::StrSplit(expected.external, '\n');
+  const std::vector<std::string> b = absl::StrSplit(found.external, '\n');
   const auto first_without = [](const std::vector<std::string>& of,
                                 const std::vector<std::string>& in) {
     const std::set<std::string> lines(in.begin(), in.end());
@@ -141,38 +141,38 @@ void CompareOutside(const World& expected, const World& found, Differences& diff
                                    [&](const std::string& line) { return lines.count(line) == 0; });
     return only == of.end() ? std::string() : *only;
   };
-  differences.push_back({.what = What::kOutside,
-                         .object = "outside the cluster",
+  differences.push_back({.kind = Kind::kExternal,
+                         .object = "external state",
                          .expected = first_without(a, b),
                          .found = first_without(b, a)});
 }
 
-bool SaysReady(const Json& status) {
-  const Json* conditions = status.Find("conditions");
-  if (conditions == nullptr) return false;
-  return std::any_of(conditions->items.begin(), conditions->items.end(), [](const Json& one) {
-    const std::string type = one.TextOf("type");
-    return (type == "Ready" || type == "Available") && one.TextOf("status") == "True";
+bool IsReady(const Json& status) {
+  const Json* conditions = FindField(status, "conditions");
+  if (conditions == nullptr || !conditions->is_array()) return false;
+  return std::any_of(conditions->begin(), conditions->end(), [](const Json& one) {
+    const std::string type = StringField(one, "type");
+    return (type == "Ready" || type == "Available") && StringField(one, "status") == "True";
   });
 }
 
-// What follows the longest beginning that two names have in common, up to its last "-" or ".".
-std::string CommonBeginning(absl::string_view a, absl::string_view b) {
+// Returns the longest common prefix that ends in "-" or ".".
+std::string CommonPrefix(absl::string_view a, absl::string_view b) {
   size_t common = 0;
   while (common < std::min(a.size(), b.size()) && a[common] == b[common]) ++common;
   const size_t mark = a.substr(0, common).find_last_of("-.");
   return mark == absl::string_view::npos ? "" : std::string(a.substr(0, mark + 1));
 }
 
-// Objects that only one of two worlds has, and whose names differ in their endings alone.
+// Returns the prefixes shared by a missing and an extra object.
 std::set<std::string> RandomNames(const Differences& differences) {
   std::set<std::string> names;
   for (const Difference& missing : differences) {
-    if (missing.what != What::kMissing) continue;
+    if (missing.kind != Kind::kMissing) continue;
     for (const Difference& left : differences) {
-      if (left.what != What::kLeftOver) continue;
-      const std::string begins = CommonBeginning(missing.object, left.object);
-      if (absl::StrContains(begins, ' ') && begins.back() != ' ') names.insert(begins);
+      if (left.kind != Kind::kExtra) continue;
+      const std::string prefix = CommonPrefix(missing.object, left.object);
+      if (absl::StrContains(prefix, ' ') && prefix.back() != ' ') names.insert(prefix);
     }
   }
   return names;
@@ -180,28 +180,28 @@ std::set<std::string> RandomNames(const Differences& differences) {
 
 }  // namespace
 
-Differences Compare(const World& expected, const World& found) {
+Differences Compare(const Snapshot& expected, const Snapshot& found) {
   Differences differences;
   CompareObjects(expected, found, differences);
   CompareCommands(expected, found, differences);
-  CompareOutside(expected, found, differences);
+  CompareExternal(expected, found, differences);
   return differences;
 }
 
-Differences Unfinished(const World& world) {
+Differences CheckEndState(const Snapshot& snapshot) {
   Differences differences;
-  for (const auto& [title, text] : world.objects) {
+  for (const auto& [title, text] : snapshot.objects) {
     const std::optional<Json> object = ParseJson(text);
     if (!object) continue;
-    if (object->Find("metadata", "deletionTimestamp") != nullptr) {
-      const Json* finalizers = object->Find("metadata", "finalizers");
+    if (FindField(*object, "metadata", "deletionTimestamp") != nullptr) {
+      const Json* finalizers = FindField(*object, "metadata", "finalizers");
       differences.push_back(
-          {.what = What::kNeverGone, .object = title, .found = Short(finalizers)});
+          {.kind = Kind::kStuckDeleting, .object = title, .found = Short(finalizers)});
     }
-    const Json* status = object->Find("status");
-    if (status != nullptr && status->TextOf("observedGeneration") == "outdated" &&
-        SaysReady(*status)) {
-      differences.push_back({.what = What::kOutdated, .object = title});
+    const Json* status = FindField(*object, "status");
+    if (status != nullptr && StringField(*status, "observedGeneration") == "outdated" &&
+        IsReady(*status)) {
+      differences.push_back({.kind = Kind::kOutdated, .object = title});
     }
   }
   return differences;
@@ -213,10 +213,10 @@ bool LooksRandom(const Difference& difference) {
     return value.size() >= kShortest &&
            std::any_of(value.begin(), value.end(), absl::ascii_isdigit);
   };
-  return difference.what == What::kField && looks(difference.expected) && looks(difference.found);
+  return difference.kind == Kind::kField && looks(difference.expected) && looks(difference.found);
 }
 
-Randomness Learn(const World& one, const World& other, Learnt learnt, Randomness known) {
+Mask LearnMask(const Snapshot& one, const Snapshot& other, MaskScope scope, Mask known) {
   const Differences differences = Compare(one, other);
   const std::set<std::string> names = RandomNames(differences);
   if (!names.empty()) {
@@ -224,20 +224,20 @@ Randomness Learn(const World& one, const World& other, Learnt learnt, Randomness
     return known;
   }
   for (const Difference& difference : differences) {
-    if (difference.what != What::kField) continue;
-    if (learnt == Learnt::kRandomFields && !LooksRandom(difference)) continue;
+    if (difference.kind != Kind::kField) continue;
+    if (scope == MaskScope::kRandomFields && !LooksRandom(difference)) continue;
     known.fields[difference.object].insert(difference.field);
   }
   return known;
 }
 
-std::string Say(const Difference& difference) {
-  switch (difference.what) {
-    case What::kMissing:
+std::string Describe(const Difference& difference) {
+  switch (difference.kind) {
+    case Kind::kMissing:
       return "is missing";
-    case What::kLeftOver:
-      return "is left over";
-    case What::kField:
+    case Kind::kExtra:
+      return "is extra";
+    case Kind::kField:
       if (difference.found.empty()) {
         return absl::StrCat(difference.field, " is not set; it should be ", difference.expected);
       }
@@ -246,25 +246,25 @@ std::string Say(const Difference& difference) {
       }
       return absl::StrCat(difference.field, " is ", difference.found, "; it should be ",
                           difference.expected);
-    case What::kNotRun:
+    case Kind::kNotRun:
       return "was never run";
-    case What::kRunTwice:
-      return "was run again";
-    case What::kOutside:
-      if (difference.found == difference.expected)
-        return "has its lines in another order or number";
+    case Kind::kRunTwice:
+      return "was run more than once";
+    case Kind::kExternal:
+      if (difference.found == difference.expected) return "has reordered or repeated lines";
       return absl::StrCat("is \"", difference.found, "\"; it should be \"", difference.expected,
                           "\"");
-    case What::kOutdated:
-      return "says that it is ready, and its status is about an older version of its spec";
-    case What::kRule:
-      return absl::StrCat("breaks the rule ", difference.field);
-    case What::kNeverGone:
-      return absl::StrCat("is being deleted for ever; it waits for ", difference.found);
-    case What::kNeverQuiet:
-      return "never becomes quiet";
-    case What::kEnded:
-      return "ends by itself";
+    case Kind::kOutdated:
+      return "reports that it is ready, but its observedGeneration is outdated";
+    case Kind::kInvariant:
+      return absl::StrCat("violates the invariant ", difference.field);
+    case Kind::kStuckDeleting:
+      return absl::StrCat("is stuck in deletion",
+                          difference.found.empty() ? "" : "; finalizers: ", difference.found);
+    case Kind::kNeverIdle:
+      return "never becomes idle";
+    case Kind::kExited:
+      return "exits unexpectedly";
   }
   return "";
 }

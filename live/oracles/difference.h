@@ -1,63 +1,65 @@
-// What tells two worlds apart, in the user's own objects and field names.
+// Compares snapshots and describes the differences in terms of Kubernetes objects and fields.
 
-#ifndef LIVE_DIFFERENCE_H_
-#define LIVE_DIFFERENCE_H_
+#ifndef LIVE_ORACLES_DIFFERENCE_H_
+#define LIVE_ORACLES_DIFFERENCE_H_
 
 #include <compare>
 #include <cstdint>
 #include <string>
 #include <vector>
 
-#include "live/world.h"
+#include "live/oracles/snapshot.h"
 
 namespace live {
 
+// One deviation of a run's end state from the expected state.
 struct Difference {
-  enum class What : uint8_t {
-    kMissing,     // The object should be there.
-    kLeftOver,    // It should not.
-    kField,       // It is there, with another value in a field.
-    kNotRun,      // A command was never run in a Pod.
-    kRunTwice,    // A command was run more often than it may be.
-    kOutside,     // What --save gave is another text.
-    kOutdated,    // A status says ready, and is about an older version of its object.
-    kRule,        // One of the user's rules does not hold.
-    kNeverGone,   // An object is being deleted, and nobody lets it go.
-    kNeverQuiet,  // The controller goes on for ever.
-    kEnded,       // The controller ends by itself.
+  enum class Kind : uint8_t {
+    kMissing,        // An expected object does not exist.
+    kExtra,          // An unexpected object exists.
+    kField,          // A field has a different value.
+    kNotRun,         // An expected command was not executed in a Pod.
+    kRunTwice,       // An --at-most-once command was repeated.
+    kExternal,       // The output of --dependency-dump differs.
+    kOutdated,       // An object is Ready or Available with an old observedGeneration.
+    kInvariant,      // An --invariant is violated.
+    kStuckDeleting,  // An object still has a deletionTimestamp.
+    kNeverIdle,      // The run timed out.
+    kExited,         // The controller exited unexpectedly.
   };
-  What what = What::kField;
-  std::string object = {};  // "Task default/a"; or the command.
-  std::string field = {};   // "status.phase".
+  Kind kind = Kind::kField;
+  std::string object = {};  // "Task default/a", or the command.
+  std::string field = {};   // "status.phase", or the invariant.
   std::string expected = {};
   std::string found = {};
-  std::string owner = {};  // Of an object that is missing or left over: what it belongs to.
+  std::string owner = {};  // The owner of a missing or extra object.
   friend auto operator<=>(const Difference&, const Difference&) = default;
 };
 using Differences = std::vector<Difference>;
 
-// In what `found` differs from `expected`.
-Differences Compare(const World& expected, const World& found);
+// Returns the differences in objects, executed commands and external state.
+Differences Compare(const Snapshot& expected, const Snapshot& found);
 
-// What is wrong with a world in which all is quiet, whatever one compares it with.
-Differences Unfinished(const World& world);
+// Returns the problems that need no reference run to detect: kStuckDeleting and kOutdated.
+// `snapshot` must be a converged state.
+Differences CheckEndState(const Snapshot& snapshot);
 
-// Whether a field differs in values such as passwords, digests and ids, which nobody would take for
-// a state of something.
+// Returns true for a field difference in which both values resemble passwords, digests or IDs: at
+// least eight characters of JSON, including a digit.
 bool LooksRandom(const Difference& difference);
 
-// Which fields are learnt from two worlds. On the way a field may differ only because one run was
-// further than the other; in the end no such thing is left.
-enum class Learnt : uint8_t { kAllFields, kRandomFields };
+// Selects the differing fields to mask. Use kRandomFields (see LooksRandom) for intermediate
+// states, where a field may differ only because one run has progressed further.
+enum class MaskScope : uint8_t { kAllFields, kRandomFields };
 
-// What two undisturbed runs tell apart although nothing went wrong, added to what is known. Names
-// that were chosen at random are found first: as long as there are some, fields are left alone,
-// since objects can't be told to be the same ones.
-Randomness Learn(const World& one, const World& other, Learnt learnt, Randomness known);
+// Returns `known` extended by the differences between snapshots of two reference runs. If object
+// names differ in a random suffix, only the names are added, because fields cannot be compared
+// until the objects are matched. Apply the new mask and call again to add the fields.
+Mask LearnMask(const Snapshot& one, const Snapshot& other, MaskScope scope, Mask known);
 
-// One line, without the object: "status.phase is "Ready" instead of "Failed"".
-std::string Say(const Difference& difference);
+// Returns one line to print after the object's name, such as "is missing".
+std::string Describe(const Difference& difference);
 
 }  // namespace live
 
-#endif  // LIVE_DIFFERENCE_H_
+#endif  // LIVE_ORACLES_DIFFERENCE_H_

@@ -1,4 +1,4 @@
-#include "live/difference.h"
+#include "live/oracles/difference.h"
 
 #include <gtest/gtest.h>
 
@@ -11,49 +11,49 @@
 namespace live {
 namespace {
 
-using What = Difference::What;
+using Kind = Difference::Kind;
 
-World WorldWith(const std::string& task) {
-  World world;
-  world.objects["Task default/a"] = task;
-  return world;
+Snapshot SnapshotWith(const std::string& task) {
+  Snapshot snapshot;
+  snapshot.objects["Task default/a"] = task;
+  return snapshot;
 }
 
-TEST(DifferenceTest, WhatIsOutsideIsComparedByItsFirstOtherLine) {
-  World expected;
-  World found;
+TEST(DifferenceTest, ReportsFirstDifferingLineOfExternalState) {
+  Snapshot expected;
+  Snapshot found;
   EXPECT_TRUE(Compare(expected, found).empty());
-  expected.outside = "users\norders";
-  found.outside = "users\ninvoices";
+  expected.external = "users\norders";
+  found.external = "users\ninvoices";
   const Differences differences = Compare(expected, found);
   ASSERT_EQ(differences.size(), 1u);
-  EXPECT_EQ(differences[0].what, What::kOutside);
-  EXPECT_EQ(Say(differences[0]), "is \"invoices\"; it should be \"orders\"");
+  EXPECT_EQ(differences[0].kind, Kind::kExternal);
+  EXPECT_EQ(Describe(differences[0]), "is \"invoices\"; it should be \"orders\"");
 }
 
 TEST(DifferenceTest, ListsWithoutNamesDifferByTheirLength) {
-  const Differences differences =
-      Compare(WorldWith(R"({"spec":{"args":["a"]}})"), WorldWith(R"({"spec":{"args":["a","b"]}})"));
+  const Differences differences = Compare(SnapshotWith(R"({"spec":{"args":["a"]}})"),
+                                          SnapshotWith(R"({"spec":{"args":["a","b"]}})"));
   ASSERT_EQ(differences.size(), 1u);
   EXPECT_EQ(differences[0].field, "spec.args");
 }
 
-TEST(DifferenceTest, AnAvailableStatusOfAnOlderSpecIsOutdatedAsAReadyOneIs) {
+TEST(DifferenceTest, OnlyReadyOrAvailableStatusCanBeOutdated) {
   for (const auto& [type, outdated] :
        {std::pair("Ready", true), std::pair("Available", true), std::pair("Progressing", false)}) {
     const std::string status =
         absl::StrCat(R"({"status":{"observedGeneration":"outdated","conditions":[{"type":")", type,
                      R"(","status":"True"}]}})");
-    EXPECT_EQ(!Unfinished(WorldWith(status)).empty(), outdated) << type;
+    EXPECT_EQ(!CheckEndState(SnapshotWith(status)).empty(), outdated) << type;
   }
 }
 
-TEST(DifferenceTest, NamesMayBeRandomBehindADot) {
-  World one;
-  World other;
+TEST(DifferenceTest, MasksRandomSuffixAfterDot) {
+  Snapshot one;
+  Snapshot other;
   one.objects["Lease default/lock.x7f2q"] = "{}";
   other.objects["Lease default/lock.b81kd"] = "{}";
-  EXPECT_EQ(Learn(one, other, Learnt::kAllFields, {}).names,
+  EXPECT_EQ(LearnMask(one, other, MaskScope::kAllFields, {}).names,
             std::set<std::string>{"Lease default/lock."});
 }
 

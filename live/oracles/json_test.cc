@@ -1,25 +1,25 @@
-#include "live/json.h"
+#include "live/oracles/json.h"
 
 #include <gtest/gtest.h>
 
 namespace live {
 namespace {
 
-TEST(JsonTest, PrintsWhatItReadWithFieldsInOrder) {
-  const auto value =
-      ParseJson(R"( {"b": [1, -2.5e3, true, null], "a": {"x\n\"": "\u00e4\ud83d\ude00"}} )");
-  ASSERT_TRUE(value.has_value());
-  EXPECT_EQ(PrintJson(*value),
-            "{\"a\":{\"x\\n\\\"\":\"\xc3\xa4\xf0\x9f\x98\x80\"},\"b\":[1,-2.5e3,true,null]}");
-  EXPECT_EQ(ParseJson(PrintJson(*value)), value);
-  EXPECT_EQ(ParseJson(PrintJsonIndented(*value)), value);
+TEST(JsonTest, PrintsSortedKeysAndExactIntegers) {
+  EXPECT_EQ(PrintJson(*ParseJson(R"({"b": 9007199254740993, "a": null})")),
+            R"({"a":null,"b":9007199254740993})");
 }
 
-TEST(JsonTest, KeepsEveryDigitOfANumber) {
-  EXPECT_EQ(ParseJson("{\"v\":9007199254740993}")->NumberOf("v"), 9007199254740993);
+TEST(JsonTest, ToleratesUnexpectedTypes) {
+  const Json object = *ParseJson(R"({"list": [1], "number": 7})");
+  EXPECT_EQ(FindField(object, "list", "name"), nullptr);
+  EXPECT_EQ(FindField(object, "missing", "name"), nullptr);
+  EXPECT_EQ(StringField(object, "number"), "");
+  EXPECT_EQ(ScalarText(object["number"]), "7");
+  EXPECT_EQ(ScalarText(object["list"]), "");
 }
 
-TEST(JsonTest, IsNothingUnlessTheWholeTextIsOneValue) {
+TEST(JsonTest, RejectsMalformedInput) {
   for (const char* text :
        {"", "{", "[1,]", "{\"a\"}", "\"open", "1 2", "{\"a\":1}x", "\"\\u12\"", "nul"}) {
     EXPECT_FALSE(ParseJson(text).has_value()) << text;

@@ -1,4 +1,4 @@
-#include "live/judge.h"
+#include "live/oracles/oracle.h"
 
 #include <algorithm>
 
@@ -7,189 +7,192 @@
 namespace live {
 namespace {
 
-using What = Difference::What;
+using Kind = Difference::Kind;
 
-// A timer goes off a little late, and what it starts takes a moment.
+// Allows for a timer firing late and for the work that it triggers.
 constexpr int64_t kTimerSlackMs = 100;
-// A timer is waited for if it is due within so many times what an end has to stay as it is.
-constexpr int64_t kPatience = 6;
-// How long the search looks at an end that is not as expected.
-constexpr int64_t kFirstLookMs = 2500;
+// With wait_for_timers, timers due within this multiple of settle_ms are awaited.
+constexpr int64_t kTimerHorizonFactor = 6;
+// How long an unexpected state must persist during the search. Reruns use settle_ms.
+constexpr int64_t kSearchSettleMs = 2500;
 
 bool IsAbout(const Difference& a, const Difference& b) {
-  return a.what == b.what && a.object == b.object && a.field == b.field;
+  return a.kind == b.kind && a.object == b.object && a.field == b.field;
 }
 
 }  // namespace
 
-const RunRecord* Judge::Learn() {
-  const RunRequest first = {.world = options_.start};
-  const RunRequest second = {.world = options_.start, .attempt = 1};
-  runner_.Expect(first, 0);
-  runner_.Expect(second, 0);
-  const RunRecord* one = runner_.Make(first);
-  if (one == nullptr || one->end != RunRecord::End::kQuiet) return one;
-  const RunRecord* other = runner_.Make(second);
-  if (other == nullptr || other->end != RunRecord::End::kQuiet) return other;
+const RunRecord* Oracle::Learn() {
+  const RunRequest first = {.snapshot = options_.start};
+  const RunRequest second = {.snapshot = options_.start, .attempt = 1};
+  runner_.Prefetch(first, 0);
+  runner_.Prefetch(second, 0);
+  const RunRecord* one = runner_.Run(first);
+  if (one == nullptr || one->end != RunRecord::End::kConverged) return one;
+  const RunRecord* other = runner_.Run(second);
+  if (other == nullptr || other->end != RunRecord::End::kConverged) return other;
   if (!LearnFrom(*one, *other)) {
-    // They may have been caught between two timers: a phase that is still to change is not random.
-    worlds_.Ignore({});
-    const RunRequest third = {.world = options_.start, .attempt = 2, .patient = true};
-    const RunRequest fourth = {.world = options_.start, .attempt = 3, .patient = true};
-    runner_.Expect(third, 0);
-    runner_.Expect(fourth, 0);
-    one = runner_.Make(third);
-    if (one == nullptr || one->end != RunRecord::End::kQuiet) return one;
-    other = runner_.Make(fourth);
-    if (other == nullptr || other->end != RunRecord::End::kQuiet) return other;
+    // The runs may have finished between two timers. Do not mask a value that is about to change.
+    snapshots_.SetMask({});
+    const RunRequest third = {.snapshot = options_.start, .attempt = 2, .wait_for_timers = true};
+    const RunRequest fourth = {.snapshot = options_.start, .attempt = 3, .wait_for_timers = true};
+    runner_.Prefetch(third, 0);
+    runner_.Prefetch(fourth, 0);
+    one = runner_.Run(third);
+    if (one == nullptr || one->end != RunRecord::End::kConverged) return one;
+    other = runner_.Run(fourth);
+    if (other == nullptr || other->end != RunRecord::End::kConverged) return other;
     LearnFrom(*one, *other);
   }
-  end_ = one->world;
-  expected_ = {worlds_.KeyOf(end_)};
+  end_ = one->snapshot;
+  expected_ = {snapshots_.KeyOf(end_)};
   return one;
 }
 
-// The last world before each of the user's wishes, by how many were made, and the end.
-std::map<int64_t, std::string> Judge::StagesOf(const RunRecord& record) {
+// Returns the last idle snapshot for each number of completed workload steps.
+std::map<int64_t, std::string> Oracle::StagesOf(const RunRecord& record) {
   std::map<int64_t, std::string> stages;
-  for (const std::string& world : record.rests) stages[worlds_.Get(world).wishes] = world;
+  for (const std::string& snapshot : record.idle_snapshots)
+    stages[snapshots_.Get(snapshot).steps_done] = snapshot;
   return stages;
 }
 
-// Compares two undisturbed runs wherever they were at rest: an object that is gone in the end had
-// random values too. Returns whether their ends differ in nothing but what looks random.
-bool Judge::LearnFrom(const RunRecord& one, const RunRecord& other) {
+// Compares two reference runs after each workload step, since objects that are later deleted also
+// have random values. Returns true if the end states differ only in random-looking values.
+bool Oracle::LearnFrom(const RunRecord& one, const RunRecord& other) {
   const std::map<int64_t, std::string> stages = StagesOf(one);
   const std::map<int64_t, std::string> others = StagesOf(other);
-  // Names come first, then the fields of what can be told to be the same objects.
+  // Early rounds mask names; later rounds mask the fields of the objects that then match.
   constexpr int kRounds = 4;
   bool all_random = true;
   for (int round = 0; round < kRounds; ++round) {
-    Randomness random = worlds_.random();
-    for (const auto& [wishes, world] : stages) {
-      const auto same = others.find(wishes);
+    Mask mask = snapshots_.mask();
+    for (const auto& [steps_done, snapshot] : stages) {
+      const auto same = others.find(steps_done);
       if (same == others.end()) continue;
-      const World a = worlds_.Get(world);
-      const World b = worlds_.Get(same->second);
-      const bool is_end = world == one.world;
+      const Snapshot a = snapshots_.Get(snapshot);
+      const Snapshot b = snapshots_.Get(same->second);
+      const bool is_end = snapshot == one.snapshot;
       for (const Difference& difference : Compare(a, b)) {
-        if (is_end && difference.what == What::kField && !LooksRandom(difference)) {
+        if (is_end && difference.kind == Kind::kField && !LooksRandom(difference)) {
           all_random = false;
         }
       }
-      const Learnt learnt = is_end ? Learnt::kAllFields : Learnt::kRandomFields;
-      random = live::Learn(a, b, learnt, std::move(random));
+      const MaskScope scope = is_end ? MaskScope::kAllFields : MaskScope::kRandomFields;
+      mask = LearnMask(a, b, scope, std::move(mask));
     }
-    if (random == worlds_.random()) break;
-    worlds_.Ignore(std::move(random));
+    if (mask == snapshots_.mask()) break;
+    snapshots_.SetMask(std::move(mask));
   }
-  unsteady_ = Compare(worlds_.Get(one.world), worlds_.Get(other.world));
-  return all_random && unsteady_.empty();
+  nondeterministic_ = Compare(snapshots_.Get(one.snapshot), snapshots_.Get(other.snapshot));
+  return all_random && nondeterministic_.empty();
 }
 
-int64_t Judge::MoreMs(const RunRequest& request, const RunRecord& record, int64_t waited_ms) {
+int64_t Oracle::NextWaitMs(const RunRequest& request, const RunRecord& record, int64_t waited_ms) {
   const int64_t next = record.next_timer_ms;
-  const bool undisturbed = expected_.empty() && !request.patient;
-  // Some libraries try again after a minute what has failed. Whoever is patient waits for that.
-  const int64_t timer_max_ms = request.patient
-                                   ? std::max(options_.timer_max_ms, kPatience * options_.settle_ms)
-                                   : options_.timer_max_ms;
-  if (undisturbed || next == 0 || next > timer_max_ms) return 0;
+  const bool reference = expected_.empty() && !request.wait_for_timers;
+  // Some client libraries retry only after a minute.
+  const int64_t timer_max_ms =
+      request.wait_for_timers
+          ? std::max(options_.timer_max_ms, kTimerHorizonFactor * options_.settle_ms)
+          : options_.timer_max_ms;
+  if (reference || next == 0 || next > timer_max_ms) return 0;
   if (waited_ms + next > timer_max_ms + options_.wait_max_ms) return 0;
-  const model::Key128 key = worlds_.KeyOf(record.world);
-  if (!request.patient && (IsExpected(key) || final_.count(key) > 0)) return 0;
-  // It will be asked for: the undisturbed run may only have been looked at too early.
-  if (!request.patient && expected_.size() == 1) runner_.Expect(LaterRequest(), 0);
-  // Only the first timer is known, and many libraries have one that ticks. Behind it there may be
-  // another that counts, so an end has to stay as it is for a while. The search has a first look;
-  // what it finds is run again, patiently.
+  const model::Key128 key = snapshots_.KeyOf(record.snapshot);
+  if (!request.wait_for_timers && (IsExpected(key) || final_.count(key) > 0)) return 0;
+  // Check will need this run, in case the reference run finished too early.
+  if (!request.wait_for_timers && expected_.size() == 1) runner_.Prefetch(LaterRequest(), 0);
+  // Only the earliest timer is visible, and a library's periodic tick may hide a relevant one. The
+  // state must therefore be stable for a while: briefly in the search, longer in a rerun.
   const int64_t enough_ms =
-      request.patient ? options_.settle_ms : std::min(kFirstLookMs, options_.settle_ms);
-  const Rest rest = RestOf(record);
-  if (rest.ms < enough_ms) return next + kTimerSlackMs;
-  // A timer that is farther off than all that went by is no tick.
-  if (request.patient && next > rest.longest_ms) return next + kTimerSlackMs;
-  final_.insert(key);  // Others that end there need not wait.
-  // While it is not known yet how the undisturbed run ends, the next run that will be asked for is
-  // this one again.
-  if (!request.patient && expected_.size() == 1) runner_.Expect(Again(request), 0);
+      request.wait_for_timers ? options_.settle_ms : std::min(kSearchSettleMs, options_.settle_ms);
+  const StablePeriod stable = StablePeriodOf(record);
+  if (stable.ms < enough_ms) return next + kTimerSlackMs;
+  // A timer longer than all previous ones is not a periodic tick.
+  if (request.wait_for_timers && next > stable.longest_ms) return next + kTimerSlackMs;
+  final_.insert(key);  // Other runs that reach this state need not wait.
+  // Start the likely rerun while the longer reference run is still in progress.
+  if (!request.wait_for_timers && expected_.size() == 1) runner_.Prefetch(Rerun(request), 0);
   return 0;
 }
 
-Judge::Rest Judge::RestOf(const RunRecord& record) {
-  const model::Key128 key = worlds_.KeyOf(record.world);
-  Rest rest;
-  for (size_t i = record.rests.size(); i-- > 1;) {
-    if (record.waits[i] == 0 || worlds_.KeyOf(record.rests[i - 1]) != key) break;
-    rest.ms += record.waits[i];
-    rest.longest_ms = std::max(rest.longest_ms, record.waits[i]);
+Oracle::StablePeriod Oracle::StablePeriodOf(const RunRecord& record) {
+  const model::Key128 key = snapshots_.KeyOf(record.snapshot);
+  StablePeriod stable;
+  for (size_t i = record.idle_snapshots.size(); i-- > 1;) {
+    if (record.waits_ms[i] == 0 || snapshots_.KeyOf(record.idle_snapshots[i - 1]) != key) break;
+    stable.ms += record.waits_ms[i];
+    stable.longest_ms = std::max(stable.longest_ms, record.waits_ms[i]);
   }
-  return rest;
+  return stable;
 }
 
-// In what they differ beside what two undisturbed runs do not agree on.
-Differences Judge::SteadyDifferences(const World& expected, const World& found) const {
-  Differences steady;
+// Like Compare, but omits differences that also occur between reference runs.
+Differences Oracle::DeterministicDifferences(const Snapshot& expected,
+                                             const Snapshot& found) const {
+  Differences deterministic;
   for (Difference& difference : Compare(expected, found)) {
-    const bool unsteady =
-        std::any_of(unsteady_.begin(), unsteady_.end(),
+    const bool nondeterministic =
+        std::any_of(nondeterministic_.begin(), nondeterministic_.end(),
                     [&](const Difference& known) { return IsAbout(known, difference); });
-    if (!unsteady) steady.push_back(std::move(difference));
+    if (!nondeterministic) deterministic.push_back(std::move(difference));
   }
-  return steady;
+  return deterministic;
 }
 
-Differences Judge::Ask(const RunRecord& record, bool early) {
+Differences Oracle::Check(const RunRecord& record, bool early) {
   if (record.end == RunRecord::End::kExited) {
-    return {{.what = What::kEnded, .object = "the controller", .found = record.hint}};
+    return {{.kind = Kind::kExited, .object = "the controller", .found = record.hint}};
   }
-  if (record.end == RunRecord::End::kLimit) {
-    return {{.what = What::kNeverQuiet, .object = "the controller", .found = record.hint}};
+  if (record.end == RunRecord::End::kTimeout) {
+    return {{.kind = Kind::kNeverIdle, .object = "the controller", .found = record.hint}};
   }
-  if (record.end != RunRecord::End::kQuiet) return {};
-  const model::Key128 key = worlds_.KeyOf(record.world);
-  const World& found = worlds_.Get(record.world);
-  Differences differences = Unfinished(found);
-  for (const BrokenRule& broken : record.broken) {
-    const std::string& object = broken.object.empty() ? "the cluster" : broken.object;
-    differences.push_back({.what = What::kRule, .object = object, .field = broken.rule});
+  if (record.end != RunRecord::End::kConverged) return {};
+  const model::Key128 key = snapshots_.KeyOf(record.snapshot);
+  const Snapshot& found = snapshots_.Get(record.snapshot);
+  Differences differences = CheckEndState(found);
+  for (const protocol::InvariantResult& violation : record.violations) {
+    const std::string object = violation.object().empty() ? "the cluster" : violation.object();
+    differences.push_back(
+        {.kind = Kind::kInvariant, .object = object, .field = violation.invariant()});
   }
   if (!IsExpected(key) && expected_.size() == 1) {
-    const RunRecord* later = runner_.Make(LaterRequest());
-    if (later != nullptr && later->end == RunRecord::End::kQuiet) {
-      const model::Key128 later_key = worlds_.KeyOf(later->world);
-      if (expected_.insert(later_key).second) end_ = later->world;
+    const RunRecord* later = runner_.Run(LaterRequest());
+    if (later != nullptr && later->end == RunRecord::End::kConverged) {
+      const model::Key128 later_key = snapshots_.KeyOf(later->snapshot);
+      if (expected_.insert(later_key).second) end_ = later->snapshot;
     }
   }
-  const World& expected = worlds_.Get(end_);
+  const Snapshot& expected = snapshots_.Get(end_);
   if (!IsExpected(key)) {
-    Differences others = SteadyDifferences(expected, found);
+    Differences others = DeterministicDifferences(expected, found);
     const RunRecord* first = nullptr;
     if (early && !others.empty()) {
-      first = runner_.Make({.world = options_.start, .harm = {.what = Harm::Kind::kWishFirst}});
+      first = runner_.Run({.snapshot = options_.start, .fault = {.kind = Fault::Kind::kEarlyStep}});
     }
-    if (first != nullptr && first->end == RunRecord::End::kQuiet) {
-      Differences fewer = SteadyDifferences(worlds_.Get(first->world), found);
+    if (first != nullptr && first->end == RunRecord::End::kConverged) {
+      Differences fewer = DeterministicDifferences(snapshots_.Get(first->snapshot), found);
       if (fewer.size() < others.size()) others = std::move(fewer);
     }
     differences.insert(differences.end(), others.begin(), others.end());
   }
-  TakeRepeated(expected, found, differences);
+  CheckRepeatedExecs(expected, found, differences);
   if (!differences.empty()) final_.insert(key);
   return differences;
 }
 
-void Judge::TakeRepeated(const World& expected, const World& found, Differences& differences) {
+void Oracle::CheckRepeatedExecs(const Snapshot& expected, const Snapshot& found,
+                                Differences& differences) {
   std::map<std::string, size_t> times;
-  for (const std::string& command : found.ran) ++times[command];
+  for (const std::string& command : found.execs) ++times[command];
   for (const auto& [command, count] : times) {
-    const auto usual = std::count(expected.ran.begin(), expected.ran.end(), command);
+    const auto usual = std::count(expected.execs.begin(), expected.execs.end(), command);
     if (count <= std::max<size_t>(1, static_cast<size_t>(usual))) continue;
     repeated_[command] = std::max(repeated_[command], count);
-    const bool once = std::any_of(
-        options_.once.begin(), options_.once.end(),
+    const bool at_most_once = std::any_of(
+        options_.at_most_once.begin(), options_.at_most_once.end(),
         [&, &text = command](const std::string& one) { return absl::StrContains(text, one); });
-    if (once) differences.push_back({.what = What::kRunTwice, .object = command});
+    if (at_most_once) differences.push_back({.kind = Kind::kRunTwice, .object = command});
   }
 }
 

@@ -1,76 +1,83 @@
-// Whether a run ended well: as the undisturbed one does, and with nothing unfinished.
+// The end-state oracle: checks that a run with faults ends in the same state as the reference run,
+// which has none, and that this state satisfies the user's invariants.
 
-#ifndef LIVE_JUDGE_H_
-#define LIVE_JUDGE_H_
+#ifndef LIVE_ORACLES_ORACLE_H_
+#define LIVE_ORACLES_ORACLE_H_
 
 #include <map>
 #include <set>
 #include <string>
 #include <vector>
 
-#include "live/difference.h"
+#include "live/oracles/difference.h"
+#include "live/oracles/snapshot.h"
 #include "live/runner.h"
-#include "live/world.h"
 
 namespace live {
 
-struct JudgeOptions {
-  std::string start;              // The world before the controller ever ran.
-  std::vector<std::string> once;  // Commands that hold one of these may be run once only.
-  int64_t timer_max_ms = 12000;   // A timer that is due later is not waited for.
-  int64_t settle_ms = 10500;      // A fault is only what stays as it is for so long.
-  int64_t wait_max_ms = 30000;    // All timers of a run together.
+struct OracleOptions {
+  std::string start;                      // ID of the initial snapshot.
+  std::vector<std::string> at_most_once;  // Substrings of Pod commands that must not repeat.
+  int64_t timer_max_ms = 12000;           // The search ignores timers that are due later.
+  int64_t settle_ms = 10500;              // How long a difference must persist to be a bug.
+  int64_t wait_max_ms = 30000;            // Limit on a run's total wait, beyond one longest timer.
 };
 
-class Judge {
+class Oracle {
  public:
-  // All of these must outlive the judge.
-  Judge(Runner& runner, Worlds& worlds, JudgeOptions options)
-      : runner_(runner), worlds_(worlds), options_(std::move(options)) {}
+  // `runner` and `snapshots` must outlive the oracle.
+  Oracle(Runner& runner, SnapshotStore& snapshots, OracleOptions options)
+      : runner_(runner), snapshots_(snapshots), options_(std::move(options)) {}
 
-  // Makes two undisturbed runs, and learns from them what an end looks like and what is random.
-  // Returns the first of them, which may have gone wrong; null when interrupted.
+  // Executes reference runs to learn the expected end state, and masks the values that differ
+  // between them. Call it before Check. Returns the reference run, or the first run that did not
+  // converge, or null if interrupted.
   const RunRecord* Learn();
 
-  // For how long a run that is quiet goes on for the controller's timers; 0: not at all. Whoever
-  // ends as expected is done; the others may only have to look once more.
-  int64_t MoreMs(const RunRequest& request, const RunRecord& record, int64_t waited_ms);
+  // Returns how long an idle run should wait for the controller's next timer, or 0 to finish it.
+  // `waited_ms` is the run's total wait so far. A run in an expected state finishes immediately
+  // unless `request.wait_for_timers` is set.
+  int64_t NextWaitMs(const RunRequest& request, const RunRecord& record, int64_t waited_ms);
 
-  // What is wrong with how a run ended. A wish that came `early`, before its time, may rightly
-  // leave another end: a configuration that is there from the start needs no restart. So such a run
-  // may also end as one does in which the wish came before everything.
-  Differences Ask(const RunRecord& record, bool early);
+  // Returns the problems in the run's end state; empty if it passes. May execute more reference
+  // runs.
+  //
+  // Set `early` if a workload step was applied while the controller was down. That can legitimately
+  // change the result (a configuration present from the start needs no restart), so the run may
+  // instead match one in which the first step was applied before the controller started.
+  Differences Check(const RunRecord& record, bool early);
 
-  // What is not compared because two undisturbed runs differ in it.
-  const Differences& unsteady() const { return unsteady_; }
-  // Commands that some run repeated, with the most times.
+  // Differences between the reference runs that masking did not remove. Check ignores them.
+  const Differences& nondeterministic() const { return nondeterministic_; }
+  // Pod commands that ran more often than in the reference run, with the highest count seen.
   const std::map<std::string, size_t>& repeated() const { return repeated_; }
 
  private:
-  Differences SteadyDifferences(const World& expected, const World& found) const;
+  Differences DeterministicDifferences(const Snapshot& expected, const Snapshot& found) const;
   std::map<int64_t, std::string> StagesOf(const RunRecord& record);
   bool LearnFrom(const RunRecord& one, const RunRecord& other);
-  // The undisturbed run once more, until its timers change nothing any more.
-  RunRequest LaterRequest() const { return {.world = options_.start, .patient = true}; }
-  // For how long timers went off without any change to the world, up to the end of a run.
-  struct Rest {
+  // A reference run that continues until timers no longer change the state.
+  RunRequest LaterRequest() const { return {.snapshot = options_.start, .wait_for_timers = true}; }
+  // The final period of a run, during which timers fired without changing the state.
+  struct StablePeriod {
     int64_t ms = 0;
-    int64_t longest_ms = 0;  // The longest wait for one of them.
+    int64_t longest_ms = 0;  // The longest single wait.
   };
-  Rest RestOf(const RunRecord& record);
+  StablePeriod StablePeriodOf(const RunRecord& record);
   bool IsExpected(model::Key128 key) const { return expected_.count(key) > 0; }
-  void TakeRepeated(const World& expected, const World& found, Differences& differences);
+  void CheckRepeatedExecs(const Snapshot& expected, const Snapshot& found,
+                          Differences& differences);
 
   Runner& runner_;
-  Worlds& worlds_;
-  const JudgeOptions options_;
-  std::string end_;                   // The world that the undisturbed run ends in.
-  std::set<model::Key128> expected_;  // Good ends: that one, and the one after its timers.
-  std::set<model::Key128> final_;     // Ends that stayed as they were when timers were waited for.
-  Differences unsteady_;
+  SnapshotStore& snapshots_;
+  const OracleOptions options_;
+  std::string end_;                   // ID of the reference run's last snapshot.
+  std::set<model::Key128> expected_;  // Reference end states, before and after timers.
+  std::set<model::Key128> final_;     // End states that need no further waiting.
+  Differences nondeterministic_;
   std::map<std::string, size_t> repeated_;
 };
 
 }  // namespace live
 
-#endif  // LIVE_JUDGE_H_
+#endif  // LIVE_ORACLES_ORACLE_H_

@@ -1,4 +1,4 @@
-#include "live/world.h"
+#include "live/oracles/snapshot.h"
 
 #include <algorithm>
 #include <cstdint>
@@ -13,8 +13,8 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
 #include "base/check.h"
-#include "live/digest.h"
-#include "live/tidy.h"
+#include "base/hash.h"
+#include "live/oracles/canonicalize.h"
 
 namespace live {
 namespace {
@@ -29,11 +29,12 @@ std::string Title(const std::string& kind, const std::string& name_space, const 
                             : absl::StrCat(kind, " ", name_space, "/", name);
 }
 
-// Names that were generated, and what is said instead.
+// Pairs of a generated value and its canonical symbol.
 using Renames = std::vector<std::pair<std::string, std::string>>;
 
-// Replaces a name wherever it stands for itself and not in the middle of a longer word.
-std::string Renamed(const std::string& text, const std::string& name, const std::string& said) {
+// Replaces whole-word occurrences of `name`.
+std::string Renamed(const std::string& text, const std::string& name,
+                    const std::string& replacement) {
   std::string out;
   size_t copied = 0;
   for (size_t at = text.find(name); at != std::string::npos; at = text.find(name, at + 1)) {
@@ -41,118 +42,120 @@ std::string Renamed(const std::string& text, const std::string& name, const std:
     const bool within = (at > 0 && absl::ascii_isalnum(text[at - 1])) ||
                         (end < text.size() && absl::ascii_isalnum(text[end]));
     if (within || at < copied) continue;
-    out.append(text, copied, at - copied).append(said);
+    out.append(text, copied, at - copied).append(replacement);
     copied = end;
   }
   return out.append(text, copied, std::string::npos);
 }
 
 std::string Renamed(std::string text, const Renames& renames) {
-  for (const auto& [name, said] : renames) {
-    if (text.find(name) != std::string::npos) text = Renamed(text, name, said);
+  for (const auto& [name, replacement] : renames) {
+    if (text.find(name) != std::string::npos) text = Renamed(text, name, replacement);
   }
   return text;
 }
 
-// Whether a name is a number after what it was made from. A StatefulSet's Pods have the same names
-// each time, though they say that theirs were generated.
+// Returns true if `name` is the prefix `generated` plus an ordinal. A StatefulSet's Pods have
+// stable names although they set generateName.
 bool IsNumbered(absl::string_view name, absl::string_view generated) {
   constexpr size_t kRandomLetters = 5;
   if (generated.empty() || !absl::ConsumePrefix(&name, generated)) return false;
   return name.size() < kRandomLetters && std::all_of(name.begin(), name.end(), absl::ascii_isdigit);
 }
 
-// What the cluster keeps of a workload for each of its templates, named by the template's digest.
-// How many of the past there are only tells how often it changed on the way.
+// A ControllerRevision or a Deployment's ReplicaSet, named after a template hash. Old revisions are
+// not compared, because their number depends on the intermediate states.
 struct Revision {
-  std::string owner;  // Its name; empty: the object is something else.
-  bool is_past = false;
+  std::string owner;  // The owner's name; empty if the object is not a revision.
+  bool is_history = false;
 };
 
 Revision RevisionOf(const Json& object) {
-  const Json* owners = object.Find("metadata", "ownerReferences");
-  if (owners == nullptr || owners->items.empty()) return {};
-  const std::string kind = object.TextOf("kind");
-  const std::string owner = owners->items[0].TextOf("kind");
-  const std::string name = owners->items[0].TextOf("name");
+  const Json* owners = FindField(object, "metadata", "ownerReferences");
+  if (owners == nullptr || !owners->is_array() || owners->empty()) return {};
+  const std::string kind = StringField(object, "kind");
+  const std::string owner = StringField(owners->front(), "kind");
+  const std::string name = StringField(owners->front(), "name");
   if (kind == "ControllerRevision" && (owner == "StatefulSet" || owner == "DaemonSet")) {
     return {name, true};
   }
   if (kind != "ReplicaSet" || owner != "Deployment") return {};
-  const Json* replicas = object.Find("spec", "replicas");
-  return {name, replicas != nullptr && replicas->text == "0"};
+  const Json* replicas = FindField(object, "spec", "replicas");
+  return {name, replicas != nullptr && ScalarText(*replicas) == "0"};
 }
 
 }  // namespace
 
-struct Worlds::Stored {
+struct SnapshotStore::Stored {
   std::string kind;
   std::string name_space;
   std::string name;
-  std::string generated;  // Empty: somebody chose the name.
-  bool is_past = false;   // Kept by the cluster, and of no effect.
+  std::string generated;    // The name's prefix; empty if the name was not generated.
+  bool is_history = false;  // Revision history, which is not compared.
   std::string uid;
-  std::string ip;        // Of a Pod or a Service.
-  std::string created;   // To the second.
-  std::string phase;     // Of its status, where that has one.
-  int64_t revision = 0;  // Of its last change: it grows through all objects of a cluster.
-  std::string text;      // Tidy, and with uids and generated names as they are.
+  std::string ip;        // Pod IP or cluster IP.
+  std::string created;   // creationTimestamp, with a resolution of one second.
+  std::string phase;     // status.phase, if any.
+  int64_t revision = 0;  // resourceVersion.
+  std::string text;      // Canonical JSON, but with the original UIDs and generated names.
 };
 
-std::string Worlds::GeneratedFrom(const std::string& kind, const std::string& name_space,
-                                  const std::string& name, const std::string& generated) const {
+std::string SnapshotStore::GeneratedFrom(const std::string& kind, const std::string& name_space,
+                                         const std::string& name,
+                                         const std::string& generated) const {
   if (kind == "Pod" && IsNumbered(name, generated)) return "";
   if (!generated.empty()) return generated;
   // The last one that fits is the longest: "a-b-" comes after "a-".
   const std::string title = Title(kind, name_space, name);
   std::string longest;
-  for (const std::string& begins : random_.names) {
-    if (absl::StartsWith(title, begins)) longest = begins;
+  for (const std::string& prefix : mask_.names) {
+    if (absl::StartsWith(title, prefix)) longest = prefix;
   }
   if (longest.empty()) return "";
   return name.substr(0, longest.size() - (title.size() - name.size()));
 }
 
-const Worlds::Stored& Worlds::Read(const std::string& hash) {
+const SnapshotStore::Stored& SnapshotStore::Read(const std::string& hash) {
   std::shared_ptr<const Stored>& known = stored_[hash];
   if (known) return *known;
   auto stored = std::make_shared<Stored>();
-  std::optional<Json> object = ParseJson(ReadAll(absl::StrCat(folder_, "/objects/", hash)));
-  if (!object) object = Json::Object();
-  stored->kind = object->TextOf("kind");
-  if (const Json* metadata = object->Find("metadata")) {
-    stored->name_space = metadata->TextOf("namespace");
-    stored->name = metadata->TextOf("name");
-    stored->uid = metadata->TextOf("uid");
-    stored->created = metadata->TextOf("creationTimestamp");
-    if (!absl::SimpleAtoi(metadata->TextOf("resourceVersion"), &stored->revision)) {
+  std::optional<Json> object = ParseJson(ReadAll(absl::StrCat(directory_, "/objects/", hash)));
+  if (!object) object.emplace(Json::object());
+  stored->kind = StringField(*object, "kind");
+  if (const Json* metadata = FindField(*object, "metadata")) {
+    stored->name_space = StringField(*metadata, "namespace");
+    stored->name = StringField(*metadata, "name");
+    stored->uid = StringField(*metadata, "uid");
+    stored->created = StringField(*metadata, "creationTimestamp");
+    if (!absl::SimpleAtoi(StringField(*metadata, "resourceVersion"), &stored->revision)) {
       stored->revision = 0;
     }
     stored->generated = GeneratedFrom(stored->kind, stored->name_space, stored->name,
-                                      metadata->TextOf("generateName"));
+                                      StringField(*metadata, "generateName"));
   }
   if (const Revision revision = RevisionOf(*object); !revision.owner.empty()) {
-    stored->is_past = revision.is_past;
+    stored->is_history = revision.is_history;
     stored->generated = absl::StrCat(revision.owner, "-");
   }
-  if (const Json* status = object->Find("status")) stored->phase = status->TextOf("phase");
+  if (const Json* status = FindField(*object, "status"))
+    stored->phase = StringField(*status, "phase");
   for (const char* address : {"podIP", "clusterIP"}) {
     for (const char* part : {"status", "spec"}) {
-      const Json* holder = object->Find(part);
-      const std::string ip = holder == nullptr ? "" : holder->TextOf(address);
+      const Json* holder = FindField(*object, part);
+      const std::string ip = holder == nullptr ? "" : StringField(*holder, address);
       if (!ip.empty() && ip != "None") stored->ip = ip;
     }
   }
-  Tidy(*object);
+  Canonicalize(*object);
   stored->text = PrintJson(*object);
   known = std::move(stored);
   return *known;
 }
 
-// Says what was made up in one world by what it stands for there.
-class Worlds::Speaker {
+// Replaces the generated names, UIDs and IP addresses of one snapshot by symbols.
+class SnapshotStore::Renamer {
  public:
-  explicit Speaker(const std::vector<const Stored*>& objects) : objects_(objects) {
+  explicit Renamer(const std::vector<const Stored*>& objects) : objects_(objects) {
     NameGenerated();
     for (const Stored* object : objects_) {
       const std::string title = TitleOf(*object);
@@ -167,7 +170,7 @@ class Worlds::Speaker {
     return Title(object.kind, object.name_space, Renamed(object.name, renames_));
   }
 
-  std::string Say(const std::string& text) const {
+  std::string Apply(const std::string& text) const {
     return WithUids(Renamed(Renamed(text, renames_), addresses_), [this](const std::string& uid) {
       const auto known = uids_.find(uid);
       return known == uids_.end() ? std::string("<gone>") : known->second;
@@ -184,29 +187,28 @@ class Worlds::Speaker {
       alike[Title(object->kind, object->name_space, object->generated)].push_back(object);
     }
     for (auto& [title, objects] : alike) Number(objects);
-    // Longer ones first: a Pod's name begins with that of what made it.
+    // Longest first, because a Pod's name starts with its owner's name.
     std::sort(renames_.begin(), renames_.end(), [](const auto& a, const auto& b) {
       return std::tuple(b.first.size(), a.first) < std::tuple(a.first.size(), b.first);
     });
-    // What a name was made from may hold a generated name itself.
+    // A prefix may itself contain a generated name.
     for (size_t i = renames_.size(); i-- > 0;) {
       const Renames shorter(renames_.begin() + static_cast<ptrdiff_t>(i) + 1, renames_.end());
       renames_[i].second = Renamed(renames_[i].second, shorter);
     }
   }
 
-  // Of several names that were made from one, the first is the one that others speak of most, so
-  // that a second one which nobody knows is the one that is left over. Else it is the older one; of
-  // one second, the one whose phase comes first by its name, since chance decides which of two Pods
-  // is told of last; and then the one that came to rest first.
+  // Numbers objects that share a prefix. The most referenced one comes first, so that an
+  // unreferenced duplicate is reported as the extra object. Ties are resolved by creation time,
+  // then by phase (the order of two Pods' updates is not deterministic), then by resourceVersion.
   void Number(std::vector<const Stored*>& objects) {
     std::map<std::string, size_t> mentions;
     if (objects.size() > 1) {
       for (const Stored* object : objects) mentions[object->name] = Mentions(*object);
     }
     std::stable_sort(objects.begin(), objects.end(), [&](const Stored* a, const Stored* b) {
-      return std::tuple(a->is_past, mentions[b->name], a->created, a->phase, a->revision) <
-             std::tuple(b->is_past, mentions[a->name], b->created, b->phase, b->revision);
+      return std::tuple(a->is_history, mentions[b->name], a->created, a->phase, a->revision) <
+             std::tuple(b->is_history, mentions[a->name], b->created, b->phase, b->revision);
     });
     for (size_t i = 0; i < objects.size(); ++i) {
       renames_.emplace_back(objects[i]->name, absl::StrCat(objects[i]->generated, "*",
@@ -227,87 +229,91 @@ class Worlds::Speaker {
   std::map<std::string, std::string> uids_;
 };
 
-World Worlds::Make(const std::string& id) {
-  const std::optional<Json> world = ParseJson(ReadAll(absl::StrCat(folder_, "/worlds/", id)));
-  STOPGAP_CHECK(world.has_value(), "a world that a sandbox named is not there");
+Snapshot SnapshotStore::Load(const std::string& id) {
+  protocol::Snapshot snapshot;
+  std::ifstream file(absl::StrCat(directory_, "/snapshots/", id), std::ios::binary);
+  STOPGAP_CHECK(file && snapshot.ParseFromIstream(&file), "cannot read snapshot " + id);
+  // Protobuf maps have no defined order.
+  const std::map<std::string, std::string> hashes(snapshot.objects().begin(),
+                                                  snapshot.objects().end());
   std::vector<const Stored*> objects;
-  if (const Json* hashes = world->Find("objects")) {
-    for (const auto& [key, hash] : hashes->fields) objects.push_back(&Read(hash.text));
-  }
-  const Speaker speaker(objects);
-  World made;
+  for (const auto& [key, hash] : hashes) objects.push_back(&Read(hash));
+  const Renamer renamer(objects);
+  Snapshot made;
   for (const Stored* object : objects) {
-    if (object->is_past) continue;
-    std::string title = speaker.TitleOf(*object);
+    if (object->is_history) continue;
+    std::string title = renamer.TitleOf(*object);
     // Two kinds of different groups may have one name.
     while (made.objects.count(title) > 0) title += "'";
     std::string& text = made.objects[title];
-    text = speaker.Say(object->text);
-    const auto random = random_.fields.find(title);
-    if (random == random_.fields.end()) continue;
-    Json tidy = ParseJson(text).value_or(Json());
-    LeaveOut(random->second, tidy);
-    text = PrintJson(tidy);
+    text = renamer.Apply(object->text);
+    const auto mask = mask_.fields.find(title);
+    if (mask == mask_.fields.end()) continue;
+    Json canonical = ParseJson(text).value_or(Json());
+    MaskFields(mask->second, canonical);
+    text = PrintJson(canonical);
   }
-  for (const auto& [name, said] : speaker.renames()) said_[name] = said;
-  if (const Json* ran = world->Find("ran")) {
-    for (const Json& one : ran->items) {
-      const std::string text =
-          absl::StrCat("\"", one.TextOf("command"), "\" in Pod ", one.TextOf("pod"));
-      made.ran.push_back(speaker.Say(WithoutTimes(text)));
-    }
+  for (const auto& [name, replacement] : renamer.renames()) canonical_names_[name] = replacement;
+  for (const protocol::ExecRecord& exec : snapshot.execs()) {
+    const std::string text = absl::StrCat("\"", exec.command(), "\" in Pod ", exec.pod());
+    made.execs.push_back(renamer.Apply(WithoutTimes(text)));
   }
-  if (const std::string outside = world->TextOf("outside"); !outside.empty()) {
-    made.outside = speaker.Say(WithoutTimes(ReadAll(absl::StrCat(folder_, "/objects/", outside))));
+  if (const std::string& external = snapshot.external(); !external.empty()) {
+    made.external =
+        renamer.Apply(WithoutTimes(ReadAll(absl::StrCat(directory_, "/objects/", external))));
   }
-  made.wishes = world->NumberOf("wishes");
-  if (const Json* happened = world->Find("happened")) {
-    for (const Json& one : happened->items) made.happened.insert(one.text);
-  }
+  made.steps_done = snapshot.steps_done();
+  made.cluster_faults.insert(snapshot.cluster_faults().begin(), snapshot.cluster_faults().end());
   made.key = KeyOf(made);
   return made;
 }
 
-model::Key128 Worlds::KeyOf(const World& world) const {
-  Digest digest;
-  for (const auto& [title, text] : world.objects) digest.Add(title).Add(text);
-  // How often a command was run makes no other world, or one that is run again and again would have
-  // no end of them.
-  std::set<std::string> ran;
-  for (const std::string& command : world.ran) {
-    const bool is_new = ran.insert(command).second;
-    const auto fits = [&](const std::string& once) { return absl::StrContains(command, once); };
-    if (!is_new && std::any_of(once_.begin(), once_.end(), fits)) ran.insert(command + " again");
+model::Key128 SnapshotStore::KeyOf(const Snapshot& snapshot) const {
+  base::Hasher hasher;
+  for (const auto& [title, text] : snapshot.objects) hasher.Text(title).Text(text);
+  // Ignore repetition counts, or a command that runs at every start would create unboundedly many
+  // states.
+  std::set<std::string> execs;
+  for (const std::string& command : snapshot.execs) {
+    const bool is_new = execs.insert(command).second;
+    const auto fits = [&](const std::string& at_most_once) {
+      return absl::StrContains(command, at_most_once);
+    };
+    if (!is_new && std::any_of(at_most_once_.begin(), at_most_once_.end(), fits))
+      execs.insert(command + " again");
   }
-  for (const std::string& command : ran) digest.Add(command);
-  for (const std::string& misfortune : world.happened) digest.Add(misfortune);
-  return digest.Add(world.outside).Add(std::to_string(world.wishes)).Key();
+  for (const std::string& command : execs) hasher.Text(command);
+  for (const std::string& fault : snapshot.cluster_faults) hasher.Text(fault);
+  const base::Hash128 hash =
+      hasher.Text(snapshot.external).Int(static_cast<uint64_t>(snapshot.steps_done)).Finish();
+  return {hash.hi, hash.lo};
 }
 
-const World& Worlds::Get(const std::string& id) {
-  const auto known = worlds_.find(id);
-  return known != worlds_.end() ? known->second : worlds_.emplace(id, Make(id)).first->second;
+const Snapshot& SnapshotStore::Get(const std::string& id) {
+  const auto known = snapshots_.find(id);
+  return known != snapshots_.end() ? known->second : snapshots_.emplace(id, Load(id)).first->second;
 }
 
-model::Key128 Worlds::KeyOf(const std::string& id) {
+model::Key128 SnapshotStore::KeyOf(const std::string& id) {
   const auto known = keys_.find(id);
-  return known != keys_.end() ? known->second : keys_.emplace(id, Make(id).key).first->second;
+  return known != keys_.end() ? known->second : keys_.emplace(id, Load(id).key).first->second;
 }
 
-void Worlds::Ignore(Randomness random) {
-  random_ = std::move(random);
+void SnapshotStore::SetMask(Mask mask) {
+  mask_ = std::move(mask);
   stored_.clear();
-  worlds_.clear();
+  snapshots_.clear();
   keys_.clear();
 }
 
-std::string Worlds::TitleOf(const Did& did) {
-  // The world is where its object has a name, if a write did not take it away.
-  if (!did.world.empty()) KeyOf(did.world);
-  const auto said = said_.find(did.name);
-  if (said == said_.end()) return Title(did.kind, did.name_space, did.name);
-  const size_t numbered = said->second.find_last_not_of("0123456789");
-  return Title(did.kind, did.name_space, said->second.substr(0, numbered + 1));
+std::string SnapshotStore::TitleOf(const WriteRecord& write) {
+  // Loading the snapshot records the symbols of its generated names.
+  if (!write.snapshot().empty()) KeyOf(write.snapshot());
+  const auto replacement = canonical_names_.find(write.name());
+  if (replacement == canonical_names_.end())
+    return Title(write.kind(), write.namespace_(), write.name());
+  const size_t numbered = replacement->second.find_last_not_of("0123456789");
+  return Title(write.kind(), write.namespace_(), replacement->second.substr(0, numbered + 1));
 }
 
 }  // namespace live

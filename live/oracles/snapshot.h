@@ -1,12 +1,12 @@
-// What a stop leaves, as a person would compare it: the objects of the cluster by the names that
-// people call them, the commands that were run in Pods, and what is outside.
+// Loads the snapshots that sandboxes store and converts them to a canonical, comparable form.
 //
-// A sandbox keeps worlds as they are, byte for byte. Two runs never leave equal bytes, so worlds
-// are compared after everything that was made up has been said by what it stands for: a uid is
-// "<Task default/a>", and a name that was generated from "a-" is "a-*".
+// A snapshot is the state that survives a controller crash: the cluster's objects, the commands
+// executed in Pods, and the external dependency's state. In canonical form, generated values become
+// symbols: a UID becomes "<Task default/a>", and a name generated from "a-" becomes "a-*". An
+// object is identified by its title, such as "Task default/a".
 
-#ifndef LIVE_WORLD_H_
-#define LIVE_WORLD_H_
+#ifndef LIVE_ORACLES_SNAPSHOT_H_
+#define LIVE_ORACLES_SNAPSHOT_H_
 
 #include <cstdint>
 #include <map>
@@ -16,66 +16,66 @@
 #include <utility>
 #include <vector>
 
-#include "live/json.h"
 #include "live/run.h"
 #include "model/engine/key.h"
 
 namespace live {
 
-struct World {
-  model::Key128 key;  // Equal for worlds that only made-up things tell apart.
-  std::map<std::string, std::string> objects;  // By title, "Task default/a": as tidy JSON.
-  std::vector<std::string> ran;         // "rabbitmqctl ... in Pod default/hello-0", in order.
-  std::string outside;                  // The text that --save gave.
-  int64_t wishes = 0;                   // How many of the user's were made.
-  std::set<std::string> happened = {};  // What --unkind asked for, and is over.
+struct Snapshot {
+  model::Key128 key;                           // Hash of the canonical content.
+  std::map<std::string, std::string> objects;  // Title to canonical JSON.
+  std::vector<std::string> execs;             // "rabbitmqctl ... in Pod default/hello-0", in order.
+  std::string external;                       // Output of --dependency-dump.
+  int64_t steps_done = 0;                     // Workload steps already applied.
+  std::set<std::string> cluster_faults = {};  // Cluster faults already injected.
 };
 
-// What two undisturbed runs did not agree on, so that it says nothing.
-struct Randomness {
-  std::map<std::string, std::set<std::string>> fields;  // Paths, by title.
-  std::set<std::string> names;                          // "Task default/a-": names that begin so.
-  friend bool operator==(const Randomness&, const Randomness&) = default;
+// Values that differ between reference runs and are therefore excluded from comparisons.
+struct Mask {
+  std::map<std::string, std::set<std::string>> fields;  // Title to field paths.
+  std::set<std::string> names;  // Title prefixes with a random suffix: "Task default/a-".
+  friend bool operator==(const Mask&, const Mask&) = default;
 };
 
-class Worlds {
+class SnapshotStore {
  public:
-  // Reads what sandboxes keep in `folder`. Of the commands that hold one of `once`, a world also
-  // says whether they were run twice.
-  explicit Worlds(std::string folder, std::vector<std::string> once = {})
-      : folder_(std::move(folder)), once_(std::move(once)) {}
+  // Reads from the sandboxes' shared `directory`. Repeating a Pod command changes a snapshot's key
+  // only if the command contains one of the strings in `at_most_once`.
+  explicit SnapshotStore(std::string directory, std::vector<std::string> at_most_once = {})
+      : directory_(std::move(directory)), at_most_once_(std::move(at_most_once)) {}
 
-  // The world with this number. It lives until the next call of Ignore.
-  const World& Get(const std::string& id);
-  // The same, kept in no memory: most worlds are compared by their keys only.
+  // Returns the snapshot, which is valid until the next SetMask. Aborts if `id` cannot be read.
+  const Snapshot& Get(const std::string& id);
+  // Returns Get(id).key without keeping the snapshot in memory.
   model::Key128 KeyOf(const std::string& id);
 
-  // Leaves random values out of every comparison from now on.
-  void Ignore(Randomness random);
-  const Randomness& random() const { return random_; }
+  // Replaces the mask and discards all cached snapshots.
+  void SetMask(Mask mask);
+  const Mask& mask() const { return mask_; }
 
-  // How a write's object is called: "Task default/a".
-  std::string TitleOf(const Did& did);
+  // Returns the title of the written object.
+  std::string TitleOf(const WriteRecord& write);
 
  private:
-  struct Stored;  // An object, read and tidied once.
-  class Speaker;
+  struct Stored;  // A canonicalized object, shared between snapshots.
+  class Renamer;
 
   const Stored& Read(const std::string& hash);
-  World Make(const std::string& id);
-  model::Key128 KeyOf(const World& world) const;
+  Snapshot Load(const std::string& id);
+  model::Key128 KeyOf(const Snapshot& snapshot) const;
   std::string GeneratedFrom(const std::string& kind, const std::string& name_space,
                             const std::string& name, const std::string& generated) const;
 
-  std::string folder_;
-  std::vector<std::string> once_;
-  Randomness random_;
+  std::string directory_;
+  std::vector<std::string> at_most_once_;
+  Mask mask_;
   std::map<std::string, std::shared_ptr<const Stored>> stored_;
-  std::map<std::string, World> worlds_;
+  std::map<std::string, Snapshot> snapshots_;
   std::map<std::string, model::Key128> keys_;
-  std::map<std::string, std::string> said_;  // Generated names, as they were said last.
+  std::map<std::string, std::string>
+      canonical_names_;  // The latest symbol for each generated name.
 };
 
 }  // namespace live
 
-#endif  // LIVE_WORLD_H_
+#endif  // LIVE_ORACLES_SNAPSHOT_H_

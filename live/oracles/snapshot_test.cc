@@ -1,4 +1,4 @@
-#include "live/world.h"
+#include "live/oracles/snapshot.h"
 
 #include <gtest/gtest.h>
 
@@ -10,8 +10,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
-#include "live/difference.h"
-#include "live/tidy.h"
+#include "live/oracles/canonicalize.h"
+#include "live/oracles/difference.h"
 
 namespace live {
 namespace {
@@ -19,42 +19,46 @@ namespace {
 constexpr char kUid[] = "11111111-2222-3333-4444-555555555555";
 constexpr char kOtherUid[] = "aaaaaaaa-bbbb-cccc-dddd-eeeeeeeeeeee";
 
-// A folder as sandboxes keep it, in which worlds are written down by hand.
-class WorldsTest : public testing::Test {
+// Provides a snapshot directory with hand-written content.
+class SnapshotStoreTest : public testing::Test {
  protected:
   void SetUp() override {
     const std::string name = testing::UnitTest::GetInstance()->current_test_info()->name();
-    folder_ = absl::StrCat(testing::TempDir(), "/", name);
-    std::filesystem::create_directories(folder_ + "/worlds");
-    std::filesystem::create_directories(folder_ + "/objects");
+    directory_ = absl::StrCat(testing::TempDir(), "/", name);
+    std::filesystem::create_directories(directory_ + "/snapshots");
+    std::filesystem::create_directories(directory_ + "/objects");
   }
-  void TearDown() override { std::filesystem::remove_all(folder_); }
+  void TearDown() override { std::filesystem::remove_all(directory_); }
 
-  // Writes a world of these objects, as JSON, and returns its number.
-  std::string Put(const std::vector<std::string>& objects, const std::string& ran = "[]") {
-    std::string hashes;
+  // Stores a snapshot in which "migrate" was executed `execs` times, and returns its ID.
+  std::string Put(const std::vector<std::string>& objects, int execs = 0) {
+    protocol::Snapshot snapshot;
+    for (int i = 0; i < execs; ++i) {
+      protocol::ExecRecord& exec = *snapshot.add_execs();
+      exec.set_pod("default/a");
+      exec.set_command("migrate");
+    }
     for (const std::string& object : objects) {
       const std::string hash = std::to_string(++written_);
-      std::ofstream(absl::StrCat(folder_, "/objects/", hash)) << object;
-      absl::StrAppend(&hashes, hashes.empty() ? "" : ",", "\"/registry/", hash, "\":\"", hash,
-                      "\"");
+      std::ofstream(absl::StrCat(directory_, "/objects/", hash)) << object;
+      (*snapshot.mutable_objects())["/registry/" + hash] = hash;
     }
     const std::string id = std::to_string(++written_);
-    std::ofstream(absl::StrCat(folder_, "/worlds/", id))
-        << "{\"objects\":{" << hashes << "},\"ran\":" << ran << ",\"outside\":\"\",\"wishes\":0}";
+    std::ofstream(absl::StrCat(directory_, "/snapshots/", id)) << snapshot.SerializeAsString();
     return id;
   }
 
-  // What Compare says of two worlds, a line each.
-  static std::vector<std::string> Said(Worlds& worlds, const std::string& a, const std::string& b) {
+  // Returns one line for each difference between two snapshots.
+  static std::vector<std::string> DescribeAll(SnapshotStore& snapshots, const std::string& a,
+                                              const std::string& b) {
     std::vector<std::string> lines;
-    for (const Difference& difference : Compare(worlds.Get(a), worlds.Get(b))) {
-      lines.push_back(absl::StrCat(difference.object, " ", Say(difference)));
+    for (const Difference& difference : Compare(snapshots.Get(a), snapshots.Get(b))) {
+      lines.push_back(absl::StrCat(difference.object, " ", Describe(difference)));
     }
     return lines;
   }
 
-  std::string folder_;
+  std::string directory_;
   int written_ = 0;
 };
 
@@ -69,8 +73,8 @@ std::string Job(const std::string& name, const std::string& owner = kUid) {
       R"(","ownerReferences":[{"name":"a","uid":")", owner, R"("}]}})");
 }
 
-TEST_F(WorldsTest, AreEqualWhenOnlyMadeUpThingsDiffer) {
-  Worlds worlds(folder_);
+TEST_F(SnapshotStoreTest, IgnoresServerAssignedValues) {
+  SnapshotStore snapshots(directory_);
   const std::string one =
       R"({"kind":"Task","metadata":{"name":"a","uid":"11111111-2222-3333-4444-555555555555",
       "creationTimestamp":"2026-01-01T00:00:00Z","resourceVersion":"7","generation":2,"managedFields":[1]},
@@ -81,32 +85,33 @@ TEST_F(WorldsTest, AreEqualWhenOnlyMadeUpThingsDiffer) {
       "creationTimestamp":"2026-02-02T00:00:00Z","resourceVersion":"9","generation":5},
       "status":{"observedGeneration":5,"at":"since 2026-03-01T00:00:00+01:00 or 1777225600",
       "conditions":[{"type":"B","status":"False"},{"type":"A","status":"True"}]}})";
-  EXPECT_EQ(worlds.KeyOf(Put({one})), worlds.KeyOf(Put({other})));
+  EXPECT_EQ(snapshots.KeyOf(Put({one})), snapshots.KeyOf(Put({other})));
 
   const std::string outdated =
       absl::StrReplaceAll(other, {{"\"observedGeneration\":5", "\"observedGeneration\":4"}});
   const std::string failed = absl::StrReplaceAll(other, {{"\"False\"", "\"True\""}});
-  EXPECT_NE(worlds.KeyOf(Put({one})), worlds.KeyOf(Put({outdated})));
-  EXPECT_NE(worlds.KeyOf(Put({one})), worlds.KeyOf(Put({failed})));
+  EXPECT_NE(snapshots.KeyOf(Put({one})), snapshots.KeyOf(Put({outdated})));
+  EXPECT_NE(snapshots.KeyOf(Put({one})), snapshots.KeyOf(Put({failed})));
 }
 
-TEST_F(WorldsTest, CallGeneratedObjectsByWhatTheirNamesWereMadeFrom) {
-  Worlds worlds(folder_);
+TEST_F(SnapshotStoreTest, CanonicalizesGeneratedNames) {
+  SnapshotStore snapshots(directory_);
   const std::string one = Put({Task(R"("status":{"job":"a-x7k2p"})"), Job("a-x7k2p")});
   const std::string same = Put({Task(R"("status":{"job":"a-bbbbb"})"), Job("a-bbbbb")});
-  EXPECT_EQ(worlds.KeyOf(one), worlds.KeyOf(same));
+  EXPECT_EQ(snapshots.KeyOf(one), snapshots.KeyOf(same));
 
-  // Whichever comes first, the one that nobody speaks of is the one too many.
+  // The unreferenced Job is the extra one, regardless of name order.
   for (const char* known : {"a-aaaaa", "a-zzzzz"}) {
     const std::string two = Put(
         {Job("a-aaaaa"), Job("a-zzzzz"), Task(absl::StrCat(R"("status":{"job":")", known, "\"}"))});
-    EXPECT_EQ(Said(worlds, one, two), std::vector<std::string>{"Job default/a-*2 is left over"});
+    EXPECT_EQ(DescribeAll(snapshots, one, two),
+              std::vector<std::string>{"Job default/a-*2 is extra"});
   }
 }
 
 // A Pod that failed and the one after it may be created within a second, under names of any order.
-TEST_F(WorldsTest, NumberWhatWasMadeInOneSecondInItsOrder) {
-  Worlds worlds(folder_);
+TEST_F(SnapshotStoreTest, NumbersObjectsCreatedInTheSameSecondConsistently) {
+  SnapshotStore snapshots(directory_);
   const auto pod = [](const char* name, const char* revision, const char* phase) {
     return absl::StrCat(
         R"({"kind":"Pod","metadata":{"generateName":"a-","namespace":"default","name":")", name,
@@ -115,18 +120,18 @@ TEST_F(WorldsTest, NumberWhatWasMadeInOneSecondInItsOrder) {
   };
   const std::string one = Put({pod("a-aaaaa", "98", "Failed"), pod("a-zzzzz", "101", "Succeeded")});
   const std::string same = Put({pod("a-aaaaa", "12", "Succeeded"), pod("a-zzzzz", "9", "Failed")});
-  EXPECT_EQ(worlds.KeyOf(one), worlds.KeyOf(same));
+  EXPECT_EQ(snapshots.KeyOf(one), snapshots.KeyOf(same));
 }
 
-TEST_F(WorldsTest, CallNumberedPodsByTheirNames) {
-  Worlds worlds(folder_);
+TEST_F(SnapshotStoreTest, PreservesStatefulSetPodNames) {
+  SnapshotStore snapshots(directory_);
   const std::string pod =
       R"({"kind":"Pod","metadata":{"generateName":"web-","namespace":"default","name":"web-0"}})";
-  EXPECT_EQ(worlds.Get(Put({pod})).objects.count("Pod default/web-0"), 1u);
+  EXPECT_EQ(snapshots.Get(Put({pod})).objects.count("Pod default/web-0"), 1u);
 }
 
-TEST_F(WorldsTest, DoNotCompareTheHistoryThatTheClusterKeeps) {
-  Worlds worlds(folder_);
+TEST_F(SnapshotStoreTest, IgnoresRevisionHistory) {
+  SnapshotStore snapshots(directory_);
   const auto set = [](const std::string& revision) {
     return absl::StrCat(R"({"kind":"StatefulSet","metadata":{"name":"web","namespace":"default"},)",
                         R"("status":{"updateRevision":")", revision, R"("}})");
@@ -139,8 +144,9 @@ TEST_F(WorldsTest, DoNotCompareTheHistoryThatTheClusterKeeps) {
   const std::string one = Put({set("web-5d8f"), revision("web-5d8f", "StatefulSet")});
   const std::string rolled = Put(
       {set("web-77bc"), revision("web-5d8f", "StatefulSet"), revision("web-77bc", "StatefulSet")});
-  EXPECT_EQ(worlds.KeyOf(one), worlds.KeyOf(rolled));
-  EXPECT_NE(worlds.KeyOf(one), worlds.KeyOf(Put({set("web-5d8f"), revision("web-5d8f", "Site")})));
+  EXPECT_EQ(snapshots.KeyOf(one), snapshots.KeyOf(rolled));
+  EXPECT_NE(snapshots.KeyOf(one),
+            snapshots.KeyOf(Put({set("web-5d8f"), revision("web-5d8f", "Site")})));
 
   const auto replicas = [](const std::string& digest, const std::string& count) {
     return absl::StrCat(R"({"kind":"ReplicaSet","metadata":{"name":"web-)", digest,
@@ -148,31 +154,31 @@ TEST_F(WorldsTest, DoNotCompareTheHistoryThatTheClusterKeeps) {
                         R"("},"ownerReferences":[{"name":"web","kind":"Deployment"}]},)",
                         R"("spec":{"replicas":)", count, "}}");
   };
-  EXPECT_EQ(worlds.KeyOf(Put({replicas("5d8f", "1")})),
-            worlds.KeyOf(Put({replicas("5d8f", "0"), replicas("77bc", "1")})));
-  EXPECT_NE(worlds.KeyOf(Put({replicas("5d8f", "1")})),
-            worlds.KeyOf(Put({replicas("5d8f", "0"), replicas("77bc", "2")})));
+  EXPECT_EQ(snapshots.KeyOf(Put({replicas("5d8f", "1")})),
+            snapshots.KeyOf(Put({replicas("5d8f", "0"), replicas("77bc", "1")})));
+  EXPECT_NE(snapshots.KeyOf(Put({replicas("5d8f", "1")})),
+            snapshots.KeyOf(Put({replicas("5d8f", "0"), replicas("77bc", "2")})));
 }
 
-TEST_F(WorldsTest, TakeNoPartOfAnIdForATime) {
+TEST_F(SnapshotStoreTest, DoesNotTreatPartOfAnIdAsATimestamp) {
   EXPECT_EQ(WithoutTimes("9fe62692-a0c6-470f-b042-1781234567d6"),
             "9fe62692-a0c6-470f-b042-1781234567d6");
   EXPECT_EQ(WithoutTimes("b1781234567-c 1781234567ms at backup-1781234567"),
             "b1781234567-c 1781234567ms at backup-<time>");
 }
 
-TEST_F(WorldsTest, SayWhoseAUidIs) {
-  Worlds worlds(folder_);
-  const std::string kept = Put({Task(""), Job("a-1")});
+TEST_F(SnapshotStoreTest, ReplacesUidsByTitles) {
+  SnapshotStore snapshots(directory_);
+  const std::string owned = Put({Task(""), Job("a-1")});
   const std::string orphaned = Put({Task(""), Job("a-1", kOtherUid)});
   EXPECT_EQ(
-      Said(worlds, kept, orphaned),
+      DescribeAll(snapshots, owned, orphaned),
       std::vector<std::string>{"Job default/a-* metadata.ownerReferences[a].uid is \"<gone>\"; it "
                                "should be \"<Task default/a>\""});
 }
 
-TEST_F(WorldsTest, LeaveOutWhatTwoUndisturbedRunsChoseAtRandom) {
-  Worlds worlds(folder_);
+TEST_F(SnapshotStoreTest, MasksValuesThatDifferBetweenReferenceRuns) {
+  SnapshotStore snapshots(directory_);
   const auto secret = [](const std::string& name, const std::string& password,
                          const std::string& user) {
     return absl::StrCat(R"({"kind":"Secret","metadata":{"name":")", name,
@@ -180,52 +186,50 @@ TEST_F(WorldsTest, LeaveOutWhatTwoUndisturbedRunsChoseAtRandom) {
   };
   const std::string one = Put({secret("s-one", "aaa", "me")});
   const std::string other = Put({secret("s-two", "bbb", "me")});
-  Randomness random;
+  Mask mask;
   for (int round = 0; round < 2; ++round) {
-    random = Learn(worlds.Get(one), worlds.Get(other), Learnt::kAllFields, random);
-    worlds.Ignore(random);
+    mask = LearnMask(snapshots.Get(one), snapshots.Get(other), MaskScope::kAllFields, mask);
+    snapshots.SetMask(mask);
   }
-  EXPECT_EQ(worlds.KeyOf(one), worlds.KeyOf(other));
-  EXPECT_EQ(random.fields.at("Secret s-*"), std::set<std::string>{"data.password"});
-  EXPECT_NE(worlds.KeyOf(one), worlds.KeyOf(Put({secret("s-six", "ccc", "you")})));
+  EXPECT_EQ(snapshots.KeyOf(one), snapshots.KeyOf(other));
+  EXPECT_EQ(mask.fields.at("Secret s-*"), std::set<std::string>{"data.password"});
+  EXPECT_NE(snapshots.KeyOf(one), snapshots.KeyOf(Put({secret("s-six", "ccc", "you")})));
 }
 
-TEST_F(WorldsTest, KeepAStateThatOneOfTwoRunsReachedEarlier) {
-  Worlds worlds(folder_);
+TEST_F(SnapshotStoreTest, DoesNotMaskProgressInIntermediateStates) {
+  SnapshotStore snapshots(directory_);
   const std::string early = Put({Task(R"("status":{"phase":"Planned","digest":"sha-11111111"})")});
   const std::string late = Put({Task(R"("status":{"phase":"Executed","digest":"sha-22222222"})")});
-  const World& one = worlds.Get(early);
-  const World& other = worlds.Get(late);
-  EXPECT_EQ(Learn(one, other, Learnt::kRandomFields, {}).fields.at("Task default/a"),
+  const Snapshot& one = snapshots.Get(early);
+  const Snapshot& other = snapshots.Get(late);
+  EXPECT_EQ(LearnMask(one, other, MaskScope::kRandomFields, {}).fields.at("Task default/a"),
             std::set<std::string>{"status.digest"});
-  EXPECT_EQ(Learn(one, other, Learnt::kAllFields, {}).fields.at("Task default/a").size(), 2u);
+  EXPECT_EQ(LearnMask(one, other, MaskScope::kAllFields, {}).fields.at("Task default/a").size(),
+            2u);
 }
 
-TEST_F(WorldsTest, TellACommandThatWasNeverRunButNotHowOftenItWas) {
-  Worlds worlds(folder_);
-  Worlds strict(folder_, {"migrate"});
-  const char* once = R"([{"pod":"default/a","command":"migrate"}])";
-  const char* twice =
-      R"([{"pod":"default/a","command":"migrate"},{"pod":"default/a","command":"migrate"}])";
-  const std::string a = Put({}, once);
-  const std::string b = Put({}, twice);
-  EXPECT_EQ(worlds.KeyOf(a), worlds.KeyOf(b));
+TEST_F(SnapshotStoreTest, ComparesExecCountsOnlyForAtMostOnceCommands) {
+  SnapshotStore snapshots(directory_);
+  SnapshotStore strict(directory_, {"migrate"});
+  const std::string a = Put({}, 1);
+  const std::string b = Put({}, 2);
+  EXPECT_EQ(snapshots.KeyOf(a), snapshots.KeyOf(b));
   EXPECT_NE(strict.KeyOf(a), strict.KeyOf(b));
-  EXPECT_EQ(Said(worlds, a, Put({})),
+  EXPECT_EQ(DescribeAll(snapshots, a, Put({})),
             std::vector<std::string>{"\"migrate\" in Pod default/a was never run"});
 }
 
-TEST_F(WorldsTest, AreUnfinishedWhileSomethingIsDeletedOrReadyTooEarly) {
-  Worlds worlds(folder_);
+TEST_F(SnapshotStoreTest, DetectsStuckDeletionAndOutdatedReadiness) {
+  SnapshotStore snapshots(directory_);
   const std::string id = Put(
       {R"({"kind":"Task","metadata":{"name":"a","deletionTimestamp":"2026-01-01T00:00:00Z","finalizers":["f"]}})",
        R"({"kind":"Task","metadata":{"name":"b","generation":2},"status":{"observedGeneration":1,
            "conditions":[{"type":"Ready","status":"True"}]}})",
        R"({"kind":"Task","metadata":{"name":"c","generation":2},"status":{"observedGeneration":1,
            "conditions":[{"type":"Ready","status":"False"}]}})"});
-  const Differences differences = Unfinished(worlds.Get(id));
+  const Differences differences = CheckEndState(snapshots.Get(id));
   ASSERT_EQ(differences.size(), 2u);
-  EXPECT_EQ(differences[0].what, Difference::What::kNeverGone);
+  EXPECT_EQ(differences[0].kind, Difference::Kind::kStuckDeleting);
   EXPECT_EQ(differences[1].object, "Task b");
 }
 
