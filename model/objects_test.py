@@ -24,7 +24,8 @@ KINDS = {"ConfigMap", "Job", "Lease", "LimitRange", "Pod", "PriorityClass", "Run
 
 def take(objects):
     """Returns the exit code and output of the program that submits the objects."""
-    taken = subprocess.run([os.path.join(TREE, "tools/go"), "run", "./take"], input=objects,
+    taken = subprocess.run([os.path.join(TREE, "tools/go"), "run", "./cmd/roundtrip"],
+                           input=objects,
                            cwd=os.path.join(TREE, "live/sandbox"), stdout=subprocess.PIPE,
                            text=True, check=False)
     return taken.returncode, taken.stdout

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Runs `gofmt`, `go vet` and `go test` on a module, and counts its tests as this project does.
+"""Runs `gofmt`, `go vet` and `go test` on a module, and checks that generated code is current.
 
     tools/go_test.py live/sandbox
 """
@@ -43,6 +43,9 @@ def main():
     layout = subprocess.run([FORMATTER, "-d", "."], stdout=subprocess.PIPE, **where)
     results = [("vet", None if vet.returncode == 0 else vet.stdout),
                ("gofmt", layout.stdout or None)]
+    generated = subprocess.run([os.path.join(TREE, "tools/generate_go"), "--check"],
+                               stdout=subprocess.PIPE, stderr=subprocess.STDOUT, **where)
+    results.append(("generated", None if generated.returncode == 0 else generated.stdout))
     results += outcomes(json.loads(line) for line in test.stdout.splitlines() if line[:1] == "{")
     if test.returncode != 0 and all(failure is None for _, failure in results):
         results.append(("test", f"go test ended with {test.returncode}"))

@@ -168,8 +168,8 @@ class StopgapTest(Machine):
         for arguments in (["try", "--", "x", "--example"], ["replay", "try.schedule"]):
             self.run_script("stopgap", *arguments)
         self.assertEqual(self.calls("build_go"), ["sandbox", "sandbox"])
-        self.run_script("stopgap", "try", "--example", "mended")
-        self.assertEqual(self.calls("build_go")[2:], ["sandbox", "specimens"])
+        self.run_script("stopgap", "try", "--example", "fixed")
+        self.assertEqual(self.calls("build_go")[2:], ["sandbox", "example-controllers"])
 
     def test_an_edit_is_built(self):
         self.run_script("stopgap")

@@ -13,14 +13,13 @@ import (
 
 const cleanup = "example.dev/cleanup"
 
-// scriptPublisher puts a Task's script where others read it: into the namespace "scripts". An owner
-// reference cannot cross namespaces, so a finalizer holds the Task until the script is removed.
+// scriptPublisher publishes a Task's script in the namespace "scripts". Owner references cannot
+// cross namespaces, so a finalizer holds the Task until the script is deleted.
 //
-// The fault: the finalizer goes first. The Task is gone with it, and a process that stops then
-// leaves a script that nobody will ever remove.
+// Bug: it removes the finalizer first. A crash at that point leaks the script.
 //
-// A new process may first see a Task that is gone already, and would publish its script once more. So
-// before that the server is asked, and not the cache.
+// Both variants read the Task from the API server before publishing, because a stale cache may
+// still contain a deleted Task.
 type scriptPublisher struct {
 	client.Client
 	server        client.Reader
@@ -65,8 +64,8 @@ func inOrder(steps ...func() error) error {
 	return nil
 }
 
-var earlyRelease = specimen{
-	new: func(mgr manager.Manager, withFault bool) reconcile.ObjectReconciler[*Task] {
-		return &scriptPublisher{mgr.GetClient(), mgr.GetAPIReader(), withFault}
+var earlyRelease = example{
+	new: func(mgr manager.Manager, withBug bool) reconcile.ObjectReconciler[*Task] {
+		return &scriptPublisher{mgr.GetClient(), mgr.GetAPIReader(), withBug}
 	},
 }

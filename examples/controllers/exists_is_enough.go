@@ -11,11 +11,10 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 )
 
-// scriptKeeper keeps a ConfigMap with the Task's command, and notes which generation it has.
+// scriptKeeper maintains a ConfigMap with the Task's command and records the observed generation.
 //
-// The fault: the script of a Task that has no status yet needs no look, for it was just written.
-// But an earlier process may have written it, and stopped. When the user has changed the Task
-// meanwhile, the old command stays, and the status says that it is the new one.
+// Bug: it assumes that the ConfigMap of a Task without a status is current. If it crashes after
+// creating the ConfigMap and the Task then changes, the old command is reported as up to date.
 type scriptKeeper struct {
 	client.Client
 	existsIsEnough bool
@@ -46,9 +45,9 @@ func (r *scriptKeeper) write(ctx context.Context, task *Task) error {
 	return r.Update(ctx, script)
 }
 
-var existsIsEnough = specimen{
+var existsIsEnough = example{
 	owns: []client.Object{&corev1.ConfigMap{}},
-	new: func(mgr manager.Manager, withFault bool) reconcile.ObjectReconciler[*Task] {
-		return &scriptKeeper{mgr.GetClient(), withFault}
+	new: func(mgr manager.Manager, withBug bool) reconcile.ObjectReconciler[*Task] {
+		return &scriptKeeper{mgr.GetClient(), withBug}
 	},
 }

@@ -9,10 +9,9 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 )
 
-// scriptWriter writes a Task's command into a ConfigMap.
+// scriptWriter writes a Task's command to a ConfigMap.
 //
-// The fault: an error is logged and forgotten. When a request is lost there is no ConfigMap, and no
-// event that would make anybody look again.
+// Bug: it logs errors instead of returning them. After a lost request, nothing triggers a retry.
 type scriptWriter struct {
 	client.Client
 	forgetsErrors bool
@@ -27,8 +26,8 @@ func (r *scriptWriter) Reconcile(ctx context.Context, task *Task) (ctrl.Result, 
 	return ctrl.Result{}, err
 }
 
-var forgottenError = specimen{
-	new: func(mgr manager.Manager, withFault bool) reconcile.ObjectReconciler[*Task] {
-		return &scriptWriter{mgr.GetClient(), withFault}
+var forgottenError = example{
+	new: func(mgr manager.Manager, withBug bool) reconcile.ObjectReconciler[*Task] {
+		return &scriptWriter{mgr.GetClient(), withBug}
 	},
 }

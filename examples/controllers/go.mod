@@ -1,4 +1,4 @@
-module stopgap.dev/specimens
+module stopgap.dev/example-controllers
 
 go 1.26.0
 

@@ -1,8 +1,8 @@
 """Publishes each Task's command in the namespace "scripts", and removes it with the Task.
 
-A specimen written with kopf. Its fault, with NO_FINALIZER=1: it learns of a deletion from the watch
-alone. Nothing holds a deleted Task, so when the process is not there at that moment, the next one
-never hears of it and the script stays. With a handler for deletions, kopf sets a finalizer.
+An example controller written with kopf. Bug, with NO_FINALIZER=1: it relies on the watch to see
+deletions, so it leaks the script of a Task that is deleted while the controller is down.
+The fix adds a deletion handler, for which kopf sets a finalizer.
 """
 
 import os

@@ -9,11 +9,10 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 )
 
-// scriptRepairer writes a Task's script, and tells how far it is. When it finds one half done, it
-// begins anew.
+// scriptRepairer writes a Task's script and records its progress. It repairs unfinished work.
 //
-// The fault: a repair that has begun is left to whoever began it. When that process has stopped as
-// well, nobody ends it. So it takes two stops, the second while recovering from the first.
+// Bug: it assumes that another process will finish a repair in progress. Triggering this takes two
+// crashes, the second during recovery from the first.
 type scriptRepairer struct {
 	client.Client
 	leavesRepairs bool
@@ -23,7 +22,7 @@ func (r *scriptRepairer) Reconcile(ctx context.Context, task *Task) (ctrl.Result
 	script := scriptFor(task, r.Scheme())
 	create := func() error { return client.IgnoreAlreadyExists(r.Create(ctx, script)) }
 	remove := func() error { return client.IgnoreNotFound(r.Delete(ctx, script)) }
-	say := func(phase string) func() error {
+	setPhase := func(phase string) func() error {
 		return func() error {
 			task.Status.Phase = phase
 			return r.Status().Update(ctx, task)
@@ -32,20 +31,20 @@ func (r *scriptRepairer) Reconcile(ctx context.Context, task *Task) (ctrl.Result
 
 	switch task.Status.Phase {
 	case "":
-		return ctrl.Result{}, inOrder(say("Writing"), create, say("Written"))
+		return ctrl.Result{}, inOrder(setPhase("Writing"), create, setPhase("Written"))
 	case "Repairing":
 		if r.leavesRepairs {
 			return ctrl.Result{}, nil
 		}
 		fallthrough
 	case "Writing":
-		return ctrl.Result{}, inOrder(say("Repairing"), remove, create, say("Written"))
+		return ctrl.Result{}, inOrder(setPhase("Repairing"), remove, create, setPhase("Written"))
 	}
 	return ctrl.Result{}, nil
 }
 
-var leftToOthers = specimen{
-	new: func(mgr manager.Manager, withFault bool) reconcile.ObjectReconciler[*Task] {
-		return &scriptRepairer{mgr.GetClient(), withFault}
+var leftToOthers = example{
+	new: func(mgr manager.Manager, withBug bool) reconcile.ObjectReconciler[*Task] {
+		return &scriptRepairer{mgr.GetClient(), withBug}
 	},
 }

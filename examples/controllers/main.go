@@ -1,11 +1,10 @@
-// Small controllers with one fault each, and the same controllers mended. Each fault is there for
-// one kind of harm to find; `stopgap try` is tested on them.
+// Command example-controllers contains small controllers, each in a buggy and a fixed variant. They
+// demonstrate and test `stopgap try`.
 //
-//	specimens NAME                the controller as it should be
-//	specimens NAME --with-fault   with the fault that it is named after
+//	example-controllers NAME              runs the fixed variant
+//	example-controllers NAME --with-bug   runs the variant with the bug that it is named after
 //
-// Every one keeps the objects of a Task, and is written as people write them: with
-// controller-runtime, and nothing in it that knows of being tested.
+// All are ordinary controller-runtime reconcilers for the Task resource, with no test hooks.
 package main
 
 import (
@@ -28,13 +27,13 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 )
 
-// A specimen is one controller of Tasks, and the kinds of their objects that it follows as well.
-type specimen struct {
+// An example is a Task reconciler and the owned kinds that it watches.
+type example struct {
 	owns []client.Object
-	new  func(mgr manager.Manager, withFault bool) reconcile.ObjectReconciler[*Task]
+	new  func(mgr manager.Manager, withBug bool) reconcile.ObjectReconciler[*Task]
 }
 
-var specimens = map[string]specimen{
+var examples = map[string]example{
 	"random-name":      randomName,
 	"forgotten-error":  forgottenError,
 	"retried-create":   retriedCreate,
@@ -48,28 +47,28 @@ var specimens = map[string]specimen{
 }
 
 func main() {
-	name, withFault := arguments()
+	name, withBug := arguments()
 	ctrl.SetLogger(zap.New())
-	if err := run(ctrl.SetupSignalHandler(), specimens[name], withFault); err != nil {
-		fmt.Fprintln(os.Stderr, "specimens:", err)
+	if err := run(ctrl.SetupSignalHandler(), examples[name], withBug); err != nil {
+		fmt.Fprintln(os.Stderr, "example-controllers:", err)
 		os.Exit(1)
 	}
 }
 
-func arguments() (name string, withFault bool) {
-	withFault = len(os.Args) == 3 && os.Args[2] == "--with-fault"
-	if len(os.Args) == 2 || withFault {
-		if _, known := specimens[os.Args[1]]; known {
-			return os.Args[1], withFault
+func arguments() (name string, withBug bool) {
+	withBug = len(os.Args) == 3 && os.Args[2] == "--with-bug"
+	if len(os.Args) == 2 || withBug {
+		if _, known := examples[os.Args[1]]; known {
+			return os.Args[1], withBug
 		}
 	}
-	names := slices.Sorted(maps.Keys(specimens))
-	fmt.Fprintln(os.Stderr, "usage: specimens NAME [--with-fault]\nNAME is one of:", strings.Join(names, ", "))
+	names := slices.Sorted(maps.Keys(examples))
+	fmt.Fprintln(os.Stderr, "usage: example-controllers NAME [--with-bug]\nNAME is one of:", strings.Join(names, ", "))
 	os.Exit(2)
 	return
 }
 
-func run(ctx context.Context, chosen specimen, withFault bool) error {
+func run(ctx context.Context, chosen example, withBug bool) error {
 	scheme := runtime.NewScheme()
 	if err := clientgoscheme.AddToScheme(scheme); err != nil {
 		return err
@@ -86,13 +85,13 @@ func run(ctx context.Context, chosen specimen, withFault bool) error {
 	if err != nil {
 		return err
 	}
-	// What a controller writes into a Task's status is no news to it.
+	// Status updates do not trigger a reconcile.
 	changed := builder.WithPredicates(predicate.GenerationChangedPredicate{})
 	controller := ctrl.NewControllerManagedBy(mgr).For(&Task{}, changed)
 	for _, kind := range chosen.owns {
 		controller.Owns(kind)
 	}
-	reconciler := reconcile.AsReconciler(mgr.GetClient(), chosen.new(mgr, withFault))
+	reconciler := reconcile.AsReconciler(mgr.GetClient(), chosen.new(mgr, withBug))
 	if err := controller.Complete(reconciler); err != nil {
 		return err
 	}

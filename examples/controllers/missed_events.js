@@ -1,8 +1,7 @@
-// Starts a Job for each Task, and notes in the Task's status when it is done.
+// Creates a Job for each Task and records its completion in the Task's status.
 //
-// A specimen with nothing but what Node brings, for a process inside a cluster. Its fault, with
-// LISTS_ONCE=1: when a watch ends, it goes on from the present, and has no look at what there is.
-// What happened while no watch was open is never seen.
+// An example controller that uses only Node's standard library and in-cluster configuration. Bug,
+// with LISTS_ONCE=1: it does not list again after a watch ends, so it misses the events in between.
 
 'use strict';
 
@@ -30,7 +29,7 @@ function request(method, path, body, done, failed) {
   sent.end(body && JSON.stringify(body));
 }
 
-// Resolves to the answer's object. What the server refuses is an error with its code.
+// Resolves to the response body. Rejects with an error that carries the HTTP status code.
 function call(method, path, body) {
   return new Promise((resolve, reject) => {
     request(method, path, body, (response) => {

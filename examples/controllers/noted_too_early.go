@@ -15,10 +15,10 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 )
 
-// commandRunner starts a Pod for each Task, and runs the Task's command in it once it is up.
+// commandRunner starts a Pod for each Task and executes the Task's command in it.
 //
-// The fault: that the command was run is noted first. A process that stops then has not run it, and
-// the next one reads that it has.
+// Bug: it records the command as executed before executing it. After a crash in between, the
+// command never runs.
 type commandRunner struct {
 	client.Client
 	config     *rest.Config
@@ -70,9 +70,9 @@ func (r *commandRunner) run(ctx context.Context, pod *corev1.Pod, command string
 	return executor.StreamWithContext(ctx, remotecommand.StreamOptions{Stdout: &output, Stderr: &output})
 }
 
-var notedTooEarly = specimen{
+var notedTooEarly = example{
 	owns: []client.Object{&corev1.Pod{}},
-	new: func(mgr manager.Manager, withFault bool) reconcile.ObjectReconciler[*Task] {
-		return &commandRunner{mgr.GetClient(), mgr.GetConfig(), withFault}
+	new: func(mgr manager.Manager, withBug bool) reconcile.ObjectReconciler[*Task] {
+		return &commandRunner{mgr.GetClient(), mgr.GetConfig(), withBug}
 	},
 }

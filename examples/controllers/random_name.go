@@ -10,11 +10,10 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 )
 
-// jobStarter starts one Job for each Task, and writes the Job's name into the Task's status.
+// jobStarter creates one Job for each Task and records the Job's name in the Task's status.
 //
-// The fault: Jobs are called by a random name. A process that stops between the two writes leaves a
-// Job whose name nobody knows. The next one has another name in mind, starts a second Job, and the
-// command runs twice. Called after its Task, the Job is found to exist, and all is well.
+// Bug: the name is random. After a crash between the two writes, the controller creates a second
+// Job and the command runs twice. The fix derives the name from the Task.
 type jobStarter struct {
 	client.Client
 	suffix string
@@ -35,10 +34,10 @@ func (r *jobStarter) Reconcile(ctx context.Context, task *Task) (ctrl.Result, er
 	return ctrl.Result{}, r.Status().Update(ctx, task)
 }
 
-var randomName = specimen{
-	new: func(mgr manager.Manager, withFault bool) reconcile.ObjectReconciler[*Task] {
+var randomName = example{
+	new: func(mgr manager.Manager, withBug bool) reconcile.ObjectReconciler[*Task] {
 		starter := &jobStarter{Client: mgr.GetClient()}
-		if withFault {
+		if withBug {
 			starter.suffix = "-" + rand.String(5)
 		}
 		return starter

@@ -11,11 +11,11 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 )
 
-// jobFinder starts one Job for each Task, under a name that the API server makes up. It asks the
-// server, not its cache, whether there is one already.
+// jobFinder creates one Job for each Task with generateName, after checking the API server for an
+// existing one.
 //
-// The fault: a create that fails is tried again on the spot. When the Job was stored and only the
-// answer got lost, that makes a second one. Left to the next pass, which looks first, it does not.
+// Bug: it retries a failed create immediately. If only the response was lost, that creates a second
+// Job. The fix leaves the retry to the next reconcile, which checks first.
 type jobFinder struct {
 	client.Client
 	live    client.Reader
@@ -41,8 +41,8 @@ func (r *jobFinder) Reconcile(ctx context.Context, task *Task) (ctrl.Result, err
 	return ctrl.Result{}, create()
 }
 
-var retriedCreate = specimen{
-	new: func(mgr manager.Manager, withFault bool) reconcile.ObjectReconciler[*Task] {
-		return &jobFinder{mgr.GetClient(), mgr.GetAPIReader(), withFault}
+var retriedCreate = example{
+	new: func(mgr manager.Manager, withBug bool) reconcile.ObjectReconciler[*Task] {
+		return &jobFinder{mgr.GetClient(), mgr.GetAPIReader(), withBug}
 	},
 }

@@ -11,12 +11,11 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 )
 
-// podRunner writes a Task's script, runs it in a Pod, and says how it went. Whoever wants a Task to
-// count as cancelled removes its script.
+// podRunner writes a Task's script, runs it in a Pod and reports the result. Deleting the script
+// cancels the Task.
 //
-// The fault: whether the script is there is read from the cache. The watches of two kinds are not
-// equally fast. When the Pod's end is known before the script's beginning, the Task is cancelled
-// though nobody asked for it. Before it concludes that something is gone, it has to ask the server.
+// Bug: it looks for the script in its cache. If the ConfigMap watch lags behind the Pod watch, the
+// Task is wrongly cancelled. The fix reads from the API server.
 type podRunner struct {
 	client.Client
 	scripts client.Reader
@@ -55,11 +54,11 @@ func (r *podRunner) start(ctx context.Context, task *Task) error {
 	return client.IgnoreAlreadyExists(r.Create(ctx, podFor(task, r.Scheme())))
 }
 
-var staleCache = specimen{
+var staleCache = example{
 	owns: []client.Object{&corev1.Pod{}, &corev1.ConfigMap{}},
-	new: func(mgr manager.Manager, withFault bool) reconcile.ObjectReconciler[*Task] {
+	new: func(mgr manager.Manager, withBug bool) reconcile.ObjectReconciler[*Task] {
 		runner := &podRunner{mgr.GetClient(), mgr.GetAPIReader()}
-		if withFault {
+		if withBug {
 			runner.scripts = mgr.GetClient()
 		}
 		return runner

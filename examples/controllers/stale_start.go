@@ -11,11 +11,10 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 )
 
-// jobAdopter starts one Job for each Task. Each process has a name of its own for it, and so looks
-// first whether one before it has started the Job already.
+// jobAdopter creates one Job for each Task. The name differs per process, so it first looks for an
+// existing Job.
 //
-// The fault: it looks into its cache. A process that has just started may have filled that from a
-// server that lags behind, and does not see what the process before it did.
+// Bug: it looks in its cache, which after a restart may have been filled from a lagging API server.
 type jobAdopter struct {
 	client.Client
 	jobs   client.Reader
@@ -33,10 +32,10 @@ func (r *jobAdopter) Reconcile(ctx context.Context, task *Task) (ctrl.Result, er
 	return ctrl.Result{}, client.IgnoreAlreadyExists(r.Create(ctx, job))
 }
 
-var staleStart = specimen{
-	new: func(mgr manager.Manager, withFault bool) reconcile.ObjectReconciler[*Task] {
+var staleStart = example{
+	new: func(mgr manager.Manager, withBug bool) reconcile.ObjectReconciler[*Task] {
 		adopter := &jobAdopter{mgr.GetClient(), mgr.GetAPIReader(), "-" + rand.String(5)}
-		if withFault {
+		if withBug {
 			adopter.jobs = mgr.GetClient()
 		}
 		return adopter

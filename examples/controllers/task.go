@@ -25,7 +25,7 @@ type TaskSpec struct {
 	Command string `json:"command"`
 }
 
-// Each specimen tells of a Task what it needs.
+// Each example sets only the status fields that it needs.
 type TaskStatus struct {
 	Job                string             `json:"job,omitempty"`
 	Phase              string             `json:"phase,omitempty"`
@@ -65,7 +65,7 @@ func (l *TaskList) DeepCopyObject() runtime.Object {
 	return &copied
 }
 
-// jobFor returns the Job that runs the command of a Task, and goes with it.
+// jobFor returns a Job that is owned by the Task and runs its command.
 func jobFor(task *Task, scheme *runtime.Scheme) *batchv1.Job {
 	job := &batchv1.Job{ObjectMeta: metaFor(task)}
 	job.Spec.Template.Spec = podSpecFor(task)
@@ -80,7 +80,7 @@ func podFor(task *Task, scheme *runtime.Scheme) *corev1.Pod {
 	return pod
 }
 
-// scriptFor returns a ConfigMap that holds the command, for whoever runs it.
+// scriptFor returns a ConfigMap that holds the Task's command.
 func scriptFor(task *Task, scheme *runtime.Scheme) *corev1.ConfigMap {
 	script := &corev1.ConfigMap{ObjectMeta: metaFor(task)}
 	script.Data = map[string]string{"command": task.Spec.Command}

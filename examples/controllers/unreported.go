@@ -13,11 +13,10 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 )
 
-// scriptReporter keeps a ConfigMap with the Task's command, and a condition that says whether it is
-// up to date.
+// scriptReporter maintains a ConfigMap with the Task's command, and a condition that reports on it.
 //
-// The fault: when there was nothing to write, there is taken to be nothing to report. A process that
-// stops between the two leaves a status that speaks of the Task as it was, and says ready.
+// Bug: it skips the status update if the ConfigMap is already current. A crash between the two
+// writes leaves an outdated status that claims to be ready.
 type scriptReporter struct {
 	client.Client
 	reportsChangesOnly bool
@@ -49,8 +48,8 @@ func (r *scriptReporter) Reconcile(ctx context.Context, task *Task) (ctrl.Result
 	return ctrl.Result{}, r.Status().Update(ctx, task)
 }
 
-var unreported = specimen{
-	new: func(mgr manager.Manager, withFault bool) reconcile.ObjectReconciler[*Task] {
-		return &scriptReporter{mgr.GetClient(), withFault}
+var unreported = example{
+	new: func(mgr manager.Manager, withBug bool) reconcile.ObjectReconciler[*Task] {
+		return &scriptReporter{mgr.GetClient(), withBug}
 	},
 }

@@ -1,7 +1,5 @@
-// Command record writes what a real API server makes of random writes on a custom resource, in the form that docs/internals/api-server.md
-// describes and tools/api_recording reads.
-//
-//	record SEED SEQUENCES WRITES    so many sequences of so many writes each
+// Command record sends random writes for a custom resource to a real API server and prints the
+// results for tools/api_recording. See docs/internals/api-server.md for the format.
 package main
 
 import (
@@ -20,7 +18,7 @@ import (
 	"github.com/go-logr/logr"
 	"k8s.io/klog/v2"
 
-	"stopgap.dev/sandbox/server"
+	"stopgap.dev/sandbox/internal/apiserver"
 )
 
 type object = map[string]any
@@ -49,23 +47,23 @@ func main() {
 	}
 }
 
-func record(words []string) error {
+func record(lastLine []string) error {
 	var numbers [3]int
-	if len(words) != len(numbers) {
+	if len(lastLine) != len(numbers) {
 		return fmt.Errorf("expected SEED SEQUENCES WRITES")
 	}
-	for i, word := range words {
+	for i, word := range lastLine {
 		var err error
 		if numbers[i], err = strconv.Atoi(word); err != nil {
 			return err
 		}
 	}
-	folder, err := os.MkdirTemp("", "record")
+	dir, err := os.MkdirTemp("", "record")
 	if err != nil {
 		return err
 	}
-	defer os.RemoveAll(folder)
-	s, err := server.Start(context.Background(), folder)
+	defer os.RemoveAll(dir)
+	s, err := apiserver.Start(context.Background(), dir)
 	if err != nil {
 		return err
 	}
@@ -85,7 +83,7 @@ func record(words []string) error {
 }
 
 type recorder struct {
-	server   *server.Server
+	server   *apiserver.Server
 	random   *rand.Rand
 	sequence string
 }
@@ -106,7 +104,7 @@ func (r *recorder) define() error {
 }
 
 // pick returns one of the words; one that is there twice comes twice as often.
-func (r *recorder) pick(words ...string) string { return words[r.random.Intn(len(words))] }
+func (r *recorder) pick(lastLine ...string) string { return lastLine[r.random.Intn(len(lastLine))] }
 
 // write sends one random request and prints it with all that came of it.
 func (r *recorder) write() {
@@ -133,14 +131,14 @@ func (r *recorder) write() {
 			}
 		}
 	}
-	code, answer := r.send(row, before, all, one)
+	code, decoded := r.send(row, before, all, one)
 	_, after := r.call(http.MethodGet, one, "", nil)
 	row["sequence"], row["code"] = r.sequence, code
 	if code >= 300 {
-		row["reason"], row["message"] = text(answer, "reason"), masked.ReplaceAllString(text(answer, "message"), "<uid>")
+		row["reason"], row["message"] = text(decoded, "reason"), masked.ReplaceAllString(text(decoded, "message"), "<uid>")
 	}
 	row["moved"] = bit(text(before, "metadata", "resourceVersion") != text(after, "metadata", "resourceVersion"))
-	r.tell(after, row)
+	r.addStored(after, row)
 	cells := []string{}
 	for _, column := range columns {
 		cell := row[column]
@@ -231,8 +229,8 @@ func (r *recorder) body(row, before, meta object) object {
 	return body
 }
 
-// tell adds what is stored.
-func (r *recorder) tell(after, row object) {
+// addStored adds the stored object's fields to row.
+func (r *recorder) addStored(after, row object) {
 	if text(after, "metadata", "uid") == "" {
 		return
 	}
@@ -255,16 +253,16 @@ func (r *recorder) tell(after, row object) {
 
 func (r *recorder) call(verb, path, kind string, body object) (int, object) {
 	sent, _ := json.Marshal(body)
-	request, _ := http.NewRequest(verb, server.URL+path, bytes.NewReader(sent))
+	request, _ := http.NewRequest(verb, apiserver.URL+path, bytes.NewReader(sent))
 	request.Header.Set("Content-Type", kind)
 	response, err := r.server.Client.Do(request)
 	if err != nil {
 		return 0, object{"message": err.Error()}
 	}
 	defer response.Body.Close()
-	var answer object
-	json.NewDecoder(response.Body).Decode(&answer)
-	return response.StatusCode, answer
+	var decoded object
+	json.NewDecoder(response.Body).Decode(&decoded)
+	return response.StatusCode, decoded
 }
 
 func withoutNulls(o object) object {
@@ -280,11 +278,11 @@ func withoutNulls(o object) object {
 	return kept
 }
 
-func text(o object, way ...string) string {
-	for _, name := range way[:len(way)-1] {
+func text(o object, path ...string) string {
+	for _, name := range path[:len(path)-1] {
 		o, _ = o[name].(object)
 	}
-	value, _ := o[way[len(way)-1]].(string)
+	value, _ := o[path[len(path)-1]].(string)
 	return value
 }
 

@@ -1,12 +1,11 @@
-// Command take gives objects to a real API server, as strictly as that can be asked, and says of each what it would not take or
-// gave back changed.
+// Command roundtrip checks that a real API server accepts objects under strict validation and
+// returns them unchanged.
 //
-// They come on standard input as JSON, one a line. An object is created as a client would create it, and its status written by
-// itself. What is only the server's to set is left out.
+//	roundtrip [ASSETS]
 //
-//	take [ASSETS]    a folder with kube-apiserver and etcd in it; without one, the API server is part of this program
-//
-// Exit code: 1 when it was not taken as it is.
+// It reads one JSON object per line from standard input, removes server-assigned fields, creates
+// the object and writes its status. ASSETS is a directory with kube-apiserver and etcd; the default
+// is the embedded server. The exit code is 1 if any object is rejected or changed.
 package main
 
 import (
@@ -24,7 +23,7 @@ import (
 	"github.com/go-logr/logr"
 	"k8s.io/klog/v2"
 
-	"stopgap.dev/sandbox/server"
+	"stopgap.dev/sandbox/internal/apiserver"
 )
 
 type object = map[string]any
@@ -48,7 +47,7 @@ func main() {
 	klog.SetLogger(logr.Discard())
 	taken, err := takeAll(os.Stdin, os.Args[1:])
 	if err != nil {
-		fmt.Fprintln(os.Stderr, "take:", err)
+		fmt.Fprintln(os.Stderr, "roundtrip:", err)
 		os.Exit(2)
 	}
 	if !taken {
@@ -57,12 +56,12 @@ func main() {
 }
 
 func takeAll(input io.Reader, assets []string) (bool, error) {
-	folder, err := os.MkdirTemp("", "take")
+	dir, err := os.MkdirTemp("", "roundtrip")
 	if err != nil {
 		return false, err
 	}
-	defer os.RemoveAll(folder)
-	s, stop, err := start(folder+"/etcd", assets)
+	defer os.RemoveAll(dir)
+	s, stop, err := start(dir+"/etcd", assets)
 	if err != nil {
 		return false, err
 	}
@@ -74,7 +73,7 @@ func takeAll(input io.Reader, assets []string) (bool, error) {
 	wrong, names := 0, map[string]bool{}
 	for i, o := range objects {
 		text, _ := json.Marshal(o)
-		if problem := take(s, o, i, names); problem != "" {
+		if problem := roundTrip(s, o, i, names); problem != "" {
 			wrong++
 			fmt.Printf("%s\n  %s\n", problem, text)
 		}
@@ -101,10 +100,10 @@ func read(input io.Reader) ([]object, error) {
 	}
 }
 
-func start(folder string, assets []string) (*server.Server, func(), error) {
+func start(dir string, assets []string) (*apiserver.Server, func(), error) {
 	ctx := context.Background()
 	if len(assets) == 0 {
-		s, err := server.Start(ctx, folder)
+		s, err := apiserver.Start(ctx, dir)
 		return s, func() {}, err
 	}
 	var helpers []*exec.Cmd
@@ -113,15 +112,15 @@ func start(folder string, assets []string) (*server.Server, func(), error) {
 			helper.Process.Kill()
 		}
 	}
-	s, err := server.StartAssets(ctx, folder, assets[0], func(command ...string) (<-chan struct{}, func() string, error) {
-		helper, ended, words := exec.Command(command[0], command[1:]...), make(chan struct{}), &bytes.Buffer{}
-		helper.Stderr = words
+	s, err := apiserver.StartAssets(ctx, dir, assets[0], func(command ...string) (<-chan struct{}, func() string, error) {
+		helper, ended, lastLine := exec.Command(command[0], command[1:]...), make(chan struct{}), &bytes.Buffer{}
+		helper.Stderr = lastLine
 		if err := helper.Start(); err != nil {
 			return nil, nil, err
 		}
 		helpers = append(helpers, helper)
 		go func() { helper.Wait(); close(ended) }()
-		return ended, words.String, nil
+		return ended, lastLine.String, nil
 	})
 	if err != nil {
 		stop()
@@ -129,8 +128,8 @@ func start(folder string, assets []string) (*server.Server, func(), error) {
 	return s, stop, err
 }
 
-// take returns what was wrong with an object; nothing when the server gave all of it back.
-func take(s *server.Server, sent object, number int, names map[string]bool) string {
+// roundTrip describes how an object was rejected or changed, if it was.
+func roundTrip(s *apiserver.Server, sent object, number int, names map[string]bool) string {
 	clean(sent)
 	meta := sent["metadata"].(object)
 	// Each has a place of its own, so that none finds its name taken.
@@ -175,7 +174,7 @@ func clean(o object) {
 	}
 	spec := o["spec"].(object)
 	if spec["manualSelector"] == true {
-		return // Somebody took the selector over.
+		return // The selector is set manually.
 	}
 	delete(spec, "selector")
 	labels := spec["template"].(object)["metadata"].(object)["labels"].(object)
@@ -184,26 +183,27 @@ func clean(o object) {
 	}
 }
 
-func call(s *server.Server, verb, path string, body object) (object, string) {
+func call(s *apiserver.Server, verb, path string, body object) (object, string) {
 	text, _ := json.Marshal(body)
-	request, _ := http.NewRequest(verb, server.URL+path+"?fieldValidation=Strict", bytes.NewReader(text))
+	request, _ := http.NewRequest(verb, apiserver.URL+path+"?fieldValidation=Strict", bytes.NewReader(text))
 	request.Header.Set("Content-Type", "application/json")
 	response, err := s.Client.Do(request)
 	if err != nil {
 		return nil, err.Error()
 	}
 	defer response.Body.Close()
-	var answer object
-	if err := json.NewDecoder(response.Body).Decode(&answer); err != nil {
+	var decoded object
+	if err := json.NewDecoder(response.Body).Decode(&decoded); err != nil {
 		return nil, err.Error()
 	}
 	if response.StatusCode >= 300 {
-		return nil, fmt.Sprintf("%s %s: %d %s", verb, path, response.StatusCode, answer["message"])
+		return nil, fmt.Sprintf("%s %s: %d %s", verb, path, response.StatusCode, decoded["message"])
 	}
-	return answer, ""
+	return decoded, ""
 }
 
-// difference returns where `read` lacks something of `sent`, or has something else there. What it has besides is the server's.
+// difference locates a value of sent that is missing or different in read. Added fields are
+// allowed.
 func difference(sent, read any, at string) string {
 	switch sent := sent.(type) {
 	case object:

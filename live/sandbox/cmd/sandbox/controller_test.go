@@ -23,8 +23,8 @@ import (
 	"k8s.io/client-go/tools/remotecommand"
 )
 
-// What the test program is when a sandbox starts it: one of these controllers.
-var controllers = map[string]func(context.Context, *rest.Config, clients.Interface) error{
+// testControllers are the controllers that the test binary can act as.
+var testControllers = map[string]func(context.Context, *rest.Config, clients.Interface) error{
 	"follow":   follow,
 	"show":     show,
 	"poll":     poll,
@@ -41,7 +41,7 @@ const controllerVariable = "BE_CONTROLLER"
 func beController(name string) int {
 	config, err := clientcmd.NewNonInteractiveDeferredLoadingClientConfig(clientcmd.NewDefaultClientConfigLoadingRules(), nil).ClientConfig()
 	if err == nil {
-		err = controllers[name](context.Background(), config, clients.NewForConfigOrDie(config))
+		err = testControllers[name](context.Background(), config, clients.NewForConfigOrDie(config))
 	}
 	if err != nil {
 		fmt.Println(err)
@@ -50,7 +50,7 @@ func beController(name string) int {
 	return 0
 }
 
-// follow makes a Secret for each ConfigMap called "task", and then notes it there, as often as it takes.
+// follow creates a Secret for the ConfigMap "task" and records it there, retrying on errors.
 func follow(ctx context.Context, _ *rest.Config, client clients.Interface) error {
 	factory := informers.NewSharedInformerFactory(client, 0)
 	informer := factory.Core().V1().ConfigMaps().Informer()
@@ -81,7 +81,7 @@ func followOne(ctx context.Context, client clients.Interface, task *corev1.Confi
 	return err
 }
 
-// poll has no watch: it makes a Pod, looks until it runs, and only then makes a Secret.
+// poll creates a Pod, polls until it is running, and then creates a Secret.
 func poll(ctx context.Context, _ *rest.Config, client clients.Interface) error {
 	pods := client.CoreV1().Pods("default")
 	pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Name: "polled"}, Spec: corev1.PodSpec{Containers: []corev1.Container{{Name: "only", Image: "any"}}}}
@@ -114,7 +114,7 @@ func hurry(ctx context.Context, _ *rest.Config, client clients.Interface) error 
 	select {}
 }
 
-// show says how the API shows each ConfigMap and Secret, and ends.
+// show prints the metadata of each ConfigMap and Secret, and exits.
 func show(ctx context.Context, _ *rest.Config, client clients.Interface) error {
 	maps, err := client.CoreV1().ConfigMaps("default").List(ctx, metav1.ListOptions{})
 	if err != nil {
@@ -134,7 +134,7 @@ func show(ctx context.Context, _ *rest.Config, client clients.Interface) error {
 	return nil
 }
 
-// command runs one in the Pod "worker", by both protocols, and stays.
+// command executes a command in the Pod "worker" over both protocols.
 func command(ctx context.Context, config *rest.Config, client clients.Interface) error {
 	q := client.CoreV1().RESTClient().Post().Resource("pods").Namespace("default").Name("worker").SubResource("exec").
 		VersionedParams(&corev1.PodExecOptions{Command: []string{"greet", "you"}, Stdin: true, Stdout: true, Stderr: true}, scheme.ParameterCodec)
@@ -155,7 +155,7 @@ func command(ctx context.Context, config *rest.Config, client clients.Interface)
 	return nil
 }
 
-// inside says which version it finds as a Pod would.
+// inside prints the server version, using in-cluster configuration.
 func inside(context.Context, *rest.Config, clients.Interface) error {
 	config, err := rest.InClusterConfig()
 	if err != nil {
@@ -168,7 +168,7 @@ func inside(context.Context, *rest.Config, clients.Interface) error {
 	return err
 }
 
-// restless notes the time again and again.
+// restless writes a timestamp in a loop.
 func restless(ctx context.Context, _ *rest.Config, client clients.Interface) error {
 	for {
 		task, err := client.CoreV1().ConfigMaps("default").Get(ctx, "task", metav1.GetOptions{})
@@ -182,7 +182,7 @@ func restless(ctx context.Context, _ *rest.Config, client clients.Interface) err
 	}
 }
 
-// electing says that it is there, and follows tasks once it leads. It has a fixed port, as most have.
+// electing binds a fixed port, creates a ConfigMap, and runs follow once it is the leader.
 func electing(ctx context.Context, config *rest.Config, client clients.Interface) error {
 	if _, err := net.Listen("tcp", ":8080"); err != nil {
 		return err
@@ -202,7 +202,7 @@ func electing(ctx context.Context, config *rest.Config, client clients.Interface
 	return nil
 }
 
-// ledger is what runs beside a controller: it writes down each line that it is told, and says so.
+// ledger is an external dependency that appends each received line to file and acknowledges it.
 func ledger(file string) {
 	listener, err := net.Listen("tcp", "127.0.0.1:5433")
 	if err != nil {

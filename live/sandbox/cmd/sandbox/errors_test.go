@@ -4,107 +4,109 @@ import (
 	"os"
 	"strings"
 	"testing"
+
+	"stopgap.dev/sandbox/internal/isolate"
+	"stopgap.dev/sandbox/internal/protocol"
 )
 
-// hello makes a request, since nobody is quiet before the first.
+// hello sends one request, which ends the startup grace period.
 const hello = "exec 3<>/dev/tcp/127.0.0.1/16080; printf 'GET /api/v1/namespaces/default HTTP/1.0\\r\\n\\r\\n' >&3; cat <&3 >/dev/null; "
 
-func TestWhatGoesWrongIsSaidInOneLine(t *testing.T) {
+func TestStartupErrorsHaveHints(t *testing.T) {
 	c := given(t)
 	notes := write(t, "notes.txt", "no program")
 	for command, want := range map[string]string{
-		"./not-there": "no such program", "not-there-either": "no such program", notes: "no program that may be run", t.TempDir(): "no program that may be run",
+		"./not-there": "no such program", "not-there-either": "no such program", notes: "not executable", t.TempDir(): "not executable",
 	} {
-		if s := c.run(t, c.start, harm{}, command); !strings.Contains(s.failed.Message, want) || s.failed.Who != "input" {
+		if s := c.run(t, c.start, nil, command); !strings.Contains(s.failed.GetMessage(), want) || s.failed.GetSource() != protocol.Failure_INPUT {
 			t.Errorf("%s: %+v", command, s.failed)
 		}
 	}
-	for said, want := range map[string]string{
-		"listen tcp :8080: bind: address already in use":                                       "the port 8080,",
+	for output, want := range map[string]string{
+		"listen tcp :8080: bind: address already in use":                                       "port 8080 is",
 		"OSError: [Errno 98] Address already in use":                                           "a port",
 		`no matches for kind "Certificate" in version "cert-manager.io/v1"`:                    "the kind Certificate of cert-manager.io/v1",
 		"open /certificates/tls.crt: no such file or directory":                                "no certificate at /certificates/tls.crt",
 		"flag provided but not defined: -leader":                                               "-leader",
 		"attempting to acquire leader lease default/x...":                                      "leader",
 		"unable to find leader election namespace: not running in-cluster, please specify one": "namespace",
-		"something else": "last words",
+		"something else": "controller's output",
 	} {
-		if s := c.run(t, c.start, harm{}, "sh", "-c", "echo '"+said+"'; exit 1"); s.ended.Why != "exited" || !strings.Contains(s.ended.Hint, want) {
-			t.Errorf("%s: %+v", said, s.ended)
+		if s := c.run(t, c.start, nil, "sh", "-c", "echo '"+output+"'; exit 1"); s.ended.GetReason() != protocol.Ended_EXITED || !strings.Contains(s.ended.GetHint(), want) {
+			t.Errorf("%s: %+v", output, s.ended)
 		}
 	}
-	if s := c.run(t, c.start, harm{}, "true"); !strings.Contains(s.ended.Hint, "has to stay") {
+	if s := c.run(t, c.start, nil, "true"); !strings.Contains(s.ended.GetHint(), "must keep running") {
 		t.Errorf("one that ends without an error: %+v", s.ended)
 	}
 }
 
-// Whoever waits for what never comes looks as if all was done.
-func TestAControllerThatWaitsInVainIsNotDone(t *testing.T) {
+// A controller that is blocked during startup appears idle.
+func TestBlockedStartupIsATimeout(t *testing.T) {
 	c := given(t)
-	for said, want := range map[string]string{
-		`{"error":"no matches for kind \"Certificate\" in version \"cert-manager.io/v1\""}`: "limit",
-		"Attempting to acquire leader lease...":                                             "limit",
-		"Attempting to acquire leader lease...\nSuccessfully acquired lease":                "finished",
+	for output, want := range map[string]protocol.Ended_Reason{
+		`{"error":"no matches for kind \"Certificate\" in version \"cert-manager.io/v1\""}`: protocol.Ended_TIMEOUT,
+		"Attempting to acquire leader lease...":                                             protocol.Ended_TIMEOUT,
+		"Attempting to acquire leader lease...\nSuccessfully acquired lease":                protocol.Ended_FINISHED,
 	} {
-		if s := c.run(t, c.start, harm{}, "bash", "-c", hello+"echo '"+said+"'; sleep 100"); s.ended.Why != want || (want == "limit") != (s.ended.Hint != "") {
-			t.Errorf("%s: %+v", said, s.ended)
+		if s := c.run(t, c.start, nil, "bash", "-c", hello+"echo '"+output+"'; sleep 100"); s.ended.GetReason() != want || (want == protocol.Ended_TIMEOUT) != (s.ended.GetHint() != "") {
+			t.Errorf("%s: %+v", output, s.ended)
 		}
 	}
 }
 
-func TestAControllerThatNeverRestsIsToldWithItsWrites(t *testing.T) {
+func TestTimeoutHintListsRecentWrites(t *testing.T) {
 	c := given(t)
-	s := &story{}
-	c.ask(t, "run", runRequest{World: c.start, Command: []string{os.Args[0]}, Environment: map[string]string{controllerVariable: "restless"}, LimitMS: 1500})
-	c.listen(t, s, "quiet", "ended")
-	if s.ended.Why != "limit" || !strings.Contains(s.ended.Hint, "update ConfigMap task") {
+	s := &transcript{}
+	c.send(t, &protocol.RunRequest{Snapshot: c.start, Command: []string{os.Args[0]}, Environment: map[string]string{controllerVariable: "restless"}, TimeoutMs: 1500})
+	c.receive(t, s, "idle", "ended")
+	if s.ended.GetReason() != protocol.Ended_TIMEOUT || !strings.Contains(s.ended.GetHint(), "update ConfigMap task") {
 		t.Errorf("%+v", s)
 	}
 }
 
-func TestEachProcessFindsACertificateAndNothingElse(t *testing.T) {
+func TestTempDirIsResetForEachRun(t *testing.T) {
 	c := given(t)
 	for range 2 {
-		s := c.run(t, c.start, harm{}, "sh", "-c", "cd $TMPDIR; find . -type f | sort; echo left > behind")
-		expect(t, s.ended.Output, []string{"./k8s-webhook-server/serving-certs/tls.crt", "./k8s-webhook-server/serving-certs/tls.key"})
+		s := c.run(t, c.start, nil, "sh", "-c", "cd $TMPDIR; find . -type f | sort; echo left > behind")
+		expect(t, s.ended.GetOutput(), []string{"./k8s-webhook-server/serving-certs/tls.crt", "./k8s-webhook-server/serving-certs/tls.key"})
 	}
 }
 
-// Some machines allow no namespaces to people. A controller is tried all the same, and the machine's own files stay as they are.
-func TestASandboxWorksWhereNothingIsAllowed(t *testing.T) {
+func TestWorksWithoutNamespaces(t *testing.T) {
 	c := launch(t, withoutNamespaces...)
-	defer os.RemoveAll(c.folder)
+	defer os.RemoveAll(c.dir)
 	defer c.process.Wait()
 	defer c.input.Close()
-	about := c.open(t, openRequest{Given: []string{write(t, "task.yaml", task)}})
+	about := c.open(t, &protocol.OpenRequest{Apply: []string{write(t, "task.yaml", task)}})
 	if about.Isolated || len(about.Limits) != 2 || !strings.Contains(about.Limits[0], "allow user namespaces") || !strings.Contains(about.Limits[1], "KUBECONFIG") {
-		t.Errorf("it says %+v", about)
+		t.Errorf("opened: %+v", about)
 	}
-	expect(t, writes(c.run(t, c.start, harm{}, "follow")), []string{"create Secret 201", "update ConfigMap 200"})
-	s := c.run(t, c.start, harm{}, "sh", "-c", "unset KUBECONFIG; BE_CONTROLLER=inside exec "+os.Args[0])
-	if !strings.Contains(s.ended.Hint, "KUBECONFIG") {
-		t.Errorf("one that knows only the way from inside: %+v", s.ended)
+	expect(t, writes(c.run(t, c.start, nil, "follow")), []string{"create Secret 201", "update ConfigMap 200"})
+	s := c.run(t, c.start, nil, "sh", "-c", "unset KUBECONFIG; BE_CONTROLLER=inside exec "+os.Args[0])
+	if !strings.Contains(s.ended.GetHint(), "KUBECONFIG") {
+		t.Errorf("in-cluster configuration: %+v", s.ended)
 	}
-	if _, err := os.Stat(accountFolder); err == nil {
+	if _, err := os.Stat(isolate.ServiceAccountDir); err == nil {
 		t.Error("files of a service account were left on this machine")
 	}
 }
 
-func TestAMistakeInAnObjectIsToldWithItsLine(t *testing.T) {
+func TestValidationErrorsIncludeTheLine(t *testing.T) {
 	c := launch(t)
-	defer os.RemoveAll(c.folder)
+	defer os.RemoveAll(c.dir)
 	defer c.process.Wait()
 	defer c.input.Close()
 	for text, want := range map[string]string{
 		"apiVersion: v1\nkind: ConfigMap\nmetadata:\n  name: a\ndta: {x: y}\n":                                                                                            "wrong.yaml:5: dta: ",
 		"---\napiVersion: v1\nkind: Pod\nmetadata: {name: a}\nspec:\n  containers:\n  - name: b\n    image: c\n    imge: d\n":                                             "wrong.yaml:9: ",
 		"apiVersion: batch/v1\nkind: Job\nmetadata: {name: a}\nspec:\n  parallelism: -1\n  template: {spec: {restartPolicy: Never, containers: [{name: a, image: b}]}}\n": "wrong.yaml:5: ",
-		"apiVersion: example.dev/v1\nkind: Task\nmetadata: {name: a}\n":                                                                                                   "wrong.yaml:1: no Task of example.dev/v1 is served",
+		"apiVersion: example.dev/v1\nkind: Task\nmetadata: {name: a}\n":                                                                                                   "wrong.yaml:1: kind Task of example.dev/v1 is not served",
 	} {
-		s := &story{}
-		c.ask(t, "open", openRequest{Given: []string{write(t, "wrong.yaml", text)}})
-		if c.listen(t, s, "opened"); !strings.Contains(s.failed.Message, want) || s.failed.Who != "input" {
-			t.Errorf("%s\nis answered with %+v", text, s.failed)
+		s := &transcript{}
+		c.send(t, &protocol.OpenRequest{Apply: []string{write(t, "wrong.yaml", text)}})
+		if c.receive(t, s, "opened"); !strings.Contains(s.failed.GetMessage(), want) || s.failed.GetSource() != protocol.Failure_INPUT {
+			t.Errorf("%s\nfailed with %+v", text, s.failed)
 		}
 	}
 }

@@ -1,10 +1,8 @@
-// Sandbox holds one Kubernetes control plane and runs one controller at a time before it, as it is built for production. It
-// keeps the world after each write, puts any world back, and does to the controller what goes wrong in clusters.
+// Command sandbox hosts a Kubernetes control plane and runs one unmodified controller at a time
+// against it. It takes a snapshot after each write, restores snapshots, and injects faults.
 //
-// It speaks JSON, a value a line, with the program that searches: see protocol.go. It is written in Go because Kubernetes'
-// registry is a Go library (see the package server); all that can be done elsewhere is.
-//
-// Read run.go for what happens in a run, worlds.go for what a stop leaves, and quiet.go for when a controller is idle.
+// `stopgap try` drives it over standard input and output; see live/sandbox.proto. It is written in
+// Go because the Kubernetes API server is a Go library.
 package main
 
 import (
@@ -17,28 +15,33 @@ import (
 
 	"github.com/go-logr/logr"
 	"k8s.io/klog/v2"
+
+	"stopgap.dev/sandbox/internal/isolate"
+	"stopgap.dev/sandbox/internal/protocol"
+	"stopgap.dev/sandbox/internal/sandbox"
 )
 
 func main() {
-	folder := flag.String("folder", "", "where worlds are kept, shared by all sandboxes of a run; best in memory")
-	verbose := flag.Bool("verbose", false, "say on standard error what the API server says")
+	dir := flag.String("directory", "", "snapshot directory shared by all sandboxes, preferably on tmpfs")
+	verbose := flag.Bool("verbose", false, "write the API server's log to standard error")
 	flag.Parse()
-	if *folder == "" || flag.NArg() > 0 {
-		fmt.Fprintln(os.Stderr, "usage: sandbox --folder DIR")
+	if *dir == "" || flag.NArg() > 0 {
+		fmt.Fprintln(os.Stderr, "usage: sandbox --directory DIR")
 		os.Exit(2)
 	}
-	signal.Ignore(syscall.SIGINT, syscall.SIGPIPE) // who interrupts the search closes our input, after it has asked for what is known
-	if !isEnclosed() {
-		os.Exit(enclose(*folder))
+	// The client handles interruptions, and stops the sandbox by closing its input.
+	signal.Ignore(syscall.SIGINT, syscall.SIGPIPE)
+	if !isolate.IsChild() {
+		os.Exit(isolate.Reexec(*dir))
 	}
-	go endWithLauncher()
+	go isolate.ExitWithLauncher()
 	if !*verbose {
 		klog.SetLogger(logr.Discard())
 	}
-	out := &answers{to: os.Stdout}
-	s := &sandbox{folder: *folder, private: os.Getenv(privateVariable), answers: out}
-	if err := s.serve(context.Background(), readRequests(os.Stdin, out)); err != nil {
-		out.fail(err)
+	out := protocol.NewWriter(os.Stdout)
+	requests := protocol.ReadRequests(os.Stdin, out, isolate.Exit)
+	if err := sandbox.Serve(context.Background(), *dir, requests, out); err != nil {
+		out.Fail(err)
 		os.Exit(1)
 	}
 }

@@ -2,7 +2,6 @@ package main
 
 import (
 	"bufio"
-	"encoding/json"
 	"fmt"
 	"io"
 	"os"
@@ -13,9 +12,17 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"google.golang.org/protobuf/encoding/protojson"
+	"google.golang.org/protobuf/encoding/prototext"
+	"google.golang.org/protobuf/proto"
+
+	"stopgap.dev/sandbox/internal/isolate"
+	"stopgap.dev/sandbox/internal/protocol"
+	"stopgap.dev/sandbox/internal/snapshot"
 )
 
-// The test program is also the sandbox and the controllers that it is tested with, so that what is tested is what people run.
+// The test binary also acts as the sandbox and as the controllers, selected by these variables.
 const (
 	sandboxVariable = "BE_SANDBOX"
 	ledgerVariable  = "BE_LEDGER"
@@ -36,7 +43,7 @@ func TestMain(m *testing.M) {
 	if shared != nil {
 		shared.input.Close()
 		shared.process.Wait()
-		os.RemoveAll(shared.folder)
+		os.RemoveAll(shared.dir)
 	}
 	os.Exit(code)
 }
@@ -46,19 +53,19 @@ type client struct {
 	process *exec.Cmd
 	input   io.WriteCloser
 	output  *bufio.Reader
-	folder  string
-	start   string // the world that was given
+	dir     string
+	start   string // ID of the initial snapshot
 }
 
-// launch starts a sandbox, by way of these words if there are any.
+// launch starts a sandbox, optionally through a wrapper command.
 func launch(t *testing.T, by ...string) *client {
 	t.Helper()
-	folder, err := os.MkdirTemp("/dev/shm", "sandbox-test")
+	dir, err := os.MkdirTemp("/dev/shm", "sandbox-test")
 	if err != nil {
 		t.Fatal(err)
 	}
-	command := append(by, os.Args[0], "--folder", folder)
-	c := &client{process: exec.Command(command[0], command[1:]...), folder: folder}
+	command := append(by, os.Args[0], "--directory", dir)
+	c := &client{process: exec.Command(command[0], command[1:]...), dir: dir}
 	c.process.Env = append(os.Environ(), sandboxVariable+"=1")
 	c.process.Stderr = os.Stderr
 	c.input, _ = c.process.StdinPipe()
@@ -70,61 +77,53 @@ func launch(t *testing.T, by ...string) *client {
 	return c
 }
 
-func (c *client) ask(t *testing.T, name string, value any) {
+func (c *client) send(t *testing.T, message proto.Message) {
 	t.Helper()
-	line, _ := json.Marshal(map[string]any{name: value})
+	line, _ := protojson.Marshal(protocol.Wrap(&protocol.Request{}, message))
 	if _, err := c.input.Write(append(line, '\n')); err != nil {
 		t.Fatal(err)
 	}
 }
 
-// story is what a run told.
-type story struct {
-	did    []did
-	quiet  []quiet
-	lifted []lifted
-	ended  ended
-	opened opened
-	judged []judged
-	failed failure
+// transcript collects a sandbox's responses.
+type transcript struct {
+	writes          []*protocol.WriteRecord
+	idle            []*protocol.Idle
+	rejectionsEnded []*protocol.RejectionEnded
+	ended           *protocol.Ended
+	opened          *protocol.Opened
+	checked         []*protocol.InvariantResult
+	failed          *protocol.Failure
 }
 
-// listen reads answers until one of these.
-func (c *client) listen(t *testing.T, s *story, until ...string) string {
+// receive reads up to a failure or one of the named responses, and returns that response's name.
+func (c *client) receive(t *testing.T, s *transcript, until ...string) string {
 	t.Helper()
 	for {
 		line, err := c.output.ReadBytes('\n')
 		if err != nil {
 			t.Fatal("the sandbox ended: ", err)
 		}
-		var answer struct {
-			Did    *did
-			Quiet  *quiet
-			Lifted *lifted
-			Ended  *ended
-			Opened *opened
-			Judged *[]judged
-			Failed *failure
-		}
-		if err := json.Unmarshal(line, &answer); err != nil {
+		var response protocol.Response
+		if err := protojson.Unmarshal(line, &response); err != nil {
 			t.Fatal(err)
 		}
 		name := ""
-		switch {
-		case answer.Did != nil:
-			name, s.did = "did", append(s.did, *answer.Did)
-		case answer.Quiet != nil:
-			name, s.quiet = "quiet", append(s.quiet, *answer.Quiet)
-		case answer.Lifted != nil:
-			name, s.lifted = "lifted", append(s.lifted, *answer.Lifted)
-		case answer.Ended != nil:
-			name, s.ended = "ended", *answer.Ended
-		case answer.Opened != nil:
-			name, s.opened = "opened", *answer.Opened
-		case answer.Judged != nil:
-			name, s.judged = "judged", *answer.Judged
-		case answer.Failed != nil:
-			name, s.failed = "failed", *answer.Failed
+		switch r := response.Response.(type) {
+		case *protocol.Response_Write:
+			name, s.writes = "write", append(s.writes, r.Write)
+		case *protocol.Response_Idle:
+			name, s.idle = "idle", append(s.idle, r.Idle)
+		case *protocol.Response_RejectionEnded:
+			name, s.rejectionsEnded = "rejection_ended", append(s.rejectionsEnded, r.RejectionEnded)
+		case *protocol.Response_Ended:
+			name, s.ended = "ended", r.Ended
+		case *protocol.Response_Opened:
+			name, s.opened = "opened", r.Opened
+		case *protocol.Response_Checked:
+			name, s.checked = "checked", r.Checked.Results
+		case *protocol.Response_Failed:
+			name, s.failed = "failed", r.Failed
 		}
 		if name == "failed" || slices.Contains(until, name) {
 			return name
@@ -132,30 +131,30 @@ func (c *client) listen(t *testing.T, s *story, until ...string) string {
 	}
 }
 
-func (c *client) open(t *testing.T, q openRequest) opened {
+func (c *client) open(t *testing.T, q *protocol.OpenRequest) *protocol.Opened {
 	t.Helper()
-	s := &story{}
-	c.ask(t, "open", q)
-	if c.listen(t, s, "opened") == "failed" {
-		t.Fatal(s.failed.Message)
+	s := &transcript{}
+	c.send(t, q)
+	if c.receive(t, s, "opened") == "failed" {
+		t.Fatal(s.failed.GetMessage())
 	}
-	c.start = s.opened.World
+	c.start = s.opened.Snapshot
 	return s.opened
 }
 
-// run starts a controller of this program, or another command, and finishes it once all is quiet.
-func (c *client) run(t *testing.T, world string, with harm, command ...string) *story {
+// run starts a test controller or another command, and finishes the run once it is idle.
+func (c *client) run(t *testing.T, id string, fault *protocol.Fault, command ...string) *transcript {
 	t.Helper()
-	q := runRequest{World: world, Command: command, Harm: with, LimitMS: 60000}
-	if _, ok := controllers[command[0]]; ok {
+	q := &protocol.RunRequest{Snapshot: id, Command: command, Fault: fault, TimeoutMs: 60000}
+	if _, ok := testControllers[command[0]]; ok {
 		q.Environment = map[string]string{controllerVariable: command[0]}
 		q.Command = []string{"/proc/self/exe"}
 	}
-	s := &story{}
-	c.ask(t, "run", q)
-	if c.listen(t, s, "quiet", "ended") == "quiet" {
-		c.ask(t, "finish", struct{}{})
-		c.listen(t, s, "ended")
+	s := &transcript{}
+	c.send(t, q)
+	if c.receive(t, s, "idle", "ended") == "idle" {
+		c.send(t, &protocol.FinishRequest{})
+		c.receive(t, s, "ended")
 	}
 	return s
 }
@@ -185,28 +184,29 @@ func write(t *testing.T, name, text string) string {
 	return path
 }
 
-// given returns the sandbox that most tests share, since each of them leaves nothing in it.
+// given returns the sandbox that most tests share. Each run restores its own snapshot.
 func given(t *testing.T) *client {
 	t.Helper()
 	if shared == nil {
 		c := launch(t)
 		wanted := write(t, "wanted.yaml", "{apiVersion: v1, kind: ConfigMap, metadata: {name: wanted}}\n---\n{apiVersion: v1, kind: ConfigMap, metadata: {name: wanted-too}}")
-		outside := filepath.Join(c.folder, "outside")
-		os.WriteFile(outside, []byte("first"), 0o644)
-		c.open(t, openRequest{
-			Given: []string{write(t, "task.yaml", task)}, Wishes: []wish{{Apply: wanted}, {Delete: "ConfigMap/wanted"}},
-			Exec: `read line; echo "$line $EXEC"; exit 3`, Save: "cat " + outside, Load: "cat > " + outside,
-			Rules: []string{"Secret: object.metadata.name == 'other'", "size(objects) > 0"},
+		dependency := filepath.Join(c.dir, "outside")
+		os.WriteFile(dependency, []byte("first"), 0o644)
+		c.open(t, &protocol.OpenRequest{
+			Apply:    []string{write(t, "task.yaml", task)},
+			Workload: []*protocol.WorkloadStep{{ApplyPath: wanted}, {DeleteObject: "ConfigMap/wanted"}},
+			ExecStub: `read line; echo "$line $EXEC"; exit 3`, DependencyDump: "cat " + dependency, DependencyRestore: "cat > " + dependency,
+			Invariants: []string{"Secret: object.metadata.name == 'other'", "size(objects) > 0"},
 		})
 		shared = c
 	}
 	return shared
 }
 
-// writes are what the controller did: "create Secret 201".
-func writes(s *story) (all []string) {
-	for _, d := range s.did {
-		if d.By == "controller" {
+// writes lists the controller's writes in the form "create Secret 201".
+func writes(s *transcript) (all []string) {
+	for _, d := range s.writes {
+		if d.By == protocol.WriteRecord_CONTROLLER {
 			all = append(all, fmt.Sprint(d.Verb, " ", d.Kind, " ", d.Code))
 		}
 	}
@@ -220,84 +220,85 @@ func expect(t *testing.T, got, want []string) {
 	}
 }
 
-func TestEachWriteIsRecordedWithTheWorldThatItLeaves(t *testing.T) {
+func TestEachWriteHasASnapshot(t *testing.T) {
 	c := given(t)
-	s := c.run(t, c.start, harm{}, "follow")
+	s := c.run(t, c.start, nil, "follow")
 	expect(t, writes(s), []string{"create Secret 201", "update ConfigMap 200"})
-	if s.did[0].Name != "made" || s.did[0].World == c.start || s.did[0].World == s.did[1].World || s.quiet[0].World != s.did[1].World {
-		t.Errorf("worlds do not follow writes: %+v", s.did)
+	if s.writes[0].Name != "made" || s.writes[0].Snapshot == c.start || s.writes[0].Snapshot == s.writes[1].Snapshot || s.idle[0].Snapshot != s.writes[1].Snapshot {
+		t.Errorf("snapshots do not follow writes: %+v", s.writes)
 	}
-	// The next process goes on where the last was stopped.
-	expect(t, writes(c.run(t, s.did[0].World, harm{}, "follow")), []string{"create Secret 409", "update ConfigMap 200"})
-	expect(t, writes(c.run(t, s.did[1].World, harm{}, "follow")), nil)
+	// A new process continues from each snapshot.
+	expect(t, writes(c.run(t, s.writes[0].Snapshot, nil, "follow")), []string{"create Secret 409", "update ConfigMap 200"})
+	expect(t, writes(c.run(t, s.writes[1].Snapshot, nil, "follow")), nil)
 }
 
-func TestAWorldIsPutBackAsTheAPIShowedIt(t *testing.T) {
+func TestRestorePreservesMetadata(t *testing.T) {
 	c := given(t)
-	s := c.run(t, c.start, harm{}, "follow")
+	s := c.run(t, c.start, nil, "follow")
 	before := map[string][]string{}
-	for _, world := range []string{c.start, s.did[0].World, s.did[1].World} {
-		before[world] = c.run(t, world, harm{}, "show").ended.Output
+	for _, id := range []string{c.start, s.writes[0].Snapshot, s.writes[1].Snapshot} {
+		before[id] = c.run(t, id, nil, "show").ended.GetOutput()
 	}
-	if slices.Equal(before[s.did[0].World], before[s.did[1].World]) {
-		t.Error("two worlds look alike")
+	if slices.Equal(before[s.writes[0].Snapshot], before[s.writes[1].Snapshot]) {
+		t.Error("the two snapshots are identical")
 	}
 	for range 2 {
-		for world, want := range before {
-			expect(t, c.run(t, world, harm{}, "show").ended.Output, want)
+		for id, want := range before {
+			expect(t, c.run(t, id, nil, "show").ended.GetOutput(), want)
 		}
 	}
 	other := launch(t)
 	defer other.process.Wait()
 	defer other.input.Close()
-	other.open(t, openRequest{Given: []string{write(t, "task.yaml", task)}})
-	for _, name := range []string{"worlds", "objects"} {
-		if out, err := exec.Command("sh", "-c", "cp "+c.folder+"/"+name+"/* "+other.folder+"/"+name).CombinedOutput(); err != nil {
+	other.open(t, &protocol.OpenRequest{Apply: []string{write(t, "task.yaml", task)}})
+	for _, name := range []string{"snapshots", "objects"} {
+		if out, err := exec.Command("sh", "-c", "cp "+c.dir+"/"+name+"/* "+other.dir+"/"+name).CombinedOutput(); err != nil {
 			t.Fatal(string(out))
 		}
 	}
-	for world, want := range before {
-		expect(t, other.run(t, world, harm{}, "show").ended.Output, want)
+	for id, want := range before {
+		expect(t, other.run(t, id, nil, "show").ended.GetOutput(), want)
 	}
-	os.RemoveAll(other.folder)
+	os.RemoveAll(other.dir)
 }
 
-// harmOf reads a harm as the search sends it.
-func harmOf(t *testing.T, text string) (h harm) {
+// parseFault parses a fault in protobuf text format.
+func parseFault(t *testing.T, text string) *protocol.Fault {
 	t.Helper()
-	if err := json.Unmarshal([]byte(text), &h); err != nil {
+	h := &protocol.Fault{}
+	if err := prototext.Unmarshal([]byte(text), h); err != nil {
 		t.Fatal(err)
 	}
 	return h
 }
 
-func TestEachHarmDoesWhatItSays(t *testing.T) {
+func TestFaults(t *testing.T) {
 	c := given(t)
-	end := c.run(t, c.start, harm{}, "follow").ended.World
+	end := c.run(t, c.start, nil, "follow").ended.GetSnapshot()
 	for _, test := range []struct {
-		harm  string
-		world string
+		fault string
+		id    string
 		want  []string
 	}{
-		{`{"lose": {"write": 1, "what": "request"}}`, c.start, []string{"create Secret 0", "create Secret 201", "update ConfigMap 200"}},
-		{`{"lose": {"write": 1, "what": "answer"}}`, c.start, []string{"create Secret 201", "create Secret 409", "update ConfigMap 200"}},
-		{`{"terminate": {"write": 1}}`, c.start, []string{"create Secret 201"}},
-		{`{"refuse": {"write": 1, "code": 403}}`, c.start, []string{"create Secret 403", "create Secret 201", "update ConfigMap 200"}},
-		{`{"refuse": {"write": 1, "code": 500, "for": 2}}`, c.start, []string{"create Secret 500", "create Secret 500", "create Secret 201", "update ConfigMap 200"}},
-		{`{"late": {"kind": "/ConfigMap"}}`, c.start, []string{"create Secret 201", "update ConfigMap 200"}},
-		{`{"cut": {"kind": "/ConfigMap", "write": 1}}`, c.start, []string{"create Secret 201", "update ConfigMap 200"}},
-		{`{"behind": {"world": "` + c.start + `"}}`, end, []string{"create Secret 409", "update ConfigMap 409"}},
-		{`{"absent_s": 604800}`, c.start, []string{"create Secret 201", "update ConfigMap 200"}},
+		{`kind: LOST_REQUEST write: 1`, c.start, []string{"create Secret 0", "create Secret 201", "update ConfigMap 200"}},
+		{`kind: LOST_RESPONSE write: 1`, c.start, []string{"create Secret 201", "create Secret 409", "update ConfigMap 200"}},
+		{`kind: TERMINATION write: 1`, c.start, []string{"create Secret 201"}},
+		{`kind: REJECTED_WRITE write: 1 code: 403`, c.start, []string{"create Secret 403", "create Secret 201", "update ConfigMap 200"}},
+		{`kind: REJECTED_WRITE write: 1 code: 500 max_rejections: 2`, c.start, []string{"create Secret 500", "create Secret 500", "create Secret 201", "update ConfigMap 200"}},
+		{`kind: DELAYED_WATCH group_kind: "/ConfigMap"`, c.start, []string{"create Secret 201", "update ConfigMap 200"}},
+		{`kind: DISCONNECTED_WATCH group_kind: "/ConfigMap" write: 1`, c.start, []string{"create Secret 201", "update ConfigMap 200"}},
+		{`kind: STALE_STATE snapshot: "` + c.start + `"`, end, []string{"create Secret 409", "update ConfigMap 409"}},
+		{`kind: DOWNTIME seconds: 604800`, c.start, []string{"create Secret 201", "update ConfigMap 200"}},
 	} {
-		t.Run(test.harm, func(t *testing.T) {
-			s := c.run(t, test.world, harmOf(t, test.harm), "follow")
+		t.Run(test.fault, func(t *testing.T) {
+			s := c.run(t, test.id, parseFault(t, test.fault), "follow")
 			got := writes(s)
-			if len(got) > len(test.want) && strings.Contains(test.harm, "terminate") {
-				got = got[:len(test.want)] // what it still does depends on how fast it ends
+			if len(got) > len(test.want) && strings.Contains(test.fault, "TERMINATION") {
+				got = got[:len(test.want)] // later writes depend on how fast it exits
 			}
 			expect(t, got, test.want)
-			if isTerminated := strings.Contains(test.harm, "terminate"); isTerminated != (s.ended.Why == "stopped") {
-				t.Errorf("it ended because of %q: %v", s.ended.Why, s.failed.Message)
+			if isTerminated := strings.Contains(test.fault, "TERMINATION"); isTerminated != (s.ended.GetReason() == protocol.Ended_TERMINATED) {
+				t.Errorf("it ended because of %q: %v", s.ended.GetReason(), s.failed.GetMessage())
 			}
 		})
 	}
@@ -305,38 +306,42 @@ func TestEachHarmDoesWhatItSays(t *testing.T) {
 
 func TestABusyClusterActsBetweenTwoWrites(t *testing.T) {
 	c := given(t)
-	for isBusy, second := range map[bool]string{false: "controller", true: "cluster"} {
-		s := c.run(t, c.start, harm{Busy: isBusy}, "hurry")
-		if len(s.did) < 4 || s.did[1].By != second {
-			t.Errorf("busy %v: it went %+v", isBusy, s.did)
+	for isBusy, second := range map[bool]protocol.WriteRecord_Writer{false: protocol.WriteRecord_CONTROLLER, true: protocol.WriteRecord_CLUSTER} {
+		fault := &protocol.Fault{}
+		if isBusy {
+			fault.Kind = protocol.Fault_BUSY_CLUSTER
+		}
+		s := c.run(t, c.start, fault, "hurry")
+		if len(s.writes) < 4 || s.writes[1].By != second {
+			t.Errorf("busy %v: it went %+v", isBusy, s.writes)
 		}
 	}
 }
 
-// runPatiently waits for the controller's timers as well, as the search does before it calls an end wrong.
-func (c *client) runPatiently(t *testing.T, with harm, controller string) *story {
+// runWithTimers also waits for the controller's timers, as the search does before it reports a bug.
+func (c *client) runWithTimers(t *testing.T, fault *protocol.Fault, controller string) *transcript {
 	t.Helper()
-	s := &story{}
-	c.ask(t, "run", runRequest{
-		World: c.start, Command: []string{os.Args[0]}, Environment: map[string]string{controllerVariable: controller}, Harm: with, LimitMS: 60000,
+	s := &transcript{}
+	c.send(t, &protocol.RunRequest{
+		Snapshot: c.start, Command: []string{os.Args[0]}, Environment: map[string]string{controllerVariable: controller}, Fault: fault, TimeoutMs: 60000,
 	})
-	for c.listen(t, s, "quiet", "ended") == "quiet" {
-		if next := s.quiet[len(s.quiet)-1].NextTimerMS; next != nil && *next < 5000 {
-			c.ask(t, "wait", waitRequest{int(*next) + 50})
+	for c.receive(t, s, "idle", "ended") == "idle" {
+		if next := s.idle[len(s.idle)-1].NextTimerMs; next != nil && *next < 5000 {
+			c.send(t, &protocol.WaitRequest{Ms: *next + 50})
 		} else {
-			c.ask(t, "finish", struct{}{})
+			c.send(t, &protocol.FinishRequest{})
 		}
 	}
 	return s
 }
 
-func TestARefusalThatLastsIsLiftedWhenAllIsQuiet(t *testing.T) {
+func TestRejectionsEndWhenTheControllerIsIdle(t *testing.T) {
 	c := given(t)
 	for _, code := range []int{403, 429, 500} {
-		s := c.runPatiently(t, harmOf(t, fmt.Sprintf(`{"refuse": {"write": 1, "code": %d, "for": 1000}}`, code)), "follow")
+		s := c.runWithTimers(t, parseFault(t, fmt.Sprintf(`kind: REJECTED_WRITE write: 1 code: %d max_rejections: 1000`, code)), "follow")
 		got := writes(s)
-		if len(s.lifted) != 1 || s.lifted[0].World != c.start || len(got) < 4 {
-			t.Fatalf("%d: lifted %+v after %q", code, s.lifted, got)
+		if len(s.rejectionsEnded) != 1 || s.rejectionsEnded[0].Snapshot != c.start || len(got) < 4 {
+			t.Fatalf("%d: lifted %+v after %q", code, s.rejectionsEnded, got)
 		}
 		refused, after := got[:len(got)-2], got[len(got)-2:]
 		for _, one := range refused {
@@ -346,142 +351,154 @@ func TestARefusalThatLastsIsLiftedWhenAllIsQuiet(t *testing.T) {
 		}
 		expect(t, after, []string{"create Secret 201", "update ConfigMap 200"})
 	}
-	// One that takes a conflict for news to come waits for ever, which is its fault and shows.
-	s := c.run(t, c.start, harmOf(t, `{"refuse": {"write": 1, "code": 409, "for": 1000}}`), "follow")
-	if expect(t, writes(s), []string{"create Secret 409"}); len(s.lifted) != 1 {
-		t.Errorf("lifted %+v", s.lifted)
+	// After a conflict this controller waits for a watch event, which never arrives.
+	s := c.run(t, c.start, parseFault(t, `kind: REJECTED_WRITE write: 1 code: 409 max_rejections: 1000`), "follow")
+	if expect(t, writes(s), []string{"create Secret 409"}); len(s.rejectionsEnded) != 1 {
+		t.Errorf("lifted %+v", s.rejectionsEnded)
 	}
 }
 
 func TestTwoProcessesRunAtOnceWhereALeaderIsElected(t *testing.T) {
 	c := given(t)
 	for controller, want := range map[string]int{"electing": 4, "follow": 2} {
-		s := &story{}
-		c.ask(t, "run", runRequest{World: c.start, Command: []string{os.Args[0]}, Environment: map[string]string{controllerVariable: controller}, Second: true, LimitMS: 30000})
-		if c.listen(t, s, "quiet", "ended") == "quiet" {
-			c.ask(t, "finish", struct{}{})
-			c.listen(t, s, "ended")
+		s := &transcript{}
+		c.send(t, &protocol.RunRequest{Snapshot: c.start, Command: []string{os.Args[0]}, Environment: map[string]string{controllerVariable: controller}, Fault: &protocol.Fault{Kind: protocol.Fault_SECOND_PROCESS}, TimeoutMs: 30000})
+		if c.receive(t, s, "idle", "ended") == "idle" {
+			c.send(t, &protocol.FinishRequest{})
+			c.receive(t, s, "ended")
 		}
-		if got := writes(s); len(got) != want || s.ended.Why != "finished" {
+		if got := writes(s); len(got) != want || s.ended.GetReason() != protocol.Ended_FINISHED {
 			t.Errorf("%s made %q: %+v", controller, got, s.ended)
 		}
 	}
 }
 
-func TestAnAbsenceMakesAllTimesOlder(t *testing.T) {
+func TestDowntimeAgesTimestamps(t *testing.T) {
 	c := given(t)
-	now, aged := c.run(t, c.start, harm{}, "show"), c.run(t, c.start, harm{AbsentS: 24 * 3600}, "show")
-	if slices.Equal(now.ended.Output, aged.ended.Output) {
+	now, aged := c.run(t, c.start, nil, "show"), c.run(t, c.start, &protocol.Fault{Kind: protocol.Fault_DOWNTIME, Seconds: 24 * 3600}, "show")
+	if slices.Equal(now.ended.GetOutput(), aged.ended.GetOutput()) {
 		t.Error("nothing is older")
 	}
-	got := string(age([]byte(`{"a":"2026-01-02T03:04:05Z","b":"2026-01-02T03:04:05.000000Z","c":"at 2026-01-02T03:04:05Z"}`), time.Hour))
-	if want := `{"a":"2026-01-02T02:04:05Z","b":"2026-01-02T02:04:05.000000Z","c":"at 2026-01-02T03:04:05Z"}`; got != want {
-		t.Errorf("got %s", got)
-	}
+
 }
 
-func TestTheUserActsWhenAskedOrWhileTheControllerIsAway(t *testing.T) {
+func TestWorkloadSteps(t *testing.T) {
 	c := given(t)
-	s := &story{}
-	c.ask(t, "run", runRequest{World: c.start, Command: []string{"/proc/self/exe"}, Environment: map[string]string{controllerVariable: "follow"}, LimitMS: 60000})
-	c.listen(t, s, "quiet", "ended")
+	s := &transcript{}
+	c.send(t, &protocol.RunRequest{Snapshot: c.start, Command: []string{"/proc/self/exe"}, Environment: map[string]string{controllerVariable: "follow"}, TimeoutMs: 60000})
+	c.receive(t, s, "idle", "ended")
 	for range 2 {
-		c.ask(t, "wish", struct{}{})
-		c.listen(t, s, "quiet", "ended")
+		c.send(t, &protocol.NextStepRequest{})
+		c.receive(t, s, "idle", "ended")
 	}
-	c.ask(t, "finish", struct{}{})
-	c.listen(t, s, "ended")
-	users := slices.DeleteFunc(s.did, func(d did) bool { return d.By != "user" })
-	if len(users) != 3 || users[0].Verb != "apply" || users[2].Verb != "delete" || s.quiet[2].WishesLeft != 0 {
+	c.send(t, &protocol.FinishRequest{})
+	c.receive(t, s, "ended")
+	users := slices.DeleteFunc(s.writes, func(d *protocol.WriteRecord) bool { return d.By != protocol.WriteRecord_USER })
+	if len(users) != 3 || users[0].Verb != "apply" || users[2].Verb != "delete" || s.idle[2].StepsLeft != 0 {
 		t.Fatalf("the user did %+v", users)
 	}
-	// Whoever is stopped between two objects of one wish applies both again.
-	for i, made := range []int{0, 1, 2} {
-		text, _ := os.ReadFile(filepath.Join(c.folder, "worlds", users[i].World))
-		var w world
-		if json.Unmarshal(text, &w); w.Wishes != made {
-			t.Errorf("after %s %s, %d wishes are done", users[i].Verb, users[i].Name, w.Wishes)
+	// A step counts as done only after its last object is applied.
+	for i, made := range []int32{0, 1, 2} {
+		if w := c.load(t, users[i].Snapshot); w.StepsDone != made {
+			t.Errorf("after %s %s, %d steps are done", users[i].Verb, users[i].Name, w.StepsDone)
 		}
 	}
-	if first := c.run(t, c.start, harm{WishFirst: true}, "follow").did[0]; first.By != "user" || first.Name != "wanted" {
+	if first := c.run(t, c.start, &protocol.Fault{Kind: protocol.Fault_EARLY_STEP}, "follow").writes[0]; first.By != protocol.WriteRecord_USER || first.Name != "wanted" {
 		t.Errorf("first came %+v", first)
 	}
 }
 
-func TestCommandsInPodsAreRunAndRemembered(t *testing.T) {
+func TestExecIsStubbedAndRecorded(t *testing.T) {
 	c := given(t)
-	s := c.run(t, c.start, harm{}, "command")
+	s := c.run(t, c.start, nil, "command")
 	expect(t, writes(s), []string{"exec Pod 200", "exec Pod 200"})
-	if len(s.ended.Output) != 2 {
-		t.Errorf("the controller said %q", s.ended.Output)
+	if len(s.ended.GetOutput()) != 2 {
+		t.Errorf("the controller said %q", s.ended.GetOutput())
 	}
-	for _, line := range s.ended.Output {
+	for _, line := range s.ended.GetOutput() {
 		if !strings.Contains(line, "hello") || !strings.Contains(line, "greet") || !strings.Contains(line, "exit code 3") {
 			t.Errorf("the controller heard %s", line)
 		}
 	}
-	text, _ := os.ReadFile(filepath.Join(c.folder, "worlds", s.ended.World))
-	var w world
-	json.Unmarshal(text, &w)
-	if want := (ran{"default/worker", "greet you"}); !slices.Equal(w.Ran, []ran{want, want}) {
-		t.Errorf("the world knows of %+v", w.Ran)
+	var execs []string
+	for _, e := range c.load(t, s.ended.Snapshot).Execs {
+		execs = append(execs, e.Pod+": "+e.Command)
 	}
+	expect(t, execs, []string{"default/worker: greet you", "default/worker: greet you"})
 }
 
-func TestWhatIsOutsideBelongsToTheWorld(t *testing.T) {
+func (c *client) store(t *testing.T) *snapshot.Store {
+	t.Helper()
+	store, err := snapshot.NewStore(c.dir, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return store
+}
+
+func (c *client) load(t *testing.T, id string) *protocol.Snapshot {
+	t.Helper()
+	saved, err := c.store(t).Load(id)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return saved
+}
+
+func TestSnapshotsIncludeExternalState(t *testing.T) {
 	c := given(t)
-	outside := filepath.Join(c.folder, "outside")
-	s := c.run(t, c.start, harm{}, "sh", "-c", "echo second > "+outside+"; BE_CONTROLLER=follow exec "+os.Args[0])
-	if len(s.did) == 0 || s.did[0].By != "outside" {
-		t.Fatalf("it did %+v, and said %q", s.did, s.ended.Output)
+	dependency := filepath.Join(c.dir, "outside")
+	s := c.run(t, c.start, nil, "sh", "-c", "echo second > "+dependency+"; BE_CONTROLLER=follow exec "+os.Args[0])
+	if len(s.writes) == 0 || s.writes[0].By != protocol.WriteRecord_EXTERNAL {
+		t.Fatalf("it did %+v, and said %q", s.writes, s.ended.GetOutput())
 	}
-	c.run(t, c.start, harm{}, "show")
-	if text, _ := os.ReadFile(outside); string(text) != "first" {
+	c.run(t, c.start, nil, "show")
+	if text, _ := os.ReadFile(dependency); string(text) != "first" {
 		t.Errorf("it was not put back: %s", text)
 	}
-	c.run(t, s.did[0].World, harm{}, "show")
-	if text, _ := os.ReadFile(outside); string(text) != "second\n" {
+	c.run(t, s.writes[0].Snapshot, nil, "show")
+	if text, _ := os.ReadFile(dependency); string(text) != "second\n" {
 		t.Errorf("it was not put back: %s", text)
 	}
 }
 
-func TestAStopBetweenTwoRequestsToWhatRunsBesideIsAPlaceToGoOnFrom(t *testing.T) {
+func TestSnapshotBetweenDependencyRequests(t *testing.T) {
 	c := launch(t)
-	defer os.RemoveAll(c.folder)
+	defer os.RemoveAll(c.dir)
 	defer c.process.Wait()
 	defer c.input.Close()
-	notes := filepath.Join(c.folder, "notes")
+	notes := filepath.Join(c.dir, "notes")
 	os.WriteFile(notes, nil, 0o644)
-	c.open(t, openRequest{
-		Thorough: true, Beside: "BE_LEDGER=" + notes + " exec " + os.Args[0],
-		Save: "cat " + notes, Load: "cat > " + notes,
+	c.open(t, &protocol.OpenRequest{
+		Thorough: true, Dependency: "BE_LEDGER=" + notes + " exec " + os.Args[0],
+		DependencyDump: "cat " + notes, DependencyRestore: "cat > " + notes,
 	})
-	tell := "exec 4<>/dev/tcp/127.0.0.1/5433; for what in begun ended; do echo $what >&4; read answer <&4; done; sleep 100"
-	s := c.run(t, c.start, harm{}, "bash", "-c", hello+tell)
-	if len(s.did) != 2 || s.did[0].By != "outside" || s.did[1].By != "outside" {
-		t.Fatalf("it did %+v, and ended %+v", s.did, s.ended)
+	script := "exec 4<>/dev/tcp/127.0.0.1/5433; for what in begun ended; do echo $what >&4; read reply <&4; done; sleep 100"
+	s := c.run(t, c.start, nil, "bash", "-c", hello+script)
+	if len(s.writes) != 2 || s.writes[0].By != protocol.WriteRecord_EXTERNAL || s.writes[1].By != protocol.WriteRecord_EXTERNAL {
+		t.Fatalf("it did %+v, and ended %+v", s.writes, s.ended)
 	}
-	c.run(t, s.did[0].World, harm{}, "true")
+	c.run(t, s.writes[0].Snapshot, nil, "true")
 	if text, _ := os.ReadFile(notes); string(text) != "begun\n" {
 		t.Errorf("a stop between the two leaves %q", text)
 	}
 }
 
-func TestRulesAreJudged(t *testing.T) {
+func TestInvariants(t *testing.T) {
 	c := given(t)
-	s := c.run(t, c.start, harm{}, "follow")
-	if broken := s.quiet[0].Broken; len(broken) != 1 || broken[0].Object != "Secret/default/made" {
-		t.Errorf("broken: %+v", broken)
+	s := c.run(t, c.start, nil, "follow")
+	if violations := s.idle[0].Violations; len(violations) != 1 || violations[0].Object != "Secret/default/made" {
+		t.Errorf("violations: %+v", violations)
 	}
-	c.ask(t, "judge", judgeRequest{c.start})
-	c.listen(t, s, "judged")
-	if len(s.judged) != 2 || !s.judged[0].Holds || !s.judged[1].Holds {
-		t.Errorf("judged: %+v", s.judged)
+	c.send(t, &protocol.CheckRequest{Snapshot: c.start})
+	c.receive(t, s, "checked")
+	if len(s.checked) != 2 || !s.checked[0].Holds || !s.checked[1].Holds {
+		t.Errorf("results: %+v", s.checked)
 	}
 }
 
-// A process that computes is not quiet, one that waits is, and one that looks the same thing up again and again is as well.
-func TestQuietIsKnown(t *testing.T) {
+// A process that computes is not idle. One that sleeps or polls is.
+func TestIdleDetection(t *testing.T) {
 	c := given(t)
 	get := "exec 3<>/dev/tcp/127.0.0.1/16080; printf 'GET /api/v1/namespaces/default HTTP/1.0\\r\\n\\r\\n' >&3; cat <&3 >/dev/null; "
 	for name, test := range map[string]struct {
@@ -494,84 +511,83 @@ func TestQuietIsKnown(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			began := time.Now()
-			s := c.run(t, c.start, harm{}, "bash", "-c", test.script)
-			if took := time.Since(began); len(s.quiet) == 0 || took < test.atLeast || took > test.atMost {
-				t.Errorf("quiet after %v: %+v", took, s.ended)
+			s := c.run(t, c.start, nil, "bash", "-c", test.script)
+			if took := time.Since(began); len(s.idle) == 0 || took < test.atLeast || took > test.atMost {
+				t.Errorf("idle after %v: %+v", took, s.ended)
 			}
 		})
 	}
 }
 
-func TestWhoLooksByItselfSeesWhatTheClusterDidLast(t *testing.T) {
+func TestPollingControllerSeesTheLastClusterWrite(t *testing.T) {
 	c := given(t)
-	s := c.run(t, c.start, harm{}, "poll")
+	s := c.run(t, c.start, nil, "poll")
 	expect(t, writes(s), []string{"create Pod 201", "create Secret 201"})
 }
 
-// Clients in Java watch that way. One that is told late is greeted at once all the same.
+// The handshake must complete even if the watch is delayed.
 func TestAWatchMayBeAWebSocket(t *testing.T) {
 	c := given(t)
 	const script = `exec 3<>/dev/tcp/127.0.0.1/16080
 printf '%s\r\n' 'GET /api/v1/namespaces/default/configmaps?watch=true HTTP/1.1' 'Host: 127.0.0.1' 'Origin: http://127.0.0.1' \
   'Upgrade: websocket' 'Connection: Upgrade' 'Sec-WebSocket-Version: 13' 'Sec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==' '' >&3
 head -c 12 <&3; echo; grep --text --only-matching --max-count=1 '"name":"task"' <&3; sleep 100`
-	late := harm{Late: &struct{ Kind string }{"/ConfigMap"}}
-	for _, with := range []harm{{}, late} {
-		s := c.run(t, c.start, with, "bash", "-c", script)
-		expect(t, s.ended.Output, []string{"HTTP/1.1 101", `"name":"task"`})
+	for _, fault := range []*protocol.Fault{nil, {Kind: protocol.Fault_DELAYED_WATCH, GroupKind: "/ConfigMap"}} {
+		s := c.run(t, c.start, fault, "bash", "-c", script)
+		expect(t, s.ended.GetOutput(), []string{"HTTP/1.1 101", `"name":"task"`})
 	}
 }
 
-func TestAProgramFindsTheAPIAsInsideACluster(t *testing.T) {
+func TestInClusterConfiguration(t *testing.T) {
 	c := given(t)
-	s := c.run(t, c.start, harm{}, "sh", "-c", "unset KUBECONFIG; BE_CONTROLLER=inside exec "+os.Args[0])
-	expect(t, s.ended.Output, []string{"v1.36.3"})
-	if _, err := os.Stat(accountFolder); err == nil {
+	s := c.run(t, c.start, nil, "sh", "-c", "unset KUBECONFIG; BE_CONTROLLER=inside exec "+os.Args[0])
+	expect(t, s.ended.GetOutput(), []string{"v1.36.3"})
+	if _, err := os.Stat(isolate.ServiceAccountDir); err == nil {
 		t.Error("its files are there for others too")
 	}
 }
 
-func TestNothingListensButOnLoopback(t *testing.T) {
+func TestListensOnlyOnLoopback(t *testing.T) {
 	c := given(t)
-	s := c.run(t, c.start, harm{}, "sh", "-c", "cat /proc/net/tcp /proc/net/tcp6 | grep ' 0A '")
-	if len(s.ended.Output) == 0 {
+	s := c.run(t, c.start, nil, "sh", "-c", "cat /proc/net/tcp /proc/net/tcp6 | grep ' 0A '")
+	if len(s.ended.GetOutput()) == 0 {
 		t.Error("nothing listens at all")
 	}
-	for _, line := range s.ended.Output {
+	for _, line := range s.ended.GetOutput() {
 		if address := strings.Fields(line)[1]; !strings.HasPrefix(address, "0100007F:") {
 			t.Errorf("something listens on %s", address)
 		}
 	}
 }
 
-// withoutNamespaces starts a program as on machines that allow none to people.
+// withoutNamespaces simulates a machine that denies namespaces to unprivileged users.
 var withoutNamespaces = []string{
 	"unshare", "--user", "--map-root-user", "sh", "-c", `echo 0 > /proc/sys/user/max_user_namespaces; exec setpriv --bounding-set=-all --inh-caps=-all "$@"`, "sh",
 }
 
-func TestNothingIsLeftHoweverItEnds(t *testing.T) {
+func TestCleansUpOnEveryExit(t *testing.T) {
 	kill := func(c *client) { c.process.Process.Signal(syscall.SIGKILL) }
-	leave := func(c *client) { c.input.Close() } // as when the program that asks was killed
+	closeInput := func(c *client) { c.input.Close() } // as when the client is killed
 	for name, test := range map[string]struct {
 		by  []string
 		end func(*client)
 	}{
-		"killed": {nil, kill}, "left": {nil, leave}, "killed, without namespaces": {withoutNamespaces, kill}, "left, without namespaces": {withoutNamespaces, leave},
+		"killed": {nil, kill}, "left": {nil, closeInput}, "killed, without namespaces": {withoutNamespaces, kill}, "left, without namespaces": {withoutNamespaces, closeInput},
 	} {
 		t.Run(name, func(t *testing.T) {
 			c := launch(t, test.by...)
-			defer os.RemoveAll(c.folder)
-			os.WriteFile(filepath.Join(c.folder, "made-by-stopgap-try"), nil, 0o644)
-			c.open(t, openRequest{Beside: "sleep 1000"})
-			mark := "MARK=" + filepath.Base(c.folder)
-			c.ask(t, "run", runRequest{World: c.start, Command: []string{"sh", "-c", "trap '' TERM; sleep 1001 & setsid sleep 1002 & wait"}, LimitMS: 60000,
-				Environment: map[string]string{"MARK": filepath.Base(c.folder)}})
+			defer os.RemoveAll(c.dir)
+			os.WriteFile(filepath.Join(c.dir, "made-by-stopgap-try"), nil, 0o644)
+			c.open(t, &protocol.OpenRequest{Dependency: "sleep 1000"})
+			mark := "MARK=" + filepath.Base(c.dir)
+			c.send(t, &protocol.RunRequest{Snapshot: c.start, Command: []string{"sh", "-c", "trap '' TERM; sleep 1001 & setsid sleep 1002 & wait"}, TimeoutMs: 60000,
+				Environment: map[string]string{"MARK": filepath.Base(c.dir)}})
 			await(t, "the controller to run", func() bool { return marked(mark) >= 3 })
 			test.end(c)
 			c.process.Wait()
 			await(t, "all to end", func() bool { return marked(mark) == 0 })
-			if _, err := os.Stat(c.folder); err == nil && strings.HasPrefix(name, "left") {
-				t.Error("its worlds are still there")
+			if _, err := os.Stat(c.dir); err == nil && strings.HasPrefix(name, "left") {
+				t.Error("the snapshot directory still exists")
 			}
 		})
 	}

@@ -18,10 +18,14 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	clients "k8s.io/client-go/kubernetes"
 	"k8s.io/client-go/rest"
+
+	"stopgap.dev/sandbox/internal/invariant"
+	"stopgap.dev/sandbox/internal/isolate"
+	"stopgap.dev/sandbox/internal/protocol"
 )
 
-// hooked serves webhooks as controller-runtime does: at its port, with the certificate that it finds. One labels what is created,
-// the other converts. Then it follows tasks.
+// hooked serves a mutating and a conversion webhook with controller-runtime's default port and
+// certificate, and then runs follow.
 func hooked(ctx context.Context, config *rest.Config, client clients.Interface) error {
 	http.HandleFunc("/mutate", func(w http.ResponseWriter, r *http.Request) {
 		var review admissionv1.AdmissionReview
@@ -44,8 +48,8 @@ func hooked(ctx context.Context, config *rest.Config, client clients.Interface) 
 		}
 		json.NewEncoder(w).Encode(review)
 	})
-	folder := filepath.Join(os.TempDir(), certificatesFolder)
-	go func() { fmt.Println(http.ListenAndServeTLS(":9443", folder+"/tls.crt", folder+"/tls.key", nil)) }()
+	dir := filepath.Join(os.TempDir(), isolate.WebhookCertDir)
+	go func() { fmt.Println(http.ListenAndServeTLS(":9443", dir+"/tls.crt", dir+"/tls.key", nil)) }()
 	return follow(ctx, config, client)
 }
 
@@ -89,15 +93,15 @@ kind: Plan
 metadata: {name: plan}
 `
 
-// openHooked gives a sandbox objects that only the controller's webhooks let in, and returns the ones that are there then.
+// openHooked opens a sandbox with objects that need webhooks, and returns the stored objects.
 func openHooked(t *testing.T, c *client, assets string, given ...string) []*unstructured.Unstructured {
 	t.Helper()
-	q := openRequest{Assets: assets, Command: []string{os.Args[0]}, Environment: map[string]string{controllerVariable: "hooked"}}
+	q := &protocol.OpenRequest{Assets: assets, Command: []string{os.Args[0]}, Environment: map[string]string{controllerVariable: "hooked"}}
 	for i, text := range given {
-		q.Given = append(q.Given, write(t, fmt.Sprint(i, ".yaml"), text))
+		q.Apply = append(q.Apply, write(t, fmt.Sprint(i, ".yaml"), text))
 	}
 	c.open(t, q)
-	objects, err := (&worlds{folder: c.folder}).objectsOf(c.start)
+	objects, err := c.store(t).ObjectsOf(c.start)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -106,49 +110,49 @@ func openHooked(t *testing.T, c *client, assets string, given ...string) []*unst
 
 func find(objects []*unstructured.Unstructured, name string) *unstructured.Unstructured {
 	for _, o := range objects {
-		if strings.HasSuffix(nameOf(o), name) {
+		if strings.HasSuffix(invariant.NameOf(o), name) {
 			return o
 		}
 	}
 	return &unstructured.Unstructured{}
 }
 
-func TestTheControllerConvertsWhatIsGivenInAnotherVersion(t *testing.T) {
+func TestConversionWebhookForInitialObjects(t *testing.T) {
 	c := launch(t)
-	defer os.RemoveAll(c.folder)
+	defer os.RemoveAll(c.dir)
 	defer c.process.Wait()
 	defer c.input.Close()
 	objects := openHooked(t, c, "", versioned, plan, task)
 	if version := find(objects, "/plan").GetAPIVersion(); version != "example.dev/v2" {
 		t.Errorf("it is stored as %q", version)
 	}
-	expect(t, writes(c.run(t, c.start, harm{}, "hooked")), []string{"create Secret 201", "update ConfigMap 200"})
+	expect(t, writes(c.run(t, c.start, nil, "hooked")), []string{"create Secret 201", "update ConfigMap 200"})
 }
 
-// envtest makes a folder as people have it, from the same sources as the sandbox. It stays beside Go's cache, which saves the
-// linking the next time.
+// envtest builds kube-apiserver and etcd from the pinned modules. The directory is next to Go's
+// cache and persists, to avoid linking them again.
 func envtest(t *testing.T) string {
 	t.Helper()
 	cache, err := exec.Command("go", "env", "GOCACHE").Output()
 	if err != nil {
 		t.Fatal(err)
 	}
-	folder := filepath.Join(filepath.Dir(strings.TrimSpace(string(cache))), "envtest")
-	if err := os.MkdirAll(folder, 0o755); err != nil {
+	dir := filepath.Join(filepath.Dir(strings.TrimSpace(string(cache))), "envtest")
+	if err := os.MkdirAll(dir, 0o755); err != nil {
 		t.Fatal(err)
 	}
 	for name, source := range map[string]string{"etcd": "go.etcd.io/etcd/server/v3", "kube-apiserver": "k8s.io/kubernetes/cmd/kube-apiserver"} {
-		if output, err := exec.Command("go", "build", "-ldflags=-s -w", "-o", filepath.Join(folder, name), source).CombinedOutput(); err != nil {
+		if output, err := exec.Command("go", "build", "-ldflags=-s -w", "-o", filepath.Join(dir, name), source).CombinedOutput(); err != nil {
 			t.Fatalf("%s: %v: %s", name, err, output)
 		}
 	}
-	return folder
+	return dir
 }
 
 func TestTheAPIServerOfEnvtestCallsTheControllersWebhooks(t *testing.T) {
 	assets := envtest(t)
 	c := launch(t)
-	defer os.RemoveAll(c.folder)
+	defer os.RemoveAll(c.dir)
 	defer c.process.Wait()
 	defer c.input.Close()
 	objects := openHooked(t, c, assets, versioned, plan, hooks, task)
@@ -158,19 +162,19 @@ func TestTheAPIServerOfEnvtestCallsTheControllersWebhooks(t *testing.T) {
 	if version := find(objects, "/plan").GetAPIVersion(); version != "example.dev/v2" {
 		t.Errorf("it is stored as %q", version)
 	}
-	s := c.run(t, c.start, harm{}, "hooked")
+	s := c.run(t, c.start, nil, "hooked")
 	expect(t, writes(s), []string{"create Secret 201", "update ConfigMap 200"})
-	expect(t, writes(c.run(t, s.did[0].World, harm{}, "hooked")), []string{"create Secret 409", "update ConfigMap 200"})
+	expect(t, writes(c.run(t, s.writes[0].Snapshot, nil, "hooked")), []string{"create Secret 409", "update ConfigMap 200"})
 
-	// Worlds are put back as they were shown, here as well.
+	// Restoring preserves metadata with this server too.
 	before := map[string][]string{}
-	for _, world := range []string{c.start, s.did[0].World, s.did[1].World, c.start} {
-		shown := c.run(t, world, harm{}, "show").ended.Output
-		if before[world] != nil {
-			expect(t, shown, before[world])
+	for _, id := range []string{c.start, s.writes[0].Snapshot, s.writes[1].Snapshot, c.start} {
+		shown := c.run(t, id, nil, "show").ended.GetOutput()
+		if before[id] != nil {
+			expect(t, shown, before[id])
 		}
-		before[world] = shown
+		before[id] = shown
 	}
-	behind := harmOf(t, `{"behind": {"world": "`+c.start+`"}}`)
-	expect(t, writes(c.run(t, s.did[1].World, behind, "follow")), []string{"create Secret 409", "update ConfigMap 409"})
+	stale := parseFault(t, `kind: STALE_STATE snapshot: "`+c.start+`"`)
+	expect(t, writes(c.run(t, s.writes[1].Snapshot, stale, "follow")), []string{"create Secret 409", "update ConfigMap 409"})
 }

@@ -1,4 +1,4 @@
-package server
+package apiserver
 
 import (
 	"encoding/binary"
@@ -9,8 +9,8 @@ import (
 	"k8s.io/kubernetes/pkg/registry/core/service/ipallocator"
 )
 
-// addresses gives Services their cluster addresses, and ports their numbers, one after the other instead of at random. Nothing
-// is ever taken: what has an address is in the world, and the world is put back without asking here.
+// addresses allocates cluster IPs sequentially instead of at random. It never reports an address as
+// taken, because restoring a snapshot bypasses the allocator.
 type addresses struct {
 	mu   sync.Mutex
 	next uint32

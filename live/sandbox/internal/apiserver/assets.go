@@ -1,4 +1,4 @@
-package server
+package apiserver
 
 import (
 	"context"
@@ -24,26 +24,26 @@ import (
 	restclient "k8s.io/client-go/rest"
 )
 
-// Runner starts a program that ends with this one, and returns a channel that is closed when it has ended and what tells its
-// last words.
-type Runner func(command ...string) (ended <-chan struct{}, lastWords func() string, err error)
+// Runner starts a child process that dies with this one. It returns a channel that is closed on
+// exit, and a function that returns the last line of output.
+type Runner func(command ...string) (ended <-chan struct{}, lastLine func() string, err error)
 
-// StartAssets returns a control plane made of the kube-apiserver and the etcd in the folder `assets`, with all that they do:
-// admission, defaults, webhooks.
-func StartAssets(ctx context.Context, folder, assets string, run Runner) (*Server, error) {
+// StartAssets starts the kube-apiserver and etcd binaries in the directory assets, with data in
+// dir, and waits until they are ready. Unlike Start, it supports admission webhooks.
+func StartAssets(ctx context.Context, dir, assets string, run Runner) (*Server, error) {
 	s := &Server{Versions: &Versions{}}
 	ports, err := freePorts(4)
 	if err != nil {
 		return nil, err
 	}
 	etcd, peer := "http://"+ports[0], "http://"+ports[1]
-	ended, words, err := run(filepath.Join(assets, "etcd"), "--data-dir="+folder, "--listen-client-urls="+etcd, "--advertise-client-urls="+etcd,
+	ended, lastLine, err := run(filepath.Join(assets, "etcd"), "--data-dir="+dir, "--listen-client-urls="+etcd, "--advertise-client-urls="+etcd,
 		"--listen-peer-urls="+peer, "--initial-advertise-peer-urls="+peer, "--initial-cluster=default="+peer, "--unsafe-no-fsync",
 		"--max-txn-ops=100000", fmt.Sprint("--max-request-bytes=", largestMessage), "--log-level=error")
 	if err != nil {
 		return nil, err
 	}
-	if err := await(ctx, "etcd", ended, words, func() bool { return answersAt(ports[0]) }); err != nil {
+	if err := await(ctx, "etcd", ended, lastLine, func() bool { return isListening(ports[0]) }); err != nil {
 		return nil, err
 	}
 	s.Etcd, err = clientv3.New(clientv3.Config{Endpoints: []string{ports[0]}, DialTimeout: 10 * time.Second, MaxCallSendMsgSize: largestMessage, MaxCallRecvMsgSize: largestMessage,
@@ -54,30 +54,30 @@ func StartAssets(ctx context.Context, folder, assets string, run Runner) (*Serve
 	if _, err := serveTranslated(s.Versions, s.Etcd.ActiveConnection(), ports[2]); err != nil {
 		return nil, err
 	}
-	arguments, err := s.arguments(filepath.Dir(folder), ports[2], ports[3])
+	arguments, err := s.arguments(filepath.Dir(dir), ports[2], ports[3])
 	if err != nil {
 		return nil, err
 	}
-	ended, words, err = run(append([]string{filepath.Join(assets, "kube-apiserver")}, arguments...)...)
+	ended, lastLine, err = run(append([]string{filepath.Join(assets, "kube-apiserver")}, arguments...)...)
 	if err != nil {
 		return nil, err
 	}
 	s.Handler = forward(ports[3])
-	door := make(inside)
-	s.Config = &restclient.Config{Host: URL, Dial: door.dial, QPS: -1}
-	s.Client = &http.Client{Transport: &http.Transport{DialContext: door.dial, MaxIdleConnsPerHost: 16}}
-	go http.Serve(door, s.Handler)
-	return s, await(ctx, "kube-apiserver", ended, words, s.isReady)
+	listener := make(pipeListener)
+	s.Config = &restclient.Config{Host: URL, Dial: listener.dial, QPS: -1}
+	s.Client = &http.Client{Transport: &http.Transport{DialContext: listener.dial, MaxIdleConnsPerHost: 16}}
+	go http.Serve(listener, s.Handler)
+	return s, await(ctx, "kube-apiserver", ended, lastLine, s.isReady)
 }
 
-// arguments are flags that every kube-apiserver of the last years knows. Objects are stored as JSON, so that worlds can be read,
-// and never cached, because reads must see the world that was just put back.
-func (s *Server) arguments(folder, etcd, address string) ([]string, error) {
+// arguments returns flags that all recent kube-apiserver versions accept. Storage is JSON so that
+// snapshots are readable, and the watch cache is off so that reads see a restored snapshot.
+func (s *Server) arguments(dir, etcd, address string) ([]string, error) {
 	key, err := rsa.GenerateKey(rand.Reader, 2048)
 	if err != nil {
 		return nil, err
 	}
-	accounts, tokens := filepath.Join(folder, "accounts.key"), filepath.Join(folder, "tokens.csv")
+	accounts, tokens := filepath.Join(dir, "accounts.key"), filepath.Join(dir, "tokens.csv")
 	text := pem.EncodeToMemory(&pem.Block{Type: "RSA PRIVATE KEY", Bytes: x509.MarshalPKCS1PrivateKey(key)})
 	if err := os.WriteFile(accounts, text, 0o600); err != nil {
 		return nil, err
@@ -89,14 +89,14 @@ func (s *Server) arguments(folder, etcd, address string) ([]string, error) {
 	return []string{
 		"--etcd-servers=http://" + etcd, "--etcd-prefix=" + strings.TrimSuffix(Prefix, "/"), "--storage-media-type=application/json", "--watch-cache=false",
 		"--etcd-compaction-interval=0", "--etcd-count-metric-poll-period=0", "--etcd-db-metric-poll-interval=0",
-		"--bind-address=" + host, "--advertise-address=" + host, "--secure-port=" + port, "--cert-dir=" + filepath.Join(folder, "apiserver"),
+		"--bind-address=" + host, "--advertise-address=" + host, "--secure-port=" + port, "--cert-dir=" + filepath.Join(dir, "apiserver"),
 		"--token-auth-file=" + tokens, "--authorization-mode=AlwaysAllow", "--disable-admission-plugins=ServiceAccount", "--allow-privileged=true",
 		"--service-account-issuer=https://kubernetes.default.svc", "--service-account-key-file=" + accounts, "--service-account-signing-key-file=" + accounts,
 		"--service-cluster-ip-range=10.96.0.0/16", "--endpoint-reconciler-type=none", "--enable-priority-and-fairness=false", "--profiling=false",
 	}, nil
 }
 
-// forward passes requests on to the API server, whose certificate nobody has to believe in: it is on loopback.
+// forward proxies requests to the API server on loopback without verifying its certificate.
 func forward(address string) http.Handler {
 	target := &url.URL{Scheme: "https", Host: address}
 	proxy := &httputil.ReverseProxy{
@@ -119,7 +119,7 @@ func forward(address string) http.Handler {
 	})
 }
 
-// refuseWatchList: clients would then get their first lists as a watch, which no harm could tell from a watch.
+// refuseWatchList rejects streaming lists, which fault injection cannot distinguish from watches.
 func refuseWatchList(w http.ResponseWriter) {
 	w.Header().Set("Content-Type", "application/json")
 	w.WriteHeader(http.StatusUnprocessableEntity)
@@ -129,7 +129,7 @@ func refuseWatchList(w http.ResponseWriter) {
 	})
 }
 
-// freePorts returns addresses on loopback at which nobody listens.
+// freePorts returns unused loopback addresses.
 func freePorts(n int) ([]string, error) {
 	addresses := []string{}
 	for range n {
@@ -143,7 +143,7 @@ func freePorts(n int) ([]string, error) {
 	return addresses, nil
 }
 
-func answersAt(address string) bool {
+func isListening(address string) bool {
 	connection, err := net.DialTimeout("tcp", address, time.Second)
 	if err != nil {
 		return false
@@ -161,7 +161,7 @@ func (s *Server) isReady() bool {
 	return response.StatusCode == http.StatusOK
 }
 
-func await(ctx context.Context, name string, ended <-chan struct{}, lastWords func() string, isReady func() bool) error {
+func await(ctx context.Context, name string, ended <-chan struct{}, lastLine func() string, isReady func() bool) error {
 	for deadline := time.Now().Add(time.Minute); time.Now().Before(deadline); {
 		if isReady() {
 			return nil
@@ -170,9 +170,9 @@ func await(ctx context.Context, name string, ended <-chan struct{}, lastWords fu
 		case <-ctx.Done():
 			return ctx.Err()
 		case <-ended:
-			return fmt.Errorf("the %s in KUBEBUILDER_ASSETS ended at once: %s", name, lastWords())
+			return fmt.Errorf("%s from KUBEBUILDER_ASSETS exited during startup: %s", name, lastLine())
 		case <-time.After(10 * time.Millisecond):
 		}
 	}
-	return fmt.Errorf("the %s in KUBEBUILDER_ASSETS was not ready after a minute: %s", name, lastWords())
+	return fmt.Errorf("the %s in KUBEBUILDER_ASSETS was not ready after a minute: %s", name, lastLine())
 }

@@ -1,8 +1,13 @@
-package main
+package apiserver
 
 import (
+	"bytes"
+	"fmt"
+	"io"
+	"net/http"
 	"slices"
 	"strings"
+	"unicode"
 
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -10,25 +15,62 @@ import (
 	"k8s.io/client-go/discovery"
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/restmapper"
+	"k8s.io/kubernetes/pkg/api/legacyscheme"
+
+	"stopgap.dev/sandbox/internal/protocol"
 )
 
-// kinds knows which resource serves which kind, as the server tells it.
-type kinds struct {
+// Request calls the API directly, bypassing the proxy, and returns the HTTP status and body. An
+// error status is not returned as an error.
+func (s *Server) Request(method, path, contentType string, body []byte) (int, []byte, error) {
+	q, err := http.NewRequest(method, URL+path, bytes.NewReader(body))
+	if err != nil {
+		return 0, nil, err
+	}
+	q.Header.Set("Content-Type", contentType)
+	q.Header.Set("Accept", "application/json")
+	response, err := s.Client.Do(q)
+	if err != nil {
+		return 0, nil, fmt.Errorf("the API server: %w", err)
+	}
+	defer response.Body.Close()
+	content, err := io.ReadAll(response.Body)
+	return response.StatusCode, content, err
+}
+
+// ErrorMessage returns the message of a JSON or protobuf Status response. For any other response it
+// returns the printable characters.
+func ErrorMessage(response []byte) string {
+	o, _, err := legacyscheme.Codecs.UniversalDeserializer().Decode(response, nil, nil)
+	if status, ok := o.(*metav1.Status); err == nil && ok && status.Message != "" {
+		return status.Message
+	}
+	return strings.Map(func(c rune) rune {
+		if unicode.IsPrint(c) {
+			return c
+		}
+		return -1
+	}, string(response))
+}
+
+// Kinds maps between kinds and resources, using API discovery.
+type Kinds struct {
 	client *discovery.DiscoveryClient
 	mapper meta.RESTMapper
 }
 
-func newKinds(config *rest.Config) (*kinds, error) {
+// NewKinds loads discovery information from the server at config.
+func NewKinds(config *rest.Config) (*Kinds, error) {
 	client, err := discovery.NewDiscoveryClientForConfig(config)
 	if err != nil {
 		return nil, err
 	}
-	k := &kinds{client: client}
-	return k, k.learn()
+	k := &Kinds{client: client}
+	return k, k.Refresh()
 }
 
-// learn asks the server anew, after custom kinds were added.
-func (k *kinds) learn() error {
+// Refresh reloads discovery information. Call it after creating CRDs.
+func (k *Kinds) Refresh() error {
 	groups, err := restmapper.GetAPIGroupResources(k.client)
 	if err != nil {
 		return err
@@ -37,10 +79,11 @@ func (k *kinds) learn() error {
 	return nil
 }
 
-// kindOf is the kind of a resource. A controller may have brought the resource's definition itself.
-func (k *kinds) kindOf(resource schema.GroupVersionResource) string {
+// KindOf returns a resource's kind, or the resource name if it is unknown. It refreshes on a miss,
+// because a controller may create its own CRDs.
+func (k *Kinds) KindOf(resource schema.GroupVersionResource) string {
 	kind, err := k.mapper.KindFor(resource)
-	if err != nil && k.learn() == nil {
+	if err != nil && k.Refresh() == nil {
 		kind, err = k.mapper.KindFor(resource)
 	}
 	if err != nil {
@@ -49,25 +92,36 @@ func (k *kinds) kindOf(resource schema.GroupVersionResource) string {
 	return kind.Kind
 }
 
-func (k *kinds) resourceOf(kind schema.GroupVersionKind) (*meta.RESTMapping, error) {
+// ServerVersion returns the server's Git version, or "unknown".
+func (k *Kinds) ServerVersion() string {
+	info, err := k.client.ServerVersion()
+	if err != nil {
+		return "unknown"
+	}
+	return info.GitVersion
+}
+
+// ResourceOf returns a kind's mapping. An empty version selects the preferred one.
+func (k *Kinds) ResourceOf(kind schema.GroupVersionKind) (*meta.RESTMapping, error) {
 	if kind.Version == "" {
 		return k.mapper.RESTMapping(kind.GroupKind())
 	}
 	return k.mapper.RESTMapping(kind.GroupKind(), kind.Version)
 }
 
-// named finds a kind by any name that people use for it: StatefulSet, statefulsets, sts, databases.example.dev.
-func (k *kinds) named(name string) (*meta.RESTMapping, error) {
+// Named resolves a name as kubectl does: StatefulSet, statefulsets, sts, databases.example.dev. An
+// unknown name yields an input error.
+func (k *Kinds) Named(name string) (*meta.RESTMapping, error) {
 	resource := schema.ParseGroupResource(strings.ToLower(name)).WithVersion("")
 	kind, err := k.mapper.KindFor(resource)
 	if err != nil {
-		return nil, inputError("no kind is called %q; kinds of your own come with --crds", name)
+		return nil, protocol.InputErrorf("unknown kind %q; pass custom kinds with --crds", name)
 	}
-	return k.resourceOf(kind)
+	return k.ResourceOf(kind)
 }
 
-// pathOf is an object's path in the API; of all objects in a namespace if it has no name.
-func pathOf(resource schema.GroupVersionResource, namespace, name, subresource string) string {
+// PathOf returns the URL path of an object, or of its collection if name is empty.
+func PathOf(resource schema.GroupVersionResource, namespace, name, subresource string) string {
 	path := "/apis/" + resource.Group + "/" + resource.Version
 	if resource.Group == "" {
 		path = "/api/" + resource.Version
@@ -84,8 +138,8 @@ func pathOf(resource schema.GroupVersionResource, namespace, name, subresource s
 	return path
 }
 
-// hasStatus tells whether the status of a resource is written by itself.
-func (k *kinds) hasStatus(resource schema.GroupVersionResource) bool {
+// HasStatus reports whether a resource has a status subresource.
+func (k *Kinds) HasStatus(resource schema.GroupVersionResource) bool {
 	resources, err := k.client.ServerResourcesForGroupVersion(resource.GroupVersion().String())
 	if err != nil {
 		return false

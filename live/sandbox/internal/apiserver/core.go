@@ -1,4 +1,4 @@
-package server
+package apiserver
 
 import (
 	"net/http"
@@ -102,7 +102,7 @@ func (c coreKinds) addWorkloads(m *storageMaker, getter generic.RESTOptionsGette
 	m.add("nodes", node.Node, nil)
 	m.add("nodes/status", node.Status, nil)
 
-	// Logs, commands and ports of Pods are the door's: there is no kubelet that could be asked.
+	// There is no kubelet; the proxy serves Pod logs and exec.
 	pod, err := pods.NewStorage(getter, node.KubeletConnectionInfo, http.DefaultTransport, c.client.PolicyV1(), c.authorizer)
 	if err != nil {
 		m.err = err

@@ -1,4 +1,4 @@
-package server
+package apiserver
 
 import (
 	"encoding/json"
@@ -12,7 +12,7 @@ import (
 	genericapiserver "k8s.io/apiserver/pkg/server"
 )
 
-// discover answers /api and /apis for built-in and custom kinds together; in a cluster that is the aggregator's part.
+// discover serves /api and /apis for built-in and custom kinds, in place of the aggregator.
 func discover(api *genericapiserver.GenericAPIServer, next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		var all http.Handler
@@ -42,7 +42,7 @@ func discover(api *genericapiserver.GenericAPIServer, next http.Handler) http.Ha
 	})
 }
 
-// groups puts the answer for new clients into the form that older ones ask for.
+// groups converts aggregated discovery to the legacy format.
 func groups(all http.Handler, r *http.Request) *metav1.APIGroupList {
 	inner := r.Clone(r.Context())
 	inner.Header = http.Header{"Accept": {"application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList"}}

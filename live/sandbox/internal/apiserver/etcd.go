@@ -1,4 +1,4 @@
-package server
+package apiserver
 
 import (
 	"fmt"
@@ -11,12 +11,12 @@ import (
 	"go.etcd.io/etcd/server/v3/storage/wal"
 )
 
-// startEtcd returns a client that calls the etcd inside this process without a connection. One member needs no patience: it
-// elects itself in a tenth of a second, and nothing has to reach a disk.
-func startEtcd(folder string) (*clientv3.Client, error) {
+// startEtcd starts an embedded single-member etcd with a short election timeout and no fsync, and
+// returns an in-process client.
+func startEtcd(dir string) (*clientv3.Client, error) {
 	wal.SegmentSizeBytes = 4 << 20 // by default it reserves 64 MB, twice
 	c := embed.NewConfig()
-	c.Dir = folder
+	c.Dir = dir
 	anyPort := url.URL{Scheme: "http", Host: "127.0.0.1:0"}
 	c.ListenClientUrls, c.AdvertiseClientUrls = []url.URL{anyPort}, []url.URL{anyPort}
 	c.ListenPeerUrls, c.AdvertisePeerUrls = []url.URL{anyPort}, []url.URL{anyPort}
@@ -24,7 +24,7 @@ func startEtcd(folder string) (*clientv3.Client, error) {
 	c.TickMs, c.ElectionMs = 10, 100
 	c.MaxTxnOps, c.MaxRequestBytes = 100000, 256<<20
 	c.UnsafeNoFsync = true
-	c.LogLevel = "panic" // it complains of its own haste
+	c.LogLevel = "panic" // suppress warnings about these settings
 	e, err := embed.StartEtcd(c)
 	if err != nil {
 		return nil, fmt.Errorf("etcd: %w", err)

@@ -1,4 +1,4 @@
-package server
+package apiserver
 
 import (
 	"fmt"
@@ -112,7 +112,7 @@ func (s *Server) installKinds(api *genericapiserver.GenericAPIServer, loopback *
 		certificatesrest.RESTStorageProvider{Authorizer: api.Authorizer},
 		admissionregistrationrest.RESTStorageProvider{Authorizer: api.Authorizer, DiscoveryClient: client.Discovery()},
 		authorizationrest.RESTStorageProvider{Authorizer: api.Authorizer, RuleResolver: authorizerfactory.NewAlwaysAllowAuthorizer()},
-		authenticationrest.RESTStorageProvider{Authenticator: everybodyIsAdmin},
+		authenticationrest.RESTStorageProvider{Authenticator: authenticateAsAdmin},
 	} {
 		group, err := p.NewRESTStorage(enabled, getter)
 		if err != nil {
@@ -125,8 +125,9 @@ func (s *Server) installKinds(api *genericapiserver.GenericAPIServer, loopback *
 	return nil
 }
 
-// installGroup serves one group of kinds, and tells discovery. The API server's own way would first build the OpenAPI document
-// of every built-in kind, which takes longer than all the rest; server-side apply has the schemas from client-go instead.
+// installGroup serves one API group and registers it for discovery. It bypasses the standard
+// installer, whose OpenAPI generation would dominate startup; server-side apply uses client-go's
+// schemas instead.
 func installGroup(api *genericapiserver.GenericAPIServer, group *genericapiserver.APIGroupInfo, converter managedfields.TypeConverter) error {
 	versions := []metav1.GroupVersionForDiscovery{}
 	for _, version := range served {

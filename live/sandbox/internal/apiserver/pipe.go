@@ -1,18 +1,18 @@
-package server
+package apiserver
 
 import (
 	"context"
 	"net"
 )
 
-// inside is a listener that can be reached from this process alone, without a port.
-type inside chan net.Conn
+// pipeListener accepts in-process connections without a port.
+type pipeListener chan net.Conn
 
-func (i inside) Accept() (net.Conn, error) { return <-i, nil }
-func (i inside) Close() error              { return nil }
-func (i inside) Addr() net.Addr            { return &net.UnixAddr{Name: "inside", Net: "pipe"} }
+func (i pipeListener) Accept() (net.Conn, error) { return <-i, nil }
+func (i pipeListener) Close() error              { return nil }
+func (i pipeListener) Addr() net.Addr            { return &net.UnixAddr{Name: "inside", Net: "pipe"} }
 
-func (i inside) dial(ctx context.Context, _, _ string) (net.Conn, error) {
+func (i pipeListener) dial(ctx context.Context, _, _ string) (net.Conn, error) {
 	ours, theirs := net.Pipe()
 	select {
 	case i <- theirs:

@@ -1,11 +1,9 @@
-// Package server is a Kubernetes control plane inside one process, ready in about a second: the API server's own registries,
-// with their defaults, validation and subresources, and custom resources, on an etcd that keeps all in memory.
+// Package apiserver provides the sandbox's Kubernetes API server and etcd.
 //
-// It is written in Go because Kubernetes' registry is a Go library. Nothing of what a write means is decided here: this package
-// only puts the published parts together, leaves out what a lone controller cannot see (authorization, quotas, caches), and
-// makes two things repeatable that a cluster leaves to chance: the versions of objects (versions.go) and the addresses of
-// Services (addresses.go).
-package server
+// Start embeds the upstream registries, with their defaulting, validation and subresources, and is
+// ready in about a second. It omits authorization, quotas and caches. StartAssets runs external
+// binaries instead. Both preserve resourceVersions when a snapshot is restored; see Versions.
+package apiserver
 
 import (
 	"context"
@@ -38,34 +36,34 @@ import (
 	generatedopenapi "k8s.io/kubernetes/pkg/generated/openapi"
 )
 
-// Prefix is where etcd keeps the objects.
+// Prefix is the etcd key prefix of all objects.
 const Prefix = "/registry/"
 
-// Server is a control plane that is ready.
+// Server is a running control plane.
 type Server struct {
-	Handler  http.Handler // the API, for a door of one's own
-	Client   *http.Client // the same without a port; its addresses begin with URL
+	Handler  http.Handler // serves the API
+	Client   *http.Client // in-process client; request URLs must start with URL
 	Config   *restclient.Config
-	Etcd     *clientv3.Client // what is stored, below Prefix
+	Etcd     *clientv3.Client // direct access to storage
 	Versions *Versions
 }
 
-// Version is that of Kubernetes.
+// Version is the Kubernetes version of the embedded server.
 const Version = "1.36.3"
 
-// URL is the address that Client knows the API by.
+// URL is the base URL for Server.Client.
 const URL = "http://inside"
 
-// Start returns a control plane whose data is in `folder`, which should be in memory.
-func Start(ctx context.Context, folder string) (*Server, error) {
-	etcd, err := startEtcd(folder)
+// Start starts the embedded control plane and waits until it is ready. dir should be on tmpfs.
+func Start(ctx context.Context, dir string) (*Server, error) {
+	etcd, err := startEtcd(dir)
 	if err != nil {
 		return nil, err
 	}
-	door := make(inside)
+	listener := make(pipeListener)
 	s := &Server{
-		Config:   &restclient.Config{Host: URL, Dial: door.dial, QPS: -1},
-		Client:   &http.Client{Transport: &http.Transport{DialContext: door.dial, MaxIdleConnsPerHost: 16}},
+		Config:   &restclient.Config{Host: URL, Dial: listener.dial, QPS: -1},
+		Client:   &http.Client{Transport: &http.Transport{DialContext: listener.dial, MaxIdleConnsPerHost: 16}},
 		Etcd:     etcd,
 		Versions: &Versions{},
 	}
@@ -75,13 +73,13 @@ func Start(ctx context.Context, folder string) (*Server, error) {
 	}
 	prepared := api.PrepareRun()
 	s.Handler = discover(api, prepared.Handler)
-	go http.Serve(door, s.Handler)
+	go http.Serve(listener, s.Handler)
 	go prepared.RunWithContext(ctx)
 	return s, s.awaitReady(ctx)
 }
 
 func (s *Server) build(loopback *restclient.Config) (*genericapiserver.GenericAPIServer, error) {
-	// Clients would then get their first lists as a watch, which no harm could tell from a watch.
+	// Fault injection cannot distinguish streaming lists from watches.
 	if err := feature.DefaultMutableFeatureGate.SetFromMap(map[string]bool{string(features.WatchList): false}); err != nil {
 		return nil, err
 	}
@@ -89,7 +87,7 @@ func (s *Server) build(loopback *restclient.Config) (*genericapiserver.GenericAP
 	c.ExternalAddress = "inside:80"
 	c.LoopbackClientConfig = loopback
 	c.EffectiveVersion = compatibility.DefaultBuildEffectiveVersion()
-	c.Authentication.Authenticator = everybodyIsAdmin
+	c.Authentication.Authenticator = authenticateAsAdmin
 	c.Authorization.Authorizer = authorizerfactory.NewAlwaysAllowAuthorizer()
 	c.RuleResolver = authorizerfactory.NewAlwaysAllowAuthorizer()
 	c.MaxRequestsInFlight, c.MaxMutatingRequestsInFlight = 0, 0
@@ -111,8 +109,8 @@ func (s *Server) build(loopback *restclient.Config) (*genericapiserver.GenericAP
 	return server.GenericAPIServer, s.installKinds(server.GenericAPIServer, loopback)
 }
 
-// options are etcd's, for objects written by `codec`. Objects are stored as JSON, so that worlds can be read, and never cached,
-// because reads must see the world that was just put back.
+// options returns storage options for codec. Storage is JSON so that snapshots are readable, and
+// uncached so that reads see a restored snapshot.
 func (s *Server) options(codec runtime.Codec) *genericoptions.EtcdOptions {
 	backend := storagebackend.NewDefaultConfig(Prefix, codec)
 	backend.CompactionInterval, backend.CountMetricPollPeriod, backend.DBMetricPollInterval = 0, 0, 0
@@ -139,8 +137,8 @@ func (s *Server) awaitReady(ctx context.Context) error {
 	return fmt.Errorf("the API server was not ready after a minute")
 }
 
-// everybodyIsAdmin: what a controller may do is not tried here, and who asks is known by the door.
-var everybodyIsAdmin = authenticator.RequestFunc(func(*http.Request) (*authenticator.Response, bool, error) {
+// authenticateAsAdmin accepts every request. The sandbox does not test RBAC.
+var authenticateAsAdmin = authenticator.RequestFunc(func(*http.Request) (*authenticator.Response, bool, error) {
 	admin := &user.DefaultInfo{Name: "admin", Groups: []string{user.SystemPrivilegedGroup, user.AllAuthenticated}}
 	return &authenticator.Response{User: admin}, true, nil
 })

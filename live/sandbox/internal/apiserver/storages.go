@@ -1,4 +1,4 @@
-package server
+package apiserver
 
 import (
 	"k8s.io/apimachinery/pkg/runtime"

@@ -1,4 +1,4 @@
-package server
+package apiserver
 
 import (
 	"context"
@@ -14,8 +14,8 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 )
 
-// translator stands between an API server that is a program of its own and its etcd, and turns revisions into Versions and back,
-// so that objects that were put back keep their resourceVersion there as well.
+// translator is a gRPC proxy between an external kube-apiserver and etcd. It maps revisions through
+// Versions, so that restored objects keep their resourceVersions.
 type translator struct {
 	etcdserverpb.UnimplementedLeaseServer
 	etcdserverpb.UnimplementedMaintenanceServer
@@ -111,7 +111,7 @@ func (t *translator) showDeleted(r *etcdserverpb.DeleteRangeResponse) {
 	}
 }
 
-// Compact does nothing: the past is still needed, for lists that come from a server that lags behind.
+// Compact does nothing, because stale lists need the history.
 func (t *translator) Compact(context.Context, *etcdserverpb.CompactionRequest) (*etcdserverpb.CompactionResponse, error) {
 	return &etcdserverpb.CompactionResponse{Header: &etcdserverpb.ResponseHeader{}}, nil
 }
@@ -159,31 +159,31 @@ func (t *translator) realRevision(ctx context.Context, key []byte, shown int64) 
 	return math.MaxInt64, nil
 }
 
-// Watch passes on what is asked and answered until either side is done.
-func (t *translator) Watch(asking etcdserverpb.Watch_WatchServer) error {
-	ctx, cancel := context.WithCancel(asking.Context())
+// Watch relays a watch stream until either side closes it.
+func (t *translator) Watch(downstream etcdserverpb.Watch_WatchServer) error {
+	ctx, cancel := context.WithCancel(downstream.Context())
 	defer cancel()
-	answering, err := t.watches.Watch(ctx)
+	upstream, err := t.watches.Watch(ctx)
 	if err != nil {
 		return err
 	}
 	go func() {
 		defer cancel()
 		for {
-			q, err := asking.Recv()
+			q, err := downstream.Recv()
 			if err != nil {
 				return
 			}
 			if create := q.GetCreateRequest(); create != nil && create.StartRevision > 1 {
 				create.StartRevision = int64(t.versions.revision(uint64(create.StartRevision-1))) + 1
 			}
-			if answering.Send(q) != nil {
+			if upstream.Send(q) != nil {
 				return
 			}
 		}
 	}()
 	for {
-		r, err := answering.Recv()
+		r, err := upstream.Recv()
 		if err != nil {
 			return err
 		}
@@ -192,7 +192,7 @@ func (t *translator) Watch(asking etcdserverpb.Watch_WatchServer) error {
 			t.show(event.Kv)
 			t.show(event.PrevKv)
 		}
-		if err := asking.Send(r); err != nil {
+		if err := downstream.Send(r); err != nil {
 			return err
 		}
 	}

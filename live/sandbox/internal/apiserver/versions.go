@@ -1,4 +1,4 @@
-package server
+package apiserver
 
 import (
 	"context"
@@ -11,12 +11,12 @@ import (
 	"k8s.io/apiserver/pkg/storage"
 )
 
-// Versions lets objects that were put back keep the resourceVersion that they had.
+// Versions preserves resourceVersions across snapshot restores.
 //
-// The API shows as an object's version the revision of etcd that wrote it, and etcd's revisions only grow. Many controllers
-// note the version of a Secret or ConfigMap, to restart Pods when it has changed: put back with new versions, the world would
-// look to them as if somebody had written all of it. So each time a world is put back an epoch begins. Within it, what was put
-// back shows its old version, and what is written after counts on from the newest of that world.
+// A resourceVersion is normally the etcd revision, which only grows. Many controllers record the
+// version of a Secret or ConfigMap to detect changes, so a restore would look like an update to
+// every object. Each restore therefore starts an epoch, in which restored objects show their old
+// versions and new writes count up from the snapshot's version.
 type Versions struct {
 	storage.APIObjectVersioner
 	mu     sync.RWMutex
@@ -24,13 +24,14 @@ type Versions struct {
 }
 
 type epoch struct {
-	revision uint64 // of etcd, which put the world back
-	shown    uint64 // the version of the world as a whole
+	revision uint64 // the etcd revision of the restore
+	shown    uint64 // the snapshot's resourceVersion
 	objects  map[types.UID]uint64
 }
 
-// PutBack begins an epoch: `revision` wrote the objects given by their uid, which had these versions, in a world that had `shown`.
-func (v *Versions) PutBack(revision, shown uint64, objects map[types.UID]uint64) {
+// Restore starts an epoch at an etcd revision. shown is the snapshot's resourceVersion, and objects
+// maps the UID of each rewritten object to its original resourceVersion.
+func (v *Versions) Restore(revision, shown uint64, objects map[types.UID]uint64) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	if last := len(v.epochs) - 1; last >= 0 && v.epochs[last].revision == revision { // nothing had changed, so nothing was written
@@ -40,7 +41,7 @@ func (v *Versions) PutBack(revision, shown uint64, objects map[types.UID]uint64)
 	v.epochs = append(v.epochs, epoch{revision, shown, objects})
 }
 
-// Shown is the version that the API shows for what `revision` wrote; uid may be empty.
+// Shown returns the resourceVersion for an etcd revision. uid may be empty.
 func (v *Versions) Shown(revision uint64, uid types.UID) uint64 {
 	v.mu.RLock()
 	defer v.mu.RUnlock()
@@ -69,7 +70,7 @@ func (v *Versions) revision(shown uint64) uint64 {
 	return shown
 }
 
-// UpdateObject answers: storage.Versioner.
+// UpdateObject implements storage.Versioner.
 func (v *Versions) UpdateObject(object runtime.Object, revision uint64) error {
 	if revision == 0 {
 		return v.APIObjectVersioner.UpdateObject(object, 0)
@@ -81,12 +82,12 @@ func (v *Versions) UpdateObject(object runtime.Object, revision uint64) error {
 	return v.APIObjectVersioner.UpdateObject(object, v.Shown(revision, accessor.GetUID()))
 }
 
-// UpdateList answers: storage.Versioner.
+// UpdateList implements storage.Versioner.
 func (v *Versions) UpdateList(list runtime.Object, revision uint64, next string, remaining *int64) error {
 	return v.APIObjectVersioner.UpdateList(list, v.Shown(revision, ""), next, remaining)
 }
 
-// ParseResourceVersion answers: storage.Versioner.
+// ParseResourceVersion implements storage.Versioner.
 func (v *Versions) ParseResourceVersion(version string) (uint64, error) {
 	shown, err := v.APIObjectVersioner.ParseResourceVersion(version)
 	if err != nil || shown == 0 {
@@ -95,7 +96,7 @@ func (v *Versions) ParseResourceVersion(version string) (uint64, error) {
 	return v.revision(shown), nil
 }
 
-// IsPast tells whether a watch from this resourceVersion begins before something that was stored since.
+// IsPast reports whether a watch from this resourceVersion has events to catch up on.
 func (s *Server) IsPast(version string) bool {
 	revision, err := s.Versions.ParseResourceVersion(version)
 	if err != nil || revision == 0 {

@@ -1,10 +1,10 @@
-package cluster
+package controllers
 
 import "k8s.io/apimachinery/pkg/util/intstr"
 
-// countBudget tells how many Pods of a PodDisruptionBudget may be evicted. Expected are the Pods that there are; a real
-// cluster asks their controllers how many there should be, which is the same once it is at rest.
-func countBudget(w *world) *Act {
+// countBudget updates each PodDisruptionBudget's status. It counts existing Pods as expected Pods;
+// a real cluster uses their controllers' replica counts, which is the same after convergence.
+func countBudget(w *state) *Act {
 	for _, budget := range w.kinds[budgetKind] {
 		selector := part(budget.spec, "selector")
 		pods := []*object{}

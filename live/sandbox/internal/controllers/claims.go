@@ -1,4 +1,4 @@
-package cluster
+package controllers
 
 import (
 	"cmp"
@@ -9,7 +9,7 @@ import (
 const claimProtection = "kubernetes.io/pvc-protection"
 
 // bindClaim gives each claim a volume, made for it unless there is one, and keeps a claim that a Pod uses from being deleted.
-func bindClaim(w *world) *Act {
+func bindClaim(w *state) *Act {
 	for _, claim := range w.kinds[claimKind] {
 		var act *Act
 		switch {
@@ -25,8 +25,8 @@ func bindClaim(w *world) *Act {
 	return nil
 }
 
-// used tells whether a Pod names the claim, or only one that is on a node. A Pod that has ended still does.
-func used(w *world, claim *object, onNode bool) bool {
+// used reports whether a Pod names the claim, or only one that is on a node. A Pod that has ended still does.
+func used(w *state, claim *object, onNode bool) bool {
 	for _, pod := range w.kinds[podKind] {
 		if pod.namespace != claim.namespace || onNode && text(pod.spec, "nodeName") == "" {
 			continue
@@ -40,14 +40,14 @@ func used(w *world, claim *object, onNode bool) bool {
 	return false
 }
 
-func bind(w *world, claim *object) *Act {
+func bind(w *state, claim *object) *Act {
 	volume := volumeFor(w, claim)
 	switch {
 	case volume != nil:
 	case text(claim.status, "phase") == "Bound":
 		return w.patchStatus(claim, fields{"phase": "Lost"})
 	case text(claim.spec, "volumeName") != "", at(claim.spec, "storageClassName") == "":
-		return nil // it waits for a volume that somebody else makes
+		return nil // waits for an externally provisioned volume
 	default:
 		return provision(w, claim)
 	}
@@ -65,14 +65,14 @@ func bind(w *world, claim *object) *Act {
 	)
 }
 
-// settled tells whether a claim and its volume need nothing more. It saves to compare them field by field.
+// settled reports whether a claim and its volume need nothing more. It saves to compare them field by field.
 func settled(claim, volume *object, size string) bool {
 	return text(claim.status, "phase") == "Bound" && text(volume.status, "phase") == "Bound" && contains(claim.finalizers(), claimProtection) &&
 		text(claim.status, "capacity", "storage") == size && text(volume.spec, "capacity", "storage") == size
 }
 
 // volumeFor finds the volume of a claim: the one that it names, that names it, or that is free and large enough.
-func volumeFor(w *world, claim *object) *object {
+func volumeFor(w *state, claim *object) *object {
 	if name := text(claim.spec, "volumeName"); name != "" {
 		volume := w.find(volumeKind, "", name)
 		if volume != nil && (part(volume.spec, "claimRef") == nil || heldFor(volume, claim)) {
@@ -93,7 +93,7 @@ func volumeFor(w *world, claim *object) *object {
 	return free
 }
 
-// heldFor tells whether a volume names the claim, by its uid too once they are bound.
+// heldFor reports whether a volume names the claim, by its uid too once they are bound.
 func heldFor(volume, claim *object) bool {
 	reference := part(volume.spec, "claimRef")
 	uid := text(reference, "uid")

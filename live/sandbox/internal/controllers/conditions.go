@@ -1,8 +1,8 @@
-package cluster
+package controllers
 
 import "slices"
 
-// isTrue tells whether an object has a condition, and it is met.
+// isTrue reports whether an object has a condition, and it is met.
 func isTrue(o *object, condition string) bool {
 	for _, one := range list(o.status, "conditions") {
 		if text(one, "type") == condition {
@@ -14,7 +14,7 @@ func isTrue(o *object, condition string) bool {
 
 // conditions returns an object's conditions with one of them set. As in every controller its time moves only with its status,
 // so that what is written once stays the same. `times` are further times that move with it.
-func (w *world) conditions(now []any, kind, status, reason, message string, times ...string) []any {
+func (w *state) conditions(now []any, kind, status, reason, message string, times ...string) []any {
 	condition := fields{"type": kind, "status": status, "reason": reason, "message": message, "lastTransitionTime": w.now()}
 	for _, name := range times {
 		condition[name] = w.now()

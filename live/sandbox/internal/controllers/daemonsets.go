@@ -1,4 +1,4 @@
-package cluster
+package controllers
 
 import (
 	"cmp"
@@ -7,7 +7,7 @@ import (
 )
 
 // runDaemonSet keeps one Pod on each node, and replaces those of an old template, unless that is left to others (OnDelete).
-func runDaemonSet(w *world) *Act {
+func runDaemonSet(w *state) *Act {
 	for _, set := range w.kinds[daemonSetKind] {
 		if set.deleting {
 			continue
@@ -33,7 +33,7 @@ func runDaemonSet(w *world) *Act {
 	return nil
 }
 
-func runDaemon(w *world, set, node *object, revision string) *Act {
+func runDaemon(w *state, set, node *object, revision string) *Act {
 	pod := daemonOn(w, set, node)
 	switch {
 	case pod == nil:
@@ -54,10 +54,10 @@ func runDaemon(w *world, set, node *object, revision string) *Act {
 	return nil
 }
 
-// daemonOn is the set's Pod for a node. It says so by its affinity before it is scheduled.
-func daemonOn(w *world, set, node *object) *object {
+// daemonOn returns the set's Pod for a node. An unscheduled Pod is matched by its affinity.
+func daemonOn(w *state, set, node *object) *object {
 	for _, pod := range w.controlled(set, podKind) {
-		if text(pod.spec, "nodeName") == node.name || wishedNode(pod) == node.name {
+		if text(pod.spec, "nodeName") == node.name || affinityNode(pod) == node.name {
 			return pod
 		}
 	}
@@ -77,7 +77,7 @@ func templateGeneration(set *object) string {
 	return cmp.Or(text(set.metadata, "annotations", "deprecated.daemonset.template.generation"), fmt.Sprint(set.generation()))
 }
 
-// tolerated are the troubles of a node that a DaemonSet's Pod stays through.
+// tolerated lists the node taints that a DaemonSet's Pods tolerate.
 func tolerated() []any {
 	result := []any{}
 	for _, trouble := range []string{"not-ready", "unreachable", "disk-pressure", "memory-pressure", "pid-pressure", "unschedulable"} {
@@ -90,8 +90,8 @@ func tolerated() []any {
 	return result
 }
 
-// wishedNode is the node that a Pod's affinity names, or empty.
-func wishedNode(pod *object) string {
+// affinityNode returns the node that a Pod's affinity names, or "".
+func affinityNode(pod *object) string {
 	required := part(pod.spec, "affinity", "nodeAffinity", "requiredDuringSchedulingIgnoredDuringExecution")
 	for _, term := range list(required, "nodeSelectorTerms") {
 		for _, field := range list(term, "matchFields") {
@@ -103,7 +103,7 @@ func wishedNode(pod *object) string {
 	return ""
 }
 
-func countDaemonSet(w *world) *Act {
+func countDaemonSet(w *state) *Act {
 	for _, set := range w.kinds[daemonSetKind] {
 		revision, _ := keepRevision(w, set)
 		nodes, scheduled, updated, running := len(w.kinds[nodeKind]), 0, 0, 0

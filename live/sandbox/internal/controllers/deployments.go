@@ -1,4 +1,4 @@
-package cluster
+package controllers
 
 import (
 	"cmp"
@@ -15,7 +15,7 @@ const (
 
 // rollOut keeps a ReplicaSet for the Deployment's template, and scales the others down: at once with the strategy Recreate,
 // else when the new Pods are ready. A real rollout goes in steps of a quarter; here the new Pods come all at once.
-func rollOut(w *world) *Act {
+func rollOut(w *state) *Act {
 	for _, deployment := range w.kinds[deploymentKind] {
 		if deployment.deleting {
 			continue
@@ -27,7 +27,7 @@ func rollOut(w *world) *Act {
 	return nil
 }
 
-func rollOutOne(w *world, deployment *object) *Act {
+func rollOutOne(w *state, deployment *object) *Act {
 	latest, old := replicaSets(w, deployment)
 	wanted := number(1, deployment.spec, "replicas")
 	paused := yes(deployment.spec, "paused")
@@ -57,8 +57,8 @@ func rollOutOne(w *world, deployment *object) *Act {
 	return act
 }
 
-// forget deletes the oldest of what is kept to go back to, beyond revisionHistoryLimit.
-func forget(w *world, owner *object, old []*object, revision func(*object) int) *Act {
+// forget deletes the oldest ReplicaSet beyond revisionHistoryLimit.
+func forget(w *state, owner *object, old []*object, revision func(*object) int) *Act {
 	if len(old) <= number(10, owner.spec, "revisionHistoryLimit") {
 		return nil
 	}
@@ -69,8 +69,8 @@ func forget(w *world, owner *object, old []*object, revision func(*object) int) 
 	return w.remove(oldest, nil)
 }
 
-// replicaSets tells the ReplicaSet of the present template, nil if there is none yet, from the others.
-func replicaSets(w *world, deployment *object) (latest *object, old []*object) {
+// replicaSets returns the current template's ReplicaSet (nil if there is none) and the old ones.
+func replicaSets(w *state, deployment *object) (latest *object, old []*object) {
 	template := part(deployment.spec, "template")
 	for _, set := range w.controlled(deployment, replicaSetKind) {
 		its := part(set.spec, "template")
@@ -89,8 +89,8 @@ func replicaSetName(deployment *object) string {
 	return deployment.name + "-" + hash(part(deployment.spec, "template"))
 }
 
-// scaleDown sets old ReplicaSets to 0, and tells whether their Pods are gone.
-func scaleDown(w *world, old []*object) (act *Act, done bool) {
+// scaleDown sets old ReplicaSets to 0, and reports whether their Pods are gone.
+func scaleDown(w *state, old []*object) (act *Act, done bool) {
 	done = true
 	for _, set := range old {
 		if !set.deleting {
@@ -105,7 +105,7 @@ func scaleDown(w *world, old []*object) (act *Act, done bool) {
 	return nil, done
 }
 
-func createReplicaSet(w *world, deployment *object, old []*object, replicas int) *Act {
+func createReplicaSet(w *state, deployment *object, old []*object, replicas int) *Act {
 	name := replicaSetName(deployment)
 	label := fields{templateHash: strings.TrimPrefix(name, deployment.name+"-")}
 	template := part(deployment.spec, "template")
@@ -126,7 +126,7 @@ func createReplicaSet(w *world, deployment *object, old []*object, replicas int)
 	})
 }
 
-// replicaSetNotes are the Deployment's annotations, and what a rollout keeps beside them.
+// replicaSetNotes returns the Deployment's annotations plus the rollout annotations.
 func replicaSetNotes(deployment *object, replicas, revision int) fields {
 	surge, _ := leeway(deployment, replicas)
 	notes := merged(part(deployment.metadata, "annotations"), fields{
@@ -138,7 +138,7 @@ func replicaSetNotes(deployment *object, replicas, revision int) fields {
 	return notes
 }
 
-// leeway is by how many Pods a rollout may exceed and fall short of what is wanted: a quarter, unless it is told otherwise.
+// leeway returns maxSurge and maxUnavailable in Pods. Both default to 25%.
 func leeway(deployment *object, replicas int) (surge, unavailable int) {
 	if text(deployment.spec, "strategy", "type") == "Recreate" || replicas == 0 {
 		return 0, 0
@@ -163,7 +163,7 @@ func newestRevision(sets []*object) int {
 	return revisionOf(slices.MaxFunc(sets, func(a, b *object) int { return cmp.Compare(revisionOf(a), revisionOf(b)) }))
 }
 
-func countDeployment(w *world) *Act {
+func countDeployment(w *state) *Act {
 	for _, deployment := range w.kinds[deploymentKind] {
 		latest, old := replicaSets(w, deployment)
 		updated := []*object{}
@@ -186,8 +186,8 @@ func countDeployment(w *world) *Act {
 	return nil
 }
 
-// deploymentConditions tell whether enough Pods are ready, and whether the rollout is over. It stays over when Pods fail later.
-func deploymentConditions(w *world, deployment, latest *object, all, updated []*object) []any {
+// deploymentConditions report whether enough Pods are ready, and whether the rollout is over. It stays over when Pods fail later.
+func deploymentConditions(w *state, deployment, latest *object, all, updated []*object) []any {
 	wanted := number(1, deployment.spec, "replicas")
 	_, unavailable := leeway(deployment, wanted)
 	now := list(deployment.status, "conditions")

@@ -1,4 +1,4 @@
-package cluster
+package controllers
 
 import (
 	"slices"
@@ -61,7 +61,7 @@ func TestADeploymentThatIsPausedOrCrashesKeepsItsOldPods(t *testing.T) {
 }
 
 func TestADaemonSetRunsOnEachNode(t *testing.T) {
-	s := newStore(t, crowd+`
+	s := newStore(t, workloads+`
 ---
 {apiVersion: v1, kind: Node, metadata: {name: one}}
 ---
@@ -85,7 +85,7 @@ func TestADaemonSetRunsOnEachNode(t *testing.T) {
 }
 
 func TestOldRevisionsAreForgottenBeyondALimit(t *testing.T) {
-	s := newStore(t, strings.Join([]string{web, database, crowd}, "\n---\n"))
+	s := newStore(t, strings.Join([]string{web, database, workloads}, "\n---\n"))
 	for _, limited := range []string{"{kind: Deployment, metadata: {name: web", "{kind: StatefulSet, metadata: {name: db", "{kind: DaemonSet, metadata: {name: agent"} {
 		for _, image := range []string{"a:1", "a:2", "a:3", "a:4"} {
 			s.apply(limited + ", namespace: default}, spec: {revisionHistoryLimit: 1, template: {spec: {containers: [{name: c, image: '" + image + "'}]}}}}")
@@ -95,5 +95,5 @@ func TestOldRevisionsAreForgottenBeyondALimit(t *testing.T) {
 	if kept := append(s.keys("ReplicaSet/"), s.keys("ControllerRevision/")...); len(kept) != 6 {
 		t.Error(kept)
 	}
-	s.expectRest()
+	s.expectConverged()
 }

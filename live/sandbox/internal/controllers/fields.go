@@ -1,4 +1,4 @@
-package cluster
+package controllers
 
 import (
 	"maps"
@@ -89,7 +89,7 @@ func without(values []any, unwanted string) []any {
 	return rest
 }
 
-// changes tells whether a merge patch would change what is there. A server leaves out empty values, so nothing is the same
+// changes reports whether a merge patch would change what is there. A server leaves out empty values, so nothing is the same
 // as an empty one; else a status of 0 would be written for ever.
 func changes(there any, patch fields) bool {
 	for name, value := range patch {

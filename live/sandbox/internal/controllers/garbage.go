@@ -1,4 +1,4 @@
-package cluster
+package controllers
 
 import (
 	"strings"
@@ -7,8 +7,8 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 )
 
-// collectGarbage deletes what nobody owns any more, and lets go of owners whose dependents are dealt with.
-func collectGarbage(w *world) *Act {
+// collectGarbage deletes objects without owners, and finalizes owners whose dependents are handled.
+func collectGarbage(w *state) *Act {
 	for _, o := range w.objects {
 		var act *Act
 		switch {
@@ -30,8 +30,8 @@ func waitsForDependents(o *object) bool {
 	return o.deleting && contains(o.finalizers(), metav1.FinalizerDeleteDependents)
 }
 
-// blocked tells whether a dependent that blocks the deletion of its owner still exists.
-func blocked(w *world, owner *object) bool {
+// blocked reports whether a dependent that blocks the deletion of its owner still exists.
+func blocked(w *state, owner *object) bool {
 	for _, o := range w.children[owner.uid] {
 		for _, reference := range o.owners() {
 			if text(reference, "uid") == owner.uid && yes(reference, "blockOwnerDeletion") {
@@ -43,7 +43,7 @@ func blocked(w *world, owner *object) bool {
 }
 
 // orphanDependents takes the owner out of its dependents, one by one, before it may go.
-func orphanDependents(w *world, owner *object) *Act {
+func orphanDependents(w *state, owner *object) *Act {
 	for _, o := range w.children[owner.uid] {
 		rest := []any{}
 		for _, reference := range o.owners() {
@@ -57,7 +57,7 @@ func orphanDependents(w *world, owner *object) *Act {
 }
 
 // collect deletes an object unless one of its owners lives. With a living owner it loses its references to the others.
-func collect(w *world, o *object) *Act {
+func collect(w *state, o *object) *Act {
 	references := o.owners()
 	if len(references) == 0 {
 		return nil
@@ -89,7 +89,7 @@ func collect(w *world, o *object) *Act {
 // only if the uid is the same. So an owner in another namespace is no owner, and its dependent is deleted. It is not known
 // whether an owner exists when its kind is not served, or when an object without a namespace names an owner that has one:
 // then the garbage collector logs an error and leaves the object for ever.
-func findOwner(w *world, o *object, reference any) (owner *object, known bool) {
+func findOwner(w *state, o *object, reference any) (owner *object, known bool) {
 	group, _, found := strings.Cut(text(reference, "apiVersion"), "/")
 	if !found {
 		group = ""
@@ -109,9 +109,9 @@ func findOwner(w *world, o *object, reference any) (owner *object, known bool) {
 	return owner, served
 }
 
-// collectBranch deletes a dependent that has dependents itself, in the foreground as its owner is. Where owners go round in a
-// circle, its own references stop blocking first.
-func collectBranch(w *world, o *object) *Act {
+// collectBranch deletes, in the foreground, a dependent that has dependents itself. In an ownership
+// cycle, it first makes the dependent's references non-blocking.
+func collectBranch(w *state, o *object) *Act {
 	for _, child := range w.children[o.uid] {
 		if waitsForDependents(child) {
 			free := []any{}

@@ -1,4 +1,4 @@
-package cluster
+package controllers
 
 import (
 	"fmt"
@@ -13,7 +13,7 @@ func owned(name, namespace, owners string) string {
 	return fmt.Sprintf("apiVersion: v1\nkind: ConfigMap\nmetadata: {name: %s, namespace: %s, ownerReferences: [%s]}\n---\n", name, namespace, owners)
 }
 
-func TestGarbageIsWhatNobodyOwns(t *testing.T) {
+func TestCollectsObjectsWithoutOwners(t *testing.T) {
 	const root = "apiVersion: v1\nkind: Secret\nmetadata: {name: root, namespace: a}\n---\n" // it has the uid uid-1
 	for _, test := range []struct{ name, owners, namespace, kind string }{
 		{name: "without owners"},

@@ -1,4 +1,4 @@
-package cluster
+package controllers
 
 import (
 	"fmt"
@@ -54,7 +54,7 @@ func (j *job) giveIndex(metadata, spec, labels fields) string {
 	return j.o.name + "-" + index + "-"
 }
 
-// indexText writes indexes as Job statuses do: "0-2,5", but two neighbours as "0,1".
+// indexText formats indexes as in a Job's status: "0-2,5", but a range of two as "0,1".
 func indexText(indexes []int) string {
 	parts := []string{}
 	for i := 0; i < len(indexes); {

@@ -1,4 +1,4 @@
-package cluster
+package controllers
 
 import (
 	"time"
@@ -7,7 +7,7 @@ import (
 const jobTracking = "batch.kubernetes.io/job-tracking"
 
 // loseJob deletes a Job that has not finished, if that is asked for.
-func loseJob(w *world) *Act {
+func loseJob(w *state) *Act {
 	if w.options.JobLost == nil {
 		return nil
 	}
@@ -24,7 +24,7 @@ func finished(job *object) bool { return isTrue(job, "Complete") || isTrue(job, 
 // runJob makes the Pods of Jobs, counts those that ended, and finishes a Job. Pods are held by a finalizer until they are
 // counted, so that none is lost or counted twice: their uids are noted in the status, the finalizers are taken away, and only
 // then the numbers grow.
-func runJob(w *world) *Act {
+func runJob(w *state) *Act {
 	if act := releaseOrphans(w); act != nil {
 		return act
 	}
@@ -49,7 +49,7 @@ func runJob(w *world) *Act {
 }
 
 // releaseOrphans lets go of Pods whose Job is gone, going or finished.
-func releaseOrphans(w *world) *Act {
+func releaseOrphans(w *state) *Act {
 	for _, pod := range w.kinds[podKind] {
 		if !contains(pod.finalizers(), jobTracking) {
 			continue
@@ -63,7 +63,7 @@ func releaseOrphans(w *world) *Act {
 }
 
 // expire deletes a finished Job when its ttlSecondsAfterFinished are over.
-func expire(w *world, job *object) *Act {
+func expire(w *state, job *object) *Act {
 	ttl := number(-1, job.spec, "ttlSecondsAfterFinished")
 	for _, condition := range list(job.status, "conditions") {
 		if kind := text(condition, "type"); ttl < 0 || kind != "Complete" && kind != "Failed" {
@@ -76,15 +76,15 @@ func expire(w *world, job *object) *Act {
 	return nil
 }
 
-// passed tells whether so many seconds have gone by since a time.
-func (w *world) passed(since string, seconds int) bool {
+// passed reports whether so many seconds have gone by since a time.
+func (w *state) passed(since string, seconds int) bool {
 	begun, err := time.Parse(time.RFC3339, since)
 	return err == nil && !w.options.Now.Before(begun.Add(time.Duration(seconds)*time.Second))
 }
 
 // job is a Job that goes on, with its Pods.
 type job struct {
-	w                  *world
+	w                  *state
 	o                  *object
 	pods, active       []*object
 	indexed            bool
@@ -94,7 +94,7 @@ type job struct {
 	verdict            fields          // the condition that says how it will finish, or nil
 }
 
-func newJob(w *world, o *object) *job {
+func newJob(w *state, o *object) *job {
 	j := &job{w: w, o: o, pods: w.controlled(o, podKind), uncounted: map[string]bool{}, indexed: text(o.spec, "completionMode") == "Indexed"}
 	j.active = active(j.pods)
 	noted := part(o.status, "uncountedTerminatedPods")
@@ -178,7 +178,7 @@ func (j *job) managePods() *Act {
 	if len(j.active) > wanted {
 		return j.w.remove(leastUseful(j.active), nil)
 	}
-	if len(j.active) < wanted && j.failed <= patience {
+	if len(j.active) < wanted && j.failed <= maxRetries {
 		return j.startPod()
 	}
 	return nil
@@ -211,7 +211,7 @@ func (j *job) note() *Act {
 		"failed":    append(append([]any{}, list(noted, "failed")...), j.justLost...),
 	}}
 	if j.indexed {
-		status["uncountedTerminatedPods"].(fields)["succeeded"] = []any{} // the indexes tell
+		status["uncountedTerminatedPods"].(fields)["succeeded"] = []any{} // completedIndexes records them
 		status["completedIndexes"], status["succeeded"] = indexText(j.doneIndexes()), j.succeeded
 	}
 	if j.verdict != nil {
@@ -255,7 +255,7 @@ func (j *job) count() *Act {
 	return j.w.patchStatus(j.o, merged(j.activity(), status))
 }
 
-// going are the Pods that are deleted and still there.
+// going returns the terminating Pods.
 func (j *job) going() int {
 	count := 0
 	for _, pod := range j.pods {
@@ -266,7 +266,7 @@ func (j *job) going() int {
 	return count
 }
 
-// activity is the part of the status that tells what runs at the moment.
+// activity returns the status fields that count the current Pods.
 func (j *job) activity() fields {
 	status := fields{"active": len(j.active), "ready": countReady(j.active), "terminating": j.going()}
 	if text(j.o.status, "startTime") == "" && !j.suspended() {
@@ -275,8 +275,8 @@ func (j *job) activity() fields {
 	return status
 }
 
-// countJob tells what a Job is doing while it waits for its Pods, or for being resumed.
-func countJob(w *world) *Act {
+// countJob updates the status of a Job that is running or suspended.
+func countJob(w *state) *Act {
 	for _, o := range w.kinds[jobKind] {
 		if o.deleting || finished(o) {
 			continue

@@ -1,4 +1,4 @@
-package cluster
+package controllers
 
 import (
 	"strings"
@@ -30,7 +30,7 @@ var (
 	storageClassKind   = schema.GroupKind{Group: "storage.k8s.io", Kind: "StorageClass"}
 )
 
-// Kind is how a custom kind is served.
+// Kind describes how a custom kind is served.
 type Kind struct {
 	Resource   string // its plural, as in paths
 	Namespaced bool
@@ -48,7 +48,7 @@ func KindsOf(definitions []*unstructured.Unstructured) map[schema.GroupKind]Kind
 }
 
 // resource is where a kind is served. Built-in kinds have regular plurals, which apimachinery knows.
-func (w *world) resource(kind schema.GroupKind, apiVersion string) schema.GroupVersionResource {
+func (w *state) resource(kind schema.GroupKind, apiVersion string) schema.GroupVersionResource {
 	version := "v1"
 	if apiVersion != "" {
 		version = apiVersion[strings.LastIndex(apiVersion, "/")+1:]
@@ -60,8 +60,8 @@ func (w *world) resource(kind schema.GroupKind, apiVersion string) schema.GroupV
 	return resource
 }
 
-// served tells whether a kind is served at all, and whether its objects live in namespaces.
-func (w *world) served(kind schema.GroupKind) (namespaced, ok bool) {
+// served reports whether a kind is served at all, and whether its objects live in namespaces.
+func (w *state) served(kind schema.GroupKind) (namespaced, ok bool) {
 	if custom, ok := w.options.Kinds[kind]; ok {
 		return custom.Namespaced, true
 	}

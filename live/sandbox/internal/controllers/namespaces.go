@@ -1,7 +1,7 @@
-package cluster
+package controllers
 
-// emptyNamespace deletes what is in a namespace that is going, and then lets go of it.
-func emptyNamespace(w *world) *Act {
+// emptyNamespace deletes a terminating namespace's contents and then finalizes it.
+func emptyNamespace(w *state) *Act {
 	for _, namespace := range w.kinds[namespaceKind] {
 		if !namespace.deleting {
 			continue
@@ -26,7 +26,7 @@ func emptyNamespace(w *world) *Act {
 }
 
 // createServiceAccount makes the account "default", which Pods run as that name no other.
-func createServiceAccount(w *world) *Act {
+func createServiceAccount(w *state) *Act {
 	for _, namespace := range w.kinds[namespaceKind] {
 		if !namespace.deleting && w.find(serviceAccountKind, namespace.name, "default") == nil {
 			return w.create(serviceAccountKind, fields{"metadata": fields{"name": "default", "namespace": namespace.name}})
@@ -36,7 +36,7 @@ func createServiceAccount(w *world) *Act {
 }
 
 // publishRootCertificate keeps the certificate by which Pods know the API server.
-func publishRootCertificate(w *world) *Act {
+func publishRootCertificate(w *state) *Act {
 	const name = "kube-root-ca.crt"
 	data := fields{"ca.crt": w.options.RootCertificate}
 	for _, namespace := range w.kinds[namespaceKind] {

@@ -1,4 +1,4 @@
-package cluster
+package controllers
 
 import (
 	"strings"
@@ -76,7 +76,7 @@ func TestATokenIsIssuedAndTakenBack(t *testing.T) {
 }
 
 func TestConditionsKeepTheirTimeWhileTheirStatusStays(t *testing.T) {
-	w := newWorld(nil, Options{Now: begin})
+	w := newState(nil, Options{Now: begin})
 	before := w.conditions(nil, "Ready", "False", "Why", "", "lastProbeTime")
 	w.options.Now = begin.Add(time.Hour)
 	if now := w.conditions(before, "Ready", "False", "Other", ""); text(now[0], "lastTransitionTime") != "2026-01-01T00:00:00Z" || text(now[0], "reason") != "Other" {

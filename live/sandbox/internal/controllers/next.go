@@ -1,12 +1,13 @@
-// Package cluster does what a Kubernetes cluster does by itself around a controller: its Pods start and end, its Jobs,
-// StatefulSets and Deployments make Pods, claims are bound, Services get endpoints, and what nobody owns is collected.
+// Package controllers is a deterministic replacement for the built-in Kubernetes controllers, the
+// scheduler and the kubelet. It runs workloads, binds claims, maintains endpoints and collects
+// garbage.
 //
-// Next is a pure function from all that is stored to the one thing that would happen next. It has no clock, no memory and
-// no randomness, so that equal worlds go on alike, whatever stop led to them.
+// Next is a pure function from the stored objects to the next API request. It has no clock, memory
+// or randomness of its own, so equal snapshots evolve identically.
 //
-// Beside the kinds themselves and their /status, it needs from the API server: pods/binding, namespaces/finalize, and a Pod
-// that stays for its grace period when deleted.
-package cluster
+// The API server must support the status subresources, pods/binding, namespaces/finalize and
+// graceful Pod deletion.
+package controllers
 
 import (
 	"time"
@@ -16,49 +17,50 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 )
 
-// Act is one request to the API server. Its Body names the uid that it was decided on, and the version if the objects had one: if
-// somebody was faster, the server answers with a conflict, nothing is changed, and Next is to be asked anew.
+// Act is one API request. Its Body carries the object's UID and, if known, its resourceVersion as
+// preconditions. After a conflict, call Next again with the current objects.
 type Act struct {
 	Actor       string // for reports: "kubelet", "garbage collector"
 	Verb        string // create, update, patch or delete
 	Resource    schema.GroupVersionResource
 	Kind        string
-	Namespace   string // empty for what belongs to no namespace
+	Namespace   string // empty for cluster-scoped objects
 	Name        string
 	Subresource string          // status, binding, finalize or empty
 	PatchType   types.PatchType // for patch only
 	Body        []byte          // JSON: the object, the patch, or for delete its DeleteOptions
 }
 
-// Options are what a cluster's course depends on beside what is stored. With none of them all goes well. The functions must
-// not change what they are given.
+// Options configures Next. With the zero value, nothing fails. Callbacks must not modify their
+// arguments.
 type Options struct {
 	Now time.Time
 
-	// Kinds are the custom kinds that are served, see KindsOf. Without them the garbage collector takes every kind for a served
-	// one in a namespace.
+	// Kinds lists the served custom kinds; see KindsOf. Without it, the garbage collector assumes
+	// that every kind is served and namespaced.
 	Kinds map[schema.GroupKind]Kind
 
-	// PodEnd says how a Pod ends that is meant to end (restartPolicy Never or OnFailure). It is asked once for each run of its
-	// containers, just before the act that tells the end. Nil: it succeeds and says nothing. To keep the log is the caller's part.
+	// PodEnd returns the result of a Pod with restartPolicy Never or OnFailure. It is called once
+	// per container run, and the caller must store the log. If nil, Pods succeed without output.
 	PodEnd func(pod *unstructured.Unstructured) (log string, exitCode int, message string)
 
-	// PodFails makes a Pod fail: one that is meant to end does so with exit code 1, any other crashes again and again.
+	// PodFails selects Pods that exit with code 1 or, with restartPolicy Always, crash repeatedly.
 	PodFails func(pod *unstructured.Unstructured) bool
 
-	// PodLost makes somebody evict a Pod that is ready and meant to stay, as when a node is drained.
-	PodLost func(pod *unstructured.Unstructured) bool
+	// PodEvicted selects ready, long-running Pods to evict, as in a node drain.
+	PodEvicted func(pod *unstructured.Unstructured) bool
 
-	// JobLost makes somebody delete a Job that has not finished.
+	// JobLost selects unfinished Jobs to delete.
 	JobLost func(job *unstructured.Unstructured) bool
 
 	// RootCertificate is published in each namespace's ConfigMap kube-root-ca.crt.
 	RootCertificate string
 }
 
-// Next returns the one thing that the cluster does next, or nil when all is at rest. The objects are only read.
+// Next returns the next request, or nil if the cluster has converged. It does not modify the
+// objects.
 func Next(objects []*unstructured.Unstructured, options Options) (*Act, error) {
-	w := newWorld(objects, options)
+	w := newState(objects, options)
 	for _, a := range actors {
 		if act := a.next(w); act != nil || w.err != nil {
 			if act != nil && act.Actor == "" {
@@ -70,14 +72,14 @@ func Next(objects []*unstructured.Unstructured, options Options) (*Act, error) {
 	return nil, nil
 }
 
-// actors are asked in this order. Those who make things come before the kubelet, so that a Pod that is going is replaced
-// before it is gone, as in a real cluster. Those who count come last, which saves a write for each Pod on the way.
+// actors run in this order. Workload controllers precede the kubelet, so a terminating Pod is
+// replaced before it disappears, as in a real cluster. Status updates come last, to save writes.
 var actors = []struct {
 	name string
-	next func(*world) *Act
+	next func(*state) *Act
 }{
-	{"somebody", loseJob},
-	{"somebody", losePod},
+	{"cluster fault", loseJob},
+	{"cluster fault", evictPod},
 	{"garbage collector", collectGarbage},
 	{"namespace controller", emptyNamespace},
 	{"service account controller", createServiceAccount},

@@ -1,11 +1,11 @@
-package cluster
+package controllers
 
 import "k8s.io/apimachinery/pkg/runtime/schema"
 
 const nodeAddress = "172.18.0.2"
 
-// registerNode makes the cluster's one node, unless there are others, and tells that a node is well.
-func registerNode(w *world) *Act {
+// registerNode creates a node if there is none, and marks nodes as ready.
+func registerNode(w *state) *Act {
 	if len(w.kinds[nodeKind]) == 0 {
 		labels := fields{"kubernetes.io/hostname": "node", "kubernetes.io/os": "linux", "kubernetes.io/arch": "amd64"}
 		return w.create(nodeKind, fields{"metadata": fields{"name": "node", "labels": labels}, "spec": fields{}})
@@ -26,12 +26,12 @@ func registerNode(w *world) *Act {
 
 // schedulePod binds a Pod to a node once its claims are bound. Whether it would fit, or a node has the labels that it asks for,
 // is not looked at: the node is one that suits.
-func schedulePod(w *world) *Act {
+func schedulePod(w *state) *Act {
 	for _, pod := range w.kinds[podKind] {
 		if pod.deleting || ended(pod) || text(pod.spec, "nodeName") != "" || len(list(pod.spec, "schedulingGates")) > 0 || !claimsBound(w, pod) {
 			continue
 		}
-		node := wishedNode(pod)
+		node := affinityNode(pod)
 		if node == "" && len(w.kinds[nodeKind]) > 0 {
 			node = w.kinds[nodeKind][0].name
 		}
@@ -45,7 +45,7 @@ func schedulePod(w *world) *Act {
 	return nil
 }
 
-func claimsBound(w *world, pod *object) bool {
+func claimsBound(w *state, pod *object) bool {
 	for _, volume := range list(pod.spec, "volumes") {
 		name := text(volume, "persistentVolumeClaim", "claimName")
 		if name == "" {
@@ -59,9 +59,9 @@ func claimsBound(w *world, pod *object) bool {
 	return true
 }
 
-// canStart tells whether all is there that a Pod's containers are given: without it a real Pod waits too, as
+// canStart reports whether all is there that a Pod's containers are given: without it a real Pod waits too, as
 // ContainerCreating or CreateContainerConfigError.
-func canStart(w *world, pod *object) bool {
+func canStart(w *state, pod *object) bool {
 	there := func(kind schema.GroupKind, from fields, name string) bool {
 		return from == nil || yes(from, "optional") || hasKeys(w.find(kind, pod.namespace, text(from, name)), from)
 	}
@@ -90,7 +90,7 @@ func canStart(w *world, pod *object) bool {
 	return true
 }
 
-// hasKeys tells whether a Secret or ConfigMap exists with the keys that a reference to it names.
+// hasKeys reports whether a Secret or ConfigMap exists with the keys that a reference to it names.
 func hasKeys(source *object, from fields) bool {
 	if source == nil {
 		return false

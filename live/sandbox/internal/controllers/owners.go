@@ -1,4 +1,4 @@
-package cluster
+package controllers
 
 import (
 	"strings"
@@ -18,7 +18,7 @@ func reference(owner *object) fields {
 }
 
 // controlled are the objects of a kind that an owner controls, by name.
-func (w *world) controlled(owner *object, kind schema.GroupKind) []*object {
+func (w *state) controlled(owner *object, kind schema.GroupKind) []*object {
 	result := []*object{}
 	for _, o := range w.children[owner.uid] {
 		if o.kind == kind && text(o.controller, "uid") == owner.uid {
@@ -28,9 +28,9 @@ func (w *world) controlled(owner *object, kind schema.GroupKind) []*object {
 	return result
 }
 
-// adoptOrphans gives what matches a selector, and has no controller, to the one who selects it. So Pods outlive a StatefulSet
-// that is deleted with the policy Orphan and made anew, which is how operators change what is immutable in it.
-func adoptOrphans(w *world) *Act {
+// adoptOrphans assigns objects without a controller to the workload that selects them. Operators
+// rely on this when they recreate a StatefulSet with orphan deletion to change immutable fields.
+func adoptOrphans(w *state) *Act {
 	for _, family := range []struct{ parent, child schema.GroupKind }{
 		{deploymentKind, replicaSetKind}, {replicaSetKind, podKind}, {statefulSetKind, podKind}, {statefulSetKind, revisionKind},
 		{daemonSetKind, podKind}, {daemonSetKind, revisionKind}, {jobKind, podKind},
@@ -59,7 +59,7 @@ func wants(parent, child *object) bool {
 	return selects(part(parent.spec, "selector"), child.labels())
 }
 
-// selects tells whether a LabelSelector matches; an empty one, which is never valid here, matches nothing.
+// selects reports whether a LabelSelector matches; an empty one, which is never valid here, matches nothing.
 func selects(selector, of fields) bool {
 	var typed metav1.LabelSelector
 	if len(selector) == 0 || runtime.DefaultUnstructuredConverter.FromUnstructured(selector, &typed) != nil {

@@ -1,4 +1,4 @@
-package cluster
+package controllers
 
 import (
 	"fmt"
@@ -6,9 +6,9 @@ import (
 	"strings"
 )
 
-// patience is how often something that fails is tried again. The real waits double up to some minutes, so that what comes
-// after this many lies an hour ahead.
-const patience = 12
+// maxRetries bounds retries after a failure. With real exponential backoff, later attempts would be
+// about an hour away.
+const maxRetries = 12
 
 func phase(pod *object) string { return text(pod.status, "phase") }
 
@@ -16,27 +16,27 @@ func ended(pod *object) bool { return phase(pod) == "Succeeded" || phase(pod) ==
 
 func ready(pod *object) bool { return phase(pod) == "Running" && isTrue(pod, "Ready") }
 
-// runsForever tells whether a Pod's containers are started again however they end.
+// runsForever reports whether a Pod's containers are started again however they end.
 func runsForever(pod *object) bool {
 	policy := text(pod.spec, "restartPolicy")
 	return policy == "" || policy == "Always"
 }
 
-// losePod evicts a Pod that is ready and meant to stay, if that is asked for.
-func losePod(w *world) *Act {
-	if w.options.PodLost == nil {
+// evictPod evicts a ready, long-running Pod that Options.PodEvicted selects.
+func evictPod(w *state) *Act {
+	if w.options.PodEvicted == nil {
 		return nil
 	}
 	for _, pod := range w.kinds[podKind] {
-		if !pod.deleting && runsForever(pod) && ready(pod) && w.options.PodLost(pod.stored) {
+		if !pod.deleting && runsForever(pod) && ready(pod) && w.options.PodEvicted(pod.stored) {
 			return w.remove(pod, fields{})
 		}
 	}
 	return nil
 }
 
-// runPod does what the kubelet does with a Pod on its node: it starts it, tells how it ends, and removes it once deleted.
-func runPod(w *world) *Act {
+// runPod acts as the kubelet: it starts Pods, reports their termination and removes deleted ones.
+func runPod(w *state) *Act {
 	for _, pod := range w.kinds[podKind] {
 		var act *Act
 		switch {
@@ -61,7 +61,7 @@ func runPod(w *world) *Act {
 
 // stopPod removes a deleted Pod by a second deletion without grace. If finalizers keep it, others see before how it ended. A
 // grace period of 0 says that this was done.
-func stopPod(w *world, pod *object) *Act {
+func stopPod(w *state, pod *object) *Act {
 	if number(-1, pod.metadata, "deletionGracePeriodSeconds") == 0 {
 		return nil
 	}
@@ -71,10 +71,10 @@ func stopPod(w *world, pod *object) *Act {
 	return w.remove(pod, fields{"gracePeriodSeconds": 0})
 }
 
-// endPod tells the end of a Pod that is meant to end. With the policy OnFailure its containers are run again until they succeed.
-func endPod(w *world, pod *object) *Act {
+// endPod reports a Pod's termination. With restartPolicy OnFailure, failed containers restart.
+func endPod(w *state, pod *object) *Act {
 	restarts := number(0, firstStatus(pod), "restartCount")
-	if restarts >= patience {
+	if restarts >= maxRetries {
 		return nil
 	}
 	log, code, message := "", 0, ""
@@ -93,7 +93,7 @@ func endPod(w *world, pod *object) *Act {
 	return w.patchStatus(pod, restartedStatus(w, pod, code, message, restarts+1))
 }
 
-func fails(w *world, pod *object) bool {
+func fails(w *state, pod *object) bool {
 	return w.options.PodFails != nil && w.options.PodFails(pod.stored)
 }
 

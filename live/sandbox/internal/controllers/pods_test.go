@@ -1,4 +1,4 @@
-package cluster
+package controllers
 
 import (
 	"strings"
@@ -28,8 +28,8 @@ func TestAPodEndsAsItsPolicyAndCommandSay(t *testing.T) {
 		{"succeeds", "restartPolicy: Never", 0, "{phase: Succeeded, containerStatuses: [{ready: false, state: {terminated: {exitCode: 0, reason: Completed, message: said}}}]}"},
 		{"fails", "restartPolicy: Never", 3, "{phase: Failed, containerStatuses: [{state: {terminated: {exitCode: 3, reason: Error, message: said}}}]}"},
 		{"tries again and again", "restartPolicy: OnFailure", 3, "{phase: Running, containerStatuses: [{restartCount: 12, state: {waiting: {reason: CrashLoopBackOff}}, lastState: {terminated: {exitCode: 3}}}]}"},
-		{"has init containers", "restartPolicy: Always, initContainers: [{name: before, image: b}, {name: beside, image: b, restartPolicy: Always}]", 0,
-			"{phase: Running, initContainerStatuses: [{name: before, state: {terminated: {exitCode: 0}}}, {name: beside, state: {running: {}}}]}"},
+		{"has init containers", "restartPolicy: Always, initContainers: [{name: before, image: b}, {name: sidecar, image: b, restartPolicy: Always}]", 0,
+			"{phase: Running, initContainerStatuses: [{name: before, state: {terminated: {exitCode: 0}}}, {name: sidecar, state: {running: {}}}]}"},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			s := newStore(t, podWith(test.spec))
@@ -52,10 +52,10 @@ func TestAPodMayFailOnRequest(t *testing.T) {
 	}
 }
 
-func TestAPodIsLostOnRequest(t *testing.T) {
+func TestAPodIsEvictedOnRequest(t *testing.T) {
 	for policy, left := range map[string]int{"Always": 0, "Never": 1} {
 		s := newStore(t, podWith("restartPolicy: "+policy))
-		s.options.PodLost = imageIs("main:1")
+		s.options.PodEvicted = imageIs("main:1")
 		s.settle()
 		if pods := s.keys("Pod/"); len(pods) != left {
 			t.Errorf("%s: %v", policy, pods)

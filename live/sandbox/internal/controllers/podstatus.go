@@ -1,9 +1,9 @@
-package cluster
+package controllers
 
 import "fmt"
 
 // startedStatus is that of a Pod whose containers run, or crash if it is to fail.
-func startedStatus(w *world, pod *object) fields {
+func startedStatus(w *state, pod *object) fields {
 	well := !runsForever(pod) || !fails(w, pod)
 	state := fields{"running": fields{"startedAt": w.now()}}
 	restarts := 0
@@ -30,7 +30,7 @@ func startedStatus(w *world, pod *object) fields {
 }
 
 // readiness sets the two conditions that say whether a Pod's containers are ready, and so the Pod.
-func readiness(w *world, conditions []any, containers, gates bool) []any {
+func readiness(w *state, conditions []any, containers, gates bool) []any {
 	switch {
 	case !containers:
 		conditions = w.conditions(conditions, "ContainersReady", "False", "ContainersNotReady", "containers with unready status")
@@ -43,7 +43,7 @@ func readiness(w *world, conditions []any, containers, gates bool) []any {
 	return w.conditions(conditions, "Ready", "True", "", "")
 }
 
-// admitted tells whether the conditions that others are to set, a Pod's readiness gates, are met.
+// admitted reports whether the conditions that others are to set, a Pod's readiness gates, are met.
 func admitted(pod *object) bool {
 	for _, gate := range list(pod.spec, "readinessGates") {
 		if !isTrue(pod, text(gate, "conditionType")) {
@@ -53,10 +53,10 @@ func admitted(pod *object) bool {
 	return true
 }
 
-func wellAndAdmitted(w *world, pod *object) bool { return admitted(pod) && !fails(w, pod) }
+func wellAndAdmitted(w *state, pod *object) bool { return admitted(pod) && !fails(w, pod) }
 
 // endedStatus is that of a Pod whose containers have ended for good.
-func endedStatus(w *world, pod *object, code int, message string) fields {
+func endedStatus(w *state, pod *object, code int, message string) fields {
 	phase, reason := "Succeeded", "PodCompleted"
 	if code != 0 {
 		phase, reason = "Failed", "PodFailed"
@@ -72,20 +72,20 @@ func endedStatus(w *world, pod *object, code int, message string) fields {
 }
 
 // restartedStatus is that of a Pod whose containers failed and were started again, or wait for it when that happened too often.
-func restartedStatus(w *world, pod *object, code int, message string, restarts int) fields {
+func restartedStatus(w *state, pod *object, code int, message string, restarts int) fields {
 	state := fields{"running": fields{"startedAt": w.now()}}
-	if restarts >= patience {
+	if restarts >= maxRetries {
 		state = fields{"waiting": fields{"reason": "CrashLoopBackOff", "message": "back-off restarting failed container"}}
 	}
 	last := fields{"terminated": terminated(w, pod, code, message)}
-	well := restarts < patience
+	well := restarts < maxRetries
 	return fields{
 		"containerStatuses": containers(pod, "containers", state, last, well, restarts),
 		"conditions":        readiness(w, list(pod.status, "conditions"), well, admitted(pod)),
 	}
 }
 
-func terminated(w *world, pod *object, code int, message string) fields {
+func terminated(w *state, pod *object, code int, message string) fields {
 	reason := "Completed"
 	if code != 0 {
 		reason = "Error"
@@ -126,8 +126,8 @@ func containerStatus(pod *object, container any, state, last fields, ready bool,
 	return status
 }
 
-// initContainers have succeeded before the others start; those with the policy Always go on beside them until they end.
-func initContainers(w *world, pod *object, over bool) []any {
+// initContainers returns init container statuses: succeeded, or running for a live Pod's sidecars.
+func initContainers(w *state, pod *object, over bool) []any {
 	result := []any{}
 	for _, container := range list(pod.spec, "initContainers") {
 		state, ready := fields{"terminated": terminated(w, pod, 0, "")}, true

@@ -1,4 +1,4 @@
-package cluster
+package controllers
 
 import (
 	"fmt"
@@ -9,8 +9,8 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 )
 
-// crowd is one of each kind of workload, with what they need, in a namespace.
-const crowd = `
+// workloads has one workload of each kind and its dependencies.
+const workloads = `
 apiVersion: v1
 kind: Namespace
 metadata: {name: default}
@@ -35,13 +35,12 @@ kind: ConfigMap
 metadata: {name: notes, namespace: default, finalizers: []}
 `
 
-// TestAnyHistoryEndsAtRest does things at random to a crowd, also while the cluster is at work, and holds what is true of every
-// cluster at rest.
-func TestAnyHistoryEndsAtRest(t *testing.T) {
+// Makes random changes, also while the controllers are working, and checks the converged state.
+func TestRandomHistoriesConverge(t *testing.T) {
 	for seed := range int64(25) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			random := rand.New(rand.NewSource(seed))
-			s := newStore(t, strings.Join([]string{crowd, web, database, jobWith("completions: 2, parallelism: 2", "Never")}, "\n---\n"))
+			s := newStore(t, strings.Join([]string{workloads, web, database, jobWith("completions: 2, parallelism: 2", "Never")}, "\n---\n"))
 			history := []string{}
 			for range 5 {
 				for range random.Intn(40) {
@@ -52,7 +51,7 @@ func TestAnyHistoryEndsAtRest(t *testing.T) {
 				history = append(history, s.disturb(random))
 			}
 			s.settle()
-			s.expectRest()
+			s.expectConverged()
 			if t.Failed() {
 				t.Log(strings.Join(history, "\n"))
 			}
@@ -60,7 +59,7 @@ func TestAnyHistoryEndsAtRest(t *testing.T) {
 	}
 }
 
-// disturb does one thing that a user may do, and tells it.
+// disturb makes one random user change and describes it.
 func (s *store) disturb(random *rand.Rand) string {
 	keys := s.keys("")
 	key := keys[random.Intn(len(keys))]
@@ -83,10 +82,10 @@ func (s *store) disturb(random *rand.Rand) string {
 	return "delete " + key + " " + policy
 }
 
-// expectRest holds what is true of a cluster that is at rest, whatever happened.
-func (s *store) expectRest() {
+// expectConverged checks the invariants of a converged cluster.
+func (s *store) expectConverged() {
 	s.t.Helper()
-	w := newWorld(s.all(), s.options)
+	w := newState(s.all(), s.options)
 	uids := map[string]bool{}
 	for _, o := range w.objects {
 		uids[o.uid] = true
@@ -126,8 +125,8 @@ func (s *store) expectRest() {
 	}
 }
 
-// inUse tells whether a claim is kept by a Pod, or a volume by a claim.
-func inUse(w *world, key string) bool {
+// inUse reports whether a claim is kept by a Pod, or a volume by a claim.
+func inUse(w *state, key string) bool {
 	kind, name := key[:strings.Index(key, "/")], key[strings.LastIndex(key, "/")+1:]
 	switch kind {
 	case "PersistentVolumeClaim":

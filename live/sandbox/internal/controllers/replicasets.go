@@ -1,4 +1,4 @@
-package cluster
+package controllers
 
 import (
 	"cmp"
@@ -6,7 +6,7 @@ import (
 )
 
 // runReplicaSet makes Pods or deletes them until there are as many as wanted. Pods that have ended, or are going, don't count.
-func runReplicaSet(w *world) *Act {
+func runReplicaSet(w *state) *Act {
 	for _, set := range w.kinds[replicaSetKind] {
 		if set.deleting {
 			continue
@@ -67,7 +67,7 @@ func countReady(pods []*object) int {
 	return count
 }
 
-func countReplicaSet(w *world) *Act {
+func countReplicaSet(w *state) *Act {
 	for _, set := range w.kinds[replicaSetKind] {
 		pods := active(w.controlled(set, podKind))
 		running := countReady(pods)

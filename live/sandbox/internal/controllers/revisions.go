@@ -1,10 +1,10 @@
-package cluster
+package controllers
 
 import "slices"
 
 // keepRevision returns the ControllerRevision of a workload's present template, or the act that records it. A template that
 // comes back takes its old revision, which becomes the newest once more.
-func keepRevision(w *world, owner *object) (*object, *Act) {
+func keepRevision(w *state, owner *object) (*object, *Act) {
 	template := part(owner.spec, "template")
 	number, now := 0, (*object)(nil)
 	for _, revision := range w.controlled(owner, revisionKind) {
@@ -22,7 +22,7 @@ func keepRevision(w *world, owner *object) (*object, *Act) {
 	return nil, createRevision(w, owner, template, number+1)
 }
 
-func createRevision(w *world, owner *object, template fields, number int) *Act {
+func createRevision(w *state, owner *object, template fields, number int) *Act {
 	digits := hash(template)
 	labels := merged(part(template, "metadata", "labels"))
 	if owner.kind == daemonSetKind {
@@ -41,7 +41,7 @@ func createRevision(w *world, owner *object, template fields, number int) *Act {
 }
 
 // forgetRevisions keeps the revisions that are current, that a Pod has, and a few old ones.
-func forgetRevisions(w *world, owner *object, live ...*object) *Act {
+func forgetRevisions(w *state, owner *object, live ...*object) *Act {
 	names := map[string]bool{}
 	for _, revision := range live {
 		names[revision.name] = true

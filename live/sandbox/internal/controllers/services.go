@@ -1,4 +1,4 @@
-package cluster
+package controllers
 
 import (
 	"fmt"
@@ -12,7 +12,7 @@ const (
 )
 
 // balanceLoad gives Services of type LoadBalancer an address, and takes it back.
-func balanceLoad(w *world) *Act {
+func balanceLoad(w *state) *Act {
 	for _, service := range w.kinds[serviceKind] {
 		finalizers := service.finalizers()
 		wanted := !service.deleting && text(service.spec, "type") == "LoadBalancer" && text(service.spec, "loadBalancerClass") == ""
@@ -47,7 +47,7 @@ func balancerAddress(service *object) string {
 }
 
 // sliceEndpoints keeps one EndpointSlice for each Service that selects Pods, also when there are none.
-func sliceEndpoints(w *world) *Act {
+func sliceEndpoints(w *state) *Act {
 	for _, service := range w.kinds[serviceKind] {
 		if !selectsPods(service) || service.deleting {
 			continue
@@ -72,7 +72,7 @@ func sliceEndpoints(w *world) *Act {
 	return nil
 }
 
-func writeSlice(w *world, service *object, content fields) *Act {
+func writeSlice(w *state, service *object, content fields) *Act {
 	for _, slice := range w.controlled(service, sliceKind) {
 		if text(slice.labels(), sliceManager) == "endpointslice-controller.k8s.io" {
 			return w.patch(slice, content)
@@ -87,7 +87,7 @@ func writeSlice(w *world, service *object, content fields) *Act {
 }
 
 // listEndpoints keeps the Endpoints of each such Service, under its name, and deletes them after it: they have no owner.
-func listEndpoints(w *world) *Act {
+func listEndpoints(w *state) *Act {
 	for _, service := range w.kinds[serviceKind] {
 		if !selectsPods(service) || service.deleting {
 			continue
@@ -141,7 +141,7 @@ func selectsPods(service *object) bool {
 	return len(part(service.spec, "selector")) > 0 && text(service.spec, "type") != "ExternalName"
 }
 
-// publishes tells whether a Service leads to Pods that are not ready too, as peers that look for each other want it.
+// publishes reports whether a Service leads to Pods that are not ready too, as peers that look for each other want it.
 func publishes(service *object) bool { return yes(service.spec, "publishNotReadyAddresses") }
 
 func headless(service *object) fields {
@@ -152,7 +152,7 @@ func headless(service *object) fields {
 }
 
 // podsBehind are the Pods that a Service selects and that have an address and have not ended.
-func podsBehind(w *world, service *object) []*object {
+func podsBehind(w *state, service *object) []*object {
 	result := []*object{}
 	for _, pod := range w.kinds[podKind] {
 		if pod.namespace == service.namespace && text(pod.status, "podIP") != "" && !ended(pod) && has(pod.labels(), part(service.spec, "selector")) {

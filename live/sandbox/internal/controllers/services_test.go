@@ -1,4 +1,4 @@
-package cluster
+package controllers
 
 import (
 	"strings"

@@ -1,11 +1,11 @@
-package cluster
+package controllers
 
 import (
 	"fmt"
 	"testing"
 )
 
-// BenchmarkNext asks a cluster at rest, where every actor has to look at everything: 300 objects.
+// BenchmarkNext uses a converged cluster of 300 objects, where every actor scans everything.
 func BenchmarkNext(b *testing.B) {
 	s := newStore(&testing.T{}, web)
 	s.apply(database)

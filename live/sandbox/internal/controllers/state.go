@@ -1,4 +1,4 @@
-package cluster
+package controllers
 
 import (
 	"cmp"
@@ -66,8 +66,8 @@ type place struct {
 	namespace, name string
 }
 
-// world is all that is stored, in the order of places, which no uid or time can change.
-type world struct {
+// state indexes the stored objects, in an order that does not depend on UIDs or timestamps.
+type state struct {
 	options  Options
 	objects  []*object
 	kinds    map[schema.GroupKind][]*object
@@ -76,8 +76,8 @@ type world struct {
 	err      error
 }
 
-func newWorld(objects []*unstructured.Unstructured, options Options) *world {
-	w := &world{
+func newState(objects []*unstructured.Unstructured, options Options) *state {
+	w := &state{
 		options:  options,
 		objects:  make([]*object, 0, len(objects)),
 		kinds:    map[schema.GroupKind][]*object{},
@@ -106,15 +106,15 @@ func newWorld(objects []*unstructured.Unstructured, options Options) *world {
 	return w
 }
 
-func (w *world) find(kind schema.GroupKind, namespace, name string) *object {
+func (w *state) find(kind schema.GroupKind, namespace, name string) *object {
 	return w.places[place{kind, namespace, name}]
 }
 
 // now is the time as the API writes it.
-func (w *world) now() string { return w.options.Now.UTC().Format(time.RFC3339) }
+func (w *state) now() string { return w.options.Now.UTC().Format(time.RFC3339) }
 
 // create makes an object, but not in a namespace that is going: there the server would refuse it.
-func (w *world) create(kind schema.GroupKind, body fields) *Act {
+func (w *state) create(kind schema.GroupKind, body fields) *Act {
 	namespace := text(body, "metadata", "namespace")
 	if in := w.find(namespaceKind, "", namespace); in != nil && in.deleting {
 		return nil
@@ -125,14 +125,14 @@ func (w *world) create(kind schema.GroupKind, body fields) *Act {
 }
 
 // patch changes an object by a merge patch. It returns nil when the object is already so.
-func (w *world) patch(o *object, change fields) *Act { return w.patchPart(o, "", change) }
+func (w *state) patch(o *object, change fields) *Act { return w.patchPart(o, "", change) }
 
 // patchStatus is patch for the object's status.
-func (w *world) patchStatus(o *object, status fields) *Act {
+func (w *state) patchStatus(o *object, status fields) *Act {
 	return w.patchPart(o, "status", fields{"status": status})
 }
 
-func (w *world) patchPart(o *object, subresource string, change fields) *Act {
+func (w *state) patchPart(o *object, subresource string, change fields) *Act {
 	if !changes(o.all, change) {
 		return nil
 	}
@@ -143,16 +143,16 @@ func (w *world) patchPart(o *object, subresource string, change fields) *Act {
 }
 
 // remove deletes an object as it is now. `more` are further DeleteOptions.
-func (w *world) remove(o *object, more fields) *Act {
+func (w *state) remove(o *object, more fields) *Act {
 	return w.act(w.on(o, "delete"), merged(fields{"apiVersion": "v1", "kind": "DeleteOptions", "preconditions": o.identity()}, more))
 }
 
 // on begins an act on an object that exists.
-func (w *world) on(o *object, verb string) *Act {
+func (w *state) on(o *object, verb string) *Act {
 	return &Act{Verb: verb, Resource: w.resource(o.kind, text(o.all, "apiVersion")), Kind: o.kind.Kind, Namespace: o.namespace, Name: o.name}
 }
 
-func (w *world) act(act *Act, body fields) *Act {
+func (w *state) act(act *Act, body fields) *Act {
 	var err error
 	if act.Body, err = json.Marshal(body); err != nil {
 		w.err = fmt.Errorf("%s %s %s/%s: %w", act.Verb, act.Kind, act.Namespace, act.Name, err)
@@ -160,12 +160,11 @@ func (w *world) act(act *Act, body fields) *Act {
 	return act
 }
 
-// removeFinalizer lets go of an object.
-func (w *world) removeFinalizer(o *object, finalizer string) *Act {
+func (w *state) removeFinalizer(o *object, finalizer string) *Act {
 	return w.patch(o, fields{"metadata": fields{"finalizers": without(o.finalizers(), finalizer)}})
 }
 
-// first returns the first of the acts that is one.
+// first returns the first act that is not nil.
 func first(acts ...*Act) *Act {
 	for _, act := range acts {
 		if act != nil {

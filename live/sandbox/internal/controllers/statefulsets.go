@@ -1,4 +1,4 @@
-package cluster
+package controllers
 
 import (
 	"slices"
@@ -6,10 +6,10 @@ import (
 	"strings"
 )
 
-// runStatefulSet makes the Pods of a StatefulSet in their order, each when the one before it is ready, then deletes those
-// beyond the last from the end, then replaces those of an old template from the end. With the policy Parallel nobody waits
-// for others to begin or to go; to be replaced they still do.
-func runStatefulSet(w *world) *Act {
+// runStatefulSet creates Pods in order, each once its predecessor is ready. It then deletes surplus
+// Pods and replaces outdated ones, both in reverse order. The Parallel policy skips the waits for
+// creation and deletion, but not for replacement.
+func runStatefulSet(w *state) *Act {
 	for _, set := range w.kinds[statefulSetKind] {
 		if set.deleting {
 			continue
@@ -39,7 +39,7 @@ func runStatefulSet(w *world) *Act {
 
 // stateful is a StatefulSet with its Pods by ordinal.
 type stateful struct {
-	w               *world
+	w               *state
 	set             *object
 	first, last     int
 	pods            map[int]*object
@@ -48,7 +48,7 @@ type stateful struct {
 	current, update *object // revisions: before and after a change of the template
 }
 
-func newStateful(w *world, set *object) (*stateful, *Act) {
+func newStateful(w *state, set *object) (*stateful, *Act) {
 	s := &stateful{w: w, set: set, pods: map[int]*object{}, inOrder: text(set.spec, "podManagementPolicy") != "Parallel"}
 	s.first = number(0, set.spec, "ordinals", "start")
 	s.last = s.first + number(1, set.spec, "replicas") - 1
@@ -85,7 +85,7 @@ func (s *stateful) fill() (act *Act, goOn bool) {
 		switch {
 		case pod == nil:
 			act = s.create(n)
-		case ended(pod) && !pod.deleting: // whatever its exit code, it is made anew under its name
+		case ended(pod) && !pod.deleting: // recreated regardless of its exit code
 			act = s.w.remove(pod, nil)
 		case pod.deleting:
 		case !ready(pod):
@@ -149,7 +149,7 @@ func available(pod *object) bool { return !pod.deleting && ready(pod) }
 func (s *stateful) create(n int) *Act {
 	name := s.podName(n)
 	if s.w.find(podKind, s.set.namespace, name) != nil {
-		return nil // somebody else's; the controller tries for ever
+		return nil // the name is taken by an unrelated Pod
 	}
 	for _, template := range s.claimTemplates() {
 		if claim := s.w.find(claimKind, s.set.namespace, s.claimName(template, n)); claim != nil && claim.deleting {
@@ -213,8 +213,8 @@ func (s *stateful) createClaims(n int) *Act {
 	return nil
 }
 
-// ownClaims makes claims go with the StatefulSet or with a Pod that is scaled away, as persistentVolumeClaimRetentionPolicy
-// asks; by default they belong to neither. It keeps away from claims that somebody else controls.
+// ownClaims sets the claims' owners according to persistentVolumeClaimRetentionPolicy. It skips
+// claims that have another controller.
 func (s *stateful) ownClaims(n int, pod *object) *Act {
 	policy := part(s.set.spec, "persistentVolumeClaimRetentionPolicy")
 	whenDeleted, whenScaled := text(policy, "whenDeleted") == "Delete", text(policy, "whenScaled") == "Delete"
@@ -244,7 +244,7 @@ func (s *stateful) ownClaims(n int, pod *object) *Act {
 	return nil
 }
 
-func countStatefulSet(w *world) *Act {
+func countStatefulSet(w *state) *Act {
 	for _, set := range w.kinds[statefulSetKind] {
 		s, _ := newStateful(w, set)
 		if s.update == nil {

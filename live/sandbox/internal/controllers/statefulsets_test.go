@@ -1,4 +1,4 @@
-package cluster
+package controllers
 
 import (
 	"slices"
@@ -106,7 +106,7 @@ func TestClaimsOutliveAStatefulSetUnlessItsPolicySaysOtherwise(t *testing.T) {
 	}
 }
 
-func TestPodsOutliveAStatefulSetThatIsMadeAnew(t *testing.T) {
+func TestPodsOutliveARecreatedStatefulSet(t *testing.T) {
 	s := newStore(t, database)
 	s.settle()
 	uid := at(s.one("Pod/default/db-1"), "metadata", "uid")
@@ -115,7 +115,7 @@ func TestPodsOutliveAStatefulSetThatIsMadeAnew(t *testing.T) {
 	s.apply(database)
 	s.settle()
 	if now := at(s.one("Pod/default/db-1"), "metadata", "uid"); now != uid {
-		t.Error("it was made anew")
+		t.Error("the Pod was recreated")
 	}
 	s.expect("Pod/default/db-1", "metadata: {ownerReferences: [{kind: StatefulSet, uid: "+text(s.one("StatefulSet/"), "metadata", "uid")+"}]}")
 }

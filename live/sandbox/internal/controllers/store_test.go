@@ -1,4 +1,4 @@
-package cluster
+package controllers
 
 import (
 	"encoding/json"
@@ -173,7 +173,7 @@ func (s *store) do(act *Act) {
 	}
 }
 
-// settle lets the cluster act until it is at rest, and holds that it gets there, and that neither order nor repetition matter.
+// settle runs Next until convergence, and checks that input order and repetition do not matter.
 func (s *store) settle() {
 	s.t.Helper()
 	s.acts = nil
@@ -206,7 +206,7 @@ func (s *store) all() []*unstructured.Unstructured {
 	return objects
 }
 
-// keys are those that begin in a way, in their order.
+// keys returns the sorted keys with a prefix.
 func (s *store) keys(prefix string) []string {
 	keys := []string{}
 	for key := range s.objects {
@@ -218,7 +218,7 @@ func (s *store) keys(prefix string) []string {
 	return keys
 }
 
-// one is the only object whose key begins in a way.
+// one returns the only object whose key has the prefix.
 func (s *store) one(prefix string) fields {
 	s.t.Helper()
 	keys := s.keys(prefix)
@@ -242,7 +242,7 @@ func (s *store) expect(prefix, wanted string) {
 	}
 }
 
-// difference tells what of the wanted is not there; lists are compared whole, but their elements only in what is wanted.
+// difference describes expected values that are missing. Lists must have equal lengths.
 func difference(there, wanted any, path string) string {
 	switch wanted := wanted.(type) {
 	case fields:

@@ -1,4 +1,4 @@
-package cluster
+package controllers
 
 import (
 	"encoding/json"
@@ -20,7 +20,7 @@ func podFrom(owner *object, name string, template fields) fields {
 }
 
 // createPod makes a Pod, unless the account that it is to run as is missing: then the server refuses it until there is one.
-func (w *world) createPod(pod fields) *Act {
+func (w *state) createPod(pod fields) *Act {
 	account := text(pod, "spec", "serviceAccountName")
 	if account != "" && account != "default" && w.find(serviceAccountKind, text(pod, "metadata", "namespace"), account) == nil {
 		return nil
@@ -36,9 +36,9 @@ func hash(content any) string {
 	return rand.SafeEncodeString(fmt.Sprint(sum.Sum32()))
 }
 
-// freeName stands in for a generated name. A real one is random; this one is the first that is free of a fixed row, so that
-// equal worlds get equal names.
-func (w *world) freeName(kind schema.GroupKind, namespace, prefix string) string {
+// freeName replaces generateName. It returns the first unused name of a fixed sequence, so that
+// equal snapshots get equal names.
+func (w *state) freeName(kind schema.GroupKind, namespace, prefix string) string {
 	prefix = prefix[:min(len(prefix), 58)] // as the server cuts it, to have 63 characters with the five that follow
 	for n := 0; ; n++ {
 		digits := hash(fmt.Sprint(prefix, n)) + "bcdfg"

@@ -1,9 +1,9 @@
-package cluster
+package controllers
 
 import "encoding/base64"
 
 // issueToken fills Secrets of the type kubernetes.io/service-account-token, and deletes them when their account is gone.
-func issueToken(w *world) *Act {
+func issueToken(w *state) *Act {
 	for _, secret := range w.kinds[secretKind] {
 		if secret.deleting || text(secret.all, "type") != "kubernetes.io/service-account-token" {
 			continue

@@ -1,4 +1,4 @@
-package cluster
+package controllers
 
 const (
 	volumeProtection = "kubernetes.io/pv-protection"
@@ -8,7 +8,7 @@ const (
 
 // provision makes a volume for one claim, with the claim's uid in its name as provisioners do. Without any StorageClass every
 // class is taken to be there. A class may ask to wait until a Pod wants the claim.
-func provision(w *world, claim *object) *Act {
+func provision(w *state, claim *object) *Act {
 	class := text(claim.spec, "storageClassName")
 	if class == "" {
 		if class = standardClass(w); class != "" {
@@ -37,7 +37,7 @@ func provision(w *world, claim *object) *Act {
 }
 
 // standardClass is the StorageClass for claims that name none, or empty.
-func standardClass(w *world) string {
+func standardClass(w *state) string {
 	for _, class := range w.kinds[storageClassKind] {
 		if text(class.metadata, "annotations", defaultClass) == "true" {
 			return class.name
@@ -47,7 +47,7 @@ func standardClass(w *world) string {
 }
 
 // releaseVolume deletes the volume of a claim that is gone if it was made for it, and keeps others for a person to look after.
-func releaseVolume(w *world) *Act {
+func releaseVolume(w *state) *Act {
 	for _, volume := range w.kinds[volumeKind] {
 		reference := part(volume.spec, "claimRef")
 		claim := w.find(claimKind, text(reference, "namespace"), text(reference, "name"))

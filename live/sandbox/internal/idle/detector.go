@@ -1,68 +1,91 @@
-package main
+// Package idle detects when a controller has no work left except on timers.
+//
+// A fixed delay would be too short for a controller that computes and too long for the others.
+// Instead, a controller is idle when all its threads are blocked, no request is in flight, no
+// socket has unread data, and this process, which hosts the API server, has no runnable goroutine.
+package idle
 
 import (
 	"runtime/metrics"
 	"time"
+
+	"stopgap.dev/sandbox/internal/process"
 )
 
-// When is a controller idle? Not after some fixed time: that is too short for one that computes and too long for all others.
-// It is idle when nothing can happen any more but by a timer: every thread waits, no request is under way, no byte is unread,
-// and this program, which is the API server, has nothing to do either.
 const (
-	restNeeded = 8 * time.Millisecond   // all this holds for so long
-	soon       = 210 * time.Millisecond // a timer due sooner is waited for: client libraries look every tenth of a second whether they have caught up, and allow themselves five requests a second
-	loops      = 300 * time.Millisecond // timers that are always due soon, and after which nothing is asked, are ticks
-	lookEvery  = 2 * time.Millisecond
-
-	looksNeeded = 1
+	// PollInterval is the time to sleep between calls of Detector.Poll.
+	PollInterval = 2 * time.Millisecond
+	// minIdleTime is how long all idle conditions must hold.
+	minIdleTime = 8 * time.Millisecond
+	// A timer due within soon counts as pending work. Client libraries poll for cache sync every
+	// 100 ms and limit themselves to five requests per second.
+	soon = 210 * time.Millisecond
+	// Short timers that cause no request for tickWindow are periodic ticks, and are ignored.
+	tickWindow = 300 * time.Millisecond
 )
 
-// stillness watches until all is quiet.
-type stillness struct {
-	run      *run
-	threads  threads
-	beside   threads
-	tree     *tree
-	restless time.Time // when something last happened
-	due      time.Duration
-	sure     int // looks in a row at which no byte was on its way either
+// Detector observes one run. Set all exported fields. It is not safe for concurrent use.
+type Detector struct {
+	Requests      *Requests
+	Tree          *process.Tree
+	HasUnreadData func() bool // whether any relevant socket has unread bytes
+
+	threads      threads
+	auxiliary    threads
+	lastActivity time.Time
+	due          time.Duration
 }
 
-// look tells whether all is quiet now, and when the next timer is due.
-func (s *stillness) look() (bool, time.Duration) {
+// Poll reports whether the controller is idle, and the time until its next timer (the maximum
+// Duration if there is none).
+func (s *Detector) Poll() (bool, time.Duration) {
 	now := time.Now()
-	calm, may := s.run.calls.since()
-	if !may || isServing() { // what is dear to ask is not asked while this says enough
-		s.stir(now)
+	inactive, mayBeIdle := s.Requests.since()
+	if !mayBeIdle || isServing() { // cheap checks first
+		s.Reset(now)
 		return false, s.due
 	}
-	controller, beside := s.tree.look(now)
+	controller, auxiliary := s.Tree.Scan(now)
 	parked, still, due := s.threads.look(controller, now)
 	s.due = due
-	parkedBeside, _, _ := s.beside.look(beside, now)
-	if !parked || !still || !parkedBeside && len(beside) > 0 {
-		s.stir(now)
+	parkedAuxiliary, _, _ := s.auxiliary.look(auxiliary, now)
+	if !parked || !still || !parkedAuxiliary && len(auxiliary) > 0 {
+		s.Reset(now)
 		return false, due
 	}
-	if now.Sub(s.restless) < restNeeded || calm < restNeeded {
+	if now.Sub(s.lastActivity) < minIdleTime || inactive < minIdleTime {
 		return false, due
 	}
-	if due <= soon && calm <= loops {
+	if due <= soon && inactive <= tickWindow {
 		return false, due
 	}
-	// The kernel goes through every connection that it has room for, which takes a millisecond, so this comes last. What is on its
-	// way from one to another is now a byte and now a goroutine: one look may miss both.
-	if unread(s.run.sandbox.ports, s.run.elsewhere()) || isServing() {
-		s.stir(now)
+	// Scanning sockets takes about a millisecond, so it comes last. Check the goroutines again
+	// afterwards, since one may just have consumed the bytes.
+	if s.HasUnreadData() || isServing() {
+		s.Reset(now)
 		return false, due
 	}
-	s.sure++
-	return s.sure >= looksNeeded, due
+	return true, due
 }
 
-func (s *stillness) stir(now time.Time) { s.restless, s.sure = now, 0 }
+// Reset records activity at now.
+func (s *Detector) Reset(now time.Time) { s.lastActivity = now }
 
-// isServing tells whether this program itself has something to do: goroutines that run, beside the one that asks, or that could.
+// AuxiliaryIsIdle samples the auxiliary processes of tree for up to 50 ms, and reports whether all
+// their threads stayed blocked between two samples.
+func AuxiliaryIsIdle(tree *process.Tree) bool {
+	var t threads
+	for range 5 {
+		_, pids := tree.Scan(time.Now())
+		if parked, still, _ := t.look(pids, time.Now()); parked && still {
+			return true
+		}
+		time.Sleep(10 * time.Millisecond)
+	}
+	return false
+}
+
+// isServing reports whether any other goroutine of this process is running or runnable.
 func isServing() bool {
 	samples := []metrics.Sample{{Name: "/sched/goroutines/runnable:goroutines"}, {Name: "/sched/goroutines/running:goroutines"}}
 	metrics.Read(samples)

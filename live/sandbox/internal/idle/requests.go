@@ -1,4 +1,4 @@
-package main
+package idle
 
 import (
 	"net/http"
@@ -7,92 +7,97 @@ import (
 	"time"
 )
 
-// calls tells what the controller has asked lately, apart from its watches.
-type calls struct {
-	underway atomic.Int64
+// Requests tracks the controller's API requests, except watches. It is safe for concurrent use.
+type Requests struct {
+	inFlight atomic.Int64
 
-	mu     sync.Mutex
-	news   time.Time       // when it last asked something that it had not asked since the world changed
-	before time.Time       // all is not quiet before this
-	known  map[string]bool // what was read since
-	first  bool            // whether it has asked anything at all
-	again  bool            // whether it has read the same twice although nothing had changed
+	mu           sync.Mutex
+	lastActivity time.Time       // the last state change, write or new read
+	notBefore    time.Time       // the controller is not idle before this time
+	known        map[string]bool // requests seen since the last state change
+	started      bool            // whether any request has arrived
+	polling      bool            // whether a read was repeated without a state change
 }
 
-// patience is how long a process may take until its first request. Many do other things first, and some are scripts that sleep.
-const patience = 5 * time.Second
+// StartupGrace is how long a process may take to send its first request before it counts as idle.
+const StartupGrace = 5 * time.Second
 
-func newCalls() *calls {
+// NewRequests returns a tracker for a process that is about to start.
+func NewRequests() *Requests {
 	now := time.Now()
-	return &calls{news: now, before: now.Add(patience), known: map[string]bool{}}
+	return &Requests{lastActivity: now, notBefore: now.Add(StartupGrace), known: map[string]bool{}}
 }
 
-// begin notes a request; what it returns notes its end. A loop that reads the same again and again, to see whether something
-// has changed, is no news: otherwise it would never be quiet, and the cluster would never change it.
-func (c *calls) begin(r *http.Request) (end func()) {
-	c.underway.Add(1)
-	c.greeted()
+// Begin records the start of a request and returns a function that records its end. Repeated reads
+// do not count as activity; otherwise a polling controller would never be idle.
+func (c *Requests) Begin(r *http.Request) (end func()) {
+	c.inFlight.Add(1)
+	c.MarkStarted()
 	what := r.Method + " " + r.URL.String()
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	isNews := r.Method != http.MethodGet || !c.known[what]
-	c.again = c.again || !isNews
+	isActivity := r.Method != http.MethodGet || !c.known[what]
+	c.polling = c.polling || !isActivity
 	c.known[what] = true
-	if isNews {
-		c.news = time.Now()
+	if isActivity {
+		c.lastActivity = time.Now()
 	}
 	return func() {
 		c.mu.Lock()
 		defer c.mu.Unlock()
-		if isNews {
-			c.news = time.Now()
+		if isActivity {
+			c.lastActivity = time.Now()
 		}
-		c.underway.Add(-1)
+		c.inFlight.Add(-1)
 	}
 }
 
-// polls tells whether the controller looks by itself whether something has changed.
-func (c *calls) polls() bool {
+// AddInFlight adjusts the number of requests in flight, to exclude one that is deliberately held.
+func (c *Requests) AddInFlight(delta int64) { c.inFlight.Add(delta) }
+
+// IsPolling reports whether the controller has repeated a read without a state change.
+func (c *Requests) IsPolling() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.again
+	return c.polling
 }
 
-// changed: the world is another one, so that reading it again is news.
-func (c *calls) changed() {
+// StateChanged records a write, after which every read counts as activity again.
+func (c *Requests) StateChanged() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.news, c.known = time.Now(), map[string]bool{}
+	c.lastActivity, c.known = time.Now(), map[string]bool{}
 }
 
-func (c *calls) greeted() {
+// MarkStarted ends the startup grace period.
+func (c *Requests) MarkStarted() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if !c.first {
-		c.first, c.before = true, time.Time{}
+	if !c.started {
+		c.started, c.notBefore = true, time.Time{}
 	}
 }
 
-// wait keeps all from being quiet for a while.
-func (c *calls) wait(d time.Duration) {
+// Postpone prevents the controller from counting as idle for at least d.
+func (c *Requests) Postpone(d time.Duration) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if until := time.Now().Add(d); until.After(c.before) {
-		c.before = until
+	if until := time.Now().Add(d); until.After(c.notBefore) {
+		c.notBefore = until
 	}
 }
 
-// resume ends the wait: what was waited for has come, and only what it brings is still to be seen.
-func (c *calls) resume(d time.Duration) {
+// Resume replaces any earlier postponement by one of length d.
+func (c *Requests) Resume(d time.Duration) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.before = time.Now().Add(d)
+	c.notBefore = time.Now().Add(d)
 }
 
-// since returns for how long there was no news, and whether it may be quiet already.
-func (c *calls) since() (calm time.Duration, may bool) {
+// since returns the time since the last activity, and whether nothing is in flight or postponed.
+func (c *Requests) since() (inactive time.Duration, mayBeIdle bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	now := time.Now()
-	return now.Sub(c.news), now.After(c.before) && c.underway.Load() == 0
+	return now.Sub(c.lastActivity), now.After(c.notBefore) && c.inFlight.Load() == 0
 }

@@ -1,4 +1,4 @@
-package main
+package idle
 
 import (
 	"encoding/binary"
@@ -14,33 +14,33 @@ import (
 // never is a timer that is not set.
 const never = time.Duration(math.MaxInt64)
 
-// threads knows what each thread of a process waits for, from /proc/PID/task/TID/syscall: "running", or the system call that
-// it is in, with its arguments. A runtime that has nothing to do sits in a few calls, whose time-out is its next timer.
+// threads samples /proc/PID/task/TID/syscall, which shows the system call that a thread is blocked
+// in. An idle runtime blocks in one of a few calls, whose timeout is its next timer.
 type threads struct {
 	waits map[string]wait
 }
 
-// wait is one call that a thread was seen in. A thread that has run since is in another one, though the text may be equal.
+// wait is one observed system call. The schedstat text in ran distinguishes identical calls.
 type wait struct {
 	text  string
 	ran   string
 	since time.Time
-	due   time.Time // zero: nothing but an event ends it
+	due   time.Time // zero if there is no timeout
 }
 
-// look tells whether all threads of these processes wait (and there are any), whether none has run since the last look, and when the first of their
-// timers is due.
-func (t *threads) look(processes []int, now time.Time) (parked, still bool, due time.Duration) {
+// look reports whether there are threads and all are blocked, whether none has run since the last
+// call, and the time until their earliest timeout.
+func (t *threads) look(pids []int, now time.Time) (parked, still bool, due time.Duration) {
 	parked, still, due = true, true, never
 	seen := map[string]wait{}
-	for _, process := range processes {
-		folder := "/proc/" + strconv.Itoa(process) + "/task/"
-		tasks, err := os.ReadDir(folder)
+	for _, pid := range pids {
+		dir := "/proc/" + strconv.Itoa(pid) + "/task/"
+		tasks, err := os.ReadDir(dir)
 		if err != nil {
 			continue // gone
 		}
 		for _, task := range tasks {
-			path := folder + task.Name()
+			path := dir + task.Name()
 			text, err := os.ReadFile(path + "/syscall")
 			if err != nil {
 				if os.IsNotExist(err) {
@@ -54,10 +54,10 @@ func (t *threads) look(processes []int, now time.Time) (parked, still bool, due 
 				still = false
 				w = wait{text: string(text), ran: string(ran), since: now}
 				var isWait bool
-				if isWait, w.due = timeout(process, w.text, now); !isWait {
+				if isWait, w.due = timeout(pid, w.text, now); !isWait {
 					parked = false
 				}
-			} else if isWait, _ := timeout(process, w.text, now); !isWait {
+			} else if isWait, _ := timeout(pid, w.text, now); !isWait {
 				parked = false
 			}
 			seen[path] = w
@@ -70,8 +70,8 @@ func (t *threads) look(processes []int, now time.Time) (parked, still bool, due 
 	return parked && len(seen) > 0, still, due
 }
 
-// timeout tells whether a system call waits for others, and until when. The numbers are those of x86-64.
-func timeout(process int, text string, now time.Time) (isWait bool, due time.Time) {
+// timeout reports whether a system call waits for an event, and its deadline. It assumes x86-64.
+func timeout(pid int, text string, now time.Time) (isWait bool, due time.Time) {
 	fields := strings.Fields(text)
 	if len(fields) < 7 {
 		return false, due // "running"
@@ -87,7 +87,7 @@ func timeout(process int, text string, now time.Time) (isWait bool, due time.Tim
 		return time.Time{}
 	}
 	interval := func(i int, unit time.Duration) time.Time {
-		if d, ok := readTime(process, argument(i), unit); ok {
+		if d, ok := readTime(pid, argument(i), unit); ok {
 			return now.Add(d)
 		}
 		return time.Time{}
@@ -109,11 +109,11 @@ func timeout(process int, text string, now time.Time) (isWait bool, due time.Tim
 	case unix.SYS_NANOSLEEP:
 		return true, interval(0, time.Nanosecond)
 	case unix.SYS_CLOCK_NANOSLEEP:
-		return true, absolute(process, argument(2), argument(1)&unix.TIMER_ABSTIME != 0, argument(0) == unix.CLOCK_REALTIME, now)
+		return true, absolute(pid, argument(2), argument(1)&unix.TIMER_ABSTIME != 0, argument(0) == unix.CLOCK_REALTIME, now)
 	case unix.SYS_FUTEX:
 		const waitBitset, realtime = 9, 256
 		operation := argument(1)
-		return true, absolute(process, argument(3), operation&0x7f == waitBitset, operation&realtime != 0, now)
+		return true, absolute(pid, argument(3), operation&0x7f == waitBitset, operation&realtime != 0, now)
 	case unix.SYS_READ, unix.SYS_RECVFROM, unix.SYS_RECVMSG, unix.SYS_ACCEPT, unix.SYS_ACCEPT4, unix.SYS_WAIT4, unix.SYS_WAITID, unix.SYS_PAUSE,
 		unix.SYS_RT_SIGSUSPEND, unix.SYS_IO_GETEVENTS, unix.SYS_IO_URING_ENTER, unix.SYS_RESTART_SYSCALL, unix.SYS_FLOCK, unix.SYS_SEMTIMEDOP:
 		return true, due
@@ -122,8 +122,8 @@ func timeout(process int, text string, now time.Time) (isWait bool, due time.Tim
 }
 
 // absolute reads a time that is either a point on one of two clocks or an interval.
-func absolute(process int, at uint64, isPoint, isReal bool, now time.Time) time.Time {
-	d, ok := readTime(process, at, time.Nanosecond)
+func absolute(pid int, at uint64, isPoint, isReal bool, now time.Time) time.Time {
+	d, ok := readTime(pid, at, time.Nanosecond)
 	if !ok {
 		return time.Time{}
 	}
@@ -135,14 +135,14 @@ func absolute(process int, at uint64, isPoint, isReal bool, now time.Time) time.
 	return now.Add(d - time.Duration(clock.Nano()))
 }
 
-// readTime reads seconds and a rest, in this unit, from another process's memory.
-func readTime(process int, at uint64, unit time.Duration) (time.Duration, bool) {
+// readTime reads a timespec or timeval from another process's memory.
+func readTime(pid int, at uint64, unit time.Duration) (time.Duration, bool) {
 	if at == 0 {
 		return 0, false
 	}
 	buffer := make([]byte, 16)
 	local := []unix.Iovec{{Base: &buffer[0], Len: 16}}
-	if n, err := unix.ProcessVMReadv(process, local, []unix.RemoteIovec{{Base: uintptr(at), Len: 16}}, 0); err != nil || n != 16 {
+	if n, err := unix.ProcessVMReadv(pid, local, []unix.RemoteIovec{{Base: uintptr(at), Len: 16}}, 0); err != nil || n != 16 {
 		return 0, false
 	}
 	seconds, rest := int64(binary.LittleEndian.Uint64(buffer)), int64(binary.LittleEndian.Uint64(buffer[8:]))

@@ -1,42 +1,47 @@
-package main
+// Package invariant evaluates the user's CEL invariants on cluster objects.
+package invariant
 
 import (
 	"regexp"
+	"strings"
 
 	"github.com/google/cel-go/cel"
 	"github.com/google/cel-go/common/types"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/util/version"
 	"k8s.io/apiserver/pkg/cel/environment"
+
+	"stopgap.dev/sandbox/internal/protocol"
 )
 
-// rule is what the user says of every world, in the language that Kubernetes validates with. "KIND: EXPRESSION" has to hold for
-// each `object` of that kind, an expression alone for the list `objects`.
-type rule struct {
-	text    string
-	kind    string
+// Invariant is a compiled --invariant. "KIND: EXPRESSION" must hold for each `object` of that kind.
+// A bare expression is evaluated once, on the list `objects`.
+type Invariant struct {
+	Text    string
+	Kind    string
 	program cel.Program
 }
 
-var ruleForm = regexp.MustCompile(`^([A-Z]\w*): (.+)$`)
+var kindPrefix = regexp.MustCompile(`^([A-Z]\w*): (.+)$`)
 
-func compileRules(texts []string) ([]*rule, error) {
-	rules := []*rule{}
-	for _, text := range texts {
-		r := &rule{text: text}
-		expression := text
-		if parts := ruleForm.FindStringSubmatch(text); parts != nil {
-			r.kind, expression = parts[1], parts[2]
+// Compile compiles each text. It returns an input error for invalid or non-boolean CEL.
+func Compile(texts []string) ([]*Invariant, error) {
+	invariants := []*Invariant{}
+	for _, Text := range texts {
+		r := &Invariant{Text: Text}
+		expression := Text
+		if parts := kindPrefix.FindStringSubmatch(Text); parts != nil {
+			r.Kind, expression = parts[1], parts[2]
 		}
 		if err := r.compile(expression); err != nil {
-			return nil, inputError("the rule %q cannot be read: %v", text, err)
+			return nil, protocol.InputErrorf("invalid --invariant %q: %v", Text, err)
 		}
-		rules = append(rules, r)
+		invariants = append(invariants, r)
 	}
-	return rules, nil
+	return invariants, nil
 }
 
-func (r *rule) compile(expression string) error {
+func (r *Invariant) compile(expression string) error {
 	base := environment.MustBaseEnvSet(environment.DefaultCompatibilityVersion())
 	set, err := base.Extend(environment.VersionedOptions{
 		IntroducedVersion: version.MajorMinor(1, 0),
@@ -51,63 +56,48 @@ func (r *rule) compile(expression string) error {
 		return issues.Err()
 	}
 	if checked.OutputType() != cel.BoolType && checked.OutputType() != cel.DynType {
-		return inputError("it has to be true or false, not a %s", checked.OutputType())
+		return protocol.InputErrorf("expected a boolean expression, got %s", checked.OutputType())
 	}
 	r.program, err = env.Program(checked)
 	return err
 }
 
-// judge tells for each rule whether it holds, and the first object that breaks it.
-func (r *rule) judge(objects []*unstructured.Unstructured) judged {
-	verdict := judged{Rule: r.text, Holds: true}
+// Check evaluates the invariant. An evaluation error counts as a violation.
+func (r *Invariant) Check(objects []*unstructured.Unstructured) *protocol.InvariantResult {
+	result := &protocol.InvariantResult{Invariant: r.Text, Holds: true}
 	all := make([]any, 0, len(objects))
 	for _, o := range objects {
 		all = append(all, o.Object)
 	}
-	if r.kind == "" {
-		verdict.Holds, verdict.Why = r.holds(map[string]any{"objects": all, "object": nil})
-		return verdict
+	if r.Kind == "" {
+		result.Holds, result.Error = r.holds(map[string]any{"objects": all, "object": nil})
+		return result
 	}
 	for _, o := range objects {
-		if o.GetKind() != r.kind {
+		if o.GetKind() != r.Kind {
 			continue
 		}
-		if holds, why := r.holds(map[string]any{"objects": all, "object": o.Object}); !holds {
-			verdict.Holds, verdict.Object, verdict.Why = false, nameOf(o), why
-			return verdict
+		if holds, reason := r.holds(map[string]any{"objects": all, "object": o.Object}); !holds {
+			result.Holds, result.Object, result.Error = false, NameOf(o), reason
+			return result
 		}
 	}
-	return verdict
+	return result
 }
 
-func (r *rule) holds(variables map[string]any) (bool, string) {
+func (r *Invariant) holds(variables map[string]any) (bool, string) {
 	value, _, err := r.program.Eval(variables)
 	if err != nil {
-		return false, err.Error() // a field that is not there, mostly: has(object.status.phase) asks for it
+		return false, err.Error() // usually a missing field that needs a has() guard
 	}
 	return value == types.True, ""
 }
 
-// broken are the rules that do not hold in the world as it is.
-func (s *sandbox) broken() []judged {
-	all := []judged{}
-	for _, r := range s.rules {
-		if verdict := r.judge(s.worlds.all()); !verdict.Holds {
-			all = append(all, verdict)
-		}
+// NameOf returns KIND/NAMESPACE/NAME, or KIND/NAME for a cluster-scoped object.
+func NameOf(o *unstructured.Unstructured) string {
+	parts := []string{o.GetKind()}
+	if o.GetNamespace() != "" {
+		parts = append(parts, o.GetNamespace())
 	}
-	return all
-}
-
-func (s *sandbox) judge(q *judgeRequest) error {
-	objects, err := s.worlds.objectsOf(q.World)
-	if err != nil {
-		return err
-	}
-	verdicts := []judged{}
-	for _, r := range s.rules {
-		verdicts = append(verdicts, r.judge(objects))
-	}
-	s.answers.say("judged", verdicts)
-	return nil
+	return strings.Join(append(parts, o.GetName()), "/")
 }

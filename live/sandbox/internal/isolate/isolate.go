@@ -1,4 +1,9 @@
-package main
+// Package isolate runs the sandbox in Linux namespaces, as far as the kernel allows.
+//
+// A network namespace lets controllers with fixed ports run in parallel. A PID namespace makes the
+// kernel kill all processes when the sandbox exits. A mount namespace provides the files that a Pod
+// would have. No privileges are needed where user namespaces are allowed.
+package isolate
 
 import (
 	"fmt"
@@ -11,117 +16,117 @@ import (
 	"unsafe"
 
 	"golang.org/x/sys/unix"
-)
 
-// The program runs itself once more, enclosed as far as the kernel allows: in a network of its own, with nothing but loopback, so
-// that controllers with fixed ports run side by side; among processes of its own, which the kernel kills with the first of them;
-// and with mounts of its own, for the files that Pods find. No rights are needed for it where user namespaces are allowed.
+	"stopgap.dev/sandbox/internal/process"
+)
 
 const (
-	enclosureVariable = "STOPGAP_ENCLOSURE"
-	privateVariable   = "STOPGAP_PRIVATE"
-	refused           = 125 // exit code of one that could not settle in its enclosure
+	levelVariable   = "STOPGAP_ISOLATION"
+	privateVariable = "STOPGAP_PRIVATE"
+	setUpFailed     = 125 // exit code of a child that could not set up its namespaces
 )
 
-type enclosure struct {
+type level struct {
 	name  string
 	flags uintptr
 }
 
-// enclosures from best to none. Root needs no user namespace, and is better off without: in one it could not become another user,
-// which databases want to be.
-func enclosures() []enclosure {
+// levels returns the isolation levels to try, strongest first. Root avoids a user namespace if
+// possible, because in one it cannot switch to another user, as many databases require.
+func levels() []level {
 	const network, all = syscall.CLONE_NEWNET | syscall.CLONE_NEWNS, syscall.CLONE_NEWNET | syscall.CLONE_NEWNS | syscall.CLONE_NEWPID
-	tries := []enclosure{{"processes", all | syscall.CLONE_NEWUSER}, {"network", network | syscall.CLONE_NEWUSER}, {"none", 0}}
+	tries := []level{{"processes", all | syscall.CLONE_NEWUSER}, {"network", network | syscall.CLONE_NEWUSER}, {"none", 0}}
 	if os.Geteuid() == 0 {
-		tries = append([]enclosure{{"processes", all}, {"network", network}}, tries...)
+		tries = append([]level{{"processes", all}, {"network", network}}, tries...)
 	}
 	return tries
 }
 
-func isEnclosed() bool { return os.Getenv(enclosureVariable) != "" }
+// IsChild reports whether Reexec started this process. Call it before SetUp.
+func IsChild() bool { return os.Getenv(levelVariable) != "" }
 
-// enclose runs this program enclosed, takes away what it leaves, and returns its exit code.
-func enclose(folder string) int {
+// PrivateDir returns the directory that Reexec created for this process. Call it before SetUp.
+func PrivateDir() string { return os.Getenv(privateVariable) }
+
+// Reexec runs this program again with the strongest available isolation and a private directory
+// under dir. It waits for the child, cleans up, and returns the child's exit code.
+func Reexec(dir string) int {
 	runtime.LockOSThread() // the kernel kills the child when this thread ends
 	unix.Prctl(unix.PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0)
-	private, err := os.MkdirTemp(folder, "sandbox")
+	private, err := os.MkdirTemp(dir, "sandbox")
 	if err != nil {
 		fmt.Fprintln(os.Stderr, "sandbox:", err)
 		return 1
 	}
-	defer removeAbandoned(folder)
+	defer removeAbandoned(dir)
 	defer os.RemoveAll(private)
-	for _, e := range enclosures() {
+	for _, e := range levels() {
 		command := exec.Command("/proc/self/exe", os.Args[1:]...)
 		command.Args[0] = os.Args[0]
-		command.Env = append(os.Environ(), enclosureVariable+"="+e.name, privateVariable+"="+private)
+		command.Env = append(os.Environ(), levelVariable+"="+e.name, privateVariable+"="+private)
 		command.Stdin, command.Stdout, command.Stderr = os.Stdin, os.Stdout, os.Stderr
 		command.SysProcAttr = &syscall.SysProcAttr{Cloneflags: e.flags, Pdeathsig: syscall.SIGKILL}
 		if e.flags&syscall.CLONE_NEWPID == 0 {
-			command.SysProcAttr.Pdeathsig = syscall.SIGTERM // it has to end the others itself: see endWithLauncher
+			command.SysProcAttr.Pdeathsig = syscall.SIGTERM // see ExitWithLauncher
 		}
 		if e.flags&syscall.CLONE_NEWUSER != 0 {
-			asMyself(command.SysProcAttr)
+			mapCurrentUser(command.SysProcAttr)
 		}
 		if command.Start() != nil {
 			continue
 		}
 		command.Wait()
-		killOrphans()
-		if code := command.ProcessState.ExitCode(); code != refused {
+		process.KillDescendants()
+		if code := command.ProcessState.ExitCode(); code != setUpFailed {
 			return max(code, 0)
 		}
 	}
 	return 1
 }
 
-// asMyself keeps the user's own number in the new user namespace, with the rights that settling there needs.
-func asMyself(a *syscall.SysProcAttr) {
+// mapCurrentUser preserves the user's IDs in the new user namespace and grants the capabilities
+// that the sandbox needs there.
+func mapCurrentUser(a *syscall.SysProcAttr) {
 	a.UidMappings = []syscall.SysProcIDMap{{ContainerID: os.Geteuid(), HostID: os.Geteuid(), Size: 1}}
 	a.GidMappings = []syscall.SysProcIDMap{{ContainerID: os.Getegid(), HostID: os.Getegid(), Size: 1}}
 	a.AmbientCaps = []uintptr{unix.CAP_SYS_ADMIN, unix.CAP_NET_ADMIN, unix.CAP_NET_BIND_SERVICE, unix.CAP_SYS_PTRACE, unix.CAP_DAC_OVERRIDE}
 }
 
-// endWithLauncher ends all that this program has started when the one that enclosed it was killed. Where processes are its own,
-// the kernel does so.
-func endWithLauncher() {
+// ExitWithLauncher blocks until SIGTERM, which the kernel sends when the launcher dies, and then
+// calls Exit. In a PID namespace the kernel kills all processes itself.
+func ExitWithLauncher() {
 	killed := make(chan os.Signal, 1)
 	signal.Notify(killed, syscall.SIGTERM)
 	<-killed
-	leave()
+	Exit()
 }
 
-func leave() {
-	killOrphans()
+// Exit kills all descendant processes and exits with code 0.
+func Exit() {
+	process.KillDescendants()
 	os.Exit(0)
 }
 
-// removeAbandoned takes away the folder that all sandboxes share if the program that made it was killed: then its lock is free.
-func removeAbandoned(folder string) {
-	if _, err := os.Lstat(filepath.Join(folder, "made-by-stopgap-try")); err != nil {
+// removeAbandoned deletes the shared directory if its creator has died and so released its lock.
+func removeAbandoned(dir string) {
+	if _, err := os.Lstat(filepath.Join(dir, "made-by-stopgap-try")); err != nil {
 		return
 	}
-	held, err := os.Open(folder)
+	held, err := os.Open(dir)
 	if err != nil {
 		return
 	}
 	defer held.Close()
 	if unix.Flock(int(held.Fd()), unix.LOCK_EX|unix.LOCK_NB) == nil {
-		os.RemoveAll(folder)
+		os.RemoveAll(dir)
 	}
 }
 
-// killOrphans ends all that descends from this program.
-func killOrphans() {
-	killAll(func() []int { return descend(childrenOfAll(), os.Getpid(), nil)[1:] })
-}
-
-// settle makes the enclosure fit to live in. It returns whether the network is our own; if something is not allowed, the program
-// ends, and is tried in a lesser enclosure.
-func settle() bool {
-	name := os.Getenv(enclosureVariable)
-	os.Unsetenv(enclosureVariable)
+// SetUp configures mounts and loopback in the child, and reports whether it has its own network
+// namespace. On failure it exits, and Reexec tries the next weaker level.
+func SetUp() bool {
+	name := os.Getenv(levelVariable)
+	os.Unsetenv(levelVariable)
 	os.Unsetenv(privateVariable)
 	unix.Prctl(unix.PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0)
 	if name == "none" {
@@ -135,7 +140,7 @@ func settle() bool {
 		err = raiseLoopback()
 	}
 	if err != nil {
-		os.Exit(refused)
+		os.Exit(setUpFailed)
 	}
 	return true
 }
@@ -158,18 +163,18 @@ func raiseLoopback() error {
 	return nil
 }
 
-// accountFolder is where a program inside a cluster finds how to reach the API.
-const accountFolder = "/var/run/secrets/kubernetes.io/serviceaccount"
+// ServiceAccountDir is where in-cluster clients look for their credentials.
+const ServiceAccountDir = "/var/run/secrets/kubernetes.io/serviceaccount"
 
-// showAccount lets this folder appear there, for us alone. Where there is no such place, /var/run is covered by a folder that has
-// the same in it, and the place as well, so that nothing is left behind.
-func showAccount(folder, private string) error {
-	if _, err := os.Stat(accountFolder); err != nil {
+// MountServiceAccount mounts dir at ServiceAccountDir in this mount namespace. If the mount point
+// is missing, it first covers /var/run with a mirror under private, leaving the host unchanged.
+func MountServiceAccount(dir, private string) error {
+	if _, err := os.Stat(ServiceAccountDir); err != nil {
 		if err := coverRun(filepath.Join(private, "run")); err != nil {
 			return err
 		}
 	}
-	return unix.Mount(folder, accountFolder, "", unix.MS_BIND, "")
+	return unix.Mount(dir, ServiceAccountDir, "", unix.MS_BIND, "")
 }
 
 func coverRun(cover string) error {
@@ -192,7 +197,7 @@ func coverRun(cover string) error {
 	return unix.Mount(cover, run, "", unix.MS_BIND|unix.MS_REC, "")
 }
 
-// mirror lets what is at one place appear at another as well.
+// mirror makes the file, directory or symlink at from also appear at to.
 func mirror(from, to string, kind os.FileMode) error {
 	switch {
 	case kind&os.ModeSymlink != 0:

@@ -1,4 +1,4 @@
-package main
+package isolate
 
 import (
 	"os"
@@ -7,48 +7,49 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// temporary is the controller's folder for temporary files, TMPDIR. Each process finds it as a new container does: empty but for
-// the certificate of its webhooks, which is where controller-runtime looks for one. Without it, a manager that serves webhooks
-// would not even start.
-type temporary struct {
-	folder           string
+// TempDir is the controller's TMPDIR. As in a new container, each run finds it empty, except for
+// the webhook certificate that controller-runtime needs in order to start.
+type TempDir struct {
+	dir              string
 	certificate, key []byte
 }
 
-const certificatesFolder = "k8s-webhook-server/serving-certs"
+// WebhookCertDir is controller-runtime's default certificate directory, relative to TMPDIR.
+const WebhookCertDir = "k8s-webhook-server/serving-certs"
 
-// newTemporary returns nil where no program could be run from such a folder, as some controllers do.
-func newTemporary(folder string, canMount bool, signer *authority) (*temporary, error) {
-	if err := os.MkdirAll(folder, 0o755); err != nil {
+// NewTempDir creates dir, as a tmpfs if possible. It returns nil and no error if dir is mounted
+// noexec, because some controllers execute files from TMPDIR. The certificate and key are PEM.
+func NewTempDir(dir string, canMount bool, certificate, key []byte) (*TempDir, error) {
+	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return nil, err
 	}
-	if !canMount || unix.Mount("tmpfs", folder, "tmpfs", unix.MS_NOSUID|unix.MS_NODEV, "mode=0777") != nil {
+	if !canMount || unix.Mount("tmpfs", dir, "tmpfs", unix.MS_NOSUID|unix.MS_NODEV, "mode=0777") != nil {
 		var about unix.Statfs_t
-		if err := unix.Statfs(folder, &about); err != nil || about.Flags&unix.ST_NOEXEC != 0 {
+		if err := unix.Statfs(dir, &about); err != nil || about.Flags&unix.ST_NOEXEC != 0 {
 			return nil, err
 		}
 	}
-	t := &temporary{folder: folder}
-	var err error
-	t.certificate, t.key, err = signer.certify("webhook-service")
-	return t, err
+	return &TempDir{dir: dir, certificate: certificate, key: key}, nil
 }
 
-// renew takes away what a process left there.
-func (t *temporary) renew() error {
+// Path returns the directory's path.
+func (t *TempDir) Path() string { return t.dir }
+
+// Reset empties the directory and writes the certificate. It does nothing if t is nil.
+func (t *TempDir) Reset() error {
 	if t == nil {
 		return nil
 	}
-	entries, err := os.ReadDir(t.folder)
+	entries, err := os.ReadDir(t.dir)
 	if err != nil {
 		return err
 	}
 	for _, entry := range entries {
-		if err := os.RemoveAll(filepath.Join(t.folder, entry.Name())); err != nil {
+		if err := os.RemoveAll(filepath.Join(t.dir, entry.Name())); err != nil {
 			return err
 		}
 	}
-	certificates := filepath.Join(t.folder, certificatesFolder)
+	certificates := filepath.Join(t.dir, WebhookCertDir)
 	if err := os.MkdirAll(certificates, 0o755); err != nil {
 		return err
 	}

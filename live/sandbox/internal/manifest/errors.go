@@ -1,19 +1,22 @@
-package main
+package manifest
 
 import (
 	"regexp"
 	"strings"
+
+	"stopgap.dev/sandbox/internal/protocol"
 )
 
-// The API server names the field of a mistake; people look for its line.
+// Patterns that extract field paths from API server errors.
 var (
 	typedPatch = regexp.MustCompile(`^failed to create typed patch object \([^)]*\): \.?`)
 	fieldNamed = regexp.MustCompile(`(?:^|: \[?)\.?([a-z]\w*(?:[.\[][^:\s]*)?):|unknown field "([^"]+)"`)
 	indexed    = regexp.MustCompile(`\[[^\]]*\]`)
 )
 
-// mistake says what the API server has against an object, with its file and the line of the field, as far as that is there.
-func (m *manifest) mistake(message string) error {
+// FieldError returns an input error for the API server's message about m. It points to the line of
+// the offending field if possible, and otherwise to the start of the object.
+func (m *Manifest) FieldError(message string) error {
 	message = typedPatch.ReplaceAllString(message, "")
 	line := m.line
 	for _, found := range fieldNamed.FindAllStringSubmatch(message, -1) {
@@ -22,10 +25,10 @@ func (m *manifest) mistake(message string) error {
 			break
 		}
 	}
-	return inputError("%s:%d: %s", m.file, line, message)
+	return protocol.InputErrorf("%s:%d: %s", m.file, line, message)
 }
 
-// lineOf finds the line of a field, or of the last field on the way to it that is there; 0: none is.
+// lineOf returns the line of the deepest field on path that exists, or 0.
 func (d document) lineOf(path []string) int {
 	found, lines := 0, strings.Split(d.text, "\n")
 	at := 0

@@ -1,4 +1,5 @@
-package main
+// Package manifest reads the user's YAML and JSON files and tracks source lines for error messages.
+package manifest
 
 import (
 	"cmp"
@@ -14,114 +15,121 @@ import (
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/yaml"
+
+	"stopgap.dev/sandbox/internal/protocol"
 )
 
-// manifest is one object as somebody wrote it.
-type manifest struct {
+// Manifest is one object from a user's file, with its source location.
+type Manifest struct {
 	file   string
 	line   int
-	object *unstructured.Unstructured
+	Object *unstructured.Unstructured
 	within document
 }
 
-func (m *manifest) origin() string { return fmt.Sprintf("%s:%d", m.file, m.line) }
+// Origin returns the location as FILE:LINE.
+func (m *Manifest) Origin() string { return fmt.Sprintf("%s:%d", m.file, m.line) }
 
-// input is all that the user gives.
-type input struct {
-	definitions []*manifest
-	given       []*manifest
-	wishes      []wished
-	passedOver  []passedOver
+// Input holds the contents of all files named in an OpenRequest.
+type Input struct {
+	CRDs     []*Manifest
+	Objects  []*Manifest
+	Workload []Step
+	Skipped  []*protocol.SkippedInput
 }
 
-// wished is a wish whose file was read.
-type wished struct {
-	apply  []*manifest
-	delete string
+// Step is a workload step: either objects to apply or the name of an object to delete.
+type Step struct {
+	Apply  []*Manifest
+	Delete string
 }
 
-func readInput(q *openRequest) (*input, error) {
-	in := &input{passedOver: []passedOver{}}
-	for _, path := range q.CRDs {
+// ReadInput loads the files named in q. Unreadable or invalid files yield an input error.
+// Templates, kustomize files and other non-objects are listed in Input.Skipped.
+func ReadInput(q *protocol.OpenRequest) (*Input, error) {
+	in := &Input{}
+	for _, path := range q.Crds {
 		found, err := in.read(path)
 		if err != nil {
 			return nil, err
 		}
 		for _, m := range found {
 			if isDefinition(m) {
-				in.definitions = append(in.definitions, m)
+				in.CRDs = append(in.CRDs, m)
 			} else {
-				in.passOver(m.origin(), "a "+m.object.GetKind()+" is no CustomResourceDefinition; --given takes it")
+				in.skip(m.Origin(), "a "+m.Object.GetKind()+" is not a CustomResourceDefinition; pass it with --apply")
 			}
 		}
 	}
-	for _, path := range q.Given {
+	for _, path := range q.Apply {
 		found, err := in.read(path)
 		if err != nil {
 			return nil, err
 		}
 		for _, m := range found {
 			if isDefinition(m) {
-				in.definitions = append(in.definitions, m)
+				in.CRDs = append(in.CRDs, m)
 			} else {
-				in.give(m)
+				in.addObject(m)
 			}
 		}
 	}
-	for _, w := range q.Wishes {
-		wish := wished{delete: w.Delete}
-		if w.Apply != "" {
+	for _, w := range q.Workload {
+		step := Step{Delete: w.DeleteObject}
+		if w.ApplyPath != "" {
 			var err error
-			if wish.apply, err = in.read(w.Apply); err != nil {
+			if step.Apply, err = in.read(w.ApplyPath); err != nil {
 				return nil, err
 			}
-			if len(wish.apply) == 0 {
-				return nil, inputError("%s has no object in it that could be applied", w.Apply)
+			if len(step.Apply) == 0 {
+				return nil, protocol.InputErrorf("%s contains no objects", w.ApplyPath)
 			}
 		}
-		in.wishes = append(in.wishes, wish)
+		in.Workload = append(in.Workload, step)
 	}
 	return in, nil
 }
 
-// give takes an object that is there at first. Of two with one name the later counts.
-func (in *input) give(m *manifest) {
-	o := m.object
+// addObject adds an initial object, replacing an earlier one with the same identity.
+func (in *Input) addObject(m *Manifest) {
+	o := m.Object
 	about := func(o *unstructured.Unstructured) [4]string {
 		return [4]string{o.GroupVersionKind().Group, o.GetKind(), cmp.Or(o.GetNamespace(), "default"), o.GetName()}
 	}
-	earlier := slices.IndexFunc(in.given, func(other *manifest) bool {
-		return o.GetName() != "" && about(other.object) == about(o)
+	earlier := slices.IndexFunc(in.Objects, func(other *Manifest) bool {
+		return o.GetName() != "" && about(other.Object) == about(o)
 	})
 	if earlier >= 0 {
-		in.passOver(in.given[earlier].origin(), "the same "+o.GetKind()+" is given again at "+m.origin())
-		in.given = slices.Delete(in.given, earlier, earlier+1)
+		in.skip(in.Objects[earlier].Origin(), "the same "+o.GetKind()+" is defined again at "+m.Origin())
+		in.Objects = slices.Delete(in.Objects, earlier, earlier+1)
 	}
-	in.given = append(in.given, m)
+	in.Objects = append(in.Objects, m)
 }
 
-func isDefinition(m *manifest) bool { return m.object.GetKind() == "CustomResourceDefinition" }
+func isDefinition(m *Manifest) bool { return m.Object.GetKind() == "CustomResourceDefinition" }
 
-func (in *input) definitionObjects() (all []*unstructured.Unstructured) {
-	for _, m := range in.definitions {
-		all = append(all, m.object)
+// CRDObjects returns the objects in CRDs.
+func (in *Input) CRDObjects() (all []*unstructured.Unstructured) {
+	for _, m := range in.CRDs {
+		all = append(all, m.Object)
 	}
 	return all
 }
 
-func (in *input) passOver(file, why string) {
-	if entry := (passedOver{file, why}); !slices.Contains(in.passedOver, entry) {
-		in.passedOver = append(in.passedOver, entry)
+func (in *Input) skip(file, reason string) {
+	same := func(s *protocol.SkippedInput) bool { return s.File == file && s.Reason == reason }
+	if !slices.ContainsFunc(in.Skipped, same) {
+		in.Skipped = append(in.Skipped, &protocol.SkippedInput{File: file, Reason: reason})
 	}
 }
 
-// read returns the objects of a file, or of all YAML and JSON files below a folder.
-func (in *input) read(path string) ([]*manifest, error) {
+// read returns the objects in a file, or in all YAML and JSON files under a directory.
+func (in *Input) read(path string) ([]*Manifest, error) {
 	about, err := os.Stat(path)
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil, inputError("%s: there is no such file or folder", path)
+		return nil, protocol.InputErrorf("%s: no such file or directory", path)
 	} else if err != nil {
-		return nil, inputError("%v", err)
+		return nil, protocol.InputErrorf("%v", err)
 	}
 	if !about.IsDir() {
 		return in.readFile(path, false)
@@ -134,13 +142,13 @@ func (in *input) read(path string) ([]*manifest, error) {
 		return err
 	})
 	if err != nil {
-		return nil, inputError("%v", err)
+		return nil, protocol.InputErrorf("%v", err)
 	}
 	patches := patchesIn(files)
-	all := []*manifest{}
+	all := []*Manifest{}
 	for _, file := range files {
 		if by := patches[file]; by != "" {
-			in.passOver(file, "a patch of "+by)
+			in.skip(file, "a patch of "+by)
 			continue
 		}
 		found, err := in.readFile(file, true)
@@ -152,26 +160,26 @@ func (in *input) read(path string) ([]*manifest, error) {
 	return all, nil
 }
 
-// readFile reads documents divided by "---". In a folder there may be templates, which cannot be read before they are rendered.
-func (in *input) readFile(path string, isOfFolder bool) ([]*manifest, error) {
+// readFile reads a multi-document file. Unrendered templates in a directory are skipped.
+func (in *Input) readFile(path string, inDirectory bool) ([]*Manifest, error) {
 	text, err := os.ReadFile(path)
 	if err != nil {
-		return nil, inputError("%v", err)
+		return nil, protocol.InputErrorf("%v", err)
 	}
-	if isOfFolder && strings.Contains(string(text), "{{") {
+	if inDirectory && strings.Contains(string(text), "{{") {
 		if _, err := yaml.YAMLToJSON(text); err != nil {
-			in.passOver(path, "a template, which has to be rendered first")
+			in.skip(path, "an unrendered template")
 			return nil, nil
 		}
 	}
-	all := []*manifest{}
+	all := []*Manifest{}
 	for _, d := range documents(string(text)) {
-		found, why, err := d.objects(path)
+		found, reason, err := d.objects(path)
 		if err != nil {
 			return nil, err
 		}
-		if why != "" {
-			in.passOver(path, why)
+		if reason != "" {
+			in.skip(path, reason)
 		}
 		all = append(all, found...)
 	}
@@ -179,7 +187,7 @@ func (in *input) readFile(path string, isOfFolder bool) ([]*manifest, error) {
 }
 
 type document struct {
-	line int // its first, from 1
+	line int // first line, counted from 1
 	text string
 }
 
@@ -197,8 +205,8 @@ func documents(text string) []document {
 
 var lineInError = regexp.MustCompile(`line (\d+): `)
 
-// objects returns what a document holds; `why` says why that is nothing.
-func (d document) objects(file string) (found []*manifest, why string, err error) {
+// objects returns the document's objects, or the reason for skipping it.
+func (d document) objects(file string) (found []*Manifest, reason string, err error) {
 	var value any
 	if err := yaml.Unmarshal([]byte(d.text), &value); err != nil {
 		line, message := d.line, strings.TrimPrefix(strings.TrimPrefix(err.Error(), "error converting YAML to JSON: "), "yaml: ")
@@ -206,7 +214,7 @@ func (d document) objects(file string) (found []*manifest, why string, err error
 			within, _ := strconv.Atoi(at[1])
 			line, message = line+within-1, strings.Replace(message, at[0], "", 1)
 		}
-		return nil, "", inputError("%s:%d: this is no YAML: %s", file, line, message)
+		return nil, "", protocol.InputErrorf("%s:%d: invalid YAML: %s", file, line, message)
 	}
 	content, isObject := value.(map[string]any)
 	line := d.line + leadingLines(d.text)
@@ -214,34 +222,34 @@ func (d document) objects(file string) (found []*manifest, why string, err error
 	case value == nil:
 		return nil, "", nil
 	case !isObject:
-		return nil, "no object", nil
+		return nil, "not a Kubernetes object", nil
 	}
 	o := &unstructured.Unstructured{Object: content}
 	switch group := o.GroupVersionKind().Group; {
 	case o.GetKind() == "" || o.GetAPIVersion() == "":
-		return nil, "no object: it has no apiVersion and kind", nil
+		return nil, "not a Kubernetes object: apiVersion or kind is missing", nil
 	case group == "kustomize.config.k8s.io":
 		return nil, "a " + o.GetKind() + ", which is for kustomize", nil
 	case o.IsList():
 		list, err := o.ToList()
 		if err != nil {
-			return nil, "", inputError("%s:%d: %v", file, line, err)
+			return nil, "", protocol.InputErrorf("%s:%d: %v", file, line, err)
 		}
 		for i := range list.Items {
-			found = append(found, &manifest{file, line, &list.Items[i], d})
+			found = append(found, &Manifest{file, line, &list.Items[i], d})
 		}
 		return found, "", nil
 	case o.GetName() == "" && o.GetGenerateName() == "":
-		return nil, "", inputError("%s:%d: this %s has no metadata.name", file, line, o.GetKind())
+		return nil, "", protocol.InputErrorf("%s:%d: this %s has no metadata.name", file, line, o.GetKind())
 	}
-	m := &manifest{file, line, o, d}
+	m := &Manifest{file, line, o, d}
 	if _, isWhole, _ := unstructured.NestedMap(content, "spec", "names"); isDefinition(m) && !isWhole {
 		return nil, "a patch of a CustomResourceDefinition", nil
 	}
-	return []*manifest{m}, "", nil
+	return []*Manifest{m}, "", nil
 }
 
-// leadingLines are those before an object begins: empty ones and comments.
+// leadingLines counts the blank and comment lines at the start of text.
 func leadingLines(text string) int {
 	for i, line := range strings.Split(text, "\n") {
 		if trimmed := strings.TrimSpace(line); trimmed != "" && trimmed[0] != '#' {
@@ -251,7 +259,7 @@ func leadingLines(text string) int {
 	return 0
 }
 
-// patchesIn finds the files that kustomizations name as patches, and by which.
+// patchesIn maps each patch file to the kustomization that names it.
 func patchesIn(files []string) map[string]string {
 	patches := map[string]string{}
 	for _, file := range files {
@@ -277,4 +285,26 @@ func patchesIn(files []string) map[string]string {
 		}
 	}
 	return patches
+}
+
+// WithNamespaces moves Namespaces to the front and adds those that are used but not declared.
+func WithNamespaces(given []*Manifest) []*Manifest {
+	isNamespace := func(m *Manifest) bool { return m.Object.GetKind() == "Namespace" && m.Object.GetAPIVersion() == "v1" }
+	namespaces, others := []*Manifest{}, []*Manifest{}
+	names := []string{"default", "kube-system"}
+	for _, m := range given {
+		if isNamespace(m) {
+			namespaces = append(namespaces, m)
+		} else {
+			others = append(others, m)
+			names = append(names, m.Object.GetNamespace())
+		}
+	}
+	for _, name := range names {
+		if name != "" && !slices.ContainsFunc(namespaces, func(m *Manifest) bool { return m.Object.GetName() == name }) {
+			o := &unstructured.Unstructured{Object: map[string]any{"apiVersion": "v1", "kind": "Namespace", "metadata": map[string]any{"name": name}}}
+			namespaces = append(namespaces, &Manifest{file: "namespace " + name, line: 1, Object: o})
+		}
+	}
+	return append(namespaces, others...)
 }

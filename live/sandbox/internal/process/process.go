@@ -1,4 +1,5 @@
-package main
+// Package process starts and kills child processes, and inspects them through /proc.
+package process
 
 import (
 	"bytes"
@@ -12,16 +13,16 @@ import (
 	"time"
 )
 
-// process is something that was started, with all that it starts itself.
-type process struct {
+// Process is a child process that leads its own process group.
+type Process struct {
 	command *exec.Cmd
-	output  *tail
-	done    chan struct{} // closed when it has ended
+	Output  *Tail
+	Done    chan struct{} // closed when the process has exited
 }
 
-// spawner starts processes from one thread that never ends: the kernel kills them when the thread that started them does, and
-// so when this program dies, however that happens.
-var spawner = func() chan<- func() {
+// DefaultThread runs functions on an OS thread that never exits. The parent-death signal is tied to
+// the thread that started a child, so children started here live no longer than this process.
+var DefaultThread = func() chan<- func() {
 	work := make(chan func())
 	go func() {
 		runtime.LockOSThread()
@@ -32,18 +33,18 @@ var spawner = func() chan<- func() {
 	return work
 }()
 
-// start runs a command in a group of its own. Its output is kept for people, and told to nobody else.
-func start(command []string, environment []string, input io.Reader) (*process, error) {
-	return startIn(spawner, command, environment, input)
+// Start runs command with additional environment variables and captures the end of its output.
+func Start(command []string, environment []string, input io.Reader) (*Process, error) {
+	return StartOn(DefaultThread, command, environment, input)
 }
 
-// startIn does so from a thread that takes work from `spawn`.
-func startIn(spawn chan<- func(), command []string, environment []string, input io.Reader) (*process, error) {
-	p := &process{command: exec.Command(command[0], command[1:]...), output: &tail{}, done: make(chan struct{})}
+// StartOn is like Start, but forks from the thread behind spawn and inherits its namespaces.
+func StartOn(spawn chan<- func(), command []string, environment []string, input io.Reader) (*Process, error) {
+	p := &Process{command: exec.Command(command[0], command[1:]...), Output: &Tail{}, Done: make(chan struct{})}
 	p.command.Env = append(os.Environ(), environment...)
-	p.command.Stdin, p.command.Stdout, p.command.Stderr = input, p.output, p.output
+	p.command.Stdin, p.command.Stdout, p.command.Stderr = input, p.Output, p.Output
 	p.command.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL}
-	p.command.WaitDelay = 100 * time.Millisecond // for those who inherited its output
+	p.command.WaitDelay = 100 * time.Millisecond // descendants may hold the output open
 	failed := make(chan error)
 	spawn <- func() { failed <- p.command.Start() }
 	if err := <-failed; err != nil {
@@ -51,24 +52,26 @@ func startIn(spawn chan<- func(), command []string, environment []string, input 
 	}
 	go func() {
 		p.command.Wait()
-		close(p.done)
+		close(p.Done)
 	}()
 	return p, nil
 }
 
-func (p *process) id() int { return p.command.Process.Pid }
+// PID returns the process ID.
+func (p *Process) PID() int { return p.command.Process.Pid }
 
-func (p *process) hasEnded() bool {
+// Exited reports whether the process has exited.
+func (p *Process) Exited() bool {
 	select {
-	case <-p.done:
+	case <-p.Done:
 		return true
 	default:
 		return false
 	}
 }
 
-// code is the exit code; 128 and more say which signal ended it, as shells do.
-func (p *process) code() int {
+// ExitCode returns the exit code, 128 plus the number of a fatal signal, or -1 if unknown.
+func (p *Process) ExitCode() int {
 	if state := p.command.ProcessState; state != nil {
 		if status, ok := state.Sys().(syscall.WaitStatus); ok && status.Signaled() {
 			return 128 + int(status.Signal())
@@ -78,24 +81,25 @@ func (p *process) code() int {
 	return -1
 }
 
-// signal reaches the whole group.
-func (p *process) signal(s syscall.Signal) { syscall.Kill(-p.id(), s) }
+// Signal sends s to the process group.
+func (p *Process) Signal(s syscall.Signal) { syscall.Kill(-p.PID(), s) }
 
-// kill ends it and everything that it started, also what left its group.
-func (p *process) kill(t *tree) {
-	p.signal(syscall.SIGKILL)
-	<-p.done
+// Kill kills the process group and all other controller processes in t, and waits for them.
+func (p *Process) Kill(t *Tree) {
+	p.Signal(syscall.SIGKILL)
+	<-p.Done
 	killAll(func() []int {
 		t.looked = time.Time{}
-		left, _ := t.look(time.Now())
+		left, _ := t.Scan(time.Now())
 		return left
 	})
 }
 
-// killAll kills what it is shown until nothing is left. One look can miss a process whose parent dies meanwhile, two cannot.
-func killAll(show func() []int) {
+// killAll kills the listed processes until two consecutive scans are empty. One scan can miss a
+// process whose parent has just died.
+func killAll(list func() []int) {
 	for looks, empty := 0, 0; looks < 1000 && empty < 2; looks++ {
-		left := show()
+		left := list()
 		if empty++; len(left) > 0 {
 			empty = 0
 		}
@@ -109,36 +113,44 @@ func killAll(show func() []int) {
 	}
 }
 
-// reap asks for the dead that were handed to this program, so that they go. Those whom others wait for are left to them.
+// reap collects exited children, including orphans adopted as a subreaper.
 func reap() {
 	for {
 		var status syscall.WaitStatus
-		if process, err := syscall.Wait4(-1, &status, syscall.WNOHANG, nil); process <= 0 || err != nil {
+		if pid, err := syscall.Wait4(-1, &status, syscall.WNOHANG, nil); pid <= 0 || err != nil {
 			return
 		}
 	}
 }
 
-// tail keeps the end of what is written.
-type tail struct {
+// Tail is a writer that retains at least the last 16 KiB. It is safe for concurrent use.
+type Tail struct {
 	mu   sync.Mutex
 	text []byte
 }
 
-const tailKept = 16 << 10
+const tailBytes = 16 << 10
 
-func (t *tail) Write(b []byte) (int, error) {
+func (t *Tail) Write(b []byte) (int, error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.text = append(t.text, b...)
-	if extra := len(t.text) - tailKept; extra > tailKept {
+	if extra := len(t.text) - tailBytes; extra > tailBytes {
 		t.text = bytes.Clone(t.text[extra:])
 	}
 	return len(b), nil
 }
 
-// lines are the last ones, at most so many.
-func (t *tail) lines(most int) []string {
+// LastLine returns the last line, or a placeholder if there is no output.
+func (t *Tail) LastLine() string {
+	if lines := t.Lines(1); len(lines) > 0 {
+		return lines[0]
+	}
+	return "(no output)"
+}
+
+// Lines returns up to most final lines.
+func (t *Tail) Lines(most int) []string {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	text := strings.TrimSpace(string(t.text))
@@ -147,4 +159,9 @@ func (t *tail) lines(most int) []string {
 	}
 	lines := strings.Split(text, "\n")
 	return lines[max(0, len(lines)-most):]
+}
+
+// KillDescendants kills every process that descends from this one.
+func KillDescendants() {
+	killAll(func() []int { return descend(childrenOfAll(), os.Getpid(), nil)[1:] })
 }

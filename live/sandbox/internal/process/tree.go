@@ -1,4 +1,4 @@
-package main
+package process
 
 import (
 	"os"
@@ -8,25 +8,28 @@ import (
 	"time"
 )
 
-// tree knows which processes belong to the controller, and which to what runs beside it: all that descend from this program,
-// also those whose own parents are gone, since they are handed to it.
-type tree struct {
-	beside     func() []int // the processes that run beside
+// Tree divides this process's descendants into auxiliary processes (the control plane and the
+// external dependency) and the controller's. Adopted orphans count as the controller's.
+type Tree struct {
+	auxiliary  func() []int
 	controller []int
 	others     []int
 	looked     time.Time
 }
 
-// look returns both. Processes start rarely, so it looks again only after a while.
-func (t *tree) look(now time.Time) (controller, others []int) {
+// NewTree returns a Tree in which auxiliary lists the direct children that are auxiliary.
+func NewTree(auxiliary func() []int) *Tree { return &Tree{auxiliary: auxiliary} }
+
+// Scan returns the PIDs of both groups. The result is cached for 20 ms.
+func (t *Tree) Scan(now time.Time) (controller, others []int) {
 	if now.Sub(t.looked) < 20*time.Millisecond {
 		return t.controller, t.others
 	}
 	t.looked = now
-	children, beside := childrenOfAll(), t.beside()
+	children, auxiliary := childrenOfAll(), t.auxiliary()
 	t.controller, t.others = nil, nil
 	for _, child := range children[os.Getpid()] {
-		if slices.Contains(beside, child) {
+		if slices.Contains(auxiliary, child) {
 			t.others = descend(children, child, t.others)
 		} else {
 			t.controller = descend(children, child, t.controller)
@@ -43,13 +46,13 @@ func descend(children map[int][]int, from int, found []int) []int {
 	return found
 }
 
-// childrenOfAll reads every process's parent from "PID (name) state parent ...". The name may hold anything, so it is skipped
-// from behind. The dead that nobody has asked for are left out.
+// childrenOfAll maps each PID to its children, omitting zombies. In "PID (name) state parent ...",
+// the name may contain any character, so parsing starts after the last parenthesis.
 func childrenOfAll() map[int][]int {
 	children := map[int][]int{}
 	entries, _ := os.ReadDir("/proc")
 	for _, entry := range entries {
-		process, err := strconv.Atoi(entry.Name())
+		pid, err := strconv.Atoi(entry.Name())
 		if err != nil {
 			continue
 		}
@@ -62,7 +65,7 @@ func childrenOfAll() map[int][]int {
 			continue
 		}
 		parent, _ := strconv.Atoi(fields[1])
-		children[parent] = append(children[parent], process)
+		children[parent] = append(children[parent], pid)
 	}
 	return children
 }

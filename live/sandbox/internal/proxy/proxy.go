@@ -1,4 +1,6 @@
-package main
+// Package proxy sits between the controller and the API server. It forwards reads, serializes and
+// records writes, and injects faults into writes and watches.
+package proxy
 
 import (
 	"bytes"
@@ -17,37 +19,54 @@ import (
 	"k8s.io/apimachinery/pkg/util/sets"
 	apirequest "k8s.io/apiserver/pkg/endpoints/request"
 	"k8s.io/kubernetes/pkg/api/legacyscheme"
+
+	"stopgap.dev/sandbox/internal/apiserver"
+	"stopgap.dev/sandbox/internal/protocol"
 )
 
-// door is the API server as the controller knows it. Whatever the controller asks comes through here: reads go on at once,
-// writes one at a time, and after each the world is recorded.
-type door struct {
-	api http.Handler
+// Proxy is the API endpoint that the controller connects to. Set its fields before serving.
+type Proxy struct {
+	Server  *apiserver.Server
+	Address string // the proxy's own plain HTTP address
 
-	mu  sync.Mutex
-	run *run // nil: nobody may ask
+	mu      sync.Mutex
+	session *Session // nil between runs
 }
 
 var resolver = &apirequest.RequestInfoFactory{APIPrefixes: sets.NewString("api", "apis"), GrouplessAPIPrefixes: sets.NewString("api")}
 
-func (d *door) set(r *run) {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	d.run = r
+// SetSession assigns new connections to r and aborts further requests of earlier sessions. With
+// nil, all requests are aborted.
+func (p *Proxy) SetSession(r *Session) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.session = r
 }
 
-type runKey struct{}
-
-// connected ties each connection to the run that it began in, so that nothing of a killed process reaches the next world.
-func (d *door) connected(ctx context.Context, _ net.Conn) context.Context {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	return context.WithValue(ctx, runKey{}, d.run)
+// Host returns the current session's host, or nil between runs.
+func (p *Proxy) Host() Host {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.session == nil {
+		return nil
+	}
+	return p.session.host
 }
 
-func (d *door) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	run, _ := r.Context().Value(runKey{}).(*run)
-	if run == nil || run.over() {
+type sessionKey struct{}
+
+// connected binds a connection to the current session, so that a killed process cannot affect the
+// next run.
+func (p *Proxy) connected(ctx context.Context, _ net.Conn) context.Context {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return context.WithValue(ctx, sessionKey{}, p.session)
+}
+
+// ServeHTTP routes one request of the controller.
+func (p *Proxy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	session, _ := r.Context().Value(sessionKey{}).(*Session)
+	if session == nil || session.over() {
 		panic(http.ErrAbortHandler)
 	}
 	info, err := resolver.NewRequestInfo(r)
@@ -56,37 +75,37 @@ func (d *door) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	switch {
-	case isNoise(info):
+	case isUntracked(info):
 		if info.Resource == "leases" {
-			run.elects.Store(true)
+			session.elects.Store(true)
 		}
-		d.api.ServeHTTP(w, r)
+		p.Server.Handler.ServeHTTP(w, r)
 	case info.Verb == "watch":
-		run.watch(w, r, info)
-	case run.harm.deaf && (isWrite(r, info) || info.Subresource == "exec"):
+		session.watch(w, r, info)
+	case session.injects(protocol.Fault_BLACKHOLE_WRITES) && (isWrite(r, info) || info.Subresource == "exec"):
 		<-r.Context().Done()
 		panic(http.ErrAbortHandler)
 	default:
-		defer run.calls.begin(r)()
+		defer session.requests.Begin(r)()
 		switch {
 		case info.Resource == "pods" && info.Subresource == "exec":
-			run.exec(w, r, info)
+			session.exec(w, r, info)
 		case info.Resource == "pods" && info.Subresource == "log":
-			run.log(w, info)
+			session.log(w, info)
 		case isWrite(r, info):
-			run.write(w, r, info)
+			session.write(w, r, info)
 		default:
-			run.read(w, r, info)
+			session.read(w, r, info)
 		}
 	}
 }
 
-// isNoise: leaders' heartbeats and what is only told to people are neither work nor part of the world.
-func isNoise(info *apirequest.RequestInfo) bool {
+// isUntracked matches Leases and Events, which are neither activity nor part of a snapshot.
+func isUntracked(info *apirequest.RequestInfo) bool {
 	return info.IsResourceRequest && (info.APIGroup == "coordination.k8s.io" || info.Resource == "events")
 }
 
-// isWrite tells by verb and resource, never by the path's text, whether a request may change the world.
+// isWrite reports whether a request may change stored state.
 func isWrite(r *http.Request, info *apirequest.RequestInfo) bool {
 	if !info.IsResourceRequest || r.URL.Query().Get("dryRun") != "" || info.APIGroup == "authorization.k8s.io" || info.APIGroup == "authentication.k8s.io" {
 		return false
@@ -113,96 +132,53 @@ func verbOf(r *http.Request, info *apirequest.RequestInfo) string {
 	return info.Verb
 }
 
-// write makes the controller's next write, or does to it what this run's harm says.
-func (r *run) write(w http.ResponseWriter, q *http.Request, info *apirequest.RequestInfo) {
+// write forwards and records one write, and injects the fault if it targets that write.
+func (s *Session) write(w http.ResponseWriter, q *http.Request, info *apirequest.RequestInfo) {
 	body, err := io.ReadAll(q.Body)
 	if err != nil {
 		return
 	}
 	q.Body = io.NopCloser(bytes.NewReader(body))
-	r.turn.Lock()
-	defer r.turn.Unlock()
-	what := r.nextWrite(info, verbOf(q, info))
-	if info.Verb == "create" && what.Name == "" {
-		what.Name, what.Generated = nameIn(body)
+	s.host.Lock()
+	defer s.host.Unlock()
+	record := s.nextWrite(info, verbOf(q, info))
+	if info.Verb == "create" && record.Name == "" {
+		record.Name, record.GenerateName = nameIn(body)
 	}
-	if cut := r.harm.Cut; cut != nil && cut.Write == what.Number {
-		r.cutWatches(cut.Kind)
+	if s.injectsAt(protocol.Fault_DISCONNECTED_WATCH, record.Number) {
+		s.disconnectWatches(s.fault.GroupKind)
 	}
-	if r.isHindered(w, what, info) {
+	if s.injectBefore(w, record, info) {
 		return
 	}
-	answer := httptest.NewRecorder()
-	r.sandbox.door.api.ServeHTTP(answer, q.WithContext(context.WithoutCancel(q.Context()))) // what has arrived is stored, whoever hears
-	what.Code = answer.Code
-	if what.Code >= http.StatusBadRequest {
-		what.Message = messageIn(answer.Body.Bytes())
+	response := httptest.NewRecorder()
+	// A write that has arrived is completed even if the client disconnects.
+	s.proxy.Server.Handler.ServeHTTP(response, q.WithContext(context.WithoutCancel(q.Context())))
+	record.Code = int32(response.Code)
+	if record.Code >= http.StatusBadRequest {
+		record.Message = apiserver.ErrorMessage(response.Body.Bytes())
 	}
-	r.record(what)
-	r.noteOutdated(what.Code)
-	r.harmAfter(what.Number)
-	pass(answer, w)
+	s.host.Record(record)
+	s.limitStaleRetries(response.Code)
+	s.injectAfter(record.Number)
+	copyResponse(response, w)
 }
 
-// nextWrite counts the controller's next write and says what it is about to do. It is called with the turn.
-func (r *run) nextWrite(info *apirequest.RequestInfo, verb string) did {
-	if r.over() {
+// nextWrite numbers and describes the controller's next write. The host must be locked.
+func (s *Session) nextWrite(info *apirequest.RequestInfo, verb string) *protocol.WriteRecord {
+	if s.over() {
 		panic(http.ErrAbortHandler)
 	}
-	r.lookOutside()
-	r.writes++
-	what := r.describe(info, verb)
-	what.Number, what.By = r.writes, "controller"
-	return what
-}
-
-// isHindered does what this run's harm says to a write before it is stored, and tells whether that was all.
-func (r *run) isHindered(w http.ResponseWriter, what did, info *apirequest.RequestInfo) bool {
-	if r.harm.losesRequest(what.Number) {
-		r.record(what)
-		panic(http.ErrAbortHandler)
-	}
-	if !r.harm.Refuse.refuses(what.Number, what.Group+"/"+what.Kind) {
-		return false
-	}
-	what.Code = r.harm.Refuse.Code
-	r.record(what)
-	refuse(w, what.Code, info.Resource+" \""+info.Name+"\"")
-	return true
-}
-
-// harmAfter does what this run's harm says once a write is stored, and before its answer arrives.
-func (r *run) harmAfter(number int) {
-	if r.harm.Busy {
-		r.actBetween()
-	}
-	if terminate := r.harm.Terminate; terminate != nil && terminate.Write == number {
-		r.terminate()
-	}
-	if r.harm.losesAnswer(number) {
-		panic(http.ErrAbortHandler)
+	s.host.RecordExternal()
+	s.writes++
+	return &protocol.WriteRecord{
+		Number: s.writes, By: protocol.WriteRecord_CONTROLLER,
+		Verb: verb, Group: info.APIGroup, Kind: s.kinds.KindOf(resourceIn(info)),
+		Namespace: info.Namespace, Name: info.Name, Subresource: info.Subresource,
 	}
 }
 
-// noteOutdated: a process that acts on an old world is refused until it has caught up, or its work is undone again and again. A few
-// times tell all; its patience would take seconds, or have no end.
-func (r *run) noteOutdated(code int) {
-	if r.behind[ownLast].Load() == 0 {
-		return
-	}
-	if r.behind[othersFirst].Load() == 0 {
-		r.outdated++
-	}
-	if code == http.StatusConflict {
-		r.conflicts++
-	}
-	if r.outdated == 24 || code == http.StatusConflict && r.conflicts%6 == 0 {
-		r.releaseHeld()
-	}
-}
-
-// nameIn reads an object's name, or the beginning of one that the server makes up, from a request. Clients send the built-in kinds
-// as JSON or as Protocol Buffers, all others as JSON.
+// nameIn returns the name and generateName in a JSON or protobuf request body.
 func nameIn(body []byte) (name, generated string) {
 	o, _, err := legacyscheme.Codecs.UniversalDeserializer().Decode(body, nil, nil)
 	if err != nil {
@@ -217,36 +193,36 @@ func nameIn(body []byte) (name, generated string) {
 	return "", ""
 }
 
-func pass(answer *httptest.ResponseRecorder, w http.ResponseWriter) {
-	for name, values := range answer.Header() {
+func copyResponse(response *httptest.ResponseRecorder, w http.ResponseWriter) {
+	for name, values := range response.Header() {
 		w.Header()[name] = values
 	}
-	w.WriteHeader(answer.Code)
-	w.Write(answer.Body.Bytes())
+	w.WriteHeader(response.Code)
+	w.Write(response.Body.Bytes())
 }
 
-// read goes on at once, but for a process whose first lists come from a server that lags behind: of those that would take any
-// state ("resourceVersion=0") the answer is what etcd held then, versions included.
-func (r *run) read(w http.ResponseWriter, q *http.Request, info *apirequest.RequestInfo) {
-	if r.isCut(info) && info.Verb == "list" {
-		r.calls.underway.Add(-1)
-		r.awaitRelease(q.Context(), othersFirst)
-		r.calls.underway.Add(1)
+// read forwards a read. Under STALE_STATE, a list that accepts any state (resourceVersion=0) is
+// served from the older revision.
+func (s *Session) read(w http.ResponseWriter, q *http.Request, info *apirequest.RequestInfo) {
+	if s.isDisconnected(info) && info.Verb == "list" {
+		s.requests.AddInFlight(-1)
+		s.awaitRelease(q.Context(), builtInKinds)
+		s.requests.AddInFlight(1)
 	}
 	query := q.URL.Query()
-	if old := r.behind[stageOf(info)].Load(); old > 0 && info.Verb == "list" && query.Get("resourceVersion") == "0" {
+	if old := s.stale[stageOf(info)].Load(); old > 0 && info.Verb == "list" && query.Get("resourceVersion") == "0" {
 		query.Set("resourceVersion", formatVersion(old))
 		query.Set("resourceVersionMatch", "Exact")
 		q.URL.RawQuery = query.Encode()
 	}
-	r.sandbox.door.api.ServeHTTP(w, q)
+	s.proxy.Server.Handler.ServeHTTP(w, q)
 }
 
-// listen opens the door on loopback, and only there.
-func listen(handler *door, address string) (net.Listener, *http.Server, error) {
+// Listen binds a loopback address and returns the listener and an HTTP server to serve it with.
+func (p *Proxy) Listen(address string) (net.Listener, *http.Server, error) {
 	listener, err := net.Listen("tcp", address)
 	if err != nil {
 		return nil, nil, err
 	}
-	return listener, &http.Server{Handler: handler, ConnContext: handler.connected, ReadHeaderTimeout: time.Minute}, nil
+	return listener, &http.Server{Handler: p, ConnContext: p.connected, ReadHeaderTimeout: time.Minute}, nil
 }

@@ -1,4 +1,4 @@
-package main
+package proxy
 
 import (
 	"context"
@@ -13,35 +13,37 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	apirequest "k8s.io/apiserver/pkg/endpoints/request"
 	"k8s.io/kubernetes/pkg/api/legacyscheme"
+
+	"stopgap.dev/sandbox/internal/idle"
+	"stopgap.dev/sandbox/internal/protocol"
 )
 
-// watches are the open ones of a run, and those that are held until all is quiet.
+// watches tracks a session's open watches and the requests held until the controller is idle.
 type watches struct {
-	mu      sync.Mutex
-	open    map[*watch]bool
-	kinds   map[string]int // how many were ever opened
-	cut     string         // this kind is away
-	missed  string         // this kind was away, and the controller has yet to watch it again
-	held    [stages]int
-	release [stages]chan struct{} // closed when what is held may go on
+	mu           sync.Mutex
+	open         map[*watch]bool
+	kinds        map[string]int // number of watches ever opened, by kind
+	disconnected string         // the kind that is currently disconnected
+	missed       string         // the kind that was disconnected and is not yet watched again
+	held         [stages]int
+	release      [stages]chan struct{} // closed to release held requests
 }
 
-// stage says when something that is held goes on. A new process that first sees an older state learns of its own kinds last, when
-// it is quiet with all that it knows of the others: of two informers nobody knows which catches up first, and this is the worse order.
+// stage orders the release of held requests. After a stale start, informers may catch up in any
+// order. Custom kinds are released last, which is the harder case for a controller.
 type stage int
 
 const (
-	othersFirst stage = iota
-	ownLast
+	builtInKinds stage = iota
+	customKinds
 	stages
 )
 
-// stageOf tells kinds that Kubernetes brings from those of a CustomResourceDefinition.
 func stageOf(info *apirequest.RequestInfo) stage {
 	if legacyscheme.Scheme.IsGroupRegistered(info.APIGroup) {
-		return othersFirst
+		return builtInKinds
 	}
-	return ownLast
+	return customKinds
 }
 
 func (w *watches) prepare() {
@@ -51,8 +53,8 @@ func (w *watches) prepare() {
 	}
 }
 
-// goOn lets all of a stage go on, and tells whether there was anything.
-func (w *watches) goOn(at stage) bool {
+// releaseStage releases a stage's held requests and reports whether there were any.
+func (w *watches) releaseStage(at stage) bool {
 	any := w.held[at] > 0
 	w.held[at] = 0
 	close(w.release[at])
@@ -61,60 +63,60 @@ func (w *watches) goOn(at stage) bool {
 }
 
 type watch struct {
-	kind   string
-	cancel context.CancelFunc
-	late   late // nil: it is told at once
+	kind    string
+	cancel  context.CancelFunc
+	delayed delayed // nil if events are delivered immediately
 }
 
-// late is a watch that is told only when all is quiet.
-type late interface {
-	tell() bool // says whether there was anything
+// delayed buffers watch events until the controller is idle.
+type delayed interface {
+	deliver() bool // reports whether anything was buffered
 	close()
 }
 
 func formatVersion(version uint64) string { return strconv.FormatUint(version, 10) }
 
-// watch tells the controller what changes.
-func (r *run) watch(w http.ResponseWriter, q *http.Request, info *apirequest.RequestInfo) {
-	r.calls.greeted()
-	if q.URL.Query().Get("sendInitialEvents") == "true" { // a list by another name: the server says no, and the client lists
-		r.sandbox.door.api.ServeHTTP(w, q)
+// watch serves a watch request and injects watch faults.
+func (s *Session) watch(w http.ResponseWriter, q *http.Request, info *apirequest.RequestInfo) {
+	s.requests.MarkStarted()
+	if q.URL.Query().Get("sendInitialEvents") == "true" { // a streaming list: the server rejects it, and the client falls back to a list
+		s.proxy.Server.Handler.ServeHTTP(w, q)
 		return
 	}
 	ctx, cancel := context.WithCancel(q.Context())
 	defer cancel()
-	kind := r.kindIn(info)
-	if r.isCut(info) {
-		r.awaitRelease(ctx, othersFirst)
+	kind := s.kindIn(info)
+	if s.isDisconnected(info) {
+		s.awaitRelease(ctx, builtInKinds)
 		if wantsSocket(q) {
 			http.Error(w, "too old resource version", http.StatusGone)
 			return
 		}
-		tellExpired(w)
+		writeExpired(w)
 		return
 	}
-	if at := stageOf(info); r.behind[at].Load() > 0 {
-		r.awaitRelease(ctx, at)
+	if at := stageOf(info); s.stale[at].Load() > 0 {
+		s.awaitRelease(ctx, at)
 	}
 	one := &watch{kind: kind, cancel: cancel}
-	isLate := r.harm.Late != nil && r.harm.Late.Kind == kind
+	isDelayed := s.injects(protocol.Fault_DELAYED_WATCH) && s.fault.GroupKind == kind
 	if wantsSocket(q) {
-		w = &socketWriter{ResponseWriter: w, run: r, one: one, isLate: isLate}
-	} else if isLate {
-		writer := &lateWriter{ResponseWriter: w}
-		one.late, w = writer, writer
+		w = &socketWriter{ResponseWriter: w, session: s, one: one, isDelayed: isDelayed}
+	} else if isDelayed {
+		writer := &delayedWriter{ResponseWriter: w}
+		one.delayed, w = writer, writer
 	}
-	if r.watches.add(one) {
-		r.calls.resume(lag)
+	if s.watches.add(one) {
+		s.requests.Resume(lag)
 	}
-	defer r.watches.remove(one)
-	if r.sandbox.server.IsPast(q.URL.Query().Get("resourceVersion")) {
-		r.expectLag()
+	defer s.watches.remove(one)
+	if s.proxy.Server.IsPast(q.URL.Query().Get("resourceVersion")) {
+		s.expectLag()
 	}
-	r.sandbox.door.api.ServeHTTP(w, q.WithContext(ctx))
+	s.proxy.Server.Handler.ServeHTTP(w, q.WithContext(ctx))
 }
 
-// add tells whether the watch is the one that was missed.
+// add registers a watch and reports whether it replaces a disconnected one.
 func (w *watches) add(one *watch) bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -128,23 +130,25 @@ func (w *watches) add(one *watch) bool {
 }
 
 func (w *watches) remove(one *watch) {
-	if one.late != nil {
-		one.late.close()
+	if one.delayed != nil {
+		one.delayed.close()
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	delete(w.open, one)
 }
 
-// has tells whether the controller would hear of a change to this kind.
-func (w *watches) has(kind string) bool {
+// IsWatched reports whether the controller has watched a kind, given as GROUP/KIND.
+func (s *Session) IsWatched(kind string) bool {
+	w := &s.watches
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return w.kinds[kind] > 0
 }
 
-// all are the kinds that were ever watched.
-func (w *watches) all() []string {
+// Watched returns every GROUP/KIND that the controller has watched, sorted.
+func (s *Session) Watched() []string {
+	w := &s.watches
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	kinds := slices.AppendSeq([]string{}, maps.Keys(w.kinds))
@@ -152,17 +156,17 @@ func (w *watches) all() []string {
 	return kinds
 }
 
-// cutWatches ends all watches of a kind, for which it waits a little: a process that has just started may have begun with its
-// work before it has opened all, and what was never open cannot miss anything. Those that take them up again have to wait until all is quiet, and then learn that
-// the history is gone.
-func (r *run) cutWatches(kind string) {
-	w := &r.watches
+// disconnectWatches closes all watches of a kind. It first waits up to a second for one to open,
+// since a new process may write before it watches. Reconnection attempts are held until the
+// controller is idle, and then fail with 410 Gone.
+func (s *Session) disconnectWatches(kind string) {
+	w := &s.watches
 	for began := time.Now(); !w.isOpen(kind) && time.Since(began) < time.Second; {
-		time.Sleep(lookEvery)
+		time.Sleep(idle.PollInterval)
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.cut = kind
+	w.disconnected = kind
 	for one := range w.open {
 		if one.kind == kind {
 			one.cancel()
@@ -181,14 +185,14 @@ func (w *watches) isOpen(kind string) bool {
 	return false
 }
 
-func (r *run) isCut(info *apirequest.RequestInfo) bool {
-	r.watches.mu.Lock()
-	defer r.watches.mu.Unlock()
-	return r.watches.cut != "" && r.watches.cut == r.kindIn(info)
+func (s *Session) isDisconnected(info *apirequest.RequestInfo) bool {
+	s.watches.mu.Lock()
+	defer s.watches.mu.Unlock()
+	return s.watches.disconnected != "" && s.watches.disconnected == s.kindIn(info)
 }
 
-func (r *run) awaitRelease(ctx context.Context, at stage) {
-	w := &r.watches
+func (s *Session) awaitRelease(ctx context.Context, at stage) {
+	w := &s.watches
 	w.mu.Lock()
 	w.held[at]++
 	release := w.release[at]
@@ -199,33 +203,34 @@ func (r *run) awaitRelease(ctx context.Context, at stage) {
 	}
 }
 
-// releaseHeld lets the next go on that was held until the controller is quiet, and tells whether there was anything.
-func (r *run) releaseHeld() bool {
-	w := &r.watches
+// ReleaseHeld releases the next stage of held requests and all delayed watch events. It reports
+// whether there were any.
+func (s *Session) ReleaseHeld() bool {
+	w := &s.watches
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if w.missed = w.cut; w.missed != "" {
-		r.calls.wait(patience) // client libraries take a second or two, and some never do it
+	if w.missed = w.disconnected; w.missed != "" {
+		s.requests.Postpone(idle.StartupGrace) // clients take a second or two to reconnect, and some never do
 	}
-	w.cut = ""
+	w.disconnected = ""
 	any := false
-	for at := othersFirst; at < stages && !any; at++ {
-		r.behind[at].Store(0)
-		any = w.goOn(at)
+	for at := builtInKinds; at < stages && !any; at++ {
+		s.stale[at].Store(0)
+		any = w.releaseStage(at)
 	}
 	for one := range w.open {
-		if one.late != nil && one.late.tell() {
+		if one.delayed != nil && one.delayed.deliver() {
 			any = true
 		}
 	}
 	if any {
-		r.expectLag()
+		s.expectLag()
 	}
 	return any
 }
 
-// tellExpired answers a watch as a server does that no longer has its history, so that the client lists anew.
-func tellExpired(w http.ResponseWriter) {
+// writeExpired sends a 410 Gone watch event, which makes the client list again.
+func writeExpired(w http.ResponseWriter) {
 	w.Header().Set("Content-Type", "application/json")
 	json.NewEncoder(w).Encode(map[string]any{"type": "ERROR", "object": metav1.Status{
 		TypeMeta: metav1.TypeMeta{Kind: "Status", APIVersion: "v1"},
@@ -233,38 +238,38 @@ func tellExpired(w http.ResponseWriter) {
 	}})
 }
 
-// lag: etcd tells a watch that begins in the past what it missed within a tenth of a second, not at once.
+// lag allows for etcd, which takes up to 100 ms to replay history to a new watch.
 const lag = 120 * time.Millisecond
 
-func (r *run) expectLag() { r.calls.wait(lag) }
+func (s *Session) expectLag() { s.requests.Postpone(lag) }
 
-// lateWriter holds back what a watch tells until `tell`.
-type lateWriter struct {
+// delayedWriter buffers an HTTP watch response until deliver is called.
+type delayedWriter struct {
 	http.ResponseWriter
 	mu     sync.Mutex
 	held   []byte
 	closed bool
 }
 
-func (l *lateWriter) Write(b []byte) (int, error) {
+func (l *delayedWriter) Write(b []byte) (int, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.held = append(l.held, b...)
 	return len(b), nil
 }
 
-func (l *lateWriter) Flush() {
+func (l *delayedWriter) Flush() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.ResponseWriter.(http.Flusher).Flush()
 }
 
-// CloseNotify is what Kubernetes takes a connection for that can be watched over.
-func (l *lateWriter) CloseNotify() <-chan bool {
+// CloseNotify implements http.CloseNotifier, which the API server requires for watches.
+func (l *delayedWriter) CloseNotify() <-chan bool {
 	return l.ResponseWriter.(http.CloseNotifier).CloseNotify()
 }
 
-func (l *lateWriter) tell() bool {
+func (l *delayedWriter) deliver() bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if len(l.held) == 0 || l.closed {
@@ -276,7 +281,7 @@ func (l *lateWriter) tell() bool {
 	return true
 }
 
-func (l *lateWriter) close() {
+func (l *delayedWriter) close() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.closed = true

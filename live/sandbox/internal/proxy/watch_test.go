@@ -1,30 +1,32 @@
-package main
+package proxy
 
 import (
 	"testing"
 	"time"
+
+	"stopgap.dev/sandbox/internal/idle"
 )
 
-func TestWhatIsBehindLearnsOfItsOwnKindsLast(t *testing.T) {
-	r := &run{calls: newCalls()}
+func TestCustomKindsAreReleasedLast(t *testing.T) {
+	r := &Session{requests: idle.NewRequests()}
 	r.watches.prepare()
-	told := make(chan stage, stages)
+	released := make(chan stage, stages)
 	for at := range stages {
-		r.behind[at].Store(7)
+		r.stale[at].Store(7)
 		go func() {
 			r.awaitRelease(t.Context(), at)
-			told <- at
+			released <- at
 		}()
 	}
 	for r.watches.waiting() < int(stages) {
 		time.Sleep(time.Millisecond)
 	}
-	for _, next := range []stage{othersFirst, ownLast} {
-		if !r.releaseHeld() || <-told != next || r.behind[next].Load() != 0 {
+	for _, next := range []stage{builtInKinds, customKinds} {
+		if !r.ReleaseHeld() || <-released != next || r.stale[next].Load() != 0 {
 			t.Errorf("stage %d did not go on in its turn", next)
 		}
 	}
-	if r.releaseHeld() {
+	if r.ReleaseHeld() {
 		t.Error("something is still held")
 	}
 }
@@ -33,5 +35,5 @@ func TestWhatIsBehindLearnsOfItsOwnKindsLast(t *testing.T) {
 func (w *watches) waiting() int {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	return w.held[othersFirst] + w.held[ownLast]
+	return w.held[builtInKinds] + w.held[customKinds]
 }

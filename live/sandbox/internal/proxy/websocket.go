@@ -1,4 +1,4 @@
-package main
+package proxy
 
 import (
 	"bufio"
@@ -8,22 +8,22 @@ import (
 	"sync"
 )
 
-// Some clients, those of Java above all, watch through a WebSocket. The API server takes the connection over then, so what a run
-// does to a watch is done to the connection.
+// Some clients, notably in Java, watch over a WebSocket. The API server hijacks the connection, so
+// watch faults have to be injected at the connection level.
 
 func wantsSocket(q *http.Request) bool {
 	return strings.EqualFold(q.Header.Get("Upgrade"), "websocket")
 }
 
-// socketWriter hands the API server a connection that can be held back and cut.
+// socketWriter gives the API server a connection that can be delayed or disconnected.
 type socketWriter struct {
 	http.ResponseWriter
-	run    *run
-	one    *watch
-	isLate bool
+	session   *Session
+	one       *watch
+	isDelayed bool
 }
 
-// Flush and CloseNotify are what Kubernetes knows a connection by that can be taken over.
+// Flush and CloseNotify are required by the API server's response writer wrappers.
 func (s *socketWriter) Flush() { s.ResponseWriter.(http.Flusher).Flush() }
 
 func (s *socketWriter) CloseNotify() <-chan bool {
@@ -35,43 +35,44 @@ func (s *socketWriter) Hijack() (net.Conn, *bufio.ReadWriter, error) {
 	if err != nil {
 		return nil, nil, err
 	}
-	socket := &socket{Conn: connection, isLate: s.isLate}
-	w := &s.run.watches
+	conn := &delayedConn{Conn: connection, isDelayed: s.isDelayed}
+	w := &s.session.watches
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if s.isLate {
-		s.one.late = socket
+	if s.isDelayed {
+		s.one.delayed = conn
 	}
 	cancel := s.one.cancel
 	s.one.cancel = func() {
 		cancel()
 		connection.Close()
 	}
-	return socket, bufio.NewReadWriter(both.Reader, bufio.NewWriter(socket)), nil
+	return conn, bufio.NewReadWriter(both.Reader, bufio.NewWriter(conn)), nil
 }
 
-// socket is a connection whose end hears late of all but the greeting.
-type socket struct {
+// delayedConn forwards the WebSocket handshake and, if isDelayed is set, buffers later frames until
+// they are released.
+type delayedConn struct {
 	net.Conn
-	isLate bool
+	isDelayed bool
 
-	mu      sync.Mutex
-	greeted bool
-	held    []byte
+	mu            sync.Mutex
+	handshakeSent bool
+	held          []byte
 }
 
-func (s *socket) Write(b []byte) (int, error) {
+func (s *delayedConn) Write(b []byte) (int, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if !s.isLate || !s.greeted {
-		s.greeted = true
+	if !s.isDelayed || !s.handshakeSent {
+		s.handshakeSent = true
 		return s.Conn.Write(b)
 	}
 	s.held = append(s.held, b...)
 	return len(b), nil
 }
 
-func (s *socket) tell() bool {
+func (s *delayedConn) deliver() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if len(s.held) == 0 {
@@ -82,4 +83,4 @@ func (s *socket) tell() bool {
 	return err == nil
 }
 
-func (s *socket) close() {}
+func (s *delayedConn) close() {}

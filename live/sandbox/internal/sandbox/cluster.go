@@ -1,109 +1,106 @@
-package main
+package sandbox
 
 import (
-	"bytes"
-	"encoding/json"
 	"fmt"
 	"net/http"
 	"os"
-	"os/exec"
 	"time"
 
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-
-	"stopgap.dev/sandbox/cluster"
+	"stopgap.dev/sandbox/internal/apiserver"
+	"stopgap.dev/sandbox/internal/controllers"
+	"stopgap.dev/sandbox/internal/protocol"
 )
 
-// surroundings are the cluster around the controller, which acts when the controller is quiet.
-type surroundings struct {
-	options cluster.Options
-	pod     string            // the command that says what a Pod does
-	logs    map[string]string // what Pods said in the act that is being made, by uid
-	failed  map[string]int
-	unkind  []string // the misfortunes that happen once, each in its time
-	happens string   // the one that the act which is being made brings; empty: none
+// cluster configures the built-in controllers, which act while the controller under test is idle.
+type cluster struct {
+	options   controllers.Options
+	pod       string            // the --pod-stub command
+	logs      map[string]string // Pod logs produced by the current action, by UID
+	failed    map[string]int
+	faults    []string // the requested cluster faults
+	injecting string   // the cluster fault that the current action injects, if any
 }
 
-// clusterActs lets the cluster do what it would do next, and tells whether the controller may have heard of it. What happens to
-// kinds that it does not watch cannot wake it, so the next act follows at once; but one that looks by itself will see the last.
+// clusterActs runs the built-in controllers up to the first write to a watched kind. It reports
+// whether the controller may react, which a polling controller may do after any write.
 func (r *run) clusterActs() bool {
 	for hasActed := false; ; hasActed = true {
-		act, err := r.sandbox.nextAct(&r.rest)
+		act, err := r.sandbox.nextAct(r.state)
 		if err != nil {
-			r.broken = err
+			r.err = err
 			return false
 		}
 		if act == nil {
-			return hasActed && r.calls.polls()
+			return hasActed && r.requests.IsPolling()
 		}
-		r.turn.Lock()
-		code, answer := r.make(act)
-		r.turn.Unlock()
-		if r.broken != nil {
+		r.Lock()
+		code, response := r.make(act)
+		r.Unlock()
+		if r.err != nil {
 			return false
 		}
 		if code >= http.StatusBadRequest {
-			return r.sandbox.around.mayRetry(act, code, answer)
+			return r.sandbox.cluster.mayRetry(act, code, response)
 		}
-		if r.watches.has(act.Resource.Group + "/" + act.Kind) {
+		if r.session.IsWatched(act.Resource.Group + "/" + act.Kind) {
 			return true
 		}
 	}
 }
 
-// make makes one act of the cluster's. It is called with the turn.
-func (r *run) make(act *cluster.Act) (code int, answer []byte) {
-	code, answer, err := r.sandbox.perform(act)
+// make performs and records one action of a built-in controller. The run must be locked.
+func (r *run) make(act *controllers.Act) (code int, response []byte) {
+	code, response, err := r.sandbox.perform(act)
 	if err != nil {
-		r.broken = err
+		r.err = err
 	}
-	if what := r.sandbox.around.happens; what != "" && code < http.StatusBadRequest {
-		r.rest.Happened = append(r.rest.Happened, what)
+	if what := r.sandbox.cluster.injecting; what != "" && code < http.StatusBadRequest {
+		r.state.ClusterFaults = append(r.state.ClusterFaults, what)
 	}
-	r.record(did{
-		By: "cluster", Actor: act.Actor, Verb: act.Verb, Group: act.Resource.Group, Kind: act.Kind,
-		Namespace: act.Namespace, Name: act.Name, Subresource: act.Subresource, Code: code,
+	r.Record(&protocol.WriteRecord{
+		By: protocol.WriteRecord_CLUSTER, Actor: act.Actor, Verb: act.Verb, Group: act.Resource.Group, Kind: act.Kind,
+		Namespace: act.Namespace, Name: act.Name, Subresource: act.Subresource, Code: int32(code),
 	})
-	return code, answer
+	return code, response
 }
 
-// actBetween lets a busy cluster make its next act while the controller waits for an answer. It is called with the turn.
-func (r *run) actBetween() {
-	act, err := r.sandbox.nextAct(&r.rest)
+// StepCluster implements proxy.Host.
+func (r *run) StepCluster() {
+	act, err := r.sandbox.nextAct(r.state)
 	if err != nil {
-		r.broken = err
+		r.err = err
 	} else if act != nil {
 		r.make(act)
 	}
 }
 
-// mayRetry: an act that came too late is decided anew. One that fails again and again would never end.
-func (s *surroundings) mayRetry(act *cluster.Act, code int, answer []byte) bool {
+// mayRetry counts a failed action and allows up to three retries.
+func (s *cluster) mayRetry(act *controllers.Act, code int, response []byte) bool {
 	what := fmt.Sprint(act.Actor, ": ", act.Verb, " ", act.Kind, " ", act.Namespace, "/", act.Name, " ", act.Subresource)
 	s.failed[what]++
 	if s.failed[what] > 3 {
-		fmt.Fprintf(os.Stderr, "the cluster cannot go on: %s: %d %s\n", what, code, messageIn(answer))
+		fmt.Fprintf(os.Stderr, "a built-in controller keeps failing: %s: %d %s\n", what, code, apiserver.ErrorMessage(response))
 		return false
 	}
 	return true
 }
 
-// nextAct asks what the cluster does next. What a Pod says as it ends becomes part of the world.
-func (s *sandbox) nextAct(rest *world) (*cluster.Act, error) {
-	s.around.options.Now = time.Now()
-	s.around.logs, s.around.happens = map[string]string{}, ""
-	act, err := cluster.Next(s.worlds.all(), s.around.with(rest.Happened))
-	for uid, log := range s.around.logs {
-		digest, err := s.worlds.keepText([]byte(log))
+// nextAct returns the built-in controllers' next action and adds any new Pod logs to state.
+func (s *sandbox) nextAct(state *protocol.Snapshot) (*controllers.Act, error) {
+	s.cluster.options.Now = time.Now()
+	s.cluster.logs, s.cluster.injecting = map[string]string{}, ""
+	act, err := controllers.Next(s.snapshots.Objects(), s.cluster.with(state.ClusterFaults))
+	for uid, log := range s.cluster.logs {
+		digest, err := s.snapshots.SaveBlob([]byte(log))
 		if err != nil {
 			return nil, err
 		}
-		rest.Logs[uid] = digest
+		state.Logs[uid] = digest
 	}
 	return act, err
 }
 
-func (s *sandbox) perform(act *cluster.Act) (int, []byte, error) {
+func (s *sandbox) perform(act *controllers.Act) (int, []byte, error) {
 	method := map[string]string{"create": http.MethodPost, "update": http.MethodPut, "patch": http.MethodPatch, "delete": http.MethodDelete}[act.Verb]
 	name := act.Name
 	if act.Verb == "create" && act.Subresource == "" {
@@ -113,27 +110,5 @@ func (s *sandbox) perform(act *cluster.Act) (int, []byte, error) {
 	if act.Verb == "patch" {
 		contentType = string(act.PatchType)
 	}
-	return s.request(method, pathOf(act.Resource, act.Namespace, name, act.Subresource), contentType, act.Body)
-}
-
-// podEnd runs the command that says what a Pod does. It reads the Pod as JSON; what it prints is the log, its exit code is the
-// Pod's, and the termination message is what it writes to the file named by TERMINATION_LOG.
-func (s *surroundings) podEnd(pod *unstructured.Unstructured) (log string, exitCode int, message string) {
-	if s.pod == "" {
-		return "", 0, ""
-	}
-	file, err := os.CreateTemp("", "termination")
-	if err != nil {
-		return err.Error(), 1, ""
-	}
-	file.Close()
-	defer os.Remove(file.Name())
-	text, _ := json.Marshal(pod.Object)
-	command := exec.Command("sh", "-c", s.pod)
-	command.Env = append(os.Environ(), "TERMINATION_LOG="+file.Name())
-	command.Stdin = bytes.NewReader(text)
-	output, _ := command.CombinedOutput()
-	written, _ := os.ReadFile(file.Name())
-	s.logs[string(pod.GetUID())] = string(output)
-	return string(output), command.ProcessState.ExitCode(), string(written)
+	return s.server.Request(method, apiserver.PathOf(act.Resource, act.Namespace, name, act.Subresource), contentType, act.Body)
 }

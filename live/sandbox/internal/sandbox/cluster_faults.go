@@ -1,4 +1,4 @@
-package main
+package sandbox
 
 import (
 	"maps"
@@ -7,13 +7,14 @@ import (
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
-	"stopgap.dev/sandbox/cluster"
+	"stopgap.dev/sandbox/internal/controllers"
+	"stopgap.dev/sandbox/internal/protocol"
 )
 
-// misfortunes are what an unkind cluster does, each once and to the first that it fits. That it happened belongs to the world, so
-// that a process which is started afterwards meets the next one, or none.
-var misfortunes = map[string]func(s *surroundings, o *cluster.Options, now func() bool){
-	"pod-fails": func(s *surroundings, o *cluster.Options, now func() bool) {
+// clusterFaults defines the values of --cluster-fault. Each hits the first eligible object once.
+// The snapshot records that, so a restart does not repeat the fault.
+var clusterFaults = map[string]func(s *cluster, o *controllers.Options, now func() bool){
+	"pod-fails": func(s *cluster, o *controllers.Options, now func() bool) {
 		o.PodEnd = func(pod *unstructured.Unstructured) (string, int, string) {
 			if now() {
 				return "", 1, ""
@@ -21,35 +22,35 @@ var misfortunes = map[string]func(s *surroundings, o *cluster.Options, now func(
 			return s.podEnd(pod)
 		}
 	},
-	"pod-lost": func(_ *surroundings, o *cluster.Options, now func() bool) {
-		o.PodLost = func(*unstructured.Unstructured) bool { return now() }
+	"pod-evicted": func(_ *cluster, o *controllers.Options, now func() bool) {
+		o.PodEvicted = func(*unstructured.Unstructured) bool { return now() }
 	},
-	"job-lost": func(_ *surroundings, o *cluster.Options, now func() bool) {
+	"job-lost": func(_ *cluster, o *controllers.Options, now func() bool) {
 		o.JobLost = func(*unstructured.Unstructured) bool { return now() }
 	},
 }
 
-// checkUnkind refuses what is no misfortune.
-func checkUnkind(unkind []string) error {
-	for _, what := range unkind {
-		if misfortunes[what] == nil {
-			return inputError("--unkind %s: it has to be one of busy, %s", what, strings.Join(slices.Sorted(maps.Keys(misfortunes)), ", "))
+// checkClusterFaults rejects unknown fault names.
+func checkClusterFaults(faults []string) error {
+	for _, what := range faults {
+		if clusterFaults[what] == nil {
+			return protocol.InputErrorf("--cluster-fault %s: expected one of busy, %s", what, strings.Join(slices.Sorted(maps.Keys(clusterFaults)), ", "))
 		}
 	}
 	return nil
 }
 
-// with returns the options of a cluster in which these misfortunes are over, and the others are still to come.
-func (s *surroundings) with(happened []string) cluster.Options {
+// with returns options that enable the cluster faults that are not yet injected.
+func (s *cluster) with(injected []string) controllers.Options {
 	options := s.options
-	for _, what := range s.unkind {
-		if slices.Contains(happened, what) {
+	for _, what := range s.faults {
+		if slices.Contains(injected, what) {
 			continue
 		}
-		misfortunes[what](s, &options, func() bool {
-			isNow := s.happens == ""
+		clusterFaults[what](s, &options, func() bool {
+			isNow := s.injecting == ""
 			if isNow {
-				s.happens = what
+				s.injecting = what
 			}
 			return isNow
 		})

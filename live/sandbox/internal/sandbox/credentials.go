@@ -1,4 +1,4 @@
-package main
+package sandbox
 
 import (
 	"crypto/ecdsa"
@@ -14,9 +14,11 @@ import (
 	"os"
 	"path/filepath"
 	"time"
+
+	"stopgap.dev/sandbox/internal/isolate"
 )
 
-// authority signs certificates for this sandbox alone. Its key is never written down.
+// authority is this sandbox's certificate authority. Its key exists only in memory.
 type authority struct {
 	certificate *x509.Certificate
 	key         *ecdsa.PrivateKey
@@ -41,7 +43,7 @@ func newAuthority() (*authority, error) {
 	return &authority{about, key, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der})}, err
 }
 
-// certify returns a certificate and its key, as PEM, for a server on loopback that is also called by these names.
+// certify returns a PEM certificate and key that are valid for loopback and for names.
 func (a *authority) certify(names ...string) (certificate, key []byte, err error) {
 	own, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
@@ -61,18 +63,19 @@ func (a *authority) certify(names ...string) (certificate, key []byte, err error
 	return pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der}), pem.EncodeToMemory(&pem.Block{Type: "EC PRIVATE KEY", Bytes: secret}), err
 }
 
-// open lets the controller in by two ways: one without encryption, for KUBECONFIG, and one as inside a cluster.
+// open starts the proxy on two ports: HTTP for KUBECONFIG, and HTTPS for in-cluster configuration.
 func (s *sandbox) open() error {
 	plain, secure := "127.0.0.1:0", "127.0.0.1:0"
-	if s.isolated { // the same in all sandboxes, so that worlds are alike if a controller writes them down
+	if s.isolated { // fixed ports keep snapshots comparable if a controller stores the address
 		plain, secure = "127.0.0.1:16080", "127.0.0.1:16443"
 	}
-	listener, web, err := listen(s.door, plain)
+	listener, web, err := s.proxy.Listen(plain)
 	if err != nil {
 		return err
 	}
-	go web.Serve(listener)
 	s.address = listener.Addr().String()
+	s.proxy.Address = s.address
+	go web.Serve(listener)
 
 	certificate, key, err := s.authority.certify("kubernetes.default.svc", "kubernetes.default", "kubernetes")
 	if err != nil {
@@ -82,7 +85,7 @@ func (s *sandbox) open() error {
 	if err != nil {
 		return err
 	}
-	listener, web, err = listen(s.door, secure)
+	listener, web, err = s.proxy.Listen(secure)
 	if err != nil {
 		return err
 	}
@@ -124,19 +127,22 @@ func (s *sandbox) writeFiles() error {
 			return err
 		}
 	}
-	s.hasAccount = s.isolated && showAccount(account, s.private) == nil
-	var err error
-	s.temporary, err = newTemporary(filepath.Join(s.private, "tmp"), s.isolated, s.authority)
+	s.hasAccount = s.isolated && isolate.MountServiceAccount(account, s.private) == nil
+	certificate, key, err := s.authority.certify("webhook-service")
+	if err != nil {
+		return err
+	}
+	s.temporary, err = isolate.NewTempDir(filepath.Join(s.private, "tmp"), s.isolated, certificate, key)
 	return err
 }
 
-// environment is what the controller finds, beside what the user gives it.
+// environment returns the variables to add to the controller's environment, including given.
 func (s *sandbox) environment(given map[string]string) []string {
 	all := []string{"KUBECONFIG=" + s.kubeconfig}
 	if s.temporary != nil {
-		all = append(all, "TMPDIR="+s.temporary.folder)
+		all = append(all, "TMPDIR="+s.temporary.Path())
 	}
-	if os.Getenv("HOME") == "" { // every container has one, and client libraries look there
+	if os.Getenv("HOME") == "" { // client libraries expect it
 		all = append(all, "HOME=/")
 	}
 	if s.hasAccount {

@@ -1,4 +1,4 @@
-package main
+package sandbox
 
 import (
 	"bytes"
@@ -7,118 +7,108 @@ import (
 	"strings"
 	"syscall"
 	"time"
+
+	"stopgap.dev/sandbox/internal/idle"
+	"stopgap.dev/sandbox/internal/process"
+	"stopgap.dev/sandbox/internal/protocol"
+	"stopgap.dev/sandbox/internal/snapshot"
 )
 
-// outside is what belongs to the world but not to the cluster: a database, files. A command beside the controller serves it, and
-// two others print its state and read it back.
-type outside struct {
-	worlds       *worlds
-	beside       *process
-	saver, taker string
+// dependency manages state outside the cluster, such as a database, through the commands of
+// --dependency, --dependency-dump and --dependency-restore.
+type dependency struct {
+	snapshots                   *snapshot.Store
+	process                     *process.Process
+	dumpCommand, restoreCommand string
 }
 
-func (o *outside) processes() []int {
-	if o.beside == nil {
+func (o *dependency) processes() []int {
+	if o.process == nil {
 		return nil
 	}
-	return []int{o.beside.id()}
+	return []int{o.process.PID()}
 }
 
-// besides are the processes that are here and do not belong to the controller.
-func (s *sandbox) besides() []int { return append(s.outside.processes(), s.helpers...) }
+// auxiliaryPIDs returns the child processes that do not belong to the controller.
+func (s *sandbox) auxiliaryPIDs() []int { return append(s.dependency.processes(), s.helpers...) }
 
-// start runs the command beside, and waits until it answers to `save` and is at rest. Some never are.
-func (o *outside) start(command string) error {
+// start launches the dependency and waits until it can be dumped. It also waits up to five seconds
+// for it to become idle.
+func (o *dependency) start(command string) error {
 	if command != "" {
-		p, err := start([]string{"sh", "-c", command}, nil, nil)
+		p, err := process.Start([]string{"sh", "-c", command}, nil, nil)
 		if err != nil {
 			return err
 		}
-		o.beside = p
+		o.process = p
 	}
 	began := time.Now()
 	for {
-		if o.beside != nil && o.beside.hasEnded() {
-			return inputError("the command of --beside ended with %d at once: %s", o.beside.code(), last(o.beside.output.lines(1)))
+		if o.process != nil && o.process.Exited() {
+			return protocol.InputErrorf("--dependency exited during startup with code %d: %s", o.process.ExitCode(), o.process.Output.LastLine())
 		}
 		_, err := o.save()
-		if err == nil && (o.beside == nil || o.isAtRest() || time.Since(began) > 5*time.Second) {
+		if err == nil && (o.process == nil || o.isIdle() || time.Since(began) > 5*time.Second) {
 			return nil
 		}
 		if time.Since(began) > 30*time.Second {
-			return inputError("the command of --save does not work: %v", err)
+			return protocol.InputErrorf("--dependency-dump failed: %v", err)
 		}
 		time.Sleep(20 * time.Millisecond)
 	}
 }
 
-func last(lines []string) string {
-	if len(lines) == 0 {
-		return "it said nothing"
-	}
-	return lines[len(lines)-1]
+// isIdle reports whether all of the dependency's threads are blocked.
+func (o *dependency) isIdle() bool {
+	return idle.AuxiliaryIsIdle(process.NewTree(o.processes))
 }
 
-// isAtRest tells whether all that runs beside waits for somebody.
-func (o *outside) isAtRest() bool {
-	watch, family := threads{}, &tree{beside: o.processes}
-	for range 5 {
-		_, processes := family.look(time.Now())
-		parked, still, _ := watch.look(processes, time.Now())
-		if parked && still {
-			return true
-		}
-		time.Sleep(10 * time.Millisecond)
-	}
-	return false
-}
-
-// save returns the digest of the state outside; empty if there is none.
-func (o *outside) save() (string, error) {
-	if o.saver == "" {
+// save stores a dump and returns its digest, or "" if there is no dump command.
+func (o *dependency) save() (string, error) {
+	if o.dumpCommand == "" {
 		return "", nil
 	}
-	command := exec.Command("sh", "-c", o.saver)
-	errors := &tail{}
-	command.Stderr = errors
+	command := exec.Command("sh", "-c", o.dumpCommand)
+	stderr := &process.Tail{}
+	command.Stderr = stderr
 	state, err := command.Output()
 	if err != nil {
-		return "", fmt.Errorf("%v: %s", err, last(errors.lines(1)))
+		return "", fmt.Errorf("%v: %s", err, stderr.LastLine())
 	}
-	return o.worlds.keepText(state)
+	return o.snapshots.SaveBlob(state)
 }
 
-// load makes the state outside this one again.
-func (o *outside) load(digest string) error {
-	if o.taker == "" || digest == "" {
+// load restores the dump with the given digest.
+func (o *dependency) load(digest string) error {
+	if o.restoreCommand == "" || digest == "" {
 		return nil
 	}
 	if now, err := o.save(); err == nil && now == digest {
 		return nil
 	}
-	state, err := o.worlds.text(digest)
+	state, err := o.snapshots.Blob(digest)
 	if err != nil {
 		return err
 	}
-	command := exec.Command("sh", "-c", o.taker)
+	command := exec.Command("sh", "-c", o.restoreCommand)
 	command.Stdin = bytes.NewReader(state)
 	if output, err := command.CombinedOutput(); err != nil {
-		return inputError("the command of --load failed: %v: %s", err, bytes.TrimSpace(output))
+		return protocol.InputErrorf("--dependency-restore failed: %v: %s", err, bytes.TrimSpace(output))
 	}
-	return o.isBack(digest, state)
+	return o.verifyRestored(digest, state)
 }
 
-// isBack holds --load to its word: what it leaves out would look like a fault of the controller's.
-func (o *outside) isBack(digest string, state []byte) error {
+// verifyRestored checks the restored state. An incomplete restore would look like a controller bug.
+func (o *dependency) verifyRestored(digest string, state []byte) error {
 	now, err := o.save()
 	if err != nil || now == digest {
 		return err
 	}
-	found, err := o.worlds.text(now)
+	found, err := o.snapshots.Blob(now)
 	if err != nil {
 		return err
 	}
-	return inputError("--load did not bring back what --save had printed: %s", firstDifference(string(state), string(found)))
+	return protocol.InputErrorf("--dependency-restore did not restore the output of --dependency-dump: %s", firstDifference(string(state), string(found)))
 }
 
 func firstDifference(expected, found string) string {
@@ -136,24 +126,24 @@ func firstDifference(expected, found string) string {
 	return ""
 }
 
-// lookOutside tells what was done outside since the last write: a stop there leaves it done, and the controller's next write
-// undone. The controller stands still meanwhile, so that both parts of the world are of one instant.
-func (r *run) lookOutside() {
-	o := r.sandbox.outside
-	if o.saver == "" || r.broken != nil {
+// RecordExternal implements proxy.Host. It pauses the controller during the dump, so that the
+// external state is consistent with the cluster's.
+func (r *run) RecordExternal() {
+	o := r.sandbox.dependency
+	if o.dumpCommand == "" || r.err != nil {
 		return
 	}
 	for _, p := range r.processes {
-		p.signal(syscall.SIGSTOP)
-		defer p.signal(syscall.SIGCONT)
+		p.Signal(syscall.SIGSTOP)
+		defer p.Signal(syscall.SIGCONT)
 	}
 	state, err := o.save()
 	if err != nil {
-		r.broken = inputError("the command of --save failed: %v", err)
+		r.err = protocol.InputErrorf("--dependency-dump failed: %v", err)
 		return
 	}
-	if state != r.rest.Outside {
-		r.rest.Outside = state
-		r.tell(did{By: "outside", Verb: "change", Code: 200})
+	if state != r.state.External {
+		r.state.External = state
+		r.report(&protocol.WriteRecord{By: protocol.WriteRecord_EXTERNAL, Verb: "change", Code: 200})
 	}
 }

@@ -1,4 +1,4 @@
-package main
+package sandbox
 
 import (
 	"errors"
@@ -7,125 +7,120 @@ import (
 	"net/http"
 	"os/exec"
 	"slices"
-	"strings"
 	"sync"
-	"sync/atomic"
 	"syscall"
 	"time"
-	"unicode"
 
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	apirequest "k8s.io/apiserver/pkg/endpoints/request"
-	"k8s.io/kubernetes/pkg/api/legacyscheme"
+	"stopgap.dev/sandbox/internal/idle"
+	"stopgap.dev/sandbox/internal/process"
+	"stopgap.dev/sandbox/internal/protocol"
+	"stopgap.dev/sandbox/internal/proxy"
+	"stopgap.dev/sandbox/internal/snapshot"
 )
 
-// run is one start of a controller in one world, until it is killed or ends.
+// run is one execution of the controller from a snapshot. It implements proxy.Host.
 type run struct {
 	sandbox   *sandbox
-	harm      harm
+	fault     *protocol.Fault
 	began     time.Time
-	from      string // the world that it began in
+	from      string // ID of the starting snapshot
 	deadline  time.Time
-	processes []*process
-	second    func() (*process, error) // starts another one; nil: not wanted, or done
-	secondBy  time.Time                // until then the second may take to say anything
-	elects    atomic.Bool              // whether the controller asked for a Lease
-	tree      *tree
-	still     *stillness
-	calls     *calls
-	watches   watches
-	behind    [stages]atomic.Uint64 // lists that take any state get this version
+	processes []*process.Process
+	second    func() (*process.Process, error) // starts the second process; nil if none is pending
+	secondBy  time.Time                        // deadline for the second process's first connection
+	tree      *process.Tree
+	detector  *idle.Detector
+	requests  *idle.Requests
+	session   *proxy.Session
 
-	turn      sync.Mutex // writes are made one at a time, by whomever
-	writes    int        // of the controller
-	conflicts int        // of a process that acts on an old world
-	outdated  int        // its writes while only its own kinds are old
-	rest      world      // what is not in etcd
-	name      string     // of the world after the last write
-	stopped   bool       // nothing counts any more
-	ending    bool       // it was asked to end
-	recent    []string   // what the controller wrote
-	broken    error
+	sync.Mutex                     // serializes the writes of all writers
+	state       *protocol.Snapshot // the part of the state that is not in etcd
+	name        string             // ID of the snapshot after the last write
+	terminating bool               // SIGTERM was sent
+	recent      []string           // the controller's writes, for hints
+	err         error
 }
 
-func (r *run) over() bool {
-	r.sandbox.door.mu.Lock()
-	defer r.sandbox.door.mu.Unlock()
-	return r.sandbox.door.run != r
-}
+func (r *run) injects(kind protocol.Fault_Kind) bool { return r.fault.GetKind() == kind }
 
-// begin puts the world back, in the state that the harm wants, and starts the controller.
-func (s *sandbox) begin(q *runRequest) (*run, error) {
-	r := &run{sandbox: s, harm: q.Harm, began: time.Now(), from: q.World, name: q.World}
-	r.deadline = r.began.Add(time.Duration(q.LimitMS) * time.Millisecond)
-	r.watches.prepare()
-	r.tree = &tree{beside: s.besides}
-	r.still = &stillness{run: r, tree: r.tree}
-	if err := r.putBack(q.World); err != nil {
+// begin restores the snapshot, injects any startup fault, and starts the controller.
+func (s *sandbox) begin(q *protocol.RunRequest) (*run, error) {
+	r := &run{sandbox: s, fault: q.Fault, began: time.Now(), from: q.Snapshot, name: q.Snapshot}
+	r.deadline = r.began.Add(time.Duration(q.TimeoutMs) * time.Millisecond)
+	staleVersion, err := r.restoreStale()
+	if err != nil {
 		return nil, err
 	}
-	r.calls = newCalls()
-	if r.harm.WishFirst {
-		if err := r.makeWish(); err != nil {
+	if err := r.restore(q.Snapshot); err != nil {
+		return nil, err
+	}
+	r.tree = process.NewTree(s.auxiliaryPIDs)
+	r.requests = idle.NewRequests()
+	r.detector = &idle.Detector{Requests: r.requests, Tree: r.tree, HasUnreadData: r.hasUnreadData}
+	r.session = s.proxy.NewSession(r, s.kinds, r.requests, r.fault, staleVersion)
+	if r.injects(protocol.Fault_EARLY_STEP) {
+		if err := r.applyNextStep(); err != nil {
 			return nil, err
 		}
 	}
-	if err := s.temporary.renew(); err != nil {
+	if err := s.temporary.Reset(); err != nil {
 		return nil, err
 	}
-	if s.isolated && (q.Second || s.closely) {
-		if err := s.openNeighbour(); err != nil {
+	if s.isolated && (r.injects(protocol.Fault_SECOND_PROCESS) || s.interceptDependency) {
+		if err := s.openNetwork(); err != nil {
 			return nil, err
 		}
 	}
-	s.door.set(r)
-	first, second := spawner, spawner
-	if s.neighbour != nil && s.closely {
-		first = s.neighbour.spawn
-	} else if s.neighbour != nil {
-		second = s.neighbour.spawn
+	s.proxy.SetSession(r.session)
+	first, second := process.DefaultThread, process.DefaultThread
+	if s.network != nil && s.interceptDependency {
+		first = s.network.Thread
+	} else if s.network != nil {
+		second = s.network.Thread
 	}
-	p, err := startIn(first, q.Command, s.environment(q.Environment), nil)
+	p, err := process.StartOn(first, q.Command, s.environment(q.Environment), nil)
 	if err != nil {
 		r.end()
 		return nil, notStarted(q.Command[0], err)
 	}
-	r.processes = []*process{p}
-	if q.Second {
-		r.second = func() (*process, error) { return startIn(second, q.Command, s.environment(q.Environment), nil) }
+	r.processes = []*process.Process{p}
+	if r.injects(protocol.Fault_SECOND_PROCESS) {
+		r.second = func() (*process.Process, error) {
+			return process.StartOn(second, q.Command, s.environment(q.Environment), nil)
+		}
 	}
 	return r, nil
 }
 
-// elsewhere are the processes that may be in the second network. To look there as well takes its time, so it is not done for all.
-func (r *run) elsewhere() []*process {
-	if r.sandbox.neighbour == nil {
-		return nil
+// hasUnreadData scans the second network namespace only if there is one, since scanning is slow.
+func (r *run) hasUnreadData() bool {
+	if r.sandbox.network == nil {
+		return process.HasUnreadData(r.sandbox.ports, nil)
 	}
-	return r.processes
+	return process.HasUnreadData(r.sandbox.ports, r.processes)
 }
 
 func (r *run) awaitsSecond() bool {
-	return time.Now().Before(r.secondBy) && !r.sandbox.neighbour.heard.Load() && !r.processes[len(r.processes)-1].hasEnded()
+	return time.Now().Before(r.secondBy) && !r.sandbox.relayUsed.Load() && !r.processes[len(r.processes)-1].Exited()
 }
 
-// followElection starts the second process once the first wants to be the leader. Where nobody is elected, a controller is never
-// meant to run twice.
+// followElection starts the second process once the first has accessed a Lease. A controller
+// without leader election is not meant to run twice.
 func (r *run) followElection() error {
-	if r.second == nil || !r.elects.Load() {
+	if r.second == nil || !r.session.AccessedLease() {
 		return nil
 	}
-	if n := r.sandbox.neighbour; n != nil && !r.sandbox.closely {
-		n.heard.Store(false)
-		r.secondBy = time.Now().Add(patience)
+	if r.sandbox.network != nil && !r.sandbox.interceptDependency {
+		r.sandbox.relayUsed.Store(false)
+		r.secondBy = time.Now().Add(idle.StartupGrace)
 	}
 	p, err := r.second()
 	r.second = nil
 	if err != nil {
 		return err
 	}
-	r.turn.Lock()
-	defer r.turn.Unlock()
+	r.Lock()
+	defer r.Unlock()
 	r.processes = append(r.processes, p)
 	return nil
 }
@@ -133,277 +128,256 @@ func (r *run) followElection() error {
 func notStarted(command string, err error) error {
 	switch {
 	case errors.Is(err, exec.ErrNotFound), errors.Is(err, fs.ErrNotExist):
-		return inputError("%s: there is no such program; build the controller first, and give its path after --", command)
+		return protocol.InputErrorf("%s: no such program; build the controller and pass its path after --", command)
 	case errors.Is(err, fs.ErrPermission):
-		return inputError("%s is no program that may be run; chmod +x makes it one", command)
+		return protocol.InputErrorf("%s is not executable; run chmod +x on it", command)
 	case errors.Is(err, syscall.ENOEXEC):
-		return inputError("%s is no program for this machine; build it for linux/amd64, or begin a script with #!", command)
+		return protocol.InputErrorf("%s: exec format error; build it for linux/amd64, or start the script with #!", command)
 	}
-	return failure{"controller", fmt.Sprintf("%s could not be started: %v", command, err)}
+	return &protocol.Failure{Source: protocol.Failure_CONTROLLER, Message: fmt.Sprintf("cannot start %s: %v", command, err)}
 }
 
-func (r *run) putBack(name string) error {
-	w := r.sandbox.worlds
-	if r.harm.Behind != nil {
-		older, err := w.load(r.harm.Behind.World)
-		if err != nil {
-			return err
-		}
-		if err := w.putBack(older, nil); err != nil {
-			return err
-		}
-		for at := range r.behind {
-			r.behind[at].Store(older.Version)
-		}
+// restoreStale puts a STALE_STATE fault's older snapshot into etcd's history and returns its
+// resourceVersion. It returns 0 for other faults.
+func (r *run) restoreStale() (uint64, error) {
+	if !r.injects(protocol.Fault_STALE_STATE) {
+		return 0, nil
 	}
-	kept, err := w.load(name)
+	older, err := r.sandbox.snapshots.Load(r.fault.Snapshot)
+	if err != nil {
+		return 0, err
+	}
+	return older.Version, r.sandbox.snapshots.Restore(older, nil)
+}
+
+func (r *run) restore(name string) error {
+	w := r.sandbox.snapshots
+	saved, err := w.Load(name)
 	if err != nil {
 		return err
 	}
 	var change func([]byte) []byte
-	if r.harm.AbsentS != 0 {
-		change = func(text []byte) []byte { return age(text, time.Duration(r.harm.AbsentS)*time.Second) }
+	if r.injects(protocol.Fault_DOWNTIME) {
+		change = func(text []byte) []byte { return snapshot.Age(text, time.Duration(r.fault.Seconds)*time.Second) }
 	}
-	if err := w.putBack(kept, change); err != nil {
+	if err := w.Restore(saved, change); err != nil {
 		return err
 	}
-	r.rest = kept.clone()
-	if r.harm.Spared {
-		r.rest.Happened = append([]string{}, r.sandbox.around.unkind...)
+	r.state = saved
+	if r.injects(protocol.Fault_NO_CLUSTER_FAULTS) {
+		r.state.ClusterFaults = append([]string{}, r.sandbox.cluster.faults...)
 	}
-	return r.sandbox.outside.load(kept.Outside)
+	return r.sandbox.dependency.load(saved.External)
 }
 
-// follow answers what the controller and all others do, until the run is over.
-func (r *run) follow(requests <-chan request) {
+// follow drives the run and serves the client's requests until the run ends.
+func (r *run) follow(requests <-chan *protocol.Request) {
 	s := r.sandbox
 	for {
-		why := r.settle()
-		if why == "" && r.ending {
-			why = "stopped" // it was asked to end, and won't
+		reason := r.awaitIdle()
+		if reason == protocol.Ended_UNSPECIFIED && r.terminating {
+			reason = protocol.Ended_TERMINATED // it ignored SIGTERM
 		}
-		if why != "" {
-			r.tellEnd(why)
+		if reason != protocol.Ended_UNSPECIFIED {
+			r.reportEnd(reason)
 			return
 		}
-		if r.goesOn() {
+		if r.advance() {
 			continue
 		}
-		r.tellQuiet()
+		r.reportIdle()
 		select {
-		case <-r.processes[0].done:
+		case <-r.processes[0].Done:
 			continue
 		case q := <-requests:
 			switch {
-			case q.Wish != nil:
-				if err := r.makeWish(); err != nil {
-					s.answers.fail(err)
+			case q.GetNextStep() != nil:
+				if err := r.applyNextStep(); err != nil {
+					s.out.Fail(err)
 				}
-			case q.Wait != nil:
-				r.wait(time.Duration(q.Wait.MS) * time.Millisecond)
-			case q.Finish != nil:
-				r.tellEnd("finished")
+			case q.GetWait() != nil:
+				r.wait(time.Duration(q.GetWait().Ms) * time.Millisecond)
+			case q.GetFinish() != nil:
+				r.reportEnd(protocol.Ended_FINISHED)
 				return
 			default:
-				s.answers.fail(inputError("a run is open: only wish, wait and finish may follow"))
+				s.out.Fail(protocol.InputErrorf("only next_step, wait and finish are valid during a run"))
 			}
 		}
 	}
 }
 
-// goesOn does what comes next when the controller is quiet, and tells whether there was anything: a refusal is lifted, the
-// cluster acts, or what was held back is told. That comes last: what the controller does itself is the least that it can learn
-// of too late.
-func (r *run) goesOn() bool {
-	r.turn.Lock()
-	isLifted := r.harm.Refuse.lift()
+// advance takes the next pending action while the controller is idle, and reports whether there was
+// one. It ends a rejection, runs the built-in controllers, or releases held watch events. Releasing
+// comes last to maximize the delay.
+func (r *run) advance() bool {
+	r.Lock()
+	isLifted := r.session.EndRejection()
 	name := r.name
-	r.turn.Unlock()
+	r.Unlock()
 	if isLifted {
-		r.sandbox.answers.say("lifted", lifted{name})
+		r.sandbox.out.Send(&protocol.RejectionEnded{Snapshot: name})
 		return true
 	}
-	return r.clusterActs() || r.releaseHeld()
+	return r.clusterActs() || r.session.ReleaseHeld()
 }
 
-// settle waits until the controller is quiet. Otherwise it returns why the run is over.
-func (r *run) settle() string {
-	r.still.stir(time.Now())
+// awaitIdle returns UNSPECIFIED once the controller is idle, or the reason why the run has ended.
+func (r *run) awaitIdle() protocol.Ended_Reason {
+	r.detector.Reset(time.Now())
 	for {
 		if err := r.followElection(); err != nil {
-			r.broken = err
-			return "limit"
+			r.err = err
+			return protocol.Ended_TIMEOUT
 		}
 		if r.ended() {
-			if r.ending {
-				return "stopped"
+			if r.terminating {
+				return protocol.Ended_TERMINATED
 			}
-			return "exited"
+			return protocol.Ended_EXITED
 		}
 		if time.Now().After(r.deadline) {
-			return "limit"
+			return protocol.Ended_TIMEOUT
 		}
-		if isQuiet, _ := r.still.look(); isQuiet && !r.awaitsSecond() {
-			return ""
+		if isIdle, _ := r.detector.Poll(); isIdle && !r.awaitsSecond() {
+			return protocol.Ended_UNSPECIFIED
 		}
-		time.Sleep(lookEvery)
+		time.Sleep(idle.PollInterval)
 	}
 }
 
 func (r *run) ended() bool {
-	return !slices.ContainsFunc(r.processes, func(p *process) bool { return !p.hasEnded() })
+	return !slices.ContainsFunc(r.processes, func(p *process.Process) bool { return !p.Exited() })
 }
 
-// wait lets time pass, which does not count towards the limit.
+// wait lets time pass without counting it towards the timeout.
 func (r *run) wait(d time.Duration) {
 	r.deadline = r.deadline.Add(d)
 	select {
-	case <-r.processes[0].done:
+	case <-r.processes[0].Done:
 	case <-time.After(d):
 	}
 }
 
-func (r *run) tellQuiet() {
-	_, due := r.still.look() // before the process is stopped for a look outside, which ends its waits
-	r.turn.Lock()
-	r.lookOutside()
+func (r *run) reportIdle() {
+	_, due := r.detector.Poll() // before RecordExternal, whose SIGSTOP interrupts blocked system calls
+	r.Lock()
+	r.RecordExternal()
 	name := r.name
-	r.turn.Unlock()
-	q := quiet{World: name, WishesLeft: len(r.sandbox.wishes) - r.rest.Wishes, Watched: r.watches.all(), Broken: r.sandbox.broken()}
+	r.Unlock()
+	q := protocol.Idle{
+		Snapshot: name, StepsLeft: int32(len(r.sandbox.workload)) - r.state.StepsDone,
+		Watched: r.session.Watched(), Violations: r.sandbox.violations(),
+	}
 	if due < farthestTimer {
 		ms := max(0, due.Milliseconds())
-		q.NextTimerMS = &ms
+		q.NextTimerMs = &ms
 	}
-	r.sandbox.answers.say("quiet", q)
+	r.sandbox.out.Send(&q)
 }
 
-// farthestTimer: what is due later is nothing that anybody waits for.
+// Timers due after farthestTimer are not reported.
 const farthestTimer = 61 * time.Second
 
-// terminate asks the process to end, as a rollout does: the first process of a container, and nobody else.
-func (r *run) terminate() {
-	r.ending = true
+// Terminate implements proxy.Host. Like a kubelet, it signals only the main process.
+func (r *run) Terminate() {
+	r.terminating = true
 	for _, p := range r.processes {
-		syscall.Kill(p.id(), syscall.SIGTERM)
+		syscall.Kill(p.PID(), syscall.SIGTERM)
 	}
 }
 
-func (r *run) tellEnd(why string) {
+func (r *run) reportEnd(reason protocol.Ended_Reason) {
 	r.end()
-	code, lines := r.processes[0].code(), r.processes[0].output.lines(20)
-	if why == "finished" && r.isStuck(lines) {
-		why = "limit"
+	code, lines := r.processes[0].ExitCode(), r.processes[0].Output.Lines(20)
+	if reason == protocol.Ended_FINISHED && r.isStuck(lines) {
+		reason = protocol.Ended_TIMEOUT
 	}
-	if r.broken != nil {
-		r.sandbox.answers.fail(r.broken)
+	if r.err != nil {
+		r.sandbox.out.Fail(r.err)
 		return
 	}
-	r.sandbox.answers.say("ended", ended{
-		Why: why, Code: code, World: r.name, MS: time.Since(r.began).Milliseconds(), Output: lines, Hint: r.hintAt(why, code, lines),
+	r.sandbox.out.Send(&protocol.Ended{
+		Reason: reason, Code: int32(code), Snapshot: r.name, Ms: time.Since(r.began).Milliseconds(),
+		Output: lines, Hint: r.hintAt(reason, code, lines),
 	})
 }
 
-// end kills what is left and closes the door. A write that is under way is finished first, and not answered.
+// end kills the controller, ends its proxy session, and waits for any write in progress.
 func (r *run) end() {
 	for _, p := range r.processes {
-		p.signal(syscall.SIGKILL)
+		p.Signal(syscall.SIGKILL)
 	}
-	r.sandbox.door.set(nil)
+	r.sandbox.proxy.SetSession(nil)
 	for _, p := range r.processes {
-		p.kill(r.tree)
+		p.Kill(r.tree)
 	}
-	r.turn.Lock()
-	defer r.turn.Unlock()
-	r.lookOutside()
+	r.Lock()
+	defer r.Unlock()
+	r.RecordExternal()
 }
 
-// describe says what a request is about to do.
-func (r *run) describe(info *apirequest.RequestInfo, verb string) did {
-	return did{
-		Verb: verb, Group: info.APIGroup, Kind: r.sandbox.kinds.kindOf(resourceIn(info)),
-		Namespace: info.Namespace, Name: info.Name, Subresource: info.Subresource,
-	}
-}
-
-func (r *run) kindIn(info *apirequest.RequestInfo) string {
-	return info.APIGroup + "/" + r.sandbox.kinds.kindOf(resourceIn(info))
-}
-
-// record keeps the world as it is after a write, and tells both. It is called with the turn.
-func (r *run) record(what did) {
-	changed, err := r.sandbox.worlds.look()
+// Record implements proxy.Host.
+func (r *run) Record(write *protocol.WriteRecord) {
+	changed, err := r.sandbox.snapshots.Refresh()
 	if err != nil {
-		r.broken = err
+		r.err = err
 		return
 	}
 	for _, o := range changed {
-		kind := o.parsed.GroupVersionKind()
-		if kind.Kind == what.Kind && kind.Group == what.Group && (what.Name == "" || what.Name == o.parsed.GetName()) {
-			what.Name, what.Generated = o.parsed.GetName(), o.parsed.GetGenerateName()
+		kind := o.Parsed.GroupVersionKind()
+		if kind.Kind == write.Kind && kind.Group == write.Group && (write.Name == "" || write.Name == o.Parsed.GetName()) {
+			write.Name, write.GenerateName = o.Parsed.GetName(), o.Parsed.GetGenerateName()
 		}
 	}
-	if what.Code < http.StatusMultipleChoices {
-		r.calls.changed()
+	if write.Code < http.StatusMultipleChoices {
+		r.requests.StateChanged()
 	}
-	r.tell(what)
+	r.report(write)
 }
 
-func (r *run) tell(what did) {
-	name, err := r.sandbox.worlds.save(r.rest)
+func (r *run) report(write *protocol.WriteRecord) {
+	name, err := r.sandbox.snapshots.Save(r.state)
 	if err != nil {
-		r.broken = err
+		r.err = err
 		return
 	}
-	if what.By == "controller" {
-		r.recent = append(r.recent, what.Verb+" "+what.Kind+" "+what.Name)
+	if write.By == protocol.WriteRecord_CONTROLLER {
+		r.recent = append(r.recent, write.Verb+" "+write.Kind+" "+write.Name)
 	}
 	r.name = name
-	what.World, what.MS = name, time.Since(r.began).Milliseconds()
-	r.sandbox.answers.say("did", what)
+	write.Snapshot, write.Ms = name, time.Since(r.began).Milliseconds()
+	r.sandbox.out.Send(write)
 }
 
-// makeWish does the next thing that the user wants.
-func (r *run) makeWish() error {
-	if r.rest.Wishes == len(r.sandbox.wishes) {
-		return inputError("the user has no wish left")
+// applyNextStep applies the next workload step.
+func (r *run) applyNextStep() error {
+	if int(r.state.StepsDone) == len(r.sandbox.workload) {
+		return protocol.InputErrorf("no workload steps are left")
 	}
-	r.turn.Lock()
-	defer r.turn.Unlock()
-	next := r.sandbox.wishes[r.rest.Wishes]
-	for i, act := range next {
-		code, answer, err := r.sandbox.send(act)
+	r.Lock()
+	defer r.Unlock()
+	next := r.sandbox.workload[r.state.StepsDone]
+	for i, request := range next {
+		code, response, err := r.sandbox.send(request)
 		if err != nil {
 			return err
 		}
-		if wantsWebhook(code, answer) { // the user tries again later
+		if isWebhookUnavailable(code, response) { // the step is retried later
 			return nil
 		}
-		if i == len(next)-1 { // after a stop before that, the user does it all again
-			r.rest.Wishes++
+		if i == len(next)-1 { // after an earlier crash, the whole step is repeated
+			r.state.StepsDone++
 		}
-		r.record(did{
-			By: "user", Verb: act.verb, Group: act.kind.Group, Kind: act.kind.Kind, Namespace: act.namespace, Name: act.name, Code: code,
+		r.Record(&protocol.WriteRecord{
+			By: protocol.WriteRecord_USER, Verb: request.verb, Group: request.kind.Group, Kind: request.kind.Kind, Namespace: request.namespace, Name: request.name, Code: int32(code),
 		})
 		if code >= http.StatusBadRequest && code != http.StatusNotFound {
-			return act.refused(answer)
+			return request.rejection(response)
 		}
 	}
 	return nil
 }
 
-// messageIn is what the API server says in its answer. That comes as the client wanted it: in JSON, or in Protocol Buffers.
-func messageIn(answer []byte) string {
-	o, _, err := legacyscheme.Codecs.UniversalDeserializer().Decode(answer, nil, nil)
-	if status, ok := o.(*metav1.Status); err == nil && ok && status.Message != "" {
-		return status.Message
-	}
-	return strings.Map(func(c rune) rune {
-		if unicode.IsPrint(c) {
-			return c
-		}
-		return -1
-	}, string(answer))
-}
-
-// latest are the controller's last writes, for people.
+// latest returns the controller's last three writes.
 func (r *run) latest() []string { return r.recent[max(0, len(r.recent)-3):] }

@@ -1,290 +1,295 @@
-package main
+// Package sandbox implements the server side of live/sandbox.proto. It sets up the control plane
+// and the initial objects, and then executes runs (see run.go): it restores a snapshot, starts the
+// controller, and alternates between the controller and the built-in controllers until both are
+// idle.
+package sandbox
 
 import (
-	"bytes"
 	"context"
-	"fmt"
-	"io"
 	"net/http"
 	"path/filepath"
 	"slices"
-	"strings"
+	"sync/atomic"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
-	"stopgap.dev/sandbox/cluster"
-	"stopgap.dev/sandbox/server"
+	"stopgap.dev/sandbox/internal/apiserver"
+	"stopgap.dev/sandbox/internal/controllers"
+	"stopgap.dev/sandbox/internal/invariant"
+	"stopgap.dev/sandbox/internal/isolate"
+	"stopgap.dev/sandbox/internal/manifest"
+	"stopgap.dev/sandbox/internal/process"
+	"stopgap.dev/sandbox/internal/protocol"
+	"stopgap.dev/sandbox/internal/proxy"
+	"stopgap.dev/sandbox/internal/snapshot"
 )
 
-// sandbox is the control plane, and all that a controller finds around it.
+// sandbox holds the control plane and the configuration that all runs share.
 type sandbox struct {
-	folder  string // shared with other sandboxes
-	private string // its own
-	answers *answers
+	dir     string // shared with other sandboxes
+	private string // this sandbox's own directory
+	out     *protocol.Writer
 
 	isolated      bool
-	hasAccount    bool // whether the files of a Pod are there
+	hasAccount    bool // whether the service account files are mounted
 	address       string
 	secureAddress string
-	ports         map[int]bool // the door's; nil: every connection is ours
+	ports         map[int]bool // the proxy's ports; nil in a private network namespace
 	kubeconfig    string
-	temporary     *temporary // nil: the controller shares the machine's
+	temporary     *isolate.TempDir // nil if the controller uses the host's TMPDIR
+
+	network             *isolate.Network // the second network namespace, created on demand
+	relayed             map[int]bool     // ports relayed into it
+	relayUsed           atomic.Bool      // whether a process in it has connected
+	interceptDependency bool             // whether the controller runs in it
 
 	authority    *authority
-	server       *server.Server
-	neighbour    *neighbour
-	closely      bool  // whether the controller is in that network, so that its talk with what runs beside passes by us
-	helpers      []int // processes of the control plane
-	door         *door
-	kinds        *kinds
-	worlds       *worlds
-	outside      *outside
-	around       *surroundings
-	executor     string
+	server       *apiserver.Server
+	helpers      []int // PIDs of kube-apiserver and etcd
+	proxy        *proxy.Proxy
+	kinds        *apiserver.Kinds
+	snapshots    *snapshot.Store
+	dependency   *dependency
+	cluster      *cluster
+	execStub     string
 	webhookPorts []int64
-	start        string // the world that everything begins with
-	wishes       [][]*act
-	rules        []*rule
+	start        string // ID of the initial snapshot
+	workload     [][]*userRequest
+	invariants   []*invariant.Invariant
 }
 
-// serve answers requests until there are no more.
-func (s *sandbox) serve(ctx context.Context, requests <-chan request) error {
-	s.isolated = settle()
+// Serve handles requests until the channel is closed, storing snapshots in dir. It must run in the
+// child of isolate.Reexec. It returns an error if the control plane cannot start, and reports all
+// other errors to out.
+func Serve(ctx context.Context, dir string, requests <-chan *protocol.Request, out *protocol.Writer) error {
+	s := &sandbox{dir: dir, private: isolate.PrivateDir(), out: out}
+	s.isolated = isolate.SetUp()
 	var err error
 	if s.authority, err = newAuthority(); err != nil {
 		return err
 	}
 	for q := range requests {
 		switch {
-		case q.Open != nil:
+		case q.GetOpen() != nil:
 			if s.server == nil {
-				if err := s.startServer(ctx, q.Open.Assets); err != nil {
+				if err := s.startServer(ctx, q.GetOpen().Assets); err != nil {
 					return err
 				}
 			}
-			err = s.prepare(q.Open)
-		case s.worlds == nil:
-			err = inputError("the first request must be open")
-		case q.Run != nil:
+			err = s.prepare(q.GetOpen())
+		case s.snapshots == nil:
+			err = protocol.InputErrorf("the first request must be open")
+		case q.GetRun() != nil:
 			var r *run
-			if r, err = s.begin(q.Run); err == nil {
+			if r, err = s.begin(q.GetRun()); err == nil {
 				r.follow(requests)
 			}
-		case q.Judge != nil:
-			err = s.judge(q.Judge)
-		default: // meant for a run that has ended meanwhile, which was told
+		case q.GetCheck() != nil:
+			err = s.check(q.GetCheck())
+		default: // addressed to a run whose end has already been reported
 		}
 		if err != nil {
-			s.answers.fail(err)
+			s.out.Fail(err)
 		}
 	}
 	return nil
 }
 
-// startServer starts the API server inside this process, or the one in the folder `assets` if that is named.
+// startServer starts the kube-apiserver in the directory assets, or the embedded one if it is "".
 func (s *sandbox) startServer(ctx context.Context, assets string) error {
 	var err error
-	folder := filepath.Join(s.private, "etcd")
+	dir := filepath.Join(s.private, "etcd")
 	if assets == "" {
-		s.server, err = server.Start(ctx, folder)
+		s.server, err = apiserver.Start(ctx, dir)
 	} else {
-		s.server, err = server.StartAssets(ctx, folder, assets, s.startHelper)
+		s.server, err = apiserver.StartAssets(ctx, dir, assets, s.startHelper)
 	}
 	if err != nil {
 		return err
 	}
-	s.door = &door{api: s.server.Handler}
+	s.proxy = &proxy.Proxy{Server: s.server}
 	return s.open()
 }
 
 // startHelper starts a part of the control plane.
 func (s *sandbox) startHelper(command ...string) (<-chan struct{}, func() string, error) {
-	p, err := start(command, nil, nil)
+	p, err := process.Start(command, nil, nil)
 	if err != nil {
-		return nil, nil, inputError("KUBEBUILDER_ASSETS has to be a folder with kube-apiserver and etcd in it, as setup-envtest makes it: %v", err)
+		return nil, nil, protocol.InputErrorf("KUBEBUILDER_ASSETS must be a directory with kube-apiserver and etcd (see setup-envtest): %v", err)
 	}
-	s.helpers = append(s.helpers, p.id())
-	return p.done, func() string { return last(p.output.lines(1)) }, nil
+	s.helpers = append(s.helpers, p.PID())
+	return p.Done, func() string { return p.Output.LastLine() }, nil
 }
 
-// prepare makes the world that everything begins with: what the user has, and what a cluster makes of it by itself.
-func (s *sandbox) prepare(q *openRequest) error {
+// prepare validates the input and creates the initial snapshot.
+func (s *sandbox) prepare(q *protocol.OpenRequest) error {
 	var err error
-	if s.kinds, err = newKinds(s.server.Config); err != nil {
+	if s.kinds, err = apiserver.NewKinds(s.server.Config); err != nil {
 		return err
 	}
-	if s.worlds, err = newWorlds(s.folder, s.server); err != nil {
+	if s.snapshots, err = snapshot.NewStore(s.dir, s.server); err != nil {
 		return err
 	}
-	input, err := readInput(q)
+	input, err := manifest.ReadInput(q)
 	if err != nil {
 		return err
 	}
-	for _, m := range append(input.definitions, input.given...) {
-		if port := s.redirect(m.object, input.given); port != 0 && !slices.Contains(s.webhookPorts, port) {
+	for _, m := range append(input.CRDs, input.Objects...) {
+		if port := s.redirect(m.Object, input.Objects); port != 0 && !slices.Contains(s.webhookPorts, port) {
 			s.webhookPorts = append(s.webhookPorts, port)
 		}
 	}
-	if err := s.define(input.definitions); err != nil {
+	if err := s.define(input.CRDs); err != nil {
 		return err
 	}
-	if s.rules, err = compileRules(q.Rules); err != nil {
+	if s.invariants, err = invariant.Compile(q.Invariants); err != nil {
 		return err
 	}
-	for _, r := range s.rules {
-		if r.kind == "" {
+	for _, r := range s.invariants {
+		if r.Kind == "" {
 			continue
 		}
-		if _, err := s.kinds.named(r.kind); err != nil {
-			return inputError("the rule %q: %v", r.text, err)
+		if _, err := s.kinds.Named(r.Kind); err != nil {
+			return protocol.InputErrorf("invalid --invariant %q: %v", r.Text, err)
 		}
 	}
-	if err := checkUnkind(q.Unkind); err != nil {
+	if err := checkClusterFaults(q.ClusterFaults); err != nil {
 		return err
 	}
-	s.executor = q.Exec
-	s.around = &surroundings{pod: q.Pod, failed: map[string]int{}, options: cluster.Options{
-		Kinds: cluster.KindsOf(input.definitionObjects()), RootCertificate: string(s.authority.text),
+	s.execStub = q.ExecStub
+	s.cluster = &cluster{pod: q.PodStub, failed: map[string]int{}, options: controllers.Options{
+		Kinds: controllers.KindsOf(input.CRDObjects()), RootCertificate: string(s.authority.text),
 	}}
-	s.around.options.PodEnd = s.around.podEnd
-	s.outside = &outside{worlds: s.worlds, saver: q.Save, taker: q.Load}
-	s.closely = q.Thorough && q.Beside != "" && q.Save != "" && len(s.webhookPorts) == 0 // webhooks are called in our own network
-	if err := s.outside.start(q.Beside); err != nil {
+	s.cluster.options.PodEnd = s.cluster.podEnd
+	s.dependency = &dependency{snapshots: s.snapshots, dumpCommand: q.DependencyDump, restoreCommand: q.DependencyRestore}
+	s.interceptDependency = q.Thorough && q.Dependency != "" && q.DependencyDump != "" && len(s.webhookPorts) == 0 // the API server cannot reach webhooks in the second namespace
+	if err := s.dependency.start(q.Dependency); err != nil {
 		return err
 	}
-	if s.wishes, err = s.plan(input.wishes); err != nil {
+	if s.workload, err = s.plan(input.Workload); err != nil {
 		return err
 	}
-	name, err := s.fill(q, input.given)
+	name, err := s.populate(q, input.Objects)
 	if err != nil {
 		return err
 	}
-	s.start, s.around.unkind = name, q.Unkind // what is given comes to rest in peace
-	s.answers.say("opened", opened{World: name, Isolated: s.isolated, Version: s.version(), PassedOver: input.passedOver, Limits: s.limits()})
+	s.start, s.cluster.faults = name, q.ClusterFaults // no cluster faults during setup
+	s.out.Send(&protocol.Opened{
+		Snapshot: name, Isolated: s.isolated, Version: s.kinds.ServerVersion(),
+		Skipped: input.Skipped, Limits: s.limits(),
+	})
 	return nil
 }
 
-// fill creates what is given, lets the cluster come to rest, and returns the world.
-func (s *sandbox) fill(q *openRequest, given []*manifest) (string, error) {
-	acts, err := s.planApply(withNamespaces(given))
+// populate creates the initial objects, lets the cluster converge, and returns the snapshot ID.
+func (s *sandbox) populate(q *protocol.OpenRequest, given []*manifest.Manifest) (string, error) {
+	pending, err := s.planApply(manifest.WithNamespaces(given))
 	if err != nil {
 		return "", err
 	}
-	if acts, err = s.defineWebhooks(acts); err != nil {
+	if pending, err = s.defineWebhooks(pending); err != nil {
 		return "", err
 	}
-	late := []*act{} // those that have to wait for the controller
-	for _, a := range acts {
-		if err := s.sendGiven(a); err == errNoWebhook {
+	late := []*userRequest{} // requests that need the controller's webhooks
+	for _, a := range pending {
+		if err := s.applyInitial(a); err == errNoWebhook {
 			late = append(late, a)
 		} else if err != nil {
 			return "", err
 		}
 	}
-	rest := world{Logs: map[string]string{}}
-	if rest.Outside, err = s.outside.save(); err != nil {
+	state := &protocol.Snapshot{Logs: map[string]string{}}
+	if state.External, err = s.dependency.save(); err != nil {
 		return "", err
 	}
-	if err := s.letRest(&rest); err != nil {
+	if err := s.converge(state); err != nil {
 		return "", err
 	}
 	if len(late) > 0 {
-		if err := s.fillWith(q, late, &rest); err != nil {
+		if err := s.populateWithWebhooks(q, late, state); err != nil {
 			return "", err
 		}
 	}
-	return s.worlds.save(rest)
+	return s.snapshots.Save(state)
 }
 
-// sendGiven returns errNoWebhook if the request is good and nobody is there to let it in.
-func (s *sandbox) sendGiven(a *act) error {
-	code, answer, err := s.send(a)
+// applyInitial returns errNoWebhook if the request needs a webhook that is not being served.
+func (s *sandbox) applyInitial(a *userRequest) error {
+	code, response, err := s.send(a)
 	switch {
 	case err != nil:
 		return err
-	case wantsWebhook(code, answer):
+	case isWebhookUnavailable(code, response):
 		return errNoWebhook
 	case code >= http.StatusBadRequest:
-		return a.refused(answer)
+		return a.rejection(response)
 	}
 	return nil
 }
 
-var errNoWebhook = inputError("the controller's webhook does not answer: does it serve all that the webhook configurations name?")
+var errNoWebhook = protocol.InputErrorf("the controller's webhook does not respond; check that it serves every configured path")
 
-// letRest lets the cluster do all that it does by itself.
-func (s *sandbox) letRest(rest *world) error {
+// converge runs the built-in controllers until they have no work left.
+func (s *sandbox) converge(state *protocol.Snapshot) error {
 	for {
-		if _, err := s.worlds.look(); err != nil {
+		if _, err := s.snapshots.Refresh(); err != nil {
 			return err
 		}
-		next, err := s.nextAct(rest)
+		next, err := s.nextAct(state)
 		if err != nil || next == nil {
 			return err
 		}
-		code, answer, err := s.perform(next)
+		code, response, err := s.perform(next)
 		if err != nil {
 			return err
 		}
-		if wantsWebhook(code, answer) || code >= http.StatusBadRequest && !s.around.mayRetry(next, code, answer) {
-			return nil // it goes on when the controller runs
+		if isWebhookUnavailable(code, response) || code >= http.StatusBadRequest && !s.cluster.mayRetry(next, code, response) {
+			return nil // retried when the controller runs
 		}
 	}
 }
 
-// limits are what this sandbox cannot do, in words for people.
+// limits returns warnings about features that are unavailable in this sandbox.
 func (s *sandbox) limits() []string {
 	limits := []string{}
 	if len(s.helpers) == 0 && s.hasWebhooks() {
-		limits = append(limits, "webhooks are not called by this API server: set KUBEBUILDER_ASSETS to the folder of envtest's kube-apiserver, and they are")
+		limits = append(limits, "the embedded API server does not call admission webhooks; set KUBEBUILDER_ASSETS to use envtest's kube-apiserver")
 	}
 	if !s.isolated {
-		limits = append(limits, "one controller runs at a time, which takes longer: allow user namespaces (sysctl user.max_user_namespaces, kernel.apparmor_restrict_unprivileged_userns=0), or run it as root")
+		limits = append(limits, "runs cannot execute in parallel; allow user namespaces (sysctl user.max_user_namespaces, kernel.apparmor_restrict_unprivileged_userns=0) or run as root")
 	}
 	if !s.hasAccount {
-		limits = append(limits, "a controller that knows only the way from inside a cluster finds no API server here: let it use KUBECONFIG")
+		limits = append(limits, "in-cluster configuration is unavailable; the controller must use KUBECONFIG")
 	}
 	return limits
 }
 
-// version is what the API server says of itself.
-func (s *sandbox) version() string {
-	about, err := s.kinds.client.ServerVersion()
-	if err != nil {
-		return "of an unknown version"
-	}
-	return about.GitVersion
-}
-
-// hasWebhooks tells whether somebody expects the API server to call the controller.
+// hasWebhooks reports whether any admission webhook is configured.
 func (s *sandbox) hasWebhooks() bool {
-	return slices.ContainsFunc(s.worlds.all(), func(o *unstructured.Unstructured) bool {
+	return slices.ContainsFunc(s.snapshots.Objects(), func(o *unstructured.Unstructured) bool {
 		return o.GetKind() == "MutatingWebhookConfiguration" || o.GetKind() == "ValidatingWebhookConfiguration"
 	})
 }
 
-// request asks the API past the door, as everybody but the controller does.
-func (s *sandbox) request(method, path, contentType string, body []byte) (int, []byte, error) {
-	q, err := http.NewRequest(method, server.URL+path, bytes.NewReader(body))
-	if err != nil {
-		return 0, nil, err
+// violations returns the invariants that the current state violates.
+func (s *sandbox) violations() (all []*protocol.InvariantResult) {
+	for _, r := range s.invariants {
+		if result := r.Check(s.snapshots.Objects()); !result.Holds {
+			all = append(all, result)
+		}
 	}
-	q.Header.Set("Content-Type", contentType)
-	q.Header.Set("Accept", "application/json")
-	response, err := s.server.Client.Do(q)
-	if err != nil {
-		return 0, nil, fmt.Errorf("the API server: %w", err)
-	}
-	defer response.Body.Close()
-	answer, err := io.ReadAll(response.Body)
-	return response.StatusCode, answer, err
+	return all
 }
 
-// nameOf is how people call an object: KIND/NAMESPACE/NAME.
-func nameOf(o *unstructured.Unstructured) string {
-	parts := []string{o.GetKind()}
-	if o.GetNamespace() != "" {
-		parts = append(parts, o.GetNamespace())
+func (s *sandbox) check(q *protocol.CheckRequest) error {
+	objects, err := s.snapshots.ObjectsOf(q.Snapshot)
+	if err != nil {
+		return err
 	}
-	return strings.Join(append(parts, o.GetName()), "/")
+	checked := &protocol.Checked{}
+	for _, r := range s.invariants {
+		checked.Results = append(checked.Results, r.Check(objects))
+	}
+	s.out.Send(checked)
+	return nil
 }

@@ -1,4 +1,4 @@
-package main
+package sandbox
 
 import (
 	"context"
@@ -11,17 +11,21 @@ import (
 	"time"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"stopgap.dev/sandbox/internal/apiserver"
+	"stopgap.dev/sandbox/internal/manifest"
+	"stopgap.dev/sandbox/internal/protocol"
 )
 
-// In a cluster the API server finds a webhook by its Service. Here the controller serves it on loopback, with the certificate
-// that temporary.go lays out for it, so whatever names a Service is made to name that address.
+// In a cluster, the API server reaches a webhook through its Service. Here the controller serves it
+// on loopback with the certificate in its TMPDIR, so Service references are rewritten to URLs.
 
-// webhookPort is where controller-runtime listens if nobody says otherwise.
+// webhookPort is controller-runtime's default.
 const webhookPort = 9443
 
-// redirect turns the webhooks of an object to the controller. It returns the port of the last, 0 if there is none.
-func (s *sandbox) redirect(o *unstructured.Unstructured, given []*manifest) (port int64) {
-	turn := func(config map[string]any) {
+// redirect points an object's webhooks at the controller. It returns the last one's port, or 0.
+func (s *sandbox) redirect(o *unstructured.Unstructured, given []*manifest.Manifest) (port int64) {
+	rewrite := func(config map[string]any) {
 		service, ok := config["service"].(map[string]any)
 		if !ok {
 			return
@@ -38,13 +42,13 @@ func (s *sandbox) redirect(o *unstructured.Unstructured, given []*manifest) (por
 		for _, one := range webhooks {
 			if webhook, ok := one.(map[string]any); ok {
 				if config, ok := webhook["clientConfig"].(map[string]any); ok {
-					turn(config)
+					rewrite(config)
 				}
 			}
 		}
 	case "CustomResourceDefinition":
 		if config, ok := fieldOf(o.Object, "spec", "conversion", "webhook", "clientConfig").(map[string]any); ok {
-			turn(config)
+			rewrite(config)
 		}
 	}
 	return port
@@ -59,8 +63,9 @@ func fieldOf(in any, path ...string) any {
 	return in
 }
 
-// portBehind is the port of the Pod that a Service leads to, if the user gave that Service.
-func portBehind(service map[string]any, given []*manifest) int64 {
+// portBehind returns the Service's numeric targetPort if it is among given, and webhookPort
+// otherwise.
+func portBehind(service map[string]any, given []*manifest.Manifest) int64 {
 	asked := int64(443)
 	if port, ok := service["port"].(int64); ok {
 		asked = port
@@ -68,10 +73,10 @@ func portBehind(service map[string]any, given []*manifest) int64 {
 		asked = int64(port)
 	}
 	for _, m := range given {
-		if m.object.GetKind() != "Service" || m.object.GetName() != service["name"] {
+		if m.Object.GetKind() != "Service" || m.Object.GetName() != service["name"] {
 			continue
 		}
-		ports, _ := fieldOf(m.object.Object, "spec", "ports").([]any)
+		ports, _ := fieldOf(m.Object.Object, "spec", "ports").([]any)
 		for _, one := range ports {
 			if fmt.Sprint(fieldOf(one, "port")) != fmt.Sprint(asked) {
 				continue
@@ -87,23 +92,26 @@ func portBehind(service map[string]any, given []*manifest) int64 {
 	return webhookPort
 }
 
-// wantsWebhook tells whether a request failed because the controller, which serves the webhook, is not there.
-func wantsWebhook(code int, answer []byte) bool {
-	message := messageIn(answer)
+// isWebhookUnavailable reports whether a request failed because a webhook could not be called.
+func isWebhookUnavailable(code int, response []byte) bool {
+	message := apiserver.ErrorMessage(response)
 	return code == http.StatusInternalServerError && (strings.Contains(message, "failed calling webhook") || strings.Contains(message, "conversion webhook for"))
 }
 
-// fillWith applies what only the controller's webhooks let in. The controller runs meanwhile, and none of its writes arrives: it
-// has not begun yet.
-func (s *sandbox) fillWith(q *openRequest, acts []*act, rest *world) error {
+// populateWithWebhooks applies the initial objects that need the controller's webhooks. It runs the
+// controller meanwhile, with its writes blocked.
+func (s *sandbox) populateWithWebhooks(q *protocol.OpenRequest, requests []*userRequest, state *protocol.Snapshot) error {
 	if len(q.Command) == 0 {
-		return inputError("%s wants a webhook, and there is no controller that could serve it", acts[0].origin)
+		return protocol.InputErrorf("%s needs a webhook, but no controller command was given", requests[0].origin)
 	}
-	name, err := s.worlds.save(*rest)
+	name, err := s.snapshots.Save(state)
 	if err != nil {
 		return err
 	}
-	r, err := s.begin(&runRequest{World: name, Command: q.Command, Environment: q.Environment, Harm: harm{deaf: true}, LimitMS: 60000})
+	r, err := s.begin(&protocol.RunRequest{
+		Snapshot: name, Command: q.Command, Environment: q.Environment, TimeoutMs: 60000,
+		Fault: &protocol.Fault{Kind: protocol.Fault_BLACKHOLE_WRITES},
+	})
 	if err != nil {
 		return err
 	}
@@ -113,12 +121,12 @@ func (s *sandbox) fillWith(q *openRequest, acts []*act, rest *world) error {
 			return err
 		}
 	}
-	for _, a := range acts {
-		if err := s.sendGiven(a); err != nil {
+	for _, a := range requests {
+		if err := s.applyInitial(a); err != nil {
 			return err
 		}
 	}
-	return s.letRest(rest)
+	return s.converge(state)
 }
 
 func (r *run) awaitPort(port int64) error {
@@ -129,25 +137,25 @@ func (r *run) awaitPort(port int64) error {
 			return nil
 		}
 	}
-	lines := r.processes[0].output.lines(20)
-	why := r.hintAt("exited", r.processes[0].code(), lines)
+	lines := r.processes[0].Output.Lines(20)
+	reason := r.hintAt(protocol.Ended_EXITED, r.processes[0].ExitCode(), lines)
 	if !r.ended() {
-		why = "if it listens at another port, name that one in the webhook's Service"
+		reason = "if it listens on another port, set that as targetPort in the webhook's Service"
 	}
-	return inputError("the controller serves no webhook at port %d: %s", port, why)
+	return protocol.InputErrorf("the controller serves no webhook at port %d: %s", port, reason)
 }
 
-// defineWebhooks sends what tells the API server of webhooks before all else, and returns the rest.
-func (s *sandbox) defineWebhooks(acts []*act) ([]*act, error) {
-	isWebhook := func(a *act) bool { return a.kind.Group == "admissionregistration.k8s.io" }
-	if !slices.ContainsFunc(acts, isWebhook) {
-		return acts, nil
+// defineWebhooks applies Namespaces and webhook configurations, and returns the other requests.
+func (s *sandbox) defineWebhooks(requests []*userRequest) ([]*userRequest, error) {
+	isWebhook := func(a *userRequest) bool { return a.kind.Group == "admissionregistration.k8s.io" }
+	if !slices.ContainsFunc(requests, isWebhook) {
+		return requests, nil
 	}
-	others := []*act{}
-	for _, a := range acts {
+	others := []*userRequest{}
+	for _, a := range requests {
 		if !isWebhook(a) && a.kind.Kind != "Namespace" {
 			others = append(others, a)
-		} else if err := s.sendGiven(a); err != nil {
+		} else if err := s.applyInitial(a); err != nil {
 			return nil, err
 		}
 	}
@@ -155,5 +163,5 @@ func (s *sandbox) defineWebhooks(acts []*act) ([]*act, error) {
 	return others, nil
 }
 
-// webhooksKnown is how long an API server may take to know of its own webhooks, which it does not tell.
+// webhooksKnown is the time allowed for the API server to load webhook configurations.
 const webhooksKnown = 300 * time.Millisecond

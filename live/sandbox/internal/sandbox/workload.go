@@ -1,4 +1,4 @@
-package main
+package sandbox
 
 import (
 	"encoding/json"
@@ -11,10 +11,15 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/types"
+
+	"stopgap.dev/sandbox/internal/apiserver"
+	"stopgap.dev/sandbox/internal/manifest"
+	"stopgap.dev/sandbox/internal/protocol"
 )
 
-// act is one request that the user makes.
-type act struct {
+// userRequest is an API request made on the user's behalf, for an initial object or a workload
+// step.
+type userRequest struct {
 	verb        string // apply, create or delete
 	kind        schema.GroupVersionKind
 	resource    schema.GroupVersionResource
@@ -22,95 +27,95 @@ type act struct {
 	name        string
 	subresource string
 	body        []byte
-	origin      string    // for messages: FILE:LINE, or the words of a wish
-	wrote       *manifest // nil if there is no file
+	origin      string             // for error messages: FILE:LINE, or the deletion
+	source      *manifest.Manifest // nil if there is no file
 }
 
-// refused says why the API server would not do it, and where the mistake is.
-func (a *act) refused(answer []byte) error {
-	if a.wrote == nil {
-		return inputError("%s: %s", a.origin, messageIn(answer))
+// rejection converts the API server's error response into an input error with a source location.
+func (a *userRequest) rejection(response []byte) error {
+	if a.source == nil {
+		return protocol.InputErrorf("%s: %s", a.origin, apiserver.ErrorMessage(response))
 	}
-	return a.wrote.mistake(messageIn(answer))
+	return a.source.FieldError(apiserver.ErrorMessage(response))
 }
 
-// send makes it as kubectl does: what is applied stays the user's own, field by field, and deletions spread in the background.
-func (s *sandbox) send(a *act) (int, []byte, error) {
-	path := pathOf(a.resource, a.namespace, a.name, a.subresource)
+// send makes the request as kubectl would, with server-side apply and background deletion.
+func (s *sandbox) send(a *userRequest) (int, []byte, error) {
+	path := apiserver.PathOf(a.resource, a.namespace, a.name, a.subresource)
 	switch a.verb {
 	case "delete":
-		return s.request(http.MethodDelete, path, "application/json", []byte(`{"propagationPolicy":"Background"}`))
+		return s.server.Request(http.MethodDelete, path, "application/json", []byte(`{"propagationPolicy":"Background"}`))
 	case "create":
-		return s.request(http.MethodPost, path+"?fieldValidation=Strict", "application/json", a.body)
+		return s.server.Request(http.MethodPost, path+"?fieldValidation=Strict", "application/json", a.body)
 	}
 	contentType := types.ApplyYAMLPatchType
 	if a.subresource != "" {
 		contentType = types.MergePatchType
 	}
-	return s.request(http.MethodPatch, path+"?fieldManager=kubectl&force=true&fieldValidation=Strict", string(contentType), a.body)
+	return s.server.Request(http.MethodPatch, path+"?fieldManager=kubectl&force=true&fieldValidation=Strict", string(contentType), a.body)
 }
 
-// plan turns the user's wishes into requests, so that a mistake in one is told before anything runs.
-func (s *sandbox) plan(wishes []wished) ([][]*act, error) {
-	plans := [][]*act{}
-	for _, w := range wishes {
-		var acts []*act
+// plan converts the workload into requests, so that invalid steps are reported before any run.
+func (s *sandbox) plan(workload []manifest.Step) ([][]*userRequest, error) {
+	plans := [][]*userRequest{}
+	for _, w := range workload {
+		var requests []*userRequest
 		var err error
-		if w.delete != "" {
-			acts, err = s.planDelete(w.delete)
+		if w.Delete != "" {
+			requests, err = s.planDelete(w.Delete)
 		} else {
-			acts, err = s.planApply(w.apply)
+			requests, err = s.planApply(w.Apply)
 		}
 		if err != nil {
 			return nil, err
 		}
-		plans = append(plans, acts)
+		plans = append(plans, requests)
 	}
 	return plans, nil
 }
 
-func (s *sandbox) planDelete(what string) ([]*act, error) {
+func (s *sandbox) planDelete(what string) ([]*userRequest, error) {
 	parts := strings.Split(what, "/")
 	if len(parts) < 2 || len(parts) > 3 {
-		return nil, inputError("%q cannot be deleted: it has to be KIND/NAME or KIND/NAMESPACE/NAME", what)
+		return nil, protocol.InputErrorf("--then-delete %s: expected KIND/NAME or KIND/NAMESPACE/NAME", what)
 	}
-	mapping, err := s.kinds.named(parts[0])
+	mapping, err := s.kinds.Named(parts[0])
 	if err != nil {
 		return nil, err
 	}
-	a := &act{verb: "delete", kind: mapping.GroupVersionKind, resource: mapping.Resource, name: parts[len(parts)-1], origin: "delete " + what}
+	a := &userRequest{verb: "delete", kind: mapping.GroupVersionKind, resource: mapping.Resource, name: parts[len(parts)-1], origin: "delete " + what}
 	if isNamespaced := mapping.Scope.Name() == meta.RESTScopeNameNamespace; isNamespaced {
 		a.namespace = "default"
 		if len(parts) == 3 {
 			a.namespace = parts[1]
 		}
 	} else if len(parts) == 3 {
-		return nil, inputError("%q cannot be deleted: a %s is in no namespace", what, mapping.GroupVersionKind.Kind)
+		return nil, protocol.InputErrorf("--then-delete %s: %s is not namespaced", what, mapping.GroupVersionKind.Kind)
 	}
-	return []*act{a}, nil
+	return []*userRequest{a}, nil
 }
 
-func (s *sandbox) planApply(manifests []*manifest) ([]*act, error) {
-	acts := []*act{}
+func (s *sandbox) planApply(manifests []*manifest.Manifest) ([]*userRequest, error) {
+	requests := []*userRequest{}
 	for _, m := range manifests {
 		found, err := s.planObject(m)
 		if err != nil {
 			return nil, err
 		}
-		acts = append(acts, found...)
+		requests = append(requests, found...)
 	}
-	return acts, nil
+	return requests, nil
 }
 
-// planObject takes two requests for an object with a status, which has a door of its own.
-func (s *sandbox) planObject(m *manifest) ([]*act, error) {
-	mapping, err := s.kinds.resourceOf(m.object.GroupVersionKind())
+// planObject returns the request that applies m, plus one for its status subresource if needed.
+func (s *sandbox) planObject(m *manifest.Manifest) ([]*userRequest, error) {
+	mapping, err := s.kinds.ResourceOf(m.Object.GroupVersionKind())
 	if err != nil {
-		return nil, inputError("%s: no %s of %s is served; name the CustomResourceDefinition with --crds", m.origin(), m.object.GetKind(), m.object.GetAPIVersion())
+		return nil, protocol.InputErrorf("%s: kind %s of %s is not served; pass its CustomResourceDefinition with --crds", m.Origin(), m.Object.GetKind(), m.Object.GetAPIVersion())
 	}
-	a := act{verb: "apply", kind: mapping.GroupVersionKind, resource: mapping.Resource, name: m.object.GetName(), origin: m.origin(), wrote: m}
+	a := userRequest{verb: "apply", kind: mapping.GroupVersionKind, resource: mapping.Resource, name: m.Object.GetName(), origin: m.Origin(), source: m}
 	if mapping.Scope.Name() == meta.RESTScopeNameNamespace {
-		a.namespace = m.object.GetNamespace()
+		a.namespace = m.Object.GetNamespace()
 		if a.namespace == "" {
 			a.namespace = "default"
 		}
@@ -118,61 +123,39 @@ func (s *sandbox) planObject(m *manifest) ([]*act, error) {
 	if a.name == "" {
 		a.verb = "create"
 	}
-	unstructured.RemoveNestedField(m.object.Object, "metadata", "managedFields")
-	unstructured.RemoveNestedField(m.object.Object, "metadata", "resourceVersion")
-	if a.body, err = json.Marshal(m.object.Object); err != nil {
+	unstructured.RemoveNestedField(m.Object.Object, "metadata", "managedFields")
+	unstructured.RemoveNestedField(m.Object.Object, "metadata", "resourceVersion")
+	if a.body, err = json.Marshal(m.Object.Object); err != nil {
 		return nil, err
 	}
-	acts := []*act{&a}
-	if status, ok := m.object.Object["status"]; ok && a.verb == "apply" && s.kinds.hasStatus(a.resource) {
+	requests := []*userRequest{&a}
+	if status, ok := m.Object.Object["status"]; ok && a.verb == "apply" && s.kinds.HasStatus(a.resource) {
 		second := a
 		second.subresource = "status"
 		second.body, err = json.Marshal(map[string]any{"status": status})
-		acts = append(acts, &second)
+		requests = append(requests, &second)
 	}
-	return acts, err
+	return requests, err
 }
 
-// withNamespaces puts namespaces first, and adds those that are used and not given.
-func withNamespaces(given []*manifest) []*manifest {
-	isNamespace := func(m *manifest) bool { return m.object.GetKind() == "Namespace" && m.object.GetAPIVersion() == "v1" }
-	namespaces, others := []*manifest{}, []*manifest{}
-	names := []string{"default", "kube-system"}
-	for _, m := range given {
-		if isNamespace(m) {
-			namespaces = append(namespaces, m)
-		} else {
-			others = append(others, m)
-			names = append(names, m.object.GetNamespace())
-		}
-	}
-	for _, name := range names {
-		if name != "" && !slices.ContainsFunc(namespaces, func(m *manifest) bool { return m.object.GetName() == name }) {
-			o := &unstructured.Unstructured{Object: map[string]any{"apiVersion": "v1", "kind": "Namespace", "metadata": map[string]any{"name": name}}}
-			namespaces = append(namespaces, &manifest{file: "namespace " + name, line: 1, object: o})
-		}
-	}
-	return append(namespaces, others...)
-}
-
-// define creates custom kinds, and waits until they are served.
-func (s *sandbox) define(definitions []*manifest) error {
+// define creates the CRDs and waits until they are served.
+func (s *sandbox) define(definitions []*manifest.Manifest) error {
 	resource := schema.GroupVersionResource{Group: "apiextensions.k8s.io", Version: "v1", Resource: "customresourcedefinitions"}
 	for _, m := range definitions {
-		if m.object.GetAPIVersion() != "apiextensions.k8s.io/v1" {
-			return inputError("%s: CustomResourceDefinitions have to be of apiextensions.k8s.io/v1, the only version that is still served", m.origin())
+		if m.Object.GetAPIVersion() != "apiextensions.k8s.io/v1" {
+			return protocol.InputErrorf("%s: CustomResourceDefinitions must use apiextensions.k8s.io/v1", m.Origin())
 		}
-		unstructured.RemoveNestedField(m.object.Object, "status")
-		body, err := json.Marshal(m.object.Object)
+		unstructured.RemoveNestedField(m.Object.Object, "status")
+		body, err := json.Marshal(m.Object.Object)
 		if err != nil {
 			return err
 		}
-		code, answer, err := s.send(&act{verb: "apply", resource: resource, name: m.object.GetName(), body: body})
+		code, response, err := s.send(&userRequest{verb: "apply", resource: resource, name: m.Object.GetName(), body: body})
 		if err != nil {
 			return err
 		}
 		if code >= http.StatusBadRequest {
-			return m.mistake(messageIn(answer))
+			return m.FieldError(apiserver.ErrorMessage(response))
 		}
 	}
 	for _, m := range definitions {
@@ -183,40 +166,40 @@ func (s *sandbox) define(definitions []*manifest) error {
 	return s.awaitKnown(definitions)
 }
 
-// awaitKnown waits until discovery tells of them, which comes a little later.
-func (s *sandbox) awaitKnown(definitions []*manifest) error {
+// awaitKnown waits until discovery lists the CRDs, which happens after they are served.
+func (s *sandbox) awaitKnown(definitions []*manifest.Manifest) error {
 	for deadline := time.Now().Add(10 * time.Second); ; time.Sleep(5 * time.Millisecond) {
-		if err := s.kinds.learn(); err != nil {
+		if err := s.kinds.Refresh(); err != nil {
 			return err
 		}
-		unknown := slices.IndexFunc(definitions, func(m *manifest) bool {
-			group, _, _ := unstructured.NestedString(m.object.Object, "spec", "group")
-			kind, _, _ := unstructured.NestedString(m.object.Object, "spec", "names", "kind")
-			_, err := s.kinds.resourceOf(schema.GroupVersionKind{Group: group, Kind: kind})
+		unknown := slices.IndexFunc(definitions, func(m *manifest.Manifest) bool {
+			group, _, _ := unstructured.NestedString(m.Object.Object, "spec", "group")
+			kind, _, _ := unstructured.NestedString(m.Object.Object, "spec", "names", "kind")
+			_, err := s.kinds.ResourceOf(schema.GroupVersionKind{Group: group, Kind: kind})
 			return err != nil
 		})
 		if unknown < 0 {
 			return nil
 		}
 		if time.Now().After(deadline) {
-			return inputError("%s: the API server does not know this kind", definitions[unknown].origin())
+			return protocol.InputErrorf("%s: the kind did not appear in API discovery", definitions[unknown].Origin())
 		}
 	}
 }
 
-func (s *sandbox) awaitServed(m *manifest) error {
-	group, _, _ := unstructured.NestedString(m.object.Object, "spec", "group")
-	plural, _, _ := unstructured.NestedString(m.object.Object, "spec", "names", "plural")
-	versions, _, _ := unstructured.NestedSlice(m.object.Object, "spec", "versions")
+func (s *sandbox) awaitServed(m *manifest.Manifest) error {
+	group, _, _ := unstructured.NestedString(m.Object.Object, "spec", "group")
+	plural, _, _ := unstructured.NestedString(m.Object.Object, "spec", "names", "plural")
+	versions, _, _ := unstructured.NestedSlice(m.Object.Object, "spec", "versions")
 	for _, v := range versions {
 		version, _ := v.(map[string]any)
 		if served, _ := version["served"].(bool); !served {
 			continue
 		}
 		name, _ := version["name"].(string)
-		path := pathOf(schema.GroupVersionResource{Group: group, Version: name, Resource: plural}, "", "", "")
+		path := apiserver.PathOf(schema.GroupVersionResource{Group: group, Version: name, Resource: plural}, "", "", "")
 		for deadline := time.Now().Add(10 * time.Second); ; time.Sleep(5 * time.Millisecond) {
-			code, answer, err := s.request(http.MethodGet, path+"?limit=1", "application/json", nil)
+			code, response, err := s.server.Request(http.MethodGet, path+"?limit=1", "application/json", nil)
 			if err != nil {
 				return err
 			}
@@ -224,7 +207,7 @@ func (s *sandbox) awaitServed(m *manifest) error {
 				break
 			}
 			if time.Now().After(deadline) {
-				return inputError("%s: the API server does not serve this kind: %s", m.origin(), messageIn(answer))
+				return protocol.InputErrorf("%s: the API server does not serve this kind: %s", m.Origin(), apiserver.ErrorMessage(response))
 			}
 		}
 	}

@@ -1,4 +1,4 @@
-package main
+package snapshot
 
 import (
 	"regexp"
@@ -7,9 +7,9 @@ import (
 
 var timestamp = regexp.MustCompile(`"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d+)?Z"`)
 
-// age moves every time in an object into the past, which is what a long absence looks like to the next process; no clock has to
-// be touched for it.
-func age(text []byte, by time.Duration) []byte {
+// Age moves every JSON string that is a UTC timestamp into the past. This simulates downtime
+// without changing a clock.
+func Age(text []byte, by time.Duration) []byte {
 	return timestamp.ReplaceAllFunc(text, func(found []byte) []byte {
 		const form = `"2006-01-02T15:04:05.999999999Z"`
 		at, err := time.Parse(form, string(found))
@@ -17,7 +17,7 @@ func age(text []byte, by time.Duration) []byte {
 			return found
 		}
 		aged := at.Add(-by).Format(form)
-		if len(found) == len(`"2006-01-02T15:04:05.000000Z"`) { // Kubernetes' MicroTime wants all six digits
+		if len(found) == len(`"2006-01-02T15:04:05.000000Z"`) { // metav1.MicroTime requires six digits
 			aged = at.Add(-by).Format(`"2006-01-02T15:04:05.000000Z"`)
 		}
 		return []byte(aged)

@@ -1,10 +1,11 @@
-package main
+// Package snapshot saves and restores the contents of etcd. Snapshots and objects are stored as
+// content-addressed files, so any sandbox can restore a snapshot that another one took.
+package snapshot
 
 import (
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"maps"
@@ -16,78 +17,64 @@ import (
 
 	"go.etcd.io/etcd/api/v3/mvccpb"
 	clientv3 "go.etcd.io/etcd/client/v3"
+	"google.golang.org/protobuf/proto"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
 
-	"stopgap.dev/sandbox/server"
+	"stopgap.dev/sandbox/internal/apiserver"
+	"stopgap.dev/sandbox/internal/protocol"
 )
 
-// world is what a stop leaves: all that the next process can find. It is kept as a file whose name is the digest of its text.
-type world struct {
-	Objects  map[string]string `json:"objects"`  // etcd key to the digest of what is stored there
-	Versions map[string]uint64 `json:"versions"` // etcd key to the object's resourceVersion
-	Version  uint64            `json:"version"`  // resourceVersion of the whole
-	Ran      []ran             `json:"ran"`      // commands run in Pods
-	Logs     map[string]string `json:"logs"`     // uid of a Pod to the digest of its log
-	Outside  string            `json:"outside"`  // digest of what `save` printed
-	Wishes   int               `json:"wishes"`   // how many of the user's are done
-	Happened []string          `json:"happened"` // the misfortunes that are over
-}
-
-type ran struct {
-	Pod     string `json:"pod"`
-	Command string `json:"command"`
-}
-
-// besides are no part of a world: what is only told to people, who leads, and what is the server's own.
-var besides = []string{
+// excluded lists the etcd prefixes that snapshots omit: Events, Leases and API server internals.
+var excluded = []string{
 	"events", "events.k8s.io", "coordination.k8s.io", "leases", "apiextensions.k8s.io", "apiregistration.k8s.io", "masterleases", "ranges",
 	"flowschemas", "prioritylevelconfigurations", "servicecidrs", "ipaddresses",
 }
 
-// forgotten is emptied before each run: a dead leader's Lease would hold up the next process.
-var forgotten = []string{"events", "events.k8s.io", "coordination.k8s.io", "leases"}
+// clearedOnRestore lists prefixes deleted before each run. An old Lease would block the new leader.
+var clearedOnRestore = []string{"events", "events.k8s.io", "coordination.k8s.io", "leases"}
 
-// worlds keeps worlds in a folder that all sandboxes share, and knows which one the cluster is in.
-type worlds struct {
-	folder string
-	server *server.Server
+// Store saves and restores the state of one control plane. It is safe for concurrent use.
+type Store struct {
+	dir    string
+	server *apiserver.Server
 
 	mu      sync.Mutex
-	objects map[string]*object // by etcd key: what was there at the last look
+	objects map[string]*Object // by etcd key, as of the last Refresh
 	version uint64
-	kept    map[string]bool // files that are known to be there
+	saved   map[string]bool // files known to exist
 }
 
-// object is what is stored under one key.
-type object struct {
+// Object is the value of one etcd key.
+type Object struct {
 	revision int64
 	version  uint64
 	digest   string
-	parsed   *unstructured.Unstructured
+	Parsed   *unstructured.Unstructured
 }
 
-func newWorlds(folder string, s *server.Server) (*worlds, error) {
-	for _, name := range []string{"worlds", "objects"} {
-		if err := os.MkdirAll(filepath.Join(folder, name), 0o755); err != nil {
+// NewStore returns a store in dir, which other sandboxes may share. Only Refresh and Restore use s.
+func NewStore(dir string, s *apiserver.Server) (*Store, error) {
+	for _, name := range []string{"snapshots", "objects"} {
+		if err := os.MkdirAll(filepath.Join(dir, name), 0o755); err != nil {
 			return nil, err
 		}
 	}
-	return &worlds{folder: folder, server: s, objects: map[string]*object{}, kept: map[string]bool{}}, nil
+	return &Store{dir: dir, server: s, objects: map[string]*Object{}, saved: map[string]bool{}}, nil
 }
 
-// look reads what is stored now, and returns the objects that changed since the last look.
-func (w *worlds) look() (changed []*object, err error) {
+// Refresh reads etcd and returns the objects created or modified since the previous call.
+func (w *Store) Refresh() (changed []*Object, err error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	found, err := w.server.Etcd.Get(context.Background(), server.Prefix, clientv3.WithPrefix())
+	found, err := w.server.Etcd.Get(context.Background(), apiserver.Prefix, clientv3.WithPrefix())
 	if err != nil {
 		return nil, err
 	}
-	objects := make(map[string]*object, len(found.Kvs))
+	objects := make(map[string]*Object, len(found.Kvs))
 	for _, kv := range found.Kvs {
 		key := string(kv.Key)
-		if isBeside(key) {
+		if isExcluded(key) {
 			continue
 		}
 		if known := w.objects[key]; known != nil && known.revision == kv.ModRevision {
@@ -108,83 +95,78 @@ func (w *worlds) look() (changed []*object, err error) {
 	return changed, nil
 }
 
-func isBeside(key string) bool {
-	folder, _, _ := strings.Cut(strings.TrimLeft(strings.TrimPrefix(key, server.Prefix), "/"), "/")
-	for _, name := range besides {
-		if folder == name {
+func isExcluded(key string) bool {
+	dir, _, _ := strings.Cut(strings.TrimLeft(strings.TrimPrefix(key, apiserver.Prefix), "/"), "/")
+	for _, name := range excluded {
+		if dir == name {
 			return true
 		}
 	}
 	return false
 }
 
-func (w *worlds) read(kv *mvccpb.KeyValue) (*object, error) {
-	o := &object{revision: kv.ModRevision, parsed: &unstructured.Unstructured{}}
-	if err := o.parsed.UnmarshalJSON(kv.Value); err != nil {
-		return nil, fmt.Errorf("what is stored at %s is no JSON: %w", kv.Key, err)
+func (w *Store) read(kv *mvccpb.KeyValue) (*Object, error) {
+	o := &Object{revision: kv.ModRevision, Parsed: &unstructured.Unstructured{}}
+	if err := o.Parsed.UnmarshalJSON(kv.Value); err != nil {
+		return nil, fmt.Errorf("invalid JSON at etcd key %s: %w", kv.Key, err)
 	}
-	o.version = w.server.Versions.Shown(uint64(kv.ModRevision), o.parsed.GetUID())
-	o.parsed.SetResourceVersion(fmt.Sprint(o.version))
+	o.version = w.server.Versions.Shown(uint64(kv.ModRevision), o.Parsed.GetUID())
+	o.Parsed.SetResourceVersion(fmt.Sprint(o.version))
 	var err error
-	o.digest, err = w.keep("objects", kv.Value)
+	o.digest, err = w.put("objects", kv.Value)
 	return o, err
 }
 
-// all are the objects at the last look, in the order of their keys, for reading only.
-func (w *worlds) all() []*unstructured.Unstructured {
+// Objects returns the objects as of the last Refresh, in key order. Callers must not modify them.
+func (w *Store) Objects() []*unstructured.Unstructured {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	all := make([]*unstructured.Unstructured, 0, len(w.objects))
 	for _, key := range slices.Sorted(maps.Keys(w.objects)) {
-		all = append(all, w.objects[key].parsed)
+		all = append(all, w.objects[key].Parsed)
 	}
 	return all
 }
 
-// save keeps the world as it was at the last look, with `rest` for what is not in etcd, and returns its name.
-func (w *worlds) save(rest world) (string, error) {
+// Save stores a snapshot and returns its ID. It takes objects and versions from the last Refresh,
+// and all other fields from state.
+func (w *Store) Save(state *protocol.Snapshot) (string, error) {
+	state = proto.CloneOf(state)
+	protocol.Sanitize(state)
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	rest.Version = w.version
-	if rest.Ran == nil {
-		rest.Ran = []ran{}
-	}
-	if rest.Logs == nil {
-		rest.Logs = map[string]string{}
-	}
-	if rest.Happened == nil {
-		rest.Happened = []string{}
-	}
-	rest.Objects, rest.Versions = make(map[string]string, len(w.objects)), make(map[string]uint64, len(w.objects))
+	state.Version = w.version
+	state.Objects, state.Versions = make(map[string]string, len(w.objects)), make(map[string]uint64, len(w.objects))
 	for key, o := range w.objects {
-		rest.Objects[key], rest.Versions[key] = o.digest, o.version
+		state.Objects[key], state.Versions[key] = o.digest, o.version
 	}
-	text, err := json.Marshal(rest)
+	text, err := proto.MarshalOptions{Deterministic: true}.Marshal(state)
 	if err != nil {
 		return "", err
 	}
-	return w.keep("worlds", text)
+	return w.put("snapshots", text)
 }
 
-// keep stores a text under its digest. Another sandbox may do the same at the same time, so the file appears at once or not.
-func (w *worlds) keep(kind string, text []byte) (string, error) {
+// put stores text under its digest. Another sandbox may write the same file concurrently.
+func (w *Store) put(kind string, text []byte) (string, error) {
 	sum := sha256.Sum256(text)
 	name := hex.EncodeToString(sum[:16])
-	path := filepath.Join(w.folder, kind, name)
-	if w.kept[path] {
+	path := filepath.Join(w.dir, kind, name)
+	if w.saved[path] {
 		return name, nil
 	}
 	if _, err := os.Stat(path); err != nil {
-		if err := writeAtOnce(path, text); err != nil {
+		if err := writeAtomically(path, text); err != nil {
 			return "", err
 		}
 	}
-	w.kept[path] = true
+	w.saved[path] = true
 	return name, nil
 }
 
-// writeAtOnce writes beside the file first, under a name that nobody else has: each sandbox is the first process of its own.
-func writeAtOnce(path string, text []byte) error {
+// writeAtomically renames a temporary file into place. Its name is random because PIDs are not
+// unique across sandboxes.
+func writeAtomically(path string, text []byte) error {
 	part, err := os.CreateTemp(filepath.Dir(path), filepath.Base(path)+".*")
 	if err != nil {
 		return err
@@ -199,57 +181,60 @@ func writeAtOnce(path string, text []byte) error {
 	return err
 }
 
-func (w *worlds) keepText(text []byte) (string, error) {
+// SaveBlob stores arbitrary bytes and returns their digest.
+func (w *Store) SaveBlob(text []byte) (string, error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	return w.keep("objects", text)
+	return w.put("objects", text)
 }
 
-func (w *worlds) text(digest string) ([]byte, error) {
-	return os.ReadFile(filepath.Join(w.folder, "objects", digest))
+// Blob returns the bytes with the given digest.
+func (w *Store) Blob(digest string) ([]byte, error) {
+	return os.ReadFile(filepath.Join(w.dir, "objects", digest))
 }
 
-func (w *worlds) load(name string) (*world, error) {
-	text, err := os.ReadFile(filepath.Join(w.folder, "worlds", name))
+// Load reads the snapshot with the given ID. Its Logs map is never nil.
+func (w *Store) Load(name string) (*protocol.Snapshot, error) {
+	text, err := os.ReadFile(filepath.Join(w.dir, "snapshots", name))
 	if err != nil {
-		return nil, inputError("there is no world %s", name)
+		return nil, protocol.InputErrorf("unknown snapshot %s", name)
 	}
-	kept := &world{}
-	return kept, json.Unmarshal(text, kept)
+	saved := &protocol.Snapshot{Logs: map[string]string{}}
+	return saved, proto.UnmarshalOptions{Merge: true}.Unmarshal(text, saved)
 }
 
-// putBack makes etcd hold this world again, in one transaction, its objects' versions included. `change` may alter a text on
-// its way back; nil leaves all as it was.
-func (w *worlds) putBack(kept *world, change func([]byte) []byte) error {
-	if _, err := w.look(); err != nil {
+// Restore resets etcd to a snapshot in one transaction, preserving resourceVersions. If change is
+// not nil, it transforms each object's JSON.
+func (w *Store) Restore(saved *protocol.Snapshot, change func([]byte) []byte) error {
+	if _, err := w.Refresh(); err != nil {
 		return err
 	}
-	if err := w.write(kept, change); err != nil {
+	if err := w.write(saved, change); err != nil {
 		return err
 	}
-	_, err := w.look()
+	_, err := w.Refresh()
 	return err
 }
 
-func (w *worlds) write(kept *world, change func([]byte) []byte) error {
+func (w *Store) write(saved *protocol.Snapshot, change func([]byte) []byte) error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	operations := []clientv3.Op{}
-	for _, folder := range forgotten {
-		operations = append(operations, clientv3.OpDelete(server.Prefix+folder+"/", clientv3.WithPrefix()))
+	for _, dir := range clearedOnRestore {
+		operations = append(operations, clientv3.OpDelete(apiserver.Prefix+dir+"/", clientv3.WithPrefix()))
 	}
 	for key := range w.objects {
-		if _, ok := kept.Objects[key]; !ok {
+		if _, ok := saved.Objects[key]; !ok {
 			operations = append(operations, clientv3.OpDelete(key))
 		}
 	}
 	versions := map[types.UID]uint64{}
-	for key, digest := range kept.Objects {
+	for key, digest := range saved.Objects {
 		now := w.objects[key]
-		if change == nil && now != nil && now.digest == digest && now.version == kept.Versions[key] {
+		if change == nil && now != nil && now.digest == digest && now.version == saved.Versions[key] {
 			continue
 		}
-		text, err := w.text(digest)
+		text, err := w.Blob(digest)
 		if err != nil {
 			return err
 		}
@@ -257,35 +242,25 @@ func (w *worlds) write(kept *world, change func([]byte) []byte) error {
 			text = change(text)
 		}
 		operations = append(operations, clientv3.OpPut(key, string(text)))
-		versions[server.UIDOf(text)] = kept.Versions[key]
+		versions[apiserver.UIDOf(text)] = saved.Versions[key]
 	}
 	done, err := w.server.Etcd.Txn(context.Background()).Then(operations...).Commit()
 	if err != nil {
 		return err
 	}
-	w.server.Versions.PutBack(uint64(done.Header.Revision), kept.Version, versions)
+	w.server.Versions.Restore(uint64(done.Header.Revision), saved.Version, versions)
 	return nil
 }
 
-// clone copies what a run goes on to change.
-func (w *world) clone() world {
-	c := *w
-	c.Ran = append([]ran{}, w.Ran...)
-	c.Happened = append([]string{}, w.Happened...)
-	c.Logs = map[string]string{}
-	maps.Copy(c.Logs, w.Logs)
-	return c
-}
-
-// objectsOf reads a world's objects from its files, in the order of their keys.
-func (w *worlds) objectsOf(name string) ([]*unstructured.Unstructured, error) {
-	kept, err := w.load(name)
+// ObjectsOf returns the objects of a stored snapshot in key order, without restoring it.
+func (w *Store) ObjectsOf(name string) ([]*unstructured.Unstructured, error) {
+	saved, err := w.Load(name)
 	if err != nil {
 		return nil, err
 	}
 	all := []*unstructured.Unstructured{}
-	for _, key := range slices.Sorted(maps.Keys(kept.Objects)) {
-		text, err := w.text(kept.Objects[key])
+	for _, key := range slices.Sorted(maps.Keys(saved.Objects)) {
+		text, err := w.Blob(saved.Objects[key])
 		if err != nil {
 			return nil, err
 		}

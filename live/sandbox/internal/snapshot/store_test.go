@@ -1,24 +1,25 @@
-package main
+package snapshot
 
 import (
 	"fmt"
 	"os"
 	"path/filepath"
 	"testing"
+	"time"
 )
 
-func TestTwoSandboxesMayKeepOneTextAtOnce(t *testing.T) {
-	folder := t.TempDir()
-	os.Mkdir(filepath.Join(folder, "objects"), 0o755)
+func TestConcurrentStoresWriteTheSameBlob(t *testing.T) {
+	dir := t.TempDir()
+	os.Mkdir(filepath.Join(dir, "objects"), 0o755)
 	for i := range 500 {
 		text := fmt.Appendf(nil, "%d %0100000d", i, 0)
 		errs := make(chan error)
 		for range 2 {
-			w := &worlds{folder: folder, kept: map[string]bool{}}
+			w := &Store{dir: dir, saved: map[string]bool{}}
 			go func() {
-				name, err := w.keep("objects", text)
-				if kept, _ := w.text(name); err == nil && len(kept) != len(text) {
-					err = fmt.Errorf("it kept %d of %d bytes", len(kept), len(text))
+				name, err := w.put("objects", text)
+				if saved, _ := w.Blob(name); err == nil && len(saved) != len(text) {
+					err = fmt.Errorf("it kept %d of %d bytes", len(saved), len(text))
 				}
 				errs <- err
 			}()
@@ -28,5 +29,12 @@ func TestTwoSandboxesMayKeepOneTextAtOnce(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
+	}
+}
+
+func TestAge(t *testing.T) {
+	got := string(Age([]byte(`{"a":"2026-01-02T03:04:05Z","b":"2026-01-02T03:04:05.000000Z","c":"at 2026-01-02T03:04:05Z"}`), time.Hour))
+	if want := `{"a":"2026-01-02T02:04:05Z","b":"2026-01-02T02:04:05.000000Z","c":"at 2026-01-02T03:04:05Z"}`; got != want {
+		t.Errorf("got %s", got)
 	}
 }

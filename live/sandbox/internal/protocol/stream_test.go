@@ -1,0 +1,38 @@
+package protocol
+
+import (
+	"bytes"
+	"strings"
+	"testing"
+
+	"google.golang.org/protobuf/encoding/protojson"
+	"google.golang.org/protobuf/proto"
+)
+
+func TestSendReplacesInvalidUTF8(t *testing.T) {
+	var line bytes.Buffer
+	NewWriter(&line).Send(&Ended{Output: []string{"a\xffb"}, Hint: "\xff\n"})
+	if bytes.Count(line.Bytes(), []byte("\n")) != 1 {
+		t.Errorf("not one line: %q", &line)
+	}
+	got := &Response{}
+	if err := protojson.Unmarshal(line.Bytes(), got); err != nil {
+		t.Fatal(err)
+	}
+	if want := (&Ended{Output: []string{"a\uFFFDb"}, Hint: "\uFFFD\n"}); !proto.Equal(got.GetEnded(), want) {
+		t.Errorf("got %v, want %v", got, want)
+	}
+}
+
+func TestReadRequestsContinuesAfterAMalformedLine(t *testing.T) {
+	var out bytes.Buffer
+	ended := false
+	input := strings.NewReader("nonsense\n" + `{"wait": {"ms": 5}}` + "\n")
+	requests := ReadRequests(input, NewWriter(&out), func() { ended = true })
+	if got := <-requests; got.GetWait().GetMs() != 5 {
+		t.Errorf("got %v", got)
+	}
+	if <-requests != nil || !ended || !strings.Contains(out.String(), "malformed request") {
+		t.Errorf("ended: %v, output: %s", ended, &out)
+	}
+}
