@@ -14,7 +14,7 @@
 #include "lifecycle/api/patch.h"
 #include "lifecycle/dispatch/workload.h"
 #include "lifecycle/dispatch/workload_samples.h"
-#include "lifecycle/migration/migration_fixture.h"
+#include "lifecycle/testing/migration_fixture.h"
 #include "lifecycle/rules/names_rule.h"
 #include "lifecycle/schema/inputs.h"
 #include "lifecycle/schema/plan_object.h"

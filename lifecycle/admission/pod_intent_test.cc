@@ -7,8 +7,8 @@
 #include "lifecycle/api/core.pb.h"
 #include "lifecycle/api/migration.pb.h"
 #include "lifecycle/api/names.h"
-#include "lifecycle/migration/migration_fixture.h"
-#include "lifecycle/schema/schema_fixture.h"
+#include "lifecycle/testing/migration_fixture.h"
+#include "lifecycle/testing/schema_fixture.h"
 #include "lifecycle/testing/cluster_samples.h"
 #include "lifecycle/testing/memory_env.h"
 

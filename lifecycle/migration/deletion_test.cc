@@ -7,7 +7,7 @@
 #include "lifecycle/admission/operator_admission.h"
 #include "lifecycle/api/errors.h"
 #include "lifecycle/api/names.h"
-#include "lifecycle/migration/migration_fixture.h"
+#include "lifecycle/testing/migration_fixture.h"
 #include "lifecycle/migration/unresolved_copy.h"
 
 namespace lifecycle::migration {

@@ -8,7 +8,7 @@
 #include "lifecycle/api/names.h"
 #include "lifecycle/api/realm.pb.h"
 #include "lifecycle/dispatch/conditions.h"
-#include "lifecycle/migration/migration_fixture.h"
+#include "lifecycle/testing/migration_fixture.h"
 
 namespace lifecycle::migration {
 namespace {

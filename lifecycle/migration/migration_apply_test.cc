@@ -12,7 +12,7 @@
 #include "lifecycle/api/frame.h"
 #include "lifecycle/api/names.h"
 #include "lifecycle/api/patch.h"
-#include "lifecycle/migration/migration_fixture.h"
+#include "lifecycle/testing/migration_fixture.h"
 #include "lifecycle/migration/unresolved_copy.h"
 
 namespace lifecycle::migration {

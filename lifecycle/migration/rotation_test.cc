@@ -6,7 +6,7 @@
 #include "gtest/gtest.h"
 #include "lifecycle/api/errors.h"
 #include "lifecycle/api/names.h"
-#include "lifecycle/migration/migration_fixture.h"
+#include "lifecycle/testing/migration_fixture.h"
 
 namespace lifecycle::migration {
 namespace {

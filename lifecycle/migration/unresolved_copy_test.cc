@@ -7,7 +7,7 @@
 #include "gtest/gtest.h"
 #include "lifecycle/api/names.h"
 #include "lifecycle/api/patch.h"
-#include "lifecycle/migration/migration_fixture.h"
+#include "lifecycle/testing/migration_fixture.h"
 #include "rapidcheck/gtest.h"
 
 namespace lifecycle::migration {

@@ -6,7 +6,7 @@
 #include "lifecycle/api/names.h"
 #include "lifecycle/api/operation.pb.h"
 #include "lifecycle/api/time_fields.h"
-#include "lifecycle/rules/job_fixture.h"
+#include "lifecycle/testing/job_fixture.h"
 #include "lifecycle/rules/variations.h"
 
 namespace lifecycle::rules {

@@ -2,7 +2,7 @@
 
 #include "benchmark/benchmark.h"
 #include "lifecycle/rules/job_claim.h"
-#include "lifecycle/rules/job_fixture.h"
+#include "lifecycle/testing/job_fixture.h"
 
 namespace lifecycle::rules {
 namespace {

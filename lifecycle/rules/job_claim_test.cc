@@ -11,7 +11,7 @@
 #include "lifecycle/api/digest.h"
 #include "lifecycle/api/names.h"
 #include "lifecycle/api/patch.h"
-#include "lifecycle/rules/job_fixture.h"
+#include "lifecycle/testing/job_fixture.h"
 #include "lifecycle/rules/variations.h"
 #include "rapidcheck/gtest.h"
 

@@ -9,7 +9,7 @@
 #include "lifecycle/api/names.h"
 #include "lifecycle/api/realm.pb.h"
 #include "lifecycle/dispatch/conditions.h"
-#include "lifecycle/schema/schema_fixture.h"
+#include "lifecycle/testing/schema_fixture.h"
 
 namespace lifecycle::schema {
 namespace {

@@ -6,7 +6,7 @@
 
 #include "lifecycle/api/digest.h"
 #include "lifecycle/api/names.h"
-#include "lifecycle/schema/schema_fixture.h"
+#include "lifecycle/testing/schema_fixture.h"
 
 namespace lifecycle::schema {
 namespace {

@@ -14,7 +14,7 @@
 #include "lifecycle/api/plan_content.h"
 #include "lifecycle/api/runner_contract.h"
 #include "lifecycle/rules/names_rule.h"
-#include "lifecycle/schema/schema_fixture.h"
+#include "lifecycle/testing/schema_fixture.h"
 
 namespace lifecycle::schema {
 namespace {

@@ -3,7 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "lifecycle/api/names.h"
-#include "lifecycle/schema/schema_fixture.h"
+#include "lifecycle/testing/schema_fixture.h"
 
 namespace lifecycle::schema {
 namespace {

@@ -1,8 +1,8 @@
 // A migration in a tiny store, with a world acted by hand: what the tests of this folder and of the
 // webhook start from.
 
-#ifndef LIFECYCLE_MIGRATION_MIGRATION_FIXTURE_H_
-#define LIFECYCLE_MIGRATION_MIGRATION_FIXTURE_H_
+#ifndef LIFECYCLE_TESTING_MIGRATION_FIXTURE_H_
+#define LIFECYCLE_TESTING_MIGRATION_FIXTURE_H_
 
 #include <string>
 
@@ -77,4 +77,4 @@ std::string TestDigest(char digit);
 
 }  // namespace lifecycle::migration
 
-#endif  // LIFECYCLE_MIGRATION_MIGRATION_FIXTURE_H_
+#endif  // LIFECYCLE_TESTING_MIGRATION_FIXTURE_H_

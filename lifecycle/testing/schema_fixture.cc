@@ -1,4 +1,4 @@
-#include "lifecycle/schema/schema_fixture.h"
+#include "lifecycle/testing/schema_fixture.h"
 
 #include <algorithm>
 #include <utility>

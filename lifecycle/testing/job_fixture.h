@@ -1,7 +1,7 @@
 // A claim and the Job it built, for the tests of what a Job has to be.
 
-#ifndef LIFECYCLE_RULES_JOB_FIXTURE_H_
-#define LIFECYCLE_RULES_JOB_FIXTURE_H_
+#ifndef LIFECYCLE_TESTING_JOB_FIXTURE_H_
+#define LIFECYCLE_TESTING_JOB_FIXTURE_H_
 
 #include <optional>
 #include <string>
@@ -40,4 +40,4 @@ JobFixture FixtureOf(Family family, const std::string& type);
 
 }  // namespace lifecycle::rules
 
-#endif  // LIFECYCLE_RULES_JOB_FIXTURE_H_
+#endif  // LIFECYCLE_TESTING_JOB_FIXTURE_H_

@@ -1,8 +1,8 @@
 // A schema with a published plan, and the hands that play everybody else, for the tests of this
 // folder: a person who approves, the Pods and what they print, the clock.
 
-#ifndef LIFECYCLE_SCHEMA_SCHEMA_FIXTURE_H_
-#define LIFECYCLE_SCHEMA_SCHEMA_FIXTURE_H_
+#ifndef LIFECYCLE_TESTING_SCHEMA_FIXTURE_H_
+#define LIFECYCLE_TESTING_SCHEMA_FIXTURE_H_
 
 #include <functional>
 #include <optional>
@@ -103,4 +103,4 @@ inline constexpr const char* kNamespace = SchemaFixture::kNamespace;
 
 }  // namespace lifecycle::schema
 
-#endif  // LIFECYCLE_SCHEMA_SCHEMA_FIXTURE_H_
+#endif  // LIFECYCLE_TESTING_SCHEMA_FIXTURE_H_

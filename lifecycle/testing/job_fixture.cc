@@ -1,4 +1,4 @@
-#include "lifecycle/rules/job_fixture.h"
+#include "lifecycle/testing/job_fixture.h"
 
 #include "absl/strings/str_cat.h"
 #include "lifecycle/api/digest.h"

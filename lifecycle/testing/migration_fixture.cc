@@ -1,4 +1,4 @@
-#include "lifecycle/migration/migration_fixture.h"
+#include "lifecycle/testing/migration_fixture.h"
 
 #include "base/check.h"
 #include "lifecycle/api/frame.h"
