@@ -79,7 +79,7 @@ PassResult Harvest::ReadFrame(const std::string& log) {
       return PassResult::After(context_.timing.frame_poll_ms);
     case rules::FrameAction::kUse:
       return UseFrame(frame.payload);
-    case rules::FrameAction::kJudge:
+    case rules::FrameAction::kGiveUp:
       break;
   }
   return EvaluateUnread(frame, log);

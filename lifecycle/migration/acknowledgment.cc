@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/status_macros.h"
 #include "lifecycle/api/errors.h"
 #include "lifecycle/api/names.h"
 #include "lifecycle/api/patch.h"
@@ -21,7 +22,7 @@ using api::PtahMigrationRunAcknowledgment;
 using dispatch::StepResult;
 using StoredAcknowledgment = api::Stored<PtahMigrationRunAcknowledgment>;
 
-bool IsJudged(const PtahMigrationRunAcknowledgment& acknowledgment) {
+bool IsEvaluated(const PtahMigrationRunAcknowledgment& acknowledgment) {
   return HasTrue(acknowledgment.status(), api::condition::kConsumed) ||
          HasTrue(acknowledgment.status(), api::condition::kStale);
 }
@@ -46,7 +47,7 @@ rules::AcknowledgmentFacts FactsOf(const PtahMigrationRunAcknowledgment& acknowl
 }
 
 // acknowledgment-evaluated.
-absl::Status Judge(const StoredAcknowledgment& acknowledgment, bool consumed, Pass& pass) {
+absl::Status MarkEvaluated(const StoredAcknowledgment& acknowledgment, bool consumed, Pass& pass) {
   PtahMigrationRunAcknowledgment next = *acknowledgment;
   const int64_t generation = acknowledgment->metadata().generation();
   dispatch::SetCondition(
@@ -95,26 +96,24 @@ absl::Status Settle(const PtahMigrationRunAcknowledgment& listed, Pass& pass) {
     facts.uid_equal = (*read)->metadata().uid() == listed.metadata().uid();
     facts.spec_equal = api::Equal((*read)->spec(), listed.spec());
     facts.deleting = IsDeleting(**read);
-    facts.judged = IsJudged(**read);
+    facts.evaluated = IsEvaluated(**read);
   }
   if (!rules::CandidateSettles(facts)) return absl::OkStatus();
-  if (absl::Status stored = StoreAcknowledged(**read, pass); !stored.ok()) return stored;
-  if (absl::Status removed = RemoveSettledCopy(pass); !removed.ok()) return removed;
-  return Judge(*read, /*consumed=*/true, pass);
+  RETURN_IF_ERROR(StoreAcknowledged(**read, pass));
+  RETURN_IF_ERROR(RemoveSettledCopy(pass));
+  return MarkEvaluated(*read, /*consumed=*/true, pass);
 }
 
-absl::StatusOr<std::vector<StoredAcknowledgment>> UnjudgedOldestFirst(Pass& pass) {
-  auto listed = pass.client().List<PtahMigrationRunAcknowledgment>(pass.metadata().namespace_(),
-                                                                   api::Freshness::kCached);
-  if (!listed.ok()) return listed.status();
-  listed->erase(std::remove_if(listed->begin(), listed->end(),
-                               [&pass](const StoredAcknowledgment& one) {
-                                 return one->spec().migration_ref().uid() !=
-                                            pass.metadata().uid() ||
-                                        IsDeleting(*one) || IsJudged(*one);
-                               }),
-                listed->end());
-  std::stable_sort(listed->begin(), listed->end(),
+absl::StatusOr<std::vector<StoredAcknowledgment>> PendingOldestFirst(Pass& pass) {
+  ASSIGN_OR_RETURN(auto listed, pass.client().List<PtahMigrationRunAcknowledgment>(
+                                    pass.metadata().namespace_(), api::Freshness::kCached));
+  listed.erase(std::remove_if(listed.begin(), listed.end(),
+                              [&pass](const StoredAcknowledgment& one) {
+                                return one->spec().migration_ref().uid() != pass.metadata().uid() ||
+                                       IsDeleting(*one) || IsEvaluated(*one);
+                              }),
+               listed.end());
+  std::stable_sort(listed.begin(), listed.end(),
                    [](const StoredAcknowledgment& a, const StoredAcknowledgment& b) {
                      return a->metadata().creation_timestamp_ms() <
                             b->metadata().creation_timestamp_ms();
@@ -125,30 +124,27 @@ absl::StatusOr<std::vector<StoredAcknowledgment>> UnjudgedOldestFirst(Pass& pass
 }  // namespace
 
 StepResult ProcessAcknowledgments(Pass& pass) {
-  absl::StatusOr<std::vector<StoredAcknowledgment>> unjudged = UnjudgedOldestFirst(pass);
-  if (!unjudged.ok()) return api::PassResult::Error(unjudged.status());
-  if (unjudged->empty()) return std::nullopt;
+  ASSIGN_OR_RETURN(std::vector<StoredAcknowledgment> pending, PendingOldestFirst(pass));
+  if (pending.empty()) return std::nullopt;
   pass.client().Journal("read-acknowledgments-early");
   const StoredAcknowledgment* candidate = nullptr;
-  for (const StoredAcknowledgment& one : *unjudged) {
-    absl::Status judged;
+  for (const StoredAcknowledgment& one : pending) {
+    absl::Status evaluated;
     switch (rules::EvaluateAcknowledgment(FactsOf(*one, pass.status()))) {
       case rules::AcknowledgmentAction::kCandidate:
         if (candidate == nullptr) candidate = &one;
         break;
       case rules::AcknowledgmentAction::kMarkConsumed:
-        judged = Judge(one, /*consumed=*/true, pass);
+        evaluated = MarkEvaluated(one, /*consumed=*/true, pass);
         break;
       case rules::AcknowledgmentAction::kMarkStale:
-        judged = Judge(one, /*consumed=*/false, pass);
+        evaluated = MarkEvaluated(one, /*consumed=*/false, pass);
         break;
     }
-    if (!judged.ok()) return api::PassResult::Error(judged);
+    RETURN_IF_ERROR(evaluated);
   }
   if (candidate == nullptr) return std::nullopt;
-  if (absl::Status settled = Settle(**candidate, pass); !settled.ok()) {
-    return api::PassResult::Error(settled);
-  }
+  RETURN_IF_ERROR(Settle(**candidate, pass));
   return std::nullopt;
 }
 

@@ -4,6 +4,7 @@
 #include <string>
 #include <utility>
 
+#include "base/status_macros.h"
 #include "lifecycle/api/core.pb.h"
 #include "lifecycle/api/errors.h"
 #include "lifecycle/dispatch/absent_job.h"
@@ -27,14 +28,14 @@ using api::PassResult;
 using dispatch::StepResult;
 using StoredJob = api::Stored<api::Job>;
 
-const char* Words(rules::JobCause cause) {
+const char* MessageForCause(rules::JobCause cause) {
   switch (cause) {
     case rules::JobCause::kMissing:
-      return "the Job of the operation is missing";
+      return "the operation's Job is missing";
     case rules::JobCause::kReplaced:
-      return "another Job stands under the operation's name";
+      return "a different Job exists under the operation's Job name";
     case rules::JobCause::kDisowned:
-      return "the Job under the operation's name is not this resource's";
+      return "the operation's Job is not owned by this resource";
     case rules::JobCause::kNone:
       break;
   }
@@ -82,12 +83,11 @@ StepResult HoldToClaim(const StoredJob& job, Inputs inputs, Pass& pass) {
 StepResult Adopt(const StoredJob& job, Pass& pass) {
   pass.client().Journal("adopt-the-job");
   const bool mutating = pass.operation().mutating;
-  const absl::Status adopted = pass.WriteClaim([&](api::ActiveOperation& claim) {
+  RETURN_IF_ERROR(pass.WriteClaim([&](api::ActiveOperation& claim) {
     claim.set_job_uid(job->metadata().uid());
     if (mutating) claim.set_dispatch_started(true);
-  });
-  if (adopted.ok()) return std::nullopt;
-  return PassResult::Error(adopted);
+  }));
+  return std::nullopt;
 }
 
 // wait-for-a-running-job: a Pod that is not the claim's is shown, and no longer shown.
@@ -102,17 +102,15 @@ absl::Status ShowRefusedPods(const api::Job& job, Pass& pass) {
 
 // wait-for-a-running-job, and give-up-a-job-that-never-ends.
 PassResult WaitForJob(const StoredJob& job, Pass& pass) {
-  const absl::StatusOr<bool> never =
-      dispatch::WillNotEnd(pass.client(), pass.claim(), *job, pass.timing(), pass.NowMs());
-  if (!never.ok()) return PassResult::Error(never.status());
-  if (*never) {
+  ASSIGN_OR_RETURN(const bool never, dispatch::WillNotEnd(pass.client(), pass.claim(), *job,
+                                                          pass.timing(), pass.NowMs()));
+  if (never) {
     pass.client().Journal("give-up-a-job-that-never-ends");
-    return GiveUpOn(job, "the Job of the claim is over and does not end", pass);
+    return GiveUpOn(job, "the claim's Job can no longer run but has no terminal condition", pass);
   }
   pass.client().Journal("wait-for-a-running-job");
   if (pass.spec().suspend()) pass.client().Journal("keep-a-suspended-run");
-  const absl::Status reported = ShowRefusedPods(*job, pass);
-  if (!reported.ok()) return PassResult::Error(reported);
+  RETURN_IF_ERROR(ShowRefusedPods(*job, pass));
   return PassResult::After(pass.timing().supervision_poll_ms);
 }
 
@@ -120,15 +118,14 @@ PassResult WaitForJob(const StoredJob& job, Pass& pass) {
 // and UID.
 PassResult Supervise(const StoredJob& job, bool adopt, Pass& pass) {
   pass.client().Journal("check-the-job-before-adopting");
-  const absl::StatusOr<Inputs> inputs = InputsOf(pass);
-  if (!inputs.ok()) return PassResult::Error(inputs.status());
-  if (StepResult ended = HoldToClaim(job, *inputs, pass)) return *std::move(ended);
+  ASSIGN_OR_RETURN(const Inputs inputs, InputsOf(pass));
+  if (StepResult ended = HoldToClaim(job, inputs, pass)) return *std::move(ended);
   if (adopt) {
     if (StepResult ended = Adopt(job, pass)) return *std::move(ended);
   }
   pass.client().Journal("follow-the-job-to-its-end");
   if (!dispatch::EndOf(*job).terminal) return WaitForJob(job, pass);
-  return Harvest(job, *inputs == Inputs::kHold, pass);
+  return Harvest(job, inputs == Inputs::kHold, pass);
 }
 
 PassResult DispatchClaim(Pass& pass) {
@@ -143,29 +140,28 @@ PassResult ReconcileActive(Pass& pass) {
   if (!pass.operation().known) {  // Acting on "not mutating" would be acting on a guess.
     pass.client().Journal("leave-unknown-operations-alone");
     return PassResult::Error(
-        absl::FailedPreconditionError("the claim is of a type this manager does not know"));
+        absl::FailedPreconditionError("this manager does not support the claim's operation type"));
   }
   if (pass.claim().lease_continuity_lost()) {
     pass.client().Journal("account-first-for-a-lost-lease");
     pass.client().Journal("doubt-after-a-lost-lease");
-    return RecordUncertainRun(nullptr, "the realm changed hands under the run", "", pass);
+    return RecordUncertainRun(nullptr, "the realm's Lease was lost during the run", "", pass);
   }
-  const absl::StatusOr<std::optional<StoredJob>> job =
-      dispatch::ReadClaimedJob(pass.client(), pass.metadata(), pass.claim());
-  if (!job.ok()) return PassResult::Error(job.status());
+  ASSIGN_OR_RETURN(const std::optional<StoredJob> job,
+                   dispatch::ReadClaimedJob(pass.client(), pass.metadata(), pass.claim()));
   pass.client().Journal("look-up-the-job");
-  const StoredJob* found = *job ? &**job : nullptr;
+  const StoredJob* found = job ? &*job : nullptr;
   if (found != nullptr && pass.spec().suspend() && pass.operation().read_only) {
     pass.client().Journal("drop-a-suspended-reading");
     pass.client().Journal("suspend-a-migration");
     return DiscardToPending(pass);
   }
-  const rules::JobEvaluation judged =
+  const rules::JobEvaluation evaluation =
       dispatch::EvaluateJob(rules::Family::kMigration, pass.metadata(), pass.claim(),
                             found == nullptr ? nullptr : &**found);
   pass.client().Journal("evaluate-the-job");
   // Authorization comes before the realm, so a dispatch does not take the Lease first.
-  if (judged.verdict == rules::JobVerdict::kDispatch) {
+  if (evaluation.verdict == rules::JobVerdict::kDispatch) {
     pass.client().Journal("authorize-before-the-realm");
     return DispatchClaim(pass);
   }
@@ -174,21 +170,21 @@ PassResult ReconcileActive(Pass& pass) {
     pass.client().Journal("renew-the-lease");
     if (StepResult ended = dispatch::TakeRealm(pass, pass.context())) return *std::move(ended);
   }
-  switch (judged.verdict) {
+  switch (evaluation.verdict) {
     case rules::JobVerdict::kUnaccounted:
       pass.client().Journal("act-on-the-jobs-verdict");
-      if (judged.cause == rules::JobCause::kMissing) {
+      if (evaluation.cause == rules::JobCause::kMissing) {
         if (StepResult ended = dispatch::AwaitTheCreate(pass, pass.context())) {
           return *std::move(ended);
         }
       }
       pass.client().Journal("account-for-a-run-without-its-job");
-      dispatch::ReportUnknownOutcome(judged.cause, pass.operation().mutating, pass.client());
-      return RecordUncertainRun(found, Words(judged.cause), "", pass);
+      dispatch::ReportUnknownOutcome(evaluation.cause, pass.operation().mutating, pass.client());
+      return RecordUncertainRun(found, MessageForCause(evaluation.cause), "", pass);
     case rules::JobVerdict::kRetry:
       pass.client().Journal("act-on-the-jobs-verdict");
-      dispatch::ReportUnknownOutcome(judged.cause, pass.operation().mutating, pass.client());
-      return RetryReadOnly(nullptr, Words(judged.cause), pass);
+      dispatch::ReportUnknownOutcome(evaluation.cause, pass.operation().mutating, pass.client());
+      return RetryReadOnly(nullptr, MessageForCause(evaluation.cause), pass);
     case rules::JobVerdict::kAdopt:
       return Supervise(*found, /*adopt=*/true, pass);
     case rules::JobVerdict::kSupervise:
@@ -196,7 +192,7 @@ PassResult ReconcileActive(Pass& pass) {
     case rules::JobVerdict::kDispatch:
       break;
   }
-  return PassResult::Error(absl::InternalError("a verdict without a branch"));
+  return PassResult::Error(absl::InternalError("unhandled Job verdict"));
 }
 
 }  // namespace lifecycle::migration

@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/status_macros.h"
 #include "lifecycle/api/errors.h"
 #include "lifecycle/api/names.h"
 #include "lifecycle/dispatch/conditions.h"
@@ -24,10 +25,10 @@ void SetDecision(absl::string_view type, bool value, absl::string_view reason, i
 }
 
 absl::StatusOr<std::vector<StoredApproval>> OldestFirst(Pass& pass) {
-  auto approvals = pass.client().List<api::PtahMigrationApproval>(pass.metadata().namespace_());
-  if (!approvals.ok()) return approvals.status();
+  ASSIGN_OR_RETURN(auto approvals,
+                   pass.client().List<api::PtahMigrationApproval>(pass.metadata().namespace_()));
   std::stable_sort(
-      approvals->begin(), approvals->end(), [](const StoredApproval& a, const StoredApproval& b) {
+      approvals.begin(), approvals.end(), [](const StoredApproval& a, const StoredApproval& b) {
         return a->metadata().creation_timestamp_ms() < b->metadata().creation_timestamp_ms();
       });
   return approvals;
@@ -66,16 +67,15 @@ bool HasTrue(const api::DecisionStatus& status, absl::string_view type) {
 
 absl::StatusOr<std::optional<StoredApproval>> SelectApproval(const api::PtahMigrationPlan& plan,
                                                              Pass& pass) {
-  absl::StatusOr<std::vector<StoredApproval>> approvals = OldestFirst(pass);
-  if (!approvals.ok()) return approvals.status();
+  ASSIGN_OR_RETURN(std::vector<StoredApproval> approvals, OldestFirst(pass));
   std::vector<rules::MigrationCandidate> candidates;
-  candidates.reserve(approvals->size());
-  for (const StoredApproval& approval : *approvals) {
+  candidates.reserve(approvals.size());
+  for (const StoredApproval& approval : approvals) {
     candidates.push_back(CandidateOf(*approval, plan, pass));
   }
   const std::optional<size_t> chosen = rules::SelectMigrationApproval(candidates);
   if (!chosen) return std::optional<StoredApproval>();
-  return std::optional<StoredApproval>(std::move((*approvals)[*chosen]));
+  return std::optional<StoredApproval>(std::move(approvals[*chosen]));
 }
 
 HeldApprovalRead ReadHeldApproval(Pass& pass) {
@@ -110,9 +110,8 @@ absl::Status MarkConsumed(const StoredApproval& approval, Pass& pass) {
 absl::Status MarkPlanApprovalsStale(const std::string& plan_uid, absl::string_view reason,
                                     Pass& pass) {
   if (plan_uid.empty()) return absl::OkStatus();
-  absl::StatusOr<std::vector<StoredApproval>> approvals = OldestFirst(pass);
-  if (!approvals.ok()) return approvals.status();
-  for (const StoredApproval& approval : *approvals) {
+  ASSIGN_OR_RETURN(std::vector<StoredApproval> approvals, OldestFirst(pass));
+  for (const StoredApproval& approval : approvals) {
     if (approval->spec().plan_ref().uid() != plan_uid ||
         approval->spec().migration_ref().uid() != pass.metadata().uid() ||
         HasTrue(approval->status(), api::condition::kStale) ||
@@ -120,7 +119,7 @@ absl::Status MarkPlanApprovalsStale(const std::string& plan_uid, absl::string_vi
       continue;
     }
     pass.client().Journal("retire-approvals-with-their-plan");
-    if (absl::Status marked = MarkStale(approval, reason, pass); !marked.ok()) return marked;
+    RETURN_IF_ERROR(MarkStale(approval, reason, pass));
   }
   return absl::OkStatus();
 }

@@ -3,6 +3,7 @@
 #include <string>
 #include <utility>
 
+#include "base/status_macros.h"
 #include "lifecycle/api/names.h"
 #include "lifecycle/dispatch/claim.h"
 #include "lifecycle/migration/inputs.h"
@@ -41,17 +42,17 @@ PassResult Write(ActiveOperation claim, Pass& pass) {
     return PassResult::Now();
   }
   if (!pass.HasFinalizer()) {
-    if (absl::Status added = pass.AddFinalizer(); !added.ok()) return PassResult::Error(added);
+    RETURN_IF_ERROR(pass.AddFinalizer());
   }
   const Moment moment{pass.NowMs(), pass.metadata().generation()};
   const char* phase = rules::MigrationOperation(claim.type()).phase;
-  const absl::Status written = pass.WriteStatus([&](api::PtahMigrationStatus& status) {
+  RETURN_IF_ERROR(pass.WriteStatus([&](api::PtahMigrationStatus& status) {
     *status.mutable_active_operation() = std::move(claim);
     status.set_observed_generation(moment.generation);
     status.clear_next_reconciliation_time_ms();
     ShowProgress(phase, moment, status);
-  });
-  return written.ok() ? PassResult::Now() : PassResult::Error(written);
+  }));
+  return PassResult::Now();
 }
 
 // block-while-unresolved. The History verdict and decide-on-a-migration-plan hold this too, but the
@@ -59,22 +60,22 @@ PassResult Write(ActiveOperation claim, Pass& pass) {
 PassResult RefuseUnresolved(Pass& pass) {
   pass.client().Journal("block-while-unresolved");
   const Moment moment{pass.NowMs(), pass.metadata().generation()};
-  const absl::Status written = pass.WriteStatus([&](api::PtahMigrationStatus& status) {
+  RETURN_IF_ERROR(pass.WriteStatus([&](api::PtahMigrationStatus& status) {
     ShowUnresolved("a run is still unresolved", moment, status);
     status.set_next_reconciliation_time_ms(moment.now_ms + pass.IntervalMs());
-  });
-  return written.ok() ? PassResult::After(pass.IntervalMs()) : PassResult::Error(written);
+  }));
+  return PassResult::After(pass.IntervalMs());
 }
 
 // failure-shown without a claim: the policy to verify against cannot be read.
 PassResult FailUnreadablePolicy(Pass& pass) {
   const Moment moment{pass.NowMs(), pass.metadata().generation()};
-  const absl::Status written = pass.WriteStatus([&](api::PtahMigrationStatus& status) {
+  RETURN_IF_ERROR(pass.WriteStatus([&](api::PtahMigrationStatus& status) {
     status.set_observed_generation(moment.generation);
     ShowFailed("the verification policy cannot be read", moment.now_ms + pass.FailureRetryMs(),
                moment, status);
-  });
-  return written.ok() ? PassResult::After(pass.FailureRetryMs()) : PassResult::Error(written);
+  }));
+  return PassResult::After(pass.FailureRetryMs());
 }
 
 }  // namespace
@@ -85,13 +86,12 @@ PassResult ClaimResolve(Pass& pass) {
 
 PassResult ClaimVerify(Pass& pass) {
   if (!pass.status().has_artifact()) return ClaimResolve(pass);
-  absl::StatusOr<std::optional<VerificationPolicy>> policy = ReadVerificationPolicy(pass);
-  if (!policy.ok()) return PassResult::Error(policy.status());
-  if (!*policy) return FailUnreadablePolicy(pass);
-  ActiveOperation claim = NewClaim(api::operation::kVerify, *policy, pass);
+  ASSIGN_OR_RETURN(std::optional<VerificationPolicy> policy, ReadVerificationPolicy(pass));
+  if (!policy) return FailUnreadablePolicy(pass);
+  ActiveOperation claim = NewClaim(api::operation::kVerify, policy, pass);
   *claim.mutable_source() = pass.status().artifact();
-  claim.set_verification_policy_uid((*policy)->uid);
-  claim.set_verification_policy_digest((*policy)->digest);
+  claim.set_verification_policy_uid(policy->uid);
+  claim.set_verification_policy_digest(policy->digest);
   return Write(std::move(claim), pass);
 }
 

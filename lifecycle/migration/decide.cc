@@ -3,6 +3,7 @@
 #include <optional>
 #include <string>
 
+#include "base/status_macros.h"
 #include "lifecycle/api/names.h"
 #include "lifecycle/migration/approvals.h"
 #include "lifecycle/migration/claiming.h"
@@ -32,16 +33,15 @@ PassResult WaitOrResolve(Pass& pass) {
 PassResult DropPlan(Pass& pass) {
   pass.client().Journal("drop-the-migration-plan");
   if (pass.status().has_plan()) {
-    absl::Status marked =
-        MarkPlanApprovalsStale(pass.status().plan().uid(), api::reason::kPlanNoLongerCurrent, pass);
-    if (!marked.ok()) return PassResult::Error(marked);
+    RETURN_IF_ERROR(MarkPlanApprovalsStale(pass.status().plan().uid(),
+                                           api::reason::kPlanNoLongerCurrent, pass));
   }
   const Moment moment{pass.NowMs(), pass.metadata().generation()};
-  const absl::Status written = pass.WriteStatus([&](api::PtahMigrationStatus& status) {
+  RETURN_IF_ERROR(pass.WriteStatus([&](api::PtahMigrationStatus& status) {
     status.clear_plan();
     ShowPhase(api::phase::kPending, moment, status);
-  });
-  return written.ok() ? PassResult::Now() : PassResult::Error(written);
+  }));
+  return PassResult::Now();
 }
 
 // Waits at the refresh deadline, and for a decision the phase asks a person for. A pass that
@@ -51,13 +51,12 @@ PassResult WaitForDecision(bool approval_required, Pass& pass) {
   const char* phase = approval_required ? api::phase::kAwaitingApproval : api::phase::kPlanning;
   if (pass.status().phase() != phase || pass.status().next_reconciliation_time_ms() == 0) {
     const Moment moment{pass.NowMs(), pass.metadata().generation()};
-    const absl::Status written = pass.WriteStatus([&](api::PtahMigrationStatus& status) {
+    RETURN_IF_ERROR(pass.WriteStatus([&](api::PtahMigrationStatus& status) {
       ShowPlan(approval_required, moment, status);
       if (status.next_reconciliation_time_ms() == 0) {
         status.set_next_reconciliation_time_ms(moment.now_ms + pass.IntervalMs());
       }
-    });
-    if (!written.ok()) return PassResult::Error(written);
+    }));
   }
   return PassResult::After(UntilDeadlineMs(pass));
 }
@@ -69,7 +68,7 @@ bool RefreshIsDue(Pass& pass) {
 
 // Whether the plan is one that a person may have let through. A decision that still fits is used
 // before a reading that is due.
-bool AsksAPerson(const Pass& pass) {
+bool PlanNeedsApproval(const Pass& pass) {
   return pass.status().has_plan() &&
          rules::ApprovalRequired(
              {.family = rules::Family::kMigration, .policy = pass.spec().policy().apply()}) ==
@@ -80,10 +79,9 @@ bool AsksAPerson(const Pass& pass) {
 PassResult DecideByPlan(Pass& pass) {
   pass.client().Journal("decide-on-a-migration-plan");
   if (!pass.status().has_plan()) return DropPlan(pass);
-  absl::StatusOr<PlanReading> reading = ReadCurrentPlan(pass.status().plan(), pass);
-  if (!reading.ok()) return PassResult::Error(reading.status());
-  if (!reading->plan) return DropPlan(pass);
-  const api::PtahMigrationPlan& plan = **reading->plan;
+  ASSIGN_OR_RETURN(PlanReading reading, ReadCurrentPlan(pass.status().plan(), pass));
+  if (!reading.plan) return DropPlan(pass);
+  const api::PtahMigrationPlan& plan = **reading.plan;
   switch (rules::ApprovalRequired(
       {.family = rules::Family::kMigration, .policy = pass.spec().policy().apply()})) {
     case rules::ApplyPermission::kNeverApplies:
@@ -94,11 +92,10 @@ PassResult DecideByPlan(Pass& pass) {
     case rules::ApplyPermission::kApprovalRequired:
       break;
   }
-  const absl::StatusOr<std::optional<StoredApproval>> approval = SelectApproval(plan, pass);
-  if (!approval.ok()) return PassResult::Error(approval.status());
-  if (!*approval && RefreshIsDue(pass)) return ClaimResolve(pass);
-  if (!*approval) return WaitForDecision(/*approval_required=*/true, pass);
-  return ClaimApply(plan, &***approval, pass);
+  ASSIGN_OR_RETURN(const std::optional<StoredApproval> approval, SelectApproval(plan, pass));
+  if (!approval && RefreshIsDue(pass)) return ClaimResolve(pass);
+  if (!approval) return WaitForDecision(/*approval_required=*/true, pass);
+  return ClaimApply(plan, &**approval, pass);
 }
 
 }  // namespace
@@ -117,7 +114,7 @@ PassResult ChooseClaim(Pass& pass) {
     return rest_ms > 0 ? PassResult::After(rest_ms) : ClaimHistory(pass);
   }
   if (phase == api::phase::kAwaitingApproval || phase == api::phase::kPlanning) {
-    return RefreshIsDue(pass) && !AsksAPerson(pass) ? ClaimResolve(pass) : DecideByPlan(pass);
+    return RefreshIsDue(pass) && !PlanNeedsApproval(pass) ? ClaimResolve(pass) : DecideByPlan(pass);
   }
   if (phase == api::phase::kInSync || phase == api::phase::kBlocked ||
       phase == api::phase::kFailed) {

@@ -4,6 +4,7 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
+#include "base/status_macros.h"
 #include "lifecycle/api/core.pb.h"
 #include "lifecycle/dispatch/claim.h"
 #include "lifecycle/dispatch/evidence.h"
@@ -23,7 +24,7 @@ using StoredJob = api::Stored<api::Job>;
 constexpr int64_t kAfterRecordMs = 1'000;
 
 // The Job under the claim's name, unless its UID says that it is another one.
-const StoredJob* OfTheClaim(const std::optional<StoredJob>& job, const Pass& pass) {
+const StoredJob* JobOfClaim(const std::optional<StoredJob>& job, const Pass& pass) {
   if (!job) return nullptr;
   const std::string& recorded = pass.claim().job_uid();
   return recorded.empty() || recorded == (*job)->metadata().uid() ? &*job : nullptr;
@@ -54,17 +55,14 @@ PassResult WaitForExecutor(const StoredJob* job, Pass& pass) {
   if (job != nullptr || dispatch::MayHaveDispatched(pass.claim())) {
     dispatch::TakeRealm(pass, pass.context());
   }
-  if (absl::Status shown = ShowStayingPods(job, pass); !shown.ok()) {
-    return PassResult::Error(shown);
-  }
+  RETURN_IF_ERROR(ShowStayingPods(job, pass));
   return PassResult::After(pass.timing().supervision_poll_ms);
 }
 
 PassResult EndMutatingClaim(Pass& pass) {
-  const absl::StatusOr<std::optional<StoredJob>> job =
-      dispatch::ReadClaimedJob(pass.client(), pass.metadata(), pass.claim());
-  if (!job.ok()) return PassResult::Error(job.status());
-  const StoredJob* own = OfTheClaim(*job, pass);
+  ASSIGN_OR_RETURN(const std::optional<StoredJob> job,
+                   dispatch::ReadClaimedJob(pass.client(), pass.metadata(), pass.claim()));
+  const StoredJob* own = JobOfClaim(job, pass);
   if (dispatch::DispatchedApplyMayStillWrite(pass.client(), pass.metadata().namespace_(),
                                              pass.claim(), own == nullptr ? nullptr : &**own,
                                              pass.NowMs())) {
@@ -76,9 +74,9 @@ PassResult EndMutatingClaim(Pass& pass) {
   }
   pass.client().Journal("record-a-deleted-migrations-run");
   pass.client().Journal("doubt-a-deleted-run");
-  const absl::Status recorded =
-      RecordEndedRun(own, "the resource was deleted while its run had no account", pass);
-  return recorded.ok() ? PassResult::After(kAfterRecordMs) : PassResult::Error(recorded);
+  RETURN_IF_ERROR(
+      RecordEndedRun(own, "the resource was deleted before its run's outcome was recorded", pass));
+  return PassResult::After(kAfterRecordMs);
 }
 
 // A claim that is read-only, or of a type this binary does not know, holds nothing it could hand
@@ -99,11 +97,11 @@ PassResult FinishDeletion(Pass& pass) {
   if (!pass.HasFinalizer()) return PassResult::Done();
   if (const auto held = HeldUnresolvedRun(pass)) {
     pass.client().Journal("announce-the-loss");
-    ReportLostRun(*held, "goes with the resource", pass);
+    ReportLostRun(*held, "is deleted with the resource", pass);
   }
   pass.client().Journal("let-the-migration-go");
-  const absl::Status removed = pass.RemoveFinalizer();
-  return removed.ok() ? PassResult::Done() : PassResult::Error(removed);
+  RETURN_IF_ERROR(pass.RemoveFinalizer());
+  return PassResult::Done();
 }
 
 }  // namespace lifecycle::migration

@@ -7,8 +7,8 @@
 #include "lifecycle/admission/operator_admission.h"
 #include "lifecycle/api/errors.h"
 #include "lifecycle/api/names.h"
-#include "lifecycle/testing/migration_fixture.h"
 #include "lifecycle/migration/unresolved_copy.h"
+#include "lifecycle/testing/migration_fixture.h"
 
 namespace lifecycle::migration {
 namespace {
@@ -58,7 +58,7 @@ TEST_F(DeletionTest, ARunningApplyIsWaitedForWithItsRealmRenewed) {
   EXPECT_EQ(fixture_.store.journal().back(), "take-the-claims-realm");
 }
 
-TEST_F(DeletionTest, AnApplyThatEndedIsRecordedAnnouncedAndLetGo) {
+TEST_F(DeletionTest, EndedApplyIsRecordedAndReportedBeforeDeletion) {
   fixture_.PassUntilRecorded();
   fixture_.EndJobWithFrame(fixture_.RunFrame("applied", {3, 4}));
   Delete();
@@ -117,7 +117,7 @@ TEST_F(DeletionTest, AnApplyThatDispatchedNothingIsDiscardedWithItsRealm) {
   EXPECT_EQ(Lost(), 0);
 }
 
-TEST_F(DeletionTest, AMarkedApplyWhoseJobNeverWasLeavesItsRecord) {
+TEST_F(DeletionTest, MarkedApplyWithoutAJobLeavesARecord) {
   fixture_.PassUntilRecorded();
   const std::string name = fixture_.claim().job_name();
   fixture_.EditMigration([](api::PtahMigration& migration) {
@@ -219,7 +219,7 @@ TEST_F(DeletionTest, ACopyOfASettledRunIsNoLoss) {
 
 // record-a-deleted-migrations-run: a Job of the claim that stands is a run, whether or not its
 // claim says that one may.
-TEST_F(DeletionTest, AJobThatStandsUnderAnUnmarkedClaimLeavesItsRecord) {
+TEST_F(DeletionTest, JobUnderAnUnmarkedClaimLeavesARecord) {
   fixture_.PassUntilRecorded();
   fixture_.EndJobWithFrame(fixture_.RunFrame("applied", {3, 4}));
   fixture_.EditMigration([](api::PtahMigration& migration) {

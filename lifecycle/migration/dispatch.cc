@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "base/status_macros.h"
 #include "lifecycle/api/errors.h"
 #include "lifecycle/api/names.h"
 #include "lifecycle/dispatch/binding.h"
@@ -39,11 +40,8 @@ PassResult DiscardAndWaitForDecision(Pass& pass) {
 // The plan moved: it goes with the claim, and its unspent approvals go stale before
 // (retire-approvals-with-their-plan).
 PassResult DiscardWithPlan(Pass& pass) {
-  if (absl::Status marked = MarkPlanApprovalsStale(pass.claim().plan_ref().uid(),
-                                                   api::reason::kPlanNoLongerCurrent, pass);
-      !marked.ok()) {
-    return PassResult::Error(marked);
-  }
+  RETURN_IF_ERROR(MarkPlanApprovalsStale(pass.claim().plan_ref().uid(),
+                                         api::reason::kPlanNoLongerCurrent, pass));
   const Moment moment{pass.NowMs(), pass.metadata().generation()};
   return Discard(
       [&](api::PtahMigrationStatus& status) {
@@ -91,22 +89,20 @@ StepResult MigrationDispatch::Authorize() {
 // here and not only by the requeue, because a watch may wake the resource earlier
 // (readings-pause-before-a-retry).
 StepResult MigrationDispatch::AuthorizeInputs() {
-  const absl::StatusOr<Inputs> inputs = InputsOf(pass_);
-  if (!inputs.ok()) return PassResult::Error(inputs.status());
-  if (*inputs == Inputs::kMoved) return DiscardToPending(pass_);
+  ASSIGN_OR_RETURN(const Inputs inputs, InputsOf(pass_));
+  if (inputs == Inputs::kMoved) return DiscardToPending(pass_);
   const int64_t not_before_ms = claim().retry_not_before_ms();
   if (not_before_ms > 0 && pass_.NowMs() < not_before_ms) {
     return PassResult::After(not_before_ms - pass_.NowMs());
   }
-  if (*inputs == Inputs::kUnreadable) return DiscardToPending(pass_);
+  if (inputs == Inputs::kUnreadable) return DiscardToPending(pass_);
   return std::nullopt;
 }
 
 StepResult MigrationDispatch::AuthorizePlan() {
-  absl::StatusOr<PlanReading> reading = ReadCurrentPlan(claim().plan_ref(), pass_);
-  if (!reading.ok()) return PassResult::Error(reading.status());
-  if (!reading->plan) return DiscardWithPlan(pass_);
-  plan_ = *std::move(reading->plan);
+  ASSIGN_OR_RETURN(PlanReading reading, ReadCurrentPlan(claim().plan_ref(), pass_));
+  if (!reading.plan) return DiscardWithPlan(pass_);
+  plan_ = *std::move(reading.plan);
   return std::nullopt;
 }
 
@@ -140,16 +136,16 @@ StepResult MigrationDispatch::Build(api::Job& job) {
 
 // build-the-job: the claim's recorded Job is gone, but a Pod of it may still be at work.
 StepResult MigrationDispatch::WaitForPods() {
-  const auto pods = dispatch::PodsOf(
-      pass_.client(), {metadata().namespace_(), claim().job_name(), claim().job_uid()});
-  if (!pods.ok()) return PassResult::Error(pods.status());
-  for (const auto& pod : *pods) {
+  ASSIGN_OR_RETURN(const auto pods,
+                   dispatch::PodsOf(pass_.client(), {metadata().namespace_(), claim().job_name(),
+                                                     claim().job_uid()}));
+  for (const auto& pod : pods) {
     if (dispatch::MayStillRead(*pod, pass_.timing(), pass_.NowMs())) {
       return PassResult::After(pass_.timing().supervision_poll_ms);
     }
   }
   pass_.client().Journal("retry-over-a-missing-job");
-  return RetryReadOnly(nullptr, "the Job of the operation is gone");
+  return RetryReadOnly(nullptr, "the operation's Job no longer exists");
 }
 
 absl::StatusOr<api::AdmissionSnapshot> MigrationDispatch::ResolveSnapshot(const api::Job& job) {
@@ -178,9 +174,7 @@ StepResult MigrationDispatch::Consume() {
     case rules::ConsumeStep::kRetire:
       return DiscardAndWaitForDecision(pass_);
     case rules::ConsumeStep::kWriteConsumed:
-      if (absl::Status spent = MarkConsumed(*held.approval, pass_); !spent.ok()) {
-        return PassResult::Error(spent);
-      }
+      RETURN_IF_ERROR(MarkConsumed(*held.approval, pass_));
       return std::nullopt;
     case rules::ConsumeStep::kError:
       break;

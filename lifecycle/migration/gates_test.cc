@@ -46,7 +46,7 @@ class MigrationGatesTest : public ::testing::Test {
     fixture_.Pass();
     EXPECT_EQ(fixture_.store.changes().size(), writes);
   }
-  void PutNeighbour(bool suspended) {
+  void PutOtherClaimant(bool suspended) {
     api::PtahSchema schema;
     schema.mutable_metadata()->set_namespace_("app");
     schema.mutable_metadata()->set_name("s");
@@ -153,7 +153,7 @@ TEST_F(MigrationGatesTest, AnUnsupportedEngineBlocksUntilTheSpecChanges) {
 }
 
 TEST_F(MigrationGatesTest, ASecondClaimantOfTheRealmBlocksAndIsWrittenOnce) {
-  PutNeighbour(/*suspended=*/false);
+  PutOtherClaimant(/*suspended=*/false);
   const api::PassResult result = fixture_.Pass();
   EXPECT_EQ(BlockedReason(), api::reason::kRealmConflict);
   EXPECT_FALSE(fixture_.status().has_active_operation());
@@ -191,17 +191,17 @@ TEST_F(MigrationGatesTest, AGrantLiftsTheRefusalAtItsDeadlineAndNotBefore) {
   EXPECT_EQ(fixture_.claim().type(), api::operation::kResolve);
 }
 
-TEST_F(MigrationGatesTest, ASuspendedNeighbourIsNotCounted) {
-  PutNeighbour(/*suspended=*/true);
+TEST_F(MigrationGatesTest, SuspendedClaimantIsNotCounted) {
+  PutOtherClaimant(/*suspended=*/true);
   fixture_.Pass();
   EXPECT_EQ(fixture_.claim().type(), api::operation::kApply);
   EXPECT_TRUE(Journaled("leave-the-census-when-suspended"));
 }
 
-TEST_F(MigrationGatesTest, TheCensusIsNotAskedAboutAClaimThatIsAlreadyWritten) {
+TEST_F(MigrationGatesTest, CensusDoesNotApplyToAnExistingClaim) {
   fixture_.Pass();
   ASSERT_EQ(fixture_.claim().type(), api::operation::kApply);
-  PutNeighbour(/*suspended=*/false);
+  PutOtherClaimant(/*suspended=*/false);
   fixture_.PassUntilRecorded();
   EXPECT_TRUE(fixture_.claim().dispatch_started());
 }
@@ -248,7 +248,7 @@ TEST_F(MigrationGatesTest, AClaimOfAnUnknownTypeIsLeftAloneWithAnError) {
 }
 
 // store-the-snapshot. A migration's claim goes, and another is made once the account is back.
-TEST_F(MigrationGatesTest, AClaimWhoseAccountIsMissingIsDiscardedAsFailed) {
+TEST_F(MigrationGatesTest, ClaimWithoutItsServiceAccountIsDiscardedAsFailed) {
   const auto account = fixture_.store.At<api::ServiceAccount>("app", api::kDefaultServiceAccount);
   fixture_.store.Erase<api::ServiceAccount>("app", api::kDefaultServiceAccount);
   fixture_.PassUntilClaimed(api::operation::kApply);
@@ -262,7 +262,7 @@ TEST_F(MigrationGatesTest, AClaimWhoseAccountIsMissingIsDiscardedAsFailed) {
 }
 
 // wait-for-a-running-job, follow-the-job-to-its-end.
-TEST_F(MigrationGatesTest, APodThatIsNotTheClaimsIsShownAndTheClaimStands) {
+TEST_F(MigrationGatesTest, MismatchedPodIsReportedAndClaimRemains) {
   fixture_.PassUntilRecorded();
   fixture_.EndJob(true, "");
   const std::string pod_name = fixture_.claim().job_name() + "-0";

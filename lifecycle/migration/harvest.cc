@@ -3,6 +3,7 @@
 #include <optional>
 #include <string>
 
+#include "base/status_macros.h"
 #include "lifecycle/api/frame.h"
 #include "lifecycle/api/frame.pb.h"
 #include "lifecycle/dispatch/harvest.h"
@@ -56,7 +57,8 @@ class MigrationHarvest final : public dispatch::Harvest {
       case rules::SummaryVerdict::kNoSilent:
         return std::nullopt;
       case rules::SummaryVerdict::kNoEvent:
-        pass_.Event(true, kSummaryRefused, "the termination summary may not stand in");
+        pass_.Event(true, kSummaryRefused,
+                    "the termination summary cannot replace the result frame");
         return std::nullopt;
       case rules::SummaryVerdict::kStandsIn:
         break;
@@ -69,7 +71,7 @@ class MigrationHarvest final : public dispatch::Harvest {
   }
   PassResult Retry(absl::string_view why) override { return RetryReadOnly(&job_, why, pass_); }
   PassResult Discard(absl::string_view) override {
-    if (absl::Status set = SetCleanupTtl(job_, pass_); !set.ok()) return PassResult::Error(set);
+    RETURN_IF_ERROR(SetCleanupTtl(job_, pass_));
     return DiscardToPending(pass_);
   }
 

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "base/status_macros.h"
 #include "lifecycle/api/digest.h"
 #include "lifecycle/api/names.h"
 #include "lifecycle/migration/approvals.h"
@@ -81,18 +82,18 @@ const char* RowOf(rules::HistoryVerdict verdict) {
 }
 
 // What somebody has to look at, or to do, before anything is planned again.
-const char* WhatIsInTheWay(rules::HistoryVerdict verdict) {
+const char* BlockedMessage(rules::HistoryVerdict verdict) {
   switch (verdict) {
     case rules::HistoryVerdict::kDirty:
-      return "the database has a file half applied: complete it, or undo it";
+      return "a migration file is partially applied: complete it or undo it";
     case rules::HistoryVerdict::kModified:
-      return "a file that is applied says something else in the artifact";
+      return "an applied migration file was modified in the artifact";
     case rules::HistoryVerdict::kOutOfOrder:
-      return "a file is pending below the last one that is applied";
+      return "a pending migration file has a lower version than the last applied file";
     case rules::HistoryVerdict::kUnresolved:
-      return "a run is not accounted for: complete its files, or acknowledge it";
+      return "a run is unresolved: complete its migration files or acknowledge it";
     case rules::HistoryVerdict::kAhead:
-      return "the artifact lacks files that are applied";
+      return "the artifact lacks migration files that were already applied";
     case rules::HistoryVerdict::kInSync:
     case rules::HistoryVerdict::kPlanning:
       break;
@@ -131,54 +132,52 @@ void ShowVerdict(rules::HistoryVerdict verdict, const Moment& moment,
       break;
   }
   status.clear_plan();
-  ShowBlocked(rules::HistoryBlockedReason(verdict), WhatIsInTheWay(verdict), moment, status);
+  ShowBlocked(rules::HistoryBlockedReason(verdict), BlockedMessage(verdict), moment, status);
 }
 
 // migration-plan-created, migration-plan-recorded: the plan object, then the reference to it and
 // the phase its policy gives it. The approvals of a plan it replaces go stale in between
 // (retire-approvals-with-their-plan).
 PassResult Publish(const Pending& pending, Pass& pass) {
-  absl::StatusOr<std::optional<VerificationPolicy>> policy = ReadVerificationPolicy(pass);
-  if (!policy.ok()) return PassResult::Error(policy.status());
+  ASSIGN_OR_RETURN(std::optional<VerificationPolicy> policy, ReadVerificationPolicy(pass));
   // Without the policy that the artifact was verified under there is nothing to bind a plan to: the
   // reading stands, the phase stays Planning, and the next pass starts the chain again
   // (decide-on-a-migration-plan).
-  if (!*policy || **policy != VerifiedUnder(pass.resource())) return PassResult::Now();
+  if (!policy || *policy != VerifiedUnder(pass.resource())) return PassResult::Now();
   api::PtahMigrationPlan plan =
-      BuildPlan(pass.resource(), pending, **policy, pass.context().configuration);
+      BuildPlan(pass.resource(), pending, *policy, pass.context().configuration);
   plan.mutable_spec()->set_created_at_ms(pass.NowMs());
-  const absl::StatusOr<StoredPlan> published = PublishPlan(std::move(plan), pass);
-  if (!published.ok()) return PassResult::Error(published.status());
-  const std::string& uid = (*published)->metadata().uid();
+  ASSIGN_OR_RETURN(const StoredPlan published, PublishPlan(std::move(plan), pass));
+  const std::string& uid = published->metadata().uid();
   if (pass.status().has_plan() && pass.status().plan().uid() != uid) {
-    absl::Status marked =
-        MarkPlanApprovalsStale(pass.status().plan().uid(), api::reason::kPlanNoLongerCurrent, pass);
-    if (!marked.ok()) return PassResult::Error(marked);
+    RETURN_IF_ERROR(MarkPlanApprovalsStale(pass.status().plan().uid(),
+                                           api::reason::kPlanNoLongerCurrent, pass));
   }
   const Moment moment{pass.NowMs(), pass.metadata().generation()};
   const bool approval_required =
       rules::ApprovalRequired(
           {.family = rules::Family::kMigration, .policy = pass.spec().policy().apply()}) ==
       rules::ApplyPermission::kApprovalRequired;
-  const absl::Status written = pass.WriteStatus([&](api::PtahMigrationStatus& status) {
-    status.mutable_plan()->set_name((*published)->metadata().name());
+  RETURN_IF_ERROR(pass.WriteStatus([&](api::PtahMigrationStatus& status) {
+    status.mutable_plan()->set_name(published->metadata().name());
     status.mutable_plan()->set_uid(uid);
     ShowPlan(approval_required, moment, status);
-  });
-  return written.ok() ? PassResult::Now() : PassResult::Error(written);
+  }));
+  return PassResult::Now();
 }
 
 }  // namespace
 
 std::string RefuseHistory(const api::FramePayload& payload, const Pass& pass) {
-  if (!payload.has_migration_history()) return "the result holds no history";
+  if (!payload.has_migration_history()) return "the result contains no history";
   if (payload.coordination_digest() != pass.claim().coordination_digest()) {
-    return "the result is of another realm";
+    return "the result is for a different realm";
   }
-  if (!api::IsDigest(payload.target_identity_digest())) return "the result names no database";
+  if (!api::IsDigest(payload.target_identity_digest()))
+    return "the result does not identify a database";
   const api::MigrationHistoryReport& report = payload.migration_history();
   if (report.fingerprint().empty()) return "the history has no fingerprint";
-  if (report.pending_size() > kPlanMigrationsMax) return "the history leaves too much pending";
+  if (report.pending_size() > kPlanMigrationsMax) return "too many migration files are pending";
   return "";
 }
 
@@ -186,24 +185,22 @@ PassResult AccountHistory(const api::Stored<api::Job>& job, const api::FramePayl
                           Pass& pass) {
   pass.client().Journal("record-a-reading");
   pass.client().Journal("record-the-history");
-  if (absl::Status set = SetCleanupTtl(job, pass); !set.ok()) return PassResult::Error(set);
+  RETURN_IF_ERROR(SetCleanupTtl(job, pass));
   const rules::HistoryVerdict verdict = Classify(payload, pass);
   pass.client().Journal(RowOf(verdict));
   if (verdict != rules::HistoryVerdict::kPlanning && pass.status().has_plan()) {
-    absl::Status marked =
-        MarkPlanApprovalsStale(pass.status().plan().uid(), api::reason::kPlanNoLongerCurrent, pass);
-    if (!marked.ok()) return PassResult::Error(marked);
+    RETURN_IF_ERROR(MarkPlanApprovalsStale(pass.status().plan().uid(),
+                                           api::reason::kPlanNoLongerCurrent, pass));
   }
   const Moment moment{pass.NowMs(), pass.metadata().generation()};
-  const absl::Status stored = RetireClaim(
+  RETURN_IF_ERROR(RetireClaim(
       {.disposition = rules::Disposition::kAccounted},
       [&](api::PtahMigrationStatus& status) {
         *status.mutable_history() = RecordOf(payload, moment.now_ms);
         status.set_next_reconciliation_time_ms(moment.now_ms + pass.IntervalMs());
         ShowVerdict(verdict, moment, status);
       },
-      pass);
-  if (!stored.ok()) return PassResult::Error(stored);
+      pass));
   if (verdict == rules::HistoryVerdict::kPlanning) {
     return Publish(payload.migration_history().pending(), pass);
   }

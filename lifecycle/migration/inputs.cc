@@ -1,5 +1,6 @@
 #include "lifecycle/migration/inputs.h"
 
+#include "base/status_macros.h"
 #include "lifecycle/api/core.pb.h"
 #include "lifecycle/api/errors.h"
 #include "lifecycle/api/names.h"
@@ -58,14 +59,13 @@ absl::StatusOr<Inputs> InputsOf(Pass& pass) {
   const api::ActiveOperation& claim = pass.claim();
   std::optional<VerificationPolicy> policy;
   if (claim.type() == api::operation::kVerify) {
-    absl::StatusOr<std::optional<VerificationPolicy>> read = ReadVerificationPolicy(pass);
-    if (!read.ok()) return read.status();
-    if (!*read) {
+    ASSIGN_OR_RETURN(std::optional<VerificationPolicy> read, ReadVerificationPolicy(pass));
+    if (!read) {
       return pass.metadata().generation() == pass.status().observed_generation()
                  ? Inputs::kUnreadable
                  : Inputs::kMoved;
     }
-    policy = *std::move(read);
+    policy = std::move(read);
   }
   return InputFingerprint(claim.type(), policy, pass) == claim.input_fingerprint() ? Inputs::kHold
                                                                                    : Inputs::kMoved;

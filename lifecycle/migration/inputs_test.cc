@@ -56,7 +56,7 @@ api::PtahMigration AnyMigration() {
   return migration;
 }
 
-RC_GTEST_PROP(MigrationInputsTest, AClaimIsDecidedFromTheWholeAccessAndTheArtifactItResolved, ()) {
+RC_GTEST_PROP(MigrationInputsTest, InputFingerprintCoversAccessSettingsAndResolvedArtifact, ()) {
   Fields fields = {"metadata.generation",
                    "metadata.uid",
                    "status.execution_binding",
@@ -71,7 +71,7 @@ RC_GTEST_PROP(MigrationInputsTest, AClaimIsDecidedFromTheWholeAccessAndTheArtifa
       *rc::gen::element<std::string>("Resolve", "Verify", "History", "Apply", "Dance");
   if (type != api::operation::kResolve) fields.push_back("status.artifact.digest");
   RC_TAG(type);
-  RC_ASSERT(rules::OtherInputs(AnyMigration(), fields, [&](const Message& message) {
+  RC_ASSERT(rules::FindInputMismatch(AnyMigration(), fields, [&](const Message& message) {
               return InputsOfClaim(type, kPolicy, static_cast<const api::PtahMigration&>(message));
             }) == "");
 }
@@ -99,14 +99,14 @@ RC_GTEST_PROP(MigrationInputsTest, TheTypeIsAnInput, ()) {
   RC_ASSERT(digests.size() == 6u);
 }
 
-RC_GTEST_PROP(MigrationInputsTest, ThePolicyFingerprintFoldsWhatDecidesHowAPlanIsRun, ()) {
-  RC_ASSERT(rules::OtherInputs(AnyMigration().spec(),
-                               {"target.engine", "policy.lock_timeout_seconds",
-                                "policy.transaction_mode", "execution.connect_timeout_seconds"},
-                               [](const Message& message) {
-                                 return PolicyFingerprintOf(
-                                     static_cast<const api::PtahMigrationSpec&>(message));
-                               }) == "");
+RC_GTEST_PROP(MigrationInputsTest, PolicyFingerprintCoversExecutionSettings, ()) {
+  RC_ASSERT(rules::FindInputMismatch(
+                AnyMigration().spec(),
+                {"target.engine", "policy.lock_timeout_seconds", "policy.transaction_mode",
+                 "execution.connect_timeout_seconds"},
+                [](const Message& message) {
+                  return PolicyFingerprintOf(static_cast<const api::PtahMigrationSpec&>(message));
+                }) == "");
 }
 
 RC_GTEST_PROP(MigrationInputsTest, ARealmIsItsEngineAndAKeyInANamespaceOrAName, ()) {
@@ -115,7 +115,7 @@ RC_GTEST_PROP(MigrationInputsTest, ARealmIsItsEngineAndAKeyInANamespaceOrAName, 
   if (migration.spec().target().realm_ref().name().empty()) {
     fields.insert(fields.end(), {"metadata.namespace", "spec.target.coordination_key"});
   }
-  RC_ASSERT(rules::OtherInputs(migration, fields, [](const Message& message) {
+  RC_ASSERT(rules::FindInputMismatch(migration, fields, [](const Message& message) {
               return CoordinationDigestOf(static_cast<const api::PtahMigration&>(message));
             }) == "");
 }
@@ -135,7 +135,7 @@ api::PlannedMigration AnyFile() {
 
 // docs/lifecycle/objects.md#ptahmigrationplan: the evidence, the realm, the policy and the
 // components of the binding.
-RC_GTEST_PROP(MigrationInputsTest, APlanIsEveryBindingOfTheDecision, ()) {
+RC_GTEST_PROP(MigrationInputsTest, PlanFingerprintCoversEveryBinding, ()) {
   const api::PtahMigration migration = AnyMigration();
   const api::PlannedMigration file = AnyFile();
   Fields fields = {"metadata.uid",
@@ -151,24 +151,24 @@ RC_GTEST_PROP(MigrationInputsTest, APlanIsEveryBindingOfTheDecision, ()) {
   if (migration.spec().target().realm_ref().name().empty()) {
     fields.insert(fields.end(), {"metadata.namespace", "spec.target.coordination_key"});
   }
-  RC_ASSERT(rules::OtherInputs(migration, fields, [&](const Message& message) {
+  RC_ASSERT(rules::FindInputMismatch(migration, fields, [&](const Message& message) {
               return PlanOf(static_cast<const api::PtahMigration&>(message), file, kPolicy,
                             api::DefaultConfiguration());
             }) == "");
 }
 
-RC_GTEST_PROP(MigrationInputsTest, APlanIsItsFilesInTheirOrderAndItsPolicyObject, ()) {
+RC_GTEST_PROP(MigrationInputsTest, PlanFingerprintCoversOrderedFilesAndPolicyObject, ()) {
   const api::PtahMigration migration = AnyMigration();
   const api::PlannedMigration file = AnyFile();
   const api::Configuration configuration = api::DefaultConfiguration();
-  RC_ASSERT(rules::OtherInputs(file,
-                               {"version", "version_key", "description", "checksum", "checkpoint",
-                                "transaction_mode"},
-                               [&](const Message& message) {
-                                 return PlanOf(migration,
-                                               static_cast<const api::PlannedMigration&>(message),
-                                               kPolicy, configuration);
-                               }) == "");
+  RC_ASSERT(
+      rules::FindInputMismatch(
+          file,
+          {"version", "version_key", "description", "checksum", "checkpoint", "transaction_mode"},
+          [&](const Message& message) {
+            return PlanOf(migration, static_cast<const api::PlannedMigration&>(message), kPolicy,
+                          configuration);
+          }) == "");
   const std::string before = PlanOf(migration, file, kPolicy, configuration);
   RC_ASSERT(PlanOf(migration, file, {"other", kPolicy.digest}, configuration) != before);
   RC_ASSERT(PlanOf(migration, file, {kPolicy.uid, "other"}, configuration) != before);

@@ -12,8 +12,8 @@
 #include "lifecycle/api/frame.h"
 #include "lifecycle/api/names.h"
 #include "lifecycle/api/patch.h"
-#include "lifecycle/testing/migration_fixture.h"
 #include "lifecycle/migration/unresolved_copy.h"
+#include "lifecycle/testing/migration_fixture.h"
 
 namespace lifecycle::migration {
 namespace {
@@ -199,10 +199,10 @@ TEST_F(MigrationApplyTest, AConsumedApprovalAuthorizesNoSecondClaim) {
   EXPECT_FALSE(fixture.status().has_active_operation());
 }
 
-TEST_F(MigrationApplyTest, ACreateWithoutAnAnswerIsAnUnknownOutcome) {
+TEST_F(MigrationApplyTest, CreateWithoutAResponseIsAnUnknownOutcome) {
   MigrationFixture& fixture = Given("Always");
   fixture.PassUntilClaimed("Apply");
-  FailOnce(api::Verb::kCreate, api::Kind::kJob, {504, "Timeout", "no answer"});
+  FailOnce(api::Verb::kCreate, api::Kind::kJob, {504, "Timeout", "no response"});
   // Its Job may show for a minute.
   for (int i = 0; i < 12 && !fixture.status().has_unresolved_run(); ++i) {
     fixture.Pass();
@@ -287,7 +287,7 @@ TEST_F(MigrationApplyTest, AJobThatIsNotTheClaimsIsNeitherAdoptedNorTouched) {
 }
 
 // confirm-the-job: the webhook let the Job through, and what stands there is another.
-TEST_F(MigrationApplyTest, AJobThatReadsBackAsAnotherIsNamedByTheRecord) {
+TEST_F(MigrationApplyTest, JobThatFailsReadBackIsNamedInTheRecord) {
   MigrationFixture& fixture = Given("Always");
   fixture.store.after_write = [&](const api::Request& request) {
     if (request.verb != api::Verb::kCreate || request.key.kind != api::Kind::kJob) return;
@@ -306,7 +306,7 @@ TEST_F(MigrationApplyTest, AJobThatReadsBackAsAnotherIsNamedByTheRecord) {
 }
 
 // Nobody could read the copy of a record that names half a manager, and it would block for good.
-TEST_F(MigrationApplyTest, AManagerThatTheJobNamesInPartIsNotRecorded) {
+TEST_F(MigrationApplyTest, IncompleteManagerIdentityIsNotRecorded) {
   MigrationFixture& fixture = Given("Always");
   fixture.PassUntilRecorded();
   api::Job other = fixture.job();
@@ -395,7 +395,7 @@ TEST_F(MigrationApplyTest, APlanRepublishedUnderItsNameDropsTheClaimAndThePlan) 
   EXPECT_FALSE(IsConsumed(fixture.approval()));
 }
 
-TEST_F(MigrationApplyTest, AMovedPolicyObjectDropsThePlanAndItsApprovalsGoStaleFirst) {
+TEST_F(MigrationApplyTest, ChangedPolicyMarksApprovalsStaleThenDropsThePlan) {
   MigrationFixture& fixture = Given("OnApproval");
   api::ConfigMap policy = fixture.store.At<api::ConfigMap>("app", "policy");
   policy.mutable_metadata()->set_uid("policy-uid-2");
@@ -477,7 +477,7 @@ TEST_F(MigrationApplyTest, AContestedRealmIsWaitedForWithinFiveSeconds) {
   EXPECT_EQ(fixture.store.changes().size(), writes);
 }
 
-TEST_F(MigrationApplyTest, ARealmThatChangedHandsUnderARunEndsItsReadability) {
+TEST_F(MigrationApplyTest, LeaseLostDuringARunMakesOutcomeUnknown) {
   MigrationFixture& fixture = Given("Always");
   fixture.PassUntilRecorded();
   api::Lease other = Lease();
@@ -596,7 +596,7 @@ TEST_F(MigrationApplyTest, ALostLogIsReadFromTheSummary) {
 
 // let-the-summary-stand-in: a summary names the first file and the last, which are all only where
 // there are two.
-TEST_F(MigrationApplyTest, ASummaryOfThreeFilesNamesNoneAsAllThatRan) {
+TEST_F(MigrationApplyTest, SummaryOfThreeFilesRecordsNoVersionList) {
   MigrationFixture& fixture = Given("Always");
   fixture.PassUntilRecorded();
   api::TerminationSummary summary = SummaryOf(fixture);
@@ -609,7 +609,7 @@ TEST_F(MigrationApplyTest, ASummaryOfThreeFilesNamesNoneAsAllThatRan) {
 }
 
 // What is left of the log announces another report than the one that the summary is about.
-TEST_F(MigrationApplyTest, ASummaryStandsInForNoOtherFrame) {
+TEST_F(MigrationApplyTest, SummaryCannotReplaceADifferentFrame) {
   MigrationFixture& fixture = Given("Always");
   fixture.PassUntilRecorded();
   const std::string frame = api::RenderFrame(fixture.RunFrame("applied", {3}));
@@ -640,7 +640,7 @@ TEST_F(MigrationApplyTest, ASpecEditUnderARunLeavesItUnreadAndUnknown) {
   EXPECT_EQ(fixture.status().unresolved_run().outcome(), "Unknown");
 }
 
-TEST_F(MigrationApplyTest, WhileARunIsUnresolvedNoApplyIsClaimedWhateverThePhaseSays) {
+TEST_F(MigrationApplyTest, UnresolvedRunPreventsApplyInAnyPhase) {
   MigrationFixture& fixture = Given("Always");
   api::UnresolvedRun record;
   record.set_outcome("Unknown");
@@ -677,7 +677,7 @@ TEST_F(MigrationApplyTest, AReleaseThatFailsStaysRecordedAndTheNextPassMakesIt) 
   EXPECT_EQ(Lease().spec().holder_identity(), "");
 }
 
-TEST_F(MigrationApplyTest, AReadingWithPendingFilesPublishesAPlanAndAPersonCanApproveIt) {
+TEST_F(MigrationApplyTest, PendingFilesProduceAnApprovablePlan) {
   MigrationFixture& fixture = GivenAReadingAfter("failed", "OnApproval");
   fixture.EndJobWithFrame(fixture.HistoryFrame({4}));
   EXPECT_EQ(fixture.Pass().requeue_after_ms, 0);
@@ -719,11 +719,11 @@ TEST_F(MigrationApplyTest, APublicationThatStoppedIsDroppedAndTheChainStartsAgai
 
 // The story of docs/internals/decisions.md: without a record of what the Verify was made under, the
 // plan would take the policy that stands now, which never let the artifact through.
-TEST_F(MigrationApplyTest, APolicyReplacedSinceTheVerifyIsVerifiedUnderBeforeAnythingIsPlanned) {
+TEST_F(MigrationApplyTest, ReplacedPolicyForcesReverificationBeforePlanning) {
   MigrationFixture& fixture = GivenAReadingAfter("applied", "Always");
   api::ConfigMap policy = fixture.store.At<api::ConfigMap>("app", "policy");
   policy.mutable_metadata()->set_uid("policy-uid-2");
-  (*policy.mutable_data())["policy"] = "signed by somebody else";
+  (*policy.mutable_data())["policy"] = "signed by a different key";
   fixture.store.Put(policy);
   fixture.EndJobWithFrame(fixture.HistoryFrame({4}));
   fixture.Pass();
@@ -802,7 +802,7 @@ TEST_F(MigrationApplyTest, AVerificationUnderAnotherPolicyRunsAgain) {
 
 // check-a-reading, classify-the-history: nothing rests on a history that is not of the claim's
 // realm, or has no name.
-TEST_F(MigrationApplyTest, AHistoryThatIsNotTheClaimsRunsAgain) {
+TEST_F(MigrationApplyTest, HistoryThatDoesNotMatchTheClaimIsRetried) {
   const std::vector<std::function<void(api::FramePayload&)>> changes = {
       [](api::FramePayload& frame) { frame.set_coordination_digest(TestDigest('e')); },
       [](api::FramePayload& frame) { frame.mutable_migration_history()->clear_fingerprint(); },
@@ -843,7 +843,7 @@ TEST_F(MigrationApplyTest, AHistoryIsStoredWithinItsBounds) {
 }
 
 // docs/lifecycle/objects.md#status-of-a-migration.
-TEST_F(MigrationApplyTest, ALongErrorIsCutWhereItIsStored) {
+TEST_F(MigrationApplyTest, LongErrorIsTruncatedInStatus) {
   MigrationFixture& fixture = Given("Always");
   fixture.PassUntilRecorded();
   api::FramePayload frame = fixture.RunFrame("failed", {});
@@ -883,7 +883,7 @@ TEST_F(MigrationApplyTest, TheOldestApprovalIsSpent) {
 }
 
 // A list of pending files that was cut would settle a run, or plan half a sequence.
-TEST_F(MigrationApplyTest, AHistoryThatWasCutShortRunsAgain) {
+TEST_F(MigrationApplyTest, TruncatedHistoryIsRetried) {
   MigrationFixture& fixture = Given("Always");
   fixture.PassUntilRecorded();
   fixture.EndJobWithFrame(fixture.RunFrame("applied", {3, 4}));
@@ -897,7 +897,7 @@ TEST_F(MigrationApplyTest, AHistoryThatWasCutShortRunsAgain) {
   EXPECT_EQ(fixture.claim().attempt(), 2);
 }
 
-TEST_F(MigrationApplyTest, APersonsAcknowledgmentSettlesTheRunItNames) {
+TEST_F(MigrationApplyTest, AcknowledgmentSettlesTheRunItNames) {
   MigrationFixture& fixture = Given("Always");
   fixture.PassUntilRecorded();
   const std::string operation = fixture.claim().id();
@@ -920,10 +920,10 @@ TEST_F(MigrationApplyTest, APersonsAcknowledgmentSettlesTheRunItNames) {
   EXPECT_EQ(fixture.status().resolved_run().acknowledged_by().username(), "alice");
   EXPECT_FALSE(HasCopy());
   EXPECT_EQ(fixture.claim().type(), "Resolve");  // A fresh chain before anything is planned.
-  const auto& judged =
+  const auto& evaluated =
       fixture.store.At<api::PtahMigrationRunAcknowledgment>("app", "known").status();
-  ASSERT_EQ(judged.conditions_size(), 1);
-  EXPECT_EQ(judged.conditions(0).type(), "Consumed");
+  ASSERT_EQ(evaluated.conditions_size(), 1);
+  EXPECT_EQ(evaluated.conditions(0).type(), "Consumed");
 }
 
 TEST_F(MigrationApplyTest, AStatusPatchThatConflictsChangesNothing) {
@@ -935,7 +935,7 @@ TEST_F(MigrationApplyTest, AStatusPatchThatConflictsChangesNothing) {
   EXPECT_TRUE(api::Equal(before, fixture.migration()));
 }
 
-TEST_F(MigrationApplyTest, APartialRunIsUncertainWhetherOrNotItsFlagSaysSo) {
+TEST_F(MigrationApplyTest, PartialRunIsUncertainRegardlessOfItsFlag) {
   MigrationFixture& fixture = Given("Always");
   fixture.PassUntilRecorded();
   api::FramePayload frame = fixture.RunFrame("partial", {3});
@@ -1017,7 +1017,7 @@ TEST_F(MigrationApplyTest, AnApprovalThatDiffersInOneThingAuthorizesNoClaim) {
   }
 }
 
-TEST_F(MigrationApplyTest, AFailureThatIsNotSureIsNoAccount) {
+TEST_F(MigrationApplyTest, UncertainFailureIsUnknown) {
   MigrationFixture& fixture = Given("Always");
   fixture.PassUntilRecorded();
   api::FramePayload frame = fixture.RunFrame("failed", {});
@@ -1028,7 +1028,7 @@ TEST_F(MigrationApplyTest, AFailureThatIsNotSureIsNoAccount) {
 }
 
 // Between Authorize and Consume stands the Lease's renewal, and whoever deletes it then.
-TEST_F(MigrationApplyTest, AnApprovalThatGoesWithinThePassLetsNothingRun) {
+TEST_F(MigrationApplyTest, ApprovalDeletedMidPassPreventsDispatch) {
   MigrationFixture& fixture = Given("OnApproval");
   const std::string name = fixture.approval().metadata().name();
   const std::string space = fixture.approval().metadata().namespace_();
@@ -1095,7 +1095,7 @@ TEST_F(MigrationApplyTest, AnUncertainRunIsRecordedAlthoughItsJobCannotBeCleaned
 
 // claim-written, account-for-a-migration-run: the deadline that the plan waited for says nothing of
 // what follows its run.
-TEST_F(MigrationApplyTest, WhatARunAppliedIsReadBackAtOnce) {
+TEST_F(MigrationApplyTest, HistoryIsReadImmediatelyAfterARun) {
   MigrationFixture& fixture = Given("Always");
   fixture.PassUntilRecorded();
   fixture.EndJobWithFrame(fixture.RunFrame("applied", {3, 4}));

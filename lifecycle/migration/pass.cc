@@ -1,5 +1,6 @@
 #include "lifecycle/migration/pass.h"
 
+#include "base/status_macros.h"
 #include "lifecycle/api/names.h"
 #include "lifecycle/dispatch/finalizer.h"
 #include "lifecycle/dispatch/retire.h"
@@ -26,25 +27,22 @@ absl::Status Pass::WriteStatus(absl::FunctionRef<void(api::PtahMigrationStatus&)
                                api::Site site) {
   api::PtahMigration next = dispatch::StatusAlone(*resource_);
   edit(*next.mutable_status());
-  auto stored = client().Patch(resource_, std::move(next), api::Subresource::kStatus, site);
-  if (!stored.ok()) return stored.status();
-  resource_ = *std::move(stored);
+  ASSIGN_OR_RETURN(resource_,
+                   client().Patch(resource_, std::move(next), api::Subresource::kStatus, site));
   return absl::OkStatus();
 }
 
 absl::Status Pass::WriteMetadata(absl::FunctionRef<void(api::ObjectMeta&)> edit, api::Site site) {
   api::PtahMigration next = *resource_;
   edit(*next.mutable_metadata());
-  auto stored = client().Patch(resource_, std::move(next), api::Subresource::kMain, site);
-  if (!stored.ok()) return stored.status();
-  resource_ = *std::move(stored);
+  ASSIGN_OR_RETURN(resource_,
+                   client().Patch(resource_, std::move(next), api::Subresource::kMain, site));
   return absl::OkStatus();
 }
 
 absl::Status Pass::ReadAgain() {
-  auto read = client().Get<api::PtahMigration>(metadata().namespace_(), metadata().name());
-  if (!read.ok()) return read.status();
-  resource_ = *std::move(read);
+  ASSIGN_OR_RETURN(resource_,
+                   client().Get<api::PtahMigration>(metadata().namespace_(), metadata().name()));
   return absl::OkStatus();
 }
 
@@ -59,7 +57,8 @@ absl::Status Pass::AddFinalizer(api::Site site) {
 
 absl::Status Pass::RemoveFinalizer(api::Site site) {
   if (has_claim() || status().has_pending_lock_release()) {
-    return absl::FailedPreconditionError("a claim or an owed release still needs the finalizer");
+    return absl::FailedPreconditionError(
+        "cannot remove the finalizer while a claim or release is pending");
   }
   return WriteMetadata(
       [](api::ObjectMeta& next) { dispatch::DropFinalizer(api::kMigrationFinalizer, next); }, site);

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "base/status_macros.h"
 #include "lifecycle/api/errors.h"
 #include "lifecycle/api/names.h"
 #include "lifecycle/rules/fingerprint.h"
@@ -58,10 +59,10 @@ bool ComponentsHold(const api::PtahMigrationPlanSpec& plan, const api::Execution
          plan.runner_protocol_version() == binding.runner_protocol_version();
 }
 
-bool IsSameDecision(const api::PtahMigrationPlan& standing, const api::PtahMigrationPlan& plan) {
-  return standing.spec().fingerprint() == plan.spec().fingerprint() &&
-         standing.spec().migration_ref().uid() == plan.spec().migration_ref().uid() &&
-         standing.metadata().deletion_timestamp_ms() == 0;
+bool IsSameDecision(const api::PtahMigrationPlan& existing, const api::PtahMigrationPlan& plan) {
+  return existing.spec().fingerprint() == plan.spec().fingerprint() &&
+         existing.spec().migration_ref().uid() == plan.spec().migration_ref().uid() &&
+         existing.metadata().deletion_timestamp_ms() == 0;
 }
 
 }  // namespace
@@ -103,21 +104,23 @@ std::string PlanMoved(const api::PtahMigrationPlan& plan, const api::PtahMigrati
   const api::PtahMigrationPlanSpec& spec = plan.spec();
   const api::PtahMigrationStatus& status = migration.status();
   if (plan.metadata().deletion_timestamp_ms() != 0) return "the plan is being deleted";
-  if (spec.contract_version() != kPlanContractVersion) return "the plan has another contract";
-  if (spec.migration_ref().uid() != migration.metadata().uid()) return "the plan is another's";
-  if (spec.history_fingerprint() != status.history().fingerprint()) return "the history moved";
+  if (spec.contract_version() != kPlanContractVersion)
+    return "the plan has an unsupported contract version";
+  if (spec.migration_ref().uid() != migration.metadata().uid())
+    return "the plan belongs to a different migration";
+  if (spec.history_fingerprint() != status.history().fingerprint()) return "the history changed";
   if (spec.target_identity_digest() != status.history().target_identity_digest()) {
-    return "the history is of another database";
+    return "the history was read from a different database";
   }
-  if (spec.artifact_digest() != status.artifact().digest()) return "the artifact moved";
+  if (spec.artifact_digest() != status.artifact().digest()) return "the artifact changed";
   const VerificationPolicy policy = {spec.verification_policy_uid(),
                                      spec.verification_policy_digest()};
   if (policy != VerifiedUnder(migration)) return "the artifact was verified under another policy";
-  if (!ComponentsHold(spec, status.execution_binding())) return "the execution binding moved";
+  if (!ComponentsHold(spec, status.execution_binding())) return "the execution binding changed";
   if (spec.policy_fingerprint() != PolicyFingerprintOf(migration.spec())) {
-    return "the apply policy moved";
+    return "the apply policy changed";
   }
-  if (spec.coordination_digest() != CoordinationDigestOf(migration)) return "the realm moved";
+  if (spec.coordination_digest() != CoordinationDigestOf(migration)) return "the realm changed";
   return "";
 }
 
@@ -131,11 +134,10 @@ absl::StatusOr<PlanReading> ReadCurrentPlan(const api::ObjectRef& ref, Pass& pas
   }
   reading.moved = PlanMoved(**plan, pass.resource());
   if (!reading.moved.empty()) return reading;
-  absl::StatusOr<std::optional<VerificationPolicy>> policy = ReadVerificationPolicy(pass);
-  if (!policy.ok()) return policy.status();
-  if (!*policy || (*policy)->uid != (*plan)->spec().verification_policy_uid() ||
-      (*policy)->digest != (*plan)->spec().verification_policy_digest()) {
-    reading.moved = "the verification policy moved";
+  ASSIGN_OR_RETURN(std::optional<VerificationPolicy> policy, ReadVerificationPolicy(pass));
+  if (!policy || policy->uid != (*plan)->spec().verification_policy_uid() ||
+      policy->digest != (*plan)->spec().verification_policy_digest()) {
+    reading.moved = "the verification policy no longer matches the plan";
     return reading;
   }
   reading.plan = *std::move(plan);
@@ -145,11 +147,10 @@ absl::StatusOr<PlanReading> ReadCurrentPlan(const api::ObjectRef& ref, Pass& pas
 absl::StatusOr<StoredPlan> PublishPlan(api::PtahMigrationPlan plan, Pass& pass) {
   absl::StatusOr<StoredPlan> created = pass.client().Create(plan);
   if (created.ok() || !api::IsAlreadyExists(created.status())) return created;
-  absl::StatusOr<StoredPlan> standing = pass.client().Get<api::PtahMigrationPlan>(
-      plan.metadata().namespace_(), plan.metadata().name());
-  if (!standing.ok()) return standing.status();
-  if (!IsSameDecision(**standing, plan)) return created.status();
-  return standing;
+  ASSIGN_OR_RETURN(StoredPlan existing, pass.client().Get<api::PtahMigrationPlan>(
+                                            plan.metadata().namespace_(), plan.metadata().name()));
+  if (!IsSameDecision(*existing, plan)) return created.status();
+  return existing;
 }
 
 }  // namespace lifecycle::migration

@@ -2,6 +2,7 @@
 
 #include <string>
 
+#include "base/status_macros.h"
 #include "lifecycle/api/digest.h"
 #include "lifecycle/api/names.h"
 #include "lifecycle/api/runner_contract.h"
@@ -21,17 +22,16 @@ constexpr char kNotVerified[] = "NotVerified";
 // artifact-recorded: the TTL, then the result and the claim's end in one patch (record-a-reading).
 PassResult Account(const StoredJob& job, StatusEdit edit, PassResult then, Pass& pass) {
   pass.client().Journal("record-a-reading");
-  if (absl::Status set = SetCleanupTtl(job, pass); !set.ok()) return PassResult::Error(set);
-  const absl::Status stored =
-      RetireClaim({.disposition = rules::Disposition::kAccounted}, edit, pass);
-  return stored.ok() ? then : PassResult::Error(stored);
+  RETURN_IF_ERROR(SetCleanupTtl(job, pass));
+  RETURN_IF_ERROR(RetireClaim({.disposition = rules::Disposition::kAccounted}, edit, pass));
+  return then;
 }
 
 Moment MomentOf(Pass& pass) { return {pass.NowMs(), pass.metadata().generation()}; }
 
 PassResult AccountResolve(const StoredJob& job, const api::FramePayload& payload, Pass& pass) {
   if (!api::IsDigest(payload.resolved_digest()) || payload.resolved_reference().empty()) {
-    return RetryReadOnly(&job, "the result pins no artifact", pass);
+    return RetryReadOnly(&job, "the result contains no resolved artifact", pass);
   }
   const Moment moment = MomentOf(pass);
   return Account(
@@ -61,10 +61,10 @@ bool IsRefusal(const api::FramePayload& payload) {
 // A refusal by the very policy the claim was made under is an accounted result.
 PassResult AccountVerify(const StoredJob& job, const api::FramePayload& payload, Pass& pass) {
   if (payload.verification_policy_digest() != pass.claim().verification_policy_digest()) {
-    return RetryReadOnly(&job, "the result is of another verification policy", pass);
+    return RetryReadOnly(&job, "the result is for a different verification policy", pass);
   }
   if (payload.resolved_digest() != pass.claim().source().digest()) {
-    return RetryReadOnly(&job, "another artifact was verified", pass);
+    return RetryReadOnly(&job, "a different artifact was verified", pass);
   }
   const Moment moment = MomentOf(pass);
   if (IsRefusal(payload)) {
@@ -102,9 +102,9 @@ PassResult AccountHistoryResult(const StoredJob& job, const api::FramePayload& p
 
 // resolve-the-source-again: the reading goes, and the next one resolves the reference, after a
 // pause.
-PassResult LookAtTheSourceAnew(const StoredJob& job, absl::string_view why, Pass& pass) {
+PassResult ResolveSourceAgain(const StoredJob& job, absl::string_view why, Pass& pass) {
   pass.client().Journal("resolve-the-source-again");
-  if (absl::Status set = SetCleanupTtl(job, pass); !set.ok()) return PassResult::Error(set);
+  RETURN_IF_ERROR(SetCleanupTtl(job, pass));
   return DiscardAsFailed(why, pass);
 }
 
@@ -116,14 +116,14 @@ PassResult AccountReading(const StoredJob& job, const api::FramePayload& payload
   const bool verify = type == api::operation::kVerify;
   if (verify && IsRefusal(payload)) return AccountVerify(job, payload, pass);
   if (payload.error().code() == api::error_code::kArtifactNotFound) {
-    return LookAtTheSourceAnew(job, payload.error().message(), pass);
+    return ResolveSourceAgain(job, payload.error().message(), pass);
   }
   if (!succeeded || payload.has_error()) {
     return RetryReadOnly(
         &job, payload.has_error() ? payload.error().message() : "the operation did not succeed",
         pass);
   }
-  if (payload.truncation().stdout()) return RetryReadOnly(&job, "the result was cut short", pass);
+  if (payload.truncation().stdout()) return RetryReadOnly(&job, "the result was truncated", pass);
   if (verify) return AccountVerify(job, payload, pass);
   if (type == api::operation::kResolve) return AccountResolve(job, payload, pass);
   return AccountHistoryResult(job, payload, pass);

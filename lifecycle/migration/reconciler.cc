@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "base/status_macros.h"
 #include "lifecycle/api/errors.h"
 #include "lifecycle/dispatch/absent_job.h"
 #include "lifecycle/dispatch/fence.h"
@@ -35,8 +36,8 @@ StepResult Fence(Pass& pass) {
 StepResult PerformOwedRelease(Pass& pass) {
   if (!pass.status().has_pending_lock_release()) return std::nullopt;
   pass.client().Journal("release-what-is-owed-first");
-  const absl::Status released = pass.PerformRelease();
-  return released.ok() ? PassResult::Now() : PassResult::Error(released);
+  RETURN_IF_ERROR(pass.PerformRelease());
+  return PassResult::Now();
 }
 
 // drop-a-spare-finalizer, finalizer-removed: a finalizer that no record needs any more. An
@@ -46,21 +47,19 @@ StepResult PerformOwedRelease(Pass& pass) {
 StepResult RemoveFinalizer(Pass& pass) {
   if (!pass.HasFinalizer() || pass.status().has_unresolved_run()) return std::nullopt;
   pass.client().Journal("drop-a-spare-finalizer");
-  if (absl::Status removed = pass.RemoveFinalizer(); !removed.ok()) {
-    return PassResult::Error(removed);
-  }
+  RETURN_IF_ERROR(pass.RemoveFinalizer());
   const absl::Status read = pass.ReadAgain();
   if (!read.ok()) return api::IsNotFound(read) ? PassResult::Done() : PassResult::Error(read);
   return Fence(pass);
 }
 
 // keep-the-finalizer: somebody took it off what still needs it.
-StepResult PutFinalizerBack(Pass& pass) {
+StepResult RestoreFinalizer(Pass& pass) {
   // A record that is about to be restored needs it too: nobody else would announce its loss.
   if (pass.HasFinalizer() || (!pass.has_claim() && !HeldUnresolvedRun(pass))) return std::nullopt;
   pass.client().Journal("keep-the-finalizer");
-  const absl::Status added = pass.AddFinalizer();
-  return added.ok() ? StepResult() : PassResult::Error(added);
+  RETURN_IF_ERROR(pass.AddFinalizer());
+  return std::nullopt;
 }
 
 PassResult WorkOnClaim(Pass& pass) {
@@ -74,9 +73,9 @@ PassResult InOrder(Pass& pass) {
     return *std::move(ended);  // release-what-is-owed-first
   if (pass.metadata().deletion_timestamp_ms() != 0)
     return FinishDeletion(pass);                                            // delete-before-working
-  if (StepResult ended = PutFinalizerBack(pass)) return *std::move(ended);  // keep-the-finalizer
-  if (StepResult ended = HoldCopyToRecord(pass)) return *std::move(ended);  // check-the-copy-first
-  if (StepResult ended = HoldBinding(pass)) return *std::move(ended);       // follow-the-binding
+  if (StepResult ended = RestoreFinalizer(pass)) return *std::move(ended);  // keep-the-finalizer
+  if (StepResult ended = ReconcileCopy(pass)) return *std::move(ended);     // check-the-copy-first
+  if (StepResult ended = ReconcileBinding(pass)) return *std::move(ended);  // follow-the-binding
   if (pass.has_claim()) return WorkOnClaim(pass);                           // continue-the-claim
   if (StepResult ended = RemoveFinalizer(pass)) return *std::move(ended);  // drop-a-spare-finalizer
   if (!pass.spec().suspend()) {  // read-acknowledgments-early

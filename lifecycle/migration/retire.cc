@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "base/status_macros.h"
 #include "lifecycle/api/names.h"
 #include "lifecycle/dispatch/claim.h"
 #include "lifecycle/dispatch/cleanup.h"
@@ -37,25 +38,24 @@ absl::Status RetireClaim(const Retiring& retiring, StatusEdit edit, Pass& pass, 
                              .disposition = retiring.disposition,
                              .may_still_write = retiring.may_still_write});
   if (!retiring.leaves_record) {
-    if (absl::Status removed = RemoveCopyOf(pass.claim().id(), pass); !removed.ok()) return removed;
+    RETURN_IF_ERROR(RemoveCopyOf(pass.claim().id(), pass));
   }
   if (owed) pass.client().Journal("stage-the-release-with-the-claim");
   absl::Status staged;
-  const absl::Status written = pass.WriteStatus(
+  RETURN_IF_ERROR(pass.WriteStatus(
       [&](api::PtahMigrationStatus& status) {
         edit(status);
         status.clear_active_operation();
         staged = dispatch::StageRelease(std::move(owed), status);
       },
-      site);
-  if (!written.ok()) return written;
+      site));
   // account-before-cleanup: the evidence outranks tidiness. The write went on, and the Lease
   // lapses.
   if (!staged.ok()) {
     pass.client().Journal("account-before-cleanup");
     pass.Event(true, kReleaseNotStaged, staged.message());
   }
-  if (absl::Status removed = RemoveSettledCopy(pass); !removed.ok()) return removed;
+  RETURN_IF_ERROR(RemoveSettledCopy(pass));
   if (absl::Status released = pass.PerformRelease(); !released.ok()) {
     pass.Event(true, kReleaseDeferred, released.message());
   }
@@ -63,9 +63,8 @@ absl::Status RetireClaim(const Retiring& retiring, StatusEdit edit, Pass& pass, 
 }
 
 PassResult Discard(StatusEdit edit, Pass& pass, api::Site site) {
-  const absl::Status retired =
-      RetireClaim({.disposition = rules::Disposition::kDiscard}, edit, pass, site);
-  return retired.ok() ? PassResult::Now() : PassResult::Error(retired);
+  RETURN_IF_ERROR(RetireClaim({.disposition = rules::Disposition::kDiscard}, edit, pass, site));
+  return PassResult::Now();
 }
 
 PassResult DiscardToPending(Pass& pass, api::Site site) {
@@ -89,19 +88,18 @@ PassResult DiscardAsFailed(absl::string_view why, Pass& pass, api::Site site) {
 PassResult RetryReadOnly(const api::Stored<api::Job>* job, absl::string_view why, Pass& pass) {
   pass.client().Journal("retry-the-reading");
   if (!pass.operation().read_only) {
-    return PassResult::Error(absl::FailedPreconditionError(
-        "only a claim known to be read-only runs again under a new attempt"));
+    return PassResult::Error(
+        absl::FailedPreconditionError("only a read-only claim can be retried"));
   }
   if (job != nullptr && MayGetCleanupTtl(**job, pass)) {
-    if (absl::Status set = SetCleanupTtl(*job, pass); !set.ok()) return PassResult::Error(set);
+    RETURN_IF_ERROR(SetCleanupTtl(*job, pass));
   }
   const int64_t now_ms = pass.NowMs();
-  const absl::Status written = pass.WriteClaim([&](api::ActiveOperation& claim) {
+  RETURN_IF_ERROR(pass.WriteClaim([&](api::ActiveOperation& claim) {
     dispatch::MakeNextAttempt(rules::Family::kMigration, pass.metadata(), claim);
     claim.set_started_at_ms(now_ms);
     claim.set_retry_not_before_ms(now_ms + pass.FailureRetryMs());
-  });
-  if (!written.ok()) return PassResult::Error(written);
+  }));
   pass.Event(true, kOperationRetried, why);
   return PassResult::After(pass.FailureRetryMs());
 }

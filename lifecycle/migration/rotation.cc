@@ -3,6 +3,7 @@
 #include <optional>
 #include <utility>
 
+#include "base/status_macros.h"
 #include "lifecycle/api/core.pb.h"
 #include "lifecycle/api/names.h"
 #include "lifecycle/dispatch/binding.h"
@@ -21,21 +22,19 @@ using dispatch::StepResult;
 
 // Under the old binding; asks for the pass that moves the epoch, as a status write wakes nobody.
 PassResult RecordRunFirst(Pass& pass) {
-  const absl::StatusOr<std::optional<api::Stored<api::Job>>> job =
-      dispatch::ReadClaimedJob(pass.client(), pass.metadata(), pass.claim());
-  if (!job.ok()) return PassResult::Error(job.status());
+  ASSIGN_OR_RETURN(const std::optional<api::Stored<api::Job>> job,
+                   dispatch::ReadClaimedJob(pass.client(), pass.metadata(), pass.claim()));
   pass.client().Journal("doubt-a-rotated-run");
   const PassResult recorded = RecordUncertainRun(
-      *job ? &**job : nullptr, "the execution binding was rotated under the run", "", pass);
+      job ? &*job : nullptr, "the execution binding was rotated during the run", "", pass);
   return recorded.status.ok() ? PassResult::Now() : recorded;
 }
 
 // migration-binding-rotated, and first-binding-recorded where nothing was bound before: one patch.
 PassResult Rotate(bool drop_claim, Pass& pass) {
   if (pass.status().has_plan()) {
-    absl::Status marked = MarkPlanApprovalsStale(pass.status().plan().uid(),
-                                                 api::reason::kExecutionBindingChanged, pass);
-    if (!marked.ok()) return PassResult::Error(marked);
+    RETURN_IF_ERROR(MarkPlanApprovalsStale(pass.status().plan().uid(),
+                                           api::reason::kExecutionBindingChanged, pass));
   }
   api::ExecutionBinding binding =
       dispatch::NewBinding(pass.client(), pass.metadata().uid(), pass.context().configuration);
@@ -46,15 +45,15 @@ PassResult Rotate(bool drop_claim, Pass& pass) {
     status.clear_plan();
     if (starts_over) ShowPhase(api::phase::kPending, moment, status);
   };
-  const absl::Status written =
-      drop_claim ? RetireClaim({.disposition = rules::Disposition::kDiscard}, edit, pass)
-                 : pass.WriteStatus(edit);
-  return written.ok() ? PassResult::Now() : PassResult::Error(written);
+  RETURN_IF_ERROR(drop_claim
+                      ? RetireClaim({.disposition = rules::Disposition::kDiscard}, edit, pass)
+                      : pass.WriteStatus(edit));
+  return PassResult::Now();
 }
 
 }  // namespace
 
-StepResult HoldBinding(Pass& pass) {
+StepResult ReconcileBinding(Pass& pass) {
   const bool mutating_and_dispatched =
       pass.has_claim() && pass.operation().mutating && dispatch::MayHaveDispatched(pass.claim());
   if (mutating_and_dispatched &&

@@ -19,7 +19,7 @@
 namespace lifecycle::migration {
 
 // Goes on when the binding in force is this manager's. The manager's own identity binds nothing.
-dispatch::StepResult HoldBinding(Pass& pass);
+dispatch::StepResult ReconcileBinding(Pass& pass);
 
 }  // namespace lifecycle::migration
 

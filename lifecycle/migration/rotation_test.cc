@@ -39,7 +39,7 @@ class MigrationRotationTest : public ::testing::Test {
   MigrationFixture fixture_{"OnApproval"};
 };
 
-TEST_F(MigrationRotationTest, AnotherManagerIdentityBindsNothing) {
+TEST_F(MigrationRotationTest, ManagerIdentityChangeDoesNotRotate) {
   const std::string epoch = Epoch();
   fixture_.configuration.controller_image = OtherImage();
   fixture_.configuration.controller_revision = "next";
@@ -49,7 +49,7 @@ TEST_F(MigrationRotationTest, AnotherManagerIdentityBindsNothing) {
   EXPECT_EQ(fixture_.claim().type(), api::operation::kApply);
 }
 
-TEST_F(MigrationRotationTest, APlanGoesInTheWriteThatMovesTheEpochAndItsApprovalGoesStaleBefore) {
+TEST_F(MigrationRotationTest, RotationMarksApprovalStaleThenDropsThePlan) {
   const std::string epoch = Epoch();
   Upgrade();
   EXPECT_EQ(fixture_.Pass().requeue_after_ms, 0);
@@ -75,7 +75,7 @@ TEST_F(MigrationRotationTest, ReturningToTheOldComponentsRevivesNothing) {
   EXPECT_EQ(fixture_.claim().type(), api::operation::kResolve);
 }
 
-TEST_F(MigrationRotationTest, AnUndispatchedApplyGoesWithItsRealmInOneWrite) {
+TEST_F(MigrationRotationTest, UndispatchedApplyIsDroppedAndReleaseStagedInOneWrite) {
   while (fixture_.store.List(api::Kind::kLease, "").empty()) fixture_.Pass();
   ASSERT_EQ(fixture_.claim().type(), api::operation::kApply);
   ASSERT_FALSE(fixture_.claim().dispatch_started());
@@ -93,8 +93,7 @@ TEST_F(MigrationRotationTest, AnUndispatchedApplyGoesWithItsRealmInOneWrite) {
   EXPECT_EQ(static_cast<const api::Lease&>(*lease.object).spec().holder_identity(), "");
 }
 
-TEST_F(MigrationRotationTest,
-       ADispatchedApplyLeavesItsRecordUnderTheOldBindingAndThenTheEpochMoves) {
+TEST_F(MigrationRotationTest, DispatchedApplyIsRecordedBeforeTheEpochChanges) {
   fixture_.PassUntilRecorded();
   const std::string epoch = Epoch();
   const std::string operation = fixture_.claim().id();
@@ -113,7 +112,7 @@ TEST_F(MigrationRotationTest,
 }
 
 // finish-a-run-before-the-upgrade.
-TEST_F(MigrationRotationTest, ARunThatCanBeReadIsWaitedForAndTheEpochStaysAsLong) {
+TEST_F(MigrationRotationTest, RotationWaitsForAReadableRun) {
   fixture_.PassUntilRecorded();
   const std::string epoch = Epoch();
   const std::string operation = fixture_.claim().id();

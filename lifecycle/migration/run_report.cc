@@ -40,8 +40,8 @@ std::string MessageOf(const api::FramePayload& payload, const rules::SettleFacts
   // Where its summary stands in for what it said.
   if (parts.empty() && rules::LeavesUnresolvedRun(facts.reported)) {
     parts.push_back(facts.reported == rules::RunOutcome::kPartial
-                        ? "the run stopped half-way in a file"
-                        : "the run does not know what it did");
+                        ? "the run stopped partway through a migration file"
+                        : "the run reported an unknown outcome");
   }
   return absl::StrJoin(parts, "; ");
 }
@@ -53,7 +53,7 @@ api::PassResult SettleRun(const api::Stored<api::Job>& job, const api::FramePayl
   const rules::SettleFacts facts = FactsOf(payload, pass.claim());
   if (!facts.report_present && !facts.started_nothing) {
     pass.client().Journal("doubt-a-missing-report");
-    return RecordUncertainRun(&job, "the run reported nothing of itself",
+    return RecordUncertainRun(&job, "the result contains no run report",
                               payload.target_identity_digest(), pass);
   }
   if (facts.report_present && !rules::IsUncertain(facts) &&

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "base/status_macros.h"
 #include "lifecycle/api/names.h"
 #include "lifecycle/dispatch/evidence.h"
 #include "lifecycle/dispatch/workload.h"
@@ -109,7 +110,7 @@ absl::Status StoreOutcome(const RunJob& job, const RunAccount& account, Retiring
   }
   pass.client().Journal("write-the-unresolved-record");
   api::UnresolvedRun record = UnresolvedRunOf(job, account, pass);
-  if (absl::Status copied = PutCopy(record, pass); !copied.ok()) return copied;
+  RETURN_IF_ERROR(PutCopy(record, pass));
   retiring.leaves_record = true;
   return RetireClaim(
       retiring,
@@ -145,11 +146,8 @@ absl::Status StoreUncertain(const UncertainRun& run, Pass& pass) {
   // A claim that never committed its dispatch has spent no approval, and the plan goes with it: the
   // Job under its name is somebody else's.
   if (!pass.claim().dispatch_started()) {
-    if (absl::Status marked = MarkPlanApprovalsStale(pass.claim().plan_ref().uid(),
-                                                     api::reason::kPlanNoLongerCurrent, pass);
-        !marked.ok()) {
-      return marked;
-    }
+    RETURN_IF_ERROR(MarkPlanApprovalsStale(pass.claim().plan_ref().uid(),
+                                           api::reason::kPlanNoLongerCurrent, pass));
   }
   RunAccount account;
   account.reported_target = std::string(run.reported_target);
@@ -161,34 +159,34 @@ absl::Status StoreUncertain(const UncertainRun& run, Pass& pass) {
       pass);
 }
 
-PassResult RecordDoubt(UncertainRun run, Pass& pass) {
+PassResult RecordUnknownRun(UncertainRun run, Pass& pass) {
   pass.client().Journal("leave-a-migration-run-unresolved");
   const api::Job* in_hand = run.job == nullptr ? nullptr : &**run.job;
   run.may_still_write = dispatch::DispatchedApplyMayStillWrite(
       pass.client(), pass.metadata().namespace_(), pass.claim(), in_hand, pass.NowMs());
-  const absl::Status stored = StoreUncertain(run, pass);
-  return stored.ok() ? PassResult::After(pass.IntervalMs()) : PassResult::Error(stored);
+  RETURN_IF_ERROR(StoreUncertain(run, pass));
+  return PassResult::After(pass.IntervalMs());
 }
 
 }  // namespace
 
 PassResult AccountRun(const api::Stored<api::Job>& job, const RunAccount& account, Pass& pass) {
   pass.client().Journal("account-for-a-migration-run");
-  if (absl::Status set = SetCleanupTtl(job, pass); !set.ok()) return PassResult::Error(set);
-  const absl::Status stored = StoreOutcome(JobOfRun(&*job, pass.claim()), account,
-                                           {.disposition = rules::Disposition::kAccounted}, pass);
-  if (!stored.ok()) return PassResult::Error(stored);
+  RETURN_IF_ERROR(SetCleanupTtl(job, pass));
+  RETURN_IF_ERROR(StoreOutcome(JobOfRun(&*job, pass.claim()), account,
+                               {.disposition = rules::Disposition::kAccounted}, pass));
   return BacksOff(account, pass) ? PassResult::After(pass.FailureRetryMs()) : PassResult::Now();
 }
 
 PassResult RecordUncertainRun(const api::Stored<api::Job>* job, absl::string_view why,
                               absl::string_view reported_target, Pass& pass) {
-  return RecordDoubt({.job = job, .why = why, .reported_target = reported_target}, pass);
+  return RecordUnknownRun({.job = job, .why = why, .reported_target = reported_target}, pass);
 }
 
 PassResult RecordRunOfChangedJob(const api::Stored<api::Job>& job, absl::string_view why,
                                  Pass& pass) {
-  return RecordDoubt({.job = &job, .why = why, .reported_target = "", .job_changed = true}, pass);
+  return RecordUnknownRun({.job = &job, .why = why, .reported_target = "", .job_changed = true},
+                          pass);
 }
 
 absl::Status RecordEndedRun(const api::Stored<api::Job>* job, absl::string_view why, Pass& pass) {

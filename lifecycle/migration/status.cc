@@ -24,8 +24,8 @@ void SetReady(bool ready, absl::string_view reason, const Moment& moment,
 }
 
 // A routine look leaves what the last one found, and whatever else goes on is not ready.
-void TakeBackReady(absl::string_view phase, const Moment& moment,
-                   api::PtahMigrationStatus& status) {
+void ClearReadyUnlessRoutine(absl::string_view phase, const Moment& moment,
+                             api::PtahMigrationStatus& status) {
   for (const char* routine : {api::phase::kPending, api::phase::kResolving, api::phase::kVerifying,
                               api::phase::kReading, api::phase::kInSync}) {
     if (phase == routine) return;
@@ -65,7 +65,7 @@ void ShowProgress(const char* phase, const Moment& moment, api::PtahMigrationSta
   status.set_phase(phase);
   SetWorking(true, moment, status);
   SetApprovalRequired(false, moment, status);
-  TakeBackReady(phase, moment, status);
+  ClearReadyUnlessRoutine(phase, moment, status);
   ClearBlocked(moment, status);
 }
 
@@ -84,7 +84,7 @@ void ShowPhase(const char* phase, const Moment& moment, api::PtahMigrationStatus
   status.set_phase(phase);
   SetWorking(false, moment, status);
   SetApprovalRequired(false, moment, status);
-  TakeBackReady(phase, moment, status);
+  ClearReadyUnlessRoutine(phase, moment, status);
   ClearBlocked(moment, status);
 }
 
@@ -99,22 +99,20 @@ void ShowBlocked(absl::string_view reason, absl::string_view message, const Mome
 
 void ShowUnresolved(absl::string_view what, const Moment& moment,
                     api::PtahMigrationStatus& status) {
-  ShowBlocked(
-      api::reason::kApplyOutcomeUnknown,
-      absl::StrCat(what,
-                   "; look at the database, and finish or undo what the run left. The next reading "
-                   "settles the run if every file is recorded; otherwise create a "
-                   "PtahMigrationRunAcknowledgment of ",
-                   status.unresolved_run().operation_id()),
-      moment, status);
+  ShowBlocked(api::reason::kApplyOutcomeUnknown,
+              absl::StrCat(what,
+                           "; inspect the database, and complete or undo the run's changes. The "
+                           "next history reading settles the run if every file is recorded; "
+                           "otherwise create a PtahMigrationRunAcknowledgment for ",
+                           status.unresolved_run().operation_id()),
+              moment, status);
 }
 
 void ShowSuspended(const Moment& moment, api::PtahMigrationStatus& status) {
   ShowPhase(api::phase::kSuspended, moment, status);
   if (!status.has_unresolved_run()) return;
   SetCondition(api::condition::kReady, false, api::phase::kSuspended,
-               "an earlier run is unresolved, and waits until the migration is resumed", moment,
-               status);
+               "an earlier run is unresolved; resume the migration to settle it", moment, status);
 }
 
 void ShowFailed(absl::string_view message, int64_t retry_at_ms, const Moment& moment,

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "base/status_macros.h"
 #include "lifecycle/api/digest.h"
 #include "lifecycle/api/json.h"
 #include "lifecycle/api/names.h"
@@ -37,15 +38,15 @@ absl::Status Validate(const api::UnresolvedRun& record) {
       record.outcome() != api::run_outcome::kUnknown) {
     return Refuse("has an outcome that is neither Partial nor Unknown");
   }
-  if (!api::IsDigest(record.operation_id())) return Refuse("names no operation");
+  if (!api::IsDigest(record.operation_id())) return Refuse("has no valid operation ID");
   if (record.plan_ref().name().empty() || record.plan_ref().uid().empty()) {
-    return Refuse("names no plan");
+    return Refuse("has an incomplete plan reference");
   }
   if (!record.target_identity_digest().empty() && !api::IsDigest(record.target_identity_digest())) {
     return Refuse("has a malformed target");
   }
   if (record.job_name().size() > kJobNameMax) return Refuse("has a Job name that is too long");
-  if (record.recorded_at_ms() == 0) return Refuse("does not say when it was recorded");
+  if (record.recorded_at_ms() == 0) return Refuse("has no recordedAt time");
   if (record.has_dispatched_by() && !IsWellFormed(record.dispatched_by())) {
     return Refuse("has a malformed manager record");
   }
@@ -59,9 +60,9 @@ absl::Status RemoveCopy(Pass& pass) {
   });
 }
 
-StepResult GoOnAfter(const absl::Status& written) {
-  if (written.ok()) return std::nullopt;
-  return PassResult::Error(written);
+StepResult ContinueIfOk(const absl::Status& written) {
+  RETURN_IF_ERROR(written);
+  return std::nullopt;
 }
 
 bool SameBlock(const api::PtahMigrationStatus& status, absl::string_view message) {
@@ -81,32 +82,28 @@ PassResult BlockOnUnreadable(const absl::Status& why, Pass& pass) {
   pass.client().Journal("block-on-a-newer-copy");
   if (SameBlock(pass.status(), why.message())) return PassResult::After(pass.IntervalMs());
   const int64_t now_ms = pass.NowMs();
-  const absl::Status written = pass.WriteStatus([&](api::PtahMigrationStatus& status) {
+  RETURN_IF_ERROR(pass.WriteStatus([&](api::PtahMigrationStatus& status) {
     ShowBlocked(api::reason::kApplyOutcomeUnknown, why.message(),
                 {now_ms, pass.metadata().generation()}, status);
     status.set_next_reconciliation_time_ms(now_ms + pass.IntervalMs());
-  });
-  return written.ok() ? PassResult::After(pass.IntervalMs()) : PassResult::Error(written);
+  }));
+  return PassResult::After(pass.IntervalMs());
 }
 
 // record-restored.
 PassResult RestoreRecord(const api::UnresolvedRun& copy, Pass& pass) {
   pass.client().Journal("restore-the-record");
   // Who approved the plan had not heard of this run; who settles it decides anew.
-  if (absl::Status marked = MarkPlanApprovalsStale(pass.status().plan().uid(),
-                                                   api::reason::kPlanNoLongerCurrent, pass);
-      !marked.ok()) {
-    return PassResult::Error(marked);
-  }
+  RETURN_IF_ERROR(
+      MarkPlanApprovalsStale(pass.status().plan().uid(), api::reason::kPlanNoLongerCurrent, pass));
   const int64_t now_ms = pass.NowMs();
-  const absl::Status written = pass.WriteStatus([&](api::PtahMigrationStatus& status) {
+  RETURN_IF_ERROR(pass.WriteStatus([&](api::PtahMigrationStatus& status) {
     *status.mutable_unresolved_run() = copy;
     status.clear_plan();
     ShowUnresolved("an unresolved run was restored from its copy",
                    {now_ms, pass.metadata().generation()}, status);
     status.set_next_reconciliation_time_ms(now_ms + pass.IntervalMs());
-  });
-  if (!written.ok()) return PassResult::Error(written);
+  }));
   pass.Event(true, api::event::kUnresolvedRunRestored,
              absl::StrCat("the unresolved run ", copy.operation_id(),
                           " was restored from the resource's annotation"));
@@ -119,7 +116,7 @@ struct CopyReading {
   absl::StatusOr<api::UnresolvedRun> copy = absl::NotFoundError("no copy");
 };
 
-CopyReading ReadStanding(const std::string* value, const Pass& pass) {
+CopyReading ReadStoredCopy(const std::string* value, const Pass& pass) {
   const api::PtahMigrationStatus& status = pass.status();
   CopyReading reading;
   if (value != nullptr) reading.copy = ReadCopy(*value);
@@ -152,7 +149,7 @@ void AnnounceReplaced(const api::UnresolvedRun& next, const std::string* copy, P
   };
   const auto announce = [&](const absl::StatusOr<api::UnresolvedRun>& run) {
     pass.client().Journal("announce-a-replaced-run");
-    ReportLostRun(run, "gives way to the record of another", pass);
+    ReportLostRun(run, "is replaced by the record of another run", pass);
   };
   const bool recorded = status.has_unresolved_run();
   if (recorded && is_another(status.unresolved_run())) announce(status.unresolved_run());
@@ -176,12 +173,12 @@ std::string WriteCopy(const api::UnresolvedRun& record) { return api::ToJson(rec
 
 absl::StatusOr<api::UnresolvedRun> ReadCopy(absl::string_view value) {
   api::UnresolvedRun record;
-  if (absl::Status read = api::FromJson(value, &record); !read.ok()) return read;
-  if (absl::Status valid = Validate(record); !valid.ok()) return valid;
+  RETURN_IF_ERROR(api::FromJson(value, &record));
+  RETURN_IF_ERROR(Validate(record));
   return record;
 }
 
-StepResult HoldCopyToRecord(Pass& pass) {
+StepResult ReconcileCopy(Pass& pass) {
   const std::string* value = FindCopy(pass);
   const api::PtahMigrationStatus& status = pass.status();
   if (value == nullptr && !status.has_unresolved_run()) return std::nullopt;
@@ -192,35 +189,35 @@ StepResult HoldCopyToRecord(Pass& pass) {
   }
   pass.client().Journal("check-the-copy-first");
   pass.client().Journal("hold-copy-and-record-together");
-  const CopyReading standing = ReadStanding(value, pass);
-  switch (rules::DecideCopy(standing.facts)) {
+  const CopyReading existing = ReadStoredCopy(value, pass);
+  switch (rules::DecideCopy(existing.facts)) {
     case rules::CopyAction::kNothing:
       pass.client().Journal("leave-the-live-claims-copy");
       return std::nullopt;
     case rules::CopyAction::kRewriteCopy:
       pass.client().Journal("rewrite-the-copy");
-      return GoOnAfter(PutCopy(status.unresolved_run(), pass));
+      return ContinueIfOk(PutCopy(status.unresolved_run(), pass));
     case rules::CopyAction::kBlocked:
       // A run that is under way is watched and accounted for all the same. No claim is written
       // beside such a copy, so this one came later.
       if (pass.has_claim() && dispatch::MayHaveDispatched(pass.claim())) return std::nullopt;
-      return BlockOnUnreadable(standing.copy.status(), pass);
+      return BlockOnUnreadable(existing.copy.status(), pass);
     case rules::CopyAction::kRemoveCopy:
       pass.client().Journal("finish-removing-the-copy");
-      return GoOnAfter(RemoveCopy(pass));
+      return ContinueIfOk(RemoveCopy(pass));
     case rules::CopyAction::kRestoreRecord:
-      return RestoreRecord(*standing.copy, pass);
+      return RestoreRecord(*existing.copy, pass);
   }
   return std::nullopt;
 }
 
 std::optional<absl::StatusOr<api::UnresolvedRun>> HeldUnresolvedRun(const Pass& pass) {
   if (pass.status().has_unresolved_run()) return pass.status().unresolved_run();
-  CopyReading standing = ReadStanding(FindCopy(pass), pass);
-  switch (rules::DecideCopy(standing.facts)) {
+  CopyReading existing = ReadStoredCopy(FindCopy(pass), pass);
+  switch (rules::DecideCopy(existing.facts)) {
     case rules::CopyAction::kRestoreRecord:
     case rules::CopyAction::kBlocked:
-      return std::move(standing.copy);
+      return std::move(existing.copy);
     case rules::CopyAction::kNothing:
     case rules::CopyAction::kRewriteCopy:
     case rules::CopyAction::kRemoveCopy:
@@ -252,9 +249,9 @@ int64_t RecordedSinceMs(absl::string_view operation_id, Pass& pass) {
 
 absl::Status PutCopy(const api::UnresolvedRun& record, Pass& pass) {
   std::string value = WriteCopy(record);
-  const std::string* standing = FindCopy(pass);
-  AnnounceReplaced(record, standing, pass);
-  if (standing != nullptr && *standing == value) return absl::OkStatus();
+  const std::string* existing = FindCopy(pass);
+  AnnounceReplaced(record, existing, pass);
+  if (existing != nullptr && *existing == value) return absl::OkStatus();
   pass.client().Journal("copy-the-unresolved-record");
   return pass.WriteMetadata([&value](api::ObjectMeta& metadata) {
     (*metadata.mutable_annotations())[api::annotation::kUnresolvedRun] = std::move(value);

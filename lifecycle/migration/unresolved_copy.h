@@ -34,7 +34,7 @@ absl::StatusOr<api::UnresolvedRun> ReadCopy(absl::string_view value);
 
 // hold-copy-and-record-together, at the start of a pass: holds the copy and the record to each
 // other. Ends the pass when status was written, when the copy is unreadable, or on an error.
-dispatch::StepResult HoldCopyToRecord(Pass& pass);
+dispatch::StepResult ReconcileCopy(Pass& pass);
 
 // announce-the-loss: the unresolved run the resource still holds, in its record or, where only the
 // copy is left, in the copy that hold-copy-and-record-together would restore. Nothing when no run

@@ -34,12 +34,12 @@ struct CandidateFacts {
   bool uid_equal = false;
   bool spec_equal = false;
   bool deleting = false;
-  bool judged = false;
+  bool evaluated = false;
 };
 
 // False: nothing this pass.
 constexpr bool CandidateSettles(const CandidateFacts& facts) {
-  return !facts.gone && facts.uid_equal && facts.spec_equal && !facts.deleting && !facts.judged;
+  return !facts.gone && facts.uid_equal && facts.spec_equal && !facts.deleting && !facts.evaluated;
 }
 
 }  // namespace lifecycle::rules

@@ -29,7 +29,7 @@ TEST(AcknowledgmentRuleTest, FollowsTheTable) {
                      });
 }
 
-TEST(AcknowledgmentRuleTest, ACandidateThatMovedSinceSettlesNothing) {
+TEST(AcknowledgmentRuleTest, ChangedCandidateSettlesNothing) {
   // Gone | UID equal | spec equal | deleting | judged | settles
   ExpectFollowsTable(R"(
     | no | yes | yes | no | no | settles |
@@ -40,7 +40,7 @@ TEST(AcknowledgmentRuleTest, ACandidateThatMovedSinceSettlesNothing) {
                                                 .uid_equal = in.Yes(1),
                                                 .spec_equal = in.Yes(2),
                                                 .deleting = in.Yes(3),
-                                                .judged = in.Yes(4)})
+                                                .evaluated = in.Yes(4)})
                                   ? "settles"
                                   : "nothing";
                      });

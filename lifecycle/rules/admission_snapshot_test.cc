@@ -6,8 +6,8 @@
 #include "lifecycle/api/names.h"
 #include "lifecycle/api/operation.pb.h"
 #include "lifecycle/api/time_fields.h"
-#include "lifecycle/testing/job_fixture.h"
 #include "lifecycle/rules/variations.h"
+#include "lifecycle/testing/job_fixture.h"
 
 namespace lifecycle::rules {
 namespace {
@@ -45,7 +45,7 @@ TEST(TemplateDigestTest, LeavesOutTheLabelsAServerGenerates) {
   }
 }
 
-TEST(TemplateDigestTest, TakesTheServiceAccountsAliasForTheNameAndNothingElse) {
+TEST(TemplateDigestTest, IgnoresServiceAccountAliasOnlyIfEqualToName) {
   api::PodTemplateSpec pod_template = Template();
   const std::string before = TemplateDigest(pod_template, kAnyTimeMs);
   pod_template.mutable_spec()->set_service_account("ptah-runner");
@@ -54,7 +54,7 @@ TEST(TemplateDigestTest, TakesTheServiceAccountsAliasForTheNameAndNothingElse) {
   EXPECT_NE(TemplateDigest(pod_template, kAnyTimeMs), before);
 }
 
-TEST(TemplateDigestTest, IsTheSameWhateverOClockTheClaimWasMade) {
+TEST(TemplateDigestTest, IsIndependentOfClaimStartTime) {
   api::PodTemplateSpec later = Template();
   for (api::EnvVar& variable : *later.mutable_spec()->mutable_containers(0)->mutable_env()) {
     if (variable.time_ms() != 0) variable.set_time_ms(variable.time_ms() + 60'000);
@@ -64,7 +64,7 @@ TEST(TemplateDigestTest, IsTheSameWhateverOClockTheClaimWasMade) {
 }
 
 // AddInstants knows one field; another time in a template would be in no digest at all.
-TEST(TemplateDigestTest, ATemplateHoldsNoTimesButThoseOfTheEnvironment) {
+TEST(TemplateDigestTest, TemplateHasTimestampsOnlyInEnvVars) {
   for (const api::TimeField& field : api::TimeFieldsOf(api::PodTemplateSpec::descriptor())) {
     EXPECT_TRUE(field.path == "spec.initContainers.env.time" ||
                 field.path == "spec.containers.env.time")
@@ -72,7 +72,7 @@ TEST(TemplateDigestTest, ATemplateHoldsNoTimesButThoseOfTheEnvironment) {
   }
 }
 
-TEST(StartedAtTest, IsReadOffTheDeadlinesOfAnApply) {
+TEST(StartedAtTest, IsDerivedFromApplyDeadlines) {
   EXPECT_EQ(StartedAtOf(Template()), kAnyTimeMs);
   EXPECT_EQ(StartedAtOf(FixtureOf(Family::kSchema, "Plan").built.spec().template_()), 0);
 }
@@ -108,7 +108,7 @@ bool ValidAfter(void (*change)(api::AdmissionSnapshot*)) {
   return ValidateSnapshot(snapshot).ok();
 }
 
-TEST(SnapshotTest, IsInvalidWhenSomethingIsUnboundHoweverItIsSealed) {
+TEST(SnapshotTest, UnboundObjectIsInvalidEvenWithCorrectDigest) {
   EXPECT_TRUE(ValidAfter([](api::AdmissionSnapshot*) {}));
   EXPECT_FALSE(ValidAfter([](api::AdmissionSnapshot* s) { s->set_version("v2"); }));
   EXPECT_FALSE(ValidAfter([](api::AdmissionSnapshot* s) { s->set_template_digest("x"); }));

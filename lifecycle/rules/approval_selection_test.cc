@@ -111,7 +111,7 @@ MigrationCandidate Good() {
           .request_stamped = true};
 }
 
-TEST(MigrationApprovalTest, SkipsWhateverDoesNotAuthorizeThisPlanAnyMore) {
+TEST(MigrationApprovalTest, SkipsApprovalsThatDoNotAuthorizeThePlan) {
   // Deleting | migration UID | plan UID | fingerprint | approver | request | Stale | Consumed
   ExpectFollowsTable(R"(
     | no | yes | yes | yes | yes | yes | no | no | chosen  |
@@ -184,7 +184,7 @@ TEST(MigrationApprovalTest, ConsumeFollowsTheTable) {
       kHeldInputs, [](const Inputs& in) { return Describe(ConsumeMigrationApproval(HeldOf(in))); });
 }
 
-TEST(MigrationApprovalTest, AuthorizeAsksTheSameAndWritesNothing) {
+TEST(MigrationApprovalTest, AuthorizeMatchesConsumeWithoutWriting) {
   ExpectFollowsTable(R"(
     | none | -       | -   | -   | -   | - | proceed |
     | set  | error   | -   | -   | -   | - | error   |

@@ -46,7 +46,7 @@ TEST(BindingRuleTest, ASchemaFollowsTheTable) {
                      });
 }
 
-TEST(BindingRuleTest, ARotationRecordsAndDropsWhatTheTableSays) {
+TEST(BindingRuleTest, RotationRecordFollowsTheTable) {
   const std::map<std::string, RotatedClaim> claims = {
       {"read-only", RotatedClaim::kReadOnly},
       {"undispatched Apply", RotatedClaim::kUndispatchedApply},

@@ -52,7 +52,7 @@ const Example kExamples[] = {
      CreateClass::kRefusedBeforeStoring,
      {.code = 429, .reason = "TooManyRequests", .message = "Too many requests"}},
     {"the name is held", CreateClass::kAlreadyExists, {.code = 409, .reason = "AlreadyExists"}},
-    {"no answer, words of a webhook",
+    {"no response, webhook message",
      CreateClass::kAmbiguous,
      {.reason = "Forbidden", .message = kDenied}},
     {"request timeout", CreateClass::kAmbiguous, {.code = 408, .reason = "Timeout"}},
@@ -64,10 +64,10 @@ const Example kExamples[] = {
     {"internal error that names no webhook",
      CreateClass::kAmbiguous,
      {.code = 500, .reason = "InternalError", .message = "failed calling webhook \"\": eof"}},
-    {"a webhook's words under another reason",
+    {"webhook message with a different reason",
      CreateClass::kAmbiguous,
      {.code = 500, .reason = "Timeout", .message = kUncallable}},
-    {"a webhook's words under another code",
+    {"webhook message with a different code",
      CreateClass::kAmbiguous,
      {.code = 503, .reason = "InternalError", .message = kUncallable}},
     {"bad gateway", CreateClass::kAmbiguous, {.code = 502}},
@@ -79,7 +79,7 @@ const Example kExamples[] = {
     {"redirect", CreateClass::kAmbiguous, {.code = 302}},
     {"gone", CreateClass::kAmbiguous, {.code = 410, .reason = "Gone"}},
     {"unrecognised", CreateClass::kAmbiguous, {.code = 418}},
-    {"no answer", CreateClass::kAmbiguous, {.code = 0}},
+    {"no response", CreateClass::kAmbiguous, {.code = 0}},
 };
 
 TEST(CreateClassTest, FollowsTheTable) {
@@ -169,7 +169,7 @@ TEST(CreateClassTest, FollowsTheTableForEveryCodeReasonAndMessage) {
       });
 }
 
-TEST(CreateClassTest, ReadsTheServersOwnWordsOffAStatus) {
+TEST(CreateClassTest, ClassifiesTheApiErrorInAStatus) {
   EXPECT_EQ(ClassifyCreate(absl::OkStatus()), CreateClass::kStored);
   EXPECT_EQ(ClassifyCreate(api::ToStatus(
                 {.code = 500, .reason = api::kInternalError, .message = kUncallable})),

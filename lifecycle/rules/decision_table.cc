@@ -17,10 +17,10 @@ struct Row {
   bool reached = false;
 };
 
-bool CellMatches(const std::string& cell, const std::string& word) {
+bool CellMatches(const std::string& cell, const std::string& value) {
   if (cell == "-") return true;
   const std::vector<std::string> alternatives = absl::StrSplit(cell, '/');
-  return std::find(alternatives.begin(), alternatives.end(), word) != alternatives.end();
+  return std::find(alternatives.begin(), alternatives.end(), value) != alternatives.end();
 }
 
 std::vector<Row> ParseRows(const std::string& table, size_t columns) {
@@ -68,7 +68,7 @@ bool Next(const std::vector<Domain>& domains, std::vector<size_t>& picks) {
 
 }  // namespace
 
-std::string Inputs::ToString() const { return absl::StrJoin(words_, " | "); }
+std::string Inputs::ToString() const { return absl::StrJoin(values_, " | "); }
 
 Domain YesNo() { return {"yes", "no"}; }
 
@@ -77,11 +77,11 @@ void ExpectFollowsTable(const std::string& table, const std::vector<Domain>& dom
   std::vector<Row> rows = ParseRows(table, domains.size());
   std::vector<size_t> picks(domains.size(), 0);
   do {
-    std::vector<std::string> words;
+    std::vector<std::string> values;
     for (size_t column = 0; column < domains.size(); ++column) {
-      words.push_back(domains[column][picks[column]]);
+      values.push_back(domains[column][picks[column]]);
     }
-    const Inputs inputs(std::move(words));
+    const Inputs inputs(std::move(values));
     Row* row = FirstMatch(rows, inputs, domains.size());
     if (row == nullptr) {
       ADD_FAILURE() << "no row covers: " << inputs.ToString();

@@ -20,13 +20,13 @@ using Domain = std::vector<std::string>;
 // The words of one combination of inputs, in column order.
 class Inputs {
  public:
-  explicit Inputs(std::vector<std::string> words) : words_(std::move(words)) {}
-  const std::string& operator[](size_t column) const { return words_[column]; }
-  bool Yes(size_t column) const { return words_[column] == "yes"; }
+  explicit Inputs(std::vector<std::string> values) : values_(std::move(values)) {}
+  const std::string& operator[](size_t column) const { return values_[column]; }
+  bool Yes(size_t column) const { return values_[column] == "yes"; }
   std::string ToString() const;
 
  private:
-  std::vector<std::string> words_;
+  std::vector<std::string> values_;
 };
 
 // What most columns hold.

@@ -11,7 +11,7 @@ std::string Same(const Inputs& in) { return in[0]; }
 
 void CheckRows(const char* table) { ExpectFollowsTable(table, {YesNo()}, Same); }
 
-TEST(DecisionTableTest, AcceptsAnAnswerThatFollowsEveryRow) {
+TEST(DecisionTableTest, AcceptsResultsThatMatchEveryRow) {
   CheckRows("| yes | yes |\n| no | no |");
   ExpectFollowsTable("| a/b | - | 1; x |\n| - | no | 1; y |\n| c | yes | 2 | x |",
                      {{"a", "b", "c"}, YesNo()}, [](const Inputs& in) -> std::string {
@@ -20,7 +20,7 @@ TEST(DecisionTableTest, AcceptsAnAnswerThatFollowsEveryRow) {
                      });
 }
 
-TEST(DecisionTableTest, ReportsAnAnswerThatARowContradicts) {
+TEST(DecisionTableTest, ReportsAResultThatContradictsARow) {
   EXPECT_NONFATAL_FAILURE(CheckRows("| yes | yes |\n| no | yes |"), "for: no");
 }
 
@@ -33,7 +33,7 @@ TEST(DecisionTableTest, ReportsARowThatNoCombinationReaches) {
                           "no combination reaches the row");
 }
 
-TEST(DecisionTableTest, ReportsARowWithoutAnAnswer) {
+TEST(DecisionTableTest, ReportsARowWithoutAResult) {
   EXPECT_NONFATAL_FAILURE(CheckRows("| yes |\n| yes | yes |\n| no | no |"), "a row has 1 cells");
 }
 

@@ -19,7 +19,7 @@ struct DeletedClaimFacts {
   bool holds_realm = false;
   // A Job of this resource stands under the name: owned exactly, its UID the recorded one or none
   // recorded. A missing, replaced or foreign Job is false.
-  bool job_stands = false;
+  bool job_exists = false;
   bool job_terminal = false;  // Looked at when it stands.
 };
 
@@ -34,10 +34,10 @@ enum class DeletedClaimAction {
 
 constexpr DeletedClaimAction DecideDeletedClaim(const DeletedClaimFacts& facts) {
   if (facts.continuity_lost) return DeletedClaimAction::kSettleContinuity;
-  if (facts.mutating && facts.may_have_dispatched && !facts.job_stands) {
+  if (facts.mutating && facts.may_have_dispatched && !facts.job_exists) {
     return DeletedClaimAction::kLoseAccount;
   }
-  if (!facts.job_stands) return DeletedClaimAction::kDiscard;
+  if (!facts.job_exists) return DeletedClaimAction::kDiscard;
   if (!facts.job_terminal && facts.holds_realm) return DeletedClaimAction::kRenewAndWait;
   return facts.mutating ? DeletedClaimAction::kAccount : DeletedClaimAction::kDiscard;
 }

@@ -6,7 +6,7 @@
 namespace lifecycle::rules {
 namespace {
 
-TEST(DeletionRuleTest, AClaimEndsAsTheTableSays) {
+TEST(DeletionRuleTest, DeletedClaimFollowsTheTable) {
   // Continuity lost | mutating | may have dispatched | holds the realm | a Job of this resource
   // stands | terminal | action
   ExpectFollowsTable(R"(
@@ -26,7 +26,7 @@ TEST(DeletionRuleTest, AClaimEndsAsTheTableSays) {
                                                    .mutating = in.Yes(1),
                                                    .may_have_dispatched = in.Yes(2),
                                                    .holds_realm = in.Yes(3),
-                                                   .job_stands = in.Yes(4),
+                                                   .job_exists = in.Yes(4),
                                                    .job_terminal = in.Yes(5)})) {
                          case DeletedClaimAction::kSettleContinuity:
                            return "account-for-a-lost-lease";

@@ -29,8 +29,8 @@ absl::string_view NameOf(const Variation& variation) {
 
 }  // namespace
 
-std::string OtherInputs(const Message& message, const std::vector<std::string>& fields,
-                        absl::FunctionRef<std::string(const Message&)> digest) {
+std::string FindInputMismatch(const Message& message, const std::vector<std::string>& fields,
+                              absl::FunctionRef<std::string(const Message&)> digest) {
   const std::string before = digest(message);
   const std::vector<Variation> variations = VariationsOf(message);
   std::set<absl::string_view> present;
@@ -62,8 +62,9 @@ std::string OtherInputs(const Message& message, const std::vector<std::string>& 
     if ((digest(*variation.message) != before) == expected) continue;
     // Two equal elements that change places change nothing.
     if (expected && MessageDifferencer::Equals(*variation.message, message)) continue;
-    return absl::StrCat(variation.path, expected ? ": an input that the digest does not show"
-                                                 : ": no input, and the digest shows it");
+    return absl::StrCat(variation.path, expected
+                                            ? ": listed as an input, but does not affect the digest"
+                                            : ": not listed as an input, but affects the digest");
   }
   return missing.empty() ? "" : absl::StrCat(*missing.begin(), ": no such field");
 }

@@ -19,9 +19,9 @@ namespace lifecycle::rules {
 // shown and did not, or showed and should not have; empty when it is made of exactly these fields,
 // named as "spec.policy.exclude", each with all that is in it. Values of times are no input
 // (fingerprint.h). A field must be there to be changed: give a message that has all of them.
-std::string OtherInputs(const google::protobuf::Message& message,
-                        const std::vector<std::string>& fields,
-                        absl::FunctionRef<std::string(const google::protobuf::Message&)> digest);
+std::string FindInputMismatch(
+    const google::protobuf::Message& message, const std::vector<std::string>& fields,
+    absl::FunctionRef<std::string(const google::protobuf::Message&)> digest);
 
 }  // namespace lifecycle::rules
 

@@ -12,7 +12,7 @@ TEST(ExcludeRuleTest, PatternsOverQualifiedNamesAreUnderstood) {
   }
 }
 
-TEST(ExcludeRuleTest, WhatSaysNothingOrIsLeftOpenIsRefused) {
+TEST(ExcludeRuleTest, RejectsEmptyAndUnterminatedPatterns) {
   for (const char* pattern : {"", " ", "audit log", "audit\n", "[a-z", "[]", "a\\", "\x7f"}) {
     EXPECT_FALSE(IsExcludePattern(pattern)) << pattern;
   }

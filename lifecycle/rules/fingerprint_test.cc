@@ -36,24 +36,24 @@ RC_GTEST_PROP(FingerprintTest, MovingTextFromOnePlaceToTheNextChangesIt,
 
 TEST(FingerprintTest, IsADigest) { EXPECT_TRUE(api::IsDigest(Fingerprint("a").Digest())); }
 
-TEST(FingerprintTest, BeginsWithWhatItIsOfAndInWhichVersion) {
+TEST(FingerprintTest, DependsOnKindAndVersion) {
   EXPECT_NE(Fingerprint("a").Digest(), Fingerprint("b").Digest());
   EXPECT_NE(Fingerprint("a", 1).Digest(), Fingerprint("a", 2).Digest());
 }
 
-TEST(FingerprintTest, TellsAListFromItsElements) {
+TEST(FingerprintTest, DistinguishesAListFromItsElements) {
   const std::vector<std::string> one = {"x", "y"};
   const std::vector<std::string> two = {"x"};
   EXPECT_NE(Fingerprint("a").List(one).Digest(), Fingerprint("a").List(two).Text("y").Digest());
 }
 
-TEST(FingerprintTest, TellsAMissingMessageFromAnEmptyOne) {
+TEST(FingerprintTest, DistinguishesMissingFromEmptyMessage) {
   const api::ActiveOperation empty;
   EXPECT_NE(Fingerprint("a").Optional(nullptr).Digest(),
             Fingerprint("a").Optional(&empty).Digest());
 }
 
-TEST(FingerprintTest, DoesNotDependOnWhatOClockItIs) {
+TEST(FingerprintTest, IgnoresAbsoluteTimes) {
   api::ActiveOperation claim;
   claim.set_id("x");
   claim.set_started_at_ms(1'000);

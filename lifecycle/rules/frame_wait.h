@@ -20,7 +20,7 @@ enum class FrameOutcome {
   kRefused,         // An answer: malformed, another digest, operation, attempt or protocol.
 };
 
-enum class FrameAction { kUse, kReadAgain, kJudge };
+enum class FrameAction { kUse, kReadAgain, kGiveUp };
 
 struct FrameWaitFacts {
   FrameOutcome outcome = FrameOutcome::kRefused;
@@ -35,11 +35,11 @@ constexpr FrameAction WaitForFrame(const FrameWaitFacts& facts) {
       return FrameAction::kUse;
     case FrameOutcome::kMayStillArrive:
       return facts.age_ms && *facts.age_ms < facts.window_ms ? FrameAction::kReadAgain
-                                                             : FrameAction::kJudge;
+                                                             : FrameAction::kGiveUp;
     case FrameOutcome::kRefused:
       break;
   }
-  return FrameAction::kJudge;
+  return FrameAction::kGiveUp;
 }
 
 }  // namespace lifecycle::rules

@@ -12,17 +12,17 @@ TEST(FrameWaitTest, FollowsTheTable) {
   const std::map<std::string, FrameOutcome> outcomes = {
       {"none", FrameOutcome::kRead},
       {"may still arrive", FrameOutcome::kMayStillArrive},
-      {"an answer", FrameOutcome::kRefused}};
+      {"refused", FrameOutcome::kRefused}};
   // Parse failure | age since the terminal time, in ms, where it is known | action
   ExpectFollowsTable(
       R"(
     | none             | -            | use it     |
     | may still arrive | 0/29999      | read again |
-    | may still arrive | 30000/30001  | judge      |
-    | may still arrive | unknown      | judge      |
-    | an answer        | -            | judge      |
+    | may still arrive | 30000/30001  | give up    |
+    | may still arrive | unknown      | give up    |
+    | refused          | -            | give up    |
   )",
-      {{"none", "may still arrive", "an answer"}, {"unknown", "0", "29999", "30000", "30001"}},
+      {{"none", "may still arrive", "refused"}, {"unknown", "0", "29999", "30000", "30001"}},
       [&](const Inputs& in) -> std::string {
         FrameWaitFacts facts{.outcome = outcomes.at(in[0])};
         if (in[1] != "unknown") facts.age_ms = std::stoll(in[1]);
@@ -31,8 +31,8 @@ TEST(FrameWaitTest, FollowsTheTable) {
             return "use it";
           case FrameAction::kReadAgain:
             return "read again";
-          case FrameAction::kJudge:
-            return "judge";
+          case FrameAction::kGiveUp:
+            return "give up";
         }
         return "?";
       });

@@ -124,7 +124,7 @@ class Matcher {
         schema_apply_(mutating_ && claim_.family == Family::kSchema) {}
 
   std::optional<Mismatch> Run() {
-    const bool matches = ClaimJudges() && Identity() &&
+    const bool matches = ClaimIsValid() && Identity() &&
                          (mode_ == MatchMode::kEnvelope ? Envelope() : Built()) && Template();
     if (matches) return std::nullopt;
     return Mismatch{check_, why_};
@@ -140,7 +140,7 @@ class Matcher {
   bool Require(bool holds, int check, const char* why) { return holds || Fail(check, why); }
 
   // Whether the claim is one that can judge a Job at all.
-  bool ClaimJudges() {
+  bool ClaimIsValid() {
     const bool named =
         !claim_.owner_namespace.empty() && !claim_.owner_name.empty() && !claim_.owner_uid.empty();
     return Require(named, 0, "the claim's owner is not named") &&
@@ -156,15 +156,15 @@ class Matcher {
   bool Identity() {
     return Require(!meta_.uid().empty(), 1, "the Job has no UID") &&
            Require(meta_.namespace_() == claim_.owner_namespace && meta_.name() == claim_.job_name,
-                   2, "the Job stands under another name") &&
+                   2, "the Job's name or namespace differs from the claim's") &&
            Require(claim_.recorded_uid.empty() || meta_.uid() == claim_.recorded_uid, 3,
-                   "the Job has another UID than the recorded one") &&
+                   "the Job's UID differs from the recorded UID") &&
            Require(OwnedBy(claim_.family, claim_.owner_name, claim_.owner_uid, job_), 4,
                    "the Job is not owned by exactly this resource") &&
            Require(binding_ == nullptr || binding_->epoch() == claim_.epoch, 5,
-                   "the claim's epoch is not the one in force") &&
+                   "the claim's epoch is not the current epoch") &&
            Require(Annotated(annotation::kExecutionBindingId, claim_.epoch), 6,
-                   "the Job was made under another epoch") &&
+                   "the Job was created under a different epoch") &&
            Require(GeneratedIdentityHolds(job_), 7,
                    "the generated selector or labels are not bound to this Job");
   }
@@ -174,10 +174,10 @@ class Matcher {
     STOPGAP_CHECK(built_ != nullptr, "built mode needs the rebuilt Job");
     return Require(SameTexts(meta_.labels(), built_->metadata().labels()) &&
                        SameTexts(meta_.annotations(), built_->metadata().annotations()),
-                   8, "labels or annotations are not the built ones") &&
+                   8, "labels or annotations differ from the rebuilt Job") &&
            Require(mode_ == MatchMode::kBuiltStored || SameOtherMetadata(), 9,
-                   "metadata is not the built one") &&
-           Require(SameSpec(), 10, "the spec is not the built one");
+                   "metadata differs from the rebuilt Job") &&
+           Require(SameSpec(), 10, "the spec differs from the rebuilt Job");
   }
 
   // Server-assigned fields, and what the other checks hold, are left out.
@@ -221,21 +221,22 @@ class Matcher {
   // 8 to 16
   bool Envelope() {
     return Require(FixedLabels() && FixedAnnotations(), 8,
-                   "labels or annotations are not those the claim fixes") &&
-           Require(HasEveryJobsShape(), 10, "the spec is not that of any operation") &&
+                   "labels or annotations do not match the claim") &&
+           Require(HasCommonJobShape(), 10,
+                   "the spec lacks the settings required of an operation Job") &&
            Require(ManagerRecordWellFormed(), 11, "the manager record is malformed") &&
-           Require(VersionsInForce(), 12, "the versions are not those in force") &&
-           Require(InputFingerprintHolds(), 13, "the input fingerprint is another") &&
-           Require(!schema_apply_ || PlanHolds(), 14, "the plan is another") &&
+           Require(VersionsInForce(), 12, "the versions differ from the execution binding") &&
+           Require(InputFingerprintHolds(), 13, "the input fingerprint does not match the claim") &&
+           Require(!schema_apply_ || PlanHolds(), 14, "the plan does not match the claim") &&
            Require(!mutating_ || Annotated(annotation::kSafeToEvict, "false"), 15,
-                   "a mark of mutating Jobs is missing") &&
-           Require(TemplateCarriesTheSame(), 16,
+                   "the mutating Job lacks the safe-to-evict=false annotation") &&
+           Require(TemplateMetadataMatches(), 16,
                    "the Pod template does not carry the Job's labels and annotations");
   }
 
   // What the specs of all operations have in common. With the template, which check 17 holds, that
   // is everything but the cleanup TTL and the selector.
-  bool HasEveryJobsShape() const {
+  bool HasCommonJobShape() const {
     const api::JobSpec& spec = job_.spec();
     return spec.has_backoff_limit() && spec.backoff_limit() == 0 && spec.parallelism() == 1 &&
            spec.completions() == 1 && spec.completion_mode() == api::job_shape::kNonIndexed &&
@@ -326,7 +327,7 @@ class Matcher {
            Annotated(annotation::kPlanContentDigest, plan->content_digest);
   }
 
-  bool TemplateCarriesTheSame() const {
+  bool TemplateMetadataMatches() const {
     const api::PodTemplateMeta& pod = job_.spec().template_().metadata();
     return SameTexts(pod.annotations(), meta_.annotations()) &&
            SameLabels(pod.labels(), meta_.labels());
@@ -335,7 +336,7 @@ class Matcher {
   // 17
   bool Template() {
     return Require(api::DigestOf(TemplateBytes()) == claim_.snapshot->template_digest(), 17,
-                   "the Pod template is not the one the admission snapshot recorded");
+                   "the Pod template does not match the admission snapshot");
   }
 
   // The live template, written once.

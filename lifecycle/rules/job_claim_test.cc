@@ -11,8 +11,8 @@
 #include "lifecycle/api/digest.h"
 #include "lifecycle/api/names.h"
 #include "lifecycle/api/patch.h"
-#include "lifecycle/testing/job_fixture.h"
 #include "lifecycle/rules/variations.h"
+#include "lifecycle/testing/job_fixture.h"
 #include "rapidcheck/gtest.h"
 
 namespace lifecycle::rules {
@@ -29,7 +29,7 @@ int FailedCheck(const std::optional<Mismatch>& mismatch) { return mismatch ? mis
 
 constexpr int kMatches = -1;
 
-TEST(MatchTest, AJobIsItsClaimsInEveryMode) {
+TEST(MatchTest, JobMatchesItsClaimInEveryMode) {
   for (const MatchMode mode : kModes) {
     for (const char* type : {"Apply", "Plan", "Observe", "Resolve"}) {
       EXPECT_EQ(FailedCheck(FixtureOf(Family::kSchema, type).MatchOwn(mode)), kMatches) << type;
@@ -47,7 +47,7 @@ TEST(MatchTest, NeedsNeitherABindingNorARecordedUid) {
   for (const MatchMode mode : kModes) EXPECT_EQ(FailedCheck(claim.MatchOwn(mode)), kMatches);
 }
 
-TEST(MatchTest, ARecordThatKeptNoFingerprintAndNoStartStillJudgesTheEnvelope) {
+TEST(MatchTest, EnvelopeMatchesWithoutFingerprintOrStartTime) {
   JobFixture claim = FixtureOf(Family::kSchema, "Apply");
   claim.input_fingerprint.clear();
   claim.started_at_ms.reset();
@@ -68,7 +68,7 @@ TEST(MatchTest, AStoredJobMayCarryTheCleanupTtl) {
   EXPECT_EQ(FailedCheck(claim.MatchOwn(MatchMode::kBuiltSubmitted)), 10);
 }
 
-TEST(MatchTest, AJobWithoutGeneratedIdentityIsTakenAsWell) {
+TEST(MatchTest, AcceptsJobWithoutGeneratedIdentity) {
   JobFixture claim = FixtureOf(Family::kSchema, "Plan");
   claim.stored = claim.built;
   claim.stored.mutable_metadata()->set_uid(claim.recorded_uid);
@@ -254,7 +254,7 @@ TEST(MatchTest, EveryChangeIsRefusedByItsOwnCheck) {
 }
 
 // 14, the plan's half: what the record says of the plan it carries out.
-TEST(MatchTest, AnEnvelopeHoldsTheRecordedPlanToTheClaim) {
+TEST(MatchTest, EnvelopeChecksTheRecordedPlan) {
   const std::function<void(JobFixture&)> changes[] = {
       [](JobFixture& c) { c.has_plan = false; },
       [](JobFixture& c) { c.plan_name.clear(); },
@@ -292,7 +292,7 @@ TEST(MatchTest, WithoutABindingTheVersionsOnlyHaveToBeWellFormed) {
 }
 
 // A template that is not the one the snapshot recorded, built as faithfully as can be.
-TEST(MatchTest, ARebuiltJobIsStillHeldToTheSnapshot) {
+TEST(MatchTest, RebuiltJobIsAlsoCheckedAgainstTheSnapshot) {
   JobFixture claim = FixtureOf(Family::kMigration, "Apply");
   for (api::Job* job : {&claim.built, &claim.stored}) {
     job->mutable_spec()->mutable_template_()->mutable_spec()->mutable_containers(0)->set_image("x");
@@ -438,7 +438,7 @@ RC_GTEST_PROP(MatchTest, AnyOneFieldOfAnyJobChangedIsRefused, ()) {
   RC_ASSERT(varied.claim.MatchJob(mode, job).has_value());
 }
 
-TEST(OwnedExactlyTest, AsksForOneExactControllingReference) {
+TEST(OwnedExactlyTest, RequiresOneExactControllerReference) {
   JobFixture claim = FixtureOf(Family::kSchema, "Apply");
   api::ObjectMeta resource;
   resource.set_name(claim.owner_name);

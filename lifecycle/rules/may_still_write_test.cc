@@ -135,11 +135,11 @@ TEST(MayStillWriteTest, FollowsTheTable) {
                      });
 }
 
-TEST(MayStillWriteTest, WithoutANameAndAUidThereIsNothingToAskAbout) {
+TEST(MayStillWriteTest, ReturnsNoWithoutNameAndUid) {
   EXPECT_EQ(MayStillWrite({}).response, ExecutorResponse::kNo);
 }
 
-TEST(MayStillWriteTest, AJobInHandStandsInForAnEmptyClaim) {
+TEST(MayStillWriteTest, UsesTheSuppliedJobForAnEmptyClaim) {
   ExecutorFacts facts{.in_hand = StandingJob{.uid = "V", .name = "M", .terminal = true}};
   EXPECT_EQ(MayStillWrite(facts), (ExecutorStep{ExecutorResponse::kListPods, "M", "V"}));
 }
@@ -172,7 +172,7 @@ TEST(ApplyPodTest, FollowsTheTable) {
 }
 
 // 9: "N found with another UID" says nothing of our own Job, ended or not.
-TEST(MayStillWriteTest, WhetherAnotherJobEndedSaysNothingAboutOurs) {
+TEST(MayStillWriteTest, IgnoresWhetherAReplacementJobEnded) {
   const ExecutorFacts handed{
       .name = "N", .uid = "U", .in_hand = StandingJob{.uid = "V", .name = "N", .terminal = true}};
   EXPECT_EQ(MayStillWrite(handed), (ExecutorStep{ExecutorResponse::kReadJob, "N", ""}));
@@ -204,7 +204,7 @@ TEST(PodEvidenceTest, CountsThePodsThatAreSeenAndNotTheirUids) {
             (PodEvidence{.uids = {"a"}, .count = 2, .outcome_unknown = true}));
 }
 
-TEST(PodEvidenceTest, NeverCountsDownAndNeverTakesAnUnknownOutcomeBack) {
+TEST(PodEvidenceTest, CountAndUnknownOutcomeAreMonotonic) {
   EXPECT_EQ(MergePodEvidence({.uids = {"a"}, .count = 5, .outcome_unknown = true}, {}, 0),
             (PodEvidence{.uids = {"a"}, .count = 5, .outcome_unknown = true}));
   EXPECT_EQ(MergePodEvidence({.uids = {"a"}, .count = 1, .outcome_unknown = true}, {"a"}, 1),

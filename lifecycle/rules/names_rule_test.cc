@@ -53,7 +53,7 @@ bool IsDnsLabel(const std::string& name) {
   return true;
 }
 
-TEST(JobNameTest, TellsAReaderTheOperationAndTheResource) {
+TEST(JobNameTest, ContainsOperationAndResourceName) {
   const JobNameValues values{.type = "Apply",
                              .name = "orders.v2",
                              .uid = "uid-1",
@@ -125,7 +125,7 @@ TEST(OperationIdTest, ChangesWithTheFingerprintAndTheNonce) {
   EXPECT_NE(OperationId("f", one), OperationId("g", one));
 }
 
-TEST(LabelTest, ValuesAreWhatALabelMayHold) {
+TEST(LabelTest, ProducesValidLabelValues) {
   EXPECT_EQ(OperationLabel("Apply"), "apply");
   EXPECT_EQ(LabelValue("orders.v2"), "orders.v2");
   EXPECT_EQ(LabelValue(std::string(62, 'a') + ".b"), std::string(62, 'a'));
@@ -198,7 +198,7 @@ TEST(LeaseNamesTest, AnExpectedTokenIsAnEpochMadeFromTheOperationsId) {
   EXPECT_TRUE(api::IsEpoch(EpochFromRandom(std::string(16, '\x7f'))));
 }
 
-TEST(PlanNamesTest, AreTheFingerprintsAndTheChunksIndex) {
+TEST(PlanNamesTest, DeriveFromFingerprintAndChunkIndex) {
   const std::string fingerprint = api::DigestOf("plan");
   EXPECT_EQ(PlanName(fingerprint), absl::StrCat("ptah-plan-", fingerprint.substr(7, 24)));
   EXPECT_EQ(MigrationPlanName(fingerprint),

@@ -109,7 +109,7 @@ TEST(OperationTest, CarriesTheObligationsOfItsKind) {
 }
 
 // A migration has no proof, so one that is said to be outstanding changes nothing.
-TEST(OperationTest, AMigrationsClaimCarriesThemToo) {
+TEST(OperationTest, MigrationClaimsHaveTheSameObligations) {
   ExpectFollowsTable(
       R"(
     | Apply                  | - | yes | yes | yes | yes | yes | yes | yes | through its record |

@@ -67,8 +67,8 @@ class Writer {
     }
     out_.Text(pod.service_account_name());
     // The server keeps the alias equal to the name, so only another one says anything.
-    const bool says_more = pod.service_account() != pod.service_account_name();
-    out_.Text(says_more ? pod.service_account() : std::string());
+    const bool alias_differs = pod.service_account() != pod.service_account_name();
+    out_.Text(alias_differs ? pod.service_account() : std::string());
     if (Present(pod.has_automount_service_account_token())) {
       out_.Bool(pod.automount_service_account_token());
     }

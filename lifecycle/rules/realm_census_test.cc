@@ -47,7 +47,7 @@ TEST(RealmCensusTest, FollowsTheTable) {
                      });
 }
 
-TEST(RealmCensusTest, ARefusalKeepsAStandingDeadline) {
+TEST(RealmCensusTest, RefusalKeepsAnExistingDeadline) {
   EXPECT_EQ(RefusalDeadline({.now_ms = 100, .stored_deadline_ms = 101, .interval_ms = 10}), 101);
 }
 
@@ -58,7 +58,7 @@ TEST(RealmCensusTest, ADeadlineFromBeforeTheRefusalIsBroughtForward) {
             60'100);
 }
 
-TEST(RealmCensusTest, ARefusalIsLookedAtAgainAfterTheIntervalButWithinAMinute) {
+TEST(RealmCensusTest, RefusalIsRecheckedWithinIntervalOrOneMinute) {
   EXPECT_EQ(RefusalDeadline({.now_ms = 100, .stored_deadline_ms = 100, .interval_ms = 10}), 110);
   EXPECT_EQ(RefusalDeadline({.now_ms = 100, .interval_ms = 60'000}), 60'100);
   EXPECT_EQ(RefusalDeadline({.now_ms = 100, .interval_ms = 60'001}), 60'100);

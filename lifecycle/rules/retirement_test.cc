@@ -114,9 +114,9 @@ TEST(RetirementTest, FollowsTheTableOfRetiringSites) {
        "the claim's"},
       {"ordinary Plan, no epoch", kS, "Plan", false, false, false, kAny, false, "none"},
       {"Resolve", kS, "Resolve", false, false, false, kAny, false, "none"},
-      {"Resolve beside a proof", kS, "Resolve", false, true, false, kAny, false, "none"},
+      {"Resolve during a proof", kS, "Resolve", false, true, false, kAny, false, "none"},
       {"Verify", kS, "Verify", false, false, false, kAny, false, "none"},
-      {"Verify beside a proof", kS, "Verify", false, true, false, kAny, false, "none"},
+      {"Verify during a proof", kS, "Verify", false, true, false, kAny, false, "none"},
       {"ordinary Observe", kS, "Observe", false, false, false, kAny, false, "none"},
       {"Resolve", kM, "Resolve", false, false, false, kAny, false, "none"},
       {"Verify", kM, "Verify", false, false, false, kAny, false, "none"},
@@ -133,7 +133,7 @@ TEST(RetirementTest, FollowsTheTableOfRetiringSites) {
       {"rotation, undispatched Apply", kM, "Apply", true, false, false, kD, false, "the claim's"},
       {"unknown type", kS, "Rollback", true, false, false, kAny, false, "none"},
       {"unknown type", kM, "Rollback", true, false, false, kAny, false, "none"},
-      {"unknown type beside a proof", kS, "Rollback", true, true, false, kD, false, "none"},
+      {"unknown type during a proof", kS, "Rollback", true, true, false, kD, false, "none"},
   };
   for (const Site& site : sites) {
     for (const Disposition disposition : site.dispositions) {

@@ -39,7 +39,7 @@ TEST(SettleRuleTest, FollowsTheTable) {
       });
 }
 
-TEST(SettleRuleTest, WhatFollowsAnOutcomeFollowsTheTable) {
+TEST(SettleRuleTest, PhaseAndUnresolvedRunFollowTheTable) {
   // Reported outcome | unresolvedRun | phase
   ExpectFollowsTable(R"(
     | up-to-date/applied/failed | no  | VerifyingHistory |

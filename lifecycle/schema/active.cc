@@ -4,6 +4,7 @@
 #include <optional>
 #include <utility>
 
+#include "base/status_macros.h"
 #include "lifecycle/api/errors.h"
 #include "lifecycle/api/names.h"
 #include "lifecycle/dispatch/absent_job.h"
@@ -48,9 +49,8 @@ absl::Status ShowRefusedPods(Pass& pass, const api::Job& job) {
 StepResult GuardProof(Pass& pass, ClaimWork& work) {
   pass.client().Journal("keep-the-proofs-realm");
   if (StepResult ended = dispatch::TakeRealm(work, pass.context())) return ended;
-  const absl::StatusOr<bool> active = ApplyPodMayRun(pass);
-  if (!active.ok()) return PassResult::Error(active.status());
-  if (*active) return PassResult::After(pass.timing().supervision_poll_ms);
+  ASSIGN_OR_RETURN(const bool active, ApplyPodMayRun(pass));
+  if (active) return PassResult::After(pass.timing().supervision_poll_ms);
   return std::nullopt;
 }
 
@@ -83,10 +83,9 @@ PassResult GiveUpReading(Pass& pass, ClaimWork& work, const api::Job& job, absl:
   const std::string& recorded = work.claim().job_uid();
   const bool own = recorded.empty() || recorded == job.metadata().uid();
   if (own && !work.ServesProof() && work.HoldsRealm()) {
-    const absl::StatusOr<bool> over =
-        dispatch::ReadingIsOver(pass.client(), job, pass.timing(), pass.NowMs());
-    if (!over.ok()) return PassResult::Error(over.status());
-    if (!*over) {
+    ASSIGN_OR_RETURN(const bool over,
+                     dispatch::ReadingIsOver(pass.client(), job, pass.timing(), pass.NowMs()));
+    if (!over) {
       if (StepResult ended = dispatch::TakeRealm(work, pass.context())) return *std::move(ended);
       return PassResult::After(pass.timing().supervision_poll_ms);
     }
@@ -96,18 +95,16 @@ PassResult GiveUpReading(Pass& pass, ClaimWork& work, const api::Job& job, absl:
 
 // wait-for-a-running-job, and give-up-a-job-that-never-ends.
 PassResult WaitForJob(Pass& pass, ClaimWork& work, const StoredJob& job) {
-  const absl::StatusOr<bool> never =
-      dispatch::WillNotEnd(pass.client(), work.claim(), *job, pass.timing(), pass.NowMs());
-  if (!never.ok()) return PassResult::Error(never.status());
-  if (*never) {
-    constexpr char kWhy[] = "the Job of the claim is over and does not end";
+  ASSIGN_OR_RETURN(const bool never, dispatch::WillNotEnd(pass.client(), work.claim(), *job,
+                                                          pass.timing(), pass.NowMs()));
+  if (never) {
+    constexpr char kWhy[] = "the claim's Job can no longer run but has no terminal condition";
     pass.client().Journal("give-up-a-job-that-never-ends");
     return work.operation().mutating ? RecordUnknownOutcome(pass, {.job = &job, .why = kWhy})
                                      : RetryReading(pass, nullptr, kWhy);
   }
   pass.client().Journal("wait-for-a-running-job");
-  const absl::Status reported = ShowRefusedPods(pass, *job);
-  if (!reported.ok()) return PassResult::Error(reported);
+  RETURN_IF_ERROR(ShowRefusedPods(pass, *job));
   return PassResult::After(pass.timing().supervision_poll_ms);
 }
 
@@ -170,8 +167,7 @@ PassResult Supervise(Pass& pass, ClaimWork& work, const StoredJob& job, bool ado
                                      : GiveUpReading(pass, work, *job, held.message());
   }
   if (adopt) {
-    const absl::Status adopted = Adopt(pass, work, *job);
-    if (!adopted.ok()) return PassResult::Error(adopted);
+    RETURN_IF_ERROR(Adopt(pass, work, *job));
   }
   // A proof's realm was renewed by keep-the-proofs-realm of this pass.
   if (work.HoldsRealm() && !work.ServesProof()) {
@@ -199,16 +195,16 @@ PassResult WorkOnUnknownClaim(Pass& pass) {
     const absl::Status read =
         pass.client().Get<api::Job>(pass.metadata().namespace_(), claim.job_name()).status();
     if (api::IsNotFound(read)) return DiscardReading(pass, "the claim's type is not known");
-    if (!read.ok()) return PassResult::Error(read);
+    RETURN_IF_ERROR(read);
   }
   return PassResult::Error(
-      absl::FailedPreconditionError("the claim is of a type this manager does not know"));
+      absl::FailedPreconditionError("this manager does not support the claim's operation type"));
 }
 
 }  // namespace
 
 PassResult WorkOnClaim(Pass& pass) {
-  constexpr char kNotItsJob[] = "another Job stands under the claim's name";
+  constexpr char kNotItsJob[] = "a different Job exists under the claim's Job name";
   pass.client().Journal("work-on-a-claim");
   if (!pass.operation().known) return WorkOnUnknownClaim(pass);
   ClaimWork work(pass);
@@ -245,7 +241,8 @@ PassResult WorkOnClaim(Pass& pass) {
         if (StepResult ended = AwaitJob(pass, work)) return *std::move(ended);
       }
       dispatch::ReportUnknownOutcome(evaluation.cause, pass.operation().mutating, pass.client());
-      return LoseAccount(pass, work, "the Job of the claim is missing, replaced or not its own");
+      return LoseAccount(pass, work,
+                         "the claim's Job is missing, was replaced or has a different owner");
     case rules::JobVerdict::kRetry:
       dispatch::ReportUnknownOutcome(evaluation.cause, pass.operation().mutating, pass.client());
       // Where none was recorded, nobody can say whether a Job of the claim ever was.

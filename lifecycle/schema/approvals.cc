@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/status_macros.h"
 #include "lifecycle/api/errors.h"
 #include "lifecycle/api/names.h"
 #include "lifecycle/api/patch.h"
@@ -39,16 +40,16 @@ bool OlderFirst(const StoredApproval& a, const StoredApproval& b) {
 // The list may be old, so it only says whom to ask; what an approval says is read directly.
 absl::StatusOr<std::vector<StoredApproval>> CandidatesOldestFirst(Pass& pass,
                                                                   api::Freshness freshness) {
-  absl::StatusOr<std::vector<StoredApproval>> listed =
-      pass.client().List<api::PtahSchemaApproval>(pass.metadata().namespace_(), freshness);
-  if (!listed.ok()) return listed.status();
+  ASSIGN_OR_RETURN(
+      std::vector<StoredApproval> listed,
+      pass.client().List<api::PtahSchemaApproval>(pass.metadata().namespace_(), freshness));
   const std::string& name = pass.metadata().name();
-  listed->erase(std::remove_if(listed->begin(), listed->end(),
-                               [&](const StoredApproval& approval) {
-                                 return approval->spec().schema_ref().name() != name;
-                               }),
-                listed->end());
-  std::sort(listed->begin(), listed->end(), OlderFirst);
+  listed.erase(std::remove_if(listed.begin(), listed.end(),
+                              [&](const StoredApproval& approval) {
+                                return approval->spec().schema_ref().name() != name;
+                              }),
+               listed.end());
+  std::sort(listed.begin(), listed.end(), OlderFirst);
   return listed;
 }
 
@@ -87,19 +88,18 @@ api::PlanApproval ApprovalRecordOf(const api::PtahSchemaApproval& approval) {
 
 // Returns the approvals that name the plan, oldest first, by a direct list.
 absl::StatusOr<std::vector<StoredApproval>> ApprovalsOf(Pass& pass, const api::RetiredPlan& plan) {
-  absl::StatusOr<std::vector<StoredApproval>> listed =
-      pass.client().List<api::PtahSchemaApproval>(pass.metadata().namespace_());
-  if (!listed.ok()) return listed.status();
-  listed->erase(std::remove_if(listed->begin(), listed->end(),
-                               [&](const StoredApproval& approval) {
-                                 const api::PtahSchemaApprovalSpec& spec = approval->spec();
-                                 return spec.schema_ref().uid() != pass.metadata().uid() ||
-                                        spec.plan_ref().name() != plan.name() ||
-                                        spec.plan_ref().uid() != plan.uid() ||
-                                        spec.plan_fingerprint() != plan.fingerprint();
-                               }),
-                listed->end());
-  std::sort(listed->begin(), listed->end(), OlderFirst);
+  ASSIGN_OR_RETURN(std::vector<StoredApproval> listed,
+                   pass.client().List<api::PtahSchemaApproval>(pass.metadata().namespace_()));
+  listed.erase(std::remove_if(listed.begin(), listed.end(),
+                              [&](const StoredApproval& approval) {
+                                const api::PtahSchemaApprovalSpec& spec = approval->spec();
+                                return spec.schema_ref().uid() != pass.metadata().uid() ||
+                                       spec.plan_ref().name() != plan.name() ||
+                                       spec.plan_ref().uid() != plan.uid() ||
+                                       spec.plan_fingerprint() != plan.fingerprint();
+                              }),
+               listed.end());
+  std::sort(listed.begin(), listed.end(), OlderFirst);
   return listed;
 }
 
@@ -125,24 +125,23 @@ bool ApprovalIsRequired(const Pass& pass) {
 }
 
 absl::StatusOr<ApprovalChoice> SelectApproval(Pass& pass, api::Freshness freshness) {
-  const absl::StatusOr<std::vector<StoredApproval>> listed = CandidatesOldestFirst(pass, freshness);
-  if (!listed.ok()) return listed.status();
+  ASSIGN_OR_RETURN(const std::vector<StoredApproval> listed,
+                   CandidatesOldestFirst(pass, freshness));
   std::vector<StoredApproval> approvals;
   std::vector<rules::SchemaCandidate> candidates;
-  for (const StoredApproval& candidate : *listed) {
-    absl::StatusOr<std::optional<StoredApproval>> read = Read(pass, candidate->metadata().name());
-    if (!read.ok()) return read.status();
-    if (!*read) {
+  for (const StoredApproval& candidate : listed) {
+    ASSIGN_OR_RETURN(std::optional<StoredApproval> read, Read(pass, candidate->metadata().name()));
+    if (!read) {
       candidates.push_back({.gone = true});
       approvals.push_back(candidate);
       continue;
     }
-    const api::PtahSchemaApproval& approval = ***read;
+    const api::PtahSchemaApproval& approval = **read;
     candidates.push_back({.stale = Has(approval, api::condition::kStale),
                           .deleting = approval.metadata().deletion_timestamp_ms() != 0,
                           .consumed = Has(approval, api::condition::kConsumed),
                           .matches = Matches(pass, approval)});
-    approvals.push_back(**std::move(read));
+    approvals.push_back(*std::move(read));
   }
   const rules::Selection selection = rules::SelectSchemaApproval(candidates);
   ApprovalChoice choice;
@@ -162,7 +161,7 @@ absl::StatusOr<ApprovalChoice> SelectApproval(Pass& pass, api::Freshness freshne
       choice.marked = true;
       break;
   }
-  if (!marked.ok()) return marked;
+  RETURN_IF_ERROR(marked);
   return choice;
 }
 
@@ -195,35 +194,30 @@ absl::Status SpendApproval(Pass& pass, const StoredApproval& approval) {
 absl::Status MarkRecordedApprovalStale(Pass& pass) {
   if (pass.plan() == nullptr || !pass.plan()->has_approval()) return absl::OkStatus();
   const api::PlanApproval& record = pass.plan()->approval();
-  absl::StatusOr<std::optional<StoredApproval>> read = Read(pass, record.name());
-  if (!read.ok()) return read.status();
-  if (!*read || (**read)->metadata().uid() != record.uid()) return absl::OkStatus();
-  return MarkStale(pass, **read, api::reason::kPlanNoLongerCurrent);
+  ASSIGN_OR_RETURN(std::optional<StoredApproval> read, Read(pass, record.name()));
+  if (!read || (*read)->metadata().uid() != record.uid()) return absl::OkStatus();
+  return MarkStale(pass, *read, api::reason::kPlanNoLongerCurrent);
 }
 
 absl::Status SweepOtherApprovals(Pass& pass, const std::string& plan_uid) {
-  absl::StatusOr<std::vector<StoredApproval>> listed =
-      pass.client().List<api::PtahSchemaApproval>(pass.metadata().namespace_());
-  if (!listed.ok()) return listed.status();
-  std::sort(listed->begin(), listed->end(), OlderFirst);
-  for (const StoredApproval& approval : *listed) {
+  ASSIGN_OR_RETURN(std::vector<StoredApproval> listed,
+                   pass.client().List<api::PtahSchemaApproval>(pass.metadata().namespace_()));
+  std::sort(listed.begin(), listed.end(), OlderFirst);
+  for (const StoredApproval& approval : listed) {
     const api::PtahSchemaApprovalSpec& spec = approval->spec();
     if (spec.schema_ref().uid() != pass.metadata().uid() || spec.plan_ref().uid() == plan_uid ||
         Has(*approval, api::condition::kConsumed)) {
       continue;
     }
-    const absl::Status marked = MarkStale(pass, approval, api::reason::kPlanNoLongerCurrent);
-    if (!marked.ok()) return marked;
+    RETURN_IF_ERROR(MarkStale(pass, approval, api::reason::kPlanNoLongerCurrent));
   }
   return absl::OkStatus();
 }
 
 absl::Status SweepApprovals(Pass& pass, const api::RetiredPlan& plan) {
-  const absl::StatusOr<std::vector<StoredApproval>> approvals = ApprovalsOf(pass, plan);
-  if (!approvals.ok()) return approvals.status();
-  for (const StoredApproval& approval : *approvals) {
-    const absl::Status marked = MarkStale(pass, approval, api::reason::kExecutionBindingChanged);
-    if (!marked.ok()) return marked;
+  ASSIGN_OR_RETURN(const std::vector<StoredApproval> approvals, ApprovalsOf(pass, plan));
+  for (const StoredApproval& approval : approvals) {
+    RETURN_IF_ERROR(MarkStale(pass, approval, api::reason::kExecutionBindingChanged));
   }
   return absl::OkStatus();
 }
@@ -234,12 +228,10 @@ absl::StatusOr<bool> MarkOneOfUnsupportedEngine(Pass& pass) {
   plan.set_name(pass.plan()->name());
   plan.set_uid(pass.plan()->uid());
   plan.set_fingerprint(pass.plan()->fingerprint());
-  const absl::StatusOr<std::vector<StoredApproval>> approvals = ApprovalsOf(pass, plan);
-  if (!approvals.ok()) return approvals.status();
-  for (const StoredApproval& approval : *approvals) {
+  ASSIGN_OR_RETURN(const std::vector<StoredApproval> approvals, ApprovalsOf(pass, plan));
+  for (const StoredApproval& approval : approvals) {
     if (Has(*approval, api::condition::kStale)) continue;
-    const absl::Status marked = MarkStale(pass, approval, api::reason::kUnsupportedEngine);
-    if (!marked.ok()) return marked;
+    RETURN_IF_ERROR(MarkStale(pass, approval, api::reason::kUnsupportedEngine));
     return true;
   }
   return false;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/status_macros.h"
 #include "lifecycle/api/names.h"
 #include "lifecycle/dispatch/binding.h"
 #include "lifecycle/dispatch/envelope.h"
@@ -46,22 +47,16 @@ absl::Status ClaimWork::WriteLeaseEpoch(const std::string& epoch, const rules::L
 
 absl::Status ClaimWork::ReadPlanOnce() {
   if (plan_read_ || pass_.plan() == nullptr) return absl::OkStatus();
-  absl::StatusOr<std::optional<StoredPlan>> plan = ReadPlan(pass_);
-  if (!plan.ok()) return plan.status();
-  plan_ = *std::move(plan);
+  ASSIGN_OR_RETURN(plan_, ReadPlan(pass_));
   plan_read_ = true;
   return absl::OkStatus();
 }
 
 absl::Status ClaimWork::ReadChunksOnce() {
   if (chunks_read_) return absl::OkStatus();
-  const absl::Status read = ReadPlanOnce();
-  if (!read.ok()) return read;
+  RETURN_IF_ERROR(ReadPlanOnce());
   if (plan_) {
-    absl::StatusOr<std::optional<std::vector<StoredChunk>>> chunks =
-        ReadVerifiedChunks(pass_, **plan_);
-    if (!chunks.ok()) return chunks.status();
-    chunks_ = *std::move(chunks);
+    ASSIGN_OR_RETURN(chunks_, ReadVerifiedChunks(pass_, **plan_));
   }
   chunks_read_ = true;
   return absl::OkStatus();
@@ -74,7 +69,7 @@ StepResult ClaimWork::Authorize() {
   if (apply && pass_.NowMs() >= claim().dispatch_not_after_ms()) return DropLateApply(pass_);
   if (pass_.spec().suspend()) return SuspendClaim(pass_);
   if (!InputsHold(pass_.schema(), claim())) {
-    constexpr char kWhy[] = "the inputs of the claim moved";
+    constexpr char kWhy[] = "the claim's inputs changed before dispatch";
     return apply ? DropUndecidedPlan(pass_, kWhy) : DiscardReading(pass_, kWhy);
   }
   if (apply) return AuthorizeApply();
@@ -82,44 +77,37 @@ StepResult ClaimWork::Authorize() {
 }
 
 StepResult ClaimWork::AuthorizeVerify() {
-  const absl::StatusOr<std::optional<PolicyIdentity>> policy = ReadPolicy(pass_);
-  if (!policy.ok()) return PassResult::Error(policy.status());
+  ASSIGN_OR_RETURN(const std::optional<PolicyIdentity> policy, ReadPolicy(pass_));
   const PolicyIdentity claimed = {claim().verification_policy_uid(),
                                   claim().verification_policy_digest()};
-  if (*policy && **policy == claimed) return std::nullopt;
+  if (policy && *policy == claimed) return std::nullopt;
   return DropChangedPolicy(pass_);
 }
 
 StepResult ClaimWork::AuthorizeApply() {
-  const absl::Status read = ReadPlanOnce();
-  if (!read.ok()) return PassResult::Error(read);
+  RETURN_IF_ERROR(ReadPlanOnce());
   if (!plan_ || !PlanIsCurrent(pass_.schema(), **plan_)) {
-    return DropStalePlan(pass_, "the plan is gone, replaced or no longer what status says");
+    return DropStalePlan(pass_, "the plan was deleted, was replaced or no longer matches status");
   }
   if (!PlanIsInForce(pass_)) return RotateBinding(pass_);
-  const absl::Status bytes = ReadChunksOnce();
-  if (!bytes.ok()) return PassResult::Error(bytes);
-  if (!chunks_) return DropStalePlan(pass_, "the plan's bytes do not reconstruct");
-  const absl::StatusOr<std::optional<PolicyIdentity>> policy = ReadPolicy(pass_);
-  if (!policy.ok()) return PassResult::Error(policy.status());
-  if (!PolicyBinds(*policy, *pass_.plan())) return DropChangedPolicy(pass_);
+  RETURN_IF_ERROR(ReadChunksOnce());
+  if (!chunks_) return DropStalePlan(pass_, "the plan cannot be reassembled from its chunks");
+  ASSIGN_OR_RETURN(const std::optional<PolicyIdentity> policy, ReadPolicy(pass_));
+  if (!PolicyBinds(policy, *pass_.plan())) return DropChangedPolicy(pass_);
   if (!ApprovalIsRequired(pass_)) return std::nullopt;
-  const absl::StatusOr<std::optional<StoredApproval>> approval =
-      ReadRecordedApproval(pass_, ApprovalAsker::kHoldingClaim);
-  if (!approval.ok()) return PassResult::Error(approval.status());
-  if (!*approval) return DropInvalidApproval(pass_);
+  ASSIGN_OR_RETURN(const std::optional<StoredApproval> approval,
+                   ReadRecordedApproval(pass_, ApprovalAsker::kHoldingClaim));
+  if (!approval) return DropInvalidApproval(pass_);
   return std::nullopt;
 }
 
 StepResult ClaimWork::Stage() {
   if (!operation().mutating) return std::nullopt;
   pass_.client().Journal("stage-the-plan");
-  const absl::Status bytes = ReadChunksOnce();
-  if (!bytes.ok()) return PassResult::Error(bytes);
-  if (!chunks_) return DropStalePlan(pass_, "the plan's bytes do not reconstruct");
-  const absl::StatusOr<Staged> staged = StageProjections(pass_, **plan_, *chunks_);
-  if (!staged.ok()) return PassResult::Error(staged.status());
-  if (*staged == Staged::kConflict) {
+  RETURN_IF_ERROR(ReadChunksOnce());
+  if (!chunks_) return DropStalePlan(pass_, "the plan cannot be reassembled from its chunks");
+  ASSIGN_OR_RETURN(const Staged staged, StageProjections(pass_, **plan_, *chunks_));
+  if (staged == Staged::kConflict) {
     return DropPlanWithOccupiedName(pass_);
   }
   return std::nullopt;
@@ -127,8 +115,7 @@ StepResult ClaimWork::Stage() {
 
 StepResult ClaimWork::Rebuild(absl::StatusOr<api::Job>& rebuilt) {
   if (operation().mutating) {
-    const absl::Status read = ReadPlanOnce();
-    if (!read.ok()) return PassResult::Error(read);
+    RETURN_IF_ERROR(ReadPlanOnce());
     // A plan republished under the same name is another plan.
     if (plan_ && (pass_.plan() == nullptr || (*plan_)->metadata().uid() != pass_.plan()->uid())) {
       plan_.reset();
@@ -158,13 +145,13 @@ StepResult ClaimWork::Build(api::Job& job) {
                               : FailAndKeepClaim(pass_, built.status().message());
 }
 
-absl::StatusOr<bool> ClaimWork::MayStillRead(const api::Job* standing) {
-  const bool recorded = standing == nullptr || !claim().job_uid().empty();
-  const std::string& uid = recorded ? claim().job_uid() : standing->metadata().uid();
-  const absl::StatusOr<std::vector<api::Stored<api::Pod>>> pods =
-      dispatch::PodsOf(pass_.client(), {metadata().namespace_(), claim().job_name(), uid});
-  if (!pods.ok()) return pods.status();
-  return std::any_of(pods->begin(), pods->end(), [this](const api::Stored<api::Pod>& pod) {
+absl::StatusOr<bool> ClaimWork::MayStillRead(const api::Job* existing) {
+  const bool recorded = existing == nullptr || !claim().job_uid().empty();
+  const std::string& uid = recorded ? claim().job_uid() : existing->metadata().uid();
+  ASSIGN_OR_RETURN(
+      const std::vector<api::Stored<api::Pod>> pods,
+      dispatch::PodsOf(pass_.client(), {metadata().namespace_(), claim().job_name(), uid}));
+  return std::any_of(pods.begin(), pods.end(), [this](const api::Stored<api::Pod>& pod) {
     return dispatch::MayStillRead(*pod, pass_.timing(), pass_.NowMs());
   });
 }
@@ -172,11 +159,10 @@ absl::StatusOr<bool> ClaimWork::MayStillRead(const api::Job* standing) {
 // build-the-job: a read-only claim that records a UID whose Job is gone is not dispatched beside
 // the Pods that Job may still have; once they have all stopped, it runs again under a new attempt.
 StepResult ClaimWork::WaitForPodsOfLostJob() {
-  const absl::StatusOr<bool> reads = MayStillRead();
-  if (!reads.ok()) return PassResult::Error(reads.status());
-  if (*reads) return PassResult::After(pass_.timing().supervision_poll_ms);
+  ASSIGN_OR_RETURN(const bool reads, MayStillRead());
+  if (reads) return PassResult::After(pass_.timing().supervision_poll_ms);
   pass_.client().Journal("retry-over-a-missing-job");
-  return RetryReading(pass_, nullptr, "the Job of the claim is gone");
+  return RetryReading(pass_, nullptr, "the claim's Job no longer exists");
 }
 
 absl::StatusOr<api::AdmissionSnapshot> ClaimWork::ResolveSnapshot(const api::Job& job) {
@@ -198,12 +184,10 @@ api::PassResult ClaimWork::Refuse(rules::JobRefusal refusal, const absl::Status&
 StepResult ClaimWork::Consume() {
   if (!ApprovalIsRequired(pass_)) return std::nullopt;
   pass_.client().Journal("spend-the-approval");
-  const absl::StatusOr<std::optional<StoredApproval>> approval =
-      ReadRecordedApproval(pass_, ApprovalAsker::kHoldingClaim);
-  if (!approval.ok()) return PassResult::Error(approval.status());
-  if (!*approval) return DropInvalidApproval(pass_);
-  const absl::Status spent = SpendApproval(pass_, **approval);
-  if (!spent.ok()) return PassResult::Error(spent);
+  ASSIGN_OR_RETURN(const std::optional<StoredApproval> approval,
+                   ReadRecordedApproval(pass_, ApprovalAsker::kHoldingClaim));
+  if (!approval) return DropInvalidApproval(pass_);
+  RETURN_IF_ERROR(SpendApproval(pass_, *approval));
   return std::nullopt;
 }
 

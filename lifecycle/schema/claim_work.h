@@ -55,7 +55,7 @@ class ClaimWork final : public dispatch::FamilyDispatch {
   // Whether a Pod of the Job that the claim recorded may still read, be the Job itself gone or not.
   // Where it recorded none, `standing` counts if it is not null: a Job of the claim's.
   // Errors: the Pods could not be listed.
-  absl::StatusOr<bool> MayStillRead(const api::Job* standing = nullptr);
+  absl::StatusOr<bool> MayStillRead(const api::Job* existing = nullptr);
 
  private:
   dispatch::StepResult AuthorizeVerify();

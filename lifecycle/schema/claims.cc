@@ -3,6 +3,7 @@
 #include <string>
 #include <utility>
 
+#include "base/status_macros.h"
 #include "lifecycle/api/names.h"
 #include "lifecycle/dispatch/claim.h"
 #include "lifecycle/dispatch/conditions.h"
@@ -84,9 +85,8 @@ PassResult WriteClaim(Pass& pass, ActiveOperation claim) {
     return PassResult::Now();
   }
   if (!pass.HasFinalizer()) {
-    const absl::Status held = pass.WriteMetadata(
-        [](api::ObjectMeta& next) { next.add_finalizers(api::kSchemaFinalizer); });
-    if (!held.ok()) return PassResult::Error(held);
+    RETURN_IF_ERROR(pass.WriteMetadata(
+        [](api::ObjectMeta& next) { next.add_finalizers(api::kSchemaFinalizer); }));
   }
   const bool proving = pass.proof() != nullptr;
   const int64_t generation =

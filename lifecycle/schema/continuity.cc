@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "base/status_macros.h"
 #include "lifecycle/api/errors.h"
 #include "lifecycle/api/names.h"
 #include "lifecycle/dispatch/evidence.h"
@@ -38,30 +39,25 @@ bool MayGetTtl(const Pass& pass, const ClaimWork& work, const api::Job& job) {
 
 PassResult DiscardLostReading(Pass& pass, ClaimWork& work, StoredJob* job) {
   // Its Job may be gone, or have been failed, before its Pods.
-  const absl::StatusOr<bool> reads = work.MayStillRead();
-  if (!reads.ok()) return PassResult::Error(reads.status());
-  if (*reads) return PassResult::After(pass.timing().supervision_poll_ms);
+  ASSIGN_OR_RETURN(const bool reads, work.MayStillRead());
+  if (reads) return PassResult::After(pass.timing().supervision_poll_ms);
   if (job != nullptr && OwnedByClaim(work, **job)) {
     if (!dispatch::EndOf(**job).terminal) {
-      const absl::StatusOr<bool> over =
-          dispatch::ReadingIsOver(pass.client(), **job, pass.timing(), pass.NowMs());
-      if (!over.ok()) return PassResult::Error(over.status());
-      if (!*over) return PassResult::After(pass.timing().supervision_poll_ms);
+      ASSIGN_OR_RETURN(const bool over,
+                       dispatch::ReadingIsOver(pass.client(), **job, pass.timing(), pass.NowMs()));
+      if (!over) return PassResult::After(pass.timing().supervision_poll_ms);
     } else if (MayGetTtl(pass, work, **job)) {
-      const absl::Status cleaned = SetCleanupTtl(pass, *job);
-      if (!cleaned.ok()) return PassResult::Error(cleaned);
+      RETURN_IF_ERROR(SetCleanupTtl(pass, *job));
     }
   }
   const bool proving = work.ServesProof();
-  const absl::Status written =
-      pass.RetireClaim(rules::Disposition::kDiscard, [&](api::PtahSchemaStatus& next) {
-        next.clear_plan();
-        next.set_phase(proving ? api::phase::kVerifyingConvergence : api::phase::kObserving);
-        if (!proving) return;
-        next.mutable_pending_observation()->set_outcome(api::proof_outcome::kOutcomeUnknown);
-        next.mutable_pending_observation()->clear_plan_required();
-      });
-  if (!written.ok()) return PassResult::Error(written);
+  RETURN_IF_ERROR(pass.RetireClaim(rules::Disposition::kDiscard, [&](api::PtahSchemaStatus& next) {
+    next.clear_plan();
+    next.set_phase(proving ? api::phase::kVerifyingConvergence : api::phase::kObserving);
+    if (!proving) return;
+    next.mutable_pending_observation()->set_outcome(api::proof_outcome::kOutcomeUnknown);
+    next.mutable_pending_observation()->clear_plan_required();
+  }));
   return NowOr(pass.HandBack());
 }
 
@@ -79,8 +75,8 @@ PassResult SettleLostContinuity(Pass& pass, ClaimWork& work) {
   if (!work.operation().mutating) return DiscardLostReading(pass, work, job);
   pass.client().Journal("doubt-after-a-lost-lease");
   const bool passes_job = job != nullptr && MayGetTtl(pass, work, **job);
-  return RecordUnknownOutcome(
-      pass, {.job = passes_job ? job : nullptr, .why = "the realm changed hands under the run"});
+  return RecordUnknownOutcome(pass, {.job = passes_job ? job : nullptr,
+                                     .why = "the realm's Lease was lost during the run"});
 }
 
 }  // namespace lifecycle::schema

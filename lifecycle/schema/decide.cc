@@ -4,6 +4,7 @@
 #include <optional>
 #include <utility>
 
+#include "base/status_macros.h"
 #include "lifecycle/api/names.h"
 #include "lifecycle/rules/approval_selection.h"
 #include "lifecycle/schema/approvals.h"
@@ -27,7 +28,7 @@ constexpr char kNeverApplies[] = "PolicyNeverApplies";
 
 // hold-back-the-plan. Why the policy does not let the plan be applied, whatever anybody approves;
 // null when it does.
-const char* WhyHeldBack(const Pass& pass, const api::PlanRecord& plan) {
+const char* PolicyBlockReason(const Pass& pass, const api::PlanRecord& plan) {
   if (!rules::PlanPermitted(plan.destructive(), pass.spec().policy().allow_destructive())) {
     return kDestructive;
   }
@@ -36,11 +37,11 @@ const char* WhyHeldBack(const Pass& pass, const api::PlanRecord& plan) {
 }
 
 // What a person has to change before anything goes on.
-const char* HowToLetGo(absl::string_view reason) {
+const char* MessageForReason(absl::string_view reason) {
   if (reason == kDestructive) {
-    return "the plan drops something, and policy.allowDestructive does not let it";
+    return "the plan is destructive and policy.allowDestructive is false";
   }
-  return reason == kNeverApplies ? "policy.apply lets no plan run" : "";
+  return reason == kNeverApplies ? "policy.apply does not allow applying plans" : "";
 }
 
 // Whether status already says so, which spares a waiting pass the copy that changes nothing.
@@ -62,15 +63,15 @@ bool AlreadyWaits(const Pass& pass, const char* phase, bool approval, const char
 PassResult WaitIn(Pass& pass, const char* phase, const char* reason) {
   const bool approval = absl::string_view(phase) == api::phase::kAwaitingApproval;
   if (AlreadyWaits(pass, phase, approval, reason)) return WaitForRefresh(pass);
-  const absl::Status written = pass.WriteStatus([&](api::PtahSchemaStatus& next) {
+  RETURN_IF_ERROR(pass.WriteStatus([&](api::PtahSchemaStatus& next) {
     next.set_phase(phase);
     if (next.next_reconciliation_time_ms() == 0) {
       next.set_next_reconciliation_time_ms(pass.NowMs() + pass.IntervalMs());
     }
     pass.SetCondition(api::condition::kApprovalRequired, approval, reason, "", next);
-    pass.SetCondition(api::condition::kReady, false, reason, HowToLetGo(reason), next);
-  });
-  return written.ok() ? WaitForRefresh(pass) : PassResult::Error(written);
+    pass.SetCondition(api::condition::kReady, false, reason, MessageForReason(reason), next);
+  }));
+  return WaitForRefresh(pass);
 }
 
 PassResult Refresh(Pass& pass) {
@@ -84,14 +85,13 @@ PassResult ReserveApproval(Pass& pass) {
   pass.client().Journal("select-an-approval");
   // Before the readings begin anew nobody's decision may be overlooked.
   const bool due = RefreshDue(pass);
-  absl::StatusOr<ApprovalChoice> choice =
-      SelectApproval(pass, due ? api::Freshness::kDirect : api::Freshness::kCached);
-  if (!choice.ok()) return PassResult::Error(choice.status());
-  if (choice->marked) return PassResult::Now();
-  if (!choice->chosen && due) return Refresh(pass);
-  if (!choice->chosen) return WaitIn(pass, api::phase::kAwaitingApproval, "AwaitingApproval");
+  ASSIGN_OR_RETURN(ApprovalChoice choice,
+                   SelectApproval(pass, due ? api::Freshness::kDirect : api::Freshness::kCached));
+  if (choice.marked) return PassResult::Now();
+  if (!choice.chosen && due) return Refresh(pass);
+  if (!choice.chosen) return WaitIn(pass, api::phase::kAwaitingApproval, "AwaitingApproval");
   return NowOr(pass.WriteStatus([&](api::PtahSchemaStatus& next) {
-    *next.mutable_plan()->mutable_approval() = *std::move(choice->chosen);
+    *next.mutable_plan()->mutable_approval() = *std::move(choice.chosen);
   }));
 }
 
@@ -104,25 +104,23 @@ PassResult DecideOnPlan(Pass& pass) {
     return ClaimObserve(pass);
   }
 
-  const absl::StatusOr<std::optional<StoredPlan>> plan = ReadPlan(pass);
-  if (!plan.ok()) return PassResult::Error(plan.status());
-  if (!*plan || !PlanIsCurrent(pass.schema(), ***plan)) {
+  ASSIGN_OR_RETURN(const std::optional<StoredPlan> plan, ReadPlan(pass));
+  if (!plan || !PlanIsCurrent(pass.schema(), **plan)) {
     pass.client().Journal("drop-an-outdated-plan");
-    return DropStalePlan(pass, "the plan is gone, replaced or no longer what status says");
+    return DropStalePlan(pass, "the plan was deleted, was replaced or no longer matches status");
   }
   if (!PlanIsInForce(pass)) {
     pass.client().Journal("rotate-an-old-plan");
     return RotateBinding(pass);
   }
 
-  const absl::StatusOr<std::optional<PolicyIdentity>> policy = ReadPolicy(pass);
-  if (!policy.ok()) return PassResult::Error(policy.status());
-  if (!PolicyBinds(*policy, *pass.plan())) {
+  ASSIGN_OR_RETURN(const std::optional<PolicyIdentity> policy, ReadPolicy(pass));
+  if (!PolicyBinds(policy, *pass.plan())) {
     pass.client().Journal("drop-a-plan-of-another-policy");
     return DropChangedPolicy(pass);
   }
 
-  if (const char* reason = WhyHeldBack(pass, *pass.plan())) {
+  if (const char* reason = PolicyBlockReason(pass, *pass.plan())) {
     pass.client().Journal("hold-back-the-plan");
     return RefreshDue(pass) ? Refresh(pass) : WaitIn(pass, api::phase::kBlocked, reason);
   }
@@ -130,10 +128,9 @@ PassResult DecideOnPlan(Pass& pass) {
     if (RefreshDue(pass)) return Refresh(pass);
   } else {
     if (!pass.plan()->has_approval()) return ReserveApproval(pass);
-    const absl::StatusOr<std::optional<StoredApproval>> approval =
-        ReadRecordedApproval(pass, ApprovalAsker::kBeforeClaim);
-    if (!approval.ok()) return PassResult::Error(approval.status());
-    if (!*approval) {
+    ASSIGN_OR_RETURN(const std::optional<StoredApproval> approval,
+                     ReadRecordedApproval(pass, ApprovalAsker::kBeforeClaim));
+    if (!approval) {
       pass.client().Journal("check-the-approval-again");
       return DropInvalidApproval(pass);
     }
@@ -147,13 +144,13 @@ bool RefreshDue(Pass& pass) {
   return deadline_ms != 0 && pass.NowMs() >= deadline_ms;
 }
 
-const char* WhatHoldsBack(const Pass& pass, const api::PlanRecord& plan) {
-  const char* reason = WhyHeldBack(pass, plan);
-  return reason == nullptr ? "" : HowToLetGo(reason);
+const char* PolicyBlockMessage(const Pass& pass, const api::PlanRecord& plan) {
+  const char* reason = PolicyBlockReason(pass, plan);
+  return reason == nullptr ? "" : MessageForReason(reason);
 }
 
 const char* PhaseOfPlan(const Pass& pass, const api::PlanRecord& plan) {
-  if (WhyHeldBack(pass, plan) != nullptr) return api::phase::kBlocked;
+  if (PolicyBlockReason(pass, plan) != nullptr) return api::phase::kBlocked;
   return PermissionFor(pass, plan) == rules::ApplyPermission::kApprovalRequired
              ? api::phase::kAwaitingApproval
              : api::phase::kReadyToApply;

@@ -23,7 +23,7 @@ bool RefreshDue(Pass& pass);
 const char* PhaseOfPlan(const Pass& pass, const api::PlanRecord& plan);
 
 // What a person has to change before the plan may run, whoever approves; empty when nothing.
-const char* WhatHoldsBack(const Pass& pass, const api::PlanRecord& plan);
+const char* PolicyBlockMessage(const Pass& pass, const api::PlanRecord& plan);
 
 // Ends a pass that waits for the refresh deadline, or only for a watch where none is set.
 PassResult WaitForRefresh(Pass& pass);

@@ -4,6 +4,7 @@
 #include <optional>
 #include <utility>
 
+#include "base/status_macros.h"
 #include "lifecycle/api/errors.h"
 #include "lifecycle/api/names.h"
 #include "lifecycle/dispatch/claim.h"
@@ -25,7 +26,7 @@ using StoredJob = api::Stored<api::Job>;
 
 constexpr char kWhy[] = "the schema is being deleted";
 
-bool IsClaims(const ClaimWork& work, const api::Job& job) {
+bool BelongsToClaim(const ClaimWork& work, const api::Job& job) {
   const std::string& recorded = work.claim().job_uid();
   return (recorded.empty() || job.metadata().uid() == recorded) &&
          rules::OwnedExactly(rules::Family::kSchema, work.metadata(), job);
@@ -47,18 +48,16 @@ PassResult RenewAndWait(Pass& pass, ClaimWork& work) {
 // d: the result is not read, since the resource is going away. No Job is passed on, so none gets a
 // TTL: deletion takes it.
 PassResult Account(Pass& pass, const StoredJob& job) {
-  const absl::StatusOr<std::optional<dispatch::PodEvidence>> evidence = ApplyEvidence(pass, &job);
-  if (!evidence.ok()) return PassResult::Error(evidence.status());
+  ASSIGN_OR_RETURN(const std::optional<dispatch::PodEvidence> evidence, ApplyEvidence(pass, &job));
   pass.client().Journal("doubt-a-deleted-run");
-  return RecordUnknownOutcome(pass, {.evidence = *evidence ? &**evidence : nullptr, .why = kWhy});
+  return RecordUnknownOutcome(pass, {.evidence = evidence ? &*evidence : nullptr, .why = kWhy});
 }
 
 // schema-claim-ended-by-deletion. A proof beside the claim keeps its realm and is ended by the
 // next pass.
 PassResult Discard(Pass& pass) {
-  const absl::Status written =
-      pass.RetireClaim(rules::Disposition::kDiscard, [](api::PtahSchemaStatus&) {});
-  return written.ok() ? NowOr(pass.PerformRelease()) : PassResult::Error(written);
+  RETURN_IF_ERROR(pass.RetireClaim(rules::Disposition::kDiscard, [](api::PtahSchemaStatus&) {}));
+  return NowOr(pass.PerformRelease());
 }
 
 // delete-a-schema
@@ -67,18 +66,18 @@ PassResult EndClaim(Pass& pass) {
   const absl::StatusOr<StoredJob> read =
       pass.client().Get<api::Job>(pass.metadata().namespace_(), work.claim().job_name());
   if (!read.ok() && !api::IsNotFound(read.status())) return PassResult::Error(read.status());
-  const bool stands = read.ok() && IsClaims(work, **read);
-  absl::StatusOr<bool> ended = stands && dispatch::EndOf(**read).terminal;
-  if (stands && !*ended) {
+  const bool exists = read.ok() && BelongsToClaim(work, **read);
+  absl::StatusOr<bool> ended = exists && dispatch::EndOf(**read).terminal;
+  if (exists && !*ended) {
     ended = dispatch::WillNotEnd(pass.client(), work.claim(), **read, pass.timing(), pass.NowMs());
-    if (!ended.ok()) return PassResult::Error(ended.status());
+    RETURN_IF_ERROR(ended.status());
   }
   switch (rules::DecideDeletedClaim(
       {.continuity_lost = work.claim().lease_continuity_lost() && work.HoldsRealm(),
        .mutating = work.operation().mutating,
        .may_have_dispatched = dispatch::MayHaveDispatched(work.claim()),
        .holds_realm = work.HoldsRealm(),
-       .job_stands = stands,
+       .job_exists = exists,
        .job_terminal = *ended})) {
     case rules::DeletedClaimAction::kSettleContinuity:
       pass.client().Journal("delete-after-a-lost-lease");
@@ -97,9 +96,8 @@ PassResult EndClaim(Pass& pass) {
   }
   // Its Job may be gone, or have been failed, before its Pods.
   if (work.HoldsRealm()) {
-    const absl::StatusOr<bool> reads = work.MayStillRead(stands ? &**read : nullptr);
-    if (!reads.ok()) return PassResult::Error(reads.status());
-    if (*reads) {
+    ASSIGN_OR_RETURN(const bool reads, work.MayStillRead(exists ? &**read : nullptr));
+    if (reads) {
       pass.client().Journal("wait-for-a-deleted-schemas-job");
       return RenewAndWait(pass, work);
     }
@@ -113,18 +111,14 @@ PassResult EndClaim(Pass& pass) {
 StepResult EndProof(Pass& pass) {
   pass.client().Journal("abandon-the-proof");
   if (StepResult ended = RenewProof(pass)) return ended;
-  const absl::StatusOr<bool> active = ApplyPodMayRun(pass);
-  if (!active.ok()) return PassResult::Error(active.status());
-  if (absl::Status shown = ShowStayingPods(pass, *active); !shown.ok()) {
-    return PassResult::Error(shown);
-  }
+  ASSIGN_OR_RETURN(const bool active, ApplyPodMayRun(pass));
+  RETURN_IF_ERROR(ShowStayingPods(pass, active));
   const int64_t poll_ms = pass.timing().supervision_poll_ms;
-  if (*active) return PassResult::After(poll_ms);
+  if (active) return PassResult::After(poll_ms);
   const int64_t left_ms = pass.proof()->observe_after_ms() - pass.NowMs();
   if (left_ms > 0) return PassResult::After(std::min(left_ms, poll_ms));
-  absl::Status ended = pass.AbandonProof();
-  if (ended.ok()) ended = pass.PerformRelease();
-  if (!ended.ok()) return PassResult::Error(ended);
+  RETURN_IF_ERROR(pass.AbandonProof());
+  RETURN_IF_ERROR(pass.PerformRelease());
   return std::nullopt;
 }
 

@@ -13,7 +13,7 @@ bool MayGo(const SchemaFixture& fixture) {
   return fixture.schema().metadata().finalizers().empty();
 }
 
-TEST(DeletionTest, ASchemaThatNothingHoldsIsLeftAlone) {
+TEST(DeletionTest, SchemaWithoutFinalizerIsNotModified) {
   SchemaFixture fixture("Always");
   fixture.Delete();
   const api::PassResult result = fixture.Pass();
@@ -21,7 +21,7 @@ TEST(DeletionTest, ASchemaThatNothingHoldsIsLeftAlone) {
   EXPECT_TRUE(fixture.env.writes().empty());
 }
 
-TEST(DeletionTest, AnUndispatchedClaimIsDiscardedAndItsRealmHandedBack) {
+TEST(DeletionTest, UndispatchedClaimIsDiscardedAndRealmReleased) {
   SchemaFixture fixture("Always");
   ASSERT_TRUE(fixture.PassUntil([&] {
     return fixture.HasClaim("Apply") &&
@@ -78,7 +78,7 @@ TEST(DeletionTest, ARunningApplyIsWaitedForUnderItsLeaseAndLeavesItsRecord) {
   EXPECT_EQ(fixture.failed_passes, 0);
 }
 
-TEST(DeletionTest, AMarkedApplyWithoutAJobHoldsTheSchemaUntilTheHorizon) {
+TEST(DeletionTest, MarkedApplyWithoutJobBlocksDeletionUntilObserveAfter) {
   SchemaFixture fixture("Always");
   ASSERT_TRUE(fixture.PassUntil([&] {
     return fixture.HasClaim("Apply") &&
@@ -108,7 +108,7 @@ TEST(DeletionTest, NothingIsRecordedOfALostApplyWhileAnotherHoldsTheRealm) {
   EXPECT_TRUE(fixture.HasClaim("Apply"));
 }
 
-TEST(DeletionTest, APodThatMayStillRunHoldsTheSchema) {
+TEST(DeletionTest, PodThatMayStillRunBlocksDeletion) {
   SchemaFixture fixture("Always");
   ASSERT_TRUE(fixture.RunToRecordedApply());
   const std::string job = fixture.status().active_operation().job_name();
@@ -141,7 +141,7 @@ TEST(DeletionTest, AClaimThatLostItsRealmIsSettledFirst) {
   EXPECT_TRUE(fixture.status().has_pending_observation());
 }
 
-TEST(DeletionTest, AProofClaimGoesFirstAndItsProofIsAbandoned) {
+TEST(DeletionTest, ProofClaimIsDroppedBeforeProofIsAbandoned) {
   SchemaFixture fixture("Always");
   ASSERT_TRUE(fixture.RunUntil([&] { return fixture.HasClaim("Observe"); }));
   ASSERT_TRUE(
@@ -156,7 +156,7 @@ TEST(DeletionTest, AProofClaimGoesFirstAndItsProofIsAbandoned) {
   EXPECT_FALSE(fixture.status().has_applied());
 }
 
-TEST(DeletionTest, AClaimOfAnUnknownTypeGoesAndReleasesNothing) {
+TEST(DeletionTest, UnknownClaimTypeIsDroppedWithoutRelease) {
   SchemaFixture fixture("Always");
   ASSERT_TRUE(fixture.RunToRecordedApply());
   fixture.EditStatus(
@@ -191,7 +191,7 @@ TEST(DeletionTest, EndsAfterAStopAtEveryDurableWrite) {
 }
 
 // account-for-a-lost-lease: a Job that goes with its schema gets no TTL.
-TEST(DeletionTest, AnApplyThatLostItsRealmGetsNoTtlWhenItsSchemaGoes) {
+TEST(DeletionTest, ApplyThatLostItsRealmGetsNoTtlDuringDeletion) {
   SchemaFixture fixture("Always");
   ASSERT_TRUE(fixture.RunToRecordedApply());
   const std::string job = fixture.status().active_operation().job_name();

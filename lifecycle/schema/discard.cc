@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/status_macros.h"
 #include "lifecycle/api/names.h"
 #include "lifecycle/dispatch/cleanup.h"
 #include "lifecycle/dispatch/realm.h"
@@ -20,9 +21,9 @@ absl::Status WriteOrRetire(Pass& pass, StatusEdit edit, api::Site site = api::Si
 
 // Writes, hands back what is owed, and ends the pass with `result`.
 PassResult EndWith(Pass& pass, const absl::Status& written, PassResult result) {
-  if (!written.ok()) return PassResult::Error(written);
-  const absl::Status handed_back = pass.HandBack();
-  return handed_back.ok() ? std::move(result) : PassResult::Error(handed_back);
+  RETURN_IF_ERROR(written);
+  RETURN_IF_ERROR(pass.HandBack());
+  return result;
 }
 
 // The plan goes; a proof that is open observes again.
@@ -68,9 +69,8 @@ dispatch::StepResult AwaitReaders(Pass& pass) {
   if (work.ServesProof() || !work.HoldsRealm() || work.claim().job_uid().empty()) {
     return std::nullopt;
   }
-  const absl::StatusOr<bool> reads = work.MayStillRead();
-  if (!reads.ok()) return PassResult::Error(reads.status());
-  if (!*reads) return std::nullopt;
+  ASSIGN_OR_RETURN(const bool reads, work.MayStillRead());
+  if (!reads) return std::nullopt;
   if (dispatch::StepResult ended = dispatch::TakeRealm(work, pass.context())) return ended;
   return PassResult::After(pass.timing().supervision_poll_ms);
 }
@@ -79,8 +79,7 @@ dispatch::StepResult AwaitReaders(Pass& pass) {
 
 PassResult DropStalePlan(Pass& pass, absl::string_view why) {
   pass.client().Journal("discard-the-plan");
-  const absl::Status marked = MarkRecordedApprovalStale(pass);
-  if (!marked.ok()) return PassResult::Error(marked);
+  RETURN_IF_ERROR(MarkRecordedApprovalStale(pass));
   const absl::Status written = WriteOrRetire(pass, [&](api::PtahSchemaStatus& next) {
     ClearPlan(pass, api::phase::kObserving, why, next);
   });
@@ -97,9 +96,8 @@ PassResult DropUndecidedPlan(Pass& pass, absl::string_view why) {
 
 PassResult DropPlanWithOccupiedName(Pass& pass) {
   pass.client().Journal("give-up-an-occupied-projection");
-  constexpr char kWhy[] = "another object holds the name of one of the plan's projections";
-  const absl::Status marked = MarkRecordedApprovalStale(pass);
-  if (!marked.ok()) return PassResult::Error(marked);
+  constexpr char kWhy[] = "an unrelated ConfigMap has the name of a plan projection";
+  RETURN_IF_ERROR(MarkRecordedApprovalStale(pass));
   const absl::Status written = WriteOrRetire(pass, [&](api::PtahSchemaStatus& next) {
     ClearPlan(pass, api::phase::kFailed, kWhy, next);
     SetFailure(pass, kWhy, next);
@@ -109,8 +107,7 @@ PassResult DropPlanWithOccupiedName(Pass& pass) {
 
 PassResult DropChangedPolicy(Pass& pass) {
   pass.client().Journal("follow-the-new-policy");
-  const absl::Status marked = MarkRecordedApprovalStale(pass);
-  if (!marked.ok()) return PassResult::Error(marked);
+  RETURN_IF_ERROR(MarkRecordedApprovalStale(pass));
   const absl::Status written = WriteOrRetire(pass, [&](api::PtahSchemaStatus& next) {
     ClearPlan(pass, api::phase::kVerifying, "the verification policy changed", next);
     api::SourceRecord& source = *next.mutable_source();
@@ -172,20 +169,17 @@ PassResult RetryReading(Pass& pass, const api::Stored<api::Job>* job, absl::stri
   pass.client().Journal("retry-the-reading");
   if (job != nullptr) {
     api::Stored<api::Job> own = *job;
-    const absl::Status cleaned = SetCleanupTtl(pass, own);
-    if (!cleaned.ok()) return PassResult::Error(cleaned);
+    RETURN_IF_ERROR(SetCleanupTtl(pass, own));
   }
-  const absl::Status written =
-      pass.StartNextAttempt([&](api::PtahSchemaStatus& next) { SetFailure(pass, why, next); });
-  if (!written.ok()) return PassResult::Error(written);
-  const absl::Status released = pass.PerformRelease();
-  return released.ok() ? PassResult::After(RetryDelayMs(pass)) : PassResult::Error(released);
+  RETURN_IF_ERROR(
+      pass.StartNextAttempt([&](api::PtahSchemaStatus& next) { SetFailure(pass, why, next); }));
+  RETURN_IF_ERROR(pass.PerformRelease());
+  return PassResult::After(RetryDelayMs(pass));
 }
 
-PassResult LookAtTheSourceAnew(Pass& pass, api::Stored<api::Job>& job, absl::string_view why) {
+PassResult ResolveSourceAgain(Pass& pass, api::Stored<api::Job>& job, absl::string_view why) {
   pass.client().Journal("resolve-the-source-again");
-  const absl::Status cleaned = SetCleanupTtl(pass, job);
-  if (!cleaned.ok()) return PassResult::Error(cleaned);
+  RETURN_IF_ERROR(SetCleanupTtl(pass, job));
   const absl::Status written =
       pass.RetireClaim(rules::Disposition::kDiscard, [&](api::PtahSchemaStatus& next) {
         ClearPlan(pass, api::phase::kFailed, why, next);
@@ -195,15 +189,13 @@ PassResult LookAtTheSourceAnew(Pass& pass, api::Stored<api::Job>& job, absl::str
 }
 
 PassResult FailAndKeepClaim(Pass& pass, absl::string_view why) {
-  const absl::Status written =
-      pass.WriteStatus([&](api::PtahSchemaStatus& next) { SetFailure(pass, why, next); });
-  return written.ok() ? PassResult::After(RetryDelayMs(pass)) : PassResult::Error(written);
+  RETURN_IF_ERROR(
+      pass.WriteStatus([&](api::PtahSchemaStatus& next) { SetFailure(pass, why, next); }));
+  return PassResult::After(RetryDelayMs(pass));
 }
 
 absl::Status SetCleanupTtl(Pass& pass, api::Stored<api::Job>& job, api::Site site) {
-  absl::StatusOr<api::Stored<api::Job>> stored = dispatch::SetCleanupTtl(job, pass.context(), site);
-  if (!stored.ok()) return stored.status();
-  job = *std::move(stored);
+  ASSIGN_OR_RETURN(job, dispatch::SetCleanupTtl(job, pass.context(), site));
   return absl::OkStatus();
 }
 

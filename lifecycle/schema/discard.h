@@ -50,7 +50,7 @@ PassResult RetryReading(Pass& pass, const api::Stored<api::Job>* job, absl::stri
 
 // resolve-the-source-again: the reading goes, and the next one resolves the reference, after a
 // pause.
-PassResult LookAtTheSourceAnew(Pass& pass, api::Stored<api::Job>& job, absl::string_view why);
+PassResult ResolveSourceAgain(Pass& pass, api::Stored<api::Job>& job, absl::string_view why);
 
 // failure-shown: the operation failed; the claim, if any, is kept and tried again after the retry
 // delay.

@@ -4,6 +4,7 @@
 #include <optional>
 
 #include "absl/strings/str_cat.h"
+#include "base/status_macros.h"
 #include "lifecycle/api/names.h"
 #include "lifecycle/dispatch/census.h"
 #include "lifecycle/rules/exclude_rule.h"
@@ -57,49 +58,45 @@ const std::string* FirstInvalidExclusion(const Pass& pass) {
 
 }  // namespace
 
-StepResult HoldEngine(Pass& pass) {
+StepResult GateEngine(Pass& pass) {
   if (rules::IsSupportedEngine(pass.spec().target().engine())) return std::nullopt;
   pass.client().Journal("refuse-an-unsupported-engine");
   if (!ShowsUnsupportedEngine(pass)) return ShowUnsupportedEngine(pass);
-  const absl::StatusOr<bool> marked = MarkOneOfUnsupportedEngine(pass);
-  if (!marked.ok()) return PassResult::Error(marked.status());
-  if (*marked) return PassResult::Now();
-  const absl::Status cleared =
-      pass.WriteStatus([](api::PtahSchemaStatus& next) { next.clear_plan(); });
-  return cleared.ok() ? PassResult::Done() : PassResult::Error(cleared);
+  ASSIGN_OR_RETURN(const bool marked, MarkOneOfUnsupportedEngine(pass));
+  if (marked) return PassResult::Now();
+  RETURN_IF_ERROR(pass.WriteStatus([](api::PtahSchemaStatus& next) { next.clear_plan(); }));
+  return PassResult::Done();
 }
 
-StepResult HoldExclusions(Pass& pass) {
+StepResult GateExclusions(Pass& pass) {
   const std::string* invalid = FirstInvalidExclusion(pass);
   if (invalid == nullptr) return std::nullopt;
   pass.client().Journal("refuse-an-invalid-exclude");
   return FailAndKeepClaim(pass,
-                          absl::StrCat("policy.exclude holds what is no pattern: ", *invalid));
+                          absl::StrCat("policy.exclude contains an invalid pattern: ", *invalid));
 }
 
-StepResult HoldPolicy(Pass& pass) {
+StepResult GatePolicy(Pass& pass) {
   const api::SourceRecord& source = pass.status().source();
   if (!source.verified()) return std::nullopt;
-  const absl::StatusOr<std::optional<PolicyIdentity>> policy = ReadPolicy(pass);
-  if (!policy.ok()) return PassResult::Error(policy.status());
+  ASSIGN_OR_RETURN(const std::optional<PolicyIdentity> policy, ReadPolicy(pass));
   const PolicyIdentity verified = {source.verification_policy_uid(),
                                    source.verification_policy_digest()};
-  if (*policy && **policy == verified) return std::nullopt;
+  if (policy && *policy == verified) return std::nullopt;
   pass.client().Journal("notice-a-moved-policy");
   return DropChangedPolicy(pass);
 }
 
-StepResult HoldRealm(Pass& pass) {
-  const absl::StatusOr<std::optional<dispatch::CensusRefusal>> refusal =
-      dispatch::TakeCensus(dispatch::ClaimantOf(pass), pass.context());
-  if (!refusal.ok()) return PassResult::Error(refusal.status());
-  if (!*refusal) return std::nullopt;
+StepResult GateCensus(Pass& pass) {
+  ASSIGN_OR_RETURN(const std::optional<dispatch::CensusRefusal> refusal,
+                   dispatch::TakeCensus(dispatch::ClaimantOf(pass), pass.context()));
+  if (!refusal) return std::nullopt;
   pass.client().Journal("wait-in-a-refused-realm");
-  const absl::Status written = pass.WriteStatus([&](api::PtahSchemaStatus& next) {
-    ShowBlocked(pass, (*refusal)->reason, (*refusal)->message, next);
-    next.set_next_reconciliation_time_ms((*refusal)->recheck_at_ms);
-  });
-  return written.ok() ? WaitForRefresh(pass) : PassResult::Error(written);
+  RETURN_IF_ERROR(pass.WriteStatus([&](api::PtahSchemaStatus& next) {
+    ShowBlocked(pass, refusal->reason, refusal->message, next);
+    next.set_next_reconciliation_time_ms(refusal->recheck_at_ms);
+  }));
+  return WaitForRefresh(pass);
 }
 
 }  // namespace lifecycle::schema

@@ -18,19 +18,19 @@ namespace lifecycle::schema {
 
 // refuse-an-unsupported-engine. An unsupported engine is shown Blocked first, which closes
 // approval; then, one write a pass, its approvals go stale and its plan goes.
-dispatch::StepResult HoldEngine(Pass& pass);
+dispatch::StepResult GateEngine(Pass& pass);
 
 // refuse-an-invalid-exclude. An exclusion that cannot be understood is a failure, tried again after
 // the retry delay.
-dispatch::StepResult HoldExclusions(Pass& pass);
+dispatch::StepResult GateExclusions(Pass& pass);
 
 // notice-a-moved-policy. The artifact was verified under a policy object that is gone, replaced or
 // changed.
-dispatch::StepResult HoldPolicy(Pass& pass);
+dispatch::StepResult GatePolicy(Pass& pass);
 
 // wait-in-a-refused-realm, show-the-realms-refusal. A realm that does not admit the schema
 // blocks it until the refusal is looked at again.
-dispatch::StepResult HoldRealm(Pass& pass);
+dispatch::StepResult GateCensus(Pass& pass);
 
 }  // namespace lifecycle::schema
 

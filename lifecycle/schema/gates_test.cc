@@ -26,8 +26,7 @@ const std::string& ReasonOf(const SchemaFixture& fixture, const char* type) {
   return none;
 }
 
-// --- refuse-newer-state, refuse-newer-state
-// ----------------------------------------------------------------------------------
+// Rules: refuse-newer-state.
 
 TEST(GatesTest, StateOfANewerManagerIsNotTouchedAtAll) {
   const std::vector<std::function<void(api::PtahSchemaStatus&)>> newer = {
@@ -58,7 +57,7 @@ TEST(GatesTest, StateOfANewerManagerIsNotTouchedAtAll) {
   }
 }
 
-TEST(GatesTest, TheFinalizerStaysWhenTheFreshReadIsANewerManagers) {
+TEST(GatesTest, FinalizerStaysIfRereadFindsNewerState) {
   SchemaFixture fixture;
   fixture.env.Edit<api::PtahSchema>(kNamespace, SchemaFixture::kName, [](api::PtahSchema& schema) {
     schema.mutable_metadata()->add_finalizers(api::kSchemaFinalizer);
@@ -76,10 +75,9 @@ TEST(GatesTest, TheFinalizerStaysWhenTheFreshReadIsANewerManagers) {
   EXPECT_EQ(fixture.schema().metadata().finalizers_size(), 1);
 }
 
-// --- refuse-an-unsupported-engine
-// ---------------------------------------------------------------------------------------
+// Rules: refuse-an-unsupported-engine.
 
-TEST(GatesTest, AnUnsupportedEngineClosesApprovalFirstThenDropsOneThingAPass) {
+TEST(GatesTest, UnsupportedEngineClosesApprovalThenCleansUpOneWritePerPass) {
   SchemaFixture fixture;
   fixture.Approve();
   fixture.Approve("approve-too");
@@ -105,7 +103,7 @@ TEST(GatesTest, AnUnsupportedEngineClosesApprovalFirstThenDropsOneThingAPass) {
   EXPECT_TRUE(fixture.env.writes().empty());
 }
 
-TEST(GatesTest, AnEngineThatIsSupportedAgainSaysSoWithItsNextClaim) {
+TEST(GatesTest, NextClaimRestoresEngineSupportedCondition) {
   SchemaFixture fixture;
   fixture.EditSpec([](api::PtahSchemaSpec& spec) { spec.mutable_target()->set_engine("oracle"); });
   fixture.Pass();
@@ -116,10 +114,9 @@ TEST(GatesTest, AnEngineThatIsSupportedAgainSaysSoWithItsNextClaim) {
   EXPECT_TRUE(Says(fixture, api::condition::kEngineSupported));
 }
 
-// --- refuse-an-invalid-exclude
-// --------------------------------------------------------------------------------------
+// Rules: refuse-an-invalid-exclude.
 
-TEST(GatesTest, AnExclusionThatCannotBeUnderstoodIsAFailureAndNothingIsClaimed) {
+TEST(GatesTest, InvalidExclusionFailsWithoutAClaim) {
   SchemaFixture fixture("Always");
   fixture.EditSpec([](api::PtahSchemaSpec& spec) {
     spec.mutable_policy()->add_exclude("staging_*");
@@ -135,10 +132,9 @@ TEST(GatesTest, AnExclusionThatCannotBeUnderstoodIsAFailureAndNothingIsClaimed) 
   EXPECT_TRUE(fixture.HasClaim("Resolve"));
 }
 
-// --- notice-a-moved-policy
-// --------------------------------------------------------------------------------------
+// Rules: notice-a-moved-policy.
 
-TEST(GatesTest, APolicyThatMovedHasTheArtifactVerifiedAgain) {
+TEST(GatesTest, ChangedPolicyTriggersReverification) {
   SchemaFixture fixture("Always");
   fixture.env.Edit<api::ConfigMap>(kNamespace, "policy", [](api::ConfigMap& policy) {
     policy.mutable_metadata()->set_uid("recreated");
@@ -158,8 +154,7 @@ TEST(GatesTest, APolicyThatIsGoneUnverifiesTheArtifact) {
   EXPECT_FALSE(fixture.status().source().verified());
 }
 
-// --- wait-in-a-refused-realm
-// --------------------------------------------------------------------------------------
+// Rules: wait-in-a-refused-realm.
 
 // Another schema claims the same key.
 void PutRival(SchemaFixture& fixture, bool suspended = false) {
@@ -248,15 +243,14 @@ TEST(GatesTest, ASuspendedClaimantContestsNothing) {
   EXPECT_TRUE(fixture.HasClaim("Apply"));
 }
 
-TEST(GatesTest, AClaimThatIsWrittenDispatchesWhoeverElseComes) {
+TEST(GatesTest, ExistingClaimDispatchesDespiteANewClaimant) {
   SchemaFixture fixture("Always");
   ASSERT_TRUE(fixture.PassUntil([&] { return fixture.HasClaim("Apply"); }));
   PutRival(fixture);
   EXPECT_TRUE(fixture.RunToRecordedApply());
 }
 
-// --- leave-unknown-operations-alone
-// ---------------------------------------------------------------------------------------
+// Rules: leave-unknown-operations-alone.
 
 TEST(GatesTest, AnUndispatchedClaimOfAnUnknownTypeIsDiscardedAndReleasesNothing) {
   SchemaFixture fixture("Always");
@@ -288,10 +282,9 @@ TEST(GatesTest, ADispatchedClaimOfAnUnknownTypeIsLeftAloneWithAnError) {
   EXPECT_TRUE(fixture.env.writes().empty());
 }
 
-// --- compare-the-snapshot, wait-for-a-running-job, retry-the-reading
-// ---------------------------------------------------------------------------
+// Rules: compare-the-snapshot, wait-for-a-running-job, retry-the-reading.
 
-TEST(GatesTest, ATemplateThatMovesIsTakenAnewOnceAndRefusedTheSecondTime) {
+TEST(GatesTest, ChangedTemplateIsRefreshedOnceThenRefused) {
   SchemaFixture fixture("Always");
   const auto snapshot_taken = [&] {
     return fixture.HasClaim("Apply") &&
@@ -316,7 +309,7 @@ TEST(GatesTest, ATemplateThatMovesIsTakenAnewOnceAndRefusedTheSecondTime) {
 }
 
 // store-the-snapshot. An Apply waits under its claim, and so does a reading.
-TEST(GatesTest, AClaimWhoseAccountIsMissingFailsAndIsTriedAgainUntilItIsBack) {
+TEST(GatesTest, ClaimIsRetriedUntilItsServiceAccountExists) {
   for (const char* type : {"Apply", "Resolve"}) {
     SCOPED_TRACE(type);
     SchemaFixture fixture("Always");
@@ -338,7 +331,7 @@ TEST(GatesTest, AClaimWhoseAccountIsMissingFailsAndIsTriedAgainUntilItIsBack) {
   }
 }
 
-TEST(GatesTest, AReadingWhoseTemplateMovesTwiceIsDiscarded) {
+TEST(GatesTest, ReadingIsDiscardedIfTemplateChangesTwice) {
   SchemaFixture fixture;
   fixture.EditSpec([](api::PtahSchemaSpec&) {});
   const auto snapshot_taken = [&] {
@@ -355,7 +348,7 @@ TEST(GatesTest, AReadingWhoseTemplateMovesTwiceIsDiscarded) {
   EXPECT_FALSE(fixture.status().has_active_operation());
 }
 
-TEST(GatesTest, APodThatIsNotTheClaimsIsReportedAndTheClaimStands) {
+TEST(GatesTest, MismatchedPodIsReportedAndClaimRemains) {
   SchemaFixture fixture("Always");
   ASSERT_TRUE(fixture.RunToRecordedApply());
   const std::string job = fixture.status().active_operation().job_name();

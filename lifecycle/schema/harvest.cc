@@ -1,5 +1,6 @@
 #include "lifecycle/schema/harvest.h"
 
+#include "base/status_macros.h"
 #include "lifecycle/api/frame.pb.h"
 #include "lifecycle/dispatch/harvest.h"
 #include "lifecycle/schema/claim_work.h"
@@ -26,7 +27,7 @@ class SchemaHarvest final : public dispatch::Harvest {
       return Judge(rules::HarvestFault::kJobNotSucceeded, frame.error().message());
     }
     if (frame.truncation().stdout()) {
-      return Judge(rules::HarvestFault::kUnreadableResult, "the result was cut short");
+      return Judge(rules::HarvestFault::kUnreadableResult, "the result was truncated");
     }
     return AcceptReading(pass_, job_, frame);
   }
@@ -37,13 +38,15 @@ class SchemaHarvest final : public dispatch::Harvest {
     if (!end().succeeded || frame.has_error() || frame.uncertain()) {
       pass_.client().Journal("doubt-a-frame-with-an-error");
       return Judge(rules::HarvestFault::kUnreadableResult,
-                   frame.has_error() ? frame.error().message() : "the run did not end well");
+                   frame.has_error() ? frame.error().message()
+                                     : "the run failed or reported an uncertain result");
     }
     const api::ActiveOperation& claim = *pass_.claim();
     if (frame.coordination_digest() != claim.coordination_digest() ||
         frame.target_identity_digest() != claim.target_identity_digest()) {
       pass_.client().Journal("doubt-another-database");
-      return Judge(rules::HarvestFault::kUnreadableResult, "the run reached another database");
+      return Judge(rules::HarvestFault::kUnreadableResult,
+                   "the run connected to a different database");
     }
     return RecordApplied(pass_, job_, *evidence());
   }
@@ -53,8 +56,7 @@ class SchemaHarvest final : public dispatch::Harvest {
   }
   PassResult Retry(absl::string_view why) override { return RetryReading(pass_, &job_, why); }
   PassResult Discard(absl::string_view why) override {
-    const absl::Status cleaned = SetCleanupTtl(pass_, job_);
-    if (!cleaned.ok()) return PassResult::Error(cleaned);
+    RETURN_IF_ERROR(SetCleanupTtl(pass_, job_));
     return DiscardReading(pass_, why);
   }
 

@@ -76,7 +76,7 @@ Fields InputsOf(const api::PtahSchema& schema, const std::string& type) {
 
 std::string OtherInputsOf(const api::PtahSchema& schema, const std::string& type,
                           const Fields& fields) {
-  return rules::OtherInputs(schema, fields, [&](const Message& message) {
+  return rules::FindInputMismatch(schema, fields, [&](const Message& message) {
     return InputFingerprint(static_cast<const api::PtahSchema&>(message), type, kPolicy);
   });
 }
@@ -123,8 +123,8 @@ RC_GTEST_PROP(SchemaInputsTest, TheTypeIsAnInput, ()) {
   RC_ASSERT(digests.size() == 7u);
 }
 
-RC_GTEST_PROP(SchemaInputsTest, ThePolicyFingerprintFoldsThePolicyAndHowItIsConnected, ()) {
-  RC_ASSERT(rules::OtherInputs(
+RC_GTEST_PROP(SchemaInputsTest, PolicyFingerprintCoversPolicyAndConnectionSettings, ()) {
+  RC_ASSERT(rules::FindInputMismatch(
                 AnySchema(),
                 {"spec.policy", "spec.target.engine", "spec.execution.connect_timeout_seconds"},
                 [](const Message& message) {
@@ -138,14 +138,14 @@ RC_GTEST_PROP(SchemaInputsTest, ARealmIsItsEngineAndAKeyInANamespaceOrAName, ())
   if (schema.spec().target().realm_ref().name().empty()) {
     fields = Joined(fields, {"metadata.namespace", "spec.target.coordination_key"});
   }
-  RC_ASSERT(rules::OtherInputs(schema, fields, [](const Message& message) {
+  RC_ASSERT(rules::FindInputMismatch(schema, fields, [](const Message& message) {
               return CoordinationDigest(static_cast<const api::PtahSchema&>(message));
             }) == "");
 }
 
 // Two publications of one decision are one object, whoever publishes it, so everything but the
 // manager's identity is an input; and chunks follow from the content.
-RC_GTEST_PROP(SchemaInputsTest, APlanIsEveryBindingButTheManagersIdentity, ()) {
+RC_GTEST_PROP(SchemaInputsTest, PlanFingerprintCoversAllButManagerIdentity, ()) {
   api::PtahSchemaPlanSpec plan;
   api::Randomize(*rc::gen::arbitrary<uint64_t>(), 100, &plan);
   const Fields fields = {"contract_version",
@@ -169,7 +169,7 @@ RC_GTEST_PROP(SchemaInputsTest, APlanIsEveryBindingButTheManagersIdentity, ()) {
                          "destructive",
                          "privilege_changes",
                          "statement_count"};
-  RC_ASSERT(rules::OtherInputs(plan, fields, [](const Message& message) {
+  RC_ASSERT(rules::FindInputMismatch(plan, fields, [](const Message& message) {
               return PlanFingerprint(static_cast<const api::PtahSchemaPlanSpec&>(message));
             }) == "");
 }

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "absl/strings/match.h"
+#include "base/status_macros.h"
 #include "lifecycle/api/errors.h"
 #include "lifecycle/api/names.h"
 #include "lifecycle/dispatch/workload.h"
@@ -79,7 +80,7 @@ absl::StatusOr<PendingObservation> PendingObservationFor(const api::PtahSchemaSt
   const ActiveOperation& claim = status.active_operation();
   if (!CanBeProven(claim, status)) {
     return absl::FailedPreconditionError(
-        "the claim lacks what a proof of its Apply needs, or disagrees with its plan");
+        "the claim lacks fields needed for the proof, or does not match its plan");
   }
   PendingObservation record;
   record.set_outcome(facts.succeeded ? api::proof_outcome::kApplySucceeded
@@ -105,13 +106,13 @@ absl::StatusOr<PendingObservation> PendingObservationFor(const api::PtahSchemaSt
 PassResult RecordApplied(Pass& pass, api::Stored<api::Job>& job,
                          const dispatch::PodEvidence& evidence) {
   pass.client().Journal("account-for-a-schema-run");
-  absl::StatusOr<PendingObservation> record = PendingObservationFor(
-      pass.status(),
-      {.succeeded = true, .executor_end_proven = true, .job = &*job, .evidence = &evidence});
-  if (!record.ok()) return PassResult::Error(record.status());
-  const absl::Status cleaned = SetCleanupTtl(pass, job);
-  if (!cleaned.ok()) return PassResult::Error(cleaned);
-  return SwapClaimForRecord(pass, *std::move(record), rules::Disposition::kAccounted, "",
+  ASSIGN_OR_RETURN(
+      PendingObservation record,
+      PendingObservationFor(
+          pass.status(),
+          {.succeeded = true, .executor_end_proven = true, .job = &*job, .evidence = &evidence}));
+  RETURN_IF_ERROR(SetCleanupTtl(pass, job));
+  return SwapClaimForRecord(pass, std::move(record), rules::Disposition::kAccounted, "",
                             [](api::PtahSchemaStatus&) {});
 }
 
@@ -122,11 +123,11 @@ absl::StatusOr<std::optional<dispatch::PodEvidence>> ApplyEvidence(
                                     claim.job_uid()};
   if (identity.uid.empty() && job != nullptr) identity.uid = (*job)->metadata().uid();
   if (identity.uid.empty()) return std::optional<dispatch::PodEvidence>();
-  absl::StatusOr<dispatch::PodEvidence> evidence =
+  ASSIGN_OR_RETURN(
+      dispatch::PodEvidence evidence,
       dispatch::CollectPodEvidence(pass.client(), identity, claim.admission_snapshot(),
-                                   job == nullptr ? nullptr : &(*job)->spec().template_());
-  if (!evidence.ok()) return evidence.status();
-  return std::optional<dispatch::PodEvidence>(*std::move(evidence));
+                                   job == nullptr ? nullptr : &(*job)->spec().template_()));
+  return std::optional<dispatch::PodEvidence>(std::move(evidence));
 }
 
 PassResult RecordUnknownOutcome(Pass& pass, const Uncertain& uncertain, StatusEdit also) {
@@ -134,9 +135,7 @@ PassResult RecordUnknownOutcome(Pass& pass, const Uncertain& uncertain, StatusEd
   std::optional<dispatch::PodEvidence> collected;
   const dispatch::PodEvidence* evidence = uncertain.evidence;
   if (evidence == nullptr) {
-    absl::StatusOr<std::optional<dispatch::PodEvidence>> found = ApplyEvidence(pass, uncertain.job);
-    if (!found.ok()) return PassResult::Error(found.status());
-    collected = *std::move(found);
+    ASSIGN_OR_RETURN(collected, ApplyEvidence(pass, uncertain.job));
     if (collected) evidence = &*collected;
   }
   // One Pod that ended does not speak for its Job, which may start another, nor for a copy of it.
@@ -145,18 +144,16 @@ PassResult RecordUnknownOutcome(Pass& pass, const Uncertain& uncertain, StatusEd
       evidence != nullptr && evidence->ExecutorEndProven() &&
       !dispatch::DispatchedApplyMayStillWrite(pass.client(), pass.metadata().namespace_(),
                                               *pass.claim(), in_hand, pass.NowMs());
-  absl::StatusOr<PendingObservation> record =
-      PendingObservationFor(pass.status(), {.succeeded = false,
-                                            .executor_end_proven = end_proven,
-                                            .job = in_hand,
-                                            .evidence = evidence});
-  if (!record.ok()) return PassResult::Error(record.status());
+  ASSIGN_OR_RETURN(PendingObservation record,
+                   PendingObservationFor(pass.status(), {.succeeded = false,
+                                                         .executor_end_proven = end_proven,
+                                                         .job = in_hand,
+                                                         .evidence = evidence}));
   if (uncertain.job != nullptr) {
     api::Stored<api::Job> own = *uncertain.job;
-    const absl::Status cleaned = SetCleanupTtl(pass, own);
-    if (!cleaned.ok()) return PassResult::Error(cleaned);
+    RETURN_IF_ERROR(SetCleanupTtl(pass, own));
   }
-  return SwapClaimForRecord(pass, *std::move(record), rules::Disposition::kUnaccounted,
+  return SwapClaimForRecord(pass, std::move(record), rules::Disposition::kUnaccounted,
                             uncertain.why, also);
 }
 

@@ -1,5 +1,6 @@
 #include "lifecycle/schema/pass.h"
 
+#include "base/status_macros.h"
 #include "lifecycle/api/kind.h"
 #include "lifecycle/api/names.h"
 #include "lifecycle/dispatch/claim.h"
@@ -42,15 +43,12 @@ int64_t Pass::WindowMs() const {
 }
 
 absl::Status Pass::Store(api::PtahSchema next, api::Subresource subresource, api::Site site) {
-  if (subresource == api::Subresource::kStatus) TakeBackConditions(*next.mutable_status());
-  absl::StatusOr<api::Stored<api::PtahSchema>> stored =
-      client().Patch(schema_, std::move(next), subresource, site);
-  if (!stored.ok()) return stored.status();
-  schema_ = *std::move(stored);
+  if (subresource == api::Subresource::kStatus) ClearOutdatedConditions(*next.mutable_status());
+  ASSIGN_OR_RETURN(schema_, client().Patch(schema_, std::move(next), subresource, site));
   return absl::OkStatus();
 }
 
-void Pass::TakeBackConditions(api::PtahSchemaStatus& next) {
+void Pass::ClearOutdatedConditions(api::PtahSchemaStatus& next) {
   const std::string& phase = next.phase();
   const bool proving = next.has_pending_observation();
   const bool open = proving || next.has_plan();
@@ -100,7 +98,7 @@ absl::Status Pass::RetireClaim(rules::Disposition disposition, StatusEdit edit, 
   if (disposition == rules::Disposition::kDiscard && operation().mutating &&
       dispatch::MayHaveDispatched(before)) {
     return absl::FailedPreconditionError(
-        "a mutating claim that may have dispatched is never discarded");
+        "cannot discard a mutating claim that may have dispatched");
   }
   api::PtahSchema next = dispatch::StatusAlone(*schema_);
   api::PtahSchemaStatus& after = *next.mutable_status();
@@ -114,15 +112,14 @@ absl::Status Pass::RetireClaim(rules::Disposition disposition, StatusEdit edit, 
                              .ends_proof = proof() != nullptr && !after.has_pending_observation(),
                              .disposition = disposition});
   if (owed) client().Journal("stage-the-release-with-the-claim");
-  const absl::Status staged = dispatch::StageRelease(owed, after);
-  if (!staged.ok()) return staged;
+  RETURN_IF_ERROR(dispatch::StageRelease(owed, after));
   return Store(std::move(next), api::Subresource::kStatus, site);
 }
 
 absl::Status Pass::StartNextAttempt(StatusEdit edit, api::Site site) {
   const api::ActiveOperation& before = status().active_operation();
   if (!operation().read_only) {
-    return absl::FailedPreconditionError("only a claim known to be read-only is retried");
+    return absl::FailedPreconditionError("cannot retry a claim that is not read-only");
   }
   api::PtahSchema next = dispatch::StatusAlone(*schema_);
   api::PtahSchemaStatus& after = *next.mutable_status();
@@ -135,8 +132,7 @@ absl::Status Pass::StartNextAttempt(StatusEdit edit, api::Site site) {
                              .proof = proof(),
                              .disposition = rules::Disposition::kDiscard});
   if (owed) dispatch::ExpectLease(before.lease_duration_seconds(), claim);
-  const absl::Status staged = dispatch::StageRelease(owed, after);
-  if (!staged.ok()) return staged;
+  RETURN_IF_ERROR(dispatch::StageRelease(owed, after));
   return Store(std::move(next), api::Subresource::kStatus, site);
 }
 
@@ -144,8 +140,7 @@ absl::Status Pass::AbandonProof(api::Site site) {
   api::PtahSchema next = dispatch::StatusAlone(*schema_);
   api::PtahSchemaStatus& after = *next.mutable_status();
   after.clear_pending_observation();
-  const absl::Status staged = dispatch::StageRelease(dispatch::ReleaseOfProof(*proof()), after);
-  if (!staged.ok()) return staged;
+  RETURN_IF_ERROR(dispatch::StageRelease(dispatch::ReleaseOfProof(*proof()), after));
   return Store(std::move(next), api::Subresource::kStatus, site);
 }
 
@@ -171,22 +166,20 @@ absl::Status Pass::HandBack() {
 absl::Status Pass::PerformRelease() { return dispatch::PerformRelease(context_, schema_); }
 
 absl::Status Pass::RemoveFinalizer() {
-  absl::Status read = Reread();
-  if (!read.ok()) return read;
+  RETURN_IF_ERROR(Reread());
   if (claim() != nullptr || proof() != nullptr || status().has_pending_lock_release()) {
-    return absl::FailedPreconditionError("the finalizer stays while a record remains");
+    return absl::FailedPreconditionError(
+        "cannot remove the finalizer while a claim, proof or release is pending");
   }
   return WriteMetadata(
       [](api::ObjectMeta& next) { dispatch::DropFinalizer(api::kSchemaFinalizer, next); });
 }
 
 absl::Status Pass::Reread() {
-  absl::StatusOr<api::Stored<api::PtahSchema>> read =
-      client().Get<api::PtahSchema>(metadata().namespace_(), metadata().name());
-  if (!read.ok()) return read.status();
-  const absl::Status fenced = dispatch::FencePass(**read, context_);
-  if (!fenced.ok()) return fenced;
-  schema_ = *std::move(read);
+  ASSIGN_OR_RETURN(api::Stored<api::PtahSchema> read,
+                   client().Get<api::PtahSchema>(metadata().namespace_(), metadata().name()));
+  RETURN_IF_ERROR(dispatch::FencePass(*read, context_));
+  schema_ = std::move(read);
   return absl::OkStatus();
 }
 

@@ -116,7 +116,7 @@ class Pass {
  private:
   absl::Status Store(api::PtahSchema next, api::Subresource subresource, api::Site site);
   // Sets to False what the rest of a status about to be written no longer bears out.
-  void TakeBackConditions(api::PtahSchemaStatus& next);
+  void ClearOutdatedConditions(api::PtahSchemaStatus& next);
 
   const dispatch::Context& context_;
   api::Stored<api::PtahSchema> schema_;

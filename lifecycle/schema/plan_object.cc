@@ -47,7 +47,7 @@ bool EvidenceHolds(const api::PtahSchema& schema, const api::PtahSchemaPlanSpec&
 }
 
 // What this build reads from the bytes is what the plan says of itself.
-bool ReadsTheSame(const api::PtahSchemaPlanSpec& plan, const std::string& bytes) {
+bool ContentMatchesSpec(const api::PtahSchemaPlanSpec& plan, const std::string& bytes) {
   const absl::StatusOr<api::PlanContent> content = api::ParsePlanContent(bytes);
   return content.ok() && content->dialect == plan.dialect() &&
          content->destructive == plan.destructive() &&
@@ -180,7 +180,7 @@ absl::StatusOr<std::optional<std::vector<StoredChunk>>> ReadVerifiedChunks(
   }
   const bool whole = static_cast<int64_t>(bytes.size()) == plan.spec().size() &&
                      api::DigestOf(bytes) == plan.spec().content_digest() &&
-                     ReadsTheSame(plan.spec(), bytes);
+                     ContentMatchesSpec(plan.spec(), bytes);
   if (!whole) return std::optional<std::vector<StoredChunk>>();
   return std::optional<std::vector<StoredChunk>>(std::move(chunks));
 }

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "base/status_macros.h"
 #include "lifecycle/api/errors.h"
 #include "lifecycle/api/kind.h"
 #include "lifecycle/api/names.h"
@@ -61,10 +62,10 @@ absl::StatusOr<Staged> StageProjections(Pass& pass, const api::PtahSchemaPlan& p
     const absl::Status created = pass.client().Create(expected).status();
     if (created.ok()) continue;
     if (!api::IsAlreadyExists(created)) return created;
-    const absl::StatusOr<api::Stored<api::ConfigMap>> stored = pass.client().Get<api::ConfigMap>(
-        expected.metadata().namespace_(), expected.metadata().name());
-    if (!stored.ok()) return stored.status();
-    if (!IsProjection(**stored, expected)) return Staged::kConflict;
+    ASSIGN_OR_RETURN(const api::Stored<api::ConfigMap> stored,
+                     pass.client().Get<api::ConfigMap>(expected.metadata().namespace_(),
+                                                       expected.metadata().name()));
+    if (!IsProjection(*stored, expected)) return Staged::kConflict;
   }
   return Staged::kAll;
 }

@@ -5,6 +5,7 @@
 #include <string>
 #include <utility>
 
+#include "base/status_macros.h"
 #include "lifecycle/api/names.h"
 #include "lifecycle/dispatch/evidence.h"
 #include "lifecycle/dispatch/realm.h"
@@ -26,26 +27,26 @@ using dispatch::StepResult;
 StepResult RenewProof(Pass& pass) {
   pass.client().Journal("renew-for-the-proof");
   const api::PendingObservation& proof = *pass.proof();
-  const absl::StatusOr<lease::Acquisition> acquisition = lease::Acquire(
-      pass.client(), pass.context().memory, pass.context().configuration.coordination_namespace,
-      {.coordination_digest = proof.coordination_digest(),
-       .resource_uid = pass.metadata().uid(),
-       .operation_id = proof.apply_operation_id(),
-       .duration_seconds = proof.lease_duration_seconds(),
-       .expected_epoch = proof.lease_epoch()});
-  if (!acquisition.ok()) return PassResult::Error(acquisition.status());
-  if (!acquisition->refused.ok()) return PassResult::Error(acquisition->refused);
+  ASSIGN_OR_RETURN(const lease::Acquisition acquisition,
+                   lease::Acquire(pass.client(), pass.context().memory,
+                                  pass.context().configuration.coordination_namespace,
+                                  {.coordination_digest = proof.coordination_digest(),
+                                   .resource_uid = pass.metadata().uid(),
+                                   .operation_id = proof.apply_operation_id(),
+                                   .duration_seconds = proof.lease_duration_seconds(),
+                                   .expected_epoch = proof.lease_epoch()}));
+  RETURN_IF_ERROR(acquisition.refused);
   const rules::LeaseUse use =
-      rules::UseOfProofLease({.contended = !acquisition->acquired,
-                              .epoch_equal = acquisition->epoch == proof.lease_epoch(),
-                              .continuity_lost = acquisition->continuity_lost});
+      rules::UseOfProofLease({.contended = !acquisition.acquired,
+                              .epoch_equal = acquisition.epoch == proof.lease_epoch(),
+                              .continuity_lost = acquisition.continuity_lost});
   if (use.pass == rules::LeasePass::kProceeds) return std::nullopt;
   if (use.pass == rules::LeasePass::kEndsRequeueLater) {
-    return PassResult::After(dispatch::ContentionWaitMs(acquisition->wait_ms, pass.timing()));
+    return PassResult::After(dispatch::ContentionWaitMs(acquisition.wait_ms, pass.timing()));
   }
   return NowOr(pass.WriteStatus([&](api::PtahSchemaStatus& next) {
     api::PendingObservation& record = *next.mutable_pending_observation();
-    record.set_lease_epoch(acquisition->epoch);
+    record.set_lease_epoch(acquisition.epoch);
     record.set_outcome(api::proof_outcome::kOutcomeUnknown);
     record.clear_plan_required();
   }));
@@ -56,18 +57,18 @@ namespace {
 // Lists the Apply's Pods, and adds what they show to the record.
 absl::StatusOr<rules::PodsRead> ReadApplyPods(Pass& pass) {
   const api::PendingObservation& proof = *pass.proof();
-  const absl::StatusOr<dispatch::PodEvidence> evidence = dispatch::CollectPodEvidence(
-      pass.client(), {pass.metadata().namespace_(), proof.apply_job_name(), proof.apply_job_uid()},
-      proof.admission_snapshot(), nullptr);
-  if (!evidence.ok()) return evidence.status();
+  ASSIGN_OR_RETURN(const dispatch::PodEvidence evidence,
+                   dispatch::CollectPodEvidence(pass.client(),
+                                                {pass.metadata().namespace_(),
+                                                 proof.apply_job_name(), proof.apply_job_uid()},
+                                                proof.admission_snapshot(), nullptr));
   api::PendingObservation merged = proof;
-  if (dispatch::MergePodEvidence(*evidence, merged)) {
-    const absl::Status written = pass.WriteStatus([&](api::PtahSchemaStatus& next) {
+  if (dispatch::MergePodEvidence(evidence, merged)) {
+    RETURN_IF_ERROR(pass.WriteStatus([&](api::PtahSchemaStatus& next) {
       *next.mutable_pending_observation() = std::move(merged);
-    });
-    if (!written.ok()) return written;
+    }));
   }
-  return evidence->all_stopped ? rules::PodsRead::kAllStopped : rules::PodsRead::kSomeNotStopped;
+  return evidence.all_stopped ? rules::PodsRead::kAllStopped : rules::PodsRead::kSomeNotStopped;
 }
 
 }  // namespace
@@ -78,16 +79,13 @@ absl::StatusOr<bool> ApplyPodMayRun(Pass& pass) {
                                      .uid_known = !pass.proof()->apply_job_uid().empty()};
   rules::ApplyPodStep step = rules::ApplyPodMayRun(facts);
   if (step.response == rules::ApplyPodResult::kListPods) {
-    const absl::StatusOr<rules::PodsRead> pods = ReadApplyPods(pass);
-    if (!pods.ok()) return pods.status();
-    facts.pods = *pods;
+    ASSIGN_OR_RETURN(const rules::PodsRead pods, ReadApplyPods(pass));
+    facts.pods = pods;
     step = rules::ApplyPodMayRun(facts);
   }
   if (facts.retirement_names_job) {
     const bool running = facts.pods == rules::PodsRead::kSomeNotStopped;
-    if (absl::Status looked_at = WorkOffRetiredApply(pass, running); !looked_at.ok()) {
-      return looked_at;
-    }
+    RETURN_IF_ERROR(WorkOffRetiredApply(pass, running));
   }
   return step.response == rules::ApplyPodResult::kYes;
 }
@@ -108,22 +106,19 @@ absl::Status ShowStayingPods(Pass& pass, bool active) {
 
 PassResult WorkOnProof(Pass& pass) {
   if (StepResult ended = RenewProof(pass)) return *std::move(ended);
-  const absl::StatusOr<bool> active = ApplyPodMayRun(pass);
-  if (!active.ok()) return PassResult::Error(active.status());
+  ASSIGN_OR_RETURN(const bool active, ApplyPodMayRun(pass));
   if (StepResult suspended = SuspendProof(pass)) return *std::move(suspended);
-  if (absl::Status shown = ShowStayingPods(pass, *active); !shown.ok()) {
-    return PassResult::Error(shown);
-  }
+  RETURN_IF_ERROR(ShowStayingPods(pass, active));
   const int64_t poll_ms = pass.timing().supervision_poll_ms;
   const int64_t left_ms = pass.proof()->observe_after_ms() - pass.NowMs();
-  if (!*active && left_ms <= 0) {
+  if (!active && left_ms <= 0) {
     const int64_t pause_ms = pass.status().next_reconciliation_time_ms() - pass.NowMs();
     if (pass.status().phase() != api::phase::kBlocked || pause_ms <= 0) return ClaimProof(pass);
     pass.client().Journal("wait-for-the-proofs-database");
     return PassResult::After(std::min(pause_ms, poll_ms));
   }
   pass.client().Journal("wait-out-the-apply");
-  return PassResult::After(*active ? poll_ms : std::min(left_ms, poll_ms));
+  return PassResult::After(active ? poll_ms : std::min(left_ms, poll_ms));
 }
 
 }  // namespace lifecycle::schema

@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/status_macros.h"
 #include "lifecycle/api/digest.h"
 #include "lifecycle/api/errors.h"
 #include "lifecycle/api/kind.h"
@@ -85,17 +86,17 @@ bool SameChunk(const api::PtahSchemaPlanChunk& stored, const api::PtahSchemaPlan
 }
 
 absl::Status OccupiedName(const std::string& name) {
-  return absl::FailedPreconditionError("another object holds the name " + name);
+  return absl::FailedPreconditionError("a conflicting object already has the name " + name);
 }
 
 // schema-plan-created.
 absl::StatusOr<StoredPlan> CreateOrFindPlan(Pass& pass, const api::PtahSchemaPlan& wanted) {
   absl::StatusOr<StoredPlan> created = pass.client().Create(wanted);
   if (created.ok() || !api::IsAlreadyExists(created.status())) return created;
-  absl::StatusOr<StoredPlan> stored = pass.client().Get<api::PtahSchemaPlan>(
-      wanted.metadata().namespace_(), wanted.metadata().name());
-  if (!stored.ok()) return stored.status();
-  if (!SameApartFromPublisher(**stored, wanted)) return OccupiedName(wanted.metadata().name());
+  ASSIGN_OR_RETURN(StoredPlan stored,
+                   pass.client().Get<api::PtahSchemaPlan>(wanted.metadata().namespace_(),
+                                                          wanted.metadata().name()));
+  if (!SameApartFromPublisher(*stored, wanted)) return OccupiedName(wanted.metadata().name());
   return stored;
 }
 
@@ -106,7 +107,7 @@ absl::StatusOr<std::string> CreateOrFindChunk(Pass& pass, const api::PtahSchemaP
     if (!api::IsAlreadyExists(chunk.status())) return chunk.status();
     chunk = pass.client().Get<api::PtahSchemaPlanChunk>(wanted.metadata().namespace_(),
                                                         wanted.metadata().name());
-    if (!chunk.ok()) return chunk.status();
+    RETURN_IF_ERROR(chunk.status());
     if (!SameChunk(**chunk, wanted)) return OccupiedName(wanted.metadata().name());
   }
   return (*chunk)->metadata().uid();
@@ -144,23 +145,22 @@ absl::StatusOr<Published> PublishPlan(Pass& pass, const api::FramePayload& frame
   }
   const absl::StatusOr<api::PlanContent> content = api::ParsePlanContent(bytes);
   if (!content.ok() || api::DigestOf(bytes) != frame.plan_content_digest()) {
-    return Published{.why_not = "the plan's bytes are not the ones the frame names"};
+    return Published{.why_not = "the plan is malformed or does not match the digest in the frame"};
   }
   const std::vector<std::string> chunks =
       SplitIntoChunks(bytes, pass.context().configuration.plan_chunk_bytes);
-  absl::StatusOr<StoredPlan> plan =
-      CreateOrFindPlan(pass, PlanObjectOf(pass.schema(), SpecOf(pass, frame, *content), chunks));
-  if (!plan.ok()) return plan.status();
+  ASSIGN_OR_RETURN(
+      StoredPlan plan,
+      CreateOrFindPlan(pass, PlanObjectOf(pass.schema(), SpecOf(pass, frame, *content), chunks)));
   std::vector<std::string> uids;
   for (size_t i = 0; i < chunks.size(); ++i) {
-    absl::StatusOr<std::string> uid = CreateOrFindChunk(
-        pass, ChunkObjectOf(pass.schema(), **plan, static_cast<int64_t>(i), chunks[i]));
-    if (!uid.ok()) return uid.status();
-    uids.push_back(*std::move(uid));
+    ASSIGN_OR_RETURN(std::string uid,
+                     CreateOrFindChunk(pass, ChunkObjectOf(pass.schema(), *plan,
+                                                           static_cast<int64_t>(i), chunks[i])));
+    uids.push_back(std::move(uid));
   }
-  absl::StatusOr<StoredPlan> ready = Commit(pass, *plan, uids);
-  if (!ready.ok()) return ready.status();
-  return Published{.plan = *std::move(ready)};
+  ASSIGN_OR_RETURN(StoredPlan ready, Commit(pass, plan, uids));
+  return Published{.plan = std::move(ready)};
 }
 
 std::vector<std::string> SplitIntoChunks(const std::string& bytes, size_t chunk_bytes) {

@@ -4,6 +4,7 @@
 #include <optional>
 #include <utility>
 
+#include "base/status_macros.h"
 #include "lifecycle/api/names.h"
 #include "lifecycle/api/runner_contract.h"
 #include "lifecycle/schema/approvals.h"
@@ -24,10 +25,9 @@ constexpr int kDriftFindingsMax = 64;
 // goes back.
 PassResult Retire(Pass& pass, StoredJob& job, StatusEdit edit, api::Site site = api::Site::Here()) {
   pass.client().Journal("record-a-reading");
-  const absl::Status cleaned = SetCleanupTtl(pass, job);
-  if (!cleaned.ok()) return PassResult::Error(cleaned);
-  const absl::Status retired = pass.RetireClaim(rules::Disposition::kAccounted, edit, site);
-  return retired.ok() ? NowOr(pass.HandBack()) : PassResult::Error(retired);
+  RETURN_IF_ERROR(SetCleanupTtl(pass, job));
+  RETURN_IF_ERROR(pass.RetireClaim(rules::Disposition::kAccounted, edit, site));
+  return NowOr(pass.HandBack());
 }
 
 PassResult AcceptResolve(Pass& pass, StoredJob& job, const api::FramePayload& frame) {
@@ -35,8 +35,7 @@ PassResult AcceptResolve(Pass& pass, StoredJob& job, const api::FramePayload& fr
   const bool moved = before.digest() != frame.resolved_digest() ||
                      before.resolved_reference() != frame.resolved_reference();
   // What was approved is the plan for another artifact.
-  const absl::Status marked = moved ? MarkRecordedApprovalStale(pass) : absl::OkStatus();
-  if (!marked.ok()) return PassResult::Error(marked);
+  RETURN_IF_ERROR(moved ? MarkRecordedApprovalStale(pass) : absl::OkStatus());
   return Retire(pass, job, [&](api::PtahSchemaStatus& next) {
     api::SourceRecord source;
     source.set_requested_reference(pass.spec().desired().oci_ref());
@@ -60,14 +59,13 @@ PassResult AcceptResolve(Pass& pass, StoredJob& job, const api::FramePayload& fr
 PassResult AcceptVerify(Pass& pass, StoredJob& job, const api::FramePayload& frame) {
   const PolicyIdentity claimed = {pass.claim()->verification_policy_uid(),
                                   pass.claim()->verification_policy_digest()};
-  const absl::StatusOr<std::optional<PolicyIdentity>> policy = ReadPolicy(pass);
-  if (!policy.ok()) return PassResult::Error(policy.status());
-  if (!*policy || **policy != claimed || frame.verification_policy_digest() != claimed.digest) {
-    const absl::Status cleaned = SetCleanupTtl(pass, job);
-    return cleaned.ok() ? DropChangedPolicy(pass) : PassResult::Error(cleaned);
+  ASSIGN_OR_RETURN(const std::optional<PolicyIdentity> policy, ReadPolicy(pass));
+  if (!policy || *policy != claimed || frame.verification_policy_digest() != claimed.digest) {
+    RETURN_IF_ERROR(SetCleanupTtl(pass, job));
+    return DropChangedPolicy(pass);
   }
   if (frame.resolved_digest() != pass.status().source().digest()) {
-    return RetryReading(pass, &job, "another artifact was verified");
+    return RetryReading(pass, &job, "a different artifact was verified");
   }
   const bool refused = frame.has_error();
   if (refused) pass.client().Journal("record-a-refused-artifact");
@@ -93,7 +91,7 @@ PassResult AcceptVerify(Pass& pass, StoredJob& job, const api::FramePayload& fra
 // same (keep-what-still-fits).
 PassResult AcceptObserve(Pass& pass, StoredJob& job, const api::FramePayload& frame) {
   if (frame.coordination_digest() != pass.claim()->coordination_digest()) {
-    return RetryReading(pass, &job, "another database was read");
+    return RetryReading(pass, &job, "a different database was read");
   }
   return Retire(pass, job, [&](api::PtahSchemaStatus& next) {
     *next.mutable_target() = TargetRecordOf(pass, frame, pass.NowMs());
@@ -105,8 +103,7 @@ PassResult AcceptObserve(Pass& pass, StoredJob& job, const api::FramePayload& fr
 }
 
 PassResult BlockOnProtectedTable(Pass& pass, StoredJob& job, const api::FramePayload& frame) {
-  const absl::Status marked = SweepOtherApprovals(pass, "");
-  if (!marked.ok()) return PassResult::Error(marked);
+  RETURN_IF_ERROR(SweepOtherApprovals(pass, ""));
   return Retire(pass, job, [&](api::PtahSchemaStatus& next) {
     next.set_next_reconciliation_time_ms(pass.NowMs() + pass.IntervalMs());
     ShowRefusedPlan(pass, frame.error(), next);
@@ -116,29 +113,26 @@ PassResult BlockOnProtectedTable(Pass& pass, StoredJob& job, const api::FramePay
 // schema-plan-recorded: an ordinary Plan.
 PassResult AcceptPlan(Pass& pass, StoredJob& job, const api::FramePayload& frame) {
   if (frame.coordination_digest() != pass.claim()->coordination_digest()) {
-    return RetryReading(pass, &job, "another realm was planned for");
+    return RetryReading(pass, &job, "the plan was computed for a different realm");
   }
   // What was observed was another one, and the claim keeps to that: it would fail for ever.
   if (frame.target_identity_digest() != pass.claim()->target_identity_digest()) {
-    return LookAtTheSourceAnew(pass, job, "another database was planned for than was observed");
+    return ResolveSourceAgain(pass, job, "the planned database differs from the observed database");
   }
   if (frame.has_error()) return BlockOnProtectedTable(pass, job, frame);
   std::optional<api::PlanRecord> plan;
   const bool changes = frame.plan_outcome() == api::plan_outcome::kChanges;
   if (!changes && frame.plan_outcome() != api::plan_outcome::kNoChanges) {
-    return RetryReading(pass, &job, "the plan does not say whether anything changes");
+    return RetryReading(pass, &job, "the result has no valid plan outcome");
   }
   if (changes) {
-    const absl::Status cleaned = SetCleanupTtl(pass, job);
-    if (!cleaned.ok()) return PassResult::Error(cleaned);
-    absl::StatusOr<Published> published = PublishPlan(pass, frame);
-    if (!published.ok()) return PassResult::Error(published.status());
-    if (!published->plan) return RetryReading(pass, &job, published->why_not);
-    plan = RecordOf(**published->plan);
+    RETURN_IF_ERROR(SetCleanupTtl(pass, job));
+    ASSIGN_OR_RETURN(Published published, PublishPlan(pass, frame));
+    if (!published.plan) return RetryReading(pass, &job, published.why_not);
+    plan = RecordOf(**published.plan);
   }
   pass.client().Journal("keep-what-still-fits");
-  const absl::Status marked = SweepOtherApprovals(pass, plan ? plan->uid() : "");
-  if (!marked.ok()) return PassResult::Error(marked);
+  RETURN_IF_ERROR(SweepOtherApprovals(pass, plan ? plan->uid() : ""));
   return Retire(pass, job, [&](api::PtahSchemaStatus& next) {
     next.set_next_reconciliation_time_ms(pass.NowMs() + pass.IntervalMs());
     next.set_last_successful_reconciliation_ms(pass.NowMs());
@@ -164,7 +158,7 @@ PassResult AcceptReading(Pass& pass, StoredJob& job, const api::FramePayload& fr
   if (pass.ClaimServesProof()) return AcceptProofReading(pass, job, frame);
   const std::string& type = pass.claim()->type();
   if (frame.error().code() == api::error_code::kArtifactNotFound) {
-    return LookAtTheSourceAnew(pass, job, frame.error().message());
+    return ResolveSourceAgain(pass, job, frame.error().message());
   }
   if (type == api::operation::kResolve) return AcceptResolve(pass, job, frame);
   if (type == api::operation::kVerify) return AcceptVerify(pass, job, frame);

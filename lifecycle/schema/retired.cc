@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/status/statusor.h"
+#include "base/status_macros.h"
 #include "lifecycle/api/errors.h"
 #include "lifecycle/api/names.h"
 #include "lifecycle/dispatch/evidence.h"
@@ -56,26 +57,24 @@ absl::Status RemoveIdleFinalizer(Pass& pass) {
 // write.
 PassResult RetirePlan(Pass& pass) {
   pass.client().Journal("sweep-the-retired-plan");
-  const absl::Status swept = SweepApprovals(pass, OpenRetirement(pass).plan());
-  if (!swept.ok()) return PassResult::Error(swept);
-  const absl::Status written = pass.WriteStatus(RemovePlan);
-  return written.ok() ? NowOr(RemoveIdleFinalizer(pass)) : PassResult::Error(written);
+  RETURN_IF_ERROR(SweepApprovals(pass, OpenRetirement(pass).plan()));
+  RETURN_IF_ERROR(pass.WriteStatus(RemovePlan));
+  return NowOr(RemoveIdleFinalizer(pass));
 }
 
 // Whether a Pod of the reading's Job, which is gone or replaced, may still read. Pods outlive their
 // Job.
 absl::StatusOr<bool> PodsMayStillRead(Pass& pass) {
   const api::RetiredJob& job = OpenRetirement(pass).job();
-  const auto pods =
-      dispatch::PodsOf(pass.client(), {pass.metadata().namespace_(), job.name(), job.uid()});
-  if (!pods.ok()) return pods.status();
-  return std::any_of(pods->begin(), pods->end(), [&](const auto& pod) {
+  ASSIGN_OR_RETURN(const auto pods, dispatch::PodsOf(pass.client(), {pass.metadata().namespace_(),
+                                                                     job.name(), job.uid()}));
+  return std::any_of(pods.begin(), pods.end(), [&](const auto& pod) {
     return dispatch::MayStillRead(*pod, pass.timing(), pass.NowMs());
   });
 }
 
 // A Job of this resource that may be the one the record means.
-bool MayBeTheRecords(const Pass& pass, const api::Job& job) {
+bool MayBeRetiredJob(const Pass& pass, const api::Job& job) {
   const std::string& recorded = OpenRetirement(pass).job().uid();
   return (recorded.empty() || recorded == job.metadata().uid()) &&
          rules::OwnedExactly(rules::Family::kSchema, pass.metadata(), job);
@@ -104,43 +103,39 @@ PassResult WaitForReading(Pass& pass) {
 // let-the-retired-reading-go, retired-reading-ended
 PassResult DropReading(Pass& pass) {
   pass.client().Journal("let-the-retired-reading-go");
-  const absl::Status written = pass.RetireClaim(
-      rules::Disposition::kDiscard, [](api::PtahSchemaStatus& next) { RemoveJob(next); });
-  return written.ok() ? NowOr(pass.HandBack()) : PassResult::Error(written);
+  RETURN_IF_ERROR(pass.RetireClaim(rules::Disposition::kDiscard,
+                                   [](api::PtahSchemaStatus& next) { RemoveJob(next); }));
+  return NowOr(pass.HandBack());
 }
 
 // work-off-the-retired-job for the read-only claim a rotation kept.
 PassResult WorkOffReading(Pass& pass) {
   pass.client().Journal("work-off-the-retired-job");
-  absl::StatusOr<std::optional<StoredJob>> job = ReadJob(pass, OpenRetirement(pass).job().name());
-  if (!job.ok()) return PassResult::Error(job.status());
-  rules::RetiredReadOnlyFacts facts = {.job_found = job->has_value(),
+  ASSIGN_OR_RETURN(std::optional<StoredJob> job, ReadJob(pass, OpenRetirement(pass).job().name()));
+  rules::RetiredReadOnlyFacts facts = {.job_found = job.has_value(),
                                        .uid_known = !OpenRetirement(pass).job().uid().empty()};
-  if (*job) {
+  if (job) {
     facts.matches =
-        dispatch::HoldRetiredReading(rules::JobAsker::kRotationCleanup, pass.schema(), ***job).ok();
+        dispatch::HoldRetiredReading(rules::JobAsker::kRotationCleanup, pass.schema(), **job).ok();
   }
-  if (*job && MayBeTheRecords(pass, ***job)) {
-    const absl::StatusOr<bool> over =
-        dispatch::ReadingIsOver(pass.client(), ***job, pass.timing(), pass.NowMs());
-    if (!over.ok()) return PassResult::Error(over.status());
-    facts.not_stopped = !*over;
+  if (job && MayBeRetiredJob(pass, **job)) {
+    ASSIGN_OR_RETURN(const bool over,
+                     dispatch::ReadingIsOver(pass.client(), **job, pass.timing(), pass.NowMs()));
+    facts.not_stopped = !over;
   } else {
-    const absl::StatusOr<bool> left = PodsMayStillRead(pass);
-    if (!left.ok()) return PassResult::Error(left.status());
-    facts.not_stopped = *left;
+    ASSIGN_OR_RETURN(const bool left, PodsMayStillRead(pass));
+    facts.not_stopped = left;
   }
   switch (rules::DecideRetiredReadOnly(facts)) {
     case rules::RetiredReadOnlyAction::kRecordUid:
-      return RecordUidOfReading(pass, (**job)->metadata().uid());
+      return RecordUidOfReading(pass, (*job)->metadata().uid());
     case rules::RetiredReadOnlyAction::kWait:
       return WaitForReading(pass);
     case rules::RetiredReadOnlyAction::kTtlThenDrop: {
       // One that is over and never ends gets none.
-      if (!dispatch::EndOf(***job).terminal) break;
+      if (!dispatch::EndOf(**job).terminal) break;
       pass.client().Journal("clean-up-the-retired-reading");
-      const absl::Status cleaned = SetCleanupTtl(pass, **job);
-      if (!cleaned.ok()) return PassResult::Error(cleaned);
+      RETURN_IF_ERROR(SetCleanupTtl(pass, *job));
       break;
     }
     case rules::RetiredReadOnlyAction::kDrop:
@@ -154,9 +149,9 @@ PassResult WorkOffReading(Pass& pass) {
 // worked off.
 PassResult RemoveRecord(Pass& pass) {
   pass.client().Journal("drop-a-stray-retirement");
-  const absl::Status written = pass.WriteStatus(
-      [](api::PtahSchemaStatus& next) { next.clear_pending_binding_retirement(); });
-  return written.ok() ? NowOr(RemoveIdleFinalizer(pass)) : PassResult::Error(written);
+  RETURN_IF_ERROR(pass.WriteStatus(
+      [](api::PtahSchemaStatus& next) { next.clear_pending_binding_retirement(); }));
+  return NowOr(RemoveIdleFinalizer(pass));
 }
 
 bool RetirementNamesReading(const Pass& pass) {
@@ -194,15 +189,14 @@ bool RetirementNamesApply(const Pass& pass) {
 absl::Status WorkOffRetiredApply(Pass& pass, bool pods_running) {
   const bool uid_known = !pass.proof()->apply_job_uid().empty();
   pass.client().Journal(uid_known ? "let-the-retired-apply-go" : "find-the-retired-apply");
-  absl::StatusOr<std::optional<StoredJob>> job = ReadJob(pass, pass.proof()->apply_job_name());
-  if (!job.ok()) return job.status();
+  ASSIGN_OR_RETURN(std::optional<StoredJob> job, ReadJob(pass, pass.proof()->apply_job_name()));
   const int64_t horizon_ms = pass.proof()->observe_after_ms();
   switch (rules::DecideRetiredApply({.uid_known = uid_known,
                                      .pods_running = pods_running,
-                                     .job = EvaluateRetiredApply(pass, *job),
+                                     .job = EvaluateRetiredApply(pass, job),
                                      .observe_after_reached = horizon_ms <= pass.NowMs()})) {
     case rules::RetiredApplyAction::kRecordUid: {
-      const std::string& uid = (**job)->metadata().uid();
+      const std::string& uid = (*job)->metadata().uid();
       return pass.WriteStatus([&](api::PtahSchemaStatus& next) {
         next.mutable_pending_observation()->set_apply_job_uid(uid);
         next.mutable_pending_binding_retirement()->mutable_job()->set_uid(uid);
@@ -211,8 +205,7 @@ absl::Status WorkOffRetiredApply(Pass& pass, bool pods_running) {
     case rules::RetiredApplyAction::kWait:
       return absl::OkStatus();
     case rules::RetiredApplyAction::kTtlThenClear: {
-      const absl::Status cleaned = SetCleanupTtl(pass, **job);
-      if (!cleaned.ok()) return cleaned;
+      RETURN_IF_ERROR(SetCleanupTtl(pass, *job));
       break;
     }
     case rules::RetiredApplyAction::kClear:

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "base/status_macros.h"
 #include "lifecycle/api/names.h"
 #include "lifecycle/dispatch/binding.h"
 #include "lifecycle/dispatch/claim.h"
@@ -83,7 +84,7 @@ api::RetiredJob JobOf(rules::RetirementJob job, const api::PtahSchemaStatus& bef
 }
 
 // What the retired epoch leaves; the record is written only with something in it.
-void RecordWhatIsLeft(const api::PtahSchemaStatus& before, const std::string& retired_epoch,
+void RecordRetirement(const api::PtahSchemaStatus& before, const std::string& retired_epoch,
                       rules::RetirementJob job, api::PtahSchemaStatus& next) {
   api::PendingBindingRetirement record;
   record.set_retired_epoch(retired_epoch);
@@ -130,10 +131,10 @@ PassResult RotateDispatchedApply(Pass& pass) {
   const api::PtahSchemaStatus before = pass.status();
   const rules::RotationRecord left =
       rules::RecordRotation(ClaimFacts(pass), rules::RotatedProof::kNone);
-  return RecordUnknownOutcome(pass, {.why = "the execution binding was rotated under the run"},
+  return RecordUnknownOutcome(pass, {.why = "the execution binding was rotated during the run"},
                               [&](api::PtahSchemaStatus& next) {
                                 *next.mutable_execution_binding() = binding;
-                                RecordWhatIsLeft(before, RetiredEpoch(before), left.job, next);
+                                RecordRetirement(before, RetiredEpoch(before), left.job, next);
                                 MarkForRefresh(pass, next);
                               });
 }
@@ -155,7 +156,7 @@ PassResult RotateBinding(Pass& pass) {
   pass.client().Journal("rebind-the-schema");
   if (pass.status().has_pending_binding_retirement()) {
     return PassResult::Error(
-        absl::FailedPreconditionError("an earlier execution binding is not worked off yet"));
+        absl::FailedPreconditionError("the previous execution binding is still being retired"));
   }
   const api::ExecutionBinding binding =
       dispatch::NewBinding(pass.client(), pass.metadata().uid(), pass.context().configuration);
@@ -165,18 +166,17 @@ PassResult RotateBinding(Pass& pass) {
       rules::RecordRotation(ClaimFacts(pass), ProofFacts(pass, retired_epoch));
   const auto edit = [&](api::PtahSchemaStatus& next) {
     *next.mutable_execution_binding() = binding;
-    RecordWhatIsLeft(before, retired_epoch, left.job, next);
+    RecordRetirement(before, retired_epoch, left.job, next);
     MarkForRefresh(pass, next);
     next.set_phase(api::phase::kPending);
   };
   const bool drops_claim = left.claim == rules::ClaimAfterRotation::kDropped;
-  const absl::Status written =
-      drops_claim ? pass.RetireClaim(rules::Disposition::kDiscard, edit) : pass.WriteStatus(edit);
-  if (!written.ok()) return PassResult::Error(written);
+  RETURN_IF_ERROR(drops_claim ? pass.RetireClaim(rules::Disposition::kDiscard, edit)
+                              : pass.WriteStatus(edit));
   return drops_claim ? NowOr(pass.HandBack()) : PassResult::Now();
 }
 
-StepResult HoldBinding(Pass& pass) {
+StepResult ReconcileBinding(Pass& pass) {
   const bool current =
       dispatch::IsInForce(pass.status().execution_binding(), pass.context().configuration);
   if (!current && RunsUnderItsBinding(pass)) {

@@ -24,7 +24,7 @@ namespace lifecycle::schema {
 // follow-the-binding. Goes on when the binding in force is this manager's and nothing of a retired
 // one is left, or when what is left is an Apply's Job, which the proof works off
 // (prove-during-a-retirement).
-dispatch::StepResult HoldBinding(Pass& pass);
+dispatch::StepResult ReconcileBinding(Pass& pass);
 
 // True when status.plan is of the binding in force; without a plan nothing differs.
 bool PlanIsInForce(const Pass& pass);

@@ -50,8 +50,7 @@ bool RunToRecordedPlan(SchemaFixture& fixture) {
          fixture.PassUntil([&] { return !fixture.status().active_operation().job_uid().empty(); });
 }
 
-// --- notice-a-new-binding, record-the-first-binding
-// ----------------------------------------------------------------------------------
+// Rules: notice-a-new-binding, record-the-first-binding.
 
 TEST(RotationTest, AFreshSchemaGetsItsFirstBindingAndOwesNothing) {
   SchemaFixture fixture;
@@ -86,10 +85,9 @@ TEST(RotationTest, AMalformedEpochIsReplaced) {
   EXPECT_EQ(fixture.status().pending_binding_retirement().retired_epoch(), "old");
 }
 
-// --- rebind-the-schema, sweep-the-retired-plan
-// ----------------------------------------------------------------------------------
+// Rules: rebind-the-schema, sweep-the-retired-plan.
 
-TEST(RotationTest, APlanAtRestIsRetiredAndEveryApprovalOfItGoesStale) {
+TEST(RotationTest, IdlePlanIsRetiredAndItsApprovalsMarkedStale) {
   SchemaFixture fixture;
   fixture.Approve();
   const std::string epoch = Epoch(fixture);
@@ -128,7 +126,7 @@ TEST(RotationTest, ReturningToTheSameComponentsRevivesNothing) {
   EXPECT_FALSE(fixture.status().has_plan());
 }
 
-TEST(RotationTest, AnUndispatchedApplyGoesAndItsRealmIsHandedBack) {
+TEST(RotationTest, UndispatchedApplyIsDroppedAndRealmReleased) {
   SchemaFixture fixture("Always");
   ASSERT_TRUE(fixture.PassUntil([&] {
     return fixture.HasClaim("Apply") &&
@@ -144,7 +142,7 @@ TEST(RotationTest, AnUndispatchedApplyGoesAndItsRealmIsHandedBack) {
   EXPECT_TRUE(fixture.IsSettled());
 }
 
-TEST(RotationTest, AClaimOfAnUnknownTypeGoesAndReleasesNothing) {
+TEST(RotationTest, UnknownClaimTypeIsDroppedWithoutRelease) {
   SchemaFixture fixture("Always");
   ASSERT_TRUE(fixture.RunToRecordedApply());
   fixture.EditStatus(
@@ -157,7 +155,7 @@ TEST(RotationTest, AClaimOfAnUnknownTypeGoesAndReleasesNothing) {
   EXPECT_FALSE(fixture.RealmIsFree());
 }
 
-TEST(RotationTest, APlanThatIsNotOfTheBindingInForceIsRetired) {
+TEST(RotationTest, PlanFromAnOldBindingIsRetired) {
   SchemaFixture fixture;
   fixture.EditStatus([](api::PtahSchemaStatus& status) {
     status.mutable_plan()->set_execution_binding_id("v1-" + std::string(32, '7'));
@@ -178,8 +176,7 @@ TEST(RotationTest, AnUndispatchedApplyWhosePlanIsNotInForceIsRetired) {
   EXPECT_FALSE(fixture.status().has_active_operation());
 }
 
-// --- work-off-the-retired-job, a read-only claim
-// --------------------------------------------------------------------
+// Rules: work-off-the-retired-job, a read-only claim.
 
 TEST(RotationTest, ARunningReadingKeepsItsRealmUntilItsJobHasStopped) {
   SchemaFixture fixture;
@@ -228,7 +225,7 @@ TEST(RotationTest, AReadingsPodThatOutlivesItsJobIsWaitedForUntilItsOwnDeadline)
   EXPECT_TRUE(fixture.RealmIsFree());
 }
 
-TEST(RotationTest, AReadingThatDispatchedNothingGoesAtOnce) {
+TEST(RotationTest, UndispatchedReadingIsDroppedImmediately) {
   SchemaFixture fixture;
   fixture.EditSpec([](api::PtahSchemaSpec&) {});
   ASSERT_TRUE(fixture.PassUntil([&] { return fixture.HasClaim("Resolve"); }));
@@ -284,7 +281,7 @@ TEST(RotationTest, AJobOfThisSchemaIsWaitedForWhetherOrNotItsEnvelopeIsProven) {
   EXPECT_FALSE(JobOf(fixture, name).spec().has_ttl_seconds_after_finished());
 }
 
-TEST(RotationTest, NoSecondRotationStartsBeforeTheRecordIsWorkedOff) {
+TEST(RotationTest, NoSecondRotationWhileRetirementIsPending) {
   SchemaFixture fixture;
   ASSERT_TRUE(RunToRecordedPlan(fixture));
   const std::string first = Epoch(fixture);
@@ -300,7 +297,7 @@ TEST(RotationTest, NoSecondRotationStartsBeforeTheRecordIsWorkedOff) {
   EXPECT_EQ(fixture.status().execution_binding().executor_image(), OtherImage('8'));
 }
 
-TEST(RotationTest, ARecordThatNamesAJobNothingCarriesIsRemoved) {
+TEST(RotationTest, RetirementOfAnUnreferencedJobIsRemoved) {
   SchemaFixture fixture;
   fixture.EditStatus([](api::PtahSchemaStatus& status) {
     api::PendingBindingRetirement& record = *status.mutable_pending_binding_retirement();
@@ -312,8 +309,7 @@ TEST(RotationTest, ARecordThatNamesAJobNothingCarriesIsRemoved) {
   EXPECT_TRUE(IsWorkedOff(fixture));
 }
 
-// --- record-the-run-and-rotate, work-off-the-retired-job, an Apply
-// ------------------------------------------------------------------------
+// Rules: record-the-run-and-rotate, work-off-the-retired-job, an Apply.
 
 // finish-a-run-before-the-upgrade.
 TEST(RotationTest, ARunThatCanBeReadIsAccountedForBeforeTheEpochMoves) {
@@ -410,7 +406,7 @@ TEST(RotationTest, ALateCreateOfARetiredApplyIsAdopted) {
   EXPECT_LT(fixture.env.wall_ms, fixture.status().pending_observation().observe_after_ms());
 }
 
-TEST(RotationTest, ARetiredApplyWithoutAJobIsGivenUpOnAtItsHorizon) {
+TEST(RotationTest, RetiredApplyWithoutJobIsClearedAtObserveAfter) {
   SchemaFixture fixture("Always");
   ASSERT_TRUE(fixture.RunToRecordedApply());
   fixture.env.Erase<api::Job>(kNamespace, fixture.status().active_operation().job_name());
@@ -459,7 +455,7 @@ TEST(RotationTest, AProofClaimIsKeptUntilItsJobStopsAndTheProofStaysOpen) {
   EXPECT_EQ(fixture.status().phase(), api::phase::kPending);
 }
 
-TEST(RotationTest, ADeletedSchemaWorksItsRetiredApplyOff) {
+TEST(RotationTest, DeletedSchemaCleansUpItsRetiredApply) {
   SchemaFixture fixture("Always");
   ASSERT_TRUE(fixture.RunToRecordedApply());
   UpgradeProtocol(fixture);
@@ -473,7 +469,7 @@ TEST(RotationTest, ADeletedSchemaWorksItsRetiredApplyOff) {
 }
 
 // Whatever write a process stops at, what a rotation left is worked off, by one Apply Job at most.
-TEST(RotationTest, IsWorkedOffAfterAStopAtEveryDurableWrite) {
+TEST(RotationTest, CompletesAfterAStopAtEveryDurableWrite) {
   for (const bool dispatched : {false, true}) {
     for (int boundary = 0;; ++boundary) {
       SCOPED_TRACE(boundary);
@@ -556,7 +552,7 @@ TEST(RotationTest, AReadingsJobIsNotForgottenWithoutItsCleanupTtl) {
 
 // wait-for-the-retired-reading, let-the-retired-reading-go: a Job that replaced the reading's own
 // is somebody else's.
-TEST(RotationTest, AJobThatReplacedAReadingsIsNotWaitedFor) {
+TEST(RotationTest, DoesNotWaitForAReplacementJob) {
   SchemaFixture fixture;
   ASSERT_TRUE(RunToRecordedPlan(fixture));
   const std::string name = fixture.status().active_operation().job_name();

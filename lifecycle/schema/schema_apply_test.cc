@@ -48,7 +48,7 @@ TEST(SchemaApplyTest, AnApprovedPlanIsAppliedProvenAndAttributed) {
 }
 
 // The order of the durable writes from the reservation to the harvest.
-TEST(SchemaApplyTest, EachWriteComesInItsPlace) {
+TEST(SchemaApplyTest, WritesOccurInOrder) {
   SchemaFixture fixture;
   fixture.Approve();
   ASSERT_TRUE(fixture.RunUntil([&] { return fixture.status().has_pending_observation(); }));
@@ -78,7 +78,7 @@ TEST(SchemaApplyTest, EachWriteComesInItsPlace) {
 
 // dispatch-over-four-passes: claim; Lease; snapshot; and the rest, from renewing the Lease to
 // recording the Job.
-TEST(SchemaApplyTest, AnUndisturbedApplyIsDispatchedInFourPasses) {
+TEST(SchemaApplyTest, ApplyWithoutFaultsIsDispatchedInFourPasses) {
   SchemaFixture fixture;
   fixture.Approve();
   ASSERT_TRUE(fixture.PassUntil([&] { return fixture.status().plan().has_approval(); }));
@@ -278,7 +278,7 @@ TEST(SchemaApplyTest, AnApprovalSpentByARetiredClaimAsksForANewOne) {
 }
 
 // Between Authorize and Consume stands the Lease's renewal, and whoever withdraws it then.
-TEST(SchemaApplyTest, AnApprovalThatGoesWithinThePassLetsNothingRun) {
+TEST(SchemaApplyTest, ApprovalDeletedMidPassPreventsDispatch) {
   SchemaFixture fixture;
   fixture.Approve();
   fixture.env.after_write = [&](const api::Request& request) {
@@ -307,7 +307,7 @@ TEST(SchemaApplyTest, APlanThatIsBeingDeletedIsNotRun) {
 }
 
 // authorize-the-claim: a plan says of itself what this build reads in its bytes, or it is not run.
-TEST(SchemaApplyTest, APlanThatIsNotWhatItSaysIsNotRun) {
+TEST(SchemaApplyTest, PlanWhoseContentContradictsItsSpecIsNotRun) {
   const std::vector<std::function<void(api::PtahSchemaPlanSpec&)>> changes = {
       [](api::PtahSchemaPlanSpec& plan) { plan.set_destructive(true); },
       [](api::PtahSchemaPlanSpec& plan) { plan.add_privilege_changes("grant"); },
@@ -368,7 +368,7 @@ TEST(SchemaApplyTest, NothingIsMarkedWithoutItsProjection) {
     }
     refused = true;
     fixture.env.Remove(request.key);
-    return api::ToStatus({409, "AlreadyExists", "somebody's was here"});
+    return api::ToStatus({409, "AlreadyExists", "the name is in use"});
   };
   ASSERT_TRUE(
       fixture.PassUntil([&] { return fixture.status().active_operation().dispatch_started(); }));
@@ -506,7 +506,7 @@ TEST(SchemaApplyTest, AManagerThatBuildsAnotherJobLeavesTheRunUnknownAndUnread) 
   EXPECT_FALSE(fixture.status().has_applied()) << "convergence is not attribution";
 }
 
-TEST(SchemaApplyTest, ARealmThatChangedHandsAfterTheMarkEndsTheClaimsReadability) {
+TEST(SchemaApplyTest, LeaseLostAfterTheMarkMakesOutcomeUnknown) {
   SchemaFixture fixture;
   fixture.Approve();
   ASSERT_TRUE(fixture.PassUntil([&] {
@@ -525,7 +525,7 @@ TEST(SchemaApplyTest, ARealmThatChangedHandsAfterTheMarkEndsTheClaimsReadability
   EXPECT_FALSE(fixture.status().pending_observation().apply_job_uid().empty());
 }
 
-TEST(SchemaApplyTest, AProofWhoseRealmChangedHandsStartsOverUnattributed) {
+TEST(SchemaApplyTest, ProofRestartsUnattributedAfterLeaseLoss) {
   SchemaFixture fixture;
   fixture.Approve();
   ASSERT_TRUE(fixture.RunUntil([&] {
@@ -672,7 +672,7 @@ TEST(SchemaApplyTest, AnotherChunkUnderTheNameIsNotTaken) {
 
 // docs/lifecycle/objects.md#ptahschemaplan: two states that need the same statements are two plans,
 // and one approval is of one.
-TEST(SchemaApplyTest, APlanIsOfTheStateItWasMadeFrom) {
+TEST(SchemaApplyTest, PlanIdentityDependsOnObservedState) {
   std::vector<std::string> names;
   for (const char* state : {"one state", "another state"}) {
     SchemaFixture fixture;
@@ -702,7 +702,7 @@ TEST(SchemaApplyTest, TheOlderOfTwoApprovalsIsTaken) {
 }
 
 // set-the-apply-deadlines: at the very instant from which a runner refuses.
-TEST(SchemaApplyTest, AtItsDispatchDeadlineAClaimGoes) {
+TEST(SchemaApplyTest, ClaimIsDroppedAtItsDispatchDeadline) {
   for (const int64_t left_ms : {1, 0}) {
     SchemaFixture fixture("Always");
     ASSERT_TRUE(fixture.PassUntil([&] { return fixture.HasClaim("Apply"); }));
@@ -715,7 +715,7 @@ TEST(SchemaApplyTest, AtItsDispatchDeadlineAClaimGoes) {
 }
 
 // claim-by-phase: what rests is looked at again at its deadline, and no wake-up in between counts.
-TEST(SchemaApplyTest, WhatRestsIsReadAgainAtItsDeadline) {
+TEST(SchemaApplyTest, IdleSchemaIsRefreshedAtItsDeadline) {
   SchemaFixture fixture;
   BeginAt(api::phase::kPlanning, fixture);
   fixture.declared = true;
@@ -733,7 +733,7 @@ TEST(SchemaApplyTest, WhatRestsIsReadAgainAtItsDeadline) {
 
 // docs/lifecycle/objects.md#status-of-a-schema: what is observed of the resource is the generation
 // that was applied, until the proof of it is settled.
-TEST(SchemaApplyTest, AnEditUnderAProofIsNotSeenYet) {
+TEST(SchemaApplyTest, EditDuringProofDoesNotAdvanceObservedGeneration) {
   SchemaFixture fixture;
   fixture.Approve();
   ASSERT_TRUE(fixture.RunUntil([&] { return fixture.status().has_pending_observation(); }));
@@ -777,7 +777,7 @@ TEST(SchemaApplyTest, AReadingThatCannotBeReadRunsAgainUnderANewName) {
 }
 
 // The chain of readings that an edit of the spec starts, with one answer in it that is in doubt.
-TEST(SchemaApplyTest, AReadingInDoubtRunsAgainBeforeAnythingRestsOnIt) {
+TEST(SchemaApplyTest, UntrustedReadingIsRetriedBeforeUse) {
   const auto unsure = [](api::FramePayload& frame) { frame.set_uncertain(true); };
   const auto cut = [](api::FramePayload& frame) { frame.mutable_truncation()->set_stdout(true); };
   const auto elsewhere = [](api::FramePayload& frame) {
@@ -815,7 +815,7 @@ TEST(SchemaApplyTest, AReadingInDoubtRunsAgainBeforeAnythingRestsOnIt) {
 }
 
 // check-a-reading: a policy that was another while the Pod read it, and is the claim's again.
-TEST(SchemaApplyTest, AVerificationUnderAnotherPolicyIsNone) {
+TEST(SchemaApplyTest, VerificationUnderADifferentPolicyIsIgnored) {
   SchemaFixture fixture;
   fixture.EditSpec([](api::PtahSchemaSpec& spec) { spec.set_interval_seconds(60); });
   fixture.report = [&](api::FramePayload& frame) {
@@ -829,7 +829,7 @@ TEST(SchemaApplyTest, AVerificationUnderAnotherPolicyIsNone) {
 }
 
 // docs/lifecycle/objects.md#status-of-a-schema: what was applied is said of one artifact.
-TEST(SchemaApplyTest, AnotherArtifactLeavesNothingApplied) {
+TEST(SchemaApplyTest, NewArtifactClearsTheAppliedRecord) {
   SchemaFixture fixture;
   fixture.Approve();
   ASSERT_TRUE(
@@ -841,7 +841,7 @@ TEST(SchemaApplyTest, AnotherArtifactLeavesNothingApplied) {
 }
 
 // read-a-schema-run: the flag alone is enough.
-TEST(SchemaApplyTest, ASuccessThatIsNotSureIsUnknown) {
+TEST(SchemaApplyTest, UncertainSuccessIsUnknown) {
   SchemaFixture fixture;
   fixture.Approve();
   fixture.report = [](api::FramePayload& frame) {
@@ -853,7 +853,7 @@ TEST(SchemaApplyTest, ASuccessThatIsNotSureIsUnknown) {
 
 // hold-back-the-plan, should a phase ever send such a plan here: what a publication leaves Blocked
 // is looked at again after the whole chain only.
-TEST(SchemaApplyTest, APlanThatThePolicyHoldsBackIsBlockedWhateverThePhaseSays) {
+TEST(SchemaApplyTest, PlanForbiddenByPolicyIsBlockedInAnyPhase) {
   const auto reason = [](const SchemaFixture& fixture) -> std::string {
     for (const api::Condition& condition : fixture.status().conditions()) {
       if (condition.type() == api::condition::kReady) return condition.reason();
@@ -877,7 +877,7 @@ TEST(SchemaApplyTest, APlanThatThePolicyHoldsBackIsBlockedWhateverThePhaseSays) 
   EXPECT_EQ(reason(destructive), "DestructivePlanNotAllowed");
 }
 
-TEST(SchemaApplyTest, ARuleIsFollowedWhereItDecides) {
+TEST(SchemaApplyTest, RuleIsJournaledWhereItDecides) {
   SchemaFixture fixture("Always");
   ASSERT_TRUE(fixture.PassUntil([&] { return fixture.HasClaim("Apply"); }));
   EXPECT_TRUE(fixture.Followed("claim-the-apply"));
@@ -900,7 +900,8 @@ TEST(SchemaApplyTest, ARefusedVerificationIsBlockedAndNothingIsPlanned) {
       [&] { return fixture.status().phase() == api::phase::kBlocked && fixture.IsSettled(); }));
   EXPECT_TRUE(fixture.Followed("record-a-refused-artifact"));
   EXPECT_FALSE(fixture.status().source().verified());
-  EXPECT_EQ(fixture.JobsMade(api::runner_operation::kVerify), 1) << "an account, and no failure";
+  EXPECT_EQ(fixture.JobsMade(api::runner_operation::kVerify), 1)
+      << "a refusal is a result and must not be retried";
   EXPECT_EQ(fixture.JobsMade(api::runner_operation::kObserve), 0);
   for (const api::Condition& condition : fixture.status().conditions()) {
     if (condition.type() != api::condition::kApprovalRequired) continue;
@@ -968,7 +969,7 @@ TEST(SchemaApplyTest, APolicyThatMovesWithinThePassLetsNothingBeClaimed) {
   EXPECT_FALSE(fixture.status().has_plan());
 }
 
-TEST(SchemaApplyTest, APlanThatDoesNotSayWhatItFoundIsMadeAgain) {
+TEST(SchemaApplyTest, PlanWithoutAnOutcomeIsRetried) {
   SchemaFixture fixture;
   BeginAt(api::phase::kPlanning, fixture);
   fixture.report = [](api::FramePayload& frame) { frame.clear_plan_outcome(); };
@@ -978,7 +979,7 @@ TEST(SchemaApplyTest, APlanThatDoesNotSayWhatItFoundIsMadeAgain) {
   EXPECT_NE(fixture.status().phase(), api::phase::kInSync);
 }
 
-TEST(SchemaApplyTest, APolicyMayBeBinaryAsAMigrationsMay) {
+TEST(SchemaApplyTest, AcceptsPolicyInBinaryData) {
   SchemaFixture fixture("Always");
   const std::string policy = fixture.schema().spec().desired().verification_policy_from().name();
   fixture.env.Edit<api::ConfigMap>(kNamespace, policy, [](api::ConfigMap& config) {
@@ -990,7 +991,7 @@ TEST(SchemaApplyTest, APolicyMayBeBinaryAsAMigrationsMay) {
 
 // docs/lifecycle/objects.md#pending-observation, pod-evidence-only-grows: a Pod that is gone is
 // counted as its Job counts it.
-TEST(SchemaApplyTest, APodThatWentIsCounted) {
+TEST(SchemaApplyTest, DeletedPodIsCounted) {
   SchemaFixture fixture("Always");
   ASSERT_TRUE(fixture.RunToRecordedApply());
   const std::string job = fixture.status().active_operation().job_name();
@@ -1037,7 +1038,7 @@ TEST(SchemaApplyTest, NoProofIsMadeOfAPlanOfAnotherDatabase) {
 
 // docs/lifecycle/objects.md#pending-observation: who dispatched it is read off the Job, which is
 // gone when the proof is settled.
-TEST(SchemaApplyTest, WhatWasAppliedSaysWhoDispatchedIt) {
+TEST(SchemaApplyTest, AppliedRecordIdentifiesTheDispatchingManager) {
   SchemaFixture fixture("Always");
   ASSERT_TRUE(
       fixture.RunUntil([&] { return fixture.status().has_applied() && fixture.IsSettled(); }));
@@ -1087,7 +1088,7 @@ TEST(SchemaApplyTest, AProofRenewsItsRealmForAsLongAsItWasTaken) {
 
 // wait-out-the-apply: whoever waits for the horizon looks at the Apply's Pods and renews its realm
 // meanwhile.
-TEST(SchemaApplyTest, AProofThatWaitsForItsHorizonLooksEveryFiveSeconds) {
+TEST(SchemaApplyTest, ProofPollsEveryFiveSecondsUntilObserveAfter) {
   SchemaFixture fixture("Always");
   ASSERT_TRUE(fixture.PassUntil([&] {
     return fixture.HasClaim("Apply") &&

@@ -3,6 +3,7 @@
 #include <optional>
 #include <utility>
 
+#include "base/status_macros.h"
 #include "lifecycle/api/errors.h"
 #include "lifecycle/api/names.h"
 #include "lifecycle/dispatch/absent_job.h"
@@ -25,10 +26,9 @@ namespace lifecycle::schema {
 namespace {
 
 PassResult VerifySource(Pass& pass) {
-  const absl::StatusOr<std::optional<PolicyIdentity>> policy = ReadPolicy(pass);
-  if (!policy.ok()) return PassResult::Error(policy.status());
-  if (!*policy) return FailAndKeepClaim(pass, "the verification policy does not exist");
-  return ClaimVerify(pass, **policy);
+  ASSIGN_OR_RETURN(const std::optional<PolicyIdentity> policy, ReadPolicy(pass));
+  if (!policy) return FailAndKeepClaim(pass, "the verification policy does not exist");
+  return ClaimVerify(pass, *policy);
 }
 
 // claim-by-phase: the phase chooses the next ordinary claim, and nothing else.
@@ -56,34 +56,34 @@ PassResult ContinueByPhase(Pass& pass) {
 absl::Status RemoveLoneFinalizer(Pass& pass) {
   if (!pass.HasFinalizer() || pass.proof() != nullptr) return absl::OkStatus();
   pass.client().Journal("drop-a-spare-finalizer");
-  const absl::Status removed = pass.RemoveFinalizer();
-  return removed.ok() ? pass.Reread() : removed;
+  RETURN_IF_ERROR(pass.RemoveFinalizer());
+  return pass.Reread();
 }
 
 // keep-the-finalizer: somebody took it off what still needs it.
-dispatch::StepResult PutFinalizerBack(Pass& pass) {
+dispatch::StepResult RestoreFinalizer(Pass& pass) {
   if (pass.HasFinalizer() || (pass.claim() == nullptr && pass.proof() == nullptr)) {
     return std::nullopt;
   }
   pass.client().Journal("keep-the-finalizer");
-  const absl::Status added =
-      pass.WriteMetadata([](api::ObjectMeta& next) { next.add_finalizers(api::kSchemaFinalizer); });
-  return added.ok() ? dispatch::StepResult() : PassResult::Error(added);
+  RETURN_IF_ERROR(pass.WriteMetadata(
+      [](api::ObjectMeta& next) { next.add_finalizers(api::kSchemaFinalizer); }));
+  return std::nullopt;
 }
 
 // refuse-an-unsupported-engine, refuse-an-invalid-exclude, rotate-with-the-plan,
 // notice-a-moved-policy, stay-idle-when-suspended and wait-in-a-refused-realm: what may
 // refuse an ordinary claim.
 dispatch::StepResult PassGates(Pass& pass) {
-  if (dispatch::StepResult refused = HoldEngine(pass)) return refused;
-  if (dispatch::StepResult refused = HoldExclusions(pass)) return refused;
+  if (dispatch::StepResult refused = GateEngine(pass)) return refused;
+  if (dispatch::StepResult refused = GateExclusions(pass)) return refused;
   if (!PlanIsInForce(pass)) {
     pass.client().Journal("rotate-with-the-plan");
     return RotateBinding(pass);
   }
-  if (dispatch::StepResult refused = HoldPolicy(pass)) return refused;
-  if (dispatch::StepResult suspended = SuspendAtRest(pass)) return suspended;
-  return HoldRealm(pass);
+  if (dispatch::StepResult refused = GatePolicy(pass)) return refused;
+  if (dispatch::StepResult suspended = SuspendIfIdle(pass)) return suspended;
+  return GateCensus(pass);
 }
 
 // B, in its order; refuse-newer-state stands after every read.
@@ -96,8 +96,8 @@ PassResult RunPass(Pass& pass) {
     pass.client().Journal("delete-before-working");
     return WorkOnDeletion(pass);
   }
-  if (dispatch::StepResult ended = PutFinalizerBack(pass)) return *std::move(ended);
-  if (dispatch::StepResult ended = HoldBinding(pass)) {
+  if (dispatch::StepResult ended = RestoreFinalizer(pass)) return *std::move(ended);
+  if (dispatch::StepResult ended = ReconcileBinding(pass)) {
     pass.client().Journal("follow-the-binding");
     return *std::move(ended);
   }
@@ -105,9 +105,9 @@ PassResult RunPass(Pass& pass) {
     pass.client().Journal("continue-the-claim");
     return WorkOnClaim(pass);
   }
-  const absl::Status tidied = RemoveLoneFinalizer(pass);
-  if (api::IsNotFound(tidied)) return PassResult::Done();
-  if (!tidied.ok()) return PassResult::Error(tidied);
+  const absl::Status removed = RemoveLoneFinalizer(pass);
+  if (api::IsNotFound(removed)) return PassResult::Done();
+  RETURN_IF_ERROR(removed);
   if (pass.proof() != nullptr) {
     pass.client().Journal("prove-before-ordinary-work");
     return WorkOnProof(pass);
@@ -132,8 +132,7 @@ PassResult SchemaReconciler::Reconcile(const std::string& namespace_, const std:
   }
   context_.client.Journal("fence-first");
   context_.client.Journal("refuse-newer-state");
-  const absl::Status fenced = dispatch::FencePass(**schema, context_);
-  if (!fenced.ok()) return PassResult::Error(fenced);
+  RETURN_IF_ERROR(dispatch::FencePass(**schema, context_));
   Pass pass(context_, *std::move(schema));
   dispatch::ForgetOtherClaims(pass.metadata(), pass.status().active_operation().id(),
                               context_.memory);

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "base/status_macros.h"
 #include "lifecycle/api/names.h"
 #include "lifecycle/schema/approvals.h"
 #include "lifecycle/schema/decide.h"
@@ -36,7 +37,7 @@ bool IsTheRecordsSource(const PendingObservation& proof, const api::FramePayload
 }
 
 // What the proof was made under, against what holds now.
-struct Currency {
+struct ProofValidity {
   bool generation = false;
   bool policy = false;
   bool epoch = false;
@@ -44,13 +45,12 @@ struct Currency {
   bool all() const { return generation && policy && epoch && artifact; }
 };
 
-absl::StatusOr<Currency> CurrencyOf(Pass& pass) {
+absl::StatusOr<ProofValidity> ValidityOf(Pass& pass) {
   const PendingObservation& proof = *pass.proof();
-  const absl::StatusOr<std::optional<PolicyIdentity>> policy = ReadPolicy(pass);
-  if (!policy.ok()) return policy.status();
-  return Currency{
+  ASSIGN_OR_RETURN(const std::optional<PolicyIdentity> policy, ReadPolicy(pass));
+  return ProofValidity{
       .generation = proof.apply_generation() == pass.metadata().generation(),
-      .policy = PolicyBinds(*policy, proof.plan()),
+      .policy = PolicyBinds(policy, proof.plan()),
       .epoch = proof.plan().execution_binding_id() == pass.status().execution_binding().epoch()};
 }
 
@@ -88,15 +88,13 @@ api::AppliedRecord AppliedRecordOf(const PendingObservation& proof, int64_t now_
 // and only a person can put that right. To read at once again would go round for ever.
 PassResult WaitForItsDatabase(Pass& pass, StoredJob& job) {
   pass.client().Journal("wait-for-the-proofs-database");
-  const absl::Status cleaned = SetCleanupTtl(pass, job);
-  if (!cleaned.ok()) return PassResult::Error(cleaned);
+  RETURN_IF_ERROR(SetCleanupTtl(pass, job));
   return NowOr(pass.RetireClaim(rules::Disposition::kDiscard, [&](api::PtahSchemaStatus& next) {
     next.mutable_pending_observation()->clear_plan_required();
     next.set_next_reconciliation_time_ms(pass.NowMs() + pass.IntervalMs());
     next.set_phase(api::phase::kBlocked);
     pass.SetCondition(api::condition::kReady, false, kTargetMoved,
-                      "the URL opens another database than the one that the last run changed",
-                      next);
+                      "the URL no longer points to the database that the last run changed", next);
   }));
 }
 
@@ -106,10 +104,8 @@ PassResult ProveByObserve(Pass& pass, StoredJob& job, const api::FramePayload& f
   if (!IsTheRecordsDatabase(*pass.proof(), frame)) {
     return WaitForItsDatabase(pass, job);
   }
-  const absl::Status cleaned = SetCleanupTtl(pass, job);
-  if (!cleaned.ok()) return PassResult::Error(cleaned);
-  const absl::Status marked = MarkRecordedApprovalStale(pass);
-  if (!marked.ok()) return PassResult::Error(marked);
+  RETURN_IF_ERROR(SetCleanupTtl(pass, job));
+  RETURN_IF_ERROR(MarkRecordedApprovalStale(pass));
   return NowOr(pass.RetireClaim(rules::Disposition::kAccounted, [&](api::PtahSchemaStatus& next) {
     *next.mutable_target() = TargetRecordOf(pass, frame, pass.NowMs());
     next.clear_plan();
@@ -120,8 +116,7 @@ PassResult ProveByObserve(Pass& pass, StoredJob& job, const api::FramePayload& f
 }
 
 PassResult ObserveAgain(Pass& pass, StoredJob& job) {
-  const absl::Status cleaned = SetCleanupTtl(pass, job);
-  if (!cleaned.ok()) return PassResult::Error(cleaned);
+  RETURN_IF_ERROR(SetCleanupTtl(pass, job));
   return NowOr(pass.RetireClaim(rules::Disposition::kDiscard, [](api::PtahSchemaStatus& next) {
     next.mutable_pending_observation()->clear_plan_required();
     next.set_phase(api::phase::kVerifyingConvergence);
@@ -138,12 +133,12 @@ struct Found {
 
 // proof-settled: the record goes, and with it the realm, in the patch that keeps what the Plan
 // found.
-PassResult Settle(Pass& pass, const Currency& current, Found found) {
+PassResult Settle(Pass& pass, const ProofValidity& current, Found found) {
   const PendingObservation proof = *pass.proof();
   const bool attributed = !found.changes &&
                           proof.outcome() == api::proof_outcome::kApplySucceeded &&
                           !proof.plan().fingerprint().empty();
-  const absl::Status settled =
+  RETURN_IF_ERROR(
       pass.RetireClaim(rules::Disposition::kAccounted, [&](api::PtahSchemaStatus& next) {
         next.clear_pending_observation();
         if (attributed) *next.mutable_applied() = AppliedRecordOf(proof, pass.NowMs());
@@ -159,18 +154,16 @@ PassResult Settle(Pass& pass, const Currency& current, Found found) {
           next.set_phase(api::phase::kPending);
         }
         if (!current.policy) next.mutable_source()->clear_verified();
-      });
-  return settled.ok() ? NowOr(pass.HandBack()) : PassResult::Error(settled);
+      }));
+  return NowOr(pass.HandBack());
 }
 
-PassResult SweepAndSettle(Pass& pass, const Currency& current, Found found) {
+PassResult SweepAndSettle(Pass& pass, const ProofValidity& current, Found found) {
   if (!current.epoch) {
     pass.client().Journal("sweep-after-the-proof");
-    const absl::Status swept = SweepApprovals(pass, AppliedPlan(*pass.proof()));
-    if (!swept.ok()) return PassResult::Error(swept);
+    RETURN_IF_ERROR(SweepApprovals(pass, AppliedPlan(*pass.proof())));
   }
-  const absl::Status marked = MarkRecordedApprovalStale(pass);
-  if (!marked.ok()) return PassResult::Error(marked);
+  RETURN_IF_ERROR(MarkRecordedApprovalStale(pass));
   return Settle(pass, current, std::move(found));
 }
 
@@ -181,39 +174,34 @@ PassResult ProveByPlan(Pass& pass, StoredJob& job, const api::FramePayload& fram
   pass.client().Journal("settle-the-proof");
   if (!IsTheRecordsDatabase(*pass.proof(), frame)) return ObserveAgain(pass, job);
   if (!IsTheRecordsSource(*pass.proof(), frame)) {
-    return RetryReading(pass, &job, "the plan is of another artifact or policy");
+    return RetryReading(pass, &job, "the plan was computed for a different artifact or policy");
   }
   Found found;
   if (frame.has_error()) found.refusal = &frame.error();
   found.changes = frame.has_error() || frame.plan_outcome() == api::plan_outcome::kChanges;
   if (!found.changes && frame.plan_outcome() != api::plan_outcome::kNoChanges) {
-    return RetryReading(pass, &job, "the plan does not say whether anything changes");
+    return RetryReading(pass, &job, "the result has no valid plan outcome");
   }
-  const absl::StatusOr<Currency> current = CurrencyOf(pass);
-  if (!current.ok()) return PassResult::Error(current.status());
-  const absl::Status cleaned = SetCleanupTtl(pass, job);
-  if (!cleaned.ok()) return PassResult::Error(cleaned);
-  if (found.changes && found.refusal == nullptr && current->all()) {
-    absl::StatusOr<Published> published = PublishPlan(pass, frame);
-    if (!published.ok()) return PassResult::Error(published.status());
-    if (!published->plan) return RetryReading(pass, &job, published->why_not);
-    found.plan = RecordOf(**published->plan);
+  ASSIGN_OR_RETURN(const ProofValidity current, ValidityOf(pass));
+  RETURN_IF_ERROR(SetCleanupTtl(pass, job));
+  if (found.changes && found.refusal == nullptr && current.all()) {
+    ASSIGN_OR_RETURN(Published published, PublishPlan(pass, frame));
+    if (!published.plan) return RetryReading(pass, &job, published.why_not);
+    found.plan = RecordOf(**published.plan);
   }
-  return SweepAndSettle(pass, *current, std::move(found));
+  return SweepAndSettle(pass, current, std::move(found));
 }
 
 // end-a-proof-without-its-artifact. The executor has ended, and the database is read before
 // anything is planned for it; only that this run brought it about can no longer be shown.
 PassResult EndUnproved(Pass& pass, StoredJob& job) {
   pass.client().Journal("end-a-proof-without-its-artifact");
-  absl::StatusOr<Currency> current = CurrencyOf(pass);
-  if (!current.ok()) return PassResult::Error(current.status());
-  const absl::Status cleaned = SetCleanupTtl(pass, job);
-  if (!cleaned.ok()) return PassResult::Error(cleaned);
-  current->artifact = false;
+  ASSIGN_OR_RETURN(ProofValidity current, ValidityOf(pass));
+  RETURN_IF_ERROR(SetCleanupTtl(pass, job));
+  current.artifact = false;
   Found nothing_known;
   nothing_known.changes = true;
-  return SweepAndSettle(pass, *current, std::move(nothing_known));
+  return SweepAndSettle(pass, current, std::move(nothing_known));
 }
 
 }  // namespace
@@ -247,7 +235,7 @@ void ShowPlanResult(Pass& pass, std::optional<api::PlanRecord> plan,
   if (held_back) pass.client().Journal("hold-back-the-plan");
   const absl::string_view reason = changes ? "PlanPublished" : in_sync_reason;
   const absl::string_view not_ready = held_back ? "PlanHeldBack" : reason;
-  const absl::string_view why = changes ? WhatHoldsBack(pass, *plan) : "";
+  const absl::string_view why = changes ? PolicyBlockMessage(pass, *plan) : "";
   next.clear_plan();
   if (changes) *next.mutable_plan() = *std::move(plan);
   next.set_phase(phase);

@@ -1,5 +1,6 @@
 #include "lifecycle/schema/suspension.h"
 
+#include "base/status_macros.h"
 #include "lifecycle/api/names.h"
 
 namespace lifecycle::schema {
@@ -17,31 +18,30 @@ void ShowSuspended(Pass& pass, api::PtahSchemaStatus& next) {
 
 }  // namespace
 
-StepResult SuspendAtRest(Pass& pass) {
+StepResult SuspendIfIdle(Pass& pass) {
   if (!pass.spec().suspend()) return std::nullopt;
   pass.client().Journal("stay-idle-when-suspended");
-  const absl::Status written = pass.WriteStatus([&](api::PtahSchemaStatus& next) {
+  RETURN_IF_ERROR(pass.WriteStatus([&](api::PtahSchemaStatus& next) {
     next.set_observed_generation(pass.metadata().generation());
     ShowSuspended(pass, next);
-  });
-  return written.ok() ? PassResult::Done() : PassResult::Error(written);
+  }));
+  return PassResult::Done();
 }
 
 PassResult SuspendClaim(Pass& pass) {
   pass.client().Journal("suspend-a-schema");
-  const absl::Status written =
-      pass.RetireClaim(rules::Disposition::kDiscard,
-                       [&](api::PtahSchemaStatus& next) { ShowSuspended(pass, next); });
-  return written.ok() ? NowOr(pass.HandBack()) : PassResult::Error(written);
+  RETURN_IF_ERROR(pass.RetireClaim(rules::Disposition::kDiscard, [&](api::PtahSchemaStatus& next) {
+    ShowSuspended(pass, next);
+  }));
+  return NowOr(pass.HandBack());
 }
 
 StepResult SuspendProof(Pass& pass) {
   if (!pass.spec().suspend()) return std::nullopt;
   pass.client().Journal("pause-a-suspended-proof");
-  const absl::Status written =
-      pass.WriteStatus([&](api::PtahSchemaStatus& next) { ShowSuspended(pass, next); });
-  return written.ok() ? PassResult::After(pass.timing().supervision_poll_ms)
-                      : PassResult::Error(written);
+  RETURN_IF_ERROR(
+      pass.WriteStatus([&](api::PtahSchemaStatus& next) { ShowSuspended(pass, next); }));
+  return PassResult::After(pass.timing().supervision_poll_ms);
 }
 
 }  // namespace lifecycle::schema

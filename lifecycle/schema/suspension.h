@@ -18,7 +18,7 @@ namespace lifecycle::schema {
 
 // stay-idle-when-suspended. Ends the pass where the spec suspends. `pass` has neither claim nor
 // proof.
-dispatch::StepResult SuspendAtRest(Pass& pass);
+dispatch::StepResult SuspendIfIdle(Pass& pass);
 
 // suspend-a-schema: the claim goes as a discard and hands its realm back. `pass` has a claim that
 // dispatched nothing, or a read-only one beside no proof.

@@ -8,7 +8,7 @@
 namespace lifecycle::schema {
 namespace {
 
-TEST(SuspensionTest, ASchemaAtRestIsShownSuspendedOnceAndClaimsNothing) {
+TEST(SuspensionTest, IdleSchemaIsMarkedSuspendedOnceAndClaimsNothing) {
   SchemaFixture fixture("Always");
   fixture.Suspend();
   const api::PassResult result = fixture.Pass();
@@ -21,7 +21,7 @@ TEST(SuspensionTest, ASchemaAtRestIsShownSuspendedOnceAndClaimsNothing) {
   EXPECT_TRUE(fixture.env.writes().empty());
 }
 
-TEST(SuspensionTest, AResumedSchemaStartsTheChainAnew) {
+TEST(SuspensionTest, ResumedSchemaRestartsFromResolve) {
   SchemaFixture fixture("Always");
   fixture.Suspend();
   fixture.Pass();
@@ -30,7 +30,7 @@ TEST(SuspensionTest, AResumedSchemaStartsTheChainAnew) {
   EXPECT_TRUE(fixture.HasClaim("Resolve"));
 }
 
-TEST(SuspensionTest, AnUndispatchedApplyIsDiscardedAndItsRealmHandedBack) {
+TEST(SuspensionTest, UndispatchedApplyIsDiscardedAndRealmReleased) {
   SchemaFixture fixture("Always");
   ASSERT_TRUE(fixture.PassUntil([&] {
     return fixture.HasClaim("Apply") &&
@@ -108,7 +108,7 @@ TEST(SuspensionTest, AProofJobThatRunsIsHarvestedAndNoOtherIsClaimed) {
 }
 
 // The proof's record owns the realm, not its claim: nothing is handed back with the claim.
-TEST(SuspensionTest, AProofClaimThatDispatchedNothingGoesAndTheProofKeepsItsRealm) {
+TEST(SuspensionTest, UndispatchedProofClaimIsDroppedAndProofKeepsRealm) {
   SchemaFixture fixture("Always");
   ASSERT_TRUE(fixture.RunUntil([&] { return fixture.HasClaim("Observe"); }));
   ASSERT_TRUE(fixture.status().active_operation().job_uid().empty());

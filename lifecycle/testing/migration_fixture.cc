@@ -44,12 +44,12 @@ std::string TestDigest(char digit) { return "sha256:" + std::string(64, digit); 
 MigrationFixture::MigrationFixture(const std::string& policy) {
   store.Put(PolicyObject());
   store.Put(lifecycle::testing::DefaultAccount(kNamespace));
-  LayDownMigration(policy);
-  LayDownPlan();
-  if (policy == api::apply_policy::kOnApproval) LayDownApproval();
+  SeedMigration(policy);
+  SeedPlan();
+  if (policy == api::apply_policy::kOnApproval) SeedApproval();
 }
 
-void MigrationFixture::LayDownMigration(const std::string& policy) {
+void MigrationFixture::SeedMigration(const std::string& policy) {
   api::PtahMigration migration;
   migration.mutable_metadata()->set_namespace_(kNamespace);
   migration.mutable_metadata()->set_name("m");
@@ -93,7 +93,7 @@ void MigrationFixture::LayDownMigration(const std::string& policy) {
   store.Put(migration);
 }
 
-void MigrationFixture::LayDownPlan() {
+void MigrationFixture::SeedPlan() {
   const api::ConfigMap config_map = store.At<api::ConfigMap>(kNamespace, "policy");
   const VerificationPolicy policy =
       *PolicyIn(config_map, migration().spec().artifact().verification_policy_from());
@@ -107,7 +107,7 @@ void MigrationFixture::LayDownPlan() {
   });
 }
 
-void MigrationFixture::LayDownApproval() {
+void MigrationFixture::SeedApproval() {
   api::PtahMigrationApproval approval;
   approval.mutable_metadata()->set_namespace_(kNamespace);
   approval.mutable_metadata()->set_name("ok");

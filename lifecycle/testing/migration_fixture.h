@@ -68,9 +68,9 @@ class MigrationFixture {
   std::string plan_name;
 
  private:
-  void LayDownMigration(const std::string& policy);
-  void LayDownPlan();
-  void LayDownApproval();
+  void SeedMigration(const std::string& policy);
+  void SeedPlan();
+  void SeedApproval();
 };
 
 std::string TestDigest(char digit);

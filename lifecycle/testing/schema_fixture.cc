@@ -93,7 +93,7 @@ api::PtahSchemaPlanSpec PlanSpecOf(const api::PtahSchema& schema,
   return plan;
 }
 
-const std::string& Told(const api::Job& job, const char* name) {
+const std::string& EnvValue(const api::Job& job, const char* name) {
   static const std::string empty;
   for (const api::EnvVar& variable : job.spec().template_().spec().containers(0).env()) {
     if (variable.name() == name) return variable.value();
@@ -281,11 +281,11 @@ void SchemaFixture::RunJob(const api::Job& job) {
 api::FramePayload SchemaFixture::FrameOf(const api::Job& job) {
   api::FramePayload frame;
   frame.set_protocol_version(configuration.runner_protocol_version);
-  frame.set_operation(Told(job, api::kEnvOperation));
-  frame.set_operation_id(Told(job, api::kEnvOperationId));
-  frame.set_coordination_digest(Told(job, api::kEnvCoordinationDigest));
+  frame.set_operation(EnvValue(job, api::kEnvOperation));
+  frame.set_operation_id(EnvValue(job, api::kEnvOperationId));
+  frame.set_coordination_digest(EnvValue(job, api::kEnvCoordinationDigest));
   frame.set_target_identity_digest(api::DigestOf("the orders database"));
-  frame.set_verification_policy_digest(Told(job, api::kEnvPolicyDigest));
+  frame.set_verification_policy_digest(EnvValue(job, api::kEnvPolicyDigest));
   if (frame.operation() == api::runner_operation::kApply) {
     frame.set_mutation_started(true);
     declared = true;
