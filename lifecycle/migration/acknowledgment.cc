@@ -62,8 +62,7 @@ absl::Status MarkEvaluated(const StoredAcknowledgment& acknowledgment, bool cons
   return pass.client().Patch(acknowledgment, std::move(next), api::Subresource::kStatus).status();
 }
 
-// run-acknowledged. The next reading is due now, and whatever was read before counts for nothing:
-// nothing is planned before a fresh chain.
+// run-acknowledged: moves the run to resolvedRun and forces fresh readings before the next plan.
 absl::Status StoreAcknowledged(const PtahMigrationRunAcknowledgment& acknowledgment, Pass& pass) {
   const Moment moment{pass.NowMs(), pass.metadata().generation()};
   return pass.WriteStatus([&](api::PtahMigrationStatus& status) {
@@ -84,7 +83,7 @@ absl::Status StoreAcknowledged(const PtahMigrationRunAcknowledgment& acknowledgm
   });
 }
 
-// The candidate, re-read directly. One that is no longer what was listed settles nothing this pass.
+// Re-reads the candidate, uncached, and settles the run if it is unchanged since it was listed.
 absl::Status Settle(const PtahMigrationRunAcknowledgment& listed, Pass& pass) {
   pass.client().Journal("process-acknowledgments");
   auto read = pass.client().Get<PtahMigrationRunAcknowledgment>(listed.metadata().namespace_(),

@@ -1,8 +1,8 @@
-// A person's word that an unresolved run is settled: the one way out that is not a reading.
+// Processes PtahMigrationRunAcknowledgment objects, with which a user settles an unresolved run.
 //
-// Answered only between operations and not under suspension. It settles exactly the run it names,
-// in the name admission stamped on it, and a fresh chain of readings follows before anything is
-// planned.
+// They are processed only between operations and while the migration is not suspended. An
+// acknowledgment settles only the run it names, and is attributed to the user that admission
+// recorded. The migration then restarts from Resolve.
 //
 // See: process-acknowledgments, read-acknowledgments-early, run-acknowledged, copy-removed,
 // acknowledgment-evaluated, docs/lifecycle/tables.md#judging-an-acknowledgment.
@@ -15,8 +15,8 @@
 
 namespace lifecycle::migration {
 
-// Judges every acknowledgment of this migration that is not judged yet. The pass goes on unless a
-// read or write failed.
+// Evaluates this migration's acknowledgments that are not yet Consumed or Stale. Returns nullopt to
+// continue the pass, or an error result if an API request fails.
 dispatch::StepResult ProcessAcknowledgments(Pass& pass);
 
 }  // namespace lifecycle::migration

@@ -42,15 +42,15 @@ const char* MessageForCause(rules::JobCause cause) {
   return "";
 }
 
-// Doubt costs a read-only claim another attempt and a mutating claim its account
+// Retries a read-only claim, or records an unknown outcome for an Apply
 // (retry-readings-record-runs).
 PassResult GiveUpOn(const StoredJob& job, absl::string_view why, Pass& pass) {
   if (pass.operation().mutating) return RecordRunOfChangedJob(job, why, pass);
   return RetryReadOnly(nullptr, why, pass);
 }
 
-// hold-the-job-to-its-claim: holds the Job to its claim, before adopting it and on every
-// supervising pass. Goes on when the Job is the claim's.
+// hold-the-job-to-its-claim: returns nullopt if the Job matches the claim. Runs before adoption and
+// on every supervising pass.
 StepResult HoldToClaim(const StoredJob& job, Inputs inputs, Pass& pass) {
   pass.client().Journal("hold-the-job-to-its-claim");
   const dispatch::ClaimContext context{.family = rules::Family::kMigration,
@@ -90,7 +90,7 @@ StepResult Adopt(const StoredJob& job, Pass& pass) {
   return std::nullopt;
 }
 
-// wait-for-a-running-job: a Pod that is not the claim's is shown, and no longer shown.
+// wait-for-a-running-job: sets or clears the condition for a Pod that does not match the claim.
 absl::Status ShowRefusedPods(const api::Job& job, Pass& pass) {
   const std::optional<bool> refused =
       dispatch::RefusedPodsToShow(pass.client(), pass.claim(), job, pass.status().conditions());
@@ -114,8 +114,8 @@ PassResult WaitForJob(const StoredJob& job, Pass& pass) {
   return PassResult::After(pass.timing().supervision_poll_ms);
 }
 
-// check-the-job-before-adopting and 8, for a Job that is owned and stands under the claim's name
-// and UID.
+// check-the-job-before-adopting, follow-the-job-to-its-end: handles a Job with the expected name,
+// UID and owner.
 PassResult Supervise(const StoredJob& job, bool adopt, Pass& pass) {
   pass.client().Journal("check-the-job-before-adopting");
   ASSIGN_OR_RETURN(const Inputs inputs, InputsOf(pass));
@@ -137,7 +137,7 @@ PassResult DispatchClaim(Pass& pass) {
 
 PassResult ReconcileActive(Pass& pass) {
   pass.client().Journal("work-on-a-claim");
-  if (!pass.operation().known) {  // Acting on "not mutating" would be acting on a guess.
+  if (!pass.operation().known) {  // An unknown operation may be mutating.
     pass.client().Journal("leave-unknown-operations-alone");
     return PassResult::Error(
         absl::FailedPreconditionError("this manager does not support the claim's operation type"));

@@ -1,4 +1,4 @@
-// A pass over a migration that has a claim.
+// Reconciles a PtahMigration that has an active claim.
 //
 // See: work-on-a-claim, evaluate-the-job, account-for-a-run-without-its-job, adopt-the-job,
 // hold-the-job-to-its-claim, renew-the-lease, wait-for-a-running-job, lease-loss-recorded,
@@ -12,7 +12,8 @@
 
 namespace lifecycle::migration {
 
-// Dispatches the claim, supervises its Job, or settles it. Always ends the pass.
+// Dispatches the claim, supervises its Job or records its outcome, and ends the pass. Returns
+// FailedPrecondition if the operation type is unknown.
 api::PassResult ReconcileActive(Pass& pass);
 
 }  // namespace lifecycle::migration

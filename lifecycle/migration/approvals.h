@@ -1,8 +1,7 @@
-// A person's approvals of a migration plan: choosing one, holding it by reference, spending it, and
-// marking it stale once its plan is no longer current.
+// Selects, validates, consumes and invalidates PtahMigrationApproval objects.
 //
-// An approval is spent before the dispatch mark, and the claim that spent it goes on under it; only
-// a claim that looks for a new one skips a spent one.
+// An approval is marked Consumed before the dispatch mark is written. It stays valid for the claim
+// that consumed it, but is never selected again.
 //
 // See: decide-on-a-migration-plan, retire-approvals-with-their-plan, authorize-the-claim,
 // spend-the-approval, approval-marked-stale, approval-spent,
@@ -25,27 +24,29 @@ namespace lifecycle::migration {
 
 using StoredApproval = api::Stored<api::PtahMigrationApproval>;
 
-// True when a decision's condition of this type is True.
+// Returns true if the condition `type` is True.
 bool HasTrue(const api::DecisionStatus& status, absl::string_view type);
 
-// The oldest approval that authorizes `plan`, from a direct list; none when there is none.
+// Returns the oldest approval that authorizes `plan`, or nullopt. Uses an uncached list and
+// propagates its error.
 absl::StatusOr<std::optional<StoredApproval>> SelectApproval(const api::PtahMigrationPlan& plan,
                                                              Pass& pass);
 
-// The approval an Apply claim holds by reference, re-read.
+// The result of ReadHeldApproval.
 struct HeldApprovalRead {
   rules::HeldApproval facts;
   std::optional<StoredApproval> approval;
-  absl::Status error;  // When the read failed otherwise than by not finding it.
+  absl::Status error;  // The read error, if any.
 };
+// Re-reads the approval in the claim's approvalRef, if that is set.
 HeldApprovalRead ReadHeldApproval(Pass& pass);
 
-// approval-spent.
+// Sets the approval's Consumed condition (approval-spent). Propagates API errors.
 absl::Status MarkConsumed(const StoredApproval& approval, Pass& pass);
 
-// retire-approvals-with-their-plan: marks every unspent approval that names the plan of this UID
-// Stale, with `reason`. Does nothing for an empty UID. Errors end the pass before the write that
-// drops the plan.
+// Marks every unconsumed approval of `plan_uid` Stale with `reason`
+// (retire-approvals-with-their-plan). Does nothing for an empty UID. If it returns an error, the
+// caller must not drop the plan.
 absl::Status MarkPlanApprovalsStale(const std::string& plan_uid, absl::string_view reason,
                                     Pass& pass);
 

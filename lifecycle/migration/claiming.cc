@@ -55,8 +55,8 @@ PassResult Write(ActiveOperation claim, Pass& pass) {
   return PassResult::Now();
 }
 
-// block-while-unresolved. The History verdict and decide-on-a-migration-plan hold this too, but the
-// guard does not depend on them.
+// block-while-unresolved. Deliberately redundant with the History verdict and
+// decide-on-a-migration-plan.
 PassResult RefuseUnresolved(Pass& pass) {
   pass.client().Journal("block-while-unresolved");
   const Moment moment{pass.NowMs(), pass.metadata().generation()};
@@ -97,8 +97,7 @@ PassResult ClaimVerify(Pass& pass) {
 
 PassResult ClaimHistory(Pass& pass) {
   if (!pass.status().has_artifact()) return ClaimResolve(pass);
-  pass.client().Journal(
-      "read-history-without-the-realm");  // A reading authorizes no write, so it takes no Lease.
+  pass.client().Journal("read-history-without-the-realm");  // Read-only, so no Lease is needed.
   ActiveOperation claim = NewClaim(api::operation::kHistory, std::nullopt, pass);
   BindTarget(pass, claim);
   claim.set_coordination_digest(CoordinationDigestOf(pass));

@@ -1,11 +1,11 @@
-// Writing a migration's claim: the reservation of one Job name before anything external happens.
+// Writes a PtahMigration's claim (status.activeOperation), which reserves a Job name for one
+// operation.
 //
-// Two writes, the finalizer first, so that a stored claim always keeps its resource from vanishing
-// under a running Job. The pass ends on the claim.
+// Each function adds the finalizer first, so the resource cannot disappear while its Job runs. It
+// then writes the claim and returns an immediate requeue, or the write error.
 //
-// See: keep-one-claim, fingerprint-the-inputs, name-the-claim, write-the-claim,
-// expect-an-epoch, set-the-apply-deadlines, block-while-unresolved, finalizer-added,
-// claim-written.
+// See: keep-one-claim, fingerprint-the-inputs, name-the-claim, write-the-claim, expect-an-epoch,
+// set-the-apply-deadlines, block-while-unresolved, finalizer-added, claim-written.
 
 #ifndef LIFECYCLE_MIGRATION_CLAIMING_H_
 #define LIFECYCLE_MIGRATION_CLAIMING_H_
@@ -17,11 +17,11 @@
 namespace lifecycle::migration {
 
 api::PassResult ClaimResolve(Pass& pass);
-// Resolves again when no artifact is pinned yet.
+// These claim a Resolve instead if status.artifact is unset.
 api::PassResult ClaimVerify(Pass& pass);
 api::PassResult ClaimHistory(Pass& pass);
-// `approval` is the one the claim will hold by reference, null under policy Always. Refused with
-// Blocked while a run is unresolved, whatever led here (block-while-unresolved).
+// Claims an Apply of `plan`. `approval` is null under policy Always. Sets phase Blocked instead if
+// a run is unresolved (block-while-unresolved).
 api::PassResult ClaimApply(const api::PtahMigrationPlan& plan,
                            const api::PtahMigrationApproval* approval, Pass& pass);
 

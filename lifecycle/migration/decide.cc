@@ -29,7 +29,7 @@ PassResult WaitOrResolve(Pass& pass) {
   return rest_ms > 0 ? PassResult::After(rest_ms) : ClaimResolve(pass);
 }
 
-// migration-plan-dropped: the evidence no longer supports the plan, or there is none to decide by.
+// migration-plan-dropped: the plan is outdated or missing.
 PassResult DropPlan(Pass& pass) {
   pass.client().Journal("drop-the-migration-plan");
   if (pass.status().has_plan()) {
@@ -44,9 +44,8 @@ PassResult DropPlan(Pass& pass) {
   return PassResult::Now();
 }
 
-// Waits at the refresh deadline, and for a decision the phase asks a person for. A pass that
-// stopped between publishing and saying so left phase Planning, so it is said here
-// (record-the-history).
+// Waits for an approval or the refresh deadline. Also repairs the phase, which is still Planning if
+// a crash interrupted publication (record-the-history).
 PassResult WaitForDecision(bool approval_required, Pass& pass) {
   const char* phase = approval_required ? api::phase::kAwaitingApproval : api::phase::kPlanning;
   if (pass.status().phase() != phase || pass.status().next_reconciliation_time_ms() == 0) {
@@ -61,13 +60,13 @@ PassResult WaitForDecision(bool approval_required, Pass& pass) {
   return PassResult::After(UntilDeadlineMs(pass));
 }
 
-// An absent deadline is not due: the plan was laid down without one.
+// An unset deadline is not due.
 bool RefreshIsDue(Pass& pass) {
   return pass.status().next_reconciliation_time_ms() != 0 && UntilDeadlineMs(pass) == 0;
 }
 
-// Whether the plan is one that a person may have let through. A decision that still fits is used
-// before a reading that is due.
+// Returns true if the plan needs an approval. A valid approval takes priority over a refresh that
+// is due.
 bool PlanNeedsApproval(const Pass& pass) {
   return pass.status().has_plan() &&
          rules::ApprovalRequired(

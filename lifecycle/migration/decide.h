@@ -1,4 +1,4 @@
-// What a migration without a claim does next: by its published plan, its phase and its deadline.
+// Chooses the next operation for an idle PtahMigration from its phase, plan and refresh deadline.
 //
 // See: resolve-a-new-generation, claim-by-phase, decide-on-a-migration-plan,
 // migration-plan-dropped.
@@ -11,7 +11,8 @@
 
 namespace lifecycle::migration {
 
-// resolve-a-new-generation, claim-by-phase. Always ends the pass.
+// Writes the next claim, drops an outdated plan or waits, and ends the pass
+// (resolve-a-new-generation, claim-by-phase). Requires that there is no claim.
 api::PassResult ChooseClaim(Pass& pass);
 
 }  // namespace lifecycle::migration

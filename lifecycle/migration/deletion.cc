@@ -23,7 +23,7 @@ using StoredJob = api::Stored<api::Job>;
 
 constexpr int64_t kAfterRecordMs = 1'000;
 
-// The Job under the claim's name, unless its UID says that it is another one.
+// Returns the Job, or null if it is missing or its UID differs from the recorded one.
 const StoredJob* JobOfClaim(const std::optional<StoredJob>& job, const Pass& pass) {
   if (!job) return nullptr;
   const std::string& recorded = pass.claim().job_uid();
@@ -31,7 +31,7 @@ const StoredJob* JobOfClaim(const std::optional<StoredJob>& job, const Pass& pas
 }
 
 // report-a-lingering-pod. `job` is the claim's, or null where it is gone.
-absl::Status ShowStayingPods(const StoredJob* job, Pass& pass) {
+absl::Status ShowLingeringPods(const StoredJob* job, Pass& pass) {
   const api::ActiveOperation& claim = pass.claim();
   const int64_t over_at_ms =
       claim.execution_not_after_ms() + 1000 * claim.termination_grace_period_seconds();
@@ -43,19 +43,18 @@ absl::Status ShowStayingPods(const StoredJob* job, Pass& pass) {
   pass.client().Journal("report-a-lingering-pod");
   const Moment moment{pass.NowMs(), pass.metadata().generation()};
   return pass.WriteStatus(
-      [&](api::PtahMigrationStatus& next) { ShowStayingPod(*message, moment, next); });
+      [&](api::PtahMigrationStatus& next) { ShowLingeringPod(*message, moment, next); });
 }
 
-// wait-for-a-deleted-migrations-run: the realm stays taken while something may write. Whatever the
-// renewal comes to, the pass waits: a realm that is lost changes nothing about an executor that is
-// still there.
+// wait-for-a-deleted-migrations-run: renews the Lease and waits. The renewal's result is ignored,
+// because the executor may run even if the Lease is lost.
 PassResult WaitForExecutor(const StoredJob* job, Pass& pass) {
   pass.client().Journal("wait-for-a-deleted-migrations-run");
-  // That a Job could not be read is no reason to take a realm for a claim that dispatched none.
+  // A failed Job read must not make an undispatched claim acquire the realm.
   if (job != nullptr || dispatch::MayHaveDispatched(pass.claim())) {
     dispatch::TakeRealm(pass, pass.context());
   }
-  RETURN_IF_ERROR(ShowStayingPods(job, pass));
+  RETURN_IF_ERROR(ShowLingeringPods(job, pass));
   return PassResult::After(pass.timing().supervision_poll_ms);
 }
 
@@ -79,8 +78,7 @@ PassResult EndMutatingClaim(Pass& pass) {
   return PassResult::After(kAfterRecordMs);
 }
 
-// A claim that is read-only, or of a type this binary does not know, holds nothing it could hand
-// back; its Job goes with the resource.
+// A read-only or unknown claim has no Lease to release, and its Job is garbage collected.
 PassResult EndClaim(Pass& pass) {
   if (pass.operation().mutating) return EndMutatingClaim(pass);
   pass.client().Journal("end-a-deleted-migrations-claim");

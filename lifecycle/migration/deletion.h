@@ -1,13 +1,11 @@
-// A migration that is being deleted: what it still holds is ended, and then it is let go.
+// Finalizes a deleted PtahMigration.
 //
-// The one thing waited for is an executor: a claim whose Apply may still write keeps the resource,
-// and its realm renewed, for as long as that takes. The record of an unresolved run goes with the
-// object and does not hold it, so its loss is announced first, as nothing is left to say so
-// afterwards.
+// While an Apply may still write, the controller keeps the finalizer and renews the Lease. An
+// unresolved run does not block deletion. Its record disappears with the resource, so a warning
+// Event is emitted first.
 //
-// See: delete-before-working, delete-a-migration, deletion-finishes,
-// deletion-waits-for-executors, migration-claim-ended-by-deletion, finalizer-removed,
-// docs/internals/decisions.md.
+// See: delete-before-working, delete-a-migration, deletion-finishes, deletion-waits-for-executors,
+// migration-claim-ended-by-deletion, finalizer-removed, docs/internals/decisions.md.
 
 #ifndef LIFECYCLE_MIGRATION_DELETION_H_
 #define LIFECYCLE_MIGRATION_DELETION_H_
@@ -17,7 +15,8 @@
 
 namespace lifecycle::migration {
 
-// Of a migration that carries a deletion timestamp and owes no release. Always ends the pass.
+// Performs the next deletion step and ends the pass. Requires a deletion timestamp and no pending
+// Lease release.
 api::PassResult FinishDeletion(Pass& pass);
 
 }  // namespace lifecycle::migration

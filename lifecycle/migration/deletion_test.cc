@@ -63,7 +63,7 @@ TEST_F(DeletionTest, EndedApplyIsRecordedAndReportedBeforeDeletion) {
   fixture_.EndJobWithFrame(fixture_.RunFrame("applied", {3, 4}));
   Delete();
   EXPECT_EQ(fixture_.Pass().requeue_after_ms, 1'000);
-  // The result is not read: the resource goes, and what it did is left unresolved.
+  // The result is not read during deletion, so the run is unresolved.
   EXPECT_EQ(fixture_.status().unresolved_run().outcome(), api::run_outcome::kUnknown);
   EXPECT_FALSE(fixture_.status().has_active_operation());
   EXPECT_FALSE(fixture_.status().has_pending_lock_release());
@@ -92,7 +92,7 @@ TEST_F(DeletionTest, AMissingJobIsWaitedForAsLongAsItsPodRuns) {
 
   pod.mutable_status()->set_phase(api::pod_phase::kFailed);
   fixture_.store.Put(pod);
-  // Without the Job nobody can say that it had no other Pod.
+  // Without the Job, other Pods cannot be ruled out.
   EXPECT_EQ(fixture_.Pass().requeue_after_ms, fixture_.timing.supervision_poll_ms);
   fixture_.store.Advance(fixture_.claim().execution_not_after_ms() +
                          1000 * fixture_.claim().termination_grace_period_seconds() -
@@ -125,7 +125,7 @@ TEST_F(DeletionTest, MarkedApplyWithoutAJobLeavesARecord) {
   });
   fixture_.store.Remove({api::Kind::kJob, "app", name});
   Delete();
-  // A create whose answer was lost may still be stored: only the run's own clock ends the wait.
+  // A create whose response was lost may still be stored, so only the run's deadline ends the wait.
   EXPECT_EQ(fixture_.Pass().requeue_after_ms, fixture_.timing.supervision_poll_ms);
   EXPECT_FALSE(fixture_.status().has_unresolved_run());
   fixture_.store.Advance(fixture_.claim().execution_not_after_ms() +
@@ -217,8 +217,7 @@ TEST_F(DeletionTest, ACopyOfASettledRunIsNoLoss) {
   EXPECT_EQ(Lost(), 0);
 }
 
-// record-a-deleted-migrations-run: a Job of the claim that stands is a run, whether or not its
-// claim says that one may.
+// record-a-deleted-migrations-run: an existing Job counts as a run even without a dispatch mark.
 TEST_F(DeletionTest, JobUnderAnUnmarkedClaimLeavesARecord) {
   fixture_.PassUntilRecorded();
   fixture_.EndJobWithFrame(fixture_.RunFrame("applied", {3, 4}));
@@ -232,8 +231,8 @@ TEST_F(DeletionTest, JobUnderAnUnmarkedClaimLeavesARecord) {
   EXPECT_TRUE(fixture_.status().has_unresolved_run());
 }
 
-// docs/lifecycle/objects.md#status-of-a-migration, loss-is-announced: what is announced as lost
-// names the Job in hand, if the claim recorded none.
+// docs/lifecycle/objects.md#status-of-a-migration, loss-is-announced: if the claim recorded no Job,
+// the record names the Job that was found.
 TEST_F(DeletionTest, TheRecordNamesAJobThatItsClaimHadNotRecorded) {
   fixture_.PassUntilRecorded();
   const std::string uid = fixture_.claim().job_uid();

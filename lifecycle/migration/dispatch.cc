@@ -21,8 +21,8 @@ namespace {
 using api::PassResult;
 using dispatch::StepResult;
 
-// Where a plan waits once a claim of it went while the plan itself still holds
-// (set-the-apply-deadlines, ask-for-another-approval).
+// Discards the claim but keeps its still valid plan (set-the-apply-deadlines,
+// ask-for-another-approval).
 PassResult DiscardAndWaitForDecision(Pass& pass) {
   const Moment moment{pass.NowMs(), pass.metadata().generation()};
   const bool approval_required =
@@ -37,7 +37,7 @@ PassResult DiscardAndWaitForDecision(Pass& pass) {
       pass);
 }
 
-// The plan moved: it goes with the claim, and its unspent approvals go stale before
+// Marks the outdated plan's approvals Stale, then drops the plan and the claim
 // (retire-approvals-with-their-plan).
 PassResult DiscardWithPlan(Pass& pass) {
   RETURN_IF_ERROR(MarkPlanApprovalsStale(pass.claim().plan_ref().uid(),
@@ -51,8 +51,8 @@ PassResult DiscardWithPlan(Pass& pass) {
       pass);
 }
 
-// A record came back while the claim stood (restore-the-record): whatever it leaves unresolved
-// comes first.
+// Discards the claim because an unresolved run was restored after it was written
+// (restore-the-record).
 PassResult DiscardUnderUnresolvedRun(Pass& pass) {
   const Moment moment{pass.NowMs(), pass.metadata().generation()};
   return Discard(
@@ -85,9 +85,8 @@ StepResult MigrationDispatch::Authorize() {
   return AuthorizeApproval();
 }
 
-// A claim that waits for its retry delay keeps waiting while its inputs hold; the delay is enforced
-// here and not only by the requeue, because a watch may wake the resource earlier
-// (readings-pause-before-a-retry).
+// Also enforces the retry delay unless the inputs changed, because a watch event can trigger a pass
+// before the requeue (readings-pause-before-a-retry).
 StepResult MigrationDispatch::AuthorizeInputs() {
   ASSIGN_OR_RETURN(const Inputs inputs, InputsOf(pass_));
   if (inputs == Inputs::kMoved) return DiscardToPending(pass_);
@@ -134,7 +133,7 @@ StepResult MigrationDispatch::Build(api::Job& job) {
   return DiscardAsFailed(built.status().message(), pass_);
 }
 
-// build-the-job: the claim's recorded Job is gone, but a Pod of it may still be at work.
+// build-the-job: the claim's recorded Job was deleted, but its Pods may still run.
 StepResult MigrationDispatch::WaitForPods() {
   ASSIGN_OR_RETURN(const auto pods,
                    dispatch::PodsOf(pass_.client(), {metadata().namespace_(), claim().job_name(),
@@ -203,7 +202,7 @@ absl::StatusOr<api::Job> RebuildJob(Pass& pass) {
   if (!plan.ok() || (*plan)->metadata().uid() != claim.plan_ref().uid()) {
     return absl::FailedPreconditionError("the plan of the claim is gone or was replaced");
   }
-  // A run that the upgrade waits for (finish-a-run-before-the-upgrade) was built of its binding.
+  // A run that delays an upgrade was built with the old binding (finish-a-run-before-the-upgrade).
   return dispatch::IsInForce(pass.binding(), configuration)
              ? dispatch::BuildMigrationJob(pass.resource(), claim, &**plan, configuration)
              : dispatch::BuildMigrationJob(pass.resource(), claim, &**plan,

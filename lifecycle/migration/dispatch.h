@@ -1,4 +1,5 @@
-// What a migration supplies to the nine steps of a dispatch.
+// MigrationDispatch implements the PtahMigration-specific steps of Job dispatch. The overridden
+// methods are documented in lifecycle/dispatch/driver.h and lifecycle/dispatch/claim_holder.h.
 //
 // See: authorize-the-claim, take-the-snapshot, spend-the-approval, set-the-apply-deadlines,
 // docs/lifecycle/tables.md#refused-snapshot, docs/lifecycle/tables.md#choosing-an-approval.
@@ -43,12 +44,12 @@ class MigrationDispatch final : public dispatch::FamilyDispatch {
   dispatch::StepResult WaitForPods();
 
   Pass& pass_;
-  std::optional<StoredPlan> plan_;  // As Authorize read it in this pass.
+  std::optional<StoredPlan> plan_;  // Set by Authorize for an Apply.
 };
 
-// Rebuilds the Job of the claim as it stands, for whoever holds a Job to it
-// (hold-the-job-to-its-claim). Errors: FailedPrecondition when it cannot be built (the plan is gone
-// or was replaced); an API error when a read failed.
+// Rebuilds the claim's Job for comparison with the stored one (hold-the-job-to-its-claim). Returns
+// FailedPrecondition if it cannot be built, for example because the plan was deleted or replaced.
+// Propagates API errors.
 absl::StatusOr<api::Job> RebuildJob(Pass& pass);
 
 }  // namespace lifecycle::migration

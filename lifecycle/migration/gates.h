@@ -1,11 +1,11 @@
-// What keeps a migration from claiming anything new: an engine this manager cannot work for,
-// suspension, and a realm it may not share.
+// Preconditions for a new PtahMigration claim: a supported engine, no suspension, and access to the
+// realm.
 //
-// Each shows itself in status once and claims nothing. None is ever asked about a claim that is
-// already written, and none is read for a safety decision.
+// They do not apply to an existing claim. The status they write is informational and is never used
+// for safety decisions.
 //
-// See: refuse-an-unsupported-engine, stay-idle-when-suspended,
-// wait-in-a-refused-realm, suspend-a-migration, show-the-realms-refusal, waiting-shown.
+// See: refuse-an-unsupported-engine, stay-idle-when-suspended, wait-in-a-refused-realm,
+// suspend-a-migration, show-the-realms-refusal, waiting-shown.
 
 #ifndef LIFECYCLE_MIGRATION_GATES_H_
 #define LIFECYCLE_MIGRATION_GATES_H_
@@ -15,14 +15,16 @@
 
 namespace lifecycle::migration {
 
-// Each goes on when the resource may claim, and otherwise ends the pass.
+// Each function returns nullopt to continue, or updates status and returns a result that ends the
+// pass.
 
-// refuse-an-unsupported-engine. Nothing but an edit of the spec can change it, so the pass asks for
-// no other.
+// Sets Blocked if the engine is unsupported (refuse-an-unsupported-engine). Does not requeue,
+// because only a spec edit can fix it.
 dispatch::StepResult GateEngine(Pass& pass);
-// stay-idle-when-suspended. Resuming is an edit of the spec, and wakes the resource.
+// Sets Suspended if spec.suspend is true (stay-idle-when-suspended). Does not requeue.
 dispatch::StepResult GateSuspension(Pass& pass);
-// wait-in-a-refused-realm. Looked at again at the refusal's deadline.
+// Sets Blocked if the realm census refuses the migration, and requeues at the recheck time
+// (wait-in-a-refused-realm).
 dispatch::StepResult GateCensus(Pass& pass);
 
 }  // namespace lifecycle::migration

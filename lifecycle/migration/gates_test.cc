@@ -17,7 +17,7 @@ class MigrationGatesTest : public ::testing::Test {
  protected:
   MigrationGatesTest() { fixture_.store.admission = &webhook_; }
 
-  // A person edits the spec, so the generation moves.
+  // Edits the spec and increments the generation.
   template <class Edit>
   void EditSpec(Edit edit) {
     fixture_.EditMigration([&](api::PtahMigration& migration) {
@@ -40,7 +40,7 @@ class MigrationGatesTest : public ::testing::Test {
     }
     return "";
   }
-  // A pass that follows from nothing new writes nothing.
+  // A pass writes nothing if nothing changed.
   void ExpectNothingToWrite() {
     const size_t writes = fixture_.store.changes().size();
     fixture_.Pass();
@@ -158,7 +158,7 @@ TEST_F(MigrationGatesTest, ASecondClaimantOfTheRealmBlocksAndIsWrittenOnce) {
   EXPECT_EQ(BlockedReason(), api::reason::kRealmConflict);
   EXPECT_FALSE(fixture_.status().has_active_operation());
   EXPECT_TRUE(fixture_.store.List(api::Kind::kJob, "").empty());
-  // The deadline that stood is an interval away, too late to notice that the other is gone.
+  // The existing deadline is a full interval away, too late to notice that the conflict has ended.
   EXPECT_EQ(result.requeue_after_ms, 60'000);
   ExpectNothingToWrite();
   fixture_.store.Advance(60'000);
@@ -179,7 +179,7 @@ TEST_F(MigrationGatesTest, AGrantLiftsTheRefusalAtItsDeadlineAndNotBefore) {
   const int64_t due_ms = fixture_.status().next_reconciliation_time_ms();
   fixture_.store.Edit<api::PtahRealm>(
       "", "main", [](api::PtahRealm& realm) { realm.mutable_spec()->add_namespaces("app"); });
-  // The pass that the grant wakes, and a later one.
+  // The pass triggered by the grant, and a later one.
   for (const int64_t early_ms : {int64_t{30'000}, int64_t{1}}) {
     fixture_.store.wall_ms = due_ms - early_ms;
     EXPECT_EQ(fixture_.Pass().requeue_after_ms, early_ms);
@@ -247,7 +247,8 @@ TEST_F(MigrationGatesTest, AClaimOfAnUnknownTypeIsLeftAloneWithAnError) {
   EXPECT_TRUE(Journaled("leave-unknown-operations-alone"));
 }
 
-// store-the-snapshot. A migration's claim goes, and another is made once the account is back.
+// store-the-snapshot. The claim is discarded, and a new one is written once the ServiceAccount
+// exists.
 TEST_F(MigrationGatesTest, ClaimWithoutItsServiceAccountIsDiscardedAsFailed) {
   const auto account = fixture_.store.At<api::ServiceAccount>("app", api::kDefaultServiceAccount);
   fixture_.store.Erase<api::ServiceAccount>("app", api::kDefaultServiceAccount);

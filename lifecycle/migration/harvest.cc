@@ -39,8 +39,7 @@ class MigrationHarvest final : public dispatch::Harvest {
     return AccountReading(job_, frame, end().succeeded, pass_);
   }
 
-  // let-the-summary-stand-in: the executor's termination message says in short what the frame would
-  // have said.
+  // let-the-summary-stand-in: falls back to the summary in the executor's termination message.
   StepResult StandIn(const api::FrameResult& frame, const std::string& log) override {
     pass_.client().Journal("let-the-summary-stand-in");
     const std::string& message = evidence()->termination_message;

@@ -1,7 +1,7 @@
-// Reading what a terminal Job left: an Apply's account, or the result of a read-only operation.
+// Reads and records the result of a PtahMigration's finished Job.
 //
-// A terminal Job is not an outcome. The account comes from a result frame out of the log of exactly
-// one Pod that the claim's envelope accepts and whose executor terminated.
+// The Job's status alone is not trusted. The result is a frame in the log of the Job's only Pod.
+// That Pod must match the admission snapshot and its executor must have terminated.
 //
 // See: hold-before-harvesting, leave-results-of-moved-inputs-unread, gather-pod-evidence,
 // wait-for-a-pod, trust-only-ended-pods, read-the-log, parse-the-frame, refuse-a-foreign-frame,
@@ -20,7 +20,8 @@
 
 namespace lifecycle::migration {
 
-// `job` is the claim's recorded Job, held to the claim in this pass, and has ended.
+// Processes `job` and ends the pass. `job` must be terminal and have matched the claim in this
+// pass. If `inputs_hold` is false, the claim's inputs have changed and the result is not read.
 api::PassResult Harvest(const api::Stored<api::Job>& job, bool inputs_hold, Pass& pass);
 
 }  // namespace lifecycle::migration

@@ -61,7 +61,7 @@ rules::HistoryVerdict Classify(const api::FramePayload& payload, const Pass& pas
   return rules::VerdictOfHistory(facts);
 }
 
-// The part of classify-the-history that the verdict is.
+// Returns the name of the rule to journal for `verdict`.
 const char* RowOf(rules::HistoryVerdict verdict) {
   switch (verdict) {
     case rules::HistoryVerdict::kDirty:
@@ -81,7 +81,7 @@ const char* RowOf(rules::HistoryVerdict verdict) {
   return "classify-the-history";
 }
 
-// What somebody has to look at, or to do, before anything is planned again.
+// Returns the message of the Blocked condition.
 const char* BlockedMessage(rules::HistoryVerdict verdict) {
   switch (verdict) {
     case rules::HistoryVerdict::kDirty:
@@ -101,7 +101,7 @@ const char* BlockedMessage(rules::HistoryVerdict verdict) {
   return "";
 }
 
-// The settling write: the record goes and resolvedRun says which run it was (history-recorded).
+// Moves any unresolved run to resolvedRun (history-recorded).
 void Settle(int64_t now_ms, api::PtahMigrationStatus& status) {
   if (!status.has_unresolved_run()) return;
   api::ResolvedRun* resolved = status.mutable_resolved_run();
@@ -135,14 +135,12 @@ void ShowVerdict(rules::HistoryVerdict verdict, const Moment& moment,
   ShowBlocked(rules::HistoryBlockedReason(verdict), BlockedMessage(verdict), moment, status);
 }
 
-// migration-plan-created, migration-plan-recorded: the plan object, then the reference to it and
-// the phase its policy gives it. The approvals of a plan it replaces go stale in between
-// (retire-approvals-with-their-plan).
+// Creates the plan (migration-plan-created), marks the previous plan's approvals Stale
+// (retire-approvals-with-their-plan), then updates status (migration-plan-recorded).
 PassResult Publish(const Pending& pending, Pass& pass) {
   ASSIGN_OR_RETURN(std::optional<VerificationPolicy> policy, ReadVerificationPolicy(pass));
-  // Without the policy that the artifact was verified under there is nothing to bind a plan to: the
-  // reading stands, the phase stays Planning, and the next pass starts the chain again
-  // (decide-on-a-migration-plan).
+  // A plan must use the policy that verified the artifact. If that changed, stay in Planning; the
+  // next pass restarts from Resolve (decide-on-a-migration-plan).
   if (!policy || *policy != VerifiedUnder(pass.resource())) return PassResult::Now();
   api::PtahMigrationPlan plan =
       BuildPlan(pass.resource(), pending, *policy, pass.context().configuration);

@@ -1,8 +1,8 @@
-// What a reading of the revision table comes to: progress, a refusal, or the settlement of an
-// uncertain run.
+// Processes the result of a History operation, which reads the database's revision table. The
+// result can lead to a plan, block the migration or settle an unresolved run.
 //
-// The reading takes no Lease and authorizes no write. It can be stale; every Apply is held to its
-// sequence by the database's own lock, so a stale reading cannot become a replay.
+// History takes no Lease, so its result may be stale. This cannot cause SQL to run twice, because
+// each Apply checks its sequence again under the database's own lock.
 //
 // See: read-history-without-the-realm, classify-the-history, record-the-history,
 // read-again-at-the-interval, history-recorded, copy-removed, migration-plan-created,
@@ -21,11 +21,12 @@
 
 namespace lifecycle::migration {
 
-// Returns why a History result cannot be taken for this claim's; empty when it can.
+// Returns the reason why `payload` is not a valid result for the claim, or an empty string if it is
+// valid.
 std::string RefuseHistory(const api::FramePayload& payload, const Pass& pass);
 
-// record-the-history: stores an accepted reading and what follows from it. `job` is the claim's,
-// ended.
+// Stores a valid History result, retires the claim, publishes a plan if one is needed, and ends the
+// pass (record-the-history). `job` is the claim's finished Job.
 api::PassResult AccountHistory(const api::Stored<api::Job>& job, const api::FramePayload& payload,
                                Pass& pass);
 

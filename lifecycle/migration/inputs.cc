@@ -10,7 +10,7 @@
 namespace lifecycle::migration {
 namespace {
 
-// What every type is decided from: identity, binding and the whole of the access.
+// Adds the inputs common to all operation types.
 void AddCommon(absl::string_view type, const Pass& pass, rules::Fingerprint& fingerprint) {
   const api::PtahMigrationSpec& spec = pass.spec();
   fingerprint.Int(pass.metadata().generation())

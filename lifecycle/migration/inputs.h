@@ -1,4 +1,4 @@
-// What a migration's claims and plans are decided from, as digests.
+// Computes fingerprints of a PtahMigration's inputs, to detect outdated claims and plans.
 //
 // See: fingerprint-the-inputs, docs/lifecycle/objects.md#ptahmigrationplan,
 // docs/lifecycle/objects.md#ptahrealm, docs/lifecycle/objects.md#verification-policy.
@@ -21,26 +21,28 @@ namespace lifecycle::migration {
 using dispatch::PolicyIn;
 using dispatch::VerificationPolicy;
 
-// A direct read. None: there is no such object or key. Errors: the read itself failed.
+// Reads the verification policy, uncached. Returns nullopt if the ConfigMap or its key is missing,
+// and propagates other errors.
 absl::StatusOr<std::optional<VerificationPolicy>> ReadVerificationPolicy(Pass& pass);
 
-// The policy that the artifact in status was verified under; empty texts until it was.
+// Returns the policy that verified status.artifact. Its fields are empty before verification.
 VerificationPolicy VerifiedUnder(const api::PtahMigration& migration);
 
-// fingerprint-the-inputs: the digest of everything a claim of this type is decided from. `policy`
-// is looked at for Verify alone.
+// Returns the fingerprint of the current inputs for a claim of `type` (fingerprint-the-inputs).
+// `policy` is used only for Verify.
 std::string InputFingerprint(absl::string_view type,
                              const std::optional<VerificationPolicy>& policy, const Pass& pass);
 
-// What is known of a claim's inputs now, compared with what it was decided from.
+// Whether a claim's inputs are unchanged, changed, or unknown because the verification policy is
+// missing.
 enum class Inputs { kHold, kMoved, kUnreadable };
-// Errors: a read failed, so nothing is known.
+// Compares the current inputs with the active claim's fingerprint. Propagates API errors.
 absl::StatusOr<Inputs> InputsOf(Pass& pass);
 
-// The realm's digest of the resource's own spec.
+// Return the digest that identifies the migration's realm.
 std::string CoordinationDigestOf(const Pass& pass);
 std::string CoordinationDigestOf(const api::PtahMigration& migration);
-// What of the spec decides how a plan is run.
+// Returns a digest of the engine, transaction mode, and lock and connect timeouts.
 std::string PolicyFingerprintOf(const api::PtahMigrationSpec& spec);
 
 }  // namespace lifecycle::migration

@@ -1,4 +1,4 @@
-// Every digest of a migration's claims and plans, held to the written list of its inputs.
+// Checks that each migration fingerprint depends on exactly its documented inputs.
 
 #include "lifecycle/migration/inputs.h"
 
@@ -31,7 +31,7 @@ using Fields = std::vector<std::string>;
 
 const VerificationPolicy kPolicy = {"policy-uid", "policy-digest"};
 
-// What a claim of this type would be decided from by a pass over `migration`.
+// Returns the input fingerprint of `migration` for this operation type.
 std::string InputsOfClaim(const std::string& type, const std::optional<VerificationPolicy>& policy,
                           const api::PtahMigration& migration) {
   testing::MemoryEnv env;
@@ -49,7 +49,7 @@ std::string InputsOfClaim(const std::string& type, const std::optional<Verificat
   return InputFingerprint(type, policy, pass);
 }
 
-// A migration of which every field is there; most hold something.
+// Returns a migration with every field present and most of them non-empty.
 api::PtahMigration AnyMigration() {
   api::PtahMigration migration;
   api::Randomize(*rc::gen::arbitrary<uint64_t>(), 100, &migration);
@@ -189,7 +189,7 @@ RC_GTEST_PROP(MigrationInputsTest, PlanFingerprintCoversOrderedFilesAndPolicyObj
   RC_ASSERT(plan_of({}) != before);
 }
 
-// Two publications of one decision are one object, whichever manager publishes it.
+// Equal plans share one object, whichever manager publishes them.
 RC_GTEST_PROP(MigrationInputsTest, TheManagersIdentityIsNoInputOfAPlan, ()) {
   const api::PtahMigration migration = AnyMigration();
   const api::PlannedMigration file = AnyFile();

@@ -1,4 +1,4 @@
-// A migration's Apply, piece by piece, in a tiny store that asks the operator's own webhook.
+// Tests each stage of a migration's Apply, using MemoryEnv with the operator's admission webhook.
 
 #include <algorithm>
 #include <functional>
@@ -33,7 +33,8 @@ class MigrationApplyTest : public ::testing::Test {
     return *fixture_;
   }
 
-  // A run ended so, with the first file at most applied, and the Job of the reading after it runs.
+  // Ends a run with the given outcome and at most one file applied, then starts the next reading's
+  // Job.
   MigrationFixture& GivenAReadingAfter(const std::string& outcome, const std::string& policy) {
     MigrationFixture& fixture = Given(policy);
     fixture.PassUntilRecorded();
@@ -44,7 +45,7 @@ class MigrationApplyTest : public ::testing::Test {
     return fixture;
   }
 
-  // The migration's artifact is claimed for its verification, and nothing is dispatched.
+  // Runs until a Verify is claimed but not dispatched.
   MigrationFixture& GivenAVerify() {
     MigrationFixture& fixture = Given("Always");
     fixture.EditMigration([](api::PtahMigration& migration) {
@@ -55,12 +56,12 @@ class MigrationApplyTest : public ::testing::Test {
     return fixture;
   }
 
-  // The given write is answered by an error, once.
+  // Makes the given write fail once.
   void FailOnce(api::Verb verb, api::Kind kind, const api::ApiError& error) {
     fixture_->store.refuse = [this, verb, kind, error](const api::Request& request) {
       if (request.verb != verb || request.key.kind != kind) return absl::OkStatus();
       const absl::Status response = api::ToStatus(error);
-      fixture_->store.refuse = nullptr;  // And with it this function and what it captured.
+      fixture_->store.refuse = nullptr;  // Destroys this lambda and its captures.
       return response;
     };
   }
@@ -99,7 +100,7 @@ class MigrationApplyTest : public ::testing::Test {
   std::unique_ptr<MigrationFixture> fixture_;
 };
 
-// Of a run that applied two files.
+// Describes a run that applied two files.
 api::TerminationSummary SummaryOf(const MigrationFixture& fixture) {
   api::TerminationSummary summary;
   summary.set_protocol_version(fixture.configuration.runner_protocol_version);
@@ -203,7 +204,7 @@ TEST_F(MigrationApplyTest, CreateWithoutAResponseIsAnUnknownOutcome) {
   MigrationFixture& fixture = Given("Always");
   fixture.PassUntilClaimed("Apply");
   FailOnce(api::Verb::kCreate, api::Kind::kJob, {504, "Timeout", "no response"});
-  // Its Job may show for a minute.
+  // The controller waits a minute for the Job to appear.
   for (int i = 0; i < 12 && !fixture.status().has_unresolved_run(); ++i) {
     fixture.Pass();
     fixture.store.Advance(10'000);
@@ -215,7 +216,7 @@ TEST_F(MigrationApplyTest, CreateWithoutAResponseIsAnUnknownOutcome) {
   EXPECT_EQ(fixture.status().unresolved_run().target_identity_digest(), TestDigest('d'));
   EXPECT_EQ(fixture.status().phase(), kBlocked);
   EXPECT_TRUE(HasCopy());
-  // Nothing stands under the name, and something may yet: the Lease is left to lapse.
+  // A delayed create may still be stored, so the Lease is left to expire.
   EXPECT_NE(Lease().spec().holder_identity(), "");
   EXPECT_FALSE(fixture.status().has_pending_lock_release());
   EXPECT_LT(Wrote("metadata.annotations"), Wrote("status.unresolvedRun"));
@@ -279,14 +280,14 @@ TEST_F(MigrationApplyTest, AJobThatIsNotTheClaimsIsNeitherAdoptedNorTouched) {
   });
   fixture.Pass();
   ASSERT_TRUE(fixture.status().has_unresolved_run());
-  // The record names the Job in hand; its realm is left to lapse, because that Job still runs.
+  // The record names the Job that was found. It still runs, so the Lease is left to expire.
   EXPECT_EQ(fixture.status().unresolved_run().job_uid(), other.metadata().uid());
   EXPECT_FALSE(fixture.status().has_pending_lock_release());
   EXPECT_NE(Lease().spec().holder_identity(), "");
   EXPECT_EQ(Wrote("ttlSecondsAfterFinished"), -1);
 }
 
-// confirm-the-job: the webhook let the Job through, and what stands there is another.
+// confirm-the-job: the stored Job differs from the one that the webhook admitted.
 TEST_F(MigrationApplyTest, JobThatFailsReadBackIsNamedInTheRecord) {
   MigrationFixture& fixture = Given("Always");
   fixture.store.after_write = [&](const api::Request& request) {
@@ -305,7 +306,7 @@ TEST_F(MigrationApplyTest, JobThatFailsReadBackIsNamedInTheRecord) {
             fixture.store.At<api::Job>("app", name).metadata().uid());
 }
 
-// Nobody could read the copy of a record that names half a manager, and it would block for good.
+// A partial manager identity would make the copy unreadable and block the migration permanently.
 TEST_F(MigrationApplyTest, IncompleteManagerIdentityIsNotRecorded) {
   MigrationFixture& fixture = Given("Always");
   fixture.PassUntilRecorded();
@@ -322,7 +323,8 @@ TEST_F(MigrationApplyTest, IncompleteManagerIdentityIsNotRecorded) {
   EXPECT_FALSE(fixture.status().unresolved_run().has_dispatched_by());
 }
 
-// create-the-job, confirm-the-job: a Job that was stored has been made, however soon it goes.
+// create-the-job, confirm-the-job: a stored Job counts as created even if it is deleted
+// immediately.
 TEST_F(MigrationApplyTest, AJobThatIsGoneAtItsReadBackIsNotMadeAgain) {
   MigrationFixture& fixture = Given("Always");
   int made = 0;
@@ -340,7 +342,7 @@ TEST_F(MigrationApplyTest, AJobThatIsGoneAtItsReadBackIsNotMadeAgain) {
   EXPECT_TRUE(fixture.status().has_unresolved_run());
 }
 
-// decide-on-a-migration-plan: somebody's finalizer may hold it for as long as it likes.
+// decide-on-a-migration-plan: a third-party finalizer can keep a deleted plan indefinitely.
 TEST_F(MigrationApplyTest, APlanThatIsBeingDeletedIsNotRun) {
   MigrationFixture& fixture = Given("Always");
   fixture.store.Edit<api::PtahMigrationPlan>(
@@ -418,8 +420,8 @@ TEST_F(MigrationApplyTest, APlanTheHistoryNoLongerSupportsIsDropped) {
   EXPECT_EQ(fixture.status().phase(), kPending);
 }
 
-// A reading of the database that the URL opens now may be stored, and its plan not: equal histories
-// have one fingerprint in either.
+// Status may hold a new database's history and the old database's plan. Equal histories have equal
+// fingerprints, so the target must be compared too.
 TEST_F(MigrationApplyTest, APlanOfAnotherDatabaseThanTheHistoryIsDropped) {
   MigrationFixture& fixture = Given("Always");
   fixture.EditMigration([](api::PtahMigration& migration) {
@@ -507,7 +509,8 @@ TEST_F(MigrationApplyTest, APartialRunBlocksUntilAReadingOfItsDatabaseSettlesIt)
   EXPECT_TRUE(fixture.status().has_unresolved_run());
   EXPECT_EQ(fixture.status().phase(), kBlocked);
   EXPECT_FALSE(fixture.status().has_plan());
-  // One that leaves nothing does, and says nothing of whoever settled another run before.
+  // A reading with nothing pending settles it, and clears the details of any earlier
+  // acknowledgment.
   fixture.EditMigration([](api::PtahMigration& migration) {
     api::ResolvedRun& earlier = *migration.mutable_status()->mutable_resolved_run();
     earlier.set_resolution(api::resolution::kAcknowledged);
@@ -544,8 +547,8 @@ TEST_F(MigrationApplyTest, ARunInAnotherRealmIsUnknown) {
   EXPECT_EQ(fixture.status().unresolved_run().outcome(), "Unknown");
 }
 
-// 1. A create's answer is lost, the Job was stored. 2. The copy is written, and the process stops
-// before its status patch. 3. The next pass adopts the Job and reads that the run succeeded.
+// The Job is stored but the response is lost. The controller writes the copy and crashes before the
+// status patch. The next pass adopts the Job and reads a successful result.
 TEST_F(MigrationApplyTest, ALeftOverCopyOfARunThatIsAccountedGoesBeforeTheAccount) {
   MigrationFixture& fixture = Given("Always");
   fixture.PassUntilRecorded();
@@ -594,8 +597,7 @@ TEST_F(MigrationApplyTest, ALostLogIsReadFromTheSummary) {
   EXPECT_EQ(fixture.status().last_run().applied_versions_size(), 2);
 }
 
-// let-the-summary-stand-in: a summary names the first file and the last, which are all only where
-// there are two.
+// let-the-summary-stand-in: a summary has only the first and last version, so it cannot list three.
 TEST_F(MigrationApplyTest, SummaryOfThreeFilesRecordsNoVersionList) {
   MigrationFixture& fixture = Given("Always");
   fixture.PassUntilRecorded();
@@ -608,7 +610,7 @@ TEST_F(MigrationApplyTest, SummaryOfThreeFilesRecordsNoVersionList) {
   EXPECT_EQ(fixture.status().last_run().applied_versions_size(), 0);
 }
 
-// What is left of the log announces another report than the one that the summary is about.
+// The remaining log has a frame header that does not match the summary.
 TEST_F(MigrationApplyTest, SummaryCannotReplaceADifferentFrame) {
   MigrationFixture& fixture = Given("Always");
   fixture.PassUntilRecorded();
@@ -626,7 +628,7 @@ TEST_F(MigrationApplyTest, ALostLogWithoutASummaryIsAnUnknownOutcome) {
   fixture.store.Advance(fixture.timing.frame_window_ms);
   EXPECT_EQ(fixture.Pass().requeue_after_ms, fixture.timing.default_interval_ms);
   EXPECT_EQ(fixture.status().unresolved_run().outcome(), "Unknown");
-  // Its Pod has stopped, so nothing can write and the realm goes back.
+  // The Pod has stopped, so nothing can write and the realm is released.
   EXPECT_EQ(Lease().spec().holder_identity(), "");
 }
 
@@ -687,7 +689,7 @@ TEST_F(MigrationApplyTest, PendingFilesProduceAnApprovablePlan) {
   EXPECT_LT(Wrote("status.history"), Wrote("create migration-plan"));
 }
 
-// record-the-history: what stands under the name has to be this plan, by its fingerprint.
+// record-the-history: an existing plan with this name must have the same fingerprint.
 TEST_F(MigrationApplyTest, AnotherPlanUnderTheNameIsNotTaken) {
   MigrationFixture& fixture = GivenAReadingAfter("failed", "OnApproval");
   fixture.EndJobWithFrame(fixture.HistoryFrame({4}));
@@ -717,8 +719,8 @@ TEST_F(MigrationApplyTest, APublicationThatStoppedIsDroppedAndTheChainStartsAgai
   EXPECT_TRUE(fixture.status().has_plan());
 }
 
-// The story of docs/internals/decisions.md: without a record of what the Verify was made under, the
-// plan would take the policy that stands now, which never let the artifact through.
+// See docs/internals/decisions.md. If status did not record the policy used by Verify, the plan
+// would use the current policy, which never accepted the artifact.
 TEST_F(MigrationApplyTest, ReplacedPolicyForcesReverificationBeforePlanning) {
   MigrationFixture& fixture = GivenAReadingAfter("applied", "Always");
   api::ConfigMap policy = fixture.store.At<api::ConfigMap>("app", "policy");
@@ -752,7 +754,7 @@ TEST_F(MigrationApplyTest, AReadOnlyOperationRunsAgainUnderANewNameAfterItsDelay
   EXPECT_EQ(fixture.claim().started_at_ms(), fixture.store.wall_ms);
   EXPECT_NE(fixture.claim().job_name(), name);
   EXPECT_EQ(fixture.claim().job_uid(), "");
-  // A watch that wakes it early waits for the rest (readings-pause-before-a-retry).
+  // An early pass waits for the rest of the delay (readings-pause-before-a-retry).
   fixture.store.Advance(10'000);
   EXPECT_EQ(fixture.Pass().requeue_after_ms, 20'000);
   fixture.store.Advance(20'000);
@@ -779,7 +781,7 @@ TEST_F(MigrationApplyTest, ARefusedVerificationIsBlockedAndOneOfAnotherArtifactR
   EXPECT_EQ(fixture.status().phase(), kBlocked);
 }
 
-// authorize-the-claim: an input that cannot be read any more is one that moved.
+// authorize-the-claim: an unreadable input counts as changed.
 TEST_F(MigrationApplyTest, WithoutItsPolicyNoVerificationIsDispatched) {
   MigrationFixture& fixture = GivenAVerify();
   const std::string job = fixture.claim().job_name();
@@ -800,8 +802,8 @@ TEST_F(MigrationApplyTest, AVerificationUnderAnotherPolicyRunsAgain) {
   EXPECT_EQ(fixture.claim().attempt(), 2);
 }
 
-// check-a-reading, classify-the-history: nothing rests on a history that is not of the claim's
-// realm, or has no name.
+// check-a-reading, classify-the-history: a history from another realm, or without an identity, is
+// not used.
 TEST_F(MigrationApplyTest, HistoryThatDoesNotMatchTheClaimIsRetried) {
   const std::vector<std::function<void(api::FramePayload&)>> changes = {
       [](api::FramePayload& frame) { frame.set_coordination_digest(TestDigest('e')); },
@@ -853,7 +855,7 @@ TEST_F(MigrationApplyTest, LongErrorIsTruncatedInStatus) {
   EXPECT_EQ(fixture.status().last_run().message().size(), 1024u);
 }
 
-// authorize-the-claim: only inputs that hold wait for the retry.
+// authorize-the-claim: the retry delay applies only while the inputs are unchanged.
 TEST_F(MigrationApplyTest, ACorrectionDoesNotWaitForTheRetry) {
   MigrationFixture& fixture = GivenAReadingAfter("failed", "OnApproval");
   const std::string id = fixture.claim().id();
@@ -882,7 +884,7 @@ TEST_F(MigrationApplyTest, TheOldestApprovalIsSpent) {
   EXPECT_EQ(fixture.claim().approval_ref().name(), "ok");
 }
 
-// A list of pending files that was cut would settle a run, or plan half a sequence.
+// A truncated list of pending files could wrongly settle a run or produce a partial plan.
 TEST_F(MigrationApplyTest, TruncatedHistoryIsRetried) {
   MigrationFixture& fixture = Given("Always");
   fixture.PassUntilRecorded();
@@ -919,7 +921,7 @@ TEST_F(MigrationApplyTest, AcknowledgmentSettlesTheRunItNames) {
   EXPECT_EQ(fixture.status().resolved_run().resolution(), "Acknowledged");
   EXPECT_EQ(fixture.status().resolved_run().acknowledged_by().username(), "alice");
   EXPECT_FALSE(HasCopy());
-  EXPECT_EQ(fixture.claim().type(), "Resolve");  // A fresh chain before anything is planned.
+  EXPECT_EQ(fixture.claim().type(), "Resolve");  // Fresh readings precede the next plan.
   const auto& evaluated =
       fixture.store.At<api::PtahMigrationRunAcknowledgment>("app", "known").status();
   ASSERT_EQ(evaluated.conditions_size(), 1);
@@ -947,7 +949,7 @@ TEST_F(MigrationApplyTest, PartialRunIsUncertainRegardlessOfItsFlag) {
   EXPECT_EQ(fixture.status().unresolved_run().target_identity_digest(), TestDigest('e'));
 }
 
-// Beside a run that a reading with nothing pending would settle.
+// Starts with an unresolved run that an empty pending list would otherwise settle.
 TEST_F(MigrationApplyTest, AHistoryThatBlocksKeepsTheRecordAndClearsThePlan) {
   using Report = api::MigrationHistoryReport;
   struct Row {
@@ -1027,7 +1029,7 @@ TEST_F(MigrationApplyTest, UncertainFailureIsUnknown) {
   EXPECT_EQ(fixture.status().unresolved_run().outcome(), "Unknown");
 }
 
-// Between Authorize and Consume stands the Lease's renewal, and whoever deletes it then.
+// The approval is deleted during the Lease renewal, between Authorize and Consume.
 TEST_F(MigrationApplyTest, ApprovalDeletedMidPassPreventsDispatch) {
   MigrationFixture& fixture = Given("OnApproval");
   const std::string name = fixture.approval().metadata().name();
@@ -1042,8 +1044,7 @@ TEST_F(MigrationApplyTest, ApprovalDeletedMidPassPreventsDispatch) {
   EXPECT_EQ(Wrote("create job"), -1);
 }
 
-// acknowledgment-names-its-run: without who said it, when, and in which request, it is nobody's
-// word.
+// acknowledgment-names-its-run: the user, time and request UID are all required.
 TEST_F(MigrationApplyTest, AnAcknowledgmentThatAdmissionDidNotStampSettlesNothing) {
   for (int missing = 0; missing < 3; ++missing) {
     SCOPED_TRACE(missing);
@@ -1065,8 +1066,8 @@ TEST_F(MigrationApplyTest, AnAcknowledgmentThatAdmissionDidNotStampSettlesNothin
   }
 }
 
-// account-for-a-migration-run, job-cleanup-set: an error ends the pass, for nobody comes back for a
-// Job once its outcome is stored.
+// account-for-a-migration-run, job-cleanup-set: a TTL error must end the pass, because the Job is
+// never revisited once its outcome is stored.
 TEST_F(MigrationApplyTest, ARunIsNotAccountedBeforeItsJobHasItsCleanupTtl) {
   MigrationFixture& fixture = Given("Always");
   fixture.PassUntilRecorded();
@@ -1080,7 +1081,7 @@ TEST_F(MigrationApplyTest, ARunIsNotAccountedBeforeItsJobHasItsCleanupTtl) {
   EXPECT_EQ(fixture.store.At<api::Job>("app", name).spec().ttl_seconds_after_finished(), 300);
 }
 
-// leave-a-migration-run-unresolved: of an uncertain run the record matters more than the cleanup.
+// leave-a-migration-run-unresolved: recording the run takes priority over cleanup.
 TEST_F(MigrationApplyTest, AnUncertainRunIsRecordedAlthoughItsJobCannotBeCleaned) {
   MigrationFixture& fixture = Given("Always");
   fixture.PassUntilRecorded();
@@ -1093,8 +1094,8 @@ TEST_F(MigrationApplyTest, AnUncertainRunIsRecordedAlthoughItsJobCannotBeCleaned
   EXPECT_EQ(std::count(events.begin(), events.end(), "MigrationJobCleanupDeferred"), 1);
 }
 
-// claim-written, account-for-a-migration-run: the deadline that the plan waited for says nothing of
-// what follows its run.
+// claim-written, account-for-a-migration-run: the plan's refresh deadline must not delay the
+// reading after the run.
 TEST_F(MigrationApplyTest, HistoryIsReadImmediatelyAfterARun) {
   MigrationFixture& fixture = Given("Always");
   fixture.PassUntilRecorded();

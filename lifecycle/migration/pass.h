@@ -1,7 +1,7 @@
-// One pass over one migration: the resource as last stored, and the instant the pass reads.
+// Pass holds the state of one Reconcile call for a PtahMigration and performs all writes to it.
 //
-// Every write goes through here, so that what the pass goes on with is always what is durable, and
-// one write costs one copy of the resource.
+// A successful write replaces the in-memory resource with the API server's response, so later
+// decisions use only durable state. A failed write leaves it unchanged and returns the API error.
 //
 // See: refuse-a-second-dispatch, docs/lifecycle/objects.md#reading-and-writing.
 
@@ -37,27 +37,27 @@ class Pass final : public dispatch::ClaimHolder {
   bool has_claim() const { return status().has_active_operation(); }
   api::Key key() const;
 
-  // Milliseconds by this node's wall clock, read once a pass: one decision, one instant.
+  // Returns the wall-clock time in milliseconds. The clock is read once per pass.
   int64_t NowMs();
 
-  // One status patch. Errors: the API server's; the resource in memory is unchanged then.
+  // Applies `edit` in one status patch.
   absl::Status WriteStatus(absl::FunctionRef<void(api::PtahMigrationStatus&)> edit,
                            api::Site site = api::Site::Here());
-  // One metadata patch.
+  // Applies `edit` in one metadata patch.
   absl::Status WriteMetadata(absl::FunctionRef<void(api::ObjectMeta&)> edit,
                              api::Site site = api::Site::Here());
-  // Reads the resource again. Errors: NotFound when it is gone.
+  // Re-reads the resource, uncached. Returns NotFound if it was deleted.
   absl::Status ReadAgain();
   bool HasFinalizer() const;
-  // finalizer-added, and finalizer-removed. Errors: FailedPrecondition while a claim or an owed
-  // release remains.
+  // Patch the finalizer (finalizer-added, finalizer-removed). RemoveFinalizer returns
+  // FailedPrecondition while a claim or a pending release remains.
   absl::Status AddFinalizer(api::Site site = api::Site::Here());
   absl::Status RemoveFinalizer(api::Site site = api::Site::Here());
-  // release-the-realm, lease-released and release-cleared: performs the owed release, if there is
-  // one.
+  // Releases the Lease and clears pendingLockRelease, if that is set (release-the-realm,
+  // lease-released, release-cleared).
   absl::Status PerformRelease();
 
-  // The resource's own figures, defaults filled in (docs/lifecycle/objects.md#constants).
+  // Return durations from the spec, or their defaults (docs/lifecycle/objects.md#constants).
   int64_t IntervalMs() const;
   int64_t FailureRetryMs() const;
   int64_t ApplyWindowMs() const;

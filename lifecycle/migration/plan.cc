@@ -18,7 +18,7 @@ std::string SequenceDigest(const Pending& pending) {
   return sequence.Digest();
 }
 
-// Everything the decision was made from, except who made it.
+// Covers all of the plan's inputs except the manager's identity.
 std::string FingerprintOf(const api::PtahMigrationPlanSpec& spec) {
   return rules::Fingerprint("migration plan")
       .Text(spec.migration_ref().uid())

@@ -1,8 +1,7 @@
-// A migration's plan: built from a reading, published under a name its own fingerprint gives it,
-// and held to what stands whenever a claim is decided from it.
+// Builds, publishes and validates PtahMigrationPlan objects.
 //
-// A plan is evidence and never permission: every claim re-reads it, and one binding that moved
-// drops it whole.
+// A plan is built from a History result and named after its fingerprint. It does not by itself
+// authorize an Apply: it is re-read for every claim and dropped if any of its inputs changed.
 //
 // See: decide-on-a-migration-plan, record-the-history, migration-plan-created,
 // docs/lifecycle/objects.md#ptahmigrationplan, docs/lifecycle/objects.md#controller-write-webhook.
@@ -29,29 +28,29 @@ inline constexpr int kPlanMigrationsMax = 256;
 using StoredPlan = api::Stored<api::PtahMigrationPlan>;
 using Pending = google::protobuf::RepeatedPtrField<api::PlannedMigration>;
 
-// Returns the plan that `migration`'s stored evidence, this sequence and this policy make: spec,
-// name and owner, without a creation time.
+// Builds the plan for applying `pending`, from the migration's spec and status. Sets the name,
+// owner and spec, except for the creation time.
 api::PtahMigrationPlan BuildPlan(const api::PtahMigration& migration, const Pending& pending,
                                  const VerificationPolicy& policy,
                                  const api::Configuration& configuration);
 
-// Returns why `plan` is no longer what the migration's own status and spec support; empty when it
-// is. The policy object is not looked at.
+// Returns the reason why `plan` no longer matches the migration's spec and status, or an empty
+// string if it matches. Does not read the policy ConfigMap.
 std::string PlanMoved(const api::PtahMigrationPlan& plan, const api::PtahMigration& migration);
 
-// What re-reading a plan and the policy object it names came to.
+// The result of ReadCurrentPlan.
 struct PlanReading {
-  std::optional<StoredPlan> plan;  // Set when everything it was computed under still holds.
-  std::string moved;               // Otherwise why not, for people.
+  std::optional<StoredPlan> plan;  // Set if the plan is still valid.
+  std::string moved;               // Otherwise, the reason why it is not.
 };
 
-// decide-on-a-migration-plan, authorize-the-claim: re-reads the plan named, and the verification
-// policy. Errors: a read failed.
+// Re-reads the plan and the verification policy, and checks that the plan is still valid
+// (decide-on-a-migration-plan, authorize-the-claim). Propagates API errors other than NotFound.
 absl::StatusOr<PlanReading> ReadCurrentPlan(const api::ObjectRef& ref, Pass& pass);
 
-// migration-plan-created: publishes a plan; one that stands under the name already is taken when it
-// is this very decision. Errors: the API server's, or AlreadyExists when something else holds the
-// name.
+// Creates the plan, or returns the existing one with the same fingerprint and migration
+// (migration-plan-created). Returns AlreadyExists if a conflicting object has the name, and
+// propagates other API errors.
 absl::StatusOr<StoredPlan> PublishPlan(api::PtahMigrationPlan plan, Pass& pass);
 
 }  // namespace lifecycle::migration

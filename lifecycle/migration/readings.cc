@@ -19,7 +19,8 @@ using StoredJob = api::Stored<api::Job>;
 constexpr char kVerified[] = "PolicySatisfied";
 constexpr char kNotVerified[] = "NotVerified";
 
-// artifact-recorded: the TTL, then the result and the claim's end in one patch (record-a-reading).
+// Sets the TTL, then stores the result and clears the claim in one patch (record-a-reading,
+// artifact-recorded).
 PassResult Account(const StoredJob& job, StatusEdit edit, PassResult then, Pass& pass) {
   pass.client().Journal("record-a-reading");
   RETURN_IF_ERROR(SetCleanupTtl(job, pass));
@@ -58,7 +59,7 @@ bool IsRefusal(const api::FramePayload& payload) {
   return payload.error().code() == api::error_code::kVerificationRefused;
 }
 
-// A refusal by the very policy the claim was made under is an accounted result.
+// A refusal by the claim's own policy is a definite result and is not retried.
 PassResult AccountVerify(const StoredJob& job, const api::FramePayload& payload, Pass& pass) {
   if (payload.verification_policy_digest() != pass.claim().verification_policy_digest()) {
     return RetryReadOnly(&job, "the result is for a different verification policy", pass);
@@ -84,7 +85,7 @@ PassResult AccountVerify(const StoredJob& job, const api::FramePayload& payload,
   return Account(
       job,
       [&](api::PtahMigrationStatus& status) {
-        // Of the claim as it stood: the same write drops it.
+        // pass.claim() stays valid until this write completes.
         status.set_verification_policy_uid(pass.claim().verification_policy_uid());
         status.set_verification_policy_digest(pass.claim().verification_policy_digest());
         SetCondition(api::condition::kArtifactVerified, true, kVerified, "", moment, status);
@@ -100,8 +101,7 @@ PassResult AccountHistoryResult(const StoredJob& job, const api::FramePayload& p
   return AccountHistory(job, payload, pass);
 }
 
-// resolve-the-source-again: the reading goes, and the next one resolves the reference, after a
-// pause.
+// resolve-the-source-again: drops the claim and restarts from Resolve after the retry delay.
 PassResult ResolveSourceAgain(const StoredJob& job, absl::string_view why, Pass& pass) {
   pass.client().Journal("resolve-the-source-again");
   RETURN_IF_ERROR(SetCleanupTtl(job, pass));

@@ -1,7 +1,5 @@
-// The results of a migration's read-only operations.
-//
-// Every result is held to the claim it answers; one that does not fit costs another attempt and
-// nothing else.
+// Validates and stores the results of a PtahMigration's read-only operations: Resolve, Verify and
+// History.
 //
 // See: check-a-reading, record-a-reading, artifact-recorded, history-recorded.
 
@@ -16,8 +14,8 @@
 
 namespace lifecycle::migration {
 
-// Accounts a valid frame of a read-only claim, or runs the claim again. `succeeded`: the Job's own
-// condition.
+// Stores the result in `payload`, or retries the claim if the operation failed or the result does
+// not match the claim. `succeeded` is true if the Job completed successfully. Ends the pass.
 api::PassResult AccountReading(const api::Stored<api::Job>& job, const api::FramePayload& payload,
                                bool succeeded, Pass& pass);
 

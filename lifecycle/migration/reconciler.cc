@@ -22,7 +22,7 @@ namespace {
 using api::PassResult;
 using dispatch::StepResult;
 
-// refuse-newer-state: nothing is touched before state a newer manager wrote is refused.
+// refuse-newer-state: ends the pass if a newer manager wrote the resource.
 StepResult Fence(Pass& pass) {
   pass.client().Journal("fence-first");
   const absl::Status supported = dispatch::FencePass(pass.resource(), pass.context());
@@ -31,8 +31,7 @@ StepResult Fence(Pass& pass) {
   return PassResult::Error(supported);
 }
 
-// release-what-is-owed-first: a realm owed back is handed back before anything else, also for a
-// deleting resource.
+// release-what-is-owed-first: a pending release precedes all other work, including deletion.
 StepResult PerformOwedRelease(Pass& pass) {
   if (!pass.status().has_pending_lock_release()) return std::nullopt;
   pass.client().Journal("release-what-is-owed-first");
@@ -40,10 +39,9 @@ StepResult PerformOwedRelease(Pass& pass) {
   return PassResult::Now();
 }
 
-// drop-a-spare-finalizer, finalizer-removed: a finalizer that no record needs any more. An
-// unresolved run still needs it: without one, a deletion would take the record away before anybody
-// could announce it (announce-the-loss). The resource is read again, so that what follows is
-// decided, and fenced, by what stands now.
+// drop-a-spare-finalizer, finalizer-removed. An unresolved run keeps the finalizer, so that a
+// deletion can report its loss (announce-the-loss). After the removal, the resource is re-read and
+// its version checked again.
 StepResult RemoveFinalizer(Pass& pass) {
   if (!pass.HasFinalizer() || pass.status().has_unresolved_run()) return std::nullopt;
   pass.client().Journal("drop-a-spare-finalizer");
@@ -53,9 +51,9 @@ StepResult RemoveFinalizer(Pass& pass) {
   return Fence(pass);
 }
 
-// keep-the-finalizer: somebody took it off what still needs it.
+// keep-the-finalizer: adds the finalizer again if it was removed while still needed.
 StepResult RestoreFinalizer(Pass& pass) {
-  // A record that is about to be restored needs it too: nobody else would announce its loss.
+  // A run that exists only in the annotation also needs it, so that its loss can be reported.
   if (pass.HasFinalizer() || (!pass.has_claim() && !HeldUnresolvedRun(pass))) return std::nullopt;
   pass.client().Journal("keep-the-finalizer");
   RETURN_IF_ERROR(pass.AddFinalizer());
@@ -68,25 +66,21 @@ PassResult WorkOnClaim(Pass& pass) {
 }
 
 PassResult InOrder(Pass& pass) {
-  if (StepResult ended = Fence(pass)) return *std::move(ended);  // refuse-newer-state
-  if (StepResult ended = PerformOwedRelease(pass))
-    return *std::move(ended);  // release-what-is-owed-first
-  if (pass.metadata().deletion_timestamp_ms() != 0)
-    return FinishDeletion(pass);                                            // delete-before-working
-  if (StepResult ended = RestoreFinalizer(pass)) return *std::move(ended);  // keep-the-finalizer
-  if (StepResult ended = ReconcileCopy(pass)) return *std::move(ended);     // check-the-copy-first
-  if (StepResult ended = ReconcileBinding(pass)) return *std::move(ended);  // follow-the-binding
-  if (pass.has_claim()) return WorkOnClaim(pass);                           // continue-the-claim
-  if (StepResult ended = RemoveFinalizer(pass)) return *std::move(ended);  // drop-a-spare-finalizer
-  if (!pass.spec().suspend()) {  // read-acknowledgments-early
+  if (StepResult ended = Fence(pass)) return *std::move(ended);
+  if (StepResult ended = PerformOwedRelease(pass)) return *std::move(ended);
+  if (pass.metadata().deletion_timestamp_ms() != 0) return FinishDeletion(pass);
+  if (StepResult ended = RestoreFinalizer(pass)) return *std::move(ended);
+  if (StepResult ended = ReconcileCopy(pass)) return *std::move(ended);
+  if (StepResult ended = ReconcileBinding(pass)) return *std::move(ended);
+  if (pass.has_claim()) return WorkOnClaim(pass);
+  if (StepResult ended = RemoveFinalizer(pass)) return *std::move(ended);
+  if (!pass.spec().suspend()) {
     if (StepResult ended = ProcessAcknowledgments(pass)) return *std::move(ended);
   }
-  if (StepResult ended = GateEngine(pass))
-    return *std::move(ended);  // refuse-an-unsupported-engine
-  if (StepResult ended = GateSuspension(pass))
-    return *std::move(ended);                                         // stay-idle-when-suspended
-  if (StepResult ended = GateCensus(pass)) return *std::move(ended);  // wait-in-a-refused-realm
-  return ChooseClaim(pass);  // resolve-a-new-generation, claim-by-phase
+  if (StepResult ended = GateEngine(pass)) return *std::move(ended);
+  if (StepResult ended = GateSuspension(pass)) return *std::move(ended);
+  if (StepResult ended = GateCensus(pass)) return *std::move(ended);
+  return ChooseClaim(pass);
 }
 
 }  // namespace

@@ -1,4 +1,7 @@
-// The controller of PtahMigration: one pass, in the order of the specification.
+// The PtahMigration controller.
+//
+// Each Reconcile call handles, in priority order: a pending Lease release, deletion, the unresolved
+// run's annotation, a binding rotation, the active claim, acknowledgments, and new work.
 //
 // See: docs/lifecycle/passes.md.
 
@@ -19,7 +22,7 @@ namespace lifecycle::migration {
 
 class MigrationReconciler final : public api::Reconciler {
  public:
-  // Nothing is owned; everything outlives the reconciler.
+  // All arguments must outlive the reconciler.
   MigrationReconciler(api::Client& client, api::Memory& memory,
                       const api::Configuration& configuration, const api::Timing& timing,
                       const dispatch::Design& design)

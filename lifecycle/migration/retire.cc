@@ -20,7 +20,7 @@ namespace {
 
 using api::PassResult;
 
-// Events for people about what a pass could not finish.
+// Reasons of warning Events.
 constexpr char kReleaseDeferred[] = "RealmReleaseDeferred";
 constexpr char kReleaseNotStaged[] = "RealmReleaseNotStaged";
 constexpr char kOperationRetried[] = "OperationRetried";
@@ -49,8 +49,8 @@ absl::Status RetireClaim(const Retiring& retiring, StatusEdit edit, Pass& pass, 
         staged = dispatch::StageRelease(std::move(owed), status);
       },
       site));
-  // account-before-cleanup: the evidence outranks tidiness. The write went on, and the Lease
-  // lapses.
+  // account-before-cleanup: the outcome is stored even if the release cannot be staged. The Lease
+  // then expires.
   if (!staged.ok()) {
     pass.client().Journal("account-before-cleanup");
     pass.Event(true, kReleaseNotStaged, staged.message());

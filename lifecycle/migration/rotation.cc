@@ -20,7 +20,8 @@ namespace {
 using api::PassResult;
 using dispatch::StepResult;
 
-// Under the old binding; asks for the pass that moves the epoch, as a status write wakes nobody.
+// Records the run under the old binding. Requeues explicitly, because status writes do not trigger
+// a pass.
 PassResult RecordRunFirst(Pass& pass) {
   ASSIGN_OR_RETURN(const std::optional<api::Stored<api::Job>> job,
                    dispatch::ReadClaimedJob(pass.client(), pass.metadata(), pass.claim()));

@@ -1,10 +1,9 @@
-// The execution binding of a migration: the first one, and its rotation when the components this
-// manager runs with are others.
+// Installs a PtahMigration's execution binding, and rotates it when the configured component
+// versions change.
 //
-// A dispatched Apply never loses its account to an upgrade: its record is written first, under the
-// binding it ran under, and the epoch moves in the next pass. Everything else of the old epoch goes
-// in the one write that installs the new one, so nothing is left behind to be worked off. An
-// unresolved run is nothing of an epoch, and stays.
+// A dispatched Apply's outcome is recorded first, under the old binding, and the epoch changes in a
+// later pass. The plan and any other claim are dropped in the write that installs the new epoch, so
+// no cleanup remains. An unresolved run is not affected.
 //
 // See: follow-the-binding, notice-a-new-binding, rebind-the-migration,
 // retire-approvals-with-their-plan, first-binding-recorded, migration-binding-rotated,
@@ -18,7 +17,9 @@
 
 namespace lifecycle::migration {
 
-// Goes on when the binding in force is this manager's. The manager's own identity binds nothing.
+// Performs the next rotation step and ends the pass. Returns nullopt instead if the binding is
+// current, or the rotation waits for a running Apply (finish-a-run-before-the-upgrade). A change of
+// manager image alone does not cause a rotation.
 dispatch::StepResult ReconcileBinding(Pass& pass);
 
 }  // namespace lifecycle::migration

@@ -14,9 +14,9 @@ namespace {
 class MigrationRotationTest : public ::testing::Test {
  protected:
   const std::string& Epoch() const { return fixture_.status().execution_binding().epoch(); }
-  // The next pass is a manager's that runs another executor.
+  // Simulates an upgrade to a different executor image.
   void Upgrade() { fixture_.configuration.executor_image = OtherImage(); }
-  // The same, and it could not read what runs.
+  // Simulates an upgrade to a manager that cannot read the results of running Jobs.
   void UpgradeProtocol() {
     ++fixture_.configuration.runner_protocol_version;
     Upgrade();
@@ -87,7 +87,7 @@ TEST_F(MigrationRotationTest, UndispatchedApplyIsDroppedAndReleaseStagedInOneWri
   EXPECT_FALSE(fixture_.status().has_active_operation());
   EXPECT_FALSE(fixture_.status().has_plan());
   EXPECT_FALSE(fixture_.status().has_unresolved_run());
-  // The rotation, and the release's end.
+  // One write rotates, and one clears the pending release.
   EXPECT_EQ(StatusWritesSince(before), 2) << ::testing::PrintToString(fixture_.store.changes());
   const auto lease = fixture_.store.List(api::Kind::kLease, "").front();
   EXPECT_EQ(static_cast<const api::Lease&>(*lease.object).spec().holder_identity(), "");
@@ -159,8 +159,8 @@ TEST_F(MigrationRotationTest, AMalformedEpochIsReplaced) {
   EXPECT_FALSE(fixture_.status().has_plan());
 }
 
-// docs/lifecycle/objects.md#status-of-a-migration: the Job in hand, where the claim had recorded
-// none.
+// docs/lifecycle/objects.md#status-of-a-migration: if the claim recorded no Job, the record names
+// the Job that was found.
 TEST_F(MigrationRotationTest, TheRecordNamesAJobThatItsClaimHadNotRecorded) {
   fixture_.PassUntilRecorded();
   const std::string uid = fixture_.claim().job_uid();

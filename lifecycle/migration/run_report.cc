@@ -11,8 +11,8 @@
 namespace lifecycle::migration {
 namespace {
 
-// What a runner gives as the exit code of a child that it never started. No valid payload says so
-// and that something was changed.
+// The exit code that the runner reports if it never started its child. A valid payload cannot also
+// report a mutation.
 constexpr int64_t kNotStarted = -1;
 
 constexpr absl::string_view kReachedAnother = "the run reached another database than its plan's";
@@ -28,7 +28,7 @@ rules::SettleFacts FactsOf(const api::FramePayload& payload, const api::ActiveOp
   return facts;
 }
 
-// The words of a report for people. A run that names no database reached none that is known.
+// Builds status.lastRun.message. An empty target digest does not count as a different database.
 std::string MessageOf(const api::FramePayload& payload, const rules::SettleFacts& facts,
                       absl::string_view note) {
   const bool another = !payload.target_identity_digest().empty() &&
@@ -37,7 +37,7 @@ std::string MessageOf(const api::FramePayload& payload, const rules::SettleFacts
   if (another) parts.push_back(kReachedAnother);
   if (!payload.error().message().empty()) parts.push_back(payload.error().message());
   if (!note.empty()) parts.push_back(note);
-  // Where its summary stands in for what it said.
+  // A termination summary has no error message, so supply one.
   if (parts.empty() && rules::LeavesUnresolvedRun(facts.reported)) {
     parts.push_back(facts.reported == rules::RunOutcome::kPartial
                         ? "the run stopped partway through a migration file"
@@ -81,7 +81,7 @@ api::FramePayload PayloadOf(const api::TerminationSummary& summary) {
   payload.set_target_identity_digest(summary.target_identity_digest());
   if (!summary.error_code().empty()) payload.mutable_error()->set_code(summary.error_code());
   if (!summary.has_migration()) {
-    // No summary without a report says that anything was started.
+    // A valid summary without a report implies that nothing was started.
     if (payload.has_error()) payload.set_child_exit_code(kNotStarted);
     return payload;
   }

@@ -1,7 +1,7 @@
-// What a migration Apply says of itself, and what it comes to.
+// Converts a migration Apply's result frame or termination summary into a recorded outcome.
 //
-// A frame and the summary that may stand in for it are settled by the same code, so the summary can
-// say less than the frame and never more.
+// A summary is converted to a partial frame and handled by the same code, so it can never establish
+// more than the frame would.
 //
 // See: read-a-migration-run, let-the-summary-stand-in, account-names-the-right-database,
 // summary-says-no-more, docs/lifecycle/objects.md#termination-summary,
@@ -21,15 +21,16 @@
 
 namespace lifecycle::migration {
 
-// Settles the claim from a valid report. `note` is added for people. The Job's own exit status is
-// not consulted.
+// Records the outcome in the valid `payload`, retires the claim and ends the pass. `note` is
+// appended to the status message. The Job's exit status is ignored.
 api::PassResult SettleRun(const api::Stored<api::Job>& job, const api::FramePayload& payload,
                           absl::string_view note, Pass& pass);
 
-// The part of a frame that a summary holds. Applied versions are named only where the summary says
-// each of them: for none, one and two.
+// Converts a summary to a partial frame. The summary has only the first and last applied version,
+// so versions are listed only if at most two were applied.
 api::FramePayload PayloadOf(const api::TerminationSummary& summary);
-// For longer runs, the range that is known; empty otherwise.
+// Describes the range of applied versions if there are more than two. Otherwise returns an empty
+// string.
 std::string RangeOf(const api::TerminationSummary& summary);
 
 }  // namespace lifecycle::migration

@@ -19,12 +19,12 @@ using api::PassResult;
 constexpr size_t kMessageMax = 1024;
 constexpr int kAppliedVersionsMax = 256;
 
-// The Job of the run as the claim can name it: the recorded UID, or the Job in hand when the claim
-// recorded none. A reserved name alone is not evidence that anything was created.
+// Identifies the run's Job by the recorded UID, or else by the Job that was read. Empty if there is
+// neither, because a reserved name does not prove that a Job was created.
 struct RunJob {
   std::string name;
   std::string uid;
-  const api::Job* object = nullptr;  // When it is in hand.
+  const api::Job* object = nullptr;  // Null if the Job was not read.
 };
 
 RunJob JobOfRun(const api::Job* in_hand, const api::ActiveOperation& claim) {
@@ -37,9 +37,9 @@ RunJob JobOfRun(const api::Job* in_hand, const api::ActiveOperation& claim) {
   return job;
 }
 
-// Which manager dispatched the Job, by the Job's own word. Somebody else's Job may stand under the
-// name and say nothing, or half: a record with that would have a copy that nobody can read back,
-// and the migration would be blocked on it for good.
+// Copies the dispatching manager's identity from the Job if it is complete. A foreign Job may have
+// a partial identity, which would make the annotation copy unreadable and block the migration
+// permanently.
 template <class Record>
 void NameManager(const RunJob& job, Record& record) {
   if (job.object == nullptr) return;
@@ -80,15 +80,15 @@ api::UnresolvedRun UnresolvedRunOf(const RunJob& job, const RunAccount& account,
   return record;
 }
 
-// Under Always a run that failed would be planned and made again at once, for ever; the reading
-// that leads there waits for the failure interval
+// Under policy Always, a failed run would be replanned and repeated in a tight loop, so the next
+// reading waits for the failure interval
 // (docs/internals/decisions.md#a-failed-run-under-always-waits-before-the-next-one).
 bool BacksOff(const RunAccount& account, const Pass& pass) {
   return account.outcome == rules::RunOutcome::kFailed &&
          pass.spec().policy().apply() == api::apply_policy::kAlways;
 }
 
-// The copy, then the one status patch that swaps the claim for its record (copy-written,
+// Writes the annotation copy if needed, then replaces the claim with its outcome (copy-written,
 // run-accounted).
 absl::Status StoreOutcome(const RunJob& job, const RunAccount& account, Retiring retiring,
                           Pass& pass) {
@@ -124,8 +124,8 @@ absl::Status StoreOutcome(const RunJob& job, const RunAccount& account, Retiring
       pass);
 }
 
-// job-cleanup-set of an uncertain run. No other Job is touched, because the webhook would refuse
-// it; and a failure is only reported, because the record matters more.
+// job-cleanup-set for an unknown outcome. Skips Jobs that the webhook would refuse. A failure only
+// emits an Event, so that the outcome is still recorded.
 void TryCleanupTtl(const api::Stored<api::Job>* job, Pass& pass) {
   if (job == nullptr || !MayGetCleanupTtl(**job, pass)) return;
   if (absl::Status set = SetCleanupTtl(*job, pass); !set.ok()) {
@@ -134,7 +134,7 @@ void TryCleanupTtl(const api::Stored<api::Job>* job, Pass& pass) {
 }
 
 struct UncertainRun {
-  const api::Stored<api::Job>* job = nullptr;  // In hand, or null.
+  const api::Stored<api::Job>* job = nullptr;  // May be null.
   absl::string_view why;
   absl::string_view reported_target;
   bool may_still_write = false;
@@ -143,8 +143,8 @@ struct UncertainRun {
 
 absl::Status StoreUncertain(const UncertainRun& run, Pass& pass) {
   if (!run.job_changed) TryCleanupTtl(run.job, pass);
-  // A claim that never committed its dispatch has spent no approval, and the plan goes with it: the
-  // Job under its name is somebody else's.
+  // Without a dispatch mark, the Job is foreign and the approval may be unconsumed. The plan is
+  // about to be dropped, so invalidate its approvals.
   if (!pass.claim().dispatch_started()) {
     RETURN_IF_ERROR(MarkPlanApprovalsStale(pass.claim().plan_ref().uid(),
                                            api::reason::kPlanNoLongerCurrent, pass));

@@ -1,11 +1,10 @@
-// The account of a migration's Apply: read, or uncertain.
+// Records the outcome of a PtahMigration Apply.
 //
-// Either way the claim goes in one status patch with whatever record it leaves: never both, never
-// neither. A run that ended Partial or Unknown leaves the latch that refuses every further Apply.
+// One status patch replaces the claim with its outcome, so exactly one of them exists after any
+// crash. A Partial or Unknown outcome also sets status.unresolvedRun, which blocks further Applies.
 //
-// See: account-for-a-migration-run, leave-a-migration-run-unresolved,
-// write-the-unresolved-record, job-cleanup-set, copy-written, run-accounted,
-// docs/lifecycle/tables.md#settling-a-migrations-run.
+// See: account-for-a-migration-run, leave-a-migration-run-unresolved, write-the-unresolved-record,
+// job-cleanup-set, copy-written, run-accounted, docs/lifecycle/tables.md#settling-a-migrations-run.
 
 #ifndef LIFECYCLE_MIGRATION_SETTLE_H_
 #define LIFECYCLE_MIGRATION_SETTLE_H_
@@ -23,31 +22,32 @@
 
 namespace lifecycle::migration {
 
-// A run's own account of itself, from its frame or the summary that stood in.
+// A run's result, from its frame or termination summary.
 struct RunAccount {
   rules::RunOutcome outcome = rules::RunOutcome::kUnknown;
   std::vector<int64_t> applied_versions;
-  std::string reported_target;  // Target identity digest; empty when the run named none.
-  std::string message;          // For people; never SQL or rows.
+  std::string reported_target;  // Target identity digest, or empty if none was reported.
+  std::string message;          // User-facing. Never contains SQL or row data.
 };
 
-// account-for-a-migration-run: the outcome was read from the claim's one Pod after its Job ended,
-// so nothing of it can write.
+// Sets the cleanup TTL, stores `account`, releases the realm and ends the pass
+// (account-for-a-migration-run). The result must come from the finished Job's only Pod, which
+// proves that nothing can still write.
 api::PassResult AccountRun(const api::Stored<api::Job>& job, const RunAccount& account, Pass& pass);
 
-// leave-a-migration-run-unresolved: nobody can say what the run did. `job` is the Job in hand, or
-// null. `reported_target` is the database the run named, empty when it named none.
+// Records an Unknown outcome and ends the pass (leave-a-migration-run-unresolved). Releases the
+// realm only if nothing can still write. `job` may be null. `reported_target` is the target digest
+// that the run reported, or empty.
 api::PassResult RecordUncertainRun(const api::Stored<api::Job>* job, absl::string_view why,
                                    absl::string_view reported_target, Pass& pass);
 
-// The same of a run whose Job somebody changed, or never ends. The Job is left as it stands, for
-// whoever wants to know what became of it.
+// Like RecordUncertainRun, for a Job that was modified or will never finish. The Job gets no TTL,
+// so that the user can inspect it.
 api::PassResult RecordRunOfChangedJob(const api::Stored<api::Job>& job, absl::string_view why,
                                       Pass& pass);
 
-// leave-a-migration-run-unresolved where the caller has just proven that nothing the claim
-// dispatched can still write: asking again could only lose the release
-// (record-a-deleted-migrations-run).
+// Like RecordUncertainRun, for a caller that has just proven that nothing can still write. Skips
+// that check, because a failed read would prevent the release (record-a-deleted-migrations-run).
 absl::Status RecordEndedRun(const api::Stored<api::Job>* job, absl::string_view why, Pass& pass);
 
 }  // namespace lifecycle::migration

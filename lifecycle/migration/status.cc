@@ -9,7 +9,7 @@
 namespace lifecycle::migration {
 namespace {
 
-// Reasons that nothing but people read.
+// Informational condition reasons.
 constexpr char kWorking[] = "OperationInFlight";
 constexpr char kIdle[] = "NoOperation";
 constexpr char kPlanPublished[] = "PlanPublished";
@@ -23,7 +23,7 @@ void SetReady(bool ready, absl::string_view reason, const Moment& moment,
   SetCondition(api::condition::kReady, ready, reason, "", moment, status);
 }
 
-// A routine look leaves what the last one found, and whatever else goes on is not ready.
+// Keeps Ready unchanged during a routine refresh, and sets it to False in other phases.
 void ClearReadyUnlessRoutine(absl::string_view phase, const Moment& moment,
                              api::PtahMigrationStatus& status) {
   for (const char* routine : {api::phase::kPending, api::phase::kResolving, api::phase::kVerifying,
@@ -74,8 +74,8 @@ void ShowRefusedPod(bool refused, const Moment& moment, api::PtahMigrationStatus
                dispatch::RefusedPodsMessage(refused), moment, status);
 }
 
-void ShowStayingPod(absl::string_view message, const Moment& moment,
-                    api::PtahMigrationStatus& status) {
+void ShowLingeringPod(absl::string_view message, const Moment& moment,
+                      api::PtahMigrationStatus& status) {
   SetCondition(api::condition::kProgressing, true,
                message.empty() ? kWorking : dispatch::kPodNotStopped, message, moment, status);
 }

@@ -1,8 +1,8 @@
-// What a migration's status says to people: its phase, its conditions, when it is looked at next.
+// Helpers that set a PtahMigration's phase and conditions consistently. They modify `status` in
+// memory only.
 //
-// Phases choose the next ordinary claim and open approval admission; nothing here is read for a
-// safety decision (decide-without-phases). Every edit is one function, so that equal situations
-// read equal.
+// The phase selects the next operation and controls whether admission accepts approvals. It is
+// never used for safety decisions (decide-without-phases).
 //
 // See: decide-without-phases, docs/lifecycle/objects.md#status-of-a-migration.
 
@@ -16,40 +16,40 @@
 
 namespace lifecycle::migration {
 
-// The instant and generation an edit is made at.
+// The time and observed generation to record in conditions.
 struct Moment {
   int64_t now_ms = 0;
   int64_t generation = 0;
 };
 
-// Sets one condition. Its transition time moves only when `value` differs from what stands there.
+// Sets one condition. lastTransitionTime changes only if `value` does.
 void SetCondition(absl::string_view type, bool value, absl::string_view reason,
                   absl::string_view message, const Moment& moment,
                   api::PtahMigrationStatus& status);
 
-// A claim of this phase is at work.
+// Sets `phase` and Progressing=True, for an active claim.
 void ShowProgress(const char* phase, const Moment& moment, api::PtahMigrationStatus& status);
-// A claim is at work, and whether a Pod of its Job is refused (wait-for-a-running-job).
+// Sets or clears the Progressing message about a Pod that does not match the claim
+// (wait-for-a-running-job).
 void ShowRefusedPod(bool refused, const Moment& moment, api::PtahMigrationStatus& status);
-// A claim is at work, and which Pod does not stop; none where `message` is empty
-// (report-a-lingering-pod).
-void ShowStayingPod(absl::string_view message, const Moment& moment,
-                    api::PtahMigrationStatus& status);
-// Nothing is at work and the next ordinary claim is chosen by `phase`.
+// Sets the Progressing message about a Pod that has outlived its deadline, or clears it if
+// `message` is empty (report-a-lingering-pod).
+void ShowLingeringPod(absl::string_view message, const Moment& moment,
+                      api::PtahMigrationStatus& status);
+// Sets `phase` and Progressing=False, for a migration without a claim.
 void ShowPhase(const char* phase, const Moment& moment, api::PtahMigrationStatus& status);
-// Blocked, with a reason for people.
+// Sets phase Blocked and the Blocked condition.
 void ShowBlocked(absl::string_view reason, absl::string_view message, const Moment& moment,
                  api::PtahMigrationStatus& status);
-// Blocked on the unresolved run in `status`: `what` tells of it, and what a person can do follows.
+// Sets Blocked for status.unresolvedRun. The message is `what` followed by recovery instructions.
 void ShowUnresolved(absl::string_view what, const Moment& moment, api::PtahMigrationStatus& status);
-// Suspended; an unresolved run waits with it, and is told of.
+// Sets phase Suspended. The Ready message mentions any unresolved run.
 void ShowSuspended(const Moment& moment, api::PtahMigrationStatus& status);
-// Failed, looked at again at `retry_at_ms`.
+// Sets phase Failed and the next reconciliation time, `retry_at_ms`.
 void ShowFailed(absl::string_view message, int64_t retry_at_ms, const Moment& moment,
                 api::PtahMigrationStatus& status);
 void ShowInSync(const Moment& moment, api::PtahMigrationStatus& status);
-// A published plan stands: AwaitingApproval where `approval_required`, else Planning, from which
-// the next pass decides again.
+// Sets the phase for a published plan: AwaitingApproval if `approval_required`, otherwise Planning.
 void ShowPlan(bool approval_required, const Moment& moment, api::PtahMigrationStatus& status);
 
 }  // namespace lifecycle::migration

@@ -75,8 +75,7 @@ bool SameBlock(const api::PtahMigrationStatus& status, absl::string_view message
   return false;
 }
 
-// Looked at again at the interval and not at once: nothing here changes until a person changes it
-// (no-spin). The refusal that stands is written once.
+// Sets Blocked once and requeues at the interval, because only the user can fix the copy (no-spin).
 PassResult BlockOnUnreadable(const absl::Status& why, Pass& pass) {
   pass.client().Journal("block-on-an-unreadable-copy");
   pass.client().Journal("block-on-a-newer-copy");
@@ -93,7 +92,7 @@ PassResult BlockOnUnreadable(const absl::Status& why, Pass& pass) {
 // record-restored.
 PassResult RestoreRecord(const api::UnresolvedRun& copy, Pass& pass) {
   pass.client().Journal("restore-the-record");
-  // Who approved the plan had not heard of this run; who settles it decides anew.
+  // The plan was approved without knowledge of this run, so it needs a new approval.
   RETURN_IF_ERROR(
       MarkPlanApprovalsStale(pass.status().plan().uid(), api::reason::kPlanNoLongerCurrent, pass));
   const int64_t now_ms = pass.NowMs();
@@ -110,7 +109,7 @@ PassResult RestoreRecord(const api::UnresolvedRun& copy, Pass& pass) {
   return PassResult::Now();
 }
 
-// hold-copy-and-record-together's facts, and the copy as it could be read.
+// The inputs to DecideCopy, and the parsed copy.
 struct CopyReading {
   rules::CopyFacts facts;
   absl::StatusOr<api::UnresolvedRun> copy = absl::NotFoundError("no copy");
@@ -138,8 +137,8 @@ CopyReading ReadStoredCopy(const std::string* value, const Pass& pass) {
 
 std::string Named(const std::string& text) { return text.empty() ? "unknown" : text; }
 
-// announce-a-replaced-run: there is one place for an unresolved run. What a backup brought back may
-// stand there when the next one is recorded, in status or only in the copy.
+// announce-a-replaced-run: only one unresolved run can be stored. A new one may overwrite a run
+// that a backup restored into status or the annotation.
 void AnnounceReplaced(const api::UnresolvedRun& next, const std::string* copy, Pass& pass) {
   const api::PtahMigrationStatus& status = pass.status();
   const auto is_another = [&](const api::UnresolvedRun& run) {
@@ -155,7 +154,7 @@ void AnnounceReplaced(const api::UnresolvedRun& next, const std::string* copy, P
   if (recorded && is_another(status.unresolved_run())) announce(status.unresolved_run());
   if (copy == nullptr) return;
   const absl::StatusOr<api::UnresolvedRun> copied = ReadCopy(*copy);
-  // One that nobody can read beside a record was made of that record.
+  // If a record exists, an unreadable copy is assumed to be a copy of it.
   if (!copied.ok() ? recorded : !is_another(*copied)) return;
   if (recorded && copied->operation_id() == status.unresolved_run().operation_id()) return;
   announce(copied);
@@ -182,7 +181,7 @@ StepResult ReconcileCopy(Pass& pass) {
   const std::string* value = FindCopy(pass);
   const api::PtahMigrationStatus& status = pass.status();
   if (value == nullptr && !status.has_unresolved_run()) return std::nullopt;
-  // The text is a function of the record, so the usual case compares texts and reads no JSON.
+  // Serialization is deterministic, so the common case can skip parsing.
   if (value != nullptr && status.has_unresolved_run() &&
       *value == WriteCopy(status.unresolved_run())) {
     return std::nullopt;
@@ -198,8 +197,8 @@ StepResult ReconcileCopy(Pass& pass) {
       pass.client().Journal("rewrite-the-copy");
       return ContinueIfOk(PutCopy(status.unresolved_run(), pass));
     case rules::CopyAction::kBlocked:
-      // A run that is under way is watched and accounted for all the same. No claim is written
-      // beside such a copy, so this one came later.
+      // Keep supervising a dispatched claim. An unreadable copy prevents new claims, so it appeared
+      // after this one.
       if (pass.has_claim() && dispatch::MayHaveDispatched(pass.claim())) return std::nullopt;
       return BlockOnUnreadable(existing.copy.status(), pass);
     case rules::CopyAction::kRemoveCopy:
@@ -269,8 +268,7 @@ absl::Status RemoveCopyOf(absl::string_view operation_id, Pass& pass) {
   const std::string* value = FindCopy(pass);
   if (value == nullptr) return absl::OkStatus();
   const absl::StatusOr<api::UnresolvedRun> copy = ReadCopy(*value);
-  // An unreadable copy is left to hold-copy-and-record-together, which holds the resource at the
-  // next pass.
+  // An unreadable copy stays and blocks the next pass (hold-copy-and-record-together).
   if (!copy.ok() || copy->operation_id() != operation_id) return absl::OkStatus();
   return RemoveCopy(pass);
 }

@@ -1,8 +1,8 @@
-// The unresolved run's copy in an annotation: what outlives a restore that drops status.
+// Mirrors status.unresolvedRun in an annotation, so that it survives a backup restore that drops
+// status.
 //
-// The copy is on BEFORE the status patch that stores the record and off AFTER the one that settles
-// it, so status alone never knows more than the annotation. Reading it is strict: a value this
-// binary does not fully understand blocks the resource exactly as a readable one would.
+// The copy is written before the record is stored and removed after it is settled, so the record
+// never exists without it. Parsing is strict, and an unreadable copy also blocks the migration.
 //
 // See: hold-copy-and-record-together, remove-the-copy, copy-written, copy-rewritten,
 // record-restored, copy-removed, docs/lifecycle/objects.md#copy-of-an-unresolved-run,
@@ -24,43 +24,43 @@
 
 namespace lifecycle::migration {
 
-// Whether the record names a manager in full; one that does not makes a copy unreadable.
+// Returns true if all manager fields are valid. ReadCopy rejects an incomplete manager record.
 bool IsWellFormed(const api::ManagerRecord& manager);
 
-// The annotation's value for a record, and the strict inverse.
-// Errors: InvalidArgument that says what is wrong with the value.
+// Convert a record to and from the annotation's JSON. ReadCopy returns InvalidArgument for
+// malformed JSON, unknown fields or invalid values.
 std::string WriteCopy(const api::UnresolvedRun& record);
 absl::StatusOr<api::UnresolvedRun> ReadCopy(absl::string_view value);
 
-// hold-copy-and-record-together, at the start of a pass: holds the copy and the record to each
-// other. Ends the pass when status was written, when the copy is unreadable, or on an error.
+// Reconciles the annotation with status.unresolvedRun at the start of a pass
+// (hold-copy-and-record-together). Ends the pass if it restores the record, blocks on an unreadable
+// copy or fails. Otherwise returns nullopt.
 dispatch::StepResult ReconcileCopy(Pass& pass);
 
-// announce-the-loss: the unresolved run the resource still holds, in its record or, where only the
-// copy is left, in the copy that hold-copy-and-record-together would restore. Nothing when no run
-// is unresolved. Errors: a copy stands there that this binary cannot read, so a run is unresolved
-// and cannot be named.
+// Returns the unresolved run from status, or from a copy that ReconcileCopy would restore
+// (announce-the-loss). Returns nullopt if there is none, and the parse error if only an unreadable
+// copy exists.
 std::optional<absl::StatusOr<api::UnresolvedRun>> HeldUnresolvedRun(const Pass& pass);
 
-// Tells people of an unresolved run, or of one whose copy cannot be read, that nothing will name
-// any more. `how` is a verb for it: "goes with the resource".
+// Emits a warning Event for an unresolved run whose record is about to be lost. `how` is a verb
+// phrase, such as "is deleted with the resource".
 void ReportLostRun(const absl::StatusOr<api::UnresolvedRun>& run, absl::string_view how,
                    Pass& pass);
 
-// Since when the operation's run is recorded: as its copy says, where a pass wrote that and could
-// not write the record, else now.
+// Returns the recordedAt time of an existing copy for this operation, left by an interrupted pass,
+// or else the current time.
 int64_t RecordedSinceMs(absl::string_view operation_id, Pass& pass);
 
-// copy-written, before a status patch that stores `record`: writes the copy unless it is there
-// already. The unresolved run that the copy named before, if it was another, is announced as lost.
+// Writes the annotation unless it is up to date (copy-written). Call before storing `record` in
+// status. Reports the loss of any other unresolved run that it replaces.
 absl::Status PutCopy(const api::UnresolvedRun& record, Pass& pass);
 
-// remove-the-copy, after a status patch that left no record: removes the copy of the run that
-// resolvedRun names.
+// Removes the copy of status.resolvedRun if no run is unresolved (remove-the-copy). Call after the
+// status patch.
 absl::Status RemoveSettledCopy(Pass& pass);
 
-// remove-the-copy, before a status patch that retires the claim of this operation without a record:
-// removes the copy that names it.
+// Removes the copy if it is for `operation_id` (remove-the-copy). Call before retiring that claim
+// without an unresolved run.
 absl::Status RemoveCopyOf(absl::string_view operation_id, Pass& pass);
 
 }  // namespace lifecycle::migration

@@ -36,7 +36,7 @@ TEST(UnresolvedCopyTest, ARecordIsReadBackAsItWasWritten) {
   EXPECT_TRUE(api::Equal(*read, Record()));
 }
 
-// A job name as Kubernetes allows it, and some that it does not: the text must survive either way.
+// Both valid and invalid Job names must round-trip.
 std::string AnyText(const std::string& letters) { return letters.substr(0, 253); }
 
 RC_GTEST_PROP(UnresolvedCopyTest, EveryRecordSurvivesTheAnnotation,
@@ -142,7 +142,7 @@ TEST_F(HoldCopyTest, AnUnreadableCopyBlocksAndIsLeftAlone) {
   EXPECT_FALSE(fixture_.status().has_active_operation());
   EXPECT_EQ(CopyText(), "{\"new\":1}");
   EXPECT_EQ(result.requeue_after_ms, fixture_.timing.default_interval_ms);
-  // The refusal that stands is written once, and nothing spins (no-spin).
+  // Blocked is written only once (no-spin).
   fixture_.store.ForgetWrites();
   EXPECT_EQ(fixture_.Pass().requeue_after_ms, fixture_.timing.default_interval_ms);
   EXPECT_TRUE(fixture_.store.changes().empty());
@@ -179,8 +179,8 @@ TEST_F(HoldCopyTest, AnyOtherCopyIsTheRecordAndIsRestored) {
   EXPECT_EQ(fixture_.store.events(), (std::vector<std::string>{"UnresolvedRunRestored"}));
 }
 
-// hold-copy-and-record-together, copy-brackets-the-record: nothing goes on beside a record whose
-// copy could not be written.
+// hold-copy-and-record-together, copy-brackets-the-record: the pass must not continue with a record
+// that has no copy.
 TEST_F(HoldCopyTest, ACopyThatCannotBeRewrittenEndsThePass) {
   SetRecord(Record());
   fixture_.store.refuse = [](const api::Request&) { return absl::UnavailableError("not now"); };
@@ -190,8 +190,8 @@ TEST_F(HoldCopyTest, ACopyThatCannotBeRewrittenEndsThePass) {
   EXPECT_EQ(CopyText(), WriteCopy(Record()));
 }
 
-// docs/lifecycle/objects.md#copy-of-an-unresolved-run, copied-record-is-exact: either half of the
-// reference that is empty names no plan.
+// docs/lifecycle/objects.md#copy-of-an-unresolved-run, copied-record-is-exact: the plan reference
+// needs both name and UID.
 TEST(UnresolvedCopyTest, ACopyThatNamesItsPlanByUidAloneIsUnreadable) {
   api::UnresolvedRun record = Record();
   record.mutable_plan_ref()->clear_name();

@@ -1,8 +1,8 @@
-// What a person's acknowledgment of an unresolved run is worth.
+// Decides whether a user's acknowledgment settles a migration's unresolved run.
 //
-// Asked between operations and not under suspension, of each acknowledgment of this migration's UID
-// that is neither deleting nor judged, oldest first. The first candidate settles; the rest wait a
-// pass. "Judged" is Consumed or Stale, and final.
+// The controller evaluates acknowledgments between operations, oldest first, unless the migration
+// is suspended. It skips those that are being deleted or are already marked Consumed or Stale; both
+// marks are final. The first candidate settles the run and the others wait for the next pass.
 //
 // See: process-acknowledgments, docs/lifecycle/tables.md#judging-an-acknowledgment.
 
@@ -13,13 +13,15 @@ namespace lifecycle::rules {
 
 struct AcknowledgmentFacts {
   bool unresolved_run = false;
-  bool stamped = false;                // acknowledgedBy, acknowledgedAt and the request's UID.
-  bool names_operation = false;        // unresolvedRun.operationID
-  bool resolved_run_names_it = false;  // resolvedRun.acknowledgmentRef
+  bool stamped = false;  // Admission set acknowledgedBy, acknowledgedAt and the request UID.
+  bool names_operation = false;        // Matches unresolvedRun.operationID.
+  bool resolved_run_names_it = false;  // resolvedRun.acknowledgmentRef refers to it.
 };
 
 enum class AcknowledgmentAction { kCandidate, kMarkConsumed, kMarkStale };
 
+// Returns kCandidate if the acknowledgment can settle the run, kMarkConsumed if it already did, and
+// kMarkStale otherwise.
 constexpr AcknowledgmentAction EvaluateAcknowledgment(const AcknowledgmentFacts& facts) {
   if (facts.unresolved_run && facts.stamped && facts.names_operation) {
     return AcknowledgmentAction::kCandidate;
@@ -28,7 +30,7 @@ constexpr AcknowledgmentAction EvaluateAcknowledgment(const AcknowledgmentFacts&
                                      : AcknowledgmentAction::kMarkStale;
 }
 
-// The candidate as a direct re-read found it.
+// The result of an uncached re-read of the candidate, compared with the listed version.
 struct CandidateFacts {
   bool gone = false;
   bool uid_equal = false;
@@ -37,7 +39,7 @@ struct CandidateFacts {
   bool evaluated = false;
 };
 
-// False: nothing this pass.
+// Returns true if the candidate is unchanged and may settle the run in this pass.
 constexpr bool CandidateSettles(const CandidateFacts& facts) {
   return !facts.gone && facts.uid_equal && facts.spec_equal && !facts.deleting && !facts.evaluated;
 }

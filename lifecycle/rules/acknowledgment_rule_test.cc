@@ -30,7 +30,7 @@ TEST(AcknowledgmentRuleTest, FollowsTheTable) {
 }
 
 TEST(AcknowledgmentRuleTest, ChangedCandidateSettlesNothing) {
-  // Gone | UID equal | spec equal | deleting | judged | settles
+  // Gone | UID equal | spec equal | deleting | evaluated | settles
   ExpectFollowsTable(R"(
     | no | yes | yes | no | no | settles |
     | -  | -   | -   | -  | -  | nothing |

@@ -1,10 +1,9 @@
-// The Pod admission snapshot a claim persists, and the digest of the Pod template it pins.
+// Digests and validates a claim's admission snapshot.
 //
-// A claim's Job is judged by the envelope that was stored before it was created. The template's
-// digest is taken before admission: without the annotation that names the snapshot, which would
-// refer to itself, and without the labels the server generates. Instants are digested relative to
-// the claim's start, so that two claims that differ only in what o'clock they were made give one
-// digest.
+// The snapshot is stored before the Job is created. It records the Pod template's digest and the
+// cluster objects that affect Pod admission, so that the Job can be checked later. The template
+// digest excludes server-generated labels and the annotation that holds the snapshot's own digest.
+// Timestamps are relative to the claim's start, so the digest does not depend on absolute time.
 //
 // See: docs/lifecycle/objects.md#admission-snapshot,
 // docs/lifecycle/tables.md#matching-a-job-to-its-claim.
@@ -28,18 +27,20 @@ namespace lifecycle::rules {
 inline constexpr char kSnapshotVersion[] = "v1";
 inline constexpr int kLimitRangesMax = 32;
 
-// Returns the digest of the normalised template. `started_at_ms` is the claim's start.
+// Returns the digest of the normalized template. `started_at_ms` is the claim's start time.
 std::string TemplateDigest(const api::PodTemplateSpec& pod_template, int64_t started_at_ms);
 
-// Returns a claim's start as the template of its Apply Job tells it: the execution deadline less
-// the Pod's own window. For a record that keeps the envelope and not the claim (a schema's pending
-// observation). 0 when the template carries no instant, and then no instant is digested either.
+// Derives the claim's start time, in milliseconds, from an Apply Job's template: the execution
+// deadline minus activeDeadlineSeconds. Used for a schema's pending observation, which does not
+// store the start time. Returns 0 if the template has no deadline; its digest then needs no start
+// time.
 int64_t StartedAtOf(const api::PodTemplateSpec& pod_template);
 
 // Returns the digest of every field but `digest` itself.
 std::string SnapshotDigest(const api::AdmissionSnapshot& snapshot);
 
-// Errors: FailedPrecondition says what is malformed; such a snapshot judges no Job.
+// Returns FailedPrecondition if the snapshot is malformed or its digest is wrong. No Job matches an
+// invalid snapshot.
 absl::Status ValidateSnapshot(const api::AdmissionSnapshot& snapshot);
 
 }  // namespace lifecycle::rules

@@ -63,7 +63,7 @@ TEST(TemplateDigestTest, IsIndependentOfClaimStartTime) {
   EXPECT_NE(TemplateDigest(later, kAnyTimeMs), TemplateDigest(Template(), kAnyTimeMs));
 }
 
-// AddInstants knows one field; another time in a template would be in no digest at all.
+// The template digest handles only this timestamp field and would miss a new one.
 TEST(TemplateDigestTest, TemplateHasTimestampsOnlyInEnvVars) {
   for (const api::TimeField& field : api::TimeFieldsOf(api::PodTemplateSpec::descriptor())) {
     EXPECT_TRUE(field.path == "spec.initContainers.env.time" ||
@@ -100,7 +100,7 @@ TEST(SnapshotTest, AChangeOfAnyFieldMakesItInvalid) {
   }
 }
 
-// Sealed again after the change: the digest is right, the contents are not.
+// The digest is recomputed after each change, so only the contents are invalid.
 bool ValidAfter(void (*change)(api::AdmissionSnapshot*)) {
   api::AdmissionSnapshot snapshot = FixtureOf(Family::kSchema, "Apply").snapshot;
   change(&snapshot);

@@ -1,7 +1,7 @@
-// Which approval authorizes a plan, whether a recorded one still does, and whether one is needed.
+// Decides whether a plan needs an approval, which approval to use, and whether it is still valid.
 //
-// An approval is spent before the dispatch mark, so a Consumed one may be exactly what the claim
-// that spent it holds: at Authorize and Consume it is valid, before a claim it authorizes nothing.
+// An approval is marked Consumed before the dispatch mark is written. A Consumed approval therefore
+// stays valid for the claim that consumed it, but cannot authorize a new claim.
 //
 // See: decide-on-a-schema-plan, decide-on-a-migration-plan, authorize-the-claim,
 // spend-the-approval, docs/lifecycle/tables.md#choosing-an-approval,
@@ -19,10 +19,11 @@
 
 namespace lifecycle::rules {
 
-// Schema, looking for one -------------------------------------------------------------------------
+// Schema: selecting an approval -------------------------------------------------------------------
 
-// One candidate, re-read directly. `matches`: schema name and UID, plan name and UID, the plan's
-// non-empty fingerprint, stamped approver, approvedAt and request UID, current plan contract.
+// An approval after an uncached re-read. `matches` is true if it has the right schema name and UID,
+// plan name and UID and non-empty plan fingerprint, and admission set its approver, approvedAt and
+// request UID.
 struct SchemaCandidate {
   bool gone = false;
   bool stale = false;
@@ -34,58 +35,60 @@ struct SchemaCandidate {
 enum class SelectionAction {
   kNone,
   kChoose,
-  kMarkSuperseded,  // A second one matches: it is marked Stale, nothing is chosen this pass.
+  kMarkSuperseded,  // Mark a duplicate approval Stale and choose none in this pass.
   kMarkPlanNoLongerCurrent,
 };
 
 struct Selection {
   SelectionAction action = SelectionAction::kNone;
-  size_t index = 0;  // Of the candidate, unless kNone.
+  size_t index = 0;  // Index into the candidates. Unused for kNone.
   friend bool operator==(const Selection&, const Selection&) = default;
 };
 
-// `candidates` come oldest first.
+// Returns the action for this pass and the candidate it applies to. `candidates` must be sorted
+// oldest first.
 Selection SelectSchemaApproval(const std::vector<SchemaCandidate>& candidates);
 
-// Schema, checking the recorded one ---------------------------------------------------------------
+// Schema: validating the approval recorded in status ----------------------------------------------
 
 struct RecordedApproval {
   bool found = false;
   bool uid_equal = false;
   bool deleting = false;
   bool stale = false;
-  bool matches = false;  // The plan, and what the record says of approver and time.
+  bool matches = false;  // Matches the plan and the recorded approver and time.
   bool consumed = false;
-  // True at Authorize and Consume of the claim that holds it; false before a claim
-  // (check-the-approval-again).
+  // True in the Authorize and Consume steps of the claim that holds the approval. False before the
+  // claim is written (check-the-approval-again).
   bool held_by_claim = false;
 };
 
+// Returns true if the recorded approval still authorizes the plan.
 bool RecordedApprovalValid(const RecordedApproval& approval);
 
-// Migration, looking for one ----------------------------------------------------------------------
+// Migration: selecting an approval ----------------------------------------------------------------
 
 struct MigrationCandidate {
   bool deleting = false;
   bool migration_uid_equal = false;
   bool plan_uid_equal = false;
-  bool fingerprint_equal = false;  // False also when it is empty.
+  bool fingerprint_equal = false;  // False if the fingerprint is empty.
   bool approver_stamped = false;
   bool request_stamped = false;
   bool stale = false;
   bool consumed = false;
 };
 
-// Returns the index of the one that authorizes, the oldest; `candidates` come oldest first. Later
-// duplicates change nothing.
+// Returns the index of the oldest approval that authorizes the plan, or nullopt. `candidates` must
+// be sorted oldest first.
 std::optional<size_t> SelectMigrationApproval(const std::vector<MigrationCandidate>& candidates);
 
-// Migration, Authorize and Consume ----------------------------------------------------------------
+// Migration: the Authorize and Consume steps of dispatch ------------------------------------------
 
 enum class ApprovalRead { kError, kMissing, kFound };
 
 struct HeldApproval {
-  bool ref_set = false;  // approvalRef; absent under policy Always.
+  bool ref_set = false;  // The claim has an approvalRef. False under policy Always.
   ApprovalRead read = ApprovalRead::kError;
   bool uid_equal = false;
   bool deleting = false;
@@ -95,16 +98,18 @@ struct HeldApproval {
 
 enum class ConsumeStep {
   kProceed,
-  kRetire,  // The claim, as Discard.
+  kRetire,  // Discard the claim.
   kWriteConsumed,
   kError,
 };
 
+// Returns the action for the claim's approval just before the dispatch mark is written.
 ConsumeStep ConsumeMigrationApproval(const HeldApproval& approval);
-// The same question before the realm is taken: never kWriteConsumed.
+// Like ConsumeMigrationApproval, but for the check made before acquiring the realm. Never returns
+// kWriteConsumed.
 ConsumeStep AuthorizeMigrationApproval(const HeldApproval& approval);
 
-// Is an approval required? ------------------------------------------------------------------------
+// Apply policy ------------------------------------------------------------------------------------
 
 enum class ApplyPermission { kNeverApplies, kApprovalRequired, kNoApprovalNeeded };
 
@@ -115,10 +120,11 @@ struct ApplyPolicyFacts {
   bool privilege_changes = false;
 };
 
-// A policy that is not one of the three never applies. A destructive plan also needs
-// allowDestructive, in every policy (hold-back-the-plan): PlanPermitted.
+// Returns whether the policy lets the plan run, and whether it needs an approval. An unrecognized
+// policy yields kNeverApplies. Callers must also check PlanPermitted (hold-back-the-plan).
 ApplyPermission ApprovalRequired(const ApplyPolicyFacts& facts);
 
+// Returns false for a destructive plan unless spec.policy.allowDestructive is set.
 constexpr bool PlanPermitted(bool destructive, bool allow_destructive) {
   return !destructive || allow_destructive;
 }

@@ -10,7 +10,7 @@
 namespace lifecycle::rules {
 namespace {
 
-// What a lone candidate comes to, row by row.
+// Checks the action for a single candidate.
 TEST(SchemaApprovalTest, ALoneCandidateFollowsTheTable) {
   // Gone | Stale | deleting | Consumed | matches | action
   ExpectFollowsTable(R"(

@@ -1,8 +1,9 @@
-// Rotation of the execution binding: when the epoch moves, and what the old one leaves.
+// Decides when to rotate a resource's execution binding, and how to handle work in progress.
 //
-// A dispatched Apply never loses its account to an upgrade: its record is written first
-// (record-the-run-and-rotate, rebind-the-migration). Everything else of the old epoch is either
-// kept until its Job is accounted for or discarded.
+// The binding records the component versions that run SQL. When they change, it gets a new epoch.
+// The outcome of a dispatched Apply is recorded no later than that (record-the-run-and-rotate,
+// rebind-the-migration). Other claims of the old epoch are discarded, or retained until their Job
+// stops.
 //
 // See: notice-a-new-binding, finish-one-rotation-first, record-the-first-binding,
 // keep-a-run-through-a-rotation, rebind-the-schema, record-the-run-and-rotate,
@@ -23,9 +24,9 @@ struct SchemaBindingFacts {
   // The stored binding equals the configured one and its epoch is well formed.
   bool binding_current = false;
   ClaimEpoch claim = ClaimEpoch::kNoClaim;
-  bool mutating_and_dispatched = false;  // The claim; false without one.
-  // Any of activeOperation, pendingObservation, plan, applied, observedGeneration, phase,
-  // conditions, source, target.
+  bool mutating_and_dispatched = false;  // The claim is an Apply that may have created its Job.
+  // True if status has any of activeOperation, pendingObservation, plan, applied,
+  // observedGeneration, phase, conditions, source or target.
   bool evidence = false;
 };
 
@@ -37,9 +38,10 @@ enum class SchemaBindingAction {
   kInstall,                // First binding: no retirement (record-the-first-binding).
 };
 
+// Returns the schema's next binding action. A pending retirement takes priority.
 SchemaBindingAction DecideSchemaBinding(const SchemaBindingFacts& facts);
 
-// What a schema rotation records and drops --------------------------------------------------------
+// Effects of a schema rotation --------------------------------------------------------------------
 
 enum class RotatedClaim { kNone, kReadOnly, kUndispatchedApply, kDispatchedApply, kUnknownType };
 
@@ -59,6 +61,7 @@ struct RotationRecord {
   friend bool operator==(const RotationRecord&, const RotationRecord&) = default;
 };
 
+// Returns the Job to record for cleanup and the rotation's effect on the claim and its Lease.
 RotationRecord RecordRotation(RotatedClaim claim, RotatedProof proof);
 
 // Migration ---------------------------------------------------------------------------------------
@@ -71,12 +74,14 @@ struct MigrationBindingFacts {
 
 enum class MigrationBindingAction {
   kNothing,
-  kUnresolvedRunFirst,  // leave-a-migration-run-unresolved under the old binding; the epoch moves
-                        // on the next pass.
-  kRotate,              // New epoch, plan reference cleared.
-  kRotateAndDropClaim,  // The same, and the claim retired as Discard, in one patch.
+  // Record the run under the old binding (leave-a-migration-run-unresolved) and rotate in the next
+  // pass.
+  kUnresolvedRunFirst,
+  kRotate,              // Start a new epoch and clear the plan reference.
+  kRotateAndDropClaim,  // Like kRotate, and discard the claim in the same patch.
 };
 
+// Returns the migration's next binding action.
 MigrationBindingAction DecideMigrationBinding(const MigrationBindingFacts& facts);
 
 }  // namespace lifecycle::rules

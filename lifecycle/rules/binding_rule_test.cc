@@ -57,8 +57,8 @@ TEST(BindingRuleTest, RotationRecordFollowsTheTable) {
       {"none", RotatedProof::kNone},
       {"OutcomeUnknown", RotatedProof::kUnknownOfRetiredEpoch},
       {"other", RotatedProof::kOther}};
-  // Claim | pendingObservation | retirement.job | claim after | released. An Apply never stands
-  // beside a proof; asked anyway, the claim decides.
+  // Claim | pendingObservation | retirement.job | claim after | released. An Apply and a proof
+  // never coexist; if both are given, the claim takes precedence.
   ExpectFollowsTable(
       R"(
     | read-only          | -              | the claim's | kept    | nothing     |

@@ -1,8 +1,9 @@
-// Holding a migration's unresolved run and its copy in an annotation to each other.
+// Decides how to reconcile a migration's status.unresolvedRun with its copy in an annotation.
 //
-// The copy outlives a restore that drops status, so a copy that nothing else explains IS the
-// record. resolvedRun explains one left by an interrupted removal, a live claim one whose status
-// write did not land.
+// The copy survives a backup restore that drops status, so a copy without a record is normally
+// restored into status. There are two exceptions: a copy of resolvedRun is left over from an
+// interrupted removal, and a copy for the active claim was written just before an incomplete status
+// write.
 //
 // See: hold-copy-and-record-together, docs/lifecycle/tables.md#copy-of-an-unresolved-run.
 
@@ -14,19 +15,19 @@ namespace lifecycle::rules {
 enum class CopyState { kAbsent, kUnreadable, kReadable };
 
 struct CopyFacts {
-  bool record_present = false;  // status.unresolvedRun
+  bool record_present = false;  // status.unresolvedRun is set.
   CopyState copy = CopyState::kAbsent;
-  bool copy_equals_record = false;  // When both are there.
-  bool names_resolved_run = false;  // resolvedRun.operationID
-  bool names_live_claim = false;    // activeOperation.id
+  bool copy_equals_record = false;  // Used only if both exist.
+  bool names_resolved_run = false;  // The copy matches resolvedRun.operationID.
+  bool names_live_claim = false;    // The copy matches activeOperation.id.
 };
 
 enum class CopyAction {
   kNothing,
-  kRewriteCopy,    // Metadata, from status; the pass continues.
-  kBlocked,        // ApplyOutcomeUnknown; the annotation stays, nothing is claimed.
-  kRemoveCopy,     // Metadata; an interrupted removal.
-  kRestoreRecord,  // Status: record restored, plan cleared, Blocked; requeue now.
+  kRewriteCopy,    // Rewrite the annotation from status and continue the pass.
+  kBlocked,        // Block with ApplyOutcomeUnknown and leave the annotation unchanged.
+  kRemoveCopy,     // Finish an interrupted removal of the annotation.
+  kRestoreRecord,  // Restore the record, clear the plan, set Blocked and requeue.
 };
 
 constexpr CopyAction DecideCopy(const CopyFacts& facts) {

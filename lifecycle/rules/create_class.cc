@@ -14,7 +14,7 @@ namespace {
 // Authentication, authorization, validation, malformed, absent or terminating namespace.
 constexpr int kRefusals[] = {400, 401, 403, 404, 405, 406, 413, 415, 422};
 
-// True when `message` holds `before`, a non-empty quoted name, then `after`.
+// Returns true if `message` contains `before`, a non-empty quoted name, then `after`.
 bool NamesAWebhook(absl::string_view message, absl::string_view before, absl::string_view after) {
   const size_t start = message.find(before);
   if (start == absl::string_view::npos) return false;
@@ -23,7 +23,7 @@ bool NamesAWebhook(absl::string_view message, absl::string_view before, absl::st
   return end != absl::string_view::npos && end > 0 && absl::StartsWith(rest.substr(end + 1), after);
 }
 
-// A webhook denies with the code it chose, so a denial is known by the server's own wording.
+// A webhook chooses its own status code, so a denial is recognized by the API server's message.
 bool WebhookDenied(const CreateResponse& response) {
   return response.code >= 400 &&
          NamesAWebhook(response.message, "admission webhook \"", " denied the request");

@@ -1,8 +1,7 @@
-// What a failed create means.
+// Classifies the API server's response to a create request.
 //
-// A Job is created exactly once per claim, so the answer of that one create decides whether the
-// claim may go on. The default is Ambiguous: an answer counts as a refusal only when the request is
-// known to have ended before the storage write.
+// A mutating claim may create at most one Job, so it can retry a failed create only if nothing was
+// stored. An error is ambiguous unless the request is known to have ended before the storage write.
 //
 // See: docs/lifecycle/tables.md#answer-to-a-create,
 // docs/internals/decisions.md#a-create-that-was-refused-costs-nothing.
@@ -17,15 +16,15 @@ namespace lifecycle::rules {
 
 enum class CreateClass {
   kStored,
-  kRefusedBeforeStoring,  // Nothing can stand under the name because of this request.
-  kAlreadyExists,         // Something holds the name.
+  kRefusedBeforeStoring,  // This request did not store an object.
+  kAlreadyExists,         // An object with this name exists.
   kAmbiguous,             // The write may have happened.
 };
 
-// The answer to one create. The door sends each once; one that repeats a request by itself has to
-// say that no answer came where an earlier attempt had none, because that one may have been stored.
+// The response to one create request. Env sends each request once. A client that retries internally
+// must report code 0 if any attempt got no response, because that attempt may have been stored.
 struct CreateResponse {
-  // HTTP status; 0 when no answer came: client timeout, connection lost, context cancelled.
+  // HTTP status, or 0 if there was no response (client timeout, lost connection, cancellation).
   int code = 0;
   absl::string_view reason = "";
   absl::string_view message = "";
@@ -33,13 +32,13 @@ struct CreateResponse {
 
 CreateClass ClassifyCreate(const CreateResponse& response);
 
-// The same for what a create of the door returned. A status that carries no answer of the API
-// server is Ambiguous.
+// Classifies the status returned by Client::Create. An error that did not come from the API server
+// is kAmbiguous.
 CreateClass ClassifyCreate(const absl::Status& status);
 
-// Whether a write of any kind was refused before storage for a reason that may last, such as a
-// missing right: not because the object is gone, there is too much to do just now, or a webhook
-// could not be called, as while every manager is replaced at once.
+// Returns true if a write of any kind was refused before storage for a reason that may persist,
+// such as missing RBAC permissions. Returns false for 404, 429 and 5xx, which include a webhook
+// that is unreachable during a rollout.
 bool MayLast(const absl::Status& response);
 
 }  // namespace lifecycle::rules

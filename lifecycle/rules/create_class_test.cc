@@ -115,7 +115,7 @@ std::string Describe(CreateClass create_class) {
   return "?";
 }
 
-// Every status code that refuses, and others of every hundred.
+// Every refusal code, plus samples from each status class.
 Domain Codes() {
   Domain codes = {"0",   "100", "199", "200", "201", "202", "204", "301", "307",
                   "399", "500", "501", "502", "503", "504", "507", "599", "600"};

@@ -1,9 +1,8 @@
-// Tables of the specification as tests: a decision is held to a table written out row by row.
+// Test helper that checks a decision function against a table from docs/lifecycle/tables.md.
 //
-// A test pastes the table of docs/lifecycle/tables.md it answers, and this walks EVERY combination
-// of the inputs, finds the first row that matches and compares what the code answers with that
-// row's last cells. Expected values are therefore the specification's words, never a second copy of
-// the logic. A row that no combination reaches, and a combination that no row covers, fail too.
+// For every combination of inputs, it finds the first matching row and compares the function's
+// result with that row's remaining cells. Expected values thus come from the specification instead
+// of a second implementation. Unreachable rows and uncovered combinations also fail the test.
 
 #ifndef LIFECYCLE_RULES_DECISION_TABLE_H_
 #define LIFECYCLE_RULES_DECISION_TABLE_H_
@@ -14,10 +13,10 @@
 
 namespace lifecycle::rules {
 
-// One input column: the words it may hold, in any order.
+// The possible values of one input column, in any order.
 using Domain = std::vector<std::string>;
 
-// The words of one combination of inputs, in column order.
+// One combination of input values, in column order.
 class Inputs {
  public:
   explicit Inputs(std::vector<std::string> values) : values_(std::move(values)) {}
@@ -29,12 +28,12 @@ class Inputs {
   std::vector<std::string> values_;
 };
 
-// What most columns hold.
+// Returns the domain {"yes", "no"}.
 Domain YesNo();
 
-// Checks `decide` against `table`, Markdown rows of |-separated cells: one cell an input column
-// ("-" matches any word, "a/b" either), then the expected answer. The answer's cells are joined
-// with "; ", and `decide` returns its answer in that form. Reports failures through GoogleTest.
+// Checks `decide` against `table` and reports failures through GoogleTest. Each Markdown row has
+// one cell per domain ("-" matches any value, "a/b" matches either), followed by the expected
+// result. `decide` must return the result cells joined with "; ".
 void ExpectFollowsTable(const std::string& table, const std::vector<Domain>& domains,
                         const std::function<std::string(const Inputs&)>& decide);
 

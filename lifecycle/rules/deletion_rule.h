@@ -1,11 +1,10 @@
-// What becomes of a schema's claim while the schema is being deleted.
+// Decides how to end a schema's claim while the schema is being deleted.
 //
-// Deletion is no way out of an account: an Apply that may have dispatched always leaves its record,
-// whose end waits for the executor, and never goes as a discard. A claim that holds no realm is not
-// waited for, since cascading deletion takes its Job.
+// An Apply that may have dispatched is never discarded: it becomes a pending observation, which
+// blocks deletion until the executor has stopped. Deletion does not wait for a claim that holds no
+// realm, because garbage collection removes its Job.
 //
-// See: delete-a-schema, dispatched-is-never-discarded,
-// deletion-waits-for-executors.
+// See: delete-a-schema, dispatched-is-never-discarded, deletion-waits-for-executors.
 
 #ifndef LIFECYCLE_RULES_DELETION_RULE_H_
 #define LIFECYCLE_RULES_DELETION_RULE_H_
@@ -13,23 +12,21 @@
 namespace lifecycle::rules {
 
 struct DeletedClaimFacts {
-  bool continuity_lost = false;  // The latch is set and the claim holds the realm.
+  bool continuity_lost = false;  // leaseContinuityLost is set and the claim holds the realm.
   bool mutating = false;
   bool may_have_dispatched = false;
   bool holds_realm = false;
-  // A Job of this resource stands under the name: owned exactly, its UID the recorded one or none
-  // recorded. A missing, replaced or foreign Job is false.
+  // True if the Job exists, is owned by exactly this resource and has the recorded UID, if any.
   bool job_exists = false;
-  bool job_terminal = false;  // Looked at when it stands.
+  bool job_terminal = false;  // Used only if job_exists.
 };
 
 enum class DeletedClaimAction {
-  kSettleContinuity,  // a: account-for-a-lost-lease.
-  kLoseAccount,       // b: the realm first, then leave-a-schema-run-to-its-proof without a Job.
-  kRenewAndWait,      // c
-  kAccount,  // d: leave-a-schema-run-to-its-proof with the Pods' evidence and no Job; the result is
-             // not read.
-  kDiscard,  // e: nothing mutating was dispatched.
+  kSettleContinuity,  // Handle the lost Lease (account-for-a-lost-lease).
+  kLoseAccount,       // Acquire the realm, then record an unknown outcome without a Job.
+  kRenewAndWait,      // Renew the Lease and wait for the Job.
+  kAccount,           // Record an unknown outcome with Pod evidence; ignore the result.
+  kDiscard,           // Drop the claim; no mutating Job was dispatched.
 };
 
 constexpr DeletedClaimAction DecideDeletedClaim(const DeletedClaimFacts& facts) {

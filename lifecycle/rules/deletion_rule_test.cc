@@ -7,8 +7,8 @@ namespace lifecycle::rules {
 namespace {
 
 TEST(DeletionRuleTest, DeletedClaimFollowsTheTable) {
-  // Continuity lost | mutating | may have dispatched | holds the realm | a Job of this resource
-  // stands | terminal | action
+  // Continuity lost | mutating | may have dispatched | holds the realm | Job exists | terminal |
+  // action
   ExpectFollowsTable(R"(
     | yes | -   | -   | -   | -   | -   | account-for-a-lost-lease              |
     | no  | yes | yes | -   | no  | -   | lose the account |

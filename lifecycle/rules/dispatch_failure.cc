@@ -8,7 +8,7 @@ DispatchDisposition CreateFailure(bool mutating, CreateClass create) {
     case CreateClass::kRefusedBeforeStoring:
       return mutating ? DispatchDisposition::kWithdrawMark : DispatchDisposition::kRequeue;
     case CreateClass::kAlreadyExists:
-      // What stands there may be the claim's own. The mark is durable, so the next pass looks.
+      // The existing Job may belong to this claim. The mark is durable, so the next pass checks.
       return mutating ? DispatchDisposition::kRequeue : DispatchDisposition::kRetry;
     case CreateClass::kAmbiguous:
     case CreateClass::kStored:

@@ -1,8 +1,8 @@
-// What follows when dispatch or harvest fails, or when a claim's Job cannot be judged.
+// Decides how to handle a failure to dispatch a Job, read its result or snapshot its Pod template.
 //
-// Three small tables with one idea: doubt costs a read-only claim another attempt and a mutating
-// claim its account (retry-readings-record-runs). The single way back for a marked mutating claim
-// is a create that was refused before storage.
+// If the outcome is unknown, a read-only claim is retried and a mutating claim is recorded as
+// unknown (retry-readings-record-runs). Once its dispatch mark is set, a mutating claim can
+// dispatch again only if the create was refused before storage.
 //
 // See: docs/lifecycle/tables.md#failed-dispatch, docs/lifecycle/tables.md#failed-harvest,
 // docs/lifecycle/tables.md#refused-snapshot.
@@ -25,27 +25,27 @@ enum class DispatchStage {
 };
 
 enum class DispatchDisposition {
-  kWithdrawMark,  // dispatchStarted false, claim kept, error.
+  kWithdrawMark,  // Clear dispatchStarted, keep the claim and return an error.
   kUnaccounted,
-  kRequeue,  // With an error, claim kept.
-  kRetry,    // New attempt, new name.
+  kRequeue,  // Keep the claim and return an error.
+  kRetry,    // Start a new attempt with a new Job name.
 };
 
 struct DispatchFailureFacts {
   DispatchStage stage = DispatchStage::kUnknown;
   bool mutating = false;
-  CreateClass create = CreateClass::kAmbiguous;  // Looked at for kCreate only.
+  CreateClass create = CreateClass::kAmbiguous;  // Used only for kCreate.
 };
 
-// kStored is no failure of a create; asked for it anyway, the answer is that of kAmbiguous.
+// Returns the action for a failed dispatch. CreateClass::kStored is treated as kAmbiguous.
 DispatchDisposition DispatchFailure(const DispatchFailureFacts& facts);
 
-// Failed harvest ----------------------------------------------------------------------------------
+// Failed harvest (reading a finished Job's result) ------------------------------------------------
 
 enum class HarvestFault {
   kInputsChanged,
-  kPodEvidence,       // More than one Pod, or one whose intent is refused.
-  kUnreadableResult,  // For a migration Apply: frame and summary have both failed.
+  kPodEvidence,       // More than one Pod, or a Pod that does not match the claim.
+  kUnreadableResult,  // For a migration Apply, neither frame nor summary is usable.
   kJobNotSucceeded,
   kProtocolRefusal,
 };
@@ -54,7 +54,7 @@ enum class HarvestDisposition {
   kUnaccounted,
   kDiscard,
   kRetry,
-  // Only a migration Apply: the fault decides nothing, the frame or what stands in for it does.
+  // Ignore the failure and use the result frame or termination summary. Migration Apply only.
   kReadOn,
 };
 
@@ -64,6 +64,7 @@ struct HarvestFacts {
   bool mutating = false;
 };
 
+// Returns the action for a finished Job whose result cannot be used as is.
 HarvestDisposition HarvestFailure(const HarvestFacts& facts);
 
 // Refused snapshot --------------------------------------------------------------------------------
@@ -76,7 +77,7 @@ enum class JobRefusal {
 };
 
 enum class RefusalDisposition {
-  kFailureClaimKept,  // A failure write; retried after the failure interval.
+  kFailureClaimKept,  // Report the failure and retry after the failure interval.
   kDiscard,
   kDiscardPhaseFailed,
 };
@@ -87,6 +88,7 @@ struct RefusalFacts {
   bool mutating = false;
 };
 
+// Returns the action for a claim whose snapshot step was refused (snapshot_step.h).
 RefusalDisposition RefusalOf(const RefusalFacts& facts);
 
 }  // namespace lifecycle::rules

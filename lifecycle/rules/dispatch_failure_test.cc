@@ -42,8 +42,8 @@ const std::vector<Domain> kDispatchInputs = {
     {"Stored", "RefusedBeforeStoring", "AlreadyExists", "Ambiguous"}};
 
 TEST(DispatchFailureTest, FollowsTheTable) {
-  // Stage | mutating | class | disposition. The Stored rows are ours: no failure, so the next
-  // pass looks.
+  // Stage | mutating | class | disposition. The Stored rows are not in the specification; they
+  // defer to the next pass.
   ExpectFollowsTable(R"(
     | create  | yes | RefusedBeforeStoring | WithdrawMark |
     | create  | yes | AlreadyExists        | Requeue      |

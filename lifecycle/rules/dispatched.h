@@ -1,8 +1,7 @@
-// Whether a Job may exist under a claim's reserved name.
+// Decides whether a claim may already have created its Job.
 //
-// The dispatch marker is written before the create and the UID after it, so either one alone means
-// that a Job may have been made. For a mutating claim that turns a missing Job into an unknown
-// outcome.
+// The dispatch mark is written before the create and the Job's UID after it, so either one means
+// that a Job may have existed. For a mutating claim, a missing Job then means an unknown outcome.
 //
 // See: docs/lifecycle/tables.md#may-it-have-dispatched.
 

@@ -17,7 +17,7 @@ namespace {
 using google::protobuf::Message;
 using google::protobuf::util::MessageDifferencer;
 
-// Whether `name` is the field `outer`, or stands in it.
+// Returns true if `name` is the field `outer` or is nested in it.
 bool IsIn(absl::string_view name, absl::string_view outer) {
   if (!absl::StartsWith(name, outer)) return false;
   return name.size() == outer.size() || name[outer.size()] == '.' || name[outer.size()] == '[';
@@ -44,7 +44,7 @@ std::string FindInputMismatch(const Message& message, const std::vector<std::str
     const absl::string_view name = NameOf(variation);
     const auto in = std::find_if(fields.begin(), fields.end(),
                                  [&](const std::string& field) { return IsIn(name, field); });
-    // What holds an input among other things: its fields are changed one by one as well.
+    // Skip parents of listed fields; their subfields are varied individually.
     const bool holds_one = std::any_of(fields.begin(), fields.end(), [&](const std::string& field) {
       return field.size() > name.size() && IsIn(field, name);
     });
@@ -52,7 +52,7 @@ std::string FindInputMismatch(const Message& message, const std::vector<std::str
     if (in != fields.end()) missing.erase(*in);
     const bool another_time = absl::EndsWith(name, "_ms") &&
                               absl::EndsWith(variation.path, " set") && present.count(name) > 0;
-    // Whether a message without anything in it is there need not be an input.
+    // The presence of an empty message need not affect the digest.
     const bool empty = absl::EndsWith(variation.path, " appears") ||
                        (absl::EndsWith(variation.path, " disappears") &&
                         std::none_of(present.begin(), present.end(),
@@ -60,7 +60,7 @@ std::string FindInputMismatch(const Message& message, const std::vector<std::str
     if (in != fields.end() && empty) continue;
     const bool expected = in != fields.end() && !another_time;
     if ((digest(*variation.message) != before) == expected) continue;
-    // Two equal elements that change places change nothing.
+    // Swapping two equal elements leaves the message unchanged.
     if (expected && MessageDifferencer::Equals(*variation.message, message)) continue;
     return absl::StrCat(variation.path, expected
                                             ? ": listed as an input, but does not affect the digest"

@@ -1,5 +1,4 @@
-// Holds a digest to a written list of what it is made of: for tests that no input is forgotten, and
-// that nothing else is one.
+// Test helper that checks that a digest depends on exactly a given list of proto fields.
 
 #ifndef LIFECYCLE_RULES_EXACT_INPUTS_H_
 #define LIFECYCLE_RULES_EXACT_INPUTS_H_
@@ -15,10 +14,10 @@ class Message;
 
 namespace lifecycle::rules {
 
-// Changes one field of `message` at a time, and returns the first change that `digest` should have
-// shown and did not, or showed and should not have; empty when it is made of exactly these fields,
-// named as "spec.policy.exclude", each with all that is in it. Values of times are no input
-// (fingerprint.h). A field must be there to be changed: give a message that has all of them.
+// Changes one field of `message` at a time and checks that `digest` changes only for `fields`.
+// Returns a description of the first mismatch, or an empty string. A path such as
+// "spec.policy.exclude" includes its subfields. Timestamp values must not affect the digest
+// (fingerprint.h). All listed fields must be populated in `message`.
 std::string FindInputMismatch(
     const google::protobuf::Message& message, const std::vector<std::string>& fields,
     absl::FunctionRef<std::string(const google::protobuf::Message&)> digest);

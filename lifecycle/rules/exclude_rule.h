@@ -1,9 +1,8 @@
-// Whether an entry of `policy.exclude` can be understood at all.
+// Validates the patterns in spec.policy.exclude.
 //
-// An entry is a pattern over qualified object names, with `*`, `?` and `[...]` as in a shell and a
-// backslash before a character that is meant literally. An entry that says nothing, or that leaves
-// a bracket or an escape open, is refused before it reaches a Job: read as "excludes nothing" it
-// would let an Apply drop what a person meant to keep.
+// A pattern is a shell-style glob over qualified object names, with `*`, `?`, `[...]` and backslash
+// escapes. Invalid patterns are refused before they reach a Job. Treating one as "excludes nothing"
+// could let an Apply drop an object that the user meant to keep.
 //
 // See: refuse-an-invalid-exclude.
 
@@ -14,13 +13,15 @@
 
 namespace lifecycle::rules {
 
+// Returns false if `pattern` is empty, contains a space or control character, or has an
+// unterminated bracket or escape.
 constexpr bool IsExcludePattern(absl::string_view pattern) {
   if (pattern.empty()) return false;
   bool in_class = false;
   bool class_is_empty = false;
   for (size_t i = 0; i < pattern.size(); ++i) {
     const char c = pattern[i];
-    // No name holds a blank or a control character; the bytes of other scripts are above them.
+    // Names contain no spaces or control characters. Non-ASCII bytes are allowed.
     const auto byte = static_cast<unsigned char>(c);
     if (byte <= ' ' || byte == 0x7F) return false;
     if (c == '\\' && ++i == pattern.size()) return false;

@@ -1,11 +1,11 @@
-// A fingerprint: the digest of a versioned tuple of values.
+// Fingerprint computes the SHA-256 digest of a typed, versioned tuple of values.
 //
-// Claims, plans, policies and realms are all compared by what they were decided from. Every value
-// carries its length or has one width, and the tuple begins with what it is a fingerprint of and in
-// which version, so two tuples give one digest only if they are the same tuple of the same kind.
+// Claims, plans, policies and realms are compared by the fingerprint of their inputs. The encoding
+// is unambiguous: it starts with the tuple's kind and version, and every value has a fixed width or
+// a length prefix.
 //
-// What o'clock it is never enters one: a message's times are left out, and an instant that matters
-// goes in relative to another.
+// Fingerprints do not depend on absolute time. Message() omits timestamp values, and Instant() adds
+// a time relative to another.
 //
 // See: fingerprint-the-inputs, name-the-claim, docs/lifecycle/objects.md#ptahschemaplan,
 // docs/lifecycle/objects.md#ptahmigrationplan, docs/lifecycle/objects.md#ptahrealm.
@@ -23,7 +23,7 @@ namespace lifecycle::rules {
 
 class Fingerprint {
  public:
-  // `of` names the kind of tuple ("schema input"), `version` its shape.
+  // `of` names the kind of tuple, such as "schema input". `version` identifies its layout.
   explicit Fingerprint(absl::string_view of, int64_t version = 1) { Text(of).Int(version); }
 
   Fingerprint& Int(int64_t value) {
@@ -35,20 +35,20 @@ class Fingerprint {
     encoder_.Text(text);
     return *this;
   }
-  // Every present field but the values of its times; that a time is set is kept.
+  // Appends all set fields. For timestamps, only their presence is included.
   Fingerprint& Message(const google::protobuf::Message& message) {
     encoder_.MessageWithoutTimes(message);
     return *this;
   }
-  // A message that may be missing, which is not the same as an empty one.
+  // Appends a message that may be null. Null and empty messages give different digests.
   Fingerprint& Optional(const google::protobuf::Message* message) {
     Bool(message != nullptr);
     return message == nullptr ? *this : Message(*message);
   }
-  // An instant, as the time from another one to it.
+  // Appends the offset of `time_ms` from `since_ms`.
   Fingerprint& Instant(int64_t time_ms, int64_t since_ms) { return Int(time_ms - since_ms); }
 
-  // A list of texts.
+  // Appends a list of strings.
   template <class Texts>
   Fingerprint& List(const Texts& texts) {
     Int(texts.size());

@@ -1,7 +1,7 @@
-// Whether a result frame that is not there yet is waited for.
+// Decides whether to keep waiting for a finished Job's result frame to appear in the Pod log.
 //
-// The window is measured from the Job's own terminal condition, so a restart neither resets nor
-// extends it.
+// The wait is measured from the Job's terminal condition, so a controller restart does not extend
+// it.
 //
 // See: parse-the-frame, docs/lifecycle/tables.md#waiting-for-a-frame.
 
@@ -13,18 +13,18 @@
 
 namespace lifecycle::rules {
 
-// What became of parsing the frame, as far as waiting is concerned.
+// The result of parsing the frame.
 enum class FrameOutcome {
   kRead,
-  kMayStillArrive,  // Missing or incomplete; a lost log stands in for it.
-  kRefused,         // An answer: malformed, another digest, operation, attempt or protocol.
+  kMayStillArrive,  // The frame is missing or incomplete, or the log is unavailable.
+  kRefused,         // Malformed, or has the wrong digest, operation, attempt or protocol.
 };
 
 enum class FrameAction { kUse, kReadAgain, kGiveUp };
 
 struct FrameWaitFacts {
   FrameOutcome outcome = FrameOutcome::kRefused;
-  // Since the Job's terminal condition, where its time is known.
+  // Time since the Job's terminal condition, or nullopt if unknown.
   std::optional<int64_t> age_ms = std::nullopt;
   int64_t window_ms = 30'000;
 };

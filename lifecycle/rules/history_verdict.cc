@@ -6,7 +6,7 @@ HistoryVerdict VerdictOfHistory(const HistoryFacts& facts) {
   if (facts.dirty) return HistoryVerdict::kDirty;
   if (facts.modified) return HistoryVerdict::kModified;
   if (facts.out_of_order) return HistoryVerdict::kOutOfOrder;
-  // Something pending settles nothing, whatever the caller concluded.
+  // A run is never settled while files are pending, even if `settled` is set.
   if (facts.unresolved_run && (!facts.settled || facts.pending)) return HistoryVerdict::kUnresolved;
   if (facts.ahead) return HistoryVerdict::kAhead;
   return facts.pending ? HistoryVerdict::kPlanning : HistoryVerdict::kInSync;

@@ -1,8 +1,8 @@
-// What a reading of the revision table says about a migration.
+// Classifies a migration's history, as read from the database's revision table.
 //
-// The order is fixed: a history somebody has to look at blocks first, an unresolved run that this
-// reading does not settle blocks next, and only then does the reading count as progress. Moving a
-// tag back to a shorter artifact therefore blocks rather than settles.
+// The checks have a fixed order: a history that needs manual repair, an unresolved run that this
+// reading does not settle, a database that is ahead of the artifact, and finally pending files.
+// Moving a tag back to an artifact with fewer files therefore blocks instead of settling a run.
 //
 // See: classify-the-history, docs/lifecycle/tables.md#verdicts-on-a-history.
 
@@ -18,9 +18,9 @@ namespace lifecycle::rules {
 struct HistoryFacts {
   bool dirty = false;         // A revision row is dirty.
   bool modified = false;      // Applied migrations were modified.
-  bool out_of_order = false;  // Pending below the current version.
+  bool out_of_order = false;  // A pending file is below the current version.
   bool unresolved_run = false;
-  bool settled = false;  // SettledByReading; looked at only beside an unresolved run.
+  bool settled = false;  // Result of SettledByReading. Used only if unresolved_run.
   bool ahead = false;    // The database's version is above the artifact's last.
   bool pending = false;
 };
@@ -31,20 +31,19 @@ enum class HistoryVerdict {
   kOutOfOrder,
   kUnresolved,
   kAhead,
-  kInSync,    // An unresolved run is removed and resolvedRun written.
-  kPlanning,  // No unresolved run can exist here.
+  kInSync,    // Any unresolved run moves to resolvedRun.
+  kPlanning,  // Files are pending and no run is unresolved.
 };
 
 HistoryVerdict VerdictOfHistory(const HistoryFacts& facts);
 
-// Blocked, InSync or Planning.
+// Returns the phase for `verdict`: Blocked, InSync or Planning.
 const char* HistoryPhase(HistoryVerdict verdict);
-// The reason beside phase Blocked; empty for the others.
+// Returns the condition reason if the phase is Blocked, or an empty string.
 const char* HistoryBlockedReason(HistoryVerdict verdict);
 
-// True when the reading proves that the unresolved run can change nothing more: nothing is pending
-// in the very database the run reported. A record that names no database cannot be shown to be
-// about this one and is left to a person.
+// Returns true if the reading settles the unresolved run: it is from the run's database and no
+// files are pending. A record without a target digest can only be settled by an acknowledgment.
 bool SettledByReading(int64_t pending_count, absl::string_view record_target_digest,
                       absl::string_view history_target_digest);
 

@@ -51,7 +51,7 @@ bool SameTexts(const Texts& a, const Texts& b) {
   return true;
 }
 
-// `live` less the labels a server generates is exactly `expected`.
+// Returns true if `live` equals `expected`, ignoring server-generated labels.
 bool SameLabels(const Texts& live, const Texts& expected) {
   size_t own = 0;
   for (const auto& [key, value] : live) {
@@ -80,7 +80,7 @@ bool OwnedBy(Family family, absl::string_view name, absl::string_view uid, const
          owner.block_owner_deletion();
 }
 
-// A generated entry names the Job's own UID or name, whichever its key says.
+// Returns true if a generated label has the Job's name or UID, as its key requires.
 bool BoundToJob(const api::Job& job, absl::string_view key, absl::string_view value) {
   const bool by_name = key == label::kJobName || key == label::kLegacyJobName;
   return value == (by_name ? job.metadata().name() : job.metadata().uid());
@@ -110,7 +110,7 @@ bool IsShortText(const std::string& text) {
          absl::StripAsciiWhitespace(text).size() == text.size();
 }
 
-// One call of Match. The checks run in the order of the table, and the first to fail is kept.
+// Runs the checks for one Match call in table order and records the first failure.
 class Matcher {
  public:
   explicit Matcher(const MatchInputs& inputs)
@@ -131,7 +131,7 @@ class Matcher {
   }
 
  private:
-  // Notes the failure; false, so that the checks after it are not run.
+  // Records the failure and returns false, which skips the remaining checks.
   bool Fail(int check, const char* why) {
     check_ = check;
     why_ = why;
@@ -139,7 +139,7 @@ class Matcher {
   }
   bool Require(bool holds, int check, const char* why) { return holds || Fail(check, why); }
 
-  // Whether the claim is one that can judge a Job at all.
+  // Check 0: the claim has everything needed for the comparison.
   bool ClaimIsValid() {
     const bool named =
         !claim_.owner_namespace.empty() && !claim_.owner_name.empty() && !claim_.owner_uid.empty();
@@ -152,7 +152,7 @@ class Matcher {
                    "the claim has no valid admission snapshot");
   }
 
-  // 1 to 7
+  // Checks 1 to 7.
   bool Identity() {
     return Require(!meta_.uid().empty(), 1, "the Job has no UID") &&
            Require(meta_.namespace_() == claim_.owner_namespace && meta_.name() == claim_.job_name,
@@ -169,7 +169,7 @@ class Matcher {
                    "the generated selector or labels are not bound to this Job");
   }
 
-  // 8 to 10
+  // Checks 8 to 10, in the built modes.
   bool Built() {
     STOPGAP_CHECK(built_ != nullptr, "built mode needs the rebuilt Job");
     return Require(SameTexts(meta_.labels(), built_->metadata().labels()) &&
@@ -180,7 +180,7 @@ class Matcher {
            Require(SameSpec(), 10, "the spec differs from the rebuilt Job");
   }
 
-  // Server-assigned fields, and what the other checks hold, are left out.
+  // Ignores server-assigned fields and those covered by other checks.
   bool SameOtherMetadata() const {
     using Meta = api::ObjectMeta;
     return api::EqualApartFrom(meta_, built_->metadata(),
@@ -210,7 +210,7 @@ class Matcher {
            live.ttl_seconds_after_finished() == kCleanupTtlSeconds;
   }
 
-  // Equal bytes are an equal template, apart from what the server and the snapshot add.
+  // The canonical bytes omit the snapshot annotation, so annotations are compared separately.
   bool SameTemplate() {
     const api::PodTemplateSpec& built = built_->spec().template_();
     return SameTexts(job_.spec().template_().metadata().annotations(),
@@ -218,7 +218,7 @@ class Matcher {
            TemplateBytes() == PodTemplateBytes(built, StartedAtMs());
   }
 
-  // 8 to 16
+  // Checks 8 to 16, in envelope mode.
   bool Envelope() {
     return Require(FixedLabels() && FixedAnnotations(), 8,
                    "labels or annotations do not match the claim") &&
@@ -234,8 +234,8 @@ class Matcher {
                    "the Pod template does not carry the Job's labels and annotations");
   }
 
-  // What the specs of all operations have in common. With the template, which check 17 holds, that
-  // is everything but the cleanup TTL and the selector.
+  // Checks the spec fields common to all operations. Together with the template (check 17), this
+  // covers everything except the cleanup TTL and the selector.
   bool HasCommonJobShape() const {
     const api::JobSpec& spec = job_.spec();
     return spec.has_backoff_limit() && spec.backoff_limit() == 0 && spec.parallelism() == 1 &&
@@ -333,13 +333,13 @@ class Matcher {
            SameLabels(pod.labels(), meta_.labels());
   }
 
-  // 17
+  // Check 17.
   bool Template() {
     return Require(api::DigestOf(TemplateBytes()) == claim_.snapshot->template_digest(), 17,
                    "the Pod template does not match the admission snapshot");
   }
 
-  // The live template, written once.
+  // Returns the canonical bytes of the Job's template, computed on first use.
   const std::string& TemplateBytes() {
     if (template_bytes_.empty()) {
       template_bytes_ = PodTemplateBytes(job_.spec().template_(), StartedAtMs());

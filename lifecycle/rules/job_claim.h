@@ -1,12 +1,11 @@
-// Whether a Job is the one its claim built.
+// Checks that a Job matches the claim it was created for.
 //
-// Decided in one place, and every reader asks it: the read-back after the create, adoption and
-// supervision, the cleanup of a retired Job, and the webhook. So the webhook refuses a Job the
-// controller would not recognise, and the controller never touches one the webhook would refuse.
+// The controller uses this after creating a Job and when adopting, supervising or cleaning one up.
+// The admission webhook uses it too, so the two always agree.
 //
-// A reader that can rebuild the Job holds it to the rebuild (built mode). One that cannot, because
-// the inputs moved since dispatch, holds it to what the claim fixes (envelope mode). Both hold the
-// Pod template to the admission snapshot.
+// The built modes compare the Job with one rebuilt from the claim. Envelope mode is for callers
+// that cannot rebuild it because the inputs have changed; it checks only the fields that the claim
+// determines. All modes check the Pod template against the admission snapshot.
 //
 // See: docs/lifecycle/tables.md#matching-a-job-to-its-claim, docs/lifecycle/objects.md#job.
 
@@ -40,8 +39,8 @@ struct PlanIdentity {
   absl::string_view ptah_version = "";
 };
 
-// What a claim, or the record that outlived it, fixes of its Job. Nothing is owned: the views and
-// pointers outlive the call.
+// The values that a Job must match, from a claim or the record that replaced it. The views and
+// pointers are not owned and must outlive the call to Match.
 struct ClaimIdentity {
   Family family = Family::kSchema;
   absl::string_view owner_namespace = "";
@@ -51,21 +50,20 @@ struct ClaimIdentity {
   absl::string_view operation_id = "";
   absl::string_view job_name = "";
   absl::string_view recorded_uid = "";  // Empty when none was recorded.
-  absl::string_view epoch = "";         // Of the execution binding the claim was made under.
-  // Empty when the record kept none: any digest will do then.
+  absl::string_view epoch = "";         // The claim's execution binding epoch.
+  // If empty, any well-formed digest matches.
   absl::string_view input_fingerprint = "";
   const api::AdmissionSnapshot* snapshot = nullptr;
-  // The claim's start; nullopt when the record kept none, and it is read off the template then.
+  // The claim's start time. If nullopt, it is derived from the Pod template.
   std::optional<int64_t> started_at_ms = std::nullopt;
   const PlanIdentity* plan = nullptr;  // Schema Apply only.
 };
 
-// The only TTL a Job may be given: how long after its end it stays to be looked at
-// (docs/lifecycle/objects.md#constants).
+// The only value allowed for a Job's ttlSecondsAfterFinished (docs/lifecycle/objects.md#constants).
 inline constexpr int32_t kCleanupTtlSeconds = 300;
 
 enum class MatchMode {
-  kBuiltSubmitted,  // A create as the webhook sees it.
+  kBuiltSubmitted,  // The Job in a create request, as the webhook receives it.
   kBuiltStored,
   kEnvelope,
 };
@@ -74,23 +72,23 @@ struct MatchInputs {
   const ClaimIdentity& claim;
   const api::Job& job;
   MatchMode mode = MatchMode::kEnvelope;
-  const api::Job* built = nullptr;                 // Built modes: the Job as rebuilt.
-  const api::ExecutionBinding* binding = nullptr;  // Where one is in force.
+  const api::Job* built = nullptr;                 // The rebuilt Job. Required in the built modes.
+  const api::ExecutionBinding* binding = nullptr;  // The current binding; null skips its checks.
 };
 
-// The first check that failed: its number in docs/lifecycle/tables.md#matching-a-job-to-its-claim,
-// or 0 for a claim that judges no Job at all.
+// The first failed check. `check` is its number in
+// docs/lifecycle/tables.md#matching-a-job-to-its-claim, or 0 if the claim itself is invalid.
 struct Mismatch {
   int check = 0;
   std::string why;
   friend bool operator==(const Mismatch&, const Mismatch&) = default;
 };
 
-// Returns nullopt when the Job is the claim's.
+// Returns nullopt if the Job matches the claim, and the first failed check otherwise.
 std::optional<Mismatch> Match(const MatchInputs& inputs);
 
-// True when the Job has exactly one owner reference, and it names this resource of this family by
-// API version, kind, name and UID, controller and blocking.
+// Returns true if the Job's only owner reference identifies `resource` by API version, kind, name
+// and UID, and sets controller and blockOwnerDeletion.
 bool OwnedExactly(Family family, const api::ObjectMeta& resource, const api::Job& job);
 
 }  // namespace lifecycle::rules

@@ -1,4 +1,4 @@
-// What holding a Job to its claim costs: a supervising pass does it once.
+// Benchmarks matching a Job to its claim, which every supervising pass does once.
 
 #include "benchmark/benchmark.h"
 #include "lifecycle/rules/job_claim.h"

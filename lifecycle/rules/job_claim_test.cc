@@ -113,7 +113,7 @@ auto& PodLabelsOf(JobFixture& claim) {
 
 std::vector<Case> Cases() {
   return {
-      // A claim that judges nothing.
+      // Invalid claims.
       {"no namespace", 0, 0, [](JobFixture& c) { c.owner_namespace.clear(); }},
       {"no owner name", 0, 0, [](JobFixture& c) { c.owner_name.clear(); }},
       {"no owner UID", 0, 0, [](JobFixture& c) { c.owner_uid.clear(); }},
@@ -186,7 +186,7 @@ std::vector<Case> Cases() {
        [](JobFixture& c) {
          for (int i = 0; i < 16; ++i) Label(c, absl::StrCat("extra-", i), "x");
        }},
-      // Declared metadata: its values are the template's to pin once the inputs moved.
+      // User-declared metadata: in envelope mode, only the template digest checks its values.
       {"one more declared label", 8, 17, [](JobFixture& c) { Label(c, "tier", "x"); }},
       {"other declared annotation", 8, 17,
        [](JobFixture& c) { Annotate(c, "example.com/ticket", "43"); }},
@@ -206,7 +206,7 @@ std::vector<Case> Cases() {
        [](JobFixture& c) { PodOf(c)->set_runtime_class_name(""); }},
       {"other service account", 10, 17,
        [](JobFixture& c) { PodOf(c)->set_service_account("root"); }},
-      // 11 to 16: what a rebuilt Job implies.
+      // 11 to 16: envelope checks that the built modes cover by direct comparison.
       {"controller image not pinned", 8, 11,
        [](JobFixture& c) { Annotate(c, annotation::kControllerImage, "controller:latest"); }},
       {"blank revision", 8, 11,
@@ -253,7 +253,7 @@ TEST(MatchTest, EveryChangeIsRefusedByItsOwnCheck) {
   }
 }
 
-// 14, the plan's half: what the record says of the plan it carries out.
+// Check 14, varying the recorded plan instead of the Job.
 TEST(MatchTest, EnvelopeChecksTheRecordedPlan) {
   const std::function<void(JobFixture&)> changes[] = {
       [](JobFixture& c) { c.has_plan = false; },
@@ -291,7 +291,7 @@ TEST(MatchTest, WithoutABindingTheVersionsOnlyHaveToBeWellFormed) {
   EXPECT_EQ(FailedCheck(claim.MatchOwn(MatchMode::kEnvelope)), 17);
 }
 
-// A template that is not the one the snapshot recorded, built as faithfully as can be.
+// The Job equals the rebuilt one, but its template differs from the snapshot.
 TEST(MatchTest, RebuiltJobIsAlsoCheckedAgainstTheSnapshot) {
   JobFixture claim = FixtureOf(Family::kMigration, "Apply");
   for (api::Job* job : {&claim.built, &claim.stored}) {
@@ -300,7 +300,7 @@ TEST(MatchTest, RebuiltJobIsAlsoCheckedAgainstTheSnapshot) {
   EXPECT_EQ(FailedCheck(claim.MatchOwn(MatchMode::kBuiltStored)), 17);
 }
 
-// 9 asks about metadata of a submitted create only.
+// Check 9 applies only to create requests.
 TEST(MatchTest, ASubmittedJobCarriesNoMetadataOfItsOwn) {
   JobFixture claim = FixtureOf(Family::kSchema, "Plan");
   claim.submitted.mutable_metadata()->add_finalizers("example.com/keep");
@@ -309,7 +309,7 @@ TEST(MatchTest, ASubmittedJobCarriesNoMetadataOfItsOwn) {
   EXPECT_EQ(FailedCheck(claim.MatchOwn(MatchMode::kBuiltStored)), kMatches);
 }
 
-// Fields of a Job that a mode leaves to others, by the start of their path.
+// Identifies, by path prefix, the Job fields that a mode does not check.
 bool LeftOut(MatchMode mode, const std::string& path) {
   const auto is = [&path](std::initializer_list<const char*> starts) {
     for (const char* start : starts) {
@@ -322,7 +322,7 @@ bool LeftOut(MatchMode mode, const std::string& path) {
           "metadata.creation_timestamp_ms"})) {
     return true;
   }
-  // Another value than the Job's own is refused; none at all is not.
+  // A wrong value is refused, but an absent one is accepted.
   if (is({"spec.selector disappears"})) return true;
   if (is({"spec.template.metadata.labels["}) && absl::EndsWith(path, "removed")) {
     return path.find("controller-uid") != std::string::npos ||
@@ -370,8 +370,8 @@ TEST(MatchTest, ChangingAnyOneFieldOfTheRebuiltJobIsRefused) {
   for (const Variation& variation : VariationsOf(original.built)) {
     JobFixture claim = original;
     claim.built = static_cast<const api::Job&>(*variation.message);
-    // What Match holds the live Job to by the claim, or a server assigns, it does not ask of the
-    // rebuild; and an alias equal to the name says nothing.
+    // Match ignores rebuilt fields that are server-assigned or checked against the claim, and an
+    // alias equal to the name.
     if (absl::StartsWith(variation.path, "status")) continue;
     if (absl::StartsWith(variation.path, "metadata.") &&
         !absl::StartsWith(variation.path, "metadata.labels") &&
@@ -399,13 +399,13 @@ RC_GTEST_PROP(MatchTest, AnyOneInputOfTheClaimChangedIsRefused, ()) {
                                 &claim.plan_epoch};
   std::string& changed = *texts[*rc::gen::inRange<size_t>(0, std::size(texts))];
   const std::string before = changed;
-  // An empty recorded UID or input fingerprint is a record that kept none.
+  // An empty recorded UID or input fingerprint matches any value.
   changed = *rc::gen::suchThat(rc::gen::container<std::string>(rc::gen::inRange('a', 'z')),
                                [&](const std::string& s) { return !s.empty() && s != before; });
   RC_ASSERT(claim.MatchOwn(MatchMode::kEnvelope).has_value());
 }
 
-// A fixture with every change of its Job, made once: the property below asks many times.
+// A fixture and all variations of its Job, cached for the property test below.
 struct Varied {
   JobFixture claim;
   std::vector<Variation> submitted;

@@ -1,7 +1,7 @@
-// Who asks whether a Job is the claim's, and what each holds it to.
+// Selects how each caller compares a Job with its claim (job_claim.h).
 //
-// The rows' adjustment by a Plan's seal key is none: no payload is sealed
-// (docs/internals/decisions.md).
+// The specification also adjusts for a Plan's seal key. That is omitted because this implementation
+// does not seal payloads (docs/internals/decisions.md).
 //
 // See: docs/lifecycle/tables.md#who-asks-how.
 
@@ -13,34 +13,34 @@
 namespace lifecycle::rules {
 
 enum class JobAsker {
-  kReadBack,       // After the create of this pass (confirm-the-job).
-  kInputsHold,     // Adoption and supervision, inputs as they were (hold-the-job-to-its-claim).
-  kInputsMoved,    // The same, once the inputs moved.
+  kReadBack,       // Just after creating the Job (confirm-the-job).
+  kInputsHold,     // Adoption or supervision, inputs unchanged (hold-the-job-to-its-claim).
+  kInputsMoved,    // Adoption or supervision, inputs changed.
   kWebhookCreate,  // Admission of a create.
-  kWebhookTtl,     // Of a TTL for an active claim of the current epoch.
-  kWebhookTtlRetiredReading,  // Of a TTL for a reading whose epoch was retired.
-  kWebhookTtlRetiredApply,    // Of a TTL for an Apply whose epoch was retired.
-  kWebhookPublication,        // Of a plan, for the Job that computed it.
-  kRotationCleanup,           // Adoption and TTL while a retirement is worked off
-                              // (work-off-the-retired-job).
+  kWebhookTtl,     // Admission of a TTL for an active claim of the current epoch.
+  kWebhookTtlRetiredReading,  // Admission of a TTL for a read-only Job of a retired epoch.
+  kWebhookTtlRetiredApply,    // Admission of a TTL for an Apply of a retired epoch.
+  kWebhookPublication,        // Admission of a plan; checks the Job that computed it.
+  kRotationCleanup,           // Adoption and TTL after a rotation (work-off-the-retired-job).
 };
 
 struct JobHolding {
   MatchMode mode = MatchMode::kEnvelope;
-  // Held to the binding in force; otherwise there is none that speaks for the Job.
+  // The Job must match the current execution binding.
   bool in_force = true;
-  // The manager identity is taken from the live template before the comparison.
+  // The manager identity is copied from the stored Job's template before comparing.
   bool takes_manager_identity = false;
-  // The record of the retirement has to name the Job, and its epoch.
+  // pendingBindingRetirement must name the Job and its epoch.
   bool held_to_record = false;
-  // The Job has to have succeeded.
+  // The Job must have succeeded.
   bool succeeded = false;
   friend bool operator==(const JobHolding&, const JobHolding&) = default;
 };
 
+// Returns the checks that `asker` must apply.
 JobHolding HoldingOf(JobAsker asker);
 
-// Whether the Job is compared with one that is built again.
+// Returns true if `asker` compares the Job with a rebuilt one.
 inline bool IsHeldToBuilt(JobAsker asker) { return HoldingOf(asker).mode != MatchMode::kEnvelope; }
 
 }  // namespace lifecycle::rules

@@ -5,7 +5,7 @@
 namespace lifecycle::rules {
 namespace {
 
-// A row of the table, in the table's words.
+// One row of the specification's table.
 struct Row {
   JobAsker asker;
   MatchMode mode;

@@ -1,10 +1,9 @@
-// The verdict about the Job that stands, or does not stand, under a claim's reserved name.
+// Decides a claim's next action from the result of looking up its Job by name.
 //
-// Asked for known types only: a claim of an unknown type has no verdict
-// (leave-unknown-operations-alone). The order is missing, then UID, then owner, because a Job that
-// replaced the claim's own may well be owned by this resource. Evidence that a claim cannot be
-// trusted costs a read-only claim another attempt and a mutating one its account
-// (retry-readings-record-runs).
+// The checks are existence, UID, then owner; the UID comes first because a replacement Job may have
+// the same owner. If the Job cannot be trusted, a read-only claim is retried and a mutating claim
+// gets an unknown outcome (retry-readings-record-runs). Must not be used for claims of an unknown
+// type (leave-unknown-operations-alone).
 //
 // See: evaluate-the-job, docs/lifecycle/tables.md#verdict-on-a-job.
 
@@ -21,8 +20,8 @@ struct JobFacts {
   bool dispatch_started = false;
   bool uid_recorded = false;
   bool found = false;
-  bool uid_equals_recorded = false;  // Looked at only when found and a UID is recorded.
-  bool owned_exactly = false;        // Looked at only when found; OwnedExactly in job_claim.h.
+  bool uid_equals_recorded = false;  // Used only if found and uid_recorded.
+  bool owned_exactly = false;        // Used only if found. See OwnedExactly in job_claim.h.
 };
 
 struct JobEvaluation {
@@ -31,6 +30,7 @@ struct JobEvaluation {
   friend bool operator==(const JobEvaluation&, const JobEvaluation&) = default;
 };
 
+// Returns the action and, if the Job is missing or untrusted, the cause.
 JobEvaluation VerdictFor(const JobFacts& facts);
 
 }  // namespace lifecycle::rules

@@ -20,12 +20,12 @@ LeaseDecision Taking(LeaseStep step, const LeaseRequest& request) {
 
 LeaseDecision OwnLease(const StoredLease& stored, const LeaseRequest& request) {
   if (!api::IsEpoch(stored.epoch)) return Taking(LeaseStep::kTake, request);
-  // Even a lapsed Lease is continuous, provided nobody took it.
+  // Even an expired Lease is continuous if no other holder took it.
   const bool expected = request.expected_epoch.empty() || request.expected_epoch == stored.epoch;
   return {.step = LeaseStep::kRenew, .continuity_lost = !expected};
 }
 
-// Every field but the time of our own first sight.
+// Compares all fields except first_seen_ms.
 bool SameRecord(api::LeaseObservation a, const api::LeaseObservation& b) {
   a.first_seen_ms = b.first_seen_ms;
   return a == b;

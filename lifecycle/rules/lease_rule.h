@@ -1,9 +1,9 @@
-// The database realm's Lease: who may take it, what a claim does with the answer, when a foreign
-// holder has expired, and how it is given back.
+// Decision functions for acquiring, renewing and releasing the Lease that locks a database realm.
 //
-// Nothing fences the holder of a Lease, so expiry is measured from this process's own first sight
-// of the exact foreign record, on its own monotonic clock. No remote timestamp is ever compared
-// with a local clock; a restarted process waits the full duration again.
+// The database does not fence Lease holders, so expiry must be conservative. It is measured on the
+// local monotonic clock, from when this process first saw the other holder's current record. Remote
+// timestamps are never compared with a local clock, and a restarted process waits the full duration
+// again.
 //
 // See: take-the-realm, release-the-realm, docs/lifecycle/tables.md#taking-a-lease,
 // docs/lifecycle/objects.md#lease.
@@ -21,7 +21,7 @@
 
 namespace lifecycle::rules {
 
-// Whole seconds. A migration with the longest window (24 h) needs 24 h and 2 min
+// Bounds on the Lease duration. A migration with the longest Apply window (24 h) needs 24 h 2 min
 // (docs/internals/decisions.md#the-longest-lease-is-24-hours-and-two-minutes).
 inline constexpr int64_t kLeaseDurationMinSeconds = 5;
 inline constexpr int64_t kLeaseDurationMaxSeconds = 24 * 3600 + 120;
@@ -44,61 +44,64 @@ struct LeaseRequest {
   absl::string_view expected_epoch = "";  // May be empty.
 };
 
-// Errors: InvalidArgument says what is malformed; such a request touches nothing.
+// Returns InvalidArgument if a field is malformed or the duration is out of bounds.
 absl::Status ValidateLeaseRequest(const LeaseRequest& request);
 
 enum class LeaseStep {
-  kCreate,     // New random epoch, transitions 0.
-  kTake,       // Update: our holder, new random epoch, transitions + 1.
-  kRenew,      // Update: renew time and duration, epoch kept.
+  kCreate,     // Create the Lease with a random epoch and zero transitions.
+  kTake,       // Become the holder, set a new random epoch and increment transitions.
+  kRenew,      // Update the renew time and duration, and keep the epoch.
   kContended,  // Nothing is written; wait `wait_ms`.
   kMalformed,  // Nothing is written: fail closed with an error.
 };
 
 struct LeaseDecision {
   LeaseStep step = LeaseStep::kMalformed;
-  bool continuity_lost = false;  // Of the acquisition the step makes, if it lands.
+  bool continuity_lost = false;  // After this step, the epoch will differ from the expected one.
   int64_t wait_ms = 0;
   friend bool operator==(const LeaseDecision&, const LeaseDecision&) = default;
 };
 
-// Decides one attempt. `stored` is nullopt when there is no Lease; `observed_remaining_ms` is what
-// ObserveForeign said, looked at for a foreign holder only.
+// Returns the step for one acquisition attempt. `stored` is nullopt if the Lease does not exist.
+// `observed_remaining_ms` comes from ObserveForeign and is used only if the Lease has another
+// holder.
 LeaseDecision DecideAcquire(const std::optional<StoredLease>& stored, const LeaseRequest& request,
                             int64_t observed_remaining_ms);
 
-// What one attempt's write came to.
-enum class LeaseWrite { kOk, kLostRace, kOtherError };  // Lost: AlreadyExists, Conflict, NotFound.
+// The result of a Lease write. kLostRace covers AlreadyExists, Conflict and NotFound.
+enum class LeaseWrite { kOk, kLostRace, kOtherError };
 enum class AttemptResult { kDone, kReadAgain, kConcurrentUpdate, kError };
 
-// `attempt` counts from 1. The release follows the same rule.
+// Decides whether to retry an acquire or release after its write. `attempt` counts from 1.
 AttemptResult AfterLeaseWrite(LeaseWrite write, int attempt);
 
-// The claim's use of the result -------------------------------------------------------------------
+// Handling the acquisition result -----------------------------------------------------------------
 
 enum class LeasePass { kProceeds, kEndsRequeueNow, kEndsRequeueLater };
 
 struct LeaseUseFacts {
   bool contended = false;
-  bool epoch_equal = false;  // The result's epoch is the recorded one.
+  bool epoch_equal = false;  // The acquired epoch equals the one in status.
   bool continuity_lost = false;
   bool recorded_empty = false;
   bool may_have_dispatched = false;
-  // A claim that serves a proof: the pending observation names another, non-empty epoch.
+  // The claim serves a proof whose pending observation has a different, non-empty epoch.
   bool proof_epoch_differs = false;
 };
 
 struct LeaseUse {
-  bool write_epoch = false;   // leaseEpoch = the Lease's; for a proof, in both records.
-  bool latch = false;         // leaseContinuityLost = true: no result of this claim may be read.
-  bool demote_proof = false;  // outcome OutcomeUnknown, planRequired false.
+  bool write_epoch = false;   // Store the Lease's epoch in the claim and in any proof it serves.
+  bool latch = false;         // Set leaseContinuityLost, which invalidates the claim's result.
+  bool demote_proof = false;  // Set the proof's outcome to OutcomeUnknown and clear planRequired.
   LeasePass pass = LeasePass::kEndsRequeueLater;
   friend bool operator==(const LeaseUse&, const LeaseUse&) = default;
 };
 
+// Returns the status updates for a claim after an acquisition attempt, and whether the pass
+// continues.
 LeaseUse UseOfLease(const LeaseUseFacts& facts);
 
-// A proof without a claim (renew-for-the-proof).
+// The acquisition result for a proof that has no active claim (renew-for-the-proof).
 struct ProofLeaseFacts {
   bool contended = false;
   bool epoch_equal = false;
@@ -106,17 +109,18 @@ struct ProofLeaseFacts {
 };
 LeaseUse UseOfProofLease(const ProofLeaseFacts& facts);
 
-// Foreign expiry ----------------------------------------------------------------------------------
+// Expiry of another holder's Lease ----------------------------------------------------------------
 
 struct ForeignExpiry {
   int64_t remaining_ms = 0;
-  // What this process remembers from now on; nullopt forgets.
+  // The observation to pass to the next call, or nullopt to drop it.
   std::optional<api::LeaseObservation> memory = std::nullopt;
   friend bool operator==(const ForeignExpiry&, const ForeignExpiry&) = default;
 };
 
-// `stored` is the foreign record as read (its first_seen_ms is ignored), nullopt when the Lease is
-// absent, empty or our own. `now_ms` is this process's monotonic clock.
+// Returns the time until another holder's Lease expires. `stored` is the record just read
+// (first_seen_ms is ignored), or nullopt if the Lease is absent, free or ours. `memory` is the
+// previous observation. `now_ms` is this process's monotonic clock.
 ForeignExpiry ObserveForeign(const std::optional<api::LeaseObservation>& stored,
                              const std::optional<api::LeaseObservation>& memory, int64_t now_ms);
 
@@ -131,10 +135,11 @@ struct ReleaseFacts {
 
 enum class ReleaseStep {
   kError,
-  kNothingToDo,  // Success: already released, or somebody else's.
-  kEmptyHolder,  // Update: holder empty, renew time advanced, epoch left.
+  kNothingToDo,  // Already released, or acquired again since. Counts as success.
+  kEmptyHolder,  // Clear the holder, advance the renew time and keep the epoch.
 };
 
+// Releases only if both holder and epoch match. Returns kError if the request has no epoch.
 ReleaseStep DecideRelease(const ReleaseFacts& facts);
 
 }  // namespace lifecycle::rules

@@ -6,7 +6,7 @@
 namespace lifecycle::rules {
 namespace {
 
-// Nobody saw an executor end.
+// Falls back to the deadline when no executor was seen to terminate.
 ExecutorStep ByClock(const ExecutorFacts& facts) {
   return {facts.over_by_clock ? ExecutorResponse::kNo : ExecutorResponse::kYes, "", ""};
 }
@@ -27,7 +27,7 @@ ExecutorStep ByPods(const ExecutorFacts& facts, const std::string& name, const s
 }
 
 ExecutorStep ByJob(const ExecutorFacts& facts, const StandingJob& job, const std::string& name) {
-  // One that is suspended, or held open by a lost Pod, never ends.
+  // The deadline matters because a Job that is suspended or has a lost Pod never finishes.
   if (!job.terminal && !facts.over_by_clock) return {ExecutorResponse::kYes, "", ""};
   return ByPods(facts, name, job.uid);
 }
@@ -46,8 +46,8 @@ ExecutorStep ByReading(const ExecutorFacts& facts, const std::string& name,
       break;
   }
   if (uid.empty() || facts.read.uid == uid) return ByJob(facts, facts.read, name);
-  // Another Job took the name. Ours may have left Pods, and it may be a copy of ours, which runs
-  // what ours ran until the clock that both were told ends it.
+  // Another Job has the name. Ours may have left Pods, and the new Job may be a copy that runs the
+  // same SQL until the same deadline.
   const ExecutorStep left = ByPods(facts, name, uid);
   return left.response == ExecutorResponse::kNo ? ByClock(facts) : left;
 }

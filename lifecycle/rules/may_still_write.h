@@ -1,10 +1,12 @@
-// May anything a dispatched Apply started still write to the database?
+// Decides whether a dispatched Apply may still write to the database.
 //
-// Asked before a realm is handed back. A missing Job is not enough: its Pods may live on, and a
-// read that could not be made proves nothing, so every doubt answers yes. So does an executor that
-// nobody saw end: a Pod is Failed when its node is lost, and forgotten later, while its process
-// runs on, and only the run's own clock says when that is over. The questions are asked one at a
-// time: a step says what to read next, the caller reads it and asks again.
+// The controller checks this before releasing a realm, and assumes "yes" unless it can prove
+// otherwise. A missing Job is not proof, because its Pods may still run. Neither is a Failed or
+// deleted Pod, because its process can survive on a lost node. If the executor was not seen to
+// terminate, only the run's deadline proves that it stopped.
+//
+// These functions do no I/O. When a result requests a read, the caller performs it, updates the
+// facts and calls again.
 //
 // See: leave-a-migration-run-unresolved, delete-a-migration, watch-the-applys-pods,
 // docs/lifecycle/tables.md#may-a-migration-still-write,
@@ -21,7 +23,7 @@
 
 namespace lifecycle::rules {
 
-// 9: a migration Apply ------------------------------------------------------------------------
+// An Apply with an active claim -------------------------------------------------------------------
 
 struct StandingJob {
   std::string uid = "";
@@ -29,16 +31,16 @@ struct StandingJob {
   bool terminal = false;  // Condition Complete or Failed is True.
 };
 
-// What reading the Job under the claim's name came to.
+// The result of reading the Job by the claim's Job name.
 enum class JobRead { kNotAsked, kFailed, kNotFound, kFound };
 
-// What listing the Pods of (name, UID), by exact owner reference, came to.
+// The result of listing the Pods owned by a Job name and UID.
 enum class PodsRead {
   kNotAsked,
   kFailed,
   kSomeNotStopped,  // A Pod that is neither Succeeded nor Failed.
-  kAllStopped,      // None at all included; the executor of some was not seen to end.
-  kAllEnded,        // There is one, and the executor of each terminated.
+  kAllStopped,      // No Pods, or all stopped but an executor was not seen to terminate.
+  kAllEnded,        // At least one Pod exists and every executor terminated.
 };
 
 struct ExecutorFacts {
@@ -46,10 +48,10 @@ struct ExecutorFacts {
   std::string uid = "";   // The recorded UID; may be empty.
   std::optional<StandingJob> in_hand = std::nullopt;
   JobRead job_read = JobRead::kNotAsked;
-  StandingJob read = {};  // When kFound.
+  StandingJob read = {};  // Set if job_read is kFound.
   PodsRead pods = PodsRead::kNotAsked;
-  // Whatever the claim dispatched is over by its own clock, the grace after its deadline included,
-  // or nothing was dispatched. It covers a create that is stored late, too.
+  // True if the run's deadline and grace period have passed, or nothing was dispatched. This also
+  // covers a create that is stored late.
   bool over_by_clock = false;
 };
 
@@ -57,25 +59,27 @@ enum class ExecutorResponse { kYes, kNo, kReadJob, kListPods };
 
 struct ExecutorStep {
   ExecutorResponse response = ExecutorResponse::kYes;
-  // What to read: the Job's name, or the Pods of (name, uid).
+  // The Job to read (kReadJob), or the owner of the Pods to list (kListPods).
   std::string name = "";
   std::string uid = "";
   friend bool operator==(const ExecutorStep&, const ExecutorStep&) = default;
 };
 
+// Returns kYes, kNo or the next read to perform. `facts.in_hand` is a Job that the caller has
+// already read, if any.
 ExecutorStep MayStillWrite(const ExecutorFacts& facts);
 
-// 10: an Apply Pod of a pending observation ----------------------------------------------------
+// An Apply recorded in a pending observation ------------------------------------------------------
 
 struct ObservedApplyFacts {
   bool retirement_names_job = false;
   bool uid_known = false;
-  PodsRead pods = PodsRead::kNotAsked;  // Asked only when the UID is known.
+  PodsRead pods = PodsRead::kNotAsked;  // Used only if uid_known.
 };
 
 enum class ApplyPodResult { kYes, kNo, kError, kListPods };
 
-// What the pass does beside the answer.
+// An additional action for the caller.
 enum class ApplyPodEffect {
   kNone,
   kMergeEvidence,
@@ -102,8 +106,8 @@ struct PodEvidence {
   friend bool operator==(const PodEvidence&, const PodEvidence&) = default;
 };
 
-// Merges what a pass saw into what is recorded: `seen_count` Pods, and the UIDs of those that have
-// one. The count never falls, and an outcome that became unknown stays so.
+// Returns `stored` merged with a new observation of `seen_count` Pods, whose known UIDs are
+// `seen_uids`. The count never decreases. More than one Pod makes the outcome permanently unknown.
 PodEvidence MergePodEvidence(const PodEvidence& stored, const std::vector<std::string>& seen_uids,
                              int64_t seen_count);
 

@@ -29,7 +29,7 @@ std::string Describe(const ExecutorStep& step) {
   return "?";
 }
 
-// A Job as a word: its UID, and whether it is terminal ("U ended", "V running").
+// Parses a table cell with a Job's UID and state, such as "U ended" or "V running".
 std::optional<StandingJob> JobOf(const std::string& word) {
   if (word == "none") return std::nullopt;
   return StandingJob{.uid = word.substr(0, 1), .name = "N", .terminal = word.substr(2) == "ended"};
@@ -55,8 +55,8 @@ const Domain kReadings = {"not asked", "error", "not found", "U running", "U end
 const Domain kPodReadings = {"not asked", "error", "running", "stopped", "ended"};
 
 TEST(MayStillWriteTest, FollowsTheTable) {
-  // Name | UID | Job in hand | reading N | Pods | over by its own clock | answer. First match. With
-  // no UID, a Job in hand lends both its name and its UID ("V running" is then as good as any).
+  // Name | UID | supplied Job | reading N | Pods | deadline passed | result. The first match wins.
+  // Without a recorded UID, the supplied Job's name and UID are used.
   ExpectFollowsTable(R"(
     | - | -      | U running      | -         | -         | no  | yes      |
     | - | -      | U running      | -         | not asked | yes | list_N_U |
@@ -145,7 +145,7 @@ TEST(MayStillWriteTest, UsesTheSuppliedJobForAnEmptyClaim) {
 }
 
 TEST(ApplyPodTest, FollowsTheTable) {
-  // Retirement names this Job | applyJobUID known | Pods | answer | side effect
+  // Retirement names this Job | applyJobUID known | Pods | result | side effect
   ExpectFollowsTable(
       R"(
     | yes | no  | -         | yes   | adopt or give up |
@@ -171,7 +171,7 @@ TEST(ApplyPodTest, FollowsTheTable) {
       });
 }
 
-// 9: "N found with another UID" says nothing of our own Job, ended or not.
+// The state of a Job with a different UID proves nothing about the claim's Job.
 TEST(MayStillWriteTest, IgnoresWhetherAReplacementJobEnded) {
   const ExecutorFacts handed{
       .name = "N", .uid = "U", .in_hand = StandingJob{.uid = "V", .name = "N", .terminal = true}};

@@ -20,8 +20,8 @@ constexpr size_t kJobHashHex = 16;
 constexpr size_t kPlanHashHex = 24;
 constexpr size_t kTokenHex = 32;
 
-// Lower case with everything that is not a letter or digit as '-', at most `max` long, no '-' at
-// either end: a piece of a DNS label.
+// Converts `text` to part of a DNS label: lower case, '-' for other characters, at most `max` long,
+// and no leading or trailing '-'.
 std::string LabelPiece(absl::string_view text, size_t max) {
   std::string piece;
   for (const char c : text) {

@@ -1,7 +1,7 @@
-// Every name the lifecycle makes, from what it names.
+// Derives the names and identifiers of Jobs, Leases, plans and operations.
 //
-// A name is a function of its inputs and of nothing else, so a stopped pass finds again what it
-// made, and no two claims can reserve one Job name. Each changes when any one of its inputs does.
+// Names are deterministic, so a restarted controller can find the objects it created. A name
+// changes whenever one of its inputs does, so two claims never share a Job name.
 //
 // See: name-the-claim, expect-an-epoch, docs/lifecycle/objects.md#ptahschemaplan,
 // docs/lifecycle/objects.md#ptahschemaplanchunk, docs/lifecycle/objects.md#ptahrealm,
@@ -24,14 +24,14 @@ struct JobNameInputs {
   absl::string_view resource_name = "";
   absl::string_view resource_uid = "";
   absl::string_view operation_id = "";
-  absl::string_view epoch = "";  // The execution binding's.
+  absl::string_view epoch = "";  // The execution binding epoch.
   absl::string_view input_fingerprint = "";
   int64_t attempt = 1;
 };
 
-// Returns a DNS label of at most 63 characters: the operation type and the resource's name for a
-// reader, then the first 16 hex digits of SHA-256 over UID, type, operation ID, epoch, input
-// fingerprint and attempt, joined by NUL. No input holds a NUL: Kubernetes stores no such name.
+// Returns the Job name, a DNS label of at most 63 characters: "ptah-<type>-<resource>-<hash>". The
+// hash is the first 16 hex digits of SHA-256 over the UID, type, operation ID, epoch, input
+// fingerprint and attempt, joined by NUL. Aborts if one of these contains a NUL.
 std::string NameFor(const JobNameInputs& inputs);
 
 // Returns the operation ID: the digest of the input fingerprint and a fresh nonce of 16 bytes.
@@ -52,35 +52,36 @@ struct RealmIdentity {
   absl::string_view realm_name = "";
 };
 
-// Returns the coordination digest. The spellings of one engine family give one digest; a key is
-// digested as written. A key and a realm never collide.
+// Returns the digest that identifies a realm. The engine name is canonicalized; the coordination
+// key is used verbatim. A key and a PtahRealm name never give the same digest.
 std::string CoordinationDigest(const RealmIdentity& realm);
 
-// Returns the family's one spelling: postgres, postgresql, pgx give "postgresql"; mysql, mariadb
-// give "mysql", all without regard to case; anything else itself.
+// Returns "postgresql" for postgres, postgresql or pgx, and "mysql" for mysql or mariadb, ignoring
+// case. Returns any other name unchanged.
 absl::string_view CanonicalEngine(absl::string_view engine);
-// True for the two families that are supported, in any of their spellings.
+// Returns true if CanonicalEngine(engine) is "postgresql" or "mysql".
 bool IsSupportedEngine(absl::string_view engine);
 
-// Returns the Lease of a coordination digest. Aborts when it is not a digest.
+// Returns the name of a realm's Lease. Aborts if the argument is not a digest.
 std::string LeaseName(absl::string_view coordination_digest);
 
 // Returns the Lease holder identity, unique to (resource UID, operation ID).
 std::string HolderIdentity(absl::string_view resource_uid, absl::string_view operation_id);
 
-// Returns the epoch a claim expects before it has taken its Lease: made from its ID, so it never
-// equals one the locker assigns (expect-an-epoch).
+// Returns the placeholder epoch that a claim stores until it acquires its Lease. It is derived from
+// the operation ID, so it never equals a randomly assigned epoch (expect-an-epoch).
 std::string ExpectedLeaseToken(absl::string_view operation_id);
 
-// Returns an epoch of 16 random bytes.
+// Formats 16 random bytes as an epoch.
 std::string EpochFromRandom(absl::string_view sixteen_bytes);
 
 // Plans --------------------------------------------------------------------------------------
 
-// Two publications of one decision are one object: the name is the fingerprint's.
+// Return a plan's object name. It depends only on the fingerprint, so publishing is idempotent.
 std::string PlanName(absl::string_view fingerprint);
 std::string MigrationPlanName(absl::string_view fingerprint);
-// Returns the name of a plan's chunk, and of its projection: "<plan>-007".
+// Returns the name of a plan chunk and of its ConfigMap, such as "<plan>-007". Aborts unless
+// `index` is in [0, 999].
 std::string ChunkName(absl::string_view plan_name, int64_t index);
 
 }  // namespace lifecycle::rules

@@ -83,7 +83,7 @@ Obligations ObligationsOf(const OperationTraits& operation, const ObligationFact
   Obligations owed{.authorize = true, .persist = true};
   if (operation.HoldsRealm(facts.proof_outstanding)) {
     owed.mark = true;
-    // A proof claim carries a copy of the proof's epoch and owns nothing.
+    // A proof claim only copies the proof's epoch; the proof owns the Lease.
     owed.release = operation.ServesOutstandingProof(facts.proof_outstanding)
                        ? ReleaseDuty::kNone
                        : ReleaseDuty::kOwnEpoch;

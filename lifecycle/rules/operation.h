@@ -1,8 +1,8 @@
-// The operation table: what a claim's type may do, in one place.
+// Traits of the operation types (Resolve, Verify, Observe, Plan, History and Apply).
 //
-// Every rule that depends on what an operation is asks this table. A type this binary does not
-// define answers no to everything, "read-only" included, so users test `read_only` and never
-// "not mutating": a claim nobody here understands must not be retried as harmless.
+// All type-dependent rules use this table. For an unknown type every trait is false, including
+// `read_only`. Callers must test `read_only` instead of `!mutating`, because it is not safe to
+// retry an unknown operation.
 //
 // See: leave-unknown-operations-alone, docs/lifecycle/tables.md#operations.
 
@@ -15,7 +15,7 @@ namespace lifecycle::rules {
 
 enum class Family { kSchema, kMigration };
 
-// When a claim of a type takes the realm's Lease.
+// When an operation needs the realm's Lease.
 enum class LockUse { kNever, kWhileProving, kAlways };
 
 struct OperationTraits {
@@ -24,32 +24,34 @@ struct OperationTraits {
   bool read_only = false;
   LockUse lock = LockUse::kNever;
   bool serves_proof = false;  // May carry out a schema's outstanding proof.
-  const char* phase = "";     // The phase an ordinary claim publishes.
+  const char* phase = "";     // status.phase while it runs outside a proof.
   const char* runner_operation = "";
 
-  // True when a claim of this type holds the realm. `proof_outstanding`: a pendingObservation is
-  // present beside the claim.
+  // Returns true if a claim of this type holds the realm. `proof_outstanding` is true if
+  // status.pendingObservation is set.
   bool HoldsRealm(bool proof_outstanding) const {
     return lock == LockUse::kAlways || (lock == LockUse::kWhileProving && proof_outstanding);
   }
-  // True when the claim carries out the outstanding proof rather than work of its own.
+  // Returns true if a claim of this type is part of the outstanding proof.
   bool ServesOutstandingProof(bool proof_outstanding) const {
     return serves_proof && proof_outstanding;
   }
 };
 
-// A type that is not in the table gets a row of no's.
+// Return the traits of `type`, or all-false traits if it is unknown.
 const OperationTraits& SchemaOperation(absl::string_view type);
 const OperationTraits& MigrationOperation(absl::string_view type);
 const OperationTraits& OperationOf(Family family, absl::string_view type);
 
-// The phase a claim publishes: a claim that serves an outstanding proof says VerifyingConvergence.
+// Returns status.phase for a claim: VerifyingConvergence during a proof, otherwise
+// `operation.phase`.
 const char* ClaimPhase(const OperationTraits& operation, bool proof_outstanding);
 
-// How a claim's realm is handed back.
+// How the realm is released: not by this claim, with the claim's epoch, or as determined by the
+// outcome record that replaces the claim.
 enum class ReleaseDuty { kNone, kOwnEpoch, kThroughItsRecord };
 
-// Which of the six obligations a claim carries, and whether it spends an approval.
+// The lifecycle steps that a claim must perform.
 struct Obligations {
   bool authorize = false;
   bool persist = false;

@@ -12,8 +12,7 @@ namespace {
 
 using Texts = google::protobuf::Map<std::string, std::string>;
 
-// One walk. Every list and map opens with its length, everything that can be absent with whether it
-// is there, so no two templates give one text.
+// Encodes one template. Length prefixes and presence flags make the encoding unambiguous.
 class Writer {
  public:
   explicit Writer(int64_t started_at_ms) : started_at_ms_(started_at_ms) {}
@@ -53,7 +52,7 @@ class Writer {
     Each(texts, [this](const std::string& text) { out_.Text(text); });
   }
 
-  // Writes whether it is there; true when what it holds is to follow.
+  // Writes a presence flag and returns it.
   bool Present(bool present) {
     out_.Bool(present);
     return present;
@@ -66,7 +65,7 @@ class Writer {
       out_.Int(pod.termination_grace_period_seconds());
     }
     out_.Text(pod.service_account_name());
-    // The server keeps the alias equal to the name, so only another one says anything.
+    // The API server copies the name into the alias, so only a different value matters.
     const bool alias_differs = pod.service_account() != pod.service_account_name();
     out_.Text(alias_differs ? pod.service_account() : std::string());
     if (Present(pod.has_automount_service_account_token())) {

@@ -1,8 +1,7 @@
-// A Pod template as canonical bytes, without reflection.
+// Serializes a Pod template to canonical bytes, for comparison and hashing.
 //
-// A supervising pass holds its Job to the rebuilt one and to the admission snapshot, so this is the
-// one walk over a message that every such pass pays for. It names each field where the general
-// encoder asks the descriptor; a test changes every field there is and expects other bytes.
+// Every supervising pass does this, so the encoder lists the fields by hand instead of using proto
+// reflection. A test varies every field to check that none is missing.
 //
 // See: docs/lifecycle/tables.md#matching-a-job-to-its-claim.
 
@@ -20,13 +19,12 @@ class PodTemplateSpec;
 
 namespace lifecycle::rules {
 
-// True for the labels a server generates on a Job's Pods, under their old and new names.
+// Returns true for the labels that Kubernetes adds to a Job's Pods, including the legacy names.
 bool IsGeneratedLabel(absl::string_view key);
 
-// Returns the normalised template's bytes: equal for two templates exactly when they differ in
-// nothing but the generated labels, the annotation that names the snapshot, the deprecated
-// service-account alias where it says what the name says, and the claim's start. Absent is not
-// empty.
+// Returns the canonical bytes. They omit generated labels, the snapshot digest annotation, and the
+// deprecated serviceAccount field if it equals serviceAccountName. Timestamps are relative to
+// `started_at_ms`. Absent and empty fields are encoded differently.
 std::string PodTemplateBytes(const api::PodTemplateSpec& pod_template, int64_t started_at_ms);
 
 }  // namespace lifecycle::rules

@@ -15,7 +15,7 @@ CensusVerdict VerdictOfCensus(const CensusFacts& facts) {
 }
 
 int64_t RefusalDeadline(const RecheckFacts& facts) {
-  // One that was set before the refusal may be an interval away, too late to notice a grant.
+  // A deadline set before the refusal may be a full interval away, too late to notice a grant.
   if (facts.stored_deadline_ms > facts.now_ms) {
     return std::min(facts.stored_deadline_ms, facts.now_ms + facts.recheck_max_ms);
   }

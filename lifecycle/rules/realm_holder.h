@@ -1,7 +1,7 @@
-// Who holds the database realm: nobody, the claim, or a schema's outstanding proof.
+// Decides whether a realm's Lease belongs to the active claim or to a schema's outstanding proof.
 //
-// A proof claim carries a copy of the proof's epoch and owns nothing, so a release computed for it
-// must not free the realm the proof still needs.
+// A claim that serves a proof only copies the proof's epoch. Retiring that claim must not release
+// the Lease while the proof still needs it.
 //
 // See: docs/lifecycle/tables.md#who-holds-the-realm.
 
@@ -20,8 +20,8 @@ struct RealmFacts {
   bool mutating = false;
 };
 
-// Returns the owner. A claim of an unknown type is neither mutating nor serving: nobody, whatever
-// epoch it carries.
+// Returns the owner. Returns kNone if there is no claim or its type is unknown, even if it has an
+// epoch.
 constexpr RealmOwner RealmHeldBy(const RealmFacts& facts) {
   if (!facts.claim_present) return RealmOwner::kNone;
   if (facts.proof_outstanding && facts.serves_proof) return RealmOwner::kProof;

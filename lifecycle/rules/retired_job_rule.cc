@@ -8,7 +8,7 @@ RetiredReadOnlyAction DecideRetiredReadOnly(const RetiredReadOnlyFacts& facts) {
     return facts.not_stopped ? RetiredReadOnlyAction::kWait : RetiredReadOnlyAction::kDrop;
   }
   if (!facts.uid_known && facts.matches) return RetiredReadOnlyAction::kRecordUid;
-  // Waited for whether or not its envelope can be proven.
+  // Wait even if the Job does not match the envelope.
   if (facts.not_stopped) return RetiredReadOnlyAction::kWait;
   return facts.matches ? RetiredReadOnlyAction::kTtlThenDrop : RetiredReadOnlyAction::kDrop;
 }
@@ -18,7 +18,7 @@ RetiredApplyAction DecideRetiredApply(const RetiredApplyFacts& facts) {
       facts.job != RetiredApplyJob::kMissing && facts.job != RetiredApplyJob::kNoMatch;
   if (!facts.uid_known) {
     if (matches) return RetiredApplyAction::kRecordUid;
-    // Given up on at observeAfter: the horizon protects from there.
+    // After observeAfter, even a late-created Job can no longer run SQL.
     return facts.observe_after_reached ? RetiredApplyAction::kClear : RetiredApplyAction::kWait;
   }
   if (facts.pods_running) return RetiredApplyAction::kWait;

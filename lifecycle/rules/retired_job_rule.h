@@ -1,7 +1,7 @@
-// Working off the Job a schema's binding rotation left behind.
+// Decides how to clean up a Job that was dispatched before a schema's execution binding rotated.
 //
-// Its result decides nothing any more; what matters is that nobody else gets the realm, and no
-// obligation goes, while its Pods can reach the database.
+// The Job's result is ignored. The realm and the retirement record must both be retained while its
+// Pods can reach the database.
 //
 // See: work-off-the-retired-job, docs/lifecycle/tables.md#retired-reading,
 // docs/lifecycle/tables.md#retired-apply.
@@ -11,49 +11,50 @@
 
 namespace lifecycle::rules {
 
-// 22: the Job of a kept read-only claim -------------------------------------------------------
+// The Job of a read-only claim --------------------------------------------------------------------
 
 struct RetiredReadOnlyFacts {
   bool read_error = false;
   bool job_found = false;
-  bool uid_known = false;    // In the retirement record.
-  bool matches = false;      // The claim's envelope (job_claim.h).
-  bool not_stopped = false;  // This resource's Job (UID equal or unknown), or a Pod that a Job
-                             // which is gone left, may still read (wait-for-the-retired-reading).
+  bool uid_known = false;  // The retirement record has the Job's UID.
+  bool matches = false;    // The Job matches the claim in envelope mode (job_claim.h).
+  // The claim's Job, or a Pod that outlived it, may still read the database
+  // (wait-for-the-retired-reading).
+  bool not_stopped = false;
 };
 
 enum class RetiredReadOnlyAction {
   kError,
-  kRecordUid,    // In claim and record.
-  kWait,         // Renew where the realm is held; 5 s.
-  kTtlThenDrop,  // TTL unless set, then as kDrop.
-  kDrop,         // Claim cleared, release staged, retirement.job removed; the Job is not touched.
+  kRecordUid,    // Store the UID in the claim and the retirement record.
+  kWait,         // Renew the Lease if it is held, and poll again.
+  kTtlThenDrop,  // Set the cleanup TTL if absent, then do kDrop.
+  kDrop,         // Clear the claim and retirement.job, and stage the release.
 };
 
 RetiredReadOnlyAction DecideRetiredReadOnly(const RetiredReadOnlyFacts& facts);
 
-// 23: the Job of a retired Apply ---------------------------------------------------------------
+// The Job of an Apply -----------------------------------------------------------------------------
 
 enum class RetiredApplyJob {
   kMissing,
   kNoMatch,
-  kTtlSet,       // Matches and already carries a cleanup TTL.
-  kNotTerminal,  // Matches.
-  kTerminal,     // Matches.
+  kTtlSet,       // Matches the record and already has a cleanup TTL.
+  kNotTerminal,  // Matches the record.
+  kTerminal,     // Matches the record.
 };
 
 struct RetiredApplyFacts {
   bool uid_known = false;
-  bool pods_running = false;  // Looked at when the UID is known.
+  bool pods_running = false;  // Used only if uid_known.
   RetiredApplyJob job = RetiredApplyJob::kMissing;
-  bool observe_after_reached = false;  // Looked at when the UID is not known.
+  bool observe_after_reached = false;  // Used only if the UID is unknown.
 };
 
 enum class RetiredApplyAction {
-  kRecordUid,  // In observation and record.
+  kRecordUid,  // Store the UID in the pending observation and the retirement record.
   kWait,
   kTtlThenClear,
-  kClear,  // retirement.job removed.
+  kClear,  // Clear retirement.job.
 };
 
 RetiredApplyAction DecideRetiredApply(const RetiredApplyFacts& facts);

@@ -1,12 +1,11 @@
-// Which release the write that drops a claim owes.
+// Decides whether retiring a claim (removing it from status) also releases the realm's Lease.
 //
-// The owner (realm_holder.h) is computed on the claim as it stands BEFORE that write. "Ran" means
-// mutating and not discarded: what ran may have left an executor, so its realm is handed back only
-// when no record keeps it and nothing may still write.
+// The owner (realm_holder.h) must be computed before the claim is removed. A mutating claim that
+// was not discarded may have left an executor running, so its realm is released only if no proof
+// needs it and nothing can still write.
 //
-// See: retire-claims-in-one-place, stage-the-release-with-the-claim,
-// hand-back-after-the-proof, hand-back-after-the-run,
-// docs/lifecycle/tables.md#what-a-retirement-releases.
+// See: retire-claims-in-one-place, stage-the-release-with-the-claim, hand-back-after-the-proof,
+// hand-back-after-the-run, docs/lifecycle/tables.md#what-a-retirement-releases.
 
 #ifndef LIFECYCLE_RULES_RETIREMENT_H_
 #define LIFECYCLE_RULES_RETIREMENT_H_
@@ -30,14 +29,14 @@ struct RetirementFacts {
   bool mutating = false;
   Disposition disposition = Disposition::kUnaccounted;
   bool record_holds_realm = true;  // RecordHoldsRealm(family).
-  bool may_still_write = true;     // Schema: false. Migration: asked before the write.
+  bool may_still_write = true;     // Checked before the write. Always false for a schema.
 };
 
-// A release staged for an epoch the Lease does not carry is a no-op, so an expected token counts as
-// an epoch here.
+// Returns the epoch to release, if any. A placeholder from ExpectedLeaseToken counts as an epoch,
+// because releasing an epoch that the Lease does not have is a no-op.
 ReleasedEpoch Releases(const RetirementFacts& facts);
 
-// A schema's record (the proof) keeps the realm after an Apply; a migration's does not.
+// Returns true if the realm stays locked after an Apply. Only schemas need this, for the proof.
 constexpr bool RecordHoldsRealm(Family family) { return family == Family::kSchema; }
 
 }  // namespace lifecycle::rules

@@ -69,7 +69,7 @@ TEST(RetirementTest, ASchemasRecordHoldsTheRealmAndAMigrationsDoesNot) {
   EXPECT_FALSE(RecordHoldsRealm(Family::kMigration));
 }
 
-// One line of the table of retiring sites, with the claim as it stands before the write.
+// One row of the table of retiring sites, with the claim's state before the write.
 struct Site {
   const char* name;
   Family family;

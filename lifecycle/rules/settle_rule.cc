@@ -34,7 +34,7 @@ SettledRun SettleRun(const SettleFacts& facts) {
     return {.outcome = RunOutcome::kFailed, .names_reported_target = true};
   }
   if (IsUncertain(facts)) {
-    // A run that is not sure and claims success is not believed.
+    // The uncertain flag overrides a definite outcome.
     if (!LeavesUnresolvedRun(facts.reported)) return unknown;
     return {.outcome = facts.reported, .names_reported_target = true};
   }

@@ -1,7 +1,7 @@
-// What a migration Apply's report comes to, and what has to follow.
+// Derives the outcome of a migration Apply, and the next phase, from the run's report.
 //
-// A report about another database is no account of this run. An uncertain report blocks either way,
-// so it is taken whatever database it names.
+// A report for the wrong database yields Unknown. A Partial or Unknown report blocks the migration
+// in any case, so it is accepted for any database.
 //
 // See: read-a-migration-run, account-for-a-migration-run,
 // docs/lifecycle/tables.md#settling-a-migrations-run, docs/lifecycle/objects.md#run-report.
@@ -15,19 +15,20 @@ namespace lifecycle::rules {
 
 enum class RunOutcome { kUpToDate, kApplied, kFailed, kPartial, kUnknown };
 
-// As status.lastRun.outcome spells it.
+// Returns the value used in status.lastRun.outcome.
 const char* RunOutcomeName(RunOutcome outcome);
 
-// Maps a run report's outcome ("up-to-date", "applied", "dry-run", "failed", "partial", ...).
+// Parses a report's outcome, such as "applied" or "partial". Returns kUnknown if it is
+// unrecognized.
 RunOutcome RunOutcomeOf(absl::string_view reported);
 
 struct SettleFacts {
   bool report_present = false;
-  bool started_nothing = false;  // Without a report: the runner says that it started no child.
+  bool started_nothing = false;  // The runner started no child process. Used only without a report.
   RunOutcome reported = RunOutcome::kUnknown;
   bool uncertain = false;
-  bool coordination_equal = false;  // To the claim's.
-  bool target_equal = false;        // To the claim's.
+  bool coordination_equal = false;  // The reported digest equals the claim's.
+  bool target_equal = false;        // The reported digest equals the claim's.
 };
 
 struct SettledRun {
@@ -37,13 +38,13 @@ struct SettledRun {
   friend bool operator==(const SettledRun&, const SettledRun&) = default;
 };
 
-// What the outcome is recorded as and what may follow. Partial and Unknown also write unresolvedRun
-// and block; no other Apply until that is settled. The others ask for a History reading first.
+// Returns true if the outcome sets status.unresolvedRun, which blocks further Applies until it is
+// settled. Other outcomes are followed by a History reading.
 constexpr bool LeavesUnresolvedRun(RunOutcome outcome) {
   return outcome == RunOutcome::kPartial || outcome == RunOutcome::kUnknown;
 }
 
-// A report that leaves a run unresolved is uncertain, whether or not its flag says so.
+// Returns true if the report sets its `uncertain` flag or its outcome is Partial or Unknown.
 constexpr bool IsUncertain(const SettleFacts& facts) {
   return facts.uncertain || LeavesUnresolvedRun(facts.reported);
 }

@@ -1,8 +1,7 @@
-// The Snapshot step of dispatch: what becomes of a claim's admission snapshot.
+// Decides whether dispatch must write, keep, refresh or refuse a claim's admission snapshot.
 //
-// A claim is judged by the snapshot it persisted. When the template moved before anything was
-// dispatched, only the manager that builds it can have changed, so the snapshot is resolved once
-// more; a second move is refused.
+// If the Pod template changes before dispatch while the inputs do not, the manager itself must have
+// changed. The snapshot is then refreshed once. A second change is refused.
 //
 // See: take-the-snapshot, docs/lifecycle/tables.md#snapshot-step.
 
@@ -19,21 +18,21 @@ enum class TemplateDigestState { kUnreadable, kEqual, kDifferent };
 struct SnapshotFacts {
   bool present = false;
   bool valid = false;
-  TemplateDigestState digest = TemplateDigestState::kUnreadable;  // When present and valid.
-  bool resolvable = false;                                        // When absent.
+  TemplateDigestState digest = TemplateDigestState::kUnreadable;  // Used if present and valid.
+  bool resolvable = false;                                        // Used if not present.
   bool refreshed_before = false;
 };
 
 enum class SnapshotAction {
-  kWrite,  // Resolve and write it; the pass ends.
+  kWrite,  // Resolve and store the snapshot, then end the pass.
   kProceed,
-  kRefresh,  // Drop it, note the refresh; the pass ends.
+  kRefresh,  // Clear the snapshot, record the refresh, then end the pass.
   kRefuse,
 };
 
 struct SnapshotStep {
   SnapshotAction action = SnapshotAction::kRefuse;
-  JobRefusal refusal = JobRefusal::kSnapshotInvalid;  // When kRefuse.
+  JobRefusal refusal = JobRefusal::kSnapshotInvalid;  // Set for kRefuse.
 };
 
 SnapshotStep DecideSnapshot(const SnapshotFacts& facts);

@@ -1,8 +1,8 @@
-// Whether a migration Apply's termination summary stands in for its missing frame.
+// Decides whether a migration Apply's termination summary can replace a missing result frame.
 //
-// The summary can say less than the frame and never more, so it counts only when the frame did not
-// come at all and nothing in the log contradicts it. One that exists and may not stand in is worth
-// an Event; none at all is not.
+// The summary is a subset of the frame, stored in the container's termination message. It is used
+// only if the frame is missing or incomplete and the log does not contradict it. A rejected summary
+// is reported in an Event; an absent one is not.
 //
 // See: let-the-summary-stand-in, docs/lifecycle/tables.md#when-a-summary-stands-in.
 
@@ -29,6 +29,8 @@ struct SummaryFacts {
 
 enum class SummaryVerdict { kNoSilent, kNoEvent, kStandsIn };
 
+// Returns kStandsIn to use the summary, kNoEvent to reject it with an Event, or kNoSilent to ignore
+// it.
 constexpr SummaryVerdict SummaryStandsIn(const SummaryFacts& facts) {
   if (!facts.trusted_pod || facts.summary == SummaryState::kAbsent) {
     return SummaryVerdict::kNoSilent;

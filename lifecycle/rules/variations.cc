@@ -25,7 +25,7 @@ class Varier {
     changed_->CopyFrom(root);
   }
 
-  // Goes through `at(root)`, where `at` finds the same place in a copy.
+  // Varies each field of `message`. `at` locates the same submessage in the working copy.
   void Walk(const Message& message, const std::string& path,
             const std::function<Message*(Message*)>& at) {
     for (const Field& field : api::FieldsOf(message.GetDescriptor())) {
@@ -50,7 +50,7 @@ class Varier {
  private:
   using At = std::function<Message*(Message*)>;
 
-  // `original` is the message that `change` changes, as it was.
+  // Applies `change` to the working copy, calls the visitor, then restores `original`.
   void Show(const std::string& path, const Message& original, const At& at,
             const std::function<void(Message*)>& change) {
     change(at(changed_.get()));
@@ -158,7 +158,7 @@ class Varier {
     }
   }
 
-  const std::unique_ptr<Message> changed_;  // The root, changed in one place while it is shown.
+  const std::unique_ptr<Message> changed_;  // The working copy of the root message.
   const Visit visit_;
 };
 

@@ -1,4 +1,4 @@
-// Every way to change one field of a message, by reflection: for tests that no field is forgotten.
+// Generates every single-field change of a proto message, to test that code covers all fields.
 
 #ifndef LIFECYCLE_RULES_VARIATIONS_H_
 #define LIFECYCLE_RULES_VARIATIONS_H_
@@ -16,17 +16,17 @@ class Message;
 namespace lifecycle::rules {
 
 struct Variation {
-  std::string path;  // "spec.template.spec.containers[0].image", and what was done to it.
+  std::string path;  // The field and the change, such as "spec.containers[0].image cleared".
   std::unique_ptr<google::protobuf::Message> message;
 };
 
-// Returns a copy of `message` for each single change: a scalar set to another value or cleared, a
-// message made to appear or disappear, an element added, dropped or swapped with the next, an entry
-// of a map added, dropped or given another value; in every message inside as well.
+// Returns one copy of `message` per change, recursing into submessages. Scalars are changed or
+// cleared, submessages added or removed, list elements added, removed or swapped, and map entries
+// added, removed or changed.
 std::vector<Variation> VariationsOf(const google::protobuf::Message& message);
 
-// Shows `visit` each of them in the same order, `path` and message; both are valid during the call
-// only. One copy is changed and mended again, which costs far less than a copy for each.
+// Calls `visit` for each variation, in the order of VariationsOf. Its arguments are valid only
+// during the call. Faster than VariationsOf because it reuses one copy.
 void ForEachVariation(
     const google::protobuf::Message& message,
     absl::FunctionRef<void(const std::string& path, const google::protobuf::Message& variation)>

@@ -1,7 +1,7 @@
-// The stored-state version fence: a manager touches no state a newer one wrote.
+// Version check that prevents a manager from modifying state written by a newer manager.
 //
-// Any refusal refuses the whole pass, before anything (finalizer, Lease, binding, claim) is
-// written.
+// One unsupported version fails the whole pass before it writes a finalizer, Lease, binding or
+// claim.
 //
 // See: refuse-newer-state, fence-first, docs/lifecycle/tables.md#version-fence.
 
@@ -14,13 +14,13 @@
 
 namespace lifecycle::rules {
 
-// `stored` is nullopt when the record that holds the field is absent. 0 is a record that never had
-// the field.
+// Returns true if `stored` is in [0, supported] or is nullopt (the record is absent). 0 means that
+// the record predates the version field.
 constexpr bool VersionAccepted(std::optional<int64_t> stored, int64_t supported) {
   return !stored || (*stored >= 0 && *stored <= supported);
 }
 
-// True when every fenced field of a resource is accepted.
+// Returns true if all of a resource's stored versions are accepted.
 constexpr bool PassAllowed(std::initializer_list<std::optional<int64_t>> stored,
                            int64_t supported) {
   for (const std::optional<int64_t>& version : stored) {

@@ -33,7 +33,7 @@ namespace {
 using dispatch::StepResult;
 using StoredJob = api::Stored<api::Job>;
 
-// wait-for-a-running-job: a Pod that is not the claim's is shown, and no longer shown.
+// wait-for-a-running-job: sets or clears the condition for a Pod that does not match the claim.
 absl::Status ShowRefusedPods(Pass& pass, const api::Job& job) {
   const std::optional<bool> refused =
       dispatch::RefusedPodsToShow(pass.client(), *pass.claim(), job, pass.status().conditions());
@@ -44,8 +44,8 @@ absl::Status ShowRefusedPods(Pass& pass, const api::Job& job) {
   });
 }
 
-// keep-the-proofs-realm: a proof's realm is renewed and its Apply's Pods are looked at before
-// anything is done for the claim that carries it out.
+// keep-the-proofs-realm: renews the Lease and checks the Apply's Pods before any work on a proof
+// claim.
 StepResult GuardProof(Pass& pass, ClaimWork& work) {
   pass.client().Journal("keep-the-proofs-realm");
   if (StepResult ended = dispatch::TakeRealm(work, pass.context())) return ended;
@@ -54,8 +54,8 @@ StepResult GuardProof(Pass& pass, ClaimWork& work) {
   return std::nullopt;
 }
 
-// pause-after-a-failure: a failure is retried at its deadline; while a proof is open its Lease is
-// renewed meanwhile. An Apply that nothing authorizes any more does not wait.
+// pause-after-a-failure: waits for the retry deadline, polling during a proof to renew its Lease.
+// An Apply that is no longer authorized is dropped without waiting.
 StepResult WaitForRetry(Pass& pass, ClaimWork& work) {
   if (pass.spec().suspend() || pass.status().phase() != api::phase::kFailed) return std::nullopt;
   const int64_t left_ms = pass.status().next_reconciliation_time_ms() - pass.NowMs();
@@ -68,17 +68,16 @@ StepResult WaitForRetry(Pass& pass, ClaimWork& work) {
       pass.proof() == nullptr ? left_ms : std::min(left_ms, pass.timing().supervision_poll_ms));
 }
 
-// account-for-a-run-without-its-job, hold-the-job-to-its-claim: a mutating claim whose Job cannot
-// be accounted for. The realm comes first: while another holds it, nothing is recorded. No Job is
-// passed on, since none passed for the claim's.
+// account-for-a-run-without-its-job, hold-the-job-to-its-claim: records an unknown outcome for an
+// Apply without a matching Job. Records nothing while the realm has another holder.
 PassResult LoseAccount(Pass& pass, ClaimWork& work, absl::string_view why) {
   pass.client().Journal("account-for-a-run-without-its-job");
   if (StepResult ended = dispatch::TakeRealm(work, pass.context())) return *std::move(ended);
   return RecordUnknownOutcome(pass, {.why = why});
 }
 
-// retry-the-reading, of a Job that is not what the claim asked for. A Plan of its own holds the
-// realm, which goes back with the attempt: not before the Job can read no more.
+// retry-the-reading for a Job that does not match its claim. Retrying a Plan outside a proof
+// releases the realm, so this first waits until the Job can no longer read.
 PassResult GiveUpReading(Pass& pass, ClaimWork& work, const api::Job& job, absl::string_view why) {
   const std::string& recorded = work.claim().job_uid();
   const bool own = recorded.empty() || recorded == job.metadata().uid();
@@ -108,14 +107,14 @@ PassResult WaitForJob(Pass& pass, ClaimWork& work, const StoredJob& job) {
   return PassResult::After(pass.timing().supervision_poll_ms);
 }
 
-// give-the-create-time: the realm is held meanwhile, as it is while a Job runs.
+// give-the-create-time: holds the realm while waiting for a delayed create.
 StepResult AwaitJob(Pass& pass, ClaimWork& work) {
   if (StepResult ended = dispatch::TakeRealm(work, pass.context())) return ended;
   return dispatch::AwaitTheCreate(work, pass.context());
 }
 
-// hold-the-job-to-its-claim. OK when the Job is the claim's; `ended` is set when the question stays
-// open.
+// hold-the-job-to-its-claim. Returns OK if the Job matches. If a read fails, sets `ended` and the
+// return value is meaningless.
 absl::Status Hold(Pass& pass, ClaimWork& work, const api::Job& job, bool inputs_hold,
                   StepResult& ended) {
   pass.client().Journal("hold-the-job-to-its-claim");
@@ -155,7 +154,7 @@ absl::Status Adopt(Pass& pass, ClaimWork& work, const api::Job& job) {
   });
 }
 
-// follow-the-job-to-its-end: a Job stands under the claim's name, and its verdict is not a loss.
+// follow-the-job-to-its-end: handles a Job whose verdict is kAdopt or kSupervise.
 PassResult Supervise(Pass& pass, ClaimWork& work, const StoredJob& job, bool adopt) {
   pass.client().Journal("follow-the-job-to-its-end");
   const bool inputs_hold = InputsHold(pass.schema(), work.claim());
@@ -169,7 +168,7 @@ PassResult Supervise(Pass& pass, ClaimWork& work, const StoredJob& job, bool ado
   if (adopt) {
     RETURN_IF_ERROR(Adopt(pass, work, *job));
   }
-  // A proof's realm was renewed by keep-the-proofs-realm of this pass.
+  // During a proof, GuardProof has already renewed the Lease (keep-the-proofs-realm).
   if (work.HoldsRealm() && !work.ServesProof()) {
     pass.client().Journal("renew-the-lease");
     if (StepResult contended = dispatch::TakeRealm(work, pass.context())) {
@@ -186,8 +185,8 @@ PassResult Supervise(Pass& pass, ClaimWork& work, const StoredJob& job, bool ado
   return Harvest(pass, job, inputs_hold);
 }
 
-// leave-unknown-operations-alone. What nobody here understands is neither read-only nor mutating:
-// it is not retried, and it goes only when nothing of it was ever dispatched.
+// leave-unknown-operations-alone: a claim of an unknown type is never retried, and is discarded
+// only if it dispatched nothing.
 PassResult WorkOnUnknownClaim(Pass& pass) {
   pass.client().Journal("leave-unknown-operations-alone");
   const api::ActiveOperation& claim = *pass.claim();
@@ -245,7 +244,7 @@ PassResult WorkOnClaim(Pass& pass) {
                          "the claim's Job is missing, was replaced or has a different owner");
     case rules::JobVerdict::kRetry:
       dispatch::ReportUnknownOutcome(evaluation.cause, pass.operation().mutating, pass.client());
-      // Where none was recorded, nobody can say whether a Job of the claim ever was.
+      // Without a recorded UID, there is no known Job to wait for.
       return work.claim().job_uid().empty() ? RetryReading(pass, nullptr, kNotItsJob)
                                             : GiveUpReading(pass, work, **read, kNotItsJob);
     case rules::JobVerdict::kAdopt:

@@ -1,4 +1,5 @@
-// A pass over a schema with a claim: dispatch it, hold its Job to it, supervise, harvest.
+// Reconciles a PtahSchema that has an active claim: creates its Job, checks and supervises the Job,
+// and reads the result.
 //
 // See: work-on-a-claim, evaluate-the-job, account-for-a-run-without-its-job, adopt-the-job,
 // hold-the-job-to-its-claim, renew-the-lease, wait-for-a-running-job, account-for-a-lost-lease.
@@ -10,7 +11,7 @@
 
 namespace lifecycle::schema {
 
-// work-on-a-claim. Always ends the pass. `pass` has a claim.
+// Advances the claim and returns the result of the pass (work-on-a-claim). Requires a claim.
 PassResult WorkOnClaim(Pass& pass);
 
 }  // namespace lifecycle::schema

@@ -18,8 +18,7 @@ bool Has(const api::PtahSchemaApproval& approval, const char* condition) {
   return dispatch::IsTrue(approval.status().conditions(), condition);
 }
 
-// The plan contract itself is held by drop-an-outdated-plan, which comes before any approval is
-// looked for.
+// The plan's contract version was already checked by drop-an-outdated-plan.
 bool Matches(const Pass& pass, const api::PtahSchemaApproval& approval) {
   const api::PtahSchemaApprovalSpec& spec = approval.spec();
   const api::PlanRecord& plan = *pass.plan();
@@ -37,7 +36,7 @@ bool OlderFirst(const StoredApproval& a, const StoredApproval& b) {
   return at_a != at_b ? at_a < at_b : a->metadata().name() < b->metadata().name();
 }
 
-// The list may be old, so it only says whom to ask; what an approval says is read directly.
+// The list may be stale, so callers must re-read each approval.
 absl::StatusOr<std::vector<StoredApproval>> CandidatesOldestFirst(Pass& pass,
                                                                   api::Freshness freshness) {
   ASSIGN_OR_RETURN(
@@ -103,7 +102,7 @@ absl::StatusOr<std::vector<StoredApproval>> ApprovalsOf(Pass& pass, const api::R
   return listed;
 }
 
-// Returns the approval of that name as it is now, nullopt when there is none.
+// Reads an approval, uncached. Returns nullopt if it does not exist.
 absl::StatusOr<std::optional<StoredApproval>> Read(Pass& pass, const std::string& name) {
   absl::StatusOr<StoredApproval> read =
       pass.client().Get<api::PtahSchemaApproval>(pass.metadata().namespace_(), name);

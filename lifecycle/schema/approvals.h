@@ -1,8 +1,8 @@
-// Approvals of a schema's plan: finding one, checking the recorded one, spending it, marking it
-// stale.
+// Selects, validates, consumes and invalidates PtahSchemaApproval objects.
 //
-// An approval is reserved in status.plan by one pass and claimed by another, and the claim holds it
-// by reference from then on: only a claim looking for a new approval skips a spent one.
+// One pass reserves an approval in status.plan and a later pass claims the Apply. A Consumed
+// approval stays valid for that claim but is never selected again. Failed API requests are returned
+// as errors unless noted otherwise.
 //
 // See: refuse-an-unsupported-engine, select-an-approval, check-the-approval-again,
 // spend-the-approval, sweep-the-retired-plan, sweep-after-the-proof, approval-reserved,
@@ -23,7 +23,7 @@ namespace lifecycle::schema {
 
 using StoredApproval = api::Stored<api::PtahSchemaApproval>;
 
-// Whether the plan in status needs an approval under the spec's policy
+// Returns true if status.plan is set and needs an approval under spec.policy
 // (docs/lifecycle/tables.md#is-an-approval-required).
 bool ApprovalIsRequired(const Pass& pass);
 
@@ -34,37 +34,35 @@ struct ApprovalChoice {
   bool marked = false;
 };
 
-// Looks for one among the candidates, each re-read, and marks at most one of them Stale. A list
-// from a cache may lack the newest. Errors: any answer of the API server that leaves the question
-// open.
+// Selects an approval for status.plan, or marks at most one unusable approval Stale. Lists with
+// `freshness`, then re-reads each candidate uncached. A cached list may miss the newest approval.
 absl::StatusOr<ApprovalChoice> SelectApproval(Pass& pass, api::Freshness freshness);
 
-// Who asks for the recorded approval: a claim about to be taken, or the one that holds it.
+// Whether the approval is being checked for a new claim or for the claim that already holds it.
 enum class ApprovalAsker { kBeforeClaim, kHoldingClaim };
 
-// Re-reads the approval status.plan records. Returns nullopt when it is not valid
-// (docs/lifecycle/tables.md#choosing-an-approval). Errors: the API server's, NotFound apart.
+// Re-reads the approval recorded in status.plan. Returns nullopt if it is missing or no longer
+// valid (docs/lifecycle/tables.md#choosing-an-approval).
 absl::StatusOr<std::optional<StoredApproval>> ReadRecordedApproval(Pass& pass, ApprovalAsker asker);
 
-// approval-spent. Writes Consumed, with Accepted and without Stale, in one patch; skipped when it
-// says so already.
+// Sets Consumed and Accepted and clears Stale in one patch (approval-spent). Does nothing if the
+// approval is already Consumed and Accepted.
 absl::Status SpendApproval(Pass& pass, const StoredApproval& approval);
 
-// approval-marked-stale. Marks the recorded approval Stale, when its UID is still the recorded one
-// and it is not marked yet. Does nothing where none is recorded.
+// Marks the approval recorded in status.plan Stale (approval-marked-stale). Does nothing if there
+// is none, it was replaced, or it is already Stale.
 absl::Status MarkRecordedApprovalStale(Pass& pass);
 
-// keep-what-still-fits. Marks every unspent approval of the schema Stale that names another plan
-// than the one of this UID; empty: any plan. Listed directly, as below.
+// Marks the schema's unconsumed approvals Stale, except those for `plan_uid`
+// (keep-what-still-fits). An empty UID marks them all. Uses an uncached list.
 absl::Status SweepOtherApprovals(Pass& pass, const std::string& plan_uid);
 
-// sweep-the-retired-plan, sweep-after-the-proof. Marks every approval that names the plan (name,
-// UID, fingerprint) Stale, its execution binding having moved. Listed directly: the sweep is not
-// repeated for one that a cache still hid.
+// Marks every approval of `plan` Stale after a rotation (sweep-the-retired-plan,
+// sweep-after-the-proof). Uses an uncached list, because the sweep is not repeated.
 absl::Status SweepApprovals(Pass& pass, const api::RetiredPlan& plan);
 
-// refuse-an-unsupported-engine. Marks one approval of the plan in status Stale, its engine not
-// being supported. Returns whether one was left to be marked.
+// Marks one approval of status.plan Stale because the engine is unsupported
+// (refuse-an-unsupported-engine). Returns false if none was left to mark.
 absl::StatusOr<bool> MarkOneOfUnsupportedEngine(Pass& pass);
 
 }  // namespace lifecycle::schema

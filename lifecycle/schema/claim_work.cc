@@ -62,8 +62,8 @@ absl::Status ClaimWork::ReadChunksOnce() {
   return absl::OkStatus();
 }
 
-// authorize-the-claim. Comes before the realm, so that a claim whose authorization moved goes
-// without it.
+// authorize-the-claim. Runs before acquiring the realm, so an unauthorized claim can be dropped
+// without the Lease.
 StepResult ClaimWork::Authorize() {
   const bool apply = operation().mutating;
   if (apply && pass_.NowMs() >= claim().dispatch_not_after_ms()) return DropLateApply(pass_);
@@ -123,7 +123,7 @@ StepResult ClaimWork::Rebuild(absl::StatusOr<api::Job>& rebuilt) {
   }
   const api::Configuration& own = pass_.context().configuration;
   const api::PtahSchemaPlan* plan = plan_ ? &**plan_ : nullptr;
-  // A run that the upgrade waits for (finish-a-run-before-the-upgrade) was built of its binding.
+  // A run that delays an upgrade was built with the old binding (finish-a-run-before-the-upgrade).
   rebuilt = operation().mutating && !dispatch::IsInForce(binding(), own)
                 ? dispatch::BuildSchemaJob(pass_.schema(), claim(), plan,
                                            dispatch::UnderBinding(binding(), own))
@@ -156,8 +156,8 @@ absl::StatusOr<bool> ClaimWork::MayStillRead(const api::Job* existing) {
   });
 }
 
-// build-the-job: a read-only claim that records a UID whose Job is gone is not dispatched beside
-// the Pods that Job may still have; once they have all stopped, it runs again under a new attempt.
+// build-the-job: if a read-only claim's recorded Job was deleted, waits for its Pods to stop and
+// then starts a new attempt.
 StepResult ClaimWork::WaitForPodsOfLostJob() {
   ASSIGN_OR_RETURN(const bool reads, MayStillRead());
   if (reads) return PassResult::After(pass_.timing().supervision_poll_ms);
@@ -191,7 +191,7 @@ StepResult ClaimWork::Consume() {
   return std::nullopt;
 }
 
-// A schema passes no Job on: its UID was never recorded, so its TTL would be refused.
+// The Job is ignored: its UID was never recorded, so the webhook would refuse its TTL.
 api::PassResult ClaimWork::Unaccounted(const api::Stored<api::Job>*, absl::string_view why) {
   return RecordUnknownOutcome(pass_, {.why = why});
 }

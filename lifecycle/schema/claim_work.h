@@ -1,4 +1,5 @@
-// A schema's claim as the dispatch driver sees it: what each of the nine steps is for this family.
+// ClaimWork implements the PtahSchema-specific steps of Job dispatch. The overridden methods are
+// documented in lifecycle/dispatch/driver.h and lifecycle/dispatch/claim_holder.h.
 //
 // See: authorize-the-claim, stage-the-plan, build-the-job, spend-the-approval,
 // docs/lifecycle/tables.md#refused-snapshot, docs/lifecycle/tables.md#choosing-an-approval.
@@ -21,7 +22,7 @@ namespace lifecycle::schema {
 
 class ClaimWork final : public dispatch::FamilyDispatch {
  public:
-  // `pass` has a claim and outlives this.
+  // `pass` must have a claim and outlive this object.
   explicit ClaimWork(Pass& pass) : pass_(pass) {}
 
   rules::Family family() const override { return rules::Family::kSchema; }
@@ -48,22 +49,22 @@ class ClaimWork final : public dispatch::FamilyDispatch {
   api::PassResult Unaccounted(const api::Stored<api::Job>* job, absl::string_view why) override;
   api::PassResult RetryReadOnly(const api::Stored<api::Job>* job, absl::string_view why) override;
 
-  // hold-the-job-to-its-claim. Returns the Job as this build makes it again for the claim. Errors:
-  // FailedPrecondition when it cannot be rebuilt, which holds nothing. An answer of the API server
-  // that leaves the question open ends the pass instead.
+  // Rebuilds the claim's Job for comparison with the stored one (hold-the-job-to-its-claim). Sets
+  // `rebuilt` to the Job, or to FailedPrecondition if it cannot be built, and returns nullopt. If
+  // an API read fails, returns a result that ends the pass.
   dispatch::StepResult Rebuild(absl::StatusOr<api::Job>& rebuilt);
-  // Whether a Pod of the Job that the claim recorded may still read, be the Job itself gone or not.
-  // Where it recorded none, `standing` counts if it is not null: a Job of the claim's.
-  // Errors: the Pods could not be listed.
+  // Returns true if a Pod of the claim's Job may still read the database, even if the Job was
+  // deleted. Uses the UID of `existing`, which may be null, if the claim recorded none. Fails if
+  // the Pods cannot be listed.
   absl::StatusOr<bool> MayStillRead(const api::Job* existing = nullptr);
 
  private:
   dispatch::StepResult AuthorizeVerify();
   dispatch::StepResult AuthorizeApply();
   dispatch::StepResult WaitForPodsOfLostJob();
-  // Reads the plan object once a pass; nullopt afterwards when it is gone.
+  // Loads `plan_` once per pass. Leaves it nullopt if the plan does not exist.
   absl::Status ReadPlanOnce();
-  // Reads and verifies the plan's bytes once a pass; nullopt afterwards when they do not hold.
+  // Loads `chunks_` once per pass. Leaves it nullopt if the chunks fail verification.
   absl::Status ReadChunksOnce();
 
   Pass& pass_;

@@ -17,7 +17,7 @@ int64_t LeaseSeconds(const Pass& pass) {
   return (pass.WindowMs() + pass.timing().lease_grace_ms) / 1000;
 }
 
-// name-the-claim for every type: identity, name and start.
+// name-the-claim: returns a claim with its ID, Job name and start time set.
 ActiveOperation NewClaim(Pass& pass, const char* type, const PolicyIdentity& policy = {}) {
   pass.client().Journal("fingerprint-the-inputs");
   pass.client().Journal("name-the-claim");
@@ -30,7 +30,7 @@ ActiveOperation NewClaim(Pass& pass, const char* type, const PolicyIdentity& pol
                                              .started_at_ms = pass.NowMs()});
 }
 
-// The database, the artifact and the scope of a reading, from the spec as it stands.
+// Copies the target, artifact and observation settings from the current spec.
 void BindReading(const Pass& pass, ActiveOperation& claim) {
   const api::PtahSchemaSpec& spec = pass.spec();
   claim.set_coordination_digest(CoordinationDigest(pass.schema()));
@@ -48,7 +48,7 @@ void BindPlanning(const Pass& pass, ActiveOperation& claim) {
   if (pass.spec().has_dev()) *claim.mutable_observation_dev() = pass.spec().dev();
 }
 
-// The same from the proof's record, which no edit of the spec reaches.
+// Copies the settings from the pending observation, which spec edits do not affect.
 void BindProof(const api::PendingObservation& proof, ActiveOperation& claim) {
   claim.set_coordination_digest(proof.coordination_digest());
   claim.set_target_identity_digest(proof.plan().target_identity_digest());
@@ -65,8 +65,7 @@ void BindProof(const api::PendingObservation& proof, ActiveOperation& claim) {
 }
 
 void SetConditionsOfClaim(Pass& pass, const ActiveOperation& claim, api::PtahSchemaStatus& next) {
-  // refuse-an-unsupported-engine: said with the first claim the engine lets through, not in a write
-  // of its own.
+  // refuse-an-unsupported-engine: set EngineSupported with the claim, to save a write.
   if (pass.proof() == nullptr &&
       !dispatch::IsTrue(next.conditions(), api::condition::kEngineSupported)) {
     pass.SetCondition(api::condition::kEngineSupported, true, "Supported", "", next);
@@ -77,8 +76,7 @@ void SetConditionsOfClaim(Pass& pass, const ActiveOperation& claim, api::PtahSch
   pass.SetCondition(api::condition::kApprovalRequired, false, kReason, "", next);
 }
 
-// write-the-claim: the finalizer first, so that a deletion between the two writes finds nothing to
-// lose.
+// write-the-claim: adds the finalizer first, so a deletion between the writes cannot lose a claim.
 PassResult WriteClaim(Pass& pass, ActiveOperation claim) {
   if (pass.claim() != nullptr) {
     pass.client().Journal("keep-one-claim");

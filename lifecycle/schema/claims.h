@@ -1,11 +1,11 @@
-// Claiming: the two writes that reserve one Job name for one operation of a schema.
+// Writes a PtahSchema's claim (status.activeOperation), which reserves a Job name for one
+// operation.
 //
-// Every claim copies what its Job will need, so that a later edit of the spec cannot redirect a
-// running one. A claim that carries out a proof copies the proof's record instead of the spec, its
-// Lease epoch included, and owns nothing.
+// A claim copies the Job's inputs, so later spec edits cannot redirect it. A proof claim copies
+// them, and the Lease epoch, from the pending observation instead of the spec.
 //
-// See: keep-one-claim, fingerprint-the-inputs, name-the-claim, write-the-claim,
-// expect-an-epoch, set-the-apply-deadlines, claim-the-proof, finalizer-added, claim-written.
+// See: keep-one-claim, fingerprint-the-inputs, name-the-claim, write-the-claim, expect-an-epoch,
+// set-the-apply-deadlines, claim-the-proof, finalizer-added, claim-written.
 
 #ifndef LIFECYCLE_SCHEMA_CLAIMS_H_
 #define LIFECYCLE_SCHEMA_CLAIMS_H_
@@ -16,18 +16,18 @@
 
 namespace lifecycle::schema {
 
-// Each writes a claim and ends the pass (requeue now). A claim that stands already is left alone
-// (keep-one-claim).
+// Each function adds the finalizer, writes the claim, and returns an immediate requeue or the write
+// error. An existing claim is never overwritten (keep-one-claim).
 PassResult ClaimResolve(Pass& pass);
 // `policy` is the verification policy as it was read in this pass.
 PassResult ClaimVerify(Pass& pass, const PolicyIdentity& policy);
 PassResult ClaimObserve(Pass& pass);
 PassResult ClaimPlan(Pass& pass);
-// The plan in status, under the approval recorded there, from this pass's instant on
+// Claims an Apply of status.plan with its recorded approval. Deadlines start at pass.NowMs()
 // (claim-the-apply).
 PassResult ClaimApply(Pass& pass);
-// claim-the-proof: an Observe, or the Plan once it is required, under the outstanding proof's
-// record.
+// Claims the proof's next operation: Plan if planRequired is set, otherwise Observe
+// (claim-the-proof).
 PassResult ClaimProof(Pass& pass);
 
 }  // namespace lifecycle::schema

@@ -23,8 +23,8 @@ bool OwnedByClaim(const ClaimWork& work, const api::Job& job) {
          rules::OwnedExactly(rules::Family::kSchema, work.metadata(), job);
 }
 
-// A TTL that the webhook would refuse would fail every pass, so only a Job that passes for the
-// claim's by its envelope may get one.
+// Only a Job that matches the claim's envelope gets a TTL. Otherwise the webhook would refuse the
+// patch and every pass would fail.
 bool MayGetTtl(const Pass& pass, const ClaimWork& work, const api::Job& job) {
   return OwnedByClaim(work, job) && pass.metadata().deletion_timestamp_ms() == 0 &&
          dispatch::HoldToEnvelope(rules::JobAsker::kInputsMoved,
@@ -38,7 +38,7 @@ bool MayGetTtl(const Pass& pass, const ClaimWork& work, const api::Job& job) {
 }
 
 PassResult DiscardLostReading(Pass& pass, ClaimWork& work, StoredJob* job) {
-  // Its Job may be gone, or have been failed, before its Pods.
+  // Pods can outlive a deleted or failed Job.
   ASSIGN_OR_RETURN(const bool reads, work.MayStillRead());
   if (reads) return PassResult::After(pass.timing().supervision_poll_ms);
   if (job != nullptr && OwnedByClaim(work, **job)) {

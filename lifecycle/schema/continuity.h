@@ -1,4 +1,5 @@
-// A claim whose realm changed hands under it: no result of it may be read any more.
+// Handles a PtahSchema claim that lost its Lease. Another holder may have changed the database in
+// the meantime, so the claim's result must not be used.
 //
 // See: account-for-a-lost-lease, no-result-after-a-lost-lease.
 
@@ -10,8 +11,9 @@
 
 namespace lifecycle::schema {
 
-// account-for-a-lost-lease. The claim holds the realm and its continuity latch is set. Always ends
-// the pass.
+// Reacquires the realm, then records an unknown outcome for an Apply, or discards a read-only claim
+// once its Pods stop (account-for-a-lost-lease). Requires a claim with leaseContinuityLost set.
+// Ends the pass.
 PassResult SettleLostContinuity(Pass& pass, ClaimWork& work);
 
 }  // namespace lifecycle::schema

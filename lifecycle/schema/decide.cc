@@ -26,8 +26,7 @@ rules::ApplyPermission PermissionFor(const Pass& pass, const api::PlanRecord& pl
 constexpr char kDestructive[] = "DestructivePlanNotAllowed";
 constexpr char kNeverApplies[] = "PolicyNeverApplies";
 
-// hold-back-the-plan. Why the policy does not let the plan be applied, whatever anybody approves;
-// null when it does.
+// hold-back-the-plan: returns the condition reason if the policy forbids the plan, or null.
 const char* PolicyBlockReason(const Pass& pass, const api::PlanRecord& plan) {
   if (!rules::PlanPermitted(plan.destructive(), pass.spec().policy().allow_destructive())) {
     return kDestructive;
@@ -36,7 +35,7 @@ const char* PolicyBlockReason(const Pass& pass, const api::PlanRecord& plan) {
                                                                             : nullptr;
 }
 
-// What a person has to change before anything goes on.
+// Returns the condition message for a PolicyBlockReason, or an empty string.
 const char* MessageForReason(absl::string_view reason) {
   if (reason == kDestructive) {
     return "the plan is destructive and policy.allowDestructive is false";
@@ -44,7 +43,7 @@ const char* MessageForReason(absl::string_view reason) {
   return reason == kNeverApplies ? "policy.apply does not allow applying plans" : "";
 }
 
-// Whether status already says so, which spares a waiting pass the copy that changes nothing.
+// Returns true if status is already up to date, which avoids copying it for a no-op write.
 bool AlreadyWaits(const Pass& pass, const char* phase, bool approval, const char* reason) {
   if (pass.status().phase() != phase || pass.status().next_reconciliation_time_ms() == 0) {
     return false;
@@ -58,8 +57,7 @@ bool AlreadyWaits(const Pass& pass, const char* phase, bool approval, const char
   return false;
 }
 
-// waiting-shown: the plan stays where it is, shown for what it waits for, until the chain is
-// refreshed.
+// waiting-shown: records why the plan is waiting and requeues at the refresh deadline.
 PassResult WaitIn(Pass& pass, const char* phase, const char* reason) {
   const bool approval = absl::string_view(phase) == api::phase::kAwaitingApproval;
   if (AlreadyWaits(pass, phase, approval, reason)) return WaitForRefresh(pass);
@@ -79,11 +77,10 @@ PassResult Refresh(Pass& pass) {
   return ClaimResolve(pass);
 }
 
-// select-an-approval. One approval is reserved, in a write and a pass of its own
-// (approval-reserved).
+// select-an-approval: reserves one approval in status and ends the pass (approval-reserved).
 PassResult ReserveApproval(Pass& pass) {
   pass.client().Journal("select-an-approval");
-  // Before the readings begin anew nobody's decision may be overlooked.
+  // Bypass the cache before a refresh, so that a recent approval is not missed.
   const bool due = RefreshDue(pass);
   ASSIGN_OR_RETURN(ApprovalChoice choice,
                    SelectApproval(pass, due ? api::Freshness::kDirect : api::Freshness::kCached));

@@ -1,7 +1,7 @@
-// What a published plan may do now: be applied, wait for a person, or be dropped.
+// Decides whether to apply a PtahSchema's published plan, wait for approval, or drop the plan.
 //
-// Every binding is read again, directly. Reserving an approval and claiming under it are separate
-// passes, so that a claim is taken from one consistent snapshot.
+// The plan, policy and approval are re-read uncached. Reserving an approval and claiming the Apply
+// take separate passes, so the claim is based on one consistent version of the resource.
 //
 // See: decide-on-a-schema-plan, approval-reserved, waiting-shown.
 
@@ -12,20 +12,22 @@
 
 namespace lifecycle::schema {
 
-// decide-on-a-schema-plan. Always ends the pass. `pass` has neither claim nor proof.
+// Makes the decision, writes it and ends the pass (decide-on-a-schema-plan). Requires that there is
+// no claim or proof.
 PassResult DecideOnPlan(Pass& pass);
 
-// True when the deadline of the full refresh is set and has passed.
+// Returns true if status.nextReconciliationTime is set and has passed.
 bool RefreshDue(Pass& pass);
 
-// The phase a published plan is left in by the spec's policy: AwaitingApproval, ReadyToApply, or
-// Blocked when the policy does not let it be applied at all.
+// Returns the phase for `plan` under spec.policy: AwaitingApproval, ReadyToApply, or Blocked if the
+// policy forbids it.
 const char* PhaseOfPlan(const Pass& pass, const api::PlanRecord& plan);
 
-// What a person has to change before the plan may run, whoever approves; empty when nothing.
+// Returns a user-facing message if spec.policy forbids `plan` even with an approval, or an empty
+// string.
 const char* PolicyBlockMessage(const Pass& pass, const api::PlanRecord& plan);
 
-// Ends a pass that waits for the refresh deadline, or only for a watch where none is set.
+// Returns a requeue at status.nextReconciliationTime, or no requeue if that is unset.
 PassResult WaitForRefresh(Pass& pass);
 
 }  // namespace lifecycle::schema

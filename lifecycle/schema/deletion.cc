@@ -32,29 +32,27 @@ bool BelongsToClaim(const ClaimWork& work, const api::Job& job) {
          rules::OwnedExactly(rules::Family::kSchema, work.metadata(), job);
 }
 
-// b: no pass can say any more what the Apply did. While another holds the realm nothing is said.
+// Records an unknown outcome for an Apply whose Job is missing, once the realm is acquired.
 PassResult LoseAccountOfDeleted(Pass& pass, ClaimWork& work) {
   if (StepResult ended = dispatch::TakeRealm(work, pass.context())) return *std::move(ended);
   pass.client().Journal("doubt-a-deleted-run");
   return RecordUnknownOutcome(pass, {.why = kWhy});
 }
 
-// c
 PassResult RenewAndWait(Pass& pass, ClaimWork& work) {
   if (StepResult ended = dispatch::TakeRealm(work, pass.context())) return *std::move(ended);
   return PassResult::After(pass.timing().supervision_poll_ms);
 }
 
-// d: the result is not read, since the resource is going away. No Job is passed on, so none gets a
-// TTL: deletion takes it.
+// Records an unknown outcome without reading the result. The Job needs no TTL because it is deleted
+// with its owner.
 PassResult Account(Pass& pass, const StoredJob& job) {
   ASSIGN_OR_RETURN(const std::optional<dispatch::PodEvidence> evidence, ApplyEvidence(pass, &job));
   pass.client().Journal("doubt-a-deleted-run");
   return RecordUnknownOutcome(pass, {.evidence = evidence ? &*evidence : nullptr, .why = kWhy});
 }
 
-// schema-claim-ended-by-deletion. A proof beside the claim keeps its realm and is ended by the
-// next pass.
+// schema-claim-ended-by-deletion. Any proof keeps its realm and is handled by the next pass.
 PassResult Discard(Pass& pass) {
   RETURN_IF_ERROR(pass.RetireClaim(rules::Disposition::kDiscard, [](api::PtahSchemaStatus&) {}));
   return NowOr(pass.PerformRelease());
@@ -94,7 +92,7 @@ PassResult EndClaim(Pass& pass) {
     case rules::DeletedClaimAction::kDiscard:
       break;
   }
-  // Its Job may be gone, or have been failed, before its Pods.
+  // Pods can outlive a deleted or failed Job.
   if (work.HoldsRealm()) {
     ASSIGN_OR_RETURN(const bool reads, work.MayStillRead(exists ? &**read : nullptr));
     if (reads) {
@@ -106,13 +104,13 @@ PassResult EndClaim(Pass& pass) {
   return Discard(pass);
 }
 
-// abandon-the-proof. The proof is abandoned, not settled: what the Apply did will not be known.
-// Goes on with the realm handed back.
+// abandon-the-proof: waits for the executor, then drops the proof without verifying the Apply.
+// Returns nullopt once the realm is released.
 StepResult EndProof(Pass& pass) {
   pass.client().Journal("abandon-the-proof");
   if (StepResult ended = RenewProof(pass)) return ended;
   ASSIGN_OR_RETURN(const bool active, ApplyPodMayRun(pass));
-  RETURN_IF_ERROR(ShowStayingPods(pass, active));
+  RETURN_IF_ERROR(ShowLingeringPods(pass, active));
   const int64_t poll_ms = pass.timing().supervision_poll_ms;
   if (active) return PassResult::After(poll_ms);
   const int64_t left_ms = pass.proof()->observe_after_ms() - pass.NowMs();

@@ -1,5 +1,5 @@
-// A schema that is being deleted: what is open ends in a record, the record waits for the executor,
-// and only then does the finalizer go.
+// Finalizes a deleted PtahSchema. A dispatched Apply is first recorded as a pending observation,
+// and the finalizer is removed only after its executor can no longer write.
 //
 // See: delete-before-working, delete-a-schema, apply-unknown, proof-abandoned,
 // schema-claim-ended-by-deletion, finalizer-removed, dispatched-is-never-discarded,
@@ -12,7 +12,8 @@
 
 namespace lifecycle::schema {
 
-// delete-a-schema. Always ends the pass. The schema has a deletion timestamp and owes no release.
+// Performs the next deletion step and ends the pass (delete-a-schema). Requires a deletion
+// timestamp and no pending Lease release.
 PassResult WorkOnDeletion(Pass& pass);
 
 }  // namespace lifecycle::schema

@@ -1,4 +1,4 @@
-// A schema that is deleted at each point of a claim's life.
+// Tests deleting a schema at each stage of a claim.
 
 #include <gtest/gtest.h>
 
@@ -8,7 +8,7 @@
 namespace lifecycle::schema {
 namespace {
 
-// The object is gone once nothing holds it; the door of these tests keeps it.
+// MemoryEnv does not remove an object when its last finalizer is removed.
 bool MayGo(const SchemaFixture& fixture) {
   return fixture.schema().metadata().finalizers().empty();
 }
@@ -65,7 +65,7 @@ TEST(DeletionTest, ARunningApplyIsWaitedForUnderItsLeaseAndLeavesItsRecord) {
   ASSERT_TRUE(fixture.status().has_pending_observation());
   EXPECT_FALSE(MayGo(fixture));
   EXPECT_EQ(fixture.status().pending_observation().outcome(), api::proof_outcome::kOutcomeUnknown);
-  // Its one trusted Pod has terminated, so there is no horizon to wait for.
+  // The only Pod is trusted and has terminated, so observeAfter is not needed.
   EXPECT_EQ(fixture.status().pending_observation().observe_after_ms(), 0);
   EXPECT_FALSE(fixture.RealmIsFree());
 
@@ -166,7 +166,7 @@ TEST(DeletionTest, UnknownClaimTypeIsDroppedWithoutRelease) {
   EXPECT_FALSE(fixture.RealmIsFree());
 }
 
-// Whatever write a process stops at, the schema goes in the end and the realm with it.
+// After a crash at any write, deletion still completes and the realm is released.
 TEST(DeletionTest, EndsAfterAStopAtEveryDurableWrite) {
   for (int boundary = 0;; ++boundary) {
     SCOPED_TRACE(boundary);
@@ -190,7 +190,7 @@ TEST(DeletionTest, EndsAfterAStopAtEveryDurableWrite) {
   }
 }
 
-// account-for-a-lost-lease: a Job that goes with its schema gets no TTL.
+// account-for-a-lost-lease: a Job that is deleted with its schema gets no TTL.
 TEST(DeletionTest, ApplyThatLostItsRealmGetsNoTtlDuringDeletion) {
   SchemaFixture fixture("Always");
   ASSERT_TRUE(fixture.RunToRecordedApply());

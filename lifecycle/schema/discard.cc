@@ -13,20 +13,20 @@
 namespace lifecycle::schema {
 namespace {
 
-// With a claim one patch retires it; without one it is a plain status write.
+// Applies `edit` and discards any claim in one status patch.
 absl::Status WriteOrRetire(Pass& pass, StatusEdit edit, api::Site site = api::Site::Here()) {
   return pass.claim() == nullptr ? pass.WriteStatus(edit, site)
                                  : pass.RetireClaim(rules::Disposition::kDiscard, edit, site);
 }
 
-// Writes, hands back what is owed, and ends the pass with `result`.
+// If the write succeeded, calls HandBack and returns `result`.
 PassResult EndWith(Pass& pass, const absl::Status& written, PassResult result) {
   RETURN_IF_ERROR(written);
   RETURN_IF_ERROR(pass.HandBack());
   return result;
 }
 
-// The plan goes; a proof that is open observes again.
+// Clears the plan. An outstanding proof restarts from Observe.
 void ClearPlan(Pass& pass, const char* phase, absl::string_view why, api::PtahSchemaStatus& next) {
   constexpr char kReason[] = "PlanNoLongerCurrent";
   next.clear_plan();
@@ -39,7 +39,7 @@ void ClearPlan(Pass& pass, const char* phase, absl::string_view why, api::PtahSc
   pass.SetCondition(api::condition::kApprovalRequired, false, kReason, "", next);
 }
 
-// The deadline at which the whole chain is refreshed, set anew where a claim had cleared it.
+// Restores the refresh deadline if writing a claim cleared it.
 void KeepRefreshDeadline(Pass& pass, api::PtahSchemaStatus& next) {
   if (next.next_reconciliation_time_ms() == 0) {
     next.set_next_reconciliation_time_ms(pass.NowMs() + pass.IntervalMs());
@@ -50,7 +50,7 @@ int64_t UntilRefresh(Pass& pass) {
   return std::max<int64_t>(0, pass.status().next_reconciliation_time_ms() - pass.NowMs());
 }
 
-// While a proof is open its Lease has to be renewed in between.
+// The delay is capped during a proof, so that its Lease is renewed in time.
 int64_t RetryDelayMs(Pass& pass) {
   const int64_t delay_ms = pass.RetryMs();
   return pass.proof() == nullptr ? delay_ms : std::min(delay_ms, pass.timing().supervision_poll_ms);
@@ -62,8 +62,8 @@ void SetFailure(Pass& pass, absl::string_view why, api::PtahSchemaStatus& next) 
   pass.SetCondition(api::condition::kReconciliationFailed, true, "OperationFailed", why, next);
 }
 
-// reading-keeps-its-realm: a Plan of its own holds the realm, which goes back with the attempt. So
-// it waits for the Pods, which may outlive their Job or what that says of itself.
+// reading-keeps-its-realm: ending a Plan attempt outside a proof releases the realm. Waits for its
+// Pods first, because they can outlive a deleted or failed Job.
 dispatch::StepResult AwaitReaders(Pass& pass) {
   ClaimWork work(pass);
   if (work.ServesProof() || !work.HoldsRealm() || work.claim().job_uid().empty()) {

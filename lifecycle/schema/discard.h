@@ -1,13 +1,12 @@
-// What becomes of a claim, and of the plan behind it, when what they were decided from moved.
+// Discards or retries a PtahSchema's claim and plan after a failure or a change of inputs.
 //
-// Nothing here may touch a mutating claim that may have dispatched: that one is accounted for
-// (outcome.h), never discarded. Each function makes its writes, hands back what it owes and ends
-// the pass.
+// These functions must not be used for an Apply that may have dispatched; see outcome.h. Those that
+// return a PassResult write status, perform any resulting Lease release and end the pass. `why`
+// becomes a condition message.
 //
-// See: set-the-apply-deadlines, discard-the-plan, follow-the-new-policy,
-// ask-for-another-approval, discard-the-reading, retry-the-reading, take-the-snapshot,
-// approval-marked-stale, claim-discarded, reading-retried, failure-shown,
-// docs/lifecycle/tables.md#refused-snapshot.
+// See: set-the-apply-deadlines, discard-the-plan, follow-the-new-policy, ask-for-another-approval,
+// discard-the-reading, retry-the-reading, take-the-snapshot, approval-marked-stale,
+// claim-discarded, reading-retried, failure-shown, docs/lifecycle/tables.md#refused-snapshot.
 
 #ifndef LIFECYCLE_SCHEMA_DISCARD_H_
 #define LIFECYCLE_SCHEMA_DISCARD_H_
@@ -19,45 +18,45 @@
 
 namespace lifecycle::schema {
 
-// discard-the-plan: the plan is stale, with or without a claim.
+// Drops the plan and any claim, and marks the recorded approval Stale (discard-the-plan).
 PassResult DropStalePlan(Pass& pass, absl::string_view why);
 
-// The same where the spec was written since the Apply was claimed: the readings that follow may
-// make the very same plan, so its approval stays (keep-what-still-fits). `pass` has a claim.
+// Drops the plan and the Apply claim after a spec edit. The approval stays valid, because
+// replanning may produce the same plan (keep-what-still-fits). Requires a claim.
 PassResult DropUndecidedPlan(Pass& pass, absl::string_view why);
 
-// discard-the-plan for a plan one of whose projections cannot be written: the same evidence would
-// publish the same plan under the same names, so what follows is paced by the failure interval.
+// Like DropStalePlan, for a plan whose ConfigMap name is taken. Replanning would produce the same
+// name, so this waits for the failure interval.
 PassResult DropPlanWithOccupiedName(Pass& pass);
 
-// follow-the-new-policy: the verification policy moved; the artifact has to be verified again.
+// Drops the plan and any claim after a verification policy change, and returns to Verifying
+// (follow-the-new-policy).
 PassResult DropChangedPolicy(Pass& pass);
 
-// ask-for-another-approval: the recorded approval is not valid; the plan stays and waits for
-// another.
+// Drops the recorded approval and any claim. The plan waits for a new approval
+// (ask-for-another-approval).
 PassResult DropInvalidApproval(Pass& pass);
 
-// set-the-apply-deadlines: an undispatched Apply whose window has passed; the plan stays and is
-// decided on again.
+// Drops an Apply claim that missed its dispatch deadline, and keeps the plan
+// (set-the-apply-deadlines).
 PassResult DropLateApply(Pass& pass);
 
-// discard-the-reading: a read-only claim whose reading would be of something else.
+// Drops a read-only claim whose inputs are out of date (discard-the-reading).
 PassResult DiscardReading(Pass& pass, absl::string_view why);
 
-// retry-the-reading: a read-only claim runs again under a new attempt, after the retry delay. `job`
-// is the claim's own Job, which gets its cleanup TTL first, or null.
+// Schedules a new attempt of a read-only claim after the retry delay (retry-the-reading). If `job`
+// is not null, it must be the claim's Job and gets its cleanup TTL first.
 PassResult RetryReading(Pass& pass, const api::Stored<api::Job>* job, absl::string_view why);
 
-// resolve-the-source-again: the reading goes, and the next one resolves the reference, after a
-// pause.
+// Drops a read-only claim and restarts from Resolve after the retry delay
+// (resolve-the-source-again).
 PassResult ResolveSourceAgain(Pass& pass, api::Stored<api::Job>& job, absl::string_view why);
 
-// failure-shown: the operation failed; the claim, if any, is kept and tried again after the retry
-// delay.
+// Sets phase Failed and requeues after the retry delay, keeping any claim (failure-shown).
 PassResult FailAndKeepClaim(Pass& pass, absl::string_view why);
 
-// job-cleanup-set: the cleanup TTL, from absent to 300; one that is set already counts as met.
-// `job` is what is stored afterwards.
+// Sets the Job's ttlSecondsAfterFinished if absent, and updates `job` to the stored version
+// (job-cleanup-set). Returns the API error on failure.
 absl::Status SetCleanupTtl(Pass& pass, api::Stored<api::Job>& job,
                            api::Site site = api::Site::Here());
 

@@ -19,7 +19,7 @@ namespace {
 
 using dispatch::StepResult;
 
-// What closes approval admission and shows why, for a schema that may not go on.
+// Sets phase Blocked and clears ApprovalRequired, so that admission rejects new approvals.
 void ShowBlocked(Pass& pass, absl::string_view reason, absl::string_view why,
                  api::PtahSchemaStatus& next) {
   next.set_phase(api::phase::kBlocked);

@@ -1,8 +1,8 @@
-// The gates between what a schema owes and its next ordinary claim: engine, exclusions, policy,
-// realm.
+// Preconditions for a new PtahSchema claim: a supported engine, valid exclusions, an unchanged
+// verification policy and access to the realm.
 //
-// Each lets the pass go on, or ends it with its refusal written. None is asked while a claim or a
-// proof is open, so none can lose one.
+// Each function returns nullopt to continue, or updates status and returns a result that ends the
+// pass. They run only when there is no claim or proof, so they cannot interrupt either.
 //
 // See: refuse-an-unsupported-engine, refuse-an-invalid-exclude, notice-a-moved-policy,
 // wait-in-a-refused-realm, show-the-realms-refusal, approval-marked-stale, failure-shown,
@@ -16,20 +16,20 @@
 
 namespace lifecycle::schema {
 
-// refuse-an-unsupported-engine. An unsupported engine is shown Blocked first, which closes
-// approval; then, one write a pass, its approvals go stale and its plan goes.
+// Blocks a schema with an unsupported engine, which stops new approvals. Later passes mark its
+// approvals Stale and drop the plan, one write per pass (refuse-an-unsupported-engine).
 dispatch::StepResult GateEngine(Pass& pass);
 
-// refuse-an-invalid-exclude. An exclusion that cannot be understood is a failure, tried again after
-// the retry delay.
+// Sets phase Failed if spec.policy.exclude has an invalid pattern, and requeues after the retry
+// delay (refuse-an-invalid-exclude).
 dispatch::StepResult GateExclusions(Pass& pass);
 
-// notice-a-moved-policy. The artifact was verified under a policy object that is gone, replaced or
-// changed.
+// Forces reverification if the verification policy was deleted, replaced or changed
+// (notice-a-moved-policy).
 dispatch::StepResult GatePolicy(Pass& pass);
 
-// wait-in-a-refused-realm, show-the-realms-refusal. A realm that does not admit the schema
-// blocks it until the refusal is looked at again.
+// Blocks the schema until the next recheck if the realm census refuses it (wait-in-a-refused-realm,
+// show-the-realms-refusal).
 dispatch::StepResult GateCensus(Pass& pass);
 
 }  // namespace lifecycle::schema

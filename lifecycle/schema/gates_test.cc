@@ -1,4 +1,4 @@
-// What may refuse an ordinary claim, what is not understood, and what is tried again.
+// Tests the preconditions for new claims, unknown operation types and retries.
 
 #include "lifecycle/schema/gates.h"
 
@@ -45,7 +45,7 @@ TEST(GatesTest, StateOfANewerManagerIsNotTouchedAtAll) {
       }};
   for (const auto& edit : newer) {
     SchemaFixture fixture("Always");
-    // A realm owed back is not handed back either.
+    // Even a pending release is not performed.
     fixture.EditStatus([&](api::PtahSchemaStatus& status) {
       edit(status);
       status.mutable_pending_lock_release()->set_lease_epoch("v1-" + std::string(32, '1'));
@@ -224,7 +224,7 @@ TEST(GatesTest, AGrantLiftsTheRefusalAtItsDeadlineAndNotBefore) {
   const int64_t due_ms = fixture.status().next_reconciliation_time_ms();
   fixture.env.Edit<api::PtahRealm>(
       "", "main", [](api::PtahRealm& realm) { realm.mutable_spec()->add_namespaces(kNamespace); });
-  // The pass that the grant wakes, and a later one.
+  // The pass triggered by the grant, and a later one.
   for (const int64_t early_ms : {int64_t{30'000}, int64_t{1}}) {
     fixture.env.wall_ms = due_ms - early_ms;
     EXPECT_EQ(fixture.Pass().requeue_after_ms, early_ms);
@@ -278,7 +278,7 @@ TEST(GatesTest, ADispatchedClaimOfAnUnknownTypeIsLeftAloneWithAnError) {
     status.mutable_active_operation()->clear_job_uid();
     status.mutable_active_operation()->clear_dispatch_started();
   });
-  EXPECT_FALSE(fixture.Pass().status.ok());  // Its Job stands.
+  EXPECT_FALSE(fixture.Pass().status.ok());  // Its Job exists.
   EXPECT_TRUE(fixture.env.writes().empty());
 }
 
@@ -301,14 +301,14 @@ TEST(GatesTest, ChangedTemplateIsRefreshedOnceThenRefused) {
   EXPECT_TRUE(fixture.HasClaim("Apply"));
   EXPECT_EQ(fixture.status().phase(), api::phase::kFailed);
   EXPECT_FALSE(fixture.status().active_operation().dispatch_started());
-  // Kept, and failing, until its window has passed.
+  // The claim remains, and keeps failing, until its dispatch deadline.
   const int64_t until_ms = fixture.status().active_operation().dispatch_not_after_ms();
   ASSERT_TRUE(fixture.PassUntil([&] { return !fixture.status().has_active_operation(); }));
   EXPECT_GE(fixture.env.wall_ms, until_ms);
   EXPECT_TRUE(fixture.RealmIsFree());
 }
 
-// store-the-snapshot. An Apply waits under its claim, and so does a reading.
+// store-the-snapshot. Both Apply and read-only claims remain while waiting.
 TEST(GatesTest, ClaimIsRetriedUntilItsServiceAccountExists) {
   for (const char* type : {"Apply", "Resolve"}) {
     SCOPED_TRACE(type);

@@ -1,8 +1,8 @@
-// Reading what a terminal Job left: its one Pod, the log, the frame.
+// Reads and records the result of a PtahSchema's finished Job.
 //
-// A terminal Job is not an outcome. The account comes from a frame bound to the claim's attempt, in
-// the log of the one Pod that the persisted envelope accepts and whose executor terminated. Doubt
-// costs a read-only claim another attempt and an Apply its account.
+// The Job's status alone is not trusted. The result is a frame for the claim's attempt, in the log
+// of the Job's only Pod. That Pod must match the admission snapshot and its executor must have
+// terminated. Otherwise a read-only claim is retried and an Apply gets an unknown outcome.
 //
 // See: account-only-from-the-frame, account-names-the-right-database, one-pod-or-unknown,
 // moved-inputs-are-not-harvested, docs/lifecycle/outcomes.md,
@@ -17,8 +17,8 @@
 
 namespace lifecycle::schema {
 
-// G. `job` is terminal and passed for the claim's in this pass; `inputs_hold` says whether what the
-// claim was decided from still stands. Always ends the pass.
+// Processes `job` and ends the pass. `job` must be terminal and have matched the claim in this
+// pass. If `inputs_hold` is false, the claim's inputs have changed and the result is not read.
 PassResult Harvest(Pass& pass, api::Stored<api::Job> job, bool inputs_hold);
 
 }  // namespace lifecycle::schema

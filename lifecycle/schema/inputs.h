@@ -1,8 +1,8 @@
-// What a claim is decided from, as one digest.
+// Computes the fingerprint of a PtahSchema claim's inputs.
 //
-// The fingerprint is stored in the claim and computed again before the dispatch and once the Job is
-// done: a claim whose inputs moved is not dispatched, and a run whose inputs moved is not read. It
-// digests the generation, so any edit of the spec moves it, suspension included.
+// The fingerprint is stored in the claim and recomputed before dispatch and after the Job finishes.
+// If it differs, the claim is not dispatched or its result is not read. Outside a proof it includes
+// metadata.generation, so any spec edit changes it, including suspension.
 //
 // See: fingerprint-the-inputs, moved-inputs-are-not-harvested.
 
@@ -18,24 +18,24 @@
 
 namespace lifecycle::schema {
 
-// What a Verify is claimed under.
+// The UID and content digest of a verification policy.
 using PolicyIdentity = dispatch::VerificationPolicy;
 
-// Returns the digest of what a claim of `type` would be decided from now. `policy` is looked at for
-// a Verify only.
+// Returns the fingerprint of the current inputs for a claim of `type`. `policy` is used only for
+// Verify.
 std::string InputFingerprint(const api::PtahSchema& schema, absl::string_view type,
                              const PolicyIdentity& policy);
 
-// True when the claim's inputs are what they were when it was claimed.
+// Returns true if the claim's inputs are unchanged since it was written.
 bool InputsHold(const api::PtahSchema& schema, const api::ActiveOperation& claim);
 
-// The artifact as status pins it, with the access the spec gives to it.
+// Returns the resolved artifact from status, with the registry settings from the spec.
 api::OciAccess SourceAccess(const api::PtahSchema& schema);
-// The database the spec names.
+// Returns the database engine and URL reference from the spec.
 api::TargetBinding TargetOf(const api::PtahSchema& schema);
-// The realm the spec names (docs/lifecycle/objects.md#ptahrealm).
+// Returns the digest that identifies the schema's realm (docs/lifecycle/objects.md#ptahrealm).
 std::string CoordinationDigest(const api::PtahSchema& schema);
-// Policy, engine and connect timeout, folded into one digest
+// Returns a digest of spec.policy, the engine and the connect timeout
 // (docs/lifecycle/objects.md#spec-of-a-schema).
 std::string PolicyFingerprint(const api::PtahSchema& schema);
 

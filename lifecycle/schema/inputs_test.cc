@@ -1,4 +1,4 @@
-// Every digest of a schema's claims and plans, held to the written list of its inputs.
+// Checks that each schema fingerprint depends on exactly its documented inputs.
 
 #include "lifecycle/schema/inputs.h"
 
@@ -23,7 +23,7 @@ using Fields = std::vector<std::string>;
 
 const PolicyIdentity kPolicy = {"policy-uid", "policy-digest"};
 
-// A schema of which every field is there; most hold something.
+// Returns a schema with every field present and most of them non-empty.
 api::PtahSchema AnySchema() {
   api::PtahSchema schema;
   api::Randomize(*rc::gen::arbitrary<uint64_t>(), 100, &schema);
@@ -38,17 +38,17 @@ Fields Joined(Fields fields, const Fields& more) {
 const Fields kAccess = {"status.source.resolved_reference", "status.source.digest",
                         "spec.desired.registry_auth_from", "spec.desired.transport"};
 
-// fingerprint-the-inputs: what a claim of every type is decided from, beside the type itself.
+// fingerprint-the-inputs: the inputs common to all operation types.
 Fields Common() { return {"metadata.generation", "metadata.uid", "status.execution_binding"}; }
 
 Fields Reading(const api::PtahSchema& schema) {
   Fields fields =
       Joined({"spec.target", "spec.policy.exclude", "spec.execution.connect_timeout_seconds",
               "spec.policy.lock_timeout_seconds", "spec.policy.drift_severity",
-              // That there is one makes it a proof.
+              // A pending observation would make this a proof claim.
               "status.pending_observation"},
              kAccess);
-  // A key means something inside its namespace, a PtahRealm everywhere.
+  // A coordination key is namespaced; a PtahRealm is cluster-scoped.
   if (schema.spec().target().realm_ref().name().empty()) fields.push_back("metadata.namespace");
   return fields;
 }
@@ -143,8 +143,8 @@ RC_GTEST_PROP(SchemaInputsTest, ARealmIsItsEngineAndAKeyInANamespaceOrAName, ())
             }) == "");
 }
 
-// Two publications of one decision are one object, whoever publishes it, so everything but the
-// manager's identity is an input; and chunks follow from the content.
+// The manager's identity is excluded so that any manager publishes the same object. Chunks are
+// derived from the content.
 RC_GTEST_PROP(SchemaInputsTest, PlanFingerprintCoversAllButManagerIdentity, ()) {
   api::PtahSchemaPlanSpec plan;
   api::Randomize(*rc::gen::arbitrary<uint64_t>(), 100, &plan);

@@ -16,7 +16,8 @@ namespace {
 using api::ActiveOperation;
 using api::PendingObservation;
 
-// Everything a proof will be made from has to be there, and of one database and one artifact.
+// Returns true if the claim has all that a proof needs, and agrees with the plan on database and
+// artifact.
 bool CanBeProven(const ActiveOperation& claim, const api::PtahSchemaStatus& status) {
   const api::PlanRecord& plan = status.plan();
   return claim.type() == api::operation::kApply && !claim.job_name().empty() &&
@@ -55,7 +56,7 @@ bool CountsAreSound(const PendingObservation& record) {
          record.apply_pod_count() >= record.apply_pod_uids_size();
 }
 
-// The outcome patch: record in, claim out, nothing staged.
+// Replaces the claim with `record` in one patch, without releasing the realm.
 PassResult SwapClaimForRecord(Pass& pass, PendingObservation record, rules::Disposition disposition,
                               absl::string_view why, StatusEdit also,
                               api::Site site = api::Site::Here()) {
@@ -138,7 +139,7 @@ PassResult RecordUnknownOutcome(Pass& pass, const Uncertain& uncertain, StatusEd
     ASSIGN_OR_RETURN(collected, ApplyEvidence(pass, uncertain.job));
     if (collected) evidence = &*collected;
   }
-  // One Pod that ended does not speak for its Job, which may start another, nor for a copy of it.
+  // One terminated Pod is not enough: the Job may start another, or a copy of the Job may exist.
   const api::Job* in_hand = uncertain.job == nullptr ? nullptr : &**uncertain.job;
   const bool end_proven =
       evidence != nullptr && evidence->ExecutorEndProven() &&

@@ -1,13 +1,11 @@
-// The account of a schema's Apply: read, or unknown. Either way the claim leaves a proof to carry
-// out.
+// Records the outcome of a PtahSchema Apply in status.pendingObservation, which starts the proof.
 //
-// The claim and the record are swapped in one status patch, so a stop on either side leaves either
-// a live claim or a retained record, never both and never neither. Nothing is released: from this
-// patch on the record owns the realm.
+// One status patch replaces the claim with the record, so exactly one of them exists after any
+// crash. The Lease is not released; the record takes it over.
 //
-// See: account-for-a-schema-run, leave-a-schema-run-to-its-proof, job-cleanup-set,
-// apply-succeeded, apply-unknown, claim-or-record, result-ends-its-claim,
-// realm-held-through-the-proof, docs/lifecycle/objects.md#pending-observation.
+// See: account-for-a-schema-run, leave-a-schema-run-to-its-proof, job-cleanup-set, apply-succeeded,
+// apply-unknown, claim-or-record, result-ends-its-claim, realm-held-through-the-proof,
+// docs/lifecycle/objects.md#pending-observation.
 
 #ifndef LIFECYCLE_SCHEMA_OUTCOME_H_
 #define LIFECYCLE_SCHEMA_OUTCOME_H_
@@ -24,40 +22,40 @@
 
 namespace lifecycle::schema {
 
-// account-for-a-schema-run: the Apply's own result was read from its one Pod and names the claim's
-// database.
+// Sets the Job's cleanup TTL, records ApplySucceeded and ends the pass (account-for-a-schema-run).
+// The caller must have read a successful result for the claim's database from the Job's only Pod.
 PassResult RecordApplied(Pass& pass, api::Stored<api::Job>& job,
                          const dispatch::PodEvidence& evidence);
 
-// What is known of an Apply whose outcome is not.
+// Information about an Apply with an unknown outcome.
 struct Uncertain {
-  // The Job, when it may get its cleanup TTL: one that passed for the claim's. Null otherwise.
+  // The Job, if it matched the claim and may get a cleanup TTL. Otherwise null.
   const api::Stored<api::Job>* job = nullptr;
-  // The evidence of its Pods, when this pass has collected it. Null: it is collected now.
+  // Pod evidence already collected in this pass. If null, RecordUnknownOutcome collects it.
   const dispatch::PodEvidence* evidence = nullptr;
-  absl::string_view why;  // For people.
+  absl::string_view why;  // The condition message.
 };
 
-// Returns the evidence of the Pods of the Job the claim records, or of the one in hand (null:
-// none); nullopt when neither has a UID, for then no Pod can be attributed. Errors: the list could
-// not be read.
+// Collects Pod evidence for the claim's recorded Job UID, falling back to `job`, which may be null.
+// Returns nullopt if neither supplies a UID. Fails if the Pods cannot be listed.
 absl::StatusOr<std::optional<dispatch::PodEvidence>> ApplyEvidence(
     Pass& pass, const api::Stored<api::Job>* job);
 
-// leave-a-schema-run-to-its-proof. Errors (in the result): the Pods could not be listed, the TTL
-// could not be set, or the claim lacks what the record needs; the claim stays then. `also` makes
-// the rest of the same patch (record-the-run-and-rotate).
+// Records OutcomeUnknown and ends the pass (leave-a-schema-run-to-its-proof). `also` adds edits to
+// the same patch (record-the-run-and-rotate). Returns an error and keeps the claim if listing Pods,
+// setting the TTL or building the record fails.
 PassResult RecordUnknownOutcome(
     Pass& pass, const Uncertain& uncertain, StatusEdit also = [](api::PtahSchemaStatus&) {});
 
-// The one function that makes the record. Errors: FailedPrecondition when something the proof needs
-// is missing from the claim or disagrees with the plan.
+// Inputs to PendingObservationFor.
 struct OutcomeFacts {
   bool succeeded = false;                           // ApplySucceeded; false is OutcomeUnknown.
   bool executor_end_proven = false;                 // Exactly one trusted Pod terminated.
-  const api::Job* job = nullptr;                    // In hand, or null.
+  const api::Job* job = nullptr;                    // May be null.
   const dispatch::PodEvidence* evidence = nullptr;  // Null when no Pod can be attributed.
 };
+// Builds the pending observation for the Apply claim in `status`. Returns FailedPrecondition if the
+// claim is incomplete or disagrees with the plan, or the Pod evidence is inconsistent.
 absl::StatusOr<api::PendingObservation> PendingObservationFor(const api::PtahSchemaStatus& status,
                                                               const OutcomeFacts& facts);
 

@@ -1,7 +1,7 @@
-// One pass over one PtahSchema: the resource as last stored, and the writes every part of it makes.
+// Pass holds the state of one Reconcile call for a PtahSchema and performs all writes to it.
 //
-// Each write leaves what the API server answered here, so whatever follows in the same pass decides
-// from what is durable. A write that fails leaves everything as it was read.
+// A successful write replaces the in-memory resource with the API server's response, so later
+// decisions use only durable state. A failed write leaves it unchanged and returns the API error.
 //
 // See: retire-claims-in-one-place, stage-the-release-with-the-claim, lease-released,
 // release-cleared, claim-discarded, finalizer-removed,
@@ -32,7 +32,7 @@ using MetadataEdit = absl::FunctionRef<void(api::ObjectMeta&)>;
 
 class Pass {
  public:
-  // `context` outlives the pass.
+  // `context` must outlive the pass.
   Pass(const dispatch::Context& context, api::Stored<api::PtahSchema> schema)
       : context_(context), schema_(std::move(schema)) {}
 
@@ -46,7 +46,8 @@ class Pass {
   const api::PtahSchemaStatus& status() const { return schema_->status(); }
   api::Key key() const;
 
-  // Null when there is none. Either is invalid after the next write.
+  // Return status.activeOperation, pendingObservation and plan, or null if unset. The next write
+  // invalidates the pointers.
   const api::ActiveOperation* claim() const {
     return status().has_active_operation() ? &status().active_operation() : nullptr;
   }
@@ -56,7 +57,7 @@ class Pass {
   const api::PlanRecord* plan() const { return status().has_plan() ? &status().plan() : nullptr; }
   bool HasFinalizer() const;
 
-  // The table row of the claim's type. Only called while there is a claim.
+  // Returns the traits of the claim's operation type. Requires a claim.
   const rules::OperationTraits& operation() const {
     return rules::SchemaOperation(status().active_operation().type());
   }
@@ -64,58 +65,59 @@ class Pass {
     return claim() != nullptr && operation().ServesOutstandingProof(proof() != nullptr);
   }
 
-  // This node's wall clock, read once a pass.
+  // Returns the wall-clock time in milliseconds. The clock is read once per pass.
   int64_t NowMs();
-  // Full refresh cadence, read-only retry delay and Apply window, in milliseconds.
+  // Return the refresh interval, retry delay and Apply window from the spec, or their defaults.
   int64_t IntervalMs() const;
   int64_t RetryMs() const;
   int64_t WindowMs() const;
 
-  // One status patch.
+  // Applies `edit` in one status patch.
   absl::Status WriteStatus(StatusEdit edit, api::Site site = api::Site::Here());
-  // One metadata patch.
+  // Applies `edit` in one metadata patch.
   absl::Status WriteMetadata(MetadataEdit edit, api::Site site = api::Site::Here());
 
-  // The one function that drops a claim (retire-claims-in-one-place). One status patch: what `edit`
-  // does, the claim cleared, and the release it owes staged. Performs nothing yet. Errors:
-  // FailedPrecondition for a discard of a mutating claim that may have dispatched
-  // (dispatched-is-never-discarded) and while another release is pending (account-before-cleanup);
-  // the API server's.
+  // Applies `edit`, clears the claim and records any Lease release in pendingLockRelease, in one
+  // status patch. Does not perform the release. All claims are removed here
+  // (retire-claims-in-one-place).
+  //
+  // Returns FailedPrecondition if asked to discard an Apply that may have dispatched
+  // (dispatched-is-never-discarded), or if another release is pending (account-before-cleanup).
   absl::Status RetireClaim(rules::Disposition disposition, StatusEdit edit,
                            api::Site site = api::Site::Here());
 
-  // What follows a retiring write: the owed release is performed (release-the-realm), and the
-  // finalizer goes when no record needs it any more (finalizer-removed).
+  // Performs any pending release (release-the-realm), then removes the finalizer if no claim or
+  // proof remains (finalizer-removed). Call after RetireClaim.
   absl::Status HandBack();
 
-  // release-the-realm. Does nothing when no release is pending.
+  // Releases the Lease and clears pendingLockRelease, if that is set (release-the-realm).
   absl::Status PerformRelease();
 
-  // proof-abandoned: a proof that no reading will settle any more goes, and with it the realm, in
-  // one status patch that stages the release. Performs nothing yet. `pass` has a proof and no
-  // claim.
+  // Clears the pending observation and records its Lease release in one status patch
+  // (proof-abandoned). Does not perform the release. Requires a proof and no claim.
   absl::Status AbandonProof(api::Site site = api::Site::Here());
 
-  // finalizer-removed, after a fresh direct read. Errors: FailedPrecondition while a record
-  // remains.
+  // Re-reads the resource and removes the finalizer (finalizer-removed). Returns FailedPrecondition
+  // if a claim, proof or pending release remains.
   absl::Status RemoveFinalizer();
 
-  // retry-the-reading, reading-retried: the read-only claim's next attempt in one status patch,
-  // with what `edit` does. The realm an ordinary claim held is staged for release, and it expects a
-  // new acquisition; a proof keeps its realm. Errors: as RetireClaim.
+  // Applies `edit` and advances the claim to its next attempt in one status patch
+  // (retry-the-reading, reading-retried). Outside a proof, also records the release of any Lease
+  // the claim held. Returns FailedPrecondition if the claim is not read-only or another release is
+  // pending.
   absl::Status StartNextAttempt(StatusEdit edit, api::Site site = api::Site::Here());
 
   // Sets a condition in a status about to be written.
   void SetCondition(const char* type, bool value, absl::string_view reason,
                     absl::string_view message, api::PtahSchemaStatus& next);
 
-  // Reads the resource again, directly, and fences it again (refuse-newer-state). Errors: NotFound
-  // when it is gone; FailedPrecondition when a newer manager has written it.
+  // Re-reads the resource, uncached. Returns NotFound if it was deleted, or FailedPrecondition if a
+  // newer manager has written it (refuse-newer-state).
   absl::Status Reread();
 
  private:
   absl::Status Store(api::PtahSchema next, api::Subresource subresource, api::Site site);
-  // Sets to False what the rest of a status about to be written no longer bears out.
+  // Sets conditions to False if they contradict the rest of `next`.
   void ClearOutdatedConditions(api::PtahSchemaStatus& next);
 
   const dispatch::Context& context_;
@@ -123,7 +125,7 @@ class Pass {
   std::optional<int64_t> now_ms_;
 };
 
-// Ends the pass now when `written` is OK, with its error otherwise.
+// Returns an immediate requeue if `written` is OK, and the error otherwise.
 inline PassResult NowOr(const absl::Status& written) {
   return written.ok() ? PassResult::Now() : PassResult::Error(written);
 }

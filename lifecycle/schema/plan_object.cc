@@ -13,8 +13,8 @@
 namespace lifecycle::schema {
 namespace {
 
-// The record and the object carry the same identity under the same names. Manager identity
-// included: it binds nothing, but a record that names another publisher names another publication.
+// Compares the record with the object. This includes the manager identity, because a different
+// publisher implies a different publication.
 bool SamePlan(const api::PlanRecord& record, const api::PtahSchemaPlan& plan) {
   const api::PtahSchemaPlanSpec& spec = plan.spec();
   return record.uid() == plan.metadata().uid() && record.fingerprint() == spec.fingerprint() &&
@@ -35,7 +35,7 @@ bool SamePlan(const api::PlanRecord& record, const api::PtahSchemaPlan& plan) {
          record.runner_protocol_version() == spec.runner_protocol_version();
 }
 
-// The evidence the plan was computed from still stands in status and spec.
+// Returns true if the plan's inputs still match the schema's spec and status.
 bool EvidenceHolds(const api::PtahSchema& schema, const api::PtahSchemaPlanSpec& plan) {
   const api::PtahSchemaStatus& status = schema.status();
   return plan.artifact_digest() == status.source().digest() &&
@@ -46,7 +46,7 @@ bool EvidenceHolds(const api::PtahSchema& schema, const api::PtahSchemaPlanSpec&
          plan.policy_fingerprint() == PolicyFingerprint(schema);
 }
 
-// What this build reads from the bytes is what the plan says of itself.
+// Returns true if the parsed content agrees with the summary in the plan's spec.
 bool ContentMatchesSpec(const api::PtahSchemaPlanSpec& plan, const std::string& bytes) {
   const absl::StatusOr<api::PlanContent> content = api::ParsePlanContent(bytes);
   return content.ok() && content->dialect == plan.dialect() &&

@@ -1,8 +1,7 @@
-// A published plan of a schema: its identity, and whether it is still what status says it is.
+// Reads a published PtahSchemaPlan and checks that it still matches the schema.
 //
-// Every check is a direct re-read. The plan object, its storage and the policy object have each to
-// be the very ones the plan was computed under, by UID and by digest: a plan republished under the
-// same name is another plan.
+// All reads are uncached. The plan, its chunks and the verification policy are compared by both UID
+// and digest, so a plan recreated under the same name counts as a different plan.
 //
 // See: drop-an-outdated-plan, drop-a-plan-of-another-policy, authorize-the-claim,
 // only-the-authorized-plan, docs/lifecycle/objects.md#plan-record,
@@ -27,33 +26,33 @@ inline constexpr int64_t kPlanContractVersion = 3;
 using StoredPlan = api::Stored<api::PtahSchemaPlan>;
 using StoredChunk = api::Stored<api::PtahSchemaPlanChunk>;
 
-// Returns the fingerprint of a plan: of everything it binds but the manager that published it, so
-// that two publications of one decision are one object.
+// Returns the plan's fingerprint. It excludes the publishing manager's identity, so different
+// managers publish the same plan under the same name.
 std::string PlanFingerprint(const api::PtahSchemaPlanSpec& plan);
 
-// Returns the record of a stored plan as status keeps it, without an approval.
+// Returns the status.plan record for `plan`, without an approval.
 api::PlanRecord RecordOf(const api::PtahSchemaPlan& plan);
 
-// True when the plan's storage is committed: every chunk published, condition Ready True.
+// Returns true if every chunk is published and the plan's Ready condition is True.
 bool StorageReady(const api::PtahSchemaPlan& plan);
 
-// drop-an-outdated-plan. True when `plan` is the object status.plan names and every binding still
-// equals the evidence in status and what the spec asks for.
+// Returns true if `plan` is the object in status.plan, is Ready, is not being deleted, and still
+// matches the schema's spec and status (drop-an-outdated-plan).
 bool PlanIsCurrent(const api::PtahSchema& schema, const api::PtahSchemaPlan& plan);
 
-// Reads the plan object status.plan names. Returns nullopt when it is gone. Errors: any other.
+// Reads the plan named in status.plan. Returns nullopt for NotFound and propagates other errors.
 absl::StatusOr<std::optional<StoredPlan>> ReadPlan(Pass& pass);
 
-// Reads the verification policy the spec names. Returns nullopt when the object or its key is
-// missing, which binds nothing. Errors: any other answer of the API server.
+// Reads the verification policy named in the spec. Returns nullopt if the ConfigMap or its key is
+// missing, and propagates other errors.
 absl::StatusOr<std::optional<PolicyIdentity>> ReadPolicy(Pass& pass);
 
-// True when the policy is the one the plan was computed under.
+// Returns true if `policy` exists and has the UID and digest recorded in `plan`.
 bool PolicyBinds(const std::optional<PolicyIdentity>& policy, const api::PlanRecord& plan);
 
-// authorize-the-claim. Reads the plan's chunks and puts its bytes together. Returns nullopt when
-// they do not reconstruct (a chunk missing, replaced or changed), or when this build reads
-// something else from them than the plan says. Errors: any other answer of the API server.
+// Reads and verifies the plan's chunks (authorize-the-claim). Returns nullopt if a chunk is
+// missing, replaced or changed, or the parsed content contradicts the plan's spec. Propagates other
+// API errors.
 absl::StatusOr<std::optional<std::vector<StoredChunk>>> ReadVerifiedChunks(
     Pass& pass, const api::PtahSchemaPlan& plan);
 

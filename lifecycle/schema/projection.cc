@@ -13,8 +13,7 @@
 namespace lifecycle::schema {
 namespace {
 
-// Name, owner, labels, immutability and the one key. What the server assigns is left out: whoever
-// wrote it, these make it this plan's projection or not.
+// Compares the owner, labels, immutability and data. Ignores server-assigned fields.
 bool IsProjection(const api::ConfigMap& stored, const api::ConfigMap& expected) {
   if (stored.metadata().owner_references_size() != 1 ||
       !api::Equal(stored.metadata().owner_references(0), expected.metadata().owner_references(0))) {

@@ -1,9 +1,8 @@
-// The projection of a plan: the immutable ConfigMaps an Apply Pod reads it through.
+// Copies a plan's chunks into immutable ConfigMaps (projections) that the Apply Pod mounts.
 //
-// An Apply Pod holds no Kubernetes credential and a kubelet mounts no custom resource, so each
-// chunk is copied into a ConfigMap under the chunk's own name, owned by the plan. One that stands
-// already is read back and has to be exactly this plan's; anything else under the name is a
-// conflict that no retry can clear.
+// The Pod has no Kubernetes credentials and cannot mount a custom resource. Each ConfigMap has its
+// chunk's name and is owned by the plan. An existing ConfigMap must match; otherwise there is a
+// conflict that retrying cannot resolve.
 //
 // See: stage-the-plan, plan-projected, projection-is-exactly-its-plan,
 // docs/lifecycle/objects.md#projection.
@@ -20,14 +19,14 @@
 
 namespace lifecycle::schema {
 
-// Returns the projection of one verified chunk.
+// Returns the ConfigMap for one verified chunk.
 api::ConfigMap ProjectionOf(const api::PtahSchema& schema, const api::PtahSchemaPlan& plan,
                             const api::PtahSchemaPlanChunk& chunk);
 
 enum class Staged { kAll, kConflict };
 
-// Writes every projection that is missing, in index order, and reads the others back.
-// Errors: any answer of the API server but AlreadyExists; the claim stays.
+// Creates missing projections in index order and verifies existing ones. Returns kConflict if one
+// differs. Propagates API errors other than AlreadyExists.
 absl::StatusOr<Staged> StageProjections(Pass& pass, const api::PtahSchemaPlan& plan,
                                         const std::vector<StoredChunk>& chunks);
 

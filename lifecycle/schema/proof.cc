@@ -21,8 +21,8 @@ namespace lifecycle::schema {
 
 using dispatch::StepResult;
 
-// renew-for-the-proof. The realm is held under the Apply's operation ID; under another epoch
-// somebody else may have written in between, so the outcome is unknown and the reading starts over
+// The Lease is held under the Apply's operation ID. If its epoch changed, another holder may have
+// written to the database, so the outcome becomes unknown and the proof restarts
 // (proof-lease-lost).
 StepResult RenewProof(Pass& pass) {
   pass.client().Journal("renew-for-the-proof");
@@ -54,7 +54,7 @@ StepResult RenewProof(Pass& pass) {
 
 namespace {
 
-// Lists the Apply's Pods, and adds what they show to the record.
+// Lists the Apply's Pods and merges the evidence into the pending observation.
 absl::StatusOr<rules::PodsRead> ReadApplyPods(Pass& pass) {
   const api::PendingObservation& proof = *pass.proof();
   ASSIGN_OR_RETURN(const dispatch::PodEvidence evidence,
@@ -90,7 +90,7 @@ absl::StatusOr<bool> ApplyPodMayRun(Pass& pass) {
   return step.response == rules::ApplyPodResult::kYes;
 }
 
-absl::Status ShowStayingPods(Pass& pass, bool active) {
+absl::Status ShowLingeringPods(Pass& pass, bool active) {
   const api::PendingObservation& proof = *pass.proof();
   const std::optional<std::string> message = dispatch::StayingPodsToShow(
       pass.client(), {pass.metadata().namespace_(), proof.apply_job_name(), proof.apply_job_uid()},
@@ -108,7 +108,7 @@ PassResult WorkOnProof(Pass& pass) {
   if (StepResult ended = RenewProof(pass)) return *std::move(ended);
   ASSIGN_OR_RETURN(const bool active, ApplyPodMayRun(pass));
   if (StepResult suspended = SuspendProof(pass)) return *std::move(suspended);
-  RETURN_IF_ERROR(ShowStayingPods(pass, active));
+  RETURN_IF_ERROR(ShowLingeringPods(pass, active));
   const int64_t poll_ms = pass.timing().supervision_poll_ms;
   const int64_t left_ms = pass.proof()->observe_after_ms() - pass.NowMs();
   if (!active && left_ms <= 0) {

@@ -1,12 +1,11 @@
-// The proof a schema's Apply leaves: under the Apply's own Lease, nothing overtakes it.
+// Drives the proof: the Observe and Plan that check the database after a PtahSchema Apply.
 //
-// While the record stands its realm is renewed on every pass, no proof is claimed while an Apply
-// Pod may still run or before the horizon, and the only claims written are the Observe and the Plan
-// that settle it.
+// While status.pendingObservation is set, every pass renews the Apply's Lease and no other work is
+// claimed. The proof starts only when no Apply Pod can still run and observeAfter has passed.
 //
-// See: renew-for-the-proof, pause-a-suspended-proof, watch-the-applys-pods,
-// wait-out-the-apply, claim-the-proof, pod-evidence-merged, proof-lease-lost,
-// only-reads-under-a-proof, proof-waits-for-the-executor, docs/lifecycle/tables.md#using-the-lease,
+// See: renew-for-the-proof, pause-a-suspended-proof, watch-the-applys-pods, wait-out-the-apply,
+// claim-the-proof, pod-evidence-merged, proof-lease-lost, only-reads-under-a-proof,
+// proof-waits-for-the-executor, docs/lifecycle/tables.md#using-the-lease,
 // docs/lifecycle/tables.md#may-an-applys-pod-still-run.
 
 #ifndef LIFECYCLE_SCHEMA_PROOF_H_
@@ -18,22 +17,22 @@
 
 namespace lifecycle::schema {
 
-// J. Always ends the pass. `pass` has a pendingObservation and no claim.
+// Renews the Lease, then waits or claims the proof's next operation. Ends the pass. Requires a
+// pending observation and no claim.
 PassResult WorkOnProof(Pass& pass);
 
-// renew-for-the-proof. Renews the realm for the proof. Goes on when it is held under the record's
-// epoch.
+// Renews the proof's Lease (renew-for-the-proof). Returns nullopt if it is held with the recorded
+// epoch, and otherwise a result that ends the pass.
 dispatch::StepResult RenewProof(Pass& pass);
 
-// watch-the-applys-pods, the Pod fence: whether an Apply Pod of the record may still run. Merges
-// what it saw into the record where that grew (pod-evidence-merged). A Job that a rotation's record
-// names is worked off first, and then the answer is yes for this pass (work-off-the-retired-job).
-// Errors: the Pods could not be listed, or the merge not written.
+// Returns true if a Pod of the recorded Apply may still run (watch-the-applys-pods), and stores any
+// new Pod evidence (pod-evidence-merged). If a rotation retired the Job, advances its cleanup and
+// returns true (work-off-the-retired-job). Propagates API errors.
 absl::StatusOr<bool> ApplyPodMayRun(Pass& pass);
 
-// report-a-lingering-pod: shows that a Pod of the Apply has not stopped in time, and no longer
-// shows it. `active` as ApplyPodMayRun answers.
-absl::Status ShowStayingPods(Pass& pass, bool active);
+// Sets or clears the Ready message about an Apply Pod that has outlived its deadline
+// (report-a-lingering-pod). `active` is the result of ApplyPodMayRun.
+absl::Status ShowLingeringPods(Pass& pass, bool active);
 
 }  // namespace lifecycle::schema
 

@@ -29,8 +29,8 @@ void SetOwner(api::Kind kind, const api::ObjectMeta& owner, api::ObjectMeta& met
   reference.set_block_owner_deletion(true);
 }
 
-// What the Plan's claim and the resource bind the plan to. A proof's Plan is bound to the record
-// the Apply left; both are what the claim carries.
+// Builds the plan's spec from the claim and the resource. During a proof, the claim's values come
+// from the pending observation.
 api::PtahSchemaPlanSpec SpecOf(const Pass& pass, const api::FramePayload& frame,
                                const api::PlanContent& content) {
   const api::PtahSchemaStatus& status = pass.status();
@@ -66,7 +66,7 @@ api::PtahSchemaPlanSpec SpecOf(const Pass& pass, const api::FramePayload& frame,
   return plan;
 }
 
-// Equal apart from the manager that published it, which binds nothing.
+// Compares two plans, ignoring which manager published them.
 bool SameApartFromPublisher(const api::PtahSchemaPlan& stored, const api::PtahSchemaPlan& wanted) {
   api::PtahSchemaPlanSpec spec = wanted.spec();
   spec.set_controller_image(stored.spec().controller_image());

@@ -1,8 +1,7 @@
-// Publishing a plan: the plan object, its chunks in order, and the commit that makes it Ready.
+// Publishes a PtahSchemaPlan: creates the plan and its chunks, then marks the plan Ready.
 //
-// The name follows from the fingerprint, so a publication that stopped anywhere is found again and
-// finished, by whichever manager comes next. Ready is the commit of storage that is not
-// transactional: nothing approves or applies a plan without it.
+// Names derive from the plan's fingerprint, so any manager can resume an interrupted publication.
+// The Ready condition is the commit point. A plan cannot be approved or applied without it.
 //
 // See: record-a-reading, settle-the-proof, schema-plan-created, plan-chunk-created,
 // plan-made-ready, publication-resumes, docs/lifecycle/objects.md#ptahschemaplan,
@@ -23,25 +22,26 @@ namespace lifecycle::schema {
 
 struct Published {
   std::optional<StoredPlan> plan =
-      std::nullopt;  // Ready. Nullopt when the frame holds no plan to publish.
+      // The Ready plan, or nullopt if the frame has no valid plan; `why_not` then explains why.
+      std::nullopt;
   std::string why_not = "";
 };
 
-// Publishes the plan that the frame of the active Plan claim holds, or finishes its publication.
-// Errors: the API server's, and FailedPrecondition while an object under one of the names is
-// something else; the claim stays.
+// Publishes the plan in the active Plan claim's result frame, or resumes publishing it. Returns
+// FailedPrecondition if a conflicting object has one of the names, and propagates API errors. Does
+// not modify the claim.
 absl::StatusOr<Published> PublishPlan(Pass& pass, const api::FramePayload& frame);
 
-// Splits a plan's bytes into chunks of `chunk_bytes`, at least one, in order; the last may be
-// shorter. Empty bytes have no chunk.
+// Splits `bytes` into chunks of `chunk_bytes`, which must be positive. The last chunk may be
+// shorter. Empty input gives no chunks.
 std::vector<std::string> SplitIntoChunks(const std::string& bytes, size_t chunk_bytes);
 
-// Returns the plan object of a schema: everything but the server's own fields. The spec of `plan`
-// is complete but for its fingerprint and chunks.
+// Builds the plan object to create. Fills in the fingerprint and chunk references; all other fields
+// of `plan` must be set.
 api::PtahSchemaPlan PlanObjectOf(const api::PtahSchema& schema, api::PtahSchemaPlanSpec plan,
                                  const std::vector<std::string>& chunks);
 
-// Returns one chunk of a stored plan, owned by it.
+// Builds the chunk object at `index`, owned by the already stored `plan`.
 api::PtahSchemaPlanChunk ChunkObjectOf(const api::PtahSchema& schema,
                                        const api::PtahSchemaPlan& plan, int64_t index,
                                        const std::string& data);

@@ -21,8 +21,7 @@ using StoredJob = api::Stored<api::Job>;
 
 constexpr int kDriftFindingsMax = 64;
 
-// record-a-reading: TTL, then one patch with the result and without the claim, then what is owed
-// goes back.
+// record-a-reading: sets the TTL, stores the result and clears the claim, then releases the realm.
 PassResult Retire(Pass& pass, StoredJob& job, StatusEdit edit, api::Site site = api::Site::Here()) {
   pass.client().Journal("record-a-reading");
   RETURN_IF_ERROR(SetCleanupTtl(pass, job));
@@ -34,7 +33,7 @@ PassResult AcceptResolve(Pass& pass, StoredJob& job, const api::FramePayload& fr
   const api::SourceRecord& before = pass.status().source();
   const bool moved = before.digest() != frame.resolved_digest() ||
                      before.resolved_reference() != frame.resolved_reference();
-  // What was approved is the plan for another artifact.
+  // The approval was for a plan of the previous artifact.
   RETURN_IF_ERROR(moved ? MarkRecordedApprovalStale(pass) : absl::OkStatus());
   return Retire(pass, job, [&](api::PtahSchemaStatus& next) {
     api::SourceRecord source;
@@ -54,8 +53,7 @@ PassResult AcceptResolve(Pass& pass, StoredJob& job, const api::FramePayload& fr
   });
 }
 
-// check-a-reading: the policy has to be the claim's in the frame and live, or its verdict is of
-// another one.
+// check-a-reading: both the frame's policy and the current policy must match the claim's.
 PassResult AcceptVerify(Pass& pass, StoredJob& job, const api::FramePayload& frame) {
   const PolicyIdentity claimed = {pass.claim()->verification_policy_uid(),
                                   pass.claim()->verification_policy_digest()};
@@ -87,8 +85,8 @@ PassResult AcceptVerify(Pass& pass, StoredJob& job, const api::FramePayload& fra
   });
 }
 
-// The plan goes, and an approval of it waits for the one that the next reading makes: it may be the
-// same (keep-what-still-fits).
+// Clears the plan but not its approval, because the next Plan may be identical
+// (keep-what-still-fits).
 PassResult AcceptObserve(Pass& pass, StoredJob& job, const api::FramePayload& frame) {
   if (frame.coordination_digest() != pass.claim()->coordination_digest()) {
     return RetryReading(pass, &job, "a different database was read");
@@ -115,7 +113,7 @@ PassResult AcceptPlan(Pass& pass, StoredJob& job, const api::FramePayload& frame
   if (frame.coordination_digest() != pass.claim()->coordination_digest()) {
     return RetryReading(pass, &job, "the plan was computed for a different realm");
   }
-  // What was observed was another one, and the claim keeps to that: it would fail for ever.
+  // The claim pins the observed database, so retrying it would fail forever.
   if (frame.target_identity_digest() != pass.claim()->target_identity_digest()) {
     return ResolveSourceAgain(pass, job, "the planned database differs from the observed database");
   }

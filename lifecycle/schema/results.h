@@ -1,4 +1,5 @@
-// What an accepted reading writes: the result and the end of its claim in one patch.
+// Validates and stores the results of a PtahSchema's read-only operations. One status patch stores
+// the result and clears the claim.
 //
 // See: check-a-reading, record-a-reading, schema-reading-recorded, schema-plan-recorded,
 // docs/lifecycle/passes.md.
@@ -13,15 +14,15 @@
 
 namespace lifecycle::schema {
 
-// True for a frame whose refusal is itself the answer: a verification that refused the artifact, a
-// plan that would touch a protected table.
+// Returns true if the frame's error is a definite result that should not be retried: verification
+// refused the artifact, the plan touches a protected table, or the artifact does not exist.
 bool IsAccountedRefusal(const Pass& pass, const api::FramePayload& frame);
 
-// The result of a read-only claim whose frame is its own. Validated against the claim first; a
-// mismatch runs the claim again (retry-the-reading). Always ends the pass.
+// Validates `frame` against the read-only claim and stores the result, or retries or discards the
+// claim on a mismatch (retry-the-reading). `frame` must come from the claim's Job. Ends the pass.
 PassResult AcceptReading(Pass& pass, api::Stored<api::Job>& job, const api::FramePayload& frame);
 
-// Returns status.target as an accepted Observe found it.
+// Builds status.target from an accepted Observe result.
 api::TargetRecord TargetRecordOf(const Pass& pass, const api::FramePayload& frame, int64_t now_ms);
 
 }  // namespace lifecycle::schema

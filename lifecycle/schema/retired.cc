@@ -38,7 +38,7 @@ void RemovePlan(api::PtahSchemaStatus& next) {
   if (!next.pending_binding_retirement().has_job()) next.clear_pending_binding_retirement();
 }
 
-// Returns the Job of that name, nullopt when there is none. Errors: any other answer.
+// Reads a Job. Returns nullopt for NotFound.
 absl::StatusOr<std::optional<StoredJob>> ReadJob(Pass& pass, const std::string& name) {
   absl::StatusOr<StoredJob> read = pass.client().Get<api::Job>(pass.metadata().namespace_(), name);
   if (read.ok()) return std::optional<StoredJob>(*std::move(read));
@@ -46,15 +46,14 @@ absl::StatusOr<std::optional<StoredJob>> ReadJob(Pass& pass, const std::string& 
   return read.status();
 }
 
-// The finalizer goes when no record needs it; the retirement record alone does not.
+// Removes the finalizer unless a claim, proof or release needs it. A retirement record does not.
 absl::Status RemoveIdleFinalizer(Pass& pass) {
   const bool needed = pass.claim() != nullptr || pass.proof() != nullptr || !pass.HasFinalizer() ||
                       pass.status().has_pending_lock_release();
   return needed ? absl::OkStatus() : pass.RemoveFinalizer();
 }
 
-// sweep-the-retired-plan. Swept again by the next pass when this one stops before the record's
-// write.
+// sweep-the-retired-plan. After a crash before the status write, the next pass sweeps again.
 PassResult RetirePlan(Pass& pass) {
   pass.client().Journal("sweep-the-retired-plan");
   RETURN_IF_ERROR(SweepApprovals(pass, OpenRetirement(pass).plan()));
@@ -62,8 +61,7 @@ PassResult RetirePlan(Pass& pass) {
   return NowOr(RemoveIdleFinalizer(pass));
 }
 
-// Whether a Pod of the reading's Job, which is gone or replaced, may still read. Pods outlive their
-// Job.
+// Returns true if a Pod of the deleted or replaced Job may still read the database.
 absl::StatusOr<bool> PodsMayStillRead(Pass& pass) {
   const api::RetiredJob& job = OpenRetirement(pass).job();
   ASSIGN_OR_RETURN(const auto pods, dispatch::PodsOf(pass.client(), {pass.metadata().namespace_(),
@@ -73,7 +71,7 @@ absl::StatusOr<bool> PodsMayStillRead(Pass& pass) {
   });
 }
 
-// A Job of this resource that may be the one the record means.
+// Returns true if this resource owns `job` and it has the recorded UID, if any.
 bool MayBeRetiredJob(const Pass& pass, const api::Job& job) {
   const std::string& recorded = OpenRetirement(pass).job().uid();
   return (recorded.empty() || recorded == job.metadata().uid()) &&
@@ -89,8 +87,8 @@ PassResult RecordUidOfReading(Pass& pass, const std::string& uid) {
   }));
 }
 
-// wait-for-the-retired-reading. What the renewal says decides nothing but when to look again: a
-// claim that lost its realm goes like one that kept it.
+// wait-for-the-retired-reading. The renewal affects only the requeue time; the claim is dropped
+// later whether or not it lost the Lease.
 PassResult WaitForReading(Pass& pass) {
   pass.client().Journal("wait-for-the-retired-reading");
   ClaimWork work(pass);
@@ -108,7 +106,7 @@ PassResult DropReading(Pass& pass) {
   return NowOr(pass.HandBack());
 }
 
-// work-off-the-retired-job for the read-only claim a rotation kept.
+// work-off-the-retired-job for a read-only claim from before the rotation.
 PassResult WorkOffReading(Pass& pass) {
   pass.client().Journal("work-off-the-retired-job");
   ASSIGN_OR_RETURN(std::optional<StoredJob> job, ReadJob(pass, OpenRetirement(pass).job().name()));
@@ -132,7 +130,7 @@ PassResult WorkOffReading(Pass& pass) {
     case rules::RetiredReadOnlyAction::kWait:
       return WaitForReading(pass);
     case rules::RetiredReadOnlyAction::kTtlThenDrop: {
-      // One that is over and never ends gets none.
+      // A Job that never became terminal gets no TTL.
       if (!dispatch::EndOf(**job).terminal) break;
       pass.client().Journal("clean-up-the-retired-reading");
       RETURN_IF_ERROR(SetCleanupTtl(pass, *job));
@@ -145,8 +143,7 @@ PassResult WorkOffReading(Pass& pass) {
   return DropReading(pass);
 }
 
-// stray-retirement-dropped: nothing in status carries the Job the record names, so nothing can be
-// worked off.
+// stray-retirement-dropped: no claim or proof refers to the retired Job, so no cleanup is possible.
 PassResult RemoveRecord(Pass& pass) {
   pass.client().Journal("drop-a-stray-retirement");
   RETURN_IF_ERROR(pass.WriteStatus(

@@ -1,9 +1,10 @@
-// Working off what a rotation of the execution binding left: the retired plan first, then the Job.
+// Cleans up the plan and Job in status.pendingBindingRetirement after an execution binding
+// rotation.
 //
-// Neither decides anything any more. What matters is that an approval of the retired plan is shown
-// as stale, that nobody else gets the realm while a Pod of the retired Job can reach the database,
-// and that a retired Apply's Job is looked for until no late create of it can run any more. Each
-// obligation goes as it is met, and the record with its last one.
+// First the old plan's approvals are marked Stale. Then the controller holds the realm until the
+// old Job's Pods can no longer reach the database. It keeps looking for a missing Apply Job until a
+// delayed create could no longer run. Each entry is cleared when done, and the record is removed
+// once empty.
 //
 // See: finish-one-rotation-first, sweep-the-retired-plan, work-off-the-retired-job,
 // prove-during-a-retirement, sweep-after-the-proof, retired-plan-cleared, retired-reading-found,
@@ -20,17 +21,17 @@
 
 namespace lifecycle::schema {
 
-// sweep-the-retired-plan, and work-off-the-retired-job for a kept read-only claim. `pass` has a
-// pendingBindingRetirement. Goes on when all that is left is an Apply's Job that the pending
-// observation carries: the proof works that off.
+// Performs the next cleanup step (sweep-the-retired-plan, work-off-the-retired-job) and ends the
+// pass. Returns nullopt instead if only an Apply's Job remains, which the proof handles. Requires a
+// pendingBindingRetirement.
 dispatch::StepResult WorkOffRetirement(Pass& pass);
 
-// True when the retirement record names the Job of the pending observation's Apply.
+// Returns true if there is no claim and the retirement record names the pending observation's Job.
 bool RetirementNamesApply(const Pass& pass);
 
-// work-off-the-retired-job for that Job, inside the Pod fence (watch-the-applys-pods): at most one
-// write of the record. `pods_running`: some Pod of the Job's has not stopped; looked at where its
-// UID is known. Errors: the API server's; the obligation stays.
+// Performs the next cleanup step for a retired Apply's Job, with at most one status write
+// (work-off-the-retired-job). `pods_running` is true if any of its Pods has not stopped; it is used
+// only if the Job's UID is known. Propagates API errors.
 absl::Status WorkOffRetiredApply(Pass& pass, bool pods_running);
 
 }  // namespace lifecycle::schema

@@ -42,8 +42,8 @@ bool RunsUnderItsBinding(const Pass& pass) {
          dispatch::CanFollow(pass.status().execution_binding(), pass.context().configuration);
 }
 
-// The epoch that goes. A claim of another epoch than the one in force is what is to be retired; a
-// stored binding without an epoch is older than its evidence.
+// Returns the epoch being retired: the claim's if there is one, else the binding's, else the
+// plan's.
 std::string RetiredEpoch(const api::PtahSchemaStatus& status) {
   if (status.has_active_operation()) return status.active_operation().execution_binding_id();
   const std::string& stored = status.execution_binding().epoch();
@@ -83,7 +83,7 @@ api::RetiredJob JobOf(rules::RetirementJob job, const api::PtahSchemaStatus& bef
   return retired;
 }
 
-// What the retired epoch leaves; the record is written only with something in it.
+// Sets pendingBindingRetirement if there is a plan or Job to clean up.
 void RecordRetirement(const api::PtahSchemaStatus& before, const std::string& retired_epoch,
                       rules::RetirementJob job, api::PtahSchemaStatus& next) {
   api::PendingBindingRetirement record;
@@ -99,8 +99,8 @@ void RecordRetirement(const api::PtahSchemaStatus& before, const std::string& re
   }
 }
 
-// Everything read under the old components has to be read again. Without a plan in status and with
-// no approval required, admission takes no approval from this write on.
+// Invalidates everything read with the old components. Clearing the plan and ApprovalRequired also
+// makes admission reject new approvals.
 void MarkForRefresh(Pass& pass, api::PtahSchemaStatus& next) {
   next.clear_plan();
   if (next.has_source()) next.mutable_source()->clear_verified();
@@ -120,8 +120,7 @@ PassResult Install(Pass& pass, const api::ExecutionBinding& binding) {
       [&](api::PtahSchemaStatus& next) { *next.mutable_execution_binding() = binding; }));
 }
 
-// record-the-run-and-rotate: the account, the new epoch and what is left of the old one in one
-// patch.
+// record-the-run-and-rotate: writes the outcome, the new epoch and the retirement in one patch.
 PassResult RotateDispatchedApply(Pass& pass) {
   pass.client().Journal("keep-a-run-through-a-rotation");
   pass.client().Journal("record-the-run-and-rotate");

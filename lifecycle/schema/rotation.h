@@ -1,10 +1,9 @@
-// The execution binding of a schema: the first one, and its rotation when the components this
-// manager runs with are others.
+// Installs a PtahSchema's execution binding, and rotates it when the configured component versions
+// change.
 //
-// The write that installs a new epoch takes the plan out of status and names, in one record, what
-// the old epoch leaves: the plan whose approvals are still to be swept, and the Job that may still
-// run. A dispatched Apply never loses its account to an upgrade, it becomes a proof in that same
-// write. While the record stands no other rotation starts, so it always describes one epoch.
+// One status write installs the new epoch, clears the plan, and lists the old plan and Job in
+// pendingBindingRetirement for cleanup (retired.h). A dispatched Apply becomes a pending
+// observation in the same write. No other rotation starts until the cleanup is complete.
 //
 // See: follow-the-binding, notice-a-new-binding, finish-one-rotation-first,
 // record-the-first-binding, keep-a-run-through-a-rotation, rebind-the-schema,
@@ -21,16 +20,17 @@
 
 namespace lifecycle::schema {
 
-// follow-the-binding. Goes on when the binding in force is this manager's and nothing of a retired
-// one is left, or when what is left is an Apply's Job, which the proof works off
+// Installs, rotates or cleans up the binding and ends the pass (follow-the-binding). Returns
+// nullopt instead if there is nothing to do, the rotation waits for a running Apply
+// (finish-a-run-before-the-upgrade), or the proof handles the remaining cleanup
 // (prove-during-a-retirement).
 dispatch::StepResult ReconcileBinding(Pass& pass);
 
-// True when status.plan is of the binding in force; without a plan nothing differs.
+// Returns true if status.plan is unset or was computed under the current binding.
 bool PlanIsInForce(const Pass& pass);
 
-// rebind-the-schema. Ends the pass. The claim, if any, is read-only, undispatched or of an unknown
-// type. Errors (in the result): FailedPrecondition while an earlier rotation is not worked off
+// Starts a new epoch and ends the pass (rebind-the-schema). The claim, if any, must not be a
+// dispatched Apply. Returns FailedPrecondition while an earlier retirement is pending
 // (rotation-forgets-nothing).
 PassResult RotateBinding(Pass& pass);
 

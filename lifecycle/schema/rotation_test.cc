@@ -1,4 +1,4 @@
-// A rotation of the execution binding at each point of a claim's life, and what it leaves.
+// Tests rotating the execution binding at each stage of a claim, and the cleanup afterwards.
 
 #include <gtest/gtest.h>
 
@@ -15,13 +15,13 @@ std::string OtherImage(char digit) {
   return "registry.example/ptah@sha256:" + std::string(64, digit);
 }
 
-// Another release takes over: its components are others.
+// Simulates an upgrade to different component versions.
 void Upgrade(SchemaFixture& fixture, char digit = '9') {
   fixture.configuration.executor_image = OtherImage(digit);
   fixture.Restart();
 }
 
-// The same, and it could not read what runs.
+// Simulates an upgrade to a manager that cannot read the results of running Jobs.
 void UpgradeProtocol(SchemaFixture& fixture) {
   ++fixture.configuration.runner_protocol_version;
   Upgrade(fixture);
@@ -39,7 +39,7 @@ const api::Job& JobOf(const SchemaFixture& fixture, const std::string& name) {
   return fixture.env.At<api::Job>(kNamespace, name);
 }
 
-// The ordinary chain up to a recorded Plan Job that runs.
+// Runs until a Plan Job is recorded and running.
 bool RunToRecordedPlan(SchemaFixture& fixture) {
   fixture.report = [](api::FramePayload& frame) {
     frame.set_resolved_digest(api::DigestOf("artifact"));
@@ -215,7 +215,7 @@ TEST(RotationTest, AReadingsPodThatOutlivesItsJobIsWaitedForUntilItsOwnDeadline)
     pod.mutable_status()->set_phase(api::pod_phase::kRunning);
     pod.mutable_status()->set_start_time_ms(start_ms);
   });
-  // Its grace, and half a minute for the news.
+  // The grace period, plus 30 seconds for status to propagate.
   const int64_t deadline_ms =
       start_ms + (JobOf(fixture, name).spec().active_deadline_seconds() + 60) * 1000;
   Upgrade(fixture);
@@ -449,8 +449,8 @@ TEST(RotationTest, AProofClaimIsKeptUntilItsJobStopsAndTheProofStaysOpen) {
   EXPECT_FALSE(fixture.status().has_pending_lock_release());
   EXPECT_FALSE(fixture.RealmIsFree());
   ASSERT_TRUE(fixture.RunUntil([&] { return fixture.IsSettled(); }));
-  // The Apply was read, under an epoch that is no longer in force: its convergence is still its
-  // own, and what follows is read anew.
+  // The Apply's result was read under the old epoch. Convergence is still attributed to it, and the
+  // readings then restart.
   EXPECT_TRUE(fixture.status().has_applied());
   EXPECT_EQ(fixture.status().phase(), api::phase::kPending);
 }
@@ -468,7 +468,7 @@ TEST(RotationTest, DeletedSchemaCleansUpItsRetiredApply) {
   EXPECT_TRUE(fixture.RealmIsFree());
 }
 
-// Whatever write a process stops at, what a rotation left is worked off, by one Apply Job at most.
+// After a crash at any write, the cleanup completes with at most one Apply Job.
 TEST(RotationTest, CompletesAfterAStopAtEveryDurableWrite) {
   for (const bool dispatched : {false, true}) {
     for (int boundary = 0;; ++boundary) {
@@ -530,8 +530,8 @@ TEST(RotationTest, AnyEvidenceAloneMakesTheFirstBindingARotation) {
   }
 }
 
-// clean-up-the-retired-reading: an error ends the pass, for nobody comes back for the Job once its
-// record is gone.
+// clean-up-the-retired-reading: a TTL error must end the pass, because the Job is never revisited
+// once its record is cleared.
 TEST(RotationTest, AReadingsJobIsNotForgottenWithoutItsCleanupTtl) {
   SchemaFixture fixture;
   ASSERT_TRUE(RunToRecordedPlan(fixture));
@@ -550,8 +550,8 @@ TEST(RotationTest, AReadingsJobIsNotForgottenWithoutItsCleanupTtl) {
   EXPECT_EQ(JobOf(fixture, name).spec().ttl_seconds_after_finished(), 300);
 }
 
-// wait-for-the-retired-reading, let-the-retired-reading-go: a Job that replaced the reading's own
-// is somebody else's.
+// wait-for-the-retired-reading, let-the-retired-reading-go: a replacement Job does not belong to
+// the claim.
 TEST(RotationTest, DoesNotWaitForAReplacementJob) {
   SchemaFixture fixture;
   ASSERT_TRUE(RunToRecordedPlan(fixture));

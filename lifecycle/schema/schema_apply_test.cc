@@ -1,4 +1,4 @@
-// A schema's Apply from its published plan to its settled account, on a door of a map.
+// Tests a schema's Apply from published plan to settled proof, using MemoryEnv.
 
 #include <gtest/gtest.h>
 
@@ -19,7 +19,7 @@
 namespace lifecycle::schema {
 namespace {
 
-// The schema is in the middle of its chain of readings, without a plan.
+// Puts the schema partway through its read-only operations, without a plan.
 void BeginAt(const char* phase, SchemaFixture& fixture) {
   fixture.EditStatus([&](api::PtahSchemaStatus& status) {
     status.clear_plan();
@@ -27,7 +27,7 @@ void BeginAt(const char* phase, SchemaFixture& fixture) {
   });
 }
 
-// The frame says that the reference means this artifact.
+// Makes the frame resolve the reference to this artifact.
 void Pin(const char* artifact, api::FramePayload& frame) {
   frame.set_resolved_digest(api::DigestOf(artifact));
   frame.set_resolved_reference("registry.example/orders@" + frame.resolved_digest());
@@ -107,8 +107,8 @@ TEST(SchemaApplyTest, WithoutAnApprovalThePlanWaits) {
   EXPECT_EQ(fixture.status().phase(), api::phase::kAwaitingApproval);
 }
 
-// A pass is cut off after each of its writes in turn, the process starts anew, and the operation is
-// settled all the same, by one Apply Job at most.
+// Crashes and restarts after each write in turn. The operation must settle with at most one Apply
+// Job.
 TEST(SchemaApplyTest, SettlesAfterAStopAtEveryDurableWrite) {
   for (int boundary = 0;; ++boundary) {
     SCOPED_TRACE(boundary);
@@ -176,7 +176,7 @@ TEST(SchemaApplyTest, ALostLogLeavesTheOutcomeUnknownAndConvergenceUnattributed)
   fixture.lose_apply_log = true;
   ASSERT_TRUE(fixture.RunUntil([&] { return fixture.status().has_pending_observation(); }));
   EXPECT_EQ(fixture.status().pending_observation().outcome(), api::proof_outcome::kOutcomeUnknown);
-  // Its one trusted Pod has terminated, so there is no horizon to wait for.
+  // The only Pod is trusted and has terminated, so observeAfter is not needed.
   EXPECT_EQ(fixture.status().pending_observation().observe_after_ms(), 0);
   ASSERT_TRUE(fixture.RunUntil([&] { return fixture.IsSettled(); }));
   EXPECT_EQ(fixture.status().phase(), api::phase::kInSync);
@@ -198,7 +198,7 @@ TEST(SchemaApplyTest, ARunThatReachedAnotherDatabaseOrRealmIsUnknown) {
   }
 }
 
-// settle-the-proof: what settles a proof is a Plan of the artifact and policy that were applied.
+// settle-the-proof: only a Plan for the applied artifact and policy settles a proof.
 TEST(SchemaApplyTest, AProofIsSettledByNoOtherArtifactOrPolicy) {
   for (const bool artifact : {false, true}) {
     SchemaFixture fixture;
@@ -266,7 +266,7 @@ TEST(SchemaApplyTest, AnApprovalSpentByARetiredClaimAsksForANewOne) {
   fixture.env.wall_ms = fixture.status().active_operation().dispatch_not_after_ms();
   fixture.Pass();
   EXPECT_FALSE(fixture.status().has_active_operation());
-  // A person approves again before the refresh that the next pass waits for.
+  // The user approves again before the next refresh.
   const int64_t now_ms = fixture.env.wall_ms;
   ASSERT_TRUE(fixture.PassUntil([&] { return !fixture.status().plan().has_approval(); }));
   EXPECT_TRUE(fixture.IsSettled());
@@ -277,7 +277,7 @@ TEST(SchemaApplyTest, AnApprovalSpentByARetiredClaimAsksForANewOne) {
   EXPECT_EQ(fixture.JobsMade(api::runner_operation::kApply), 1);
 }
 
-// Between Authorize and Consume stands the Lease's renewal, and whoever withdraws it then.
+// The approval is withdrawn during the Lease renewal, between Authorize and Consume.
 TEST(SchemaApplyTest, ApprovalDeletedMidPassPreventsDispatch) {
   SchemaFixture fixture;
   fixture.Approve();
@@ -297,7 +297,7 @@ TEST(SchemaApplyTest, ApprovalDeletedMidPassPreventsDispatch) {
   }));
 }
 
-// drop-an-outdated-plan: somebody's finalizer may hold it for as long as it likes.
+// drop-an-outdated-plan: a third-party finalizer can keep a deleted plan indefinitely.
 TEST(SchemaApplyTest, APlanThatIsBeingDeletedIsNotRun) {
   SchemaFixture fixture("Always");
   fixture.env.Edit<api::PtahSchemaPlan>(
@@ -306,7 +306,7 @@ TEST(SchemaApplyTest, APlanThatIsBeingDeletedIsNotRun) {
   EXPECT_FALSE(fixture.PassUntil([&] { return fixture.HasClaim("Apply"); }));
 }
 
-// authorize-the-claim: a plan says of itself what this build reads in its bytes, or it is not run.
+// authorize-the-claim: the plan's spec must agree with its parsed content.
 TEST(SchemaApplyTest, PlanWhoseContentContradictsItsSpecIsNotRun) {
   const std::vector<std::function<void(api::PtahSchemaPlanSpec&)>> changes = {
       [](api::PtahSchemaPlanSpec& plan) { plan.set_destructive(true); },
@@ -325,7 +325,7 @@ TEST(SchemaApplyTest, PlanWhoseContentContradictsItsSpecIsNotRun) {
   }
 }
 
-// stage-the-plan, projection-is-exactly-its-plan: one thing is enough.
+// stage-the-plan, projection-is-exactly-its-plan: any single difference is a conflict.
 TEST(SchemaApplyTest, AProjectionThatDiffersInOneThingIsForeign) {
   const std::vector<std::function<void(api::ConfigMap&)>> changes = {
       [](api::ConfigMap& map) { map.clear_immutable(); },
@@ -356,7 +356,8 @@ TEST(SchemaApplyTest, AProjectionThatDiffersInOneThingIsForeign) {
   }
 }
 
-// In the pass that marks, the projection is there when it is sent again, and gone when it is read.
+// In the pass that would write the mark, the create returns AlreadyExists and the read returns
+// NotFound.
 TEST(SchemaApplyTest, NothingIsMarkedWithoutItsProjection) {
   SchemaFixture fixture("Always");
   bool refused = false;
@@ -558,8 +559,8 @@ TEST(SchemaApplyTest, ASecondPodForcesAnUnknownOutcomeEvenDuringTheProof) {
   EXPECT_EQ(fixture.status().pending_observation().apply_pod_count(), 2);
 }
 
-// keep-the-proofs-realm: what turns up after a proof was claimed holds its Job back
-// (proof-waits-for-the-executor).
+// keep-the-proofs-realm: an Apply Pod that appears after the proof is claimed delays the proof's
+// Job (proof-waits-for-the-executor).
 TEST(SchemaApplyTest, AProofReadsNothingWhileAPodOfTheApplyMayRun) {
   SchemaFixture fixture;
   fixture.Approve();
@@ -631,8 +632,7 @@ TEST(SchemaApplyTest, APlanThatIsTooLargeIsAFailedReading) {
   EXPECT_FALSE(fixture.status().has_plan());
 }
 
-// schema-plan-created: two publications of one decision are one object, whichever manager published
-// it.
+// schema-plan-created: equal plans share one object, whichever manager publishes them.
 TEST(SchemaApplyTest, AnotherPublishersPlanIsTheSamePlan) {
   SchemaFixture fixture;
   BeginAt(api::phase::kPlanning, fixture);
@@ -651,7 +651,7 @@ TEST(SchemaApplyTest, AnotherPublishersPlanIsTheSamePlan) {
   EXPECT_EQ(fixture.status().plan().controller_revision(), "earlier");
 }
 
-// plan-chunk-created: what stands under a chunk's name has to be the plan's own bytes.
+// plan-chunk-created: an existing chunk must contain the plan's bytes.
 TEST(SchemaApplyTest, AnotherChunkUnderTheNameIsNotTaken) {
   SchemaFixture fixture;
   BeginAt(api::phase::kPlanning, fixture);
@@ -670,8 +670,8 @@ TEST(SchemaApplyTest, AnotherChunkUnderTheNameIsNotTaken) {
   EXPECT_TRUE(occupied);
 }
 
-// docs/lifecycle/objects.md#ptahschemaplan: two states that need the same statements are two plans,
-// and one approval is of one.
+// docs/lifecycle/objects.md#ptahschemaplan: equal statements for different database states are
+// different plans and need separate approvals.
 TEST(SchemaApplyTest, PlanIdentityDependsOnObservedState) {
   std::vector<std::string> names;
   for (const char* state : {"one state", "another state"}) {
@@ -690,8 +690,7 @@ TEST(SchemaApplyTest, PlanIdentityDependsOnObservedState) {
   EXPECT_NE(names[0], names[1]);
 }
 
-// docs/lifecycle/tables.md#choosing-an-approval: whoever approves later does not take the plan from
-// who approved first.
+// docs/lifecycle/tables.md#choosing-an-approval: a later approval does not displace an earlier one.
 TEST(SchemaApplyTest, TheOlderOfTwoApprovalsIsTaken) {
   SchemaFixture fixture;
   fixture.Approve("z-first");
@@ -701,7 +700,7 @@ TEST(SchemaApplyTest, TheOlderOfTwoApprovalsIsTaken) {
   EXPECT_EQ(fixture.status().plan().approval().name(), "z-first");
 }
 
-// set-the-apply-deadlines: at the very instant from which a runner refuses.
+// set-the-apply-deadlines: the boundary is the same one that the runner enforces.
 TEST(SchemaApplyTest, ClaimIsDroppedAtItsDispatchDeadline) {
   for (const int64_t left_ms : {1, 0}) {
     SchemaFixture fixture("Always");
@@ -714,7 +713,7 @@ TEST(SchemaApplyTest, ClaimIsDroppedAtItsDispatchDeadline) {
   }
 }
 
-// claim-by-phase: what rests is looked at again at its deadline, and no wake-up in between counts.
+// claim-by-phase: passes before the deadline do not start a refresh.
 TEST(SchemaApplyTest, IdleSchemaIsRefreshedAtItsDeadline) {
   SchemaFixture fixture;
   BeginAt(api::phase::kPlanning, fixture);
@@ -726,13 +725,13 @@ TEST(SchemaApplyTest, IdleSchemaIsRefreshedAtItsDeadline) {
     const int64_t left_ms = fixture.status().next_reconciliation_time_ms() - fixture.env.wall_ms;
     ASSERT_GT(left_ms, 0) << phase;
     EXPECT_EQ(fixture.Pass().requeue_after_ms, left_ms) << phase;
-    fixture.env.wall_ms -= left_ms;  // The pass let them go by.
+    fixture.env.wall_ms -= left_ms;  // Undo the fixture's clock advance.
     EXPECT_FALSE(fixture.status().has_active_operation()) << phase;
   }
 }
 
-// docs/lifecycle/objects.md#status-of-a-schema: what is observed of the resource is the generation
-// that was applied, until the proof of it is settled.
+// docs/lifecycle/objects.md#status-of-a-schema: observedGeneration stays at the applied generation
+// until the proof is settled.
 TEST(SchemaApplyTest, EditDuringProofDoesNotAdvanceObservedGeneration) {
   SchemaFixture fixture;
   fixture.Approve();
@@ -743,7 +742,7 @@ TEST(SchemaApplyTest, EditDuringProofDoesNotAdvanceObservedGeneration) {
   EXPECT_EQ(fixture.status().observed_generation(), applied);
 }
 
-// The ordinary chain that leads to a plan, under the same machinery.
+// The normal sequence of read-only operations that produces a plan.
 TEST(SchemaApplyTest, AnEditedSpecIsResolvedVerifiedObservedAndPlanned) {
   SchemaFixture fixture;
   fixture.env.Edit<api::PtahSchema>(kNamespace, SchemaFixture::kName, [](api::PtahSchema& schema) {
@@ -776,7 +775,7 @@ TEST(SchemaApplyTest, AReadingThatCannotBeReadRunsAgainUnderANewName) {
   EXPECT_EQ(fixture.JobsMade(api::runner_operation::kObserve), 2);
 }
 
-// The chain of readings that an edit of the spec starts, with one answer in it that is in doubt.
+// Runs the readings that follow a spec edit, with one untrustworthy result.
 TEST(SchemaApplyTest, UntrustedReadingIsRetriedBeforeUse) {
   const auto unsure = [](api::FramePayload& frame) { frame.set_uncertain(true); };
   const auto cut = [](api::FramePayload& frame) { frame.mutable_truncation()->set_stdout(true); };
@@ -814,7 +813,7 @@ TEST(SchemaApplyTest, UntrustedReadingIsRetriedBeforeUse) {
   }
 }
 
-// check-a-reading: a policy that was another while the Pod read it, and is the claim's again.
+// check-a-reading: the policy changed while the Pod read it, and then changed back.
 TEST(SchemaApplyTest, VerificationUnderADifferentPolicyIsIgnored) {
   SchemaFixture fixture;
   fixture.EditSpec([](api::PtahSchemaSpec& spec) { spec.set_interval_seconds(60); });
@@ -828,7 +827,7 @@ TEST(SchemaApplyTest, VerificationUnderADifferentPolicyIsIgnored) {
   EXPECT_EQ(fixture.JobsMade(api::runner_operation::kObserve), 0);
 }
 
-// docs/lifecycle/objects.md#status-of-a-schema: what was applied is said of one artifact.
+// docs/lifecycle/objects.md#status-of-a-schema: status.applied refers to one artifact.
 TEST(SchemaApplyTest, NewArtifactClearsTheAppliedRecord) {
   SchemaFixture fixture;
   fixture.Approve();
@@ -851,8 +850,8 @@ TEST(SchemaApplyTest, UncertainSuccessIsUnknown) {
   EXPECT_EQ(fixture.status().pending_observation().outcome(), api::proof_outcome::kOutcomeUnknown);
 }
 
-// hold-back-the-plan, should a phase ever send such a plan here: what a publication leaves Blocked
-// is looked at again after the whole chain only.
+// hold-back-the-plan. Normally publication already sets Blocked; this checks that a wrong phase
+// cannot bypass the policy.
 TEST(SchemaApplyTest, PlanForbiddenByPolicyIsBlockedInAnyPhase) {
   const auto reason = [](const SchemaFixture& fixture) -> std::string {
     for (const api::Condition& condition : fixture.status().conditions()) {
@@ -950,7 +949,7 @@ TEST(SchemaApplyTest, AnApprovalThatDiffersInOneThingIsNotTakenAndGoesStale) {
   }
 }
 
-// drop-a-plan-of-another-policy: notice-a-moved-policy has asked the same earlier in the pass.
+// drop-a-plan-of-another-policy: the policy changes after notice-a-moved-policy has checked it.
 TEST(SchemaApplyTest, APolicyThatMovesWithinThePassLetsNothingBeClaimed) {
   SchemaFixture fixture("Always");
   const std::string policy = fixture.schema().spec().desired().verification_policy_from().name();
@@ -1005,8 +1004,8 @@ TEST(SchemaApplyTest, DeletedPodIsCounted) {
   EXPECT_EQ(fixture.status().pending_observation().apply_pod_count(), 2);
 }
 
-// account-for-a-schema-run, job-cleanup-set: an error ends the pass, for nobody comes back for a
-// Job once its outcome is stored.
+// account-for-a-schema-run, job-cleanup-set: a TTL error must end the pass, because the Job is
+// never revisited once its outcome is stored.
 TEST(SchemaApplyTest, AnApplyIsNotAccountedBeforeItsJobHasItsCleanupTtl) {
   SchemaFixture fixture("Always");
   ASSERT_TRUE(fixture.RunToRecordedApply());
@@ -1036,8 +1035,8 @@ TEST(SchemaApplyTest, NoProofIsMadeOfAPlanOfAnotherDatabase) {
   EXPECT_TRUE(fixture.HasClaim("Apply"));
 }
 
-// docs/lifecycle/objects.md#pending-observation: who dispatched it is read off the Job, which is
-// gone when the proof is settled.
+// docs/lifecycle/objects.md#pending-observation: dispatchedBy is copied from the Job, which may be
+// deleted before the proof is settled.
 TEST(SchemaApplyTest, AppliedRecordIdentifiesTheDispatchingManager) {
   SchemaFixture fixture("Always");
   ASSERT_TRUE(
@@ -1086,8 +1085,7 @@ TEST(SchemaApplyTest, AProofRenewsItsRealmForAsLongAsItWasTaken) {
   EXPECT_EQ(fixture.lease().spec().lease_duration_seconds(), taken_seconds);
 }
 
-// wait-out-the-apply: whoever waits for the horizon looks at the Apply's Pods and renews its realm
-// meanwhile.
+// wait-out-the-apply: the controller checks the Pods and renews the Lease while it waits.
 TEST(SchemaApplyTest, ProofPollsEveryFiveSecondsUntilObserveAfter) {
   SchemaFixture fixture("Always");
   ASSERT_TRUE(fixture.PassUntil([&] {

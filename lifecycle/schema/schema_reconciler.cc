@@ -31,7 +31,7 @@ PassResult VerifySource(Pass& pass) {
   return ClaimVerify(pass, *policy);
 }
 
-// claim-by-phase: the phase chooses the next ordinary claim, and nothing else.
+// claim-by-phase: chooses the next operation from status.phase.
 PassResult ContinueByPhase(Pass& pass) {
   pass.client().Journal("claim-by-phase");
   const std::string& phase = pass.status().phase();
@@ -41,7 +41,7 @@ PassResult ContinueByPhase(Pass& pass) {
   }
   if (phase == api::phase::kPlanning) return ClaimPlan(pass);
   if (phase == api::phase::kReadyToApply || phase == api::phase::kAwaitingApproval) {
-    // A decision that still fits is used before a reading that is due.
+    // A valid approval takes priority over a refresh that is due.
     return RefreshDue(pass) && !ApprovalIsRequired(pass) ? ClaimResolve(pass) : DecideOnPlan(pass);
   }
   const bool waits =
@@ -52,7 +52,7 @@ PassResult ContinueByPhase(Pass& pass) {
   return ClaimResolve(pass);
 }
 
-// Only a finalizer is left of a claim whose status write never landed (drop-a-spare-finalizer).
+// drop-a-spare-finalizer: removes a finalizer left behind by an interrupted claim write.
 absl::Status RemoveLoneFinalizer(Pass& pass) {
   if (!pass.HasFinalizer() || pass.proof() != nullptr) return absl::OkStatus();
   pass.client().Journal("drop-a-spare-finalizer");
@@ -60,7 +60,7 @@ absl::Status RemoveLoneFinalizer(Pass& pass) {
   return pass.Reread();
 }
 
-// keep-the-finalizer: somebody took it off what still needs it.
+// keep-the-finalizer: adds the finalizer again if it was removed during a claim or proof.
 dispatch::StepResult RestoreFinalizer(Pass& pass) {
   if (pass.HasFinalizer() || (pass.claim() == nullptr && pass.proof() == nullptr)) {
     return std::nullopt;
@@ -71,9 +71,9 @@ dispatch::StepResult RestoreFinalizer(Pass& pass) {
   return std::nullopt;
 }
 
-// refuse-an-unsupported-engine, refuse-an-invalid-exclude, rotate-with-the-plan,
-// notice-a-moved-policy, stay-idle-when-suspended and wait-in-a-refused-realm: what may
-// refuse an ordinary claim.
+// Checks the preconditions for a new claim: refuse-an-unsupported-engine,
+// refuse-an-invalid-exclude, rotate-with-the-plan, notice-a-moved-policy, stay-idle-when-suspended
+// and wait-in-a-refused-realm.
 dispatch::StepResult PassGates(Pass& pass) {
   if (dispatch::StepResult refused = GateEngine(pass)) return refused;
   if (dispatch::StepResult refused = GateExclusions(pass)) return refused;
@@ -86,7 +86,7 @@ dispatch::StepResult PassGates(Pass& pass) {
   return GateCensus(pass);
 }
 
-// B, in its order; refuse-newer-state stands after every read.
+// Runs the steps of a pass in priority order. Every read of the schema applies refuse-newer-state.
 PassResult RunPass(Pass& pass) {
   if (pass.status().has_pending_lock_release()) {
     pass.client().Journal("release-what-is-owed-first");

@@ -1,8 +1,8 @@
-// The controller of PtahSchema: one pass reads the resource, decides by its records, writes, ends.
+// The PtahSchema controller.
 //
-// The order of a pass is the order of what is owed: a realm owed back comes before everything, a
-// claim before a proof, a proof before anything ordinary, so that nothing ordinary can overtake
-// what an Apply left open.
+// Each Reconcile call handles, in priority order: a pending Lease release, deletion, a binding
+// rotation, the active claim, an outstanding proof, and new work. New work therefore cannot start
+// before the previous Apply is settled.
 //
 // See: docs/lifecycle/passes.md.
 
@@ -23,7 +23,7 @@ namespace lifecycle::schema {
 
 class SchemaReconciler final : public api::Reconciler {
  public:
-  // Nothing is owned; everything outlives the reconciler, which holds nothing that changes.
+  // All arguments must outlive the reconciler, which has no mutable state of its own.
   SchemaReconciler(api::Client& client, api::Memory& memory,
                    const api::Configuration& configuration, const api::Timing& timing,
                    const dispatch::Design& design)

@@ -17,7 +17,7 @@ namespace {
 using StoredJob = api::Stored<api::Job>;
 using api::PendingObservation;
 
-// Why a proof waits for a person.
+// Condition reason for a proof that is blocked until the user fixes the database URL.
 constexpr char kTargetMoved[] = "TargetMoved";
 
 bool IsTheRecordsDatabase(const PendingObservation& proof, const api::FramePayload& frame) {
@@ -26,7 +26,7 @@ bool IsTheRecordsDatabase(const PendingObservation& proof, const api::FramePaylo
          frame.target_identity_digest() == proof.plan().target_identity_digest();
 }
 
-// What the frame says of artifact and policy, where it says anything, is the record's.
+// Returns true if the frame's artifact and policy digests, where present, match the record.
 bool IsTheRecordsSource(const PendingObservation& proof, const api::FramePayload& frame) {
   const bool policy =
       frame.verification_policy_digest().empty() ||
@@ -36,7 +36,7 @@ bool IsTheRecordsSource(const PendingObservation& proof, const api::FramePayload
   return policy && source && proof.source().digest() == proof.plan().artifact_digest();
 }
 
-// What the proof was made under, against what holds now.
+// Which of the proof's inputs are still current.
 struct ProofValidity {
   bool generation = false;
   bool policy = false;
@@ -84,8 +84,8 @@ api::AppliedRecord AppliedRecordOf(const PendingObservation& proof, int64_t now_
   return applied;
 }
 
-// wait-for-the-proofs-database. The URL opens another database than the one that the Apply changed,
-// and only a person can put that right. To read at once again would go round for ever.
+// wait-for-the-proofs-database: the URL no longer points to the database that the Apply changed.
+// Only the user can fix this, so retrying immediately would loop forever.
 PassResult WaitForItsDatabase(Pass& pass, StoredJob& job) {
   pass.client().Journal("wait-for-the-proofs-database");
   RETURN_IF_ERROR(SetCleanupTtl(pass, job));
@@ -123,16 +123,16 @@ PassResult ObserveAgain(Pass& pass, StoredJob& job) {
   }));
 }
 
-// What the proof's Plan found: nothing to change, a plan, changes that are out of date, or changes
-// that no plan may hold.
+// The result of the proof's Plan. `changes` can be true without a `plan` if the inputs are outdated
+// or the plan was refused.
 struct Found {
   bool changes = false;
   std::optional<api::PlanRecord> plan;
-  const api::FrameError* refusal = nullptr;  // A protected table is in the way (check-a-reading).
+  // Set if a protected table would change (check-a-reading).
+  const api::FrameError* refusal = nullptr;
 };
 
-// proof-settled: the record goes, and with it the realm, in the patch that keeps what the Plan
-// found.
+// proof-settled: stores the Plan's result, clears the record and stages the release in one patch.
 PassResult Settle(Pass& pass, const ProofValidity& current, Found found) {
   const PendingObservation proof = *pass.proof();
   const bool attributed = !found.changes &&
@@ -167,9 +167,9 @@ PassResult SweepAndSettle(Pass& pass, const ProofValidity& current, Found found)
   return Settle(pass, current, std::move(found));
 }
 
-// settle-the-proof. A Plan with changes ends the record too, without attribution, or the resource
-// could never plan again; and so does one that refuses what it would have to change, or the realm
-// would be held for as long as somebody protects the table.
+// settle-the-proof. A Plan with changes also ends the proof, without attribution; otherwise the
+// schema could never plan again. So does a refused Plan; otherwise the realm would stay locked for
+// as long as the table is protected.
 PassResult ProveByPlan(Pass& pass, StoredJob& job, const api::FramePayload& frame) {
   pass.client().Journal("settle-the-proof");
   if (!IsTheRecordsDatabase(*pass.proof(), frame)) return ObserveAgain(pass, job);
@@ -192,8 +192,8 @@ PassResult ProveByPlan(Pass& pass, StoredJob& job, const api::FramePayload& fram
   return SweepAndSettle(pass, current, std::move(found));
 }
 
-// end-a-proof-without-its-artifact. The executor has ended, and the database is read before
-// anything is planned for it; only that this run brought it about can no longer be shown.
+// end-a-proof-without-its-artifact. This is safe because the executor has stopped and the database
+// is observed again before planning. Only attribution is lost.
 PassResult EndUnproved(Pass& pass, StoredJob& job) {
   pass.client().Journal("end-a-proof-without-its-artifact");
   ASSIGN_OR_RETURN(ProofValidity current, ValidityOf(pass));

@@ -1,11 +1,11 @@
-// Settling a proof: the Observe that comes first, and the Plan that ends the record.
+// Processes the results of a proof: first an Observe, then a Plan that clears the pending
+// observation.
 //
-// Convergence is not attribution: that the database is the declared one proves nothing about what
-// changed it, so an Apply is named only when its own result was read and its realm never changed
-// hands.
+// A database that matches the desired schema does not prove that this Apply changed it.
+// status.applied is therefore set only if the Apply reported success and its Lease was never lost.
 //
-// See: accept-the-proofs-reading, settle-the-proof, schema-reading-recorded,
-// schema-plan-created, plan-chunk-created, plan-made-ready, proof-settled, result-ends-its-claim,
+// See: accept-the-proofs-reading, settle-the-proof, schema-reading-recorded, schema-plan-created,
+// plan-chunk-created, plan-made-ready, proof-settled, result-ends-its-claim,
 // evidence-or-a-person-settles, convergence-is-not-attribution.
 
 #ifndef LIFECYCLE_SCHEMA_SETTLEMENT_H_
@@ -21,21 +21,21 @@
 
 namespace lifecycle::schema {
 
-// accept-the-proofs-reading, settle-the-proof. The claim serves the outstanding proof. Always ends
-// the pass.
+// Processes the result of a proof's Observe or Plan and ends the pass (accept-the-proofs-reading,
+// settle-the-proof). The claim must serve the outstanding proof.
 PassResult AcceptProofReading(Pass& pass, api::Stored<api::Job>& job,
                               const api::FramePayload& frame);
 
-// Puts a Plan's result into a status about to be written: the published plan and the phase its
-// policy gives it, or, without one, a database in sync for `in_sync_reason`.
+// Sets the plan, phase and conditions in `next` from a Plan result. If `plan` is nullopt, sets
+// InSync with `in_sync_reason`.
 void ShowPlanResult(Pass& pass, std::optional<api::PlanRecord> plan,
                     absl::string_view in_sync_reason, api::PtahSchemaStatus& next);
 
-// A schema that is Blocked asks for no approval, whatever it asked for before.
+// Sets ApprovalRequired and Ready to False in `next`, for a Blocked schema.
 void CloseApproval(Pass& pass, absl::string_view reason, absl::string_view why,
                    api::PtahSchemaStatus& next);
 
-// Puts the answer of a Plan that a protected table refuses into a status about to be written
+// Clears the plan and sets Blocked in `next`, for a Plan that would change a protected table
 // (check-a-reading).
 void ShowRefusedPlan(Pass& pass, const api::FrameError& refusal, api::PtahSchemaStatus& next);
 

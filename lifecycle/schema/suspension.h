@@ -1,12 +1,12 @@
-// Suspension: no new Job, and no loss of one that may change the database.
+// Implements spec.suspend for a PtahSchema.
 //
-// A suspended schema drops what it can drop (a claim that dispatched nothing, a reading of its own)
-// and keeps what it owes: a dispatched Apply is supervised to its end, and a proof keeps its realm
-// while its next Job waits for resumption. A proof Job that runs already is harvested.
+// A suspended schema creates no Jobs. It drops undispatched claims, and read-only claims outside a
+// proof. A dispatched Apply is still supervised until it ends. A proof keeps its Lease and reads
+// the result of a running Job, but its next Job waits until the schema is resumed.
 //
 // See: stay-idle-when-suspended, drop-a-suspended-reading, pause-a-suspended-proof,
-// suspend-a-schema, keep-a-suspended-run, leave-a-suspended-run-unread,
-// leave-an-edited-run-unread, claim-discarded, waiting-shown, suspension-keeps-the-run.
+// suspend-a-schema, keep-a-suspended-run, leave-a-suspended-run-unread, leave-an-edited-run-unread,
+// claim-discarded, waiting-shown, suspension-keeps-the-run.
 
 #ifndef LIFECYCLE_SCHEMA_SUSPENSION_H_
 #define LIFECYCLE_SCHEMA_SUSPENSION_H_
@@ -16,16 +16,16 @@
 
 namespace lifecycle::schema {
 
-// stay-idle-when-suspended. Ends the pass where the spec suspends. `pass` has neither claim nor
-// proof.
+// If spec.suspend is set, sets phase Suspended and ends the pass; otherwise returns nullopt
+// (stay-idle-when-suspended). Requires that there is no claim or proof.
 dispatch::StepResult SuspendIfIdle(Pass& pass);
 
-// suspend-a-schema: the claim goes as a discard and hands its realm back. `pass` has a claim that
-// dispatched nothing, or a read-only one beside no proof.
+// Discards the claim, releases any Lease it owns and ends the pass (suspend-a-schema). The claim
+// must be undispatched, or read-only and outside a proof.
 PassResult SuspendClaim(Pass& pass);
 
-// pause-a-suspended-proof. Ends the pass where the spec suspends, with the proof's realm renewed by
-// this pass.
+// If spec.suspend is set, sets phase Suspended and requeues for the next Lease renewal; otherwise
+// returns nullopt (pause-a-suspended-proof). Call after renewing the proof's Lease.
 dispatch::StepResult SuspendProof(Pass& pass);
 
 }  // namespace lifecycle::schema

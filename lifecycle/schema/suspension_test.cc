@@ -1,4 +1,4 @@
-// A schema that is suspended at each point of a claim's life, and what it does on resumption.
+// Tests suspending and resuming a schema at each stage of a claim.
 
 #include <gtest/gtest.h>
 
@@ -107,7 +107,7 @@ TEST(SuspensionTest, AProofJobThatRunsIsHarvestedAndNoOtherIsClaimed) {
   EXPECT_TRUE(fixture.Followed("pause-a-suspended-proof"));
 }
 
-// The proof's record owns the realm, not its claim: nothing is handed back with the claim.
+// The proof owns the realm, so dropping its claim releases nothing.
 TEST(SuspensionTest, UndispatchedProofClaimIsDroppedAndProofKeepsRealm) {
   SchemaFixture fixture("Always");
   ASSERT_TRUE(fixture.RunUntil([&] { return fixture.HasClaim("Observe"); }));

@@ -146,7 +146,7 @@ void PinSnapshot(JobFixture* claim) {
   }
 }
 
-// What a server makes of the create before its webhooks judge it.
+// Adds the fields that the API server sets before calling validating webhooks.
 api::Job Submit(const api::Job& built, const std::string& uid) {
   api::Job job = built;
   job.mutable_metadata()->set_uid(uid);

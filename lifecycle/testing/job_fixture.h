@@ -1,4 +1,4 @@
-// A claim and the Job it built, for the tests of what a Job has to be.
+// Test fixture with a claim and a matching Job, for lifecycle/rules/job_claim.h.
 
 #ifndef LIFECYCLE_TESTING_JOB_FIXTURE_H_
 #define LIFECYCLE_TESTING_JOB_FIXTURE_H_
@@ -12,7 +12,7 @@
 
 namespace lifecycle::rules {
 
-// The values a ClaimIdentity points at, so that a test can change one and ask again.
+// Owns the values that a ClaimIdentity refers to. Tests change one and match again.
 struct JobFixture {
   Family family = Family::kSchema;
   std::string owner_namespace, owner_name, owner_uid;
@@ -24,18 +24,18 @@ struct JobFixture {
   int64_t plan_state_version = 0;
   api::ExecutionBinding binding;
   bool binding_given = true;
-  api::Job built;      // As the builder made it.
-  api::Job submitted;  // As a webhook sees its create.
-  api::Job stored;     // As it is read back.
+  api::Job built;      // Before the create request.
+  api::Job submitted;  // As the admission webhook receives it.
+  api::Job stored;     // As read back from the API server.
 
-  // Asks Match about `job`.
+  // Matches `job` against this claim.
   std::optional<Mismatch> MatchJob(MatchMode mode, const api::Job& job) const;
-  // Asks about the Job as that mode finds it.
+  // Matches `submitted` or `stored`, depending on `mode`, against this claim.
   std::optional<Mismatch> MatchOwn(MatchMode mode) const;
   const api::Job& JobOf(MatchMode mode) const;
 };
 
-// A schema's or a migration's claim of the type, dispatched.
+// Returns a fixture for a dispatched claim of the given family and operation type.
 JobFixture FixtureOf(Family family, const std::string& type);
 
 }  // namespace lifecycle::rules

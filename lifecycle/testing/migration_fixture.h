@@ -1,5 +1,5 @@
-// A migration in a tiny store, with a world acted by hand: what the tests of this folder and of the
-// webhook start from.
+// Test fixture that runs the PtahMigration controller against an in-memory API server. Tests finish
+// Jobs and advance the clock explicitly.
 
 #ifndef LIFECYCLE_TESTING_MIGRATION_FIXTURE_H_
 #define LIFECYCLE_TESTING_MIGRATION_FIXTURE_H_
@@ -19,17 +19,17 @@
 
 namespace lifecycle::migration {
 
-// The migration app/m with files 3 and 4 pending and a published plan for them.
+// Starts with the migration app/m, files 3 and 4 pending, and a published plan for them.
 class MigrationFixture {
  public:
-  // `policy` is policy.apply. With OnApproval an approval "ok" of the plan is there as well.
+  // `policy` is spec.policy.apply. OnApproval also creates an approval named "ok".
   explicit MigrationFixture(const std::string& policy);
 
-  // One pass, by a manager with this process's memory.
+  // Calls Reconcile once.
   api::PassResult Pass();
-  // Passes until the claim's Job stands and its UID is recorded; aborts after ten.
+  // Reconciles until the claim records its Job's UID. Aborts after 10 passes.
   void PassUntilRecorded();
-  // Passes until a claim of this type is stored; aborts after twenty.
+  // Reconciles, advancing the clock, until a claim of `type` is stored. Aborts after 20 passes.
   void PassUntilClaimed(const std::string& type);
 
   const api::PtahMigration& migration() const { return store.At<api::PtahMigration>("app", "m"); }
@@ -40,7 +40,7 @@ class MigrationFixture {
     return store.At<api::PtahMigrationApproval>("app", "ok");
   }
 
-  // Changes the stored migration behind the manager's back.
+  // Edits the stored migration directly, bypassing admission.
   template <class Edit>
   void EditMigration(Edit edit) {
     api::PtahMigration next = migration();
@@ -48,16 +48,16 @@ class MigrationFixture {
     store.Put(next);
   }
 
-  // A frame of the claim's operation and attempt, in the planned database.
+  // Return result frames for the active claim and the planned database.
   api::FramePayload Frame() const;
   api::FramePayload RunFrame(const std::string& outcome, const std::vector<int64_t>& applied) const;
-  // A reading with the given versions pending.
+  // Returns a History result with the given pending versions.
   api::FramePayload HistoryFrame(const std::vector<int64_t>& pending) const;
 
-  // The claim's Job ends with one Pod. Its log holds `log`; empty: the log is gone.
+  // Finishes the claim's Job with one Pod whose log is `log`. An empty `log` simulates a lost log.
   void EndJob(bool succeeded, const std::string& log, const std::string& termination_message = "");
   void EndJobWithFrame(const api::FramePayload& payload);
-  // Reads that follow a Blocked or read run until nothing is due: Resolve, Verify, History.
+  // Runs Resolve, Verify and History to completion. History reports `pending`.
   void RunReadings(const std::vector<int64_t>& pending);
 
   testing::MemoryEnv store;
@@ -73,6 +73,7 @@ class MigrationFixture {
   void SeedApproval();
 };
 
+// Returns a well-formed digest that repeats `digit`.
 std::string TestDigest(char digit);
 
 }  // namespace lifecycle::migration

@@ -1,5 +1,5 @@
-// A schema with a published plan, and the hands that play everybody else, for the tests of this
-// folder: a person who approves, the Pods and what they print, the clock.
+// Test fixture that runs the PtahSchema controller against an in-memory API server. It starts with
+// a published plan, and simulates approvals, Jobs, Pod logs and the clock.
 
 #ifndef LIFECYCLE_TESTING_SCHEMA_FIXTURE_H_
 #define LIFECYCLE_TESTING_SCHEMA_FIXTURE_H_
@@ -30,14 +30,13 @@ class SchemaFixture {
 
   explicit SchemaFixture(const char* policy = "OnApproval");
 
-  // One pass of a manager; moves the clocks by what it asks to wait.
+  // Calls Reconcile once and advances the clocks by the requeue delay.
   api::PassResult Pass();
-  // A new process: nothing is remembered.
+  // Simulates a controller restart by clearing its in-process memory.
   void Restart() { memory = api::Memory(); }
-  // Passes, with Pods and Jobs taking their course in between, until `done` or too many passes.
-  // Returns whether `done` came true.
+  // Alternates passes and RunJobs until `done` returns true. Returns false at the pass limit.
   bool RunUntil(const std::function<bool()>& done);
-  // Passes without anything else happening until `done`.
+  // Like RunUntil, but does not run Jobs.
   bool PassUntil(const std::function<bool()>& done);
 
   const api::PtahSchema& schema() const { return env.At<api::PtahSchema>(kNamespace, kName); }
@@ -45,36 +44,36 @@ class SchemaFixture {
   bool HasClaim(const char* type) const {
     return status().has_active_operation() && status().active_operation().type() == type;
   }
-  // Nothing of an operation is open any more.
+  // Returns true if no claim, proof, pending release or finalizer remains.
   bool IsSettled() const {
     return !status().has_active_operation() && !status().has_pending_observation() &&
            !status().has_pending_lock_release() && schema().metadata().finalizers().empty();
   }
-  // The spec of the schema is edited, which moves its generation.
+  // Edits the spec and increments metadata.generation.
   void EditSpec(const std::function<void(api::PtahSchemaSpec&)>& edit);
   void Suspend(bool suspend = true);
-  // Somebody deletes the schema; its finalizer holds it.
+  // Sets the schema's deletion timestamp.
   void Delete();
   void EditStatus(const std::function<void(api::PtahSchemaStatus&)>& edit);
-  // The Lease of the schema's realm, and whether nobody holds it.
+  // Returns the Lease of the schema's realm.
   const api::Lease& lease() const;
   bool RealmIsFree() const { return lease().spec().holder_identity().empty(); }
-  // Somebody else takes the realm, held or not.
+  // Gives the Lease to another holder, even if it is held.
   void RivalTakesRealm();
-  // Whether a pass said that it follows this rule.
+  // Returns true if any pass journaled `rule`.
   bool Followed(const char* rule) const;
   void Approve(const char* name = kApproval);
   bool ApprovalIs(const char* condition) const;
 
-  // Passes, with Pods and Jobs taking their course, until the Job of an Apply is recorded; it has
-  // not ended.
+  // Runs until an Apply claim records its Job, and leaves that Job running. Returns false at the
+  // pass limit.
   bool RunToRecordedApply();
-  // The Pod of the Job of that name.
+  // Edits the Pod of the named Job.
   void EditPod(const std::string& job, const std::function<void(api::Pod&)>& edit);
 
-  // Runs the Pods of every Job that has not ended, to their ends.
+  // Runs every unfinished Job to completion.
   void RunJobs();
-  // The Jobs ever made, by runner operation.
+  // Returns the number of Jobs created for a runner operation.
   int JobsMade(const std::string& operation) const;
 
   testing::MemoryEnv env;
@@ -82,11 +81,11 @@ class SchemaFixture {
   api::Configuration configuration = api::DefaultConfiguration();
   api::Timing timing;
   dispatch::Design design;
-  // Whether the database is the declared one; an Apply makes it so.
+  // True if the database matches the desired schema. An Apply sets it.
   bool declared = false;
-  // Changes what a runner of this operation reports, before it is written.
+  // Hook that edits each result frame before it is logged.
   std::function<void(api::FramePayload&)> report = [](api::FramePayload&) {};
-  // The log of Apply Pods is lost.
+  // If true, Apply Pods have no log.
   bool lose_apply_log = false;
   // How many passes ended in an error.
   int failed_passes = 0;
@@ -98,7 +97,7 @@ class SchemaFixture {
   std::vector<std::string> operations_;
 };
 
-// Where all of a scene is, for its tests.
+// The namespace of the fixture's objects.
 inline constexpr const char* kNamespace = SchemaFixture::kNamespace;
 
 }  // namespace lifecycle::schema
