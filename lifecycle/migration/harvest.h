@@ -7,7 +7,7 @@
 // wait-for-a-pod, trust-only-ended-pods, read-the-log, parse-the-frame, refuse-a-foreign-frame,
 // read-a-schema-run, read-a-migration-run, let-the-summary-stand-in, check-a-reading,
 // record-a-reading, docs/lifecycle/tables.md#failed-harvest,
-// docs/lifecycle/tables.md#waiting-for-a-frame, docs/lifecycle/tables.md#when-a-summary-stands-in,
+// docs/lifecycle/tables.md#waiting-for-a-frame, docs/lifecycle/tables.md#summary-fallback,
 // docs/lifecycle/tables.md#settling-a-migrations-run.
 
 #ifndef LIFECYCLE_MIGRATION_HARVEST_H_

@@ -5,7 +5,7 @@
 //
 // See: decide-on-a-schema-plan, decide-on-a-migration-plan, authorize-the-claim,
 // spend-the-approval, docs/lifecycle/tables.md#choosing-an-approval,
-// docs/lifecycle/tables.md#is-an-approval-required.
+// docs/lifecycle/tables.md#approval-requirements.
 
 #ifndef LIFECYCLE_RULES_APPROVAL_SELECTION_H_
 #define LIFECYCLE_RULES_APPROVAL_SELECTION_H_

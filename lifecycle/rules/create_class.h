@@ -3,7 +3,7 @@
 // A mutating claim may create at most one Job, so it can retry a failed create only if nothing was
 // stored. An error is ambiguous unless the request is known to have ended before the storage write.
 //
-// See: docs/lifecycle/tables.md#answer-to-a-create,
+// See: docs/lifecycle/tables.md#response-to-a-create,
 // docs/internals/decisions.md#a-create-that-was-refused-costs-nothing.
 
 #ifndef LIFECYCLE_RULES_CREATE_CLASS_H_

@@ -3,7 +3,7 @@
 // The specification also adjusts for a Plan's seal key. That is omitted because this implementation
 // does not seal payloads (docs/internals/decisions.md).
 //
-// See: docs/lifecycle/tables.md#who-asks-how.
+// See: docs/lifecycle/tables.md#match-modes-by-caller.
 
 #ifndef LIFECYCLE_RULES_JOB_HOLDING_H_
 #define LIFECYCLE_RULES_JOB_HOLDING_H_

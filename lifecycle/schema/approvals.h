@@ -24,7 +24,7 @@ namespace lifecycle::schema {
 using StoredApproval = api::Stored<api::PtahSchemaApproval>;
 
 // Returns true if status.plan is set and needs an approval under spec.policy
-// (docs/lifecycle/tables.md#is-an-approval-required).
+// (docs/lifecycle/tables.md#approval-requirements).
 bool ApprovalIsRequired(const Pass& pass);
 
 struct ApprovalChoice {

@@ -10,7 +10,7 @@
 // record-the-run-and-rotate, prove-during-a-retirement, first-binding-recorded,
 // schema-binding-rotated, old-epoch-authorizes-nothing, rotation-forgets-nothing,
 // changed-job-is-no-second-executor, docs/lifecycle/tables.md#rotation-of-a-schema,
-// docs/lifecycle/tables.md#what-a-rotation-drops.
+// docs/lifecycle/tables.md#effects-of-a-rotation.
 
 #ifndef LIFECYCLE_SCHEMA_ROTATION_H_
 #define LIFECYCLE_SCHEMA_ROTATION_H_
