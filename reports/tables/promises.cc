@@ -28,7 +28,7 @@ constexpr char kCensus[] = "lifecycle/dispatch/census_test.cc";
 constexpr char kFence[] = "lifecycle/dispatch/fence_test.cc";
 
 constexpr char kCensusPlace[] =
-    "lifecycle/dispatch/census.cc, asked in HoldRealm of both families before any claim";
+    "lifecycle/dispatch/census.cc, asked in GateCensus of both families before any claim";
 constexpr char kFencePlace[] =
     "lifecycle/dispatch/fence.cc: every pass, and the scan of all four kinds that carry a version";
 
