@@ -13,7 +13,7 @@
 #include "lifecycle/api/names.h"
 #include "lifecycle/api/patch.h"
 #include "lifecycle/dispatch/workload.h"
-#include "lifecycle/dispatch/workload_samples.h"
+#include "lifecycle/testing/workload_samples.h"
 #include "lifecycle/testing/migration_fixture.h"
 #include "lifecycle/rules/names_rule.h"
 #include "lifecycle/schema/inputs.h"

@@ -10,7 +10,7 @@
 #include "base/sha256.h"
 #include "lifecycle/api/core.pb.h"
 #include "lifecycle/api/patch.h"
-#include "lifecycle/api/random_message.h"
+#include "lifecycle/testing/random_message.h"
 
 namespace lifecycle::api {
 namespace {

@@ -9,7 +9,7 @@
 #include "lifecycle/api/digest.h"
 #include "lifecycle/api/names.h"
 #include "lifecycle/api/patch.h"
-#include "lifecycle/api/random_message.h"
+#include "lifecycle/testing/random_message.h"
 #include "rapidcheck/gtest.h"
 
 namespace lifecycle::api {

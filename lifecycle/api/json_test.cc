@@ -12,7 +12,7 @@
 #include "lifecycle/api/frame.pb.h"
 #include "lifecycle/api/migration.pb.h"
 #include "lifecycle/api/patch.h"
-#include "lifecycle/api/random_message.h"
+#include "lifecycle/testing/random_message.h"
 #include "lifecycle/api/rfc3339.h"
 #include "lifecycle/api/schema.pb.h"
 

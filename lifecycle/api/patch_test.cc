@@ -10,7 +10,7 @@
 #include "absl/strings/str_join.h"
 #include "lifecycle/api/core.pb.h"
 #include "lifecycle/api/digest.h"
-#include "lifecycle/api/random_message.h"
+#include "lifecycle/testing/random_message.h"
 #include "lifecycle/api/schema.pb.h"
 
 namespace lifecycle::api {

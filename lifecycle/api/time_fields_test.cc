@@ -14,7 +14,7 @@
 #include "lifecycle/api/migration.pb.h"
 #include "lifecycle/api/names.h"
 #include "lifecycle/api/patch.h"
-#include "lifecycle/api/random_message.h"
+#include "lifecycle/testing/random_message.h"
 #include "lifecycle/api/schema.pb.h"
 
 namespace lifecycle::api {

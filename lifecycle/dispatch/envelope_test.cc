@@ -6,7 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "lifecycle/api/errors.h"
-#include "lifecycle/dispatch/workload_samples.h"
+#include "lifecycle/testing/workload_samples.h"
 #include "lifecycle/rules/admission_snapshot.h"
 #include "lifecycle/testing/memory_env.h"
 

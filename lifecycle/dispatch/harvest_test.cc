@@ -7,7 +7,7 @@
 #include "lifecycle/api/errors.h"
 #include "lifecycle/api/frame.pb.h"
 #include "lifecycle/api/names.h"
-#include "lifecycle/dispatch/workload_samples.h"
+#include "lifecycle/testing/workload_samples.h"
 #include "lifecycle/testing/cluster_samples.h"
 #include "lifecycle/testing/memory_env.h"
 

@@ -7,7 +7,7 @@
 
 #include "gtest/gtest.h"
 #include "lifecycle/api/names.h"
-#include "lifecycle/dispatch/workload_samples.h"
+#include "lifecycle/testing/workload_samples.h"
 
 namespace lifecycle::dispatch {
 namespace {

@@ -9,7 +9,7 @@
 #include "lifecycle/api/operation.pb.h"
 #include "lifecycle/api/patch.h"
 #include "lifecycle/api/runner_contract.h"
-#include "lifecycle/dispatch/workload_samples.h"
+#include "lifecycle/testing/workload_samples.h"
 #include "lifecycle/rules/admission_snapshot.h"
 
 namespace lifecycle::dispatch {

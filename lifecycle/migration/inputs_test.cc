@@ -13,7 +13,7 @@
 #include "lifecycle/api/configuration.h"
 #include "lifecycle/api/memory.h"
 #include "lifecycle/api/names.h"
-#include "lifecycle/api/random_message.h"
+#include "lifecycle/testing/random_message.h"
 #include "lifecycle/api/timing.h"
 #include "lifecycle/dispatch/design.h"
 #include "lifecycle/migration/pass.h"

@@ -9,7 +9,7 @@
 
 #include "gtest/gtest.h"
 #include "lifecycle/api/names.h"
-#include "lifecycle/api/random_message.h"
+#include "lifecycle/testing/random_message.h"
 #include "lifecycle/rules/exact_inputs.h"
 #include "lifecycle/schema/plan_object.h"
 #include "rapidcheck.h"

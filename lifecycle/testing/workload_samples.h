@@ -1,8 +1,8 @@
 // Two claims with all that their Jobs are built from, for the tests of this folder and of the
 // webhook.
 
-#ifndef LIFECYCLE_DISPATCH_WORKLOAD_SAMPLES_H_
-#define LIFECYCLE_DISPATCH_WORKLOAD_SAMPLES_H_
+#ifndef LIFECYCLE_TESTING_WORKLOAD_SAMPLES_H_
+#define LIFECYCLE_TESTING_WORKLOAD_SAMPLES_H_
 
 #include <string>
 
@@ -137,4 +137,4 @@ struct SchemaApply {
 
 }  // namespace lifecycle::dispatch::samples
 
-#endif  // LIFECYCLE_DISPATCH_WORKLOAD_SAMPLES_H_
+#endif  // LIFECYCLE_TESTING_WORKLOAD_SAMPLES_H_

@@ -1,4 +1,4 @@
-#include "lifecycle/api/random_message.h"
+#include "lifecycle/testing/random_message.h"
 
 #include <google/protobuf/descriptor.h>
 #include <google/protobuf/message.h>

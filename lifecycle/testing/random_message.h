@@ -1,7 +1,7 @@
 // Random API objects for property tests, a function of one seed.
 
-#ifndef LIFECYCLE_API_RANDOM_MESSAGE_H_
-#define LIFECYCLE_API_RANDOM_MESSAGE_H_
+#ifndef LIFECYCLE_TESTING_RANDOM_MESSAGE_H_
+#define LIFECYCLE_TESTING_RANDOM_MESSAGE_H_
 
 #include <cstdint>
 #include <memory>
@@ -27,4 +27,4 @@ std::unique_ptr<google::protobuf::Message> RandomVariation(uint64_t seed,
 
 }  // namespace lifecycle::api
 
-#endif  // LIFECYCLE_API_RANDOM_MESSAGE_H_
+#endif  // LIFECYCLE_TESTING_RANDOM_MESSAGE_H_
