@@ -1,19 +1,24 @@
-// The readers of json.h: FromJson, and FromObjectJson.
+// Implements FromJson and FromObjectJson (json.h) on top of nlohmann-json.
 #include <google/protobuf/descriptor.h>
 #include <google/protobuf/message.h>
 #include <google/protobuf/unknown_field_set.h>
 
-#include <algorithm>
+#include <cstddef>
 #include <cstdint>
+#include <iterator>
+#include <nlohmann/json.hpp>
 #include <optional>
 #include <set>
 #include <string>
+#include <utility>
 
+#include "absl/algorithm/container.h"
+#include "absl/container/inlined_vector.h"
 #include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
 #include "absl/strings/match.h"
-#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "absl/time/time.h"
 #include "base/check.h"
 #include "lifecycle/api/core.pb.h"
 #include "lifecycle/api/fields.h"
@@ -25,343 +30,299 @@
 namespace lifecycle::api {
 namespace {
 
-using google::protobuf::Descriptor;
 using google::protobuf::FieldDescriptor;
 using google::protobuf::Message;
 using google::protobuf::Reflection;
 
-// Reads "1h2m3s" as GoDuration writes it, and any other sum of whole hours, minutes and seconds.
-bool ParseGoDuration(absl::string_view text, int64_t* seconds) {
-  *seconds = 0;
-  if (text.empty()) return false;
-  while (!text.empty()) {
-    const size_t digits = std::min(text.find_first_not_of("0123456789"), text.size());
-    int64_t count = 0;
-    if (digits == text.size() || digits > 9 || !absl::SimpleAtoi(text.substr(0, digits), &count)) {
-      return false;
-    }
-    const char unit = text[digits];
-    if (unit != 'h' && unit != 'm' && unit != 's') return false;
-    *seconds += count * (unit == 'h' ? 3600 : unit == 'm' ? 60 : 1);
-    text.remove_prefix(digits + 1);
-  }
-  return true;
+// Parses a Go duration such as "1h2m3s". It must be a non-negative whole number of seconds.
+std::optional<int64_t> ParseDurationSeconds(absl::string_view text) {
+  absl::Duration duration;
+  if (!absl::ParseDuration(text, &duration)) return std::nullopt;
+  const int64_t seconds = absl::ToInt64Seconds(duration);
+  if (seconds < 0 || absl::Seconds(seconds) != duration) return std::nullopt;
+  return seconds;
 }
 
-class Reader {
- public:
-  Reader(absl::string_view text, bool is_strict) : text_(text), is_strict_(is_strict) {}
+// Moves the value of a deadline variable (runner_contract.h) into its time field.
+void ConvertDeadline(EnvVar* variable) {
+  if (variable->name() != kEnvDispatchNotAfter && variable->name() != kEnvExecutionNotAfter) return;
+  const std::optional<int64_t> ms = ParseRfc3339(variable->value());
+  if (!ms.has_value()) return;
+  variable->clear_value();
+  variable->set_time_ms(*ms);
+}
 
-  absl::Status Read(Message* message) {
-    message->Clear();
-    Object(message);
-    Space();
-    if (error_.empty() && at_ != text_.size()) Fail("text after the value");
-    return error_.empty() ? absl::OkStatus() : absl::InvalidArgumentError(error_);
+// An input iterator whose position is stored outside it. SAX events carry no byte offsets, so this
+// is how the reader sees how much the parser has consumed.
+struct SharedCursor {
+  using iterator_category = std::input_iterator_tag;
+  using value_type = char;
+  using difference_type = std::ptrdiff_t;
+  using pointer = const char*;
+  using reference = const char&;
+
+  reference operator*() const { return **position; }
+  SharedCursor& operator++() {
+    ++*position;
+    return *this;
+  }
+  bool operator==(const SharedCursor& other) const { return *position == *other.position; }
+
+  const char** position;
+};
+
+// Fills a message from nlohmann-json's SAX events. Unlike the DOM, SAX exposes duplicate keys and
+// allocates no tree. Each event handler returns false to stop parsing.
+class Reader final : public nlohmann::json::json_sax_t {
+ public:
+  Reader(absl::string_view text, bool is_strict, Message* root)
+      : text_(text), is_strict_(is_strict), root_(root), position_(text.data()) {}
+
+  absl::Status Read() {
+    root_->Clear();
+    const char* end = text_.data() + text_.size();
+    // The library would skip a byte order mark, and treat a NUL byte as the end of the input.
+    if (absl::StartsWith(text_, "\xEF\xBB\xBF")) {
+      Fail("unexpected byte order mark");
+    } else if (nlohmann::json::sax_parse(SharedCursor{&position_}, SharedCursor{&end}, this) &&
+               position_[-1] == '\0') {
+      Fail("unexpected NUL byte");
+    }
+    return status_;
+  }
+
+  bool start_object(size_t) override {
+    if (unknown_) return CopyUnknown(position_, +1);
+    if (scopes_.empty()) return Enter(Shape::kMessage, root_, nullptr);
+    const Scope& scope = scopes_.back();
+    if (ExpectsContainer(Shape::kMap)) return Enter(Shape::kMap, scope.message, scope.field);
+    if (!Expects(FieldDescriptor::CPPTYPE_MESSAGE)) return Fail("unexpected object");
+    const Reflection* reflection = scope.message->GetReflection();
+    Message* child = scope.shape == Shape::kRepeated
+                         ? reflection->AddMessage(scope.message, scope.field->descriptor)
+                         : reflection->MutableMessage(scope.message, scope.field->descriptor);
+    return Enter(Shape::kMessage, child, nullptr);
+  }
+
+  bool start_array(size_t) override {
+    if (unknown_) return CopyUnknown(position_, +1);
+    if (!ExpectsContainer(Shape::kRepeated)) return Fail("unexpected array");
+    return Enter(Shape::kRepeated, scopes_.back().message, scopes_.back().field);
+  }
+
+  bool end_object() override { return Leave(); }
+  bool end_array() override { return Leave(); }
+
+  bool key(std::string& name) override {
+    if (unknown_) return CopyUnknown(position_);
+    Scope& scope = scopes_.back();
+    if (scope.shape == Shape::kMessage) {
+      // If two fields share a JSON name, the first is the plain string field.
+      scope.field = nullptr;
+      for (const Field& field : FieldsOf(scope.message->GetDescriptor())) {
+        if (field.json_name != name) continue;
+        if (absl::c_linear_search(scope.seen_fields, &field)) return FailDuplicate(name);
+        scope.seen_fields.push_back(&field);
+        scope.field = &field;
+        return true;
+      }
+    }
+    if (!scope.seen_keys.insert(name).second) return FailDuplicate(name);
+    key_ = name;
+    if (scope.shape == Shape::kMap) return true;
+    if ((name == "apiVersion" || name == "kind") && KindOfMessage(*scope.message)) return true;
+    if (is_strict_) return Fail(absl::StrCat("unknown field ", name));
+    unknown_ = UnknownValue{position_, 0, ""};
+    return true;
+  }
+
+  bool string(std::string& value) override {
+    if (unknown_) return CopyUnknown(position_);
+    if (scopes_.empty()) return Fail("unexpected string");
+    const Scope& scope = scopes_.back();
+    if (scope.field == nullptr) return CheckTypeMeta(*KindOfMessage(*scope.message), value);
+    const Field& field = *scope.field;
+    if (scope.shape == Shape::kMap) {
+      if (!DecodeBytes(field.descriptor->message_type()->map_value(), value)) return false;
+      SetEntry(scope.message, field, key_, &value);
+      return true;
+    }
+    if (Expects(FieldDescriptor::CPPTYPE_STRING)) {
+      return DecodeBytes(field.descriptor, value) &&
+             Store(&Reflection::SetString, &Reflection::AddString, value);
+    }
+    if (field.role != TIME_ROLE_UNSPECIFIED) {
+      const auto ms = field.has_microseconds ? ParseMicroTime(value) : ParseRfc3339(value);
+      return ms ? StoreInteger(*ms) : Fail("invalid timestamp");
+    }
+    if (!field.is_duration) return Fail("unexpected string");
+    const std::optional<int64_t> seconds = ParseDurationSeconds(value);
+    return seconds ? StoreInteger(*seconds) : Fail("invalid duration");
+  }
+
+  bool number_integer(int64_t value) override {
+    if (unknown_) return CopyUnknownNumber();
+    const Field* field = CurrentField();
+    if (field == nullptr || field->role != TIME_ROLE_UNSPECIFIED || field->is_duration) {
+      return Fail("unexpected number");
+    }
+    return StoreInteger(value);
+  }
+
+  bool number_unsigned(uint64_t value) override {
+    if (unknown_) return CopyUnknownNumber();
+    if (!std::in_range<int64_t>(value)) return Fail("integer out of range");
+    return number_integer(static_cast<int64_t>(value));
+  }
+
+  bool number_float(number_float_t, const std::string&) override {
+    return unknown_ ? CopyUnknownNumber() : Fail("number is not a 64-bit integer");
+  }
+
+  bool boolean(bool value) override {
+    if (unknown_) return CopyUnknown(position_);
+    if (!Expects(FieldDescriptor::CPPTYPE_BOOL)) return Fail("unexpected boolean");
+    return Store(&Reflection::SetBool, &Reflection::AddBool, value);
+  }
+
+  bool null() override {
+    if (unknown_) return CopyUnknown(position_);
+    const bool is_field = CurrentField() != nullptr && scopes_.back().shape == Shape::kMessage;
+    return (is_field && !is_strict_) || Fail("unexpected null");
+  }
+
+  bool binary(binary_t&) override { STOPGAP_UNREACHABLE("JSON text has no binary values"); }
+
+  bool parse_error(size_t, const std::string&, const nlohmann::json::exception&) override {
+    return Fail("invalid syntax");
   }
 
  private:
-  void Object(Message* message) {
-    const std::optional<Kind> kind = KindOfMessage(*message);
-    std::set<std::string> seen;
-    Members([&](const std::string& name) {
-      if (!seen.insert(name).second) return Fail(absl::StrCat("field ", name, " is repeated"));
-      if (kind.has_value() && name == "apiVersion") return Exactly(ApiVersionOf(*kind));
-      if (kind.has_value() && name == "kind") return Exactly(KindName(*kind));
-      const Field* field = FieldByName(message->GetDescriptor(), name);
-      if (field == nullptr) return Unknown(name, message);
-      if (!is_strict_ && AcceptWord("null")) return;
-      Value(message, *field);
-    });
+  // An open JSON object or array: `message` itself, or its repeated or map field `field`.
+  struct Scope {
+    Shape shape;
+    Message* message;
+    const Field* field;  // Receives the next value. Null if the last key is not a field.
+    absl::InlinedVector<const Field*, 16> seen_fields = {};
+    std::set<std::string> seen_keys = {};  // Keys that are not fields.
+  };
+
+  // The value of an unknown field while it is being copied.
+  struct UnknownValue {
+    const char* copied_to;
+    int depth;
+    std::string text;
+  };
+
+  bool Enter(Shape shape, Message* message, const Field* field) {
+    scopes_.push_back({shape, message, field});
+    return true;
+  }
+
+  bool Leave() {
+    if (unknown_) return CopyUnknown(position_, -1);
+    Message* message = scopes_.back().message;
     if (message->GetDescriptor() == EnvVar::descriptor()) {
-      TellInstant(static_cast<EnvVar*>(message));
+      ConvertDeadline(static_cast<EnvVar*>(message));
     }
-  }
-
-  // Of two fields of one name the first, which takes any text.
-  static const Field* FieldByName(const Descriptor* descriptor, absl::string_view name) {
-    for (const Field& field : FieldsOf(descriptor)) {
-      if (field.json_name == name) return &field;
-    }
-    return nullptr;
-  }
-
-  // A variable whose value the contract says is an instant (runner_contract.h) is kept as one.
-  static void TellInstant(EnvVar* variable) {
-    if (variable->name() != kEnvDispatchNotAfter && variable->name() != kEnvExecutionNotAfter) {
-      return;
-    }
-    const std::optional<int64_t> ms = ParseRfc3339(variable->value());
-    if (!ms.has_value()) return;
-    variable->clear_value();
-    variable->set_time_ms(*ms);
-  }
-
-  void Unknown(const std::string& name, Message* message) {
-    if (is_strict_) return Fail(absl::StrCat("unknown field ", name));
-    std::string value;
-    Skip(&value);
-    google::protobuf::UnknownFieldSet* unknown =
-        message->GetReflection()->MutableUnknownFields(message);
-    unknown->AddLengthDelimited(kUnknownName, name);
-    unknown->AddLengthDelimited(kUnknownValue, value);
-  }
-
-  // Reads any value and gives its text, without the spaces between tokens.
-  void Skip(std::string* text) {
-    Space();
-    const size_t begin = at_;
-    const char first = at_ < text_.size() ? text_[at_] : '\0';
-    if (first == '{' || first == '[') {
-      const char last = first == '{' ? '}' : ']';
-      *text += first;
-      ++at_;
-      if (!Accept(last)) {
-        do {
-          if (text->back() != first) *text += ',';
-          if (first == '{') {
-            SkipString(text);
-            if (Expect(':')) *text += ':';
-          }
-          Skip(text);
-        } while (error_.empty() && Accept(','));
-        Expect(last);
-      }
-      *text += last;
-    } else if (first == '"') {
-      SkipString(text);
-    } else {
-      at_ = std::min(text_.find_first_of(" \t\r\n,]}", at_), text_.size());
-      const absl::string_view word = text_.substr(begin, at_ - begin);
-      const bool is_number = !word.empty() && (word[0] == '-' || absl::ascii_isdigit(word[0])) &&
-                             word.find_first_not_of("+-.0123456789Ee") == absl::string_view::npos;
-      if (word != "true" && word != "false" && word != "null" && !is_number) Fail("not a value");
-      absl::StrAppend(text, word);
-    }
-  }
-
-  // A string in somebody else's spelling, escapes and all.
-  void SkipString(std::string* text) {
-    if (!Expect('"')) return;
-    const size_t begin = at_;
-    while (at_ < text_.size() && text_[at_] != '"') at_ += text_[at_] == '\\' ? 2 : 1;
-    if (at_ >= text_.size()) {
-      at_ = text_.size();
-      return Fail("a string does not end");
-    }
-    absl::StrAppend(text, "\"", text_.substr(begin, at_ - begin), "\"");
-    ++at_;
-  }
-
-  void Value(Message* message, const Field& field) {
-    const Reflection* reflection = message->GetReflection();
-    switch (field.shape) {
-      case Shape::kScalar:
-        return Scalar(message, field, false);
-      case Shape::kMessage:
-        return Object(reflection->MutableMessage(message, field.descriptor));
-      case Shape::kRepeated:
-        return List(message, field);
-      case Shape::kMap:
-        return Map(message, field);
-    }
-  }
-
-  void List(Message* message, const Field& field) {
-    if (!Expect('[') || Accept(']')) return;
-    do {
-      if (field.descriptor->cpp_type() == FieldDescriptor::CPPTYPE_MESSAGE) {
-        Object(message->GetReflection()->AddMessage(message, field.descriptor));
-      } else {
-        Scalar(message, field, true);
-      }
-    } while (error_.empty() && Accept(','));
-    Expect(']');
-  }
-
-  void Map(Message* message, const Field& field) {
-    Members([&](const std::string& key) {
-      if (FindEntry(*message, field, key) != nullptr) {
-        return Fail(absl::StrCat("key ", key, " is repeated"));
-      }
-      const std::string value = Text(field.descriptor->message_type()->map_value());
-      if (error_.empty()) SetEntry(message, field, key, &value);
-    });
-  }
-
-  void Scalar(Message* message, const Field& field, bool add) {
-    const Reflection* reflection = message->GetReflection();
-    const FieldDescriptor* descriptor = field.descriptor;
-    switch (descriptor->cpp_type()) {
-      case FieldDescriptor::CPPTYPE_STRING: {
-        const std::string text = Text(descriptor);
-        return add ? reflection->AddString(message, descriptor, text)
-                   : reflection->SetString(message, descriptor, text);
-      }
-      case FieldDescriptor::CPPTYPE_BOOL: {
-        const bool value = Boolean();
-        return add ? reflection->AddBool(message, descriptor, value)
-                   : reflection->SetBool(message, descriptor, value);
-      }
-      case FieldDescriptor::CPPTYPE_INT32: {
-        const int64_t value = Number(field);
-        if (value != static_cast<int32_t>(value)) return Fail("the number is too large");
-        return add ? reflection->AddInt32(message, descriptor, static_cast<int32_t>(value))
-                   : reflection->SetInt32(message, descriptor, static_cast<int32_t>(value));
-      }
-      case FieldDescriptor::CPPTYPE_INT64: {
-        const int64_t value = Number(field);
-        return add ? reflection->AddInt64(message, descriptor, value)
-                   : reflection->SetInt64(message, descriptor, value);
-      }
-      default:
-        STOPGAP_UNREACHABLE(descriptor->full_name());
-    }
-  }
-
-  // A number, or a time or a length of time, which are strings.
-  int64_t Number(const Field& field) {
-    if (field.role != TIME_ROLE_UNSPECIFIED) {
-      const std::string text = String();
-      const std::optional<int64_t> ms =
-          field.has_microseconds ? ParseMicroTime(text) : ParseRfc3339(text);
-      if (!ms.has_value()) Fail("not a time");
-      return ms.value_or(0);
-    }
-    int64_t value = 0;
-    if (field.is_duration) {
-      if (!ParseGoDuration(String(), &value)) Fail("not a length of time");
-      return value;
-    }
-    Space();
-    const size_t begin = at_;
-    if (at_ < text_.size() && text_[at_] == '-') ++at_;
-    const size_t digits = at_;
-    while (at_ < text_.size() && text_[at_] >= '0' && text_[at_] <= '9') ++at_;
-    const bool leading_zero = at_ - digits > 1 && text_[digits] == '0';
-    if (at_ == digits || leading_zero ||
-        !absl::SimpleAtoi(text_.substr(begin, at_ - begin), &value)) {
-      Fail("not a whole number");
-    }
-    return value;
-  }
-
-  bool Boolean() {
-    if (AcceptWord("true")) return true;
-    if (!AcceptWord("false")) Fail("neither true nor false");
-    return false;
-  }
-
-  bool AcceptWord(absl::string_view word) {
-    Space();
-    if (!absl::StartsWith(text_.substr(at_), word)) return false;
-    at_ += word.size();
+    scopes_.pop_back();
     return true;
   }
 
-  // A text, or bytes in base64.
-  std::string Text(const FieldDescriptor* descriptor) {
-    std::string text = String();
-    if (descriptor->type() != FieldDescriptor::TYPE_BYTES) return text;
-    std::string bytes;
-    if (!absl::Base64Unescape(text, &bytes)) Fail("not base64");
-    return bytes;
+  const Field* CurrentField() const { return scopes_.empty() ? nullptr : scopes_.back().field; }
+
+  // Returns whether the next value must open a repeated or map field.
+  bool ExpectsContainer(Shape shape) const {
+    const Field* field = CurrentField();
+    return field != nullptr && field->shape == shape && scopes_.back().shape == Shape::kMessage;
   }
 
-  void Exactly(absl::string_view wanted) {
-    if (String() != wanted) Fail(absl::StrCat("expected ", wanted));
+  // Returns whether the next value must be a singular field or list element of `type`.
+  bool Expects(FieldDescriptor::CppType type) const {
+    const Field* field = CurrentField();
+    return field != nullptr && field->descriptor->cpp_type() == type &&
+           field->descriptor->is_repeated() == (scopes_.back().shape == Shape::kRepeated);
   }
 
-  // Calls `member` at the value of each member of an object.
-  template <class F>
-  void Members(F member) {
-    if (!Expect('{') || Accept('}')) return;
-    do {
-      const std::string name = String();
-      if (Expect(':')) member(name);
-    } while (error_.empty() && Accept(','));
-    Expect('}');
-  }
+  template <class T>
+  using Setter = void (Reflection::*)(Message*, const FieldDescriptor*, T) const;
 
-  std::string String() {
-    std::string value;
-    if (!Expect('"')) return value;
-    while (at_ < text_.size() && text_[at_] != '"') {
-      const char c = text_[at_++];
-      if (static_cast<unsigned char>(c) < 0x20) Fail("a control character in a string");
-      if (c == '\\') {
-        Escape(&value);
-      } else {
-        value += c;
-      }
-    }
-    if (at_ == text_.size()) {
-      Fail("a string does not end");
-    } else {
-      ++at_;
-    }
-    return value;
-  }
-
-  void Escape(std::string* value) {
-    constexpr absl::string_view kNames = "\"\\/bfnrt";
-    constexpr absl::string_view kValues = "\"\\/\b\f\n\r\t";
-    if (at_ == text_.size()) return;
-    const char name = text_[at_++];
-    if (name == 'u') return UnicodeEscape(value);
-    const size_t index = kNames.find(name);
-    if (index == absl::string_view::npos) return Fail("no such escape");
-    *value += kValues[index];
-  }
-
-  // Only control characters are ever written so, and only those are read.
-  void UnicodeEscape(std::string* value) {
-    const absl::string_view digits = text_.substr(at_, 4);
-    uint32_t code = 0;
-    if (digits.size() != 4 || !absl::SimpleHexAtoi(digits, &code) || code >= 0x80) {
-      return Fail("an escape that is not one of ASCII");
-    }
-    at_ += 4;
-    *value += static_cast<char>(code);
-  }
-
-  bool Expect(char wanted) {
-    if (!error_.empty()) return false;
-    if (Accept(wanted)) return true;
-    Fail(absl::StrCat("expected ", std::string(1, wanted)));
-    return false;
-  }
-
-  bool Accept(char wanted) {
-    Space();
-    if (at_ == text_.size() || text_[at_] != wanted) return false;
-    ++at_;
+  template <class T>
+  bool Store(Setter<T> set, Setter<T> add, const T& value) {
+    const Scope& scope = scopes_.back();
+    const Setter<T> store = scope.shape == Shape::kRepeated ? add : set;
+    (scope.message->GetReflection()->*store)(scope.message, scope.field->descriptor, value);
     return true;
   }
 
-  void Space() {
-    while (at_ < text_.size() && absl::StrContains(" \t\r\n", text_[at_])) ++at_;
+  bool StoreInteger(int64_t value) {
+    if (Expects(FieldDescriptor::CPPTYPE_INT64)) {
+      return Store(&Reflection::SetInt64, &Reflection::AddInt64, value);
+    }
+    if (!Expects(FieldDescriptor::CPPTYPE_INT32)) return Fail("unexpected number");
+    if (!std::in_range<int32_t>(value)) return Fail("integer out of range");
+    return Store(&Reflection::SetInt32, &Reflection::AddInt32, static_cast<int32_t>(value));
   }
 
-  // Keeps the first problem; reading stops at the next step that looks.
-  void Fail(absl::string_view problem) {
-    if (error_.empty()) error_ = absl::StrCat("JSON, at byte ", at_, ": ", problem);
+  // Decodes `value` from base64 in place if it belongs to a bytes field.
+  bool DecodeBytes(const FieldDescriptor* descriptor, std::string& value) {
+    if (descriptor->type() != FieldDescriptor::TYPE_BYTES) return true;
+    return absl::Base64Unescape(std::exchange(value, ""), &value) || Fail("invalid base64");
+  }
+
+  // Checks the value of "apiVersion" or "kind".
+  bool CheckTypeMeta(Kind kind, absl::string_view value) {
+    const char* expected = key_ == "kind" ? KindName(kind) : ApiVersionOf(kind);
+    return value == expected || Fail(absl::StrCat("expected ", expected));
+  }
+
+  // Copies the input up to `token_end` into the unknown value, without whitespace between tokens.
+  // Stores the value in the message once it is complete.
+  bool CopyUnknown(const char* token_end, int depth_change = 0) {
+    bool in_string = false;  // A string can only be the last token copied.
+    for (const char*& at = unknown_->copied_to; at < token_end; ++at) {
+      in_string = in_string || *at == '"';
+      if (in_string || !absl::ascii_isspace(*at)) unknown_->text += *at;
+    }
+    unknown_->depth += depth_change;
+    if (unknown_->depth > 0) return true;
+    Message* message = scopes_.back().message;
+    auto* fields = message->GetReflection()->MutableUnknownFields(message);
+    fields->AddLengthDelimited(kUnknownName, key_);
+    fields->AddLengthDelimited(kUnknownValue, unknown_->text.substr(1));  // Skips the colon.
+    unknown_.reset();
+    return true;
+  }
+
+  // The parser reads one byte past a number to find its end.
+  bool CopyUnknownNumber() { return CopyUnknown(position_ - 1); }
+
+  bool FailDuplicate(absl::string_view name) { return Fail(absl::StrCat("duplicate key ", name)); }
+
+  bool Fail(absl::string_view problem) {
+    status_ = absl::InvalidArgumentError(
+        absl::StrCat("JSON, at byte ", position_ - text_.data(), ": ", problem));
+    return false;
   }
 
   const absl::string_view text_;
   const bool is_strict_;
-  size_t at_ = 0;
-  std::string error_;
+  Message* const root_;
+  const char* position_;  // The next byte that the parser will read.
+  absl::InlinedVector<Scope, 4> scopes_;
+  std::string key_;  // The last key that was not a field.
+  std::optional<UnknownValue> unknown_;
+  absl::Status status_;
 };
 
 }  // namespace
 
 absl::Status FromJson(absl::string_view text, Message* message) {
-  return Reader(text, /*is_strict=*/true).Read(message);
+  return Reader(text, /*is_strict=*/true, message).Read();
 }
 
 absl::Status FromObjectJson(absl::string_view text, Message* message) {
-  return Reader(text, /*is_strict=*/false).Read(message);
+  return Reader(text, /*is_strict=*/false, message).Read();
 }
 
 }  // namespace lifecycle::api

@@ -12,9 +12,9 @@
 #include "lifecycle/api/frame.pb.h"
 #include "lifecycle/api/migration.pb.h"
 #include "lifecycle/api/patch.h"
-#include "lifecycle/testing/random_message.h"
 #include "lifecycle/api/rfc3339.h"
 #include "lifecycle/api/schema.pb.h"
+#include "lifecycle/testing/random_message.h"
 
 namespace lifecycle::api {
 namespace {
@@ -156,10 +156,33 @@ TEST(JsonTest, TakesANullOfAnObjectForAnAbsentField) {
   }
 }
 
+TEST(JsonTest, RejectsWrongShapesDuplicatesAndOverflow) {
+  Job job;
+  for (const char* text :
+       {"[]", "1", "null", R"("a")", "\xEF\xBB\xBF{}", R"({"kind":{}})", R"({"kind":null})",
+        R"({"kind":"Job","kind":"Job"})", R"({"spec":[]})", R"({"status":{"conditions":{}}})",
+        R"({"status":{"active":2147483648}})", R"({"metadata":{"generation":9223372036854775808}})",
+        R"({"metadata":{"finalizers":"a"}})", R"({"metadata":{"finalizers":[["a"]]}})",
+        R"({"metadata":{"finalizers":[null]}})", R"({"metadata":{"labels":{"a":{}}}})",
+        R"({"metadata":{"labels":{"a":"1","a":"1"}}})"}) {
+    EXPECT_FALSE(FromJson(text, &job).ok()) << text;
+    EXPECT_FALSE(FromObjectJson(text, &job).ok()) << text;
+  }
+  EXPECT_FALSE(FromJson(absl::string_view("{}\0x", 4), &job).ok());
+}
+
+TEST(JsonTest, CompactsUnknownValuesOfAnyDepth) {
+  ObjectRef ref;
+  ASSERT_TRUE(FromObjectJson(R"({"x" : 1,"y": [ 1e2 , { "a b" : " " } ] })", &ref).ok());
+  EXPECT_EQ(ToJson(ref), R"({"x":1,"y":[1e2,{"a b":" "}]})");
+  const std::string deep = R"({"x":)" + std::string(100'000, '[') + std::string(100'000, ']') + "}";
+  EXPECT_TRUE(FromObjectJson(deep, &ref).ok());
+}
+
 TEST(JsonTest, SaysWhereTheTextIsWrong) {
   UnresolvedRun run;
   EXPECT_EQ(FromJson(R"({"invented":1})", &run).message(),
-            "JSON, at byte 12: unknown field invented");
+            "JSON, at byte 11: unknown field invented");
 }
 
 TEST(Rfc3339Test, GivesEveryInstantOneSpelling) {
