@@ -4,6 +4,7 @@
 #include <string>
 #include <utility>
 
+#include "base/status_macros.h"
 #include "lifecycle/admission/author.h"
 #include "lifecycle/admission/reading.h"
 #include "lifecycle/api/core.pb.h"
@@ -88,7 +89,7 @@ absl::Status FenceSchema(const api::PtahSchemaApprovalSpec& approval, const std:
   if (!schema || schema->metadata().uid() != approval.schema_ref().uid()) {
     return Refused("the approval names no current schema");
   }
-  if (absl::Status waits = WaitsForApproval(*schema); !waits.ok()) return waits;
+  RETURN_IF_ERROR(WaitsForApproval(*schema));
   const api::PlanRecord& record = schema->status().plan();
   if (!schema->status().has_plan() || record.uid() != approval.plan_ref().uid() ||
       record.name() != approval.plan_ref().name() || approval.plan_fingerprint().empty() ||
@@ -134,9 +135,8 @@ absl::Status FenceMigration(const api::PtahMigrationApprovalSpec& approval,
   if (!migration || migration->metadata().uid() != approval.migration_ref().uid()) {
     return Refused("the approval names no current migration");
   }
-  if (absl::Status waits = WaitsForApproval(*migration); !waits.ok()) return waits;
-  absl::Status distinct = FenceDistinctApprover(*migration, request.sender);
-  if (!distinct.ok()) return distinct;
+  RETURN_IF_ERROR(WaitsForApproval(*migration));
+  RETURN_IF_ERROR(FenceDistinctApprover(*migration, request.sender));
   const api::ObjectRef& current = migration->status().plan();
   if (!migration->status().has_plan() || current.uid() != approval.plan_ref().uid() ||
       current.name() != approval.plan_ref().name()) {
@@ -259,16 +259,15 @@ bool HoldsAnotherRun(const api::PtahMigration& migration) {
 
 absl::Status FenceApply(const api::PtahSchema& schema, const api::PtahSchemaPlan& plan,
                         const DirectReader& reader) {
-  if (absl::Status edited = Unedited(schema); !edited.ok()) return edited;
+  RETURN_IF_ERROR(Unedited(schema));
   const std::string& namespace_ = schema.metadata().namespace_();
   const api::PlanRecord& record = schema.status().plan();
-  const absl::Status permitted =
+  RETURN_IF_ERROR(
       Permitted(rules::ApprovalRequired({.family = rules::Family::kSchema,
                                          .policy = schema.spec().policy().apply(),
                                          .destructive = record.destructive(),
                                          .privilege_changes = record.privilege_changes_size() > 0}),
-                record.has_approval());
-  if (!permitted.ok()) return permitted;
+                record.has_approval()));
   if (!PolicyHolds(plan.spec(), schema.spec().desired().verification_policy_from(), namespace_,
                    reader)) {
     return Refused("the verification policy moved");
@@ -280,15 +279,13 @@ absl::Status FenceApply(const api::PtahSchema& schema, const api::PtahSchemaPlan
 
 absl::Status FenceApply(const api::PtahMigration& migration, const api::PtahMigrationPlan& plan,
                         const DirectReader& reader) {
-  if (absl::Status edited = Unedited(migration); !edited.ok()) return edited;
+  RETURN_IF_ERROR(Unedited(migration));
   if (HoldsAnotherRun(migration)) return Refused("an earlier run is unresolved");
   const std::string& namespace_ = migration.metadata().namespace_();
   const api::ActiveOperation& claim = migration.status().active_operation();
-  const absl::Status permitted =
-      Permitted(rules::ApprovalRequired({.family = rules::Family::kMigration,
-                                         .policy = migration.spec().policy().apply()}),
-                claim.has_approval_ref());
-  if (!permitted.ok()) return permitted;
+  RETURN_IF_ERROR(Permitted(rules::ApprovalRequired({.family = rules::Family::kMigration,
+                                                     .policy = migration.spec().policy().apply()}),
+                            claim.has_approval_ref()));
   const std::string why = migration::PlanMoved(plan, migration);
   if (!why.empty()) return Refused(why);
   if (!PolicyHolds(plan.spec(), migration.spec().artifact().verification_policy_from(), namespace_,

@@ -4,6 +4,7 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
+#include "base/status_macros.h"
 #include "lifecycle/admission/decisions.h"
 #include "lifecycle/admission/reading.h"
 #include "lifecycle/admission/schema_plan.h"
@@ -38,9 +39,8 @@ absl::Status ReviewMigrationJob(const Job& job, const api::PtahMigration& migrat
                                 const api::DirectReader& reader,
                                 const api::Configuration& configuration) {
   const ActiveOperation& claim = migration.status().active_operation();
-  absl::Status reserved =
-      HoldsReservation(migration.metadata(), migration.status().has_active_operation(), claim, job);
-  if (!reserved.ok()) return reserved;
+  RETURN_IF_ERROR(HoldsReservation(migration.metadata(), migration.status().has_active_operation(),
+                                   claim, job));
   std::shared_ptr<const api::PtahMigrationPlan> plan;
   if (rules::MigrationOperation(claim.type()).mutating) {
     plan = Read<api::PtahMigrationPlan>(reader, migration.metadata().namespace_(),
@@ -48,7 +48,7 @@ absl::Status ReviewMigrationJob(const Job& job, const api::PtahMigration& migrat
     if (!plan || plan->metadata().uid() != claim.plan_ref().uid()) {
       return Refused("the plan of the claim is gone or was replaced");
     }
-    if (absl::Status fenced = FenceApply(migration, *plan, reader); !fenced.ok()) return fenced;
+    RETURN_IF_ERROR(FenceApply(migration, *plan, reader));
   }
   const absl::StatusOr<Job> built =
       dispatch::BuildMigrationJob(migration, claim, plan.get(), configuration);
@@ -65,16 +65,12 @@ absl::Status ReviewSchemaJob(const Job& job, const api::PtahSchema& schema,
                              const api::DirectReader& reader,
                              const api::Configuration& configuration) {
   const ActiveOperation& claim = schema.status().active_operation();
-  absl::Status reserved =
-      HoldsReservation(schema.metadata(), schema.status().has_active_operation(), claim, job);
-  if (!reserved.ok()) return reserved;
+  RETURN_IF_ERROR(
+      HoldsReservation(schema.metadata(), schema.status().has_active_operation(), claim, job));
   std::shared_ptr<const api::PtahSchemaPlan> plan;
   if (rules::SchemaOperation(claim.type()).mutating) {
-    absl::StatusOr<std::shared_ptr<const api::PtahSchemaPlan>> valid =
-        ReadProjectedPlan(schema, reader);
-    if (!valid.ok()) return valid.status();
-    plan = *std::move(valid);
-    if (absl::Status fenced = FenceApply(schema, *plan, reader); !fenced.ok()) return fenced;
+    ASSIGN_OR_RETURN(plan, ReadProjectedPlan(schema, reader));
+    RETURN_IF_ERROR(FenceApply(schema, *plan, reader));
   }
   const absl::StatusOr<Job> built =
       dispatch::BuildSchemaJob(schema, claim, plan.get(), configuration);

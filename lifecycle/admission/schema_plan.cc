@@ -2,6 +2,7 @@
 
 #include <string>
 
+#include "base/status_macros.h"
 #include "lifecycle/admission/reading.h"
 #include "lifecycle/api/configuration.h"
 #include "lifecycle/api/digest.h"
@@ -209,8 +210,7 @@ absl::StatusOr<std::shared_ptr<const api::PtahSchemaPlan>> ReadProjectedPlan(
   }
   if (!schema::PlanIsCurrent(schema, *plan)) return Refused("the plan is no longer current");
   for (const api::PlanChunkRef& ref : plan->spec().chunks()) {
-    absl::Status valid = ReviewChunkProjection(schema, *plan, ref, reader);
-    if (!valid.ok()) return valid;
+    RETURN_IF_ERROR(ReviewChunkProjection(schema, *plan, ref, reader));
   }
   return plan;
 }

@@ -6,6 +6,7 @@
 #include <cstring>
 
 #include "absl/strings/str_cat.h"
+#include "base/status_macros.h"
 #include "lifecycle/api/meta.pb.h"
 #include "lifecycle/api/patch.h"
 
@@ -40,14 +41,14 @@ std::string LostOf(const std::vector<FieldPath>& changed, const google::protobuf
 
 absl::StatusOr<AnyStored> Client::GetAny(Key key, Freshness freshness, Site site) {
   Response response = env_.Execute(Call{ReadCall{std::move(key), freshness}, site});
-  if (!response.status.ok()) return response.status;
+  RETURN_IF_ERROR(response.status);
   return std::move(response.stored);
 }
 
 absl::StatusOr<std::vector<AnyStored>> Client::ListAny(Kind kind, absl::string_view namespace_,
                                                        Freshness freshness, Site site) {
   Response response = env_.Execute(Call{ListCall{kind, std::string(namespace_), freshness}, site});
-  if (!response.status.ok()) return response.status;
+  RETURN_IF_ERROR(response.status);
   return std::move(response.list);
 }
 
@@ -58,7 +59,7 @@ absl::StatusOr<AnyStored> Client::CreateAny(Kind kind, MessagePtr object, Site s
   request.body = std::move(object);
   request.sender = sender_;
   Response response = env_.Execute(Call{std::move(request), site});
-  if (!response.status.ok()) return response.status;
+  RETURN_IF_ERROR(response.status);
   return std::move(response.stored);
 }
 
@@ -82,7 +83,7 @@ absl::StatusOr<AnyStored> Client::PatchAny(Kind kind, AnyStored read, MessagePtr
   const std::vector<FieldPath> changed = request.changed;
   const MessagePtr sent = request.body;
   Response response = env_.Execute(Call{std::move(request), site});
-  if (!response.status.ok()) return response.status;
+  RETURN_IF_ERROR(response.status);
   if (status) {
     const std::string lost = LostOf(changed, *sent, *response.stored.object);
     if (!lost.empty()) return absl::DataLossError(lost);
@@ -101,7 +102,7 @@ absl::StatusOr<AnyStored> Client::UpdateAny(Kind kind, AnyStored read, MessagePt
   request.uid = MetaOf(*read.object).uid();
   request.sender = sender_;
   Response response = env_.Execute(Call{std::move(request), site});
-  if (!response.status.ok()) return response.status;
+  RETURN_IF_ERROR(response.status);
   return std::move(response.stored);
 }
 
@@ -118,7 +119,7 @@ absl::StatusOr<std::string> Client::ReadLog(absl::string_view namespace_, absl::
                                             absl::string_view container, Site site) {
   Response response = env_.Execute(
       Call{LogCall{std::string(namespace_), std::string(pod), std::string(container)}, site});
-  if (!response.status.ok()) return response.status;
+  RETURN_IF_ERROR(response.status);
   return std::move(response.bytes);
 }
 

@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "base/status_macros.h"
 #include "lifecycle/api/errors.h"
 #include "lifecycle/api/migration.pb.h"
 #include "lifecycle/api/names.h"
@@ -33,10 +34,10 @@ class Census {
 
   // Errors: a read of the cache failed.
   absl::StatusOr<rules::CensusFacts> Count() {
-    if (absl::Status read = ReadRealm(); !read.ok()) return read;
+    RETURN_IF_ERROR(ReadRealm());
     if (facts_.names_realm && !facts_.realm_exists) return facts_;  // Counted nowhere.
-    if (absl::Status counted = CountKind<api::PtahSchema>(); !counted.ok()) return counted;
-    if (absl::Status counted = CountKind<api::PtahMigration>(); !counted.ok()) return counted;
+    RETURN_IF_ERROR(CountKind<api::PtahSchema>());
+    RETURN_IF_ERROR(CountKind<api::PtahMigration>());
     return facts_;
   }
 
@@ -61,9 +62,9 @@ class Census {
   template <class Resource>
   absl::Status CountKind() {
     const std::string& where = facts_.names_realm ? everywhere_ : claimant_.metadata.namespace_();
-    const auto listed = context_.client.List<Resource>(where, api::Freshness::kCached);
-    if (!listed.ok()) return listed.status();
-    for (const api::Stored<Resource>& one : *listed) {
+    ASSIGN_OR_RETURN(const auto listed,
+                     context_.client.List<Resource>(where, api::Freshness::kCached));
+    for (const api::Stored<Resource>& one : listed) {
       if (one->metadata().deletion_timestamp_ms() != 0) continue;
       if (one->metadata().uid() == claimant_.metadata.uid()) continue;
       if (!ClaimsThisRealm(one->metadata(), one->spec().target())) continue;
@@ -140,9 +141,8 @@ std::string RealmDigest(const api::ObjectMeta& metadata, const api::TargetSpec& 
 absl::StatusOr<std::optional<CensusRefusal>> TakeCensus(const Claimant& claimant,
                                                         const Context& context) {
   context.client.Journal("take-the-census-late");
-  const absl::StatusOr<rules::CensusFacts> facts = Census(claimant, context).Count();
-  if (!facts.ok()) return facts.status();
-  const rules::CensusVerdict verdict = rules::VerdictOfCensus(*facts);
+  ASSIGN_OR_RETURN(const rules::CensusFacts facts, Census(claimant, context).Count());
+  const rules::CensusVerdict verdict = rules::VerdictOfCensus(facts);
   if (IsChangeOfGrant(claimant, verdict)) context.client.Journal("follow-a-grant");
   CensusRefusal refusal;
   switch (verdict) {
@@ -150,11 +150,11 @@ absl::StatusOr<std::optional<CensusRefusal>> TakeCensus(const Claimant& claimant
       return std::optional<CensusRefusal>();
     case rules::CensusVerdict::kRealmNotAuthorized:
       context.client.Journal("count-the-claimants");
-      refusal = NotAuthorized(claimant, *facts);
+      refusal = NotAuthorized(claimant, facts);
       break;
     case rules::CensusVerdict::kRealmConflict:
       context.client.Journal("refuse-a-contested-realm");
-      refusal = Conflict(*facts);
+      refusal = Conflict(facts);
       break;
   }
   context.client.Journal("show-the-realms-refusal");

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "base/status_macros.h"
 #include "lifecycle/api/errors.h"
 #include "lifecycle/api/kind.h"
 #include "lifecycle/api/names.h"
@@ -195,9 +196,9 @@ class DispatchPass {
   StepResult Confirm() {
     context_.client.Journal("confirm-the-job");
     const api::ActiveOperation& claim = family_.claim();
-    absl::StatusOr<api::Stored<api::Job>> read =
-        context_.client.Get<api::Job>(family_.metadata().namespace_(), claim.job_name());
-    if (!read.ok()) return PassResult::Error(read.status());
+    ASSIGN_OR_RETURN(
+        api::Stored<api::Job> read,
+        context_.client.Get<api::Job>(family_.metadata().namespace_(), claim.job_name()));
     if (StepResult ended = BuildOnce()) return ended;
     const absl::Status held = HoldToBuilt(rules::JobAsker::kReadBack,
                                           {.family = family_.family(),
@@ -205,16 +206,16 @@ class DispatchPass {
                                            .claim = claim,
                                            .binding = family_.binding(),
                                            .plan = family_.plan_record()},
-                                          **read, *built_);
+                                          *read, *built_);
     if (held.ok()) {
-      confirmed_ = *std::move(read);
+      confirmed_ = std::move(read);
       return std::nullopt;
     }
     context_.client.Journal(family_.operation().mutating ? "doubt-a-mismatched-job"
                                                          : "retry-over-a-mismatched-job");
     switch (DispositionOf(rules::DispatchStage::kIntent, rules::CreateClass::kStored)) {
       case rules::DispatchDisposition::kUnaccounted:
-        return family_.Unaccounted(&*read, held.message());
+        return family_.Unaccounted(&read, held.message());
       case rules::DispatchDisposition::kRetry:
         return family_.RetryReadOnly(nullptr, held.message());
       case rules::DispatchDisposition::kWithdrawMark:
@@ -229,9 +230,8 @@ class DispatchPass {
     context_.client.Journal("record-the-job");
     const std::optional<api::Stored<api::Job>>& job = confirmed_ ? confirmed_ : created_;
     if (!job) return PassResult::Error(absl::InternalError("no Job was made whose UID to record"));
-    const absl::Status recorded = family_.WriteClaim(
-        [&](api::ActiveOperation& next) { next.set_job_uid((*job)->metadata().uid()); });
-    if (!recorded.ok()) return PassResult::Error(recorded);
+    RETURN_IF_ERROR(family_.WriteClaim(
+        [&](api::ActiveOperation& next) { next.set_job_uid((*job)->metadata().uid()); }));
     context_.client.Event(
         family_.ResourceKey(), false, api::event::kOperationStarted,
         absl::StrCat(family_.claim().type(), " runs as Job ", family_.claim().job_name()));

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "base/status_macros.h"
 #include "lifecycle/api/core.pb.h"
 #include "lifecycle/api/errors.h"
 #include "lifecycle/api/kind.h"
@@ -119,9 +120,8 @@ absl::Status BindPriorityClass(const PodSpec& pod, const Reader& reader,
     if (named.ok()) Bind(*named, bound);
     return named.status();
   }
-  const auto classes = reader.template List<api::PriorityClass>("");
-  if (!classes.ok()) return classes.status();
-  for (const Stored<api::PriorityClass>& one : *classes) {
+  ASSIGN_OR_RETURN(const auto classes, reader.template List<api::PriorityClass>(""));
+  for (const Stored<api::PriorityClass>& one : classes) {
     if (!one->global_default()) continue;
     if (bound->has_object()) {
       return absl::FailedPreconditionError("two priority classes are the default of every Pod");
@@ -136,22 +136,20 @@ template <class Reader>
 absl::StatusOr<AdmissionSnapshot> BindObjects(const PodSpec& pod, const std::string& namespace_,
                                               const Reader& reader) {
   AdmissionSnapshot bound;
-  const auto account = reader.template Get<api::ServiceAccount>(namespace_, AccountOf(pod));
-  if (!account.ok()) return account.status();
-  Bind(*account, bound.mutable_service_account());
-  const auto ranges = reader.template List<api::LimitRange>(namespace_);
-  if (!ranges.ok()) return ranges.status();
-  if (ranges->size() > rules::kLimitRangesMax) {
+  ASSIGN_OR_RETURN(const auto account,
+                   reader.template Get<api::ServiceAccount>(namespace_, AccountOf(pod)));
+  Bind(account, bound.mutable_service_account());
+  ASSIGN_OR_RETURN(const auto ranges, reader.template List<api::LimitRange>(namespace_));
+  if (ranges.size() > rules::kLimitRangesMax) {
     return absl::FailedPreconditionError("the namespace has too many limit ranges");
   }
-  for (const Stored<api::LimitRange>& range : *ranges) Bind(range, bound.add_limit_ranges());
+  for (const Stored<api::LimitRange>& range : ranges) Bind(range, bound.add_limit_ranges());
   if (pod.has_runtime_class_name()) {
-    const auto runtime = reader.template Get<api::RuntimeClass>("", pod.runtime_class_name());
-    if (!runtime.ok()) return runtime.status();
-    Bind(*runtime, bound.mutable_runtime_class());
+    ASSIGN_OR_RETURN(const auto runtime,
+                     reader.template Get<api::RuntimeClass>("", pod.runtime_class_name()));
+    Bind(runtime, bound.mutable_runtime_class());
   }
-  const absl::Status ranked = BindPriorityClass(pod, reader, bound.mutable_priority_class());
-  if (!ranked.ok()) return ranked;
+  RETURN_IF_ERROR(BindPriorityClass(pod, reader, bound.mutable_priority_class()));
   return bound;
 }
 
@@ -172,21 +170,21 @@ AdmissionSnapshot ObjectsOf(const AdmissionSnapshot& snapshot) {
 
 absl::StatusOr<AdmissionSnapshot> ResolveSnapshot(const Job& job, const api::ActiveOperation& claim,
                                                   api::Client& client) {
-  absl::StatusOr<AdmissionSnapshot> snapshot =
-      BindObjects(job.spec().template_().spec(), job.metadata().namespace_(), ThroughEnv{client});
-  if (!snapshot.ok()) return snapshot;
-  snapshot->set_version(rules::kSnapshotVersion);
-  snapshot->set_template_digest(TemplateDigestOf(job, claim));
-  snapshot->set_digest(rules::SnapshotDigest(*snapshot));
+  ASSIGN_OR_RETURN(
+      AdmissionSnapshot snapshot,
+      BindObjects(job.spec().template_().spec(), job.metadata().namespace_(), ThroughEnv{client}));
+  snapshot.set_version(rules::kSnapshotVersion);
+  snapshot.set_template_digest(TemplateDigestOf(job, claim));
+  snapshot.set_digest(rules::SnapshotDigest(snapshot));
   return snapshot;
 }
 
 absl::Status HoldsStill(const AdmissionSnapshot& snapshot, const Job& job,
                         const api::DirectReader& reader) {
-  const absl::StatusOr<AdmissionSnapshot> now = BindObjects(
-      job.spec().template_().spec(), job.metadata().namespace_(), ByDirectReads{reader});
-  if (!now.ok()) return now.status();
-  if (api::Equal(*now, ObjectsOf(snapshot))) return absl::OkStatus();
+  ASSIGN_OR_RETURN(const AdmissionSnapshot now,
+                   BindObjects(job.spec().template_().spec(), job.metadata().namespace_(),
+                               ByDirectReads{reader}));
+  if (api::Equal(now, ObjectsOf(snapshot))) return absl::OkStatus();
   return absl::FailedPreconditionError("what shapes the Pod is not what the snapshot binds");
 }
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/status_macros.h"
 #include "lifecycle/api/core.pb.h"
 #include "lifecycle/api/errors.h"
 #include "lifecycle/api/kind.h"
@@ -151,9 +152,8 @@ absl::StatusOr<bool> ReadingIsOver(api::Client& client, const api::Job& job,
   const api::JobSpec& spec = job.spec();
   const bool paused = spec.suspend() || (spec.has_parallelism() && spec.parallelism() == 0);
   if (!end.terminal && end.decided_at_ms == 0 && !paused) return false;
-  const absl::StatusOr<StoredPods> pods = PodsOf(client, IdentityOf(job));
-  if (!pods.ok()) return pods.status();
-  return std::none_of(pods->begin(), pods->end(),
+  ASSIGN_OR_RETURN(const StoredPods pods, PodsOf(client, IdentityOf(job)));
+  return std::none_of(pods.begin(), pods.end(),
                       [&](const auto& pod) { return MayStillRead(*pod, timing, now_ms); });
 }
 
@@ -169,20 +169,19 @@ absl::StatusOr<bool> WillNotEnd(api::Client& client, const api::ActiveOperation&
   const int64_t patience_ms =
       1000 * claim.termination_grace_period_seconds() + timing.migration_job_grace_ms;
   if (now_ms < claim.execution_not_after_ms() + patience_ms) return false;
-  const absl::StatusOr<PodEvidence> evidence = CollectPodEvidence(
-      client, IdentityOf(job), claim.admission_snapshot(), &job.spec().template_());
-  if (!evidence.ok()) return evidence.status();
-  return !evidence->ExecutorEndProven();
+  ASSIGN_OR_RETURN(const PodEvidence evidence,
+                   CollectPodEvidence(client, IdentityOf(job), claim.admission_snapshot(),
+                                      &job.spec().template_()));
+  return !evidence.ExecutorEndProven();
 }
 
 absl::StatusOr<StoredPods> PodsOf(api::Client& client, const JobIdentity& job) {
-  absl::StatusOr<StoredPods> pods = client.List<Pod>(job.namespace_);
-  if (!pods.ok()) return pods.status();
-  pods->erase(
-      std::remove_if(pods->begin(), pods->end(),
+  ASSIGN_OR_RETURN(StoredPods pods, client.List<Pod>(job.namespace_));
+  pods.erase(
+      std::remove_if(pods.begin(), pods.end(),
                      [&job](const auto& pod) { return job.uid.empty() || !IsOwnedBy(*pod, job); }),
-      pods->end());
-  std::sort(pods->begin(), pods->end(), [](const auto& a, const auto& b) {
+      pods.end());
+  std::sort(pods.begin(), pods.end(), [](const auto& a, const auto& b) {
     const int order = a->metadata().uid().compare(b->metadata().uid());
     return order != 0 ? order < 0 : a->metadata().name() < b->metadata().name();
   });
@@ -192,9 +191,8 @@ absl::StatusOr<StoredPods> PodsOf(api::Client& client, const JobIdentity& job) {
 absl::StatusOr<PodEvidence> CollectPodEvidence(api::Client& client, const JobIdentity& job,
                                                const api::AdmissionSnapshot& snapshot,
                                                const api::PodTemplateSpec* live) {
-  const absl::StatusOr<StoredPods> pods = PodsOf(client, job);
-  if (!pods.ok()) return pods.status();
-  return EvidenceOf(*pods, snapshot, live);
+  ASSIGN_OR_RETURN(const StoredPods pods, PodsOf(client, job));
+  return EvidenceOf(pods, snapshot, live);
 }
 
 bool MergePodEvidence(const PodEvidence& seen, api::PendingObservation& record) {

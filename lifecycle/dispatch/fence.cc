@@ -6,6 +6,7 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
+#include "base/status_macros.h"
 #include "lifecycle/api/kind.h"
 #include "lifecycle/rules/version_fence.h"
 
@@ -35,10 +36,9 @@ absl::Status Judge(const Object& object, std::initializer_list<Version> stored, 
 
 template <class Object>
 absl::Status CheckAll(api::Client& client, int64_t supported) {
-  const absl::StatusOr<std::vector<api::Stored<Object>>> listed = client.List<Object>("");
-  if (!listed.ok()) return listed.status();
-  for (const api::Stored<Object>& one : *listed) {
-    if (absl::Status known = StateSupported(*one, supported); !known.ok()) return known;
+  ASSIGN_OR_RETURN(const std::vector<api::Stored<Object>> listed, client.List<Object>(""));
+  for (const api::Stored<Object>& one : listed) {
+    RETURN_IF_ERROR(StateSupported(*one, supported));
   }
   return absl::OkStatus();
 }
@@ -71,13 +71,9 @@ absl::Status StateSupported(const api::PtahMigrationPlan& plan, int64_t supporte
 }
 
 absl::Status CheckStoredState(api::Client& client, int64_t supported) {
-  if (absl::Status known = CheckAll<api::PtahSchema>(client, supported); !known.ok()) return known;
-  if (absl::Status known = CheckAll<api::PtahMigration>(client, supported); !known.ok()) {
-    return known;
-  }
-  if (absl::Status known = CheckAll<api::PtahSchemaPlan>(client, supported); !known.ok()) {
-    return known;
-  }
+  RETURN_IF_ERROR(CheckAll<api::PtahSchema>(client, supported));
+  RETURN_IF_ERROR(CheckAll<api::PtahMigration>(client, supported));
+  RETURN_IF_ERROR(CheckAll<api::PtahSchemaPlan>(client, supported));
   return CheckAll<api::PtahMigrationPlan>(client, supported);
 }
 

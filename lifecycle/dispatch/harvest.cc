@@ -5,6 +5,7 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
+#include "base/status_macros.h"
 #include "lifecycle/api/frame.pb.h"
 
 namespace lifecycle::dispatch {
@@ -26,10 +27,9 @@ const char* DoubtOf(EvidenceProblem problem, bool mutating) {
 
 PassResult Harvest::Read() {
   context_.client.Journal("hold-before-harvesting");
-  absl::StatusOr<PodEvidence> evidence = CollectPodEvidence(
-      context_.client, Identity(), holder_.claim().admission_snapshot(), &job_->spec().template_());
-  if (!evidence.ok()) return PassResult::Error(evidence.status());
-  evidence_ = *std::move(evidence);
+  ASSIGN_OR_RETURN(evidence_, CollectPodEvidence(context_.client, Identity(),
+                                                 holder_.claim().admission_snapshot(),
+                                                 &job_->spec().template_()));
   CountPodsThatWent();
   if (evidence_->problem != EvidenceProblem::kNone) {
     context_.client.Journal("gather-pod-evidence");

@@ -4,6 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
+#include "base/status_macros.h"
 #include "lifecycle/api/core.pb.h"
 #include "lifecycle/api/names.h"
 #include "lifecycle/api/operation.pb.h"
@@ -87,7 +88,7 @@ absl::Status HoldToBuilt(rules::JobAsker asker, const ClaimContext& context, con
   if (holding.succeeded && !EndOf(job).succeeded) {
     return absl::FailedPreconditionError("the Job has not succeeded");
   }
-  if (!built.ok()) return built.status();
+  RETURN_IF_ERROR(built.status());
   if (holding.takes_manager_identity) TakeManagerIdentity(job.spec().template_(), *built);
   return Ask(holding, context, job, &*built);
 }
@@ -105,9 +106,8 @@ absl::Status HoldRetiredReading(rules::JobAsker asker, const api::PtahSchema& sc
   if (!rules::SchemaOperation(claim.type()).read_only) {
     return absl::FailedPreconditionError("no reading of a retired epoch is kept");
   }
-  absl::Status named = HoldToRecord(schema.status().pending_binding_retirement(), claim.type(),
-                                    claim.job_name(), claim.execution_binding_id(), live);
-  if (!named.ok()) return named;
+  RETURN_IF_ERROR(HoldToRecord(schema.status().pending_binding_retirement(), claim.type(),
+                               claim.job_name(), claim.execution_binding_id(), live));
   const rules::ClaimIdentity identity =
       IdentityOf(rules::Family::kSchema, schema.metadata(), claim);
   return AskRetired(asker, identity, live);
@@ -120,10 +120,8 @@ absl::Status HoldRetiredApply(rules::JobAsker asker, const api::PtahSchema& sche
       proof.outcome() != api::proof_outcome::kOutcomeUnknown) {
     return absl::FailedPreconditionError("no Apply of a retired epoch is unaccounted");
   }
-  absl::Status named =
-      HoldToRecord(schema.status().pending_binding_retirement(), api::operation::kApply,
-                   proof.apply_job_name(), proof.plan().execution_binding_id(), live);
-  if (!named.ok()) return named;
+  RETURN_IF_ERROR(HoldToRecord(schema.status().pending_binding_retirement(), api::operation::kApply,
+                               proof.apply_job_name(), proof.plan().execution_binding_id(), live));
   const rules::PlanIdentity plan = PlanOf(proof.plan());
   const rules::ClaimIdentity identity = {
       .family = rules::Family::kSchema,

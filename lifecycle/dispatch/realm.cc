@@ -4,6 +4,7 @@
 #include <string>
 
 #include "absl/status/statusor.h"
+#include "base/status_macros.h"
 #include "lifecycle/api/names.h"
 #include "lifecycle/dispatch/claim.h"
 #include "lifecycle/dispatch/refusal.h"
@@ -37,27 +38,26 @@ rules::LeaseUse UseOf(const lease::Acquisition& acquisition, const ClaimHolder& 
 StepResult TakeRealm(ClaimHolder& holder, const Context& context) {
   context.client.Journal(holder.ServesProof() ? "renew-the-proofs-realm" : "take-the-claims-realm");
   const api::ActiveOperation& claim = holder.claim();
-  const absl::StatusOr<lease::Acquisition> acquisition =
+  ASSIGN_OR_RETURN(
+      const lease::Acquisition acquisition,
       lease::Acquire(context.client, context.memory, context.configuration.coordination_namespace,
                      {.coordination_digest = claim.coordination_digest(),
                       .resource_uid = holder.metadata().uid(),
                       .operation_id = HolderOperationId(holder),
                       .duration_seconds = claim.lease_duration_seconds(),
-                      .expected_epoch = claim.lease_epoch()});
-  if (!acquisition.ok()) return api::PassResult::Error(acquisition.status());
+                      .expected_epoch = claim.lease_epoch()}));
   // A run that was dispatched in time has ended before the Lease can lapse, renewed or not, so its
   // account does not wait for a renewal that nobody allows.
-  if (!acquisition->refused.ok()) {
+  if (!acquisition.refused.ok()) {
     if (!holder.operation().mutating || !MayHaveDispatched(claim)) {
-      return api::PassResult::Error(acquisition->refused);
+      return api::PassResult::Error(acquisition.refused);
     }
-    ReportRefusal(acquisition->refused, api::event::kRequestRefused, holder.ResourceKey(),
+    ReportRefusal(acquisition.refused, api::event::kRequestRefused, holder.ResourceKey(),
                   context.client);
   }
-  const rules::LeaseUse use = UseOf(*acquisition, holder);
+  const rules::LeaseUse use = UseOf(acquisition, holder);
   if (use.write_epoch) {
-    const absl::Status written = holder.WriteLeaseEpoch(acquisition->epoch, use);
-    if (!written.ok()) return api::PassResult::Error(written);
+    RETURN_IF_ERROR(holder.WriteLeaseEpoch(acquisition.epoch, use));
   }
   switch (use.pass) {
     case rules::LeasePass::kProceeds:
@@ -67,7 +67,7 @@ StepResult TakeRealm(ClaimHolder& holder, const Context& context) {
     case rules::LeasePass::kEndsRequeueLater:
       break;
   }
-  return api::PassResult::After(ContentionWaitMs(acquisition->wait_ms, context.timing));
+  return api::PassResult::After(ContentionWaitMs(acquisition.wait_ms, context.timing));
 }
 
 int64_t ContentionWaitMs(int64_t wait_ms, const api::Timing& timing) {

@@ -17,6 +17,7 @@
 #include <utility>
 
 #include "absl/status/status.h"
+#include "base/status_macros.h"
 #include "lifecycle/api/client.h"
 #include "lifecycle/api/operation.pb.h"
 #include "lifecycle/api/schema.pb.h"
@@ -74,15 +75,13 @@ template <class Resource>
 absl::Status PerformRelease(const Context& context, api::Stored<Resource>& resource) {
   if (!resource->status().has_pending_lock_release()) return absl::OkStatus();
   context.client.Journal("release-the-realm");
-  absl::Status released =
+  RETURN_IF_ERROR(
       lease::Release(context.client, context.memory, context.configuration.coordination_namespace,
-                     resource->metadata().uid(), resource->status().pending_lock_release());
-  if (!released.ok()) return released;
+                     resource->metadata().uid(), resource->status().pending_lock_release()));
   Resource next = StatusAlone(*resource);
   next.mutable_status()->clear_pending_lock_release();
-  auto stored = context.client.Patch(resource, std::move(next), api::Subresource::kStatus);
-  if (!stored.ok()) return stored.status();
-  resource = *std::move(stored);
+  ASSIGN_OR_RETURN(resource,
+                   context.client.Patch(resource, std::move(next), api::Subresource::kStatus));
   return absl::OkStatus();
 }
 

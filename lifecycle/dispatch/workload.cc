@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
+#include "base/status_macros.h"
 #include "lifecycle/api/core.pb.h"
 #include "lifecycle/api/kind.h"
 #include "lifecycle/api/migration.pb.h"
@@ -358,9 +359,7 @@ absl::StatusOr<Job> BuildSchemaJob(const api::PtahSchema& schema, const ActiveOp
                     claim,
                     rules::SchemaOperation(claim.type()),
                     configuration};
-  if (absl::Status refused = RefuseUnbuildable(parts, plan != nullptr); !refused.ok()) {
-    return refused;
-  }
+  RETURN_IF_ERROR(RefuseUnbuildable(parts, plan != nullptr));
   Job job;
   Container* executor = Build(parts, &job);
   if (parts.operation.lock != rules::LockUse::kNever) {
@@ -395,9 +394,7 @@ absl::StatusOr<Job> BuildMigrationJob(const api::PtahMigration& migration,
                     claim,
                     rules::MigrationOperation(claim.type()),
                     configuration};
-  if (absl::Status refused = RefuseUnbuildable(parts, plan != nullptr); !refused.ok()) {
-    return refused;
-  }
+  RETURN_IF_ERROR(RefuseUnbuildable(parts, plan != nullptr));
   Job job;
   Container* executor = Build(parts, &job);
   if (claim.type() == api::operation::kHistory || parts.operation.mutating) {

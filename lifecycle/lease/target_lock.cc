@@ -5,6 +5,7 @@
 #include <optional>
 #include <utility>
 
+#include "base/status_macros.h"
 #include "lifecycle/api/core.pb.h"
 #include "lifecycle/api/digest.h"
 #include "lifecycle/api/errors.h"
@@ -174,9 +175,7 @@ class Acquiring {
 
   // Errors: the Lease could not be read.
   absl::StatusOr<Attempt> TryOnce() {
-    const absl::StatusOr<StoredLease> read = lock_.Read();
-    if (!read.ok()) return read.status();
-    const StoredLease& stored = *read;
+    ASSIGN_OR_RETURN(const StoredLease stored, lock_.Read());
     std::optional<rules::StoredLease> facts;
     if (stored) {
       facts = rules::StoredLease{.holder = (*stored)->spec().holder_identity(),
@@ -240,14 +239,12 @@ absl::StatusOr<Acquisition> Acquire(api::Client& client, api::Memory& memory,
                                       .holder = holder,
                                       .duration_ms = request.duration_seconds * 1000,
                                       .expected_epoch = request.expected_epoch};
-  const absl::Status valid = rules::ValidateLeaseRequest(wanted);
-  if (!valid.ok()) return valid;
+  RETURN_IF_ERROR(rules::ValidateLeaseRequest(wanted));
   Lock lock(client, memory, coordination_namespace, rules::LeaseName(request.coordination_digest));
   Acquiring acquiring(client, lock, request.resource_uid, wanted);
   for (int number = 1;; ++number) {
-    absl::StatusOr<Attempt> attempt = acquiring.TryOnce();
-    if (!attempt.ok()) return attempt.status();
-    const rules::LeaseDecision& decision = attempt->decision;
+    ASSIGN_OR_RETURN(Attempt attempt, acquiring.TryOnce());
+    const rules::LeaseDecision& decision = attempt.decision;
     if (decision.step == rules::LeaseStep::kContended) {
       return Acquisition{.acquired = false, .wait_ms = decision.wait_ms};
     }
@@ -255,23 +252,23 @@ absl::StatusOr<Acquisition> Acquire(api::Client& client, api::Memory& memory,
       return absl::FailedPreconditionError(
           "the realm's Lease has a holder without a valid duration or time");
     }
-    switch (rules::AfterLeaseWrite(Outcome(attempt->written), number)) {
+    switch (rules::AfterLeaseWrite(Outcome(attempt.written), number)) {
       case rules::AttemptResult::kDone:
         return Acquisition{.acquired = true,
-                           .epoch = std::move(attempt->epoch),
+                           .epoch = std::move(attempt.epoch),
                            .continuity_lost = decision.continuity_lost};
       case rules::AttemptResult::kReadAgain:
         break;
       case rules::AttemptResult::kConcurrentUpdate:
         return ConcurrentUpdate();
       case rules::AttemptResult::kError:
-        if (decision.step != rules::LeaseStep::kRenew || !rules::MayLast(attempt->written)) {
-          return attempt->written;
+        if (decision.step != rules::LeaseStep::kRenew || !rules::MayLast(attempt.written)) {
+          return attempt.written;
         }
         return Acquisition{.acquired = true,
-                           .epoch = std::move(attempt->epoch),
+                           .epoch = std::move(attempt.epoch),
                            .continuity_lost = decision.continuity_lost,
-                           .refused = attempt->written};
+                           .refused = attempt.written};
     }
   }
 }
@@ -286,9 +283,7 @@ absl::Status Release(api::Client& client, api::Memory& memory,
   Lock lock(client, memory, coordination_namespace,
             rules::LeaseName(release.coordination_digest()));
   for (int attempt = 1;; ++attempt) {
-    const absl::StatusOr<StoredLease> read = lock.Read();
-    if (!read.ok()) return read.status();
-    const StoredLease& stored = *read;
+    ASSIGN_OR_RETURN(const StoredLease stored, lock.Read());
     const rules::ReleaseStep step = rules::DecideRelease(
         {.request_has_epoch = !release.lease_epoch().empty(),
          .stored = stored.has_value(),

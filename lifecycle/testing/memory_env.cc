@@ -4,6 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
+#include "base/status_macros.h"
 #include "lifecycle/api/meta.pb.h"
 #include "lifecycle/api/patch.h"
 
@@ -151,7 +152,7 @@ absl::Status MemoryEnv::Apply(const api::Request& request) {
     api::ObjectMeta* meta = api::MutableMetaOf(created.get());
     if (meta->uid().empty()) meta->set_uid(absl::StrCat("uid-", ++last_uid_));
     meta->set_creation_timestamp_ms(wall_ms);
-    if (absl::Status admitted = Admit(request, created); !admitted.ok()) return admitted;
+    RETURN_IF_ERROR(Admit(request, created));
     Store(std::move(created));
     return absl::OkStatus();
   }
@@ -170,7 +171,7 @@ absl::Status MemoryEnv::Apply(const api::Request& request) {
     next = Copy(*found->second.object);
     api::ApplyPatch(request.changed, *request.body, next.get());
   }
-  if (absl::Status admitted = Admit(request, next); !admitted.ok()) return admitted;
+  RETURN_IF_ERROR(Admit(request, next));
   Store(std::move(next));
   return absl::OkStatus();
 }
