@@ -49,7 +49,7 @@ Authors AuthorsOf(const api::PtahMigration& migration) {
 }
 
 // What is asked to be done to the database, without when, by whose leave and in what kind of Pod.
-api::PtahMigration Asked(const api::PtahMigration& migration) {
+api::PtahMigration DatabaseSpec(const api::PtahMigration& migration) {
   api::PtahMigration asked;
   api::PtahMigrationSpec& spec = *asked.mutable_spec();
   spec = migration.spec();
@@ -89,7 +89,7 @@ std::string StampAfter(const api::AdmissionRequest& request) {
   if (request.before == nullptr) return TextOf({{kWhole, request.sender}});
   const auto& before = As<api::PtahMigration>(request.before);
   if (api::Equal(before.spec(), after.spec())) return StampOf(before);
-  const std::vector<api::FieldPath> written = api::Diff(Asked(before), Asked(after));
+  const std::vector<api::FieldPath> written = api::Diff(DatabaseSpec(before), DatabaseSpec(after));
   if (written.empty()) return StampOf(before);
   Authors authors = AuthorsOf(before);
   if (authors.empty()) return TextOf({{kWhole, request.sender}});

@@ -60,7 +60,7 @@ absl::Status WaitsForApproval(const Resource& resource) {
   }
   // Its plan is for what the spec said before, until a pass has looked at the new one.
   if (resource.status().observed_generation() != resource.metadata().generation()) {
-    return Refused("the spec was edited, and its plan is not made yet");
+    return Refused("the spec was edited and has no plan yet");
   }
   return absl::OkStatus();
 }
@@ -189,9 +189,10 @@ absl::Status StillApproved(const api::DirectReader& reader, const std::string& n
 }
 
 absl::Status Permitted(rules::ApplyPermission permission, bool approved) {
-  if (permission == rules::ApplyPermission::kNeverApplies) return Refused("the policy forbids it");
+  if (permission == rules::ApplyPermission::kNeverApplies)
+    return Refused("the apply policy forbids an Apply");
   return permission == rules::ApplyPermission::kApprovalRequired && !approved
-             ? Refused("the policy asks for an approval")
+             ? Refused("the apply policy requires an approval")
              : absl::OkStatus();
 }
 
@@ -200,7 +201,7 @@ absl::Status SpecUnchanged(const AdmissionRequest& request) {
   if (api::Equal(As<T>(request.before).spec(), As<T>(request.after).spec())) {
     return absl::OkStatus();
   }
-  return Refused("a decision never changes");
+  return Refused("the spec of an approval or acknowledgment is immutable");
 }
 
 }  // namespace

@@ -158,12 +158,12 @@ absl::Status ReviewJobCreate(const Job& job, const api::DirectReader& reader,
     }
     return ReviewMigrationJob(job, *migration, reader, configuration);
   }
-  return Refused("the Job has no resource as its one owner");
+  return Refused("the Job must be owned by exactly one PtahSchema or PtahMigration");
 }
 
 absl::Status ReviewJobUpdate(const Job& before, const Job& after, const api::DirectReader& reader) {
   if (!IsTtlTransition(before, after)) {
-    return Refused(absl::StrCat("the one change of a Job is its cleanup TTL, from absent to ",
+    return Refused(absl::StrCat("a Job update may only change the cleanup TTL from unset to ",
                                 rules::kCleanupTtlSeconds));
   }
   const std::string& namespace_ = before.metadata().namespace_();
@@ -182,7 +182,7 @@ absl::Status ReviewJobUpdate(const Job& before, const Job& after, const api::Dir
                              .binding = migration->status().execution_binding()},
                             migration->status().has_active_operation());
   }
-  return Refused("the Job has no resource as its one owner");
+  return Refused("the Job must be owned by exactly one PtahSchema or PtahMigration");
 }
 
 }  // namespace lifecycle::admission

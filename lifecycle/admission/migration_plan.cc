@@ -27,7 +27,7 @@ absl::Status ReviewMigrationPlan(const api::PtahMigrationPlan& plan,
                                  const api::DirectReader& reader,
                                  const api::Configuration& configuration) {
   const api::OwnerReference* owner = SoleOwner(plan.metadata(), api::Kind::kPtahMigration);
-  if (owner == nullptr) return Refused("the plan has no migration as its one owner");
+  if (owner == nullptr) return Refused("the plan must be owned by exactly one PtahMigration");
   const auto migration =
       Read<api::PtahMigration>(reader, plan.metadata().namespace_(), owner->name());
   if (!migration || migration->metadata().uid() != owner->uid()) {
@@ -38,7 +38,7 @@ absl::Status ReviewMigrationPlan(const api::PtahMigrationPlan& plan,
   const int64_t planned = plan.spec().migrations_size();
   if (planned < 1 || planned > migration::kPlanMigrationsMax ||
       planned != status.history().pending_count()) {
-    return Refused("the plan is not what the last reading left pending");
+    return Refused("the plan does not match the pending count in status.history");
   }
   const std::optional<migration::VerificationPolicy> policy = PolicyOf(*migration, reader);
   if (!policy) return Refused("the verification policy cannot be read");
@@ -50,7 +50,7 @@ absl::Status ReviewMigrationPlan(const api::PtahMigrationPlan& plan,
   derived.mutable_spec()->set_created_at_ms(plan.spec().created_at_ms());
   if (derived.metadata().name() != plan.metadata().name() ||
       !api::Equal(derived.spec(), plan.spec())) {
-    return Refused("the migration's stored evidence does not derive this plan");
+    return Refused("the plan cannot be derived from the migration's status");
   }
   return absl::OkStatus();
 }

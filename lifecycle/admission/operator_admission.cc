@@ -50,7 +50,7 @@ bool IsManagersStatus(Kind kind) {
 // The published objects are immutable: any change of their spec is refused, whoever asks.
 absl::Status ReviewPublishedUpdate(const AdmissionRequest& request) {
   const auto unchanged = [](bool equal) {
-    return equal ? absl::OkStatus() : Refused("a published plan never changes");
+    return equal ? absl::OkStatus() : Refused("the spec of a published plan is immutable");
   };
   switch (request.key.kind) {
     case Kind::kPtahSchemaPlan:
@@ -121,7 +121,7 @@ AdmissionResponse OperatorAdmission::Review(const AdmissionRequest& request,
   const bool manager = request.sender == configuration_.user;
   if (request.subresource == api::Subresource::kStatus) {
     if (!manager && IsManagersStatus(request.key.kind)) {
-      return {Refused("only the manager writes this status"), nullptr};
+      return {Refused("only the manager may write this status"), nullptr};
     }
     return {};
   }

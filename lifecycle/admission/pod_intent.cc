@@ -42,20 +42,20 @@ const AdmissionSnapshot* SnapshotOfProof(const api::PtahSchemaStatus& status, co
   return names ? &proof.admission_snapshot() : nullptr;
 }
 
-absl::Status Judge(const AdmissionSnapshot* snapshot, const Job& job, const api::Pod& pod,
-                   const api::DirectReader& reader) {
+absl::Status CheckPod(const AdmissionSnapshot* snapshot, const Job& job, const api::Pod& pod,
+                      const api::DirectReader& reader) {
   if (snapshot == nullptr) return absl::OkStatus();
   const auto& annotations = pod.metadata().annotations();
   const auto digest = annotations.find(api::annotation::kAdmissionSnapshotDigest);
   if (digest == annotations.end() || digest->second != snapshot->digest()) {
     return Refused("the Pod does not carry the digest of its claim's snapshot");
   }
-  const absl::Status still = dispatch::HoldsStill(*snapshot, job, reader);
+  const absl::Status still = dispatch::CheckSnapshotCurrent(*snapshot, job, reader);
   if (!still.ok()) return Refused(still.message());
   if (dispatch::IsWithin(*snapshot, job.spec().template_().spec(), pod.spec())) {
     return absl::OkStatus();
   }
-  return Refused("the Pod is not what its Job's template says");
+  return Refused("the Pod does not match its Job's template");
 }
 
 }  // namespace
@@ -69,14 +69,14 @@ absl::Status ReviewPod(const api::Pod& pod, const api::DirectReader& reader) {
     if (schema == nullptr || schema->metadata().uid() != owner->uid()) return absl::OkStatus();
     const AdmissionSnapshot* snapshot = SnapshotOfClaim(schema->status(), *job);
     if (snapshot == nullptr) snapshot = SnapshotOfProof(schema->status(), *job);
-    return Judge(snapshot, *job, pod, reader);
+    return CheckPod(snapshot, *job, pod, reader);
   }
   if (const auto* owner = SoleOwner(job->metadata(), api::Kind::kPtahMigration)) {
     const auto migration = Read<api::PtahMigration>(reader, namespace_, owner->name());
     if (migration == nullptr || migration->metadata().uid() != owner->uid()) {
       return absl::OkStatus();
     }
-    return Judge(SnapshotOfClaim(migration->status(), *job), *job, pod, reader);
+    return CheckPod(SnapshotOfClaim(migration->status(), *job), *job, pod, reader);
   }
   return absl::OkStatus();
 }

@@ -69,7 +69,7 @@ absl::Status ReviewSourceJob(const api::PtahSchema& schema, const api::DirectRea
   const api::ActiveOperation& claim = schema.status().active_operation();
   const auto job = Read<api::Job>(reader, schema.metadata().namespace_(), claim.job_name());
   if (!job || claim.job_uid().empty() || job->metadata().uid() != claim.job_uid()) {
-    return Refused("the Job the plan was computed by is gone");
+    return Refused("the Job that computed the plan no longer exists");
   }
   return dispatch::HoldToBuilt(rules::JobAsker::kWebhookPublication,
                                {.family = rules::Family::kSchema,
@@ -120,11 +120,11 @@ absl::Status ReviewChunkProjection(const api::PtahSchema& schema, const api::Pta
   const std::string& namespace_ = plan.metadata().namespace_();
   const auto chunk = Read<api::PtahSchemaPlanChunk>(reader, namespace_, ref.name());
   if (!chunk || !IsListed(&ref, chunk->spec().data())) {
-    return Refused("a chunk of the plan is missing or is not the manifest's");
+    return Refused("a plan chunk is missing or does not match the manifest");
   }
   const auto projection = Read<api::ConfigMap>(reader, namespace_, ref.name());
   if (!projection || !IsProjection(*projection, schema::ProjectionOf(schema, plan, *chunk))) {
-    return Refused("a projection of the plan is missing or is another");
+    return Refused("a plan projection is missing or does not match its chunk");
   }
   return absl::OkStatus();
 }
@@ -134,19 +134,19 @@ absl::Status ReviewChunkProjection(const api::PtahSchema& schema, const api::Pta
 absl::Status ReviewSchemaPlan(const api::PtahSchemaPlan& plan, const api::DirectReader& reader,
                               const api::Configuration& configuration) {
   const api::OwnerReference* owner = SoleOwner(plan.metadata(), api::Kind::kPtahSchema);
-  if (owner == nullptr) return Refused("the plan has no schema as its one owner");
+  if (owner == nullptr) return Refused("the plan must be owned by exactly one PtahSchema");
   const auto schema = Read<api::PtahSchema>(reader, plan.metadata().namespace_(), owner->name());
   if (!schema || schema->metadata().uid() != owner->uid()) {
     return Refused("the owner of the plan is gone");
   }
   if (plan.spec().schema_ref().name() != owner->name() ||
       plan.spec().schema_ref().uid() != owner->uid()) {
-    return Refused("the plan is another schema's");
+    return Refused("the plan's schemaRef does not match its owner");
   }
-  if (plan.has_status()) return Refused("a plan is created without a status");
+  if (plan.has_status()) return Refused("a new plan must not have a status");
   if (plan.spec().fingerprint() != schema::PlanFingerprint(plan.spec()) ||
       plan.metadata().name() != rules::PlanName(plan.spec().fingerprint())) {
-    return Refused("the plan's name or fingerprint is not its content's");
+    return Refused("the plan's name or fingerprint does not match its content");
   }
   if (!IsShapedManifest(plan)) return Refused("the plan's manifest is malformed");
   if (!RecordsThisManager(plan.spec(), configuration)) {
@@ -157,10 +157,10 @@ absl::Status ReviewSchemaPlan(const api::PtahSchemaPlan& plan, const api::Direct
     return Refused("no Plan claim of the schema is active");
   }
   if (!BindingEquals(plan.spec(), status.execution_binding())) {
-    return Refused("the plan was not made under the binding in force");
+    return Refused("the plan does not match the current execution binding");
   }
   if (!EvidenceEquals(plan.spec(), *schema)) {
-    return Refused("the plan's source or target is not the schema's");
+    return Refused("the plan's source or target does not match the schema's status");
   }
   return ReviewSourceJob(*schema, reader, configuration);
 }
@@ -189,14 +189,14 @@ absl::Status ReviewProjection(const api::ConfigMap& projection, const api::Direc
     return Refused("no Apply claim of the schema runs this plan");
   }
   if (dispatch::MayHaveDispatched(status.active_operation())) {
-    return Refused("the Apply has crossed the dispatch boundary");
+    return Refused("the Apply may already have been dispatched");
   }
   const auto chunk = Read<api::PtahSchemaPlanChunk>(reader, projection.metadata().namespace_(),
                                                     projection.metadata().name());
   const api::PlanChunkRef* listed = FindChunk(*plan, projection.metadata().name());
   if (!chunk || !IsListed(listed, chunk->spec().data()) ||
       !IsProjection(projection, schema::ProjectionOf(*schema, *plan, *chunk))) {
-    return Refused("the projection is not the plan's");
+    return Refused("the projection does not match the plan");
   }
   return absl::OkStatus();
 }

@@ -23,14 +23,15 @@ bool InStatus(const FieldPath& path) { return path.RootName() == "status"; }
 // Returns what the server did not keep of a status patch that it accepted; empty when it kept all.
 // A CustomResourceDefinition that is older than this manager makes it drop what it does not know,
 // and whatever was to rest on that may not follow (docs/lifecycle/objects.md#reading-and-writing).
-std::string LostOf(const std::vector<FieldPath>& changed, const google::protobuf::Message& sent,
-                   const google::protobuf::Message& stored) {
+std::string DescribeDroppedField(const std::vector<FieldPath>& changed,
+                                 const google::protobuf::Message& sent,
+                                 const google::protobuf::Message& stored) {
   for (const FieldPath& path : Diff(sent, stored)) {
     const std::string name = path.ToString();
     for (const FieldPath& one : changed) {
       if (one.Touches(name)) {
-        return absl::StrCat("the server does not keep ", name,
-                            ": its definition of the kind is older than this manager");
+        return absl::StrCat("the API server dropped ", name,
+                            ": the installed CRD is older than this manager");
       }
     }
   }
@@ -85,7 +86,7 @@ absl::StatusOr<AnyStored> Client::PatchAny(Kind kind, AnyStored read, MessagePtr
   Response response = env_.Execute(Call{std::move(request), site});
   RETURN_IF_ERROR(response.status);
   if (status) {
-    const std::string lost = LostOf(changed, *sent, *response.stored.object);
+    const std::string lost = DescribeDroppedField(changed, *sent, *response.stored.object);
     if (!lost.empty()) return absl::DataLossError(lost);
   }
   return std::move(response.stored);

@@ -26,7 +26,7 @@ constexpr size_t kTextMax = 120;
 
 std::string ShortText(absl::string_view text) {
   const std::string shown = WithShortDigests(text);
-  if (shown.size() > kTextMax) return absl::StrCat("a text of ", text.size(), " characters");
+  if (shown.size() > kTextMax) return absl::StrCat("a string of ", text.size(), " characters");
   return absl::StrCat("\"", shown, "\"");
 }
 

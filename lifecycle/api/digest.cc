@@ -98,11 +98,9 @@ std::string DigestBytes(absl::string_view digest) {
 }
 
 std::string EpochOf(absl::string_view sixteen_bytes) {
-  STOPGAP_CHECK(sixteen_bytes.size() == kEpochHex / 2, "an epoch is made of 16 bytes");
-  return absl::StrCat(kEpochPrefix, HexLower(sixteen_bytes));
+  STOPGAP_CHECK(sixteen_bytes.size() == kEpochHex / 2, "an epoch needs exactly 16 bytes");
+  return absl::StrCat(kEpochPrefix, absl::BytesToHexString(sixteen_bytes));
 }
-
-std::string HexLower(absl::string_view bytes) { return absl::BytesToHexString(bytes); }
 
 std::string Base32Lower(absl::string_view bytes) {
   constexpr char kAlphabet[] = "abcdefghijklmnopqrstuvwxyz234567";

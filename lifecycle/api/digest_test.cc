@@ -7,6 +7,7 @@
 #include <memory>
 #include <string>
 
+#include "absl/strings/escaping.h"
 #include "base/sha256.h"
 #include "lifecycle/api/core.pb.h"
 #include "lifecycle/api/patch.h"
@@ -22,7 +23,7 @@ TEST(DigestTest, IsSha256AsTheStandardGivesIt) {
             "e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855");
   EXPECT_EQ(DigestOf("abc"),
             "sha256:ba7816bf8f01cfea414140de5dae2223b00361a396177a9cb410ff61f20015ad");
-  EXPECT_EQ(HexLower(DigestBytes(DigestOf("abc"))), base::Sha256Hex("abc"));
+  EXPECT_EQ(absl::BytesToHexString(DigestBytes(DigestOf("abc"))), base::Sha256Hex("abc"));
 }
 
 TEST(DigestTest, SpellsBase32AsTheStandardGivesItInLowerCaseWithoutPadding) {

@@ -81,7 +81,7 @@ bool IsMutating(absl::string_view operation) {
 }
 
 // What a payload may not say of itself, whoever wrote it.
-bool HoldsItsRules(const FramePayload& payload) {
+bool IsConsistentPayload(const FramePayload& payload) {
   const bool changed = payload.mutation_started() || payload.uncertain();
   if (changed && (!IsMutating(payload.operation()) || payload.child_exit_code() == -1)) {
     return false;
@@ -120,8 +120,8 @@ FrameResult Accept(absl::string_view json, const FrameExpectation& expected) {
   if (payload.operation_id() != expected.operation_id) {
     return Failed(FrameFailure::kWrongAttempt, payload.operation_id());
   }
-  if (!HoldsItsRules(payload)) {
-    return Failed(FrameFailure::kMalformed, "the payload contradicts itself");
+  if (!IsConsistentPayload(payload)) {
+    return Failed(FrameFailure::kMalformed, "the payload's fields are inconsistent");
   }
   result.failure = FrameFailure::kNone;
   return result;
@@ -141,7 +141,7 @@ FrameResult ParseBody(absl::string_view text, const Header& header,
     const absl::string_view line = lines.line();
     if (line == footer) {
       if (!payload)
-        return Failed(FrameFailure::kWrongDigest, "no payload has the digest announced");
+        return Failed(FrameFailure::kWrongDigest, "no payload matches the header's digest");
       return Accept(*payload, expected);
     }
     const bool fits = static_cast<int64_t>(line.size()) == header.length && lines.complete();
@@ -155,10 +155,10 @@ FrameResult ParseBody(absl::string_view text, const Header& header,
     // A damaged payload is no diagnostic, but it is bounded by what the header announced.
     const size_t bytes_max = kFrameNoiseBytesMax + (payload ? 0 : header.length);
     if (++noise_lines > kFrameNoiseLinesMax || noise_bytes > bytes_max) {
-      return Failed(FrameFailure::kMalformed, "too much else between a frame's lines");
+      return Failed(FrameFailure::kMalformed, "too much other output inside the frame");
     }
   }
-  return Failed(FrameFailure::kIncomplete, "the frame is cut off");
+  return Failed(FrameFailure::kIncomplete, "the frame is truncated");
 }
 
 // Calls `visit(header, rest)` for every complete header line; `header` is empty when the line is
@@ -188,11 +188,12 @@ bool IsConsistent(const TerminationSummary& summary) {
   if (!summary.has_migration()) return !summary.mutation_started() && !summary.uncertain();
   const SummaryMigration& run = summary.migration();
   const std::string& outcome = run.outcome();
-  const bool open = outcome == report_outcome::kPartial || outcome == report_outcome::kUnknown;
-  const bool closed = outcome == report_outcome::kUpToDate || outcome == report_outcome::kApplied ||
-                      outcome == report_outcome::kDryRun || outcome == report_outcome::kFailed;
-  if (!open && !closed) return false;
-  if (summary.uncertain() && !open) return false;
+  const bool unresolved =
+      outcome == report_outcome::kPartial || outcome == report_outcome::kUnknown;
+  const bool known = outcome == report_outcome::kUpToDate || outcome == report_outcome::kApplied ||
+                     outcome == report_outcome::kDryRun || outcome == report_outcome::kFailed;
+  if (!unresolved && !known) return false;
+  if (summary.uncertain() && !unresolved) return false;
   const int64_t count = run.applied_count();
   if (count < 0 || (outcome == report_outcome::kUpToDate && count != 0)) return false;
   if (count == 0) return run.first_applied() == 0 && run.last_applied() == 0;
@@ -213,7 +214,7 @@ std::string FrameDigestOf(const FramePayload& payload) { return DigestOf(ToJson(
 FrameResult ParseFrame(absl::string_view log, const FrameExpectation& expected) {
   std::optional<FrameResult> valid;
   FrameResult last = Failed(FrameFailure::kNotFound, "no frame in the log");
-  const bool cut =
+  const bool truncated =
       ForEachHeader(log, [&](const std::optional<Header>& header, absl::string_view rest) {
         FrameResult result = header ? ParseBody(rest, *header, expected)
                                     : Failed(FrameFailure::kMalformed, "a malformed frame header");
@@ -224,7 +225,7 @@ FrameResult ParseFrame(absl::string_view log, const FrameExpectation& expected) 
         }
       });
   if (valid) return *std::move(valid);
-  if (cut) return Failed(FrameFailure::kIncomplete, "the frame's header is cut off");
+  if (truncated) return Failed(FrameFailure::kIncomplete, "the frame header is truncated");
   return last;
 }
 
@@ -257,14 +258,15 @@ absl::StatusOr<TerminationSummary> ParseSummary(absl::string_view termination_me
   const absl::string_view json = line.substr(kSummaryMarker.size());
   if (absl::StrContains(json, kSummaryMarker)) return NoSummary("more than one marker");
   if (line.size() > kSummaryBytesMax) return NoSummary("too long");
-  if (absl::StrContains(json, "\n")) return NoSummary("something follows it");
+  if (absl::StrContains(json, "\n")) return NoSummary("not on the last line");
   TerminationSummary summary;
   if (const absl::Status read = FromJson(json, &summary); !read.ok()) {
     return NoSummary(read.message());
   }
-  if (summary.protocol_version() != expected.protocol_version) return NoSummary("other protocol");
+  if (summary.protocol_version() != expected.protocol_version)
+    return NoSummary("wrong protocol version");
   if (summary.operation() != expected.operation) return NoSummary("other operation");
-  if (summary.operation_id() != expected.operation_id) return NoSummary("other attempt");
+  if (summary.operation_id() != expected.operation_id) return NoSummary("wrong operation ID");
   if (!IsDigest(summary.frame_digest())) return NoSummary("no frame digest");
   if (!IsConsistent(summary)) return NoSummary("its flags contradict its outcome");
   return summary;

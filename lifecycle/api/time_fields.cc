@@ -35,7 +35,7 @@ struct Plan {
 
 std::unique_ptr<const Plan> MakePlan(const Descriptor* descriptor, const std::string& prefix,
                                      std::vector<TimeField>* all) {
-  STOPGAP_CHECK(prefix.size() < 1000, "API objects do not contain themselves");
+  STOPGAP_CHECK(prefix.size() < 1000, "recursive message types are not supported");
   auto plan = std::make_unique<Plan>();
   for (const Field& field : FieldsOf(descriptor)) {
     const std::string path = absl::StrCat(prefix, field.descriptor->json_name());

@@ -14,7 +14,7 @@ bool ProvesThatNothingWasStored(const absl::Status& response) {
 }
 
 // What this process knows of the claim's missing Job, from now on at the latest.
-api::AbsentJob& Noted(const ClaimHolder& holder, const Context& context) {
+api::AbsentJob& TrackAbsentJob(const ClaimHolder& holder, const Context& context) {
   api::AbsentJob& absent = context.memory.absent_jobs[holder.metadata().uid()];
   if (absent.operation_id != holder.claim().id()) {
     absent = {.operation_id = holder.claim().id(), .first_missed_ms = context.client.MonotonicMs()};
@@ -24,7 +24,7 @@ api::AbsentJob& Noted(const ClaimHolder& holder, const Context& context) {
 
 }  // namespace
 
-absl::Status TakeTheMarkBack(ClaimHolder& holder, const Context& context) {
+absl::Status WithdrawDispatchMark(ClaimHolder& holder, const Context& context) {
   context.client.Journal("withdraw-the-mark");
   const absl::Status withdrawn =
       holder.WriteClaim([](api::ActiveOperation& next) { next.clear_dispatch_started(); });
@@ -32,7 +32,7 @@ absl::Status TakeTheMarkBack(ClaimHolder& holder, const Context& context) {
     context.memory.absent_jobs.erase(holder.metadata().uid());
   } else {
     // After an answer that leaves it open, the mark may be gone, and somebody else's by now.
-    Noted(holder, context).refused = ProvesThatNothingWasStored(withdrawn);
+    TrackAbsentJob(holder, context).refused = ProvesThatNothingWasStored(withdrawn);
   }
   return withdrawn;
 }
@@ -40,9 +40,9 @@ absl::Status TakeTheMarkBack(ClaimHolder& holder, const Context& context) {
 StepResult AwaitTheCreate(ClaimHolder& holder, const Context& context) {
   // One that was recorded has been there, and does not come back.
   if (!holder.claim().job_uid().empty()) return std::nullopt;
-  const api::AbsentJob absent = Noted(holder, context);
+  const api::AbsentJob absent = TrackAbsentJob(holder, context);
   if (absent.refused) {
-    const absl::Status withdrawn = TakeTheMarkBack(holder, context);
+    const absl::Status withdrawn = WithdrawDispatchMark(holder, context);
     return withdrawn.ok() ? PassResult::Now() : PassResult::Error(withdrawn);
   }
   const int64_t left_ms =

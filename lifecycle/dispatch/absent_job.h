@@ -26,7 +26,7 @@ StepResult AwaitTheCreate(ClaimHolder& holder, const Context& context);
 // Takes back the mark of the claim whose create was refused before storage; returns what became of
 // that write. Where the API server proves that it stored nothing, this process remembers that the
 // mark that stands is its own, and AwaitTheCreate tries again.
-absl::Status TakeTheMarkBack(ClaimHolder& holder, const Context& context);
+absl::Status WithdrawDispatchMark(ClaimHolder& holder, const Context& context);
 
 // Forgets what this process knows of another claim of the resource than the one that stands now;
 // `operation_id` is empty where none does.

@@ -62,7 +62,7 @@ TEST_F(AbsentJobTest, AJobThatWasNeverSeenIsLostOnlyAfterAWhile) {
 
 TEST_F(AbsentJobTest, AWithdrawalThatConflictsIsMadeUpFor) {
   holder_.response = Conflict();
-  EXPECT_FALSE(TakeTheMarkBack(holder_, context_).ok());
+  EXPECT_FALSE(WithdrawDispatchMark(holder_, context_).ok());
   EXPECT_FALSE(AwaitTheCreate(holder_, context_)->status.ok());
   holder_.response = absl::OkStatus();
   EXPECT_EQ(AwaitTheCreate(holder_, context_)->requeue_after_ms, 0);
@@ -72,7 +72,7 @@ TEST_F(AbsentJobTest, AWithdrawalThatConflictsIsMadeUpFor) {
 
 TEST_F(AbsentJobTest, AWithdrawalIsForTheClaimWhoseCreateWasRefused) {
   holder_.response = Conflict();
-  EXPECT_FALSE(TakeTheMarkBack(holder_, context_).ok());
+  EXPECT_FALSE(WithdrawDispatchMark(holder_, context_).ok());
   holder_.response = absl::OkStatus();
   holder_.Become("second");
   EXPECT_EQ(AwaitTheCreate(holder_, context_)->requeue_after_ms, timing_.create_window_ms);
@@ -81,7 +81,7 @@ TEST_F(AbsentJobTest, AWithdrawalIsForTheClaimWhoseCreateWasRefused) {
 
 TEST_F(AbsentJobTest, AfterAnAnswerThatIsLostTheMarkMayBeSomebodyElses) {
   holder_.response = api::ToStatus({504, api::kTimeout, "no answer"});
-  EXPECT_FALSE(TakeTheMarkBack(holder_, context_).ok());
+  EXPECT_FALSE(WithdrawDispatchMark(holder_, context_).ok());
   holder_.response = absl::OkStatus();
   EXPECT_EQ(AwaitTheCreate(holder_, context_)->requeue_after_ms, timing_.create_window_ms);
   EXPECT_TRUE(holder_.claim().dispatch_started());

@@ -98,7 +98,7 @@ CensusRefusal NotAuthorized(const Claimant& claimant, const rules::CensusFacts& 
   refusal.message = !facts.realm_exists ? absl::StrCat("there is no PtahRealm ", name)
                     : !facts.lists_namespace
                         ? absl::StrCat("PtahRealm ", name, " does not list this namespace")
-                        : absl::StrCat("PtahRealm ", name, " is of another database engine");
+                        : absl::StrCat("PtahRealm ", name, " is for a different database engine");
   return refusal;
 }
 
@@ -108,7 +108,7 @@ CensusRefusal Conflict(const rules::CensusFacts& facts) {
   refusal.reason = api::reason::kRealmConflict;
   refusal.message = facts.names_realm && !facts.shared
                         ? "another resource claims this database, and its PtahRealm is Exclusive"
-                        : "another resource claims this database, and not every one of them says "
+                        : "another resource claims this database, and not all claimants set "
                           "sharedRealm";
   return refusal;
 }

@@ -26,8 +26,7 @@ std::string NameOf(const api::ObjectMeta& resource, const api::ActiveOperation& 
 }  // namespace
 
 api::ActiveOperation MakeClaim(api::Client& client, const ClaimIdentity& identity) {
-  STOPGAP_CHECK(rules::OperationOf(identity.family, identity.type).known,
-                "a claim is of a type this binary defines");
+  STOPGAP_CHECK(rules::OperationOf(identity.family, identity.type).known, "unknown operation type");
   api::ActiveOperation claim;
   claim.set_type(std::string(identity.type));
   claim.set_input_fingerprint(std::string(identity.input_fingerprint));
@@ -91,7 +90,7 @@ rules::JobEvaluation EvaluateJob(rules::Family family, const api::ObjectMeta& re
   return rules::VerdictFor(facts);
 }
 
-void ReportUnknownOutcome(rules::JobCause cause, bool mutating, api::Client& client) {
+void JournalJobMismatch(rules::JobCause cause, bool mutating, api::Client& client) {
   switch (cause) {
     case rules::JobCause::kMissing:
       return client.Journal("doubt-a-missing-job");

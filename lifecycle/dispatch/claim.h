@@ -67,7 +67,7 @@ rules::JobEvaluation EvaluateJob(rules::Family family, const api::ObjectMeta& re
 
 // Says in the journal which doubt a Job that does not pass for its claim's costs
 // (evaluate-the-job): a mutating claim its account, a read-only one its attempt.
-void ReportUnknownOutcome(rules::JobCause cause, bool mutating, api::Client& client);
+void JournalJobMismatch(rules::JobCause cause, bool mutating, api::Client& client);
 
 }  // namespace lifecycle::dispatch
 

@@ -101,7 +101,8 @@ class DispatchPass {
     context_.client.Journal(facts.present ? "compare-the-snapshot" : "store-the-snapshot");
     if (facts.present) {
       facts.digest = StateOfTemplate(claim);
-      why = absl::FailedPreconditionError("the Pod template moved again after it was taken anew");
+      why = absl::FailedPreconditionError(
+          "the Pod template changed again after the snapshot was refreshed");
     } else {
       resolved = family_.ResolveSnapshot(*built_);
       facts.resolvable = resolved.ok();
@@ -140,7 +141,7 @@ class DispatchPass {
     context_.client.Journal("mark-the-dispatch");
     // What an earlier mark left behind says nothing of this one's Job.
     context_.memory.absent_jobs.erase(family_.metadata().uid());
-    return GoOnAfter(family_.WriteClaim([this](api::ActiveOperation& next) {
+    return ContinueIfOk(family_.WriteClaim([this](api::ActiveOperation& next) {
       next.set_dispatch_started(true);
       family_.AddToMark(next);
     }));
@@ -170,7 +171,7 @@ class DispatchPass {
     return PassResult::Error(why);
   }
 
-  // TakeTheMarkBack tells of a refusal itself.
+  // WithdrawDispatchMark tells of a refusal itself.
   void ReportFailedCreate(rules::CreateClass failed) {
     if (failed == rules::CreateClass::kRefusedBeforeStoring) return;
     const bool taken =
@@ -183,7 +184,7 @@ class DispatchPass {
   // refusal is the pass's error, so that a lasting one is told and retried with back-off; unless
   // the withdrawal meets one too.
   PassResult WithdrawMark(const absl::Status& refusal) {
-    const absl::Status withdrawn = TakeTheMarkBack(family_, context_);
+    const absl::Status withdrawn = WithdrawDispatchMark(family_, context_);
     if (!rules::MayLast(withdrawn)) return PassResult::Error(refusal);
     if (rules::MayLast(refusal)) {
       ReportRefusal(refusal, api::event::kRequestRefused, family_.ResourceKey(), context_.client);
@@ -229,7 +230,9 @@ class DispatchPass {
   StepResult Record() {
     context_.client.Journal("record-the-job");
     const std::optional<api::Stored<api::Job>>& job = confirmed_ ? confirmed_ : created_;
-    if (!job) return PassResult::Error(absl::InternalError("no Job was made whose UID to record"));
+    if (!job)
+      return PassResult::Error(
+          absl::InternalError("cannot record a Job UID before the Job is created"));
     RETURN_IF_ERROR(family_.WriteClaim(
         [&](api::ActiveOperation& next) { next.set_job_uid((*job)->metadata().uid()); }));
     context_.client.Event(
@@ -243,7 +246,7 @@ class DispatchPass {
     return written.ok() ? PassResult::Now() : PassResult::Error(written);
   }
 
-  static StepResult GoOnAfter(const absl::Status& written) {
+  static StepResult ContinueIfOk(const absl::Status& written) {
     if (written.ok()) return std::nullopt;
     return PassResult::Error(written);
   }

@@ -53,7 +53,8 @@ struct ByDirectReads {
     const api::Key key{api::KindOf<T>(), namespace_, name};
     Stored<T> stored = Typed<T>(reader.Read(key));
     if (stored.object != nullptr) return stored;
-    return api::ToStatus({404, api::kNotFound, absl::StrCat(api::ShortName(key), " is not there")});
+    return api::ToStatus(
+        {404, api::kNotFound, absl::StrCat(api::ShortName(key), " does not exist")});
   }
   template <class T>
   absl::StatusOr<std::vector<Stored<T>>> List(const std::string& namespace_) const {
@@ -124,7 +125,7 @@ absl::Status BindPriorityClass(const PodSpec& pod, const Reader& reader,
   for (const Stored<api::PriorityClass>& one : classes) {
     if (!one->global_default()) continue;
     if (bound->has_object()) {
-      return absl::FailedPreconditionError("two priority classes are the default of every Pod");
+      return absl::FailedPreconditionError("more than one PriorityClass sets globalDefault");
     }
     Bind(one, bound);
   }
@@ -179,13 +180,14 @@ absl::StatusOr<AdmissionSnapshot> ResolveSnapshot(const Job& job, const api::Act
   return snapshot;
 }
 
-absl::Status HoldsStill(const AdmissionSnapshot& snapshot, const Job& job,
-                        const api::DirectReader& reader) {
+absl::Status CheckSnapshotCurrent(const AdmissionSnapshot& snapshot, const Job& job,
+                                  const api::DirectReader& reader) {
   ASSIGN_OR_RETURN(const AdmissionSnapshot now,
                    BindObjects(job.spec().template_().spec(), job.metadata().namespace_(),
                                ByDirectReads{reader}));
   if (api::Equal(now, ObjectsOf(snapshot))) return absl::OkStatus();
-  return absl::FailedPreconditionError("what shapes the Pod is not what the snapshot binds");
+  return absl::FailedPreconditionError(
+      "the objects that affect Pod admission changed since the snapshot");
 }
 
 bool IsWithin(const AdmissionSnapshot& snapshot, const PodSpec& pod_template, const PodSpec& pod) {

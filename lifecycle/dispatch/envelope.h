@@ -35,8 +35,8 @@ absl::StatusOr<api::AdmissionSnapshot> ResolveSnapshot(const api::Job& job,
 
 // Judges whether what the snapshot binds still is what shapes the Job's Pods.
 // Errors: FailedPrecondition says what moved; NotFound what is gone.
-absl::Status HoldsStill(const api::AdmissionSnapshot& snapshot, const api::Job& job,
-                        const api::DirectReader& reader);
+absl::Status CheckSnapshotCurrent(const api::AdmissionSnapshot& snapshot, const api::Job& job,
+                                  const api::DirectReader& reader);
 
 // True when the Pod is what an API server makes of the template under what the snapshot binds: the
 // names the template left open are filled in, a node may be assigned, and nothing else differs.

@@ -6,9 +6,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "lifecycle/api/errors.h"
-#include "lifecycle/testing/workload_samples.h"
 #include "lifecycle/rules/admission_snapshot.h"
 #include "lifecycle/testing/memory_env.h"
+#include "lifecycle/testing/workload_samples.h"
 
 namespace lifecycle::dispatch {
 namespace {
@@ -107,11 +107,11 @@ TEST_F(EnvelopeTest, IsUnresolvableWithMoreLimitRangesThanASnapshotHolds) {
 TEST_F(EnvelopeTest, HoldsStillUntilAnythingBoundIsGoneOrMadeAnewOrEditedOrJoined) {
   const api::AdmissionSnapshot snapshot = *Resolve();
   const api::Job job = sample_.Build();
-  ASSERT_TRUE(HoldsStill(snapshot, job, env_).ok());
+  ASSERT_TRUE(CheckSnapshotCurrent(snapshot, job, env_).ok());
   const testing::MemoryEnv whole = env_;
   const auto moves = [&](auto change) {
     change();
-    const bool moved = !HoldsStill(snapshot, job, env_).ok();
+    const bool moved = !CheckSnapshotCurrent(snapshot, job, env_).ok();
     env_ = whole;
     return moved;
   };

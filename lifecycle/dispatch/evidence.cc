@@ -166,9 +166,9 @@ absl::StatusOr<bool> WillNotEnd(api::Client& client, const api::ActiveOperation&
     if (decided_at_ms != 0 && now_ms - decided_at_ms < window_ms) return false;
     return ReadingIsOver(client, job, timing, now_ms);
   }
-  const int64_t patience_ms =
+  const int64_t allowance_ms =
       1000 * claim.termination_grace_period_seconds() + timing.migration_job_grace_ms;
-  if (now_ms < claim.execution_not_after_ms() + patience_ms) return false;
+  if (now_ms < claim.execution_not_after_ms() + allowance_ms) return false;
   ASSIGN_OR_RETURN(const PodEvidence evidence,
                    CollectPodEvidence(client, IdentityOf(job), claim.admission_snapshot(),
                                       &job.spec().template_()));

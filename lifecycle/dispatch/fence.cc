@@ -22,14 +22,15 @@ Version VersionOf(bool present, const Record& record) {
 }
 
 template <class Object>
-absl::Status Judge(const Object& object, std::initializer_list<Version> stored, int64_t supported) {
+absl::Status CheckVersions(const Object& object, std::initializer_list<Version> stored,
+                           int64_t supported) {
   if (rules::PassAllowed(stored, supported)) return absl::OkStatus();
   for (const Version& version : stored) {
     if (rules::VersionAccepted(version, supported)) continue;
     return absl::FailedPreconditionError(
         absl::StrCat(api::KindName(api::KindOf<Object>()), " ", object.metadata().namespace_(), "/",
                      object.metadata().name(), " holds state of version ", *version,
-                     ", and this manager knows versions 0 to ", supported));
+                     ", but this manager supports versions 0 to ", supported));
   }
   return absl::OkStatus();
 }
@@ -48,26 +49,27 @@ absl::Status CheckAll(api::Client& client, int64_t supported) {
 absl::Status StateSupported(const api::PtahSchema& schema, int64_t supported) {
   const api::PtahSchemaStatus& status = schema.status();
   const api::PendingObservation& proof = status.pending_observation();
-  return Judge(schema,
-               {VersionOf(status.has_execution_binding(), status.execution_binding()),
-                VersionOf(status.has_plan(), status.plan()),
-                VersionOf(status.has_applied(), status.applied()),
-                VersionOf(proof.has_plan(), proof.plan())},
-               supported);
+  return CheckVersions(schema,
+                       {VersionOf(status.has_execution_binding(), status.execution_binding()),
+                        VersionOf(status.has_plan(), status.plan()),
+                        VersionOf(status.has_applied(), status.applied()),
+                        VersionOf(proof.has_plan(), proof.plan())},
+                       supported);
 }
 
 absl::Status StateSupported(const api::PtahMigration& migration, int64_t supported) {
   const api::PtahMigrationStatus& status = migration.status();
-  return Judge(migration, {VersionOf(status.has_execution_binding(), status.execution_binding())},
-               supported);
+  return CheckVersions(migration,
+                       {VersionOf(status.has_execution_binding(), status.execution_binding())},
+                       supported);
 }
 
 absl::Status StateSupported(const api::PtahSchemaPlan& plan, int64_t supported) {
-  return Judge(plan, {Version(plan.spec().controller_state_version())}, supported);
+  return CheckVersions(plan, {Version(plan.spec().controller_state_version())}, supported);
 }
 
 absl::Status StateSupported(const api::PtahMigrationPlan& plan, int64_t supported) {
-  return Judge(plan, {Version(plan.spec().controller_state_version())}, supported);
+  return CheckVersions(plan, {Version(plan.spec().controller_state_version())}, supported);
 }
 
 absl::Status CheckStoredState(api::Client& client, int64_t supported) {

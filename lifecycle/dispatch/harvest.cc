@@ -17,7 +17,7 @@ constexpr char kResultUnreadable[] = "ResultUnreadable";
 constexpr char kRunnerRefused[] = "RunnerProtocolRefused";
 
 // The rule by which Pods that cannot be trusted cost a claim its account, or its attempt.
-const char* DoubtOf(EvidenceProblem problem, bool mutating) {
+const char* RuleForProblem(EvidenceProblem problem, bool mutating) {
   if (problem == EvidenceProblem::kMultiplicity)
     return mutating ? "doubt-two-pods" : "retry-over-two-pods";
   return mutating ? "doubt-a-foreign-pod" : "retry-over-a-foreign-pod";
@@ -30,15 +30,16 @@ PassResult Harvest::Read() {
   ASSIGN_OR_RETURN(evidence_, CollectPodEvidence(context_.client, Identity(),
                                                  holder_.claim().admission_snapshot(),
                                                  &job_->spec().template_()));
-  CountPodsThatWent();
+  CountDeletedPods();
   if (evidence_->problem != EvidenceProblem::kNone) {
     context_.client.Journal("gather-pod-evidence");
-    context_.client.Journal(DoubtOf(evidence_->problem, holder_.operation().mutating));
-    return Judge(rules::HarvestFault::kPodEvidence,
-                 "its executor may have run more than once, or in a Pod that the claim's envelope "
-                 "does not accept");
+    context_.client.Journal(RuleForProblem(evidence_->problem, holder_.operation().mutating));
+    return HandleFault(
+        rules::HarvestFault::kPodEvidence,
+        "its executor may have run more than once, or in a Pod that the claim's envelope "
+        "does not accept");
   }
-  if (evidence_->pod_count == 0 && PodMayYetShow()) {
+  if (evidence_->pod_count == 0 && PodMayStillAppear()) {
     context_.client.Journal("wait-for-a-pod");
     return PassResult::After(context_.timing.pod_visible_poll_ms);
   }
@@ -48,8 +49,8 @@ PassResult Harvest::Read() {
 PassResult Harvest::SettleMovedInputs() {
   context_.client.Journal("leave-results-of-moved-inputs-unread");
   if (holder_.operation().mutating) context_.client.Journal("doubt-moved-inputs");
-  return Judge(rules::HarvestFault::kInputsChanged,
-               "the inputs of the operation moved while it ran");
+  return HandleFault(rules::HarvestFault::kInputsChanged,
+                     "the operation's inputs changed while it ran");
 }
 
 // trust-only-ended-pods, read-the-log.
@@ -89,23 +90,23 @@ PassResult Harvest::ReadFrame(const std::string& log) {
 PassResult Harvest::EvaluateUnread(const api::FrameResult& frame, const std::string& log) {
   if (frame.failure == api::FrameFailure::kProtocolMismatch) {
     context_.client.Journal("refuse-a-foreign-frame");
-    Warn(kRunnerRefused, "the runner speaks another protocol; no executor was started");
+    Warn(kRunnerRefused, "the runner uses a different protocol version; no executor was started");
     if (DispositionOf(rules::HarvestFault::kProtocolRefusal) !=
         rules::HarvestDisposition::kReadOn) {
-      return Judge(rules::HarvestFault::kProtocolRefusal, "the runner refused the protocol");
+      return HandleFault(rules::HarvestFault::kProtocolRefusal, "the runner refused the protocol");
     }
   }
   if (holder_.operation().mutating) {
     if (StepResult ended = StandIn(frame, log)) return *std::move(ended);
     context_.client.Journal("doubt-a-missing-frame");
   }
-  return Judge(rules::HarvestFault::kUnreadableResult,
-               absl::StrCat("no result of this attempt could be read: ", frame.why));
+  return HandleFault(rules::HarvestFault::kUnreadableResult,
+                     absl::StrCat("no result of this attempt could be read: ", frame.why));
 }
 
 StepResult Harvest::StandIn(const api::FrameResult&, const std::string&) { return std::nullopt; }
 
-PassResult Harvest::Judge(rules::HarvestFault fault, absl::string_view why) {
+PassResult Harvest::HandleFault(rules::HarvestFault fault, absl::string_view why) {
   switch (DispositionOf(fault)) {
     case rules::HarvestDisposition::kUnaccounted:
       return Unaccounted(why);
@@ -116,7 +117,7 @@ PassResult Harvest::Judge(rules::HarvestFault fault, absl::string_view why) {
     case rules::HarvestDisposition::kReadOn:
       break;
   }
-  return PassResult::Error(absl::InternalError("a harvest judged what it should read"));
+  return PassResult::Error(absl::InternalError("HandleFault was called for a readable result"));
 }
 
 rules::HarvestDisposition Harvest::DispositionOf(rules::HarvestFault fault) const {
@@ -128,7 +129,7 @@ JobIdentity Harvest::Identity() const {
   return {holder_.metadata().namespace_(), job_->metadata().name(), job_->metadata().uid()};
 }
 
-void Harvest::CountPodsThatWent() {
+void Harvest::CountDeletedPods() {
   if (MayHaveUncountedPods(*job_)) evidence_->problem = EvidenceProblem::kMultiplicity;
   const int64_t ended = job_->status().succeeded() + job_->status().failed();
   if (ended <= 1) return;
@@ -136,7 +137,7 @@ void Harvest::CountPodsThatWent() {
   evidence_->problem = EvidenceProblem::kMultiplicity;
 }
 
-bool Harvest::PodMayYetShow() {
+bool Harvest::PodMayStillAppear() {
   return NowMs() - holder_.claim().started_at_ms() < context_.timing.pod_visible_window_ms;
 }
 

@@ -66,7 +66,7 @@ class Harvest {
   virtual api::PassResult Discard(absl::string_view why) = 0;
 
   // Disposes of the claim as the fault says, for this family and operation.
-  api::PassResult Judge(rules::HarvestFault fault, absl::string_view why);
+  api::PassResult HandleFault(rules::HarvestFault fault, absl::string_view why);
 
   const JobEnd& end() const { return end_; }
   // Null until the Pods were listed, and for inputs that moved, when they never are.
@@ -76,10 +76,10 @@ class Harvest {
 
  private:
   JobIdentity Identity() const;
-  bool PodMayYetShow();
+  bool PodMayStillAppear();
   // A Pod that came and went is counted by its Job: more than one that ended is more than one Pod.
   // So is one that its Job may have lost uncounted.
-  void CountPodsThatWent();
+  void CountDeletedPods();
   std::optional<int64_t> AgeMs();
   api::PassResult ReadLog();
   api::PassResult ReadFrame(const std::string& log);

@@ -25,7 +25,7 @@ rules::PlanIdentity PlanOf(const api::PlanRecord& plan) {
           .ptah_version = plan.ptah_version()};
 }
 
-absl::Status ResponseOf(const std::optional<rules::Mismatch>& mismatch) {
+absl::Status MismatchStatus(const std::optional<rules::Mismatch>& mismatch) {
   if (!mismatch) return absl::OkStatus();
   return absl::FailedPreconditionError(absl::StrCat("the Job is not the claim's: ", mismatch->why));
 }
@@ -46,25 +46,26 @@ rules::ClaimIdentity IdentityOf(rules::Family family, const api::ObjectMeta& own
           .started_at_ms = claim.started_at_ms()};
 }
 
-absl::Status Ask(const rules::JobHolding& holding, const ClaimContext& context, const api::Job& job,
-                 const api::Job* built) {
+absl::Status MatchClaim(const rules::JobHolding& holding, const ClaimContext& context,
+                        const api::Job& job, const api::Job* built) {
   const std::optional<rules::PlanIdentity> plan =
       context.plan == nullptr ? std::nullopt : std::make_optional(PlanOf(*context.plan));
   rules::ClaimIdentity identity = IdentityOf(context.family, context.owner, context.claim);
   if (plan) identity.plan = &*plan;
-  return ResponseOf(rules::Match({.claim = identity,
-                                  .job = job,
-                                  .mode = holding.mode,
-                                  .built = built,
-                                  .binding = holding.in_force ? &context.binding : nullptr}));
+  return MismatchStatus(rules::Match({.claim = identity,
+                                      .job = job,
+                                      .mode = holding.mode,
+                                      .built = built,
+                                      .binding = holding.in_force ? &context.binding : nullptr}));
 }
 
 // No binding is in force for a retired Job, which Match is told by the lack of one.
-absl::Status AskRetired(rules::JobAsker asker, const rules::ClaimIdentity& identity,
-                        const api::Job& live) {
+absl::Status MatchRetired(rules::JobAsker asker, const rules::ClaimIdentity& identity,
+                          const api::Job& live) {
   const rules::JobHolding holding = rules::HoldingOf(asker);
-  STOPGAP_CHECK(holding.held_to_record && !holding.in_force, "no retired Job is asked about so");
-  return ResponseOf(rules::Match({.claim = identity, .job = live, .mode = holding.mode}));
+  STOPGAP_CHECK(holding.held_to_record && !holding.in_force,
+                "this caller cannot match retired Jobs");
+  return MismatchStatus(rules::Match({.claim = identity, .job = live, .mode = holding.mode}));
 }
 
 // What the record says of the Job, which the matcher is not told.
@@ -84,33 +85,33 @@ absl::Status HoldToRecord(const api::PendingBindingRetirement& record, absl::str
 absl::Status HoldToBuilt(rules::JobAsker asker, const ClaimContext& context, const api::Job& job,
                          absl::StatusOr<api::Job> built) {
   const rules::JobHolding holding = rules::HoldingOf(asker);
-  STOPGAP_CHECK(rules::IsHeldToBuilt(asker), "nothing is built for one who holds to the envelope");
+  STOPGAP_CHECK(rules::IsHeldToBuilt(asker), "this caller must use HoldToEnvelope");
   if (holding.succeeded && !EndOf(job).succeeded) {
     return absl::FailedPreconditionError("the Job has not succeeded");
   }
   RETURN_IF_ERROR(built.status());
   if (holding.takes_manager_identity) TakeManagerIdentity(job.spec().template_(), *built);
-  return Ask(holding, context, job, &*built);
+  return MatchClaim(holding, context, job, &*built);
 }
 
 absl::Status HoldToEnvelope(rules::JobAsker asker, const ClaimContext& context,
                             const api::Job& job) {
   const rules::JobHolding holding = rules::HoldingOf(asker);
-  STOPGAP_CHECK(!rules::IsHeldToBuilt(asker), "the envelope is too little for one who can build");
-  return Ask(holding, context, job, nullptr);
+  STOPGAP_CHECK(!rules::IsHeldToBuilt(asker), "this caller must use HoldToBuilt");
+  return MatchClaim(holding, context, job, nullptr);
 }
 
 absl::Status HoldRetiredReading(rules::JobAsker asker, const api::PtahSchema& schema,
                                 const api::Job& live) {
   const api::ActiveOperation& claim = schema.status().active_operation();
   if (!rules::SchemaOperation(claim.type()).read_only) {
-    return absl::FailedPreconditionError("no reading of a retired epoch is kept");
+    return absl::FailedPreconditionError("there is no read-only claim from a retired epoch");
   }
   RETURN_IF_ERROR(HoldToRecord(schema.status().pending_binding_retirement(), claim.type(),
                                claim.job_name(), claim.execution_binding_id(), live));
   const rules::ClaimIdentity identity =
       IdentityOf(rules::Family::kSchema, schema.metadata(), claim);
-  return AskRetired(asker, identity, live);
+  return MatchRetired(asker, identity, live);
 }
 
 absl::Status HoldRetiredApply(rules::JobAsker asker, const api::PtahSchema& schema,
@@ -118,7 +119,7 @@ absl::Status HoldRetiredApply(rules::JobAsker asker, const api::PtahSchema& sche
   const api::PendingObservation& proof = schema.status().pending_observation();
   if (schema.status().has_active_operation() ||
       proof.outcome() != api::proof_outcome::kOutcomeUnknown) {
-    return absl::FailedPreconditionError("no Apply of a retired epoch is unaccounted");
+    return absl::FailedPreconditionError("no Apply from a retired epoch has an unknown outcome");
   }
   RETURN_IF_ERROR(HoldToRecord(schema.status().pending_binding_retirement(), api::operation::kApply,
                                proof.apply_job_name(), proof.plan().execution_binding_id(), live));
@@ -135,7 +136,7 @@ absl::Status HoldRetiredApply(rules::JobAsker asker, const api::PtahSchema& sche
       .epoch = proof.plan().execution_binding_id(),
       .snapshot = proof.has_admission_snapshot() ? &proof.admission_snapshot() : nullptr,
       .plan = &plan};
-  return AskRetired(asker, identity, live);
+  return MatchRetired(asker, identity, live);
 }
 
 }  // namespace lifecycle::dispatch

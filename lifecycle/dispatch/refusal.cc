@@ -10,9 +10,10 @@ namespace lifecycle::dispatch {
 void ReportRefusal(const absl::Status& refusal, absl::string_view reason, const api::Key& about,
                    api::Client& client) {
   client.Journal("report-a-refusal");
-  client.Event(about, true, reason,
-               absl::StrCat("the API server refuses this until somebody allows it: ",
-                            api::ApiErrorOf(refusal)->message));
+  client.Event(
+      about, true, reason,
+      absl::StrCat("the API server rejected the request; an administrator may need to allow it: ",
+                   api::ApiErrorOf(refusal)->message));
 }
 
 api::PassResult ReportRefusal(api::PassResult ended, const api::Key& resource,

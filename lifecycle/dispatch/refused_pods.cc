@@ -17,7 +17,7 @@ bool IsShown(const Conditions& conditions) {
 }  // namespace
 
 absl::string_view RefusedPodsMessage(bool refused) {
-  return refused ? "a Pod of the Job is not what its claim asked for" : "";
+  return refused ? "a Pod of the Job does not match the claim's admission snapshot" : "";
 }
 
 std::optional<bool> RefusedPodsToShow(api::Client& client, const api::ActiveOperation& claim,

@@ -90,7 +90,7 @@ void AddSeconds(Container* container, const char* name, int64_t seconds) {
   if (seconds > 0) AddEnv(container, name, absl::StrCat(seconds));
 }
 
-void AddWord(Container* container, const char* name, absl::string_view word) {
+void AddEnvIfSet(Container* container, const char* name, absl::string_view word) {
   if (!word.empty()) AddEnv(container, name, word);
 }
 
@@ -218,11 +218,11 @@ void SetEnvironment(const Parts& parts, Container* executor) {
   AddEnv(executor, api::kEnvArtifactReference,
          claim.has_source() ? claim.source().resolved_reference() : parts.artifact.oci_ref());
   if (claim.has_source()) AddEnv(executor, api::kEnvArtifactDigest, claim.source().digest());
-  const auto tell_access = [&](const auto& artifact) {
+  const auto add_registry_access = [&](const auto& artifact) {
     AddRegistryAuth(executor, artifact.registry_auth_from());
     if (artifact.transport().plain_http()) AddEnv(executor, api::kEnvPlainHttp, "true");
   };
-  claim.has_source() ? tell_access(claim.source()) : tell_access(parts.artifact);
+  claim.has_source() ? add_registry_access(claim.source()) : add_registry_access(parts.artifact);
   if (!claim.coordination_digest().empty()) {
     AddEnv(executor, api::kEnvCoordinationDigest, claim.coordination_digest());
   }
@@ -278,7 +278,7 @@ Container* Build(const Parts& parts, Job* job) {
 
 absl::Status RefuseUnbuildable(const Parts& parts, bool plan_present) {
   if (!parts.operation.known) {
-    return absl::FailedPreconditionError("an operation of an unknown type has no Job");
+    return absl::FailedPreconditionError("cannot build a Job for an unknown operation type");
   }
   if (!parts.operation.mutating) return absl::OkStatus();
   if (!plan_present) return absl::FailedPreconditionError("the plan of the claim is gone");
@@ -297,12 +297,12 @@ void AddTarget(const Parts& parts, Container* executor) {
 // How a schema's database is looked at and worked on. All of it is the claim's, which no edit of
 // the spec reaches, but the mode, which decides how a plan is carried out.
 void SetScope(const api::SchemaPolicy& policy, const ActiveOperation& claim, Container* executor) {
-  AddWord(executor, api::kEnvExclude, absl::StrJoin(claim.observation_exclude(), "\n"));
-  AddWord(executor, api::kEnvDriftSeverity, claim.observation_severity());
+  AddEnvIfSet(executor, api::kEnvExclude, absl::StrJoin(claim.observation_exclude(), "\n"));
+  AddEnvIfSet(executor, api::kEnvDriftSeverity, claim.observation_severity());
   AddSeconds(executor, api::kEnvConnectTimeout, claim.observation_connect_timeout_seconds());
   AddSeconds(executor, api::kEnvLockTimeout, claim.observation_lock_timeout_seconds());
   if (claim.type() == api::operation::kApply) {
-    AddWord(executor, api::kEnvTransactionMode, policy.transaction_mode());
+    AddEnvIfSet(executor, api::kEnvTransactionMode, policy.transaction_mode());
   }
 }
 
@@ -402,7 +402,7 @@ absl::StatusOr<Job> BuildMigrationJob(const api::PtahMigration& migration,
     const api::MigrationPolicy& policy = migration.spec().policy();
     AddSeconds(executor, api::kEnvConnectTimeout, parts.execution.connect_timeout_seconds());
     AddSeconds(executor, api::kEnvLockTimeout, policy.lock_timeout_seconds());
-    AddWord(executor, api::kEnvTransactionMode, policy.transaction_mode());
+    AddEnvIfSet(executor, api::kEnvTransactionMode, policy.transaction_mode());
   }
   if (parts.operation.mutating) {
     AddEnv(executor, api::kEnvExpectSequence, SequenceOf(plan->spec()));

@@ -9,8 +9,8 @@
 #include "lifecycle/api/operation.pb.h"
 #include "lifecycle/api/patch.h"
 #include "lifecycle/api/runner_contract.h"
-#include "lifecycle/testing/workload_samples.h"
 #include "lifecycle/rules/admission_snapshot.h"
+#include "lifecycle/testing/workload_samples.h"
 
 namespace lifecycle::dispatch {
 namespace {
@@ -241,7 +241,7 @@ TEST(WorkloadTest, AJobHasEndedWhenATerminalConditionIsTrue) {
   EXPECT_TRUE(EndOf(job).succeeded);
 }
 
-std::string Told(const api::Job& job, const char* name) {
+std::string EnvValue(const api::Job& job, const char* name) {
   const api::EnvVar* found = FindEnv(job, name);
   if (found == nullptr) return "nothing";
   return found->has_value_from() ? found->value_from().secret_key_ref().name() : found->value();
@@ -277,17 +277,18 @@ struct SchemaReading {
 TEST(WorkloadTest, AReadingIsToldItsWholeScopeOfItsClaim) {
   const SchemaReading sample;
   const api::Job job = sample.Build();
-  EXPECT_EQ(Told(job, kEnvTargetUrl), "production");
-  EXPECT_EQ(Told(job, kEnvDevUrl), "scratch") << "planning cleans it";
-  EXPECT_EQ(Told(job, api::kEnvArtifactReference), "registry.example/a@" + samples::Digest('6'));
-  EXPECT_EQ(Told(job, api::kEnvArtifactDigest), samples::Digest('6'));
+  EXPECT_EQ(EnvValue(job, kEnvTargetUrl), "production");
+  EXPECT_EQ(EnvValue(job, kEnvDevUrl), "scratch") << "planning cleans it";
+  EXPECT_EQ(EnvValue(job, api::kEnvArtifactReference),
+            "registry.example/a@" + samples::Digest('6'));
+  EXPECT_EQ(EnvValue(job, api::kEnvArtifactDigest), samples::Digest('6'));
   // A kubelet makes one "$" of two.
-  EXPECT_EQ(Told(job, api::kEnvExclude), "accounts\naudit,old\na$$$$b");
-  EXPECT_EQ(Told(job, api::kEnvProtectedTables), "accounts\naudit,old\na$$$$b");
-  EXPECT_EQ(Told(job, api::kEnvDriftSeverity), "warning");
-  EXPECT_EQ(Told(job, api::kEnvConnectTimeout), "5");
-  EXPECT_EQ(Told(job, api::kEnvLockTimeout), "6");
-  EXPECT_EQ(Told(job, api::kEnvTransactionMode), "nothing") << "it changes nothing";
+  EXPECT_EQ(EnvValue(job, api::kEnvExclude), "accounts\naudit,old\na$$$$b");
+  EXPECT_EQ(EnvValue(job, api::kEnvProtectedTables), "accounts\naudit,old\na$$$$b");
+  EXPECT_EQ(EnvValue(job, api::kEnvDriftSeverity), "warning");
+  EXPECT_EQ(EnvValue(job, api::kEnvConnectTimeout), "5");
+  EXPECT_EQ(EnvValue(job, api::kEnvLockTimeout), "6");
+  EXPECT_EQ(EnvValue(job, api::kEnvTransactionMode), "nothing") << "it changes nothing";
   for (const api::Job& one : {job, samples::SchemaApply().Build()}) {
     EXPECT_EQ(one.spec().backoff_limit(), 0) << "what failed is not started again by itself";
   }
@@ -295,14 +296,14 @@ TEST(WorkloadTest, AReadingIsToldItsWholeScopeOfItsClaim) {
 
 TEST(WorkloadTest, AMigrationIsToldHowToWorkOnItsDatabase) {
   samples::MigrationApply sample;
-  EXPECT_EQ(Told(MigrationApply(sample), api::kEnvLockTimeout), "nothing");
+  EXPECT_EQ(EnvValue(MigrationApply(sample), api::kEnvLockTimeout), "nothing");
   sample.migration.mutable_spec()->mutable_policy()->set_lock_timeout_seconds(7);
   sample.migration.mutable_spec()->mutable_policy()->set_transaction_mode("per-file");
   sample.migration.mutable_spec()->mutable_execution()->set_connect_timeout_seconds(8);
   const api::Job job = MigrationApply(sample);
-  EXPECT_EQ(Told(job, api::kEnvLockTimeout), "7");
-  EXPECT_EQ(Told(job, api::kEnvTransactionMode), "per-file");
-  EXPECT_EQ(Told(job, api::kEnvConnectTimeout), "8");
+  EXPECT_EQ(EnvValue(job, api::kEnvLockTimeout), "7");
+  EXPECT_EQ(EnvValue(job, api::kEnvTransactionMode), "per-file");
+  EXPECT_EQ(EnvValue(job, api::kEnvConnectTimeout), "8");
 }
 
 }  // namespace

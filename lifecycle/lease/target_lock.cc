@@ -156,7 +156,7 @@ class Lock {
 };
 
 absl::Status ConcurrentUpdate() {
-  return absl::AbortedError("the realm's Lease was changed by others at every attempt");
+  return absl::AbortedError("every attempt to write the realm's Lease hit a conflict");
 }
 
 // One attempt to take or renew the realm: what was decided on what was read, and what the write of
@@ -277,7 +277,8 @@ absl::Status Release(api::Client& client, api::Memory& memory,
                      absl::string_view coordination_namespace, absl::string_view resource_uid,
                      const api::PendingLockRelease& release) {
   if (!api::IsDigest(release.coordination_digest()) || release.operation_id().empty()) {
-    return absl::InvalidArgumentError("an incomplete binding releases nothing");
+    return absl::InvalidArgumentError(
+        "the release needs a coordination digest and an operation ID");
   }
   const std::string holder = rules::HolderIdentity(resource_uid, release.operation_id());
   Lock lock(client, memory, coordination_namespace,
@@ -290,7 +291,7 @@ absl::Status Release(api::Client& client, api::Memory& memory,
          .holder_equal = stored && (*stored)->spec().holder_identity() == holder,
          .epoch_equal = stored && EpochOf(**stored) == release.lease_epoch()});
     if (step == rules::ReleaseStep::kError) {
-      return absl::InvalidArgumentError("a release names no epoch");
+      return absl::InvalidArgumentError("the release has no Lease epoch");
     }
     if (step == rules::ReleaseStep::kNothingToDo) return absl::OkStatus();
     const absl::Status written = lock.Empty(*stored);

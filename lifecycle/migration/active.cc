@@ -179,11 +179,11 @@ PassResult ReconcileActive(Pass& pass) {
         }
       }
       pass.client().Journal("account-for-a-run-without-its-job");
-      dispatch::ReportUnknownOutcome(evaluation.cause, pass.operation().mutating, pass.client());
+      dispatch::JournalJobMismatch(evaluation.cause, pass.operation().mutating, pass.client());
       return RecordUncertainRun(found, MessageForCause(evaluation.cause), "", pass);
     case rules::JobVerdict::kRetry:
       pass.client().Journal("act-on-the-jobs-verdict");
-      dispatch::ReportUnknownOutcome(evaluation.cause, pass.operation().mutating, pass.client());
+      dispatch::JournalJobMismatch(evaluation.cause, pass.operation().mutating, pass.client());
       return RetryReadOnly(nullptr, MessageForCause(evaluation.cause), pass);
     case rules::JobVerdict::kAdopt:
       return Supervise(*found, /*adopt=*/true, pass);

@@ -8,8 +8,8 @@
 #include "lifecycle/api/core.pb.h"
 #include "lifecycle/dispatch/claim.h"
 #include "lifecycle/dispatch/evidence.h"
+#include "lifecycle/dispatch/lingering_pods.h"
 #include "lifecycle/dispatch/realm.h"
-#include "lifecycle/dispatch/staying_pods.h"
 #include "lifecycle/migration/retire.h"
 #include "lifecycle/migration/settle.h"
 #include "lifecycle/migration/status.h"
@@ -36,7 +36,7 @@ absl::Status ShowLingeringPods(const StoredJob* job, Pass& pass) {
   const int64_t over_at_ms =
       claim.execution_not_after_ms() + 1000 * claim.termination_grace_period_seconds();
   const std::string& uid = job != nullptr ? (*job)->metadata().uid() : claim.job_uid();
-  const std::optional<std::string> message = dispatch::StayingPodsToShow(
+  const std::optional<std::string> message = dispatch::LingeringPodsToShow(
       pass.client(), {pass.metadata().namespace_(), claim.job_name(), uid},
       pass.NowMs() >= over_at_ms, pass.status().conditions());
   if (!message) return absl::OkStatus();

@@ -3,8 +3,8 @@
 #include "absl/strings/str_cat.h"
 #include "lifecycle/api/names.h"
 #include "lifecycle/dispatch/conditions.h"
+#include "lifecycle/dispatch/lingering_pods.h"
 #include "lifecycle/dispatch/refused_pods.h"
-#include "lifecycle/dispatch/staying_pods.h"
 
 namespace lifecycle::migration {
 namespace {

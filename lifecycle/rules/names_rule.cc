@@ -1,6 +1,7 @@
 #include "lifecycle/rules/names_rule.h"
 
 #include "absl/strings/ascii.h"
+#include "absl/strings/escaping.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
@@ -44,7 +45,7 @@ std::string JobHash(const JobNameInputs& inputs) {
     absl::StrAppend(&joined, part, absl::string_view("\0", 1));
   }
   absl::StrAppend(&joined, inputs.attempt);
-  return api::HexLower(base::Sha256(joined).substr(0, kJobHashHex / 2));
+  return absl::BytesToHexString(base::Sha256(joined).substr(0, kJobHashHex / 2));
 }
 
 // The hex digits of a digest.

@@ -239,11 +239,11 @@ PassResult WorkOnClaim(Pass& pass) {
       if (evaluation.cause == rules::JobCause::kMissing) {
         if (StepResult ended = AwaitJob(pass, work)) return *std::move(ended);
       }
-      dispatch::ReportUnknownOutcome(evaluation.cause, pass.operation().mutating, pass.client());
+      dispatch::JournalJobMismatch(evaluation.cause, pass.operation().mutating, pass.client());
       return LoseAccount(pass, work,
                          "the claim's Job is missing, was replaced or has a different owner");
     case rules::JobVerdict::kRetry:
-      dispatch::ReportUnknownOutcome(evaluation.cause, pass.operation().mutating, pass.client());
+      dispatch::JournalJobMismatch(evaluation.cause, pass.operation().mutating, pass.client());
       // Without a recorded UID, there is no known Job to wait for.
       return work.claim().job_uid().empty() ? RetryReading(pass, nullptr, kNotItsJob)
                                             : GiveUpReading(pass, work, **read, kNotItsJob);

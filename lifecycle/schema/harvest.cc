@@ -24,10 +24,10 @@ class SchemaHarvest final : public dispatch::Harvest {
   PassResult UseFrame(const api::FramePayload& frame) override {
     if (pass_.operation().mutating) return AccountForApply(frame);
     if (!end().succeeded && !IsAccountedRefusal(pass_, frame)) {
-      return Judge(rules::HarvestFault::kJobNotSucceeded, frame.error().message());
+      return HandleFault(rules::HarvestFault::kJobNotSucceeded, frame.error().message());
     }
     if (frame.truncation().stdout()) {
-      return Judge(rules::HarvestFault::kUnreadableResult, "the result was truncated");
+      return HandleFault(rules::HarvestFault::kUnreadableResult, "the result was truncated");
     }
     return AcceptReading(pass_, job_, frame);
   }
@@ -37,7 +37,7 @@ class SchemaHarvest final : public dispatch::Harvest {
     pass_.client().Journal("read-a-schema-run");
     if (!end().succeeded || frame.has_error() || frame.uncertain()) {
       pass_.client().Journal("doubt-a-frame-with-an-error");
-      return Judge(rules::HarvestFault::kUnreadableResult,
+      return HandleFault(rules::HarvestFault::kUnreadableResult,
                    frame.has_error() ? frame.error().message()
                                      : "the run failed or reported an uncertain result");
     }
@@ -45,7 +45,7 @@ class SchemaHarvest final : public dispatch::Harvest {
     if (frame.coordination_digest() != claim.coordination_digest() ||
         frame.target_identity_digest() != claim.target_identity_digest()) {
       pass_.client().Journal("doubt-another-database");
-      return Judge(rules::HarvestFault::kUnreadableResult,
+      return HandleFault(rules::HarvestFault::kUnreadableResult,
                    "the run connected to a different database");
     }
     return RecordApplied(pass_, job_, *evidence());

@@ -8,8 +8,8 @@
 #include "base/status_macros.h"
 #include "lifecycle/api/names.h"
 #include "lifecycle/dispatch/evidence.h"
+#include "lifecycle/dispatch/lingering_pods.h"
 #include "lifecycle/dispatch/realm.h"
-#include "lifecycle/dispatch/staying_pods.h"
 #include "lifecycle/lease/target_lock.h"
 #include "lifecycle/rules/lease_rule.h"
 #include "lifecycle/rules/may_still_write.h"
@@ -92,7 +92,7 @@ absl::StatusOr<bool> ApplyPodMayRun(Pass& pass) {
 
 absl::Status ShowLingeringPods(Pass& pass, bool active) {
   const api::PendingObservation& proof = *pass.proof();
-  const std::optional<std::string> message = dispatch::StayingPodsToShow(
+  const std::optional<std::string> message = dispatch::LingeringPodsToShow(
       pass.client(), {pass.metadata().namespace_(), proof.apply_job_name(), proof.apply_job_uid()},
       active && pass.NowMs() >= proof.observe_after_ms(), pass.status().conditions());
   if (!message) return absl::OkStatus();

@@ -93,7 +93,7 @@ std::vector<api::AnyStored> MemoryEnv::List(api::Kind kind, const std::string& n
 
 const Message& MemoryEnv::Find(const api::Key& key) const {
   const auto found = objects_.find(key);
-  STOPGAP_CHECK(found != objects_.end(), "the test asks for an object that is stored");
+  STOPGAP_CHECK(found != objects_.end(), "the requested object does not exist");
   return *found->second.object;
 }
 
@@ -106,7 +106,7 @@ void MemoryEnv::Store(std::shared_ptr<Message> object) {
 
 api::Response MemoryEnv::HandleRead(const api::ReadCall& call) const {
   api::Response response;
-  if (const auto asked = refuse_read) response.status = asked(call.key);
+  if (const auto hook = refuse_read) response.status = hook(call.key);
   if (!response.status.ok()) return response;
   const auto found = objects_.find(call.key);
   if (found == objects_.end()) {
@@ -132,13 +132,13 @@ api::Response MemoryEnv::HandleLog(const api::LogCall& call) const {
 
 api::Response MemoryEnv::Write(const api::Request& request) {
   api::Response response;
-  if (const auto asked = refuse) response.status = asked(request);
+  if (const auto hook = refuse) response.status = hook(request);
   if (response.status.ok()) response.status = Apply(request);
   if (!response.status.ok()) return response;
   writes_.push_back(WriteLabel(request));
   changes_.push_back(ChangeLabel(request));
   if (request.verb != api::Verb::kDelete) response.stored = objects_.at(request.key);
-  if (const auto told = after_write) told(request);
+  if (const auto hook = after_write) hook(request);
   return response;
 }
 

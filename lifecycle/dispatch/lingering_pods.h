@@ -5,8 +5,8 @@
 //
 // See: report-a-lingering-pod, waiting-says-why.
 
-#ifndef LIFECYCLE_DISPATCH_STAYING_PODS_H_
-#define LIFECYCLE_DISPATCH_STAYING_PODS_H_
+#ifndef LIFECYCLE_DISPATCH_LINGERING_PODS_H_
+#define LIFECYCLE_DISPATCH_LINGERING_PODS_H_
 
 #include <optional>
 #include <string>
@@ -23,9 +23,9 @@ inline constexpr char kPodNotStopped[] = "PodNotStopped";
 // Returns the message that the condition has to have now, empty where no Pod of `job` stays, and
 // nullopt where it says that already. `overdue`: the run may still write, and was to have ended by
 // its own clock. A list that fails says nothing.
-std::optional<std::string> StayingPodsToShow(api::Client& client, const JobIdentity& job,
-                                             bool overdue, const Conditions& conditions);
+std::optional<std::string> LingeringPodsToShow(api::Client& client, const JobIdentity& job,
+                                               bool overdue, const Conditions& conditions);
 
 }  // namespace lifecycle::dispatch
 
-#endif  // LIFECYCLE_DISPATCH_STAYING_PODS_H_
+#endif  // LIFECYCLE_DISPATCH_LINGERING_PODS_H_

@@ -1,4 +1,4 @@
-#include "lifecycle/dispatch/staying_pods.h"
+#include "lifecycle/dispatch/lingering_pods.h"
 
 #include <algorithm>
 
@@ -7,7 +7,7 @@
 namespace lifecycle::dispatch {
 namespace {
 
-bool SaysThatAPodStays(const Conditions& conditions) {
+bool ReportsLingeringPod(const Conditions& conditions) {
   return std::any_of(conditions.begin(), conditions.end(), [](const api::Condition& condition) {
     return condition.reason() == kPodNotStopped;
   });
@@ -15,9 +15,9 @@ bool SaysThatAPodStays(const Conditions& conditions) {
 
 }  // namespace
 
-std::optional<std::string> StayingPodsToShow(api::Client& client, const JobIdentity& job,
-                                             bool overdue, const Conditions& conditions) {
-  const bool shown = SaysThatAPodStays(conditions);
+std::optional<std::string> LingeringPodsToShow(api::Client& client, const JobIdentity& job,
+                                               bool overdue, const Conditions& conditions) {
+  const bool shown = ReportsLingeringPod(conditions);
   if (!overdue) return shown ? std::optional<std::string>("") : std::nullopt;
   const auto pods = PodsOf(client, job);
   if (!pods.ok()) return std::nullopt;
@@ -26,8 +26,8 @@ std::optional<std::string> StayingPodsToShow(api::Client& client, const JobIdent
   if ((stays != pods->end()) == shown) return std::nullopt;
   if (shown) return "";
   return absl::StrCat("the Pod ", (*stays)->metadata().name(),
-                      " has not stopped, although its time is over; if its node is gone for good, "
-                      "delete the Pod by force");
+                      " has not stopped after its deadline; if its node is permanently lost, "
+                      "force-delete the Pod");
 }
 
 }  // namespace lifecycle::dispatch
