@@ -17,12 +17,12 @@
 namespace lifecycle::admission {
 namespace {
 
-// Who wrote a part of the spec last, by its path. The path of the whole spec stands for all that no
-// other names, and has nobody's name once that was in place.
+// Maps a field path to its last author. The entry for "spec" covers all other fields, and is empty
+// once they have been applied.
 using Authors = std::map<std::string, std::string>;
 constexpr char kWhole[] = "spec";
 
-// No user has a line break in the name that is written, whatever a cluster calls its users.
+// Escapes user names, so that a newline in a name cannot forge an entry.
 std::string TextOf(const Authors& authors) {
   std::string text;
   for (const auto& [path, user] : authors) {
@@ -48,7 +48,7 @@ Authors AuthorsOf(const api::PtahMigration& migration) {
   return authors;
 }
 
-// What is asked to be done to the database, without when, by whose leave and in what kind of Pod.
+// Returns the spec without the fields that only control timing, approval or Pod settings.
 api::PtahMigration DatabaseSpec(const api::PtahMigration& migration) {
   api::PtahMigration asked;
   api::PtahMigrationSpec& spec = *asked.mutable_spec();
@@ -63,8 +63,8 @@ api::PtahMigration DatabaseSpec(const api::PtahMigration& migration) {
   return asked;
 }
 
-// Whether all that the spec asked for was found in place: a condition of its very generation says
-// so, and outlives the routine look at whether anything is new.
+// Returns whether the migration is Ready at its current generation. The condition stays True during
+// periodic refreshes.
 bool IsInPlace(const api::PtahMigration& migration) {
   const auto& conditions = migration.status().conditions();
   return std::any_of(conditions.begin(), conditions.end(), [&](const api::Condition& condition) {
@@ -83,7 +83,7 @@ void Write(const std::string& path, const std::string& user, Authors& authors) {
   if (authors[kWhole] != user) authors[path] = user;
 }
 
-// What the stamp has to say once the request is stored.
+// Returns the annotation value to store with this request.
 std::string StampAfter(const api::AdmissionRequest& request) {
   const auto& after = As<api::PtahMigration>(request.after);
   if (request.before == nullptr) return TextOf({{kWhole, request.sender}});

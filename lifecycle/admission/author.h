@@ -1,14 +1,11 @@
-// Four eyes: where a migration asks for a distinct approver, its plan is approved by somebody who
-// wrote nothing of what it lets run.
+// Enforces requireDistinctApprover: the authors of a PtahMigration's spec cannot approve its plan.
 //
-// Who wrote a part of a spec is known at the write alone, so the webhook stamps it on the resource
-// then, in an annotation nobody can set otherwise. What only says when work is done, who may let it
-// go on and how its Pods run is no part of what is asked for: to suspend and to resume makes nobody
-// an author, and takes the word off nobody. What was in place when somebody wrote has had its two
-// persons. A resource without a stamp was stored past this webhook; nobody can approve for it until
-// somebody writes what it asks for again.
+// The webhook records the last author of each spec field in an annotation that clients cannot set.
+// Fields that only control timing, approval or Pod settings are ignored, so suspending or resuming
+// changes no authorship. Editing a spec that is already Ready resets the list. If the annotation is
+// missing because the webhook was bypassed, approvals are rejected until a tracked field is edited.
 //
-// See: docs/lifecycle/objects.md#spec-of-a-migration, docs/lifecycle/objects.md#who-wrote-what.
+// See: docs/lifecycle/objects.md#spec-of-a-migration, docs/lifecycle/objects.md#spec-authors.
 
 #ifndef LIFECYCLE_ADMISSION_AUTHOR_H_
 #define LIFECYCLE_ADMISSION_AUTHOR_H_
@@ -21,11 +18,10 @@
 
 namespace lifecycle::admission {
 
-// Of a create or an update of a PtahMigration: admits it, and sees to it that the stamp says who
-// wrote each part of what the migration asks for, whatever was submitted.
+// Admits a PtahMigration create or update, and mutates the authors annotation to its correct value.
 api::AdmissionResponse StampAuthor(const api::AdmissionRequest& request);
 
-// OK when `approver` may approve a plan of this migration.
+// Returns OK if `approver` may approve this migration's plans, or else PermissionDenied.
 absl::Status FenceDistinctApprover(const api::PtahMigration& migration,
                                    const std::string& approver);
 

@@ -26,7 +26,7 @@ using api::AdmissionRequest;
 using api::AdmissionResponse;
 using api::DirectReader;
 
-// A submitted status is nobody's to set: the server drops it, and so do we.
+// Copies the submitted object without its status, which the server also drops on create.
 template <class T>
 std::shared_ptr<T> Copy(const AdmissionRequest& request) {
   auto copy = std::make_shared<T>(As<T>(request.after));
@@ -47,7 +47,7 @@ void StampApprover(const AdmissionRequest& request, const DirectReader& reader, 
   spec->set_mutation_request_uid(request.request);
 }
 
-// The resource is waiting for a decision and nothing is at work.
+// Returns OK if the resource is awaiting approval and has no active operation.
 template <class Resource>
 absl::Status WaitsForApproval(const Resource& resource) {
   if (IsDeleting(resource.metadata())) return Refused("the resource is being deleted");
@@ -58,7 +58,7 @@ absl::Status WaitsForApproval(const Resource& resource) {
   if (!dispatch::IsTrue(resource.status().conditions(), api::condition::kApprovalRequired)) {
     return Refused("the resource requires no approval");
   }
-  // Its plan is for what the spec said before, until a pass has looked at the new one.
+  // The plan is outdated until the controller has observed the latest spec.
   if (resource.status().observed_generation() != resource.metadata().generation()) {
     return Refused("the spec was edited and has no plan yet");
   }
@@ -71,7 +71,7 @@ std::shared_ptr<const api::ConfigMap> PolicyObject(const api::ConfigMapKeySelect
   return Read<api::ConfigMap>(reader, namespace_, selector.name());
 }
 
-// The policy object and content a plan was computed under still stand.
+// Returns whether the verification policy still has the UID and digest recorded in the plan.
 template <class PlanSpec>
 bool PolicyHolds(const PlanSpec& plan, const api::ConfigMapKeySelector& selector,
                  const std::string& namespace_, const DirectReader& reader) {
@@ -105,7 +105,7 @@ absl::Status FenceSchema(const api::PtahSchemaApprovalSpec& approval, const std:
   }
   if (!PolicyHolds(plan->spec(), schema->spec().desired().verification_policy_from(), namespace_,
                    reader)) {
-    return Refused("the verification policy moved");
+    return Refused("the verification policy no longer matches the plan");
   }
   return absl::OkStatus();
 }
@@ -153,7 +153,7 @@ absl::Status FenceMigration(const api::PtahMigrationApprovalSpec& approval,
   if (!moved.empty()) return Refused(moved);
   if (!PolicyHolds(plan->spec(), migration->spec().artifact().verification_policy_from(),
                    namespace_, reader)) {
-    return Refused("the verification policy moved");
+    return Refused("the verification policy no longer matches the plan");
   }
   return absl::OkStatus();
 }
@@ -174,7 +174,7 @@ absl::Status FenceAcknowledgment(const api::PtahMigrationRunAcknowledgmentSpec& 
   return absl::OkStatus();
 }
 
-// The decision that a claim has spent is still meant: it stands, under its UID.
+// Returns OK if the claim's approval still exists, is Consumed, and is not Stale or being deleted.
 template <class Approval>
 absl::Status StillApproved(const api::DirectReader& reader, const std::string& namespace_,
                            const std::string& name, const std::string& uid) {
@@ -185,7 +185,7 @@ absl::Status StillApproved(const api::DirectReader& reader, const std::string& n
   if (dispatch::IsTrue(conditions, api::condition::kStale)) return Refused("the approval is stale");
   return dispatch::IsTrue(conditions, api::condition::kConsumed)
              ? absl::OkStatus()
-             : Refused("the approval is not spent");
+             : Refused("the approval is not marked Consumed");
 }
 
 absl::Status Permitted(rules::ApplyPermission permission, bool approved) {
@@ -237,7 +237,7 @@ AdmissionResponse ReviewAcknowledgment(const AdmissionRequest& request,
 
 namespace {
 
-// Whatever was edited since the claim was made, it was made for something else.
+// Any spec edit after the claim was made invalidates it.
 template <class Resource>
 absl::Status Unedited(const Resource& resource) {
   if (resource.metadata().generation() == resource.status().observed_generation()) {
@@ -246,8 +246,8 @@ absl::Status Unedited(const Resource& resource) {
   return Refused("the spec was edited after the claim was made");
 }
 
-// Whether the migration carries the copy of an unresolved run that is not this claim's: a backup
-// brought it back, and nothing may be applied before it is settled.
+// Returns whether an earlier run is unresolved, either in status or in an annotation restored from
+// a backup. No Apply may start until it is settled.
 bool HoldsAnotherRun(const api::PtahMigration& migration) {
   const auto& annotations = migration.metadata().annotations();
   const auto copy = annotations.find(api::annotation::kUnresolvedRun);
@@ -271,7 +271,7 @@ absl::Status FenceApply(const api::PtahSchema& schema, const api::PtahSchemaPlan
                 record.has_approval()));
   if (!PolicyHolds(plan.spec(), schema.spec().desired().verification_policy_from(), namespace_,
                    reader)) {
-    return Refused("the verification policy moved");
+    return Refused("the verification policy no longer matches the plan");
   }
   if (!record.has_approval()) return absl::OkStatus();
   return StillApproved<api::PtahSchemaApproval>(reader, namespace_, record.approval().name(),
@@ -291,7 +291,7 @@ absl::Status FenceApply(const api::PtahMigration& migration, const api::PtahMigr
   if (!why.empty()) return Refused(why);
   if (!PolicyHolds(plan.spec(), migration.spec().artifact().verification_policy_from(), namespace_,
                    reader)) {
-    return Refused("the verification policy moved");
+    return Refused("the verification policy no longer matches the plan");
   }
   if (!claim.has_approval_ref()) return absl::OkStatus();
   return StillApproved<api::PtahMigrationApproval>(reader, namespace_, claim.approval_ref().name(),

@@ -1,8 +1,8 @@
-// A person's decisions: approvals of a plan, and acknowledgments of a run.
+// Validates user decisions: plan approvals and acknowledgments of unresolved runs.
 //
-// Who decided, when and in which request is stamped here, whatever the submitted object says. A
-// decision is admitted only while the resource waits for exactly it, by direct reads: that fence,
-// and not the Stale mark, is what keeps an approval of yesterday's plan out.
+// A decision is admitted only while the resource is waiting for that exact decision. This uncached
+// check, rather than the Stale condition, blocks approvals of outdated plans. All rejections are
+// PermissionDenied.
 //
 // See: one-decision-one-dispatch, acknowledgment-names-its-run,
 // docs/lifecycle/objects.md#approvals, docs/lifecycle/objects.md#ptahmigrationrunacknowledgment.
@@ -16,7 +16,8 @@
 
 namespace lifecycle::admission {
 
-// Creates: stamps and fences. `request.after` is of the kind in the name.
+// Each function reviews the creation of one kind. On success, the mutated object has no status and
+// records the sender, time and request UID, overriding any submitted values.
 api::AdmissionResponse ReviewSchemaApproval(const api::AdmissionRequest& request,
                                             const api::DirectReader& reader);
 api::AdmissionResponse ReviewMigrationApproval(const api::AdmissionRequest& request,
@@ -24,15 +25,14 @@ api::AdmissionResponse ReviewMigrationApproval(const api::AdmissionRequest& requ
 api::AdmissionResponse ReviewAcknowledgment(const api::AdmissionRequest& request,
                                             const api::DirectReader& reader);
 
-// Whether what an Apply was authorized by still holds when its Job is created: its plan, the
-// policies and the decision that it spent. Somebody may have come between the pass that asked and
-// its create.
+// Returns OK if an Apply is still authorized when its Job is created. The spec, policies or
+// approval may have changed since the controller checked them.
 absl::Status FenceApply(const api::PtahSchema& schema, const api::PtahSchemaPlan& plan,
                         const api::DirectReader& reader);
 absl::Status FenceApply(const api::PtahMigration& migration, const api::PtahMigrationPlan& plan,
                         const api::DirectReader& reader);
 
-// An update of any of the three may change metadata only.
+// Rejects an update that changes the spec of an approval or acknowledgment. OK for other kinds.
 absl::Status ReviewDecisionUpdate(const api::AdmissionRequest& request);
 
 }  // namespace lifecycle::admission

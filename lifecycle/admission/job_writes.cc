@@ -23,8 +23,8 @@ using api::ActiveOperation;
 using api::Job;
 using rules::Family;
 
-// The claim reserves this name and records no Job yet: every Job ever stored under a claim's name
-// was stored in that state (docs/lifecycle/objects.md#invariants-of-stored-state).
+// A Job may only be created while a claim reserves its name and has no Job UID
+// (docs/lifecycle/objects.md#invariants-of-stored-state).
 absl::Status HoldsReservation(const api::ObjectMeta& owner, bool has_claim,
                               const ActiveOperation& claim, const Job& job) {
   if (IsDeleting(owner)) return Refused("the owner of the Job is being deleted");
@@ -87,7 +87,7 @@ absl::Status ReviewSchemaJob(const Job& job, const api::PtahSchema& schema,
 
 bool IsTerminal(const Job& job) { return dispatch::EndOf(job).terminal; }
 
-// A claim's TTL: the active claim names the Job by name and UID.
+// Reviews a TTL update. The active claim must have the Job's name and UID.
 absl::Status ReviewClaimedTtl(const Job& job, const dispatch::ClaimContext& context,
                               bool has_claim) {
   const ActiveOperation& claim = context.claim;
@@ -101,14 +101,13 @@ absl::Status ReviewClaimedTtl(const Job& job, const dispatch::ClaimContext& cont
   return dispatch::HoldToEnvelope(rules::JobAsker::kWebhookTtl, context, job);
 }
 
-// The retirement record names this very Job, by name and UID.
+// Returns whether the retirement record has the Job's name and UID.
 bool IsRetired(const Job& job, const api::PendingBindingRetirement& record) {
   return record.has_job() && record.job().name() == job.metadata().name() &&
          !record.job().uid().empty() && record.job().uid() == job.metadata().uid();
 }
 
-// A retired Job's TTL: the Job a rotation left, which only the retirement record and what it names
-// still speak for. Nobody is waiting for it to be cleaned while it runs.
+// Reviews a TTL update of a Job left over from a rotation. The Job must have finished.
 absl::Status ReviewRetiredTtl(const Job& job, const api::PtahSchema& schema) {
   if (!IsTerminal(job)) return Refused("the retired Job has not ended");
   return schema.status().has_active_operation()
@@ -133,7 +132,7 @@ bool IsTtlTransition(const Job& before, const Job& after) {
          after.spec().ttl_seconds_after_finished() == rules::kCleanupTtlSeconds &&
          api::EqualApartFrom(before.spec(), after.spec(),
                              {api::JobSpec::kTtlSecondsAfterFinishedFieldNumber}) &&
-         // The generation is the server's own: it counts the change of the spec.
+         // The server increments the generation for the spec change.
          api::EqualApartFrom(before.metadata(), after.metadata(),
                              {api::ObjectMeta::kGenerationFieldNumber}) &&
          api::EqualApartFrom(before, after, {Job::kSpecFieldNumber, Job::kMetadataFieldNumber});

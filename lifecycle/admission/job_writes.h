@@ -1,7 +1,9 @@
-// The manager's writes of Jobs: the one create of a claim, and the cleanup TTL.
+// Validates the manager's two writes to a Job: creating it and setting its cleanup TTL. A non-OK
+// status rejects the write and explains why.
 //
 // See: cleanup-of-own-jobs-only, controller-and-webhook-agree,
-// docs/lifecycle/objects.md#controller-write-webhook, docs/lifecycle/tables.md#who-asks-how.
+// docs/lifecycle/objects.md#controller-write-webhook,
+// docs/lifecycle/tables.md#match-modes-by-caller.
 
 #ifndef LIFECYCLE_ADMISSION_JOB_WRITES_H_
 #define LIFECYCLE_ADMISSION_JOB_WRITES_H_
@@ -13,13 +15,14 @@
 
 namespace lifecycle::admission {
 
-// OK only for a Job that one current resource's claim reserves, has not recorded yet, and would
-// build just so.
+// Returns OK if the owner's claim reserves the Job's name, has no Job UID yet, and rebuilds to the
+// same Job. An Apply must also still be authorized (FenceApply).
 absl::Status ReviewJobCreate(const api::Job& job, const api::DirectReader& reader,
                              const api::Configuration& configuration);
 
-// OK only for the transition of the cleanup TTL from absent to 300, and only on the Job its claim
-// names, or on the ended Job that a schema's retirement record names.
+// Returns OK if the update only changes ttlSecondsAfterFinished from unset to 300, and the owner's
+// claim or retirement record names the Job. The Job must have finished, unless it belongs to an
+// active PtahSchema Apply.
 absl::Status ReviewJobUpdate(const api::Job& before, const api::Job& after,
                              const api::DirectReader& reader);
 

@@ -1,4 +1,4 @@
-// The manager's publication of a migration's plan.
+// Validates the manager's creation of a PtahMigrationPlan.
 //
 // See: migration-plan-created, docs/lifecycle/objects.md#ptahmigrationplan,
 // docs/lifecycle/objects.md#controller-write-webhook.
@@ -13,8 +13,9 @@
 
 namespace lifecycle::admission {
 
-// OK only for a plan that the migration's stored status derives again, which is why the status is
-// stored first.
+// Returns OK if rebuilding the plan from its migration's stored status gives the same plan and no
+// run is unresolved; otherwise PermissionDenied. The controller must therefore write the status
+// before it creates the plan.
 absl::Status ReviewMigrationPlan(const api::PtahMigrationPlan& plan,
                                  const api::DirectReader& reader,
                                  const api::Configuration& configuration);

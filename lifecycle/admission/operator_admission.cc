@@ -21,7 +21,7 @@ using api::DirectReader;
 using api::Kind;
 using api::Verb;
 
-// Kinds whose status is the manager's own word: the two families, and the marks of a decision.
+// Returns whether only the manager may write the status of this kind.
 bool IsManagersStatus(Kind kind) {
   switch (kind) {
     case Kind::kPtahSchema:
@@ -47,7 +47,7 @@ bool IsManagersStatus(Kind kind) {
   return false;
 }
 
-// The published objects are immutable: any change of their spec is refused, whoever asks.
+// Rejects spec changes to plans, chunks, approvals and acknowledgments.
 absl::Status ReviewPublishedUpdate(const AdmissionRequest& request) {
   const auto unchanged = [](bool equal) {
     return equal ? absl::OkStatus() : Refused("the spec of a published plan is immutable");
@@ -67,7 +67,7 @@ absl::Status ReviewPublishedUpdate(const AdmissionRequest& request) {
   }
 }
 
-// What anybody writes: specs, decisions, Pods, and what may never change once it is published.
+// Runs the checks that apply to every sender.
 AdmissionResponse ReviewDecisions(const AdmissionRequest& request, const DirectReader& reader) {
   if (request.key.kind == Kind::kPtahMigration) return StampAuthor(request);
   if (request.verb != Verb::kCreate) return {ReviewPublishedUpdate(request), nullptr};
@@ -103,7 +103,7 @@ absl::Status ReviewManagersCreate(const AdmissionRequest& request, const DirectR
   }
 }
 
-// What the manager writes, beyond what anybody does.
+// Runs the additional checks for the manager's writes.
 absl::Status ReviewManager(const AdmissionRequest& request, const DirectReader& reader,
                            const api::Configuration& configuration) {
   if (request.verb == Verb::kCreate) return ReviewManagersCreate(request, reader, configuration);

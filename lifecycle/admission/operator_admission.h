@@ -1,8 +1,9 @@
-// The operator's own webhook: it judges every write of the manager that could start or end work,
-// every Pod of that work, and every decision of a person, by direct reads, and fails closed.
+// The operator's admission webhook. It validates the manager's Jobs and plans, operation Pods, and
+// users' approvals and acknowledgments, and lets only the manager write the status of Ptah
+// resources. It uses uncached reads and fails closed.
 //
-// It asks the same matcher as the controller whether a Job is the one a claim built, so it refuses
-// a Job the controller would not recognize, and the controller never touches one it would refuse.
+// It shares the Job matcher with the controllers, so both agree on whether a Job belongs to a
+// claim.
 //
 // See: controller-and-webhook-agree, people-write-no-status,
 // docs/lifecycle/objects.md#who-may-approve,
@@ -21,6 +22,8 @@ namespace lifecycle::admission {
 
 class OperatorAdmission final : public api::Admission {
  public:
+  // `configuration` is the manager's. Requests from `configuration.user` count as the manager's
+  // writes.
   explicit OperatorAdmission(api::Configuration configuration)
       : configuration_(std::move(configuration)) {}
 

@@ -13,13 +13,13 @@
 #include "lifecycle/api/names.h"
 #include "lifecycle/api/patch.h"
 #include "lifecycle/dispatch/workload.h"
-#include "lifecycle/testing/workload_samples.h"
-#include "lifecycle/testing/migration_fixture.h"
 #include "lifecycle/rules/names_rule.h"
 #include "lifecycle/schema/inputs.h"
 #include "lifecycle/schema/plan_object.h"
 #include "lifecycle/schema/projection.h"
 #include "lifecycle/testing/memory_env.h"
+#include "lifecycle/testing/migration_fixture.h"
+#include "lifecycle/testing/workload_samples.h"
 
 namespace lifecycle::admission {
 namespace {
@@ -84,7 +84,7 @@ class MigrationJobTest : public ::testing::Test {
     fixture_.PassUntilRecorded();
   }
 
-  // The claim as it stands between the mark and the record, and the Job it would submit.
+  // Sets up a marked claim without a Job UID, and its Job.
   api::Job Submitted() {
     api::Job job = fixture_.job();
     fixture_.store.Remove({api::Kind::kJob, "app", job.metadata().name()});
@@ -111,7 +111,7 @@ TEST_F(MigrationJobTest, TheClaimsOwnJobIsAdmitted) {
   EXPECT_TRUE(webhook_.AdmitsCreate(job));
 }
 
-TEST_F(MigrationJobTest, ACreateIsRefusedWhenOneThingIsAnother) {
+TEST_F(MigrationJobTest, RejectsCreateOnAnyMismatch) {
   const api::Job job = Submitted();
   const api::PtahMigration reserved = fixture_.migration();
   using Migration = api::PtahMigration;
@@ -191,9 +191,9 @@ TEST_F(MigrationJobTest, TheTtlOfARunningJobOrOfAnotherIsRefused) {
   EXPECT_FALSE(webhook_.AdmitsUpdate(job, WithTtl(job), webhook_.manager()));
 }
 
-// controller-and-webhook-agree under two builders: a create is held to the rebuild of the release
-// that asks, a cleanup to what the claim fixes, and so does the controller.
-TEST(TwoBuildersTest, AReleaseAdmitsTheCreateOfItsOwnBuilderAndEitherCleansUp) {
+// controller-and-webhook-agree across builder revisions: a create must match the release's rebuilt
+// Job, while a cleanup only has to match the envelope.
+TEST(TwoBuildersTest, CreateNeedsSameBuilderButCleanupDoesNot) {
   MigrationFixture fixture("Always");
   fixture.configuration.builder_revision = 2;
   fixture.PassUntilRecorded();
@@ -207,7 +207,7 @@ TEST(TwoBuildersTest, AReleaseAdmitsTheCreateOfItsOwnBuilderAndEitherCleansUp) {
   EXPECT_TRUE(second.AdmitsUpdate(ended, cleaned, second.manager()));
   EXPECT_TRUE(first.AdmitsUpdate(ended, cleaned, first.manager()));
 
-  // As the claim stood between the mark and the record.
+  // Reset the claim to marked, without a Job UID.
   fixture.store.Remove({api::Kind::kJob, "app", submitted.metadata().name()});
   fixture.EditMigration([](api::PtahMigration& migration) {
     migration.mutable_status()->mutable_active_operation()->clear_job_uid();
@@ -245,7 +245,7 @@ class MigrationDecisionTest : public ::testing::Test {
   api::PtahMigrationApproval approval_;
 };
 
-TEST_F(MigrationDecisionTest, APlanTheStoredEvidenceDerivesIsAdmitted) {
+TEST_F(MigrationDecisionTest, AdmitsPlanDerivedFromStatus) {
   api::PtahMigrationPlan plan = Plan();
   plan.mutable_spec()->set_created_at_ms(5);
   EXPECT_TRUE(webhook_.AdmitsCreate(plan));
@@ -277,7 +277,7 @@ TEST_F(MigrationDecisionTest, NoPlanIsPublishedWhileARunIsUnresolved) {
   EXPECT_FALSE(webhook_.AdmitsCreate(Plan()));
 }
 
-TEST_F(MigrationDecisionTest, AnApprovalIsStampedWithWhoAskedWhenAndInWhichRequest) {
+TEST_F(MigrationDecisionTest, ApprovalRecordsUserTimeAndRequest) {
   approval_.mutable_spec()->mutable_approver()->set_username("mallory");
   const api::AdmissionResponse response = webhook_.Create(approval_, "alice");
   ASSERT_TRUE(response.status.ok()) << response.status;
@@ -355,7 +355,7 @@ TEST_F(MigrationDecisionTest, AnApprovalIsRefusedWhenItDoesNotDescribeThePlanOrT
   EXPECT_FALSE(webhook_.Create(approval_, "alice").status.ok());
 }
 
-// docs/lifecycle/objects.md#who-wrote-what.
+// docs/lifecycle/objects.md#spec-authors.
 class AuthorTest : public MigrationDecisionTest {
  protected:
   // The migration as it is stored once this user has made the change.
@@ -388,13 +388,13 @@ class AuthorTest : public MigrationDecisionTest {
   bool MayApprove(const char* user) { return webhook_.Create(approval_, user).status.ok(); }
 };
 
-TEST_F(AuthorTest, IsWhoeverWroteAPartAndNobodyCanSayOtherwise) {
+TEST_F(AuthorTest, TracksFieldAuthorsAndCannotBeForged) {
   api::PtahMigration migration =
       Written(fixture_.migration(), "alice", [](api::PtahMigration& next) {
         Retime(next, 61);
         (*next.mutable_metadata()->mutable_annotations())[api::kSpecAuthor] = "spec=mallory";
       });
-  EXPECT_EQ(StampOf(migration), "spec=alice") << "who writes what nobody signed answers for it all";
+  EXPECT_EQ(StampOf(migration), "spec=alice") << "the first recorded author owns the whole spec";
   migration = Written(migration, "bob", [](api::PtahMigration& next) { Retime(next, 62); });
   EXPECT_EQ(StampOf(migration), "spec=alice\nspec.policy.lockTimeout=bob");
   migration = Written(migration, "mallory", [](api::PtahMigration& next) {
@@ -402,13 +402,13 @@ TEST_F(AuthorTest, IsWhoeverWroteAPartAndNobodyCanSayOtherwise) {
   });
   EXPECT_EQ(StampOf(migration), "spec=alice\nspec.policy.lockTimeout=bob");
   migration = Written(migration, "alice", [](api::PtahMigration& next) { Retime(next, 63); });
-  EXPECT_EQ(StampOf(migration), "spec=alice") << "she took the word of it back";
+  EXPECT_EQ(StampOf(migration), "spec=alice") << "alice overwrote the field";
 }
 
-TEST_F(AuthorTest, IsNobodyWhoSuspendsOrSaysWhenWorkIsDoneOrByWhoseLeave) {
+TEST_F(AuthorTest, IgnoresTimingAndApprovalSettings) {
   const api::PtahMigration signed_ =
       Written(fixture_.migration(), "alice", [](api::PtahMigration& next) { Retime(next, 61); });
-  const std::vector<void (*)(api::PtahMigrationSpec&)> harmless = {
+  const std::vector<void (*)(api::PtahMigrationSpec&)> untracked = {
       [](api::PtahMigrationSpec& spec) { spec.set_suspend(true); },
       [](api::PtahMigrationSpec& spec) { spec.set_interval_seconds(61); },
       [](api::PtahMigrationSpec& spec) { spec.mutable_policy()->set_apply("Never"); },
@@ -419,14 +419,14 @@ TEST_F(AuthorTest, IsNobodyWhoSuspendsOrSaysWhenWorkIsDoneOrByWhoseLeave) {
         spec.mutable_execution()->set_service_account_name("another");
       },
   };
-  for (size_t i = 0; i < harmless.size(); ++i) {
-    const api::PtahMigration next =
-        Written(signed_, "bob", [&](api::PtahMigration& one) { harmless[i](*one.mutable_spec()); });
+  for (size_t i = 0; i < untracked.size(); ++i) {
+    const api::PtahMigration next = Written(
+        signed_, "bob", [&](api::PtahMigration& one) { untracked[i](*one.mutable_spec()); });
     EXPECT_EQ(StampOf(next), "spec=alice") << i;
   }
 }
 
-TEST_F(AuthorTest, OfWhatIsInPlaceIsNobody) {
+TEST_F(AuthorTest, ResetsOnceSpecIsApplied) {
   api::PtahMigration migration =
       Written(fixture_.migration(), "alice", [](api::PtahMigration& next) { Retime(next, 61); });
   api::Condition* ready = migration.mutable_status()->add_conditions();
@@ -442,7 +442,7 @@ TEST_F(AuthorTest, OfWhatIsInPlaceIsNobody) {
   EXPECT_EQ(StampOf(early), "spec=alice\nspec.policy.lockTimeout=bob");
 }
 
-TEST_F(AuthorTest, MayNotApproveWhatIsHisOwn) {
+TEST_F(AuthorTest, AuthorCannotApprove) {
   Store("spec=alice\nspec.policy.lockTimeout=bob");
   EXPECT_FALSE(MayApprove("alice"));
   EXPECT_FALSE(MayApprove("bob"));
@@ -450,10 +450,10 @@ TEST_F(AuthorTest, MayNotApproveWhatIsHisOwn) {
   Store("spec=\nspec.policy.lockTimeout=bob");
   EXPECT_TRUE(MayApprove("alice"));
   Store("");
-  EXPECT_FALSE(MayApprove("carol")) << "nobody is known to be distinct";
+  EXPECT_FALSE(MayApprove("carol")) << "no author is recorded";
 }
 
-TEST_F(MigrationDecisionTest, ADecisionChangesItsMetadataAndNothingElse) {
+TEST_F(MigrationDecisionTest, OnlyDecisionMetadataIsMutable) {
   const api::PtahMigrationApproval& stored = fixture_.approval();
   api::PtahMigrationApproval next = stored;
   (*next.mutable_metadata()->mutable_labels())["a"] = "b";
@@ -491,7 +491,7 @@ TEST_F(MigrationDecisionTest, OnlyTheRunThatIsUnresolvedCanBeAcknowledged) {
   EXPECT_FALSE(webhook_.Create(acknowledgment, "alice").status.ok());
 }
 
-TEST_F(MigrationDecisionTest, NobodyButTheManagerJudgesADecision) {
+TEST_F(MigrationDecisionTest, OnlyManagerWritesDecisionStatus) {
   const api::PtahMigrationApproval& approval = fixture_.approval();
   const api::PtahSchemaApproval schema_approval;
   const api::PtahMigrationRunAcknowledgment acknowledgment;
@@ -502,7 +502,7 @@ TEST_F(MigrationDecisionTest, NobodyButTheManagerJudgesADecision) {
   EXPECT_TRUE(webhook_.AdmitsUpdate(approval, approval, webhook_.manager(), status));
 }
 
-TEST_F(MigrationDecisionTest, NobodyButTheManagerWritesAFamilysStatus) {
+TEST_F(MigrationDecisionTest, OnlyManagerWritesResourceStatus) {
   const api::PtahMigration& stored = fixture_.migration();
   api::PtahMigration next = stored;
   next.mutable_status()->clear_unresolved_run();
@@ -670,8 +670,8 @@ TEST_F(SchemaTest, AnApplyJobIsAdmittedWithItsPlanManifestAndProjection) {
   EXPECT_TRUE(webhook_.AdmitsCreate(Submitted()));
 }
 
-// docs/lifecycle/objects.md#what-is-asked-again-at-the-create.
-TEST_F(SchemaTest, AnApplyJobIsRefusedOnceItsApprovalIsNoLongerMeant) {
+// docs/lifecycle/objects.md#reauthorization-at-create-time.
+TEST_F(SchemaTest, RejectsApplyJobAfterApprovalIsRevoked) {
   api::PtahSchemaApproval approval;
   approval.mutable_metadata()->set_namespace_("app");
   approval.mutable_metadata()->set_name("yes");
@@ -745,7 +745,7 @@ class RetiredJobTest : public SchemaTest {
     next.mutable_spec()->set_ttl_seconds_after_finished(300);
     return webhook_.AdmitsUpdate(job, next, webhook_.manager());
   }
-  // The epoch of the claim goes; the record names its Job.
+  // Retires the claim's epoch and names its Job in the retirement record.
   static void Rotate(const char* operation, api::PtahSchemaStatus& status) {
     api::PendingBindingRetirement* record = status.mutable_pending_binding_retirement();
     record->set_retired_epoch(status.execution_binding().epoch());
@@ -770,7 +770,7 @@ class RetiredJobTest : public SchemaTest {
   }
 };
 
-TEST_F(RetiredJobTest, TheTtlOfAKeptReadingsJobIsAdmittedForExactlyTheJobTheRecordNames) {
+TEST_F(RetiredJobTest, RetiredReadOnlyJobTtlRequiresMatchingRecord) {
   api::ActiveOperation* claim = sample_.schema.mutable_status()->mutable_active_operation();
   claim->set_type("Plan");
   claim->clear_admission_snapshot();
@@ -869,7 +869,7 @@ TEST_F(SchemaTest, AChunkItsManifestListsIsAdmittedAndAnyOtherRefused) {
   EXPECT_FALSE(webhook_.AdmitsCreate(other));
 }
 
-TEST_F(SchemaTest, AProjectionIsAdmittedOnlyForAnApplyThatHasNotCrossedTheBoundary) {
+TEST_F(SchemaTest, ProjectionRequiresUndispatchedApply) {
   EXPECT_TRUE(webhook_.AdmitsCreate(Projection(0)));
   api::ConfigMap mutable_one = Projection(0);
   mutable_one.clear_immutable();
@@ -895,7 +895,7 @@ TEST_F(SchemaTest, APlanIsAdmittedOnlyFromItsSucceededJob) {
   store_.Put(running);
   EXPECT_FALSE(webhook_.AdmitsCreate(plan));
   store_.Put(job);
-  EXPECT_TRUE(webhook_.AdmitsCreate(plan)) << "its cleanup may be refused for good";
+  EXPECT_TRUE(webhook_.AdmitsCreate(plan)) << "its cleanup may be rejected permanently";
   job.mutable_spec()->set_ttl_seconds_after_finished(300);
   store_.Put(job);
   EXPECT_TRUE(webhook_.AdmitsCreate(plan));
@@ -981,8 +981,8 @@ TEST_F(SchemaTest, AnApprovalIsAdmittedWhileThePlanIsAwaitedAndNoneIsRecorded) {
   EXPECT_FALSE(webhook_.Create(approval, "alice").status.ok());
 }
 
-// projection-is-exactly-its-plan: what a Pod mounts is what the plan's manifest lists, and not what
-// its chunk holds by now.
+// projection-is-exactly-its-plan: the projection must match the plan's manifest, not just the
+// chunk.
 TEST_F(SchemaTest, AnApplyJobIsRefusedWhenAChunkAndItsProjectionWereExchangedTogether) {
   api::PtahSchemaPlanChunk other = chunks_[1];
   other.mutable_spec()->set_data("owt");
@@ -991,7 +991,7 @@ TEST_F(SchemaTest, AnApplyJobIsRefusedWhenAChunkAndItsProjectionWereExchangedTog
   EXPECT_FALSE(webhook_.AdmitsCreate(Submitted()));
 }
 
-// projection-is-exactly-its-plan, plan-projected: nor is it projected.
+// projection-is-exactly-its-plan, plan-projected.
 TEST_F(SchemaTest, AProjectionOfAnExchangedChunkIsRefused) {
   api::PtahSchemaPlanChunk other = chunks_[0];
   other.mutable_spec()->set_data("eno");
@@ -1001,13 +1001,13 @@ TEST_F(SchemaTest, AProjectionOfAnExchangedChunkIsRefused) {
 
 // docs/lifecycle/objects.md#controller-write-webhook: a projection is made for the Apply that runs
 // its plan, and for no other.
-TEST_F(SchemaTest, AProjectionOfAPlanThatNobodyRunsIsRefused) {
+TEST_F(SchemaTest, RejectsProjectionWithoutApplyClaim) {
   EditSchema([](api::PtahSchemaStatus& status) { status.mutable_plan()->set_uid("another"); });
   EXPECT_FALSE(webhook_.AdmitsCreate(Projection(0)));
 }
 
 // docs/lifecycle/objects.md#controller-write-webhook, only-the-authorized-plan: the plan may have
-// moved since the pass that sends its Job authorized it.
+// changed since the controller authorized it.
 TEST_F(SchemaTest, AnApplyJobIsRefusedOnceItsPlanIsNoLongerCurrent) {
   EditSchema([](api::PtahSchemaStatus& status) {
     status.mutable_target()->set_identity_digest(Digest('e'));
@@ -1030,8 +1030,8 @@ TEST_F(SchemaTest, APlanOfAnotherDatabaseIsNotPublished) {
   }
 }
 
-// docs/lifecycle/objects.md#ptahschemaplan and docs/lifecycle/objects.md#ptahschemaplanchunk: what
-// a person approved is what runs, so nobody rewrites it.
+// docs/lifecycle/objects.md#ptahschemaplan, docs/lifecycle/objects.md#ptahschemaplanchunk:
+// immutability ensures that the approved SQL is the SQL that runs.
 TEST_F(SchemaTest, APublishedPlanAndItsChunksNeverChange) {
   api::PtahSchemaPlanChunk chunk = chunks_[0];
   chunk.mutable_spec()->set_data("other statements");
@@ -1042,7 +1042,7 @@ TEST_F(SchemaTest, APublishedPlanAndItsChunksNeverChange) {
   EXPECT_FALSE(webhook_.AdmitsUpdate(sample_.plan, plan, "alice"));
 }
 
-// docs/lifecycle/objects.md#ptahmigrationplan: the approved sequence neither.
+// docs/lifecycle/objects.md#ptahmigrationplan.
 TEST_F(MigrationDecisionTest, APublishedSequenceNeverChanges) {
   const api::PtahMigrationPlan stored = Plan();
   api::PtahMigrationPlan next = stored;
@@ -1052,7 +1052,7 @@ TEST_F(MigrationDecisionTest, APublishedSequenceNeverChanges) {
 }
 
 // cleanup-of-own-jobs-only: from absent only.
-TEST_F(MigrationJobTest, ACleanupTtlThatSomebodySetIsNotReplaced) {
+TEST_F(MigrationJobTest, ExistingCleanupTtlCannotBeReplaced) {
   const api::Job job = Ended();
   EXPECT_FALSE(webhook_.AdmitsUpdate(WithTtl(job, 299), WithTtl(job), webhook_.manager()));
 }

@@ -17,7 +17,7 @@ namespace {
 using api::AdmissionSnapshot;
 using api::Job;
 
-// The Job that controls the Pod; null when no Job does that still stands.
+// Returns the Job that controls the Pod, or null if no such Job exists.
 std::shared_ptr<const Job> JobOf(const api::Pod& pod, const api::DirectReader& reader) {
   const api::OwnerReference* owner = SoleOwner(pod.metadata(), api::Kind::kJob);
   if (owner == nullptr) return nullptr;
@@ -34,7 +34,7 @@ const AdmissionSnapshot* SnapshotOfClaim(const Status& status, const Job& job) {
   return reserves ? &claim.admission_snapshot() : nullptr;
 }
 
-// The same of an Apply whose claim has become a proof.
+// Like SnapshotOfClaim, for an Apply now recorded in status.pendingObservation.
 const AdmissionSnapshot* SnapshotOfProof(const api::PtahSchemaStatus& status, const Job& job) {
   const api::PendingObservation& proof = status.pending_observation();
   const bool names = status.has_pending_observation() && proof.has_admission_snapshot() &&

@@ -1,9 +1,8 @@
-// Whether a Pod of an operation's Job is what the claim's snapshot was resolved for.
+// Validates operation Pods against the admission snapshot of their claim.
 //
-// A cluster's own plugins change a Pod on its way in, so what runs is not what the Job's template
-// says. The snapshot binds what they go by; once any of it has moved, the next Pod would be of
-// another envelope than the one the claim recorded, and is refused. A Pod that no record speaks for
-// is not judged: what is promised has to hold without that.
+// Admission plugins modify a Pod based on objects such as its ServiceAccount. The snapshot records
+// those objects, and the Pod is rejected if they have changed. A Pod whose Job is not named by a
+// claim or proof is admitted unchecked; the safety guarantees do not depend on rejecting it.
 //
 // See: docs/lifecycle/objects.md#pod-intent-webhook.
 
@@ -19,7 +18,7 @@ class Pod;
 
 namespace lifecycle::admission {
 
-// Judges a Pod that is created, as the plugins let it through.
+// Reviews a Pod create after the built-in plugins have run. Returns OK or PermissionDenied.
 absl::Status ReviewPod(const api::Pod& pod, const api::DirectReader& reader);
 
 }  // namespace lifecycle::admission

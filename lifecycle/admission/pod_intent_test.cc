@@ -7,10 +7,10 @@
 #include "lifecycle/api/core.pb.h"
 #include "lifecycle/api/migration.pb.h"
 #include "lifecycle/api/names.h"
-#include "lifecycle/testing/migration_fixture.h"
-#include "lifecycle/testing/schema_fixture.h"
 #include "lifecycle/testing/cluster_samples.h"
 #include "lifecycle/testing/memory_env.h"
+#include "lifecycle/testing/migration_fixture.h"
+#include "lifecycle/testing/schema_fixture.h"
 
 namespace lifecycle::admission {
 namespace {
@@ -41,7 +41,7 @@ TEST_F(MigrationPodTest, ThePodOfTheClaimsJobIsAdmitted) {
   EXPECT_TRUE(Admits(PodOf(fixture_.job())));
 }
 
-TEST_F(MigrationPodTest, APodIsRefusedOnceAnythingThatShapesItMoved) {
+TEST_F(MigrationPodTest, RejectsPodIfSnapshotObjectsChanged) {
   const api::Pod pod = PodOf(fixture_.job());
   const MemoryEnv whole = fixture_.store;
   fixture_.store.Erase<api::ServiceAccount>("app", api::kDefaultServiceAccount);
@@ -51,15 +51,15 @@ TEST_F(MigrationPodTest, APodIsRefusedOnceAnythingThatShapesItMoved) {
   another.mutable_metadata()->set_namespace_("app");
   another.mutable_metadata()->set_name(api::kDefaultServiceAccount);
   fixture_.store.Put(another);
-  EXPECT_FALSE(Admits(pod)) << "made anew";
+  EXPECT_FALSE(Admits(pod)) << "recreated";
   fixture_.store = whole;
   WriteOnAccount(fixture_.store, "app");
-  EXPECT_FALSE(Admits(pod)) << "written on";
+  EXPECT_FALSE(Admits(pod)) << "edited";
   fixture_.store = whole;
   EXPECT_TRUE(Admits(pod));
 }
 
-TEST_F(MigrationPodTest, APodOfAnotherMakingOrAnotherSnapshotIsRefused) {
+TEST_F(MigrationPodTest, RejectsPodWithDifferentSpecOrSnapshot) {
   api::Pod pod = PodOf(fixture_.job());
   pod.mutable_spec()->mutable_containers(0)->set_image("another");
   EXPECT_FALSE(Admits(pod));
@@ -70,7 +70,7 @@ TEST_F(MigrationPodTest, APodOfAnotherMakingOrAnotherSnapshotIsRefused) {
   EXPECT_FALSE(Admits(pod));
 }
 
-TEST_F(MigrationPodTest, APodThatNoRecordSpeaksForIsNotJudged) {
+TEST_F(MigrationPodTest, AdmitsPodWithoutClaimOrProof) {
   api::Pod pod = PodOf(fixture_.job());
   pod.mutable_spec()->mutable_containers(0)->set_image("another");
   ASSERT_FALSE(Admits(pod));
@@ -84,7 +84,7 @@ TEST_F(MigrationPodTest, APodThatNoRecordSpeaksForIsNotJudged) {
   EXPECT_TRUE(Admits(pod));
 }
 
-TEST(SchemaPodTest, APodIsHeldToItsClaimAndThenToTheProofThatFollowsIt) {
+TEST(SchemaPodTest, ChecksPodAgainstClaimAndThenProof) {
   schema::SchemaFixture fixture("Always");
   ASSERT_TRUE(fixture.RunToRecordedApply());
   const api::ActiveOperation claim = fixture.status().active_operation();
@@ -101,7 +101,7 @@ TEST(SchemaPodTest, APodIsHeldToItsClaimAndThenToTheProofThatFollowsIt) {
   WriteOnAccount(fixture.env, schema::SchemaFixture::kNamespace);
   EXPECT_FALSE(ReviewPod(pod, fixture.env).ok());
   fixture.EditStatus([](api::PtahSchemaStatus& status) { status.clear_pending_observation(); });
-  EXPECT_TRUE(ReviewPod(pod, fixture.env).ok()) << "no record speaks for it any more";
+  EXPECT_TRUE(ReviewPod(pod, fixture.env).ok()) << "no claim or proof names the Job";
 }
 
 }  // namespace

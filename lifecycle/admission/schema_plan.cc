@@ -40,7 +40,7 @@ bool IsShapedManifest(const api::PtahSchemaPlan& plan) {
   return bytes == spec.size();
 }
 
-// Who publishes, and under which binding.
+// Returns whether the plan carries this manager's identity.
 bool RecordsThisManager(const api::PtahSchemaPlanSpec& plan,
                         const api::Configuration& configuration) {
   return plan.controller_image() == configuration.controller_image &&
@@ -63,7 +63,7 @@ bool EvidenceEquals(const api::PtahSchemaPlanSpec& plan, const api::PtahSchema& 
          plan.coordination_digest() == status.target().coordination_digest();
 }
 
-// The Job the plan was computed by: succeeded, and the claim's.
+// Checks that the Job that computed the plan succeeded and matches the claim.
 absl::Status ReviewSourceJob(const api::PtahSchema& schema, const api::DirectReader& reader,
                              const api::Configuration& configuration) {
   const api::ActiveOperation& claim = schema.status().active_operation();
@@ -80,7 +80,7 @@ absl::Status ReviewSourceJob(const api::PtahSchema& schema, const api::DirectRea
                                dispatch::BuildSchemaJob(schema, claim, nullptr, configuration));
 }
 
-// Everything of a projection but what the server assigns.
+// Compares two ConfigMaps, ignoring server-assigned metadata.
 bool IsProjection(const api::ConfigMap& stored, const api::ConfigMap& expected) {
   api::ConfigMap compared = expected;
   api::ObjectMeta& metadata = *compared.mutable_metadata();
@@ -103,7 +103,7 @@ bool IsListed(const api::PlanChunkRef* listed, const std::string& data) {
          listed->digest() == api::DigestOf(data);
 }
 
-// The plan that owns a chunk or a projection, null when it is not there.
+// Returns the plan that owns a chunk or projection, or null if it is missing or being deleted.
 std::shared_ptr<const api::PtahSchemaPlan> OwningPlan(const api::ObjectMeta& metadata,
                                                       const api::DirectReader& reader) {
   const api::OwnerReference* owner = SoleOwner(metadata, api::Kind::kPtahSchemaPlan);

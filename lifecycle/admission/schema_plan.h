@@ -1,4 +1,6 @@
-// The manager's writes that publish a schema's plan and project it.
+// Validates the manager's creation of schema plans, their chunks and their projections (ConfigMap
+// copies of the chunks that an Apply Pod mounts). A non-OK status rejects the write and explains
+// why.
 //
 // See: only-the-authorized-plan, projection-is-exactly-its-plan,
 // docs/lifecycle/objects.md#plans-of-a-schema, docs/lifecycle/objects.md#controller-write-webhook.
@@ -17,20 +19,20 @@
 
 namespace lifecycle::admission {
 
-// OK only for the plan that the schema's active Plan claim has just computed, recording this
-// manager.
+// Returns OK if `plan` is well formed, names this manager, matches the schema's status, and comes
+// from the succeeded Job of its active Plan claim.
 absl::Status ReviewSchemaPlan(const api::PtahSchemaPlan& plan, const api::DirectReader& reader,
                               const api::Configuration& configuration);
 
-// OK only for a chunk that its plan's manifest lists. A successor may finish what a predecessor
-// began.
+// Returns OK if the owning plan lists the chunk's name, size and digest. Any manager release may
+// create it, so that an interrupted publication can be finished.
 absl::Status ReviewChunk(const api::PtahSchemaPlanChunk& chunk, const api::DirectReader& reader);
 
-// OK only for a projection of the plan an undispatched Apply claim is about to run.
+// Returns OK if `projection` matches a chunk of the plan of an undispatched Apply claim.
 absl::Status ReviewProjection(const api::ConfigMap& projection, const api::DirectReader& reader);
 
-// Returns the plan status.plan names when the object, its chunks and its projection are all this
-// plan's. Errors: PermissionDenied that says what is not.
+// Returns the plan named by status.plan. Errors: PermissionDenied if it is outdated, or if it, a
+// chunk or a projection is missing or does not match.
 absl::StatusOr<std::shared_ptr<const api::PtahSchemaPlan>> ReadProjectedPlan(
     const api::PtahSchema& schema, const api::DirectReader& reader);
 

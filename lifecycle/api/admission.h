@@ -1,7 +1,7 @@
-// Admission: what an API server asks a webhook before it stores a write.
+// The interface between an API server and an admission webhook.
 //
-// The operator's own webhook (lifecycle/admission/) implements it, the server of the world calls
-// it, and neither knows the other. A webhook judges by direct reads only.
+// The operator's webhook (lifecycle/admission/) implements it and the simulated API server calls
+// it, so neither depends on the other.
 //
 // See: docs/lifecycle/objects.md#controller-write-webhook, docs/internals/api-server.md#admission.
 
@@ -16,23 +16,23 @@
 
 namespace lifecycle::api {
 
-// The annotation in which the webhook notes who wrote what a migration asks for, part by part.
+// The annotation in which the webhook records the last author of each PtahMigration spec field.
 inline constexpr char kSpecAuthor[] = "operator.ptah.run/spec-authors";
 
-// Direct reads of the store as it stands when the write is judged.
+// Gives a webhook uncached access to the objects stored at the time of the review.
 class DirectReader {
  public:
   virtual ~DirectReader() = default;
-  // Returns the object, empty when there is none.
+  // Returns the object, or an AnyStored with a null `object` if it does not exist.
   virtual AnyStored Read(const Key& key) const = 0;
-  // Returns the objects of one kind in a namespace (empty: everywhere), by namespace and name.
+  // Returns the objects of `kind` in `namespace_` (empty: all), sorted by namespace and name.
   virtual std::vector<AnyStored> List(Kind kind, const std::string& namespace_) const = 0;
-  // Milliseconds since an epoch, by the webhook's own wall clock.
+  // Returns the webhook's wall-clock time in Unix milliseconds.
   virtual int64_t WallMs() const = 0;
 };
 
-// One write to be judged: what is stored, and what would be. Either is empty for a create or a
-// delete respectively.
+// A write under review. `before` is the stored object (null for a create); `after` is the object
+// that would be stored (null for a delete).
 struct AdmissionRequest {
   Verb verb = Verb::kCreate;
   Key key;
@@ -40,19 +40,20 @@ struct AdmissionRequest {
   MessagePtr before;
   MessagePtr after;
   std::string sender;   // The authenticated user.
-  std::string request;  // The request's own UID, which a stamp records.
+  std::string request;  // The request's UID, recorded in approvals and acknowledgments.
 };
 
 struct AdmissionResponse {
-  // OK admits. Anything else refuses and leaves nothing behind.
+  // OK admits the write. Any error rejects it, and nothing is stored.
   absl::Status status;
-  // What is stored instead of `after`, when a mutating webhook changed it; empty otherwise.
+  // The object to store instead of `after`, or null if the webhook changed nothing.
   MessagePtr mutated;
 };
 
 class Admission {
  public:
   virtual ~Admission() = default;
+  // Validates, and optionally mutates, one write before it is stored.
   virtual AdmissionResponse Review(const AdmissionRequest& request,
                                    const DirectReader& reader) const = 0;
 };

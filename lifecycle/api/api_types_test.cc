@@ -1,4 +1,4 @@
-// What the specification says of the objects as a whole, read off their descriptors.
+// Checks the API message descriptors against docs/lifecycle/objects.md.
 
 #include <google/protobuf/descriptor.h>
 #include <google/protobuf/message.h>
@@ -61,8 +61,8 @@ const FieldDescriptor* Find(const Descriptor* descriptor, absl::string_view path
   return found;
 }
 
-// The table of docs/lifecycle/objects.md#which-family-keeps-which-record.
-TEST(ApiTypesTest, EachFamilyKeepsTheRecordsOfTheTable) {
+// The table of docs/lifecycle/objects.md#records-by-family.
+TEST(ApiTypesTest, EachFamilyHasItsDocumentedRecords) {
   struct Row {
     const char* field;
     bool schema;
@@ -98,7 +98,7 @@ TEST(ApiTypesTest, EveryTimeHasARoleAndNothingElseHasOne) {
   }
 }
 
-TEST(ApiTypesTest, LengthsOfTimeAreWholeSecondsUnderTheirPlainName) {
+TEST(ApiTypesTest, DurationsAreSecondsWithoutAJsonSuffix) {
   for (const auto& [name, descriptor] : AllTypes()) {
     for (const Field& field : FieldsOf(descriptor)) {
       if (!field.is_duration) continue;
@@ -118,8 +118,8 @@ TEST(ApiTypesTest, NoTwoFieldsOfAMessageShareAJsonName) {
   }
 }
 
-// What the encoder, the differ and the JSON writer can carry.
-TEST(ApiTypesTest, FieldsAreTextsNumbersFlagsMessagesListsAndMapsOfTexts) {
+// Encoder, Diff and ToJson support only these types.
+TEST(ApiTypesTest, FieldsUseOnlySupportedTypes) {
   for (const auto& [name, descriptor] : AllTypes()) {
     for (const Field& field : FieldsOf(descriptor)) {
       const FieldDescriptor* one = field.descriptor;
@@ -138,7 +138,7 @@ TEST(ApiTypesTest, FieldsAreTextsNumbersFlagsMessagesListsAndMapsOfTexts) {
   }
 }
 
-TEST(ApiTypesTest, JsonNamesAreSpelledAsTheSpecificationSpellsThem) {
+TEST(ApiTypesTest, JsonNamesMatchTheSpecification) {
   const std::vector<std::pair<const Descriptor*, std::set<std::string>>> samples = {
       {PtahSchema::descriptor(),
        {"spec.target.coordinationKey",
@@ -200,7 +200,7 @@ TEST(ApiTypesTest, JsonNamesAreSpelledAsTheSpecificationSpellsThem) {
   }
 }
 
-TEST(KindTest, EveryKindKnowsItselfByTypeNameAndMessage) {
+TEST(KindTest, KindLookupsAreConsistent) {
   std::set<std::string> short_names;
   for (Kind kind : kAllKinds) {
     EXPECT_EQ(KindByName(KindName(kind)), kind);

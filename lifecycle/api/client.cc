@@ -20,9 +20,9 @@ Key KeyOf(Kind kind, const google::protobuf::Message& object) {
 
 bool InStatus(const FieldPath& path) { return path.RootName() == "status"; }
 
-// Returns what the server did not keep of a status patch that it accepted; empty when it kept all.
-// A CustomResourceDefinition that is older than this manager makes it drop what it does not know,
-// and whatever was to rest on that may not follow (docs/lifecycle/objects.md#reading-and-writing).
+// Returns an error message if the server dropped a field of an accepted status patch, or else an
+// empty string. An outdated CRD prunes unknown fields, and the pass must not continue as if they
+// were stored (docs/lifecycle/objects.md#reading-and-writing).
 std::string DescribeDroppedField(const std::vector<FieldPath>& changed,
                                  const google::protobuf::Message& sent,
                                  const google::protobuf::Message& stored) {

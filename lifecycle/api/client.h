@@ -1,9 +1,10 @@
-// The typed face of the door (env.h) that the lifecycle is written against.
+// A typed Kubernetes client for controllers, built on Env (env.h).
 //
-// Reads return shared immutable objects. Patches are computed from two values of one object, so a
-// caller copies what it read, changes the copy and hands both over; a patch that would change
-// nothing is not sent (docs/lifecycle/objects.md#reading-and-writing) and answers with what was
-// read. Every method's last parameter is the place of the call, for reports.
+// Reads return shared, immutable objects. To patch an object, copy it, modify the copy and pass
+// both to Patch. API errors are described in errors.h. The trailing `site` parameter of each method
+// records the caller's source location for reports.
+//
+// See: docs/lifecycle/objects.md#reading-and-writing.
 
 #ifndef LIFECYCLE_API_CLIENT_H_
 #define LIFECYCLE_API_CLIENT_H_
@@ -17,13 +18,14 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
+#include "base/status_macros.h"
 #include "lifecycle/api/env.h"
 #include "lifecycle/api/errors.h"
 #include "lifecycle/api/kind.h"
 
 namespace lifecycle::api {
 
-// An object of a known type as it was read, with its version beside it.
+// An object and the resource version at which it was read.
 template <class T>
 struct Stored {
   std::shared_ptr<const T> object;
@@ -35,10 +37,10 @@ struct Stored {
 
 class Client {
  public:
-  // Neither is owned; both outlive the client. `sender` is the user name writes are made under.
+  // `env` must outlive the client. `sender` is the user name for all writes.
   Client(Env& env, std::string sender) : env_(env), sender_(std::move(sender)) {}
 
-  // Returns the object. Errors: NotFound; any other ApiError means that nothing was learned.
+  // Returns the object, or NotFound. After any other error the object may or may not exist.
   template <class T>
   absl::StatusOr<Stored<T>> Get(absl::string_view namespace_, absl::string_view name,
                                 Freshness freshness = Freshness::kDirect,
@@ -46,29 +48,29 @@ class Client {
     return Typed<T>(GetAny(KeyFor<T>(namespace_, name), freshness, site));
   }
 
-  // Returns the objects of T's kind in `namespace_` (empty: everywhere), by namespace and name.
+  // Returns the objects of type T in `namespace_` (empty: all), sorted by namespace and name.
   template <class T>
   absl::StatusOr<std::vector<Stored<T>>> List(absl::string_view namespace_,
                                               Freshness freshness = Freshness::kDirect,
                                               Site site = Site::Here()) {
-    absl::StatusOr<std::vector<AnyStored>> any = ListAny(KindOf<T>(), namespace_, freshness, site);
-    if (!any.ok()) return any.status();
+    ASSIGN_OR_RETURN(std::vector<AnyStored> any, ListAny(KindOf<T>(), namespace_, freshness, site));
     std::vector<Stored<T>> typed;
-    typed.reserve(any->size());
-    for (AnyStored& one : *any) typed.push_back(Cast<T>(std::move(one)));
+    typed.reserve(any.size());
+    for (AnyStored& one : any) typed.push_back(Cast<T>(std::move(one)));
     return typed;
   }
 
-  // Creates `object` and returns it as stored. Errors: see errors.h for which of them prove that
-  // nothing was stored.
+  // Creates `object` and returns it as stored. An error does not always mean that nothing was
+  // stored; see errors.h.
   template <class T>
   absl::StatusOr<Stored<T>> Create(T object, Site site = Site::Here()) {
     return Typed<T>(CreateAny(KindOf<T>(), std::make_shared<T>(std::move(object)), site));
   }
 
-  // Patches the object, or its status, from what was read to `next`, if it is still at the version
-  // read. Fields outside `subresource` are not looked at. Errors: Conflict if another write came
-  // first and nothing changed; others as in errors.h.
+  // Sends the difference between `read` and `next` as a merge patch and returns the stored object.
+  // Ignores fields outside `subresource`. If nothing differs, returns `read` without a request.
+  // Errors: Conflict if the object changed since `read`; DataLoss if the server accepted a status
+  // patch but dropped a field (outdated CRD); any other API error.
   template <class T>
   absl::StatusOr<Stored<T>> Patch(const Stored<T>& read, T next, Subresource subresource,
                                   Site site = Site::Here()) {
@@ -76,7 +78,8 @@ class Client {
                              std::make_shared<T>(std::move(next)), subresource, site));
   }
 
-  // Replaces the whole object (or its status) if it is still at the version read.
+  // Replaces the object or its status and returns the stored object. Fails with Conflict if the
+  // object changed since `read`.
   template <class T>
   absl::StatusOr<Stored<T>> Update(const Stored<T>& read, T next, Subresource subresource,
                                    Site site = Site::Here()) {
@@ -87,23 +90,24 @@ class Client {
   // Deletes the object if its UID is still `uid`.
   absl::Status Delete(const Key& key, absl::string_view uid, Site site = Site::Here());
 
-  // Returns the container's log as far as it can be read now. Errors: NotFound when the Pod or the
-  // container's log is gone; any other ApiError may pass.
+  // Returns the container's log so far. Errors: NotFound if the Pod or its log is gone; other API
+  // errors may be transient.
   absl::StatusOr<std::string> ReadLog(absl::string_view namespace_, absl::string_view pod,
                                       absl::string_view container, Site site = Site::Here());
 
-  // Milliseconds since an epoch, by this node's wall clock.
+  // Returns this node's wall-clock time in Unix milliseconds.
   int64_t WallMs(Site site = Site::Here());
-  // Milliseconds on this process's own monotonic clock, which starts with the process.
+  // Returns the milliseconds since this process started, on a monotonic clock.
   int64_t MonotonicMs(Site site = Site::Here());
-  // 16 random bytes for `purpose` of the resource with this UID.
+  // Returns 16 random bytes. The arguments identify the draw to the simulator (see RandomCall).
   std::string Random16(absl::string_view resource_uid, absl::string_view purpose,
                        Site site = Site::Here());
 
+  // Emits a Kubernetes Event for the object `about`. Failures are ignored.
   void Event(const Key& about, bool warning, absl::string_view reason, absl::string_view message,
              Site site = Site::Here());
-  // Says which rule of the specification the pass follows, such as "look-up-the-job". `rule` is a
-  // literal.
+  // Logs the name of the lifecycle rule being applied, such as "look-up-the-job". `rule` must be a
+  // string literal.
   void Journal(absl::string_view rule, Site site = Site::Here());
 
  private:
@@ -117,7 +121,7 @@ class Client {
   }
   template <class T>
   static absl::StatusOr<Stored<T>> Typed(absl::StatusOr<AnyStored> any) {
-    if (!any.ok()) return any.status();
+    RETURN_IF_ERROR(any.status());
     return Cast<T>(*std::move(any));
   }
 

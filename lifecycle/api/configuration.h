@@ -1,7 +1,6 @@
-// What one manager process was started with: which components it runs work with, and who it is.
+// The startup configuration of a controller manager process.
 //
-// The components are the execution binding; the manager identity binds nothing
-// (docs/lifecycle/objects.md#execution-binding).
+// See: docs/lifecycle/objects.md#execution-binding.
 
 #ifndef LIFECYCLE_API_CONFIGURATION_H_
 #define LIFECYCLE_API_CONFIGURATION_H_
@@ -11,24 +10,24 @@
 
 namespace lifecycle::api {
 
-// How many bytes of a schema's plan one of its chunks may hold.
+// The maximum size of one PtahSchemaPlanChunk's data.
 inline constexpr int64_t kPlanChunkBytesMax = 512 * 1024;
 
 struct Configuration {
-  // The execution binding's components.
+  // The components of the execution binding. Changing one invalidates plans and approvals.
   int64_t controller_state_version = 1;
   std::string ptah_version = "1.0.0";
   std::string executor_image;
   int64_t runner_protocol_version = 1;
-  // The manager's own identity.
+  // The manager's identity. It is recorded for audit; changing it does not invalidate plans.
   std::string controller_image;
   std::string controller_revision;
   std::string runner_image;
-  // Which operation Job this release builds for a claim. It is neither a component nor identity: a
-  // release may change it alone, and then confirms no Job that its predecessor built
+  // Selects the Job template that this release builds. It is part of neither the binding nor the
+  // identity. A manager does not accept a Job built from a different template
   // (hold-the-job-to-its-claim, changed-job-is-no-second-executor).
   int64_t builder_revision = 1;
-  // How many bytes of a schema's plan one of its chunks holds, at most kPlanChunkBytesMax.
+  // The chunk size for schema plans; at most kPlanChunkBytesMax.
   int64_t plan_chunk_bytes = kPlanChunkBytesMax;
   // The namespace that holds every realm's Lease.
   std::string coordination_namespace = "ptah-system";
@@ -38,7 +37,7 @@ struct Configuration {
   friend bool operator==(const Configuration&, const Configuration&) = default;
 };
 
-// Returns a complete configuration with pinned images, the one scenarios start from.
+// Returns the configuration that scenarios start with. All its images are pinned by digest.
 Configuration DefaultConfiguration();
 
 }  // namespace lifecycle::api

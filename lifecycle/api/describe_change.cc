@@ -1,4 +1,4 @@
-// What a write changed, for a person: DescribeChange of json.h.
+// Implements DescribeChange and WithShortDigests (json.h).
 #include <google/protobuf/descriptor.h>
 #include <google/protobuf/message.h>
 
@@ -74,7 +74,7 @@ std::string ShortList(const Message& message, const Field& field) {
   return absl::StrCat("[", absl::StrJoin(shown, ", "), "]");
 }
 
-// A map's entries by key, in one order.
+// Formats a map's entries in sorted order.
 std::string ShortMap(const Message& message, const Field& field) {
   const Reflection* reflection = message.GetReflection();
   std::vector<std::string> shown;
@@ -89,7 +89,7 @@ std::string ShortMap(const Message& message, const Field& field) {
   return absl::StrCat("{", absl::StrJoin(shown, ", "), "}");
 }
 
-// "{type "Apply", id "sha256:01234567...", target{engine "postgresql"}}", with every field of it.
+// Formats all present fields: {type "Apply", id "sha256:01234567...", target{engine "postgresql"}}.
 std::string ShortMessage(const Message& message) {
   std::vector<std::string> shown;
   for (const Field& field : FieldsOf(message.GetDescriptor())) {
@@ -133,7 +133,7 @@ const Condition* FindCondition(const Message& parent, const FieldDescriptor* fie
   return nullptr;
 }
 
-// One item a condition whose status or reason changed: "conditions[Ready] True -> False (Blocked)".
+// Adds an item per condition whose status or reason changed: "conditions[Ready] True -> False".
 void DescribeConditions(const Message& base, const Message& next, const FieldDescriptor* field,
                         const std::string& name, std::vector<std::string>* items) {
   const Reflection* reflection = next.GetReflection();
@@ -146,7 +146,7 @@ void DescribeConditions(const Message& base, const Message& next, const FieldDes
         absl::StrCat(name, "[", now.type(), "] ", StatusOf(was), " -> ", now.status(),
                      now.reason().empty() ? "" : absl::StrCat(" (", now.reason(), ")")));
   }
-  // Only a message, a time or a removal: worth a word, not a list.
+  // Summarize removals and changes to messages or timestamps in one item.
   if (items->size() == before) items->push_back(absl::StrCat(name, " refreshed"));
 }
 
@@ -185,7 +185,7 @@ void DescribePath(const FieldPath& path, const Message& base, const Message& nex
 }  // namespace
 
 std::string WithShortDigests(absl::string_view text) {
-  constexpr size_t kDigestDigits = 32;  // What is longer is a digest, or as random as one.
+  constexpr size_t kDigestDigits = 32;  // Hex strings of at least this length are shortened.
   constexpr size_t kDigitsShown = 8;
   std::string shown;
   while (!text.empty()) {

@@ -35,7 +35,7 @@ bool IsPrefixedHex(absl::string_view text, absl::string_view prefix, size_t digi
   return absl::ConsumePrefix(&text, prefix) && text.size() == digits && IsLowerHex(text);
 }
 
-// A scalar of any type that is not text, as one number. Floating point has no place here.
+// Returns an integer, boolean or enum field as an int64. Aborts for other types.
 int64_t Number(const ProtoMessage& message, const FieldDescriptor* field) {
   const Reflection* reflection = message.GetReflection();
   switch (field->cpp_type()) {
@@ -116,7 +116,7 @@ std::string Base32Lower(absl::string_view bytes) {
 }
 
 Encoder& Encoder::Int(int64_t value) {
-  // The lowest byte first, on any machine. Written out, so that it is one store.
+  // Little-endian on every machine. Unrolled so that it compiles to one store.
   const auto byte = [value](int i) {
     return static_cast<char>(static_cast<uint64_t>(value) >> (8 * i));
   };
@@ -141,7 +141,7 @@ Encoder& Encoder::MessageWithoutTimes(const ProtoMessage& message) {
   return *this;
 }
 
-// A present field is its number and its value; 0, which is no field's number, ends the message.
+// Encodes each present field as its number and value, followed by the invalid field number 0.
 void Encoder::Fields(const ProtoMessage& message, const std::vector<Field>& fields, Times times) {
   const Reflection* reflection = message.GetReflection();
   for (const Field& field : fields) {

@@ -1,8 +1,7 @@
-// Digests, and the canonical bytes they are taken of.
+// SHA-256 digests, and a canonical byte encoding of the values that are hashed.
 //
-// Everything the lifecycle names by content (fingerprints, ids, Job names, holders) and everything
-// the world tells apart by content goes through the Encoder: the library's own serialization
-// promises no order, so it is never an identity.
+// Protobuf serialization is not canonical, so content-derived identifiers such as fingerprints and
+// operation IDs hash the output of Encoder instead.
 //
 // See: fingerprint-the-inputs, name-the-claim, docs/lifecycle/objects.md#common-values,
 // docs/lifecycle/objects.md#lease.
@@ -24,38 +23,36 @@ namespace lifecycle::api {
 
 struct Field;
 
-// Returns "sha256:" and 64 lowercase hex digits: the form a digest has in every object.
+// Returns the SHA-256 of `bytes` as "sha256:" followed by 64 lowercase hex digits.
 std::string DigestOf(absl::string_view bytes);
 
-// True for the form that DigestOf gives.
+// Returns whether `text` has the format that DigestOf produces.
 bool IsDigest(absl::string_view text);
-// True for "v1-" and 32 lowercase hex digits, the form of an execution binding's and a Lease's
-// epoch.
+// Returns whether `text` is "v1-" followed by 32 lowercase hex digits. An epoch is a random token
+// that identifies one Lease acquisition or one installation of an execution binding.
 bool IsEpoch(absl::string_view text);
-// True for a reference without whitespace that ends in "@sha256:" and 64 hex digits, at most 512
-// long.
+// Returns whether `text` is an image reference NAME@DIGEST of at most 512 bytes without whitespace.
 bool IsPinnedImage(absl::string_view text);
 
-// Returns the 32 bytes that a digest spells. Aborts when `digest` is not one.
+// Returns the 32 raw bytes of `digest`. Aborts unless IsDigest(digest).
 std::string DigestBytes(absl::string_view digest);
-// Returns the epoch of 16 bytes. Aborts for any other number of them.
+// Formats 16 bytes as an epoch. Aborts on any other length.
 std::string EpochOf(absl::string_view sixteen_bytes);
 
-std::string HexLower(absl::string_view bytes);
 // RFC 4648 base32 in lower case without padding.
 std::string Base32Lower(absl::string_view bytes);
 
-// Writes values as bytes such that two sequences of calls give equal bytes only if they are the
-// same sequence: integers have one width, texts and messages carry their length or end.
+// Encodes a sequence of values unambiguously: integers have a fixed width, strings a length prefix
+// and messages a terminator. Each method appends one value and returns *this.
 class Encoder {
  public:
   Encoder& Int(int64_t value);
   Encoder& Bool(bool value) { return Int(value ? 1 : 0); }
   Encoder& Text(absl::string_view text);
-  // Every present field by number, lists in order, maps by key; equal messages of one type give
-  // equal bytes, messages that differ in any value or presence do not.
+  // Appends present fields by field number, lists in order and maps by key. Two messages of one
+  // type encode equally exactly if their values and field presence match.
   Encoder& Message(const google::protobuf::Message& message);
-  // The same with every time field's value left out. That it is set is kept.
+  // Like Message, but encodes only the presence of timestamps and not their values.
   Encoder& MessageWithoutTimes(const google::protobuf::Message& message);
 
   const std::string& bytes() const { return bytes_; }

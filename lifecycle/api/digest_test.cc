@@ -18,7 +18,7 @@ namespace {
 
 using google::protobuf::Message;
 
-TEST(DigestTest, IsSha256AsTheStandardGivesIt) {
+TEST(DigestTest, MatchesSha256TestVectors) {
   EXPECT_EQ(base::Sha256Hex(""),
             "e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855");
   EXPECT_EQ(DigestOf("abc"),
@@ -26,7 +26,7 @@ TEST(DigestTest, IsSha256AsTheStandardGivesIt) {
   EXPECT_EQ(absl::BytesToHexString(DigestBytes(DigestOf("abc"))), base::Sha256Hex("abc"));
 }
 
-TEST(DigestTest, SpellsBase32AsTheStandardGivesItInLowerCaseWithoutPadding) {
+TEST(DigestTest, Base32IsLowercaseAndUnpadded) {
   EXPECT_EQ(Base32Lower(""), "");
   EXPECT_EQ(Base32Lower("f"), "my");
   EXPECT_EQ(Base32Lower("fo"), "mzxq");
@@ -37,7 +37,7 @@ TEST(DigestTest, SpellsBase32AsTheStandardGivesItInLowerCaseWithoutPadding) {
   EXPECT_EQ(Base32Lower(std::string("\xff\xff", 2)), "777q");
 }
 
-TEST(DigestTest, KnowsADigestAnEpochAndAPinnedImageByTheirForm) {
+TEST(DigestTest, ValidatesDigestsEpochsAndPinnedImages) {
   const std::string digest = DigestOf("x");
   EXPECT_TRUE(IsDigest(digest));
   EXPECT_FALSE(IsDigest(digest + "0"));
@@ -53,20 +53,20 @@ TEST(DigestTest, KnowsADigestAnEpochAndAPinnedImageByTheirForm) {
   EXPECT_FALSE(IsPinnedImage(std::string(500, 'a') + "@" + digest));
 }
 
-TEST(EncoderTest, TellsApartWhatRunsTogetherAsText) {
+TEST(EncoderTest, PreservesStringBoundaries) {
   EXPECT_NE(Encoder().Text("a").Text("bc").bytes(), Encoder().Text("ab").Text("c").bytes());
   EXPECT_NE(Encoder().Text("").bytes(), Encoder().bytes());
   EXPECT_EQ(Encoder().Int(-1).bytes().size(), 8u);
 }
 
-TEST(EncoderTest, DoesNotSeeTheOrderInWhichAMapWasFilled) {
+TEST(EncoderTest, IgnoresMapInsertionOrder) {
   ConfigMap forth, back;
   for (const char* key : {"a", "b", "c", "d"}) (*forth.mutable_data())[key] = key;
   for (const char* key : {"d", "c", "b", "a"}) (*back.mutable_data())[key] = key;
   EXPECT_EQ(CanonicalBytes(forth), CanonicalBytes(back));
 }
 
-TEST(EncoderTest, TellsAbsentFromEmptyWhereTheTypeDoes) {
+TEST(EncoderTest, DistinguishesAbsentFromEmpty) {
   Job absent, empty;
   empty.mutable_spec();
   EXPECT_NE(CanonicalBytes(absent), CanonicalBytes(empty));

@@ -1,15 +1,14 @@
-// The door: the only way out of the lifecycle, one call at a time.
+// Env is a controller's only interface to the API server, clocks, randomness and logging.
 //
-// Everything a pass learns is an Answer to a Question, and everything it does is a Question of kind
-// Write. That one function is what makes a pass recordable, pausable and explorable: a paused pass
-// is the list of answers it has had, and running the code again on them brings it to the same call.
-// Code of the lifecycle speaks to the typed Client (client.h) and never builds a Question itself.
+// Every interaction is a Call that gets a Response. This lets the model checker record, pause and
+// branch a pass (one Reconcile call): rerunning the controller with the same responses brings it to
+// the same call. Controllers use the typed Client (client.h) instead of building Calls.
 //
-// A write that answers OK is one durable write. A process may stop at the boundary before it
-// (nothing landed) or after it (it landed and nobody heard); an error is no proof that nothing
-// landed unless errors.h says so.
+// A write with an OK response is one durable write. The process may crash before the write is
+// stored, or after it is stored but before the response arrives. Only some errors guarantee that
+// nothing was stored; see errors.h.
 //
-// See: docs/lifecycle/objects.md#reading-and-writing, docs/internals/design.md#the-door.
+// See: docs/lifecycle/objects.md#reading-and-writing, docs/internals/design.md#the-env-interface.
 
 #ifndef LIFECYCLE_API_ENV_H_
 #define LIFECYCLE_API_ENV_H_
@@ -34,32 +33,31 @@ namespace lifecycle::api {
 
 using MessagePtr = std::shared_ptr<const google::protobuf::Message>;
 
-// An object's version, opaque to clients: equal or not, nothing else. 0 is none.
+// A resource version. Clients may only compare it for equality. 0 means unset.
 using Version = int64_t;
 
-// An object as it was read: immutable and shared. The version travels beside it, so that one stored
-// value is one object however often it was written back and forth. Empty when there is none.
+// A shared, immutable object of any kind; `object` is null if it does not exist. The version is
+// stored separately, so that versions with equal content can share one message.
 struct AnyStored {
   MessagePtr object;
   Version version = 0;
 };
 
-// Where in the code a question was asked, for reports only. Never part of an identity.
+// The source location of a call. Used in reports, never in state comparison.
 struct Site {
   const char* file = "";
   int line = 0;
   const char* function = "";
   static constexpr Site Here(const char* file = __builtin_FILE(), int line = __builtin_LINE(),
                              const char* function = __builtin_FUNCTION()) {
-    // Sources that are compiled together are named from the folder they are included in.
+    // Files included in a unity build (bazel/units.bzl) have a "./" prefix.
     return Site{file[0] == '.' && file[1] == '/' ? file + 2 : file, line, function};
   }
 };
 
 enum class Freshness {
   kDirect,  // Straight from the API server.
-  kCached,  // Perhaps older than the store, never newer
-            // (docs/lifecycle/objects.md#reading-and-writing says where that is allowed).
+  kCached,  // Possibly stale; see docs/lifecycle/objects.md#reading-and-writing.
 };
 
 struct ReadCall {
@@ -67,7 +65,7 @@ struct ReadCall {
   Freshness freshness = Freshness::kDirect;
 };
 
-// Lists objects of one kind, ordered by (namespace, name). An empty field selects nothing out.
+// Lists objects of one kind, sorted by namespace and name.
 struct ListCall {
   Kind kind = Kind::kPtahSchema;
   std::string namespace_;  // Empty: every namespace.
@@ -77,8 +75,8 @@ struct ListCall {
 enum class Verb { kCreate, kUpdate, kPatch, kDelete };
 enum class Subresource { kMain, kStatus };
 
-// One write, as a value: what is asked of the API server, whoever asks. It is admitted and stored
-// at two moments (sim/apiserver/api_server.h), so it must hold everything either of them needs.
+// A write request from any client. It is self-contained because the API server admits and stores it
+// in two separate steps (sim/apiserver/api_server.h).
 struct Request {
   Verb verb = Verb::kPatch;
   Key key;
@@ -87,10 +85,10 @@ struct Request {
   MessagePtr body;
   // Patch only: the list of changed fields (JSON merge patch: absent in `body` deletes).
   std::vector<FieldPath> changed;
-  // Preconditions; 0 and empty ask for none.
+  // Preconditions. 0 and the empty string disable the respective check.
   Version version = 0;
   std::string uid;
-  // Who sends it: a user name as admission sees it, such as the manager's service account.
+  // The authenticated user name, such as the manager's service account.
   std::string sender;
 };
 
@@ -102,8 +100,8 @@ struct LogCall {
 struct WallClockCall {};
 struct MonotonicClockCall {};
 
-// 16 random bytes. `resource` (its UID) and `purpose` name what they are for, in the words of the
-// code under test; a live door ignores both.
+// Requests 16 random bytes. `resource` (a UID) and `purpose` identify the draw, so that the
+// simulator can respond deterministically. An Env for a real cluster would ignore them.
 struct RandomCall {
   std::string resource;
   std::string purpose;
@@ -118,7 +116,7 @@ struct EventCall {
   std::string message;
 };
 
-// A log line: which rule of the specification the pass follows. Nothing reads it back.
+// Logs the name of the lifecycle rule being applied. Controllers never read the log.
 struct JournalCall {
   absl::string_view rule;
 };
@@ -131,18 +129,19 @@ struct Call {
   Site site;
 };
 
-// Only the fields that the kind of question fills are set.
+// The result of a Call. Only the fields relevant to the call's type are set.
 struct Response {
   absl::Status status;          // OK, or an ApiError (errors.h).
-  AnyStored stored;             // Read; the object as stored after a write that answered OK.
+  AnyStored stored;             // Read, or the stored object after a successful write.
   std::vector<AnyStored> list;  // List.
   std::string bytes;            // Log, random.
-  int64_t time_ms = 0;          // Clocks: milliseconds since an epoch.
+  int64_t time_ms = 0;          // Wall clock or monotonic clock.
 };
 
 class Env {
  public:
   virtual ~Env() = default;
+  // Performs `call` synchronously. Failures are returned in Response::status.
   virtual Response Execute(const Call& call) = 0;
 };
 

@@ -1,11 +1,11 @@
-// What the API server answers when it does not do what it was asked.
+// Kubernetes API errors, carried in an absl::Status.
 //
-// An error travels as an absl::Status whose payload holds the server's own {code, reason, message}.
-// Every branch on an error goes through the functions below, because answers that look alike mean
-// different things: a 500 that names a webhook was refused before storage, any other 500 may have
-// been stored.
+// The status preserves the server's HTTP code, reason and message. Branch on these rather than on
+// the absl code, because similar errors give different guarantees: a 500 that names a webhook was
+// rejected before storage, while after any other 500 the write may have been stored.
 //
-// See: docs/lifecycle/tables.md#answer-to-a-create, docs/internals/api-server.md#errors-by-reason.
+// See: docs/lifecycle/tables.md#response-to-a-create,
+// docs/internals/api-server.md#errors-by-reason.
 
 #ifndef LIFECYCLE_API_ERRORS_H_
 #define LIFECYCLE_API_ERRORS_H_
@@ -18,7 +18,7 @@
 
 namespace lifecycle::api {
 
-// Reasons as a Kubernetes API server spells them (metav1.StatusReason).
+// Values of metav1.StatusReason.
 inline constexpr char kAlreadyExists[] = "AlreadyExists";
 inline constexpr char kConflict[] = "Conflict";
 inline constexpr char kNotFound[] = "NotFound";
@@ -31,8 +31,8 @@ inline constexpr char kServerTimeout[] = "ServerTimeout";
 inline constexpr char kInternalError[] = "InternalError";
 inline constexpr char kBadRequest[] = "BadRequest";
 
-// The server's own words. `code` is the HTTP status, 0 when no answer came at all (connection lost,
-// context cancelled); `reason` may be empty.
+// An error response. `code` is the HTTP status, or 0 if no response arrived (connection lost,
+// context cancelled). `reason` may be empty.
 struct ApiError {
   int code = 0;
   std::string reason;
@@ -43,14 +43,14 @@ struct ApiError {
 // Returns a Status that carries `error`. The absl code is chosen for printing only.
 absl::Status ToStatus(const ApiError& error);
 
-// Returns what the server said, or nullopt for a status that is OK or did not come from the server.
+// Returns the API error in `status`, or nullopt if it is OK or was not made by ToStatus.
 std::optional<ApiError> ApiErrorOf(const absl::Status& status);
 
 // NotFound (404): the read or write saw no such object; nothing was stored.
 bool IsNotFound(const absl::Status& status);
 // Conflict (409): the precondition failed; nothing was stored.
 bool IsConflict(const absl::Status& status);
-// AlreadyExists (409): something holds the name, perhaps one's own earlier write.
+// AlreadyExists (409): the name is taken, possibly by the caller's own earlier create.
 bool IsAlreadyExists(const absl::Status& status);
 
 }  // namespace lifecycle::api

@@ -27,7 +27,7 @@ Shape ShapeOf(const FieldDescriptor* field) {
   return field->cpp_type() == FieldDescriptor::CPPTYPE_MESSAGE ? Shape::kMessage : Shape::kScalar;
 }
 
-// How the one map field of a message type, or one of several, is reached.
+// The generated accessors of one map field.
 struct MapAccess {
   const FieldDescriptor* field;
   const Texts& (*map)(const Message&);
@@ -58,7 +58,7 @@ const MapAccess& AccessTo(const FieldDescriptor* field) {
       STOPGAP_MAP(ConfigMap, binary_data),
       STOPGAP_MAP(LimitRangeItem, max),
       STOPGAP_MAP(LimitRangeItem, min),
-      // protoc gives a word of the language another name.
+      // protoc appends an underscore to C++ keywords.
       MapAccess{LimitRangeItem::descriptor()->FindFieldByLowercaseName("default"),
                 [](const Message& m) -> const Texts& {
                   return static_cast<const LimitRangeItem&>(m).default_();
@@ -116,13 +116,13 @@ std::vector<Field> ReadFields(const Descriptor* descriptor) {
 }  // namespace
 
 const std::vector<Field>& FieldsOf(const Descriptor* descriptor) {
-  // Only looked up, never walked, so its order decides nothing. The values are a function of the
-  // descriptor alone, so runs that share them share no state. Never freed: references stay valid.
+  // The cache is never iterated and its values depend only on the descriptor, so it cannot affect
+  // determinism. It is never freed, so references stay valid.
   static thread_local auto* const cache =
       new absl::flat_hash_map<const Descriptor*, std::unique_ptr<const std::vector<Field>>>();
   const auto found = cache->find(descriptor);
   if (found != cache->end()) return *found->second;
-  // The types below are read first, and may move what the cache holds.
+  // ReadFields recurses into this function and may rehash the cache, so call it before inserting.
   auto fields = std::make_unique<const std::vector<Field>>(ReadFields(descriptor));
   return *cache->emplace(descriptor, std::move(fields)).first->second;
 }

@@ -1,8 +1,7 @@
-// A message's fields as our own walks need them: in number order, with our options read once.
+// Cached protobuf reflection data for the code that encodes, compares, patches and prints messages.
 //
-// Encoding, comparing, patching and printing all walk messages by descriptor. The library's own
-// listing is sorted by nothing we promise, its maps have no order at all, and reading an option is
-// slow; this is the one place that knows.
+// Provides fields in field-number order, map entries in key order, and the custom options of
+// time.proto, which are slow to read from a descriptor.
 
 #ifndef LIFECYCLE_API_FIELDS_H_
 #define LIFECYCLE_API_FIELDS_H_
@@ -26,24 +25,25 @@ namespace lifecycle::api {
 
 enum class Shape { kScalar, kMessage, kRepeated, kMap };
 
-// All our maps are from text to text (or bytes).
+// The type of every map field: string keys, and string or bytes values.
 using Texts = google::protobuf::Map<std::string, std::string>;
 
+// One field of a message type, with its options from time.proto.
 struct Field {
   const google::protobuf::FieldDescriptor* descriptor = nullptr;
-  // In JSON. Of two fields of one name at most one is set.
+  // Two fields may share a JSON name; at most one of them is set.
   absl::string_view json_name;
   Shape shape = Shape::kScalar;
-  TimeRole role = TIME_ROLE_UNSPECIFIED;  // Anything else: the field is a time in milliseconds.
+  TimeRole role = TIME_ROLE_UNSPECIFIED;  // Any other role marks a timestamp in milliseconds.
   int64_t since_cap_ms = 0;
   bool is_duration = false;
   bool is_shown_count = false;
   bool has_microseconds = false;
   bool is_required = false;
-  // Of a message or a list of messages: the fields of those; else null.
+  // The fields of the nested type for a singular or repeated message field; otherwise null.
   const std::vector<Field>* below = nullptr;
-  // Of a map: how its message gives it out. Reflection itself has only a repeated form of a map,
-  // which it makes anew for every copy of a message.
+  // The generated accessors of a map field; otherwise null. Reflection only exposes a map as a
+  // repeated field, which it rebuilds for every copy of the message.
   const Texts& (*map)(const google::protobuf::Message& message) = nullptr;
   Texts* (*mutable_map)(google::protobuf::Message* message) = nullptr;
 };
@@ -54,29 +54,27 @@ const std::vector<Field>& FieldsOf(const google::protobuf::Descriptor* descripto
 // Returns the Field of a descriptor.
 const Field& FieldOf(const google::protobuf::FieldDescriptor* descriptor);
 
-// True when the field holds something: a set message or `optional`, a scalar other than zero, a
-// list or map that is not empty.
+// Returns true for a set message or `optional`, a non-zero scalar, or a non-empty list or map.
 bool IsPresent(const google::protobuf::Message& message, const Field& field);
 
-// Under these numbers a message keeps the members of its JSON that it has no field for: each a
-// name, and after it the value's text (json.h). No field of ours has them.
+// Reserved field numbers under which FromObjectJson (json.h) stores each unknown JSON member: first
+// its name, then its value as JSON text.
 inline constexpr int kUnknownName = 500000001;
 inline constexpr int kUnknownValue = 500000002;
 
-// One entry of a map with text keys; `value` is text too (all our maps are), and lives as long as
-// the map is not changed.
+// A view of one map entry, valid until the map is modified.
 struct MapEntry {
   const std::string* key;
   const std::string* value;
 };
 
-// Returns a map's entries by key.
+// Returns the entries of the map `field`, sorted by key.
 std::vector<MapEntry> SortedEntries(const google::protobuf::Message& message, const Field& field);
 
-// Returns one entry's value, or nullptr when the key is not there.
+// Returns the value for `key` in the map `field`, or null if the key is absent.
 const std::string* FindEntry(const google::protobuf::Message& message, const Field& field,
                              const std::string& key);
-// Sets, adds or (`value` null) removes one entry.
+// Sets `key` in the map `field`, or removes it if `value` is null.
 void SetEntry(google::protobuf::Message* message, const Field& field, const std::string& key,
               const std::string* value);
 

@@ -25,7 +25,7 @@ struct Header {
   absl::string_view digest;
 };
 
-// Reads what follows the marker: a canonical length and a digest.
+// Parses the rest of a header line after the marker: a canonical length and a digest.
 std::optional<Header> ParseHeader(absl::string_view rest) {
   const std::pair<absl::string_view, absl::string_view> parts =
       absl::StrSplit(rest, absl::MaxSplits(' ', 1));
@@ -37,7 +37,7 @@ std::optional<Header> ParseHeader(absl::string_view rest) {
   return header;
 }
 
-// Goes through a text line by line. A line counts as complete when its newline is there.
+// Iterates over lines. A line is complete if it ends in a newline.
 class Lines {
  public:
   explicit Lines(absl::string_view text) : rest_(text) {}
@@ -67,8 +67,8 @@ FrameResult Failed(FrameFailure failure, absl::string_view why) {
   return result;
 }
 
-// The version a payload of any protocol opens with, so that one this build cannot decode is still
-// told from a damaged one.
+// Reads the version with which every payload starts, to distinguish an unsupported protocol from a
+// corrupted payload.
 std::optional<int64_t> PeekProtocolVersion(absl::string_view json) {
   if (!absl::ConsumePrefix(&json, kVersionKey)) return std::nullopt;
   int64_t version = 0;
@@ -80,7 +80,7 @@ bool IsMutating(absl::string_view operation) {
   return operation == runner_operation::kApply || operation == runner_operation::kMigrationApply;
 }
 
-// What a payload may not say of itself, whoever wrote it.
+// Returns whether the payload's fields are consistent with its operation and exit code.
 bool IsConsistentPayload(const FramePayload& payload) {
   const bool changed = payload.mutation_started() || payload.uncertain();
   if (changed && (!IsMutating(payload.operation()) || payload.child_exit_code() == -1)) {
@@ -99,7 +99,7 @@ bool IsConsistentPayload(const FramePayload& payload) {
           (outcome == plan_outcome::kChanges || outcome == plan_outcome::kNoChanges));
 }
 
-// Judges a payload whose digest is right.
+// Parses and validates a payload whose digest has been verified.
 FrameResult Accept(absl::string_view json, const FrameExpectation& expected) {
   const std::optional<int64_t> version = PeekProtocolVersion(json);
   if (version && *version != expected.protocol_version) {
@@ -149,10 +149,10 @@ FrameResult ParseBody(absl::string_view text, const Header& header,
       payload = line;
       continue;
     }
-    // The last line may be a piece of what is still being written.
+    // The last line may still be being written.
     if (!lines.complete() || absl::StartsWith(line, kBegin)) break;
     noise_bytes += line.size() + 1;
-    // A damaged payload is no diagnostic, but it is bounded by what the header announced.
+    // Allow for a corrupted payload of the declared length in addition to other output.
     const size_t bytes_max = kFrameNoiseBytesMax + (payload ? 0 : header.length);
     if (++noise_lines > kFrameNoiseLinesMax || noise_bytes > bytes_max) {
       return Failed(FrameFailure::kMalformed, "too much other output inside the frame");
@@ -183,7 +183,7 @@ absl::Status NoSummary(absl::string_view why) {
   return absl::InvalidArgumentError(absl::StrCat("termination summary: ", why));
 }
 
-// The flags and the counts say what the outcome says.
+// Returns whether the flags and counts are consistent with the outcome.
 bool IsConsistent(const TerminationSummary& summary) {
   if (!summary.has_migration()) return !summary.mutation_started() && !summary.uncertain();
   const SummaryMigration& run = summary.migration();
@@ -265,7 +265,7 @@ absl::StatusOr<TerminationSummary> ParseSummary(absl::string_view termination_me
   }
   if (summary.protocol_version() != expected.protocol_version)
     return NoSummary("wrong protocol version");
-  if (summary.operation() != expected.operation) return NoSummary("other operation");
+  if (summary.operation() != expected.operation) return NoSummary("wrong operation");
   if (summary.operation_id() != expected.operation_id) return NoSummary("wrong operation ID");
   if (!IsDigest(summary.frame_digest())) return NoSummary("no frame digest");
   if (!IsConsistent(summary)) return NoSummary("its flags contradict its outcome");

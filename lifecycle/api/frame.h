@@ -1,15 +1,14 @@
-// The result frame in an executor's log, and the summary in its termination message: how they are
-// written, and how they are read back by somebody who trusts nothing.
+// Writes and validates an executor's results: the frame in its container log and the summary in its
+// termination message. Both are parsed as untrusted input.
 //
-// A frame is a header line that announces the payload's length and digest, the payload as one line
-// of JSON, and a footer line:
+// A frame is a header with the payload's length and digest, one line of JSON, and a footer:
 //
 //     ptah-result-begin 212 sha256:5f...
 //     {"protocolVersion":1,"operation":"apply",...}
 //     ptah-result-end sha256:5f...
 //
-// The executor's own diagnostics may come between its lines. A payload counts only under the digest
-// its header announced, so a cut or damaged frame is never read as another result.
+// Other output may appear between these lines. The payload must match the header's digest, so a
+// truncated or corrupted frame is never read as a different result.
 //
 // See: parse-the-frame, let-the-summary-stand-in, docs/lifecycle/objects.md#frame,
 // docs/lifecycle/objects.md#termination-summary.
@@ -27,18 +26,18 @@
 
 namespace lifecycle::api {
 
-// Diagnostics tolerated inside one frame, and the longest payload (a plan of 8 MiB, escaped).
+// Limits on other output inside a frame, and on payload bytes (enough for an escaped 8 MiB plan).
 inline constexpr size_t kFrameNoiseBytesMax = 64 * 1024;
 inline constexpr int kFrameNoiseLinesMax = 64;
 inline constexpr int64_t kFramePayloadMax = 32 * 1024 * 1024;
-// A summary's line, its marker included.
+// The maximum length of a summary line, including its marker.
 inline constexpr size_t kSummaryBytesMax = 2 * 1024;
 
-// `error.code` of the one document every protocol version can write and read: the runner did not
-// understand what it was told, and started no executor.
+// The `error.code` of a runner that does not support the requested protocol version and started no
+// executor. Every protocol version can read and write this error.
 inline constexpr char kProtocolMismatchCode[] = "ProtocolMismatch";
 
-// What the reader is waiting for. The views outlive the call.
+// The values that a frame or summary must contain to be accepted. Does not own the strings.
 struct FrameExpectation {
   absl::string_view operation = "";  // The runner operation (docs/lifecycle/tables.md#operations).
   absl::string_view operation_id = "";
@@ -47,10 +46,10 @@ struct FrameExpectation {
 
 enum class FrameFailure {
   kNone,
-  // These may still arrive.
+  // Transient: a later read of the log may find a complete frame.
   kNotFound,
   kIncomplete,
-  // These are answers.
+  // Permanent: reading the log again will not help.
   kMalformed,
   kWrongDigest,
   kWrongOperation,
@@ -61,8 +60,8 @@ enum class FrameFailure {
 
 struct FrameResult {
   FrameFailure failure = FrameFailure::kNotFound;
-  std::string why;       // For people; empty when ok.
-  FramePayload payload;  // When ok.
+  std::string why;       // A description of the failure; empty if ok().
+  FramePayload payload;  // Valid only if ok().
 
   bool ok() const { return failure == FrameFailure::kNone; }
   bool MayStillArrive() const {
@@ -72,24 +71,24 @@ struct FrameResult {
 
 // Returns the frame as the executor writes it, ending in a newline.
 std::string RenderFrame(const FramePayload& payload);
-// Returns the digest its header announces.
+// Returns the digest that RenderFrame(payload) puts in the header.
 std::string FrameDigestOf(const FramePayload& payload);
 
-// Returns the last frame of `log` that is valid for `expected`. Without one, says what is wrong
-// with the last one there is.
+// Returns the last valid frame in `log` that matches `expected`. If there is none, returns the last
+// frame's failure, or kNotFound if the log has no frame.
 FrameResult ParseFrame(absl::string_view log, const FrameExpectation& expected);
 
-// Returns the digests that the complete frame headers in `log` announce, in their order.
+// Returns the digests of all well-formed frame headers in `log`, in order.
 std::vector<std::string> FrameHeaderDigests(absl::string_view log);
-// True when every one of them is `digest`; true without headers.
+// Returns whether every well-formed header in `log` has `digest`. True if there are none.
 bool FrameHeadersAgree(absl::string_view log, absl::string_view digest);
 
 // Returns the summary as the executor writes it into its termination message, without a newline.
 std::string RenderSummary(const TerminationSummary& summary);
 
-// Reads a termination message strictly: one marker at the start of a line, which is the last one
-// and at most kSummaryBytesMax long; no unknown field; this operation, attempt and protocol; flags
-// that agree with the outcome. Errors: InvalidArgument says what it is not.
+// Parses the summary in a termination message. It must be the last line, start with the only
+// marker, fit in kSummaryBytesMax, have no unknown fields, match `expected`, and have flags
+// consistent with its outcome. Otherwise returns InvalidArgument with the reason.
 absl::StatusOr<TerminationSummary> ParseSummary(absl::string_view termination_message,
                                                 const FrameExpectation& expected);
 

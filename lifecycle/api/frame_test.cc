@@ -36,7 +36,7 @@ FramePayload Payload() {
   return payload;
 }
 
-// A frame whose header and footer are right, whatever its payload says.
+// Wraps any payload in a valid header and footer.
 std::string FrameAround(const std::string& json) {
   const std::string digest = DigestOf(json);
   return absl::StrCat("ptah-result-begin ", json.size(), " ", digest, "\n", json,
@@ -65,7 +65,7 @@ TEST(FrameTest, IsReadFromTheMiddleOfALog) {
   EXPECT_TRUE(Equal(result.payload, Payload()));
 }
 
-TEST(FrameTest, ALogWithoutOneMayStillGetIt) {
+TEST(FrameTest, MissingFrameMayStillArrive) {
   for (const char* log : {"", "starting\n", "ptah-result", "x ptah-result-begin 1 y\n"}) {
     const FrameResult result = ParseFrame(log, Expected());
     EXPECT_EQ(result.failure, FrameFailure::kNotFound) << log;
@@ -73,7 +73,7 @@ TEST(FrameTest, ALogWithoutOneMayStillGetIt) {
   }
 }
 
-TEST(FrameTest, EveryKindOfAnswerIsTold) {
+TEST(FrameTest, ClassifiesPermanentFailures) {
   EXPECT_EQ(FailureOf("ptah-result-begin many sha256:1\n"), FrameFailure::kMalformed);
   EXPECT_EQ(FailureOf(FrameAround("{\"protocolVersion\":1,")), FrameFailure::kMalformed);
   EXPECT_EQ(FailureOf(FrameAround("{\"protocolVersion\":1,\"surprise\":1}")),
@@ -95,14 +95,14 @@ TEST(FrameTest, EveryKindOfAnswerIsTold) {
   EXPECT_EQ(FailureOf(FrameWith(
                 [](FramePayload* p) { p->mutable_error()->set_code(kProtocolMismatchCode); })),
             FrameFailure::kProtocolMismatch);
-  // A document of a later protocol, with fields this build has never heard of.
+  // A payload from a later protocol version, with unknown fields.
   EXPECT_EQ(FailureOf(FrameAround("{\"protocolVersion\":7,\"surprise\":[1]}")),
             FrameFailure::kProtocolMismatch);
-  // No protocol at all is not this build's.
+  // A missing version is also a mismatch.
   EXPECT_EQ(FailureOf(FrameAround("{}")), FrameFailure::kProtocolMismatch);
 }
 
-TEST(FrameTest, AnswersDoNotStillArrive) {
+TEST(FrameTest, PermanentFailuresAreNotRetried) {
   for (const FrameFailure failure :
        {FrameFailure::kMalformed, FrameFailure::kWrongDigest, FrameFailure::kWrongOperation,
         FrameFailure::kWrongAttempt, FrameFailure::kTooLarge, FrameFailure::kProtocolMismatch,
@@ -141,7 +141,7 @@ TEST(FrameTest, TheLastValidOneIsReturned) {
   EXPECT_EQ(ParseFrame(foreign + "noise\n" + late, Expected()).payload.stdout(), "late");
 }
 
-TEST(FrameTest, WithoutAValidOneTheLastOneSaysWhatIsWrong) {
+TEST(FrameTest, ReportsLastFailureIfNoFrameIsValid) {
   const std::string foreign =
       FrameWith([](FramePayload* p) { p->set_operation_id(DigestOf("other")); });
   const std::string cut = RenderFrame(Payload()).substr(0, 120);
@@ -171,7 +171,7 @@ TEST(FrameTest, DiagnosticsBetweenPayloadAndFooterAreToleratedToo) {
   EXPECT_TRUE(ParseFrame(frame, Expected()).ok());
 }
 
-TEST(FrameHeadersTest, AreThoseOfEveryCompleteHeader) {
+TEST(FrameHeadersTest, ListsEveryCompleteHeader) {
   const std::string one = RenderFrame(Payload());
   const std::string other = FrameWith([](FramePayload* p) { p->set_stdout("x"); });
   const std::string digest = FrameDigestOf(Payload());
@@ -187,7 +187,7 @@ TEST(FrameHeadersTest, AreThoseOfEveryCompleteHeader) {
   EXPECT_FALSE(FrameHeadersAgree(other.substr(0, other.find('\n') + 1), digest));
 }
 
-// A random payload that is this operation's and keeps the rules of one.
+// Returns a random valid payload for the expected operation.
 FramePayload AnyPayload(uint64_t seed) {
   FramePayload payload = Payload();
   Randomize(seed, 60, &payload);
@@ -226,7 +226,7 @@ TEST(FrameTest, EveryDamagedByteIsNoticed) {
   }
 }
 
-TEST(FrameTest, CutAnywhereItMayStillArrive) {
+TEST(FrameTest, TruncatedFrameMayStillArrive) {
   const std::string frame = RenderFrame(Payload());
   for (size_t size = 0; size + 1 < frame.size(); ++size) {
     const FrameResult result = ParseFrame(absl::string_view(frame).substr(0, size), Expected());
@@ -286,7 +286,7 @@ TEST(SummaryTest, IsAtMostTwoKibibytes) {
   EXPECT_FALSE(Accepted(RenderSummary(summary)));
 }
 
-TEST(SummaryTest, IsOfThisOperationAttemptAndProtocol) {
+TEST(SummaryTest, MustMatchOperationAttemptAndProtocol) {
   EXPECT_FALSE(AcceptedWith([](TerminationSummary* s) { s->set_protocol_version(2); }));
   EXPECT_FALSE(AcceptedWith([](TerminationSummary* s) { s->set_operation("apply"); }));
   EXPECT_FALSE(AcceptedWith([](TerminationSummary* s) { s->set_operation_id(DigestOf("o")); }));

@@ -1,7 +1,7 @@
-// Names that are digests of what they name, and that the world outside the controllers must know.
+// Derives operation IDs and Lease holder identities.
 //
-// A claim's operation ID and the holder identity a Lease grants are made by the lifecycle; whoever
-// keeps the truth about operations has to make them as well, so they are said once, here.
+// The controllers generate these identifiers, and the simulator recomputes them to track the ground
+// truth about each operation.
 //
 // See: name-the-claim, docs/lifecycle/objects.md#lease.
 
@@ -14,12 +14,11 @@
 
 namespace lifecycle::api {
 
-// What random tokens are drawn for (Client::Random16).
+// Values for the `purpose` argument of Client::Random16.
 inline constexpr char kOperationPurpose[] = "operation id";  // A claim's nonce.
 inline constexpr char kLeaseEpochPurpose[] = "lease epoch";  // The epoch of an acquisition.
 
-// name-the-claim. Returns the operation ID: the digest of the claim's input fingerprint and its
-// 16-byte nonce.
+// Returns the operation ID: the digest of a claim's input fingerprint and 16-byte nonce.
 std::string OperationId(absl::string_view input_fingerprint, absl::string_view nonce);
 
 // Returns `ptah-h-` and the lowercase base32 of SHA-256(resource UID, zero byte, operation ID).

@@ -72,13 +72,13 @@ int64_t Integer(const Message& message, const FieldDescriptor* field, int i) {
   }
 }
 
-// A text as a JSON string: bytes have their own spelling.
+// Returns a quoted JSON string, base64-encoded for a bytes field.
 std::string TextValue(const FieldDescriptor* field, absl::string_view text) {
   return field->type() == FieldDescriptor::TYPE_BYTES ? Quoted(absl::Base64Escape(text))
                                                       : Quoted(text);
 }
 
-// A single value that is no message (i < 0), or element `i` of a list of them.
+// Formats a singular scalar field (i < 0) or element `i` of a repeated one.
 std::string ScalarText(const Message& message, const Field& field, int i) {
   const Reflection* reflection = message.GetReflection();
   const FieldDescriptor* descriptor = field.descriptor;
@@ -125,7 +125,7 @@ class Writer {
   std::string Take() { return std::move(text_); }
 
  private:
-  // What FromObjectJson kept.
+  // Writes the unknown fields preserved by FromObjectJson.
   void Unknown(const Message& message) {
     const google::protobuf::UnknownFieldSet& unknown =
         message.GetReflection()->GetUnknownFields(message);

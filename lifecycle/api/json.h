@@ -1,8 +1,7 @@
-// API objects as JSON, shaped as Kubernetes shapes it, and the strict reading of it.
+// Converts API objects, frames and summaries to and from Kubernetes-style JSON.
 //
-// People read objects this way, a migration carries a copy of its unresolved run this way, and
-// frames and summaries travel this way. The text is a function of the value: fields in number
-// order, maps by key, no spelling left open.
+// The output feeds digests, so it is canonical: fields in field-number order, map entries in key
+// order, and one spelling per value.
 //
 // See: docs/lifecycle/objects.md#copy-of-an-unresolved-run, docs/lifecycle/objects.md#frame,
 // docs/lifecycle/objects.md#termination-summary.
@@ -24,35 +23,35 @@ namespace lifecycle::api {
 
 enum class JsonStyle {
   kCompact,  // One line, no spaces.
-  kPretty,   // Two spaces a level, no newline at the end.
+  kPretty,   // Indented by two spaces, without a trailing newline.
 };
 
-// Returns `message` as JSON. Absent fields are left out, times are RFC 3339, lengths of time are
-// Go's
-// ("10m0s"), bytes are base64, all integers are numbers. An object of a Kind opens with apiVersion
-// and kind.
+// Returns `message` as JSON. Absent fields are omitted unless marked `is_required`. Timestamps are
+// RFC 3339, durations are Go-style ("10m0s"), bytes are base64 and integers are numbers. API
+// objects start with apiVersion and kind.
 std::string ToJson(const google::protobuf::Message& message, JsonStyle style = JsonStyle::kCompact);
 
-// Replaces `message` by what `text` says. Strict: an unknown or repeated field, a value of another
-// type, a null, or anything after the value is an InvalidArgument that says where. Whitespace
-// between tokens is allowed.
+// Parses `text` into `message`, replacing its contents. Returns InvalidArgument, with a byte
+// offset, for invalid JSON or UTF-8, an unknown or duplicate key, a null, a value of the wrong type
+// or range, or the wrong apiVersion or kind. On error, `message` may be partly filled.
 absl::Status FromJson(absl::string_view text, google::protobuf::Message* message);
 
-// The same for what other releases, other clients and the API server write too: a field that is not
-// known is kept beside the message's own and written back by ToJson, and a null is an absent field.
-// apiVersion and kind of an object must be its own.
+// Like FromJson, but for objects that other releases or clients also write: null means an absent
+// field, and unknown fields are preserved for ToJson.
 //
-// What is kept counts where two messages are compared (api::Equal), never in a digest or a patch.
+// Preserved fields affect api::Equal, but not digests or patches.
 absl::Status FromObjectJson(absl::string_view text, google::protobuf::Message* message);
 
-// Returns `text`, of each digest in it only the first eight digits: "sha256:01234567...".
+// Shortens each run of 32 or more hex digits in `text` to eight: "sha256:01234567...".
 std::string WithShortDigests(absl::string_view text);
 
-// Returns what a write changed, for people, an item for each field: `phase "Pending" ->
-// "Applying"`, `+activeOperation{type "Apply", ...}` with every field of it,
-// `activeOperation.jobUID
-// "" -> "uid-1"`. Both are of one type. "status." is left out; of a digest the first eight digits
-// are shown, and of a text of more than 120 characters how long it is.
+// Describes the differences between two messages of the same type, one item per changed field:
+//
+//     phase "Pending" -> "Applying"
+//     +activeOperation{type "Apply", ...}
+//
+// Omits the "status." prefix, shortens digests, and shows only the length of strings over 120
+// characters.
 std::vector<std::string> DescribeChange(const google::protobuf::Message& base,
                                         const google::protobuf::Message& next);
 

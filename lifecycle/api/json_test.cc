@@ -32,7 +32,7 @@ RC_GTEST_PROP(JsonTest, ReadsBackWhatItWrote, (uint64_t seed, bool pretty)) {
   RC_ASSERT(Equal(*read, *object));
 }
 
-TEST(JsonTest, IsShapedAsKubernetesShapesIt) {
+TEST(JsonTest, FollowsKubernetesConventions) {
   PtahSchema schema;
   schema.mutable_metadata()->set_name("a");
   schema.mutable_metadata()->set_creation_timestamp_ms(kNewYear2024);
@@ -49,7 +49,7 @@ TEST(JsonTest, IsShapedAsKubernetesShapesIt) {
                             R"("startedAt":"2024-01-01T00:00:30.250Z"}}})");
 }
 
-TEST(JsonTest, IndentsForPeople) {
+TEST(JsonTest, PrettyPrints) {
   ConfigMap map;
   map.mutable_metadata()->set_name("a");
   (*map.mutable_binary_data())["k"] = std::string("\x00\xff", 2);
@@ -90,7 +90,7 @@ TEST(JsonTest, ReadsStrictly) {
   EXPECT_FALSE(FromJson(R"({"kind":"PtahMigration"})", &schema).ok());
 }
 
-// What Kubernetes calls a MicroTime takes nothing but six decimals.
+// metav1.MicroTime requires exactly six decimals.
 TEST(JsonTest, TimesOfALeaseHaveMicroseconds) {
   Lease lease;
   lease.mutable_spec()->set_renew_time_ms(kNewYear2024 + 250);
@@ -100,12 +100,12 @@ TEST(JsonTest, TimesOfALeaseHaveMicroseconds) {
   EXPECT_TRUE(FromJson(text, &read).ok());
   EXPECT_TRUE(Equal(read, lease.spec()));
   EXPECT_FALSE(FromJson(R"({"renewTime":"2024-01-01T00:00:00Z"})", &read).ok());
-  // Other holders write finer times than we keep.
+  // Other clients write sub-millisecond precision.
   EXPECT_TRUE(FromJson(R"({"renewTime":"2024-01-01T00:00:00.250999Z"})", &read).ok());
   EXPECT_EQ(read.renew_time_ms(), kNewYear2024 + 250);
 }
 
-TEST(JsonTest, AVariableThatIsAnInstantHasAValueAsAnyOther) {
+TEST(JsonTest, DeadlineVariableUsesTheValueKey) {
   EnvVar variable;
   variable.set_name("PTAH_DISPATCH_NOT_AFTER");
   variable.set_time_ms(kNewYear2024);
@@ -125,7 +125,7 @@ TEST(JsonTest, WritesAZeroThatTheSchemaRequires) {
   EXPECT_EQ(ToJson(PriorityClassSnapshot()), R"({"value":0})");
 }
 
-TEST(JsonTest, KeepsWhatItDoesNotKnowOfAnObjectAndWritesItBack) {
+TEST(JsonTest, PreservesUnknownFields) {
   const std::string text =
       R"({"apiVersion":"operator.ptah.run/v1alpha1","kind":"PtahSchema","metadata":{"name":"a",)"
       R"("managedFields":[{"fieldsV1":{"f:spec":{}}},{}]},"spec":{"suspend":true,)"
@@ -135,7 +135,7 @@ TEST(JsonTest, KeepsWhatItDoesNotKnowOfAnObjectAndWritesItBack) {
   ASSERT_TRUE(FromObjectJson(text, &schema).ok());
   EXPECT_TRUE(schema.spec().suspend());
   EXPECT_EQ(ToJson(schema), text);
-  // It stays through a change, and two objects that differ in it alone are not equal.
+  // Unknown fields survive a patch and affect equality.
   PtahSchema changed = schema;
   changed.mutable_status()->set_phase("Planning");
   ApplyPatch(Diff(schema, changed), changed, &schema);
@@ -146,7 +146,7 @@ TEST(JsonTest, KeepsWhatItDoesNotKnowOfAnObjectAndWritesItBack) {
   EXPECT_FALSE(Equal(schema, other));
 }
 
-TEST(JsonTest, TakesANullOfAnObjectForAnAbsentField) {
+TEST(JsonTest, TreatsNullAsAbsent) {
   PtahSchema schema;
   ASSERT_TRUE(FromObjectJson(R"({"spec":{"interval":null,"suspend":true}})", &schema).ok());
   EXPECT_EQ(ToJson(schema.spec()), R"({"suspend":true})");
@@ -179,7 +179,7 @@ TEST(JsonTest, CompactsUnknownValuesOfAnyDepth) {
   EXPECT_TRUE(FromObjectJson(deep, &ref).ok());
 }
 
-TEST(JsonTest, SaysWhereTheTextIsWrong) {
+TEST(JsonTest, ErrorIncludesByteOffset) {
   UnresolvedRun run;
   EXPECT_EQ(FromJson(R"({"invented":1})", &run).message(),
             "JSON, at byte 11: unknown field invented");
@@ -215,7 +215,7 @@ TEST(DescribeChangeTest, ShowsWhatAWriteChangedAndNothingElse) {
                    "activeOperation.dispatchStarted false -> true"}));
 }
 
-TEST(DescribeChangeTest, NamesRecordsThatAppearAndGo) {
+TEST(DescribeChangeTest, ShowsAddedAndRemovedRecords) {
   PtahSchema without, with;
   without.mutable_status();
   with.mutable_status()->mutable_pending_lock_release()->set_operation_id(

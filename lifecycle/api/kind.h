@@ -1,8 +1,6 @@
-// The kinds of API object, and what is known of each without knowing its fields.
+// The registry of API object kinds, and generic access to an object's kind, key and metadata.
 //
-// A Kind is what a stored object is filed under, beside its namespace and name. Everything that
-// does not care which kind it holds (the store, the door, the reports) works through the functions
-// here.
+// Used by code that handles objects of any kind, such as the store, the client and the reports.
 //
 // See: docs/lifecycle/objects.md#ptahschema, docs/lifecycle/objects.md#pod-evidence.
 
@@ -83,49 +81,49 @@ inline constexpr std::array<Kind, 17> kAllKinds = {Kind::kPtahSchema,
                                                    Kind::kRuntimeClass,
                                                    Kind::kPriorityClass};
 
-// What is asked of a kind without looking at its objects' fields.
+// Static properties of a kind.
 struct KindTraits {
-  bool has_status = false;  // Its status is a resource of its own.
+  bool has_status = false;  // Has a /status subresource.
   bool namespaced = true;
   bool shapes_pods = false;
 };
 
-// How many kinds a program may add to these.
+// The maximum number of kinds that a program can register with AddKind.
 inline constexpr size_t kOtherKindsMax = 8;
-// The kind that the program's own type with this number has, from 0. The program says so where it
-// declares the type, with STOPGAP_OTHER_KIND, and adds it at its start, with AddKind.
+// Returns the Kind of a program-defined type; `number` is below kOtherKindsMax. Declare the type
+// with STOPGAP_OTHER_KIND and register it at startup with AddKind.
 constexpr Kind OtherKind(size_t number) { return static_cast<Kind>(kAllKinds.size() + number); }
 
-// Returns kAllKinds and those that the program has added.
+// Returns kAllKinds followed by the kinds registered with AddKind.
 std::vector<Kind> KnownKinds();
 
-// Returns the kind as Kubernetes spells it, such as "PtahSchema".
+// Returns the Kubernetes kind name, such as "PtahSchema".
 const char* KindName(Kind kind);
 // Inverse of KindName; nullopt for any other text.
 std::optional<Kind> KindByName(absl::string_view name);
 // Returns the group and version, such as "operator.ptah.run/v1alpha1" or "v1".
 const char* ApiVersionOf(Kind kind);
-// True when the kind's status is a resource of its own; for the others the server knows no /status.
+// Returns whether the kind has a /status subresource.
 bool HasStatusSubresource(Kind kind);
-// False for PtahRealm and for the cluster's classes: their objects have no namespace.
+// Returns false for cluster-scoped kinds, such as PtahRealm and PriorityClass.
 bool IsNamespaced(Kind kind);
-// True for the kinds of the group operator.ptah.run, false for Kubernetes' own.
+// Returns true for custom resources, including the kinds registered with AddKind.
 bool IsCustom(Kind kind);
-// True for what shapes a Pod at its admission, and what an admission snapshot binds therefore, by
-// UID and version (docs/lifecycle/objects.md#admission-snapshot).
+// Returns whether objects of this kind affect Pod admission. An admission snapshot records their
+// UIDs and versions (docs/lifecycle/objects.md#admission-snapshot).
 bool ShapesPods(Kind kind);
 
 const google::protobuf::Descriptor* DescriptorOf(Kind kind);
 // Returns an empty object of the kind.
 std::unique_ptr<google::protobuf::Message> NewMessage(Kind kind);
-// Returns the kind of an object, or nullopt for a message that is no object.
+// Returns the kind of `message`, or nullopt if it is not a top-level API object.
 std::optional<Kind> KindOfMessage(const google::protobuf::Message& message);
 
-// The object's metadata. `object` is of one of the kinds above; anything else aborts.
+// Returns the object's metadata. Aborts if `object` is not of a known kind.
 const ObjectMeta& MetaOf(const google::protobuf::Message& object);
 ObjectMeta* MutableMetaOf(google::protobuf::Message* object);
 
-// Where an object is stored. `namespace_` is empty for a cluster-scoped kind.
+// Identifies a stored object. `namespace_` is empty for a cluster-scoped kind.
 struct Key {
   Kind kind = Kind::kPtahSchema;
   std::string namespace_;
@@ -141,10 +139,10 @@ struct Key {
 // Returns the key `object` is stored under, read from its metadata.
 Key KeyOf(const google::protobuf::Message& object);
 
-// Returns a short label for people, such as "schema/a" or "job/x". The namespace is left out, since
-// a scenario hardly ever has two; a report that needs it has the Key.
+// Returns a display name such as "schema/a" or "job/x". Omits the namespace, because most scenarios
+// use only one.
 std::string ShortName(const Key& key);
-// Returns the label's first half, such as "schema".
+// Returns the kind's display name, such as "schema".
 const char* ShortKindName(Kind kind);
 
 namespace internal {
@@ -175,8 +173,8 @@ STOPGAP_KIND(PriorityClass);
 #undef STOPGAP_KIND
 }  // namespace internal
 
-// Makes a message type with metadata, and a status if it has one, an object of the kind
-// OtherKind(number). Stands in no namespace.
+// Associates the message type T, which must have a `metadata` field, with OtherKind(number). Use it
+// in the global namespace.
 #define STOPGAP_OTHER_KIND(T, number)                                                    \
   template <>                                                                            \
   struct lifecycle::api::internal::KindTrait<T> {                                        \
@@ -191,7 +189,7 @@ constexpr Kind KindOf() {
 
 namespace internal {
 
-// One kind, with its accessors to metadata as plain functions: no lookup by name on the way.
+// A registry entry. The function pointers avoid looking up `metadata` by reflection.
 struct KindRow {
   const char* name = nullptr;
   const char* short_name = nullptr;
@@ -224,9 +222,8 @@ void AddKindRow(Kind kind, const KindRow& row);
 
 }  // namespace internal
 
-// Adds a kind of the program's own, declared with STOPGAP_OTHER_KIND: its name as Kubernetes spells
-// it, its short name for people, and its group and version. Once, before anything else asks for a
-// kind; the texts outlive the program.
+// Registers a type declared with STOPGAP_OTHER_KIND. The strings become its KindName, ShortKindName
+// and ApiVersionOf, and must have static lifetime. Call it once per type, before any kind lookup.
 template <class T>
 void AddKind(const char* name, const char* short_name, const char* api_version, KindTraits traits) {
   internal::AddKindRow(KindOf<T>(),

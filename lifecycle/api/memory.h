@@ -1,9 +1,9 @@
-// A process's memory: all that one manager process remembers between passes, as a plain value.
+// The in-memory state that a manager process retains between passes (Reconcile calls).
 //
-// A Reconciler is handed it by reference and holds nothing else that changes, so a process stop is
-// this struct dropped, and two processes are two of them.
+// Reconcilers have no other mutable state, so the simulator models a crash by discarding this
+// value.
 //
-// See: read-the-log, give-the-create-time, docs/lifecycle/tables.md#lapse-of-a-foreign-lease,
+// See: read-the-log, give-the-create-time, docs/lifecycle/tables.md#expiry-of-a-foreign-lease,
 // docs/internals/design.md.
 
 #ifndef LIFECYCLE_API_MEMORY_H_
@@ -17,9 +17,9 @@
 
 namespace lifecycle::api {
 
-// The first time this process saw exactly this foreign record of a Lease, on its monotonic clock.
-// No remote timestamp is ever compared with a clock of ours; the Lease's own times are kept only to
-// notice that the record changed.
+// A Lease held by another holder, and the monotonic time at which this process first saw it in this
+// exact state. The Lease's timestamps only serve to detect changes; they are never compared with a
+// local clock.
 struct LeaseObservation {
   Version version = 0;
   std::string uid;
@@ -32,18 +32,18 @@ struct LeaseObservation {
   friend bool operator==(const LeaseObservation&, const LeaseObservation&) = default;
 };
 
-// Failures to read one Pod's log, as this process saw them: since when, on its monotonic clock.
+// The monotonic time since which reads of one Pod's log have been failing.
 struct LogFailure {
   int64_t first_failed_ms = 0;
   friend bool operator==(const LogFailure&, const LogFailure&) = default;
 };
 
-// A marked claim under whose name this process has found no Job.
+// Tracks a claim that has dispatchStarted set but whose Job was not found.
 struct AbsentJob {
-  std::string operation_id;     // The claim's.
+  std::string operation_id;     // The claim's ID.
   int64_t first_missed_ms = 0;  // On the monotonic clock.
-  // The create was this process's own and was refused, and so was the withdrawal of its mark: the
-  // mark that stands is the one that this process wrote.
+  // True if the API server rejected both this process's Job create and its attempt to clear
+  // dispatchStarted. No Job exists, so clearing the mark can safely be retried.
   bool refused = false;
   friend bool operator==(const AbsentJob&, const AbsentJob&) = default;
 };

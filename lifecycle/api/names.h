@@ -1,9 +1,8 @@
-// Every text of the interface that code compares or writes: phases, conditions, reasons, policies,
-// outcomes, finalizers, annotation and label keys.
+// String constants of the API: phases, conditions, reasons, policies, outcomes, finalizers,
+// annotations and labels.
 //
-// They are plain strings in the objects, as in Kubernetes, so that a value this binary does not
-// know survives a read and a write. One nested namespace a vocabulary, so that a reader sees which
-// one a word belongs to: phase::kFailed is not outcome::kFailed.
+// As in Kubernetes, these are strings rather than enums, so unknown values survive a
+// read-modify-write. Each set has its own namespace: phase::kFailed is not run_outcome::kFailed.
 //
 // See: docs/lifecycle/objects.md, docs/lifecycle/tables.md.
 
@@ -15,7 +14,7 @@ namespace lifecycle::api {
 inline constexpr char kGroup[] = "operator.ptah.run";
 inline constexpr char kGroupVersion[] = "operator.ptah.run/v1alpha1";
 
-// Held from before the first claim until no record needs the resource
+// Added before the first claim, and removed once no status record needs the resource to exist
 // (docs/lifecycle/objects.md#finalizer).
 inline constexpr char kSchemaFinalizer[] = "operator.ptah.run/active-operation";
 inline constexpr char kMigrationFinalizer[] = "operator.ptah.run/migration-operation";
@@ -40,7 +39,7 @@ inline constexpr char kReading[] = "Reading";
 inline constexpr char kVerifyingHistory[] = "VerifyingHistory";
 }  // namespace phase
 
-// What a claim does: `activeOperation.type`.
+// `activeOperation.type`.
 namespace operation {
 inline constexpr char kResolve[] = "Resolve";
 inline constexpr char kVerify[] = "Verify";
@@ -52,7 +51,7 @@ inline constexpr char kPlan[] = "Plan";
 inline constexpr char kHistory[] = "History";
 }  // namespace operation
 
-// What the runner calls the same (docs/lifecycle/tables.md#operations).
+// Operation names in the runner protocol (docs/lifecycle/tables.md#operations).
 namespace runner_operation {
 inline constexpr char kResolve[] = "resolve";
 inline constexpr char kVerify[] = "verify";
@@ -95,14 +94,14 @@ inline constexpr char kConsumed[] = "Consumed";
 // Jobs.
 inline constexpr char kJobComplete[] = "Complete";
 inline constexpr char kJobFailed[] = "Failed";
-// Since Kubernetes 1.31 a Job that is to be Complete or Failed says so first, and becomes it once
-// its last Pod has ended.
+// Since Kubernetes 1.31, a Job first gets one of these two conditions, and becomes Complete or
+// Failed only after its last Pod has terminated.
 inline constexpr char kJobSuccessCriteriaMet[] = "SuccessCriteriaMet";
 inline constexpr char kJobFailureTarget[] = "FailureTarget";
 inline constexpr char kJobSuspended[] = "Suspended";
 }  // namespace condition
 
-// `Condition.reason`. Shown to people; no reason ever takes part in a safety decision
+// `Condition.reason`. Informational: no safety decision depends on a reason
 // (decide-without-phases).
 namespace reason {
 inline constexpr char kDispatchCommitted[] = "DispatchCommitted";
@@ -119,14 +118,14 @@ inline constexpr char kHistoryModified[] = "HistoryModified";
 inline constexpr char kHistoryOutOfOrder[] = "HistoryOutOfOrder";
 inline constexpr char kHistoryAhead[] = "HistoryAhead";
 inline constexpr char kApplyOutcomeUnknown[] = "ApplyOutcomeUnknown";
-// A Job's Failed condition, as Kubernetes' Job controller words it.
+// Reasons that the Job controller sets on a Failed condition.
 inline constexpr char kBackoffLimitExceeded[] = "BackoffLimitExceeded";
 inline constexpr char kDeadlineExceeded[] = "DeadlineExceeded";
-// Of a container that its kubelet calls terminated because it cannot find it.
+// The termination reason of a container that the kubelet cannot find.
 inline constexpr char kContainerStatusUnknown[] = "ContainerStatusUnknown";
 }  // namespace reason
 
-// `reason` of Events; `Restored` and `CleanupDeferred` tell a person what a pass could not finish.
+// `Event.reason`.
 namespace event {
 inline constexpr char kOperationStarted[] = "OperationStarted";
 inline constexpr char kUnresolvedRunRestored[] = "UnresolvedRunRestored";
@@ -199,10 +198,10 @@ inline constexpr char kFailed[] = "Failed";
 inline constexpr char kUnknown[] = "Unknown";
 }  // namespace pod_phase
 
-// What every operation Job is shaped like (docs/lifecycle/objects.md#job).
-// The account of every Pod that names none.
+// The service account of a Pod that does not specify one.
 inline constexpr char kDefaultServiceAccount[] = "default";
 
+// Fixed values in every operation Job (docs/lifecycle/objects.md#job).
 namespace job_shape {
 inline constexpr char kNonIndexed[] = "NonIndexed";
 inline constexpr char kReplaceFailed[] = "Failed";  // podReplacementPolicy
@@ -212,11 +211,11 @@ inline constexpr char kTerminationMessageFile[] = "File";  // terminationMessage
 }  // namespace job_shape
 
 namespace annotation {
-// Of a migration: the JSON of its unresolved run, kept where a restore without status keeps it.
+// On a PtahMigration: a JSON copy of status.unresolvedRun that survives a restore without status.
 inline constexpr char kUnresolvedRun[] = "operator.ptah.run/unresolved-run";
-// Of a Lease.
+// On a Lease: identifies the current acquisition.
 inline constexpr char kLeaseEpoch[] = "operator.ptah.run/lease-epoch";
-// The envelope of a Job and its Pod template.
+// On a Job and its Pod template: the envelope that ties them to a claim.
 inline constexpr char kOperationId[] = "operator.ptah.run/operation-id";
 inline constexpr char kInputFingerprint[] = "operator.ptah.run/input-fingerprint";
 inline constexpr char kPtahVersion[] = "operator.ptah.run/ptah-version";
@@ -238,18 +237,18 @@ inline constexpr char kManagedByValue[] = "ptah-operator";
 inline constexpr char kComponent[] = "app.kubernetes.io/component";
 inline constexpr char kSchemaOperation[] = "schema-operation";
 inline constexpr char kMigrationOperation[] = "migration-operation";
-// The subject of a Job, and the owner of plans, chunks and projections.
+// The name of the resource that a Job, plan, chunk or projection belongs to.
 inline constexpr char kSchema[] = "operator.ptah.run/schema";
 inline constexpr char kMigration[] = "operator.ptah.run/migration";
 inline constexpr char kPlan[] = "operator.ptah.run/plan";
 // The operation type in lower case, and a short hash of the operation ID.
 inline constexpr char kOperation[] = "operator.ptah.run/operation";
 inline constexpr char kOperationHash[] = "operator.ptah.run/operation-hash";
-// Of a Lease.
+// The key and value that mark a realm's Lease.
 inline constexpr char kCoordination[] = "operator.ptah.run/coordination";
 inline constexpr char kDatabaseTarget[] = "database-target";
-// What the server generates on a Job's selector and its Pods: bound to the Job, then ignored
-// (docs/lifecycle/tables.md#matching-a-job-to-its-claim).
+// Generated by the API server for a Job's selector and Pods. Matching checks that they refer to the
+// Job and then ignores them (docs/lifecycle/tables.md#matching-a-job-to-its-claim).
 inline constexpr char kControllerUid[] = "batch.kubernetes.io/controller-uid";
 inline constexpr char kJobName[] = "batch.kubernetes.io/job-name";
 inline constexpr char kLegacyControllerUid[] = "controller-uid";

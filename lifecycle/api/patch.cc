@@ -23,14 +23,14 @@ using google::protobuf::Reflection;
 using google::protobuf::internal::WireFormatLite;
 using google::protobuf::io::CodedInputStream;
 
-// True when `prefix` is `path` or one of the messages around it.
+// Returns whether `prefix` is `path` or an ancestor of it.
 bool IsPrefix(absl::string_view prefix, absl::string_view path) {
   return absl::StartsWith(path, prefix) &&
          (path.size() == prefix.size() || path[prefix.size()] == '.' || path[prefix.size()] == '[');
 }
 
-// The library's bytes of a message, its maps by key. Within one program these are canonical, which
-// is all that a comparison needs; what is kept or shown is written by our own encoder.
+// Serializes `message` deterministically. The bytes are stable only within one binary, which is
+// enough for comparison. Anything persistent uses Encoder.
 void WriteBytes(const Message& message, size_t size, std::string& bytes) {
   bytes.resize(size);
   google::protobuf::io::ArrayOutputStream array(bytes.data(), static_cast<int>(size));
@@ -39,12 +39,11 @@ void WriteBytes(const Message& message, size_t size, std::string& bytes) {
   message.SerializeWithCachedSizes(&out);
 }
 
-// Whether two messages of one type are equal. To write both costs a fraction of a walk by
-// descriptor.
+// Compares serialized bytes, which is much faster than reflection.
 bool SameMessage(const Message& a, const Message& b) {
   const size_t size = a.ByteSizeLong();
   if (size != b.ByteSizeLong()) return false;
-  // Only while the call lasts; kept so that a comparison allocates nothing.
+  // Reused between calls to avoid allocations.
   static thread_local std::string bytes_a, bytes_b;
   WriteBytes(a, size, bytes_a);
   WriteBytes(b, size, bytes_b);
@@ -106,7 +105,7 @@ bool SameList(const Message& a, const Message& b, const Field& field) {
   return true;
 }
 
-// Present on both sides is known.
+// Compares values only; the caller compares presence.
 bool SameField(const Message& a, const Message& b, const Field& field) {
   switch (field.shape) {
     case Shape::kScalar:
@@ -120,15 +119,15 @@ bool SameField(const Message& a, const Message& b, const Field& field) {
   STOPGAP_UNREACHABLE("no such shape");
 }
 
-// Gives out a message's bytes field by field. The library writes fields in number order, so all
-// elements of a list or map stand together.
+// Splits a serialized message by field. Protobuf writes fields in number order, so the elements of
+// a list or map are contiguous.
 class FieldBytes {
  public:
   explicit FieldBytes(absl::string_view bytes) : bytes_(bytes), in_(StreamOf(bytes)) {
     tag_ = in_.ReadTag();
   }
 
-  // Returns the bytes of field `number`, empty when it is absent. Numbers are asked in order.
+  // Returns the bytes of field `number`, empty if absent. Call with increasing numbers.
   absl::string_view Take(int number) {
     const int from = at_;
     while (tag_ != 0 && WireFormatLite::GetTagFieldNumber(tag_) == number) {
@@ -139,7 +138,7 @@ class FieldBytes {
     return bytes_.substr(from, at_ - from);
   }
 
-  // Returns what the field holds, which is one message.
+  // Strips the tag and length from a serialized message field.
   static absl::string_view Held(absl::string_view field) {
     CodedInputStream in = StreamOf(field);
     uint32_t size = 0;
@@ -156,12 +155,11 @@ class FieldBytes {
 
   const absl::string_view bytes_;
   CodedInputStream in_;
-  uint32_t tag_ = 0;  // Of the next field; 0 at the end.
-  int at_ = 0;        // Where it begins.
+  uint32_t tag_ = 0;  // The next field's tag; 0 at the end.
+  int at_ = 0;        // The next field's offset.
 };
 
-// Collects differences. What is compared is bytes, each message written once; its fields are looked
-// at only on the way to a difference.
+// Collects differing paths. Serializes each message once and recurses only where the bytes differ.
 class Differ {
  public:
   void Compare(const Message& base, const Message& next) {
@@ -179,7 +177,7 @@ class Differ {
   std::vector<FieldPath> Take() { return std::move(paths_); }
 
  private:
-  // A top-level message that appears is looked into; one that goes is one path.
+  // Expands an added top-level message into its fields; a removed one is a single path.
   void CompareRoots(const Message& base, const Message& next, const Field& field) {
     const bool after = IsPresent(next, field);
     if (!after && !IsPresent(base, field)) return;
@@ -192,7 +190,7 @@ class Differ {
       WriteBytes(of_next, of_next.ByteSizeLong(), next_bytes_);
       Descend(base, next, field, base_bytes_, next_bytes_);
     }
-    // Nothing in it to name: the message itself is what is new, or gone.
+    // The message was removed, or added without fields.
     if (paths_.size() == found && after != IsPresent(base, field)) {
       Add(field.descriptor, std::nullopt);
     }
@@ -247,8 +245,8 @@ class Differ {
     paths_.back().fields.push_back(field);
   }
 
-  std::string base_bytes_, next_bytes_;         // Of the top-level message that is compared.
-  std::vector<const FieldDescriptor*> prefix_;  // The way from the root to it, and into it.
+  std::string base_bytes_, next_bytes_;         // The top-level messages being compared.
+  std::vector<const FieldDescriptor*> prefix_;  // The path to the current nested message.
   std::vector<FieldPath> paths_;
 };
 
@@ -314,7 +312,7 @@ void CopyList(const Message& from, const FieldDescriptor* field, Message* to) {
 
 void MergeField(const Message& from, const Field& field, Message* to);
 
-// What a JSON merge patch does with an object that holds only what `from` holds.
+// Merges all present fields of `from` into `to`, like a JSON merge patch.
 void MergeAll(const Message& from, Message* to) {
   for (const Field& field : FieldsOf(from.GetDescriptor())) {
     if (IsPresent(from, field)) MergeField(from, field, to);
@@ -338,13 +336,13 @@ void MergeField(const Message& from, const Field& field, Message* to) {
   }
 }
 
-// Applies one path. `values` is null once some message on the way is absent in the patch's values.
+// Applies one path. `values` becomes null if an ancestor is absent from the patch.
 void ApplyPath(const FieldPath& path, const Message* values, Message* target) {
   for (size_t i = 0; i + 1 < path.fields.size(); ++i) {
     const FieldDescriptor* field = path.fields[i];
     const Reflection* reflection = target->GetReflection();
     if (values != nullptr && !reflection->HasField(*values, field)) values = nullptr;
-    // A deletion makes no messages on its way.
+    // A deletion must not create parent messages.
     if (values == nullptr && !reflection->HasField(*target, field)) return;
     if (values != nullptr) values = &reflection->GetMessage(*values, field);
     target = reflection->MutableMessage(target, field);

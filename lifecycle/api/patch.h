@@ -1,8 +1,7 @@
-// A patch as the list of fields it changes, computed from descriptors.
+// Compares and patches messages, with the semantics of a JSON merge patch.
 //
-// A write of the lifecycle is a JSON merge patch from what was read to what should be. Kept as
-// paths, it can be applied without JSON, printed, and matched against the registry of durable
-// writes, which knows each write by the fields it sets.
+// A patch is a list of changed field paths. In this form it can be applied without JSON, printed,
+// and matched against the registry of durable writes, which identifies writes by their fields.
 //
 // See: docs/lifecycle/objects.md#reading-and-writing, docs/internals/api-server.md#patches.
 
@@ -23,7 +22,7 @@ class Message;
 
 namespace lifecycle::api {
 
-// One field of an object, from its root; the last may be one entry of a map.
+// The path from an object's root to one field or map entry.
 struct FieldPath {
   std::vector<const google::protobuf::FieldDescriptor*> fields;
   std::optional<std::string> map_key;
@@ -31,33 +30,32 @@ struct FieldPath {
   // Returns the path in JSON names, such as "status.activeOperation.jobUID" or
   // "metadata.annotations[operator.ptah.run/unresolved-run]".
   std::string ToString() const;
-  // Returns the first name: "metadata", "spec", "status", or a built-in kind's own.
+  // Returns the first component, such as "metadata", "spec" or "status".
   const std::string& RootName() const;
-  // True when the path is `path` (as ToString writes it) or lies under it.
+  // Returns whether this path equals `path` (in ToString format) or is a descendant of it.
   bool IsUnder(absl::string_view path) const;
-  // True when a change here is a change of `path`: one is the other or lies under it.
+  // Returns whether this path equals `path` or is an ancestor or descendant of it.
   bool Touches(absl::string_view path) const;
 
   friend bool operator==(const FieldPath&, const FieldPath&) = default;
 };
 
-// Returns the paths of every field in which two messages of one type differ, in field order.
-// Messages present on both sides are looked into; one that appears or disappears is one path, and
-// so is a list. Maps differ by key. A top-level message that appears is looked into as well, so
-// that the first status write of an object names its fields.
+// Returns the paths at which two messages of the same type differ, in field order. Recurses into
+// messages present on both sides, and compares maps per key. A changed list or an added or removed
+// message is one path. An added top-level message is also expanded, so that an object's first
+// status write lists its fields.
 std::vector<FieldPath> Diff(const google::protobuf::Message& base,
                             const google::protobuf::Message& next);
 
-// Gives `target` the values that `values` has at `paths`: absent there means deleted, lists are
-// replaced whole, messages are merged field by field. All three are of one type.
+// Copies the fields at `paths` from `values` to `target`, which must have the same type. Deletes
+// fields that are absent in `values`, replaces lists and merges messages.
 void ApplyPatch(const std::vector<FieldPath>& paths, const google::protobuf::Message& values,
                 google::protobuf::Message* target);
 
-// True when two messages of one type hold the same values, presence included.
+// Returns whether two messages of the same type have equal values and field presence.
 bool Equal(const google::protobuf::Message& a, const google::protobuf::Message& b);
 
-// The same, leaving out the fields of these numbers (of `a` and `b` themselves, not of what they
-// hold).
+// Like Equal, but ignores the top-level fields with the given numbers.
 bool EqualApartFrom(const google::protobuf::Message& a, const google::protobuf::Message& b,
                     std::initializer_list<int> field_numbers);
 

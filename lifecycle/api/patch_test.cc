@@ -10,8 +10,8 @@
 #include "absl/strings/str_join.h"
 #include "lifecycle/api/core.pb.h"
 #include "lifecycle/api/digest.h"
-#include "lifecycle/testing/random_message.h"
 #include "lifecycle/api/schema.pb.h"
+#include "lifecycle/testing/random_message.h"
 
 namespace lifecycle::api {
 namespace {
@@ -29,7 +29,7 @@ std::unique_ptr<Message> Copy(const Message& message) {
   return copy;
 }
 
-// A variation mostly adds, so the way back mostly removes.
+// A variation mostly adds fields, so the reverse patch mostly removes them.
 RC_GTEST_PROP(PatchTest, ADifferenceAppliedToTheBaseGivesTheOther,
               (uint64_t seed, uint64_t variation, bool back)) {
   std::unique_ptr<Message> a = RandomObject(seed);
@@ -74,7 +74,7 @@ TEST(PatchTest, NamesTheDeepestFieldThatBothSidesHold) {
   EXPECT_EQ(Paths(base, next), "status.activeOperation.jobUID");
 }
 
-TEST(PatchTest, NamesARecordThatAppearsOrGoesAsOneField) {
+TEST(PatchTest, AddedOrRemovedMessageIsOnePath) {
   PtahSchema without;
   without.mutable_status()->set_phase("Pending");
   PtahSchema with = without;
@@ -113,7 +113,7 @@ TEST(PatchTest, MapsFilledInAnotherOrderAreEqual) {
   EXPECT_FALSE(Equal(ascending, descending));
 }
 
-TEST(PatchTest, TellsAnEmptyValueFromAnAbsentOneWhereTheTypeDoes) {
+TEST(PatchTest, DistinguishesEmptyFromAbsent) {
   Lease never_held, released;
   never_held.mutable_spec()->set_lease_duration_seconds(5);
   released = never_held;
@@ -121,7 +121,7 @@ TEST(PatchTest, TellsAnEmptyValueFromAnAbsentOneWhereTheTypeDoes) {
   EXPECT_EQ(Paths(never_held, released), "spec.holderIdentity");
 }
 
-TEST(PatchTest, DeletesWithoutMakingTheMessagesOnItsWay) {
+TEST(PatchTest, DeletionDoesNotCreateParents) {
   PtahSchema base, next;
   base.mutable_status()->mutable_plan()->mutable_approval()->set_name("x");
   next.mutable_status()->mutable_plan();
@@ -132,7 +132,7 @@ TEST(PatchTest, DeletesWithoutMakingTheMessagesOnItsWay) {
   EXPECT_FALSE(target.status().plan().has_approval());
 }
 
-TEST(PatchTest, MergesIntoARecordThatSomebodyElseMadeMeanwhile) {
+TEST(PatchTest, MergesIntoConcurrentlyCreatedMessage) {
   PtahSchema base, next, target;
   base.mutable_status();
   next.mutable_status()->mutable_plan()->set_name("mine");
@@ -142,7 +142,7 @@ TEST(PatchTest, MergesIntoARecordThatSomebodyElseMadeMeanwhile) {
   EXPECT_EQ(target.status().plan().uid(), "theirs");
 }
 
-TEST(FieldPathTest, KnowsWhatLiesAroundAndUnderIt) {
+TEST(FieldPathTest, MatchesAncestorsAndDescendants) {
   PtahSchema base, next;
   base.mutable_status()->mutable_active_operation();
   next = base;

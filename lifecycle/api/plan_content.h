@@ -1,9 +1,8 @@
-// The text of a schema's plan: what the executor's Plan prints, what the chunks hold, what an Apply
-// runs, and what a build reads back before it dispatches.
+// The text format of a schema plan. A Plan operation prints it, plan chunks store it, and an Apply
+// runs it.
 //
-// It is the contract between the data plane and the manager: the manager learns the dialect, the
-// destructive flag, the privilege kinds and the number of statements from these bytes and from
-// nothing else (authorize-the-claim), so that what is approved is what runs.
+// The manager takes the dialect, destructive flag, privilege changes and statement count only from
+// these bytes, so an approval describes exactly the SQL that runs.
 //
 //     -- ptah plan v1
 //     -- dialect: postgres
@@ -27,7 +26,7 @@ namespace lifecycle::api {
 struct PlanContent {
   std::string dialect;  // "postgres" or "mysql".
   bool destructive = false;
-  std::vector<std::string> privilege_changes;  // Kinds, sorted.
+  std::vector<std::string> privilege_changes;  // Sorted; for example "grant".
   std::vector<std::string> statements;         // Without the semicolon; one line each.
   friend bool operator==(const PlanContent&, const PlanContent&) = default;
 };
@@ -35,12 +34,11 @@ struct PlanContent {
 // Returns the plan's bytes; equal contents give equal bytes.
 std::string RenderPlanContent(const PlanContent& content);
 
-// Reads bytes that RenderPlanContent wrote. Errors: InvalidArgument says which line is not one.
+// Parses the output of RenderPlanContent. Errors: InvalidArgument, naming the malformed line.
 absl::StatusOr<PlanContent> ParsePlanContent(absl::string_view bytes);
 
-// Returns the dialect a target's engine is spoken to in, "postgres" or "mysql"; empty for an engine
-// that is not supported. Every spelling of one family has one dialect
-// (docs/lifecycle/objects.md#ptahrealm).
+// Maps an engine name or alias, ignoring case, to "postgres" or "mysql". Returns an empty string
+// for an unsupported engine (docs/lifecycle/objects.md#ptahrealm).
 std::string DialectOfEngine(absl::string_view engine);
 
 }  // namespace lifecycle::api

@@ -24,7 +24,7 @@ TEST(PlanContentTest, ReadsBackWhatItWrote) {
   }
 }
 
-TEST(PlanContentTest, RefusesEveryTruncationThatIsNoShorterPlan) {
+TEST(PlanContentTest, RejectsTruncationExceptAtStatementBoundaries) {
   const std::string bytes = RenderPlanContent(TwoStatements());
   for (size_t size = 0; size < bytes.size(); ++size) {
     const absl::StatusOr<PlanContent> read = ParsePlanContent(bytes.substr(0, size));
@@ -33,7 +33,7 @@ TEST(PlanContentTest, RefusesEveryTruncationThatIsNoShorterPlan) {
   }
 }
 
-TEST(PlanContentTest, EverySpellingOfAnEngineHasTheFamilysDialect) {
+TEST(PlanContentTest, MapsEngineAliasesToDialects) {
   for (const char* engine : {"postgres", "postgresql", "pgx", "PostgreSQL"}) {
     EXPECT_EQ(DialectOfEngine(engine), "postgres");
   }

@@ -1,6 +1,7 @@
-// What one pass of a Reconciler says of its own next one.
+// The Reconciler interface and its result, modeled on controller-runtime. A pass is one Reconcile
+// call.
 //
-// See: docs/lifecycle/objects.md#what-starts-a-pass.
+// See: docs/lifecycle/objects.md#watches.
 
 #ifndef LIFECYCLE_API_RECONCILE_H_
 #define LIFECYCLE_API_RECONCILE_H_
@@ -21,8 +22,8 @@ struct PassResult {
 
   // Not OK: the pass is retried with back-off (and `requeue_after_ms` is ignored).
   absl::Status status;
-  // When to run again at the latest if nothing wakes the resource; 0 is "now"
-  // (docs/lifecycle/objects.md#constants: 1 ms). Absent: only a watch wakes it.
+  // The maximum delay before the next pass; 0 requeues immediately (after 1 ms, see
+  // docs/lifecycle/objects.md#constants). If unset, only a watch event triggers the next pass.
   std::optional<int64_t> requeue_after_ms;
 
   static PassResult Done() { return {absl::OkStatus(), std::nullopt}; }
@@ -31,10 +32,11 @@ struct PassResult {
   static PassResult Error(absl::Status status) { return {std::move(status), std::nullopt}; }
 };
 
-// A controller of one family: reads, decides, writes through the client it was built with, ends.
+// A controller for one resource kind.
 class Reconciler {
  public:
   virtual ~Reconciler() = default;
+  // Runs one pass for the named resource, which may no longer exist.
   virtual PassResult Reconcile(const std::string& namespace_, const std::string& name) = 0;
 };
 

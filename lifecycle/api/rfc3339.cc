@@ -1,5 +1,6 @@
 #include "lifecycle/api/rfc3339.h"
 
+#include "absl/strings/ascii.h"
 #include "absl/time/time.h"
 
 namespace lifecycle::api {
@@ -15,9 +16,10 @@ std::string FormatUtc(absl::string_view format, absl::Time time) {
 
 // Abseil accepts several spellings of one time, so callers format the result and compare.
 std::optional<absl::Time> ParseUtc(absl::string_view text) {
+  // Abseil also accepts negative years, "infinite-past" and "infinite-future".
+  if (text.empty() || !absl::ascii_isdigit(text.front())) return std::nullopt;
   absl::Time time;
   if (!absl::ParseTime("%E4Y-%m-%dT%H:%M:%E*SZ", text, &time, nullptr)) return std::nullopt;
-  if (time == absl::InfiniteFuture() || time == absl::InfinitePast()) return std::nullopt;
   return time;
 }
 

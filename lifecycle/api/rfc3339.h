@@ -1,7 +1,4 @@
-// Instants as Kubernetes writes them: RFC 3339 in UTC, computed without a time zone or a clock.
-//
-// Milliseconds since the Unix epoch. A fraction is written only when there is one, as three digits,
-// so that a value has one spelling.
+// Converts between Unix milliseconds and Kubernetes timestamps (RFC 3339 in UTC).
 
 #ifndef LIFECYCLE_API_RFC3339_H_
 #define LIFECYCLE_API_RFC3339_H_
@@ -14,14 +11,15 @@
 
 namespace lifecycle::api {
 
-// Returns such as "2024-01-01T00:00:30Z" or "2024-01-01T00:00:30.250Z". Years 1 to 9999.
+// Returns, for example, "2024-01-01T00:00:30Z" or "2024-01-01T00:00:30.250Z". The fraction has
+// three digits and is omitted if zero, so each time has one spelling. Supports years 1 to 9999.
 std::string FormatRfc3339(int64_t ms);
 
-// Inverse of FormatRfc3339: nullopt for anything that it does not write.
+// The inverse of FormatRfc3339. Returns nullopt for any other spelling.
 std::optional<int64_t> ParseRfc3339(absl::string_view text);
 
-// The same with the six decimals of Kubernetes' MicroTime, such as "2024-01-01T00:00:30.250000Z".
-// Reading drops what is finer than a millisecond.
+// Equivalents for metav1.MicroTime, which always has six decimals: "2024-01-01T00:00:30.250000Z".
+// Parsing truncates to milliseconds.
 std::string FormatMicroTime(int64_t ms);
 std::optional<int64_t> ParseMicroTime(absl::string_view text);
 

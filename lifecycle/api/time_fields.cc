@@ -23,12 +23,12 @@ using google::protobuf::FieldDescriptor;
 using google::protobuf::Message;
 using google::protobuf::Reflection;
 
-// The way to the times of a message type: only fields that are times or lead to some.
+// A traversal plan for a message type, limited to fields that are or contain timestamps.
 struct Plan {
   struct Step {
     const FieldDescriptor* field = nullptr;
-    std::optional<TimeField> time;      // The field is one...
-    std::unique_ptr<const Plan> below;  // ...or leads to some.
+    std::optional<TimeField> time;      // Set if the field is a timestamp.
+    std::unique_ptr<const Plan> below;  // Set if the field contains timestamps.
   };
   std::vector<Step> steps;
 };
@@ -67,7 +67,7 @@ const TimeField& CopiedRecordedAt() {
 }
 
 const Times& TimesOf(const Descriptor* descriptor) {
-  // As in FieldsOf: looked up, never walked, and a function of the descriptor alone.
+  // As in FieldsOf, the cache is never iterated and cannot affect determinism.
   static thread_local auto* const cache =
       new absl::flat_hash_map<const Descriptor*, std::unique_ptr<const Times>>();
   std::unique_ptr<const Times>& times = (*cache)[descriptor];
@@ -101,15 +101,15 @@ void Walk(const Plan& plan, const Message& message, Visit visit) {
   }
 }
 
-// Where the copy of an unresolved run says when the run was recorded.
+// The location and value of `recordedAt` in the unresolved-run annotation.
 struct CopiedTime {
-  size_t begin = 0;  // Of the text between the quotes.
+  size_t begin = 0;  // The offset after the opening quote.
   size_t size = 0;
   int64_t value_ms = 0;
 };
 
-// Returns nullopt when there is none, or not exactly one of the form we write: then the text is
-// left as it is, which tells more states apart than needed and never fewer.
+// Returns nullopt unless there is exactly one canonical timestamp. The text is then encoded as is,
+// which may split equivalent states but never merges distinct ones.
 std::optional<CopiedTime> FindCopiedTime(absl::string_view json) {
   constexpr absl::string_view kField = "\"recordedAt\":\"";
   const size_t at = json.find(kField);
@@ -121,7 +121,7 @@ std::optional<CopiedTime> FindCopiedTime(absl::string_view json) {
   }
   const absl::string_view text = json.substr(begin, end - begin);
   const std::optional<int64_t> value = ParseRfc3339(text);
-  // Only the one spelling that the value gives back, so that text and value are interchangeable.
+  // Require the canonical spelling, so that the text can be recovered from the value.
   if (!value.has_value() || *value == 0 || FormatRfc3339(*value) != text) return std::nullopt;
   return CopiedTime{begin, end - begin, *value};
 }
@@ -132,7 +132,7 @@ const std::string* CopyOf(const PtahMigration& migration) {
   return found == annotations.end() ? nullptr : &found->second;
 }
 
-// Returns a migration whose copy has a time, or null for anything else.
+// Returns the migration and sets `time` if its annotation has a timestamp; otherwise returns null.
 const PtahMigration* AsMigrationWithCopiedTime(const Message& message,
                                                std::optional<CopiedTime>* time) {
   if (message.GetDescriptor() != PtahMigration::descriptor()) return nullptr;

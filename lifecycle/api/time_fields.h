@@ -1,8 +1,8 @@
-// The times inside an object, by role, and an object's content without them.
+// Separates an object's timestamps from the rest of its content.
 //
-// A world is interned by content apart from its times, with the times beside, so that the clock
-// moving on does not make every object another one. For that the two halves must be exact: equal
-// EncodeWithoutTimes and an equal list from ForEachTime is an equal object, and nothing else.
+// The simulator stores the two separately, so that it can recognize objects that differ only in
+// their timestamps. The split is lossless: two objects are equal exactly if EncodeWithoutTimes and
+// ForEachTime both give equal results.
 //
 // See: docs/internals/design.md.
 
@@ -26,15 +26,15 @@ class Message;
 namespace lifecycle::api {
 
 struct TimeField {
-  // In JSON names, elements of lists without an index: "status.conditions.lastTransitionTime".
+  // The JSON path without list indices, such as "status.conditions.lastTransitionTime".
   std::string path;
   TimeRole role = TIME_ROLE_UNSPECIFIED;
-  // For SINCE: elapsed times beyond it are one.
+  // For role SINCE: all elapsed times above this cap are equivalent.
   int64_t since_cap_ms = 0;
   friend bool operator==(const TimeField&, const TimeField&) = default;
 };
 
-// Returns every time a message of the type can hold, in field order. Cached.
+// Returns all timestamp fields of a message type, including nested ones, in field order. Cached.
 const std::vector<TimeField>& TimeFieldsOf(const google::protobuf::Descriptor* descriptor);
 
 // Calls `visit` for every time that is set, in field order, list elements in list order. `value_ms`
@@ -42,18 +42,18 @@ const std::vector<TimeField>& TimeFieldsOf(const google::protobuf::Descriptor* d
 void ForEachTime(const google::protobuf::Message& message,
                  absl::FunctionRef<void(const TimeField& field, int64_t value_ms)> visit);
 
-// Whether a text of the object may hold a time: see EncodeWithoutTimes.
+// Returns whether a string in `object` may contain a timestamp; see EncodeWithoutTimes.
 bool HoldsTimesInText(const google::protobuf::Message& object);
 
-// Writes everything but the values of times. Which times are set is kept.
+// Appends `message` to `out`, encoding only the presence of timestamps and not their values.
 //
-// One time stands in a text: `recordedAt` in the JSON that a migration carries as a copy of its
-// unresolved run. It is visited and left out like the others; whether it equals the record's own is
-// written instead, because that is what it is compared with (hold-copy-and-record-together).
+// One timestamp is inside a string: `recordedAt` in a PtahMigration's unresolved-run annotation. It
+// is also omitted, and visited by ForEachTime. The encoding records whether it equals the one in
+// status, because the controller compares them (hold-copy-and-record-together).
 void EncodeWithoutTimes(const google::protobuf::Message& message, Encoder& out);
 
-// True for approvals and acknowledgments: of several, the oldest wins, so the order of their
-// creation times is part of a state although the times are only shown.
+// Returns true for approvals and acknowledgments. The controller picks the oldest, so the order of
+// their creation timestamps is part of the state even though the values are not.
 bool CreationOrderMatters(Kind kind);
 
 }  // namespace lifecycle::api

@@ -14,8 +14,8 @@
 #include "lifecycle/api/migration.pb.h"
 #include "lifecycle/api/names.h"
 #include "lifecycle/api/patch.h"
-#include "lifecycle/testing/random_message.h"
 #include "lifecycle/api/schema.pb.h"
+#include "lifecycle/testing/random_message.h"
 
 namespace lifecycle::api {
 namespace {
@@ -94,7 +94,7 @@ TEST(TimeFieldsTest, KeepsWhetherATimeIsSet) {
   EXPECT_EQ(WithoutTimes(deleting), WithoutTimes(deleting_later));
 }
 
-TEST(TimeFieldsTest, ListsWhatATypeCanHoldWithRolesAndCaps) {
+TEST(TimeFieldsTest, ListsTimestampFieldsWithRolesAndCaps) {
   const std::vector<TimeField>& times = TimeFieldsOf(Job::descriptor());
   const TimeField terminal{"status.conditions.lastTransitionTime", SINCE, 300'000};
   EXPECT_NE(std::find(times.begin(), times.end(), terminal), times.end());
@@ -126,7 +126,7 @@ TEST(TimeFieldsTest, FindsTheTimeInTheCopyOfAnUnresolvedRun) {
   EXPECT_NE(WithoutTimes(migration), WithoutTimes(apart));
 }
 
-TEST(TimeFieldsTest, LeavesACopyThatIsNotOursAsItIs) {
+TEST(TimeFieldsTest, LeavesNonCanonicalAnnotationUnchanged) {
   PtahMigration one, other;
   auto& of_one = (*one.mutable_metadata()->mutable_annotations())[annotation::kUnresolvedRun];
   auto& of_other = (*other.mutable_metadata()->mutable_annotations())[annotation::kUnresolvedRun];

@@ -13,7 +13,7 @@ bool ProvesThatNothingWasStored(const absl::Status& response) {
          rules::ClassifyCreate(response) == rules::CreateClass::kRefusedBeforeStoring;
 }
 
-// What this process knows of the claim's missing Job, from now on at the latest.
+// Returns the in-memory record of the claim's missing Job, creating it if needed.
 api::AbsentJob& TrackAbsentJob(const ClaimHolder& holder, const Context& context) {
   api::AbsentJob& absent = context.memory.absent_jobs[holder.metadata().uid()];
   if (absent.operation_id != holder.claim().id()) {
@@ -31,14 +31,14 @@ absl::Status WithdrawDispatchMark(ClaimHolder& holder, const Context& context) {
   if (withdrawn.ok()) {
     context.memory.absent_jobs.erase(holder.metadata().uid());
   } else {
-    // After an answer that leaves it open, the mark may be gone, and somebody else's by now.
+    // After an ambiguous error, the mark may have been cleared and set again by another manager.
     TrackAbsentJob(holder, context).refused = ProvesThatNothingWasStored(withdrawn);
   }
   return withdrawn;
 }
 
 StepResult AwaitTheCreate(ClaimHolder& holder, const Context& context) {
-  // One that was recorded has been there, and does not come back.
+  // A recorded UID means that the Job existed and was deleted.
   if (!holder.claim().job_uid().empty()) return std::nullopt;
   const api::AbsentJob absent = TrackAbsentJob(holder, context);
   if (absent.refused) {
@@ -51,8 +51,7 @@ StepResult AwaitTheCreate(ClaimHolder& holder, const Context& context) {
     context.client.Journal("give-the-create-time");
     return PassResult::After(left_ms);
   }
-  // Forgotten here and not when the outcome is stored: should that write fail, the time starts
-  // anew, which costs time and never an account.
+  // If storing the outcome fails, the wait restarts. That only causes a delay.
   context.memory.absent_jobs.erase(holder.metadata().uid());
   return std::nullopt;
 }

@@ -1,9 +1,8 @@
-// A marked claim without a Job: is the Job lost, or has it only not been made yet?
+// Handles a claim that has its dispatch mark (dispatchStarted) but no Job.
 //
-// Right after the mark both look the same. Another manager may stand between its mark and its
-// create, or its create may be on its way. So a Job that was never seen counts as lost only once no
-// create can still be under way. And a process that was itself told that its create was refused
-// knows better than anybody who only looks: it takes its mark back as soon as it can.
+// The Job may have been deleted, or another manager's create may still be in flight. A Job that was
+// never seen therefore counts as lost only after Timing::create_window_ms. A process whose own
+// create was rejected knows that no Job exists, and clears the mark instead.
 //
 // See: give-the-create-time, withdraw-the-mark.
 
@@ -19,17 +18,18 @@
 
 namespace lifecycle::dispatch {
 
-// Asked of a mutating claim that may have dispatched and has no Job under its name. Ends the pass
-// while the Job may still show, and when the mark was taken back; goes on when the Job is lost.
+// Returns nullopt if the Job is lost. Otherwise ends the pass, either to wait for the Job or after
+// retrying WithdrawDispatchMark. Call it for a mutating claim that may have been dispatched and
+// whose Job was not found.
 StepResult AwaitTheCreate(ClaimHolder& holder, const Context& context);
 
-// Takes back the mark of the claim whose create was refused before storage; returns what became of
-// that write. Where the API server proves that it stored nothing, this process remembers that the
-// mark that stands is its own, and AwaitTheCreate tries again.
+// Clears dispatchStarted after the Job's create was definitely rejected, and returns the status of
+// that write. If it too was definitely rejected, records this in memory so that AwaitTheCreate
+// retries it.
 absl::Status WithdrawDispatchMark(ClaimHolder& holder, const Context& context);
 
-// Forgets what this process knows of another claim of the resource than the one that stands now;
-// `operation_id` is empty where none does.
+// Drops the resource's entry in `memory.absent_jobs` unless it is for `operation_id`. Pass an empty
+// ID if the resource has no claim.
 void ForgetOtherClaims(const api::ObjectMeta& resource, absl::string_view operation_id,
                        api::Memory& memory);
 

@@ -8,7 +8,7 @@
 namespace lifecycle::dispatch {
 namespace {
 
-// A marked Apply whose writes answer what the test says.
+// A marked Apply claim whose writes return a configurable status.
 class Holder final : public ClaimHolder {
  public:
   Holder() {
@@ -37,7 +37,7 @@ class Holder final : public ClaimHolder {
 
 class AbsentJobTest : public ::testing::Test {
  protected:
-  absl::Status Conflict() { return api::ToStatus({409, api::kConflict, "somebody wrote"}); }
+  absl::Status Conflict() { return api::ToStatus({409, api::kConflict, "conflict"}); }
 
   testing::MemoryEnv env_;
   api::Client client_{env_, "manager"};
@@ -49,7 +49,7 @@ class AbsentJobTest : public ::testing::Test {
   Holder holder_;
 };
 
-TEST_F(AbsentJobTest, AJobThatWasNeverSeenIsLostOnlyAfterAWhile) {
+TEST_F(AbsentJobTest, UnseenJobIsLostOnlyAfterCreateWindow) {
   const StepResult first = AwaitTheCreate(holder_, context_);
   ASSERT_TRUE(first.has_value());
   EXPECT_EQ(first->requeue_after_ms, timing_.create_window_ms);
@@ -60,7 +60,7 @@ TEST_F(AbsentJobTest, AJobThatWasNeverSeenIsLostOnlyAfterAWhile) {
   EXPECT_TRUE(memory_.absent_jobs.empty());
 }
 
-TEST_F(AbsentJobTest, AWithdrawalThatConflictsIsMadeUpFor) {
+TEST_F(AbsentJobTest, RetriesWithdrawalAfterConflict) {
   holder_.response = Conflict();
   EXPECT_FALSE(WithdrawDispatchMark(holder_, context_).ok());
   EXPECT_FALSE(AwaitTheCreate(holder_, context_)->status.ok());
@@ -79,15 +79,15 @@ TEST_F(AbsentJobTest, AWithdrawalIsForTheClaimWhoseCreateWasRefused) {
   EXPECT_TRUE(holder_.claim().dispatch_started());
 }
 
-TEST_F(AbsentJobTest, AfterAnAnswerThatIsLostTheMarkMayBeSomebodyElses) {
-  holder_.response = api::ToStatus({504, api::kTimeout, "no answer"});
+TEST_F(AbsentJobTest, DoesNotRetryWithdrawalAfterLostResponse) {
+  holder_.response = api::ToStatus({504, api::kTimeout, "no response"});
   EXPECT_FALSE(WithdrawDispatchMark(holder_, context_).ok());
   holder_.response = absl::OkStatus();
   EXPECT_EQ(AwaitTheCreate(holder_, context_)->requeue_after_ms, timing_.create_window_ms);
   EXPECT_TRUE(holder_.claim().dispatch_started());
 }
 
-TEST_F(AbsentJobTest, WhatIsKnownOfAnotherClaimIsForgotten) {
+TEST_F(AbsentJobTest, ForgetsOtherClaims) {
   ASSERT_TRUE(AwaitTheCreate(holder_, context_).has_value());
   ForgetOtherClaims(holder_.metadata(), "first", memory_);
   EXPECT_EQ(memory_.absent_jobs.size(), 1);

@@ -1,8 +1,8 @@
-// The execution binding: whether the one in force is this manager's, and making the next one.
+// Creates execution bindings and compares them with the manager's configuration.
 //
-// Four components bind, and the manager's own identity does not, so that a release that changes
-// nothing a Job runs with keeps epoch, plan and approval. An epoch is fresh at every installation,
-// also when the components return to what they once were: nothing made under an old one revives.
+// A binding has four components: state version, Ptah version, executor image and runner protocol
+// version. An upgrade that changes none of them preserves plans and approvals. Every change,
+// including a rollback, gets a new random epoch, so old plans never become valid again.
 //
 // See: notice-a-new-binding, old-epoch-authorizes-nothing, manager-identity-binds-nothing,
 // docs/lifecycle/objects.md#execution-binding.
@@ -18,21 +18,19 @@
 
 namespace lifecycle::dispatch {
 
-// True when the epoch is well formed and the four components are the configured ones.
+// Returns whether `binding` has a well-formed epoch and the components of `configuration`.
 bool IsInForce(const api::ExecutionBinding& binding, const api::Configuration& configuration);
 
-// finish-a-run-before-the-upgrade. True when this manager can read what a run under the binding
-// reports, although it would run another version itself: they speak one protocol, and mean the same
-// by stored state.
+// Returns whether this manager can finish a run started under `binding`: the epoch is well formed,
+// and the state and protocol versions match (finish-a-run-before-the-upgrade).
 bool CanFollow(const api::ExecutionBinding& binding, const api::Configuration& configuration);
 
-// Returns the configuration of this manager as if its components were the binding's: what it builds
-// with that is the Job that was dispatched under the binding.
+// Returns `configuration` with the components of `binding`, for rebuilding a Job dispatched under
+// it.
 api::Configuration UnderBinding(const api::ExecutionBinding& binding,
                                 api::Configuration configuration);
 
-// Returns a binding of the configured components under a new epoch. Draws one random token, for the
-// resource with this UID.
+// Returns a binding with the components of `configuration` and a new random epoch from `client`.
 api::ExecutionBinding NewBinding(api::Client& client, const std::string& resource_uid,
                                  const api::Configuration& configuration);
 

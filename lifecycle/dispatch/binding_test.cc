@@ -20,7 +20,7 @@ class BindingTest : public ::testing::Test {
   api::Configuration configuration_ = api::DefaultConfiguration();
 };
 
-TEST_F(BindingTest, ANewBindingIsInForceUnderAnEpochOfItsOwn) {
+TEST_F(BindingTest, NewBindingIsCurrentAndHasFreshEpoch) {
   const api::ExecutionBinding first = New();
   const api::ExecutionBinding second = New();
   EXPECT_TRUE(IsInForce(first, configuration_));
@@ -28,7 +28,7 @@ TEST_F(BindingTest, ANewBindingIsInForceUnderAnEpochOfItsOwn) {
   EXPECT_NE(first.epoch(), second.epoch());
 }
 
-TEST_F(BindingTest, EachComponentBinds) {
+TEST_F(BindingTest, ChangingAnyComponentInvalidatesBinding) {
   const std::vector<std::function<void(api::ExecutionBinding&)>> edits = {
       [](api::ExecutionBinding& binding) { binding.set_epoch("v1"); },
       [](api::ExecutionBinding& binding) { binding.set_controller_state_version(0); },
@@ -43,7 +43,7 @@ TEST_F(BindingTest, EachComponentBinds) {
   EXPECT_FALSE(IsInForce(api::ExecutionBinding(), configuration_));
 }
 
-TEST_F(BindingTest, TheManagersIdentityBindsNothing) {
+TEST_F(BindingTest, IgnoresManagerIdentity) {
   const api::ExecutionBinding binding = New();
   configuration_.controller_image = "another";
   configuration_.controller_revision = "r2";

@@ -21,7 +21,7 @@ bool ListsNamespace(const api::PtahRealm& realm, const std::string& namespace_) 
   return std::find(listed.begin(), listed.end(), namespace_) != listed.end();
 }
 
-// One counting of the claimants of one realm.
+// Counts the claimants of one realm.
 class Census {
  public:
   Census(const Claimant& claimant, const Context& context)
@@ -35,7 +35,7 @@ class Census {
   // Errors: a read of the cache failed.
   absl::StatusOr<rules::CensusFacts> Count() {
     RETURN_IF_ERROR(ReadRealm());
-    if (facts_.names_realm && !facts_.realm_exists) return facts_;  // Counted nowhere.
+    if (facts_.names_realm && !facts_.realm_exists) return facts_;  // No realm to count.
     RETURN_IF_ERROR(CountKind<api::PtahSchema>());
     RETURN_IF_ERROR(CountKind<api::PtahMigration>());
     return facts_;
@@ -58,7 +58,7 @@ class Census {
     return absl::OkStatus();
   }
 
-  // The claimant counts itself as it was read directly, whatever the cache holds of it.
+  // Skips the claimant's cached copy, because it is already counted from its uncached read.
   template <class Resource>
   absl::Status CountKind() {
     const std::string& where = facts_.names_realm ? everywhere_ : claimant_.metadata.namespace_();
@@ -102,7 +102,7 @@ CensusRefusal NotAuthorized(const Claimant& claimant, const rules::CensusFacts& 
   return refusal;
 }
 
-// The message names no count: a third claimant that comes or goes is no news to the refused.
+// The message omits the count, so that it does not change when other claimants come and go.
 CensusRefusal Conflict(const rules::CensusFacts& facts) {
   CensusRefusal refusal;
   refusal.reason = api::reason::kRealmConflict;
@@ -120,7 +120,7 @@ bool ShowsRefusal(const Conditions& conditions) {
   });
 }
 
-// A withdrawal is felt at once, a grant only when the standing refusal is due.
+// A revoked grant takes effect immediately; a new grant only at the refusal's next check.
 bool IsChangeOfGrant(const Claimant& claimant, rules::CensusVerdict verdict) {
   const bool refused = ShowsRefusal(claimant.conditions);
   if (verdict == rules::CensusVerdict::kAdmitted) {

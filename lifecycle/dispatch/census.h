@@ -1,16 +1,14 @@
-// The realm census: may this resource claim its database beside the others that claim it?
+// The realm census checks whether a resource may use its database, given the PtahRealm and the
+// other resources that target it.
 //
-// Taken from the cache, over the resources of both families, before a new claim and never for one
-// already written. It is a promise to people (no two resources manage one database without both
-// saying so), not a lock: two resources created at the same moment can each see themselves alone,
-// and then the Lease serializes them (take-the-census-from-the-cache). A suspended or deleting
-// resource is not counted, though an Apply of it may still run; there too the Lease alone keeps the
-// others off (leave-the-census-when-suspended).
+// It runs on cached objects of both families before each new claim, and refuses resources that
+// share a database without all opting in. It is not a lock: resources created at the same time may
+// miss each other, and suspended or deleting resources are not counted although their Apply may
+// still run. The Lease provides mutual exclusion in those cases.
 //
 // See: take-the-census-late, count-the-claimants, refuse-a-contested-realm,
-// show-the-realms-refusal, follow-a-grant, take-the-census-from-the-cache,
-// wait-in-a-refused-realm, leave-the-census-when-suspended,
-// docs/lifecycle/tables.md#census-of-a-realm.
+// show-the-realms-refusal, follow-a-grant, take-the-census-from-the-cache, wait-in-a-refused-realm,
+// leave-the-census-when-suspended, docs/lifecycle/tables.md#census-of-a-realm.
 
 #ifndef LIFECYCLE_DISPATCH_CENSUS_H_
 #define LIFECYCLE_DISPATCH_CENSUS_H_
@@ -27,17 +25,17 @@
 
 namespace lifecycle::dispatch {
 
-// The resource that asks, as its pass read it: not deleting and not suspended.
+// The resource being reconciled. It must be neither suspended nor being deleted.
 struct Claimant {
   const api::ObjectMeta& metadata;
   const api::TargetSpec& target;
   int64_t now_ms = 0;
-  int64_t interval_ms = 0;         // The refresh interval, default filled in.
+  int64_t interval_ms = 0;         // The refresh interval, after defaulting.
   int64_t stored_deadline_ms = 0;  // status.nextReconciliationTime; 0 when there is none.
-  const Conditions& conditions;    // Looked at for the journal alone.
+  const Conditions& conditions;    // Used only for logging.
 };
 
-// The resource of a pass of either family.
+// Returns the Claimant for a PtahSchema or PtahMigration pass.
 template <class Pass>
 Claimant ClaimantOf(Pass& pass) {
   return {.metadata = pass.metadata(),
@@ -51,17 +49,17 @@ Claimant ClaimantOf(Pass& pass) {
 struct CensusRefusal {
   std::string reason;  // api::reason::kRealmNotAuthorized or kRealmConflict.
   std::string message;
-  // When the refusal is looked at again (show-the-realms-refusal). The same while it stands, so
-  // that a refusal written again is the same write, which is not sent.
+  // The wall-clock time of the next check (show-the-realms-refusal). It stays the same until it is
+  // reached, so that repeating a refusal causes no status write.
   int64_t recheck_at_ms = 0;
 };
 
-// The realm's digest of a resource's own spec (count-the-claimants): what its Lease and its count
-// are for.
+// Returns the coordination digest that identifies the target's realm and its Lease
+// (count-the-claimants).
 std::string RealmDigest(const api::ObjectMeta& metadata, const api::TargetSpec& target);
 
-// Returns nothing when the claimant is admitted. Errors: a read of the cache failed, so nothing is
-// known and nothing may be claimed.
+// Returns nullopt if the claimant is admitted, or else the refusal. Fails if a cache read fails;
+// the caller must not make a claim then.
 absl::StatusOr<std::optional<CensusRefusal>> TakeCensus(const Claimant& claimant,
                                                         const Context& context);
 

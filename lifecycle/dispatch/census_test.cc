@@ -90,12 +90,12 @@ class CensusTest : public ::testing::Test {
 
 TEST_F(CensusTest, AResourceAloneInItsRealmIsAdmitted) {
   env_.Put(Named<api::PtahMigration>("app", "self", Key("main")));
-  env_.Put(Named<api::PtahSchema>("app", "neighbour", Key("another")));
+  env_.Put(Named<api::PtahSchema>("app", "unrelated", Key("another")));
   env_.Put(Named<api::PtahSchema>("other", "namesake", Key("main")));
   EXPECT_EQ(Ask(Key("main")), "admitted");
 }
 
-TEST_F(CensusTest, AKeyOfAnotherNamespaceContestsNothing) {
+TEST_F(CensusTest, SameKeyInAnotherNamespaceDoesNotConflict) {
   env_.Put(Named<api::PtahSchema>("other", "s", Key("main")));
   env_.Put(Named<api::PtahMigration>("other", "m", Key("main")));
   EXPECT_EQ(Ask(Key("main")), "admitted");
@@ -107,21 +107,21 @@ TEST_F(CensusTest, AResourceOfTheOtherFamilyInTheSameRealmIsAConflict) {
   EXPECT_TRUE(Journaled("refuse-a-contested-realm"));
 }
 
-TEST_F(CensusTest, ANamesakeIsSomebodyElse) {
+TEST_F(CensusTest, CountsOtherResourceWithSameName) {
   auto namesake = Named<api::PtahSchema>("app", "self", Key("main"));
   namesake.mutable_metadata()->set_uid("another-uid");
   env_.Put(namesake);
   EXPECT_EQ(Ask(Key("main")), api::reason::kRealmConflict);
 }
 
-TEST_F(CensusTest, OneDatabaseIsOneRealmInEverySpellingOfItsEngine) {
+TEST_F(CensusTest, EngineAliasesShareARealm) {
   api::TargetSpec other = Key("main");
   other.set_engine("pgx");
   env_.Put(Named<api::PtahSchema>("app", "s", other));
   EXPECT_EQ(Ask(Key("main")), api::reason::kRealmConflict);
 }
 
-TEST_F(CensusTest, SharingAKeyTakesTheWordOfEveryClaimant) {
+TEST_F(CensusTest, SharingRequiresEveryClaimantToOptIn) {
   env_.Put(Named<api::PtahSchema>("app", "s", Key("main", /*shared=*/true)));
   EXPECT_EQ(Ask(Key("main", /*shared=*/false)), api::reason::kRealmConflict);
   EXPECT_EQ(Ask(Key("main", /*shared=*/true)), "admitted");
@@ -139,7 +139,7 @@ TEST_F(CensusTest, ASuspendedOrDeletingResourceIsNotCounted) {
   EXPECT_EQ(Ask(Key("main")), "admitted");
 }
 
-TEST_F(CensusTest, ARealmThatDoesNotGrantAdmitsNobody) {
+TEST_F(CensusTest, RefusesWithoutRealmGrant) {
   EXPECT_EQ(Ask(Realm("main")), api::reason::kRealmNotAuthorized);
   PutRealm(api::sharing::kShared, "mysql");
   EXPECT_EQ(Ask(Realm("main")), api::reason::kRealmNotAuthorized);
@@ -167,7 +167,7 @@ TEST_F(CensusTest, ARealmCountsOnlyTheNamespacesItLists) {
   }
 }
 
-TEST_F(CensusTest, ARefusalIsLookedAtAgainWithinAMinuteAndNotLaterEachTime) {
+TEST_F(CensusTest, RecheckDeadlineIsStableAndWithinAMinute) {
   env_.Put(Named<api::PtahSchema>("app", "s", Key("main")));
   EXPECT_EQ(Ask(Key("main")), api::reason::kRealmConflict);
   EXPECT_EQ(recheck_at_ms_, kNow + 60'000);
@@ -179,7 +179,7 @@ TEST_F(CensusTest, ARefusalIsLookedAtAgainWithinAMinuteAndNotLaterEachTime) {
   EXPECT_EQ(recheck_at_ms_, kNow + 5);
 }
 
-TEST_F(CensusTest, AGrantWaitsForTheStandingRefusalToBeDue) {
+TEST_F(CensusTest, GrantTakesEffectAtNextRecheck) {
   PutRealm(api::sharing::kShared);
   conditions_.Add()->set_reason(api::reason::kRealmNotAuthorized);
   EXPECT_EQ(Ask(Realm("main")), "admitted");
@@ -189,7 +189,7 @@ TEST_F(CensusTest, AGrantWaitsForTheStandingRefusalToBeDue) {
   EXPECT_TRUE(Journaled("follow-a-grant"));
 }
 
-TEST_F(CensusTest, ACacheThatCannotBeReadAdmitsNobody) {
+TEST_F(CensusTest, FailsIfCacheIsUnreadable) {
   env_.refuse_read = [](const api::Key&) {
     return api::ToStatus({500, api::kInternalError, "no cache"});
   };

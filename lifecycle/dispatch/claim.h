@@ -1,7 +1,8 @@
-// A claim: the record that reserves one Job name before anything external happens.
+// Creates and inspects claims. A claim (status.activeOperation) records an operation and reserves
+// its Job name before the controller causes any side effect.
 //
-// Made here for both families and every type, so that identity, name, deadlines and the expected
-// Lease token are computed in one place. Writing it (two writes, finalizer first) is the family's.
+// These functions write nothing to the API server. Each family adds its finalizer and then stores
+// the claim.
 //
 // See: name-the-claim, write-the-claim, expect-an-epoch, set-the-apply-deadlines,
 // retry-the-reading, docs/lifecycle/objects.md#claim.
@@ -23,50 +24,51 @@
 
 namespace lifecycle::dispatch {
 
-// What a claim's identity is made of. The views outlive the call.
+// The inputs of MakeClaim. Owns nothing.
 struct ClaimIdentity {
   rules::Family family = rules::Family::kSchema;
   const api::ObjectMeta& resource;
   absl::string_view type;
-  absl::string_view epoch;              // Of the execution binding.
-  absl::string_view input_fingerprint;  // fingerprint-the-inputs.
+  absl::string_view epoch;              // The execution binding's epoch.
+  absl::string_view input_fingerprint;  // See fingerprint-the-inputs.
   int64_t started_at_ms = 0;
 };
 
-// name-the-claim. Returns a first attempt: id from the fingerprint and a fresh nonce, the name it
-// reserves, epoch and start. Draws one random token.
+// Returns a claim for attempt 1, with its ID and Job name derived from `identity` and a random
+// nonce from `client` (name-the-claim).
 api::ActiveOperation MakeClaim(api::Client& client, const ClaimIdentity& identity);
 
-// set-the-apply-deadlines. Both deadlines of an Apply are its start plus `window_ms`.
+// Sets both Apply deadlines to the claim's start plus `window_ms`, and the termination grace period
+// (set-the-apply-deadlines).
 void SetApplyDeadlines(int64_t window_ms, int64_t termination_grace_seconds,
                        api::ActiveOperation& claim);
 
-// expect-an-epoch. A realm-holding claim of its own starts with an expected token no Lease carries,
-// made from its id, and with the duration its Lease will have.
+// Prepares a claim that will acquire its own Lease: sets the duration, and a placeholder epoch
+// derived from the claim's ID that matches no Lease (expect-an-epoch).
 void ExpectLease(int64_t lease_duration_seconds, api::ActiveOperation& claim);
 
-// retry-the-reading, the claim's half: the next attempt under a new name, with no UID, marker or
-// snapshot. Aborts for a claim that is not known to be read-only; its caller refuses that with an
-// error. `admission_snapshot_refreshed` and, for a claim of its own, the Lease are the caller's to
-// judge.
+// Advances `claim` to its next attempt: assigns a new Job name and clears the Job UID, dispatch
+// mark and snapshot (retry-the-reading). Leaves `admission_snapshot_refreshed` and the Lease fields
+// to the caller. Aborts unless the claim is read-only.
 void MakeNextAttempt(rules::Family family, const api::ObjectMeta& resource,
                      api::ActiveOperation& claim);
 
-// docs/lifecycle/tables.md#may-it-have-dispatched.
+// Returns whether the claim has a dispatch mark or Job UID, so that a Job may have been created
+// (docs/lifecycle/tables.md#possible-dispatch).
 bool MayHaveDispatched(const api::ActiveOperation& claim);
 
-// Reads the Job under the claim's reserved name, directly; nothing when none stands there. Errors:
-// the read failed, so nothing is known.
+// Reads the Job with the claim's reserved name, uncached. Returns nullopt if it does not exist, or
+// the API error if the read fails.
 absl::StatusOr<std::optional<api::Stored<api::Job>>> ReadClaimedJob(
     api::Client& client, const api::ObjectMeta& resource, const api::ActiveOperation& claim);
 
-// evaluate-the-job. `job` is null when no Job stands under the claim's name. `claim` is of a known
-// type.
+// Decides how to proceed given the Job found under the claim's name, or null if there is none
+// (evaluate-the-job). `claim` must have a known operation type.
 rules::JobEvaluation EvaluateJob(rules::Family family, const api::ObjectMeta& resource,
                                  const api::ActiveOperation& claim, const api::Job* job);
 
-// Says in the journal which doubt a Job that does not pass for its claim's costs
-// (evaluate-the-job): a mutating claim its account, a read-only one its attempt.
+// Logs the rule for a missing, replaced or disowned Job: an unknown outcome for a mutating claim,
+// or a retry for a read-only one.
 void JournalJobMismatch(rules::JobCause cause, bool mutating, api::Client& client);
 
 }  // namespace lifecycle::dispatch

@@ -1,9 +1,7 @@
-// A resource with a claim, as the code both families share sees it.
+// ClaimHolder gives shared code access to the claim of a PtahSchema or PtahMigration.
 //
-// Each family implements it over its own resource type. The resource is held in memory as last
-// stored, and every write through here leaves the stored answer there, so the next step of the same
-// pass starts from what is durable (refuse-a-second-dispatch: "the claim is re-read in memory
-// between steps").
+// An implementation holds the resource in memory and replaces it with the server's response after
+// each write, so later steps of the pass see the stored state.
 //
 // See: refuse-a-second-dispatch, take-the-realm.
 
@@ -25,7 +23,7 @@
 
 namespace lifecycle::dispatch {
 
-// What a part of a pass says to the part that called it: nothing, "go on", or how the pass ends.
+// The result of one step of a pass: nullopt to continue, or the PassResult that ends the pass.
 using StepResult = std::optional<api::PassResult>;
 
 using ClaimEdit = absl::FunctionRef<void(api::ActiveOperation&)>;
@@ -36,23 +34,23 @@ class ClaimHolder {
 
   virtual rules::Family family() const = 0;
   virtual const api::ObjectMeta& metadata() const = 0;
-  // status.activeOperation as last stored. Only called while there is a claim.
+  // Returns status.activeOperation as last stored. Requires an active claim.
   virtual const api::ActiveOperation& claim() const = 0;
-  // status.executionBinding: the binding in force.
+  // Returns status.executionBinding.
   virtual const api::ExecutionBinding& binding() const = 0;
-  // status.plan, for a schema; a migration's claim names its plan by reference.
+  // Returns status.plan of a PtahSchema. Null for a PtahMigration, whose claim has a planRef.
   virtual const api::PlanRecord* plan_record() const { return nullptr; }
 
-  // The pendingObservation, null when none is stored. Always null for a migration.
+  // Returns status.pendingObservation, or null if unset. Always null for a PtahMigration.
   virtual const api::PendingObservation* proof() const { return nullptr; }
 
-  // One status patch in which `edit` changes the claim and nothing else changes. `site` is the step
-  // that asks for it, for reports.
-  // Errors: the API server's; what was held in memory is unchanged then.
+  // Applies `edit` to the claim in one status patch. `site` identifies the caller in reports. On an
+  // API error, returns it and leaves the in-memory resource unchanged.
   virtual absl::Status WriteClaim(ClaimEdit edit, api::Site site = api::Site::Here()) = 0;
 
-  // lease-epoch-recorded, lease-loss-recorded: records the epoch the Lease has, as `use` says. Only
-  // a schema has a proof to demote, in the same patch (renew-the-proofs-realm).
+  // Stores `epoch` in the claim, and sets leaseContinuityLost if `use.latch` is true
+  // (lease-epoch-recorded, lease-loss-recorded). PtahSchema also updates its pending proof in the
+  // same patch (renew-the-proofs-realm). Errors are as for WriteClaim.
   virtual absl::Status WriteLeaseEpoch(const std::string& epoch, const rules::LeaseUse& use,
                                        api::Site site = api::Site::Here()) {
     return WriteClaim(
@@ -63,7 +61,7 @@ class ClaimHolder {
         site);
   }
 
-  // Where the resource is stored.
+  // Returns the resource's kind, namespace and name.
   api::Key ResourceKey() const {
     return {family() == rules::Family::kSchema ? api::Kind::kPtahSchema : api::Kind::kPtahMigration,
             metadata().namespace_(), metadata().name()};
@@ -72,7 +70,9 @@ class ClaimHolder {
   const rules::OperationTraits& operation() const {
     return rules::OperationOf(family(), claim().type());
   }
+  // Returns whether the claim needs the realm's Lease.
   bool HoldsRealm() const { return operation().HoldsRealm(proof_outstanding()); }
+  // Returns whether the claim is part of the proof that follows an Apply.
   bool ServesProof() const { return operation().ServesOutstandingProof(proof_outstanding()); }
 };
 

@@ -106,7 +106,7 @@ TEST_F(ClaimTest, AMarkedApplyWithoutAJobIsUnaccountedAndAnUnmarkedOneDispatches
             rules::JobVerdict::kUnaccounted);
 }
 
-TEST(FinalizerTest, OneFamilyDropsItsOwnAlone) {
+TEST(FinalizerTest, DropsOnlyTheGivenFinalizer) {
   api::ObjectMeta metadata;
   metadata.add_finalizers("example.com/backup");
   metadata.add_finalizers("ours");

@@ -1,8 +1,7 @@
-// The cleanup TTL of a finished Job: the one field of a stored Job the manager ever changes.
+// Sets ttlSecondsAfterFinished, the only field that the manager changes on an existing Job.
 //
-// It lets the cluster collect what no pass needs to read again, so it is set before the write that
-// ends the claim: a stop between the two leaves the same Job to be read, and the other order would
-// leave a Job nobody comes back for.
+// The TTL is set before the status write that ends the claim. After a crash in between, the next
+// pass reads the same Job again. The opposite order could leak the Job.
 //
 // See: job-cleanup-set, account-only-from-the-frame, cleanup-of-own-jobs-only,
 // docs/lifecycle/objects.md#job.
@@ -17,9 +16,10 @@
 
 namespace lifecycle::dispatch {
 
-// job-cleanup-set: from absent to 300 seconds; one that is set already counts as met. The caller
-// has held the Job to its claim: the webhook refuses it for any other. Returns the Job as stored
-// afterwards.
+// Sets the TTL to `context.timing.cleanup_ttl_seconds` and returns the stored Job. The Job must
+// match its claim, or the webhook rejects the patch. Returns `job` unchanged if it already has a
+// TTL, no longer exists, or the patch is persistently rejected (which emits a Warning Event).
+// Returns any other API error.
 absl::StatusOr<api::Stored<api::Job>> SetCleanupTtl(const api::Stored<api::Job>& job,
                                                     const Context& context,
                                                     api::Site site = api::Site::Here());

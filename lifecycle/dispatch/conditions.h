@@ -1,6 +1,6 @@
-// Conditions as Kubernetes keeps them: one of a type, whose transition time moves with its status.
+// Helpers for Kubernetes status conditions, like meta.SetStatusCondition in apimachinery.
 //
-// They are for people. No reason takes part in a safety decision (decide-without-phases).
+// No safety decision depends on a condition's reason (decide-without-phases).
 //
 // See: docs/lifecycle/objects.md#common-values.
 
@@ -21,16 +21,16 @@ struct ConditionValue {
   absl::string_view type = "";
   bool status = false;  // True or False.
   absl::string_view reason = "";
-  absl::string_view message = "";  // Bounded to 1024 characters when it is written.
+  absl::string_view message = "";  // Truncated to 1024 bytes by SetCondition.
   int64_t generation = 0;
   int64_t now_ms = 0;
 };
 
-// Sets the condition of that type, adding it when there is none. One that says the same already is
-// left as it is, so that writing it again changes nothing.
+// Adds or updates the condition of `value.type`. Sets lastTransitionTime to `value.now_ms` only if
+// the status changes, so repeating the call changes nothing.
 void SetCondition(const ConditionValue& value, Conditions& conditions);
 
-// True when the condition of that type is True.
+// Returns whether the condition of `type` exists and has status True.
 bool IsTrue(const Conditions& conditions, absl::string_view type);
 
 }  // namespace lifecycle::dispatch

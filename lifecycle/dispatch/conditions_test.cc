@@ -10,7 +10,7 @@ namespace lifecycle::dispatch {
 namespace {
 
 // docs/lifecycle/objects.md#common-values.
-TEST(ConditionsTest, OnlyAnotherStatusIsATransition) {
+TEST(ConditionsTest, TransitionTimeChangesOnlyWithStatus) {
   Conditions conditions;
   SetCondition({.type = "Ready", .status = true, .reason = "One", .now_ms = 1}, conditions);
   SetCondition({.type = "Ready", .status = true, .reason = "Two", .now_ms = 2}, conditions);
@@ -22,7 +22,7 @@ TEST(ConditionsTest, OnlyAnotherStatusIsATransition) {
   EXPECT_FALSE(IsTrue(conditions, "Ready"));
 }
 
-TEST(ConditionsTest, AMessageIsCutWhereItIsStored) {
+TEST(ConditionsTest, TruncatesLongMessages) {
   Conditions conditions;
   SetCondition({.type = "Ready", .message = std::string(5'000, 'm')}, conditions);
   EXPECT_EQ(conditions[0].message().size(), 1024u);

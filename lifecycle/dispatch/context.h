@@ -1,8 +1,7 @@
-// What every part of a pass is handed: the door, this process's memory, and what it was started
-// with.
+// Context bundles the per-process dependencies of a pass (one Reconcile call).
 //
-// A Reconciler builds one per process and passes it on by reference. Nothing in it belongs to a
-// resource, so everything a pass learns about one travels as an argument.
+// A Reconciler creates one and passes it by reference. Data about the resource being reconciled is
+// passed separately.
 //
 // See: docs/internals/design.md.
 
@@ -17,7 +16,7 @@
 
 namespace lifecycle::dispatch {
 
-// Nothing is owned; everything outlives the pass.
+// The referenced objects must outlive the pass.
 struct Context {
   api::Client& client;
   api::Memory& memory;

@@ -1,8 +1,7 @@
-// A design: in which order the nine steps of a dispatch run, as a value.
+// Design specifies the order of the nine dispatch steps.
 //
-// The controllers dispatch in one order, `current`. Exchanging two steps gives another design,
-// which the checker must catch with the property that the boundary between them keeps; that is how
-// the order is shown to matter.
+// The controllers use the order named "current". Swapping two steps gives a deliberately wrong
+// design; the property violation that the model checker then finds shows why the order matters.
 //
 // See: docs/lifecycle/dispatch.md#exchanging-two-steps, docs/internals/design.md#designs.
 
@@ -31,7 +30,7 @@ enum class Step {
 };
 inline constexpr int kStepCount = 9;
 
-// Returns the step's name as the command line spells it, such as "mark".
+// Returns the step's command-line name, such as "mark".
 absl::string_view StepName(Step step);
 
 struct Design {
@@ -45,11 +44,11 @@ struct Design {
 // Returns the order in which the controllers dispatch.
 Design CurrentDesign();
 
-// Returns `design` with two steps exchanged; `names` is "mark,create". Its name says so.
-// Errors: InvalidArgument when `names` is not two different step names.
+// Returns `design` with the two steps in `names` (such as "mark,create") swapped, and renamed to
+// match. Errors: InvalidArgument unless `names` lists two different steps.
 absl::StatusOr<Design> Exchanged(const Design& design, absl::string_view names);
 
-// Returns the design of this name: "current" or "exchange mark,create". Inverse of Design::name.
+// Parses a Design::name: "current" or "exchange STEP,STEP". Errors: InvalidArgument otherwise.
 absl::StatusOr<Design> DesignByName(absl::string_view name);
 
 }  // namespace lifecycle::dispatch

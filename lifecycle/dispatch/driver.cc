@@ -24,10 +24,10 @@ namespace {
 
 using api::PassResult;
 
-// One pass through the steps: what the steps before left for the ones after.
+// Runs the steps in one pass and holds their intermediate results.
 class DispatchPass {
  public:
-  // Whether the plan needs an approval at all is for the family to say.
+  // FamilyDispatch::Consume decides whether the plan actually needs an approval.
   DispatchPass(FamilyDispatch& family, const Context& context)
       : family_(family),
         context_(context),
@@ -83,8 +83,7 @@ class DispatchPass {
     return std::nullopt;
   }
 
-  // take-the-snapshot. A pass that writes the snapshot, or drops one whose template moved, ends on
-  // that write.
+  // take-the-snapshot. Storing a snapshot, or clearing an outdated one, ends the pass.
   StepResult Snapshot() {
     const api::ActiveOperation& claim = family_.claim();
     rules::SnapshotFacts facts = {.present = claim.has_admission_snapshot(),
@@ -107,7 +106,7 @@ class DispatchPass {
       resolved = family_.ResolveSnapshot(*built_);
       facts.resolvable = resolved.ok();
       why = resolved.status();
-      // What is not there refuses the claim; an answer that leaves it open refuses nothing.
+      // A missing object refuses the claim; other API errors are retried.
       if (api::ApiErrorOf(why) && !api::IsNotFound(why)) return PassResult::Error(why);
       if (!facts.resolvable) context_.client.Journal("refuse-without-a-snapshot");
     }
@@ -136,10 +135,10 @@ class DispatchPass {
                : rules::TemplateDigestState::kDifferent;
   }
 
-  // mark-the-dispatch. Nothing fallible may stand between this write and the create.
+  // mark-the-dispatch. Nothing that can fail may run between this write and the create.
   StepResult Mark() {
     context_.client.Journal("mark-the-dispatch");
-    // What an earlier mark left behind says nothing of this one's Job.
+    // Observations made under an earlier mark do not apply to this one.
     context_.memory.absent_jobs.erase(family_.metadata().uid());
     return ContinueIfOk(family_.WriteClaim([this](api::ActiveOperation& next) {
       next.set_dispatch_started(true);
@@ -171,7 +170,7 @@ class DispatchPass {
     return PassResult::Error(why);
   }
 
-  // WithdrawDispatchMark tells of a refusal itself.
+  // Logs the rule for a failed create. WithdrawDispatchMark logs definite rejections.
   void ReportFailedCreate(rules::CreateClass failed) {
     if (failed == rules::CreateClass::kRefusedBeforeStoring) return;
     const bool taken =
@@ -180,9 +179,9 @@ class DispatchPass {
                                   : "look-again-after-an-unclear-create");
   }
 
-  // mark-withdrawn. This pass started unmarked, so no earlier create can stand under the name. The
-  // refusal is the pass's error, so that a lasting one is told and retried with back-off; unless
-  // the withdrawal meets one too.
+  // mark-withdrawn. The claim was unmarked when this pass began, so no earlier create is pending.
+  // Returns the rejection, so that it is reported and retried with backoff. If the withdrawal is
+  // also rejected persistently, returns that error instead.
   PassResult WithdrawMark(const absl::Status& refusal) {
     const absl::Status withdrawn = WithdrawDispatchMark(family_, context_);
     if (!rules::MayLast(withdrawn)) return PassResult::Error(refusal);
@@ -192,8 +191,8 @@ class DispatchPass {
     return PassResult::Error(withdrawn);
   }
 
-  // confirm-the-job. A read-back that fails is an error: the marker is durable, and the next pass
-  // judges what it finds under the name.
+  // confirm-the-job. If the read fails, the mark is already stored and the next pass evaluates the
+  // Job.
   StepResult Confirm() {
     context_.client.Journal("confirm-the-job");
     const api::ActiveOperation& claim = family_.claim();
@@ -260,8 +259,8 @@ class DispatchPass {
   const Context& context_;
   const rules::Obligations owed_;
   std::optional<api::Job> built_;
-  std::optional<api::Stored<api::Job>> created_;    // As the create answered.
-  std::optional<api::Stored<api::Job>> confirmed_;  // As read back, and the claim's.
+  std::optional<api::Stored<api::Job>> created_;    // From the create response.
+  std::optional<api::Stored<api::Job>> confirmed_;  // Read back and matched to the claim.
 };
 
 }  // namespace

@@ -1,14 +1,12 @@
-// The nine steps that take a claim whose Job does not exist yet to its one permitted create.
+// Dispatches a claim: runs the nine steps (design.h) that create its Job and record the Job's UID.
 //
-// The order is decided here once, for both families: each step's durable write is made before the
-// next step starts, so every state in which a Job may exist carries the whole account of what
-// authorized it. A family supplies only what differs: how it authorizes, what its Job is, how it
-// spends an approval, and what becomes of a claim whose dispatch fails.
+// Each step's write is stored before the next step starts, so whenever a Job may exist, its
+// authorization is already on record. PtahSchema and PtahMigration share this sequence and supply
+// the parts that differ through FamilyDispatch.
 //
-// The order is read from the design and really followed: a step does its own work wherever it
-// stands, from what the steps before it left. Record writes the UID of the Job that was read back,
-// or, standing before Confirm, of the create's answer; Confirm standing before Create finds nothing
-// and returns that error; Create standing before Mark creates unmarked.
+// The model checker can reorder the steps, so each runs in any position. For example, Record before
+// Confirm uses the UID from the create response, Confirm before Create fails with NotFound, and
+// Create before Mark creates a Job for an unmarked claim.
 //
 // See: docs/lifecycle/dispatch.md, docs/lifecycle/dispatch.md#exchanging-two-steps.
 
@@ -28,48 +26,48 @@
 
 namespace lifecycle::dispatch {
 
-// What a family supplies. A method that returns a StepResult goes on with nullopt; a PassResult is
-// how the pass ends, its writes already made.
+// The family-specific parts of a dispatch. A method returns nullopt to continue, or makes its
+// writes and returns the PassResult that ends the pass.
 class FamilyDispatch : public ClaimHolder {
  public:
-  // authorize-the-claim. Re-reads everything the claim was decided from. Writes nothing when it
-  // passes; a refusal retires the undispatched claim and ends the pass.
+  // Re-reads and validates the claim's inputs (authorize-the-claim). Writes nothing on success; on
+  // refusal, retires the claim and ends the pass.
   virtual StepResult Authorize() = 0;
 
-  // stage-the-plan. Writes what the Job reads besides the Job. Only a schema Apply has anything to
-  // stage.
+  // Creates the objects that the Job mounts (stage-the-plan). Only a PtahSchema Apply has any.
   virtual StepResult Stage() { return std::nullopt; }
 
-  // build-the-job. Builds the claim's Job, with the snapshot's digest where the claim has one, and
-  // what stands in the way of building it ends the pass.
+  // Builds the claim's Job into `job`, including the snapshot digest if there is one
+  // (build-the-job). Ends the pass if the Job cannot be built.
   virtual StepResult Build(api::Job& job) = 0;
 
-  // store-the-snapshot. Resolves the Pod admission envelope of the built Job.
+  // Returns a new admission snapshot for `job` (store-the-snapshot). Errors are as in envelope.h.
   virtual absl::StatusOr<api::AdmissionSnapshot> ResolveSnapshot(const api::Job& job) = 0;
 
-  // take-the-snapshot, Refuse (docs/lifecycle/tables.md#refused-snapshot): the claim's Job cannot
-  // be judged.
+  // Handles a claim without a usable admission snapshot (take-the-snapshot,
+  // docs/lifecycle/tables.md#refused-snapshot).
   virtual api::PassResult Refuse(rules::JobRefusal refusal, const absl::Status& why) = 0;
 
-  // spend-the-approval. Spends the approval of a mutating claim. Called for mutating claims only.
+  // Marks the claim's approval as consumed (spend-the-approval). Called for mutating claims only.
   virtual StepResult Consume() = 0;
 
-  // mark-the-dispatch. Adds what the mark's patch carries besides dispatchStarted.
+  // Adds family-specific changes to the patch that sets dispatchStarted (mark-the-dispatch).
   virtual void AddToMark(api::ActiveOperation&) const {}
 
-  // I: the outcome of a mutating claim is unknown. `job` is the Job in hand, null when there is
-  // none whose UID may be recorded. `why` is a message for people.
+  // Records an unknown outcome for a mutating claim. `job` is the Job whose UID to record, or null.
+  // `why` is a message for users.
   virtual api::PassResult Unaccounted(const api::Stored<api::Job>* job, absl::string_view why) = 0;
 
-  // retry-the-reading: a read-only claim runs again under a new attempt. `job` as above.
+  // Starts another attempt of a read-only claim (retry-the-reading). Arguments are as above.
   virtual api::PassResult RetryReadOnly(const api::Stored<api::Job>* job,
                                         absl::string_view why) = 0;
 };
 
-// Runs the steps in `context.design.order`. Called with an undispatched claim, or a read-only one,
-// when no Job stands under its name (verdict Dispatch).
-// Errors (in the result): a mutating claim that may have dispatched is refused before any step
-// (refuse-a-second-dispatch); any API error, with the claim kept.
+// Runs the steps in `context.design.order` until one ends the pass. Call it for an undispatched or
+// read-only claim whose Job does not exist.
+// Errors (in the result): FailedPrecondition for an unknown operation type or a mutating claim that
+// may already have been dispatched (refuse-a-second-dispatch); any API error, which leaves the
+// claim active.
 api::PassResult Dispatch(FamilyDispatch& family, const Context& context);
 
 }  // namespace lifecycle::dispatch

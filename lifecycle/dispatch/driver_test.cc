@@ -29,8 +29,8 @@ using Steps = std::vector<std::string>;
 
 constexpr char kNamespace[] = "default";
 
-// A family whose steps only say that they were taken, over a claim kept in memory. Its claims are a
-// migration's, so that Jobs are built and matched as they are for real.
+// A fake family that records its steps and holds its claim in memory. It uses the real
+// PtahMigration Job builder and matcher.
 class FakeFamily final : public FamilyDispatch {
  public:
   FakeFamily(api::Client& client, const api::Configuration& configuration, const char* type,
@@ -114,7 +114,7 @@ class FakeFamily final : public FamilyDispatch {
   }
 
   std::string failing;             // The step or write that fails.
-  std::set<std::string> asked_at;  // Where in the code writes of the claim were asked for.
+  std::set<std::string> asked_at;  // The source locations of claim writes.
 
  private:
   static const rules::OperationTraits& operation_of(const char* type) {
@@ -165,13 +165,12 @@ class DriverTest : public ::testing::Test {
     const Context context = {client_, memory_, configuration_, timing_, design_};
     return Dispatch(family_, context);
   }
-  // Brings the claim to where only the last pass of a dispatch is left: realm held under its own
-  // epoch, snapshot stored.
+  // Runs the passes that record the Lease epoch and snapshot, leaving only the final one.
   void Prepare() {
     for (int pass = 0; pass < 2; ++pass) ASSERT_TRUE(Pass().status.ok());
     steps_.clear();
   }
-  // The same for a design in which these passes would mark: under the current order.
+  // The same, but in the current order, for designs that would set the mark in these passes.
   void PrepareThenExchange(const char* names) {
     Prepare();
     design_ = *Exchanged(CurrentDesign(), names);
@@ -219,7 +218,7 @@ TEST_F(DriverTest, EndsThePassAfterTheEpochAndAfterTheSnapshotAndThenTakesTheRes
             env_.At<api::Job>(kNamespace, family_.claim().job_name()).metadata().uid());
 }
 
-TEST_F(DriverTest, AWriteNamesTheStepThatAskedForIt) {
+TEST_F(DriverTest, WritesRecordTheirCallSite) {
   Prepare();
   family_.asked_at.clear();
   ASSERT_TRUE(Pass().status.ok());
@@ -273,7 +272,7 @@ TEST_F(DriverTest, AnUnresolvableSnapshotIsRefused) {
   EXPECT_EQ(env_.journal().back(), "refuse-without-a-snapshot");
 }
 
-TEST_F(DriverTest, AnEnvelopeThatCannotBeReadNowRefusesNothing) {
+TEST_F(DriverTest, SnapshotReadErrorDoesNotRefuseClaim) {
   ASSERT_TRUE(Pass().status.ok());
   steps_.clear();
   env_.refuse_read = [](const api::Key& key) {
@@ -285,14 +284,14 @@ TEST_F(DriverTest, AnEnvelopeThatCannotBeReadNowRefusesNothing) {
   EXPECT_EQ(steps_, (Steps{"authorize", "lease", "stage"}));
 }
 
-TEST_F(DriverTest, WhatAClaimHasResolvedIsNotReadAgain) {
+TEST_F(DriverTest, StoredSnapshotIsNotResolvedAgain) {
   Prepare();
   env_.Erase<api::ServiceAccount>(kNamespace, api::kDefaultServiceAccount);
   EXPECT_EQ(Pass().requeue_after_ms, timing_.requeue_after_record_ms);
   EXPECT_EQ(steps_.back(), "record");
 }
 
-TEST_F(DriverTest, ATemplateThatMovesIsTakenAnewOnceAndThenRefused) {
+TEST_F(DriverTest, ChangedTemplateIsRefreshedOnceThenRefused) {
   Prepare();
   configuration_.controller_revision += "-next";
   EXPECT_EQ(Pass().requeue_after_ms, 0);
@@ -322,7 +321,7 @@ TEST_F(DriverTest, ACreateRefusedBeforeStorageWithdrawsTheMarkAndIsTheError) {
   EXPECT_EQ(env_.journal().back(), "withdraw-the-mark");
 }
 
-TEST_F(DriverTest, AfterAnAmbiguousCreateTheNextPassLooksUnderTheMark) {
+TEST_F(DriverTest, AmbiguousCreateLeavesTheMark) {
   Prepare();
   HandleCreate({0, "", "connection lost"});
   EXPECT_EQ(Pass().status.message(), "connection lost");
@@ -331,7 +330,7 @@ TEST_F(DriverTest, AfterAnAmbiguousCreateTheNextPassLooksUnderTheMark) {
   EXPECT_EQ(env_.journal().back(), "look-again-after-an-unclear-create");
 }
 
-TEST_F(DriverTest, ANameThatIsTakenMayBeTheClaimsOwn) {
+TEST_F(DriverTest, AlreadyExistsMayBeTheClaimsOwnJob) {
   Prepare();
   HandleCreate({409, api::kAlreadyExists, "taken"});
   EXPECT_EQ(Pass().status.message(), "taken");
@@ -357,7 +356,7 @@ TEST_F(DriverTest, AJobThatIsNotTheOneSentIsNotRecorded) {
     env_.after_write = nullptr;
     env_.Edit<api::Job>(kNamespace, request.key.name, [](api::Job& job) {
       job.mutable_spec()->mutable_template_()->mutable_spec()->mutable_containers(0)->set_image(
-          "somebody/else@sha256:" + std::string(64, '0'));
+          "other/image@sha256:" + std::string(64, '0'));
     });
   };
   EXPECT_TRUE(Pass().status.ok());
@@ -366,7 +365,7 @@ TEST_F(DriverTest, AJobThatIsNotTheOneSentIsNotRecorded) {
   EXPECT_EQ(env_.journal().back(), "doubt-a-mismatched-job");
 }
 
-// --- Exchanged steps: each really does its own work wherever it stands. ---
+// --- Swapped steps: each step runs in any position. ---
 
 TEST_F(DriverTest, LeaseBeforeAuthorizeTakesTheRealmFirst) {
   PrepareThenExchange("authorize,lease");
@@ -375,7 +374,7 @@ TEST_F(DriverTest, LeaseBeforeAuthorizeTakesTheRealmFirst) {
   EXPECT_EQ(steps_, (Steps{"lease"}));
 }
 
-TEST_F(DriverTest, LeaseBeforeAuthorizeDoesNotAskWhileTheRealmIsTaken) {
+TEST_F(DriverTest, LeaseBeforeAuthorizeSkipsAuthorizationWhileContended) {
   design_ = *Exchanged(CurrentDesign(), "authorize,lease");
   LetRivalHoldRealm();
   EXPECT_EQ(Pass().requeue_after_ms, timing_.contention_max_ms);
@@ -407,7 +406,7 @@ TEST_F(DriverTest, MarkBeforeSnapshotMarksWithoutAnEnvelope) {
   EXPECT_EQ(steps_, (Steps{"authorize", "lease", "stage", "mark", "consume"}));
 }
 
-TEST_F(DriverTest, MarkBeforeConsumeMarksBesideAnUnspentApproval) {
+TEST_F(DriverTest, MarkBeforeConsumeMarksWithUnconsumedApproval) {
   PrepareThenExchange("consume,mark");
   family_.failing = "consume";
   EXPECT_FALSE(Pass().status.ok());
@@ -429,7 +428,7 @@ TEST_F(DriverTest, ConfirmBeforeCreateFindsNothingAndReturnsThatError) {
   EXPECT_TRUE(family_.claim().dispatch_started());
 }
 
-TEST_F(DriverTest, RecordBeforeConfirmRecordsAJobNobodyReadBack) {
+TEST_F(DriverTest, RecordBeforeConfirmRecordsUnconfirmedJob) {
   PrepareThenExchange("confirm,record");
   read_back_fails_ = true;
   EXPECT_FALSE(Pass().status.ok());
@@ -437,7 +436,7 @@ TEST_F(DriverTest, RecordBeforeConfirmRecordsAJobNobodyReadBack) {
   EXPECT_FALSE(family_.claim().job_uid().empty());
 }
 
-TEST_F(DriverTest, AnUndisturbedPassOfRecordBeforeConfirmStillConfirms) {
+TEST_F(DriverTest, RecordBeforeConfirmStillConfirmsWithoutFaults) {
   PrepareThenExchange("confirm,record");
   EXPECT_EQ(Pass().requeue_after_ms, timing_.requeue_after_record_ms);
   EXPECT_EQ(steps_.back(), "confirm");
@@ -466,7 +465,7 @@ TEST_F(ReadOnlyDriverTest, AnAmbiguousCreateIsAnErrorAndARetryFindsItsJob) {
   EXPECT_EQ(env_.journal().back(), "look-again-after-an-unclear-create");
 }
 
-TEST_F(ReadOnlyDriverTest, ANameThatIsTakenAsksForANewAttempt) {
+TEST_F(ReadOnlyDriverTest, AlreadyExistsStartsNewAttempt) {
   ASSERT_TRUE(Pass().status.ok());
   HandleCreate({409, api::kAlreadyExists, "taken"});
   EXPECT_TRUE(Pass().status.ok());

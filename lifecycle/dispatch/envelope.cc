@@ -27,7 +27,7 @@ using api::Stored;
 
 constexpr char kLimitsOfContainers[] = "Container";
 
-// The two that read: the manager through its door, the webhook straight from the store.
+// Adapters that give the manager's Client and the webhook's DirectReader a common interface.
 struct ThroughEnv {
   api::Client& client;
 
@@ -112,7 +112,7 @@ const std::string& AccountOf(const PodSpec& pod) {
   return pod.service_account_name().empty() ? unnamed : pod.service_account_name();
 }
 
-// A Pod that names no class is of the one that is everybody's, where there is one.
+// A Pod without a priority class gets the global default, if there is one.
 template <class Reader>
 absl::Status BindPriorityClass(const PodSpec& pod, const Reader& reader,
                                api::PriorityClassSnapshot* bound) {

@@ -1,10 +1,9 @@
-// The Pod admission envelope: what shapes a Job's Pods besides the Job, read, bound and compared.
+// Takes and checks admission snapshots, which record the objects that affect a Job's Pods.
 //
-// An API server makes a Pod of more than its template: the service account it runs as, the limit
-// ranges of its namespace, the class it runs in, the class that ranks it. A snapshot binds each of
-// them as it stands when the claim's Job is built, by name, UID and version. Nothing is read again
-// for a claim that has its snapshot: what moved since is seen where a Pod is admitted, and a Pod of
-// anything else than what was bound is refused there.
+// Admission plugins modify a Pod based on its ServiceAccount, LimitRanges, RuntimeClass and
+// PriorityClass. A snapshot (the Pod admission envelope) records the name, UID and version of each
+// when the Job is built. The controller does not read them again; the webhook rejects the Pod if
+// any has changed.
 //
 // See: store-the-snapshot, docs/lifecycle/objects.md#admission-snapshot,
 // docs/lifecycle/objects.md#pod-intent-webhook.
@@ -26,20 +25,20 @@ class PodSpec;
 
 namespace lifecycle::dispatch {
 
-// Returns the envelope that the Pods of the claim's Job are held to. Errors: NotFound, as the
-// server words it, when an object is missing that the Pods need; FailedPrecondition when what
-// stands cannot be bound; any other ApiError means that nothing was learned.
+// Reads the objects that affect the Pods of `job` and returns their snapshot.
+// Errors: NotFound if a required object is missing; FailedPrecondition for too many LimitRanges or
+// several default PriorityClasses; any other API error.
 absl::StatusOr<api::AdmissionSnapshot> ResolveSnapshot(const api::Job& job,
                                                        const api::ActiveOperation& claim,
                                                        api::Client& client);
 
-// Judges whether what the snapshot binds still is what shapes the Job's Pods.
-// Errors: FailedPrecondition says what moved; NotFound what is gone.
+// Returns OK if the objects that affect the Pods of `job` still match `snapshot`.
+// Errors: NotFound if a required object is missing; FailedPrecondition for any other change.
 absl::Status CheckSnapshotCurrent(const api::AdmissionSnapshot& snapshot, const api::Job& job,
                                   const api::DirectReader& reader);
 
-// True when the Pod is what an API server makes of the template under what the snapshot binds: the
-// names the template left open are filled in, a node may be assigned, and nothing else differs.
+// Returns whether `pod` equals `pod_template` except for the defaulted service account and priority
+// class, and the assigned node.
 bool IsWithin(const api::AdmissionSnapshot& snapshot, const api::PodSpec& pod_template,
               const api::PodSpec& pod);
 

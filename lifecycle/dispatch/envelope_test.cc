@@ -23,7 +23,7 @@ T Named(const std::string& namespace_, const std::string& name) {
   return object;
 }
 
-// A Job that names its account and both classes, where each of them stands.
+// A Job that refers to an existing ServiceAccount, RuntimeClass and PriorityClass.
 class EnvelopeTest : public ::testing::Test {
  protected:
   EnvelopeTest() : client_(env_, "manager") {
@@ -72,7 +72,7 @@ TEST_F(EnvelopeTest, BindsEachObjectByNameUidAndVersion) {
   expect_bound(snapshot.limit_ranges(0).object(), {api::Kind::kLimitRange, kNamespace, "small"});
 }
 
-TEST_F(EnvelopeTest, IsUnresolvableWithoutAnythingThatThePodsNeed) {
+TEST_F(EnvelopeTest, FailsIfRequiredObjectIsMissing) {
   ASSERT_TRUE(Resolve().ok());
   for (const api::Key& key : {api::Key{api::Kind::kServiceAccount, kNamespace, "runner"},
                               api::Key{api::Kind::kRuntimeClass, "", "sandboxed"},
@@ -84,7 +84,7 @@ TEST_F(EnvelopeTest, IsUnresolvableWithoutAnythingThatThePodsNeed) {
   }
 }
 
-TEST_F(EnvelopeTest, APodThatNamesNothingHasTheDefaultAccountAndTheDefaultClassIfThereIsOne) {
+TEST_F(EnvelopeTest, UsesDefaultServiceAccountAndPriorityClass) {
   NameNothing();
   EXPECT_EQ(Resolve()->service_account().object().name(), api::kDefaultServiceAccount);
   EXPECT_FALSE(Resolve()->has_runtime_class());
@@ -104,7 +104,7 @@ TEST_F(EnvelopeTest, IsUnresolvableWithMoreLimitRangesThanASnapshotHolds) {
   EXPECT_EQ(Resolve().status().code(), absl::StatusCode::kFailedPrecondition);
 }
 
-TEST_F(EnvelopeTest, HoldsStillUntilAnythingBoundIsGoneOrMadeAnewOrEditedOrJoined) {
+TEST_F(EnvelopeTest, DetectsDeletedRecreatedEditedAndAddedObjects) {
   const api::AdmissionSnapshot snapshot = *Resolve();
   const api::Job job = sample_.Build();
   ASSERT_TRUE(CheckSnapshotCurrent(snapshot, job, env_).ok());
@@ -130,7 +130,7 @@ TEST_F(EnvelopeTest, HoldsStillUntilAnythingBoundIsGoneOrMadeAnewOrEditedOrJoine
   EXPECT_FALSE(moves([&] { env_.Put(Named<api::ServiceAccount>(kNamespace, "another")); }));
 }
 
-TEST_F(EnvelopeTest, APodIsWithinWhenOnlyWhatTheServerFillsInDiffersFromItsTemplate) {
+TEST_F(EnvelopeTest, PodMayDifferOnlyInServerDefaults) {
   NameNothing();
   AddClass("usual", true);
   const api::AdmissionSnapshot snapshot = *Resolve();

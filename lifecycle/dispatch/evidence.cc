@@ -36,7 +36,7 @@ const std::string* FindAnnotation(const Pod& pod, const char* key) {
   return found == annotations.end() ? nullptr : &found->second;
 }
 
-// Whether the envelope the claim stored accepts the Pod
+// Returns whether the Pod matches the admission snapshot
 // (docs/lifecycle/objects.md#pod-intent-webhook).
 bool Accepts(const api::AdmissionSnapshot& snapshot, const api::PodTemplateSpec* live,
              const Pod& pod) {
@@ -53,8 +53,8 @@ const api::ContainerStatus* ExecutorStatus(const Pod& pod) {
   return nullptr;
 }
 
-// A kubelet that cannot find a container calls it terminated too. That is no end that was seen: its
-// process may run on.
+// The kubelet also reports a container that it cannot find as terminated. Returns null in that
+// case, because the process may still be running.
 const api::ContainerStateTerminated* ExecutorTermination(const Pod& pod) {
   const api::ContainerStatus* executor = ExecutorStatus(pod);
   if (executor == nullptr || !executor->state().has_terminated()) return nullptr;
@@ -62,8 +62,8 @@ const api::ContainerStateTerminated* ExecutorTermination(const Pod& pod) {
   return end.reason() == api::reason::kContainerStatusUnknown ? nullptr : &end;
 }
 
-// How often the executor was started beyond the first time. It never should be, but a kubelet that
-// stops before it has noted a container starts another.
+// Returns the executor's restart count. Despite restartPolicy Never, a kubelet that crashes before
+// recording a container starts another.
 int64_t RestartsOf(const Pod& pod) {
   const api::ContainerStatus* executor = ExecutorStatus(pod);
   return executor == nullptr ? 0 : executor->restart_count();
@@ -95,7 +95,7 @@ PodEvidence EvidenceOf(const StoredPods& pods, const api::AdmissionSnapshot& sna
   return evidence;
 }
 
-// Whether every Pod that the Job ever had is among these. Without the Job nobody can say so.
+// Returns whether `pods` includes every Pod that the Job ever had. False if `job` is null.
 bool AreAllOf(const api::Job* job, const StoredPods& pods) {
   if (job == nullptr || MayHaveUncountedPods(*job)) return false;
   return job->status().succeeded() + job->status().failed() <= static_cast<int64_t>(pods.size());
@@ -138,8 +138,8 @@ bool MayStillRead(const Pod& pod, const api::Timing& timing, int64_t now_ms) {
   return now_ms - start_ms < bound_seconds * 1000 + timing.frame_window_ms;
 }
 
-// The server counts every change of a spec, and a deletion that has to wait. One change is the
-// manager's own: the cleanup TTL.
+// The generation increases with each spec change and when deletionTimestamp is set. The manager
+// makes one spec change itself: the cleanup TTL.
 bool MayHaveUncountedPods(const api::Job& job) {
   const int64_t cleaned = job.spec().has_ttl_seconds_after_finished() ? 1 : 0;
   const int64_t deleted = job.metadata().deletion_timestamp_ms() != 0 ? 1 : 0;
@@ -160,7 +160,7 @@ absl::StatusOr<bool> ReadingIsOver(api::Client& client, const api::Job& job,
 absl::StatusOr<bool> WillNotEnd(api::Client& client, const api::ActiveOperation& claim,
                                 const api::Job& job, const api::Timing& timing, int64_t now_ms) {
   if (claim.execution_not_after_ms() == 0) {
-    // What is decided takes a moment to be said, and its result is worth that.
+    // A finishing Job gets its terminal condition shortly; wait for it so that the result is used.
     const int64_t window_ms = 1000 * timing.termination_grace_seconds + timing.frame_window_ms;
     const int64_t decided_at_ms = EndOf(job).decided_at_ms;
     if (decided_at_ms != 0 && now_ms - decided_at_ms < window_ms) return false;
@@ -226,8 +226,7 @@ LogReading ReadExecutorLog(api::Client& client, api::Memory& memory, const api::
   if (now_ms - failure->second.first_failed_ms < timing.log_loss_window_ms) {
     return {LogReading::State::kRetry, "", timing.log_retry_ms};
   }
-  // Forgotten here and not when the outcome is stored: should that write fail, the window starts
-  // anew, which costs time and never an account.
+  // If storing the outcome fails, the retry window restarts. That only causes a delay.
   memory.log_failures.erase(failure);
   return {LogReading::State::kLost, "", 0};
 }
@@ -255,7 +254,7 @@ bool DispatchedApplyMayStillWrite(api::Client& client, absl::string_view namespa
         absl::StatusOr<api::Stored<api::Job>> job = client.Get<api::Job>(namespace_, step.name);
         if (job.ok()) {
           facts.job_read = rules::JobRead::kFound;
-          facts.over_by_clock = over;  // It was dispatched, whatever the claim says.
+          facts.over_by_clock = over;  // The Job exists, even if the claim is unmarked.
           facts.read = Standing(**job);
           read = *std::move(job);
         } else {

@@ -1,15 +1,15 @@
-// What a dispatched Job left to be read: its Pods, the executor's log, its frame or the summary
-// that stands in, and whether anything it started may still write.
+// Inspects a Job's Pods and logs to determine what ran and whether it may still be running.
 //
-// Pods are attributed by the exact owner reference (Job name, Job UID), never by labels, from a
-// direct list. Evidence is only ever trusted from exactly one Pod whose executor terminated.
+// Pods are listed uncached and matched by owner reference (Job name and UID), never by labels. A
+// result is trusted only if there is exactly one Pod and its executor terminated. All `now_ms`
+// parameters are wall-clock times in Unix milliseconds.
 //
-// See: gather-pod-evidence, wait-for-a-pod, trust-only-ended-pods, read-the-log,
-// parse-the-frame, let-the-summary-stand-in, docs/lifecycle/objects.md#pod-evidence,
+// See: gather-pod-evidence, wait-for-a-pod, trust-only-ended-pods, read-the-log, parse-the-frame,
+// let-the-summary-stand-in, docs/lifecycle/objects.md#pod-evidence,
 // docs/lifecycle/objects.md#frame-and-summary,
 // docs/lifecycle/tables.md#may-a-migration-still-write,
 // docs/lifecycle/tables.md#merging-pod-evidence, docs/lifecycle/tables.md#waiting-for-a-frame,
-// docs/lifecycle/tables.md#when-a-summary-stands-in.
+// docs/lifecycle/tables.md#summary-fallback.
 
 #ifndef LIFECYCLE_DISPATCH_EVIDENCE_H_
 #define LIFECYCLE_DISPATCH_EVIDENCE_H_
@@ -37,92 +37,93 @@ namespace lifecycle::dispatch {
 
 inline constexpr int kPodUidsMax = 8;
 
-// Which Job's Pods are meant. An empty UID names no Job, and then nothing is attributed.
+// Identifies a Job. An empty UID matches no Pods.
 struct JobIdentity {
   std::string namespace_;
   std::string name;
   std::string uid;
 };
 
-// Returns the Pods whose single owner reference is exactly that Job, controller and blocking,
-// sorted by (UID, name). Errors: the list could not be read.
+// Returns the Pods whose only owner reference is `job`, with controller and blockOwnerDeletion set,
+// sorted by UID and name. Fails if the Pods cannot be listed.
 absl::StatusOr<std::vector<api::Stored<api::Pod>>> PodsOf(api::Client& client,
                                                           const JobIdentity& job);
 
-// True when the Pod has reached Succeeded or Failed: that is what was last believed of it.
+// Returns whether the Pod's reported phase is Succeeded or Failed. On a lost node its process may
+// still be running.
 bool HasStopped(const api::Pod& pod);
 
-// Whether a reading's Pod may still read at `now_ms`. One that was never heard to stop counts until
-// its own deadline, the grace after it, and as long as the news may take.
+// Returns whether the Pod of a read-only operation may still be running. A Pod not reported as
+// stopped counts until its deadline, grace period and a reporting delay have passed.
 bool MayStillRead(const api::Pod& pod, const api::Timing& timing, int64_t now_ms);
 
-// Whether the Job may have started a Pod that it neither shows nor counts. Somebody else changed
-// its spec after it was created, be it there and back: a Job that is suspended loses its Pod
-// uncounted, and makes another when it is resumed.
+// Returns whether the Job may have had Pods that its status does not count, because another client
+// edited its spec. For example, suspending and resuming a Job replaces its Pod without counting it.
 bool MayHaveUncountedPods(const api::Job& job);
 
-// Whether the Job of a reading can no longer read: none of its Pods may, and it will start none. It
-// has ended, or says how it will, or is to have no Pods. Errors: the Pods could not be listed.
+// Returns whether a read-only Job can no longer access the database: it is finished, finishing or
+// paused, and MayStillRead is false for all its Pods. Fails if the Pods cannot be listed.
 absl::StatusOr<bool> ReadingIsOver(api::Client& client, const api::Job& job,
                                    const api::Timing& timing, int64_t now_ms);
 
-// Whether there is nothing to wait for although the claim's Job has not ended: its reading is over,
-// or the time of its run, and no executor was seen to end that could still be accounted for.
-// Errors: the Pods could not be listed.
+// Returns whether to stop waiting for an unfinished Job. For a read-only claim, this requires
+// ReadingIsOver. For an Apply, its deadline and grace periods must have passed without proof that
+// the executor terminated. Fails if the Pods cannot be listed.
 absl::StatusOr<bool> WillNotEnd(api::Client& client, const api::ActiveOperation& claim,
                                 const api::Job& job, const api::Timing& timing, int64_t now_ms);
 
 enum class EvidenceProblem {
   kNone,
   kMultiplicity,  // More than one Pod, or one whose executor was started more than once.
-  kIntent,        // A Pod with no UID, no snapshot, or one the envelope does not accept.
+  kIntent,        // A Pod has no UID or does not match the admission snapshot.
 };
 
 struct PodEvidence {
   std::vector<std::string> pod_uids;  // The first kPodUidsMax, sorted.
-  int64_t pod_count = 0;  // Each time that a Pod's executor was started again counts as one more.
+  int64_t pod_count = 0;              // The number of Pods plus executor restarts.
   EvidenceProblem problem = EvidenceProblem::kNone;
-  // The one Pod, when there is exactly one and it has no problem.
+  // Set only if there is exactly one Pod and `problem` is kNone.
   std::string pod_name;
   std::string pod_uid;
   bool trusted = false;             // Its executor terminated.
   std::string termination_message;  // Only when trusted.
   bool all_stopped = true;          // Every Pod counted has stopped.
 
-  // Exactly one accepted Pod terminated: the executor's end is proven.
+  // Returns whether there is exactly one valid Pod and its executor terminated.
   bool ExecutorEndProven() const {
     return problem == EvidenceProblem::kNone && pod_count == 1 && trusted;
   }
 };
 
-// Reads the evidence of one Job's Pods, held to `snapshot` (the claim's) and, where a Job is in
-// hand, to its template. `live` may be null. Errors: the list could not be read.
+// Lists the Pods of `job` and validates them against the claim's `snapshot` and, unless null, the
+// Job's template `live`. Fails if the Pods cannot be listed.
 absl::StatusOr<PodEvidence> CollectPodEvidence(api::Client& client, const JobIdentity& job,
                                                const api::AdmissionSnapshot& snapshot,
                                                const api::PodTemplateSpec* live);
 
-// Merges what was seen into a proof's record (docs/lifecycle/tables.md#merging-pod-evidence):
-// sorted union, first eight kept, a count that never decreases, OutcomeUnknown for good as soon as
-// it exceeds one. Returns whether it grew.
+// Merges `seen` into `record` and returns whether it changed. Retains the first eight UIDs of the
+// sorted union and never lowers the count. A count above one permanently sets OutcomeUnknown
+// (docs/lifecycle/tables.md#merging-pod-evidence).
 bool MergePodEvidence(const PodEvidence& seen, api::PendingObservation& record);
 
-// The executor's log (read-the-log).
+// The result of reading the executor's log (read-the-log).
 struct LogReading {
   enum class State {
     kRead,
     kRetry,  // The read failed and may yet succeed; wait `retry_after_ms`.
-    kLost,   // Stands in for "no frame".
+    kLost,   // The log is unavailable; treat it as having no frame.
   };
   State state = State::kLost;
   std::string text;
   int64_t retry_after_ms = 0;
 };
+// Reads the log of the Pod in `evidence`. Returns kLost on NotFound, or once reads have failed for
+// `timing.log_loss_window_ms`, as tracked in `memory`.
 LogReading ReadExecutorLog(api::Client& client, api::Memory& memory, const api::Timing& timing,
                            const JobIdentity& job, const PodEvidence& evidence);
 
-// Whether anything the claim dispatched may still write (03, 9), for a migration's Apply, at
-// `now_ms` of this node's wall clock. `in_hand` is the Job this pass read under the claim's name,
-// or null. A read that could not say counts as yes.
+// Returns whether a PtahMigration's Apply may still write to the database. `in_hand` is the Job
+// that this pass already read under the claim's name, or null. A failed read counts as true.
 bool DispatchedApplyMayStillWrite(api::Client& client, absl::string_view namespace_,
                                   const api::ActiveOperation& claim, const api::Job* in_hand,
                                   int64_t now_ms);

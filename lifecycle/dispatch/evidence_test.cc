@@ -6,9 +6,9 @@
 #include "lifecycle/api/client.h"
 #include "lifecycle/api/errors.h"
 #include "lifecycle/api/names.h"
-#include "lifecycle/testing/workload_samples.h"
 #include "lifecycle/testing/cluster_samples.h"
 #include "lifecycle/testing/memory_env.h"
+#include "lifecycle/testing/workload_samples.h"
 
 namespace lifecycle::dispatch {
 namespace {
@@ -76,8 +76,8 @@ TEST_F(EvidenceTest, APodWhoseExecutorNeverTerminatedIsNotTrusted) {
   EXPECT_FALSE(evidence.ExecutorEndProven());
 }
 
-// It is what a kubelet says that cannot find the container.
-TEST_F(EvidenceTest, AnExecutorThatIsMissedWasNotSeenToEnd) {
+// The kubelet reports this when it cannot find the container.
+TEST_F(EvidenceTest, ContainerStatusUnknownDoesNotProveTermination) {
   api::Pod pod = EndedPod("p");
   pod.mutable_status()
       ->mutable_container_statuses(0)
@@ -97,7 +97,7 @@ TEST_F(EvidenceTest, AnExecutorThatWasStartedTwiceIsNoEvidence) {
   EXPECT_EQ(Collect().pod_count, 2);
 }
 
-TEST_F(EvidenceTest, AJobWhoseSpecSomebodyChangedMayHaveHadOtherPods) {
+TEST_F(EvidenceTest, ExternallyEditedJobMayHaveUncountedPods) {
   job_.mutable_metadata()->set_generation(1);
   EXPECT_FALSE(MayHaveUncountedPods(job_));
   job_.mutable_metadata()->set_generation(2);
@@ -108,7 +108,7 @@ TEST_F(EvidenceTest, AJobWhoseSpecSomebodyChangedMayHaveHadOtherPods) {
   EXPECT_TRUE(MayHaveUncountedPods(job_));
 }
 
-// Somebody's sidecar ends when it likes.
+// An injected sidecar may exit at any time.
 TEST_F(EvidenceTest, AnotherContainerThatEndedProvesNothing) {
   api::Pod pod = EndedPod("p");
   pod.mutable_status()->mutable_container_statuses(0)->set_name("sidecar");
@@ -119,9 +119,9 @@ TEST_F(EvidenceTest, AnotherContainerThatEndedProvesNothing) {
 }
 
 // docs/lifecycle/objects.md#constants: a node that sets its clock forward loses no log.
-TEST_F(EvidenceTest, ALogIsGivenUpByTheMonotonicClock) {
+TEST_F(EvidenceTest, LogTimeoutUsesMonotonicClock) {
   store_.Put(EndedPod("p"));
-  store_.log_error = api::ToStatus({500, "InternalError", "the kubelet does not answer"});
+  store_.log_error = api::ToStatus({500, "InternalError", "the kubelet does not respond"});
   const PodEvidence evidence = Collect();
   const auto read = [&] {
     return ReadExecutorLog(client_, memory_, timing_, Identity(), evidence).state;
@@ -157,20 +157,20 @@ TEST_F(EvidenceTest, MoreThanOnePodIsNoEvidenceAndUidsAreSorted) {
   EXPECT_FALSE(evidence.trusted);
 }
 
-TEST_F(EvidenceTest, OnlyEightPodUidsAreKeptAndAllAreCounted) {
+TEST_F(EvidenceTest, RecordsEightPodUidsAndCountsAll) {
   for (char name = 'a'; name < 'a' + 10; ++name) store_.Put(EndedPod(std::string(1, name)));
   EXPECT_EQ(Collect().pod_uids.size(), 8u);
   EXPECT_EQ(Collect().pod_count, 10);
 }
 
-TEST_F(EvidenceTest, APodOutsideTheEnvelopeIsAForeignOne) {
+TEST_F(EvidenceTest, FlagsPodOutsideTheEnvelope) {
   api::Pod other_image = EndedPod("p");
   other_image.mutable_spec()->mutable_containers(0)->set_image(samples::Pinned('f'));
   store_.Put(other_image);
   EXPECT_EQ(Collect().problem, EvidenceProblem::kIntent);
 
   api::Pod other_account = EndedPod("p");
-  other_account.mutable_spec()->set_service_account_name("somebody");
+  other_account.mutable_spec()->set_service_account_name("other");
   store_.Put(other_account);
   EXPECT_EQ(Collect().problem, EvidenceProblem::kIntent);
 
@@ -181,7 +181,7 @@ TEST_F(EvidenceTest, APodOutsideTheEnvelopeIsAForeignOne) {
   EXPECT_EQ(Collect().problem, EvidenceProblem::kIntent);
 }
 
-TEST_F(EvidenceTest, MergedEvidenceNeverShrinksAndASecondPodIsForGood) {
+TEST_F(EvidenceTest, MergedEvidenceNeverShrinks) {
   api::PendingObservation record;
   record.set_outcome(api::proof_outcome::kApplySucceeded);
   PodEvidence seen;
@@ -200,7 +200,7 @@ TEST_F(EvidenceTest, MergedEvidenceNeverShrinksAndASecondPodIsForGood) {
   EXPECT_EQ(record.apply_pod_uids_size(), 2);
 }
 
-TEST_F(EvidenceTest, ALogThatCanBeReadForgetsEarlierFailures) {
+TEST_F(EvidenceTest, SuccessfulLogReadClearsFailures) {
   store_.Put(EndedPod("p"));
   memory_.log_failures["p-uid"] = {1};
   store_.logs["p"] = "text";
@@ -237,17 +237,17 @@ TEST_F(EvidenceTest, AnEndedJobMayStillWriteUntilItsPodsHaveStopped) {
   condition->set_status("True");
   store_.Put(PodOf("p", "Running"));
   EXPECT_TRUE(MayStillWrite(&job_));
-  // Failed by the word of its node: nobody saw the executor end.
+  // The Pod is reported as Failed, but the executor's termination was not observed.
   store_.Put(PodOf("p", "Failed"));
   EXPECT_TRUE(MayStillWrite(&job_));
   store_.Put(EndedPod("p"));
   EXPECT_FALSE(MayStillWrite(&job_));
-  // Another one came and went, and its node may be lost.
+  // A second Pod was deleted, and its node may be lost.
   job_.mutable_status()->set_failed(2);
   EXPECT_TRUE(MayStillWrite(&job_));
 }
 
-TEST_F(EvidenceTest, AReadingIsOverWhenItCanReadNoMore) {
+TEST_F(EvidenceTest, ReadOnlyJobIsOverOnceNoPodCanRun) {
   const auto over = [&] { return *ReadingIsOver(client_, job_, timing_, store_.wall_ms); };
   api::Pod pod = PodOf("p", "Running");
   pod.mutable_status()->set_start_time_ms(store_.wall_ms);
@@ -265,7 +265,7 @@ TEST_F(EvidenceTest, AReadingIsOverWhenItCanReadNoMore) {
   EXPECT_TRUE(over());
 }
 
-TEST_F(EvidenceTest, AMissingJobIsNotEnough) {
+TEST_F(EvidenceTest, MissingJobMayStillWrite) {
   store_.Put(PodOf("p", "Running"));
   EXPECT_TRUE(MayStillWrite(nullptr));
   store_.Remove({api::Kind::kPod, "app", "p"});

@@ -1,10 +1,9 @@
-// The fence in front of state that a newer manager wrote.
+// Prevents a manager from acting on state written by a newer version.
 //
-// A manager that does not know what a later one meant by a record must not touch the resource that
-// holds it: no finalizer, no Lease, no binding, no claim, and no release either. So every pass asks
-// here first, after its first direct read and after any later one; and the same question is asked
-// of every stored object when a manager starts and before the CRDs are changed, so that an upgrade
-// fails as a whole while the release in force keeps running.
+// A manager must make no write for a resource whose state it cannot interpret, not even a Lease
+// release. Every pass therefore checks the state version after each uncached read of the resource.
+// All stored objects are also checked at startup and before CRD updates, so that an incompatible
+// rollout fails while the current release is still running.
 //
 // See: refuse-newer-state, fence-first, newer-state-is-untouched,
 // docs/lifecycle/tables.md#version-fence.
@@ -22,17 +21,15 @@
 
 namespace lifecycle::dispatch {
 
-// OK when every fenced field of the object was written by a manager whose state version is at most
-// `supported`. A record that is absent holds nothing to refuse. Errors: FailedPrecondition, which
-// names the object and the version found.
+// Returns OK if the controllerStateVersion of each fenced record is between 0 and `supported`,
+// ignoring absent records. Otherwise returns FailedPrecondition, naming the object and version.
 absl::Status StateSupported(const api::PtahSchema& schema, int64_t supported);
 absl::Status StateSupported(const api::PtahMigration& migration, int64_t supported);
 absl::Status StateSupported(const api::PtahSchemaPlan& plan, int64_t supported);
 absl::Status StateSupported(const api::PtahMigrationPlan& plan, int64_t supported);
 
-// refuse-newer-state, of one pass over a resource of either family: StateSupported for this
-// manager, and said in the journal where it refuses. The pass ends with the error and has written
-// nothing.
+// Calls StateSupported with this manager's version and logs refuse-newer-state on failure. The
+// caller must then end the pass without writing.
 template <class Resource>
 absl::Status FencePass(const Resource& resource, const Context& context) {
   absl::Status supported = StateSupported(resource, context.configuration.controller_state_version);
@@ -40,10 +37,8 @@ absl::Status FencePass(const Resource& resource, const Context& context) {
   return supported;
 }
 
-// refuse-newer-state, at startup and before every update of the CRDs: the same of every stored
-// object of the four kinds that carry a version, in every namespace, by direct lists. Errors:
-// FailedPrecondition for the first object that a newer manager wrote; the API server's when a list
-// failed, which proves nothing and so refuses as well.
+// Calls StateSupported on all objects of the four kinds above in all namespaces, using uncached
+// lists. Returns the first FailedPrecondition or API error.
 absl::Status CheckStoredState(api::Client& client, int64_t supported);
 
 }  // namespace lifecycle::dispatch

@@ -16,7 +16,7 @@ namespace {
 
 constexpr int64_t kSupported = 3;
 
-// Every fenced field of a resource, as a place to store a version in.
+// Setters for every fenced version field of a resource.
 using Place = std::function<void(int64_t)>;
 
 template <class Object>
@@ -79,7 +79,7 @@ Object Versioned(const std::string& namespace_, const std::string& name, int64_t
   return object;
 }
 
-// A store with an object of every kind, all of them this manager's own, and one more of a kind.
+// A store with a supported object of every kind, plus one extra object.
 template <class Object>
 void ExpectOneNewerObjectToFailTheUpgrade(const std::string& kind) {
   SCOPED_TRACE(kind);
@@ -114,7 +114,7 @@ class UnlistableEnv final : public api::Env {
     const auto* list = std::get_if<api::ListCall>(&call.body);
     api::Response response;
     if (list != nullptr && list->kind == kind_)
-      response.status = absl::UnavailableError("no answer");
+      response.status = absl::UnavailableError("no response");
     return response;
   }
 

@@ -1,4 +1,4 @@
-// A family's finalizer on its resource: the one hold a stored claim or record has on a deletion.
+// Helpers for the finalizer that blocks a resource's deletion while it has unfinished work.
 //
 // See: finalizer-added, finalizer-removed, docs/lifecycle/objects.md#finalizer,
 // docs/lifecycle/objects.md#copy-of-an-unresolved-run.
@@ -13,11 +13,13 @@
 
 namespace lifecycle::dispatch {
 
+// Returns whether `metadata` lists `finalizer`.
 inline bool HasFinalizer(const api::ObjectMeta& metadata, absl::string_view finalizer) {
   const auto& held = metadata.finalizers();
   return std::find(held.begin(), held.end(), finalizer) != held.end();
 }
 
+// Removes `finalizer` from `metadata`, if present. The caller writes the object.
 inline void DropFinalizer(absl::string_view finalizer, api::ObjectMeta& metadata) {
   auto* held = metadata.mutable_finalizers();
   held->erase(std::remove(held->begin(), held->end(), finalizer), held->end());

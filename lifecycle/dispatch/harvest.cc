@@ -16,7 +16,7 @@ using api::PassResult;
 constexpr char kResultUnreadable[] = "ResultUnreadable";
 constexpr char kRunnerRefused[] = "RunnerProtocolRefused";
 
-// The rule by which Pods that cannot be trusted cost a claim its account, or its attempt.
+// Returns the name of the rule to log for untrustworthy Pods.
 const char* RuleForProblem(EvidenceProblem problem, bool mutating) {
   if (problem == EvidenceProblem::kMultiplicity)
     return mutating ? "doubt-two-pods" : "retry-over-two-pods";
@@ -86,7 +86,7 @@ PassResult Harvest::ReadFrame(const std::string& log) {
   return EvaluateUnread(frame, log);
 }
 
-// refuse-a-foreign-frame, and what a family may still read instead.
+// Handles a missing or invalid frame (refuse-a-foreign-frame, let-the-summary-stand-in).
 PassResult Harvest::EvaluateUnread(const api::FrameResult& frame, const std::string& log) {
   if (frame.failure == api::FrameFailure::kProtocolMismatch) {
     context_.client.Journal("refuse-a-foreign-frame");

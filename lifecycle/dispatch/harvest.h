@@ -1,10 +1,9 @@
-// Reading what a terminal Job left: its one Pod, the executor's log, the frame in it.
+// Collects the result of a finished Job from the frame in its Pod's log.
 //
-// A terminal Job is not an outcome. The account comes from a frame bound to the claim's attempt, in
-// the log of the one Pod that the claim's envelope accepts and whose executor terminated. Doubt
-// costs a read-only claim another attempt and a mutating one its account. How far the evidence is
-// believed is decided here, once for both families; a family supplies what a believed frame comes
-// to, and what becomes of a claim whose result cannot be believed.
+// Job status alone does not determine the outcome. A result is trusted only if the Job had exactly
+// one Pod, the Pod matches the admission snapshot, its executor terminated, and the frame names
+// this operation. Otherwise a read-only claim is retried and a mutating claim gets an unknown
+// outcome. Harvest makes this decision; each family's subclass records it.
 //
 // See: leave-results-of-moved-inputs-unread, gather-pod-evidence, wait-for-a-pod,
 // trust-only-ended-pods, read-the-log, parse-the-frame, refuse-a-foreign-frame,
@@ -33,52 +32,53 @@
 
 namespace lifecycle::dispatch {
 
-// One terminal Job being read in one pass. Every function that returns a PassResult ends the pass.
+// Processes one finished Job in one pass. The caller ends the pass with any returned PassResult.
 class Harvest {
  public:
   virtual ~Harvest() = default;
 
-  // gather-pod-evidence to refuse-a-foreign-frame. The job was held to its claim in this pass, and
-  // the claim's inputs still hold.
+  // Reads the Pods, log and frame, then calls the matching hook below. Requeues if the result may
+  // still arrive; returns an error if the Pods cannot be listed. The caller must have checked in
+  // this pass that the Job matches the claim and that the claim's inputs are unchanged.
   api::PassResult Read();
 
-  // leave-results-of-moved-inputs-unread: whatever the Job says, a result of moved inputs is not
-  // read.
+  // Ends a claim whose inputs changed while the Job ran, without reading the result
+  // (leave-results-of-moved-inputs-unread).
   api::PassResult SettleMovedInputs();
 
  protected:
-  // Nothing is owned; everything outlives the harvest. `job` is the claim's own, and has ended.
+  // The arguments must outlive this object. `job` is the claim's finished Job.
   Harvest(const ClaimHolder& holder, const api::Stored<api::Job>& job, const Context& context)
       : holder_(holder), job_(job), context_(context), end_(EndOf(*job)) {}
 
-  // The instant of the pass.
+  // Returns the pass's wall-clock time in Unix milliseconds.
   virtual int64_t NowMs() = 0;
-  // A valid frame of this operation and attempt, from the one trusted Pod.
+  // Handles a validated frame from the trusted Pod.
   virtual api::PassResult UseFrame(const api::FramePayload& frame) = 0;
-  // let-the-summary-stand-in. Ends the pass where something else accounts for the run although no
-  // frame could be read; asked for mutating claims. `log` is what could be read of it.
+  // Called for a mutating claim without a readable frame; `log` is whatever could be read. Returns
+  // a result if other evidence determines the outcome (let-the-summary-stand-in), or else nullopt.
   virtual StepResult StandIn(const api::FrameResult& frame, const std::string& log);
-  // What becomes of the claim: its outcome is unknown (doubt-the-run), it runs again
-  // (retry-the-reading), or it goes and nothing of it is read
-  // (leave-results-of-moved-inputs-unread, read-only).
+  // Handle a claim without a usable result: record an unknown outcome (doubt-the-run), start
+  // another attempt (retry-the-reading), or drop a read-only claim
+  // (leave-results-of-moved-inputs-unread). `why` is a message for users.
   virtual api::PassResult Unaccounted(absl::string_view why) = 0;
   virtual api::PassResult Retry(absl::string_view why) = 0;
   virtual api::PassResult Discard(absl::string_view why) = 0;
 
-  // Disposes of the claim as the fault says, for this family and operation.
+  // Calls Unaccounted, Retry or Discard, depending on `fault`, the family and the operation.
   api::PassResult HandleFault(rules::HarvestFault fault, absl::string_view why);
 
   const JobEnd& end() const { return end_; }
-  // Null until the Pods were listed, and for inputs that moved, when they never are.
+  // Returns null until Read has listed the Pods. SettleMovedInputs does not list them.
   const PodEvidence* evidence() const { return evidence_ ? &*evidence_ : nullptr; }
-  // What a frame or a summary of this attempt has to say of itself.
+  // Returns the values that this claim's frame or summary must contain.
   api::FrameExpectation Expectation() const;
 
  private:
   JobIdentity Identity() const;
   bool PodMayStillAppear();
-  // A Pod that came and went is counted by its Job: more than one that ended is more than one Pod.
-  // So is one that its Job may have lost uncounted.
+  // Flags multiple executions if the Job's status counts more than one finished Pod, or if the Job
+  // may have had Pods that it did not count.
   void CountDeletedPods();
   std::optional<int64_t> AgeMs();
   api::PassResult ReadLog();
@@ -94,7 +94,7 @@ class Harvest {
   std::optional<PodEvidence> evidence_;
 };
 
-// What became of parsing the frame, as far as waiting and the summary are concerned.
+// Classifies a parse result as read, possibly still arriving, or refused.
 rules::FrameOutcome OutcomeOf(const api::FrameResult& frame);
 
 }  // namespace lifecycle::dispatch

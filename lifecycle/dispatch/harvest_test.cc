@@ -7,16 +7,16 @@
 #include "lifecycle/api/errors.h"
 #include "lifecycle/api/frame.pb.h"
 #include "lifecycle/api/names.h"
-#include "lifecycle/testing/workload_samples.h"
 #include "lifecycle/testing/cluster_samples.h"
 #include "lifecycle/testing/memory_env.h"
+#include "lifecycle/testing/workload_samples.h"
 
 namespace lifecycle::dispatch {
 namespace {
 
 using api::PassResult;
 
-// A migration's claim: an Apply, or made a reading by its type.
+// A PtahMigration claim: an Apply, unless the test changes its type.
 class Holder final : public ClaimHolder {
  public:
   Holder(const api::PtahMigration& migration, rules::Family family)
@@ -36,7 +36,7 @@ class Holder final : public ClaimHolder {
   const rules::Family family_;
 };
 
-// A family that only says what it was asked for.
+// A fake family that records which hook was called.
 class Recorded final : public Harvest {
  public:
   Recorded(const ClaimHolder& holder, const api::Stored<api::Job>& job, const Context& context,
@@ -90,7 +90,7 @@ class HarvestTest : public ::testing::Test {
         api::operation::kVerify);
   }
 
-  // What the family was asked for, or "wait" and for how long.
+  // Returns the hook that was called, or "wait" and the delay.
   std::string Read() { return Ask(/*inputs_hold=*/true); }
   std::string Ask(bool inputs_hold) {
     const Holder holder(sample_.migration, family_);
@@ -130,13 +130,13 @@ class HarvestTest : public ::testing::Test {
   bool stands_in_ = false;
 };
 
-TEST_F(HarvestTest, AFrameOfTheOnePodIsTheFamilys) {
+TEST_F(HarvestTest, PassesTrustedFrameToFamily) {
   PutPod("pod");
   env_.logs["pod"] = Frame(Protocol());
   EXPECT_EQ(Read(), "frame");
 }
 
-TEST_F(HarvestTest, TwoPodsCostAnApplyItsAccountAndAReadingItsAttempt) {
+TEST_F(HarvestTest, TwoPodsMeanUnknownOutcomeOrRetry) {
   PutPod("one");
   PutPod("two");
   env_.logs["one"] = Frame(Protocol());
@@ -148,14 +148,14 @@ TEST_F(HarvestTest, TwoPodsCostAnApplyItsAccountAndAReadingItsAttempt) {
   EXPECT_TRUE(Journaled("retry-over-two-pods"));
 }
 
-TEST_F(HarvestTest, APodMayStayUnseenForTenSecondsOfTheClaim) {
+TEST_F(HarvestTest, WaitsTenSecondsForAPod) {
   now_ms_ = samples::kStartedMs + 9'999;
   EXPECT_EQ(Read(), "wait 2000");
   now_ms_ = kEnded + 30'000;
   EXPECT_EQ(Read(), "unaccounted");
 }
 
-TEST_F(HarvestTest, AFrameThatMayStillArriveIsWaitedForFromTheEndOfTheJob) {
+TEST_F(HarvestTest, FrameWindowStartsWhenJobEnds) {
   PutPod("pod", /*ended=*/false);
   now_ms_ = kEnded + 29'999;
   EXPECT_EQ(Read(), "wait 2000");
@@ -166,7 +166,7 @@ TEST_F(HarvestTest, AFrameThatMayStillArriveIsWaitedForFromTheEndOfTheJob) {
   EXPECT_EQ(Read(), "retry");
 }
 
-TEST_F(HarvestTest, ALogThatMayYetBeReadChangesNothing) {
+TEST_F(HarvestTest, TransientLogErrorChangesNothing) {
   PutPod("pod");
   env_.log_error = api::ToStatus({500, api::kInternalError, "kubelet"});
   now_ms_ = kEnded + 100'000;
@@ -176,7 +176,7 @@ TEST_F(HarvestTest, ALogThatMayYetBeReadChangesNothing) {
   EXPECT_EQ(Read(), "unaccounted");
 }
 
-TEST_F(HarvestTest, ARunnerOfAnotherProtocolRefusedAndAMigrationsApplyReadsOn) {
+TEST_F(HarvestTest, HandlesProtocolMismatchByOperationType) {
   PutPod("pod");
   env_.logs["pod"] = Frame(Protocol() + 1);
   stands_in_ = true;
@@ -188,7 +188,7 @@ TEST_F(HarvestTest, ARunnerOfAnotherProtocolRefusedAndAMigrationsApplyReadsOn) {
   EXPECT_EQ(Read(), "retry");
 }
 
-TEST_F(HarvestTest, OnlyAMutatingClaimHasAStandIn) {
+TEST_F(HarvestTest, OnlyMutatingClaimFallsBackToSummary) {
   PutPod("pod");
   now_ms_ = kEnded + 30'000;
   stands_in_ = true;
@@ -197,7 +197,7 @@ TEST_F(HarvestTest, OnlyAMutatingClaimHasAStandIn) {
   EXPECT_EQ(Read(), "retry");
 }
 
-TEST_F(HarvestTest, AResultOfMovedInputsIsNotReadWhateverItSays) {
+TEST_F(HarvestTest, IgnoresResultIfInputsChanged) {
   PutPod("pod");
   env_.logs["pod"] = Frame(Protocol());
   EXPECT_EQ(Ask(/*inputs_hold=*/false), "unaccounted");

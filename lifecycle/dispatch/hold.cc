@@ -27,7 +27,8 @@ rules::PlanIdentity PlanOf(const api::PlanRecord& plan) {
 
 absl::Status MismatchStatus(const std::optional<rules::Mismatch>& mismatch) {
   if (!mismatch) return absl::OkStatus();
-  return absl::FailedPreconditionError(absl::StrCat("the Job is not the claim's: ", mismatch->why));
+  return absl::FailedPreconditionError(
+      absl::StrCat("the Job does not match the claim: ", mismatch->why));
 }
 
 rules::ClaimIdentity IdentityOf(rules::Family family, const api::ObjectMeta& owner,
@@ -59,7 +60,7 @@ absl::Status MatchClaim(const rules::JobHolding& holding, const ClaimContext& co
                                       .binding = holding.in_force ? &context.binding : nullptr}));
 }
 
-// No binding is in force for a retired Job, which Match is told by the lack of one.
+// Passes no binding to Match, because a retired Job does not belong to the current one.
 absl::Status MatchRetired(rules::JobAsker asker, const rules::ClaimIdentity& identity,
                           const api::Job& live) {
   const rules::JobHolding holding = rules::HoldingOf(asker);
@@ -68,7 +69,7 @@ absl::Status MatchRetired(rules::JobAsker asker, const rules::ClaimIdentity& ide
   return MismatchStatus(rules::Match({.claim = identity, .job = live, .mode = holding.mode}));
 }
 
-// What the record says of the Job, which the matcher is not told.
+// Checks the Job against the retirement record, which Match does not see.
 absl::Status HoldToRecord(const api::PendingBindingRetirement& record, absl::string_view operation,
                           absl::string_view name, absl::string_view epoch, const api::Job& job) {
   const bool named = record.has_job() && record.job().operation() == operation &&

@@ -1,11 +1,11 @@
-// Whether the Job that stands under a claim's reserved name is that claim's: both families and the
-// driver ask here, and the answer is rules::Match's, which the webhook asks too.
+// Checks that the Job with a claim's reserved name really belongs to that claim.
 //
-// What each of them holds it to stands in rules/job_holding.h: an asker that can rebuild the Job
-// compares it with that, and one that cannot, because the inputs moved since dispatch, holds it to
-// what the claim fixes: the envelope.
+// The controllers and the webhook share these wrappers around rules::Match. A caller that can
+// rebuild the Job compares against the rebuilt Job. If the inputs may have changed since dispatch,
+// it checks only the envelope: the labels, annotations and template digest fixed by the claim. The
+// `asker` argument identifies the caller and selects its checks (rules/job_holding.h).
 //
-// See: confirm-the-job, hold-the-job-to-its-claim, docs/lifecycle/tables.md#who-asks-how.
+// See: confirm-the-job, hold-the-job-to-its-claim, docs/lifecycle/tables.md#match-modes-by-caller.
 
 #ifndef LIFECYCLE_DISPATCH_HOLD_H_
 #define LIFECYCLE_DISPATCH_HOLD_H_
@@ -26,31 +26,30 @@ class PtahSchema;
 
 namespace lifecycle::dispatch {
 
-// The claim and what stands around it. Nothing is owned.
+// A claim and the related parts of its resource. Owns nothing.
 struct ClaimContext {
   rules::Family family;
   const api::ObjectMeta& owner;  // The resource's metadata.
   const api::ActiveOperation& claim;
-  const api::ExecutionBinding& binding;   // The one in force.
+  const api::ExecutionBinding& binding;   // status.executionBinding.
   const api::PlanRecord* plan = nullptr;  // Schema Apply only: status.plan.
 };
 
-// All of these return OK when the Job is the claim's by what the asker holds it to, and
-// FailedPrecondition that says why not.
+// Each function returns OK if the Job matches, or FailedPrecondition describing the mismatch.
 
-// For an asker that compares with `built`: the Job as it was sent, or as it is built again. An
-// error (the plan is gone, say) holds nothing.
+// Compares `job` with `built`, the submitted or rebuilt Job. Propagates an error in `built`.
+// Requires rules::IsHeldToBuilt(asker).
 absl::Status HoldToBuilt(rules::JobAsker asker, const ClaimContext& context, const api::Job& job,
                          absl::StatusOr<api::Job> built);
 
-// For an asker that has nothing to build it from: labels, annotations, epoch, and the template
-// against the snapshot.
+// Checks the labels, annotations, epoch and template digest of `job`. Requires
+// !rules::IsHeldToBuilt(asker).
 absl::Status HoldToEnvelope(rules::JobAsker asker, const ClaimContext& context,
                             const api::Job& job);
 
-// The Job a rotation of a schema's binding left behind (work-off-the-retired-job): the kept
-// read-only claim's, or the Apply's that only the pending observation still carries. The retirement
-// record has to name it, with its UID once that is known.
+// Check a Job left over from a rotation of the execution binding (work-off-the-retired-job):
+// against the read-only claim, or for an Apply against status.pendingObservation.
+// status.pendingBindingRetirement must name the Job, and match its UID if it has one.
 absl::Status HoldRetiredReading(rules::JobAsker asker, const api::PtahSchema& schema,
                                 const api::Job& live);
 absl::Status HoldRetiredApply(rules::JobAsker asker, const api::PtahSchema& schema,

@@ -32,7 +32,7 @@ ClaimContext ContextOf(const SchemaApply& sample) {
           .plan = &sample.schema.status().plan()};
 }
 
-// What the API server makes of a submitted Job.
+// Returns the Job as the API server would store it.
 api::Job Stored(api::Job job) {
   job.mutable_metadata()->set_uid("job-uid");
   for (auto* labels :
@@ -56,7 +56,7 @@ TEST(HoldTest, AReadBackJobIsTheOneThatWasSent) {
             absl::OkStatus());
 }
 
-TEST(HoldTest, AJobIsHeldToTheEnvelopeWithoutARebuild) {
+TEST(HoldTest, MatchesEnvelopeWithoutRebuild) {
   MigrationApply migration;
   migration.TakeSnapshot();
   EXPECT_EQ(HoldToEnvelope(rules::JobAsker::kInputsMoved, ContextOf(migration),
@@ -69,7 +69,7 @@ TEST(HoldTest, AJobIsHeldToTheEnvelopeWithoutARebuild) {
       absl::OkStatus());
 }
 
-TEST(HoldTest, ASubmittedJobIsHeldAsTheWebhookSeesIt) {
+TEST(HoldTest, MatchesSubmittedJobInWebhook) {
   MigrationApply sample;
   sample.TakeSnapshot();
   api::Job submitted = sample.Build();
@@ -83,7 +83,7 @@ TEST(HoldTest, ASubmittedJobIsHeldAsTheWebhookSeesIt) {
           .ok());
 }
 
-TEST(HoldTest, AClaimWithoutASnapshotHoldsNoJob) {
+TEST(HoldTest, ClaimWithoutSnapshotMatchesNoJob) {
   const MigrationApply sample;
   EXPECT_FALSE(
       HoldToEnvelope(rules::JobAsker::kInputsMoved, ContextOf(sample), Stored(sample.Build()))
@@ -117,17 +117,17 @@ void ExpectAnotherBuilderDoesNotHold(Sample predecessor) {
   EXPECT_FALSE(HoldToBuilt(rules::JobAsker::kWebhookCreate, ContextOf(successor),
                            predecessor.Build(), successor.Build())
                    .ok());
-  // What the claim fixes without a rebuild, the Job has all the same: it may be cleaned up.
+  // The Job still matches the envelope, so it may be cleaned up.
   EXPECT_EQ(HoldToEnvelope(rules::JobAsker::kInputsMoved, ContextOf(successor), live),
             absl::OkStatus());
 }
 
-TEST(HoldTest, AManagerThatBuildsAnotherJobDoesNotHoldItsPredecessors) {
+TEST(HoldTest, DifferentBuilderRejectsPredecessorsJob) {
   ExpectAnotherBuilderDoesNotHold(MigrationApply());
   ExpectAnotherBuilderDoesNotHold(SchemaApply());
 }
 
-TEST(HoldTest, AJobThatCannotBeRebuiltIsNotHeld) {
+TEST(HoldTest, RejectsJobThatCannotBeRebuilt) {
   MigrationApply sample;
   sample.TakeSnapshot();
   EXPECT_EQ(HoldToBuilt(rules::JobAsker::kInputsHold, ContextOf(sample), Stored(sample.Build()),
@@ -136,7 +136,7 @@ TEST(HoldTest, AJobThatCannotBeRebuiltIsNotHeld) {
             "the plan is gone");
 }
 
-TEST(HoldTest, ACollectedJobStaysTheClaims) {
+TEST(HoldTest, JobWithCleanupTtlStillMatches) {
   MigrationApply sample;
   sample.TakeSnapshot();
   api::Job live = Stored(sample.Build());
@@ -198,7 +198,7 @@ std::vector<Variation> JobVariations() {
        [pod](api::Job& job) { pod(job)->set_automount_service_account_token(true); }},
       {"the backoff limit", [](api::Job& job) { job.mutable_spec()->set_backoff_limit(1); }},
       {"the parallelism", [](api::Job& job) { job.mutable_spec()->set_parallelism(2); }},
-      // Of the Job's own spec the envelope leaves this one open.
+      // The envelope does not cover this field of the Job's spec.
       {"another TTL",
        [](api::Job& job) { job.mutable_spec()->set_ttl_seconds_after_finished(299); }, false},
   };
@@ -241,7 +241,7 @@ TEST(HoldTest, AClaimThatDiffersInOneThingRefusesTheJob) {
   }
 }
 
-TEST(HoldTest, AClaimOfAnotherEpochThanTheOneInForceHoldsNoJob) {
+TEST(HoldTest, ClaimFromOldEpochMatchesNoJob) {
   MigrationApply sample;
   sample.TakeSnapshot();
   const api::Job live = Stored(sample.Build());

@@ -1,7 +1,7 @@
-// Telling people of a Pod that does not stop although its time is over.
+// Computes the condition that reports a Pod still running after its deadline.
 //
-// Its run is waited for, and may be so for ever: that a node is gone for good only a person can
-// know. Nothing is decided by this.
+// The controller may wait for such a Pod indefinitely, because only a user can confirm that its
+// node is permanently lost. The condition is informational.
 //
 // See: report-a-lingering-pod, waiting-says-why.
 
@@ -17,12 +17,12 @@
 
 namespace lifecycle::dispatch {
 
-// The reason of the condition that says so.
+// The condition reason for a lingering Pod.
 inline constexpr char kPodNotStopped[] = "PodNotStopped";
 
-// Returns the message that the condition has to have now, empty where no Pod of `job` stays, and
-// nullopt where it says that already. `overdue`: the run may still write, and was to have ended by
-// its own clock. A list that fails says nothing.
+// Returns the condition's new message, an empty string to clear the report, or nullopt if
+// `conditions` is up to date or the Pods cannot be listed. `overdue` means that the run's deadline
+// has passed but it may still be writing.
 std::optional<std::string> LingeringPodsToShow(api::Client& client, const JobIdentity& job,
                                                bool overdue, const Conditions& conditions);
 

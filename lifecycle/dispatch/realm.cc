@@ -14,8 +14,8 @@
 namespace lifecycle::dispatch {
 namespace {
 
-// The holder is named by the claim, or for a claim that serves a proof by the Apply: the realm
-// stays the Apply's until the proof is settled.
+// A claim that is part of a proof uses the Apply's operation ID, because the Apply holds the realm
+// until the proof is settled.
 const std::string& HolderOperationId(const ClaimHolder& holder) {
   return holder.ServesProof() ? holder.proof()->apply_operation_id() : holder.claim().id();
 }
@@ -46,8 +46,8 @@ StepResult TakeRealm(ClaimHolder& holder, const Context& context) {
                       .operation_id = HolderOperationId(holder),
                       .duration_seconds = claim.lease_duration_seconds(),
                       .expected_epoch = claim.lease_epoch()}));
-  // A run that was dispatched in time has ended before the Lease can lapse, renewed or not, so its
-  // account does not wait for a renewal that nobody allows.
+  // A dispatched run ends before the Lease can expire even without renewal, so a rejected renewal
+  // must not block recording its outcome.
   if (!acquisition.refused.ok()) {
     if (!holder.operation().mutating || !MayHaveDispatched(claim)) {
       return api::PassResult::Error(acquisition.refused);

@@ -1,7 +1,8 @@
-// Taking and renewing the realm for a claim.
+// Acquires or renews the realm's Lease on behalf of a claim.
 //
-// The claim records which acquisition it depends on, so an acquisition under another epoch is
-// silently adopted before dispatch and the end of the claim's readability after it.
+// The claim records the epoch of the acquisition that it depends on. Before dispatch, a new epoch
+// simply replaces it. After dispatch, a new epoch means that the lock was lost and the Job's result
+// cannot be trusted.
 //
 // See: take-the-realm, renew-the-lease, docs/lifecycle/tables.md#using-the-lease.
 
@@ -16,13 +17,12 @@
 
 namespace lifecycle::dispatch {
 
-// Takes or renews the realm for a claim that holds it. Goes on when the Lease is held under the
-// epoch the claim records; ends the pass when it is contended (requeue after the wait), when an
-// epoch had to be written (requeue now), or on an error.
+// Returns nullopt if the Lease is held under the claim's epoch. Otherwise returns the result that
+// ends the pass: a delayed requeue if the Lease is contended, an immediate requeue after recording
+// a new epoch, or an error.
 StepResult TakeRealm(ClaimHolder& holder, const Context& context);
 
-// How long a contended realm is left alone: `wait_ms` within the bounds of
-// docs/lifecycle/objects.md#constants.
+// Returns the requeue delay for a contended Lease: `wait_ms` clamped to the bounds in `timing`.
 int64_t ContentionWaitMs(int64_t wait_ms, const api::Timing& timing);
 
 }  // namespace lifecycle::dispatch

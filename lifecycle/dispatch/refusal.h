@@ -1,8 +1,8 @@
-// What a refusal of the API server costs, and who hears of it.
+// Reports persistent API rejections as Warning Events.
 //
-// A policy of the cluster, a missing right, a full quota or a webhook of somebody else's refuses a
-// write for as long as nobody changes that. No waiting helps, and nobody looks into the manager's
-// log. So people are told, with the server's own words.
+// A cluster policy, missing RBAC permission, exhausted quota or third-party webhook can reject a
+// write until an administrator intervenes. The Event shows users the server's message, which would
+// otherwise appear only in the manager's log.
 //
 // See: report-a-refusal, docs/lifecycle/writes.md#job-cleanup-set.
 
@@ -16,11 +16,13 @@
 
 namespace lifecycle::dispatch {
 
-// Tells people of a refusal that does not end the pass.
+// Emits a Warning Event with `reason` for the object `about`. `refusal` must carry an
+// api::ApiError.
 void ReportRefusal(const absl::Status& refusal, absl::string_view reason, const api::Key& about,
                    api::Client& client);
 
-// Returns `ended` as it is, and tells people where such a refusal ended the pass.
+// Emits a Warning Event for `resource` if the pass failed with a possibly persistent rejection.
+// Returns `ended` unchanged.
 api::PassResult ReportRefusal(api::PassResult ended, const api::Key& resource, api::Client& client);
 
 }  // namespace lifecycle::dispatch

@@ -1,6 +1,7 @@
-// Showing that a Pod of a running Job is not one its claim's envelope accepts.
+// Computes the condition that reports a running Job's Pod not matching the admission snapshot.
 //
-// A report and nothing more: the claim stands, and what the Pod did is judged when its Job is read.
+// The condition is informational. The claim stays active, and its outcome is decided when the Job
+// finishes.
 //
 // See: wait-for-a-running-job, follow-the-job-to-its-end,
 // docs/lifecycle/objects.md#pod-intent-webhook.
@@ -18,13 +19,13 @@
 
 namespace lifecycle::dispatch {
 
-// The reason of the condition that says so.
+// The condition reason for a mismatched Pod.
 inline constexpr char kPodRefused[] = "PodRefused";
-// Its message: `refused` as RefusedPodsToShow answers.
+// Returns the condition message for a result of RefusedPodsToShow; empty if `refused` is false.
 absl::string_view RefusedPodsMessage(bool refused);
 
-// Returns what the condition has to say now of the Pods of `job`, nullopt when it says that
-// already. A list that fails says nothing and is not an error: the next pass looks again.
+// Returns whether `job` has a mismatched Pod, or nullopt if `conditions` is up to date or the Pods
+// cannot be listed. The next pass checks again.
 std::optional<bool> RefusedPodsToShow(api::Client& client, const api::ActiveOperation& claim,
                                       const api::Job& job, const Conditions& conditions);
 

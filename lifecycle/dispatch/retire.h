@@ -1,14 +1,12 @@
-// Retiring a claim: which release the write that drops it owes, and handing the realm back.
+// Releases a realm's Lease safely when a claim is retired (removed from status).
 //
-// The release is staged in the same status patch that drops the claim (or that removes the last
-// record holding the realm), and the Lease is touched only after that patch. A stop between the two
-// leaves the record, which the top of the next pass performs; the other order would hand the
-// database back under a claim that still reads as live.
+// The status patch that removes the last record holding the realm also adds pendingLockRelease. The
+// Lease is released only afterwards; if the process crashes in between, the next pass completes the
+// release. The opposite order would unlock the database while the claim still looks active.
 //
-// See: retire-claims-in-one-place, stage-the-release-with-the-claim,
-// hand-back-after-the-proof, hand-back-after-the-run, account-before-cleanup, release-the-realm,
-// write-before-releasing, lease-released, release-cleared,
-// docs/lifecycle/tables.md#what-a-retirement-releases.
+// See: retire-claims-in-one-place, stage-the-release-with-the-claim, hand-back-after-the-proof,
+// hand-back-after-the-run, account-before-cleanup, release-the-realm, write-before-releasing,
+// lease-released, release-cleared, docs/lifecycle/tables.md#release-on-retirement.
 
 #ifndef LIFECYCLE_DISPATCH_RETIRE_H_
 #define LIFECYCLE_DISPATCH_RETIRE_H_
@@ -27,27 +25,28 @@
 
 namespace lifecycle::dispatch {
 
-// Everything as it stood BEFORE the write that retires.
+// The state before the status write that retires the claim.
 struct Retirement {
   rules::Family family = rules::Family::kSchema;
   const api::ActiveOperation& claim;
   const api::PendingObservation* proof = nullptr;  // Null when none was stored.
   bool ends_proof = false;                         // The write removes the proof.
   rules::Disposition disposition = rules::Disposition::kUnaccounted;
-  // Schema: false. Migration: asked before the write, false for an accounted run.
+  // Whether a PtahMigration run with an unknown outcome may still write to the database. Otherwise
+  // false.
   bool may_still_write = false;
 };
 
-// Returns the release the write owes, or nothing (retire-claims-in-one-place). A claim without an
-// epoch owes none.
+// Returns the release to record with the retirement, or nullopt if none is due, as for a claim
+// without a Lease epoch (retire-claims-in-one-place).
 std::optional<api::PendingLockRelease> OwedRelease(const Retirement& retirement);
 
-// The release that ends a proof without a claim (deletion).
+// Returns the release of the Lease held by `proof`, for removing a proof during deletion.
 api::PendingLockRelease ReleaseOfProof(const api::PendingObservation& proof);
 
-// Stages `owed` in a status that is about to be written. Errors: FailedPrecondition while another
-// release is pending (account-before-cleanup: a schema fails the pass, a migration reports it and
-// writes on).
+// Sets status.pendingLockRelease to `owed`, if any; the caller writes the status. Returns
+// FailedPrecondition if another release is pending. PtahSchema then fails the pass, while
+// PtahMigration reports the error and continues (account-before-cleanup).
 template <class Status>
 absl::Status StageRelease(std::optional<api::PendingLockRelease> owed, Status& status) {
   if (!owed) return absl::OkStatus();
@@ -58,8 +57,8 @@ absl::Status StageRelease(std::optional<api::PendingLockRelease> owed, Status& s
   return absl::OkStatus();
 }
 
-// Returns what to change and patch the status with: the status as read. The rest is not looked at,
-// and to copy it too would cost more than the patch.
+// Returns a resource with only the status of `read`, as the basis for a status patch. Copying the
+// whole object would cost more than the patch.
 template <class Resource>
 Resource StatusAlone(const Resource& read) {
   Resource next;
@@ -67,10 +66,9 @@ Resource StatusAlone(const Resource& read) {
   return next;
 }
 
-// release-the-realm: empties the Lease `resource` owes back, then clears the record
-// (lease-released, release-cleared). Does nothing when no release is pending. On success `resource`
-// is what is stored now; on an error the record stays and a later pass repeats the release, which
-// is then a no-op.
+// Releases the Lease in status.pendingLockRelease, if any, then clears that field and updates
+// `resource` (release-the-realm, lease-released, release-cleared). Returns the error of either
+// write; a later pass can safely repeat the release.
 template <class Resource>
 absl::Status PerformRelease(const Context& context, api::Stored<Resource>& resource) {
   if (!resource->status().has_pending_lock_release()) return absl::OkStatus();

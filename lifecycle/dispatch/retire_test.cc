@@ -30,7 +30,7 @@ api::PendingObservation Proof() {
   return proof;
 }
 
-TEST(RetireTest, AnUndispatchedApplyGivesItsOwnRealmBack) {
+TEST(RetireTest, UndispatchedApplyReleasesItsRealm) {
   const api::ActiveOperation claim = ClaimOf(api::operation::kApply, "v1-claim");
   const auto owed = OwedRelease(
       {.family = Family::kSchema, .claim = claim, .disposition = Disposition::kDiscard});
@@ -49,7 +49,7 @@ TEST(RetireTest, ASchemasApplyThatRanKeepsItsRealmForTheProof) {
   }
 }
 
-TEST(RetireTest, AMigrationsApplyGivesItBackUnlessSomethingMayStillWrite) {
+TEST(RetireTest, MigrationApplyReleasesUnlessItMayStillWrite) {
   const api::ActiveOperation claim = ClaimOf(api::operation::kApply, "v1-claim");
   EXPECT_TRUE(OwedRelease({.family = Family::kMigration,
                            .claim = claim,
@@ -81,7 +81,7 @@ TEST(RetireTest, AProofClaimReleasesNothingUntilItEndsTheProof) {
   EXPECT_EQ(owed->lease_epoch(), "v1-proof");
 }
 
-TEST(RetireTest, AnIncompleteBindingIsNoRelease) {
+TEST(RetireTest, IncompleteRecordYieldsNoRelease) {
   api::ActiveOperation claim = ClaimOf(api::operation::kApply, "v1-claim");
   claim.clear_coordination_digest();
   EXPECT_FALSE(

@@ -1,4 +1,4 @@
-// The verification policy that an artifact is held to, as both families read it.
+// Identifies the artifact verification policy stored in a ConfigMap.
 //
 // See: docs/lifecycle/objects.md#verification-policy.
 
@@ -15,15 +15,15 @@ class ConfigMapKeySelector;
 
 namespace lifecycle::dispatch {
 
-// The policy as it stands. An object made again with the same bytes has another UID, and so is
-// another policy.
+// The ConfigMap's UID and the digest of the policy text. A recreated ConfigMap counts as a
+// different policy even if its content is the same.
 struct VerificationPolicy {
   std::string uid;
   std::string digest;
   friend bool operator==(const VerificationPolicy&, const VerificationPolicy&) = default;
 };
 
-// The policy `selector` names in `config_map`, none when the key is not there.
+// Returns the policy under `selector`'s key in `data` or `binaryData`, or nullopt if it is missing.
 std::optional<VerificationPolicy> PolicyIn(const api::ConfigMap& config_map,
                                            const api::ConfigMapKeySelector& selector);
 

@@ -28,7 +28,7 @@ using api::Job;
 using rules::Family;
 using rules::OperationTraits;
 
-// Figures of docs/lifecycle/objects.md#constants that shape every Job.
+// See docs/lifecycle/objects.md#constants.
 constexpr int64_t kDefaultWindowSeconds = 900;
 constexpr int64_t kMigrationJobGraceSeconds = 60;
 constexpr int64_t kDefaultGraceSeconds = 30;
@@ -42,7 +42,7 @@ constexpr char kPlanPath[] = "/ptah/plan";
 // starts.
 constexpr int64_t kVerifyingRevision = 2;
 
-// What the two families' Jobs are built from alike.
+// The Job inputs common to both families.
 struct Parts {
   Family family;
   api::Kind kind;
@@ -60,7 +60,7 @@ int64_t WindowSeconds(const api::ExecutionSpec& execution) {
   return declared > 0 ? declared : kDefaultWindowSeconds;
 }
 
-// A mutating Job's deadline follows the claim and not the spec, which may have moved since.
+// A mutating Job's deadline comes from the claim, because the spec may have changed since.
 int64_t DeadlineSeconds(const Parts& parts) {
   if (!parts.operation.mutating) return WindowSeconds(parts.execution);
   const int64_t window =
@@ -73,8 +73,7 @@ int64_t GraceSeconds(const ActiveOperation& claim) {
   return grace > 0 ? grace : kDefaultGraceSeconds;
 }
 
-// The kubelet replaces "$(NAME)" in a value by another variable, and "$$" by "$". Doubled, each "$"
-// reaches the tool as the one that it is.
+// Escapes "$" as "$$", so that the kubelet does not expand "$(NAME)" in the value.
 std::string Unexpanded(absl::string_view value) {
   return absl::StrReplaceAll(value, {{"$", "$$"}});
 }
@@ -85,7 +84,7 @@ void AddEnv(Container* container, const char* name, absl::string_view value) {
   variable->set_value(Unexpanded(value));
 }
 
-// What the resource leaves open, the runner has defaults of its own for.
+// Unset values are omitted; the runner has its own defaults.
 void AddSeconds(Container* container, const char* name, int64_t seconds) {
   if (seconds > 0) AddEnv(container, name, absl::StrCat(seconds));
 }
@@ -107,8 +106,8 @@ void AddSecret(Container* container, const char* name, const api::SecretKeySelec
   *variable->mutable_value_from()->mutable_secret_key_ref() = selector;
 }
 
-// The credentials of a registry. Its owner puts a name and password into the Secret or a token, so
-// neither has to be there.
+// Adds registry credentials. The Secret has either a user name and password or a token, so each of
+// these keys is optional.
 void AddRegistryAuth(Container* container, const api::RegistryAuthSource& source) {
   const auto add = [&](const char* name, const std::string& key, const char* usual, bool optional) {
     api::SecretKeySelector selector;
@@ -175,7 +174,7 @@ void SetOwner(const Parts& parts, Job* job) {
   owner->set_block_owner_deletion(true);
 }
 
-// Copies the runner into a volume that the executor, whose image is Ptah's own, starts it from.
+// Adds an init container that copies the runner into a volume shared with the stock Ptah image.
 void AddRunner(const Parts& parts, api::PodSpec* pod) {
   Container* runner = pod->add_init_containers();
   runner->set_name(kRunnerContainer);
@@ -205,8 +204,8 @@ Container* AddExecutor(const Parts& parts, api::PodSpec* pod) {
   return executor;
 }
 
-// What every operation is told (runner_contract.h); a mutating one also its deadlines
-// (configure-executor-limits).
+// Sets the variables common to all operations (runner_contract.h), and the deadlines of a mutating
+// one (configure-executor-limits).
 void SetEnvironment(const Parts& parts, Container* executor) {
   const ActiveOperation& claim = parts.claim;
   AddEnv(executor, api::kEnvOperation, parts.operation.runner_operation);
@@ -246,7 +245,7 @@ void SetScheduling(const Parts& parts, api::PodSpec* pod) {
   *pod->mutable_node_selector() = execution.node_selector();
 }
 
-// Everything but what only one family's Apply carries. Returns the executor's container.
+// Builds the parts common to both families. Returns the executor container.
 Container* Build(const Parts& parts, Job* job) {
   SetOwner(parts, job);
   SetLabels(parts, job->mutable_metadata());
@@ -294,8 +293,8 @@ void AddTarget(const Parts& parts, Container* executor) {
   AddSecret(executor, kEnvTargetUrl, url);
 }
 
-// How a schema's database is looked at and worked on. All of it is the claim's, which no edit of
-// the spec reaches, but the mode, which decides how a plan is carried out.
+// Sets a PtahSchema's database settings. All but the transaction mode come from the claim, so spec
+// edits do not affect them.
 void SetScope(const api::SchemaPolicy& policy, const ActiveOperation& claim, Container* executor) {
   AddEnvIfSet(executor, api::kEnvExclude, absl::StrJoin(claim.observation_exclude(), "\n"));
   AddEnvIfSet(executor, api::kEnvDriftSeverity, claim.observation_severity());
@@ -306,7 +305,7 @@ void SetScope(const api::SchemaPolicy& policy, const ActiveOperation& claim, Con
   }
 }
 
-// The approved sequence as the runner is told it (expect-the-approved-sequence).
+// Formats the approved sequence for the runner (expect-the-approved-sequence).
 std::string SequenceOf(const api::PtahMigrationPlanSpec& plan) {
   std::string sequence;
   for (const api::PlannedMigration& migration : plan.migrations()) {
@@ -316,7 +315,7 @@ std::string SequenceOf(const api::PtahMigrationPlanSpec& plan) {
   return sequence;
 }
 
-// Mounts the plan: one ConfigMap a chunk, under the chunk's own name
+// Mounts one ConfigMap per plan chunk, named after the chunk
 // (docs/lifecycle/objects.md#projection).
 void MountPlan(const api::PtahSchemaPlanSpec& plan, api::PodSpec* pod, Container* executor) {
   api::Volume* volume = pod->add_volumes();

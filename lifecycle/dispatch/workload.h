@@ -1,11 +1,9 @@
-// The operation Job of a claim.
+// Builds and inspects the Job that runs a claim's operation.
 //
-// A Job is a function of (resource, claim, plan, configuration) and nothing else, because every
-// later reader rebuilds it: the driver before it creates, the pass that adopts or supervises, and
-// the webhook that admits the create. A release whose builder is of another revision rebuilds
-// another Job, and so holds none of its predecessor's. No text in it depends on what o'clock it is:
-// instants are carried as times (EnvVar.time_ms), and the template's digest takes them relative to
-// the claim.
+// The Job is a pure function of the resource, claim, plan and configuration, because the controller
+// and the webhook rebuild it to validate a stored or submitted Job. A release with a different
+// template therefore rejects its predecessor's Jobs. No string in the Job depends on the clock:
+// deadlines use EnvVar.time_ms, and are hashed relative to the claim's start.
 //
 // See: build-the-job, configure-executor-limits, docs/lifecycle/objects.md#job.
 
@@ -32,49 +30,49 @@ class PtahSchemaPlan;
 
 namespace lifecycle::dispatch {
 
-// The one key of a projection ConfigMap (docs/lifecycle/objects.md#projection): the chunk's bytes.
+// The key that holds a plan chunk in a projection ConfigMap (docs/lifecycle/objects.md#projection).
 inline constexpr char kProjectionKey[] = "plan";
 
-// The database URLs, from the Secrets the resource names. The manager never reads one.
+// Variables with the database URLs. They come from Secrets, which the manager never reads.
 inline constexpr char kEnvTargetUrl[] = "PTAH_TARGET_URL";
 inline constexpr char kEnvDevUrl[] = "PTAH_DEV_URL";
 
-// Returns the Job of a schema's claim. `plan` is the plan object an Apply carries out, null for any
-// other type. Before the snapshot step the claim has no snapshot and the Job lacks the annotation
-// that names it; everything else is already final.
-// Errors: FailedPrecondition when this claim cannot have a Job (unknown type, an Apply without its
-// plan or deadlines).
+// Returns the Job for a PtahSchema's claim. `plan` is the plan to apply, or null for other
+// operations. If the claim has no admission snapshot yet, only the snapshot annotation is missing.
+// Errors: FailedPrecondition for an unknown operation type or an Apply without a plan or deadlines.
 absl::StatusOr<api::Job> BuildSchemaJob(const api::PtahSchema& schema,
                                         const api::ActiveOperation& claim,
                                         const api::PtahSchemaPlan* plan,
                                         const api::Configuration& configuration);
 
-// The same for a migration's claim.
+// Like BuildSchemaJob, for a PtahMigration.
 absl::StatusOr<api::Job> BuildMigrationJob(const api::PtahMigration& migration,
                                            const api::ActiveOperation& claim,
                                            const api::PtahMigrationPlan* plan,
                                            const api::Configuration& configuration);
 
-// Returns the digest of the Job's Pod template as a snapshot of `claim` records it: without the
-// snapshot annotation and the generated labels, instants relative to the claim's start.
+// Returns the Pod template digest for an admission snapshot. It excludes the snapshot annotation
+// and generated labels, and takes deadlines relative to the start of `claim`.
 std::string TemplateDigestOf(const api::Job& job, const api::ActiveOperation& claim);
 
-// Makes `expected` record the manager that built `live`: controller image, revision and runner
-// image. They bind nothing, and the snapshot pins them, so a Job that differs in them alone is
-// still its claim's (hold-the-job-to-its-claim).
+// Copies the controller image, controller revision and runner image from `live` into `expected`, so
+// that a Job still matches its claim after only these changed. The snapshot's template digest still
+// covers them (hold-the-job-to-its-claim).
 void TakeManagerIdentity(const api::PodTemplateSpec& live, api::Job& expected);
 
 // Returns the manager that dispatched a Job, as its template records it. Audit only.
 api::ManagerRecord DispatchedBy(const api::PodTemplateSpec& live);
 
-// True when a terminal condition, Complete or Failed, is True. `succeeded`: Complete is.
+// A Job's completion state. `terminal` means Complete or Failed; `succeeded` means Complete.
 struct JobEnd {
   bool terminal = false;
   bool succeeded = false;
   int64_t at_ms = 0;  // Transition time of the terminal condition; 0 when it is not known.
-  // Since when it says how it will end, or has: nothing starts any more. 0 when it does not.
+  // The transition time of the first True condition other than Suspended, such as FailureTarget. No
+  // Pod starts after it. 0 if there is none.
   int64_t decided_at_ms = 0;
 };
+// Derives the completion state from the Job's conditions.
 JobEnd EndOf(const api::Job& job);
 
 }  // namespace lifecycle::dispatch

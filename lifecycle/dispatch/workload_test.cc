@@ -26,7 +26,7 @@ const api::EnvVar* FindEnv(const api::Job& job, const char* name) {
   return nullptr;
 }
 
-TEST(WorkloadTest, AMigrationApplyIsShapedAsTheSpecificationSays) {
+TEST(WorkloadTest, MigrationApplyMatchesTheSpecification) {
   const samples::MigrationApply sample;
   const api::Job job = MigrationApply(sample);
   EXPECT_EQ(job.metadata().name(), sample.claim().job_name());
@@ -48,7 +48,7 @@ TEST(WorkloadTest, AMigrationApplyIsShapedAsTheSpecificationSays) {
   EXPECT_EQ(pod.containers(0).termination_message_policy(), "File");
 }
 
-TEST(WorkloadTest, AMutatingPodIsToldItsDeadlinesAndItsSequence) {
+TEST(WorkloadTest, MutatingPodGetsDeadlinesAndSequence) {
   const samples::MigrationApply sample;
   const api::Job job = MigrationApply(sample);
   EXPECT_EQ(FindEnv(job, api::kEnvOperation)->value(), "migration-apply");
@@ -63,7 +63,7 @@ TEST(WorkloadTest, AMutatingPodIsToldItsDeadlinesAndItsSequence) {
   EXPECT_EQ(FindEnv(job, api::kEnvExpectSequence)->value(), "3:c3,4:c4");
 }
 
-TEST(WorkloadTest, AReadOnlyPodIsToldNoDeadlineAndBearsNoMutatingMark) {
+TEST(WorkloadTest, ReadOnlyPodHasNoDeadlineOrEvictionAnnotation) {
   samples::MigrationApply sample;
   sample.migration.mutable_status()->mutable_active_operation()->set_type("History");
   const api::Job job =
@@ -74,14 +74,14 @@ TEST(WorkloadTest, AReadOnlyPodIsToldNoDeadlineAndBearsNoMutatingMark) {
 }
 
 // A resource may have a name of 253 characters, and a label 63.
-TEST(WorkloadTest, NoLabelIsLongerThanALabelMayBe) {
+TEST(WorkloadTest, LabelsFitTheLengthLimit) {
   samples::MigrationApply sample;
   sample.migration.mutable_metadata()->set_name(std::string(200, 'm'));
   const api::Job job = MigrationApply(sample);
   for (const auto& [key, value] : job.metadata().labels()) EXPECT_LE(value.size(), 63u) << key;
 }
 
-TEST(WorkloadTest, HowItsArtifactIsFetchedIsTold) {
+TEST(WorkloadTest, PassesRegistryAccessSettings) {
   samples::MigrationApply sample;
   EXPECT_EQ(FindEnv(MigrationApply(sample), api::kEnvPlainHttp), nullptr);
   EXPECT_EQ(FindEnv(MigrationApply(sample), api::kEnvRegistryToken), nullptr);
@@ -123,7 +123,7 @@ TEST(WorkloadTest, AnUnknownTypeHasNoJob) {
       BuildMigrationJob(sample.migration, sample.claim(), &sample.plan, sample.configuration).ok());
 }
 
-TEST(WorkloadTest, ASchemaApplyMountsOneConfigMapAChunkAndNamesItsPlan) {
+TEST(WorkloadTest, SchemaApplyMountsEachChunkAndNamesItsPlan) {
   const samples::SchemaApply sample;
   const api::Job job =
       *BuildSchemaJob(sample.schema, sample.claim(), &sample.plan, sample.configuration);
@@ -162,7 +162,7 @@ TEST(WorkloadTest, NoTextAndNoDigestDependsOnTheTimeOfDay) {
             api::Encoder().MessageWithoutTimes(b).bytes());
 }
 
-TEST(WorkloadTest, ADeadlineThatMovesAgainstTheClaimMovesTheTemplateDigest) {
+TEST(WorkloadTest, RelativeDeadlineAffectsTemplateDigest) {
   const samples::MigrationApply sample;
   api::Job job = MigrationApply(sample);
   const std::string before = TemplateDigestOf(job, sample.claim());
@@ -204,7 +204,7 @@ TEST(WorkloadTest, TheManagerIdentityTakenFromALiveTemplateIsAllThatDiffers) {
   EXPECT_TRUE(api::Equal(expected, live));
 }
 
-TEST(WorkloadTest, AnotherBuildersTemplateIsAnotherOneWhoeverItSaysBuiltIt) {
+TEST(WorkloadTest, BuilderRevisionChangesTemplateRegardlessOfIdentity) {
   const samples::MigrationApply sample;
   samples::MigrationApply rebuilt;
   rebuilt.configuration.builder_revision = 2;
@@ -247,7 +247,7 @@ std::string EnvValue(const api::Job& job, const char* name) {
   return found->has_value_from() ? found->value_from().secret_key_ref().name() : found->value();
 }
 
-// A schema whose spec says everything that shapes how its database is looked at.
+// A schema with all observation settings specified.
 struct SchemaReading {
   api::PtahSchema schema;
   api::ActiveOperation claim;
@@ -274,7 +274,7 @@ struct SchemaReading {
   api::Job Build() const { return *BuildSchemaJob(schema, claim, nullptr, configuration); }
 };
 
-TEST(WorkloadTest, AReadingIsToldItsWholeScopeOfItsClaim) {
+TEST(WorkloadTest, ReadOnlyJobGetsScopeFromClaim) {
   const SchemaReading sample;
   const api::Job job = sample.Build();
   EXPECT_EQ(EnvValue(job, kEnvTargetUrl), "production");
@@ -282,7 +282,7 @@ TEST(WorkloadTest, AReadingIsToldItsWholeScopeOfItsClaim) {
   EXPECT_EQ(EnvValue(job, api::kEnvArtifactReference),
             "registry.example/a@" + samples::Digest('6'));
   EXPECT_EQ(EnvValue(job, api::kEnvArtifactDigest), samples::Digest('6'));
-  // A kubelet makes one "$" of two.
+  // The kubelet unescapes "$$" to "$".
   EXPECT_EQ(EnvValue(job, api::kEnvExclude), "accounts\naudit,old\na$$$$b");
   EXPECT_EQ(EnvValue(job, api::kEnvProtectedTables), "accounts\naudit,old\na$$$$b");
   EXPECT_EQ(EnvValue(job, api::kEnvDriftSeverity), "warning");
@@ -294,7 +294,7 @@ TEST(WorkloadTest, AReadingIsToldItsWholeScopeOfItsClaim) {
   }
 }
 
-TEST(WorkloadTest, AMigrationIsToldHowToWorkOnItsDatabase) {
+TEST(WorkloadTest, MigrationJobGetsDatabaseSettings) {
   samples::MigrationApply sample;
   EXPECT_EQ(EnvValue(MigrationApply(sample), api::kEnvLockTimeout), "nothing");
   sample.migration.mutable_spec()->mutable_policy()->set_lock_timeout_seconds(7);

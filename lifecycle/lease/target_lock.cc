@@ -26,7 +26,7 @@ absl::string_view EpochOf(const api::Lease& lease) {
   return found == annotations.end() ? absl::string_view() : absl::string_view(found->second);
 }
 
-// A foreign holder counts only with a duration and a time; without them it could never lapse.
+// A Lease without a duration and a timestamp could never expire.
 bool TimingValid(const api::LeaseSpec& spec) {
   return spec.lease_duration_seconds() > 0 &&
          (spec.renew_time_ms() != 0 || spec.acquire_time_ms() != 0);
@@ -44,7 +44,7 @@ api::LeaseObservation ObservationOf(const api::Stored<api::Lease>& lease) {
   return seen;
 }
 
-// What a write to the Lease came to: lost races are read again.
+// Classifies the result of a Lease write. The caller retries after a lost race.
 rules::LeaseWrite Outcome(const absl::Status& status) {
   if (status.ok()) return rules::LeaseWrite::kOk;
   const bool lost =
@@ -52,13 +52,13 @@ rules::LeaseWrite Outcome(const absl::Status& status) {
   return lost ? rules::LeaseWrite::kLostRace : rules::LeaseWrite::kOtherError;
 }
 
-// Neither time ever moves backwards relative to what is stored, whatever this node's clock says.
+// The renew time never decreases, even if this node's clock is behind.
 void Renew(int64_t now_ms, int64_t duration_seconds, api::LeaseSpec& spec) {
   spec.set_lease_duration_seconds(duration_seconds);
   spec.set_renew_time_ms(std::max(now_ms, spec.renew_time_ms()));
 }
 
-// One realm, for the length of one call.
+// Reads and writes one realm's Lease during a single Acquire or Release call.
 class Lock {
  public:
   Lock(api::Client& client, api::Memory& memory, absl::string_view coordination_namespace,
@@ -68,7 +68,7 @@ class Lock {
         namespace_(coordination_namespace),
         name_(std::move(name)) {}
 
-  // Errors: any but NotFound, which is an absent Lease.
+  // Returns nullopt if the Lease does not exist.
   absl::StatusOr<StoredLease> Read() {
     absl::StatusOr<api::Stored<api::Lease>> read = client_.Get<api::Lease>(namespace_, name_);
     if (read.ok()) return StoredLease(*std::move(read));
@@ -76,8 +76,8 @@ class Lock {
     return read.status();
   }
 
-  // How long the foreign holder may still be there, by this process's own watch; 0 once the same
-  // record stood for its whole duration.
+  // Returns the milliseconds until another holder's Lease expires; 0 once this process has seen it
+  // unchanged for its full duration.
   int64_t ObserveForeign(const api::Stored<api::Lease>& lease) {
     const auto known = memory_.leases.find(name_);
     std::optional<api::LeaseObservation> before;
@@ -159,11 +159,10 @@ absl::Status ConcurrentUpdate() {
   return absl::AbortedError("every attempt to write the realm's Lease hit a conflict");
 }
 
-// One attempt to take or renew the realm: what was decided on what was read, and what the write of
-// that decision came to.
+// The decision and write result of one attempt to acquire or renew the Lease.
 struct Attempt {
   rules::LeaseDecision decision;
-  std::string epoch = "";  // Of the acquisition, if the write landed.
+  std::string epoch = "";  // The Lease's epoch if the write succeeded.
   absl::Status written = absl::OkStatus();
 };
 
@@ -205,7 +204,7 @@ class Acquiring {
   }
 
  private:
-  // How long a foreign holder may still be there; whatever else stands there is not remembered.
+  // Returns the time left on another holder's Lease. Otherwise drops the observation and returns 0.
   int64_t RemainingMs(const StoredLease& stored, const std::optional<rules::StoredLease>& facts) {
     const bool foreign = facts && !facts->holder.empty() && facts->holder != wanted_.holder;
     if (foreign && facts->timing_valid) return lock_.ObserveForeign(*stored);
@@ -213,7 +212,7 @@ class Acquiring {
     return 0;
   }
 
-  // Drawn once a call, however often it races.
+  // Generated once per Acquire call and reused across retries.
   const std::string& NewEpoch() {
     if (new_epoch_.empty()) {
       new_epoch_ = rules::EpochFromRandom(client_.Random16(resource_uid_, "lease epoch"));

@@ -1,10 +1,10 @@
-// The database realm's Lease: taking it, renewing it, handing it back.
+// Acquires, renews and releases the Lease that locks a database realm.
 //
-// One Lease per coordination digest, in one coordination namespace, shared by both families. Every
-// acquisition under a new epoch is a new tenancy; a renewal keeps the epoch. A foreign holder is
-// displaced only when this process has itself seen the identical record for its whole duration, on
-// its own monotonic clock: no remote timestamp is ever compared with a clock of ours
-// (lapse-by-own-watch). That first sight lives in Memory, so a restarted process waits again.
+// PtahSchema and PtahMigration share one Lease per coordination digest. Each acquisition gets a new
+// random epoch; a renewal does not change it. A process takes over from another holder only after
+// seeing the Lease unchanged for its full duration on the local monotonic clock, so clock skew is
+// irrelevant (lapse-by-own-watch). That observation is stored in api::Memory, so a restart begins
+// the wait again.
 //
 // See: docs/lifecycle/tables.md#taking-a-lease, docs/lifecycle/objects.md#lease.
 
@@ -23,38 +23,38 @@
 
 namespace lifecycle::lease {
 
-// Who asks for which realm. The views outlive the call.
+// Identifies the realm to lock and the operation that will hold it. Does not own the strings.
 struct Request {
   absl::string_view coordination_digest;
   absl::string_view resource_uid;
   absl::string_view operation_id;
-  int64_t duration_seconds = 0;  // Within the locker's bounds, docs/lifecycle/objects.md#constants.
-  absl::string_view expected_epoch = "";  // Empty: nothing is expected.
+  int64_t duration_seconds = 0;           // For bounds, see docs/lifecycle/objects.md#constants.
+  absl::string_view expected_epoch = "";  // The epoch recorded by the caller; empty if none.
 };
 
 struct Acquisition {
   bool acquired = false;
-  // Not acquired: how long until this process may find the holder lapsed, if nothing renews it.
+  // If not acquired: the time until the Lease expires unless its holder renews it.
   int64_t wait_ms = 0;
-  // Acquired: the Lease's epoch now, and whether it is another tenancy than the expected one.
+  // If acquired: the current epoch, and whether this is a different acquisition than expected.
   std::string epoch = "";
   bool continuity_lost = false;
-  // Acquired, as an earlier write left it: the renewal was refused, and may be for long.
+  // If not OK, the caller is still the holder but the API server rejected the renewal with this
+  // possibly persistent error.
   absl::Status refused = absl::OkStatus();
 };
 
-// Takes or renews the realm's Lease. Contention is no error.
-// Errors: InvalidArgument for a malformed request; FailedPrecondition for a foreign holder without
-// a valid duration or time (fail closed); Aborted when five attempts lost to other writers; any
-// other answer of the API server.
+// Acquires or renews the realm's Lease. Returns `acquired == false` if another holder has it.
+// Errors: InvalidArgument for a malformed request; FailedPrecondition if another holder's Lease has
+// no valid duration or timestamp; Aborted after five conflicts; any other API error.
 absl::StatusOr<Acquisition> Acquire(api::Client& client, api::Memory& memory,
                                     absl::string_view coordination_namespace,
                                     const Request& request);
 
-// Empties the Lease if holder and epoch are exactly the recorded ones; an absent Lease, another
-// holder or another epoch is already released, which is success.
-// Errors: InvalidArgument for an incomplete binding; Aborted after five attempts; any other answer
-// of the API server.
+// Clears the Lease's holder if holder and epoch match `release`. Also returns OK if the Lease is
+// missing or has a different holder or epoch, so the call is idempotent.
+// Errors: InvalidArgument if `release` is incomplete; Aborted after five conflicts; any other API
+// error.
 absl::Status Release(api::Client& client, api::Memory& memory,
                      absl::string_view coordination_namespace, absl::string_view resource_uid,
                      const api::PendingLockRelease& release);

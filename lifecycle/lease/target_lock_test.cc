@@ -42,7 +42,7 @@ class TargetLockTest : public ::testing::Test {
   const api::Lease& Lease() const {
     return env_.At<api::Lease>(kNamespace, rules::LeaseName(digest_));
   }
-  // Another claimant's Lease, as it wrote it.
+  // Stores a Lease held by another claimant.
   void StoreForeign(const std::string& holder) {
     api::Lease lease;
     lease.mutable_metadata()->set_namespace_(kNamespace);
@@ -62,7 +62,7 @@ class TargetLockTest : public ::testing::Test {
   api::Client client_;
 };
 
-TEST_F(TargetLockTest, ARealmNobodyEverHeldIsTakenUnderANewEpoch) {
+TEST_F(TargetLockTest, FirstAcquisitionGetsNewEpoch) {
   const auto taken = Take("op");
   ASSERT_TRUE(taken.ok()) << taken.status();
   EXPECT_TRUE(taken->acquired);
@@ -100,8 +100,8 @@ TEST_F(TargetLockTest, AnEpochThatIsNotTheExpectedOneIsALossOfContinuity) {
   EXPECT_TRUE(again->continuity_lost);
 }
 
-TEST_F(TargetLockTest, AForeignHolderIsWaitedForByThisProcessesOwnWatch) {
-  StoreForeign("somebody");
+TEST_F(TargetLockTest, WaitsForOtherHolderOnMonotonicClock) {
+  StoreForeign("other");
   const auto first = Take("op");
   ASSERT_TRUE(first.ok());
   EXPECT_FALSE(first->acquired);
@@ -119,14 +119,14 @@ TEST_F(TargetLockTest, AForeignHolderIsWaitedForByThisProcessesOwnWatch) {
   EXPECT_TRUE(memory_.leases.empty());
 }
 
-TEST_F(TargetLockTest, TheWallClockDecidesNothingAboutAForeignHolder) {
-  StoreForeign("somebody");
+TEST_F(TargetLockTest, ExpiryIgnoresWallClock) {
+  StoreForeign("other");
   env_.wall_ms += 100 * kDurationSeconds * 1000;
   EXPECT_FALSE(Take("op")->acquired);
 }
 
 TEST_F(TargetLockTest, OneRenewalOfTheHolderStartsTheWaitAgain) {
-  StoreForeign("somebody");
+  StoreForeign("other");
   ASSERT_TRUE(Take("op").ok());
   env_.monotonic_ms += 59'000;
   env_.Edit<api::Lease>(kNamespace, rules::LeaseName(digest_),
@@ -135,7 +135,7 @@ TEST_F(TargetLockTest, OneRenewalOfTheHolderStartsTheWaitAgain) {
 }
 
 TEST_F(TargetLockTest, ARestartedProcessWaitsAgain) {
-  StoreForeign("somebody");
+  StoreForeign("other");
   ASSERT_TRUE(Take("op").ok());
   env_.monotonic_ms += 59'000;
   memory_ = api::Memory();
@@ -143,12 +143,12 @@ TEST_F(TargetLockTest, ARestartedProcessWaitsAgain) {
 }
 
 TEST_F(TargetLockTest, AForeignHolderThatCouldNeverLapseIsAnError) {
-  StoreForeign("somebody");
+  StoreForeign("other");
   env_.Edit<api::Lease>(kNamespace, rules::LeaseName(digest_), [](api::Lease& lease) {
     lease.mutable_spec()->clear_lease_duration_seconds();
   });
   EXPECT_EQ(Take("op").status().code(), absl::StatusCode::kFailedPrecondition);
-  StoreForeign("somebody");
+  StoreForeign("other");
   env_.Edit<api::Lease>(kNamespace, rules::LeaseName(digest_),
                         [](api::Lease& lease) { lease.mutable_spec()->clear_renew_time_ms(); });
   EXPECT_EQ(Take("op").status().code(), absl::StatusCode::kFailedPrecondition);
@@ -158,7 +158,7 @@ TEST_F(TargetLockTest, AForeignRecordIsForgottenOnceTheLeaseIsOursEmptyOrAbsent)
   const std::string ours = rules::HolderIdentity("uid-schema", "op");
   for (const std::string& next : {std::string("absent"), std::string(), ours}) {
     SCOPED_TRACE(next);
-    StoreForeign("somebody");
+    StoreForeign("other");
     ASSERT_FALSE(Take("op")->acquired);
     ASSERT_EQ(memory_.leases.size(), 1u);
     if (next == "absent") {
@@ -171,7 +171,7 @@ TEST_F(TargetLockTest, AForeignRecordIsForgottenOnceTheLeaseIsOursEmptyOrAbsent)
   }
 }
 
-TEST_F(TargetLockTest, EveryKindOfLostRaceIsReadAgain) {
+TEST_F(TargetLockTest, RetriesEveryKindOfLostRace) {
   for (const api::ApiError& lost : {api::ApiError{409, api::kAlreadyExists, "made by another"},
                                     api::ApiError{409, api::kConflict, "changed"},
                                     api::ApiError{404, api::kNotFound, "gone"}}) {
@@ -203,7 +203,7 @@ TEST_F(TargetLockTest, AReleaseGivesUpAfterFiveLostRacesAndAtOnceOnAnyOtherError
   EXPECT_EQ(GiveBack("op", taken->epoch).message(), "no");
 }
 
-TEST_F(TargetLockTest, ALostRaceIsReadAgainAtMostFiveTimes) {
+TEST_F(TargetLockTest, GivesUpAfterFiveLostRaces) {
   int attempts = 0;
   env_.refuse = [&](const api::Request&) {
     ++attempts;
@@ -213,7 +213,7 @@ TEST_F(TargetLockTest, ALostRaceIsReadAgainAtMostFiveTimes) {
   EXPECT_EQ(attempts, 5);
 }
 
-TEST_F(TargetLockTest, AnyOtherErrorIsTheAnswer) {
+TEST_F(TargetLockTest, ReturnsOtherErrors) {
   env_.refuse = [](const api::Request&) { return api::ToStatus({500, api::kInternalError, "no"}); };
   EXPECT_EQ(Take("op").status().message(), "no");
 }
@@ -232,7 +232,7 @@ TEST_F(TargetLockTest, AReleaseEmptiesTheHolderAndLeavesTheEpoch) {
   EXPECT_EQ(Lease().spec().lease_transitions(), 1);
 }
 
-TEST_F(TargetLockTest, AReleaseOfAnythingElseTouchesNothing) {
+TEST_F(TargetLockTest, MismatchedReleaseWritesNothing) {
   const auto taken = Take("op");
   env_.ForgetWrites();
   EXPECT_TRUE(GiveBack("op", api::EpochOf(std::string(16, 'x'))).ok());
@@ -250,9 +250,9 @@ TEST_F(TargetLockTest, AReleaseWithoutAnEpochIsAnError) {
   EXPECT_FALSE(GiveBack("op", "").ok());
 }
 
-// docs/lifecycle/tables.md#taking-a-lease: one time is enough, and who never renewed has the first.
+// docs/lifecycle/tables.md#taking-a-lease: acquireTime is enough without renewTime.
 TEST_F(TargetLockTest, AForeignLeaseThatWasNeverRenewedLapsesAsWell) {
-  StoreForeign("somebody");
+  StoreForeign("other");
   env_.Edit<api::Lease>(kNamespace, rules::LeaseName(digest_), [](api::Lease& lease) {
     lease.mutable_spec()->clear_renew_time_ms();
     lease.mutable_spec()->set_acquire_time_ms(5);
@@ -264,7 +264,7 @@ TEST_F(TargetLockTest, AForeignLeaseThatWasNeverRenewedLapsesAsWell) {
   EXPECT_TRUE(Take("op")->acquired);
 }
 
-// docs/lifecycle/objects.md#lease: neither time moves backwards, whoever takes the realm next.
+// docs/lifecycle/objects.md#lease: neither timestamp decreases on takeover.
 TEST_F(TargetLockTest, ATakeoverNeverMovesATimeBackwards) {
   const auto taken = Take("op");
   ASSERT_TRUE(GiveBack("op", taken->epoch).ok());

@@ -38,15 +38,15 @@ class SchemaHarvest final : public dispatch::Harvest {
     if (!end().succeeded || frame.has_error() || frame.uncertain()) {
       pass_.client().Journal("doubt-a-frame-with-an-error");
       return HandleFault(rules::HarvestFault::kUnreadableResult,
-                   frame.has_error() ? frame.error().message()
-                                     : "the run failed or reported an uncertain result");
+                         frame.has_error() ? frame.error().message()
+                                           : "the run failed or reported an uncertain result");
     }
     const api::ActiveOperation& claim = *pass_.claim();
     if (frame.coordination_digest() != claim.coordination_digest() ||
         frame.target_identity_digest() != claim.target_identity_digest()) {
       pass_.client().Journal("doubt-another-database");
       return HandleFault(rules::HarvestFault::kUnreadableResult,
-                   "the run connected to a different database");
+                         "the run connected to a different database");
     }
     return RecordApplied(pass_, job_, *evidence());
   }

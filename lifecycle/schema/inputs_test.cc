@@ -9,9 +9,9 @@
 
 #include "gtest/gtest.h"
 #include "lifecycle/api/names.h"
-#include "lifecycle/testing/random_message.h"
 #include "lifecycle/rules/exact_inputs.h"
 #include "lifecycle/schema/plan_object.h"
+#include "lifecycle/testing/random_message.h"
 #include "rapidcheck.h"
 #include "rapidcheck/gtest.h"
 

@@ -1,4 +1,4 @@
-// What a cluster adds to a test's store by itself.
+// Test samples of objects that Kubernetes' built-in controllers would create.
 
 #ifndef LIFECYCLE_TESTING_CLUSTER_SAMPLES_H_
 #define LIFECYCLE_TESTING_CLUSTER_SAMPLES_H_
@@ -9,11 +9,10 @@
 
 namespace lifecycle::testing {
 
-// Returns the one account that every namespace has.
+// Returns the "default" ServiceAccount of `namespace_`.
 api::ServiceAccount DefaultAccount(const std::string& namespace_);
 
-// Returns a Pod of the Job, under this name, as the plugins of a server let it through. Its UID is
-// the name and "-uid".
+// Returns a Pod of `job` as it would be after admission. Its UID is `name` followed by "-uid".
 api::Pod PodOf(const api::Job& job, const std::string& name);
 
 }  // namespace lifecycle::testing

@@ -1,9 +1,8 @@
-// A door onto a map: just enough of an API server for the tests of the lifecycle's folders.
+// MemoryEnv is a fake API server for controller unit tests.
 //
-// It stores what it is asked to store, keeps versions and UIDs, asks the webhook it is given, and
-// says in which order it was written to. It has no watches and no other actors; a test plays those
-// by changing the map. The world that follows Kubernetes' rules is another one, and knows nothing
-// of this folder.
+// It stores objects in a map, assigns versions and UIDs, calls an optional webhook and records
+// writes. It has no watches or built-in controllers; tests edit objects directly. The full
+// simulator in sim/ is independent of it.
 
 #ifndef LIFECYCLE_TESTING_MEMORY_ENV_H_
 #define LIFECYCLE_TESTING_MEMORY_ENV_H_
@@ -34,7 +33,8 @@ class MemoryEnv final : public api::Env, public api::DirectReader {
   std::vector<api::AnyStored> List(api::Kind kind, const std::string& namespace_) const override;
   int64_t WallMs() const override { return wall_ms; }
 
-  // Stores an object as if somebody else had written it; gives it a UID when it has none.
+  // Stores `object` directly, bypassing the webhook and the write log. Assigns a UID if it has
+  // none.
   template <class T>
   void Put(T object) {
     Store(std::make_shared<T>(std::move(object)));
@@ -54,7 +54,7 @@ class MemoryEnv final : public api::Env, public api::DirectReader {
   }
   bool Has(const api::Key& key) const { return objects_.count(key) > 0; }
   void Remove(const api::Key& key) { objects_.erase(key); }
-  // Changes a stored object as somebody else would.
+  // Applies `edit` to a copy of a stored object and stores it with Put. Aborts if it is missing.
   template <class T>
   void Edit(const std::string& namespace_, const std::string& name,
             const std::function<void(T&)>& edit) {
@@ -75,7 +75,7 @@ class MemoryEnv final : public api::Env, public api::DirectReader {
   const std::vector<std::string>& journal() const { return journal_; }
   // The reasons of the Events, in order.
   const std::vector<std::string>& events() const { return events_; }
-  // Lets time go by, on both clocks.
+  // Advances the wall clock and the monotonic clock.
   void Advance(int64_t ms) {
     wall_ms += ms;
     monotonic_ms += ms;
@@ -83,19 +83,19 @@ class MemoryEnv final : public api::Env, public api::DirectReader {
 
   int64_t wall_ms = 1'000'000;
   int64_t monotonic_ms = 1'000;
-  // Logs by Pod name; a Pod without one answers NotFound.
+  // Logs by Pod name. Reading any other Pod's log returns NotFound.
   std::map<std::string, std::string> logs;
-  std::optional<absl::Status> log_error;  // Every log read answers this instead.
-  // Judges creates and updates, where set. Not owned.
+  std::optional<absl::Status> log_error;  // If set, every log read fails with this error.
+  // If set, reviews creates, updates and patches. Not owned.
   const api::Admission* admission = nullptr;
 
-  // What a test puts in the way. Each may replace itself while it runs.
+  // Fault injection hooks. A hook may reassign itself while it runs.
 
-  // Asked before a write is stored; an error it returns is the answer, and nothing is stored.
+  // Called before each write. An error becomes the response, and nothing is stored.
   std::function<absl::Status(const api::Request&)> refuse;
-  // Asked before a read of one object is answered.
+  // Called before each read of a single object. An error becomes the response.
   std::function<absl::Status(const api::Key&)> refuse_read;
-  // Told after a write was stored, before its answer is given.
+  // Called after a write is stored and before its response is returned.
   std::function<void(const api::Request&)> after_write;
 
  private:

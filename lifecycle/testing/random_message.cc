@@ -16,7 +16,7 @@ using google::protobuf::FieldDescriptor;
 using google::protobuf::Message;
 using google::protobuf::Reflection;
 
-// SplitMix64, so that a seed means the same on every machine.
+// SplitMix64, which gives the same sequence on every machine.
 class Random {
  public:
   explicit Random(uint64_t seed) : state_(seed) {}
@@ -38,7 +38,7 @@ class Filler {
 
   void Fill(Message* message) {
     for (const Field& field : FieldsOf(message->GetDescriptor())) {
-      // Of two fields of one name at most one is set: here the first.
+      // If two fields share a JSON name, set only the first.
       if (field.json_name != field.descriptor->json_name()) continue;
       if (random_.Below(100) < static_cast<uint64_t>(per_cent_)) FillField(message, field);
     }

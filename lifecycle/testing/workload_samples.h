@@ -1,5 +1,5 @@
-// Two claims with all that their Jobs are built from, for the tests of this folder and of the
-// webhook.
+// Sample Apply claims of a PtahSchema and a PtahMigration, with the plans and configuration needed
+// to build their Jobs. Used by the dispatch and admission tests.
 
 #ifndef LIFECYCLE_TESTING_WORKLOAD_SAMPLES_H_
 #define LIFECYCLE_TESTING_WORKLOAD_SAMPLES_H_
@@ -58,7 +58,7 @@ inline void FillApplyClaim(api::ActiveOperation* claim) {
   SetApplyDeadlines(kWindowMs, 30, *claim);
 }
 
-// The Job's envelope where that account is all that shapes a Pod.
+// Returns the Job's admission snapshot in a cluster that has only the default ServiceAccount.
 inline api::AdmissionSnapshot SnapshotOf(const api::Job& job, const api::ActiveOperation& claim) {
   testing::MemoryEnv env;
   env.Put(lifecycle::testing::DefaultAccount("app"));
@@ -66,6 +66,7 @@ inline api::AdmissionSnapshot SnapshotOf(const api::Job& job, const api::ActiveO
   return *ResolveSnapshot(job, claim, client);
 }
 
+// The PtahMigration app/a with an undispatched Apply of versions 3 and 4.
 struct MigrationApply {
   api::Configuration configuration = api::DefaultConfiguration();
   api::PtahMigration migration;
@@ -99,6 +100,7 @@ struct MigrationApply {
   }
 };
 
+// The PtahSchema app/a with an undispatched Apply of a two-chunk plan.
 struct SchemaApply {
   api::Configuration configuration = api::DefaultConfiguration();
   api::PtahSchema schema;

@@ -172,7 +172,7 @@ std::vector<Guarantee> MakeGuarantees() {
                   {"TestAnUnlistedNamespaceIsRefusedAndBlocksNobody", "CensusTest",
                    "ARealmCountsOnlyTheNamespacesItLists", kCensus},
                   {"TestAKeyWrittenInAnotherNamespaceContestsNothing", "CensusTest",
-                   "AKeyOfAnotherNamespaceContestsNothing", kCensus},
+                   "SameKeyInAnotherNamespaceDoesNotConflict", kCensus},
                   {"TestAGrantLiftsARefusalAtItsDeadline", "MigrationGatesTest",
                    "AGrantLiftsTheRefusalAtItsDeadlineAndNotBefore", kMigrationGates}}});
   all.push_back({7,
