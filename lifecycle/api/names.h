@@ -2,7 +2,7 @@
 // annotations and labels.
 //
 // As in Kubernetes, these are strings rather than enums, so unknown values survive a
-// read-modify-write. Each set has its own namespace: phase::kFailed is not run_outcome::kFailed.
+// round trip. Each set has its own namespace: phase::kFailed is not run_outcome::kFailed.
 //
 // See: docs/lifecycle/objects.md, docs/lifecycle/tables.md.
 
