@@ -46,7 +46,7 @@ struct ResourceView {
 // Reads a PtahSchema or PtahMigration. `key` is null in the result for anything else.
 ResourceView ViewOf(sim::Handle object);
 
-// Whether the claim may have dispatched (docs/lifecycle/tables.md#may-it-have-dispatched).
+// Whether the claim may have dispatched (docs/lifecycle/tables.md#possible-dispatch).
 inline bool MayHaveDispatched(const lifecycle::api::ActiveOperation& claim) {
   return claim.dispatch_started() || !claim.job_uid().empty();
 }

@@ -128,7 +128,7 @@ api::Response TimeoutResponse() { return ErrorResponse(504, api::kTimeout, kInDo
 
 // A create that is refused before anything is stored: a schema's by a webhook that cannot be
 // called, a migration's by a server that sheds load
-// (docs/internals/decisions.md#a-create-that-was-refused-costs-nothing).
+// (docs/internals/decisions.md#retry-a-rejected-create).
 api::Response RefusalOf(const api::Request& request) {
   const auto& owners = static_cast<const api::Job&>(*request.body).metadata().owner_references();
   const bool schema = !owners.empty() && owners[0].kind() == api::KindName(api::Kind::kPtahSchema);
@@ -399,7 +399,7 @@ class PassEnv final : public api::Env {
     if (job_create) {
       trace_.create_stored |= sent.stored;
       // Of a name that is taken nobody can say by whose create
-      // (docs/lifecycle/tables.md#answer-to-a-create).
+      // (docs/lifecycle/tables.md#response-to-a-create).
       const bool exists = api::IsAlreadyExists(response.status);
       trace_.create_refused |= write_fault == WriteFault::kRefused || (sent.refused && !exists);
       trace_.create_ambiguous |=

@@ -4,7 +4,7 @@
 // the code under test does not name its writes. One patch can be several entries. A change of a
 // manager's that is none of them is a finding, "unlisted write".
 //
-// See: docs/lifecycle/writes.md, docs/internals/design.md#which-durable-write-a-request-is.
+// See: docs/lifecycle/writes.md, docs/internals/design.md#classifying-durable-writes.
 
 #ifndef MODEL_PASSES_WRITES_H_
 #define MODEL_PASSES_WRITES_H_

@@ -357,7 +357,7 @@ bool LeadsToTheSameRun(const ResourceView& view) {
 }
 
 // So that one waits as long as a reading that failed itself
-// (docs/internals/decisions.md#a-failed-run-under-always-waits-before-the-next-one).
+// (docs/internals/decisions.md#back-off-after-a-failed-run-under-always).
 void FailedReadingPauses(const CheckContext& context, Findings& findings) {
   if (RetiresApply(context) && LeadsToTheSameRun(context.after)) {
     const int64_t wait = NextTimeOf(context.after) - context.WallMs();

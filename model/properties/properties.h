@@ -6,7 +6,7 @@
 // property that only a test of its own can hold says which.
 //
 // See: docs/gate/properties.md, docs/gate/properties.md#verdicts,
-// docs/internals/design.md#a-property.
+// docs/internals/design.md#properties.
 
 #ifndef MODEL_PROPERTIES_PROPERTIES_H_
 #define MODEL_PROPERTIES_PROPERTIES_H_
@@ -94,15 +94,15 @@ enum class Property : uint32_t {
   kNoFaultNoDoubt,
   kEveryVerdictIsSound,  // Every verdict is true (docs/gate/properties.md#verdicts): what makes a
                          // window readable.
-  kEveryWriteIsListed,       // Every stored change of a manager's is an entry of
-                             // docs/lifecycle/writes.md.
+  kEveryWriteIsListed,   // Every stored change of a manager's is an entry of
+                         // docs/lifecycle/writes.md.
   kFailedReadProvesNothing,  // Nothing is stored on the strength of a read that was not answered,
                              // but an account that leaves the realm to lapse (evaluate-the-job;
                              // docs/lifecycle/tables.md#verdict-on-a-job), and only the census and
                              // lists of candidates are read from a cache
                              // (docs/lifecycle/objects.md#reading-and-writing).
-  kPodStartsAsBound,   // A Pod of an operation starts only as its claim's snapshot binds it
-                       // (docs/lifecycle/objects.md#pod-intent-webhook).
+  kPodStartsAsBound,         // A Pod of an operation starts only as its claim's snapshot binds it
+                             // (docs/lifecycle/objects.md#pod-intent-webhook).
   kJobMatchesItsSpec,  // A Job is told how its resource wants its artifact fetched and its database
                        // worked on (docs/lifecycle/objects.md#spec-of-a-schema,
                        // docs/lifecycle/objects.md#spec-of-a-migration).

@@ -57,7 +57,7 @@ void Attempt(const ResourceView& old, const ResourceView& now, Fields& fields) {
   }
 }
 
-// docs/lifecycle/tables.md#what-a-rotation-drops.
+// docs/lifecycle/tables.md#effects-of-a-rotation.
 void Rotation(const api::PtahSchemaStatus& before, const ResourceView& old, const ResourceView& now,
               Fields& fields) {
   const api::PtahSchemaStatus& after = now.schema->status();

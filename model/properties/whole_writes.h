@@ -7,7 +7,7 @@
 // is asked there alone: of proof-lease-lost it is no-result-after-a-lost-lease, and
 // acknowledgment-names-its-run asks whose word an acknowledged run was settled by.
 //
-// See: docs/lifecycle/writes.md, docs/lifecycle/tables.md#what-a-rotation-drops.
+// See: docs/lifecycle/writes.md, docs/lifecycle/tables.md#effects-of-a-rotation.
 
 #ifndef MODEL_PROPERTIES_WHOLE_WRITES_H_
 #define MODEL_PROPERTIES_WHOLE_WRITES_H_

@@ -263,7 +263,7 @@ TEST_F(WholeWritesTest, AProofThatIsSettled) {
                        }}});
 }
 
-// docs/lifecycle/tables.md#what-a-rotation-drops, row by row.
+// docs/lifecycle/tables.md#effects-of-a-rotation, row by row.
 TEST_F(WholeWritesTest, ARotationLeavesWhatItsRowSays) {
   PtahSchema planned;
   planned.mutable_status()->mutable_plan()->set_fingerprint("f");
