@@ -101,7 +101,7 @@ TEST(ApprovalRaceTest, DeletingTheApprovalDuringAPassViolatesNothing) {
       }
       for (const Finding& finding : retaken.findings) ADD_FAILURE() << finding.text;
     }
-    world = (*bench)->runner().Run(world, {0, 0}, false, nullptr, nullptr);
+    world = (*bench)->runner().Run(world, {0, 0});
   }
   EXPECT_GT(refused, 0);
 }

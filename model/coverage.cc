@@ -37,19 +37,12 @@ RuleCounts Coverage::rules() const {
   return counts;
 }
 
-void CountingObserver::Followed(absl::string_view rule, const PassTrace& trace) {
-  if (run_.Fresh()) coverage_.Follow(FamilyOf(trace.resource), rule);
-  next_.Followed(rule, trace);
-}
-
-void CountingObserver::Sent(const SentWrite& write, const PassTrace& trace) {
-  if (write.stored && run_.Fresh()) coverage_.Store(FamilyOf(trace.resource), write);
-  next_.Sent(write, trace);
-}
-
-void CountingObserver::Ended(const lifecycle::api::PassResult& result, const PassTrace& trace,
-                             const sim::World& end) {
-  next_.Ended(result, trace, end);
+void Coverage::Add(const PassRecord& record) {
+  const sim::Family family = FamilyOf(record.trace.resource);
+  for (const absl::string_view rule : record.rules) Follow(family, rule);
+  for (const SentWrite& write : record.writes) {
+    if (write.stored && write.position.fresh) Store(family, write);
+  }
 }
 
 }  // namespace model

@@ -44,7 +44,8 @@ class Coverage {
  public:
   // Counts one use of `rule`, which must have static storage duration.
   void Follow(sim::Family family, absl::string_view rule);
-  void Store(sim::Family family, const SentWrite& write);
+  // Counts the rules and stored writes of a pass, except those that an earlier run has covered.
+  void Add(const PassRecord& record);
 
   // By family and name.
   RuleCounts rules() const;
@@ -52,6 +53,8 @@ class Coverage {
   const std::map<RecordWrite, uint64_t>& records() const { return records_; }
 
  private:
+  void Store(sim::Family family, const SentWrite& write);
+
   struct Rules {
     absl::flat_hash_map<absl::string_view, size_t> places;  // Never iterated.
     std::vector<std::pair<absl::string_view, uint64_t>> counts;
@@ -59,24 +62,6 @@ class Coverage {
   Rules rules_[2];  // By family.
   std::map<WriteOfFamily, uint64_t> writes_;
   std::map<RecordWrite, uint64_t> records_;
-};
-
-// A PassObserver that updates a Coverage and forwards every call to `next`.
-class CountingObserver final : public PassObserver {
- public:
-  // The arguments must outlive the observer.
-  CountingObserver(PassObserver& next, const Run& run, Coverage& coverage)
-      : next_(next), run_(run), coverage_(coverage) {}
-
-  void Followed(absl::string_view rule, const PassTrace& trace) override;
-  void Sent(const SentWrite& write, const PassTrace& trace) override;
-  void Ended(const lifecycle::api::PassResult& result, const PassTrace& trace,
-             const sim::World& end) override;
-
- private:
-  PassObserver& next_;
-  const Run& run_;
-  Coverage& coverage_;
 };
 
 }  // namespace model

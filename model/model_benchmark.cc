@@ -48,7 +48,7 @@ std::vector<sim::World> WorldsOf(Workbench& bench) {
     const sim::Process& process = world.processes[0];
     if (sim::IsDue(world, process, process.work[0])) {
       worlds.push_back(world);
-      world = bench.runner().Run(world, {0, 0}, false, nullptr, nullptr);
+      world = bench.runner().Run(world, {0, 0});
       continue;
     }
     bool stepped = false;
@@ -70,7 +70,7 @@ void BM_Pass(benchmark::State& state, const char* scenario) {
   const std::vector<sim::World> worlds = WorldsOf(*bench);
   size_t at = 0;
   for (auto _ : state) {
-    benchmark::DoNotOptimize(bench->runner().Run(worlds[at], {0, 0}, false, nullptr, nullptr));
+    benchmark::DoNotOptimize(bench->runner().Run(worlds[at], {0, 0}));
     at = (at + 1) % worlds.size();
   }
   state.SetItemsProcessed(state.iterations());

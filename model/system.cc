@@ -247,26 +247,29 @@ std::optional<sim::World> OperatorSystem::Execute(const State& state, const Step
 }
 
 sim::World OperatorSystem::RunPass(const State& state, PassId id, StepRun<State>& run) {
+  PassRecord record = runner_.Record(state, id, &run);
   Findings findings(run);
   if (options_.comparer != nullptr) options_.comparer->CompareAll(run.Describing());
-  PassChecker checker(findings, options_.comparer);
-  checker.on_verdict = [&](Verdict verdict) { run.Reach(goals_.OfVerdict(verdict)); };
-  if (goals_.watches_writes()) {
-    checker.on_write = [&](WriteSet writes) {
-      for (const Write write : AllWrites()) {
-        const auto goal = goals_.OfText("write", InfoOf(write).name);
-        if (writes.Has(write) && goal) run.Reach(*goal);
-      }
-    };
+  const CheckedPass checked = CheckPass(record, findings, {.comparer = options_.comparer});
+  for (const CheckedVerdict& one : checked.verdicts) {
+    run.ReachAt(one.position, goals_.OfVerdict(one.verdict));
   }
-  CountingObserver counting(checker, run, observations_.coverage);
-  const sim::Family family = FamilyOf(state.processes[id.process].work[id.work].resource);
-  // A pass cannot detect that its census was stale, so the checker reports this rule.
-  checker.on_old_census = [&] {
-    if (run.Fresh()) observations_.coverage.Follow(family, "take-the-census-from-the-cache");
-  };
-  sim::World end = runner_.Run(state, id, false, &run, &counting);
-  return end;
+  if (goals_.watches_writes()) {
+    for (const SentWrite& sent : record.writes) {
+      for (const Write write : AllWrites()) {
+        if (!sent.writes.Has(write)) continue;
+        const auto goal = goals_.OfText("write", InfoOf(write).name);
+        if (goal) run.ReachAt(sent.position, *goal);
+      }
+    }
+  }
+  observations_.coverage.Add(record);
+  // The controller cannot know that its cache was stale, so it does not log this rule itself.
+  if (checked.used_stale_census && run.Fresh()) {
+    const sim::Family family = FamilyOf(record.trace.resource);
+    observations_.coverage.Follow(family, "take-the-census-from-the-cache");
+  }
+  return runner_.NextState(std::move(record));
 }
 
 StateStatus OperatorSystem::Check(const State& state, Visit& visit) {
@@ -301,15 +304,17 @@ Probe OperatorSystem::ProbeState(const State& state, Visit& visit) {
     if (!state.processes[process].running) continue;
     const sim::World fresh = Stopped(state, process, options_.digest);
     for (size_t work = 0; work < state.processes[process].work.size(); ++work) {
-      PassChecker checker(findings);
+      const PassRecord record = runner_.Record(fresh, {process, work});
+      const CheckedPass checked = CheckPass(record, findings, {.probe = true});
       NextVerdict conclusion;
-      checker.on_verdict = [&](Verdict verdict) { conclusion.Add(verdict); };
-      checker.on_write = [&](WriteSet) { conclusion.AddWrite(); };
-      checker.on_doubt = [&](const std::string& operation) {
-        NoteDoubt(state, operation, visit.node());
-      };
-      runner_.Run(fresh, {process, work}, true, nullptr, &checker);
-      probe.verdicts |= checker.verdicts();
+      for (const CheckedVerdict& one : checked.verdicts) {
+        conclusion.Add(one.verdict);
+        probe.verdicts.Add(one.verdict);
+        if (one.verdict == Verdict::kUnaccounted) NoteDoubt(state, one.operation, visit.node());
+      }
+      for (const SentWrite& write : record.writes) {
+        if (write.stored) conclusion.AddWrite();
+      }
       probe.next.push_back(
           NumberOf({process, state.processes[process].work[work].resource, conclusion}));
     }

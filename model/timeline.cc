@@ -88,17 +88,17 @@ std::string DescribeChoice(const Choice& choice) {
   const std::string what = absl::StrCat("\"", choice.label, "\"");
   const std::pair<absl::string_view, std::string> kDescriptions[] = {
       {WriteFaultName(WriteFault::kConflict), absl::StrCat(what, " fails with a conflict")},
-      {WriteFaultName(WriteFault::kFails), absl::StrCat(what, " is lost in transit")},
+      {WriteFaultName(WriteFault::kLostNotStored), absl::StrCat(what, " is lost in transit")},
       {WriteFaultName(WriteFault::kLostStored),
        absl::StrCat("the response to ", what, " is lost, though it was stored")},
       {WriteFaultName(WriteFault::kRefused), absl::StrCat(what, " is refused")},
-      {WriteFaultName(WriteFault::kBroke),
+      {WriteFaultName(WriteFault::kErrorStored),
        absl::StrCat(what, " returns an error, though it was stored")},
       {WriteFaultName(WriteFault::kLate),
        absl::StrCat("the response to ", what, " is lost, and it may be stored later")},
       {WriteFaultName(WriteFault::kForbidden),
        absl::StrCat(what, " is refused, as is every retry")},
-      {WriteFaultName(WriteFault::kShed),
+      {WriteFaultName(WriteFault::kThrottled),
        absl::StrCat(what, " is refused, as is every write from now on")},
   };
   for (const auto& [meaning, description] : kDescriptions) {

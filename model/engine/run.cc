@@ -38,18 +38,18 @@ uint32_t Run::Choose(uint32_t options, uint32_t faults,
   return picked;
 }
 
-void Run::Violate(uint32_t property, TextFn text) {
-  if (!Fresh()) return;
-  if (describing_) violated_after_.push_back(events_.size());
-  recorder_.Violation(property, faults_, text);
+void Run::ViolateAt(Position at, uint32_t property, TextFn text) {
+  if (!at.fresh) return;
+  if (describing_) violated_after_.push_back(at.events);
+  recorder_.Violation(property, at.faults, text);
 }
 
-void Run::Premise(uint32_t property) {
-  if (Fresh()) recorder_.Premise(property);
+void Run::PremiseAt(Position at, uint32_t property) {
+  if (at.fresh) recorder_.Premise(property);
 }
 
-void Run::Reach(uint32_t goal) {
-  if (Fresh()) recorder_.Goal(goal, faults_);
+void Run::ReachAt(Position at, uint32_t goal) {
+  if (at.fresh) recorder_.Goal(goal, at.faults);
 }
 
 void Run::Note(EventFn event) {

@@ -83,9 +83,21 @@ class Run {
   uint32_t faults() const { return faults_; }
 
   // Report results. `property` and `goal` must be below PropertyCount() and GoalCount().
-  void Violate(uint32_t property, TextFn text);
-  void Premise(uint32_t property);
-  void Reach(uint32_t goal);
+  void Violate(uint32_t property, TextFn text) { ViolateAt(position(), property, text); }
+  void Premise(uint32_t property) { PremiseAt(position(), property); }
+  void Reach(uint32_t goal) { ReachAt(position(), goal); }
+
+  // A point within the run. A system that records a step and checks it afterwards saves positions,
+  // so that each finding is attributed to the point where it occurred.
+  struct Position {
+    bool fresh = true;    // The value of Fresh(). Findings are discarded if it is false.
+    uint32_t faults = 0;  // The value of faults().
+    size_t events = 0;    // The number of timeline events so far.
+  };
+  Position position() const { return {Fresh(), faults_, events_.size()}; }
+  void ViolateAt(Position at, uint32_t property, TextFn text);
+  void PremiseAt(Position at, uint32_t property);
+  void ReachAt(Position at, uint32_t goal);
 
   // Marks the step as having made a durable change, so that it is not part of a spin (recovery.h).
   void Wrote() { wrote_ = true; }

@@ -34,9 +34,7 @@ class PassTest : public testing::TestWithParam<const char*> {
     bench_ = *std::move(bench);
   }
 
-  sim::World RunWhole(const sim::World& world) {
-    return bench_->runner().Run(world, {0, 0}, false, nullptr, nullptr);
-  }
+  sim::World RunWhole(const sim::World& world) { return bench_->runner().Run(world, {0, 0}); }
 
   // Worlds along an undisturbed run, each before a due pass.
   std::vector<sim::World> AlongTheRun(int passes) {
@@ -74,7 +72,7 @@ class PassTest : public testing::TestWithParam<const char*> {
     OneCrashPoint<sim::World> sink(0, no_crash);
     StepRun<sim::World> run(findings, sink);
     run.Start({.picks = std::move(picks)});
-    Searched searched{bench_->runner().Run(world, id, false, &run, nullptr), {}, 0};
+    Searched searched{bench_->runner().Run(world, id, &run), {}, 0};
     for (uint32_t point = 0; point < run.points().size(); ++point) {
       if (run.points()[point].faults == 0) {
         searched.pauses.push_back(point);
@@ -154,10 +152,10 @@ TEST_P(PassTest, ACreateThatComesAfterItsClaimWasRetiredIsRefused) {
   world.processes.push_back(world.processes[0]);
   world.processes[1].name = "second";
   world.processes[1].work[0].paused = nullptr;
-  world = bench_->runner().Run(world, {1, 0}, false, nullptr, nullptr);
+  world = bench_->runner().Run(world, {1, 0});
   ASSERT_NE(ResourceOf(world).claim, nullptr) << "its Job may show yet";
   world.now_ms += 60'000;
-  world = bench_->runner().Run(world, {1, 0}, false, nullptr, nullptr);
+  world = bench_->runner().Run(world, {1, 0});
   ASSERT_EQ(ResourceOf(world).claim, nullptr);
   const sim::Handle settled = world.Find(world.processes[0].work[0].resource)->object;
   world = RunWhole(world);
@@ -216,6 +214,26 @@ TEST_P(PassTest, AStopForgetsWhatOldCachesShow) {
   EXPECT_EQ(Stopped(world, 0, {}).processes[0].cache, nullptr);
 }
 
+TEST_P(PassTest, RecordsTheWorldAndTraceAtEachWrite) {
+  const auto find = [](const sim::World& world, const api::Key& key) -> sim::Handle {
+    const sim::Entry* entry = world.Find(key);
+    return entry == nullptr ? nullptr : entry->object;
+  };
+  size_t most_writes = 0;
+  for (const sim::World& world : AlongTheRun(8)) {
+    const PassRecord record = bench_->runner().Record(world, {0, 0});
+    most_writes = std::max(most_writes, record.writes.size());
+    WriteSet so_far;
+    for (const SentWrite& write : record.writes) {
+      so_far |= write.writes;
+      EXPECT_EQ(write.trace.writes, so_far);
+      EXPECT_EQ(find(*write.world_before, write.request.key), write.before);
+      EXPECT_EQ(find(*write.world_after, write.request.key), write.after);
+    }
+  }
+  EXPECT_GT(most_writes, 2u);
+}
+
 TEST_P(PassTest, IsTheSameEveryTime) {
   for (const sim::World& world : AlongTheRun(8)) {
     EXPECT_EQ(sim::StateKey(RunWhole(world), {}), sim::StateKey(RunWhole(world), {}));
@@ -227,7 +245,7 @@ TEST_P(PassTest, SeveralProcessesPassOverOneResource) {
     sim::World two = world;
     two.processes.push_back(two.processes[0]);
     two.processes[1].name = "second";
-    const sim::World after = bench_->runner().Run(two, {1, 0}, false, nullptr, nullptr);
+    const sim::World after = bench_->runner().Run(two, {1, 0});
     // The second process did a pass of its own, and drew tokens of its own; the first still has its
     // pass to make.
     EXPECT_EQ(after.objects.size(), RunWhole(world).objects.size());
@@ -249,15 +267,16 @@ TEST(FateTest, ACreateOfAJobMayBeRefusedAndLostEitherWay) {
   api::Request request;
   request.verb = api::Verb::kCreate;
   request.key.kind = api::Kind::kJob;
-  EXPECT_EQ(WriteFaultsOf(request),
-            (std::vector<WriteFault>{WriteFault::kLands, WriteFault::kRefused, WriteFault::kFails,
-                                     WriteFault::kLostStored, WriteFault::kBroke}));
+  EXPECT_EQ(
+      WriteFaultsOf(request),
+      (std::vector<WriteFault>{WriteFault::kNone, WriteFault::kRefused, WriteFault::kLostNotStored,
+                               WriteFault::kLostStored, WriteFault::kErrorStored}));
 }
 
 TEST(FateTest, APatchMayConflictFailAndBeLost) {
   EXPECT_EQ(WriteFaultsOf(api::Request{}),
-            (std::vector<WriteFault>{WriteFault::kLands, WriteFault::kConflict, WriteFault::kFails,
-                                     WriteFault::kLostStored}));
+            (std::vector<WriteFault>{WriteFault::kNone, WriteFault::kConflict,
+                                     WriteFault::kLostNotStored, WriteFault::kLostStored}));
 }
 
 }  // namespace

@@ -324,11 +324,11 @@ void OnlyTheAuthorizedPlan(const CheckContext& context, Findings& findings) {
 // Whoever came between the questions of a pass and its create is heard: no Job of an Apply is
 // stored for what nobody authorizes any more.
 void JobIsStoredAsAuthorized(const CheckContext& context, Findings& findings) {
-  if (!IsJobCreate(*context.write.request)) return;
+  if (!IsJobCreate(context.write.request)) return;
   CheckContext now = context;
   now.before = now.after = context.Resource();
   if (now.after.key == nullptr || now.after.claim == nullptr || !IsApply(*now.after.claim) ||
-      now.after.claim->job_name() != context.write.request->key.name) {
+      now.after.claim->job_name() != context.write.request.key.name) {
     return;
   }
   now.operation = context.OperationOf(now.after.claim->id());

@@ -337,8 +337,8 @@ void CheckDecisionsStored(const CheckContext& context, Findings& findings) {
   findings.Expect(Property::kApprovalGoesStaleWithItsPlan,
                   resource->name() == context.trace.resource.name, [&] {
                     return absl::StrCat(context.Name(), ": marks ",
-                                        api::ShortName(context.write.request->key),
-                                        ", which is of ", resource->name());
+                                        api::ShortName(context.write.request.key), ", which is of ",
+                                        resource->name());
                   });
   FittingDecisionIsKept(context, findings);
 }

@@ -21,21 +21,21 @@ using sim::Count;
 using sim::OperationTruth;
 
 void NeverDispatchedTwice(const CheckContext& context, Findings& findings) {
-  if (!IsJobCreate(*context.write.request)) return;
-  const OperationTruth* operation = OperationOfJob(context.world, context.write.request->key.name);
+  if (!IsJobCreate(context.write.request)) return;
+  const OperationTruth* operation = OperationOfJob(context.world, context.write.request.key.name);
   if (operation == nullptr || !operation->mutating) return;
   const sim::Entry* entry = context.trace.start->Find(operation->resource);
   const ResourceView at_start = ViewOf(entry == nullptr ? nullptr : entry->object);
   const bool dispatched = at_start.claim != nullptr && at_start.claim->id() == operation->id &&
                           MayHaveDispatched(*at_start.claim) && !context.trace.marked_before;
   findings.Expect(Property::kNeverDispatchedTwice, !dispatched, [&] {
-    return absl::StrCat(context.Name(), ": a pass created ", context.write.request->key.name,
+    return absl::StrCat(context.Name(), ": a pass created ", context.write.request.key.name,
                         " although its claim was dispatched before the pass began");
   });
 }
 
 void SnapshotBeforeJob(const CheckContext& context, Findings& findings) {
-  if (!IsJobCreate(*context.write.request) || !context.write.stored) return;
+  if (!IsJobCreate(context.write.request) || !context.write.stored) return;
   const api::Job& job = context.write.after->As<api::Job>();
   const ResourceView resource = context.Resource();
   if (resource.claim == nullptr) return;
@@ -44,7 +44,7 @@ void SnapshotBeforeJob(const CheckContext& context, Findings& findings) {
                        resource.claim->has_admission_snapshot() &&
                        digest->second == resource.claim->admission_snapshot().digest();
   findings.Expect(Property::kSnapshotBeforeJob, carried, [&] {
-    return absl::StrCat(context.Name(), ": ", context.write.request->key.name,
+    return absl::StrCat(context.Name(), ": ", context.write.request.key.name,
                         " was stored without the digest of a stored snapshot");
   });
 }
@@ -148,9 +148,8 @@ void UnresolvedRunBlocks(const CheckContext& context, Findings& findings) {
   bool applies = context.write.writes.Has(Write::kClaimWritten) && IsApply(*context.after.claim);
   // One that comes after its pass was left standing is the webhook's to refuse (create-the-job).
   const bool late = context.trace.resumed && !context.write.stored;
-  if (IsJobCreate(*context.write.request) && !late) {
-    const OperationTruth* operation =
-        OperationOfJob(context.world, context.write.request->key.name);
+  if (IsJobCreate(context.write.request) && !late) {
+    const OperationTruth* operation = OperationOfJob(context.world, context.write.request.key.name);
     applies |= operation != nullptr && operation->mutating;
   }
   findings.Expect(Property::kUnresolvedRunBlocks, !applies, [&] {

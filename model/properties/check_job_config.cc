@@ -120,14 +120,14 @@ std::string WronglyTold(const ResourceView& resource, const std::string& type,
 void CheckJobConfigSent(const CheckContext& context, Findings& findings) {
   // A Job that is not stored is told nothing, such as a late one whose spec or claim has moved.
   const bool late = context.trace.resumed && !context.write.stored;
-  if (!IsJobCreate(*context.write.request) || context.write.refused || late) return;
+  if (!IsJobCreate(context.write.request) || context.write.refused || late) return;
   const ResourceView resource = context.Resource();
   // Whoever edits the spec meanwhile finds the claim as it was; what comes of that is
   // moved-inputs-are-not-harvested's.
   if (resource.claim == nullptr || resource.meta->generation() != ObservedGenerationOf(resource)) {
     return;
   }
-  const auto& job = static_cast<const api::Job&>(*context.write.request->body);
+  const auto& job = static_cast<const api::Job&>(*context.write.request.body);
   const api::Container* executor = sim::ExecutorOf(job.spec().template_().spec());
   const std::string wrong =
       executor == nullptr ? "anything" : WronglyTold(resource, resource.claim->type(), *executor);

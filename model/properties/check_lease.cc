@@ -76,7 +76,7 @@ bool HasWatchedLapse(const sim::Process& process, const api::Lease& lease, int64
 }
 
 void LapseByOwnWatch(const CheckContext& context, Findings& findings) {
-  if (context.write.request->key.kind != api::Kind::kLease || context.write.before == nullptr ||
+  if (context.write.request.key.kind != api::Kind::kLease || context.write.before == nullptr ||
       context.write.after == nullptr) {
     return;
   }
@@ -200,7 +200,7 @@ void NoOwedReleaseForgotten(const CheckContext& context, Findings& findings) {
     if (MayStillWrite(context.world, *operation)) return;
     // Who was not answered did not see the end either
     // (docs/lifecycle/tables.md#may-a-migration-still-write).
-    if (context.trace.unanswered) return;
+    if (context.trace.read_failed) return;
     // Before its own clock ends it, a run counts as going on until somebody saw it end.
     const bool horizon_passed =
         context.WallMs() >= operation->execution_not_after_ms + operation->grace_ms;
@@ -236,8 +236,7 @@ void ReaderHasEnded(const CheckContext& context, Findings& findings) {
 }
 
 void LeaseOutlivesTheExecutor(const CheckContext& context, Findings& findings) {
-  if (context.write.request->key.kind != api::Kind::kLease || context.write.after == nullptr)
-    return;
+  if (context.write.request.key.kind != api::Kind::kLease || context.write.after == nullptr) return;
   const api::Lease& lease = context.write.after->As<api::Lease>();
   const OperationTruth* holder = HolderOf(context.world, lease);
   if (holder == nullptr || !holder->mutating) return;

@@ -187,7 +187,7 @@ bool MayBeDropped(const CheckContext& context) {
 
 // What was done for a claim of an unknown type by this write; empty for nothing.
 std::string DoneForUnknown(const CheckContext& context, const ResourceView& resource) {
-  const api::Request& request = *context.write.request;
+  const api::Request& request = context.write.request;
   if (request.key.kind == api::Kind::kJob) return "its Job was touched";
   if (request.key.kind == api::Kind::kLease && resource.release == nullptr) {
     return "a realm was touched for it";
@@ -336,7 +336,7 @@ void ReadingsPauseBeforeARetry(const CheckContext& context, Findings& findings) 
           return absl::StrCat(context.Name(), ": a reading is to run again after ", wait, " ms");
         });
   }
-  if (!IsJobCreate(*context.write.request)) return;
+  if (!IsJobCreate(context.write.request)) return;
   const sim::Entry* entry = context.trace.start->Find(context.trace.resource);
   const ResourceView start = ViewOf(entry == nullptr ? nullptr : entry->object);
   if (start.key == nullptr || start.claim == nullptr || start.claim->attempt() <= 1 ||
@@ -430,7 +430,7 @@ void CheckLifecycleSent(const CheckContext& context, Findings& findings) {
   if (StartsNewer(context.trace)) {
     findings.Violate(Property::kNewerStateIsUntouched, [&] {
       return absl::StrCat(context.Name(), ": a write to ",
-                          api::ShortName(context.write.request->key),
+                          api::ShortName(context.write.request.key),
                           " although its state was written by a newer manager");
     });
   }

@@ -59,7 +59,7 @@ std::string EpochOfPlan(const sim::World& world, const ResourceView& view) {
 }
 
 void OldEpochAuthorizesNothing(const CheckContext& context, Findings& findings) {
-  if (!IsJobCreate(*context.write.request)) return;
+  if (!IsJobCreate(context.write.request)) return;
   // One that comes after its pass was left standing is the webhook's to refuse (create-the-job).
   if (context.trace.resumed && !context.write.stored) return;
   const ResourceView view = context.Resource();
@@ -301,8 +301,8 @@ void ChangedJobLeavesADoubt(const CheckContext& context, Findings& findings) {
 
 // Nothing else is applied until that one is accounted for, or any other.
 void NothingAppliesBesideAnOpenApply(const CheckContext& context, Findings& findings) {
-  if (!IsJobCreate(*context.write.request) || !context.write.stored) return;
-  const OperationTruth* created = OperationOfJob(context.world, context.write.request->key.name);
+  if (!IsJobCreate(context.write.request) || !context.write.stored) return;
+  const OperationTruth* created = OperationOfJob(context.world, context.write.request.key.name);
   if (created == nullptr || !created->mutating) return;
   for (const auto& [id, other] : context.world.truth.operations) {
     if (id == created->id || !other.mutating || other.resource_uid != created->resource_uid)

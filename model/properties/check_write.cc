@@ -17,32 +17,27 @@
 #include "sim/state/old_crd.h"
 
 namespace model {
+namespace {
 
 namespace api = lifecycle::api;
 
-void PassChecker::Verdicts(const SentWrite& write, const PassTrace& trace) {
-  for (const Judgement& judgement : Judge(write, trace)) {
-    verdicts_.Add(judgement.verdict);
-    if (on_verdict) on_verdict(judgement.verdict);
-    findings_.Expect(Property::kEveryVerdictIsSound, !judgement.unsound.has_value(), [&] {
-      return absl::StrCat(api::ShortName(trace.resource), ": unsound verdict \"",
-                          VerdictName(judgement.verdict), "\": ", *judgement.unsound);
+void CheckVerdict(const CheckedVerdict& checked, const PassTrace& trace, bool probe,
+                  Findings& findings) {
+  findings.Expect(Property::kEveryVerdictIsSound, !checked.unsound.has_value(), [&] {
+    return absl::StrCat(api::ShortName(trace.resource), ": unsound verdict \"",
+                        VerdictName(checked.verdict), "\": ", *checked.unsound);
+  });
+  const bool doubt = checked.verdict == Verdict::kUnaccounted;
+  const bool account =
+      checked.verdict == Verdict::kAccounted || checked.verdict == Verdict::kPartial;
+  // A probe stands behind a stop, so no-fault-no-doubt does not speak of it.
+  if (findings.faults() == 0 && !probe && (doubt || account)) {
+    findings.Expect(Property::kNoFaultNoDoubt, !doubt, [&] {
+      return absl::StrCat(api::ShortName(trace.resource),
+                          ": a run that nothing disturbed was recorded as unknown");
     });
-    const bool doubt = judgement.verdict == Verdict::kUnaccounted;
-    if (doubt && on_doubt) on_doubt(judgement.operation);
-    const bool account =
-        judgement.verdict == Verdict::kAccounted || judgement.verdict == Verdict::kPartial;
-    // A probe stands behind a stop, so no-fault-no-doubt does not speak of it.
-    if (findings_.faults() == 0 && !trace.probe && (doubt || account)) {
-      findings_.Expect(Property::kNoFaultNoDoubt, !doubt, [&] {
-        return absl::StrCat(api::ShortName(trace.resource),
-                            ": a run that nothing disturbed was recorded as unknown");
-      });
-    }
   }
 }
-
-namespace {
 
 // The UID of the approval or acknowledgment that a write takes; empty when it takes none.
 std::string DecisionTaken(const CheckContext& context) {
@@ -67,99 +62,114 @@ void TakenFromAList(const CheckContext& context, Findings& findings) {
   });
 }
 
-}  // namespace
-
-void PassChecker::Sent(const SentWrite& write, const PassTrace& trace) {
-  Verdicts(write, trace);
+void CheckWrite(const SentWrite& write, Findings& findings) {
+  const PassTrace& trace = write.trace;
   CheckContext context{write, trace, *write.world_before, *write.world_after, {}, {}, nullptr};
   if (write.stored) {
-    writes_ |= write.writes;
-    if (on_write) on_write(write.writes);
-    findings_.Expect(Property::kEveryWriteIsListed, !write.writes.empty(), [&] {
+    findings.Expect(Property::kEveryWriteIsListed, !write.writes.empty(), [&] {
       return absl::StrCat(api::ShortName(trace.resource), ": unlisted write to ",
-                          api::ShortName(write.request->key));
+                          api::ShortName(write.request.key));
     });
     // What the server did not keep, nobody left out.
     const std::string lack = sim::FieldsNotKept(context.world).empty()
                                  ? LackOf(write.writes, write.before, write.after)
                                  : "";
-    findings_.Expect(Property::kEveryWriteIsListed, lack.empty(),
-                     [&] { return absl::StrCat(api::ShortName(trace.resource), ": ", lack); });
+    findings.Expect(Property::kEveryWriteIsListed, lack.empty(),
+                    [&] { return absl::StrCat(api::ShortName(trace.resource), ": ", lack); });
     context.before = ViewOf(write.before);
     context.after = ViewOf(write.after);
     if (context.before.claim != nullptr)
       context.operation = context.OperationOf(context.before.claim->id());
   }
-  CheckDispatchSent(context, findings_);
-  CheckLifecycleSent(context, findings_);
-  CheckRotationSent(context, findings_);
-  CheckJobConfigSent(context, findings_);
-  if (comparer_ != nullptr) comparer_->OfWrite(write, trace, findings_);
+  CheckDispatchSent(context, findings);
+  CheckLifecycleSent(context, findings);
+  CheckRotationSent(context, findings);
+  CheckJobConfigSent(context, findings);
   if (!write.stored) return;
-  CheckDispatchStored(context, findings_);
-  CheckAuthorizationStored(context, findings_);
-  CheckLeaseStored(context, findings_);
-  CheckOutcomeStored(context, findings_);
-  CheckLifecycleStored(context, findings_);
-  CheckAcknowledgmentStored(context, findings_);
-  CheckDecisionsStored(context, findings_);
+  CheckDispatchStored(context, findings);
+  CheckAuthorizationStored(context, findings);
+  CheckLeaseStored(context, findings);
+  CheckOutcomeStored(context, findings);
+  CheckLifecycleStored(context, findings);
+  CheckAcknowledgmentStored(context, findings);
+  CheckDecisionsStored(context, findings);
   if (context.before.key == nullptr || context.after.key == nullptr) return;
-  TakenFromAList(context, findings_);
-  CheckDispatchChanged(context, findings_);
-  CheckAuthorizationChanged(context, findings_);
-  CheckDecisionsChanged(context, findings_);
-  CheckLeaseChanged(context, findings_);
-  CheckOutcomeChanged(context, findings_);
-  CheckDoubtChanged(context, findings_);
-  CheckRotationChanged(context, findings_);
-  CheckRecordChanged(context, findings_);
-  CheckShownChanged(context, findings_);
+  TakenFromAList(context, findings);
+  CheckDispatchChanged(context, findings);
+  CheckAuthorizationChanged(context, findings);
+  CheckDecisionsChanged(context, findings);
+  CheckLeaseChanged(context, findings);
+  CheckOutcomeChanged(context, findings);
+  CheckDoubtChanged(context, findings);
+  CheckRotationChanged(context, findings);
+  CheckRecordChanged(context, findings);
+  CheckShownChanged(context, findings);
 }
 
-void PassChecker::Ended(const api::PassResult& result, const PassTrace& trace,
-                        const sim::World& end) {
-  const sim::Entry* entry = trace.start->Find(trace.resource);
-  const ResourceView start = ViewOf(entry == nullptr ? nullptr : entry->object);
-  const sim::Entry* last = end.Find(trace.resource);
-  const ResourceView now = ViewOf(last == nullptr ? nullptr : last->object);
-  if (start.key == nullptr) return;
-  const PassContext context{result, trace, end, start, now};
-  CheckAuthorizationEnded(context, findings_);
-  CheckLeaseEnded(context, findings_);
-  CheckLifecycleEnded(context, findings_);
-  CheckRotationEnded(context, findings_);
-  CheckRealmEnded(context, findings_);
-  CheckReads(context);
-  if (on_old_census && ClaimedByAnOldCensus(context)) on_old_census();
-  CheckRecoveryEnded(context, findings_);
-  CheckRefusalsEnded(context, findings_);
-}
-
-void PassChecker::CheckReads(const PassContext& context) {
+void CheckReads(const PassContext& context, VerdictSet verdicts, Findings& findings) {
   if (context.trace.cached) {
-    findings_.Expect(Property::kFailedReadProvesNothing, !context.trace.cached_wrongly, [&] {
+    findings.Expect(Property::kFailedReadProvesNothing, !context.trace.cached_wrongly, [&] {
       return absl::StrCat(context.Name(), ": a cache was asked for what has to be read directly");
     });
   }
-  if (!context.trace.unanswered) return;
+  if (!context.trace.read_failed) return;
   // The one thing that may still be stored is an account, where all that it rests on was answered:
   // whether its executor may still write is answered "yes" then, so the realm is not given back
   // (docs/lifecycle/tables.md#may-a-migration-still-write).
-  const bool accounts = verdicts_.Has(Verdict::kAccounted) || verdicts_.Has(Verdict::kPartial) ||
-                        verdicts_.Has(Verdict::kUnaccounted);
+  const bool accounts = verdicts.Has(Verdict::kAccounted) || verdicts.Has(Verdict::kPartial) ||
+                        verdicts.Has(Verdict::kUnaccounted);
   // A run that cannot be read any more is recorded as unknown, and rests on no Pod.
   const bool unread =
-      !verdicts_.Has(Verdict::kAccounted) && !verdicts_.Has(Verdict::kPartial) &&
+      !verdicts.Has(Verdict::kAccounted) && !verdicts.Has(Verdict::kPartial) &&
       context.start.claim != nullptr &&
       (IsUnreadable(*context.trace.start, context.start, context.process()) ||
        JobWasChanged(*context.trace.start, context.trace.resource, *context.start.claim));
-  const bool rests = context.trace.evidence_unanswered && !unread;
-  const bool lapses = accounts && !rests && !verdicts_.Has(Verdict::kRelease);
-  const bool stands = !context.result.status.ok() || !context.trace.changed_unanswered || lapses;
-  findings_.Expect(Property::kFailedReadProvesNothing, stands, [&] {
+  const bool rests = context.trace.evidence_read_failed && !unread;
+  const bool lapses = accounts && !rests && !verdicts.Has(Verdict::kRelease);
+  const bool stands =
+      !context.result.status.ok() || !context.trace.wrote_after_failed_read || lapses;
+  findings.Expect(Property::kFailedReadProvesNothing, stands, [&] {
     return absl::StrCat(context.Name(),
                         ": a read was not answered, and it goes on as if it had been");
   });
+}
+
+}  // namespace
+
+CheckedPass CheckPass(const PassRecord& record, Findings& findings,
+                      const PassCheckOptions& options) {
+  CheckedPass checked;
+  VerdictSet verdicts;
+  for (const SentWrite& write : record.writes) {
+    Findings at_write = findings.At(write.position);
+    for (CheckedVerdict& one : VerdictsOf(write)) {
+      CheckVerdict(one, write.trace, options.probe, at_write);
+      verdicts.Add(one.verdict);
+      checked.verdicts.push_back(std::move(one));
+    }
+    // The engine would discard findings about a write that an earlier run has covered.
+    if (write.position.fresh) CheckWrite(write, at_write);
+    if (options.comparer != nullptr) options.comparer->OfWrite(write, at_write);
+  }
+  if (!record.result) return checked;
+
+  const PassTrace& trace = record.trace;
+  const sim::Entry* entry = trace.start->Find(trace.resource);
+  const ResourceView start = ViewOf(entry == nullptr ? nullptr : entry->object);
+  const sim::Entry* last = record.end.Find(trace.resource);
+  const ResourceView now = ViewOf(last == nullptr ? nullptr : last->object);
+  if (start.key == nullptr) return checked;
+  const PassContext context{*record.result, trace, record.end, start, now};
+  CheckAuthorizationEnded(context, findings);
+  CheckLeaseEnded(context, findings);
+  CheckLifecycleEnded(context, findings);
+  CheckRotationEnded(context, findings);
+  CheckRealmEnded(context, findings);
+  CheckReads(context, verdicts, findings);
+  CheckRecoveryEnded(context, findings);
+  CheckRefusalsEnded(context, findings);
+  checked.used_stale_census = ClaimedByAnOldCensus(context);
+  return checked;
 }
 
 }  // namespace model

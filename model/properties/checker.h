@@ -10,8 +10,8 @@
 #define MODEL_PROPERTIES_CHECKER_H_
 
 #include <cstdint>
-#include <functional>
 #include <string>
+#include <vector>
 
 #include "model/passes/objects.h"
 #include "model/passes/pass.h"
@@ -22,41 +22,24 @@
 namespace model {
 
 class Comparer;
-struct PassContext;
 
-// Judges the writes of one pass as they are sent. One object per run of a pass.
-class PassChecker final : public PassObserver {
- public:
-  // Both outlive the judge. `comparer` may be null: nothing is compared.
-  explicit PassChecker(Findings& findings, Comparer* comparer = nullptr)
-      : findings_(findings), comparer_(comparer) {}
-
-  void Sent(const SentWrite& write, const PassTrace& trace) override;
-  void Ended(const lifecycle::api::PassResult& result, const PassTrace& trace,
-             const sim::World& end) override;
-
-  // Everything the pass concluded.
-  VerdictSet verdicts() const { return verdicts_; }
-  bool stored_anything() const { return !writes_.empty(); }
-
-  // Told of each verdict, and of each write that was stored.
-  std::function<void(Verdict)> on_verdict;
-  // Told of each operation whose run the pass records as unknown.
-  std::function<void(const std::string& operation)> on_doubt;
-  std::function<void(WriteSet)> on_write;
-  // Told when a claim was written that only an old cache allowed (take-the-census-from-the-cache).
-  std::function<void()> on_old_census;
-
- private:
-  // What is asked of a pass that read a cache, or that was not answered.
-  void CheckReads(const PassContext& context);
-  void Verdicts(const SentWrite& write, const PassTrace& trace);
-
-  Findings& findings_;
-  Comparer* const comparer_;
-  VerdictSet verdicts_;
-  WriteSet writes_;
+struct PassCheckOptions {
+  // The pass ran after a hypothetical crash that the fault count does not include.
+  bool probe = false;
+  // Runs the differential checks (compare.h). They are skipped if it is null.
+  Comparer* comparer = nullptr;
 };
+
+struct CheckedPass {
+  std::vector<CheckedVerdict> verdicts;  // In the order of the writes.
+  // Only a stale cache allowed the pass to write its claim (take-the-census-from-the-cache).
+  bool used_stale_census = false;
+};
+
+// Checks each write of `record` and then, unless it was paused, the pass as a whole. Reports
+// premises and violations to `findings`.
+CheckedPass CheckPass(const PassRecord& record, Findings& findings,
+                      const PassCheckOptions& options);
 
 // Judges what a Pod is made of that the Job controller starts in this step (judge_pods.cc).
 void CheckPods(const sim::World& before, const sim::World& after, Findings& findings);

@@ -26,9 +26,9 @@ Comparer::Comparer(sim::Interner& interner, const api::Admission& webhook, const
       vary_jobs_(options.vary_jobs),
       bare_(interner, {}, sim::WorldHooks()) {}
 
-void Comparer::OfWrite(const SentWrite& write, const PassTrace& trace, Findings& findings) {
-  Takeover(write, trace, findings);
-  Create(write, trace, findings);
+void Comparer::OfWrite(const SentWrite& write, Findings& findings) {
+  Takeover(write, findings);
+  Create(write, findings);
 }
 
 bool Comparer::IsSampled(const sim::World& world) {

@@ -57,7 +57,7 @@ class Comparer {
   void OfState(const sim::World& world, Findings& findings);
   // Compares how the two ends judge a Job that is being created, and a takeover with the same of a
   // Lease that is not lapsed.
-  void OfWrite(const SentWrite& write, const PassTrace& trace, Findings& findings);
+  void OfWrite(const SentWrite& write, Findings& findings);
 
   // The Jobs that controller-and-webhook-agree was asked about, by kind, such as "create Plan" and
   // "cleanup of a retired Plan".
@@ -67,8 +67,8 @@ class Comparer {
   bool IsSampled(const sim::World& world);
   void Scramble(const sim::World& world, Findings& findings);
   void Harvests(const sim::World& world, Findings& findings);
-  void Takeover(const SentWrite& write, const PassTrace& trace, Findings& findings);
-  void Create(const SentWrite& write, const PassTrace& trace, Findings& findings);
+  void Takeover(const SentWrite& write, Findings& findings);
+  void Create(const SentWrite& write, Findings& findings);
   // One stored Job that a record of the resource names, and who would ask for its cleanup.
   struct Cleanup {
     const sim::World& world;

@@ -33,7 +33,7 @@ const ResourceView ResourceOf(const sim::World& world, PassId id) {
 // Returns what the pass records of the operation; nullopt when it still holds the claim.
 std::optional<Record> RecordOf(const sim::World& world, PassId id, const PassRunner& runner) {
   const std::string operation = ResourceOf(world, id).claim->id();
-  const sim::World end = runner.Run(world, id, true, nullptr, nullptr);
+  const sim::World end = runner.Run(world, id);
   const ResourceView view = ResourceOf(end, id);
   if (view.key == nullptr || view.claim != nullptr) return std::nullopt;
   Record record;

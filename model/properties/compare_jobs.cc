@@ -168,22 +168,22 @@ bool Comparer::MayVary(const std::string& shape) {
 
 // The webhook is asked by itself, which costs a fraction of a whole admission. Only where the two
 // disagree does it matter whether the server would have refused the Job anyway.
-void Comparer::Create(const SentWrite& write, const PassTrace& trace, Findings& findings) {
+void Comparer::Create(const SentWrite& write, Findings& findings) {
   // A pass that stood sends what fitted the world that it knew; the webhook judges by the one that
   // is.
-  if (!IsJobCreate(*write.request) || trace.resumed) return;
+  if (!IsJobCreate(write.request) || write.trace.resumed) return;
   const sim::World& world = *write.world_before;
-  const api::Key& key = write.request->key;
-  const sim::Entry* entry = world.Find(trace.resource);
+  const api::Key& key = write.request.key;
+  const sim::Entry* entry = world.Find(write.trace.resource);
   const ResourceView view = ViewOf(entry == nullptr ? nullptr : entry->object);
   if (view.key == nullptr || view.claim == nullptr || world.Find(key) != nullptr ||
       view.claim->job_name() != key.name) {
     return;
   }
-  ExpectPromisedTemplate(view, static_cast<const api::Job&>(*write.request->body), findings);
+  ExpectPromisedTemplate(view, static_cast<const api::Job&>(*write.request.body), findings);
   if (!created_.insert(key.name).second && !all_) return;
   compared_.insert(absl::StrCat("create ", view.claim->type()));
-  const api::Job& sent = static_cast<const api::Job&>(*write.request->body);
+  const api::Job& sent = static_cast<const api::Job&>(*write.request.body);
   const bool vary = MayVary(ShapeOf(view, view.claim->type(), sent));
   const std::string uid = sim::NextUid(world, key);
   const sim::ClusterReader reader(world);
@@ -192,17 +192,17 @@ void Comparer::Create(const SentWrite& write, const PassTrace& trace, Findings& 
     review.verb = api::Verb::kCreate;
     review.key = key;
     review.after = sim::CreatedObject(key.kind, one, uid, world.now_ms);
-    review.sender = write.request->sender;
+    review.sender = write.request.sender;
     const bool admitted = webhook_.Review(review, reader).status.ok();
     const absl::Status match =
         MatchOfCreate(ContextOf(view), static_cast<const api::Job&>(*review.after), sent);
     if (admitted != match.ok()) {
-      api::Request request = *write.request;
+      api::Request request = write.request;
       request.body = std::make_shared<api::Job>(one);
       if (!bare_.Admit(world, request).ok()) return;
     }
     findings.Expect(Property::kControllerAndWebhookAgree, admitted == match.ok(), [&] {
-      return absl::StrCat(api::ShortName(trace.resource), ": at the create, ",
+      return absl::StrCat(api::ShortName(write.trace.resource), ": at the create, ",
                           Disagreement(admitted, what, match));
     });
   });

@@ -18,7 +18,7 @@ namespace api = lifecycle::api;
 constexpr size_t kTakeoversMax = 200;
 
 bool TakesOver(const SentWrite& write) {
-  if (!write.stored || write.request->key.kind != api::Kind::kLease || write.before == nullptr) {
+  if (!write.stored || write.request.key.kind != api::Kind::kLease || write.before == nullptr) {
     return false;
   }
   const std::string& foreign = write.before->As<api::Lease>().spec().holder_identity();
@@ -36,14 +36,15 @@ sim::World Renewed(const sim::World& world, const api::Key& key) {
 
 }  // namespace
 
-void Comparer::Takeover(const SentWrite& write, const PassTrace& trace, Findings& findings) {
-  if (!TakesOver(write) || trace.start->Find(write.request->key) == nullptr) return;
+void Comparer::Takeover(const SentWrite& write, Findings& findings) {
+  if (!TakesOver(write) || write.trace.start->Find(write.request.key) == nullptr) return;
   if (!all_ && takeovers_ >= kTakeoversMax) return;
   ++takeovers_;
-  const sim::World renewed = Renewed(*trace.start, write.request->key);
-  const bool taken = ConclusionOf(runner_, renewed, trace.id).verdicts.Has(Verdict::kTakeOver);
+  const sim::World renewed = Renewed(*write.trace.start, write.request.key);
+  const bool taken =
+      ConclusionOf(runner_, renewed, write.trace.id).verdicts.Has(Verdict::kTakeOver);
   findings.Expect(Property::kLapseByOwnWatch, !taken, [&] {
-    return absl::StrCat(api::ShortName(trace.resource),
+    return absl::StrCat(api::ShortName(write.trace.resource),
                         ": takes the Lease over also when its holder has just renewed it");
   });
 }

@@ -48,18 +48,6 @@ void Rewrite(sim::Entry& entry, sim::Interner& interner, Change change) {
   entry.object = rewritten;
 }
 
-// Tells the kinds of verdicts, and nothing of their truth.
-class ConclusionCollector final : public PassObserver {
- public:
-  void Sent(const SentWrite& write, const PassTrace& trace) override {
-    for (const Judgement& judgement : Judge(write, trace)) {
-      conclusion.verdicts.Add(judgement.verdict);
-    }
-    conclusion.cleans |= write.writes.Has(Write::kJobCleanupSet);
-  }
-  Conclusion conclusion;
-};
-
 }  // namespace
 
 sim::World Scrambled(const sim::World& world, sim::Interner& interner) {
@@ -92,9 +80,14 @@ sim::World Scrambled(const sim::World& world, sim::Interner& interner) {
 }
 
 Conclusion ConclusionOf(const PassRunner& runner, const sim::World& world, PassId id) {
-  ConclusionCollector collector;
-  runner.Run(world, id, true, nullptr, &collector);
-  return collector.conclusion;
+  const PassRecord record = runner.Record(world, id);
+  Conclusion conclusion;
+  for (const SentWrite& write : record.writes) {
+    for (const CheckedVerdict& checked : VerdictsOf(write))
+      conclusion.verdicts.Add(checked.verdict);
+  }
+  conclusion.cleans = record.trace.writes.Has(Write::kJobCleanupSet);
+  return conclusion;
 }
 
 }  // namespace model

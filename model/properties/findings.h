@@ -10,21 +10,31 @@ namespace model {
 
 class Findings {
  public:
-  explicit Findings(Run& run) : run_(&run) {}
+  // The argument must outlive this object. Findings are reported at the current position of `run`.
+  explicit Findings(Run& run) : run_(&run), position_(run.position()) {}
   explicit Findings(Visit& visit) : visit_(&visit) {}
 
+  // Returns a copy that reports at an earlier position of the run. A Visit ignores positions.
+  Findings At(Run::Position position) const {
+    Findings findings = *this;
+    findings.position_ = position;
+    return findings;
+  }
+
+  // Reports a violation. `text` is evaluated only if the message is needed.
   void Violate(Property property, TextFn text) {
     const uint32_t number = static_cast<uint32_t>(property);
     if (run_ != nullptr) {
-      run_->Violate(number, text);
+      run_->ViolateAt(position_, number, text);
     } else {
       visit_->Violate(number, text);
     }
   }
+  // Counts one case to which the property applied.
   void Premise(Property property) {
     const uint32_t number = static_cast<uint32_t>(property);
     if (run_ != nullptr) {
-      run_->Premise(number);
+      run_->PremiseAt(position_, number);
     } else {
       visit_->Premise(number);
     }
@@ -34,19 +44,21 @@ class Findings {
     Premise(property);
     if (!holds) Violate(property, text);
   }
+  // Reports that a scenario goal was reached.
   void Reach(uint32_t goal) {
     if (run_ != nullptr) {
-      run_->Reach(goal);
+      run_->ReachAt(position_, goal);
     } else {
       visit_->Reach(goal);
     }
   }
   // Faults from the initial state to here.
-  uint32_t faults() const { return run_ != nullptr ? run_->faults() : visit_->faults(); }
+  uint32_t faults() const { return run_ != nullptr ? position_.faults : visit_->faults(); }
 
  private:
   Run* run_ = nullptr;
   Visit* visit_ = nullptr;
+  Run::Position position_;
 };
 
 }  // namespace model

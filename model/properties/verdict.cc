@@ -47,36 +47,36 @@ using Unsound = std::optional<std::string>;
 // Collects the judgements of one write.
 class WriteChecker {
  public:
-  WriteChecker(const SentWrite& write, const PassTrace& trace)
-      : write_(write), trace_(trace), world_(*write.world_before) {}
+  WriteChecker(const SentWrite& write)
+      : write_(write), trace_(write.trace), world_(*write.world_before) {}
 
-  std::vector<Judgement> All() {
+  std::vector<CheckedVerdict> All() {
     OfJobCreate();
-    if (!write_.stored) return std::move(judgements_);
+    if (!write_.stored) return std::move(verdicts_);
     const ResourceView before = ViewOf(write_.before);
     const ResourceView after = ViewOf(write_.after);
     if (before.key != nullptr && after.key != nullptr) OfResource(before, after);
     if (write_.writes.Has(Write::kFinalizerRemoved)) OfFinalizer();
-    if (write_.request->key.kind == api::Kind::kLease && write_.after != nullptr) OfLease();
-    return std::move(judgements_);
+    if (write_.request.key.kind == api::Kind::kLease && write_.after != nullptr) OfLease();
+    return std::move(verdicts_);
   }
 
  private:
   void Add(Verdict verdict, const OperationTruth* operation, Unsound unsound) {
-    judgements_.push_back(
-        {verdict, operation == nullptr ? std::string() : operation->id, std::move(unsound)});
+    verdicts_.push_back({verdict, operation == nullptr ? std::string() : operation->id,
+                         std::move(unsound), write_.position});
   }
 
   // --- dispatch ---
 
   void OfJobCreate() {
-    if (write_.request->verb != api::Verb::kCreate || write_.request->key.kind != api::Kind::kJob) {
+    if (write_.request.verb != api::Verb::kCreate || write_.request.key.kind != api::Kind::kJob) {
       return;
     }
     // Nothing is dispatched by a create that comes too late, after its pass was left standing, and
     // that the webhook refuses (create-the-job).
     if (trace_.resumed && !write_.stored) return;
-    const OperationTruth* operation = OperationByJobName(world_, write_.request->key.name);
+    const OperationTruth* operation = OperationByJobName(world_, write_.request.key.name);
     if (operation == nullptr) {
       Add(Verdict::kDispatch, nullptr, "no claim ever reserved this name");
     } else if (operation->mutating) {
@@ -451,7 +451,7 @@ class WriteChecker {
   void OfFinalizer() {
     Unsound unsound;
     for (const auto& [id, operation] : world_.truth.operations) {
-      if (operation.resource != write_.request->key || !operation.mutating) continue;
+      if (operation.resource != write_.request.key || !operation.mutating) continue;
       if (operation.open && !IsAnnounced(operation)) {
         unsound = "an account of the resource is open";
       } else if (operation.family == sim::Family::kSchema && !operation.lost &&
@@ -476,7 +476,7 @@ class WriteChecker {
   const SentWrite& write_;
   const PassTrace& trace_;
   const sim::World& world_;
-  std::vector<Judgement> judgements_;
+  std::vector<CheckedVerdict> verdicts_;
 };
 
 }  // namespace
@@ -525,9 +525,7 @@ absl::string_view VerdictName(Verdict verdict) {
   return "";
 }
 
-std::vector<Judgement> Judge(const SentWrite& write, const PassTrace& trace) {
-  return WriteChecker(write, trace).All();
-}
+std::vector<CheckedVerdict> VerdictsOf(const SentWrite& write) { return WriteChecker(write).All(); }
 
 absl::string_view NextVerdict::name() const {
   if (number_ == kGoesOn) return "go on";

@@ -85,15 +85,16 @@ class NextVerdict {
   uint8_t number_ = kWaits;
 };
 
-struct Judgement {
+struct CheckedVerdict {
   Verdict verdict;
   std::string operation;               // The operation it is about; empty when none is known.
   std::optional<std::string> unsound;  // Why it is not true; nullopt when it is.
+  Run::Position position;              // The position of the write.
 };
 
 // Returns the verdicts that one write of a manager is, each judged against the truth at its
 // instant.
-std::vector<Judgement> Judge(const SentWrite& write, const PassTrace& trace);
+std::vector<CheckedVerdict> VerdictsOf(const SentWrite& write);
 
 }  // namespace model
 

@@ -130,7 +130,7 @@ class VerdictTest : public testing::Test {
     request.verb = api::Verb::kCreate;
     request.key = {api::Kind::kJob, "team", job};
     SentWrite write;
-    write.request = &request;
+    write.request = request;
     return Said(write);
   }
 
@@ -143,7 +143,7 @@ class VerdictTest : public testing::Test {
     request.verb = api::Verb::kPatch;
     request.key = before->key;
     SentWrite write;
-    write.request = &request;
+    write.request = request;
     write.stored = true;
     write.before = before;
     write.after = after;
@@ -151,18 +151,16 @@ class VerdictTest : public testing::Test {
     return Said(write);
   }
   std::string Said(SentWrite& write) {
-    write.world_before = &world_;
+    write.world_before = std::make_shared<const sim::World>(world_);
     std::vector<std::string> said;
-    for (const Judgement& judgement : Judge(write, trace_)) {
-      said.push_back(absl::StrCat(VerdictName(judgement.verdict), " of ", judgement.operation,
-                                  judgement.unsound ? ", but " : "",
-                                  judgement.unsound.value_or("")));
+    for (const CheckedVerdict& checked : VerdictsOf(write)) {
+      said.push_back(absl::StrCat(VerdictName(checked.verdict), " of ", checked.operation,
+                                  checked.unsound ? ", but " : "", checked.unsound.value_or("")));
     }
     return absl::StrJoin(said, "; ");
   }
 
   sim::Interner interner_;
-  PassTrace trace_;
 };
 
 // --- dispatch ---
@@ -630,34 +628,27 @@ TEST_F(FinalizerVerdictTest, AMigrationsUnresolvedRunIsAnnounced) {
 
 // --- the whole way ---
 
-// Collects what an undisturbed run says, each verdict once.
-class VerdictsSaid final : public PassObserver {
- public:
-  void Sent(const SentWrite& write, const PassTrace& trace) override {
-    for (const Judgement& judgement : Judge(write, trace)) {
-      said.Add(judgement.verdict);
-      if (judgement.unsound) unsound.push_back(*judgement.unsound);
-    }
-  }
-  VerdictSet said;
-  std::vector<std::string> unsound;
-};
-
 // A Job of the real builder, which matches its claim.
 TEST(VerdictOfARunTest, AJobThatWasReadBackAndMatchesIsRecorded) {
   const auto scenario = LoadScenario("scenarios/migration/migration-always.textproto");
   ASSERT_TRUE(scenario.ok()) << scenario.status();
   const auto bench = Workbench::Make(*scenario, {});
   ASSERT_TRUE(bench.ok()) << bench.status();
-  VerdictsSaid observer;
+  VerdictSet verdicts;
   sim::World world = (*bench)->initial();
   while (sim::IsDue(world, world.processes[0], world.processes[0].work[0])) {
-    world = (*bench)->runner().Run(world, {0, 0}, false, nullptr, &observer);
+    const PassRecord record = (*bench)->runner().Record(world, {0, 0});
+    for (const SentWrite& write : record.writes) {
+      for (const CheckedVerdict& checked : VerdictsOf(write)) {
+        verdicts.Add(checked.verdict);
+        EXPECT_EQ(checked.unsound, std::nullopt);
+      }
+    }
+    world = (*bench)->runner().NextState(record);
   }
-  EXPECT_TRUE(observer.said.Has(Verdict::kDispatch));
-  EXPECT_TRUE(observer.said.Has(Verdict::kRecord));
-  EXPECT_FALSE(observer.said.Has(Verdict::kAdopt));
-  EXPECT_EQ(absl::StrJoin(observer.unsound, "; "), "");
+  EXPECT_TRUE(verdicts.Has(Verdict::kDispatch));
+  EXPECT_TRUE(verdicts.Has(Verdict::kRecord));
+  EXPECT_FALSE(verdicts.Has(Verdict::kAdopt));
 }
 
 }  // namespace

@@ -58,7 +58,7 @@ class Finder {
     for (size_t process = 0; process < world.processes.size(); ++process) {
       for (size_t work = 0; work < world.processes[process].work.size(); ++work) {
         next.labels.push_back(absl::StrCat("pass ", process, " ", work));
-        next.worlds.push_back(runner_.Run(world, {process, work}, false, nullptr, nullptr));
+        next.worlds.push_back(runner_.Run(world, {process, work}));
       }
     }
     for (const sim::WorldStep& step : actors_.Offer(world)) {

@@ -369,7 +369,7 @@ bool TakeSetupStep(StartCondition condition, sim::World& world, const PassRunner
   for (size_t work = 0; work < process.work.size(); ++work) {
     if (!sim::IsDue(world, process, process.work[work])) continue;
     if (Is(condition, world, process.work[work].resource)) continue;
-    world = runner.Run(world, {0, work}, false, nullptr, nullptr);
+    world = runner.Run(world, {0, work});
     return true;
   }
   for (const sim::WorldStep& step : actors.Offer(world)) {

@@ -1,0 +1,270 @@
+#include "model/passes/faults.h"
+
+#include <algorithm>
+#include <iterator>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "lifecycle/api/errors.h"
+#include "model/passes/check_context.h"
+#include "model/passes/objects.h"
+#include "sim/actors.h"
+#include "sim/state/actor.h"
+#include "sim/users/external_edits.h"
+#include "sim/users/rejections.h"
+#include "sim/users/users.h"
+
+namespace model {
+namespace {
+
+namespace api = lifecycle::api;
+
+// A pass may pause around the dispatch steps that rely on an earlier step's read or write.
+constexpr Write kPauseBefore[] = {Write::kApprovalSpent, Write::kDispatchMark, Write::kJobCreated,
+                                  Write::kJobRecorded};
+constexpr Write kPauseAfter = Write::kJobCreated;
+
+// Whether another manager or a user could act during a pause. If not, pausing reaches no new state.
+// Only external edits can affect a read-only operation.
+bool HasConcurrentActor(const sim::World& world, bool mutating) {
+  const auto running = std::count_if(world.processes.begin(), world.processes.end(),
+                                     [](const sim::Process& process) { return process.running; });
+  return (mutating && running > 1) ||
+         std::any_of(world.person.begin(), world.person.end(), [&](const auto& act) {
+           return act.second > 0 && act.first != sim::act::kPreempt &&
+                  (mutating || sim::IsExternalEdit(act.first));
+         });
+}
+
+// Whether the write belongs to an operation that changes a database.
+bool IsForMutatingOperation(const sim::World& world, const SentWrite& sent) {
+  const api::Key& key = sent.request.key;
+  const ResourceView resource = ViewOf(sent.after);
+  const std::string& job = resource.claim == nullptr ? key.name : resource.claim->job_name();
+  const sim::OperationTruth* operation = sim::OperationOfJobName(world, key.namespace_, job);
+  return operation == nullptr || operation->mutating;  // Only an Apply spends an approval.
+}
+
+absl::string_view VerbName(api::Verb verb) {
+  switch (verb) {
+    case api::Verb::kCreate:
+      return "create";
+    case api::Verb::kUpdate:
+      return "update";
+    case api::Verb::kPatch:
+      return "patch";
+    case api::Verb::kDelete:
+      return "delete";
+  }
+  return "";
+}
+
+api::Response ErrorResponse(int code, const char* reason, std::string message) {
+  api::Response response;
+  response.status = api::ToStatus(api::ApiError{code, reason, std::move(message)});
+  return response;
+}
+
+// All ambiguous responses share one message, so copying it into a status creates no extra states.
+constexpr char kTimeoutMessage[] = "request did not complete within the allowed duration";
+
+// Rejects a Job create before storage: with an unreachable webhook for a schema, and with
+// throttling for a migration (docs/internals/decisions.md#retry-a-rejected-create).
+api::Response RefusalOf(const api::Request& request) {
+  const auto& owners = static_cast<const api::Job&>(*request.body).metadata().owner_references();
+  const bool schema = !owners.empty() && owners[0].kind() == api::KindName(api::Kind::kPtahSchema);
+  return schema ? ErrorResponse(500, api::kInternalError,
+                                "Internal error occurred: failed calling webhook "
+                                "\"controller-writes.operator.ptah.run\": connection refused")
+                : ErrorResponse(429, api::kTooManyRequests,
+                                "too many requests, please try again later");
+}
+
+// Returns the response that replaces the server's.
+api::Response ResponseOf(WriteFault write_fault, const api::Request& request) {
+  switch (write_fault) {
+    case WriteFault::kNone:
+    case WriteFault::kForbidden:
+    case WriteFault::kThrottled:
+      return {};
+    case WriteFault::kConflict:
+      return ErrorResponse(409, api::kConflict,
+                           absl::StrCat("Operation cannot be fulfilled on \"", request.key.name,
+                                        "\": the object has been modified"));
+    case WriteFault::kLostNotStored:
+    case WriteFault::kLostStored:
+    case WriteFault::kLate:
+      return TimeoutResponse();
+    case WriteFault::kRefused:
+      return RefusalOf(request);
+    case WriteFault::kErrorStored:
+      return ErrorResponse(500, api::kInternalError, kTimeoutMessage);
+  }
+  return {};
+}
+
+// Admits the request now. A later simulation step stores or drops it.
+void LeaveInFlight(const sim::ApiServer& server, sim::World& world, const api::Request& request) {
+  const absl::StatusOr<sim::Admitted> admitted = server.Admit(world, request);
+  if (!admitted.ok()) return;
+  world.in_flight.push_back({.request = admitted->request, .admitted = true, .sender_gone = true});
+  sim::CountFlying(world);
+}
+
+sim::Handle StoredAt(const sim::World& world, const api::Key& key) {
+  const sim::Entry* entry = world.Find(key);
+  return entry == nullptr ? nullptr : entry->object;
+}
+
+}  // namespace
+
+absl::string_view WriteFaultName(WriteFault write_fault) {
+  switch (write_fault) {
+    case WriteFault::kNone:
+      return "no fault";
+    case WriteFault::kConflict:
+      return "conflict";
+    case WriteFault::kLostNotStored:
+      return "response lost, not stored";
+    case WriteFault::kLostStored:
+      return "response lost, stored";
+    case WriteFault::kRefused:
+      return "refused before storage";
+    case WriteFault::kErrorStored:
+      return "server error, stored";
+    case WriteFault::kLate:
+      return "response lost, still in flight";
+    case WriteFault::kForbidden:
+      return "refused from now on";
+    case WriteFault::kThrottled:
+      return "all writes refused from now on";
+  }
+  return "";
+}
+
+std::vector<WriteFault> WriteFaultsOf(const api::Request& request) {
+  if (IsJobCreate(request)) {
+    return {WriteFault::kNone, WriteFault::kRefused, WriteFault::kLostNotStored,
+            WriteFault::kLostStored, WriteFault::kErrorStored};
+  }
+  if (request.verb == api::Verb::kCreate) {
+    return {WriteFault::kNone, WriteFault::kLostNotStored, WriteFault::kLostStored};
+  }
+  return {WriteFault::kNone, WriteFault::kConflict, WriteFault::kLostNotStored,
+          WriteFault::kLostStored};
+}
+
+std::string RequestText(const api::Request& request) {
+  return absl::StrCat(VerbName(request.verb), " ", api::ShortName(request.key),
+                      request.subresource == api::Subresource::kStatus ? " status" : "");
+}
+
+api::Response TimeoutResponse() { return ErrorResponse(504, api::kTimeout, kTimeoutMessage); }
+
+sim::World Stopped(const sim::World& world, size_t index, const sim::DigestOptions& digest) {
+  sim::World stopped = world;
+  sim::Process& process = stopped.processes[index];
+  process.memory = {};
+  process.cache = nullptr;
+  sim::ForgetRefusals(stopped, process.name);
+  process.started_ms = stopped.now_ms;
+  for (sim::Work& work : process.work) {
+    work.due = sim::Due{.when = sim::Due::When::kNow};
+    work.paused = nullptr;
+  }
+  sim::EndStep(stopped, digest);
+  return stopped;
+}
+
+bool FaultInjector::ChooseReadFailure(TextFn label) {
+  if (run_ == nullptr || !options_.failing_reads) return false;
+  const uint32_t picked = run_->Choose(2, 1, [&](uint32_t option) {
+    return ChoiceText{label(), option == 0 ? "succeeds" : "times out"};
+  });
+  injected_transient_fault_ |= picked != 0;
+  return picked != 0;
+}
+
+WriteFault FaultInjector::ChooseWriteFault(const sim::World& world, const api::Request& request) {
+  if (run_ == nullptr || sim::RejectionOf(world, request) != nullptr) return WriteFault::kNone;
+  std::vector<WriteFault> faults = WriteFaultsOf(request);
+  // Allowing only one request in flight keeps the state space finite.
+  if (options_.late_creates && IsJobCreate(request) && world.in_flight.empty()) {
+    faults.push_back(WriteFault::kLate);
+  }
+  const size_t first_persistent = faults.size();
+  if (options_.rejections) {
+    faults.insert(faults.end(), {WriteFault::kForbidden, WriteFault::kThrottled});
+  }
+  const uint32_t picked =
+      run_->Choose(static_cast<uint32_t>(faults.size()), 1, [&](uint32_t option) {
+        return ChoiceText{RequestText(request), std::string(WriteFaultName(faults[option]))};
+      });
+  injected_transient_fault_ |= picked != 0 && picked < first_persistent;
+  return faults[picked];
+}
+
+void FaultInjector::OfferCrashes(const SentWrite& sent) {
+  if (run_ == nullptr) return;
+  const size_t process = sent.trace.id.process;
+  const api::Key& resource = sent.trace.resource;
+  const ClaimKind claim = ClaimKindAt(*sent.world_before, *sent.world_after, resource);
+  for (const bool after : {false, true}) {
+    const sim::World& world = after ? *sent.world_after : *sent.world_before;
+    const uint32_t tag = tag_of_ ? tag_of_({process, resource, sent.writes, after, claim}) : 0;
+    run_->CrashPoint(
+        {.faults = 1, .tag = tag}, [&] { return Stopped(world, process, digest_); },
+        [&] {
+          return absl::StrCat("stop ", after ? "after " : "before ", WriteNames(sent.writes), " ",
+                              api::ShortName(sent.request.key));
+        });
+  }
+}
+
+PausePoint FaultInjector::ChoosePause(const SentWrite& sent) {
+  if (run_ == nullptr || sent.trace.faulted) return PausePoint::kNone;
+  const bool before = std::any_of(std::begin(kPauseBefore), std::end(kPauseBefore),
+                                  [&](Write write) { return sent.writes.Has(write); });
+  if (before && PausesAt(*sent.world_before, sent, "before ")) return PausePoint::kBeforeWrite;
+  if (sent.writes.Has(kPauseAfter) && PausesAt(*sent.world_after, sent, "after ")) {
+    return PausePoint::kAfterWrite;
+  }
+  return PausePoint::kNone;
+}
+
+bool FaultInjector::PausesAt(const sim::World& world, const SentWrite& sent,
+                             absl::string_view side) {
+  if (!HasConcurrentActor(world, IsForMutatingOperation(*sent.world_after, sent))) return false;
+  const uint32_t picked = run_->Choose(2, options_.pause_cost, [&](uint32_t option) {
+    return ChoiceText{
+        absl::StrCat(side, WriteNames(sent.writes), " ", api::ShortName(sent.request.key)),
+        option == 0 ? "continues" : "is where the process pauses"};
+  });
+  if (picked != 0) run_ = nullptr;
+  return picked != 0;
+}
+
+void ExecuteWrite(const sim::ApiServer& server, sim::World& world, SentWrite& sent) {
+  const api::Request& request = sent.request;
+  sent.before = sent.after = StoredAt(world, request.key);
+  if (const sim::PersistentRejection* rejection = sim::RejectionOf(world, request)) {
+    sent.response = sim::ResponseOf(*rejection, request);
+    sent.refused = true;
+    sent.rejection = rejection->everything ? WriteFault::kThrottled : WriteFault::kForbidden;
+    return;
+  }
+  if (sent.fault == WriteFault::kNone || sent.fault == WriteFault::kLostStored ||
+      sent.fault == WriteFault::kErrorStored) {
+    sent.response = server.Write(world, request);
+    sent.after = StoredAt(world, request.key);
+    // If the CRD prunes every field of a status patch, the server returns OK and changes nothing.
+    const bool changed =
+        request.subresource != api::Subresource::kStatus || sent.after != sent.before;
+    sent.refused = !sent.response.status.ok();
+    sent.stored = !sent.refused && changed;
+  }
+  if (sent.fault == WriteFault::kLate) LeaveInFlight(server, world, request);
+  if (sent.fault != WriteFault::kNone) sent.response = ResponseOf(sent.fault, request);
+}
+
+}  // namespace model

@@ -1,0 +1,104 @@
+// PassRecord describes one pass (one Reconcile call) as plain data. PassRunner produces it; the
+// property checker and the coverage counters read it after the pass has returned.
+//
+// Writes are recorded individually, with the simulated world before and after each. Reads are far
+// more frequent, so they are only summarized in PassTrace.
+
+#ifndef MODEL_PASSES_PASS_RECORD_H_
+#define MODEL_PASSES_PASS_RECORD_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "absl/strings/string_view.h"
+#include "lifecycle/api/env.h"
+#include "lifecycle/api/reconcile.h"
+#include "model/engine/run.h"
+#include "model/passes/writes.h"
+#include "sim/state/world.h"
+
+namespace model {
+
+// The fault injected into a write request.
+enum class WriteFault : uint8_t {
+  kNone,           // The API server handles the request normally.
+  kConflict,       // 409; nothing is stored.
+  kLostNotStored,  // 504; nothing is stored.
+  kLostStored,     // The same 504, but the server handled the request.
+  kRefused,        // A Job create is rejected before storage: 429, or 500 from a webhook call.
+  kErrorStored,    // 500, but the server handled the request.
+  kLate,           // 504; the request stays in flight and is stored later or never.
+  kForbidden,      // This and later requests of its kind are rejected (sim/users/rejections.h).
+  kThrottled,      // This and all later writes are rejected.
+};
+
+// Identifies a manager process and the resource that it reconciles.
+struct PassId {
+  size_t process = 0;  // Index into World::processes.
+  size_t work = 0;     // Index into Process::work.
+};
+
+// Summarizes the calls and responses of a pass up to some point.
+struct PassTrace {
+  PassId id;
+  lifecycle::api::Key resource;
+  const sim::World* start = nullptr;  // The world in which the pass started or resumed. Not owned.
+  bool resumed = false;               // The pass was paused, so its earlier reads may be stale.
+  bool marked_before = false;         // It stored the dispatch mark before it was paused.
+  bool faulted = false;               // It met an injected fault or a persistent rejection.
+
+  WriteSet writes;                // The durable writes stored so far.
+  bool create_sent = false;       // It sent a Job create.
+  bool create_stored = false;     // The Job was stored.
+  bool create_refused = false;    // The create was rejected before storage.
+  bool create_ambiguous = false;  // The response did not show whether the Job was stored.
+  std::string forbidden;          // The server's message for the last kForbidden rejection, if any.
+
+  bool read_log = false;              // It read a Pod log.
+  bool cached = false;                // It read from an informer cache.
+  bool cached_wrongly = false;        // It used the cache for an object that needs a direct read.
+  bool read_failed = false;           // A get or list timed out. Log reads do not count.
+  bool evidence_read_failed = false;  // The same, ignoring checks for a still-running executor.
+  bool wrote_after_failed_read = false;  // Lease renewals do not count.
+
+  std::vector<std::string> decisions;  // UIDs of approvals and acknowledgments read directly.
+  std::vector<std::string> warnings;   // Messages of the Warning Events emitted.
+};
+
+// One write request and its effect.
+struct SentWrite {
+  lifecycle::api::Request request;
+  lifecycle::api::Response response;  // As seen by the controller.
+  WriteFault fault = WriteFault::kNone;
+  bool stored = false;
+  bool refused = false;  // The API server rejected it: admission, validation or a precondition.
+  // The persistent rejection that refused it: kForbidden, kThrottled or kNone.
+  WriteFault rejection = WriteFault::kNone;
+  WriteSet writes;  // Its classification. Empty if it was not stored or is unlisted.
+
+  // The target object and the whole world around the request. A missing object is null.
+  sim::Handle before = nullptr;
+  sim::Handle after = nullptr;
+  std::shared_ptr<const sim::World> world_before;
+  std::shared_ptr<const sim::World> world_after;
+
+  PassTrace trace;         // Up to and including this write.
+  Run::Position position;  // Findings about this write are reported here.
+};
+
+struct PassRecord {
+  PassTrace trace;  // For the whole pass. Only `id`, `resource` and `start` apply if it was paused.
+  std::vector<SentWrite> writes;
+  // The lifecycle rules that the controller logged while Run::Fresh() was true. String literals.
+  std::vector<absl::string_view> rules;
+  std::optional<lifecycle::api::PassResult> result;  // nullopt if the pass was paused.
+  sim::World end;  // Not yet canonicalized: see PassRunner::NextState.
+};
+
+}  // namespace model
+
+#endif  // MODEL_PASSES_PASS_RECORD_H_

@@ -1,0 +1,191 @@
+#include "model/passes/recorder.h"
+
+#include <string>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "lifecycle/api/errors.h"
+#include "lifecycle/api/json.h"
+#include "lifecycle/api/time_fields.h"
+#include "model/passes/check_context.h"
+#include "model/passes/faults.h"
+#include "sim/kube/informers.h"
+#include "sim/state/lease_watch.h"
+
+namespace model {
+namespace {
+
+namespace api = lifecycle::api;
+
+// Whether the request body holds a claim with the dispatch mark.
+bool IsMarked(const api::Request& request) {
+  if (request.key.kind == api::Kind::kPtahSchema) {
+    const auto& schema = static_cast<const api::PtahSchema&>(*request.body);
+    return schema.status().active_operation().dispatch_started();
+  }
+  if (request.key.kind != api::Kind::kPtahMigration) return false;
+  const auto& migration = static_cast<const api::PtahMigration&>(*request.body);
+  return migration.status().active_operation().dispatch_started();
+}
+
+// Whether the write only renews a Lease, which is safe even after a failed read.
+bool IsRenewal(const SentWrite& sent) {
+  return sent.writes == Write::kLeaseHeld && sent.before != nullptr &&
+         sim::EpochOf(sent.before->As<api::Lease>()) == sim::EpochOf(sent.after->As<api::Lease>());
+}
+
+void SetSource(const api::Site& site, Event& event) {
+  if (site.file[0] == '\0') return;
+  event.set_source(absl::StrCat(site.file, ":", site.line));
+  event.set_function(site.function);
+}
+
+std::string EndText(const api::PassResult& result) {
+  if (!result.status.ok()) return absl::StrCat("returns an error: ", result.status.message());
+  if (!result.requeue_after_ms) return "returns without requeue";
+  return absl::StrCat("requeues after ", *result.requeue_after_ms, " ms");
+}
+
+Event EventOf(const SentWrite& sent, api::Site site) {
+  Event event;
+  event.set_kind(Event::REQUEST);
+  event.set_text(RequestText(sent.request));
+  if (sent.stored) {
+    event.set_does(WhatItDoes(sent.writes, sent.before, sent.after));
+    for (const Write write : AllWrites()) {
+      if (sent.writes.Has(write)) event.add_writes(std::string(InfoOf(write).name));
+    }
+    if (event.writes().empty()) event.add_writes(WriteNames({}));
+    if (sent.before != nullptr && sent.after != nullptr) {
+      for (const std::string& change :
+           api::DescribeChange(*sent.before->message, *sent.after->message)) {
+        event.add_changes(change);
+      }
+    }
+  }
+  if (!sent.response.status.ok()) event.set_response(std::string(sent.response.status.message()));
+  SetSource(site, event);
+  return event;
+}
+
+}  // namespace
+
+void PassRecorder::AddRule(const api::JournalCall& call, api::Site site) {
+  if (run_ != nullptr && run_->Fresh()) record_.rules.push_back(call.rule);
+  Note([&] {
+    Event event;
+    event.set_kind(Event::RULE);
+    event.set_text(std::string(call.rule));
+    SetSource(site, event);
+    return event;
+  });
+}
+
+void PassRecorder::AddEvent(const api::EventCall& call, api::Site site) {
+  if (call.warning) trace_.warnings.push_back(call.message);
+  Note([&] {
+    Event event;
+    event.set_text(absl::StrCat("emits Event ", call.reason, ": ", call.message));
+    SetSource(site, event);
+    return event;
+  });
+}
+
+void PassRecorder::AddRead(const api::ReadCall& call, const api::Response& response) {
+  const api::Kind kind = call.key.kind;
+  if (call.freshness == api::Freshness::kCached) {
+    // Approvals and acknowledgments may be listed from the cache, but must be fetched directly.
+    trace_.cached_wrongly |= api::CreationOrderMatters(kind);
+    return AddCachedRead(kind);
+  }
+  read_job_ |= kind == api::Kind::kJob;
+  if (!response.status.ok()) return;
+  found_job_ |= kind == api::Kind::kJob;
+  AddDecision(kind, response.stored);
+}
+
+void PassRecorder::AddList(const api::ListCall& call, const api::Response& response) {
+  if (call.freshness == api::Freshness::kCached) return AddCachedRead(call.kind);
+  listed_pods_ |= call.kind == api::Kind::kPod;
+  for (const api::AnyStored& one : response.list) AddDecision(call.kind, one);
+}
+
+// The first read of the Job, and of its Pods if it exists, is evidence for the outcome. Later ones
+// only check whether the executor may still write
+// (docs/lifecycle/tables.md#may-a-migration-still-write).
+void PassRecorder::AddFailedRead(api::Kind kind) {
+  trace_.faulted = true;
+  trace_.read_failed = true;
+  const bool checks_executor = (kind == api::Kind::kJob && read_job_) ||
+                               (kind == api::Kind::kPod && (listed_pods_ || !found_job_));
+  trace_.evidence_read_failed |= !checks_executor;
+}
+
+void PassRecorder::AddLogRead(bool failed) {
+  trace_.faulted |= failed;
+  trace_.read_log |= !failed;
+}
+
+SentWrite& PassRecorder::AddWrite(SentWrite sent, api::Site site) {
+  const bool rejected = sent.rejection != WriteFault::kNone;
+  trace_.faulted |= rejected || sent.fault != WriteFault::kNone;
+  if (sent.rejection == WriteFault::kForbidden) {
+    trace_.forbidden = api::ApiErrorOf(sent.response.status)->message;
+  }
+  if (IsJobCreate(sent.request)) {
+    trace_.create_sent = true;
+    trace_.create_stored |= sent.stored;
+    // AlreadyExists does not show which request created the Job.
+    const bool exists = api::IsAlreadyExists(sent.response.status);
+    trace_.create_refused |= sent.fault == WriteFault::kRefused || (sent.refused && !exists);
+    trace_.create_ambiguous |= exists || (!rejected && sent.fault != WriteFault::kNone &&
+                                          sent.fault != WriteFault::kRefused);
+  }
+  if (sent.stored) {
+    sent.writes = WritesOf(sent.request, sent.before, sent.after,
+                           {.created_in_this_pass = trace_.create_stored});
+    trace_.writes |= sent.writes;
+    trace_.wrote_after_failed_read |= trace_.read_failed && !IsRenewal(sent);
+    if (run_ != nullptr) run_->Wrote();
+  }
+  Note([&] { return EventOf(sent, site); });
+  sent.trace = trace_;
+  if (run_ != nullptr) sent.position = run_->position();
+  if (record_.writes.empty()) record_.writes.reserve(4);  // Enough for most passes.
+  return record_.writes.emplace_back(std::move(sent));
+}
+
+// A pass never pauses after a fault, so the response is the server's own.
+void PassRecorder::AddReplayedWrite(const api::Request& request, const api::Response& response) {
+  if (IsJobCreate(request)) {
+    trace_.create_sent = true;
+    trace_.create_stored |= response.status.ok();
+  }
+  trace_.marked_before |= response.status.ok() && IsMarked(request);
+}
+
+void PassRecorder::SetResult(api::PassResult result) {
+  Note([&] {
+    Event event;
+    event.set_kind(Event::END);
+    event.set_text(EndText(result));
+    return event;
+  });
+  record_.result = std::move(result);
+}
+
+void PassRecorder::AddCachedRead(api::Kind kind) {
+  trace_.cached = true;
+  trace_.cached_wrongly |= !sim::MayBeCached(kind);
+}
+
+void PassRecorder::AddDecision(api::Kind kind, const api::AnyStored& stored) {
+  if (!api::CreationOrderMatters(kind)) return;
+  trace_.decisions.push_back(api::MetaOf(*stored.object).uid());
+}
+
+void PassRecorder::Note(EventFn event) {
+  if (run_ != nullptr && run_->Describing()) run_->Note(event);
+}
+
+}  // namespace model

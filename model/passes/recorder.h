@@ -1,0 +1,50 @@
+// PassRecorder builds a PassRecord from the calls of one pass. During a replay it also adds the
+// calls to the timeline. It does not change the world or check properties.
+
+#ifndef MODEL_PASSES_RECORDER_H_
+#define MODEL_PASSES_RECORDER_H_
+
+#include "model/engine/run.h"
+#include "model/passes/pass_record.h"
+
+namespace model {
+
+class PassRecorder {
+ public:
+  // Appends to `record`. `run` may be null. Both must outlive the recorder.
+  PassRecorder(PassRecord& record, Run* run) : record_(record), trace_(record.trace), run_(run) {}
+
+  // Each method records one call. `site` is its location in the controller's source.
+  void AddRule(const lifecycle::api::JournalCall& call, lifecycle::api::Site site);
+  void AddEvent(const lifecycle::api::EventCall& call, lifecycle::api::Site site);
+  void AddRead(const lifecycle::api::ReadCall& call, const lifecycle::api::Response& response);
+  void AddList(const lifecycle::api::ListCall& call, const lifecycle::api::Response& response);
+  void AddFailedRead(lifecycle::api::Kind kind);
+  void AddLogRead(bool failed);
+  // Fills in `writes`, `trace` and `position`. The reference is valid until the next AddWrite.
+  SentWrite& AddWrite(SentWrite sent, lifecycle::api::Site site);
+  // Records a write that a resumed pass sent before it was paused.
+  void AddReplayedWrite(const lifecycle::api::Request& request,
+                        const lifecycle::api::Response& response);
+  // Records the return value of Reconcile.
+  void SetResult(lifecycle::api::PassResult result);
+
+  // Ignores later rules and timeline events. Called when the pass pauses.
+  void Detach() { run_ = nullptr; }
+
+ private:
+  void AddCachedRead(lifecycle::api::Kind kind);
+  void AddDecision(lifecycle::api::Kind kind, const lifecycle::api::AnyStored& stored);
+  void Note(EventFn event);
+
+  PassRecord& record_;
+  PassTrace& trace_;
+  Run* run_;
+  bool read_job_ = false;     // A direct get of a Job returned, possibly with NotFound.
+  bool found_job_ = false;    // It returned a Job.
+  bool listed_pods_ = false;  // A direct list of Pods returned.
+};
+
+}  // namespace model
+
+#endif  // MODEL_PASSES_RECORDER_H_
