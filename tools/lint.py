@@ -268,18 +268,33 @@ def the_cluster_knows_no_operator(files):
                               "hook (sim/apiserver/hooks.h)")
 
 
-def judges_ask_nobody(files):
-    """A judge that calls the code it judges forgets what that code forgets. It knows the API alone;
-    comparisons (model/properties/compare.h) ask the code twice, and say so."""
-    judge = re.compile(
-        r"model/(?:properties/(?:judge\w*|verdict|findings|whole_writes)|passes/(?:objects|scene))"
-        r"\.(?:cc|h)")
+def checks_are_independent(files):
+    """A check that calls the code under test inherits its bugs, so checks include only the API.
+    Differential checks (model/properties/compare.h) are exempt."""
+    checks = re.compile(
+        r"model/(?:properties/(?:check\w*|verdict|findings|whole_writes)"
+        r"|passes/(?:objects|check_context))\.(?:cc|h)")
     for file in files:
-        for index, line in enumerate(file.lines if judge.fullmatch(file.path) else ()):
+        for index, line in enumerate(file.lines if checks.fullmatch(file.path) else ()):
             match = re.match(r'#include "(lifecycle/(?!api/)[^"]+)"', line)
             if match:
-                yield Finding(file.path, index + 1, f"a judge does not ask {match.group(1)}; "
+                yield Finding(file.path, index + 1, f"a check must not include {match.group(1)}; "
                               "work from the truth and the stored objects")
+
+
+def properties_are_checked_in_one_file(files):
+    """All checks of a property are in one file, so that file shows everything it requires."""
+    owners = {}
+    for file in files:
+        if not file.path.startswith("model/properties/") or not file.is_cpp or file.is_test:
+            continue
+        if file.name in ("properties.h", "properties.cc"):
+            continue
+        for index, line in enumerate(file.code):
+            for name in re.findall(r"\bProperty::k\w+", line):
+                owner = owners.setdefault(name, file.path)
+                if owner != file.path:
+                    yield Finding(file.path, index + 1, f"{name} is already checked in {owner}")
 
 
 def tests_are_built(files):
@@ -420,10 +435,10 @@ def formatting(files, root):
 
 
 LAYOUT = (include_guards, opening_comments, line_lengths, hash_iteration, texts_by_address,
-          include_direction, the_cluster_knows_no_operator, judges_ask_nobody,
+          include_direction, the_cluster_knows_no_operator, checks_are_independent,
           retired_terms, tests_are_built,
           tests_have_names_of_their_own, names_are_headings, enumerators_are_names, names_exist,
-          links_lead_somewhere)
+          links_lead_somewhere, properties_are_checked_in_one_file)
 
 
 def check(files, root=None):

@@ -51,6 +51,16 @@ LINES = {
 }
 
 
+class PropertyRuleTest(unittest.TestCase):
+    def test_a_property_is_checked_in_one_file(self):
+        first = lint.File("model/properties/a.cc", "Expect(Property::kA);\nExpect(Property::kA);")
+        for name, text, expected in (("b.cc", "Expect(Property::kA);", 1),
+                                     ("b.cc", "Expect(Property::kB);  // Property::kA", 0),
+                                     ("a_test.cc", "Expect(Property::kA);", 0)):
+            files = [first, lint.File("model/properties/" + name, text)]
+            self.assertEqual(len(list(lint.properties_are_checked_in_one_file(files))), expected)
+
+
 class LineRulesTest(unittest.TestCase):
     def test_every_banned_name_has_an_example_here(self):
         self.assertEqual({ban.name for ban in lint.BANS} - set(LINES), set())
@@ -154,10 +164,10 @@ class WordsTest(unittest.TestCase):
 
 
 class ArrowsTest(unittest.TestCase):
-    def test_a_judge_asks_the_api_and_not_the_lifecycle(self):
+    def test_a_check_includes_only_the_api(self):
         for path, asked, expected in (
                 ("model/properties/check_lease.cc", "lifecycle/rules/names_rule.h",
-                 ["judges_ask_nobody"]),
+                 ["checks_are_independent"]),
                 ("model/properties/check_lease.cc", "lifecycle/api/names.h", []),
                 ("model/properties/compare_jobs.cc", "lifecycle/rules/names_rule.h", [])):
             self.assertEqual(broken_rules((path, f'#include "{asked}"')), expected, path)

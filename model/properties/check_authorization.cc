@@ -624,8 +624,10 @@ void CheckAuthorizationOfState(const sim::World& world, Findings& findings) {
   }
 }
 
-void CheckAuthorizationOfAct(const sim::World& before, const api::Key& resource,
-                             Findings& findings) {
+void CheckAuthorizationOfAct(const sim::World& before, const sim::World& after,
+                             const sim::WorldStep& act, Findings& findings) {
+  ExpectAuthenticAuthor(Property::kOnlyTheAuthorizedPlan, before, after, act, findings);
+  const api::Key& resource = act.target;
   const std::string moved = PlanMoved(before, ViewOf(before.Find(resource)->object));
   findings.Expect(Property::kOnlyTheAuthorizedPlan, moved.empty(), [&] {
     return absl::StrCat(api::ShortName(resource), ": an approval was admitted although ", moved);

@@ -151,23 +151,6 @@ const api::UserInfo* DeciderOf(const sim::Entry& entry) {
   }
 }
 
-// A decision says who took it, and not whom the person named who sent it
-// (docs/lifecycle/objects.md#ptahschemaapproval).
-void Stamped(const sim::World& before, const sim::World& after, const sim::WorldStep& act,
-             Findings& findings) {
-  const Property property = act.what == sim::act::kAcknowledge
-                                ? Property::kAcknowledgmentNamesItsRun
-                                : Property::kOnlyTheAuthorizedPlan;
-  for (const sim::Entry& entry : after.objects) {
-    const api::UserInfo* decider = DeciderOf(entry);
-    if (decider == nullptr || before.Find(entry.object->key) != nullptr) continue;
-    findings.Expect(property, decider->username() == sim::UserOf(act), [&] {
-      return absl::StrCat(api::ShortName(entry.object->key), " of ", sim::UserOf(act),
-                          " says that it is of ", decider->username());
-    });
-  }
-}
-
 // What is asked of an approval of either family.
 struct Decision {
   const std::string& plan;
@@ -353,10 +336,23 @@ void CheckDecisionsChanged(const CheckContext& context, Findings& findings) {
 
 void CheckAct(const sim::World& before, const sim::World& after, const sim::WorldStep& act,
               Findings& findings) {
-  const bool approval = act.what == sim::act::kApprove || act.what == sim::act::kApproveAsAnother;
-  if (!approval && act.what != sim::act::kAcknowledge) return;
-  Stamped(before, after, act, findings);
-  if (approval) CheckAuthorizationOfAct(before, act.target, findings);
+  if (act.what == sim::act::kApprove || act.what == sim::act::kApproveAsAnother) {
+    CheckAuthorizationOfAct(before, after, act, findings);
+  } else if (act.what == sim::act::kAcknowledge) {
+    CheckAcknowledgmentOfAct(before, after, act, findings);
+  }
+}
+
+void ExpectAuthenticAuthor(Property property, const sim::World& before, const sim::World& after,
+                           const sim::WorldStep& act, Findings& findings) {
+  for (const sim::Entry& entry : after.objects) {
+    const api::UserInfo* decider = DeciderOf(entry);
+    if (decider == nullptr || before.Find(entry.object->key) != nullptr) continue;
+    findings.Expect(property, decider->username() == sim::UserOf(act), [&] {
+      return absl::StrCat(api::ShortName(entry.object->key), " of ", sim::UserOf(act),
+                          " says that it is of ", decider->username());
+    });
+  }
 }
 
 }  // namespace model

@@ -221,4 +221,13 @@ void CheckDispatchChanged(const CheckContext& context, Findings& findings) {
   WithdrawalIsNarrow(context, findings);
 }
 
+void CheckDispatchedTemplate(const ResourceView& view, const api::Job& sent,
+                             const std::string& digest, Findings& findings) {
+  const bool equal = view.claim->admission_snapshot().template_digest() == digest;
+  findings.Expect(Property::kAllBeforeTheMark, equal, [&] {
+    return absl::StrCat(api::ShortName(*view.key), ": ", sent.metadata().name(),
+                        " has another Pod template than the snapshot its mark was set under");
+  });
+}
+
 }  // namespace model

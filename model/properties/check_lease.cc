@@ -12,6 +12,7 @@
 #include "lifecycle/api/kind.h"
 #include "lifecycle/api/names.h"
 #include "model/properties/checks.h"
+#include "model/properties/compare.h"
 #include "sim/apiserver/interner.h"
 
 namespace model {
@@ -65,16 +66,6 @@ void ProofNeedsItsLease(const CheckContext& context, Findings& findings) {
   });
 }
 
-// Whether the process has watched the Lease, as it stands, through its whole duration.
-bool HasWatchedLapse(const sim::Process& process, const api::Lease& lease, int64_t now_ms) {
-  const auto seen = process.memory->leases.find(lease.metadata().name());
-  return seen != process.memory->leases.end() &&
-         seen->second.holder == lease.spec().holder_identity() &&
-         seen->second.renew_time_ms == lease.spec().renew_time_ms() &&
-         now_ms - process.started_ms - seen->second.first_seen_ms >=
-             lease.spec().lease_duration_seconds() * 1000;
-}
-
 void LapseByOwnWatch(const CheckContext& context, Findings& findings) {
   if (context.write.request.key.kind != api::Kind::kLease || context.write.before == nullptr ||
       context.write.after == nullptr) {
@@ -93,14 +84,6 @@ void LapseByOwnWatch(const CheckContext& context, Findings& findings) {
     return absl::StrCat(context.Name(), ": took the Lease from ", foreign,
                         " without having watched it lapse");
   });
-}
-
-// The operation that holds the Lease, or null.
-const OperationTruth* HolderOf(const sim::World& world, const api::Lease& lease) {
-  for (const auto& [id, operation] : world.truth.operations) {
-    if (operation.holder == lease.spec().holder_identity()) return &operation;
-  }
-  return nullptr;
 }
 
 void ReleaseOnlyWhenOwed(const CheckContext& context, Findings& findings) {
@@ -252,43 +235,6 @@ void LeaseOutlivesTheExecutor(const CheckContext& context, Findings& findings) {
                   });
 }
 
-void RealmsComeBack(const CheckContext& context, Findings& findings) {
-  if (!context.write.writes.Has(Write::kLeaseHeld)) return;
-  const ResourceView resource = context.Resource();
-  const OperationTruth* operation = HolderOf(context.world, context.write.after->As<api::Lease>());
-  const bool recorded =
-      operation != nullptr &&
-      ((resource.claim != nullptr && resource.claim->id() == operation->id) ||
-       (resource.proof != nullptr && resource.proof->apply_operation_id() == operation->id));
-  findings.Expect(Property::kRealmsComeBack, recorded, [&] {
-    return absl::StrCat(context.Name(),
-                        ": the realm was taken or renewed for a claim that is gone");
-  });
-}
-
-// The Lease for which the pass's claim still waits when it ends, since somebody else holds it; null
-// when it does not.
-const api::Lease* AwaitedLease(const PassContext& context) {
-  if (context.now.claim == nullptr || !IsApply(*context.now.claim) ||
-      MayHaveDispatched(*context.now.claim) || !context.trace.writes.empty() ||
-      !context.result.status.ok()) {
-    return nullptr;
-  }
-  const api::Lease* lease = LeaseOf(context.end, context.start.claim->coordination_digest());
-  const auto operation = context.end.truth.operations.find(context.start.claim->id());
-  if (lease == nullptr || operation == context.end.truth.operations.end()) return nullptr;
-  const std::string& holder = lease->spec().holder_identity();
-  return holder.empty() || holder == operation->second.holder ? nullptr : lease;
-}
-
-// A realm whose holder is gone comes back: who has watched its Lease lapse takes it.
-void LapsedRealmIsTaken(const PassContext& context, const api::Lease& awaited, Findings& findings) {
-  const bool lapsed = HasWatchedLapse(context.process(), awaited, context.begin().now_ms);
-  findings.Expect(Property::kRealmsComeBack, !lapsed, [&] {
-    return absl::StrCat(context.Name(), ": waits for a realm that it has watched lapse");
-  });
-}
-
 // A claim that waits for a realm somebody else holds looks again within five seconds.
 void ContentionDoesNotStarve(const PassContext& context, Findings& findings) {
   const auto& requeue_ms = context.result.requeue_after_ms;
@@ -317,6 +263,50 @@ bool MayStart(const api::Job& job) {
                                  });
 }
 
+// The limit on compared takeovers per scenario. They differ little from each other.
+constexpr size_t kTakeoversMax = 200;
+
+bool TakesOver(const SentWrite& write) {
+  if (!write.stored || write.request.key.kind != api::Kind::kLease || write.before == nullptr) {
+    return false;
+  }
+  const std::string& foreign = write.before->As<api::Lease>().spec().holder_identity();
+  const std::string& holder = write.after->As<api::Lease>().spec().holder_identity();
+  return !foreign.empty() && !holder.empty() && foreign != holder;
+}
+
+// The world with the Lease as its holder would have renewed it. By a clock that is behind it has
+// the same times then, and nothing but another version.
+sim::World Renewed(const sim::World& world, const api::Key& key) {
+  sim::World renewed = world;
+  ++renewed.Find(key)->version;
+  return renewed;
+}
+
+// See renew-for-the-proof and abandon-the-proof.
+void ProofRenewsItsLease(const PassContext& context, Findings& findings) {
+  if (IsSuspended(context.start)) return;
+  const std::optional<std::string> error = ProofRenewalError(context);
+  if (!error) return;
+  findings.Expect(Property::kRealmHeldThroughTheProof, error->empty(),
+                  [&] { return absl::StrCat(context.Name(), ": ", *error); });
+}
+
+void ProofAttributesOnlyWhatItHeld(const CheckContext& context, Findings& findings) {
+  if (context.before.schema == nullptr || context.after.schema == nullptr) return;
+  if (context.before.proof == nullptr || context.after.proof != nullptr) return;
+  const bool attributed = AttributesApply(context);
+  const OperationTruth* apply = context.OperationOf(context.before.proof->apply_operation_id());
+  // Of the database its Apply opened; others are no business of this schema's.
+  const bool ours = apply != nullptr && apply->database >= 0 &&
+                    context.world.truth.databases[apply->database]->last_changed_by == apply->id;
+  findings.Expect(Property::kRealmHeldThroughTheProof, !attributed || ours, [&] {
+    return absl::StrCat(context.Name(),
+                        ": convergence was attributed although somebody else changed "
+                        "the database in between");
+  });
+}
+
 }  // namespace
 
 bool MayStillRead(const CheckContext& context, const std::string& job_name,
@@ -334,7 +324,6 @@ void CheckLeaseStored(const CheckContext& context, Findings& findings) {
   ReleaseOnlyWhenOwed(context, findings);
   RealmHeldThroughTheProof(context, findings);
   LeaseOutlivesTheExecutor(context, findings);
-  RealmsComeBack(context, findings);
 }
 
 void CheckLeaseChanged(const CheckContext& context, Findings& findings) {
@@ -343,14 +332,76 @@ void CheckLeaseChanged(const CheckContext& context, Findings& findings) {
   ProofNeedsItsLease(context, findings);
   NoOwedReleaseForgotten(context, findings);
   ReaderHasEnded(context, findings);
+  ProofAttributesOnlyWhatItHeld(context, findings);
 }
 
 void CheckLeaseEnded(const PassContext& context, Findings& findings) {
-  if (context.start.claim == nullptr || context.trace.faulted) return;
-  const api::Lease* awaited = AwaitedLease(context);
-  if (awaited == nullptr) return;
-  LapsedRealmIsTaken(context, *awaited, findings);
-  ContentionDoesNotStarve(context, findings);
+  if (AwaitedLease(context) != nullptr) ContentionDoesNotStarve(context, findings);
+  ProofRenewsItsLease(context, findings);
+}
+
+void Comparer::Takeover(const SentWrite& write, Findings& findings) {
+  if (!TakesOver(write) || write.trace.start->Find(write.request.key) == nullptr) return;
+  if (!all_ && takeovers_ >= kTakeoversMax) return;
+  ++takeovers_;
+  const sim::World renewed = Renewed(*write.trace.start, write.request.key);
+  const bool taken =
+      ConclusionOf(runner_, renewed, write.trace.id).verdicts.Has(Verdict::kTakeOver);
+  findings.Expect(Property::kLapseByOwnWatch, !taken, [&] {
+    return absl::StrCat(api::ShortName(write.trace.resource),
+                        ": takes the Lease over also when its holder has just renewed it");
+  });
+}
+
+bool HasWatchedLapse(const sim::Process& process, const api::Lease& lease, int64_t now_ms) {
+  const auto seen = process.memory->leases.find(lease.metadata().name());
+  return seen != process.memory->leases.end() &&
+         seen->second.holder == lease.spec().holder_identity() &&
+         seen->second.renew_time_ms == lease.spec().renew_time_ms() &&
+         now_ms - process.started_ms - seen->second.first_seen_ms >=
+             lease.spec().lease_duration_seconds() * 1000;
+}
+
+const OperationTruth* HolderOf(const sim::World& world, const api::Lease& lease) {
+  for (const auto& [id, operation] : world.truth.operations) {
+    if (operation.holder == lease.spec().holder_identity()) return &operation;
+  }
+  return nullptr;
+}
+
+const api::Lease* AwaitedLease(const PassContext& context) {
+  if (context.start.claim == nullptr || context.trace.faulted) return nullptr;
+  if (context.now.claim == nullptr || !IsApply(*context.now.claim) ||
+      MayHaveDispatched(*context.now.claim) || !context.trace.writes.empty() ||
+      !context.result.status.ok()) {
+    return nullptr;
+  }
+  const api::Lease* lease = LeaseOf(context.end, context.start.claim->coordination_digest());
+  const auto operation = context.end.truth.operations.find(context.start.claim->id());
+  if (lease == nullptr || operation == context.end.truth.operations.end()) return nullptr;
+  const std::string& holder = lease->spec().holder_identity();
+  return holder.empty() || holder == operation->second.holder ? nullptr : lease;
+}
+
+std::optional<std::string> ProofRenewalError(const PassContext& context) {
+  const ResourceView& start = context.start;
+  if (context.trace.faulted || context.trace.resumed) return std::nullopt;
+  if (start.proof == nullptr || start.claim != nullptr || start.release != nullptr)
+    return std::nullopt;
+  if (context.now.proof == nullptr) return std::nullopt;
+  if (!SameComponents(BindingOf(start), *context.process().configuration)) return std::nullopt;
+  if (start.schema->status().has_pending_binding_retirement() || !context.result.status.ok())
+    return std::nullopt;
+  if (!HoldsProofsRealm(context.begin(), start) || !HoldsProofsRealm(context.end, context.now))
+    return std::nullopt;
+  const api::Lease* lease = LeaseOf(context.end, start.proof->coordination_digest());
+  const bool renewed = context.trace.writes.Has(Write::kLeaseHeld) &&
+                       lease->spec().renew_time_ms() == context.WallMs();
+  const bool looks_again =
+      context.result.requeue_after_ms &&
+      *context.result.requeue_after_ms < start.proof->lease_duration_seconds() * 1000;
+  if (!renewed) return "did not renew the Lease for its open proof";
+  return looks_again ? "" : "did not requeue before the Lease for its open proof expires";
 }
 
 }  // namespace model

@@ -269,33 +269,13 @@ void SuspensionKeepsTheRun(const PassContext& context, Findings& findings) {
   });
 }
 
-// The realm of a run that is being proven is kept by renew-for-the-proof
-// (realm-held-through-the-proof), and while it is suspended too, when pause-a-suspended-proof says
-// that no reading comes; abandon-the-proof keeps it until the proof of a deleted schema goes.
-void ProofKeepsItsRealm(const PassContext& context, Findings& findings) {
-  const ResourceView& start = context.start;
-  if (context.trace.faulted || context.trace.resumed) return;
-  if (start.proof == nullptr || start.claim != nullptr || start.release != nullptr) return;
-  if (context.now.proof == nullptr) return;
-  if (!SameComponents(BindingOf(start), *context.process().configuration)) return;
-  if (start.schema->status().has_pending_binding_retirement() || !context.result.status.ok())
-    return;
-  if (!HoldsProofsRealm(context.begin(), start) || !HoldsProofsRealm(context.end, context.now))
-    return;
-  const api::Lease* lease = LeaseOf(context.end, start.proof->coordination_digest());
-  const bool renewed = context.trace.writes.Has(Write::kLeaseHeld) &&
-                       lease->spec().renew_time_ms() == context.WallMs();
-  const bool looks_again =
-      context.result.requeue_after_ms &&
-      *context.result.requeue_after_ms < start.proof->lease_duration_seconds() * 1000;
-  const Property property =
-      IsSuspended(start) ? Property::kSuspensionKeepsTheRun : Property::kRealmHeldThroughTheProof;
-  findings.Expect(property, renewed && looks_again, [&] {
-    return absl::StrCat(
-        context.Name(), IsSuspended(start) ? ": while it is suspended, " : ": ",
-        "the proof of its run ",
-        renewed ? "is not looked at again in time" : "lost the renewal of its realm");
-  });
+// Suspension stops the readings of a proof, but not Lease renewal (pause-a-suspended-proof).
+void SuspendedProofRenewsItsLease(const PassContext& context, Findings& findings) {
+  if (!IsSuspended(context.start)) return;
+  const std::optional<std::string> error = ProofRenewalError(context);
+  if (!error) return;
+  findings.Expect(Property::kSuspensionKeepsTheRun, error->empty(),
+                  [&] { return absl::StrCat(context.Name(), ": while suspended, ", *error); });
 }
 
 // --- moved-inputs-are-not-harvested: moved inputs ---
@@ -457,7 +437,7 @@ void CheckLifecycleEnded(const PassContext& context, Findings& findings) {
   if (StartsNewer(context.trace)) findings.Premise(Property::kNewerStateIsUntouched);
   if (IsUnknownType(context.start)) findings.Premise(Property::kUnknownTypesAreInert);
   SuspensionKeepsTheRun(context, findings);
-  ProofKeepsItsRealm(context, findings);
+  SuspendedProofRenewsItsLease(context, findings);
 }
 
 }  // namespace model

@@ -69,34 +69,6 @@ void AccountOnlyFromTheFrame(const CheckContext& context, Findings& findings) {
   });
 }
 
-// Why no record of the resource speaks for this Job's cleanup; empty when one does.
-std::string NotToBeCleaned(const CheckContext& context, const ResourceView& resource,
-                           const api::Job& job) {
-  const std::string& uid = job.metadata().uid();
-  if (resource.schema != nullptr &&
-      resource.schema->status().pending_binding_retirement().job().uid() == uid) {
-    // The Job a rotation left: nobody cleans it while it runs.
-    if (!IsTerminal(job)) return "the Job is still running";
-    // A reading's Pods are waited for within a bound, and retired-reading-keeps-its-realm asks
-    // whether they were.
-    const auto pods = PodsOf(context.world, uid);
-    if (resource.claim == nullptr &&
-        !std::all_of(pods.begin(), pods.end(),
-                     [](const api::Pod* pod) { return HasStopped(*pod); })) {
-      return "a Pod of it is still running";
-    }
-    const OperationTruth* made_for =
-        sim::OperationOfJobName(context.world, job.metadata().namespace_(), job.metadata().name());
-    return made_for == nullptr ? "no claim has reserved its name" : WhyNotAsMade(*made_for, job);
-  }
-  if (resource.claim == nullptr || resource.claim->job_uid() != uid)
-    return "no claim records the Job";
-  const std::string wrong = WhyNotJobOfClaim(context.world, context.trace.resource, uid);
-  if (!wrong.empty()) return wrong;
-  const bool running_allowed = resource.schema != nullptr && IsApply(*resource.claim);
-  return IsTerminal(job) || running_allowed ? "" : "the Job is still running";
-}
-
 void CleanupOfOwnJobsOnly(const CheckContext& context, Findings& findings) {
   if (!context.write.writes.Has(Write::kJobCleanupSet)) return;
   const api::Job& job = context.write.after->As<api::Job>();
@@ -111,46 +83,6 @@ void CleanupOfOwnJobsOnly(const CheckContext& context, Findings& findings) {
   }
   findings.Expect(Property::kCleanupOfOwnJobsOnly, wrong.empty(), [&] {
     return absl::StrCat(context.Name(), ": a cleanup TTL was set although ", wrong);
-  });
-}
-
-// Whether the pass has the claim's or the record's Job in hand when it writes: it read the report,
-// leaves it unread because the inputs moved (leave-results-of-moved-inputs-unread), or works off
-// what a rotation left (work-off-the-retired-job). Whoever refused the Job, or lost the realm under
-// it, passes none on.
-bool HasJobInHand(const CheckContext& context) {
-  const WriteSet writes = context.write.writes;
-  if (context.trace.read_log || writes.Has(Write::kRetiredReadingEnded) ||
-      writes.Has(Write::kRetiredApplyEnded))
-    return true;
-  return RetiresApply(context) && !context.before.claim->lease_continuity_lost() &&
-         context.before.meta->generation() != ObservedGenerationOf(context.before);
-}
-
-// What cleanup-of-own-jobs-only lets be cleaned is cleaned before the write that forgets it: nobody
-// comes back for it.
-void Cleaned(const CheckContext& context, Findings& findings) {
-  const api::ActiveOperation* claim = context.before.claim;
-  const bool forgets = claim == nullptr ? context.write.writes.Has(Write::kRetiredApplyEnded)
-                                        : context.after.claim == nullptr ||
-                                              context.after.claim->job_name() != claim->job_name();
-  if (!forgets || !HasJobInHand(context) || IsDeleting(context.before) || context.trace.faulted)
-    return;
-  const std::string& name =
-      claim == nullptr ? context.before.proof->apply_job_name() : claim->job_name();
-  // A rotation leaves it to whoever works its record off (record-the-run-and-rotate).
-  if (context.after.schema != nullptr &&
-      context.after.schema->status().pending_binding_retirement().job().name() == name) {
-    return;
-  }
-  const auto* job = context.world.Get<api::Job>(context.trace.resource.namespace_, name);
-  if (job == nullptr || !IsTerminal(*job) ||
-      !NotToBeCleaned(context, context.before, *job).empty()) {
-    return;
-  }
-  findings.Expect(Property::kEveryWriteIsListed, job->spec().has_ttl_seconds_after_finished(), [&] {
-    return absl::StrCat(context.Name(), ": ", name,
-                        " is forgotten without its cleanup TTL (job-cleanup-set)");
   });
 }
 
@@ -169,24 +101,11 @@ void PodEvidenceOnlyGrows(const CheckContext& context, Findings& findings) {
   });
 }
 
-// Of realm-held-through-the-proof the attribution; that the realm is kept is judged where it is
-// given back.
-void ProofAttributesOnlyWhatItHeld(const CheckContext& context, Findings& findings) {
+void ConvergenceIsNotAttribution(const CheckContext& context, Findings& findings) {
   if (context.before.schema == nullptr || context.after.schema == nullptr) return;
   if (context.before.proof == nullptr || context.after.proof != nullptr) return;
-  const bool attributed = context.after.schema->status().has_applied() &&
-                          !(context.before.schema->status().has_applied() &&
-                            SameMessage(context.before.schema->status().applied(),
-                                        context.after.schema->status().applied()));
+  const bool attributed = AttributesApply(context);
   const OperationTruth* apply = context.OperationOf(context.before.proof->apply_operation_id());
-  // Of the database its Apply opened; others are no business of this schema's.
-  const bool ours = apply != nullptr && apply->database >= 0 &&
-                    context.world.truth.databases[apply->database]->last_changed_by == apply->id;
-  findings.Expect(Property::kRealmHeldThroughTheProof, !attributed || ours, [&] {
-    return absl::StrCat(context.Name(),
-                        ": convergence was attributed although somebody else changed "
-                        "the database in between");
-  });
   const bool read = context.before.proof->outcome() == api::proof_outcome::kApplySucceeded &&
                     apply != nullptr && apply->executions == Count::kOne && apply->finished_ok;
   findings.Expect(Property::kConvergenceIsNotAttribution, !attributed || read, [&] {
@@ -281,19 +200,6 @@ void RecordNamesTheReportedDatabase(const CheckContext& context, Findings& findi
   });
 }
 
-void SummarySaysNoMore(const CheckContext& context, Findings& findings) {
-  if (!RetiresApply(context) || !context.write.writes.Has(Write::kRunAccounted) ||
-      context.operation == nullptr)
-    return;
-  if (FrameOf(context.world, context.operation)) return;
-  const std::string outcome = context.after.migration->status().last_run().outcome();
-  if (outcome == api::run_outcome::kUnknown) return;
-  findings.Expect(Property::kSummarySaysNoMore, outcome == ReportOf(*context.operation), [&] {
-    return absl::StrCat(context.Name(), ": without its frame the run was recorded ", outcome,
-                        ", with it it would have been ", ReportOf(*context.operation));
-  });
-}
-
 void OnePodOrUnknown(const CheckContext& context, Findings& findings) {
   // At the account.
   if (RetiresApply(context) && context.operation != nullptr && !OutcomeOf(context).empty()) {
@@ -354,15 +260,47 @@ void CheckOutcomeStored(const CheckContext& context, Findings& findings) {
 
 void CheckOutcomeChanged(const CheckContext& context, Findings& findings) {
   AccountOnlyFromTheFrame(context, findings);
-  Cleaned(context, findings);
   PodEvidenceOnlyGrows(context, findings);
-  ProofAttributesOnlyWhatItHeld(context, findings);
+  ConvergenceIsNotAttribution(context, findings);
   EvidenceOrAPersonSettles(context, findings);
   AccountNamesTheRightDatabase(context, findings);
   RecordNamesTheReportedDatabase(context, findings);
-  SummarySaysNoMore(context, findings);
   OnePodOrUnknown(context, findings);
   ReadingUnderAProofWaits(context, findings);
+}
+
+bool AttributesApply(const CheckContext& context) {
+  return context.after.schema->status().has_applied() &&
+         !(context.before.schema->status().has_applied() &&
+           SameMessage(context.before.schema->status().applied(),
+                       context.after.schema->status().applied()));
+}
+
+std::string NotToBeCleaned(const CheckContext& context, const ResourceView& resource,
+                           const api::Job& job) {
+  const std::string& uid = job.metadata().uid();
+  if (resource.schema != nullptr &&
+      resource.schema->status().pending_binding_retirement().job().uid() == uid) {
+    // The Job a rotation left: nobody cleans it while it runs.
+    if (!IsTerminal(job)) return "the Job is still running";
+    // A reading's Pods are waited for within a bound, and retired-reading-keeps-its-realm asks
+    // whether they were.
+    const auto pods = PodsOf(context.world, uid);
+    if (resource.claim == nullptr &&
+        !std::all_of(pods.begin(), pods.end(),
+                     [](const api::Pod* pod) { return HasStopped(*pod); })) {
+      return "a Pod of it is still running";
+    }
+    const OperationTruth* made_for =
+        sim::OperationOfJobName(context.world, job.metadata().namespace_(), job.metadata().name());
+    return made_for == nullptr ? "no claim has reserved its name" : WhyNotAsMade(*made_for, job);
+  }
+  if (resource.claim == nullptr || resource.claim->job_uid() != uid)
+    return "no claim records the Job";
+  const std::string wrong = WhyNotJobOfClaim(context.world, context.trace.resource, uid);
+  if (!wrong.empty()) return wrong;
+  const bool running_allowed = resource.schema != nullptr && IsApply(*resource.claim);
+  return IsTerminal(job) || running_allowed ? "" : "the Job is still running";
 }
 
 }  // namespace model

@@ -231,4 +231,9 @@ void CheckRecordChanged(const CheckContext& context, Findings& findings) {
   AcknowledgmentNamesItsRun(context, findings);
 }
 
+void CheckAcknowledgmentOfAct(const sim::World& before, const sim::World& after,
+                              const sim::WorldStep& act, Findings& findings) {
+  ExpectAuthenticAuthor(Property::kAcknowledgmentNamesItsRun, before, after, act, findings);
+}
+
 }  // namespace model

@@ -67,6 +67,29 @@ bool PublicationOpen(const sim::World& world, const ResourceView& view) {
                                 : MigrationPublicationOpen(world, view);
 }
 
+void RealmsComeBack(const CheckContext& context, Findings& findings) {
+  if (!context.write.writes.Has(Write::kLeaseHeld)) return;
+  const ResourceView resource = context.Resource();
+  const sim::OperationTruth* operation =
+      HolderOf(context.world, context.write.after->As<api::Lease>());
+  const bool recorded =
+      operation != nullptr &&
+      ((resource.claim != nullptr && resource.claim->id() == operation->id) ||
+       (resource.proof != nullptr && resource.proof->apply_operation_id() == operation->id));
+  findings.Expect(Property::kRealmsComeBack, recorded, [&] {
+    return absl::StrCat(context.Name(),
+                        ": the realm was taken or renewed for a claim that is gone");
+  });
+}
+
+// A realm whose holder is gone comes back: who has watched its Lease lapse takes it.
+void LapsedRealmIsTaken(const PassContext& context, const api::Lease& awaited, Findings& findings) {
+  const bool lapsed = HasWatchedLapse(context.process(), awaited, context.begin().now_ms);
+  findings.Expect(Property::kRealmsComeBack, !lapsed, [&] {
+    return absl::StrCat(context.Name(), ": waits for a realm that it has watched lapse");
+  });
+}
+
 }  // namespace
 
 bool HoldsProofsRealm(const sim::World& world, const ResourceView& schema) {
@@ -140,7 +163,14 @@ void LooksAgain(const PassContext& context, Findings& findings) {
 
 }  // namespace
 
+void CheckRecoveryStored(const CheckContext& context, Findings& findings) {
+  RealmsComeBack(context, findings);
+}
+
 void CheckRecoveryEnded(const PassContext& context, Findings& findings) {
+  if (const api::Lease* awaited = AwaitedLease(context)) {
+    LapsedRealmIsTaken(context, *awaited, findings);
+  }
   LooksAgain(context, findings);
   RotationFinishes(context, findings);
 }

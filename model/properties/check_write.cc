@@ -62,6 +62,46 @@ void TakenFromAList(const CheckContext& context, Findings& findings) {
   });
 }
 
+// Whether the pass has the claim's or the record's Job in hand when it writes: it read the report,
+// leaves it unread because the inputs moved (leave-results-of-moved-inputs-unread), or works off
+// what a rotation left (work-off-the-retired-job). Whoever refused the Job, or lost the realm under
+// it, passes none on.
+bool HasJobInHand(const CheckContext& context) {
+  const WriteSet writes = context.write.writes;
+  if (context.trace.read_log || writes.Has(Write::kRetiredReadingEnded) ||
+      writes.Has(Write::kRetiredApplyEnded))
+    return true;
+  return RetiresApply(context) && !context.before.claim->lease_continuity_lost() &&
+         context.before.meta->generation() != ObservedGenerationOf(context.before);
+}
+
+// What cleanup-of-own-jobs-only lets be cleaned is cleaned before the write that forgets it: nobody
+// comes back for it.
+void Cleaned(const CheckContext& context, Findings& findings) {
+  const api::ActiveOperation* claim = context.before.claim;
+  const bool forgets = claim == nullptr ? context.write.writes.Has(Write::kRetiredApplyEnded)
+                                        : context.after.claim == nullptr ||
+                                              context.after.claim->job_name() != claim->job_name();
+  if (!forgets || !HasJobInHand(context) || IsDeleting(context.before) || context.trace.faulted)
+    return;
+  const std::string& name =
+      claim == nullptr ? context.before.proof->apply_job_name() : claim->job_name();
+  // A rotation leaves it to whoever works its record off (record-the-run-and-rotate).
+  if (context.after.schema != nullptr &&
+      context.after.schema->status().pending_binding_retirement().job().name() == name) {
+    return;
+  }
+  const auto* job = context.world.Get<api::Job>(context.trace.resource.namespace_, name);
+  if (job == nullptr || !IsTerminal(*job) ||
+      !NotToBeCleaned(context, context.before, *job).empty()) {
+    return;
+  }
+  findings.Expect(Property::kEveryWriteIsListed, job->spec().has_ttl_seconds_after_finished(), [&] {
+    return absl::StrCat(context.Name(), ": ", name,
+                        " is forgotten without its cleanup TTL (job-cleanup-set)");
+  });
+}
+
 void CheckWrite(const SentWrite& write, Findings& findings) {
   const PassTrace& trace = write.trace;
   CheckContext context{write, trace, *write.world_before, *write.world_after, {}, {}, nullptr};
@@ -89,6 +129,7 @@ void CheckWrite(const SentWrite& write, Findings& findings) {
   CheckDispatchStored(context, findings);
   CheckAuthorizationStored(context, findings);
   CheckLeaseStored(context, findings);
+  CheckRecoveryStored(context, findings);
   CheckOutcomeStored(context, findings);
   CheckLifecycleStored(context, findings);
   CheckAcknowledgmentStored(context, findings);
@@ -100,6 +141,8 @@ void CheckWrite(const SentWrite& write, Findings& findings) {
   CheckDecisionsChanged(context, findings);
   CheckLeaseChanged(context, findings);
   CheckOutcomeChanged(context, findings);
+  Cleaned(context, findings);
+  CheckSummaryChanged(context, findings);
   CheckDoubtChanged(context, findings);
   CheckRotationChanged(context, findings);
   CheckRecordChanged(context, findings);

@@ -5,6 +5,7 @@
 
 #include "model/passes/check_context.h"
 #include "model/properties/findings.h"
+#include "sim/actors.h"
 
 namespace model {
 
@@ -16,12 +17,16 @@ void CheckDispatchOfState(const sim::World& world, const ResourceView& view, Fin
 void CheckDispatchSent(const CheckContext& context, Findings& findings);
 void CheckDispatchStored(const CheckContext& context, Findings& findings);
 void CheckDispatchChanged(const CheckContext& context, Findings& findings);
+// Checks that `digest`, the Pod template digest of the Apply Job `sent`, matches the claim's
+// admission snapshot. Comparer supplies it, because computing it needs the code under test.
+void CheckDispatchedTemplate(const ResourceView& view, const lifecycle::api::Job& sent,
+                             const std::string& digest, Findings& findings);
 
 // What authorizes it: plan, policy and one decision (judge_authorization.cc).
 void CheckAuthorizationOfState(const sim::World& world, Findings& findings);
 // An approval of the resource's plan was admitted.
-void CheckAuthorizationOfAct(const sim::World& before, const lifecycle::api::Key& resource,
-                             Findings& findings);
+void CheckAuthorizationOfAct(const sim::World& before, const sim::World& after,
+                             const sim::WorldStep& act, Findings& findings);
 void CheckAuthorizationStored(const CheckContext& context, Findings& findings);
 void CheckAuthorizationChanged(const CheckContext& context, Findings& findings);
 void CheckAuthorizationEnded(const PassContext& context, Findings& findings);
@@ -42,6 +47,10 @@ std::string HistoryRefused(const sim::World& world, const sim::Reading& reading)
 // What becomes of an approval when its plan goes (judge_decisions.cc).
 void CheckDecisionsStored(const CheckContext& context, Findings& findings);
 void CheckDecisionsChanged(const CheckContext& context, Findings& findings);
+// Expects each approval or acknowledgment created by `act` to name the user who sent it, whatever
+// the request claimed (docs/lifecycle/objects.md#ptahschemaapproval).
+void ExpectAuthenticAuthor(Property property, const sim::World& before, const sim::World& after,
+                           const sim::WorldStep& act, Findings& findings);
 
 // Whether what stands under a reading's name may still read its database: the Job may start a Pod,
 // or one of its Pods, which outlive it, has not stopped and is within the bound of its own clock.
@@ -52,10 +61,29 @@ bool MayStillRead(const CheckContext& context, const std::string& job_name,
 void CheckLeaseStored(const CheckContext& context, Findings& findings);
 void CheckLeaseChanged(const CheckContext& context, Findings& findings);
 void CheckLeaseEnded(const PassContext& context, Findings& findings);
+// Returns the operation that holds `lease`, or null.
+const sim::OperationTruth* HolderOf(const sim::World& world, const lifecycle::api::Lease& lease);
+// Whether `process` has observed `lease` unchanged for its full duration.
+bool HasWatchedLapse(const sim::Process& process, const lifecycle::api::Lease& lease,
+                     int64_t now_ms);
+// Returns the Lease of another holder that an Apply is waiting for after a fault-free pass, or
+// null.
+const lifecycle::api::Lease* AwaitedLease(const PassContext& context);
+// Returns how the pass failed to keep an open proof's Lease alive, an empty string if it succeeded,
+// or nullopt if it was not required to.
+std::optional<std::string> ProofRenewalError(const PassContext& context);
 
 // The account of a run (judge_outcome.cc).
 void CheckOutcomeStored(const CheckContext& context, Findings& findings);
 void CheckOutcomeChanged(const CheckContext& context, Findings& findings);
+// Whether a write to a PtahSchema sets or changes status.applied.
+bool AttributesApply(const CheckContext& context);
+// Returns why `resource` may not set a cleanup TTL on `job`, or an empty string if it may.
+std::string NotToBeCleaned(const CheckContext& context, const ResourceView& resource,
+                           const lifecycle::api::Job& job);
+
+// Outcomes taken from a termination summary (check_summary.cc).
+void CheckSummaryChanged(const CheckContext& context, Findings& findings);
 
 // Whether a claim's run cannot be read any more, whatever it reports: its inputs or its binding
 // moved, its realm changed hands, its resource goes, or its Job is another one. The view has a
@@ -98,6 +126,8 @@ bool StandsRefused(const sim::World& world, const ResourceView& view);
 void CheckRecordOfState(const sim::World& world, const ResourceView& view, Findings& findings);
 void CheckRecordChanged(const CheckContext& context, Findings& findings);
 void CheckAcknowledgmentStored(const CheckContext& context, Findings& findings);
+void CheckAcknowledgmentOfAct(const sim::World& before, const sim::World& after,
+                              const sim::WorldStep& act, Findings& findings);
 
 // What a Job is told of what its resource says (judge_told.cc).
 void CheckJobConfigSent(const CheckContext& context, Findings& findings);
@@ -111,6 +141,7 @@ bool StartsNewer(const PassTrace& trace);
 
 // What a state still has to come back from (judge_recovery.cc).
 void CheckRecoveryEnded(const PassContext& context, Findings& findings);
+void CheckRecoveryStored(const CheckContext& context, Findings& findings);
 // Whether the realm is held for the schema's proof, under the epoch that its record names.
 bool HoldsProofsRealm(const sim::World& world, const ResourceView& schema);
 void PremisesOfRecovery(const sim::World& world, const ResourceView& view, Findings& findings);

@@ -1,10 +1,7 @@
 #include "model/properties/compare.h"
 
-#include <optional>
-
 #include "absl/strings/str_cat.h"
 #include "lifecycle/api/kind.h"
-#include "model/properties/compare_harvest.h"
 #include "sim/state/world_hooks.h"
 
 namespace model {
@@ -66,21 +63,6 @@ void Comparer::Scramble(const sim::World& world, Findings& findings) {
           absl::StrAppend(&text, told.cleans ? " no " : " ", "cleanup");
         }
         return text;
-      });
-    }
-  }
-}
-
-void Comparer::Harvests(const sim::World& world, Findings& findings) {
-  for (size_t process = 0; process < world.processes.size(); ++process) {
-    if (!world.processes[process].running) continue;
-    for (size_t work = 0; work < world.processes[process].work.size(); ++work) {
-      const std::optional<std::string> wrong =
-          CompareHarvests(Stopped(world, process, digest_), {process, work}, runner_, interner_);
-      if (!wrong) continue;
-      findings.Expect(Property::kSummarySaysNoMore, wrong->empty(), [&] {
-        return absl::StrCat(api::ShortName(world.processes[process].work[work].resource), ": ",
-                            *wrong);
       });
     }
   }

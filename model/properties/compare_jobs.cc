@@ -16,6 +16,7 @@
 #include "lifecycle/rules/job_claim.h"
 #include "lifecycle/rules/variations.h"
 #include "model/passes/check_context.h"
+#include "model/properties/checks.h"
 #include "model/properties/compare.h"
 #include "sim/apiserver/cluster_reader.h"
 #include "sim/apiserver/object_rules.h"
@@ -147,19 +148,6 @@ bool IsNamed(const ResourceView& view, const api::Job& job) {
          view.schema->status().pending_binding_retirement().job().uid() == uid;
 }
 
-// all-before-the-mark asks at the mark for what is stored by then. What the mark promises of the
-// template shows in the Job that is sent under it: the code digests both.
-void ExpectPromisedTemplate(const ResourceView& view, const api::Job& sent, Findings& findings) {
-  if (!IsApply(*view.claim)) return;
-  const std::string digest =
-      lifecycle::rules::TemplateDigest(sent.spec().template_(), view.claim->started_at_ms());
-  const bool equal = view.claim->admission_snapshot().template_digest() == digest;
-  findings.Expect(Property::kAllBeforeTheMark, equal, [&] {
-    return absl::StrCat(api::ShortName(*view.key), ": ", sent.metadata().name(),
-                        " has another Pod template than the snapshot its mark was set under");
-  });
-}
-
 }  // namespace
 
 bool Comparer::MayVary(const std::string& shape) {
@@ -180,10 +168,14 @@ void Comparer::Create(const SentWrite& write, Findings& findings) {
       view.claim->job_name() != key.name) {
     return;
   }
-  ExpectPromisedTemplate(view, static_cast<const api::Job&>(*write.request.body), findings);
+  const api::Job& sent = static_cast<const api::Job&>(*write.request.body);
+  if (IsApply(*view.claim)) {
+    const std::string digest =
+        lifecycle::rules::TemplateDigest(sent.spec().template_(), view.claim->started_at_ms());
+    CheckDispatchedTemplate(view, sent, digest, findings);
+  }
   if (!created_.insert(key.name).second && !all_) return;
   compared_.insert(absl::StrCat("create ", view.claim->type()));
-  const api::Job& sent = static_cast<const api::Job&>(*write.request.body);
   const bool vary = MayVary(ShapeOf(view, view.claim->type(), sent));
   const std::string uid = sim::NextUid(world, key);
   const sim::ClusterReader reader(world);

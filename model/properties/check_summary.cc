@@ -1,4 +1,4 @@
-#include "model/properties/compare_harvest.h"
+// Checks summary-says-no-more, against the ground truth and by rerunning a pass without the frame.
 
 #include <algorithm>
 #include <memory>
@@ -10,6 +10,8 @@
 #include "lifecycle/api/kind.h"
 #include "lifecycle/api/names.h"
 #include "model/passes/check_context.h"
+#include "model/properties/checks.h"
+#include "model/properties/compare.h"
 
 namespace model {
 namespace {
@@ -79,8 +81,9 @@ bool SaysNoMore(const Record& less, const Record& more) {
   });
 }
 
-}  // namespace
-
+// Compares the outcomes recorded for a finished Apply with its frame present, missing, from another
+// attempt, and contradicted by the summary. The process in `fresh` has just restarted. Returns
+// nullopt if there is no such Apply, otherwise the violation or an empty string.
 std::optional<std::string> CompareHarvests(const sim::World& fresh, PassId id,
                                            const PassRunner& runner, sim::Interner& interner) {
   const ResourceView view = ResourceOf(fresh, id);
@@ -123,6 +126,36 @@ std::optional<std::string> CompareHarvests(const sim::World& fresh, PassId id,
     return "a summary beside a valid frame decides what is recorded";
   }
   return std::string();
+}
+
+}  // namespace
+
+void Comparer::Harvests(const sim::World& world, Findings& findings) {
+  for (size_t process = 0; process < world.processes.size(); ++process) {
+    if (!world.processes[process].running) continue;
+    for (size_t work = 0; work < world.processes[process].work.size(); ++work) {
+      const std::optional<std::string> wrong =
+          CompareHarvests(Stopped(world, process, digest_), {process, work}, runner_, interner_);
+      if (!wrong) continue;
+      findings.Expect(Property::kSummarySaysNoMore, wrong->empty(), [&] {
+        return absl::StrCat(api::ShortName(world.processes[process].work[work].resource), ": ",
+                            *wrong);
+      });
+    }
+  }
+}
+
+void CheckSummaryChanged(const CheckContext& context, Findings& findings) {
+  if (!RetiresApply(context) || !context.write.writes.Has(Write::kRunAccounted) ||
+      context.operation == nullptr)
+    return;
+  if (FrameOf(context.world, context.operation)) return;
+  const std::string outcome = context.after.migration->status().last_run().outcome();
+  if (outcome == api::run_outcome::kUnknown) return;
+  findings.Expect(Property::kSummarySaysNoMore, outcome == ReportOf(*context.operation), [&] {
+    return absl::StrCat(context.Name(), ": without its frame the run was recorded ", outcome,
+                        ", with it it would have been ", ReportOf(*context.operation));
+  });
 }
 
 }  // namespace model
