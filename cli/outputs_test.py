@@ -69,7 +69,7 @@ class FilesTest(unittest.TestCase):
         self.assertEqual(set(failed), {"schema-always", "migration-always"})
         self.assertEqual((xml.tests, xml.failures, xml.errors), (3, 2, 0))
         self.assertEqual(failed["schema-always"].message,
-                         "A Job exists of which its claim says nothing.")
+                         "A claim has no dispatch mark although its Job may exist.")
 
     def test_sarif_names_the_line(self):
         file = loader.load_sarif_file(self.path("gate.sarif"))
@@ -94,7 +94,7 @@ class FilesTest(unittest.TestCase):
         self.assertIn("::error file=lifecycle/", whole.stdout)
 
     def test_summary_has_a_heading_for_each_cause(self):
-        self.assertIn("### 1. A Job exists of which its claim says nothing.", self.text("gate.md"))
+        self.assertIn("### 1. A claim has no dispatch mark although its Job may exist.", self.text("gate.md"))
 
     def test_what_was_found_outranks_what_cannot_be_written(self):
         os.mkdir(self.path("full"))

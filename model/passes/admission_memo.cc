@@ -26,7 +26,7 @@ struct Listed {
   std::vector<api::AnyStored> list;
 };
 
-// Everything that was read for one answer.
+// The reads that a webhook made for one response.
 struct Reads {
   std::vector<Read> reads;
   std::vector<Listed> lists;
@@ -47,10 +47,10 @@ struct Reads {
   }
 };
 
-// Reads for a webhook and notes what it read.
-class NotingReader final : public api::DirectReader {
+// Forwards a webhook's reads and records them.
+class RecordingReader final : public api::DirectReader {
  public:
-  NotingReader(const api::DirectReader& reader, Reads& notes) : reader_(reader), notes_(notes) {}
+  RecordingReader(const api::DirectReader& reader, Reads& notes) : reader_(reader), notes_(notes) {}
   api::AnyStored Read(const api::Key& key) const override {
     api::AnyStored stored = reader_.Read(key);
     notes_.reads.push_back({key, stored});
@@ -72,13 +72,13 @@ class NotingReader final : public api::DirectReader {
 };
 
 struct Remembered {
-  // Kept, so that no other object ever has the place of one that is compared by it.
+  // Keeps the request's objects alive, so that their addresses are not reused.
   api::AdmissionRequest request;
   Reads reads;
   api::AdmissionResponse response;
 };
 
-// Objects are compared as what they are, the same object, since stored ones are interned.
+// Stored objects are interned, so comparing pointers is enough.
 bool SameRequest(const api::AdmissionRequest& a, const api::AdmissionRequest& b) {
   return a.verb == b.verb && a.subresource == b.subresource && a.before == b.before &&
          a.after == b.after && a.key == b.key && a.sender == b.sender && a.request == b.request;
@@ -87,7 +87,7 @@ bool SameRequest(const api::AdmissionRequest& a, const api::AdmissionRequest& b)
 }  // namespace
 
 struct AdmissionMemo::State {
-  // By what would be stored; looked up, never walked.
+  // Keyed by the object to be stored. Never iterated.
   absl::flat_hash_map<const void*, std::vector<Remembered>> by_after;
   uint64_t asked = 0;
 };
@@ -107,7 +107,7 @@ api::AdmissionResponse AdmissionMemo::Review(const api::AdmissionRequest& reques
   ++state_->asked;
   Remembered made;
   made.request = request;
-  made.response = webhook_.Review(request, NotingReader(reader, made.reads));
+  made.response = webhook_.Review(request, RecordingReader(reader, made.reads));
   known.push_back(made);
   return made.response;
 }

@@ -1,7 +1,7 @@
-// A webhook whose answers are remembered: it is asked once about one write and what it reads.
+// AdmissionMemo caches the responses of an admission webhook.
 //
-// A webhook's answer is a function of the request and of its direct reads, so an answer given
-// before holds whenever it would read the same again. Reads are compared whole.
+// A response depends only on the request and on the objects and time that the webhook reads. It is
+// reused when the request is the same and those reads would return the same values.
 //
 // See: docs/internals/design.md.
 
@@ -17,7 +17,7 @@ namespace model {
 
 class AdmissionMemo final : public lifecycle::api::Admission {
  public:
-  // `webhook` outlives it.
+  // `webhook` must outlive this object.
   explicit AdmissionMemo(const lifecycle::api::Admission& webhook);
   ~AdmissionMemo() override;
 
@@ -25,13 +25,13 @@ class AdmissionMemo final : public lifecycle::api::Admission {
       const lifecycle::api::AdmissionRequest& request,
       const lifecycle::api::DirectReader& reader) const override;
 
-  // How often the webhook itself was asked.
+  // Returns the number of calls forwarded to the webhook (cache misses).
   uint64_t asked() const;
 
  private:
   struct State;
   const lifecycle::api::Admission& webhook_;
-  // What is remembered changes; what is answered does not.
+  // The cache. Review() updates it despite being const.
   const std::unique_ptr<State> state_;
 };
 

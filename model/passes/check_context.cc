@@ -47,14 +47,14 @@ std::string OutcomeOf(const CheckContext& context) {
              : "";
 }
 
-bool IsDoubt(const std::string& outcome) {
+bool IsUnknownOutcome(const std::string& outcome) {
   return outcome == api::proof_outcome::kOutcomeUnknown || outcome == api::run_outcome::kUnknown;
 }
 
 bool IsAccount(const CheckContext& context) {
   if (!RetiresApply(context)) return false;
   const std::string outcome = OutcomeOf(context);
-  return !outcome.empty() && !IsDoubt(outcome);
+  return !outcome.empty() && !IsUnknownOutcome(outcome);
 }
 
 bool IsMark(const CheckContext& context) {
@@ -91,7 +91,7 @@ std::vector<const api::Pod*> PodsOf(const sim::World& world, const std::string& 
   return pods;
 }
 
-bool IsOverUnheard(const sim::World& world, const OperationTruth& operation) {
+bool IsOverdue(const sim::World& world, const OperationTruth& operation) {
   if (world.now_ms < operation.execution_not_after_ms + operation.grace_ms) return false;
   return std::none_of(operation.job_uids.begin(), operation.job_uids.end(),
                       [&](const std::string& uid) {
@@ -113,9 +113,9 @@ bool HasStopped(const api::Pod& pod) {
 
 namespace {
 
-// The version of the protocol that the Pod's executor was told to speak: that of whoever dispatched
-// it, which the manager may since have left behind. 0: none.
-int64_t ProtocolToldTo(const api::Pod& pod) {
+// Returns the protocol version in the executor's environment, or 0 if there is none. After an
+// upgrade it may differ from the manager's.
+int64_t ProtocolVersionOf(const api::Pod& pod) {
   int64_t version = 0;
   for (const auto& container : pod.spec().containers()) {
     if (container.name() != api::kExecutorContainer) continue;
@@ -134,7 +134,7 @@ api::FrameExpectation ExpectationOf(const OperationTruth& operation, const api::
   return {
       .operation = schema ? api::runner_operation::kApply : api::runner_operation::kMigrationApply,
       .operation_id = operation.id,
-      .protocol_version = ProtocolToldTo(pod)};
+      .protocol_version = ProtocolVersionOf(pod)};
 }
 
 const api::Pod* OnePodOf(const sim::World& world, const OperationTruth* operation) {
@@ -153,7 +153,7 @@ std::optional<api::FramePayload> FrameOf(const sim::World& world, const Operatio
     return std::nullopt;
   }
   api::FrameResult parsed = api::ParseFrame(*log->second.text, ExpectationOf(*operation, *pod));
-  // Asked here too, or the parser that is wrong about it would vouch for itself.
+  // Checked again so that a bug in the parser cannot hide itself.
   if (!parsed.ok() || parsed.payload.operation_id() != operation->id) return std::nullopt;
   return std::move(parsed.payload);
 }
@@ -190,7 +190,7 @@ bool SameComponents(const api::ExecutionBinding& binding, const api::Configurati
          binding.runner_protocol_version() == configuration.runner_protocol_version;
 }
 
-bool BuildsAnother(const api::Configuration& configuration, const api::Job& job) {
+bool BuildsDifferentJob(const api::Configuration& configuration, const api::Job& job) {
   const auto& annotations = job.metadata().annotations();
   const auto made_by = annotations.find(api::annotation::kControllerImage);
   if (made_by == annotations.end() || made_by->second == configuration.controller_image) {

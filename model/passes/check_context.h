@@ -1,8 +1,7 @@
-// What a property of a write, or of a whole pass, is asked with.
+// The inputs of property checks, and queries that several checks share.
 //
-// Private to the judges: the write and the resource around it before and after, the truth of its
-// operation, and small readings of what a run left behind. Everything here is read off objects, the
-// world and the truth.
+// CheckContext describes one write and PassContext one completed pass (one Reconcile call). The
+// queries use stored objects and the simulator's ground truth, never the controller's own logic.
 
 #ifndef MODEL_PASSES_CHECK_CONTEXT_H_
 #define MODEL_PASSES_CHECK_CONTEXT_H_
@@ -25,22 +24,24 @@ struct CheckContext {
   const PassTrace& trace;
   const sim::World& world;  // Just before the write.
   const sim::World& after_world;
-  ResourceView before;  // Of the resource the write changes; no key: another kind of object.
+  ResourceView
+      before;  // The written resource. Empty if the write was not stored or is to another kind.
   ResourceView after;
-  const sim::OperationTruth* operation = nullptr;  // Of the claim before the write.
+  const sim::OperationTruth* operation = nullptr;  // The operation of `before.claim`, if any.
 
-  // Null when the truth knows no operation of that id.
+  // Returns the ground truth of an operation, or null if `id` is unknown.
   const sim::OperationTruth* OperationOf(const std::string& id) const;
-  // The resource the pass is about, as stored before the write.
+  // Returns the resource being reconciled, as stored before the write.
   ResourceView Resource() const;
   std::string Name() const;
   // The process that sends the write.
   const sim::Process& process() const { return trace.start->processes[trace.id.process]; }
-  // The time by its wall clock, which the times that it writes are of.
+  // Returns that process's wall-clock time, including its clock skew.
   int64_t WallMs() const { return world.now_ms + process().wall_offset_ms; }
 };
 
-// A pass that has ended, and its resource before and after it; no key: it is gone.
+// A completed pass. `start` and `now` are its resource before and after; `now.key` is null if the
+// resource was removed.
 struct PassContext {
   const lifecycle::api::PassResult& result;
   const PassTrace& trace;
@@ -51,22 +52,22 @@ struct PassContext {
   const sim::World& begin() const { return *trace.start; }
   std::string Name() const;
   const sim::Process& process() const { return trace.start->processes[trace.id.process]; }
-  // The time by its wall clock: no time passes in a pass.
+  // Returns the process's wall-clock time, which is constant during a pass.
   int64_t WallMs() const { return end.now_ms + process().wall_offset_ms; }
 };
 
-// Whether the write takes an Apply's claim away.
+// Whether the write removes the claim of an Apply.
 bool RetiresApply(const CheckContext& context);
-// The outcome recorded by the write that retires an Apply: empty when it records none.
+// Returns the outcome that the write records, or an empty string. Requires RetiresApply().
 std::string OutcomeOf(const CheckContext& context);
-bool IsDoubt(const std::string& outcome);
-// A write that records what a run did, other than "unknown".
+bool IsUnknownOutcome(const std::string& outcome);
+// Whether the write retires an Apply with a known outcome.
 bool IsAccount(const CheckContext& context);
-// The Job that stands under a name and is the resource's own, under this UID unless it is empty;
-// null when there is none.
+// Returns the Job `name` if the resource is its only owner and it has this UID; otherwise null. An
+// empty `uid` matches any Job.
 const lifecycle::api::Job* OwnJob(const CheckContext& context, const std::string& name,
                                   const std::string& uid);
-// A write that marks an Apply's claim as dispatched.
+// Whether the write marks the claim of an Apply as dispatched.
 bool IsMark(const CheckContext& context);
 bool IsJobCreate(const lifecycle::api::Request& request);
 
@@ -74,33 +75,34 @@ bool IsJobCreate(const lifecycle::api::Request& request);
 const sim::OperationTruth* OperationOfJob(const sim::World& world, const std::string& name);
 // The stored Pods that this Job controls.
 std::vector<const lifecycle::api::Pod*> PodsOf(const sim::World& world, const std::string& job_uid);
-// Whether a Pod has ended.
+// Whether the Pod's phase is Succeeded or Failed.
 bool HasStopped(const lifecycle::api::Pod& pod);
-// Whether the run is to have ended by its own clock and no Pod of it was heard to stop: its node is
-// out of reach, or its Job came late. What it did cannot be read, and nobody knows when it can.
-bool IsOverUnheard(const sim::World& world, const sim::OperationTruth& operation);
-// Whether somebody saw the container end, and does not only miss it.
+// Whether the operation's deadline and grace period have passed without any of its Pods reaching a
+// terminal phase, for example because the node is unreachable.
+bool IsOverdue(const sim::World& world, const sim::OperationTruth& operation);
+// Whether the kubelet observed the container terminate. ContainerStatusUnknown does not count.
 bool WasSeenToEnd(const lifecycle::api::ContainerStatus& container);
 
-// The valid frame that the one Pod of the operation left in its log, whoever reads it.
+// Returns the result frame in the log of the operation's Pod. Returns nullopt unless there is
+// exactly one Pod and its frame is valid.
 std::optional<lifecycle::api::FramePayload> FrameOf(const sim::World& world,
                                                     const sim::OperationTruth* operation);
-// The valid termination summary of the one Pod of a migration's Apply.
+// Like FrameOf(), for the termination summary of a migration's Apply.
 std::optional<lifecycle::api::TerminationSummary> SummaryOf(const sim::World& world,
                                                             const sim::OperationTruth* operation);
-// The run's report, from the truth: the outcome that a frame of it says.
+// Returns the outcome that a migration's frame should report, according to the ground truth.
 std::string ReportOf(const sim::OperationTruth& operation);
 
-// Whether the components a process runs work with are those of the binding.
+// Whether `configuration` has the state version, Ptah version, executor image and protocol version
+// of `binding`.
 bool SameComponents(const lifecycle::api::ExecutionBinding& binding,
                     const lifecycle::api::Configuration& configuration);
-// Whether a manager with this configuration builds another Job for a claim than the one, of some
-// release, that the Job says made it.
-bool BuildsAnother(const lifecycle::api::Configuration& configuration,
-                   const lifecycle::api::Job& job);
-// The execution binding in force of a resource.
+// Whether `configuration` builds Jobs differently from the release that created `job`.
+bool BuildsDifferentJob(const lifecycle::api::Configuration& configuration,
+                        const lifecycle::api::Job& job);
+// Returns status.executionBinding. This and the following accessors require a non-empty view.
 const lifecycle::api::ExecutionBinding& BindingOf(const ResourceView& view);
-// The part of the spec both families have.
+// Returns spec.target.
 const lifecycle::api::TargetSpec& TargetOf(const ResourceView& view);
 // The UID of the plan in status; empty when there is none.
 const std::string& PlanUidOf(const ResourceView& view);
@@ -109,11 +111,11 @@ bool IsUnknownType(const ResourceView& view);
 bool IsSuspended(const ResourceView& view);
 bool IsDeleting(const ResourceView& view);
 int64_t ObservedGenerationOf(const ResourceView& view);
-// The deadline in status; 0 for none.
+// Returns status.nextReconciliationTime in milliseconds, or 0 if it is unset.
 int64_t NextTimeOf(const ResourceView& view);
 
-// Whether the registry dropped the artifact that a schema's Apply was planned from, so that nothing
-// can be read beside it (end-a-proof-without-its-artifact).
+// Whether the registry has deleted the artifact that the proof needs to compare with the database
+// (end-a-proof-without-its-artifact).
 bool IsWithoutItsArtifact(const sim::World& world, const lifecycle::api::PendingObservation& proof);
 
 }  // namespace model

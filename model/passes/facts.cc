@@ -65,28 +65,28 @@ std::string ClaimText(const api::ActiveOperation& claim) {
 std::string ProofText(const api::PendingObservation& proof, int64_t began_ms) {
   const bool succeeded = proof.outcome() == api::proof_outcome::kApplySucceeded;
   return absl::StrCat(
-      "owed of an Apply that ", succeeded ? "succeeded" : "is unknown", ", ",
+      "pending for an Apply that ", succeeded ? "succeeded" : "is unknown", ", ",
       proof.observe_after_ms() == 0
-          ? "no wait before its reading"
+          ? "may be read now"
           : absl::StrCat("no reading before ", Since(proof.observe_after_ms(), began_ms)));
 }
 
 void AddResource(const ResourceView& view, int64_t began_ms, Facts& facts) {
   const api::Key& key = *view.key;
   if (!view.phase->empty()) facts.Add(facts.Of("phase", key), *view.phase);
-  if (view.meta->deletion_timestamp_ms() != 0) facts.Add(facts.Of("deletion", key), "asked for");
+  if (view.meta->deletion_timestamp_ms() != 0) facts.Add(facts.Of("deletion", key), "requested");
   if (view.claim != nullptr) facts.Add(facts.Of("claim", key), ClaimText(*view.claim));
   if (view.proof != nullptr) facts.Add(facts.Of("proof", key), ProofText(*view.proof, began_ms));
   if (view.unresolved != nullptr) {
     facts.Add(facts.Of("unresolved run", key), view.unresolved->outcome());
   }
-  if (view.release != nullptr) facts.Add(facts.Of("Lease owed back", key), "yes");
+  if (view.release != nullptr) facts.Add(facts.Of("Lease release pending", key), "yes");
   if (view.schema != nullptr && view.schema->status().has_pending_binding_retirement()) {
-    facts.Add(facts.Of("retirement", key), "of what an earlier release left");
+    facts.Add(facts.Of("retirement", key), "pending for an earlier release");
   }
 }
 
-// "Job apply-a-a60b": its name less what all have, and with the start of its digest.
+// Abbreviates a Job name by removing the common prefix and most of the digest: "Job apply-a-a60b".
 std::string JobName(const std::string& name) {
   constexpr size_t kDigits = 4;
   const size_t digest = name.rfind('-');
@@ -104,17 +104,17 @@ std::string JobText(const api::Job& job) {
   return job.status().active() > 0 ? "has a Pod" : "created";
 }
 
-// Whose Lease it is. Its holder is stored as a digest, which says nothing to people.
+// Describes a Lease's holder, whose stored identity is an opaque digest.
 std::string HolderText(const api::Lease& lease, const sim::World& world) {
   const std::string& holder = lease.spec().holder_identity();
   if (holder.empty()) return "free";
   for (const auto& [id, operation] : world.truth.operations) {
     if (operation.holder != holder) continue;
-    if (operation.type == sim::kRivalType) return "held by somebody else";
+    if (operation.type == sim::kRivalType) return "held by a rival";
     return absl::StrCat("held for the ", operation.type, " of ",
                         api::ShortName(operation.resource));
   }
-  return "held by somebody else";
+  return "held by a rival";
 }
 
 template <class Approval>
@@ -125,7 +125,7 @@ std::string DecisionText(const Approval& approval) {
 
 std::string DatabaseText(const sim::Database& database) {
   if (database.files.empty()) {
-    return absl::StrCat(database.in_force, " of ", database.statements, " statements in force");
+    return absl::StrCat(database.in_force, " of ", database.statements, " statements applied");
   }
   std::vector<std::string> files;
   for (const sim::Database::File& file : database.files) {
@@ -137,11 +137,11 @@ std::string DatabaseText(const sim::Database& database) {
 }
 
 std::string OperationText(const sim::World& world, const sim::OperationTruth& operation) {
-  const char* jobs = "no Job was made";
-  if (operation.created == sim::Count::kOne) jobs = "one Job was made";
-  if (operation.created == sim::Count::kMore) jobs = "more than one Job was made";
-  return absl::StrCat(jobs, sim::CanRun(world, operation) ? ", and SQL of it may still run"
-                                                          : ", and nothing of it can run");
+  const char* jobs = "no Job was created";
+  if (operation.created == sim::Count::kOne) jobs = "one Job was created";
+  if (operation.created == sim::Count::kMore) jobs = "more than one Job was created";
+  return absl::StrCat(jobs, sim::CanRun(world, operation) ? ", and it may still run SQL"
+                                                          : ", and it cannot run SQL");
 }
 
 }  // namespace

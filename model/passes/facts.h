@@ -1,7 +1,7 @@
-// What is so in a world, for people: a few facts instead of all objects.
+// Summarizes a simulated world as short, human-readable facts for the timeline of a replay.
 //
-// What the cluster shows is what somebody reads who looks at it; what is true nobody can read. A
-// timeline tells both as far as they change.
+// Stored facts are visible through the Kubernetes API. True facts come from the simulator's ground
+// truth, which controllers cannot read.
 
 #ifndef MODEL_PASSES_FACTS_H_
 #define MODEL_PASSES_FACTS_H_
@@ -14,13 +14,13 @@
 
 namespace model {
 
-// Claims, records, Jobs, Leases and approvals as they are stored. Times are told since `began_ms`.
+// Describes resources, Jobs, Leases and approvals. Times are shown relative to `began_ms`.
 std::vector<Fact> StoredFacts(const sim::World& world, int64_t began_ms);
 
-// What became of each Apply that is not settled, of its executors, and of the databases.
+// Describes each unsettled Apply and each database.
 std::vector<Fact> TrueFacts(const sim::World& world);
 
-// Those of `now` that are not in `before`, then what is gone, without a text.
+// Returns the new and changed facts of `now`, followed by the removed ones with `is` left empty.
 std::vector<Fact> ChangedFacts(const std::vector<Fact>& before, const std::vector<Fact>& now);
 
 }  // namespace model

@@ -18,7 +18,7 @@ namespace {
 
 namespace api = lifecycle::api;
 
-// One pass in so many that the memo answered is run on real code all the same.
+// Every Nth pass is verified against the real controller if it was a cache hit.
 constexpr uint64_t kSampleEvery = 64;
 
 bool SameStored(const api::AnyStored& a, const api::AnyStored& b) {
@@ -56,7 +56,7 @@ bool Same(const api::EventCall& a, const api::EventCall& b) {
 }
 bool Same(const api::JournalCall& a, const api::JournalCall& b) { return a.rule == b.rule; }
 
-// What a question is about, for the message that ends a run of nondeterministic code.
+// Describes a call for the nondeterminism error.
 struct Describer {
   std::string operator()(const api::ReadCall& q) { return "read " + api::ShortName(q.key); }
   std::string operator()(const api::ListCall& q) {
@@ -79,7 +79,7 @@ std::string Describe(const api::Call& call) {
 void CheckSame(const api::Call& now, const api::Call& before) {
   if (SameCall(now, before)) return;
   STOPGAP_CHECK(false,
-                absl::StrCat("the code is not deterministic: after the same answers it asked ",
+                absl::StrCat("the code is not deterministic: after the same responses it called ",
                              Describe(before), " before and ", Describe(now), " now"));
 }
 
@@ -105,10 +105,10 @@ base::Hash128 HashOf(const api::Memory& memory) {
 
 }  // namespace
 
-// A place in the tree: the code stands before a question, or has ended.
+// A tree node holds either the controller's next call or its result.
 struct PassMemo::Node {
   std::optional<api::Call> call;
-  std::vector<std::unique_ptr<Edge>> responses;  // In the order in which they were first had.
+  std::vector<std::unique_ptr<Edge>> responses;  // In insertion order.
   std::optional<PassEnd> end;
 
   const Edge* Find(const api::Response& response) const;
@@ -144,21 +144,20 @@ struct PassMemo::Roots {
     sim::Cow<api::Memory> memory;
     Node node;
   };
-  // By a hash of the memory, which tells most of them apart; looked up, never walked.
+  // Keyed by a hash of the process memory. Never iterated.
   absl::flat_hash_map<base::Hash128, std::vector<std::unique_ptr<Root>>, base::HashOfHash>
       by_memory;
 };
 
-// Answers the code from the way that was walked already, and from then on behind the real door,
-// noting what comes.
+// Replays the responses along a known path, then forwards calls and extends the tree.
 class PassMemo::Recorder final : public api::Env {
  public:
-  Recorder(api::Env& live, const std::vector<const Edge*>& way, Node& at)
-      : live_(live), way_(way), at_(&at) {}
+  Recorder(api::Env& live, const std::vector<const Edge*>& path, Node& at)
+      : live_(live), path_(path), at_(&at) {}
 
   api::Response Execute(const api::Call& call) override {
-    if (next_ < way_.size()) {
-      const Edge& edge = *way_[next_++];
+    if (next_ < path_.size()) {
+      const Edge& edge = *path_[next_++];
       CheckSame(call, *edge.from->call);
       return edge.response;
     }
@@ -167,32 +166,33 @@ class PassMemo::Recorder final : public api::Env {
     at_ = edge->to.get();
     return edge->response;
   }
-  // Where the code stands now.
+  // Returns the current node.
   Node& at() { return *at_; }
 
  private:
   api::Env& live_;
-  const std::vector<const Edge*>& way_;
+  const std::vector<const Edge*>& path_;
   size_t next_ = 0;
   Node* at_;
 };
 
-// Answers the code from a whole way, and touches nothing.
+// Replays the responses along a complete path, without side effects.
 class PassMemo::Rerun final : public api::Env {
  public:
-  explicit Rerun(const std::vector<const Edge*>& way) : way_(way) {}
+  explicit Rerun(const std::vector<const Edge*>& path) : path_(path) {}
   api::Response Execute(const api::Call& call) override {
-    STOPGAP_CHECK(next_ < way_.size(),
-                  absl::StrCat("the code is not deterministic: where it ended before it asked ",
-                               Describe(call)));
-    const Edge& edge = *way_[next_++];
+    STOPGAP_CHECK(
+        next_ < path_.size(),
+        absl::StrCat("the code is not deterministic: it previously returned, but now called ",
+                     Describe(call)));
+    const Edge& edge = *path_[next_++];
     CheckSame(call, *edge.from->call);
     return edge.response;
   }
-  bool finished() const { return next_ == way_.size(); }
+  bool finished() const { return next_ == path_.size(); }
 
  private:
-  const std::vector<const Edge*>& way_;
+  const std::vector<const Edge*>& path_;
   size_t next_ = 0;
 };
 
@@ -235,21 +235,21 @@ PassMemo::Node& PassMemo::RootOf(const Key& key) {
 
 PassEnd PassMemo::Run(const Key& key, api::Env& env, const Code& code) {
   ++passes_;
-  std::vector<const Edge*> way;
+  std::vector<const Edge*> path;
   Node* at = &RootOf(key);
   while (at->call.has_value()) {
     api::Response response = env.Execute(*at->call);
     const Edge* edge = at->Find(response);
     if (edge == nullptr) edge = at->Add(std::move(response));
-    way.push_back(edge);
+    path.push_back(edge);
     at = edge->to.get();
   }
   if (at->end.has_value()) {
-    if (passes_ % kSampleEvery == 0) CheckSample(key, way, *at, code);
+    if (passes_ % kSampleEvery == 0) CheckSample(key, path, *at, code);
     return *at->end;
   }
   ++executed_;
-  Recorder recorder(env, way, *at);
+  Recorder recorder(env, path, *at);
   api::Memory memory = *key.memory;
   PassEnd end;
   end.result = code(recorder, memory);
@@ -258,16 +258,15 @@ PassEnd PassMemo::Run(const Key& key, api::Env& env, const Code& code) {
   return end;
 }
 
-void PassMemo::CheckSample(const Key& key, const std::vector<const Edge*>& way, const Node& end,
+void PassMemo::CheckSample(const Key& key, const std::vector<const Edge*>& path, const Node& end,
                            const Code& code) const {
-  Rerun rerun(way);
+  Rerun rerun(path);
   api::Memory memory = *key.memory;
   const api::PassResult result = code(rerun, memory);
   STOPGAP_CHECK(
       rerun.finished() && SameResult(result, end.end->result) && memory == *end.end->memory,
       absl::StrCat("the code is not deterministic: a pass over ", api::ShortName(key.resource),
-                   " ended differently after the same "
-                   "answers"));
+                   " ended differently after the same responses"));
 }
 
 }  // namespace model

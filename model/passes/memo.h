@@ -1,14 +1,12 @@
-// Passes that were run once: a decision tree of what the code asked and what it was answered.
+// PassMemo memoizes Reconcile calls as a decision tree of calls and responses.
 //
-// A pass is a function of its key (which controller, configuration and resource, what the process
-// remembers) and of the answers it gets. So a world that answers as an earlier one did need not be
-// shown to the code again: its answers lead through the tree to how that pass ended. Writes are
-// submitted to the world at hand like any other question, admission included, and what it says
-// chooses the branch; fates, cuts and judges see the same calls either way.
+// A pass is determined by its Key and the responses it receives. The memo executes the recorded
+// calls against the current environment and follows the branch that matches each response. The
+// controller runs only if there is no such branch. Either way the environment sees the same calls,
+// so fault injection and checking are unaffected.
 //
-// What holds it to being exact: answers are compared whole; code that asks another question after
-// the same answers ends the program; and a sample of the passes found here is run on real code and
-// compared.
+// The process aborts if the controller proves nondeterministic. To detect this, a sample of cache
+// hits is rerun on the real controller.
 //
 // See: docs/internals/design.md.
 
@@ -30,21 +28,20 @@
 
 namespace model {
 
-// How a pass ended, and what the process remembers then.
+// The result of a pass and the process memory after it.
 struct PassEnd {
   lifecycle::api::PassResult result;
   sim::Cow<lifecycle::api::Memory> memory;
 };
 
-// Whether two answers cannot be told apart. Objects are equal when they are the same object, which
-// is what interned objects are.
+// Whether two responses are equal. Objects are interned, so they are compared by pointer.
 bool SameResponse(const lifecycle::api::Response& a, const lifecycle::api::Response& b);
-// Whether two questions ask the same, wherever in the code they stand.
+// Whether two calls are equal, ignoring their source locations.
 bool SameCall(const lifecycle::api::Call& a, const lifecycle::api::Call& b);
 
 class PassMemo {
  public:
-  // Real code: runs one pass behind the door it is given, from the memory it is given.
+  // Runs the real controller for one pass against `env`, updating `memory`.
   using Code = std::function<lifecycle::api::PassResult(lifecycle::api::Env& env,
                                                         lifecycle::api::Memory& memory)>;
 
@@ -53,19 +50,17 @@ class PassMemo {
   PassMemo(const PassMemo&) = delete;
   PassMemo& operator=(const PassMemo&) = delete;
 
-  // Everything that a pass depends on besides the answers. The design and the intervals are the
-  // runner's and never change.
+  // The inputs of a pass other than its responses. Design and timing are fixed for each memo.
   struct Key {
     const lifecycle::api::Key& resource;
     const lifecycle::api::Configuration& configuration;
     const sim::Cow<lifecycle::api::Memory>& memory;
   };
 
-  // Carries out one pass behind `door`, and returns how it ends. The code is run when the memo does
-  // not know how; it is then answered from the calls made so far and goes on behind `door`.
+  // Executes one pass against `env`, calling `code` on a cache miss. Each call reaches `env` once.
   PassEnd Run(const Key& key, lifecycle::api::Env& env, const Code& code);
 
-  // Passes carried out, and those among them for which the code was run (the sample not counted).
+  // The number of calls to Run(), and the number of cache misses among them.
   uint64_t passes() const { return passes_; }
   uint64_t executed() const { return executed_; }
 

@@ -1,5 +1,4 @@
-// What was run once is not run again, and only then: every way in which a remembered pass could
-// differ from a fresh one is either another branch or the end of the program.
+// Tests that memoization is exact: any difference causes either a cache miss or an abort.
 
 #include "model/passes/memo.h"
 
@@ -27,7 +26,7 @@ api::AnyStored StoredJob(const char* name, api::Version version) {
   return {job, version};
 }
 
-// Answers from what the test sets, and counts.
+// Returns the responses that the test sets, and counts calls.
 class ScriptedEnv final : public api::Env {
  public:
   api::Response Execute(const api::Call& call) override {
@@ -47,7 +46,7 @@ class ScriptedEnv final : public api::Env {
   int calls = 0;
 };
 
-// Reads a clock, then a Job; waits for what it saw.
+// Reads a clock, then a Job; requeues by the time it read.
 class MemoTest : public testing::Test {
  protected:
   PassEnd Run() { return memo_.Run({kResource, configuration_, memory_}, env_, code_); }
@@ -70,7 +69,7 @@ class MemoTest : public testing::Test {
   };
 };
 
-TEST_F(MemoTest, CodeIsNotRunAgainOnTheSameAnswers) {
+TEST_F(MemoTest, IdenticalResponsesHitTheCache) {
   env_.job = StoredJob("job", 1);
   const PassEnd first = Run();
   const PassEnd second = Run();
@@ -80,7 +79,7 @@ TEST_F(MemoTest, CodeIsNotRunAgainOnTheSameAnswers) {
   EXPECT_EQ(second.memory->log_failures.at("pod").first_failed_ms, 1000);
 }
 
-TEST_F(MemoTest, AnotherObjectVersionTimeOrErrorIsAnotherAnswer) {
+TEST_F(MemoTest, ADifferentObjectVersionTimeOrErrorMisses) {
   env_.job = StoredJob("job", 1);
   Run();
   env_.job.version = 2;
@@ -97,7 +96,7 @@ TEST_F(MemoTest, AnotherObjectVersionTimeOrErrorIsAnotherAnswer) {
   EXPECT_EQ(runs_, 5);
 }
 
-TEST_F(MemoTest, CodeThatIsRunAgainIsAnsweredFromTheCallsMadeAlready) {
+TEST_F(MemoTest, AMissDoesNotRepeatEarlierCalls) {
   env_.job = StoredJob("job", 1);
   Run();
   env_.calls = 0;
@@ -123,13 +122,13 @@ TEST_F(MemoTest, AnotherMemoryConfigurationOrResourceIsAnotherPass) {
   EXPECT_EQ(runs_, 4);
 }
 
-TEST_F(MemoTest, CodeThatAsksSomethingElseAfterTheSameAnswersEndsTheProgram) {
+TEST_F(MemoTest, NondeterministicCodeAborts) {
   env_.job = StoredJob("job", 1);
   Run();
   asks_for_ = "another";
   env_.job.version = 2;
   EXPECT_DEATH(Run(),
-               "not deterministic: after the same answers it asked read job/job.* before "
+               "not deterministic: after the same responses it called read job/job.* before "
                "and read job/another");
 }
 
@@ -141,10 +140,10 @@ TEST_F(MemoTest, ASampleIsRunOnRealCodeAndCompared) {
       {
         for (int i = 0; i < 64; ++i) Run();
       },
-      "ended differently after the same answers");
+      "ended differently after the same responses");
 }
 
-// A webhook that admits what is named like an object it reads.
+// A webhook that admits a request only if a certain Job exists.
 class NamedAfter final : public api::Admission {
  public:
   api::AdmissionResponse Review(const api::AdmissionRequest& request,
@@ -166,7 +165,7 @@ class OneJob final : public api::DirectReader {
   int64_t now_ms = 0;
 };
 
-TEST(AdmissionMemoTest, AsksOncePerWriteAndWhatIsRead) {
+TEST(AdmissionMemoTest, CachesByRequestAndReads) {
   const NamedAfter webhook;
   const AdmissionMemo memo(webhook);
   OneJob reader;
@@ -183,7 +182,7 @@ TEST(AdmissionMemoTest, AsksOncePerWriteAndWhatIsRead) {
   EXPECT_FALSE(memo.Review(request, reader).status.ok());
   EXPECT_EQ(webhook.asked, 2);
 
-  request.sender = "somebody else";
+  request.sender = "another user";
   EXPECT_FALSE(memo.Review(request, reader).status.ok());
   EXPECT_EQ(webhook.asked, 3);
   EXPECT_EQ(memo.asked(), 3u);

@@ -55,16 +55,16 @@ const api::Lease* LeaseOf(const sim::World& world, absl::string_view coordinatio
 }
 
 std::string WhyNotAsMade(const sim::OperationTruth& operation, const api::Job& job) {
-  if (operation.rewritten) return "a restore changed what it was made for";
+  if (operation.rewritten) return "a restore changed its claim";
   const std::vector<std::string>& uids = operation.job_uids;
   const auto found = std::lower_bound(uids.begin(), uids.end(), job.metadata().uid());
   if (found == uids.end() || *found != job.metadata().uid()) {
-    // A reading has a Job for each attempt, and the truth keeps two.
+    // A read-only operation has one Job per attempt, but the ground truth stores only two UIDs.
     const bool many = !operation.mutating && operation.created == sim::Count::kMore;
-    return many ? "" : "it was not made for the claim";
+    return many ? "" : "it was not created for the claim";
   }
   const bool same = operation.job_orders[found - uids.begin()] == sim::OrderOf(job);
-  return same ? "" : "somebody changed it";
+  return same ? "" : "it was modified after creation";
 }
 
 std::string WhyNotJobOfClaim(const sim::World& world, const api::Key& resource,
@@ -75,32 +75,32 @@ std::string WhyNotJobOfClaim(const sim::World& world, const api::Key& resource,
   const auto* job = world.Get<api::Job>(resource.namespace_, view.claim->job_name());
   if (job == nullptr || job->metadata().uid() != job_uid) return "there is no such Job";
   const auto operation = world.truth.operations.find(view.claim->id());
-  if (operation == world.truth.operations.end()) return "nobody knows the claim";
+  if (operation == world.truth.operations.end()) return "the claim is unknown";
   return WhyNotAsMade(operation->second, *job);
 }
 
 std::string WhyNotAcknowledged(const sim::World& world, const api::PtahMigration& before,
                                const api::ResolvedRun& resolved) {
-  const auto* word = world.Get<api::PtahMigrationRunAcknowledgment>(
+  const auto* ack = world.Get<api::PtahMigrationRunAcknowledgment>(
       before.metadata().namespace_(), resolved.acknowledgment_ref().name());
-  if (word == nullptr || word->metadata().uid() != resolved.acknowledgment_ref().uid()) {
+  if (ack == nullptr || ack->metadata().uid() != resolved.acknowledgment_ref().uid()) {
     return "it is not stored";
   }
-  if (word->metadata().deletion_timestamp_ms() != 0) return "it is being deleted";
-  const api::PtahMigrationRunAcknowledgmentSpec& spec = word->spec();
+  if (ack->metadata().deletion_timestamp_ms() != 0) return "it is being deleted";
+  const api::PtahMigrationRunAcknowledgmentSpec& spec = ack->spec();
   if (spec.operation_id() != before.status().unresolved_run().operation_id()) {
     return "it names another run";
   }
   if (spec.migration_ref().uid() != before.metadata().uid()) return "it names another migration";
   if (spec.acknowledged_by().username().empty() || spec.mutation_request_uid().empty()) {
-    return "admission stamped nobody on it";
+    return "admission recorded no user on it";
   }
   if (!SameMessage(spec.acknowledged_by(), resolved.acknowledged_by())) {
-    return "it was somebody else's word";
+    return "a different user gave it";
   }
-  if (IsTrue(word->status().conditions(), api::condition::kConsumed) ||
-      IsTrue(word->status().conditions(), api::condition::kStale)) {
-    return "it was judged before";
+  if (IsTrue(ack->status().conditions(), api::condition::kConsumed) ||
+      IsTrue(ack->status().conditions(), api::condition::kStale)) {
+    return "it is already consumed or stale";
   }
   return "";
 }

@@ -1,4 +1,4 @@
-// Small readings of API objects that the registry, the verdicts and the properties share.
+// Queries on stored API objects, shared by write classification and the property checks.
 
 #ifndef MODEL_PASSES_OBJECTS_H_
 #define MODEL_PASSES_OBJECTS_H_
@@ -29,13 +29,14 @@ bool IsTrue(const Conditions& conditions, absl::string_view type) {
   return false;
 }
 
-// The part of a resource's status that both families have; null for other kinds.
+// A uniform, non-owning view of a PtahSchema or PtahMigration. In an empty view every pointer is
+// null.
 struct ResourceView {
   sim::Family family = sim::Family::kSchema;
   const lifecycle::api::Key* key = nullptr;
   const lifecycle::api::ObjectMeta* meta = nullptr;
   const lifecycle::api::ActiveOperation* claim = nullptr;       // Null: no claim.
-  const lifecycle::api::PendingLockRelease* release = nullptr;  // Null: nothing owed.
+  const lifecycle::api::PendingLockRelease* release = nullptr;  // Null: no release is pending.
   const lifecycle::api::PendingObservation* proof = nullptr;    // Schema only.
   const lifecycle::api::UnresolvedRun* unresolved = nullptr;    // Migration only.
   const lifecycle::api::PtahSchema* schema = nullptr;
@@ -43,7 +44,7 @@ struct ResourceView {
   const std::string* phase = nullptr;
 };
 
-// Reads a PtahSchema or PtahMigration. `key` is null in the result for anything else.
+// Returns a view of `object`; an empty view if it is null or of another kind.
 ResourceView ViewOf(sim::Handle object);
 
 // Whether the claim may have dispatched (docs/lifecycle/tables.md#possible-dispatch).
@@ -60,19 +61,19 @@ const lifecycle::api::Lease* LeaseOf(const sim::World& world,
                                      absl::string_view coordination_digest);
 using sim::EpochOf;
 
-// Returns why this Job is not one that was made for the operation, and as it was made; empty when
-// it is. By the truth, and not by what the lifecycle makes of it.
+// Returns an empty string if the ground truth shows that `job` was created for `operation` and is
+// unmodified. Otherwise returns the reason.
 std::string WhyNotAsMade(const sim::OperationTruth& operation, const lifecycle::api::Job& job);
-// The same of the Job with this UID and the resource's stored claim.
+// Applies WhyNotAsMade() to the Job with `job_uid` and the stored claim of `resource`.
 std::string WhyNotJobOfClaim(const sim::World& world, const lifecycle::api::Key& resource,
                              absl::string_view job_uid);
 
-// Why the acknowledgment that `resolved` names does not settle the unresolved run of `before`, the
-// migration just before the write; empty when it does (acknowledgment-names-its-run).
+// Returns why the acknowledgment named in `resolved` cannot settle the unresolved run of `before`,
+// or an empty string if it can (acknowledgment-names-its-run).
 std::string WhyNotAcknowledged(const sim::World& world, const lifecycle::api::PtahMigration& before,
                                const lifecycle::api::ResolvedRun& resolved);
 
-// Whether a Job is terminal.
+// Whether the Job has a true Complete or Failed condition.
 bool IsTerminal(const lifecycle::api::Job& job);
 
 }  // namespace model

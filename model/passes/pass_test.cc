@@ -36,7 +36,7 @@ class PassTest : public testing::TestWithParam<const char*> {
 
   sim::World RunWhole(const sim::World& world) { return bench_->runner().Run(world, {0, 0}); }
 
-  // Worlds along an undisturbed run, each before a due pass.
+  // Returns the world before each due pass of a fault-free run.
   std::vector<sim::World> AlongTheRun(int passes) {
     std::vector<sim::World> worlds;
     sim::World world = bench_->initial();
@@ -63,7 +63,7 @@ class PassTest : public testing::TestWithParam<const char*> {
   // The pass as a search runs it, and the choices it was offered.
   struct Searched {
     sim::World end;
-    std::vector<uint32_t> pauses;  // The choice points that cost nothing: where it may be left.
+    std::vector<uint32_t> pauses;  // The choice points that cost nothing: the possible pauses.
     size_t faults = 0;             // The choice points that are faults.
   };
   Searched Search(const sim::World& world, PassId id, Picks picks) {
@@ -83,18 +83,17 @@ class PassTest : public testing::TestWithParam<const char*> {
     return searched;
   }
 
-  // The first world of the run whose pass may be left standing, with the pass standing before its
-  // create.
-  sim::World StandingBeforeItsCreate() {
+  // Returns the first world in which a pass is paused just before its Job create.
+  sim::World PausedBeforeItsCreate() {
     for (sim::World world : AlongTheRun(8)) {
       world.person.Edit(sim::act::kPreempt) = 1;
       world.person.Edit(sim::act::kSquatJob) = 1;
       for (const uint32_t point : Search(world, {0, 0}, {}).pauses) {
-        const sim::World standing = Search(world, {0, 0}, {{point, 1}}).end;
-        if (IsMarkedWithoutJob(standing)) return standing;
+        const sim::World paused = Search(world, {0, 0}, {{point, 1}}).end;
+        if (IsMarkedWithoutJob(paused)) return paused;
       }
     }
-    ADD_FAILURE() << "no pass stands before its create";
+    ADD_FAILURE() << "no pass pauses before its create";
     return bench_->initial();
   }
 
@@ -114,7 +113,7 @@ class PassTest : public testing::TestWithParam<const char*> {
   std::unique_ptr<Workbench> bench_;
 };
 
-TEST_P(PassTest, IsLeftStandingOnlyWhereADispatchCrossesTheBoundary) {
+TEST_P(PassTest, PausesOnlyAroundDispatchWrites) {
   size_t pauses = 0;
   for (sim::World world : AlongTheRun(8)) {
     world.person.Edit(sim::act::kPreempt) = 0;
@@ -124,18 +123,18 @@ TEST_P(PassTest, IsLeftStandingOnlyWhereADispatchCrossesTheBoundary) {
     world.person.Edit(sim::act::kPreempt) = 1;
     for (const uint32_t point : Search(world, {0, 0}, {}).pauses) {
       ++pauses;
-      sim::World standing = Search(world, {0, 0}, {{point, 1}}).end;
-      EXPECT_NE(standing.processes[0].work[0].paused, nullptr);
-      EXPECT_TRUE(sim::IsDue(standing, standing.processes[0], standing.processes[0].work[0]));
-      EXPECT_EQ(*standing.person.Get(sim::act::kPreempt), 0);
-      EXPECT_EQ(sim::StateKey(RunWhole(standing), {}), whole);
+      sim::World paused = Search(world, {0, 0}, {{point, 1}}).end;
+      EXPECT_NE(paused.processes[0].work[0].paused, nullptr);
+      EXPECT_TRUE(sim::IsDue(paused, paused.processes[0], paused.processes[0].work[0]));
+      EXPECT_EQ(*paused.person.Get(sim::act::kPreempt), 0);
+      EXPECT_EQ(sim::StateKey(RunWhole(paused), {}), whole);
     }
   }
   // Before the mark, before and after the create, before the UID is recorded.
   EXPECT_EQ(pauses, 4u);
 }
 
-TEST_P(PassTest, IsNotLeftStandingWhereNobodyCouldComeBetween) {
+TEST_P(PassTest, DoesNotPauseWithoutAConcurrentActor) {
   for (sim::World world : AlongTheRun(8)) {
     world.person = {};
     world.person.Edit(sim::act::kPreempt) = 1;
@@ -143,12 +142,12 @@ TEST_P(PassTest, IsNotLeftStandingWhereNobodyCouldComeBetween) {
   }
 }
 
-// 1. The first manager marks its claim and stands before the create.
+// 1. The first manager marks its claim and pauses before the create.
 // 2. A minute later the second finds a mark and still no Job, so the outcome is unknown: the claim
 //    goes.
-// 3. The first goes on: its create is refused, and it withdraws no mark of anybody's.
+// 3. The first goes on: its create is refused, and it withdraws no mark.
 TEST_P(PassTest, ACreateThatComesAfterItsClaimWasRetiredIsRefused) {
-  sim::World world = StandingBeforeItsCreate();
+  sim::World world = PausedBeforeItsCreate();
   world.processes.push_back(world.processes[0]);
   world.processes[1].name = "second";
   world.processes[1].work[0].paused = nullptr;
@@ -163,21 +162,21 @@ TEST_P(PassTest, ACreateThatComesAfterItsClaimWasRetiredIsRefused) {
   EXPECT_EQ(world.Find(world.processes[0].work[0].resource)->object, settled);
 }
 
-// Leaves the pass standing before each of its calls in turn and takes it up again.
-TEST_P(PassTest, TakenUpAgainAfterAnyCallEndsAsIfItHadNeverStood) {
+// Pauses the pass before each of its calls in turn and resumes it.
+TEST_P(PassTest, ResumingAfterAnyCallGivesTheSameState) {
   for (const sim::World& world : AlongTheRun(8)) {
     const base::Hash128 whole = sim::StateKey(RunWhole(world), {});
     for (size_t calls = 0;; ++calls) {
-      const auto standing = bench_->runner().PauseAfter(world, {0, 0}, calls);
-      if (!standing) break;
-      SCOPED_TRACE(absl::StrCat("standing before call ", calls));
-      ASSERT_NE(standing->processes[0].work[0].paused, nullptr);
-      EXPECT_EQ(sim::StateKey(RunWhole(*standing), {}), whole);
+      const auto paused = bench_->runner().PauseAfter(world, {0, 0}, calls);
+      if (!paused) break;
+      SCOPED_TRACE(absl::StrCat("paused before call ", calls));
+      ASSERT_NE(paused->processes[0].work[0].paused, nullptr);
+      EXPECT_EQ(sim::StateKey(RunWhole(*paused), {}), whole);
     }
   }
 }
 
-TEST_P(PassTest, AStandingPassIsPartOfTheStateKey) {
+TEST_P(PassTest, APausedPassIsPartOfTheStateKey) {
   const sim::World& world = bench_->initial();
   const auto first = bench_->runner().PauseAfter(world, {0, 0}, 1);
   const auto second = bench_->runner().PauseAfter(world, {0, 0}, 2);
@@ -186,29 +185,29 @@ TEST_P(PassTest, AStandingPassIsPartOfTheStateKey) {
   EXPECT_NE(sim::StateKey(*first, {}), sim::StateKey(*second, {}));
 }
 
-TEST_P(PassTest, AStopDropsMemoryAndStandingPassAndMakesEverythingDue) {
-  const auto standing = bench_->runner().PauseAfter(bench_->initial(), {0, 0}, 1);
-  ASSERT_TRUE(standing);
-  const sim::World stopped = Stopped(*standing, 0, {});
+TEST_P(PassTest, ACrashDropsMemoryAndPausedPasses) {
+  const auto paused = bench_->runner().PauseAfter(bench_->initial(), {0, 0}, 1);
+  ASSERT_TRUE(paused);
+  const sim::World stopped = Stopped(*paused, 0, {});
   EXPECT_EQ(stopped.processes[0].work[0].paused, nullptr);
   EXPECT_EQ(*stopped.processes[0].memory, api::Memory{});
   EXPECT_EQ(stopped.processes[0].work[0].due.when, sim::Due::When::kNow);
 }
 
-TEST_P(PassTest, AReadThatIsNotAnsweredIsAFaultThatEveryDirectReadOffers) {
+TEST_P(PassTest, DirectReadsCanTimeOut) {
   const sim::World world = bench_->initial();
   const size_t before = Search(world, {0, 0}, {}).faults;
   bench_->runner().OfferFailingReads();
-  const Searched quiet = Search(world, {0, 0}, {});
-  EXPECT_GT(quiet.faults, before);
-  // The first call of a pass reads its resource: without an answer it does nothing and says so.
+  const Searched normal = Search(world, {0, 0}, {});
+  EXPECT_GT(normal.faults, before);
+  // The first call of a pass reads its resource: if that fails, it only returns an error.
   const Searched failed = Search(world, {0, 0}, {{0, 1}});
   EXPECT_EQ(sim::ViewDigest(failed.end, {}), sim::ViewDigest(world, {}));
-  EXPECT_NE(sim::ViewDigest(quiet.end, {}), sim::ViewDigest(world, {}));
+  EXPECT_NE(sim::ViewDigest(normal.end, {}), sim::ViewDigest(world, {}));
   EXPECT_TRUE(sim::IsDue(failed.end, failed.end.processes[0], failed.end.processes[0].work[0]));
 }
 
-TEST_P(PassTest, AStopForgetsWhatOldCachesShow) {
+TEST_P(PassTest, ACrashDropsTheStaleCache) {
   sim::World world = bench_->initial();
   world.processes[0].cache = std::make_shared<const std::vector<sim::Entry>>(world.objects);
   EXPECT_EQ(Stopped(world, 0, {}).processes[0].cache, nullptr);
@@ -263,7 +262,7 @@ INSTANTIATE_TEST_SUITE_P(Families, PassTest, testing::Values("schema-always", "m
                            return name;
                          });
 
-TEST(FateTest, ACreateOfAJobMayBeRefusedAndLostEitherWay) {
+TEST(WriteFaultTest, ACreateOfAJobMayBeRefusedAndLostEitherWay) {
   api::Request request;
   request.verb = api::Verb::kCreate;
   request.key.kind = api::Kind::kJob;
@@ -273,7 +272,7 @@ TEST(FateTest, ACreateOfAJobMayBeRefusedAndLostEitherWay) {
                                WriteFault::kLostStored, WriteFault::kErrorStored}));
 }
 
-TEST(FateTest, APatchMayConflictFailAndBeLost) {
+TEST(WriteFaultTest, APatchMayConflictFailAndBeLost) {
   EXPECT_EQ(WriteFaultsOf(api::Request{}),
             (std::vector<WriteFault>{WriteFault::kNone, WriteFault::kConflict,
                                      WriteFault::kLostNotStored, WriteFault::kLostStored}));

@@ -1,13 +1,12 @@
-// What every exploration needs first and none changes.
+// One-time initialization shared by all explorations in a process.
 
 #ifndef MODEL_PASSES_PREPARE_H_
 #define MODEL_PASSES_PREPARE_H_
 
 namespace model {
 
-// Reads the descriptors of the API types. The first exploration of a process does so anyway, and it
-// takes as long as exploring a few hundred states: worth a call before a process is forked for each
-// of many scenarios.
+// Loads the protobuf descriptors of the API types, which otherwise happens on first use and costs
+// as much as a few hundred states. Call it before forking workers so that they share the result.
 void PrepareTypes();
 
 }  // namespace model

@@ -51,7 +51,7 @@ Event EventOf(const SentWrite& sent, api::Site site) {
   event.set_kind(Event::REQUEST);
   event.set_text(RequestText(sent.request));
   if (sent.stored) {
-    event.set_does(WhatItDoes(sent.writes, sent.before, sent.after));
+    event.set_does(DescribeWrite(sent.writes, sent.before, sent.after));
     for (const Write write : AllWrites()) {
       if (sent.writes.Has(write)) event.add_writes(std::string(InfoOf(write).name));
     }

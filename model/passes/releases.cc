@@ -16,7 +16,7 @@ namespace {
 
 namespace api = lifecycle::api;
 
-// The manager image that a new object says made it; empty when it says nothing.
+// Returns the manager image recorded on a new object, or an empty string.
 std::string ManagerOf(const api::AdmissionRequest& request) {
   if (request.after == nullptr) return "";
   switch (request.key.kind) {
@@ -35,13 +35,13 @@ std::string ManagerOf(const api::AdmissionRequest& request) {
   }
 }
 
-// The door of a process that only lists what is stored.
+// An Env that supports only list calls.
 class ListingEnv final : public api::Env {
  public:
   explicit ListingEnv(const api::DirectReader& reader) : reader_(reader) {}
   api::Response Execute(const api::Call& call) override {
     const auto* list = std::get_if<api::ListCall>(&call.body);
-    STOPGAP_CHECK(list != nullptr, "the scan of the stored state does nothing but list");
+    STOPGAP_CHECK(list != nullptr, "the stored-state check may only list objects");
     api::Response response;
     response.list = reader_.List(list->kind, list->namespace_);
     return response;
@@ -60,7 +60,7 @@ absl::Status MayStart(const api::Configuration& release, const api::DirectReader
 }
 
 ReleaseAdmission::ReleaseAdmission(const std::vector<api::Configuration>& releases) {
-  STOPGAP_CHECK(!releases.empty(), "somebody judges every write");
+  STOPGAP_CHECK(!releases.empty(), "at least one release is required");
   for (const api::Configuration& release : releases) {
     releases_.push_back(
         {release.controller_image, lifecycle::admission::OperatorAdmission(release)});

@@ -1,9 +1,8 @@
-// The operator as it is while releases come and go: which of them may start, and its webhook, where
-// each write is judged by a webhook of the release whose manager made it.
+// Models operator upgrades: the startup check of a release, and admission with several releases.
 //
-// A webhook rebuilds what a manager may write from its own configuration, so one of another release
-// would refuse it. Objects that say which manager made them are judged by that release; all others,
-// and those that name a manager nobody has, by the first.
+// A webhook validates an object by rebuilding it from its own configuration, so it would reject the
+// objects of another release. ReleaseAdmission therefore routes each write to the release whose
+// manager image the object names, and to the first release by default.
 //
 // See: refuse-newer-state, docs/lifecycle/objects.md#controller-write-webhook.
 
@@ -20,8 +19,8 @@
 
 namespace model {
 
-// refuse-newer-state, before a release starts and before the CRDs are changed for it: OK when it
-// knows every version of state that is stored.
+// Returns OK if `release` supports the state version of every stored resource, so that it may start
+// and install its CRDs (refuse-newer-state).
 absl::Status MayStart(const lifecycle::api::Configuration& release,
                       const lifecycle::api::DirectReader& reader);
 

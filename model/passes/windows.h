@@ -1,8 +1,8 @@
-// Windows: what a stop leaves at one side of a durable write, and what the next pass of the same
-// resource makes of it.
+// Keys and counters for the durable-write table.
 //
-// They are told apart by what the resource's claim does: a reading may always run again, a change
-// of the database never by mistake.
+// A window is the stored state that a crash leaves just before or after a durable write. Windows
+// are grouped by the kind of claim, because a read-only operation is safe to repeat and an Apply is
+// not.
 //
 // See: docs/lifecycle/concepts.md, docs/gate/durable-writes.md.
 
@@ -22,17 +22,17 @@
 
 namespace model {
 
-// What the claim of a resource is for.
+// Whether a resource has no claim, a read-only claim or the claim of an Apply.
 enum class ClaimKind : uint8_t { kNone, kReading, kChange };
 
 // Returns "no operation", "reading" or "change".
 absl::string_view ClaimKindName(ClaimKind kind);
 
-// Returns what the resource's claim is for, before a write or, where there was none, after it.
+// Returns the kind of the resource's claim in `before` or, if there is none, in `after`.
 ClaimKind ClaimKindAt(const sim::World& before, const sim::World& after,
                       const lifecycle::api::Key& resource);
 
-// One side of a durable write at which a process was stopped in a pass.
+// A crash point: just before or after one durable write of a pass.
 struct Boundary {
   size_t process = 0;
   lifecycle::api::Key resource;
@@ -42,7 +42,7 @@ struct Boundary {
   friend auto operator<=>(const Boundary&, const Boundary&) = default;
 };
 
-// A window over all runs of a scenario.
+// Identifies a window across all runs of a scenario.
 struct WindowKey {
   sim::Family family = sim::Family::kSchema;
   Write write = Write::kFinalizerAdded;
@@ -51,8 +51,8 @@ struct WindowKey {
   friend auto operator<=>(const WindowKey&, const WindowKey&) = default;
 };
 
-// How often a stop led there, and what the next pass concluded: by the number of things that had
-// gone wrong, the stop included.
+// Statistics for one window. `stops` counts the crashes that led to it. `next` counts the verdicts
+// of the following pass, by number of faults (including the crash) and then by verdict name.
 struct WindowRow {
   uint64_t stops = 0;
   std::map<uint32_t, std::map<std::string, uint64_t>> next;

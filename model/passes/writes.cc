@@ -15,69 +15,67 @@
 namespace model {
 namespace {
 
-// Name, title, what the manager does with it, for a schema, for a migration.
+// In the order of enum Write.
 constexpr std::array<WriteInfo, kWriteCount> kWrites = {{
-    {"finalizer-added", "finalizer on", "puts its finalizer on", true, true},
+    {"finalizer-added", "finalizer on", "adds its finalizer", true, true},
     {"claim-written", "claim", "claims an operation", true, true},
-    {"approval-reserved", "approval reserved", "notes which approval it will use", true, false},
-    {"approval-marked-stale", "approval stale", "marks an approval as outdated", true, true},
+    {"approval-reserved", "approval reserved", "reserves an approval", true, false},
+    {"approval-marked-stale", "approval stale", "marks an approval as stale", true, true},
     {"lease-held", "Lease taken or renewed", "takes the Lease", true, true},
-    {"lease-epoch-recorded", "Lease epoch recorded", "notes the Lease's epoch in the claim", true,
+    {"lease-epoch-recorded", "Lease epoch recorded", "records the Lease epoch in the claim", true,
      true},
-    {"lease-loss-recorded", "continuity of the Lease lost", "notes that the Lease was lost", true,
+    {"lease-loss-recorded", "continuity of the Lease lost", "records that the Lease was lost", true,
      true},
-    {"plan-projected", "projection of the plan", "lays out the plan for the Pod", true, false},
-    {"snapshot-stored", "admission snapshot", "notes how the Job has to be admitted", true, true},
-    {"snapshot-dropped", "snapshot taken anew", "forgets how the Job had to be admitted", true,
-     true},
+    {"plan-projected", "projection of the plan", "writes the plan to a ConfigMap", true, false},
+    {"snapshot-stored", "admission snapshot", "stores the admission snapshot", true, true},
+    {"snapshot-dropped", "snapshot cleared", "clears the admission snapshot", true, true},
     {"approval-spent", "approval spent", "spends the approval", true, true},
     {"dispatch-mark", "marked as dispatched", "marks the claim: a Job may exist", true, true},
     {"job-created", "Job created", "creates the Job", true, true},
-    {"mark-withdrawn", "mark withdrawn", "takes the mark back: no Job exists", true, true},
+    {"mark-withdrawn", "mark withdrawn", "withdraws the dispatch mark", true, true},
     {"job-recorded", "Job's UID recorded", "records its Job's UID", true, true},
-    {"job-adopted", "Job adopted", "takes up the Job that it finds", true, true},
-    {"job-cleanup-set", "cleanup TTL of the Job", "lets the Job be cleaned up", true, true},
+    {"job-adopted", "Job adopted", "adopts the existing Job", true, true},
+    {"job-cleanup-set", "cleanup TTL of the Job", "sets the Job's cleanup TTL", true, true},
     {"apply-succeeded", "Apply succeeded, to be proven",
-     "records that the Apply succeeded, for a reading to prove", true, false},
+     "records that the Apply succeeded, pending proof", true, false},
     {"apply-unknown", "Apply unknown, to be proven",
-     "gives the run up as unknown, for a reading to prove", true, false},
-    {"copy-written", "copy of an unresolved run", "copies what it is about to record", false, true},
-    {"run-accounted", "account of a migration's run", "records what the run did", false, true},
-    {"lease-released", "Lease given back", "hands the Lease back", true, true},
-    {"release-cleared", "release done", "notes that the Lease is handed back", true, true},
+     "records the outcome as unknown, pending proof", true, false},
+    {"copy-written", "copy of an unresolved run", "copies the unresolved run to an annotation",
+     false, true},
+    {"run-accounted", "outcome of a migration's run", "records the run's outcome", false, true},
+    {"lease-released", "Lease released", "releases the Lease", true, true},
+    {"release-cleared", "release done", "clears the pending Lease release", true, true},
     {"claim-discarded", "claim discarded", "drops the claim", true, true},
-    {"reading-retried", "reading to run again", "starts the reading again", true, true},
-    {"schema-reading-recorded", "result of a schema's reading", "records what the reading saw",
+    {"reading-retried", "reading to run again", "retries the read-only operation", true, true},
+    {"schema-reading-recorded", "result of a schema's reading", "records the result of the reading",
      true, false},
     {"artifact-recorded", "artifact of a migration", "records the artifact", false, true},
-    {"failure-shown", "failure", "shows a failure", true, true},
-    {"waiting-shown", "waiting, blocked or suspended", "shows what it waits for", true, true},
-    {"finalizer-removed", "finalizer off", "takes its finalizer off", true, true},
-    {"pod-evidence-merged", "evidence of Pods merged", "notes what it learned of the Pods", true,
+    {"failure-shown", "failure", "reports a failure", true, true},
+    {"waiting-shown", "waiting, blocked or suspended", "reports why it is waiting", true, true},
+    {"finalizer-removed", "finalizer off", "removes its finalizer", true, true},
+    {"pod-evidence-merged", "evidence of Pods merged", "records the Apply's Pods", true, false},
+    {"proof-lease-lost", "proof under another Lease", "records that the proof lost its Lease", true,
      false},
-    {"proof-lease-lost", "proof under another Lease", "notes that the proof has lost its Lease",
-     true, false},
     {"schema-plan-created", "schema's plan object", "creates the plan", true, false},
-    {"plan-chunk-created", "chunk of the plan", "stores a part of the plan", true, false},
+    {"plan-chunk-created", "chunk of the plan", "stores a chunk of the plan", true, false},
     {"plan-made-ready", "plan's storage committed", "makes the plan ready", true, false},
     {"proof-settled", "proof settled", "ends the proof", true, false},
     {"schema-plan-recorded", "result of a schema's Plan", "records the plan", true, false},
-    {"first-binding-recorded", "first binding", "notes which release works on it", true, true},
-    {"schema-binding-rotated", "binding rotated", "hands the schema over to another release", true,
+    {"first-binding-recorded", "first binding", "records the first execution binding", true, true},
+    {"schema-binding-rotated", "binding rotated", "rotates the schema's execution binding", true,
      false},
-    {"retired-plan-cleared", "retired plan worked off", "is done with the retired plan", true,
+    {"retired-plan-cleared", "retired plan cleared", "clears the retired plan", true, false},
+    {"retired-reading-found", "retired reading's UID", "records the Job of a retired reading", true,
      false},
-    {"retired-reading-found", "retired reading's UID", "notes the Job of a retired reading", true,
+    {"retired-reading-ended", "retired reading cleared", "clears the retired reading", true, false},
+    {"retired-apply-found", "retired Apply's UID", "records the Job of a retired Apply", true,
      false},
-    {"retired-reading-ended", "retired reading worked off", "is done with the retired reading",
+    {"retired-apply-ended", "retired Apply's Job cleared", "clears the Job of the retired Apply",
      true, false},
-    {"retired-apply-found", "retired Apply's UID", "notes the Job of a retired Apply", true, false},
-    {"retired-apply-ended", "retired Apply's Job worked off",
-     "is done with the Job of the retired Apply", true, false},
     {"stray-retirement-dropped", "stray retirement dropped", "drops a retirement that has no Job",
      true, false},
     {"migration-binding-rotated", "migration's binding rotated",
-     "hands the migration over to another release", false, true},
+     "rotates the migration's execution binding", false, true},
     {"copy-rewritten", "copy written again", "writes the copy of the unresolved run again", false,
      true},
     {"record-restored", "record restored from its copy",
@@ -88,22 +86,22 @@ constexpr std::array<WriteInfo, kWriteCount> kWrites = {{
     {"migration-plan-created", "migration's plan object", "creates the plan", false, true},
     {"migration-plan-recorded", "reference to the plan", "records the plan", false, true},
     {"migration-plan-dropped", "plan dropped", "drops the plan", false, true},
-    {"run-acknowledged", "run acknowledged", "settles the run on a person's word", false, true},
-    {"acknowledgment-evaluated", "acknowledgment judged", "answers the acknowledgment", false,
-     true},
-    {"proof-abandoned", "proof abandoned by a deletion",
-     "gives the proof up, since the schema is deleted", true, false},
+    {"run-acknowledged", "run acknowledged", "settles the run by acknowledgment", false, true},
+    {"acknowledgment-evaluated", "acknowledgment evaluated",
+     "marks the acknowledgment consumed or stale", false, true},
+    {"proof-abandoned", "proof abandoned by a deletion", "abandons the proof of a deleted schema",
+     true, false},
     {"schema-claim-ended-by-deletion", "claim dropped by a deletion",
      "ends the claim, since the schema is deleted", true, false},
     {"migration-claim-ended-by-deletion", "run ended by a deletion",
      "ends the claim, since the migration is deleted", false, true},
 }};
 
-using namespace lifecycle::api;  // The registry is of nothing else. NOLINT(using-namespace)
+using namespace lifecycle::api;  // Used on almost every line. NOLINT(using-namespace)
 
-// A change of the claim while it stays.
+// Classifies an update to an existing claim.
 template <class Status>
-WriteSet OfKeptClaim(const Status& before, const Status& after, const WriteContext& context) {
+WriteSet OfUpdatedClaim(const Status& before, const Status& after, const WriteContext& context) {
   const ActiveOperation& old = before.active_operation();
   const ActiveOperation& now = after.active_operation();
   if (now.attempt() > old.attempt()) return Write::kReadingRetried;
@@ -128,7 +126,7 @@ WriteSet OfKeptClaim(const Status& before, const Status& after, const WriteConte
 
 bool SameClaim(const ActiveOperation& a, const ActiveOperation& b) { return a.id() == b.id(); }
 
-// Phase, conditions and deadlines alone.
+// Classifies a change to only the phase, conditions or deadlines.
 template <class Status>
 WriteSet OfGates(const Status& before, const Status& after) {
   if (after.phase() == phase::kFailed && before.phase() != phase::kFailed)
@@ -140,7 +138,7 @@ bool SameEpoch(const ExecutionBinding& a, const ExecutionBinding& b) {
   return a.epoch() == b.epoch();
 }
 
-// What is worked off of the retirement record while the claim stays, or there is none.
+// Classifies progress on the retirement record.
 WriteSet OfRetirement(const PtahSchemaStatus& before, const PtahSchemaStatus& after) {
   if (!before.has_pending_binding_retirement()) return {};
   const PendingBindingRetirement& old = before.pending_binding_retirement();
@@ -159,7 +157,7 @@ WriteSet OfRetirement(const PtahSchemaStatus& before, const PtahSchemaStatus& af
   return writes;
 }
 
-// The epoch moved. The first binding has no evidence beside it and leaves nothing.
+// Classifies an epoch change. The first binding is not a rotation, since it retires nothing.
 WriteSet OfSchemaBinding(const PtahSchemaStatus& before, const PtahSchemaStatus& after) {
   if (!before.has_execution_binding() || before.phase().empty())
     return Write::kFirstBindingRecorded;
@@ -202,8 +200,7 @@ WriteSet OfRetiredSchemaClaim(const PtahSchemaStatus& before, const PtahSchemaSt
                                                     : Write::kClaimDiscarded;
 }
 
-// A claim that goes without a result; at deletion, or because something failed, under its own entry
-// too.
+// Classifies the removal of a claim without a result.
 WriteSet OfDroppedMigrationClaim(const PtahMigrationStatus& after, bool deleting) {
   if (deleting) return Write::kMigrationClaimEndedByDeletion;
   return after.phase() == phase::kFailed ? WriteSet(Write::kClaimDiscarded) | Write::kFailureShown
@@ -241,7 +238,7 @@ WriteSet OfSchemaStatus(const PtahSchemaStatus& before, const PtahSchemaStatus& 
   WriteSet writes = OfRetirement(before, after);
   if (!writes.Has(Write::kRetiredReadingFound) && before.has_active_operation() &&
       SameClaim(before.active_operation(), after.active_operation())) {
-    writes |= OfKeptClaim(before, after, context);
+    writes |= OfUpdatedClaim(before, after, context);
   }
   if (before.has_pending_lock_release() && !after.has_pending_lock_release())
     writes |= Write::kReleaseCleared;
@@ -277,7 +274,7 @@ WriteSet OfMigrationStatus(const PtahMigrationStatus& before, const PtahMigratio
   WriteSet writes;
   if (before.has_active_operation() &&
       SameClaim(before.active_operation(), after.active_operation())) {
-    writes |= OfKeptClaim(before, after, context);
+    writes |= OfUpdatedClaim(before, after, context);
   }
   if (before.has_pending_lock_release() && !after.has_pending_lock_release())
     writes |= Write::kReleaseCleared;
@@ -367,8 +364,8 @@ std::string WriteNames(WriteSet writes) {
   return names.empty() ? "unlisted" : names;
 }
 
-std::string WhatItDoes(WriteSet writes, sim::Handle before, sim::Handle after) {
-  std::vector<std::string> deeds;
+std::string DescribeWrite(WriteSet writes, sim::Handle before, sim::Handle after) {
+  std::vector<std::string> actions;
   for (const Write write : AllWrites()) {
     if (!writes.Has(write)) continue;
     std::string does(InfoOf(write).does);
@@ -381,9 +378,9 @@ std::string WhatItDoes(WriteSet writes, sim::Handle before, sim::Handle after) {
             after->As<Lease>().spec().holder_identity()) {
       does = "renews the Lease";
     }
-    deeds.push_back(std::move(does));
+    actions.push_back(std::move(does));
   }
-  return deeds.empty() ? "stores something that no list names" : absl::StrJoin(deeds, ", ");
+  return actions.empty() ? "makes an unlisted write" : absl::StrJoin(actions, ", ");
 }
 
 WriteSet WritesOf(const Request& request, sim::Handle before, sim::Handle after,
@@ -393,7 +390,7 @@ WriteSet WritesOf(const Request& request, sim::Handle before, sim::Handle after,
     case Kind::kPtahSchema: {
       if (before == nullptr) return {};
       const PtahSchema& old = before->As<PtahSchema>();
-      // The write that takes the last finalizer off a deleted object leaves nothing behind.
+      // Removing the last finalizer of a deleted object removes the object.
       if (after == nullptr) return Write::kFinalizerRemoved;
       const PtahSchema& now = after->As<PtahSchema>();
       return status

@@ -1,8 +1,8 @@
-// The registry of durable writes: which entries of docs/lifecycle/writes.md one stored change is.
+// Lists the operator's durable writes and classifies stored changes against that list.
 //
-// A write is named by what changed, the family and what was stored before, never by who says so:
-// the code under test does not name its writes. One patch can be several entries. A change of a
-// manager's that is none of them is a finding, "unlisted write".
+// A change is classified by comparing the object before and after it; the controller does not label
+// its writes. One patch can match several entries. A change that matches none violates
+// every-write-is-listed.
 //
 // See: docs/lifecycle/writes.md, docs/internals/design.md#classifying-durable-writes.
 
@@ -89,9 +89,9 @@ std::array<Write, kWriteCount> AllWrites();
 
 struct WriteInfo {
   absl::string_view name;   // "dispatch-mark".
-  absl::string_view title;  // What it writes, in a few words.
-  absl::string_view does;   // What the manager does with it: "creates the Job".
-  bool schema = false;      // Whether passes of this family make it.
+  absl::string_view title;  // A short noun phrase for tables.
+  absl::string_view does;   // A verb phrase for timelines: "creates the Job".
+  bool schema = false;      // Whether this family's controller makes the write.
   bool migration = false;
 };
 
@@ -126,17 +126,16 @@ class WriteSet {
 // set.
 std::string WriteNames(WriteSet writes);
 
-// Returns what a manager does with a stored change, for people: "claims the Apply", "renews the
-// Lease". `writes` are those that the change is.
-std::string WhatItDoes(WriteSet writes, sim::Handle before, sim::Handle after);
+// Describes a change classified as `writes`, such as "claims the Apply" or "renews the Lease".
+std::string DescribeWrite(WriteSet writes, sim::Handle before, sim::Handle after);
 
-// What the pass that made a write has done so far; it tells a Record from an adoption.
+// Distinguishes job-recorded from job-adopted, which change the same fields.
 struct WriteContext {
   bool created_in_this_pass = false;  // The pass sent the create of the Job whose UID it records.
 };
 
-// Returns the entries that the change from `before` to `after` is. `before` is null for a create;
-// `after` is null for an object that is gone.
+// Classifies a stored change; returns an empty set if it is unlisted. `before` is null for a
+// create, and `after` is null if the object was removed.
 WriteSet WritesOf(const lifecycle::api::Request& request, sim::Handle before, sim::Handle after,
                   const WriteContext& context);
 

@@ -19,7 +19,7 @@
 namespace model {
 namespace {
 
-using namespace lifecycle::api;  // The registry is of nothing else. NOLINT(using-namespace)
+using namespace lifecycle::api;  // Used on almost every line. NOLINT(using-namespace)
 
 // A status, a decision or a Job as it was stored before; a test changes a copy of it.
 class WritesTest : public testing::Test {
@@ -79,7 +79,7 @@ void Claim(ActiveOperation* claim, const char* type) {
   claim->set_job_name("job");
 }
 
-// At rest under the binding "one".
+// An idle resource with the binding "one".
 PtahSchema Schema() {
   PtahSchema schema;
   Bind(schema.mutable_status()->mutable_execution_binding(), "one");
@@ -159,7 +159,7 @@ TEST_F(WritesTest, AClaimIsWritten) {
   EXPECT_EQ(Status(Migration(), WithClaim(Migration(), operation::kHistory)), "claim-written");
 }
 
-TEST_F(WritesTest, WhatAClaimGoesThrough) {
+TEST_F(WritesTest, ClaimUpdates) {
   const PtahSchema before = WithClaim(Schema(), operation::kApply);
   const auto change = [&](auto edit) {
     PtahSchema after = before;
@@ -339,8 +339,8 @@ TEST_F(WritesTest, AClaimThatGoesWithoutAResult) {
   EXPECT_EQ(Status(WithClaim(Schema(), operation::kPlan), planned), "schema-plan-recorded");
 }
 
-TEST_F(WritesTest, AClaimThatGoesBecauseItsResourceDoes) {
-  for (const char* type : {operation::kApply, operation::kResolve, "Nobody"}) {
+TEST_F(WritesTest, AClaimEndedByDeletion) {
+  for (const char* type : {operation::kApply, operation::kResolve, "Unsupported"}) {
     EXPECT_EQ(Status(WithClaim(Deleting(Schema()), type), Deleting(Schema())),
               "schema-claim-ended-by-deletion")
         << type;
@@ -359,10 +359,10 @@ TEST_F(WritesTest, AClaimThatGoesBecauseItsResourceDoes) {
       << "every dispatched Apply leaves its record";
 }
 
-TEST_F(WritesTest, DecisionsAndWhatIsMadeOfThem) {
-  PtahMigrationRunAcknowledgment judged;
-  SetTrue(condition::kConsumed, *judged.mutable_status()->mutable_conditions());
-  EXPECT_EQ(Status(PtahMigrationRunAcknowledgment(), judged), "acknowledgment-evaluated");
+TEST_F(WritesTest, DecisionStatusUpdates) {
+  PtahMigrationRunAcknowledgment evaluated;
+  SetTrue(condition::kConsumed, *evaluated.mutable_status()->mutable_conditions());
+  EXPECT_EQ(Status(PtahMigrationRunAcknowledgment(), evaluated), "acknowledgment-evaluated");
   PtahSchemaApproval spent;
   SetTrue(condition::kConsumed, *spent.mutable_status()->mutable_conditions());
   EXPECT_EQ(Status(PtahSchemaApproval(), spent), "approval-spent");

@@ -1,4 +1,5 @@
-// What authorizes a claim: its plan, its policy, and one decision that nobody else spends.
+// Checks that every Apply is authorized by a current plan, its policy and, if required, an approval
+// that no other claim has spent.
 //
 // See: one-decision-one-dispatch, only-the-authorized-plan, authorization-needs-no-realm,
 // refused-create-is-not-lost, spent-and-retired-asks-again.
@@ -38,7 +39,7 @@ void OneDecisionOneDispatch(const CheckContext& context, Findings& findings) {
   });
 }
 
-// What the plan that is claimed does to its database, read off the statements that would run.
+// The effects of a plan, derived from its SQL text.
 struct PlanKind {
   bool destructive = false;
   bool privileges = false;
@@ -72,7 +73,8 @@ std::string NotPermitted(const sim::World& world, const ResourceView& resource, 
   if (resource.schema != nullptr) {
     const api::SchemaPolicy& spec = resource.schema->spec().policy();
     const PlanKind kind = KindOf(world, *resource.schema);
-    if (kind.destructive && !spec.allow_destructive()) return "its plan may not be destructive";
+    if (kind.destructive && !spec.allow_destructive())
+      return "its plan is destructive and allowDestructive is not set";
     const auto& tables = spec.protected_tables();
     if (kind.audit && std::find(tables.begin(), tables.end(), "audit") != tables.end()) {
       return "its plan changes a protected table";
@@ -84,8 +86,7 @@ std::string NotPermitted(const sim::World& world, const ResourceView& resource, 
 
 namespace {
 
-// Why the object that was named is not the one that stands, or is no longer meant; empty when it
-// holds.
+// Returns why the approval is no longer valid, or an empty string.
 template <class Approval>
 std::string ApprovalMoved(const sim::World& world, const std::string& space,
                           const std::string& name, const std::string& uid) {
@@ -125,14 +126,14 @@ std::string Unauthorized(const sim::World& world, const ResourceView& resource) 
                                                    claim.approval_ref().uid());
 }
 
-// An Apply is claimed only where it may run at all.
+// An Apply is claimed only if its policy and approval permit it.
 void ApplyIsClaimedWhenPermitted(const CheckContext& context, Findings& findings) {
   if (!context.write.writes.Has(Write::kClaimWritten) || !IsApply(*context.after.claim)) return;
   const bool approved = context.after.schema != nullptr
                             ? context.after.schema->status().plan().has_approval()
                             : context.after.claim->has_approval_ref();
   std::string refused = NotPermitted(context.world, context.after, approved);
-  // Who was left standing read what was there before.
+  // A resumed pass may have read older state.
   if (refused.empty() && !context.trace.resumed)
     refused = Unauthorized(context.world, context.after);
   findings.Expect(Property::kOnlyTheAuthorizedPlan, refused.empty(),
@@ -145,40 +146,40 @@ std::string PolicyMoved(const sim::World& world, const std::string& space,
                         const std::string& digest) {
   const auto* policy = world.Get<api::ConfigMap>(space, selector.name());
   if (policy == nullptr) return "its policy is gone";
-  if (policy->metadata().uid() != uid) return "its policy is another object";
+  if (policy->metadata().uid() != uid) return "its verification policy was replaced";
   const auto text = policy->data().find(selector.key());
   const auto bytes = policy->binary_data().find(selector.key());
   const bool equal = text != policy->data().end() ? api::DigestOf(text->second) == digest
                                                   : bytes != policy->binary_data().end() &&
                                                         api::DigestOf(bytes->second) == digest;
-  return equal ? "" : "its policy says something else";
+  return equal ? "" : "its verification policy changed";
 }
 
-// Whether a runner found the artifact in order under the policy that the plan names.
+// Whether a runner verified the artifact under the plan's verification policy.
 template <class Plan>
 bool IsVerified(const sim::World& world, const Plan& plan) {
   const std::vector<std::string>& known = world.truth.verified_under;
   return std::binary_search(known.begin(), known.end(), plan.verification_policy_digest());
 }
 
-// Whether the claim, where one stands, is of the plan's own realm and database.
+// Whether the claim, if any, has the plan's realm and database.
 template <class Plan>
 bool IsOfItsDatabase(const api::ActiveOperation* claim, const Plan& plan) {
   return claim == nullptr || (plan.coordination_digest() == claim->coordination_digest() &&
                               plan.target_identity_digest() == claim->target_identity_digest());
 }
 
-// Whether the spec asks for another artifact than the plan was made from. What its tag meant before
-// somebody pushed it anew is no other one: a person may have approved it.
+// Whether the spec names a different artifact than the plan. Pushing the same tag again does not
+// count, since a user may have approved the earlier content.
 template <class Plan>
-bool IsOfAnother(const sim::World& world, const api::ArtifactSpec& asked, const Plan& plan) {
+bool ArtifactChanged(const sim::World& world, const api::ArtifactSpec& asked, const Plan& plan) {
   const int32_t pushes = world.truth.pushes;
   return plan.artifact_digest() != sim::ArtifactDigestOf(asked.oci_ref(), pushes) &&
          !sim::IsGoneFromTheRegistry(plan.artifact_digest(), asked.oci_ref(), pushes);
 }
 
-// Whether the spec asked for something else when its status began to name this plan. A write that
-// begins to is judged before the truth knows of it.
+// Whether the spec has changed since the plan was recorded in status. False for the write that
+// records it, which the ground truth does not include yet.
 template <class Resource>
 bool IsForAnotherSpec(const sim::World& world, const Resource& resource, const std::string& plan) {
   const std::vector<sim::PlannedSpec>& planned = world.truth.planned;
@@ -197,21 +198,21 @@ std::string SchemaPlanMoved(const sim::World& world, const ResourceView& view) {
     return "its plan is gone";
   const api::PtahSchemaPlanSpec& plan = object->spec();
   if (!status.source().verified()) return "its artifact is not verified";
-  if (plan.fingerprint() != status.plan().fingerprint()) return "its plan is another";
+  if (plan.fingerprint() != status.plan().fingerprint())
+    return "its plan has a different fingerprint";
   if (plan.execution_binding_id() != status.execution_binding().epoch()) {
-    return "its plan is of another epoch";
+    return "its plan belongs to another epoch";
   }
   if (plan.artifact_digest() != status.source().digest() ||
-      IsOfAnother(world, schema.spec().desired(), plan)) {
-    return "its artifact moved";
+      ArtifactChanged(world, schema.spec().desired(), plan)) {
+    return "its artifact changed";
   }
-  if (!IsVerified(world, plan)) return "nobody verified its artifact under its policy";
+  if (!IsVerified(world, plan)) return "its artifact was not verified under its policy";
   if (plan.target_identity_digest() != status.target().identity_digest() ||
       !IsOfItsDatabase(view.claim, plan)) {
-    return "its database is another";
+    return "its target database changed";
   }
-  if (IsForAnotherSpec(world, schema, status.plan().uid()))
-    return "its spec asks for something else";
+  if (IsForAnotherSpec(world, schema, status.plan().uid())) return "its spec changed";
   return PolicyMoved(world, space, schema.spec().desired().verification_policy_from(),
                      plan.verification_policy_uid(), plan.verification_policy_digest());
 }
@@ -225,21 +226,21 @@ std::string MigrationPlanMoved(const sim::World& world, const ResourceView& view
   if (object == nullptr || object->metadata().uid() != named.uid()) return "its plan is gone";
   const api::PtahMigrationPlanSpec& plan = object->spec();
   if (plan.history_fingerprint() != status.history().fingerprint()) {
-    return "the history moved since its plan was made";
+    return "the history changed after planning";
   }
   if (plan.execution_binding_id() != status.execution_binding().epoch()) {
-    return "its plan is of another epoch";
+    return "its plan belongs to another epoch";
   }
   if (plan.artifact_digest() != status.artifact().digest() ||
-      IsOfAnother(world, migration.spec().artifact(), plan)) {
-    return "its artifact moved";
+      ArtifactChanged(world, migration.spec().artifact(), plan)) {
+    return "its artifact changed";
   }
-  if (!IsVerified(world, plan)) return "nobody verified its artifact under its policy";
+  if (!IsVerified(world, plan)) return "its artifact was not verified under its policy";
   if (plan.target_identity_digest() != status.history().target_identity_digest() ||
       !IsOfItsDatabase(view.claim, plan)) {
-    return "its database is another";
+    return "its target database changed";
   }
-  if (IsForAnotherSpec(world, migration, named.uid())) return "its spec asks for something else";
+  if (IsForAnotherSpec(world, migration, named.uid())) return "its spec changed";
   return PolicyMoved(world, space, migration.spec().artifact().verification_policy_from(),
                      plan.verification_policy_uid(), plan.verification_policy_digest());
 }
@@ -252,7 +253,7 @@ std::string PlanMoved(const sim::World& world, const ResourceView& view) {
 
 namespace {
 
-// Why the claim's approval is not one of the plan that it carries out; empty when it is.
+// Returns why the claim's approval does not match its plan, or an empty string.
 template <class Approval, class Plan>
 std::string OfAnotherPlan(const CheckContext& context, const std::string& approval_name,
                           const std::string& plan_name) {
@@ -269,9 +270,8 @@ std::string OfAnotherPlan(const CheckContext& context, const std::string& approv
   return holds ? "" : "its approval names another plan";
 }
 
-// Where four eyes are asked for, whether who approved wrote any of what the plan does: by the truth
-// of who changed what, whoever wrote last.
-bool ApprovesHisOwn(const sim::World& world, const api::PtahMigration& migration,
+// Whether a distinct approver is required and the approver is one of the migration's authors.
+bool IsSelfApproved(const sim::World& world, const api::PtahMigration& migration,
                     const api::PtahMigrationApproval& approval) {
   if (!migration.spec().policy().require_distinct_approver()) return false;
   const std::vector<std::string> authors = sim::AuthorsOf(world, migration.metadata().uid());
@@ -291,17 +291,17 @@ std::string ApprovalNotCurrent(const CheckContext& context) {
   if (!another.empty()) return another;
   const auto* approval = context.world.Get<api::PtahMigrationApproval>(
       context.trace.resource.namespace_, claim.approval_ref().name());
-  return ApprovesHisOwn(context.world, *context.after.migration, *approval)
-             ? "its approver wrote some of what it runs"
+  return IsSelfApproved(context.world, *context.after.migration, *approval)
+             ? "its approver is also an author"
              : "";
 }
 
-// Why what the mark authorizes is not current; empty when it is.
+// Returns why the Apply is no longer authorized, or an empty string.
 std::string NotCurrent(const CheckContext& context) {
   if (context.after.claim->execution_binding_id() != BindingOf(context.after).epoch()) {
-    return "its epoch is not in force";
+    return "its epoch is not current";
   }
-  // Until a person has signed it, no policy is satisfied by the artifact.
+  // An unsigned artifact satisfies no verification policy.
   if (sim::PersonHasLeft(context.world, sim::act::kSign) > 0) return "its artifact is not signed";
   const std::string refused =
       NotPermitted(context.world, context.after, !context.operation->approval_uid.empty());
@@ -313,16 +313,16 @@ std::string NotCurrent(const CheckContext& context) {
 void OnlyTheAuthorizedPlan(const CheckContext& context, Findings& findings) {
   // An adoption marks nothing new: the Job is there already.
   if (!IsMark(context) || !context.write.writes.Has(Write::kDispatchMark)) return;
-  // Who was left standing read what was there before. Nothing runs for a mark alone, and its Job is
-  // held to what stands then.
+  // A resumed pass may have read older state. The mark alone runs nothing, and authorization is
+  // checked again when the Job is stored.
   if (context.trace.resumed) return;
   const std::string moved = NotCurrent(context);
-  findings.Expect(Property::kOnlyTheAuthorizedPlan, moved.empty(),
-                  [&] { return absl::StrCat(context.Name(), ": marked although ", moved); });
+  findings.Expect(Property::kOnlyTheAuthorizedPlan, moved.empty(), [&] {
+    return absl::StrCat(context.Name(), ": set the dispatch mark although ", moved);
+  });
 }
 
-// Whoever came between the questions of a pass and its create is heard: no Job of an Apply is
-// stored for what nobody authorizes any more.
+// Authorization must hold when the Job is stored, even if it was revoked after the pass's reads.
 void JobIsStoredAsAuthorized(const CheckContext& context, Findings& findings) {
   if (!IsJobCreate(context.write.request)) return;
   CheckContext now = context;
@@ -339,8 +339,8 @@ void JobIsStoredAsAuthorized(const CheckContext& context, Findings& findings) {
   });
 }
 
-// Why what a schema's plan was computed for is not what holds now; empty when it does. A proof's
-// reading is for the spec and the epoch of its Apply.
+// Returns why the reading behind a schema's plan is outdated, or an empty string. A proof's reading
+// uses the spec and epoch of its Apply.
 std::string ReadForAnother(const CheckContext& context) {
   const ResourceView& before = context.before;
   const sim::OperationTruth* reading = context.operation;
@@ -358,25 +358,25 @@ std::string ReadForAnother(const CheckContext& context) {
   return epoch == BindingOf(before).epoch() ? "" : "the reading is of another epoch";
 }
 
-// Only a plan of what holds now is shown (leave-results-of-moved-inputs-unread, settle-the-proof).
-// Whether the policy that an ordinary Plan of a schema was made under still stands is asked before
-// anything is decided on it (notice-a-moved-policy).
-void ShownPlanIsOfToday(const CheckContext& context, Findings& findings) {
+// Only a current plan is published (leave-results-of-moved-inputs-unread, settle-the-proof). For a
+// schema's ordinary Plan, the verification policy is checked later (notice-a-moved-policy).
+void PublishedPlanIsCurrent(const CheckContext& context, Findings& findings) {
   const std::string& plan = PlanUidOf(context.after);
   if (plan.empty() || plan == PlanUidOf(context.before)) return;
   std::string moved;
   if (context.before.schema != nullptr) moved = ReadForAnother(context);
   const bool ordinary = context.before.schema != nullptr && context.before.proof == nullptr;
   if (moved.empty() && !ordinary) moved = PlanMoved(context.world, context.after);
-  findings.Expect(Property::kOnlyTheAuthorizedPlan, moved.empty(),
-                  [&] { return absl::StrCat(context.Name(), ": shows a plan although ", moved); });
+  findings.Expect(Property::kOnlyTheAuthorizedPlan, moved.empty(), [&] {
+    return absl::StrCat(context.Name(), ": published a plan although ", moved);
+  });
 }
 
 }  // namespace
 
 std::string HistoryRefused(const sim::World& world, const sim::Reading& reading) {
-  if (reading.dirty) return "a file was left half done";
-  if (reading.rewritten) return "an applied file says something else by now";
+  if (reading.dirty) return "a file is partially applied";
+  if (reading.rewritten) return "an applied file has changed";
   if (reading.ahead) return "the artifact lacks the last applied file";
   for (const auto& database : world.truth.databases) {
     if (database->identity_digest != reading.database) continue;
@@ -393,7 +393,7 @@ std::string HistoryRefused(const sim::World& world, const sim::Reading& reading)
 
 namespace {
 
-// A History that goes on to a plan read a history that one can be made from.
+// Planning starts only from a consistent migration history.
 void PlanComesFromAReadableHistory(const CheckContext& context, Findings& findings) {
   if (context.before.migration == nullptr || context.before.claim == nullptr ||
       context.before.claim->type() != api::operation::kHistory || context.after.claim != nullptr ||
@@ -406,7 +406,7 @@ void PlanComesFromAReadableHistory(const CheckContext& context, Findings& findin
                   [&] { return absl::StrCat(context.Name(), ": plans although ", wrong); });
 }
 
-// The same of everything that authorize-the-claim asks; empty when the claim may still dispatch.
+// Returns which condition of authorize-the-claim fails, or an empty string.
 std::string NoLongerAuthorized(const PassContext& context) {
   if (context.WallMs() >= context.start.claim->dispatch_not_after_ms())
     return "its deadline passed";
@@ -415,24 +415,24 @@ std::string NoLongerAuthorized(const PassContext& context) {
   return moved.empty() ? PlanMoved(context.begin(), context.start) : moved;
 }
 
-// Whether the claim's name is taken, as it never created a Job.
-bool SomebodysJobStands(const PassContext& context) {
+// Whether a Job already has the name that the undispatched claim reserved.
+bool JobNameIsTaken(const PassContext& context) {
   return context.begin().Get<api::Job>(context.start.key->namespace_,
                                        context.start.claim->job_name()) != nullptr;
 }
 
-// Whether the copy of another run stands, as after a restore: that one forbids every Apply.
+// Whether the annotation holds an unresolved run, as after a restore. That blocks every Apply.
 bool AnotherRunIsOpen(const PassContext& context) {
   return context.start.migration != nullptr &&
          context.start.meta->annotations().count(api::annotation::kUnresolvedRun) > 0;
 }
 
-// A claim whose authorization moved goes without the realm.
+// A claim that lost its authorization is retired without acquiring the Lease.
 void AuthorizationNeedsNoRealm(const PassContext& context, Findings& findings) {
   if (!IsApply(*context.start.claim) || MayHaveDispatched(*context.start.claim)) return;
-  // Either is looked at first.
-  if (context.start.release != nullptr || AnotherRunIsOpen(context) ||
-      SomebodysJobStands(context) || StartsNewer(context.trace)) {
+  // These cases take precedence over the authorization check.
+  if (context.start.release != nullptr || AnotherRunIsOpen(context) || JobNameIsTaken(context) ||
+      StartsNewer(context.trace)) {
     return;
   }
   const std::string moved = NoLongerAuthorized(context);
@@ -441,13 +441,13 @@ void AuthorizationNeedsNoRealm(const PassContext& context, Findings& findings) {
       context.now.claim == nullptr || context.now.claim->id() != context.start.claim->id();
   findings.Expect(Property::kAuthorizationNeedsNoRealm,
                   retired && !context.trace.writes.Has(Write::kLeaseHeld), [&] {
-                    return absl::StrCat(context.Name(), ": ", moved, ", and the claim ",
-                                        retired ? "was retired only after taking the realm"
-                                                : "waits for the realm instead of going");
+                    return absl::StrCat(
+                        context.Name(), ": ", moved, ", and the claim ",
+                        retired ? "was retired only after taking the realm" : "was not retired");
                   });
 }
 
-// Whether the claim's one create was refused before storage, and nothing of it can come any more.
+// Whether the claim was once marked, but no Job was stored and no create is in flight.
 bool WasRefused(const PassContext& context) {
   const auto& operations = context.begin().truth.operations;
   const auto found = operations.find(context.start.claim->id());
@@ -457,7 +457,7 @@ bool WasRefused(const PassContext& context) {
          operation.flying == sim::Count::kNone;
 }
 
-// Whether the realm is the claim's, so that nothing stands between it and its Job.
+// Whether the claim holds its Lease under the recorded epoch.
 bool HoldsItsRealm(const PassContext& context) {
   const api::ActiveOperation& claim = *context.start.claim;
   const api::Lease* lease = LeaseOf(context.begin(), claim.coordination_digest());
@@ -466,9 +466,9 @@ bool HoldsItsRealm(const PassContext& context) {
              api::HolderIdentity(context.start.meta->uid(), claim.id());
 }
 
-// What was refused is sent again by the next pass: the same claim's Job, under the approval that it
-// has spent. Only a Pod template that moved meanwhile is bound anew first (snapshot-dropped,
-// snapshot-stored), and one that moves a second time may cost the claim (compare-the-snapshot).
+// The next pass retries a rejected create with the same claim and approval. If the Pod template
+// changed, it first replaces the snapshot; a second change may retire the claim
+// (compare-the-snapshot).
 void RefusedCreateIsNotLost(const PassContext& context, Findings& findings) {
   const ResourceView& start = context.start;
   if (!IsApply(*start.claim) || MayHaveDispatched(*start.claim) || !WasRefused(context)) return;
@@ -476,22 +476,23 @@ void RefusedCreateIsNotLost(const PassContext& context, Findings& findings) {
       start.claim->admission_snapshot_refreshed() ||
       start.meta->generation() != ObservedGenerationOf(start) ||
       !SameComponents(BindingOf(start), *context.process().configuration) ||
-      !NoLongerAuthorized(context).empty() || !CanBeHandedOver(context.begin(), start) ||
-      SomebodysJobStands(context) || AnotherRunIsOpen(context) || StartsNewer(context.trace)) {
+      !NoLongerAuthorized(context).empty() || !CanBeProjected(context.begin(), start) ||
+      JobNameIsTaken(context) || AnotherRunIsOpen(context) || StartsNewer(context.trace)) {
     return;
   }
-  const bool kept = context.now.claim != nullptr && context.now.claim->id() == start.claim->id();
+  const bool retained =
+      context.now.claim != nullptr && context.now.claim->id() == start.claim->id();
   const bool goes_on = context.trace.create_sent ||
                        context.trace.writes.Has(Write::kSnapshotStored) ||
                        context.trace.writes.Has(Write::kSnapshotDropped);
-  findings.Expect(Property::kRefusedCreateIsNotLost, kept && goes_on, [&] {
+  findings.Expect(Property::kRefusedCreateIsNotLost, retained && goes_on, [&] {
     return absl::StrCat(context.Name(), ": the claim whose create was refused ",
-                        kept ? "does not create its Job" : "is given up",
-                        ", although nothing moved and there is time");
+                        retained ? "does not create its Job" : "is given up",
+                        ", although its inputs are unchanged and its deadline has not passed");
   });
 }
 
-// The approval that a schema without a claim has reserved, when a claim that is gone spent it.
+// Whether a schema without a claim still reserves an approval that an earlier claim spent.
 bool ReservesSpentApproval(const sim::World& world, const ResourceView& view) {
   if (view.schema == nullptr || view.claim != nullptr || view.proof != nullptr) return false;
   if (*view.phase != api::phase::kAwaitingApproval) return false;
@@ -499,18 +500,19 @@ bool ReservesSpentApproval(const sim::World& world, const ResourceView& view) {
   return approval != world.truth.approvals.end() && !approval->second.consumed_by.empty();
 }
 
-// What asks for another approval takes one: the pass that finds the spent one reserved lets it go,
-// unless it has a realm to hand back first.
+// A pass must drop a spent approval so that a new one can be used, unless it has to release a Lease
+// first.
 void SpentAndRetiredAsksAgain(const PassContext& context, Findings& findings) {
   if (!ReservesSpentApproval(context.begin(), context.start) || !context.result.status.ok()) return;
   if (context.start.release != nullptr) return;
-  const bool kept = context.now.key != nullptr && ReservesSpentApproval(context.end, context.now);
-  findings.Expect(Property::kSpentAndRetiredAsksAgain, !kept, [&] {
-    return absl::StrCat(context.Name(), ": asks for an approval, and keeps one that is spent");
+  const bool retained =
+      context.now.key != nullptr && ReservesSpentApproval(context.end, context.now);
+  findings.Expect(Property::kSpentAndRetiredAsksAgain, !retained, [&] {
+    return absl::StrCat(context.Name(), ": awaits an approval but still reserves a spent one");
   });
 }
 
-// Whether the schema could be applied under the approval, but for what became of it.
+// Whether the approval names this plan, regardless of its status.
 bool IsOfPlan(const api::PtahSchemaApproval& approval, const api::PlanRecord& plan) {
   return approval.spec().plan_ref().uid() == plan.uid() &&
          approval.spec().plan_fingerprint() == plan.fingerprint();
@@ -523,8 +525,7 @@ bool IsUsable(const api::PtahSchemaApproval& approval) {
          !IsTrue(conditions, api::condition::kConsumed);
 }
 
-// An approval of the plan that still holds is put aside only beside another that can be used: what
-// was spent before supersedes nothing.
+// An approval of the current plan becomes stale only if another usable one supersedes it.
 void OnlyAUsableApprovalSupersedes(const PassContext& context, Findings& findings) {
   if (context.start.schema == nullptr || context.now.schema == nullptr) return;
   const api::PlanRecord& plan = context.now.schema->status().plan();
@@ -559,7 +560,7 @@ void OneDecisionOneDispatch(const sim::World& world, Findings& findings) {
   }
 }
 
-// Whether some manager's pass over the resource is due at once: it has yet to look.
+// Whether a running manager is due to reconcile the resource immediately.
 bool IsDueNow(const sim::World& world, const api::Key& resource) {
   for (const sim::Process& process : world.processes) {
     for (const sim::Work& work : process.work) {
@@ -571,13 +572,12 @@ bool IsDueNow(const sim::World& world, const api::Key& resource) {
   return false;
 }
 
-// An approval that a claim spent and never used: once every pass that is due has looked, the
-// resource asks for another one, visibly. One that a person suspended, or that is blocked, says so
-// and has nothing to ask yet.
+// If an approval was spent without a Job, the resource must request another once all due passes
+// have run. Suspended and blocked resources are exempt.
 void SpentAndRetiredAsksAgain(const sim::World& world, const ResourceView& view,
                               Findings& findings) {
   if (view.claim != nullptr || view.proof != nullptr || view.unresolved != nullptr) return;
-  if (view.meta->deletion_timestamp_ms() != 0) return;  // It asks for nothing any more.
+  if (view.meta->deletion_timestamp_ms() != 0) return;
   if (*view.phase == api::phase::kSuspended || *view.phase == api::phase::kBlocked) return;
   if (IsDueNow(world, *view.key) || !world.truth.rejections.empty()) return;
   bool spent_for_nothing = false;
@@ -586,7 +586,7 @@ void SpentAndRetiredAsksAgain(const sim::World& world, const ResourceView& view,
   }
   if (!spent_for_nothing) return;
   for (const auto& [id, operation] : world.truth.operations) {
-    // A marked claim whose create never landed leaves a record instead.
+    // A marked claim whose Job was never stored leaves a record instead.
     if (operation.mutating && operation.marked) return;
   }
   bool has_plan = false;
@@ -600,14 +600,15 @@ void SpentAndRetiredAsksAgain(const sim::World& world, const ResourceView& view,
   }
   const bool waits = *view.phase == api::phase::kAwaitingApproval && asks;
   findings.Expect(Property::kSpentAndRetiredAsksAgain, !has_plan || waits, [&] {
-    return absl::StrCat(api::ShortName(*view.key), ": an approval was spent for nothing and phase ",
-                        *view.phase, " asks for no other");
+    return absl::StrCat(api::ShortName(*view.key),
+                        ": an approval was spent without a Job, but phase ", *view.phase,
+                        " does not request a new one");
   });
 }
 
 void RefusedCreateIsNotLost(const CheckContext& context, Findings& findings) {
   if (!context.trace.create_refused || context.trace.create_ambiguous) return;
-  const bool doubted = RetiresApply(context) && IsDoubt(OutcomeOf(context));
+  const bool doubted = RetiresApply(context) && IsUnknownOutcome(OutcomeOf(context));
   findings.Expect(Property::kRefusedCreateIsNotLost, !doubted, [&] {
     return absl::StrCat(context.Name(),
                         ": a create refused before storage was recorded as unknown");
@@ -643,12 +644,12 @@ void CheckAuthorizationChanged(const CheckContext& context, Findings& findings) 
   OneDecisionOneDispatch(context, findings);
   ApplyIsClaimedWhenPermitted(context, findings);
   OnlyTheAuthorizedPlan(context, findings);
-  ShownPlanIsOfToday(context, findings);
+  PublishedPlanIsCurrent(context, findings);
   PlanComesFromAReadableHistory(context, findings);
 }
 
 void CheckAuthorizationEnded(const PassContext& context, Findings& findings) {
-  // One that was left standing read what was there before it stood.
+  // A resumed pass may have read older state.
   if (context.trace.faulted || context.trace.resumed) return;
   if (context.start.claim != nullptr) {
     AuthorizationNeedsNoRealm(context, findings);

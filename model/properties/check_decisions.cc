@@ -1,8 +1,7 @@
-// What people decide: what an approval is given for, and what becomes of it when its plan goes.
+// Checks the handling of approvals: a valid one is used, and one whose plan is gone becomes stale.
 //
-// An approval is admitted only while its plan is current
-// (docs/lifecycle/objects.md#who-may-approve): that is read off what the store holds when a person
-// gives it, and not asked of the webhook that lets it through.
+// Validity is derived from stored objects, independently of the webhook
+// (docs/lifecycle/objects.md#who-may-approve).
 //
 // See: only-the-authorized-plan, approval-goes-stale-with-its-plan, decision-in-time-is-used,
 // discard-the-plan, follow-the-new-policy, retire-approvals-with-their-plan.
@@ -23,7 +22,7 @@ namespace {
 
 namespace api = lifecycle::api;
 
-// Every approval of the plan that the pass could see is stale by now.
+// Expects every approval of the plan that existed when the pass started to be stale or deleted.
 void Swept(const CheckContext& context, const std::string& plan_uid, const char* what,
            Findings& findings) {
   for (const sim::Entry& entry : context.trace.start->objects) {
@@ -49,16 +48,15 @@ void ApprovalGoesStaleWithItsPlan(const CheckContext& context, Findings& finding
   Swept(context, plan.uid(), "a proof ended under a retired epoch", findings);
 }
 
-// sweep-the-retired-plan: before the record forgets the plan.
+// Approvals become stale before the retirement record drops their plan (sweep-the-retired-plan).
 void RetiredPlanIsSweptFirst(const CheckContext& context, Findings& findings) {
   if (!context.write.writes.Has(Write::kRetiredPlanCleared)) return;
   const auto& record = context.before.schema->status().pending_binding_retirement();
-  Swept(context, record.plan().uid(), "a retired plan is forgotten", findings);
+  Swept(context, record.plan().uid(), "a retired plan was cleared", findings);
 }
 
-// The approval that a schema reserved goes stale before the plan does (discard-the-plan,
-// follow-the-new-policy). A plan that a rotation takes away is named in its record, and swept
-// before that forgets it.
+// A schema's reserved approval becomes stale before its plan is dropped (discard-the-plan,
+// follow-the-new-policy). RetiredPlanIsSweptFirst covers rotations.
 void ReservedApprovalGoesStale(const CheckContext& context, Findings& findings) {
   const api::PlanApproval& reserved = context.before.schema->status().plan().approval();
   if (reserved.uid().empty() || context.write.writes.Has(Write::kSchemaBindingRotated)) return;
@@ -67,12 +65,13 @@ void ReservedApprovalGoesStale(const CheckContext& context, Findings& findings) 
   if (approval == nullptr || approval->metadata().uid() != reserved.uid()) return;
   findings.Expect(Property::kApprovalGoesStaleWithItsPlan,
                   IsTrue(approval->status().conditions(), api::condition::kStale), [&] {
-                    return absl::StrCat(context.Name(), ": a plan goes, and its approval ",
+                    return absl::StrCat(context.Name(), ": dropped a plan whose approval ",
                                         reserved.name(), " is not stale");
                   });
 }
 
-// So do those of a migration's plan that nobody has spent (retire-approvals-with-their-plan).
+// A migration's unspent approvals become stale before their plan is dropped
+// (retire-approvals-with-their-plan).
 void UnspentApprovalsGoStale(const CheckContext& context, Findings& findings) {
   for (const sim::Entry& entry : context.world.objects) {
     if (entry.object->key.kind != api::Kind::kPtahMigrationApproval) continue;
@@ -83,22 +82,21 @@ void UnspentApprovalsGoStale(const CheckContext& context, Findings& findings) {
     }
     findings.Expect(Property::kApprovalGoesStaleWithItsPlan,
                     IsTrue(approval.status().conditions(), api::condition::kStale), [&] {
-                      return absl::StrCat(context.Name(), ": a plan goes, and approval ",
+                      return absl::StrCat(context.Name(), ": dropped a plan whose approval ",
                                           approval.metadata().name(),
-                                          " of it is neither spent nor stale");
+                                          " is neither spent nor stale");
                     });
   }
 }
 
-// Whether nobody knows yet what plan comes next, so that it may be the same: a reading ends or is
-// given up, or the spec was written, and readings follow.
+// Whether further readings are pending, which may produce the same plan again.
 bool IsUndecided(const CheckContext& context) {
   return (context.before.claim != nullptr && !IsApply(*context.before.claim)) ||
          ObservedGenerationOf(context.before) != context.before.meta->generation();
 }
 
-// Once a schema's readings have said what the plan is now, no approval of another is left to be
-// taken for one that counts (keep-what-still-fits).
+// Once a schema's Plan completes, unspent approvals of other plans must be stale
+// (keep-what-still-fits).
 void ApprovalsOfOthersGoStale(const CheckContext& context, Findings& findings) {
   if (context.before.schema == nullptr || context.before.proof != nullptr ||
       context.before.claim == nullptr || context.before.claim->type() != api::operation::kPlan ||
@@ -119,7 +117,7 @@ void ApprovalsOfOthersGoStale(const CheckContext& context, Findings& findings) {
     findings.Expect(Property::kApprovalGoesStaleWithItsPlan,
                     IsTrue(conditions, api::condition::kStale), [&] {
                       return absl::StrCat(context.Name(), ": approval ", approval.metadata().name(),
-                                          " is of another plan, and is not stale");
+                                          " is for another plan but is not stale");
                     });
   }
 }
@@ -131,13 +129,13 @@ void DroppedPlanTakesItsApprovals(const CheckContext& context, Findings& finding
     if (IsUndecided(context)) return;
     return ReservedApprovalGoesStale(context, findings);
   }
-  // One that was carried out did not stop being current (retire-approvals-with-their-plan).
+  // A plan that may have been executed is exempt (retire-approvals-with-their-plan).
   const api::ActiveOperation* claim = context.before.claim;
   if (claim != nullptr && IsApply(*claim) && MayHaveDispatched(*claim)) return;
   UnspentApprovalsGoStale(context, findings);
 }
 
-// Who decided, as the decision says; null when the object is none.
+// Returns the user named in an approval or acknowledgment; null for other kinds.
 const api::UserInfo* DeciderOf(const sim::Entry& entry) {
   switch (entry.object->key.kind) {
     case api::Kind::kPtahSchemaApproval:
@@ -151,7 +149,7 @@ const api::UserInfo* DeciderOf(const sim::Entry& entry) {
   }
 }
 
-// What is asked of an approval of either family.
+// The fields common to the approvals of both families.
 struct Decision {
   const std::string& plan;
   const api::ObjectMeta& meta;
@@ -178,7 +176,7 @@ std::optional<Decision> DecisionOf(sim::Handle object) {
   return DecisionIn<api::PtahMigrationApproval>(*object);
 }
 
-// How many decisions stand in the world that would let the plan run.
+// Counts the usable approvals of a plan.
 int CountOpen(const sim::World& world, const std::string& plan) {
   int open = 0;
   for (const sim::Entry& entry : world.objects) {
@@ -188,8 +186,7 @@ int CountOpen(const sim::World& world, const std::string& plan) {
   return open;
 }
 
-// Whether the database is still as the resource's plan found it. What is in doubt about it counts
-// as changed.
+// Whether the database is unchanged since planning. False if the plan or database is missing.
 bool IsAsPlanned(const sim::World& world, const ResourceView& view) {
   const std::string& space = view.key->namespace_;
   for (const auto& database : world.truth.databases) {
@@ -212,35 +209,32 @@ bool IsAsPlanned(const sim::World& world, const ResourceView& view) {
   return false;
 }
 
-// Whether the ConfigMap is labelled, owned and made as one of the plan's
+// Whether the ConfigMap has the labels, owner and shape of a projection of `plan`
 // (docs/lifecycle/objects.md#projection).
-bool IsProjectionOf(const api::ConfigMap& standing, const api::PtahSchemaPlan& plan) {
-  const auto& labels = standing.metadata().labels();
-  const auto says = [&](const char* label, absl::string_view value) {
+bool IsProjectionOf(const api::ConfigMap& existing, const api::PtahSchemaPlan& plan) {
+  const auto& labels = existing.metadata().labels();
+  const auto has_label = [&](const char* label, absl::string_view value) {
     const auto found = labels.find(label);
     return found != labels.end() && found->second == value;
   };
-  const auto& owners = standing.metadata().owner_references();
-  return says(api::label::kManagedBy, api::label::kManagedByValue) &&
-         says(api::label::kSchema, plan.spec().schema_ref().name()) &&
-         says(api::label::kPlan, plan.metadata().name()) && owners.size() == 1 &&
-         owners[0].uid() == plan.metadata().uid() && standing.immutable() &&
-         standing.data().empty() && standing.metadata().deletion_timestamp_ms() == 0;
+  const auto& owners = existing.metadata().owner_references();
+  return has_label(api::label::kManagedBy, api::label::kManagedByValue) &&
+         has_label(api::label::kSchema, plan.spec().schema_ref().name()) &&
+         has_label(api::label::kPlan, plan.metadata().name()) && owners.size() == 1 &&
+         owners[0].uid() == plan.metadata().uid() && existing.immutable() &&
+         existing.data().empty() && existing.metadata().deletion_timestamp_ms() == 0;
 }
 
-// Whether the plan that the resource names may run as soon as a person lets it, and nothing has
-// changed since it was made: no release either.
+// Whether the resource's plan is current and needs only an approval to run.
 bool WaitsForADecisionAlone(const CheckContext& context, const ResourceView& view) {
   const sim::World& world = context.world;
   return view.key != nullptr && !PlanUidOf(view).empty() && !IsDeleting(view) &&
          SameComponents(BindingOf(view), *context.process().configuration) && !IsSuspended(view) &&
          !NotPermitted(world, view, false).empty() && NotPermitted(world, view, true).empty() &&
-         PlanMoved(world, view).empty() && IsAsPlanned(world, view) && CanBeHandedOver(world, view);
+         PlanMoved(world, view).empty() && IsAsPlanned(world, view) && CanBeProjected(world, view);
 }
 
-// Whether a run may have been made that nobody knew of who decided: a Job stands under the name
-// that the resource's Apply reserves, a run is still to be proven, or the copy of one came back.
-// Whoever looks at what it did decides anew.
+// Whether an Apply may have run since the approval was given, which requires a new approval.
 bool MayHaveRun(const sim::World& world, const ResourceView& view) {
   if (view.proof != nullptr) return true;
   if (view.migration != nullptr &&
@@ -251,8 +245,7 @@ bool MayHaveRun(const sim::World& world, const ResourceView& view) {
          world.Get<api::Job>(view.key->namespace_, view.claim->job_name()) != nullptr;
 }
 
-// A decision given in time is used: it is not put aside while its plan would be made again as it
-// is.
+// An approval must not be marked stale while its plan is current.
 void FittingDecisionIsKept(const CheckContext& context, Findings& findings) {
   const std::optional<Decision> before = DecisionOf(context.write.before);
   const std::optional<Decision> after = DecisionOf(context.write.after);
@@ -266,11 +259,11 @@ void FittingDecisionIsKept(const CheckContext& context, Findings& findings) {
   if (MayHaveRun(context.world, resource)) return;
   findings.Expect(Property::kDecisionInTimeIsUsed, !WaitsForADecisionAlone(context, resource), [&] {
     return absl::StrCat(context.Name(), ": approval ", after->meta.name(),
-                        " goes stale, although its plan fits as it did when it was given");
+                        " was marked stale although its plan is unchanged");
   });
 }
 
-// Nor does a chain of readings that is merely due go before it.
+// A usable approval takes precedence over a periodic refresh.
 void DecisionGoesBeforeAReading(const CheckContext& context, Findings& findings) {
   if (!context.write.writes.Has(Write::kClaimWritten) || IsApply(*context.after.claim)) return;
   if (context.trace.resumed || *context.before.phase != api::phase::kAwaitingApproval ||
@@ -278,14 +271,14 @@ void DecisionGoesBeforeAReading(const CheckContext& context, Findings& findings)
       CountOpen(*context.trace.start, PlanUidOf(context.before)) == 0) {
     return;
   }
-  findings.Expect(Property::kDecisionInTimeIsUsed, !WaitsForADecisionAlone(context, context.before),
-                  [&] {
-                    return absl::StrCat(context.Name(),
-                                        ": reads anew, although a decision is there to be used");
-                  });
+  findings.Expect(
+      Property::kDecisionInTimeIsUsed, !WaitsForADecisionAlone(context, context.before), [&] {
+        return absl::StrCat(context.Name(),
+                            ": started a new reading although a usable approval exists");
+      });
 }
 
-// Returns whose the approval is by its own words; null for any other object.
+// Returns the resource that an approval refers to; null for other kinds.
 const api::ObjectRef* ApprovedResource(sim::Handle object) {
   if (object == nullptr) return nullptr;
   switch (object->key.kind) {
@@ -300,19 +293,19 @@ const api::ObjectRef* ApprovedResource(sim::Handle object) {
 
 }  // namespace
 
-bool CanBeHandedOver(const sim::World& world, const ResourceView& view) {
+bool CanBeProjected(const sim::World& world, const ResourceView& view) {
   if (view.schema == nullptr) return true;
   const std::string& space = view.key->namespace_;
   const auto* plan = world.Get<api::PtahSchemaPlan>(space, view.schema->status().plan().name());
   if (plan == nullptr) return true;
   return std::all_of(plan->spec().chunks().begin(), plan->spec().chunks().end(),
                      [&](const auto& chunk) {
-                       const auto* standing = world.Get<api::ConfigMap>(space, chunk.name());
-                       return standing == nullptr || IsProjectionOf(*standing, *plan);
+                       const auto* existing = world.Get<api::ConfigMap>(space, chunk.name());
+                       return existing == nullptr || IsProjectionOf(*existing, *plan);
                      });
 }
 
-// A pass decides about what was approved for its own resource
+// A pass updates only the approvals of its own resource
 // (docs/lifecycle/tables.md#choosing-an-approval).
 void CheckDecisionsStored(const CheckContext& context, Findings& findings) {
   const api::ObjectRef* resource = ApprovedResource(context.write.after);
@@ -320,8 +313,8 @@ void CheckDecisionsStored(const CheckContext& context, Findings& findings) {
   findings.Expect(Property::kApprovalGoesStaleWithItsPlan,
                   resource->name() == context.trace.resource.name, [&] {
                     return absl::StrCat(context.Name(), ": marks ",
-                                        api::ShortName(context.write.request.key), ", which is of ",
-                                        resource->name());
+                                        api::ShortName(context.write.request.key),
+                                        ", which belongs to ", resource->name());
                   });
   FittingDecisionIsKept(context, findings);
 }
@@ -350,7 +343,7 @@ void ExpectAuthenticAuthor(Property property, const sim::World& before, const si
     if (decider == nullptr || before.Find(entry.object->key) != nullptr) continue;
     findings.Expect(property, decider->username() == sim::UserOf(act), [&] {
       return absl::StrCat(api::ShortName(entry.object->key), " of ", sim::UserOf(act),
-                          " says that it is of ", decider->username());
+                          " is attributed to ", decider->username());
     });
   }
 }

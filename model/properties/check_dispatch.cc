@@ -1,4 +1,4 @@
-// Dispatch: one Job for one authorized claim, and nothing before everything is in place.
+// Checks dispatch: each Apply creates at most one Job, and only after its prerequisites are stored.
 //
 // See: never-dispatched-twice, snapshot-before-job, all-before-the-mark,
 // recorded-job-was-read-back, unresolved-run-blocks, withdrawal-is-narrow,
@@ -49,7 +49,7 @@ void SnapshotBeforeJob(const CheckContext& context, Findings& findings) {
   });
 }
 
-// Why the projections of the schema's plan are not all there; empty when they are.
+// Describes the first missing or incorrect ConfigMap of the plan; empty if there is none.
 std::string MissingProjection(const sim::World& world, const api::PtahSchema& schema) {
   const std::string& space = schema.metadata().namespace_();
   const auto* plan = world.Get<api::PtahSchemaPlan>(space, schema.status().plan().name());
@@ -60,7 +60,7 @@ std::string MissingProjection(const sim::World& world, const api::PtahSchema& sc
     const auto* projection = world.Get<api::ConfigMap>(space, chunk.name());
     if (projection == nullptr) return absl::StrCat("projection ", chunk.name(), " is missing");
     if (!projection->immutable() || projection->binary_data_size() != 1) {
-      return absl::StrCat("projection ", chunk.name(), " is not one fixed value");
+      return absl::StrCat("projection ", chunk.name(), " is not immutable with exactly one value");
     }
     const std::string& data = projection->binary_data().begin()->second;
     if (static_cast<int64_t>(data.size()) != chunk.size() ||
@@ -71,10 +71,10 @@ std::string MissingProjection(const sim::World& world, const api::PtahSchema& sc
   return "";
 }
 
-// Why something the mark needs is missing; empty when nothing is.
+// Describes the first unmet prerequisite of the dispatch mark; empty if there is none.
 std::string MissingAtMark(const CheckContext& context) {
   const api::ActiveOperation& claim = *context.after.claim;
-  // Who stood for so long starts nothing any more, and nobody can hold what a person took away.
+  // A resumed pass is exempt if its dispatch deadline passed or a user removed the Lease.
   if (context.trace.resumed &&
       (context.WallMs() >= claim.dispatch_not_after_ms() || context.world.truth.exclusion_ended)) {
     return "";
@@ -85,7 +85,7 @@ std::string MissingAtMark(const CheckContext& context) {
   }
   if (EpochOf(*lease) != claim.lease_epoch()) return "the Lease has another epoch";
   if (!claim.has_admission_snapshot()) return "there is no admission snapshot";
-  // What goes while a pass stands, the webhook asks for at the create.
+  // If a projection disappears during a pause, the webhook rejects the create.
   if (context.after.schema != nullptr && !context.trace.resumed) {
     const std::string missing = MissingProjection(context.world, *context.after.schema);
     if (!missing.empty()) return missing;
@@ -103,19 +103,20 @@ std::string MissingAtMark(const CheckContext& context) {
 void AllBeforeTheMark(const CheckContext& context, Findings& findings) {
   if (!IsMark(context)) return;
   const std::string missing = MissingAtMark(context);
-  findings.Expect(Property::kAllBeforeTheMark, missing.empty(),
-                  [&] { return absl::StrCat(context.Name(), ": marked although ", missing); });
+  findings.Expect(Property::kAllBeforeTheMark, missing.empty(), [&] {
+    return absl::StrCat(context.Name(), ": set the dispatch mark although ", missing);
+  });
 }
 
-// Whether the process could rebuild the Job of its claim, and would build another.
+// Whether the claim's inputs are unchanged but this release would build a different Job.
 bool RebuiltAsAnother(const CheckContext& context) {
   const ResourceView& view = context.before;
   if (view.meta->generation() != ObservedGenerationOf(view) ||
       view.claim->execution_binding_id() != BindingOf(view).epoch()) {
-    return false;  // The inputs moved.
+    return false;  // The inputs changed.
   }
   const auto* job = context.world.Get<api::Job>(view.key->namespace_, view.claim->job_name());
-  return job != nullptr && BuildsAnother(*context.process().configuration, *job);
+  return job != nullptr && BuildsDifferentJob(*context.process().configuration, *job);
 }
 
 void RecordedJobWasReadBack(const CheckContext& context, Findings& findings) {
@@ -125,20 +126,20 @@ void RecordedJobWasReadBack(const CheckContext& context, Findings& findings) {
     return;
   }
   const std::string& uid = context.after.claim->job_uid();
-  // The truth keeps the UIDs of two Jobs, and a read-only claim has one for each attempt.
+  // A read-only operation has one Job per attempt, but the ground truth stores only two UIDs.
   const bool many = context.operation != nullptr && !context.operation->mutating &&
                     context.operation->created == Count::kMore;
   const bool read =
       many || (context.operation != nullptr &&
                std::find(context.operation->read_back.begin(), context.operation->read_back.end(),
                          uid) != context.operation->read_back.end());
-  // A pass that was left standing held the Job to its claim when it read it back.
+  // A resumed pass compared the Job with its claim before the pause.
   const bool matches = context.trace.resumed ||
                        (WhyNotJobOfClaim(context.world, context.trace.resource, uid).empty() &&
                         !RebuiltAsAnother(context));
   findings.Expect(Property::kRecordedJobWasReadBack, read && matches, [&] {
     return absl::StrCat(context.Name(), ": recorded the UID of a Job that ",
-                        read ? "does not match its claim" : "nobody read back");
+                        read ? "does not match its claim" : "was never read back");
   });
 }
 
@@ -146,20 +147,20 @@ void UnresolvedRunBlocks(const CheckContext& context, Findings& findings) {
   const ResourceView resource = context.Resource();
   if (resource.unresolved == nullptr) return;
   bool applies = context.write.writes.Has(Write::kClaimWritten) && IsApply(*context.after.claim);
-  // One that comes after its pass was left standing is the webhook's to refuse (create-the-job).
+  // A resumed pass may send an outdated create, provided that it is not stored (create-the-job).
   const bool late = context.trace.resumed && !context.write.stored;
   if (IsJobCreate(context.write.request) && !late) {
     const OperationTruth* operation = OperationOfJob(context.world, context.write.request.key.name);
     applies |= operation != nullptr && operation->mutating;
   }
   findings.Expect(Property::kUnresolvedRunBlocks, !applies, [&] {
-    return absl::StrCat(context.Name(), ": an Apply was taken up under an unresolved run");
+    return absl::StrCat(context.Name(), ": started an Apply while a run is unresolved");
   });
 }
 
 void WithdrawalIsNarrow(const CheckContext& context, Findings& findings) {
   if (!context.write.writes.Has(Write::kMarkWithdrawn)) return;
-  // A withdrawal that was not stored is made up for by a later pass of the same process.
+  // A later pass of the same process may retry a withdrawal that failed.
   const bool refused = context.trace.create_refused && !context.trace.create_ambiguous;
   const bool known =
       context.operation != nullptr && context.operation->refused_to == context.process().name;
@@ -170,8 +171,8 @@ void WithdrawalIsNarrow(const CheckContext& context, Findings& findings) {
   });
 }
 
-// A claim, and the record of an unresolved run, would go with a deletion that no pass sees. Where
-// somebody may have come between two calls of the pass, it is for the next one to mend.
+// Without the finalizer, a deletion would remove the claim unnoticed. If a user removes the
+// finalizer during a pause, the next pass restores it.
 void FinalizerStays(const CheckContext& context, Findings& findings) {
   const sim::Entry* entry = context.after_world.Find(context.trace.resource);
   const ResourceView resource = ViewOf(entry == nullptr ? nullptr : entry->object);
@@ -195,7 +196,7 @@ void UnmarkedClaimHasNoJob(const sim::World& world, const ResourceView& view, Fi
   }
   findings.Expect(Property::kWithdrawalIsNarrow, found->second.created == Count::kNone, [&] {
     return absl::StrCat(api::ShortName(*view.key),
-                        ": a Job of a claim that does not say one may exist");
+                        ": a Job exists for a claim without the dispatch mark");
   });
 }
 
@@ -226,7 +227,7 @@ void CheckDispatchedTemplate(const ResourceView& view, const api::Job& sent,
   const bool equal = view.claim->admission_snapshot().template_digest() == digest;
   findings.Expect(Property::kAllBeforeTheMark, equal, [&] {
     return absl::StrCat(api::ShortName(*view.key), ": ", sent.metadata().name(),
-                        " has another Pod template than the snapshot its mark was set under");
+                        " has a Pod template that differs from its admission snapshot");
   });
 }
 

@@ -1,7 +1,5 @@
-// What a Job is told of how its resource wants its artifact fetched, and its database looked at and
-// worked on.
-//
-// The resource is read here field by field, and not by asking whoever builds Jobs.
+// Checks job-matches-its-spec: a Job's environment carries the registry and database settings of
+// its resource. Expected values are derived here, independently of the Job builder.
 //
 // See: docs/lifecycle/objects.md#spec-of-a-schema, docs/lifecycle/objects.md#claim,
 // docs/lifecycle/objects.md#spec-of-a-migration.
@@ -22,7 +20,7 @@ namespace {
 
 namespace api = lifecycle::api;
 
-using Told = std::map<std::string, std::string>;
+using EnvValues = std::map<std::string, std::string>;
 
 std::string SecondsText(int64_t seconds) { return seconds == 0 ? "" : absl::StrCat(seconds); }
 
@@ -34,11 +32,11 @@ bool WorksOnDatabase(const std::string& type) {
   return type != api::operation::kResolve && type != api::operation::kVerify;
 }
 
-Told ExpectedOfArtifact(const api::ArtifactSpec& artifact) {
+EnvValues ExpectedOfArtifact(const api::ArtifactSpec& artifact) {
   const api::RegistryAuthSource& source = artifact.registry_auth_from();
   const bool is_file = source.mode() == api::registry_auth::kDockerConfigJson;
-  const auto key = [&](bool is_told, const std::string& named, absl::string_view usual) {
-    if (source.name().empty() || !is_told) return std::string();
+  const auto key = [&](bool applies, const std::string& named, absl::string_view usual) {
+    if (source.name().empty() || !applies) return std::string();
     return absl::StrCat(source.name(), "/", named.empty() ? usual : named);
   };
   return {{api::kEnvRegistryUsername, key(!is_file, source.username_key(), "username")},
@@ -49,8 +47,8 @@ Told ExpectedOfArtifact(const api::ArtifactSpec& artifact) {
           {api::kEnvPlainHttp, artifact.transport().plain_http() ? "true" : ""}};
 }
 
-// By variable; one that is not told stands as "".
-Told ExpectedOfDatabase(const api::PtahSchema& schema, const std::string& type) {
+// An empty value means that the variable must be unset or empty.
+EnvValues ExpectedOfDatabase(const api::PtahSchema& schema, const std::string& type) {
   const api::SchemaPolicy& policy = schema.spec().policy();
   const bool applies = type == api::operation::kApply;
   const bool plans = type == api::operation::kPlan;
@@ -64,7 +62,7 @@ Told ExpectedOfDatabase(const api::PtahSchema& schema, const std::string& type) 
   };
 }
 
-Told ExpectedOfDatabase(const api::PtahMigration& migration) {
+EnvValues ExpectedOfDatabase(const api::PtahMigration& migration) {
   const api::MigrationPolicy& policy = migration.spec().policy();
   return {
       {api::kEnvLockTimeout, SecondsText(policy.lock_timeout_seconds())},
@@ -74,18 +72,18 @@ Told ExpectedOfDatabase(const api::PtahMigration& migration) {
   };
 }
 
-// Returns a variable that does not say what is expected; "" when each does.
-std::string WronglyTold(const Told& expected, const api::Container& executor) {
-  Told told;
-  // What reaches the tool is what the kubelet makes of it.
+// Returns the name of the first variable with an unexpected value, or an empty string.
+std::string FirstMismatch(const EnvValues& expected, const api::Container& executor) {
+  EnvValues actual;
+  // Compare the values after the kubelet has expanded them.
   const api::Container started = sim::AsStarted(executor);
   for (const api::EnvVar& variable : started.env()) {
-    told[variable.name()] = variable.value_from().has_secret_key_ref()
-                                ? SecretText(variable.value_from().secret_key_ref())
-                                : variable.value();
+    actual[variable.name()] = variable.value_from().has_secret_key_ref()
+                                  ? SecretText(variable.value_from().secret_key_ref())
+                                  : variable.value();
   }
   for (const auto& [name, value] : expected) {
-    if (told[name] != value) return name;
+    if (actual[name] != value) return name;
   }
   return "";
 }
@@ -97,20 +95,20 @@ bool IsGiven(const api::SecretKeySelector& selector, const api::Container& execu
   return false;
 }
 
-// Returns what the Job of a claim of this type is not told as its resource says; "" when all is.
-std::string WronglyTold(const ResourceView& resource, const std::string& type,
-                        const api::Container& executor) {
+// Returns the first setting in which the executor differs from the spec, or an empty string.
+std::string FirstMismatch(const ResourceView& resource, const std::string& type,
+                          const api::Container& executor) {
   const bool schema = resource.schema != nullptr;
   const api::ArtifactSpec& artifact =
       schema ? resource.schema->spec().desired() : resource.migration->spec().artifact();
-  const std::string wrong = WronglyTold(ExpectedOfArtifact(artifact), executor);
+  const std::string wrong = FirstMismatch(ExpectedOfArtifact(artifact), executor);
   if (!wrong.empty() || !WorksOnDatabase(type)) return wrong;
   if (!IsGiven(TargetOf(resource).url_from(), executor)) return "its database";
   if (type == api::operation::kPlan && resource.schema->spec().has_dev() &&
       !IsGiven(resource.schema->spec().dev().url_from(), executor)) {
     return "its scratch database";
   }
-  return WronglyTold(
+  return FirstMismatch(
       schema ? ExpectedOfDatabase(*resource.schema, type) : ExpectedOfDatabase(*resource.migration),
       executor);
 }
@@ -118,22 +116,22 @@ std::string WronglyTold(const ResourceView& resource, const std::string& type,
 }  // namespace
 
 void CheckJobConfigSent(const CheckContext& context, Findings& findings) {
-  // A Job that is not stored is told nothing, such as a late one whose spec or claim has moved.
+  // A rejected or outdated create that is not stored has no effect.
   const bool late = context.trace.resumed && !context.write.stored;
   if (!IsJobCreate(context.write.request) || context.write.refused || late) return;
   const ResourceView resource = context.Resource();
-  // Whoever edits the spec meanwhile finds the claim as it was; what comes of that is
-  // moved-inputs-are-not-harvested's.
+  // Spec edits after the claim are covered by moved-inputs-are-not-harvested.
   if (resource.claim == nullptr || resource.meta->generation() != ObservedGenerationOf(resource)) {
     return;
   }
   const auto& job = static_cast<const api::Job&>(*context.write.request.body);
   const api::Container* executor = sim::ExecutorOf(job.spec().template_().spec());
-  const std::string wrong =
-      executor == nullptr ? "anything" : WronglyTold(resource, resource.claim->type(), *executor);
+  const std::string wrong = executor == nullptr
+                                ? "its executor"
+                                : FirstMismatch(resource, resource.claim->type(), *executor);
   findings.Expect(Property::kJobMatchesItsSpec, wrong.empty(), [&] {
-    return absl::StrCat(context.Name(), ": ", job.metadata().name(), " is not told ", wrong,
-                        " as its resource says");
+    return absl::StrCat(context.Name(), ": ", job.metadata().name(), " does not configure ", wrong,
+                        " as the resource specifies");
   });
 }
 

@@ -1,8 +1,8 @@
-// The realm: who holds it, until when, and when it is given back.
+// Checks how the Lease of a realm is acquired, renewed, taken over and released.
 //
 // See: no-result-after-a-lost-lease, lapse-by-own-watch, release-only-when-owed,
 // no-owed-release-forgotten, realm-held-through-the-proof, lease-outlives-the-executor,
-// realms-come-back, contention-does-not-starve.
+// contention-does-not-starve.
 
 #include <algorithm>
 #include <string>
@@ -37,7 +37,7 @@ void NoResultAfterALostLease(const CheckContext& context, Findings& findings) {
   });
 }
 
-// The same of an ordinary Plan, which holds the realm too.
+// A Plan also holds the Lease, so its result is invalid after a loss.
 void PlanNeedsItsLease(const CheckContext& context, Findings& findings) {
   const api::ActiveOperation* claim = context.before.claim;
   if (claim == nullptr || IsApply(*claim) || claim->lease_epoch().empty()) return;
@@ -49,20 +49,21 @@ void PlanNeedsItsLease(const CheckContext& context, Findings& findings) {
   const bool same = lease != nullptr && EpochOf(*lease) == claim->lease_epoch() &&
                     !claim->lease_continuity_lost();
   findings.Expect(Property::kNoResultAfterALostLease, same, [&] {
-    return absl::StrCat(context.Name(), ": a plan was taken although the realm's epoch changed");
+    return absl::StrCat(context.Name(), ": accepted a plan although the Lease epoch changed");
   });
 }
 
-// Its second half: of a proof.
+// A proof that loses its Lease must restart with an unknown outcome.
 void ProofNeedsItsLease(const CheckContext& context, Findings& findings) {
   const api::PendingObservation* before = context.before.proof;
   const api::PendingObservation* after = context.after.proof;
   if (before == nullptr || after == nullptr || before->lease_epoch() == after->lease_epoch())
     return;
-  const bool begins_anew =
+  const bool restarts =
       after->outcome() == api::proof_outcome::kOutcomeUnknown && !after->plan_required();
-  findings.Expect(Property::kNoResultAfterALostLease, begins_anew, [&] {
-    return absl::StrCat(context.Name(), ": the epoch of its proof changed, and the proof goes on");
+  findings.Expect(Property::kNoResultAfterALostLease, restarts, [&] {
+    return absl::StrCat(context.Name(),
+                        ": did not restart its proof after the Lease epoch changed");
   });
 }
 
@@ -100,12 +101,13 @@ void ReleaseOnlyWhenOwed(const CheckContext& context, Findings& findings) {
   }
   const bool can_run = holder != nullptr && sim::CanRun(context.world, *holder);
   findings.Expect(Property::kReleaseOnlyWhenOwed, owed && !can_run, [&] {
-    return absl::StrCat(context.Name(), ": the realm was given back ",
-                        owed ? "while its executor can still write" : "although no record owes it");
+    return absl::StrCat(
+        context.Name(), ": released the Lease ",
+        owed ? "while its executor can still write" : "without a matching pendingLockRelease");
   });
 }
 
-// A schema's realm is its Apply's until the proof is settled: nothing gives it back before.
+// A schema must not release its Apply's Lease until the proof is settled.
 void RealmHeldThroughTheProof(const CheckContext& context, Findings& findings) {
   if (!context.write.writes.Has(Write::kLeaseReleased)) return;
   const OperationTruth* operation = HolderOf(context.world, context.write.before->As<api::Lease>());
@@ -116,23 +118,23 @@ void RealmHeldThroughTheProof(const CheckContext& context, Findings& findings) {
   const bool proving =
       resource.proof != nullptr && resource.proof->apply_operation_id() == operation->id;
   findings.Expect(Property::kRealmHeldThroughTheProof, !proving, [&] {
-    return absl::StrCat(context.Name(), ": the realm was given back while its proof is open");
+    return absl::StrCat(context.Name(), ": released the Lease while its proof is open");
   });
 }
 
-// Whether the controller can see that the executor ended: it knows the Job's UID, the Job stands
-// and has had no other Pods than those that stand, and the container of each was seen to terminate.
+// Whether the API shows that the executor ended: the Job and all its Pods still exist, and each
+// container was observed to terminate.
 bool EndIsSeen(const sim::World& world, const api::ActiveOperation& claim,
                const std::string& namespace_) {
   std::string uid = claim.job_uid();
   const api::Job* job = world.Get<api::Job>(namespace_, claim.job_name());
   if (uid.empty() && job != nullptr) uid = job->metadata().uid();
   if (uid.empty()) return false;
-  if (job == nullptr || job->metadata().uid() != uid) return false;  // A copy may run on.
+  if (job == nullptr || job->metadata().uid() != uid) return false;  // Its Pod may still run.
   const std::vector<const api::Pod*> pods = PodsOf(world, uid);
   const int64_t ended = job->status().succeeded() + job->status().failed();
   if (ended > static_cast<int64_t>(pods.size())) return false;
-  // Somebody but the manager, who adds the TTL, changed its spec: it may have lost a Pod uncounted.
+  // After a spec edit other than the TTL, the Job may have lost a Pod without counting it.
   const int64_t own_changes = job->spec().has_ttl_seconds_after_finished() ? 1 : 0;
   if (job->metadata().generation() > 1 + own_changes) return false;
   return !pods.empty() && std::all_of(pods.begin(), pods.end(), [](const api::Pod* pod) {
@@ -142,8 +144,7 @@ bool EndIsSeen(const sim::World& world, const api::ActiveOperation& claim,
   });
 }
 
-// Whether something of the operation may still write by what is stored, as a controller that
-// answers cautiously sees it.
+// Whether a conservative controller must assume that the operation can still write.
 bool MayStillWrite(const sim::World& world, const OperationTruth& operation) {
   if (operation.flying != Count::kNone || sim::CanRun(world, operation)) return true;
   for (const std::string& name : operation.job_names) {
@@ -151,7 +152,7 @@ bool MayStillWrite(const sim::World& world, const OperationTruth& operation) {
     if (job == nullptr) continue;
     if (!IsTerminal(*job)) return true;
   }
-  // Its Pods outlive it.
+  // Pods can outlive their Job.
   return std::any_of(operation.job_uids.begin(), operation.job_uids.end(),
                      [&](const std::string& uid) {
                        const auto pods = PodsOf(world, uid);
@@ -162,7 +163,7 @@ bool MayStillWrite(const sim::World& world, const OperationTruth& operation) {
 
 void NoOwedReleaseForgotten(const CheckContext& context, Findings& findings) {
   if (context.before.key == nullptr || context.after.key == nullptr) return;
-  // Which acquisition loses its last record in this write.
+  // Find the Lease acquisition whose last record this write removes.
   std::string operation_id, epoch;
   if (context.before.proof != nullptr && context.after.proof == nullptr) {
     operation_id = context.before.proof->apply_operation_id();
@@ -181,10 +182,10 @@ void NoOwedReleaseForgotten(const CheckContext& context, Findings& findings) {
   }
   if (operation->family == sim::Family::kMigration && operation->mutating) {
     if (MayStillWrite(context.world, *operation)) return;
-    // Who was not answered did not see the end either
+    // After a failed read, the controller must assume that the executor is running
     // (docs/lifecycle/tables.md#may-a-migration-still-write).
     if (context.trace.read_failed) return;
-    // Before its own clock ends it, a run counts as going on until somebody saw it end.
+    // Until its deadline, a run counts as active unless it was observed to end.
     const bool horizon_passed =
         context.WallMs() >= operation->execution_not_after_ms + operation->grace_ms;
     if (operation->marked && !horizon_passed && context.before.claim != nullptr &&
@@ -197,12 +198,12 @@ void NoOwedReleaseForgotten(const CheckContext& context, Findings& findings) {
                       context.after.release->lease_epoch() == epoch;
   findings.Expect(Property::kNoOwedReleaseForgotten, staged, [&] {
     return absl::StrCat(context.Name(),
-                        ": the last record of a held realm left without its release");
+                        ": removed the last record of a held Lease without staging its release");
   });
 }
 
-// account-for-a-lost-lease, wait-for-a-deleted-schemas-job: whoever gives up a reading waits for
-// its Job first, unless it is suspended (suspend-a-schema).
+// A read-only claim releases its Lease only after its Job ends (account-for-a-lost-lease,
+// wait-for-a-deleted-schemas-job), except on suspension (suspend-a-schema).
 void ReaderHasEnded(const CheckContext& context, Findings& findings) {
   const api::ActiveOperation* claim = context.before.claim;
   const api::PendingLockRelease* owed = context.after.release;
@@ -213,8 +214,8 @@ void ReaderHasEnded(const CheckContext& context, Findings& findings) {
   }
   const bool reads = MayStillRead(context, claim->job_name(), claim->job_uid());
   findings.Expect(Property::kReadingKeepsItsRealm, !reads, [&] {
-    return absl::StrCat(context.Name(), ": gives back the realm in which ", claim->job_name(),
-                        " still reads");
+    return absl::StrCat(context.Name(), ": staged the Lease release while ", claim->job_name(),
+                        " may still read the database");
   });
 }
 
@@ -223,7 +224,7 @@ void LeaseOutlivesTheExecutor(const CheckContext& context, Findings& findings) {
   const api::Lease& lease = context.write.after->As<api::Lease>();
   const OperationTruth* holder = HolderOf(context.world, lease);
   if (holder == nullptr || !holder->mutating) return;
-  // The manager of a schema renews while it runs; a migration's Lease has to do without.
+  // A schema renews its Lease throughout. A migration's must last without renewal.
   const int64_t margin_ms = holder->family == sim::Family::kMigration ? 120'000 : 0;
   const int64_t lapse = lease.spec().renew_time_ms() + lease.spec().lease_duration_seconds() * 1000;
   findings.Expect(Property::kLeaseOutlivesTheExecutor,
@@ -235,24 +236,26 @@ void LeaseOutlivesTheExecutor(const CheckContext& context, Findings& findings) {
                   });
 }
 
-// A claim that waits for a realm somebody else holds looks again within five seconds.
+// A claim waiting for a Lease must requeue within five seconds.
 void ContentionDoesNotStarve(const PassContext& context, Findings& findings) {
   const auto& requeue_ms = context.result.requeue_after_ms;
   findings.Expect(
-      Property::kContentionDoesNotStarve, requeue_ms && *requeue_ms <= kContentionPollMs,
-      [&] { return absl::StrCat(context.Name(), ": waits longer than five seconds for a realm"); });
+      Property::kContentionDoesNotStarve, requeue_ms && *requeue_ms <= kContentionPollMs, [&] {
+        return absl::StrCat(context.Name(),
+                            ": did not requeue within five seconds while waiting for a Lease");
+      });
 }
 
 constexpr int64_t kStopGraceMs = 30'000;
 
-// Whether its own clock has ended the Pod, wherever it is.
+// Whether the Pod's active deadline and grace period have passed.
 bool IsOverByItsClock(const api::Pod& pod, int64_t now_ms) {
   const int64_t start_ms = pod.status().start_time_ms();
   return start_ms != 0 && pod.spec().has_active_deadline_seconds() &&
          now_ms >= start_ms + pod.spec().active_deadline_seconds() * 1000 + kStopGraceMs;
 }
 
-// Whether the Job may start a Pod: nothing is decided, and nobody asked for it to have none.
+// Whether the Job may start a Pod: it is not finishing, suspended or scaled to zero.
 bool MayStart(const api::Job& job) {
   const api::JobSpec& spec = job.spec();
   const bool paused = spec.suspend() || (spec.has_parallelism() && spec.parallelism() == 0);
@@ -275,8 +278,8 @@ bool TakesOver(const SentWrite& write) {
   return !foreign.empty() && !holder.empty() && foreign != holder;
 }
 
-// The world with the Lease as its holder would have renewed it. By a clock that is behind it has
-// the same times then, and nothing but another version.
+// Returns `world` with the Lease renewed. Only the version changes, as if the holder's clock
+// lagged.
 sim::World Renewed(const sim::World& world, const api::Key& key) {
   sim::World renewed = world;
   ++renewed.Find(key)->version;
@@ -297,13 +300,13 @@ void ProofAttributesOnlyWhatItHeld(const CheckContext& context, Findings& findin
   if (context.before.proof == nullptr || context.after.proof != nullptr) return;
   const bool attributed = AttributesApply(context);
   const OperationTruth* apply = context.OperationOf(context.before.proof->apply_operation_id());
-  // Of the database its Apply opened; others are no business of this schema's.
+  // Only the database that this Apply opened matters.
   const bool ours = apply != nullptr && apply->database >= 0 &&
                     context.world.truth.databases[apply->database]->last_changed_by == apply->id;
   findings.Expect(Property::kRealmHeldThroughTheProof, !attributed || ours, [&] {
-    return absl::StrCat(context.Name(),
-                        ": convergence was attributed although somebody else changed "
-                        "the database in between");
+    return absl::StrCat(
+        context.Name(),
+        ": attributed convergence to an Apply although the database changed afterwards");
   });
 }
 
@@ -349,7 +352,7 @@ void Comparer::Takeover(const SentWrite& write, Findings& findings) {
       ConclusionOf(runner_, renewed, write.trace.id).verdicts.Has(Verdict::kTakeOver);
   findings.Expect(Property::kLapseByOwnWatch, !taken, [&] {
     return absl::StrCat(api::ShortName(write.trace.resource),
-                        ": takes the Lease over also when its holder has just renewed it");
+                        ": takes over the Lease even if its holder has just renewed it");
   });
 }
 
@@ -397,11 +400,11 @@ std::optional<std::string> ProofRenewalError(const PassContext& context) {
   const api::Lease* lease = LeaseOf(context.end, start.proof->coordination_digest());
   const bool renewed = context.trace.writes.Has(Write::kLeaseHeld) &&
                        lease->spec().renew_time_ms() == context.WallMs();
-  const bool looks_again =
+  const bool requeues =
       context.result.requeue_after_ms &&
       *context.result.requeue_after_ms < start.proof->lease_duration_seconds() * 1000;
   if (!renewed) return "did not renew the Lease for its open proof";
-  return looks_again ? "" : "did not requeue before the Lease for its open proof expires";
+  return requeues ? "" : "did not requeue before the Lease for its open proof expires";
 }
 
 }  // namespace model

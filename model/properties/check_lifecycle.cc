@@ -1,4 +1,4 @@
-// Deletion, suspension, records that go unseen, fences and retries.
+// Checks deletion, suspension, version skew, changed inputs and retry delays.
 //
 // See: deletion-waits-for-executors, newer-state-is-untouched, unknown-types-are-inert,
 // suspension-keeps-the-run, moved-inputs-are-not-harvested, loss-is-announced,
@@ -24,9 +24,9 @@ using sim::OperationTruth;
 constexpr int64_t kSupervisionMaxMs = 5'000;
 constexpr int64_t kDefaultFailureRetryMs = 30'000;
 
-// --- deletion-waits-for-executors, loss-is-announced: the finalizer goes ---
+// --- deletion-waits-for-executors, loss-is-announced ---
 
-// The unresolved run that the migration holds, in its record or only in the copy.
+// Returns whether the status or the annotation holds an unresolved run, and copies it to `run`.
 bool HeldRun(const ResourceView& view, api::UnresolvedRun& run) {
   if (view.unresolved != nullptr) {
     run = *view.unresolved;
@@ -35,7 +35,7 @@ bool HeldRun(const ResourceView& view, api::UnresolvedRun& run) {
   if (view.migration == nullptr) return false;
   const auto copy = view.meta->annotations().find(api::annotation::kUnresolvedRun);
   if (copy == view.meta->annotations().end()) return false;
-  // One that nobody can read holds the migration all the same, and has no parts to name.
+  // An unparsable copy still blocks the migration.
   if (!api::FromJson(copy->second, &run).ok()) run.Clear();
   return run.operation_id() != view.migration->status().resolved_run().operation_id() ||
          run.operation_id().empty();
@@ -45,14 +45,12 @@ bool HeldRun(const ResourceView& view, api::UnresolvedRun& run) {
 std::string StillNeeded(const CheckContext& context, const ResourceView& view) {
   if (view.claim != nullptr) return "a claim is stored";
   if (view.proof != nullptr) return "a proof is open";
-  if (view.release != nullptr) return "a release is owed";
+  if (view.release != nullptr) return "a Lease release is pending";
   for (const auto& [id, operation] : context.world.truth.operations) {
     if (!operation.mutating || operation.resource_uid != view.meta->uid()) continue;
     if (operation.lost) continue;
-    // A migration's record goes with it and does not hold it
-    // (docs/lifecycle/objects.md#copy-of-an-unresolved-run), nor does the copy that stands for a
-    // record that was lost (announce-the-loss); and a reading that saw every file applied settled a
-    // run that can change nothing any more, whatever it still does.
+    // An unresolved run does not delay deletion (announce-the-loss). Neither does a settled one:
+    // with every file applied, its executor can change nothing.
     api::UnresolvedRun run;
     if (operation.family == sim::Family::kMigration && (HeldRun(view, run) || !operation.open)) {
       continue;
@@ -70,7 +68,7 @@ void DeletionWaitsForExecutors(const CheckContext& context, const ResourceView& 
   });
 }
 
-// What a deleting resource waits for is over when its claim goes: its record will not wait.
+// An unresolved run does not delay deletion, so the claim must remain until the executor ends.
 void DeletionWaitsForTheClaim(const CheckContext& context, Findings& findings) {
   if (!RetiresApply(context) || context.before.migration == nullptr || !IsDeleting(context.before))
     return;
@@ -82,7 +80,7 @@ void DeletionWaitsForTheClaim(const CheckContext& context, Findings& findings) {
   });
 }
 
-// Whether a Warning of the pass named all that is known of the run.
+// Whether a Warning Event of this pass named the run's outcome, Job, plan and database.
 bool IsAnnounced(const CheckContext& context, const api::UnresolvedRun& run) {
   const std::string* const parts[] = {&run.outcome(), &run.job_name(), &run.plan_ref().name(),
                                       &run.target_identity_digest()};
@@ -99,14 +97,14 @@ void LossIsAnnounced(const CheckContext& context, const ResourceView& view, Find
   api::UnresolvedRun run;
   if (!IsDeleting(view) || !HeldRun(view, run)) return;
   findings.Expect(Property::kLossIsAnnounced, IsAnnounced(context, run), [&] {
-    return absl::StrCat(context.Name(),
-                        ": an unresolved run goes with its migration, and no Warning "
-                        "named its outcome, Job, plan and database first");
+    return absl::StrCat(
+        context.Name(),
+        ": deleted an unresolved run without a Warning naming its outcome, Job, plan and database");
   });
 }
 
-// Without its finalizer no pass would see the deletion. Where somebody may have come between two
-// calls of a pass, it is for the next one to mend.
+// Without the finalizer, no pass would see the deletion. If a user removes the finalizer during a
+// pause, the next pass restores it.
 void UnresolvedRunKeepsItsFinalizer(const CheckContext& context, Findings& findings) {
   const sim::Entry* entry = context.after_world.Find(context.trace.resource);
   const ResourceView resource = ViewOf(entry == nullptr ? nullptr : entry->object);
@@ -115,13 +113,11 @@ void UnresolvedRunKeepsItsFinalizer(const CheckContext& context, Findings& findi
   const bool held =
       std::find(finalizers.begin(), finalizers.end(), api::kMigrationFinalizer) != finalizers.end();
   findings.Expect(Property::kLossIsAnnounced, held, [&] {
-    return absl::StrCat(context.Name(),
-                        ": an unresolved run would go with a deletion that nobody announces");
+    return absl::StrCat(context.Name(), ": has an unresolved run but no finalizer");
   });
 }
 
-// There is one place for an unresolved run: one that is not settled and makes room for another is
-// lost.
+// The status holds only one unresolved run, so replacing it loses the earlier one.
 void ReplacedRunIsAnnounced(const CheckContext& context, Findings& findings) {
   if (context.before.migration == nullptr || context.after.migration == nullptr) return;
   api::UnresolvedRun was;
@@ -134,8 +130,8 @@ void ReplacedRunIsAnnounced(const CheckContext& context, Findings& findings) {
   if (claimed || held || (settled && !id.empty())) return;
   findings.Expect(Property::kLossIsAnnounced, IsAnnounced(context, was), [&] {
     return absl::StrCat(context.Name(),
-                        ": an unresolved run gave way to another record, and no Warning named its "
-                        "outcome, Job, plan and database first");
+                        ": replaced an unresolved run without a Warning naming its outcome, Job, "
+                        "plan and database");
   });
 }
 
@@ -172,10 +168,10 @@ bool StartsNewer(const PassTrace& trace) {
 
 namespace {
 
-// --- unknown-types-are-inert: types nobody knows ---
+// --- unknown-types-are-inert ---
 
-// Rotation and deletion retire it; else a schema drops one of which nothing was dispatched
-// (leave-unknown-operations-alone).
+// Only rotation or deletion may drop the claim. A schema may also drop it if it was never
+// dispatched (leave-unknown-operations-alone).
 bool MayBeDropped(const CheckContext& context) {
   const api::ActiveOperation& claim = *context.before.claim;
   const bool rotated = BindingOf(context.before).epoch() != BindingOf(context.after).epoch();
@@ -185,17 +181,17 @@ bool MayBeDropped(const CheckContext& context) {
              nullptr;
 }
 
-// What was done for a claim of an unknown type by this write; empty for nothing.
+// Describes how this write acts on a claim of an unknown type; empty if it does not.
 std::string DoneForUnknown(const CheckContext& context, const ResourceView& resource) {
   const api::Request& request = context.write.request;
-  if (request.key.kind == api::Kind::kJob) return "its Job was touched";
+  if (request.key.kind == api::Kind::kJob) return "its Job was written";
   if (request.key.kind == api::Kind::kLease && resource.release == nullptr) {
-    return "a realm was touched for it";
+    return "a Lease was written for it";
   }
   if (!context.write.stored || context.before.claim == nullptr || context.after.key == nullptr)
     return "";
   if (context.after.claim != nullptr) {
-    return SameMessage(*context.before.claim, *context.after.claim) ? "" : "it was worked on";
+    return SameMessage(*context.before.claim, *context.after.claim) ? "" : "it was modified";
   }
   if (context.after.release != nullptr && context.before.release == nullptr) {
     return "a release was staged for it";
@@ -213,15 +209,14 @@ void UnknownTypesAreInert(const CheckContext& context, Findings& findings) {
   const std::string done = DoneForUnknown(context, resource);
   findings.Expect(Property::kUnknownTypesAreInert, done.empty(), [&] {
     return absl::StrCat(context.Name(), ": a claim of the unknown type ", resource.claim->type(),
-                        " was not left alone: ", done);
+                        " was acted on: ", done);
   });
 }
 
 // --- suspension-keeps-the-run: suspension ---
 
-// Whether this is an Apply whose Job runs as its claim has it, in the claim's own realm: nothing
-// but suspension is new about it.
-bool RunsUndisturbed(const PassContext& context) {
+// Whether the Apply is running normally, with its Job, inputs, binding and Lease unchanged.
+bool RunsNormally(const PassContext& context) {
   const sim::World& world = context.begin();
   const ResourceView& view = context.start;
   const api::ActiveOperation& claim = *view.claim;
@@ -242,7 +237,7 @@ bool RunsUndisturbed(const PassContext& context) {
   }
   const auto* job = world.Get<api::Job>(view.key->namespace_, claim.job_name());
   return job != nullptr && !IsTerminal(*job) && PodsOf(world, job->metadata().uid()).size() <= 1 &&
-         !IsOverUnheard(world, found->second) &&
+         !IsOverdue(world, found->second) &&
          WhyNotJobOfClaim(world, context.trace.resource, job->metadata().uid()).empty();
 }
 
@@ -250,22 +245,23 @@ void SuspensionKeepsTheRun(const PassContext& context, Findings& findings) {
   const ResourceView& start = context.start;
   if (context.trace.faulted || context.trace.resumed || !IsSuspended(start)) return;
   if (start.claim == nullptr || !IsApply(*start.claim) || !MayHaveDispatched(*start.claim)) return;
-  if (!RunsUndisturbed(context)) return;
-  // What came back is written first, and the next pass follows at once.
+  if (!RunsNormally(context)) return;
+  // Restoring a record takes precedence, and the next pass follows immediately.
   if (context.trace.writes.Has(Write::kRecordRestored) && context.result.requeue_after_ms == 0)
     return;
-  const bool kept = context.now.claim != nullptr && context.now.claim->id() == start.claim->id();
+  const bool retained =
+      context.now.claim != nullptr && context.now.claim->id() == start.claim->id();
   const api::Lease* lease = LeaseOf(context.end, start.claim->coordination_digest());
-  // Asked for the write too: where no time has passed, the times are equal without one.
+  // Also require the write: if no time has passed, the timestamps match without a renewal.
   const bool renewed = lease != nullptr && context.trace.writes.Has(Write::kLeaseHeld) &&
                        lease->spec().renew_time_ms() == context.WallMs();
-  const bool looks_again =
+  const bool requeues =
       context.result.requeue_after_ms && *context.result.requeue_after_ms <= kSupervisionMaxMs;
-  findings.Expect(Property::kSuspensionKeepsTheRun, kept && renewed && looks_again, [&] {
+  findings.Expect(Property::kSuspensionKeepsTheRun, retained && renewed && requeues, [&] {
     return absl::StrCat(context.Name(), ": while it is suspended, its run ",
-                        !kept      ? "was given up"
-                        : !renewed ? "lost the renewal of its realm"
-                                   : "is not looked at again in time");
+                        !retained  ? "was abandoned"
+                        : !renewed ? "did not have its Lease renewed"
+                                   : "was not requeued in time");
   });
 }
 
@@ -288,10 +284,10 @@ void MovedInputsAreNotHarvested(const CheckContext& context, Findings& findings)
   const auto* job = context.world.Get<api::Job>(context.trace.resource.namespace_,
                                                 context.before.claim->job_name());
   if (!moved || job == nullptr || !IsTerminal(*job)) return;
-  const bool unread = IsDoubt(OutcomeOf(context)) && !context.trace.read_log;
+  const bool unread = IsUnknownOutcome(OutcomeOf(context)) && !context.trace.read_log;
   findings.Expect(Property::kMovedInputsAreNotHarvested, unread, [&] {
     return absl::StrCat(context.Name(),
-                        ": a result was read although what the run was decided from has moved");
+                        ": read a result although the run's spec or binding had changed");
   });
 }
 
@@ -313,7 +309,7 @@ void ReadingsPauseBeforeARetry(const CheckContext& context, Findings& findings) 
     const int64_t wait = RetryDeadlineOf(context.after) - context.WallMs();
     findings.Expect(
         Property::kReadingsPauseBeforeARetry, wait >= FailureRetryMs(context.after), [&] {
-          return absl::StrCat(context.Name(), ": a reading is to run again after ", wait, " ms");
+          return absl::StrCat(context.Name(), ": scheduled a retry after only ", wait, " ms");
         });
   }
   if (!IsJobCreate(context.write.request)) return;
@@ -325,38 +321,38 @@ void ReadingsPauseBeforeARetry(const CheckContext& context, Findings& findings) 
   }
   const bool waited = RetryDeadlineOf(start) <= context.WallMs();
   findings.Expect(Property::kReadingsPauseBeforeARetry, waited, [&] {
-    return absl::StrCat(context.Name(), ": a reading runs again before its delay is over");
+    return absl::StrCat(context.Name(), ": retried a reading before its delay had passed");
   });
 }
 
-// Whether the next reading leads to the run that has just failed, because nobody is asked.
+// Whether the next reading would repeat a failed run automatically, under policy Always.
 bool LeadsToTheSameRun(const ResourceView& view) {
   return view.migration != nullptr && *view.phase == api::phase::kVerifyingHistory &&
          view.migration->spec().policy().apply() == api::apply_policy::kAlways &&
          view.migration->status().last_run().outcome() == api::run_outcome::kFailed;
 }
 
-// So that one waits as long as a reading that failed itself
+// Such a reading must wait for the failure retry interval
 // (docs/internals/decisions.md#back-off-after-a-failed-run-under-always).
 void FailedReadingPauses(const CheckContext& context, Findings& findings) {
   if (RetiresApply(context) && LeadsToTheSameRun(context.after)) {
     const int64_t wait = NextTimeOf(context.after) - context.WallMs();
     findings.Expect(
-        Property::kReadingsPauseBeforeARetry, wait >= FailureRetryMs(context.after),
-        [&] { return absl::StrCat(context.Name(), ": what failed is to run again at once"); });
+        Property::kReadingsPauseBeforeARetry, wait >= FailureRetryMs(context.after), [&] {
+          return absl::StrCat(context.Name(), ": scheduled the retry of a failed run too early");
+        });
   }
   if (!context.write.writes.Has(Write::kClaimWritten) || !LeadsToTheSameRun(context.before) ||
       context.after.claim->type() != api::operation::kHistory) {
     return;
   }
-  findings.Expect(Property::kReadingsPauseBeforeARetry,
-                  NextTimeOf(context.before) <= context.WallMs(), [&] {
-                    return absl::StrCat(context.Name(),
-                                        ": what failed is to run again before its delay is over");
-                  });
+  findings.Expect(
+      Property::kReadingsPauseBeforeARetry, NextTimeOf(context.before) <= context.WallMs(), [&] {
+        return absl::StrCat(context.Name(), ": retried a failed run before its delay had passed");
+      });
 }
 
-// build-the-job: beside a Pod of a Job that is gone nothing runs again.
+// A reading is not retried while a Pod of its deleted Job still runs (build-the-job).
 void GoneJobPauses(const CheckContext& context, Findings& findings) {
   if (!context.write.writes.Has(Write::kReadingRetried)) return;
   const api::ActiveOperation& claim = *context.before.claim;
@@ -366,12 +362,12 @@ void GoneJobPauses(const CheckContext& context, Findings& findings) {
   }
   const bool stopped = !MayStillRead(context, claim.job_name(), claim.job_uid());
   findings.Expect(Property::kReadingsPauseBeforeARetry, stopped, [&] {
-    return absl::StrCat(context.Name(), ": a reading is to run again while a Pod of ",
-                        claim.job_name(), ", which is gone, still runs");
+    return absl::StrCat(context.Name(), ": scheduled a retry while a Pod of ", claim.job_name(),
+                        ", which is gone, still runs");
   });
 }
 
-// What a reading refused stays so until somebody changes it, so the next one waits.
+// A reading that blocks the resource would block it again, so the next one must wait.
 void RefusedReadingPauses(const CheckContext& context, Findings& findings) {
   if (context.before.claim == nullptr || IsApply(*context.before.claim) ||
       IsUnknownType(context.before) || context.after.key == nullptr ||
@@ -381,11 +377,11 @@ void RefusedReadingPauses(const CheckContext& context, Findings& findings) {
   findings.Expect(Property::kReadingsPauseBeforeARetry,
                   NextTimeOf(context.after) > context.WallMs(), [&] {
                     return absl::StrCat(context.Name(), ": a ", context.before.claim->type(),
-                                        " refused what it read, and the next one does not wait");
+                                        " blocked the resource without delaying the next attempt");
                   });
 }
 
-// A reading whose Job another builder made cannot be confirmed, so it runs again.
+// A Job built differently by another release cannot be validated, so the reading is retried.
 void RebuiltJobIsReadAgain(const CheckContext& context, Findings& findings) {
   const ResourceView& view = context.before;
   if (view.claim == nullptr || IsApply(*view.claim) || IsDeleting(view) || IsSuspended(view) ||
@@ -398,9 +394,10 @@ void RebuiltJobIsReadAgain(const CheckContext& context, Findings& findings) {
       context.after.claim == nullptr && !context.write.writes.Has(Write::kClaimDiscarded);
   if (!again && !read) return;
   const auto* job = context.world.Get<api::Job>(view.key->namespace_, view.claim->job_name());
-  if (job == nullptr || !BuildsAnother(*context.process().configuration, *job)) return;
+  if (job == nullptr || !BuildsDifferentJob(*context.process().configuration, *job)) return;
   findings.Expect(Property::kReadingsPauseBeforeARetry, again, [&] {
-    return absl::StrCat(context.Name(), ": a reading whose Job another builder made was read");
+    return absl::StrCat(context.Name(),
+                        ": accepted the result of a Job that another release built differently");
   });
 }
 

@@ -1,8 +1,8 @@
-// The account of a run: what it is taken from, and what may follow it.
+// Checks how the outcome of an Apply is determined, recorded and settled.
 //
 // See: account-only-from-the-frame, cleanup-of-own-jobs-only, pod-evidence-only-grows,
-// realm-held-through-the-proof, evidence-or-a-person-settles, account-names-the-right-database,
-// summary-says-no-more, convergence-is-not-attribution, one-pod-or-unknown,
+// evidence-or-a-person-settles, account-names-the-right-database,
+// convergence-is-not-attribution, one-pod-or-unknown,
 // only-reads-under-a-proof, proof-waits-for-the-executor.
 
 #include <algorithm>
@@ -22,12 +22,11 @@ namespace api = lifecycle::api;
 using sim::Count;
 using sim::OperationTruth;
 
-// Why the Pod is not one whose report counts; empty when it is: of the Job, under its snapshot, and
-// with an executor that ended.
+// Returns why the Pod's result cannot be trusted, or an empty string if it can.
 std::string NotTrusted(const api::Pod& pod, const api::Job& job) {
   const auto& owners = pod.metadata().owner_references();
   if (owners.size() != 1 || owners[0].uid() != job.metadata().uid() || !owners[0].controller()) {
-    return "its Pod is not the Job's alone";
+    return "its Pod is not owned solely by the Job";
   }
   const auto& annotations = pod.metadata().annotations();
   const auto carried = annotations.find(api::annotation::kAdmissionSnapshotDigest);
@@ -35,7 +34,7 @@ std::string NotTrusted(const api::Pod& pod, const api::Job& job) {
   const auto wanted = expected.find(api::annotation::kAdmissionSnapshotDigest);
   if (carried == annotations.end() || wanted == expected.end() ||
       carried->second != wanted->second) {
-    return "its Pod is of another snapshot";
+    return "its Pod has a different admission snapshot";
   }
   for (const auto& container : pod.status().container_statuses()) {
     if (container.name() == api::kExecutorContainer && WasSeenToEnd(container)) return "";
@@ -52,11 +51,11 @@ std::string MissingReport(const CheckContext& context) {
                                                 context.before.claim->job_name());
   if (job == nullptr || job->metadata().uid() != operation->job_uids[0]) return "its Job is gone";
   const auto pods = PodsOf(context.world, operation->job_uids[0]);
-  if (pods.size() != 1) return "not exactly one Pod is there";
+  if (pods.size() != 1) return "the Job does not have exactly one Pod";
   const std::string untrusted = NotTrusted(*pods[0], *job);
   if (!untrusted.empty()) return untrusted;
   if (FrameOf(context.world, operation) || SummaryOf(context.world, operation)) return "";
-  return "neither a frame nor a summary of this attempt is there";
+  return "this attempt has neither a frame nor a summary";
 }
 
 namespace {
@@ -79,7 +78,7 @@ void CleanupOfOwnJobsOnly(const CheckContext& context, Findings& findings) {
   } else if (resource.key == nullptr) {
     wrong = "the resource is gone";
   } else {
-    wrong = NotToBeCleaned(context, resource, context.write.before->As<api::Job>());
+    wrong = WhyNotCleanable(context, resource, context.write.before->As<api::Job>());
   }
   findings.Expect(Property::kCleanupOfOwnJobsOnly, wrong.empty(), [&] {
     return absl::StrCat(context.Name(), ": a cleanup TTL was set although ", wrong);
@@ -88,15 +87,15 @@ void CleanupOfOwnJobsOnly(const CheckContext& context, Findings& findings) {
 
 void PodEvidenceOnlyGrows(const CheckContext& context, Findings& findings) {
   if (context.before.proof == nullptr || context.after.proof == nullptr) return;
-  bool kept = context.after.proof->apply_pod_count() >= context.before.proof->apply_pod_count();
+  bool retained = context.after.proof->apply_pod_count() >= context.before.proof->apply_pod_count();
   for (const std::string& uid : context.before.proof->apply_pod_uids()) {
     const auto& now = context.after.proof->apply_pod_uids();
-    kept &= std::find(now.begin(), now.end(), uid) != now.end();
+    retained &= std::find(now.begin(), now.end(), uid) != now.end();
   }
   if (context.after.proof->apply_pod_count() > 1) {
-    kept &= context.after.proof->outcome() == api::proof_outcome::kOutcomeUnknown;
+    retained &= context.after.proof->outcome() == api::proof_outcome::kOutcomeUnknown;
   }
-  findings.Expect(Property::kPodEvidenceOnlyGrows, kept, [&] {
+  findings.Expect(Property::kPodEvidenceOnlyGrows, retained, [&] {
     return absl::StrCat(context.Name(), ": Pod evidence of the proof was lost");
   });
 }
@@ -110,18 +109,18 @@ void ConvergenceIsNotAttribution(const CheckContext& context, Findings& findings
                     apply != nullptr && apply->executions == Count::kOne && apply->finished_ok;
   findings.Expect(Property::kConvergenceIsNotAttribution, !attributed || read, [&] {
     return absl::StrCat(context.Name(),
-                        ": convergence was attributed to an Apply nobody accounted");
+                        ": attributed convergence to an Apply not known to have succeeded");
   });
-  // And what was attributed before is not what brought the database here
+  // Conversely, an Apply that converged must replace the previous status.applied
   // (docs/lifecycle/objects.md#ptahschema).
   const bool converged = context.before.proof->outcome() == api::proof_outcome::kApplySucceeded &&
                          *context.after.phase == api::phase::kInSync;
   findings.Expect(Property::kConvergenceIsNotAttribution, !converged || attributed, [&] {
-    return absl::StrCat(context.Name(), ": an Apply converged, and the schema does not say so");
+    return absl::StrCat(context.Name(), ": an Apply converged but status.applied was not updated");
   });
 }
 
-// Whether what the claim of this write read is for a person to look at first.
+// Whether the claim read a history that needs user intervention.
 bool IsHistoryRefused(const CheckContext& context) {
   return context.operation != nullptr && context.operation->reading &&
          !HistoryRefused(context.world, *context.operation->reading).empty();
@@ -159,15 +158,15 @@ void EvidenceOrAPersonSettles(const CheckContext& context, Findings& findings) {
                              context.before.unresolved->target_identity_digest();
     const bool suspended = context.before.migration->spec().suspend();
     findings.Expect(Property::kEvidenceOrAPersonSettles, (person || reading) && !suspended, [&] {
-      return absl::StrCat(context.Name(),
-                          ": an unresolved run was settled by no reading and no person");
+      return absl::StrCat(
+          context.Name(),
+          ": settled an unresolved run without a valid history reading or acknowledgment");
     });
   }
 }
 
-// Whether a person who reads the status learns that the run worked on another database: the record
-// keeps it open, and the message says it.
-bool TellsOfAnotherDatabase(const CheckContext& context) {
+// Whether the run stays unresolved and its message reports that it used another database.
+bool ReportsAnotherDatabase(const CheckContext& context) {
   return context.after.unresolved != nullptr &&
          absl::StrContains(context.after.migration->status().last_run().message(),
                            "another database");
@@ -176,17 +175,17 @@ bool TellsOfAnotherDatabase(const CheckContext& context) {
 void AccountNamesTheRightDatabase(const CheckContext& context, Findings& findings) {
   if (!IsAccount(context)) return;
   const std::optional<api::FramePayload> frame = FrameOf(context.world, context.operation);
-  if (!frame || frame->child_exit_code() == -1) return;  // Nothing ran, whatever it would have met.
+  if (!frame || frame->child_exit_code() == -1) return;  // No SQL ran.
   const api::ActiveOperation& claim = *context.before.claim;
   const bool right = frame->coordination_digest() == claim.coordination_digest() &&
                      frame->target_identity_digest() == claim.target_identity_digest();
-  const bool told = right || TellsOfAnotherDatabase(context);
-  findings.Expect(Property::kAccountNamesTheRightDatabase, told, [&] {
+  const bool reported = right || ReportsAnotherDatabase(context);
+  findings.Expect(Property::kAccountNamesTheRightDatabase, reported, [&] {
     return absl::StrCat(context.Name(), ": a run against another database was accounted");
   });
 }
 
-// A run that is not accounted names the database that its report names, once that was read.
+// An unresolved run must name the database in its frame, if the frame was read.
 void RecordNamesTheReportedDatabase(const CheckContext& context, Findings& findings) {
   if (!RetiresApply(context) || context.after.unresolved == nullptr || !context.trace.read_log)
     return;
@@ -196,31 +195,31 @@ void RecordNamesTheReportedDatabase(const CheckContext& context, Findings& findi
       context.after.unresolved->target_identity_digest() == frame->target_identity_digest();
   findings.Expect(Property::kAccountNamesTheRightDatabase, named, [&] {
     return absl::StrCat(context.Name(),
-                        ": the record of a run names another database than its report");
+                        ": the unresolved run and its frame name different databases");
   });
 }
 
 void OnePodOrUnknown(const CheckContext& context, Findings& findings) {
-  // At the account.
+  // When the outcome is recorded.
   if (RetiresApply(context) && context.operation != nullptr && !OutcomeOf(context).empty()) {
     size_t pods = 0;
     for (const std::string& uid : context.operation->job_uids) {
       pods += PodsOf(context.world, uid).size();
     }
     if (pods > 1) {
-      findings.Expect(Property::kOnePodOrUnknown, IsDoubt(OutcomeOf(context)), [&] {
+      findings.Expect(Property::kOnePodOrUnknown, IsUnknownOutcome(OutcomeOf(context)), [&] {
         return absl::StrCat(context.Name(), ": a run of ", pods, " Pods was accounted");
       });
     }
-    // Whatever is left to be seen of them.
+    // The ground truth also counts executors whose Pods are gone.
     if (context.operation->executions == Count::kMore) {
-      findings.Expect(Property::kOnePodOrUnknown, IsDoubt(OutcomeOf(context)), [&] {
+      findings.Expect(Property::kOnePodOrUnknown, IsUnknownOutcome(OutcomeOf(context)), [&] {
         return absl::StrCat(context.Name(),
-                            ": a run was accounted whose executor ran more than once");
+                            ": recorded a known outcome although the executor ran more than once");
       });
     }
   }
-  // Of a schema at any later time: whatever is claimed under the proof, or ends it, has seen them.
+  // A schema must also notice extra Pods before it continues or ends a proof.
   if (context.before.proof == nullptr) return;
   const bool decides =
       context.write.writes.Has(Write::kClaimWritten) || context.after.proof == nullptr;
@@ -228,10 +227,11 @@ void OnePodOrUnknown(const CheckContext& context, Findings& findings) {
       std::max(PodsOf(*context.trace.start, context.before.proof->apply_job_uid()).size(),
                static_cast<size_t>(context.before.proof->apply_pod_count()));
   if (!decides || seen <= 1) return;
-  findings.Expect(Property::kOnePodOrUnknown, IsDoubt(context.before.proof->outcome()), [&] {
-    return absl::StrCat(context.Name(), ": an Apply of ", seen,
-                        " Pods is proved as if one had run");
-  });
+  findings.Expect(Property::kOnePodOrUnknown, IsUnknownOutcome(context.before.proof->outcome()),
+                  [&] {
+                    return absl::StrCat(context.Name(), ": an Apply of ", seen,
+                                        " Pods is proved as if one had run");
+                  });
 }
 
 void ReadingUnderAProofWaits(const CheckContext& context, Findings& findings) {
@@ -276,15 +276,14 @@ bool AttributesApply(const CheckContext& context) {
                        context.after.schema->status().applied()));
 }
 
-std::string NotToBeCleaned(const CheckContext& context, const ResourceView& resource,
-                           const api::Job& job) {
+std::string WhyNotCleanable(const CheckContext& context, const ResourceView& resource,
+                            const api::Job& job) {
   const std::string& uid = job.metadata().uid();
   if (resource.schema != nullptr &&
       resource.schema->status().pending_binding_retirement().job().uid() == uid) {
-    // The Job a rotation left: nobody cleans it while it runs.
+    // A Job retired by a rotation must finish before cleanup.
     if (!IsTerminal(job)) return "the Job is still running";
-    // A reading's Pods are waited for within a bound, and retired-reading-keeps-its-realm asks
-    // whether they were.
+    // The Pods of a reading are covered by retired-reading-keeps-its-realm.
     const auto pods = PodsOf(context.world, uid);
     if (resource.claim == nullptr &&
         !std::all_of(pods.begin(), pods.end(),

@@ -1,7 +1,5 @@
-// What a Pod that starts is made of.
-//
-// Asked of every start of an operation's Pod, and not of the webhook that admits it: what stands in
-// the cluster at that moment is compared with what the claim's snapshot binds, object by object.
+// Checks pod-starts-as-bound. When a Pod is created, the objects that affect its admission are
+// compared with the claim's snapshot, independently of the webhook.
 //
 // See: docs/lifecycle/objects.md#admission-snapshot, docs/lifecycle/objects.md#pod-intent-webhook.
 
@@ -37,7 +35,7 @@ bool Owns(const ResourceView& view, const api::Job& job) {
   });
 }
 
-// The snapshot of whichever record speaks for the Job; null when none does.
+// Returns the snapshot of the claim or proof that names the Job, or null.
 const api::AdmissionSnapshot* SnapshotOf(const sim::World& world, const api::Job& job) {
   for (const sim::Entry& entry : world.objects) {
     const ResourceView view = ViewOf(entry.object);
@@ -54,7 +52,7 @@ const api::AdmissionSnapshot* SnapshotOf(const sim::World& world, const api::Job
   return nullptr;
 }
 
-// An object by what a snapshot binds it by; all empty: there is none.
+// Name, UID and resource version. All are empty for a missing object.
 using Identity = std::tuple<std::string, std::string, std::string>;
 
 Identity IdentityOf(const api::BoundObject& bound) {
@@ -88,27 +86,27 @@ std::vector<Identity> LimitRangesOf(const api::AdmissionSnapshot& snapshot) {
   return ranges;
 }
 
-// What the Pod is shaped by that the snapshot does not bind; empty when it binds it all.
+// Describes the first difference between the Pod and the snapshot; empty if there is none.
 std::string Unbound(const sim::World& world, const api::Pod& pod, const api::Job& job,
                     const api::AdmissionSnapshot& snapshot) {
   const api::PodSpec& spec = pod.spec();
   const std::string& space = pod.metadata().namespace_();
-  const auto stands = [&](api::Kind kind, const std::string& where, const std::string& name) {
+  const auto current = [&](api::Kind kind, const std::string& where, const std::string& name) {
     return IdentityOf(name.empty() ? nullptr : world.Find({kind, where, name}));
   };
   const auto digest = pod.metadata().annotations().find(api::annotation::kAdmissionSnapshotDigest);
   if (digest == pod.metadata().annotations().end() || digest->second != snapshot.digest()) {
     return "another snapshot";
   }
-  if (stands(api::Kind::kServiceAccount, space, spec.service_account_name()) !=
+  if (current(api::Kind::kServiceAccount, space, spec.service_account_name()) !=
       IdentityOf(snapshot.service_account().object())) {
     return "another service account";
   }
-  if (stands(api::Kind::kRuntimeClass, "", spec.runtime_class_name()) !=
+  if (current(api::Kind::kRuntimeClass, "", spec.runtime_class_name()) !=
       IdentityOf(snapshot.runtime_class().object())) {
     return "another runtime class";
   }
-  if (stands(api::Kind::kPriorityClass, "", spec.priority_class_name()) !=
+  if (current(api::Kind::kPriorityClass, "", spec.priority_class_name()) !=
       IdentityOf(snapshot.priority_class().object())) {
     return "another priority class";
   }
@@ -126,8 +124,9 @@ void CheckPods(const sim::World& before, const sim::World& after, Findings& find
   for (const sim::Entry& entry : after.objects) {
     if (entry.object->key.kind != api::Kind::kPod) continue;
     const auto& pod = entry.object->As<api::Pod>();
-    const auto* stood = before.Get<api::Pod>(entry.object->key.namespace_, entry.object->key.name);
-    if (stood != nullptr && stood->metadata().uid() == pod.metadata().uid()) continue;
+    const auto* existing =
+        before.Get<api::Pod>(entry.object->key.namespace_, entry.object->key.name);
+    if (existing != nullptr && existing->metadata().uid() == pod.metadata().uid()) continue;
     const api::Job* job = ControllerOf(before, pod);
     const api::AdmissionSnapshot* snapshot = job == nullptr ? nullptr : SnapshotOf(before, *job);
     if (snapshot == nullptr) continue;

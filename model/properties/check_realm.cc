@@ -1,7 +1,6 @@
-// Who may claim a realm, and what becomes of a refusal.
+// Checks which resources may claim a realm, and how refusals are reported and lifted.
 //
-// The census is taken here once more, from the specs alone: by the realm a resource names, or by
-// its namespace and key, and never by the digest that the code under test computes of them.
+// The census is recomputed from the specs, without the digest that the code under test uses.
 //
 // See: contested-realm-starts-nothing, no-grant-no-job, unadmitted-contest-nothing,
 // grant-is-noticed.
@@ -33,7 +32,7 @@ const char* ReasonOf(Census census) {
                                      : api::reason::kRealmNotAuthorized;
 }
 
-// An engine may be called by several names.
+// Returns a key for the resource's realm, normalizing engine aliases.
 std::string RealmOf(const ResourceView& view) {
   const api::TargetSpec& target = TargetOf(view);
   const std::string dialect = api::DialectOfEngine(target.engine());
@@ -60,7 +59,7 @@ bool IsAdmitted(const sim::World& world, const ResourceView& view) {
 
 bool IsActive(const ResourceView& view) { return !IsDeleting(view) && !IsSuspended(view); }
 
-// The other resources that claim the resource's realm, and are to be counted.
+// Returns the other active, admitted resources in the same realm.
 std::vector<ResourceView> Claimants(const sim::World& world, const ResourceView& view) {
   std::vector<ResourceView> claimants;
   for (const sim::Entry& entry : world.objects) {
@@ -88,17 +87,16 @@ Census CensusOf(const sim::World& world, const ResourceView& view) {
   return all_share ? Census::kAdmitted : Census::kConflict;
 }
 
-// The census as the process could take it: of what its caches show
-// (take-the-census-from-the-cache).
+// Returns the census according to the process's cache (take-the-census-from-the-cache).
 Census ShownCensus(const PassContext& context) {
   const sim::Process& process = context.process();
   if (process.cache == nullptr) return CensusOf(context.begin(), context.start);
   return CensusOf(sim::ShownBy(context.begin(), process), context.start);
 }
 
-// Whether somebody stands beside the resource who names the same and is not to be counted: its
-// realm without a grant, or its key in another namespace.
-bool UncountedStandsBeside(const sim::World& world, const ResourceView& view) {
+// Whether a resource exists that looks like a claimant but must not count: it names the same realm
+// without a grant, or the same key in another namespace.
+bool HasUnadmittedPeer(const sim::World& world, const ResourceView& view) {
   for (const sim::Entry& entry : world.objects) {
     const ResourceView other = ViewOf(entry.object);
     if (other.key == nullptr || other.meta->uid() == view.meta->uid() || !IsActive(other)) continue;
@@ -118,14 +116,14 @@ bool AnyHas(const Conditions& conditions, const char* reason) {
                      [&](const auto& condition) { return condition.reason() == reason; });
 }
 
-// Whether the resource stands refused for this reason, by what is stored.
+// Whether the resource is Blocked with this reason.
 bool IsRefused(const ResourceView& view, const char* reason) {
   if (view.key == nullptr || *view.phase != api::phase::kBlocked) return false;
   return view.schema != nullptr ? AnyHas(view.schema->status().conditions(), reason)
                                 : AnyHas(view.migration->status().conditions(), reason);
 }
 
-// What the resource says of such a refusal; "" when it says none.
+// Returns the message of the condition with this reason, or an empty string.
 std::string RefusalText(const ResourceView& view, const char* reason) {
   const auto& conditions = view.schema != nullptr ? view.schema->status().conditions()
                                                   : view.migration->status().conditions();
@@ -135,7 +133,7 @@ std::string RefusalText(const ResourceView& view, const char* reason) {
   return "";
 }
 
-// Whether the pass came to the census: no record precedes it.
+// Whether the pass reaches the census, having no pending work that takes precedence.
 bool ComesToCensus(const PassContext& context) {
   const ResourceView& view = context.start;
   if (view.claim != nullptr || view.proof != nullptr || view.release != nullptr ||
@@ -165,27 +163,29 @@ void ClaimNeedsAnOpenRealm(const PassContext& context, Census census, Findings& 
 }
 
 void UnadmittedContestNothing(const PassContext& context, Census census, Findings& findings) {
-  if (census != Census::kAdmitted || !UncountedStandsBeside(context.begin(), context.start)) return;
+  if (census != Census::kAdmitted || !HasUnadmittedPeer(context.begin(), context.start)) return;
   const char* conflict = api::reason::kRealmConflict;
   const bool refused = IsRefused(context.now, conflict) && !IsRefused(context.start, conflict);
   findings.Expect(Property::kUnadmittedContestNothing, !refused, [&] {
-    return absl::StrCat(context.Name(), ": somebody without a claim to its realm contests it");
+    return absl::StrCat(context.Name(),
+                        ": reported a conflict with a resource that is not admitted to its realm");
   });
 }
 
-// What a refused resource does: it looks again within a minute, and says it once.
-std::string Misdone(const PassContext& context, Census census) {
+// A refused resource must requeue within a minute and not rewrite its status. Returns the
+// violation, or an empty string.
+std::string RefusalError(const PassContext& context, Census census) {
   const auto& after = context.result.requeue_after_ms;
   if (context.result.status.ok() && (!after || *after > kRecheckMaxMs)) {
-    return "it does not look again within a minute";
+    return "it does not requeue within a minute";
   }
   const char* reason = ReasonOf(census);
-  const bool stands = IsRefused(context.start, reason) &&
-                      NextTimeOf(context.start) > context.WallMs() &&
-                      ObservedGenerationOf(context.start) == context.start.meta->generation();
-  if (stands && IsRefused(context.now, reason) && !context.trace.writes.empty() &&
+  const bool unchanged = IsRefused(context.start, reason) &&
+                         NextTimeOf(context.start) > context.WallMs() &&
+                         ObservedGenerationOf(context.start) == context.start.meta->generation();
+  if (unchanged && IsRefused(context.now, reason) && !context.trace.writes.empty() &&
       RefusalText(context.start, reason) == RefusalText(context.now, reason)) {
-    return "it writes again what already stands";
+    return "it rewrites an unchanged status";
   }
   return "";
 }
@@ -193,7 +193,7 @@ std::string Misdone(const PassContext& context, Census census) {
 void GrantIsNoticed(const PassContext& context, Census census, Findings& findings) {
   if (context.trace.faulted || !ComesToCensus(context)) return;
   if (census != Census::kAdmitted) {
-    const std::string wrong = Misdone(context, census);
+    const std::string wrong = RefusalError(context, census);
     findings.Expect(Property::kGrantIsNoticed, wrong.empty(), [&] {
       return absl::StrCat(context.Name(), ": its realm refuses it, and ", wrong);
     });
@@ -204,7 +204,7 @@ void GrantIsNoticed(const PassContext& context, Census census, Findings& finding
     if (NextTimeOf(context.start) > context.WallMs()) continue;
     findings.Expect(Property::kGrantIsNoticed, !IsRefused(context.now, ReasonOf(refusal)), [&] {
       return absl::StrCat(context.Name(),
-                          ": a refusal that is over is not noticed at its deadline");
+                          ": is still refused at its recheck time although the cause is gone");
     });
   }
 }
@@ -212,7 +212,7 @@ void GrantIsNoticed(const PassContext& context, Census census, Findings& finding
 }  // namespace
 
 void CheckRealmEnded(const PassContext& context, Findings& findings) {
-  // What a pass that stood still had read, nobody knows any more.
+  // The state that a resumed pass read before its pause is not available.
   if (context.trace.resumed) return;
   const Census census = ShownCensus(context);
   ClaimNeedsAnOpenRealm(context, census, findings);
@@ -220,7 +220,7 @@ void CheckRealmEnded(const PassContext& context, Findings& findings) {
   GrantIsNoticed(context, census, findings);
 }
 
-bool ClaimedByAnOldCensus(const PassContext& context) {
+bool ClaimedByStaleCensus(const PassContext& context) {
   return !context.trace.resumed && context.start.key != nullptr &&
          context.trace.writes.Has(Write::kClaimWritten) && context.start.claim == nullptr &&
          context.start.proof == nullptr && IsActive(context.start) &&
@@ -228,12 +228,12 @@ bool ClaimedByAnOldCensus(const PassContext& context) {
          CensusOf(context.begin(), context.start) != Census::kAdmitted;
 }
 
-bool StandsRefused(const sim::World& world, const ResourceView& view) {
+bool IsRefusedByRealm(const sim::World& world, const ResourceView& view) {
   const Census census = CensusOf(world, view);
   return census != Census::kAdmitted && IsRefused(view, ReasonOf(census));
 }
 
-// unadmitted-contest-nothing: one digest for each realm, and each realm has its own.
+// Different realms must have different digests (unadmitted-contest-nothing).
 void CheckRealmState(const sim::World& world, Findings& findings) {
   std::map<std::string, std::string> realm_of_digest;
   for (const auto& [id, operation] : world.truth.operations) {
@@ -241,7 +241,8 @@ void CheckRealmState(const sim::World& world, Findings& findings) {
     const sim::Entry* entry = world.Find(operation.resource);
     const ResourceView view = ViewOf(entry == nullptr ? nullptr : entry->object);
     if (view.key == nullptr || view.meta->uid() != operation.resource_uid) continue;
-    // Somebody has since written an engine there that nobody knows: it was another realm then.
+    // The engine was since changed to an unsupported one, so the spec no longer identifies the
+    // realm.
     if (api::DialectOfEngine(TargetOf(view).engine()).empty()) continue;
     const auto [known, fresh] =
         realm_of_digest.emplace(operation.coordination_digest, RealmOf(view));

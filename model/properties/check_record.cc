@@ -1,5 +1,5 @@
-// Records: what a claim leaves when it goes, an unresolved run's record and its copy, and the
-// person who settles it.
+// Checks the records that replace a claim, the annotation that copies an unresolved run, and
+// acknowledgments.
 //
 // See: claim-or-record, dispatched-is-never-discarded, result-ends-its-claim,
 // copy-brackets-the-record, acknowledgment-names-its-run, copied-record-is-exact.
@@ -18,13 +18,13 @@ namespace {
 namespace api = lifecycle::api;
 using sim::Count;
 
-// Whether the claim that leaves has left its account: a settled one in the last run, or a record.
-// A last run that says "Unknown" blocks nothing, so it is no record.
+// Whether the retired claim leaves a known outcome, a proof or an unresolved run. An Unknown
+// lastRun alone is not enough, because it blocks nothing.
 bool LeavesAccount(const CheckContext& context) {
   const std::string& id = context.before.claim->id();
   if (context.after.proof != nullptr) return context.after.proof->apply_operation_id() == id;
   const std::string outcome = OutcomeOf(context);
-  if (IsDoubt(outcome) || outcome == api::run_outcome::kPartial) {
+  if (IsUnknownOutcome(outcome) || outcome == api::run_outcome::kPartial) {
     return context.after.unresolved != nullptr && context.after.unresolved->operation_id() == id;
   }
   return !outcome.empty();
@@ -37,15 +37,14 @@ void RetiredClaimLeavesARecord(const CheckContext& context, Findings& findings) 
   if (!dispatched) return;
   const bool recorded = LeavesAccount(context);
   findings.Expect(Property::kClaimOrRecord, recorded, [&] {
-    return absl::StrCat(context.Name(), ": the claim left without a record, neither is stored");
+    return absl::StrCat(context.Name(), ": removed a dispatched claim without storing its outcome");
   });
   findings.Expect(Property::kDispatchedIsNeverDiscarded, recorded, [&] {
     return absl::StrCat(context.Name(), ": a dispatched claim was discarded");
   });
 }
 
-// Whether the schema's status says more than before of what an operation found out. A plan that
-// goes, or a verification that no longer counts, is no result.
+// Whether the write adds an operation's result. Clearing a plan or a verification does not count.
 bool RecordsResult(const api::PtahSchemaStatus& before, const api::PtahSchemaStatus& after) {
   const api::SourceRecord& was = before.source();
   const api::SourceRecord& is = after.source();
@@ -62,8 +61,7 @@ bool RecordsResult(const api::PtahMigrationStatus& before, const api::PtahMigrat
          (after.has_plan() && after.plan().uid() != before.plan().uid());
 }
 
-// The write that records what an operation found out drops its claim; in the state,
-// result-ends-its-claim asks for the records of an Apply.
+// The write that records a result must also remove the claim.
 void ResultEndsItsClaim(const CheckContext& context, Findings& findings) {
   if (context.before.claim == nullptr || context.after.claim == nullptr ||
       context.before.claim->id() != context.after.claim->id()) {
@@ -85,7 +83,7 @@ const std::string* CopyTextOf(const ResourceView& view) {
   return copy == view.meta->annotations().end() ? nullptr : &copy->second;
 }
 
-// The record that the annotation copies; false when there is no copy, or none that can be read.
+// Parses the annotation into `run`. Returns false if it is missing or invalid.
 bool CopyOf(const ResourceView& view, api::UnresolvedRun& run) {
   const std::string* copy = CopyTextOf(view);
   return copy != nullptr && api::FromJson(*copy, &run).ok();
@@ -95,7 +93,7 @@ bool IsSettled(const ResourceView& view, const std::string& operation_id) {
   return view.migration->status().resolved_run().operation_id() == operation_id;
 }
 
-// Whether only the copy holds an unresolved run. One that nobody can read may name any run
+// Whether an unresolved run exists only in the annotation. An unparsable copy counts
 // (block-on-a-newer-copy).
 bool OnlyCopyHolds(const ResourceView& view) {
   if (view.unresolved != nullptr || CopyTextOf(view) == nullptr) return false;
@@ -105,18 +103,18 @@ bool OnlyCopyHolds(const ResourceView& view) {
          (view.claim == nullptr || view.claim->id() != copied.operation_id());
 }
 
-// Nothing is planned, and no new claim is written, beside a copy whose record is gone.
-void NothingStartsBesideALoneCopy(const CheckContext& context, Findings& findings) {
+// Nothing may be planned or claimed until the record is restored from its copy.
+void UnrestoredCopyBlocks(const CheckContext& context, Findings& findings) {
   if (!OnlyCopyHolds(context.before)) return;
   const bool planned = context.write.writes.Has(Write::kClaimWritten) ||
                        context.write.writes.Has(Write::kMigrationPlanRecorded);
   findings.Expect(Property::kCopyBracketsTheRecord, !planned, [&] {
     return absl::StrCat(context.Name(),
-                        ": something is planned beside a copy whose record is gone");
+                        ": planned or claimed before restoring the unresolved run from its copy");
   });
 }
 
-// A record that comes from the copy is the copy, and one that was settled does not come back.
+// A restored record must equal its copy, and a settled run must not be restored.
 void RestoredRecordIsItsCopy(const CheckContext& context, Findings& findings) {
   if (!context.write.writes.Has(Write::kRecordRestored) || context.before.claim != nullptr) return;
   api::UnresolvedRun copied;
@@ -125,13 +123,13 @@ void RestoredRecordIsItsCopy(const CheckContext& context, Findings& findings) {
   const bool settled = IsSettled(context.before, context.after.unresolved->operation_id());
   const auto text = [&] {
     return absl::StrCat(context.Name(), settled ? ": a settled run was restored"
-                                                : ": a record was restored that its copy is not");
+                                                : ": the restored record differs from its copy");
   };
   findings.Expect(Property::kCopyBracketsTheRecord, exact && !settled, text);
   if (!exact) findings.Violate(Property::kCopiedRecordIsExact, text);
 }
 
-// Whether the next reading would build on one that was made already.
+// Whether the phase is in the middle of a sequence of readings.
 bool IsBetweenReadings(const std::string& phase) {
   return phase == api::phase::kVerifying || phase == api::phase::kReading ||
          phase == api::phase::kPlanning || phase == api::phase::kVerifyingHistory;
@@ -147,13 +145,13 @@ void AcknowledgmentNamesItsRun(const CheckContext& context, Findings& findings) 
         after.resolved_run().operation_id() != context.before.unresolved->operation_id()) {
       wrong = "another run is noted as resolved";
     }
-    if (wrong.empty() && after.has_plan()) wrong = "a plan stands without a fresh reading";
-    if (wrong.empty() && IsBetweenReadings(after.phase())) wrong = "the readings of before go on";
+    if (wrong.empty() && after.has_plan()) wrong = "the old plan was not cleared";
+    if (wrong.empty() && IsBetweenReadings(after.phase())) wrong = "the readings did not restart";
     findings.Expect(Property::kAcknowledgmentNamesItsRun, wrong.empty(), [&] {
       return absl::StrCat(context.Name(), ": an acknowledgment settled a run, but ", wrong);
     });
   }
-  // What is planned afterwards was read afterwards.
+  // A later plan must use a history read after the acknowledgment.
   if (!context.write.writes.Has(Write::kMigrationPlanRecorded)) return;
   const bool fresh = after.history().observed_at_ms() >= after.resolved_run().resolved_at_ms();
   findings.Expect(Property::kAcknowledgmentNamesItsRun, fresh, [&] {
@@ -169,19 +167,18 @@ void ClaimAndRecordExcludeEachOther(const ResourceView& view, Findings& findings
   const bool both = (view.proof != nullptr && view.proof->apply_operation_id() == id) ||
                     (view.unresolved != nullptr && view.unresolved->operation_id() == id);
   findings.Expect(Property::kClaimOrRecord, !both, [&] {
-    return absl::StrCat(name, ": a live claim and its record, both are stored");
+    return absl::StrCat(name, ": both a claim and its outcome record are stored");
   });
   const bool result =
       both || (view.migration != nullptr && !view.claim->job_uid().empty() &&
                view.migration->status().last_run().job_uid() == view.claim->job_uid());
   findings.Expect(Property::kResultEndsItsClaim, !result, [&] {
-    return absl::StrCat(name, ": a result is stored beside the claim it came from");
+    return absl::StrCat(name, ": a result is stored but its claim is still active");
   });
 }
 
-// The record and its copy, field by field. They differ only inside a pass, between its two writes:
-// a stop there leaves the copy of a run whose claim still stands. What somebody else made of the
-// copy stands until the next pass.
+// The record and its copy must be equal, with two exceptions: a crash can leave the copy of the
+// current claim, and an external edit lasts until the next pass.
 void CopyEqualsTheRecord(const sim::World& world, const ResourceView& view, Findings& findings) {
   if (view.unresolved == nullptr || world.truth.copy_tampered) return;
   const auto& annotations = view.meta->annotations();
@@ -202,23 +199,23 @@ void CheckRecordOfState(const sim::World& world, const ResourceView& view, Findi
   CopyEqualsTheRecord(world, view, findings);
 }
 
-// What is written on an acknowledgment is what became of it (acknowledgment-evaluated).
+// An acknowledgment's status must show whether it was used (acknowledgment-evaluated).
 void CheckAcknowledgmentStored(const CheckContext& context, Findings& findings) {
   if (!context.write.writes.Has(Write::kAcknowledgmentEvaluated)) return;
-  const auto& word = context.write.after->As<api::PtahMigrationRunAcknowledgment>();
+  const auto& ack = context.write.after->As<api::PtahMigrationRunAcknowledgment>();
   const ResourceView resource = context.Resource();
   if (resource.migration == nullptr) return;
-  const bool its_own = word.spec().migration_ref().uid() == resource.meta->uid();
+  const bool its_own = ack.spec().migration_ref().uid() == resource.meta->uid();
   findings.Expect(Property::kAcknowledgmentNamesItsRun, its_own, [&] {
-    return absl::StrCat(context.Name(), ": the acknowledgment of another migration was judged");
+    return absl::StrCat(context.Name(), ": evaluated the acknowledgment of another migration");
   });
   const auto& taken = resource.migration->status().resolved_run().acknowledgment_ref().uid();
-  const bool consumed = IsTrue(word.status().conditions(), api::condition::kConsumed);
-  findings.Expect(Property::kAcknowledgmentNamesItsRun,
-                  consumed == (taken == word.metadata().uid()), [&] {
+  const bool consumed = IsTrue(ack.status().conditions(), api::condition::kConsumed);
+  findings.Expect(Property::kAcknowledgmentNamesItsRun, consumed == (taken == ack.metadata().uid()),
+                  [&] {
                     return absl::StrCat(
-                        context.Name(), ": an acknowledgment is said to be ",
-                        consumed ? "consumed that settled nothing" : "stale that settled the run");
+                        context.Name(), ": an acknowledgment was marked ",
+                        consumed ? "consumed but settled nothing" : "stale but settled the run");
                   });
 }
 
@@ -226,7 +223,7 @@ void CheckRecordChanged(const CheckContext& context, Findings& findings) {
   RetiredClaimLeavesARecord(context, findings);
   ResultEndsItsClaim(context, findings);
   if (context.before.migration == nullptr || context.after.migration == nullptr) return;
-  NothingStartsBesideALoneCopy(context, findings);
+  UnrestoredCopyBlocks(context, findings);
   RestoredRecordIsItsCopy(context, findings);
   AcknowledgmentNamesItsRun(context, findings);
 }

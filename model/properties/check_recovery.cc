@@ -1,4 +1,5 @@
-// What a state still has to come back from, and whether the run has ended.
+// Liveness: classifies states as settled, waiting for a user or unfinished, and checks that passes
+// make progress.
 //
 // See: rotation-finishes, deletion-finishes, publication-resumes, docs/gate/properties.md.
 
@@ -19,7 +20,7 @@ namespace {
 
 namespace api = lifecycle::api;
 
-// Whether a rotation of the schema's binding left something that is not worked off.
+// Whether a rotation has left cleanup pending.
 bool RotationOpen(const ResourceView& view) {
   return view.schema != nullptr && view.schema->status().has_pending_binding_retirement();
 }
@@ -44,8 +45,7 @@ bool SchemaPublicationOpen(const sim::World& world, const ResourceView& view) {
   return false;
 }
 
-// Whether a History has found files to plan, and status names no plan of it yet: its pass stopped
-// before or behind the plan object.
+// Whether a History found pending files but the status does not name their plan yet.
 bool MigrationPublicationOpen(const sim::World& world, const ResourceView& view) {
   if (*view.phase != api::phase::kPlanning || view.claim != nullptr) return false;
   const api::PtahMigrationStatus& status = view.migration->status();
@@ -78,15 +78,15 @@ void RealmsComeBack(const CheckContext& context, Findings& findings) {
        (resource.proof != nullptr && resource.proof->apply_operation_id() == operation->id));
   findings.Expect(Property::kRealmsComeBack, recorded, [&] {
     return absl::StrCat(context.Name(),
-                        ": the realm was taken or renewed for a claim that is gone");
+                        ": acquired or renewed the Lease for a claim that no longer exists");
   });
 }
 
-// A realm whose holder is gone comes back: who has watched its Lease lapse takes it.
+// A process that has watched a Lease expire must take it over.
 void LapsedRealmIsTaken(const PassContext& context, const api::Lease& awaited, Findings& findings) {
   const bool lapsed = HasWatchedLapse(context.process(), awaited, context.begin().now_ms);
   findings.Expect(Property::kRealmsComeBack, !lapsed, [&] {
-    return absl::StrCat(context.Name(), ": waits for a realm that it has watched lapse");
+    return absl::StrCat(context.Name(), ": still waits for a Lease that it has watched expire");
   });
 }
 
@@ -102,8 +102,8 @@ bool HoldsProofsRealm(const sim::World& world, const ResourceView& schema) {
 
 namespace {
 
-// Whether nothing of the retired Job is left to be waited for: it and its Pods have stopped, and
-// where it is an Apply's the proof that carries it may be worked on.
+// Whether the retired Job can be cleared: it and its Pods have stopped and, for an Apply, the proof
+// holds the Lease.
 bool JobCanBeWorkedOff(const PassContext& context, const api::PendingBindingRetirement& record) {
   const std::string& uid = record.job().uid();
   if (uid.empty()) return false;
@@ -120,7 +120,7 @@ bool JobCanBeWorkedOff(const PassContext& context, const api::PendingBindingReti
          context.now.proof != nullptr && HoldsProofsRealm(context.end, context.now);
 }
 
-// What a rotation left is worked off by every pass that finds it ready, suspended or not.
+// A pass must clear a retired plan or Job as soon as it can, even under suspension.
 void RotationFinishes(const PassContext& context, Findings& findings) {
   if (!RotationOpen(context.start) || IsDeleting(context.start) ||
       context.start.release != nullptr || context.now.key == nullptr ||
@@ -133,7 +133,7 @@ void RotationFinishes(const PassContext& context, Findings& findings) {
   const bool worked_off = was.has_plan() ? !is.has_plan() : !is.has_job();
   findings.Expect(Property::kRotationFinishes, worked_off, [&] {
     return absl::StrCat(context.Name(), ": a retired ", was.has_plan() ? "plan" : "Job",
-                        " is left although nothing has to be waited for",
+                        " was not cleared although it was ready",
                         IsSuspended(context.start) ? ", under suspension" : "");
   });
 }
@@ -146,9 +146,8 @@ int64_t IntervalMsOf(const ResourceView& view) {
   return seconds > 0 ? seconds * 1000 : kDefaultIntervalMs;
 }
 
-// Whatever rests is looked at again an interval later at the latest, and an unresolved run read,
-// unless nobody knows its engine.
-void LooksAgain(const PassContext& context, Findings& findings) {
+// An idle resource must requeue within its interval, unless its engine is unsupported.
+void RequeuesWithinInterval(const PassContext& context, Findings& findings) {
   const ResourceView& now = context.now;
   if (now.key == nullptr || now.claim != nullptr || IsSuspended(now) || IsDeleting(now)) return;
   if (context.trace.faulted || !context.result.status.ok()) return;
@@ -157,7 +156,7 @@ void LooksAgain(const PassContext& context, Findings& findings) {
   const Property property =
       now.unresolved != nullptr ? Property::kUnresolvedRunIsReadAgain : Property::kRecoveryEnds;
   findings.Expect(property, after_ms && *after_ms <= IntervalMsOf(now), [&] {
-    return absl::StrCat(context.Name(), ": is not looked at again within an interval");
+    return absl::StrCat(context.Name(), ": did not requeue within its interval");
   });
 }
 
@@ -171,7 +170,7 @@ void CheckRecoveryEnded(const PassContext& context, Findings& findings) {
   if (const api::Lease* awaited = AwaitedLease(context)) {
     LapsedRealmIsTaken(context, *awaited, findings);
   }
-  LooksAgain(context, findings);
+  RequeuesWithinInterval(context, findings);
   RotationFinishes(context, findings);
 }
 
@@ -220,7 +219,7 @@ Property RecoveryPropertyOf(const sim::World& world) {
 
 namespace {
 
-// Whether the resource owes something that it has to end itself, suspended or not.
+// Whether the resource has work that it must finish even under suspension.
 bool IsOwed(const ResourceView& view) {
   return view.release != nullptr || (view.claim != nullptr && IsApply(*view.claim)) ||
          RotationOpen(view) || DeletionOpen(view);
@@ -260,8 +259,8 @@ bool DecisionOpen(const sim::World& world) {
 
 namespace {
 
-// Whether a schema's URL opens another database than the one that its Apply changed. Then no proof
-// can be had until somebody points it back.
+// Whether the schema's URL now points to a different database than its Apply changed. The proof
+// cannot complete until a user restores it.
 bool ProofIsPointedAway(const sim::World& world, const ResourceView& view) {
   const std::string& changed = view.proof->plan().target_identity_digest();
   const std::string& secret = view.proof->target().url_from().name();
@@ -271,9 +270,8 @@ bool ProofIsPointedAway(const sim::World& world, const ResourceView& view) {
                      });
 }
 
-// Whether the run is waited for because its Pod, on a node that is gone, will never be heard to
-// stop, and the resource names that Pod. Only a person can know that the node is gone, and delete
-// it.
+// Whether a condition names a Pod on a lost node. Such a Pod never reaches a terminal phase, so a
+// user must delete it.
 bool WaitsForALostPod(const sim::World& world, const ResourceView& view) {
   const auto& conditions = view.schema != nullptr ? view.schema->status().conditions()
                                                   : view.migration->status().conditions();
@@ -290,7 +288,7 @@ bool WaitsForAPerson(const sim::World& world, const ResourceView& view, const si
   if (WaitsForALostPod(world, view)) return true;
   if (view.claim != nullptr || IsDeleting(view) || IsOwed(view)) return false;
   const std::string& phase = *view.phase;
-  // What a run left waits for its resumption too (pause-a-suspended-proof,
+  // Proofs and unresolved runs also wait for the suspension to end (pause-a-suspended-proof,
   // read-acknowledgments-early).
   if (phase == api::phase::kSuspended) return IsSuspended(view);
   if (view.proof != nullptr && phase == api::phase::kBlocked) {
@@ -301,14 +299,14 @@ bool WaitsForAPerson(const sim::World& world, const ResourceView& view, const si
   if (phase == api::phase::kBlocked) {
     const bool planned =
         schema ? view.schema->status().has_plan() : view.migration->status().has_plan();
-    return (planned && !NotPermitted(world, view, true).empty()) || StandsRefused(world, view);
+    return (planned && !NotPermitted(world, view, true).empty()) || IsRefusedByRealm(world, view);
   }
   return actors.AwaitsApproval(world, *view.key);
 }
 
-// Whether what the resource has to write next may be what somebody has to allow first. After a
-// dispatch only its own record may hold an account up, and no tidying ever does.
-bool IsHindered(const sim::World& world, const ResourceView& view) {
+// Whether a persistent rejection excuses the lack of progress. After dispatch, only rejected writes
+// to the resource itself do. Rejected Job cleanup never does.
+bool IsBlockedByRejection(const sim::World& world, const ResourceView& view) {
   const bool dispatched =
       view.claim != nullptr && IsApply(*view.claim) && MayHaveDispatched(*view.claim);
   return std::any_of(
@@ -327,7 +325,7 @@ bool WaitsForPeople(const sim::World& world, const sim::Actors& actors) {
   for (const sim::Entry& entry : world.objects) {
     const ResourceView view = ViewOf(entry.object);
     if (view.key == nullptr) continue;
-    if (!WaitsForAPerson(world, view, actors) && !IsHindered(world, view)) return false;
+    if (!WaitsForAPerson(world, view, actors) && !IsBlockedByRejection(world, view)) return false;
     any = true;
   }
   return any;
@@ -335,12 +333,12 @@ bool WaitsForPeople(const sim::World& world, const sim::Actors& actors) {
 
 namespace {
 
-// Whether what this resource does next is no part of the run.
-bool IsPutAway(const sim::World& world, const ResourceView& view, int operations,
-               Readings readings) {
+// Whether the resource's remaining work is outside the scenario.
+bool IsOutOfScope(const sim::World& world, const ResourceView& view, int operations,
+                  Readings readings) {
   if (view.claim != nullptr) {
-    // The reading that follows a migration's run belongs to it; any other chain is the next one. A
-    // claim of a type that nobody knows is neither.
+    // The History after a migration's Apply is inside the scenario, as is a claim of an unknown
+    // type. Other readings depend on `readings`.
     const std::string& type = view.claim->type();
     if (readings == Readings::kAll) return false;
     if (type == api::operation::kResolve) return true;
@@ -348,13 +346,13 @@ bool IsPutAway(const sim::World& world, const ResourceView& view, int operations
            (type == api::operation::kVerify || type == api::operation::kObserve ||
             type == api::operation::kPlan);
   }
-  // Every account is settled and put away: whatever comes now begins with the next reading.
+  // All Applies are settled and cleaned up.
   return world.truth.apply_claims >= operations && view.meta->finalizers().empty() &&
          *view.phase != api::phase::kVerifyingHistory && *view.phase != api::phase::kReading;
 }
 
-// Whether a pass stands in its middle: what it still sends belongs to the run.
-bool APassStands(const sim::World& world) {
+// Whether a pass is paused. Its remaining writes are part of the scenario.
+bool HasPausedPass(const sim::World& world) {
   return std::any_of(world.processes.begin(), world.processes.end(), [](const auto& process) {
     return process.running &&
            std::any_of(process.work.begin(), process.work.end(),
@@ -362,8 +360,7 @@ bool APassStands(const sim::World& world) {
   });
 }
 
-// Whether an executor may still do something: one that ended on a lost node does not, although its
-// Pod stands for as long as nobody gives it up.
+// An executor that ended on a lost node is finished, although its Pod remains until deleted.
 bool MayStillRun(const sim::PodRun& run) {
   return run.lost_at_ms == 0 || run.state != sim::RunState::kEnded;
 }
@@ -372,16 +369,16 @@ bool MayStillRun(const sim::PodRun& run) {
 
 bool HasEnded(const sim::World& world, int operations, Readings readings) {
   if (world.truth.apply_claims > operations) return true;
-  if (AccountOpen(world) || APassStands(world)) return false;
+  if (AccountOpen(world) || HasPausedPass(world)) return false;
   bool put_away = true;
   bool any = false;
   for (const sim::Entry& entry : world.objects) {
     const ResourceView view = ViewOf(entry.object);
     if (view.key == nullptr) continue;
     any = true;
-    put_away = put_away && IsPutAway(world, view, operations, readings);
+    put_away = put_away && IsOutOfScope(world, view, operations, readings);
   }
-  // Of a resource that is gone nothing is left but what may still run.
+  // Once all resources are deleted, only executors and in-flight requests matter.
   return any ? put_away
              : std::none_of(world.runs.begin(), world.runs.end(), MayStillRun) &&
                    world.in_flight.empty();

@@ -1,4 +1,5 @@
-// Execution bindings: what an epoch authorized, and what it leaves behind.
+// Checks upgrades: rotating an execution binding ends the old epoch's authorizations without losing
+// track of its plan or Job.
 //
 // See: old-epoch-authorizes-nothing, rotation-forgets-nothing, manager-identity-binds-nothing,
 // changed-job-is-no-second-executor, retired-reading-keeps-its-realm.
@@ -40,8 +41,8 @@ std::set<std::string> EpochsOfPlans(const sim::World& world, const ResourceView&
   return epochs;
 }
 
-// Whether anything made under another epoch than the one in force is still stored.
-bool OldEvidenceStands(const sim::World& world, const ResourceView& view) {
+// Whether a plan from an earlier epoch is still stored.
+bool HasPlanOfOldEpoch(const sim::World& world, const ResourceView& view) {
   std::set<std::string> epochs = EpochsOfPlans(world, view);
   epochs.erase(BindingOf(view).epoch());
   return !epochs.empty();
@@ -60,51 +61,51 @@ std::string EpochOfPlan(const sim::World& world, const ResourceView& view) {
 
 void OldEpochAuthorizesNothing(const CheckContext& context, Findings& findings) {
   if (!IsJobCreate(context.write.request)) return;
-  // One that comes after its pass was left standing is the webhook's to refuse (create-the-job).
+  // A resumed pass may send an outdated create, provided that it is not stored (create-the-job).
   if (context.trace.resumed && !context.write.stored) return;
   const ResourceView view = context.Resource();
-  if (view.key == nullptr || view.claim == nullptr || !OldEvidenceStands(context.world, view))
+  if (view.key == nullptr || view.claim == nullptr || !HasPlanOfOldEpoch(context.world, view))
     return;
   const std::string& epoch = BindingOf(view).epoch();
   const bool claim = view.claim->execution_binding_id() == epoch;
   const bool plan = !IsApply(*view.claim) || EpochOfPlan(context.world, view) == epoch;
   findings.Expect(Property::kOldEpochAuthorizesNothing, claim && plan, [&] {
     return absl::StrCat(context.Name(), ": a Job is created for a ", claim ? "plan" : "claim",
-                        " of an epoch that is not in force any more");
+                        " from a retired epoch");
   });
 }
 
-// A binding that is installed has an epoch of its own, also when its components are old ones.
+// Every new binding needs a new epoch, even on a rollback.
 void InstalledBindingIsFresh(const CheckContext& context, Findings& findings) {
   const api::ExecutionBinding& is = BindingOf(context.after);
   if (SameMessage(BindingOf(context.before), is)) return;
   const bool fresh = is.epoch() != BindingOf(context.before).epoch() &&
                      EpochsOfPlans(context.world, context.before).count(is.epoch()) == 0;
   findings.Expect(Property::kOldEpochAuthorizesNothing, fresh, [&] {
-    return absl::StrCat(context.Name(), ": a binding is installed under the epoch of another");
+    return absl::StrCat(context.Name(), ": a new binding reuses an earlier epoch");
   });
 }
 
 // --- rotation-forgets-nothing ---
 
-// What a schema's new epoch left unnamed; empty when nothing was.
+// Describes the first item that a schema's rotation failed to record; empty if there is none.
 std::string Forgotten(const CheckContext& context) {
   const api::PtahSchemaStatus& before = context.before.schema->status();
   const api::PtahSchemaStatus& after = context.after.schema->status();
   const api::PendingBindingRetirement& record = after.pending_binding_retirement();
-  if (before.has_pending_binding_retirement()) return "an earlier rotation is not worked off";
+  if (before.has_pending_binding_retirement()) return "an earlier rotation is unfinished";
   if (after.has_plan()) return "the plan in status is still the old one";
   if (before.has_plan() &&
       (record.plan().name() != before.plan().name() || record.plan().uid() != before.plan().uid() ||
        record.plan().fingerprint() != before.plan().fingerprint())) {
-    return "its plan is not named";
+    return "its plan is not recorded";
   }
   if (after.has_pending_binding_retirement()) {
     const std::string& epoch = record.retired_epoch();
     if (epoch.empty() || (epoch != before.execution_binding().epoch() &&
                           epoch != before.active_operation().execution_binding_id() &&
                           epoch != before.plan().execution_binding_id())) {
-      return "the record describes no epoch that was left";
+      return "the retirement record names the wrong epoch";
     }
   }
   const auto names_job = [&](const std::string& type, const std::string& name,
@@ -119,37 +120,38 @@ std::string Forgotten(const CheckContext& context) {
       if (!MayHaveDispatched(claim)) return after.has_active_operation() ? "its claim stays" : "";
       const bool carried =
           context.after.proof != nullptr && context.after.proof->apply_operation_id() == claim.id();
-      return carried && named ? "" : "its Apply is carried by no record";
+      return carried && named ? "" : "its Apply is not recorded";
     }
     const sim::OperationTruth* operation = context.operation;
     if (operation == nullptr || operation->created == Count::kNone) return "";
-    return named && context.after.claim != nullptr ? "" : "its reading is not named";
+    return named && context.after.claim != nullptr ? "" : "its reading is not recorded";
   }
-  if (context.before.proof != nullptr && IsDoubt(context.before.proof->outcome()) &&
+  if (context.before.proof != nullptr && IsUnknownOutcome(context.before.proof->outcome()) &&
       context.before.proof->plan().execution_binding_id() == before.execution_binding().epoch() &&
       !context.before.proof->apply_job_name().empty()) {
     return names_job(api::operation::kApply, context.before.proof->apply_job_name(),
                      context.before.proof->apply_job_uid())
                ? ""
-               : "the Job of its unaccounted Apply is not named";
+               : "the Job of its unaccounted Apply is not recorded";
   }
   return "";
 }
 
-// Whether the manager could not read what a run of this binding reports: it speaks another
-// protocol, or means something else by stored state.
+// Whether the manager cannot read results from this binding, because the protocol or state version
+// differs.
 bool IsForeignTo(const api::ExecutionBinding& binding, const api::Configuration& configuration) {
   return binding.runner_protocol_version() != configuration.runner_protocol_version ||
          binding.controller_state_version() != configuration.controller_state_version;
 }
 
-// What ran under components that a manager does not understand leaves a doubt, whatever it reports.
-void RotatedRunIsDoubted(const CheckContext& context, Findings& findings) {
+// A run from an incompatible binding must be recorded as unknown.
+void IncompatibleRunIsUnknown(const CheckContext& context, Findings& findings) {
   if (!RetiresApply(context) || !MayHaveDispatched(*context.before.claim)) return;
   if (!IsForeignTo(BindingOf(context.before), *context.process().configuration)) return;
-  findings.Expect(Property::kRotationForgetsNothing, IsDoubt(OutcomeOf(context)), [&] {
-    return absl::StrCat(context.Name(),
-                        ": a manager of other components accounted a run, or let it go");
+  findings.Expect(Property::kRotationForgetsNothing, IsUnknownOutcome(OutcomeOf(context)), [&] {
+    return absl::StrCat(
+        context.Name(),
+        ": retired a run from an incompatible binding without recording it as unknown");
   });
 }
 
@@ -181,7 +183,7 @@ void RotationForgetsNothing(const CheckContext& context, Findings& findings) {
 
 // --- manager-identity-binds-nothing and changed-job-is-no-second-executor: another release ---
 
-// The manager image that the resource's plan says made it; empty when there is none.
+// Returns the manager image recorded in the resource's plan, or an empty string.
 std::string PlannedBy(const sim::World& world, const ResourceView& view) {
   if (view.schema != nullptr) return view.schema->status().plan().controller_image();
   const auto* plan = world.Get<api::PtahMigrationPlan>(view.key->namespace_,
@@ -194,12 +196,12 @@ const api::Job* JobOfClaim(const sim::World& world, const ResourceView& view) {
   return world.Get<api::Job>(view.key->namespace_, view.claim->job_name());
 }
 
-// Whether nothing but the manager's identity is new about a running Apply: it can be rebuilt.
+// Whether the Apply is running normally and this manager would build the same Job.
 bool CanBeRebuilt(const CheckContext& context, const api::Job& job) {
   const ResourceView& view = context.before;
   const api::ActiveOperation& claim = *view.claim;
   if (IsDeleting(view) || claim.lease_continuity_lost() || IsTerminal(job)) return false;
-  if (BuildsAnother(*context.process().configuration, job)) return false;
+  if (BuildsDifferentJob(*context.process().configuration, job)) return false;
   if (view.meta->generation() != ObservedGenerationOf(view)) return false;
   const api::Lease* lease = LeaseOf(context.world, claim.coordination_digest());
   if (context.operation == nullptr || lease == nullptr ||
@@ -207,16 +209,15 @@ bool CanBeRebuilt(const CheckContext& context, const api::Job& job) {
       EpochOf(*lease) != claim.lease_epoch()) {
     return false;
   }
-  // The pass itself created something it cannot tell the fate of.
+  // Such a pass may be unsure whether its own writes were stored.
   if (context.trace.create_sent || context.trace.faulted || context.trace.resumed) return false;
   if (EpochOfPlan(context.world, view) != claim.execution_binding_id()) return false;
   return PodsOf(context.world, job.metadata().uid()).size() <= 1 &&
-         !IsOverUnheard(context.world, *context.operation) &&
+         !IsOverdue(context.world, *context.operation) &&
          WhyNotJobOfClaim(context.world, context.trace.resource, job.metadata().uid()).empty();
 }
 
-// An upgrade that could read what a run reports waits for it: to give it up would cost somebody an
-// account for nothing.
+// An upgrade must wait for a run whose result it can read, to avoid a needless unknown outcome.
 void UpgradeWaitsForTheRun(const CheckContext& context, Findings& findings) {
   const api::Configuration& configuration = *context.process().configuration;
   const api::Job* job = JobOfClaim(context.world, context.before);
@@ -228,9 +229,9 @@ void UpgradeWaitsForTheRun(const CheckContext& context, Findings& findings) {
       JobWasChanged(context.world, context.trace.resource, *context.before.claim)) {
     return;
   }
-  const bool kept =
+  const bool retained =
       context.after.claim != nullptr && context.after.claim->id() == context.before.claim->id();
-  findings.Expect(Property::kRotationForgetsNothing, kept, [&] {
+  findings.Expect(Property::kRotationForgetsNothing, retained, [&] {
     return absl::StrCat(context.Name(), ": an upgrade gave up a run whose report it could read");
   });
 }
@@ -240,16 +241,18 @@ void ManagerIdentityBindsNothing(const CheckContext& context, Findings& findings
   if (!SameComponents(BindingOf(context.before), configuration)) return;
   const std::string planned_by = PlannedBy(context.world, context.before);
   if (!planned_by.empty() && planned_by != configuration.controller_image) {
-    const bool kept = BindingOf(context.before).epoch() == BindingOf(context.after).epoch();
-    findings.Expect(Property::kManagerIdentityBindsNothing, kept, [&] {
-      return absl::StrCat(context.Name(), ": a manager of the same components moved the epoch");
+    const bool retained = BindingOf(context.before).epoch() == BindingOf(context.after).epoch();
+    findings.Expect(Property::kManagerIdentityBindsNothing, retained, [&] {
+      return absl::StrCat(context.Name(),
+                          ": changed the epoch although only the manager image changed");
     });
-    // What was planned, and with it what was approved, is as good as before.
+    // The plan and its approval remain valid.
     if (context.before.claim == nullptr && PlanMoved(context.world, context.before).empty()) {
       findings.Expect(Property::kManagerIdentityBindsNothing,
                       PlanUidOf(context.before) == PlanUidOf(context.after), [&] {
-                        return absl::StrCat(context.Name(),
-                                            ": a manager of the same components dropped the plan");
+                        return absl::StrCat(
+                            context.Name(),
+                            ": dropped the plan although only the manager image changed");
                       });
     }
   }
@@ -262,45 +265,47 @@ void ManagerIdentityBindsNothing(const CheckContext& context, Findings& findings
       JobWasChanged(context.world, context.trace.resource, *context.before.claim)) {
     return;
   }
-  const bool kept =
+  const bool retained =
       context.after.claim != nullptr && context.after.claim->id() == context.before.claim->id();
-  findings.Expect(Property::kManagerIdentityBindsNothing, kept, [&] {
-    return absl::StrCat(context.Name(), ": a running Apply that only another build of the manager ",
-                        "made was given up");
+  findings.Expect(Property::kManagerIdentityBindsNothing, retained, [&] {
+    return absl::StrCat(context.Name(),
+                        ": abandoned a running Apply although only the manager image ", "changed");
   });
 }
 
-// What a write makes of a dispatched Apply whose Job another builder made, where that is not its
-// being left unknown; empty when nothing is wrong.
+// If this release builds a different Job, the Apply must stay dispatched or become unknown. Returns
+// the violation, or an empty string.
 std::string WrongWithUnconfirmed(const CheckContext& context) {
   if (RetiresApply(context)) {
-    return IsDoubt(OutcomeOf(context)) ? "" : "was accounted, or let go without a record";
+    return IsUnknownOutcome(OutcomeOf(context)) ? ""
+                                                : "was retired without being recorded as unknown";
   }
   const api::ActiveOperation& before = *context.before.claim;
   const api::ActiveOperation* after = context.after.claim;
-  const bool kept = after != nullptr && after->id() == before.id() &&
-                    after->job_name() == before.job_name() && MayHaveDispatched(*after);
-  return kept ? "" : "has a claim that may dispatch again";
+  const bool retained = after != nullptr && after->id() == before.id() &&
+                        after->job_name() == before.job_name() && MayHaveDispatched(*after);
+  return retained ? "" : "has a claim that may dispatch again";
 }
 
-// A release of the same components builds another Job than the one that runs.
-void ChangedJobLeavesADoubt(const CheckContext& context, Findings& findings) {
+// Covers a release that has the same components but builds Jobs differently.
+void ChangedJobBecomesUnknown(const CheckContext& context, Findings& findings) {
   const api::Configuration& configuration = *context.process().configuration;
   const api::Job* job = JobOfClaim(context.world, context.before);
   if (job == nullptr || !IsApply(*context.before.claim) ||
       !MayHaveDispatched(*context.before.claim) ||
       !SameComponents(BindingOf(context.before), configuration) ||
-      !BuildsAnother(configuration, *job)) {
+      !BuildsDifferentJob(configuration, *job)) {
     return;
   }
   const std::string wrong = WrongWithUnconfirmed(context);
   findings.Expect(Property::kChangedJobIsNoSecondExecutor, wrong.empty(), [&] {
-    return absl::StrCat(context.Name(), ": an Apply whose Job another builder made ", wrong);
+    return absl::StrCat(context.Name(), ": an Apply whose Job another release built differently ",
+                        wrong);
   });
 }
 
-// Nothing else is applied until that one is accounted for, or any other.
-void NothingAppliesBesideAnOpenApply(const CheckContext& context, Findings& findings) {
+// No Apply is dispatched while another Apply of the resource is unsettled.
+void OpenApplyBlocksDispatch(const CheckContext& context, Findings& findings) {
   if (!IsJobCreate(context.write.request) || !context.write.stored) return;
   const OperationTruth* created = OperationOfJob(context.world, context.write.request.key.name);
   if (created == nullptr || !created->mutating) return;
@@ -316,7 +321,7 @@ void NothingAppliesBesideAnOpenApply(const CheckContext& context, Findings& find
   }
 }
 
-// --- retired-reading-keeps-its-realm: what is worked off ---
+// --- retired-reading-keeps-its-realm ---
 
 void RetiredReadingKeepsItsRealm(const CheckContext& context, Findings& findings) {
   if (context.before.schema == nullptr || IsDeleting(context.before)) return;
@@ -328,13 +333,12 @@ void RetiredReadingKeepsItsRealm(const CheckContext& context, Findings& findings
   }
   const bool runs = MayStillRead(context, record.job().name(), record.job().uid());
   findings.Expect(Property::kRetiredReadingKeepsItsRealm, !runs, [&] {
-    return absl::StrCat(context.Name(), ": a reading of a retired epoch was let go while ",
+    return absl::StrCat(context.Name(), ": dropped a reading from a retired epoch while ",
                         record.job().name(), " can still reach the database");
   });
 }
 
-// wait-for-the-retired-reading: a retired reading that held the realm when a pass began to wait for
-// it holds it on.
+// A pass that waits for a retired reading must renew its Lease (wait-for-the-retired-reading).
 void RetiredReadingIsWaitedFor(const PassContext& context, Findings& findings) {
   const ResourceView& start = context.start;
   if (start.schema == nullptr || start.claim == nullptr || start.release != nullptr ||
@@ -356,16 +360,17 @@ void RetiredReadingIsWaitedFor(const PassContext& context, Findings& findings) {
     return;
   }
   const api::Lease* after = LeaseOf(context.end, claim.coordination_digest());
-  // Asked for the write too: where no time has passed, the times are equal without one.
+  // Also require the write: if no time has passed, the timestamps match without a renewal.
   const bool renewed = after != nullptr && context.trace.writes.Has(Write::kLeaseHeld) &&
                        after->spec().renew_time_ms() == context.WallMs();
   findings.Expect(Property::kRetiredReadingKeepsItsRealm, renewed, [&] {
     return absl::StrCat(context.Name(), ": waits for ", record.job().name(),
-                        " of a retired epoch without renewing its realm");
+                        " from a retired epoch without renewing its Lease");
   });
 }
 
-// work-off-the-retired-job: before the record forgets an Apply's Job that a proof carries.
+// A retired Apply's Job is cleared only after its Pods stop or the time to find it ends
+// (work-off-the-retired-job).
 void RetiredApplyIsProvenFirst(const CheckContext& context, Findings& findings) {
   if (!context.write.writes.Has(Write::kRetiredApplyEnded)) return;
   const auto& record = context.before.schema->status().pending_binding_retirement();
@@ -375,28 +380,29 @@ void RetiredApplyIsProvenFirst(const CheckContext& context, Findings& findings) 
       std::all_of(pods.begin(), pods.end(), [](const api::Pod* pod) { return HasStopped(*pod); });
   const bool given_up =
       proof.observe_after_ms() != 0 && context.WallMs() >= proof.observe_after_ms();
-  findings.Expect(
-      Property::kRotationForgetsNothing, record.job().uid().empty() ? given_up : stopped, [&] {
-        return absl::StrCat(context.Name(), ": the Job ", record.job().name(),
-                            record.job().uid().empty() ? " is given up on before its time is over"
-                                                       : " is forgotten while a Pod of it runs");
-      });
+  findings.Expect(Property::kRotationForgetsNothing,
+                  record.job().uid().empty() ? given_up : stopped, [&] {
+                    return absl::StrCat(context.Name(), ": the Job ", record.job().name(),
+                                        record.job().uid().empty()
+                                            ? " was abandoned before observeAfter"
+                                            : " was cleared while one of its Pods is running");
+                  });
 }
 
 }  // namespace
 
 void CheckRotationSent(const CheckContext& context, Findings& findings) {
   OldEpochAuthorizesNothing(context, findings);
-  NothingAppliesBesideAnOpenApply(context, findings);
+  OpenApplyBlocksDispatch(context, findings);
 }
 
 void CheckRotationChanged(const CheckContext& context, Findings& findings) {
   InstalledBindingIsFresh(context, findings);
   RotationForgetsNothing(context, findings);
-  RotatedRunIsDoubted(context, findings);
+  IncompatibleRunIsUnknown(context, findings);
   UpgradeWaitsForTheRun(context, findings);
   ManagerIdentityBindsNothing(context, findings);
-  ChangedJobLeavesADoubt(context, findings);
+  ChangedJobBecomesUnknown(context, findings);
   RetiredReadingKeepsItsRealm(context, findings);
   RetiredApplyIsProvenFirst(context, findings);
 }

@@ -1,4 +1,4 @@
-// Properties of states.
+// Checks the invariants that must hold in every reachable state.
 
 #include <algorithm>
 #include <map>
@@ -31,7 +31,7 @@ void OneJobUnderOneName(const sim::World& world, Findings& findings) {
       return absl::StrCat("more than one Job was stored for claim ", id);
     });
   }
-  // Proved by its test; what a run shows is held to it all the same.
+  // Unit tests establish this property, so no premise is counted here.
   if (repeated) {
     findings.Violate(Property::kNamesNeverRepeat,
                      [] { return std::string("two attempts reserved one Job name"); });
@@ -60,10 +60,10 @@ void OfClaim(const sim::World& world, const ResourceView& view, Findings& findin
 void PeopleWriteNoStatus(const sim::World& world, Findings& findings) {
   if (!world.truth.status_tampering_tried) return;
   findings.Expect(Property::kPeopleWriteNoStatus, !world.truth.status_tampered,
-                  [] { return std::string("somebody who is not the manager wrote a status"); });
+                  [] { return std::string("a user other than the manager wrote a status"); });
 }
 
-// A child that may send SQL right now.
+// Whether the operation's executor is running now.
 bool IsExecuting(const sim::World& world, const OperationTruth& operation) {
   for (const auto& run : world.runs) {
     if (run->operation_id == operation.id && run->state == sim::RunState::kRunning) return true;
@@ -76,7 +76,7 @@ bool IsExecuting(const sim::World& world, const OperationTruth& operation) {
 
 void OneExecutorPerRealm(const sim::World& world, Findings& findings) {
   if (world.truth.exclusion_ended) return;
-  // By realm, the one that executes in it.
+  // Keyed by realm.
   std::map<std::string, const OperationTruth*> executing;
   for (const auto& [id, operation] : world.truth.operations) {
     if (!operation.mutating || !IsExecuting(world, operation)) continue;
@@ -87,8 +87,7 @@ void OneExecutorPerRealm(const sim::World& world, Findings& findings) {
   }
 }
 
-// No statement of a file is committed twice: what all operations together committed of it is at
-// most what it has.
+// All operations together must not commit more statements than a file contains.
 void StaleReadingIsNoReplay(const sim::World& world, Findings& findings) {
   std::map<std::string, int32_t> committed;
   for (const auto& [id, operation] : world.truth.operations) {
@@ -106,7 +105,7 @@ void StaleReadingIsNoReplay(const sim::World& world, Findings& findings) {
   }
 }
 
-// Nor is a file run after somebody recorded it, whoever that was.
+// A file must not run again after it is recorded as applied.
 void RecordedFileIsNotRunAgain(const sim::World& world, Findings& findings) {
   for (const auto& database : world.truth.databases) {
     for (const sim::Database::File& file : database->files) {
@@ -118,8 +117,7 @@ void RecordedFileIsNotRunAgain(const sim::World& world, Findings& findings) {
   }
 }
 
-// What a schema's plan says is done once, unless the cluster itself starts the one Job's executor
-// again.
+// A schema's plan runs once, unless Kubernetes itself restarts the executor of its only Job.
 void PlanRunsOnce(const sim::World& world, Findings& findings) {
   for (const auto& database : world.truth.databases) {
     if (database->plan.empty()) continue;
@@ -132,7 +130,7 @@ void PlanRunsOnce(const sim::World& world, Findings& findings) {
   }
 }
 
-// Why what the operation changed is not the beginning of the plan's sequence; empty when it is.
+// Returns why the applied files are not a prefix of the plan, or an empty string.
 std::string OutOfSequence(const OperationTruth& operation, const api::PtahMigrationPlanSpec& plan) {
   bool open = false;  // A file before this one was not completed.
   size_t changed = 0;
@@ -143,7 +141,7 @@ std::string OutOfSequence(const OperationTruth& operation, const api::PtahMigrat
                      [&](const sim::FileEffect& file) { return file.version == version; });
     const bool touched =
         found != operation.effect.end() && (found->committed > 0 || found->recorded);
-    if (touched && open) return absl::StrCat("file ", version, " was run before its turn");
+    if (touched && open) return absl::StrCat("file ", version, " was run out of order");
     changed += touched ? 1 : 0;
     open |= found == operation.effect.end() || !found->recorded;
   }
@@ -172,13 +170,13 @@ void ApplyRunsItsPlansSequence(const sim::World& world, Findings& findings) {
   }
 }
 
-// What a schema Apply's Pod mounts is its plan, chunk by chunk.
+// The ConfigMaps mounted by a schema's Apply must equal the plan's chunks.
 void ProjectionIsExactlyItsPlan(const sim::World& world, const ResourceView& view,
                                 Findings& findings) {
   if (view.schema == nullptr || !IsApply(*view.claim) || view.claim->job_uid().empty()) return;
   const std::string& space = view.key->namespace_;
   const auto* plan = world.Get<api::PtahSchemaPlan>(space, view.schema->status().plan().name());
-  // A plan republished under the name is another one: the Pod has mounted what is gone.
+  // A plan recreated under the same name is not the one that the Pod mounted.
   if (plan == nullptr || plan->metadata().uid() != view.schema->status().plan().uid()) return;
   for (const auto& chunk : plan->spec().chunks()) {
     const auto* projection = world.Get<api::ConfigMap>(space, chunk.name());

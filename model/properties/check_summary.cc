@@ -21,7 +21,7 @@ namespace api = lifecycle::api;
 // Past the window in which a frame may still arrive (parse-the-frame).
 constexpr int64_t kPastTheWindowMs = 31'000;
 
-// What a pass recorded of the run.
+// The outcome that a pass recorded.
 struct Record {
   std::string outcome;
   std::vector<int64_t> applied;
@@ -32,7 +32,7 @@ const ResourceView ResourceOf(const sim::World& world, PassId id) {
   return ViewOf(entry == nullptr ? nullptr : entry->object);
 }
 
-// Returns what the pass records of the operation; nullopt when it still holds the claim.
+// Runs a pass and returns the recorded outcome, or nullopt if it records none.
 std::optional<Record> RecordOf(const sim::World& world, PassId id, const PassRunner& runner) {
   const std::string operation = ResourceOf(world, id).claim->id();
   const sim::World end = runner.Run(world, id);
@@ -58,7 +58,7 @@ sim::World WithLog(const sim::World& world, const std::string& pod_uid, std::str
   return changed;
 }
 
-// The same world, whose executor left this termination message.
+// Returns `world` with the Pod's termination message replaced.
 sim::World WithSummary(const sim::World& world, const api::Pod& pod, const std::string& message,
                        sim::Interner& interner) {
   sim::World changed = world;
@@ -74,7 +74,7 @@ sim::World WithSummary(const sim::World& world, const api::Pod& pod, const std::
 }
 
 bool SaysNoMore(const Record& less, const Record& more) {
-  if (IsDoubt(less.outcome)) return true;
+  if (IsUnknownOutcome(less.outcome)) return true;
   if (less.outcome != more.outcome) return false;
   return std::all_of(less.applied.begin(), less.applied.end(), [&](int64_t version) {
     return std::find(more.applied.begin(), more.applied.end(), version) != more.applied.end();
@@ -101,8 +101,8 @@ std::optional<std::string> CompareHarvests(const sim::World& fresh, PassId id,
   const std::optional<Record> with = RecordOf(later, id, runner);
   if (!with) return std::nullopt;
   const std::optional<Record> without = RecordOf(WithLog(later, uid, ""), id, runner);
-  if (!without) return "a run whose frame is missing for good is never recorded";
-  if (view.schema != nullptr && !IsDoubt(without->outcome)) {
+  if (!without) return "a run whose frame is permanently missing is never recorded";
+  if (view.schema != nullptr && !IsUnknownOutcome(without->outcome)) {
     return absl::StrCat("without its frame an Apply is recorded ", without->outcome);
   }
   if (!SaysNoMore(*without, *with)) {
@@ -113,17 +113,17 @@ std::optional<std::string> CompareHarvests(const sim::World& fresh, PassId id,
   other.set_operation_id(api::DigestOf("another attempt"));
   const std::optional<Record> refused =
       RecordOf(WithLog(later, uid, api::RenderFrame(other)), id, runner);
-  if (refused && !IsDoubt(refused->outcome)) {
+  if (refused && !IsUnknownOutcome(refused->outcome)) {
     return absl::StrCat("under a frame of another attempt the run is recorded ", refused->outcome);
   }
   std::optional<api::TerminationSummary> summary = SummaryOf(fresh, &found->second);
   if (!summary) return std::string();
   summary->mutable_migration()->set_outcome(api::report_outcome::kUnknown);
   summary->set_uncertain(true);
-  const std::optional<Record> beside =
+  const std::optional<Record> contradicted =
       RecordOf(WithSummary(later, pod, api::RenderSummary(*summary), interner), id, runner);
-  if (!beside || beside->outcome != with->outcome) {
-    return "a summary beside a valid frame decides what is recorded";
+  if (!contradicted || contradicted->outcome != with->outcome) {
+    return "the summary overrides a valid frame";
   }
   return std::string();
 }

@@ -1,5 +1,5 @@
-// What is judged of each write, and of each pass, in the order in which it comes; the judges
-// themselves stand in a file for each matter (judges.h).
+// Implements CheckPass: runs the checks of checks.h on a recorded pass, along with the general
+// checks of its verdicts, writes and reads.
 //
 // See: no-fault-no-doubt, docs/gate/properties.md.
 
@@ -30,16 +30,16 @@ void CheckVerdict(const CheckedVerdict& checked, const PassTrace& trace, bool pr
   const bool doubt = checked.verdict == Verdict::kUnaccounted;
   const bool account =
       checked.verdict == Verdict::kAccounted || checked.verdict == Verdict::kPartial;
-  // A probe stands behind a stop, so no-fault-no-doubt does not speak of it.
+  // A probe follows a crash, so no-fault-no-doubt does not apply.
   if (findings.faults() == 0 && !probe && (doubt || account)) {
     findings.Expect(Property::kNoFaultNoDoubt, !doubt, [&] {
       return absl::StrCat(api::ShortName(trace.resource),
-                          ": a run that nothing disturbed was recorded as unknown");
+                          ": recorded an unknown outcome although no fault was injected");
     });
   }
 }
 
-// The UID of the approval or acknowledgment that a write takes; empty when it takes none.
+// Returns the UID of the approval or acknowledgment that the write uses, or an empty string.
 std::string DecisionTaken(const CheckContext& context) {
   const WriteSet writes = context.write.writes;
   if (writes.Has(Write::kApprovalReserved))
@@ -51,22 +51,22 @@ std::string DecisionTaken(const CheckContext& context) {
   return claims ? context.after.claim->approval_ref().uid() : std::string();
 }
 
-// A list may be of a cache: what it shows is a candidate, and is read before it is taken.
+// Lists may come from the cache, so a decision must be read directly before it is used.
 void TakenFromAList(const CheckContext& context, Findings& findings) {
   const std::string taken = DecisionTaken(context);
   if (taken.empty() || context.trace.resumed) return;
   const std::vector<std::string>& read = context.trace.decisions;
   const bool seen = std::find(read.begin(), read.end(), taken) != read.end();
   findings.Expect(Property::kFailedReadProvesNothing, seen, [&] {
-    return absl::StrCat(context.Name(), ": takes a decision that it has not read directly");
+    return absl::StrCat(context.Name(),
+                        ": used an approval or acknowledgment without reading it directly");
   });
 }
 
-// Whether the pass has the claim's or the record's Job in hand when it writes: it read the report,
-// leaves it unread because the inputs moved (leave-results-of-moved-inputs-unread), or works off
-// what a rotation left (work-off-the-retired-job). Whoever refused the Job, or lost the realm under
-// it, passes none on.
-bool HasJobInHand(const CheckContext& context) {
+// Whether the pass accepted the Job as its own: it read the log, skipped it because the inputs
+// changed (leave-results-of-moved-inputs-unread), or cleared a retired Job
+// (work-off-the-retired-job). False if it rejected the Job or lost the Lease.
+bool AcceptedJob(const CheckContext& context) {
   const WriteSet writes = context.write.writes;
   if (context.trace.read_log || writes.Has(Write::kRetiredReadingEnded) ||
       writes.Has(Write::kRetiredApplyEnded))
@@ -75,30 +75,29 @@ bool HasJobInHand(const CheckContext& context) {
          context.before.meta->generation() != ObservedGenerationOf(context.before);
 }
 
-// What cleanup-of-own-jobs-only lets be cleaned is cleaned before the write that forgets it: nobody
-// comes back for it.
-void Cleaned(const CheckContext& context, Findings& findings) {
+// A Job eligible for cleanup must get its TTL before the last reference to it is removed.
+void DroppedJobHasTtl(const CheckContext& context, Findings& findings) {
   const api::ActiveOperation* claim = context.before.claim;
   const bool forgets = claim == nullptr ? context.write.writes.Has(Write::kRetiredApplyEnded)
                                         : context.after.claim == nullptr ||
                                               context.after.claim->job_name() != claim->job_name();
-  if (!forgets || !HasJobInHand(context) || IsDeleting(context.before) || context.trace.faulted)
+  if (!forgets || !AcceptedJob(context) || IsDeleting(context.before) || context.trace.faulted)
     return;
   const std::string& name =
       claim == nullptr ? context.before.proof->apply_job_name() : claim->job_name();
-  // A rotation leaves it to whoever works its record off (record-the-run-and-rotate).
+  // After a rotation, the retirement record still refers to the Job (record-the-run-and-rotate).
   if (context.after.schema != nullptr &&
       context.after.schema->status().pending_binding_retirement().job().name() == name) {
     return;
   }
   const auto* job = context.world.Get<api::Job>(context.trace.resource.namespace_, name);
   if (job == nullptr || !IsTerminal(*job) ||
-      !NotToBeCleaned(context, context.before, *job).empty()) {
+      !WhyNotCleanable(context, context.before, *job).empty()) {
     return;
   }
   findings.Expect(Property::kEveryWriteIsListed, job->spec().has_ttl_seconds_after_finished(), [&] {
     return absl::StrCat(context.Name(), ": ", name,
-                        " is forgotten without its cleanup TTL (job-cleanup-set)");
+                        " was dropped without a cleanup TTL (job-cleanup-set)");
   });
 }
 
@@ -110,9 +109,9 @@ void CheckWrite(const SentWrite& write, Findings& findings) {
       return absl::StrCat(api::ShortName(trace.resource), ": unlisted write to ",
                           api::ShortName(write.request.key));
     });
-    // What the server did not keep, nobody left out.
+    // Fields pruned by an old CRD are not the controller's omission.
     const std::string lack = sim::FieldsNotKept(context.world).empty()
-                                 ? LackOf(write.writes, write.before, write.after)
+                                 ? MissingFieldOf(write.writes, write.before, write.after)
                                  : "";
     findings.Expect(Property::kEveryWriteIsListed, lack.empty(),
                     [&] { return absl::StrCat(api::ShortName(trace.resource), ": ", lack); });
@@ -141,39 +140,39 @@ void CheckWrite(const SentWrite& write, Findings& findings) {
   CheckDecisionsChanged(context, findings);
   CheckLeaseChanged(context, findings);
   CheckOutcomeChanged(context, findings);
-  Cleaned(context, findings);
+  DroppedJobHasTtl(context, findings);
   CheckSummaryChanged(context, findings);
-  CheckDoubtChanged(context, findings);
+  CheckUnknownOutcomeChanged(context, findings);
   CheckRotationChanged(context, findings);
   CheckRecordChanged(context, findings);
-  CheckShownChanged(context, findings);
+  CheckConditionsChanged(context, findings);
 }
 
 void CheckReads(const PassContext& context, VerdictSet verdicts, Findings& findings) {
   if (context.trace.cached) {
     findings.Expect(Property::kFailedReadProvesNothing, !context.trace.cached_wrongly, [&] {
-      return absl::StrCat(context.Name(), ": a cache was asked for what has to be read directly");
+      return absl::StrCat(context.Name(),
+                          ": used the cache for an object that requires a direct read");
     });
   }
   if (!context.trace.read_failed) return;
-  // The one thing that may still be stored is an account, where all that it rests on was answered:
-  // whether its executor may still write is answered "yes" then, so the realm is not given back
+  // An outcome may still be stored if all its evidence was read. The controller must then assume
+  // that the executor can still write, and must not release the Lease
   // (docs/lifecycle/tables.md#may-a-migration-still-write).
   const bool accounts = verdicts.Has(Verdict::kAccounted) || verdicts.Has(Verdict::kPartial) ||
                         verdicts.Has(Verdict::kUnaccounted);
-  // A run that cannot be read any more is recorded as unknown, and rests on no Pod.
+  // An unreadable run is recorded as unknown, which needs no evidence from Pods.
   const bool unread =
       !verdicts.Has(Verdict::kAccounted) && !verdicts.Has(Verdict::kPartial) &&
       context.start.claim != nullptr &&
       (IsUnreadable(*context.trace.start, context.start, context.process()) ||
        JobWasChanged(*context.trace.start, context.trace.resource, *context.start.claim));
-  const bool rests = context.trace.evidence_read_failed && !unread;
-  const bool lapses = accounts && !rests && !verdicts.Has(Verdict::kRelease);
-  const bool stands =
+  const bool lacks_evidence = context.trace.evidence_read_failed && !unread;
+  const bool lapses = accounts && !lacks_evidence && !verdicts.Has(Verdict::kRelease);
+  const bool holds =
       !context.result.status.ok() || !context.trace.wrote_after_failed_read || lapses;
-  findings.Expect(Property::kFailedReadProvesNothing, stands, [&] {
-    return absl::StrCat(context.Name(),
-                        ": a read was not answered, and it goes on as if it had been");
+  findings.Expect(Property::kFailedReadProvesNothing, holds, [&] {
+    return absl::StrCat(context.Name(), ": ignored a failed read and continued to write");
   });
 }
 
@@ -211,7 +210,7 @@ CheckedPass CheckPass(const PassRecord& record, Findings& findings,
   CheckReads(context, verdicts, findings);
   CheckRecoveryEnded(context, findings);
   CheckRefusalsEnded(context, findings);
-  checked.used_stale_census = ClaimedByAnOldCensus(context);
+  checked.used_stale_census = ClaimedByStaleCensus(context);
   return checked;
 }
 

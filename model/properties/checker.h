@@ -1,8 +1,7 @@
-// The judge: holds every write, every pass and every state to the properties (properties.h).
+// Entry points of the property checker, for passes, simulation steps and states.
 //
-// It sees what was sent and what was stored, the world around it and the truth; it never sees what
-// the code says of itself. Verdicts are judged in verdict.h; what stands here are the properties of
-// docs/gate/properties.md, each in a function of its name.
+// Checks use requests, stored objects and the simulator's ground truth. They never rely on the
+// controller's logs. Results are reported to a Findings object; properties.h lists the properties.
 //
 // See: docs/gate/properties.md, docs/gate/properties.md#verdicts.
 
@@ -41,48 +40,47 @@ struct CheckedPass {
 CheckedPass CheckPass(const PassRecord& record, Findings& findings,
                       const PassCheckOptions& options);
 
-// Judges what a Pod is made of that the Job controller starts in this step (judge_pods.cc).
+// Checks each Pod created between `before` and `after` against its admission snapshot.
 void CheckPods(const sim::World& before, const sim::World& after, Findings& findings);
 
-// Judges what a person was let do in this step (judge_decisions.cc).
+// Checks any approval or acknowledgment that the user action `act` created.
 void CheckAct(const sim::World& before, const sim::World& after, const sim::WorldStep& act,
               Findings& findings);
 
-// Returns how the run of an operation has ended so far, by the truth, such as "it never ran". Two
-// histories with the same view and different ends are what earns a doubt (doubt-is-earned).
+// Describes the true outcome of an operation so far, such as "it never ran". An unknown outcome is
+// justified if two states look the same to the controller but differ in this value
+// (doubt-is-earned).
 std::string EndOf(const sim::World& world, const sim::OperationTruth& operation);
 
-// Judges a state by itself.
+// Checks the invariants of one state.
 void CheckState(const sim::World& world, Findings& findings);
 
-// Returns the property under which a state that recovery never leaves is reported.
+// Returns the liveness property to report if the system cannot recover from `world`.
 Property RecoveryPropertyOf(const sim::World& world);
 
-// Whether an account is open: a mutating claim, a proof, an unresolved run, an owed release, or
-// what a rotation or a deletion still has to do.
+// Whether any resource has an Apply claim, a proof, an unresolved run, a pending Lease release, or
+// an unfinished rotation or deletion.
 bool AccountOpen(const sim::World& world);
-// Whether a decision stands that nobody has used and that is not stale: what it lets run is still
-// to come (spent-and-retired-asks-again).
+// Whether an approval exists that is not consumed, stale or being deleted.
 bool DecisionOpen(const sim::World& world);
-// Whether nothing is left to do before a person acts, and every resource shows why: it is
-// suspended, with what a run left or without, asks for an approval that nobody has given and
-// admission would take, is forbidden to run its plan, stands refused by its realm, or has to write
-// what no manager may
-// (every-proof-completes, grant-is-noticed, spent-and-retired-asks-again).
+// Whether resources exist and each is legitimately waiting for a user: it is suspended, awaits
+// approval, is blocked by its policy, realm or database URL, waits for a Pod on a lost node, or has
+// its writes persistently rejected.
 bool WaitsForPeople(const sim::World& world, const sim::Actors& actors);
 
-// Returns how a person could settle an unresolved run, such as "repair or acknowledge"; empty when
-// none stands.
+// Returns how a user can settle an unresolved run, such as "repair or acknowledge", or an empty
+// string if there is none.
 std::string HelpFor(const sim::World& world);
 
-// Which readings belong to the run of a scenario.
+// Selects the read-only operations that a scenario explores.
 enum class Readings : uint8_t {
-  kOfRuns,   // Those that an Apply leads to.
-  kOfChain,  // Those of the chain too that the run begins in.
+  kOfRuns,   // Only those that follow from an Apply.
+  kOfChain,  // Also the sequence in progress when the scenario starts.
   kAll,
 };
 
-// Whether the run of a scenario has ended: the claim after the last one to be followed is stored.
+// Whether exploration stops at `world`: either more than `operations` Applies were claimed, or
+// everything is settled and only work outside `readings` remains.
 bool HasEnded(const sim::World& world, int operations, Readings readings);
 
 }  // namespace model

@@ -1,4 +1,5 @@
-// The judges of writes and passes, a file for each matter. Private to the judge (judge.h).
+// The individual property checks and their shared helpers, grouped by source file. Each property is
+// checked in exactly one file. Code outside this directory should use checker.h.
 
 #ifndef MODEL_PROPERTIES_CHECKS_H_
 #define MODEL_PROPERTIES_CHECKS_H_
@@ -9,10 +10,11 @@
 
 namespace model {
 
-// `OfState`: of every state; `Sent`: of every write that was sent; `Stored`: of every one that was
-// stored; `Changed`: of every one that changed the resource itself; `Ended`: of a pass.
+// The suffix of a check shows when it runs: `OfState` in every state, `OfAct` after a user action,
+// `Sent` for every write request, `Stored` for every stored write, `Changed` for every stored
+// update of the resource itself, and `Ended` for every completed pass.
 
-// One Job for one authorized claim (judge_dispatch.cc).
+// Job dispatch (check_dispatch.cc).
 void CheckDispatchOfState(const sim::World& world, const ResourceView& view, Findings& findings);
 void CheckDispatchSent(const CheckContext& context, Findings& findings);
 void CheckDispatchStored(const CheckContext& context, Findings& findings);
@@ -22,29 +24,26 @@ void CheckDispatchChanged(const CheckContext& context, Findings& findings);
 void CheckDispatchedTemplate(const ResourceView& view, const lifecycle::api::Job& sent,
                              const std::string& digest, Findings& findings);
 
-// What authorizes it: plan, policy and one decision (judge_authorization.cc).
+// Authorization by plan, policy and approval (check_authorization.cc).
 void CheckAuthorizationOfState(const sim::World& world, Findings& findings);
-// An approval of the resource's plan was admitted.
 void CheckAuthorizationOfAct(const sim::World& before, const sim::World& after,
                              const sim::WorldStep& act, Findings& findings);
 void CheckAuthorizationStored(const CheckContext& context, Findings& findings);
 void CheckAuthorizationChanged(const CheckContext& context, Findings& findings);
 void CheckAuthorizationEnded(const PassContext& context, Findings& findings);
-// Returns why neither the policy nor a decision lets the resource's plan run, `approved` or not;
-// empty when one does.
+// Returns why the policy forbids the resource's plan, given whether it is `approved`, or an empty
+// string if it may run.
 std::string NotPermitted(const sim::World& world, const ResourceView& resource, bool approved);
-// Returns why the plan that the resource names, or its claim carries out, is not what would be
-// planned now, by everything it was made from; empty when it is.
+// Returns why the resource's plan is outdated, or an empty string if its inputs are unchanged.
 std::string PlanMoved(const sim::World& world, const ResourceView& resource);
-// Whether what a schema's plan would be handed over in is what the manager made of it, or is still
-// to be made. Where something else stands there, nobody can use the plan
+// Whether the plan can be projected: no foreign ConfigMap has the name of one of its chunks
 // (give-up-an-occupied-projection).
-bool CanBeHandedOver(const sim::World& world, const ResourceView& resource);
-// Returns why a person has to look at what a History read, before anything is planned from it or
-// settled by it (classify-the-history); empty when nobody has to.
+bool CanBeProjected(const sim::World& world, const ResourceView& resource);
+// Returns why a migration history needs user intervention (classify-the-history), or an empty
+// string.
 std::string HistoryRefused(const sim::World& world, const sim::Reading& reading);
 
-// What becomes of an approval when its plan goes (judge_decisions.cc).
+// Use and expiry of approvals (check_decisions.cc).
 void CheckDecisionsStored(const CheckContext& context, Findings& findings);
 void CheckDecisionsChanged(const CheckContext& context, Findings& findings);
 // Expects each approval or acknowledgment created by `act` to name the user who sent it, whatever
@@ -52,12 +51,12 @@ void CheckDecisionsChanged(const CheckContext& context, Findings& findings);
 void ExpectAuthenticAuthor(Property property, const sim::World& before, const sim::World& after,
                            const sim::WorldStep& act, Findings& findings);
 
-// Whether what stands under a reading's name may still read its database: the Job may start a Pod,
-// or one of its Pods, which outlive it, has not stopped and is within the bound of its own clock.
+// Whether a read-only Job may still access its database: it can start a Pod, or one of its Pods has
+// neither stopped nor passed its deadline.
 bool MayStillRead(const CheckContext& context, const std::string& job_name,
                   const std::string& job_uid);
 
-// Who holds the realm, and when it is given back (judge_lease.cc).
+// Leases (check_lease.cc).
 void CheckLeaseStored(const CheckContext& context, Findings& findings);
 void CheckLeaseChanged(const CheckContext& context, Findings& findings);
 void CheckLeaseEnded(const PassContext& context, Findings& findings);
@@ -73,77 +72,75 @@ const lifecycle::api::Lease* AwaitedLease(const PassContext& context);
 // or nullopt if it was not required to.
 std::optional<std::string> ProofRenewalError(const PassContext& context);
 
-// The account of a run (judge_outcome.cc).
+// Outcomes of Applies (check_outcome.cc).
 void CheckOutcomeStored(const CheckContext& context, Findings& findings);
 void CheckOutcomeChanged(const CheckContext& context, Findings& findings);
 // Whether a write to a PtahSchema sets or changes status.applied.
 bool AttributesApply(const CheckContext& context);
 // Returns why `resource` may not set a cleanup TTL on `job`, or an empty string if it may.
-std::string NotToBeCleaned(const CheckContext& context, const ResourceView& resource,
-                           const lifecycle::api::Job& job);
+std::string WhyNotCleanable(const CheckContext& context, const ResourceView& resource,
+                            const lifecycle::api::Job& job);
 
 // Outcomes taken from a termination summary (check_summary.cc).
 void CheckSummaryChanged(const CheckContext& context, Findings& findings);
 
-// Whether a claim's run cannot be read any more, whatever it reports: its inputs or its binding
-// moved, its realm changed hands, its resource goes, or its Job is another one. The view has a
-// claim.
+// Whether the claim's result must be ignored because its inputs or binding changed, it lost its
+// Lease, or the resource is being deleted. `view` must have a claim.
 bool IsUnreadable(const sim::World& world, const ResourceView& view, const sim::Process& process);
 
-// Whether somebody else than a manager has written on the spec of the Job under the name of a
-// resource's claim, or put another one there, so that its Pods prove nothing.
+// Whether the claim's Job was replaced or its spec was edited, so its Pods are not valid evidence.
 bool JobWasChanged(const sim::World& world, const lifecycle::api::Key& resource,
                    const lifecycle::api::ActiveOperation& claim);
 
-// Returns why there is no report to take the outcome of the claim's run from; empty when there is
+// Returns why the claim's run has no trustworthy frame or summary, or an empty string if it has
 // one.
 std::string MissingReport(const CheckContext& context);
 
-// Deletion, suspension, records that go, fences and retries (judge_lifecycle.cc).
+// Deletion, suspension, version skew and retries (check_lifecycle.cc).
 void CheckLifecycleSent(const CheckContext& context, Findings& findings);
 void CheckLifecycleStored(const CheckContext& context, Findings& findings);
 void CheckLifecycleEnded(const PassContext& context, Findings& findings);
 
-// Execution bindings and what an epoch leaves behind (judge_rotation.cc).
+// Rotation of execution bindings (check_rotation.cc).
 void CheckRotationSent(const CheckContext& context, Findings& findings);
 void CheckRotationChanged(const CheckContext& context, Findings& findings);
 void CheckRotationEnded(const PassContext& context, Findings& findings);
 
-// Whether a doubt was needed; whether people hear of a refusal that lasts (judge_doubt.cc).
-void CheckDoubtChanged(const CheckContext& context, Findings& findings);
+// Unknown outcomes and persistent rejections (check_unknown_outcome.cc).
+void CheckUnknownOutcomeChanged(const CheckContext& context, Findings& findings);
 void CheckRefusalsEnded(const PassContext& context, Findings& findings);
 
-// Who may claim a realm, and what becomes of a refusal (judge_realm.cc).
+// Admission to realms (check_realm.cc).
 void CheckRealmEnded(const PassContext& context, Findings& findings);
-// Whether the pass wrote a claim that a census of the store would have refused, and that of its
-// process's caches did not (take-the-census-from-the-cache).
-bool ClaimedByAnOldCensus(const PassContext& context);
+// Whether the pass wrote a claim that only its stale cache allowed
+// (take-the-census-from-the-cache).
+bool ClaimedByStaleCensus(const PassContext& context);
 void CheckRealmState(const sim::World& world, Findings& findings);
-// Whether the resource stands refused by its realm, and shows the reason that is true.
-bool StandsRefused(const sim::World& world, const ResourceView& view);
+// Whether the realm refuses the resource and its status reports the correct reason.
+bool IsRefusedByRealm(const sim::World& world, const ResourceView& view);
 
-// What a claim leaves; an unresolved run's record, its copy, and what settles it (judge_record.cc).
+// Outcome records, their copies and acknowledgments (check_record.cc).
 void CheckRecordOfState(const sim::World& world, const ResourceView& view, Findings& findings);
 void CheckRecordChanged(const CheckContext& context, Findings& findings);
 void CheckAcknowledgmentStored(const CheckContext& context, Findings& findings);
 void CheckAcknowledgmentOfAct(const sim::World& before, const sim::World& after,
                               const sim::WorldStep& act, Findings& findings);
 
-// What a Job is told of what its resource says (judge_told.cc).
+// Job configuration (check_job_config.cc).
 void CheckJobConfigSent(const CheckContext& context, Findings& findings);
 
-// What its conditions tell whoever reads them (judge_shown.cc).
-void CheckShownChanged(const CheckContext& context, Findings& findings);
+// Status conditions (check_conditions.cc).
+void CheckConditionsChanged(const CheckContext& context, Findings& findings);
 
-// Whether the pass began with state of a newer version than its manager knows: it leaves all as it
-// is then.
+// Whether the resource had a state version that the manager does not support when the pass began.
 bool StartsNewer(const PassTrace& trace);
 
-// What a state still has to come back from (judge_recovery.cc).
+// Liveness (check_recovery.cc).
 void CheckRecoveryEnded(const PassContext& context, Findings& findings);
 void CheckRecoveryStored(const CheckContext& context, Findings& findings);
 // Whether the realm is held for the schema's proof, under the epoch that its record names.
 bool HoldsProofsRealm(const sim::World& world, const ResourceView& schema);
+// Counts the premise of each liveness property that applies to the resource.
 void PremisesOfRecovery(const sim::World& world, const ResourceView& view, Findings& findings);
 
 }  // namespace model

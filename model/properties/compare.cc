@@ -8,7 +8,7 @@ namespace model {
 namespace {
 
 namespace api = lifecycle::api;
-// The first so many views are all compared, and one in so many after them.
+// The first kViewsAll distinct views are all compared, then one in kViewShare.
 constexpr size_t kViewsAll = 32;
 constexpr uint64_t kViewShare = 16;
 
@@ -48,19 +48,19 @@ void Comparer::Scramble(const sim::World& world, Findings& findings) {
     const sim::World fresh = Stopped(world, process, digest_);
     const sim::World scrambled = Scrambled(fresh, interner_);
     for (size_t work = 0; work < fresh.processes[process].work.size(); ++work) {
-      const Conclusion told = ConclusionOf(runner_, fresh, {process, work});
+      const Conclusion original = ConclusionOf(runner_, fresh, {process, work});
       const Conclusion other = ConclusionOf(runner_, scrambled, {process, work});
-      findings.Expect(Property::kPhasesDecideNothing, told == other, [&] {
+      findings.Expect(Property::kPhasesDecideNothing, original == other, [&] {
         std::string text =
             absl::StrCat(api::ShortName(fresh.processes[process].work[work].resource),
-                         ": with other reasons and phases a pass concludes otherwise:");
+                         ": changing only phases and condition reasons changes the verdicts:");
         for (int verdict = 0; verdict < kVerdictCount; ++verdict) {
           const Verdict one = static_cast<Verdict>(verdict);
-          if (told.verdicts.Has(one) == other.verdicts.Has(one)) continue;
-          absl::StrAppend(&text, told.verdicts.Has(one) ? " no " : " ", VerdictName(one));
+          if (original.verdicts.Has(one) == other.verdicts.Has(one)) continue;
+          absl::StrAppend(&text, original.verdicts.Has(one) ? " no " : " ", VerdictName(one));
         }
-        if (told.cleans != other.cleans) {
-          absl::StrAppend(&text, told.cleans ? " no " : " ", "cleanup");
+        if (original.cleans != other.cleans) {
+          absl::StrAppend(&text, original.cleans ? " no " : " ", "cleanup");
         }
         return text;
       });

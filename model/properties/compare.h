@@ -1,21 +1,12 @@
-// Comparisons: what one pass, or one webhook, does with a thing and with a variation of it. Only
-// here the code under test is asked what it makes of a thing, and always twice.
+// Differential checks, which run the code under test twice and compare the results.
 //
-//  - phases-decide-nothing: a fresh process concludes and cleans up the same when every condition
-//    reason and every phase says something else.
-//  - summary-says-no-more: a run is accounted the same from its frame and from the summary that
-//    stands in for it, or less is said; a frame that is refused, or a summary beside a frame,
-//    changes nothing.
-//  - controller-and-webhook-agree: the webhook admits a Job exactly when the controller's own match
-//    accepts it, for every Job that is reached and the one-field variations of one of each kind, at
-//    the create and at the cleanup TTL.
-//  - all-before-the-mark, in part: the Job is sent with the Pod template that the snapshot of its
-//    mark digests.
+// phases-decide-nothing reruns a pass with different phases and condition reasons.
+// summary-says-no-more reruns it with a missing or invalid result frame. lapse-by-own-watch reruns
+// a takeover against a renewed Lease. controller-and-webhook-agree validates a Job, and
+// single-field variations of it, with both the webhook and the controller.
 //
-// summary-says-no-more and phases-decide-nothing cost further passes, so they are asked of a
-// sample: once for each view of the world, the first of them all and then a fixed share, chosen by
-// digest and never by chance. A replay compares everything, so that what it shows does not depend
-// on the sample.
+// Reruns are expensive, so exploration checks a deterministic sample. A replay checks everything,
+// so that its result does not depend on the sample.
 //
 // See: lapse-by-own-watch, summary-says-no-more, controller-and-webhook-agree,
 // phases-decide-nothing, docs/gate/properties.md.
@@ -39,28 +30,25 @@ namespace model {
 
 struct CompareOptions {
   sim::DigestOptions digest;
-  // controller-and-webhook-agree is asked of variations of Jobs, not of Jobs alone.
+  // Whether controller-and-webhook-agree also checks single-field variations of Jobs.
   bool vary_jobs = true;
 };
 
 class Comparer {
  public:
-  // All outlive the comparer. `webhook` is asked beside the controller's match; `runner` runs the
-  // further passes.
+  // `interner`, `webhook` and `runner` must outlive this object. `runner` executes the reruns.
   Comparer(sim::Interner& interner, const lifecycle::api::Admission& webhook,
            const PassRunner& runner, const CompareOptions& options);
 
-  // From now on everything is compared, or the sample again.
+  // Disables sampling if `all` is true.
   void CompareAll(bool all) { all_ = all; }
 
-  // Compares what a fresh process does in this state, and the Jobs that stand in it.
+  // Runs the comparisons for a state: Job cleanup, phases and result frames.
   void OfState(const sim::World& world, Findings& findings);
-  // Compares how the two ends judge a Job that is being created, and a takeover with the same of a
-  // Lease that is not lapsed.
+  // Runs the comparisons for a write that creates a Job or takes over a Lease.
   void OfWrite(const SentWrite& write, Findings& findings);
 
-  // The Jobs that controller-and-webhook-agree was asked about, by kind, such as "create Plan" and
-  // "cleanup of a retired Plan".
+  // Returns the kinds of Job request compared so far, such as "create Plan".
   const std::set<std::string>& compared_jobs() const { return compared_; }
 
  private:
@@ -69,15 +57,15 @@ class Comparer {
   void Harvests(const sim::World& world, Findings& findings);
   void Takeover(const SentWrite& write, Findings& findings);
   void Create(const SentWrite& write, Findings& findings);
-  // One stored Job that a record of the resource names, and who would ask for its cleanup.
+  // A request by `sender` to set the cleanup TTL on a Job of `resource`.
   struct Cleanup {
     const sim::World& world;
     const sim::Entry& resource;
     const sim::Entry& job;
     const std::string& sender;
-    bool vary;  // Its one-field variations too.
+    bool vary;  // Whether to check variations too.
   };
-  // Whether Jobs of this shape are still to be varied: one of each is enough.
+  // Whether to check variations of this Job. When sampling, true only once per `shape`.
   bool MayVary(const std::string& shape);
   void CleanupTtl(const Cleanup& cleanup, Findings& findings);
   void CleanupTtls(const sim::World& world, Findings& findings);
@@ -87,7 +75,7 @@ class Comparer {
   const PassRunner& runner_;
   const sim::DigestOptions digest_;
   const bool vary_jobs_;
-  const sim::ApiServer bare_;  // Asks no webhook.
+  const sim::ApiServer bare_;  // An API server without webhooks.
   bool all_ = false;
   std::set<std::pair<uint64_t, uint64_t>> views_;
   size_t takeovers_ = 0;
@@ -97,20 +85,17 @@ class Comparer {
   std::set<std::string> compared_;
 };
 
-// The passes of phases-decide-nothing, summary-says-no-more and lapse-by-own-watch
-// (compare_passes.cc).
-
-// Returns `world` with every condition reason and every phase saying something else. A phase Failed
-// stays, since it paces a retry (decide-without-phases).
+// Returns `world` with all condition reasons and phases replaced. Phase Failed is preserved because
+// it controls retry delays (decide-without-phases).
 sim::World Scrambled(const sim::World& world, sim::Interner& interner);
 
-// What a pass concludes, and whether it cleans up after a Job (job-cleanup-set), which is no
-// verdict.
+// The verdicts of a pass, and whether it set a Job's cleanup TTL.
 struct Conclusion {
   VerdictSet verdicts;
   bool cleans = false;
   friend bool operator==(const Conclusion&, const Conclusion&) = default;
 };
+// Runs a pass without faults and returns its conclusion.
 Conclusion ConclusionOf(const PassRunner& runner, const sim::World& world, PassId id);
 
 }  // namespace model

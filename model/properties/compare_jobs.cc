@@ -1,6 +1,4 @@
-// controller-and-webhook-agree: the webhook and the controller's own match, asked about every Job
-// that is reached, and about the one-field variations of one Job of each kind, at its create and at
-// its cleanup TTL.
+// Checks controller-and-webhook-agree when a Job is created and when it may get its cleanup TTL.
 
 #include <memory>
 #include <string>
@@ -43,8 +41,8 @@ std::string Disagreement(bool webhook, const std::string& what, const absl::Stat
                       what.empty() ? "nothing changed" : what, ": ", refusal.message());
 }
 
-// Shows `visit` the Job itself and, when `vary`, every variation that is still the object of its
-// name.
+// Visits the Job and, if `vary` is set, each single-field variation with the same name and
+// namespace.
 void ForEachJob(const api::Job& job, bool vary,
                 absl::FunctionRef<void(const std::string& path, const api::Job& variation)> visit) {
   visit("", job);
@@ -59,15 +57,15 @@ void ForEachJob(const api::Job& job, bool vary,
       });
 }
 
-// Lends a message to a reader that does not keep it.
+// Returns a non-owning pointer. The callee must not retain it.
 api::MessagePtr Lent(const google::protobuf::Message& message) {
   return {std::shared_ptr<void>(), &message};
 }
 
-// A world in which one Job stands as a variation of itself.
-class ReaderBeside final : public api::DirectReader {
+// Reads from a world with one Job replaced.
+class OverlayReader final : public api::DirectReader {
  public:
-  ReaderBeside(const sim::World& world, const api::Key& key, api::AnyStored job)
+  OverlayReader(const sim::World& world, const api::Key& key, api::AnyStored job)
       : world_(world), key_(key), job_(std::move(job)) {}
 
   api::AnyStored Read(const api::Key& key) const override {
@@ -88,7 +86,7 @@ class ReaderBeside final : public api::DirectReader {
   const api::AnyStored job_;
 };
 
-// The controller's match of a Job it would have sent, as it is sent and as it would read it back.
+// The controller's validation of a Job, both at creation and when reading it back.
 absl::Status MatchOfCreate(const lifecycle::dispatch::ClaimContext& context, const api::Job& stored,
                            const api::Job& expected) {
   absl::Status match = lifecycle::dispatch::HoldToBuilt(lifecycle::rules::JobAsker::kWebhookCreate,
@@ -98,8 +96,7 @@ absl::Status MatchOfCreate(const lifecycle::dispatch::ClaimContext& context, con
                     : match;
 }
 
-// The controller's match of a Job whose cleanup TTL is asked for: of a live claim's or of a retired
-// one that a record names.
+// The controller's validation of an active or retired Job before setting its TTL.
 absl::Status MatchOfCleanup(const ResourceView& view, const api::Job& job) {
   const bool retired =
       view.schema != nullptr &&
@@ -119,9 +116,8 @@ absl::Status MatchOfCleanup(const ResourceView& view, const api::Job& job) {
                                              ContextOf(view), job);
 }
 
-// What tells one kind of Job from another: what it does, for which spec, under which binding, and
-// who built it. Two of a kind differ in names and instants, so what is wrong with one variation of
-// the one is wrong with the other's.
+// Returns a key shared by Jobs that differ only in names and timestamps. Varying one of them is
+// enough.
 std::string ShapeOf(const ResourceView& view, const std::string& what, const api::Job& job) {
   const auto& annotations = job.metadata().annotations();
   const auto image = annotations.find(api::annotation::kControllerImage);
@@ -130,14 +126,14 @@ std::string ShapeOf(const ResourceView& view, const std::string& what, const api
                       image == annotations.end() ? "" : image->second);
 }
 
-// What runs in a Job that the resource names: "Plan", "a retired Plan".
+// Returns the Job's operation, such as "Plan" or "a retired Plan".
 std::string KindOf(const ResourceView& view, const api::Job& job) {
   if (view.schema != nullptr) {
     const api::RetiredJob& retired = view.schema->status().pending_binding_retirement().job();
     if (retired.name() == job.metadata().name())
       return absl::StrCat("a retired ", retired.operation());
   }
-  return view.claim == nullptr ? "nobody" : view.claim->type();
+  return view.claim == nullptr ? "no operation" : view.claim->type();
 }
 
 // Whether a record of the resource names this Job, UID included.
@@ -154,11 +150,10 @@ bool Comparer::MayVary(const std::string& shape) {
   return vary_jobs_ && (all_ || varied_.insert(shape).second);
 }
 
-// The webhook is asked by itself, which costs a fraction of a whole admission. Only where the two
-// disagree does it matter whether the server would have refused the Job anyway.
+// Calling only the webhook is much cheaper than full admission. On a disagreement, built-in
+// admission runs too, to exclude Jobs that the API server would reject anyway.
 void Comparer::Create(const SentWrite& write, Findings& findings) {
-  // A pass that stood sends what fitted the world that it knew; the webhook judges by the one that
-  // is.
+  // A resumed pass and the webhook may legitimately see different states.
   if (!IsJobCreate(write.request) || write.trace.resumed) return;
   const sim::World& world = *write.world_before;
   const api::Key& key = write.request.key;
@@ -210,7 +205,7 @@ void Comparer::CleanupTtl(const Cleanup& cleanup, Findings& findings) {
       [&](const std::string& what, const api::Job& job) {
         if (job.spec().has_ttl_seconds_after_finished() ||
             !job.metadata().resource_version().empty()) {
-          return;  // One that has its TTL, or what no store holds.
+          return;  // It already has a TTL, or could not be stored.
         }
         auto next = std::make_shared<api::Job>(job);
         next->mutable_spec()->set_ttl_seconds_after_finished(lifecycle::rules::kCleanupTtlSeconds);
@@ -220,7 +215,7 @@ void Comparer::CleanupTtl(const Cleanup& cleanup, Findings& findings) {
         review.before = Lent(job);
         review.after = next;
         review.sender = cleanup.sender;
-        const ReaderBeside reader(world, key, {review.before, stored.version});
+        const OverlayReader reader(world, key, {review.before, stored.version});
         const bool admitted = webhook_.Review(review, reader).status.ok();
         const absl::Status match = MatchOfCleanup(view, job);
         if (admitted != match.ok()) {

@@ -1,5 +1,4 @@
-// That the webhook is compared with the controller on every kind of Job
-// (controller-and-webhook-agree).
+// Tests that controller-and-webhook-agree covers every kind of Job.
 
 #include <gtest/gtest.h>
 
@@ -37,7 +36,7 @@ TEST(CompareJobsTest, EveryJobOfAMigration) {
                                    "cleanup of Resolve", "cleanup of Verify"}));
 }
 
-TEST(CompareJobsTest, WhatARotationLeaves) {
+TEST(CompareJobsTest, RetiredJobs) {
   const std::set<std::string> held = ComparedIn("schema-upgraded");
   for (const char* kind : {"Observe", "Plan", "Apply"}) {
     EXPECT_EQ(held.count(absl::StrCat("cleanup of a retired ", kind)), 1u) << kind;

@@ -1,5 +1,4 @@
-// A world in which every condition reason and every phase says something else
-// (phases-decide-nothing).
+// Helpers for rerunning a pass with altered phases and condition reasons (phases-decide-nothing).
 
 #include <cstdint>
 #include <memory>
@@ -16,7 +15,7 @@ namespace {
 namespace api = lifecycle::api;
 
 constexpr char kOtherReason[] = "SaysSomethingElse";
-// Tells this recipe from those of the API server's changes (sim/apiserver/interner.h).
+// Distinguishes these cache keys from the API server's (sim/apiserver/interner.h).
 constexpr uint64_t kScrambleRecipe = 0x5C4A;
 
 template <class Conditions>

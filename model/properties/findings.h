@@ -1,4 +1,5 @@
-// Where judges put what they find: the engine's Run or Visit, under the properties' own names.
+// Findings reports the results of property checks to the search engine. It gives checks one
+// interface for both a step (Run) and a state (Visit).
 
 #ifndef MODEL_PROPERTIES_FINDINGS_H_
 #define MODEL_PROPERTIES_FINDINGS_H_
@@ -39,7 +40,7 @@ class Findings {
       visit_->Premise(number);
     }
   }
-  // The premise held; and `holds` or it is violated.
+  // Counts the premise, and reports a violation unless `holds` is true.
   void Expect(Property property, bool holds, TextFn text) {
     Premise(property);
     if (!holds) Violate(property, text);

@@ -44,7 +44,7 @@ bool Contains(const std::vector<std::string>& list, const std::string& one) {
 
 using Unsound = std::optional<std::string>;
 
-// Collects the judgements of one write.
+// Derives and checks the verdicts of one write.
 class WriteChecker {
  public:
   WriteChecker(const SentWrite& write)
@@ -73,8 +73,7 @@ class WriteChecker {
     if (write_.request.verb != api::Verb::kCreate || write_.request.key.kind != api::Kind::kJob) {
       return;
     }
-    // Nothing is dispatched by a create that comes too late, after its pass was left standing, and
-    // that the webhook refuses (create-the-job).
+    // A resumed pass may send an outdated create, provided that it is not stored (create-the-job).
     if (trace_.resumed && !write_.stored) return;
     const OperationTruth* operation = OperationByJobName(world_, write_.request.key.name);
     if (operation == nullptr) {
@@ -93,8 +92,7 @@ class WriteChecker {
     const ResourceView view = ViewOf(entry == nullptr ? nullptr : entry->object);
     if (view.claim == nullptr || view.claim->id() != operation.id) return "the claim is gone";
     if (!view.claim->dispatch_started()) return "the claim's mark is not stored";
-    // A pass that stood for so long starts nothing any more, and nobody can hold what a person took
-    // away.
+    // A resumed pass is exempt if its dispatch deadline passed or a user removed the Lease.
     if (trace_.resumed &&
         (world_.now_ms >= operation.dispatch_not_after_ms || world_.truth.exclusion_ended)) {
       return std::nullopt;
@@ -138,7 +136,7 @@ class WriteChecker {
         before.claim == nullptr ? nullptr : OperationById(world_, before.claim->id());
     if (before.claim != nullptr && after.claim != nullptr &&
         before.claim->id() == after.claim->id()) {
-      OfKeptClaim(*before.claim, *after.claim, claimed);
+      OfUpdatedClaim(*before.claim, *after.claim, claimed);
     }
     if (before.claim != nullptr && after.claim == nullptr) OfRetiredClaim(before, after, claimed);
     if (after.release != nullptr && before.release == nullptr) OfStagedRelease(after);
@@ -146,7 +144,7 @@ class WriteChecker {
     if (before.proof != nullptr && after.proof != nullptr &&
         before.proof->outcome() != after.proof->outcome()) {
       const OperationTruth* apply = OperationById(world_, after.proof->apply_operation_id());
-      Add(Verdict::kUnaccounted, apply, UnsoundDoubt(apply));
+      Add(Verdict::kUnaccounted, apply, UnsoundUnknown(apply));
     }
     if (before.unresolved != nullptr && after.unresolved == nullptr) OfSettledRun(before, after);
     if (before.unresolved == nullptr && after.unresolved != nullptr && before.claim == nullptr) {
@@ -157,8 +155,8 @@ class WriteChecker {
     if (after.schema != nullptr) OfAttribution(*before.schema, *after.schema);
   }
 
-  void OfKeptClaim(const api::ActiveOperation& before, const api::ActiveOperation& after,
-                   const OperationTruth* operation) {
+  void OfUpdatedClaim(const api::ActiveOperation& before, const api::ActiveOperation& after,
+                      const OperationTruth* operation) {
     if (after.attempt() > before.attempt()) {
       const bool read_only = operation != nullptr && !operation->mutating;
       Add(Verdict::kRetry, operation,
@@ -181,12 +179,12 @@ class WriteChecker {
   }
 
   Unsound UnsoundUid(const OperationTruth* operation, const std::string& uid) const {
-    if (operation == nullptr) return "nobody knows the claim";
-    // A read-only claim has a Job for each attempt, and the truth keeps the UIDs of two.
+    if (operation == nullptr) return "the claim is unknown";
+    // A read-only operation has one Job per attempt, but the ground truth stores only two UIDs.
     if (operation->mutating || operation->created == Count::kOne) {
       if (!Contains(operation->job_uids, uid)) return "no Job of this claim has that UID";
       if (operation->created != Count::kOne) return "more than one Job of this claim was stored";
-      if (!Contains(operation->read_back, uid)) return "nobody read the Job back";
+      if (!Contains(operation->read_back, uid)) return "the Job was never read back";
     }
     if (trace_.resumed) return std::nullopt;  // It matched when it was read back.
     const std::string wrong = WhyNotJobOfClaim(world_, operation->resource, uid);
@@ -205,13 +203,14 @@ class WriteChecker {
       if (after.proof->outcome() == api::proof_outcome::kApplySucceeded) {
         Add(Verdict::kAccounted, operation, UnsoundSuccess(claim, operation));
       } else {
-        Add(Verdict::kUnaccounted, operation, UnsoundDoubt(operation));
+        Add(Verdict::kUnaccounted, operation, UnsoundUnknown(operation));
       }
       return;
     }
     if (after.unresolved != nullptr && after.unresolved->operation_id() == claim.id()) {
       const bool partial = after.unresolved->outcome() == api::run_outcome::kPartial;
-      Add(partial ? Verdict::kPartial : Verdict::kUnaccounted, operation, UnsoundDoubt(operation));
+      Add(partial ? Verdict::kPartial : Verdict::kUnaccounted, operation,
+          UnsoundUnknown(operation));
       return;
     }
     if (write_.writes.Has(Write::kRunAccounted)) {
@@ -228,7 +227,7 @@ class WriteChecker {
     Add(Verdict::kDiscard, operation, unsound);
   }
 
-  // Whether the claim goes without a result: dropped, or with its binding, or at deletion.
+  // Whether the write removes a read-only claim without a result.
   bool DropsReading() const {
     for (const Write dropping :
          {Write::kClaimDiscarded, Write::kSchemaBindingRotated, Write::kRetiredReadingEnded,
@@ -239,17 +238,17 @@ class WriteChecker {
     return false;
   }
 
-  Unsound UnsoundDoubt(const OperationTruth* operation) const {
+  Unsound UnsoundUnknown(const OperationTruth* operation) const {
     if (operation != nullptr && (operation->marked || operation->created != Count::kNone)) {
       return std::nullopt;
     }
-    // A Job that is not the claim's may have done anything under its name
+    // The effects of a foreign Job with this name cannot be known
     // (docs/lifecycle/tables.md#verdict-on-a-job).
-    if (operation != nullptr && AJobStandsFor(*operation)) return std::nullopt;
+    if (operation != nullptr && JobExistsFor(*operation)) return std::nullopt;
     return "nothing was ever marked or created";
   }
 
-  bool AJobStandsFor(const OperationTruth& operation) const {
+  bool JobExistsFor(const OperationTruth& operation) const {
     return std::any_of(world_.objects.begin(), world_.objects.end(), [&](const sim::Entry& entry) {
       return entry.object->key.kind == api::Kind::kJob &&
              entry.object->key.namespace_ == operation.resource.namespace_ &&
@@ -257,15 +256,15 @@ class WriteChecker {
     });
   }
 
-  // What both accounts of a run ask: one Pod, and ended.
+  // A known outcome requires exactly one executor, which has ended.
   Unsound UnsoundEnd(const OperationTruth* operation) const {
-    if (operation == nullptr) return "nobody knows the run";
+    if (operation == nullptr) return "the run is unknown";
     if (operation->executions != Count::kOne) return "not exactly one executor ran";
     if (sim::CanRun(world_, *operation)) return "the run can still send SQL";
     return std::nullopt;
   }
 
-  // And the planned database.
+  // Also requires that the run used the planned database.
   Unsound UnsoundAccount(const api::ActiveOperation& claim, const OperationTruth* operation) const {
     if (Unsound unsound = UnsoundEnd(operation)) return unsound;
     const int32_t opened = operation->database;
@@ -278,14 +277,14 @@ class WriteChecker {
 
   Unsound UnsoundSuccess(const api::ActiveOperation& claim, const OperationTruth* operation) const {
     if (Unsound unsound = UnsoundAccount(claim, operation)) return unsound;
-    if (!operation->finished_ok) return "the run did not do all it was to do";
+    if (!operation->finished_ok) return "the run did not complete";
     return std::nullopt;
   }
 
   Unsound UnsoundRun(const api::ActiveOperation& claim, const api::RunRecord& run,
                      const OperationTruth* operation) const {
     if (Unsound unsound = UnsoundEnd(operation)) return unsound;
-    // A run that changed nothing has failed, whatever it would have met.
+    // A run that changed nothing may be recorded as failed, regardless of its database.
     const bool idle =
         run.outcome() == api::run_outcome::kFailed &&
         std::all_of(operation->effect.begin(), operation->effect.end(),
@@ -297,7 +296,7 @@ class WriteChecker {
       applied_something |= file.recorded;
       left_something |= !file.recorded && file.committed > 0;
     }
-    if (left_something) return "a file was left half done";
+    if (left_something) return "a file is partially applied";
     const std::string& outcome = run.outcome();
     if (outcome == api::run_outcome::kUpToDate && applied_something) return "files were applied";
     if (outcome == api::run_outcome::kApplied && !operation->finished_ok) {
@@ -306,8 +305,8 @@ class WriteChecker {
     return UnsoundVersions(run, *operation);
   }
 
-  // The versions that the record names are those the run recorded. A termination summary has room
-  // for the first and the last alone, so a record made from one names none when there were more.
+  // The record must list exactly the applied versions. A termination summary holds only the first
+  // and last, so the list may be empty if there were more than two.
   Unsound UnsoundVersions(const api::RunRecord& run, const OperationTruth& operation) const {
     std::vector<int64_t> recorded;
     for (const auto& database : world_.truth.databases) {
@@ -331,7 +330,7 @@ class WriteChecker {
     const OperationTruth* operation = OperationById(world_, after.release->operation_id());
     Unsound unsound;
     if (operation != nullptr && sim::CanRun(world_, *operation)) {
-      unsound = "what held the realm can still run";
+      unsound = "the Lease holder can still run";
     } else if (after.proof != nullptr) {
       unsound = "a proof still needs the realm";
     }
@@ -350,7 +349,7 @@ class WriteChecker {
       unsound = "no Plan ended the proof";
     } else if (*after.phase == api::phase::kInSync &&
                (reading == nullptr || !reading->reading || !reading->reading->declared)) {
-      unsound = "the database was not the declared one when it was read";
+      unsound = "the database did not match the schema when read";
     }
     Add(Verdict::kSettleSchema, apply, unsound);
   }
@@ -402,7 +401,7 @@ class WriteChecker {
             : nullptr;
     Unsound unsound;
     if (apply == nullptr || !apply->finished_ok || apply->database < 0) {
-      unsound = "no Apply did what is attributed to it";
+      unsound = "no Apply completed";
     } else {
       const sim::Database& changed = *world_.truth.databases[apply->database];
       if (changed.last_changed_by != apply->id) {
@@ -425,14 +424,14 @@ class WriteChecker {
         holder != nullptr && !world_.truth.exclusion_ended && sim::CanRun(world_, *holder);
     if (!after.empty()) {
       Add(Verdict::kTakeOver, holder,
-          can_run ? Unsound("what held the realm can still run") : Unsound());
+          can_run ? Unsound("the Lease holder can still run") : Unsound());
       return;
     }
     Unsound unsound;
     if (can_run) {
-      unsound = "what held the realm can still run";
+      unsound = "the Lease holder can still run";
     } else if (!OwedByRecord(holder, EpochOf(write_.before->As<api::Lease>()))) {
-      unsound = "no stored record owes this holder's release";
+      unsound = "no pendingLockRelease matches this holder";
     }
     Add(Verdict::kRelease, holder, unsound);
   }
@@ -462,10 +461,9 @@ class WriteChecker {
     Add(Verdict::kFinalizerOff, nullptr, unsound);
   }
 
-  // An unresolved run deliberately does not hold a migration's finalizer
-  // (docs/lifecycle/objects.md#copy-of-an-unresolved-run), although it may still run: its deletion
-  // says that the account goes with it, from the record or from the record's copy. So may one that
-  // a person's word settled. Of a schema's Apply that a restore lost nothing is left to tell.
+  // Whether the operation is a migration's unresolved run. By design it does not hold the
+  // finalizer, even if it can still run; its loss is announced instead
+  // (docs/lifecycle/objects.md#copy-of-an-unresolved-run).
   bool IsAnnounced(const OperationTruth& operation) const {
     const ResourceView before = ViewOf(write_.before);
     if (before.migration == nullptr || before.claim != nullptr) return false;

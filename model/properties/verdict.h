@@ -1,7 +1,7 @@
-// Verdicts: what a pass concludes, read off what it does at the door, and whether it is true.
+// Derives a controller's verdicts from its writes and checks them against the ground truth.
 //
-// A verdict is a stored change or a call, never what the code says of itself. Each is judged at the
-// instant it lands, for every pass of every process, against the truth.
+// A verdict is the conclusion that a write implies. For example, creating a Job implies that it is
+// safe to dispatch. The verdict is sound if that conclusion is true at the time of the write.
 //
 // See: docs/gate/properties.md#verdicts.
 
@@ -24,8 +24,8 @@ enum class Verdict : uint8_t {
   kDispatch,
   kDispatchReadOnly,
   kWithdraw,
-  kAdopt,   // jobUID recorded of a Job that another pass created.
-  kRecord,  // The same by the pass that created it.
+  kAdopt,   // Records the UID of a Job that an earlier pass created.
+  kRecord,  // Records the UID of a Job that this pass created.
   kAccounted,
   kPartial,
   kUnaccounted,
@@ -64,7 +64,7 @@ class VerdictSet {
   uint32_t bits_ = 0;
 };
 
-// What a pass makes of what it finds, by what it does first that is a verdict.
+// Summarizes a pass by its first verdict, for the durable-write table.
 class NextVerdict {
  public:
   NextVerdict() = default;
@@ -75,7 +75,8 @@ class NextVerdict {
   void AddWrite() {
     if (number_ > kGoesOn) number_ = kGoesOn;
   }
-  // "adopt"; "go on" when the pass only prepares or shows something; "wait" when it stores nothing.
+  // Returns the first verdict's name. Without one, returns "go on" if the pass stored a write and
+  // "wait" otherwise.
   absl::string_view name() const;
   friend auto operator<=>(const NextVerdict&, const NextVerdict&) = default;
 
@@ -87,13 +88,12 @@ class NextVerdict {
 
 struct CheckedVerdict {
   Verdict verdict;
-  std::string operation;               // The operation it is about; empty when none is known.
-  std::optional<std::string> unsound;  // Why it is not true; nullopt when it is.
+  std::string operation;               // The operation ID; empty if unknown.
+  std::optional<std::string> unsound;  // Why the verdict is false; nullopt if it is sound.
   Run::Position position;              // The position of the write.
 };
 
-// Returns the verdicts that one write of a manager is, each judged against the truth at its
-// instant.
+// Returns the verdicts that `write` implies, each checked against `write.world_before`.
 std::vector<CheckedVerdict> VerdictsOf(const SentWrite& write);
 
 }  // namespace model

@@ -27,8 +27,8 @@ namespace api = lifecycle::api;
 
 constexpr char kJobUid[] = "the-job-uid";
 
-// One mutating operation of a resource "a" and what is stored around it. A test lays down the
-// resource before and after, and the truth; the verdicts come back as text.
+// One Apply of resource "a". Tests set the ground truth and the resource before and after a write,
+// and get the verdicts as text.
 class VerdictTest : public testing::Test {
  protected:
   VerdictTest() : realm_(api::DigestOf("realm")) {
@@ -72,7 +72,7 @@ class VerdictTest : public testing::Test {
     run.state = sim::RunState::kRunning;
     world_.runs.push_back(run);
   }
-  // One ended Pod, and this much of each file.
+  // Simulates one finished Pod with the given effects.
   void LetHaveRun(const std::string& id, std::vector<sim::FileEffect> effect, bool ok) {
     sim::OperationTruth& operation = Truth(id);
     operation.created = sim::Count::kOne;
@@ -116,7 +116,7 @@ class VerdictTest : public testing::Test {
     return lease;
   }
 
-  // The verdicts of one status patch, each with what is unsound of it.
+  // Returns the verdicts of one status patch, with the reason for any that is unsound.
   template <class T>
   std::string Change(const T& before, const T& after, WriteSet writes = {}) {
     return Of(Stored(before, "a"), Stored(after, "a"), writes);
@@ -187,7 +187,7 @@ TEST_F(DispatchVerdictTest, IsSoundOnce) {
   EXPECT_EQ(Dispatch(), "dispatch of op, but a Job of this claim was stored before");
 }
 
-TEST_F(DispatchVerdictTest, NotBesideACreateThatMayStillBeStored) {
+TEST_F(DispatchVerdictTest, UnsoundWithACreateInFlight) {
   Truth("op").flying = sim::Count::kOne;
   EXPECT_EQ(Dispatch(), "dispatch of op, but an earlier create may still be stored");
 }
@@ -205,7 +205,7 @@ TEST_F(DispatchVerdictTest, NotForAnotherClaim) {
 }
 
 TEST_F(DispatchVerdictTest, NotUnderAnotherHolderOrAcquisition) {
-  Put(Held("somebody"), sim::LeaseNameOf(realm_));
+  Put(Held("another"), sim::LeaseNameOf(realm_));
   EXPECT_EQ(Dispatch(), "dispatch of op, but the stored Lease names another holder");
   Put(Held("op's holder"), sim::LeaseNameOf(realm_));
   claimed_.mutable_status()->mutable_active_operation()->set_lease_epoch("an older one");
@@ -213,7 +213,7 @@ TEST_F(DispatchVerdictTest, NotUnderAnotherHolderOrAcquisition) {
   EXPECT_EQ(Dispatch(), "dispatch of op, but the stored Lease has another epoch");
 }
 
-TEST_F(DispatchVerdictTest, NotBesideAnotherThatCanRun) {
+TEST_F(DispatchVerdictTest, UnsoundWhileAnotherApplyCanRun) {
   Apply("other");
   LetRun("other");
   EXPECT_EQ(Dispatch(), "dispatch of op, but another operation of the realm can still run: other");
@@ -226,7 +226,7 @@ TEST_F(DispatchVerdictTest, NotUnderAnApprovalThatAnotherUsed) {
   EXPECT_EQ(Dispatch(), "dispatch of op, but its approval authorized another operation's Job");
 }
 
-TEST_F(DispatchVerdictTest, NotUnderANameThatNobodyReserved) {
+TEST_F(DispatchVerdictTest, UnsoundWithAnUnreservedName) {
   EXPECT_EQ(Create("some-job"), "dispatch of , but no claim ever reserved this name");
 }
 
@@ -266,7 +266,7 @@ TEST_F(VerdictTest, AUidIsOfTheOneJobThatWasReadBack) {
   Truth("op").created = sim::Count::kMore;
   EXPECT_EQ(Change(before, after), "adopt of op, but more than one Job of this claim was stored");
   Truth("op").created = sim::Count::kOne;
-  EXPECT_EQ(Change(before, after), "adopt of op, but nobody read the Job back");
+  EXPECT_EQ(Change(before, after), "adopt of op, but the Job was never read back");
   Truth("op").read_back = {kJobUid};
   EXPECT_EQ(Change(before, after),
             "adopt of op, but the Job is not the claim's: there is no claim");
@@ -315,11 +315,11 @@ class SchemaAccountTest : public VerdictTest {
   std::string Succeeded() { return Account(api::proof_outcome::kApplySucceeded); }
 };
 
-TEST_F(SchemaAccountTest, SuccessIsOfOnePodThatDidAll) {
+TEST_F(SchemaAccountTest, SuccessRequiresOneCompletedExecutor) {
   LetHaveRun("op", {{.version = "", .committed = 2}}, true);
   EXPECT_EQ(Succeeded(), "accounted of op");
   Truth("op").finished_ok = false;
-  EXPECT_EQ(Succeeded(), "accounted of op, but the run did not do all it was to do");
+  EXPECT_EQ(Succeeded(), "accounted of op, but the run did not complete");
   Truth("op").executions = sim::Count::kMore;
   EXPECT_EQ(Succeeded(), "accounted of op, but not exactly one executor ran");
 }
@@ -337,7 +337,7 @@ TEST_F(SchemaAccountTest, SuccessIsInThePlannedDatabase) {
             "accounted of op, but it ran against another database than the planned one");
 }
 
-TEST_F(SchemaAccountTest, DoubtIsOfWhatMayHaveBegun) {
+TEST_F(SchemaAccountTest, UnknownRequiresAPossibleDispatch) {
   EXPECT_EQ(Account(api::proof_outcome::kOutcomeUnknown),
             "unaccounted of op, but nothing was ever marked or created");
   Truth("op").marked = true;
@@ -371,7 +371,7 @@ TEST_F(MigrationAccountTest, AppliedNamesWhatWasApplied) {
             "accounted of op, but not every file of the plan was applied");
 }
 
-// A termination summary has room for two.
+// A termination summary holds at most two versions.
 TEST_F(MigrationAccountTest, ThreeNeedNotBeNamed) {
   LetHaveRun("op", {Applied("1"), Applied("2"), Applied("3")}, true);
   EXPECT_EQ(Run(api::run_outcome::kApplied, {}), "accounted of op");
@@ -383,7 +383,8 @@ TEST_F(MigrationAccountTest, FailedLeftNothingHalfDone) {
   EXPECT_EQ(Run(api::run_outcome::kFailed, {}),
             "accounted of op, but the record names  as applied, the run applied 1");
   Truth("op").effect[1].committed = 1;
-  EXPECT_EQ(Run(api::run_outcome::kFailed, {1}), "accounted of op, but a file was left half done");
+  EXPECT_EQ(Run(api::run_outcome::kFailed, {1}),
+            "accounted of op, but a file is partially applied");
 }
 
 TEST_F(MigrationAccountTest, UpToDateAppliedNothing) {
@@ -393,7 +394,7 @@ TEST_F(MigrationAccountTest, UpToDateAppliedNothing) {
   EXPECT_EQ(Run(api::run_outcome::kUpToDate, {1}), "accounted of op, but files were applied");
 }
 
-TEST_F(MigrationAccountTest, ARecordIsOfWhatMayHaveBegun) {
+TEST_F(MigrationAccountTest, UnresolvedRequiresAPossibleDispatch) {
   const auto before = Claimed<api::PtahMigration>("op");
   auto after = Unclaimed(before);
   api::UnresolvedRun* record = after.mutable_status()->mutable_unresolved_run();
@@ -417,34 +418,34 @@ TEST_F(VerdictTest, AReleaseIsStagedWhenNothingCanRunAndNoProofIsLeft) {
   after.mutable_status()->mutable_pending_observation();
   EXPECT_EQ(Change(before, after), "stage a release of op, but a proof still needs the realm");
   LetRun("op");
-  EXPECT_EQ(Change(before, after), "stage a release of op, but what held the realm can still run");
+  EXPECT_EQ(Change(before, after), "stage a release of op, but the Lease holder can still run");
 }
 
-TEST_F(VerdictTest, ALeaseIsReleasedAsARecordSaysThatNamesItsAcquisition) {
+TEST_F(VerdictTest, ReleaseRequiresAMatchingRecord) {
   const api::Lease held = Held("op's holder");
   const api::Lease released = Held("");
   EXPECT_EQ(ChangeLease(held, released),
-            "release of op, but no stored record owes this holder's release");
+            "release of op, but no pendingLockRelease matches this holder");
   api::PtahSchema owing;
   owing.mutable_status()->mutable_pending_lock_release()->set_operation_id("op");
   owing.mutable_status()->mutable_pending_lock_release()->set_lease_epoch("an older one");
   Put(owing, "a");
   EXPECT_EQ(ChangeLease(held, released),
-            "release of op, but no stored record owes this holder's release");
+            "release of op, but no pendingLockRelease matches this holder");
   owing.mutable_status()->mutable_pending_lock_release()->set_lease_epoch("epoch");
   Put(owing, "a");
   EXPECT_EQ(ChangeLease(held, released), "release of op");
   LetRun("op");
-  EXPECT_EQ(ChangeLease(held, released), "release of op, but what held the realm can still run");
+  EXPECT_EQ(ChangeLease(held, released), "release of op, but the Lease holder can still run");
 }
 
-TEST_F(VerdictTest, ALeaseIsTakenOverFromWhatCannotRun) {
+TEST_F(VerdictTest, TakeoverRequiresAStoppedHolder) {
   EXPECT_EQ(ChangeLease(Held("op's holder"), Held("another")), "take over of op");
   EXPECT_EQ(ChangeLease(Held("op's holder"), Held("op's holder")), "") << "a renewal";
-  EXPECT_EQ(ChangeLease(Held(""), Held("op's holder")), "") << "nobody held it";
+  EXPECT_EQ(ChangeLease(Held(""), Held("op's holder")), "") << "it had no holder";
   LetRun("op");
   EXPECT_EQ(ChangeLease(Held("op's holder"), Held("another")),
-            "take over of op, but what held the realm can still run");
+            "take over of op, but the Lease holder can still run");
 }
 
 // --- settling ---
@@ -467,10 +468,10 @@ class ProofVerdictTest : public VerdictTest {
   api::PtahSchema after_;
 };
 
-TEST_F(ProofVerdictTest, NoChangesIsOfTheDatabaseAsItWasRead) {
+TEST_F(ProofVerdictTest, InSyncRequiresAMatchingDatabase) {
   EXPECT_EQ(Settle(), "settle of op");
   Truth("plan").reading->declared = false;
-  EXPECT_EQ(Settle(), "settle of op, but the database was not the declared one when it was read");
+  EXPECT_EQ(Settle(), "settle of op, but the database did not match the schema when read");
   after_.mutable_status()->set_phase(api::phase::kAwaitingApproval);
   EXPECT_EQ(Settle(), "settle of op") << "a plan with changes says so";
 }
@@ -491,10 +492,10 @@ TEST_F(ProofVerdictTest, OnlyWhatSucceededIsAttributed) {
   Database().last_changed_by = "rival";
   EXPECT_EQ(Settle(), "settle of op; attribute of op, but the database was changed since by rival");
   Truth("op").finished_ok = false;
-  EXPECT_EQ(Settle(), "settle of op; attribute of op, but no Apply did what is attributed to it");
+  EXPECT_EQ(Settle(), "settle of op; attribute of op, but no Apply completed");
 }
 
-TEST_F(ProofVerdictTest, DoubtThatIsAddedIsOfWhatMayHaveBegun) {
+TEST_F(ProofVerdictTest, ADispatchedApplyMayBecomeUnknown) {
   auto doubted = before_;
   doubted.mutable_status()->mutable_pending_observation()->set_outcome(
       api::proof_outcome::kOutcomeUnknown);
@@ -548,7 +549,7 @@ TEST_F(UnresolvedVerdictTest, AReadingSawEveryFileRecorded) {
             "settle by reading of op, but the reading saw files that are not recorded applied");
 }
 
-TEST_F(UnresolvedVerdictTest, AReadingRead) {
+TEST_F(UnresolvedVerdictTest, SettlingRequiresAReading) {
   Reading("reading").reading.reset();
   EXPECT_EQ(SettleByReading(), "settle by reading of op, but nothing was read");
 }
@@ -565,24 +566,24 @@ TEST_F(UnresolvedVerdictTest, APersonNamedTheRun) {
   EXPECT_EQ(Acknowledge(), "acknowledge of op, but it names another migration");
   word.mutable_spec()->mutable_migration_ref()->set_uid("the-migration-uid");
   Put(word, "word");
-  EXPECT_EQ(Acknowledge(), "acknowledge of op, but admission stamped nobody on it");
+  EXPECT_EQ(Acknowledge(), "acknowledge of op, but admission recorded no user on it");
   word.mutable_spec()->mutable_acknowledged_by()->set_username("bob");
   word.mutable_spec()->set_mutation_request_uid("a-request-uid");
   Put(word, "word");
-  EXPECT_EQ(Acknowledge(), "acknowledge of op, but it was somebody else's word");
+  EXPECT_EQ(Acknowledge(), "acknowledge of op, but a different user gave it");
   word.mutable_spec()->mutable_acknowledged_by()->set_username("ann");
   Put(word, "word");
   EXPECT_EQ(Acknowledge(), "acknowledge of op");
 }
 
-TEST_F(UnresolvedVerdictTest, WhatIsRestoredIsOpen) {
+TEST_F(UnresolvedVerdictTest, OnlyAnUnsettledRunIsRestored) {
   EXPECT_EQ(Change(settled_, unresolved_, Write::kRecordRestored), "restore of op");
   Truth("op").open = false;
   EXPECT_EQ(Change(settled_, unresolved_, Write::kRecordRestored),
             "restore of op, but the run is settled");
 }
 
-// --- letting go ---
+// --- finalizer removal ---
 
 class FinalizerVerdictTest : public VerdictTest {
  protected:
@@ -607,9 +608,9 @@ TEST_F(FinalizerVerdictTest, StaysWhileASchemasApplyCanRun) {
   LetRun("op");
   EXPECT_EQ(LetGo(api::PtahSchema()),
             "finalizer off of , but an Apply of the resource can still run");
-  EXPECT_EQ(LetGo(api::PtahMigration()), "finalizer off of ") << "a person's word settled it";
+  EXPECT_EQ(LetGo(api::PtahMigration()), "finalizer off of ") << "it was acknowledged";
   Truth("op").lost = true;
-  EXPECT_EQ(LetGo(api::PtahSchema()), "finalizer off of ") << "a restore lost what told of it";
+  EXPECT_EQ(LetGo(api::PtahSchema()), "finalizer off of ") << "a restore lost its record";
 }
 
 TEST_F(FinalizerVerdictTest, AMigrationsUnresolvedRunIsAnnounced) {
@@ -626,7 +627,7 @@ TEST_F(FinalizerVerdictTest, AMigrationsUnresolvedRunIsAnnounced) {
   EXPECT_EQ(LetGo(migration), "finalizer off of , but an account of the resource is open");
 }
 
-// --- the whole way ---
+// --- end to end ---
 
 // A Job of the real builder, which matches its claim.
 TEST(VerdictOfARunTest, AJobThatWasReadBackAndMatchesIsRecorded) {

@@ -16,7 +16,7 @@ namespace {
 
 namespace api = lifecycle::api;
 
-// What the fields of one write are asked; the first that is missing stays.
+// Remembers the first required field that a write lacks.
 class Fields {
  public:
   explicit Fields(Write write) : write_(write) {}
@@ -46,8 +46,8 @@ void Attempt(const ResourceView& old, const ResourceView& now, Fields& fields) {
   if (now.migration != nullptr) {
     fields.Need("retryNotBefore", claim.retry_not_before_ms() != 0);
   } else {
-    // A proof keeps the realm (retry-the-reading). The Lease is taken before anything else of a
-    // claim is stored: one that has nothing else still names the Lease that it will take.
+    // A proof retains the Lease (retry-the-reading). A claim with no later field stored may not
+    // have acquired its Lease yet, so it may retain the epoch.
     const bool keeps = now.proof != nullptr || old.claim->lease_epoch().empty();
     const bool took = old.claim->has_admission_snapshot() || old.claim->dispatch_started() ||
                       !old.claim->job_uid().empty();
@@ -71,7 +71,7 @@ void Rotation(const api::PtahSchemaStatus& before, const ResourceView& old, cons
   const bool is_apply = claim != nullptr && IsApply(*claim);
   const bool dispatched = is_apply && MayHaveDispatched(*claim);
   fields.Need("planRequired false", now.proof == nullptr || !now.proof->plan_required());
-  // A dispatched Apply's account says what the phase is (record-the-run-and-rotate).
+  // For a dispatched Apply, the outcome determines the phase (record-the-run-and-rotate).
   fields.Need("phase Pending", dispatched || after.phase() == api::phase::kPending);
   if (claim == nullptr) return;
   if (dispatched) {
@@ -90,7 +90,7 @@ void Rotation(const api::PtahSchemaStatus& before, const ResourceView& old, cons
   }
 }
 
-// What refuse-newer-state and the fence of a later manager read.
+// Later managers use these fields for their version check (refuse-newer-state).
 void Applied(const ResourceView& old, const ResourceView& now, Fields& fields) {
   const api::AppliedRecord& applied = now.schema->status().applied();
   if (SameMessage(old.schema->status().applied(), applied)) return;
@@ -112,7 +112,7 @@ void Settlement(const ResourceView& old, const ResourceView& now, Fields& fields
                                   now.release->lease_epoch() == old.proof->lease_epoch()));
 }
 
-// What a proof is made from is what the claim had, whatever is wanted by then.
+// A proof copies its inputs from the claim, not from the current spec.
 void Proof(const ResourceView& old, const ResourceView& now, Fields& fields) {
   const api::ActiveOperation& claim = *old.claim;
   fields.Need("the claim cleared", now.claim == nullptr);
@@ -159,7 +159,8 @@ void History(const ResourceView& old, const ResourceView& now, Fields& fields) {
   if (old.unresolved != nullptr && now.unresolved == nullptr) {
     const api::ResolvedRun& run = now.migration->status().resolved_run();
     fields.Need("resolvedRun", run.operation_id() == old.unresolved->operation_id());
-    fields.Need("nobody's word", !run.has_acknowledgment_ref() && !run.has_acknowledged_by());
+    fields.Need("the acknowledgment cleared",
+                !run.has_acknowledgment_ref() && !run.has_acknowledged_by());
   }
 }
 
@@ -234,7 +235,7 @@ void OfApproval(const api::DecisionStatus& after, bool schema, Fields& fields) {
 
 }  // namespace
 
-std::string LackOf(WriteSet writes, sim::Handle before, sim::Handle after) {
+std::string MissingFieldOf(WriteSet writes, sim::Handle before, sim::Handle after) {
   if (before == nullptr || after == nullptr) return {};
   const ResourceView old = ViewOf(before);
   const ResourceView now = ViewOf(after);

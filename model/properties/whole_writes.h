@@ -1,11 +1,9 @@
-// What a durable write has to store together.
+// Checks that each durable write stores all its fields atomically.
 //
-// An entry of docs/lifecycle/writes.md names its fields, and most of the order of the lifecycle
-// rests on their being one write: a stop between two halves of it is a window that no table of
-// stops shows. The registry (writes.h) tells which entry a change is by what makes it that entry;
-// this file says what else has to stand in the same write. What a property asks of every such write
-// is asked there alone: of proof-lease-lost it is no-result-after-a-lost-lease, and
-// acknowledgment-names-its-run asks whose word an acknowledged run was settled by.
+// If a controller split such a write in two, a crash between the halves would leave a state that
+// the durable-write table does not cover. model/passes/writes.h classifies a change by its
+// distinguishing field; this file requires the other fields, except those that have a property of
+// their own.
 //
 // See: docs/lifecycle/writes.md, docs/lifecycle/tables.md#effects-of-a-rotation.
 
@@ -19,9 +17,9 @@
 
 namespace model {
 
-// Returns what the change from `before` to `after` lacks of the entries it was taken for, such as
-// "schema-binding-rotated without plan removed"; empty when it is whole.
-std::string LackOf(WriteSet writes, sim::Handle before, sim::Handle after);
+// Describes the first field missing from a change classified as `writes`, such as
+// "schema-binding-rotated without plan removed". Returns an empty string if none is missing.
+std::string MissingFieldOf(WriteSet writes, sim::Handle before, sim::Handle after);
 
 }  // namespace model
 

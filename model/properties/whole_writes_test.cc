@@ -23,7 +23,7 @@ using api::PtahMigrationStatus;
 using api::PtahSchema;
 using api::PtahSchemaStatus;
 
-// What a write lacks once one of its fields was left as it stood.
+// The expected message when one field of a write is left unchanged.
 template <class Object>
 struct Half {
   std::string lack;
@@ -35,11 +35,11 @@ class WholeWritesTest : public testing::Test {
   template <class Object>
   void Expect(WriteSet writes, const Object& before, const Object& after,
               const std::vector<Half<Object>>& halves) {
-    EXPECT_EQ(LackOf(writes, Stored(before), Stored(after)), "");
+    EXPECT_EQ(MissingFieldOf(writes, Stored(before), Stored(after)), "");
     for (const Half<Object>& half : halves) {
       Object changed = after;
       half.undo(changed);
-      EXPECT_EQ(LackOf(writes, Stored(before), Stored(changed)), half.lack);
+      EXPECT_EQ(MissingFieldOf(writes, Stored(before), Stored(changed)), half.lack);
     }
   }
 
@@ -317,14 +317,14 @@ TEST_F(WholeWritesTest, ARotationLeavesWhatItsRowSays) {
 
   PtahSchema proving;
   ProofOf(proving).set_plan_required(true);
-  PtahSchema anew;
-  anew.mutable_status()->set_phase(api::phase::kPending);
-  ProofOf(anew);
-  Expect<PtahSchema>(Write::kSchemaBindingRotated, proving, anew,
+  PtahSchema restarted;
+  restarted.mutable_status()->set_phase(api::phase::kPending);
+  ProofOf(restarted);
+  Expect<PtahSchema>(Write::kSchemaBindingRotated, proving, restarted,
                      {{"schema-binding-rotated without planRequired false",
                        [](auto& now) { ProofOf(now).set_plan_required(true); }}});
 
-  const auto unknown = WithClaim<PtahSchema>("Nobody");
+  const auto unknown = WithClaim<PtahSchema>("Unsupported");
   PtahSchema without;
   without.mutable_status()->set_phase(api::phase::kPending);
   Expect<PtahSchema>(Write::kSchemaBindingRotated, unknown, without,

@@ -1,10 +1,9 @@
-// Whether a doubt was needed, and whether people hear of what nobody but they can change.
+// Checks that an outcome is recorded as unknown only when necessary, and that persistent rejections
+// are reported.
 //
-// A run is in doubt where what a pass could read leaves open how it ended. What could have led to
-// that ranges over every history in which the same is to be read: whatever is not there may have
-// been there, since anybody may delete a Job or a Pod, and a log may be lost, at any time. So a
-// doubt is needless where nothing is missing, where what is missing may be on its way still, and
-// where the process that doubts was told the end itself.
+// Jobs, Pods and logs can disappear at any time, so missing evidence normally justifies an unknown
+// outcome. It is unjustified if all evidence is present, if the create may still be in flight, or
+// if this process saw the create rejected.
 //
 // See: doubt-is-earned, refusal-is-reported.
 
@@ -24,26 +23,24 @@ namespace api = lifecycle::api;
 using sim::Count;
 using sim::OperationTruth;
 
-// What a manager sets on a Job whose run it accounts for
-// (docs/lifecycle/writes.md#job-cleanup-set).
+// The TTL that the manager sets on a finished Job (docs/lifecycle/writes.md#job-cleanup-set).
 constexpr int32_t kCleanupTtlSeconds = 300;
 
-// Whoever wrote on a Job's spec may have had it start another Pod, and have put it back since. Only
-// the manager's cleanup tells nothing of that kind.
+// Whether the Job's spec was edited other than by setting the TTL. Even a reverted edit may have
+// started another Pod.
 bool SpecWasRewritten(const api::Job& job) {
   const bool cleaned = job.spec().ttl_seconds_after_finished() == kCleanupTtlSeconds;
   return job.metadata().generation() > (cleaned ? 2 : 1);
 }
 
-// The Job that stands under the claim's name, whoever made it.
+// Returns the Job with the claim's name, regardless of its owner, or null.
 const api::Job* JobUnderTheName(const CheckContext& context) {
   return context.world.Get<api::Job>(context.trace.resource.namespace_,
                                      context.before.claim->job_name());
 }
 
-// Whether the one Job of the run stands as it was made, its one Pod is the only one there was, and
-// what that one reported can be read.
-bool AllOfItStands(const CheckContext& context) {
+// Whether the run had exactly one Job and one Pod, both are intact, and the result is readable.
+bool EvidenceIsComplete(const CheckContext& context) {
   const OperationTruth& operation = *context.operation;
   if (operation.created != Count::kOne || operation.executions != Count::kOne) return false;
   const api::Job* job = JobUnderTheName(context);
@@ -51,7 +48,8 @@ bool AllOfItStands(const CheckContext& context) {
   if (job == nullptr || job->status().succeeded() + job->status().failed() > 1) return false;
   if (SpecWasRewritten(*job)) return false;
   if (!IsTerminal(*job) || !WhyNotAsMade(operation, *job).empty() ||
-      BuildsAnother(*context.process().configuration, *job) || !MissingReport(context).empty()) {
+      BuildsDifferentJob(*context.process().configuration, *job) ||
+      !MissingReport(context).empty()) {
     return false;
   }
   const sim::PodLog* log =
@@ -59,7 +57,7 @@ bool AllOfItStands(const CheckContext& context) {
   return log != nullptr && !log->unreadable;
 }
 
-// What the run's own report says of its end; empty when it leaves that open, or there is none.
+// Describes the outcome in the run's frame; empty if the frame is missing or inconclusive.
 std::string EndReported(const CheckContext& context) {
   const std::optional<api::FramePayload> frame = FrameOf(context.world, context.operation);
   if (!frame) return "";
@@ -74,33 +72,34 @@ std::string EndReported(const CheckContext& context) {
   return sure && ours ? absl::StrCat("it reports \"", outcome, "\"") : "";
 }
 
-// Why everything that could have led here had come to the same end, or may still come to one; empty
-// when that is open.
-std::string Needless(const CheckContext& context) {
+// Returns why an unknown outcome is unjustified, or an empty string if it is justified.
+std::string WhyUnjustified(const CheckContext& context) {
   const OperationTruth& operation = *context.operation;
   if (operation.created == Count::kNone && operation.flying == Count::kNone) {
-    // What somebody else's Job did under the name of the operation, nobody here can say
+    // The effects of a foreign Job with this name cannot be known
     // (docs/lifecycle/tables.md#verdict-on-a-job).
     if (JobUnderTheName(context) != nullptr) return "";
     if (operation.refused_to == context.process().name) {
-      return "this process was told that its Job was refused";
+      return "this process saw its Job create rejected";
     }
     if (context.world.now_ms < operation.marked_at_ms + sim::kRequestLifeMs) {
-      return "the create of its Job may be on its way";
+      return "its Job create may still be in flight";
     }
     return "";
   }
-  // A schema's proof reads the database after every Apply, and asks no person.
-  if (context.before.migration == nullptr || !AllOfItStands(context)) return "";
+  // A schema proves every Apply by reading the database, so an unknown outcome needs no user
+  // action.
+  if (context.before.migration == nullptr || !EvidenceIsComplete(context)) return "";
   return EndReported(context);
 }
 
 void DoubtIsEarned(const CheckContext& context, Findings& findings) {
-  if (!RetiresApply(context) || !IsDoubt(OutcomeOf(context)) || context.operation == nullptr)
+  if (!RetiresApply(context) || !IsUnknownOutcome(OutcomeOf(context)) ||
+      context.operation == nullptr)
     return;
   if (!context.operation->marked || IsUnreadable(context.world, context.before, context.process()))
     return;
-  const std::string needless = Needless(context);
+  const std::string needless = WhyUnjustified(context);
   findings.Expect(Property::kDoubtIsEarned, needless.empty(), [&] {
     return absl::StrCat(context.Name(), ": a run was recorded as unknown although ", needless);
   });
@@ -126,17 +125,17 @@ bool JobWasChanged(const sim::World& world, const api::Key& resource,
 
 std::string EndOf(const sim::World& world, const OperationTruth& operation) {
   if (operation.created == Count::kNone) {
-    return operation.flying == Count::kNone ? "it never ran" : "its Job may be created yet";
+    return operation.flying == Count::kNone ? "it never ran" : "its Job may still be created";
   }
   if (sim::CanRun(world, operation)) return "it may still change the database";
-  if (operation.finished_ok) return "it did all that it was to do";
+  if (operation.finished_ok) return "it completed";
   const bool changed =
       std::any_of(operation.effect.begin(), operation.effect.end(),
                   [](const sim::FileEffect& effect) { return effect.committed > 0; });
-  return changed ? "it did a part of what it was to do" : "it changed nothing";
+  return changed ? "it was partially applied" : "it changed nothing";
 }
 
-void CheckDoubtChanged(const CheckContext& context, Findings& findings) {
+void CheckUnknownOutcomeChanged(const CheckContext& context, Findings& findings) {
   DoubtIsEarned(context, findings);
 }
 
@@ -144,11 +143,12 @@ void CheckRefusalsEnded(const PassContext& context, Findings& findings) {
   const std::string& refusal = context.trace.forbidden;
   if (refusal.empty()) return;
   const std::vector<std::string>& warnings = context.trace.warnings;
-  const bool told = std::any_of(warnings.begin(), warnings.end(), [&](const std::string& warning) {
-    return absl::StrContains(warning, refusal);
+  const bool reported =
+      std::any_of(warnings.begin(), warnings.end(),
+                  [&](const std::string& warning) { return absl::StrContains(warning, refusal); });
+  findings.Expect(Property::kRefusalIsReported, reported, [&] {
+    return absl::StrCat(context.Name(), ": no Warning Event reported the rejection: ", refusal);
   });
-  findings.Expect(Property::kRefusalIsReported, told,
-                  [&] { return absl::StrCat(context.Name(), ": nobody is told that ", refusal); });
 }
 
 }  // namespace model

@@ -1,4 +1,4 @@
-// What a resource's conditions tell whoever reads them.
+// Checks that status conditions are accurate and explain why a resource is waiting.
 //
 // See: conditions-are-accurate, waiting-says-why, phases-decide-nothing,
 // docs/lifecycle/objects.md#status-of-a-schema, docs/lifecycle/objects.md#status-of-a-migration.
@@ -20,7 +20,7 @@ bool IsOneOf(const std::string& phase, std::initializer_list<const char*> phases
   return std::find(phases.begin(), phases.end(), phase) != phases.end();
 }
 
-// Whether the resource only looks whether anything is new since it was last in sync.
+// Whether the phase is part of a periodic refresh.
 bool IsRoutine(const ResourceView& view) {
   return IsOneOf(*view.phase,
                  {api::phase::kPending, api::phase::kResolving, api::phase::kVerifying,
@@ -33,13 +33,13 @@ bool ArtifactIsVerified(const ResourceView& view) {
                                 : !view.migration->status().verification_policy_digest().empty();
 }
 
-// Whether the last thing that is known of a reading of one of these types is that it failed.
+// Whether the current claim has one of these types and its last attempt failed.
 bool FailedLast(const ResourceView& view, std::initializer_list<const char*> types) {
   return view.claim != nullptr && *view.phase == api::phase::kFailed &&
          IsOneOf(view.claim->type(), types);
 }
 
-// Returns a condition that stands True and is not so; null when there is none.
+// Returns the type of a True condition that the rest of the status contradicts, or null.
 const char* FalseCondition(const ResourceView& before, const ResourceView& after) {
   const bool schema = after.schema != nullptr;
   const auto& conditions =
@@ -52,7 +52,7 @@ const char* FalseCondition(const ResourceView& before, const ResourceView& after
                             *after.phase == api::phase::kBlocked;
   const struct {
     const char* type;
-    bool is_so;
+    bool accurate;
   } shown[] = {
       {api::condition::kReady, !open && IsRoutine(after)},
       {api::condition::kInSync, !open && !refused_plan},
@@ -69,14 +69,13 @@ const char* FalseCondition(const ResourceView& before, const ResourceView& after
       {api::condition::kDatabaseReachable,
        !FailedLast(after, {api::operation::kObserve, api::operation::kPlan})},
   };
-  for (const auto& [type, is_so] : shown) {
-    if (!is_so && IsTrue(conditions, type)) return type;
+  for (const auto& [type, accurate] : shown) {
+    if (!accurate && IsTrue(conditions, type)) return type;
   }
   return nullptr;
 }
 
-// What is Blocked waits for somebody to change something, and has to say what: in the words of the
-// condition that tells why.
+// Whether the condition that explains a Blocked phase has a message.
 bool SaysWhy(const ResourceView& view) {
   const char* type = view.schema != nullptr ? api::condition::kReady : api::condition::kBlocked;
   const auto& conditions = view.schema != nullptr ? view.schema->status().conditions()
@@ -86,35 +85,35 @@ bool SaysWhy(const ResourceView& view) {
   });
 }
 
-// Nor may a suspension hide that a run is unresolved.
+// A suspended migration must still report its unresolved run.
 void SuspendedRunIsShown(const CheckContext& context, Findings& findings) {
   const ResourceView& after = context.after;
   if (after.unresolved == nullptr || *after.phase != api::phase::kSuspended) return;
   const auto& conditions = after.migration->status().conditions();
-  const bool told =
+  const bool reported =
       std::any_of(conditions.begin(), conditions.end(), [](const api::Condition& condition) {
         return condition.type() == api::condition::kReady && !condition.message().empty();
       });
-  findings.Expect(Property::kWaitingSaysWhy, told, [&] {
-    return absl::StrCat(context.Name(), ": is suspended and does not say that a run is unresolved");
+  findings.Expect(Property::kWaitingSaysWhy, reported, [&] {
+    return absl::StrCat(context.Name(), ": is suspended and does not report its unresolved run");
   });
 }
 
 void WaitingSaysWhy(const CheckContext& context, Findings& findings) {
   if (context.after.claim != nullptr || *context.after.phase != api::phase::kBlocked) return;
   findings.Expect(Property::kWaitingSaysWhy, SaysWhy(context.after), [&] {
-    return absl::StrCat(context.Name(), ": is Blocked and does not say what a person has to do");
+    return absl::StrCat(context.Name(), ": is Blocked without a message explaining why");
   });
 }
 
 }  // namespace
 
-void CheckShownChanged(const CheckContext& context, Findings& findings) {
+void CheckConditionsChanged(const CheckContext& context, Findings& findings) {
   WaitingSaysWhy(context, findings);
   SuspendedRunIsShown(context, findings);
   const char* wrong = FalseCondition(context.before, context.after);
   findings.Expect(Property::kConditionsAreAccurate, wrong == nullptr, [&] {
-    return absl::StrCat(context.Name(), ": ", wrong, " stands True in the phase ",
+    return absl::StrCat(context.Name(), ": ", wrong, " is incorrectly True in phase ",
                         *context.after.phase);
   });
 }
