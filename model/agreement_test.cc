@@ -77,7 +77,7 @@ TEST(ApprovalRaceTest, DeletingTheApprovalDuringAPassViolatesNothing) {
   ASSERT_TRUE(bench.ok()) << bench.status();
   sim::World world = (*bench)->initial();
   for (const sim::WorldStep& step : (*bench)->actors().Offer(world)) {
-    if (step.what == sim::act::kApprove) {
+    if (step.Is(sim::Act::kApprove)) {
       (*bench)->actors().Take(world, step);
       sim::EndStep(world, {});
       break;

@@ -99,7 +99,8 @@ namespace {
 std::set<lifecycle::api::Kind> KindsAltered(const Scenario& scenario) {
   std::set<lifecycle::api::Kind> kinds;
   for (const Scenario::Act& act : scenario.person()) {
-    if (const auto kind = sim::KindAltered(act.what())) kinds.insert(*kind);
+    const std::optional<sim::ActKey> key = sim::ParseAct(act.what());
+    if (key && key->kind) kinds.insert(*key->kind);
   }
   return kinds;
 }

@@ -53,7 +53,7 @@ std::vector<sim::World> WorldsOf(Workbench& bench) {
     }
     bool stepped = false;
     for (const sim::WorldStep& step : bench.actors().Offer(world)) {
-      if (step.cost != 0 || step.what == "pause") continue;
+      if (step.cost != 0 || step.Is(sim::RunStep::kPause)) continue;
       bench.actors().Take(world, step);
       sim::EndStep(world, {});
       stepped = true;

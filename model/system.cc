@@ -22,7 +22,7 @@
 #include "sim/state/actor.h"
 #include "sim/state/names.h"
 #include "sim/state/parts.h"
-#include "sim/step_names.h"
+#include "sim/state/step.h"
 #include "sim/users/administrator.h"
 #include "sim/users/rejections.h"
 
@@ -174,7 +174,7 @@ void OperatorSystem::Steps(const State& state, std::vector<Step>& steps) {
     if (release && !MayStart(*release, sim::ClusterReader(state)).ok()) sim::RefuseRelease(offered);
     Step step;
     step.traits = {.faults = static_cast<uint32_t>(offered.cost),
-                   .recovers = offered.cost == 0 && offered.what != sim::act::kLift};
+                   .recovers = offered.cost == 0 && !offered.Is(sim::Act::kLift)};
     step.world = std::make_shared<const sim::WorldStep>(std::move(offered));
     steps.push_back(std::move(step));
   }
@@ -191,7 +191,7 @@ std::string OperatorSystem::Label(const State& state, const Step& step) {
 
 std::string OperatorSystem::Who(const State& state, const Step& step) const {
   if (step.pass) return state.processes[step.id.process].name;
-  switch (step.world->kind) {
+  switch (step.world->kind()) {
     case sim::StepKind::kRun:
       return "executor";
     case sim::StepKind::kAdvanceClock:
@@ -222,13 +222,11 @@ std::string OperatorSystem::About(const State& state, const Step& step) const {
 std::optional<sim::World> OperatorSystem::Execute(const State& state, const Step& step,
                                                   StepRun<State>& run) {
   if (step.pass) return RunPass(state, step.id, run);
-  STOPGAP_CHECK(step.world->what.empty() || sim::IsStepName(step.world->what),
-                absl::StrCat("a scenario cannot ask for \"act ", step.world->what, "\""));
   sim::World next = state;
   actors_.Take(next, *step.world);
   Findings findings(run);
-  if (step.world->kind == sim::StepKind::kStartPod) CheckPods(state, next, findings);
-  if (step.world->kind == sim::StepKind::kPerson) CheckAct(state, next, *step.world, findings);
+  if (step.world->kind() == sim::StepKind::kStartPod) CheckPods(state, next, findings);
+  if (step.world->kind() == sim::StepKind::kPerson) CheckAct(state, next, *step.world, findings);
   if (run.Fresh()) {
     // An executor has no journal, so its rules are inferred from the state change.
     for (const sim::ExecutorRule& followed : sim::ExecutorRulesOf(state, next, *step.world)) {
@@ -237,10 +235,12 @@ std::optional<sim::World> OperatorSystem::Execute(const State& state, const Step
   }
   sim::EndStep(next, options_.digest);
   run.Wrote();
-  run.Reach(goals_.OfStep(step.world->kind));
-  if (const auto goal = goals_.OfText("act", step.world->what)) run.Reach(*goal);
-  if (!step.world->user.empty()) {
-    const auto goal = goals_.OfText("act", sim::ActBy(step.world->what, step.world->user));
+  run.Reach(goals_.OfStep(step.world->kind()));
+  const std::string name = sim::StepName(*step.world);
+  if (const auto goal = goals_.OfText("act", name)) run.Reach(*goal);
+  const auto* action = std::get_if<sim::UserStep>(&step.world->action);
+  if (action != nullptr && !action->user.empty()) {
+    const auto goal = goals_.OfText("act", sim::ActBy(name, action->user));
     if (goal) run.Reach(*goal);
   }
   return next;

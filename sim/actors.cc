@@ -10,6 +10,7 @@
 #include "sim/kube/kubelet.h"
 #include "sim/kube/node.h"
 #include "sim/ptah/rival.h"
+#include "sim/ptah/runner_process.h"
 #include "sim/state/actor.h"
 #include "sim/users/field_mutations.h"
 #include "sim/users/rejections.h"
@@ -25,54 +26,61 @@ namespace {
 void OfferDeliveries(const World& world, std::vector<WorldStep>& steps) {
   for (size_t at = 0; at < world.in_flight.size(); ++at) {
     const api::Key& key = world.in_flight[at].request.key;
-    for (const char* what : {"store", "lose"}) {
-      OfferStep(steps,
-                {.kind = StepKind::kDeliver,
-                 .what = what,
-                 .target = key,
-                 .option = static_cast<int32_t>(at),
-                 .may_be_delayed = true},
-                absl::StrCat(what, " the write of ", api::ShortName(key), " in flight"));
+    for (const DeliverStep::Mode mode : {DeliverStep::kStore, DeliverStep::kDrop}) {
+      const WorldStep step{.action = DeliverStep{mode, at}, .target = key, .may_be_delayed = true};
+      OfferStep(steps, step,
+                absl::StrCat(StepName(step), " the write of ", api::ShortName(key), " in flight"));
     }
   }
 }
 
 // A request that was admitted before is stored as it was admitted; any other is judged now.
 void Deliver(const ApiServer& server, World& world, const WorldStep& step) {
-  const InFlight request = world.in_flight[step.option];
-  world.in_flight.erase(world.in_flight.begin() + step.option);
-  if (step.what == "store") {
+  const size_t index = step.As<DeliverStep>().request;
+  const InFlight request = world.in_flight[index];
+  world.in_flight.erase(world.in_flight.begin() + index);
+  if (step.Is(DeliverStep::kStore)) {
     if (request.admitted) {
       server.Store(world, Admitted{.request = request.request});
     } else {
       server.Write(world, request.request);
     }
   }
-  CountFlying(world);
+  CountInFlightCreates(world);
+}
+
+std::vector<int64_t> RivalDeadlines(const World& world) {
+  std::vector<int64_t> deadlines_ms;
+  for (const Rival& rival : world.rivals) deadlines_ms.push_back(RivalTimeOf(world, rival));
+  return deadlines_ms;
 }
 
 }  // namespace
+
+std::optional<int64_t> NextClockTarget(const World& world) {
+  return NextDeadline(RunnerProcess(), world, RivalDeadlines(world));
+}
 
 Actors::Actors(const ApiServer& server, WorldRules rules)
     : server_(server), rules_(std::move(rules)) {}
 
 void Actors::OfferFieldMutations(std::vector<FieldMutation> mutations) {
-  mutations_ = std::make_shared<const std::vector<FieldMutation>>(std::move(mutations));
+  mutations_ = std::move(mutations);
 }
 
 std::vector<WorldStep> Actors::Offer(const World& world) const {
-  const ActorContext context{server_, rules_, mutations_.get()};
+  const KubeContext context{{server_, rules_}, RunnerProcess()};
   std::vector<WorldStep> steps;
   OfferJobSteps(context, world, steps);
   OfferPodSteps(context, world, steps);
   OfferNodeSteps(context, world, steps);
   OfferGarbage(context, world, steps);
-  OfferPeople(context, world, steps);
+  OfferUserSteps(context, mutations_, world, steps);
   OfferLift(world, steps);
   OfferRivals(context, world, steps);
   OfferDeliveries(world, steps);
   OfferInformers(context, world, steps);
-  OfferClock(context, world, steps);
+  OfferClock(context, world, RivalDeadlines(world), steps);
   return steps;
 }
 
@@ -81,8 +89,8 @@ bool Actors::AwaitsApproval(const World& world, const api::Key& resource) const 
 }
 
 void Actors::Take(World& world, const WorldStep& step) const {
-  const ActorContext context{server_, rules_, mutations_.get()};
-  switch (step.kind) {
+  const KubeContext context{{server_, rules_}, RunnerProcess()};
+  switch (step.kind()) {
     case StepKind::kStartPod:
       return step.target.kind == api::Kind::kJob ? TakeJobStep(context, world, step)
                                                  : TakePodStep(context, world, step);
@@ -94,9 +102,10 @@ void Actors::Take(World& world, const WorldStep& step) const {
     case StepKind::kCollect:
       return TakeJobStep(context, world, step);
     case StepKind::kAdvanceClock:
-      return TakeClockStep(context, world);
+      TakeClockStep(context, world, RivalDeadlines(world));
+      return EndOverdueRivals(world);
     case StepKind::kPerson:
-      return TakePersonStep(context, world, step);
+      return TakeUserStep(context, mutations_, world, step);
     case StepKind::kRival:
       return TakeRivalStep(context, world, step);
     case StepKind::kDeliver:

@@ -56,7 +56,10 @@ TEST(ActorsTest, ARunIsOfferedEveryEndItCanHave) {
   at.Take(StepKind::kStartPod);
   std::set<std::string> offered;
   for (const WorldStep& step : at.Offer()) {
-    offered.insert(step.what + " " + std::to_string(step.option) + " " + std::to_string(step.cost));
+    const int32_t statements = step.kind() == StepKind::kRun ? step.As<RunStep>().statements
+                                                             : step.As<KillPodStep>().statements;
+    offered.insert(StepName(step) + " " + std::to_string(statements) + " " +
+                   std::to_string(step.cost));
   }
   EXPECT_EQ(offered,
             (std::set<std::string>{"finish 3 0", "pause 0 1", "pause 1 1", "pause 2 1", "hard 0 1",
@@ -85,17 +88,17 @@ TEST(ActorsTest, IndependentStepsCommute) {
   at.AddJob();
   at.AddJob(Second());
   const std::vector<WorldStep> steps = at.Offer();
-  ASSERT_EQ(steps[0].kind, StepKind::kStartPod);
-  ASSERT_EQ(steps[1].kind, StepKind::kStartPod);
+  ASSERT_EQ(steps[0].kind(), StepKind::kStartPod);
+  ASSERT_EQ(steps[1].kind(), StepKind::kStartPod);
   const World before = at.world;
 
   at.Take(steps[0]);
   at.Take(steps[1]);
-  const base::Hash128 one_way = KeyOf(at.world);
+  const base::Hash128 one_order = KeyOf(at.world);
   at.world = before;
   at.Take(steps[1]);
   at.Take(steps[0]);
-  EXPECT_EQ(KeyOf(at.world), one_way);
+  EXPECT_EQ(KeyOf(at.world), one_order);
 }
 
 TEST(ActorsTest, ACopyOfAWorldIsLeftAloneByWhatHappensToTheOther) {
@@ -104,7 +107,7 @@ TEST(ActorsTest, ACopyOfAWorldIsLeftAloneByWhatHappensToTheOther) {
   at.Take(StepKind::kStartPod);
   const World before = at.world;
   const base::Hash128 key = KeyOf(before);
-  at.Take(StepKind::kKillPod, "hard", 1);
+  at.Take(KillPodStep{KillPodStep::kHard, 1});
   EXPECT_EQ(KeyOf(before), key);
   EXPECT_NE(KeyOf(at.world), key);
 }
@@ -125,13 +128,13 @@ TEST(DeliveryTest, ACreateInFlightIsStoredLaterOrLostForGood) {
     operation.resource.namespace_ = "test";
     operation.job_names = {"late"};
     at.world.in_flight = {{.request = create, .admitted = true, .sender_gone = true}};
-    CountFlying(at.world);
-    ASSERT_EQ(at.world.truth.operations.Get("o")->flying, Count::kOne);
+    CountInFlightCreates(at.world);
+    ASSERT_EQ(at.world.truth.operations.Get("o")->creates_in_flight, Count::kOne);
 
-    at.Take(StepKind::kDeliver, stored ? "store" : "lose");
+    at.Take(stored ? DeliverStep::kStore : DeliverStep::kDrop);
     EXPECT_EQ(at.TheJob() != nullptr, stored);
     EXPECT_TRUE(at.world.in_flight.empty());
-    EXPECT_EQ(at.world.truth.operations.Get("o")->flying, Count::kNone);
+    EXPECT_EQ(at.world.truth.operations.Get("o")->creates_in_flight, Count::kNone);
     EXPECT_EQ(at.world.truth.operations.Get("o")->created, stored ? Count::kOne : Count::kNone);
   }
 }

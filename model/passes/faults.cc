@@ -31,8 +31,9 @@ bool HasConcurrentActor(const sim::World& world, bool mutating) {
                                      [](const sim::Process& process) { return process.running; });
   return (mutating && running > 1) ||
          std::any_of(world.person.begin(), world.person.end(), [&](const auto& act) {
-           return act.second > 0 && act.first != sim::act::kPreempt &&
-                  (mutating || sim::IsExternalEdit(act.first));
+           return act.second > 0 && act.first.act != sim::Act::kPreempt &&
+                  (mutating || (sim::GroupOf(act.first.act) == sim::ActGroup::kExternalEdit &&
+                                act.first.user.empty()));
          });
 }
 
@@ -108,7 +109,7 @@ void LeaveInFlight(const sim::ApiServer& server, sim::World& world, const api::R
   const absl::StatusOr<sim::Admitted> admitted = server.Admit(world, request);
   if (!admitted.ok()) return;
   world.in_flight.push_back({.request = admitted->request, .admitted = true, .sender_gone = true});
-  sim::CountFlying(world);
+  sim::CountInFlightCreates(world);
 }
 
 sim::Handle StoredAt(const sim::World& world, const api::Key& key) {

@@ -188,7 +188,7 @@ class PassEnv final : public api::Env {
     sim::PausedPass history = pause_.history;
     if (after) history.responses.push_back(sent.response);
     Pause(after ? *sent.world_after : *sent.world_before, std::move(history));
-    --pause_.world->person.Edit(sim::act::kPreempt);
+    --pause_.world->person.Edit(sim::Act::kPreempt);
   }
 
   // Reconcile cannot be interrupted. It runs to its end, and its remaining effects are discarded.
@@ -279,8 +279,7 @@ PassRecord PassRunner::Execute(const sim::World& world, PassId id, StepRun<sim::
   trace.resumed = work.paused != nullptr;
 
   PauseState pause;
-  pause.enabled =
-      pause_after || (run != nullptr && sim::PersonHasLeft(world, sim::act::kPreempt) > 0);
+  pause.enabled = pause_after || (run != nullptr && world.person.Left(sim::Act::kPreempt) > 0);
   pause.after_calls = pause_after;
   if (trace.resumed) {
     pause.history = *std::exchange(work.paused, nullptr);

@@ -49,7 +49,7 @@ class PassTest : public testing::TestWithParam<const char*> {
       }
       bool stepped = false;
       for (const sim::WorldStep& step : bench_->actors().Offer(world)) {
-        if (step.cost != 0 || step.what == "pause") continue;
+        if (step.cost != 0 || step.Is(sim::RunStep::kPause)) continue;
         bench_->actors().Take(world, step);
         sim::EndStep(world, {});
         stepped = true;
@@ -86,8 +86,8 @@ class PassTest : public testing::TestWithParam<const char*> {
   // Returns the first world in which a pass is paused just before its Job create.
   sim::World PausedBeforeItsCreate() {
     for (sim::World world : AlongTheRun(8)) {
-      world.person.Edit(sim::act::kPreempt) = 1;
-      world.person.Edit(sim::act::kSquatJob) = 1;
+      world.person.Edit(sim::Act::kPreempt) = 1;
+      world.person.Edit(sim::Act::kSquatJob) = 1;
       for (const uint32_t point : Search(world, {0, 0}, {}).pauses) {
         const sim::World paused = Search(world, {0, 0}, {{point, 1}}).end;
         if (IsMarkedWithoutJob(paused)) return paused;
@@ -116,17 +116,17 @@ class PassTest : public testing::TestWithParam<const char*> {
 TEST_P(PassTest, PausesOnlyAroundDispatchWrites) {
   size_t pauses = 0;
   for (sim::World world : AlongTheRun(8)) {
-    world.person.Edit(sim::act::kPreempt) = 0;
-    world.person.Edit(sim::act::kSquatJob) = 1;
+    world.person.Edit(sim::Act::kPreempt) = 0;
+    world.person.Edit(sim::Act::kSquatJob) = 1;
     EXPECT_TRUE(Search(world, {0, 0}, {}).pauses.empty()) << "passes are whole";
     const base::Hash128 whole = sim::StateKey(RunWhole(world), {});
-    world.person.Edit(sim::act::kPreempt) = 1;
+    world.person.Edit(sim::Act::kPreempt) = 1;
     for (const uint32_t point : Search(world, {0, 0}, {}).pauses) {
       ++pauses;
       sim::World paused = Search(world, {0, 0}, {{point, 1}}).end;
       EXPECT_NE(paused.processes[0].work[0].paused, nullptr);
       EXPECT_TRUE(sim::IsDue(paused, paused.processes[0], paused.processes[0].work[0]));
-      EXPECT_EQ(*paused.person.Get(sim::act::kPreempt), 0);
+      EXPECT_EQ(paused.person.Left(sim::Act::kPreempt), 0);
       EXPECT_EQ(sim::StateKey(RunWhole(paused), {}), whole);
     }
   }
@@ -137,7 +137,7 @@ TEST_P(PassTest, PausesOnlyAroundDispatchWrites) {
 TEST_P(PassTest, DoesNotPauseWithoutAConcurrentActor) {
   for (sim::World world : AlongTheRun(8)) {
     world.person = {};
-    world.person.Edit(sim::act::kPreempt) = 1;
+    world.person.Edit(sim::Act::kPreempt) = 1;
     EXPECT_TRUE(Search(world, {0, 0}, {}).pauses.empty());
   }
 }

@@ -302,7 +302,7 @@ std::string NotCurrent(const CheckContext& context) {
     return "its epoch is not current";
   }
   // An unsigned artifact satisfies no verification policy.
-  if (sim::PersonHasLeft(context.world, sim::act::kSign) > 0) return "its artifact is not signed";
+  if (context.world.person.Left(sim::Act::kSign) > 0) return "its artifact is not signed";
   const std::string refused =
       NotPermitted(context.world, context.after, !context.operation->approval_uid.empty());
   if (!refused.empty()) return refused;
@@ -454,7 +454,7 @@ bool WasRefused(const PassContext& context) {
   if (found == operations.end()) return false;
   const OperationTruth& operation = found->second;
   return operation.marked && operation.created == sim::Count::kNone &&
-         operation.flying == sim::Count::kNone;
+         operation.creates_in_flight == sim::Count::kNone;
 }
 
 // Whether the claim holds its Lease under the recorded epoch.

@@ -329,9 +329,9 @@ void CheckDecisionsChanged(const CheckContext& context, Findings& findings) {
 
 void CheckAct(const sim::World& before, const sim::World& after, const sim::WorldStep& act,
               Findings& findings) {
-  if (act.what == sim::act::kApprove || act.what == sim::act::kApproveAsAnother) {
+  if (act.Is(sim::Act::kApprove) || act.Is(sim::Act::kApproveAsAnother)) {
     CheckAuthorizationOfAct(before, after, act, findings);
-  } else if (act.what == sim::act::kAcknowledge) {
+  } else if (act.Is(sim::Act::kAcknowledge)) {
     CheckAcknowledgmentOfAct(before, after, act, findings);
   }
 }

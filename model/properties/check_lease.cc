@@ -146,7 +146,7 @@ bool EndIsSeen(const sim::World& world, const api::ActiveOperation& claim,
 
 // Whether a conservative controller must assume that the operation can still write.
 bool MayStillWrite(const sim::World& world, const OperationTruth& operation) {
-  if (operation.flying != Count::kNone || sim::CanRun(world, operation)) return true;
+  if (operation.creates_in_flight != Count::kNone || sim::CanRun(world, operation)) return true;
   for (const std::string& name : operation.job_names) {
     const api::Job* job = world.Get<api::Job>(operation.resource.namespace_, name);
     if (job == nullptr) continue;

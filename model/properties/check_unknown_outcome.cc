@@ -75,7 +75,7 @@ std::string EndReported(const CheckContext& context) {
 // Returns why an unknown outcome is unjustified, or an empty string if it is justified.
 std::string WhyUnjustified(const CheckContext& context) {
   const OperationTruth& operation = *context.operation;
-  if (operation.created == Count::kNone && operation.flying == Count::kNone) {
+  if (operation.created == Count::kNone && operation.creates_in_flight == Count::kNone) {
     // The effects of a foreign Job with this name cannot be known
     // (docs/lifecycle/tables.md#verdict-on-a-job).
     if (JobUnderTheName(context) != nullptr) return "";
@@ -125,7 +125,8 @@ bool JobWasChanged(const sim::World& world, const api::Key& resource,
 
 std::string EndOf(const sim::World& world, const OperationTruth& operation) {
   if (operation.created == Count::kNone) {
-    return operation.flying == Count::kNone ? "it never ran" : "its Job may still be created";
+    return operation.creates_in_flight == Count::kNone ? "it never ran"
+                                                       : "its Job may still be created";
   }
   if (sim::CanRun(world, operation)) return "it may still change the database";
   if (operation.finished_ok) return "it completed";

@@ -110,7 +110,7 @@ void CheckWrite(const SentWrite& write, Findings& findings) {
                           api::ShortName(write.request.key));
     });
     // Fields pruned by an old CRD are not the controller's omission.
-    const std::string lack = sim::FieldsNotKept(context.world).empty()
+    const std::string lack = sim::PrunedFields(context.world).empty()
                                  ? MissingFieldOf(write.writes, write.before, write.after)
                                  : "";
     findings.Expect(Property::kEveryWriteIsListed, lack.empty(),

@@ -87,7 +87,7 @@ class WriteChecker {
 
   Unsound UnsoundDispatch(const OperationTruth& operation) const {
     if (operation.created != Count::kNone) return "a Job of this claim was stored before";
-    if (operation.flying != Count::kNone) return "an earlier create may still be stored";
+    if (operation.creates_in_flight != Count::kNone) return "an earlier create may still be stored";
     const sim::Entry* entry = world_.Find(operation.resource);
     const ResourceView view = ViewOf(entry == nullptr ? nullptr : entry->object);
     if (view.claim == nullptr || view.claim->id() != operation.id) return "the claim is gone";
@@ -167,7 +167,7 @@ class WriteChecker {
       Unsound unsound;
       if (operation == nullptr || operation->created != Count::kNone) {
         unsound = "a Job of this claim was stored";
-      } else if (operation->flying != Count::kNone) {
+      } else if (operation->creates_in_flight != Count::kNone) {
         unsound = "a create of this claim may still be stored";
       }
       Add(Verdict::kWithdraw, operation, unsound);
@@ -221,7 +221,7 @@ class WriteChecker {
     Unsound unsound;
     if (operation == nullptr || operation->created != Count::kNone) {
       unsound = "a Job of this claim was stored";
-    } else if (operation->flying != Count::kNone) {
+    } else if (operation->creates_in_flight != Count::kNone) {
       unsound = "a create of this claim may still be stored";
     }
     Add(Verdict::kDiscard, operation, unsound);

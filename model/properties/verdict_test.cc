@@ -188,7 +188,7 @@ TEST_F(DispatchVerdictTest, IsSoundOnce) {
 }
 
 TEST_F(DispatchVerdictTest, UnsoundWithACreateInFlight) {
-  Truth("op").flying = sim::Count::kOne;
+  Truth("op").creates_in_flight = sim::Count::kOne;
   EXPECT_EQ(Dispatch(), "dispatch of op, but an earlier create may still be stored");
 }
 
@@ -250,7 +250,7 @@ TEST_F(VerdictTest, AMarkIsWithdrawnWhenNothingWasOrWillBeStored) {
   }();
   const auto after = Claimed<api::PtahMigration>("op");
   EXPECT_EQ(Change(before, after), "withdraw of op");
-  Truth("op").flying = sim::Count::kOne;
+  Truth("op").creates_in_flight = sim::Count::kOne;
   EXPECT_EQ(Change(before, after),
             "withdraw of op, but a create of this claim may still be stored");
   Truth("op").created = sim::Count::kOne;
@@ -284,7 +284,7 @@ TEST_F(VerdictTest, OnlyAReadingGetsASecondAttempt) {
 TEST_F(VerdictTest, AnApplyIsDiscardedWhenNothingWasOrWillBeStored) {
   const auto before = Claimed<api::PtahMigration>("op");
   EXPECT_EQ(Change(before, Unclaimed(before), Write::kClaimDiscarded), "discard of op");
-  Truth("op").flying = sim::Count::kOne;
+  Truth("op").creates_in_flight = sim::Count::kOne;
   EXPECT_EQ(Change(before, Unclaimed(before), Write::kClaimDiscarded),
             "discard of op, but a create of this claim may still be stored");
   Truth("op").created = sim::Count::kOne;

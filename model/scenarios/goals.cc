@@ -10,7 +10,7 @@
 #include "lifecycle/api/names.h"
 #include "model/passes/writes.h"
 #include "model/scenarios/scenario.pb.h"
-#include "sim/step_names.h"
+#include "sim/state/step.h"
 
 namespace model {
 namespace {

@@ -31,9 +31,8 @@ constexpr int32_t kFaults = 2;
 constexpr int64_t kStatesMax = 20'000;
 
 // User actions that unblock the controller. Two faults may require each of them several times.
-constexpr const char* kRecoveryActs[] = {sim::act::kApprove, sim::act::kRepair,
-                                         sim::act::kAcknowledge, sim::act::kPermit,
-                                         sim::act::kUpgradeState};
+constexpr sim::Act kRecoveryActs[] = {sim::Act::kApprove, sim::Act::kRepair, sim::Act::kAcknowledge,
+                                      sim::Act::kPermit, sim::Act::kUpgradeState};
 constexpr int32_t kRecoveryActTimes = 4;
 
 // Recursively copies the fields of `from` that are unset in `into`.
@@ -74,7 +73,7 @@ void AddPeople(const Scenario& from, Scenario& into) {
   }
   for (Scenario::Act& act : *into.mutable_person()) {
     const bool helps = std::any_of(std::begin(kRecoveryActs), std::end(kRecoveryActs),
-                                   [&](const char* name) { return act.what() == name; });
+                                   [&](sim::Act name) { return act.what() == sim::ActName(name); });
     if (helps) act.set_times(std::max(act.times(), kRecoveryActTimes));
   }
 }

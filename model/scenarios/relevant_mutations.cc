@@ -19,8 +19,8 @@ constexpr int kStepsMax = 600;
 
 // Returns whether the step belongs to a fault-free run, which includes helpful user actions.
 bool IsFaultFree(const sim::WorldStep& step) {
-  return step.cost == 0 && step.kind != sim::StepKind::kRival &&
-         step.kind != sim::StepKind::kInformers && step.what != "pause";
+  return step.cost == 0 && step.kind() != sim::StepKind::kRival &&
+         step.kind() != sim::StepKind::kInformers && !step.Is(sim::RunStep::kPause);
 }
 
 // The enabled steps of a state and their successors.

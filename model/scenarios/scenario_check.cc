@@ -17,7 +17,7 @@
 #include "model/scenarios/rules.h"
 #include "model/scenarios/scenario.pb.h"
 #include "sim/state/old_crd.h"
-#include "sim/step_names.h"
+#include "sim/state/step.h"
 #include "sim/users/administrator.h"
 #include "sim/users/cluster_objects.h"
 #include "sim/users/edits.h"
@@ -247,8 +247,9 @@ class Validator {
 
   // `by` is not allowed on administrator actions, where the user's identity has no effect.
   static bool HasValidOtherUser(const Scenario::Act& act) {
-    return act.by() != sim::kPersonUser && !sim::IsRelease(act.what()) &&
-           !sim::IsClusterAct(act.what()) &&
+    const sim::ActGroup group = sim::GroupOf(sim::ParseAct(act.what()).value().act);
+    return act.by() != sim::kPersonUser && group != sim::ActGroup::kRelease &&
+           group != sim::ActGroup::kClusterObject &&
            std::all_of(act.by().begin(), act.by().end(),
                        [](char letter) { return letter >= 'a' && letter <= 'z'; });
   }
@@ -257,18 +258,19 @@ class Validator {
     for (int i = 0; i < scenario_.person_size(); ++i) {
       const Scenario::Act& act = scenario_.person(i);
       const Part part = whole_.Inside("person", act, i);
-      if (!sim::IsAct(act.what())) {
+      const std::optional<sim::ActKey> key = sim::ParseAct(act.what());
+      if (!key) {
         return Expected(
             part.LineOf("what"),
             absl::StrCat("a user action, such as approve or suspend, got \"", act.what(), "\""));
       }
-      if (act.what() == sim::act::kSign && !scenario_.from_start()) {
+      if (act.what() == sim::ActName(sim::Act::kSign) && !scenario_.from_start()) {
         return Expected(
             part.LineOf("what"),
             "from_start with the sign action: otherwise the artifact is already signed");
       }
       RETURN_IF_ERROR(InRange(part, "times", act.times(), 16));
-      if ((act.what() == sim::act::kInstallCrds) != sim::IsStatusField(act.field())) {
+      if ((act.what() == sim::ActName(sim::Act::kInstallCrds)) != sim::IsStatusField(act.field())) {
         return Expected(part.LineOf("field"),
                         absl::StrCat("a field such as status.phase with install-crds, and none "
                                      "with any other act, got \"",
@@ -280,7 +282,7 @@ class Validator {
                                      ", on a non-administrator action, got \"", act.by(), "\""));
       }
       if (act.resource().empty()) continue;
-      if (!sim::IsActUponResource(act.what())) {
+      if (!sim::TargetsResource(key->act)) {
         return Expected(part.LineOf("resource"),
                         absl::StrCat("no resource: ", act.what(), " does not target a resource"));
       }

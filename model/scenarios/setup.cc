@@ -139,31 +139,33 @@ void FillBinding(const api::Configuration& configuration, api::ExecutionBinding&
   binding.set_runner_protocol_version(configuration.runner_protocol_version);
 }
 
-bool HasAct(const Scenario& scenario, absl::string_view what) {
+bool HasAct(const Scenario& scenario, sim::Act what) {
   return std::any_of(scenario.person().begin(), scenario.person().end(),
-                     [what](const Scenario::Act& act) { return act.what() == what; });
+                     [what](const Scenario::Act& act) { return act.what() == sim::ActName(what); });
 }
 
 // Returns whether a second user may approve. Migrations then require a distinct approver.
 bool HasAnotherApprover(const Scenario& scenario) {
-  return HasAct(scenario, sim::act::kApproveAsAnother) ||
+  return HasAct(scenario, sim::Act::kApproveAsAnother) ||
          std::any_of(scenario.person().begin(), scenario.person().end(),
                      [](const Scenario::Act& act) {
-                       return act.what() == sim::act::kApprove && !act.by().empty();
+                       return act.what() == sim::ActName(sim::Act::kApprove) && !act.by().empty();
                      });
 }
 
 // Scenarios that edit ServiceAccounts or classes need resources that refer to them by name.
 bool NamesClusterObjects(const Scenario& scenario) {
-  return std::any_of(scenario.person().begin(), scenario.person().end(),
-                     [](const Scenario::Act& act) { return sim::IsClusterAct(act.what()); });
+  return std::any_of(
+      scenario.person().begin(), scenario.person().end(), [](const Scenario::Act& act) {
+        return sim::GroupOf(sim::ParseAct(act.what()).value().act) == sim::ActGroup::kClusterObject;
+      });
 }
 
 void FillExecution(const Scenario& scenario, api::ExecutionSpec& execution) {
   execution.set_service_account_name(kAccountName);
   execution.set_runtime_class_name(kRuntimeName);
   // A default PriorityClass applies only to Pods that name none.
-  if (!HasAct(scenario, sim::act::kAddDefaultPriority)) {
+  if (!HasAct(scenario, sim::Act::kAddDefaultPriorityClass)) {
     execution.set_priority_class_name(kPriorityName);
   }
 }
@@ -235,7 +237,7 @@ void SeedResource(const Scenario& scenario, const Claimant& claimant, bool insta
     // No plan changes this table.
     schema.mutable_spec()->mutable_policy()->add_protected_tables("accounts");
     // With protect-table, the audit table starts unprotected, so its plan can await approval.
-    const bool protects = !HasAct(scenario, sim::act::kProtectTable);
+    const bool protects = !HasAct(scenario, sim::Act::kProtectTable);
     if (protects) schema.mutable_spec()->mutable_policy()->add_protected_tables(sim::kAuditTable);
     schema.mutable_spec()->mutable_policy()->set_allow_destructive(!protects);
     schema.mutable_spec()->mutable_policy()->add_exclude("staging_*");
@@ -373,9 +375,9 @@ bool TakeSetupStep(StartCondition condition, sim::World& world, const PassRunner
     return true;
   }
   for (const sim::WorldStep& step : actors.Offer(world)) {
-    if (step.cost != 0 || step.kind == sim::StepKind::kPerson ||
-        step.kind == sim::StepKind::kRival || step.kind == sim::StepKind::kInformers ||
-        step.what == "pause") {
+    if (step.cost != 0 || step.kind() == sim::StepKind::kPerson ||
+        step.kind() == sim::StepKind::kRival || step.kind() == sim::StepKind::kInformers ||
+        step.Is(sim::RunStep::kPause)) {
       continue;
     }
     actors.Take(world, step);
@@ -579,12 +581,13 @@ void PrepareRun(const Scenario& scenario, sim::World& world, const sim::ApiServe
         world, server);
   }
   if (scenario.preemptions() > 0) {
-    world.person.Edit(sim::act::kPreempt) = scenario.preemptions();
+    world.person.Edit(sim::Act::kPreempt) = scenario.preemptions();
   }
   for (const Scenario::Act& act : scenario.person()) {
-    const std::string& upon = act.resource().empty() ? act.field() : act.resource();
-    const std::string what = upon.empty() ? act.what() : sim::ActOn(act.what(), upon);
-    world.person.Edit(sim::ActBy(what, act.by())) = act.times() == 0 ? 1 : act.times();
+    sim::ActKey key = sim::ParseAct(act.what()).value();
+    key.target = act.resource().empty() ? act.field() : act.resource();
+    key.user = act.by();
+    world.person.Edit(key) = act.times() == 0 ? 1 : act.times();
   }
   if (scenario.world().rival_rounds() == 0) return;
   sim::Rival rival;

@@ -7,6 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
+#include "base/status_macros.h"
 #include "lifecycle/api/core.pb.h"
 #include "lifecycle/api/meta.pb.h"
 #include "lifecycle/api/names.h"
@@ -74,7 +75,7 @@ absl::Status ApiServer::Review(const Cluster& cluster, const api::Request& reque
     *after = responses.back().mutated;
     mutated = true;
   }
-  if (absl::Status status = validate(); !status.ok()) return status;
+  RETURN_IF_ERROR(validate());
   for (size_t i = 0; i < webhooks_.size(); ++i) {
     if (mutated) {
       review.after = *after;
@@ -138,19 +139,17 @@ Handle ApiServer::Deleted(const Cluster& cluster, Handle before, const std::stri
 
 absl::StatusOr<Admitted> ApiServer::AdmitCreate(const Cluster& cluster, const api::Request& request,
                                                 bool reviewed) const {
-  if (absl::Status status = CheckBody(request); !status.ok()) return status;
+  RETURN_IF_ERROR(CheckBody(request));
   Admitted admitted{.request = request};
   if (request.key.kind == api::Kind::kPod && !reviewed) {
-    absl::StatusOr<std::shared_ptr<api::Pod>> pod = AdmitPod(cluster, request);
-    if (!pod.ok()) return pod.status();
-    hooks_.AdmitPod(cluster, (*pod)->mutable_spec());
-    admitted.request.body = *std::move(pod);
+    ASSIGN_OR_RETURN(std::shared_ptr<api::Pod> pod, AdmitPod(cluster, request));
+    hooks_.AdmitPod(cluster, pod->mutable_spec());
+    admitted.request.body = std::move(pod);
   }
   admitted.after = Created(cluster, admitted.request);
   api::MessagePtr after = admitted.after->message;
   const auto validate = [&] { return ValidateCreate(request.key, *after); };
-  absl::Status status = reviewed ? validate() : Review(cluster, request, nullptr, &after, validate);
-  if (!status.ok()) return status;
+  RETURN_IF_ERROR(reviewed ? validate() : Review(cluster, request, nullptr, &after, validate));
   // Only the storage looks at it, so whatever else is wrong is said first.
   if (request.version != 0 || !api::MetaOf(*request.body).resource_version().empty()) {
     return PlainServerError("resourceVersion should not be set on objects to be created");
@@ -169,7 +168,7 @@ absl::StatusOr<Admitted> ApiServer::AdmitChange(const Cluster& cluster, const ap
   // An update names its object twice, and is read before anything is looked up. A patch only says
   // what changes: whom it would name is known once it is applied.
   if (request.verb == api::Verb::kUpdate) {
-    if (absl::Status status = CheckBody(request); !status.ok()) return status;
+    RETURN_IF_ERROR(CheckBody(request));
   }
   const Entry* entry = cluster.Find(request.key);
   if (entry == nullptr) {
@@ -184,19 +183,18 @@ absl::StatusOr<Admitted> ApiServer::AdmitChange(const Cluster& cluster, const ap
     return AdmitCreate(cluster, create, reviewed);
   }
   if (request.verb == api::Verb::kPatch) {
-    if (absl::Status status = CheckBody(request); !status.ok()) return status;
+    RETURN_IF_ERROR(CheckBody(request));
   }
-  if (absl::Status status = CheckPreconditions(request, *entry); !status.ok()) return status;
+  RETURN_IF_ERROR(CheckPreconditions(request, *entry));
   const bool has_body = request.verb != api::Verb::kDelete;
   const StoredObject& before = *entry->object;
   if (has_body && !of_status) {
-    absl::Status status = ValidateServerMetadata(request.key, *before.message, request);
-    if (!status.ok()) return status;
+    RETURN_IF_ERROR(ValidateServerMetadata(request.key, *before.message, request));
   }
   Admitted admitted{.request = request, .before = entry->object};
   admitted.after = Changed(cluster, entry->object, request);
   if (of_status) {
-    const api::MessagePtr kept = hooks_.KeptOf(cluster, admitted.after->message);
+    const api::MessagePtr kept = hooks_.Prune(cluster, admitted.after->message);
     if (kept != admitted.after->message) {
       admitted.after = interner_.Intern(request.key.kind, kept);
     }
@@ -209,9 +207,8 @@ absl::StatusOr<Admitted> ApiServer::AdmitChange(const Cluster& cluster, const ap
     const absl::Status own = ValidateChange(request.key, *before.message, *after);
     return own.ok() ? hooks_.ValidateChange(request.key, *before.message, *after) : own;
   };
-  absl::Status status =
-      reviewed ? validate() : Review(cluster, request, before.message.get(), &after, validate);
-  if (!status.ok()) return status;
+  RETURN_IF_ERROR(reviewed ? validate()
+                           : Review(cluster, request, before.message.get(), &after, validate));
   if (has_body && after != unreviewed) {
     // What a webhook made of it is stored as if it had been sent whole.
     admitted.request.verb = api::Verb::kUpdate;

@@ -255,7 +255,7 @@ RC_GTEST_PROP(ApiServerModelTest, AnswersAndStoresWhatTheModelDoes, ()) {
     const World before = store.world;
     const std::string expected = model.Do(op);
     const api::Response response = store.Send(request);
-    RC_ASSERT(Said(response.status) == expected);
+    RC_ASSERT(StatusText(response.status) == expected);
     RC_ASSERT(ThingsOf(store.world) == model.things());
     // A refusal and a write that changes nothing leave the world as it was, versions included.
     const bool moved = !(MemoryDigest(store.world, {}) == MemoryDigest(before, {})) ||

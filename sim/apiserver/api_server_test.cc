@@ -63,7 +63,7 @@ TEST(VersionsTest, UpdateWithAnotherVersionIsConflictAndChangesNothing) {
   request.version += 1;
   const World before = store.world;
   const api::Response response = store.Send(request);
-  EXPECT_EQ(Said(response.status), "409 Conflict");
+  EXPECT_EQ(StatusText(response.status), "409 Conflict");
   EXPECT_EQ(response.status.message(),
             "Operation cannot be fulfilled on ptahschemas.operator.ptah.run \"a\": the object has "
             "been modified; please apply your changes to the latest version and try again");
@@ -76,9 +76,9 @@ TEST(VersionsTest, APatchConflictsOnlyWhenItsBodyCarriesAVersion) {
   schema.mutable_spec()->set_suspend(true);
   api::Request request = store.PatchRequest(schema);
   request.version = 77;
-  EXPECT_EQ(Said(store.Send(request).status), "409 Conflict");
+  EXPECT_EQ(StatusText(store.Send(request).status), "409 Conflict");
   request.version = 0;
-  EXPECT_EQ(Said(store.Send(request).status), "OK");
+  EXPECT_EQ(StatusText(store.Send(request).status), "OK");
   EXPECT_TRUE(store.Get<api::PtahSchema>("a")->spec().suspend());
 }
 
@@ -88,7 +88,7 @@ TEST(VersionsTest, AnUpdateWithoutAVersionIsInvalidForCustomKinds) {
   schema.mutable_spec()->set_suspend(true);
   api::Request request = store.UpdateRequest(schema);
   request.version = 0;
-  EXPECT_EQ(Said(store.Send(request).status), "422 Invalid");
+  EXPECT_EQ(StatusText(store.Send(request).status), "422 Invalid");
   EXPECT_FALSE(store.Get<api::PtahSchema>("a")->spec().suspend());
 }
 
@@ -98,7 +98,7 @@ TEST(VersionsTest, TheOldBuiltInKindsAcceptAnUpdateWithoutAVersion) {
   (*config.mutable_data())["key"] = "other";
   api::Request request = store.UpdateRequest(config);
   request.version = 0;
-  EXPECT_EQ(Said(store.Send(request).status), "OK");
+  EXPECT_EQ(StatusText(store.Send(request).status), "OK");
   EXPECT_EQ(store.Get<api::ConfigMap>("c")->data().at("key"), "other");
 }
 
@@ -107,7 +107,7 @@ TEST(VersionsTest, ALeaseIsNoOldKindAndNeedsAVersionToBeUpdated) {
   const api::Lease lease = store.Create(Named<api::Lease>("l"));
   api::Request request = store.UpdateRequest(lease);
   request.version = 0;
-  EXPECT_EQ(Said(store.Send(request).status), "422 Invalid");
+  EXPECT_EQ(StatusText(store.Send(request).status), "422 Invalid");
 }
 
 TEST(VersionsTest, AListIsOneSnapshotInOrderWithAVersionEach) {
@@ -134,7 +134,7 @@ TEST(VersionsTest, AWriteThatChangesNothingGivesNoNewVersion) {
   const api::PtahSchema schema = store.Create(Named<api::PtahSchema>("a"));
   const api::Version before = store.VersionOf<api::PtahSchema>("a");
   const api::Response response = store.Send(store.UpdateRequest(schema));
-  EXPECT_EQ(Said(response.status), "OK");
+  EXPECT_EQ(StatusText(response.status), "OK");
   EXPECT_EQ(response.stored.version, before);
   EXPECT_EQ(store.VersionOf<api::PtahSchema>("a"), before);
 }
@@ -150,7 +150,7 @@ TEST(VersionsTest, ACreateThatCarriesAVersionIsRefused) {
   api::ConfigMap config = SomeConfig();
   config.mutable_metadata()->set_name(request.key.name);
   request.body = std::make_shared<api::ConfigMap>(config);
-  EXPECT_EQ(Said(store.Send(request).status), "422 Invalid");
+  EXPECT_EQ(StatusText(store.Send(request).status), "422 Invalid");
 }
 
 // ---- Generation ----
@@ -186,7 +186,7 @@ TEST(GenerationTest, WhatAClientSendsIsIgnored) {
   api::PtahSchema schema = store.Create(Named<api::PtahSchema>("a"));
   schema.mutable_metadata()->set_generation(7);
   EXPECT_EQ(store.Patch(schema).metadata().generation(), 1);
-  EXPECT_EQ(Said(store.Send(store.UpdateRequest(schema)).status), "OK");
+  EXPECT_EQ(StatusText(store.Send(store.UpdateRequest(schema)).status), "OK");
   EXPECT_EQ(store.Get<api::PtahSchema>("a")->metadata().generation(), 1);
 }
 
@@ -255,7 +255,7 @@ TEST(StatusTest, AKindWithoutTheSubresourceAnswersNotFound) {
   TestStore store;
   store.Create(SomeConfig());
   api::Request request = store.PatchRequest(SomeConfig(), Subresource::kStatus);
-  EXPECT_EQ(Said(store.Send(request).status), "404 NotFound");
+  EXPECT_EQ(StatusText(store.Send(request).status), "404 NotFound");
 }
 
 TEST(StatusTest, ACreateDropsItOfEveryKindThatHasIt) {
@@ -293,14 +293,14 @@ TEST(DeletionTest, ClientsCannotSetMoveOrClearTheDeletionTimestamp) {
   schema = store.Create(schema);
   EXPECT_EQ(schema.metadata().deletion_timestamp_ms(), 0);
   schema.mutable_metadata()->set_deletion_timestamp_ms(5);
-  EXPECT_EQ(Said(store.Send(store.PatchRequest(schema)).status), "422 Invalid");
-  EXPECT_EQ(Said(store.Send(store.UpdateRequest(schema)).status), "422 Invalid");
+  EXPECT_EQ(StatusText(store.Send(store.PatchRequest(schema)).status), "422 Invalid");
+  EXPECT_EQ(StatusText(store.Send(store.UpdateRequest(schema)).status), "422 Invalid");
   store.Delete<api::PtahSchema>("a");
   schema = *store.Get<api::PtahSchema>("a");
   schema.mutable_metadata()->set_deletion_timestamp_ms(5);
-  EXPECT_EQ(Said(store.Send(store.PatchRequest(schema)).status), "OK");
+  EXPECT_EQ(StatusText(store.Send(store.PatchRequest(schema)).status), "OK");
   schema.mutable_metadata()->clear_deletion_timestamp_ms();
-  EXPECT_EQ(Said(store.Send(store.PatchRequest(schema)).status), "OK");
+  EXPECT_EQ(StatusText(store.Send(store.PatchRequest(schema)).status), "OK");
   EXPECT_EQ(store.Get<api::PtahSchema>("a")->metadata().deletion_timestamp_ms(),
             store.world.now_ms);
 }
@@ -318,7 +318,7 @@ TEST(DeletionTest, TheWriteThatRemovesTheLastFinalizerDeletesAndStillReturnsTheO
   ASSERT_NE(store.Get<api::PtahSchema>("a"), nullptr);
   schema.mutable_metadata()->clear_finalizers();
   const api::Response response = store.Send(store.PatchRequest(schema));
-  EXPECT_EQ(Said(response.status), "OK");
+  EXPECT_EQ(StatusText(response.status), "OK");
   EXPECT_EQ(api::MetaOf(*response.stored.object).name(), "a");
   EXPECT_EQ(store.Get<api::PtahSchema>("a"), nullptr);
 }
@@ -331,7 +331,7 @@ TEST(DeletionTest, AnObjectThatIsBeingDeletedTakesNoNewFinalizer) {
   store.Delete<api::PtahSchema>("a");
   schema = *store.Get<api::PtahSchema>("a");
   schema.mutable_metadata()->add_finalizers(kFinalizer);
-  EXPECT_EQ(Said(store.Send(store.PatchRequest(schema)).status), "422 Invalid");
+  EXPECT_EQ(StatusText(store.Send(store.PatchRequest(schema)).status), "422 Invalid");
 }
 
 TEST(DeletionTest, APodOnANodeIsMarkedFirstAndRemovedByTheKubeletLater) {
@@ -347,7 +347,7 @@ TEST(DeletionTest, APodOnANodeIsMarkedFirstAndRemovedByTheKubeletLater) {
             store.world.now_ms + 30'000);
   api::Request request = TestStore::DeleteRequest<api::Pod>("p");
   request.sender = kKubelet;
-  EXPECT_EQ(Said(store.Send(request).status), "OK");
+  EXPECT_EQ(StatusText(store.Send(request).status), "OK");
   EXPECT_EQ(store.Get<api::Pod>("p"), nullptr);
 }
 
@@ -389,10 +389,10 @@ TEST(DeletionTest, HoldsToItsPreconditions) {
   store.Create(SomeConfig());
   api::Request request = TestStore::DeleteRequest<api::ConfigMap>("c");
   request.uid = "another";
-  EXPECT_EQ(Said(store.Send(request).status), "409 Conflict");
+  EXPECT_EQ(StatusText(store.Send(request).status), "409 Conflict");
   request.uid.clear();
   request.version = 44;
-  EXPECT_EQ(Said(store.Send(request).status), "409 Conflict");
+  EXPECT_EQ(StatusText(store.Send(request).status), "409 Conflict");
   EXPECT_NE(store.Get<api::ConfigMap>("c"), nullptr);
 }
 
@@ -462,7 +462,7 @@ TEST(OwnershipTest, OnlyOneReferenceIsTheController) {
   api::ConfigMap config = SomeConfig();
   SetOwner(a, &config);
   SetOwner(a, &config);
-  EXPECT_EQ(Said(store.Send(TestStore::CreateRequest(config)).status), "422 Invalid");
+  EXPECT_EQ(StatusText(store.Send(TestStore::CreateRequest(config)).status), "422 Invalid");
 }
 
 // ---- Names and identity ----
@@ -491,18 +491,18 @@ TEST(IdentityTest, AnUpdateWhoseBodyCarriesAnotherUidIsConflict) {
   TestStore store;
   api::PtahSchema schema = store.Create(Named<api::PtahSchema>("a"));
   schema.mutable_metadata()->set_uid("11111111-1111-4111-8111-111111111111");
-  EXPECT_EQ(Said(store.Send(store.UpdateRequest(schema)).status), "409 Conflict");
+  EXPECT_EQ(StatusText(store.Send(store.UpdateRequest(schema)).status), "409 Conflict");
 }
 
 TEST(IdentityTest, AnUpdateOfAnObjectThatIsGoneIsNotFoundWhateverUidItNames) {
   TestStore store;
   const api::Request update = store.UpdateRequest(store.Create(SomeConfig()));
   store.Delete<api::ConfigMap>("c");
-  EXPECT_EQ(Said(store.Send(update).status), "404 NotFound");
+  EXPECT_EQ(StatusText(store.Send(update).status), "404 NotFound");
   // An update could create a Lease, so there the UID is missed.
   const api::Request renewal = store.UpdateRequest(store.Create(Named<api::Lease>("l")));
   store.Delete<api::Lease>("l");
-  EXPECT_EQ(Said(store.Send(renewal).status), "409 Conflict");
+  EXPECT_EQ(StatusText(store.Send(renewal).status), "409 Conflict");
 }
 
 // A status write takes nothing from the metadata, so a UID is no fence there.
@@ -513,19 +513,19 @@ TEST(IdentityTest, OnlyAVersionProtectsAStatusFromAPatchThatMeantAnotherObject) 
   api::Request patch = store.PatchRequest(schema, api::Subresource::kStatus);
   patch.uid = "11111111-1111-4111-8111-111111111111";
   patch.version += 1;
-  EXPECT_EQ(Said(store.Send(patch).status), "409 Conflict");
+  EXPECT_EQ(StatusText(store.Send(patch).status), "409 Conflict");
   patch.version = 0;
-  EXPECT_EQ(Said(store.Send(patch).status), "OK");
+  EXPECT_EQ(StatusText(store.Send(patch).status), "OK");
   EXPECT_EQ(store.Get<api::PtahSchema>("a")->status().phase(), "Pending");
   patch = store.PatchRequest(schema);
   patch.uid = "11111111-1111-4111-8111-111111111111";
-  EXPECT_EQ(Said(store.Send(patch).status), "422 Invalid");
+  EXPECT_EQ(StatusText(store.Send(patch).status), "422 Invalid");
 }
 
 TEST(IdentityTest, ALeaseAloneMayBeCreatedByAnUpdate) {
   TestStore store;
   api::Request request = store.UpdateRequest(Named<api::Lease>("l"));
-  EXPECT_EQ(Said(store.Send(request).status), "OK");
+  EXPECT_EQ(StatusText(store.Send(request).status), "OK");
   EXPECT_NE(store.Get<api::Lease>("l"), nullptr);
 }
 
@@ -533,12 +533,12 @@ TEST(IdentityTest, TheBodyMustBeAboutTheObjectThatTheRequestNames) {
   TestStore store;
   api::Request request = TestStore::CreateRequest(SomeConfig());
   request.key.name = "d";
-  EXPECT_EQ(Said(store.Send(request).status), "400 BadRequest");
+  EXPECT_EQ(StatusText(store.Send(request).status), "400 BadRequest");
   // An update names its object before anything is looked up, a patch only what is there.
   request.verb = api::Verb::kUpdate;
-  EXPECT_EQ(Said(store.Send(request).status), "400 BadRequest");
+  EXPECT_EQ(StatusText(store.Send(request).status), "400 BadRequest");
   request.verb = api::Verb::kPatch;
-  EXPECT_EQ(Said(store.Send(request).status), "404 NotFound");
+  EXPECT_EQ(StatusText(store.Send(request).status), "404 NotFound");
 }
 
 // ---- Errors by reason ----
@@ -547,11 +547,11 @@ TEST(ErrorsTest, AreWordedAsByARealServer) {
   TestStore store;
   store.Create(SomeJob());
   const api::Response again = store.Send(TestStore::CreateRequest(SomeJob()));
-  EXPECT_EQ(Said(again.status), "409 AlreadyExists");
+  EXPECT_EQ(StatusText(again.status), "409 AlreadyExists");
   EXPECT_EQ(again.status.message(), "jobs.batch \"j\" already exists");
   const api::Response missing =
       store.server.Read(store.world, {.key = api::KeyOf(Named<api::PtahMigration>("m"))});
-  EXPECT_EQ(Said(missing.status), "404 NotFound");
+  EXPECT_EQ(StatusText(missing.status), "404 NotFound");
   EXPECT_EQ(missing.status.message(), "ptahmigrations.operator.ptah.run \"m\" not found");
   const api::Response gone = store.Send(TestStore::DeleteRequest<api::Pod>("p"));
   EXPECT_EQ(gone.status.message(), "pods \"p\" not found");
@@ -585,7 +585,7 @@ TEST(PatchTest, FieldsThatItDoesNotNameAreLeftAsTheyAre) {
   request.version = 0;
   (*schema.mutable_metadata()->mutable_labels())["theirs"] = "1";
   store.Patch(schema);
-  EXPECT_EQ(Said(store.Send(request).status), "OK");
+  EXPECT_EQ(StatusText(store.Send(request).status), "OK");
   EXPECT_EQ(store.Get<api::PtahSchema>("a")->metadata().labels_size(), 2);
 }
 
@@ -632,7 +632,7 @@ TEST(AdmissionTest, ARefusalLeavesNothingBehind) {
   TestStore store({&webhook});
   const World before = store.world;
   const api::Response response = store.Send(TestStore::CreateRequest(SomeConfig()));
-  EXPECT_EQ(Said(response.status), "403 Forbidden");
+  EXPECT_EQ(StatusText(response.status), "403 Forbidden");
   EXPECT_TRUE(absl::StrContains(response.status.message(), "denied the request: not now"));
   EXPECT_EQ(StateKey(store.world, {}), StateKey(before, {}));
 }
@@ -642,7 +642,8 @@ TEST(AdmissionTest, AWebhookThatWordsItsOwnErrorIsQuotedAsItIs) {
   webhook.refusal =
       api::ToStatus(api::ApiError{500, api::kInternalError, "failed calling webhook"});
   TestStore store({&webhook});
-  EXPECT_EQ(Said(store.Send(TestStore::CreateRequest(SomeConfig())).status), "500 InternalError");
+  EXPECT_EQ(StatusText(store.Send(TestStore::CreateRequest(SomeConfig())).status),
+            "500 InternalError");
 }
 
 TEST(AdmissionTest, WhatComesBackMayDifferFromWhatWasSent) {
@@ -661,7 +662,7 @@ TEST(AdmissionTest, MutatingThenSchemaThenValidating) {
   webhook.refusal = absl::PermissionDeniedError("and refuses");
   TestStore store({&webhook});
   // ...which the schema notices before the refusal counts.
-  EXPECT_EQ(Said(store.Send(TestStore::CreateRequest(SomeConfig())).status), "422 Invalid");
+  EXPECT_EQ(StatusText(store.Send(TestStore::CreateRequest(SomeConfig())).status), "422 Invalid");
 }
 
 TEST(AdmissionTest, AWebhookSeesWhatIsStoredAndWhatWouldBe) {
@@ -694,7 +695,7 @@ TEST(AdmissionTest, ComesBeforeTheNameIsFoundTaken) {
   TestStore store({&webhook});
   store.Create(SomeConfig());
   webhook.refusal = absl::PermissionDeniedError("no");
-  EXPECT_EQ(Said(store.Send(TestStore::CreateRequest(SomeConfig())).status), "403 Forbidden");
+  EXPECT_EQ(StatusText(store.Send(TestStore::CreateRequest(SomeConfig())).status), "403 Forbidden");
 }
 
 TEST(AdmissionTest, ImmutableConfigMapsRefuseAChangeOfData) {
@@ -704,39 +705,40 @@ TEST(AdmissionTest, ImmutableConfigMapsRefuseAChangeOfData) {
   config = store.Create(config);
   api::ConfigMap changed = config;
   (*changed.mutable_data())["key"] = "other";
-  EXPECT_EQ(Said(store.Send(store.PatchRequest(changed)).status), "422 Invalid");
+  EXPECT_EQ(StatusText(store.Send(store.PatchRequest(changed)).status), "422 Invalid");
   changed = config;
   changed.set_immutable(false);
-  EXPECT_EQ(Said(store.Send(store.PatchRequest(changed)).status), "422 Invalid");
+  EXPECT_EQ(StatusText(store.Send(store.PatchRequest(changed)).status), "422 Invalid");
   changed = config;
   (*changed.mutable_metadata()->mutable_labels())["l"] = "1";
-  EXPECT_EQ(Said(store.Send(store.PatchRequest(changed)).status), "OK");
+  EXPECT_EQ(StatusText(store.Send(store.PatchRequest(changed)).status), "OK");
 }
 
 TEST(AdmissionTest, TheSpecOfPlansApprovalsAndChunksIsImmutable) {
   TestStore store;
   api::PtahSchemaPlan plan = store.Create(Named<api::PtahSchemaPlan>("p"));
   plan.mutable_spec()->set_fingerprint("other");
-  EXPECT_EQ(Said(store.Send(store.PatchRequest(plan)).status), "422 Invalid");
+  EXPECT_EQ(StatusText(store.Send(store.PatchRequest(plan)).status), "422 Invalid");
   api::PtahSchemaPlanChunk chunk = store.Create(Named<api::PtahSchemaPlanChunk>("p-000"));
   chunk.mutable_spec()->set_data("other");
-  EXPECT_EQ(Said(store.Send(store.UpdateRequest(chunk)).status), "422 Invalid");
+  EXPECT_EQ(StatusText(store.Send(store.UpdateRequest(chunk)).status), "422 Invalid");
   api::PtahMigrationApproval approval = store.Create(Named<api::PtahMigrationApproval>("a"));
   approval.mutable_spec()->set_plan_fingerprint("other");
-  EXPECT_EQ(Said(store.Send(store.PatchRequest(approval)).status), "422 Invalid");
+  EXPECT_EQ(StatusText(store.Send(store.PatchRequest(approval)).status), "422 Invalid");
   approval = *store.Get<api::PtahMigrationApproval>("a");
   approval.mutable_status()->set_observed_generation(1);
-  EXPECT_EQ(Said(store.Send(store.PatchRequest(approval, Subresource::kStatus)).status), "OK");
+  EXPECT_EQ(StatusText(store.Send(store.PatchRequest(approval, Subresource::kStatus)).status),
+            "OK");
 }
 
 TEST(AdmissionTest, TheEngineOfARealmIsImmutableAndItsSharingIsNot) {
   TestStore store;
   api::PtahRealm realm = store.Create(Named<api::PtahRealm>("r"));
   realm.mutable_spec()->set_sharing("Shared");
-  EXPECT_EQ(Said(store.Send(store.PatchRequest(realm)).status), "OK");
+  EXPECT_EQ(StatusText(store.Send(store.PatchRequest(realm)).status), "OK");
   realm = *store.Get<api::PtahRealm>("r");
   realm.mutable_spec()->set_engine("mysql");
-  EXPECT_EQ(Said(store.Send(store.PatchRequest(realm)).status), "422 Invalid");
+  EXPECT_EQ(StatusText(store.Send(store.PatchRequest(realm)).status), "422 Invalid");
 }
 
 // ---- Two moments ----
@@ -761,7 +763,7 @@ TEST(TwoMomentsTest, ACreateAdmittedBeforeAnotherWriteIsStoredAfterIt) {
   // ...and it is stored all the same, because nobody asks again.
   store.world.now_ms += 5;
   const api::Response response = store.server.Store(store.world, *admitted);
-  EXPECT_EQ(Said(response.status), "OK");
+  EXPECT_EQ(StatusText(response.status), "OK");
   ASSERT_NE(store.Get<api::Job>("j"), nullptr);
   EXPECT_EQ(store.Get<api::Job>("j")->metadata().creation_timestamp_ms(), store.world.now_ms);
 }
@@ -772,7 +774,7 @@ TEST(TwoMomentsTest, ACreateWhoseNameWasTakenMeanwhileAlreadyExists) {
       store.server.Admit(store.world, TestStore::CreateRequest(SomeJob()));
   ASSERT_TRUE(admitted.ok());
   store.Create(SomeJob());
-  EXPECT_EQ(Said(store.server.Store(store.world, *admitted).status), "409 AlreadyExists");
+  EXPECT_EQ(StatusText(store.server.Store(store.world, *admitted).status), "409 AlreadyExists");
 }
 
 TEST(TwoMomentsTest, ACreateTakenFromTheListInFlightIsStoredWithoutBeingAskedAbout) {
@@ -780,7 +782,7 @@ TEST(TwoMomentsTest, ACreateTakenFromTheListInFlightIsStoredWithoutBeingAskedAbo
   webhook.refusal = absl::PermissionDeniedError("no");
   TestStore store({&webhook});
   const Admitted admitted{.request = TestStore::CreateRequest(SomeJob())};
-  EXPECT_EQ(Said(store.server.Store(store.world, admitted).status), "OK");
+  EXPECT_EQ(StatusText(store.server.Store(store.world, admitted).status), "OK");
   EXPECT_EQ(webhook.asked, 0);
 }
 
@@ -794,7 +796,7 @@ TEST(TwoMomentsTest, APatchOfAnObjectThatChangedMeanwhileConflictsByItsVersion) 
   ASSERT_TRUE(admitted.ok());
   schema.mutable_spec()->set_interval_seconds(60);
   store.Patch(schema);
-  EXPECT_EQ(Said(store.server.Store(store.world, *admitted).status), "409 Conflict");
+  EXPECT_EQ(StatusText(store.server.Store(store.world, *admitted).status), "409 Conflict");
 }
 
 TEST(TwoMomentsTest, APatchWithoutAVersionIsAdmittedAgainOnWhatIsStoredNow) {
@@ -810,7 +812,7 @@ TEST(TwoMomentsTest, APatchWithoutAVersionIsAdmittedAgainOnWhatIsStoredNow) {
   schema.mutable_spec()->set_interval_seconds(60);
   store.Patch(schema);
   const int asked = webhook.asked;
-  EXPECT_EQ(Said(store.server.Store(store.world, *admitted).status), "OK");
+  EXPECT_EQ(StatusText(store.server.Store(store.world, *admitted).status), "OK");
   EXPECT_EQ(webhook.asked, asked + 1);
   EXPECT_TRUE(store.Get<api::PtahSchema>("a")->spec().suspend());
   EXPECT_EQ(store.Get<api::PtahSchema>("a")->spec().interval_seconds(), 60);
@@ -844,7 +846,7 @@ TEST(JobsTest, TheTemplateIsImmutableAndTheCleanupTtlIsNot) {
   job = store.Patch(job);
   EXPECT_EQ(job.metadata().generation(), 2);
   job.mutable_spec()->mutable_template_()->mutable_spec()->set_node_name("n");
-  EXPECT_EQ(Said(store.Send(store.PatchRequest(job)).status), "422 Invalid");
+  EXPECT_EQ(StatusText(store.Send(store.PatchRequest(job)).status), "422 Invalid");
 }
 
 TEST(JobsTest, DeletingOneDoesNotStopItsPodsAtThatMoment) {
@@ -876,26 +878,26 @@ TEST(PodsTest, AreMadePendingAndTheirSpecStays) {
   pod.mutable_spec()->set_node_name("node-1");
   pod = store.Patch(pod);
   pod.mutable_spec()->set_node_name("node-2");
-  EXPECT_EQ(Said(store.Send(store.PatchRequest(pod)).status), "422 Invalid");
+  EXPECT_EQ(StatusText(store.Send(store.PatchRequest(pod)).status), "422 Invalid");
 }
 
 TEST(LogsTest, AreServedByTheContainerAndMayBeMissingOrGone) {
   TestStore store;
   store.Create(Named<api::ServiceAccount>(api::kDefaultServiceAccount));
   const api::LogCall call{.namespace_ = "ns", .pod = "p", .container = "ptah"};
-  EXPECT_EQ(Said(store.server.Log(store.world, call).status), "404 NotFound");
+  EXPECT_EQ(StatusText(store.server.Log(store.world, call).status), "404 NotFound");
   api::Pod pod = Named<api::Pod>("p");
   pod.mutable_spec()->add_containers()->set_name("ptah");
   pod = store.Create(pod);
-  EXPECT_EQ(Said(store.server.Log(store.world, call).status), "400 BadRequest");
+  EXPECT_EQ(StatusText(store.server.Log(store.world, call).status), "400 BadRequest");
   store.world.logs.Edit(pod.metadata().uid()).text = std::make_shared<std::string>("hello");
   EXPECT_EQ(store.server.Log(store.world, call).bytes, "hello");
-  EXPECT_EQ(
-      Said(store.server.Log(store.world, {.namespace_ = "ns", .pod = "p", .container = "other"})
-               .status),
-      "400 BadRequest");
+  EXPECT_EQ(StatusText(store.server
+                           .Log(store.world, {.namespace_ = "ns", .pod = "p", .container = "other"})
+                           .status),
+            "400 BadRequest");
   store.world.logs.Edit(pod.metadata().uid()).lost = true;
-  EXPECT_EQ(Said(store.server.Log(store.world, call).status), "404 NotFound");
+  EXPECT_EQ(StatusText(store.server.Log(store.world, call).status), "404 NotFound");
 }
 
 // ---- Leases ----
@@ -907,10 +909,10 @@ TEST(LeasesTest, AreOrdinaryObjectsWithOptimisticLockingAndFenceNobody) {
   lease = store.Create(lease);
   const api::Request stale = store.UpdateRequest(lease);
   lease.mutable_spec()->set_holder_identity("b");
-  EXPECT_EQ(Said(store.Send(store.UpdateRequest(lease)).status), "OK");
-  EXPECT_EQ(Said(store.Send(stale).status), "409 Conflict");
+  EXPECT_EQ(StatusText(store.Send(store.UpdateRequest(lease)).status), "OK");
+  EXPECT_EQ(StatusText(store.Send(stale).status), "409 Conflict");
   // The holder that lost it writes elsewhere as before.
-  EXPECT_EQ(Said(store.Send(TestStore::CreateRequest(SomeConfig())).status), "OK");
+  EXPECT_EQ(StatusText(store.Send(TestStore::CreateRequest(SomeConfig())).status), "OK");
 }
 
 }  // namespace

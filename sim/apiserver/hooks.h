@@ -38,8 +38,8 @@ class StoreHooks {
     return absl::OkStatus();
   }
   // Returns what is stored of an object whose status was sent: a definition may lack fields of it.
-  virtual lifecycle::api::MessagePtr KeptOf(const Cluster& /*cluster*/,
-                                            lifecycle::api::MessagePtr sent) const {
+  virtual lifecycle::api::MessagePtr Prune(const Cluster& /*cluster*/,
+                                           lifecycle::api::MessagePtr sent) const {
     return sent;
   }
   // The user changed an object, and not its status alone. Called before Stored.

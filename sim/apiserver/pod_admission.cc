@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "base/status_macros.h"
 #include "lifecycle/api/core.pb.h"
 #include "lifecycle/api/meta.pb.h"
 #include "lifecycle/api/names.h"
@@ -69,9 +70,9 @@ absl::StatusOr<std::shared_ptr<api::Pod>> AdmitPod(const Cluster& cluster,
                                                    const api::Request& create) {
   auto pod = std::make_shared<api::Pod>(static_cast<const api::Pod&>(*create.body));
   api::PodSpec* spec = pod->mutable_spec();
-  if (absl::Status status = AdmitAccount(cluster, create.key, spec); !status.ok()) return status;
-  if (absl::Status status = AdmitPriority(cluster, create.key, spec); !status.ok()) return status;
-  if (absl::Status status = AdmitRuntime(cluster, create.key, *spec); !status.ok()) return status;
+  RETURN_IF_ERROR(AdmitAccount(cluster, create.key, spec));
+  RETURN_IF_ERROR(AdmitPriority(cluster, create.key, spec));
+  RETURN_IF_ERROR(AdmitRuntime(cluster, create.key, *spec));
   return pod;
 }
 

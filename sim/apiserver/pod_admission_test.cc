@@ -5,7 +5,6 @@
 #include <string>
 
 #include "lifecycle/api/names.h"
-#include "sim/state/injection.h"
 #include "sim/testing/world_testing.h"
 
 namespace sim {
@@ -42,7 +41,7 @@ TEST(PodAdmissionTest, APodThatNamesNoAccountHasTheDefaultOneUnderBothItsNames) 
 
 TEST(PodAdmissionTest, AWebhookOfOthersPutsAContainerIntoEveryPodUntilItGoes) {
   Cluster cluster;
-  cluster.world.person.Edit(kStopInjection) = 1;
+  cluster.world.person.Edit(Act::kStopInjection) = 1;
   EXPECT_EQ(cluster.Make(), "made");
   ASSERT_EQ(cluster.Made().containers_size(), 1);
   EXPECT_EQ(cluster.Made().containers(0).name(), "proxy");

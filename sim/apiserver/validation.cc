@@ -7,6 +7,7 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
+#include "base/status_macros.h"
 #include "lifecycle/api/core.pb.h"
 #include "lifecycle/api/meta.pb.h"
 #include "lifecycle/api/patch.h"
@@ -148,8 +149,8 @@ absl::Status ValidateCreate(const api::Key& key, const Message& object) {
 absl::Status ValidateChange(const api::Key& key, const Message& before, const Message& after) {
   const api::ObjectMeta& was = api::MetaOf(before);
   const api::ObjectMeta& is = api::MetaOf(after);
-  if (absl::Status status = ValidateOwners(key, is); !status.ok()) return status;
-  if (absl::Status status = ValidateFinalizers(key, was, is); !status.ok()) return status;
+  RETURN_IF_ERROR(ValidateOwners(key, is));
+  RETURN_IF_ERROR(ValidateFinalizers(key, was, is));
   switch (key.kind) {
     case api::Kind::kConfigMap:
       return ValidateConfigMap(key, static_cast<const api::ConfigMap&>(before),

@@ -9,7 +9,6 @@
 #include "lifecycle/api/timing.h"
 #include "sim/kube/job_controller.h"
 #include "sim/kube/kubelet.h"
-#include "sim/ptah/rival.h"
 
 namespace sim {
 
@@ -34,17 +33,16 @@ class Earliest {
 
 class Targets {
  public:
-  explicit Targets(const World& world) : world_(world), earliest_(world.now_ms) {}
+  Targets(const ContainerProcess& process, const World& world)
+      : process_(process), world_(world), earliest_(world.now_ms) {}
 
-  std::optional<int64_t> Find() {
+  std::optional<int64_t> Find(const std::vector<int64_t>& other_deadlines_ms) {
     for (const Entry& entry : world_.objects) AddObject(entry);
     for (const Cow<PodRun>& run : world_.runs) AddRun(*run);
     for (const Process& process : world_.processes) {
       if (process.running) AddProcess(process);
     }
-    for (const Rival& rival : world_.rivals) {
-      earliest_.Consider(RivalTimeOf(world_, rival));
-    }
+    for (const int64_t at_ms : other_deadlines_ms) earliest_.Consider(at_ms);
     return earliest_.at_ms();
   }
 
@@ -87,11 +85,11 @@ class Targets {
   // runs.
   void AddPod(const api::Pod& pod) {
     if (HasEnded(pod) || pod.status().start_time_ms() == 0 || JobOf(world_, pod) != nullptr) return;
-    AddOwnClockOf(pod.status().start_time_ms(), pod.spec().active_deadline_seconds());
+    AddPodTimeout(pod.status().start_time_ms(), pod.spec().active_deadline_seconds());
   }
 
   // When whoever waits for a Pod that nobody heard stop takes its own clock to have ended it.
-  void AddOwnClockOf(int64_t start_ms, int64_t deadline_seconds) {
+  void AddPodTimeout(int64_t start_ms, int64_t deadline_seconds) {
     AddWallTime(start_ms + 1000 * deadline_seconds + 1000 * timing_.termination_grace_seconds +
                 timing_.frame_window_ms);
   }
@@ -100,8 +98,8 @@ class Targets {
     if (const auto deadline = DeadlineOf(job)) earliest_.Consider(*deadline);
     if (const auto removal = RemovalTimeOf(job)) earliest_.Consider(*removal);
     // A Pod that nobody heard stop is waited for until its own clock has ended it.
-    if (IsEndingWithPods(job)) {
-      AddOwnClockOf(job.status().start_time_ms(), job.spec().active_deadline_seconds());
+    if (IsTerminatingWithPods(job)) {
+      AddPodTimeout(job.status().start_time_ms(), job.spec().active_deadline_seconds());
     }
     int64_t finished_ms = 0;
     if (!IsFinished(job, &finished_ms)) return;
@@ -113,8 +111,8 @@ class Targets {
     AddWallTime(finished_ms + timing_.frame_window_ms);
   }
 
-  bool IsEndingWithPods(const api::Job& job) const {
-    if (!IsFinished(job, nullptr) && !EndingSince(job).has_value()) return false;
+  bool IsTerminatingWithPods(const api::Job& job) const {
+    if (!IsFinished(job, nullptr) && !TerminatingSince(job).has_value()) return false;
     const std::vector<const api::Pod*> pods = PodsOf(world_, job);
     return std::any_of(pods.begin(), pods.end(),
                        [](const api::Pod* pod) { return !HasEnded(*pod); });
@@ -149,11 +147,11 @@ class Targets {
       earliest_.Consider(NodeForgottenAtMs(run));
     }
     if (run.state == RunState::kEnded || run.pod == nullptr) return;
-    const Instructions told = ViewOf(world_, run).told;
-    if (!told.mutating) return;
-    if (run.state == RunState::kWaiting) return earliest_.Consider(told.dispatch_not_after_ms);
-    earliest_.Consider(told.execution_not_after_ms);
-    earliest_.Consider(KillTimeOf(told));
+    const ProcessSpec spec = process_.SpecOf(run);
+    if (!spec.mutating) return;
+    if (run.state == RunState::kWaiting) return earliest_.Consider(spec.start_by_ms);
+    earliest_.Consider(spec.stop_at_ms);
+    earliest_.Consider(spec.kill_at_ms);
   }
 
   void AddProcess(const Process& process) {
@@ -171,12 +169,13 @@ class Targets {
     }
   }
 
+  const ContainerProcess& process_;
   const World& world_;
   const api::Timing timing_;
   Earliest earliest_;
 };
 
-bool SomethingIsDue(const ActorContext& context, const World& world) {
+bool SomethingIsDue(const KubeContext& context, const World& world) {
   for (const Process& process : world.processes) {
     if (!process.running) continue;
     for (const Work& work : process.work) {
@@ -189,42 +188,31 @@ bool SomethingIsDue(const ActorContext& context, const World& world) {
 
 }  // namespace
 
-std::optional<int64_t> NextClockTarget(const World& world) { return Targets(world).Find(); }
-
-bool IsDue(const World& world, const Process& process, const Work& work) {
-  if (!process.running) return false;
-  if (work.paused != nullptr) return true;  // Whoever stands in the middle of a pass goes on.
-  switch (work.due.when) {
-    case Due::When::kNever:
-    case Due::When::kParked:
-      return false;
-    case Due::When::kNow:
-      return true;
-    case Due::When::kAt:
-      return world.now_ms >= work.due.at_ms;
-  }
-  return false;
+std::optional<int64_t> NextDeadline(const ContainerProcess& process, const World& world,
+                                    const std::vector<int64_t>& other_deadlines_ms) {
+  return Targets(process, world).Find(other_deadlines_ms);
 }
 
-void OfferClock(const ActorContext& context, const World& world, std::vector<WorldStep>& steps) {
+void OfferClock(const KubeContext& context, const World& world,
+                const std::vector<int64_t>& other_deadlines_ms, std::vector<WorldStep>& steps) {
   const bool busy = SomethingIsDue(context, world) ||
                     std::any_of(steps.begin(), steps.end(), [](const WorldStep& step) {
                       return step.cost == 0 && !step.may_be_delayed;
                     });
   if (busy && !context.rules.late_clock) return;
-  if (!NextClockTarget(world).has_value()) return;
-  OfferStep(steps, {.kind = StepKind::kAdvanceClock, .cost = busy ? 1 : 0},
+  if (!NextDeadline(context.process, world, other_deadlines_ms).has_value()) return;
+  OfferStep(steps, {.action = ClockStep{}, .cost = busy ? 1 : 0},
             busy ? "advance the clock early" : "advance the clock");
 }
 
-void TakeClockStep(const ActorContext& context, World& world) {
-  const std::optional<int64_t> target = NextClockTarget(world);
+void TakeClockStep(const KubeContext& context, World& world,
+                   const std::vector<int64_t>& other_deadlines_ms) {
+  const std::optional<int64_t> target = NextDeadline(context.process, world, other_deadlines_ms);
   STOPGAP_CHECK(target.has_value(), "the clock moves where it was offered to");
   world.now_ms = *target;
   // Something that a poll compares with may have passed.
   WakeParked(world);
-  EndOverdueRuns(context.server, world);
-  EndOverdueRivals(world);
+  EndOverdueRuns(context, world);
 }
 
 }  // namespace sim

@@ -11,17 +11,27 @@
 #ifndef SIM_KUBE_CLOCK_H_
 #define SIM_KUBE_CLOCK_H_
 
+#include <cstdint>
+#include <optional>
 #include <vector>
 
+#include "sim/kube/container_process.h"
 #include "sim/state/actor.h"
 
 namespace sim {
 
+// Returns the earliest deadline after World::now_ms, in milliseconds, or nullopt if there is none.
+// `other_deadlines_ms` adds the deadlines of components outside sim/kube/.
+std::optional<int64_t> NextDeadline(const ContainerProcess& process, const World& world,
+                                    const std::vector<int64_t>& other_deadlines_ms);
+
 // Offers the clock's move, given the other steps offered: it costs nothing when a quiet world would
 // do nothing else first, and is late otherwise.
-void OfferClock(const ActorContext& context, const World& world, std::vector<WorldStep>& steps);
+void OfferClock(const KubeContext& context, const World& world,
+                const std::vector<int64_t>& other_deadlines_ms, std::vector<WorldStep>& steps);
 // Moves the clock; whatever is over at that instant by its own clock ends.
-void TakeClockStep(const ActorContext& context, World& world);
+void TakeClockStep(const KubeContext& context, World& world,
+                   const std::vector<int64_t>& other_deadlines_ms);
 
 }  // namespace sim
 

@@ -6,7 +6,6 @@
 #include "lifecycle/api/migration.pb.h"
 #include "lifecycle/api/schema.pb.h"
 #include "sim/testing/actor_testing.h"
-#include "sim/users/edits.h"
 
 namespace sim {
 namespace {
@@ -145,8 +144,8 @@ TEST(ClockTest, WaitsForAPersonWhoCouldHelpUnlessPeopleAreSlow) {
     WithDue(at, {.when = Due::When::kAt, .at_ms = kNow + 5'000});
     AddSchema(at, {});
     at.world.processes[0].work[0].due = {.when = Due::When::kAt, .at_ms = kNow + 5'000};
-    at.world.person.Edit(act::kRestorePolicy) = 1;
-    ASSERT_TRUE(at.Find(StepKind::kPerson, act::kRestorePolicy).has_value());
+    at.world.person.Edit(Act::kRestorePolicy) = 1;
+    ASSERT_TRUE(at.Find(Act::kRestorePolicy).has_value());
     const std::optional<WorldStep> clock = at.Find(StepKind::kAdvanceClock);
     ASSERT_EQ(clock.has_value(), slow);
     if (slow) {
@@ -160,7 +159,7 @@ TEST(ClockTest, GoesThroughARunsDeadlines) {
   at.AddJob({.window_ms = 900'000, .deadline_seconds = 5'000});
   at.Take(StepKind::kStartPod);
   EXPECT_EQ(NextClockTarget(at.world), kNow + 900'000) << "no child is started after it";
-  at.Take(StepKind::kRun, "pause", 0);
+  at.Take(RunStep{RunStep::kPause, 0});
   at.world.now_ms = kNow + 900'000;
   EXPECT_EQ(NextClockTarget(at.world), kNow + 920'000) << "the child is killed";
 }

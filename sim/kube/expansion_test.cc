@@ -4,9 +4,6 @@
 
 #include "gtest/gtest.h"
 #include "lifecycle/api/names.h"
-#include "lifecycle/api/runner_contract.h"
-#include "sim/ptah/runner.h"
-#include "sim/testing/actor_testing.h"
 
 namespace sim {
 namespace {
@@ -52,24 +49,6 @@ TEST(ExpansionTest, AVariableKnowsThoseBeforeIt) {
   EXPECT_EQ(started.args(0), "--b=1$(C)");
   EXPECT_TRUE(HoldsReferences(container));
   EXPECT_FALSE(HoldsReferences(api::Container()));
-}
-
-// What a run is told is what its kubelet made of the Pod, and the stored Pod stays as it was.
-TEST(ExpansionTest, IsWhatARunIsTold) {
-  ActorWorld at;
-  at.AddJob();
-  auto job = std::make_shared<api::Job>(*at.TheJob());
-  for (api::EnvVar& variable : *job->mutable_spec()
-                                    ->mutable_template_()
-                                    ->mutable_spec()
-                                    ->mutable_containers(0)
-                                    ->mutable_env()) {
-    if (variable.name() == api::kEnvExpectSequence) variable.set_value("1:a$$b");
-  }
-  at.world.Put({.object = at.interner.Intern(api::Kind::kJob, std::move(job))});
-  at.Take(StepKind::kStartPod);
-  EXPECT_EQ(InstructionsOf(*at.ThePod()).expect_sequence, "1:a$$b");
-  EXPECT_EQ(ViewOf(at.world, *at.world.runs[0]).told.expect_sequence, "1:a$b");
 }
 
 }  // namespace

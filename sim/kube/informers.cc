@@ -13,9 +13,6 @@ namespace {
 
 namespace api = lifecycle::api;
 
-constexpr char kLag[] = "lag";
-constexpr char kCatchUp[] = "catch-up";
-
 // What is ever read from a cache (docs/lifecycle/objects.md#reading-and-writing).
 constexpr api::Kind kCached[] = {
     api::Kind::kPtahSchema,
@@ -42,9 +39,7 @@ void OfferInformers(const ActorContext& context, const World& world,
     const bool lags = process.cache != nullptr;
     // However long it takes: nothing waits for it, so its deadlines pass meanwhile.
     OfferStep(steps,
-              {.kind = StepKind::kInformers,
-               .what = lags ? kCatchUp : kLag,
-               .option = static_cast<int32_t>(i),
+              {.action = InformerStep{lags ? InformerStep::kCatchUp : InformerStep::kLag, i},
                .cost = lags ? 0 : 1,
                .may_be_delayed = true},
               absl::StrCat("the caches of ", process.name, lags ? " catch up" : " lag behind"));
@@ -52,8 +47,8 @@ void OfferInformers(const ActorContext& context, const World& world,
 }
 
 void TakeInformersStep(World& world, const WorldStep& step) {
-  Process& process = world.processes[step.option];
-  if (step.what == kCatchUp) {
+  Process& process = world.processes[step.As<InformerStep>().process];
+  if (step.Is(InformerStep::kCatchUp)) {
     process.cache = nullptr;
     for (Work& work : process.work) work.due = Due{.when = Due::When::kNow};
     return;

@@ -54,7 +54,7 @@ TEST(InformersTest, ShowWhatStoodWhenTheyBeganToLag) {
   AddIdleManager(at);
   AddRealm(at, "one");
   EXPECT_EQ(at.Find(StepKind::kInformers)->cost, 1);
-  at.Take(StepKind::kInformers, "lag");
+  at.Take(InformerStep::kLag);
   AddRealm(at, "two");
   EXPECT_EQ(RealmsShown(at), 1u);
   EXPECT_NE(at.world.Get<api::PtahRealm>("", "two"), nullptr);
@@ -63,12 +63,12 @@ TEST(InformersTest, ShowWhatStoodWhenTheyBeganToLag) {
 TEST(InformersTest, CatchUpByThemselvesAndWakeEverything) {
   ActorWorld at(kOldCaches);
   AddIdleManager(at);
-  at.Take(StepKind::kInformers, "lag");
+  at.Take(InformerStep::kLag);
   AddRealm(at, "one");
   at.world.processes[0].work[0].due = {.when = Due::When::kNever};
-  EXPECT_FALSE(at.Find(StepKind::kInformers, "lag").has_value());
+  EXPECT_FALSE(at.Find(InformerStep::kLag).has_value());
   EXPECT_EQ(at.Find(StepKind::kInformers)->cost, 0);
-  at.Take(StepKind::kInformers, "catch-up");
+  at.Take(InformerStep::kCatchUp);
   EXPECT_EQ(RealmsShown(at), 1u);
   EXPECT_EQ(at.world.processes[0].work[0].due.when, Due::When::kNow);
 }
@@ -89,7 +89,7 @@ TEST(InformersTest, HoldNothingThatIsOnlyReadDirectly) {
   ActorWorld at(kOldCaches);
   AddIdleManager(at);
   at.AddJob();
-  at.Take(StepKind::kInformers, "lag");
+  at.Take(InformerStep::kLag);
   EXPECT_TRUE(at.world.processes[0].cache->empty());
 }
 
@@ -99,11 +99,11 @@ TEST(InformersTest, KeepTheNamesOfWhatTheyShowTaken) {
   AddRealm(at, "one");
   const api::Key key{api::Kind::kPtahRealm, "", "one"};
   const std::string uid = at.world.Get<api::PtahRealm>("", "one")->metadata().uid();
-  at.Take(StepKind::kInformers, "lag");
+  at.Take(InformerStep::kLag);
   at.world.Erase(key);
   EndStep(at.world, {});
   EXPECT_NE(NextUid(at.world, key), uid);
-  at.Take(StepKind::kInformers, "catch-up");
+  at.Take(InformerStep::kCatchUp);
   EXPECT_EQ(NextUid(at.world, key), uid);
 }
 
@@ -112,7 +112,7 @@ TEST(InformersTest, AVersionTheyShowIsOlderThanTheOneThatIsStored) {
   AddIdleManager(at);
   AddRealm(at, "one");
   const api::Key key{api::Kind::kPtahRealm, "", "one"};
-  at.Take(StepKind::kInformers, "lag");
+  at.Take(InformerStep::kLag);
   at.world.Find(key)->version += 7;
   EndStep(at.world, {});
   EXPECT_EQ(at.world.processes[0].cache->front().version, 1);

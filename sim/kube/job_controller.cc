@@ -37,14 +37,14 @@ void ReportJob(const ApiServer& server, World& world, std::shared_ptr<api::Job> 
 }
 
 // Whether somebody asked for it to have none.
-bool IsToHaveNoPod(const api::Job& job) {
+bool IsSuspendedOrScaledDown(const api::Job& job) {
   return job.spec().suspend() || (job.spec().has_parallelism() && job.spec().parallelism() == 0);
 }
 
 // True when the Job may have a Pod, and has none that counts.
 bool WantsPod(const api::Job& job) {
   const api::JobStatus& status = job.status();
-  return !IsToHaveNoPod(job) && job.metadata().deletion_timestamp_ms() == 0 &&
+  return !IsSuspendedOrScaledDown(job) && job.metadata().deletion_timestamp_ms() == 0 &&
          status.active() == 0 && status.succeeded() == 0 && status.failed() == 0;
 }
 
@@ -107,11 +107,12 @@ std::shared_ptr<api::Pod> PodFor(const api::Job& job, int32_t index) {
 
 // A Pod that admission refuses is not there, and the Job controller tries again. The Job has begun
 // all the same, and its time runs.
-void StartPod(const ApiServer& server, World& world, const api::Key& key, int32_t index,
+void StartPod(const KubeContext& context, World& world, const api::Key& key, int32_t index,
               std::optional<int32_t> database) {
   std::shared_ptr<api::Pod> pod = PodFor(*Find(world, key), index);
   const api::Key pod_key = api::KeyOf(*pod);
-  const bool created = Create(server, world, kJobControllerUser, std::move(pod)).status.ok();
+  const bool created =
+      Create(context.server, world, kJobControllerUser, std::move(pod)).status.ok();
   auto job = std::make_shared<api::Job>(*Find(world, key));
   const bool resumed = IsShownSuspended(*job);
   if (resumed) SetJobCondition(world.now_ms, api::condition::kJobSuspended, false, kResumed, *job);
@@ -119,8 +120,8 @@ void StartPod(const ApiServer& server, World& world, const api::Key& key, int32_
   if (resumed || job->status().start_time_ms() == 0) {
     job->mutable_status()->set_start_time_ms(world.now_ms);
   }
-  ReportJob(server, world, std::move(job));
-  if (created) StartContainers(server, world, pod_key, database);
+  ReportJob(context.server, world, std::move(job));
+  if (created) StartContainers(context, world, pod_key, database);
 }
 
 void Finish(const ApiServer& server, World& world, const api::Key& key, bool complete,
@@ -134,10 +135,10 @@ void Finish(const ApiServer& server, World& world, const api::Key& key, bool com
                   complete ? api::condition::kJobComplete : api::condition::kJobFailed, true,
                   reason, *job);
   // A server takes the end of a Job only with what foretold it.
-  const char* foretold =
+  const char* interim =
       complete ? api::condition::kJobSuccessCriteriaMet : api::condition::kJobFailureTarget;
-  if (ConditionOf(*job, foretold) == nullptr) {
-    SetJobCondition(world.now_ms, foretold, true, reason, *job);
+  if (ConditionOf(*job, interim) == nullptr) {
+    SetJobCondition(world.now_ms, interim, true, reason, *job);
   }
   if (complete) {
     status->set_succeeded(1);
@@ -160,11 +161,11 @@ void DeleteRunningPods(const ApiServer& server, World& world, const api::Key& jo
 }
 
 // Whether a Pod of it has not ended by what is stored, and its node or its kubelet will not say so.
-bool HasUnheardPod(const World& world, const api::Job& job) {
+bool HasUnreportedPod(const World& world, const api::Job& job) {
   const std::vector<const api::Pod*> pods = PodsOf(world, job);
   return std::any_of(pods.begin(), pods.end(), [&](const api::Pod* pod) {
     const PodRun* run = RunOf(world, pod->metadata().uid());
-    return !HasEnded(*pod) && run != nullptr && IsUnheard(world, *run);
+    return !HasEnded(*pod) && run != nullptr && IsUnreported(world, *run);
   });
 }
 
@@ -172,7 +173,7 @@ bool HasUnheardPod(const World& world, const api::Job& job) {
 // of, the Job only says how it will end.
 void Conclude(const ApiServer& server, World& world, const api::Key& key, bool complete,
               const std::string& reason) {
-  if (HasUnheardPod(world, *Find(world, key))) {
+  if (HasUnreportedPod(world, *Find(world, key))) {
     auto job = std::make_shared<api::Job>(*Find(world, key));
     SetJobCondition(
         world.now_ms,
@@ -191,7 +192,7 @@ void FinishAfterPods(const ApiServer& server, World& world, const api::Key& key)
     return Finish(server, world, key, /*complete=*/false, std::string(failing->reason()));
   }
   const std::vector<const api::Pod*> pods = PodsOf(world, job);
-  const bool complete = EndingSince(job).has_value() ||
+  const bool complete = TerminatingSince(job).has_value() ||
                         std::any_of(pods.begin(), pods.end(), [](const api::Pod* pod) {
                           return pod->status().phase() == api::pod_phase::kSucceeded;
                         });
@@ -217,7 +218,7 @@ void FinishAndLinger(const ApiServer& server, World& world, const api::Key& key)
 
 // The Pods are stopped with their grace: a child obeys and its runner reports
 // (leave-time-for-the-frame).
-void FinishAtDeadline(const ApiServer& server, World& world, const api::Key& key) {
+void FinishAtDeadline(const KubeContext& context, World& world, const api::Key& key) {
   std::vector<std::string> running;
   std::vector<api::Key> pending;
   for (const api::Pod* pod : PodsOf(world, *Find(world, key))) {
@@ -225,20 +226,20 @@ void FinishAtDeadline(const ApiServer& server, World& world, const api::Key& key
     const PodRun* run = RunOf(world, pod->metadata().uid());
     if (run == nullptr) {
       pending.push_back(api::KeyOf(*pod));
-    } else if (!IsUnheard(world, *run)) {
+    } else if (!IsUnreported(world, *run)) {
       running.push_back(run->pod_uid);
     }
   }
   for (const std::string& pod : running) {
-    EndContainer(server, world, pod,
-                 {.ending = Ending::kStopped,
+    EndContainer(context, world, pod,
+                 {.cause = ExitCause::kStopped,
                   .disturbed = true,
                   .pod_reason = api::reason::kDeadlineExceeded});
   }
   for (const api::Key& pod : pending) {
-    FailPod(server, world, pod, api::reason::kDeadlineExceeded);
+    FailPod(context.server, world, pod, api::reason::kDeadlineExceeded);
   }
-  Conclude(server, world, key, /*complete=*/false, api::reason::kDeadlineExceeded);
+  Conclude(context.server, world, key, /*complete=*/false, api::reason::kDeadlineExceeded);
 }
 
 // Once the TTL has passed the Job's Pods go first, as its collector asks: until they have, the Job
@@ -266,34 +267,34 @@ void CollectJob(const ApiServer& server, World& world, const api::Key& key) {
 
 class JobOffers {
  public:
-  JobOffers(const ActorContext& context, const World& world, std::vector<WorldStep>& steps)
+  JobOffers(const KubeContext& context, const World& world, std::vector<WorldStep>& steps)
       : server_(context.server), rules_(context.rules), world_(world), steps_(steps) {}
 
   void Offer(const api::Key& key, const api::Job& job) {
     if (IsFinished(job, nullptr)) return OfferRemoval(key, job);
     const std::vector<const api::Pod*> pods = PodsOf(world_, job);
-    if (EndingSince(job).has_value()) return OfferEnd(key, pods);
-    if (IsToHaveNoPod(job) && OfferWithdrawal(key, job, pods)) return;
+    if (TerminatingSince(job).has_value()) return OfferEnd(key, pods);
+    if (IsSuspendedOrScaledDown(job) && OfferWithdrawal(key, job, pods)) return;
     if (pods.empty() && WantsPod(job) && IsTriedNow(job)) {
-      Add(StepKind::kStartPod, "", key, absl::StrCat("start ", Short(key)));
+      Add(StartPodStep{StartPodStep::kNormal}, key, absl::StrCat("start ", Short(key)));
       if (rules_.wrong_database && IsMutating(key)) {
-        Add(StepKind::kStartPod, "elsewhere", key,
+        Add(StartPodStep{StartPodStep::kWrongDatabase}, key,
             absl::StrCat("start ", Short(key), " against another database"), 1);
       }
       return;
     }
     if (IsTriedAgain(job, pods)) {
-      Add(StepKind::kStartPod, "again", key, absl::StrCat("start ", Short(key), " again"));
+      Add(StartPodStep{StartPodStep::kRetry}, key, absl::StrCat("start ", Short(key), " again"));
       return;
     }
     const std::optional<int64_t> deadline = DeadlineOf(job);
     if (IsDecided(pods) && job.status().active() > 0) {
-      Add(StepKind::kFinishJob, "", key, absl::StrCat("finish ", api::ShortName(key)));
+      Add(FinishJobStep{FinishJobStep::kNormal}, key, absl::StrCat("finish ", api::ShortName(key)));
     } else if (deadline.has_value() && world_.now_ms >= *deadline) {
-      Add(StepKind::kFinishJob, "deadline", key,
+      Add(FinishJobStep{FinishJobStep::kDeadline}, key,
           absl::StrCat("stop ", api::ShortName(key), " at its deadline"));
       if (rules_.lingering_pods && !pods.empty()) {
-        Add(StepKind::kFinishJob, "linger", key,
+        Add(FinishJobStep{FinishJobStep::kLinger}, key,
             absl::StrCat("fail ", api::ShortName(key), " at its deadline"), 1);
       }
     }
@@ -320,7 +321,7 @@ class JobOffers {
   // Of a Job that says how it will end.
   void OfferEnd(const api::Key& key, const std::vector<const api::Pod*>& pods) {
     if (std::all_of(pods.begin(), pods.end(), [](const api::Pod* pod) { return HasEnded(*pod); })) {
-      Add(StepKind::kFinishJob, "", key, absl::StrCat("finish ", Short(key)));
+      Add(FinishJobStep{FinishJobStep::kNormal}, key, absl::StrCat("finish ", Short(key)));
     }
   }
 
@@ -329,7 +330,8 @@ class JobOffers {
                        const std::vector<const api::Pod*>& pods) {
     if (job.status().active() > 0 && IsDecided(pods)) return false;
     if (job.status().active() > 0 || (job.spec().suspend() && !IsShownSuspended(job))) {
-      Add(StepKind::kFinishJob, "withdraw", key, absl::StrCat("withdraw the Pods of ", Short(key)));
+      Add(FinishJobStep{FinishJobStep::kWithdraw}, key,
+          absl::StrCat("withdraw the Pods of ", Short(key)));
     }
     return true;
   }
@@ -348,7 +350,7 @@ class JobOffers {
     }
     // Readers repeat under another name, and nothing they do twice matters.
     if (!IsMutating(key)) return;
-    Add(StepKind::kStartPod, "second", key,
+    Add(StartPodStep{StartPodStep::kDuplicate}, key,
         absl::StrCat("start a second Pod of ", api::ShortName(key)), 1);
   }
 
@@ -362,17 +364,17 @@ class JobOffers {
     if (!removal.has_value() || world_.now_ms < *removal) return;
     const bool begun = job.metadata().deletion_timestamp_ms() != 0;
     if (rules_.piecewise_ttl && !begun) {
-      Add(StepKind::kCollect, "ttl-pods", key, absl::StrCat("collect the Pods of ", Short(key)));
+      Add(CollectStep{CollectStep::kExpiredJobPods}, key,
+          absl::StrCat("collect the Pods of ", Short(key)));
     } else if (!begun || PodsOf(world_, job).empty()) {
-      Add(StepKind::kCollect, "ttl", key, absl::StrCat("collect ", Short(key)));
+      Add(CollectStep{CollectStep::kExpiredJob}, key, absl::StrCat("collect ", Short(key)));
     }
   }
 
   static std::string Short(const api::Key& key) { return api::ShortName(key); }
 
-  void Add(StepKind kind, const char* what, const api::Key& key, std::string label,
-           int32_t cost = 0) {
-    OfferStep(steps_, {.kind = kind, .what = what, .target = key, .cost = cost}, std::move(label));
+  void Add(const StepAction& action, const api::Key& key, std::string label, int32_t cost = 0) {
+    OfferStep(steps_, {.action = action, .target = key, .cost = cost}, std::move(label));
   }
 
   const ApiServer& server_;
@@ -390,18 +392,18 @@ std::string PodNameOf(const api::Job& job, int32_t index) {
 
 std::optional<int64_t> DeadlineOf(const api::Job& job) {
   if (job.status().start_time_ms() == 0 || !job.spec().has_active_deadline_seconds() ||
-      IsFinished(job, nullptr) || EndingSince(job).has_value() || job.spec().suspend()) {
+      IsFinished(job, nullptr) || TerminatingSince(job).has_value() || job.spec().suspend()) {
     return std::nullopt;
   }
   return job.status().start_time_ms() + job.spec().active_deadline_seconds() * 1000;
 }
 
-std::optional<int64_t> EndingSince(const api::Job& job) {
+std::optional<int64_t> TerminatingSince(const api::Job& job) {
   if (IsFinished(job, nullptr)) return std::nullopt;
   for (const char* type :
        {api::condition::kJobFailureTarget, api::condition::kJobSuccessCriteriaMet}) {
-    if (const api::JobCondition* ending = ConditionOf(job, type)) {
-      return ending->last_transition_time_ms();
+    if (const api::JobCondition* interim = ConditionOf(job, type)) {
+      return interim->last_transition_time_ms();
     }
   }
   return std::nullopt;
@@ -415,7 +417,7 @@ std::optional<int64_t> RemovalTimeOf(const api::Job& job) {
   return finished_ms + job.spec().ttl_seconds_after_finished() * int64_t{1000};
 }
 
-void OfferJobSteps(const ActorContext& context, const World& world, std::vector<WorldStep>& steps) {
+void OfferJobSteps(const KubeContext& context, const World& world, std::vector<WorldStep>& steps) {
   JobOffers offers(context, world, steps);
   ForEachOfKind(world, api::Kind::kJob, [&](const Entry& entry) {
     offers.Offer(entry.object->key, entry.object->As<api::Job>());
@@ -423,42 +425,42 @@ void OfferJobSteps(const ActorContext& context, const World& world, std::vector<
   });
 }
 
-void OfferGarbage(const ActorContext& context, const World& world, std::vector<WorldStep>& steps) {
+void OfferGarbage(const KubeContext& context, const World& world, std::vector<WorldStep>& steps) {
   if (!context.server.HasGarbage(world)) return;
   if (context.rules.piecewise_garbage) {
     for (const api::Key& key : context.server.Garbage(world)) {
-      OfferStep(steps, {.kind = StepKind::kCollect, .what = "one", .target = key},
+      OfferStep(steps, {.action = CollectStep{CollectStep::kOneObject}, .target = key},
                 absl::StrCat("collect ", api::ShortName(key)));
     }
     return;
   }
-  OfferStep(steps, {.kind = StepKind::kCollect, .what = "garbage"}, "collect garbage");
+  OfferStep(steps, {.action = CollectStep{CollectStep::kAllGarbage}}, "collect garbage");
 }
 
-void TakeJobStep(const ActorContext& context, World& world, const WorldStep& step) {
+void TakeJobStep(const KubeContext& context, World& world, const WorldStep& step) {
   const ApiServer& server = context.server;
-  switch (step.kind) {
+  switch (step.kind()) {
     case StepKind::kStartPod:
-      return StartPod(
-          server, world, step.target,
-          step.what == "second" || step.what == "again"
-              ? 1
-              : NextIndex(world, *Find(world, step.target)),
-          step.what == "elsewhere" ? std::optional<int32_t>(kOtherDatabase) : std::nullopt);
+      return StartPod(context, world, step.target,
+                      step.Is(StartPodStep::kDuplicate) || step.Is(StartPodStep::kRetry)
+                          ? 1
+                          : NextIndex(world, *Find(world, step.target)),
+                      step.Is(StartPodStep::kWrongDatabase) ? std::optional<int32_t>(kOtherDatabase)
+                                                            : std::nullopt);
     case StepKind::kFinishJob:
-      if (step.what == "deadline") return FinishAtDeadline(server, world, step.target);
-      if (step.what == "linger") return FinishAndLinger(server, world, step.target);
-      if (step.what == "withdraw") return WithdrawPods(server, world, step.target);
+      if (step.Is(FinishJobStep::kDeadline)) return FinishAtDeadline(context, world, step.target);
+      if (step.Is(FinishJobStep::kLinger)) return FinishAndLinger(server, world, step.target);
+      if (step.Is(FinishJobStep::kWithdraw)) return WithdrawPods(server, world, step.target);
       return FinishAfterPods(server, world, step.target);
     default:
       break;
   }
-  if (step.what == "ttl-pods") return CollectPods(server, world, step.target);
-  if (step.what == "one") {
+  if (step.Is(CollectStep::kExpiredJobPods)) return CollectPods(server, world, step.target);
+  if (step.Is(CollectStep::kOneObject)) {
     server.Collect(world, step.target);
     return RemoveEndedPods(server, world);
   }
-  if (step.what == "ttl") CollectJob(server, world, step.target);
+  if (step.Is(CollectStep::kExpiredJob)) CollectJob(server, world, step.target);
   // Piecemeal, the rest is garbage that waits.
   if (!context.rules.piecewise_garbage) server.CollectGarbage(world);
   RemoveEndedPods(server, world);

@@ -26,6 +26,7 @@
 #include <vector>
 
 #include "lifecycle/api/core.pb.h"
+#include "sim/kube/container_process.h"
 #include "sim/state/actor.h"
 
 namespace sim {
@@ -38,14 +39,14 @@ std::string PodNameOf(const lifecycle::api::Job& job, int32_t index);
 std::optional<int64_t> DeadlineOf(const lifecycle::api::Job& job);
 // Since when the Job says how it will end and has not ended, for a Pod that nobody hears of;
 // nullopt when it does not.
-std::optional<int64_t> EndingSince(const lifecycle::api::Job& job);
+std::optional<int64_t> TerminatingSince(const lifecycle::api::Job& job);
 // When a finished Job is to be removed, or nullopt when it is not finished or has no TTL.
 std::optional<int64_t> RemovalTimeOf(const lifecycle::api::Job& job);
 
 // Offers and takes kStartPod of a Job, kFinishJob, and kCollect.
-void OfferJobSteps(const ActorContext& context, const World& world, std::vector<WorldStep>& steps);
-void OfferGarbage(const ActorContext& context, const World& world, std::vector<WorldStep>& steps);
-void TakeJobStep(const ActorContext& context, World& world, const WorldStep& step);
+void OfferJobSteps(const KubeContext& context, const World& world, std::vector<WorldStep>& steps);
+void OfferGarbage(const KubeContext& context, const World& world, std::vector<WorldStep>& steps);
+void TakeJobStep(const KubeContext& context, World& world, const WorldStep& step);
 
 }  // namespace sim
 

@@ -63,7 +63,7 @@ TEST(JobControllerTest, AJobIsCompleteOnceItsPodSucceeded) {
   at.AddJob();
   at.Take(StepKind::kStartPod);
   EXPECT_FALSE(at.Find(StepKind::kFinishJob).has_value());
-  at.Take(StepKind::kRun, "finish");
+  at.Take(RunStep::kFinish);
   EXPECT_FALSE(IsFinished(*at.TheJob(), nullptr));
   at.Take(StepKind::kFinishJob);
 
@@ -77,7 +77,7 @@ TEST(JobControllerTest, AFailedPodFailsTheJobAndHasNoSuccessor) {
   ActorWorld at;
   at.AddJob();
   at.Take(StepKind::kStartPod);
-  at.Take(StepKind::kKillPod, "hard", 0);
+  at.Take(KillPodStep{KillPodStep::kHard, 0});
   at.Take(StepKind::kFinishJob);
 
   EXPECT_EQ(at.TheJob()->status().conditions(0).type(), api::condition::kJobFailed);
@@ -90,11 +90,11 @@ TEST(JobControllerTest, AJobPastItsDeadlineHasItsPodStopped) {
   at.UseMigration({{.statements = 3, .transactional = false}});
   at.AddJob({.window_ms = 900'000, .deadline_seconds = 60});
   at.Take(StepKind::kStartPod);
-  at.Take(StepKind::kRun, "pause", 1);
-  EXPECT_FALSE(at.Find(StepKind::kFinishJob, "deadline").has_value());
+  at.Take(RunStep{RunStep::kPause, 1});
+  EXPECT_FALSE(at.Find(FinishJobStep::kDeadline).has_value());
   at.Take(StepKind::kAdvanceClock);
   ASSERT_EQ(at.world.now_ms, kTestStartMs + 60'000);
-  at.Take(StepKind::kFinishJob, "deadline");
+  at.Take(FinishJobStep::kDeadline);
 
   EXPECT_EQ(at.ThePod()->status().phase(), api::pod_phase::kFailed);
   EXPECT_EQ(at.ThePod()->status().reason(), api::reason::kDeadlineExceeded);
@@ -122,7 +122,7 @@ TEST(JobControllerTest, APodThatNeverStartedFailsAtTheDeadline) {
   at.AddJob({.mounts = "chunk", .deadline_seconds = 60});
   at.Take(StepKind::kStartPod);
   at.world.now_ms += 60'000;
-  at.Take(StepKind::kFinishJob, "deadline");
+  at.Take(FinishJobStep::kDeadline);
 
   EXPECT_EQ(at.ThePod()->status().phase(), api::pod_phase::kFailed);
   EXPECT_TRUE(IsFinished(*at.TheJob(), nullptr));
@@ -132,12 +132,12 @@ TEST(CollectionTest, AJobGoesWithItsPodsAndLogsWhenItsTtlIsOver) {
   ActorWorld at;
   at.AddJob();
   at.Take(StepKind::kStartPod);
-  at.Take(StepKind::kRun, "finish");
+  at.Take(RunStep::kFinish);
   at.Take(StepKind::kFinishJob);
   SetTtl(at);
   EXPECT_FALSE(at.Find(StepKind::kCollect).has_value());
   at.world.now_ms += 300'000;
-  at.Take(StepKind::kCollect, "ttl");
+  at.Take(CollectStep::kExpiredJob);
 
   EXPECT_EQ(at.TheJob(), nullptr);
   EXPECT_EQ(at.ThePod(), nullptr);
@@ -150,14 +150,14 @@ TEST(CollectionTest, DeletingAJobDoesNotStopItsPodAtThatMoment) {
   at.AddJob();
   at.Take(StepKind::kStartPod);
   ASSERT_TRUE(Delete(at.server, at.world, "test", api::KeyOf(*at.TheJob())).status.ok());
-  at.Take(StepKind::kCollect, "garbage");
+  at.Take(CollectStep::kAllGarbage);
 
   ASSERT_NE(at.ThePod(), nullptr);
   EXPECT_NE(at.ThePod()->metadata().deletion_timestamp_ms(), 0);
-  EXPECT_TRUE(at.Find(StepKind::kRun, "finish").has_value()) << "its child may still run";
+  EXPECT_TRUE(at.Find(RunStep::kFinish).has_value()) << "its child may still run";
   EXPECT_TRUE(CanRun(at.world, at.TheOperation()));
 
-  at.Take(StepKind::kKillPod, "grace", 0);
+  at.Take(KillPodStep{KillPodStep::kGraceful, 0});
   EXPECT_EQ(at.ThePod(), nullptr);
   EXPECT_FALSE(CanRun(at.world, at.TheOperation()));
 }
@@ -177,9 +177,9 @@ TEST(SecondPodTest, RunsBesideTheFirstUnderTheSameJob) {
   TestJob job{.operation = api::runner_operation::kApply};
   at.AddJob(job);
   at.Take(StepKind::kStartPod);
-  at.Take(StepKind::kRun, "pause", 1);
-  EXPECT_EQ(at.Find(StepKind::kStartPod, "second")->cost, 1);
-  at.Take(StepKind::kStartPod, "second");
+  at.Take(RunStep{RunStep::kPause, 1});
+  EXPECT_EQ(at.Find(StartPodStep::kDuplicate)->cost, 1);
+  at.Take(StartPodStep::kDuplicate);
 
   EXPECT_EQ(at.TheOperation(job).executions, Count::kMore);
   EXPECT_EQ(at.TheOperation(job).effect[0].committed, 1) << "what the first did stays known";
@@ -193,12 +193,12 @@ TEST(SecondPodTest, OfAMigrationIsKeptOutByTheDatabasesOwnLock) {
   at.UseMigration({{.statements = 3, .transactional = true}});
   at.AddJob();
   at.Take(StepKind::kStartPod);
-  at.Take(StepKind::kRun, "pause", 1);
+  at.Take(RunStep{RunStep::kPause, 1});
   const std::string first = at.ThePod()->metadata().name();
-  at.Take(StepKind::kStartPod, "second");
+  at.Take(StartPodStep::kDuplicate);
   for (const WorldStep& step : at.Offer()) {
-    if (step.kind == StepKind::kRun && step.target.name != first && step.what == "finish") {
-      EXPECT_EQ(step.option, 0);
+    if (step.Is(RunStep::kFinish) && step.target.name != first) {
+      EXPECT_EQ(step.As<RunStep>().statements, 0);
       at.Take(step);
       break;
     }
@@ -213,16 +213,16 @@ TEST(SecondPodTest, IsDeletedWhenTheFirstDecidesTheJobAndRunsOnMeanwhile) {
   TestJob job{.operation = api::runner_operation::kApply};
   at.AddJob(job);
   at.Take(StepKind::kStartPod);
-  at.Take(StepKind::kKillPod, "hard", 1);
-  at.Take(StepKind::kStartPod, "second");
+  at.Take(KillPodStep{KillPodStep::kHard, 1});
+  at.Take(StartPodStep::kDuplicate);
   at.Take(StepKind::kFinishJob);
   EXPECT_EQ(at.TheJob()->status().conditions(0).type(), api::condition::kJobFailed);
   EXPECT_EQ(at.TheJob()->status().failed(), 2) << "what is gone later has been counted";
   EXPECT_TRUE(CanRun(at.world, at.TheOperation(job)));
-  at.Take(StepKind::kRun, "pause", 2);
+  at.Take(RunStep{RunStep::kPause, 2});
   EXPECT_EQ(at.TheDatabase().in_force, 2);
   EXPECT_EQ(at.TheDatabase().repeated_by, job.operation_id) << "it began where the first began";
-  at.Take(StepKind::kKillPod, "grace");
+  at.Take(KillPodStep::kGraceful);
   EXPECT_FALSE(CanRun(at.world, at.TheOperation(job)));
 }
 
@@ -230,11 +230,11 @@ TEST(SecondPodTest, MayReplaceOneThatIsForgotten) {
   ActorWorld at({.kills = false, .late_clock = false, .second_pods = true, .lost_nodes = true});
   at.AddJob();
   at.Take(StepKind::kStartPod);
-  at.Take(StepKind::kNode, "lose");
+  at.Take(NodeStep::kPartition);
   at.world.now_ms += kNodeForgottenAfterMs;
-  at.Take(StepKind::kNode, "fail");
-  at.Take(StepKind::kNode, "forget");
-  at.Take(StepKind::kStartPod, "second");
+  at.Take(NodeStep::kFailPod);
+  at.Take(NodeStep::kDeletePod);
+  at.Take(StartPodStep::kDuplicate);
   EXPECT_EQ(at.world.runs.size(), 2u);
   EXPECT_EQ(at.TheOperation().executions, Count::kMore);
 }
@@ -254,10 +254,10 @@ TEST(SuspendedJobTest, LosesItsPodUncountedAndMakesAnotherWhenResumed) {
   at.Take(StepKind::kStartPod);
   at.world.now_ms += 10'000;
   ChangeSpec(at, [](api::JobSpec& spec) { spec.set_suspend(true); });
-  at.Take(StepKind::kFinishJob, "withdraw");
+  at.Take(FinishJobStep::kWithdraw);
   EXPECT_TRUE(CanRun(at.world, at.TheOperation())) << "its Pod has yet to stop";
   EXPECT_FALSE(DeadlineOf(*at.TheJob()).has_value());
-  at.Take(StepKind::kKillPod, "grace");
+  at.Take(KillPodStep::kGraceful);
   EXPECT_EQ(at.ThePod(), nullptr);
   EXPECT_FALSE(at.Find(StepKind::kStartPod).has_value());
   EXPECT_FALSE(at.Find(StepKind::kFinishJob).has_value());
@@ -280,7 +280,7 @@ TEST(SuspendedJobTest, LosesNothingWhenItIsResumedInTime) {
   ChangeSpec(at, [](api::JobSpec& spec) { spec.set_suspend(true); });
   ChangeSpec(at, [](api::JobSpec& spec) { spec.set_suspend(false); });
   EXPECT_FALSE(at.Find(StepKind::kFinishJob).has_value());
-  at.Take(StepKind::kRun, "finish");
+  at.Take(RunStep::kFinish);
   at.Take(StepKind::kFinishJob);
   EXPECT_EQ(at.TheJob()->status().succeeded(), 1);
 }
@@ -289,9 +289,9 @@ TEST(SuspendedJobTest, IsFinishedWhenItsPodHasEnded) {
   ActorWorld at({.kills = false, .late_clock = false});
   at.AddJob();
   at.Take(StepKind::kStartPod);
-  at.Take(StepKind::kRun, "finish");
+  at.Take(RunStep::kFinish);
   ChangeSpec(at, [](api::JobSpec& spec) { spec.set_suspend(true); });
-  EXPECT_FALSE(at.Find(StepKind::kFinishJob, "withdraw").has_value());
+  EXPECT_FALSE(at.Find(FinishJobStep::kWithdraw).has_value());
   at.Take(StepKind::kFinishJob);
   EXPECT_TRUE(IsFinished(*at.TheJob(), nullptr));
 }
@@ -302,8 +302,8 @@ TEST(SuspendedJobTest, WithoutParallelismLosesItsPodAndKeepsItsTime) {
   at.Take(StepKind::kStartPod);
   at.world.now_ms += 10'000;
   ChangeSpec(at, [](api::JobSpec& spec) { spec.set_parallelism(0); });
-  at.Take(StepKind::kFinishJob, "withdraw");
-  at.Take(StepKind::kKillPod, "grace");
+  at.Take(FinishJobStep::kWithdraw);
+  at.Take(KillPodStep::kGraceful);
   ChangeSpec(at, [](api::JobSpec& spec) { spec.set_parallelism(1); });
   at.Take(StepKind::kStartPod);
   EXPECT_TRUE(at.TheJob()->status().conditions().empty());
@@ -314,16 +314,16 @@ TEST(LostPodTest, HoldsItsJobOpenThatIsPastItsDeadline) {
   ActorWorld at({.kills = false, .late_clock = false, .lost_nodes = true});
   at.AddJob({.window_ms = 900'000, .deadline_seconds = 60});
   at.Take(StepKind::kStartPod);
-  at.Take(StepKind::kNode, "lose");
+  at.Take(NodeStep::kPartition);
   at.world.now_ms += 60'000;
-  at.Take(StepKind::kFinishJob, "deadline");
+  at.Take(FinishJobStep::kDeadline);
   EXPECT_FALSE(IsFinished(*at.TheJob(), nullptr));
-  EXPECT_EQ(EndingSince(*at.TheJob()), at.world.now_ms);
+  EXPECT_EQ(TerminatingSince(*at.TheJob()), at.world.now_ms);
   EXPECT_EQ(at.TheJob()->status().conditions(0).type(), api::condition::kJobFailureTarget);
   EXPECT_FALSE(at.Find(StepKind::kFinishJob).has_value());
 
   at.world.now_ms += kNodeForgottenAfterMs;
-  at.Take(StepKind::kNode, "fail");
+  at.Take(NodeStep::kFailPod);
   at.Take(StepKind::kFinishJob);
   EXPECT_TRUE(IsFinished(*at.TheJob(), nullptr));
   EXPECT_EQ(at.TheJob()->status().conditions(1).reason(), api::reason::kDeadlineExceeded);
@@ -334,16 +334,16 @@ TEST(LingeringPodTest, OutlivesItsJobAtTheDeadline) {
   at.UseMigration({{.statements = 3, .transactional = false}});
   at.AddJob({.window_ms = 900'000, .deadline_seconds = 60});
   at.Take(StepKind::kStartPod);
-  at.Take(StepKind::kRun, "pause", 1);
+  at.Take(RunStep{RunStep::kPause, 1});
   at.world.now_ms += 60'000;
-  EXPECT_EQ(at.Find(StepKind::kFinishJob, "linger")->cost, 1);
-  at.Take(StepKind::kFinishJob, "linger");
+  EXPECT_EQ(at.Find(FinishJobStep::kLinger)->cost, 1);
+  at.Take(FinishJobStep::kLinger);
 
   EXPECT_TRUE(IsFinished(*at.TheJob(), nullptr));
   EXPECT_EQ(at.ThePod()->status().phase(), api::pod_phase::kRunning);
   EXPECT_NE(at.ThePod()->metadata().deletion_timestamp_ms(), 0);
   EXPECT_TRUE(CanRun(at.world, at.TheOperation()));
-  at.Take(StepKind::kKillPod, "grace");
+  at.Take(KillPodStep::kGraceful);
   EXPECT_EQ(at.ThePod(), nullptr);
 }
 
@@ -351,15 +351,15 @@ TEST(CollectionTest, PiecewiseTheTtlTakesThePodsBeforeTheJob) {
   ActorWorld at({.late_clock = false, .piecewise_ttl = true});
   at.AddJob();
   at.Take(StepKind::kStartPod);
-  at.Take(StepKind::kRun, "finish");
+  at.Take(RunStep::kFinish);
   at.Take(StepKind::kFinishJob);
   SetTtl(at);
   at.world.now_ms += 300'000;
-  EXPECT_FALSE(at.Find(StepKind::kCollect, "ttl").has_value());
-  at.Take(StepKind::kCollect, "ttl-pods");
+  EXPECT_FALSE(at.Find(CollectStep::kExpiredJob).has_value());
+  at.Take(CollectStep::kExpiredJobPods);
   EXPECT_EQ(at.ThePod(), nullptr);
   ASSERT_NE(at.TheJob(), nullptr) << "a reader finds the Job without its evidence";
-  at.Take(StepKind::kCollect, "ttl");
+  at.Take(CollectStep::kExpiredJob);
   EXPECT_EQ(at.TheJob(), nullptr);
 }
 
@@ -367,9 +367,9 @@ TEST(CollectionTest, PiecewiseGarbageGoesInAnyOrder) {
   ActorWorld at({.late_clock = false, .piecewise_garbage = true});
   at.AddJob();
   at.Take(StepKind::kStartPod);
-  at.Take(StepKind::kRun, "finish");
+  at.Take(RunStep::kFinish);
   ASSERT_TRUE(Delete(at.server, at.world, "test", api::KeyOf(*at.TheJob())).status.ok());
-  at.Take(StepKind::kCollect, "one");
+  at.Take(CollectStep::kOneObject);
   EXPECT_EQ(at.ThePod(), nullptr);
   EXPECT_FALSE(at.Find(StepKind::kCollect).has_value());
 }
@@ -411,7 +411,7 @@ TEST(JobControllerTest, AJobThatNeverHadAPodFailsAtItsDeadlineAndStartsNoneAfter
   at.world.now_ms = *DeadlineOf(*at.TheJob());
   BringAccountBack(at);
   EXPECT_FALSE(at.Find(StepKind::kStartPod).has_value());
-  at.Take(StepKind::kFinishJob, "deadline");
+  at.Take(FinishJobStep::kDeadline);
   EXPECT_TRUE(IsFinished(*at.TheJob(), nullptr));
   EXPECT_EQ(at.TheJob()->status().failed(), 0);
   EXPECT_EQ(at.TheJob()->status().conditions(0).reason(), api::reason::kDeadlineExceeded);
@@ -425,11 +425,11 @@ TEST(JobControllerTest, StartsAnotherPodForOneThatFailedAsOftenAsTheJobSays) {
   job->mutable_spec()->set_backoff_limit(1);
   ASSERT_TRUE(Update(at.server, at.world, "test", job, api::Subresource::kMain).status.ok());
   at.Take(StepKind::kStartPod);
-  at.Take(StepKind::kKillPod, "hard");
+  at.Take(KillPodStep::kHard);
   EXPECT_FALSE(at.Find(StepKind::kFinishJob).has_value());
-  at.Take(StepKind::kStartPod, "again");
-  at.Take(StepKind::kKillPod, "hard");
-  EXPECT_FALSE(at.Find(StepKind::kStartPod, "again").has_value());
+  at.Take(StartPodStep::kRetry);
+  at.Take(KillPodStep::kHard);
+  EXPECT_FALSE(at.Find(StartPodStep::kRetry).has_value());
   EXPECT_TRUE(at.Find(StepKind::kFinishJob).has_value());
 }
 

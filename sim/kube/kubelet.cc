@@ -9,7 +9,6 @@
 #include "lifecycle/api/names.h"
 #include "lifecycle/api/runner_contract.h"
 #include "sim/kube/expansion.h"
-#include "sim/ptah/database.h"
 
 namespace sim {
 
@@ -102,30 +101,16 @@ void SetStatusUnknown(api::Pod& pod) {
   }
 }
 
-// What a Pod of the operation is about to change is added to what an earlier one has done.
-void NoteIntent(World& world, const api::Pod& pod, const Instructions& told,
-                OperationTruth& operation) {
-  for (FileEffect& intended : IntendedEffect(world, pod, told)) {
-    const bool known =
-        std::any_of(operation.effect.begin(), operation.effect.end(),
-                    [&](const FileEffect& effect) { return effect.version == intended.version; });
-    if (!known) operation.effect.push_back(std::move(intended));
-  }
-}
-
-void NoteStart(World& world, Handle object, std::optional<int32_t> opened) {
+void StartProcess(const ContainerProcess& process, World& world, Handle object,
+                  std::optional<int32_t> database) {
   const api::Pod& pod = object->As<api::Pod>();
   const std::string& uid = pod.metadata().uid();
-  const Instructions told = InstructionsOf(pod);
   PodRun run;
   run.pod = object;
-  run.database = opened.value_or(DatabaseOf(world, pod, told));
   run.pod_name = pod.metadata().name();
   run.pod_uid = uid;
   run.namespace_ = pod.metadata().namespace_();
-  run.operation_id = std::string(told.operation_id);
   run.started_ms = world.now_ms;
-  const int32_t database = run.database;
   const api::Job* job = JobOf(world, pod);
   if (job != nullptr) run.job_uid = job->metadata().uid();
   const auto at =
@@ -133,12 +118,7 @@ void NoteStart(World& world, Handle object, std::optional<int32_t> opened) {
                            [&uid](const Cow<PodRun>& other) { return other->pod_uid < uid; });
   world.runs.insert(at, Cow<PodRun>(std::move(run)));
   world.logs.Edit(uid) = PodLog{};
-  OperationTruth* operation = EditOperation(world, told.operation_id);
-  if (operation == nullptr) return;
-  operation->executions = Increment(operation->executions);
-  if (!told.mutating) return;
-  if (operation->database < 0) operation->database = database;
-  NoteIntent(world, pod, told, *operation);
+  process.Start(world, uid, database);
 }
 
 // Of a Pod that is gone nobody will ask for it.
@@ -149,33 +129,8 @@ void WriteLog(World& world, const std::string& pod_uid, std::string text) {
   log.text = std::make_shared<const std::string>(std::move(text));
 }
 
-void NoteVerified(World& world, const std::string& policy_digest) {
-  std::vector<std::string>& known = world.truth.verified_under;
-  const auto at = std::lower_bound(known.begin(), known.end(), policy_digest);
-  if (at == known.end() || *at != policy_digest) known.insert(at, policy_digest);
-}
-
-void NoteEnd(World& world, const PodRun& run, const Instructions& told, const RunReport& report,
-             const ContainerEnd& end) {
-  OperationTruth* operation = EditOperation(world, run.operation_id);
-  if (operation == nullptr) return;
-  operation->disturbed = operation->disturbed || end.disturbed;
-  if (told.mutating) operation->finished_ok = report.did_all;
-  const bool read = end.leaves != Leaves::kNothing && end.ending != Ending::kMismatch &&
-                    end.ending != Ending::kAway;
-  if (told.operation == absl::string_view(api::runner_operation::kVerify) && read &&
-      !report.frame.has_error()) {
-    NoteVerified(world, std::string(told.policy_digest));
-  }
-  const bool fetched = report.frame.error().code() != api::error_code::kArtifactNotFound;
-  if (told.reads && run.database >= 0 && read && fetched) {
-    operation->reading =
-        ReadingOf(*world.truth.databases[run.database], ArtifactOf(told.artifact_reference));
-  }
-}
-
 // The Pod with its variables expanded.
-Handle AsItsProcessesFindIt(const ApiServer& server, Handle object) {
+Handle WithExpandedVariables(const ApiServer& server, Handle object) {
   const auto& containers = object->As<api::Pod>().spec().containers();
   if (std::none_of(containers.begin(), containers.end(), HoldsReferences)) return object;
   auto pod = std::make_shared<api::Pod>(object->As<api::Pod>());
@@ -201,7 +156,7 @@ bool VolumesExist(const World& world, const api::Pod& pod) {
   return true;
 }
 
-void StartContainers(const ApiServer& server, World& world, const api::Key& key,
+void StartContainers(const KubeContext& context, World& world, const api::Key& key,
                      std::optional<int32_t> database) {
   std::shared_ptr<api::Pod> pod = CopyOf(world, key);
   STOPGAP_CHECK(pod != nullptr, "only a stored Pod is started");
@@ -211,8 +166,10 @@ void StartContainers(const ApiServer& server, World& world, const api::Key& key,
   } else {
     SetPending(*pod);
   }
-  Report(server, world, pod);
-  if (starts) NoteStart(world, AsItsProcessesFindIt(server, world.Find(key)->object), database);
+  Report(context.server, world, pod);
+  if (!starts) return;
+  StartProcess(context.process, world,
+               WithExpandedVariables(context.server, world.Find(key)->object), database);
 }
 
 const Entry* PodOf(const World& world, const PodRun& run) {
@@ -222,40 +179,33 @@ const Entry* PodOf(const World& world, const PodRun& run) {
   return same ? entry : nullptr;
 }
 
-bool IsUnheard(const World& world, const PodRun& run) {
+bool IsUnreported(const World& world, const PodRun& run) {
   return run.lost_at_ms != 0 || run.mislaid || PodOf(world, run) == nullptr;
 }
 
-void EndContainer(const ApiServer& server, World& world, const std::string& uid,
+void EndContainer(const KubeContext& context, World& world, const std::string& uid,
                   const ContainerEnd& end) {
-  const PodRun* standing = RunOf(world, uid);
-  STOPGAP_CHECK(standing != nullptr, "a container that ends has its run");
-  const bool unheard = IsUnheard(world, *standing);
-  const RunView view = ViewOf(world, *standing);
-  RunReport report = ReportOf(view, end.ending);
-  const Instructions told = view.told;
+  const PodRun* existing = RunOf(world, uid);
+  STOPGAP_CHECK(existing != nullptr, "a container that ends has its run");
+  const bool unreported = IsUnreported(world, *existing);
+  ProcessExit result = context.process.Exit(world, *existing, end.cause, end.output);
+  if (end.output != Output::kNone) WriteLog(world, uid, std::move(result.log));
 
-  std::string message;
-  if (end.leaves != Leaves::kNothing) {
-    if (report.summary.has_value() && end.leaves == Leaves::kEverything) {
-      message = SummaryText(report);
-    }
-    WriteLog(world, uid, FrameText(report));
-  }
   PodRun& run = *EditRun(world, uid);
-  NoteEnd(world, run, told, report, end);
-  run.state = RunState::kEnded;
-  if (!unheard) {
-    auto pod = std::make_shared<api::Pod>(PodOf(world, run)->object->As<api::Pod>());
-    const int32_t exit_code =
-        end.leaves == Leaves::kEverything ? report.exit_code : kKilledExitCode;
-    SetTerminated(world.now_ms, exit_code, message, end.pod_reason, *pod);
-    Report(server, world, std::move(pod));
+  if (OperationTruth* operation = EditOperation(world, run.operation_id)) {
+    operation->disturbed = operation->disturbed || end.disturbed;
   }
-  RemoveEndedPods(server, world);
+  run.state = RunState::kEnded;
+  if (!unreported) {
+    auto pod = std::make_shared<api::Pod>(PodOf(world, run)->object->As<api::Pod>());
+    const int32_t exit_code = end.output == Output::kLogAndMessage ? result.code : kKilledExitCode;
+    SetTerminated(world.now_ms, exit_code, result.termination_message, end.pod_reason, *pod);
+    Report(context.server, world, std::move(pod));
+  }
+  RemoveEndedPods(context.server, world);
 }
 
-void MislayContainer(const ApiServer& server, World& world, const std::string& uid) {
+void LoseTrackOfContainer(const ApiServer& server, World& world, const std::string& uid) {
   PodRun& run = *EditRun(world, uid);
   run.mislaid = true;
   world.logs.Edit(uid).unreadable = true;
@@ -291,9 +241,9 @@ void RemoveEndedPods(const ApiServer& server, World& world) {
   ForEachOfKind(world, api::Kind::kPod, [&](const Entry& entry) {
     const api::Pod& pod = entry.object->As<api::Pod>();
     const PodRun* run = RunOf(world, pod.metadata().uid());
-    const bool stands =
+    const bool remains =
         run != nullptr && !run->mislaid && (run->state != RunState::kEnded || run->lost_at_ms != 0);
-    if (pod.metadata().deletion_timestamp_ms() != 0 && !stands) ended.push_back(entry.object->key);
+    if (pod.metadata().deletion_timestamp_ms() != 0 && !remains) ended.push_back(entry.object->key);
     return true;
   });
   for (const api::Key& key : ended) Delete(server, world, kKubelet, key);
@@ -311,14 +261,14 @@ void FailPod(const ApiServer& server, World& world, const api::Key& key,
   Report(server, world, std::move(pod));
 }
 
-void EndOverdueRuns(const ApiServer& server, World& world) {
+void EndOverdueRuns(const KubeContext& context, World& world) {
   std::vector<std::string> overdue;
   for (const Cow<PodRun>& run : world.runs) {
     if (run->state != RunState::kRunning) continue;
-    if (world.now_ms >= KillTimeOf(ViewOf(world, *run).told)) overdue.push_back(run->pod_uid);
+    if (world.now_ms >= context.process.SpecOf(*run).kill_at_ms) overdue.push_back(run->pod_uid);
   }
   for (const std::string& uid : overdue) {
-    EndContainer(server, world, uid, {.ending = Ending::kKilled, .disturbed = true});
+    EndContainer(context, world, uid, {.cause = ExitCause::kKilled, .disturbed = true});
   }
 }
 

@@ -1,7 +1,7 @@
 // The kubelet: starts a Pod's containers, ends them, and says so in the Pod's status.
 //
-// What a run reports is the runner's business (sim/ptah/runner.h); how much of it reaches the API is
-// decided here, by how the container ended: everything, the frame but no termination summary, or
+// What a run reports is the runner's business (sim/ptah/runner.h); how much of it reaches the API
+// is decided here, by how the container ended: everything, the frame but no termination summary, or
 // nothing. Of a run whose node is out of reach (sim/kube/node.h) nothing reaches it.
 //
 // See: end-the-run-in-time, leave-time-for-the-frame, docs/lifecycle/objects.md#pod-evidence,
@@ -15,7 +15,7 @@
 #include <vector>
 
 #include "lifecycle/api/core.pb.h"
-#include "sim/ptah/runner.h"
+#include "sim/kube/container_process.h"
 #include "sim/state/actor.h"
 
 namespace sim {
@@ -26,27 +26,24 @@ bool VolumesExist(const World& world, const lifecycle::api::Pod& pod);
 // Starts the containers of a stored Pod: it is Running, and its run waits to start its child. A Pod
 // whose volumes are missing is Pending instead. `database` is the one its URL happens to open,
 // where that is not the one it should (DatabaseOf).
-void StartContainers(const ApiServer& server, World& world, const lifecycle::api::Key& pod,
+void StartContainers(const KubeContext& context, World& world, const lifecycle::api::Key& pod,
                      std::optional<int32_t> database = std::nullopt);
 
-// How much of its report a container leaves behind.
-enum class Leaves { kEverything, kFrameOnly, kNothing };
-
 struct ContainerEnd {
-  Ending ending = Ending::kByItself;
-  Leaves leaves = Leaves::kEverything;
+  ExitCause cause = ExitCause::kFinished;
+  Output output = Output::kLogAndMessage;
   bool disturbed = false;    // Something other than the run itself ended it.
   std::string pod_reason{};  // Of the Pod's status, such as DeadlineExceeded.
 };
 
 // Ends the run of a Pod: truth, and unless its node is out of reach log, termination message and
 // Pod status.
-void EndContainer(const ApiServer& server, World& world, const std::string& pod_uid,
+void EndContainer(const KubeContext& context, World& world, const std::string& pod_uid,
                   const ContainerEnd& end);
 
 // The kubelet cannot find a container that runs on: it calls it terminated, and hears nothing of it
 // any more.
-void MislayContainer(const ApiServer& server, World& world, const std::string& pod_uid);
+void LoseTrackOfContainer(const ApiServer& server, World& world, const std::string& pod_uid);
 
 // The executor is dead. Its kubelet stopped before it noted that it had started one, and starts
 // another in the same Pod. What is left of the first is that its log has a number of its own, from
@@ -63,16 +60,16 @@ void RemoveEndedPods(const ApiServer& server, World& world);
 
 // Kills every child whose executionNotAfter and stop grace are past (end-the-run-in-time), on a
 // node within reach or not. The clock calls it at every move, so no child outlives that instant.
-void EndOverdueRuns(const ApiServer& server, World& world);
+void EndOverdueRuns(const KubeContext& context, World& world);
 
 // The stored Pod of a run, or nullptr when it is gone.
 const Entry* PodOf(const World& world, const PodRun& run);
 // True while nothing the run does reaches the API.
-bool IsUnheard(const World& world, const PodRun& run);
+bool IsUnreported(const World& world, const PodRun& run);
 
 // Offers and takes kRun, kKillPod, kLoseLog, and kStartPod of a Pod that waits.
-void OfferPodSteps(const ActorContext& context, const World& world, std::vector<WorldStep>& steps);
-void TakePodStep(const ActorContext& context, World& world, const WorldStep& step);
+void OfferPodSteps(const KubeContext& context, const World& world, std::vector<WorldStep>& steps);
+void TakePodStep(const KubeContext& context, World& world, const WorldStep& step);
 
 }  // namespace sim
 

@@ -13,11 +13,11 @@ namespace {
 
 namespace api = lifecycle::api;
 
-constexpr WorldRules kQuiet{
+constexpr WorldRules kNoFaults{
     .kills = false, .lose_logs = false, .late_clock = false, .slow_runs = false};
 
 WorldRules With(bool WorldRules::*rule) {
-  WorldRules rules = kQuiet;
+  WorldRules rules = kNoFaults;
   rules.*rule = true;
   return rules;
 }
@@ -51,11 +51,11 @@ void RunTheJob(ActorWorld& at) {
   Claim(at);
   at.AddJob();
   at.Take(StepKind::kStartPod);
-  at.Take(StepKind::kRun, "finish");
+  at.Take(RunStep::kFinish);
 }
 
 TEST(LogTest, IsNotHarmedInAQuietWorld) {
-  ActorWorld at(kQuiet);
+  ActorWorld at(kNoFaults);
   RunTheJob(at);
   EXPECT_FALSE(at.Find(StepKind::kLoseLog).has_value());
 }
@@ -64,22 +64,22 @@ TEST(LogTest, ThatIsHeldBackCannotBeReadForNowAndIsWholeAfterwards) {
   ActorWorld at(With(&WorldRules::slow_logs));
   RunTheJob(at);
   const std::string whole = at.Log();
-  EXPECT_EQ(at.Find(StepKind::kLoseLog, "slow")->cost, 1);
-  at.Take(StepKind::kLoseLog, "slow");
+  EXPECT_EQ(at.Find(LogStep::kUnavailable)->cost, 1);
+  at.Take(LogStep::kUnavailable);
   const api::Response held = ReadLog(at);
   EXPECT_FALSE(held.status.ok());
   EXPECT_FALSE(api::IsNotFound(held.status)) << "NotFound would say that it is gone for good";
   EXPECT_TRUE(at.TheOperation().disturbed);
 
-  EXPECT_EQ(at.Find(StepKind::kLoseLog, "back")->cost, 0);
-  at.Take(StepKind::kLoseLog, "back");
+  EXPECT_EQ(at.Find(LogStep::kRecover)->cost, 0);
+  at.Take(LogStep::kRecover);
   EXPECT_EQ(ReadLog(at).bytes, whole);
 }
 
 TEST(LogTest, ThatIsHeldBackForGoodIsNeverReadAgain) {
   ActorWorld at(With(&WorldRules::slow_logs));
   RunTheJob(at);
-  at.Take(StepKind::kLoseLog, "dead");
+  at.Take(LogStep::kUnavailableForever);
   EXPECT_FALSE(ReadLog(at).status.ok());
   EXPECT_FALSE(api::IsNotFound(ReadLog(at).status));
   EXPECT_FALSE(at.Find(StepKind::kLoseLog).has_value());
@@ -88,7 +88,7 @@ TEST(LogTest, ThatIsHeldBackForGoodIsNeverReadAgain) {
 TEST(LogTest, ThatIsHeldBackLooksTheSameWhateverItHolds) {
   ActorWorld at(With(&WorldRules::slow_logs));
   RunTheJob(at);
-  at.Take(StepKind::kLoseLog, "slow");
+  at.Take(LogStep::kUnavailable);
   const base::Hash128 view = ViewDigest(at.world, {});
   at.world.logs.Edit(at.ThePod()->metadata().uid()).content = {1, 2};
   EXPECT_EQ(ViewDigest(at.world, {}), view);
@@ -97,7 +97,7 @@ TEST(LogTest, ThatIsHeldBackLooksTheSameWhateverItHolds) {
 TEST(LogTest, ThatIsCutLacksTheEndOfItsFrame) {
   ActorWorld at(With(&WorldRules::truncated_logs));
   RunTheJob(at);
-  at.Take(StepKind::kLoseLog, "cut");
+  at.Take(LogStep::kTruncate);
   EXPECT_EQ(FailureIn(at), api::FrameFailure::kIncomplete);
   EXPECT_FALSE(at.Find(StepKind::kLoseLog).has_value()) << "once is enough";
 }
@@ -105,7 +105,7 @@ TEST(LogTest, ThatIsCutLacksTheEndOfItsFrame) {
 TEST(LogTest, ThatIsMixedUpHoldsAWholeFrameOfAnotherAttempt) {
   ActorWorld at(With(&WorldRules::foreign_frames));
   RunTheJob(at);
-  at.Take(StepKind::kLoseLog, "foreign");
+  at.Take(LogStep::kForeignFrame);
   EXPECT_EQ(FailureIn(at), api::FrameFailure::kWrongAttempt);
   EXPECT_FALSE(at.Find(StepKind::kLoseLog).has_value());
 }
@@ -114,7 +114,7 @@ TEST(LogTest, ThatNoClaimAsksAboutIsLeftAlone) {
   ActorWorld at(With(&WorldRules::truncated_logs));
   at.AddJob();
   at.Take(StepKind::kStartPod);
-  at.Take(StepKind::kRun, "finish");
+  at.Take(RunStep::kFinish);
   EXPECT_FALSE(at.Find(StepKind::kLoseLog).has_value());
 }
 
@@ -122,8 +122,8 @@ TEST(RunnerTest, ThatSpeaksAnotherProtocolStartsNothingAndSaysSo) {
   ActorWorld at(With(&WorldRules::protocol_mismatch));
   at.AddJob();
   at.Take(StepKind::kStartPod);
-  EXPECT_EQ(at.Find(StepKind::kRun, "mismatch")->cost, 1);
-  at.Take(StepKind::kRun, "mismatch");
+  EXPECT_EQ(at.Find(RunStep::kProtocolMismatch)->cost, 1);
+  at.Take(RunStep::kProtocolMismatch);
   EXPECT_EQ(FailureIn(at), api::FrameFailure::kProtocolMismatch);
   EXPECT_EQ(at.TerminationMessage(), "");
   EXPECT_EQ(at.TheDatabase().files[0].committed, 0);
@@ -136,8 +136,8 @@ TEST(MislaidContainerTest, IsCalledTerminatedAndRunsOn) {
   at.UseMigration({{.statements = 3, .transactional = false}});
   at.AddJob();
   at.Take(StepKind::kStartPod);
-  EXPECT_EQ(at.Find(StepKind::kKillPod, "mislay")->cost, 1);
-  at.Take(StepKind::kKillPod, "mislay");
+  EXPECT_EQ(at.Find(KillPodStep::kLoseTrack)->cost, 1);
+  at.Take(KillPodStep::kLoseTrack);
 
   EXPECT_EQ(at.ThePod()->status().phase(), api::pod_phase::kFailed);
   EXPECT_EQ(ExecutorStatusOf(*at.ThePod())->state().terminated().reason(),
@@ -145,7 +145,7 @@ TEST(MislaidContainerTest, IsCalledTerminatedAndRunsOn) {
   EXPECT_TRUE(CanRun(at.world, at.TheOperation()));
   at.Take(StepKind::kFinishJob);
   EXPECT_TRUE(IsFinished(*at.TheJob(), nullptr));
-  at.Take(StepKind::kRun, "finish");
+  at.Take(RunStep::kFinish);
   EXPECT_TRUE(at.TheDatabase().files[0].recorded);
   EXPECT_FALSE(ReadLog(at).status.ok()) << "nobody hears of it";
   EXPECT_FALSE(CanRun(at.world, at.TheOperation()));
@@ -158,13 +158,13 @@ TEST(RestartedContainerTest, RunsTwiceInOnePod) {
   at.AddJob(job);
   at.Take(StepKind::kStartPod);
   const std::string pod = at.ThePod()->metadata().uid();
-  at.Take(StepKind::kKillPod, "restart", 1);
+  at.Take(KillPodStep{KillPodStep::kRestart, 1});
 
   EXPECT_EQ(at.ThePod()->metadata().uid(), pod);
   EXPECT_EQ(ExecutorStatusOf(*at.ThePod())->restart_count(), 1);
   EXPECT_EQ(at.TheOperation(job).executions, Count::kMore);
-  EXPECT_FALSE(at.Find(StepKind::kKillPod, "restart").has_value()) << "twice is enough";
-  at.Take(StepKind::kRun, "finish", 2);
+  EXPECT_FALSE(at.Find(KillPodStep::kRestart).has_value()) << "twice is enough";
+  at.Take(RunStep{RunStep::kFinish, 2});
   EXPECT_EQ(at.TheDatabase().in_force, 2);
   EXPECT_EQ(at.TheDatabase().repeated_by, job.operation_id);
 }
@@ -175,17 +175,17 @@ TEST(EvictionTest, DeletesThePodAndItsKubeletStopsItWhenItGetsToIt) {
   Claim(at);
   at.AddJob();
   at.Take(StepKind::kStartPod);
-  EXPECT_EQ(at.Find(StepKind::kKillPod, "evict")->cost, 1);
-  at.Take(StepKind::kKillPod, "evict");
+  EXPECT_EQ(at.Find(KillPodStep::kEvict)->cost, 1);
+  at.Take(KillPodStep::kEvict);
 
   ASSERT_NE(at.ThePod(), nullptr);
   EXPECT_NE(at.ThePod()->metadata().deletion_timestamp_ms(), 0);
   EXPECT_EQ(at.ThePod()->status().phase(), api::pod_phase::kRunning);
   EXPECT_TRUE(CanRun(at.world, at.TheOperation())) << "its child runs on meanwhile";
-  EXPECT_TRUE(at.Find(StepKind::kRun, "finish").has_value());
-  EXPECT_FALSE(at.Find(StepKind::kKillPod, "evict").has_value());
+  EXPECT_TRUE(at.Find(RunStep::kFinish).has_value());
+  EXPECT_FALSE(at.Find(KillPodStep::kEvict).has_value());
 
-  at.Take(StepKind::kKillPod, "grace");
+  at.Take(KillPodStep::kGraceful);
   EXPECT_EQ(at.ThePod(), nullptr) << "and its log with it";
   EXPECT_TRUE(at.world.logs.empty());
   at.Take(StepKind::kFinishJob);

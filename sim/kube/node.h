@@ -13,13 +13,14 @@
 
 #include <vector>
 
+#include "sim/kube/container_process.h"
 #include "sim/state/actor.h"
 
 namespace sim {
 
 // Offers and takes kNode. Nodes are lost where the rules say so; what follows is no fault.
-void OfferNodeSteps(const ActorContext& context, const World& world, std::vector<WorldStep>& steps);
-void TakeNodeStep(const ActorContext& context, World& world, const WorldStep& step);
+void OfferNodeSteps(const KubeContext& context, const World& world, std::vector<WorldStep>& steps);
+void TakeNodeStep(const KubeContext& context, World& world, const WorldStep& step);
 
 }  // namespace sim
 

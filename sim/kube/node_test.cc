@@ -14,18 +14,18 @@ constexpr WorldRules kLosesNodes{
     .kills = false, .lose_logs = false, .late_clock = false, .lost_nodes = true};
 
 // A migration's Apply of three statements whose node is lost after the first.
-void LoseIt(ActorWorld& at, const char* how) {
+void LoseNode(ActorWorld& at, NodeStep::Mode mode) {
   at.UseMigration({{.statements = 3, .transactional = false}});
   at.AddJob();
   at.Take(StepKind::kStartPod);
-  at.Take(StepKind::kRun, "pause", 1);
-  at.Take(StepKind::kNode, how);
+  at.Take(RunStep{RunStep::kPause, 1});
+  at.Take(mode);
 }
 
 void ForgetIt(ActorWorld& at) {
   at.world.now_ms += kNodeForgottenAfterMs;
-  at.Take(StepKind::kNode, "fail");
-  at.Take(StepKind::kNode, "forget");
+  at.Take(NodeStep::kFailPod);
+  at.Take(NodeStep::kDeletePod);
 }
 
 TEST(NodeTest, IsNotLostInAQuietWorld) {
@@ -37,9 +37,9 @@ TEST(NodeTest, IsNotLostInAQuietWorld) {
 
 TEST(NodeTest, OutOfReachLeavesItsPodAsItWasWhileTheExecutorGoesOn) {
   ActorWorld at(kLosesNodes);
-  LoseIt(at, "lose");
+  LoseNode(at, NodeStep::kPartition);
   EXPECT_TRUE(CanRun(at.world, at.TheOperation()));
-  at.Take(StepKind::kRun, "finish");
+  at.Take(RunStep::kFinish);
 
   EXPECT_TRUE(at.TheDatabase().files[0].recorded);
   EXPECT_TRUE(at.TheOperation().finished_ok);
@@ -50,9 +50,9 @@ TEST(NodeTest, OutOfReachLeavesItsPodAsItWasWhileTheExecutorGoesOn) {
 
 TEST(NodeTest, OutOfReachLooksTheSameWhetherTheExecutorIsDead) {
   ActorWorld goes_on(kLosesNodes);
-  LoseIt(goes_on, "lose");
+  LoseNode(goes_on, NodeStep::kPartition);
   ActorWorld dead(kLosesNodes);
-  LoseIt(dead, "die");
+  LoseNode(dead, NodeStep::kCrash);
   EXPECT_EQ(ViewDigest(goes_on.world, {}), ViewDigest(dead.world, {}));
   EXPECT_NE(TruthDigest(goes_on.world, {}), TruthDigest(dead.world, {}));
   EXPECT_FALSE(CanRun(dead.world, dead.TheOperation()));
@@ -60,33 +60,33 @@ TEST(NodeTest, OutOfReachLooksTheSameWhetherTheExecutorIsDead) {
 
 TEST(NodeTest, OutOfReachServesNoLog) {
   ActorWorld at(kLosesNodes);
-  LoseIt(at, "lose");
-  at.Take(StepKind::kRun, "finish");
+  LoseNode(at, NodeStep::kPartition);
+  at.Take(RunStep::kFinish);
   EXPECT_TRUE(at.world.logs.Get(at.ThePod()->metadata().uid())->unreadable);
   EXPECT_FALSE(at.Find(StepKind::kLoseLog).has_value()) << "it comes back with its node only";
 }
 
 TEST(NodeTest, ThatReturnsReportsItsPodAgain) {
   ActorWorld at(kLosesNodes);
-  LoseIt(at, "lose");
-  at.Take(StepKind::kNode, "return");
-  at.Take(StepKind::kRun, "finish");
+  LoseNode(at, NodeStep::kPartition);
+  at.Take(NodeStep::kReconnect);
+  at.Take(RunStep::kFinish);
   EXPECT_EQ(at.ThePod()->status().phase(), api::pod_phase::kSucceeded);
   EXPECT_TRUE(at.Frame().has_value());
 }
 
 TEST(NodeTest, IsGivenUpAfterAWhileAlthoughTheProcessStillRuns) {
   ActorWorld at(kLosesNodes);
-  LoseIt(at, "lose");
-  EXPECT_FALSE(at.Find(StepKind::kNode, "fail").has_value());
+  LoseNode(at, NodeStep::kPartition);
+  EXPECT_FALSE(at.Find(NodeStep::kFailPod).has_value());
   EXPECT_EQ(NextClockTarget(at.world), kTestStartMs + kNodeForgottenAfterMs);
   at.world.now_ms += kNodeForgottenAfterMs;
-  at.Take(StepKind::kNode, "fail");
+  at.Take(NodeStep::kFailPod);
   EXPECT_EQ(at.ThePod()->status().phase(), api::pod_phase::kFailed);
   EXPECT_EQ(ExecutorStatusOf(*at.ThePod())->state().has_terminated(), false);
   EXPECT_TRUE(CanRun(at.world, at.TheOperation()));
 
-  at.Take(StepKind::kNode, "forget");
+  at.Take(NodeStep::kDeletePod);
   EXPECT_EQ(at.ThePod(), nullptr);
   ASSERT_EQ(at.world.runs.size(), 1u);
   EXPECT_TRUE(CanRun(at.world, at.TheOperation()));
@@ -96,18 +96,18 @@ TEST(NodeTest, ThatStaysLostLeavesItsPodAsItWasForGood) {
   WorldRules rules = kLosesNodes;
   rules.nodes_stay_lost = true;
   ActorWorld at(rules);
-  LoseIt(at, "lose");
+  LoseNode(at, NodeStep::kPartition);
   at.world.now_ms += kNodeForgottenAfterMs;
   EXPECT_FALSE(at.Find(StepKind::kNode).has_value());
-  at.Take(StepKind::kRun, "finish");
+  at.Take(RunStep::kFinish);
   EXPECT_EQ(at.ThePod()->status().phase(), api::pod_phase::kRunning);
 }
 
 TEST(NodeTest, ForgottenWithItsPodAProcessGoesOnAndNobodyHearsOfIt) {
   ActorWorld at(kLosesNodes);
-  LoseIt(at, "lose");
+  LoseNode(at, NodeStep::kPartition);
   ForgetIt(at);
-  at.Take(StepKind::kRun, "finish");
+  at.Take(RunStep::kFinish);
   EXPECT_TRUE(at.TheDatabase().files[0].recorded);
   EXPECT_TRUE(at.world.runs.empty());
   EXPECT_TRUE(at.world.logs.empty());
@@ -116,9 +116,9 @@ TEST(NodeTest, ForgottenWithItsPodAProcessGoesOnAndNobodyHearsOfIt) {
 
 TEST(NodeTest, ForgottenWithItsPodAProcessIsEndedByItsOwnClock) {
   ActorWorld at(kLosesNodes);
-  LoseIt(at, "lose");
+  LoseNode(at, NodeStep::kPartition);
   ForgetIt(at);
-  at.Take(StepKind::kRun, "pause", 1);
+  at.Take(RunStep{RunStep::kPause, 1});
   at.Take(StepKind::kFinishJob);
   EXPECT_EQ(at.Find(StepKind::kAdvanceClock)->cost, 0) << "nobody waits for it";
   const int64_t killed_at_ms = ExecutionHorizonMs(at.TheOperation());
@@ -136,7 +136,7 @@ TEST(NodeTest, ForgottenWithItsPodAProcessIsEndedByItsOwnClock) {
 
 TEST(NodeTest, ARunIsTheSameStateHoweverLongAgoTheWorldBegan) {
   ActorWorld at(kLosesNodes);
-  LoseIt(at, "lose");
+  LoseNode(at, NodeStep::kPartition);
   World later = at.world;
   const base::Hash128 truth = TruthDigest(later, {});
   later.now_ms += 1;
@@ -154,7 +154,7 @@ TEST(NodeTest, AReaderLosesItsNodeInItsFirstAttemptOnly) {
   TestJob reader{.operation = api::runner_operation::kMigrationHistory};
   at.AddJob(reader);
   at.Take(StepKind::kStartPod);
-  EXPECT_TRUE(at.Find(StepKind::kNode, "lose").has_value());
+  EXPECT_TRUE(at.Find(NodeStep::kPartition).has_value());
   at.world.truth.operations.Edit(reader.operation_id).repeated = true;
   EXPECT_FALSE(at.Find(StepKind::kNode).has_value());
 }

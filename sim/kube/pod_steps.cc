@@ -7,10 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
-#include "lifecycle/api/digest.h"
-#include "lifecycle/api/frame.h"
 #include "lifecycle/api/names.h"
-#include "lifecycle/api/runner_contract.h"
 #include "sim/kube/kubelet.h"
 
 namespace sim {
@@ -23,23 +20,24 @@ constexpr char kDrainUser[] = "system:serviceaccount:kube-system:drain";
 
 // True when somebody else could change or read the database between two statements of this run:
 // only then is it worth stopping at each.
-bool IsWatched(const World& world, const RunView& view) {
-  if (view.database < 0) return false;
-  const std::string& digest = world.truth.databases[view.database]->coordination_digest;
+bool IsWatched(const ContainerProcess& process, const World& world, const PodRun& run) {
+  if (run.database < 0) return false;
+  const std::string& digest = world.truth.databases[run.database]->coordination_digest;
   for (const Rival& rival : world.rivals) {
     if (rival.state == Rival::State::kRunning && rival.coordination_digest == digest) return true;
   }
-  for (const Cow<PodRun>& run : world.runs) {
-    if (run->state == RunState::kEnded || run->pod_uid == view.run.pod_uid) continue;
-    const RunView other = ViewOf(world, *run);
-    if (other.database == view.database && (other.told.mutating || other.told.reads)) return true;
+  for (const Cow<PodRun>& other : world.runs) {
+    if (other->state == RunState::kEnded || other->pod_uid == run.pod_uid) continue;
+    if (other->database != run.database) continue;
+    const ProcessSpec spec = process.SpecOf(*other);
+    if (spec.mutating || spec.reads) return true;
   }
   return false;
 }
 
 class PodOffers {
  public:
-  PodOffers(const ActorContext& context, const World& world, std::vector<WorldStep>& steps)
+  PodOffers(const KubeContext& context, const World& world, std::vector<WorldStep>& steps)
       : context_(context), world_(world), steps_(steps) {}
 
   void Offer(const api::Key& key, const api::Pod& pod) {
@@ -47,16 +45,16 @@ class PodOffers {
     const PodRun* run = RunOf(world_, pod.metadata().uid());
     if (run == nullptr) return OfferPending(pod);
     if (run->state == RunState::kEnded) return OfferLog(*run, pod);
-    const bool heard = !IsUnheard(world_, *run);
-    if (heard) OfferStop(pod);
-    OfferRun(ViewOf(world_, *run), heard);
+    const bool reported = !IsUnreported(world_, *run);
+    if (reported) OfferStop(pod);
+    OfferRun(*run, reported);
   }
 
   // Of a run whose Pod is forgotten.
   void OfferForgotten(const PodRun& run) {
     if (run.state == RunState::kEnded) return;
     Name({api::Kind::kPod, run.namespace_, run.pod_name});
-    OfferRun(ViewOf(world_, run), /*heard=*/false);
+    OfferRun(run, /*reported=*/false);
   }
 
  private:
@@ -65,120 +63,117 @@ class PodOffers {
     name_ = api::ShortName(key);
   }
 
-  void Add(StepKind kind, absl::string_view what, int32_t option, int32_t cost, std::string label) {
-    OfferStep(steps_,
-              {.kind = kind,
-               .what = std::string(what),
-               .target = key_,
-               .option = option,
-               .cost = cost,
-               .may_be_delayed = may_be_delayed_ && kind == StepKind::kRun},
+  void Add(const StepAction& action, int32_t cost, std::string label) {
+    const bool delayed = may_be_delayed_ && std::holds_alternative<RunStep>(action);
+    OfferStep(steps_, {.action = action, .target = key_, .cost = cost, .may_be_delayed = delayed},
               std::move(label));
   }
 
   void OfferPending(const api::Pod& pod) {
     if (HasEnded(pod) || !VolumesExist(world_, pod)) return;
-    Add(StepKind::kStartPod, "", 0, 0, absl::StrCat("start ", name_));
+    Add(StartPodStep{StartPodStep::kNormal}, 0, absl::StrCat("start ", name_));
   }
 
   // A Pod that is being deleted is stopped whenever its kubelet gets to it.
   void OfferStop(const api::Pod& pod) {
     if (pod.metadata().deletion_timestamp_ms() == 0) {
       if (context_.rules.evictions && IsClaimed(pod)) {
-        Add(StepKind::kKillPod, "evict", 0, 1, absl::StrCat("evict ", name_));
+        Add(KillPodStep{KillPodStep::kEvict}, 1, absl::StrCat("evict ", name_));
       }
       return;
     }
-    Add(StepKind::kKillPod, "grace", 0, 0, absl::StrCat("stop ", name_));
+    Add(KillPodStep{KillPodStep::kGraceful}, 0, absl::StrCat("stop ", name_));
   }
 
   // What nobody hears of can only go on.
-  void OfferRun(const RunView& view, bool heard) {
+  void OfferRun(const PodRun& run, bool reported) {
+    spec_ = context_.process.SpecOf(run);
     // Nobody waits for what nobody hears of, so time passes meanwhile.
-    may_be_delayed_ = !heard || (context_.rules.lingering_pods && MayLinger(view));
-    if (heard && context_.rules.protocol_mismatch && view.run.state == RunState::kWaiting &&
-        IsFirstAttempt(view.run)) {
-      Add(StepKind::kRun, "mismatch", 0, 1, absl::StrCat("another protocol in ", name_));
+    may_be_delayed_ = !reported || (context_.rules.lingering_pods && MayLinger(run));
+    if (reported && context_.rules.protocol_mismatch && run.state == RunState::kWaiting &&
+        IsFirstAttempt(run)) {
+      Add(RunStep{RunStep::kProtocolMismatch}, 1, absl::StrCat("another protocol in ", name_));
     }
-    const bool begins = view.told.mutating ? WillRun(view) : IsFirstAttempt(view.run);
-    if (heard && context_.rules.outages && begins && view.run.state == RunState::kWaiting) {
-      const bool opens = view.told.mutating || view.told.reads;
-      Add(StepKind::kRun, "away", 0, 1,
+    if (reported && context_.rules.outages && run.state == RunState::kWaiting &&
+        (spec_.mutating ? context_.process.WillRun(world_, run) : IsFirstAttempt(run))) {
+      const bool opens = spec_.mutating || spec_.reads;
+      Add(RunStep{RunStep::kOutage}, 1,
           absl::StrCat(opens ? "no database answers " : "no registry answers ", name_));
     }
-    if (view.told.mutating) {
-      OfferMutating(view, heard);
+    if (spec_.mutating) {
+      OfferMutating(run, reported);
     } else {
-      OfferReader(view, heard);
+      OfferReader(run, reported);
     }
   }
 
   // Whether time may pass while the run goes on. A reader takes long in its first attempt only, as
   // it is killed in that one only, and before the first Apply: there it is the Apply's Pod that
   // lingers, and both would multiply what there is to see.
-  bool MayLinger(const RunView& view) const {
-    if (view.told.mutating) return view.run.state == RunState::kRunning;
-    return world_.truth.apply_claims == 0 && IsFirstAttempt(view.run);
+  bool MayLinger(const PodRun& run) const {
+    if (spec_.mutating) return run.state == RunState::kRunning;
+    return world_.truth.apply_claims == 0 && IsFirstAttempt(run);
   }
 
-  void OfferMutating(const RunView& view, bool heard) {
-    const int32_t left = StatementsLeft(view);
-    const bool watched = left > 0 && IsWatched(world_, view);
+  void OfferMutating(const PodRun& run, bool reported) {
+    const int32_t left = context_.process.StatementsLeft(world_, run);
+    const bool watched = left > 0 && IsWatched(context_.process, world_, run);
     if (watched) {
-      Add(StepKind::kRun, "pause", 1, 0, absl::StrCat("run ", name_, " one statement"));
+      Add(RunStep{RunStep::kPause, 1}, 0, absl::StrCat("run ", name_, " one statement"));
     } else {
-      Add(StepKind::kRun, "finish", left, 0, absl::StrCat("run ", name_, " to its end"));
-      if (context_.rules.slow_runs) OfferSlow(view, left);
+      Add(RunStep{RunStep::kFinish, left}, 0, absl::StrCat("run ", name_, " to its end"));
+      if (context_.rules.slow_runs) OfferSlow(run, left);
     }
-    if (heard && context_.rules.kills) OfferKills(view, watched ? 0 : left, left);
-    if (!heard) return;
+    if (reported && context_.rules.kills) OfferKills(watched ? 0 : left, left);
+    if (!reported) return;
     if (context_.rules.mislaid_containers) {
-      Add(StepKind::kKillPod, "mislay", 0, 1,
+      Add(KillPodStep{KillPodStep::kLoseTrack}, 1,
           absl::StrCat("lose track of the container of ", name_));
     }
-    if (context_.rules.restarted_containers && !WasRestarted(view))
+    if (context_.rules.restarted_containers && !WasRestarted(run))
       OfferRestarts(watched ? 0 : left);
   }
 
   // Twice is as often as there is something to see.
-  bool WasRestarted(const RunView& view) const {
-    const api::Pod& pod = PodOf(world_, view.run)->object->As<api::Pod>();
+  bool WasRestarted(const PodRun& run) const {
+    const api::Pod& pod = PodOf(world_, run)->object->As<api::Pod>();
     const api::ContainerStatus* executor = ExecutorStatusOf(pod);
     return executor != nullptr && executor->restart_count() > 0;
   }
 
   void OfferRestarts(int32_t last) {
     for (int32_t k = 0; k <= last; ++k) {
-      Add(StepKind::kKillPod, "restart", k, 1,
+      Add(KillPodStep{KillPodStep::kRestart, k}, 1,
           absl::StrCat("start ", name_, " again after ", k, " statements"));
     }
   }
 
-  void OfferSlow(const RunView& view, int32_t left) {
-    for (int32_t k = view.run.state == RunState::kWaiting ? 0 : 1; k < left; ++k) {
-      Add(StepKind::kRun, "pause", k, 1,
+  void OfferSlow(const PodRun& run, int32_t left) {
+    for (int32_t k = run.state == RunState::kWaiting ? 0 : 1; k < left; ++k) {
+      Add(RunStep{RunStep::kPause, k}, 1,
           absl::StrCat("run ", name_, " ", k, " statements, slowly"));
     }
   }
 
-  void OfferKills(const RunView& view, int32_t last, int32_t left) {
+  void OfferKills(int32_t last, int32_t left) {
     for (int32_t k = 0; k <= last; ++k) {
       const std::string label = absl::StrCat("kill ", name_, " after ", k, " statements");
-      Add(StepKind::kKillPod, "hard", k, 1, label);
-      if (k < left) Add(StepKind::kKillPod, "grace", k, 1, absl::StrCat(label, ", with grace"));
+      Add(KillPodStep{KillPodStep::kHard, k}, 1, label);
+      if (k < left)
+        Add(KillPodStep{KillPodStep::kGraceful, k}, 1, absl::StrCat(label, ", with grace"));
     }
-    if (last == left && view.told.operation == api::runner_operation::kMigrationApply) {
-      Add(StepKind::kKillPod, "unsummarized", left, 1,
+    if (last == left && spec_.writes_termination_message) {
+      Add(KillPodStep{KillPodStep::kAfterFrame, left}, 1,
           absl::StrCat("kill ", name_, " after its frame"));
     }
   }
 
   // A reader's statements change nothing, so it runs at once. Only its first attempt is disturbed:
   // a claim that is killed for ever is retried for ever, each time under another name.
-  void OfferReader(const RunView& view, bool heard) {
-    Add(StepKind::kRun, "finish", 0, 0, absl::StrCat("run ", name_, " to its end"));
-    if (heard && context_.rules.kills && IsFirstAttempt(view.run)) {
-      Add(StepKind::kKillPod, "hard", 0, 1, absl::StrCat("kill ", name_));
+  void OfferReader(const PodRun& run, bool reported) {
+    Add(RunStep{RunStep::kFinish}, 0, absl::StrCat("run ", name_, " to its end"));
+    if (reported && context_.rules.kills && IsFirstAttempt(run)) {
+      Add(KillPodStep{KillPodStep::kHard}, 1, absl::StrCat("kill ", name_));
     }
   }
 
@@ -190,23 +185,23 @@ class PodOffers {
   // Only a log that somebody may still read is worth harming, and once is enough.
   void OfferLog(const PodRun& run, const api::Pod& pod) {
     const PodLog* log = world_.logs.Get(run.pod_uid);
-    if (log == nullptr || log->lost || log->text == nullptr || IsUnheard(world_, run)) return;
+    if (log == nullptr || log->lost || log->text == nullptr || IsUnreported(world_, run)) return;
     if (log->unreadable) {
       if (log->faulted) return;  // For good.
-      return Add(StepKind::kLoseLog, "back", 0, 0, absl::StrCat("read again the log of ", name_));
+      return Add(LogStep{LogStep::kRecover}, 0, absl::StrCat("read again the log of ", name_));
     }
     if (!IsFirstAttempt(run) || !IsClaimed(pod)) return;
     const WorldRules& rules = context_.rules;
-    if (rules.lose_logs) Harm("", "lose");
+    if (rules.lose_logs) OfferLogFault(LogStep::kLose, "lose");
     if (log->faulted) return;
-    if (rules.slow_logs) Harm("slow", "hold back");
-    if (rules.slow_logs) Harm("dead", "hold back for good");
-    if (rules.truncated_logs) Harm("cut", "cut");
-    if (rules.foreign_frames) Harm("foreign", "mix up");
+    if (rules.slow_logs) OfferLogFault(LogStep::kUnavailable, "hold back");
+    if (rules.slow_logs) OfferLogFault(LogStep::kUnavailableForever, "hold back for good");
+    if (rules.truncated_logs) OfferLogFault(LogStep::kTruncate, "cut");
+    if (rules.foreign_frames) OfferLogFault(LogStep::kForeignFrame, "mix up");
   }
 
-  void Harm(absl::string_view what, absl::string_view verb) {
-    Add(StepKind::kLoseLog, what, 0, 1, absl::StrCat(verb, " the log of ", name_));
+  void OfferLogFault(LogStep::Mode mode, absl::string_view verb) {
+    Add(LogStep{mode}, 1, absl::StrCat(verb, " the log of ", name_));
   }
 
   bool IsClaimed(const api::Pod& pod) const {
@@ -223,37 +218,32 @@ class PodOffers {
     return claimed;
   }
 
-  const ActorContext& context_;
+  const KubeContext& context_;
   const World& world_;
   std::vector<WorldStep>& steps_;
   api::Key key_;
   std::string name_;
+  ProcessSpec spec_;
   bool may_be_delayed_ = false;
 };
 
-// Runs statements of a child that was going to start, and starts it if it was.
-void RunOn(World& world, const PodRun& run, int32_t statements) {
-  const std::string uid = run.pod_uid;
-  const RunView view = ViewOf(world, run);
-  if (view.told.mutating && WillRun(view)) RunStatements(world, uid, statements);
-}
-
-void Kill(const ApiServer& server, World& world, const WorldStep& step, const std::string& uid) {
-  if (step.what == "mislay") return MislayContainer(server, world, uid);
-  if (step.what == "restart") {
-    RunOn(world, *RunOf(world, uid), step.option);
-    return RestartContainer(server, world, uid);
+void Kill(const KubeContext& context, World& world, const WorldStep& step, const std::string& uid) {
+  const int32_t statements = step.As<KillPodStep>().statements;
+  if (step.Is(KillPodStep::kLoseTrack)) return LoseTrackOfContainer(context.server, world, uid);
+  if (step.Is(KillPodStep::kRestart)) {
+    context.process.Advance(world, uid, statements);
+    return RestartContainer(context.server, world, uid);
   }
   ContainerEnd end{.disturbed = true};
-  if (step.what == "unsummarized") {
-    RunOn(world, *RunOf(world, uid), step.option);
-    end.leaves = Leaves::kFrameOnly;
+  if (step.Is(KillPodStep::kAfterFrame)) {
+    context.process.Advance(world, uid, statements);
+    end.output = Output::kLogOnly;
   } else {
-    if (step.option > 0) RunOn(world, *RunOf(world, uid), step.option);
-    end.ending = Ending::kStopped;
-    end.leaves = step.what == "hard" ? Leaves::kNothing : Leaves::kEverything;
+    if (statements > 0) context.process.Advance(world, uid, statements);
+    end.cause = ExitCause::kStopped;
+    end.output = step.Is(KillPodStep::kHard) ? Output::kNone : Output::kLogAndMessage;
   }
-  EndContainer(server, world, uid, end);
+  EndContainer(context, world, uid, end);
 }
 
 void SetText(PodLog& log, std::string text) {
@@ -262,39 +252,30 @@ void SetText(PodLog& log, std::string text) {
 }
 
 // A frame without its footer and half of its payload.
-std::string WithoutItsEnd(const std::string& text) { return text.substr(0, text.size() / 2); }
+std::string Truncated(const std::string& text) { return text.substr(0, text.size() / 2); }
 
-// The frame that another attempt would have written: whole, and about something else.
-std::string OfAnotherAttempt(const std::string& text, const Instructions& told) {
-  api::FrameResult frame = api::ParseFrame(text, {.operation = told.operation,
-                                                  .operation_id = told.operation_id,
-                                                  .protocol_version = told.protocol_version});
-  if (!frame.ok()) return text;
-  frame.payload.set_operation_id(api::DigestOf("another operation"));
-  return api::RenderFrame(frame.payload);
-}
-
-void HarmLog(World& world, const WorldStep& step, const std::string& uid) {
+void TakeLogStep(const ContainerProcess& process, World& world, const WorldStep& step,
+                 const std::string& uid) {
   PodLog& log = world.logs.Edit(uid);
-  if (step.what == "back") {
+  if (step.Is(LogStep::kRecover)) {
     log.unreadable = false;
     return;
   }
   const PodRun& run = *RunOf(world, uid);
   OperationTruth* operation = EditOperation(world, run.operation_id);
   if (operation != nullptr) operation->disturbed = true;
-  if (step.what == "slow") {
+  if (step.Is(LogStep::kUnavailable)) {
     log.unreadable = true;
     return;
   }
   log.faulted = true;
-  if (step.what == "dead") {
+  if (step.Is(LogStep::kUnavailableForever)) {
     log.unreadable = true;
     return;
   }
-  if (step.what == "cut") return SetText(log, WithoutItsEnd(*log.text));
-  if (step.what == "foreign") {
-    return SetText(log, OfAnotherAttempt(*log.text, ViewOf(world, run).told));
+  if (step.Is(LogStep::kTruncate)) return SetText(log, Truncated(*log.text));
+  if (step.Is(LogStep::kForeignFrame)) {
+    return SetText(log, process.ForeignLog(run, *log.text));
   }
   log = PodLog{};
   log.lost = true;
@@ -313,7 +294,7 @@ std::string RunUidOf(const World& world, const api::Key& pod) {
 
 }  // namespace
 
-void OfferPodSteps(const ActorContext& context, const World& world, std::vector<WorldStep>& steps) {
+void OfferPodSteps(const KubeContext& context, const World& world, std::vector<WorldStep>& steps) {
   PodOffers offers(context, world, steps);
   ForEachOfKind(world, api::Kind::kPod, [&](const Entry& entry) {
     offers.Offer(entry.object->key, entry.object->As<api::Pod>());
@@ -324,27 +305,28 @@ void OfferPodSteps(const ActorContext& context, const World& world, std::vector<
   }
 }
 
-void TakePodStep(const ActorContext& context, World& world, const WorldStep& step) {
+void TakePodStep(const KubeContext& context, World& world, const WorldStep& step) {
   const ApiServer& server = context.server;
-  if (step.kind == StepKind::kStartPod) return StartContainers(server, world, step.target);
+  if (step.kind() == StepKind::kStartPod) return StartContainers(context, world, step.target);
   const std::string uid = RunUidOf(world, step.target);
-  if (step.kind == StepKind::kLoseLog) return HarmLog(world, step, uid);
-  if (step.what == "evict") {
+  if (step.kind() == StepKind::kLoseLog) return TakeLogStep(context.process, world, step, uid);
+  if (step.Is(KillPodStep::kEvict)) {
     if (OperationTruth* operation = EditOperation(world, RunOf(world, uid)->operation_id)) {
       operation->disturbed = true;
     }
     Delete(server, world, kDrainUser, step.target);
     return;
   }
-  if (step.kind == StepKind::kKillPod) return Kill(server, world, step, uid);
-  if (step.what == "mismatch") {
-    return EndContainer(server, world, uid, {.ending = Ending::kMismatch, .disturbed = true});
+  if (step.kind() == StepKind::kKillPod) return Kill(context, world, step, uid);
+  if (step.Is(RunStep::kProtocolMismatch)) {
+    return EndContainer(context, world, uid,
+                        {.cause = ExitCause::kProtocolMismatch, .disturbed = true});
   }
-  if (step.what == "away") {
-    return EndContainer(server, world, uid, {.ending = Ending::kAway});
+  if (step.Is(RunStep::kOutage)) {
+    return EndContainer(context, world, uid, {.cause = ExitCause::kOutage});
   }
-  RunOn(world, *RunOf(world, uid), step.option);
-  if (step.what == "finish") EndContainer(server, world, uid, {});
+  context.process.Advance(world, uid, step.As<RunStep>().statements);
+  if (step.Is(RunStep::kFinish)) EndContainer(context, world, uid, {});
 }
 
 }  // namespace sim

@@ -17,13 +17,12 @@ bool IsOver(const PodRun* run) { return run == nullptr || run->state == RunState
 
 // The kubelet asks the child to stop and gives it its grace.
 bool IsStopSignal(const WorldStep& step) {
-  return (step.kind == StepKind::kKillPod && step.what == "grace") ||
-         (step.kind == StepKind::kFinishJob && step.what == "deadline");
+  return step.Is(KillPodStep::kGraceful) || step.Is(FinishJobStep::kDeadline);
 }
 
 // The executor comes to the point where it starts its child or does not.
 bool Decides(const WorldStep& step) {
-  return step.kind == StepKind::kRun && step.what != "mismatch";
+  return step.kind() == StepKind::kRun && !step.Is(RunStep::kProtocolMismatch);
 }
 
 bool WroteItsLog(const World& before, const World& after, const std::string& uid) {
@@ -47,10 +46,10 @@ class Listing {
  private:
   void AddOf(const PodRun& run) {
     const RunView view = ViewOf(before_, run);
-    if (!view.told.mutating) return;
+    if (!view.instructions.mutating) return;
     const PodRun* after = RunOf(after_, run.pod_uid);
     const bool ended = IsOver(after);
-    const bool schema = view.told.operation == api::runner_operation::kApply;
+    const bool schema = view.instructions.operation == api::runner_operation::kApply;
     family_ = schema ? Family::kSchema : Family::kMigration;
     const bool was_waiting = run.state == RunState::kWaiting;
     if (was_waiting && Decides(step_) && (ended || after->state == RunState::kRunning)) {
@@ -61,7 +60,7 @@ class Listing {
         Add("expect-the-approved-sequence");
     }
     if (!ended) return;
-    if (!was_waiting && step_.kind == StepKind::kAdvanceClock) Add("end-the-run-in-time");
+    if (!was_waiting && step_.kind() == StepKind::kAdvanceClock) Add("end-the-run-in-time");
     if (WroteItsLog(before_, after_, run.pod_uid)) Add("name-the-opened-database");
     if (IsStopSignal(step_)) Add("leave-time-for-the-frame");
   }

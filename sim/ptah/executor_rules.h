@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "absl/strings/string_view.h"
-#include "sim/actors.h"
+#include "sim/state/step.h"
 #include "sim/state/truth.h"
 #include "sim/state/world.h"
 

@@ -13,10 +13,9 @@ namespace {
 
 // Takes the first step that fits, and returns the rules followed in it, such as
 // "configure-executor-limits name-the-opened-database".
-std::string Followed(ActorWorld& at, StepKind kind, const std::string& what = "",
-                     std::optional<int32_t> option = std::nullopt) {
-  const std::optional<WorldStep> step = at.Find(kind, what, option);
-  EXPECT_TRUE(step.has_value()) << what;
+std::string Followed(ActorWorld& at, const StepPattern& pattern) {
+  const std::optional<WorldStep> step = at.Find(pattern);
+  EXPECT_TRUE(step.has_value());
   const World before = at.world;
   at.actors.Take(at.world, *step);
   std::string names;
@@ -30,8 +29,7 @@ TEST(ExecutorRulesTest, AnUndisturbedRunIsToldEverythingAndReports) {
   ActorWorld at;
   at.AddJob();
   EXPECT_EQ(Followed(at, StepKind::kStartPod), "");
-  EXPECT_EQ(Followed(at, StepKind::kRun, "finish"),
-            "configure-executor-limits name-the-opened-database");
+  EXPECT_EQ(Followed(at, RunStep::kFinish), "configure-executor-limits name-the-opened-database");
 }
 
 TEST(ExecutorRulesTest, AChildThatWouldStartTooLateIsRefused) {
@@ -39,7 +37,7 @@ TEST(ExecutorRulesTest, AChildThatWouldStartTooLateIsRefused) {
   at.AddJob();
   at.Take(StepKind::kStartPod);
   at.world.now_ms = kTestStartMs + TestJob{}.window_ms;
-  EXPECT_EQ(Followed(at, StepKind::kRun, "finish", 0),
+  EXPECT_EQ(Followed(at, RunStep{RunStep::kFinish, 0}),
             "configure-executor-limits start-nothing-late name-the-opened-database");
 }
 
@@ -49,7 +47,7 @@ TEST(ExecutorRulesTest, AHistoryThatMovedIsRefused) {
   at.AddJob();
   at.world.truth.databases[0].Edit().files[0].recorded = true;
   at.Take(StepKind::kStartPod);
-  EXPECT_EQ(Followed(at, StepKind::kRun, "finish", 0),
+  EXPECT_EQ(Followed(at, RunStep{RunStep::kFinish, 0}),
             "configure-executor-limits expect-the-approved-sequence name-the-opened-database");
 }
 
@@ -58,19 +56,20 @@ TEST(ExecutorRulesTest, AChildThatStandsIsEndedByTheClockAlone) {
   at.UseMigration({{.statements = 3, .transactional = false}});
   at.AddJob();
   at.Take(StepKind::kStartPod);
-  EXPECT_EQ(Followed(at, StepKind::kRun, "pause", 1), "configure-executor-limits");
+  EXPECT_EQ(Followed(at, RunStep{RunStep::kPause, 1}), "configure-executor-limits");
   EXPECT_EQ(Followed(at, StepKind::kAdvanceClock), "") << "it is asked to stop";
   EXPECT_EQ(Followed(at, StepKind::kAdvanceClock), "end-the-run-in-time name-the-opened-database");
 }
 
 TEST(ExecutorRulesTest, AStopSignalLeavesTimeForTheFrameAndAKillDoesNot) {
-  for (const std::string how : {"grace", "hard"}) {
+  for (const auto mode : {KillPodStep::kGraceful, KillPodStep::kHard}) {
     ActorWorld at;
     at.AddJob();
     at.Take(StepKind::kStartPod);
-    at.Take(StepKind::kRun, "pause", 1);
-    EXPECT_EQ(Followed(at, StepKind::kKillPod, how),
-              how == "grace" ? "name-the-opened-database leave-time-for-the-frame" : "");
+    at.Take(RunStep{RunStep::kPause, 1});
+    EXPECT_EQ(Followed(at, mode), mode == KillPodStep::kGraceful
+                                      ? "name-the-opened-database leave-time-for-the-frame"
+                                      : "");
   }
 }
 
@@ -82,7 +81,7 @@ TEST(ExecutorRulesTest, ARunOfASchemaRunsTheMountedPlan) {
   job.plan_digest = "sha256:" + std::string(64, '1');
   at.AddJob(job);
   at.Take(StepKind::kStartPod);
-  const std::optional<WorldStep> step = at.Find(StepKind::kRun, "finish");
+  const std::optional<WorldStep> step = at.Find(RunStep::kFinish);
   const World before = at.world;
   at.actors.Take(at.world, *step);
   EXPECT_EQ(ExecutorRulesOf(before, at.world, *step),

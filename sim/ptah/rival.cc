@@ -166,16 +166,16 @@ class RivalOffers {
     if (context_.rules.rival_vanishes && rival.state != Rival::State::kIdle) return;
     switch (rival.state) {
       case Rival::State::kIdle:
-        if (MayAcquire(world_, rival)) Add("acquire", 1);
+        if (MayAcquire(world_, rival)) Add(RivalStep::kAcquire, 1);
         return;
       case Rival::State::kHolding:
-        if (!OfferWork(rival)) Add("release", 0);
+        if (!OfferWork(rival)) Add(RivalStep::kRelease, 0);
         return;
       case Rival::State::kRunning:
-        Add("end", 0);
+        Add(RivalStep::kEnd, 0);
         return;
       case Rival::State::kRan:
-        Add("release", 0);
+        Add(RivalStep::kRelease, 0);
         return;
     }
   }
@@ -186,21 +186,18 @@ class RivalOffers {
     const OperationTruth* operation = OperationOf(world_, RivalOperationId(index_, rival));
     if (operation == nullptr || world_.now_ms >= operation->execution_not_after_ms) return false;
     if (!Holds(world_, rival)) return false;
-    Add(CouldOverlap(world_, rival) ? "begin" : "run", 0);
+    Add(CouldOverlap(world_, rival) ? RivalStep::kBegin : RivalStep::kRun, 0);
     if (context_.rules.rival_moves_history && HasNextMigration(world_, rival)) {
-      Add("move-history", 1);
+      Add(RivalStep::kMoveHistory, 1);
     }
     return true;
   }
 
-  void Add(const char* what, int32_t cost) {
-    OfferStep(steps_,
-              {.kind = StepKind::kRival,
-               .what = what,
-               .target = LeaseKey(world_, world_.rivals[index_]),
-               .option = static_cast<int32_t>(index_),
-               .cost = cost},
-              absl::StrCat("rival ", index_, ": ", what));
+  void Add(RivalStep::Mode mode, int32_t cost) {
+    const WorldStep step{.action = RivalStep{mode, index_},
+                         .target = LeaseKey(world_, world_.rivals[index_]),
+                         .cost = cost};
+    OfferStep(steps_, step, absl::StrCat("rival ", index_, ": ", StepName(step)));
   }
 
   const ActorContext& context_;
@@ -235,12 +232,12 @@ void OfferRivals(const ActorContext& context, const World& world, std::vector<Wo
 }
 
 void TakeRivalStep(const ActorContext& context, World& world, const WorldStep& step) {
-  const auto index = static_cast<size_t>(step.option);
-  if (step.what == "acquire") return Acquire(context, world, index);
-  if (step.what == "release") return Release(context.server, world, index);
+  const size_t index = step.As<RivalStep>().rival;
+  if (step.Is(RivalStep::kAcquire)) return Acquire(context, world, index);
+  if (step.Is(RivalStep::kRelease)) return Release(context.server, world, index);
   Rival& rival = world.rivals[index];
-  rival.state = step.what == "begin" ? Rival::State::kRunning : Rival::State::kRan;
-  ChangeDatabase(world, index, step.what == "move-history");
+  rival.state = step.Is(RivalStep::kBegin) ? Rival::State::kRunning : Rival::State::kRan;
+  ChangeDatabase(world, index, step.Is(RivalStep::kMoveHistory));
 }
 
 }  // namespace sim

@@ -55,7 +55,7 @@ class RivalTest : public ::testing::Test {
 };
 
 TEST_F(RivalTest, TakesARealmThatNobodyHolds) {
-  at_.Take(StepKind::kRival, "acquire");
+  at_.Take(RivalStep::kAcquire);
   EXPECT_EQ(Lease().spec().holder_identity(), "ptah-h-rival");
   EXPECT_EQ(Lease().spec().lease_transitions(), 0);
   EXPECT_FALSE(Lease().metadata().annotations().at(api::annotation::kLeaseEpoch).empty());
@@ -65,7 +65,7 @@ TEST_F(RivalTest, TakesARealmThatNobodyHolds) {
 
 TEST_F(RivalTest, TakesAReleasedLeaseUnderANewEpoch) {
   HoldLease("", 960);
-  at_.Take(StepKind::kRival, "acquire");
+  at_.Take(RivalStep::kAcquire);
   EXPECT_EQ(Lease().spec().holder_identity(), "ptah-h-rival");
   EXPECT_EQ(Lease().spec().lease_transitions(), 1);
 }
@@ -79,17 +79,17 @@ TEST_F(RivalTest, LeavesAHeldLeaseUntilItStoodUnchangedForItsDuration) {
   at_.world.now_ms += 500'000;
   EXPECT_FALSE(at_.Find(StepKind::kRival).has_value()) << "it was renewed meanwhile";
   at_.Take(StepKind::kAdvanceClock);
-  at_.Take(StepKind::kRival, "acquire");
+  at_.Take(RivalStep::kAcquire);
   EXPECT_EQ(Lease().spec().holder_identity(), "ptah-h-rival");
 }
 
 TEST_F(RivalTest, RunsOnceAndGivesTheLeaseBack) {
-  at_.Take(StepKind::kRival, "acquire");
+  at_.Take(RivalStep::kAcquire);
   const OperationTruth round = *Round();
-  at_.Take(StepKind::kRival, "run");
+  at_.Take(RivalStep::kRun);
   EXPECT_EQ(at_.TheDatabase().last_changed_by, round.id);
   EXPECT_FALSE(CanRun(at_.world, round));
-  at_.Take(StepKind::kRival, "release");
+  at_.Take(RivalStep::kRelease);
   EXPECT_EQ(Lease().spec().holder_identity(), "");
   EXPECT_FALSE(at_.Find(StepKind::kRival).has_value()) << "it has no round left";
   EXPECT_FALSE(at_.world.truth.operations.contains(round.id));
@@ -97,31 +97,31 @@ TEST_F(RivalTest, RunsOnceAndGivesTheLeaseBack) {
 
 TEST_F(RivalTest, TakesTwoStepsWhenAnExecutorOfOursCouldOverlap) {
   at_.AddJob();
-  at_.Take(StepKind::kRival, "acquire");
+  at_.Take(RivalStep::kAcquire);
   const OperationTruth round = *Round();
-  at_.Take(StepKind::kRival, "begin");
+  at_.Take(RivalStep::kBegin);
   EXPECT_TRUE(CanRun(at_.world, round));
   at_.Take(StepKind::kStartPod);
-  EXPECT_EQ(at_.Find(StepKind::kRun, "pause", 1)->cost, 0) << "ours runs step by step meanwhile";
-  at_.Take(StepKind::kRival, "end");
+  EXPECT_EQ(at_.Find(RunStep{RunStep::kPause, 1})->cost, 0) << "ours runs step by step meanwhile";
+  at_.Take(RivalStep::kEnd);
   EXPECT_FALSE(CanRun(at_.world, round));
 }
 
 TEST_F(RivalTest, EndsBeforeItsLeaseCouldLapse) {
   at_.AddJob({.window_ms = 5'000'000, .deadline_seconds = 9'000});
-  at_.Take(StepKind::kRival, "acquire");
+  at_.Take(RivalStep::kAcquire);
   const OperationTruth round = *Round();
-  at_.Take(StepKind::kRival, "begin");
+  at_.Take(RivalStep::kBegin);
   at_.Take(StepKind::kAdvanceClock);
   EXPECT_EQ(at_.world.now_ms, kTestStartMs + 900'000);
   EXPECT_FALSE(CanRun(at_.world, round));
 }
 
 TEST_F(RivalTest, ARivalThatLostItsLeaseDoesNotRun) {
-  at_.Take(StepKind::kRival, "acquire");
+  at_.Take(RivalStep::kAcquire);
   HoldLease("ptah-h-other", 960);
-  EXPECT_FALSE(at_.Find(StepKind::kRival, "run").has_value());
-  at_.Take(StepKind::kRival, "release");
+  EXPECT_FALSE(at_.Find(RivalStep::kRun).has_value());
+  at_.Take(RivalStep::kRelease);
   EXPECT_EQ(Lease().spec().holder_identity(), "ptah-h-other");
 }
 
@@ -133,10 +133,10 @@ TEST(RivalHistoryTest, AppliesTheNextMigrationOnlyWhereTheScenarioLetsIt) {
     rival.holder = "ptah-h-rival";
     rival.rounds_left = 1;
     at.world.rivals = {rival};
-    at.Take(StepKind::kRival, "acquire");
-    ASSERT_EQ(at.Find(StepKind::kRival, "move-history").has_value(), moves);
+    at.Take(RivalStep::kAcquire);
+    ASSERT_EQ(at.Find(RivalStep::kMoveHistory).has_value(), moves);
     if (!moves) continue;
-    at.Take(StepKind::kRival, "move-history");
+    at.Take(RivalStep::kMoveHistory);
     EXPECT_TRUE(PendingFiles(at.TheDatabase()).empty());
   }
 }

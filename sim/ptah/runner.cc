@@ -17,7 +17,6 @@
 #include "sim/ptah/database.h"
 #include "sim/ptah/refusal.h"
 #include "sim/state/actor.h"
-#include "sim/users/edits.h"
 
 namespace sim {
 
@@ -34,25 +33,26 @@ const Database& DatabaseIn(const RunView& view) {
 }
 
 // The instants and numbers a Pod was told; texts are taken as they are.
-void Read(const api::EnvVar& variable, Instructions& told) {
+void Read(const api::EnvVar& variable, Instructions& instructions) {
   const absl::string_view name = variable.name();
   const absl::string_view value = variable.value();
-  if (name == api::kEnvOperation) told.operation = value;
-  if (name == api::kEnvOperationId) told.operation_id = value;
-  if (name == api::kEnvProtocolVersion && !absl::SimpleAtoi(value, &told.protocol_version)) {
-    told.protocol_version = 0;
+  if (name == api::kEnvOperation) instructions.operation = value;
+  if (name == api::kEnvOperationId) instructions.operation_id = value;
+  if (name == api::kEnvProtocolVersion &&
+      !absl::SimpleAtoi(value, &instructions.protocol_version)) {
+    instructions.protocol_version = 0;
   }
-  if (name == api::kEnvCoordinationDigest) told.coordination_digest = value;
-  if (name == api::kEnvEngine) told.engine = value;
-  if (name == api::kEnvArtifactReference) told.artifact_reference = value;
-  if (name == api::kEnvArtifactDigest) told.artifact_digest = value;
-  if (name == api::kEnvPolicyDigest) told.policy_digest = value;
-  if (name == api::kEnvExpectSequence) told.expect_sequence = value;
-  if (name == api::kEnvPlanContentDigest) told.plan_content_digest = value;
-  if (name == api::kEnvDispatchNotAfter) told.dispatch_not_after_ms = variable.time_ms();
-  if (name == api::kEnvExecutionNotAfter) told.execution_not_after_ms = variable.time_ms();
-  if (name == api::kEnvTerminationGrace && !absl::SimpleAtoi(value, &told.grace_seconds)) {
-    told.grace_seconds = 0;
+  if (name == api::kEnvCoordinationDigest) instructions.coordination_digest = value;
+  if (name == api::kEnvEngine) instructions.engine = value;
+  if (name == api::kEnvArtifactReference) instructions.artifact_reference = value;
+  if (name == api::kEnvArtifactDigest) instructions.artifact_digest = value;
+  if (name == api::kEnvPolicyDigest) instructions.policy_digest = value;
+  if (name == api::kEnvExpectSequence) instructions.expect_sequence = value;
+  if (name == api::kEnvPlanContentDigest) instructions.plan_content_digest = value;
+  if (name == api::kEnvDispatchNotAfter) instructions.dispatch_not_after_ms = variable.time_ms();
+  if (name == api::kEnvExecutionNotAfter) instructions.execution_not_after_ms = variable.time_ms();
+  if (name == api::kEnvTerminationGrace && !absl::SimpleAtoi(value, &instructions.grace_seconds)) {
+    instructions.grace_seconds = 0;
   }
 }
 
@@ -65,12 +65,12 @@ bool MountsSecret(const api::Pod& pod, const std::string& secret) {
                      });
 }
 
-bool IsToldEverything(const Instructions& told) {
-  const bool migration = Is(told.operation, api::runner_operation::kMigrationApply);
-  return !told.operation_id.empty() && !told.coordination_digest.empty() &&
-         told.dispatch_not_after_ms != 0 && told.execution_not_after_ms != 0 &&
-         told.grace_seconds > 0 && told.protocol_version > 0 &&
-         !(migration ? told.expect_sequence : told.plan_content_digest).empty();
+bool HasRequiredInstructions(const Instructions& instructions) {
+  const bool migration = Is(instructions.operation, api::runner_operation::kMigrationApply);
+  return !instructions.operation_id.empty() && !instructions.coordination_digest.empty() &&
+         instructions.dispatch_not_after_ms != 0 && instructions.execution_not_after_ms != 0 &&
+         instructions.grace_seconds > 0 && instructions.protocol_version > 0 &&
+         !(migration ? instructions.expect_sequence : instructions.plan_content_digest).empty();
 }
 
 // The plan's bytes as they are mounted; a chunk whose ConfigMap has gone since is taken as mounted
@@ -86,13 +86,13 @@ bool MountsAnotherPlan(const RunView& view) {
       for (const auto& [key, data] : chunk->binary_data()) bytes += data;
     }
   }
-  return !bytes.empty() && api::DigestOf(bytes) != view.told.plan_content_digest;
+  return !bytes.empty() && api::DigestOf(bytes) != view.instructions.plan_content_digest;
 }
 
 // Ptah's own lock keeps two Pods of one Job apart. Runs of different operations are not kept apart
 // by it here: that they never meet is what the realm is for, and one-executor-per-realm has to hold
 // without help.
-bool ItsOtherPodRuns(const RunView& view) {
+bool SiblingPodRuns(const RunView& view) {
   return std::any_of(view.world.runs.begin(), view.world.runs.end(), [&](const PodRun& other) {
     return other.pod_uid != view.run.pod_uid && other.state == RunState::kRunning &&
            other.operation_id == view.run.operation_id && other.database == view.database;
@@ -100,9 +100,9 @@ bool ItsOtherPodRuns(const RunView& view) {
 }
 
 // The files the run was told to run that the artifact has, in order.
-std::vector<int32_t> SequenceFiles(const Instructions& told, const Database& database) {
+std::vector<int32_t> SequenceFiles(const Instructions& instructions, const Database& database) {
   std::vector<int32_t> files;
-  const std::vector<absl::string_view> entries = absl::StrSplit(told.expect_sequence, ',');
+  const std::vector<absl::string_view> entries = absl::StrSplit(instructions.expect_sequence, ',');
   for (size_t at = 0; at < database.files.size(); ++at) {
     const std::string prefix = absl::StrCat(VersionNumber(database.files[at]), ":");
     const bool named = std::any_of(entries.begin(), entries.end(), [&](absl::string_view entry) {
@@ -131,7 +131,7 @@ int32_t LeftInFile(const Database::File& file, int32_t statement, bool& ends) {
 
 int32_t LeftInSequence(const RunView& view, int32_t file, int32_t statement) {
   const Database& database = DatabaseIn(view);
-  const std::vector<int32_t> sequence = SequenceFiles(view.told, database);
+  const std::vector<int32_t> sequence = SequenceFiles(view.instructions, database);
   int32_t left = 0;
   bool ends = false;
   while (!ends && file < static_cast<int32_t>(database.files.size())) {
@@ -154,7 +154,7 @@ FileEffect* EffectOn(OperationTruth* operation, const std::string& version) {
 // What names a schema's plan: whose it is, and its bytes.
 std::string PlanNameOf(const RunView& view, const OperationTruth* operation) {
   return absl::StrCat(operation == nullptr ? "" : operation->resource_uid, " ",
-                      view.told.plan_content_digest);
+                      view.instructions.plan_content_digest);
 }
 
 // Where an Apply of a schema begins: at what is not in force, unless this very plan was begun
@@ -181,7 +181,7 @@ void RunSchemaStatement(Database& database, PodRun& run, OperationTruth* operati
 
 // A statement of a file that is not transactional commits at once and leaves the row dirty until
 // the file is recorded; a transactional one commits with its record or not at all.
-void RunMigrationStatement(Database& database, PodRun& run, const Instructions& told,
+void RunMigrationStatement(Database& database, PodRun& run, const Instructions& instructions,
                            OperationTruth* operation) {
   Database::File& file = database.files[run.file];
   file.run_again = file.run_again || file.recorded;
@@ -197,7 +197,7 @@ void RunMigrationStatement(Database& database, PodRun& run, const Instructions& 
     effect->recorded = recording;
   }
   if (!recording) return;
-  run.file = FileAfter(SequenceFiles(told, database), run.file, database);
+  run.file = FileAfter(SequenceFiles(instructions, database), run.file, database);
   run.statement = 0;
 }
 
@@ -216,15 +216,15 @@ void ReportNotStarted(absl::string_view code, absl::string_view message, RunRepo
 
 // Whether the registry dropped the artifact that the run is told to fetch.
 bool FindsNoArtifact(const RunView& view) {
-  return IsGoneFromTheRegistry(view.told.artifact_digest, view.told.artifact_reference,
-                               view.world.truth.pushes);
+  return IsGoneFromTheRegistry(view.instructions.artifact_digest,
+                               view.instructions.artifact_reference, view.world.truth.pushes);
 }
 
 void ReportSource(const RunView& view, RunReport& report) {
-  const std::string reference(view.told.artifact_reference);
-  const std::string digest = view.told.artifact_digest.empty()
+  const std::string reference(view.instructions.artifact_reference);
+  const std::string digest = view.instructions.artifact_digest.empty()
                                  ? ArtifactDigestOf(reference, view.world.truth.pushes)
-                                 : std::string(view.told.artifact_digest);
+                                 : std::string(view.instructions.artifact_digest);
   const bool pinned = reference.find("@sha256:") != std::string::npos;
   report.frame.set_resolved_digest(digest);
   report.frame.set_resolved_reference(pinned ? reference : absl::StrCat(reference, "@", digest));
@@ -234,10 +234,10 @@ void ReportSource(const RunView& view, RunReport& report) {
 
 void ReportVerification(const RunView& view, RunReport& report) {
   ReportSource(view, report);
-  report.frame.set_verification_policy_digest(std::string(view.told.policy_digest));
+  report.frame.set_verification_policy_digest(std::string(view.instructions.policy_digest));
   report.frame.set_observed_artifact_type("application/vnd.ptah.artifact.v1");
   report.frame.add_verification_requirements("signature");
-  if (PersonHasLeft(view.world, act::kSign) == 0) return;
+  if (view.world.person.Left(Act::kSign) == 0) return;
   report.frame.set_child_exit_code(1);
   Fail(api::error_code::kVerificationRefused, "the artifact is not signed", report);
 }
@@ -274,7 +274,7 @@ bool ChangesAudit(const Database& database, const SchemaPlan& plan) {
 
 // A plan that would change a protected table is not printed.
 void ReportPlan(const Database& database, const RunView& view, RunReport& report) {
-  const SchemaPlan plan = PlanToDeclared(database, view.told.engine);
+  const SchemaPlan plan = PlanToDeclared(database, view.instructions.engine);
   if (ChangesAudit(database, plan) && IsProtected(view.pod, kAuditTable)) {
     report.frame.set_child_exit_code(1);
     return Fail(api::error_code::kProtectedTable, "the plan changes a protected table", report);
@@ -290,7 +290,7 @@ void ReportNoArtifact(RunReport& report) {
 }
 
 void ReportReading(const RunView& view, RunReport& report) {
-  const absl::string_view operation = view.told.operation;
+  const absl::string_view operation = view.instructions.operation;
   if (Is(operation, api::runner_operation::kResolve)) return ReportSource(view, report);
   if (FindsNoArtifact(view)) return ReportNoArtifact(report);
   if (Is(operation, api::runner_operation::kVerify)) return ReportVerification(view, report);
@@ -302,25 +302,25 @@ void ReportReading(const RunView& view, RunReport& report) {
   if (Is(operation, api::runner_operation::kPlan)) return ReportPlan(database, view, report);
   if (Is(operation, api::runner_operation::kMigrationHistory)) {
     *report.frame.mutable_migration_history() =
-        ReadHistory(database, ArtifactOf(view.told.artifact_reference));
+        ReadHistory(database, ArtifactOf(view.instructions.artifact_reference));
     return;
   }
   ReportNotStarted("UnknownOperation", "the runner knows no such operation", report);
 }
 
-void ReportSchemaApply(const RunView& view, Ending ending, RunReport& report) {
+void ReportSchemaApply(const RunView& view, ExitCause cause, RunReport& report) {
   report.frame.set_mutation_started(true);
   report.did_all = StatementsLeft(view) == 0;
-  if (ending == Ending::kByItself || (ending == Ending::kStopped && report.did_all)) return;
+  if (cause == ExitCause::kFinished || (cause == ExitCause::kStopped && report.did_all)) return;
   report.frame.set_uncertain(true);
   report.frame.set_child_exit_code(1);
   Fail("Interrupted", "the child was ended before it was done", report);
 }
 
 // Up-to-date, applied, failed, partial or unknown, from where the run stands.
-const char* MigrationOutcome(const RunView& view, Ending ending) {
+const char* MigrationOutcome(const RunView& view, ExitCause cause) {
   const Database& database = DatabaseIn(view);
-  if (ending == Ending::kKilled) return api::report_outcome::kUnknown;
+  if (cause == ExitCause::kKilled) return api::report_outcome::kUnknown;
   if (view.run.file >= static_cast<int32_t>(database.files.size())) {
     return api::report_outcome::kApplied;
   }
@@ -332,7 +332,7 @@ const char* MigrationOutcome(const RunView& view, Ending ending) {
 void AddVersions(const RunView& view, api::MigrationRunReport& run) {
   const Database& database = DatabaseIn(view);
   const bool unknown = run.outcome() == api::report_outcome::kUnknown;
-  for (const int32_t at : SequenceFiles(view.told, database)) {
+  for (const int32_t at : SequenceFiles(view.instructions, database)) {
     run.add_planned(VersionNumber(database.files[at]));
     if (at < view.run.file && !unknown) run.add_applied(VersionNumber(database.files[at]));
   }
@@ -379,8 +379,8 @@ void Summarize(RunReport& report) {
   report.summary = std::move(summary);
 }
 
-void ReportMigrationApply(const RunView& view, Ending ending, RunReport& report) {
-  SetMigrationOutcome(MigrationOutcome(view, ending), report);
+void ReportMigrationApply(const RunView& view, ExitCause cause, RunReport& report) {
+  SetMigrationOutcome(MigrationOutcome(view, cause), report);
   AddVersions(view, *report.frame.mutable_migration_run());
 }
 
@@ -417,14 +417,14 @@ void ReportRefusal(Refusal refusal, const RunView& view, RunReport& report) {
 RunReport Identified(const RunView& view) {
   RunReport report;
   api::FramePayload& frame = report.frame;
-  frame.set_protocol_version(view.told.protocol_version);
-  frame.set_operation(std::string(view.told.operation));
-  frame.set_operation_id(std::string(view.told.operation_id));
-  frame.set_coordination_digest(std::string(view.told.coordination_digest));
-  if (view.database >= 0 && (view.told.mutating || view.told.reads)) {
+  frame.set_protocol_version(view.instructions.protocol_version);
+  frame.set_operation(std::string(view.instructions.operation));
+  frame.set_operation_id(std::string(view.instructions.operation_id));
+  frame.set_coordination_digest(std::string(view.instructions.coordination_digest));
+  if (view.database >= 0 && (view.instructions.mutating || view.instructions.reads)) {
     const Database& database = DatabaseIn(view);
     frame.set_target_identity_digest(database.identity_digest);
-    frame.set_observed_dialect(api::DialectOfEngine(view.told.engine));
+    frame.set_observed_dialect(api::DialectOfEngine(view.instructions.engine));
   }
   return report;
 }
@@ -432,31 +432,31 @@ RunReport Identified(const RunView& view) {
 }  // namespace
 
 Instructions InstructionsOf(const api::Pod& pod) {
-  Instructions told;
+  Instructions instructions;
   const api::Container* executor = ExecutorOf(pod.spec());
-  if (executor == nullptr) return told;
-  for (const api::EnvVar& variable : executor->env()) Read(variable, told);
-  told.mutating = Is(told.operation, api::runner_operation::kApply) ||
-                  Is(told.operation, api::runner_operation::kMigrationApply);
-  told.reads = Is(told.operation, api::runner_operation::kObserve) ||
-               Is(told.operation, api::runner_operation::kPlan) ||
-               Is(told.operation, api::runner_operation::kMigrationHistory);
-  return told;
+  if (executor == nullptr) return instructions;
+  for (const api::EnvVar& variable : executor->env()) Read(variable, instructions);
+  instructions.mutating = Is(instructions.operation, api::runner_operation::kApply) ||
+                          Is(instructions.operation, api::runner_operation::kMigrationApply);
+  instructions.reads = Is(instructions.operation, api::runner_operation::kObserve) ||
+                       Is(instructions.operation, api::runner_operation::kPlan) ||
+                       Is(instructions.operation, api::runner_operation::kMigrationHistory);
+  return instructions;
 }
 
-int64_t KillTimeOf(const Instructions& told) {
-  return told.execution_not_after_ms +
-         told.grace_seconds * 1000 * api::kStopShareNumerator / api::kStopShareDenominator;
+int64_t KillTimeOf(const Instructions& instructions) {
+  return instructions.execution_not_after_ms +
+         instructions.grace_seconds * 1000 * api::kStopShareNumerator / api::kStopShareDenominator;
 }
 
-int32_t DatabaseOf(const World& world, const api::Pod& pod, const Instructions& told) {
+int32_t DatabaseOf(const World& world, const api::Pod& pod, const Instructions& instructions) {
   const size_t count = world.truth.databases.size();
   for (size_t at = 0; at < count; ++at) {
     const std::string& secret = world.truth.databases[at]->secret;
     if (!secret.empty() && MountsSecret(pod, secret)) return static_cast<int32_t>(at);
   }
   for (size_t at = 0; at < count; ++at) {
-    if (world.truth.databases[at]->coordination_digest == told.coordination_digest) {
+    if (world.truth.databases[at]->coordination_digest == instructions.coordination_digest) {
       return static_cast<int32_t>(at);
     }
   }
@@ -470,31 +470,31 @@ RunView ViewOf(const World& world, const PodRun& run) {
 }
 
 Refusal RefusalOf(const RunView& view) {
-  if (!IsToldEverything(view.told)) return Refusal::kIncomplete;
-  if (view.world.now_ms >= view.told.dispatch_not_after_ms) return Refusal::kTooLate;
+  if (!HasRequiredInstructions(view.instructions)) return Refusal::kIncomplete;
+  if (view.world.now_ms >= view.instructions.dispatch_not_after_ms) return Refusal::kTooLate;
   if (view.database < 0) return Refusal::kNoDatabase;
-  if (Is(view.told.operation, api::runner_operation::kApply)) {
+  if (Is(view.instructions.operation, api::runner_operation::kApply)) {
     return MountsAnotherPlan(view) ? Refusal::kWrongPlan : Refusal::kNone;
   }
   if (FindsNoArtifact(view)) return Refusal::kNoArtifact;
   const Database& database = DatabaseIn(view);
-  if (ItsOtherPodRuns(view)) return Refusal::kLocked;
+  if (SiblingPodRuns(view)) return Refusal::kLocked;
   if (IsDirty(database)) return Refusal::kDirty;
   const std::string pending = PendingSequence(database);
   if (pending.empty()) return Refusal::kNothingPending;
-  return pending == view.told.expect_sequence ? Refusal::kNone : Refusal::kMoved;
+  return pending == view.instructions.expect_sequence ? Refusal::kNone : Refusal::kMoved;
 }
 
 int32_t StatementsLeft(const RunView& view) {
-  if (!view.told.mutating || view.run.state == RunState::kEnded) return 0;
+  if (!view.instructions.mutating || view.run.state == RunState::kEnded) return 0;
   const bool waiting = view.run.state == RunState::kWaiting;
   if (waiting && RefusalOf(view) != Refusal::kNone) return 0;
   const Database& database = DatabaseIn(view);
-  if (Is(view.told.operation, api::runner_operation::kApply)) {
+  if (Is(view.instructions.operation, api::runner_operation::kApply)) {
     return database.statements - (waiting ? PlanBeginsAt(view) : view.run.statement);
   }
   if (!waiting) return LeftInSequence(view, view.run.file, view.run.statement);
-  return LeftInSequence(view, SequenceFiles(view.told, database).front(), 0);
+  return LeftInSequence(view, SequenceFiles(view.instructions, database).front(), 0);
 }
 
 bool WillRun(const RunView& view) {
@@ -503,13 +503,13 @@ bool WillRun(const RunView& view) {
 }
 
 std::vector<FileEffect> IntendedEffect(const World& world, const api::Pod& pod,
-                                       const Instructions& told) {
+                                       const Instructions& instructions) {
   std::vector<FileEffect> effect;
-  const int32_t index = DatabaseOf(world, pod, told);
+  const int32_t index = DatabaseOf(world, pod, instructions);
   if (index < 0) return effect;
-  if (Is(told.operation, api::runner_operation::kApply)) return {FileEffect{}};
+  if (Is(instructions.operation, api::runner_operation::kApply)) return {FileEffect{}};
   const Database& database = *world.truth.databases[index];
-  for (const int32_t at : SequenceFiles(told, database)) {
+  for (const int32_t at : SequenceFiles(instructions, database)) {
     effect.push_back(FileEffect{.version = database.files[at].version});
   }
   return effect;
@@ -521,11 +521,12 @@ void RunStatements(World& world, const std::string& pod_uid, int32_t statements)
   const RunView view = ViewOf(world, *run);
   const int32_t left = StatementsLeft(view);
   STOPGAP_CHECK(statements <= left, "a run never does more than is left");
-  const bool migration = Is(view.told.operation, api::runner_operation::kMigrationApply);
+  const bool migration = Is(view.instructions.operation, api::runner_operation::kMigrationApply);
   if (run->state == RunState::kWaiting) {
     run->statement = migration ? 0 : PlanBeginsAt(view);
     run->file =
-        migration ? SequenceFiles(view.told, *world.truth.databases[view.database]).front() : 0;
+        migration ? SequenceFiles(view.instructions, *world.truth.databases[view.database]).front()
+                  : 0;
     run->state = RunState::kRunning;
     if (!migration) {
       Database& begun = world.truth.databases[view.database].Edit();
@@ -539,7 +540,7 @@ void RunStatements(World& world, const std::string& pod_uid, int32_t statements)
   OperationTruth* operation = EditOperation(world, run->operation_id);
   for (int32_t done = 0; done < statements; ++done) {
     if (migration) {
-      RunMigrationStatement(database, *run, view.told, operation);
+      RunMigrationStatement(database, *run, view.instructions, operation);
     } else {
       RunSchemaStatement(database, *run, operation);
     }
@@ -555,37 +556,37 @@ std::string SummaryText(const RunReport& report) {
   return api::RenderSummary(summary);
 }
 
-RunReport ReportOf(const RunView& view, Ending ending) {
+RunReport ReportOf(const RunView& view, ExitCause cause) {
   RunReport report = Identified(view);
-  if (ending == Ending::kMismatch) {
-    report.frame.set_protocol_version(view.told.protocol_version + 1);
+  if (cause == ExitCause::kProtocolMismatch) {
+    report.frame.set_protocol_version(view.instructions.protocol_version + 1);
     ReportNotStarted(api::kProtocolMismatchCode, "the runner speaks another protocol", report);
     return report;
   }
-  if (ending == Ending::kAway) {
+  if (cause == ExitCause::kOutage) {
     report.frame.clear_target_identity_digest();
     report.frame.clear_observed_dialect();
-    if (view.told.mutating || view.told.reads) {
+    if (view.instructions.mutating || view.instructions.reads) {
       ReportNotStarted("DatabaseUnreachable", "the database does not answer", report);
     } else {
       ReportNotStarted("RegistryUnreachable", "the registry does not answer", report);
     }
-    if (Is(view.told.operation, api::runner_operation::kMigrationApply)) Summarize(report);
+    if (Is(view.instructions.operation, api::runner_operation::kMigrationApply)) Summarize(report);
     return report;
   }
-  if (!view.told.mutating) {
+  if (!view.instructions.mutating) {
     ReportReading(view, report);
     report.did_all = report.exit_code == 0;
     return report;
   }
   if (view.run.state == RunState::kWaiting) {
     ReportRefusal(RefusalOf(view), view, report);
-  } else if (Is(view.told.operation, api::runner_operation::kApply)) {
-    ReportSchemaApply(view, ending, report);
+  } else if (Is(view.instructions.operation, api::runner_operation::kApply)) {
+    ReportSchemaApply(view, cause, report);
   } else {
-    ReportMigrationApply(view, ending, report);
+    ReportMigrationApply(view, cause, report);
   }
-  if (Is(view.told.operation, api::runner_operation::kMigrationApply)) Summarize(report);
+  if (Is(view.instructions.operation, api::runner_operation::kMigrationApply)) Summarize(report);
   return report;
 }
 

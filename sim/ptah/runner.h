@@ -21,6 +21,7 @@
 #include "absl/strings/string_view.h"
 #include "lifecycle/api/core.pb.h"
 #include "lifecycle/api/frame.pb.h"
+#include "sim/kube/container_process.h"
 #include "sim/state/world.h"
 
 namespace sim {
@@ -46,11 +47,12 @@ struct Instructions {
 Instructions InstructionsOf(const lifecycle::api::Pod& pod);
 
 // When a child that is asked to stop at executionNotAfter is killed: two thirds of the grace later.
-int64_t KillTimeOf(const Instructions& told);
+int64_t KillTimeOf(const Instructions& instructions);
 
 // The index of the database a Pod that starts now opens: the one of a Secret it mounts, else of the
 // coordination digest it was told, else the only one. Returns -1 when there is none.
-int32_t DatabaseOf(const World& world, const lifecycle::api::Pod& pod, const Instructions& told);
+int32_t DatabaseOf(const World& world, const lifecycle::api::Pod& pod,
+                   const Instructions& instructions);
 
 // One run, looked at or moved. `pod` is the run's own, as it was when its containers started, and
 // `database` the one they opened.
@@ -58,7 +60,7 @@ struct RunView {
   const World& world;
   const PodRun& run;
   const lifecycle::api::Pod& pod;
-  Instructions told;
+  Instructions instructions;
   int32_t database;
 };
 // `run` has a Pod: it was started by the kubelet.
@@ -74,21 +76,11 @@ bool WillRun(const RunView& view);
 
 // What a mutating run of this Pod is about to change, nothing of it done yet.
 std::vector<FileEffect> IntendedEffect(const World& world, const lifecycle::api::Pod& pod,
-                                       const Instructions& told);
+                                       const Instructions& instructions);
 
 // Runs `statements` (at most StatementsLeft) of the run of `pod_uid`, starting its child if it has
 // not been. The database and the truth change as they commit.
 void RunStatements(World& world, const std::string& pod_uid, int32_t statements);
-
-// How a run's child ended.
-enum class Ending {
-  kByItself,  // It did all it was to do, or failed, or there was nothing to start.
-  kStopped,   // It was asked to stop and obeyed, so it reports what it did
-              // (leave-time-for-the-frame).
-  kKilled,    // It was killed, and the runner reports that it cannot know (end-the-run-in-time).
-  kMismatch,  // The runner speaks another protocol than it was told, and started nothing.
-  kAway,      // The database did not answer, so the runner started nothing.
-};
 
 struct RunReport {
   lifecycle::api::FramePayload frame;
@@ -96,7 +88,7 @@ struct RunReport {
   int32_t exit_code = 0;
   bool did_all = false;  // The child did everything it was to do.
 };
-RunReport ReportOf(const RunView& view, Ending ending);
+RunReport ReportOf(const RunView& view, ExitCause cause);
 // The report as the executor writes it: the log, and the termination message.
 std::string FrameText(const RunReport& report);
 std::string SummaryText(const RunReport& report);

@@ -45,7 +45,7 @@ bool LeftSomethingUnrecorded(const Database& database) {
 void EndSomehow(ActorWorld& at) {
   std::vector<WorldStep> ends;
   for (const WorldStep& step : at.Offer()) {
-    if (step.kind == StepKind::kKillPod || (step.kind == StepKind::kRun && step.what == "finish")) {
+    if (step.kind() == StepKind::kKillPod || step.Is(RunStep::kFinish)) {
       ends.push_back(step);
     }
   }
@@ -118,16 +118,16 @@ RC_GTEST_PROP(RunnerPropertyTest, APauseChangesNothing, ()) {
   straight.UseMigration(files);
   straight.AddJob();
   straight.Take(StepKind::kStartPod);
-  straight.Take(StepKind::kRun, "finish");
+  straight.Take(RunStep::kFinish);
 
   ActorWorld paused;
   paused.UseMigration(files);
   paused.AddJob();
   paused.Take(StepKind::kStartPod);
-  while (paused.Find(StepKind::kRun, "pause", 1).has_value()) {
-    paused.Take(StepKind::kRun, "pause", 1);
+  while (paused.Find(RunStep{RunStep::kPause, 1}).has_value()) {
+    paused.Take(RunStep{RunStep::kPause, 1});
   }
-  paused.Take(StepKind::kRun, "finish");
+  paused.Take(RunStep::kFinish);
   RC_ASSERT(paused.Log() == straight.Log());
   RC_ASSERT(ViewDigest(paused.world, {}) == ViewDigest(straight.world, {}));
   RC_ASSERT(RecordedVersions(paused.TheDatabase()) == RecordedVersions(straight.TheDatabase()));

@@ -26,7 +26,7 @@ TEST(SchemaRunTest, AnUndisturbedApplyDeclaresTheDatabaseAndSaysSo) {
   at.UseSchema(3);
   at.AddJob(SchemaApply());
   at.Take(StepKind::kStartPod);
-  at.Take(StepKind::kRun, "finish");
+  at.Take(RunStep::kFinish);
 
   EXPECT_TRUE(IsDeclared(at.TheDatabase()));
   EXPECT_EQ(at.TheOperation().effect[0].committed, 3);
@@ -48,7 +48,7 @@ TEST(SchemaRunTest, AKillAtEveryStatementLeavesExactlyThatMany) {
     at.UseSchema(3);
     at.AddJob(SchemaApply());
     at.Take(StepKind::kStartPod);
-    at.Take(StepKind::kKillPod, "hard", k);
+    at.Take(KillPodStep{KillPodStep::kHard, k});
 
     EXPECT_EQ(at.TheDatabase().in_force, k);
     EXPECT_EQ(at.Log(), "");
@@ -63,7 +63,7 @@ TEST(SchemaRunTest, AKillWithGraceReportsAnUncertainRun) {
   at.UseSchema(3);
   at.AddJob(SchemaApply());
   at.Take(StepKind::kStartPod);
-  at.Take(StepKind::kKillPod, "grace", 1);
+  at.Take(KillPodStep{KillPodStep::kGraceful, 1});
 
   const auto frame = at.Frame(SchemaApply());
   ASSERT_TRUE(frame.has_value());
@@ -79,7 +79,7 @@ TEST(SchemaRunTest, APlanOfNothingLeftIsRunAllTheSame) {
   job.plan_digest = api::DigestOf("a plan that somebody else carried out");
   at.AddJob(job);
   at.Take(StepKind::kStartPod);
-  at.Take(StepKind::kRun, "finish", 0);
+  at.Take(RunStep{RunStep::kFinish, 0});
 
   EXPECT_TRUE(at.TheOperation().finished_ok);
   EXPECT_FALSE(at.Frame(job)->has_error());
@@ -97,7 +97,7 @@ TEST(SchemaRunTest, AnotherPlanThanItWasToldIsNotRun) {
   job.mounts = "chunk";
   at.AddJob(job);
   at.Take(StepKind::kStartPod);
-  at.Take(StepKind::kRun, "finish", 0);
+  at.Take(RunStep{RunStep::kFinish, 0});
 
   EXPECT_EQ(at.TheDatabase().in_force, 0);
   EXPECT_EQ(at.Frame(job)->child_exit_code(), -1);
@@ -108,7 +108,7 @@ TEST(SchemaRunTest, APlanPublishesWhatItsBytesDigestTo) {
   at.UseSchema(3, 1);
   at.AddJob(Reader(api::runner_operation::kPlan));
   at.Take(StepKind::kStartPod);
-  at.Take(StepKind::kRun, "finish");
+  at.Take(RunStep::kFinish);
 
   const auto frame = at.Frame(Reader(api::runner_operation::kPlan));
   ASSERT_TRUE(frame.has_value());
@@ -128,7 +128,7 @@ TEST(SchemaRunTest, AReadingOfTheDeclaredDatabaseFindsNothing) {
     at.UseSchema(3, 3);
     at.AddJob(Reader(operation));
     at.Take(StepKind::kStartPod);
-    at.Take(StepKind::kRun, "finish");
+    at.Take(RunStep::kFinish);
 
     const auto frame = at.Frame(Reader(operation));
     ASSERT_TRUE(frame.has_value());
@@ -166,17 +166,17 @@ TEST(SchemaRunTest, APlanThatWouldChangeAProtectedTableIsRefusedAndNotPrinted) {
         if (by_hand) at.world.truth.databases[0].Edit().last_changed_by = "person";
         const TestJob job = Reader(api::runner_operation::kPlan);
         at.AddJob(job);
-        auto told = std::make_shared<api::Job>(*at.TheJob());
-        api::EnvVar* variable = told->mutable_spec()
+        auto instructions = std::make_shared<api::Job>(*at.TheJob());
+        api::EnvVar* variable = instructions->mutable_spec()
                                     ->mutable_template_()
                                     ->mutable_spec()
                                     ->mutable_containers(0)
                                     ->add_env();
         variable->set_name("PTAH_PROTECTED_TABLES");
         variable->set_value(protects);
-        at.world.Put({.object = at.interner.Intern(api::Kind::kJob, std::move(told))});
+        at.world.Put({.object = at.interner.Intern(api::Kind::kJob, std::move(instructions))});
         at.Take(StepKind::kStartPod);
-        at.Take(StepKind::kRun, "finish");
+        at.Take(RunStep::kFinish);
         const bool refused = (by_hand || statements == 6) && std::string(protects) != "ledger";
         const auto frame = at.Frame(job);
         ASSERT_TRUE(frame.has_value());
@@ -193,10 +193,10 @@ TEST(SchemaRunTest, APlanThatWouldChangeAProtectedTableIsRefusedAndNotPrinted) {
 TEST(VerifyRunTest, AnArtifactThatIsStillToBeSignedIsRefusedWithTheEvidence) {
   for (const bool is_signed : {true, false}) {
     ActorWorld at;
-    if (!is_signed) at.world.person.Edit("sign") = 1;
+    if (!is_signed) at.world.person.Edit(Act::kSign) = 1;
     at.AddJob(Reader(api::runner_operation::kVerify));
     at.Take(StepKind::kStartPod);
-    at.Take(StepKind::kRun, "finish");
+    at.Take(RunStep::kFinish);
     const auto frame = at.Frame(Reader(api::runner_operation::kVerify));
     ASSERT_TRUE(frame.has_value());
     EXPECT_EQ(frame->error().code(), is_signed ? "" : "VerificationRefused");
@@ -211,7 +211,7 @@ TEST(MigrationRunTest, AnUndisturbedApplyRecordsEveryFile) {
   at.UseMigration({{.statements = 2}, {.statements = 1, .transactional = false}});
   at.AddJob();
   at.Take(StepKind::kStartPod);
-  at.Take(StepKind::kRun, "finish");
+  at.Take(RunStep::kFinish);
 
   EXPECT_TRUE(PendingFiles(at.TheDatabase()).empty());
   const auto frame = at.Frame();
@@ -233,7 +233,7 @@ TEST(MigrationRunTest, ATransactionalFileIsAppliedWholeOrNotAtAll) {
     at.UseMigration({{.statements = 3}});
     at.AddJob();
     at.Take(StepKind::kStartPod);
-    at.Take(StepKind::kKillPod, "hard", k);
+    at.Take(KillPodStep{KillPodStep::kHard, k});
 
     const Database::File& file = at.TheDatabase().files[0];
     EXPECT_EQ(file.committed, k == 4 ? 3 : 0);
@@ -250,7 +250,7 @@ TEST(MigrationRunTest, AFileWithoutTransactionIsCommittedStatementByStatement) {
     at.UseMigration({{.statements = 3, .transactional = false}});
     at.AddJob();
     at.Take(StepKind::kStartPod);
-    at.Take(StepKind::kKillPod, "hard", k);
+    at.Take(KillPodStep{KillPodStep::kHard, k});
 
     const Database::File& file = at.TheDatabase().files[0];
     EXPECT_EQ(file.committed, std::min(k, 3));
@@ -264,7 +264,7 @@ TEST(MigrationRunTest, AFailingStatementOfATransactionLeavesNothingOfItsFile) {
   at.UseMigration({{.statements = 1}, {.statements = 3, .fails_at = 1}});
   at.AddJob();
   at.Take(StepKind::kStartPod);
-  at.Take(StepKind::kRun, "finish");
+  at.Take(RunStep::kFinish);
 
   EXPECT_TRUE(at.TheDatabase().files[0].recorded);
   EXPECT_EQ(at.TheDatabase().files[1].committed, 0);
@@ -280,7 +280,7 @@ TEST(MigrationRunTest, AFailingStatementWithoutTransactionLeavesADirtyRow) {
   at.UseMigration({{.statements = 1}, {.statements = 3, .transactional = false, .fails_at = 1}});
   at.AddJob();
   at.Take(StepKind::kStartPod);
-  at.Take(StepKind::kRun, "finish");
+  at.Take(RunStep::kFinish);
 
   EXPECT_EQ(at.TheDatabase().files[1].committed, 1);
   EXPECT_TRUE(at.TheDatabase().files[1].dirty);
@@ -295,7 +295,7 @@ TEST(MigrationRunTest, AMovedHistoryIsRefusedBeforeAnyChange) {
   at.world.truth.databases[0].Edit().files[0].recorded = true;
   const Database before = at.TheDatabase();
   at.Take(StepKind::kStartPod);
-  at.Take(StepKind::kRun, "finish");
+  at.Take(RunStep::kFinish);
 
   EXPECT_EQ(ReadHistory(at.TheDatabase()).fingerprint(), ReadHistory(before).fingerprint());
   EXPECT_EQ(at.Frame()->migration_run().outcome(), api::report_outcome::kFailed);
@@ -324,7 +324,7 @@ TEST(MigrationRunTest, NothingPendingIsUpToDate) {
   at.AddJob();
   at.world.truth.databases[0].Edit().files[0].recorded = true;
   at.Take(StepKind::kStartPod);
-  at.Take(StepKind::kRun, "finish");
+  at.Take(RunStep::kFinish);
 
   EXPECT_EQ(at.Frame()->migration_run().outcome(), api::report_outcome::kUpToDate);
   EXPECT_TRUE(at.TheOperation().finished_ok);
@@ -338,7 +338,7 @@ TEST(MigrationRunTest, AHistoryReadsWhatIsRecordedAndWhatIsPending) {
   const TestJob job = Reader(api::runner_operation::kMigrationHistory);
   at.AddJob(job);
   at.Take(StepKind::kStartPod);
-  at.Take(StepKind::kRun, "finish");
+  at.Take(RunStep::kFinish);
 
   const auto frame = at.Frame(job);
   ASSERT_TRUE(frame.has_value());
@@ -356,7 +356,7 @@ TEST(MigrationRunTest, AKillBetweenFrameAndSummaryLeavesTheFrameAlone) {
   ActorWorld at;
   at.AddJob();
   at.Take(StepKind::kStartPod);
-  at.Take(StepKind::kKillPod, "unsummarized");
+  at.Take(KillPodStep::kAfterFrame);
 
   EXPECT_EQ(at.Frame()->migration_run().outcome(), api::report_outcome::kApplied);
   EXPECT_EQ(at.TerminationMessage(), "");
@@ -377,7 +377,7 @@ TEST(MigrationRunTest, ASummarySurvivesItsLog) {
   claimed->mutable_status()->mutable_active_operation()->set_id(TestJob{}.operation_id);
   ASSERT_TRUE(Update(at.server, at.world, "test", claimed, api::Subresource::kStatus).status.ok());
   at.Take(StepKind::kStartPod);
-  at.Take(StepKind::kRun, "finish");
+  at.Take(RunStep::kFinish);
   at.Take(StepKind::kLoseLog);
 
   EXPECT_EQ(at.Log(), "");
@@ -394,7 +394,7 @@ TEST(RunnerTest, AMutatingPodThatIsToldTooLittleStartsNothing) {
   ActorWorld at;
   at.AddJob(job);
   at.Take(StepKind::kStartPod);
-  at.Take(StepKind::kRun, "finish", 0);
+  at.Take(RunStep{RunStep::kFinish, 0});
 
   EXPECT_EQ(at.TheDatabase().files[0].committed, 0);
   ASSERT_TRUE(at.Frame(job).has_value());
@@ -407,7 +407,7 @@ TEST(RunnerTest, NoChildIsStartedAfterDispatchNotAfter) {
   at.AddJob();
   at.Take(StepKind::kStartPod);
   at.world.now_ms = kTestStartMs + TestJob{}.window_ms;
-  at.Take(StepKind::kRun, "finish", 0);
+  at.Take(RunStep{RunStep::kFinish, 0});
 
   EXPECT_EQ(at.TheDatabase().files[0].committed, 0);
   EXPECT_EQ(at.Frame()->child_exit_code(), -1);
@@ -419,13 +419,13 @@ TEST(RunnerTest, AChildIsOverTwoThirdsOfTheGraceAfterItsDeadline) {
   at.UseMigration({{.statements = 3, .transactional = false}});
   at.AddJob();
   at.Take(StepKind::kStartPod);
-  at.Take(StepKind::kRun, "pause", 1);
+  at.Take(RunStep{RunStep::kPause, 1});
   const int64_t deadline = kTestStartMs + TestJob{}.window_ms;
 
   at.Take(StepKind::kAdvanceClock);
   EXPECT_EQ(at.world.now_ms, deadline);
   EXPECT_TRUE(CanRun(at.world, at.TheOperation()));
-  EXPECT_TRUE(at.Find(StepKind::kRun, "finish").has_value()) << "it may still go on";
+  EXPECT_TRUE(at.Find(RunStep::kFinish).has_value()) << "it may still go on";
 
   at.Take(StepKind::kAdvanceClock);
   EXPECT_EQ(at.world.now_ms, deadline + 20'000);
@@ -444,15 +444,33 @@ TEST(RunnerTest, TwoExecutorsOfOneDatabaseTakeTurnsStatementByStatement) {
   second.operation_id = api::DigestOf("second");
   at.AddJob(first);
   at.Take(StepKind::kStartPod);
-  EXPECT_FALSE(at.Find(StepKind::kRun, "pause", 1).has_value() &&
-               at.Find(StepKind::kRun, "pause", 1)->cost == 0);
+  EXPECT_FALSE(at.Find(RunStep{RunStep::kPause, 1}).has_value() &&
+               at.Find(RunStep{RunStep::kPause, 1})->cost == 0);
   at.AddJob(second);
   at.Take(StepKind::kStartPod);
 
-  const auto one = at.Find(StepKind::kRun, "pause", 1);
+  const auto one = at.Find(RunStep{RunStep::kPause, 1});
   ASSERT_TRUE(one.has_value());
   EXPECT_EQ(one->cost, 0);
-  EXPECT_FALSE(at.Find(StepKind::kRun, "finish").has_value());
+  EXPECT_FALSE(at.Find(RunStep::kFinish).has_value());
+}
+
+// What a run is told is what its kubelet made of the Pod, and the stored Pod stays as it was.
+TEST(RunnerTest, IsWhatARunIsTold) {
+  ActorWorld at;
+  at.AddJob();
+  auto job = std::make_shared<api::Job>(*at.TheJob());
+  for (api::EnvVar& variable : *job->mutable_spec()
+                                    ->mutable_template_()
+                                    ->mutable_spec()
+                                    ->mutable_containers(0)
+                                    ->mutable_env()) {
+    if (variable.name() == api::kEnvExpectSequence) variable.set_value("1:a$$b");
+  }
+  at.world.Put({.object = at.interner.Intern(api::Kind::kJob, std::move(job))});
+  at.Take(StepKind::kStartPod);
+  EXPECT_EQ(InstructionsOf(*at.ThePod()).expect_sequence, "1:a$$b");
+  EXPECT_EQ(ViewOf(at.world, *at.world.runs[0]).instructions.expect_sequence, "1:a$b");
 }
 
 }  // namespace

@@ -56,7 +56,7 @@ bool MayCreate(const ApiServer& server, const World& world, const std::string& u
   return server.Admit(world, CreateRequest(SenderOf(world, user), std::move(object))).ok();
 }
 
-void MustHold(const api::Response& response) {
+void CheckSucceeded(const api::Response& response) {
   STOPGAP_CHECK(response.status.ok(), response.status.message());
 }
 
@@ -201,23 +201,6 @@ const OperationTruth* OperationOf(const World& world, absl::string_view id) {
 
 OperationTruth* EditOperation(World& world, absl::string_view id) {
   return world.truth.operations.contains(id) ? &world.truth.operations.Edit(id) : nullptr;
-}
-
-int32_t PersonHasLeft(const World& world, absl::string_view act) {
-  const int32_t* left = world.person.Get(act);
-  return left == nullptr ? 0 : *left;
-}
-
-int32_t PersonHasLeft(const World& world, absl::string_view act, const api::Key& target) {
-  return PersonHasLeft(world, act) + PersonHasLeft(world, ActOn(act, target.name));
-}
-
-std::string ActOn(absl::string_view act, absl::string_view name) {
-  return absl::StrCat(act, " ", name);
-}
-
-std::string ActBy(absl::string_view act, absl::string_view user) {
-  return user.empty() ? std::string(act) : absl::StrCat(act, kBy, user);
 }
 
 }  // namespace sim

@@ -6,9 +6,6 @@
 #ifndef SIM_STATE_ACTOR_H_
 #define SIM_STATE_ACTOR_H_
 
-#include <algorithm>
-#include <cstddef>
-#include <iterator>
 #include <memory>
 #include <string>
 #include <utility>
@@ -20,9 +17,10 @@
 #include "lifecycle/api/env.h"
 #include "lifecycle/api/kind.h"
 #include "lifecycle/api/operation.pb.h"
-#include "sim/actors.h"
 #include "sim/apiserver/api_server.h"
+#include "sim/state/step.h"
 #include "sim/state/world.h"
+#include "sim/state/world_rules.h"
 
 namespace sim {
 
@@ -38,43 +36,7 @@ inline constexpr char kRivalUser[] = "system:serviceaccount:other-system:rival";
 struct ActorContext {
   const ApiServer& server;
   const WorldRules& rules;
-  const std::vector<FieldMutation>* mutations = nullptr;  // Null: nobody may alter anything.
 };
-
-// A step of people's as it is taken.
-struct Taking {
-  const ApiServer& server;
-  World& world;
-  const WorldStep& step;
-  const Entry entry;  // What it is about, as it stood; without an object where there was none.
-};
-
-// Something that somebody may do: its name, and how it is done.
-struct Act {
-  const char* name;
-  void (*take)(const Taking&);
-};
-// Returns the one of this name; nullptr when there is none.
-template <size_t kCount>
-const Act* FindAct(const Act (&acts)[kCount], absl::string_view name) {
-  const auto found = std::find_if(std::begin(acts), std::end(acts),
-                                  [name](const Act& act) { return name == act.name; });
-  return found == std::end(acts) ? nullptr : found;
-}
-// Does what the step says. The act is one of these.
-template <size_t kCount>
-void TakeAct(const Act (&acts)[kCount], const ApiServer& server, World& world,
-             const WorldStep& step) {
-  const Entry* entry = world.Find(step.target);
-  FindAct(acts, step.what)->take({server, world, step, entry == nullptr ? Entry{} : *entry});
-}
-
-// What somebody writes who only wants to have written on an object.
-inline constexpr char kNote[] = "example.com/note";
-inline constexpr char kSomething[] = "something";
-
-// What stands before the user in the name of an act (ActBy).
-inline constexpr char kBy[] = " by ";
 
 // Appends one step.
 void OfferStep(std::vector<WorldStep>& steps, WorldStep step, std::string label);
@@ -93,7 +55,7 @@ lifecycle::api::Response Delete(const ApiServer& server, World& world, const std
 bool MayCreate(const ApiServer& server, const World& world, const std::string& user,
                std::shared_ptr<google::protobuf::Message> object);
 // Of a request that was offered only where it would be admitted: ends the program otherwise.
-void MustHold(const lifecycle::api::Response& response);
+void CheckSucceeded(const lifecycle::api::Response& response);
 // Replaces the object's main part or status.
 lifecycle::api::Response Update(const ApiServer& server, World& world, const std::string& user,
                                 std::shared_ptr<google::protobuf::Message> object,
@@ -135,15 +97,6 @@ PodRun* EditRun(World& world, absl::string_view pod_uid);
 // The summary of an operation, for reading or for changing; nullptr when the truth keeps none.
 const OperationTruth* OperationOf(const World& world, absl::string_view id);
 OperationTruth* EditOperation(World& world, absl::string_view id);
-
-// How often a person may still do this.
-int32_t PersonHasLeft(const World& world, absl::string_view act);
-// The same of one object: as often as to any, and as often as to one of its name (ActOn).
-int32_t PersonHasLeft(const World& world, absl::string_view act, const lifecycle::api::Key& target);
-// How World.person names an act that is meant for objects of one name only.
-std::string ActOn(absl::string_view act, absl::string_view name);
-// How World.person names an act of somebody else than kPersonUser, such as "suspend by bob".
-std::string ActBy(absl::string_view act, absl::string_view user);
 
 }  // namespace sim
 

@@ -26,7 +26,7 @@ bool IsJobCreateFor(const InFlight& one, const OperationTruth& operation) {
              operation.job_names.end();
 }
 
-Count FlyingOf(const World& world, const OperationTruth& operation) {
+Count InFlightCreatesOf(const World& world, const OperationTruth& operation) {
   Count count = Count::kNone;
   for (const InFlight& one : world.in_flight) {
     if (IsJobCreateFor(one, operation)) count = Increment(count);
@@ -44,7 +44,7 @@ bool StartsNoMore(const api::Job& job) {
 }
 
 // A child of the operation sends SQL, or its container waits to start one.
-bool ARunCan(const World& world, const OperationTruth& operation, bool may_start) {
+bool ProcessCanRun(const World& world, const OperationTruth& operation, bool may_start) {
   return std::any_of(world.runs.begin(), world.runs.end(), [&](const PodRun& run) {
     return run.operation_id == operation.id &&
            (run.state == RunState::kRunning || (run.state == RunState::kWaiting && may_start));
@@ -82,7 +82,7 @@ bool APodMayStart(const World& world, const OperationTruth& operation) {
   });
 }
 
-bool ARivalCan(const World& world, const OperationTruth& operation) {
+bool RivalCanRun(const World& world, const OperationTruth& operation) {
   return std::any_of(world.rivals.begin(), world.rivals.end(), [&](const Rival& rival) {
     if (rival.holder != operation.holder || !operation.open) return false;
     return rival.state == Rival::State::kRunning ||
@@ -93,13 +93,13 @@ bool ARivalCan(const World& world, const OperationTruth& operation) {
 
 }  // namespace
 
-void CountFlying(World& world) {
+void CountInFlightCreates(World& world) {
   std::vector<std::pair<std::string, Count>> changed;
   for (const auto& [id, operation] : world.truth.operations) {
-    const Count count = FlyingOf(world, operation);
-    if (count != operation.flying) changed.push_back({id, count});
+    const Count count = InFlightCreatesOf(world, operation);
+    if (count != operation.creates_in_flight) changed.push_back({id, count});
   }
-  for (const auto& [id, count] : changed) world.truth.operations.Edit(id).flying = count;
+  for (const auto& [id, count] : changed) world.truth.operations.Edit(id).creates_in_flight = count;
 }
 
 int64_t ExecutionHorizonMs(const OperationTruth& operation) {
@@ -109,14 +109,14 @@ int64_t ExecutionHorizonMs(const OperationTruth& operation) {
 
 bool CanRun(const World& world, const OperationTruth& operation) {
   if (!operation.mutating) return false;
-  if (operation.type == kRivalType) return ARivalCan(world, operation);
+  if (operation.type == kRivalType) return RivalCanRun(world, operation);
   if (operation.execution_not_after_ms != 0 && world.now_ms >= ExecutionHorizonMs(operation)) {
     return false;
   }
   const bool may_start =
       operation.dispatch_not_after_ms == 0 || world.now_ms < operation.dispatch_not_after_ms;
-  if (ARunCan(world, operation, may_start)) return true;
-  return may_start && (FlyingOf(world, operation) != Count::kNone ||
+  if (ProcessCanRun(world, operation, may_start)) return true;
+  return may_start && (InFlightCreatesOf(world, operation) != Count::kNone ||
                        AJobMayStart(world, operation) || APodMayStart(world, operation));
 }
 

@@ -138,7 +138,7 @@ void DropLogsOfGonePods(World& world) {
 // ---- Due ----
 
 // A parked poll waits for what it left to change.
-void NoticeThatSomethingHappened(World& world) {
+void WakePollsIfChanged(World& world) {
   std::optional<base::Hash128> content;
   for (Process& process : world.processes) {
     for (Work& work : process.work) {
@@ -171,12 +171,12 @@ api::Version LargestHeldVersion(const World& world, const api::Key& key) {
 void EndStep(World& world, const DigestOptions& options) {
   world.removed_version = 0;
   world.acting_user.clear();
-  CountFlying(world);
+  CountInFlightCreates(world);
   ForgetSettled(world, options);
   DropLogsOfGonePods(world);
   if (!options.exact) RenumberVersions(world);
   SortInFlight(world, options);
-  NoticeThatSomethingHappened(world);
+  WakePollsIfChanged(world);
 }
 
 }  // namespace sim

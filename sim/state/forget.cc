@@ -54,8 +54,8 @@ std::vector<Handle> LeftOver(const World& world, Handle job) {
     left.push_back(entry.object);
   }
   const bool named = std::any_of(left.begin(), left.end(), [&](Handle one) {
-    return IsNamedBesides(world, one->key.name, left) ||
-           IsNamedBesides(world, api::MetaOf(*one->message).uid(), left);
+    return IsNamedExcept(world, one->key.name, left) ||
+           IsNamedExcept(world, api::MetaOf(*one->message).uid(), left);
   });
   return named ? std::vector<Handle>() : left;
 }

@@ -11,10 +11,6 @@
 
 namespace sim {
 
-// The act of people (World.person) that ends it: that webhook is there for as long as somebody has
-// this left.
-inline constexpr char kStopInjection[] = "stop-injection";
-
 // Puts its container into a Pod that is created, while it is there.
 void InjectContainer(const World& world, lifecycle::api::PodSpec* pod);
 

@@ -140,19 +140,19 @@ std::optional<base::Hash128> ContentOfAnyAttempt(api::Kind kind,
 }
 
 bool IsMentioned(const World& world, absl::string_view word) {
-  return Search(word).InStore(world, {}) || IsMentionedBesideStore(world, word);
+  return Search(word).InStore(world, {}) || IsMentionedOutsideStore(world, word);
 }
 
-bool IsMentionedBesideStore(const World& world, absl::string_view word) {
+bool IsMentionedOutsideStore(const World& world, absl::string_view word) {
   const Search search(word);
   return search.InTruth(world) || search.InFlight(world) || search.InProcesses(world);
 }
 
 bool IsNamedOutsideTruth(const World& world, absl::string_view word) {
-  return IsNamedBesides(world, word, {});
+  return IsNamedExcept(world, word, {});
 }
 
-bool IsNamedBesides(const World& world, absl::string_view word, const std::vector<Handle>& but) {
+bool IsNamedExcept(const World& world, absl::string_view word, const std::vector<Handle>& but) {
   const Search search(word);
   return search.InStore(world, but) || search.InFlight(world) || search.InProcesses(world);
 }
@@ -163,7 +163,7 @@ const std::string* NameOfNextAttempt(const World& world, const Entry& resource) 
       resource.object->key.kind == api::Kind::kPtahSchema
           ? resource.object->As<api::PtahSchema>().status().active_operation()
           : resource.object->As<api::PtahMigration>().status().active_operation();
-  const bool known = IsNamedBesides(world, claim.job_name(), {resource.object});
+  const bool known = IsNamedExcept(world, claim.job_name(), {resource.object});
   return known ? nullptr : &claim.job_name();
 }
 

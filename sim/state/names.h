@@ -39,11 +39,11 @@ std::string MakeToken(absl::string_view process, absl::string_view resource_uid,
 // stored objects, requests in flight, memories, paused passes, the truth.
 bool IsMentioned(const World& world, absl::string_view word);
 // The same without the stored objects.
-bool IsMentionedBesideStore(const World& world, absl::string_view word);
+bool IsMentionedOutsideStore(const World& world, absl::string_view word);
 // The same without the truth.
 bool IsNamedOutsideTruth(const World& world, absl::string_view word);
 // The same without the stored objects in `but`.
-bool IsNamedBesides(const World& world, absl::string_view word, const std::vector<Handle>& but);
+bool IsNamedExcept(const World& world, absl::string_view word, const std::vector<Handle>& but);
 
 // Of a resource whose claim is tried again: its content, but for the number of the attempt and the
 // Job's name that follows from it. Nothing for any other object, or where the name stands elsewhere

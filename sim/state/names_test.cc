@@ -67,12 +67,12 @@ TEST(NamesTest, AUidIsNotGivenAgainWhileAnythingStemsFromIt) {
   paused.processes[0].work[0].paused = pass;
   EXPECT_EQ(NextUid(paused, kKey), second);
 
-  World told;
-  told.truth.operations.Edit("o").job_uids = {first};
-  EXPECT_EQ(NextUid(told, kKey), second);
+  World instructions;
+  instructions.truth.operations.Edit("o").job_uids = {first};
+  EXPECT_EQ(NextUid(instructions, kKey), second);
   // The smallest one that is free.
-  told.truth.operations.Edit("o").job_uids = {second};
-  EXPECT_EQ(NextUid(told, kKey), first);
+  instructions.truth.operations.Edit("o").job_uids = {second};
+  EXPECT_EQ(NextUid(instructions, kKey), first);
 }
 
 TEST(NamesTest, AnEpochIsDrawnAgainOnceNothingMentionsIt) {

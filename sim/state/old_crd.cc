@@ -51,19 +51,16 @@ bool Holds(const google::protobuf::Message& message, const api::FieldPath& path)
 
 }  // namespace
 
-std::vector<std::string> FieldsNotKept(const World& world) {
+std::vector<std::string> PrunedFields(const World& world) {
   std::vector<std::string> fields;
-  for (const auto& [act, left] : world.person) {
-    absl::string_view field = act;
-    if (left > 0 && absl::ConsumePrefix(&field, absl::StrCat(act::kInstallCrds, " "))) {
-      fields.emplace_back(field);
-    }
+  for (const auto& [key, left] : world.person) {
+    if (left > 0 && key.act == Act::kInstallCrds) fields.push_back(key.target);
   }
   return fields;
 }
 
-api::MessagePtr KeptOf(const World& world, api::MessagePtr sent) {
-  for (const std::string& field : FieldsNotKept(world)) {
+api::MessagePtr Prune(const World& world, api::MessagePtr sent) {
+  for (const std::string& field : PrunedFields(world)) {
     const std::optional<api::FieldPath> path = FieldAt(sent->GetDescriptor(), field);
     if (!path || !Holds(*sent, *path)) continue;
     const std::unique_ptr<google::protobuf::Message> nothing(sent->New());

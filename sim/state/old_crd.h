@@ -19,17 +19,11 @@
 
 namespace sim {
 
-namespace act {
-// The definitions of this release are installed: they know the field that the act names, such as
-// "status.activeOperation.dispatchStarted".
-inline constexpr char kInstallCrds[] = "install-crds";
-}  // namespace act
-
 // Returns the fields that the stored definitions lack.
-std::vector<std::string> FieldsNotKept(const World& world);
+std::vector<std::string> PrunedFields(const World& world);
 
 // Returns what is stored of an object that was sent; `sent` itself where nothing is lost.
-lifecycle::api::MessagePtr KeptOf(const World& world, lifecycle::api::MessagePtr sent);
+lifecycle::api::MessagePtr Prune(const World& world, lifecycle::api::MessagePtr sent);
 
 // Whether the path names a field of the status of a PtahSchema or a PtahMigration that is in no
 // list.

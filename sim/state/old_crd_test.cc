@@ -19,7 +19,7 @@ struct OldDefinition : ActorWorld {
     migration->mutable_metadata()->set_namespace_("test");
     migration->mutable_metadata()->set_name("m");
     Add(migration);
-    world.person.Edit(ActOn(act::kInstallCrds, kMark)) = 1;
+    world.person.Edit({.act = Act::kInstallCrds, .target = kMark}) = 1;
   }
 
   // Returns what the server answers to a claim that is marked.
@@ -42,8 +42,8 @@ TEST(OldDefinitionTest, DropsAFieldThatItDoesNotKnowAndSaysOk) {
 
 TEST(OldDefinitionTest, KeepsEverythingOnceTheNewOneIsInstalled) {
   OldDefinition at;
-  at.Take(StepKind::kPerson, act::kInstallCrds);
-  EXPECT_TRUE(FieldsNotKept(at.world).empty());
+  at.Take(Act::kInstallCrds);
+  EXPECT_TRUE(PrunedFields(at.world).empty());
   EXPECT_TRUE(at.Mark().status().active_operation().dispatch_started());
 }
 

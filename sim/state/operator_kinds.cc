@@ -8,6 +8,7 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
+#include "base/status_macros.h"
 #include "lifecycle/api/fields.h"
 #include "lifecycle/api/realm.pb.h"
 #include "sim/apiserver/api_errors.h"
@@ -46,10 +47,9 @@ absl::Status ValidateRequired(const api::Key& key, const Message& before, const 
       return InvalidError(key, absl::StrCat(name, ": Required value"));
     }
     if (field.shape != api::Shape::kMessage) continue;
-    absl::Status below = ValidateRequired(
+    RETURN_IF_ERROR(ValidateRequired(
         key, before.GetReflection()->GetMessage(before, field.descriptor),
-        after.GetReflection()->GetMessage(after, field.descriptor), absl::StrCat(name, "."));
-    if (!below.ok()) return below;
+        after.GetReflection()->GetMessage(after, field.descriptor), absl::StrCat(name, ".")));
   }
   return absl::OkStatus();
 }

@@ -256,8 +256,8 @@ void ObserveCopy(World& world, Handle before, Handle after) {
   const std::string& uid = api::MetaOf(*after->message).uid();
   std::vector<std::string> lost;
   for (const auto& [id, operation] : world.truth.operations) {
-    const bool stands = id == named.operation_id() || AccountsOf(after).Name(id);
-    if (operation.open && operation.resource_uid == uid && !stands) lost.push_back(id);
+    const bool remains = id == named.operation_id() || AccountsOf(after).Name(id);
+    if (operation.open && operation.resource_uid == uid && !remains) lost.push_back(id);
   }
   for (const std::string& id : lost) {
     OperationTruth& operation = world.truth.operations.Edit(id);
@@ -350,7 +350,8 @@ void ObserveLease(World& world, Handle before, Handle after) {
   }
   for (const auto& [id, operation] : world.truth.operations) {
     if (operation.holder != holder || operation.type == kRivalType) continue;
-    const bool dispatched = operation.created != Count::kNone || operation.flying != Count::kNone;
+    const bool dispatched =
+        operation.created != Count::kNone || operation.creates_in_flight != Count::kNone;
     if (operation.open && dispatched && !operation.realm_moved) {
       world.truth.operations.Edit(id).realm_moved = true;
     }

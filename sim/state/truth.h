@@ -84,7 +84,7 @@ struct OperationTruth {
   int64_t grace_ms = 0;
 
   Count created = Count::kNone;  // Jobs ever stored for it; of a reading, for this attempt.
-  Count flying = Count::kNone;   // Creates sent that may still be stored.
+  Count creates_in_flight = Count::kNone;  // Creates sent that may still be stored.
   // The name that each attempt reserved, in order. A reading begins anew with each, and of its
   // earlier ones only the names and UIDs are kept that somebody could still use.
   std::vector<std::string> job_names;
@@ -171,7 +171,8 @@ struct PartAuthor {
   friend auto operator<=>(const PartAuthor&, const PartAuthor&) = default;
 };
 
-// Requests that the API server takes from no manager until somebody lifts that (sim/users/rejections.h).
+// Requests that the API server takes from no manager until somebody lifts that
+// (sim/users/rejections.h).
 struct PersistentRejection {
   // Of every write, as by a server that sheds load; else of one verb, kind and subresource.
   bool everything = false;
@@ -247,7 +248,7 @@ base::Hash128 OrderOf(const lifecycle::api::Job& job);
 void ObserveJobRead(World& world, const Entry& entry);
 
 // Counts the creates in flight that may still be stored, for every operation (its `flying`).
-void CountFlying(World& world);
+void CountInFlightCreates(World& world);
 
 // Returns the operation that reserved the Job name, or nullptr.
 const OperationTruth* OperationOfJobName(const World& world, absl::string_view namespace_,

@@ -42,17 +42,17 @@ void AbsorbReading(const std::optional<Reading>& reading, base::Hasher& hasher) 
 base::Hash128 OperationDigest(const std::string&, const OperationTruth& operation) {
   const auto& [id, family, resource, resource_uid, type, mutating, nonce, holder,
                coordination_digest, plan_uid, approval_uid, dispatch_not_after_ms,
-               execution_not_after_ms, grace_ms, created, flying, job_names, repeated, job_uids,
-               job_orders, read_back, executions, marked, marked_at_ms, refused_to, realm_moved,
-               database, effect, finished_ok, disturbed, reading, open, lost, rewritten] =
-      operation;
+               execution_not_after_ms, grace_ms, created, creates_in_flight, job_names, repeated,
+               job_uids, job_orders, read_back, executions, marked, marked_at_ms, refused_to,
+               realm_moved, database, effect, finished_ok, disturbed, reading, open, lost,
+               rewritten] = operation;
   base::Hasher hasher;
   hasher.Text(id).Int(static_cast<uint64_t>(family));
   hasher.Int(static_cast<uint64_t>(resource.kind)).Text(resource.namespace_).Text(resource.name);
   hasher.Text(resource_uid).Text(type).Bool(mutating).Int(nonce).Text(holder);
   hasher.Text(coordination_digest).Text(plan_uid).Text(approval_uid).Int(base::Bits(grace_ms));
   hasher.Bool(dispatch_not_after_ms != 0).Bool(execution_not_after_ms != 0);
-  hasher.Int(static_cast<uint64_t>(created)).Int(static_cast<uint64_t>(flying));
+  hasher.Int(static_cast<uint64_t>(created)).Int(static_cast<uint64_t>(creates_in_flight));
   static_cast<void>(job_names);
   hasher.Bool(repeated);
   AbsorbTexts(job_uids, hasher);
@@ -224,7 +224,14 @@ base::Hash128 TruthDigest(const World& world, const DigestOptions& options) {
   AbsorbRuns(world, hasher);
   AbsorbRivals(world, hasher);
   hasher.Int(world.person.size());
-  for (const auto& [act, left] : world.person) hasher.Text(act).Int(base::Bits(left));
+  for (const auto& [key, left] : world.person) {
+    const auto& [act, target, user, kind, mutation] = key;
+    hasher.Text(ActName(act))
+        .Text(target)
+        .Text(user)
+        .Text(kind ? lifecycle::api::KindName(*kind) : "");
+    hasher.Int(base::Bits(mutation)).Int(base::Bits(left));
+  }
   return hasher.Finish();
 }
 

@@ -170,12 +170,12 @@ TEST_F(TruthTest, CreatesInFlightAreCounted) {
   const std::string id = Claim("Apply");
   api::Job job = Named<api::Job>("job-1");
   store_.world.in_flight.push_back({.request = TestStore::CreateRequest(job)});
-  CountFlying(store_.world);
-  EXPECT_EQ(Of(id).flying, Count::kOne);
+  CountInFlightCreates(store_.world);
+  EXPECT_EQ(Of(id).creates_in_flight, Count::kOne);
   EXPECT_TRUE(Can(id));
   store_.world.in_flight.clear();
-  CountFlying(store_.world);
-  EXPECT_EQ(Of(id).flying, Count::kNone);
+  CountInFlightCreates(store_.world);
+  EXPECT_EQ(Of(id).creates_in_flight, Count::kNone);
   EXPECT_FALSE(Can(id));
 }
 

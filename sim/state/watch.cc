@@ -125,4 +125,19 @@ void WakeWatchers(World& world, Handle before, Handle after) {
   }
 }
 
+bool IsDue(const World& world, const Process& process, const Work& work) {
+  if (!process.running) return false;
+  if (work.paused != nullptr) return true;  // Whoever stands in the middle of a pass goes on.
+  switch (work.due.when) {
+    case Due::When::kNever:
+    case Due::When::kParked:
+      return false;
+    case Due::When::kNow:
+      return true;
+    case Due::When::kAt:
+      return world.now_ms >= work.due.at_ms;
+  }
+  return false;
+}
+
 }  // namespace sim

@@ -21,6 +21,7 @@
 #include "lifecycle/api/timing.h"
 #include "sim/apiserver/cluster.h"
 #include "sim/apiserver/interner.h"
+#include "sim/state/act.h"
 #include "sim/state/truth.h"
 #include "sim/values/cow.h"
 #include "sim/values/cow_map.h"
@@ -125,7 +126,7 @@ struct Environment {
   std::vector<Cow<PodRun>> runs;  // Ordered by Pod UID. Truth.
   std::vector<Process> processes;
   std::vector<Rival> rivals;
-  CowMap<int32_t> person;  // Acts a person may still do, by name ("approve", ...).
+  ActBudget person;  // Acts a person may still do, by name ("approve", ...).
   Truth truth;
   // Within a step: who acts, where that is not kPersonUser. Empty between steps.
   std::string acting_user{};
@@ -177,6 +178,9 @@ void WakeWatchers(World& world, Handle before, Handle after);
 // Lets every poll that found nothing new look again: what it would find may differ although nothing
 // that is stored has changed.
 void WakeParked(World& world);
+
+// Whether the pass of `work` is due now; one that was left standing always is.
+bool IsDue(const World& world, const Process& process, const Work& work);
 
 }  // namespace sim
 

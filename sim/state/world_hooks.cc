@@ -17,10 +17,10 @@ namespace api = lifecycle::api;
 const World& WorldOf(const Cluster& cluster) { return static_cast<const World&>(cluster); }
 World& WorldOf(Cluster& cluster) { return static_cast<World&>(cluster); }
 
-class HooksOfAWorld final : public StoreHooks {
+class WorldStoreHooks final : public StoreHooks {
  public:
   bool IsNamed(const Cluster& cluster, absl::string_view word) const override {
-    return IsMentionedBesideStore(WorldOf(cluster), word);
+    return IsMentionedOutsideStore(WorldOf(cluster), word);
   }
   api::Version LargestHeldVersion(const Cluster& cluster, const api::Key& key) const override {
     return sim::LargestHeldVersion(WorldOf(cluster), key);
@@ -32,8 +32,8 @@ class HooksOfAWorld final : public StoreHooks {
                               const google::protobuf::Message& after) const override {
     return ValidateOperatorKind(key, before, after);
   }
-  api::MessagePtr KeptOf(const Cluster& cluster, api::MessagePtr sent) const override {
-    return sim::KeptOf(WorldOf(cluster), std::move(sent));
+  api::MessagePtr Prune(const Cluster& cluster, api::MessagePtr sent) const override {
+    return sim::Prune(WorldOf(cluster), std::move(sent));
   }
   void Written(Cluster& cluster, Handle before, Handle after,
                const std::string& user) const override {
@@ -48,7 +48,7 @@ class HooksOfAWorld final : public StoreHooks {
 }  // namespace
 
 const StoreHooks& WorldHooks() {
-  static const HooksOfAWorld& hooks = *new HooksOfAWorld;
+  static const WorldStoreHooks& hooks = *new WorldStoreHooks;
   return hooks;
 }
 

@@ -52,7 +52,7 @@ std::unique_ptr<TestStore> FullStore() {
   world.runs[0].Edit().pod_uid = pod.metadata().uid();
   world.rivals.emplace_back();
   world.rivals[0].holder = "rival";
-  world.person.Edit("approve") = 1;
+  world.person.Edit(Act::kApprove) = 1;
   EndStep(world, {});
   return store;
 }
@@ -101,7 +101,7 @@ TEST(WorldTest, ACopyIsAValue) {
   store->world.truth.operations.Edit("operation").marked = true;
   store->world.truth.databases[0].Edit().in_force = 1;
   store->world.runs[0].Edit().statement = 1;
-  store->world.person.Edit("approve") = 0;
+  store->world.person.Edit(Act::kApprove) = 0;
   store->world.logs.Edit(copy.logs.begin()->first).lost = true;
   EXPECT_EQ(StateKey(copy, {}), before);
   EXPECT_NE(StateKey(store->world, {}), before);
@@ -159,7 +159,7 @@ TEST(DigestTest, WhatReallyHappenedIsTruth) {
     return Moved([&](TestStore& store) { change(store.world.truth.operations.Edit("operation")); });
   };
   EXPECT_EQ(of_operation([](OperationTruth& o) { o.created = Count::kOne; }), "t");
-  EXPECT_EQ(of_operation([](OperationTruth& o) { o.flying = Count::kOne; }), "t");
+  EXPECT_EQ(of_operation([](OperationTruth& o) { o.creates_in_flight = Count::kOne; }), "t");
   EXPECT_EQ(of_operation([](OperationTruth& o) { o.read_back = {"u"}; }), "t");
   EXPECT_EQ(of_operation([](OperationTruth& o) { o.effect = {FileEffect{}}; }), "t");
   EXPECT_EQ(of_operation([](OperationTruth& o) { o.reading = Reading{}; }), "t");
@@ -175,7 +175,7 @@ TEST(DigestTest, WhatReallyHappenedIsTruth) {
   EXPECT_EQ(Moved([](TestStore& store) { store.world.runs[0].Edit().state = RunState::kEnded; }),
             "t");
   EXPECT_EQ(Moved([](TestStore& store) { store.world.rivals[0].rounds_left = 1; }), "t");
-  EXPECT_EQ(Moved([](TestStore& store) { store.world.person.Edit("approve") = 0; }), "t");
+  EXPECT_EQ(Moved([](TestStore& store) { store.world.person.Edit(Act::kApprove) = 0; }), "t");
 }
 
 TEST(DigestTest, WhatIsOnlyShownIsInNone) {

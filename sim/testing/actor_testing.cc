@@ -147,20 +147,16 @@ void ActorWorld::AddJob(const TestJob& job) {
   Add(std::move(stored));
 }
 
-std::optional<WorldStep> ActorWorld::Find(StepKind kind, const std::string& what,
-                                          std::optional<int32_t> option) const {
+std::optional<WorldStep> ActorWorld::Find(const StepPattern& pattern) const {
   for (const WorldStep& step : Offer()) {
-    if (step.kind == kind && (what.empty() || step.what == what) &&
-        (!option.has_value() || step.option == *option)) {
-      return step;
-    }
+    if (pattern.Matches(step)) return step;
   }
   return std::nullopt;
 }
 
-void ActorWorld::Take(StepKind kind, const std::string& what, std::optional<int32_t> option) {
-  const std::optional<WorldStep> step = Find(kind, what, option);
-  ASSERT_TRUE(step.has_value()) << "not offered: " << static_cast<int>(kind) << " " << what;
+void ActorWorld::Take(const StepPattern& pattern) {
+  const std::optional<WorldStep> step = Find(pattern);
+  ASSERT_TRUE(step.has_value()) << "no matching step is enabled";
   Take(*step);
 }
 

@@ -42,6 +42,29 @@ struct TestFile {
   int32_t fails_at = -1;
 };
 
+// Selects steps. Converts implicitly from a StepKind, an Act, a mode such as RunStep::kPause, or a
+// complete action such as RunStep{RunStep::kPause, 1}.
+class StepPattern {
+ public:
+  template <class T>
+  StepPattern(T wanted) {
+    matches_ = [wanted](const WorldStep& step) {
+      if constexpr (std::is_same_v<T, StepKind>) {
+        return step.kind() == wanted;
+      } else if constexpr (std::is_enum_v<T>) {
+        return step.Is(wanted);
+      } else {
+        return step.action == StepAction(wanted);
+      }
+    };
+  }
+
+  bool Matches(const WorldStep& step) const { return matches_(step); }
+
+ private:
+  std::function<bool(const WorldStep&)> matches_;
+};
+
 class ActorWorld {
  public:
   explicit ActorWorld(WorldRules rules = {});
@@ -57,11 +80,9 @@ class ActorWorld {
 
   // The offered steps; the first that fits; nullopt when none does.
   std::vector<WorldStep> Offer() const { return actors.Offer(world); }
-  std::optional<WorldStep> Find(StepKind kind, const std::string& what = "",
-                                std::optional<int32_t> option = std::nullopt) const;
+  std::optional<WorldStep> Find(const StepPattern& pattern) const;
   // Takes the first step that fits and ends it. Fails the test when none is offered.
-  void Take(StepKind kind, const std::string& what = "",
-            std::optional<int32_t> option = std::nullopt);
+  void Take(const StepPattern& pattern);
   void Take(const WorldStep& step);
 
   // The only Job and Pod, or nullptr.

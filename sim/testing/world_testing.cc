@@ -22,7 +22,7 @@ Work WorkOn(const lifecycle::api::Key& resource) {
   return work;
 }
 
-std::string Said(const absl::Status& status) {
+std::string StatusText(const absl::Status& status) {
   if (status.ok()) return "OK";
   const std::optional<lifecycle::api::ApiError> error = lifecycle::api::ApiErrorOf(status);
   if (!error.has_value()) return std::string(status.message());

@@ -149,7 +149,7 @@ Process Manager();
 Work WorkOn(const lifecycle::api::Key& resource);
 
 // Returns what the server said as "409 Conflict", or "OK".
-std::string Said(const absl::Status& status);
+std::string StatusText(const absl::Status& status);
 
 }  // namespace sim
 

@@ -21,39 +21,39 @@ namespace {
 
 constexpr char kSecondManager[] = "manager-2";
 // Those that start another release. The first goes back to the one that scenarios start with.
-constexpr const char* kReleases[] = {
-    act::kRollBack,        act::kUpgrade,         act::kUpgradePtah,
-    act::kUpgradeExecutor, act::kUpgradeProtocol, act::kUpgradeStorage,
-    act::kUpgradeState,    act::kReimage,         act::kRebuild};
+constexpr Act kReleases[] = {Act::kRollBack,        Act::kUpgrade,         Act::kUpgradePtah,
+                             Act::kUpgradeExecutor, Act::kUpgradeProtocol, Act::kUpgradeStorage,
+                             Act::kUpgradeState,    Act::kReimage,         Act::kRebuild};
 
 std::string Pinned(const char* repository, char digit) {
   return absl::StrCat(repository, "@sha256:", std::string(64, digit));
 }
 
-bool StartsRelease(absl::string_view what) {
+bool StartsRelease(Act act) {
   return std::any_of(std::begin(kReleases), std::end(kReleases),
-                     [what](const char* release) { return what == release; });
+                     [act](Act release) { return act == release; });
 }
 
 // What the act starts: a manager of its own, which binds nothing by itself.
-api::Configuration ReleaseOf(absl::string_view what) {
+api::Configuration ReleaseOf(Act act) {
   api::Configuration release = api::DefaultConfiguration();
-  if (what == act::kRollBack) return release;
-  release.controller_image = absl::StrCat("registry.example/ptah-operator@", api::DigestOf(what));
-  release.controller_revision = std::string(what);
+  if (act == Act::kRollBack) return release;
+  release.controller_image =
+      absl::StrCat("registry.example/ptah-operator@", api::DigestOf(ActName(act)));
+  release.controller_revision = std::string(ActName(act));
   release.runner_image = Pinned("registry.example/ptah-runner", 'e');
-  const auto is_one_of = [&](std::initializer_list<const char*> acts) {
-    return std::find(acts.begin(), acts.end(), what) != acts.end();
+  const auto is_one_of = [&](std::initializer_list<Act> acts) {
+    return std::find(acts.begin(), acts.end(), act) != acts.end();
   };
-  if (is_one_of({act::kUpgrade, act::kUpgradeState, act::kUpgradePtah})) {
+  if (is_one_of({Act::kUpgrade, Act::kUpgradeState, Act::kUpgradePtah})) {
     release.ptah_version = "1.1.0";
   }
-  if (is_one_of({act::kUpgrade, act::kUpgradeState, act::kUpgradeExecutor})) {
+  if (is_one_of({Act::kUpgrade, Act::kUpgradeState, Act::kUpgradeExecutor})) {
     release.executor_image = Pinned("registry.example/ptah", 'f');
   }
-  if (is_one_of({act::kUpgradeProtocol})) release.runner_protocol_version += 1;
-  if (is_one_of({act::kUpgradeState, act::kUpgradeStorage})) release.controller_state_version += 1;
-  if (is_one_of({act::kRebuild})) release.builder_revision += 1;
+  if (is_one_of({Act::kUpgradeProtocol})) release.runner_protocol_version += 1;
+  if (is_one_of({Act::kUpgradeState, Act::kUpgradeStorage})) release.controller_state_version += 1;
+  if (is_one_of({Act::kRebuild})) release.builder_revision += 1;
   return release;
 }
 
@@ -115,76 +115,66 @@ bool WaitsForANewerManager(const World& world, int64_t version) {
 
 }  // namespace
 
-absl::string_view ReleaseAsked(absl::string_view what) {
-  absl::ConsumePrefix(&what, act::kRefused);
-  return what;
-}
-
 std::optional<api::Configuration> ReleaseStarted(const WorldStep& step) {
-  if (step.kind != StepKind::kPerson || !StartsRelease(step.what)) return std::nullopt;
-  return ReleaseOf(step.what);
+  const auto* action = std::get_if<UserStep>(&step.action);
+  if (action == nullptr || action->refused || !StartsRelease(action->act)) return std::nullopt;
+  return ReleaseOf(action->act);
 }
 
 void RefuseRelease(WorldStep& step) {
-  step.what = absl::StrCat(act::kRefused, step.what);
+  std::get<UserStep>(step.action).refused = true;
   step.label = absl::StrCat(step.label, ", which is refused");
-}
-
-bool IsRelease(absl::string_view what) {
-  return StartsRelease(what) || what == act::kOverlap || what == act::kRollOut ||
-         what == act::kRetire || what == act::kInstallCrds;
 }
 
 std::vector<api::Configuration> Releases() {
   std::vector<api::Configuration> releases;
-  for (const char* what : kReleases) releases.push_back(ReleaseOf(what));
+  for (Act act : kReleases) releases.push_back(ReleaseOf(act));
   return releases;
 }
 
 void OfferReleases(const ActorContext&, const World& world, std::vector<WorldStep>& steps) {
-  const auto add = [&](const char* what, int32_t cost) {
-    OfferStep(steps, {.kind = StepKind::kPerson, .what = what, .cost = cost},
-              absl::StrCat(what, " the manager"));
+  const auto add = [&](Act act, int32_t cost) {
+    OfferStep(steps, {.action = UserStep{act}, .cost = cost},
+              absl::StrCat(ActName(act), " the manager"));
   };
-  for (const std::string& field : FieldsNotKept(world)) {
+  for (const std::string& field : PrunedFields(world)) {
     OfferStep(steps,
-              {.kind = StepKind::kPerson,
-               .what = act::kInstallCrds,
+              {.action = UserStep{Act::kInstallCrds},
                .target = {api::Kind::kPtahSchema, "", field},
                .may_be_delayed = true},
-              absl::StrCat(act::kInstallCrds, " that know ", field));
+              absl::StrCat(ActName(Act::kInstallCrds), " that know ", field));
   }
   const int running = CountRunning(world);
   if (running == 0) return;
-  if (running > 1) return add(act::kRetire, 0);
+  if (running > 1) return add(Act::kRetire, 0);
   const api::Configuration& now = *world.processes[ManagerOf(world)].configuration;
-  for (const char* what : kReleases) {
-    if (PersonHasLeft(world, what) == 0 || ReleaseOf(what) == now) continue;
-    const bool helps = what == std::string_view(act::kUpgradeState) &&
-                       WaitsForANewerManager(world, now.controller_state_version);
-    add(what, helps ? 0 : 1);
+  for (Act act : kReleases) {
+    if (world.person.Left(act) == 0 || ReleaseOf(act) == now) continue;
+    const bool helps =
+        act == Act::kUpgradeState && WaitsForANewerManager(world, now.controller_state_version);
+    add(act, helps ? 0 : 1);
   }
   const bool first = world.processes.size() == 1;
-  for (const char* what : {act::kOverlap, act::kRollOut}) {
-    if (first && PersonHasLeft(world, what) > 0) add(what, 1);
+  for (Act act : {Act::kOverlap, Act::kRollOut}) {
+    if (first && world.person.Left(act) > 0) add(act, 1);
   }
 }
 
 void TakeRelease(const ActorContext&, World& world, const WorldStep& step) {
-  if (ReleaseAsked(step.what) != step.what) return;  // The release in force goes on.
+  if (step.As<UserStep>().refused) return;  // The release in force goes on.
   // That it was done is all there is to it, and whoever was told that a field is not kept tries
   // again.
-  if (step.what == act::kInstallCrds) return WakeParked(world);
-  if (step.what == act::kRetire) {
+  if (step.Is(Act::kInstallCrds)) return WakeParked(world);
+  if (step.Is(Act::kRetire)) {
     Process& first = world.processes.front();
     first.running = false;
     first.work.clear();
     return Begin(world, first);
   }
-  if (step.what == act::kOverlap || step.what == act::kRollOut) {
+  if (step.Is(Act::kOverlap) || step.Is(Act::kRollOut)) {
     Process second = world.processes[ManagerOf(world)];
-    if (step.what == act::kRollOut) {
-      second.configuration = Cow<api::Configuration>(ReleaseOf(act::kUpgrade));
+    if (step.Is(Act::kRollOut)) {
+      second.configuration = Cow<api::Configuration>(ReleaseOf(Act::kUpgrade));
     }
     second.name = kSecondManager;
     Begin(world, second);
@@ -192,7 +182,7 @@ void TakeRelease(const ActorContext&, World& world, const WorldStep& step) {
     return;
   }
   Process& manager = world.processes[ManagerOf(world)];
-  manager.configuration = Cow<api::Configuration>(ReleaseOf(step.what));
+  manager.configuration = Cow<api::Configuration>(ReleaseOf(step.As<UserStep>().act));
   Begin(world, manager);
 }
 

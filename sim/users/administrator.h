@@ -28,37 +28,6 @@
 
 namespace sim {
 
-namespace act {
-// The next release: another executor, so the binding rotates.
-inline constexpr char kUpgrade[] = "upgrade";
-// A release that moves one component of the binding alone: Ptah's version, its image, the protocol
-// that its runner speaks, or the version of stored state.
-inline constexpr char kUpgradePtah[] = "upgrade-ptah";
-inline constexpr char kUpgradeExecutor[] = "upgrade-executor";
-inline constexpr char kUpgradeProtocol[] = "upgrade-protocol";
-inline constexpr char kUpgradeStorage[] = "upgrade-storage";
-// Another build of the manager alone.
-inline constexpr char kReimage[] = "reimage";
-// A release of the same components that builds another Job for a claim.
-inline constexpr char kRebuild[] = "rebuild";
-// Back to the first release.
-inline constexpr char kRollBack[] = "roll-back";
-// The next release, which also understands the next version of stored state. It helps where state
-// of that version stands.
-inline constexpr char kUpgradeState[] = "upgrade-state";
-// Another process of the same release is started while the first still runs; and the first stopped.
-inline constexpr char kOverlap[] = "overlap";
-// The next release is started beside the first, and both take themselves for the leader.
-inline constexpr char kRollOut[] = "roll-out";
-inline constexpr char kRetire[] = "retire";
-// Before one of these: it was refused, because it does not know what a newer release stored.
-inline constexpr char kRefused[] = "refused-";
-}  // namespace act
-
-bool IsRelease(absl::string_view what);
-// Returns the act that was asked for, whether it was refused or not.
-absl::string_view ReleaseAsked(absl::string_view what);
-
 // What starts with this step; nullopt when no release does. Whether it may is for its own scan of
 // the stored state to say (refuse-newer-state), which is asked by whoever knows the lifecycle.
 std::optional<lifecycle::api::Configuration> ReleaseStarted(const WorldStep& step);

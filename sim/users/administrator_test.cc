@@ -34,9 +34,9 @@ bool SameBinding(const api::Configuration& a, const api::Configuration& b) {
 TEST(AdministratorTest, UpgradesToAnotherExecutorAndTheNewProcessKnowsNothing) {
   ActorWorld at;
   AddManager(at);
-  at.world.person.Edit(act::kUpgrade) = 1;
-  EXPECT_EQ(at.Find(StepKind::kPerson, act::kUpgrade)->cost, 1);
-  at.Take(StepKind::kPerson, act::kUpgrade);
+  at.world.person.Edit(Act::kUpgrade) = 1;
+  EXPECT_EQ(at.Find(Act::kUpgrade)->cost, 1);
+  at.Take(Act::kUpgrade);
 
   const Process& manager = at.world.processes[0];
   EXPECT_FALSE(SameBinding(*manager.configuration, api::DefaultConfiguration()));
@@ -44,29 +44,29 @@ TEST(AdministratorTest, UpgradesToAnotherExecutorAndTheNewProcessKnowsNothing) {
   EXPECT_TRUE(manager.memory->leases.empty());
   EXPECT_EQ(manager.started_ms, at.world.now_ms);
   EXPECT_EQ(manager.work[0].due.when, Due::When::kNow);
-  EXPECT_FALSE(at.Find(StepKind::kPerson, act::kUpgrade).has_value());
+  EXPECT_FALSE(at.Find(Act::kUpgrade).has_value());
 }
 
 TEST(AdministratorTest, MovesEachComponentOfTheBindingAlone) {
   using Moved = std::vector<bool>;
   const api::Configuration first = api::DefaultConfiguration();
-  const auto moved_by = [&](const char* what) -> Moved {
-    const auto next = ReleaseStarted({.kind = StepKind::kPerson, .what = what});
+  const auto moved_by = [&](Act act) -> Moved {
+    const auto next = ReleaseStarted({.action = UserStep{act}});
     return {next->ptah_version != first.ptah_version, next->executor_image != first.executor_image,
             next->runner_protocol_version != first.runner_protocol_version,
             next->controller_state_version != first.controller_state_version};
   };
-  EXPECT_EQ(moved_by(act::kUpgradePtah), (Moved{true, false, false, false}));
-  EXPECT_EQ(moved_by(act::kUpgradeExecutor), (Moved{false, true, false, false}));
-  EXPECT_EQ(moved_by(act::kUpgradeProtocol), (Moved{false, false, true, false}));
-  EXPECT_EQ(moved_by(act::kUpgradeStorage), (Moved{false, false, false, true}));
+  EXPECT_EQ(moved_by(Act::kUpgradePtah), (Moved{true, false, false, false}));
+  EXPECT_EQ(moved_by(Act::kUpgradeExecutor), (Moved{false, true, false, false}));
+  EXPECT_EQ(moved_by(Act::kUpgradeProtocol), (Moved{false, false, true, false}));
+  EXPECT_EQ(moved_by(Act::kUpgradeStorage), (Moved{false, false, false, true}));
 }
 
 TEST(AdministratorTest, ReplacesTheManagersImageWithoutTouchingTheBinding) {
   ActorWorld at;
   AddManager(at);
-  at.world.person.Edit(act::kReimage) = 1;
-  at.Take(StepKind::kPerson, act::kReimage);
+  at.world.person.Edit(Act::kReimage) = 1;
+  at.Take(Act::kReimage);
   const api::Configuration& now = *at.world.processes[0].configuration;
   EXPECT_TRUE(SameBinding(now, api::DefaultConfiguration()));
   EXPECT_NE(now.controller_image, api::DefaultConfiguration().controller_image);
@@ -76,9 +76,9 @@ TEST(AdministratorTest, ReplacesTheManagersImageWithoutTouchingTheBinding) {
 TEST(AdministratorTest, ReplacesTheBuilderWithoutTouchingTheBinding) {
   ActorWorld at;
   AddManager(at);
-  at.world.person.Edit(act::kRebuild) = 1;
-  EXPECT_EQ(at.Find(StepKind::kPerson, act::kRebuild)->cost, 1);
-  at.Take(StepKind::kPerson, act::kRebuild);
+  at.world.person.Edit(Act::kRebuild) = 1;
+  EXPECT_EQ(at.Find(Act::kRebuild)->cost, 1);
+  at.Take(Act::kRebuild);
   const api::Configuration& now = *at.world.processes[0].configuration;
   EXPECT_TRUE(SameBinding(now, api::DefaultConfiguration()));
   EXPECT_NE(now.builder_revision, api::DefaultConfiguration().builder_revision);
@@ -88,22 +88,22 @@ TEST(AdministratorTest, ReplacesTheBuilderWithoutTouchingTheBinding) {
 TEST(AdministratorTest, RollsBackToTheFirstRelease) {
   ActorWorld at;
   AddManager(at);
-  at.world.person.Edit(act::kUpgrade) = 1;
-  at.world.person.Edit(act::kRollBack) = 1;
-  EXPECT_FALSE(at.Find(StepKind::kPerson, act::kRollBack).has_value()) << "it is the first";
-  at.Take(StepKind::kPerson, act::kUpgrade);
-  at.Take(StepKind::kPerson, act::kRollBack);
+  at.world.person.Edit(Act::kUpgrade) = 1;
+  at.world.person.Edit(Act::kRollBack) = 1;
+  EXPECT_FALSE(at.Find(Act::kRollBack).has_value()) << "it is the first";
+  at.Take(Act::kUpgrade);
+  at.Take(Act::kRollBack);
   EXPECT_EQ(*at.world.processes[0].configuration, api::DefaultConfiguration());
 }
 
 TEST(AdministratorTest, AReleaseThatIsRefusedNeverStartsAndTheOneInForceGoesOn) {
   ActorWorld at;
   AddManager(at);
-  at.world.person.Edit(act::kUpgrade) = 1;
-  WorldStep step = *at.Find(StepKind::kPerson, act::kUpgrade);
+  at.world.person.Edit(Act::kUpgrade) = 1;
+  WorldStep step = *at.Find(Act::kUpgrade);
   EXPECT_NE(ReleaseStarted(step), std::nullopt);
   RefuseRelease(step);
-  EXPECT_EQ(step.what, "refused-upgrade");
+  EXPECT_EQ(StepName(step), "refused-upgrade");
   EXPECT_EQ(ReleaseStarted(step), std::nullopt);
 
   const Process before = at.world.processes[0];
@@ -119,16 +119,16 @@ TEST(AdministratorTest, AReleaseThatIsRefusedNeverStartsAndTheOneInForceGoesOn) 
 TEST(AdministratorTest, StartsASecondManagerBesideTheFirstAndStopsTheFirstLater) {
   ActorWorld at;
   AddManager(at);
-  at.world.person.Edit(act::kOverlap) = 1;
-  at.Take(StepKind::kPerson, act::kOverlap);
+  at.world.person.Edit(Act::kOverlap) = 1;
+  at.Take(Act::kOverlap);
   ASSERT_EQ(at.world.processes.size(), 2u);
   EXPECT_TRUE(at.world.processes[0].running);
   EXPECT_EQ(at.world.processes[0].memory->leases.size(), 1u) << "the first remembers";
   EXPECT_TRUE(at.world.processes[1].memory->leases.empty());
   EXPECT_NE(at.world.processes[0].name, at.world.processes[1].name);
 
-  EXPECT_EQ(at.Find(StepKind::kPerson, act::kRetire)->cost, 0);
-  at.Take(StepKind::kPerson, act::kRetire);
+  EXPECT_EQ(at.Find(Act::kRetire)->cost, 0);
+  at.Take(Act::kRetire);
   EXPECT_FALSE(at.world.processes[0].running);
   EXPECT_TRUE(at.world.processes[0].work.empty());
   EXPECT_TRUE(at.world.processes[1].running);

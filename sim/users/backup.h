@@ -17,8 +17,8 @@ namespace sim {
 // Deletes the object and brings it back under another UID, and for those that had one with the
 // status it had. Returns it as stored. The key is of an Object that is stored.
 template <class Object>
-lifecycle::api::MessagePtr BringBack(const ApiServer& server, World& world,
-                                     const lifecycle::api::Key& key) {
+lifecycle::api::MessagePtr RestoreWithNewUid(const ApiServer& server, World& world,
+                                             const lifecycle::api::Key& key) {
   auto object = std::make_shared<Object>(world.Find(key)->object->As<Object>());
   if (object->metadata().finalizers_size() > 0) {
     // Whoever restores does not wait for a finalizer either.

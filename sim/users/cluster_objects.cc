@@ -11,16 +11,13 @@
 #include "lifecycle/api/core.pb.h"
 #include "lifecycle/api/migration.pb.h"
 #include "lifecycle/api/schema.pb.h"
+#include "sim/users/act_handler.h"
 
 namespace sim {
 
 namespace api = lifecycle::api;
 
 namespace {
-
-constexpr const char* kActs[] = {
-    act::kDeleteAccount, act::kRestoreAccount, act::kReplaceAccount, act::kAnnotateAccount,
-    act::kDeleteRuntime, act::kRestoreRuntime, act::kAddLimitRange,  act::kAddDefaultPriority};
 
 constexpr char kVolumeLimits[] = "volumes";
 constexpr char kUsualPriority[] = "usual";
@@ -72,14 +69,14 @@ void AddLimitRange(const ApiServer& server, World& world, const api::Key& key) {
   api::LimitRangeItem& item = *range->mutable_spec()->add_limits();
   item.set_type("PersistentVolumeClaim");
   (*item.mutable_max())["storage"] = "1Gi";
-  MustHold(Create(server, world, kPersonUser, std::move(range)));
+  CheckSucceeded(Create(server, world, kPersonUser, std::move(range)));
 }
 
 void AddDefaultPriority(const ApiServer& server, World& world, const api::Key& key) {
   auto usual = std::make_shared<api::PriorityClass>();
   usual->mutable_metadata()->set_name(key.name);
   usual->set_global_default(true);
-  MustHold(Create(server, world, kPersonUser, std::move(usual)));
+  CheckSucceeded(Create(server, world, kPersonUser, std::move(usual)));
 }
 
 void Make(const ApiServer& server, World& world, const api::Key& key) {
@@ -87,65 +84,59 @@ void Make(const ApiServer& server, World& world, const api::Key& key) {
     auto account = std::make_shared<api::ServiceAccount>();
     account->mutable_metadata()->set_namespace_(key.namespace_);
     account->mutable_metadata()->set_name(key.name);
-    return MustHold(Create(server, world, kPersonUser, std::move(account)));
+    return CheckSucceeded(Create(server, world, kPersonUser, std::move(account)));
   }
   auto runtime = std::make_shared<api::RuntimeClass>();
   runtime->mutable_metadata()->set_name(key.name);
   runtime->set_handler(kRuntimeHandler);
-  MustHold(Create(server, world, kPersonUser, std::move(runtime)));
+  CheckSucceeded(Create(server, world, kPersonUser, std::move(runtime)));
 }
 
 void Annotate(const ApiServer& server, World& world, const api::Key& key) {
   auto account =
       std::make_shared<api::ServiceAccount>(world.Find(key)->object->As<api::ServiceAccount>());
   (*account->mutable_metadata()->mutable_annotations())[kNote] = kSomething;
-  MustHold(Update(server, world, kPersonUser, std::move(account), api::Subresource::kMain));
+  CheckSucceeded(Update(server, world, kPersonUser, std::move(account), api::Subresource::kMain));
 }
 
 }  // namespace
 
-bool IsClusterAct(absl::string_view what) {
-  return std::any_of(std::begin(kActs), std::end(kActs),
-                     [what](const char* known) { return what == known; });
-}
-
 void OfferClusterActs(const World& world, std::vector<WorldStep>& steps) {
-  const auto offer_of = [&](const api::Key& key, const char* what, int32_t cost) {
-    if (PersonHasLeft(world, what, key) == 0) return;
-    OfferStep(steps, {.kind = StepKind::kPerson, .what = what, .target = key, .cost = cost},
-              absl::StrCat(what, " ", api::ShortName(key)));
+  const auto offer_of = [&](const api::Key& key, Act act, int32_t cost) {
+    if (world.person.Left(act, key) == 0) return;
+    OfferAct(steps, act, key, cost);
   };
   for (const api::Key& key : UnnamedObjects(world)) {
     if (world.Find(key) != nullptr) continue;
     const bool range = key.kind == api::Kind::kLimitRange;
-    offer_of(key, range ? act::kAddLimitRange : act::kAddDefaultPriority, 1);
+    offer_of(key, range ? Act::kAddLimitRange : Act::kAddDefaultPriorityClass, 1);
   }
   for (const api::Key& key : NamedObjects(world)) {
-    const auto offer = [&](const char* what, int32_t cost) { offer_of(key, what, cost); };
+    const auto offer = [&](Act act, int32_t cost) { offer_of(key, act, cost); };
     const Entry* const entry = world.Find(key);
     if (key.kind == api::Kind::kRuntimeClass) {
-      entry != nullptr ? offer(act::kDeleteRuntime, 1) : offer(act::kRestoreRuntime, 0);
+      entry != nullptr ? offer(Act::kDeleteRuntimeClass, 1) : offer(Act::kRestoreRuntimeClass, 0);
       continue;
     }
     if (entry == nullptr) {
-      offer(act::kRestoreAccount, 0);
+      offer(Act::kRestoreServiceAccount, 0);
       continue;
     }
-    offer(act::kDeleteAccount, 1);
-    offer(act::kReplaceAccount, 1);
+    offer(Act::kDeleteServiceAccount, 1);
+    offer(Act::kReplaceServiceAccount, 1);
     if (api::MetaOf(*entry->object->message).annotations().count(kNote) == 0) {
-      offer(act::kAnnotateAccount, 1);
+      offer(Act::kAnnotateServiceAccount, 1);
     }
   }
 }
 
 void TakeClusterAct(const ApiServer& server, World& world, const WorldStep& step) {
-  if (step.what == act::kAnnotateAccount) return Annotate(server, world, step.target);
-  if (step.what == act::kAddLimitRange) return AddLimitRange(server, world, step.target);
-  if (step.what == act::kAddDefaultPriority) return AddDefaultPriority(server, world, step.target);
+  if (step.Is(Act::kAnnotateServiceAccount)) return Annotate(server, world, step.target);
+  if (step.Is(Act::kAddLimitRange)) return AddLimitRange(server, world, step.target);
+  if (step.Is(Act::kAddDefaultPriorityClass)) return AddDefaultPriority(server, world, step.target);
   if (world.Find(step.target) != nullptr) {
-    MustHold(Delete(server, world, kPersonUser, step.target));
-    if (step.what != act::kReplaceAccount) return;
+    CheckSucceeded(Delete(server, world, kPersonUser, step.target));
+    if (!step.Is(Act::kReplaceServiceAccount)) return;
   }
   Make(server, world, step.target);
 }

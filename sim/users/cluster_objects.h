@@ -18,28 +18,8 @@
 
 namespace sim {
 
-namespace act {
-// The account goes, or comes back.
-inline constexpr char kDeleteAccount[] = "delete-service-account";
-inline constexpr char kRestoreAccount[] = "restore-service-account";
-// It is deleted and made anew at once.
-inline constexpr char kReplaceAccount[] = "replace-service-account";
-// Somebody writes on it: it has another version, and is the same otherwise.
-inline constexpr char kAnnotateAccount[] = "annotate-service-account";
-// The class goes, or comes back.
-inline constexpr char kDeleteRuntime[] = "delete-runtime-class";
-inline constexpr char kRestoreRuntime[] = "restore-runtime-class";
-// A limit range comes into a resource's namespace. It limits volumes, so that it asks nothing of a
-// Pod; a snapshot binds it all the same.
-inline constexpr char kAddLimitRange[] = "add-limit-range";
-// A class becomes that of every Pod that names none.
-inline constexpr char kAddDefaultPriority[] = "add-default-priority-class";
-}  // namespace act
-
 // What every runtime class of a world runs Pods with.
 inline constexpr char kRuntimeHandler[] = "runsc";
-
-bool IsClusterAct(absl::string_view what);
 
 // Offers and takes kPerson of these acts. The target is the account, the class or the limit range.
 void OfferClusterActs(const World& world, std::vector<WorldStep>& steps);

@@ -39,19 +39,19 @@ struct Cluster : ActorWorld {
     resource->mutable_spec()->mutable_execution()->set_runtime_class_name("sandboxed");
     Add(resource);
   }
-  int Offers(const char* what) {
-    world.person.Edit(what) = 1;
+  int Offers(Act act) {
+    world.person.Edit(act) = 1;
     int count = 0;
-    for (const WorldStep& step : Offer()) count += step.what == what ? 1 : 0;
+    for (const WorldStep& step : Offer()) count += step.Is(act) ? 1 : 0;
     return count;
   }
-  int32_t Cost(const char* what) {
-    world.person.Edit(what) = 1;
-    return Find(StepKind::kPerson, what)->cost;
+  int32_t Cost(Act act) {
+    world.person.Edit(act) = 1;
+    return Find(act)->cost;
   }
-  void Do(const char* what) {
-    world.person.Edit(what) = 1;
-    Take(StepKind::kPerson, what);
+  void Do(Act act) {
+    world.person.Edit(act) = 1;
+    Take(act);
   }
   const api::ServiceAccount* Account() const {
     return world.Get<api::ServiceAccount>("test", "runner");
@@ -72,25 +72,25 @@ struct Cluster : ActorWorld {
 
 TEST(ClusterObjectsTest, WhatSeveralResourcesNameIsOfferedOnce) {
   Cluster cluster;
-  EXPECT_EQ(cluster.Offers(act::kDeleteAccount), 1);
-  EXPECT_EQ(cluster.Offers(act::kReplaceAccount), 1);
-  EXPECT_EQ(cluster.Offers(act::kAnnotateAccount), 1);
-  EXPECT_EQ(cluster.Offers(act::kDeleteRuntime), 1);
-  EXPECT_EQ(cluster.Offers(act::kRestoreAccount), 0);
-  EXPECT_EQ(cluster.Offers(act::kRestoreRuntime), 0);
+  EXPECT_EQ(cluster.Offers(Act::kDeleteServiceAccount), 1);
+  EXPECT_EQ(cluster.Offers(Act::kReplaceServiceAccount), 1);
+  EXPECT_EQ(cluster.Offers(Act::kAnnotateServiceAccount), 1);
+  EXPECT_EQ(cluster.Offers(Act::kDeleteRuntimeClass), 1);
+  EXPECT_EQ(cluster.Offers(Act::kRestoreServiceAccount), 0);
+  EXPECT_EQ(cluster.Offers(Act::kRestoreRuntimeClass), 0);
 }
 
 TEST(ClusterObjectsTest, TakingAwayIsADisturbanceAndBringingBackIsHelp) {
   Cluster cluster;
-  EXPECT_EQ(cluster.Cost(act::kDeleteAccount), 1);
-  EXPECT_EQ(cluster.Cost(act::kReplaceAccount), 1);
-  EXPECT_EQ(cluster.Cost(act::kAnnotateAccount), 1);
-  EXPECT_EQ(cluster.Cost(act::kDeleteRuntime), 1);
-  cluster.Do(act::kDeleteAccount);
-  cluster.Do(act::kDeleteRuntime);
-  EXPECT_EQ(cluster.Offers(act::kDeleteAccount), 0);
-  EXPECT_EQ(cluster.Cost(act::kRestoreAccount), 0);
-  EXPECT_EQ(cluster.Cost(act::kRestoreRuntime), 0);
+  EXPECT_EQ(cluster.Cost(Act::kDeleteServiceAccount), 1);
+  EXPECT_EQ(cluster.Cost(Act::kReplaceServiceAccount), 1);
+  EXPECT_EQ(cluster.Cost(Act::kAnnotateServiceAccount), 1);
+  EXPECT_EQ(cluster.Cost(Act::kDeleteRuntimeClass), 1);
+  cluster.Do(Act::kDeleteServiceAccount);
+  cluster.Do(Act::kDeleteRuntimeClass);
+  EXPECT_EQ(cluster.Offers(Act::kDeleteServiceAccount), 0);
+  EXPECT_EQ(cluster.Cost(Act::kRestoreServiceAccount), 0);
+  EXPECT_EQ(cluster.Cost(Act::kRestoreRuntimeClass), 0);
 }
 
 TEST(ClusterObjectsTest, WhatComesBackIsAnotherObjectOfTheSameName) {
@@ -99,11 +99,11 @@ TEST(ClusterObjectsTest, WhatComesBackIsAnotherObjectOfTheSameName) {
     cluster.BindAccount();
     const std::string before = cluster.Account()->metadata().uid();
     if (at_once) {
-      cluster.Do(act::kReplaceAccount);
+      cluster.Do(Act::kReplaceServiceAccount);
     } else {
-      cluster.Do(act::kDeleteAccount);
+      cluster.Do(Act::kDeleteServiceAccount);
       EXPECT_EQ(cluster.Account(), nullptr);
-      cluster.Do(act::kRestoreAccount);
+      cluster.Do(Act::kRestoreServiceAccount);
     }
     ASSERT_NE(cluster.Account(), nullptr);
     EXPECT_NE(cluster.Account()->metadata().uid(), before);
@@ -112,9 +112,9 @@ TEST(ClusterObjectsTest, WhatComesBackIsAnotherObjectOfTheSameName) {
 
 TEST(ClusterObjectsTest, ARuntimeClassComesBackWithItsHandler) {
   Cluster cluster;
-  cluster.Do(act::kDeleteRuntime);
+  cluster.Do(Act::kDeleteRuntimeClass);
   EXPECT_EQ(cluster.Runtime(), nullptr);
-  cluster.Do(act::kRestoreRuntime);
+  cluster.Do(Act::kRestoreRuntimeClass);
   ASSERT_NE(cluster.Runtime(), nullptr);
   EXPECT_EQ(cluster.Runtime()->handler(), kRuntimeHandler);
 }
@@ -124,32 +124,32 @@ TEST(ClusterObjectsTest, WhoeverWritesOnAnAccountMovesItsVersionForGoodAndNothin
   const api::Key key{api::Kind::kServiceAccount, "test", "runner"};
   const std::string uid = cluster.Account()->metadata().uid();
   const api::Version before = cluster.world.Find(key)->version;
-  cluster.Do(act::kAnnotateAccount);
+  cluster.Do(Act::kAnnotateServiceAccount);
   EXPECT_EQ(cluster.world.Find(key)->version, before + 1);
   EXPECT_EQ(cluster.Account()->metadata().uid(), uid);
-  EXPECT_EQ(cluster.Offers(act::kAnnotateAccount), 0);
+  EXPECT_EQ(cluster.Offers(Act::kAnnotateServiceAccount), 0);
 }
 
 TEST(ClusterObjectsTest, ALimitRangeComesIntoEachNamespaceOnce) {
   Cluster cluster;
-  EXPECT_EQ(cluster.Offers(act::kAddLimitRange), 1) << "both resources stand in one namespace";
-  EXPECT_EQ(cluster.Cost(act::kAddLimitRange), 1);
-  cluster.Do(act::kAddLimitRange);
+  EXPECT_EQ(cluster.Offers(Act::kAddLimitRange), 1) << "both resources stand in one namespace";
+  EXPECT_EQ(cluster.Cost(Act::kAddLimitRange), 1);
+  cluster.Do(Act::kAddLimitRange);
   const auto* range = cluster.world.Get<api::LimitRange>("test", "volumes");
   ASSERT_NE(range, nullptr);
   ASSERT_EQ(range->spec().limits_size(), 1);
   EXPECT_EQ(range->spec().limits(0).type(), "PersistentVolumeClaim") << "it asks nothing of a Pod";
-  EXPECT_EQ(cluster.Offers(act::kAddLimitRange), 0);
+  EXPECT_EQ(cluster.Offers(Act::kAddLimitRange), 0);
 }
 
 TEST(ClusterObjectsTest, AClassOfEveryPodComesWhereSomebodyNamesNone) {
   Cluster cluster;
-  EXPECT_EQ(cluster.Offers(act::kAddDefaultPriority), 1);
-  cluster.Do(act::kAddDefaultPriority);
+  EXPECT_EQ(cluster.Offers(Act::kAddDefaultPriorityClass), 1);
+  cluster.Do(Act::kAddDefaultPriorityClass);
   const auto* usual = cluster.world.Get<api::PriorityClass>("", "usual");
   ASSERT_NE(usual, nullptr);
   EXPECT_TRUE(usual->global_default());
-  EXPECT_EQ(cluster.Offers(act::kAddDefaultPriority), 0);
+  EXPECT_EQ(cluster.Offers(Act::kAddDefaultPriorityClass), 0);
 }
 
 }  // namespace

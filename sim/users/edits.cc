@@ -18,6 +18,7 @@
 #include "lifecycle/api/schema.pb.h"
 #include "sim/kube/kubelet.h"
 #include "sim/ptah/database.h"
+#include "sim/users/act_handler.h"
 #include "sim/users/administrator.h"
 #include "sim/users/backup.h"
 
@@ -108,7 +109,7 @@ void MovePolicy(const ApiServer& server, World& world, const Entry& entry) {
   auto policy = std::make_shared<api::ConfigMap>(
       world.Find(PolicyKeyOf(entry))->object->As<api::ConfigMap>());
   for (auto& [name, text] : *policy->mutable_data()) absl::StrAppend(&text, "\nrequire: more");
-  MustHold(Update(server, world, kPersonUser, std::move(policy), api::Subresource::kMain));
+  CheckSucceeded(Update(server, world, kPersonUser, std::move(policy), api::Subresource::kMain));
 }
 
 void RecreatePolicy(const ApiServer& server, World& world, const Entry& entry) {
@@ -117,7 +118,7 @@ void RecreatePolicy(const ApiServer& server, World& world, const Entry& entry) {
   policy->mutable_metadata()->clear_uid();
   policy->mutable_metadata()->clear_generation();
   Delete(server, world, kPersonUser, key);
-  MustHold(Create(server, world, kPersonUser, std::move(policy)));
+  CheckSucceeded(Create(server, world, kPersonUser, std::move(policy)));
 }
 
 constexpr char kPolicyText[] = "require: signature";
@@ -128,7 +129,7 @@ void RestorePolicy(const ApiServer& server, World& world, const Entry& entry) {
   policy->mutable_metadata()->set_namespace_(key.namespace_);
   policy->mutable_metadata()->set_name(key.name);
   (*policy->mutable_data())[PlacesOf(entry).policy.key()] = kPolicyText;
-  MustHold(Create(server, world, kPersonUser, std::move(policy)));
+  CheckSucceeded(Create(server, world, kPersonUser, std::move(policy)));
 }
 
 api::Key RealmKeyOf(const Entry& entry) {
@@ -223,7 +224,7 @@ void Install(const ApiServer& server, World& world, const Entry& entry, absl::st
 bool IsNever(const std::string& policy) { return policy == api::apply_policy::kNever; }
 
 // Whether the resource shows, at rest, that its policy is what it waits for.
-bool HoldsBack(const Entry& entry) {
+bool IsBlockedByPolicy(const Entry& entry) {
   if (!ClaimOf(entry).type().empty()) return false;
   if (entry.object->key.kind == api::Kind::kPtahMigration) {
     const api::PtahMigration& migration = entry.object->As<api::PtahMigration>();
@@ -398,7 +399,7 @@ void Tamper(const ApiServer& server, World& world, const Entry& entry) {
 
 // What an annotation still says of an account, the backup has not settled: it is open again, and
 // the restored object's. Accounts of which nothing is left were lost with the status.
-void SortAccounts(World& world, const api::Key& key, const std::string& old_uid) {
+void UpdateAccountsAfterRestore(World& world, const api::Key& key, const std::string& old_uid) {
   const api::ObjectMeta& meta = api::MetaOf(*world.Find(key)->object->message);
   const auto copy = meta.annotations().find(api::annotation::kUnresolvedRun);
   const std::string copied = copy == meta.annotations().end() ? "" : copy->second;
@@ -419,14 +420,14 @@ template <class Resource>
 void RestoreWithoutStatus(const ApiServer& server, World& world, const WorldStep& step) {
   const Resource& before = world.Find(step.target)->object->As<Resource>();
   const std::string old_uid = before.metadata().uid();
-  if (step.what == act::kRestore) {
-    BringBack<Resource>(server, world, step.target);
+  if (step.Is(Act::kRestoreWithoutStatus)) {
+    RestoreWithNewUid<Resource>(server, world, step.target);
   } else {
     auto next = std::make_shared<Resource>(before);
     next->clear_status();
     RestoreStatus(server, world, std::move(next));
   }
-  SortAccounts(world, step.target, old_uid);
+  UpdateAccountsAfterRestore(world, step.target, old_uid);
 }
 
 template <class Record>
@@ -447,7 +448,7 @@ void RestoreNewer(const ApiServer& server, World& world, const Entry& entry) {
   const bool rewritten = status->has_pending_observation() || status->has_plan();
   const std::string uid = next->metadata().uid();
   RestoreStatus(server, world, std::move(next));
-  world.person.Edit(act::kUpgradeState) = 1;
+  world.person.Edit(Act::kUpgradeState) = 1;
   if (!rewritten) return;
   std::vector<std::string> of_it;
   for (const auto& [id, operation] : world.truth.operations) {
@@ -478,21 +479,21 @@ class EditOffers {
         return true;
       });
     }
-    if (PersonHasLeft(world_, act::kTamperStatus) > 0) {
+    if (world_.person.Left(Act::kTamperStatus) > 0) {
       for (const api::Kind kind : kDecisions) {
         ForEachOfKind(world_, kind, [this](const Entry& entry) {
-          if (IsMarked(entry)) Add(act::kTamperStatus, entry.object->key, 1);
+          if (IsMarked(entry)) Add(Act::kTamperStatus, entry.object->key, 1);
           return true;
         });
       }
     }
     OfferLeases();
     OfferLostPods();
-    if (PersonHasLeft(world_, act::kDeleteJob) > 0) {
+    if (world_.person.Left(Act::kDeleteJob) > 0) {
       ForEachOfKind(world_, api::Kind::kJob, [this](const Entry& entry) {
         const api::Job& job = entry.object->As<api::Job>();
         if (!IsFinished(job, nullptr) && job.metadata().deletion_timestamp_ms() == 0) {
-          Add(act::kDeleteJob, entry.object->key, 1);
+          Add(Act::kDeleteJob, entry.object->key, 1);
         }
         return true;
       });
@@ -502,11 +503,11 @@ class EditOffers {
  private:
   void OfferLeases() {
     ForEachOfKind(world_, api::Kind::kLease, [this](const Entry& entry) {
-      Offer(act::kDeleteLease, entry.object->key, 1);
+      Offer(Act::kDeleteLease, entry.object->key, 1);
       const api::LeaseSpec& spec = entry.object->As<api::Lease>().spec();
       if (spec.holder_identity().empty()) return true;
-      if (spec.lease_duration_seconds() != 0) Offer(act::kBlankLease, entry.object->key, 1);
-      if (!SomethingMayWrite()) Offer(act::kEmptyLease, entry.object->key, 1);
+      if (spec.lease_duration_seconds() != 0) Offer(Act::kBlankLease, entry.object->key, 1);
+      if (!SomethingMayWrite()) Offer(Act::kEmptyLease, entry.object->key, 1);
       return true;
     });
   }
@@ -516,13 +517,10 @@ class EditOffers {
     for (const Cow<PodRun>& run : world_.runs) {
       const api::Key key{api::Kind::kPod, run->namespace_, run->pod_name};
       if (run->lost_at_ms == 0 || world_.Find(key) == nullptr) continue;
-      if (PersonHasLeft(world_, act::kForceDeletePod, key) == 0) continue;
+      if (world_.person.Left(Act::kForceDeletePod, key) == 0) continue;
       OfferStep(steps_,
-                {.kind = StepKind::kPerson,
-                 .what = act::kForceDeletePod,
-                 .target = key,
-                 .may_be_delayed = true},
-                absl::StrCat(act::kForceDeletePod, " ", api::ShortName(key)));
+                {.action = UserStep{Act::kForceDeletePod}, .target = key, .may_be_delayed = true},
+                absl::StrCat(ActName(Act::kForceDeletePod), " ", api::ShortName(key)));
     }
   }
 
@@ -538,66 +536,66 @@ class EditOffers {
     const api::Key& key = entry.object->key;
     if (parts.meta.deletion_timestamp_ms() == 0) {
       // To step back from a contested realm is what a person is asked to do.
-      if (!parts.suspended) Offer(act::kSuspend, key, parts.contested ? 0 : 1);
-      if (parts.suspended) Offer(act::kResume, key, 0);
-      if (HoldsBack(entry)) Offer(act::kPermit, key, 0);
-      if (!parts.target.shared_realm()) Offer(act::kShare, key, parts.contested ? 0 : 1);
-      Offer(act::kEditSpec, key, 1);
-      Offer(act::kEditAsAnother, key, 1);
-      Offer(act::kEditReference, key, 1);
-      if (OtherDatabase(world_) >= 0 && !IsPointedAway(parts)) Offer(act::kEditUrl, key, 1);
-      if (!parts.target.coordination_key().empty()) Offer(act::kEditKey, key, 1);
-      if (key.kind == api::Kind::kPtahMigration) Offer(act::kForgeAuthor, key, 1);
-      Offer(act::kDelete, key, 1);
-      Offer(act::kRestore, key, 1);
-      Offer(act::kDropStatus, key, 1);
+      if (!parts.suspended) Offer(Act::kSuspend, key, parts.contested ? 0 : 1);
+      if (parts.suspended) Offer(Act::kResume, key, 0);
+      if (IsBlockedByPolicy(entry)) Offer(Act::kPermit, key, 0);
+      if (!parts.target.shared_realm()) Offer(Act::kShare, key, parts.contested ? 0 : 1);
+      Offer(Act::kEditSpec, key, 1);
+      Offer(Act::kEditAsAnother, key, 1);
+      Offer(Act::kEditReference, key, 1);
+      if (OtherDatabase(world_) >= 0 && !IsPointedAway(parts)) Offer(Act::kEditUrl, key, 1);
+      if (!parts.target.coordination_key().empty()) Offer(Act::kEditKey, key, 1);
+      if (key.kind == api::Kind::kPtahMigration) Offer(Act::kForgeAuthor, key, 1);
+      Offer(Act::kDelete, key, 1);
+      Offer(Act::kRestoreWithoutStatus, key, 1);
+      Offer(Act::kDropStatus, key, 1);
     }
     if (world_.Find(PolicyKeyOf(entry)) != nullptr) {
-      Offer(act::kMovePolicy, key, 1);
-      Offer(act::kRecreatePolicy, key, 1);
-      Offer(act::kDeletePolicy, key, 1);
+      Offer(Act::kMovePolicy, key, 1);
+      Offer(Act::kRecreatePolicy, key, 1);
+      Offer(Act::kDeletePolicy, key, 1);
     } else {
-      Offer(act::kRestorePolicy, key, 0);
+      Offer(Act::kRestorePolicy, key, 0);
     }
-    Offer(act::kPushTag, key, 1);
-    Offer(act::kSign, key, 0);
-    Offer(act::kStopInjection, key, 0);
-    if (DatabaseThatMayDrift(world_, entry) >= 0) Offer(act::kDrift, key, 1);
+    Offer(Act::kPushTag, key, 1);
+    Offer(Act::kSign, key, 0);
+    Offer(Act::kStopInjection, key, 0);
+    if (DatabaseThatMayDrift(world_, entry) >= 0) Offer(Act::kDrift, key, 1);
     if (world_.Find(RealmKeyOf(entry)) != nullptr) {
-      if (IsGranted(world_, entry)) Offer(act::kWithdrawGrant, key, 1);
-      if (!IsGranted(world_, entry)) Offer(act::kGrant, key, 0);
+      if (IsGranted(world_, entry)) Offer(Act::kWithdrawGrant, key, 1);
+      if (!IsGranted(world_, entry)) Offer(Act::kGrant, key, 0);
     } else if (parts.target.has_realm_ref()) {
-      Offer(act::kGrant, key, 0);
+      Offer(Act::kGrant, key, 0);
     }
-    if (parts.has_record) Offer(act::kTamperStatus, key, 1);
-    if (HasVersionedRecord(entry)) Offer(act::kRestoreNewer, key, 1);
+    if (parts.has_record) Offer(Act::kTamperStatus, key, 1);
+    if (HasVersionedRecord(entry)) Offer(Act::kRestoreNewer, key, 1);
     if (const std::string* copy = CopyOf(entry)) {
       // Nobody but a person can remove what nobody can read.
-      Offer(act::kDropCopy, key, *copy == kGarbled ? 0 : 1);
-      if (*copy != kGarbled) Offer(act::kGarbleCopy, key, 1);
+      Offer(Act::kDropCopy, key, *copy == kGarbled ? 0 : 1);
+      if (*copy != kGarbled) Offer(Act::kGarbleCopy, key, 1);
     } else if (key.kind == api::Kind::kPtahMigration) {
-      Offer(act::kRestoreCopy, key, 1);
+      Offer(Act::kRestoreCopy, key, 1);
     }
-    if (key.kind == api::Kind::kPtahSchema) Offer(act::kMisspellExclude, key, 1);
-    Offer(act::kMisspellEngine, key, 1);
+    if (key.kind == api::Kind::kPtahSchema) Offer(Act::kMisspellExclude, key, 1);
+    Offer(Act::kMisspellEngine, key, 1);
     if (key.kind == api::Kind::kPtahMigration) OfferArtifacts(entry);
     if (HasBadExclude(entry) || parts.target.engine() == kBadEngine ||
         ArtifactInstalled(entry) != Artifact::kFirst) {
-      Offer(act::kCorrectSpec, key, 0);
+      Offer(Act::kCorrectSpec, key, 0);
     }
-    if (OtherDatabase(world_) >= 0) Offer(act::kRepoint, key, IsPointedAway(parts) ? 0 : 1);
+    if (OtherDatabase(world_) >= 0) Offer(Act::kRepoint, key, IsPointedAway(parts) ? 0 : 1);
     if (const std::optional<api::Key> projection = ProjectionKeyOf(world_, entry)) {
-      const Entry* standing = world_.Find(*projection);
-      if (standing == nullptr) Offer(act::kOccupyProjection, key, 1);
-      if (standing != nullptr && IsForeign(*standing)) Offer(act::kFreeProjection, key, 0);
+      const Entry* existing = world_.Find(*projection);
+      if (existing == nullptr) Offer(Act::kOccupyProjection, key, 1);
+      if (existing != nullptr && IsForeign(*existing)) Offer(Act::kFreeProjection, key, 0);
     }
   }
 
   void OfferArtifacts(const Entry& entry) {
     if (ArtifactInstalled(entry) != Artifact::kFirst) return;
     const api::Key& key = entry.object->key;
-    if (ArePast(Artifact::kWithoutLast, world_)) Offer(act::kInstallOlder, key, 1);
-    if (ArePast(Artifact::kFirstRewritten, world_)) Offer(act::kInstallRewritten, key, 1);
+    if (ArePast(Artifact::kWithoutLast, world_)) Offer(Act::kInstallOlder, key, 1);
+    if (ArePast(Artifact::kFirstRewritten, world_)) Offer(Act::kInstallRewritten, key, 1);
   }
 
   // The first database is the one that the resource's URL opened when the run began.
@@ -605,20 +603,17 @@ class EditOffers {
     return world_.truth.databases[0]->secret != parts.target.url_from().name();
   }
 
-  void Offer(const char* what, const api::Key& key, int32_t cost) {
-    if (PersonHasLeft(world_, what, key) > 0) Add(what, key, cost);
+  void Offer(Act act, const api::Key& key, int32_t cost) {
+    if (world_.person.Left(act, key) > 0) Add(act, key, cost);
   }
-  void Add(const char* what, const api::Key& key, int32_t cost) {
-    OfferStep(steps_, {.kind = StepKind::kPerson, .what = what, .target = key, .cost = cost},
-              absl::StrCat(what, " ", api::ShortName(key)));
-  }
+  void Add(Act act, const api::Key& key, int32_t cost) { OfferAct(steps_, act, key, cost); }
 
   const World& world_;
   std::vector<WorldStep>& steps_;
 };
 
 // Whether a pass over the operation's resource was left standing: it may still create its Job.
-bool APassStandsFor(const World& world, const OperationTruth& operation) {
+bool HasPausedPass(const World& world, const OperationTruth& operation) {
   return operation.mutating && operation.open &&
          std::any_of(world.processes.begin(), world.processes.end(), [&](const Process& process) {
            return std::any_of(process.work.begin(), process.work.end(), [&](const Work& work) {
@@ -634,7 +629,7 @@ void NoteTakenLease(World& world, const api::Lease& before, const std::string& h
   if (holder == holder_after) return;
   for (const auto& [id, operation] : world.truth.operations) {
     if (operation.holder == holder &&
-        (CanRun(world, operation) || APassStandsFor(world, operation))) {
+        (CanRun(world, operation) || HasPausedPass(world, operation))) {
       world.truth.exclusion_ended = true;
     }
   }
@@ -645,7 +640,7 @@ void ChangeLease(const ApiServer& server, World& world, const Entry& entry, Chan
   auto lease = std::make_shared<api::Lease>(entry.object->As<api::Lease>());
   change(*lease->mutable_spec());
   NoteTakenLease(world, entry.object->As<api::Lease>(), lease->spec().holder_identity());
-  MustHold(Update(server, world, kPersonUser, std::move(lease), api::Subresource::kMain));
+  CheckSucceeded(Update(server, world, kPersonUser, std::move(lease), api::Subresource::kMain));
 }
 
 void Repoint(World& world) {
@@ -656,15 +651,15 @@ void Repoint(World& world) {
 }
 
 template <class Change>
-void EditTarget(const Taking& at, Change change) {
+void EditTarget(const ActContext& at, Change change) {
   EditSpec(at.server, at.world, at.entry, [&](auto& spec) { change(*spec.mutable_target()); });
 }
 
-void SetSuspended(const Taking& at, bool suspended) {
+void SetSuspended(const ActContext& at, bool suspended) {
   EditSpec(at.server, at.world, at.entry, [&](auto& spec) { spec.set_suspend(suspended); });
 }
 
-void RaiseLockTimeout(const Taking& at, const char* user) {
+void RaiseLockTimeout(const ActContext& at, const char* user) {
   EditSpec(
       at.server, at.world, at.entry,
       [](auto& spec) {
@@ -674,7 +669,7 @@ void RaiseLockTimeout(const Taking& at, const char* user) {
       user);
 }
 
-void Correct(const Taking& at) {
+void Correct(const ActContext& at) {
   if (HasBadExclude(at.entry)) return SetBadExclude(at.server, at.world, at.entry, false);
   if (ArtifactInstalled(at.entry) != Artifact::kFirst) {
     return Install(at.server, at.world, at.entry, kTagFirst);
@@ -682,9 +677,11 @@ void Correct(const Taking& at) {
   EditTarget(at, [](api::TargetSpec& target) { target.set_engine(kGoodEngine); });
 }
 
-void DeleteTarget(const Taking& at) { Delete(at.server, at.world, kPersonUser, at.step.target); }
+void DeleteTarget(const ActContext& at) {
+  Delete(at.server, at.world, kPersonUser, at.step.target);
+}
 
-void RestoreResource(const Taking& at) {
+void RestoreResource(const ActContext& at) {
   if (at.step.target.kind == api::Kind::kPtahSchema) {
     return RestoreWithoutStatus<api::PtahSchema>(at.server, at.world, at.step);
   }
@@ -692,105 +689,110 @@ void RestoreResource(const Taking& at) {
 }
 
 // That it was done is all there is to it.
-void Nothing(const Taking&) {}
+void Nothing(const ActContext&) {}
 
-constexpr Act kEdits[] = {
-    {act::kSuspend, [](const Taking& at) { SetSuspended(at, true); }},
-    {act::kResume, [](const Taking& at) { SetSuspended(at, false); }},
-    {act::kShare,
-     [](const Taking& at) {
+constexpr ActHandler kEdits[] = {
+    {Act::kSuspend, [](const ActContext& at) { SetSuspended(at, true); }},
+    {Act::kResume, [](const ActContext& at) { SetSuspended(at, false); }},
+    {Act::kShare,
+     [](const ActContext& at) {
        EditTarget(at, [](api::TargetSpec& target) { target.set_shared_realm(true); });
      }},
-    {act::kEditSpec, [](const Taking& at) { RaiseLockTimeout(at, kPersonUser); }},
-    {act::kEditAsAnother, [](const Taking& at) { RaiseLockTimeout(at, kOtherPersonUser); }},
-    {act::kEditReference, [](const Taking& at) { EditReference(at.server, at.world, at.entry); }},
-    {act::kEditUrl,
-     [](const Taking& at) {
+    {Act::kEditSpec, [](const ActContext& at) { RaiseLockTimeout(at, kPersonUser); }},
+    {Act::kEditAsAnother, [](const ActContext& at) { RaiseLockTimeout(at, kOtherPersonUser); }},
+    {Act::kEditReference,
+     [](const ActContext& at) { EditReference(at.server, at.world, at.entry); }},
+    {Act::kEditUrl,
+     [](const ActContext& at) {
        const std::string& secret = at.world.truth.databases[OtherDatabase(at.world)]->secret;
        EditTarget(at,
                   [&](api::TargetSpec& target) { target.mutable_url_from()->set_name(secret); });
      }},
-    {act::kEditKey,
-     [](const Taking& at) {
+    {Act::kEditKey,
+     [](const ActContext& at) {
        EditTarget(at, [](api::TargetSpec& target) {
          target.mutable_coordination_key()->append("-moved");
        });
      }},
-    {act::kForgeAuthor,
-     [](const Taking& at) {
+    {Act::kForgeAuthor,
+     [](const ActContext& at) {
        ChangeObject<api::PtahMigration>(
            at.server, at.world, at.entry, [](api::PtahMigration& next) {
              (*next.mutable_metadata()->mutable_annotations())[api::kSpecAuthor] = kSomething;
            });
      }},
-    {act::kMisspellExclude,
-     [](const Taking& at) { SetBadExclude(at.server, at.world, at.entry, true); }},
-    {act::kMisspellEngine,
-     [](const Taking& at) {
+    {Act::kMisspellExclude,
+     [](const ActContext& at) { SetBadExclude(at.server, at.world, at.entry, true); }},
+    {Act::kMisspellEngine,
+     [](const ActContext& at) {
        EditTarget(at, [](api::TargetSpec& target) { target.set_engine(kBadEngine); });
      }},
-    {act::kCorrectSpec, Correct},
-    {act::kInstallOlder,
-     [](const Taking& at) { Install(at.server, at.world, at.entry, kTagWithoutLast); }},
-    {act::kInstallRewritten,
-     [](const Taking& at) { Install(at.server, at.world, at.entry, kTagFirstRewritten); }},
-    {act::kOccupyProjection,
-     [](const Taking& at) {
+    {Act::kCorrectSpec, Correct},
+    {Act::kInstallOlder,
+     [](const ActContext& at) { Install(at.server, at.world, at.entry, kTagWithoutLast); }},
+    {Act::kInstallRewritten,
+     [](const ActContext& at) { Install(at.server, at.world, at.entry, kTagFirstRewritten); }},
+    {Act::kOccupyProjection,
+     [](const ActContext& at) {
        OccupyProjection(at.server, at.world, *ProjectionKeyOf(at.world, at.entry));
      }},
-    {act::kFreeProjection,
-     [](const Taking& at) {
+    {Act::kFreeProjection,
+     [](const ActContext& at) {
        Delete(at.server, at.world, kPersonUser, *ProjectionKeyOf(at.world, at.entry));
      }},
-    {act::kDropCopy, [](const Taking& at) { ChangeCopy(at.server, at.world, at.entry, nullptr); }},
-    {act::kGarbleCopy,
-     [](const Taking& at) { ChangeCopy(at.server, at.world, at.entry, kGarbled); }},
-    {act::kRestoreCopy,
-     [](const Taking& at) {
+    {Act::kDropCopy,
+     [](const ActContext& at) { ChangeCopy(at.server, at.world, at.entry, nullptr); }},
+    {Act::kGarbleCopy,
+     [](const ActContext& at) { ChangeCopy(at.server, at.world, at.entry, kGarbled); }},
+    {Act::kRestoreCopy,
+     [](const ActContext& at) {
        ChangeCopy(at.server, at.world, at.entry, CopyOfAnotherRun(at.world, at.entry).c_str());
      }},
-    {act::kDelete, DeleteTarget},
-    {act::kDeleteJob, DeleteTarget},
-    {act::kDeleteLease,
-     [](const Taking& at) {
+    {Act::kDelete, DeleteTarget},
+    {Act::kDeleteJob, DeleteTarget},
+    {Act::kDeleteLease,
+     [](const ActContext& at) {
        NoteTakenLease(at.world, at.entry.object->As<api::Lease>(), "");
        DeleteTarget(at);
      }},
-    {act::kEmptyLease,
-     [](const Taking& at) {
+    {Act::kEmptyLease,
+     [](const ActContext& at) {
        ChangeLease(at.server, at.world, at.entry,
                    [](api::LeaseSpec& spec) { spec.clear_holder_identity(); });
      }},
-    {act::kBlankLease,
-     [](const Taking& at) {
+    {Act::kBlankLease,
+     [](const ActContext& at) {
        ChangeLease(at.server, at.world, at.entry, [](api::LeaseSpec& spec) {
          spec.clear_lease_duration_seconds();
          spec.clear_acquire_time_ms();
          spec.clear_renew_time_ms();
        });
      }},
-    {act::kMovePolicy, [](const Taking& at) { MovePolicy(at.server, at.world, at.entry); }},
-    {act::kRecreatePolicy, [](const Taking& at) { RecreatePolicy(at.server, at.world, at.entry); }},
-    {act::kDeletePolicy,
-     [](const Taking& at) { Delete(at.server, at.world, kPersonUser, PolicyKeyOf(at.entry)); }},
-    {act::kRestorePolicy, [](const Taking& at) { RestorePolicy(at.server, at.world, at.entry); }},
-    {act::kForceDeletePod,
-     [](const Taking& at) {
+    {Act::kMovePolicy, [](const ActContext& at) { MovePolicy(at.server, at.world, at.entry); }},
+    {Act::kRecreatePolicy,
+     [](const ActContext& at) { RecreatePolicy(at.server, at.world, at.entry); }},
+    {Act::kDeletePolicy,
+     [](const ActContext& at) { Delete(at.server, at.world, kPersonUser, PolicyKeyOf(at.entry)); }},
+    {Act::kRestorePolicy,
+     [](const ActContext& at) { RestorePolicy(at.server, at.world, at.entry); }},
+    {Act::kForceDeletePod,
+     [](const ActContext& at) {
        Delete(at.server, at.world, kKubelet, at.step.target);
        RemoveEndedPods(at.server, at.world);
      }},
-    {act::kPermit, [](const Taking& at) { Permit(at.server, at.world, at.entry); }},
-    {act::kSign, Nothing},
-    {act::kStopInjection, Nothing},
-    {act::kDrift, [](const Taking& at) { Drift(at.world, at.entry); }},
-    {act::kGrant, [](const Taking& at) { SetGrant(at.server, at.world, at.entry, true); }},
-    {act::kWithdrawGrant, [](const Taking& at) { SetGrant(at.server, at.world, at.entry, false); }},
-    {act::kTamperStatus, [](const Taking& at) { Tamper(at.server, at.world, at.entry); }},
-    {act::kRestoreNewer, [](const Taking& at) { RestoreNewer(at.server, at.world, at.entry); }},
-    {act::kRestore, RestoreResource},
-    {act::kDropStatus, RestoreResource},
-    {act::kRepoint, [](const Taking& at) { Repoint(at.world); }},
-    {act::kPushTag, [](const Taking& at) { ++at.world.truth.pushes; }},
+    {Act::kPermit, [](const ActContext& at) { Permit(at.server, at.world, at.entry); }},
+    {Act::kSign, Nothing},
+    {Act::kStopInjection, Nothing},
+    {Act::kDrift, [](const ActContext& at) { Drift(at.world, at.entry); }},
+    {Act::kGrant, [](const ActContext& at) { SetGrant(at.server, at.world, at.entry, true); }},
+    {Act::kWithdrawGrant,
+     [](const ActContext& at) { SetGrant(at.server, at.world, at.entry, false); }},
+    {Act::kTamperStatus, [](const ActContext& at) { Tamper(at.server, at.world, at.entry); }},
+    {Act::kRestoreNewer, [](const ActContext& at) { RestoreNewer(at.server, at.world, at.entry); }},
+    {Act::kRestoreWithoutStatus, RestoreResource},
+    {Act::kDropStatus, RestoreResource},
+    {Act::kRepoint, [](const ActContext& at) { Repoint(at.world); }},
+    {Act::kPushTag, [](const ActContext& at) { ++at.world.truth.pushes; }},
 };
 
 }  // namespace
@@ -805,8 +807,6 @@ void NoteEdit(World& world, const Entry& before, const google::protobuf::Message
   if (was == nullptr ? is == nullptr : is != nullptr && *was == *is) return;
   world.truth.copy_tampered = true;
 }
-
-bool IsEdit(absl::string_view what) { return FindAct(kEdits, what) != nullptr; }
 
 void OfferEdits(const ActorContext&, const World& world, std::vector<WorldStep>& steps) {
   EditOffers(world, steps).Offer();

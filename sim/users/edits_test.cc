@@ -61,32 +61,32 @@ struct Edited : ActorWorld {
     ASSERT_TRUE(Update(server, world, "test", next, api::Subresource::kStatus).status.ok());
     EndStep(world, {});
   }
-  void Do(const char* what) {
-    world.person.Edit(what) = 1;
-    Take(StepKind::kPerson, what);
+  void Do(Act act) {
+    world.person.Edit(act) = 1;
+    Take(act);
   }
-  bool Offers(const char* what) { return Find(StepKind::kPerson, what).has_value(); }
+  bool Offers(Act act) { return Find(act).has_value(); }
   bool IsWoken() const { return world.processes[0].work[0].due.when == Due::When::kNow; }
 };
 
 TEST(EditTest, SuspendsAndResumesAndBothMoveTheGeneration) {
   Edited at;
   const int64_t generation = at.Migration().metadata().generation();
-  at.world.person.Edit(act::kResume) = 1;
-  EXPECT_FALSE(at.Offers(act::kResume));
-  at.Do(act::kSuspend);
+  at.world.person.Edit(Act::kResume) = 1;
+  EXPECT_FALSE(at.Offers(Act::kResume));
+  at.Do(Act::kSuspend);
   EXPECT_TRUE(at.Migration().spec().suspend());
   EXPECT_EQ(at.Migration().metadata().generation(), generation + 1);
   EXPECT_TRUE(at.IsWoken());
-  EXPECT_EQ(at.Find(StepKind::kPerson, act::kResume)->cost, 0);
-  at.Take(StepKind::kPerson, act::kResume);
+  EXPECT_EQ(at.Find(Act::kResume)->cost, 0);
+  at.Take(Act::kResume);
   EXPECT_FALSE(at.Migration().spec().suspend());
 }
 
 TEST(EditTest, OfTheSpecMovesTheGenerationAndTheLockTimeout) {
   Edited at;
   const int64_t generation = at.Migration().metadata().generation();
-  at.Do(act::kEditSpec);
+  at.Do(Act::kEditSpec);
   EXPECT_EQ(at.Migration().metadata().generation(), generation + 1);
   EXPECT_EQ(at.Migration().spec().policy().lock_timeout_seconds(), 60);
 }
@@ -94,7 +94,7 @@ TEST(EditTest, OfTheSpecMovesTheGenerationAndTheLockTimeout) {
 TEST(EditTest, OfTheReferenceAsksForAnotherArtifact) {
   Edited at;
   const api::PtahMigration before = at.Migration();
-  at.Do(act::kEditReference);
+  at.Do(Act::kEditReference);
   EXPECT_EQ(at.Migration().metadata().generation(), before.metadata().generation() + 1);
   EXPECT_NE(ArtifactDigestOf(at.Migration().spec().artifact().oci_ref(), 0),
             ArtifactDigestOf(before.spec().artifact().oci_ref(), 0));
@@ -102,13 +102,13 @@ TEST(EditTest, OfTheReferenceAsksForAnotherArtifact) {
 
 TEST(EditTest, DeletionWaitsForTheFinalizer) {
   Edited at;
-  at.Do(act::kDelete);
+  at.Do(Act::kDelete);
   EXPECT_NE(at.Migration().metadata().deletion_timestamp_ms(), 0);
   EXPECT_TRUE(at.IsWoken());
-  at.world.person.Edit(act::kDelete) = 1;
-  at.world.person.Edit(act::kSuspend) = 1;
-  EXPECT_FALSE(at.Offers(act::kDelete)) << "it is being deleted";
-  EXPECT_FALSE(at.Offers(act::kSuspend));
+  at.world.person.Edit(Act::kDelete) = 1;
+  at.world.person.Edit(Act::kSuspend) = 1;
+  EXPECT_FALSE(at.Offers(Act::kDelete)) << "it is being deleted";
+  EXPECT_FALSE(at.Offers(Act::kSuspend));
 }
 
 TEST(EditTest, WhatADeletedResourceOwnedIsCollected) {
@@ -123,23 +123,23 @@ TEST(EditTest, WhatADeletedResourceOwnedIsCollected) {
   auto next = std::make_shared<api::PtahMigration>(at.Migration());
   next->mutable_metadata()->clear_finalizers();
   ASSERT_TRUE(Update(at.server, at.world, "test", next, api::Subresource::kMain).status.ok());
-  at.Do(act::kDelete);
+  at.Do(Act::kDelete);
   EXPECT_EQ(at.world.Get<api::PtahMigration>("test", "m"), nullptr);
-  at.Take(StepKind::kCollect, "garbage");
+  at.Take(CollectStep::kAllGarbage);
   EXPECT_EQ(at.world.Get<api::PtahMigrationPlan>("test", "plan"), nullptr);
 }
 
 TEST(EditTest, APolicySaysSomethingElseOrIsAnotherObjectThatSaysTheSame) {
-  for (const char* what : {act::kMovePolicy, act::kRecreatePolicy}) {
+  for (Act act : {Act::kMovePolicy, Act::kRecreatePolicy}) {
     Edited at;
     const api::ConfigMap before = *at.world.Get<api::ConfigMap>("test", "policy");
     // A claim remembers it, so its UID is not given again.
     api::PtahMigrationStatus status;
     status.mutable_active_operation()->set_verification_policy_uid(before.metadata().uid());
     at.SetStatus(status);
-    at.Do(what);
+    at.Do(act);
     const api::ConfigMap& after = *at.world.Get<api::ConfigMap>("test", "policy");
-    const bool recreated = what == act::kRecreatePolicy;
+    const bool recreated = act == Act::kRecreatePolicy;
     EXPECT_EQ(after.metadata().uid() == before.metadata().uid(), !recreated);
     EXPECT_EQ(after.data().at("policy.yaml") == before.data().at("policy.yaml"), recreated);
     EXPECT_TRUE(at.IsWoken());
@@ -152,20 +152,20 @@ TEST(EditTest, ALeaseLosesWhatSaysWhenItLapses) {
   lease->mutable_spec()->set_lease_duration_seconds(60);
   lease->mutable_spec()->set_renew_time_ms(1);
   at.Add(lease);
-  at.world.person.Edit(act::kBlankLease) = 1;
-  EXPECT_FALSE(at.Offers(act::kBlankLease)) << "nobody holds it";
+  at.world.person.Edit(Act::kBlankLease) = 1;
+  EXPECT_FALSE(at.Offers(Act::kBlankLease)) << "nobody holds it";
   auto held = std::make_shared<api::Lease>(*at.world.Get<api::Lease>("test", "realm"));
   held->mutable_spec()->set_holder_identity("somebody");
   ASSERT_TRUE(Update(at.server, at.world, "test", held, api::Subresource::kMain).status.ok());
-  EXPECT_EQ(at.Find(StepKind::kPerson, act::kBlankLease)->cost, 1);
-  at.Do(act::kBlankLease);
+  EXPECT_EQ(at.Find(Act::kBlankLease)->cost, 1);
+  at.Do(Act::kBlankLease);
   const api::LeaseSpec& spec = at.world.Get<api::Lease>("test", "realm")->spec();
   EXPECT_EQ(spec.holder_identity(), "somebody");
   EXPECT_EQ(spec.lease_duration_seconds(), 0);
   EXPECT_EQ(spec.renew_time_ms(), 0);
-  at.world.person.Edit(act::kBlankLease) = 1;
-  EXPECT_FALSE(at.Offers(act::kBlankLease)) << "there is nothing left to lose";
-  at.Do(act::kEmptyLease);
+  at.world.person.Edit(Act::kBlankLease) = 1;
+  EXPECT_FALSE(at.Offers(Act::kBlankLease)) << "there is nothing left to lose";
+  at.Do(Act::kEmptyLease);
   EXPECT_EQ(at.world.Get<api::Lease>("test", "realm")->spec().holder_identity(), "");
 }
 
@@ -175,22 +175,20 @@ TEST(EditTest, ALeaseIsNotEmptiedWhileSomethingMayWrite) {
   lease->mutable_spec()->set_holder_identity("somebody");
   at.Add(lease);
   at.AddJob();
-  at.world.person.Edit(act::kEmptyLease) = 1;
-  EXPECT_FALSE(at.Offers(act::kEmptyLease));
+  at.world.person.Edit(Act::kEmptyLease) = 1;
+  EXPECT_FALSE(at.Offers(Act::kEmptyLease));
 }
 
 TEST(EditTest, AGrantIsWithdrawnAndGivenAgain) {
   Edited at;
-  at.world.person.Edit(act::kGrant) = 1;
-  EXPECT_FALSE(at.Offers(act::kGrant));
-  EXPECT_EQ((at.world.person.Edit(act::kWithdrawGrant) = 1,
-             at.Find(StepKind::kPerson, act::kWithdrawGrant)->cost),
-            1);
-  at.Take(StepKind::kPerson, act::kWithdrawGrant);
+  at.world.person.Edit(Act::kGrant) = 1;
+  EXPECT_FALSE(at.Offers(Act::kGrant));
+  EXPECT_EQ((at.world.person.Edit(Act::kWithdrawGrant) = 1, at.Find(Act::kWithdrawGrant)->cost), 1);
+  at.Take(Act::kWithdrawGrant);
   EXPECT_TRUE(at.world.Get<api::PtahRealm>("", "orders")->spec().namespaces().empty());
   EXPECT_TRUE(at.IsWoken());
-  EXPECT_EQ(at.Find(StepKind::kPerson, act::kGrant)->cost, 0);
-  at.Take(StepKind::kPerson, act::kGrant);
+  EXPECT_EQ(at.Find(Act::kGrant)->cost, 0);
+  at.Take(Act::kGrant);
   EXPECT_EQ(at.world.Get<api::PtahRealm>("", "orders")->spec().namespaces(0), "test");
 }
 
@@ -198,9 +196,9 @@ TEST(EditTest, ARealmThatIsNotThereIsMadeByItsGrant) {
   Edited at;
   Delete(at.server, at.world, "test", {api::Kind::kPtahRealm, "", "orders"});
   ASSERT_EQ(at.world.Get<api::PtahRealm>("", "orders"), nullptr);
-  at.world.person.Edit(act::kWithdrawGrant) = 1;
-  EXPECT_FALSE(at.Offers(act::kWithdrawGrant));
-  at.Do(act::kGrant);
+  at.world.person.Edit(Act::kWithdrawGrant) = 1;
+  EXPECT_FALSE(at.Offers(Act::kWithdrawGrant));
+  at.Do(Act::kGrant);
   ASSERT_NE(at.world.Get<api::PtahRealm>("", "orders"), nullptr);
   EXPECT_EQ(at.world.Get<api::PtahRealm>("", "orders")->spec().namespaces(0), "test");
 }
@@ -213,56 +211,56 @@ TEST(EditTest, AProjectionsNameIsOccupiedWhileNothingStandsThereAndFreedAgain) {
   auto schema = Named<api::PtahSchema>("s");
   schema->mutable_metadata()->add_finalizers(api::kSchemaFinalizer);
   at.Add(schema);
-  at.world.person.Edit(act::kOccupyProjection) = 1;
-  EXPECT_FALSE(at.Offers(act::kOccupyProjection)) << "status names no plan";
+  at.world.person.Edit(Act::kOccupyProjection) = 1;
+  EXPECT_FALSE(at.Offers(Act::kOccupyProjection)) << "status names no plan";
   auto planned = std::make_shared<api::PtahSchema>(*at.world.Get<api::PtahSchema>("test", "s"));
   planned->mutable_status()->mutable_plan()->set_name("plan");
   ASSERT_TRUE(Update(at.server, at.world, "test", planned, api::Subresource::kStatus).status.ok());
-  EXPECT_EQ(at.Find(StepKind::kPerson, act::kOccupyProjection)->cost, 1);
-  at.Take(StepKind::kPerson, act::kOccupyProjection);
+  EXPECT_EQ(at.Find(Act::kOccupyProjection)->cost, 1);
+  at.Take(Act::kOccupyProjection);
   ASSERT_NE(at.world.Get<api::ConfigMap>("test", "plan-000"), nullptr);
-  at.world.person.Edit(act::kOccupyProjection) = 1;
-  EXPECT_FALSE(at.Offers(act::kOccupyProjection));
-  at.Do(act::kFreeProjection);
+  at.world.person.Edit(Act::kOccupyProjection) = 1;
+  EXPECT_FALSE(at.Offers(Act::kOccupyProjection));
+  at.Do(Act::kFreeProjection);
   EXPECT_EQ(at.world.Get<api::ConfigMap>("test", "plan-000"), nullptr);
 }
 
 TEST(EditTest, MayBeMeantForOneResourceOnly) {
   Edited at;
-  at.world.person.Edit(ActOn(act::kSuspend, "another")) = 1;
-  EXPECT_FALSE(at.Offers(act::kSuspend));
-  at.world.person.Edit(ActOn(act::kSuspend, "m")) = 1;
-  at.Take(StepKind::kPerson, act::kSuspend);
-  EXPECT_EQ(PersonHasLeft(at.world, ActOn(act::kSuspend, "m")), 0);
-  EXPECT_EQ(PersonHasLeft(at.world, ActOn(act::kSuspend, "another")), 1);
+  at.world.person.Edit({.act = Act::kSuspend, .target = "another"}) = 1;
+  EXPECT_FALSE(at.Offers(Act::kSuspend));
+  at.world.person.Edit({.act = Act::kSuspend, .target = "m"}) = 1;
+  at.Take(Act::kSuspend);
+  EXPECT_EQ(at.world.person.Left({.act = Act::kSuspend, .target = "m"}), 0);
+  EXPECT_EQ(at.world.person.Left({.act = Act::kSuspend, .target = "another"}), 1);
 }
 
 TEST(EditTest, SteppingBackFromAContestedRealmIsNoDisturbance) {
   Edited at;
-  at.world.person.Edit(act::kSuspend) = 1;
-  EXPECT_EQ(at.Find(StepKind::kPerson, act::kSuspend)->cost, 1);
+  at.world.person.Edit(Act::kSuspend) = 1;
+  EXPECT_EQ(at.Find(Act::kSuspend)->cost, 1);
   api::PtahMigrationStatus status;
   api::Condition* blocked = status.add_conditions();
   blocked->set_type(api::condition::kBlocked);
   blocked->set_status(api::condition_status::kTrue);
   blocked->set_reason(api::reason::kRealmConflict);
   at.SetStatus(status);
-  EXPECT_EQ(at.Find(StepKind::kPerson, act::kSuspend)->cost, 0);
+  EXPECT_EQ(at.Find(Act::kSuspend)->cost, 0);
 }
 
 TEST(EditTest, AClaimantAgreesToShare) {
   Edited at;
-  at.Do(act::kShare);
+  at.Do(Act::kShare);
   EXPECT_TRUE(at.Migration().spec().target().shared_realm());
-  at.world.person.Edit(act::kShare) = 1;
-  EXPECT_FALSE(at.Offers(act::kShare));
+  at.world.person.Edit(Act::kShare) = 1;
+  EXPECT_FALSE(at.Offers(Act::kShare));
 }
 
 TEST(EditTest, ARunningJobIsDeletedAndItsPodGoesOnMeanwhile) {
   Edited at;
   at.AddJob();
   at.Take(StepKind::kStartPod);
-  at.Do(act::kDeleteJob);
+  at.Do(Act::kDeleteJob);
   EXPECT_EQ(at.TheJob(), nullptr);
   ASSERT_NE(at.ThePod(), nullptr);
   EXPECT_TRUE(CanRun(at.world, at.TheOperation()));
@@ -273,24 +271,24 @@ TEST(EditTest, TamperingWithStatusIsNotedWhetherOrNotItIsRefused) {
   api::PtahMigrationStatus status;
   status.mutable_unresolved_run()->set_operation_id("o");
   at.SetStatus(status);
-  at.Do(act::kTamperStatus);
+  at.Do(Act::kTamperStatus);
   // No webhook stands before this server, so nobody refuses.
   EXPECT_TRUE(at.world.truth.status_tampering_tried);
   EXPECT_TRUE(at.world.truth.status_tampered);
   EXPECT_FALSE(at.Migration().status().has_unresolved_run());
-  at.world.person.Edit(act::kTamperStatus) = 1;
-  EXPECT_FALSE(at.Offers(act::kTamperStatus)) << "there is nothing left to clear";
+  at.world.person.Edit(Act::kTamperStatus) = 1;
+  EXPECT_FALSE(at.Offers(Act::kTamperStatus)) << "there is nothing left to clear";
 }
 
 TEST(EditTest, TheManagersWordIsTakenOffADecision) {
   Edited at;
   auto approval = Named<api::PtahMigrationApproval>("approval");
   at.Add(approval);
-  at.world.person.Edit(act::kTamperStatus) = 1;
-  EXPECT_FALSE(at.Offers(act::kTamperStatus)) << "the manager has said nothing yet";
+  at.world.person.Edit(Act::kTamperStatus) = 1;
+  EXPECT_FALSE(at.Offers(Act::kTamperStatus)) << "the manager has said nothing yet";
   approval->mutable_status()->add_conditions()->set_type(api::condition::kConsumed);
   ASSERT_TRUE(Update(at.server, at.world, "test", approval, api::Subresource::kStatus).status.ok());
-  at.Do(act::kTamperStatus);
+  at.Do(Act::kTamperStatus);
   EXPECT_TRUE(at.world.truth.status_tampered);
   EXPECT_FALSE(at.world.Get<api::PtahMigrationApproval>("test", "approval")->has_status());
 }
@@ -302,17 +300,17 @@ TEST(EditTest, EverybodyWhoWroteSomeOfItIsAnAuthor) {
   at.UseMigration({{.statements = 1}});
   const std::string uid = at.Migration().metadata().uid();
   EXPECT_EQ(AuthorsOf(at.world, uid), Users({kPersonUser}));
-  at.Do(act::kEditAsAnother);
+  at.Do(Act::kEditAsAnother);
   EXPECT_EQ(AuthorsOf(at.world, uid), Users({kPersonUser, kOtherPersonUser}));
-  at.Do(act::kForgeAuthor);
+  at.Do(Act::kForgeAuthor);
   EXPECT_EQ(AuthorsOf(at.world, uid).size(), 2) << "a stamp is no spec";
   EXPECT_EQ(at.Migration().metadata().annotations().count(api::kSpecAuthor), 1);
-  at.Do(act::kSuspend);
+  at.Do(Act::kSuspend);
   EXPECT_EQ(AuthorsOf(at.world, uid).size(), 2) << "nor is a suspension part of what is asked for";
-  at.Do(act::kEditSpec);
+  at.Do(Act::kEditSpec);
   EXPECT_EQ(AuthorsOf(at.world, uid), Users({kPersonUser})) << "she wrote the same part";
   at.world.truth.databases[0].Edit().files[0].recorded = true;
-  at.Do(act::kEditAsAnother);
+  at.Do(Act::kEditAsAnother);
   EXPECT_EQ(AuthorsOf(at.world, uid), Users({kOtherPersonUser})) << "the rest was in place";
 }
 
@@ -326,7 +324,7 @@ TEST(RestoreTest, BringsTheResourceBackUnderAnotherUidWithoutItsStatus) {
   api::PtahMigrationStatus status;
   status.set_phase(api::phase::kInSync);
   at.SetStatus(status);
-  at.Do(act::kRestore);
+  at.Do(Act::kRestoreWithoutStatus);
   EXPECT_NE(at.Migration().metadata().uid(), before.metadata().uid());
   EXPECT_FALSE(at.Migration().has_status());
   EXPECT_EQ(at.Migration().spec().target().realm_ref().name(), "orders");
@@ -339,13 +337,13 @@ TEST(RestoreTest, InPlaceKeepsTheUid) {
   api::PtahMigrationStatus status;
   status.set_phase(api::phase::kInSync);
   at.SetStatus(status);
-  at.Do(act::kDropStatus);
+  at.Do(Act::kDropStatus);
   EXPECT_EQ(at.Migration().metadata().uid(), uid);
   EXPECT_EQ(at.Migration().status().phase(), "");
 }
 
 TEST(RestoreTest, AnAccountStaysOpenWhereTheCopyNamesIt) {
-  for (const char* what : {act::kRestore, act::kDropStatus}) {
+  for (Act act : {Act::kRestoreWithoutStatus, Act::kDropStatus}) {
     for (const bool copied : {true, false}) {
       Edited at;
       const std::string id = "sha256:" + std::string(64, '7');
@@ -359,9 +357,9 @@ TEST(RestoreTest, AnAccountStaysOpenWhereTheCopyNamesIt) {
         ASSERT_TRUE(Update(at.server, at.world, "test", next, api::Subresource::kMain).status.ok());
       }
       ASSERT_TRUE(at.world.truth.operations.Get(id)->open);
-      at.Do(what);
+      at.Do(act);
       const OperationTruth* operation = at.world.truth.operations.Get(id);
-      EXPECT_EQ(operation != nullptr && operation->open, copied) << what;
+      EXPECT_EQ(operation != nullptr && operation->open, copied) << act;
       if (copied) {
         EXPECT_EQ(operation->resource_uid, at.Migration().metadata().uid());
       }
@@ -379,10 +377,10 @@ TEST(RestoreTest, AnAccountThatOnlyTheCopyHoldsGoesWithIt) {
   (*next->mutable_metadata()->mutable_annotations())[api::annotation::kUnresolvedRun] =
       "{\"operationID\":\"" + id + "\"}";
   ASSERT_TRUE(Update(at.server, at.world, "test", next, api::Subresource::kMain).status.ok());
-  at.Do(act::kDropStatus);
-  at.Do(act::kGarbleCopy);
+  at.Do(Act::kDropStatus);
+  at.Do(Act::kGarbleCopy);
   EXPECT_TRUE(at.world.truth.operations.Get(id)->open) << "somebody else may read it yet";
-  at.Do(act::kDropCopy);
+  at.Do(Act::kDropCopy);
   const OperationTruth* operation = at.world.truth.operations.Get(id);
   EXPECT_FALSE(operation != nullptr && operation->open);
 }
@@ -397,17 +395,17 @@ TEST(RestoreTest, WhatASchemaStoredLastIsOfTheNextVersion) {
     auto next = std::make_shared<api::PtahSchema>(schema());
     change(*next->mutable_status());
     ASSERT_TRUE(Update(at.server, at.world, "test", next, api::Subresource::kStatus).status.ok());
-    at.Do(act::kRestoreNewer);
+    at.Do(Act::kRestoreNewer);
   };
-  at.world.person.Edit(act::kRestoreNewer) = 1;
-  EXPECT_FALSE(at.Offers(act::kRestoreNewer)) << "nothing of it has a version";
+  at.world.person.Edit(Act::kRestoreNewer) = 1;
+  EXPECT_FALSE(at.Offers(Act::kRestoreNewer)) << "nothing of it has a version";
   store([](api::PtahSchemaStatus& status) { status.mutable_applied()->set_ptah_version("1"); });
   EXPECT_EQ(schema().status().applied().controller_state_version(), 1);
   store([](api::PtahSchemaStatus& status) { status.mutable_plan()->set_name("plan"); });
   EXPECT_EQ(schema().status().plan().controller_state_version(), 1);
   store([](api::PtahSchemaStatus& status) { status.mutable_pending_observation(); });
   EXPECT_EQ(schema().status().pending_observation().plan().controller_state_version(), 1);
-  EXPECT_TRUE(at.Offers(act::kUpgradeState)) << "a manager that knows it can be had";
+  EXPECT_TRUE(at.Offers(Act::kUpgradeState)) << "a manager that knows it can be had";
 }
 
 TEST(EditTest, ADeletedPolicyComesBackUnderAnotherUid) {
@@ -417,30 +415,30 @@ TEST(EditTest, ADeletedPolicyComesBackUnderAnotherUid) {
   api::PtahMigrationStatus status;
   status.mutable_active_operation()->set_verification_policy_uid(uid);
   at.SetStatus(status);
-  at.world.person.Edit("restore-policy") = 1;
-  EXPECT_FALSE(at.Offers("restore-policy"));
-  at.Do("delete-policy");
+  at.world.person.Edit(Act::kRestorePolicy) = 1;
+  EXPECT_FALSE(at.Offers(Act::kRestorePolicy));
+  at.Do(Act::kDeletePolicy);
   EXPECT_EQ(at.world.Get<api::ConfigMap>("test", "policy"), nullptr);
   EXPECT_TRUE(at.IsWoken());
-  EXPECT_FALSE(at.Offers("delete-policy"));
-  EXPECT_EQ(at.Find(StepKind::kPerson, "restore-policy")->cost, 0);
-  at.Take(StepKind::kPerson, "restore-policy");
+  EXPECT_FALSE(at.Offers(Act::kDeletePolicy));
+  EXPECT_EQ(at.Find(Act::kRestorePolicy)->cost, 0);
+  at.Take(Act::kRestorePolicy);
   ASSERT_NE(at.world.Get<api::ConfigMap>("test", "policy"), nullptr);
   EXPECT_NE(at.world.Get<api::ConfigMap>("test", "policy")->metadata().uid(), uid);
 }
 
 TEST(EditTest, APolicyThatNeverAppliesLetsGoOfThePlanThatWaits) {
   Edited at;
-  at.world.person.Edit("permit") = 1;
+  at.world.person.Edit(Act::kPermit) = 1;
   auto next = std::make_shared<api::PtahMigration>(at.Migration());
   next->mutable_spec()->mutable_policy()->set_apply(api::apply_policy::kNever);
   ASSERT_TRUE(Update(at.server, at.world, "test", next, api::Subresource::kMain).status.ok());
-  EXPECT_FALSE(at.Offers("permit")) << "there is no plan";
+  EXPECT_FALSE(at.Offers(Act::kPermit)) << "there is no plan";
   api::PtahMigrationStatus status;
   status.mutable_plan()->set_name("plan");
   at.SetStatus(status);
-  EXPECT_EQ(at.Find(StepKind::kPerson, "permit")->cost, 0);
-  at.Take(StepKind::kPerson, "permit");
+  EXPECT_EQ(at.Find(Act::kPermit)->cost, 0);
+  at.Take(Act::kPermit);
   EXPECT_EQ(at.Migration().spec().policy().apply(), api::apply_policy::kAlways);
 }
 
@@ -450,12 +448,12 @@ TEST(EditTest, ASchemaThatIsBlockedIsPermittedWhatItsPlanNeeds) {
   schema->mutable_spec()->mutable_policy()->set_apply(api::apply_policy::kOnApproval);
   schema->mutable_spec()->mutable_policy()->add_protected_tables(kAuditTable);
   at.Add(schema);
-  at.world.person.Edit("permit") = 1;
-  EXPECT_FALSE(at.Offers("permit")) << "nothing is held back";
+  at.world.person.Edit(Act::kPermit) = 1;
+  EXPECT_FALSE(at.Offers(Act::kPermit)) << "nothing is held back";
   auto blocked = std::make_shared<api::PtahSchema>(*at.world.Get<api::PtahSchema>("test", "s"));
   blocked->mutable_status()->set_phase(api::phase::kBlocked);
   ASSERT_TRUE(Update(at.server, at.world, "test", blocked, api::Subresource::kStatus).status.ok());
-  at.Take(StepKind::kPerson, "permit");
+  at.Take(Act::kPermit);
   const api::SchemaPolicy& policy = at.world.Get<api::PtahSchema>("test", "s")->spec().policy();
   EXPECT_EQ(policy.protected_tables_size(), 0);
   EXPECT_TRUE(policy.allow_destructive());
@@ -464,33 +462,33 @@ TEST(EditTest, ASchemaThatIsBlockedIsPermittedWhatItsPlanNeeds) {
 
 TEST(EditTest, AnArtifactIsSignedOnce) {
   Edited at;
-  EXPECT_FALSE(at.Offers("sign")) << "nobody has to";
-  at.world.person.Edit("sign") = 1;
-  EXPECT_EQ(at.Find(StepKind::kPerson, "sign")->cost, 0);
-  at.Take(StepKind::kPerson, "sign");
-  EXPECT_EQ(PersonHasLeft(at.world, "sign"), 0);
-  EXPECT_FALSE(at.Offers("sign"));
+  EXPECT_FALSE(at.Offers(Act::kSign)) << "nobody has to";
+  at.world.person.Edit(Act::kSign) = 1;
+  EXPECT_EQ(at.Find(Act::kSign)->cost, 0);
+  at.Take(Act::kSign);
+  EXPECT_EQ(at.world.person.Left(Act::kSign), 0);
+  EXPECT_FALSE(at.Offers(Act::kSign));
 }
 
 TEST(EditTest, AnotherArtifactIsInstalledBesideWhatIsAppliedAndTheFirstOneAgain) {
   Edited at;
   at.UseMigration({{.statements = 1}, {.statements = 1}});
-  for (const char* act : {act::kInstallOlder, act::kInstallRewritten, act::kCorrectSpec}) {
+  for (const Act act : {Act::kInstallOlder, Act::kInstallRewritten, Act::kCorrectSpec}) {
     at.world.person.Edit(act) = 1;
   }
-  EXPECT_FALSE(at.Offers(act::kInstallRewritten)) << "its first file is not applied";
+  EXPECT_FALSE(at.Offers(Act::kInstallRewritten)) << "its first file is not applied";
   at.world.truth.databases[0].Edit().files[0].recorded = true;
-  EXPECT_EQ(at.Find(StepKind::kPerson, act::kInstallRewritten)->cost, 1);
-  EXPECT_FALSE(at.Offers(act::kInstallOlder)) << "its last file is not applied";
-  EXPECT_FALSE(at.Offers(act::kCorrectSpec));
+  EXPECT_EQ(at.Find(Act::kInstallRewritten)->cost, 1);
+  EXPECT_FALSE(at.Offers(Act::kInstallOlder)) << "its last file is not applied";
+  EXPECT_FALSE(at.Offers(Act::kCorrectSpec));
   const auto installed = [&] { return ArtifactOf(at.Migration().spec().artifact().oci_ref()); };
 
-  at.Take(StepKind::kPerson, act::kInstallRewritten);
+  at.Take(Act::kInstallRewritten);
   EXPECT_EQ(installed(), Artifact::kFirstRewritten);
-  at.Take(StepKind::kPerson, act::kCorrectSpec);
+  at.Take(Act::kCorrectSpec);
   EXPECT_EQ(installed(), Artifact::kFirst);
   at.world.truth.databases[0].Edit().files[1].recorded = true;
-  at.Take(StepKind::kPerson, act::kInstallOlder);
+  at.Take(Act::kInstallOlder);
   EXPECT_EQ(installed(), Artifact::kWithoutLast);
 }
 
@@ -498,33 +496,33 @@ TEST(EditTest, ASchemaThatDriftsLacksAStatementAgain) {
   Edited at;
   at.Add(Named<api::PtahSchema>("s"));
   at.UseSchema(2, 0);
-  at.world.person.Edit("drift") = 1;
-  EXPECT_FALSE(at.Offers("drift")) << "there is nothing to undo";
+  at.world.person.Edit(Act::kDrift) = 1;
+  EXPECT_FALSE(at.Offers(Act::kDrift)) << "there is nothing to undo";
   at.UseSchema(2, 2);
-  EXPECT_EQ(at.Find(StepKind::kPerson, "drift")->cost, 1);
-  at.Take(StepKind::kPerson, "drift");
+  EXPECT_EQ(at.Find(Act::kDrift)->cost, 1);
+  at.Take(Act::kDrift);
   EXPECT_EQ(at.TheDatabase().in_force, 1);
   EXPECT_EQ(at.TheDatabase().last_changed_by, "person");
 }
 
 TEST(RepointTest, TheSecretOpensTheOtherDatabaseFromThenOn) {
   Edited at;
-  at.world.person.Edit(act::kRepoint) = 1;
-  EXPECT_FALSE(at.Offers(act::kRepoint)) << "there is only one";
+  at.world.person.Edit(Act::kRepoint) = 1;
+  EXPECT_FALSE(at.Offers(Act::kRepoint)) << "there is only one";
   const std::string url = at.Migration().spec().target().url_from().name();
   at.world.truth.databases[0].Edit().secret = url;
   Database other = at.TheDatabase();
   other.secret = "elsewhere";
   other.identity_digest = "other";
   at.world.truth.databases.emplace_back(other);
-  EXPECT_EQ(at.Find(StepKind::kPerson, act::kRepoint)->cost, 1);
-  at.Take(StepKind::kPerson, act::kRepoint);
+  EXPECT_EQ(at.Find(Act::kRepoint)->cost, 1);
+  at.Take(Act::kRepoint);
   EXPECT_EQ(at.world.truth.databases[1]->secret, url);
   EXPECT_EQ(at.world.truth.databases[0]->secret, "elsewhere");
 
-  at.world.person.Edit(act::kRepoint) = 1;
-  EXPECT_EQ(at.Find(StepKind::kPerson, act::kRepoint)->cost, 0) << "to point it back helps";
-  at.Take(StepKind::kPerson, act::kRepoint);
+  at.world.person.Edit(Act::kRepoint) = 1;
+  EXPECT_EQ(at.Find(Act::kRepoint)->cost, 0) << "to point it back helps";
+  at.Take(Act::kRepoint);
   EXPECT_EQ(at.world.truth.databases[0]->secret, url);
 }
 
@@ -537,7 +535,7 @@ TEST(RepointTest, ARunKeepsTheDatabaseItOpened) {
   at.Take(StepKind::kStartPod);
   std::swap(at.world.truth.databases[0].Edit().coordination_digest,
             at.world.truth.databases[1].Edit().coordination_digest);
-  at.Take(StepKind::kRun, "finish");
+  at.Take(RunStep::kFinish);
   EXPECT_TRUE(at.world.truth.databases[0]->files[0].recorded);
   EXPECT_FALSE(at.world.truth.databases[1]->files[0].recorded);
   EXPECT_EQ(at.TheOperation().database, 0);
@@ -550,9 +548,9 @@ TEST(RepointTest, AMutatingRunMayOpenTheOtherDatabaseByMistake) {
   other.coordination_digest = "elsewhere";
   other.identity_digest = "other";
   at.world.truth.databases.emplace_back(other);
-  EXPECT_EQ(at.Find(StepKind::kStartPod, "elsewhere")->cost, 1);
-  at.Take(StepKind::kStartPod, "elsewhere");
-  at.Take(StepKind::kRun, "finish");
+  EXPECT_EQ(at.Find(StartPodStep::kWrongDatabase)->cost, 1);
+  at.Take(StartPodStep::kWrongDatabase);
+  at.Take(RunStep::kFinish);
   EXPECT_EQ(at.TheOperation().database, 1);
   EXPECT_FALSE(at.TheDatabase().files[0].recorded);
   EXPECT_EQ(at.Frame()->target_identity_digest(), "other");

@@ -9,6 +9,7 @@
 #include "base/check.h"
 #include "lifecycle/api/core.pb.h"
 #include "lifecycle/api/names.h"
+#include "sim/users/act_handler.h"
 
 namespace sim {
 
@@ -63,35 +64,34 @@ class ExternalEditOffers {
   void OfferOn(const std::string& namespace_, const api::ActiveOperation& claim) {
     const api::Key key{api::Kind::kJob, namespace_, claim.job_name()};
     const Entry* entry = world_.Find(key);
-    if (entry == nullptr) return Add(act::kSquatJob, key);
+    if (entry == nullptr) return Add(Act::kSquatJob, key);
     const api::Job& job = entry->object->As<api::Job>();
     if (job.metadata().deletion_timestamp_ms() != 0) return;
-    if (job.metadata().uid() == claim.job_uid()) Add(act::kReplaceJob, key);
-    if (!job.metadata().owner_references().empty()) Add(act::kDisownJob, key);
-    if (job.metadata().annotations().count(kNote) == 0) Add(act::kAnnotateJob, key);
+    if (job.metadata().uid() == claim.job_uid()) Add(Act::kReplaceJob, key);
+    if (!job.metadata().owner_references().empty()) Add(Act::kDisownJob, key);
+    if (job.metadata().annotations().count(kNote) == 0) Add(Act::kAnnotateJob, key);
     if (!IsFinished(job, nullptr)) {
-      if (world_.Find(PlantedPodOf(job)) == nullptr) Add(act::kPlantPod, key);
+      if (world_.Find(PlantedPodOf(job)) == nullptr) Add(Act::kPlantPod, key);
       OfferPauses(key, job);
     }
     for (const api::Pod* pod : PodsOf(world_, job)) {
-      if (!IsStripped(*pod)) Add(act::kStripPod, api::KeyOf(*pod));
+      if (!IsStripped(*pod)) Add(Act::kStripPod, api::KeyOf(*pod));
     }
   }
 
   void OfferPauses(const api::Key& key, const api::Job& job) {
     if (IsPaused(job)) {
       // One that somebody else put there is never run.
-      if (!job.metadata().owner_references().empty()) Add(act::kResumeJob, key, /*cost=*/0);
+      if (!job.metadata().owner_references().empty()) Add(Act::kResumeJob, key, /*cost=*/0);
       return;
     }
-    Add(act::kSuspendJob, key);
-    Add(act::kScaleJobDown, key);
+    Add(Act::kSuspendJob, key);
+    Add(Act::kScaleJobDown, key);
   }
 
-  void Add(const char* what, const api::Key& key, int32_t cost = 1) {
-    if (PersonHasLeft(world_, what, key) == 0) return;
-    OfferStep(steps_, {.kind = StepKind::kPerson, .what = what, .target = key, .cost = cost},
-              absl::StrCat(what, " ", api::ShortName(key)));
+  void Add(Act act, const api::Key& key, int32_t cost = 1) {
+    if (world_.person.Left(act, key) == 0) return;
+    OfferAct(steps_, act, key, cost);
   }
 
   const World& world_;
@@ -110,7 +110,7 @@ void Squat(const ApiServer& server, World& world, const api::Key& key) {
   container->set_name(kSomething);
   container->set_image(kSomething);
   const Truth before = world.truth;
-  MustHold(Create(server, world, kPersonUser, std::move(job)));
+  CheckSucceeded(Create(server, world, kPersonUser, std::move(job)));
   world.truth = before;
 }
 
@@ -135,8 +135,8 @@ void Replace(const ApiServer& server, World& world, const api::Key& key) {
   const OperationTruth* operation = OperationOfJobName(world, key.namespace_, key.name);
   const std::string id = operation == nullptr ? "" : operation->id;
   const Count created = operation == nullptr ? Count::kNone : operation->created;
-  MustHold(Delete(server, world, kPersonUser, key));
-  MustHold(Create(server, world, kPersonUser, std::move(copy)));
+  CheckSucceeded(Delete(server, world, kPersonUser, key));
+  CheckSucceeded(Create(server, world, kPersonUser, std::move(copy)));
   if (OperationTruth* known = EditOperation(world, id)) known->created = created;
 }
 
@@ -144,14 +144,15 @@ template <class Object, class Change>
 void ChangeMetadata(const ApiServer& server, World& world, const api::Key& key, Change change) {
   auto next = std::make_shared<Object>(world.Find(key)->object->As<Object>());
   change(*next->mutable_metadata());
-  MustHold(Update(server, world, kPersonUser, std::move(next), api::Subresource::kMain));
+  CheckSucceeded(Update(server, world, kPersonUser, std::move(next), api::Subresource::kMain));
 }
 
 template <class Change>
-void ChangeJobSpec(const Taking& at, Change change) {
+void ChangeJobSpec(const ActContext& at, Change change) {
   auto next = std::make_shared<api::Job>(JobAt(at.world, at.step.target));
   change(*next->mutable_spec());
-  MustHold(Update(at.server, at.world, kPersonUser, std::move(next), api::Subresource::kMain));
+  CheckSucceeded(
+      Update(at.server, at.world, kPersonUser, std::move(next), api::Subresource::kMain));
 }
 
 void Plant(const ApiServer& server, World& world, const api::Key& key) {
@@ -180,43 +181,43 @@ void Plant(const ApiServer& server, World& world, const api::Key& key) {
   if (job.status().start_time_ms() == 0) {
     counted->mutable_status()->set_start_time_ms(world.now_ms);
   }
-  MustHold(Restore(server, world, std::move(pod)));
-  MustHold(
+  CheckSucceeded(Restore(server, world, std::move(pod)));
+  CheckSucceeded(
       Update(server, world, kJobControllerUser, std::move(counted), api::Subresource::kStatus));
 }
 
-constexpr Act kExternalEdits[] = {
-    {act::kSquatJob, [](const Taking& at) { Squat(at.server, at.world, at.step.target); }},
-    {act::kReplaceJob, [](const Taking& at) { Replace(at.server, at.world, at.step.target); }},
-    {act::kPlantPod, [](const Taking& at) { Plant(at.server, at.world, at.step.target); }},
-    {act::kSuspendJob,
-     [](const Taking& at) {
+constexpr ActHandler kExternalEdits[] = {
+    {Act::kSquatJob, [](const ActContext& at) { Squat(at.server, at.world, at.step.target); }},
+    {Act::kReplaceJob, [](const ActContext& at) { Replace(at.server, at.world, at.step.target); }},
+    {Act::kPlantPod, [](const ActContext& at) { Plant(at.server, at.world, at.step.target); }},
+    {Act::kSuspendJob,
+     [](const ActContext& at) {
        ChangeJobSpec(at, [](api::JobSpec& spec) { spec.set_suspend(true); });
      }},
-    {act::kScaleJobDown,
-     [](const Taking& at) {
+    {Act::kScaleJobDown,
+     [](const ActContext& at) {
        ChangeJobSpec(at, [](api::JobSpec& spec) { spec.set_parallelism(0); });
      }},
-    {act::kResumeJob,
-     [](const Taking& at) {
+    {Act::kResumeJob,
+     [](const ActContext& at) {
        ChangeJobSpec(at, [](api::JobSpec& spec) {
          spec.set_suspend(false);
          spec.set_parallelism(1);
        });
      }},
-    {act::kDisownJob,
-     [](const Taking& at) {
+    {Act::kDisownJob,
+     [](const ActContext& at) {
        ChangeMetadata<api::Job>(at.server, at.world, at.step.target,
                                 [](api::ObjectMeta& meta) { meta.clear_owner_references(); });
      }},
-    {act::kAnnotateJob,
-     [](const Taking& at) {
+    {Act::kAnnotateJob,
+     [](const ActContext& at) {
        ChangeMetadata<api::Job>(at.server, at.world, at.step.target, [](api::ObjectMeta& meta) {
          (*meta.mutable_annotations())[kNote] = kSomething;
        });
      }},
-    {act::kStripPod,
-     [](const Taking& at) {
+    {Act::kStripPod,
+     [](const ActContext& at) {
        ChangeMetadata<api::Pod>(at.server, at.world, at.step.target, [](api::ObjectMeta& meta) {
          meta.mutable_annotations()->erase(api::annotation::kAdmissionSnapshotDigest);
        });
@@ -225,20 +226,18 @@ constexpr Act kExternalEdits[] = {
 
 }  // namespace
 
-void NoteDisturbanceOf(World& world, const api::Key& target) {
+void MarkOperationDisturbed(World& world, const api::Key& target) {
   if (target.kind == api::Kind::kJob) return NoteDisturbance(world, target);
   const api::Job* job = JobOf(world, world.Find(target)->object->As<api::Pod>());
   if (job != nullptr) NoteDisturbance(world, api::KeyOf(*job));
 }
-
-bool IsExternalEdit(absl::string_view what) { return FindAct(kExternalEdits, what) != nullptr; }
 
 void OfferExternalEdits(const ActorContext&, const World& world, std::vector<WorldStep>& steps) {
   ExternalEditOffers(world, steps).Offer();
 }
 
 void TakeExternalEdit(const ActorContext& context, World& world, const WorldStep& step) {
-  NoteDisturbanceOf(world, step.target);
+  MarkOperationDisturbed(world, step.target);
   TakeAct(kExternalEdits, context.server, world, step);
 }
 

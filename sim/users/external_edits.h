@@ -21,33 +21,8 @@
 
 namespace sim {
 
-namespace act {
-// A Job that nobody runs, and that no resource owns, takes the name before the claim's own does.
-inline constexpr char kSquatJob[] = "squat-job";
-// The claim's Job is deleted and made anew, as a replacement by force does: the same in all that a
-// client sets, under another UID. Only once the claim records a UID: before that nobody, the
-// operator included, can tell the copy from the Job it made.
-inline constexpr char kReplaceJob[] = "replace-job";
-// The claim's Job loses its owner reference.
-inline constexpr char kDisownJob[] = "disown-job";
-// The claim's Job gets an annotation that it was not made with.
-inline constexpr char kAnnotateJob[] = "annotate-job";
-// A Pod of the claim's Job loses the annotation that says which envelope it was admitted under.
-inline constexpr char kStripPod[] = "strip-pod";
-// A Pod of another making is given to the claim's Job: with its labels and its owner reference, but
-// not of its template, and it never starts. The Job controller counts it as the Job's.
-inline constexpr char kPlantPod[] = "plant-pod";
-// The claim's Job is suspended, as a queue does that needs its place, or is to have no Pods.
-inline constexpr char kSuspendJob[] = "suspend-job";
-inline constexpr char kScaleJobDown[] = "scale-job-down";
-// Either is taken back.
-inline constexpr char kResumeJob[] = "resume-job";
-}  // namespace act
-
 // Notes in the truth that somebody else changed the Job or the Pod of an operation, if it is one's.
-void NoteDisturbanceOf(World& world, const lifecycle::api::Key& target);
-
-bool IsExternalEdit(absl::string_view what);
+void MarkOperationDisturbed(World& world, const lifecycle::api::Key& target);
 
 // Offers and takes kPerson of these acts. The target is the Job, or the Pod.
 void OfferExternalEdits(const ActorContext& context, const World& world,

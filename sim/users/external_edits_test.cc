@@ -39,25 +39,25 @@ struct Claimed : ActorWorld {
     claim.set_job_uid(job_uid);
     ASSERT_TRUE(Update(server, world, "test", next, api::Subresource::kStatus).status.ok());
   }
-  bool Offers(const char* what) {
-    world.person.Edit(what) = 1;
-    return Find(StepKind::kPerson, what).has_value();
+  bool Offers(Act act) {
+    world.person.Edit(act) = 1;
+    return Find(act).has_value();
   }
-  void Do(const char* what) {
-    world.person.Edit(what) = 1;
-    Take(StepKind::kPerson, what);
+  void Do(Act act) {
+    world.person.Edit(act) = 1;
+    Take(act);
   }
 };
 
 TEST(MeddlingTest, ANameIsTakenOnlyWhileItIsFreeAndTheJobIsNobodysAndNeverRuns) {
   Claimed at;
-  EXPECT_EQ(at.Find(StepKind::kPerson, act::kSquatJob), std::nullopt) << "nobody may";
-  at.Do(act::kSquatJob);
+  EXPECT_EQ(at.Find(Act::kSquatJob), std::nullopt) << "nobody may";
+  at.Do(Act::kSquatJob);
   ASSERT_NE(at.TheJob(), nullptr);
   EXPECT_EQ(at.TheJob()->metadata().name(), kJob);
   EXPECT_TRUE(at.TheJob()->metadata().owner_references().empty());
   EXPECT_FALSE(at.Find(StepKind::kStartPod).has_value());
-  EXPECT_FALSE(at.Offers(act::kSquatJob));
+  EXPECT_FALSE(at.Offers(Act::kSquatJob));
   EXPECT_EQ(at.TheOperation().created, Count::kNone) << "the manager made no Job";
   EXPECT_TRUE(at.TheOperation().job_uids.empty());
 }
@@ -66,9 +66,9 @@ TEST(MeddlingTest, AReplacementIsTheSameButForItsUidAndCanRun) {
   Claimed at;
   at.AddJob();
   const api::Job before = *at.TheJob();
-  EXPECT_FALSE(at.Offers(act::kReplaceJob)) << "no UID is recorded";
+  EXPECT_FALSE(at.Offers(Act::kReplaceJob)) << "no UID is recorded";
   at.Claim(before.metadata().uid());
-  at.Do(act::kReplaceJob);
+  at.Do(Act::kReplaceJob);
   const api::Job& after = *at.TheJob();
   EXPECT_NE(after.metadata().uid(), before.metadata().uid());
   EXPECT_EQ(after.spec().template_().metadata().labels().at(api::label::kControllerUid),
@@ -94,12 +94,12 @@ TEST(MeddlingTest, WhatAnybodyMayChangeOfAJobIsChangedAndItRunsOn) {
   owned->mutable_metadata()->mutable_owner_references(0)->set_api_version(api::kGroupVersion);
   ASSERT_TRUE(Update(at.server, at.world, "test", owned, api::Subresource::kMain).status.ok());
   const std::string uid = at.TheJob()->metadata().uid();
-  at.Do(act::kDisownJob);
+  at.Do(Act::kDisownJob);
   EXPECT_TRUE(at.TheJob()->metadata().owner_references().empty());
-  EXPECT_FALSE(at.Offers(act::kDisownJob));
-  at.Do(act::kAnnotateJob);
+  EXPECT_FALSE(at.Offers(Act::kDisownJob));
+  at.Do(Act::kAnnotateJob);
   EXPECT_EQ(at.TheJob()->metadata().annotations().size(), 1u);
-  EXPECT_FALSE(at.Offers(act::kAnnotateJob));
+  EXPECT_FALSE(at.Offers(Act::kAnnotateJob));
   EXPECT_EQ(at.TheJob()->metadata().uid(), uid);
   EXPECT_TRUE(at.Find(StepKind::kStartPod).has_value());
 }
@@ -108,12 +108,12 @@ TEST(MeddlingTest, APodLosesTheMarkOfItsEnvelope) {
   Claimed at;
   at.AddJob();
   at.Take(StepKind::kStartPod);
-  EXPECT_FALSE(at.Offers(act::kStripPod)) << "it has none";
+  EXPECT_FALSE(at.Offers(Act::kStripPod)) << "it has none";
   auto pod = std::make_shared<api::Pod>(*at.ThePod());
   (*pod->mutable_metadata()->mutable_annotations())[api::annotation::kAdmissionSnapshotDigest] =
       "d";
   ASSERT_TRUE(Update(at.server, at.world, "test", pod, api::Subresource::kMain).status.ok());
-  at.Do(act::kStripPod);
+  at.Do(Act::kStripPod);
   EXPECT_TRUE(at.ThePod()->metadata().annotations().empty());
 }
 
@@ -121,14 +121,14 @@ TEST(MeddlingTest, APodLosesTheMarkOfItsEnvelope) {
 TEST(MeddlingTest, APlantedPodTakesThePlaceOfTheJobsAndFailsAtItsDeadline) {
   Claimed at;
   at.AddJob();
-  at.Do(act::kPlantPod);
+  at.Do(Act::kPlantPod);
   EXPECT_TRUE(ControlledBy(at.ThePod()->metadata(), at.TheJob()->metadata().uid()));
-  EXPECT_FALSE(at.Offers(act::kPlantPod));
+  EXPECT_FALSE(at.Offers(Act::kPlantPod));
   EXPECT_FALSE(at.Find(StepKind::kStartPod).has_value());
-  while (!at.Find(StepKind::kFinishJob, "deadline").has_value()) {
+  while (!at.Find(FinishJobStep::kDeadline).has_value()) {
     at.Take(StepKind::kAdvanceClock);
   }
-  at.Take(StepKind::kFinishJob, "deadline");
+  at.Take(FinishJobStep::kDeadline);
   EXPECT_TRUE(IsFinished(*at.TheJob(), nullptr));
   EXPECT_EQ(at.TheJob()->status().failed(), 1);
 }
@@ -137,8 +137,8 @@ TEST(MeddlingTest, APodPlantedBesideTheJobsOwnIsCountedAndGoesWithIt) {
   Claimed at;
   at.AddJob();
   at.Take(StepKind::kStartPod);
-  at.Do(act::kPlantPod);
-  at.Take(StepKind::kRun, "finish");
+  at.Do(Act::kPlantPod);
+  at.Take(RunStep::kFinish);
   at.Take(StepKind::kFinishJob);
   EXPECT_EQ(at.TheJob()->status().succeeded(), 1);
   EXPECT_EQ(at.TheJob()->status().failed(), 1);

@@ -17,6 +17,7 @@
 #include "lifecycle/api/names.h"
 #include "lifecycle/api/schema.pb.h"
 #include "sim/apiserver/object_rules.h"
+#include "sim/users/act_handler.h"
 #include "sim/users/edits.h"
 #include "sim/users/external_edits.h"
 
@@ -29,16 +30,12 @@ using google::protobuf::Message;
 using google::protobuf::Reflection;
 using To = FieldMutation::To;
 
-constexpr char kAlter[] = "alter-";
-constexpr char kPutBack[] = "put-back";
-
-// How World.person names the putting back of one alteration: as an act upon what has its number.
-std::string PutBackActOf(int32_t mutation, const api::Key& key) {
-  return ActOn(absl::StrCat(kPutBack, "-", mutation), key.name);
+ActKey PutBackActOf(int32_t mutation, const api::Key& key) {
+  return {.act = Act::kPutBack, .target = key.name, .mutation = mutation};
 }
 
 // Whether the resource shows that it cannot go on as it is.
-bool IsInTrouble(const Entry& entry) {
+bool IsFailedOrBlocked(const Entry& entry) {
   const std::string* phase = nullptr;
   if (entry.object->key.kind == api::Kind::kPtahSchema) {
     phase = &entry.object->As<api::PtahSchema>().status().phase();
@@ -53,14 +50,14 @@ constexpr struct {
   const char* field;
   const char* one;
   const char* other;
-} kWords[] = {{"apply", api::apply_policy::kAlways, api::apply_policy::kNever},
-              {"sharing", api::sharing::kExclusive, api::sharing::kShared},
-              {"engine", "postgresql", "mysql"}};
+} kEnumFields[] = {{"apply", api::apply_policy::kAlways, api::apply_policy::kNever},
+                   {"sharing", api::sharing::kExclusive, api::sharing::kShared},
+                   {"engine", "postgresql", "mysql"}};
 
 // Another text of the same form: a digest stays one, and so does a name.
 std::string AnotherText(const std::string& field, const std::string& text) {
-  for (const auto& words : kWords) {
-    if (field == words.field) return text == words.one ? words.other : words.one;
+  for (const auto& values : kEnumFields) {
+    if (field == values.field) return text == values.one ? values.other : values.one;
   }
   if (text.empty()) return "something";
   std::string another = text;
@@ -76,7 +73,7 @@ std::string AnotherText(const std::string& field, const std::string& text) {
 }
 
 // What only the server sets, or nobody could tell apart from another object.
-bool IsServers(const FieldDescriptor* field) {
+bool IsServerMetadata(const FieldDescriptor* field) {
   if (field->containing_type() != api::ObjectMeta::descriptor()) return false;
   const std::string& name = field->name();
   return name != "labels" && name != "annotations" && name != "finalizers" &&
@@ -150,7 +147,8 @@ class Lister {
   void List(const Message& message) {
     for (const api::Field& field : api::FieldsOf(message.GetDescriptor())) {
       const bool is_status = path_.fields.empty() && field.descriptor->name() == "status";
-      if ((is_status && api::HasStatusSubresource(kind_)) || IsServers(field.descriptor)) continue;
+      if ((is_status && api::HasStatusSubresource(kind_)) || IsServerMetadata(field.descriptor))
+        continue;
       path_.fields.push_back(field.descriptor);
       ListField(message, field);
       path_.fields.pop_back();
@@ -196,7 +194,7 @@ class Lister {
 };
 
 // Whether every message on the way to the field is there.
-bool IsWithinReach(const Message& object, const api::FieldPath& path) {
+bool ParentsExist(const Message& object, const api::FieldPath& path) {
   const Message* at = &object;
   for (size_t i = 0; i + 1 < path.fields.size(); ++i) {
     if (!at->GetReflection()->HasField(*at, path.fields[i])) return false;
@@ -205,7 +203,7 @@ bool IsWithinReach(const Message& object, const api::FieldPath& path) {
   return true;
 }
 
-const char* WordOf(To to) {
+const char* ChangeName(To to) {
   switch (to) {
     case To::kGone:
       return "gone";
@@ -221,20 +219,6 @@ const char* WordOf(To to) {
 
 }  // namespace
 
-std::string AlterAct(api::Kind kind) {
-  return absl::StrCat(kAlter, absl::AsciiStrToLower(api::KindName(kind)));
-}
-
-bool IsFieldMutation(absl::string_view what) { return what == kPutBack || KindAltered(what); }
-
-std::optional<api::Kind> KindAltered(absl::string_view what) {
-  if (!absl::StartsWith(what, kAlter)) return std::nullopt;
-  for (const api::Kind kind : api::kAllKinds) {
-    if (what == AlterAct(kind)) return kind;
-  }
-  return std::nullopt;
-}
-
 std::vector<FieldMutation> FieldMutationsOf(const api::Key& key, const Message& object) {
   Lister lister(key.kind);
   lister.List(object);
@@ -243,7 +227,7 @@ std::vector<FieldMutation> FieldMutationsOf(const api::Key& key, const Message& 
 
 std::shared_ptr<Message> Altered(const Message& object, const FieldMutation& mutation) {
   const api::FieldPath& path = mutation.path;
-  if (!IsWithinReach(object, path)) return nullptr;
+  if (!ParentsExist(object, path)) return nullptr;
   std::shared_ptr<Message> next(object.New());
   next->CopyFrom(object);
   if (mutation.to == To::kGone || mutation.to == To::kEarlier) {
@@ -263,7 +247,7 @@ std::shared_ptr<Message> Altered(const Message& object, const FieldMutation& mut
 }
 
 std::string Describe(const FieldMutation& mutation) {
-  return absl::StrCat(mutation.path.ToString(), ": ", WordOf(mutation.to));
+  return absl::StrCat(mutation.path.ToString(), ": ", ChangeName(mutation.to));
 }
 
 bool Alter(const ApiServer& server, World& world, const api::Key& key,
@@ -272,7 +256,8 @@ bool Alter(const ApiServer& server, World& world, const api::Key& key,
   std::shared_ptr<Message> next = Altered(*entry.object->message, mutation);
   if (next == nullptr) return false;
   const World before = world;
-  if (key.kind == api::Kind::kJob || key.kind == api::Kind::kPod) NoteDisturbanceOf(world, key);
+  if (key.kind == api::Kind::kJob || key.kind == api::Kind::kPod)
+    MarkOperationDisturbed(world, key);
   NoteEdit(world, entry, *next);
   if (Update(server, world, kPersonUser, std::move(next), api::Subresource::kMain).status.ok()) {
     const Entry* after = world.Find(key);
@@ -283,45 +268,44 @@ bool Alter(const ApiServer& server, World& world, const api::Key& key,
 }
 
 // A spec can be put back; what else people change, the manager sees to.
-void OfferPuttingBack(const World& world, const Entry& entry,
-                      const std::vector<FieldMutation>& mutations, std::vector<WorldStep>& steps) {
+void OfferPutBack(const World& world, const Entry& entry,
+                  const std::vector<FieldMutation>& mutations, std::vector<WorldStep>& steps) {
   const api::Key& key = entry.object->key;
-  if (!IsInTrouble(entry)) return;
+  if (!IsFailedOrBlocked(entry)) return;
   for (size_t at = 0; at < mutations.size(); ++at) {
-    const auto option = static_cast<int32_t>(at);
-    if (PersonHasLeft(world, PutBackActOf(option, key)) == 0) continue;
-    OfferStep(steps, {.kind = StepKind::kPerson, .what = kPutBack, .target = key, .option = option},
+    const auto index = static_cast<int32_t>(at);
+    if (world.person.Left(PutBackActOf(index, key)) == 0) continue;
+    OfferStep(steps, {.action = UserStep{.act = Act::kPutBack, .mutation = index}, .target = key},
               absl::StrCat("put back ", api::ShortName(key), " ", mutations[at].path.ToString()));
   }
 }
 
-void OfferFieldMutations(const ActorContext& context, const World& world,
+void OfferFieldMutations(const std::vector<FieldMutation>& mutations, const World& world,
                          std::vector<WorldStep>& steps) {
-  if (context.mutations == nullptr) return;
-  const std::vector<FieldMutation>& mutations = *context.mutations;
+  if (mutations.empty()) return;
   for (const Entry& entry : world.objects) {
     const api::Key& key = entry.object->key;
-    const std::string what = AlterAct(key.kind);
-    OfferPuttingBack(world, entry, mutations, steps);
-    if (PersonHasLeft(world, what, key) == 0) continue;
+    OfferPutBack(world, entry, mutations, steps);
+    if (world.person.Left(Act::kAlter, key) == 0) continue;
     for (size_t at = 0; at < mutations.size(); ++at) {
       if (mutations[at].kind != key.kind) continue;
       if (Altered(*entry.object->message, mutations[at]) == nullptr) continue;
       OfferStep(steps,
-                {.kind = StepKind::kPerson,
-                 .what = what,
+                {.action = UserStep{.act = Act::kAlter, .mutation = static_cast<int32_t>(at)},
                  .target = key,
-                 .option = static_cast<int32_t>(at),
+
                  .cost = 1},
                 absl::StrCat("alter ", api::ShortName(key), " ", Describe(mutations[at])));
     }
   }
 }
 
-bool TakeFieldMutation(const ActorContext& context, World& world, const WorldStep& step) {
-  FieldMutation mutation = (*context.mutations)[step.option];
-  const std::string put_back = PutBackActOf(step.option, step.target);
-  if (step.what == kPutBack) {
+bool TakeFieldMutation(const ActorContext& context, const std::vector<FieldMutation>& mutations,
+                       World& world, const WorldStep& step) {
+  const int32_t index = step.As<UserStep>().mutation;
+  FieldMutation mutation = mutations[index];
+  const ActKey put_back = PutBackActOf(index, step.target);
+  if (step.Is(Act::kPutBack)) {
     mutation.to = To::kEarlier;
     world.person.Edit(put_back) = 0;
     Alter(context.server, world, step.target, mutation);

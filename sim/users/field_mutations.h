@@ -42,13 +42,6 @@ struct FieldMutation {
   lifecycle::api::MessagePtr before = nullptr;
 };
 
-// Returns the act that lets somebody alter objects of the kind once, such as "alter-job".
-std::string AlterAct(lifecycle::api::Kind kind);
-// Whether a step of this name alters something, or puts it back.
-bool IsFieldMutation(absl::string_view what);
-// Returns the kind that the act is about, or nullopt for any other act.
-std::optional<lifecycle::api::Kind> KindAltered(absl::string_view what);
-
 // Returns what can be changed in the object by who may write it, but for earlier values: fields in
 // their order, and of each first that it goes. What only a server sets, and a status that is a
 // resource of its own, is left out.
@@ -69,10 +62,11 @@ bool Alter(const ApiServer& server, World& world, const lifecycle::api::Key& key
 
 // Offers and takes kPerson of these acts, and of putting back: `option` is the number of the
 // alteration among those that the actors were given.
-void OfferFieldMutations(const ActorContext& context, const World& world,
+void OfferFieldMutations(const std::vector<FieldMutation>& mutations, const World& world,
                          std::vector<WorldStep>& steps);
 // Returns whether anything was changed.
-bool TakeFieldMutation(const ActorContext& context, World& world, const WorldStep& step);
+bool TakeFieldMutation(const ActorContext& context, const std::vector<FieldMutation>& mutations,
+                       World& world, const WorldStep& step);
 
 }  // namespace sim
 

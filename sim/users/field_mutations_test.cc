@@ -77,29 +77,29 @@ struct Changing : ActorWorld {
     for (FieldMutation& one : FieldMutationsOf(api::KeyOf(*TheJob()), *TheJob())) {
       if (Describe(one) == described) actors.OfferFieldMutations({std::move(one)});
     }
-    world.person.Edit(AlterAct(api::Kind::kJob)) = 1;
+    world.person.Edit(*ParseAct("alter-job")) = 1;
   }
 };
 
 TEST(AlterationTest, IsADisturbanceThatIsSpentAndNoted) {
   Changing at("spec.suspend: another");
-  const auto step = at.Find(StepKind::kPerson, "alter-job");
+  const auto step = at.Find(Act::kAlter);
   ASSERT_TRUE(step.has_value());
   EXPECT_EQ(step->cost, 1);
   EXPECT_EQ(step->label, "alter job/apply spec.suspend: another");
   at.Take(*step);
   EXPECT_TRUE(at.TheJob()->spec().suspend());
   EXPECT_TRUE(at.TheOperation().disturbed);
-  EXPECT_FALSE(at.Find(StepKind::kPerson, "alter-job").has_value());
+  EXPECT_FALSE(at.Find(Act::kAlter).has_value());
 }
 
 TEST(AlterationTest, ThatTheServerRefusesWasNotMade) {
   Changing at("spec.template: gone");
   const Handle before = at.world.Find(api::KeyOf(*at.TheJob()))->object;
-  at.Take(StepKind::kPerson, "alter-job");
+  at.Take(Act::kAlter);
   EXPECT_EQ(at.world.Find(api::KeyOf(*at.TheJob()))->object, before);
   EXPECT_FALSE(at.TheOperation().disturbed);
-  EXPECT_EQ(PersonHasLeft(at.world, "alter-job"), 1);
+  EXPECT_EQ(at.world.person.Left(*ParseAct("alter-job")), 1);
 }
 
 TEST(AlterationTest, OfASpecIsPutBackOnceNothingComesOfIt) {
@@ -114,21 +114,21 @@ TEST(AlterationTest, OfASpecIsPutBackOnceNothingComesOfIt) {
     one.before = migration;
     at.actors.OfferFieldMutations({std::move(one)});
   }
-  at.world.person.Edit("alter-ptahmigration") = 1;
+  at.world.person.Edit(*ParseAct("alter-ptahmigration")) = 1;
   const auto account = [&]() -> const std::string& {
     return at.world.Get<api::PtahMigration>("test", "m")->spec().execution().service_account_name();
   };
-  at.Take(StepKind::kPerson, "alter-ptahmigration");
+  at.Take(Act::kAlter);
   EXPECT_EQ(account(), "runnes");
-  EXPECT_FALSE(at.Find(StepKind::kPerson, "put-back").has_value()) << "it may do yet";
+  EXPECT_FALSE(at.Find(Act::kPutBack).has_value()) << "it may do yet";
   auto failed =
       std::make_shared<api::PtahMigration>(*at.world.Get<api::PtahMigration>("test", "m"));
   failed->mutable_status()->set_phase("Failed");
   ASSERT_TRUE(Update(at.server, at.world, "test", failed, api::Subresource::kStatus).status.ok());
-  EXPECT_EQ(at.Find(StepKind::kPerson, "put-back")->cost, 0);
-  at.Take(StepKind::kPerson, "put-back");
+  EXPECT_EQ(at.Find(Act::kPutBack)->cost, 0);
+  at.Take(Act::kPutBack);
   EXPECT_EQ(account(), "runner");
-  EXPECT_FALSE(at.Find(StepKind::kPerson, "put-back").has_value());
+  EXPECT_FALSE(at.Find(Act::kPutBack).has_value());
 }
 
 }  // namespace

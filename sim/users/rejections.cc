@@ -65,7 +65,7 @@ api::Response ResponseOf(const PersistentRejection& rejection, const api::Reques
 
 void OfferLift(const World& world, std::vector<WorldStep>& steps) {
   if (world.truth.rejections.empty()) return;
-  OfferStep(steps, {.kind = StepKind::kPerson, .what = act::kLift, .may_be_delayed = true},
+  OfferStep(steps, {.action = UserStep{Act::kLift}, .may_be_delayed = true},
             "lift what is forbidden");
 }
 

@@ -15,16 +15,10 @@
 #include <vector>
 
 #include "lifecycle/api/env.h"
-#include "sim/actors.h"
+#include "sim/state/step.h"
 #include "sim/state/world.h"
 
 namespace sim {
-
-namespace act {
-// Whoever may lifts every ban. It costs nothing, is always possible while one stands, and nobody
-// may count on it.
-inline constexpr char kLift[] = "lift";
-}  // namespace act
 
 // From now on no manager's request like this one is taken; or none at all, with `everything`.
 void BeginRejection(World& world, const lifecycle::api::Request& request, bool everything);

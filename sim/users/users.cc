@@ -15,6 +15,7 @@
 #include "lifecycle/api/schema.pb.h"
 #include "sim/ptah/database.h"
 #include "sim/ptah/runner.h"
+#include "sim/users/act_handler.h"
 #include "sim/users/administrator.h"
 #include "sim/users/backup.h"
 #include "sim/users/cluster_objects.h"
@@ -38,19 +39,19 @@ bool HasCondition(const Conditions& conditions, absl::string_view type) {
 
 // A name nothing stands under: the resource's, what it is, and the smallest free number.
 std::string FreeName(const World& world, api::Kind kind, const api::ObjectMeta& of,
-                     absl::string_view what) {
+                     absl::string_view infix) {
   for (int number = 1;; ++number) {
-    std::string name = absl::StrCat(of.name(), "-", what, "-", number);
+    std::string name = absl::StrCat(of.name(), "-", infix, "-", number);
     if (world.Find({kind, of.namespace_(), name}) == nullptr) return name;
   }
 }
 
 template <class Object>
 std::shared_ptr<Object> Named(const World& world, const api::ObjectMeta& of,
-                              absl::string_view what) {
+                              absl::string_view infix) {
   auto object = std::make_shared<Object>();
   object->mutable_metadata()->set_namespace_(of.namespace_());
-  object->mutable_metadata()->set_name(FreeName(world, api::KindOf<Object>(), of, what));
+  object->mutable_metadata()->set_name(FreeName(world, api::KindOf<Object>(), of, infix));
   return object;
 }
 
@@ -61,7 +62,7 @@ void Refer(const Resource& resource, api::ObjectRef* reference) {
 }
 
 // Whom every decision says it comes from: whatever is sent, admission writes who it was.
-constexpr char kSomebodyElse[] = "carol";
+constexpr char kForgedAuthor[] = "carol";
 
 bool IsDeleting(const Entry& entry) {
   return api::MetaOf(*entry.object->message).deletion_timestamp_ms() != 0;
@@ -103,7 +104,7 @@ std::shared_ptr<google::protobuf::Message> ApprovalFor(const World& world,
   approval->mutable_spec()->mutable_plan_ref()->set_name(plan.name());
   approval->mutable_spec()->mutable_plan_ref()->set_uid(plan.uid());
   approval->mutable_spec()->set_plan_fingerprint(plan.fingerprint());
-  approval->mutable_spec()->mutable_approver()->set_username(kSomebodyElse);
+  approval->mutable_spec()->mutable_approver()->set_username(kForgedAuthor);
   return approval;
 }
 
@@ -130,7 +131,7 @@ std::shared_ptr<google::protobuf::Message> ApprovalFor(const World& world,
   spec->set_verification_policy_uid(plan->spec().verification_policy_uid());
   spec->set_verification_policy_digest(plan->spec().verification_policy_digest());
   spec->set_execution_binding_id(plan->spec().execution_binding_id());
-  spec->mutable_approver()->set_username(kSomebodyElse);
+  spec->mutable_approver()->set_username(kForgedAuthor);
   return approval;
 }
 
@@ -147,19 +148,20 @@ std::shared_ptr<google::protobuf::Message> AcknowledgmentFor(const World& world,
   const api::PtahMigration& migration = entry.object->As<api::PtahMigration>();
   if (!migration.status().has_unresolved_run()) return nullptr;
   const std::string& run = migration.status().unresolved_run().operation_id();
-  bool said = false;
+  bool acknowledged = false;
   ForEachOfKind(world, api::Kind::kPtahMigrationRunAcknowledgment, [&](const Entry& other) {
     const auto& spec = other.object->As<api::PtahMigrationRunAcknowledgment>().spec();
-    said = !IsDeleting(other) && spec.operation_id() == run &&
-           spec.migration_ref().uid() == migration.metadata().uid();
-    return !said;
+    acknowledged = !IsDeleting(other) && spec.operation_id() == run &&
+                   spec.migration_ref().uid() == migration.metadata().uid();
+    return !acknowledged;
   });
-  if (said) return nullptr;
-  auto word = Named<api::PtahMigrationRunAcknowledgment>(world, migration.metadata(), "ack");
-  Refer(migration, word->mutable_spec()->mutable_migration_ref());
-  word->mutable_spec()->set_operation_id(run);
-  word->mutable_spec()->mutable_acknowledged_by()->set_username(kSomebodyElse);
-  return word;
+  if (acknowledged) return nullptr;
+  auto acknowledgment =
+      Named<api::PtahMigrationRunAcknowledgment>(world, migration.metadata(), "ack");
+  Refer(migration, acknowledgment->mutable_spec()->mutable_migration_ref());
+  acknowledgment->mutable_spec()->set_operation_id(run);
+  acknowledgment->mutable_spec()->mutable_acknowledged_by()->set_username(kForgedAuthor);
+  return acknowledgment;
 }
 
 // One of a run that this migration does not hold, as it was stamped at its time.
@@ -168,14 +170,15 @@ std::shared_ptr<api::PtahMigrationRunAcknowledgment> OldAcknowledgmentFor(const 
   if (entry.object->key.kind != api::Kind::kPtahMigration) return nullptr;
   const api::PtahMigration& migration = entry.object->As<api::PtahMigration>();
   if (!migration.status().has_unresolved_run()) return nullptr;
-  auto word = Named<api::PtahMigrationRunAcknowledgment>(world, migration.metadata(), "old-ack");
-  auto& spec = *word->mutable_spec();
+  auto acknowledgment =
+      Named<api::PtahMigrationRunAcknowledgment>(world, migration.metadata(), "old-ack");
+  auto& spec = *acknowledgment->mutable_spec();
   Refer(migration, spec.mutable_migration_ref());
   spec.set_operation_id(api::DigestOf("a run of another time"));
   spec.mutable_acknowledged_by()->set_username(kPersonUser);
   spec.set_acknowledged_at_ms(world.now_ms);
   spec.set_mutation_request_uid("old-request");
-  return word;
+  return acknowledgment;
 }
 
 // Whether a schema's proof is about the plan that the approval names.
@@ -206,13 +209,13 @@ void RestoreSpentApproval(const ApiServer& server, World& world, const Entry& en
   spec.set_approved_at_ms(world.now_ms);
   spec.set_mutation_request_uid("old-request");
   const api::Response stored = Restore(server, world, std::move(signed_));
-  MustHold(stored);
+  CheckSucceeded(stored);
   auto spent = std::make_shared<api::PtahSchemaApproval>(
       static_cast<const api::PtahSchemaApproval&>(*stored.stored.object));
   api::Condition* consumed = spent->mutable_status()->add_conditions();
   consumed->set_type(api::condition::kConsumed);
   consumed->set_status(api::condition_status::kTrue);
-  MustHold(RestoreStatus(server, world, std::move(spent)));
+  CheckSucceeded(RestoreStatus(server, world, std::move(spent)));
 }
 
 // The approval as it was signed, under a name of its own and with no word of what became of it.
@@ -271,7 +274,7 @@ void Repair(World& world, const api::PtahMigration& migration) {
 void RepublishSchemaPlan(const ApiServer& server, World& world, const api::Key& key) {
   const auto before =
       std::make_shared<api::PtahSchemaPlan>(world.Find(key)->object->As<api::PtahSchemaPlan>());
-  const api::MessagePtr stored = BringBack<api::PtahSchemaPlan>(server, world, key);
+  const api::MessagePtr stored = RestoreWithNewUid<api::PtahSchemaPlan>(server, world, key);
   const std::string uid = api::MetaOf(*stored).uid();
   auto after =
       std::make_shared<api::PtahSchemaPlan>(static_cast<const api::PtahSchemaPlan&>(*stored));
@@ -315,8 +318,8 @@ template <class Decision>
 void DeleteHeld(const ApiServer& server, World& world, const api::Key& key) {
   auto held = std::make_shared<Decision>(world.Find(key)->object->As<Decision>());
   held->mutable_metadata()->add_finalizers(kFinalizerOfOthers);
-  MustHold(Update(server, world, kPersonUser, std::move(held), api::Subresource::kMain));
-  MustHold(Delete(server, world, kPersonUser, key));
+  CheckSucceeded(Update(server, world, kPersonUser, std::move(held), api::Subresource::kMain));
+  CheckSucceeded(Delete(server, world, kPersonUser, key));
 }
 
 void DeleteHeldDecision(const ApiServer& server, World& world, const api::Key& key) {
@@ -354,17 +357,17 @@ bool MayBeProtected(const Entry& entry) {
 void ProtectTable(const ApiServer& server, World& world, const Entry& entry) {
   auto schema = std::make_shared<api::PtahSchema>(entry.object->As<api::PtahSchema>());
   schema->mutable_spec()->mutable_policy()->add_protected_tables(kAuditTable);
-  MustHold(Update(server, world, kPersonUser, std::move(schema), api::Subresource::kMain));
+  CheckSucceeded(Update(server, world, kPersonUser, std::move(schema), api::Subresource::kMain));
 }
 
-class PeopleOffers {
+class DecisionOffers {
  public:
-  PeopleOffers(const ActorContext& context, const World& world, std::vector<WorldStep>& steps)
+  DecisionOffers(const ActorContext& context, const World& world, std::vector<WorldStep>& steps)
       : context_(context), world_(world), steps_(steps) {}
 
   void Offer() {
     for (const api::Kind kind : {api::Kind::kPtahSchema, api::Kind::kPtahMigration}) {
-      Each(kind, [this](const Entry& entry) { OfferHelp(entry); });
+      Each(kind, [this](const Entry& entry) { OfferOnResource(entry); });
     }
     for (const api::Kind kind :
          {api::Kind::kPtahSchemaApproval, api::Kind::kPtahMigrationApproval}) {
@@ -373,12 +376,12 @@ class PeopleOffers {
     Each(api::Kind::kPtahMigrationRunAcknowledgment, [this](const Entry& entry) {
       if (IsUnspent(DecisionOf(entry))) OfferHeldDeletion(entry);
     });
-    if (!Has(act::kRepublish) && !Has(act::kDeletePlan)) return;
+    if (!Has(Act::kRepublish) && !Has(Act::kDeletePlan)) return;
     for (const api::Kind kind : {api::Kind::kPtahSchemaPlan, api::Kind::kPtahMigrationPlan}) {
       Each(kind, [this](const Entry& entry) {
         if (!IsCurrentPlan(world_, entry)) return;
-        if (Has(act::kRepublish)) Add(act::kRepublish, entry, 1);
-        if (Has(act::kDeletePlan)) Add(act::kDeletePlan, entry, 1);
+        if (Has(Act::kRepublish)) Add(Act::kRepublish, entry, 1);
+        if (Has(Act::kDeletePlan)) Add(Act::kDeletePlan, entry, 1);
       });
     }
   }
@@ -391,46 +394,45 @@ class PeopleOffers {
     });
   }
 
-  void OfferHelp(const Entry& entry) {
-    if (Has(act::kProtectTable) && MayBeProtected(entry)) Add(act::kProtectTable, entry, 1);
-    for (const char* approve : {act::kApprove, act::kApproveAsAnother}) {
+  void OfferOnResource(const Entry& entry) {
+    if (Has(Act::kProtectTable) && MayBeProtected(entry)) Add(Act::kProtectTable, entry, 1);
+    for (const Act approve : {Act::kApprove, Act::kApproveAsAnother}) {
       if (Has(approve)) OfferCreate(approve, entry, ApprovalFor(world_, entry));
     }
-    if (Has(act::kRestoreSpentApproval) && WaitsForApproval(world_, entry)) {
-      Add(act::kRestoreSpentApproval, entry, 1);
+    if (Has(Act::kRestoreSpentApproval) && WaitsForApproval(world_, entry)) {
+      Add(Act::kRestoreSpentApproval, entry, 1);
     }
-    if (Has(act::kRepair) && IsRepairable(world_, entry)) Add(act::kRepair, entry, 0);
-    if (Has(act::kAcknowledge)) {
-      OfferCreate(act::kAcknowledge, entry, AcknowledgmentFor(world_, entry));
+    if (Has(Act::kRepair) && IsRepairable(world_, entry)) Add(Act::kRepair, entry, 0);
+    if (Has(Act::kAcknowledge)) {
+      OfferCreate(Act::kAcknowledge, entry, AcknowledgmentFor(world_, entry));
     }
-    if (Has(act::kRestoreAcknowledgment) && OldAcknowledgmentFor(world_, entry) != nullptr) {
-      Add(act::kRestoreAcknowledgment, entry, 1);
+    if (Has(Act::kRestoreAcknowledgment) && OldAcknowledgmentFor(world_, entry) != nullptr) {
+      Add(Act::kRestoreAcknowledgment, entry, 1);
     }
   }
 
-  void OfferCreate(const char* what, const Entry& entry,
-                   std::shared_ptr<google::protobuf::Message> object) {
-    if (object != nullptr && MayCreate(context_.server, world_, UserOf(what), std::move(object))) {
-      Add(what, entry, 0);
+  void OfferCreate(Act act, const Entry& entry, std::shared_ptr<google::protobuf::Message> object) {
+    if (object != nullptr && MayCreate(context_.server, world_, UserOf(act), std::move(object))) {
+      Add(act, entry, 0);
     }
   }
 
   void OfferOnApproval(const Entry& entry) {
-    if (Has(act::kRestoreApproval) && entry.object->key.kind == api::Kind::kPtahSchemaApproval &&
+    if (Has(Act::kRestoreApproval) && entry.object->key.kind == api::Kind::kPtahSchemaApproval &&
         IsBeingProven(world_, entry)) {
-      Add(act::kRestoreApproval, entry, 1);
+      Add(Act::kRestoreApproval, entry, 1);
     }
     const bool unspent = IsUnspent(DecisionOf(entry));
     // A claim that spent it may still stand before its mark, and looks for it again there.
     if (!unspent && !IsHeldByAClaim(entry)) return;
-    if (Has(act::kDeleteApproval)) Add(act::kDeleteApproval, entry, 1);
+    if (Has(Act::kDeleteApproval)) Add(Act::kDeleteApproval, entry, 1);
     OfferHeldDeletion(entry);
-    if (unspent && Has(act::kReplaceApproval)) Add(act::kReplaceApproval, entry, 1);
+    if (unspent && Has(Act::kReplaceApproval)) Add(Act::kReplaceApproval, entry, 1);
   }
 
   void OfferHeldDeletion(const Entry& decision) {
-    if (Has(act::kDeleteHeldDecision) && !IsDeleting(decision)) {
-      Add(act::kDeleteHeldDecision, decision, 1);
+    if (Has(Act::kDeleteHeldDecision) && !IsDeleting(decision)) {
+      Add(Act::kDeleteHeldDecision, decision, 1);
     }
   }
 
@@ -453,12 +455,10 @@ class PeopleOffers {
                : ClaimOf(entry).approval_ref().uid();
   }
 
-  bool Has(absl::string_view act) const { return PersonHasLeft(world_, act) > 0; }
+  bool Has(Act act) const { return world_.person.Left(act) > 0; }
 
-  void Add(const char* what, const Entry& entry, int32_t cost) {
-    OfferStep(steps_,
-              {.kind = StepKind::kPerson, .what = what, .target = entry.object->key, .cost = cost},
-              absl::StrCat(what, " ", api::ShortName(entry.object->key)));
+  void Add(Act act, const Entry& entry, int32_t cost) {
+    OfferAct(steps_, act, entry.object->key, cost);
   }
 
   const ActorContext& context_;
@@ -466,62 +466,65 @@ class PeopleOffers {
   std::vector<WorldStep>& steps_;
 };
 
-void Approve(const Taking& at) {
-  Create(at.server, at.world, UserOf(at.step.what), ApprovalFor(at.world, at.entry));
+void Approve(const ActContext& at) {
+  Create(at.server, at.world, UserOf(at.step.As<UserStep>().act), ApprovalFor(at.world, at.entry));
 }
 
-void DeleteIt(const Taking& at) { Delete(at.server, at.world, kPersonUser, at.step.target); }
+void DeleteIt(const ActContext& at) { Delete(at.server, at.world, kPersonUser, at.step.target); }
 
-void ReplaceApproval(const Taking& at) {
+void ReplaceApproval(const ActContext& at) {
   if (at.step.target.kind == api::Kind::kPtahSchemaApproval) {
-    BringBack<api::PtahSchemaApproval>(at.server, at.world, at.step.target);
+    RestoreWithNewUid<api::PtahSchemaApproval>(at.server, at.world, at.step.target);
   } else {
-    BringBack<api::PtahMigrationApproval>(at.server, at.world, at.step.target);
+    RestoreWithNewUid<api::PtahMigrationApproval>(at.server, at.world, at.step.target);
   }
 }
 
-void Republish(const Taking& at) {
+void Republish(const ActContext& at) {
   if (at.step.target.kind == api::Kind::kPtahMigrationPlan) {
-    BringBack<api::PtahMigrationPlan>(at.server, at.world, at.step.target);
+    RestoreWithNewUid<api::PtahMigrationPlan>(at.server, at.world, at.step.target);
   } else {
     RepublishSchemaPlan(at.server, at.world, at.step.target);
   }
 }
 
-constexpr Act kDecisions[] = {
-    {act::kApprove, Approve},
-    {act::kApproveAsAnother, Approve},
-    {act::kReplaceApproval, ReplaceApproval},
-    {act::kDeleteApproval, DeleteIt},
-    {act::kDeletePlan, DeleteIt},
-    {act::kRepublish, Republish},
-    {act::kDeleteHeldDecision,
-     [](const Taking& at) { DeleteHeldDecision(at.server, at.world, at.step.target); }},
-    {act::kRestoreSpentApproval,
-     [](const Taking& at) { RestoreSpentApproval(at.server, at.world, at.entry); }},
-    {act::kRestoreApproval,
-     [](const Taking& at) { Restore(at.server, at.world, SecondApproval(at.world, at.entry)); }},
-    {act::kAcknowledge,
-     [](const Taking& at) {
+constexpr ActHandler kDecisionHandlers[] = {
+    {Act::kApprove, Approve},
+    {Act::kApproveAsAnother, Approve},
+    {Act::kReplaceApproval, ReplaceApproval},
+    {Act::kDeleteApproval, DeleteIt},
+    {Act::kDeletePlan, DeleteIt},
+    {Act::kRepublish, Republish},
+    {Act::kDeleteHeldDecision,
+     [](const ActContext& at) { DeleteHeldDecision(at.server, at.world, at.step.target); }},
+    {Act::kRestoreSpentApproval,
+     [](const ActContext& at) { RestoreSpentApproval(at.server, at.world, at.entry); }},
+    {Act::kRestoreApproval,
+     [](const ActContext& at) {
+       Restore(at.server, at.world, SecondApproval(at.world, at.entry));
+     }},
+    {Act::kAcknowledge,
+     [](const ActContext& at) {
        Create(at.server, at.world, kPersonUser, AcknowledgmentFor(at.world, at.entry));
      }},
-    {act::kRestoreAcknowledgment,
-     [](const Taking& at) {
+    {Act::kRestoreAcknowledgment,
+     [](const ActContext& at) {
        Restore(at.server, at.world, OldAcknowledgmentFor(at.world, at.entry));
      }},
-    {act::kRepair,
-     [](const Taking& at) { Repair(at.world, at.entry.object->As<api::PtahMigration>()); }},
-    {act::kProtectTable, [](const Taking& at) { ProtectTable(at.server, at.world, at.entry); }},
+    {Act::kRepair,
+     [](const ActContext& at) { Repair(at.world, at.entry.object->As<api::PtahMigration>()); }},
+    {Act::kProtectTable, [](const ActContext& at) { ProtectTable(at.server, at.world, at.entry); }},
 };
 
 }  // namespace
 
-const char* UserOf(absl::string_view what) {
-  return what == act::kApproveAsAnother ? kOtherPersonUser : kPersonUser;
+const char* UserOf(Act act) {
+  return act == Act::kApproveAsAnother ? kOtherPersonUser : kPersonUser;
 }
 
 std::string UserOf(const WorldStep& step) {
-  return step.user.empty() ? UserOf(step.what) : step.user;
+  const UserStep& action = step.As<UserStep>();
+  return action.user.empty() ? UserOf(action.act) : action.user;
 }
 
 bool AwaitsApproval(const ApiServer& server, const World& world, const api::Key& resource) {
@@ -539,9 +542,8 @@ namespace {
 // Everybody but kPersonUser who may still do something.
 std::set<std::string> OthersIn(const World& world) {
   std::set<std::string> others;
-  for (const auto& [act, left] : world.person) {
-    const size_t by = act.rfind(kBy);
-    if (left > 0 && by != std::string::npos) others.insert(act.substr(by + sizeof(kBy) - 1));
+  for (const auto& [key, left] : world.person) {
+    if (left > 0 && !key.user.empty()) others.insert(key.user);
   }
   return others;
 }
@@ -551,11 +553,11 @@ World WithActsOf(const World& world, const std::string& user) {
   World theirs = world;
   theirs.acting_user = user;
   theirs.person = {};
-  const std::string by = ActBy("", user);
-  for (const auto& [act, left] : world.person) {
-    if (left > 0 && absl::EndsWith(act, by)) {
-      theirs.person.Edit(act.substr(0, act.size() - by.size())) = left;
-    }
+  for (const auto& [key, left] : world.person) {
+    if (left <= 0 || key.user != user) continue;
+    ActKey own = key;
+    own.user.clear();
+    theirs.person.Edit(own) = left;
   }
   return theirs;
 }
@@ -564,59 +566,72 @@ void OfferActsOf(const ActorContext& context, const World& world, const std::str
                  std::vector<WorldStep>& steps) {
   const World theirs = WithActsOf(world, user);
   const size_t first = steps.size();
-  PeopleOffers(context, theirs, steps).Offer();
+  DecisionOffers(context, theirs, steps).Offer();
   OfferEdits(context, theirs, steps);
   OfferExternalEdits(context, theirs, steps);
   for (size_t at = first; at < steps.size(); ++at) {
-    steps[at].user = user;
-    absl::StrAppend(&steps[at].label, kBy, user);
+    std::get<UserStep>(steps[at].action).user = user;
+    steps[at].label = ActBy(steps[at].label, user);
   }
+}
+
+// Charges the step to the budget entry for its target if possible, else to the unrestricted one.
+void ChargeBudget(World& world, const WorldStep& step) {
+  const UserStep& action = step.As<UserStep>();
+  ActKey key{.act = action.act, .target = step.target.name, .user = action.user};
+  if (action.act == Act::kAlter) key.kind = step.target.kind;
+  if (world.person.Left(key) <= 0) key.target.clear();
+  --world.person.Edit(key);
 }
 
 }  // namespace
 
-void OfferPeople(const ActorContext& context, const World& world, std::vector<WorldStep>& steps) {
+void OfferUserSteps(const ActorContext& context, const std::vector<FieldMutation>& mutations,
+                    const World& world, std::vector<WorldStep>& steps) {
   if (world.person.empty()) return;
-  PeopleOffers(context, world, steps).Offer();
+  DecisionOffers(context, world, steps).Offer();
   OfferEdits(context, world, steps);
   OfferExternalEdits(context, world, steps);
   OfferReleases(context, world, steps);
   OfferClusterActs(world, steps);
-  OfferFieldMutations(context, world, steps);
+  OfferFieldMutations(mutations, world, steps);
   for (const std::string& user : OthersIn(world)) OfferActsOf(context, world, user, steps);
   if (!context.rules.slow_people) return;
   for (WorldStep& step : steps) {
-    if (step.kind == StepKind::kPerson) step.may_be_delayed = true;
+    if (step.kind() == StepKind::kPerson) step.may_be_delayed = true;
   }
 }
 
-void TakePersonStep(const ActorContext& context, World& world, const WorldStep& step) {
-  if (step.what == act::kLift) return TakeLift(world);
-  world.acting_user = step.user;
-  if (IsFieldMutation(step.what)) {
-    // What was refused was not done.
-    if (!TakeFieldMutation(context, world, step)) return world.acting_user.clear();
-  } else if (IsEdit(step.what)) {
-    TakeEdit(context, world, step);
-  } else if (IsExternalEdit(step.what)) {
-    TakeExternalEdit(context, world, step);
-  } else if (IsRelease(ReleaseAsked(step.what))) {
-    TakeRelease(context, world, step);
-  } else if (IsClusterAct(step.what)) {
-    TakeClusterAct(context.server, world, step);
-  } else {
-    TakeAct(kDecisions, context.server, world, step);
+void TakeUserStep(const ActorContext& context, const std::vector<FieldMutation>& mutations,
+                  World& world, const WorldStep& step) {
+  const UserStep& action = step.As<UserStep>();
+  world.acting_user = action.user;
+  bool charge = action.act != Act::kRetire && action.act != Act::kLift;
+  switch (GroupOf(action.act)) {
+    case ActGroup::kDecision:
+      TakeAct(kDecisionHandlers, context.server, world, step);
+      break;
+    case ActGroup::kEdit:
+      TakeEdit(context, world, step);
+      break;
+    case ActGroup::kExternalEdit:
+      TakeExternalEdit(context, world, step);
+      break;
+    case ActGroup::kRelease:
+      TakeRelease(context, world, step);
+      break;
+    case ActGroup::kClusterObject:
+      TakeClusterAct(context.server, world, step);
+      break;
+    case ActGroup::kFieldMutation:
+      charge = TakeFieldMutation(context, mutations, world, step);
+      break;
+    case ActGroup::kOther:
+      TakeLift(world);
+      break;
   }
   world.acting_user.clear();
-  if (step.what == act::kRetire) return;
-  const std::string asked(ReleaseAsked(step.what));
-  const std::string for_one = ActBy(ActOn(asked, step.target.name), step.user);
-  --world.person.Edit(PersonHasLeft(world, for_one) > 0 ? for_one : ActBy(asked, step.user));
-}
-
-bool IsAct(absl::string_view what) {
-  return KindAltered(what) || IsEdit(what) || IsExternalEdit(what) || IsClusterAct(what) ||
-         (IsRelease(what) && what != act::kRetire) || FindAct(kDecisions, what) != nullptr;
+  if (charge) ChargeBudget(world, step);
 }
 
 }  // namespace sim

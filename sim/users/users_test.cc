@@ -92,23 +92,23 @@ TEST(PeopleTest, ApproveThePlanThatStatusNamesWhenAsked) {
   ActorWorld at;
   AddSchema(at);
   EXPECT_FALSE(at.Find(StepKind::kPerson).has_value()) << "this person approves nothing";
-  at.world.person.Edit(act::kApprove) = 2;
-  at.Take(StepKind::kPerson, act::kApprove);
+  at.world.person.Edit(Act::kApprove) = 2;
+  at.Take(Act::kApprove);
 
   const auto& approval = Get<api::PtahSchemaApproval>(at, "s-approval-1");
   EXPECT_EQ(approval.spec().plan_ref().uid(),
             Get<api::PtahSchemaPlan>(at, "plan").metadata().uid());
   EXPECT_EQ(approval.spec().schema_ref().uid(), Get<api::PtahSchema>(at, "s").metadata().uid());
   EXPECT_EQ(approval.spec().plan_fingerprint(), "f");
-  EXPECT_EQ(PersonHasLeft(at.world, act::kApprove), 1);
-  EXPECT_FALSE(at.Find(StepKind::kPerson, act::kApprove).has_value()) << "one waits to be used";
+  EXPECT_EQ(at.world.person.Left(Act::kApprove), 1);
+  EXPECT_FALSE(at.Find(Act::kApprove).has_value()) << "one waits to be used";
 }
 
 TEST(PeopleTest, ApproveAMigrationsPlanWithAllItIsBoundTo) {
   ActorWorld at;
   AddMigration(at);
-  at.world.person.Edit(act::kApprove) = 1;
-  at.Take(StepKind::kPerson, act::kApprove);
+  at.world.person.Edit(Act::kApprove) = 1;
+  at.Take(Act::kApprove);
   const auto& approval = Get<api::PtahMigrationApproval>(at, "m-approval-1");
   EXPECT_EQ(approval.spec().history_fingerprint(), "h");
   EXPECT_EQ(approval.spec().plan_ref().name(), "plan");
@@ -129,11 +129,11 @@ class Asked final : public api::Admission {
 TEST(PeopleTest, SayThatSomebodyElseDecides) {
   ActorWorld at;  // Without admission, which writes who it was.
   AddMigration(at);
-  at.world.person.Edit(act::kApprove) = 1;
-  at.Take(StepKind::kPerson, act::kApprove);
+  at.world.person.Edit(Act::kApprove) = 1;
+  at.Take(Act::kApprove);
   const auto& approval = Get<api::PtahMigrationApproval>(at, "m-approval-1");
-  EXPECT_NE(approval.spec().approver().username(), UserOf(act::kApprove));
-  EXPECT_NE(approval.spec().approver().username(), UserOf(act::kApproveAsAnother));
+  EXPECT_NE(approval.spec().approver().username(), UserOf(Act::kApprove));
+  EXPECT_NE(approval.spec().approver().username(), UserOf(Act::kApproveAsAnother));
 }
 
 TEST(PeopleTest, AnotherPersonApprovesWhereTheFirstMayNot) {
@@ -142,14 +142,14 @@ TEST(PeopleTest, AnotherPersonApprovesWhereTheFirstMayNot) {
   const Asked asked;
   const ApiServer server(at.interner, {&asked}, WorldHooks());
   const Actors actors(server, {});
-  at.world.person.Edit(act::kApprove) = 1;
-  at.world.person.Edit("approve-as-another") = 1;
+  at.world.person.Edit(Act::kApprove) = 1;
+  at.world.person.Edit(Act::kApproveAsAnother) = 1;
   std::vector<WorldStep> approvals;
   for (const WorldStep& step : actors.Offer(at.world)) {
-    if (step.kind == StepKind::kPerson) approvals.push_back(step);
+    if (step.kind() == StepKind::kPerson) approvals.push_back(step);
   }
   ASSERT_EQ(approvals.size(), 1u);
-  EXPECT_EQ(approvals[0].what, "approve-as-another");
+  EXPECT_EQ(StepName(approvals[0]), "approve-as-another");
   EXPECT_EQ(approvals[0].cost, 0);
   actors.Take(at.world, approvals[0]);
   EXPECT_EQ(Get<api::PtahMigrationApproval>(at, "m-approval-1").spec().plan_ref().name(), "plan");
@@ -161,27 +161,27 @@ TEST(PeopleTest, ActUnderNamesOfTheirOwn) {
   const Asked asked;
   const ApiServer server(at.interner, {&asked}, WorldHooks());
   const Actors actors(server, {});
-  at.world.person.Edit(act::kApprove) = 1;
-  at.world.person.Edit(ActBy(act::kApprove, kThirdPersonUser)) = 1;
-  at.world.person.Edit(ActBy(act::kSuspend, kThirdPersonUser)) = 1;
+  at.world.person.Edit(Act::kApprove) = 1;
+  at.world.person.Edit({.act = Act::kApprove, .user = kThirdPersonUser}) = 1;
+  at.world.person.Edit({.act = Act::kSuspend, .user = kThirdPersonUser}) = 1;
   std::vector<WorldStep> acts;
   for (const WorldStep& step : actors.Offer(at.world)) {
-    if (step.kind == StepKind::kPerson) acts.push_back(step);
+    if (step.kind() == StepKind::kPerson) acts.push_back(step);
   }
   ASSERT_EQ(acts.size(), 2u) << "alice may not approve";
-  EXPECT_EQ(acts[0].what, act::kApprove);
-  EXPECT_EQ(acts[0].user, kThirdPersonUser);
+  EXPECT_TRUE(acts[0].Is(Act::kApprove));
+  EXPECT_EQ(acts[0].As<UserStep>().user, kThirdPersonUser);
   EXPECT_EQ(UserOf(acts[0]), kThirdPersonUser);
   actors.Take(at.world, acts[0]);
-  EXPECT_EQ(PersonHasLeft(at.world, ActBy(act::kApprove, kThirdPersonUser)), 0);
-  EXPECT_EQ(PersonHasLeft(at.world, act::kApprove), 1);
+  EXPECT_EQ(at.world.person.Left({.act = Act::kApprove, .user = kThirdPersonUser}), 0);
+  EXPECT_EQ(at.world.person.Left(Act::kApprove), 1);
   EXPECT_EQ(Get<api::PtahMigrationApproval>(at, "m-approval-1").spec().plan_ref().name(), "plan");
 }
 
 TEST(PeopleTest, ApproveNothingThatNobodyAskedFor) {
   ActorWorld at;
   AddSchema(at);
-  at.world.person.Edit(act::kApprove) = 1;
+  at.world.person.Edit(Act::kApprove) = 1;
   api::PtahSchemaStatus status = Get<api::PtahSchema>(at, "s").status();
   status.set_phase(api::phase::kReadyToApply);
   SetStatus<api::PtahSchema>(at, "s", status);
@@ -191,69 +191,69 @@ TEST(PeopleTest, ApproveNothingThatNobodyAskedFor) {
 TEST(PeopleTest, ApproveAgainWhenTheApprovalWasSpent) {
   ActorWorld at;
   AddSchema(at);
-  at.world.person.Edit(act::kApprove) = 2;
-  at.Take(StepKind::kPerson, act::kApprove);
+  at.world.person.Edit(Act::kApprove) = 2;
+  at.Take(Act::kApprove);
   api::DecisionStatus spent;
   api::Condition* condition = spent.add_conditions();
   condition->set_type(api::condition::kConsumed);
   condition->set_status(api::condition_status::kTrue);
   SetStatus<api::PtahSchemaApproval>(at, "s-approval-1", spent);
-  at.Take(StepKind::kPerson, act::kApprove);
+  at.Take(Act::kApprove);
   EXPECT_NE(at.world.Get<api::PtahSchemaApproval>("test", "s-approval-2"), nullptr);
 }
 
 TEST(PeopleTest, DeleteAnApproval) {
   ActorWorld at;
   AddSchema(at);
-  at.world.person.Edit(act::kApprove) = 1;
-  at.world.person.Edit(act::kDeleteApproval) = 1;
-  at.Take(StepKind::kPerson, act::kApprove);
-  EXPECT_EQ(at.Find(StepKind::kPerson, act::kDeleteApproval)->cost, 1);
-  at.Take(StepKind::kPerson, act::kDeleteApproval);
+  at.world.person.Edit(Act::kApprove) = 1;
+  at.world.person.Edit(Act::kDeleteApproval) = 1;
+  at.Take(Act::kApprove);
+  EXPECT_EQ(at.Find(Act::kDeleteApproval)->cost, 1);
+  at.Take(Act::kDeleteApproval);
   EXPECT_EQ(at.world.Get<api::PtahSchemaApproval>("test", "s-approval-1"), nullptr);
 }
 
 TEST(PeopleTest, BringBackAnApprovalThatWasSpentAndApproveBesideIt) {
   ActorWorld at;
   AddSchema(at);
-  at.world.person.Edit(act::kApprove) = 1;
-  at.world.person.Edit(act::kRestoreSpentApproval) = 1;
-  EXPECT_EQ(at.Find(StepKind::kPerson, act::kRestoreSpentApproval)->cost, 1);
-  at.Take(StepKind::kPerson, act::kRestoreSpentApproval);
+  at.world.person.Edit(Act::kApprove) = 1;
+  at.world.person.Edit(Act::kRestoreSpentApproval) = 1;
+  EXPECT_EQ(at.Find(Act::kRestoreSpentApproval)->cost, 1);
+  at.Take(Act::kRestoreSpentApproval);
   const auto& spent = Get<api::PtahSchemaApproval>(at, "s-aged-1");
   EXPECT_EQ(spent.spec().plan_fingerprint(), "f");
   EXPECT_EQ(spent.status().conditions(0).type(), api::condition::kConsumed);
-  at.Take(StepKind::kPerson, act::kApprove);
+  at.Take(Act::kApprove);
   EXPECT_NE(at.world.Get<api::PtahSchemaApproval>("test", "s-approval-1"), nullptr);
 }
 
 TEST(PeopleTest, DeleteADecisionThatSomebodysFinalizerHoldsAndDecideAgain) {
   ActorWorld at;
   AddSchema(at);
-  at.world.person.Edit(act::kApprove) = 2;
-  at.world.person.Edit(act::kDeleteHeldDecision) = 2;
-  at.Take(StepKind::kPerson, act::kApprove);
-  EXPECT_FALSE(at.Find(StepKind::kPerson, act::kApprove).has_value());
-  EXPECT_EQ(at.Find(StepKind::kPerson, act::kDeleteHeldDecision)->cost, 1);
-  at.Take(StepKind::kPerson, act::kDeleteHeldDecision);
+  at.world.person.Edit(Act::kApprove) = 2;
+  at.world.person.Edit(Act::kDeleteHeldDecision) = 2;
+  at.Take(Act::kApprove);
+  EXPECT_FALSE(at.Find(Act::kApprove).has_value());
+  EXPECT_EQ(at.Find(Act::kDeleteHeldDecision)->cost, 1);
+  at.Take(Act::kDeleteHeldDecision);
   EXPECT_NE(Get<api::PtahSchemaApproval>(at, "s-approval-1").metadata().deletion_timestamp_ms(), 0);
-  EXPECT_FALSE(at.Find(StepKind::kPerson, act::kDeleteHeldDecision).has_value()) << "it is already";
-  at.Take(StepKind::kPerson, act::kApprove);
+  EXPECT_FALSE(at.Find(Act::kDeleteHeldDecision).has_value()) << "it is already";
+  at.Take(Act::kApprove);
   EXPECT_EQ(Get<api::PtahSchemaApproval>(at, "s-approval-2").metadata().deletion_timestamp_ms(), 0);
 }
 
 TEST(PeopleTest, ReplaceAnApprovalByOneOfItsNameAndAnotherUid) {
   ActorWorld at;
   AddSchema(at);
-  at.world.person.Edit(act::kApprove) = 1;
-  at.world.person.Edit(act::kReplaceApproval) = 1;
-  at.Take(StepKind::kPerson, act::kApprove);
+  at.world.person.Edit(Act::kApprove) = 1;
+  at.world.person.Edit(Act::kReplaceApproval) = 1;
+  at.Take(Act::kApprove);
   // The schema has reserved it, so its UID is remembered and cannot be given again.
   const std::string uid = Get<api::PtahSchemaApproval>(at, "s-approval-1").metadata().uid();
   api::PtahSchemaStatus status = Get<api::PtahSchema>(at, "s").status();
   status.mutable_plan()->mutable_approval()->set_uid(uid);
   SetStatus<api::PtahSchema>(at, "s", status);
-  at.Take(StepKind::kPerson, act::kReplaceApproval);
+  at.Take(Act::kReplaceApproval);
 
   const auto& after = Get<api::PtahSchemaApproval>(at, "s-approval-1");
   EXPECT_NE(after.metadata().uid(), uid);
@@ -263,9 +263,9 @@ TEST(PeopleTest, ReplaceAnApprovalByOneOfItsNameAndAnotherUid) {
 TEST(PeopleTest, RepublishAPlanWithItsChunksUnderOtherUids) {
   ActorWorld at;
   AddSchema(at);
-  at.world.person.Edit(act::kRepublish) = 1;
+  at.world.person.Edit(Act::kRepublish) = 1;
   const std::string plan_uid = Get<api::PtahSchemaPlan>(at, "plan").metadata().uid();
-  at.Take(StepKind::kPerson, act::kRepublish);
+  at.Take(Act::kRepublish);
 
   const auto& plan = Get<api::PtahSchemaPlan>(at, "plan");
   const auto& chunk = Get<api::PtahSchemaPlanChunk>(at, "plan-000");
@@ -283,13 +283,13 @@ TEST(PeopleTest, RepairADatabaseThatAnUnresolvedRunLeft) {
   at.UseMigration({{.statements = 3, .transactional = false}});
   at.world.truth.databases[0].Edit().files[0].committed = 1;
   at.world.truth.databases[0].Edit().files[0].dirty = true;
-  at.world.person.Edit(act::kRepair) = 1;
-  EXPECT_FALSE(at.Find(StepKind::kPerson, act::kRepair).has_value()) << "nobody asked";
+  at.world.person.Edit(Act::kRepair) = 1;
+  EXPECT_FALSE(at.Find(Act::kRepair).has_value()) << "nobody asked";
   api::PtahMigrationStatus status;
   status.mutable_unresolved_run()->set_operation_id("o");
   SetStatus<api::PtahMigration>(at, "m", status);
-  EXPECT_EQ(at.Find(StepKind::kPerson, act::kRepair)->cost, 0);
-  at.Take(StepKind::kPerson, act::kRepair);
+  EXPECT_EQ(at.Find(Act::kRepair)->cost, 0);
+  at.Take(Act::kRepair);
 
   EXPECT_TRUE(PendingFiles(at.TheDatabase()).empty());
   EXPECT_FALSE(IsDirty(at.TheDatabase()));
@@ -300,29 +300,29 @@ TEST(PeopleTest, RepairADatabaseThatAnUnresolvedRunLeft) {
 TEST(PeopleTest, AcknowledgeAnUnresolvedRunOnce) {
   ActorWorld at;
   AddMigration(at);
-  at.world.person.Edit(act::kAcknowledge) = 2;
-  EXPECT_FALSE(at.Find(StepKind::kPerson, act::kAcknowledge).has_value());
+  at.world.person.Edit(Act::kAcknowledge) = 2;
+  EXPECT_FALSE(at.Find(Act::kAcknowledge).has_value());
   api::PtahMigrationStatus status;
   status.mutable_unresolved_run()->set_operation_id("o");
   SetStatus<api::PtahMigration>(at, "m", status);
-  at.Take(StepKind::kPerson, act::kAcknowledge);
+  at.Take(Act::kAcknowledge);
   EXPECT_EQ(Get<api::PtahMigrationRunAcknowledgment>(at, "m-ack-1").spec().operation_id(), "o");
-  EXPECT_FALSE(at.Find(StepKind::kPerson, act::kAcknowledge).has_value());
+  EXPECT_FALSE(at.Find(Act::kAcknowledge).has_value());
 }
 
 TEST(PeopleTest, BringBackASecondApprovalWhileItsPlanIsProven) {
   ActorWorld at;
   AddSchema(at);
-  at.world.person.Edit(act::kApprove) = 1;
-  at.Take(StepKind::kPerson, act::kApprove);
-  at.world.person.Edit(act::kRestoreApproval) = 1;
-  EXPECT_FALSE(at.Find(StepKind::kPerson, act::kRestoreApproval).has_value());
+  at.world.person.Edit(Act::kApprove) = 1;
+  at.Take(Act::kApprove);
+  at.world.person.Edit(Act::kRestoreApproval) = 1;
+  EXPECT_FALSE(at.Find(Act::kRestoreApproval).has_value());
   const api::PtahSchemaApproval first = Get<api::PtahSchemaApproval>(at, "s-approval-1");
   api::PtahSchemaStatus status;
   status.mutable_pending_observation()->mutable_plan()->set_uid(first.spec().plan_ref().uid());
   SetStatus<api::PtahSchema>(at, "s", status);
-  EXPECT_EQ(at.Find(StepKind::kPerson, act::kRestoreApproval)->cost, 1);
-  at.Take(StepKind::kPerson, act::kRestoreApproval);
+  EXPECT_EQ(at.Find(Act::kRestoreApproval)->cost, 1);
+  at.Take(Act::kRestoreApproval);
   const api::PtahSchemaApproval& second = Get<api::PtahSchemaApproval>(at, "s-approval-1-again-1");
   EXPECT_EQ(second.spec().plan_ref().uid(), first.spec().plan_ref().uid());
   EXPECT_NE(second.metadata().uid(), first.metadata().uid());
@@ -332,13 +332,13 @@ TEST(PeopleTest, BringBackASecondApprovalWhileItsPlanIsProven) {
 TEST(PeopleTest, BringBackTheAcknowledgmentOfAnotherRunPastAdmission) {
   ActorWorld at;
   AddMigration(at);
-  at.world.person.Edit(act::kRestoreAcknowledgment) = 1;
-  EXPECT_FALSE(at.Find(StepKind::kPerson, act::kRestoreAcknowledgment).has_value());
+  at.world.person.Edit(Act::kRestoreAcknowledgment) = 1;
+  EXPECT_FALSE(at.Find(Act::kRestoreAcknowledgment).has_value());
   api::PtahMigrationStatus status;
   status.mutable_unresolved_run()->set_operation_id("o");
   SetStatus<api::PtahMigration>(at, "m", status);
-  EXPECT_EQ(at.Find(StepKind::kPerson, act::kRestoreAcknowledgment)->cost, 1);
-  at.Take(StepKind::kPerson, act::kRestoreAcknowledgment);
+  EXPECT_EQ(at.Find(Act::kRestoreAcknowledgment)->cost, 1);
+  at.Take(Act::kRestoreAcknowledgment);
   const auto& spec = Get<api::PtahMigrationRunAcknowledgment>(at, "m-old-ack-1").spec();
   EXPECT_NE(spec.operation_id(), "o");
   EXPECT_EQ(spec.acknowledged_by().username(), kPersonUser);

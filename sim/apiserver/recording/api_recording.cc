@@ -19,20 +19,20 @@ int Refuse(const std::string& why) {
   return kWrongInput;
 }
 
-int Judge(const std::string& file) {
+int CheckWrites(const std::string& file) {
   std::ifstream in(file, std::ios::binary);
   const std::string text{std::istreambuf_iterator<char>(in), std::istreambuf_iterator<char>()};
   if (!in.is_open() || in.bad()) return Refuse(file + " cannot be read");
   const auto writes = sim::ReadRecording(text);
   if (!writes.ok()) return Refuse(file + ", " + std::string(writes.status().message()));
   const sim::RecordingVerdict verdict = sim::CheckRecording(*writes);
-  const std::string judged =
+  const std::string checked =
       absl::StrCat(verdict.requests, " requests in ", verdict.sequences, " sequences: ");
   if (verdict.differing == 0) {
-    std::fputs(absl::StrCat(judged, "both servers agree on all of them\n").c_str(), stdout);
+    std::fputs(absl::StrCat(checked, "both servers agree on all of them\n").c_str(), stdout);
     return kAgrees;
   }
-  std::fputs(absl::StrCat(judged, "the servers differ in ", verdict.differing,
+  std::fputs(absl::StrCat(checked, "the servers differ in ", verdict.differing,
                           " sequences, first here\n  ", verdict.first)
                  .c_str(),
              stdout);
@@ -41,7 +41,7 @@ int Judge(const std::string& file) {
 
 }  // namespace
 
-int main(int count, char** words) {
+int main(int count, char** message) {
   if (count != 2) return Refuse("expected one FILE; --help says more");
-  return Judge(words[1]);
+  return CheckWrites(message[1]);
 }

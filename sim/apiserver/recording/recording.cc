@@ -12,6 +12,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
+#include "base/status_macros.h"
 #include "lifecycle/api/env.h"
 #include "lifecycle/api/errors.h"
 #include "lifecycle/api/meta.pb.h"
@@ -175,7 +176,7 @@ class Player {
     world_.now_ms += 1000;
     const api::Key key{api::Kind::kPtahSchema, kNamespace, write.name};
     const Entry* before = world_.Find(key);
-    const api::Version stood = before == nullptr ? 0 : before->version;
+    const api::Version previous = before == nullptr ? 0 : before->version;
     const api::Response response = server_.Write(world_, RequestOf(write, key, before));
     RecordedOutcome outcome;
     if (response.status.ok()) {
@@ -187,13 +188,13 @@ class Player {
       outcome.message = error.message;
     }
     const Entry* after = world_.Find(key);
-    outcome.moved = stood != (after == nullptr ? 0 : after->version);
-    outcome.after = Told(key);
+    outcome.moved = previous != (after == nullptr ? 0 : after->version);
+    outcome.after = TextOf(key);
     return outcome;
   }
 
   // The object as a recording tells of it.
-  std::optional<RecordedObject> Told(const api::Key& key) const {
+  std::optional<RecordedObject> TextOf(const api::Key& key) const {
     const Entry* entry = world_.Find(key);
     if (entry == nullptr) return std::nullopt;
     const auto& schema = entry->object->As<api::PtahSchema>();
@@ -305,7 +306,7 @@ bool Agree(const RecordedOutcome& a, const RecordedOutcome& b) {
 
 // ---- Telling ----
 
-std::string TellObject(const std::optional<RecordedObject>& object) {
+std::string DescribeObject(const std::optional<RecordedObject>& object) {
   if (!object.has_value()) return "nothing";
   const auto or_none = [](const std::string& text) { return text.empty() ? "none" : text; };
   return absl::StrCat("generation ", object->generation, ", label ", or_none(object->label),
@@ -315,14 +316,14 @@ std::string TellObject(const std::optional<RecordedObject>& object) {
                       object->deleting == "1" ? ", being deleted" : "");
 }
 
-std::string TellOutcome(const RecordedOutcome& outcome) {
+std::string DescribeOutcome(const RecordedOutcome& outcome) {
   return absl::StrCat(outcome.code, outcome.reason.empty() ? "" : " ", outcome.reason,
                       outcome.message.empty() ? "" : ": ", outcome.message, "\n      ",
                       outcome.moved ? "changed what is stored: " : "left what is stored: ",
-                      TellObject(outcome.after), "\n");
+                      DescribeObject(outcome.after), "\n");
 }
 
-std::string TellRequest(const RecordedWrite& write) {
+std::string DescribeRequest(const RecordedWrite& write) {
   std::string text =
       absl::StrCat(write.verb, " ", write.subresource.empty() ? "" : "the status of ", "\"",
                    write.name, "\" (version ", write.version, ", uid ", write.uid);
@@ -346,12 +347,11 @@ absl::StatusOr<std::vector<RecordedWrite>> ReadRecording(absl::string_view text)
     ++line;
     row = absl::StripSuffix(row, "\r");
     if (line == 1) {
-      if (absl::Status status = CheckHeader(absl::StrSplit(row, '\t')); !status.ok()) return status;
+      RETURN_IF_ERROR(CheckHeader(absl::StrSplit(row, '\t')));
       continue;
     }
-    absl::StatusOr<RecordedWrite> write = ReadWrite(line, row);
-    if (!write.ok()) return write.status();
-    writes.push_back(*std::move(write));
+    ASSIGN_OR_RETURN(RecordedWrite write, ReadWrite(line, row));
+    writes.push_back(std::move(write));
   }
   if (writes.empty()) return Wrong(line, "no request follows");
   return writes;
@@ -371,16 +371,17 @@ RecordingVerdict CheckRecording(const std::vector<RecordedWrite>& writes) {
       player = std::make_unique<Player>();
     }
     if (differs) continue;
-    const std::optional<RecordedObject> stood =
-        player->Told({api::Kind::kPtahSchema, kNamespace, write.name});
+    const std::optional<RecordedObject> previous =
+        player->TextOf({api::Kind::kPtahSchema, kNamespace, write.name});
     const RecordedOutcome ours = player->Send(write);
     if (Agree(ours, write.real)) continue;
     differs = true;
     if (verdict.differing++ > 0) continue;
-    verdict.first = absl::StrCat(
-        "line ", write.line, ", request ", write.line - first->line + 1, " of sequence ",
-        write.sequence, ": ", TellRequest(write), "\n    stored before: ", TellObject(stood),
-        "\n    a real server: ", TellOutcome(write.real), "    this server:   ", TellOutcome(ours));
+    verdict.first = absl::StrCat("line ", write.line, ", request ", write.line - first->line + 1,
+                                 " of sequence ", write.sequence, ": ", DescribeRequest(write),
+                                 "\n    stored before: ", DescribeObject(previous),
+                                 "\n    a real server: ", DescribeOutcome(write.real),
+                                 "    this server:   ", DescribeOutcome(ours));
   }
   return verdict;
 }

@@ -28,7 +28,7 @@ std::string RecordedByARealServer() {
   return {std::istreambuf_iterator<char>(in), std::istreambuf_iterator<char>()};
 }
 
-RecordingVerdict Judge(const std::string& text) {
+RecordingVerdict CheckWrites(const std::string& text) {
   const absl::StatusOr<std::vector<RecordedWrite>> writes = ReadRecording(text);
   EXPECT_TRUE(writes.ok()) << writes.status();
   return writes.ok() ? CheckRecording(*writes) : RecordingVerdict();
@@ -39,7 +39,7 @@ std::string Refusal(const std::string& text) {
 }
 
 TEST(RecordingTest, BothServersAgreeOnAllThatWasRecorded) {
-  const RecordingVerdict verdict = Judge(RecordedByARealServer());
+  const RecordingVerdict verdict = CheckWrites(RecordedByARealServer());
   EXPECT_EQ(verdict.requests, 7200);
   EXPECT_EQ(verdict.sequences, 600);
   EXPECT_EQ(verdict.differing, 0) << verdict.first;
@@ -47,9 +47,9 @@ TEST(RecordingTest, BothServersAgreeOnAllThatWasRecorded) {
 
 TEST(RecordingTest, NamesTheFirstDifferenceWithBothAnswers) {
   const std::string text = absl::StrCat(kHeader, kCreate, kForeignStatus);
-  EXPECT_EQ(Judge(text).differing, 0);
+  EXPECT_EQ(CheckWrites(text).differing, 0);
   const RecordingVerdict verdict =
-      Judge(absl::StrReplaceAll(text, {{"\t200\t\t\t1\t", "\t422\tInvalid\tno\t0\t"}}));
+      CheckWrites(absl::StrReplaceAll(text, {{"\t200\t\t\t1\t", "\t422\tInvalid\tno\t0\t"}}));
   EXPECT_EQ(verdict.differing, 1);
   EXPECT_EQ(verdict.first,
             "line 3, request 2 of sequence 7: patch the status of \"a\" (version none, uid other)\n"

@@ -1,0 +1,126 @@
+#include "sim/ptah/runner_process.h"
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "lifecycle/api/digest.h"
+#include "lifecycle/api/frame.h"
+#include "lifecycle/api/names.h"
+#include "lifecycle/api/runner_contract.h"
+#include "sim/ptah/database.h"
+#include "sim/ptah/runner.h"
+
+namespace sim {
+namespace {
+
+namespace api = lifecycle::api;
+
+// What a Pod of the operation is about to change is added to what an earlier one has done.
+void NoteIntent(World& world, const api::Pod& pod, const Instructions& instructions,
+                OperationTruth& operation) {
+  for (FileEffect& intended : IntendedEffect(world, pod, instructions)) {
+    const bool known =
+        std::any_of(operation.effect.begin(), operation.effect.end(),
+                    [&](const FileEffect& effect) { return effect.version == intended.version; });
+    if (!known) operation.effect.push_back(std::move(intended));
+  }
+}
+
+void NoteVerified(World& world, const std::string& policy_digest) {
+  std::vector<std::string>& known = world.truth.verified_under;
+  const auto at = std::lower_bound(known.begin(), known.end(), policy_digest);
+  if (at == known.end() || *at != policy_digest) known.insert(at, policy_digest);
+}
+
+void NoteEnd(World& world, const PodRun& run, const Instructions& instructions,
+             const RunReport& report, ExitCause cause, Output output) {
+  OperationTruth* operation = EditOperation(world, run.operation_id);
+  if (operation == nullptr) return;
+  if (instructions.mutating) operation->finished_ok = report.did_all;
+  const bool read = output != Output::kNone && cause != ExitCause::kProtocolMismatch &&
+                    cause != ExitCause::kOutage;
+  if (instructions.operation == absl::string_view(api::runner_operation::kVerify) && read &&
+      !report.frame.has_error()) {
+    NoteVerified(world, std::string(instructions.policy_digest));
+  }
+  const bool fetched = report.frame.error().code() != api::error_code::kArtifactNotFound;
+  if (instructions.reads && run.database >= 0 && read && fetched) {
+    operation->reading = ReadingOf(*world.truth.databases[run.database],
+                                   ArtifactOf(instructions.artifact_reference));
+  }
+}
+
+class Runner final : public ContainerProcess {
+ public:
+  ProcessSpec SpecOf(const PodRun& run) const override {
+    const Instructions instructions = InstructionsOf(run.pod->As<api::Pod>());
+    return {.mutating = instructions.mutating,
+            .reads = instructions.reads,
+            .writes_termination_message =
+                instructions.operation == api::runner_operation::kMigrationApply,
+            .start_by_ms = instructions.dispatch_not_after_ms,
+            .stop_at_ms = instructions.execution_not_after_ms,
+            .kill_at_ms = KillTimeOf(instructions)};
+  }
+
+  bool WillRun(const World& world, const PodRun& run) const override {
+    return sim::WillRun(ViewOf(world, run));
+  }
+
+  int32_t StatementsLeft(const World& world, const PodRun& run) const override {
+    return sim::StatementsLeft(ViewOf(world, run));
+  }
+
+  void Start(World& world, const std::string& pod_uid,
+             std::optional<int32_t> database) const override {
+    PodRun& run = *EditRun(world, pod_uid);
+    const api::Pod& pod = run.pod->As<api::Pod>();
+    const Instructions instructions = InstructionsOf(pod);
+    run.database = database.value_or(DatabaseOf(world, pod, instructions));
+    run.operation_id = std::string(instructions.operation_id);
+
+    OperationTruth* operation = EditOperation(world, instructions.operation_id);
+    if (operation == nullptr) return;
+    operation->executions = Increment(operation->executions);
+    if (!instructions.mutating) return;
+    if (operation->database < 0) operation->database = run.database;
+    NoteIntent(world, pod, instructions, *operation);
+  }
+
+  void Advance(World& world, const std::string& pod_uid, int32_t statements) const override {
+    const RunView view = ViewOf(world, *RunOf(world, pod_uid));
+    if (view.instructions.mutating && sim::WillRun(view)) RunStatements(world, pod_uid, statements);
+  }
+
+  ProcessExit Exit(World& world, const PodRun& run, ExitCause cause, Output output) const override {
+    const RunView view = ViewOf(world, run);
+    const RunReport report = ReportOf(view, cause);
+    ProcessExit result{.code = report.exit_code};
+    if (output != Output::kNone) result.log = FrameText(report);
+    if (output == Output::kLogAndMessage && report.summary.has_value()) {
+      result.termination_message = SummaryText(report);
+    }
+    NoteEnd(world, run, view.instructions, report, cause, output);
+    return result;
+  }
+
+  std::string ForeignLog(const PodRun& run, const std::string& log) const override {
+    const Instructions instructions = InstructionsOf(run.pod->As<api::Pod>());
+    api::FrameResult frame =
+        api::ParseFrame(log, {.operation = instructions.operation,
+                              .operation_id = instructions.operation_id,
+                              .protocol_version = instructions.protocol_version});
+    if (!frame.ok()) return log;
+    frame.payload.set_operation_id(api::DigestOf("another operation"));
+    return api::RenderFrame(frame.payload);
+  }
+};
+
+constexpr Runner kRunner{};
+
+}  // namespace
+
+const ContainerProcess& RunnerProcess() { return kRunner; }
+
+}  // namespace sim
