@@ -22,7 +22,7 @@ namespace api = lifecycle::api;
 
 namespace {
 
-// Nobody knows of it, so the clock does not wait.
+// An in-flight write can be delayed arbitrarily.
 void OfferDeliveries(const World& world, std::vector<WorldStep>& steps) {
   for (size_t at = 0; at < world.in_flight.size(); ++at) {
     const api::Key& key = world.in_flight[at].request.key;
@@ -34,7 +34,7 @@ void OfferDeliveries(const World& world, std::vector<WorldStep>& steps) {
   }
 }
 
-// A request that was admitted before is stored as it was admitted; any other is judged now.
+// Admission runs now, unless the request has already passed it.
 void Deliver(const ApiServer& server, World& world, const WorldStep& step) {
   const size_t index = step.As<DeliverStep>().request;
   const InFlight request = world.in_flight[index];

@@ -1,9 +1,10 @@
-// Everything that happens in a World besides passes of a manager, as steps that actors offer.
+// The entry point of the simulator. Actors lists and applies the steps of every component except
+// the controller under test: Kubernetes (sim/kube/), Ptah's runner and rivals (sim/ptah/), and
+// users (sim/users/).
 //
-// Job controller, kubelet, runner and database, clock, people, rivals. Each step is offered with
-// what it costs: 0 for what a quiet world does by itself, 1 for a fault or a disturbance. Writes go
-// through the API server under the actor's own user name. Steps never end themselves: the caller
-// calls EndStep (world.h) afterwards, since it knows how exact the run is.
+// Each component has an Offer function, which appends its enabled steps to a list, and a Take
+// function, which applies one of them. Components write through the API server under their own user
+// names.
 //
 // See: docs/internals/design.md.
 
@@ -25,21 +26,21 @@ namespace sim {
 
 class Actors {
  public:
-  // `server` outlives the actors.
+  // `server` must outlive this object.
   Actors(const ApiServer& server, WorldRules rules);
 
-  // From now on people may make these changes, as often as World.person lets them
-  // (sim/users/field_mutations.h).
+  // Sets the field mutations that users may apply, within the budget in World::person.
   void OfferFieldMutations(std::vector<FieldMutation> mutations);
 
-  // Every step that can happen next, in a fixed order: Jobs, Pods, garbage, people, rivals,
-  // requests in flight, informers, the clock.
+  // Returns all enabled steps in a fixed order: Jobs, Pods, nodes, garbage collection, users,
+  // rivals, in-flight requests, informers, the clock.
   std::vector<WorldStep> Offer(const World& world) const;
-  // Takes one offered step. `world` is as it was offered in.
+  // Applies a step that Offer() returned for this `world`. The caller must call EndStep()
+  // afterwards.
   void Take(World& world, const WorldStep& step) const;
 
-  // Whether the resource asks for an approval that nobody has given and that a person could give:
-  // its create would be admitted.
+  // Returns true if the resource is waiting for an approval that admission would accept from some
+  // user.
   bool AwaitsApproval(const World& world, const lifecycle::api::Key& resource) const;
 
   const WorldRules& rules() const { return rules_; }
@@ -50,8 +51,8 @@ class Actors {
   std::vector<FieldMutation> mutations_;
 };
 
-// The next time the clock can move to: the earliest future time that anything in the world is
-// compared with (sim/kube/clock.h). Returns nullopt when there is none.
+// Returns the time in milliseconds to which the next ClockStep advances, or nullopt if no deadline
+// is pending.
 std::optional<int64_t> NextClockTarget(const World& world);
 
 }  // namespace sim

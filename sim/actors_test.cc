@@ -23,7 +23,7 @@ TestJob Second() {
 
 base::Hash128 KeyOf(const World& world) { return StateKey(world, {}); }
 
-TEST(ActorsTest, AQuietWorldOffersNothing) {
+TEST(ActorsTest, EmptyWorldHasNoSteps) {
   ActorWorld at;
   EXPECT_TRUE(at.Offer().empty());
 }
@@ -36,7 +36,7 @@ TEST(ActorsTest, OffersTheSameStepsInTheSameOrderEveryTime) {
   EXPECT_EQ(at.Offer(), at.Offer());
 }
 
-TEST(ActorsTest, EveryStepHasALabelOfItsOwn) {
+TEST(ActorsTest, LabelsAreUnique) {
   ActorWorld at;
   at.UseMigration({{.statements = 3, .transactional = false}});
   at.AddJob();
@@ -49,7 +49,7 @@ TEST(ActorsTest, EveryStepHasALabelOfItsOwn) {
   }
 }
 
-TEST(ActorsTest, ARunIsOfferedEveryEndItCanHave) {
+TEST(ActorsTest, OffersEveryInterruptionOfARun) {
   ActorWorld at({.late_clock = false});
   at.UseMigration({{.statements = 2}});
   at.AddJob();
@@ -74,7 +74,7 @@ TEST(ActorsTest, OffersNoFaultThatTheScenarioForbids) {
   for (const WorldStep& step : at.Offer()) EXPECT_EQ(step.cost, 0) << step.label;
 }
 
-TEST(ActorsTest, AReaderIsDisturbedInItsFirstAttemptOnly) {
+TEST(ActorsTest, KillsOnlyTheFirstReadOnlyAttempt) {
   ActorWorld at;
   at.AddJob(Second());
   at.Take(StepKind::kStartPod);
@@ -101,7 +101,7 @@ TEST(ActorsTest, IndependentStepsCommute) {
   EXPECT_EQ(KeyOf(at.world), one_order);
 }
 
-TEST(ActorsTest, ACopyOfAWorldIsLeftAloneByWhatHappensToTheOther) {
+TEST(ActorsTest, StepsDoNotAffectCopies) {
   ActorWorld at;
   at.AddJob();
   at.Take(StepKind::kStartPod);
@@ -112,7 +112,7 @@ TEST(ActorsTest, ACopyOfAWorldIsLeftAloneByWhatHappensToTheOther) {
   EXPECT_NE(KeyOf(at.world), key);
 }
 
-TEST(DeliveryTest, ACreateInFlightIsStoredLaterOrLostForGood) {
+TEST(DeliveryTest, InFlightCreateIsStoredOrDropped) {
   for (const bool stored : {true, false}) {
     ActorWorld at;
     api::Request create;

@@ -1,4 +1,4 @@
-// Admission: what a server makes of a request before it stores anything.
+// The admission phase of ApiServer.
 
 #include <google/protobuf/message.h>
 
@@ -26,7 +26,8 @@ namespace {
 namespace api = lifecycle::api;
 using google::protobuf::Message;
 
-// The request's own UID, which admission stamps on a person's decision and nothing else looks at.
+// Returns the request UID that admission stamps on approvals and acknowledgments. Empty for other
+// requests.
 std::string RequestUid(const Cluster& cluster, const api::Request& request,
                        const StoreHooks& hooks) {
   if (request.verb != api::Verb::kCreate || !api::CreationOrderMatters(request.key.kind)) return "";
@@ -37,7 +38,7 @@ std::string RequestUid(const Cluster& cluster, const api::Request& request,
 
 bool IsKubelet(const std::string& sender) { return sender == kKubelet; }
 
-// A Pod that may run somewhere is given time; the kubelet's own delete is the end of it.
+// Only a Pod that may be running has a grace period, and the kubelet's delete ends it.
 int64_t GraceSeconds(const StoredObject& object, const std::string& sender) {
   if (object.key.kind != api::Kind::kPod || IsKubelet(sender)) return 0;
   const api::Pod& pod = object.As<api::Pod>();
@@ -64,8 +65,8 @@ absl::Status ApiServer::Review(const Cluster& cluster, const api::Request& reque
   review.sender = request.sender;
   review.request = RequestUid(cluster, request, hooks_);
 
-  // Mutating, then schema, then validating. A webhook answers both at once; it is asked a second
-  // time only about an object that was changed after it answered.
+  // The order is mutation, schema validation, validating webhooks. One webhook call covers both of
+  // its phases, and is repeated only if the object was mutated.
   std::vector<api::AdmissionResponse> responses;
   bool mutated = false;
   for (const api::Admission* webhook : webhooks_) {
@@ -121,7 +122,7 @@ Handle ApiServer::Changed(const Cluster& cluster, Handle before,
     case api::Verb::kCreate:
       break;
   }
-  STOPGAP_CHECK(false, "a create changes nothing that is there");
+  STOPGAP_CHECK(false, "Changed() called for a create");
 }
 
 Handle ApiServer::Deleted(const Cluster& cluster, Handle before, const std::string& sender) const {
@@ -129,7 +130,7 @@ Handle ApiServer::Deleted(const Cluster& cluster, Handle before, const std::stri
   const int64_t grace_seconds = GraceSeconds(*before, sender);
   const bool stays = !meta.finalizers().empty() || grace_seconds > 0;
   if (!stays) return nullptr;
-  // What is being deleted already may only be given less time.
+  // A repeated delete can only shorten the grace period.
   if (meta.deletion_timestamp_ms() != 0 && grace_seconds >= meta.deletion_grace_period_seconds()) {
     return before;
   }
@@ -150,7 +151,7 @@ absl::StatusOr<Admitted> ApiServer::AdmitCreate(const Cluster& cluster, const ap
   api::MessagePtr after = admitted.after->message;
   const auto validate = [&] { return ValidateCreate(request.key, *after); };
   RETURN_IF_ERROR(reviewed ? validate() : Review(cluster, request, nullptr, &after, validate));
-  // Only the storage looks at it, so whatever else is wrong is said first.
+  // A real server checks this in storage, so other errors take precedence.
   if (request.version != 0 || !api::MetaOf(*request.body).resource_version().empty()) {
     return PlainServerError("resourceVersion should not be set on objects to be created");
   }
@@ -165,14 +166,13 @@ absl::StatusOr<Admitted> ApiServer::AdmitChange(const Cluster& cluster, const ap
                                                 bool reviewed) const {
   const bool of_status = request.subresource == api::Subresource::kStatus;
   if (of_status && !api::HasStatusSubresource(request.key.kind)) return NoSuchResourceError();
-  // An update names its object twice, and is read before anything is looked up. A patch only says
-  // what changes: whom it would name is known once it is applied.
+  // An update's body is checked before the lookup, and a patch's body after it.
   if (request.verb == api::Verb::kUpdate) {
     RETURN_IF_ERROR(CheckBody(request));
   }
   const Entry* entry = cluster.Find(request.key);
   if (entry == nullptr) {
-    // Leases alone may be created by an update.
+    // Only a Lease can be created by an update.
     if (request.verb != api::Verb::kUpdate || request.key.kind != api::Kind::kLease) {
       return NotFoundError(request.key);
     }
@@ -199,7 +199,7 @@ absl::StatusOr<Admitted> ApiServer::AdmitChange(const Cluster& cluster, const ap
       admitted.after = interner_.Intern(request.key.kind, kept);
     }
   }
-  // A delete has nothing that would be stored.
+  // A delete has no proposed object.
   api::MessagePtr after = has_body ? admitted.after->message : nullptr;
   const api::MessagePtr unreviewed = after;
   const auto validate = [&]() -> absl::Status {
@@ -210,7 +210,7 @@ absl::StatusOr<Admitted> ApiServer::AdmitChange(const Cluster& cluster, const ap
   RETURN_IF_ERROR(reviewed ? validate()
                            : Review(cluster, request, before.message.get(), &after, validate));
   if (has_body && after != unreviewed) {
-    // What a webhook made of it is stored as if it had been sent whole.
+    // Store the mutated object as a full update.
     admitted.request.verb = api::Verb::kUpdate;
     admitted.request.body = after;
     admitted.request.version = entry->version;

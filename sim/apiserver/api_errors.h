@@ -1,7 +1,7 @@
-// The errors an API server answers with, in its own words.
+// Constructors for Kubernetes API errors.
 //
-// Code, reason and message are a real server's, because the lifecycle branches on them
-// (lifecycle/api/errors.h) and a reader of a report should recognise them.
+// Codes, reasons and messages match kube-apiserver, because the lifecycle branches on them
+// (lifecycle/api/errors.h) and they appear in reports.
 
 #ifndef SIM_APISERVER_API_ERRORS_H_
 #define SIM_APISERVER_API_ERRORS_H_
@@ -14,7 +14,7 @@
 
 namespace sim {
 
-// Returns "jobs.batch": the resource with its group, as errors name it.
+// Returns the group-qualified resource name used in messages, such as "jobs.batch".
 std::string ResourceName(lifecycle::api::Kind kind);
 
 absl::Status NotFoundError(const lifecycle::api::Key& key);
@@ -22,15 +22,15 @@ absl::Status NotFoundError(const lifecycle::api::Key& key);
 absl::Status NoSuchResourceError();
 absl::Status AlreadyExistsError(const lifecycle::api::Key& key);
 absl::Status ConflictError(const lifecycle::api::Key& key, absl::string_view why);
-// The conflict of a version that is not the stored one.
+// 409 Conflict for a stale resourceVersion.
 absl::Status ModifiedError(const lifecycle::api::Key& key);
 absl::Status InvalidError(const lifecycle::api::Key& key, absl::string_view why);
-// 403: an admission plugin refused it.
+// 403 from an admission plugin.
 absl::Status ForbiddenError(const lifecycle::api::Key& key, absl::string_view why);
 absl::Status BadRequestError(absl::string_view why);
-// What a webhook's refusal becomes, unless the webhook worded it as a server's error itself.
+// Converts a webhook's denial to an API error. A status that already is one is returned unchanged.
 absl::Status WebhookRefusal(const absl::Status& refusal);
-// 500 without a reason: what an error that has no better name becomes.
+// 500 without a reason.
 absl::Status PlainServerError(absl::string_view message);
 
 }  // namespace sim

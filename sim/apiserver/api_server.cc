@@ -83,7 +83,7 @@ api::Response ApiServer::Log(const Cluster& cluster, const api::LogCall& call) c
 api::Response ApiServer::StoreCreate(Cluster& cluster, const Admitted& admitted) const {
   const api::Key& key = admitted.request.key;
   if (cluster.Find(key) != nullptr) return ErrorResponse(AlreadyExistsError(key));
-  // Its UID and time are those of the moment it is stored, whenever it was admitted.
+  // The UID and creation time are assigned at storage, not at admission.
   const bool is_current =
       admitted.after != nullptr && admitted.after->created_ms == cluster.now_ms &&
       api::MetaOf(*admitted.after->message).uid() == NextUid(cluster, key, hooks_);
@@ -109,7 +109,7 @@ api::Response ApiServer::StoreChange(Cluster& cluster, const Admitted& admitted)
   const Handle before = admitted.before;
   const Handle after = admitted.after;
   api::Response response;
-  if (after == before) {  // Nothing to write: no version, no watch.
+  if (after == before) {  // A no-op write creates no version or watch event.
     response.stored = Stored(*entry);
     return response;
   }

@@ -1,8 +1,8 @@
-// The in-process API server: reads, admission and storage of a cluster, by Kubernetes' rules.
+// An in-process Kubernetes API server that implements reads, admission, storage and garbage
+// collection on a Cluster value.
 //
-// Every write is a Request that passes two moments, Admit and Store, because a create may be
-// admitted before something else is stored and stored after it. Write is both at once, which is
-// what a request whose answer arrives looks like.
+// A write has two phases, Admit and Store, so that a simulation can interleave other writes between
+// them. API errors are returned in Response::status (sim/apiserver/api_errors.h).
 //
 // See: docs/internals/api-server.md.
 
@@ -22,70 +22,74 @@
 
 namespace sim {
 
-// What passed admission and waits for storage.
+// A request that has passed admission and is not stored yet.
 struct Admitted {
-  lifecycle::api::Request request;  // As sent, or with the body a mutating webhook made of it.
-  // What admission saw stored and what it let through: valid in the run that admitted it only, and
-  // empty in one that was taken from the list in flight. Storage works without them.
+  lifecycle::api::Request request;  // Includes changes made by mutating webhooks.
+  // The stored object at admission time and the admitted result. Optional: both are null for a
+  // request rebuilt from the in-flight list.
   Handle before = nullptr;
   Handle after = nullptr;
 };
 
-// The user a kubelet writes as: its delete of a Pod that is being deleted removes it.
+// The kubelet's user name. Its Pod deletes have no grace period.
 inline constexpr char kKubelet[] = "system:node:node-1";
-// The user the garbage collector writes as.
+// The garbage collector's user name.
 inline constexpr char kGarbageCollectorUser[] =
     "system:serviceaccount:kube-system:generic-garbage-collector";
 
 class ApiServer {
  public:
-  // `webhooks` are asked in order. They and `hooks` outlive the server; `interner` belongs to the
-  // run.
+  // Webhooks are called in order. They, `interner` and `hooks` must outlive the server.
   ApiServer(Interner& interner, std::vector<const lifecycle::api::Admission*> webhooks,
             const StoreHooks& hooks);
 
-  // Reads (never change the cluster).
+  // Get an object, list objects in key order, and read a container's log. Errors: NotFound; for
+  // logs also BadRequest (container missing or not started) and 500 (node unreachable).
   lifecycle::api::Response Read(const Cluster& cluster, const lifecycle::api::ReadCall& call) const;
   lifecycle::api::Response List(const Cluster& cluster, const lifecycle::api::ListCall& call) const;
   lifecycle::api::Response Log(const Cluster& cluster, const lifecycle::api::LogCall& call) const;
 
-  // Admission and validation against the cluster as it stands. A refusal leaves nothing behind.
+  // Runs admission and validation without changing the cluster. Returns the API error if the
+  // request is rejected.
   absl::StatusOr<Admitted> Admit(const Cluster& cluster,
                                  const lifecycle::api::Request& request) const;
 
-  // Stores what was admitted if its preconditions still hold, wakes watchers and keeps the truth
-  // (created Jobs, spent approvals, claims). Returns the object as stored. A create is stored
-  // whatever happened to other objects since it was admitted; any other write of an object that
-  // changed since is admitted again, as a server does inside its transaction. Without `before`,
-  // webhooks are taken to have admitted it already.
+  // Stores an admitted request if its preconditions still hold, calls the hooks, and returns the
+  // stored object.
+  //
+  // A create is not affected by changes to other objects since admission. Any other write is
+  // admitted again if its object has changed, as in kube-apiserver. If `admitted.before` is null,
+  // webhooks are not called again.
   lifecycle::api::Response Store(Cluster& cluster, const Admitted& admitted) const;
 
-  // Admit, then Store.
+  // Calls Admit and then Store.
   lifecycle::api::Response Write(Cluster& cluster, const lifecycle::api::Request& request) const;
 
-  // Deletes dependents whose owners are all gone, owners first, by name (one call deletes all that
-  // can go now; what has finalizers or a grace is marked and stays).
+  // Deletes objects whose owners are all gone, cascading to their dependents. Objects with
+  // finalizers or a grace period are only marked for deletion.
   void CollectGarbage(Cluster& cluster) const;
+  // Returns true if any object can be collected.
   bool HasGarbage(const Cluster& cluster) const;
-  // What can go now, owners first, by name; and the deletion of one of them.
+  // Garbage returns the objects that can be collected now, in key order. Collect deletes one of
+  // them.
   std::vector<lifecycle::api::Key> Garbage(const Cluster& cluster) const;
   void Collect(Cluster& cluster, const lifecycle::api::Key& key) const;
 
   Interner& interner() const { return interner_; }
 
  private:
-  // Asks the webhooks. `after` is what would be stored, null for a delete, and is replaced by what
-  // a webhook makes of it; `validate` judges it between the mutating and the validating phase.
+  // Calls the webhooks. `*after` is the proposed object (null for a delete) and receives their
+  // mutations. `validate` runs between the mutating and validating phases.
   absl::Status Review(const Cluster& cluster, const lifecycle::api::Request& request,
                       const google::protobuf::Message* before, lifecycle::api::MessagePtr* after,
                       absl::FunctionRef<absl::Status()> validate) const;
-  // `reviewed`: without asking the webhooks.
+  // If `reviewed` is true, these skip the webhooks.
   absl::StatusOr<Admitted> AdmitCreate(const Cluster& cluster,
                                        const lifecycle::api::Request& request, bool reviewed) const;
   absl::StatusOr<Admitted> AdmitChange(const Cluster& cluster,
                                        const lifecycle::api::Request& request, bool reviewed) const;
 
-  // What would be stored; null for an object that goes at once.
+  // Return the object to store. Deleted returns null if the object is removed immediately.
   Handle Created(const Cluster& cluster, const lifecycle::api::Request& request) const;
   Handle Changed(const Cluster& cluster, Handle before,
                  const lifecycle::api::Request& request) const;

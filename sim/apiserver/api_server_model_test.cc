@@ -1,4 +1,4 @@
-// The API server against a plain map with its rules restated as simply as they can be said.
+// Property test that compares the API server with a minimal reference model.
 
 #include <gtest/gtest.h>
 #include <rapidcheck.h>
@@ -26,7 +26,7 @@ struct Op {
   Act act = Act::kCreate;
   bool custom = true;  // A PtahSchema; else a ConfigMap.
   int name = 0;
-  int value = 0;  // Of the spec or the data; of the status.
+  int value = 0;  // The value written to the spec, data or status.
   int label = 0;
   int finalizers = 0;  // Bits.
   Held version = Held::kNone;
@@ -59,7 +59,7 @@ class Model {
  public:
   using Id = std::pair<bool, int>;
 
-  // Returns what the server must say.
+  // Returns the expected response status.
   std::string Do(const Op& op) {
     const Id id{op.custom, op.name};
     changed_ = false;
@@ -136,7 +136,7 @@ class Model {
   bool changed_ = false;
 };
 
-// ---- The server, spoken to in the same words ----
+// ---- The same operations on the real implementation ----
 
 constexpr const char* kFinalizers[] = {"one", "two"};
 
@@ -244,7 +244,7 @@ rc::Gen<Op> AnyOp() {
                                  {{2, Held::kNone}, {2, Held::kCurrent}, {1, Held::kOther}})));
 }
 
-RC_GTEST_PROP(ApiServerModelTest, AnswersAndStoresWhatTheModelDoes, ()) {
+RC_GTEST_PROP(ApiServerModelTest, MatchesTheReferenceModel, ()) {
   const std::vector<Op> ops = *rc::gen::container<std::vector<Op>>(AnyOp());
   TestStore store;
   Model model;

@@ -1,5 +1,4 @@
-// Each rule of docs/internals/api-server.md is a test of its name; where it is silent, a real
-// server is followed.
+// Tests the rules in docs/internals/api-server.md, section by section.
 
 #include "sim/apiserver/api_server.h"
 
@@ -32,7 +31,7 @@ api::Job SomeJob(const std::string& name = "j") {
 
 // ---- Versions ----
 
-TEST(VersionsTest, EveryChangeGivesAVersionThatTheObjectDidNotHave) {
+TEST(VersionsTest, EveryChangeGetsANewVersion) {
   TestStore store;
   api::PtahSchema schema = store.Create(Named<api::PtahSchema>("a"));
   const api::Version first = store.VersionOf<api::PtahSchema>("a");
@@ -102,7 +101,7 @@ TEST(VersionsTest, TheOldBuiltInKindsAcceptAnUpdateWithoutAVersion) {
   EXPECT_EQ(store.Get<api::ConfigMap>("c")->data().at("key"), "other");
 }
 
-TEST(VersionsTest, ALeaseIsNoOldKindAndNeedsAVersionToBeUpdated) {
+TEST(VersionsTest, LeaseUpdateRequiresAVersion) {
   TestStore store;
   const api::Lease lease = store.Create(Named<api::Lease>("l"));
   api::Request request = store.UpdateRequest(lease);
@@ -181,7 +180,7 @@ TEST(GenerationTest, IsUnchangedByLabelsAnnotationsFinalizersAndStatus) {
   EXPECT_EQ(schema.status().phase(), "Pending");
 }
 
-TEST(GenerationTest, WhatAClientSendsIsIgnored) {
+TEST(GenerationTest, IgnoresTheClientsValue) {
   TestStore store;
   api::PtahSchema schema = store.Create(Named<api::PtahSchema>("a"));
   schema.mutable_metadata()->set_generation(7);
@@ -190,7 +189,7 @@ TEST(GenerationTest, WhatAClientSendsIsIgnored) {
   EXPECT_EQ(store.Get<api::PtahSchema>("a")->metadata().generation(), 1);
 }
 
-TEST(GenerationTest, MovesWhenAnObjectIsMarkedForDeletionAsOnARealServer) {
+TEST(GenerationTest, IncrementsWhenMarkedForDeletion) {
   TestStore store;
   api::PtahSchema schema = Named<api::PtahSchema>("a");
   schema.mutable_metadata()->add_finalizers(kFinalizer);
@@ -201,7 +200,7 @@ TEST(GenerationTest, MovesWhenAnObjectIsMarkedForDeletionAsOnARealServer) {
   EXPECT_EQ(store.Get<api::PtahSchema>("a")->metadata().generation(), 2);
 }
 
-TEST(GenerationTest, KindsWithoutOneHaveNone) {
+TEST(GenerationTest, IsUnsetForOtherKinds) {
   TestStore store;
   EXPECT_EQ(store.Create(SomeConfig()).metadata().generation(), 0);
   EXPECT_EQ(store.Create(SomeJob()).metadata().generation(), 1);
@@ -239,7 +238,7 @@ TEST(StatusTest, AWriteToTheStatusIgnoresSpecAndMetadata) {
   EXPECT_EQ(store.Get<api::PtahSchema>("a")->status().phase(), "Planning");
 }
 
-TEST(StatusTest, BothMoveTheVersion) {
+TEST(StatusTest, BothWritesChangeTheVersion) {
   TestStore store;
   api::PtahSchema schema = store.Create(Named<api::PtahSchema>("a"));
   const api::Version created = store.VersionOf<api::PtahSchema>("a");
@@ -251,14 +250,14 @@ TEST(StatusTest, BothMoveTheVersion) {
   EXPECT_EQ(store.VersionOf<api::PtahSchema>("a"), created + 2);
 }
 
-TEST(StatusTest, AKindWithoutTheSubresourceAnswersNotFound) {
+TEST(StatusTest, KindWithoutTheSubresourceReturnsNotFound) {
   TestStore store;
   store.Create(SomeConfig());
   api::Request request = store.PatchRequest(SomeConfig(), Subresource::kStatus);
   EXPECT_EQ(StatusText(store.Send(request).status), "404 NotFound");
 }
 
-TEST(StatusTest, ACreateDropsItOfEveryKindThatHasIt) {
+TEST(StatusTest, CreateDropsStatus) {
   TestStore store;
   api::PtahSchema schema = Named<api::PtahSchema>("a");
   schema.mutable_status()->set_phase("InSync");
@@ -384,7 +383,7 @@ TEST(DeletionTest, APodThatEndedOrNeverHadANodeIsGoneAtOnce) {
   EXPECT_EQ(store.Get<api::Pod>("ended"), nullptr);
 }
 
-TEST(DeletionTest, HoldsToItsPreconditions) {
+TEST(DeletionTest, ChecksPreconditions) {
   TestStore store;
   store.Create(SomeConfig());
   api::Request request = TestStore::DeleteRequest<api::ConfigMap>("c");
@@ -427,7 +426,7 @@ TEST(OwnershipTest, ADependentStaysWhileAnOwnerIsLeft) {
   EXPECT_TRUE(store.server.HasGarbage(store.world));
 }
 
-TEST(OwnershipTest, IsCollectedLaterAndThroughEveryGeneration) {
+TEST(OwnershipTest, CollectionIsDeferredAndCascades) {
   TestStore store;
   store.Create(Named<api::ServiceAccount>(api::kDefaultServiceAccount));
   const api::PtahSchema schema = store.Create(Named<api::PtahSchema>("a"));
@@ -477,7 +476,7 @@ TEST(IdentityTest, TheServerSetsUidAndCreationTime) {
   EXPECT_EQ(schema.metadata().creation_timestamp_ms(), store.world.now_ms);
 }
 
-TEST(IdentityTest, TheSameNameLaterIsAnotherUidWhileAnythingNamesTheFirst) {
+TEST(IdentityTest, ReferencedUidIsNotReused) {
   TestStore store;
   const api::PtahSchema first = store.Create(Named<api::PtahSchema>("a"));
   api::ConfigMap witness = SomeConfig();
@@ -499,14 +498,14 @@ TEST(IdentityTest, AnUpdateOfAnObjectThatIsGoneIsNotFoundWhateverUidItNames) {
   const api::Request update = store.UpdateRequest(store.Create(SomeConfig()));
   store.Delete<api::ConfigMap>("c");
   EXPECT_EQ(StatusText(store.Send(update).status), "404 NotFound");
-  // An update could create a Lease, so there the UID is missed.
+  // An update can create a Lease, so a missing Lease fails the UID precondition instead.
   const api::Request renewal = store.UpdateRequest(store.Create(Named<api::Lease>("l")));
   store.Delete<api::Lease>("l");
   EXPECT_EQ(StatusText(store.Send(renewal).status), "409 Conflict");
 }
 
-// A status write takes nothing from the metadata, so a UID is no fence there.
-TEST(IdentityTest, OnlyAVersionProtectsAStatusFromAPatchThatMeantAnotherObject) {
+// A status patch ignores metadata, including the UID.
+TEST(IdentityTest, StatusPatchChecksVersionButNotUid) {
   TestStore store;
   api::PtahSchema schema = store.Create(Named<api::PtahSchema>("a"));
   schema.mutable_status()->set_phase("Pending");
@@ -534,7 +533,7 @@ TEST(IdentityTest, TheBodyMustBeAboutTheObjectThatTheRequestNames) {
   api::Request request = TestStore::CreateRequest(SomeConfig());
   request.key.name = "d";
   EXPECT_EQ(StatusText(store.Send(request).status), "400 BadRequest");
-  // An update names its object before anything is looked up, a patch only what is there.
+  // An update's body is checked before the lookup, and a patch's body after it.
   request.verb = api::Verb::kUpdate;
   EXPECT_EQ(StatusText(store.Send(request).status), "400 BadRequest");
   request.verb = api::Verb::kPatch;
@@ -543,7 +542,7 @@ TEST(IdentityTest, TheBodyMustBeAboutTheObjectThatTheRequestNames) {
 
 // ---- Errors by reason ----
 
-TEST(ErrorsTest, AreWordedAsByARealServer) {
+TEST(ErrorsTest, MessagesMatchARealServer) {
   TestStore store;
   store.Create(SomeJob());
   const api::Response again = store.Send(TestStore::CreateRequest(SomeJob()));
@@ -576,7 +575,7 @@ TEST(PatchTest, NullDeletesAndListsAreReplacedWhole) {
   EXPECT_EQ(schema.spec().policy().exclude(0), "three");
 }
 
-TEST(PatchTest, FieldsThatItDoesNotNameAreLeftAsTheyAre) {
+TEST(PatchTest, PreservesOtherFields) {
   TestStore store;
   api::PtahSchema schema = store.Create(Named<api::PtahSchema>("a"));
   api::PtahSchema mine = schema;
@@ -591,7 +590,7 @@ TEST(PatchTest, FieldsThatItDoesNotNameAreLeftAsTheyAre) {
 
 // ---- Admission ----
 
-// Does what a test says, and notes what it was asked.
+// A configurable webhook that records its requests.
 class FakeWebhook final : public api::Admission {
  public:
   api::AdmissionResponse Review(const api::AdmissionRequest& request,
@@ -637,7 +636,7 @@ TEST(AdmissionTest, ARefusalLeavesNothingBehind) {
   EXPECT_EQ(StateKey(store.world, {}), StateKey(before, {}));
 }
 
-TEST(AdmissionTest, AWebhookThatWordsItsOwnErrorIsQuotedAsItIs) {
+TEST(AdmissionTest, WebhookApiErrorIsPassedThrough) {
   FakeWebhook webhook;
   webhook.refusal =
       api::ToStatus(api::ApiError{500, api::kInternalError, "failed calling webhook"});
@@ -646,7 +645,7 @@ TEST(AdmissionTest, AWebhookThatWordsItsOwnErrorIsQuotedAsItIs) {
             "500 InternalError");
 }
 
-TEST(AdmissionTest, WhatComesBackMayDifferFromWhatWasSent) {
+TEST(AdmissionTest, ResponseIncludesMutations) {
   FakeWebhook webhook;
   webhook.stamp = true;
   TestStore store({&webhook});
@@ -665,7 +664,7 @@ TEST(AdmissionTest, MutatingThenSchemaThenValidating) {
   EXPECT_EQ(StatusText(store.Send(TestStore::CreateRequest(SomeConfig())).status), "422 Invalid");
 }
 
-TEST(AdmissionTest, AWebhookSeesWhatIsStoredAndWhatWouldBe) {
+TEST(AdmissionTest, WebhookSeesOldAndNewObjects) {
   FakeWebhook webhook;
   TestStore store({&webhook});
   api::ConfigMap config = store.Create(SomeConfig());
@@ -690,7 +689,7 @@ TEST(AdmissionTest, ADecisionsRequestHasAUidOfItsOwn) {
   EXPECT_NE(webhook.last.request, stored.metadata().uid());
 }
 
-TEST(AdmissionTest, ComesBeforeTheNameIsFoundTaken) {
+TEST(AdmissionTest, RunsBeforeTheAlreadyExistsCheck) {
   FakeWebhook webhook;
   TestStore store({&webhook});
   store.Create(SomeConfig());
@@ -741,9 +740,9 @@ TEST(AdmissionTest, TheEngineOfARealmIsImmutableAndItsSharingIsNot) {
   EXPECT_EQ(StatusText(store.Send(store.PatchRequest(realm)).status), "422 Invalid");
 }
 
-// ---- Two moments ----
+// ---- Writes between admission and storage ----
 
-TEST(TwoMomentsTest, ACreateAdmittedBeforeAnotherWriteIsStoredAfterIt) {
+TEST(TwoPhaseTest, ACreateAdmittedBeforeAnotherWriteIsStoredAfterIt) {
   FakeWebhook webhook;
   TestStore store({&webhook});
   api::PtahSchema schema = store.Create(Named<api::PtahSchema>("a"));
@@ -751,7 +750,7 @@ TEST(TwoMomentsTest, ACreateAdmittedBeforeAnotherWriteIsStoredAfterIt) {
   schema.mutable_status()->mutable_active_operation()->set_job_name("j");
   schema.mutable_status()->mutable_active_operation()->set_type("Apply");
   schema = store.PatchStatus(schema);
-  // A create is admitted while the claim stands...
+  // A create is admitted while the claim exists...
   const absl::StatusOr<Admitted> admitted =
       store.server.Admit(store.world, TestStore::CreateRequest(SomeJob()));
   ASSERT_TRUE(admitted.ok());
@@ -760,7 +759,7 @@ TEST(TwoMomentsTest, ACreateAdmittedBeforeAnotherWriteIsStoredAfterIt) {
   store.PatchStatus(schema);
   webhook.refusal = absl::PermissionDeniedError("no claim reserves this name");
   EXPECT_FALSE(store.server.Admit(store.world, TestStore::CreateRequest(SomeJob())).ok());
-  // ...and it is stored all the same, because nobody asks again.
+  // ...and it is still stored, because admission does not run again.
   store.world.now_ms += 5;
   const api::Response response = store.server.Store(store.world, *admitted);
   EXPECT_EQ(StatusText(response.status), "OK");
@@ -768,7 +767,7 @@ TEST(TwoMomentsTest, ACreateAdmittedBeforeAnotherWriteIsStoredAfterIt) {
   EXPECT_EQ(store.Get<api::Job>("j")->metadata().creation_timestamp_ms(), store.world.now_ms);
 }
 
-TEST(TwoMomentsTest, ACreateWhoseNameWasTakenMeanwhileAlreadyExists) {
+TEST(TwoPhaseTest, ACreateWhoseNameWasTakenMeanwhileAlreadyExists) {
   TestStore store;
   const absl::StatusOr<Admitted> admitted =
       store.server.Admit(store.world, TestStore::CreateRequest(SomeJob()));
@@ -777,7 +776,7 @@ TEST(TwoMomentsTest, ACreateWhoseNameWasTakenMeanwhileAlreadyExists) {
   EXPECT_EQ(StatusText(store.server.Store(store.world, *admitted).status), "409 AlreadyExists");
 }
 
-TEST(TwoMomentsTest, ACreateTakenFromTheListInFlightIsStoredWithoutBeingAskedAbout) {
+TEST(TwoPhaseTest, AdmittedInFlightCreateSkipsWebhooks) {
   FakeWebhook webhook;
   webhook.refusal = absl::PermissionDeniedError("no");
   TestStore store({&webhook});
@@ -786,7 +785,7 @@ TEST(TwoMomentsTest, ACreateTakenFromTheListInFlightIsStoredWithoutBeingAskedAbo
   EXPECT_EQ(webhook.asked, 0);
 }
 
-TEST(TwoMomentsTest, APatchOfAnObjectThatChangedMeanwhileConflictsByItsVersion) {
+TEST(TwoPhaseTest, APatchOfAnObjectThatChangedMeanwhileConflictsByItsVersion) {
   TestStore store;
   api::PtahSchema schema = store.Create(Named<api::PtahSchema>("a"));
   api::PtahSchema suspended = schema;
@@ -799,7 +798,7 @@ TEST(TwoMomentsTest, APatchOfAnObjectThatChangedMeanwhileConflictsByItsVersion) 
   EXPECT_EQ(StatusText(store.server.Store(store.world, *admitted).status), "409 Conflict");
 }
 
-TEST(TwoMomentsTest, APatchWithoutAVersionIsAdmittedAgainOnWhatIsStoredNow) {
+TEST(TwoPhaseTest, APatchWithoutAVersionIsAdmittedAgainOnWhatIsStoredNow) {
   FakeWebhook webhook;
   TestStore store({&webhook});
   api::PtahSchema schema = store.Create(Named<api::PtahSchema>("a"));
@@ -865,7 +864,7 @@ TEST(JobsTest, DeletingOneDoesNotStopItsPodsAtThatMoment) {
 
 // ---- Pods and logs ----
 
-TEST(PodsTest, AreMadePendingAndTheirSpecStays) {
+TEST(PodsTest, StartPendingWithAnImmutableSpec) {
   TestStore store;
   store.Create(Named<api::ServiceAccount>("runner"));
   api::Pod pod = Named<api::Pod>("p");
@@ -902,7 +901,7 @@ TEST(LogsTest, AreServedByTheContainerAndMayBeMissingOrGone) {
 
 // ---- Leases ----
 
-TEST(LeasesTest, AreOrdinaryObjectsWithOptimisticLockingAndFenceNobody) {
+TEST(LeasesTest, UseOptimisticLockingWithoutFencing) {
   TestStore store;
   api::Lease lease = Named<api::Lease>("l");
   lease.mutable_spec()->set_holder_identity("a");

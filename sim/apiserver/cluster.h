@@ -1,8 +1,7 @@
-// What an API server keeps: objects, the logs of containers, and the time.
+// The state of a simulated API server: objects, container logs and the current time.
 //
-// Nothing here knows what the objects are about. Whoever has more to a world, such as processes,
-// databases and what really happened, makes a struct of its own out of this one, and tells the
-// server of it by hooks (sim/apiserver/hooks.h).
+// A simulation with more state, such as processes or databases, derives from Cluster and connects
+// that state to the server through StoreHooks (sim/apiserver/hooks.h).
 //
 // See: docs/internals/design.md#folders-and-which-way-they-point.
 
@@ -22,36 +21,38 @@
 
 namespace sim {
 
-// One object in the store. A version counts per object and is renumbered when a step ends.
+// A stored object and its resourceVersion. Versions are per object and may be renumbered between
+// steps.
 struct Entry {
   Handle object = nullptr;
   lifecycle::api::Version version = 1;
 };
 
-// A container's log as the API server would serve it: by Pod UID, part of the view.
+// The log of a Pod's main container.
 struct PodLog {
-  std::shared_ptr<const std::string> text;  // Null while nothing was written.
+  std::shared_ptr<const std::string> text;  // Null until the container has written output.
   base::Hash128 content;
-  bool lost = false;        // Gone for good: the read answers NotFound.
-  bool unreadable = false;  // For now: the node does not answer.
-  bool faulted = false;     // Cut or mixed up; its content says how.
+  bool lost = false;        // Deleted: reads return NotFound.
+  bool unreadable = false;  // Reads fail because the node does not respond.
+  bool faulted = false;     // A permanent log fault has been injected.
 };
 
 struct Cluster {
   int64_t now_ms = 0;
   std::vector<Entry> objects;  // Ordered by key.
   CowMap<PodLog> logs;         // By Pod UID.
-  // Within a step: the largest version of an object that was removed in it, so that one of the same
-  // name made later in the step has another. 0 between steps.
+  // The largest version of any object removed in the current step, so that a recreated object gets
+  // a higher one. 0 between steps.
   lifecycle::api::Version removed_version = 0;
 
   // Returns the entry of `key`, or nullptr.
   const Entry* Find(const lifecycle::api::Key& key) const;
   Entry* Find(const lifecycle::api::Key& key);
-  // Inserts or replaces; removes. Keep the order.
+  // Put inserts or replaces an entry, and Erase removes one. Both preserve the key order.
   void Put(const Entry& entry);
   void Erase(const lifecycle::api::Key& key);
 
+  // Returns the stored object, or nullptr.
   template <class T>
   const T* Get(const std::string& namespace_, const std::string& name) const {
     const Entry* entry = Find(lifecycle::api::Key{lifecycle::api::KindOf<T>(), namespace_, name});
@@ -59,7 +60,7 @@ struct Cluster {
   }
 };
 
-// Returns a UID in its usual form that is a function of the key and `n`.
+// Returns a UUID derived deterministically from `key` and `n`.
 std::string MakeUid(const lifecycle::api::Key& key, uint32_t n);
 
 }  // namespace sim

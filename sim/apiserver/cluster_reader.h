@@ -1,4 +1,4 @@
-// A World as whoever may read all of it sees it: objects with their versions.
+// Read-only, uncached access to the objects of a Cluster.
 
 #ifndef SIM_APISERVER_CLUSTER_READER_H_
 #define SIM_APISERVER_CLUSTER_READER_H_
@@ -11,7 +11,7 @@
 
 namespace sim {
 
-// Direct reads of a cluster, for webhooks and for the server itself. The cluster outlives it.
+// Used by webhooks and admission plugins. `cluster` must outlive the reader.
 class ClusterReader final : public lifecycle::api::DirectReader {
  public:
   explicit ClusterReader(const Cluster& cluster) : world_(cluster) {}

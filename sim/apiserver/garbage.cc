@@ -13,13 +13,11 @@ namespace {
 
 namespace api = lifecycle::api;
 
-// An owner is looked for by UID under its name, in the dependent's own namespace: a reference into
-// another namespace refers to nothing.
+// An owner must match by name and UID. A namespaced owner must be in the dependent's namespace.
 bool OwnerExists(const Cluster& cluster, const api::Key& dependent,
                  const api::OwnerReference& owner) {
   const std::optional<api::Kind> kind = api::KindByName(owner.kind());
-  if (!kind.has_value())
-    return true;  // Not a kind of this cluster: nobody here can say it is gone.
+  if (!kind.has_value()) return true;  // Assume that owners of unknown kinds exist.
   const std::string& namespace_ = api::IsNamespaced(*kind) ? dependent.namespace_ : std::string();
   const Entry* entry = cluster.Find(api::Key{*kind, namespace_, owner.name()});
   return entry != nullptr && api::MetaOf(*entry->object->message).uid() == owner.uid();
@@ -67,7 +65,7 @@ void ApiServer::Collect(Cluster& cluster, const api::Key& key) const {
 }
 
 void ApiServer::CollectGarbage(Cluster& cluster) const {
-  // What an owner owned is garbage only once the owner is gone: each round is one generation.
+  // Each round collects one level of the ownership tree.
   for (std::vector<Handle> garbage = GarbageOf(cluster); !garbage.empty();
        garbage = GarbageOf(cluster)) {
     for (const Handle object : garbage) Collect(cluster, object->key);

@@ -1,6 +1,7 @@
-// What the rest of a world tells the API server, and what it hears of it.
+// Extension points through which the API server queries and updates simulation state outside the
+// object store.
 //
-// The default is a world that has nothing but objects.
+// The defaults suit a simulation that has no such state.
 
 #ifndef SIM_APISERVER_HOOKS_H_
 #define SIM_APISERVER_HOOKS_H_
@@ -20,37 +21,38 @@ class StoreHooks {
  public:
   virtual ~StoreHooks() = default;
 
-  // Whether anything beside the stored objects names the word: then it is no new object's UID.
+  // Returns true if state outside the store refers to `word`, which then cannot be reused as a UID.
   virtual bool IsNamed(const Cluster& /*cluster*/, absl::string_view /*word*/) const {
     return false;
   }
-  // Returns the largest version of the object that somebody holds who read it; 0 for none.
+  // Returns the largest version of the object that any client holds, or 0 if none does.
   virtual lifecycle::api::Version LargestHeldVersion(const Cluster& /*cluster*/,
                                                      const lifecycle::api::Key& /*key*/) const {
     return 0;
   }
-  // What other people's admission puts into a Pod that is created.
+  // Applies third-party mutating admission to a new Pod.
   virtual void AdmitPod(const Cluster& /*cluster*/, lifecycle::api::PodSpec* /*pod*/) const {}
-  // Whether an object of a kind that is not Kubernetes' own may be changed so. Errors: Invalid.
+  // Validates an update of a custom resource. Errors: Invalid.
   virtual absl::Status ValidateChange(const lifecycle::api::Key& /*key*/,
                                       const google::protobuf::Message& /*before*/,
                                       const google::protobuf::Message& /*after*/) const {
     return absl::OkStatus();
   }
-  // Returns what is stored of an object whose status was sent: a definition may lack fields of it.
+  // Returns the object of a status write without the fields that its CRD does not define.
   virtual lifecycle::api::MessagePtr Prune(const Cluster& /*cluster*/,
                                            lifecycle::api::MessagePtr sent) const {
     return sent;
   }
-  // The user changed an object, and not its status alone. Called before Stored.
+  // Called before Stored when `user` changes an object other than through the status subresource.
   virtual void Written(Cluster& /*cluster*/, Handle /*before*/, Handle /*after*/,
                        const std::string& /*user*/) const {}
-  // The store changed. `before` or `after` is null for a create or a removal.
+  // Called after every change to the store. `before` is null for a create, and `after` for a
+  // removal.
   virtual void Stored(Cluster& /*cluster*/, Handle /*before*/, Handle /*after*/) const {}
 };
 
-// Returns the UID that the server gives to the next object of this key: of (kind, namespace, name,
-// n) with the smallest n that is free.
+// Returns the UID for the next object created under `key`: MakeUid(key, n) for the smallest n whose
+// UID is not in use.
 std::string NextUid(const Cluster& cluster, const lifecycle::api::Key& key,
                     const StoreHooks& hooks);
 

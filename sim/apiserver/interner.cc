@@ -38,9 +38,8 @@ bool HasEnded(const api::Pod& pod) {
          pod.status().phase() == api::pod_phase::kFailed;
 }
 
-// Nothing is compared with when a Pod or a Job that has ended began: what counts from then on is
-// its end. A start that stayed in the key would keep apart states that do not differ, for as long
-// as the Job is kept.
+// Excludes the start time of a finished Pod or Job from the state key. It no longer affects
+// behavior and would separate equivalent states.
 void ForgetStarts(api::Kind kind, const Message& message, std::vector<TimeValue>& times) {
   int64_t start_ms = 0;
   if (kind == api::Kind::kPod && HasEnded(static_cast<const api::Pod&>(message))) {
@@ -49,7 +48,7 @@ void ForgetStarts(api::Kind kind, const Message& message, std::vector<TimeValue>
     start_ms = static_cast<const api::Job&>(message).status().start_time_ms();
   }
   if (start_ms == 0) return;
-  // The start is the one that is counted longest.
+  // Among equal timestamps, the start time has the largest cap.
   TimeValue* start = nullptr;
   for (TimeValue& time : times) {
     if (time.role != TimeRole::kSince || time.at_ms != start_ms) continue;
@@ -63,7 +62,7 @@ void ForgetStarts(api::Kind kind, const Message& message, std::vector<TimeValue>
 struct Interner::State {
   AnyAttempt any_attempt;
   std::deque<StoredObject> objects;
-  // Looked up, never walked.
+  // Never iterated, so their order does not matter.
   absl::flat_hash_map<base::Hash128, Handle, base::HashOfHash> by_value;
   absl::flat_hash_map<base::Hash128, Handle, base::HashOfHash> by_recipe;
 };

@@ -35,7 +35,7 @@ TEST(InternerTest, OneValueIsOneHandle) {
   EXPECT_EQ(first->As<api::PtahSchema>().status().phase(), "Pending");
 }
 
-TEST(InternerTest, TimesTellHandlesApartAndNotContents) {
+TEST(InternerTest, TimestampsAffectHandleButNotContentHash) {
   Interner interner;
   api::PtahSchema schema = SchemaWithPhase("Pending");
   schema.mutable_status()->set_next_reconciliation_time_ms(5);
@@ -46,13 +46,13 @@ TEST(InternerTest, TimesTellHandlesApartAndNotContents) {
   const Handle never = Intern(interner, schema);
   EXPECT_NE(early, late);
   EXPECT_EQ(early->content, late->content);
-  EXPECT_NE(early->content, never->content);  // That it is set counts.
+  EXPECT_NE(early->content, never->content);  // Presence is part of the content.
   ASSERT_EQ(early->times.size(), 1u);
   EXPECT_EQ(early->times[0].role, TimeRole::kDeadline);
   EXPECT_EQ(early->times[0].at_ms, 5);
 }
 
-TEST(InternerTest, TheTimeInTheCopyOfAnUnresolvedRunIsATimeToo) {
+TEST(InternerTest, FindsTimestampInUnresolvedRunAnnotation) {
   Interner interner;
   const auto with_copy = [&](const std::string& recorded_at) {
     api::PtahMigration migration = Named<api::PtahMigration>("m");
@@ -67,7 +67,7 @@ TEST(InternerTest, TheTimeInTheCopyOfAnUnresolvedRunIsATimeToo) {
   EXPECT_EQ(first->content, second->content);
 }
 
-TEST(InternerTest, ACountThatIsOnlyShownIsToldApartLikeATime) {
+TEST(InternerTest, DisplayOnlyCounterIsTreatedAsATimestamp) {
   Interner interner;
   const auto changed_hands = [&](int64_t times) {
     api::Lease lease;
@@ -81,7 +81,7 @@ TEST(InternerTest, ACountThatIsOnlyShownIsToldApartLikeATime) {
   EXPECT_NE(changed_hands(-1)->content, changed_hands(0)->content) << "whether it is set counts";
 }
 
-TEST(InternerTest, RolesSayHowATimeCounts) {
+TEST(InternerTest, HashesTimestampsByRole) {
   const std::vector<TimeValue> times = {
       {TimeRole::kDeadline, 100, 0}, {TimeRole::kSince, 40, 30}, {TimeRole::kShown, 7, 0}};
   const auto at = [&](int64_t now_ms, bool exact = false) {
@@ -90,12 +90,12 @@ TEST(InternerTest, RolesSayHowATimeCounts) {
     return hasher.Finish();
   };
   EXPECT_NE(at(50), at(60));    // The deadline comes nearer.
-  EXPECT_EQ(at(100), at(900));  // Past is past, and elapsed times beyond the cap are one.
+  EXPECT_EQ(at(100), at(900));  // Expired deadlines and capped ages are equivalent.
   EXPECT_NE(at(60), at(100));
   EXPECT_EQ(at(50, true), at(60, true));
 }
 
-// Returns how far the times of a Job that began at 1 s count in a state's key.
+// Returns the hash of the timestamps of a Job that started at 1 s.
 base::Hash128 TimesOfJobAt(Interner& interner, bool finished, int64_t now_ms) {
   api::Job job = Named<api::Job>("job");
   job.mutable_status()->set_start_time_ms(1'000);
@@ -145,7 +145,7 @@ TEST(InternerTest, MentionsWholeWordsOfEveryText) {
   EXPECT_FALSE(handle->Mentions("0f0e0d0c-0000-4000-8000-000000000002"));
 }
 
-TEST(InternerTest, TheSamePatchOfTheSameObjectIsMadeOnce) {
+TEST(InternerTest, PatchesAreMemoized) {
   TestStore store;
   store.Create(Named<api::PtahSchema>("a"));
   const Handle base = store.world.objects[0].object;
@@ -165,7 +165,7 @@ TEST(InternerTest, TheSamePatchOfTheSameObjectIsMadeOnce) {
   EXPECT_EQ(other->As<api::PtahSchema>().status().next_reconciliation_time_ms(), 6);
 }
 
-TEST(InternerTest, APatchThatDeletesIsNotTheOneThatSets) {
+TEST(InternerTest, DeletingAndSettingAreDifferentPatches) {
   TestStore store;
   api::PtahSchema schema = Named<api::PtahSchema>("a");
   (*schema.mutable_metadata()->mutable_annotations())["key"] = "value";

@@ -31,11 +31,11 @@ using google::protobuf::Reflection;
 
 constexpr size_t kWordMin = 6;
 
-// A message type's fields with the types below them, so that a walk looks nothing up.
+// Precomputed field descriptors of a message type, to avoid lookups during traversal.
 struct Plan {
   struct Step {
     api::Field field;
-    const Plan* below = nullptr;  // Of message fields.
+    const Plan* below = nullptr;  // Set for message fields.
   };
   std::vector<Step> steps;
 };
@@ -65,10 +65,9 @@ class Plans {
     return plan;
   }
 
-  absl::flat_hash_map<const Descriptor*, std::unique_ptr<Plan>> plans_;  // Looked up only.
+  absl::flat_hash_map<const Descriptor*, std::unique_ptr<Plan>> plans_;  // Never iterated.
 };
 
-// A constant: what the types of our objects look like.
 const Plan& PlanOf(const Descriptor* descriptor) {
   static const Plans* const plans = new Plans();
   return plans->Of(descriptor);
@@ -85,7 +84,7 @@ void AddWord(absl::string_view word, std::vector<uint64_t>* words) {
   if (word.size() >= kWordMin) words->push_back(StoredObject::WordHash(word));
 }
 
-// Adds the words of a text. One that ends a sentence counts without its full stop as well.
+// Adds the hash of each word in `text`. A word with trailing punctuation is also added without it.
 void AddWords(absl::string_view text, std::vector<uint64_t>* words) {
   size_t at = 0;
   while (at < text.size()) {
@@ -115,11 +114,10 @@ TimeRole RoleOf(api::TimeRole role) {
   }
 }
 
-// Absorbs a message field by field. A present field is its number and its value; 0, which is no
-// field's number, ends the message.
+// Hashes each present field as its number and value. A 0 terminates the message.
 class Walker {
  public:
-  // Times are absorbed too when `times` is null; else they are collected there.
+  // Collects timestamps in `times`, or hashes them if it is null.
   Walker(base::Hasher& hasher, std::vector<TimeValue>* times, std::vector<uint64_t>* words)
       : hasher_(hasher), times_(times), words_(words) {}
 
@@ -150,7 +148,7 @@ class Walker {
   }
 
  private:
-  // What somebody else's release keeps in the object (lifecycle/api/json.h).
+  // Hashes fields written by another release (lifecycle/api/json.h).
   void Unknown(const google::protobuf::UnknownFieldSet& unknown) {
     for (int i = 0; i < unknown.field_count(); ++i) {
       hasher_.Int(unknown.field(i).number()).Text(unknown.field(i).length_delimited());
@@ -227,7 +225,7 @@ class Walker {
   std::string scratch_;
 };
 
-// A text of the object holds a time. Rare enough to take the slow way that knows about it.
+// The slow path, for the rare objects with a timestamp embedded in a string.
 void SplitText(const Message& object, Walked* walked) {
   api::Encoder encoder;
   api::EncodeWithoutTimes(object, encoder);
@@ -318,11 +316,10 @@ void AbsorbPatch(const std::vector<api::FieldPath>& paths, const Message& values
 
 base::Hash128 ContentOf(const Message& message) { return WalkTo(message, nullptr).content; }
 
-// Made of the library's own bytes, several times as fast as a walk: equal bytes of one type are
-// equal messages, and this hash names only what a run has computed before (Interner::Recall), where
-// bytes in another order would cost a second computation and nothing else.
+// Hashing the wire format is several times faster than Walk(). The hash is only a memoization key
+// (Interner::Recall), so a non-canonical encoding costs at most a cache miss.
 base::Hash128 ExactHashOf(const Message& message) {
-  // Only while the call lasts; kept so that a hash allocates nothing.
+  // Reused to avoid an allocation per call.
   static thread_local std::string bytes;
   bytes.resize(message.ByteSizeLong());
   google::protobuf::io::ArrayOutputStream array(bytes.data(), static_cast<int>(bytes.size()));

@@ -1,8 +1,8 @@
-// One walk over a message that gives all that the world needs to know of it.
+// Computes the hashes, timestamps and identifiers of an API object in one traversal.
 //
-// Content and times are told apart as lifecycle/api/time_fields.h tells them apart, but hashed here
-// directly and not by way of bytes, since every new object a run makes is walked once. A count that
-// is only shown (lifecycle/api/time.proto) goes with the times.
+// Timestamps are separated from content as in lifecycle/api/time_fields.h, but without serializing
+// the message, because every new object passes through here. Display-only counters
+// (lifecycle/api/time.proto) are treated as timestamps.
 
 #ifndef SIM_APISERVER_MESSAGE_WALK_H_
 #define SIM_APISERVER_MESSAGE_WALK_H_
@@ -17,21 +17,20 @@
 namespace sim {
 
 struct Walked {
-  base::Hash128 content;  // Everything but the values of times.
-  base::Hash128 exact;    // Everything.
+  base::Hash128 content;  // Hash of all fields except timestamp values.
+  base::Hash128 exact;    // Hash of all fields.
   std::vector<TimeValue> times;
-  std::vector<uint64_t> mentions;  // Sorted, without repeats.
+  std::vector<uint64_t> mentions;  // Identifier hashes, sorted and unique.
 };
 
-// Walks an API object.
+// Traverses `object`. Aborts unless it is a top-level API object.
 Walked Walk(const google::protobuf::Message& object);
 
-// Returns the hash of all that a part of an API object says, such as its spec. Equal parts of one
-// type have equal hashes.
+// Returns the hash of a submessage of an API object, such as its spec.
 base::Hash128 HashOfPart(const google::protobuf::Message& part);
 
-// Absorbs what a patch with these paths and values does: each path, and the value it sets there,
-// times included, or that it deletes.
+// Adds a patch to `hasher`: each path with its value in `values` (including timestamps) or its
+// absence.
 void AbsorbPatch(const std::vector<lifecycle::api::FieldPath>& paths,
                  const google::protobuf::Message& values, base::Hasher& hasher);
 

@@ -36,7 +36,7 @@ const FieldDescriptor* StatusField(const Message& message) {
   return message.GetDescriptor()->FindFieldByName("status");
 }
 
-// Gives `to` the status of `from`, absent included.
+// Copies the status of `from`, or its absence, to `to`.
 void TakeStatus(const Message& from, Message* to) {
   const FieldDescriptor* status = StatusField(from);
   if (status == nullptr) return;
@@ -47,7 +47,7 @@ void TakeStatus(const Message& from, Message* to) {
       ->CopyFrom(from.GetReflection()->GetMessage(from, status));
 }
 
-// Metadata that only the server sets, besides what Create gives.
+// Whether clients cannot change this metadata field after creation.
 bool IsServerField(absl::string_view name) {
   return name == "name" || name == "namespace" || name == "uid" || name == "resource_version" ||
          name == "generation" || name == "creation_timestamp_ms" ||
@@ -76,7 +76,7 @@ bool ClientMayPatch(const api::FieldPath& path, bool to_status, bool has_status)
   return path.fields.size() > 1 && !IsServerField(path.fields[1]->name());
 }
 
-// The generation counts changes of the spec (design of the API: "desired state").
+// Increments the generation if the spec changed.
 void CountGeneration(const Message& base, Message* next) {
   const api::Kind kind = *api::KindOfMessage(base);
   if (!HasGeneration(kind) || SameSpec(base, *next)) return;
@@ -98,7 +98,7 @@ void SetLabelIfAbsent(const std::string& key, const std::string& value,
   labels->insert({key, value});
 }
 
-// The selector and the labels that make a Job's Pods its own.
+// Generates the Job's selector and the matching Pod template labels.
 void GenerateSelector(const std::string& uid, api::Job* job) {
   if (job->spec().manual_selector()) return;
   auto* labels = job->mutable_spec()->mutable_template_()->mutable_metadata()->mutable_labels();

@@ -1,7 +1,7 @@
-// What a server makes of an object that is written: what it fills in, what it keeps from clients.
+// Server-side defaulting and metadata rules for create, update, patch and delete.
 //
-// Each function is a pure one from what is stored and what was sent to what would be stored;
-// whether that is valid is asked afterwards (validation.h).
+// These pure functions compute the object to store. Validation is separate
+// (sim/apiserver/validation.h).
 //
 // See: docs/internals/api-server.md#generation.
 
@@ -20,35 +20,36 @@ class Job;
 
 namespace sim {
 
-// Returns the object a create stores: `body` with the server's UID, creation time and generation,
-// without a status, and for Jobs and Pods with what the server generates and defaults.
+// Returns `body` with its UID, creation time and generation set and the submitted status dropped.
+// Jobs and Pods also get their defaults.
 lifecycle::api::MessagePtr CreatedObject(lifecycle::api::Kind kind,
                                          const google::protobuf::Message& body,
                                          const std::string& uid, int64_t now_ms);
 
-// Returns the object an update stores: `body`, or its status alone, with what a client cannot set
-// taken from `base`.
+// Returns `base` with the given subresource replaced from `body`. Server-owned metadata is
+// preserved.
 lifecycle::api::MessagePtr UpdatedObject(const google::protobuf::Message& base,
                                          const google::protobuf::Message& body,
                                          lifecycle::api::Subresource subresource);
 
-// Returns the object a patch stores: `base` with the changed fields of `request` that lie in its
-// subresource and that a client can set.
+// Returns `base` with the patch applied, ignoring server-owned fields and fields outside the
+// request's subresource. A spec change increments the generation.
 lifecycle::api::MessagePtr PatchedObject(const google::protobuf::Message& base,
                                          const lifecycle::api::Request& request);
 
-// Returns the object a delete leaves when it cannot go at once: marked with the time at which it is
-// to be gone, and with its grace. As on a real server, that moves the generation.
+// Returns `base` with deletionTimestamp and the grace period set. As in kube-apiserver, this
+// increments the generation.
 lifecycle::api::MessagePtr MarkedForDeletion(const google::protobuf::Message& base, int64_t now_ms,
                                              int64_t grace_seconds);
 
-// Whether two objects of one type are equal in all but metadata and status.
+// Returns true if two objects of the same type are equal apart from metadata and status.
 bool SameSpec(const google::protobuf::Message& a, const google::protobuf::Message& b);
 
-// Whether the Job controller is done with the Job, one way or the other.
+// Returns true if the Job is Complete or Failed.
 bool HasFinished(const lifecycle::api::Job& job);
 
-// Whether an object that is marked for deletion goes now: nothing holds it, and its grace is over.
+// Returns true if the object is marked for deletion and has neither finalizers nor a grace period
+// left.
 bool IsReadyToGo(const google::protobuf::Message& object);
 
 }  // namespace sim

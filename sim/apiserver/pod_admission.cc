@@ -22,7 +22,7 @@ bool IsThere(const Cluster& cluster, api::Kind kind, const std::string& namespac
   return cluster.Find({kind, namespace_, name}) != nullptr;
 }
 
-// The class of every Pod that names none; of several, the lowest. Null where there is none.
+// Returns the global default PriorityClass with the lowest value, or null.
 std::shared_ptr<const api::PriorityClass> GlobalDefault(const Cluster& cluster) {
   std::shared_ptr<const api::PriorityClass> lowest;
   for (const api::AnyStored& one : ClusterReader(cluster).List(api::Kind::kPriorityClass, "")) {

@@ -1,12 +1,8 @@
-// What the admission plugins of an API server make of a Pod that is created, before any webhook is
-// asked.
+// The built-in ServiceAccount, Priority and RuntimeClass admission plugins. They run on Pod
+// creation, before webhooks.
 //
-// The account and the class that ranks a Pod are filled in where it names none, and a Pod whose
-// account, class or runtime class is not there is refused. Whoever made it, such as the Job
-// controller, tries again.
-//
-// No limit range of a modelled namespace and no runtime class asks anything of a Pod, so there is
-// nothing else of theirs to put into one.
+// They default the service account and priority class, and reject a Pod that refers to a missing
+// object. Simulated LimitRanges and RuntimeClasses never modify a Pod.
 //
 // See: docs/internals/api-server.md#admission.
 
@@ -20,7 +16,7 @@
 
 namespace sim {
 
-// Returns the Pod that the request creates as the plugins let it through. Errors: Forbidden.
+// Returns the Pod in `create` with defaults applied. Errors: Forbidden.
 absl::StatusOr<std::shared_ptr<lifecycle::api::Pod>> AdmitPod(
     const Cluster& cluster, const lifecycle::api::Request& create);
 

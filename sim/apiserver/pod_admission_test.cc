@@ -16,7 +16,7 @@ namespace api = lifecycle::api;
 struct Cluster : TestStore {
   Cluster() { Create(Named<api::ServiceAccount>(api::kDefaultServiceAccount)); }
 
-  // Returns what the server says to a Pod of this spec.
+  // Creates a Pod with this spec and returns the server's response.
   std::string Make(const api::PodSpec& spec = {}) {
     api::Pod pod = Named<api::Pod>("p");
     *pod.mutable_spec() = spec;
@@ -32,14 +32,14 @@ struct Cluster : TestStore {
   }
 };
 
-TEST(PodAdmissionTest, APodThatNamesNoAccountHasTheDefaultOneUnderBothItsNames) {
+TEST(PodAdmissionTest, DefaultsBothServiceAccountFields) {
   Cluster cluster;
   EXPECT_EQ(cluster.Make(), "made");
   EXPECT_EQ(cluster.Made().service_account_name(), "default");
   EXPECT_EQ(cluster.Made().service_account(), "default");
 }
 
-TEST(PodAdmissionTest, AWebhookOfOthersPutsAContainerIntoEveryPodUntilItGoes) {
+TEST(PodAdmissionTest, InjectsSidecarUntilTheWebhookIsRemoved) {
   Cluster cluster;
   cluster.world.person.Edit(Act::kStopInjection) = 1;
   EXPECT_EQ(cluster.Make(), "made");
@@ -73,7 +73,7 @@ TEST(PodAdmissionTest, APodWhoseClassesAreNotThereIsForbidden) {
   EXPECT_EQ(cluster.Make(spec), "made");
 }
 
-TEST(PodAdmissionTest, APodThatNamesNoClassIsOfTheLowestThatIsEverybodys) {
+TEST(PodAdmissionTest, DefaultsToTheLowestGlobalPriorityClass) {
   Cluster cluster;
   cluster.AddClass("a", 1, false);
   cluster.AddClass("b", 20, true);

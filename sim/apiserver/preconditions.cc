@@ -12,7 +12,7 @@ namespace api = lifecycle::api;
 
 constexpr char kUidMismatch[] = "metadata.uid: Invalid value: field is immutable";
 
-// Leases are too young to be updated without a version, like every custom kind.
+// Leases and custom resources do not allow unconditional updates.
 bool AcceptsUpdateWithoutVersion(api::Kind kind) {
   return !api::IsCustom(kind) && kind != api::Kind::kLease;
 }
@@ -31,8 +31,8 @@ absl::Status CheckUpdate(const api::Request& request, const Entry& entry) {
 
 absl::Status CheckPatch(const api::Request& request, const Entry& entry) {
   if (request.version != 0 && request.version != entry.version) return ModifiedError(request.key);
-  // A UID in a patch is a change of it: checked like any other value, and like any other metadata
-  // not at all where the status is written. There only the version protects.
+  // A UID in a patch is an ordinary field change, not a precondition. Status patches ignore
+  // metadata, so only the version protects them.
   if (request.subresource == api::Subresource::kStatus) return absl::OkStatus();
   if (!request.uid.empty() && request.uid != api::MetaOf(*entry.object->message).uid()) {
     return InvalidError(request.key, kUidMismatch);
@@ -84,7 +84,7 @@ absl::Status CheckPreconditions(const api::Request& request, const Entry& entry)
   return absl::OkStatus();
 }
 
-// The body must be about the object that the request names. A patch need not say whom it is about.
+// A patch may omit the name.
 absl::Status CheckBody(const api::Request& request) {
   const api::ObjectMeta& meta = api::MetaOf(*request.body);
   const bool may_leave_out = request.verb == api::Verb::kPatch;

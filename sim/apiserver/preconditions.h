@@ -1,4 +1,4 @@
-// What a request says must hold of the stored object, and what the answer is when it does not.
+// Checks a request's resourceVersion, UID and name.
 //
 // See: docs/internals/api-server.md#versions.
 
@@ -14,17 +14,18 @@
 
 namespace sim {
 
-// Judges an update, patch or delete against what is stored. Errors: Conflict; Invalid for an update
-// that has to carry a version and does not.
+// Checks an update, patch or delete against the stored `entry`. Errors: Conflict for a version or
+// UID mismatch; Invalid if a required version is missing or a patch changes the UID.
 absl::Status CheckPreconditions(const lifecycle::api::Request& request, const Entry& entry);
 
-// Judges whether the body is about the object that the request names. Errors: BadRequest.
+// Checks that the body identifies the same object as the request's key. Errors: BadRequest.
 absl::Status CheckBody(const lifecycle::api::Request& request);
 
-// What a request refers to by UID: its precondition, or for an update the object it carries.
+// Returns the request's UID precondition or, for an update, the UID in its body.
 const std::string& UidOf(const lifecycle::api::Request& request);
 
-// The conflict of an update whose UID is not the stored one; `stored` is empty when nothing is.
+// Returns the Conflict error for an update with the wrong UID. `stored` is empty if the object does
+// not exist.
 absl::Status UpdateUidConflict(const lifecycle::api::Key& key, absl::string_view wanted,
                                absl::string_view stored);
 

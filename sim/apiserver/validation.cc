@@ -105,7 +105,7 @@ absl::Status ValidateJob(const api::Key& key, const api::Job& before, const api:
   return absl::OkStatus();
 }
 
-// A scheduler may bind a Pod to a node once; what it runs stays what it was made with.
+// The Pod spec is immutable, except that nodeName can be set once.
 absl::Status ValidatePod(const api::Key& key, const api::Pod& before, const api::Pod& after) {
   api::PodSpec was = before.spec();
   if (was.node_name().empty()) was.set_node_name(after.spec().node_name());
@@ -176,7 +176,7 @@ absl::Status ValidateServerMetadata(const api::Key& key, const Message& before,
                                     const api::Request& request) {
   const api::ObjectMeta& stored = api::MetaOf(before);
   const api::ObjectMeta& sent = api::MetaOf(*request.body);
-  // Of a patch only the changed fields are sent.
+  // A patch sends only its changed fields.
   const auto is_sent = [&](int field_number) {
     if (request.verb != api::Verb::kPatch) return true;
     return std::any_of(
@@ -186,7 +186,7 @@ absl::Status ValidateServerMetadata(const api::Key& key, const Message& before,
                  path.fields[1]->number() == field_number;
         });
   };
-  // A time of deletion that is stored is kept, whatever is sent.
+  // An existing deletionTimestamp is preserved regardless of the request.
   if (stored.deletion_timestamp_ms() == 0 && sent.deletion_timestamp_ms() != 0 &&
       is_sent(api::ObjectMeta::kDeletionTimestampMsFieldNumber)) {
     return ImmutableField(key, "metadata.deletionTimestamp");

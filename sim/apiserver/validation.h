@@ -1,4 +1,4 @@
-// What a server refuses as Invalid: the schema's and the built-in kinds' own rules.
+// Validation of object metadata and of the built-in kinds, such as their immutable fields.
 //
 // See: docs/lifecycle/objects.md#plans-of-a-schema,
 // docs/lifecycle/objects.md#ptahmigrationrunacknowledgment, docs/internals/api-server.md#admission.
@@ -12,16 +12,16 @@
 
 namespace sim {
 
-// Judges an object that is to be created. Errors: Invalid.
+// Validates a new object. Errors: Invalid.
 absl::Status ValidateCreate(const lifecycle::api::Key& key,
                             const google::protobuf::Message& object);
 
-// Judges a change of the main resource from `before` to `after`. Errors: Invalid.
+// Validates a change of the main resource from `before` to `after`. Errors: Invalid.
 absl::Status ValidateChange(const lifecycle::api::Key& key, const google::protobuf::Message& before,
                             const google::protobuf::Message& after);
 
-// Judges what a client says about the metadata that only the server sets. All of it is ignored, but
-// for a time of deletion where there is none.
+// Returns Invalid if the request sets deletionTimestamp on an object that has none. Other
+// server-owned metadata in the request is ignored.
 absl::Status ValidateServerMetadata(const lifecycle::api::Key& key,
                                     const google::protobuf::Message& before,
                                     const lifecycle::api::Request& request);

@@ -16,7 +16,7 @@ namespace api = lifecycle::api;
 
 namespace {
 
-// Keeps the earliest future time it is shown.
+// Tracks the minimum of a set of future times.
 class Earliest {
  public:
   explicit Earliest(int64_t now_ms) : now_ms_(now_ms) {}
@@ -70,7 +70,7 @@ class Targets {
         earliest_.Consider(time.at_ms - process.wall_offset_ms);
       }
     }
-    // A run that nobody saw end is over by its own clock when its grace is.
+    // A run whose exit was not observed has ended by the end of its grace period.
     const api::ActiveOperation& claim = ClaimOf(entry);
     if (claim.dispatch_started() && claim.execution_not_after_ms() != 0) {
       const int64_t over_ms =
@@ -81,14 +81,13 @@ class Targets {
     }
   }
 
-  // A Pod's window is its Job's, while that stands, and what its environment names counts while it
-  // runs.
+  // Only orphaned Pods need this. AddJob and AddRun cover the others.
   void AddPod(const api::Pod& pod) {
     if (HasEnded(pod) || pod.status().start_time_ms() == 0 || JobOf(world_, pod) != nullptr) return;
     AddPodTimeout(pod.status().start_time_ms(), pod.spec().active_deadline_seconds());
   }
 
-  // When whoever waits for a Pod that nobody heard stop takes its own clock to have ended it.
+  // Adds the time at which the controller assumes that an unreachable Pod has hit its own deadline.
   void AddPodTimeout(int64_t start_ms, int64_t deadline_seconds) {
     AddWallTime(start_ms + 1000 * deadline_seconds + 1000 * timing_.termination_grace_seconds +
                 timing_.frame_window_ms);
@@ -97,7 +96,6 @@ class Targets {
   void AddJob(const api::Job& job) {
     if (const auto deadline = DeadlineOf(job)) earliest_.Consider(*deadline);
     if (const auto removal = RemovalTimeOf(job)) earliest_.Consider(*removal);
-    // A Pod that nobody heard stop is waited for until its own clock has ended it.
     if (IsTerminatingWithPods(job)) {
       AddPodTimeout(job.status().start_time_ms(), job.spec().active_deadline_seconds());
     }
@@ -125,7 +123,7 @@ class Targets {
     }
   }
 
-  // When the claim that names the Job was made, or nullopt when none does.
+  // Returns the start time of the claim that names the Job, or nullopt.
   std::optional<int64_t> ClaimedSince(const api::Job& job) const {
     std::optional<int64_t> since;
     const auto visit = [&](const Entry& entry) {
@@ -140,8 +138,6 @@ class Targets {
     return since;
   }
 
-  // A child is started before the first deadline or not at all, asked to stop at the second, and
-  // killed when its share of the grace is over.
   void AddRun(const PodRun& run) {
     if (run.lost_at_ms != 0 && PodOf(world_, run) != nullptr) {
       earliest_.Consider(NodeForgottenAtMs(run));
@@ -208,9 +204,9 @@ void OfferClock(const KubeContext& context, const World& world,
 void TakeClockStep(const KubeContext& context, World& world,
                    const std::vector<int64_t>& other_deadlines_ms) {
   const std::optional<int64_t> target = NextDeadline(context.process, world, other_deadlines_ms);
-  STOPGAP_CHECK(target.has_value(), "the clock moves where it was offered to");
+  STOPGAP_CHECK(target.has_value(), "no deadline to advance to");
   world.now_ms = *target;
-  // Something that a poll compares with may have passed.
+  // A poll may depend on the time.
   WakeParked(world);
   EndOverdueRuns(context, world);
 }

@@ -1,9 +1,8 @@
-// The clock: it moves only to a time that something in the world is compared with.
+// The simulated clock, which jumps from one deadline to the next.
 //
-// Targets are the deadlines and bounds named in objects (a stored deadline, a Job's window and TTL,
-// the windows in which a Pod or a frame may still show), the requeues and timers of running
-// processes, and what a rival waits for. A poll that read what it read last is no target: nothing
-// it reads has changed, so it would read the same again
+// Deadlines come from objects (stored deadlines, Job deadlines and TTLs, waits for a Pod or a
+// frame), from container processes, and from the requeues and timers of running managers. A poll
+// that found no change sets no deadline, because repeating it would give the same result
 // (docs/internals/design.md#a-requeue-is-a-lower-bound).
 //
 // See: docs/lifecycle/objects.md#constants, docs/internals/design.md.
@@ -25,11 +24,13 @@ namespace sim {
 std::optional<int64_t> NextDeadline(const ContainerProcess& process, const World& world,
                                     const std::vector<int64_t>& other_deadlines_ms);
 
-// Offers the clock's move, given the other steps offered: it costs nothing when a quiet world would
-// do nothing else first, and is late otherwise.
+// Appends a ClockStep if a deadline is pending. `steps` must already hold all other enabled steps.
+// Advancing ahead of a due pass, or of a normal step that cannot be delayed, is a fault and
+// requires WorldRules::late_clock.
 void OfferClock(const KubeContext& context, const World& world,
                 const std::vector<int64_t>& other_deadlines_ms, std::vector<WorldStep>& steps);
-// Moves the clock; whatever is over at that instant by its own clock ends.
+// Advances to NextDeadline(), wakes parked polls and kills overdue processes. Aborts if there is no
+// deadline.
 void TakeClockStep(const KubeContext& context, World& world,
                    const std::vector<int64_t>& other_deadlines_ms);
 

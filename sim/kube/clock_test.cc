@@ -25,7 +25,7 @@ Process Manager() {
   return process;
 }
 
-// A world of one process whose one resource is due as told.
+// Adds one process with one resource in its work queue.
 ActorWorld& WithDue(ActorWorld& at, Due due) {
   at.world.processes = {Manager()};
   at.world.processes[0].work[0].due = due;
@@ -47,7 +47,7 @@ void AddSchema(ActorWorld& at, const api::PtahSchemaStatus& status) {
   ASSERT_TRUE(Update(at.server, at.world, "test", next, api::Subresource::kStatus).status.ok());
 }
 
-TEST(ClockTest, HasNowhereToGoInAWorldWithoutTimes) {
+TEST(ClockTest, DoesNotAdvanceWithoutDeadlines) {
   ActorWorld at;
   EXPECT_EQ(NextClockTarget(at.world), std::nullopt);
   EXPECT_FALSE(at.Find(StepKind::kAdvanceClock).has_value());
@@ -85,7 +85,7 @@ TEST(ClockTest, ARequeueIsATargetAndAParkedPollIsNot) {
   EXPECT_FALSE(IsFirstDue(at));
 }
 
-// However soon that is: were it due some seconds later, nobody might move the clock that far.
+// Even after a tiny advance, because no later deadline may exist.
 TEST(ClockTest, AParkedPollIsDueAsSoonAsTheClockMoved) {
   ActorWorld at;
   api::PtahSchemaStatus status;
@@ -106,7 +106,7 @@ TEST(ClockTest, AStoppedProcessIsDueForNothingAndSetsNoTarget) {
   EXPECT_FALSE(IsFirstDue(at));
 }
 
-TEST(ClockTest, AForeignLeaseLapsesOnTheMonotonicClockOfWhoWatchesIt) {
+TEST(ClockTest, ForeignLeaseExpiresOnTheObserversMonotonicClock) {
   ActorWorld at;
   WithDue(at, {.when = Due::When::kNever});
   api::LeaseObservation seen;
@@ -123,7 +123,7 @@ TEST(ClockTest, FailuresToReadALogEndInALossAfterTheWindow) {
   EXPECT_EQ(NextClockTarget(at.world), kNow + 120'000);
 }
 
-TEST(ClockTest, MovesForFreeOnlyInAWorldThatWouldDoNothingElse) {
+TEST(ClockTest, AdvancesAtNoCostOnlyWhenIdle) {
   ActorWorld at;
   WithDue(at, {.when = Due::When::kAt, .at_ms = kNow + 5'000});
   EXPECT_EQ(at.Find(StepKind::kAdvanceClock)->cost, 0);
@@ -138,7 +138,7 @@ TEST(ClockTest, IsNeverLateWhereTheScenarioForbidsIt) {
   EXPECT_FALSE(at.Find(StepKind::kAdvanceClock).has_value());
 }
 
-TEST(ClockTest, WaitsForAPersonWhoCouldHelpUnlessPeopleAreSlow) {
+TEST(ClockTest, WaitsForUsersUnlessTheyAreSlow) {
   for (const bool slow : {false, true}) {
     ActorWorld at({.late_clock = false, .slow_people = slow});
     WithDue(at, {.when = Due::When::kAt, .at_ms = kNow + 5'000});
@@ -149,7 +149,7 @@ TEST(ClockTest, WaitsForAPersonWhoCouldHelpUnlessPeopleAreSlow) {
     const std::optional<WorldStep> clock = at.Find(StepKind::kAdvanceClock);
     ASSERT_EQ(clock.has_value(), slow);
     if (slow) {
-      EXPECT_EQ(clock->cost, 0) << "nobody did anything wrong";
+      EXPECT_EQ(clock->cost, 0) << "a slow user is not a fault";
     }
   }
 }

@@ -1,8 +1,8 @@
-// What a kubelet makes of a container's environment before it starts it.
+// The kubelet's expansion of variable references in a container's env, command and args.
 //
-// In a value "$(NAME)" is a reference to a variable that was defined before, and "$$" is a "$". A
-// reference to nothing stays as it is. So a value that holds a "$" may reach the process as another
-// one than the Pod shows.
+// "$(NAME)" becomes the value of a previously defined variable and "$$" becomes "$". Undefined
+// references are left unchanged. A process may therefore see a different value than the Pod spec
+// shows.
 //
 // See: configure-executor-limits, docs/internals/api-server.md#pods-and-logs.
 
@@ -17,16 +17,15 @@
 
 namespace sim {
 
-// Returns the text with its references replaced. `value_of` returns a variable's value, or nullptr
-// when there is none of that name.
+// Returns `text` with references expanded. `value_of` returns a variable's value, or nullptr if it
+// is undefined.
 std::string Expand(absl::string_view text,
                    absl::FunctionRef<const std::string*(absl::string_view)> value_of);
 
-// Returns the container as its process finds it: variables, command and arguments. What comes from
-// a Secret stays a reference to it.
+// Returns the container with env, command and args expanded. Secret references are not resolved.
 lifecycle::api::Container AsStarted(const lifecycle::api::Container& container);
 
-// Whether any of them holds a "$", so that there is something to replace.
+// Returns true if the container's env, command or args contain a "$".
 bool HoldsReferences(const lifecycle::api::Container& container);
 
 }  // namespace sim

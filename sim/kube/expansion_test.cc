@@ -15,7 +15,7 @@ std::string Expanded(absl::string_view text) {
   return Expand(text, [](absl::string_view name) { return name == "NAME" ? &value : nullptr; });
 }
 
-TEST(ExpansionTest, IsAKubelets) {
+TEST(ExpansionTest, MatchesTheKubelet) {
   const std::pair<const char*, const char*> cases[] = {
       {"", ""},
       {"plain", "plain"},
@@ -34,7 +34,7 @@ TEST(ExpansionTest, IsAKubelets) {
   for (const auto& [text, expected] : cases) EXPECT_EQ(Expanded(text), expected) << text;
 }
 
-TEST(ExpansionTest, AVariableKnowsThoseBeforeIt) {
+TEST(ExpansionTest, ResolvesOnlyEarlierVariables) {
   api::Container container;
   const auto add = [&](const char* name, const char* value) {
     container.add_env()->set_name(name);

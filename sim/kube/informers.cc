@@ -13,7 +13,7 @@ namespace {
 
 namespace api = lifecycle::api;
 
-// What is ever read from a cache (docs/lifecycle/objects.md#reading-and-writing).
+// See docs/lifecycle/objects.md#reading-and-writing.
 constexpr api::Kind kCached[] = {
     api::Kind::kPtahSchema,
     api::Kind::kPtahMigration,
@@ -37,7 +37,7 @@ void OfferInformers(const ActorContext& context, const World& world,
     const Process& process = world.processes[i];
     if (!process.running) continue;
     const bool lags = process.cache != nullptr;
-    // However long it takes: nothing waits for it, so its deadlines pass meanwhile.
+    // The lag is unbounded, so deadlines may pass before the caches catch up.
     OfferStep(steps,
               {.action = InformerStep{lags ? InformerStep::kCatchUp : InformerStep::kLag, i},
                .cost = lags ? 0 : 1,

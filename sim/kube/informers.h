@@ -1,8 +1,8 @@
-// A manager's informers: what its cached reads are answered from.
+// Simulated informer caches, which can serve stale reads to a manager.
 //
-// A cache may stand still while the store goes on, and catches up at once. It is never newer than
-// the store, and only cached reads see it. Its process is woken as if it were up to date, and once
-// more when it catches up: a pass may run at any time, so that loses no behaviour.
+// A lagging cache is a frozen snapshot of the store, and catches up in one step. Watch events still
+// trigger passes during the lag, and catching up triggers one more. The extra passes are valid
+// because a controller may reconcile at any time.
 //
 // See: take-the-census-from-the-cache, docs/lifecycle/objects.md#reading-and-writing,
 // docs/lifecycle/objects.md#ptahschema, docs/internals/design.md.
@@ -18,20 +18,19 @@
 
 namespace sim {
 
-// Offers and takes kInformers.
+// List and apply InformerSteps. They require WorldRules::old_caches.
 void OfferInformers(const ActorContext& context, const World& world, std::vector<WorldStep>& steps);
 void TakeInformersStep(World& world, const WorldStep& step);
 
-// Whether objects of this kind may be read from a cache at all
-// (docs/lifecycle/objects.md#reading-and-writing): every other read goes to the server, and a cache
-// that lags shows nothing of them.
+// Returns true if managers may read this kind from a cache
+// (docs/lifecycle/objects.md#reading-and-writing).
 bool MayBeCached(lifecycle::api::Kind kind);
 
-// Returns what the informers of a process show that begin to lag behind now.
+// Returns a snapshot of all objects of cached kinds.
 std::shared_ptr<const std::vector<Entry>> CacheOf(const World& world);
 
-// Returns the world as cached reads of the process show it: itself while its caches are up to date,
-// else a world with nothing but the objects that they hold.
+// Returns the World that serves the process's cached reads: `world` if its caches are current,
+// otherwise one that holds only the snapshot and the time.
 World ShownBy(const World& world, const Process& process);
 
 }  // namespace sim

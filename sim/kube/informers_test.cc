@@ -41,7 +41,7 @@ size_t RealmsShown(const ActorWorld& at) {
   return at.server.List(shown, {.kind = api::Kind::kPtahRealm, .namespace_ = ""}).list.size();
 }
 
-TEST(InformersTest, AreUpToDateInAQuietWorld) {
+TEST(InformersTest, AreCurrentWithoutFaults) {
   ActorWorld at;
   AddIdleManager(at);
   EXPECT_FALSE(at.Find(StepKind::kInformers).has_value());
@@ -49,7 +49,7 @@ TEST(InformersTest, AreUpToDateInAQuietWorld) {
   EXPECT_EQ(RealmsShown(at), 1u);
 }
 
-TEST(InformersTest, ShowWhatStoodWhenTheyBeganToLag) {
+TEST(InformersTest, ServeASnapshotWhileLagging) {
   ActorWorld at(kOldCaches);
   AddIdleManager(at);
   AddRealm(at, "one");
@@ -73,7 +73,7 @@ TEST(InformersTest, CatchUpByThemselvesAndWakeEverything) {
   EXPECT_EQ(at.world.processes[0].work[0].due.when, Due::When::kNow);
 }
 
-TEST(InformersTest, AreForTheCensusAndForListsOfCandidates) {
+TEST(InformersTest, CacheOnlyResourcesRealmsAndDecisions) {
   for (const api::Kind kind :
        {api::Kind::kPtahSchema, api::Kind::kPtahMigration, api::Kind::kPtahRealm,
         api::Kind::kPtahSchemaApproval, api::Kind::kPtahMigrationRunAcknowledgment}) {
@@ -93,7 +93,7 @@ TEST(InformersTest, HoldNothingThatIsOnlyReadDirectly) {
   EXPECT_TRUE(at.world.processes[0].cache->empty());
 }
 
-TEST(InformersTest, KeepTheNamesOfWhatTheyShowTaken) {
+TEST(InformersTest, PreventReuseOfCachedUids) {
   ActorWorld at(kOldCaches);
   AddIdleManager(at);
   AddRealm(at, "one");
@@ -107,7 +107,7 @@ TEST(InformersTest, KeepTheNamesOfWhatTheyShowTaken) {
   EXPECT_EQ(NextUid(at.world, key), uid);
 }
 
-TEST(InformersTest, AVersionTheyShowIsOlderThanTheOneThatIsStored) {
+TEST(InformersTest, CachedVersionIsOlderThanStoredVersion) {
   ActorWorld at(kOldCaches);
   AddIdleManager(at);
   AddRealm(at, "one");

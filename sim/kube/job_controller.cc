@@ -19,7 +19,7 @@ namespace {
 
 constexpr size_t kJobNameInPodMax = 57;
 constexpr char kNode[] = "node-1";
-// Beside the one a world is about.
+// The index of the second database in Truth::databases.
 constexpr int32_t kOtherDatabase = 1;
 constexpr char kForegroundDeletion[] = "foregroundDeletion";
 constexpr char kSuspended[] = "JobSuspended";
@@ -36,19 +36,18 @@ void ReportJob(const ApiServer& server, World& world, std::shared_ptr<api::Job> 
   STOPGAP_CHECK(response.status.ok(), response.status.message());
 }
 
-// Whether somebody asked for it to have none.
 bool IsSuspendedOrScaledDown(const api::Job& job) {
   return job.spec().suspend() || (job.spec().has_parallelism() && job.spec().parallelism() == 0);
 }
 
-// True when the Job may have a Pod, and has none that counts.
+// Whether the Job should run and has no active, succeeded or failed Pod.
 bool WantsPod(const api::Job& job) {
   const api::JobStatus& status = job.status();
   return !IsSuspendedOrScaledDown(job) && job.metadata().deletion_timestamp_ms() == 0 &&
          status.active() == 0 && status.succeeded() == 0 && status.failed() == 0;
 }
 
-// The condition of that type, or nullptr. It is there once it has been True.
+// Returns the condition, or nullptr if it has never been True.
 const api::JobCondition* ConditionOf(const api::Job& job, absl::string_view type) {
   for (const api::JobCondition& condition : job.status().conditions()) {
     if (condition.type() == type) return &condition;
@@ -73,7 +72,7 @@ void SetJobCondition(int64_t now_ms, const char* type, bool status, const std::s
   condition->set_last_transition_time_ms(now_ms);
 }
 
-// The number of the Job's next Pod: the first that neither a stored Pod nor a run has in its name.
+// Returns the smallest Pod index whose name no stored Pod or run uses.
 int32_t NextIndex(const World& world, const api::Job& job) {
   for (int32_t index = 0;; ++index) {
     const std::string name = PodNameOf(job, index);
@@ -101,12 +100,11 @@ std::shared_ptr<api::Pod> PodFor(const api::Job& job, int32_t index) {
   owner->set_controller(true);
   owner->set_block_owner_deletion(true);
   *pod->mutable_spec() = made_of.spec();
-  pod->mutable_spec()->set_node_name(kNode);  // What the scheduler does, in the same step.
+  pod->mutable_spec()->set_node_name(kNode);  // Scheduling is part of the same step.
   return pod;
 }
 
-// A Pod that admission refuses is not there, and the Job controller tries again. The Job has begun
-// all the same, and its time runs.
+// Sets the Job's start time even if admission rejects the Pod. The create is retried later.
 void StartPod(const KubeContext& context, World& world, const api::Key& key, int32_t index,
               std::optional<int32_t> database) {
   std::shared_ptr<api::Pod> pod = PodFor(*Find(world, key), index);
@@ -128,13 +126,13 @@ void Finish(const ApiServer& server, World& world, const api::Key& key, bool com
             const std::string& reason) {
   auto job = std::make_shared<api::Job>(*Find(world, key));
   api::JobStatus* status = job->mutable_status();
-  // Every Pod it ever had is counted, those too that are deleted now and gone before long.
+  // This includes Pods that are being deleted.
   const int32_t pods = status->active();
   status->set_active(0);
   SetJobCondition(world.now_ms,
                   complete ? api::condition::kJobComplete : api::condition::kJobFailed, true,
                   reason, *job);
-  // A server takes the end of a Job only with what foretold it.
+  // The API server accepts a terminal condition only together with its interim condition.
   const char* interim =
       complete ? api::condition::kJobSuccessCriteriaMet : api::condition::kJobFailureTarget;
   if (ConditionOf(*job, interim) == nullptr) {
@@ -150,7 +148,7 @@ void Finish(const ApiServer& server, World& world, const api::Key& key, bool com
   ReportJob(server, world, std::move(job));
 }
 
-// Pods of a finished Job that still run are deleted: their kubelets stop them when they get to it.
+// The kubelet stops the deleted Pods in a later step.
 void DeleteRunningPods(const ApiServer& server, World& world, const api::Key& job) {
   std::vector<api::Key> running;
   for (const api::Pod* pod : PodsOf(world, *Find(world, job))) {
@@ -160,7 +158,7 @@ void DeleteRunningPods(const ApiServer& server, World& world, const api::Key& jo
   RemoveEndedPods(server, world);
 }
 
-// Whether a Pod of it has not ended by what is stored, and its node or its kubelet will not say so.
+// Whether the Job has a non-terminal Pod whose status is no longer updated.
 bool HasUnreportedPod(const World& world, const api::Job& job) {
   const std::vector<const api::Pod*> pods = PodsOf(world, job);
   return std::any_of(pods.begin(), pods.end(), [&](const api::Pod* pod) {
@@ -169,8 +167,8 @@ bool HasUnreportedPod(const World& world, const api::Job& job) {
   });
 }
 
-// The end of a Job that is decided. Pods that still run are deleted. While one of them is not heard
-// of, the Job only says how it will end.
+// Finishes the Job and deletes its running Pods. If one is unreachable, sets only the interim
+// condition.
 void Conclude(const ApiServer& server, World& world, const api::Key& key, bool complete,
               const std::string& reason) {
   if (HasUnreportedPod(world, *Find(world, key))) {
@@ -199,7 +197,7 @@ void FinishAfterPods(const ApiServer& server, World& world, const api::Key& key)
   Conclude(server, world, key, complete, complete ? "" : api::reason::kBackoffLimitExceeded);
 }
 
-// What becomes of the Pods of a Job that is to have none: they go, and nobody counts them.
+// Deletes the Pods of a suspended or scaled-down Job without counting them as failed.
 void WithdrawPods(const ApiServer& server, World& world, const api::Key& key) {
   auto job = std::make_shared<api::Job>(*Find(world, key));
   job->mutable_status()->set_active(0);
@@ -210,14 +208,13 @@ void WithdrawPods(const ApiServer& server, World& world, const api::Key& key) {
   DeleteRunningPods(server, world, key);
 }
 
-// Before Kubernetes 1.31.
+// Fails the Job without waiting for its Pods, as Kubernetes did before 1.31.
 void FinishAndLinger(const ApiServer& server, World& world, const api::Key& key) {
   Finish(server, world, key, /*complete=*/false, api::reason::kDeadlineExceeded);
   DeleteRunningPods(server, world, key);
 }
 
-// The Pods are stopped with their grace: a child obeys and its runner reports
-// (leave-time-for-the-frame).
+// Stops the Pods gracefully, so that they can report (leave-time-for-the-frame).
 void FinishAtDeadline(const KubeContext& context, World& world, const api::Key& key) {
   std::vector<std::string> running;
   std::vector<api::Key> pending;
@@ -242,8 +239,7 @@ void FinishAtDeadline(const KubeContext& context, World& world, const api::Key& 
   Conclude(context.server, world, key, /*complete=*/false, api::reason::kDeadlineExceeded);
 }
 
-// Once the TTL has passed the Job's Pods go first, as its collector asks: until they have, the Job
-// is still there, being deleted.
+// Foreground deletion: the expired Job stays, terminating, until its Pods are gone.
 void CollectPods(const ApiServer& server, World& world, const api::Key& key) {
   auto job = std::make_shared<api::Job>(*Find(world, key));
   std::vector<api::Key> pods;
@@ -302,7 +298,7 @@ class JobOffers {
   }
 
  private:
-  // A Pod that was refused is tried again when it would not be.
+  // A rejected Pod create is retried only once it would succeed.
   bool IsTriedNow(const api::Job& job) const {
     const std::optional<int64_t> deadline = DeadlineOf(job);
     if (!deadline.has_value()) return true;
@@ -310,7 +306,7 @@ class JobOffers {
            MayCreate(server_, world_, kJobControllerUser, PodFor(job, 0));
   }
 
-  // As often as the Job says, a Pod that failed is followed by another.
+  // Failed Pods are replaced up to backoffLimit times.
   static bool IsTriedAgain(const api::Job& job, const std::vector<const api::Pod*>& pods) {
     return !pods.empty() && static_cast<int64_t>(pods.size()) <= job.spec().backoff_limit() &&
            std::all_of(pods.begin(), pods.end(), [](const api::Pod* pod) {
@@ -318,37 +314,37 @@ class JobOffers {
            });
   }
 
-  // Of a Job that says how it will end.
+  // Offers to finish a Job that has an interim condition.
   void OfferEnd(const api::Key& key, const std::vector<const api::Pod*>& pods) {
     if (std::all_of(pods.begin(), pods.end(), [](const api::Pod* pod) { return HasEnded(*pod); })) {
       Add(FinishJobStep{FinishJobStep::kNormal}, key, absl::StrCat("finish ", Short(key)));
     }
   }
 
-  // Returns whether nothing else happens to the Job: one whose Pod has ended is finished first.
+  // Returns false if a Pod has already ended, in which case the Job finishes normally.
   bool OfferWithdrawal(const api::Key& key, const api::Job& job,
                        const std::vector<const api::Pod*>& pods) {
     if (job.status().active() > 0 && IsDecided(pods)) return false;
     if (job.status().active() > 0 || (job.spec().suspend() && !IsShownSuspended(job))) {
       Add(FinishJobStep{FinishJobStep::kWithdraw}, key,
-          absl::StrCat("withdraw the Pods of ", Short(key)));
+          absl::StrCat("delete the Pods of ", Short(key)));
     }
     return true;
   }
 
-  // One Pod that has ended decides it: one success is enough, and one failure is too many.
+  // The first Pod to end determines the Job's result.
   static bool IsDecided(const std::vector<const api::Pod*>& pods) {
     return pods.empty() || std::any_of(pods.begin(), pods.end(),
                                        [](const api::Pod* pod) { return HasEnded(*pod); });
   }
 
-  // Two is as many as there are ever: a third would show nothing new.
+  // A third Pod would add states but no new behavior.
   void OfferSecondPod(const api::Key& key, const api::Job& job) {
     if (!rules_.second_pods || job.status().active() != 1 ||
         job.metadata().deletion_timestamp_ms() != 0) {
       return;
     }
-    // Readers repeat under another name, and nothing they do twice matters.
+    // Running a read-only Job twice has no effect.
     if (!IsMutating(key)) return;
     Add(StartPodStep{StartPodStep::kDuplicate}, key,
         absl::StrCat("start a second Pod of ", api::ShortName(key)), 1);
@@ -461,7 +457,7 @@ void TakeJobStep(const KubeContext& context, World& world, const WorldStep& step
     return RemoveEndedPods(server, world);
   }
   if (step.Is(CollectStep::kExpiredJob)) CollectJob(server, world, step.target);
-  // Piecemeal, the rest is garbage that waits.
+  // With piecewise_garbage, dependents are collected in separate steps.
   if (!context.rules.piecewise_garbage) server.CollectGarbage(world);
   RemoveEndedPods(server, world);
 }

@@ -1,18 +1,15 @@
-// The Job controller, and the controllers that tidy up after it: TTL and garbage collection.
+// The simulated Job controller, TTL-after-finished controller and garbage collector.
 //
-// A stored Job's Pod is created and running in one step. With backoffLimit 0 a Pod that failed has
-// no successor, so a Job has one Pod; it is Complete or Failed once that Pod has ended. A Job whose
-// activeDeadlineSeconds have passed since its start has its Pod stopped and is Failed. While a Pod
-// of it stands that nobody hears of, it only says that it will be: SuccessCriteriaMet or
-// FailureTarget.
+// A Job's Pod is created and started in one step. With backoffLimit 0, the Job is Complete or
+// Failed once that Pod ends. At activeDeadlineSeconds the Pod is stopped and the Job fails. While a
+// Pod is unreachable, the Job gets only the interim condition SuccessCriteriaMet or FailureTarget.
 //
-// A Job that somebody suspends, or that is to have no Pods, loses those it has, and they count
-// neither as succeeded nor as failed. Resumed, it makes another, and its time begins anew.
+// Suspending a Job or scaling it to zero deletes its Pods without counting them as succeeded or
+// failed. Resuming creates a new Pod and, after a suspension, resets the start time.
 //
-// Kubernetes does not promise that one Pod is all: a controller that restarts, or does not see the
-// Pod it made, makes another ("the same program may sometimes be started twice"). Where the rules
-// say so a Job may have a second Pod, whatever became of the first. A Job that is finished while a
-// Pod of it still runs has that Pod deleted, which stops it later.
+// Kubernetes warns that "the same program may sometimes be started twice". WorldRules::second_pods
+// enables that fault. Pods that still run when their Job finishes are deleted and stop in a later
+// step.
 //
 // See: one-pod-or-unknown, docs/lifecycle/objects.md#job, docs/gate/properties.md,
 // docs/internals/api-server.md#jobs.
@@ -31,19 +28,20 @@
 
 namespace sim {
 
-// A Pod's name: of the Job and of how many Pods the Job had before it.
+// Returns the deterministic name of the Job's Pod number `index`, counting from 0.
 std::string PodNameOf(const lifecycle::api::Job& job, int32_t index);
 
-// When the Job's time is over, or nullopt while it has not started, has no limit, is suspended or
-// is as good as finished.
+// Returns the time in milliseconds at which activeDeadlineSeconds expires. Returns nullopt if the
+// Job has no deadline, has not started, or is suspended, terminating or finished.
 std::optional<int64_t> DeadlineOf(const lifecycle::api::Job& job);
-// Since when the Job says how it will end and has not ended, for a Pod that nobody hears of;
-// nullopt when it does not.
+// Returns the time in milliseconds at which an unfinished Job got SuccessCriteriaMet or
+// FailureTarget, or nullopt.
 std::optional<int64_t> TerminatingSince(const lifecycle::api::Job& job);
-// When a finished Job is to be removed, or nullopt when it is not finished or has no TTL.
+// Returns the time in milliseconds at which the Job's TTL expires, or nullopt if it is unfinished
+// or has no TTL.
 std::optional<int64_t> RemovalTimeOf(const lifecycle::api::Job& job);
 
-// Offers and takes kStartPod of a Job, kFinishJob, and kCollect.
+// List and apply StartPodSteps that target a Job, FinishJobSteps and CollectSteps.
 void OfferJobSteps(const KubeContext& context, const World& world, std::vector<WorldStep>& steps);
 void OfferGarbage(const KubeContext& context, const World& world, std::vector<WorldStep>& steps);
 void TakeJobStep(const KubeContext& context, World& world, const WorldStep& step);

@@ -20,7 +20,7 @@ std::shared_ptr<api::ConfigMap> PlanChunk() {
   return chunk;
 }
 
-// What the manager does with a Job it has accounted for.
+// Sets the TTL, as the manager does after recording a Job's result.
 void SetTtl(ActorWorld& at) {
   auto job = std::make_shared<api::Job>(*at.TheJob());
   job->mutable_spec()->set_ttl_seconds_after_finished(300);
@@ -128,7 +128,7 @@ TEST(JobControllerTest, APodThatNeverStartedFailsAtTheDeadline) {
   EXPECT_TRUE(IsFinished(*at.TheJob(), nullptr));
 }
 
-TEST(CollectionTest, AJobGoesWithItsPodsAndLogsWhenItsTtlIsOver) {
+TEST(CollectionTest, TtlDeletesJobPodsAndLogs) {
   ActorWorld at;
   at.AddJob();
   at.Take(StepKind::kStartPod);
@@ -162,16 +162,16 @@ TEST(CollectionTest, DeletingAJobDoesNotStopItsPodAtThatMoment) {
   EXPECT_FALSE(CanRun(at.world, at.TheOperation()));
 }
 
-// ---- What a quiet world does not do ----
+// ---- Duplicate Pods ----
 
-TEST(SecondPodTest, IsNotStartedInAQuietWorld) {
+TEST(SecondPodTest, IsNotStartedByDefault) {
   ActorWorld at;
   at.AddJob();
   at.Take(StepKind::kStartPod);
   EXPECT_FALSE(at.Find(StepKind::kStartPod).has_value());
 }
 
-TEST(SecondPodTest, RunsBesideTheFirstUnderTheSameJob) {
+TEST(SecondPodTest, RunsConcurrentlyUnderTheSameJob) {
   ActorWorld at({.kills = false, .late_clock = false, .second_pods = true});
   at.UseSchema(3);
   TestJob job{.operation = api::runner_operation::kApply};
@@ -188,7 +188,7 @@ TEST(SecondPodTest, RunsBesideTheFirstUnderTheSameJob) {
   EXPECT_FALSE(at.Find(StepKind::kStartPod).has_value()) << "two are enough";
 }
 
-TEST(SecondPodTest, OfAMigrationIsKeptOutByTheDatabasesOwnLock) {
+TEST(SecondPodTest, IsBlockedByTheMigrationLock) {
   ActorWorld at({.kills = false, .late_clock = false, .second_pods = true});
   at.UseMigration({{.statements = 3, .transactional = true}});
   at.AddJob();
@@ -207,7 +207,7 @@ TEST(SecondPodTest, OfAMigrationIsKeptOutByTheDatabasesOwnLock) {
   EXPECT_EQ(at.TheOperation().effect.size(), 1u);
 }
 
-TEST(SecondPodTest, IsDeletedWhenTheFirstDecidesTheJobAndRunsOnMeanwhile) {
+TEST(SecondPodTest, KeepsRunningAfterTheJobDeletesIt) {
   ActorWorld at({.late_clock = false, .second_pods = true});
   at.UseSchema(3);
   TestJob job{.operation = api::runner_operation::kApply};
@@ -217,7 +217,7 @@ TEST(SecondPodTest, IsDeletedWhenTheFirstDecidesTheJobAndRunsOnMeanwhile) {
   at.Take(StartPodStep::kDuplicate);
   at.Take(StepKind::kFinishJob);
   EXPECT_EQ(at.TheJob()->status().conditions(0).type(), api::condition::kJobFailed);
-  EXPECT_EQ(at.TheJob()->status().failed(), 2) << "what is gone later has been counted";
+  EXPECT_EQ(at.TheJob()->status().failed(), 2) << "deleted Pods are counted";
   EXPECT_TRUE(CanRun(at.world, at.TheOperation(job)));
   at.Take(RunStep{RunStep::kPause, 2});
   EXPECT_EQ(at.TheDatabase().in_force, 2);
@@ -226,7 +226,7 @@ TEST(SecondPodTest, IsDeletedWhenTheFirstDecidesTheJobAndRunsOnMeanwhile) {
   EXPECT_FALSE(CanRun(at.world, at.TheOperation(job)));
 }
 
-TEST(SecondPodTest, MayReplaceOneThatIsForgotten) {
+TEST(SecondPodTest, MayReplaceADeletedPod) {
   ActorWorld at({.kills = false, .late_clock = false, .second_pods = true, .lost_nodes = true});
   at.AddJob();
   at.Take(StepKind::kStartPod);
@@ -239,13 +239,13 @@ TEST(SecondPodTest, MayReplaceOneThatIsForgotten) {
   EXPECT_EQ(at.TheOperation().executions, Count::kMore);
 }
 
-// ---- Jobs that are to have no Pods ----
+// ---- Suspended and scaled-down Jobs ----
 
 template <class Change>
 void ChangeSpec(ActorWorld& at, Change change) {
   auto job = std::make_shared<api::Job>(*at.TheJob());
   change(*job->mutable_spec());
-  ASSERT_TRUE(Update(at.server, at.world, "somebody", job, api::Subresource::kMain).status.ok());
+  ASSERT_TRUE(Update(at.server, at.world, "another", job, api::Subresource::kMain).status.ok());
 }
 
 TEST(SuspendedJobTest, LosesItsPodUncountedAndMakesAnotherWhenResumed) {
@@ -267,7 +267,7 @@ TEST(SuspendedJobTest, LosesItsPodUncountedAndMakesAnotherWhenResumed) {
   const api::JobStatus& status = at.TheJob()->status();
   EXPECT_EQ(status.active(), 1);
   EXPECT_EQ(status.succeeded() + status.failed(), 0);
-  EXPECT_EQ(status.start_time_ms(), at.world.now_ms) << "its time begins anew";
+  EXPECT_EQ(status.start_time_ms(), at.world.now_ms) << "the start time is reset";
   EXPECT_EQ(status.conditions(0).type(), api::condition::kJobSuspended);
   EXPECT_EQ(status.conditions(0).status(), api::condition_status::kFalse);
   EXPECT_EQ(at.TheOperation().executions, Count::kMore);
@@ -296,7 +296,7 @@ TEST(SuspendedJobTest, IsFinishedWhenItsPodHasEnded) {
   EXPECT_TRUE(IsFinished(*at.TheJob(), nullptr));
 }
 
-TEST(SuspendedJobTest, WithoutParallelismLosesItsPodAndKeepsItsTime) {
+TEST(SuspendedJobTest, ScalingToZeroDeletesThePodAndPreservesStartTime) {
   ActorWorld at({.kills = false, .late_clock = false});
   at.AddJob();
   at.Take(StepKind::kStartPod);
@@ -310,7 +310,7 @@ TEST(SuspendedJobTest, WithoutParallelismLosesItsPodAndKeepsItsTime) {
   EXPECT_EQ(at.TheJob()->status().start_time_ms(), kTestStartMs);
 }
 
-TEST(LostPodTest, HoldsItsJobOpenThatIsPastItsDeadline) {
+TEST(LostPodTest, DelaysJobFailurePastTheDeadline) {
   ActorWorld at({.kills = false, .late_clock = false, .lost_nodes = true});
   at.AddJob({.window_ms = 900'000, .deadline_seconds = 60});
   at.Take(StepKind::kStartPod);
@@ -374,7 +374,7 @@ TEST(CollectionTest, PiecewiseGarbageGoesInAnyOrder) {
   EXPECT_FALSE(at.Find(StepKind::kCollect).has_value());
 }
 
-// What the Pod needs and finds missing.
+// Deletes the ServiceAccount that the Pod needs.
 void TakeAccountAway(ActorWorld& at) {
   Delete(at.server, at.world, "test", {api::Kind::kServiceAccount, "test", "default"});
 }
@@ -385,7 +385,7 @@ void BringAccountBack(ActorWorld& at) {
   at.Add(std::move(account));
 }
 
-TEST(JobControllerTest, AJobWhosePodIsRefusedHasBegunAndTriesAgainWhenItWouldNotBe) {
+TEST(JobControllerTest, RejectedPodStartsTheJobAndIsRetried) {
   ActorWorld at;
   at.AddJob();
   TakeAccountAway(at);
@@ -418,7 +418,7 @@ TEST(JobControllerTest, AJobThatNeverHadAPodFailsAtItsDeadlineAndStartsNoneAfter
   EXPECT_FALSE(at.Find(StepKind::kStartPod).has_value());
 }
 
-TEST(JobControllerTest, StartsAnotherPodForOneThatFailedAsOftenAsTheJobSays) {
+TEST(JobControllerTest, RetriesUpToBackoffLimit) {
   ActorWorld at({.kills = true});
   at.AddJob();
   auto job = std::make_shared<api::Job>(*at.TheJob());

@@ -23,13 +23,13 @@ constexpr int32_t kKilledExitCode = 137;
 constexpr char kNotFoundMessage[] =
     "The container could not be located when the pod was terminated";
 
-// A copy of the stored Pod to change, or null when it is gone.
+// Returns a mutable copy of the Pod, or null if it does not exist.
 std::shared_ptr<api::Pod> CopyOf(const World& world, const api::Key& key) {
   const Entry* entry = world.Find(key);
   return entry == nullptr ? nullptr : std::make_shared<api::Pod>(entry->object->As<api::Pod>());
 }
 
-// Nothing but the operator's webhook can refuse a write, and it does not judge a kubelet's.
+// Cannot fail, because no webhook checks the kubelet's writes.
 void Report(const ApiServer& server, World& world, std::shared_ptr<api::Pod> pod) {
   const api::Response response =
       Update(server, world, kKubelet, std::move(pod), api::Subresource::kStatus);
@@ -88,7 +88,7 @@ void SetTerminated(int64_t now_ms, int32_t exit_code, const std::string& message
   }
 }
 
-// What a kubelet says of containers that it cannot find. It knows no time.
+// Sets the status that a kubelet reports for missing containers. It has no finish time.
 void SetStatusUnknown(api::Pod& pod) {
   api::PodStatus* status = pod.mutable_status();
   status->set_phase(api::pod_phase::kFailed);
@@ -121,7 +121,7 @@ void StartProcess(const ContainerProcess& process, World& world, Handle object,
   process.Start(world, uid, database);
 }
 
-// Of a Pod that is gone nobody will ask for it.
+// Does nothing if the Pod and its log have been deleted.
 void WriteLog(World& world, const std::string& pod_uid, std::string text) {
   if (!world.logs.contains(pod_uid)) return;
   PodLog& log = world.logs.Edit(pod_uid);
@@ -129,7 +129,6 @@ void WriteLog(World& world, const std::string& pod_uid, std::string text) {
   log.text = std::make_shared<const std::string>(std::move(text));
 }
 
-// The Pod with its variables expanded.
 Handle WithExpandedVariables(const ApiServer& server, Handle object) {
   const auto& containers = object->As<api::Pod>().spec().containers();
   if (std::none_of(containers.begin(), containers.end(), HoldsReferences)) return object;
@@ -159,7 +158,7 @@ bool VolumesExist(const World& world, const api::Pod& pod) {
 void StartContainers(const KubeContext& context, World& world, const api::Key& key,
                      std::optional<int32_t> database) {
   std::shared_ptr<api::Pod> pod = CopyOf(world, key);
-  STOPGAP_CHECK(pod != nullptr, "only a stored Pod is started");
+  STOPGAP_CHECK(pod != nullptr, "cannot start a missing Pod");
   const bool starts = VolumesExist(world, *pod);
   if (starts) {
     SetRunning(world.now_ms, *pod);
@@ -186,7 +185,7 @@ bool IsUnreported(const World& world, const PodRun& run) {
 void EndContainer(const KubeContext& context, World& world, const std::string& uid,
                   const ContainerEnd& end) {
   const PodRun* existing = RunOf(world, uid);
-  STOPGAP_CHECK(existing != nullptr, "a container that ends has its run");
+  STOPGAP_CHECK(existing != nullptr, "cannot end a Pod without a run");
   const bool unreported = IsUnreported(world, *existing);
   ProcessExit result = context.process.Exit(world, *existing, end.cause, end.output);
   if (end.output != Output::kNone) WriteLog(world, uid, std::move(result.log));

@@ -1,8 +1,8 @@
-// The kubelet: starts a Pod's containers, ends them, and says so in the Pod's status.
+// The simulated kubelet, which starts and stops containers and reports Pod status.
 //
-// What a run reports is the runner's business (sim/ptah/runner.h); how much of it reaches the API
-// is decided here, by how the container ended: everything, the frame but no termination summary, or
-// nothing. Of a run whose node is out of reach (sim/kube/node.h) nothing reaches it.
+// A ContainerProcess supplies the program's behavior. The cause of termination determines whether
+// its log and termination message are written. No status is reported from an unreachable node
+// (sim/kube/node.h).
 //
 // See: end-the-run-in-time, leave-time-for-the-frame, docs/lifecycle/objects.md#pod-evidence,
 // docs/lifecycle/objects.md#frame-and-summary.
@@ -20,54 +20,53 @@
 
 namespace sim {
 
-// True when every volume the Pod mounts is there: a container waits for a ConfigMap that is not.
+// Returns true if every ConfigMap that the Pod mounts exists.
 bool VolumesExist(const World& world, const lifecycle::api::Pod& pod);
 
-// Starts the containers of a stored Pod: it is Running, and its run waits to start its child. A Pod
-// whose volumes are missing is Pending instead. `database` is the one its URL happens to open,
-// where that is not the one it should (DatabaseOf).
+// Marks the Pod as Running and adds a waiting PodRun, or marks it as Pending if a volume is
+// missing. `database` is passed to ContainerProcess::Start. Aborts if the Pod does not exist.
 void StartContainers(const KubeContext& context, World& world, const lifecycle::api::Key& pod,
                      std::optional<int32_t> database = std::nullopt);
 
 struct ContainerEnd {
   ExitCause cause = ExitCause::kFinished;
   Output output = Output::kLogAndMessage;
-  bool disturbed = false;    // Something other than the run itself ended it.
-  std::string pod_reason{};  // Of the Pod's status, such as DeadlineExceeded.
+  bool disturbed = false;    // The process was interrupted by a fault or a deadline.
+  std::string pod_reason{};  // The Pod's status.reason, such as DeadlineExceeded.
 };
 
-// Ends the run of a Pod: truth, and unless its node is out of reach log, termination message and
-// Pod status.
+// Terminates the Pod's process and writes its log. Also updates the Pod's status unless
+// IsUnreported(). Aborts if the Pod has no run.
 void EndContainer(const KubeContext& context, World& world, const std::string& pod_uid,
                   const ContainerEnd& end);
 
-// The kubelet cannot find a container that runs on: it calls it terminated, and hears nothing of it
-// any more.
+// Reports the container as terminated with ContainerStatusUnknown while its process keeps running.
 void LoseTrackOfContainer(const ApiServer& server, World& world, const std::string& pod_uid);
 
-// The executor is dead. Its kubelet stopped before it noted that it had started one, and starts
-// another in the same Pod. What is left of the first is that its log has a number of its own, from
-// which the kubelet counts the restart.
+// Restarts the process in the same Pod with an empty log and increments restartCount. This can
+// happen despite restartPolicy Never, if the kubelet crashes before recording the first start.
 void RestartContainer(const ApiServer& server, World& world, const std::string& pod_uid);
 
-// Ends a Pod that never started its containers, or whose containers nobody hears of any more.
+// Sets the Pod's phase to Failed without changing its container statuses. Does nothing if the Pod
+// does not exist.
 void FailPod(const ApiServer& server, World& world, const lifecycle::api::Key& pod,
              const std::string& reason);
 
-// Removes every Pod that is marked for deletion and has ended, and forgets the runs of Pods that
-// are gone.
+// Completes the deletion of Pods whose containers have stopped, and drops ended runs whose Pod is
+// gone.
 void RemoveEndedPods(const ApiServer& server, World& world);
 
-// Kills every child whose executionNotAfter and stop grace are past (end-the-run-in-time), on a
-// node within reach or not. The clock calls it at every move, so no child outlives that instant.
+// Kills every running process that has reached ProcessSpec::kill_at_ms, even on an unreachable node
+// (end-the-run-in-time). Called whenever the clock advances.
 void EndOverdueRuns(const KubeContext& context, World& world);
 
-// The stored Pod of a run, or nullptr when it is gone.
+// Returns the run's Pod, or nullptr if it has been deleted.
 const Entry* PodOf(const World& world, const PodRun& run);
-// True while nothing the run does reaches the API.
+// Returns true if the run's status cannot reach the API server: its node is unreachable, the
+// kubelet lost track of it, or its Pod is deleted.
 bool IsUnreported(const World& world, const PodRun& run);
 
-// Offers and takes kRun, kKillPod, kLoseLog, and kStartPod of a Pod that waits.
+// List and apply RunSteps, KillPodSteps, LogSteps, and StartPodSteps that target a pending Pod.
 void OfferPodSteps(const KubeContext& context, const World& world, std::vector<WorldStep>& steps);
 void TakePodStep(const KubeContext& context, World& world, const WorldStep& step);
 

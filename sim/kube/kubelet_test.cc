@@ -34,7 +34,7 @@ api::Response ReadLog(const ActorWorld& at) {
                                   .container = api::kExecutorContainer});
 }
 
-// A migration that claims the test's Job: only what a claim still asks about is worth harming.
+// Adds a migration that claims the test Job. Log faults and evictions apply only to claimed Jobs.
 void Claim(ActorWorld& at) {
   auto migration = std::make_shared<api::PtahMigration>();
   migration->mutable_metadata()->set_namespace_("test");
@@ -54,13 +54,13 @@ void RunTheJob(ActorWorld& at) {
   at.Take(RunStep::kFinish);
 }
 
-TEST(LogTest, IsNotHarmedInAQuietWorld) {
+TEST(LogTest, IsIntactWithoutFaults) {
   ActorWorld at(kNoFaults);
   RunTheJob(at);
   EXPECT_FALSE(at.Find(StepKind::kLoseLog).has_value());
 }
 
-TEST(LogTest, ThatIsHeldBackCannotBeReadForNowAndIsWholeAfterwards) {
+TEST(LogTest, RecoversFromTemporaryUnavailability) {
   ActorWorld at(With(&WorldRules::slow_logs));
   RunTheJob(at);
   const std::string whole = at.Log();
@@ -76,7 +76,7 @@ TEST(LogTest, ThatIsHeldBackCannotBeReadForNowAndIsWholeAfterwards) {
   EXPECT_EQ(ReadLog(at).bytes, whole);
 }
 
-TEST(LogTest, ThatIsHeldBackForGoodIsNeverReadAgain) {
+TEST(LogTest, CanStayUnavailableForever) {
   ActorWorld at(With(&WorldRules::slow_logs));
   RunTheJob(at);
   at.Take(LogStep::kUnavailableForever);
@@ -85,7 +85,7 @@ TEST(LogTest, ThatIsHeldBackForGoodIsNeverReadAgain) {
   EXPECT_FALSE(at.Find(StepKind::kLoseLog).has_value());
 }
 
-TEST(LogTest, ThatIsHeldBackLooksTheSameWhateverItHolds) {
+TEST(LogTest, UnreadableContentIsNotInTheView) {
   ActorWorld at(With(&WorldRules::slow_logs));
   RunTheJob(at);
   at.Take(LogStep::kUnavailable);
@@ -94,7 +94,7 @@ TEST(LogTest, ThatIsHeldBackLooksTheSameWhateverItHolds) {
   EXPECT_EQ(ViewDigest(at.world, {}), view);
 }
 
-TEST(LogTest, ThatIsCutLacksTheEndOfItsFrame) {
+TEST(LogTest, TruncationRemovesTheEndOfTheFrame) {
   ActorWorld at(With(&WorldRules::truncated_logs));
   RunTheJob(at);
   at.Take(LogStep::kTruncate);
@@ -102,7 +102,7 @@ TEST(LogTest, ThatIsCutLacksTheEndOfItsFrame) {
   EXPECT_FALSE(at.Find(StepKind::kLoseLog).has_value()) << "once is enough";
 }
 
-TEST(LogTest, ThatIsMixedUpHoldsAWholeFrameOfAnotherAttempt) {
+TEST(LogTest, ForeignFrameIsValidButForAnotherOperation) {
   ActorWorld at(With(&WorldRules::foreign_frames));
   RunTheJob(at);
   at.Take(LogStep::kForeignFrame);
@@ -110,7 +110,7 @@ TEST(LogTest, ThatIsMixedUpHoldsAWholeFrameOfAnotherAttempt) {
   EXPECT_FALSE(at.Find(StepKind::kLoseLog).has_value());
 }
 
-TEST(LogTest, ThatNoClaimAsksAboutIsLeftAlone) {
+TEST(LogTest, UnclaimedLogGetsNoFaults) {
   ActorWorld at(With(&WorldRules::truncated_logs));
   at.AddJob();
   at.Take(StepKind::kStartPod);
@@ -118,7 +118,7 @@ TEST(LogTest, ThatNoClaimAsksAboutIsLeftAlone) {
   EXPECT_FALSE(at.Find(StepKind::kLoseLog).has_value());
 }
 
-TEST(RunnerTest, ThatSpeaksAnotherProtocolStartsNothingAndSaysSo) {
+TEST(RunnerTest, ReportsProtocolMismatchWithoutStarting) {
   ActorWorld at(With(&WorldRules::protocol_mismatch));
   at.AddJob();
   at.Take(StepKind::kStartPod);
@@ -131,7 +131,7 @@ TEST(RunnerTest, ThatSpeaksAnotherProtocolStartsNothingAndSaysSo) {
   EXPECT_FALSE(CanRun(at.world, at.TheOperation()));
 }
 
-TEST(MislaidContainerTest, IsCalledTerminatedAndRunsOn) {
+TEST(MislaidContainerTest, IsReportedTerminatedButKeepsRunning) {
   ActorWorld at(With(&WorldRules::mislaid_containers));
   at.UseMigration({{.statements = 3, .transactional = false}});
   at.AddJob();
@@ -147,7 +147,7 @@ TEST(MislaidContainerTest, IsCalledTerminatedAndRunsOn) {
   EXPECT_TRUE(IsFinished(*at.TheJob(), nullptr));
   at.Take(RunStep::kFinish);
   EXPECT_TRUE(at.TheDatabase().files[0].recorded);
-  EXPECT_FALSE(ReadLog(at).status.ok()) << "nobody hears of it";
+  EXPECT_FALSE(ReadLog(at).status.ok()) << "the kubelet has lost track of it";
   EXPECT_FALSE(CanRun(at.world, at.TheOperation()));
 }
 
@@ -169,7 +169,7 @@ TEST(RestartedContainerTest, RunsTwiceInOnePod) {
   EXPECT_EQ(at.TheDatabase().repeated_by, job.operation_id);
 }
 
-TEST(EvictionTest, DeletesThePodAndItsKubeletStopsItWhenItGetsToIt) {
+TEST(EvictionTest, DeletesThePodAndStopsItLater) {
   ActorWorld at(With(&WorldRules::evictions));
   at.UseMigration({{.statements = 3, .transactional = false}});
   Claim(at);

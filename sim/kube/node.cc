@@ -23,14 +23,14 @@ class NodeOffers {
 
   void Offer(const PodRun& run) {
     const Entry* entry = PodOf(world_, run);
-    if (entry == nullptr) return;  // Forgotten already.
+    if (entry == nullptr) return;  // The Pod is already deleted.
     key_ = entry->object->key;
     if (run.lost_at_ms != 0) {
       if (context_.rules.nodes_stay_lost) return;
       return OfferAfterwards(run, entry->object->As<api::Pod>());
     }
     if (!context_.rules.lost_nodes || run.state == RunState::kEnded || run.mislaid) return;
-    // A reader is lost in its first attempt only: later ones repeat it under other names.
+    // Inject only into the first attempt. Retries behave the same under other names.
     const OperationTruth* operation = OperationOf(world_, run.operation_id);
     if (operation != nullptr && operation->repeated) return;
     Add(NodeStep::kPartition, 1, "lose the node of");
@@ -41,11 +41,11 @@ class NodeOffers {
   void OfferAfterwards(const PodRun& run, const api::Pod& pod) {
     const bool alive = run.state != RunState::kEnded;
     if (alive && pod.metadata().deletion_timestamp_ms() == 0 && !HasEnded(pod)) {
-      Add(NodeStep::kReconnect, 1, "the node is back of");
+      Add(NodeStep::kReconnect, 1, "reconnect the node of");
     }
     if (world_.now_ms < NodeForgottenAtMs(run)) return;
-    if (!HasEnded(pod)) return Add(NodeStep::kFailPod, 0, "give up");
-    Add(NodeStep::kDeletePod, 0, "forget");
+    if (!HasEnded(pod)) return Add(NodeStep::kFailPod, 0, "fail unreachable");
+    Add(NodeStep::kDeletePod, 0, "delete unreachable");
   }
 
   void Add(NodeStep::Mode mode, int32_t cost, absl::string_view verb) {
@@ -80,7 +80,7 @@ void OfferNodeSteps(const KubeContext& context, const World& world, std::vector<
 void TakeNodeStep(const KubeContext& context, World& world, const WorldStep& step) {
   const ApiServer& server = context.server;
   const Entry* entry = world.Find(step.target);
-  STOPGAP_CHECK(entry != nullptr, "a node's step is taken where it was offered");
+  STOPGAP_CHECK(entry != nullptr, "the step's Pod does not exist");
   const std::string uid = entry->object->As<api::Pod>().metadata().uid();
   if (step.Is(NodeStep::kPartition) || step.Is(NodeStep::kCrash)) {
     return Lose(context, world, uid, step.Is(NodeStep::kCrash));
@@ -91,7 +91,7 @@ void TakeNodeStep(const KubeContext& context, World& world, const WorldStep& ste
     return;
   }
   if (step.Is(NodeStep::kFailPod)) return FailPod(server, world, step.target, kNodeLost);
-  // What a collector of orphaned Pods does: it does not wait for a kubelet.
+  // Like the Pod garbage collector, delete without a grace period.
   Delete(server, world, kKubelet, step.target);
   RemoveEndedPods(server, world);
 }

@@ -1,9 +1,9 @@
-// A node that is out of reach: what the API says of its Pods is no longer what they do.
+// Node failures and network partitions.
 //
-// The Pod's stored status stays as it was, its log cannot be read, and its executor goes on until
-// its own clock ends it, or is dead, and nobody can tell which. After a while the cluster gives the
-// Pod up: it is called Failed, and then forgotten, although its process may still run. A node that
-// comes back first reports what its Pod does.
+// On an unreachable node, a Pod's status is frozen and its log is unreadable. Its process is either
+// dead or runs until its own deadline, and API clients cannot distinguish the two. After five
+// minutes the control plane marks the Pod as Failed and then deletes it, even if the process still
+// runs. A node that reconnects earlier resumes reporting.
 //
 // See: one-executor-per-realm, release-only-when-owed, docs/gate/properties.md,
 // docs/internals/api-server.md#pods-and-logs.
@@ -18,7 +18,7 @@
 
 namespace sim {
 
-// Offers and takes kNode. Nodes are lost where the rules say so; what follows is no fault.
+// List and apply NodeSteps. Nodes fail only with WorldRules::lost_nodes.
 void OfferNodeSteps(const KubeContext& context, const World& world, std::vector<WorldStep>& steps);
 void TakeNodeStep(const KubeContext& context, World& world, const WorldStep& step);
 

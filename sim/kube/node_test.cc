@@ -28,14 +28,14 @@ void ForgetIt(ActorWorld& at) {
   at.Take(NodeStep::kDeletePod);
 }
 
-TEST(NodeTest, IsNotLostInAQuietWorld) {
+TEST(NodeTest, IsNotLostByDefault) {
   ActorWorld at;
   at.AddJob();
   at.Take(StepKind::kStartPod);
   EXPECT_FALSE(at.Find(StepKind::kNode).has_value());
 }
 
-TEST(NodeTest, OutOfReachLeavesItsPodAsItWasWhileTheExecutorGoesOn) {
+TEST(NodeTest, PartitionFreezesPodStatusWhileTheProcessRuns) {
   ActorWorld at(kLosesNodes);
   LoseNode(at, NodeStep::kPartition);
   EXPECT_TRUE(CanRun(at.world, at.TheOperation()));
@@ -44,11 +44,11 @@ TEST(NodeTest, OutOfReachLeavesItsPodAsItWasWhileTheExecutorGoesOn) {
   EXPECT_TRUE(at.TheDatabase().files[0].recorded);
   EXPECT_TRUE(at.TheOperation().finished_ok);
   EXPECT_FALSE(CanRun(at.world, at.TheOperation()));
-  EXPECT_EQ(at.ThePod()->status().phase(), api::pod_phase::kRunning) << "nobody heard of its end";
+  EXPECT_EQ(at.ThePod()->status().phase(), api::pod_phase::kRunning) << "its exit was not reported";
   EXPECT_FALSE(at.Find(StepKind::kFinishJob).has_value());
 }
 
-TEST(NodeTest, OutOfReachLooksTheSameWhetherTheExecutorIsDead) {
+TEST(NodeTest, PartitionAndCrashLookTheSame) {
   ActorWorld goes_on(kLosesNodes);
   LoseNode(goes_on, NodeStep::kPartition);
   ActorWorld dead(kLosesNodes);
@@ -58,7 +58,7 @@ TEST(NodeTest, OutOfReachLooksTheSameWhetherTheExecutorIsDead) {
   EXPECT_FALSE(CanRun(dead.world, dead.TheOperation()));
 }
 
-TEST(NodeTest, OutOfReachServesNoLog) {
+TEST(NodeTest, UnreachableNodeServesNoLog) {
   ActorWorld at(kLosesNodes);
   LoseNode(at, NodeStep::kPartition);
   at.Take(RunStep::kFinish);
@@ -66,7 +66,7 @@ TEST(NodeTest, OutOfReachServesNoLog) {
   EXPECT_FALSE(at.Find(StepKind::kLoseLog).has_value()) << "it comes back with its node only";
 }
 
-TEST(NodeTest, ThatReturnsReportsItsPodAgain) {
+TEST(NodeTest, ReconnectedNodeReportsAgain) {
   ActorWorld at(kLosesNodes);
   LoseNode(at, NodeStep::kPartition);
   at.Take(NodeStep::kReconnect);
@@ -75,7 +75,7 @@ TEST(NodeTest, ThatReturnsReportsItsPodAgain) {
   EXPECT_TRUE(at.Frame().has_value());
 }
 
-TEST(NodeTest, IsGivenUpAfterAWhileAlthoughTheProcessStillRuns) {
+TEST(NodeTest, PodIsFailedAfterTheTimeoutWhileStillRunning) {
   ActorWorld at(kLosesNodes);
   LoseNode(at, NodeStep::kPartition);
   EXPECT_FALSE(at.Find(NodeStep::kFailPod).has_value());
@@ -92,7 +92,7 @@ TEST(NodeTest, IsGivenUpAfterAWhileAlthoughTheProcessStillRuns) {
   EXPECT_TRUE(CanRun(at.world, at.TheOperation()));
 }
 
-TEST(NodeTest, ThatStaysLostLeavesItsPodAsItWasForGood) {
+TEST(NodeTest, PermanentLossFreezesThePod) {
   WorldRules rules = kLosesNodes;
   rules.nodes_stay_lost = true;
   ActorWorld at(rules);
@@ -103,7 +103,7 @@ TEST(NodeTest, ThatStaysLostLeavesItsPodAsItWasForGood) {
   EXPECT_EQ(at.ThePod()->status().phase(), api::pod_phase::kRunning);
 }
 
-TEST(NodeTest, ForgottenWithItsPodAProcessGoesOnAndNobodyHearsOfIt) {
+TEST(NodeTest, ProcessOutlivesItsDeletedPod) {
   ActorWorld at(kLosesNodes);
   LoseNode(at, NodeStep::kPartition);
   ForgetIt(at);
@@ -114,13 +114,13 @@ TEST(NodeTest, ForgottenWithItsPodAProcessGoesOnAndNobodyHearsOfIt) {
   EXPECT_FALSE(CanRun(at.world, at.TheOperation()));
 }
 
-TEST(NodeTest, ForgottenWithItsPodAProcessIsEndedByItsOwnClock) {
+TEST(NodeTest, OrphanedProcessEndsAtItsOwnDeadline) {
   ActorWorld at(kLosesNodes);
   LoseNode(at, NodeStep::kPartition);
   ForgetIt(at);
   at.Take(RunStep{RunStep::kPause, 1});
   at.Take(StepKind::kFinishJob);
-  EXPECT_EQ(at.Find(StepKind::kAdvanceClock)->cost, 0) << "nobody waits for it";
+  EXPECT_EQ(at.Find(StepKind::kAdvanceClock)->cost, 0) << "the clock does not wait for it";
   const int64_t killed_at_ms = ExecutionHorizonMs(at.TheOperation());
   while (at.world.now_ms < killed_at_ms) {
     ASSERT_EQ(at.world.runs.size(), 1u);
@@ -134,7 +134,7 @@ TEST(NodeTest, ForgottenWithItsPodAProcessIsEndedByItsOwnClock) {
   EXPECT_EQ(at.TheDatabase().files[0].committed, 2);
 }
 
-TEST(NodeTest, ARunIsTheSameStateHoweverLongAgoTheWorldBegan) {
+TEST(NodeTest, StateKeyUsesRelativeLossTime) {
   ActorWorld at(kLosesNodes);
   LoseNode(at, NodeStep::kPartition);
   World later = at.world;

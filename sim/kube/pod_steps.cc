@@ -1,4 +1,4 @@
-// What can happen to a Pod: its executor goes on or ends, it is killed, its log is lost.
+// The kubelet's steps: advancing and killing processes, and log faults.
 
 #include <memory>
 #include <string>
@@ -18,8 +18,8 @@ namespace {
 
 constexpr char kDrainUser[] = "system:serviceaccount:kube-system:drain";
 
-// True when somebody else could change or read the database between two statements of this run:
-// only then is it worth stopping at each.
+// Whether another process could access the database during this run. Only then are its statements
+// interleaved one by one.
 bool IsWatched(const ContainerProcess& process, const World& world, const PodRun& run) {
   if (run.database < 0) return false;
   const std::string& digest = world.truth.databases[run.database]->coordination_digest;
@@ -50,7 +50,7 @@ class PodOffers {
     OfferRun(*run, reported);
   }
 
-  // Of a run whose Pod is forgotten.
+  // Offers the steps of a run whose Pod object has been deleted.
   void OfferForgotten(const PodRun& run) {
     if (run.state == RunState::kEnded) return;
     Name({api::Kind::kPod, run.namespace_, run.pod_name});
@@ -74,7 +74,7 @@ class PodOffers {
     Add(StartPodStep{StartPodStep::kNormal}, 0, absl::StrCat("start ", name_));
   }
 
-  // A Pod that is being deleted is stopped whenever its kubelet gets to it.
+  // The kubelet may stop a terminating Pod at any time.
   void OfferStop(const api::Pod& pod) {
     if (pod.metadata().deletion_timestamp_ms() == 0) {
       if (context_.rules.evictions && IsClaimed(pod)) {
@@ -85,20 +85,20 @@ class PodOffers {
     Add(KillPodStep{KillPodStep::kGraceful}, 0, absl::StrCat("stop ", name_));
   }
 
-  // What nobody hears of can only go on.
+  // The kubelet cannot disrupt an unreported run.
   void OfferRun(const PodRun& run, bool reported) {
     spec_ = context_.process.SpecOf(run);
-    // Nobody waits for what nobody hears of, so time passes meanwhile.
+    // An unreported run may take arbitrarily long.
     may_be_delayed_ = !reported || (context_.rules.lingering_pods && MayLinger(run));
     if (reported && context_.rules.protocol_mismatch && run.state == RunState::kWaiting &&
         IsFirstAttempt(run)) {
-      Add(RunStep{RunStep::kProtocolMismatch}, 1, absl::StrCat("another protocol in ", name_));
+      Add(RunStep{RunStep::kProtocolMismatch}, 1, absl::StrCat("protocol mismatch in ", name_));
     }
     if (reported && context_.rules.outages && run.state == RunState::kWaiting &&
         (spec_.mutating ? context_.process.WillRun(world_, run) : IsFirstAttempt(run))) {
       const bool opens = spec_.mutating || spec_.reads;
       Add(RunStep{RunStep::kOutage}, 1,
-          absl::StrCat(opens ? "no database answers " : "no registry answers ", name_));
+          absl::StrCat(opens ? "database outage for " : "registry outage for ", name_));
     }
     if (spec_.mutating) {
       OfferMutating(run, reported);
@@ -107,9 +107,8 @@ class PodOffers {
     }
   }
 
-  // Whether time may pass while the run goes on. A reader takes long in its first attempt only, as
-  // it is killed in that one only, and before the first Apply: there it is the Apply's Pod that
-  // lingers, and both would multiply what there is to see.
+  // Whether time may pass during the run. To limit the state space, read-only runs linger only in
+  // their first attempt and before the first Apply.
   bool MayLinger(const PodRun& run) const {
     if (spec_.mutating) return run.state == RunState::kRunning;
     return world_.truth.apply_claims == 0 && IsFirstAttempt(run);
@@ -121,7 +120,7 @@ class PodOffers {
     if (watched) {
       Add(RunStep{RunStep::kPause, 1}, 0, absl::StrCat("run ", name_, " one statement"));
     } else {
-      Add(RunStep{RunStep::kFinish, left}, 0, absl::StrCat("run ", name_, " to its end"));
+      Add(RunStep{RunStep::kFinish, left}, 0, absl::StrCat("run ", name_, " to completion"));
       if (context_.rules.slow_runs) OfferSlow(run, left);
     }
     if (reported && context_.rules.kills) OfferKills(watched ? 0 : left, left);
@@ -134,7 +133,7 @@ class PodOffers {
       OfferRestarts(watched ? 0 : left);
   }
 
-  // Twice is as often as there is something to see.
+  // A second restart would add no new behavior.
   bool WasRestarted(const PodRun& run) const {
     const api::Pod& pod = PodOf(world_, run)->object->As<api::Pod>();
     const api::ContainerStatus* executor = ExecutorStatusOf(pod);
@@ -160,7 +159,7 @@ class PodOffers {
       const std::string label = absl::StrCat("kill ", name_, " after ", k, " statements");
       Add(KillPodStep{KillPodStep::kHard, k}, 1, label);
       if (k < left)
-        Add(KillPodStep{KillPodStep::kGraceful, k}, 1, absl::StrCat(label, ", with grace"));
+        Add(KillPodStep{KillPodStep::kGraceful, k}, 1, absl::StrCat(label, ", gracefully"));
     }
     if (last == left && spec_.writes_termination_message) {
       Add(KillPodStep{KillPodStep::kAfterFrame, left}, 1,
@@ -168,10 +167,10 @@ class PodOffers {
     }
   }
 
-  // A reader's statements change nothing, so it runs at once. Only its first attempt is disturbed:
-  // a claim that is killed for ever is retried for ever, each time under another name.
+  // A read-only run completes in one step. Only its first attempt can be killed, which bounds the
+  // number of retries.
   void OfferReader(const PodRun& run, bool reported) {
-    Add(RunStep{RunStep::kFinish}, 0, absl::StrCat("run ", name_, " to its end"));
+    Add(RunStep{RunStep::kFinish}, 0, absl::StrCat("run ", name_, " to completion"));
     if (reported && context_.rules.kills && IsFirstAttempt(run)) {
       Add(KillPodStep{KillPodStep::kHard}, 1, absl::StrCat("kill ", name_));
     }
@@ -182,22 +181,23 @@ class PodOffers {
     return operation == nullptr || !operation->repeated;
   }
 
-  // Only a log that somebody may still read is worth harming, and once is enough.
+  // Injects faults only into logs that a manager may still read.
   void OfferLog(const PodRun& run, const api::Pod& pod) {
     const PodLog* log = world_.logs.Get(run.pod_uid);
     if (log == nullptr || log->lost || log->text == nullptr || IsUnreported(world_, run)) return;
     if (log->unreadable) {
-      if (log->faulted) return;  // For good.
-      return Add(LogStep{LogStep::kRecover}, 0, absl::StrCat("read again the log of ", name_));
+      if (log->faulted) return;  // Permanently unreadable.
+      return Add(LogStep{LogStep::kRecover}, 0, absl::StrCat("unblock the log of ", name_));
     }
     if (!IsFirstAttempt(run) || !IsClaimed(pod)) return;
     const WorldRules& rules = context_.rules;
     if (rules.lose_logs) OfferLogFault(LogStep::kLose, "lose");
     if (log->faulted) return;
-    if (rules.slow_logs) OfferLogFault(LogStep::kUnavailable, "hold back");
-    if (rules.slow_logs) OfferLogFault(LogStep::kUnavailableForever, "hold back for good");
-    if (rules.truncated_logs) OfferLogFault(LogStep::kTruncate, "cut");
-    if (rules.foreign_frames) OfferLogFault(LogStep::kForeignFrame, "mix up");
+    if (rules.slow_logs) OfferLogFault(LogStep::kUnavailable, "temporarily block");
+    if (rules.slow_logs) OfferLogFault(LogStep::kUnavailableForever, "permanently block");
+    if (rules.truncated_logs) OfferLogFault(LogStep::kTruncate, "truncate");
+    if (rules.foreign_frames)
+      OfferLogFault(LogStep::kForeignFrame, "put another operation's frame in");
   }
 
   void OfferLogFault(LogStep::Mode mode, absl::string_view verb) {
@@ -251,7 +251,7 @@ void SetText(PodLog& log, std::string text) {
   log.text = std::make_shared<const std::string>(std::move(text));
 }
 
-// A frame without its footer and half of its payload.
+// Drops the frame's footer and about half of its payload.
 std::string Truncated(const std::string& text) { return text.substr(0, text.size() / 2); }
 
 void TakeLogStep(const ContainerProcess& process, World& world, const WorldStep& step,
@@ -281,7 +281,7 @@ void TakeLogStep(const ContainerProcess& process, World& world, const WorldStep&
   log.lost = true;
 }
 
-// The run that a step of a Pod is about: of the stored Pod, or of the one that was forgotten.
+// Returns the Pod's UID, taken from its run if the Pod object has been deleted.
 std::string RunUidOf(const World& world, const api::Key& pod) {
   if (const Entry* entry = world.Find(pod); entry != nullptr) {
     return entry->object->As<api::Pod>().metadata().uid();
@@ -289,7 +289,7 @@ std::string RunUidOf(const World& world, const api::Key& pod) {
   for (const Cow<PodRun>& run : world.runs) {
     if (run->namespace_ == pod.namespace_ && run->pod_name == pod.name) return run->pod_uid;
   }
-  STOPGAP_CHECK(false, "a step of a Pod is taken where it was offered");
+  STOPGAP_CHECK(false, "the step's target has no Pod or run");
 }
 
 }  // namespace

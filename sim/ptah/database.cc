@@ -16,7 +16,8 @@ namespace {
 
 constexpr int64_t kHistoryContractVersion = 1;
 
-// A fingerprint of what is recorded, dirty rows included: the premise a plan names.
+// Returns a fingerprint of the revision table, including dirty rows. Plans record it as their
+// premise.
 std::string HistoryFingerprint(const Database& database) {
   api::Encoder encoder;
   encoder.Text("ptah-history-v1");
@@ -37,8 +38,7 @@ api::PlannedMigration PlannedOf(const Database::File& file) {
   return planned;
 }
 
-// The statements of a declared state, by index: most add a column, and a long plan has some that
-// policies are about.
+// Indexes of the schema statements that trigger policies. All others add a column.
 constexpr int32_t kGrants = 3;
 constexpr int32_t kDrops = 4;
 constexpr int32_t kAudits = 5;
@@ -114,7 +114,7 @@ std::string DriftReportDigest(const Database& database) {
 
 int64_t VersionNumber(const Database::File& file) {
   int64_t version = 0;
-  STOPGAP_CHECK(absl::SimpleAtoi(file.version, &version), "a migration's version is a number");
+  STOPGAP_CHECK(absl::SimpleAtoi(file.version, &version), "migration version is not numeric");
   return version;
 }
 
@@ -178,7 +178,7 @@ bool IsDirty(const Database& database) {
 Reading ReadingOf(const Database& database, Artifact artifact) {
   Reading reading;
   reading.database = database.identity_digest;
-  // Families may share a database: it is nobody's declared one where no schema declares anything.
+  // A database used only by migrations has no declared schema to match.
   reading.declared = (database.files.empty() || database.statements > 0) && IsDeclared(database);
   for (const Database::File& file : database.files) {
     if (file.recorded) reading.recorded.push_back(file.version);

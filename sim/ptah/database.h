@@ -1,9 +1,8 @@
-// The modelled databases: a schema's declared state, a migration's files with their revision table,
-// and everything a runner can say about them.
+// Queries on the simulated databases and artifact registry: schema plans, migration history and
+// digests.
 //
-// What an executor reports is a function of the database and of what it was told, so that a
-// scenario can lay down a published plan that is byte for byte the one the executor's Plan would
-// have produced: PlanToDeclared and ReadHistory are what both use.
+// The runner and scenario setup share these pure functions, so a plan that a scenario starts with
+// is byte for byte the one that the runner would produce.
 //
 // See: expect-the-approved-sequence, docs/lifecycle/objects.md#frame-and-summary.
 
@@ -20,20 +19,20 @@
 
 namespace sim {
 
-// The table that the sixth statement of a declared state changes, and that every schema protects.
-// Its name is one that a kubelet would make another of.
+// The protected table, changed by the sixth statement of a schema. The "$$" exercises the kubelet's
+// variable expansion.
 inline constexpr char kAuditTable[] = "audit$$log";
 
-// What an executor finds when it resolves a reference: the digest it pins, or one made of the
-// reference and of how often its tag was pushed anew (Truth::pushes).
+// Resolves an OCI reference. Returns its pinned digest, or a digest derived from the reference and
+// `pushes` (Truth::pushes).
 std::string ArtifactDigestOf(absl::string_view reference, int32_t pushes);
-// Whether the digest is one that the reference meant before its tag was pushed anew, so that the
-// registry has no such artifact any more.
+// Returns true if `digest` belongs to an earlier push of `reference`, which the registry has
+// dropped.
 bool IsGoneFromTheRegistry(absl::string_view digest, absl::string_view reference, int32_t pushes);
 
-// The artifact of a migration, by its tag. One of another tag lacks the last file that a database
-// has, or its first file says something else. People install those only where the file they lack
-// or changed is applied, so what is pending is the same beside each.
+// Variants of a migration artifact, selected by tag: the original, one without the last file, and
+// one with a modified first file. Users switch only after the affected file is applied, so all
+// variants have the same pending files.
 enum class Artifact { kFirst, kWithoutLast, kFirstRewritten };
 inline constexpr char kTagWithoutLast[] = "v0";
 inline constexpr char kTagFirst[] = "v1";
@@ -42,10 +41,10 @@ Artifact ArtifactOf(absl::string_view reference);
 
 // ---- Schema ----
 
-// The plan that takes a database to the declared state, as the executor's Plan prints it.
+// The output of a Plan operation: the changes that bring a database to the declared schema.
 struct SchemaPlan {
-  std::string bytes;           // lifecycle/api/plan_content.h.
-  std::string content_digest;  // Of `bytes`.
+  std::string bytes;           // Format: lifecycle/api/plan_content.h.
+  std::string content_digest;  // The digest of `bytes`.
   std::string dialect;
   bool destructive = false;
   std::vector<std::string> privilege_changes;
@@ -53,29 +52,30 @@ struct SchemaPlan {
 };
 SchemaPlan PlanToDeclared(const Database& database, absl::string_view engine);
 
-// True when the database is the declared one.
+// Returns true if the database matches the declared schema.
 bool IsDeclared(const Database& database);
-// The digest of what an Observe finds different; equal states give equal digests.
+// Returns the digest of an Observe operation's drift report. Equal database states have equal
+// digests.
 std::string DriftReportDigest(const Database& database);
 
 // ---- Migration ----
 
-// The numeric version of a file. Aborts when it is not a number.
+// Returns the file's version as a number. Aborts if it is not numeric.
 int64_t VersionNumber(const Database::File& file);
-// A file's checksum: a function of what it holds.
+// Returns a checksum of the file's content.
 std::string ChecksumOf(const Database::File& file);
-// The indexes of the files that are not recorded as applied, in order.
+// Returns the indexes of the files not recorded as applied, in order.
 std::vector<int32_t> PendingFiles(const Database& database);
-// What `ptah migrations up` would select now, as it is told to expect it: "version:checksum",
-// joined by commas (runner_contract.h).
+// Returns the files that `ptah migrations up` would apply, as comma-separated "version:checksum"
+// pairs (lifecycle/api/runner_contract.h).
 std::string PendingSequence(const Database& database);
-// A reading of the revision table beside the artifact.
+// Returns the report of a History operation, which compares the revision table with `artifact`.
 lifecycle::api::MigrationHistoryReport ReadHistory(const Database& database,
                                                    Artifact artifact = Artifact::kFirst);
-// True when a revision row is dirty.
+// Returns true if a row of the revision table is dirty.
 bool IsDirty(const Database& database);
 
-// What a read-only Job knows once it has read the database.
+// Returns the database state that a read-only Job would observe now.
 Reading ReadingOf(const Database& database, Artifact artifact);
 
 }  // namespace sim

@@ -15,12 +15,12 @@ namespace {
 
 bool IsOver(const PodRun* run) { return run == nullptr || run->state == RunState::kEnded; }
 
-// The kubelet asks the child to stop and gives it its grace.
+// Whether the step stops the process gracefully.
 bool IsStopSignal(const WorldStep& step) {
   return step.Is(KillPodStep::kGraceful) || step.Is(FinishJobStep::kDeadline);
 }
 
-// The executor comes to the point where it starts its child or does not.
+// Whether the step reaches the runner's checks for starting its child.
 bool Decides(const WorldStep& step) {
   return step.kind() == StepKind::kRun && !step.Is(RunStep::kProtocolMismatch);
 }

@@ -1,7 +1,7 @@
-// Which rules of the executor a step of the world followed.
+// Determines which executor rules a step exercised, for coverage reports.
 //
-// An executor keeps no journal, so this is read off the worlds before and after the step. It is for
-// whoever counts what was reached, and nothing else depends on it.
+// The executor does not log the rules it follows, so they are inferred from the states before and
+// after the step.
 //
 // See: configure-executor-limits, start-nothing-late, end-the-run-in-time,
 // expect-the-approved-sequence, name-the-opened-database, leave-time-for-the-frame.
@@ -19,14 +19,14 @@
 namespace sim {
 
 struct ExecutorRule {
-  Family family = Family::kSchema;  // Whose Apply the executor runs.
+  Family family = Family::kSchema;  // The family of the Apply being executed.
   absl::string_view rule = "";      // A literal, such as "start-nothing-late".
   friend bool operator==(const ExecutorRule&, const ExecutorRule&) = default;
 };
 
-// Returns the rules that mutating runs followed in the step, by Pod UID and then by name. A rule
-// counts where it decided: start-nothing-late where a child was not started,
-// expect-the-approved-sequence of a migration where the history had moved.
+// Returns the rules that mutating runs exercised in `step`, grouped by Pod in UID order. A rule
+// counts only if it affected the outcome: for example, start-nothing-late only if it prevented a
+// start.
 std::vector<ExecutorRule> ExecutorRulesOf(const World& before, const World& after,
                                           const WorldStep& step);
 

@@ -25,7 +25,7 @@ std::string Followed(ActorWorld& at, const StepPattern& pattern) {
   return names;
 }
 
-TEST(ExecutorRulesTest, AnUndisturbedRunIsToldEverythingAndReports) {
+TEST(ExecutorRulesTest, NormalRunIsConfiguredAndReports) {
   ActorWorld at;
   at.AddJob();
   EXPECT_EQ(Followed(at, StepKind::kStartPod), "");
@@ -51,7 +51,7 @@ TEST(ExecutorRulesTest, AHistoryThatMovedIsRefused) {
             "configure-executor-limits expect-the-approved-sequence name-the-opened-database");
 }
 
-TEST(ExecutorRulesTest, AChildThatStandsIsEndedByTheClockAlone) {
+TEST(ExecutorRulesTest, StalledChildEndsAtItsDeadline) {
   ActorWorld at;
   at.UseMigration({{.statements = 3, .transactional = false}});
   at.AddJob();

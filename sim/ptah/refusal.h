@@ -1,4 +1,5 @@
-// Why a mutating run starts no child.
+// The checks that the runner makes before it starts Ptah (its child process) for a mutating
+// operation.
 //
 // See: configure-executor-limits, start-nothing-late, expect-the-approved-sequence.
 
@@ -9,20 +10,20 @@
 
 namespace sim {
 
-// Why a mutating child that has not started will not change anything.
+// The reason why a run will not change the database.
 enum class Refusal {
   kNone,
-  kIncomplete,      // Something it needs to be told is missing (configure-executor-limits).
-  kTooLate,         // dispatchNotAfter is past (start-nothing-late).
-  kNoDatabase,      // There is nothing to open.
-  kNoArtifact,      // Migration: the registry dropped the artifact that holds its files.
-  kWrongPlan,       // The mounted plan is not the one it was told.
-  kNothingPending,  // Migration: everything is recorded already.
-  kMoved,   // Migration: the history moved after the approval (expect-the-approved-sequence).
-  kDirty,   // Migration: somebody has to look at the revision table first.
-  kLocked,  // Migration: the Job's other Pod holds the database's migration lock.
+  kIncomplete,      // A required setting is missing (configure-executor-limits).
+  kTooLate,         // dispatchNotAfter has passed (start-nothing-late).
+  kNoDatabase,      // The Pod's settings match no database.
+  kNoArtifact,      // Migration: the artifact is no longer in the registry.
+  kWrongPlan,       // The mounted plan does not have the expected digest.
+  kNothingPending,  // Migration: all files are already applied.
+  kMoved,           // Migration: the history changed (expect-the-approved-sequence).
+  kDirty,           // Migration: the revision table needs manual repair.
+  kLocked,          // Migration: the Job's other Pod holds the database's migration lock.
 };
-// Returns why, for a mutating run whose child has not started; kNone: it will.
+// Returns the first check that fails, or kNone. The run must be mutating and not yet started.
 Refusal RefusalOf(const RunView& view);
 
 }  // namespace sim

@@ -20,10 +20,10 @@ namespace {
 
 constexpr int64_t kLeaseGraceMs = 60'000;
 constexpr int64_t kLeaseSeconds = 960;
-// Of a rival that vanishes: it lapses while a claim that waits for the realm may still dispatch.
+// For rival_vanishes: short enough to expire while a waiting claim can still dispatch.
 constexpr int64_t kShortLeaseSeconds = 300;
 
-// One coordination namespace is shared by everybody (docs/lifecycle/objects.md#lease).
+// All claimants share one coordination namespace (docs/lifecycle/objects.md#lease).
 std::string CoordinationNamespace(const World& world) {
   return world.processes.empty() ? api::Configuration().coordination_namespace
                                  : world.processes.front().configuration->coordination_namespace;
@@ -50,7 +50,7 @@ bool MayAcquire(const World& world, const Rival& rival) {
   return rival.lapse_at_ms != 0 && world.now_ms >= rival.lapse_at_ms;
 }
 
-// Whether an executor of somebody else could send SQL to the same database meanwhile.
+// Whether one of the operator's executors could send SQL to the rival's database.
 bool CouldOverlap(const World& world, const Rival& rival) {
   for (const auto& [id, operation] : world.truth.operations) {
     if (operation.mutating && operation.type != kRivalType &&
@@ -120,7 +120,7 @@ void Acquire(const ActorContext& context, World& world, size_t index) {
   operation.marked = true;
   operation.holder = taken.holder;
   operation.coordination_digest = taken.coordination_digest;
-  // Its executor works only as long as the Lease outlasts it by a minute.
+  // The rival stops working one minute before the Lease can expire.
   operation.dispatch_not_after_ms = world.now_ms + lease_seconds * 1000 - kLeaseGraceMs;
   operation.execution_not_after_ms = operation.dispatch_not_after_ms;
   taken.state = Rival::State::kHolding;
@@ -138,7 +138,7 @@ void ChangeDatabase(World& world, size_t rival, bool next_migration) {
   file.recorded = true;
 }
 
-// Hands the Lease back if it is still the rival's; either way the round is over.
+// Ends the round, releasing the Lease if the rival still holds it.
 void Release(const ApiServer& server, World& world, size_t index) {
   const Rival& rival = world.rivals[index];
   if (Holds(world, rival)) {
@@ -181,7 +181,7 @@ class RivalOffers {
   }
 
  private:
-  // Returns whether the rival can work: it does not take a realm for nothing.
+  // Returns true if the rival can work. It then does so before releasing the Lease.
   bool OfferWork(const Rival& rival) {
     const OperationTruth* operation = OperationOf(world_, RivalOperationId(index_, rival));
     if (operation == nullptr || world_.now_ms >= operation->execution_not_after_ms) return false;

@@ -1,8 +1,9 @@
-// A rival claimant of a realm: it takes the Lease, changes the database, and gives the Lease back.
+// A rival is another claimant of a realm. In each round it acquires the Lease, changes the database
+// and releases the Lease.
 //
-// It keeps the rules the operator keeps: it takes a Lease that is absent, released or lawfully
-// lapsed, its executor works only while it holds the Lease and ends a minute before that could
-// lapse, and it releases only what is its own. In the truth it is an operation of type "Rival".
+// It follows the operator's protocol: it acquires only an absent, released or expired Lease, stops
+// working one minute before its own could expire, and releases only a Lease that it holds. The
+// ground truth records each round as an operation of type "Rival".
 //
 // See: one-executor-per-realm, realm-held-through-the-proof, docs/gate/properties.md.
 
@@ -18,16 +19,17 @@
 
 namespace sim {
 
-// The id of the operation that this rival's round is in the truth.
+// Returns the operation ID of the current round. `state` is World::rivals[rival].
 std::string RivalOperationId(size_t rival, const Rival& state);
 
-// The next instant the rival waits for or is bound by; 0 when there is none.
+// Returns the rival's next deadline in milliseconds, or 0: the Lease's expiry while idle, otherwise
+// its execution deadline. `rival` must be an element of `world.rivals`.
 int64_t RivalTimeOf(const World& world, const Rival& rival);
 
-// Ends the executors of rivals whose time is over.
+// Stops running rivals whose execution deadline has passed.
 void EndOverdueRivals(World& world);
 
-// Offers and takes kRival.
+// List and apply RivalSteps.
 void OfferRivals(const ActorContext& context, const World& world, std::vector<WorldStep>& steps);
 void TakeRivalStep(const ActorContext& context, World& world, const WorldStep& step);
 

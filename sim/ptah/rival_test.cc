@@ -30,7 +30,7 @@ class RivalTest : public ::testing::Test {
   }
   const api::Lease& Lease() const { return at_.world.Find(LeaseKey())->object->As<api::Lease>(); }
 
-  // Somebody else takes the Lease, or renews it.
+  // Acquires or renews the Lease as another claimant.
   void HoldLease(const std::string& holder, int64_t seconds) {
     const Entry* entry = at_.world.Find(LeaseKey());
     auto lease = entry == nullptr ? std::make_shared<api::Lease>()
@@ -54,7 +54,7 @@ class RivalTest : public ::testing::Test {
   ActorWorld at_;
 };
 
-TEST_F(RivalTest, TakesARealmThatNobodyHolds) {
+TEST_F(RivalTest, AcquiresAFreeRealm) {
   at_.Take(RivalStep::kAcquire);
   EXPECT_EQ(Lease().spec().holder_identity(), "ptah-h-rival");
   EXPECT_EQ(Lease().spec().lease_transitions(), 0);
@@ -70,7 +70,7 @@ TEST_F(RivalTest, TakesAReleasedLeaseUnderANewEpoch) {
   EXPECT_EQ(Lease().spec().lease_transitions(), 1);
 }
 
-TEST_F(RivalTest, LeavesAHeldLeaseUntilItStoodUnchangedForItsDuration) {
+TEST_F(RivalTest, WaitsForAHeldLeaseToExpire) {
   HoldLease("ptah-h-other", 960);
   EXPECT_FALSE(at_.Find(StepKind::kRival).has_value());
   at_.world.now_ms += 500'000;

@@ -32,7 +32,7 @@ const Database& DatabaseIn(const RunView& view) {
   return *view.world.truth.databases[view.database];
 }
 
-// The instants and numbers a Pod was told; texts are taken as they are.
+// Parses one environment variable into `instructions`.
 void Read(const api::EnvVar& variable, Instructions& instructions) {
   const absl::string_view name = variable.name();
   const absl::string_view value = variable.value();
@@ -73,8 +73,8 @@ bool HasRequiredInstructions(const Instructions& instructions) {
          !(migration ? instructions.expect_sequence : instructions.plan_content_digest).empty();
 }
 
-// The plan's bytes as they are mounted; a chunk whose ConfigMap has gone since is taken as mounted
-// before that.
+// Whether the mounted plan has an unexpected digest. A ConfigMap deleted since the Pod started
+// counts as mounted correctly.
 bool MountsAnotherPlan(const RunView& view) {
   std::string bytes;
   for (const api::Volume& volume : view.pod.spec().volumes()) {
@@ -89,9 +89,8 @@ bool MountsAnotherPlan(const RunView& view) {
   return !bytes.empty() && api::DigestOf(bytes) != view.instructions.plan_content_digest;
 }
 
-// Ptah's own lock keeps two Pods of one Job apart. Runs of different operations are not kept apart
-// by it here: that they never meet is what the realm is for, and one-executor-per-realm has to hold
-// without help.
+// Ptah's migration lock is modeled only between Pods of one operation, so that
+// one-executor-per-realm must hold through the Lease alone.
 bool SiblingPodRuns(const RunView& view) {
   return std::any_of(view.world.runs.begin(), view.world.runs.end(), [&](const PodRun& other) {
     return other.pod_uid != view.run.pod_uid && other.state == RunState::kRunning &&
@@ -99,7 +98,7 @@ bool SiblingPodRuns(const RunView& view) {
   });
 }
 
-// The files the run was told to run that the artifact has, in order.
+// Returns the indexes of the files in the expected sequence, in order.
 std::vector<int32_t> SequenceFiles(const Instructions& instructions, const Database& database) {
   std::vector<int32_t> files;
   const std::vector<absl::string_view> entries = absl::StrSplit(instructions.expect_sequence, ',');
@@ -118,8 +117,9 @@ int32_t FileAfter(const std::vector<int32_t>& sequence, int32_t file, const Data
   return next == sequence.end() ? static_cast<int32_t>(database.files.size()) : *next;
 }
 
-// Statements of `file` from `statement` on, its recording included; `ends` is set when the child
-// ends inside it because a statement fails or somebody else recorded the file first.
+// Returns the number of statements left in `file`, including the one that records it. Sets `ends`
+// if the child exits in this file, because a statement fails or the file is already recorded or
+// dirty.
 int32_t LeftInFile(const Database::File& file, int32_t statement, bool& ends) {
   if (statement == 0 && (file.recorded || file.dirty)) {
     ends = true;
@@ -151,14 +151,14 @@ FileEffect* EffectOn(OperationTruth* operation, const std::string& version) {
   return &operation->effect.back();
 }
 
-// What names a schema's plan: whose it is, and its bytes.
+// Identifies a schema plan by resource UID and content digest.
 std::string PlanNameOf(const RunView& view, const OperationTruth* operation) {
   return absl::StrCat(operation == nullptr ? "" : operation->resource_uid, " ",
                       view.instructions.plan_content_digest);
 }
 
-// Where an Apply of a schema begins: at what is not in force, unless this very plan was begun
-// before. It is a text, and who runs it runs all of it.
+// Returns the index of the plan's first statement. A plan that is run again repeats all its
+// statements, including applied ones.
 int32_t PlanBeginsAt(const RunView& view) {
   const Database& database = DatabaseIn(view);
   const bool again =
@@ -201,7 +201,7 @@ void RunMigrationStatement(Database& database, PodRun& run, const Instructions& 
   run.statement = 0;
 }
 
-// ---- What a run reports ----
+// ---- Reports ----
 
 void Fail(absl::string_view code, absl::string_view message, RunReport& report) {
   report.frame.mutable_error()->set_code(std::string(code));
@@ -214,7 +214,7 @@ void ReportNotStarted(absl::string_view code, absl::string_view message, RunRepo
   Fail(code, message, report);
 }
 
-// Whether the registry dropped the artifact that the run is told to fetch.
+// Whether the registry has dropped the run's artifact.
 bool FindsNoArtifact(const RunView& view) {
   return IsGoneFromTheRegistry(view.instructions.artifact_digest,
                                view.instructions.artifact_reference, view.world.truth.pushes);
@@ -255,7 +255,7 @@ void ReportDrift(const Database& database, RunReport& report) {
   finding->set_count(frame.drift_finding_count());
 }
 
-// Whether the Pod is told that no plan may touch the table.
+// Whether the Pod's settings list `table` as protected.
 bool IsProtected(const api::Pod& pod, absl::string_view table) {
   for (const api::EnvVar& variable : ExecutorOf(pod.spec())->env()) {
     if (variable.name() != api::kEnvProtectedTables) continue;
@@ -265,8 +265,7 @@ bool IsProtected(const api::Pod& pod, absl::string_view table) {
   return false;
 }
 
-// Whether the plan changes kAuditTable: by what is declared of it, or because a person
-// changed it by hand.
+// Whether the plan changes kAuditTable, either as declared or to revert manual drift.
 bool ChangesAudit(const Database& database, const SchemaPlan& plan) {
   return plan.statement_count > 0 &&
          (database.last_changed_by == "person" || absl::StrContains(plan.bytes, kAuditTable));
@@ -305,7 +304,7 @@ void ReportReading(const RunView& view, RunReport& report) {
         ReadHistory(database, ArtifactOf(view.instructions.artifact_reference));
     return;
   }
-  ReportNotStarted("UnknownOperation", "the runner knows no such operation", report);
+  ReportNotStarted("UnknownOperation", "unknown operation", report);
 }
 
 void ReportSchemaApply(const RunView& view, ExitCause cause, RunReport& report) {
@@ -317,7 +316,7 @@ void ReportSchemaApply(const RunView& view, ExitCause cause, RunReport& report) 
   Fail("Interrupted", "the child was ended before it was done", report);
 }
 
-// Up-to-date, applied, failed, partial or unknown, from where the run stands.
+// Derives the reported outcome from the run's progress.
 const char* MigrationOutcome(const RunView& view, ExitCause cause) {
   const Database& database = DatabaseIn(view);
   if (cause == ExitCause::kKilled) return api::report_outcome::kUnknown;
@@ -360,8 +359,7 @@ void SummarizeRun(const api::MigrationRunReport& run, api::SummaryMigration& sum
   summary.set_last_applied(run.applied(run.applied_size() - 1));
 }
 
-// name-the-opened-database: a migration's Apply says the same once more, in its termination
-// message.
+// name-the-opened-database: a migration Apply repeats its result in the termination message.
 void Summarize(RunReport& report) {
   const api::FramePayload& frame = report.frame;
   api::TerminationSummary summary;
@@ -384,13 +382,13 @@ void ReportMigrationApply(const RunView& view, ExitCause cause, RunReport& repor
   AddVersions(view, *report.frame.mutable_migration_run());
 }
 
-// A mutating run whose child never changed anything.
+// Reports a mutating run that made no change.
 void ReportRefusal(Refusal refusal, const RunView& view, RunReport& report) {
   switch (refusal) {
     case Refusal::kNone:
       return ReportNotStarted("Stopped", "asked to stop before the child was started", report);
     case Refusal::kIncomplete:
-      return ReportNotStarted("IncompleteInstructions", "something it needs is missing", report);
+      return ReportNotStarted("IncompleteInstructions", "a required setting is missing", report);
     case Refusal::kTooLate:
       return ReportNotStarted("DispatchDeadlineExceeded", "dispatchNotAfter is past", report);
     case Refusal::kNoDatabase:
@@ -398,7 +396,7 @@ void ReportRefusal(Refusal refusal, const RunView& view, RunReport& report) {
     case Refusal::kNoArtifact:
       return ReportNoArtifact(report);
     case Refusal::kWrongPlan:
-      return ReportNotStarted("PlanMismatch", "the mounted plan is another one", report);
+      return ReportNotStarted("PlanMismatch", "the mounted plan has an unexpected digest", report);
     case Refusal::kNothingPending:
       return SetMigrationOutcome(api::report_outcome::kUpToDate, report);
     case Refusal::kMoved:
@@ -413,7 +411,7 @@ void ReportRefusal(Refusal refusal, const RunView& view, RunReport& report) {
   }
 }
 
-// What every frame says: whose it is, and which database was opened.
+// Returns a report with the common fields, which identify the operation and the database.
 RunReport Identified(const RunView& view) {
   RunReport report;
   api::FramePayload& frame = report.frame;
@@ -464,7 +462,7 @@ int32_t DatabaseOf(const World& world, const api::Pod& pod, const Instructions& 
 }
 
 RunView ViewOf(const World& world, const PodRun& run) {
-  STOPGAP_CHECK(run.pod != nullptr, "a run that is looked at was started");
+  STOPGAP_CHECK(run.pod != nullptr, "the run has no Pod");
   const api::Pod& pod = run.pod->As<api::Pod>();
   return RunView{world, run, pod, InstructionsOf(pod), run.database};
 }
@@ -517,10 +515,10 @@ std::vector<FileEffect> IntendedEffect(const World& world, const api::Pod& pod,
 
 void RunStatements(World& world, const std::string& pod_uid, int32_t statements) {
   PodRun* run = EditRun(world, pod_uid);
-  STOPGAP_CHECK(run != nullptr, "a run that moves is known");
+  STOPGAP_CHECK(run != nullptr, "unknown run");
   const RunView view = ViewOf(world, *run);
   const int32_t left = StatementsLeft(view);
-  STOPGAP_CHECK(statements <= left, "a run never does more than is left");
+  STOPGAP_CHECK(statements <= left, "more statements requested than remain");
   const bool migration = Is(view.instructions.operation, api::runner_operation::kMigrationApply);
   if (run->state == RunState::kWaiting) {
     run->statement = migration ? 0 : PlanBeginsAt(view);
@@ -535,7 +533,6 @@ void RunStatements(World& world, const std::string& pod_uid, int32_t statements)
     }
   }
   if (statements == 0 && left > 0) return;
-  // A child that finds nothing left to change is still the last that had its say.
   Database& database = world.truth.databases[view.database].Edit();
   OperationTruth* operation = EditOperation(world, run->operation_id);
   for (int32_t done = 0; done < statements; ++done) {
@@ -560,16 +557,16 @@ RunReport ReportOf(const RunView& view, ExitCause cause) {
   RunReport report = Identified(view);
   if (cause == ExitCause::kProtocolMismatch) {
     report.frame.set_protocol_version(view.instructions.protocol_version + 1);
-    ReportNotStarted(api::kProtocolMismatchCode, "the runner speaks another protocol", report);
+    ReportNotStarted(api::kProtocolMismatchCode, "unsupported runner protocol version", report);
     return report;
   }
   if (cause == ExitCause::kOutage) {
     report.frame.clear_target_identity_digest();
     report.frame.clear_observed_dialect();
     if (view.instructions.mutating || view.instructions.reads) {
-      ReportNotStarted("DatabaseUnreachable", "the database does not answer", report);
+      ReportNotStarted("DatabaseUnreachable", "the database is unreachable", report);
     } else {
-      ReportNotStarted("RegistryUnreachable", "the registry does not answer", report);
+      ReportNotStarted("RegistryUnreachable", "the registry is unreachable", report);
     }
     if (Is(view.instructions.operation, api::runner_operation::kMigrationApply)) Summarize(report);
     return report;

@@ -1,11 +1,10 @@
-// The runner: what a Pod's executor does, one statement at a time.
+// A model of the runner, the program in a Job's executor container that runs Ptah as a child
+// process (docs/lifecycle/executor.md).
 //
-// It knows its Pod's template and its database, and nothing of the API
-// (docs/lifecycle/executor.md). A child is counted in statements: a schema's Apply has one for each
-// change of its plan, a migration's Apply has those of its files and, after each file, the one that
-// records it (with a transactional file's commit). Between any two of them the world may do
-// something else: kill the Pod, move the clock, let another executor in. What a run reports is a
-// function of where it stands and how it ended.
+// The runner sees its Pod spec and its database, and has no API access. It advances one SQL
+// statement at a time. A schema Apply has one statement per planned change. A migration Apply has
+// the statements of each file plus one that records the file and, if it is transactional, commits
+// it. Other steps can happen between any two statements.
 //
 // See: configure-executor-limits, start-nothing-late, end-the-run-in-time,
 // expect-the-approved-sequence, name-the-opened-database, leave-time-for-the-frame.
@@ -26,7 +25,8 @@
 
 namespace sim {
 
-// What a Pod was told (lifecycle/api/runner_contract.h). The views last as long as the Pod.
+// The runner's settings, parsed from its environment variables (lifecycle/api/runner_contract.h).
+// The string views point into the Pod.
 struct Instructions {
   absl::string_view operation;
   absl::string_view operation_id;
@@ -46,16 +46,17 @@ struct Instructions {
 };
 Instructions InstructionsOf(const lifecycle::api::Pod& pod);
 
-// When a child that is asked to stop at executionNotAfter is killed: two thirds of the grace later.
+// Returns the time in milliseconds at which the runner kills its child: executionNotAfter plus two
+// thirds of the grace period.
 int64_t KillTimeOf(const Instructions& instructions);
 
-// The index of the database a Pod that starts now opens: the one of a Secret it mounts, else of the
-// coordination digest it was told, else the only one. Returns -1 when there is none.
+// Returns the index in Truth::databases of the database that the Pod would connect to, or -1.
+// Matches by Secret, then by coordination digest, then falls back to the only database.
 int32_t DatabaseOf(const World& world, const lifecycle::api::Pod& pod,
                    const Instructions& instructions);
 
-// One run, looked at or moved. `pod` is the run's own, as it was when its containers started, and
-// `database` the one they opened.
+// A run with its parsed settings. `pod` and `database` are as of container start. Valid until the
+// run is modified.
 struct RunView {
   const World& world;
   const PodRun& run;
@@ -63,33 +64,34 @@ struct RunView {
   Instructions instructions;
   int32_t database;
 };
-// `run` has a Pod: it was started by the kubelet.
+// Returns the view of `run`. Aborts if `run.pod` is null.
 RunView ViewOf(const World& world, const PodRun& run);
 
-// How many more statements the child would run if nothing disturbed it. 0 for a run that will start
-// none: a reader, one that refuses, one whose child ends here.
+// Returns the number of statements that the child will still execute unless interrupted. 0 for
+// read-only and refused runs.
 int32_t StatementsLeft(const RunView& view);
 
-// True when a mutating run's child is running, or will be when the run goes on; false when the run
-// refuses to start it.
+// Returns true if a mutating run's child is running, or would start now (sim/ptah/refusal.h).
 bool WillRun(const RunView& view);
 
-// What a mutating run of this Pod is about to change, nothing of it done yet.
+// Returns one empty FileEffect for each file that the Pod is configured to apply.
 std::vector<FileEffect> IntendedEffect(const World& world, const lifecycle::api::Pod& pod,
                                        const Instructions& instructions);
 
-// Runs `statements` (at most StatementsLeft) of the run of `pod_uid`, starting its child if it has
-// not been. The database and the truth change as they commit.
+// Starts the child if necessary and executes `statements` statements, at most StatementsLeft().
+// Commits update the database and the operation's ground truth.
 void RunStatements(World& world, const std::string& pod_uid, int32_t statements);
 
+// The runner's output. The frame is the result record that it prints to its log.
 struct RunReport {
   lifecycle::api::FramePayload frame;
-  std::optional<lifecycle::api::TerminationSummary> summary;  // frame_digest is still empty.
+  std::optional<lifecycle::api::TerminationSummary> summary;  // frame_digest is not set yet.
   int32_t exit_code = 0;
-  bool did_all = false;  // The child did everything it was to do.
+  bool did_all = false;  // The child completed all its work.
 };
+// Returns the report that the runner would write if it exited now for `cause`.
 RunReport ReportOf(const RunView& view, ExitCause cause);
-// The report as the executor writes it: the log, and the termination message.
+// Serialize the report as the container's log and as its termination message.
 std::string FrameText(const RunReport& report);
 std::string SummaryText(const RunReport& report);
 

@@ -16,7 +16,7 @@ namespace {
 
 namespace api = lifecycle::api;
 
-// What a Pod of the operation is about to change is added to what an earlier one has done.
+// Adds the Pod's files to the operation's effects, preserving those of earlier Pods.
 void NoteIntent(World& world, const api::Pod& pod, const Instructions& instructions,
                 OperationTruth& operation) {
   for (FileEffect& intended : IntendedEffect(world, pod, instructions)) {

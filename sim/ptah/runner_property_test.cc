@@ -1,4 +1,4 @@
-// What a run reports, held to what it did, over random migrations and every way a run can end.
+// Property tests that compare a run's report with its effects, for random migrations and exits.
 
 #include <algorithm>
 #include <vector>
@@ -41,7 +41,7 @@ bool LeftSomethingUnrecorded(const Database& database) {
   });
 }
 
-// Takes one of the ends the world offers the run.
+// Takes a random step that ends the run.
 void EndSomehow(ActorWorld& at) {
   std::vector<WorldStep> ends;
   for (const WorldStep& step : at.Offer()) {
@@ -53,7 +53,7 @@ void EndSomehow(ActorWorld& at) {
   at.Take(ends[*rc::gen::inRange<size_t>(0, ends.size())]);
 }
 
-RC_GTEST_PROP(RunnerPropertyTest, AReportSaysWhatTheDatabaseHolds, ()) {
+RC_GTEST_PROP(RunnerPropertyTest, ReportMatchesTheDatabase, ()) {
   ActorWorld at;
   at.UseMigration(AnyFiles());
   at.AddJob();
@@ -79,7 +79,7 @@ RC_GTEST_PROP(RunnerPropertyTest, AReportSaysWhatTheDatabaseHolds, ()) {
   RC_ASSERT(frame->uncertain() == (run.outcome() == api::report_outcome::kPartial));
 }
 
-RC_GTEST_PROP(RunnerPropertyTest, TheTruthKeepsWhatTheRunDidToEachFile, ()) {
+RC_GTEST_PROP(RunnerPropertyTest, GroundTruthRecordsEachFilesEffect, ()) {
   ActorWorld at;
   at.UseMigration(AnyFiles());
   at.AddJob();
@@ -95,7 +95,7 @@ RC_GTEST_PROP(RunnerPropertyTest, TheTruthKeepsWhatTheRunDidToEachFile, ()) {
   }
 }
 
-RC_GTEST_PROP(RunnerPropertyTest, ASummarySaysNoMoreThanItsFrame, ()) {
+RC_GTEST_PROP(RunnerPropertyTest, SummaryAgreesWithTheFrame, ()) {
   ActorWorld at;
   at.UseMigration(AnyFiles());
   at.AddJob();
@@ -111,7 +111,6 @@ RC_GTEST_PROP(RunnerPropertyTest, ASummarySaysNoMoreThanItsFrame, ()) {
   RC_ASSERT(summary->uncertain() == frame->uncertain());
 }
 
-// Stopping at a statement and going on ends where going on at once ends.
 RC_GTEST_PROP(RunnerPropertyTest, APauseChangesNothing, ()) {
   const std::vector<TestFile> files = AnyFiles();
   ActorWorld straight;

@@ -21,7 +21,7 @@ TestJob Reader(const char* operation) { return {.operation = operation}; }
 
 // ---- Schema ----
 
-TEST(SchemaRunTest, AnUndisturbedApplyDeclaresTheDatabaseAndSaysSo) {
+TEST(SchemaRunTest, ApplyReachesTheDeclaredSchema) {
   ActorWorld at;
   at.UseSchema(3);
   at.AddJob(SchemaApply());
@@ -72,11 +72,11 @@ TEST(SchemaRunTest, AKillWithGraceReportsAnUncertainRun) {
   EXPECT_EQ(at.TheDatabase().in_force, 1);
 }
 
-TEST(SchemaRunTest, APlanOfNothingLeftIsRunAllTheSame) {
+TEST(SchemaRunTest, RunsAnAlreadyAppliedPlan) {
   ActorWorld at;
   at.UseSchema(2, 2);
   TestJob job = SchemaApply();
-  job.plan_digest = api::DigestOf("a plan that somebody else carried out");
+  job.plan_digest = api::DigestOf("an already applied plan");
   at.AddJob(job);
   at.Take(StepKind::kStartPod);
   at.Take(RunStep{RunStep::kFinish, 0});
@@ -85,7 +85,7 @@ TEST(SchemaRunTest, APlanOfNothingLeftIsRunAllTheSame) {
   EXPECT_FALSE(at.Frame(job)->has_error());
 }
 
-TEST(SchemaRunTest, AnotherPlanThanItWasToldIsNotRun) {
+TEST(SchemaRunTest, RefusesAPlanWithTheWrongDigest) {
   ActorWorld at;
   at.UseSchema(3);
   auto chunk = std::make_shared<api::ConfigMap>();
@@ -103,7 +103,7 @@ TEST(SchemaRunTest, AnotherPlanThanItWasToldIsNotRun) {
   EXPECT_EQ(at.Frame(job)->child_exit_code(), -1);
 }
 
-TEST(SchemaRunTest, APlanPublishesWhatItsBytesDigestTo) {
+TEST(SchemaRunTest, PlanDigestMatchesItsBytes) {
   ActorWorld at;
   at.UseSchema(3, 1);
   at.AddJob(Reader(api::runner_operation::kPlan));
@@ -138,7 +138,7 @@ TEST(SchemaRunTest, AReadingOfTheDeclaredDatabaseFindsNothing) {
   }
 }
 
-TEST(SchemaRunTest, ALongPlanGrantsThenDropsAndSaysSo) {
+TEST(SchemaRunTest, LongPlanReportsGrantsAndDrops) {
   Database database;
   for (const int32_t statements : {3, 4, 5}) {
     database.statements = statements;
@@ -151,7 +151,7 @@ TEST(SchemaRunTest, ALongPlanGrantsThenDropsAndSaysSo) {
     EXPECT_EQ(plan.destructive, content->destructive);
     EXPECT_EQ(plan.privilege_changes, content->privilege_changes);
   }
-  // What is in force already is no part of it.
+  // Applied statements are not in the plan.
   database.in_force = 4;
   EXPECT_TRUE(PlanToDeclared(database, "postgres").privilege_changes.empty());
   EXPECT_TRUE(PlanToDeclared(database, "postgres").destructive);
@@ -190,7 +190,7 @@ TEST(SchemaRunTest, APlanThatWouldChangeAProtectedTableIsRefusedAndNotPrinted) {
   }
 }
 
-TEST(VerifyRunTest, AnArtifactThatIsStillToBeSignedIsRefusedWithTheEvidence) {
+TEST(VerifyRunTest, UnsignedArtifactFailsVerification) {
   for (const bool is_signed : {true, false}) {
     ActorWorld at;
     if (!is_signed) at.world.person.Edit(Act::kSign) = 1;
@@ -206,7 +206,7 @@ TEST(VerifyRunTest, AnArtifactThatIsStillToBeSignedIsRefusedWithTheEvidence) {
 
 // ---- Migration ----
 
-TEST(MigrationRunTest, AnUndisturbedApplyRecordsEveryFile) {
+TEST(MigrationRunTest, ApplyRecordsEveryFile) {
   ActorWorld at;
   at.UseMigration({{.statements = 2}, {.statements = 1, .transactional = false}});
   at.AddJob();
@@ -302,7 +302,7 @@ TEST(MigrationRunTest, AMovedHistoryIsRefusedBeforeAnyChange) {
   EXPECT_EQ(at.Frame()->migration_run().applied_size(), 0);
 }
 
-TEST(MigrationRunTest, AHistoryIsReadBesideTheArtifactThatIsInstalled) {
+TEST(MigrationRunTest, HistoryIsComparedWithTheInstalledArtifact) {
   ActorWorld at;
   at.UseMigration({{.statements = 1}, {.statements = 1}});
   for (Database::File& file : at.world.truth.databases[0].Edit().files) file.recorded = true;
@@ -388,7 +388,7 @@ TEST(MigrationRunTest, ASummarySurvivesItsLog) {
 
 // ---- Instructions and deadlines ----
 
-TEST(RunnerTest, AMutatingPodThatIsToldTooLittleStartsNothing) {
+TEST(RunnerTest, MissingSettingsPreventTheStart) {
   TestJob job;
   job.grace_seconds = 0;
   ActorWorld at;
@@ -455,8 +455,8 @@ TEST(RunnerTest, TwoExecutorsOfOneDatabaseTakeTurnsStatementByStatement) {
   EXPECT_FALSE(at.Find(RunStep::kFinish).has_value());
 }
 
-// What a run is told is what its kubelet made of the Pod, and the stored Pod stays as it was.
-TEST(RunnerTest, IsWhatARunIsTold) {
+// Expansion affects the process, not the stored Pod.
+TEST(RunnerTest, SeesExpandedVariables) {
   ActorWorld at;
   at.AddJob();
   auto job = std::make_shared<api::Job>(*at.TheJob());

@@ -1,7 +1,5 @@
-// What the actors share: the server they write through, the users they write as, and short ways to
-// look around in a World.
-//
-// Private to sim/: everybody else uses actors.h.
+// Helpers shared by the simulated components (actors): user names, API requests, and lookups in a
+// World.
 
 #ifndef SIM_STATE_ACTOR_H_
 #define SIM_STATE_ACTOR_H_
@@ -24,7 +22,7 @@
 
 namespace sim {
 
-// Admission tells users apart by these names.
+// The user names that admission sees.
 inline constexpr char kJobControllerUser[] = "system:serviceaccount:kube-system:job-controller";
 inline constexpr char kTtlControllerUser[] =
     "system:serviceaccount:kube-system:ttl-after-finished-controller";
@@ -38,29 +36,30 @@ struct ActorContext {
   const WorldRules& rules;
 };
 
-// Appends one step.
+// Appends `step` to `steps` with the given label.
 void OfferStep(std::vector<WorldStep>& steps, WorldStep step, std::string label);
 
-// Calls `visit` for the entries of one kind, by namespace and name, until it returns false.
+// Calls `visit` for each object of `kind`, in key order, until it returns false.
 void ForEachOfKind(const World& world, lifecycle::api::Kind kind,
                    absl::FunctionRef<bool(const Entry&)> visit);
 
-// Each sends one request and returns what it was answered. What kPersonUser would send is sent by
-// whoever acts (World.acting_user).
+// Send one request as `user` and return the response. If World::acting_user is set, it replaces
+// kPersonUser.
 lifecycle::api::Response Create(const ApiServer& server, World& world, const std::string& user,
                                 std::shared_ptr<google::protobuf::Message> object);
 lifecycle::api::Response Delete(const ApiServer& server, World& world, const std::string& user,
                                 const lifecycle::api::Key& key);
-// Whether such a create would be admitted as the world stands.
+// Returns true if admission would accept the create.
 bool MayCreate(const ApiServer& server, const World& world, const std::string& user,
                std::shared_ptr<google::protobuf::Message> object);
-// Of a request that was offered only where it would be admitted: ends the program otherwise.
+// Aborts if the response is an error.
 void CheckSucceeded(const lifecycle::api::Response& response);
-// Replaces the object's main part or status.
+// Replaces the object or its status, using the current resourceVersion.
 lifecycle::api::Response Update(const ApiServer& server, World& world, const std::string& user,
                                 std::shared_ptr<google::protobuf::Message> object,
                                 lifecycle::api::Subresource subresource);
-// Past admission, as a backup is restored: an object goes, comes back, or gets its status back.
+// Delete an object, create one, or replace its status without calling webhooks, as a backup tool
+// might.
 lifecycle::api::Response Remove(const ApiServer& server, World& world,
                                 const lifecycle::api::Key& key);
 lifecycle::api::Response Restore(const ApiServer& server, World& world,
@@ -69,32 +68,34 @@ lifecycle::api::Response Restore(const ApiServer& server, World& world,
 lifecycle::api::Response RestoreStatus(const ApiServer& server, World& world,
                                        std::shared_ptr<google::protobuf::Message> object);
 
-// True when the object with this UID is the controlling owner.
+// Returns true if the controller owner reference has this UID.
 bool ControlledBy(const lifecycle::api::ObjectMeta& meta, const std::string& uid);
 
-// The Job that controls the Pod, or nullptr when it is gone.
+// Returns the Job that controls the Pod, or nullptr.
 const lifecycle::api::Job* JobOf(const World& world, const lifecycle::api::Pod& pod);
-// The Pods of a Job, by name.
+// Returns the Job's Pods, sorted by name.
 std::vector<const lifecycle::api::Pod*> PodsOf(const World& world, const lifecycle::api::Job& job);
 
-// The executor's container, or nullptr when the Pod has none of that name.
+// Returns the executor container, or nullptr.
 const lifecycle::api::Container* ExecutorOf(const lifecycle::api::PodSpec& pod);
-// The executor's status, or nullptr while the kubelet has reported none.
+// Returns the executor container's status, or nullptr if none is reported.
 const lifecycle::api::ContainerStatus* ExecutorStatusOf(const lifecycle::api::Pod& pod);
 
-// True when Complete or Failed is True; `at_ms` (may be null) receives since when.
+// Returns true if the Job is Complete or Failed. If so, stores the transition time in `at_ms`
+// unless it is null.
 bool IsFinished(const lifecycle::api::Job& job, int64_t* at_ms);
-// True when the Pod has reached Succeeded or Failed.
+// Returns true if the Pod's phase is Succeeded or Failed.
 bool HasEnded(const lifecycle::api::Pod& pod);
 
-// The claim of a resource, empty when it has none. `entry` holds a PtahSchema or a PtahMigration.
+// Returns the claim (status.activeOperation), which may be empty. `entry` must hold a PtahSchema or
+// PtahMigration.
 const lifecycle::api::ActiveOperation& ClaimOf(const Entry& entry);
 
-// The run of a Pod, for reading or for changing; nullptr when it has none (it never started).
+// Return the Pod's run, or nullptr if it has none.
 const PodRun* RunOf(const World& world, absl::string_view pod_uid);
 PodRun* EditRun(World& world, absl::string_view pod_uid);
 
-// The summary of an operation, for reading or for changing; nullptr when the truth keeps none.
+// Return the ground truth of an operation, or nullptr if it is unknown.
 const OperationTruth* OperationOf(const World& world, absl::string_view id);
 OperationTruth* EditOperation(World& world, absl::string_view id);
 

@@ -1,4 +1,4 @@
-// Whether an operation can still change a database, and which creates of it are under way.
+// Determines whether an operation can still change a database, and counts its in-flight creates.
 
 #include <algorithm>
 #include <string>
@@ -34,7 +34,7 @@ Count InFlightCreatesOf(const World& world, const OperationTruth& operation) {
   return count;
 }
 
-// Whether it starts no further Pod: it has ended, or says how it will.
+// Whether the Job has a terminal or interim condition, and so creates no more Pods.
 bool StartsNoMore(const api::Job& job) {
   return std::any_of(job.status().conditions().begin(), job.status().conditions().end(),
                      [](const api::JobCondition& condition) {
@@ -43,7 +43,7 @@ bool StartsNoMore(const api::Job& job) {
                      });
 }
 
-// A child of the operation sends SQL, or its container waits to start one.
+// Whether a process of the operation is running or can still begin its work.
 bool ProcessCanRun(const World& world, const OperationTruth& operation, bool may_start) {
   return std::any_of(world.runs.begin(), world.runs.end(), [&](const PodRun& run) {
     return run.operation_id == operation.id &&
@@ -51,8 +51,8 @@ bool ProcessCanRun(const World& world, const OperationTruth& operation, bool may
   });
 }
 
-// A stored Job of the operation has made no Pod yet, or not its second where there may be two, and
-// still may: not finished, not going away.
+// Whether a Job of the operation can still create a Pod, including a duplicate if those are
+// enabled.
 bool AJobMayStart(const World& world, const OperationTruth& operation) {
   return std::any_of(world.objects.begin(), world.objects.end(), [&](const Entry& entry) {
     if (entry.object->key.kind != api::Kind::kJob) return false;
@@ -65,7 +65,7 @@ bool AJobMayStart(const World& world, const OperationTruth& operation) {
   });
 }
 
-// A Pod of the operation's waits for its containers to start, whatever became of its Job.
+// Whether the operation has a pending Pod, even if its Job is gone.
 bool APodMayStart(const World& world, const OperationTruth& operation) {
   return std::any_of(world.objects.begin(), world.objects.end(), [&](const Entry& entry) {
     if (entry.object->key.kind != api::Kind::kPod) return false;

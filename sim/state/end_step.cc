@@ -1,4 +1,4 @@
-// What ends a step: everything that differs without a difference is made the same.
+// Canonicalizes a World after a step, so that equivalent states have equal keys.
 
 #include <google/protobuf/message.h>
 
@@ -24,7 +24,7 @@ api::Key LeaseKey(const Process& process, const std::string& name) {
   return api::Key{api::Kind::kLease, process.configuration->coordination_namespace, name};
 }
 
-// Calls `visit(key, version)` for every version that somebody other than the store holds.
+// Calls `visit(key, version)` for every resourceVersion held outside the store.
 template <class Visit>
 void ForEachHeld(const World& world, Visit visit) {
   const auto in_stored = [&](const api::AnyStored& stored) {
@@ -50,8 +50,8 @@ void ForEachHeld(const World& world, Visit visit) {
   }
 }
 
-// Replaces each of them by what `rank(key, version)` returns. What is shared with other worlds is
-// copied first.
+// The Rewrite functions replace each held version with `rank(key, version)`, copying shared data
+// first.
 template <class Rank>
 void RewriteMemory(Process& process, Rank rank) {
   const auto& leases = process.memory->leases;
@@ -99,8 +99,8 @@ void RewriteHeld(World& world, Rank rank) {
   }
 }
 
-// Where somebody holds a version, what counts is which of them are equal and which came later. What
-// an admission snapshot may bind keeps its own: a snapshot holds it as text, under a digest.
+// Only the relative order of versions matters. Kinds covered by admission snapshots are not
+// renumbered, because a snapshot's digest includes their versions.
 void RenumberVersions(World& world) {
   std::map<api::Key, std::vector<api::Version>> held;
   ForEachHeld(world,
@@ -137,7 +137,6 @@ void DropLogsOfGonePods(World& world) {
 
 // ---- Due ----
 
-// A parked poll waits for what it left to change.
 void WakePollsIfChanged(World& world) {
   std::optional<base::Hash128> content;
   for (Process& process : world.processes) {
@@ -149,7 +148,7 @@ void WakePollsIfChanged(World& world) {
   }
 }
 
-// Which request was sent first counts for nobody.
+// The order in which requests were sent does not matter.
 void SortInFlight(World& world, const DigestOptions& options) {
   if (world.in_flight.size() < 2) return;
   std::stable_sort(

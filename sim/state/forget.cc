@@ -1,4 +1,4 @@
-// What the truth forgets when a step ends.
+// Drops ground truth and finished Jobs that can no longer affect behavior.
 
 #include <algorithm>
 #include <string>
@@ -30,7 +30,7 @@ bool IsOwnedBy(const StoredObject& pod, const std::string& job_uid) {
                      [&](const api::OwnerReference& owner) { return owner.uid() == job_uid; });
 }
 
-// Whether somebody who owns the Job is gone: then it waits for the garbage collector.
+// Whether an owner of the Job is gone. Such Jobs are left to the garbage collector.
 bool IsOrphan(const World& world, const api::Job& job) {
   const auto& owners = job.metadata().owner_references();
   return std::any_of(owners.begin(), owners.end(), [&](const api::OwnerReference& owner) {
@@ -40,7 +40,7 @@ bool IsOrphan(const World& world, const api::Job& job) {
   });
 }
 
-// The Job and its Pods, if all of them have ended and nothing else names one of them.
+// Returns the Job and its Pods if all have ended and are unreferenced, otherwise an empty list.
 std::vector<Handle> LeftOver(const World& world, Handle job) {
   const std::string& uid = job->As<api::Job>().metadata().uid();
   if (!HasFinished(job->As<api::Job>()) || IsOrphan(world, job->As<api::Job>())) return {};
@@ -60,9 +60,8 @@ std::vector<Handle> LeftOver(const World& world, Handle job) {
   return named ? std::vector<Handle>() : left;
 }
 
-// A finished Job that nothing names is never looked at again: no pass lists Jobs, and no claim gets
-// its name. When its time to live is over is then no difference, so it goes at once. Else each
-// reading would leave one more.
+// Removes unreferenced finished Jobs without waiting for their TTL. No pass lists Jobs or reuses
+// their names, so this is unobservable. Otherwise every read-only operation would grow the state.
 void ForgetLeftOverJobs(World& world) {
   std::vector<Handle> left_over;
   for (const Entry& entry : world.objects) {
@@ -85,7 +84,7 @@ bool IsStored(const World& world, const std::string& job_uid) {
   });
 }
 
-// Of a reading that was tried before, what its earlier attempts made and nobody can use any more.
+// Drops unreferenced Job names and UIDs of earlier read-only attempts.
 void ForgetAttempts(World& world) {
   std::vector<std::string> repeated;
   for (const auto& [id, operation] : world.truth.operations) {
@@ -116,7 +115,7 @@ bool ARunIsLeft(const World& world, const OperationTruth& operation) {
                      [&](const PodRun& run) { return run.operation_id == operation.id; });
 }
 
-// Whether it is known for what it did to a database twice.
+// Whether a database records the operation as having repeated a statement.
 bool IsBlamed(const World& world, const std::string& id) {
   return std::any_of(world.truth.databases.begin(), world.truth.databases.end(),
                      [&](const Database& database) { return database.repeated_by == id; });
@@ -137,7 +136,7 @@ bool IsNamedByApproval(const World& world, const std::string& id) {
                      });
 }
 
-// All that keeps the name of a forgotten operation taken.
+// Returns only the fields needed to prevent reuse of the operation's ID.
 OperationTruth NameAlone(const OperationTruth& operation) {
   OperationTruth name;
   name.id = operation.id;
@@ -167,7 +166,7 @@ void ForgetOperations(World& world) {
   }
 }
 
-// Returns whether there was one to forget.
+// Returns true if any approval was dropped.
 bool ForgetApprovals(World& world) {
   std::vector<std::string> unnamed;
   for (const auto& [uid, approval] : world.truth.approvals) {
@@ -186,7 +185,7 @@ void ForgetSettled(World& world, const DigestOptions& options) {
   if (!options.exact) ForgetLeftOverJobs(world);
   ForgetAttempts(world);
   ForgetOperations(world);
-  // An approval that goes lets go of the names it kept.
+  // Dropping an approval may leave more operations unreferenced.
   if (ForgetApprovals(world)) ForgetOperations(world);
 }
 

@@ -1,5 +1,4 @@
-// A webhook of others that puts a container of its own into every Pod, as those of service meshes
-// do.
+// A third-party webhook that injects a sidecar into every Pod, as a service mesh does.
 //
 // See: docs/internals/api-server.md#admission.
 
@@ -11,7 +10,7 @@
 
 namespace sim {
 
-// Puts its container into a Pod that is created, while it is there.
+// Adds the sidecar to `pod` if Act::kStopInjection is still in the budget.
 void InjectContainer(const World& world, lifecycle::api::PodSpec* pod);
 
 }  // namespace sim

@@ -23,7 +23,7 @@ void WatchLease(World& world, Handle after) {
   for (Rival& rival : world.rivals) {
     if (LeaseNameOf(rival.coordination_digest) != after->key.name) continue;
     const api::LeaseSpec& spec = after->As<api::Lease>().spec();
-    // Without a duration it never lapses for anybody but its holder.
+    // A Lease without a duration never expires for other claimants.
     const bool waits = rival.state == Rival::State::kIdle && rival.rounds_left > 0 &&
                        spec.lease_duration_seconds() > 0 && !spec.holder_identity().empty() &&
                        spec.holder_identity() != rival.holder;

@@ -1,8 +1,7 @@
-// What a rival sees of the Lease it waits for: since when the stored record stands unchanged.
+// Tracks when a Lease expires from the viewpoint of a rival claimant.
 //
-// A rival is a claimant like any other: it takes a foreign Lease only after it has watched the
-// identical record for its whole duration. It never looks away, so it has seen a record since it
-// was written, and what it remembers is the instant at which that record lapses.
+// A claimant may take over a Lease only after observing it unchanged for its whole duration. Rivals
+// observe every write immediately, so they only need to store the expiry time.
 //
 // See: lapse-by-own-watch, docs/gate/properties.md.
 
@@ -17,15 +16,14 @@
 
 namespace sim {
 
-// The Lease of a realm, by its coordination digest (docs/lifecycle/objects.md#lease).
+// Returns the name of a realm's Lease (docs/lifecycle/objects.md#lease).
 std::string LeaseNameOf(absl::string_view coordination_digest);
 
-// The epoch of the Lease's acquisition; empty when it has none.
+// Returns the Lease's epoch annotation, or an empty string.
 std::string EpochOf(const lifecycle::api::Lease& lease);
 
-// Tells the rivals that `after` was stored now. Anything but a Lease is none of their business. A
-// Lease that a scenario laid down was written at no time a rival knows, so it never lapses for one
-// until it is written again.
+// Updates Rival::lapse_at_ms after `after` was stored. Ignores other kinds. A Lease from a
+// scenario's initial state does not expire for a rival until it is written again.
 void WatchLease(World& world, Handle after);
 
 }  // namespace sim

@@ -1,5 +1,4 @@
-// The digest of what processes remember, of passes that stand still, and of writes that are under
-// way.
+// Digests of process memory, paused passes and in-flight writes.
 
 #include <google/protobuf/descriptor.h>
 #include <google/protobuf/message.h>
@@ -49,7 +48,7 @@ class Loose {
     hasher_.Int(list.size());
     for (const api::AnyStored& one : list) Stored(one);
     hasher_.Text(bytes);
-    // A clock that was read: how long ago.
+    // Clock readings are hashed relative to the current time.
     hasher_.Int(base::Bits(time_ms == 0 || options_.exact ? time_ms : time_ms - now_ms_));
   }
   void Request(const api::Request& request) {
@@ -67,7 +66,7 @@ class Loose {
       for (const auto* field : path.fields) hasher_.Int(field->number());
       hasher_.Int(0).Text(path.map_key.value_or(""));
     }
-    // Of a patch's body only the changed fields are sent.
+    // A patch sends only its changed fields.
     const std::unique_ptr<google::protobuf::Message> sent(body->New());
     api::ApplyPatch(changed, *body, sent.get());
     Message(*sent);
@@ -109,8 +108,8 @@ base::Hash128 ConfigurationDigest(const api::Configuration& configuration) {
       .Finish();
 }
 
-// How long this process has watched a record, up to the duration it has to watch it for. The
-// record's own times say only whether it changed, and so does its version.
+// Hashes how long each Lease has been observed, clamped to its duration. The Lease's timestamps
+// only indicate changes, which its version already covers.
 void AbsorbMemory(const api::Memory& memory, int64_t monotonic_ms, const DigestOptions& options,
                   base::Hasher& hasher) {
   const auto& [leases, log_failures, absent_jobs] = memory;
@@ -147,7 +146,7 @@ void AbsorbMemory(const api::Memory& memory, int64_t monotonic_ms, const DigestO
 
 void AbsorbDue(const Due& due, int64_t now_ms, const DigestOptions& options, base::Hasher& hasher) {
   const auto& [when, at_ms, seen] = due;
-  // Between steps it is what is stored now (EndStep), which the view counts.
+  // After EndStep this equals ContentDigest(), which the view covers.
   static_cast<void>(seen);
   hasher.Int(static_cast<uint64_t>(when));
   if (when != Due::When::kAt) return;
@@ -178,8 +177,8 @@ void AbsorbProcess(const Process& process, int64_t now_ms, const DigestOptions& 
   if (cache != nullptr) hasher.Hash(EntriesDigest(*cache, now_ms, options));
 }
 
-// Versions are no part of the view, since all a reader can do with one is compare it with another
-// that it holds; most are 1 (EndStep).
+// Versions are not in the view, because a client can only compare them with versions that it holds.
+// Most are 1 after EndStep.
 void AbsorbVersions(const World& world, base::Hasher& hasher) {
   for (size_t i = 0; i < world.objects.size(); ++i) {
     if (world.objects[i].version != 1) hasher.Int(i).Int(base::Bits(world.objects[i].version));

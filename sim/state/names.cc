@@ -16,7 +16,7 @@ namespace {
 
 namespace api = lifecycle::api;
 
-// Whether one word stands anywhere in a world, part by part.
+// Searches the parts of a World for an identifier.
 class Search {
  public:
   explicit Search(absl::string_view word) : word_(word), hash_(StoredObject::WordHash(word)) {}
@@ -112,7 +112,7 @@ void AppendBytes(uint64_t value, std::string* bytes) {
   for (int shift = 56; shift >= 0; shift -= 8) bytes->push_back(static_cast<char>(value >> shift));
 }
 
-// The resource as it would be in any later attempt of its claim.
+// Hashes the resource with its attempt number and Job name normalized.
 template <class Resource>
 std::optional<base::Hash128> WithoutItsAttempt(const Resource& resource) {
   const api::ActiveOperation& claim = resource.status().active_operation();
@@ -189,7 +189,7 @@ std::string NextToken(const World& world, absl::string_view process, absl::strin
     if (std::find(drawn_this_pass.begin(), drawn_this_pass.end(), token) != drawn_this_pass.end()) {
       continue;
     }
-    // A nonce is seen in nothing but the digest it went into, an epoch is a text of its own.
+    // A nonce appears only inside digests, so it is tracked by index. An epoch can be searched for.
     const bool taken =
         is_nonce ? NonceIsTaken(world, resource_uid, k) : IsMentioned(world, api::EpochOf(token));
     if (!taken) return token;

@@ -1,9 +1,9 @@
-// Names the world makes: UIDs and random tokens that are a function of what they name.
+// Deterministic UIDs and "random" tokens, and searches for identifiers that are still in use.
 //
-// Ids, Job names, holders and digests are hashes of each other, so renaming them afterwards would
-// be unsound. Instead each is made with the smallest number from which nothing stored, in flight,
-// remembered or in the truth still stems: no counter is global, independent steps commute, and a
-// token drawn by a pass that stored nothing was never drawn.
+// Operation IDs, Job names and Lease holders are hashes of each other, so states cannot be
+// canonicalized by renaming them. Instead, each identifier is derived from its owner and the
+// smallest index not in use. Without a global counter, independent steps commute and discarded
+// tokens leave no trace in the state.
 //
 // See: docs/internals/design.md.
 
@@ -21,40 +21,37 @@
 
 namespace sim {
 
-// Returns the UID the server gives to the next object of this key: of (kind, namespace, name, n)
-// with the smallest n that is free.
+// Returns the UID that the API server will assign to the next object created under `key`.
 std::string NextUid(const World& world, const lifecycle::api::Key& key);
 
-// Returns 16 bytes for (process, resource, purpose, k) with the smallest k that is free: no living
-// operation of the resource was drawn with it, no epoch made of it is mentioned anywhere, and
-// `drawn_this_pass` does not hold it.
+// Returns MakeToken() for the smallest unused k. A token is in use if it is in `drawn_this_pass`,
+// is the nonce of a tracked operation of the resource, or yields an epoch that the World refers to.
 std::string NextToken(const World& world, absl::string_view process, absl::string_view resource_uid,
                       absl::string_view purpose, const std::vector<std::string>& drawn_this_pass);
 
-// The function it is.
+// Returns 16 bytes derived deterministically from the arguments.
 std::string MakeToken(absl::string_view process, absl::string_view resource_uid,
                       absl::string_view purpose, uint32_t k);
 
-// Whether anything of the world mentions the word (at least 6 of the characters of an identifier):
-// stored objects, requests in flight, memories, paused passes, the truth.
+// Returns true if the identifier `word` (at least 6 characters) occurs in stored objects, in-flight
+// requests, process memory, paused passes or the ground truth.
 bool IsMentioned(const World& world, absl::string_view word);
-// The same without the stored objects.
+// Like IsMentioned, but ignores stored objects.
 bool IsMentionedOutsideStore(const World& world, absl::string_view word);
-// The same without the truth.
+// Like IsMentioned, but ignores the ground truth.
 bool IsNamedOutsideTruth(const World& world, absl::string_view word);
-// The same without the stored objects in `but`.
+// Like IsNamedOutsideTruth, but also ignores the objects in `but`.
 bool IsNamedExcept(const World& world, absl::string_view word, const std::vector<Handle>& but);
 
-// Of a resource whose claim is tried again: its content, but for the number of the attempt and the
-// Job's name that follows from it. Nothing for any other object, or where the name stands elsewhere
-// in the resource too. An Interner of worlds is made with this.
+// Implements Interner::AnyAttempt. For a resource with a retried claim, returns its content hash
+// without the attempt number and Job name. Returns nullopt for other objects, or if that name
+// occurs elsewhere in the resource.
 std::optional<base::Hash128> ContentOfAnyAttempt(lifecycle::api::Kind kind,
                                                  const google::protobuf::Message& message);
 
-// Returns the name of the Job that the resource's claim is to have next, where the claim was tried
-// before and nothing but the claim knows that name yet; else nullptr. A second attempt and a
-// hundredth go on alike from there, so they are one state: without this a reading that fails for
-// ever would never come round to where it was.
+// Returns the Job name of a retried claim if only that claim refers to it so far, otherwise
+// nullptr. Digests omit this name so that all retries are one state. Otherwise a read-only
+// operation that always fails would make the state space infinite.
 const std::string* NameOfNextAttempt(const World& world, const Entry& resource);
 
 }  // namespace sim

@@ -16,7 +16,7 @@ namespace api = lifecycle::api;
 
 const api::Key kKey{api::Kind::kJob, "ns", "j"};
 
-TEST(NamesTest, AUidLooksLikeOneAndIsAFunctionOfWhatItNames) {
+TEST(NamesTest, UidsAreDeterministicUuids) {
   const std::regex form("[0-9a-f]{8}-[0-9a-f]{4}-4[0-9a-f]{3}-[89ab][0-9a-f]{3}-[0-9a-f]{12}");
   EXPECT_TRUE(std::regex_match(MakeUid(kKey, 0), form));
   EXPECT_TRUE(std::regex_match(MakeUid(kKey, 7), form));
@@ -27,7 +27,7 @@ TEST(NamesTest, AUidLooksLikeOneAndIsAFunctionOfWhatItNames) {
   EXPECT_NE(MakeUid(kKey, 0), MakeUid({api::Kind::kJob, "ns", "k"}, 0));
 }
 
-TEST(NamesTest, ATokenIsAFunctionOfWhatItIsFor) {
+TEST(NamesTest, TokensAreDeterministic) {
   const std::string token = MakeToken("manager", "uid", "operation id", 0);
   EXPECT_EQ(token.size(), 16u);
   EXPECT_EQ(token, MakeToken("manager", "uid", "operation id", 0));
@@ -37,7 +37,7 @@ TEST(NamesTest, ATokenIsAFunctionOfWhatItIsFor) {
   EXPECT_NE(token, MakeToken("manager", "uid", "operation id", 1));
 }
 
-TEST(NamesTest, AUidIsNotGivenAgainWhileAnythingStemsFromIt) {
+TEST(NamesTest, ReferencedUidIsNotReused) {
   const std::string first = MakeUid(kKey, 0);
   const std::string second = MakeUid(kKey, 1);
   World world;
@@ -67,15 +67,15 @@ TEST(NamesTest, AUidIsNotGivenAgainWhileAnythingStemsFromIt) {
   paused.processes[0].work[0].paused = pass;
   EXPECT_EQ(NextUid(paused, kKey), second);
 
-  World instructions;
-  instructions.truth.operations.Edit("o").job_uids = {first};
-  EXPECT_EQ(NextUid(instructions, kKey), second);
+  World with_truth;
+  with_truth.truth.operations.Edit("o").job_uids = {first};
+  EXPECT_EQ(NextUid(with_truth, kKey), second);
   // The smallest one that is free.
-  instructions.truth.operations.Edit("o").job_uids = {second};
-  EXPECT_EQ(NextUid(instructions, kKey), first);
+  with_truth.truth.operations.Edit("o").job_uids = {second};
+  EXPECT_EQ(NextUid(with_truth, kKey), first);
 }
 
-TEST(NamesTest, AnEpochIsDrawnAgainOnceNothingMentionsIt) {
+TEST(NamesTest, UnreferencedEpochIsReused) {
   TestStore store;
   const std::string first = NextToken(store.world, "manager", "uid", api::kLeaseEpochPurpose, {});
   EXPECT_EQ(NextToken(store.world, "manager", "uid", api::kLeaseEpochPurpose, {}), first);
@@ -88,7 +88,7 @@ TEST(NamesTest, AnEpochIsDrawnAgainOnceNothingMentionsIt) {
   EXPECT_EQ(NextToken(store.world, "manager", "uid", api::kLeaseEpochPurpose, {}), first);
 }
 
-TEST(NamesTest, ANonceIsTakenWhileAnOperationOfTheResourceWasDrawnWithIt) {
+TEST(NamesTest, NonceOfATrackedOperationIsNotReused) {
   World world;
   const std::string first = MakeToken("manager", "uid", api::kOperationPurpose, 0);
   EXPECT_EQ(NextToken(world, "manager", "uid", api::kOperationPurpose, {}), first);
@@ -97,7 +97,7 @@ TEST(NamesTest, ANonceIsTakenWhileAnOperationOfTheResourceWasDrawnWithIt) {
   operation.nonce = 0;
   EXPECT_EQ(NextToken(world, "manager", "uid", api::kOperationPurpose, {}),
             MakeToken("manager", "uid", api::kOperationPurpose, 1));
-  // Of another resource it is free.
+  // Nonces are per resource.
   EXPECT_EQ(NextToken(world, "manager", "uie", api::kOperationPurpose, {}),
             MakeToken("manager", "uie", api::kOperationPurpose, 0));
 }

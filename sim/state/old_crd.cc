@@ -19,8 +19,7 @@ namespace {
 
 namespace api = lifecycle::api;
 
-// Returns the field of this path in objects of the type; nullopt when there is none, or only in a
-// list.
+// Resolves a dotted JSON path. Returns nullopt if the field does not exist or is inside a list.
 std::optional<api::FieldPath> FieldAt(const google::protobuf::Descriptor* type,
                                       absl::string_view path) {
   api::FieldPath found;
@@ -37,7 +36,7 @@ std::optional<api::FieldPath> FieldAt(const google::protobuf::Descriptor* type,
   return found;
 }
 
-// Whether a message is there that could hold the field.
+// Whether the field is set in `message`.
 bool Holds(const google::protobuf::Message& message, const api::FieldPath& path) {
   const google::protobuf::Message* at = &message;
   for (const google::protobuf::FieldDescriptor* field : path.fields) {

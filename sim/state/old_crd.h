@@ -1,8 +1,7 @@
-// What a CustomResourceDefinition that is older than the manager keeps of a status: the server
-// drops the fields that it does not know, without a word, and answers OK.
+// Simulates outdated CRDs, for which the API server silently prunes unknown status fields.
 //
-// Helm does not upgrade definitions, so a new manager may meet old ones. World.person says which
-// fields they lack, for as long as somebody has yet to install the new ones.
+// Helm does not upgrade CRDs, so a new manager may run against old ones. Each remaining
+// Act::kInstallCrds entry in World::person names one missing field.
 //
 // See: docs/lifecycle/objects.md#reading-and-writing,
 // docs/internals/api-server.md#fields-that-a-definition-lacks.
@@ -19,14 +18,14 @@
 
 namespace sim {
 
-// Returns the fields that the stored definitions lack.
+// Returns the paths of the fields that the installed CRDs lack.
 std::vector<std::string> PrunedFields(const World& world);
 
-// Returns what is stored of an object that was sent; `sent` itself where nothing is lost.
+// Returns a copy of `sent` without those fields, or `sent` itself if it has none of them.
 lifecycle::api::MessagePtr Prune(const World& world, lifecycle::api::MessagePtr sent);
 
-// Whether the path names a field of the status of a PtahSchema or a PtahMigration that is in no
-// list.
+// Returns true if `path`, such as "status.phase", names a PtahSchema or PtahMigration status field
+// that is not inside a list.
 bool IsStatusField(absl::string_view path);
 
 }  // namespace sim

@@ -13,8 +13,8 @@ namespace api = lifecycle::api;
 
 constexpr char kMark[] = "status.activeOperation.dispatchStarted";
 
-struct OldDefinition : ActorWorld {
-  OldDefinition() {
+struct OldCrd : ActorWorld {
+  OldCrd() {
     auto migration = std::make_shared<api::PtahMigration>();
     migration->mutable_metadata()->set_namespace_("test");
     migration->mutable_metadata()->set_name("m");
@@ -22,7 +22,7 @@ struct OldDefinition : ActorWorld {
     world.person.Edit({.act = Act::kInstallCrds, .target = kMark}) = 1;
   }
 
-  // Returns what the server answers to a claim that is marked.
+  // Writes the dispatch mark and returns the stored object.
   api::PtahMigration Mark() {
     auto next = std::make_shared<api::PtahMigration>(*world.Get<api::PtahMigration>("test", "m"));
     next->mutable_status()->mutable_active_operation()->set_type("Apply");
@@ -33,21 +33,21 @@ struct OldDefinition : ActorWorld {
   }
 };
 
-TEST(OldDefinitionTest, DropsAFieldThatItDoesNotKnowAndSaysOk) {
-  OldDefinition at;
+TEST(OldCrdTest, SilentlyPrunesUnknownFields) {
+  OldCrd at;
   const api::PtahMigration stored = at.Mark();
   EXPECT_FALSE(stored.status().active_operation().dispatch_started());
   EXPECT_EQ(stored.status().active_operation().type(), "Apply");
 }
 
-TEST(OldDefinitionTest, KeepsEverythingOnceTheNewOneIsInstalled) {
-  OldDefinition at;
+TEST(OldCrdTest, KeepsEverythingOnceTheNewOneIsInstalled) {
+  OldCrd at;
   at.Take(Act::kInstallCrds);
   EXPECT_TRUE(PrunedFields(at.world).empty());
   EXPECT_TRUE(at.Mark().status().active_operation().dispatch_started());
 }
 
-TEST(OldDefinitionTest, LacksFieldsOfAStatusOnly) {
+TEST(OldCrdTest, LacksFieldsOfAStatusOnly) {
   EXPECT_TRUE(IsStatusField(kMark));
   EXPECT_TRUE(IsStatusField("status.pendingObservation"));
   EXPECT_FALSE(IsStatusField("spec.suspend"));

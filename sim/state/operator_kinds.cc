@@ -20,7 +20,7 @@ namespace {
 namespace api = lifecycle::api;
 using google::protobuf::Message;
 
-// What the schemas of the operator's kinds ask for, by the full names of fields.
+// The fields that the CRDs require.
 constexpr const char* kRequired[] = {
     "lifecycle.api.PtahSchema.spec",          "lifecycle.api.PtahSchemaSpec.target",
     "lifecycle.api.PtahSchemaSpec.desired",   "lifecycle.api.PtahMigration.spec",
@@ -35,7 +35,7 @@ bool IsRequired(const google::protobuf::FieldDescriptor* field) {
                      [&](const char* name) { return field->full_name() == name; });
 }
 
-// A server takes an update that leaves out what was missing before, and no other.
+// Validation ratcheting: a required field may be missing only if it was missing before.
 absl::Status ValidateRequired(const api::Key& key, const Message& before, const Message& after,
                               const std::string& path) {
   for (const api::Field& field : api::FieldsOf(after.GetDescriptor())) {
@@ -68,7 +68,7 @@ absl::Status ValidateOperatorKind(const api::Key& key, const Message& before,
         return InvalidError(key, "spec.engine: Invalid value: \"string\": engine is immutable");
       }
       return absl::OkStatus();
-    // Their specs say once and for all what they say.
+    // These kinds have immutable specs.
     case api::Kind::kPtahSchemaPlan:
     case api::Kind::kPtahSchemaPlanChunk:
     case api::Kind::kPtahMigrationPlan:

@@ -1,4 +1,4 @@
-// What the definitions of the operator's own kinds allow to change.
+// CRD validation for the operator's kinds: required and immutable fields.
 //
 // See: docs/internals/api-server.md, docs/lifecycle/objects.md.
 
@@ -10,8 +10,7 @@
 
 namespace sim {
 
-// Holds an update to the definition of its kind; of Kubernetes' own kinds it says nothing. Errors:
-// Invalid.
+// Validates an update against the CRD of its kind. Accepts all built-in kinds. Errors: Invalid.
 absl::Status ValidateOperatorKind(const lifecycle::api::Key& key,
                                   const google::protobuf::Message& before,
                                   const google::protobuf::Message& after);

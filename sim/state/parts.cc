@@ -5,7 +5,7 @@
 namespace sim {
 namespace {
 
-// A world of nothing but what a reader sees of one part: its view is that part's digest.
+// Returns an empty World at the same time, for hashing one part in isolation.
 World EmptyAt(const World& world) {
   World part;
   part.now_ms = world.now_ms;

@@ -1,4 +1,4 @@
-// The digests of a World's parts, by name: what tells in words how two states differ.
+// Per-component digests of a World, used to report where two states differ.
 
 #ifndef SIM_STATE_PARTS_H_
 #define SIM_STATE_PARTS_H_
@@ -12,7 +12,8 @@
 
 namespace sim {
 
-// Stored objects by kind, logs, memory and truth: what the state key is made of, in a fixed order.
+// Returns (name, digest) pairs in a fixed order: stored objects by kind, logs, memory and ground
+// truth.
 std::vector<std::pair<std::string, base::Hash128>> PartDigests(const World& world,
                                                                const DigestOptions& options);
 

@@ -29,7 +29,7 @@ namespace api = lifecycle::api;
 
 constexpr char kApply[] = "Apply";
 
-// The operation names in a resource's status: its claim, and the record of a run that left one.
+// The operations that a status refers to: its claim, and the record of an earlier run.
 struct Accounts {
   const api::ActiveOperation* claim = nullptr;
   std::string record;
@@ -54,8 +54,8 @@ Accounts AccountsOf(Handle object) {
   return accounts;
 }
 
-// The number its nonce was drawn with: found by drawing again. A claim that somebody laid down by
-// hand was drawn by nobody, and takes the smallest number that is free.
+// Recovers the MakeToken index of a claim by search. A hand-written claim gets the smallest free
+// index.
 uint32_t NonceOf(const World& world, const std::string& resource_uid,
                  const api::ActiveOperation& claim) {
   std::vector<uint32_t> taken;
@@ -113,7 +113,7 @@ void LearnClaim(World& world, const StoredObject& object, const api::ActiveOpera
   world.truth.operations.Edit(claim.id()) = std::move(operation);
 }
 
-// What a reading did in an earlier attempt says nothing of this one.
+// Resets the per-attempt fields of a read-only operation.
 void BeginAgain(OperationTruth& operation) {
   operation.repeated = true;
   operation.created = Count::kNone;
@@ -123,7 +123,7 @@ void BeginAgain(OperationTruth& operation) {
   operation.reading.reset();
 }
 
-// What a claim adds to its operation after it was first written.
+// Records a new Job name or dispatch mark of a known claim.
 void FollowClaim(World& world, const api::ActiveOperation& claim, bool marked_before) {
   const OperationTruth& known = *world.truth.operations.Get(claim.id());
   const bool new_name =
@@ -142,7 +142,7 @@ void FollowClaim(World& world, const api::ActiveOperation& claim, bool marked_be
   operation.refused_to.clear();
 }
 
-// A record whose claim the world never saw: a scenario laid it down, or it was restored.
+// Adds an operation known only from a record in the initial state or in a restored backup.
 void LearnRecord(World& world, const StoredObject& object, const std::string& id) {
   OperationTruth operation = NewOperation(object, id);
   operation.type = kApply;
@@ -151,23 +151,23 @@ void LearnRecord(World& world, const StoredObject& object, const std::string& id
   world.truth.operations.Edit(id) = std::move(operation);
 }
 
-// What a spec asks to be done to its database.
+// Clears the spec fields that do not determine changes to the database.
 template <class Spec>
 Spec DesiredSpecIn(Spec spec) {
   spec.clear_suspend();
   spec.clear_interval_seconds();
-  // Asked anew before each Apply.
+  // Checked again before each Apply.
   spec.mutable_policy()->clear_apply();
-  // It says who else changes the database, and nothing of what is to be done to it.
+  // Only affects coordination with other resources.
   spec.mutable_target()->clear_shared_realm();
-  // Its other fields say how the Pods run.
+  // The other execution fields only configure Pods.
   const int64_t connect_timeout_seconds = spec.execution().connect_timeout_seconds();
   spec.clear_execution();
   spec.mutable_execution()->set_connect_timeout_seconds(connect_timeout_seconds);
   return spec;
 }
 
-// Whether all that was ever asked for is done, in every database.
+// Whether every database is fully up to date.
 bool IsAllInPlace(const World& world) {
   return std::all_of(world.truth.databases.begin(), world.truth.databases.end(),
                      [](const Cow<Database>& database) {
@@ -177,7 +177,7 @@ bool IsAllInPlace(const World& world) {
                      });
 }
 
-// Whoever wrote a part takes the word of it from whoever did before.
+// The last writer of a field replaces its previous author.
 void LearnAuthor(World& world, const api::PtahMigration& before, const api::PtahMigration& after,
                  const std::string& user) {
   const std::vector<api::FieldPath> written =
@@ -247,8 +247,8 @@ const std::string& CopyOf(Handle object) {
   return copy == annotations.end() ? none : copy->second;
 }
 
-// An account that stood nowhere but in the copy is lost with it. One that nobody can read may be of
-// any run.
+// An account recorded only in the unresolved-run annotation is lost with it. An unparsable
+// annotation could refer to any run, so it loses none.
 void ObserveCopy(World& world, Handle before, Handle after) {
   if (after == nullptr || CopyOf(before).empty() || CopyOf(before) == CopyOf(after)) return;
   api::UnresolvedRun named;
@@ -283,7 +283,7 @@ void ObserveResource(World& world, Handle before, Handle after) {
   std::vector<std::string> moved;
   for (const auto& [id, operation] : world.truth.operations) {
     if (operation.resource_uid != uid || operation.type == kRivalType) continue;
-    // With the resource goes whatever it still owed; that was said aloud before.
+    // Deleting a resource settles all its accounts.
     const bool settled = after == nullptr || (was.Name(id) && !is.Name(id));
     if (operation.open ? settled : is.Name(id)) moved.push_back(id);
   }
@@ -294,7 +294,7 @@ void ObserveResource(World& world, Handle before, Handle after) {
   ObserveCopy(world, before, after);
 }
 
-// Returns where it was added; nothing when it is there already, or the list has `max` values.
+// Returns the insertion index, or nullopt if the value is present or the list has `max` elements.
 std::optional<ptrdiff_t> AddSorted(const std::string& value, size_t max,
                                    std::vector<std::string>* list) {
   const auto at = std::lower_bound(list->begin(), list->end(), value);
@@ -308,7 +308,7 @@ void ObserveNewJob(World& world, const StoredObject& job) {
   const OperationTruth* reserved = OperationOfJobName(world, job.key.namespace_, job.key.name);
   if (reserved == nullptr) return;
   OperationTruth& operation = world.truth.operations.Edit(reserved->id);
-  // A reading's earlier attempt may still be created late.
+  // The create of an earlier read-only attempt may arrive late.
   const bool current = operation.mutating || job.key.name == operation.job_names.back();
   if (current) operation.created = Increment(operation.created);
   const size_t uids_max = operation.mutating ? 2 : SIZE_MAX;
@@ -387,7 +387,7 @@ std::vector<std::string> AuthorsOf(const World& world, const std::string& resour
   std::vector<std::string> users = {kPersonUser};
   for (const auto& [uid, part, user] : world.truth.authors) {
     if (uid != resource_uid) continue;
-    // Sorted, so what stands for the rest comes first.
+    // The catch-all entry sorts first.
     if (part.empty()) users.clear();
     if (!user.empty()) users.push_back(user);
   }

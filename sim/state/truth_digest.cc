@@ -1,4 +1,4 @@
-// The digest of what really happened.
+// The digest of the ground truth.
 
 #include <algorithm>
 #include <optional>
@@ -38,7 +38,7 @@ void AbsorbReading(const std::optional<Reading>& reading, base::Hasher& hasher) 
   AbsorbTexts(recorded, hasher);
 }
 
-// Everything but its times, which count by how far they are, and the names of its attempts.
+// Omits times and Job names, which AbsorbOperations hashes because they cannot be cached.
 base::Hash128 OperationDigest(const std::string&, const OperationTruth& operation) {
   const auto& [id, family, resource, resource_uid, type, mutating, nonce, holder,
                coordination_digest, plan_uid, approval_uid, dispatch_not_after_ms,
@@ -98,8 +98,8 @@ base::Hash128 DatabaseDigest(const Database& database) {
   return hasher.Finish();
 }
 
-// When it started is only shown; since when its node is lost counts by how far it is. The times a
-// Pod was told are its operation's.
+// Omits time values: the start is for display, AbsorbRuns hashes the node loss, and the operation
+// covers the Pod's deadlines.
 base::Hash128 RunDigest(const PodRun& run) {
   const auto& [pod_name, pod_uid, job_uid, namespace_, operation_id, pod, database, lost_at_ms,
                mislaid, state, file, statement, started_ms] = run;
@@ -120,7 +120,7 @@ base::Hash128 RunDigest(const PodRun& run) {
       .Finish();
 }
 
-// The names of attempts that count for nobody yet.
+// Returns the Job names that digests omit (see NameOfNextAttempt).
 std::vector<std::string> NamesOfNextAttempts(const World& world, const DigestOptions& options) {
   std::vector<std::string> names;
   if (options.exact) return names;
@@ -150,8 +150,8 @@ void AbsorbOperations(const World& world, const CowMap<OperationTruth>& operatio
         } else {
           hasher.Int(Remaining(operation.dispatch_not_after_ms, world.now_ms));
           hasher.Int(Remaining(operation.execution_not_after_ms, world.now_ms));
-          // Its child may run for a share of the grace, and who saw no end waits for all of it. Its
-          // Job is waited for a little longer.
+          // The last relevant time: the controller waits for the full grace period, and then for
+          // the Job.
           const int64_t over_ms = operation.execution_not_after_ms + operation.grace_ms +
                                   lifecycle::api::Timing{}.migration_job_grace_ms;
           hasher.Int(Remaining(over_ms, world.now_ms));
@@ -165,14 +165,13 @@ void AbsorbRuns(const World& world, base::Hasher& hasher) {
     hasher.Hash(run.Digest(RunDigest));
     if (run->lost_at_ms == 0) continue;
     hasher.Int(Remaining(NodeForgottenAtMs(*run), world.now_ms));
-    // What the view does not show: a log that comes back with its node.
+    // The view omits unreadable logs, but they become readable if the node reconnects.
     const PodLog* log = world.logs.Get(run->pod_uid);
     if (log != nullptr) hasher.Hash(log->content);
   }
 }
 
-// A rival may take a Lease over once it has lapsed, so how long that takes counts for it, although
-// the times a Lease shows count for nobody.
+// Lease timestamps are not in the view, so the time to expiry is hashed with each rival.
 void AbsorbRivals(const World& world, base::Hasher& hasher) {
   hasher.Int(world.rivals.size());
   for (const Rival& rival : world.rivals) {
@@ -189,7 +188,7 @@ base::Hash128 TruthDigest(const World& world, const DigestOptions& options) {
   const auto& [operations, approvals, rejections, databases, second_pods, verified_under, planned,
                pushes, authors, status_tampering_tried, status_tampered, copy_tampered,
                exclusion_ended, apply_claims, apply_claims_max] = world.truth;
-  // Set by the scenario, once and for all.
+  // Constant within a scenario.
   static_cast<void>(second_pods);
   static_cast<void>(apply_claims_max);
   base::Hasher hasher;

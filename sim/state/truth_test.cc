@@ -102,7 +102,7 @@ TEST_F(TruthTest, AnotherAttemptAddsItsNameAndTheMarkStays) {
   EXPECT_TRUE(Of(id).marked);
 }
 
-TEST_F(TruthTest, TheNonceOfAClaimIsFoundByDrawingAgain) {
+TEST_F(TruthTest, RecoversTheNonceOfAClaim) {
   const std::string first = Claim("History");
   const std::string second = Claim("History");
   EXPECT_NE(first, second);
@@ -115,14 +115,14 @@ TEST_F(TruthTest, TheNonceOfAClaimIsFoundByDrawingAgain) {
   EXPECT_EQ(Claim("History"), first);
 }
 
-TEST_F(TruthTest, AClaimLaidDownByHandTakesTheSmallestFreeNonce) {
+TEST_F(TruthTest, HandWrittenClaimGetsTheSmallestFreeNonce) {
   claim()->set_id("laid-down-by-hand");
   claim()->set_type("Resolve");
   Save();
   EXPECT_EQ(Of("laid-down-by-hand").nonce, 0u);
 }
 
-TEST_F(TruthTest, JobsStoredUnderItsNamesAreCreatedUpToMore) {
+TEST_F(TruthTest, CreatedJobCountSaturates) {
   const std::string id = Claim("Apply");
   AddJob("unrelated");
   EXPECT_EQ(Of(id).created, Count::kNone);
@@ -130,7 +130,7 @@ TEST_F(TruthTest, JobsStoredUnderItsNamesAreCreatedUpToMore) {
   EXPECT_EQ(Of(id).created, Count::kOne);
   EXPECT_EQ(Of(id).job_uids, std::vector<std::string>{job.metadata().uid()});
   store_.Delete<api::Job>("job-1");
-  EXPECT_EQ(Of(id).created, Count::kOne);  // Once created is created.
+  EXPECT_EQ(Of(id).created, Count::kOne);  // The count never decreases.
   AddJob();
   EXPECT_EQ(Of(id).created, Count::kMore);
   store_.Delete<api::Job>("job-1");
@@ -225,7 +225,7 @@ TEST_F(TruthTest, ARestoredRecordOpensTheAccountAgain) {
   EXPECT_TRUE(Of(id).open);
 }
 
-TEST_F(TruthTest, WithTheResourceGoesWhatItOwed) {
+TEST_F(TruthTest, DeletingTheResourceSettlesItsAccounts) {
   const std::string id = Claim("Apply");
   store_.Delete<api::PtahMigration>("m");
   EXPECT_FALSE(Of(id).open);
@@ -264,7 +264,7 @@ TEST_F(TruthTest, AChildRunsAtMostUntilItsDeadlineAndItsShareOfTheGrace) {
   const int64_t deadline_ms = store_.world.now_ms + kWindowMs;
   const api::Job job = AddJob();
   AddRun(id, job, RunState::kRunning);
-  // Whatever became of its Job.
+  // Even after its Job is deleted.
   store_.Delete<api::Job>("job-1");
   EXPECT_TRUE(Can(id));
   EXPECT_EQ(ExecutionHorizonMs(Of(id)), deadline_ms + 20'000);
@@ -291,7 +291,7 @@ TEST_F(TruthTest, AJobWhosePodEndedStartsNoOther) {
   EXPECT_FALSE(Can(id));
 }
 
-TEST_F(TruthTest, APodThatWaitsForItsContainersMayStartWhateverBecameOfItsJob) {
+TEST_F(TruthTest, PendingPodCanStartWithoutItsJob) {
   const std::string id = Claim("Apply");
   api::Job job = AddJob();
   job.mutable_status()->set_active(1);
@@ -350,7 +350,7 @@ TEST_F(TruthTest, AnOperationWhoseHolderALeaseNamesIsRemembered) {
   EXPECT_FALSE(IsKnown(id));
 }
 
-TEST_F(TruthTest, ARealmThatMovesUnderAJobIsNoted) {
+TEST_F(TruthTest, RecordsLeaseLossAfterJobCreation) {
   const std::string id = Claim("Apply");
   api::Lease lease = Named<api::Lease>("l");
   lease.mutable_spec()->set_holder_identity(Of(id).holder);
@@ -368,7 +368,7 @@ TEST_F(TruthTest, ARealmThatMovesUnderAJobIsNoted) {
   EXPECT_TRUE(Of(id).realm_moved);
 }
 
-TEST_F(TruthTest, AnOperationThatAnApprovalWasSpentOnKeepsItsNameAndNothingElse) {
+TEST_F(TruthTest, OperationThatSpentAnApprovalRetainsOnlyItsIdentity) {
   const api::PtahMigrationApproval approval = store_.Create(Named<api::PtahMigrationApproval>("a"));
   const std::string id = Claim("Apply", approval.metadata().uid());
   AddJob();
@@ -386,7 +386,7 @@ TEST_F(TruthTest, AnOperationThatAnApprovalWasSpentOnKeepsItsNameAndNothingElse)
   EXPECT_TRUE(store_.world.truth.approvals.empty());
 }
 
-TEST_F(TruthTest, AJobIsAsItWasMadeUntilSomebodyChangesIt) {
+TEST_F(TruthTest, JobHashChangesOnlyOnExternalEdits) {
   const std::string id = Claim("Apply");
   api::Job job = AddJob();
   ASSERT_EQ(Of(id).job_orders, std::vector<base::Hash128>{OrderOf(job)});
@@ -395,7 +395,7 @@ TEST_F(TruthTest, AJobIsAsItWasMadeUntilSomebodyChangesIt) {
     change(changed);
     return OrderOf(changed);
   };
-  // What its controller and its cleanup write.
+  // Status and TTL changes do not count.
   EXPECT_EQ(order([](api::Job& one) {
               one.mutable_status()->set_active(1);
               one.mutable_spec()->set_ttl_seconds_after_finished(300);
@@ -412,7 +412,7 @@ TEST_F(TruthTest, AJobIsAsItWasMadeUntilSomebodyChangesIt) {
       OrderOf(job));
 }
 
-TEST_F(TruthTest, APlanIsForWhatTheSpecAskedWhenItsStatusBeganToNameIt) {
+TEST_F(TruthTest, RecordsTheSpecWhenAPlanIsFirstReferenced) {
   migration_.mutable_status()->mutable_plan()->set_uid("first");
   Save();
   const base::Hash128 desired_spec = DesiredSpecOf(migration_.spec());
@@ -430,7 +430,7 @@ TEST_F(TruthTest, APlanIsForWhatTheSpecAskedWhenItsStatusBeganToNameIt) {
   EXPECT_TRUE(store_.world.truth.planned.empty());
 }
 
-TEST_F(TruthTest, WhoMayApplyWhenAndWhereIsNoWish) {
+TEST_F(TruthTest, DesiredSpecIgnoresSchedulingAndPodSettings) {
   api::PtahMigrationSpec spec;
   const base::Hash128 desired_spec = DesiredSpecOf(spec);
   spec.set_suspend(true);

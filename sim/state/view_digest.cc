@@ -1,9 +1,8 @@
-// The digest of what a fresh process can tell apart, and the state key.
+// The view digest and the state key.
 //
-// Each digest reads field by field in a fixed order, and never a handle. Times count by how far
-// they are from now, so that a world and the same world an hour later are one state. A struct is
-// taken apart by structured bindings wherever it can be: a field that is added later is a compile
-// error here, and not a difference between states that nobody sees.
+// Digests hash fields in a fixed order and never hash a Handle. Times are relative to the current
+// time, so shifting a World in time preserves its key. Structured bindings make a new struct member
+// a compile error here, so that it cannot be omitted by accident.
 
 #include <string>
 #include <vector>
@@ -18,8 +17,8 @@ namespace {
 
 namespace api = lifecycle::api;
 
-// Of several approvals or acknowledgments the oldest wins, so their order counts although their
-// times do not.
+// The oldest approval or acknowledgment wins, so creation order matters even though creation times
+// do not.
 void AbsorbCreationOrder(const std::vector<Entry>& objects, base::Hasher& hasher) {
   for (const Entry& entry : objects) {
     const StoredObject& object = *entry.object;
@@ -41,7 +40,7 @@ void AbsorbObjects(const std::vector<Entry>& objects, base::Hasher& hasher) {
   AbsorbCreationOrder(objects, hasher);
 }
 
-// The same, the number of an attempt that has not begun yet apart.
+// Hashes the objects, ignoring the attempt number of a retry that has not started.
 void AbsorbStore(const World& world, const DigestOptions& options, base::Hasher& hasher) {
   hasher.Int(world.objects.size());
   for (const Entry& entry : world.objects) {
@@ -68,7 +67,7 @@ void AbsorbLogs(const World& world, base::Hasher& hasher) {
         static_cast<void>(faulted);
         base::Hasher hasher;
         hasher.Text(pod_uid).Bool(lost).Bool(unreadable);
-        // Nobody can tell what a log holds that cannot be read.
+        // The content of an unreadable log is not observable.
         if (!unreadable) hasher.Bool(text != nullptr).Hash(content);
         return hasher.Finish();
       },
@@ -103,7 +102,7 @@ base::Hash128 EntriesDigest(const std::vector<Entry>& entries, int64_t now_ms,
 }
 
 base::Hash128 StateKey(const World& world, const DigestOptions& options) {
-  // One more member has to be told to one of the three digests. The last two of these mean nothing
+  // Add any new member to one of the three digests. removed_version and acting_user are unset
   // between steps.
   [[maybe_unused]] const auto& [now_ms, objects, logs, removed_version] =
       static_cast<const Cluster&>(world);

@@ -1,4 +1,4 @@
-// Which change of the store wakes which resource, and with that, passes.
+// Maps changes in the store to the resources that must be reconciled.
 
 #include <google/protobuf/map.h>
 
@@ -27,7 +27,7 @@ bool SameMap(const google::protobuf::Map<std::string, std::string>& a,
   return true;
 }
 
-// Whether a change of a resource itself passes its watch's filter: a status write never does.
+// The event predicate for the resource itself. It filters out status writes.
 bool PassesFilter(Handle before, Handle after) {
   if (before == nullptr || after == nullptr) return true;
   const api::ObjectMeta& was = api::MetaOf(*before->message);
@@ -48,7 +48,7 @@ bool IsControlledBy(const StoredObject& object, const api::Key& resource) {
   return false;
 }
 
-// What of a stored resource the watches look at.
+// The watched objects that a resource refers to.
 struct Interests {
   std::string policy;  // Its verification policy's ConfigMap.
   std::string realm;   // The PtahRealm it names.
@@ -127,7 +127,7 @@ void WakeWatchers(World& world, Handle before, Handle after) {
 
 bool IsDue(const World& world, const Process& process, const Work& work) {
   if (!process.running) return false;
-  if (work.paused != nullptr) return true;  // Whoever stands in the middle of a pass goes on.
+  if (work.paused != nullptr) return true;  // A paused pass can always resume.
   switch (work.due.when) {
     case Due::When::kNever:
     case Due::When::kParked:

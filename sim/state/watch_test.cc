@@ -33,7 +33,7 @@ class WatchTest : public testing::Test {
       work.due = Due{.when = Due::When::kNever};
     }
   }
-  // Who was woken since the last time: "s", "m", "sm" or "".
+  // Returns the resources enqueued since the last call: "s", "m", "sm" or "".
   std::string Woken() {
     std::string woken;
     for (const Work& work : store_.world.processes[0].work) {
@@ -48,7 +48,7 @@ class WatchTest : public testing::Test {
   api::PtahMigration migration_;
 };
 
-TEST_F(WatchTest, AStatusWriteWakesNobody) {
+TEST_F(WatchTest, StatusWriteTriggersNoPass) {
   schema_.mutable_status()->set_phase("Pending");
   store_.PatchStatus(schema_);
   migration_.mutable_status()->set_phase("Pending");
@@ -92,11 +92,11 @@ TEST_F(WatchTest, OwnedJobsWakeTheirOwner) {
   EXPECT_EQ(Woken(), "s");
   store_.Delete<api::Job>("j");
   EXPECT_EQ(Woken(), "s");
-  store_.Create(Named<api::Job>("nobodys"));
+  store_.Create(Named<api::Job>("unowned"));
   EXPECT_EQ(Woken(), "");
 }
 
-TEST_F(WatchTest, ApprovalsAndAcknowledgmentsWakeWhomTheyName) {
+TEST_F(WatchTest, DecisionsWakeTheirResource) {
   api::PtahSchemaApproval approval = Named<api::PtahSchemaApproval>("a");
   approval.mutable_spec()->mutable_schema_ref()->set_name("s");
   store_.Create(approval);
@@ -115,7 +115,7 @@ TEST_F(WatchTest, ApprovalsAndAcknowledgmentsWakeWhomTheyName) {
   EXPECT_EQ(Woken(), "");
 }
 
-TEST_F(WatchTest, ThePolicyAndTheRealmWakeTheirs) {
+TEST_F(WatchTest, PolicyAndRealmWakeTheirResources) {
   store_.Create(Named<api::ConfigMap>("policy"));
   EXPECT_EQ(Woken(), "s");
   store_.Create(Named<api::ConfigMap>("unrelated"));
@@ -126,7 +126,7 @@ TEST_F(WatchTest, ThePolicyAndTheRealmWakeTheirs) {
   EXPECT_EQ(Woken(), "m");
 }
 
-TEST_F(WatchTest, LeasesPodsPlansAndWhatShapesPodsWakeNobody) {
+TEST_F(WatchTest, UnwatchedKindsTriggerNoPass) {
   store_.Create(Named<api::ServiceAccount>(api::kDefaultServiceAccount));
   store_.Create(Named<api::RuntimeClass>("sandboxed"));
   store_.Create(Named<api::Lease>("l"));

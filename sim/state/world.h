@@ -1,8 +1,8 @@
-// A World is a value: what is stored, what processes remember, what really happened.
+// World is the complete state of a simulation, as a value that is cheap to copy.
 //
-// It has three parts with a digest each: the view (objects, logs, time), the memory (per process)
-// and the truth. The state key is all three; the view digest groups states that a fresh process
-// cannot tell apart. Copying a World is cheap: stored objects are shared handles.
+// It has three parts, each with a digest: the view (objects, logs and time), the memory of the
+// manager processes, and the ground truth. The model checker identifies a state by all three.
+// States with equal views look the same to a restarted manager.
 //
 // See: docs/internals/design.md#a-world.
 
@@ -28,74 +28,76 @@
 
 namespace sim {
 
-// A write that was sent and not answered yet, or whose sender is gone.
+// A write that has been sent but is not yet stored or dropped.
 struct InFlight {
   lifecycle::api::Request request;
-  bool admitted = false;     // Judged by admission already; only storage is left.
-  bool sender_gone = false;  // Nobody waits for the answer.
+  bool admitted = false;     // It has already passed admission.
+  bool sender_gone = false;  // The sender no longer waits for the response.
 };
 
-// What the executor of one Pod is doing: the truth behind the Pod's status.
+// The actual state of a Pod's process, which may differ from the Pod's status.
 enum class RunState : uint8_t {
-  kWaiting,  // Scheduled, nothing started.
-  kRunning,  // The child may send SQL.
+  kWaiting,  // The container has started but has done no work.
+  kRunning,  // The process may send SQL.
   kEnded,    // The container terminated.
 };
 
+// The process in one Pod's executor container. Times are World::now_ms values.
 struct PodRun {
   std::string pod_name;
   std::string pod_uid;
   std::string job_uid;
   std::string namespace_;
   std::string operation_id;
-  // The Pod as it was when its containers started: what the executor was told and mounted. A run
-  // can outlive the stored Pod, on a node that nobody reaches.
+  // A snapshot of the Pod at container start. On an unreachable node, a run can outlive the Pod
+  // object.
   Handle pod = nullptr;
-  int32_t database = -1;   // Of the truth: the one its URL opened when it started. -1: none.
-  int64_t lost_at_ms = 0;  // Since when its node is out of reach; 0 while it is reachable.
-  bool mislaid = false;    // Its kubelet lost track of it, and calls it terminated.
+  int32_t database = -1;   // Index into Truth::databases, or -1.
+  int64_t lost_at_ms = 0;  // The time its node became unreachable, or 0.
+  bool mislaid = false;    // The kubelet wrongly reported it as terminated.
   RunState state = RunState::kWaiting;
-  int32_t file = 0;  // Where it is: the next file and statement.
+  int32_t file = 0;  // Indexes of the next file and statement.
   int32_t statement = 0;
-  int64_t started_ms = 0;  // Shown only.
+  int64_t started_ms = 0;  // For display only.
 };
 
-// How long a cluster waits for a lost node before it gives up the Pods on it.
+// The time after which the control plane fails the Pods of an unreachable node.
 inline constexpr int64_t kNodeForgottenAfterMs = 300'000;
-// When it does so for the Pod of this run.
+// Returns the time at which that happens to `run`. Requires `run.lost_at_ms != 0`.
 inline int64_t NodeForgottenAtMs(const PodRun& run) {
   return run.lost_at_ms + kNodeForgottenAfterMs;
 }
 
-// When a resource's next pass is due. Watches coalesce and arrive at once.
+// The time of a resource's next pass (Reconcile call). Watch events are coalesced and delivered
+// immediately.
 struct Due {
   enum class When : uint8_t {
-    kNever,  // Only a watch wakes it.
+    kNever,  // Only a watch event triggers a pass.
     kNow,
     kAt,      // At `at_ms`.
-    kParked,  // A poll that left everything as it was: due as soon as something happens or the
-              // clock moves, since it would find the same until then.
+    kParked,  // The last poll changed nothing. Due again when the store or the time changes.
   };
   When when = When::kNow;
   int64_t at_ms = 0;     // kAt only.
-  base::Hash128 seen{};  // kParked only: what was stored when the poll ended, times apart.
+  base::Hash128 seen{};  // kParked only: ContentDigest() at the end of the poll.
   friend bool operator==(const Due&, const Due&) = default;
 };
 
-// A pass that stands between two calls of the door: the answers it has had so far. Running the code
-// again on them brings it to the same call.
+// A pass that is paused between two Env calls. It is resumed by running it again with the recorded
+// responses.
 struct PausedPass {
   std::vector<lifecycle::api::Response> responses;
-  std::vector<std::string> tokens;  // Tokens it drew that nothing stored holds yet.
+  std::vector<std::string> tokens;  // Random tokens that it has drawn but not stored.
 };
 
+// A resource in a manager's work queue.
 struct Work {
   lifecycle::api::Key resource;
   Due due;
   std::shared_ptr<const PausedPass> paused;
 };
 
-// One manager process: one worker a family, so at most one paused pass a family.
+// A manager process. It has one worker, and so at most one paused pass, per family.
 struct Process {
   std::string name;
   bool running = true;
@@ -103,83 +105,83 @@ struct Process {
   Cow<lifecycle::api::Memory> memory;
   int64_t started_ms = 0;      // World time at which its monotonic clock read 0.
   int64_t wall_offset_ms = 0;  // Its wall clock minus the world's time.
-  std::vector<Work> work;      // By resource key.
-  // What its informers show while they lag behind: what they watch, as it stood then, in the order
-  // of the store. Null while they are up to date, as those of a process that just started are.
+  std::vector<Work> work;      // The work queue, sorted by resource key.
+  // The stale contents of its informer caches, in key order. Null while they are current.
   std::shared_ptr<const std::vector<Entry>> cache;
 };
 
-// What a rival claimant of a realm does: take the Lease, change the database, give the Lease back.
+// The state of a competing claimant of a realm (sim/ptah/rival.h).
 struct Rival {
   std::string coordination_digest;
   std::string holder;
   enum class State : uint8_t { kIdle, kHolding, kRunning, kRan } state = State::kIdle;
-  int32_t rounds_left = 0;  // How often it may still take the realm.
-  // When the foreign record it watches will have stood unchanged for its whole duration; 0 while
-  // there is nothing to watch for (sim/ptah/rival.h).
+  int32_t rounds_left = 0;  // Remaining Lease acquisitions.
+  // The expiry time of the Lease that it is waiting for, or 0.
   int64_t lapse_at_ms = 0;
 };
 
-// What there is beside the store.
+// All simulation state outside the API server.
 struct Environment {
   std::vector<InFlight> in_flight;
-  std::vector<Cow<PodRun>> runs;  // Ordered by Pod UID. Truth.
+  std::vector<Cow<PodRun>> runs;  // Sorted by Pod UID. Part of the ground truth.
   std::vector<Process> processes;
   std::vector<Rival> rivals;
-  ActBudget person;  // Acts a person may still do, by name ("approve", ...).
+  ActBudget person;  // The remaining user actions.
   Truth truth;
-  // Within a step: who acts, where that is not kPersonUser. Empty between steps.
+  // The user who replaces kPersonUser during the current step. Empty between steps.
   std::string acting_user{};
 };
 
 struct World : Cluster, Environment {};
 
 struct DigestOptions {
-  // Absolute times and unrenumbered versions (--exact): for comparison on small scenarios.
+  // Disables state reduction (--exact): uses absolute times and original versions. For
+  // cross-checking small scenarios.
   bool exact = false;
-  // The longest time for which a process counts failures to read a log: longer is one.
+  // The age of a log read failure is clamped to this value.
   int64_t log_failure_cap_ms = lifecycle::api::Timing{}.log_loss_window_ms;
 };
 
-// What a fresh process can tell apart: objects, logs and how far every deadline is.
+// Hashes the state visible to a restarted manager: objects, logs and relative times.
 base::Hash128 ViewDigest(const World& world, const DigestOptions& options);
-// The same without any time: what a poll compares
+// Like ViewDigest, but without times. Detects whether a poll would see a change
 // (docs/internals/design.md#a-requeue-is-a-lower-bound).
 base::Hash128 ContentDigest(const World& world);
-// Memory, due times, paused passes and in-flight requests.
+// Hashes process memory, work queues, paused passes and in-flight requests.
 base::Hash128 MemoryDigest(const World& world, const DigestOptions& options);
+// Hashes the ground truth, runs, rivals and the user action budget.
 base::Hash128 TruthDigest(const World& world, const DigestOptions& options);
-// All three: the state key.
+// Combines the view, memory and truth digests. Worlds with equal keys are treated as one state.
 base::Hash128 StateKey(const World& world, const DigestOptions& options);
-// Stored objects that somebody holds: with their versions, and how far their times are.
+// Hashes a list of objects, including their versions and their times relative to `now_ms`.
 base::Hash128 EntriesDigest(const std::vector<Entry>& entries, int64_t now_ms,
                             const DigestOptions& options);
-// One request in flight.
+// Hashes one in-flight request.
 base::Hash128 RequestDigest(const InFlight& one, int64_t now_ms, const DigestOptions& options);
 
-// Whether a child of the operation can send SQL now, or something stored or flying may still start
-// one before its deadline (docs/gate/properties.md#verdicts, canRun).
+// Returns true if the operation can send SQL now, or if a Job, Pod or in-flight create could still
+// start it before its deadline (canRun in docs/gate/properties.md#verdicts).
 bool CanRun(const World& world, const OperationTruth& operation);
 
-// Ends a step: forgets summaries of settled operations that nothing mentions, renumbers versions
-// (by rank where somebody holds one, else 1; not when `exact`), drops logs of Pods that are gone,
-// notes for every waiting poll whether something happened since. Idempotent.
+// Canonicalizes the World. Must be called after every step, and is idempotent. Drops unreferenced
+// ground truth and the logs of deleted Pods, renumbers resourceVersions by rank unless
+// `options.exact`, and wakes parked polls if the store changed.
 void EndStep(World& world, const DigestOptions& options);
 
-// Returns the largest version of the object that anybody but the store holds or that was removed in
-// this step, 0 for none: a new object of the same name needs a larger one.
+// Returns the largest version of the object that a client holds or that was removed in this step,
+// or 0. A recreated object needs a higher version.
 lifecycle::api::Version LargestHeldVersion(const World& world, const lifecycle::api::Key& key);
 
-// Wakes the resources that a change of `key` wakes by their watches
-// (docs/lifecycle/objects.md#what-starts-a-pass). `before` or `after` is null for a create or a
+// Enqueues the resources whose watches match the change
+// (docs/lifecycle/objects.md#what-starts-a-pass). `before` is null for a create, and `after` for a
 // removal.
 void WakeWatchers(World& world, Handle before, Handle after);
 
-// Lets every poll that found nothing new look again: what it would find may differ although nothing
-// that is stored has changed.
+// Makes every parked poll due. Call after a change outside the store that could affect a poll's
+// result.
 void WakeParked(World& world);
 
-// Whether the pass of `work` is due now; one that was left standing always is.
+// Returns true if the process is running and `work` is due or has a paused pass.
 bool IsDue(const World& world, const Process& process, const Work& work);
 
 }  // namespace sim

@@ -1,4 +1,4 @@
-// What a step pays for: copying a world, its key, a write that was made before, the end of a step.
+// Benchmarks of per-step costs: copying and hashing a World, memoized writes, and EndStep.
 
 #include <benchmark/benchmark.h>
 
@@ -144,7 +144,7 @@ void RepeatedCreate(benchmark::State& state) {
 }
 BENCHMARK(RepeatedCreate);
 
-// An object nobody has seen before.
+// Measures an interner miss.
 void InternANewObject(benchmark::State& state) {
   const auto store = MidApply();
   const api::PtahSchema& schema = *store->Get<api::PtahSchema>("a");

@@ -1,5 +1,5 @@
-// What an API server has to know of a World, and what a World hears of its store: the truth is
-// kept, watches wake managers, and the operator's own kinds are held to their definitions.
+// Connects the API server to a World. The hooks update the ground truth, deliver watch events and
+// validate the operator's custom resources.
 //
 // See: docs/internals/api-server.md, docs/lifecycle/objects.md#what-starts-a-pass.
 
@@ -10,7 +10,7 @@
 
 namespace sim {
 
-// The hooks of a server whose every Cluster is a World.
+// Returns the shared hooks. Every Cluster passed to a server that uses them must be a World.
 const StoreHooks& WorldHooks();
 
 }  // namespace sim

@@ -1,4 +1,4 @@
-// The three digests: what each of them is of, and what ends a step.
+// Tests of the three digests and of EndStep.
 
 #include "sim/state/world.h"
 
@@ -25,7 +25,7 @@ namespace api = lifecycle::api;
 
 constexpr DigestOptions kExact{.exact = true};
 
-// A world with something of everything in it.
+// Returns a World in which every part is populated.
 std::unique_ptr<TestStore> FullStore() {
   auto store = std::make_unique<TestStore>();
   World& world = store->world;
@@ -38,7 +38,7 @@ std::unique_ptr<TestStore> FullStore() {
   world.processes.push_back(Manager());
   world.processes[0].work.push_back(WorkOn(api::KeyOf(schema)));
   api::LeaseObservation& seen = world.processes[0].memory.Edit().leases["lease"];
-  seen.holder = "somebody";
+  seen.holder = "another";
   seen.duration_seconds = 10;
   seen.first_seen_ms = world.now_ms;
   seen.version = 1;
@@ -57,7 +57,7 @@ std::unique_ptr<TestStore> FullStore() {
   return store;
 }
 
-// Which digests a change moves: some of "v", "m", "t".
+// Returns the digests that `change` affects: "v" (view), "m" (memory), "t" (truth).
 std::string Moved(const std::function<void(TestStore&)>& change,
                   const DigestOptions& options = {}) {
   const auto store = FullStore();
@@ -107,7 +107,7 @@ TEST(WorldTest, ACopyIsAValue) {
   EXPECT_NE(StateKey(store->world, {}), before);
 }
 
-// ---- What moves which digest ----
+// ---- Digest contents ----
 
 TEST(DigestTest, ObjectsAndLogsAreTheView) {
   EXPECT_EQ(Moved([](TestStore&) {}), "");
@@ -122,12 +122,12 @@ TEST(DigestTest, ObjectsAndLogsAreTheView) {
             "v");
 }
 
-TEST(DigestTest, VersionsAreMemorysBecauseOnlyAHolderCanTellThemApart) {
+TEST(DigestTest, VersionsAreInTheMemoryDigest) {
   EXPECT_EQ(Moved([](TestStore& store) { store.world.objects[0].version = 2; }), "m");
   EXPECT_EQ(Moved([](TestStore& store) { SeenBy(store).version = 2; }), "m");
 }
 
-TEST(DigestTest, WhatAProcessRemembersAndOwesIsMemory) {
+TEST(DigestTest, ProcessStateIsInTheMemoryDigest) {
   EXPECT_EQ(Moved([](TestStore& store) { SeenBy(store).holder = "x"; }), "m");
   EXPECT_EQ(Moved([](TestStore& store) { SeenBy(store).duration_seconds = 7; }), "m");
   EXPECT_EQ(Moved([](TestStore& store) {
@@ -154,7 +154,7 @@ TEST(DigestTest, WhatAProcessRemembersAndOwesIsMemory) {
             "m");
 }
 
-TEST(DigestTest, WhatReallyHappenedIsTruth) {
+TEST(DigestTest, GroundTruthIsInTheTruthDigest) {
   const auto of_operation = [](const std::function<void(OperationTruth&)>& change) {
     return Moved([&](TestStore& store) { change(store.world.truth.operations.Edit("operation")); });
   };
@@ -178,7 +178,7 @@ TEST(DigestTest, WhatReallyHappenedIsTruth) {
   EXPECT_EQ(Moved([](TestStore& store) { store.world.person.Edit(Act::kApprove) = 0; }), "t");
 }
 
-TEST(DigestTest, WhatIsOnlyShownIsInNone) {
+TEST(DigestTest, DisplayOnlyFieldsAreInNoDigest) {
   EXPECT_EQ(Moved([](TestStore& store) { store.world.runs[0].Edit().started_ms = 5; }), "");
   EXPECT_EQ(Moved([](TestStore& store) { SeenBy(store).renew_time_ms = 5; }), "");
   EXPECT_EQ(Moved([](TestStore& store) { SeenBy(store).transitions = 1; }), "");
@@ -238,7 +238,7 @@ TEST(DigestTest, AWorldIsTheSameAnHourLater) {
   EXPECT_NE(StateKey(store->world, kExact), StateKey(later, kExact));
 }
 
-TEST(DigestTest, TimePassingMovesWhatIsStillAheadAndNothingElse) {
+TEST(DigestTest, TimeMattersOnlyUntilTheLastDeadline) {
   const auto advance = [](int64_t by_ms) {
     return [by_ms](TestStore& store) { store.world.now_ms += by_ms; };
   };
@@ -251,7 +251,7 @@ TEST(DigestTest, TimePassingMovesWhatIsStillAheadAndNothingElse) {
   EXPECT_EQ(StateKey(store->world, {}), late);
 }
 
-// Who saw no end of a run takes it for over when its whole grace is, and its Job a little later.
+// Without an observed exit, the controller waits for the grace period and then for the Job.
 TEST(DigestTest, ARunPastItsDeadlineCountsUntilItsGraceIsOver) {
   const auto store = FullStore();
   OperationTruth& operation = store->world.truth.operations.Edit("operation");
@@ -277,7 +277,7 @@ TEST(DigestTest, ContentIsWithoutAnyTime) {
   EXPECT_NE(ContentDigest(store->world), before);
 }
 
-TEST(DigestTest, ADueTimeCountsByHowFarItIs) {
+TEST(DigestTest, DueTimesAreRelative) {
   const auto due_in = [](Due::When when, int64_t by_ms) {
     return [=](TestStore& store) {
       WorkOf(store).due = Due{.when = when, .at_ms = store.world.now_ms + by_ms};
@@ -297,7 +297,7 @@ TEST(DigestTest, ADueTimeCountsByHowFarItIs) {
 
 // ---- The end of a step ----
 
-TEST(EndStepTest, VersionsNobodyHoldsBecomeOne) {
+TEST(EndStepTest, UnheldVersionsBecomeOne) {
   TestStore store;
   api::PtahSchema schema = store.Create(Named<api::PtahSchema>("a"));
   schema.mutable_spec()->set_suspend(true);
@@ -339,7 +339,7 @@ TEST(EndStepTest, HeldVersionsAreNumberedByRankAndStayDistinct) {
   EXPECT_EQ(store.world.processes[0].memory->leases.at("l").version, 1);
 }
 
-TEST(EndStepTest, PreconditionsInFlightAndAnswersOfPausedPassesAreRenumberedToo) {
+TEST(EndStepTest, RenumbersInFlightRequestsAndPausedPasses) {
   TestStore store;
   api::PtahSchema schema = store.Create(Named<api::PtahSchema>("a"));
   const auto change = [&](int value) {
@@ -360,10 +360,10 @@ TEST(EndStepTest, PreconditionsInFlightAndAnswersOfPausedPassesAreRenumberedToo)
   EXPECT_EQ(store.world.in_flight[0].request.version, 1);
   EXPECT_EQ(store.world.processes[0].work[0].paused->responses[0].stored.version, 2);
   EXPECT_EQ(store.VersionOf<api::PtahSchema>("a"), 3);
-  EXPECT_EQ(pass->responses[0].stored.version, 4);  // Whoever shares it keeps what it had.
+  EXPECT_EQ(pass->responses[0].stored.version, 4);  // The shared original is unchanged.
 }
 
-TEST(EndStepTest, AnObjectMadeAgainLaterHasAVersionNobodyHolds) {
+TEST(EndStepTest, RecreatedObjectGetsAnUnheldVersion) {
   TestStore store;
   const api::PtahSchema schema = store.Create(Named<api::PtahSchema>("a"));
   store.world.in_flight.push_back({.request = store.UpdateRequest(schema)});
@@ -382,7 +382,7 @@ TEST(EndStepTest, LogsOfPodsThatAreGoneAreDropped) {
   EXPECT_TRUE(store->world.logs.empty());
 }
 
-// A store with a schema whose reading is tried for the so-manieth time, under this Job name.
+// Returns a store with a schema whose read-only claim has this attempt number and Job name.
 std::unique_ptr<TestStore> StoreAtAttempt(int64_t attempt, const std::string& job_name) {
   auto store = std::make_unique<TestStore>();
   api::PtahSchema schema = store->Create(Named<api::PtahSchema>("a"));
@@ -398,7 +398,7 @@ std::unique_ptr<TestStore> StoreAtAttempt(int64_t attempt, const std::string& jo
   return store;
 }
 
-TEST(EndStepTest, LaterAttemptsAreOneStateWhileNobodyKnowsTheirNames) {
+TEST(EndStepTest, UnstartedRetriesAreOneState) {
   const auto key = [](int64_t attempt, const std::string& name, bool has_job = false) {
     const auto store = StoreAtAttempt(attempt, name);
     if (has_job) store->Create(Named<api::Job>(name));
@@ -411,7 +411,7 @@ TEST(EndStepTest, LaterAttemptsAreOneStateWhileNobodyKnowsTheirNames) {
   EXPECT_NE(key(2, "ptah-verify-x", true), key(3, "ptah-verify-y", true));
 }
 
-TEST(EndStepTest, AFinishedJobGoesWithItsPodsOnceNothingNamesIt) {
+TEST(EndStepTest, RemovesUnreferencedFinishedJobsAndPods) {
   const auto store = StoreAtAttempt(1, "ptah-verify-x");
   store->Create(Named<api::ServiceAccount>(api::kDefaultServiceAccount));
   api::Job job = store->Create(Named<api::Job>("ptah-verify-x"));
@@ -449,14 +449,14 @@ TEST(EndStepTest, AParkedPollIsDueOnceSomethingHappens) {
   schema = store->PatchStatus(schema);
   EndStep(store->world, {});
   EXPECT_EQ(due, Due{.when = Due::When::kNow});
-  // And back again: that it is as before does not undo that something happened.
+  // Reverting the change does not park the poll again.
   schema.mutable_status()->clear_phase();
   store->PatchStatus(schema);
   EndStep(store->world, {});
   EXPECT_EQ(due.when, Due::When::kNow);
 }
 
-TEST(EndStepTest, WhichRequestWasSentFirstCountsForNobody) {
+TEST(EndStepTest, InFlightOrderDoesNotMatter) {
   const auto key = [](const std::string& first, const std::string& second) {
     TestStore store;
     store.world.in_flight.push_back({.request = TestStore::CreateRequest(Named<api::Job>(first))});
@@ -476,7 +476,7 @@ TEST(EndStepTest, IsIdempotent) {
 
 // ---- Paths ----
 
-// One of several small writes; `value` says what it leaves.
+// A write that sets one object to `value`.
 struct Change {
   int object = 0;  // Each writes one object of its own.
   int value = 0;
@@ -503,7 +503,7 @@ rc::Gen<Change> AnyChange() {
                                 rc::gen::set(&Change::value, rc::gen::inRange(0, 3)));
 }
 
-// What the changes leave, by the path that says nothing of how they came about.
+// Writes the final result of `changes` without the intermediate states.
 void DoDirectly(TestStore& store, const std::vector<Change>& changes) {
   for (int object = 2; object >= 0; --object) {
     int value = 0;

@@ -162,7 +162,7 @@ void ActorWorld::Take(const StepPattern& pattern) {
 
 void ActorWorld::Take(const WorldStep& step) {
   actors.Take(world, step);
-  // What has ended is looked at: else finished Jobs that no claim names would be gone.
+  // Exact mode preserves unreferenced finished Jobs, which tests inspect.
   EndStep(world, {.exact = true});
 }
 

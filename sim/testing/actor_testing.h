@@ -1,4 +1,5 @@
-// A small world for tests of the actors: Jobs as an operator would build them, without an operator.
+// A test fixture for the simulated components: a World with one database and hand-built Jobs,
+// without a controller.
 
 #ifndef SIM_TESTING_ACTOR_TESTING_H_
 #define SIM_TESTING_ACTOR_TESTING_H_
@@ -21,15 +22,15 @@ namespace sim {
 
 inline constexpr int64_t kTestStartMs = 1'000'000;
 
-// What a test's Job is told. The defaults are those of a migration's Apply.
+// The settings of a test Job. The defaults describe a migration Apply.
 struct TestJob {
   std::string name = "apply";
   std::string operation = "migration-apply";
   std::string operation_id =
       "sha256:0000000000000000000000000000000000000000000000000000000000000001";
-  std::string sequence{};     // Empty: what is pending in the test's database.
-  std::string plan_digest{};  // Schema Apply.
-  std::string mounts{};       // A ConfigMap it mounts as its plan.
+  std::string sequence{};     // Expected migrations. Empty: all pending files.
+  std::string plan_digest{};  // Schema Apply only. Empty: the current plan's digest.
+  std::string mounts{};       // The ConfigMap to mount as the plan, if any.
   int64_t window_ms = 900'000;
   int64_t deadline_seconds = 960;
   int64_t grace_seconds = 30;
@@ -69,29 +70,29 @@ class ActorWorld {
  public:
   explicit ActorWorld(WorldRules rules = {});
 
-  // Replaces the database: a schema's, or a migration's.
+  // Replace the database with one for a schema or for a migration.
   void UseSchema(int32_t statements, int32_t in_force = 0);
   void UseMigration(const std::vector<TestFile>& files);
 
-  // Stores a Job, and an operation of its id in the truth.
+  // Creates a Job and adds its operation to the ground truth.
   void AddJob(const TestJob& job = {});
-  // Creates any object. Fails the test when it is refused.
+  // Creates an object. Fails the test on error.
   void Add(std::shared_ptr<google::protobuf::Message> object);
 
-  // The offered steps; the first that fits; nullopt when none does.
+  // Offer returns the enabled steps. Find returns the first that matches, or nullopt.
   std::vector<WorldStep> Offer() const { return actors.Offer(world); }
   std::optional<WorldStep> Find(const StepPattern& pattern) const;
-  // Takes the first step that fits and ends it. Fails the test when none is offered.
+  // Applies the first matching step and calls EndStep. Fails the test if none is enabled.
   void Take(const StepPattern& pattern);
   void Take(const WorldStep& step);
 
-  // The only Job and Pod, or nullptr.
+  // Return the first Job or Pod, or nullptr.
   const lifecycle::api::Job* TheJob() const;
   const lifecycle::api::Pod* ThePod() const;
-  // The log of the only Pod; empty when nothing was written.
+  // Return the first Pod's log or termination message, or an empty string.
   std::string Log() const;
   std::string TerminationMessage() const;
-  // The frame in the log, and the summary in the termination message, as a manager parses them.
+  // Parse the log's frame or the termination summary. Return nullopt if it is missing or invalid.
   std::optional<lifecycle::api::FramePayload> Frame(const TestJob& job = {}) const;
   std::optional<lifecycle::api::TerminationSummary> Summary(const TestJob& job = {}) const;
 

@@ -1,4 +1,4 @@
-// A world for tests of the store: an API server without webhooks, and short ways to write to it.
+// A test fixture with a World, an API server, and typed helpers for requests.
 
 #ifndef SIM_TESTING_WORLD_TESTING_H_
 #define SIM_TESTING_WORLD_TESTING_H_
@@ -24,7 +24,7 @@
 
 namespace sim {
 
-// Returns an object of T with a name, in namespace "ns" unless its kind has none.
+// Returns an empty T with the given name, in namespace "ns" unless T is cluster-scoped.
 template <class T>
 T Named(const std::string& name) {
   T object;
@@ -66,7 +66,7 @@ struct TestStore {
     request.sender = "tester";
     return request;
   }
-  // The changed fields are those of `subresource` in which `next` differs from what is stored.
+  // Returns a patch from the stored object to `next`, with the current resourceVersion.
   template <class T>
   lifecycle::api::Request PatchRequest(
       const T& next,
@@ -104,7 +104,7 @@ struct TestStore {
   lifecycle::api::Response Send(const lifecycle::api::Request& request) {
     return server.Write(world, request);
   }
-  // Returns the object as stored; an error aborts.
+  // These send a request and abort on error. All but Delete return the stored object.
   template <class T>
   T Create(const T& object) {
     return Result<T>(Send(CreateRequest(object)));
@@ -122,7 +122,7 @@ struct TestStore {
     Require(Send(DeleteRequest<T>(name)).status);
   }
 
-  // Returns what is stored, or nullptr.
+  // Returns the stored object, or nullptr.
   template <class T>
   const T* Get(const std::string& name) const {
     const Entry* entry = world.Find(lifecycle::api::KeyOf(Named<T>(name)));
@@ -144,11 +144,11 @@ struct TestStore {
   }
 };
 
-// Returns a manager process that has not looked at anything yet, and a resource it works on.
+// Return a newly started manager process, and a work queue entry for `resource`.
 Process Manager();
 Work WorkOn(const lifecycle::api::Key& resource);
 
-// Returns what the server said as "409 Conflict", or "OK".
+// Formats an API status as "409 Conflict" or "OK".
 std::string StatusText(const absl::Status& status);
 
 }  // namespace sim

@@ -20,7 +20,7 @@ namespace api = lifecycle::api;
 namespace {
 
 constexpr char kSecondManager[] = "manager-2";
-// Those that start another release. The first goes back to the one that scenarios start with.
+// The actions that replace the manager. The first restores the initial release.
 constexpr Act kReleases[] = {Act::kRollBack,        Act::kUpgrade,         Act::kUpgradePtah,
                              Act::kUpgradeExecutor, Act::kUpgradeProtocol, Act::kUpgradeStorage,
                              Act::kUpgradeState,    Act::kReimage,         Act::kRebuild};
@@ -34,7 +34,7 @@ bool StartsRelease(Act act) {
                      [act](Act release) { return act == release; });
 }
 
-// What the act starts: a manager of its own, which binds nothing by itself.
+// Returns the release that `act` deploys. The manager image is not part of the execution binding.
 api::Configuration ReleaseOf(Act act) {
   api::Configuration release = api::DefaultConfiguration();
   if (act == Act::kRollBack) return release;
@@ -57,7 +57,7 @@ api::Configuration ReleaseOf(Act act) {
   return release;
 }
 
-// The manager that runs, and will: the last one that was started. There is one.
+// Returns the index of the newest running manager. One must exist.
 size_t ManagerOf(const World& world) {
   size_t manager = world.processes.size() - 1;
   while (!world.processes[manager].running) --manager;
@@ -69,7 +69,7 @@ int CountRunning(const World& world) {
                                         [](const Process& process) { return process.running; }));
 }
 
-// As a process is that has just been started: it knows nothing, and looks at everything.
+// Resets the process as after a restart: empty memory, and every resource enqueued.
 void Begin(World& world, Process& process) {
   ForgetRefusals(world, process.name);
   process.memory = {};
@@ -99,7 +99,7 @@ int64_t VersionOf(const api::PtahMigrationStatus& status) {
   return status.execution_binding().controller_state_version();
 }
 
-// Whether a resource holds what no manager of this version can work on.
+// Whether any resource holds state that a manager of `version` does not support.
 bool WaitsForANewerManager(const World& world, int64_t version) {
   const auto waits = [&](const auto& status) {
     return VersionOf(status) > version || !IsKnownOperation(status.active_operation().type());
@@ -123,7 +123,7 @@ std::optional<api::Configuration> ReleaseStarted(const WorldStep& step) {
 
 void RefuseRelease(WorldStep& step) {
   std::get<UserStep>(step.action).refused = true;
-  step.label = absl::StrCat(step.label, ", which is refused");
+  step.label = absl::StrCat(step.label, " (refused at startup)");
 }
 
 std::vector<api::Configuration> Releases() {
@@ -142,7 +142,7 @@ void OfferReleases(const ActorContext&, const World& world, std::vector<WorldSte
               {.action = UserStep{Act::kInstallCrds},
                .target = {api::Kind::kPtahSchema, "", field},
                .may_be_delayed = true},
-              absl::StrCat(ActName(Act::kInstallCrds), " that know ", field));
+              absl::StrCat(ActName(Act::kInstallCrds), " with field ", field));
   }
   const int running = CountRunning(world);
   if (running == 0) return;
@@ -161,9 +161,8 @@ void OfferReleases(const ActorContext&, const World& world, std::vector<WorldSte
 }
 
 void TakeRelease(const ActorContext&, World& world, const WorldStep& step) {
-  if (step.As<UserStep>().refused) return;  // The release in force goes on.
-  // That it was done is all there is to it, and whoever was told that a field is not kept tries
-  // again.
+  if (step.As<UserStep>().refused) return;  // The current manager keeps running.
+  // Using up the budget entry ends the pruning. Passes that saw a pruned field then retry.
   if (step.Is(Act::kInstallCrds)) return WakeParked(world);
   if (step.Is(Act::kRetire)) {
     Process& first = world.processes.front();

@@ -1,14 +1,10 @@
-// What an administrator does to the manager: another release, another image of the same release, a
-// roll-back, or a second process beside the first.
+// Administrator actions on the manager: upgrades, rollbacks, overlapping replicas and CRD
+// installation (sim/state/old_crd.h).
 //
-// A release that changes a component of the execution binding rotates it; one that changes only the
-// manager's own identity must adopt what runs; one that also builds another Job must not. One that
-// predates stored state is refused, and the release in force goes on. A manager that is replaced is
-// stopped and started again: its memory is gone. Two of them can live at once for a while, since a
-// leader may not have noticed that it lost.
-//
-// The definitions of the operator's kinds are installed by hand, and may be older than the manager
-// (sim/state/old_crd.h).
+// A release that changes the execution binding causes a rotation. One that changes only the manager
+// image must adopt running Jobs, unless it builds different Jobs. A release older than the stored
+// state refuses to start. Replacing a manager clears its memory. Two managers can run at once,
+// because a leader may not notice that it has lost the election.
 //
 // See: refuse-newer-state, old-epoch-authorizes-nothing, newer-state-is-untouched,
 // manager-identity-binds-nothing, changed-job-is-no-second-executor,
@@ -28,18 +24,19 @@
 
 namespace sim {
 
-// What starts with this step; nullopt when no release does. Whether it may is for its own scan of
-// the stored state to say (refuse-newer-state), which is asked by whoever knows the lifecycle.
+// Returns the configuration of the release that replaces the manager in `step`, or nullopt. The
+// caller must run that release's startup check (refuse-newer-state) and call RefuseRelease if it
+// fails.
 std::optional<lifecycle::api::Configuration> ReleaseStarted(const WorldStep& step);
-// Makes of the offered step one in which the release is refused: the act is spent, and the release
-// in force goes on.
+// Marks a release step as refused. Taking it then uses up the action and leaves the current manager
+// running.
 void RefuseRelease(WorldStep& step);
 
-// Every release a manager may run, each with a manager image of its own. The first is the one that
-// scenarios start with.
+// Returns all simulated releases, each with a distinct manager image. Scenarios start with the
+// first.
 std::vector<lifecycle::api::Configuration> Releases();
 
-// Offers and takes kPerson of these acts.
+// List and apply the actions of ActGroup::kRelease.
 void OfferReleases(const ActorContext& context, const World& world, std::vector<WorldStep>& steps);
 void TakeRelease(const ActorContext& context, World& world, const WorldStep& step);
 

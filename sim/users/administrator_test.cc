@@ -17,7 +17,7 @@ void AddManager(ActorWorld& at) {
   process.name = "manager";
   process.configuration = Cow<api::Configuration>(api::DefaultConfiguration());
   process.started_ms = at.world.now_ms - 100;
-  process.memory.Edit().leases["realm"].holder = "somebody";
+  process.memory.Edit().leases["realm"].holder = "another";
   Work work;
   work.resource = {api::Kind::kPtahSchema, "test", "s"};
   work.due.when = Due::When::kNever;
@@ -31,7 +31,7 @@ bool SameBinding(const api::Configuration& a, const api::Configuration& b) {
          a.runner_protocol_version == b.runner_protocol_version;
 }
 
-TEST(AdministratorTest, UpgradesToAnotherExecutorAndTheNewProcessKnowsNothing) {
+TEST(AdministratorTest, UpgradeChangesTheExecutorAndClearsMemory) {
   ActorWorld at;
   AddManager(at);
   at.world.person.Edit(Act::kUpgrade) = 1;
@@ -96,7 +96,7 @@ TEST(AdministratorTest, RollsBackToTheFirstRelease) {
   EXPECT_EQ(*at.world.processes[0].configuration, api::DefaultConfiguration());
 }
 
-TEST(AdministratorTest, AReleaseThatIsRefusedNeverStartsAndTheOneInForceGoesOn) {
+TEST(AdministratorTest, RefusedReleaseLeavesTheManagerRunning) {
   ActorWorld at;
   AddManager(at);
   at.world.person.Edit(Act::kUpgrade) = 1;
@@ -113,10 +113,10 @@ TEST(AdministratorTest, AReleaseThatIsRefusedNeverStartsAndTheOneInForceGoesOn) 
   EXPECT_EQ(manager.memory->leases.size(), 1u) << "it was not even stopped";
   EXPECT_EQ(manager.started_ms, before.started_ms);
   EXPECT_EQ(manager.work[0].due, before.work[0].due);
-  EXPECT_FALSE(at.Find(StepKind::kPerson).has_value()) << "nobody asks a second time";
+  EXPECT_FALSE(at.Find(StepKind::kPerson).has_value()) << "the action is used up";
 }
 
-TEST(AdministratorTest, StartsASecondManagerBesideTheFirstAndStopsTheFirstLater) {
+TEST(AdministratorTest, OverlapsTwoManagersAndRetiresTheFirst) {
   ActorWorld at;
   AddManager(at);
   at.world.person.Edit(Act::kOverlap) = 1;
@@ -135,7 +135,7 @@ TEST(AdministratorTest, StartsASecondManagerBesideTheFirstAndStopsTheFirstLater)
   EXPECT_FALSE(at.Find(StepKind::kPerson).has_value());
 }
 
-TEST(AdministratorTest, EveryReleaseIsOneThatAdmissionIsToldOf) {
+TEST(AdministratorTest, ReleasesListsEveryDeployedRelease) {
   std::set<std::string> images;
   for (const api::Configuration& release : Releases()) {
     images.insert(release.controller_image);

@@ -1,6 +1,4 @@
-// What a restore from a backup does: an object comes back as it was, but for what a server sets.
-//
-// Private to the actors. It goes past admission, as the tools that do it may.
+// Simulates restoring an object from a backup, bypassing admission webhooks.
 
 #ifndef SIM_USERS_BACKUP_H_
 #define SIM_USERS_BACKUP_H_
@@ -14,14 +12,14 @@
 
 namespace sim {
 
-// Deletes the object and brings it back under another UID, and for those that had one with the
-// status it had. Returns it as stored. The key is of an Object that is stored.
+// Deletes the object and recreates it with a new UID and without its status. Returns the stored
+// object. `key` must identify an existing Object. Aborts if the create fails.
 template <class Object>
 lifecycle::api::MessagePtr RestoreWithNewUid(const ApiServer& server, World& world,
                                              const lifecycle::api::Key& key) {
   auto object = std::make_shared<Object>(world.Find(key)->object->As<Object>());
   if (object->metadata().finalizers_size() > 0) {
-    // Whoever restores does not wait for a finalizer either.
+    // A restore does not wait for finalizers.
     auto bare = std::make_shared<Object>(*object);
     bare->mutable_metadata()->clear_finalizers();
     Update(server, world, kRestoreUser, std::move(bare), lifecycle::api::Subresource::kMain);

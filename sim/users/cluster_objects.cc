@@ -34,7 +34,7 @@ void ForEachResource(const World& world, const Visit& visit) {
   });
 }
 
-// What the resources of the world name, each once.
+// Returns the ServiceAccounts and RuntimeClasses that resources refer to.
 std::set<api::Key> NamedObjects(const World& world) {
   std::set<api::Key> keys;
   ForEachResource(world, [&](const auto& resource) {
@@ -50,7 +50,7 @@ std::set<api::Key> NamedObjects(const World& world) {
   return keys;
 }
 
-// What shapes Pods without being named: it can come, and then it is there.
+// Returns the keys of objects that would affect Pods implicitly if they were created.
 std::set<api::Key> UnnamedObjects(const World& world) {
   std::set<api::Key> keys;
   ForEachResource(world, [&](const auto& resource) {

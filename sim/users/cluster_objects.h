@@ -1,10 +1,8 @@
-// What a cluster's administrator does to what shapes the operator's Pods: the service account that
-// a resource names, the class its Pods run in, the limit ranges of its namespace, and the class
-// that ranks every Pod that names none.
+// Administrator actions on objects that affect Pod admission: ServiceAccounts, RuntimeClasses,
+// LimitRanges and the default PriorityClass.
 //
-// Whoever needs one of them and finds it gone waits for it to come back; so bringing it back is
-// help, and costs nothing. What comes back is another object of the same name. The account named
-// "default" is not among them: a cluster brings it back by itself.
+// Recreating a deleted object unblocks the operator and is not a fault. The "default"
+// ServiceAccount is excluded, because Kubernetes recreates it automatically.
 //
 // See: store-the-snapshot, docs/lifecycle/objects.md#admission-snapshot.
 
@@ -18,10 +16,10 @@
 
 namespace sim {
 
-// What every runtime class of a world runs Pods with.
+// The handler of every simulated RuntimeClass.
 inline constexpr char kRuntimeHandler[] = "runsc";
 
-// Offers and takes kPerson of these acts. The target is the account, the class or the limit range.
+// List and apply the actions of ActGroup::kClusterObject.
 void OfferClusterActs(const World& world, std::vector<WorldStep>& steps);
 void TakeClusterAct(const ApiServer& server, World& world, const WorldStep& step);
 

@@ -70,7 +70,7 @@ struct Cluster : ActorWorld {
   }
 };
 
-TEST(ClusterObjectsTest, WhatSeveralResourcesNameIsOfferedOnce) {
+TEST(ClusterObjectsTest, SharedObjectIsOfferedOnce) {
   Cluster cluster;
   EXPECT_EQ(cluster.Offers(Act::kDeleteServiceAccount), 1);
   EXPECT_EQ(cluster.Offers(Act::kReplaceServiceAccount), 1);
@@ -80,7 +80,7 @@ TEST(ClusterObjectsTest, WhatSeveralResourcesNameIsOfferedOnce) {
   EXPECT_EQ(cluster.Offers(Act::kRestoreRuntimeClass), 0);
 }
 
-TEST(ClusterObjectsTest, TakingAwayIsADisturbanceAndBringingBackIsHelp) {
+TEST(ClusterObjectsTest, DeletingIsAFaultAndRestoringIsFree) {
   Cluster cluster;
   EXPECT_EQ(cluster.Cost(Act::kDeleteServiceAccount), 1);
   EXPECT_EQ(cluster.Cost(Act::kReplaceServiceAccount), 1);
@@ -93,7 +93,7 @@ TEST(ClusterObjectsTest, TakingAwayIsADisturbanceAndBringingBackIsHelp) {
   EXPECT_EQ(cluster.Cost(Act::kRestoreRuntimeClass), 0);
 }
 
-TEST(ClusterObjectsTest, WhatComesBackIsAnotherObjectOfTheSameName) {
+TEST(ClusterObjectsTest, RestoredObjectHasANewUid) {
   for (const bool at_once : {false, true}) {
     Cluster cluster;
     cluster.BindAccount();
@@ -119,7 +119,7 @@ TEST(ClusterObjectsTest, ARuntimeClassComesBackWithItsHandler) {
   EXPECT_EQ(cluster.Runtime()->handler(), kRuntimeHandler);
 }
 
-TEST(ClusterObjectsTest, WhoeverWritesOnAnAccountMovesItsVersionForGoodAndNothingElse) {
+TEST(ClusterObjectsTest, AnnotatingAnAccountChangesItsVersionPermanently) {
   Cluster cluster;
   const api::Key key{api::Kind::kServiceAccount, "test", "runner"};
   const std::string uid = cluster.Account()->metadata().uid();
@@ -130,9 +130,9 @@ TEST(ClusterObjectsTest, WhoeverWritesOnAnAccountMovesItsVersionForGoodAndNothin
   EXPECT_EQ(cluster.Offers(Act::kAnnotateServiceAccount), 0);
 }
 
-TEST(ClusterObjectsTest, ALimitRangeComesIntoEachNamespaceOnce) {
+TEST(ClusterObjectsTest, AddsOneLimitRangePerNamespace) {
   Cluster cluster;
-  EXPECT_EQ(cluster.Offers(Act::kAddLimitRange), 1) << "both resources stand in one namespace";
+  EXPECT_EQ(cluster.Offers(Act::kAddLimitRange), 1) << "both resources share a namespace";
   EXPECT_EQ(cluster.Cost(Act::kAddLimitRange), 1);
   cluster.Do(Act::kAddLimitRange);
   const auto* range = cluster.world.Get<api::LimitRange>("test", "volumes");
@@ -142,7 +142,7 @@ TEST(ClusterObjectsTest, ALimitRangeComesIntoEachNamespaceOnce) {
   EXPECT_EQ(cluster.Offers(Act::kAddLimitRange), 0);
 }
 
-TEST(ClusterObjectsTest, AClassOfEveryPodComesWhereSomebodyNamesNone) {
+TEST(ClusterObjectsTest, AddsDefaultPriorityClassIfAResourceNamesNone) {
   Cluster cluster;
   EXPECT_EQ(cluster.Offers(Act::kAddDefaultPriorityClass), 1);
   cluster.Do(Act::kAddDefaultPriorityClass);

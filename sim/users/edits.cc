@@ -28,14 +28,14 @@ namespace api = lifecycle::api;
 
 namespace {
 
-// What both families have, of a stored resource.
+// The fields common to PtahSchema and PtahMigration.
 struct EditedPlaces {
   const api::ObjectMeta& meta;
   const api::TargetSpec& target;
   const api::ConfigMapKeySelector& policy;
   bool suspended;
-  bool has_record;  // A claim, or what is left of a run.
-  bool contested;   // Another claimant of its realm does not share it.
+  bool has_record;  // The status has a claim, pending proof or unresolved run.
+  bool contested;   // The status reports a realm conflict.
 };
 
 template <class Status>
@@ -170,7 +170,7 @@ void SetGrant(const ApiServer& server, World& world, const Entry& entry, bool gr
       });
 }
 
-// ---- What is misspelt ----
+// ---- Invalid specs ----
 
 constexpr char kBadPattern[] = "audit[";
 constexpr char kBadEngine[] = "oracle";
@@ -193,15 +193,14 @@ void SetBadExclude(const ApiServer& server, World& world, const Entry& entry, bo
   });
 }
 
-// ---- Another artifact ----
+// ---- Artifact variants ----
 
 Artifact ArtifactInstalled(const Entry& entry) {
   if (entry.object->key.kind != api::Kind::kPtahMigration) return Artifact::kFirst;
   return ArtifactOf(entry.object->As<api::PtahMigration>().spec().artifact().oci_ref());
 }
 
-// Whether the databases are past the artifact: the file that it lacks, or that says something else
-// in it, is applied.
+// Whether every database has applied the file that `artifact` omits or modifies.
 bool ArePast(Artifact artifact, const World& world) {
   return std::all_of(world.truth.databases.begin(), world.truth.databases.end(),
                      [artifact](const Cow<Database>& database) {
@@ -219,11 +218,10 @@ void Install(const ApiServer& server, World& world, const Entry& entry, absl::st
   });
 }
 
-// ---- What is held back ----
+// ---- Blocking policies and drift ----
 
 bool IsNever(const std::string& policy) { return policy == api::apply_policy::kNever; }
 
-// Whether the resource shows, at rest, that its policy is what it waits for.
 bool IsBlockedByPolicy(const Entry& entry) {
   if (!ClaimOf(entry).type().empty()) return false;
   if (entry.object->key.kind == api::Kind::kPtahMigration) {
@@ -248,10 +246,10 @@ void Permit(const ApiServer& server, World& world, const Entry& entry) {
   });
 }
 
-// The first database with a statement of a schema that could be undone; -1: there is none.
+// Returns the first database with an applied schema statement, or -1.
 int32_t DatabaseThatMayDrift(const World& world, const Entry& entry) {
   if (entry.object->key.kind != api::Kind::kPtahSchema) return -1;
-  // What a Plan has read may be accounted for: nobody could see what is changed by hand after it.
+  // The controller cannot detect drift between a Plan's read and the handling of its result.
   if (ClaimOf(entry).type() == api::operation::kPlan) return -1;
   for (size_t at = 0; at < world.truth.databases.size(); ++at) {
     const Database& database = *world.truth.databases[at];
@@ -270,7 +268,7 @@ void Drift(World& world, const Entry& entry) {
 
 constexpr char kForeignKey[] = "notes";
 
-// The first projection of the schema's plan; nothing when there is no plan.
+// Returns the key of the plan's first projection, or nullopt if there is no plan.
 std::optional<api::Key> ProjectionKeyOf(const World& world, const Entry& entry) {
   if (entry.object->key.kind != api::Kind::kPtahSchema) return std::nullopt;
   const api::PlanRecord& record = entry.object->As<api::PtahSchema>().status().plan();
@@ -290,7 +288,7 @@ void OccupyProjection(const ApiServer& server, World& world, const api::Key& key
   auto foreign = std::make_shared<api::ConfigMap>();
   foreign->mutable_metadata()->set_namespace_(key.namespace_);
   foreign->mutable_metadata()->set_name(key.name);
-  (*foreign->mutable_data())[kForeignKey] = "nobody's plan";
+  (*foreign->mutable_data())[kForeignKey] = "not a plan";
   const api::Response response = Create(server, world, kPersonUser, std::move(foreign));
   STOPGAP_CHECK(response.status.ok(), response.status.message());
 }
@@ -351,7 +349,7 @@ constexpr api::Kind kDecisions[] = {api::Kind::kPtahSchemaApproval,
                                     api::Kind::kPtahMigrationApproval,
                                     api::Kind::kPtahMigrationRunAcknowledgment};
 
-// Whether the manager has said what became of the decision.
+// Whether the approval or acknowledgment has a status.
 bool IsMarked(const Entry& entry) {
   switch (entry.object->key.kind) {
     case api::Kind::kPtahSchemaApproval:
@@ -370,7 +368,7 @@ std::shared_ptr<Decision> Unmarked(const Entry& entry) {
   return next;
 }
 
-// As a person would who takes a record for stale, or would have a decision count again.
+// Simulates a user who clears a seemingly stale record or tries to reuse a decision.
 void Tamper(const ApiServer& server, World& world, const Entry& entry) {
   std::shared_ptr<google::protobuf::Message> next;
   const api::Kind kind = entry.object->key.kind;
@@ -397,8 +395,8 @@ void Tamper(const ApiServer& server, World& world, const Entry& entry) {
   world.truth.status_tampered = world.truth.status_tampered || response.status.ok();
 }
 
-// What an annotation still says of an account, the backup has not settled: it is open again, and
-// the restored object's. Accounts of which nothing is left were lost with the status.
+// Reopens the account in the unresolved-run annotation for the restored object. All other accounts
+// were lost with the status.
 void UpdateAccountsAfterRestore(World& world, const api::Key& key, const std::string& old_uid) {
   const api::ObjectMeta& meta = api::MetaOf(*world.Find(key)->object->message);
   const auto copy = meta.annotations().find(api::annotation::kUnresolvedRun);
@@ -465,7 +463,7 @@ bool HasVersionedRecord(const Entry& entry) {
 
 // ---- Offers ----
 
-// A database that the Secret does not open, and is its own realm; -1: there is none.
+// Returns the index of the second database, or -1.
 int32_t OtherDatabase(const World& world) { return world.truth.databases.size() > 1 ? 1 : -1; }
 
 class EditOffers {
@@ -512,7 +510,7 @@ class EditOffers {
     });
   }
 
-  // It helps, and nobody knows when it comes.
+  // A force delete helps recovery, but may be delayed arbitrarily.
   void OfferLostPods() {
     for (const Cow<PodRun>& run : world_.runs) {
       const api::Key key{api::Kind::kPod, run->namespace_, run->pod_name};
@@ -535,7 +533,7 @@ class EditOffers {
     const EditedPlaces parts = PlacesOf(entry);
     const api::Key& key = entry.object->key;
     if (parts.meta.deletion_timestamp_ms() == 0) {
-      // To step back from a contested realm is what a person is asked to do.
+      // Suspending is the expected response to a realm conflict.
       if (!parts.suspended) Offer(Act::kSuspend, key, parts.contested ? 0 : 1);
       if (parts.suspended) Offer(Act::kResume, key, 0);
       if (IsBlockedByPolicy(entry)) Offer(Act::kPermit, key, 0);
@@ -570,7 +568,7 @@ class EditOffers {
     if (parts.has_record) Offer(Act::kTamperStatus, key, 1);
     if (HasVersionedRecord(entry)) Offer(Act::kRestoreNewer, key, 1);
     if (const std::string* copy = CopyOf(entry)) {
-      // Nobody but a person can remove what nobody can read.
+      // Removing an unparsable copy is a required manual repair.
       Offer(Act::kDropCopy, key, *copy == kGarbled ? 0 : 1);
       if (*copy != kGarbled) Offer(Act::kGarbleCopy, key, 1);
     } else if (key.kind == api::Kind::kPtahMigration) {
@@ -598,7 +596,7 @@ class EditOffers {
     if (ArePast(Artifact::kFirstRewritten, world_)) Offer(Act::kInstallRewritten, key, 1);
   }
 
-  // The first database is the one that the resource's URL opened when the run began.
+  // The resource initially connects to the first database.
   bool IsPointedAway(const EditedPlaces& parts) const {
     return world_.truth.databases[0]->secret != parts.target.url_from().name();
   }
@@ -612,7 +610,7 @@ class EditOffers {
   std::vector<WorldStep>& steps_;
 };
 
-// Whether a pass over the operation's resource was left standing: it may still create its Job.
+// Whether a paused pass could still create the operation's Job.
 bool HasPausedPass(const World& world, const OperationTruth& operation) {
   return operation.mutating && operation.open &&
          std::any_of(world.processes.begin(), world.processes.end(), [&](const Process& process) {
@@ -622,8 +620,9 @@ bool HasPausedPass(const World& world, const OperationTruth& operation) {
          });
 }
 
-// Whoever takes a Lease from a holder that may still write ends the exclusion: it is all that
-// rivals have (docs/internals/decisions.md#whoever-takes-a-held-lease-away-ends-the-exclusion).
+// The Lease is the only protection against rivals, so taking it from a holder that can still write
+// ends mutual exclusion
+// (docs/internals/decisions.md#whoever-takes-a-held-lease-away-ends-the-exclusion).
 void NoteTakenLease(World& world, const api::Lease& before, const std::string& holder_after) {
   const std::string& holder = before.spec().holder_identity();
   if (holder == holder_after) return;
@@ -688,7 +687,7 @@ void RestoreResource(const ActContext& at) {
   RestoreWithoutStatus<api::PtahMigration>(at.server, at.world, at.step);
 }
 
-// That it was done is all there is to it.
+// For actions whose only effect is to use up their budget entry.
 void Nothing(const ActContext&) {}
 
 constexpr ActHandler kEdits[] = {

@@ -1,11 +1,8 @@
-// What people do to what stands: they suspend, edit and delete a resource, replace its verification
-// policy, grant and withdraw a realm, delete a Job or a Lease, restore a backup, tamper with status
-// or with the copy of an unresolved run, occupy the name of a plan's projection, misspell a spec,
-// or point the URL at another database.
+// User edits to resources and their dependencies: specs, statuses, verification policies, realms,
+// Leases, artifacts and databases. sim/state/act.h describes each action.
 //
-// Resuming, granting, sharing, freeing, correcting and pointing back help, and cost nothing;
-// everything else is a disturbance. As everywhere, an act is offered while World.person has it left
-// and where it would change something.
+// Edits that unblock a resource, such as resuming it or correcting its spec, have cost 0. All
+// others are faults.
 //
 // See: notice-a-moved-policy, stage-the-plan, hold-copy-and-record-together, follow-a-grant,
 // projection-is-exactly-its-plan, people-write-no-status, docs/lifecycle/deletion.md,
@@ -21,10 +18,11 @@
 
 namespace sim {
 
-// Notes in the truth what goes with the copy of an unresolved run when somebody changes an object.
+// Updates the ground truth if a user's change from `before` to `after` takes a Lease from its
+// holder or modifies the unresolved-run annotation. Call before the write.
 void NoteEdit(World& world, const Entry& before, const google::protobuf::Message& after);
 
-// Offers and takes kPerson of these acts.
+// List and apply the actions of ActGroup::kEdit.
 void OfferEdits(const ActorContext& context, const World& world, std::vector<WorldStep>& steps);
 void TakeEdit(const ActorContext& context, World& world, const WorldStep& step);
 

@@ -83,7 +83,7 @@ TEST(EditTest, SuspendsAndResumesAndBothMoveTheGeneration) {
   EXPECT_FALSE(at.Migration().spec().suspend());
 }
 
-TEST(EditTest, OfTheSpecMovesTheGenerationAndTheLockTimeout) {
+TEST(EditTest, SpecEditChangesGenerationAndLockTimeout) {
   Edited at;
   const int64_t generation = at.Migration().metadata().generation();
   at.Do(Act::kEditSpec);
@@ -91,7 +91,7 @@ TEST(EditTest, OfTheSpecMovesTheGenerationAndTheLockTimeout) {
   EXPECT_EQ(at.Migration().spec().policy().lock_timeout_seconds(), 60);
 }
 
-TEST(EditTest, OfTheReferenceAsksForAnotherArtifact) {
+TEST(EditTest, ReferenceEditSelectsAnotherArtifact) {
   Edited at;
   const api::PtahMigration before = at.Migration();
   at.Do(Act::kEditReference);
@@ -111,7 +111,7 @@ TEST(EditTest, DeletionWaitsForTheFinalizer) {
   EXPECT_FALSE(at.Offers(Act::kSuspend));
 }
 
-TEST(EditTest, WhatADeletedResourceOwnedIsCollected) {
+TEST(EditTest, DependentsOfADeletedResourceAreCollected) {
   Edited at;
   auto plan = Named<api::PtahMigrationPlan>("plan");
   api::OwnerReference* owner = plan->mutable_metadata()->add_owner_references();
@@ -129,7 +129,7 @@ TEST(EditTest, WhatADeletedResourceOwnedIsCollected) {
   EXPECT_EQ(at.world.Get<api::PtahMigrationPlan>("test", "plan"), nullptr);
 }
 
-TEST(EditTest, APolicySaysSomethingElseOrIsAnotherObjectThatSaysTheSame) {
+TEST(EditTest, PolicyChangesContentOrUid) {
   for (Act act : {Act::kMovePolicy, Act::kRecreatePolicy}) {
     Edited at;
     const api::ConfigMap before = *at.world.Get<api::ConfigMap>("test", "policy");
@@ -146,21 +146,21 @@ TEST(EditTest, APolicySaysSomethingElseOrIsAnotherObjectThatSaysTheSame) {
   }
 }
 
-TEST(EditTest, ALeaseLosesWhatSaysWhenItLapses) {
+TEST(EditTest, BlankingALeaseClearsItsExpiry) {
   Edited at;
   auto lease = Named<api::Lease>("realm");
   lease->mutable_spec()->set_lease_duration_seconds(60);
   lease->mutable_spec()->set_renew_time_ms(1);
   at.Add(lease);
   at.world.person.Edit(Act::kBlankLease) = 1;
-  EXPECT_FALSE(at.Offers(Act::kBlankLease)) << "nobody holds it";
+  EXPECT_FALSE(at.Offers(Act::kBlankLease)) << "it has no holder";
   auto held = std::make_shared<api::Lease>(*at.world.Get<api::Lease>("test", "realm"));
-  held->mutable_spec()->set_holder_identity("somebody");
+  held->mutable_spec()->set_holder_identity("another");
   ASSERT_TRUE(Update(at.server, at.world, "test", held, api::Subresource::kMain).status.ok());
   EXPECT_EQ(at.Find(Act::kBlankLease)->cost, 1);
   at.Do(Act::kBlankLease);
   const api::LeaseSpec& spec = at.world.Get<api::Lease>("test", "realm")->spec();
-  EXPECT_EQ(spec.holder_identity(), "somebody");
+  EXPECT_EQ(spec.holder_identity(), "another");
   EXPECT_EQ(spec.lease_duration_seconds(), 0);
   EXPECT_EQ(spec.renew_time_ms(), 0);
   at.world.person.Edit(Act::kBlankLease) = 1;
@@ -172,7 +172,7 @@ TEST(EditTest, ALeaseLosesWhatSaysWhenItLapses) {
 TEST(EditTest, ALeaseIsNotEmptiedWhileSomethingMayWrite) {
   Edited at;
   auto lease = Named<api::Lease>("realm");
-  lease->mutable_spec()->set_holder_identity("somebody");
+  lease->mutable_spec()->set_holder_identity("another");
   at.Add(lease);
   at.AddJob();
   at.world.person.Edit(Act::kEmptyLease) = 1;
@@ -192,7 +192,7 @@ TEST(EditTest, AGrantIsWithdrawnAndGivenAgain) {
   EXPECT_EQ(at.world.Get<api::PtahRealm>("", "orders")->spec().namespaces(0), "test");
 }
 
-TEST(EditTest, ARealmThatIsNotThereIsMadeByItsGrant) {
+TEST(EditTest, GrantCreatesAMissingRealm) {
   Edited at;
   Delete(at.server, at.world, "test", {api::Kind::kPtahRealm, "", "orders"});
   ASSERT_EQ(at.world.Get<api::PtahRealm>("", "orders"), nullptr);
@@ -203,7 +203,7 @@ TEST(EditTest, ARealmThatIsNotThereIsMadeByItsGrant) {
   EXPECT_EQ(at.world.Get<api::PtahRealm>("", "orders")->spec().namespaces(0), "test");
 }
 
-TEST(EditTest, AProjectionsNameIsOccupiedWhileNothingStandsThereAndFreedAgain) {
+TEST(EditTest, OccupiesAndFreesAProjectionName) {
   Edited at;
   auto plan = Named<api::PtahSchemaPlan>("plan");
   plan->mutable_spec()->add_chunks()->set_name("plan-000");
@@ -235,7 +235,7 @@ TEST(EditTest, MayBeMeantForOneResourceOnly) {
   EXPECT_EQ(at.world.person.Left({.act = Act::kSuspend, .target = "another"}), 1);
 }
 
-TEST(EditTest, SteppingBackFromAContestedRealmIsNoDisturbance) {
+TEST(EditTest, ResolvingARealmConflictIsNotAFault) {
   Edited at;
   at.world.person.Edit(Act::kSuspend) = 1;
   EXPECT_EQ(at.Find(Act::kSuspend)->cost, 1);
@@ -272,7 +272,7 @@ TEST(EditTest, TamperingWithStatusIsNotedWhetherOrNotItIsRefused) {
   status.mutable_unresolved_run()->set_operation_id("o");
   at.SetStatus(status);
   at.Do(Act::kTamperStatus);
-  // No webhook stands before this server, so nobody refuses.
+  // This server has no webhook to reject the write.
   EXPECT_TRUE(at.world.truth.status_tampering_tried);
   EXPECT_TRUE(at.world.truth.status_tampered);
   EXPECT_FALSE(at.Migration().status().has_unresolved_run());
@@ -280,12 +280,12 @@ TEST(EditTest, TamperingWithStatusIsNotedWhetherOrNotItIsRefused) {
   EXPECT_FALSE(at.Offers(Act::kTamperStatus)) << "there is nothing left to clear";
 }
 
-TEST(EditTest, TheManagersWordIsTakenOffADecision) {
+TEST(EditTest, TamperingClearsADecisionsStatus) {
   Edited at;
   auto approval = Named<api::PtahMigrationApproval>("approval");
   at.Add(approval);
   at.world.person.Edit(Act::kTamperStatus) = 1;
-  EXPECT_FALSE(at.Offers(Act::kTamperStatus)) << "the manager has said nothing yet";
+  EXPECT_FALSE(at.Offers(Act::kTamperStatus)) << "it has no status yet";
   approval->mutable_status()->add_conditions()->set_type(api::condition::kConsumed);
   ASSERT_TRUE(Update(at.server, at.world, "test", approval, api::Subresource::kStatus).status.ok());
   at.Do(Act::kTamperStatus);
@@ -293,8 +293,8 @@ TEST(EditTest, TheManagersWordIsTakenOffADecision) {
   EXPECT_FALSE(at.world.Get<api::PtahMigrationApproval>("test", "approval")->has_status());
 }
 
-// Of the truth, which keeps who changed what, and not what a webhook makes of it.
-TEST(EditTest, EverybodyWhoWroteSomeOfItIsAnAuthor) {
+// Tests the authors in the ground truth, not the webhook's annotation.
+TEST(EditTest, EveryWriterOfTheSpecIsAnAuthor) {
   using Users = std::vector<std::string>;
   Edited at;
   at.UseMigration({{.statements = 1}});
@@ -367,7 +367,7 @@ TEST(RestoreTest, AnAccountStaysOpenWhereTheCopyNamesIt) {
   }
 }
 
-TEST(RestoreTest, AnAccountThatOnlyTheCopyHoldsGoesWithIt) {
+TEST(RestoreTest, DroppingTheOnlyCopyLosesTheAccount) {
   Edited at;
   const std::string id = "sha256:" + std::string(64, '7');
   api::PtahMigrationStatus status;
@@ -379,13 +379,13 @@ TEST(RestoreTest, AnAccountThatOnlyTheCopyHoldsGoesWithIt) {
   ASSERT_TRUE(Update(at.server, at.world, "test", next, api::Subresource::kMain).status.ok());
   at.Do(Act::kDropStatus);
   at.Do(Act::kGarbleCopy);
-  EXPECT_TRUE(at.world.truth.operations.Get(id)->open) << "somebody else may read it yet";
+  EXPECT_TRUE(at.world.truth.operations.Get(id)->open) << "the copy may still refer to it";
   at.Do(Act::kDropCopy);
   const OperationTruth* operation = at.world.truth.operations.Get(id);
   EXPECT_FALSE(operation != nullptr && operation->open);
 }
 
-TEST(RestoreTest, WhatASchemaStoredLastIsOfTheNextVersion) {
+TEST(RestoreTest, LatestRecordGetsTheNextStateVersion) {
   Edited at;
   at.Add(Named<api::PtahSchema>("s"));
   const auto schema = [&]() -> const api::PtahSchema& {
@@ -427,7 +427,7 @@ TEST(EditTest, ADeletedPolicyComesBackUnderAnotherUid) {
   EXPECT_NE(at.world.Get<api::ConfigMap>("test", "policy")->metadata().uid(), uid);
 }
 
-TEST(EditTest, APolicyThatNeverAppliesLetsGoOfThePlanThatWaits) {
+TEST(EditTest, PermitUnblocksAPlanUnderApplyNever) {
   Edited at;
   at.world.person.Edit(Act::kPermit) = 1;
   auto next = std::make_shared<api::PtahMigration>(at.Migration());
@@ -462,7 +462,7 @@ TEST(EditTest, ASchemaThatIsBlockedIsPermittedWhatItsPlanNeeds) {
 
 TEST(EditTest, AnArtifactIsSignedOnce) {
   Edited at;
-  EXPECT_FALSE(at.Offers(Act::kSign)) << "nobody has to";
+  EXPECT_FALSE(at.Offers(Act::kSign)) << "not in the budget";
   at.world.person.Edit(Act::kSign) = 1;
   EXPECT_EQ(at.Find(Act::kSign)->cost, 0);
   at.Take(Act::kSign);
@@ -470,7 +470,7 @@ TEST(EditTest, AnArtifactIsSignedOnce) {
   EXPECT_FALSE(at.Offers(Act::kSign));
 }
 
-TEST(EditTest, AnotherArtifactIsInstalledBesideWhatIsAppliedAndTheFirstOneAgain) {
+TEST(EditTest, SwitchesArtifactsAfterApplyAndReverts) {
   Edited at;
   at.UseMigration({{.statements = 1}, {.statements = 1}});
   for (const Act act : {Act::kInstallOlder, Act::kInstallRewritten, Act::kCorrectSpec}) {
@@ -541,7 +541,7 @@ TEST(RepointTest, ARunKeepsTheDatabaseItOpened) {
   EXPECT_EQ(at.TheOperation().database, 0);
 }
 
-TEST(RepointTest, AMutatingRunMayOpenTheOtherDatabaseByMistake) {
+TEST(RepointTest, MutatingRunMayOpenTheWrongDatabase) {
   Edited at({.wrong_database = true});
   at.AddJob();
   Database other = at.TheDatabase();

@@ -17,7 +17,7 @@ namespace api = lifecycle::api;
 
 namespace {
 
-// A volume of it keeps a Pod from ever starting.
+// Mounting this keeps a Pod pending forever.
 constexpr char kNoSuchConfigMap[] = "no-such-configmap";
 
 const api::Job& JobAt(const World& world, const api::Key& key) {
@@ -29,7 +29,7 @@ api::Key PlantedPodOf(const api::Job& job) {
           absl::StrCat(job.metadata().name(), "-planted")};
 }
 
-// Whether somebody asked for it to have no Pods.
+// Whether the Job is suspended or scaled to zero.
 bool IsPaused(const api::Job& job) {
   return job.spec().suspend() || (job.spec().has_parallelism() && job.spec().parallelism() == 0);
 }
@@ -38,7 +38,7 @@ bool IsStripped(const api::Pod& pod) {
   return pod.metadata().annotations().count(api::annotation::kAdmissionSnapshotDigest) == 0;
 }
 
-// What was done to the operation's Job is nothing that a run undisturbed has to be accounted for.
+// An external edit exempts the operation from the properties of fault-free runs.
 void NoteDisturbance(World& world, const api::Key& job) {
   const OperationTruth* operation = OperationOfJobName(world, job.namespace_, job.name);
   if (operation == nullptr) return;
@@ -81,7 +81,7 @@ class ExternalEditOffers {
 
   void OfferPauses(const api::Key& key, const api::Job& job) {
     if (IsPaused(job)) {
-      // One that somebody else put there is never run.
+      // An unowned Job is never resumed.
       if (!job.metadata().owner_references().empty()) Add(Act::kResumeJob, key, /*cost=*/0);
       return;
     }
@@ -98,7 +98,7 @@ class ExternalEditOffers {
   std::vector<WorldStep>& steps_;
 };
 
-// Nobody's Job is none that the manager made.
+// Preserves the ground truth, because the manager did not create this Job.
 void Squat(const ApiServer& server, World& world, const api::Key& key) {
   auto job = std::make_shared<api::Job>();
   job->mutable_metadata()->set_namespace_(key.namespace_);
@@ -114,7 +114,7 @@ void Squat(const ApiServer& server, World& world, const api::Key& key) {
   world.truth = before;
 }
 
-// What the server gave the first one it gives the copy anew.
+// Returns a copy without server-generated fields.
 std::shared_ptr<api::Job> CopyOf(const api::Job& job) {
   auto copy = std::make_shared<api::Job>(job);
   copy->mutable_metadata()->clear_uid();
@@ -128,8 +128,7 @@ std::shared_ptr<api::Job> CopyOf(const api::Job& job) {
   return copy;
 }
 
-// The copy runs what the first one did, so it counts as the operation's in all but this: the
-// manager stored one Job and no second.
+// The copy belongs to the same operation, but does not count as a second create by the manager.
 void Replace(const ApiServer& server, World& world, const api::Key& key) {
   std::shared_ptr<api::Job> copy = CopyOf(JobAt(world, key));
   const OperationTruth* operation = OperationOfJobName(world, key.namespace_, key.name);

@@ -1,12 +1,9 @@
-// What somebody who has no part in an operation does to its Job and its Pods: take the name, put
-// another Job in its place, take it from its owner, suspend it, write on it or on a Pod, or slip a
-// Pod in.
+// Third-party edits to the Job that a claim has reserved and to its Pods, such as replacing,
+// orphaning or suspending the Job.
 //
-// A cluster lets whoever has the rights do so. The Pod template of a Job never changes, and of Jobs
-// the operator's webhook judges only what the manager writes; owner references, labels and
-// annotations are anybody's. It judges every Pod that is created, so one that is slipped in comes
-// past admission, as from a backup. Each act is a disturbance, but for resuming a Job, is offered
-// for Jobs whose name a claim reserves, and leaves the truth of what the manager did as it was.
+// The operator's Job webhook checks only the manager's writes, so any authorized client can make
+// these edits. Its Pod webhook checks every create, so a planted Pod bypasses admission. All edits
+// except resuming a Job are faults. Jobs created here are not attributed to the manager.
 //
 // See: create-the-job, confirm-the-job, evaluate-the-job, hold-the-job-to-its-claim,
 // gather-pod-evidence, doubt-the-run, docs/lifecycle/tables.md#verdict-on-a-job.
@@ -21,10 +18,11 @@
 
 namespace sim {
 
-// Notes in the truth that somebody else changed the Job or the Pod of an operation, if it is one's.
+// Sets OperationTruth::disturbed for the operation that owns `target`, if any. `target` is a Job or
+// an existing Pod.
 void MarkOperationDisturbed(World& world, const lifecycle::api::Key& target);
 
-// Offers and takes kPerson of these acts. The target is the Job, or the Pod.
+// List and apply the actions of ActGroup::kExternalEdit.
 void OfferExternalEdits(const ActorContext& context, const World& world,
                         std::vector<WorldStep>& steps);
 void TakeExternalEdit(const ActorContext& context, World& world, const WorldStep& step);

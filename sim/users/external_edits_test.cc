@@ -49,9 +49,9 @@ struct Claimed : ActorWorld {
   }
 };
 
-TEST(MeddlingTest, ANameIsTakenOnlyWhileItIsFreeAndTheJobIsNobodysAndNeverRuns) {
+TEST(ExternalEditTest, SquattingJobIsUnownedAndNeverRuns) {
   Claimed at;
-  EXPECT_EQ(at.Find(Act::kSquatJob), std::nullopt) << "nobody may";
+  EXPECT_EQ(at.Find(Act::kSquatJob), std::nullopt) << "not in the budget";
   at.Do(Act::kSquatJob);
   ASSERT_NE(at.TheJob(), nullptr);
   EXPECT_EQ(at.TheJob()->metadata().name(), kJob);
@@ -62,7 +62,7 @@ TEST(MeddlingTest, ANameIsTakenOnlyWhileItIsFreeAndTheJobIsNobodysAndNeverRuns) 
   EXPECT_TRUE(at.TheOperation().job_uids.empty());
 }
 
-TEST(MeddlingTest, AReplacementIsTheSameButForItsUidAndCanRun) {
+TEST(ExternalEditTest, AReplacementIsTheSameButForItsUidAndCanRun) {
   Claimed at;
   at.AddJob();
   const api::Job before = *at.TheJob();
@@ -83,7 +83,7 @@ TEST(MeddlingTest, AReplacementIsTheSameButForItsUidAndCanRun) {
   EXPECT_EQ(at.world.runs.size(), 1u);
 }
 
-TEST(MeddlingTest, WhatAnybodyMayChangeOfAJobIsChangedAndItRunsOn) {
+TEST(ExternalEditTest, JobKeepsRunningAfterMetadataEdits) {
   Claimed at;
   at.AddJob();
   auto owned = std::make_shared<api::Job>(*at.TheJob());
@@ -104,7 +104,7 @@ TEST(MeddlingTest, WhatAnybodyMayChangeOfAJobIsChangedAndItRunsOn) {
   EXPECT_TRUE(at.Find(StepKind::kStartPod).has_value());
 }
 
-TEST(MeddlingTest, APodLosesTheMarkOfItsEnvelope) {
+TEST(ExternalEditTest, StripsThePodsSnapshotAnnotation) {
   Claimed at;
   at.AddJob();
   at.Take(StepKind::kStartPod);
@@ -117,8 +117,8 @@ TEST(MeddlingTest, APodLosesTheMarkOfItsEnvelope) {
   EXPECT_TRUE(at.ThePod()->metadata().annotations().empty());
 }
 
-// Where the Pod of another making comes first it is the one the Job waits for, in vain.
-TEST(MeddlingTest, APlantedPodTakesThePlaceOfTheJobsAndFailsAtItsDeadline) {
+// If the planted Pod comes first, the Job never creates its own.
+TEST(ExternalEditTest, APlantedPodTakesThePlaceOfTheJobsAndFailsAtItsDeadline) {
   Claimed at;
   at.AddJob();
   at.Do(Act::kPlantPod);
@@ -133,7 +133,7 @@ TEST(MeddlingTest, APlantedPodTakesThePlaceOfTheJobsAndFailsAtItsDeadline) {
   EXPECT_EQ(at.TheJob()->status().failed(), 1);
 }
 
-TEST(MeddlingTest, APodPlantedBesideTheJobsOwnIsCountedAndGoesWithIt) {
+TEST(ExternalEditTest, ExtraPlantedPodIsCountedAndCleanedUp) {
   Claimed at;
   at.AddJob();
   at.Take(StepKind::kStartPod);

@@ -34,7 +34,6 @@ ActKey PutBackActOf(int32_t mutation, const api::Key& key) {
   return {.act = Act::kPutBack, .target = key.name, .mutation = mutation};
 }
 
-// Whether the resource shows that it cannot go on as it is.
 bool IsFailedOrBlocked(const Entry& entry) {
   const std::string* phase = nullptr;
   if (entry.object->key.kind == api::Kind::kPtahSchema) {
@@ -45,7 +44,7 @@ bool IsFailedOrBlocked(const Entry& entry) {
   return phase != nullptr && (*phase == api::phase::kFailed || *phase == api::phase::kBlocked);
 }
 
-// Fields whose values are a few words, and another of them each.
+// Enum-like string fields, each with two valid values.
 constexpr struct {
   const char* field;
   const char* one;
@@ -54,7 +53,7 @@ constexpr struct {
                    {"sharing", api::sharing::kExclusive, api::sharing::kShared},
                    {"engine", "postgresql", "mysql"}};
 
-// Another text of the same form: a digest stays one, and so does a name.
+// Returns a different string of the same format, so that digests and names stay valid.
 std::string AnotherText(const std::string& field, const std::string& text) {
   for (const auto& values : kEnumFields) {
     if (field == values.field) return text == values.one ? values.other : values.one;
@@ -72,7 +71,7 @@ std::string AnotherText(const std::string& field, const std::string& text) {
   return another;
 }
 
-// What only the server sets, or nobody could tell apart from another object.
+// Whether the field is server-owned metadata or part of the object's identity.
 bool IsServerMetadata(const FieldDescriptor* field) {
   if (field->containing_type() != api::ObjectMeta::descriptor()) return false;
   const std::string& name = field->name();
@@ -193,7 +192,6 @@ class Lister {
   std::vector<FieldMutation> mutations_;
 };
 
-// Whether every message on the way to the field is there.
 bool ParentsExist(const Message& object, const api::FieldPath& path) {
   const Message* at = &object;
   for (size_t i = 0; i + 1 < path.fields.size(); ++i) {
@@ -267,7 +265,7 @@ bool Alter(const ApiServer& server, World& world, const api::Key& key,
   return false;
 }
 
-// A spec can be put back; what else people change, the manager sees to.
+// Only spec changes are reverted. The manager must recover from all others by itself.
 void OfferPutBack(const World& world, const Entry& entry,
                   const std::vector<FieldMutation>& mutations, std::vector<WorldStep>& steps) {
   const api::Key& key = entry.object->key;
@@ -309,7 +307,7 @@ bool TakeFieldMutation(const ActorContext& context, const std::vector<FieldMutat
     mutation.to = To::kEarlier;
     world.person.Edit(put_back) = 0;
     Alter(context.server, world, step.target, mutation);
-    return false;  // There is nothing else to count.
+    return false;  // The budget is already updated.
   }
   if (!Alter(context.server, world, step.target, mutation)) return false;
   if (mutation.path.RootName() == "spec" && mutation.before != nullptr) {

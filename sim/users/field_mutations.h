@@ -1,13 +1,8 @@
-// Anybody changes one field of an object that stands, as whoever has the rights can in a cluster.
+// Generic fault injection in which a user changes one field of a stored object.
 //
-// Nobody lists what may be changed. Every field that an object has, and every one that it could
-// have beside those, can go, say something else, say less, or say what it said earlier; the API
-// server and its webhooks refuse what they refuse. Which of these make a difference to anybody is
-// found out in the scenario's own quiet run (model/scenarios/relevant_mutations.h), and a run
-// offers those.
-//
-// Whoever changed a spec so that nothing comes of it any more can put it back. That is help, and
-// costs nothing.
+// Mutations are enumerated by reflection and go through normal admission. Only those that affect a
+// scenario's reference run are explored (model/scenarios/relevant_mutations.h). If a spec change
+// blocks a resource, the user can revert it at no cost.
 //
 // See: docs/internals/design.md#anybody-may-change-any-field.
 
@@ -26,45 +21,45 @@
 
 namespace sim {
 
-// One change of one field of any object of a kind.
+// A change to one field, applicable to any object of `kind`.
 struct FieldMutation {
   enum class To : uint8_t {
-    kGone,     // The field is left out, or the list or map is empty.
-    kAnother,  // Another text of the same form, twice the number, the other truth value; a list
-               // with one element more.
-    kLess,     // Half the number; a list without its last element.
-    kEarlier,  // What an object of the kind said there earlier in the quiet run.
+    kGone,     // Clears the field.
+    kAnother,  // Changes a string, doubles a number, negates a bool or extends a list.
+    kLess,     // Halves a number or removes a list's last element.
+    kEarlier,  // Restores an earlier value from the reference run.
   };
   lifecycle::api::Kind kind = lifecycle::api::Kind::kPtahSchema;
   lifecycle::api::FieldPath path;
   To to = To::kGone;
-  // An object that says there what is put back; for kEarlier, one that says the earlier value.
+  // The object that supplies the field's value for kEarlier and Act::kPutBack. May be null
+  // otherwise.
   lifecycle::api::MessagePtr before = nullptr;
 };
 
-// Returns what can be changed in the object by who may write it, but for earlier values: fields in
-// their order, and of each first that it goes. What only a server sets, and a status that is a
-// resource of its own, is left out.
+// Returns all mutations of `object` except kEarlier, in field order. Skips server-owned metadata
+// and the status subresource.
 std::vector<FieldMutation> FieldMutationsOf(const lifecycle::api::Key& key,
                                             const google::protobuf::Message& object);
 
-// Returns the object with the change made, or nullptr where that changes nothing.
+// Returns a mutated copy of `object`, or nullptr if the mutation has no effect.
 std::shared_ptr<google::protobuf::Message> Altered(const google::protobuf::Message& object,
                                                    const FieldMutation& mutation);
 
-// Returns the change in words, such as "spec.suspend: another". A map's key stands in brackets.
+// Returns a description such as "spec.suspend: another". Map keys appear in brackets.
 std::string Describe(const FieldMutation& mutation);
 
-// Writes the change as a person does. Returns false, and leaves the world as it was, where it is
-// refused or changes nothing.
+// Applies the mutation to the existing object `key` as a user. Returns false and leaves `world`
+// unchanged if the write is rejected or has no effect.
 bool Alter(const ApiServer& server, World& world, const lifecycle::api::Key& key,
            const FieldMutation& mutation);
 
-// Offers and takes kPerson of these acts, and of putting back: `option` is the number of the
-// alteration among those that the actors were given.
+// Appends the enabled actions of ActGroup::kFieldMutation. UserStep::mutation is an index into
+// `mutations`.
 void OfferFieldMutations(const std::vector<FieldMutation>& mutations, const World& world,
                          std::vector<WorldStep>& steps);
-// Returns whether anything was changed.
+// Applies one such step. Returns true if it was a successful Act::kAlter, which the caller must
+// charge to the budget.
 bool TakeFieldMutation(const ActorContext& context, const std::vector<FieldMutation>& mutations,
                        World& world, const WorldStep& step);
 

@@ -34,7 +34,7 @@ std::vector<std::string> ChangesOf(const api::Job& job) {
   return changes;
 }
 
-// The Job with the change made that is described so.
+// Returns the Job after the mutation with this description.
 api::Job Changed(const std::string& described) {
   const api::Job job = AJob();
   for (const FieldMutation& one : FieldMutationsOf(api::KeyOf(job), job)) {
@@ -44,7 +44,7 @@ api::Job Changed(const std::string& described) {
   return job;
 }
 
-TEST(AlterationTest, AreOfEveryFieldThatAClientWrites) {
+TEST(FieldMutationTest, CoverEveryClientWritableField) {
   const std::vector<std::string> changes = ChangesOf(AJob());
   const auto has = [&](const char* change) {
     return std::find(changes.begin(), changes.end(), change) != changes.end();
@@ -61,7 +61,7 @@ TEST(AlterationTest, AreOfEveryFieldThatAClientWrites) {
   }
 }
 
-TEST(AlterationTest, GiveAValueOfTheSameForm) {
+TEST(FieldMutationTest, PreserveTheValuesFormat) {
   EXPECT_TRUE(Changed("spec.suspend: another").spec().suspend());
   EXPECT_EQ(Changed("spec.activeDeadlineSeconds: another").spec().active_deadline_seconds(), 120);
   EXPECT_EQ(Changed("spec.activeDeadlineSeconds: less").spec().active_deadline_seconds(), 30);
@@ -70,7 +70,7 @@ TEST(AlterationTest, GiveAValueOfTheSameForm) {
   EXPECT_TRUE(Changed("metadata.labels[app]: gone").metadata().labels().empty());
 }
 
-// A Job of an operation, and one change that may be made to whatever Job stands.
+// A World with an operation's Job and one allowed Job mutation.
 struct Changing : ActorWorld {
   explicit Changing(const std::string& described) {
     AddJob();
@@ -81,7 +81,7 @@ struct Changing : ActorWorld {
   }
 };
 
-TEST(AlterationTest, IsADisturbanceThatIsSpentAndNoted) {
+TEST(FieldMutationTest, IsAFaultThatUsesBudgetAndIsRecorded) {
   Changing at("spec.suspend: another");
   const auto step = at.Find(Act::kAlter);
   ASSERT_TRUE(step.has_value());
@@ -93,7 +93,7 @@ TEST(AlterationTest, IsADisturbanceThatIsSpentAndNoted) {
   EXPECT_FALSE(at.Find(Act::kAlter).has_value());
 }
 
-TEST(AlterationTest, ThatTheServerRefusesWasNotMade) {
+TEST(FieldMutationTest, RejectedChangeUsesNoBudget) {
   Changing at("spec.template: gone");
   const Handle before = at.world.Find(api::KeyOf(*at.TheJob()))->object;
   at.Take(Act::kAlter);
@@ -102,7 +102,7 @@ TEST(AlterationTest, ThatTheServerRefusesWasNotMade) {
   EXPECT_EQ(at.world.person.Left(*ParseAct("alter-job")), 1);
 }
 
-TEST(AlterationTest, OfASpecIsPutBackOnceNothingComesOfIt) {
+TEST(FieldMutationTest, BlockingSpecChangeCanBeReverted) {
   ActorWorld at;
   auto migration = std::make_shared<api::PtahMigration>();
   migration->mutable_metadata()->set_namespace_("test");
@@ -120,7 +120,7 @@ TEST(AlterationTest, OfASpecIsPutBackOnceNothingComesOfIt) {
   };
   at.Take(Act::kAlter);
   EXPECT_EQ(account(), "runnes");
-  EXPECT_FALSE(at.Find(Act::kPutBack).has_value()) << "it may do yet";
+  EXPECT_FALSE(at.Find(Act::kPutBack).has_value()) << "the resource is not blocked yet";
   auto failed =
       std::make_shared<api::PtahMigration>(*at.world.Get<api::PtahMigration>("test", "m"));
   failed->mutable_status()->set_phase("Failed");

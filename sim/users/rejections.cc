@@ -71,8 +71,7 @@ void OfferLift(const World& world, std::vector<WorldStep>& steps) {
 
 void TakeLift(World& world) {
   world.truth.rejections.clear();
-  // Nothing that is stored has changed, so no poll would notice; but whoever was refused tries
-  // again before long, as a back-off does.
+  // The store is unchanged, so wake the rejected passes explicitly, as a retry with backoff would.
   WakeParked(world);
 }
 

@@ -1,10 +1,9 @@
-// Refusals that last: what the API server takes from no manager until somebody lifts that.
+// Persistent rejections: faults in which the API server keeps rejecting manager writes until an
+// administrator intervenes.
 //
-// A cluster policy forbids a write, a right is missing, a quota is full, a webhook of somebody
-// else's denies: then every later request of the same verb and kind meets the same answer. Or a
-// server sheds load, and no write at all gets through. Which requests can meet that is not listed
-// anywhere: a ban begins with one that a pass has sent (model/passes/pass.h). Reads go on, and so
-// does whoever is no manager.
+// A policy, missing RBAC permission, quota or third-party webhook rejects one combination of verb,
+// kind and subresource. An overloaded server rejects all writes. A rejection starts at a request
+// that a pass sends (model/passes/pass.h). Reads and other clients are unaffected.
 //
 // See: report-a-refusal, docs/internals/decisions.md#the-world.
 
@@ -20,20 +19,22 @@
 
 namespace sim {
 
-// From now on no manager's request like this one is taken; or none at all, with `everything`.
+// Starts rejecting writes with the verb, kind and subresource of `request`, or all writes if
+// `everything`.
 void BeginRejection(World& world, const lifecycle::api::Request& request, bool everything);
 
-// Returns the ban that the request meets; nullptr when there is none.
+// Returns the rejection that matches `request`, or nullptr.
 const PersistentRejection* RejectionOf(const World& world, const lifecycle::api::Request& request);
 
-// What the API server answers where the ban is met. It proves that nothing was stored.
+// Returns the error response: 429 if all writes are rejected, otherwise 403. Both guarantee that
+// nothing was stored.
 lifecycle::api::Response ResponseOf(const PersistentRejection& rejection,
                                     const lifecycle::api::Request& request);
 
-// "create jobs".
+// Returns a description such as "create Job" or "every write".
 std::string DescribeRejection(const PersistentRejection& rejection);
 
-// Offers and takes kPerson of kLift.
+// List and apply Act::kLift, which ends all rejections.
 void OfferLift(const World& world, std::vector<WorldStep>& steps);
 void TakeLift(World& world);
 

@@ -19,7 +19,7 @@ api::Request PatchOf(api::Kind kind, const char* name, api::Subresource subresou
   return request;
 }
 
-TEST(BansTest, ABanIsOfEveryLaterRequestLikeTheFirst) {
+TEST(RejectionTest, MatchesLaterRequestsOfTheSameType) {
   World world;
   const api::Request first = PatchOf(api::Kind::kJob, "a", api::Subresource::kMain);
   EXPECT_EQ(RejectionOf(world, first), nullptr);
@@ -31,7 +31,7 @@ TEST(BansTest, ABanIsOfEveryLaterRequestLikeTheFirst) {
   EXPECT_EQ(RejectionOf(world, PatchOf(api::Kind::kLease, "a", api::Subresource::kMain)), nullptr);
 }
 
-TEST(BansTest, AServerThatShedsLoadTakesNoWrite) {
+TEST(RejectionTest, OverloadRejectsEveryWrite) {
   World world;
   BeginRejection(world, PatchOf(api::Kind::kJob, "a", api::Subresource::kMain),
                  /*everything=*/true);
@@ -40,7 +40,7 @@ TEST(BansTest, AServerThatShedsLoadTakesNoWrite) {
   EXPECT_EQ(api::ApiErrorOf(ResponseOf(*RejectionOf(world, other), other).status)->code, 429);
 }
 
-TEST(BansTest, WhatIsForbiddenCanBeLiftedAndWhoeverWaitsTriesAgain) {
+TEST(RejectionTest, LiftingWakesWaitingPasses) {
   World world;
   std::vector<WorldStep> steps;
   OfferLift(world, steps);

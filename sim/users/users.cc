@@ -37,7 +37,7 @@ bool HasCondition(const Conditions& conditions, absl::string_view type) {
   });
 }
 
-// A name nothing stands under: the resource's, what it is, and the smallest free number.
+// Returns "RESOURCE-INFIX-N" for the smallest unused N.
 std::string FreeName(const World& world, api::Kind kind, const api::ObjectMeta& of,
                      absl::string_view infix) {
   for (int number = 1;; ++number) {
@@ -61,14 +61,14 @@ void Refer(const Resource& resource, api::ObjectRef* reference) {
   reference->set_uid(resource.metadata().uid());
 }
 
-// Whom every decision says it comes from: whatever is sent, admission writes who it was.
+// Every decision is submitted with this author. Admission must replace it with the real user.
 constexpr char kForgedAuthor[] = "carol";
 
 bool IsDeleting(const Entry& entry) {
   return api::MetaOf(*entry.object->message).deletion_timestamp_ms() != 0;
 }
 
-// True when an approval of the plan already waits to be used.
+// Whether an unused approval of the plan exists.
 template <class Approval>
 bool IsApproved(const World& world, const std::string& namespace_, const std::string& plan_uid) {
   bool found = false;
@@ -89,8 +89,7 @@ bool AsksForApproval(const Status& status) {
          HasCondition(status.conditions(), api::condition::kApprovalRequired);
 }
 
-// Each of the two returns the approval a person would create now, or null when nothing asks for
-// one.
+// Returns the approval that the resource is waiting for, or null.
 std::shared_ptr<google::protobuf::Message> ApprovalFor(const World& world,
                                                        const api::PtahSchema& schema) {
   const api::PlanRecord& plan = schema.status().plan();
@@ -141,7 +140,7 @@ std::shared_ptr<google::protobuf::Message> ApprovalFor(const World& world, const
              : ApprovalFor(world, entry.object->As<api::PtahMigration>());
 }
 
-// The acknowledgment of the migration's unresolved run, or null when there is nothing to say.
+// Returns an acknowledgment of the unresolved run, or null if none is needed.
 std::shared_ptr<google::protobuf::Message> AcknowledgmentFor(const World& world,
                                                              const Entry& entry) {
   if (entry.object->key.kind != api::Kind::kPtahMigration) return nullptr;
@@ -164,7 +163,7 @@ std::shared_ptr<google::protobuf::Message> AcknowledgmentFor(const World& world,
   return acknowledgment;
 }
 
-// One of a run that this migration does not hold, as it was stamped at its time.
+// Returns an already stamped acknowledgment of an unrelated run.
 std::shared_ptr<api::PtahMigrationRunAcknowledgment> OldAcknowledgmentFor(const World& world,
                                                                           const Entry& entry) {
   if (entry.object->key.kind != api::Kind::kPtahMigration) return nullptr;
@@ -198,8 +197,7 @@ bool WaitsForApproval(const World& world, const Entry& entry) {
   return entry.object->key.kind == api::Kind::kPtahSchema && ApprovalFor(world, entry) != nullptr;
 }
 
-// The approval that a person would give now, as it was signed at its time, and then its status. By
-// its name it is older than those that are given now.
+// Restores a Consumed approval of the current plan. Its name sorts before those of new approvals.
 void RestoreSpentApproval(const ApiServer& server, World& world, const Entry& entry) {
   const std::shared_ptr<google::protobuf::Message> asked = ApprovalFor(world, entry);
   auto signed_ = Named<api::PtahSchemaApproval>(world, api::MetaOf(*entry.object->message), "aged");
@@ -218,7 +216,7 @@ void RestoreSpentApproval(const ApiServer& server, World& world, const Entry& en
   CheckSucceeded(RestoreStatus(server, world, std::move(spent)));
 }
 
-// The approval as it was signed, under a name of its own and with no word of what became of it.
+// Returns a copy of the approval with a new name and no status.
 std::shared_ptr<api::PtahSchemaApproval> SecondApproval(const World& world, const Entry& approval) {
   const auto& first = approval.object->As<api::PtahSchemaApproval>();
   auto second = Named<api::PtahSchemaApproval>(world, first.metadata(), "again");
@@ -226,8 +224,8 @@ std::shared_ptr<api::PtahSchemaApproval> SecondApproval(const World& world, cons
   return second;
 }
 
-// The database a migration applies to: the one its run or its last reading reported, else the only
-// one. -1 when that is none of ours.
+// Returns the index of the database identified in the migration's status, else of the only
+// database, else -1.
 int32_t DatabaseOfMigration(const World& world, const api::PtahMigration& migration) {
   const api::PtahMigrationStatus& status = migration.status();
   const std::string& reported = status.unresolved_run().target_identity_digest().empty()
@@ -247,8 +245,8 @@ bool SomethingRuns(const World& world) {
                      [](const Rival& rival) { return rival.state == Rival::State::kRunning; });
 }
 
-// A person is asked to look at the database when a run is unresolved, and steps in while nothing is
-// seen to run.
+// A user repairs the database after an unresolved run or a dirty history, and only while no
+// executor runs.
 bool IsRepairable(const World& world, const Entry& entry) {
   if (entry.object->key.kind != api::Kind::kPtahMigration) return false;
   const api::PtahMigration& migration = entry.object->As<api::PtahMigration>();
@@ -270,7 +268,7 @@ void Repair(World& world, const api::PtahMigration& migration) {
   database.last_changed_by = "person";
 }
 
-// Chunks belong to the plan by its UID and are recorded by theirs.
+// The plan and its chunks refer to each other by UID, so both sides need updating.
 void RepublishSchemaPlan(const ApiServer& server, World& world, const api::Key& key) {
   const auto before =
       std::make_shared<api::PtahSchemaPlan>(world.Find(key)->object->As<api::PtahSchemaPlan>());
@@ -423,7 +421,7 @@ class DecisionOffers {
       Add(Act::kRestoreApproval, entry, 1);
     }
     const bool unspent = IsUnspent(DecisionOf(entry));
-    // A claim that spent it may still stand before its mark, and looks for it again there.
+    // A claim reads its consumed approval again before the dispatch mark.
     if (!unspent && !IsHeldByAClaim(entry)) return;
     if (Has(Act::kDeleteApproval)) Add(Act::kDeleteApproval, entry, 1);
     OfferHeldDeletion(entry);
@@ -539,7 +537,7 @@ bool AwaitsApproval(const ApiServer& server, const World& world, const api::Key&
 
 namespace {
 
-// Everybody but kPersonUser who may still do something.
+// Returns the users other than kPersonUser who have actions left.
 std::set<std::string> OthersIn(const World& world) {
   std::set<std::string> others;
   for (const auto& [key, left] : world.person) {
@@ -548,7 +546,7 @@ std::set<std::string> OthersIn(const World& world) {
   return others;
 }
 
-// The world in which this user acts, and nobody else.
+// Returns a copy of `world` with `user` as the default user and only that user's budget.
 World WithActsOf(const World& world, const std::string& user) {
   World theirs = world;
   theirs.acting_user = user;

@@ -1,14 +1,9 @@
-// What people do: they approve, take an approval back or bring it back under another UID, bring a
-// plan back or delete it, repair a database, acknowledge a run.
+// Dispatches all user actions (sim/state/act.h), and implements those on approvals, acknowledgments
+// and plans.
 //
-// A person helps when asked, at no cost: that is what waiting for a person counts on. Everything
-// else they do is a disturbance. Each act is offered only while World.person has it left, where its
-// request would be admitted, and where it would change something. Any act may be anybody's: the
-// server is told who it was, and admission tells people apart.
-//
-// What they do to what stands is in sim/users/edits.h, to an operation's Job and Pods in
-// sim/users/external_edits.h, to the manager in sim/users/administrator.h, and to what shapes its
-// Pods in sim/users/cluster_objects.h.
+// An action is enabled if it is applicable and World::person has budget for it. Actions that a
+// resource is waiting for, such as an approval, have cost 0, so recovery may rely on them. All
+// others are faults. Requests carry the acting user's name for admission.
 //
 // See: docs/lifecycle/objects.md#who-may-approve,
 // docs/lifecycle/objects.md#ptahmigrationrunacknowledgment.
@@ -24,16 +19,18 @@
 
 namespace sim {
 
-// Who does it, as the API server knows them: by the act alone, and of a step that is taken.
+// Return the user who submits an approval or acknowledgment. UserStep::user overrides the action's
+// default.
 const char* UserOf(Act act);
 std::string UserOf(const WorldStep& step);
 
-// Whether the resource asks for an approval that nobody has given and that admission would take of
-// a person.
+// Returns true if the resource is waiting for an approval that admission would accept from some
+// user.
 bool AwaitsApproval(const ApiServer& server, const World& world,
                     const lifecycle::api::Key& resource);
 
-// Offers and takes kPerson.
+// List and apply UserSteps. Applying one charges the budget. Both calls must get the same
+// `mutations`. Act::kLift is listed separately, by OfferLift.
 void OfferUserSteps(const ActorContext& context, const std::vector<FieldMutation>& mutations,
                     const World& world, std::vector<WorldStep>& steps);
 void TakeUserStep(const ActorContext& context, const std::vector<FieldMutation>& mutations,

@@ -88,7 +88,7 @@ void AddMigration(ActorWorld& at) {
   SetStatus<api::PtahMigration>(at, "m", status);
 }
 
-TEST(PeopleTest, ApproveThePlanThatStatusNamesWhenAsked) {
+TEST(UsersTest, ApproveThePlanThatStatusNamesWhenAsked) {
   ActorWorld at;
   AddSchema(at);
   EXPECT_FALSE(at.Find(StepKind::kPerson).has_value()) << "this person approves nothing";
@@ -104,7 +104,7 @@ TEST(PeopleTest, ApproveThePlanThatStatusNamesWhenAsked) {
   EXPECT_FALSE(at.Find(Act::kApprove).has_value()) << "one waits to be used";
 }
 
-TEST(PeopleTest, ApproveAMigrationsPlanWithAllItIsBoundTo) {
+TEST(UsersTest, ApproveAMigrationsPlanWithAllItIsBoundTo) {
   ActorWorld at;
   AddMigration(at);
   at.world.person.Edit(Act::kApprove) = 1;
@@ -114,7 +114,7 @@ TEST(PeopleTest, ApproveAMigrationsPlanWithAllItIsBoundTo) {
   EXPECT_EQ(approval.spec().plan_ref().name(), "plan");
 }
 
-// Records who asks for what.
+// A webhook that records the users of requests.
 class Asked final : public api::Admission {
  public:
   api::AdmissionResponse Review(const api::AdmissionRequest& request,
@@ -126,8 +126,8 @@ class Asked final : public api::Admission {
   }
 };
 
-TEST(PeopleTest, SayThatSomebodyElseDecides) {
-  ActorWorld at;  // Without admission, which writes who it was.
+TEST(UsersTest, SubmitDecisionsWithAForgedAuthor) {
+  ActorWorld at;  // No admission, so the author is not overwritten.
   AddMigration(at);
   at.world.person.Edit(Act::kApprove) = 1;
   at.Take(Act::kApprove);
@@ -136,7 +136,7 @@ TEST(PeopleTest, SayThatSomebodyElseDecides) {
   EXPECT_NE(approval.spec().approver().username(), UserOf(Act::kApproveAsAnother));
 }
 
-TEST(PeopleTest, AnotherPersonApprovesWhereTheFirstMayNot) {
+TEST(UsersTest, AnotherPersonApprovesWhereTheFirstMayNot) {
   ActorWorld at;
   AddMigration(at);
   const Asked asked;
@@ -155,7 +155,7 @@ TEST(PeopleTest, AnotherPersonApprovesWhereTheFirstMayNot) {
   EXPECT_EQ(Get<api::PtahMigrationApproval>(at, "m-approval-1").spec().plan_ref().name(), "plan");
 }
 
-TEST(PeopleTest, ActUnderNamesOfTheirOwn) {
+TEST(UsersTest, ActUnderNamesOfTheirOwn) {
   ActorWorld at;
   AddMigration(at);
   const Asked asked;
@@ -178,7 +178,7 @@ TEST(PeopleTest, ActUnderNamesOfTheirOwn) {
   EXPECT_EQ(Get<api::PtahMigrationApproval>(at, "m-approval-1").spec().plan_ref().name(), "plan");
 }
 
-TEST(PeopleTest, ApproveNothingThatNobodyAskedFor) {
+TEST(UsersTest, ApproveOnlyOnRequest) {
   ActorWorld at;
   AddSchema(at);
   at.world.person.Edit(Act::kApprove) = 1;
@@ -188,7 +188,7 @@ TEST(PeopleTest, ApproveNothingThatNobodyAskedFor) {
   EXPECT_FALSE(at.Find(StepKind::kPerson).has_value());
 }
 
-TEST(PeopleTest, ApproveAgainWhenTheApprovalWasSpent) {
+TEST(UsersTest, ApproveAgainWhenTheApprovalWasSpent) {
   ActorWorld at;
   AddSchema(at);
   at.world.person.Edit(Act::kApprove) = 2;
@@ -202,7 +202,7 @@ TEST(PeopleTest, ApproveAgainWhenTheApprovalWasSpent) {
   EXPECT_NE(at.world.Get<api::PtahSchemaApproval>("test", "s-approval-2"), nullptr);
 }
 
-TEST(PeopleTest, DeleteAnApproval) {
+TEST(UsersTest, DeleteAnApproval) {
   ActorWorld at;
   AddSchema(at);
   at.world.person.Edit(Act::kApprove) = 1;
@@ -213,7 +213,7 @@ TEST(PeopleTest, DeleteAnApproval) {
   EXPECT_EQ(at.world.Get<api::PtahSchemaApproval>("test", "s-approval-1"), nullptr);
 }
 
-TEST(PeopleTest, BringBackAnApprovalThatWasSpentAndApproveBesideIt) {
+TEST(UsersTest, RestoreASpentApprovalAndApproveAgain) {
   ActorWorld at;
   AddSchema(at);
   at.world.person.Edit(Act::kApprove) = 1;
@@ -227,7 +227,7 @@ TEST(PeopleTest, BringBackAnApprovalThatWasSpentAndApproveBesideIt) {
   EXPECT_NE(at.world.Get<api::PtahSchemaApproval>("test", "s-approval-1"), nullptr);
 }
 
-TEST(PeopleTest, DeleteADecisionThatSomebodysFinalizerHoldsAndDecideAgain) {
+TEST(UsersTest, DecideAgainWhileAFinalizerHoldsTheDeletedDecision) {
   ActorWorld at;
   AddSchema(at);
   at.world.person.Edit(Act::kApprove) = 2;
@@ -242,7 +242,7 @@ TEST(PeopleTest, DeleteADecisionThatSomebodysFinalizerHoldsAndDecideAgain) {
   EXPECT_EQ(Get<api::PtahSchemaApproval>(at, "s-approval-2").metadata().deletion_timestamp_ms(), 0);
 }
 
-TEST(PeopleTest, ReplaceAnApprovalByOneOfItsNameAndAnotherUid) {
+TEST(UsersTest, ReplaceAnApprovalByOneOfItsNameAndAnotherUid) {
   ActorWorld at;
   AddSchema(at);
   at.world.person.Edit(Act::kApprove) = 1;
@@ -260,7 +260,7 @@ TEST(PeopleTest, ReplaceAnApprovalByOneOfItsNameAndAnotherUid) {
   EXPECT_EQ(after.spec().plan_fingerprint(), "f");
 }
 
-TEST(PeopleTest, RepublishAPlanWithItsChunksUnderOtherUids) {
+TEST(UsersTest, RepublishAPlanWithItsChunksUnderOtherUids) {
   ActorWorld at;
   AddSchema(at);
   at.world.person.Edit(Act::kRepublish) = 1;
@@ -277,14 +277,14 @@ TEST(PeopleTest, RepublishAPlanWithItsChunksUnderOtherUids) {
   EXPECT_FALSE(at.Find(StepKind::kCollect).has_value());
 }
 
-TEST(PeopleTest, RepairADatabaseThatAnUnresolvedRunLeft) {
+TEST(UsersTest, RepairADatabaseThatAnUnresolvedRunLeft) {
   ActorWorld at;
   AddMigration(at);
   at.UseMigration({{.statements = 3, .transactional = false}});
   at.world.truth.databases[0].Edit().files[0].committed = 1;
   at.world.truth.databases[0].Edit().files[0].dirty = true;
   at.world.person.Edit(Act::kRepair) = 1;
-  EXPECT_FALSE(at.Find(Act::kRepair).has_value()) << "nobody asked";
+  EXPECT_FALSE(at.Find(Act::kRepair).has_value()) << "the status requests no repair";
   api::PtahMigrationStatus status;
   status.mutable_unresolved_run()->set_operation_id("o");
   SetStatus<api::PtahMigration>(at, "m", status);
@@ -297,7 +297,7 @@ TEST(PeopleTest, RepairADatabaseThatAnUnresolvedRunLeft) {
   EXPECT_EQ(at.TheDatabase().last_changed_by, "person");
 }
 
-TEST(PeopleTest, AcknowledgeAnUnresolvedRunOnce) {
+TEST(UsersTest, AcknowledgeAnUnresolvedRunOnce) {
   ActorWorld at;
   AddMigration(at);
   at.world.person.Edit(Act::kAcknowledge) = 2;
@@ -310,7 +310,7 @@ TEST(PeopleTest, AcknowledgeAnUnresolvedRunOnce) {
   EXPECT_FALSE(at.Find(Act::kAcknowledge).has_value());
 }
 
-TEST(PeopleTest, BringBackASecondApprovalWhileItsPlanIsProven) {
+TEST(UsersTest, RestoreASecondApprovalDuringTheProof) {
   ActorWorld at;
   AddSchema(at);
   at.world.person.Edit(Act::kApprove) = 1;
@@ -329,7 +329,7 @@ TEST(PeopleTest, BringBackASecondApprovalWhileItsPlanIsProven) {
   EXPECT_TRUE(second.status().conditions().empty());
 }
 
-TEST(PeopleTest, BringBackTheAcknowledgmentOfAnotherRunPastAdmission) {
+TEST(UsersTest, RestoreAnUnrelatedAcknowledgment) {
   ActorWorld at;
   AddMigration(at);
   at.world.person.Edit(Act::kRestoreAcknowledgment) = 1;

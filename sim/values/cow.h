@@ -1,8 +1,7 @@
-// Cow: a value that copies share until one of them edits it.
+// Cow<T> is a copy-on-write value with a cached digest.
 //
-// Copying a World happens at every step, changing one part of it seldom, so the parts that are made
-// of strings are held in these: a copy is a pointer, and a digest of the content is computed once
-// for all copies. A world belongs to one thread, so the count of sharers is a plain integer.
+// Every step copies the simulation state and changes little of it, so copies share their data until
+// one calls Edit(). Not thread-safe: all copies must stay on one thread.
 
 #ifndef SIM_VALUES_COW_H_
 #define SIM_VALUES_COW_H_
@@ -18,7 +17,7 @@ template <class T>
 class Cow {
  public:
   Cow() = default;
-  Cow(T value) : node_(new Node{std::move(value)}) {}  // NOLINT: a Cow stands for its value.
+  Cow(T value) : node_(new Node{std::move(value)}) {}  // NOLINT: implicit by design.
   Cow(const Cow& other) : node_(other.node_) {
     if (node_ != nullptr) ++node_->sharers;
   }
@@ -38,11 +37,10 @@ class Cow {
 
   const T& operator*() const { return node_ == nullptr ? Default() : node_->value; }
   const T* operator->() const { return &**this; }
-  operator const T&() const { return **this; }  // NOLINT: a Cow reads as its value.
+  operator const T&() const { return **this; }  // NOLINT: implicit by design.
 
-  // Returns the value for changing; copies that shared it keep what they had. The reference is good
-  // until this Cow is next copied: a change through it afterwards would be a change of the copy
-  // too.
+  // Returns a mutable reference, first copying the value if it is shared. Do not use the reference
+  // after copying this Cow or calling Digest().
   T& Edit() {
     if (node_ == nullptr) {
       node_ = new Node{T{}};
@@ -55,8 +53,8 @@ class Cow {
     return node_->value;
   }
 
-  // Returns `compute(value)`, which must depend on the value alone and always be the same function.
-  // It is called once for all sharers.
+  // Returns `compute(value)`, cached across copies. `compute` must be pure and the same in every
+  // call.
   template <class Compute>
   base::Hash128 Digest(Compute compute) const {
     if (node_ == nullptr) return compute(Default());

@@ -1,6 +1,6 @@
-// CowMap: a small map from text whose entries copies share until one of them edits it.
+// CowMap<T> is a small sorted map from strings to copy-on-write values.
 //
-// Reads like a const std::map, in key order. Copying one copies a pointer an entry.
+// Its read interface resembles std::map. A copy costs one pointer per entry. Not thread-safe.
 
 #ifndef SIM_VALUES_COW_MAP_H_
 #define SIM_VALUES_COW_MAP_H_
@@ -67,7 +67,7 @@ class CowMap {
     return found == end() ? nullptr : &found->second;
   }
 
-  // Returns the value for changing, a new one when there is none. See Cow::Edit.
+  // Returns a mutable reference, inserting a default value if `key` is absent. See Cow::Edit.
   T& Edit(absl::string_view key) {
     auto slot = Lower(slots_, key);
     if (slot == slots_.end() || (*slot)->first != key) {
@@ -80,7 +80,7 @@ class CowMap {
     const auto slot = Lower(slots_, key);
     if (slot != slots_.end() && (*slot)->first == key) slots_.erase(slot);
   }
-  // Removes the entries that `condition(key, value)` holds for.
+  // Removes the entries for which `condition(key, value)` is true.
   template <class Condition>
   void EraseIf(Condition condition) {
     slots_.erase(std::remove_if(slots_.begin(), slots_.end(),
@@ -90,8 +90,8 @@ class CowMap {
                  slots_.end());
   }
 
-  // Calls `visit(hash, value)` for every entry in key order; `hash` is of `compute(key, value)`,
-  // computed once for all sharers of an entry. See Cow::Digest.
+  // Calls `visit(compute(key, value), value)` for each entry in key order. The digests are cached
+  // as in Cow::Digest.
   template <class Compute, class Visit>
   void ForEachDigest(Compute compute, Visit visit) const {
     for (const Cow<value_type>& slot : slots_) {

@@ -10,7 +10,7 @@
 namespace sim {
 namespace {
 
-TEST(CowTest, AnEditIsSeenByNoCopy) {
+TEST(CowTest, EditDoesNotAffectCopies) {
   Cow<std::string> first = std::string("one");
   Cow<std::string> second = first;
   second.Edit() += "!";
@@ -74,7 +74,7 @@ TEST(CowMapTest, ReadsLikeAMapInKeyOrder) {
   EXPECT_EQ(map.begin()->first, "c");
 }
 
-TEST(CowMapTest, AnEditIsSeenByNoCopy) {
+TEST(CowMapTest, EditDoesNotAffectCopies) {
   CowMap<int> first;
   first.Edit("a") = 1;
   first.Edit("b") = 2;

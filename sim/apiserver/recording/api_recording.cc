@@ -1,4 +1,4 @@
-// api_recording FILE: does the in-process API server do what a real one did? (tools/api_recording)
+// api_recording FILE: checks the simulated API server against a recording (tools/api_recording).
 
 #include <cstdio>
 #include <fstream>
@@ -41,7 +41,7 @@ int CheckWrites(const std::string& file) {
 
 }  // namespace
 
-int main(int count, char** message) {
-  if (count != 2) return Refuse("expected one FILE; --help says more");
-  return CheckWrites(message[1]);
+int main(int argc, char** argv) {
+  if (argc != 2) return Refuse("expected one FILE; see --help");
+  return CheckWrites(argv[1]);
 }

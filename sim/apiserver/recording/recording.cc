@@ -27,7 +27,7 @@ namespace {
 
 namespace api = lifecycle::api;
 
-// ---- Reading ----
+// ---- Parsing ----
 
 constexpr int kOwnersMax = 100;
 constexpr char kNamespace[] = "recorded";
@@ -40,10 +40,10 @@ constexpr int64_t kStartMs = 1'700'000'000'000;
 struct Column {
   absl::string_view name;
   std::string RecordedWrite::*text = nullptr;
-  // Or else a column of one of the two objects.
+  // Set instead for a column of the sent or the resulting object.
   std::string RecordedObject::*field = nullptr;
   bool is_after = false;
-  // What it may say; none: anything.
+  // The allowed values. Empty: any.
   std::vector<absl::string_view> words;
 };
 
@@ -96,7 +96,7 @@ absl::Status CheckHeader(const std::vector<absl::string_view>& names) {
                                  i < names.size() ? names[i] : "", "\""));
   }
   if (names.size() == columns.size()) return absl::OkStatus();
-  return Wrong(1, absl::StrCat("there is a column too many, \"", names[columns.size()], "\""));
+  return Wrong(1, absl::StrCat("unexpected column \"", names[columns.size()], "\""));
 }
 
 bool IsCount(const std::string& text, int most) {
@@ -117,8 +117,8 @@ absl::StatusOr<RecordedWrite> ReadWrite(int line, absl::string_view text) {
     const Column& column = columns[i];
     const std::string& cell = cells[i];
     const auto wrong = [&](absl::string_view expected) {
-      return Wrong(
-          line, absl::StrCat("column \"", column.name, "\" says \"", cell, "\", not ", expected));
+      return Wrong(line,
+                   absl::StrCat("column \"", column.name, "\" is \"", cell, "\", not ", expected));
     };
     if (!column.words.empty() &&
         std::find(column.words.begin(), column.words.end(), cell) == column.words.end()) {
@@ -130,15 +130,15 @@ absl::StatusOr<RecordedWrite> ReadWrite(int line, absl::string_view text) {
     if (column.text != nullptr) write.*column.text = cell;
     if (column.field != nullptr) (column.is_after ? after : write.sent).*column.field = cell;
     if (column.name == "code") {
-      if (!IsCount(cell, 599)) return wrong("a status code of HTTP");
+      if (!IsCount(cell, 599)) return wrong("an HTTP status code");
       write.real.code = cell;
     }
     if (column.name == "reason") write.real.reason = cell;
     if (column.name == "message") write.real.message = cell;
     if (column.name == "moved") write.real.moved = cell == "1";
   }
-  if (write.sequence.empty()) return Wrong(line, "it is of no sequence");
-  if (write.name.empty()) return Wrong(line, "it names no object");
+  if (write.sequence.empty()) return Wrong(line, "the sequence is missing");
+  if (write.name.empty()) return Wrong(line, "the object name is missing");
   if (!write.subresource.empty() && (write.verb == "create" || write.verb == "delete")) {
     return Wrong(line, absl::StrCat("a status has no ", write.verb));
   }
@@ -151,7 +151,7 @@ absl::StatusOr<RecordedWrite> ReadWrite(int line, absl::string_view text) {
   return write;
 }
 
-// ---- Asking our own server ----
+// ---- Replay ----
 
 api::FieldPath PathTo(std::initializer_list<const char*> names) {
   api::FieldPath path;
@@ -193,7 +193,7 @@ class Player {
     return outcome;
   }
 
-  // The object as a recording tells of it.
+  // Returns the stored object in the recording's format.
   std::optional<RecordedObject> TextOf(const api::Key& key) const {
     const Entry* entry = world_.Find(key);
     if (entry == nullptr) return std::nullopt;
@@ -228,7 +228,7 @@ class Player {
     request.subresource =
         write.subresource == "status" ? api::Subresource::kStatus : api::Subresource::kMain;
     request.sender = "recorder";
-    // What is not there has no current version and no current UID: any that is sent is another one.
+    // For a missing object, any version or UID is a mismatch.
     const api::Version current = stored == nullptr ? 1 : stored->version;
     if (write.version != "none")
       request.version = write.version == "current" ? current : current + 1;
@@ -238,7 +238,7 @@ class Player {
                         : kOtherUid;
     }
     if (request.verb != api::Verb::kDelete) SetBody(write, stored, request);
-    // Only the server gives a UID to what it creates.
+    // The server assigns the UID on create.
     if (request.verb == api::Verb::kCreate) request.uid.clear();
     return request;
   }
@@ -260,8 +260,8 @@ class Player {
       owner->set_uid(absl::StrCat("o", i));
       owner->set_controller(true);
     }
-    // No rule asks which field of a spec it is. These two hold any text, so an absent value and a
-    // false one differ, as they do in JSON.
+    // Any spec fields will do. These two are strings, so absent and false differ as they do in
+    // JSON.
     body.mutable_spec()->mutable_policy()->set_drift_severity(write.sent.interval);
     body.mutable_spec()->mutable_policy()->set_transaction_mode(write.sent.suspend);
     if (!write.sent.phase.empty()) body.mutable_status()->set_phase(write.sent.phase);
@@ -304,7 +304,7 @@ bool Agree(const RecordedOutcome& a, const RecordedOutcome& b) {
   return a.code == b.code && a.reason == b.reason && a.moved == b.moved && a.after == b.after;
 }
 
-// ---- Telling ----
+// ---- Reporting ----
 
 std::string DescribeObject(const std::optional<RecordedObject>& object) {
   if (!object.has_value()) return "nothing";
@@ -319,7 +319,7 @@ std::string DescribeObject(const std::optional<RecordedObject>& object) {
 std::string DescribeOutcome(const RecordedOutcome& outcome) {
   return absl::StrCat(outcome.code, outcome.reason.empty() ? "" : " ", outcome.reason,
                       outcome.message.empty() ? "" : ": ", outcome.message, "\n      ",
-                      outcome.moved ? "changed what is stored: " : "left what is stored: ",
+                      outcome.moved ? "stored (changed): " : "stored (unchanged): ",
                       DescribeObject(outcome.after), "\n");
 }
 
@@ -361,7 +361,7 @@ RecordingVerdict CheckRecording(const std::vector<RecordedWrite>& writes) {
   RecordingVerdict verdict;
   verdict.requests = static_cast<int>(writes.size());
   std::unique_ptr<Player> player;
-  const RecordedWrite* first = nullptr;  // Of the sequence.
+  const RecordedWrite* first = nullptr;  // The first write of the current sequence.
   bool differs = false;
   for (const RecordedWrite& write : writes) {
     if (first == nullptr || first->sequence != write.sequence) {

@@ -1,8 +1,7 @@
-// The in-process API server against a recording of a real one.
+// Conformance check of the simulated API server against a recording of a real one.
 //
-// A recording is a table of random writes on a custom resource, each with what a real server
-// answered and what it then had stored. Every request is sent to an ApiServer as well, and both
-// have to agree.
+// A recording is a tab-separated table of random writes to a custom resource, each with the real
+// server's response and the resulting object.
 //
 // See: docs/internals/api-server.md#held-to-a-real-server.
 
@@ -18,7 +17,7 @@
 
 namespace sim {
 
-// An object as far as a recording tells of it. Every value is the column's own text.
+// The recorded fields of an object, as unparsed column values.
 struct RecordedObject {
   std::string generation;
   std::string label;
@@ -31,42 +30,41 @@ struct RecordedObject {
   friend bool operator==(const RecordedObject&, const RecordedObject&) = default;
 };
 
-// What came of one request.
+// The result of one request. `moved` is true if the object was created, changed or removed.
 struct RecordedOutcome {
   std::string code;
   std::string reason;
   std::string message;
   bool moved = false;
-  std::optional<RecordedObject> after;  // Nullopt: there is no such object then.
+  std::optional<RecordedObject> after;  // nullopt if the object does not exist afterwards.
 };
 
 struct RecordedWrite {
-  int line = 0;  // In the file, from 1.
+  int line = 0;  // 1-based line number in the recording.
   std::string sequence;
   std::string verb;
   std::string subresource;
   std::string name;
-  RecordedObject sent;  // Without generation and deleting.
+  RecordedObject sent;  // `generation` and `deleting` are unused.
   std::string version;
   std::string uid;
   std::string special;
   RecordedOutcome real;
 };
 
-// Reads a recording. Errors: InvalidArgument says in which line what is wrong.
+// Parses a recording. Errors: InvalidArgument, with the line number.
 absl::StatusOr<std::vector<RecordedWrite>> ReadRecording(absl::string_view text);
 
 struct RecordingVerdict {
   int requests = 0;
   int sequences = 0;
-  int differing = 0;  // Sequences; each is followed up to its first difference.
-  // The first difference of all in words: which request, what a real server made of it, and what
-  // this one did. Empty when there is none.
+  int differing = 0;  // The number of sequences with a mismatch.
+  // Describes the first mismatch: the request and both results. Empty if there is none.
   std::string first;
 };
 
-// Sends every request to an ApiServer and compares code, reason and what is stored. Messages are
-// shown and not compared.
+// Replays `writes` on an ApiServer and compares codes, reasons and stored objects, but not
+// messages. Each sequence stops at its first mismatch.
 RecordingVerdict CheckRecording(const std::vector<RecordedWrite>& writes);
 
 }  // namespace sim

@@ -45,7 +45,7 @@ TEST(RecordingTest, BothServersAgreeOnAllThatWasRecorded) {
   EXPECT_EQ(verdict.differing, 0) << verdict.first;
 }
 
-TEST(RecordingTest, NamesTheFirstDifferenceWithBothAnswers) {
+TEST(RecordingTest, ReportsTheFirstMismatchWithBothResponses) {
   const std::string text = absl::StrCat(kHeader, kCreate, kForeignStatus);
   EXPECT_EQ(CheckWrites(text).differing, 0);
   const RecordingVerdict verdict =
@@ -57,14 +57,14 @@ TEST(RecordingTest, NamesTheFirstDifferenceWithBothAnswers) {
             "    stored before: generation 1, label 1, finalizers 2, owners 0, interval 10s, "
             "suspend 1, phase none\n"
             "    a real server: 422 Invalid: no\n"
-            "      left what is stored: generation 1, label 1, finalizers 2, owners 0, interval "
+            "      stored (unchanged): generation 1, label 1, finalizers 2, owners 0, interval "
             "10s, suspend 1, phase Pending\n"
             "    this server:   200\n"
-            "      changed what is stored: generation 1, label 1, finalizers 2, owners 0, interval "
+            "      stored (changed): generation 1, label 1, finalizers 2, owners 0, interval "
             "10s, suspend 1, phase Pending\n");
 }
 
-TEST(RecordingTest, SaysInWhichLineAFileIsNoRecording) {
+TEST(RecordingTest, ParseErrorsIncludeTheLine) {
   EXPECT_EQ(Refusal(""), "line 1: column 1 has to be \"sequence\", not \"\"");
   EXPECT_EQ(Refusal(kHeader), "line 1: no request follows");
   EXPECT_EQ(Refusal(absl::StrCat(kHeader, kCreate, "7\tcreate\n")),
@@ -73,10 +73,10 @@ TEST(RecordingTest, SaysInWhichLineAFileIsNoRecording) {
     return Refusal(absl::StrCat(kHeader, absl::StrReplaceAll(kCreate, {{from, to}})));
   };
   EXPECT_EQ(with("create", "make"),
-            "line 2: column \"verb\" says \"make\", not one of \"create\", \"update\", \"patch\", "
+            "line 2: column \"verb\" is \"make\", not one of \"create\", \"update\", \"patch\", "
             "\"delete\"");
   EXPECT_EQ(with("\t201\t", "\tyes\t"),
-            "line 2: column \"code\" says \"yes\", not a status code of HTTP");
+            "line 2: column \"code\" is \"yes\", not an HTTP status code");
   EXPECT_EQ(with("create\t\t", "create\tstatus\t"), "line 2: a status has no create");
 }
 
