@@ -19,11 +19,11 @@ namespace {
 
 namespace api = lifecycle::api;
 
-enum class Act { kCreate, kUpdate, kUpdateStatus, kPatch, kPatchStatus, kDelete };
+enum class OpKind { kCreate, kUpdate, kUpdateStatus, kPatch, kPatchStatus, kDelete };
 enum class Held { kNone, kCurrent, kOther };  // A precondition.
 
 struct Op {
-  Act act = Act::kCreate;
+  OpKind act = OpKind::kCreate;
   bool custom = true;  // A PtahSchema; else a ConfigMap.
   int name = 0;
   int value = 0;  // The value written to the spec, data or status.
@@ -41,7 +41,7 @@ std::ostream& operator<<(std::ostream& out, const Op& op) {
              << " version " << static_cast<int>(op.version) << " uid " << static_cast<int>(op.uid);
 }
 
-bool OfStatus(Act act) { return act == Act::kUpdateStatus || act == Act::kPatchStatus; }
+bool OfStatus(OpKind act) { return act == OpKind::kUpdateStatus || act == OpKind::kPatchStatus; }
 
 // ---- The model ----
 
@@ -63,12 +63,12 @@ class Model {
   std::string Do(const Op& op) {
     const Id id{op.custom, op.name};
     changed_ = false;
-    if (op.act == Act::kCreate) return Create(id, op);
+    if (op.act == OpKind::kCreate) return Create(id, op);
     if (OfStatus(op.act) && !op.custom) return "404 NotFound";  // No such subresource.
     const auto found = things_.find(id);
     if (found == things_.end()) return "404 NotFound";
     if (const std::string refusal = Precondition(op); !refusal.empty()) return refusal;
-    if (op.act == Act::kDelete) return Delete(found);
+    if (op.act == OpKind::kDelete) return Delete(found);
     return Change(found, op);
   }
 
@@ -85,18 +85,18 @@ class Model {
 
   static std::string Precondition(const Op& op) {
     switch (op.act) {
-      case Act::kUpdate:
-      case Act::kUpdateStatus:
+      case OpKind::kUpdate:
+      case OpKind::kUpdateStatus:
         if (op.uid == Held::kOther) return "409 Conflict";
         if (op.version == Held::kNone && op.custom) return "422 Invalid";
         return op.version == Held::kOther ? "409 Conflict" : "";
-      case Act::kPatch:
-      case Act::kPatchStatus:
+      case OpKind::kPatch:
+      case OpKind::kPatchStatus:
         if (op.version == Held::kOther) return "409 Conflict";
-        return op.uid == Held::kOther && op.act == Act::kPatch ? "422 Invalid" : "";
-      case Act::kDelete:
+        return op.uid == Held::kOther && op.act == OpKind::kPatch ? "422 Invalid" : "";
+      case OpKind::kDelete:
         return op.uid == Held::kOther || op.version == Held::kOther ? "409 Conflict" : "";
-      case Act::kCreate:
+      case OpKind::kCreate:
         break;
     }
     return "";
@@ -169,23 +169,23 @@ template <class T>
 api::Request RequestFor(const TestStore& store, const Op& op) {
   const std::string name = absl::StrCat("thing-", op.name);
   const T* stored = store.Get<T>(name);
-  T object = stored != nullptr && op.act != Act::kCreate ? *stored : Named<T>(name);
+  T object = stored != nullptr && op.act != OpKind::kCreate ? *stored : Named<T>(name);
   SetValue(op, &object);
   const api::Subresource subresource =
       OfStatus(op.act) ? api::Subresource::kStatus : api::Subresource::kMain;
   api::Request request;
   switch (op.act) {
-    case Act::kCreate:
+    case OpKind::kCreate:
       return TestStore::CreateRequest(object);
-    case Act::kUpdate:
-    case Act::kUpdateStatus:
+    case OpKind::kUpdate:
+    case OpKind::kUpdateStatus:
       request = store.UpdateRequest(object, subresource);
       break;
-    case Act::kPatch:
-    case Act::kPatchStatus:
+    case OpKind::kPatch:
+    case OpKind::kPatchStatus:
       request = store.PatchRequest(object, subresource);
       break;
-    case Act::kDelete:
+    case OpKind::kDelete:
       request = TestStore::DeleteRequest<T>(name);
       break;
   }
@@ -230,9 +230,10 @@ std::map<Model::Id, Thing> ThingsOf(const World& world) {
 
 rc::Gen<Op> AnyOp() {
   return rc::gen::build<Op>(
-      rc::gen::set(&Op::act, rc::gen::element(Act::kCreate, Act::kCreate, Act::kUpdate,
-                                              Act::kUpdateStatus, Act::kPatch, Act::kPatch,
-                                              Act::kPatchStatus, Act::kDelete, Act::kDelete)),
+      rc::gen::set(&Op::act,
+                   rc::gen::element(OpKind::kCreate, OpKind::kCreate, OpKind::kUpdate,
+                                    OpKind::kUpdateStatus, OpKind::kPatch, OpKind::kPatch,
+                                    OpKind::kPatchStatus, OpKind::kDelete, OpKind::kDelete)),
       rc::gen::set(&Op::custom, rc::gen::weightedElement<bool>({{3, true}, {1, false}})),
       rc::gen::set(&Op::name, rc::gen::inRange(0, 2)),
       rc::gen::set(&Op::value, rc::gen::inRange(0, 3)),

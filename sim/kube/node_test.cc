@@ -125,8 +125,7 @@ TEST(NodeTest, OrphanedProcessEndsAtItsOwnDeadline) {
   while (at.world.now_ms < killed_at_ms) {
     ASSERT_EQ(at.world.runs.size(), 1u);
     EXPECT_TRUE(CanRun(at.world, at.TheOperation()));
-    at.world.now_ms = *NextClockTarget(at.world);
-    EndOverdueRuns(at.server, at.world);
+    at.actors.Take(at.world, {.action = ClockStep{}});
     EndStep(at.world, {});
   }
   EXPECT_TRUE(at.world.runs.empty());

@@ -8,6 +8,7 @@
 #include "lifecycle/api/migration.pb.h"
 #include "lifecycle/api/names.h"
 #include "lifecycle/api/plan_content.h"
+#include "lifecycle/api/runner_contract.h"
 #include "sim/ptah/database.h"
 #include "sim/testing/actor_testing.h"
 

@@ -359,7 +359,7 @@ TEST(RestoreTest, AnAccountStaysOpenWhereTheCopyNamesIt) {
       ASSERT_TRUE(at.world.truth.operations.Get(id)->open);
       at.Do(act);
       const OperationTruth* operation = at.world.truth.operations.Get(id);
-      EXPECT_EQ(operation != nullptr && operation->open, copied) << act;
+      EXPECT_EQ(operation != nullptr && operation->open, copied) << ActName(act);
       if (copied) {
         EXPECT_EQ(operation->resource_uid, at.Migration().metadata().uid());
       }

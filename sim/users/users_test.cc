@@ -19,7 +19,7 @@ namespace {
 namespace api = lifecycle::api;
 
 template <class Object>
-std::shared_ptr<Object> Named(const std::string& name) {
+std::shared_ptr<Object> NewObject(const std::string& name) {
   auto object = std::make_shared<Object>();
   object->mutable_metadata()->set_namespace_("test");
   object->mutable_metadata()->set_name(name);
@@ -50,11 +50,11 @@ void AskForApproval(Status& status) {
 
 // A schema whose plan, of one chunk, waits for an approval.
 void AddSchema(ActorWorld& at) {
-  at.Add(Named<api::PtahSchema>("s"));
-  auto plan = Named<api::PtahSchemaPlan>("plan");
+  at.Add(NewObject<api::PtahSchema>("s"));
+  auto plan = NewObject<api::PtahSchemaPlan>("plan");
   plan->mutable_spec()->set_fingerprint("f");
   at.Add(plan);
-  auto chunk = Named<api::PtahSchemaPlanChunk>("plan-000");
+  auto chunk = NewObject<api::PtahSchemaPlanChunk>("plan-000");
   api::OwnerReference* owner = chunk->mutable_metadata()->add_owner_references();
   owner->set_api_version(api::kGroupVersion);
   owner->set_kind("PtahSchemaPlan");
@@ -76,8 +76,8 @@ void AddSchema(ActorWorld& at) {
 }
 
 void AddMigration(ActorWorld& at) {
-  at.Add(Named<api::PtahMigration>("m"));
-  auto plan = Named<api::PtahMigrationPlan>("plan");
+  at.Add(NewObject<api::PtahMigration>("m"));
+  auto plan = NewObject<api::PtahMigrationPlan>("plan");
   plan->mutable_spec()->set_fingerprint("f");
   plan->mutable_spec()->set_history_fingerprint("h");
   at.Add(plan);
