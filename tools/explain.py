@@ -185,6 +185,7 @@ def explain_rows(read, wanted):
 # What a word of C++ stands for, by where it is declared.
 DECLARED = (("sim", "happens in scenarios"), ("lifecycle/api", "shown on resources"))
 CONSTANT = re.compile(r'^\s*inline constexpr char \w+\[\] =\s*"([^"]+)";')
+ACT = re.compile(r"^  k(\w+),$")  # An enumerator of sim::Act; kEditSpec is "edit-spec".
 SETTING = re.compile(r"^\s*(?:repeated |optional )?\w+ (\w+) = \d+;")
 
 
@@ -202,6 +203,7 @@ def explain_declared(root, wanted):
     """Returns the lines for what scenarios and resources say, from where it is declared."""
     sources = [(path, CONSTANT, what) for folder, what in DECLARED
                for path in sorted((root / folder).rglob("*.h"))]
+    sources += [(path, ACT, DECLARED[0][1]) for path in root.glob("sim/state/act.h")]
     sources += [(path, SETTING, "a setting of scenarios")
                 for path in sorted((root / "model").rglob("scenario.proto"))]
     lines = []
@@ -209,12 +211,19 @@ def explain_declared(root, wanted):
         text = path.read_text(encoding="utf-8").split("\n")
         for index, line in enumerate(text):
             found = pattern.match(line)
-            if found is None or found.group(1).lower() != wanted:
+            if found is None:
+                continue
+            name = found.group(1)
+            if pattern is ACT:
+                if not comment_above(text, index):
+                    continue
+                name = re.sub(r"\B(?=[A-Z])", "-", name).lower()
+            if name.lower() != wanted:
                 continue
             # A reason is spelled as one; the rest of those constants are values of fields.
             if what == DECLARED[1][1] and not re.match(r"[A-Z]\w+[A-Z]", found.group(1)):
                 continue
-            name, at = found.group(1), f"{path.relative_to(root).as_posix()}:{index + 1}"
+            at = f"{path.relative_to(root).as_posix()}:{index + 1}"
             said = comment_above(text, index)
             lines += [""] if lines else []
             lines += [f"{name}: {what}", ""]

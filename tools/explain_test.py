@@ -31,9 +31,7 @@ TREE = {
     "model/judge.cc": "\n// cup-filled is only mentioned here.\nif (Write::kCupFilled) {\n",
     "lifecycle/pour.cc": "// cup-filled\nPour();  // fill-it\n\n// recup-filled\n",
     "lifecycle/pour_test.cc": "// cup-filled\n",
-    "sim/acts.h": "// Somebody lets it fall.\n"
-                  'inline constexpr char kDropCup[] = "drop-cup";\n'
-                  'inline constexpr char kThrowCup[] = "throw-cup";\n',
+    "sim/state/act.h": "enum class Act {\n  // Somebody lets it fall.\n  kThrowCup,\n",
     "model/scenarios/scenario.proto": "  // A cup may be cold.\n  bool cold_cups = 3;\n",
     "lifecycle/api/names.h": 'inline constexpr char kCupEmpty[] = "CupEmpty";\n',
     "lifecycle/tell.cc": "Show(kCupEmpty);\n",
@@ -61,7 +59,7 @@ throw-cup: happens in scenarios
 
   Somebody lets it fall.
 
-read on     sim/acts.h:3""")
+read on     sim/state/act.h:3""")
         self.assertEqual(self.said("cold_cups").split("\n")[:3],
                          ["cold_cups: a setting of scenarios", "", "  A cup may be cold."])
 
