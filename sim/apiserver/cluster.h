@@ -3,7 +3,7 @@
 // A simulation with more state, such as processes or databases, derives from Cluster and connects
 // that state to the server through StoreHooks (sim/apiserver/hooks.h).
 //
-// See: docs/internals/design.md#folders-and-which-way-they-point.
+// See: docs/internals/design.md#layout.
 
 #ifndef SIM_APISERVER_CLUSTER_H_
 #define SIM_APISERVER_CLUSTER_H_

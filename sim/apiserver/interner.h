@@ -4,7 +4,7 @@
 // This makes copying and comparing simulation states cheap. Handles are addresses, so they must
 // never be hashed, used for ordering or serialized.
 //
-// See: docs/internals/design.md#a-world.
+// See: docs/internals/design.md#simulator-state.
 
 #ifndef SIM_APISERVER_INTERNER_H_
 #define SIM_APISERVER_INTERNER_H_

@@ -1,4 +1,4 @@
-// Which changes start a pass (docs/lifecycle/objects.md#what-starts-a-pass).
+// Which changes start a pass (docs/lifecycle/objects.md#watches).
 
 #include <gtest/gtest.h>
 

@@ -4,7 +4,7 @@
 // manager processes, and the ground truth. The model checker identifies a state by all three.
 // States with equal views look the same to a restarted manager.
 //
-// See: docs/internals/design.md#a-world.
+// See: docs/internals/design.md#simulator-state.
 
 #ifndef SIM_STATE_WORLD_H_
 #define SIM_STATE_WORLD_H_
@@ -173,7 +173,7 @@ void EndStep(World& world, const DigestOptions& options);
 lifecycle::api::Version LargestHeldVersion(const World& world, const lifecycle::api::Key& key);
 
 // Enqueues the resources whose watches match the change
-// (docs/lifecycle/objects.md#what-starts-a-pass). `before` is null for a create, and `after` for a
+// (docs/lifecycle/objects.md#watches). `before` is null for a create, and `after` for a
 // removal.
 void WakeWatchers(World& world, Handle before, Handle after);
 

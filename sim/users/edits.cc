@@ -622,7 +622,7 @@ bool HasPausedPass(const World& world, const OperationTruth& operation) {
 
 // The Lease is the only protection against rivals, so taking it from a holder that can still write
 // ends mutual exclusion
-// (docs/internals/decisions.md#whoever-takes-a-held-lease-away-ends-the-exclusion).
+// (docs/internals/decisions.md#removing-a-held-lease-breaks-mutual-exclusion).
 void NoteTakenLease(World& world, const api::Lease& before, const std::string& holder_after) {
   const std::string& holder = before.spec().holder_identity();
   if (holder == holder_after) return;

@@ -4,7 +4,7 @@
 // scenario's reference run are explored (model/scenarios/relevant_mutations.h). If a spec change
 // blocks a resource, the user can revert it at no cost.
 //
-// See: docs/internals/design.md#anybody-may-change-any-field.
+// See: docs/internals/design.md#field-mutations.
 
 #ifndef SIM_USERS_FIELD_MUTATIONS_H_
 #define SIM_USERS_FIELD_MUTATIONS_H_
