@@ -262,6 +262,8 @@ def retired_terms(files):
 def the_cluster_knows_no_operator(files):
     """What an API server does is the same whatever its objects are about."""
     for file in files:
+        if file.path.endswith("_test.cc") or file.path.startswith("sim/apiserver/recording/"):
+            continue  # Tests need a custom resource.
         for index, line in enumerate(file.code if _within(file.path, ("sim/apiserver",)) else ()):
             if "Ptah" in line:
                 yield Finding(file.path, index + 1, "sim/apiserver/ is any operator's; tell it by a "
