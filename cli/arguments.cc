@@ -3,7 +3,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
-#include "cli/nearest.h"
+#include "cli/common/nearest.h"
 #include "model/engine/text_errors.h"
 
 namespace cli {

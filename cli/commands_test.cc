@@ -1,4 +1,4 @@
-#include "cli/commands.h"
+#include "cli/common/command.h"
 
 #include <fcntl.h>
 #include <gtest/gtest.h>
@@ -20,13 +20,13 @@
 #include "absl/strings/str_split.h"
 #include "absl/strings/string_view.h"
 #include "cli/arguments.h"
-#include "cli/exploring.h"
-#include "cli/files.h"
-#include "cli/observing.h"
-#include "cli/run_folder.h"
+#include "cli/gate/explore.h"
+#include "base/files.h"
+#include "cli/report/gate_input.h"
+#include "cli/common/schedule_directory.h"
 #include "cli/test_record.h"
 #include "cli/tree.h"
-#include "cli/workers.h"
+#include "cli/gate/workers.h"
 
 namespace cli {
 namespace {

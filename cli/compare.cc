@@ -6,9 +6,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "cli/arguments.h"
-#include "cli/commands.h"
-#include "cli/files.h"
-#include "reports/revisions.h"
+#include "cli/common/command.h"
+#include "base/files.h"
+#include "reports/tables/revisions.h"
 #include "reports/render/terminal.h"
 
 namespace cli {

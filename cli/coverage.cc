@@ -9,10 +9,10 @@
 
 #include "absl/strings/str_cat.h"
 #include "cli/arguments.h"
-#include "cli/commands.h"
-#include "cli/files.h"
-#include "cli/observing.h"
-#include "reports/properties.h"
+#include "cli/common/command.h"
+#include "base/files.h"
+#include "cli/report/gate_input.h"
+#include "reports/tables/properties.h"
 #include "reports/render/terminal.h"
 
 namespace cli {

@@ -8,9 +8,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "cli/arguments.h"
-#include "cli/commands.h"
-#include "cli/files.h"
-#include "cli/observing.h"
+#include "cli/common/command.h"
+#include "base/files.h"
+#include "cli/report/gate_input.h"
 #include "cli/test_record.h"
 
 namespace cli {

@@ -6,9 +6,9 @@
 #include <string>
 #include <vector>
 
-#include "cli/commands.h"
-#include "cli/nearest.h"
-#include "cli/results.h"
+#include "cli/common/command.h"
+#include "cli/common/nearest.h"
+#include "cli/gate/result_cache.h"
 
 namespace cli {
 

@@ -9,8 +9,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "cli/arguments.h"
-#include "cli/commands.h"
-#include "cli/observing.h"
+#include "cli/common/command.h"
+#include "cli/report/gate_input.h"
 
 namespace cli {
 namespace {

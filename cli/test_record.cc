@@ -6,7 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
-#include "cli/files.h"
+#include "base/files.h"
 #include "cli/tree.h"
 
 namespace cli {

@@ -18,15 +18,15 @@
 #include "reports/difference.h"
 #include "reports/tables/durable_writes.h"
 #include "reports/tables/guarantees.h"
-#include "reports/outcome.h"
-#include "reports/properties.h"
+#include "reports/result.h"
+#include "reports/tables/properties.h"
 #include "reports/report.pb.h"
-#include "reports/revisions.h"
+#include "reports/tables/revisions.h"
 #include "reports/tables/safety_state.h"
 #include "reports/summarize.h"
 #include "reports/render/terminal.h"
 #include "reports/tests.h"
-#include "reports/timeline.h"
+#include "reports/render/timeline.h"
 
 namespace reports {
 namespace {

@@ -12,10 +12,10 @@
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "reports/difference.h"
-#include "reports/outcome.h"
+#include "reports/result.h"
 #include "reports/render/sarif.pb.h"
 #include "reports/render/terminal.h"
-#include "reports/timeline.h"
+#include "reports/render/timeline.h"
 
 namespace reports {
 namespace {

@@ -5,7 +5,7 @@
 
 #include <string>
 
-#include "reports/outcome.pb.h"
+#include "reports/result.pb.h"
 
 namespace reports {
 

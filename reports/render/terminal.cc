@@ -15,7 +15,7 @@
 #include "reports/tables/coverage.h"
 #include "reports/difference.h"
 #include "reports/summarize.h"
-#include "reports/timeline.h"
+#include "reports/render/timeline.h"
 
 namespace reports {
 namespace {

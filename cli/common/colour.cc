@@ -1,0 +1,61 @@
+#include "cli/common/colour.h"
+
+#include <unistd.h>
+
+#include <cstdio>
+#include <cstdlib>
+
+#include "absl/strings/string_view.h"
+
+namespace cli {
+namespace {
+
+bool WantsColour() {
+  const char* no = std::getenv("NO_COLOR");
+  const char* terminal = std::getenv("TERM");
+  return isatty(STDOUT_FILENO) == 1 && (no == nullptr || no[0] == '\0') &&
+         (terminal == nullptr || absl::string_view(terminal) != "dumb");
+}
+
+// Marks of the reports, and how they look. Longer ones come before what they begin with.
+struct Mark {
+  const char* word;
+  const char* colour;
+};
+constexpr Mark kMarks[] = {
+    {"BROKEN", "\033[1;31m"},       {"FAULT", "\033[1;33m"},      {"UNREACHED", "\033[1;31m"},
+    {"STALE", "\033[1;33m"},        {", readable", "\033[32m"},   {"  unreadable", "\033[1;31m"},
+    {": unreadable", "\033[1;31m"}, {": readable", "\033[1;32m"}, {"  readable", "\033[32m"},
+};
+constexpr char kPlain[] = "\033[0m";
+
+}  // namespace
+
+std::string Coloured(const std::string& text) {
+  std::string coloured;
+  size_t at = 0;
+  while (at < text.size()) {
+    const Mark* found = nullptr;
+    for (const Mark& mark : kMarks) {
+      if (text.compare(at, absl::string_view(mark.word).size(), mark.word) == 0) {
+        found = &mark;
+        break;
+      }
+    }
+    if (found == nullptr) {
+      coloured += text[at++];
+      continue;
+    }
+    coloured += found->colour;
+    coloured += found->word;
+    coloured += kPlain;
+    at += absl::string_view(found->word).size();
+  }
+  return coloured;
+}
+
+void Say(const std::string& text) {
+  std::fputs(WantsColour() ? Coloured(text).c_str() : text.c_str(), stdout);
+}
+
+}  // namespace cli
