@@ -17,23 +17,23 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 
-namespace cli {
+namespace base {
 namespace {
 
-// A device such as /dev/zero has no end.
+// Bounds reads from endless devices such as /dev/zero.
 constexpr size_t kFileBytesMax = size_t{1} << 30;
 
-// The descriptor that a path such as /dev/stdout stands for. Behind it may lie an ordinary file:
-// renaming another one into its place would take /dev/stdout from the whole machine.
+// Returns the descriptor behind a path such as /dev/stdout. It may be redirected to a regular file,
+// but renaming over the path would replace /dev/stdout for the canonical machine.
 std::optional<int> DescriptorOf(const std::filesystem::path& path) {
   std::error_code error;
   const std::filesystem::path link = std::filesystem::read_symlink(path, error);
   const std::filesystem::path& named = absl::StartsWith(link.string(), "/proc/") ? link : path;
-  const std::filesystem::path folder =
+  const std::filesystem::path directory =
       std::filesystem::weakly_canonical(named.parent_path(), error);
   const std::filesystem::path own = std::filesystem::canonical("/proc/self/fd", error);
   int descriptor = -1;
-  if (folder != own || !absl::SimpleAtoi(named.filename().string(), &descriptor)) {
+  if (directory != own || !absl::SimpleAtoi(named.filename().string(), &descriptor)) {
     return std::nullopt;
   }
   return descriptor;
@@ -49,29 +49,29 @@ bool WriteAll(int descriptor, absl::string_view bytes) {
   return true;
 }
 
-// Says why, in the system's words: "No space left on device".
-absl::Status NotWritten(const std::string& file, int why) {
-  return absl::UnknownError(absl::StrCat(file, ": cannot be written: ", std::strerror(why)));
+absl::Status NotWritten(const std::string& file, int error_number) {
+  return absl::UnknownError(
+      absl::StrCat(file, ": cannot be written: ", std::strerror(error_number)));
 }
 
-// A device or a pipe, into the place of which nothing can be renamed.
+// Returns whether the path is a device or pipe, which must not be replaced by renaming.
 bool IsSpecial(const std::filesystem::path& path) {
   std::error_code error;
   return std::filesystem::exists(path, error) && !std::filesystem::is_regular_file(path, error);
 }
 
-// Keeps the process from being stopped between a file's first byte and its name.
-class Undisturbed {
+// Defers termination signals, so that no temporary file is left behind.
+class ScopedSignalBlock {
  public:
-  Undisturbed() {
-    sigset_t ends;
-    sigemptyset(&ends);
-    for (const int one : {SIGINT, SIGTERM, SIGHUP}) sigaddset(&ends, one);
-    sigprocmask(SIG_BLOCK, &ends, &before_);
+  ScopedSignalBlock() {
+    sigset_t signals;
+    sigemptyset(&signals);
+    for (const int one : {SIGINT, SIGTERM, SIGHUP}) sigaddset(&signals, one);
+    sigprocmask(SIG_BLOCK, &signals, &before_);
   }
-  ~Undisturbed() { sigprocmask(SIG_SETMASK, &before_, nullptr); }
-  Undisturbed(const Undisturbed&) = delete;
-  Undisturbed& operator=(const Undisturbed&) = delete;
+  ~ScopedSignalBlock() { sigprocmask(SIG_SETMASK, &before_, nullptr); }
+  ScopedSignalBlock(const ScopedSignalBlock&) = delete;
+  ScopedSignalBlock& operator=(const ScopedSignalBlock&) = delete;
 
  private:
   sigset_t before_;
@@ -88,87 +88,78 @@ absl::Status WriteFile(const std::string& file, const std::string& bytes) {
   }
   if (path.has_parent_path()) std::filesystem::create_directories(path.parent_path(), error);
   const bool special = IsSpecial(path);
-  // A pipe may keep its writer waiting for ever, and has no half-written file to leave behind.
-  std::optional<Undisturbed> undisturbed;
-  if (!special) undisturbed.emplace();
+  // Writing to a pipe can block forever, so it must stay interruptible.
+  std::optional<ScopedSignalBlock> signal_block;
+  if (!special) signal_block.emplace();
   const std::string temporary = special ? file : absl::StrCat(file, ".", getpid(), ".part");
   {
     const int stream = open(temporary.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0666);
     const bool written = stream >= 0 && WriteAll(stream, bytes);
-    int why = errno;
-    // Some file systems only say here that they are full.
+    int error_number = errno;
+    // Some file systems report a full disk only on close.
     if (stream >= 0 && close(stream) != 0 && written) {
-      why = errno;
+      error_number = errno;
       std::filesystem::remove(temporary, error);
-      return NotWritten(file, why);
+      return NotWritten(file, error_number);
     }
     if (!written) {
       if (!special) std::filesystem::remove(temporary, error);
-      return NotWritten(file, why);
+      return NotWritten(file, error_number);
     }
   }
   if (special) return absl::OkStatus();
   std::filesystem::rename(temporary, path, error);
   if (error) {
-    const int why = error.value();
+    const int error_number = error.value();
     std::filesystem::remove(temporary, error);
-    return NotWritten(file, why);
+    return NotWritten(file, error_number);
   }
   return absl::OkStatus();
 }
 
-absl::Status MayWriteFile(const std::string& file) {
+absl::Status CheckWritableFile(const std::string& file) {
   std::error_code error;
   const std::filesystem::path path(file);
-  const std::filesystem::path folder = path.has_parent_path() ? path.parent_path() : ".";
-  if (!std::filesystem::is_directory(folder, error)) {
-    return absl::NotFoundError(absl::StrCat(file, ": there is no folder ", folder.string()));
+  const std::filesystem::path directory = path.has_parent_path() ? path.parent_path() : ".";
+  if (!std::filesystem::is_directory(directory, error)) {
+    return absl::NotFoundError(absl::StrCat(file, ": there is no directory ", directory.string()));
   }
   if (std::filesystem::is_directory(path, error)) {
-    return absl::InvalidArgumentError(absl::StrCat(file, ": is a folder"));
+    return absl::InvalidArgumentError(absl::StrCat(file, ": is a directory"));
   }
-  const std::string written = IsSpecial(path) ? file : folder.string();
+  const std::string written = IsSpecial(path) ? file : directory.string();
   if (access(written.c_str(), W_OK) == 0) return absl::OkStatus();
   return NotWritten(file, errno);
 }
 
-absl::Status MayWriteReport(const std::string& file) {
-  if (absl::Status may = MayWriteFile(file); !may.ok()) return may;
-  std::error_code error;
-  if (!std::filesystem::is_regular_file(file, error)) return absl::OkStatus();
-  const int first = std::ifstream(file, std::ios::binary).get();
-  if (first == std::ifstream::traits_type::eof() || first == '{') return absl::OkStatus();
-  return absl::AlreadyExistsError(absl::StrCat(file, ": is no report, and would be replaced"));
-}
-
-bool AreOneFile(const std::string& a, const std::string& b) {
+bool IsSameFile(const std::string& a, const std::string& b) {
   std::error_code error;
   if (a == b || std::filesystem::equivalent(a, b, error)) return true;
-  // Neither need be there yet.
-  const auto whole = [&error](const std::string& file) {
+  // The files may not exist yet.
+  const auto canonical = [&error](const std::string& file) {
     return std::filesystem::weakly_canonical(std::filesystem::absolute(file, error), error);
   };
-  return whole(a) == whole(b);
+  return canonical(a) == canonical(b);
 }
 
-absl::Status MayWriteInto(const std::string& folder) {
+absl::Status CheckWritableDirectory(const std::string& directory) {
   std::error_code error;
-  // What is not there yet is made inside the nearest that is.
-  std::filesystem::path there(folder);
+  // Check the nearest existing ancestor.
+  std::filesystem::path there(directory);
   while (!there.empty() && !std::filesystem::exists(there, error)) there = there.parent_path();
   if (there.empty()) there = ".";
   if (!std::filesystem::is_directory(there, error)) {
     return absl::InvalidArgumentError(
-        absl::StrCat(folder, ": cannot be written, ", there.string(), " is no folder"));
+        absl::StrCat(directory, ": cannot be written, ", there.string(), " is not a directory"));
   }
   if (access(there.c_str(), W_OK | X_OK) == 0) return absl::OkStatus();
-  return NotWritten(folder, errno);
+  return NotWritten(directory, errno);
 }
 
 absl::StatusOr<std::string> ReadFile(const std::string& file) {
   std::error_code error;
   if (std::filesystem::is_directory(file, error)) {
-    return absl::NotFoundError(absl::StrCat(file, ": is a folder"));
+    return absl::NotFoundError(absl::StrCat(file, ": is a directory"));
   }
   std::ifstream stream(file, std::ios::binary);
   if (!stream) return absl::NotFoundError(absl::StrCat(file, ": cannot be read"));
@@ -185,4 +176,4 @@ absl::StatusOr<std::string> ReadFile(const std::string& file) {
   return bytes;
 }
 
-}  // namespace cli
+}  // namespace base

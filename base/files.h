@@ -1,4 +1,4 @@
-// Reading and writing whole files for the commands.
+// Reads and writes whole files. Every error message is one line that starts with the path.
 
 #ifndef BASE_FILES_H_
 #define BASE_FILES_H_
@@ -8,31 +8,26 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 
-namespace cli {
+namespace base {
 
-// Writes `bytes` beside the file and renames it into place, so that a file is never half written;
-// makes the folder if there is none. Errors: Unknown, one line that names the file.
+// Replaces `file` atomically by renaming a temporary file, creating parent directories as needed.
+// Devices, pipes and paths such as /dev/stdout are written directly. Errors: Unknown.
 absl::Status WriteFile(const std::string& file, const std::string& bytes);
 
-// Whether the file could be written, so that nobody waits for a report that is lost at the end: its
-// folder is there and may be written in. Errors: one line that names the file and what is missing.
-absl::Status MayWriteFile(const std::string& file);
+// Checks, without writing, that `file` can be written. Errors: NotFound if its directory is
+// missing; InvalidArgument if it is a directory; Unknown if access is denied.
+absl::Status CheckWritableFile(const std::string& file);
 
-// The same for a report in JSON. Errors: as above, and AlreadyExists when the file holds something
-// that is no report.
-absl::Status MayWriteReport(const std::string& file);
+// Returns whether two paths refer to the same file. The file need not exist.
+bool IsSameFile(const std::string& a, const std::string& b);
 
-// Whether two names are of one file that is there, or equal.
-bool AreOneFile(const std::string& a, const std::string& b);
+// Checks, without writing, that `directory` is writable or can be created. Errors: InvalidArgument
+// if a path component is not a directory; Unknown if access is denied.
+absl::Status CheckWritableDirectory(const std::string& directory);
 
-// Whether WriteFile could write files into a folder, which need not be there yet. Errors: one line
-// that names the folder and what is in the way.
-absl::Status MayWriteInto(const std::string& folder);
-
-// Returns the file's bytes. Errors, one line that names the file: NotFound when it cannot be read;
-// OutOfRange beyond 1 GiB.
+// Returns the file's contents. Errors: NotFound if it cannot be read; OutOfRange above 1 GiB.
 absl::StatusOr<std::string> ReadFile(const std::string& file);
 
-}  // namespace cli
+}  // namespace base
 
 #endif  // BASE_FILES_H_

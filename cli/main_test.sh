@@ -1,5 +1,5 @@
 #!/bin/bash
-# The program as a whole: what it says has to be heard.
+# Tests the executable's exit codes and its handling of unwritable outputs.
 set -euo pipefail
 
 readonly STOPGAP=$1
@@ -9,18 +9,18 @@ fail() {
   exit 1
 }
 
-for help in --help -h help; do
-  "$STOPGAP" "$help" >/dev/null || fail "$help does not end with 0"
+for help in --help -h --version; do
+  "$STOPGAP" "$help" >/dev/null || fail "$help does not exit with 0"
 done
 
-"$STOPGAP" gate -h | grep -q -- '--json' || fail "gate --help says nothing of --json"
+"$STOPGAP" gate -h | grep -q -- '--json' || fail "gate --help omits --json"
 
 status=0
-said=$("$STOPGAP" --help 2>&1 >/dev/full) || status=$?
-[[ $status == 2 ]] || fail "with a full disk behind its output it ends with $status and not with 2"
-[[ $said == *"standard output cannot be written"* ]] || fail "it says: $said"
+output=$("$STOPGAP" --help 2>&1 >/dev/full) || status=$?
+[[ $status == 2 ]] || fail "exit code $status on a full disk, expected 2"
+[[ $output == *"standard output cannot be written"* ]] || fail "unexpected message: $output"
 
-# Nobody waits for a search whose report would be lost.
+# Output paths are checked before the search starts.
 status=0
-said=$("$STOPGAP" try --json /tmp -- /bin/true 2>&1) || status=$?
-[[ $status == 2 && $said == *"/tmp"* ]] || fail "try --json /tmp ends with $status: $said"
+output=$("$STOPGAP" try --json /tmp -- /bin/true 2>&1) || status=$?
+[[ $status == 2 && $output == *"/tmp"* ]] || fail "try --json /tmp ends with $status: $output"

@@ -1,11 +1,10 @@
 #!/usr/bin/env python3
-"""What CI systems and browsers make of the files that a gate writes.
+"""Tests the gate's report files with the tools that consume them.
 
     outputs_test.py STOPGAP
 
-Each is read by a program that people read such files with: JUnit by junitparser, SARIF by
-sarif-tools, the page by Chromium. The workflows in docs/ci/ are held to the schemas that
-check-jsonschema carries.
+JUnit is read by junitparser, SARIF by sarif-tools and HTML by Chromium. The workflows in docs/ci/
+are validated against the schemas bundled with check-jsonschema.
 """
 
 import json
@@ -30,14 +29,14 @@ from selenium import webdriver  # noqa: E402
 from selenium.webdriver.common.keys import Keys  # noqa: E402
 
 STOPGAP = os.path.abspath(sys.argv.pop(1))
-# A mistake in how two families dispatch, which both scenarios find.
-BROKEN = ["gate", "schema-always", "migration-always", "--exchange", "mark,create", "--quiet"]
+# A dispatch bug that both scenarios detect.
+FAILING = ["gate", "schema-always", "migration-always", "--exchange", "mark,create", "--quiet"]
 
 
-def stopgap(folder, *arguments, **variables):
-    """Runs the program in a folder of its own, on the scenarios of this tree."""
+def stopgap(directory, *arguments, **variables):
+    """Runs the program in `directory` on the scenarios of this tree."""
     environment = dict(os.environ, STOPGAP_ROOT=TREE, STOPGAP_CALLED="./stopgap", **variables)
-    return subprocess.run([STOPGAP, *arguments], cwd=folder, env=environment, text=True,
+    return subprocess.run([STOPGAP, *arguments], cwd=directory, env=environment, text=True,
                           check=False, stdout=subprocess.PIPE, stderr=subprocess.PIPE)
 
 
@@ -47,8 +46,8 @@ class FilesTest(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
         cls.own = tempfile.TemporaryDirectory()
-        cls.folder = cls.own.name
-        cls.run_ = stopgap(cls.folder, *BROKEN, "--json", "gate.json", "--junit", "gate.xml",
+        cls.directory = cls.own.name
+        cls.run_ = stopgap(cls.directory, *FAILING, "--json", "gate.json", "--junit", "gate.xml",
                            "--sarif", "gate.sarif", "--summary", "gate.md", "--html", "gate.html",
                            GITHUB_ACTIONS="true")
 
@@ -57,19 +56,23 @@ class FilesTest(unittest.TestCase):
         cls.own.cleanup()
 
     def path(self, name):
-        return os.path.join(self.folder, name)
+        return os.path.join(self.directory, name)
 
     def text(self, name):
         with open(self.path(name), encoding="utf-8") as file:
             return file.read()
+
+    def title(self):
+        cause, = json.loads(self.text("gate.json"))["causes"]
+        self.assertIn("Job", cause["title"])
+        return cause["title"]
 
     def test_junit_has_a_case_for_each_scenario(self):
         xml = junitparser.JUnitXml.fromfile(self.path("gate.xml"))
         failed = {case.name: case.result[0] for suite in xml for case in suite if case.result}
         self.assertEqual(set(failed), {"schema-always", "migration-always"})
         self.assertEqual((xml.tests, xml.failures, xml.errors), (3, 2, 0))
-        self.assertEqual(failed["schema-always"].message,
-                         "A claim has no dispatch mark although its Job may exist.")
+        self.assertEqual(failed["schema-always"].message, self.title())
 
     def test_sarif_names_the_line(self):
         file = loader.load_sarif_file(self.path("gate.sarif"))
@@ -81,42 +84,42 @@ class FilesTest(unittest.TestCase):
             line = source.read().split("\n")[records[0]["Line"] - 1]
         self.assertIn("Create", line)
 
-    def test_annotations_come_where_they_are_asked_for(self):
+    def test_annotates_only_on_github(self):
         annotations = [line for line in self.run_.stdout.split("\n") if line.startswith("::error ")]
         self.assertEqual(len([one for one in annotations if "file=lifecycle/" in one]), 1)
-        self.assertNotIn("::error", stopgap(self.folder, *BROKEN, GITHUB_ACTIONS="").stdout)
+        self.assertNotIn("::error", stopgap(self.directory, *FAILING, GITHUB_ACTIONS="").stdout)
 
-    def test_a_part_leaves_the_annotations_to_the_merge(self):
-        part = stopgap(self.folder, *BROKEN, "--shard", "1/1", "--json", "part.json",
+    def test_a_shard_leaves_annotations_to_merge(self):
+        part = stopgap(self.directory, *FAILING, "--shard", "1/1", "--json", "part.json",
                        GITHUB_ACTIONS="true")
         self.assertEqual((part.returncode, part.stdout.count("::error")), (1, 0), part.stderr)
-        whole = stopgap(self.folder, "merge", "part.json", GITHUB_ACTIONS="true")
+        whole = stopgap(self.directory, "merge", "part.json", GITHUB_ACTIONS="true")
         self.assertIn("::error file=lifecycle/", whole.stdout)
 
     def test_summary_has_a_heading_for_each_cause(self):
-        self.assertIn("### 1. A claim has no dispatch mark although its Job may exist.", self.text("gate.md"))
+        self.assertIn(f"### 1. {self.title()}", self.text("gate.md"))
 
-    def test_what_was_found_outranks_what_cannot_be_written(self):
+    def test_a_violation_outranks_a_write_error(self):
         os.mkdir(self.path("full"))
-        run = stopgap(self.folder, *BROKEN, "--junit", "/dev/full")
+        run = stopgap(self.directory, *FAILING, "--junit", "/dev/full")
         self.assertEqual(run.returncode, 1, run.stderr)
         self.assertIn("/dev/full: cannot be written: No space left on device", run.stderr)
 
 
-class StoppedTest(unittest.TestCase):
-    def test_a_gate_that_is_stopped_says_what_it_knows(self):
-        with tempfile.TemporaryDirectory() as folder:
+class InterruptTest(unittest.TestCase):
+    def test_reports_partial_results(self):
+        with tempfile.TemporaryDirectory() as directory:
             with subprocess.Popen(
-                    [STOPGAP, "gate", "--junit", "gate.xml", "--quiet"], cwd=folder, text=True,
+                    [STOPGAP, "gate", "--junit", "gate.xml", "--quiet"], cwd=directory, text=True,
                     env=dict(os.environ, STOPGAP_ROOT=TREE), stdout=subprocess.PIPE) as gate:
                 for line in gate.stdout:
                     if "readable" in line:
                         break
                 gate.send_signal(signal.SIGTERM)
-                said = gate.stdout.read()
-                self.assertEqual(gate.wait(), 3, said)
-            self.assertIn("were not explored when the run was stopped", said)
-            xml = junitparser.JUnitXml.fromfile(os.path.join(folder, "gate.xml"))
+                output = gate.stdout.read()
+                self.assertEqual(gate.wait(), 3, output)
+            self.assertIn("not explored because the run was interrupted", output)
+            xml = junitparser.JUnitXml.fromfile(os.path.join(directory, "gate.xml"))
             self.assertGreater(xml.skipped, 100)
             self.assertGreater(xml.tests, xml.skipped)
 
@@ -128,7 +131,7 @@ class PageTest(unittest.TestCase):
     def setUpClass(cls):
         cls.own = tempfile.TemporaryDirectory()
         page = os.path.join(cls.own.name, "gate.html")
-        stopgap(cls.own.name, *BROKEN, "--html", page)
+        stopgap(cls.own.name, *FAILING, "--html", page)
         cls.size = os.path.getsize(page)
         options = webdriver.ChromeOptions()
         options.binary_location = "/usr/bin/chromium"
@@ -154,7 +157,7 @@ class PageTest(unittest.TestCase):
     def address(self):
         return self.browser.current_url.partition("#")[2]
 
-    def test_is_small_and_asks_for_nothing_else(self):
+    def test_is_small_and_self_contained(self):
         self.assertLess(self.size, 5_000_000)
         self.assertEqual(self.browser.get_log("browser"), [])
         asked = [json.loads(entry["message"])["message"] for entry in
@@ -175,6 +178,21 @@ class PageTest(unittest.TestCase):
         self.press(Keys.ARROW_UP)
         self.assertEqual(self.address(), "cause-1/step-1")
 
+    def test_marks_the_violation(self):
+        self.assertTrue(self.browser.find_elements("css selector", ".row.violation"))
+
+    def test_shows_masked_fields(self):
+        original = self.browser.current_url
+        self.addCleanup(self.browser.get, original)
+        with open(os.path.join(self.own.name, "gate.html"), encoding="utf-8") as file:
+            page = file.read().replace(
+                'id="data">{', 'id="data">{"masked_fields":[{"object":"Secret","field":"data.a"}],')
+        masked = os.path.join(self.own.name, "masked.html")
+        with open(masked, "w", encoding="utf-8") as file:
+            file.write(page)
+        self.browser.get(f"file://{masked}")
+        self.assertIn("Secret data.a", self.browser.find_element("id", "notices").text)
+
     def test_fits_a_phone(self):
         for width in (360, 1400):
             self.browser.execute_cdp_cmd("Emulation.setDeviceMetricsOverride", {
@@ -184,7 +202,7 @@ class PageTest(unittest.TestCase):
 
 
 class WorkflowsTest(unittest.TestCase):
-    def test_are_as_github_and_gitlab_read_them(self):
+    def test_match_their_schemas(self):
         schemas = os.path.join(READERS, "check_jsonschema/builtin_schemas/vendor")
         for name, schema in (("github", "github-workflows"), ("gate-github", "github-workflows"),
                              ("gitlab", "gitlab-ci"), ("gate-gitlab", "gitlab-ci")):

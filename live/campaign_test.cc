@@ -9,7 +9,6 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "live/report.h"
 #include "live/timeline.h"
 
 namespace live {
@@ -43,7 +42,6 @@ TEST_F(CampaignTest, FindsNothingInAGoodController) {
   campaign.Explore();
   EXPECT_TRUE(campaign.causes().empty());
   EXPECT_GE(campaign.results().size(), 8u);
-  EXPECT_TRUE(absl::StrContains(TerminalReport(campaign, {}), "verdict: every end agrees"));
 }
 
 TEST_F(CampaignTest, FindsAndReplaysAnObjectLeakedByACrash) {
@@ -53,11 +51,8 @@ TEST_F(CampaignTest, FindsAndReplaysAnObjectLeakedByACrash) {
   ASSERT_EQ(campaign.causes().size(), 1u);
   const Cause& cause = campaign.causes()[0];
   EXPECT_TRUE(cause.IsBug());
-  EXPECT_EQ(TitleOf(cause), "Job default/a-* is extra");
+  EXPECT_EQ(cause.differences[0].kind, Difference::Kind::kExtra);
   const TraceStep& simplest = *campaign.results()[cause.results[0]].trace;
-  EXPECT_EQ(HowOf(simplest), "the controller crashes after \"create Job default/a-*\"");
-  EXPECT_TRUE(absl::StrContains(WriteTable(campaign),
-                                "| create Job default/a-* | Job default/a-* is extra |"));
 
   Campaign again(Options("random-name"));
   ASSERT_TRUE(again.Begin().ok());
@@ -81,28 +76,7 @@ TEST_F(CampaignTest, FindsAControllerThatNeverBecomesIdleAfterACrash) {
   ASSERT_TRUE(campaign.Begin().ok());
   campaign.Explore();
   ASSERT_EQ(campaign.causes().size(), 1u);
-  EXPECT_EQ(TitleOf(campaign.causes()[0]), "the controller never becomes idle");
-}
-
-TEST_F(CampaignTest, ReportsMissingNamespaces) {
-  for (const bool elsewhere : {false, true}) {
-    Campaign campaign(Options(elsewhere ? "elsewhere" : "good"));
-    ASSERT_TRUE(campaign.Begin().ok());
-    EXPECT_EQ(absl::StrContains(TerminalReport(campaign, {}), "namespace shop, which nobody made"),
-              elsewhere);
-  }
-}
-
-TEST_F(CampaignTest, WriteTableListsOtherFaults) {
-  CampaignOptions options = Options("random-name");
-  options.pool.open.add_workload();
-  options.workload = {"--then-apply changed.yaml"};
-  Campaign campaign(options);
-  ASSERT_TRUE(campaign.Begin().ok());
-  campaign.Explore();
-  EXPECT_TRUE(absl::StrContains(
-      WriteTable(campaign), "(--then-apply changed.yaml) is applied while the controller is down"))
-      << WriteTable(campaign);
+  EXPECT_EQ(Describe(campaign.causes()[0].differences[0]), "never becomes idle");
 }
 
 TEST_F(CampaignTest, WaitsForTimersBeforeReportingABug) {
@@ -110,7 +84,7 @@ TEST_F(CampaignTest, WaitsForTimersBeforeReportingABug) {
     Campaign campaign(Options(controller));
     ASSERT_TRUE(campaign.Begin().ok());
     campaign.Explore();
-    EXPECT_TRUE(campaign.causes().empty()) << TerminalReport(campaign, {});
+    EXPECT_TRUE(campaign.causes().empty());
   }
 
   CampaignOptions hasty = Options("slow-status");
@@ -128,11 +102,8 @@ TEST_F(CampaignTest, RerunWaitsForALongTimerAfterManyTicks) {
   campaign.Explore();
   ASSERT_FALSE(campaign.causes().empty());
   for (const Cause& cause : campaign.causes()) {
-    EXPECT_FALSE(cause.IsBug()) << TerminalReport(campaign, {});
+    EXPECT_FALSE(cause.IsBug());
   }
-  EXPECT_TRUE(absl::StrContains(TerminalReport(campaign, {}), "SHOWED ONCE  Task default/a"));
-  EXPECT_TRUE(
-      absl::StrContains(TerminalReport(campaign, {}), "verdict: no fault that shows again; "));
 }
 
 TEST_F(CampaignTest, AcceptsADifferentEndStateAfterAnEarlyStep) {
@@ -147,7 +118,7 @@ TEST_F(CampaignTest, AcceptsADifferentEndStateAfterAnEarlyStep) {
     if (result.request.fault.kind == Fault::Kind::kEarlyStep) ++early;
   }
   EXPECT_GE(early, 1u);
-  EXPECT_TRUE(campaign.causes().empty()) << TerminalReport(campaign, {});
+  EXPECT_TRUE(campaign.causes().empty());
 }
 
 TEST_F(CampaignTest, InjectsNoFaultsIntoNoOpWrites) {
@@ -162,13 +133,6 @@ TEST_F(CampaignTest, InjectsNoFaultsIntoNoOpWrites) {
     }
   }
   EXPECT_EQ(faults[0], faults[1]);
-}
-
-TEST_F(CampaignTest, ReportsRejectedWrites) {
-  Campaign campaign(Options("status-rejected"));
-  ASSERT_TRUE(campaign.Begin().ok());
-  EXPECT_TRUE(
-      absl::StrContains(TerminalReport(campaign, {}), "update Status default/a (status) (404"));
 }
 
 TEST_F(CampaignTest, ExplainsAFailedReferenceRun) {
@@ -203,7 +167,6 @@ TEST_F(CampaignTest, StopsWhenInterrupted) {
   interrupted = 1;
   campaign.Explore();
   EXPECT_TRUE(campaign.was_interrupted());
-  EXPECT_TRUE(absl::StrContains(TerminalReport(campaign, {}), "interrupted"));
 }
 
 }  // namespace

@@ -5,6 +5,7 @@
 //
 //   good             is correct
 //   random-name      generates the Job's name, so a crash leaks a Job
+//   random-field     writes a random token into the Job
 //   slow-status      after a crash, corrects the status only when a timer fires
 //   slower-status    the same, after a few timer ticks that change nothing
 //   rare-status      the same, after many ticks and one long timer
@@ -148,6 +149,7 @@ class FakeRun {
     if (!objects_.contains("/job/" + name)) {
       Json job = NewObject("Job", name, task["spec"]);
       if (variant_ == "random-name") job["metadata"]["generateName"] = "a-";
+      if (variant_ == "random-field") job["spec"]["token"] = UniqueId();
       if (variant_ == "elsewhere") job["metadata"]["namespace"] = "shop";
       if (!Write("create", "Job", "/job/" + name, job) || IsTerminated()) return;
     }

@@ -21,7 +21,7 @@ using model::Event;
 using model::PropertyViolation;
 using model::TimelineStep;
 
-// Text of a document as people read it on a terminal: links are their words, nothing is marked.
+// Strips Markdown links, emphasis and code spans.
 std::string Plain(absl::string_view marked) {
   std::string plain;
   while (!marked.empty()) {
@@ -47,7 +47,7 @@ PlaceReport PlaceOf(const Event& event) {
   if (event.kind() == Event::RULE) {
     place.set_what(absl::StrCat("follows ", event.text()));
   } else {
-    place.set_what(event.does().empty() ? absl::StrCat("asks for \"", event.text(), "\"")
+    place.set_what(event.does().empty() ? absl::StrCat("requests \"", event.text(), "\"")
                                         : event.does());
   }
   place.set_source(event.source());
@@ -57,7 +57,7 @@ PlaceReport PlaceOf(const Event& event) {
 
 using Events = google::protobuf::RepeatedPtrField<Event>;
 
-// The event at `at` or the last one before it of this kind that says who asked; -1: there is none.
+// Returns the index of the last event of `kind` at or before `at` that has a source line, or -1.
 int LastOf(const Events& events, int at, Event::Kind kind) {
   for (at = std::min(at, events.size() - 1); at >= 0; --at) {
     if (events[at].kind() == kind && !events[at].source().empty()) return at;
@@ -65,14 +65,14 @@ int LastOf(const Events& events, int at, Event::Kind kind) {
   return -1;
 }
 
-// Whether a write is more than what every pass does by the way.
-bool IsTelling(const Event& event) {
+// Returns whether the event includes a write other than routine bookkeeping.
+bool IsSignificant(const Event& event) {
   return std::any_of(event.writes().begin(), event.writes().end(), [](const std::string& write) {
     return write != "lease-held" && write != "job-cleanup-set" && write != "waiting-shown";
   });
 }
 
-// The write that broke it, and under which rule; or what the pass did last, if it broke by ending.
+// Returns the violating write and its rule, or the pass's last actions if no write is to blame.
 std::vector<PlaceReport> PlacesOf(const Events& events, int at) {
   const bool by_write = at >= 0 && at < events.size() && events[at].kind() == Event::REQUEST;
   const int write = by_write ? at : LastOf(events, at, Event::REQUEST);
@@ -81,9 +81,9 @@ std::vector<PlaceReport> PlacesOf(const Events& events, int at) {
   if (by_write || write > rule) places.push_back(PlaceOf(events[write]));
   if (rule >= 0) places.push_back(PlaceOf(events[rule]));
   if (places.size() < 2 && !by_write && write >= 0) places.push_back(PlaceOf(events[write]));
-  // What the same pass had decided before.
+  // Add the previous significant write of the same pass.
   for (int before = write - 1; before >= 0; --before) {
-    if (!IsTelling(events[before]) || events[before].source().empty()) continue;
+    if (!IsSignificant(events[before]) || events[before].source().empty()) continue;
     places.push_back(PlaceOf(events[before]));
     places.back().set_what(absl::StrCat("before that it ", places.back().what()));
     break;
@@ -92,11 +92,11 @@ std::vector<PlaceReport> PlacesOf(const Events& events, int at) {
 }
 
 // The last write of a pass before step `before`: the state that the next one acted on.
-std::optional<PlaceReport> LedBy(const model::Timeline& timeline, int before) {
+std::optional<PlaceReport> PrecedingWrite(const model::Timeline& timeline, int before) {
   for (int step = before - 1; step >= 0; --step) {
     const Events& events = timeline.steps(step).events();
     for (int at = events.size() - 1; at >= 0; --at) {
-      if (!IsTelling(events[at])) continue;
+      if (!IsSignificant(events[at])) continue;
       PlaceReport place = PlaceOf(events[at]);
       place.set_what(absl::StrCat("step ", step, " ", place.what()));
       return place;
@@ -105,17 +105,18 @@ std::optional<PlaceReport> LedBy(const model::Timeline& timeline, int before) {
   return std::nullopt;
 }
 
-void AddLeading(const model::Timeline& timeline, int before, std::vector<PlaceReport>& places) {
-  const std::optional<PlaceReport> led = LedBy(timeline, before);
-  if (!led) return;
+void AddPrecedingWrite(const model::Timeline& timeline, int before,
+                       std::vector<PlaceReport>& places) {
+  const std::optional<PlaceReport> preceding = PrecedingWrite(timeline, before);
+  if (!preceding) return;
   const bool known = std::any_of(places.begin(), places.end(), [&](const PlaceReport& place) {
-    return place.source() == led->source();
+    return place.source() == preceding->source();
   });
-  if (!known) places.push_back(*led);
+  if (!known) places.push_back(*preceding);
 }
 
-// The writes of a round, what throws something away first: it is what is done again and again. Of a
-// run that stands still, what was done last.
+// Returns the writes in a liveness cycle. Those that discard work come first, since they cause the
+// repetition. For a deadlock, returns the last write.
 std::vector<PlaceReport> PlacesInCycle(const model::Timeline& timeline) {
   constexpr size_t kPlacesMax = 3;
   constexpr absl::string_view kThrowsAway[] = {"claim-discarded", "reading-retried",
@@ -124,7 +125,7 @@ std::vector<PlaceReport> PlacesInCycle(const model::Timeline& timeline) {
   std::set<std::string> sources;
   for (const TimelineStep& step : timeline.cycle().loop()) {
     for (const Event& event : step.events()) {
-      if (!IsTelling(event) || !sources.insert(event.source()).second) continue;
+      if (!IsSignificant(event) || !sources.insert(event.source()).second) continue;
       const bool throws_away =
           std::any_of(event.writes().begin(), event.writes().end(), [&](const std::string& write) {
             return std::find(std::begin(kThrowsAway), std::end(kThrowsAway), write) !=
@@ -135,7 +136,7 @@ std::vector<PlaceReport> PlacesInCycle(const model::Timeline& timeline) {
   }
   away.insert(away.end(), others.begin(), others.end());
   if (away.size() > kPlacesMax) away.resize(kPlacesMax);
-  if (away.empty()) AddLeading(timeline, timeline.steps_size(), away);
+  if (away.empty()) AddPrecedingWrite(timeline, timeline.steps_size(), away);
   return away;
 }
 
@@ -144,7 +145,7 @@ struct Seen {
   int scenario = 0;
   int violation = 0;
   std::vector<PlaceReport> where;
-  size_t cause = 0;  // The first one that has the same cause.
+  size_t cause = 0;  // Union-find parent: an earlier violation with the same cause.
 };
 
 class Gatherer {
@@ -161,20 +162,20 @@ class Gatherer {
     }
   }
 
-  std::vector<CauseReport> Causes(const Promises& promises) {
+  std::vector<CauseReport> Causes(const Definitions& promises) {
     std::map<size_t, std::vector<size_t>> causes;
     for (size_t at = 0; at < seen_.size(); ++at) causes[RootOf(at)].push_back(at);
     std::vector<std::pair<size_t, std::vector<size_t>>> ordered;
     for (auto& [root, members] : causes) {
-      const size_t plainest = *std::min_element(
+      const size_t simplest = *std::min_element(
           members.begin(), members.end(), [&](size_t a, size_t b) { return Rank(a) < Rank(b); });
-      ordered.emplace_back(plainest, std::move(members));
+      ordered.emplace_back(simplest, std::move(members));
     }
     std::sort(ordered.begin(), ordered.end(),
               [&](const auto& a, const auto& b) { return Rank(a.first) < Rank(b.first); });
     std::vector<CauseReport> reports;
-    for (const auto& [plainest, members] : ordered) {
-      reports.push_back(Report(plainest, members, promises));
+    for (const auto& [simplest, members] : ordered) {
+      reports.push_back(Report(simplest, members, promises));
       reports.back().set_number(static_cast<uint32_t>(reports.size()));
       for (const size_t member : members) {
         MutableOf(member)->set_cause(static_cast<uint32_t>(reports.size()));
@@ -193,7 +194,8 @@ class Gatherer {
 
   void Add(int scenario, int at) {
     const ViolationReport& violation = report_.scenarios(scenario).violations(at);
-    Seen seen{scenario, at, WhereBroken(violation.timeline(), violation.property()), seen_.size()};
+    Seen seen{scenario, at, LocateViolation(violation.timeline(), violation.property()),
+              seen_.size()};
     const std::string source = seen.where.empty() ? "" : seen.where[0].source();
     seen_.push_back(std::move(seen));
     const std::string key = source.empty() ? violation.property() : source;
@@ -201,14 +203,14 @@ class Gatherer {
     if (!fresh) Join(known->second, seen_.size() - 1);
   }
 
-  // Whether the run of one breaks the other's property too.
+  // Returns whether either violation's trace also violates the other's property.
   bool ShowsBoth(const Seen& one, const Seen& other) const {
     const auto shows = [&](const Seen& run, const Seen& what) {
       const auto& violations = report_.scenarios(run.scenario);
       const std::string& property = violations.violations(what.violation).property();
       for (const TimelineStep& step : violations.violations(run.violation).timeline().steps()) {
-        for (const PropertyViolation& broken : step.violations()) {
-          if (broken.property() == property) return true;
+        for (const PropertyViolation& found : step.violations()) {
+          if (found.property() == property) return true;
         }
       }
       return false;
@@ -226,7 +228,7 @@ class Gatherer {
     seen_[RootOf(other)].cause = first;
   }
 
-  // The plainest first: by a promise that says what is wrong, with the fewest faults and steps.
+  // Sort key: specific properties before general ones, then fewest faults, then fewest steps.
   std::tuple<bool, uint32_t, uint32_t, size_t> Rank(size_t at) const {
     const ViolationReport& violation = Of(at);
     const auto property = model::PropertyByName(violation.property());
@@ -234,8 +236,8 @@ class Gatherer {
     return {general, violation.faults(), violation.steps(), at};
   }
 
-  // The plainest run is told, and the worst that may follow.
-  void TellOfAGraverRisk(const std::vector<size_t>& members, CauseReport& cause) const {
+  // Reports the most severe risk in the group, which may not be that of the simplest trace.
+  void SetWorstRisk(const std::vector<size_t>& members, CauseReport& cause) const {
     std::optional<model::Property> worst = model::PropertyByName(cause.property());
     for (const size_t member : members) {
       const auto property = model::PropertyByName(Of(member).property());
@@ -246,35 +248,37 @@ class Gatherer {
     }
   }
 
-  CauseReport Report(size_t plainest, const std::vector<size_t>& members,
-                     const Promises& promises) const {
-    const ViolationReport& violation = Of(plainest);
-    const ScenarioReport& scenario = report_.scenarios(seen_[plainest].scenario);
+  CauseReport Report(size_t simplest, const std::vector<size_t>& members,
+                     const Definitions& promises) const {
+    const ViolationReport& violation = Of(simplest);
+    const ScenarioReport& scenario = report_.scenarios(seen_[simplest].scenario);
     CauseReport cause;
     cause.set_property(violation.property());
     if (const auto property = model::PropertyByName(violation.property())) {
       cause.set_title(std::string(model::InfoOf(*property).broken));
       cause.set_risk(std::string(model::InfoOf(*property).risk));
     }
-    TellOfAGraverRisk(members, cause);
+    SetWorstRisk(members, cause);
     const auto promise = promises.find(violation.property());
-    cause.set_must_hold(promise == promises.end() ? violation.promise() : promise->second);
-    cause.set_instead(violation.text());
-    for (const PlaceReport& place : seen_[plainest].where) *cause.add_where() = place;
-    for (std::string& fault : FaultsIn(violation.timeline())) cause.add_needs(std::move(fault));
+    cause.set_expected(promise == promises.end() ? violation.promise() : promise->second);
+    cause.set_actual(violation.text());
+    for (const PlaceReport& place : seen_[simplest].where) *cause.add_where() = place;
+    for (std::string& fault : FaultsIn(violation.timeline()))
+      cause.add_injected_faults(std::move(fault));
     cause.set_scenario(scenario.scenario());
+    cause.set_input_file(scenario.path());
     cause.set_design(scenario.design());
     cause.set_faults(violation.faults());
     cause.set_steps(violation.steps());
     *cause.mutable_timeline() = violation.timeline();
     cause.set_schedule(violation.schedule());
-    std::set<std::string> besides;
+    std::set<std::string> others;
     for (const size_t member : members) {
-      if (Of(member).property() != cause.property()) besides.insert(Of(member).property());
+      if (Of(member).property() != cause.property()) others.insert(Of(member).property());
       const std::string& name = report_.scenarios(seen_[member].scenario).scenario();
       if (cause.seen_in().empty() || *cause.seen_in().rbegin() != name) cause.add_seen_in(name);
     }
-    for (const std::string& property : besides) cause.add_also_breaks(property);
+    for (const std::string& property : others) cause.add_also_violates(property);
     return cause;
   }
 
@@ -285,8 +289,8 @@ class Gatherer {
 
 }  // namespace
 
-Promises PromisesOf(absl::string_view document) {
-  Promises promises;
+Definitions ParseDefinitions(absl::string_view document) {
+  Definitions promises;
   std::string name, paragraph;
   for (const absl::string_view line : absl::StrSplit(document, '\n')) {
     absl::string_view heading = line;
@@ -311,34 +315,47 @@ std::vector<std::string> FaultsIn(const model::Timeline& timeline) {
   return faults;
 }
 
-std::vector<PlaceReport> WhereBroken(const model::Timeline& timeline, const std::string& property) {
-  const auto breaks = [&](const PropertyViolation& broken) {
-    return broken.property() == property;
-  };
+std::vector<PlaceReport> LocateViolation(const model::Timeline& timeline,
+                                         const std::string& property) {
+  const auto matches = [&](const PropertyViolation& found) { return found.property() == property; };
   for (int at = 0; at < timeline.steps_size(); ++at) {
     const TimelineStep& step = timeline.steps(at);
-    const auto broken = std::find_if(step.violations().begin(), step.violations().end(), breaks);
-    if (broken == step.violations().end()) continue;
+    const auto violation =
+        std::find_if(step.violations().begin(), step.violations().end(), matches);
+    if (violation == step.violations().end()) continue;
     std::vector<PlaceReport> places;
-    if (broken->event() >= 0) {
-      places = PlacesOf(step.events(), broken->event());
+    if (violation->event() >= 0) {
+      places = PlacesOf(step.events(), violation->event());
     } else {
       for (const model::NextPass& pass : timeline.next()) {
-        const auto there = std::find_if(pass.violations().begin(), pass.violations().end(), breaks);
+        const auto there =
+            std::find_if(pass.violations().begin(), pass.violations().end(), matches);
         if (!places.empty() || there == pass.violations().end()) continue;
         places = PlacesOf(pass.events(), there->event());
-        AddLeading(timeline, at + 1, places);
+        AddPrecedingWrite(timeline, at + 1, places);
         return places;
       }
       if (places.empty()) places = PlacesOf(step.events(), step.events_size());
     }
-    AddLeading(timeline, at, places);
+    AddPrecedingWrite(timeline, at, places);
     return places;
   }
   return PlacesInCycle(timeline);
 }
 
-void GatherCauses(const Promises& promises, GateReport& report) {
+PlaceReport FirstPlaceOf(const CauseReport& cause) {
+  const PlaceReport& divergence = cause.baseline().both();
+  // If both are in one function, the violating write is the more precise location.
+  const bool same_function = !cause.where().empty() && !cause.where(0).source().empty() &&
+                             cause.where(0).function() == divergence.function();
+  if (!divergence.source().empty() && !same_function) return divergence;
+  for (const PlaceReport& place : cause.where()) {
+    if (!place.source().empty()) return place;
+  }
+  return {};
+}
+
+void GatherCauses(const Definitions& promises, GateReport& report) {
   Gatherer gatherer(report);
   std::vector<CauseReport> causes = gatherer.Causes(promises);
   for (ScenarioReport& scenario : *report.mutable_scenarios()) {
@@ -353,7 +370,7 @@ void GatherCauses(const Promises& promises, GateReport& report) {
 
 namespace {
 
-// Adds to `all` what it does not have, and sorts it.
+// Replaces `all` with the sorted union of both lists.
 void Unite(const google::protobuf::RepeatedPtrField<std::string>& more,
            google::protobuf::RepeatedPtrField<std::string>* all) {
   std::set<std::string> united(all->begin(), all->end());
@@ -368,10 +385,11 @@ void JoinCauses(GateReport& report) {
   std::map<std::string, size_t> by_place;
   std::vector<uint32_t> now(static_cast<size_t>(report.causes_size()) + 1);
   for (const CauseReport& cause : report.causes()) {
-    // Both families follow one rule, each in a line of its own.
-    const DifferenceReport& parts = cause.last_good();
-    const std::string place =
-        cause.has_last_good() ? absl::StrCat(parts.both().what(), "\n", parts.other()) : "";
+    // Key by rule, not by source line: each family implements a rule separately.
+    const DifferenceReport& divergence = cause.baseline();
+    const std::string place = cause.has_baseline()
+                                  ? absl::StrCat(divergence.both().what(), "\n", divergence.other())
+                                  : "";
     const auto [known, fresh] = by_place.emplace(place, joined.size());
     if (place.empty() || fresh) {
       joined.push_back(cause);
@@ -382,11 +400,11 @@ void JoinCauses(GateReport& report) {
     CauseReport& first = joined[known->second];
     now[cause.number()] = first.number();
     Unite(cause.seen_in(), first.mutable_seen_in());
-    Unite(cause.also_breaks(), first.mutable_also_breaks());
+    Unite(cause.also_violates(), first.mutable_also_violates());
     if (cause.property() != first.property()) {
       google::protobuf::RepeatedPtrField<std::string> one;
       *one.Add() = cause.property();
-      Unite(one, first.mutable_also_breaks());
+      Unite(one, first.mutable_also_violates());
     }
   }
   report.clear_causes();

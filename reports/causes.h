@@ -1,7 +1,7 @@
-// Causes: what is wrong, once each, out of the violations of all scenarios.
+// Groups the violations of all scenarios by root cause.
 //
-// One mistake breaks many scenarios, and often several properties in each. Violations belong to one
-// cause when the same line of the source broke them, or when one run shows both.
+// One bug usually fails many scenarios, and often several properties in each. Two violations share
+// a cause if they occur at the same source line or in the same trace.
 
 #ifndef REPORTS_CAUSES_H_
 #define REPORTS_CAUSES_H_
@@ -16,25 +16,29 @@
 
 namespace reports {
 
-// What each property promises, by its name: the first sentence under its heading.
-using Promises = std::map<std::string, std::string>;
+// Maps the name of a property, rule or write to its one-sentence definition.
+using Definitions = std::map<std::string, std::string>;
 
-// Reads docs/gate/properties.md.
-Promises PromisesOf(absl::string_view document);
+// Returns the first sentence under each "### name" heading of a Markdown document, without markup.
+Definitions ParseDefinitions(absl::string_view document);
 
-// Gathers the causes of all violations of `report`, the plainest first, and takes the timelines and
-// schedules of the others out of it.
-void GatherCauses(const Promises& promises, GateReport& report);
+// Fills `report.causes`, simplest first, and clears the timelines and schedules of the individual
+// violations. `promises` supplies each cause's `expected` text.
+void GatherCauses(const Definitions& promises, GateReport& report);
 
-// Makes one of those that part from the last good build at one place of the source, and numbers all
-// anew.
+// Merges causes that diverge from the baseline build at the same point, and renumbers all causes.
 void JoinCauses(GateReport& report);
 
-// Who broke the property in this run: the write or rule where it broke, then what led there. Empty
-// where nobody did anything.
-std::vector<PlaceReport> WhereBroken(const model::Timeline& timeline, const std::string& property);
+// Returns the write or rule at which `property` was violated, followed by the writes that led to
+// it. Empty if no pass was involved.
+std::vector<PlaceReport> LocateViolation(const model::Timeline& timeline,
+                                         const std::string& property);
 
-// Everything that goes wrong in a run, in its order.
+// Returns the most relevant location of a cause: the divergence from the baseline build if known,
+// otherwise the violation. Its `source` is empty if neither is known.
+PlaceReport FirstPlaceOf(const CauseReport& cause);
+
+// Returns the descriptions of the faults injected in `timeline`, in order.
 std::vector<std::string> FaultsIn(const model::Timeline& timeline);
 
 }  // namespace reports

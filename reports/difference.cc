@@ -17,16 +17,16 @@ bool Same(const Event& a, const Event& b) {
          std::equal(a.changes().begin(), a.changes().end(), b.changes().begin(), b.changes().end());
 }
 
-// What an event is, for people.
+// Describes event `at`, which may be past the end.
 std::string TextOf(const Events& events, int at) {
   if (at >= events.size()) return "does nothing more";
   const Event& event = events[at];
   if (event.kind() == Event::RULE) return absl::StrCat("follows ", event.text());
   if (event.kind() != Event::REQUEST) return event.text();
-  return event.does().empty() ? absl::StrCat("asks for \"", event.text(), "\"") : event.does();
+  return event.does().empty() ? absl::StrCat("requests \"", event.text(), "\"") : event.does();
 }
 
-// Those changes of one write that the other has not: "with phase "Pending" -> "Failed"".
+// Describes the field changes that `event` has and `other` lacks.
 std::string OwnChanges(const Event& event, const Event& other) {
   std::vector<std::string> own;
   for (const std::string& change : event.changes()) {
@@ -51,7 +51,7 @@ PlaceReport PlaceAt(const Event& event) {
   return place;
 }
 
-// The rule or write before event `at` that says where it stands.
+// Returns the last rule or write before event `at` that has a source line.
 PlaceReport PlaceBefore(const Events& events, int at) {
   for (--at; at >= 0; --at) {
     if (!events[at].source().empty()) return PlaceAt(events[at]);
@@ -86,12 +86,12 @@ std::optional<DifferenceReport> FirstDifference(const model::Timeline& other,
                                                 const model::Timeline& mine) {
   const int steps = std::min(other.steps_size(), mine.steps_size());
   for (int at = 0; at < steps; ++at) {
-    // From here on the two are runs of different steps.
+    // Different steps cannot be compared.
     if (other.steps(at).step() != mine.steps(at).step()) return std::nullopt;
     auto difference = Compare(other.steps(at).events(), mine.steps(at).events(), at);
     if (difference) return difference;
   }
-  // What the next process does is told where the run ends.
+  // Finally, compare the passes that a restarted process would run.
   if (steps == 0) return std::nullopt;
   const auto& theirs = other.steps(steps - 1).next();
   const auto& ours = mine.steps(steps - 1).next();

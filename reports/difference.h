@@ -1,4 +1,5 @@
-// Where two builds part that run one schedule: the line to look at when one of them is good.
+// Finds where two builds diverge when they replay the same schedule. If one build is known to be
+// correct, this usually locates the bug in the other.
 
 #ifndef REPORTS_DIFFERENCE_H_
 #define REPORTS_DIFFERENCE_H_
@@ -11,12 +12,12 @@
 
 namespace reports {
 
-// Returns the first thing that the other build does differently; nullopt when both do the same.
-// Lines of the source are not compared, since every edit moves them. Both were told in detail.
+// Returns the first differing event, or nullopt if there is none in the steps that both builds
+// took. Source line numbers are ignored. Both timelines must come from a detailed replay.
 std::optional<DifferenceReport> FirstDifference(const model::Timeline& other,
                                                 const model::Timeline& mine);
 
-// "step 8: up to hold-the-job-to-its-claim (lifecycle/dispatch/hold.cc:60) both do the same; ...".
+// Returns one line that describes the other build's action, then this build's.
 std::string DifferenceText(const DifferenceReport& difference);
 
 }  // namespace reports

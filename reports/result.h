@@ -1,37 +1,35 @@
-// What a run came to, in the forms that other programs read.
-//
-// Each is made from one value, so that a CI system, a page and the terminal cannot say different
-// things. All are whole also when the run was stopped: they name what is missing.
+// Builds a Result (result.proto), the one message that every output format is rendered from.
 
 #ifndef REPORTS_RESULT_H_
 #define REPORTS_RESULT_H_
 
+#include <cstdint>
 #include <string>
 
 #include "reports/result.pb.h"
-#include "reports/report.pb.h"
 
 namespace reports {
 
-// Returns what a gate came to. Its causes have been gathered and its verdict is known.
-Outcome OutcomeOf(const GateReport& report);
+// The format version of Result. Increment it when a field is renamed, removed or changes meaning.
+inline constexpr uint32_t kResultVersion = 3;
 
-// JUnit's XML: a test case for each scenario, and for each thing that the gate asks of all.
-std::string JunitOf(const Outcome& outcome);
+// The verdicts of a replayed schedule.
+inline constexpr char kHolds[] = "holds";
+inline constexpr char kViolated[] = "violated";
+inline constexpr char kDiverged[] = "diverged";  // The code no longer offers the recorded steps.
 
-// A SARIF 2.1.0 log: a result for each cause, at the line to look at, with the run as a code flow.
-std::string SarifOf(const Outcome& outcome);
+// Returns an empty result of the current version for a command such as "stopgap try".
+Result NewResult(const std::string& command);
 
-// Markdown for the page of a run or of a pull request: the verdict, then each cause, with its run
-// folded away.
-std::string SummaryOf(const Outcome& outcome);
+// Converts a gate report whose causes are gathered and whose verdict is set. The causes go to
+// Result.causes and the rest of the report to Result.gate.
+Result ResultOf(const GateReport& report);
 
-// Commands that GitHub's runner turns into annotations of the changed lines.
-std::string GitHubAnnotations(const Outcome& outcome);
+// Appends a named count to `result.figures`.
+void AddFigure(const std::string& name, uint64_t value, Result& result);
 
-// The line to look at first: where the last good build goes another way, or what broke it. Without
-// a source: nobody knows.
-PlaceReport FirstPlaceOf(const CauseReport& cause);
+// Returns a count with a regular English noun: "1 fault", "2 faults".
+std::string Plural(uint64_t count, const std::string& noun);
 
 }  // namespace reports
 

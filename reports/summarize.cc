@@ -17,7 +17,7 @@
 namespace reports {
 namespace {
 
-// The most frequent first, then by text.
+// Appends the counts, ordered by text.
 void AddCounted(const std::map<std::string, uint64_t>& counts,
                 google::protobuf::RepeatedPtrField<Counted>& into) {
   for (const auto& [text, states] : counts) {
@@ -50,7 +50,7 @@ void AddViolation(const model::Violation& violation, ScenarioReport& report) {
   added->set_schedule(model::FormatSchedule(violation.schedule));
 }
 
-// Entries of the list of durable writes that were reached, by whichever family.
+// Counts the distinct durable writes reached by either family.
 uint32_t CountOfWrites(const model::CheckResult& result) {
   std::set<model::Write> writes;
   for (const auto& [which, row] : result.writes) writes.insert(which.write);
@@ -97,7 +97,7 @@ void AddRecords(const model::CheckResult& result, ScenarioReport& report) {
 
 const char* VerdictOf(const model::CheckResult& result) {
   if (!result.violations.empty()) return kUnreadable;
-  // What a limit kept from being looked at may hold what was to be reached.
+  // An unreached goal may lie beyond the limit.
   if (!model::IsComplete(result.ended)) return kUndecided;
   return result.unreached.empty() ? kReadable : kUnreadable;
 }
@@ -112,11 +112,11 @@ std::string CoverageText(const model::CheckResult& result) {
       return absl::StrCat("up to ", result.faults_max.value_or(0),
                           result.faults_max == 1 ? " fault" : " faults");
     case model::Ended::kStates:
-      return kCutByStates;
+      return kStateLimitReached;
     case model::Ended::kMemory:
-      return "stopped by the limit of memory";
+      return "memory limit reached";
     case model::Ended::kInterrupted:
-      return "stopped by the limit of time";
+      return "timed out";
     case model::Ended::kFirstViolation:
       return "stopped at the first violation";
   }
@@ -182,7 +182,7 @@ void Total(GateReport& report) {
     AddProperty(static_cast<model::Property>(number), premises, violations,
                 *report.mutable_properties());
     const model::PropertyInfo& info = model::InfoOf(static_cast<model::Property>(number));
-    // What a test proves has no premise in an exploration.
+    // Properties checked by unit tests have no premise during exploration.
     if (premises == 0 && info.kind != model::PropertyKind::kTest) {
       report.add_vacuous(std::string(info.name));
     }
@@ -192,7 +192,7 @@ void Total(GateReport& report) {
 bool HasThisBuildsProperties(const GateReport& report) {
   return std::all_of(
       report.scenarios().begin(), report.scenarios().end(), [](const ScenarioReport& scenario) {
-        // What could not be run tells of none.
+        // A scenario that failed to run lists no properties.
         if (!scenario.error().empty()) return scenario.properties().empty();
         if (scenario.properties_size() != static_cast<int>(model::kPropertyCount)) return false;
         for (uint32_t number = 0; number < model::kPropertyCount; ++number) {
@@ -203,8 +203,8 @@ bool HasThisBuildsProperties(const GateReport& report) {
       });
 }
 
-bool MayBeCut(const GateReport& report) {
-  return report.quick() || report.closed() || report.crossed() > 0;
+bool ToleratesLimits(const GateReport& report) {
+  return report.quick() || report.exhaustive() || report.random_pairs() > 0;
 }
 
 }  // namespace reports

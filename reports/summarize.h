@@ -1,4 +1,4 @@
-// Turns what the model found into the report that every renderer reads.
+// Converts the model checker's results to report messages and totals them.
 
 #ifndef REPORTS_SUMMARIZE_H_
 #define REPORTS_SUMMARIZE_H_
@@ -10,33 +10,35 @@
 
 namespace reports {
 
+// Returns the report for one explored scenario, including its verdict.
 ScenarioReport Summarize(const model::CheckResult& result);
 
-// Adds up the properties over all scenarios, and names those whose premise never held.
+// Sums the property counts of all scenarios into `report.properties`, and lists properties whose
+// premise was never true in `report.vacuous`.
 void Total(GateReport& report);
 
-// Whether every scenario tells of the properties that this build has, in their order.
+// Returns whether every scenario lists exactly this build's properties, in order.
 bool HasThisBuildsProperties(const GateReport& report);
 
-// "any number of faults", "up to 2 faults", or the limit that came first.
+// Returns "any number of faults", "up to 2 faults", or the limit that ended the search.
 std::string CoverageText(const model::CheckResult& result);
 
-// What a scenario's report covers that met the limit of states: the same in every run.
-inline constexpr char kCutByStates[] = "stopped by the limit of states";
+// ScenarioReport.covers at the state limit, which unlike time and memory limits is deterministic.
+inline constexpr char kStateLimitReached[] = "state limit reached";
 
-// What a scenario's report calls the design in which no steps are exchanged.
+// ScenarioReport.design when no steps are exchanged.
 inline constexpr char kCurrentDesign[] = "current";
 
+// Verdicts: all checks passed; a check failed; the search is incomplete.
 inline constexpr char kReadable[] = "readable";
 inline constexpr char kUnreadable[] = "unreadable";
 inline constexpr char kUndecided[] = "undecided";
-// Of a gate: readable, and a document that is checked in says something else than was seen.
+// For the gate as a whole only: readable, but a checked-in file is out of date.
 inline constexpr char kStale[] = "stale";
 
-// Whether a limit may cut scenarios short in such a run, and it is no reason to say that nothing is
-// claimed: a quick gate asks for no more than it looks at, a closed one names what does not close,
-// and one of pairs that were drawn looks at a little of each.
-bool MayBeCut(const GateReport& report);
+// Returns whether the gate may pass although a scenario reached a limit. That is expected with
+// --quick, --exhaustive and --random-pairs.
+bool ToleratesLimits(const GateReport& report);
 
 }  // namespace reports
 

@@ -12,7 +12,7 @@ bool HoldsTest(absl::string_view source, absl::string_view suite, absl::string_v
   for (const char* macro : {"TEST(", "TEST_F(", "TEST_P("}) {
     if (absl::StrContains(text, absl::StrCat(macro, suite, ", ", name, ")"))) return true;
   }
-  // A law: its inputs follow.
+  // A RapidCheck property has a parameter list after its name.
   return absl::StrContains(text, absl::StrCat("RC_GTEST_PROP(", suite, ", ", name, ", ("));
 }
 

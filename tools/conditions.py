@@ -229,16 +229,17 @@ class Runner:
         mark = scenarios[0] + forced
         said, report = self.folder / f"{mark}.said", self.folder / f"{mark}.json"
         done = subprocess.run(
-            [self.copy / "bazel-bin/cli/stopgap", "gate", "--quiet", "--jobs", "1", *options,
-             *(word for scenario in scenarios for word in ("--scenario", scenario)),
-             "--seconds-max", str(self.seconds_max), "--json", report,
-             "--save", self.folder / "schedules"],
+            [self.copy / "bazel-bin/cli/stopgap", "gate", "--quiet", "--parallel", "1", *options,
+             *scenarios,
+             "--timeout", f"{self.seconds_max}s", "--json", report,
+             "--schedule-dir", self.folder / "schedules"],
             env={**os.environ, "STOPGAP_ROOT": str(self.copy), "STOPGAP_SAID": str(said),
                  "STOPGAP_FORCED": forced}, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
         says = said.read_bytes() if said.is_file() else b""
         why = None
         if done.returncode != 0:
-            why = what_fails(json.loads(report.read_text())) if report.is_file() else "a crash"
+            why = (what_fails(json.loads(report.read_text())["gate"]) if report.is_file()
+                   else "a crash")
         for path in (said, report):
             path.unlink(missing_ok=True)
         return why, says

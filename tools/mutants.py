@@ -125,13 +125,13 @@ def run_gate(copy, scenarios, folder):
     for number, glob in enumerate(scenarios):
         report = pathlib.Path(folder) / f"{number}.json"
         subprocess.run(
-            [copy / "bazel-bin/cli/stopgap", "gate", "--quiet", "--scenario", glob,
-             "--seconds-max", str(SECONDS_MAX), "--json", report,
-             "--save", pathlib.Path(folder) / "schedules"],
+            [copy / "bazel-bin/cli/stopgap", "gate", "--quiet", glob,
+             "--timeout", f"{SECONDS_MAX}s", "--json", report,
+             "--schedule-dir", pathlib.Path(folder) / "schedules"],
             env={**os.environ, "STOPGAP_ROOT": str(copy)}, stdout=subprocess.DEVNULL)
         if not report.is_file():
             return None
-        for scenario in json.loads(report.read_text())["scenarios"]:
+        for scenario in json.loads(report.read_text())["gate"]["scenarios"]:
             violated.update(one["property"] for one in scenario["violations"])
             if scenario["error"]:
                 violated.add("error")

@@ -17,13 +17,14 @@ bool WantsColour() {
          (terminal == nullptr || absl::string_view(terminal) != "dumb");
 }
 
-// Marks of the reports, and how they look. Longer ones come before what they begin with.
+// Keywords and their colours. The first match wins.
 struct Mark {
   const char* word;
   const char* colour;
 };
 constexpr Mark kMarks[] = {
-    {"BROKEN", "\033[1;31m"},       {"FAULT", "\033[1;33m"},      {"UNREACHED", "\033[1;31m"},
+    {"BUG ", "\033[1;31m"},         {"FLAKY", "\033[1;33m"},      {"REGRESSION", "\033[1;31m"},
+    {"VIOLATION", "\033[1;31m"},    {"FAULT", "\033[1;33m"},      {"UNREACHED", "\033[1;31m"},
     {"STALE", "\033[1;33m"},        {", readable", "\033[32m"},   {"  unreadable", "\033[1;31m"},
     {": unreadable", "\033[1;31m"}, {": readable", "\033[1;32m"}, {"  readable", "\033[32m"},
 };
@@ -54,7 +55,7 @@ std::string Coloured(const std::string& text) {
   return coloured;
 }
 
-void Say(const std::string& text) {
+void Print(const std::string& text) {
   std::fputs(WantsColour() ? Coloured(text).c_str() : text.c_str(), stdout);
 }
 

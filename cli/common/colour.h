@@ -1,4 +1,4 @@
-// Colour, for those who want it: on a terminal, and never where NO_COLOR is set (no-color.org).
+// Highlights verdicts and tags such as VIOLATION in terminal output.
 
 #ifndef CLI_COMMON_COLOUR_H_
 #define CLI_COMMON_COLOUR_H_
@@ -7,10 +7,10 @@
 
 namespace cli {
 
-// Prints to standard output, and colours the words there that mark what is wrong or in order.
-void Say(const std::string& text);
+// Prints `text` to standard output, in colour if that is a terminal and NO_COLOR is not set.
+void Print(const std::string& text);
 
-// Returns the text with those words coloured.
+// Returns `text` with ANSI colour codes around the verdicts and tags.
 std::string Coloured(const std::string& text);
 
 }  // namespace cli

@@ -9,25 +9,18 @@
 
 namespace cli {
 
-int Refuse(const std::string& message) {
-  // One line, whatever was quoted in it.
+void Warn(absl::string_view message) {
   std::string line;
   for (const char c : message) {
     const bool control = static_cast<unsigned char>(c) < 0x20 || c == 0x7f;
     line += control ? absl::CHexEscape(std::string(1, c)) : std::string(1, c);
   }
   std::fprintf(stderr, "stopgap: %s\n", line.c_str());
-  return kWrongInput;
 }
 
-std::string Root() {
-  const char* root = std::getenv("STOPGAP_ROOT");
-  return root == nullptr || root[0] == '\0' ? "." : root;
-}
-
-std::string Program() {
-  const char* called = std::getenv("STOPGAP_CALLED");
-  return called == nullptr || called[0] == '\0' ? "./stopgap" : called;
+std::string GetEnv(const char* name, const std::string& fallback) {
+  const char* value = std::getenv(name);
+  return value == nullptr || value[0] == '\0' ? fallback : value;
 }
 
 std::string ReplayCommand(const std::string& file) {
@@ -38,11 +31,6 @@ std::string ReplayCommand(const std::string& file) {
   const std::string quoted =
       plain ? file : absl::StrCat("'", absl::StrReplaceAll(file, {{"'", "'\\''"}}), "'");
   return absl::StrCat(Program(), " replay ", quoted);
-}
-
-std::string Revision() {
-  const char* revision = std::getenv("STOPGAP_REVISION");
-  return revision == nullptr || revision[0] == '\0' ? "unknown" : revision;
 }
 
 }  // namespace cli

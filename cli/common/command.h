@@ -1,56 +1,51 @@
-// The commands of `stopgap`, one function each.
+// Exit codes, error reporting and environment settings that all commands share.
 
 #ifndef CLI_COMMON_COMMAND_H_
 #define CLI_COMMON_COMMAND_H_
 
 #include <string>
-#include <vector>
 
-namespace model {
-struct Schedule;
-}
+#include "absl/status/status.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/string_view.h"
 
 namespace cli {
 
-// Exit codes of every command (docs/internals/design.md#results-reports-and-cli).
-inline constexpr int kAllReadable = 0;
-inline constexpr int kUnreadableWindow = 1;
-inline constexpr int kWrongInput = 2;
-inline constexpr int kLimitReached = 3;
-inline constexpr int kStaleDocument = 4;    // What is checked in says something else than was seen.
-inline constexpr int kCannotCompare = 125;  // What `git bisect run` skips.
+inline constexpr int kExitOk = 0;
+inline constexpr int kExitFailed = 1;      // A violation or bug was found.
+inline constexpr int kExitUsage = 2;       // Invalid input, or an output could not be written.
+inline constexpr int kExitIncomplete = 3;  // A limit or an interruption ended the search.
+inline constexpr int kExitStale = 4;       // A checked-in file is out of date.
+inline constexpr int kExitDiverged = 125;  // A replay was inconclusive; `git bisect run` skips it.
 
-// Each takes the words after the command's name and returns the exit code. Results go to standard
-// output; progress, warnings and errors to standard error.
-int Gate(const std::vector<std::string>& words);
-int Merge(const std::vector<std::string>& words);
-int Replay(const std::vector<std::string>& words);
-int Try(const std::vector<std::string>& words);
-int ShowWitness(const std::vector<std::string>& words);
-int Table(const std::vector<std::string>& words);
-int Compare(const std::vector<std::string>& words);
-int Coverage(const std::vector<std::string>& words);
-int SafetyState(const std::vector<std::string>& words);
-int ShowGuarantees(const std::vector<std::string>& words);
+// Returns `code`, or kExitUsage if an output was not `written`. kExitFailed takes precedence.
+inline int FinalExitCode(int code, bool written) {
+  return written || code == kExitFailed ? code : kExitUsage;
+}
 
-// The design that schedules of `stopgap try` name, and `stopgap replay` of one.
-inline constexpr char kTryDesign[] = "the controller's own";
-int TryAgain(const model::Schedule& schedule);
+// Returns an InvalidArgument error whose message is the concatenation of `parts`.
+template <class... Parts>
+absl::Status UsageError(const Parts&... parts) {
+  return absl::InvalidArgumentError(absl::StrCat(parts...));
+}
 
-// Says what is wrong with the input, and returns kWrongInput.
-int Refuse(const std::string& message);
+// Prints "stopgap: MESSAGE" to standard error as one line, escaping control characters.
+void Warn(absl::string_view message);
 
-// Returns the root of the tree: where scenarios/ and docs/ are.
-std::string Root();
+// Returns an environment variable, or `fallback` if it is unset or empty.
+std::string GetEnv(const char* name, const std::string& fallback = "");
 
-// Returns the program as it was called, for commands that people copy from what is printed.
-std::string Program();
+// Returns the directory that contains scenarios/ and docs/.
+inline std::string Root() { return GetEnv("STOPGAP_ROOT", "."); }
 
-// Returns the command that replays a schedule, as somebody types it; empty for no file.
+// Returns the name that the user invoked Stopgap by, for commands suggested in reports.
+inline std::string Program() { return GetEnv("STOPGAP_CALLED", "./stopgap"); }
+
+// Returns the Git revision that the launcher passed in.
+inline std::string Revision() { return GetEnv("STOPGAP_REVISION", "unknown"); }
+
+// Returns the shell command that replays the schedule `file`; empty if `file` is empty.
 std::string ReplayCommand(const std::string& file);
-
-// Returns the revision of the tree as whoever started us knows it; "unknown" otherwise.
-std::string Revision();
 
 }  // namespace cli
 

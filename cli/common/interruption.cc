@@ -9,7 +9,7 @@ volatile std::sig_atomic_t interrupted = 0;
 
 }  // namespace
 
-volatile std::sig_atomic_t* NoticeInterruptions() {
+volatile std::sig_atomic_t* InstallInterruptHandler() {
   struct sigaction action = {};
   action.sa_handler = [](int) { interrupted = 1; };
   action.sa_flags = SA_RESETHAND;

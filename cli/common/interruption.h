@@ -1,4 +1,4 @@
-// Notices that somebody wants the process to end, so that it can still say what it knows.
+// Catches SIGINT and SIGTERM so that an interrupted command can report partial results.
 
 #ifndef CLI_COMMON_INTERRUPTION_H_
 #define CLI_COMMON_INTERRUPTION_H_
@@ -7,9 +7,9 @@
 
 namespace cli {
 
-// From now on the first SIGINT and the first SIGTERM only set what this returns; the next one ends
-// the process as ever.
-volatile std::sig_atomic_t* NoticeInterruptions();
+// Installs the handlers and returns a flag that becomes nonzero on either signal. A second signal
+// of the same kind terminates the process.
+volatile std::sig_atomic_t* InstallInterruptHandler();
 
 }  // namespace cli
 

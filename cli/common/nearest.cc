@@ -9,7 +9,7 @@
 namespace cli {
 namespace {
 
-// Returns how many characters in a row two names have in common at most.
+// Returns the length of the longest common substring.
 size_t InCommon(absl::string_view one, absl::string_view other) {
   size_t most = 0;
   for (size_t from = 0; from < one.size(); ++from) {
@@ -35,7 +35,7 @@ std::vector<std::string> NearestTo(const std::string& name, const std::vector<st
 
 std::string DidYouMean(const std::string& name, const std::vector<std::string>& all) {
   const std::vector<std::string> nearest = NearestTo(name, all);
-  return nearest.empty() ? "" : absl::StrCat("; did you mean ", nearest[0], "?");
+  return nearest.empty() ? "; see --help" : absl::StrCat("; did you mean ", nearest[0], "?");
 }
 
 }  // namespace cli

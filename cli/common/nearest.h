@@ -1,4 +1,4 @@
-// What somebody may have meant who mistyped a name.
+// Suggests corrections for mistyped names.
 
 #ifndef CLI_COMMON_NEAREST_H_
 #define CLI_COMMON_NEAREST_H_
@@ -8,11 +8,11 @@
 
 namespace cli {
 
-// Returns those of `all` that are like `name`, the nearest first, at most three: a name without its
-// beginning, or with a letter wrong, still has more than half in common with the right one.
+// Returns up to three entries of `all`, best first, that share with `name` a substring longer than
+// half of `name`.
 std::vector<std::string> NearestTo(const std::string& name, const std::vector<std::string>& all);
 
-// Returns "; did you mean NAME?", or nothing when none of `all` is like it.
+// Returns "; did you mean NAME?" for the best match, or "; see --help" if there is none.
 std::string DidYouMean(const std::string& name, const std::vector<std::string>& all);
 
 }  // namespace cli

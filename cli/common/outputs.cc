@@ -1,80 +1,71 @@
 #include "cli/common/outputs.h"
 
-#include <algorithm>
 #include <cstdio>
-#include <cstdlib>
+#include <filesystem>
+#include <fstream>
 
-#include "absl/strings/str_cat.h"
-#include "absl/strings/string_view.h"
-#include "cli/common/command.h"
 #include "base/files.h"
-#include "reports/result.h"
+#include "base/status_macros.h"
+#include "cli/common/command.h"
+#include "reports/render/ci.h"
+#include "reports/render/json.h"
 #include "reports/render/page.h"
 
 namespace cli {
+namespace {
 
-absl::StatusOr<Outputs> Outputs::Of(const Arguments& arguments) {
-  Outputs outputs;
-  for (size_t at = 0; at < std::size(kOutputOptions); ++at) {
-    const char* option = kOutputOptions[at];
-    const auto file = arguments.Get(option);
-    if (!file) continue;
-    if (*file == "-") {
-      return absl::InvalidArgumentError(
-          absl::StrCat("expected a file after ", option, "; what is said goes to standard output"));
-    }
-    const absl::Status may =
-        absl::string_view(option) == "--json" ? MayWriteReport(*file) : MayWriteFile(*file);
-    if (!may.ok()) return may;
-    for (size_t other = 0; other < at; ++other) {
-      if (!outputs.files_[other].empty() && AreOneFile(outputs.files_[other], *file)) {
-        return absl::InvalidArgumentError(
-            absl::StrCat(kOutputOptions[other], " and ", option, " both name ", *file));
+bool HasNonJsonContent(const std::string& file) {
+  std::error_code error;
+  if (!std::filesystem::is_regular_file(file, error)) return false;
+  const int first = std::ifstream(file, std::ios::binary).get();
+  return first != std::ifstream::traits_type::eof() && first != '{';
+}
+
+}  // namespace
+
+absl::Status CheckOutputs(const OutputFiles& files, std::vector<std::string> other_files) {
+  for (const std::string& file :
+       {files.json, files.junit, files.sarif, files.summary, files.html}) {
+    if (file.empty()) continue;
+    if (file == "-") return UsageError("expected a file, got \"-\"; use /dev/stdout");
+    RETURN_IF_ERROR(base::CheckWritableFile(file));
+    for (const std::string& other : other_files) {
+      if (!other.empty() && base::IsSameFile(file, other)) {
+        return UsageError(file, ": is named twice and would be overwritten");
       }
     }
-    outputs.files_[at] = *file;
+    other_files.push_back(file);
   }
-  return outputs;
+  if (HasNonJsonContent(files.json)) {
+    return UsageError(files.json, ": refusing to overwrite a file that is not a JSON report");
+  }
+  return absl::OkStatus();
 }
 
-bool Outputs::Names(const std::string& file) const {
-  return std::any_of(std::begin(files_), std::end(files_),
-                     [&](const std::string& own) { return !own.empty() && AreOneFile(own, file); });
+bool WriteOrWarn(const std::string& file, const std::string& text) {
+  std::fflush(stdout);  // The file may be /dev/stdout.
+  const absl::Status status = base::WriteFile(file, text);
+  if (!status.ok()) Warn(status.message());
+  return status.ok();
 }
 
-bool Outputs::Write(const reports::Outcome& outcome, const std::string& json,
-                    bool annotates) const {
-  const char* github = std::getenv("GITHUB_ACTIONS");
-  if (annotates && github != nullptr && absl::string_view(github) == "true") {
-    std::fputs(reports::GitHubAnnotations(outcome).c_str(), stdout);
-  }
-  std::fflush(stdout);  // Before a file that may be /dev/stdout.
-  bool all = true;
-  for (size_t at = 0; at < std::size(kOutputOptions); ++at) {
-    if (files_[at].empty()) continue;
-    std::string text;
-    switch (at) {
-      case 0:
-        text = json;
-        break;
-      case 1:
-        text = reports::JunitOf(outcome);
-        break;
-      case 2:
-        text = reports::SarifOf(outcome);
-        break;
-      case 3:
-        text = reports::SummaryOf(outcome);
-        break;
-      default:
-        text = reports::PageOf(outcome);
-    }
-    const absl::Status written = WriteFile(files_[at], text);
-    if (written.ok()) continue;
-    Refuse(std::string(written.message()));
-    all = false;
-  }
-  return all;
+bool WriteOutputs(const OutputFiles& files, const reports::Result& result,
+                  const reports::Result* html_result) {
+  bool written = true;
+  const auto write = [&](const std::string& file, auto render, const reports::Result& content) {
+    if (!file.empty()) written &= WriteOrWarn(file, render(content));
+  };
+  write(files.json, reports::ToJson, result);
+  write(files.junit, reports::RenderJunit, result);
+  write(files.sarif, reports::RenderSarif, result);
+  write(files.summary, reports::RenderMarkdown, result);
+  write(files.html, reports::RenderHtml, html_result == nullptr ? result : *html_result);
+  return written;
+}
+
+void PrintAnnotations(const reports::Result& result) {
+  if (GetEnv("GITHUB_ACTIONS") != "true") return;
+  std::fputs(reports::RenderGitHubAnnotations(result).c_str(), stdout);
 }
 
 }  // namespace cli

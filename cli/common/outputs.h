@@ -1,45 +1,32 @@
-// The files that a run writes for other programs: --json, --junit, --sarif, --summary, --html.
+// Writes a result to the files named by --json, --junit, --sarif, --summary and --html.
 
 #ifndef CLI_COMMON_OUTPUTS_H_
 #define CLI_COMMON_OUTPUTS_H_
 
 #include <string>
+#include <vector>
 
-#include "absl/status/statusor.h"
-#include "cli/arguments.h"
+#include "absl/status/status.h"
+#include "cli/common/options.h"
 #include "reports/result.pb.h"
 
 namespace cli {
 
-// The options that name them, for Arguments::Parse and for people.
-inline constexpr const char* kOutputOptions[] = {"--json", "--junit", "--sarif", "--summary",
-                                                 "--html"};
-inline constexpr char kOutputsUsage[] =
-    "  --json FILE         write all that was found, for other programs\n"
-    "  --junit FILE        the same as JUnit XML, which CI systems show as tests\n"
-    "  --sarif FILE        as SARIF 2.1.0, which they show beside the code\n"
-    "  --summary FILE      as Markdown, for the page of a run or of a pull request\n"
-    "  --html FILE         as a page to look at what went wrong, step by step\n";
+// Checks the output paths, so that a command can fail before a long search. Returns an error if
+// one is not writable, is named twice or is among `other_files`, or if --json would overwrite a
+// file that is not JSON.
+absl::Status CheckOutputs(const OutputFiles& files, std::vector<std::string> other_files = {});
 
-class Outputs {
- public:
-  // Whether all of them could be written, so that nobody waits for a report that is lost at the
-  // end. Errors: one line that names the file and why.
-  static absl::StatusOr<Outputs> Of(const Arguments& arguments);
+// Writes `text` to `file`. On failure prints a warning and returns false.
+bool WriteOrWarn(const std::string& file, const std::string& text);
 
-  // Writes all that were asked for; `json` is what --json gets. On GitHub it prints annotations
-  // besides. Says what could not be written, and returns whether nothing was lost.
-  bool Write(const reports::Outcome& outcome, const std::string& json, bool annotates = true) const;
+// Renders `result` to each requested file, continuing after failures, and returns whether all were
+// written. If `html_result` is not null, the HTML report shows that more detailed copy.
+bool WriteOutputs(const OutputFiles& files, const reports::Result& result,
+                  const reports::Result* html_result = nullptr);
 
-  // Whether one of them is this file.
-  bool Names(const std::string& file) const;
-
-  // Whether the page was asked for, which shows every step in detail.
-  bool has_page() const { return !files_[4].empty(); }
-
- private:
-  std::string files_[std::size(kOutputOptions)];  // In the order of the options; empty: not asked.
-};
+// Prints GitHub annotations to standard output when running under GitHub Actions.
+void PrintAnnotations(const reports::Result& result);
 
 }  // namespace cli
 

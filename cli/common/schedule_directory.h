@@ -1,27 +1,28 @@
-// Where a run saves its schedules: a folder of its own, and `latest`, which leads to the newest.
+// Saves the schedules of one invocation in a new numbered directory, such as schedules/3, and
+// points the symlink schedules/latest at it.
 
 #ifndef CLI_COMMON_SCHEDULE_DIRECTORY_H_
 #define CLI_COMMON_SCHEDULE_DIRECTORY_H_
 
 #include <string>
+#include <utility>
 
 namespace cli {
 
-class RunFolder {
+class ScheduleDirectory {
  public:
-  // Makes nothing yet. `folder` holds the runs of all times, as "schedules/1", "schedules/2".
-  explicit RunFolder(std::string folder) : folder_(std::move(folder)) {}
+  // `directory` is the parent of the numbered directories. Nothing is created until Save.
+  explicit ScheduleDirectory(std::string directory) : directory_(std::move(directory)) {}
 
-  // Saves a file, and makes the run's folder for the first one. Returns the file's name there,
-  // since `latest` may soon lead to another run; empty when it could not be written, which is said
-  // on standard error.
+  // Writes the file `name` and returns its path in the numbered directory. On failure prints a
+  // warning and returns an empty string.
   std::string Save(const std::string& name, const std::string& bytes);
 
  private:
-  // Makes the run's folder and leads `latest` to it.
+  // Creates the numbered directory and updates the symlink. Returns false on failure.
   bool Make();
 
-  const std::string folder_;
+  const std::string directory_;
   std::string own_;  // "schedules/3"; empty before the first file.
 };
 

@@ -20,76 +20,76 @@ namespace cli {
 namespace {
 
 constexpr char kPrefix[] = "stopgap-try-";
-// Says that a folder was made here. Without it nothing is removed, whatever a folder is called.
-constexpr char kMark[] = "made-by-stopgap-try";
+// Marks a directory as created by this class. Unmarked directories are never deleted.
+constexpr char kMarker[] = "made-by-stopgap-try";
 
 // Returns the descriptor that holds the lock; -1 if another process has it.
-int Lock(const std::string& folder) {
-  const int descriptor = open(folder.c_str(), O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+int Lock(const std::string& directory) {
+  const int descriptor = open(directory.c_str(), O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
   if (descriptor < 0 || flock(descriptor, LOCK_EX | LOCK_NB) == 0) return descriptor;
   close(descriptor);
   return -1;
 }
 
-// Worlds of a few hundred objects need so much.
-constexpr uintmax_t kRoom = 512u << 20;
+// Enough for the snapshots of a cluster with a few hundred objects.
+constexpr uintmax_t kFreeBytesMin = 512u << 20;
 
-bool HasRoom(const std::string& place) {
+bool HasFreeSpace(const std::string& parent) {
   std::error_code error;
-  const std::filesystem::space_info space = std::filesystem::space(place, error);
-  return !error && space.available >= kRoom;
+  const std::filesystem::space_info space = std::filesystem::space(parent, error);
+  return !error && space.available >= kFreeBytesMin;
 }
 
-// The mark goes last, so that whoever is killed meanwhile leaves what the next one can remove.
-void Remove(const std::filesystem::path& folder) {
+// Deletes the marker last, so that a later process can finish an interrupted removal.
+void Remove(const std::filesystem::path& directory) {
   std::error_code error;
-  for (std::filesystem::directory_iterator at(folder, error), end; !error && at != end;
+  for (std::filesystem::directory_iterator at(directory, error), end; !error && at != end;
        at.increment(error)) {
     std::error_code ignored;
-    if (at->path().filename() != kMark) std::filesystem::remove_all(at->path(), ignored);
+    if (at->path().filename() != kMarker) std::filesystem::remove_all(at->path(), ignored);
   }
-  std::filesystem::remove_all(folder, error);
+  std::filesystem::remove_all(directory, error);
 }
 
-bool IsOurs(const std::filesystem::path& folder) {
+bool IsOurs(const std::filesystem::path& directory) {
   struct stat about = {};
-  return lstat((folder / kMark).c_str(), &about) == 0 && S_ISREG(about.st_mode) &&
+  return lstat((directory / kMarker).c_str(), &about) == 0 && S_ISREG(about.st_mode) &&
          about.st_uid == geteuid();
 }
 
-// A folder is locked before it is marked, so one that is marked and not locked is nobody's.
-void RemoveAbandoned(const std::string& place) {
+// A directory is locked before it is marked, so a marked, unlocked one is abandoned.
+void RemoveAbandoned(const std::string& parent) {
   std::error_code error;
-  std::vector<std::filesystem::path> folders;
-  for (std::filesystem::directory_iterator at(place, error), end; !error && at != end;
+  std::vector<std::filesystem::path> directories;
+  for (std::filesystem::directory_iterator at(parent, error), end; !error && at != end;
        at.increment(error)) {
     const bool named = absl::StartsWith(at->path().filename().string(), kPrefix);
-    if (named && IsOurs(at->path())) folders.push_back(at->path());
+    if (named && IsOurs(at->path())) directories.push_back(at->path());
   }
-  for (const std::filesystem::path& folder : folders) {
-    const int lock = Lock(folder.string());
+  for (const std::filesystem::path& directory : directories) {
+    const int lock = Lock(directory.string());
     if (lock < 0) continue;
-    Remove(folder);
+    Remove(directory);
     close(lock);
   }
 }
 
 }  // namespace
 
-WorkFolder::WorkFolder(const std::vector<std::string>& places) {
-  for (const std::string& place : places) RemoveAbandoned(place);
-  std::vector<std::string> roomy = places;
-  std::stable_partition(roomy.begin(), roomy.end(), HasRoom);
-  for (const std::string& place : roomy) {
-    std::string name = absl::StrCat(place, "/", kPrefix, "XXXXXX");
+TempDirectory::TempDirectory(const std::vector<std::string>& parents) {
+  for (const std::string& parent : parents) RemoveAbandoned(parent);
+  std::vector<std::string> candidates = parents;
+  std::stable_partition(candidates.begin(), candidates.end(), HasFreeSpace);
+  for (const std::string& parent : candidates) {
+    std::string name = absl::StrCat(parent, "/", kPrefix, "XXXXXX");
     if (!name_.empty() || mkdtemp(name.data()) == nullptr) continue;
     name_ = name;
     lock_ = Lock(name_);
-    std::ofstream(absl::StrCat(name_, "/", kMark)).flush();
+    std::ofstream(absl::StrCat(name_, "/", kMarker)).flush();
   }
 }
 
-WorkFolder::~WorkFolder() {
+TempDirectory::~TempDirectory() {
   if (!name_.empty()) Remove(name_);
   if (lock_ >= 0) close(lock_);
 }

@@ -1,4 +1,4 @@
-// A folder for as long as the process lives, in memory where there is some.
+// A temporary directory, in memory if possible, that is deleted with its contents on destruction.
 
 #ifndef CLI_COMMON_TEMP_DIRECTORY_H_
 #define CLI_COMMON_TEMP_DIRECTORY_H_
@@ -8,20 +8,20 @@
 
 namespace cli {
 
-class WorkFolder {
+class TempDirectory {
  public:
-  // Makes it in the first of these folders that has room, and removes from all of them what earlier
-  // processes made here and were killed before they could put it away.
-  explicit WorkFolder(const std::vector<std::string>& places = {"/dev/shm", "/tmp"});
-  ~WorkFolder();
-  WorkFolder(const WorkFolder&) = delete;
-  WorkFolder& operator=(const WorkFolder&) = delete;
+  // Creates the directory in the first usable one of `parents`, preferring those with 512 MiB free.
+  // Also deletes directories that killed Stopgap processes left in any of them.
+  explicit TempDirectory(const std::vector<std::string>& parents = {"/dev/shm", "/tmp"});
+  ~TempDirectory();
+  TempDirectory(const TempDirectory&) = delete;
+  TempDirectory& operator=(const TempDirectory&) = delete;
 
-  const std::string& name() const { return name_; }  // Empty: there is no room for one.
+  const std::string& name() const { return name_; }  // The path; empty if creation failed.
 
  private:
   std::string name_;
-  int lock_ = -1;  // Held while the folder is in use.
+  int lock_ = -1;  // Held while the directory is in use.
 };
 
 }  // namespace cli

@@ -1,4 +1,5 @@
-// Another build of this program: asked what it makes of a schedule, and the last one that was good.
+// Implements --against: replays schedules with a known-good stopgap binary (the baseline) to find
+// where this build behaves differently.
 
 #ifndef CLI_GATE_BASELINE_H_
 #define CLI_GATE_BASELINE_H_
@@ -11,25 +12,20 @@
 
 namespace cli {
 
-// Has `program` replay a schedule and returns what it told, in detail. Errors: NotFound when it
-// cannot be run or does not know how; one line.
-absl::StatusOr<model::Timeline> TimelineBy(const std::string& program, const std::string& schedule);
-
-// The same by this build.
-absl::StatusOr<model::Timeline> TimelineByThis(const std::string& schedule);
-
-// Whether there is a program of this name that may be run.
+// Returns whether `file` is an executable regular file.
 bool IsProgram(const std::string& file);
 
-// Returns the program that was the last to find everything readable in this clone; empty when there
-// is none, or when it is this one.
-std::string LastGoodBuild();
+// Runs `program replay` on the schedule in `file` and returns its detailed timeline. Returns an
+// error if the program cannot run, rejects the schedule or writes another result version.
+absl::StatusOr<model::Timeline> BaselineTimeline(const std::string& program,
+                                                 const std::string& file);
 
-// From now on this program is that. Does nothing where there is no clone, nor, after a gate that
-// was not `whole`, where another program is already.
-void KeepAsLastGood(bool whole);
+// Replays the text of a schedule in this process and returns its detailed timeline. Returns an
+// error if the schedule or its scenario is invalid.
+absl::StatusOr<model::Timeline> DetailedTimeline(const std::string& schedule);
 
-// Adds to each cause where `program` goes another way, and joins those that part at one place.
+// Sets `baseline` on the first 20 causes, where `program` can replay them, and merges causes that
+// diverge at the same point.
 void CompareCauses(const std::string& program, reports::GateReport& report);
 
 }  // namespace cli

@@ -1,8 +1,9 @@
 #include "cli/gate/explore.h"
 
 #include <algorithm>
-#include <chrono>  // NOLINT: a limit of time decides when to give up, never what is found.
+#include <chrono>  // NOLINT: used only for the timeout and progress messages.
 #include <cstdio>
+#include <filesystem>
 #include <iterator>
 #include <set>
 #include <utility>
@@ -12,6 +13,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/string_view.h"
+#include "base/status_macros.h"
 #include "cli/common/command.h"
 #include "cli/common/nearest.h"
 #include "cli/gate/workers.h"
@@ -27,7 +29,7 @@ using Instant = std::chrono::steady_clock::time_point;
 
 constexpr std::chrono::seconds kShowEvery(2);
 
-constexpr char kNotExplored[] = "not explored: the run was stopped before";
+constexpr char kNotExplored[] = "not explored: the run was interrupted";
 
 std::string FamilyOf(const model::LoadedScenario& scenario) {
   return scenario.scenario->family() == model::Scenario::SCHEMA ? "schema" : "migration";
@@ -38,7 +40,6 @@ reports::ScenarioReport Failed(const model::LoadedScenario& scenario, const std:
   report.set_scenario(scenario.name);
   report.set_path(scenario.path);
   report.set_family(FamilyOf(scenario));
-  // Nothing is known of it; that is no readable window, and no unreadable one either.
   report.set_verdict(reports::kUndecided);
   report.set_error(why);
   return report;
@@ -48,15 +49,15 @@ reports::ScenarioReport Failed(const model::LoadedScenario& scenario, const std:
 std::string ExploreOne(const ExploreRequest& request, size_t index,
                        std::optional<Instant> deadline) {
   const model::LoadedScenario& scenario = request.scenarios[index];
-  if (std::optional<std::string> known = request.results.Find(scenario)) return *std::move(known);
-  const Place place = {.number = index + 1, .count = request.scenarios.size()};
+  if (std::optional<std::string> known = request.cache.Find(scenario)) return *std::move(known);
+  const Position position = {.number = index + 1, .count = request.scenarios.size()};
   model::CheckOptions options = request.options;
   Instant shown = std::chrono::steady_clock::now();
   options.keep_going = [&](const model::Statistics& statistics) {
     const Instant now = std::chrono::steady_clock::now();
     if (!request.quiet && now - shown >= kShowEvery) {
       shown = now;
-      std::fprintf(stderr, "stopgap: %s\n", Progress(scenario.name, place, statistics).c_str());
+      std::fprintf(stderr, "stopgap: %s\n", Progress(scenario.name, position, statistics).c_str());
     }
     return !deadline || now < *deadline;
   };
@@ -65,18 +66,18 @@ std::string ExploreOne(const ExploreRequest& request, size_t index,
   const reports::ScenarioReport report =
       result.ok() ? reports::Summarize(*result)
                   : Failed(scenario, std::string(result.status().message()));
-  request.results.Keep(scenario, report);
+  request.cache.Store(scenario, report);
   return report.SerializeAsString();
 }
 
 absl::Status NoneNamed(const std::string& glob, const std::vector<std::string>& all) {
   const std::vector<std::string> nearest = NearestTo(glob, all);
-  return absl::InvalidArgumentError(absl::StrCat(
-      "no scenario is named \"", glob, "\"; see the ", all.size(), " in scenarios/",
-      nearest.empty() ? "" : ", the nearest of which: ", absl::StrJoin(nearest, ", ")));
+  return absl::InvalidArgumentError(
+      absl::StrCat("no scenario is named \"", glob, "\"; see scenarios/",
+                   nearest.empty() ? "" : "; similar names: ", absl::StrJoin(nearest, ", ")));
 }
 
-// The scenarios that a glob means; of one such as schema-rival+schema-job-*, every pair.
+// Expands a glob to scenario names, or to pair names if it contains "+".
 absl::StatusOr<std::vector<std::string>> NamesOf(const std::string& glob,
                                                  const std::vector<std::string>& all) {
   std::vector<std::string> names;
@@ -96,13 +97,13 @@ absl::StatusOr<std::vector<std::string>> NamesOf(const std::string& glob,
   return names;
 }
 
-// Appends those of the pairs that go together. Errors: that of the first, when none does.
-absl::Status LoadCrossed(const std::string& folder, const std::vector<std::string>& names,
-                         std::vector<model::LoadedScenario>& scenarios) {
+// Appends the compatible pairs. If there are none, returns the first pair's error.
+absl::Status LoadPairs(const std::string& directory, const std::vector<std::string>& names,
+                       std::vector<model::LoadedScenario>& scenarios) {
   absl::Status first;
   bool any = names.empty();
   for (const std::string& name : names) {
-    auto loaded = model::LoadScenarios(folder, {name});
+    auto loaded = model::LoadScenarios(directory, {name});
     if (!loaded.ok()) {
       first.Update(loaded.status());
       continue;
@@ -115,22 +116,22 @@ absl::Status LoadCrossed(const std::string& folder, const std::vector<std::strin
 
 }  // namespace
 
-std::string Progress(const std::string& scenario, Place place,
+std::string Progress(const std::string& scenario, Position position,
                      const model::Statistics& statistics) {
-  // Layers are explored one after the other, so the last is the one that it is in.
+  // States are explored in order of fault count, so the last entry is the current one.
   const size_t faults =
       statistics.states_by_faults.empty() ? 0 : statistics.states_by_faults.size() - 1;
-  return absl::StrCat(scenario, " (", place.number, " of ", place.count, "): ", statistics.states,
-                      " states, ", statistics.waiting, " waiting, ", faults,
-                      faults == 1 ? " fault" : " faults");
+  return absl::StrCat(scenario, " (", position.number, " of ", position.count,
+                      "): ", statistics.states, " states, ", statistics.waiting, " waiting, ",
+                      faults, faults == 1 ? " fault" : " faults");
 }
 
 std::vector<reports::ScenarioReport> ExploreAll(const ExploreRequest& request) {
   std::optional<Instant> deadline;
-  if (request.seconds_max) {
-    deadline = std::chrono::steady_clock::now() + std::chrono::seconds(*request.seconds_max);
+  if (request.timeout != absl::InfiniteDuration()) {
+    deadline = std::chrono::steady_clock::now() + absl::ToChronoMilliseconds(request.timeout);
   }
-  model::PrepareTypes();  // Here, so that no child has to.
+  model::PrepareTypes();  // Once, before forking.
   std::vector<Task> tasks;
   for (size_t index = 0; index < request.scenarios.size(); ++index) {
     tasks.push_back([&request, index, deadline] { return ExploreOne(request, index, deadline); });
@@ -141,40 +142,45 @@ std::vector<reports::ScenarioReport> ExploreAll(const ExploreRequest& request) {
     reports::ScenarioReport report;
     if (!bytes || !report.ParseFromString(*bytes)) {
       report = Failed(request.scenarios[index],
-                      stopped ? kNotExplored : "its process ended before it was done");
+                      stopped ? kNotExplored : "the worker process exited unexpectedly");
     }
-    // A long list of what is missing follows at the end.
+    // Cancelled scenarios are counted in the summary instead.
     if (request.on_report && report.error() != kNotExplored) request.on_report(report);
     reports.push_back(std::move(report));
   };
-  RunTasks(tasks, request.at_once, take, request.interrupted);
+  RunTasks(tasks, request.parallel, take, request.interrupted);
   return reports;
 }
 
 absl::StatusOr<std::vector<model::LoadedScenario>> ScenariosNamed(
     const std::vector<std::string>& globs) {
-  const std::string folder = absl::StrCat(Root(), "/scenarios");
-  const absl::StatusOr<std::vector<std::string>> all = model::ScenarioNames(folder);
-  if (!all.ok()) return all.status();
-  if (globs.empty()) return model::LoadScenarios(folder, *all);
+  const std::string directory = absl::StrCat(Root(), "/scenarios");
+  ASSIGN_OR_RETURN(const std::vector<std::string> all, model::ScenarioNames(directory));
+  if (globs.empty()) return model::LoadScenarios(directory, all);
   std::set<std::string> named;
-  std::vector<std::string> crossed;
+  std::vector<std::string> pairs;
   for (const std::string& glob : globs) {
-    const absl::StatusOr<std::vector<std::string>> names = NamesOf(glob, *all);
-    if (!names.ok()) return names.status();
+    ASSIGN_OR_RETURN(const std::vector<std::string> names, NamesOf(glob, all));
     if (absl::StrContains(glob, model::kPairSeparator)) {
-      crossed.insert(crossed.end(), names->begin(), names->end());
+      pairs.insert(pairs.end(), names.begin(), names.end());
     } else {
-      named.insert(names->begin(), names->end());
+      named.insert(names.begin(), names.end());
     }
   }
   std::vector<std::string> in_order;
-  std::copy_if(all->begin(), all->end(), std::back_inserter(in_order),
+  std::copy_if(all.begin(), all.end(), std::back_inserter(in_order),
                [&](const std::string& name) { return named.count(name) > 0; });
-  auto scenarios = model::LoadScenarios(folder, in_order);
-  if (!scenarios.ok()) return scenarios.status();
-  if (absl::Status status = LoadCrossed(folder, crossed, *scenarios); !status.ok()) return status;
+  ASSIGN_OR_RETURN(auto scenarios, model::LoadScenarios(directory, in_order));
+  RETURN_IF_ERROR(LoadPairs(directory, pairs, scenarios));
   return scenarios;
+}
+
+absl::StatusOr<model::LoadedScenario> ScenarioOf(const model::ScheduleFile& file) {
+  const std::string name = std::filesystem::path(file.schedule.scenario).stem();
+  auto scenario = model::LoadNamedScenario(Root() + "/scenarios", name);
+  if (scenario.ok()) return scenario;
+  return file.Expected(file.scenario_line,
+                       absl::StrCat("a scenario that can be read: ", scenario.status().message()));
 }
 
 }  // namespace cli

@@ -1,4 +1,4 @@
-// Exploring many scenarios at once for the gate and the table.
+// Loads scenarios by name and model-checks them in parallel worker processes.
 
 #ifndef CLI_GATE_EXPLORE_H_
 #define CLI_GATE_EXPLORE_H_
@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "absl/time/time.h"
 #include "cli/gate/result_cache.h"
 #include "model/check.h"
 #include "model/scenarios/scenario.h"
@@ -22,33 +23,38 @@ namespace cli {
 struct ExploreRequest {
   std::vector<model::LoadedScenario> scenarios;
   model::CheckOptions options;
-  int at_once = 2;
-  std::optional<uint64_t> seconds_max;                      // For all of it; nullopt: no limit.
+  int parallel = 2;
+  absl::Duration timeout = absl::InfiniteDuration();        // For all scenarios together.
   bool quiet = false;                                       // No progress on standard error.
-  const volatile std::sig_atomic_t* interrupted = nullptr;  // Ends it when it is not 0.
-  Results results;                                          // What was found before.
-  // Told of each scenario's report, in order.
+  const volatile std::sig_atomic_t* interrupted = nullptr;  // If set, nonzero cancels the search.
+  ResultCache cache;
+  // Called with each scenario's report, in the order of `scenarios`.
   std::function<void(reports::ScenarioReport&)> on_report;
 };
 
-// One scenario of those that are explored.
-struct Place {
+// A scenario's position in the run, for progress messages.
+struct Position {
   size_t number = 1;  // From 1.
   size_t count = 1;
 };
 
-// Returns what is said while a scenario is explored: how far it is, and how far all of them are.
-std::string Progress(const std::string& scenario, Place place, const model::Statistics& statistics);
+// Returns a progress line: "schema-x (41 of 174): 20000 states, 153 waiting, 2 faults".
+std::string Progress(const std::string& scenario, Position position,
+                     const model::Statistics& statistics);
 
-// Explores each scenario in a process of its own and returns their reports, in order.
+// Explores each scenario in its own process and returns the reports in order. A scenario that
+// crashed or was cancelled has `error` set.
 std::vector<reports::ScenarioReport> ExploreAll(const ExploreRequest& request);
 
-// Reads the scenarios below scenarios/ whose names match one of `globs` (none: all), and no other,
-// so that one that somebody is still writing keeps nobody from running the rest. A glob with a +,
-// such as schema-rival+schema-job-*, means every such pair that goes together, crossed. Errors:
-// InvalidArgument, one line, also when one of the globs matches nothing.
+// Loads the scenarios whose names match any of `globs`, or all if there are none. Other files are
+// not parsed, so an invalid one has no effect. A glob with "+", such as schema-rival+schema-job-*,
+// selects every compatible pair. Errors: InvalidArgument if a glob matches nothing or a selected
+// scenario is invalid.
 absl::StatusOr<std::vector<model::LoadedScenario>> ScenariosNamed(
     const std::vector<std::string>& globs);
+
+// Loads the scenario that a schedule was recorded for. Errors name the schedule's file and line.
+absl::StatusOr<model::LoadedScenario> ScenarioOf(const model::ScheduleFile& file);
 
 }  // namespace cli
 

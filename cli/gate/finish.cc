@@ -1,54 +1,56 @@
 #include "cli/gate/finish.h"
 
-#include <cstdio>
+#include <optional>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "cli/common/colour.h"
 #include "cli/common/command.h"
-#include "cli/gate/verdict.h"
-#include "cli/gate/regressions.h"
-#include "cli/report/gate_input.h"
-#include "cli/gate/baseline.h"
+#include "cli/common/outputs.h"
 #include "cli/common/schedule_directory.h"
+#include "cli/gate/baseline.h"
+#include "cli/gate/documents.h"
+#include "cli/gate/regressions.h"
+#include "cli/gate/verdict.h"
 #include "reports/causes.h"
-#include "reports/tables/coverage.h"
+#include "reports/render/terminal.h"
 #include "reports/result.h"
+#include "reports/summarize.h"
+#include "reports/tables/coverage.h"
 #include "reports/tables/properties.h"
 #include "reports/tables/safety_state.h"
-#include "reports/summarize.h"
-#include "reports/render/terminal.h"
 
 namespace cli {
 namespace {
 
 // Saves the schedule of each cause. One that cannot be written is printed instead.
-void SaveSchedules(const std::string& folder, reports::GateReport& report) {
-  RunFolder run(folder);
+void SaveSchedules(const std::string& directory, reports::GateReport& report) {
+  ScheduleDirectory run(directory);
   for (reports::CauseReport& cause : *report.mutable_causes()) {
     cause.set_schedule_file(run.Save(absl::StrCat(cause.number(), ".schedule"), cause.schedule()));
     cause.set_replay(ReplayCommand(cause.schedule_file()));
+    cause.set_explain(absl::StrCat(Program(), " explain ", cause.property()));
   }
 }
 
-// Holds a whole gate to the checked-in documents, and to what has to be reached and written.
-void HoldToTheWhole(reports::GateReport& report) {
+// Runs the checks that need every scenario: documents, safety records and cited tests.
+void CheckFullRun(reports::GateReport& report) {
   for (std::string& stale : StaleWritesPage(report)) report.add_stale(std::move(stale));
   for (std::string& problem : reports::SafetyStateProblems(report)) {
     report.add_record_problems(std::move(problem));
   }
   std::string drift =
-      DriftFrom("gate/safety-state.md", reports::SafetyStateTable(), "safety-state");
+      DriftFrom("gate/safety-state.md", reports::SafetyStateTable(), "report safety-state");
   if (!drift.empty()) report.add_stale(std::move(drift));
-  // A property whose test is gone has nothing that checks it any more.
+  // A property whose unit test is missing is unchecked.
   for (std::string& property : reports::UnprovedProperties(SourceOf)) {
     report.add_vacuous(std::move(property));
   }
 }
 
-// What was reached; only a whole gate has to reach everything. Nothing is known without a journal.
-void Cover(reports::GateReport& report) {
-  if (report.silent()) return;
+// Adds coverage, which needs the journal. Gaps are errors only in a run of all scenarios.
+void AddCoverage(reports::GateReport& report) {
+  if (report.no_journal()) return;
   const absl::StatusOr<reports::Exemptions> exemptions = ReadExemptions();
   if (exemptions.ok()) {
     *report.mutable_coverage() = reports::CoverageOf(report, *exemptions);
@@ -58,55 +60,46 @@ void Cover(reports::GateReport& report) {
   if (!report.whole()) report.mutable_coverage()->clear_problems();
 }
 
-// Causes with everything about each of their steps, for the page.
-void TellInDetail(reports::Outcome& outcome) {
-  for (reports::CauseReport& cause : *outcome.mutable_causes()) {
-    absl::StatusOr<model::Timeline> told = TimelineByThis(cause.schedule());
-    if (told.ok()) *cause.mutable_timeline() = *std::move(told);
+// Returns `result` with the detailed timelines and definitions that the HTML report displays.
+reports::Result WithHtmlDetails(reports::Result result) {
+  for (reports::CauseReport& cause : *result.mutable_causes()) {
+    absl::StatusOr<model::Timeline> timeline = DetailedTimeline(cause.schedule());
+    if (timeline.ok()) *cause.mutable_timeline() = *std::move(timeline);
   }
-  AddDefinitions(outcome);
-}
-
-void Print(const reports::GateReport& report) {
-  std::string wrong;
-  for (const reports::ScenarioReport& scenario : report.scenarios()) {
-    wrong += reports::TerminalUnreached(scenario);
-  }
-  if (!wrong.empty()) wrong += "\n";
-  wrong += reports::TerminalCauses(report, Program());
-  if (!wrong.empty()) Say(absl::StrCat("\n", wrong));
-  Say(reports::TerminalSummary(report));
+  AddDefinitions(result);
+  return result;
 }
 
 }  // namespace
 
-int EndGate(const Ending& ending, reports::GateReport& report) {
-  report.set_version(reports::kReportVersion);
+int FinishGate(const FinishOptions& options, reports::GateReport report) {
   reports::Total(report);
-  // Part of a gate cannot be held to what the whole must have checked and seen.
   if (report.whole()) {
-    HoldToTheWhole(report);
+    CheckFullRun(report);
   } else {
     report.clear_vacuous();
   }
-  Cover(report);
-  if (!ending.is_part && !ending.is_of_some && !report.interrupted()) ReplayKept(report);
+  AddCoverage(report);
+  if (!report.has_shard() && !options.filtered && !report.interrupted()) ReplayRegressions(report);
   const int code = Conclude(report);
-  // Whoever puts the parts together needs every run.
-  const std::string part = ending.is_part ? reports::ToJson(report) : "";
-  reports::GatherCauses(reports::PromisesOf(SourceOf("docs/gate/properties.md")), report);
-  if (!ending.against.empty()) CompareCauses(ending.against, report);
-  SaveSchedules(ending.folder, report);
-  Print(report);
-  reports::Outcome outcome = reports::OutcomeOf(report);
-  outcome.set_revision(Revision());
-  outcome.set_program(Program());
-  if (ending.outputs.has_page()) TellInDetail(outcome);
-  const bool written =
-      ending.outputs.Write(outcome, ending.is_part ? part : reports::ToJson(report),
-                           /*annotates=*/!ending.is_part);
-  // What was found is worth more than what could not be written.
-  return written || code == kUnreadableWindow ? code : kWrongInput;
+  // `merge` needs the trace of every violation, and GatherCauses discards most of them.
+  std::optional<reports::GateReport> shard;
+  if (report.has_shard()) shard = report;
+  reports::GatherCauses(reports::ParseDefinitions(SourceOf("docs/gate/properties.md")), report);
+  if (!options.against.empty()) CompareCauses(options.against, report);
+  SaveSchedules(options.schedule_dir, report);
+
+  reports::Result result = reports::ResultOf(report);
+  result.set_revision(Revision());
+  Print(reports::RenderTerminal(result));
+  if (shard) {
+    *result.mutable_gate() = *std::move(shard);
+  } else {
+    PrintAnnotations(result);
+  }
+  const reports::Result page =
+      options.outputs.html.empty() ? reports::Result() : WithHtmlDetails(result);
+  return FinalExitCode(code, WriteOutputs(options.outputs, result, &page));
 }
 
 }  // namespace cli

@@ -1,28 +1,25 @@
-// What a gate does when everything was explored, and `merge` with what several gates explored.
+// The last phase of `gate` and `merge`: turns the scenario results into a verdict and reports.
 
 #ifndef CLI_GATE_FINISH_H_
 #define CLI_GATE_FINISH_H_
 
 #include <string>
 
-#include "cli/common/outputs.h"
+#include "cli/common/options.h"
 #include "reports/report.pb.h"
 
 namespace cli {
 
-struct Ending {
-  std::string folder = "schedules";  // Where the schedules of causes are saved.
-  std::string against;               // A build that knows how it should be; empty: there is none.
-  Outputs outputs;
-  // Another gate will put this part together with others.
-  bool is_part = false;
-  // Scenarios were named, so schedules of others that were kept are left alone.
-  bool is_of_some = false;
+struct FinishOptions {
+  std::string schedule_dir;
+  std::string against = {};  // A baseline build to compare violations with; empty for none.
+  OutputFiles outputs;
+  bool filtered = false;  // The run selected or altered scenarios: skip the regression schedules.
 };
 
-// Totals the report, holds it to what it has to reach and to the documents, gathers its causes,
-// prints all that and writes the files. `report` says what was asked for. Returns the exit code.
-int EndGate(const Ending& ending, reports::GateReport& report);
+// Runs the gate-wide checks (coverage, documents, regressions), groups violations by cause, saves
+// their schedules, prints the report and writes the output files. Returns the exit code.
+int FinishGate(const FinishOptions& options, reports::GateReport report);
 
 }  // namespace cli
 

@@ -1,279 +1,173 @@
-// `stopgap gate`: explores every scenario and fails when some window is unreadable.
+#include "cli/gate/gate.h"
 
 #include <cstdio>
-#include <limits>
-#include <optional>
-#include <set>
-#include <string>
 #include <utility>
-#include <vector>
 
 #include "absl/strings/numbers.h"
-#include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
-#include "cli/arguments.h"
+#include "base/files.h"
+#include "base/status_macros.h"
 #include "cli/common/colour.h"
 #include "cli/common/command.h"
-#include "cli/gate/random_pairs.h"
-#include "cli/gate/finish.h"
-#include "cli/gate/explore.h"
-#include "base/files.h"
 #include "cli/common/interruption.h"
-#include "cli/report/gate_input.h"
-#include "cli/gate/baseline.h"
 #include "cli/common/outputs.h"
-#include "cli/gate/result_cache.h"
-#include "reports/summarize.h"
+#include "cli/gate/baseline.h"
+#include "cli/gate/documents.h"
+#include "cli/gate/explore.h"
+#include "cli/gate/finish.h"
+#include "cli/gate/random_pairs.h"
 #include "reports/render/terminal.h"
 
 namespace cli {
 namespace {
 
-constexpr char kGateUsage[] =
-    "stopgap gate [SCENARIO...] [OPTIONS]: explore every scenario, or those that are named (with * "
-    "and\n"
-    "? for any letters); fails when a window is unreadable\n"
-    "\n"
-    "  --scenario GLOB     the same as a name after `gate`\n"
-    "  --exchange A,B      run the design with two steps exchanged, such as mark,create\n"
-    "  --save FOLDER       where schedules of violations are saved (default: schedules)\n"
-    "  --against PROGRAM   a build that is good, to say where this one goes another way (default:\n"
-    "                      the last one in this clone that found everything readable)\n";
-
-constexpr char kMoreGateUsage[] =
-    "  --shard K/N         only part K of N; `stopgap merge` puts their --json files together\n"
-    "  --results FOLDER    keep what is found, and use it again for the same program, scenario "
-    "and\n"
-    "                      options\n"
-    "  --exact             absolute times and no renumbering: closes for small scenarios only, "
-    "and\n"
-    "                      with --faults-max 1\n"
-    "  --no-memo           run every pass on real code, also one that had the same answers before\n"
-    "  --no-journal        do not hear which rules passes follow; everything else is the same\n"
-    "  --crossed N         N pairs of scenarios, those of the first with the people and the world "
-    "of\n"
-    "                      the second: what nobody wrote; a limit is no reason to end with 3\n"
-    "  --seed N            which pairs: the same number draws the same ones (default: 1)\n"
-    "  --quick             one fault and 500 states in every scenario, and nothing has to be\n"
-    "                      reached: a first look, whose limits are no reason to end with 3\n"
-    "  --closed            any number of faults in every scenario; names those that do not close,\n"
-    "                      with what grows there, which is no reason to end with 3\n"
-    "  --faults-max N      the last layer of faults, instead of the scenario's; 0: none\n"
-    "  --states-max N      give up beyond so many states, instead of the scenario's limit\n"
-    "  --seconds-max N     give up after so long\n"
-    "  --jobs N            explore so many scenarios at once (default: 2)\n"
-    "  --quiet             no progress on standard error\n"
-    "\n"
-    "The steps are authorize, lease, stage, snapshot, consume, mark, create, confirm, record.\n"
-    "Exit codes: 0 every window is readable over the whole space asked for; 1 one is not; 2 the\n"
-    "input was wrong; 3 a limit came first or a scenario could not be run, so nothing is claimed\n"
-    "about the rest; 4 every window is readable, and a document that is checked in says something\n"
-    "else than was seen.\n";
-
-// The planted mutant that every gate run must catch, where it is planted, and what must catch it.
+// The canary is a deliberate bug that every gate run must detect.
 constexpr char kCanaryExchange[] = "mark,create";
 constexpr char kCanaryScenario[] = "schema-always";
 constexpr char kCanaryProperty[] = "withdrawal-is-narrow";
-// Many times what it has; a lifecycle that never comes to rest has no end either.
+// Far more than it needs; bounds the search if the lifecycle never converges.
 constexpr uint64_t kCanaryStatesMax = 20'000;
 
-// How many faults a quick gate looks at. What most changes break shows with the first one.
+// Most bugs need only one fault. The state limit keeps a quick gate under 20 seconds.
 constexpr uint32_t kQuickFaults = 1;
-// And how many states of a scenario at most, nearest first, so that all take less than 20 seconds.
 constexpr uint64_t kQuickStates = 500;
 
-// Of a pair that was drawn, so that many are looked at and not one of them for long.
-constexpr uint64_t kCrossedStates = 1500;
+// Low, to check many pairs briefly instead of a few in depth.
+constexpr uint64_t kRandomPairStates = 1500;
 
-// Where a scenario counts as one that does not close: several times what most need.
-constexpr uint64_t kClosedStates = 40'000;
+// Several times the size of most finite state spaces.
+constexpr uint64_t kExhaustiveStates = 40'000;
 
-// How many states that count as a known one are gone on from all the same
-// (model/engine/merge_check.h).
+// The number of merged states to verify (model/engine/merge_check.h).
 constexpr uint32_t kMergeChecks = 2;
 constexpr uint32_t kExhaustiveMergeChecks = 16;
 
-struct Request {
-  ExploreRequest explore;
-  Ending ending;
-  reports::GateReport report;  // What was asked for; what is found comes to it.
-  // What finds everything readable is a good build: it looked at every scenario.
-  bool tells_good = false;
-};
-
-// Leaves of all scenarios those of one part. Neighbours, which often cost alike, go to different
-// parts.
-absl::Status TakeShard(const std::string& text, Request& request) {
+// Removes the scenarios outside shard "K/N". Assignment is round-robin because scenarios with
+// similar names tend to have similar costs.
+absl::StatusOr<reports::ShardReport> SelectShard(const std::string& text,
+                                                 std::vector<model::LoadedScenario>& scenarios) {
   const std::vector<std::string> parts = absl::StrSplit(text, '/');
   uint32_t number = 0, count = 0;
-  constexpr uint32_t kPartsMax = 1000;
+  constexpr uint32_t kShardsMax = 1000;
   if (parts.size() != 2 || !absl::SimpleAtoi(parts[0], &number) ||
-      !absl::SimpleAtoi(parts[1], &count) || number < 1 || number > count || count > kPartsMax) {
-    return absl::InvalidArgumentError(
-        absl::StrCat("expected --shard to be a part of all, such as 1/4, got ", text));
+      !absl::SimpleAtoi(parts[1], &count) || number < 1 || number > count || count > kShardsMax) {
+    return UsageError("--shard: expected K/N with 1 <= K <= N <= ", kShardsMax, ", got ", text);
   }
-  std::vector<model::LoadedScenario> own;
-  for (size_t at = number - 1; at < request.explore.scenarios.size(); at += count) {
-    own.push_back(std::move(request.explore.scenarios[at]));
+  std::vector<model::LoadedScenario> selected;
+  for (size_t at = number - 1; at < scenarios.size(); at += count) {
+    selected.push_back(std::move(scenarios[at]));
   }
-  request.explore.scenarios = std::move(own);
-  request.report.mutable_shard()->set_number(number);
-  request.report.mutable_shard()->set_count(count);
-  request.report.mutable_shard()->set_of_whole(request.report.whole());
-  request.report.mutable_shard()->set_of_some(request.ending.is_of_some);
-  request.report.set_whole(false);
-  request.ending.is_part = true;
-  return absl::OkStatus();
+  scenarios = std::move(selected);
+  reports::ShardReport shard;
+  shard.set_number(number);
+  shard.set_count(count);
+  return shard;
 }
 
-// Everything that was asked for and decides what is found.
-std::string OptionsText(const Arguments& arguments) {
-  std::vector<std::string> options;
-  for (const char* name : {"--exact", "--no-memo", "--no-journal", "--quick", "--closed"}) {
-    if (arguments.Has(name)) options.push_back(name);
+// Returns the flags that affect the search, in a canonical form.
+std::string SearchFlags(const GateOptions& options) {
+  std::vector<std::string> flags;
+  if (options.exact) flags.push_back("--exact");
+  if (options.no_memo) flags.push_back("--no-memo");
+  if (options.no_journal) flags.push_back("--no-journal");
+  if (options.quick) flags.push_back("--quick");
+  if (options.exhaustive) flags.push_back("--exhaustive");
+  if (options.random_pairs) {
+    flags.push_back(
+        absl::StrCat("--random-pairs=", *options.random_pairs, " --seed=", options.seed));
   }
-  for (const char* name : {"--crossed", "--seed", "--exchange", "--faults-max", "--states-max"}) {
-    if (const auto value = arguments.Get(name)) options.push_back(absl::StrCat(name, "=", *value));
-  }
-  return absl::StrJoin(options, " ");
+  if (!options.exchange.empty()) flags.push_back("--exchange=" + options.exchange);
+  if (options.faults_max) flags.push_back(absl::StrCat("--faults-max=", *options.faults_max));
+  if (options.states_max) flags.push_back(absl::StrCat("--states-max=", *options.states_max));
+  return absl::StrJoin(flags, " ");
 }
 
-// Reads how many faults and states are looked at, and how closely.
-absl::Status ReadLimits(const Arguments& arguments, Request& request) {
-  model::CheckOptions& options = request.explore.options;
-  const bool quick = arguments.Has("--quick"), closed = arguments.Has("--closed");
-  for (const char* option : {"--quick", "--closed"}) {
-    if (arguments.Has(option) && arguments.Has("--faults-max")) {
-      return absl::InvalidArgumentError(
-          absl::StrCat(option, " says how many faults, so --faults-max cannot"));
-    }
+absl::StatusOr<model::CheckOptions> CheckOptionsFor(const GateOptions& options) {
+  model::CheckOptions check;
+  if (!options.exchange.empty()) {
+    ASSIGN_OR_RETURN(check.design, model::DesignWithExchange(options.exchange));
   }
-  if (quick && closed) {
-    return absl::InvalidArgumentError("--quick looks at one fault, and --closed at any number");
+  check.exact = options.exact;
+  check.memo = !options.no_memo;
+  check.journal = !options.no_journal;
+  check.faults_max = options.faults_max;
+  check.merge_checks_max = kMergeChecks;
+  if (options.exhaustive) {
+    check.faults_max = model::kNoLimit;
+    check.states_max = kExhaustiveStates;
+    check.merge_checks_max = kExhaustiveMergeChecks;
+    check.watch_growth = true;
   }
-  const auto faults_max = arguments.Number("--faults-max", 1000);
-  if (!faults_max.ok()) return faults_max.status();
-  const auto states_max = arguments.Number("--states-max", 1'000'000'000);
-  if (!states_max.ok()) return states_max.status();
-  const auto seconds_max = arguments.Number("--seconds-max", 1'000'000);
-  if (!seconds_max.ok()) return seconds_max.status();
-  request.explore.seconds_max = *seconds_max;
-  if (*faults_max) options.faults_max = static_cast<uint32_t>(**faults_max);
-  options.states_max = *states_max;
-  options.merge_checks_max = kMergeChecks;
-  if (closed) {
-    options.faults_max = model::kNoLimit;
-    options.states_max = states_max->value_or(kClosedStates);
-    options.merge_checks_max = kExhaustiveMergeChecks;
-    options.watch_growth = true;
+  if (options.quick) {
+    check.merge_checks_max = 0;
+    check.vary_jobs = false;
+    check.faults_max = kQuickFaults;
+    check.states_max = kQuickStates;
+    check.hold_to_goals = false;
   }
-  if (quick) {
-    options.merge_checks_max = 0;
-    options.vary_jobs = false;
-    options.faults_max = kQuickFaults;
-    options.states_max = states_max->value_or(kQuickStates);
-    options.hold_to_goals = false;
-  }
-  request.report.set_quick(quick);
-  request.report.set_closed(closed);
-  return absl::OkStatus();
+  if (options.random_pairs) check.states_max = kRandomPairStates;
+  if (options.states_max) check.states_max = options.states_max;
+  return check;
 }
 
-// Puts pairs of the scenarios in their place, where they are asked for.
-absl::Status DrawPairs(const Arguments& arguments, Request& request) {
-  const auto count = arguments.Number("--crossed", 100'000);
-  if (!count.ok()) return count.status();
-  const auto seed = arguments.Number("--seed", std::numeric_limits<int64_t>::max());
-  if (!seed.ok()) return seed.status();
-  if (!*count) {
-    if (!*seed) return absl::OkStatus();
-    return absl::InvalidArgumentError(
-        "--seed says which pairs --crossed N draws, and it is not there");
-  }
-  request.explore.scenarios = DrawCrossed(request.explore.scenarios, **count, seed->value_or(1));
-  if (request.explore.scenarios.empty()) {
-    return absl::InvalidArgumentError("no two of these scenarios can be crossed");
-  }
-  request.report.set_crossed(static_cast<uint32_t>(request.explore.scenarios.size()));
-  if (!arguments.Has("--states-max")) request.explore.options.states_max = kCrossedStates;
-  return absl::OkStatus();
+bool IsFiltered(const GateOptions& options) {
+  return !options.explore.scenarios.empty() || !options.exchange.empty() || options.random_pairs;
 }
 
-// Reads where everything goes that is found.
-absl::Status ReadEnding(const Arguments& arguments, Ending& ending) {
-  absl::StatusOr<Outputs> outputs = Outputs::Of(arguments);
-  if (!outputs.ok()) return outputs.status();
-  ending.outputs = *std::move(outputs);
-  if (const auto other = arguments.Get("--against")) {
-    if (!IsProgram(*other)) {
-      return absl::InvalidArgumentError(absl::StrCat("--against ", *other, ": is no program"));
-    }
-    ending.against = *other;
-  } else {
-    ending.against = LastGoodBuild();
+// Selects the scenarios and limits, and records the selection in `report`.
+absl::StatusOr<ExploreRequest> PlanSearch(const GateOptions& options, reports::GateReport& report) {
+  const std::vector<std::string>& names = options.explore.scenarios;
+  ExploreRequest request;
+  ASSIGN_OR_RETURN(request.scenarios, ScenariosNamed(names));
+  ASSIGN_OR_RETURN(request.options, CheckOptionsFor(options));
+  request.parallel = options.explore.parallel;
+  request.quiet = options.explore.quiet;
+  request.timeout = options.timeout;
+  if (options.random_pairs) {
+    request.scenarios = DrawRandomPairs(request.scenarios, *options.random_pairs, options.seed);
+    if (request.scenarios.empty()) return UsageError("no two of these scenarios can be combined");
+    report.set_random_pairs(static_cast<uint32_t>(request.scenarios.size()));
   }
-  ending.folder = arguments.Get("--save").value_or(ending.folder);
-  const absl::Status may = MayWriteInto(ending.folder);
-  if (may.ok()) return may;
-  if (arguments.Has("--save")) return may;
-  // Nobody asked for this folder, and a tree that can only be read can still be checked.
-  std::fprintf(stderr, "stopgap: %s; no schedule will be saved without --save FOLDER\n",
-               std::string(may.message()).c_str());
-  return absl::OkStatus();
-}
-
-absl::StatusOr<Request> Read(const Arguments& arguments) {
-  Request request;
-  std::vector<std::string> names = arguments.All("--scenario");
-  names.insert(names.end(), arguments.rest().begin(), arguments.rest().end());
-  absl::StatusOr<std::vector<model::LoadedScenario>> scenarios = ScenariosNamed(names);
-  if (!scenarios.ok()) return scenarios.status();
-  request.explore.scenarios = *std::move(scenarios);
-  model::CheckOptions& options = request.explore.options;
-  if (const auto steps = arguments.Get("--exchange")) {
-    auto design = model::DesignWithExchange(*steps);
-    if (!design.ok()) return design.status();
-    options.design = *std::move(design);
-  }
-  options.exact = arguments.Has("--exact");
-  options.memo = !arguments.Has("--no-memo");
-  options.journal = !arguments.Has("--no-journal");
-  if (absl::Status status = ReadLimits(arguments, request); !status.ok()) return status;
-  const absl::StatusOr<int> at_once = AtOnce(arguments);
-  if (!at_once.ok()) return at_once.status();
-  request.explore.at_once = *at_once;
-  request.explore.quiet = arguments.Has("--quiet");
-  // Asked for before anybody waits; what is exempt counts at the end.
-  if (const auto exemptions = ReadExemptions(); !exemptions.ok()) return exemptions.status();
-
-  reports::GateReport& report = request.report;
-  const std::string asked = OptionsText(arguments);
-  request.ending.is_of_some =
-      !names.empty() || arguments.Has("--exchange") || arguments.Has("--crossed");
-  if (absl::Status status = DrawPairs(arguments, request); !status.ok()) return status;
-  report.set_silent(!options.journal);
-  report.set_options(asked);
-  report.set_whole(names.empty() && !arguments.Has("--seconds-max") &&
-                   (asked.empty() || asked == "--no-memo" || asked == "--no-journal"));
-  request.tells_good = report.whole() || (names.empty() && asked == "--quick");
-  if (const auto shard = arguments.Get("--shard")) {
-    request.tells_good = false;
-    if (absl::Status status = TakeShard(*shard, request); !status.ok()) return status;
+  const std::string flags = SearchFlags(options);
+  report.set_quick(options.quick);
+  report.set_exhaustive(options.exhaustive);
+  report.set_no_journal(options.no_journal);
+  report.set_options(flags);
+  report.set_whole(names.empty() && options.timeout == absl::InfiniteDuration() &&
+                   (flags.empty() || flags == "--no-memo" || flags == "--no-journal"));
+  if (!options.shard.empty()) {
+    ASSIGN_OR_RETURN(*report.mutable_shard(), SelectShard(options.shard, request.scenarios));
+    report.mutable_shard()->set_whole(report.whole());
+    report.mutable_shard()->set_filtered(IsFiltered(options));
+    report.set_whole(false);
     report.set_program(ProgramDigest());
-    // Parts go together only if they are of one selection.
-    report.set_options(absl::StrCat(asked, names.empty() ? "" : " of ", absl::StrJoin(names, " ")));
+    // Shards can be merged only if they split the same selection.
+    report.set_options(absl::StrCat(flags, names.empty() ? "" : " of ", absl::StrJoin(names, " ")));
   }
-  if (const auto folder = arguments.Get("--results")) {
-    if (absl::Status may = MayWriteInto(*folder); !may.ok()) return may;
-    request.explore.results = Results(*folder, asked);
+  if (!options.cache_dir.empty()) {
+    RETURN_IF_ERROR(base::CheckWritableDirectory(options.cache_dir));
+    request.cache = ResultCache(options.cache_dir, flags);
   }
-  if (absl::Status status = ReadEnding(arguments, request.ending); !status.ok()) return status;
   return request;
 }
 
-// Plants the mutant and says whether it was caught.
-reports::CanaryReport RunCanary(const Request& request) {
+// Checks up front the files that are needed only after the search.
+absl::Status CheckGateFiles(const GateOptions& options) {
+  RETURN_IF_ERROR(ReadExemptions().status());
+  RETURN_IF_ERROR(CheckOutputs(options.outputs));
+  if (!options.against.empty() && !IsProgram(options.against)) {
+    return UsageError("--against: ", options.against, " is not an executable file");
+  }
+  const absl::Status writable = base::CheckWritableDirectory(options.schedule_dir);
+  if (writable.ok() || options.schedule_dir != kDefaultScheduleDir) return writable;
+  // The gate must still work in a read-only checkout.
+  Warn(absl::StrCat(writable.message(), "; use --schedule-dir to save schedules elsewhere"));
+  return absl::OkStatus();
+}
+
+// Explores the canary scenario with the deliberate bug and reports whether it was detected.
+reports::CanaryReport RunCanary() {
   reports::CanaryReport canary;
   canary.set_scenario(kCanaryScenario);
   canary.set_mutant(absl::StrCat("exchange ", kCanaryExchange));
@@ -289,7 +183,6 @@ reports::CanaryReport RunCanary(const Request& request) {
   explore.options.design = *design;
   explore.options.faults_max = 1;
   explore.options.states_max = kCanaryStatesMax;
-  explore.at_once = request.explore.at_once;
   explore.quiet = true;
   for (const reports::ScenarioReport& report : ExploreAll(explore)) {
     for (const reports::ViolationReport& violation : report.violations()) {
@@ -301,43 +194,31 @@ reports::CanaryReport RunCanary(const Request& request) {
 
 }  // namespace
 
-int Gate(const std::vector<std::string>& words) {
-  OptionNames names = {.with_value = {"--scenario", "--crossed", "--seed", "--exchange", "--save",
-                                      "--against", "--shard", "--results", "--faults-max",
-                                      "--states-max", "--seconds-max", "--jobs"},
-                       .without_value = {"--exact", "--no-memo", "--no-journal", "--quick",
-                                         "--closed", "--quiet", "--help"},
-                       .repeated = {"--scenario"}};
-  names.with_value.insert(std::begin(kOutputOptions), std::end(kOutputOptions));
-  const absl::StatusOr<Arguments> arguments = Arguments::Parse(words, names);
-  if (!arguments.ok()) return Refuse(std::string(arguments.status().message()));
-  if (arguments->Has("--help")) {
-    std::fputs(absl::StrCat(kGateUsage, kOutputsUsage, kMoreGateUsage).c_str(), stdout);
-    return kAllReadable;
-  }
-  absl::StatusOr<Request> read = Read(*arguments);
-  if (!read.ok()) return Refuse(std::string(read.status().message()));
-  Request& request = *read;
+absl::StatusOr<int> RunGate(const GateOptions& options) {
+  reports::GateReport report;
+  ASSIGN_OR_RETURN(ExploreRequest request, PlanSearch(options, report));
+  RETURN_IF_ERROR(CheckGateFiles(options));
 
-  request.explore.interrupted = NoticeInterruptions();
-  Say(reports::TerminalHeading());
-  request.explore.on_report = [](reports::ScenarioReport& report) {
-    Say(reports::TerminalLine(report));
+  request.interrupted = InstallInterruptHandler();
+  Print(reports::TerminalHeading());
+  request.on_report = [](reports::ScenarioReport& scenario) {
+    Print(reports::TerminalLine(scenario));
     std::fflush(stdout);
   };
-  reports::GateReport& report = request.report;
-  for (reports::ScenarioReport& scenario : ExploreAll(request.explore)) {
+  for (reports::ScenarioReport& scenario : ExploreAll(request)) {
     *report.add_scenarios() = std::move(scenario);
   }
-  report.set_interrupted(*request.explore.interrupted != 0);
+  report.set_interrupted(*request.interrupted != 0);
   if (report.interrupted()) {
     report.set_whole(false);
   } else {
-    *report.mutable_canary() = RunCanary(request);
+    *report.mutable_canary() = RunCanary();
   }
-  const int code = EndGate(request.ending, report);
-  if (code == kAllReadable && request.tells_good) KeepAsLastGood(report.whole());
-  return code;
+  return FinishGate({.schedule_dir = options.schedule_dir,
+                     .against = options.against,
+                     .outputs = options.outputs,
+                     .filtered = IsFiltered(options)},
+                    std::move(report));
 }
 
 }  // namespace cli

@@ -1,4 +1,4 @@
-// Scenarios that nobody wrote: pairs of those that stand in scenarios/, drawn by a seed.
+// Implements --random-pairs: generates new scenarios by combining existing ones.
 
 #ifndef CLI_GATE_RANDOM_PAIRS_H_
 #define CLI_GATE_RANDOM_PAIRS_H_
@@ -10,11 +10,10 @@
 
 namespace cli {
 
-// Returns at most `count` different pairs of these scenarios, crossed (model/scenarios/pairs.h).
-// The same seed draws the same pairs of the same scenarios. Fewer than `count` where few go
-// together.
-std::vector<model::LoadedScenario> DrawCrossed(const std::vector<model::LoadedScenario>& of,
-                                               uint64_t count, uint64_t seed);
+// Returns up to `count` distinct combinations (model/scenarios/pairs.h) of two of `scenarios`;
+// fewer if few are compatible. The result depends only on the arguments.
+std::vector<model::LoadedScenario> DrawRandomPairs(
+    const std::vector<model::LoadedScenario>& scenarios, uint64_t count, uint64_t seed);
 
 }  // namespace cli
 

@@ -8,38 +8,38 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "cli/common/command.h"
 #include "base/files.h"
+#include "cli/common/command.h"
+#include "cli/gate/explore.h"
 #include "model/properties/properties.h"
+#include "reports/result.h"
 
 namespace cli {
 namespace {
 
-constexpr char kFolder[] = "scenarios/regressions";
-constexpr char kEnding[] = ".schedule";
+constexpr char kRegressionDirectory[] = "scenarios/regressions";
+constexpr char kExtension[] = ".schedule";
 
-reports::KeptReport Run(const std::string& name) {
-  reports::KeptReport kept;
-  kept.set_file(absl::StrCat(kFolder, "/", name));
-  kept.set_verdict(VerdictName(model::ReplayResult::Outcome::kDiverged));
+reports::RegressionReport ReplayRegression(const std::string& name) {
+  reports::RegressionReport regression;
+  regression.set_file(absl::StrCat(kRegressionDirectory, "/", name));
+  regression.set_verdict(VerdictName(model::ReplayResult::Outcome::kDiverged));
   const absl::StatusOr<model::ScheduleFile> file =
-      model::LoadSchedule(absl::StrCat(Root(), "/", kept.file()));
+      model::LoadSchedule(absl::StrCat(Root(), "/", regression.file()));
   if (!file.ok()) {
-    kept.set_text(std::string(file.status().message()));
-    return kept;
+    regression.set_text(std::string(file.status().message()));
+    return regression;
   }
-  const absl::StatusOr<model::LoadedScenario> scenario =
-      model::LoadNamedScenario(absl::StrCat(Root(), "/scenarios"),
-                               std::filesystem::path(file->schedule.scenario).stem().string());
+  const absl::StatusOr<model::LoadedScenario> scenario = ScenarioOf(*file);
   const absl::StatusOr<model::ReplayResult> result =
       scenario.ok() ? model::ReplaySchedule(*scenario, *file, {}) : scenario.status();
   if (!result.ok()) {
-    kept.set_text(std::string(result.status().message()));
-    return kept;
+    regression.set_text(std::string(result.status().message()));
+    return regression;
   }
-  kept.set_verdict(VerdictName(result->outcome));
-  kept.set_text(Conclusion(*file, *result));
-  return kept;
+  regression.set_verdict(VerdictName(result->outcome));
+  regression.set_text(Conclusion(*file, *result));
+  return regression;
 }
 
 }  // namespace
@@ -52,65 +52,64 @@ std::string Conclusion(const model::ScheduleFile& file, const model::ReplayResul
                         result.claimed ? ", which this schedule was saved for" : "");
   }
   if (result.outcome == model::ReplayResult::Outcome::kDiverged) {
-    return absl::StrCat("cannot be compared from step ", result.divergence->entry, " on (",
-                        file.file, ":", file.entry_lines[result.divergence->entry],
-                        "): ", result.divergence->text, "; up to there, and in what still fits, ",
-                        claimed, " holds");
+    return absl::StrCat("diverged at step ", result.divergence->entry, " (", file.file, ":",
+                        file.entry_lines[result.divergence->entry], "): ", result.divergence->text,
+                        "; in the steps that could be replayed, ", claimed, " holds");
   }
-  std::vector<std::string> broken;
+  std::vector<std::string> violated;
   for (const model::Property property : result.violated) {
-    broken.emplace_back(model::InfoOf(property).name);
+    violated.emplace_back(model::InfoOf(property).name);
   }
-  return absl::StrCat("broken: ", absl::StrJoin(broken, ", "));
+  return absl::StrCat("violated: ", absl::StrJoin(violated, ", "));
 }
 
-const char* VerdictName(model::ReplayResult::Outcome says) {
-  switch (says) {
+const char* VerdictName(model::ReplayResult::Outcome outcome) {
+  switch (outcome) {
     case model::ReplayResult::Outcome::kHolds:
-      return "holds";
+      return reports::kHolds;
     case model::ReplayResult::Outcome::kViolated:
-      return "broken";
+      return reports::kViolated;
     case model::ReplayResult::Outcome::kDiverged:
       break;
   }
-  return "cannot be compared";
+  return reports::kDiverged;
 }
 
-absl::Status Keep(const std::string& name, const std::string& from,
-                  const model::ReplayResult& result) {
+absl::Status SaveRegression(const std::string& name, const std::string& from,
+                            const model::ReplayResult& result) {
   if (name.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789-") != std::string::npos) {
-    return absl::InvalidArgumentError(
-        absl::StrCat("expected --keep NAME with small letters, digits and hyphens, got ", name));
+    return absl::InvalidArgumentError(absl::StrCat(
+        "--save-regression: expected lowercase letters, digits and hyphens, got ", name));
   }
-  const std::string file = absl::StrCat(Root(), "/", kFolder, "/", name, kEnding);
-  const bool renews = AreOneFile(file, from);
+  const std::string file = absl::StrCat(Root(), "/", kRegressionDirectory, "/", name, kExtension);
+  const bool rerecords = base::IsSameFile(file, from);
   if (result.outcome == model::ReplayResult::Outcome::kViolated) {
-    return absl::FailedPreconditionError(
-        "only a run that holds can be kept, and this one does not");
+    return absl::FailedPreconditionError("cannot save a regression that still violates a property");
   }
-  // What is left of a run that goes another way now may show nothing; whoever renews one has
-  // looked.
+  // A diverged trace may no longer test anything, so accept it only as a deliberate re-recording.
   if (result.outcome == model::ReplayResult::Outcome::kDiverged &&
-      (!renews || result.recorded.path.entries.empty())) {
+      (!rerecords || result.recorded.path.entries.empty())) {
     return absl::FailedPreconditionError(
-        "only a run that holds can be kept, and this one goes another way now");
+        "cannot save a regression that diverges from its schedule");
   }
   std::error_code error;
-  if (!renews && std::filesystem::exists(file, error)) {
-    return absl::AlreadyExistsError(absl::StrCat(file, ": another run was kept under this name"));
+  if (!rerecords && std::filesystem::exists(file, error)) {
+    return absl::AlreadyExistsError(absl::StrCat(file, ": already exists"));
   }
-  return WriteFile(file, model::FormatSchedule(result.recorded));
+  return base::WriteFile(file, model::FormatSchedule(result.recorded));
 }
 
-void ReplayKept(reports::GateReport& report) {
+void ReplayRegressions(reports::GateReport& report) {
   std::error_code error;
   std::vector<std::string> names;
-  for (std::filesystem::directory_iterator at(absl::StrCat(Root(), "/", kFolder), error), end;
+  for (std::filesystem::directory_iterator
+           at(absl::StrCat(Root(), "/", kRegressionDirectory), error),
+       end;
        !error && at != end; at.increment(error)) {
-    if (at->path().extension() == kEnding) names.push_back(at->path().filename().string());
+    if (at->path().extension() == kExtension) names.push_back(at->path().filename().string());
   }
   std::sort(names.begin(), names.end());
-  for (const std::string& name : names) *report.add_kept() = Run(name);
+  for (const std::string& name : names) *report.add_regressions() = ReplayRegression(name);
 }
 
 }  // namespace cli

@@ -1,5 +1,5 @@
-// Schedules that once showed a mistake and were kept: scenarios/regressions/. A gate runs each of
-// them again, however many faults it has, so that what was mended stays so.
+// Regression schedules: traces of fixed bugs, stored in scenarios/regressions/. The gate replays
+// each one, even if it exceeds its scenario's fault bound.
 
 #ifndef CLI_GATE_REGRESSIONS_H_
 #define CLI_GATE_REGRESSIONS_H_
@@ -12,20 +12,21 @@
 
 namespace cli {
 
-// What a replayed schedule says of the code as it is now, in one line.
+// Returns a one-line summary of replaying `file`.
 std::string Conclusion(const model::ScheduleFile& file, const model::ReplayResult& result);
 
-// "holds", "broken" or "cannot be compared".
-const char* VerdictName(model::ReplayResult::Outcome says);
+// Returns "holds", "violated" or "diverged".
+const char* VerdictName(model::ReplayResult::Outcome outcome);
 
-// Keeps a run that holds now, as it goes now, under a name of its own; one that is kept already is
-// renewed from its own file. Errors: FailedPrecondition when it does not hold; AlreadyExists when
-// another run has the name; or what is wrong with the name or the file, in one line.
-absl::Status Keep(const std::string& name, const std::string& from,
-                  const model::ReplayResult& result);
+// Saves the replay of the file `from` as scenarios/regressions/NAME.schedule. If `from` is that
+// file, it is re-recorded, even if it diverged. Errors: InvalidArgument for a bad name;
+// FailedPrecondition if the replay did not pass; AlreadyExists if the name is taken; as
+// base::WriteFile.
+absl::Status SaveRegression(const std::string& name, const std::string& from,
+                            const model::ReplayResult& result);
 
-// Runs every schedule that was kept, and adds what came of it.
-void ReplayKept(reports::GateReport& report);
+// Replays every regression schedule and appends the results to `report.regressions`.
+void ReplayRegressions(reports::GateReport& report);
 
 }  // namespace cli
 

@@ -1,5 +1,5 @@
-// Results that are kept from one run to the next, and used again only for the very same question:
-// the same program, the same scenario and the same options, by their digests.
+// Implements --cache-dir: stores scenario reports on disk, keyed by the SHA-256 of the executable,
+// the scenario and the search flags.
 
 #ifndef CLI_GATE_RESULT_CACHE_H_
 #define CLI_GATE_RESULT_CACHE_H_
@@ -12,26 +12,27 @@
 
 namespace cli {
 
-class Results {
+class ResultCache {
  public:
-  // Keeps nothing.
-  Results() = default;
-  // `options`: all that decides what is found, in one text.
-  Results(std::string folder, const std::string& options);
+  // Creates a disabled cache.
+  ResultCache() = default;
+  // `options` must list every flag that affects the results.
+  ResultCache(std::string directory, const std::string& options);
 
-  // Returns what was found before; nullopt: it was not asked yet.
+  // Returns the serialized ScenarioReport, or nullopt if the entry is missing or corrupt.
   std::optional<std::string> Find(const model::LoadedScenario& scenario) const;
-  // Keeps what was found, unless a limit came first.
-  void Keep(const model::LoadedScenario& scenario, const reports::ScenarioReport& report) const;
+  // Stores `report` unless an error, timeout or memory limit ended the search. Ignores write
+  // errors.
+  void Store(const model::LoadedScenario& scenario, const reports::ScenarioReport& report) const;
 
  private:
   std::string FileOf(const model::LoadedScenario& scenario) const;
 
-  std::string folder_;
-  std::string question_;  // Less the scenario.
+  std::string directory_;
+  std::string key_prefix_;  // The part of the key that all scenarios share.
 };
 
-// Returns the digest of this program, 64 hexadecimal digits.
+// Returns the SHA-256 of the running executable as 64 hexadecimal digits.
 const std::string& ProgramDigest();
 
 }  // namespace cli

@@ -1,4 +1,4 @@
-// What a gate's report comes to: its verdict and the command's exit code.
+// Decides the gate's overall verdict and exit code.
 
 #ifndef CLI_GATE_VERDICT_H_
 #define CLI_GATE_VERDICT_H_
@@ -7,10 +7,10 @@
 
 namespace cli {
 
-// Sets the report's verdict and returns the exit code. Beside an unreadable window, what fails a
-// gate is whatever makes its other findings worth nothing: a canary that lives, a property that had
-// nothing to check, a write or rule that was not reached, a record in the wrong family, a
-// checked-in table that says something else.
+// Sets `report.verdict` and returns the exit code. The gate fails on a violation or regression, and
+// also when a pass would be meaningless: the canary was missed, a property, write or rule was never
+// exercised, or the wrong family wrote a safety record. Failure takes precedence over an incomplete
+// search, which takes precedence over an outdated file.
 int Conclude(reports::GateReport& report);
 
 }  // namespace cli

@@ -7,8 +7,9 @@
 
 #include "cli/common/command.h"
 #include "model/properties/properties.h"
-#include "reports/summarize.h"
 #include "reports/render/terminal.h"
+#include "reports/result.h"
+#include "reports/summarize.h"
 
 namespace cli {
 namespace {
@@ -26,11 +27,12 @@ reports::GateReport Good() {
   return report;
 }
 
-// What a gate comes to, and that it says so as well.
+// Returns the exit code, and expects `verdict` in the report and on the terminal.
 int CodeOf(reports::GateReport report, const std::string& verdict) {
   const int code = Conclude(report);
   EXPECT_EQ(report.verdict(), verdict);
-  EXPECT_NE(reports::TerminalSummary(report).find("\nverdict: " + verdict), std::string::npos);
+  EXPECT_NE(reports::RenderTerminal(reports::ResultOf(report)).find("\nverdict: " + verdict),
+            std::string::npos);
   return code;
 }
 
@@ -42,38 +44,37 @@ int CodeWith(const std::function<void(reports::GateReport&)>& change,
 }
 
 TEST(GateVerdictTest, IsReadableWhenNothingIsWrong) {
-  EXPECT_EQ(CodeOf(Good(), reports::kReadable), kAllReadable);
+  EXPECT_EQ(CodeOf(Good(), reports::kReadable), kExitOk);
 }
 
-TEST(GateVerdictTest, ACanaryThatLivesFailsTheGate) {
+TEST(GateVerdictTest, MissedCanaryFails) {
   EXPECT_EQ(
       CodeWith([](reports::GateReport& report) { report.mutable_canary()->set_caught(false); }),
-      kUnreadableWindow);
-  EXPECT_EQ(CodeWith([](reports::GateReport& report) { report.clear_canary(); }), kUnreadableWindow)
+      kExitFailed);
+  EXPECT_EQ(CodeWith([](reports::GateReport& report) { report.clear_canary(); }), kExitFailed)
       << "it never ran";
 }
 
-TEST(GateVerdictTest, ACanaryThatWasNeverPlantedFailsTheGateAndSaysWhy) {
+TEST(GateVerdictTest, AbsentCanaryFails) {
   reports::GateReport report = Good();
   report.mutable_canary()->set_caught(false);
   report.mutable_canary()->set_absent(true);
-  EXPECT_EQ(Conclude(report), kUnreadableWindow);
-  EXPECT_NE(reports::TerminalSummary(report).find("NOT planted"), std::string::npos);
+  EXPECT_EQ(Conclude(report), kExitFailed);
+  EXPECT_NE(reports::RenderTerminal(reports::ResultOf(report)).find("NOT run"), std::string::npos);
 }
 
-TEST(GateVerdictTest, OfAScenarioThatCouldNotBeRunNothingIsKnown) {
+TEST(GateVerdictTest, ScenarioErrorIsUndecided) {
   for (const bool quick : {false, true}) {
     const auto fails = [quick](reports::GateReport& report) {
       report.set_quick(quick);
       report.mutable_scenarios(0)->set_verdict(reports::kUndecided);
       report.mutable_scenarios(0)->set_error("its process ended before it was done");
     };
-    EXPECT_EQ(CodeWith(fails, reports::kUndecided), kLimitReached) << quick;
+    EXPECT_EQ(CodeWith(fails, reports::kUndecided), kExitIncomplete) << quick;
   }
 }
 
-// Of every property in turn: nothing ever had to be checked.
-TEST(GateVerdictTest, APropertyWithoutAPremiseFailsTheGateUnlessATestHoldsIt) {
+TEST(GateVerdictTest, UnexercisedPropertyFailsUnlessUnitTested) {
   for (uint32_t number = 0; number < model::kPropertyCount; ++number) {
     const model::PropertyInfo& info = model::InfoOf(static_cast<model::Property>(number));
     const bool by_test = info.kind == model::PropertyKind::kTest;
@@ -84,70 +85,70 @@ TEST(GateVerdictTest, APropertyWithoutAPremiseFailsTheGateUnlessATestHoldsIt) {
                     reports::Total(report);
                   },
                   by_test ? reports::kReadable : reports::kUnreadable),
-              by_test ? kAllReadable : kUnreadableWindow)
+              by_test ? kExitOk : kExitFailed)
         << info.name;
   }
 }
 
-TEST(GateVerdictTest, WhatWasNotReachedFailsTheGate) {
+TEST(GateVerdictTest, CoverageGapFails) {
   EXPECT_EQ(CodeWith([](reports::GateReport& report) {
               report.mutable_coverage()->add_problems("dispatch-mark of migration is not reached");
             }),
-            kUnreadableWindow);
+            kExitFailed);
 }
 
 TEST(GateVerdictTest, ARecordInTheWrongFamilyFailsTheGate) {
   EXPECT_EQ(CodeWith([](reports::GateReport& report) { report.add_record_problems("a record"); }),
-            kUnreadableWindow);
+            kExitFailed);
 }
 
 TEST(GateVerdictTest, AStaleDocumentHasAVerdictOfItsOwn) {
   const auto stale = [](reports::GateReport& report) { report.add_stale("line 3"); };
-  EXPECT_EQ(CodeWith(stale, reports::kStale), kStaleDocument);
+  EXPECT_EQ(CodeWith(stale, reports::kStale), kExitStale);
   EXPECT_EQ(CodeWith([&](reports::GateReport& report) {
               stale(report);
               report.mutable_scenarios(0)->set_verdict(reports::kUnreadable);
             }),
-            kUnreadableWindow)
-      << "what is wrong with the lifecycle comes first";
+            kExitFailed)
+      << "a violation takes precedence";
 }
 
-TEST(GateVerdictTest, AnUnreadableScenarioFailsTheGateAlsoBesideAnUndecidedOne) {
+TEST(GateVerdictTest, UnreadableOutranksUndecided) {
   EXPECT_EQ(CodeWith([](reports::GateReport& report) {
               report.mutable_scenarios(0)->set_verdict(reports::kUnreadable);
               report.add_scenarios()->set_verdict(reports::kUndecided);
             }),
-            kUnreadableWindow);
+            kExitFailed);
 }
 
-TEST(GateVerdictTest, WhatIsMissingBehindALimitIsNoFailure) {
+TEST(GateVerdictTest, CoverageGapAfterALimitIsUndecided) {
   const auto missing = [](reports::GateReport& report) {
     report.add_stale("line 3");
     report.add_vacuous("one-job-per-claim");
     report.mutable_coverage()->add_problems("dispatch-mark of migration is not reached");
     report.add_scenarios()->set_verdict(reports::kUndecided);
   };
-  EXPECT_EQ(CodeWith(missing, reports::kUndecided), kLimitReached);
+  EXPECT_EQ(CodeWith(missing, reports::kUndecided), kExitIncomplete);
   EXPECT_EQ(CodeWith([&](reports::GateReport& report) {
               missing(report);
               report.mutable_canary()->set_caught(false);
             }),
-            kUnreadableWindow);
+            kExitFailed);
 }
 
-TEST(GateVerdictTest, ALimitThatCameFirstClaimsNothing) {
-  const auto cut = [](reports::GateReport& report) {
+TEST(GateVerdictTest, LimitIsUndecidedUnlessQuick) {
+  const auto limited = [](reports::GateReport& report) {
     report.add_scenarios()->set_verdict(reports::kUndecided);
   };
-  EXPECT_EQ(CodeWith(cut, reports::kUndecided), kLimitReached);
+  EXPECT_EQ(CodeWith(limited, reports::kUndecided), kExitIncomplete);
   EXPECT_EQ(CodeWith(
                 [&](reports::GateReport& report) {
-                  cut(report);
+                  limited(report);
                   report.set_quick(true);
                 },
                 reports::kReadable),
-            kAllReadable)
-      << "a quick gate asks for no more than it looks at";
+            kExitOk)
+      << "a quick gate tolerates limits";
 }
 
 }  // namespace

@@ -3,13 +3,14 @@
 #include <poll.h>
 #include <signal.h>
 #include <sys/prctl.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include <cerrno>
 #include <cstdio>
 #include <cstdlib>
 #include <map>
+
+#include "base/subprocess.h"
 
 namespace cli {
 namespace {
@@ -43,7 +44,7 @@ std::optional<Child> Start(const Task& task) {
   }
   if (pid == 0) {
     close(fds[0]);
-    // Nobody reads what is found once the parent is gone.
+    // Exit when the parent does.
     prctl(PR_SET_PDEATHSIG, SIGKILL);
     if (getppid() != parent) _exit(3);
     WriteAll(fds[1], task());
@@ -54,7 +55,7 @@ std::optional<Child> Start(const Task& task) {
   return Child{.pid = pid, .fd = fds[0], .bytes = {}};
 }
 
-// Reads what is there; returns false when the child has ended.
+// Reads the available output. Returns false at end of file.
 bool ReadSome(Child& child) {
   char buffer[1 << 16];
   const ssize_t got = read(child.fd, buffer, sizeof(buffer));
@@ -65,40 +66,37 @@ bool ReadSome(Child& child) {
 
 std::optional<std::string> Finish(Child& child) {
   close(child.fd);
-  int status = 0;
-  while (waitpid(child.pid, &status, 0) < 0 && errno == EINTR) {
-  }
-  if (!WIFEXITED(status) || WEXITSTATUS(status) != 0) return std::nullopt;
+  if (base::Wait(child.pid).code != 0) return std::nullopt;
   return std::move(child.bytes);
 }
 
 }  // namespace
 
-void RunTasks(const std::vector<Task>& tasks, int at_once,
+void RunTasks(const std::vector<Task>& tasks, int parallel,
               const std::function<void(size_t, const std::optional<std::string>&)>& done,
               const volatile std::sig_atomic_t* interrupted) {
   std::map<size_t, Child> running;
-  std::map<size_t, std::optional<std::string>> responses;
+  std::map<size_t, std::optional<std::string>> outputs;
   size_t next = 0;
-  size_t told = 0;
-  while (told < tasks.size()) {
+  size_t delivered = 0;
+  while (delivered < tasks.size()) {
     if (interrupted != nullptr && *interrupted != 0) {
       for (auto& [index, child] : running) {
         kill(child.pid, SIGKILL);
         Finish(child);
       }
-      for (; told < tasks.size(); ++told) {
-        const auto response = responses.find(told);
-        done(told, response == responses.end() ? std::nullopt : response->second);
+      for (; delivered < tasks.size(); ++delivered) {
+        const auto output = outputs.find(delivered);
+        done(delivered, output == outputs.end() ? std::nullopt : output->second);
       }
       return;
     }
-    while (next < tasks.size() && running.size() < static_cast<size_t>(at_once)) {
+    while (next < tasks.size() && running.size() < static_cast<size_t>(parallel)) {
       std::optional<Child> child = Start(tasks[next]);
       if (child) {
         running.emplace(next, *std::move(child));
       } else {
-        responses[next] = std::nullopt;
+        outputs[next] = std::nullopt;
       }
       ++next;
     }
@@ -108,21 +106,21 @@ void RunTasks(const std::vector<Task>& tasks, int at_once,
       waits.push_back({.fd = child.fd, .events = POLLIN, .revents = 0});
       indexes.push_back(index);
     }
-    // A signal may come between the question above and here, so nobody waits for ever.
-    constexpr int kLookMs = 500;
-    if (!waits.empty() && poll(waits.data(), waits.size(), kLookMs) < 0) continue;
+    // Use a timeout, because a signal may arrive between the check above and poll.
+    constexpr int kPollMs = 500;
+    if (!waits.empty() && poll(waits.data(), waits.size(), kPollMs) < 0) continue;
     for (size_t at = 0; at < waits.size(); ++at) {
       if (waits[at].revents == 0) continue;
       Child& child = running.at(indexes[at]);
       if (ReadSome(child)) continue;
-      responses[indexes[at]] = Finish(child);
+      outputs[indexes[at]] = Finish(child);
       running.erase(indexes[at]);
     }
-    for (auto response = responses.find(told); response != responses.end();
-         response = responses.find(told)) {
-      done(told, response->second);
-      responses.erase(response);
-      ++told;
+    for (auto output = outputs.find(delivered); output != outputs.end();
+         output = outputs.find(delivered)) {
+      done(delivered, output->second);
+      outputs.erase(output);
+      ++delivered;
     }
   }
 }

@@ -1,7 +1,7 @@
-// Runs tasks in child processes, a few at a time, and hands their answers over in order.
+// Runs tasks in forked child processes and delivers their outputs in order.
 //
-// A child shares nothing with the others, so two explorations never meet, and one that crashes ends
-// alone. How many run at once decides when an answer arrives, never what it is.
+// Children share no state, so a crash affects only one task and the outputs do not depend on the
+// degree of parallelism.
 
 #ifndef CLI_GATE_WORKERS_H_
 #define CLI_GATE_WORKERS_H_
@@ -16,10 +16,10 @@ namespace cli {
 
 using Task = std::function<std::string()>;
 
-// Calls `done(index, answer)` for every task in order of index; `answer` is nullopt when the child
-// ended without one. Once `*interrupted` is not 0 the children are ended, and what has no answer by
-// then gets none. `interrupted` may be null.
-void RunTasks(const std::vector<Task>& tasks, int at_once,
+// Runs at most `parallel` tasks at once and calls `done(index, output)` for each, in index order.
+// `output` is nullopt if the child failed. If `interrupted` is not null and becomes nonzero, kills
+// the children and reports nullopt for all unfinished tasks.
+void RunTasks(const std::vector<Task>& tasks, int parallel,
               const std::function<void(size_t, const std::optional<std::string>&)>& done,
               const volatile std::sig_atomic_t* interrupted = nullptr);
 

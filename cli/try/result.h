@@ -1,4 +1,4 @@
-// What `stopgap try` found, as the outcome that CI systems and the page read.
+// Converts the findings of a `try` campaign to the reports::Result that all renderers read.
 
 #ifndef CLI_TRY_RESULT_H_
 #define CLI_TRY_RESULT_H_
@@ -11,10 +11,18 @@
 
 namespace cli {
 
-// `schedules` has the file of each cause, in their order; empty where there is none. `place` is
-// what to show a fault beside, since nobody knows the controller's source: a file of the caller's.
-reports::Outcome OutcomeOfTry(live::Campaign& campaign, const std::vector<std::string>& schedules,
-                              const std::string& position);
+// Returns the result of a campaign whose Begin succeeded. `schedules` has the saved file of each of
+// `campaign.causes()`, or is empty. `input_file` is the file that CI systems should annotate.
+reports::Result CampaignResult(live::Campaign& campaign,
+                               const std::vector<std::string>& schedules = {},
+                               const std::string& input_file = "");
+
+// Returns a one-line title, such as "Extra Job default/backup-*".
+std::string TitleOf(const live::Cause& cause);
+
+// Returns the Markdown for --table: each write of the reference run and the bugs that a crash after
+// it exposes. Writes that change nothing are omitted.
+std::string WriteTable(live::Campaign& campaign);
 
 }  // namespace cli
 

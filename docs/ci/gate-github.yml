@@ -1,5 +1,5 @@
-# The gate of this repository in each pull request: four machines explore a quarter each, and a
-# fifth puts their reports together. What was built, found and good on the main branch is used again.
+# Runs the gate on each pull request in four shards, then merges their reports. Build outputs and
+# scenario results are cached between runs.
 name: gate
 on:
   pull_request:
@@ -16,7 +16,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        part: [1, 2, 3, 4]
+        shard: [1, 2, 3, 4]
     steps:
       - run: apt-get update && apt-get install --yes git ca-certificates
       - uses: actions/checkout@v4
@@ -25,16 +25,16 @@ jobs:
           path: |
             .stopgap
             /root/.cache/bazel
-          key: gate-${{ matrix.part }}-${{ github.sha }}
-          restore-keys: gate-${{ matrix.part }}-
-      # What is unreadable is for the last job to say; here only a gate that could not run fails.
+          key: gate-${{ matrix.shard }}-${{ github.sha }}
+          restore-keys: gate-${{ matrix.shard }}-
+      # The report job decides the verdict. A shard fails only if it cannot run.
       - run: >
-          ./stopgap gate --shard ${{ matrix.part }}/4 --results .stopgap/results
-          --json part-${{ matrix.part }}.json || test $? != 2
+          ./stopgap gate --shard ${{ matrix.shard }}/4 --cache-dir .stopgap/results
+          --json shard-${{ matrix.shard }}.json || test $? != 2
       - uses: actions/upload-artifact@v4
         with:
-          name: part-${{ matrix.part }}
-          path: part-${{ matrix.part }}.json
+          name: shard-${{ matrix.shard }}
+          path: shard-${{ matrix.shard }}.json
   report:
     needs: explore
     if: always()
@@ -49,7 +49,6 @@ jobs:
           path: |
             .stopgap
             /root/.cache/bazel
-          # Of its own, since it keeps the last good build.
           key: report-build-${{ github.sha }}
           restore-keys: |
             report-build-
@@ -60,13 +59,13 @@ jobs:
           key: report-${{ github.event.pull_request.base.sha }}
       - uses: actions/download-artifact@v4
         with:
-          pattern: part-*
+          pattern: shard-*
           merge-multiple: true
       - run: >
-          ./stopgap merge part-*.json --json gate.json --junit gate.xml --sarif gate.sarif
+          ./stopgap merge shard-*.json --json gate.json --junit gate.xml --sarif gate.sarif
           --html gate.html --summary "$GITHUB_STEP_SUMMARY"
       - if: always() && hashFiles('main.json') != ''
-        run: ./stopgap compare main.json gate.json >> "$GITHUB_STEP_SUMMARY"
+        run: ./stopgap report compare main.json gate.json >> "$GITHUB_STEP_SUMMARY"
       - uses: github/codeql-action/upload-sarif@v3
         if: always()
         with:

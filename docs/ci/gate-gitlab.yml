@@ -1,5 +1,5 @@
-# The gate of this repository in each merge request: four machines explore a quarter each, and a
-# fifth puts their reports together. What was built, found and good before is used again.
+# Runs the gate on each merge request in four shards, then merges their reports. Build outputs and
+# scenario results are cached between runs.
 stages:
   - explore
   - report
@@ -14,7 +14,7 @@ stages:
       - .stopgap
       - .cache/bazel
   variables:
-    # Bazel keeps what it has built below this folder.
+    # Puts Bazel's outputs inside the cached directory.
     XDG_CACHE_HOME: $CI_PROJECT_DIR/.cache
 
 explore:
@@ -23,20 +23,20 @@ explore:
   parallel: 4
   timeout: 60 minutes
   script:
-    # What is unreadable is for the last job to say; here only a gate that could not run fails.
+    # The report job decides the verdict. A shard fails only if it cannot run.
     - >-
-      ./stopgap gate --shard $CI_NODE_INDEX/$CI_NODE_TOTAL --results .stopgap/results
-      --json part-$CI_NODE_INDEX.json || test $? != 2
+      ./stopgap gate --shard $CI_NODE_INDEX/$CI_NODE_TOTAL --cache-dir .stopgap/results
+      --json shard-$CI_NODE_INDEX.json || test $? != 2
   artifacts:
     paths:
-      - part-*.json
+      - shard-*.json
 
 report:
   extends: .on-debian
   stage: report
   timeout: 30 minutes
   script:
-    - ./stopgap merge part-*.json --json gate.json --junit gate.xml --html gate.html
+    - ./stopgap merge shard-*.json --json gate.json --junit gate.xml --html gate.html
   artifacts:
     when: always
     reports:

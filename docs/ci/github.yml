@@ -1,6 +1,6 @@
 # Crash-tests the controller of this repository in each pull request.
 #
-# STOPGAP_ARCHIVE, a variable of the repository, is the address of what `./stopgap package` wrote.
+# Set the repository variable STOPGAP_ARCHIVE to the URL of an archive from `./stopgap package`.
 name: crash-test
 on: pull_request
 permissions:
@@ -12,19 +12,18 @@ jobs:
     timeout-minutes: 15
     steps:
       - uses: actions/checkout@v4
-      - uses: actions/setup-go@v5  # Keeps what it has compiled.
+      - uses: actions/setup-go@v5  # Caches Go build outputs.
         with:
           go-version-file: go.mod
       - run: go build -o bin/manager ./cmd
       - run: curl --fail --location "$STOPGAP_ARCHIVE" | tar -xz
         env:
           STOPGAP_ARCHIVE: ${{ vars.STOPGAP_ARCHIVE }}
-      # As root, since this system lets nobody else make network namespaces: without them one
-      # controller runs at a time.
+      # Only root can create network namespaces on this runner. Without them, runs are serial.
       - run: >
           sudo --preserve-env=GITHUB_ACTIONS stopgap-linux-x86-64/stopgap try
-          --crds config/crd/bases --given config/samples
-          --then test/changed.yaml --then-delete Example/default/example-sample
+          --crds config/crd/bases --apply config/samples
+          --then-apply test/changed.yaml --then-delete Example/default/example-sample
           --json crash-test.json --sarif crash-test.sarif --html crash-test.html
           --summary "$GITHUB_STEP_SUMMARY" -- bin/manager
       - uses: github/codeql-action/upload-sarif@v3

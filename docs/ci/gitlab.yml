@@ -1,6 +1,6 @@
 # Crash-tests the controller of this repository in each merge request.
 #
-# STOPGAP_ARCHIVE, a variable of the project, is the address of what `./stopgap package` wrote.
+# Set the project variable STOPGAP_ARCHIVE to the URL of an archive from `./stopgap package`.
 crash-test:
   image: golang:1.26
   timeout: 15 minutes
@@ -17,8 +17,8 @@ crash-test:
     - curl --fail --location "$STOPGAP_ARCHIVE" | tar -xz
     - >-
       stopgap-linux-x86-64/stopgap try
-      --crds config/crd/bases --given config/samples
-      --then test/changed.yaml --then-delete Example/default/example-sample
+      --crds config/crd/bases --apply config/samples
+      --then-apply test/changed.yaml --then-delete Example/default/example-sample
       --json crash-test.json --junit crash-test.xml --html crash-test.html -- bin/manager
   artifacts:
     when: always

@@ -1,4 +1,5 @@
-// An outcome as CI systems read it: outcome.h.
+#include "reports/render/ci.h"
+
 #include <google/protobuf/util/json_util.h>
 
 #include <map>
@@ -10,17 +11,16 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
-#include "absl/strings/str_split.h"
-#include "reports/difference.h"
-#include "reports/result.h"
+#include "base/version.h"
+#include "reports/causes.h"
+#include "reports/render/details.h"
 #include "reports/render/sarif.pb.h"
-#include "reports/render/terminal.h"
 #include "reports/render/timeline.h"
 
 namespace reports {
 namespace {
 
-// "lifecycle/schema/claims.cc:94" as file and line; 0: it names no line.
+// Splits "lifecycle/schema/claims.cc:94" into file and line. The line is 0 if there is none.
 std::pair<std::string, uint32_t> FileAndLine(const std::string& source) {
   const size_t colon = source.rfind(':');
   uint32_t line = 0;
@@ -30,26 +30,22 @@ std::pair<std::string, uint32_t> FileAndLine(const std::string& source) {
   return {source.substr(0, colon), line};
 }
 
-// What is told of a cause in a few lines, without its run.
+// Returns the location to annotate: the cause's source line, or else its input file.
+std::string AnnotatedSource(const CauseReport& cause) {
+  const std::string source = FirstPlaceOf(cause).source();
+  return source.empty() ? cause.input_file() : source;
+}
+
+// Returns the details of a cause as "label: text" lines.
 std::vector<std::string> ShortText(const CauseReport& cause) {
   std::vector<std::string> lines;
-  const auto add = [&](const char* heading, const std::string& text) {
-    if (!text.empty()) lines.push_back(absl::StrCat(heading, ": ", text));
-  };
-  add("must hold", cause.must_hold());
-  add("instead", cause.instead());
-  add("risk", cause.risk());
-  for (const PlaceReport& place : cause.where()) add("where", PlaceText(place));
-  if (cause.has_last_good()) add("last good build", DifferenceText(cause.last_good()));
-  add("needs", cause.needs().empty() ? "nothing to go wrong" : absl::StrJoin(cause.needs(), "; "));
-  add("seen in", SeenIn(cause));
-  add("replay", cause.replay());
+  for (const Detail& detail : DetailsOf(cause)) lines.push_back(detail.label + ": " + detail.text);
   return lines;
 }
 
 // --- JUnit -----------------------------------------------------------------------------------
 
-// XML has no place for control characters, not even escaped.
+// Escapes text for XML. Control characters become spaces because XML cannot represent them.
 std::string Xml(const std::string& text) {
   std::string plain;
   for (const char c : text) {
@@ -60,16 +56,16 @@ std::string Xml(const std::string& text) {
       plain, {{"&", "&amp;"}, {"<", "&lt;"}, {">", "&gt;"}, {"\"", "&quot;"}, {"\n", "&#10;"}});
 }
 
-std::string TestCase(const Outcome& outcome, const Check& check) {
+std::string TestCase(const Result& result, const Check& check) {
   std::string text = absl::StrCat("    <testcase classname=\"stopgap.", Xml(check.group()),
                                   "\" name=\"", Xml(check.name()), "\" time=\"0\"");
-  if (check.outcome() == "passed") return absl::StrCat(text, "/>\n");
-  if (check.outcome() == "skipped") {
+  if (check.status() == "passed") return absl::StrCat(text, "/>\n");
+  if (check.status() == "skipped") {
     return absl::StrCat(text, ">\n      <skipped message=\"", Xml(check.message()),
                         "\"/>\n    </testcase>\n");
   }
   std::string message = check.message(), type = check.name(), body = check.message();
-  for (const CauseReport& cause : outcome.causes()) {
+  for (const CauseReport& cause : result.causes()) {
     if (check.cause().empty() || cause.number() != check.cause(0)) continue;
     message = cause.title();
     type = cause.property();
@@ -84,8 +80,8 @@ struct Counts {
   int tests = 0, failures = 0, skipped = 0;
   void Add(const Check& check) {
     ++tests;
-    failures += check.outcome() == "failed" ? 1 : 0;
-    skipped += check.outcome() == "skipped" ? 1 : 0;
+    failures += check.status() == "failed" ? 1 : 0;
+    skipped += check.status() == "skipped" ? 1 : 0;
   }
   std::string Text() const {
     return absl::StrCat("tests=\"", tests, "\" failures=\"", failures, "\" errors=\"0\" skipped=\"",
@@ -101,12 +97,12 @@ sarif::Location LocationOf(const std::string& source, const std::string& text) {
   sarif::PhysicalLocation* place = location.mutable_physical_location();
   place->mutable_artifact_location()->set_uri(file);
   place->mutable_artifact_location()->set_uri_base_id("%SRCROOT%");
-  if (line > 0) place->mutable_region()->set_start_line(line);
+  place->mutable_region()->set_start_line(line > 0 ? line : 1);
   if (!text.empty()) location.mutable_message()->set_text(text);
   return location;
 }
 
-// Every write of the run, each at the line that asked for it.
+// Adds the writes of the trace as a code flow, each at the source line that issued it.
 void AddFlow(const model::Timeline& timeline, sarif::Result& result) {
   sarif::ThreadFlow flow;
   for (int at = 0; at < timeline.steps_size(); ++at) {
@@ -120,26 +116,23 @@ void AddFlow(const model::Timeline& timeline, sarif::Result& result) {
   if (!flow.locations().empty()) *result.add_code_flows()->add_thread_flows() = std::move(flow);
 }
 
-sarif::Result ResultOf(const CauseReport& cause) {
+sarif::Result SarifResult(const CauseReport& cause) {
   sarif::Result result;
   result.set_rule_id(cause.property());
   result.set_level("error");
   result.mutable_message()->set_text(
       absl::StrCat(cause.title(), "\n", absl::StrJoin(ShortText(cause), "\n")));
   const PlaceReport first = FirstPlaceOf(cause);
-  // What no line of the source broke is shown by its scenario.
-  *result.add_locations() = LocationOf(
-      first.source().empty() ? absl::StrCat("scenarios/", cause.scenario(), ".textproto:1")
-                             : first.source(),
-      first.what());
+  *result.add_locations() = LocationOf(AnnotatedSource(cause), first.what());
   for (const PlaceReport& place : cause.where()) {
     if (place.source().empty() || place.source() == first.source()) continue;
     *result.add_related_locations() = LocationOf(place.source(), place.what());
   }
   AddFlow(cause.timeline(), result);
-  // Not the line, which every edit above it moves.
+  // Omit the line number, which changes with unrelated edits.
   (*result.mutable_partial_fingerprints())["stopgapCause/v1"] =
-      absl::StrCat(cause.property(), "@", FileAndLine(first.source()).first, ":", first.function());
+      absl::StrCat(cause.property(), "@", FileAndLine(first.source()).first, ":",
+                   first.source().empty() ? cause.title() : first.function());
   return result;
 }
 
@@ -157,13 +150,13 @@ std::string MarkdownText(const std::string& text) {
 
 void AddCause(const CauseReport& cause, std::string& text) {
   absl::StrAppend(&text, "\n### ", cause.number(), ". ", MarkdownText(cause.title()), "\n\n");
-  for (const std::string& line : ShortText(cause)) {
-    const std::vector<std::string> parts = absl::StrSplit(line, absl::MaxSplits(": ", 1));
-    const bool code = parts[0] == "replay";
-    absl::StrAppend(&text, "- **", parts[0],
-                    "**: ", code ? absl::StrCat("`", parts[1], "`") : MarkdownText(parts[1]), "\n");
+  for (const Detail& detail : DetailsOf(cause)) {
+    absl::StrAppend(
+        &text, "- **", detail.label,
+        "**: ", detail.is_command ? absl::StrCat("`", detail.text, "`") : MarkdownText(detail.text),
+        "\n");
   }
-  absl::StrAppend(&text, "\n<details><summary>The shortest run that shows it</summary>\n\n```\n",
+  absl::StrAppend(&text, "\n<details><summary>Shortest trace</summary>\n\n```\n",
                   TimelineText(cause.timeline()), "```\n\n</details>\n");
 }
 
@@ -190,19 +183,24 @@ std::string CommandProperty(const std::string& text) {
 
 }  // namespace
 
-std::string JunitOf(const Outcome& outcome) {
+std::string RenderJunit(const Result& result) {
   Counts all;
   std::map<std::string, Counts> groups;
   std::map<std::string, std::string> cases;
   std::vector<std::string> order;
-  for (const Check& check : outcome.checks()) {
+  for (const Check& check : result.checks()) {
     if (groups.count(check.group()) == 0) order.push_back(check.group());
     all.Add(check);
     groups[check.group()].Add(check);
-    cases[check.group()] += TestCase(outcome, check);
+    cases[check.group()] += TestCase(result, check);
+  }
+  if (const std::vector<std::string> notices = NoticesOf(result); !notices.empty()) {
+    if (order.empty()) order.push_back(result.command());
+    absl::StrAppend(&cases[order[0]], "    <system-out>", Xml(absl::StrJoin(notices, "\n")),
+                    "</system-out>\n");
   }
   std::string text = absl::StrCat("<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n<testsuites name=\"",
-                                  Xml(outcome.command()), "\" ", all.Text(), ">\n");
+                                  Xml(result.command()), "\" ", all.Text(), ">\n");
   for (const std::string& group : order) {
     absl::StrAppend(&text, "  <testsuite name=\"", Xml(group), "\" ", groups[group].Text(), ">\n",
                     cases[group], "  </testsuite>\n");
@@ -210,74 +208,81 @@ std::string JunitOf(const Outcome& outcome) {
   return text + "</testsuites>\n";
 }
 
-std::string SarifOf(const Outcome& outcome) {
+std::string RenderSarif(const Result& result) {
   sarif::Log log;
   log.set_schema("https://json.schemastore.org/sarif-2.1.0.json");
   log.set_version("2.1.0");
   sarif::Run* run = log.add_runs();
   sarif::Driver* driver = run->mutable_tool()->mutable_driver();
   driver->set_name("stopgap");
-  driver->set_version(outcome.revision());
+  driver->set_version(base::kVersion);
   std::set<std::string> rules;
-  for (const CauseReport& cause : outcome.causes()) {
-    *run->add_results() = ResultOf(cause);
+  for (const CauseReport& cause : result.causes()) {
+    *run->add_results() = SarifResult(cause);
     if (!rules.insert(cause.property()).second) continue;
     sarif::Rule* rule = driver->add_rules();
     rule->set_id(cause.property());
     rule->mutable_short_description()->set_text(cause.title());
-    rule->mutable_full_description()->set_text(cause.must_hold());
-    rule->mutable_help()->set_text(absl::StrCat(outcome.program(), " explain ", cause.property()));
+    rule->mutable_full_description()->set_text(cause.expected());
+    rule->mutable_help()->set_text(cause.explain().empty() ? cause.expected() : cause.explain());
   }
   sarif::Invocation* invocation = run->add_invocations();
-  invocation->set_execution_successful(outcome.missing().empty());
-  for (const auto* lines : {&outcome.problems(), &outcome.missing()}) {
-    for (const std::string& line : *lines) {
+  invocation->set_execution_successful(result.incomplete().empty());
+  const auto notify = [&](const char* level, const auto& lines) {
+    for (const std::string& line : lines) {
       sarif::Notification* notification = invocation->add_tool_execution_notifications();
-      notification->set_level(lines == &outcome.problems() ? "error" : "warning");
+      notification->set_level(level);
       notification->mutable_message()->set_text(line);
     }
-  }
+  };
+  notify("error", result.problems());
+  notify("warning", result.incomplete());
+  notify("note", NoticesOf(result));
   google::protobuf::util::JsonPrintOptions options;
   options.add_whitespace = true;
   std::string json;
   (void)google::protobuf::util::MessageToJsonString(log, &json, options);
-  // An empty list says that nothing was found; no list says that nothing was looked for.
-  if (outcome.causes().empty()) {
+  // In SARIF an absent list means that no analysis ran, but protobuf omits empty lists.
+  if (result.causes().empty()) {
     const size_t tool = json.find("\"invocations\"");
     json.insert(tool, "\"results\": [],\n   ");
   }
   return json;
 }
 
-std::string SummaryOf(const Outcome& outcome) {
-  std::vector<std::string> figures;
-  for (const Figure& figure : outcome.figures()) {
-    figures.push_back(absl::StrCat(figure.value(), " ", figure.name()));
-  }
+std::string RenderMarkdown(const Result& result) {
   std::string text =
-      absl::StrCat("## ", outcome.command(), ": ", outcome.verdict(), "\n\n",
-                   MarkdownText(outcome.headline()), "\n\n", absl::StrJoin(figures, ", "), "\n");
-  for (const CauseReport& cause : outcome.causes()) AddCause(cause, text);
-  if (!outcome.causes().empty()) {
-    text += "\nThe schedules are files of this run. Of a run in CI they are among its artifacts.\n";
+      absl::StrCat("## ", result.command(), ": ", result.verdict(), "\n\n",
+                   MarkdownText(result.headline()), "\n\n", FiguresText(result.figures()), "\n");
+  for (const CauseReport& cause : result.causes()) AddCause(cause, text);
+  if (!result.causes().empty()) {
+    text += "\nTo replay a CI failure, download the schedule from the job's artifacts.\n";
   }
-  AddList("**Wrong besides**", outcome.problems(), text);
-  AddList("**Nothing is known of**", outcome.missing(), text);
+  AddList("**Other problems**", result.problems(), text);
+  AddList("**Not checked**", result.incomplete(), text);
+  const std::vector<std::string> notices = NoticesOf(result);
+  if (!notices.empty()) text += "\n**Notes**\n\n";
+  for (const std::string& line : notices) absl::StrAppend(&text, "- ", MarkdownText(line), "\n");
   return text;
 }
 
-std::string GitHubAnnotations(const Outcome& outcome) {
+std::string RenderGitHubAnnotations(const Result& result) {
   std::string text;
-  for (const CauseReport& cause : outcome.causes()) {
-    const auto [file, line] = FileAndLine(FirstPlaceOf(cause).source());
+  for (const CauseReport& cause : result.causes()) {
+    const auto [file, line] = FileAndLine(AnnotatedSource(cause));
     std::string where;
     if (!file.empty()) absl::StrAppend(&where, "file=", CommandProperty(file), ",");
     if (line > 0) absl::StrAppend(&where, "line=", line, ",");
     absl::StrAppend(&text, "::error ", where, "title=", CommandProperty(cause.title()),
                     "::", CommandValue(absl::StrJoin(ShortText(cause), "\n")), "\n");
   }
-  for (const std::string& problem : outcome.problems()) {
+  for (const std::string& problem : result.problems()) {
     absl::StrAppend(&text, "::error title=stopgap::", CommandValue(problem), "\n");
+  }
+  // One annotation for all, because GitHub shows only ten notices per step.
+  if (const std::vector<std::string> notices = NoticesOf(result); !notices.empty()) {
+    absl::StrAppend(&text, "::notice title=stopgap::", CommandValue(absl::StrJoin(notices, "\n")),
+                    "\n");
   }
   return text;
 }

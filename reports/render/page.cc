@@ -5,7 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/string_view.h"
-#include "reports/page_html.h"
+#include "reports/render/page_html.h"
 
 namespace reports {
 namespace {
@@ -13,22 +13,23 @@ namespace {
 using model::Event;
 using Passes = google::protobuf::RepeatedPtrField<model::NextPass>;
 
-// Of passes that did not happen only the writes are shown.
+// Drops all events but the writes from hypothetical passes.
 void KeepWrites(Passes& passes) {
   for (model::NextPass& pass : passes) {
-    google::protobuf::RepeatedPtrField<Event> kept;
+    google::protobuf::RepeatedPtrField<Event> writes;
     for (Event& event : *pass.mutable_events()) {
       if (event.kind() != Event::REQUEST) continue;
       event.clear_changes();
-      *kept.Add() = std::move(event);
+      *writes.Add() = std::move(event);
     }
-    *pass.mutable_events() = std::move(kept);
+    *pass.mutable_events() = std::move(writes);
   }
 }
 
-// Less what the page does not show, so that it opens at once.
-Outcome Slim(const Outcome& outcome) {
-  Outcome slim = outcome;
+// Removes data that the page does not display, to keep the file small.
+Result Slim(const Result& result) {
+  Result slim = result;
+  slim.clear_details();
   for (CauseReport& cause : *slim.mutable_causes()) {
     cause.clear_schedule();
     KeepWrites(*cause.mutable_timeline()->mutable_next());
@@ -43,14 +44,14 @@ Outcome Slim(const Outcome& outcome) {
 
 }  // namespace
 
-std::string PageOf(const Outcome& outcome) {
+std::string RenderHtml(const Result& result) {
   constexpr absl::string_view kPage = kPageHtml;
   constexpr absl::string_view kMark = ">DATA<";
   google::protobuf::util::JsonPrintOptions options;
   options.preserve_proto_field_names = true;
   std::string json;
-  (void)google::protobuf::util::MessageToJsonString(Slim(outcome), &json, options);
-  // Nothing in it may end the element that it stands in.
+  (void)google::protobuf::util::MessageToJsonString(Slim(result), &json, options);
+  // Prevent the data from closing its <script> element.
   json = absl::StrReplaceAll(json, {{"<", "\\u003c"}});
   const size_t at = kPage.find(kMark);
   return absl::StrCat(kPage.substr(0, at + 1), json, kPage.substr(at + kMark.size() - 1));

@@ -1,4 +1,4 @@
-// An outcome as a page for a browser: one file that needs nothing else, not even a network.
+// Renders a Result as a self-contained HTML page that works offline.
 
 #ifndef REPORTS_RENDER_PAGE_H_
 #define REPORTS_RENDER_PAGE_H_
@@ -9,8 +9,9 @@
 
 namespace reports {
 
-// Returns the page: the causes, each with its run in lanes, and what was looked at.
-std::string PageOf(const Outcome& outcome);
+// Returns page.html with `result` embedded as JSON. The page shows each cause with its trace, one
+// lane per actor, followed by the notices and the checks.
+std::string RenderHtml(const Result& result);
 
 }  // namespace reports
 

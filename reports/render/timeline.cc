@@ -19,20 +19,21 @@ using model::PropertyViolation;
 using model::Timeline;
 using model::TimelineStep;
 
-// Of the table: step, time, who, what, what is stored afterwards.
+// Column widths: step, time, actor, action, stored state.
 constexpr size_t kWidths[] = {5, 7, 10, 50, 38};
 constexpr size_t kGap = 2;
 constexpr size_t kColumns = 120;
 
-// What breaks, with its mark.
-constexpr char kFault[] = "FAULT  ";
-constexpr char kBroken[] = "BROKEN  ";
+// Tags for injected faults and property violations.
+constexpr char kFaultTag[] = "FAULT  ";
+constexpr char kViolationTag[] = "VIOLATION  ";
 
 std::string Indent(size_t columns) { return std::string(columns, ' '); }
 
-std::string BrokenText(const PropertyViolation& broken) {
-  return absl::StrCat(kBroken, broken.text(),
-                      broken.property().empty() ? "" : absl::StrCat(" (", broken.property(), ")"));
+std::string ViolationText(const PropertyViolation& violation) {
+  return absl::StrCat(
+      kViolationTag, violation.text(),
+      violation.property().empty() ? "" : absl::StrCat(" (", violation.property(), ")"));
 }
 
 // One row of the table: each cell in as many lines as it needs.
@@ -43,11 +44,10 @@ std::string RowText(const std::vector<std::vector<std::string>>& cells) {
   for (size_t line = 0; line < height; ++line) {
     std::string row;
     for (size_t column = 0; column < cells.size(); ++column) {
-      const std::string words = line < cells[column].size() ? cells[column][line] : "";
-      const size_t space = kWidths[column] - std::min(kWidths[column], words.size());
-      // Numbers stand to the right.
-      absl::StrAppend(&row, column < 2 ? Indent(space) + words : words + Indent(space),
-                      Indent(kGap));
+      const std::string cell = line < cells[column].size() ? cells[column][line] : "";
+      const size_t space = kWidths[column] - std::min(kWidths[column], cell.size());
+      // Right-align numbers.
+      absl::StrAppend(&row, column < 2 ? Indent(space) + cell : cell + Indent(space), Indent(kGap));
     }
     absl::StrAppend(&text, std::string(absl::StripTrailingAsciiWhitespace(row)), "\n");
   }
@@ -56,7 +56,7 @@ std::string RowText(const std::vector<std::vector<std::string>>& cells) {
 
 std::string Seconds(int64_t at_ms) { return absl::StrCat("+", at_ms / 1000, "s"); }
 
-// Writes that go with others, and are worth a word only by themselves.
+// Bookkeeping writes are shown only if the pass wrote nothing else.
 bool IsMinor(const Event& event) {
   constexpr absl::string_view kMinor[] = {
       "lease-held",      "lease-epoch-recorded", "finalizer-added", "finalizer-removed",
@@ -66,21 +66,21 @@ bool IsMinor(const Event& event) {
   });
 }
 
-// What a pass did, in its order; what it was refused counts too.
-std::vector<std::string> DeedsOf(const google::protobuf::RepeatedPtrField<Event>& events) {
+// Describes a pass's writes in order, followed by its failed requests.
+std::vector<std::string> ActionsOf(const google::protobuf::RepeatedPtrField<Event>& events) {
   std::vector<std::string> major, minor, refused;
   for (const Event& event : events) {
     if (event.kind() != Event::REQUEST) continue;
-    std::string deed = event.does();
+    std::string action = event.does();
     if (event.writes().empty()) {
-      // What is there already was to be there.
+      // AlreadyExists is the expected response to an idempotent create.
       if (event.response().empty() || absl::StrContains(event.response(), "already exists"))
         continue;
-      deed = absl::StrCat("gets no good answer to \"", event.text(), "\"");
+      action = absl::StrCat("gets an error for \"", event.text(), "\"");
     }
-    std::vector<std::string>& deeds =
+    std::vector<std::string>& actions =
         event.writes().empty() ? refused : (IsMinor(event) ? minor : major);
-    if (deeds.empty() || deeds.back() != deed) deeds.push_back(std::move(deed));
+    if (actions.empty() || actions.back() != action) actions.push_back(std::move(action));
   }
   std::vector<std::string>& done = major.empty() ? minor : major;
   done.insert(done.end(), refused.begin(), refused.end());
@@ -91,12 +91,12 @@ struct Row {
   int first = 0, last = 0;
   int64_t at_ms = 0;
   std::string who, about;
-  std::vector<std::string> deeds;
-  std::vector<std::string> marked;    // What went wrong, and what broke, each with its mark.
-  std::map<std::string, Fact> facts;  // What changed, by what it is of.
-  std::vector<std::string> order;     // In which they did.
+  std::vector<std::string> actions;
+  std::vector<std::string> tagged;    // Tagged faults and violations.
+  std::map<std::string, Fact> facts;  // Changed facts, by subject.
+  std::vector<std::string> order;     // The keys of `facts`, in order of first change.
 
-  bool quiet() const { return marked.empty(); }
+  bool untagged() const { return tagged.empty(); }
 };
 
 void AddFacts(const google::protobuf::RepeatedPtrField<Fact>& facts, Row& row) {
@@ -110,12 +110,12 @@ std::string FactText(const Fact& fact) {
   return absl::StrCat(fact.of(), ": ", fact.is().empty() ? "gone" : fact.is());
 }
 
-// Whether it is the next process that breaks it, which is told below the table.
-bool IsOfNextPass(const Timeline& timeline, const PropertyViolation& broken) {
+// Returns whether the restarted process causes the violation; those are printed below the table.
+bool IsOfNextPass(const Timeline& timeline, const PropertyViolation& violation) {
   const auto is_it = [&](const PropertyViolation& other) {
-    return other.property() == broken.property() && other.text() == broken.text();
+    return other.property() == violation.property() && other.text() == violation.text();
   };
-  return broken.event() < 0 &&
+  return violation.event() < 0 &&
          std::any_of(timeline.next().begin(), timeline.next().end(), [&](const NextPass& pass) {
            return std::any_of(pass.violations().begin(), pass.violations().end(), is_it);
          });
@@ -128,16 +128,16 @@ Row RowOf(const Timeline& timeline, const TimelineStep& step, int at) {
   row.who = step.who();
   row.about = step.about();
   if (step.about().empty()) {
-    // A fault of the world is told as one.
+    // A step that is itself a fault is printed once, with the fault tag.
     if (std::find(step.faults().begin(), step.faults().end(), step.step()) == step.faults().end()) {
-      row.deeds.push_back(step.step());
+      row.actions.push_back(step.step());
     }
   } else {
-    row.deeds = DeedsOf(step.events());
+    row.actions = ActionsOf(step.events());
   }
-  for (const std::string& fault : step.faults()) row.marked.push_back(kFault + fault);
-  for (const PropertyViolation& broken : step.violations()) {
-    if (!IsOfNextPass(timeline, broken)) row.marked.push_back(BrokenText(broken));
+  for (const std::string& fault : step.faults()) row.tagged.push_back(kFaultTag + fault);
+  for (const PropertyViolation& violation : step.violations()) {
+    if (!IsOfNextPass(timeline, violation)) row.tagged.push_back(ViolationText(violation));
   }
   AddFacts(step.stored(), row);
   for (const Fact& fact : step.truth()) {
@@ -150,16 +150,16 @@ Row RowOf(const Timeline& timeline, const TimelineStep& step, int at) {
   return row;
 }
 
-// Whether both belong in one row: one actor goes on with one thing, and nothing went wrong between.
-bool GoesOn(const Row& row, const Row& next) {
-  return row.quiet() && next.quiet() && row.who == next.who && row.about == next.about;
+// Rows merge if they have the same actor and resource, and no fault or violation.
+bool CanMerge(const Row& row, const Row& next) {
+  return row.untagged() && next.untagged() && row.who == next.who && row.about == next.about;
 }
 
 void Append(const Row& next, Row& row) {
   row.last = next.last;
-  for (const std::string& deed : next.deeds) {
-    if (std::find(row.deeds.begin(), row.deeds.end(), deed) == row.deeds.end()) {
-      row.deeds.push_back(deed);
+  for (const std::string& action : next.actions) {
+    if (std::find(row.actions.begin(), row.actions.end(), action) == row.actions.end()) {
+      row.actions.push_back(action);
     }
   }
   for (const std::string& of : next.order) {
@@ -169,11 +169,11 @@ void Append(const Row& next, Row& row) {
   }
 }
 
-// What has to be said in this run.
+// The optional columns that a timeline needs.
 struct Columns {
-  bool about = false;   // Of which resource a pass is.
-  bool time = false;    // When something happens.
-  bool stored = false;  // What is stored afterwards.
+  bool about = false;   // The resource of each pass.
+  bool time = false;    // The simulated time.
+  bool stored = false;  // The stored state after each row.
 };
 
 Columns ColumnsFor(const Timeline& timeline, const std::vector<Row>& rows) {
@@ -191,16 +191,16 @@ Columns ColumnsFor(const Timeline& timeline, const std::vector<Row>& rows) {
 
 using Steps = google::protobuf::RepeatedPtrField<TimelineStep>;
 
-// The steps as rows, the first of which is number `first`. What changes nothing is left out, but
-// for the last one.
+// Converts steps to rows, numbering from `first`. Steps that change nothing, except the last, are
+// omitted and counted in `left_out`.
 std::vector<Row> RowsOf(const Timeline& timeline, const Steps& steps, int first, int& left_out) {
   std::vector<Row> rows;
   for (int at = 0; at < steps.size(); ++at) {
     Row row = RowOf(timeline, steps[at], first + at);
-    const bool says_something = !row.deeds.empty() || !row.quiet() || !row.order.empty();
-    if (!says_something && at + 1 < steps.size()) {
+    const bool has_content = !row.actions.empty() || !row.untagged() || !row.order.empty();
+    if (!has_content && at + 1 < steps.size()) {
       ++left_out;
-    } else if (!rows.empty() && GoesOn(rows.back(), row)) {
+    } else if (!rows.empty() && CanMerge(rows.back(), row)) {
       Append(row, rows.back());
     } else {
       rows.push_back(std::move(row));
@@ -212,11 +212,11 @@ std::vector<Row> RowsOf(const Timeline& timeline, const Steps& steps, int first,
 std::string TextOf(const Row& row, const Columns& columns) {
   std::string who = row.who;
   std::vector<std::string> what;
-  std::string deeds = absl::StrJoin(row.deeds, ", ");
-  if (columns.about && !row.about.empty()) deeds = absl::StrCat(row.about, ": ", deeds);
-  if (!deeds.empty()) what = Wrapped(deeds, kWidths[3]);
-  for (const std::string& marked : row.marked) {
-    for (std::string& line : Wrapped(marked, kWidths[3])) what.push_back(std::move(line));
+  std::string actions = absl::StrJoin(row.actions, ", ");
+  if (columns.about && !row.about.empty()) actions = absl::StrCat(row.about, ": ", actions);
+  if (!actions.empty()) what = Wrapped(actions, kWidths[3]);
+  for (const std::string& tagged : row.tagged) {
+    for (std::string& line : Wrapped(tagged, kWidths[3])) what.push_back(std::move(line));
   }
   if (what.empty()) what.push_back("changes nothing");
   std::vector<std::string> stored;
@@ -239,10 +239,11 @@ void AddWrapped(absl::string_view text, size_t indent, std::string& into) {
   }
 }
 
-// Every event of a pass, those of rules together. `broken` are marked where they broke.
-template <class Brokens>
-void AddEvents(const google::protobuf::RepeatedPtrField<Event>& events, const Brokens& broken,
-               size_t indent, std::string& text) {
+// Appends a pass's events, joining consecutive rules. Each violation follows the event that caused
+// it.
+template <class Violations>
+void AddEvents(const google::protobuf::RepeatedPtrField<Event>& events,
+               const Violations& violations, size_t indent, std::string& text) {
   std::string rules;
   const auto end_rules = [&] {
     if (!rules.empty()) AddWrapped(absl::StrCat("rules ", rules), indent, text);
@@ -266,10 +267,10 @@ void AddEvents(const google::protobuf::RepeatedPtrField<Event>& events, const Br
       AddWrapped(line, indent, text);
       for (const std::string& change : event.changes()) AddWrapped(change, indent + 4, text);
     }
-    for (const PropertyViolation& one : broken) {
+    for (const PropertyViolation& one : violations) {
       if (one.event() != at) continue;
       end_rules();
-      AddWrapped(BrokenText(one), indent, text);
+      AddWrapped(ViolationText(one), indent, text);
     }
   }
   end_rules();
@@ -279,16 +280,15 @@ std::string WholeStepText(const TimelineStep& step, int at) {
   std::string text = absl::StrCat(Indent(at < 10 ? 2 : (at < 100 ? 1 : 0)), at, "  ",
                                   Seconds(step.at_ms()), "  ", step.step(), "\n");
   AddEvents(step.events(), step.violations(), 7, text);
-  for (const std::string& fault : step.faults()) AddWrapped(kFault + fault, 5, text);
-  for (const PropertyViolation& broken : step.violations()) {
-    if (broken.event() >= 0) continue;
-    AddWrapped(BrokenText(broken), 5, text);
+  for (const std::string& fault : step.faults()) AddWrapped(kFaultTag + fault, 5, text);
+  for (const PropertyViolation& violation : step.violations()) {
+    if (violation.event() >= 0) continue;
+    AddWrapped(ViolationText(violation), 5, text);
   }
   return text;
 }
 
-// What a process that has just started does, for people: its writes, and what it takes them for. If
-// it breaks something, each write has its line and what it breaks.
+// Describes a restarted process's writes and verdicts, with source lines if it violates a property.
 std::string NextPassText(const NextPass& pass) {
   const std::string concludes =
       pass.concludes().empty()
@@ -296,44 +296,46 @@ std::string NextPassText(const NextPass& pass) {
           : absl::StrCat("; concludes ", absl::StrJoin(pass.concludes(), ", "));
   std::string text;
   if (pass.violations().empty()) {
-    const std::vector<std::string> deeds = DeedsOf(pass.events());
+    const std::vector<std::string> actions = ActionsOf(pass.events());
     AddWrapped(
         absl::StrCat(pass.about(), ": ",
-                     deeds.empty() ? "changes nothing" : absl::StrJoin(deeds, ", "), concludes),
+                     actions.empty() ? "changes nothing" : absl::StrJoin(actions, ", "), concludes),
         4, text);
     return text;
   }
   AddWrapped(absl::StrCat(pass.about(), concludes), 4, text);
   for (int at = 0; at < pass.events_size(); ++at) {
     const Event& event = pass.events(at);
-    const auto breaks = [at](const PropertyViolation& broken) { return broken.event() == at; };
-    const bool is_told = event.kind() == Event::REQUEST && !event.writes().empty();
-    if (is_told || std::any_of(pass.violations().begin(), pass.violations().end(), breaks)) {
+    const auto is_at_event = [at](const PropertyViolation& violation) {
+      return violation.event() == at;
+    };
+    const bool is_write = event.kind() == Event::REQUEST && !event.writes().empty();
+    if (is_write || std::any_of(pass.violations().begin(), pass.violations().end(), is_at_event)) {
       const std::string& does = event.does().empty() ? event.text() : event.does();
       AddWrapped(event.source().empty() ? does : absl::StrCat(does, "  (", event.source(), ")"), 6,
                  text);
     }
-    for (const PropertyViolation& broken : pass.violations()) {
-      if (breaks(broken)) AddWrapped(BrokenText(broken), 6, text);
+    for (const PropertyViolation& violation : pass.violations()) {
+      if (is_at_event(violation)) AddWrapped(ViolationText(violation), 6, text);
     }
   }
   return text;
 }
 
 void AddBeginning(const Timeline& timeline, std::string& text) {
-  for (const PropertyViolation& broken : timeline.violations()) {
-    AddWrapped(absl::StrCat(kBroken, "before anything happens: ", broken.text(), " (",
-                            broken.property(), ")"),
+  for (const PropertyViolation& violation : timeline.violations()) {
+    AddWrapped(absl::StrCat(kViolationTag, "in the initial state: ", violation.text(), " (",
+                            violation.property(), ")"),
                2, text);
   }
 }
 
 void AddEnd(const Timeline& timeline, std::string& text) {
-  if (!timeline.next().empty()) text += "  what a process does that starts then:\n";
+  if (!timeline.next().empty()) text += "  after a restart, the next pass:\n";
   for (const NextPass& pass : timeline.next()) absl::StrAppend(&text, NextPassText(pass));
 }
 
-// What is so after step `at`: the facts of the beginning, with every change since.
+// Returns the initial facts with all changes up to step `at` applied.
 std::vector<Fact> FactsAfter(const Timeline& timeline, int at,
                              const google::protobuf::RepeatedPtrField<Fact>& began,
                              const google::protobuf::RepeatedPtrField<Fact>& (TimelineStep::*of)()
@@ -373,33 +375,33 @@ std::string TimelineText(const Timeline& timeline) {
   int left_out = 0;
   const std::vector<Row> rows = RowsOf(timeline, timeline.steps(), 0, left_out);
   const int steps = timeline.steps_size();
-  const std::vector<Row> way = RowsOf(timeline, timeline.cycle().stem(), steps, left_out);
-  const std::vector<Row> round =
+  const std::vector<Row> stem = RowsOf(timeline, timeline.cycle().stem(), steps, left_out);
+  const std::vector<Row> loop =
       RowsOf(timeline, timeline.cycle().loop(), steps + timeline.cycle().stem_size(), left_out);
   const Columns columns = ColumnsFor(timeline, rows);
   std::string text = RowText({{"step"},
                               {columns.time ? "time" : ""},
-                              {"who"},
-                              {"what happens"},
-                              {columns.stored ? "stored afterwards" : ""}});
+                              {"actor"},
+                              {"action"},
+                              {columns.stored ? "stored state" : ""}});
   AddBeginning(timeline, text);
   for (const Row& row : rows) absl::StrAppend(&text, TextOf(row, columns));
   if (left_out > 0) {
     absl::StrAppend(&text, "       (", left_out,
                     left_out == 1 ? " step that changes" : " steps that change",
-                    " nothing: see --all)\n");
+                    " nothing: see replay --all)\n");
   }
   AddEnd(timeline, text);
   if (timeline.cycle().property().empty()) return text;
-  absl::StrAppend(&text, "  ", kBroken,
-                  "from here on nothing but this can happen without a fault (",
+  absl::StrAppend(&text, "  ", kViolationTag,
+                  "the run cannot converge; without further faults it continues (",
                   timeline.cycle().property(), "):\n");
-  for (const Row& row : way) absl::StrAppend(&text, TextOf(row, columns));
-  absl::StrAppend(&text, round.empty() ? "  nothing is due any more, and something is left to do\n"
-                                       : "  and then round and round, for ever:\n");
-  for (const Row& row : round) absl::StrAppend(&text, TextOf(row, columns));
+  for (const Row& row : stem) absl::StrAppend(&text, TextOf(row, columns));
+  absl::StrAppend(&text, loop.empty() ? "  deadlock: work remains, but no step is scheduled\n"
+                                      : "  then this cycle repeats forever:\n");
+  for (const Row& row : loop) absl::StrAppend(&text, TextOf(row, columns));
   for (const std::string& line : timeline.cycle().leaves()) {
-    absl::StrAppend(&text, "  each round leaves: ", line, "\n");
+    absl::StrAppend(&text, "  each iteration leaves: ", line, "\n");
   }
   return text;
 }
@@ -425,17 +427,16 @@ std::string StepText(const Timeline& timeline, int at) {
       AddWrapped(absl::string_view(line).substr(indent), 2 + indent, text);
     }
   };
-  const auto in_words = [](const std::vector<Fact>& facts) {
+  const auto describe = [](const std::vector<Fact>& facts) {
     std::vector<std::string> lines;
     for (const Fact& fact : facts) lines.push_back(FactText(fact));
     return lines;
   };
-  add("what it changed", {step.objects().begin(), step.objects().end()});
-  add("what is stored now",
-      in_words(FactsAfter(timeline, at, timeline.stored(), &TimelineStep::stored)));
-  add("what is true, and nobody can read",
-      in_words(FactsAfter(timeline, at, timeline.truth(), &TimelineStep::truth)));
-  absl::StrAppend(&text, "\nwhat a process does that starts now\n");
+  add("changes", {step.objects().begin(), step.objects().end()});
+  add("stored state", describe(FactsAfter(timeline, at, timeline.stored(), &TimelineStep::stored)));
+  add("ground truth (not visible to the controller)",
+      describe(FactsAfter(timeline, at, timeline.truth(), &TimelineStep::truth)));
+  absl::StrAppend(&text, "\nnext pass after a restart\n");
   for (const NextPass& pass : step.next()) {
     AddWrapped(absl::StrCat(pass.step(), pass.concludes().empty() ? "" : ": concludes ",
                             absl::StrJoin(pass.concludes(), ", ")),

@@ -1,4 +1,4 @@
-// A run as text for a terminal: a table of who did what, or one step with everything about it.
+// Renders the timeline of one run as plain text, at three levels of detail.
 
 #ifndef REPORTS_RENDER_TIMELINE_H_
 #define REPORTS_RENDER_TIMELINE_H_
@@ -11,19 +11,19 @@
 
 namespace reports {
 
-// Returns a table with a row for each thing that somebody does. Steps that belong together share a
-// row, and those that change nothing have none.
+// Returns a table of the actors' actions. Consecutive steps of one actor share a row, and steps
+// that change nothing are omitted.
 std::string TimelineText(const model::Timeline& timeline);
 
-// Returns every step by itself: the rules that a pass follows, its writes with each field that they
-// change and the line that asked for them, and how it ends.
+// Returns every step in full: the rules a pass followed, its writes with their changed fields and
+// source lines, and its result.
 std::string WholeTimelineText(const model::Timeline& timeline);
 
-// Returns what step `at` did and changed, what is true after it, and what the next pass does there.
-// The timeline was told in detail, at least so far.
+// Returns step `at` (a valid index, from 0) with its changes, the stored state and ground truth
+// after it, and the actions of a process restarted there. Requires a detailed replay.
 std::string StepText(const model::Timeline& timeline, int at);
 
-// Returns `text` in lines of at most `columns` characters, broken at blanks where that is possible.
+// Wraps `text` into lines of at most `columns` bytes, at spaces where possible.
 std::vector<std::string> Wrapped(absl::string_view text, size_t columns);
 
 }  // namespace reports

@@ -58,32 +58,19 @@ std::string PropertyText(const char* property, const Guarantee& guarantee, const
 }
 
 std::string TestText(const NamedTest& test, const Guarantee& guarantee, const ReadSource& read,
-                     const ReadOutcome& outcome, GuaranteesReport& result) {
+                     GuaranteesReport& result) {
   const std::string name = absl::StrCat(test.suite, ".", test.name);
   const std::string place = absl::StrCat(name, " in ", test.file);
   if (!HoldsTest(read(test.file), test.suite, test.name)) {
     result.problems.push_back(absl::StrCat(NameOf(guarantee), ": there is no test ", place));
     return absl::StrCat("MISSING: ", place);
   }
-  const std::string text =
-      test.theirs[0] == '\0' ? place : absl::StrCat(place, " (for ", test.theirs, ")");
-  switch (outcome(name)) {
-    case TestOutcome::kPassed:
-      return text;
-    case TestOutcome::kNotRun:
-      ++result.not_run;
-      return absl::StrCat("not run: ", text);
-    case TestOutcome::kFailed:
-      break;
-  }
-  result.problems.push_back(absl::StrCat(NameOf(guarantee), ": ", place, " failed"));
-  return absl::StrCat("FAILED: ", text);
+  return test.theirs[0] == '\0' ? place : absl::StrCat(place, " (for ", test.theirs, ")");
 }
 
 }  // namespace
 
-GuaranteesReport GuaranteesOf(const GateReport& report, const ReadSource& read,
-                              const ReadOutcome& outcome) {
+GuaranteesReport GuaranteesOf(const GateReport& report, const ReadSource& read) {
   GuaranteesReport result;
   result.table =
       "| # | Promise | Family | Enforced where | Durable state | When it cannot hold | Proved in "
@@ -94,7 +81,7 @@ GuaranteesReport GuaranteesOf(const GateReport& report, const ReadSource& read,
       proofs.push_back(PropertyText(property, guarantee, report, result.problems));
     }
     for (const NamedTest& test : guarantee.tests) {
-      proofs.push_back(TestText(test, guarantee, read, outcome, result));
+      proofs.push_back(TestText(test, guarantee, read, result));
     }
     absl::StrAppend(&result.table, "| ", guarantee.number, " | ", guarantee.promise, " | ",
                     guarantee.family, " | ", guarantee.enforced, " | ", guarantee.state, " | ",

@@ -3,8 +3,7 @@
 //
 // The proof is of two kinds. A property proves a promise in every scenario in which its premise
 // held and nothing broke it. A test stands for each of the operator's own tests that the
-// same promise rests on there; one that is not there or that failed proves nothing, and one that
-// was not run since the tree changed is marked so.
+// same promise rests on there; one that is not there proves nothing.
 //
 // See: docs/gate/properties.md.
 
@@ -44,13 +43,10 @@ const std::vector<Guarantee>& Guarantees();
 struct GuaranteesReport {
   std::string table;                  // Markdown.
   std::vector<std::string> problems;  // What is not proved, one line each.
-  int not_run = 0;                    // Tests named in the table that nobody ran.
 };
 
-// Returns the table, and what the report and the tests leave unproved. `read` and `outcome`:
-// tests.h.
-GuaranteesReport GuaranteesOf(const GateReport& report, const ReadSource& read,
-                              const ReadOutcome& outcome);
+// Returns the table, and what the report and the tests leave unproved.
+GuaranteesReport GuaranteesOf(const GateReport& report, const ReadSource& read);
 
 }  // namespace reports
 

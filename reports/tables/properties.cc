@@ -14,7 +14,7 @@
 namespace reports {
 namespace {
 
-// What proves a property of kind test: a file, and tests as "Suite.Name".
+// The unit tests that check a property: a file, and names of the form "Suite.Name".
 struct TestsNamed {
   std::string file;
   std::vector<std::string> tests;
@@ -46,7 +46,7 @@ std::string PropertiesText(const GateReport& report) {
   }
   const int width = static_cast<int>(longest);
   std::string text = absl::StrFormat("%-*s  %-10s  %12s  %6s  %s\n", width, "property", "kind",
-                                     "premise true", "broken", "promise");
+                                     "premise true", "failed", "promise");
   for (const PropertyReport& property : report.properties()) {
     absl::StrAppendFormat(&text, "%-*s  %-10s  %12d  %6d  %s%s\n", width, property.name(),
                           property.kind(), property.premises(), property.violations(),

@@ -1,7 +1,6 @@
-// The properties as a list: of which kind each is, and how often there was something to check.
+// Lists the checked properties and how often each was exercised.
 //
-// A property of kind test has no premise in an exploration. It is proved by tests of this tree,
-// which have to be there.
+// Properties of kind "test" are checked by unit tests instead of by exploration.
 //
 // See: docs/gate/properties.md.
 
@@ -16,12 +15,12 @@
 
 namespace reports {
 
-// A line for each property over all scenarios: name, kind, how often its premise was true, how
-// often it broke, and what it promises. `report` was totalled (summarize.h).
+// Returns a table with one row per property: name, kind, how often its premise was true, number of
+// violations and description. Total (summarize.h) must have been called on `report`.
 std::string PropertiesText(const GateReport& report);
 
-// Properties that a test proves which is not there, such as "names-never-repeat (no test Suite.Name
-// in FILE)".
+// Returns the properties whose unit test is missing, for example "names-never-repeat (no test
+// Suite.Name in FILE)".
 std::vector<std::string> UnprovedProperties(const ReadSource& read);
 
 }  // namespace reports

@@ -9,14 +9,13 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "reports/result.h"
+#include "reports/causes.h"
 #include "reports/summarize.h"
-#include "reports/render/terminal.h"
 
 namespace reports {
 namespace {
 
-// A window by family, write, claim and side; and what a stop alone there leads the next pass to.
+// Maps a window (family, write, claim, side) to the next pass's verdicts at the fewest faults.
 using WindowName = std::tuple<std::string, std::string, std::string, bool>;
 using Readings = std::map<WindowName, std::set<std::string>>;
 
@@ -41,7 +40,7 @@ std::string TextOf(const WindowName& name) {
                       claim, ")");
 }
 
-// A cause is the same one in another revision when the same property breaks in the same function.
+// Identifies a cause across revisions by property and function.
 std::string NameOf(const CauseReport& cause) {
   return absl::StrCat(cause.property(), "@", FirstPlaceOf(cause).function());
 }
@@ -52,7 +51,7 @@ std::map<std::string, const CauseReport*> CausesIn(const GateReport& report) {
   return causes;
 }
 
-class Telling {
+class ChangeList {
  public:
   void Section(const char* heading, const std::vector<std::string>& lines) {
     if (lines.empty()) return;
@@ -89,30 +88,33 @@ std::vector<std::string> OnlyIn(const std::map<std::string, const CauseReport*>&
   return lines;
 }
 
-std::string Words(const std::set<std::string>& readings) { return absl::StrJoin(readings, ", "); }
+std::string JoinVerdicts(const std::set<std::string>& readings) {
+  return absl::StrJoin(readings, ", ");
+}
 
-void TellReadings(const Readings& old, const Readings& now, Telling& telling) {
-  std::vector<std::string> otherwise, fresh, gone;
+void AddVerdictChanges(const Readings& old, const Readings& now, ChangeList& changes) {
+  std::vector<std::string> changed, fresh, gone;
   for (const auto& [name, readings] : now) {
     const auto was = old.find(name);
     if (was == old.end()) {
-      fresh.push_back(absl::StrCat(TextOf(name), ": the next pass concludes ", Words(readings)));
+      fresh.push_back(
+          absl::StrCat(TextOf(name), ": the next pass concludes ", JoinVerdicts(readings)));
       continue;
     }
     if (was->second == readings) continue;
     const bool worse = std::any_of(readings.begin(), readings.end(), [&](const auto& reading) {
       return (reading == "unaccounted" || reading == "partial") && was->second.count(reading) == 0;
     });
-    if (worse) telling.Worse();
-    otherwise.push_back(absl::StrCat(TextOf(name), ": was ", Words(was->second), "; is ",
-                                     Words(readings), worse ? " (**worse**)" : ""));
+    if (worse) changes.Worse();
+    changed.push_back(absl::StrCat(TextOf(name), ": was ", JoinVerdicts(was->second), "; is ",
+                                   JoinVerdicts(readings), worse ? " (**worse**)" : ""));
   }
   for (const auto& [name, readings] : old) {
     if (now.count(name) == 0) gone.push_back(TextOf(name));
   }
-  telling.Section("Read otherwise", otherwise);
-  telling.Section("New places to stop at", fresh);
-  telling.Section("No longer there", gone);
+  changes.Section("Changed verdicts", changed);
+  changes.Section("New windows", fresh);
+  changes.Section("Removed windows", gone);
 }
 
 uint64_t StopsIn(const GateReport& report) {
@@ -134,17 +136,17 @@ std::vector<std::string> ScenariosOnlyIn(const GateReport& one, const GateReport
 }  // namespace
 
 Revisions CompareRevisions(const GateReport& old, const GateReport& now) {
-  Telling telling;
-  if (now.verdict() == kUnreadable && old.verdict() != kUnreadable) telling.Worse();
+  ChangeList changes;
+  if (now.verdict() == kUnreadable && old.verdict() != kUnreadable) changes.Worse();
   const auto were = CausesIn(old), are = CausesIn(now);
   const std::vector<std::string> opened = OnlyIn(are, were);
-  if (!opened.empty()) telling.Worse();
-  telling.Section("Opened: unreadable now, and was not", opened);
-  telling.Section("Closed: was unreadable, and is not now", OnlyIn(were, are));
-  TellReadings(ReadingsIn(old), ReadingsIn(now), telling);
-  telling.Section("New scenarios", ScenariosOnlyIn(now, old));
-  telling.Section("Scenarios that are gone", ScenariosOnlyIn(old, now));
-  return telling.Take(absl::StrCat("### Windows: ", old.verdict(), " before, ", now.verdict(),
+  if (!opened.empty()) changes.Worse();
+  changes.Section("New violations", opened);
+  changes.Section("Fixed violations", OnlyIn(were, are));
+  AddVerdictChanges(ReadingsIn(old), ReadingsIn(now), changes);
+  changes.Section("New scenarios", ScenariosOnlyIn(now, old));
+  changes.Section("Removed scenarios", ScenariosOnlyIn(old, now));
+  return changes.Take(absl::StrCat("### Windows: ", old.verdict(), " before, ", now.verdict(),
                                    " now\n\n", StopsIn(old), " stops in ", old.scenarios_size(),
                                    " scenarios before, ", StopsIn(now), " in ",
                                    now.scenarios_size(), " now.\n"));

@@ -1,5 +1,5 @@
-// What changed between two revisions, as one wants to know it of a pull request: which windows were
-// opened, which were closed, and which are read otherwise.
+// Compares the gate reports of two revisions for a pull request: new and fixed violations, and
+// windows in which the next pass reaches a different verdict.
 
 #ifndef REPORTS_TABLES_REVISIONS_H_
 #define REPORTS_TABLES_REVISIONS_H_
@@ -12,11 +12,11 @@ namespace reports {
 
 struct Revisions {
   std::string text;         // Markdown.
-  bool is_worse = false;    // A window was opened, or one newly ends in an unknown outcome.
-  bool is_changed = false;  // There is anything to tell.
+  bool is_worse = false;    // There is a new failure, or a new unknown or partial outcome.
+  bool is_changed = false;  // `text` lists at least one change.
 };
 
-// Compares what two whole gates found.
+// Returns the changes from `old` to `now`. Both must have their causes gathered.
 Revisions CompareRevisions(const GateReport& old, const GateReport& now);
 
 }  // namespace reports

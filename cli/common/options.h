@@ -1,0 +1,116 @@
+// The parsed flags of each command. cli/flags.cc declares the flags, with their help and
+// validation. An empty string or nullopt means that the flag was not given.
+
+#ifndef CLI_COMMON_OPTIONS_H_
+#define CLI_COMMON_OPTIONS_H_
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "absl/time/time.h"
+
+namespace cli {
+
+inline constexpr char kDefaultScheduleDir[] = "schedules";
+
+// The paths of the reports to write.
+struct OutputFiles {
+  std::string json, junit, sarif, summary, html;
+};
+
+// Selects the scenarios to explore and controls the worker processes.
+struct ExploreOptions {
+  std::vector<std::string> scenarios;  // Globs. Empty selects all.
+  int parallel = 2;
+  bool quiet = false;
+};
+
+struct GateOptions {
+  ExploreOptions explore;
+  bool quick = false;
+  bool exhaustive = false;
+  std::optional<uint32_t> random_pairs;
+  uint64_t seed = 1;
+  std::optional<uint32_t> faults_max;
+  std::optional<uint64_t> states_max;
+  absl::Duration timeout = absl::InfiniteDuration();
+  std::string exchange;  // Two dispatch steps: "mark,create".
+  std::string against;   // The path of a baseline build.
+  std::string shard;     // "K/N".
+  std::string cache_dir;
+  std::string schedule_dir = kDefaultScheduleDir;
+  OutputFiles outputs;
+  bool exact = false;
+  bool no_memo = false;
+  bool no_journal = false;
+};
+
+struct MergeOptions {
+  std::vector<std::string> files;
+  std::string schedule_dir = kDefaultScheduleDir;
+  OutputFiles outputs;
+};
+
+struct ReplayOptions {
+  std::string file;
+  bool all = false;
+  std::optional<uint32_t> step;  // From 0.
+  bool objects = false;
+  std::string against;
+  std::string save_regression;
+  bool bisect = false;
+  OutputFiles outputs;  // Only `json` and `html` are available.
+};
+
+struct WitnessOptions {
+  std::string scenario;
+  std::vector<std::string> goals;
+  std::optional<uint32_t> faults_max;
+  std::string schedule_dir = kDefaultScheduleDir;
+};
+
+// Options of `table` and of the `report` commands that are generated from one gate run.
+struct ReportOptions {
+  enum class Kind { kDurableWrites, kCoverage, kSafetyState, kGuarantees };
+  Kind kind = Kind::kDurableWrites;
+  ExploreOptions explore;
+  std::string from;  // The output of `gate --json`, to read instead of exploring.
+  bool write = false;
+  bool check = false;
+  std::string format = "markdown";
+  std::string json;
+};
+
+struct CompareOptions {
+  std::string old_file, new_file;
+};
+
+struct TryOptions {
+  // One --then-apply or --then-delete.
+  struct WorkloadStep {
+    bool is_delete = false;
+    std::string target;
+  };
+
+  std::vector<std::string> arguments;  // Everything after "try"; saved in schedules for replay.
+  std::vector<std::string> command;    // The controller and its arguments.
+  std::string example;                 // "buggy" or "fixed", instead of `command`.
+  std::vector<std::string> crds, apply;
+  std::vector<WorkloadStep> workload;  // In command-line order.
+  std::vector<std::string> invariants, at_most_once, cluster_faults;
+  bool thorough = false;
+  std::string pod_stub, exec_stub;
+  std::string dependency, dependency_dump, dependency_restore;
+  absl::Duration timeout = absl::Seconds(30);
+  absl::Duration settle = absl::Seconds(10);
+  std::optional<uint32_t> parallel;
+  std::string table;
+  std::string schedule_dir = kDefaultScheduleDir;
+  OutputFiles outputs;
+};
+
+}  // namespace cli
+
+#endif  // CLI_COMMON_OPTIONS_H_

@@ -1,0 +1,481 @@
+#include "cli/flags.h"
+
+#include <CLI/CLI.hpp>
+#include <algorithm>
+#include <limits>
+#include <memory>
+
+#include "absl/strings/match.h"
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "base/status_macros.h"
+#include "base/version.h"
+#include "cli/common/command.h"
+#include "cli/common/nearest.h"
+#include "model/engine/text_errors.h"
+#include "reports/render/timeline.h"
+
+namespace cli {
+namespace {
+
+constexpr size_t kHelpColumns = 100;
+constexpr size_t kFlagColumns = 32;
+constexpr char kHiddenGroup[] = "";
+
+std::string Wrap(const std::string& text, size_t columns = kHelpColumns) {
+  return absl::StrJoin(reports::Wrapped(text, columns), "\n");
+}
+
+// Wraps descriptions and shows defaults after them, instead of CLI11's list of constraints.
+class HelpFormatter : public CLI::Formatter {
+ public:
+  HelpFormatter() {
+    column_width(kFlagColumns);
+    label("SUBCOMMAND", "COMMAND");
+    label("Positionals", "Arguments");
+  }
+  std::string make_option_opts(const CLI::Option* option) const override {
+    return option->get_positional() ? "" : " " + option->get_option_text();
+  }
+  std::string make_option_desc(const CLI::Option* option) const override {
+    std::string text = option->get_description();
+    if (!option->get_default_str().empty()) text += " (default: " + option->get_default_str() + ")";
+    return Wrap(text, kHelpColumns - kFlagColumns);
+  }
+};
+
+CLI::App& AddCommand(CLI::App& parent, const char* name, const char* summary,
+                     std::vector<std::string> paragraphs) {
+  for (std::string& paragraph : paragraphs) paragraph = Wrap(paragraph);
+  return *parent.add_subcommand(name, summary)
+              ->group("Commands")
+              ->footer(absl::StrJoin(paragraphs, "\n\n"));
+}
+
+// Puts the flags declared from now on under `heading`.
+void StartGroup(CLI::App& app, const char* heading) { app.option_defaults()->group(heading); }
+
+// Keeps `--json --quiet` from writing a file named "--quiet".
+std::string CheckValue(const std::string& text) {
+  if (!text.empty() && !absl::StartsWith(text, "--")) return "";
+  return absl::StrCat("expected a value, got \"", text, "\"");
+}
+
+CLI::Option* AddText(CLI::App& app, const char* name, const char* type, std::string& value,
+                     const char* help) {
+  return app.add_option(name, value, help)
+      ->option_text(type)
+      ->default_str(value)
+      ->check(CheckValue);
+}
+
+CLI::Option* AddList(CLI::App& app, const char* name, const char* type,
+                     std::vector<std::string>& values, const std::string& help) {
+  return app.add_option(name, values, help + " (repeatable)")
+      ->option_text(type)
+      ->allow_extra_args(false)
+      ->check([](const std::string& text) { return text.empty() ? "expected a value" : ""; });
+}
+
+// Adds a decimal flag in [min, max]. `Number` is an integer type or an optional of one.
+template <class Number>
+CLI::Option* AddNumber(CLI::App& app, const char* name, Number& value, uint64_t min, uint64_t max,
+                       const char* help) {
+  const auto parse = [=, &value](const std::string& text) {
+    uint64_t number = 0;
+    if (!absl::SimpleAtoi(text, &number) || number < min || number > max) {
+      // NOLINT(exceptions): caught in ParseCommandLine.
+      throw CLI::ValidationError(
+          name, absl::StrCat("expected an integer from ", min, " to ", max, ", got ", text));
+    }
+    value = number;
+  };
+  CLI::Option* option = app.add_option_function<std::string>(name, parse, help)->option_text("N");
+  if constexpr (std::is_integral_v<Number>) option->default_str(absl::StrCat(value));
+  return option;
+}
+
+CLI::Option* AddDuration(CLI::App& app, const char* name, absl::Duration& value, absl::Duration min,
+                         absl::Duration max, const char* help) {
+  const auto parse = [=, &value](const std::string& text) {
+    if (absl::ParseDuration(text, &value) && value >= min && value <= max) return;
+    // NOLINT(exceptions): caught in ParseCommandLine.
+    throw CLI::ValidationError(
+        name, absl::StrCat("expected a duration such as 30s, from ", absl::FormatDuration(min),
+                           " to ", absl::FormatDuration(max), ", got ", text));
+  };
+  return app.add_option_function<std::string>(name, parse, help)
+      ->option_text("DURATION")
+      ->default_str(value == absl::InfiniteDuration() ? "none" : absl::FormatDuration(value));
+}
+
+void AddScheduleDir(CLI::App& app, std::string& directory) {
+  AddText(app, "--schedule-dir", "DIR", directory,
+          "Save schedules (recorded runs for `stopgap replay`) here");
+}
+
+void AddJsonAndHtml(CLI::App& app, OutputFiles& files) {
+  StartGroup(app, "Output");
+  AddText(app, "--json", "FILE", files.json, "Write the full result as JSON");
+  AddText(app, "--html", "FILE", files.html, "Write an HTML report with step-by-step traces");
+}
+
+void AddOutputs(CLI::App& app, OutputFiles& files, std::string& schedule_dir) {
+  AddJsonAndHtml(app, files);
+  AddText(app, "--junit", "FILE", files.junit, "Write JUnit XML for CI test reports");
+  AddText(app, "--sarif", "FILE", files.sarif, "Write SARIF 2.1.0 for code scanning");
+  AddText(app, "--summary", "FILE", files.summary, "Write a Markdown summary");
+  AddScheduleDir(app, schedule_dir);
+}
+
+void AddWorkerFlags(CLI::App& app, ExploreOptions& options) {
+  AddNumber(app, "--parallel", options.parallel, 1, 64, "Number of scenarios to explore at once");
+  app.add_flag("--quiet", options.quiet, "Do not print progress to standard error");
+}
+
+CLI::Option* AddFaultsMax(CLI::App& app, std::optional<uint32_t>& value) {
+  return AddNumber(app, "--faults-max", value, 0, 1000,
+                   "Inject at most N faults per run (default: set by the scenario)");
+}
+
+void AddAgainst(CLI::App& app, std::string& program) {
+  AddText(app, "--against", "PROGRAM", program,
+          "Also replay with this known-good stopgap binary and show where the two builds diverge");
+}
+
+// Returns a command's options. `app` owns them and copies them to `parsed` if the command is used.
+template <class Options>
+Options& Bind(CLI::App& app, Invocation& parsed) {
+  const auto options = std::make_shared<Options>();
+  app.callback([options, &parsed] { parsed = *options; });
+  return *options;
+}
+
+void AddTry(CLI::App& root, Invocation& parsed) {
+  CLI::App& app = AddCommand(
+      root, "try", "Crash-test your own controller, unmodified",
+      {"Put the controller's command after --, for example:",
+       "  stopgap try --crds config/crd/bases --apply config/samples -- bin/manager",
+       "Stopgap runs the controller against a real API server, crashes it after each write and "
+       "restarts it. It also injects API faults such as lost responses. It reports a bug if the "
+       "end state differs from that of the reference run, which has none of these faults.",
+       "The controller finds the API server through KUBECONFIG or the in-cluster configuration. "
+       "Set KUBEBUILDER_ASSETS to use the kube-apiserver in that directory.",
+       "Exit codes: 0 no bug found; 1 bug found; 2 invalid input; 3 incomplete or interrupted."});
+  auto& options = Bind<TryOptions>(app, parsed);
+  AddText(app, "--example", "[buggy|fixed]", options.example,
+          "Test a bundled example controller instead of your own")
+      ->expected(0, 1)
+      ->default_str("buggy")
+      ->check(CLI::IsMember({"buggy", "fixed"}));
+  AddDuration(app, "--timeout", options.timeout, absl::Seconds(1), absl::Hours(1),
+              "Time allowed for the controller to become idle in each run");
+  AddNumber(app, "--parallel", options.parallel, 1, 64,
+            "Number of control planes to run at once (default: two per core)");
+
+  StartGroup(app, "Workload");
+  AddList(app, "--crds", "PATH", options.crds, "YAML file or directory of CRDs to install");
+  AddList(app, "--apply", "PATH", options.apply, "YAML file or directory of initial objects");
+  const auto add_step = [&](const char* name, const char* type, bool is_delete, const char* help) {
+    const auto append = [&options, is_delete](const std::string& target) {
+      options.workload.push_back({is_delete, target});
+    };
+    app.add_option_function<std::string>(name, append, help)
+        ->option_text(type)
+        ->check(CheckValue)
+        ->trigger_on_parse();
+  };
+  add_step("--then-apply", "FILE", false,
+           "Apply FILE once the cluster has converged (repeatable; --then-* steps run in "
+           "command-line order)");
+  add_step("--then-delete", "OBJECT", true,
+           "Delete KIND/NAME or KIND/NAMESPACE/NAME once the cluster has converged (repeatable)");
+
+  StartGroup(app, "Faults and checks");
+  app.add_flag(
+      "--thorough", options.thorough,
+      "Also inject any number of crashes per run, and persistent API rejections; much slower");
+  AddList(app, "--cluster-fault", "NAME", options.cluster_faults,
+          "Inject pod-fails, pod-evicted or job-lost once per run, including the reference run; "
+          "busy adds a run in which built-in controllers act between your controller's writes")
+      ->check(CLI::IsMember({"pod-fails", "pod-evicted", "job-lost", "busy"}));
+  AddList(app, "--invariant", "CEL", options.invariants,
+          "CEL expression that must hold whenever the cluster has converged");
+  AddList(app, "--at-most-once", "TEXT", options.at_most_once,
+          "Report a bug if a Pod command containing TEXT runs more than once");
+  AddDuration(app, "--settle", options.settle, absl::ZeroDuration(), absl::Hours(1),
+              "Report a difference only if it persists this long");
+
+  StartGroup(app, "Pods and external dependencies");
+  AddText(app, "--pod-stub", "COMMAND", options.pod_stub,
+          "Run in place of a Pod's containers; reads the Pod as JSON and prints its log");
+  AddText(app, "--exec-stub", "COMMAND", options.exec_stub,
+          "Run in place of a command executed in a Pod");
+  AddText(app, "--dependency", "COMMAND", options.dependency,
+          "Start this service, such as a database, before the controller");
+  AddText(app, "--dependency-dump", "COMMAND", options.dependency_dump,
+          "Print the dependency's state to standard output");
+  AddText(app, "--dependency-restore", "COMMAND", options.dependency_restore,
+          "Restore the dependency's state from standard input");
+
+  AddOutputs(app, options.outputs, options.schedule_dir);
+  AddText(app, "--table", "FILE", options.table,
+          "Write a Markdown table of each write and the result of a crash after it");
+}
+
+void AddGate(CLI::App& root, Invocation& parsed) {
+  CLI::App& app =
+      AddCommand(root, "gate", "Model-check the built-in Ptah operator lifecycle",
+                 {"The gate runs each scenario in a deterministic simulator, injects a stop (a "
+                  "controller crash) before and after every durable write, and checks the "
+                  "properties in docs/gate/properties.md. A window is the interval between two "
+                  "durable writes. It is readable if, after a stop there, the next pass (one "
+                  "Reconcile call) draws the right conclusion from the stored state.",
+                  "Exit codes: 0 every window is readable; 1 a check failed; 2 invalid input; 3 "
+                  "incomplete (a limit was reached or a scenario could not run); 4 a checked-in "
+                  "document or regression schedule is out of date. With --quick, --exhaustive or "
+                  "--random-pairs, reaching a limit is not an error."});
+  auto& options = Bind<GateOptions>(app, parsed);
+  app.add_option("SCENARIO", options.explore.scenarios,
+                 "Names or globs of scenarios in scenarios/ (default: all)");
+  AddWorkerFlags(app, options.explore);
+  AddText(app, "--shard", "K/N", options.shard,
+          "Run only shard K of N; combine the --json files with `stopgap merge`");
+  AddText(app, "--cache-dir", "DIR", options.cache_dir,
+          "Cache results here and reuse them for the same binary, scenario and flags");
+  AddAgainst(app, options.against);
+
+  StartGroup(app, "Search");
+  CLI::Option* quick =
+      app.add_flag("--quick", options.quick,
+                   "Smoke test: one fault per run, 500 states per scenario, no coverage checks");
+  CLI::Option* exhaustive = app.add_flag("--exhaustive", options.exhaustive,
+                                         "Allow any number of faults per run, and list scenarios "
+                                         "whose state space keeps growing")
+                                ->excludes(quick);
+  AddFaultsMax(app, options.faults_max)->excludes(quick)->excludes(exhaustive);
+  AddNumber(app, "--states-max", options.states_max, 0, 1'000'000'000,
+            "Explore at most N states per scenario (default: set by the scenario)");
+  AddDuration(app, "--timeout", options.timeout, absl::ZeroDuration(), absl::Hours(300),
+              "Time limit for the whole search, such as 10m");
+  CLI::Option* pairs = AddNumber(
+      app, "--random-pairs", options.random_pairs, 1, 100'000,
+      "Check N random scenarios, each combined with the faults and user actions of another");
+  AddNumber(app, "--seed", options.seed, 0, std::numeric_limits<int64_t>::max(),
+            "Seed for --random-pairs")
+      ->needs(pairs);
+  AddText(app, "--exchange", "A,B", options.exchange,
+          "Swap two Job dispatch steps to test whether their order matters, such as mark,create. "
+          "Steps: authorize, lease, stage, snapshot, consume, mark, create, confirm, record");
+
+  AddOutputs(app, options.outputs, options.schedule_dir);
+
+  StartGroup(app, kHiddenGroup);
+  app.add_flag(
+      "--exact", options.exact,
+      "Do not canonicalize states; practical only for small scenarios with --faults-max 1");
+  app.add_flag("--no-memo", options.no_memo,
+               "Execute every pass instead of reusing memoized results");
+  app.add_flag("--no-journal", options.no_journal, "Do not record which rules each pass follows");
+}
+
+void AddMerge(CLI::App& root, Invocation& parsed) {
+  CLI::App& app = AddCommand(
+      root, "merge", "Combine the results of gate shards into one report",
+      {"All shards must come from the same binary and flags. Exit codes: as for `stopgap gate`."});
+  auto& options = Bind<MergeOptions>(app, parsed);
+  app.add_option("FILE", options.files, "Output of `stopgap gate --shard K/N --json FILE`")
+      ->required();
+  AddOutputs(app, options.outputs, options.schedule_dir);
+}
+
+void AddReplay(CLI::App& root, Invocation& parsed) {
+  CLI::App& app =
+      AddCommand(root, "replay", "Replay a saved run against the current code",
+                 {"Exit codes: 0 no violation; 1 a property is violated; 2 invalid input; 125 the "
+                  "code diverges from the schedule, so the result is inconclusive.",
+                  "A schedule saved by `try` supports only --json, --html and --bisect, and has "
+                  "the exit codes of `try`."});
+  auto& options = Bind<ReplayOptions>(app, parsed);
+  app.add_option("FILE", options.file, "A schedule saved by gate, try or witness")->required();
+  app.add_flag("--all", options.all, "Show every step and every changed field");
+  CLI::Option* step = AddNumber(
+      app, "--step", options.step, 0, 1'000'000,
+      "Show only step N: its changes, the resulting state and the next reconcile after a restart");
+  app.add_flag("--objects", options.objects, "With --step, also print the full objects")
+      ->needs(step);
+  AddAgainst(app, options.against);
+  AddText(app, "--save-regression", "NAME", options.save_regression,
+          "Save a passing run in scenarios/regressions/, which the gate replays");
+  app.add_flag("--bisect", options.bisect,
+               "Exit with 125 if this revision cannot be built or cannot read the schedule, so "
+               "that `git bisect run` skips it");
+  AddJsonAndHtml(app, options.outputs);
+  for (const char* flag : {"--json", "--html", "--save-regression", "--against"})
+    step->excludes(flag);
+}
+
+void AddWitness(CLI::App& root, Invocation& parsed) {
+  CLI::App& app = AddCommand(
+      root, "witness", "Show the shortest run of a scenario that reaches a goal",
+      {"A goal is a durable write, such as dispatch-mark, or a value of a scenario's `reaches` "
+       "field, such as \"verdict adopt\", \"step kill\", \"act suspend\", \"phase InSync\" or "
+       "\"outcome Partial\".",
+       "The special goal unknown-outcome shows two runs that look identical to the controller "
+       "although the Job ended differently.",
+       "Exit codes: 0 reached; 1 unreachable; 2 invalid input; 3 a limit was reached first."});
+  auto& options = Bind<WitnessOptions>(app, parsed);
+  app.add_option("SCENARIO", options.scenario, "Name of a scenario in scenarios/")->required();
+  app.add_option("GOAL", options.goals, "Goals to reach in one run, in this order")->required();
+  AddFaultsMax(app, options.faults_max);
+  AddScheduleDir(app, options.schedule_dir);
+}
+
+ReportOptions& AddReportFlags(CLI::App& app, ReportOptions::Kind kind, Invocation& parsed) {
+  auto& options = Bind<ReportOptions>(app, parsed);
+  options.kind = kind;
+  AddList(app, "--scenario", "GLOB", options.explore.scenarios,
+          "Explore only matching scenarios, and skip the checks that need all of them");
+  AddWorkerFlags(app, options.explore);
+  AddText(app, "--from", "FILE", options.from,
+          "Read the output of `stopgap gate --json` instead of exploring the scenarios")
+      ->excludes("--scenario")
+      ->excludes("--parallel");
+  return options;
+}
+
+CLI::Option* AddWrite(CLI::App& app, ReportOptions& options, const std::string& document) {
+  return app.add_flag("--write", options.write, "Update " + document + " instead of printing")
+      ->excludes("--scenario");
+}
+
+void AddTable(CLI::App& root, Invocation& parsed) {
+  CLI::App& app = AddCommand(
+      root, "table", "Print how the lifecycle recovers from a crash at each write",
+      {"The descriptions come from docs/gate/durable-writes.textproto and are verified against the "
+       "gate's results.",
+       "Exit codes: 0 success; 2 invalid input; 3 a limit was reached; 4 a description contradicts "
+       "the results or, with --check, the checked-in table is out of date."});
+  ReportOptions& options = AddReportFlags(app, ReportOptions::Kind::kDurableWrites, parsed);
+  app.add_flag("--check", options.check, "Only verify that the checked-in table is up to date")
+      ->excludes("--scenario");
+  AddText(app, "--format", "FORMAT", options.format, "markdown, html or json")
+      ->check(CLI::IsMember({"markdown", "html", "json"}));
+  AddWrite(app, options, "docs/gate/durable-writes.md")->excludes("--check")->excludes("--format");
+}
+
+void AddReports(CLI::App& root, Invocation& parsed) {
+  using Kind = ReportOptions::Kind;
+  constexpr char kExitCodes[] =
+      "Exit codes: 0 success; 1 a check failed; 2 invalid input; 3 a limit was reached.";
+  CLI::App& app =
+      AddCommand(root, "report", "Print coverage and other reports from the gate's results", {});
+
+  CLI::App& coverage =
+      AddCommand(app, "coverage", "Count how often each property, write and rule was exercised",
+                 {"Fails if a property is violated, or if a durable write or lifecycle rule is "
+                  "never reached and docs/internals/decisions.md does not exempt it.",
+                  kExitCodes});
+  AddText(coverage, "--json", "FILE", AddReportFlags(coverage, Kind::kCoverage, parsed).json,
+          "Also write the write and rule counts as JSON");
+
+  CLI::App& safety =
+      AddCommand(app, "safety-state", "List the status fields that crash recovery depends on",
+                 {"Fails unless each field is written by its own resource family (schema or "
+                  "migration) and by no other.",
+                  kExitCodes});
+  AddWrite(safety, AddReportFlags(safety, Kind::kSafetyState, parsed), "docs/gate/safety-state.md");
+
+  CLI::App& guarantees = AddCommand(
+      app, "guarantees", "List each guarantee with the properties and tests that check it",
+      {"Fails if a property is violated or never exercised, or if a cited test does not exist. Use "
+       "./tools/test to run the tests.",
+       kExitCodes});
+  AddReportFlags(guarantees, Kind::kGuarantees, parsed);
+
+  CLI::App& compare =
+      AddCommand(app, "compare", "Show how crash recovery changed between two gate results",
+                 {"Prints Markdown. Exit codes: 0 nothing got worse; 1 there is a new violation, "
+                  "or a crash newly leads to an unknown or partial outcome; 2 invalid input."});
+  auto& options = Bind<CompareOptions>(compare, parsed);
+  compare.add_option("OLD", options.old_file, "Output of `stopgap gate --json` before the change")
+      ->required();
+  compare.add_option("NEW", options.new_file, "Output of `stopgap gate --json` after the change")
+      ->required();
+}
+
+// Rejects leftover arguments, suggesting a similar name, and a missing subcommand.
+absl::Status CheckComplete(const CLI::App& app) {
+  std::vector<std::string> commands, flags;
+  for (const CLI::App* command : app.get_subcommands({})) commands.push_back(command->get_name());
+  for (const CLI::Option* option : app.get_options()) flags.push_back(option->get_name());
+  for (const std::string& extra : app.remaining()) {
+    if (extra == "--") continue;
+    if (absl::StartsWith(extra, "-"))
+      return UsageError("unknown option ", extra, DidYouMean(extra, flags));
+    if (!commands.empty())
+      return UsageError("unknown command \"", extra, "\"", DidYouMean(extra, commands));
+    return UsageError("unexpected argument \"", extra, "\"",
+                      app.get_name() == "try" ? "; put the controller's command after --" : "");
+  }
+  if (commands.empty()) return absl::OkStatus();
+  if (app.get_subcommands().empty())
+    return UsageError("expected a command (", absl::StrJoin(commands, ", "), "); see --help");
+  return CheckComplete(*app.get_subcommands().front());
+}
+
+}  // namespace
+
+absl::StatusOr<Invocation> ParseCommandLine(const std::vector<std::string>& arguments) {
+  for (const std::string& argument : arguments) {
+    if (model::FirstNotUtf8(argument)) return UsageError("expected UTF-8, got \"", argument, "\"");
+  }
+  Invocation parsed;
+  CLI::App app("Stopgap finds crash-recovery bugs in Kubernetes controllers.", "stopgap");
+  app.formatter(std::make_shared<HelpFormatter>())->allow_extras()->require_subcommand(0, 1);
+  app.footer("Run `stopgap COMMAND --help` for a command's flags and exit codes.");
+  app.set_version_flag("--version",
+                       absl::StrCat("stopgap ", base::kVersion, " (revision ", Revision(), ")"));
+  for (const auto add : {AddTry, AddGate, AddMerge, AddReplay, AddWitness, AddTable, AddReports})
+    add(app, parsed);
+  // The ./stopgap launcher handles these two.
+  const CLI::App& explain =
+      AddCommand(app, "explain", "Define a property, rule or write named in a report", {});
+  const CLI::App& package =
+      AddCommand(app, "package", "Build a self-contained archive for running `try` in CI", {});
+
+  // The controller's own flags follow "--" and must not be parsed.
+  const bool is_try = !arguments.empty() && arguments[0] == "try";
+  const auto end = is_try ? std::find(arguments.begin(), arguments.end(), "--") : arguments.end();
+  try {  // NOLINT(exceptions): CLI11 reports errors and --help by throwing.
+    app.parse(std::vector<std::string>(std::make_reverse_iterator(end), arguments.rend()));
+  } catch (const CLI::CallForHelp&) {  // NOLINT(exceptions)
+    return HelpText{app.help()};
+  } catch (const CLI::CallForVersion& version) {  // NOLINT(exceptions)
+    return HelpText{absl::StrCat(version.what(), "\n")};
+  } catch (const CLI::ArgumentMismatch& error) {  // NOLINT(exceptions)
+    const std::string message = error.what();     // Starts with "--flag:".
+    return UsageError(message.substr(0, message.find(':')), ": expected exactly one value");
+  } catch (const CLI::ParseError& error) {  // NOLINT(exceptions)
+    return UsageError(error.what());
+  }
+  if (explain.parsed() || package.parsed()) {
+    return UsageError(arguments[0], " is available only through ./stopgap in a source checkout");
+  }
+  RETURN_IF_ERROR(CheckComplete(app));
+  if (auto* options = std::get_if<TryOptions>(&parsed)) {
+    options->arguments.assign(arguments.begin() + 1, arguments.end());
+    if (end != arguments.end()) options->command.assign(end + 1, arguments.end());
+    if (options->command.empty() == options->example.empty()) {
+      return UsageError(
+          "expected either --example or a controller: stopgap try [OPTIONS] -- bin/manager");
+    }
+    // The example has no timers to wait for.
+    if (!options->example.empty() && app.get_subcommand("try")->count("--settle") == 0)
+      options->settle = absl::Seconds(2);
+  }
+  return parsed;
+}
+
+}  // namespace cli

@@ -1,0 +1,29 @@
+// Parses the command line. flags.cc is the only file that includes CLI11, which is slow to compile.
+
+#ifndef CLI_FLAGS_H_
+#define CLI_FLAGS_H_
+
+#include <string>
+#include <variant>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "cli/common/options.h"
+
+namespace cli {
+
+// The text to print for --help or --version.
+struct HelpText {
+  std::string text;
+};
+
+using Invocation = std::variant<HelpText, TryOptions, GateOptions, MergeOptions, ReplayOptions,
+                                WitnessOptions, ReportOptions, CompareOptions>;
+
+// Parses the arguments after the program name. Does not access the files that they name.
+// Errors: InvalidArgument for an unknown, missing, malformed or conflicting argument.
+absl::StatusOr<Invocation> ParseCommandLine(const std::vector<std::string>& arguments);
+
+}  // namespace cli
+
+#endif  // CLI_FLAGS_H_

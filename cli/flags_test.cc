@@ -1,0 +1,85 @@
+// Tests of command-line parsing and help.
+
+#include "cli/flags.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <string>
+
+#include "absl/strings/str_split.h"
+#include "base/version.h"
+
+namespace cli {
+namespace {
+
+using ::testing::ElementsAre;
+using ::testing::HasSubstr;
+
+absl::StatusOr<Invocation> Parse(const std::string& line) {
+  return ParseCommandLine(absl::StrSplit(line, ' ', absl::SkipEmpty()));
+}
+
+template <class Options>
+Options ParseAs(const std::string& line) {
+  return std::get<Options>(Parse(line).value());
+}
+
+TEST(FlagsTest, TryPreservesWorkloadOrderAndControllerFlags) {
+  const auto options = ParseAs<TryOptions>(
+      "try --then-apply a --then-delete b --then-apply=c --invariant [1,2]==[x] --invariant y "
+      "--timeout 1m30s -- manager --help --");
+  std::vector<std::string> steps;
+  for (const auto& step : options.workload)
+    steps.push_back((step.is_delete ? "-" : "+") + step.target);
+  EXPECT_THAT(steps, ElementsAre("+a", "-b", "+c"));
+  EXPECT_THAT(options.invariants, ElementsAre("[1,2]==[x]", "y"));
+  EXPECT_THAT(options.command, ElementsAre("manager", "--help", "--"));
+  EXPECT_EQ(options.timeout, absl::Seconds(90));
+}
+
+TEST(FlagsTest, ExampleTakesAnOptionalValue) {
+  EXPECT_EQ(ParseAs<TryOptions>("try --example --thorough").example, "buggy");
+  EXPECT_EQ(ParseAs<TryOptions>("try --example fixed").example, "fixed");
+  EXPECT_EQ(ParseAs<TryOptions>("try --example").settle, absl::Seconds(2));
+  EXPECT_EQ(ParseAs<TryOptions>("try --example --settle 10s").settle, absl::Seconds(10));
+}
+
+TEST(FlagsTest, ScenariosAreRepeatable) {
+  EXPECT_THAT(ParseAs<ReportOptions>("table --scenario c --scenario=a").explore.scenarios,
+              ElementsAre("c", "a"));
+  EXPECT_THAT(ParseAs<GateOptions>("gate a --quiet table").explore.scenarios,
+              ElementsAre("a", "table"));
+}
+
+TEST(FlagsTest, ExplainsInvalidInput) {
+  const std::pair<const char*, const char*> cases[] = {
+      {"", "expected a command"},
+      {"report", "coverage"},
+      {"gates", "did you mean gate?"},
+      {"gate --paralel 2", "did you mean --parallel?"},
+      {"gate --parallel 1 --parallel 2", "--parallel"},
+      {"gate --timeout 30", "such as 30s"},
+      {"gate --json --quiet", "expected a value"},
+      {"try", "a controller"},
+      {"try manager", "after --"},
+      {"try --example -- manager", "either"},
+      {"try --cluster-fault typo -- manager", "pod-evicted"},
+      {"replay file --objects", "--step"},
+      {"explain name", "source checkout"},
+  };
+  for (const auto& [line, message] : cases) {
+    EXPECT_THAT(std::string(Parse(line).status().message()), HasSubstr(message)) << line;
+  }
+}
+
+TEST(FlagsTest, HelpShowsDefaultsAndHidesDebuggingFlags) {
+  const std::string help = ParseAs<HelpText>("gate --help").text;
+  EXPECT_THAT(help, HasSubstr("(default: 2)"));
+  EXPECT_THAT(help, testing::Not(HasSubstr("--no-memo")));
+  EXPECT_TRUE(ParseAs<GateOptions>("gate --no-memo").no_memo);
+  EXPECT_THAT(ParseAs<HelpText>("--version").text, HasSubstr(base::kVersion));
+}
+
+}  // namespace
+}  // namespace cli

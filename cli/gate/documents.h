@@ -1,0 +1,47 @@
+// Reads the checked-in documents that the gate uses, and checks that generated ones are up to date.
+// All paths are resolved against Root().
+
+#ifndef CLI_GATE_DOCUMENTS_H_
+#define CLI_GATE_DOCUMENTS_H_
+
+#include <map>
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "reports/result.pb.h"
+#include "reports/tables/coverage.h"
+#include "reports/tables/published.pb.h"
+
+namespace cli {
+
+// Returns the path of docs/NAME.
+std::string DocPath(const std::string& name);
+
+// Returns the contents of a repository file; empty if it cannot be read.
+std::string SourceOf(const std::string& file);
+
+// Reads the coverage exemptions in docs/internals/decisions.md.
+// Errors: NotFound, or as reports::ParseExemptions.
+absl::StatusOr<reports::Exemptions> ReadExemptions();
+
+// Returns the one-sentence definition of each rule, write and property in docs/, by name.
+std::map<std::string, std::string> ReadDefinitions();
+
+// Appends ReadDefinitions() to `result`, for the HTML report.
+void AddDefinitions(reports::Result& result);
+
+// Returns an empty string if docs/NAME equals `text`, and otherwise a message that suggests
+// `./stopgap COMMAND --write`.
+std::string DriftFrom(const std::string& name, const std::string& text, const std::string& command);
+
+// Reads docs/gate/durable-writes.textproto. Errors: NotFound or InvalidArgument.
+absl::StatusOr<reports::WritesPage> ReadWritesPage();
+
+// Returns a message for each durable-write description that `report` contradicts, or one message
+// if the generated Markdown is out of date (ignoring counts). Empty if both are current.
+std::vector<std::string> StaleWritesPage(const reports::GateReport& report);
+
+}  // namespace cli
+
+#endif  // CLI_GATE_DOCUMENTS_H_

@@ -1,0 +1,119 @@
+// Tests of scenario selection and the worker processes.
+
+#include "cli/gate/explore.h"
+
+#include <gtest/gtest.h>
+#include <unistd.h>
+
+#include <cstdlib>
+#include <string>
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "base/files.h"
+#include "cli/common/command.h"
+#include "cli/gate/workers.h"
+
+namespace cli {
+namespace {
+
+// Points STOPGAP_ROOT at a temporary directory of scenarios.
+class TemporaryRoot {
+ public:
+  explicit TemporaryRoot(const std::string& name)
+      : root_(testing::TempDir() + "/" + name), before_(Root()) {
+    setenv("STOPGAP_ROOT", root_.c_str(), 1);
+  }
+  ~TemporaryRoot() { setenv("STOPGAP_ROOT", before_.c_str(), 1); }
+
+  void Add(const std::string& scenario, const std::string& text) const {
+    const std::string file = absl::StrCat(root_, "/scenarios/", scenario, ".textproto");
+    EXPECT_TRUE(base::WriteFile(file, text).ok());
+  }
+
+ private:
+  const std::string root_;
+  const std::string before_;
+};
+
+TEST(ScenariosTest, OnlySelectedFilesAreParsed) {
+  const TemporaryRoot tree("one-is-wrong");
+  tree.Add("good", "family: SCHEMA\n");
+  tree.Add("wrong", "family: SCHEMA\nstatements: 65\n");
+  const auto good = ScenariosNamed({"g*"});
+  ASSERT_TRUE(good.ok()) << good.status();
+  ASSERT_EQ(good->size(), 1u);
+  EXPECT_EQ(good->front().name, "good");
+  const std::vector<std::vector<std::string>> with_the_wrong = {{}, {"*"}, {"good", "wrong"}};
+  for (const std::vector<std::string>& globs : with_the_wrong) {
+    const auto refused = ScenariosNamed(globs);
+    ASSERT_FALSE(refused.ok()) << absl::StrJoin(globs, " ");
+    EXPECT_TRUE(absl::StrContains(refused.status().message(), "wrong.textproto:2: expected"));
+  }
+}
+
+TEST(ScenariosTest, UnknownNameSuggestsSimilarOnes) {
+  const TemporaryRoot tree("many");
+  for (const char* name : {"migration-late", "schema-a", "schema-b", "schema-c", "schema-realm"}) {
+    tree.Add(name, "family: SCHEMA\n");
+  }
+  const auto message = [](const std::string& glob) {
+    return std::string(ScenariosNamed({glob}).status().message());
+  };
+  EXPECT_EQ(message("nope"), "no scenario is named \"nope\"; see scenarios/");
+  EXPECT_EQ(message("realm"),
+            "no scenario is named \"realm\"; see scenarios/; similar names: "
+            "schema-realm");
+  EXPECT_EQ(message("schema-raelm"),
+            "no scenario is named \"schema-raelm\"; see scenarios/; similar names: "
+            "schema-realm, schema-a, schema-b");
+}
+
+TEST(ScenariosTest, EveryGlobMustMatch) {
+  const TemporaryRoot tree("several");
+  for (const char* name : {"a", "b", "c"}) tree.Add(name, "family: SCHEMA\n");
+  const std::vector<std::string> globs = {"c", "a", "?"};
+  EXPECT_EQ(ScenariosNamed(globs)->size(), 3u) << "none is run twice";
+  EXPECT_EQ(ScenariosNamed({"c", "a"})->front().name, "a") << "the order is that of all";
+  EXPECT_FALSE(ScenariosNamed({"a", "z"}).ok());
+}
+
+TEST(ScenariosTest, PlusSelectsCompatiblePairs) {
+  const TemporaryRoot tree("pairs");
+  tree.Add("a", "family: SCHEMA\n");
+  tree.Add("b1", "family: SCHEMA\n");
+  tree.Add("b2", "family: MIGRATION\nfiles { version: 1 }\n");
+  tree.Add("b3", "family: SCHEMA\n");
+  const auto pairs = ScenariosNamed({"a+b*", "b1"});
+  ASSERT_TRUE(pairs.ok()) << pairs.status();
+  std::vector<std::string> names;
+  for (const model::LoadedScenario& pair : *pairs) names.push_back(pair.name);
+  EXPECT_EQ(names, (std::vector<std::string>{"b1", "a+b1", "a+b3"}));
+  EXPECT_TRUE(absl::StrContains(ScenariosNamed({"a+b2"}).status().message(), "two of migrations"));
+  EXPECT_TRUE(absl::StrContains(ScenariosNamed({"a+c"}).status().message(), "\"c\""));
+}
+
+TEST(ExploringTest, FormatsProgress) {
+  model::Statistics statistics;
+  statistics.states = 20'000;
+  statistics.waiting = 153;
+  statistics.states_by_faults = {500, 6'000, 13'500};
+  EXPECT_EQ(Progress("schema-x", {.number = 41, .count = 174}, statistics),
+            "schema-x (41 of 174): 20000 states, 153 waiting, 2 faults");
+}
+
+TEST(WorkersTest, DeliversInOrderAndIsolatesCrashes) {
+  const std::vector<Task> tasks = {[] { return std::string("a"); },
+                                   []() -> std::string { _exit(7); },
+                                   [] { return std::string(1 << 20, 'c'); }};
+  std::vector<size_t> sizes;
+  RunTasks(tasks, 2, [&](size_t index, const std::optional<std::string>& response) {
+    EXPECT_EQ(index, sizes.size());
+    sizes.push_back(response ? response->size() : 99);
+  });
+  EXPECT_EQ(sizes, (std::vector<size_t>{1, 99, 1 << 20}));
+}
+
+}  // namespace
+}  // namespace cli

@@ -1,0 +1,28 @@
+// `stopgap merge`, which combines the results of gate shards, and the reader for saved gate
+// results.
+
+#ifndef CLI_GATE_MERGE_H_
+#define CLI_GATE_MERGE_H_
+
+#include <string>
+
+#include "absl/status/statusor.h"
+#include "cli/common/options.h"
+#include "reports/report.pb.h"
+
+namespace cli {
+
+// Reports the shards as one gate run and returns its exit code. Missing shards make the result
+// incomplete. Returns an error for unreadable, duplicate or incompatible shards.
+absl::StatusOr<int> RunMerge(const MergeOptions& options);
+
+// Reads a file written by `gate --json`. Errors: as base::ReadFile, and InvalidArgument if it is
+// not a gate result of the current version.
+absl::StatusOr<reports::GateReport> ReadGateReport(const std::string& file);
+
+// As ReadGateReport, but also rejects a result from a build that checks different properties.
+absl::StatusOr<reports::GateReport> ReadCompatibleGateReport(const std::string& file);
+
+}  // namespace cli
+
+#endif  // CLI_GATE_MERGE_H_

@@ -1,0 +1,129 @@
+#include "cli/report/report.h"
+
+#include <cstdio>
+
+#include "base/files.h"
+#include "base/status_macros.h"
+#include "cli/common/command.h"
+#include "cli/common/outputs.h"
+#include "cli/gate/documents.h"
+#include "cli/gate/merge.h"
+#include "cli/report/gate_input.h"
+#include "reports/render/json.h"
+#include "reports/tables/coverage.h"
+#include "reports/tables/durable_writes.h"
+#include "reports/tables/guarantees.h"
+#include "reports/tables/properties.h"
+#include "reports/tables/revisions.h"
+#include "reports/tables/safety_state.h"
+
+namespace cli {
+namespace {
+
+// Prints `text`, or with --write saves it as docs/NAME.
+absl::Status PrintOrWrite(const ReportOptions& options, const std::string& name,
+                          const std::string& text) {
+  if (options.write) return base::WriteFile(DocPath(name), text);
+  std::fputs(text.c_str(), stdout);
+  return absl::OkStatus();
+}
+
+// Prints each problem after `tag`, and returns whether there were any.
+bool PrintProblems(const char* tag, const std::vector<std::string>& problems) {
+  if (!problems.empty()) std::fputs("\n", stdout);
+  for (const std::string& problem : problems) std::printf("%s: %s\n", tag, problem.c_str());
+  return !problems.empty();
+}
+
+int ExitCodeFor(const GateInput& input, bool failed) {
+  if (failed) return kExitFailed;
+  return input.complete ? kExitOk : kExitIncomplete;
+}
+
+absl::StatusOr<int> ReportDurableWrites(const ReportOptions& options) {
+  ASSIGN_OR_RETURN(const reports::WritesPage page, ReadWritesPage());
+  ASSIGN_OR_RETURN(const GateInput input, LoadGateInput(options));
+  if (input.whole && input.complete &&
+      PrintProblems("STALE", reports::WordsThatDoNotHold(page, input.report))) {
+    Warn("docs/gate/durable-writes.textproto contradicts the results; fix it or the lifecycle");
+    return kExitStale;
+  }
+  if (options.check) {
+    if (!input.complete) return kExitIncomplete;
+    if (!input.whole) return UsageError("--check needs a complete run of all scenarios");
+    return PrintProblems("STALE", StaleWritesPage(input.report)) ? kExitStale : kExitOk;
+  }
+  const reports::WritesPage published = reports::Published(page, input.report, Revision());
+  std::string text = reports::MarkdownOf(published);
+  if (options.format == "html") text = reports::HtmlOf(published);
+  if (options.format == "json") text = reports::ToJson(published);
+  RETURN_IF_ERROR(PrintOrWrite(options, "gate/durable-writes.md", text));
+  return ExitCodeFor(input, /*failed=*/false);
+}
+
+absl::StatusOr<int> ReportCoverage(const ReportOptions& options) {
+  OutputFiles files;
+  files.json = options.json;
+  RETURN_IF_ERROR(CheckOutputs(files, {options.from}));
+  ASSIGN_OR_RETURN(const reports::Exemptions exemptions, ReadExemptions());
+  ASSIGN_OR_RETURN(const GateInput input, LoadGateInput(options));
+  reports::CoverageReport coverage = reports::CoverageOf(input.report, exemptions);
+  if (!input.whole) coverage.clear_problems();  // A subset need not reach everything.
+  std::printf("%s\n%s", reports::PropertiesText(input.report).c_str(),
+              reports::CoverageText(coverage).c_str());
+  if (!options.json.empty())
+    RETURN_IF_ERROR(base::WriteFile(options.json, reports::ToJson(coverage)));
+  return ExitCodeFor(input, coverage.problems_size() > 0 || input.violated);
+}
+
+absl::StatusOr<int> ReportSafetyState(const ReportOptions& options) {
+  ASSIGN_OR_RETURN(const GateInput input, LoadGateInput(options));
+  RETURN_IF_ERROR(PrintOrWrite(options, "gate/safety-state.md", reports::SafetyStateTable()));
+  const auto problems = reports::SafetyStateProblems(input.report, {.whole = input.whole});
+  return ExitCodeFor(input, PrintProblems("RECORD", problems));
+}
+
+absl::StatusOr<int> ReportGuarantees(const ReportOptions& options) {
+  ASSIGN_OR_RETURN(const GateInput input, LoadGateInput(options));
+  const reports::GuaranteesReport guarantees = reports::GuaranteesOf(input.report, SourceOf);
+  std::fputs(guarantees.table.c_str(), stdout);
+  const bool unproved = input.whole && PrintProblems("UNPROVED", guarantees.problems);
+  return ExitCodeFor(input, unproved || input.violated);
+}
+
+absl::StatusOr<reports::GateReport> ReadFinishedGate(const std::string& file) {
+  ASSIGN_OR_RETURN(reports::GateReport report, ReadGateReport(file));
+  if (report.has_shard()) return UsageError(file, ": is a shard; run `stopgap merge` first");
+  if (report.interrupted()) return UsageError(file, ": the gate run was interrupted");
+  return report;
+}
+
+}  // namespace
+
+absl::StatusOr<int> RunReport(const ReportOptions& options) {
+  switch (options.kind) {
+    case ReportOptions::Kind::kCoverage:
+      return ReportCoverage(options);
+    case ReportOptions::Kind::kSafetyState:
+      return ReportSafetyState(options);
+    case ReportOptions::Kind::kGuarantees:
+      return ReportGuarantees(options);
+    case ReportOptions::Kind::kDurableWrites:
+      break;
+  }
+  return ReportDurableWrites(options);
+}
+
+absl::StatusOr<int> RunCompare(const CompareOptions& options) {
+  ASSIGN_OR_RETURN(const reports::GateReport old, ReadFinishedGate(options.old_file));
+  ASSIGN_OR_RETURN(const reports::GateReport now, ReadFinishedGate(options.new_file));
+  if (old.options() != now.options()) {
+    Warn(absl::StrCat("the runs used different flags: \"", old.options(), "\" and \"",
+                      now.options(), "\""));
+  }
+  const reports::Revisions revisions = reports::CompareRevisions(old, now);
+  std::fputs(revisions.text.c_str(), stdout);
+  return revisions.is_worse ? kExitFailed : kExitOk;
+}
+
+}  // namespace cli

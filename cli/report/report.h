@@ -1,0 +1,21 @@
+// `stopgap table` and `stopgap report`: tables generated from the gate's results.
+
+#ifndef CLI_REPORT_REPORT_H_
+#define CLI_REPORT_REPORT_H_
+
+#include "absl/status/statusor.h"
+#include "cli/common/options.h"
+
+namespace cli {
+
+// Prints, checks or updates the table selected by `options.kind` and returns the exit code. Returns
+// an error if an input is invalid or an output cannot be written.
+absl::StatusOr<int> RunReport(const ReportOptions& options);
+
+// Prints the changes between two gate results as Markdown. Returns kExitFailed if the new one is
+// worse, or an error if either is unreadable, a shard or from an interrupted run.
+absl::StatusOr<int> RunCompare(const CompareOptions& options);
+
+}  // namespace cli
+
+#endif  // CLI_REPORT_REPORT_H_

@@ -1,0 +1,100 @@
+// Tests the reports of campaigns against the scripted controllers in live/fake_sandbox.cc.
+
+#include "cli/try/result.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <string>
+
+#include "cli/common/temp_directory.h"
+#include "reports/render/terminal.h"
+
+namespace cli {
+namespace {
+
+using ::testing::HasSubstr;
+
+class CampaignResultTest : public testing::Test {
+ protected:
+  void Run(const std::string& controller, bool interrupt = false) {
+    const TempDirectory directory({testing::TempDir()});
+    volatile std::sig_atomic_t interrupted = 0;
+    live::CampaignOptions options = options_;
+    options.pool.sandbox = {"live/fake_sandbox"};
+    options.pool.directory = directory.name();
+    options.pool.command = {controller};
+    options.pool.interrupted = &interrupted;
+    live::Campaign campaign(options);
+    ASSERT_TRUE(campaign.Begin().ok());
+    interrupted = interrupt;
+    campaign.Explore();
+    result_ = CampaignResult(campaign);
+    text_ = reports::RenderTerminal(result_);
+    table_ = WriteTable(campaign);
+  }
+
+  live::CampaignOptions options_;
+  reports::Result result_;
+  std::string text_, table_;
+};
+
+TEST_F(CampaignResultTest, CorrectControllerPasses) {
+  Run("good");
+  EXPECT_EQ(result_.verdict(), "passed");
+  EXPECT_TRUE(result_.notes().empty());
+  EXPECT_THAT(text_, HasSubstr("Reference run: 2 writes.\nFaults injected: "));
+  EXPECT_THAT(text_, HasSubstr("verdict: no bugs"));
+}
+
+TEST_F(CampaignResultTest, ReportsABugWithItsFault) {
+  Run("random-name");
+  ASSERT_EQ(result_.causes_size(), 1);
+  EXPECT_EQ(result_.verdict(), "failed");
+  EXPECT_THAT(result_.causes(0).injected_faults(),
+              testing::ElementsAre("the controller crashes after \"create Job default/a-*\""));
+  EXPECT_THAT(result_.checks(),
+              testing::Contains(testing::Property(&reports::Check::status, "failed")));
+  EXPECT_THAT(text_, HasSubstr("BUG 1  Extra Job default/a-*\n"));
+  EXPECT_THAT(table_, HasSubstr("| create Job default/a-* | Extra Job default/a-* |"));
+}
+
+TEST_F(CampaignResultTest, ReportsMaskedFields) {
+  Run("random-field");
+  ASSERT_EQ(result_.masked_fields_size(), 1) << text_;
+  EXPECT_THAT(result_.masked_fields(0).field(), HasSubstr("token"));
+  EXPECT_EQ(result_.verdict(), "passed");
+}
+
+TEST_F(CampaignResultTest, ReportsMissingNamespaces) {
+  Run("elsewhere");
+  EXPECT_THAT(text_, HasSubstr("note: namespace shop does not exist"));
+}
+
+TEST_F(CampaignResultTest, ReportsRejectedWrites) {
+  Run("status-rejected");
+  EXPECT_THAT(text_, HasSubstr("update Status default/a (status) (404"));
+}
+
+TEST_F(CampaignResultTest, WriteTableListsOtherFaults) {
+  options_.pool.open.add_workload();
+  options_.workload = {"--then-apply changed.yaml"};
+  Run("random-name");
+  EXPECT_THAT(table_,
+              HasSubstr("(--then-apply changed.yaml) is applied while the controller is down"));
+}
+
+TEST_F(CampaignResultTest, FlakyDifferenceIsNotABug) {
+  Run("rare-status");
+  EXPECT_THAT(text_, HasSubstr("FLAKY  Task default/a"));
+  EXPECT_THAT(text_, HasSubstr("verdict: no reproducible bugs; "));
+}
+
+TEST_F(CampaignResultTest, InterruptedCampaignIsIncomplete) {
+  Run("random-name", /*interrupt=*/true);
+  EXPECT_FALSE(result_.incomplete().empty());
+  EXPECT_THAT(text_, HasSubstr("interrupted"));
+}
+
+}  // namespace
+}  // namespace cli

@@ -1,0 +1,74 @@
+#include "reports/render/details.h"
+
+#include <algorithm>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "reports/result.h"
+
+namespace reports {
+namespace {
+
+// Returns "3 scenarios: schema-always, ...".
+std::string ScenarioList(const CauseReport& cause) {
+  constexpr int kNamesMax = 4;
+  const auto& names = cause.seen_in();
+  const int shown = std::min(names.size(), kNamesMax);
+  return absl::StrCat(Plural(names.size(), "scenario"), ": ",
+                      absl::StrJoin(names.begin(), names.begin() + shown, ", "),
+                      shown < names.size() ? ", ..." : "");
+}
+
+}  // namespace
+
+std::vector<Detail> DetailsOf(const CauseReport& cause) {
+  std::vector<Detail> details;
+  const auto add = [&](const char* label, const std::string& text, bool is_command = false) {
+    if (!text.empty()) details.push_back({label, text, is_command});
+  };
+  add("expected", cause.expected());
+  add("actual", cause.actual());
+  constexpr int kDifferencesMax = 8;
+  for (int at = 0; at < std::min(cause.differences_size(), kDifferencesMax); ++at) {
+    add("actual", cause.differences(at).text());
+  }
+  if (cause.differences_size() > kDifferencesMax) {
+    add("actual", absl::StrCat("and ", cause.differences_size() - kDifferencesMax, " more"));
+  }
+  for (const PlaceReport& place : cause.where()) add("where", PlaceText(place));
+  add("baseline", cause.baseline().text());
+  add("faults",
+      cause.injected_faults().empty() ? "none" : absl::StrJoin(cause.injected_faults(), "; then "));
+  for (const std::string& trigger : cause.other_triggers()) add("also when", trigger);
+  add("risk", cause.risk());
+  if (!cause.scenario().empty()) add("seen in", ScenarioList(cause));
+  add("also fails", absl::StrJoin(cause.also_violates(), ", "));
+  add("replay", cause.replay(), /*is_command=*/true);
+  add("explain", cause.explain(), /*is_command=*/true);
+  return details;
+}
+
+std::vector<std::string> NoticesOf(const Result& result) {
+  std::vector<std::string> lines;
+  for (const MaskedField& masked : result.masked_fields()) {
+    lines.push_back(absl::StrCat("masked: ", masked.object(), masked.field().empty() ? "" : " ",
+                                 masked.field(), " (", masked.reason(), ")"));
+  }
+  for (const std::string& note : result.notes()) lines.push_back("note: " + note);
+  for (const CauseReport& cause : result.flaky()) lines.push_back("flaky: " + cause.title());
+  return lines;
+}
+
+std::string FiguresText(const google::protobuf::RepeatedPtrField<Figure>& figures) {
+  return absl::StrJoin(figures, ", ", [](std::string* text, const Figure& figure) {
+    absl::StrAppend(text, figure.value(), " ", figure.name());
+  });
+}
+
+std::string PlaceText(const PlaceReport& place) {
+  if (place.source().empty()) return place.what();
+  return absl::StrCat(place.what(), ": ", place.source(),
+                      place.function().empty() ? "" : absl::StrCat(", ", place.function()));
+}
+
+}  // namespace reports

@@ -1,0 +1,35 @@
+// Text fragments that the renderers share, so that all formats report the same facts.
+
+#ifndef REPORTS_RENDER_DETAILS_H_
+#define REPORTS_RENDER_DETAILS_H_
+
+#include <string>
+#include <vector>
+
+#include "reports/result.pb.h"
+
+namespace reports {
+
+// One labelled fact about a cause.
+struct Detail {
+  std::string label;  // For example "expected". Consecutive details may share a label.
+  std::string text;
+  bool is_command = false;  // A shell command, which must not be wrapped or escaped.
+};
+
+// Returns the non-empty facts about `cause` in display order, without its title and timeline.
+std::vector<Detail> DetailsOf(const CauseReport& cause);
+
+// Returns one line per masked field, note and flaky difference, starting with "masked: ", "note: "
+// or "flaky: ".
+std::vector<std::string> NoticesOf(const Result& result);
+
+// Returns the figures as a list: "7 crashes, 2 lost responses".
+std::string FiguresText(const google::protobuf::RepeatedPtrField<Figure>& figures);
+
+// Returns, for example, "creates the Job: lifecycle/dispatch/driver.cc:152, CreateJob".
+std::string PlaceText(const PlaceReport& place);
+
+}  // namespace reports
+
+#endif  // REPORTS_RENDER_DETAILS_H_

@@ -1,0 +1,135 @@
+// Tests of the output formats.
+
+#include <gtest/gtest.h>
+
+#include <string>
+#include <vector>
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "reports/causes.h"
+#include "reports/render/ci.h"
+#include "reports/render/json.h"
+#include "reports/render/page.h"
+#include "reports/render/terminal.h"
+#include "reports/render/timeline.h"
+#include "reports/result.h"
+#include "reports/summarize.h"
+#include "reports/tables/coverage.h"
+#include "reports/test_util.h"
+
+namespace reports {
+namespace {
+
+// Returns the verdict line of a gate whose scenarios have the given verdicts.
+std::string LastLine(const std::string& verdict, const std::vector<std::string>& scenarios,
+                     bool quick = false) {
+  GateReport report;
+  report.set_verdict(verdict);
+  report.set_quick(quick);
+  for (const std::string& one : scenarios) report.add_scenarios()->set_verdict(one);
+  const std::string summary = RenderTerminal(ResultOf(report));
+  return summary.substr(summary.rfind('\n', summary.size() - 2) + 1);
+}
+
+TEST(TerminalTest, EndsWithAnIndexOfCauses) {
+  GateReport report;
+  ScenarioReport* scenario = report.add_scenarios();
+  scenario->set_scenario("one");
+  for (const char* source : {"a.cc:1", "b.cc:2", "c.cc:3", "d.cc:4"}) {
+    AddViolation("withdrawal-is-narrow", source, 0, *report.add_scenarios());
+  }
+  GatherCauses({}, report);
+  for (CauseReport& cause : *report.mutable_causes()) {
+    cause.set_replay(absl::StrCat("./stopgap replay saved/", cause.number(), ".schedule"));
+  }
+  const std::string text = RenderTerminal(ResultOf(report));
+  EXPECT_TRUE(absl::StrContains(text, "4 violations:\n")) << text;
+  EXPECT_TRUE(absl::StrContains(text, "creates the Job: d.cc:4\n")) << text;
+  EXPECT_TRUE(absl::StrContains(text, "./stopgap replay saved/4.schedule\n")) << text;
+  EXPECT_FALSE(absl::StrContains(text, "VIOLATION 4")) << "only the first three have a timeline";
+}
+
+TEST(TerminalTest, ShowsCoverageGaps) {
+  GateReport report;
+  *report.mutable_coverage() = CoverageOf(report, {});
+  report.add_record_problems("status.resolvedRun is never written");
+  const std::string summary = RenderTerminal(ResultOf(report));
+  EXPECT_TRUE(absl::StrContains(summary, "reached: 0 of "));
+  EXPECT_TRUE(
+      absl::StrContains(summary, "UNREACHED: finalizer-added of a schema was never stored"));
+  EXPECT_TRUE(absl::StrContains(summary, "RECORD: status.resolvedRun is never written"));
+}
+
+TEST(TerminalTest, MarksAQuickGate) {
+  GateReport report;
+  report.set_quick(true);
+  EXPECT_TRUE(absl::StrContains(RenderTerminal(ResultOf(report)), "quick: "));
+}
+
+TEST(TerminalTest, VerdictCountsPartlyCheckedScenarios) {
+  EXPECT_EQ(LastLine(kReadable, {kReadable}), "verdict: readable\n");
+  EXPECT_EQ(LastLine(kReadable, {kReadable, kUndecided, kUndecided}, true),
+            "verdict: readable; 2 of 3 scenarios only partly checked because of --quick\n");
+  EXPECT_EQ(LastLine(kUndecided, {kUndecided}),
+            "verdict: undecided; 1 of 1 scenario only partly checked because of a limit\n");
+  EXPECT_EQ(LastLine(kUnreadable, {kUnreadable}), "verdict: unreadable in 1 of 1 scenario\n");
+  EXPECT_EQ(LastLine(kUnreadable, {kUnreadable, kUndecided, kReadable}),
+            "verdict: unreadable in 1 of 3 scenarios; 1 of 3 scenarios only partly checked because "
+            "of a limit\n");
+}
+
+TEST(TerminalTest, VerdictDistinguishesErrorsFromLimits) {
+  GateReport report;
+  report.set_verdict(kUndecided);
+  report.add_scenarios()->set_verdict(kUndecided);
+  report.mutable_scenarios(0)->set_error("its process ended before it was done");
+  EXPECT_TRUE(absl::StrContains(RenderTerminal(ResultOf(report)),
+                                "verdict: undecided; 1 of 1 scenario could not be run\n"));
+}
+
+TEST(TimelineTest, LinesBreakAtBlanks) {
+  EXPECT_EQ(Wrapped("one two three", 7), (std::vector<std::string>{"one two", "three"}));
+  EXPECT_EQ(Wrapped("abcdefgh ij", 5), (std::vector<std::string>{"abcde", "fgh", "ij"}));
+  EXPECT_EQ(Wrapped("", 5), std::vector<std::string>{""});
+}
+
+TEST(ResultTest, ShowsTheRiskAndCollapsesSecondaryProblems) {
+  GateReport report;
+  report.set_whole(true);
+  report.add_stale("one row");
+  report.add_stale("another row");
+  EXPECT_EQ(ResultOf(report).problems_size(), 2);
+  report.add_causes()->set_risk("SQL may run twice");
+  const Result outcome = ResultOf(report);
+  EXPECT_EQ(outcome.problems_size(), 1);
+  EXPECT_TRUE(absl::StrContains(RenderMarkdown(outcome), "SQL may run twice"));
+}
+
+TEST(RenderTest, MaskedFieldsAndNotesReachEveryFormat) {
+  Result result = NewResult("stopgap try");
+  result.mutable_campaign();
+  MaskedField* masked = result.add_masked_fields();
+  masked->set_object("Secret default/db");
+  masked->set_field("data.password");
+  result.add_notes("some note");
+  result.add_flaky()->set_title("some flake");
+  for (const std::string& text :
+       {RenderTerminal(result), ToJson(result), RenderJunit(result), RenderSarif(result),
+        RenderMarkdown(result), RenderGitHubAnnotations(result), RenderHtml(result)}) {
+    for (const char* expected : {"Secret default/db", "data.password", "some note", "some flake"}) {
+      EXPECT_TRUE(absl::StrContains(text, expected)) << expected << " is missing from " << text;
+    }
+  }
+}
+
+TEST(JsonTest, GateReportRoundTrips) {
+  GateReport report;
+  AddViolation("no-spin", "a.cc:1", 1, *report.add_scenarios());
+  GatherCauses({}, report);
+  EXPECT_EQ(ParseGateReport(ToJson(ResultOf(report))).value().DebugString(), report.DebugString());
+  EXPECT_FALSE(ParseGateReport(ToJson(NewResult("stopgap try"))).ok());
+}
+
+}  // namespace
+}  // namespace reports

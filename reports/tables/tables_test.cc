@@ -1,0 +1,459 @@
+// Tests of the tables, using hand-built gate reports.
+
+#include <gtest/gtest.h>
+
+#include <algorithm>
+#include <fstream>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "model/scenarios/rules.h"
+#include "reports/causes.h"
+#include "reports/summarize.h"
+#include "reports/tables/coverage.h"
+#include "reports/tables/durable_writes.h"
+#include "reports/tables/guarantees.h"
+#include "reports/tables/properties.h"
+#include "reports/tables/revisions.h"
+#include "reports/tables/safety_state.h"
+#include "reports/test_util.h"
+
+namespace reports {
+namespace {
+
+constexpr char kPage[] = R"(
+title: "Writes"
+section {
+  heading: "All"
+  row {
+    write: "dispatch-mark"
+    name: "The mark"
+    after { of: "change" text: "It {adopt|takes the Job up} or {unaccounted|gives up}." }
+    after { text: "It goes on." }
+  }
+}
+)";
+
+// Returns a report with one stop after dispatch-mark for each verdict in `conclusions`.
+GateReport StoppedAfterTheMark(const std::vector<std::string>& conclusions) {
+  GateReport report;
+  ScenarioReport* scenario = report.add_scenarios();
+  scenario->set_scenario("one");
+  for (const char* claim : {"change", "reading"}) {
+    WindowReport* window = scenario->add_windows();
+    window->set_write("dispatch-mark");
+    window->set_claim(claim);
+    window->set_after(true);
+    window->set_stops(conclusions.size());
+    window->set_faults(1);
+    for (const std::string& conclusion : conclusions) {
+      Counted* next = window->add_next();
+      next->set_text(claim[0] == 'c' ? conclusion : "go on");
+      next->set_states(1);
+    }
+  }
+  return report;
+}
+
+// Returns the problems with the dispatch-mark row.
+std::vector<std::string> WrongWith(const std::vector<std::string>& conclusions) {
+  const auto page = WritesPageOf(kPage);
+  EXPECT_TRUE(page.ok()) << page.status();
+  std::vector<std::string> wrong;
+  for (const std::string& line : WordsThatDoNotHold(*page, StoppedAfterTheMark(conclusions))) {
+    if (absl::StartsWith(line, "row ")) wrong.push_back(line);
+  }
+  return wrong;
+}
+
+TEST(WritesPageTest, NamesContradictedDescriptions) {
+  EXPECT_EQ(WrongWith({"adopt", "unaccounted", "go on"}), std::vector<std::string>{});
+  EXPECT_EQ(WrongWith({"unaccounted"}),
+            std::vector<std::string>{"row dispatch-mark, a stop after it (change): \"takes the Job "
+                                     "up\" does not hold: no stop there led to \"adopt\""});
+}
+
+TEST(WritesPageTest, ReportsWorseVerdicts) {
+  const std::vector<std::string> wrong = WrongWith({"adopt", "unaccounted", "partial"});
+  ASSERT_EQ(wrong.size(), 1u);
+  EXPECT_TRUE(absl::StrContains(wrong[0], "says nothing of \"partial\"")) << wrong[0];
+  EXPECT_TRUE(absl::StrContains(wrong[0], "worse")) << wrong[0];
+}
+
+TEST(WritesPageTest, EveryWriteHasARow) {
+  std::ifstream file("docs/gate/durable-writes.textproto");
+  const std::string text{std::istreambuf_iterator<char>(file), std::istreambuf_iterator<char>()};
+  const auto page = WritesPageOf(text);
+  ASSERT_TRUE(page.ok()) << page.status();
+  for (const std::string& line : WordsThatDoNotHold(*page, GateReport())) {
+    EXPECT_FALSE(absl::StrContains(line, "has no row")) << line;
+    EXPECT_FALSE(absl::StrContains(line, "no such write")) << line;
+  }
+  EXPECT_FALSE(absl::StrContains(MarkdownOf(Published(*page, GateReport(), "x")), "{"));
+  EXPECT_FALSE(WritesPageOf("title: 5").ok());
+}
+
+TEST(WritesPageTest, HandlesUnexploredWindows) {
+  GateReport report = StoppedAfterTheMark({"adopt", "unaccounted"});
+  for (WindowReport& window : *report.mutable_scenarios(0)->mutable_windows()) window.clear_next();
+  const auto page = WritesPageOf(kPage);
+  EXPECT_GT(WordsThatDoNotHold(*page, report).size(), 0u);
+  EXPECT_FALSE(CompareRevisions(report, report).is_changed);
+}
+
+TEST(RevisionsTest, ReportsViolationsAndChangedVerdicts) {
+  const GateReport old = StoppedAfterTheMark({"adopt"});
+  EXPECT_FALSE(CompareRevisions(old, old).is_changed);
+  const Revisions worse = CompareRevisions(old, StoppedAfterTheMark({"adopt", "unaccounted"}));
+  EXPECT_TRUE(worse.is_worse);
+  EXPECT_TRUE(absl::StrContains(worse.text, "`dispatch-mark`")) << worse.text;
+  EXPECT_TRUE(absl::StrContains(worse.text, "was adopt; is adopt, unaccounted")) << worse.text;
+
+  GateReport broken = old;
+  AddViolation("withdrawal-is-narrow", "a.cc:5", 0, *broken.mutable_scenarios(0));
+  GatherCauses({}, broken);
+  const Revisions opened = CompareRevisions(old, broken);
+  EXPECT_TRUE(opened.is_worse);
+  EXPECT_TRUE(absl::StrContains(opened.text, "New violations")) << opened.text;
+  const Revisions closed = CompareRevisions(broken, old);
+  EXPECT_FALSE(closed.is_worse);
+  EXPECT_TRUE(absl::StrContains(closed.text, "Fixed violations")) << closed.text;
+}
+
+TEST(WritesPageTest, FiguresAndRevisionMakeNoPageStale) {
+  const auto page = WritesPageOf(kPage);
+  const std::string some =
+      MarkdownOf(Published(*page, StoppedAfterTheMark({"adopt", "unaccounted"}), "one"));
+  const std::string more =
+      MarkdownOf(Published(*page, StoppedAfterTheMark({"adopt", "adopt", "unaccounted"}), "two"));
+  EXPECT_NE(some, more);
+  EXPECT_EQ(WithoutFigures(some), WithoutFigures(more));
+}
+
+constexpr const char* kFamilies[] = {"schema", "migration"};
+
+// A scenario in which a family reached everything that it is to reach.
+void AddCompleteScenario(const std::string& family, GateReport& report) {
+  ScenarioReport* scenario = report.add_scenarios();
+  scenario->set_scenario(family + "-all");
+  scenario->set_family(family);
+  for (const model::Named& write : model::Writes()) {
+    if (!write.IsFor(family)) continue;
+    WriteReport* row = scenario->add_writes();
+    row->set_name(std::string(write.name));
+    row->set_family(family);
+    row->set_stored(3);
+    row->set_stops_before(2);
+    row->set_stops_after(1);
+  }
+  for (const model::Named& rule : model::Rules()) {
+    if (!rule.IsFor(family)) continue;
+    RuleReport* row = scenario->add_rules();
+    row->set_name(std::string(rule.name));
+    row->set_family(family);
+    row->set_times(4);
+  }
+}
+
+GateReport CompleteReport() {
+  GateReport report;
+  for (const char* family : kFamilies) AddCompleteScenario(family, report);
+  return report;
+}
+
+TEST(CoverageTest, AReportThatReachesEverythingHasNoProblem) {
+  const CoverageReport coverage = CoverageOf(CompleteReport(), {});
+  EXPECT_EQ(coverage.problems_size(), 0) << coverage.problems(0);
+  EXPECT_EQ(static_cast<int>(coverage.writes_reached()), coverage.writes_size());
+  EXPECT_EQ(static_cast<int>(coverage.rules_reached()), coverage.rules_size());
+}
+
+TEST(CoverageTest, UnreachedItemsFailUnlessExempt) {
+  const CoverageReport nothing = CoverageOf(GateReport(), {});
+  EXPECT_EQ(nothing.problems_size(), nothing.writes_size() + nothing.rules_size());
+  const CoverageReport exempt = CoverageOf(GateReport(), {{{"copy-written", "migration"}, "why"}});
+  EXPECT_EQ(exempt.problems_size(), nothing.problems_size() - 1);
+  EXPECT_TRUE(absl::StrContains(CoverageText(exempt), "exempt: why"));
+}
+
+TEST(CoverageTest, AWriteHasToBeStoppedOnEitherSide) {
+  GateReport report = CompleteReport();
+  report.mutable_scenarios(0)->mutable_writes(0)->set_stops_before(0);
+  report.mutable_scenarios(0)->mutable_writes(1)->set_stops_after(0);
+  const CoverageReport coverage = CoverageOf(report, {});
+  ASSERT_EQ(coverage.problems_size(), 2);
+  EXPECT_EQ(coverage.problems(0), "finalizer-added of a schema was never stopped before");
+  EXPECT_EQ(coverage.problems(1), "claim-written of a schema was never stopped after");
+}
+
+TEST(CoverageTest, ReachedByOneFamilyIsNotReachedByTheOther) {
+  GateReport report;
+  AddCompleteScenario("schema", report);
+  const CoverageReport coverage = CoverageOf(report, {});
+  EXPECT_GT(coverage.problems_size(), 0);
+  for (const std::string& problem : coverage.problems()) {
+    EXPECT_TRUE(absl::StrContains(problem, "of a migration")) << problem;
+  }
+}
+
+TEST(CoverageTest, ASubRuleCountsForItsRule) {
+  GateReport report;
+  RuleReport* part = report.add_scenarios()->add_rules();
+  part->set_name("announce-the-loss");
+  part->set_family("migration");
+  part->set_times(7);
+  const CoverageReport coverage = CoverageOf(report, {});
+  for (const CoverageItem& item : coverage.rules()) {
+    if (item.name() == "delete-a-migration") {
+      EXPECT_EQ(item.reached(), 7u);
+    }
+  }
+}
+
+TEST(CoverageTest, UnknownAndForeignRulesAreProblems) {
+  GateReport report = CompleteReport();
+  RuleReport* rule = report.mutable_scenarios(0)->add_rules();
+  rule->set_name("adopt-the-jobs");
+  rule->set_family("schema");
+  RuleReport* other = report.mutable_scenarios(0)->add_rules();
+  other->set_name("process-acknowledgments");
+  other->set_family("schema");
+  // Code does not name its durable writes.
+  RuleReport* write = report.mutable_scenarios(0)->add_rules();
+  write->set_name("mark-withdrawn");
+  write->set_family("schema");
+  const CoverageReport coverage = CoverageOf(report, {});
+  ASSERT_EQ(coverage.problems_size(), 3);
+  EXPECT_EQ(coverage.problems(1), "mark-withdrawn was followed by a schema, which has none");
+  EXPECT_EQ(coverage.problems(0), "adopt-the-jobs was followed by a schema, which has none");
+  EXPECT_EQ(coverage.problems(2),
+            "process-acknowledgments was followed by a schema, which has none");
+}
+
+TEST(ExemptionsTest, IgnoresOtherSections) {
+  const auto exemptions = ParseExemptions(
+      "# Decisions\n\n| fingerprint-the-inputs | both | elsewhere |\n\n## What no pass "
+      "reaches\n\nProse.\n\n"
+      "| name | family | reason |\n| --- | --- | --- |\n| record-before-acting | both | a "
+      "principle |\n"
+      "| rotate-an-old-plan | schema | asked before |\n\n## Next\n\n| name-the-claim | both | "
+      "elsewhere |\n");
+  ASSERT_TRUE(exemptions.ok()) << exemptions.status();
+  EXPECT_EQ(*exemptions, (Exemptions{{{"record-before-acting", "schema"}, "a principle"},
+                                     {{"record-before-acting", "migration"}, "a principle"},
+                                     {{"rotate-an-old-plan", "schema"}, "asked before"}}));
+}
+
+TEST(ExemptionsTest, ARowThatExemptsNothingIsRefused) {
+  const std::string head =
+      absl::StrCat(kExemptionsHeading, "\n\n| name | family | reason |\n| --- | --- | --- |\n");
+  for (const char* row :
+       {"| adopt-the-jobs | schema | why |", "| delete-a-schema | migration | why |",
+        "| delete-a-schema | both | why |", "| record-before-acting | neither | why |",
+        "| record-before-acting | both |  |", "| record-before-acting | both |",
+        "| record-before-acting | both | why |\n| record-before-acting | schema | again |"}) {
+    EXPECT_FALSE(ParseExemptions(absl::StrCat(head, row, "\n")).ok()) << row;
+  }
+}
+
+RecordReport* AddRecord(const std::string& record, const char* of, const char* by,
+                        GateReport& report) {
+  RecordReport* added = report.add_scenarios()->add_records();
+  added->set_record(record);
+  added->set_of(of);
+  added->set_by(by);
+  added->set_times(1);
+  return added;
+}
+
+GateReport EveryRecordWritten() {
+  GateReport report;
+  for (const char* family : kFamilies) {
+    AddRecord("status.activeOperation", family, family, report);
+    AddRecord("status.pendingLockRelease", family, family, report);
+  }
+  AddRecord("status.pendingBindingRetirement", "schema", "schema", report);
+  AddRecord("status.pendingObservation", "schema", "schema", report);
+  AddRecord("status.unresolvedRun", "migration", "migration", report);
+  AddRecord("status.resolvedRun", "migration", "migration", report);
+  return report;
+}
+
+TEST(SafetyStateTest, MatchesTheSpecification) {
+  const std::string table = SafetyStateTable();
+  for (const char* row :
+       {"| `status.activeOperation` | yes | yes |", "| `status.pendingLockRelease` | yes | yes |",
+        "| `status.pendingBindingRetirement` | yes | no |",
+        "| `status.pendingObservation` | yes | no |", "| `status.unresolvedRun` | no | yes |",
+        "| `status.resolvedRun` | no | yes |"}) {
+    EXPECT_TRUE(absl::StrContains(table, row)) << table;
+  }
+}
+
+TEST(SafetyStateTest, EveryRecordIsWrittenByTheFamilyThatHasIt) {
+  EXPECT_TRUE(SafetyStateProblems(EveryRecordWritten()).empty());
+}
+
+TEST(SafetyStateTest, UnwrittenRecordIsAProblem) {
+  GateReport report = EveryRecordWritten();
+  report.mutable_scenarios()->RemoveLast();
+  EXPECT_EQ(SafetyStateProblems(report),
+            std::vector<std::string>{
+                "status.resolvedRun of a migration was written by no pass of a migration"});
+}
+
+TEST(SafetyStateTest, ARecordThatTheOtherFamilyWritesIsAProblem) {
+  GateReport report = EveryRecordWritten();
+  AddRecord("status.unresolvedRun", "migration", "schema", report);
+  EXPECT_EQ(SafetyStateProblems(report),
+            std::vector<std::string>{
+                "status.unresolvedRun of a migration was written by a pass of a schema"});
+}
+
+// A report in which every property of the guarantees held in one scenario of either family.
+GateReport EveryPropertyHeld() {
+  GateReport report;
+  for (const char* family : kFamilies) {
+    ScenarioReport* scenario = report.add_scenarios();
+    scenario->set_scenario(absl::StrCat(family, "-one"));
+    scenario->set_family(family);
+    report.add_scenarios()->set_family(family);
+  }
+  for (const Guarantee& guarantee : Guarantees()) {
+    for (const char* property : guarantee.properties) {
+      report.add_properties()->set_name(property);
+      for (ScenarioReport& scenario : *report.mutable_scenarios()) {
+        if (scenario.scenario().empty()) continue;
+        PropertyReport* held = scenario.add_properties();
+        held->set_name(property);
+        held->set_premises(1);
+      }
+    }
+  }
+  return report;
+}
+
+std::string EveryTest(const std::string&) {
+  std::string source;
+  for (const Guarantee& guarantee : Guarantees()) {
+    for (const NamedTest& test : guarantee.tests) {
+      absl::StrAppend(&source, "TEST(", test.suite, ", ", test.name, ") {}\n");
+    }
+  }
+  return source;
+}
+
+TEST(GuaranteesTest, EachFamilyHasSevenPromises) {
+  ASSERT_EQ(Guarantees().size(), 14u);
+  for (size_t i = 0; i < Guarantees().size(); ++i) {
+    const Guarantee& guarantee = Guarantees()[i];
+    EXPECT_EQ(guarantee.number, static_cast<int>(i / 2 + 1));
+    EXPECT_STREQ(guarantee.family, kFamilies[i % 2]);
+    EXPECT_FALSE(guarantee.properties.empty());
+    ASSERT_FALSE(guarantee.tests.empty());
+    EXPECT_STRNE(guarantee.tests[0].theirs, "");
+  }
+}
+
+TEST(GuaranteesTest, EveryProofThatThePageNamesHasItsCounterpart) {
+  std::set<std::string> named;
+  for (const Guarantee& guarantee : Guarantees()) {
+    for (const NamedTest& test : guarantee.tests) {
+      if (test.theirs[0] != '\0') named.insert(test.theirs);
+    }
+  }
+  EXPECT_EQ(named, (std::set<std::string>{
+                       "TestRecordedApprovalStaleIgnoresSameNameReplacementUID",
+                       "TestMigrationApplyClaimsTheApprovedPlan",
+                       "TestStalePlanEvidenceForcesFreshObservation",
+                       "TestMigrationApplyDiscardsAPlanTheEvidenceNoLongerSupports",
+                       "TestMissingDispatchedApplyJobForcesObservationWithoutRecreation",
+                       "TestMigrationApplyIsNeverRecreatedOnceDispatched",
+                       "TestPersistedTargetLockReleaseRecoversAfterManagerCrash",
+                       "TestUncertainMigrationApplyKeepsTheDatabaseWhileItsPodMayRun",
+                       "TestSchemaBlocksOnAContestedRealmWithoutDispatchingAJob",
+                       "TestMigrationBlocksOnAContestedRealmWithoutDispatchingAJob",
+                       "TestSchemaRefusesARealmThatDoesNotAdmitItsNamespace",
+                       "TestMigrationRefusesARealmThatDoesNotAdmitItsNamespace",
+                       "TestAnUnlistedNamespaceIsRefusedAndBlocksNobody",
+                       "TestAKeyWrittenInAnotherNamespaceContestsNothing",
+                       "TestAGrantLiftsARefusalAtItsDeadline",
+                       "TestRuntimeVerifierRejectsStoredFutureControllerState"}));
+}
+
+TEST(GuaranteesTest, TheLastColumnNamesScenariosAndTests) {
+  const GuaranteesReport guarantees = GuaranteesOf(EveryPropertyHeld(), EveryTest);
+  EXPECT_TRUE(guarantees.problems.empty()) << guarantees.problems[0];
+  EXPECT_TRUE(absl::StrContains(guarantees.table, "unresolved-run-blocks in migration-one"));
+  EXPECT_TRUE(absl::StrContains(
+      guarantees.table, "MigrationApplyTest.AMarkedClaimWithoutAJobIsNeverDispatchedAgain"));
+}
+
+TEST(GuaranteesTest, MissingVacuousOrViolatedPropertyIsAProblem) {
+  GateReport report = EveryPropertyHeld();
+  for (ScenarioReport& scenario : *report.mutable_scenarios()) {
+    for (PropertyReport& property : *scenario.mutable_properties()) {
+      if (property.name() == "unresolved-run-blocks") property.set_violations(1);
+      if (property.name() == "realm-held-through-the-proof") property.set_premises(0);
+    }
+  }
+  for (PropertyReport& property : *report.mutable_properties()) {
+    if (property.name() == "newer-state-is-untouched") property.set_name("another");
+  }
+  const std::vector<std::string> problems = GuaranteesOf(report, EveryTest).problems;
+  EXPECT_EQ(problems,
+            (std::vector<std::string>{
+                "promise 3 of a migration: unresolved-run-blocks was broken in migration-one",
+                "promise 4 of a schema: realm-held-through-the-proof never had anything to check",
+                "promise 7 of a schema: newer-state-is-untouched is not checked",
+                "promise 7 of a migration: newer-state-is-untouched is not checked"}));
+}
+
+TEST(GuaranteesTest, ATestThatIsNotThereIsAProblem) {
+  const auto nothing = [](const std::string&) { return std::string(); };
+  const std::vector<std::string> problems = GuaranteesOf(EveryPropertyHeld(), nothing).problems;
+  ASSERT_FALSE(problems.empty());
+  EXPECT_TRUE(absl::StrContains(problems[0], "there is no test SchemaApplyTest."));
+}
+
+TEST(PropertiesTest, ListsKindAndPremiseCount) {
+  GateReport report;
+  Total(report);
+  for (PropertyReport& property : *report.mutable_properties()) {
+    if (property.name() == "summary-says-no-more") property.set_premises(7);
+  }
+  const std::string text = PropertiesText(report);
+  EXPECT_EQ(std::count(text.begin(), text.end(), '\n'), report.properties_size() + 1);
+  EXPECT_TRUE(absl::StrContains(
+      text, "summary-says-no-more               comparison             7       0  a summary"));
+  EXPECT_TRUE(absl::StrContains(
+      text,
+      "names-never-repeat                 test                   0       0  names "
+      "are unrepeatable; proved by "
+      "JobNameTest.ChangesWhenAnyOneOfItsInputsDoes"));
+}
+
+TEST(PropertiesTest, MissingUnitTestIsAProblem) {
+  const std::string source =
+      "RC_GTEST_PROP(JobNameTest, ChangesWhenAnyOneOfItsInputsDoes, ()) {\n"
+      "RC_GTEST_PROP(JobNameTest, IsNotAmbiguousWhenTextMovesFromOnePartToTheNext, ()) {\n"
+      "TEST(OperationIdTest, ChangesWithTheFingerprintAndTheNonce) {\n"
+      "RC_GTEST_PROP(UnresolvedCopyTest, EveryRecordSurvivesTheAnnotation,\n"
+      "              (bool partial)) {\n"
+      "TEST_F(HoldCopyTest, AnUnreadableCopyBlocksAndIsLeftAlone) {\n";
+  const auto read = [](const std::string& text) {
+    return [text](const std::string&) { return text; };
+  };
+  EXPECT_TRUE(
+      UnprovedProperties(read(source + "TEST(UnresolvedCopyTest, ReadingIsStrict) {\n")).empty());
+  EXPECT_EQ(UnprovedProperties(read(source)),
+            std::vector<std::string>{
+                "copied-record-is-exact (no test UnresolvedCopyTest.ReadingIsStrict in "
+                "lifecycle/migration/unresolved_copy_test.cc)"});
+}
+
+}  // namespace
+}  // namespace reports
