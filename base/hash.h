@@ -1,6 +1,6 @@
 // A 128-bit hash of content: the state fingerprint's own arithmetic, the same on every machine.
 //
-// Not cryptographic: it tells states of one exploration apart. It reads values field by field in a
+// Not cryptographic: it distinguishes states of one search. It reads values field by field in a
 // fixed order, never memory, and no address or handle may be fed to it.
 
 #ifndef BASE_HASH_H_

@@ -30,7 +30,7 @@
 
 namespace model {
 
-// Returns the current design with two steps exchanged; `names` is "mark,create".
+// Returns the current design with two steps exchanged; `names` is a pair such as "mark,create".
 // Errors: InvalidArgument when `names` is not two different step names.
 absl::StatusOr<lifecycle::dispatch::Design> DesignWithExchange(absl::string_view names);
 
@@ -66,14 +66,14 @@ struct Violation {
 };
 
 struct PropertyResult {
-  uint64_t premises = 0;
+  uint64_t premises = 0;  // Times the property applied; 0 means it holds vacuously.
   uint64_t violations = 0;
 };
 
 // Counters for one row of the durable-write table.
 struct WriteRow {
   uint64_t stored = 0;        // Times a pass stored it.
-  uint64_t stops_before = 0;  // Stops injected just before it.
+  uint64_t stops_before = 0;  // Crashes injected just before it.
   uint64_t stops_after = 0;
 };
 
@@ -135,7 +135,8 @@ ExploreOptions BoundsOf(const LoadedScenario& scenario, const CheckOptions& opti
 Schedule Recorded(const LoadedScenario& scenario, const CheckOptions& options, const Path& path,
                   const Replayed<sim::World>& replayed, std::string violates);
 
-// Explores the scenario. Violations are part of the result. Errors: as Workbench::Make.
+// Explores the scenario. Violations are part of the result. Errors: FailedPrecondition if the
+// scenario cannot be set up.
 absl::StatusOr<CheckResult> Check(const LoadedScenario& scenario, const CheckOptions& options);
 
 // The result of replaying a schedule against the current code.

@@ -60,7 +60,8 @@ struct Observations {
   std::vector<Probe> probes;
   // The distinct conclusions of all probes.
   std::vector<NextConclusion> conclusions;
-  // The distinct true outcomes of runs recorded as unknown, by hash of the readable state.
+  // The distinct true outcomes of runs recorded as unknown, by hash of the state that a controller
+  // can read.
   std::map<base::Hash128, std::vector<DoubtedEnd>> doubts;
   Coverage coverage;
 };
@@ -76,6 +77,7 @@ class OperatorSystem {
   };
 
   struct Options {
+    // Number of Applies to explore; see HasEnded().
     int operations = 1;
     Readings readings = Readings::kOfRuns;
     sim::DigestOptions digest;
@@ -91,7 +93,7 @@ class OperatorSystem {
 
   std::vector<State> Initial() { return {initial_}; }
   Key128 Key(const State& state);
-  // Hashes the stored objects and their unclamped relative times. For this and the related members,
+  // Hashes the stored objects and their exact relative times. For this and the related members,
   // see engine/merge_check.h.
   uint64_t ExactFingerprint(const State& state) const;
   std::string CanonicalLabel(const State& state, const Step& step);

@@ -26,7 +26,8 @@ struct Witness {
 
 // Finds a schedule that reaches `goals` in order, taking the shortest path from each to the next.
 // Goals use the syntax of a scenario's `reaches` field. The fault bound applies to each segment.
-// Errors: InvalidArgument for a goal that the scenario's families do not have; otherwise as Check.
+// Errors: InvalidArgument for a goal that the scenario's families do not have; otherwise those of
+// Check() in check.h.
 absl::StatusOr<Witness> FindWitness(const LoadedScenario& scenario, const CheckOptions& options,
                                     const std::vector<std::string>& goals);
 
@@ -40,8 +41,9 @@ struct EarnedDoubt {
   Ended ended = Ended::kExhaustive;       // The reason the search ended.
 };
 
-// Finds two histories with the same readable state but different true outcomes of a run that is
-// recorded as unknown. They justify the unknown outcome (doubt-is-earned). Errors: as Check.
+// Finds two histories that look the same to a controller but have different true outcomes of a run
+// that is recorded as unknown. They justify the unknown outcome (doubt-is-earned). Errors: those of
+// Check() in check.h.
 absl::StatusOr<EarnedDoubt> FindEarnedDoubt(const LoadedScenario& scenario,
                                             const CheckOptions& options);
 

@@ -19,7 +19,7 @@ std::string FormatRfc3339(int64_t ms);
 std::optional<int64_t> ParseRfc3339(absl::string_view text);
 
 // Equivalents for metav1.MicroTime, which always has six decimals: "2024-01-01T00:00:30.250000Z".
-// Parsing truncates to milliseconds.
+// Parsing truncates to milliseconds and returns nullopt for any other format.
 std::string FormatMicroTime(int64_t ms);
 std::optional<int64_t> ParseMicroTime(absl::string_view text);
 

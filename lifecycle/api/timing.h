@@ -10,9 +10,9 @@
 namespace lifecycle::api {
 
 struct Timing {
-  int64_t supervision_poll_ms = 5'000;
-  int64_t requeue_after_record_ms = 2'000;
-  int64_t contention_min_ms = 1'000;
+  int64_t supervision_poll_ms = 5'000;      // Requeue interval while a Job runs.
+  int64_t requeue_after_record_ms = 2'000;  // Requeue delay after recording a Job's UID.
+  int64_t contention_min_ms = 1'000;        // Bounds on the requeue delay for a contended Lease.
   int64_t contention_max_ms = 5'000;
   int64_t create_window_ms = 55'000;       // Wait for a pending Job create (give-the-create-time).
   int64_t pod_visible_window_ms = 10'000;  // Wait for a Job's Pod to be listed (wait-for-a-pod).
@@ -24,7 +24,7 @@ struct Timing {
   int64_t default_interval_ms = 600'000;
   int64_t default_failure_retry_ms = 30'000;
   int64_t realm_recheck_max_ms = 60'000;
-  int64_t default_apply_window_ms = 900'000;
+  int64_t default_apply_window_ms = 900'000;  // Time limit of an Apply if the spec sets none.
   int64_t lease_grace_ms = 60'000;          // Added to a Job's deadline to give the Lease duration.
   int64_t migration_job_grace_ms = 60'000;  // Added to a migration Apply's window for its Job.
   int64_t cleanup_ttl_seconds = 300;

@@ -35,6 +35,7 @@ class PendingObservation;
 
 namespace lifecycle::dispatch {
 
+// Maximum number of Pod UIDs recorded for one Job.
 inline constexpr int kPodUidsMax = 8;
 
 // Identifies a Job. An empty UID matches no Pods.

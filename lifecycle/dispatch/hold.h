@@ -43,13 +43,14 @@ absl::Status HoldToBuilt(rules::JobAsker asker, const ClaimContext& context, con
                          absl::StatusOr<api::Job> built);
 
 // Checks the labels, annotations, epoch and template digest of `job`. Requires
-// !rules::IsHeldToBuilt(asker).
+// !rules::IsHeldToBuilt(asker). Returns FailedPrecondition on a mismatch.
 absl::Status HoldToEnvelope(rules::JobAsker asker, const ClaimContext& context,
                             const api::Job& job);
 
 // Check a Job left over from a rotation of the execution binding (work-off-the-retired-job):
 // against the read-only claim, or for an Apply against status.pendingObservation.
-// status.pendingBindingRetirement must name the Job, and match its UID if it has one.
+// status.pendingBindingRetirement must name the Job, and match its UID if it has one. Both return
+// FailedPrecondition on a mismatch.
 absl::Status HoldRetiredReading(rules::JobAsker asker, const api::PtahSchema& schema,
                                 const api::Job& live);
 absl::Status HoldRetiredApply(rules::JobAsker asker, const api::PtahSchema& schema,

@@ -16,6 +16,7 @@
 
 namespace lifecycle::migration {
 
+// Stores a Resolve claim and returns the result of the pass.
 api::PassResult ClaimResolve(Pass& pass);
 // These claim a Resolve instead if status.artifact is unset.
 api::PassResult ClaimVerify(Pass& pass);

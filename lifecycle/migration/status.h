@@ -48,6 +48,7 @@ void ShowSuspended(const Moment& moment, api::PtahMigrationStatus& status);
 // Sets phase Failed and the next reconciliation time, `retry_at_ms`.
 void ShowFailed(absl::string_view message, int64_t retry_at_ms, const Moment& moment,
                 api::PtahMigrationStatus& status);
+// Sets phase InSync, Progressing=False and Ready=True.
 void ShowInSync(const Moment& moment, api::PtahMigrationStatus& status);
 // Sets the phase for a published plan: AwaitingApproval if `approval_required`, otherwise Planning.
 void ShowPlan(bool approval_required, const Moment& moment, api::PtahMigrationStatus& status);

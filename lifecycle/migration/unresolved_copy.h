@@ -52,15 +52,16 @@ void ReportLostRun(const absl::StatusOr<api::UnresolvedRun>& run, absl::string_v
 int64_t RecordedSinceMs(absl::string_view operation_id, Pass& pass);
 
 // Writes the annotation unless it is up to date (copy-written). Call before storing `record` in
-// status. Reports the loss of any other unresolved run that it replaces.
+// status. Reports the loss of any other unresolved run that it replaces. Returns the API error if
+// the patch fails.
 absl::Status PutCopy(const api::UnresolvedRun& record, Pass& pass);
 
 // Removes the copy of status.resolvedRun if no run is unresolved (remove-the-copy). Call after the
-// status patch.
+// status patch. Returns the API error if the patch fails.
 absl::Status RemoveSettledCopy(Pass& pass);
 
 // Removes the copy if it is for `operation_id` (remove-the-copy). Call before retiring that claim
-// without an unresolved run.
+// without an unresolved run. Returns the API error if the patch fails.
 absl::Status RemoveCopyOf(absl::string_view operation_id, Pass& pass);
 
 }  // namespace lifecycle::migration

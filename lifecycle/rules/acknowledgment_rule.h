@@ -36,7 +36,7 @@ struct CandidateFacts {
   bool uid_equal = false;
   bool spec_equal = false;
   bool deleting = false;
-  bool evaluated = false;
+  bool evaluated = false;  // Already marked Consumed or Stale.
 };
 
 // Returns true if the candidate is unchanged and may settle the run in this pass.

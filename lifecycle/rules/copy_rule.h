@@ -30,6 +30,7 @@ enum class CopyAction {
   kRestoreRecord,  // Restore the record, clear the plan, set Blocked and requeue.
 };
 
+// Returns the action that makes status.unresolvedRun and its annotation consistent.
 constexpr CopyAction DecideCopy(const CopyFacts& facts) {
   const bool readable = facts.copy == CopyState::kReadable;
   if (facts.record_present) {

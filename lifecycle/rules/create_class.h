@@ -30,6 +30,7 @@ struct CreateResponse {
   absl::string_view message = "";
 };
 
+// Returns whether the request stored the object, did not, or may have.
 CreateClass ClassifyCreate(const CreateResponse& response);
 
 // Classifies the status returned by Client::Create. An error that did not come from the API server

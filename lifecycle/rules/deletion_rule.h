@@ -29,6 +29,7 @@ enum class DeletedClaimAction {
   kDiscard,           // Drop the claim; no mutating Job was dispatched.
 };
 
+// Returns the next action for the active claim of a schema that is being deleted.
 constexpr DeletedClaimAction DecideDeletedClaim(const DeletedClaimFacts& facts) {
   if (facts.continuity_lost) return DeletedClaimAction::kSettleContinuity;
   if (facts.mutating && facts.may_have_dispatched && !facts.job_exists) {

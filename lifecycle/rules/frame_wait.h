@@ -29,6 +29,8 @@ struct FrameWaitFacts {
   int64_t window_ms = 30'000;
 };
 
+// Returns kUse for a valid frame, kReadAgain if it may still arrive and `age_ms` is known and below
+// `window_ms`, and kGiveUp otherwise.
 constexpr FrameAction WaitForFrame(const FrameWaitFacts& facts) {
   switch (facts.outcome) {
     case FrameOutcome::kRead:

@@ -35,6 +35,7 @@ enum class HistoryVerdict {
   kPlanning,  // Files are pending and no run is unresolved.
 };
 
+// Returns the first verdict that applies, in the order described above.
 HistoryVerdict VerdictOfHistory(const HistoryFacts& facts);
 
 // Returns the phase for `verdict`: Blocked, InSync or Planning.

@@ -12,6 +12,8 @@
 
 namespace lifecycle::rules {
 
+// In order: create the Job, record its UID, monitor it, start another attempt, or record an unknown
+// outcome.
 enum class JobVerdict { kDispatch, kAdopt, kSupervise, kRetry, kUnaccounted };
 enum class JobCause { kNone, kMissing, kReplaced, kDisowned };
 

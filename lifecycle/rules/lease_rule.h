@@ -25,6 +25,7 @@ namespace lifecycle::rules {
 // (docs/internals/decisions.md#the-longest-lease-is-24-hours-and-two-minutes).
 inline constexpr int64_t kLeaseDurationMinSeconds = 5;
 inline constexpr int64_t kLeaseDurationMaxSeconds = 24 * 3600 + 120;
+// Maximum attempts to acquire or release a Lease when writes conflict.
 inline constexpr int kLeaseAttempts = 5;
 
 // Acquire -----------------------------------------------------------------------------------------
@@ -83,7 +84,7 @@ struct LeaseUseFacts {
   bool contended = false;
   bool epoch_equal = false;  // The acquired epoch equals the one in status.
   bool continuity_lost = false;
-  bool recorded_empty = false;
+  bool recorded_empty = false;  // The claim has no Lease epoch yet.
   bool may_have_dispatched = false;
   // The claim serves a proof whose pending observation has a different, non-empty epoch.
   bool proof_epoch_differs = false;
@@ -107,6 +108,7 @@ struct ProofLeaseFacts {
   bool epoch_equal = false;
   bool continuity_lost = false;
 };
+// Like UseOfLease. A changed epoch or lost continuity makes the proof's outcome unknown.
 LeaseUse UseOfProofLease(const ProofLeaseFacts& facts);
 
 // Expiry of another holder's Lease ----------------------------------------------------------------

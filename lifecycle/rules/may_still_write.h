@@ -83,8 +83,8 @@ enum class ApplyPodResult { kYes, kNo, kError, kListPods };
 enum class ApplyPodEffect {
   kNone,
   kMergeEvidence,
-  kAdoptOrGiveUp,  // work-off-the-retired-job, no UID known.
-  kCleanUp,        // work-off-the-retired-job, all its Pods stopped.
+  kAdoptOrGiveUp,  // Find the retired Job's UID, or stop waiting (work-off-the-retired-job).
+  kCleanUp,        // Clean up the retired Job; all its Pods have stopped.
 };
 
 struct ApplyPodStep {
@@ -93,6 +93,8 @@ struct ApplyPodStep {
   friend bool operator==(const ApplyPodStep&, const ApplyPodStep&) = default;
 };
 
+// Returns whether a Pod of the Apply may still be running. On kListPods, list the Pods and call
+// again with `facts.pods` set.
 ApplyPodStep ApplyPodMayRun(const ObservedApplyFacts& facts);
 
 // Pod evidence ------------------------------------------------------------------------------------

@@ -68,6 +68,7 @@ struct ObligationFacts {
   bool approval_required = false;
 };
 
+// Returns the lifecycle steps that a claim of this operation type must perform.
 Obligations ObligationsOf(const OperationTraits& operation, const ObligationFacts& facts);
 
 }  // namespace lifecycle::rules

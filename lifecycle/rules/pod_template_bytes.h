@@ -1,6 +1,6 @@
 // Serializes a Pod template to canonical bytes, for comparison and hashing.
 //
-// Every supervising pass does this, so the encoder lists the fields by hand instead of using proto
+// This runs on every poll of a Job, so the encoder lists the fields by hand instead of using proto
 // reflection. A test varies every field to check that none is missing.
 //
 // See: docs/lifecycle/tables.md#matching-a-job-to-its-claim.

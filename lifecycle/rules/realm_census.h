@@ -25,6 +25,8 @@ struct CensusFacts {
 
 enum class CensusVerdict { kAdmitted, kRealmConflict, kRealmNotAuthorized };
 
+// Returns kRealmNotAuthorized if the referenced PtahRealm does not grant access, kRealmConflict if
+// several claimants may not share the realm, and kAdmitted otherwise.
 CensusVerdict VerdictOfCensus(const CensusFacts& facts);
 
 // Inputs to RefusalDeadline. `stored_deadline_ms` is 0 if status has no deadline.

@@ -31,6 +31,7 @@ enum class RetiredReadOnlyAction {
   kDrop,         // Clear the claim and retirement.job, and stage the release.
 };
 
+// Returns the next cleanup action for a read-only Job of the previous execution binding.
 RetiredReadOnlyAction DecideRetiredReadOnly(const RetiredReadOnlyFacts& facts);
 
 // The Job of an Apply -----------------------------------------------------------------------------
@@ -57,6 +58,7 @@ enum class RetiredApplyAction {
   kClear,  // Clear retirement.job.
 };
 
+// Returns the next cleanup action for an Apply Job of the previous execution binding.
 RetiredApplyAction DecideRetiredApply(const RetiredApplyFacts& facts);
 
 }  // namespace lifecycle::rules

@@ -49,8 +49,11 @@ constexpr bool IsUncertain(const SettleFacts& facts) {
   return facts.uncertain || LeavesUnresolvedRun(facts.reported);
 }
 
+// Returns the outcome to record. Without a report it is kFailed if the runner started no child
+// process, and kUnknown otherwise.
 SettledRun SettleRun(const SettleFacts& facts);
 
+// Returns the migration's status.phase after a run with this outcome.
 constexpr const char* PhaseAfterRun(RunOutcome outcome) {
   return LeavesUnresolvedRun(outcome) ? "Blocked" : "VerifyingHistory";
 }

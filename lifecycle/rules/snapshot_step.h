@@ -35,6 +35,7 @@ struct SnapshotStep {
   JobRefusal refusal = JobRefusal::kSnapshotInvalid;  // Set for kRefuse.
 };
 
+// Returns the action for the claim's snapshot and, for kRefuse, the reason.
 SnapshotStep DecideSnapshot(const SnapshotFacts& facts);
 
 }  // namespace lifecycle::rules

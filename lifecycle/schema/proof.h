@@ -31,7 +31,8 @@ dispatch::StepResult RenewProof(Pass& pass);
 absl::StatusOr<bool> ApplyPodMayRun(Pass& pass);
 
 // Sets or clears the Ready message about an Apply Pod that has outlived its deadline
-// (report-a-lingering-pod). `active` is the result of ApplyPodMayRun.
+// (report-a-lingering-pod). `active` is the result of ApplyPodMayRun. Returns the API error if the
+// status patch fails.
 absl::Status ShowLingeringPods(Pass& pass, bool active);
 
 }  // namespace lifecycle::schema

@@ -28,7 +28,7 @@ struct JobFixture {
   api::Job submitted;  // As the admission webhook receives it.
   api::Job stored;     // As read back from the API server.
 
-  // Matches `job` against this claim.
+  // Matches `job` against this claim. Returns the mismatch, or nullopt if it matches.
   std::optional<Mismatch> MatchJob(MatchMode mode, const api::Job& job) const;
   // Matches `submitted` or `stored`, depending on `mode`, against this claim.
   std::optional<Mismatch> MatchOwn(MatchMode mode) const;

@@ -25,12 +25,14 @@ namespace lifecycle::dispatch::samples {
 inline constexpr int64_t kStartedMs = 1'000'000;
 inline constexpr int64_t kWindowMs = 900'000;
 
+// These return an image reference, a digest and an epoch made of one repeated hex digit.
 inline std::string Pinned(char digit) {
   return "registry.example/other@sha256:" + std::string(64, digit);
 }
 inline std::string Digest(char digit) { return "sha256:" + std::string(64, digit); }
 inline std::string Epoch(char digit) { return "v1-" + std::string(32, digit); }
 
+// Sets `binding` to the versions and executor image of `configuration`, with a fixed epoch.
 inline void FillBinding(const api::Configuration& configuration, api::ExecutionBinding* binding) {
   binding->set_epoch(Epoch('1'));
   binding->set_controller_state_version(configuration.controller_state_version);
@@ -39,6 +41,7 @@ inline void FillBinding(const api::Configuration& configuration, api::ExecutionB
   binding->set_runner_protocol_version(configuration.runner_protocol_version);
 }
 
+// Sets `claim` to an undispatched Apply that started at kStartedMs.
 inline void FillApplyClaim(api::ActiveOperation* claim) {
   claim->set_type("Apply");
   claim->set_id(Digest('2'));

@@ -38,6 +38,7 @@ class Nodes {
   // Returns the node for `key`, creating it if needed. A new node has the worst possible rank until
   // Reach() is called.
   KeyIndex::Numbered Intern(Key128 key);
+  // Returns the node for `key`, or nullopt if there is none.
   std::optional<uint32_t> Find(Key128 key) const { return index_.Find(key); }
 
   // Records the path to `node` through `parent` and returns true if `rank` improves on the known

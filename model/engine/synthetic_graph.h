@@ -29,6 +29,7 @@ struct SyntheticGraph {
   uint32_t world_steps = 4;
   uint32_t writes = 3;
 
+  // Returns a pseudorandom state number below `size`, determined by both arguments.
   uint64_t Leap(uint64_t from, uint64_t by) const {
     uint64_t h = (from + 1) * 0x9e3779b97f4a7c15u + by * 0xbf58476d1ce4e5b9u;
     h = (h ^ (h >> 31)) * 0x94d049bb133111ebu;

@@ -24,8 +24,8 @@ struct CheckContext {
   const PassTrace& trace;
   const sim::World& world;  // Just before the write.
   const sim::World& after_world;
-  ResourceView
-      before;  // The written resource. Empty if the write was not stored or is to another kind.
+  // The written resource. Both are empty if the write was not stored or is to another kind.
+  ResourceView before;
   ResourceView after;
   const sim::OperationTruth* operation = nullptr;  // The operation of `before.claim`, if any.
 
@@ -33,6 +33,7 @@ struct CheckContext {
   const sim::OperationTruth* OperationOf(const std::string& id) const;
   // Returns the resource being reconciled, as stored before the write.
   ResourceView Resource() const;
+  // Returns the resource's display name, such as "schema/a".
   std::string Name() const;
   // The process that sends the write.
   const sim::Process& process() const { return trace.start->processes[trace.id.process]; }
@@ -111,7 +112,7 @@ bool IsUnknownType(const ResourceView& view);
 bool IsSuspended(const ResourceView& view);
 bool IsDeleting(const ResourceView& view);
 int64_t ObservedGenerationOf(const ResourceView& view);
-// Returns status.nextReconciliationTime in milliseconds, or 0 if it is unset.
+// Returns status.nextReconciliationTime in Unix milliseconds, or 0 if it is unset.
 int64_t NextTimeOf(const ResourceView& view);
 
 // Whether the registry has deleted the artifact that the proof needs to compare with the database

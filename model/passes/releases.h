@@ -20,7 +20,8 @@
 namespace model {
 
 // Returns OK if `release` supports the state version of every stored resource, so that it may start
-// and install its CRDs (refuse-newer-state).
+// and install its CRDs (refuse-newer-state). Otherwise returns the error of
+// dispatch::CheckStoredState.
 absl::Status MayStart(const lifecycle::api::Configuration& release,
                       const lifecycle::api::DirectReader& reader);
 
