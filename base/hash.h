@@ -1,7 +1,7 @@
-// A 128-bit hash of content: the state fingerprint's own arithmetic, the same on every machine.
+// A platform-independent 128-bit hash, used for state fingerprints.
 //
-// Not cryptographic: it distinguishes states of one search. It reads values field by field in a
-// fixed order, never memory, and no address or handle may be fed to it.
+// Not cryptographic: it distinguishes states of one search. Add values field by field in a fixed
+// order. Never add raw structs, pointers or handles, which differ between runs.
 
 #ifndef BASE_HASH_H_
 #define BASE_HASH_H_
@@ -21,16 +21,16 @@ struct Hash128 {
   friend auto operator<=>(const Hash128&, const Hash128&) = default;
 };
 
-// For hash tables: it is a hash already.
+// Hash table functor for Hash128 keys. Returns the low 64 bits.
 struct HashOfHash {
   size_t operator()(const Hash128& hash) const { return hash.lo; }
 };
 
-// A signed number as the bits that a Hasher absorbs.
+// Converts a signed value for Hasher::Int.
 inline uint64_t Bits(int64_t value) { return static_cast<uint64_t>(value); }
 
-// Absorbs values in order; two sequences of calls give one hash only if they are the same sequence
-// (apart from collisions). Texts are length-prefixed.
+// Hashes a sequence of values incrementally. Different sequences give different hashes
+// (apart from collisions). Strings are length-prefixed.
 class Hasher {
  public:
   Hasher& Int(uint64_t value) {
@@ -66,7 +66,7 @@ class Hasher {
     value *= UINT64_C(0xC4CEB9FE1A85EC53);
     return value ^ (value >> 33);
   }
-  // Bytes as a number, the first lowest, on any machine. Written out, so that it is one load.
+  // Reads a little-endian integer. Unrolled so that it compiles to a single load.
   static uint64_t EightBytes(const char* data) {
     const auto byte = [data](int i) {
       return static_cast<uint64_t>(static_cast<unsigned char>(data[i])) << (8 * i);

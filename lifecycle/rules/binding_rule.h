@@ -31,10 +31,10 @@ struct SchemaBindingFacts {
 };
 
 enum class SchemaBindingAction {
-  kWorkOffRetirement,  // sweep-the-retired-plan, work-off-the-retired-job.
+  kWorkOffRetirement,  // Clean up (sweep-the-retired-plan, work-off-the-retired-job).
   kNothing,
-  kRotateDispatchedApply,  // record-the-run-and-rotate.
-  kRotate,                 // rebind-the-schema.
+  kRotateDispatchedApply,  // Also record an unknown outcome (record-the-run-and-rotate).
+  kRotate,                 // Start a new epoch (rebind-the-schema).
   kInstall,                // First binding: no retirement (record-the-first-binding).
 };
 

@@ -40,7 +40,7 @@ struct TestJob {
 struct TestFile {
   int32_t statements = 2;
   bool transactional = true;
-  int32_t fails_at = -1;
+  int32_t fails_at = -1;  // Index of the statement that fails; -1 if none does.
 };
 
 // Selects steps. Converts implicitly from a StepKind, an Act, a mode such as RunStep::kPause, or a
