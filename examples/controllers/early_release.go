@@ -54,7 +54,7 @@ func (r *scriptPublisher) Reconcile(ctx context.Context, task *Task) (ctrl.Resul
 	return ctrl.Result{}, inOrder(remove, release)
 }
 
-// inOrder takes one step after the other, until one fails.
+// inOrder runs the steps in sequence and returns the first error.
 func inOrder(steps ...func() error) error {
 	for _, step := range steps {
 		if err := step(); err != nil {

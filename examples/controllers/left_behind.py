@@ -25,7 +25,7 @@ def publish(name, spec, **_):
     try:
         kubernetes.client.CoreV1Api().create_namespaced_config_map("scripts", script)
     except kubernetes.client.ApiException as error:
-        if error.status != 409:  # It is there already.
+        if error.status != 409:  # 409: already exists.
             raise
 
 

@@ -80,7 +80,7 @@ func run(ctx context.Context, chosen example, withBug bool) error {
 	}
 	mgr, err := ctrl.NewManager(config, ctrl.Options{
 		Scheme:  scheme,
-		Metrics: server.Options{BindAddress: "0"}, // None: they would need a port.
+		Metrics: server.Options{BindAddress: "0"}, // Disabled, so that no port is needed.
 	})
 	if err != nil {
 		return err

@@ -12,7 +12,7 @@ const ACCOUNT = '/var/run/secrets/kubernetes.io/serviceaccount';
 const JOBS = '/apis/batch/v1';
 const TASKS = '/apis/example.dev/v1';
 
-// Calls `done` with the response once its headers are there.
+// Calls `done` with the response once its headers arrive.
 function request(method, path, body, done, failed) {
   const sent = https.request({
     method,
@@ -78,7 +78,7 @@ async function follow(path, seen) {
   }
 }
 
-// Does it again until it succeeds, or there is nothing left to do it to.
+// Retries `what` with exponential backoff until it succeeds or fails with 404.
 async function insist(what) {
   for (let milliseconds = 10; ; milliseconds *= 2) {
     try {
@@ -101,7 +101,7 @@ async function start(task) {
       spec: { template: { spec: { restartPolicy: 'Never', containers: [container] } } },
     });
   } catch (error) {
-    if (error.code !== 409) throw error; // It is there already.
+    if (error.code !== 409) throw error; // 409: already exists.
   }
 }
 

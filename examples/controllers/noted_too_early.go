@@ -33,7 +33,7 @@ func (r *commandRunner) Reconcile(ctx context.Context, task *Task) (ctrl.Result,
 		return ctrl.Result{}, err
 	}
 	if err := r.Get(ctx, client.ObjectKeyFromObject(task), pod); err != nil {
-		return ctrl.Result{}, client.IgnoreNotFound(err) // Not in the cache yet: its event will come.
+		return ctrl.Result{}, client.IgnoreNotFound(err) // Not cached yet; its watch event will requeue.
 	}
 	if pod.Status.Phase != corev1.PodRunning || task.Status.Phase == "Done" {
 		return ctrl.Result{}, nil

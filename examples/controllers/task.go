@@ -12,7 +12,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// A Task asks for a command to be run. crds.yaml has its schema.
+// A Task specifies a command to run. Its schema is in crds.yaml.
 type Task struct {
 	metav1.TypeMeta   `json:",inline"`
 	metav1.ObjectMeta `json:"metadata,omitempty"`
@@ -73,7 +73,7 @@ func jobFor(task *Task, scheme *runtime.Scheme) *batchv1.Job {
 	return job
 }
 
-// podFor returns a Pod that does the same without a Job.
+// podFor returns a Pod that is owned by the Task and runs its command.
 func podFor(task *Task, scheme *runtime.Scheme) *corev1.Pod {
 	pod := &corev1.Pod{ObjectMeta: metaFor(task), Spec: podSpecFor(task)}
 	own(task, pod, scheme)
@@ -108,7 +108,8 @@ func podSpecFor(task *Task) corev1.PodSpec {
 	}
 }
 
-// own fails only for objects of another namespace, or with another owner: not for those made here.
+// own sets the Task as the object's controller. This cannot fail for the objects built here, which
+// are in the Task's namespace and have no other owner.
 func own(task *Task, object client.Object, scheme *runtime.Scheme) {
 	if err := ctrl.SetControllerReference(task, object, scheme); err != nil {
 		panic(err)

@@ -40,13 +40,13 @@ import (
 	_ "k8s.io/kubernetes/pkg/apis/storage/install"
 )
 
-// strategy is what the API server does with the objects of a kind before it stores them.
+// strategy is the API server's preparation and validation logic for one kind.
 type strategy interface {
 	rest.RESTCreateStrategy
 	rest.RESTUpdateStrategy
 }
 
-// strategies are those for a kind and for its status.
+// strategies holds the strategies of each kind and of its status subresource.
 var strategies = map[string][2]strategy{
 	"ConfigMap":             {configmap.Strategy},
 	"ControllerRevision":    {controllerrevision.Strategy},
@@ -69,13 +69,13 @@ var strategies = map[string][2]strategy{
 	"StorageClass":          {storageclass.Strategy},
 }
 
-// addresses are what a Service gets from where it is stored.
+// addresses holds the Service fields that the API server's storage layer allocates.
 var addresses = fields{"clusterIP": "10.96.0.7", "ipFamilies": []any{"IPv4"}, "ipFamilyPolicy": "SingleStack", "internalTrafficPolicy": "Cluster"}
 
 var codecs = serializer.NewCodecFactory(legacyscheme.Scheme, serializer.EnableStrict)
 
-// admit returns an object as a real API server would store it, defaults included, and fails where that would refuse it: for a
-// misspelt field, an invalid value, or a change that is not allowed. `old` is nil for a new one.
+// admit returns an object as a real API server would store it, with defaults. It fails on an
+// unknown field, an invalid value or a forbidden update. `old` is nil for a create.
 func admit(t *testing.T, object, old fields, status bool) fields {
 	t.Helper()
 	which, builtIn := strategies[text(object, "kind")]

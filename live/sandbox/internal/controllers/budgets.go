@@ -9,7 +9,7 @@ func countBudget(w *state) *Act {
 		selector := part(budget.spec, "selector")
 		pods := []*object{}
 		for _, pod := range w.kinds[podKind] {
-			// Here, unlike elsewhere, a selector that is there and empty means every Pod.
+			// Unlike in workloads, an empty selector matches every Pod.
 			if pod.namespace == budget.namespace && selector != nil && (len(selector) == 0 || selects(selector, pod.labels())) {
 				pods = append(pods, pod)
 			}
@@ -33,7 +33,8 @@ func countBudget(w *state) *Act {
 	return nil
 }
 
-// neededOf is how many of the Pods have to stay healthy. Percentages are rounded up, for minAvailable and maxUnavailable alike.
+// neededOf returns how many Pods must stay healthy. Percentages round up, for both minAvailable and
+// maxUnavailable.
 func neededOf(budget *object, expected int) int {
 	if gone := at(budget.spec, "maxUnavailable"); gone != nil {
 		return max(0, expected-share(gone, expected, true))
@@ -44,7 +45,7 @@ func neededOf(budget *object, expected int) int {
 	return min(1, expected)
 }
 
-// share is a number, or that percentage of the whole.
+// share resolves an integer or a percentage of the total.
 func share(value any, whole int, roundUp bool) int {
 	limit := intstr.FromInt32(int32(number(0, value)))
 	if written, ok := value.(string); ok {

@@ -8,7 +8,8 @@ import (
 
 const claimProtection = "kubernetes.io/pvc-protection"
 
-// bindClaim gives each claim a volume, made for it unless there is one, and keeps a claim that a Pod uses from being deleted.
+// bindClaim binds each PersistentVolumeClaim to an existing or newly provisioned volume, and blocks
+// its deletion while a Pod uses it.
 func bindClaim(w *state) *Act {
 	for _, claim := range w.kinds[claimKind] {
 		var act *Act
@@ -25,7 +26,8 @@ func bindClaim(w *state) *Act {
 	return nil
 }
 
-// used reports whether a Pod names the claim, or only one that is on a node. A Pod that has ended still does.
+// used reports whether any Pod, even a terminated one, refers to the claim. If onNode is set, only
+// scheduled Pods count.
 func used(w *state, claim *object, onNode bool) bool {
 	for _, pod := range w.kinds[podKind] {
 		if pod.namespace != claim.namespace || onNode && text(pod.spec, "nodeName") == "" {
@@ -65,13 +67,14 @@ func bind(w *state, claim *object) *Act {
 	)
 }
 
-// settled reports whether a claim and its volume need nothing more. It saves to compare them field by field.
+// settled reports whether a claim and its volume are up to date, without a full comparison.
 func settled(claim, volume *object, size string) bool {
 	return text(claim.status, "phase") == "Bound" && text(volume.status, "phase") == "Bound" && contains(claim.finalizers(), claimProtection) &&
 		text(claim.status, "capacity", "storage") == size && text(volume.spec, "capacity", "storage") == size
 }
 
-// volumeFor finds the volume of a claim: the one that it names, that names it, or that is free and large enough.
+// volumeFor finds the volume that the claim names, one reserved for the claim, or a free one that
+// is large enough.
 func volumeFor(w *state, claim *object) *object {
 	if name := text(claim.spec, "volumeName"); name != "" {
 		volume := w.find(volumeKind, "", name)
@@ -93,7 +96,7 @@ func volumeFor(w *state, claim *object) *object {
 	return free
 }
 
-// heldFor reports whether a volume names the claim, by its uid too once they are bound.
+// heldFor reports whether a volume's claimRef matches the claim, including its UID once bound.
 func heldFor(volume, claim *object) bool {
 	reference := part(volume.spec, "claimRef")
 	uid := text(reference, "uid")
@@ -112,9 +115,10 @@ func suits(volume, claim *object) bool {
 		(selector == nil || selects(selector, volume.labels()))
 }
 
-// larger is what a volume has, or what its claim asks for if that is more: volumes grow when their claims do.
+// larger returns the greater of the volume's capacity and the claim's request, to model volume
+// expansion.
 func larger(claim, volume *object) string {
-	asked := cmp.Or(text(claim.spec, "resources", "requests", "storage"), "0") // a real server asks for one
+	asked := cmp.Or(text(claim.spec, "resources", "requests", "storage"), "0") // required by a real API server
 	has := cmp.Or(text(volume.spec, "capacity", "storage"), "0")
 	if asked == has {
 		return has

@@ -2,7 +2,7 @@ package controllers
 
 import "slices"
 
-// isTrue reports whether an object has a condition, and it is met.
+// isTrue reports whether an object has the condition with status True.
 func isTrue(o *object, condition string) bool {
 	for _, one := range list(o.status, "conditions") {
 		if text(one, "type") == condition {
@@ -12,8 +12,8 @@ func isTrue(o *object, condition string) bool {
 	return false
 }
 
-// conditions returns an object's conditions with one of them set. As in every controller its time moves only with its status,
-// so that what is written once stays the same. `times` are further times that move with it.
+// conditions returns an object's conditions with one of them set. Its lastTransitionTime and the
+// extra timestamp fields in `times` change only when its status does.
 func (w *state) conditions(now []any, kind, status, reason, message string, times ...string) []any {
 	condition := fields{"type": kind, "status": status, "reason": reason, "message": message, "lastTransitionTime": w.now()}
 	for _, name := range times {

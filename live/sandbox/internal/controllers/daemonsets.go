@@ -6,7 +6,8 @@ import (
 	"slices"
 )
 
-// runDaemonSet keeps one Pod on each node, and replaces those of an old template, unless that is left to others (OnDelete).
+// runDaemonSet maintains one Pod per node and replaces outdated Pods, unless the update strategy is
+// OnDelete.
 func runDaemonSet(w *state) *Act {
 	for _, set := range w.kinds[daemonSetKind] {
 		if set.deleting {
@@ -47,7 +48,7 @@ func runDaemon(w *state, set, node *object, revision string) *Act {
 		spec["tolerations"] = append(slices.Clone(list(spec, "tolerations")), tolerated()...)
 		return w.createPod(pod)
 	case pod.deleting:
-		return nil // the next one comes when the node is free
+		return nil // wait until the old Pod is gone
 	case ended(pod), text(pod.labels(), "controller-revision-hash") != revision && text(set.spec, "updateStrategy", "type") != "OnDelete":
 		return w.remove(pod, nil)
 	}
@@ -64,7 +65,7 @@ func daemonOn(w *state, set, node *object) *object {
 	return nil
 }
 
-// onlyOn is the affinity by which a DaemonSet's Pod asks the scheduler for its node.
+// onlyOn returns the affinity that pins a DaemonSet's Pod to its node.
 func onlyOn(node string, affinity fields) fields {
 	field := fields{"key": "metadata.name", "operator": "In", "values": []any{node}}
 	terms := []any{fields{"matchFields": []any{field}}}
@@ -72,7 +73,8 @@ func onlyOn(node string, affinity fields) fields {
 	return with(affinity, "nodeAffinity", merged(part(affinity, "nodeAffinity"), required))
 }
 
-// templateGeneration counts the changes of a DaemonSet's template. A real server keeps it in an annotation.
+// templateGeneration returns the generation of a DaemonSet's template, which the API server stores
+// in an annotation.
 func templateGeneration(set *object) string {
 	return cmp.Or(text(set.metadata, "annotations", "deprecated.daemonset.template.generation"), fmt.Sprint(set.generation()))
 }

@@ -13,8 +13,9 @@ const (
 	revisionAnnotation = "deployment.kubernetes.io/revision"
 )
 
-// rollOut keeps a ReplicaSet for the Deployment's template, and scales the others down: at once with the strategy Recreate,
-// else when the new Pods are ready. A real rollout goes in steps of a quarter; here the new Pods come all at once.
+// rollOut maintains a ReplicaSet for the Deployment's template and scales down the others:
+// immediately for Recreate, otherwise once the new Pods are ready. Unlike a real rolling update, it
+// creates all new Pods at once.
 func rollOut(w *state) *Act {
 	for _, deployment := range w.kinds[deploymentKind] {
 		if deployment.deleting {
@@ -42,7 +43,7 @@ func rollOutOne(w *state, deployment *object) *Act {
 		}
 		return createReplicaSet(w, deployment, old, wanted)
 	}
-	revision := max(revisionOf(latest), newestRevision(old)+1) // rolled back to an old template: the newest once more
+	revision := max(revisionOf(latest), newestRevision(old)+1) // a rollback gets a new revision number
 	number := fields{revisionAnnotation: strconv.Itoa(revision)}
 	if act := first(
 		w.patch(latest, fields{"metadata": fields{"annotations": replicaSetNotes(deployment, wanted, revision)}, "spec": fields{"replicas": wanted}}),
@@ -186,7 +187,8 @@ func countDeployment(w *state) *Act {
 	return nil
 }
 
-// deploymentConditions report whether enough Pods are ready, and whether the rollout is over. It stays over when Pods fail later.
+// deploymentConditions returns the Available and Progressing conditions. A completed rollout stays
+// complete if Pods fail later.
 func deploymentConditions(w *state, deployment, latest *object, all, updated []*object) []any {
 	wanted := number(1, deployment.spec, "replicas")
 	_, unavailable := leeway(deployment, wanted)

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// image changes what a Deployment runs.
+// image changes a Deployment's container image.
 func (s *store) image(image string) {
 	s.apply("{kind: Deployment, metadata: {name: web, namespace: default}, spec: {template: {spec: {containers: [{name: web, image: '" + image + "', ports: [{name: http, containerPort: 8080}]}]}}}}")
 	s.settle()

@@ -5,8 +5,8 @@ import (
 	"slices"
 )
 
-// fields are a part of an object as JSON has it. They are read in place: to turn hundreds of objects into Go types for each
-// act would take longer than the act.
+// fields is an unstructured JSON object. Converting hundreds of objects to typed structs for every
+// request would be too slow.
 type fields = map[string]any
 
 func at(value any, path ...string) any {
@@ -37,7 +37,8 @@ func list(value any, path ...string) []any {
 	return found
 }
 
-// number returns a whole number, or `otherwise` where there is none: not every server fills in the defaults.
+// number returns an integer field, or `otherwise` if it is absent, since defaults may not have been
+// applied.
 func number(otherwise int, value any, path ...string) int {
 	switch found := at(value, path...).(type) {
 	case int:
@@ -50,7 +51,7 @@ func number(otherwise int, value any, path ...string) int {
 	return otherwise
 }
 
-// merged returns the fields of all, the later ones winning.
+// merged returns the union of its arguments. Later values override earlier ones.
 func merged(all ...fields) fields {
 	result := fields{}
 	for _, one := range all {
@@ -59,7 +60,7 @@ func merged(all ...fields) fields {
 	return result
 }
 
-// with returns the fields and one more, or without it if the value is nil. What is given stays as it is.
+// with returns a copy with one field set, or removed if the value is nil.
 func with(all fields, name string, value any) fields {
 	result := merged(all)
 	if value == nil {
@@ -89,8 +90,8 @@ func without(values []any, unwanted string) []any {
 	return rest
 }
 
-// changes reports whether a merge patch would change what is there. A server leaves out empty values, so nothing is the same
-// as an empty one; else a status of 0 would be written for ever.
+// changes reports whether a merge patch would have any effect. Absent and empty values are equal,
+// because the API server omits empty ones; otherwise a zero count would be patched forever.
 func changes(there any, patch fields) bool {
 	for name, value := range patch {
 		now := at(there, name)
@@ -105,7 +106,7 @@ func changes(there any, patch fields) bool {
 	return false
 }
 
-// same compares two values as JSON, empty ones being equal to none.
+// same compares two JSON values, treating empty and absent values as equal.
 func same(a, b any) bool {
 	switch a := a.(type) {
 	case fields:

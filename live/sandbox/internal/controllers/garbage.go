@@ -42,7 +42,7 @@ func blocked(w *state, owner *object) bool {
 	return false
 }
 
-// orphanDependents takes the owner out of its dependents, one by one, before it may go.
+// orphanDependents removes the owner's reference from each dependent before the owner is deleted.
 func orphanDependents(w *state, owner *object) *Act {
 	for _, o := range w.children[owner.uid] {
 		rest := []any{}
@@ -56,7 +56,8 @@ func orphanDependents(w *state, owner *object) *Act {
 	return w.removeFinalizer(owner, metav1.FinalizerOrphanDependents)
 }
 
-// collect deletes an object unless one of its owners lives. With a living owner it loses its references to the others.
+// collect deletes an object that has no live owner. Otherwise it removes the dangling owner
+// references.
 func collect(w *state, o *object) *Act {
 	references := o.owners()
 	if len(references) == 0 {
@@ -85,10 +86,10 @@ func collect(w *state, o *object) *Act {
 	return w.remove(o, fields{"propagationPolicy": policyOf(o)})
 }
 
-// findOwner looks an owner up as the garbage collector does: by kind and name, in the dependent's own namespace, and takes it
-// only if the uid is the same. So an owner in another namespace is no owner, and its dependent is deleted. It is not known
-// whether an owner exists when its kind is not served, or when an object without a namespace names an owner that has one:
-// then the garbage collector logs an error and leaves the object for ever.
+// findOwner resolves an owner reference by kind, name and UID in the dependent's namespace, so an
+// owner in another namespace counts as missing. The result is unknown if the kind is not served, or
+// if a cluster-scoped object names a namespaced owner. The real garbage collector never deletes
+// such dependents.
 func findOwner(w *state, o *object, reference any) (owner *object, known bool) {
 	group, _, found := strings.Cut(text(reference, "apiVersion"), "/")
 	if !found {
@@ -126,7 +127,7 @@ func collectBranch(w *state, o *object) *Act {
 	return w.remove(o, fields{"propagationPolicy": string(metav1.DeletePropagationForeground)})
 }
 
-// policyOf keeps to what an object's finalizers ask for already.
+// policyOf returns the propagation policy implied by an object's finalizers, or Background.
 func policyOf(o *object) string {
 	switch {
 	case contains(o.finalizers(), metav1.FinalizerOrphanDependents):

@@ -8,13 +8,13 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 )
 
-// owned is a ConfigMap with the owner references that are given.
+// owned returns a ConfigMap with the given owner references.
 func owned(name, namespace, owners string) string {
 	return fmt.Sprintf("apiVersion: v1\nkind: ConfigMap\nmetadata: {name: %s, namespace: %s, ownerReferences: [%s]}\n---\n", name, namespace, owners)
 }
 
 func TestCollectsObjectsWithoutOwners(t *testing.T) {
-	const root = "apiVersion: v1\nkind: Secret\nmetadata: {name: root, namespace: a}\n---\n" // it has the uid uid-1
+	const root = "apiVersion: v1\nkind: Secret\nmetadata: {name: root, namespace: a}\n---\n" // gets the UID uid-1
 	for _, test := range []struct{ name, owners, namespace, kind string }{
 		{name: "without owners"},
 		{name: "its owner lives", owners: "{apiVersion: v1, kind: Secret, name: root, uid: uid-1}"},

@@ -9,7 +9,7 @@ import (
 
 const completionIndex = "batch.kubernetes.io/job-completion-index"
 
-// doneIndexes are the indexes of an Indexed Job that have succeeded, in order.
+// doneIndexes returns the succeeded indexes of an Indexed Job, sorted.
 func (j *job) doneIndexes() []int {
 	done := parseIndexes(text(j.o.status, "completedIndexes"))
 	for _, pod := range j.pods {
@@ -29,7 +29,8 @@ func indexOf(pod *object) int {
 	return n
 }
 
-// giveIndex gives a new Pod the first index that is neither done nor at work, and returns the beginning of its name.
+// giveIndex assigns a new Pod the first index that is neither complete nor active, and returns its
+// name prefix.
 func (j *job) giveIndex(metadata, spec, labels fields) string {
 	taken := j.doneIndexes()
 	for _, pod := range j.active {

@@ -6,7 +6,7 @@ import (
 
 const jobTracking = "batch.kubernetes.io/job-tracking"
 
-// loseJob deletes a Job that has not finished, if that is asked for.
+// loseJob deletes an unfinished Job that Options.JobLost selects.
 func loseJob(w *state) *Act {
 	if w.options.JobLost == nil {
 		return nil
@@ -21,9 +21,9 @@ func loseJob(w *state) *Act {
 
 func finished(job *object) bool { return isTrue(job, "Complete") || isTrue(job, "Failed") }
 
-// runJob makes the Pods of Jobs, counts those that ended, and finishes a Job. Pods are held by a finalizer until they are
-// counted, so that none is lost or counted twice: their uids are noted in the status, the finalizers are taken away, and only
-// then the numbers grow.
+// runJob creates a Job's Pods, counts terminated ones and finishes the Job. To count each Pod
+// exactly once, it records the UID in status.uncountedTerminatedPods, removes the Pod's tracking
+// finalizer, and only then increments the counter.
 func runJob(w *state) *Act {
 	if act := releaseOrphans(w); act != nil {
 		return act
@@ -48,7 +48,8 @@ func runJob(w *state) *Act {
 	return nil
 }
 
-// releaseOrphans lets go of Pods whose Job is gone, going or finished.
+// releaseOrphans removes the tracking finalizer from Pods whose Job is missing, terminating or
+// finished.
 func releaseOrphans(w *state) *Act {
 	for _, pod := range w.kinds[podKind] {
 		if !contains(pod.finalizers(), jobTracking) {
@@ -62,7 +63,7 @@ func releaseOrphans(w *state) *Act {
 	return nil
 }
 
-// expire deletes a finished Job when its ttlSecondsAfterFinished are over.
+// expire deletes a finished Job once ttlSecondsAfterFinished has elapsed.
 func expire(w *state, job *object) *Act {
 	ttl := number(-1, job.spec, "ttlSecondsAfterFinished")
 	for _, condition := range list(job.status, "conditions") {
@@ -76,22 +77,22 @@ func expire(w *state, job *object) *Act {
 	return nil
 }
 
-// passed reports whether so many seconds have gone by since a time.
+// passed reports whether the given number of seconds has elapsed since a timestamp.
 func (w *state) passed(since string, seconds int) bool {
 	begun, err := time.Parse(time.RFC3339, since)
 	return err == nil && !w.options.Now.Before(begun.Add(time.Duration(seconds)*time.Second))
 }
 
-// job is a Job that goes on, with its Pods.
+// job is an unfinished Job with its Pods.
 type job struct {
 	w                  *state
 	o                  *object
 	pods, active       []*object
 	indexed            bool
-	uncounted          map[string]bool // uids that are noted but not counted
-	succeeded, failed  int             // with those not counted yet
-	justDone, justLost []any           // uids not noted yet
-	verdict            fields          // the condition that says how it will finish, or nil
+	uncounted          map[string]bool // UIDs in status.uncountedTerminatedPods
+	succeeded, failed  int             // including uncounted Pods
+	justDone, justLost []any           // UIDs of succeeded and failed Pods not yet recorded
+	verdict            fields          // the condition that determines the Job's outcome, or nil
 }
 
 func newJob(w *state, o *object) *job {
@@ -127,7 +128,8 @@ func newJob(w *state, o *object) *job {
 
 func (j *job) suspended() bool { return yes(j.o.spec, "suspend") }
 
-// completions is how many Pods have to succeed. Without a number one success is enough, and no Pod is started after it.
+// completions returns how many Pods must succeed. If spec.completions is unset, one success is
+// enough and no further Pod starts.
 func (j *job) completions() (wanted int, fixed bool) {
 	if at(j.o.spec, "completions") == nil && at(j.o.spec, "parallelism") != nil {
 		return 1, false
@@ -135,7 +137,7 @@ func (j *job) completions() (wanted int, fixed bool) {
 	return number(1, j.o.spec, "completions"), true
 }
 
-// decide finds out whether the Job has failed or succeeded.
+// decide determines whether the Job has failed or succeeded.
 func (j *job) decide() *Act {
 	if j.verdict != nil {
 		return nil
@@ -164,7 +166,8 @@ func (j *job) conclude(kind, reason, message string) {
 	j.verdict = fields{"type": kind, "reason": reason, "message": message}
 }
 
-// managePods starts Pods, or deletes those too many: all of them when the Job is suspended or finishes.
+// managePods creates missing Pods and deletes surplus ones. It deletes all active Pods of a
+// suspended or finishing Job.
 func (j *job) managePods() *Act {
 	wanted := number(1, j.o.spec, "parallelism")
 	if completions, fixed := j.completions(); fixed {
@@ -200,7 +203,7 @@ func (j *job) startPod() *Act {
 	return j.w.createPod(pod)
 }
 
-// note writes down which Pods have ended, and how the Job will finish.
+// note records newly terminated Pods and the Job's pending outcome in its status.
 func (j *job) note() *Act {
 	if len(j.justDone)+len(j.justLost) == 0 && (j.verdict == nil || isTrue(j.o, text(j.verdict, "type"))) {
 		return nil
@@ -225,7 +228,7 @@ func (j *job) condition(kind string) []any {
 	return j.w.conditions(now, kind, "True", text(j.verdict, "reason"), text(j.verdict, "message"), "lastProbeTime")
 }
 
-// release lets go of the Pods that are noted.
+// release removes the tracking finalizer from recorded Pods.
 func (j *job) release() *Act {
 	for _, pod := range j.pods {
 		if contains(pod.finalizers(), jobTracking) && (j.uncounted[pod.uid] || ended(pod)) {
@@ -235,7 +238,8 @@ func (j *job) release() *Act {
 	return nil
 }
 
-// count adds the noted Pods to the numbers, and finishes the Job when no Pod is left that runs or is going.
+// count adds the recorded Pods to the counters, and finishes the Job once no Pod is active or
+// terminating.
 func (j *job) count() *Act {
 	status := fields{}
 	if len(j.uncounted) > 0 {

@@ -20,7 +20,7 @@ spec: {%s, template: {spec: {restartPolicy: %s, containers: [{name: main, image:
 func TestAJobEndsAsItsPodsDo(t *testing.T) {
 	for _, test := range []struct {
 		name, spec, policy string
-		codes              []int // of the first runs; all later ones succeed
+		codes              []int // exit codes of the first runs; later runs succeed
 		status             string
 		pods               int
 	}{

@@ -32,7 +32,7 @@ var (
 
 // Kind describes how a custom kind is served.
 type Kind struct {
-	Resource   string // its plural, as in paths
+	Resource   string // the plural name used in URL paths
 	Namespaced bool
 }
 
@@ -47,7 +47,7 @@ func KindsOf(definitions []*unstructured.Unstructured) map[schema.GroupKind]Kind
 	return kinds
 }
 
-// resource is where a kind is served. Built-in kinds have regular plurals, which apimachinery knows.
+// resource returns a kind's API resource. For built-in kinds, apimachinery derives the plural.
 func (w *state) resource(kind schema.GroupKind, apiVersion string) schema.GroupVersionResource {
 	version := "v1"
 	if apiVersion != "" {
@@ -60,7 +60,7 @@ func (w *state) resource(kind schema.GroupKind, apiVersion string) schema.GroupV
 	return resource
 }
 
-// served reports whether a kind is served at all, and whether its objects live in namespaces.
+// served reports whether a kind is served and whether it is namespaced.
 func (w *state) served(kind schema.GroupKind) (namespaced, ok bool) {
 	if custom, ok := w.options.Kinds[kind]; ok {
 		return custom.Namespaced, true
@@ -76,7 +76,7 @@ func builtIn(group string) bool {
 	return strings.HasSuffix(group, ".k8s.io") && strings.Count(group, ".") == 2
 }
 
-// clusterWide are the built-in kinds whose objects belong to no namespace.
+// clusterWide lists the built-in cluster-scoped kinds.
 var clusterWide = map[string]bool{
 	"Namespace": true, "Node": true, "PersistentVolume": true, "ClusterRole": true, "ClusterRoleBinding": true,
 	"CustomResourceDefinition": true, "APIService": true, "StorageClass": true, "IngressClass": true, "PriorityClass": true,

@@ -25,7 +25,7 @@ func emptyNamespace(w *state) *Act {
 	return nil
 }
 
-// createServiceAccount makes the account "default", which Pods run as that name no other.
+// createServiceAccount creates each namespace's "default" ServiceAccount.
 func createServiceAccount(w *state) *Act {
 	for _, namespace := range w.kinds[namespaceKind] {
 		if !namespace.deleting && w.find(serviceAccountKind, namespace.name, "default") == nil {
@@ -35,7 +35,7 @@ func createServiceAccount(w *state) *Act {
 	return nil
 }
 
-// publishRootCertificate keeps the certificate by which Pods know the API server.
+// publishRootCertificate maintains each namespace's kube-root-ca.crt ConfigMap.
 func publishRootCertificate(w *state) *Act {
 	const name = "kube-root-ca.crt"
 	data := fields{"ca.crt": w.options.RootCertificate}

@@ -55,7 +55,7 @@ func TestAnActNamesTheVersionOnlyIfObjectsHaveOne(t *testing.T) {
 		if err != nil || !strings.Contains(string(act.Body), version) || version == "" && strings.Contains(string(act.Body), "resourceVersion") {
 			t.Errorf("%v %s", err, act.Body)
 		}
-		delete(part(s.one("Pod/"), "metadata"), "resourceVersion") // as etcd has it
+		delete(part(s.one("Pod/"), "metadata"), "resourceVersion") // as stored in etcd
 	}
 }
 

@@ -24,8 +24,8 @@ func registerNode(w *state) *Act {
 	return nil
 }
 
-// schedulePod binds a Pod to a node once its claims are bound. Whether it would fit, or a node has the labels that it asks for,
-// is not looked at: the node is one that suits.
+// schedulePod binds a Pod to a node once its claims are bound. It ignores resource requests and
+// node labels.
 func schedulePod(w *state) *Act {
 	for _, pod := range w.kinds[podKind] {
 		if pod.deleting || ended(pod) || text(pod.spec, "nodeName") != "" || len(list(pod.spec, "schedulingGates")) > 0 || !claimsBound(w, pod) {
@@ -59,8 +59,8 @@ func claimsBound(w *state, pod *object) bool {
 	return true
 }
 
-// canStart reports whether all is there that a Pod's containers are given: without it a real Pod waits too, as
-// ContainerCreating or CreateContainerConfigError.
+// canStart reports whether the objects that a Pod's containers need exist. Without them, a real Pod
+// waits in ContainerCreating or CreateContainerConfigError.
 func canStart(w *state, pod *object) bool {
 	there := func(kind schema.GroupKind, from fields, name string) bool {
 		return from == nil || yes(from, "optional") || hasKeys(w.find(kind, pod.namespace, text(from, name)), from)
@@ -90,7 +90,7 @@ func canStart(w *state, pod *object) bool {
 	return true
 }
 
-// hasKeys reports whether a Secret or ConfigMap exists with the keys that a reference to it names.
+// hasKeys reports whether a Secret or ConfigMap exists and has the referenced keys.
 func hasKeys(source *object, from fields) bool {
 	if source == nil {
 		return false

@@ -9,7 +9,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 )
 
-// reference names the owner that makes and counts an object: its controller, of which there is one.
+// reference builds the controller owner reference to an object.
 func reference(owner *object) fields {
 	return fields{
 		"apiVersion": text(owner.all, "apiVersion"), "kind": owner.kind.Kind, "name": owner.name, "uid": owner.uid,
@@ -17,7 +17,7 @@ func reference(owner *object) fields {
 	}
 }
 
-// controlled are the objects of a kind that an owner controls, by name.
+// controlled returns the objects of a kind that an owner controls, sorted by name.
 func (w *state) controlled(owner *object, kind schema.GroupKind) []*object {
 	result := []*object{}
 	for _, o := range w.children[owner.uid] {

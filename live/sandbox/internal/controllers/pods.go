@@ -16,7 +16,7 @@ func ended(pod *object) bool { return phase(pod) == "Succeeded" || phase(pod) ==
 
 func ready(pod *object) bool { return phase(pod) == "Running" && isTrue(pod, "Ready") }
 
-// runsForever reports whether a Pod's containers are started again however they end.
+// runsForever reports whether a Pod's containers restart regardless of their exit code.
 func runsForever(pod *object) bool {
 	policy := text(pod.spec, "restartPolicy")
 	return policy == "" || policy == "Always"
@@ -59,8 +59,8 @@ func runPod(w *state) *Act {
 	return nil
 }
 
-// stopPod removes a deleted Pod by a second deletion without grace. If finalizers keep it, others see before how it ended. A
-// grace period of 0 says that this was done.
+// stopPod removes a terminating Pod by deleting it again with a grace period of 0, which also marks
+// it as stopped. If the Pod has finalizers, its terminal status is written first.
 func stopPod(w *state, pod *object) *Act {
 	if number(-1, pod.metadata, "deletionGracePeriodSeconds") == 0 {
 		return nil
@@ -97,7 +97,7 @@ func fails(w *state, pod *object) bool {
 	return w.options.PodFails != nil && w.options.PodFails(pod.stored)
 }
 
-// fallback is the end of the log as termination message, for Pods that ask for it: at most 80 lines and 2048 bytes.
+// fallback returns the log tail for FallbackToLogsOnError: at most 80 lines and 2048 bytes.
 func fallback(pod *object, log string) string {
 	containers := list(pod.spec, "containers")
 	if len(containers) == 0 || text(containers[0], "terminationMessagePolicy") != "FallbackToLogsOnError" {
@@ -108,7 +108,7 @@ func fallback(pod *object, log string) string {
 	return log[max(0, len(log)-2048):]
 }
 
-// address is a Pod's, the same whenever it has the same name.
+// address returns a Pod's IP address, derived from its name.
 func address(pod *object) string {
 	sum := fnv.New32a()
 	fmt.Fprint(sum, pod.namespace, "/", pod.name)

@@ -11,7 +11,7 @@ func podWith(spec string) string {
 	return "{apiVersion: v1, kind: Pod, metadata: {name: one, namespace: default}, spec: {containers: [{name: main, image: 'main:1'}], " + spec + "}}"
 }
 
-// imageIs matches Pods by what they run.
+// imageIs matches Pods by container image.
 func imageIs(image string) func(*unstructured.Unstructured) bool {
 	return func(pod *unstructured.Unstructured) bool {
 		return text(list(pod.Object, "spec", "containers")[0], "image") == image

@@ -2,7 +2,8 @@ package controllers
 
 import "fmt"
 
-// startedStatus is that of a Pod whose containers run, or crash if it is to fail.
+// startedStatus returns the status of a Pod whose containers are running, or crashing if it is
+// configured to fail.
 func startedStatus(w *state, pod *object) fields {
 	well := !runsForever(pod) || !fails(w, pod)
 	state := fields{"running": fields{"startedAt": w.now()}}
@@ -29,7 +30,7 @@ func startedStatus(w *state, pod *object) fields {
 	return status
 }
 
-// readiness sets the two conditions that say whether a Pod's containers are ready, and so the Pod.
+// readiness sets a Pod's ContainersReady and Ready conditions.
 func readiness(w *state, conditions []any, containers, gates bool) []any {
 	switch {
 	case !containers:
@@ -43,7 +44,7 @@ func readiness(w *state, conditions []any, containers, gates bool) []any {
 	return w.conditions(conditions, "Ready", "True", "", "")
 }
 
-// admitted reports whether the conditions that others are to set, a Pod's readiness gates, are met.
+// admitted reports whether all of a Pod's readiness gates are True.
 func admitted(pod *object) bool {
 	for _, gate := range list(pod.spec, "readinessGates") {
 		if !isTrue(pod, text(gate, "conditionType")) {
@@ -55,7 +56,7 @@ func admitted(pod *object) bool {
 
 func wellAndAdmitted(w *state, pod *object) bool { return admitted(pod) && !fails(w, pod) }
 
-// endedStatus is that of a Pod whose containers have ended for good.
+// endedStatus returns the status of a Pod whose containers have terminated and will not restart.
 func endedStatus(w *state, pod *object, code int, message string) fields {
 	phase, reason := "Succeeded", "PodCompleted"
 	if code != 0 {
@@ -71,7 +72,8 @@ func endedStatus(w *state, pod *object, code int, message string) fields {
 	}
 }
 
-// restartedStatus is that of a Pod whose containers failed and were started again, or wait for it when that happened too often.
+// restartedStatus returns the status of a Pod whose containers failed and were restarted, or are in
+// backoff after too many failures.
 func restartedStatus(w *state, pod *object, code int, message string, restarts int) fields {
 	state := fields{"running": fields{"startedAt": w.now()}}
 	if restarts >= maxRetries {
@@ -104,8 +106,8 @@ func firstStatus(pod *object) any {
 	return nil
 }
 
-// containers are the statuses of a Pod's containers, all in the same state. States are written in full, since a list is
-// replaced whole by a patch.
+// containers returns a Pod's container statuses, all in the same state. Each is complete, because a
+// merge patch replaces the whole list.
 func containers(pod *object, which string, state, last fields, ready bool, restarts int) []any {
 	result := []any{}
 	for _, container := range list(pod.spec, which) {

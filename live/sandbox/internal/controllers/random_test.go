@@ -125,7 +125,7 @@ func (s *store) expectConverged() {
 	}
 }
 
-// inUse reports whether a claim is kept by a Pod, or a volume by a claim.
+// inUse reports whether a claim is used by a Pod, or a volume by a claim.
 func inUse(w *state, key string) bool {
 	kind, name := key[:strings.Index(key, "/")], key[strings.LastIndex(key, "/")+1:]
 	switch kind {

@@ -5,7 +5,8 @@ import (
 	"slices"
 )
 
-// runReplicaSet makes Pods or deletes them until there are as many as wanted. Pods that have ended, or are going, don't count.
+// runReplicaSet creates or deletes Pods to match spec.replicas. Terminated and terminating Pods do
+// not count.
 func runReplicaSet(w *state) *Act {
 	for _, set := range w.kinds[replicaSetKind] {
 		if set.deleting {
@@ -27,7 +28,7 @@ func runReplicaSet(w *state) *Act {
 	return nil
 }
 
-// active are the Pods that run or will.
+// active returns the Pods that are neither terminated nor terminating.
 func active(pods []*object) []*object {
 	result := []*object{}
 	for _, pod := range pods {
@@ -38,8 +39,8 @@ func active(pods []*object) []*object {
 	return result
 }
 
-// leastUseful is the Pod that goes first when there are too many: one without a node, then one that is not ready, then the
-// youngest.
+// leastUseful returns the Pod to delete first on scale-down: unscheduled, then not ready, then
+// newest.
 func leastUseful(pods []*object) *object {
 	use := func(pod *object) int {
 		switch {

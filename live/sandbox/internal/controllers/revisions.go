@@ -2,8 +2,8 @@ package controllers
 
 import "slices"
 
-// keepRevision returns the ControllerRevision of a workload's present template, or the act that records it. A template that
-// comes back takes its old revision, which becomes the newest once more.
+// keepRevision returns the ControllerRevision of a workload's current template, or the request that
+// records it. A rollback reuses the old object with a new revision number.
 func keepRevision(w *state, owner *object) (*object, *Act) {
 	template := part(owner.spec, "template")
 	number, now := 0, (*object)(nil)
@@ -40,14 +40,15 @@ func createRevision(w *state, owner *object, template fields, number int) *Act {
 	})
 }
 
-// forgetRevisions keeps the revisions that are current, that a Pod has, and a few old ones.
+// forgetRevisions prunes old revisions, except those that are current, used by a Pod or within the
+// history limit.
 func forgetRevisions(w *state, owner *object, live ...*object) *Act {
 	names := map[string]bool{}
 	for _, revision := range live {
 		names[revision.name] = true
 	}
 	for _, pod := range w.controlled(owner, podKind) {
-		label := text(pod.labels(), "controller-revision-hash") // of a DaemonSet's Pods without its name
+		label := text(pod.labels(), "controller-revision-hash") // has no name prefix on DaemonSet Pods
 		names[label], names[owner.name+"-"+label] = true, true
 	}
 	old := slices.DeleteFunc(w.controlled(owner, revisionKind), func(o *object) bool { return names[o.name] })

@@ -11,7 +11,7 @@ const (
 	balancerCleanup  = "service.kubernetes.io/load-balancer-cleanup"
 )
 
-// balanceLoad gives Services of type LoadBalancer an address, and takes it back.
+// balanceLoad assigns and releases the addresses of LoadBalancer Services.
 func balanceLoad(w *state) *Act {
 	for _, service := range w.kinds[serviceKind] {
 		finalizers := service.finalizers()
@@ -46,7 +46,8 @@ func balancerAddress(service *object) string {
 	return fmt.Sprintf("198.%d.%d.%d", 18+n>>16&1, n>>8&255, n&255)
 }
 
-// sliceEndpoints keeps one EndpointSlice for each Service that selects Pods, also when there are none.
+// sliceEndpoints maintains one EndpointSlice for each Service with a selector, even if no Pod
+// matches.
 func sliceEndpoints(w *state) *Act {
 	for _, service := range w.kinds[serviceKind] {
 		if !selectsPods(service) || service.deleting {
@@ -86,7 +87,8 @@ func writeSlice(w *state, service *object, content fields) *Act {
 	return w.create(sliceKind, merged(content, fields{"metadata": metadata, "addressType": "IPv4"}))
 }
 
-// listEndpoints keeps the Endpoints of each such Service, under its name, and deletes them after it: they have no owner.
+// listEndpoints maintains the Endpoints of each Service with a selector. Endpoints have no owner
+// reference, so it also deletes them when the Service is gone.
 func listEndpoints(w *state) *Act {
 	for _, service := range w.kinds[serviceKind] {
 		if !selectsPods(service) || service.deleting {
@@ -141,7 +143,7 @@ func selectsPods(service *object) bool {
 	return len(part(service.spec, "selector")) > 0 && text(service.spec, "type") != "ExternalName"
 }
 
-// publishes reports whether a Service leads to Pods that are not ready too, as peers that look for each other want it.
+// publishes reports whether a Service publishes the addresses of Pods that are not ready.
 func publishes(service *object) bool { return yes(service.spec, "publishNotReadyAddresses") }
 
 func headless(service *object) fields {
@@ -151,7 +153,7 @@ func headless(service *object) fields {
 	return nil
 }
 
-// podsBehind are the Pods that a Service selects and that have an address and have not ended.
+// podsBehind returns the Service's Pods that have an IP address and have not terminated.
 func podsBehind(w *state, service *object) []*object {
 	result := []*object{}
 	for _, pod := range w.kinds[podKind] {
@@ -175,7 +177,7 @@ func target(pod *object) fields {
 	return fields{"kind": "Pod", "namespace": pod.namespace, "name": pod.name, "uid": pod.uid}
 }
 
-// hostnameFor is what gives a Pod a name of its own in the DNS: if its subdomain is the Service.
+// hostnameFor returns a Pod's DNS hostname if its subdomain is the Service's name.
 func hostnameFor(service, pod *object) fields {
 	if name := text(pod.spec, "hostname"); name != "" && text(pod.spec, "subdomain") == service.name {
 		return fields{"hostname": name}
@@ -183,8 +185,8 @@ func hostnameFor(service, pod *object) fields {
 	return nil
 }
 
-// ports are a Service's as its Pods have them. Names are looked up in the first Pod that knows them: that Pods of one Service
-// differ in it is rare, and would need one slice for each set of ports.
+// ports returns a Service's target ports. A named port is resolved from the first Pod that defines
+// it. Pods that map it differently would need separate slices, which is not modeled.
 func ports(service *object, pods []*object) []any {
 	result := []any{}
 	for _, port := range list(service.spec, "ports") {
@@ -199,7 +201,7 @@ func ports(service *object, pods []*object) []any {
 		if number == 0 {
 			continue
 		}
-		entry := fields{"name": text(port, "name"), "port": number, "protocol": protocol} // in a slice an empty name is one too
+		entry := fields{"name": text(port, "name"), "port": number, "protocol": protocol} // EndpointSlices store empty names too
 		if application := text(port, "appProtocol"); application != "" {
 			entry["appProtocol"] = application
 		}

@@ -14,7 +14,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 )
 
-// object is a stored object with what is asked for most.
+// object is a stored object with its frequently used fields extracted.
 type object struct {
 	stored                 *unstructured.Unstructured
 	all                    fields
@@ -22,7 +22,7 @@ type object struct {
 	kind                   schema.GroupKind
 	namespace, name, uid   string
 	deleting               bool
-	controller             any // the reference to the owner that made it and counts it, or nil
+	controller             any // the controller owner reference, or nil
 }
 
 func newObject(stored *unstructured.Unstructured) *object {
@@ -51,7 +51,8 @@ func (o *object) finalizers() []any { return list(o.metadata, "finalizers") }
 func (o *object) labels() fields    { return part(o.metadata, "labels") }
 func (o *object) generation() int   { return number(0, o.metadata, "generation") }
 
-// identity is what a server compares before it changes anything. As etcd has them, objects lack their version.
+// identity returns the preconditions for a write. Objects read directly from etcd have no
+// resourceVersion.
 func (o *object) identity() fields {
 	identity := fields{"uid": o.uid}
 	if version := text(o.metadata, "resourceVersion"); version != "" {
@@ -60,7 +61,7 @@ func (o *object) identity() fields {
 	return identity
 }
 
-// place is where an object is found by name.
+// place is the key for looking up an object by name.
 type place struct {
 	kind            schema.GroupKind
 	namespace, name string
@@ -72,7 +73,7 @@ type state struct {
 	objects  []*object
 	kinds    map[schema.GroupKind][]*object
 	places   map[place]*object
-	children map[string][]*object // by an owner's uid
+	children map[string][]*object // by owner UID
 	err      error
 }
 
@@ -110,10 +111,10 @@ func (w *state) find(kind schema.GroupKind, namespace, name string) *object {
 	return w.places[place{kind, namespace, name}]
 }
 
-// now is the time as the API writes it.
+// now returns the current time as an API timestamp.
 func (w *state) now() string { return w.options.Now.UTC().Format(time.RFC3339) }
 
-// create makes an object, but not in a namespace that is going: there the server would refuse it.
+// create returns a create request, or nil if the namespace is terminating.
 func (w *state) create(kind schema.GroupKind, body fields) *Act {
 	namespace := text(body, "metadata", "namespace")
 	if in := w.find(namespaceKind, "", namespace); in != nil && in.deleting {
@@ -124,7 +125,7 @@ func (w *state) create(kind schema.GroupKind, body fields) *Act {
 	return w.act(&Act{Verb: "create", Resource: resource, Kind: kind.Kind, Namespace: namespace, Name: text(body, "metadata", "name")}, body)
 }
 
-// patch changes an object by a merge patch. It returns nil when the object is already so.
+// patch returns a merge patch request, or nil if it would change nothing.
 func (w *state) patch(o *object, change fields) *Act { return w.patchPart(o, "", change) }
 
 // patchStatus is patch for the object's status.
@@ -142,12 +143,12 @@ func (w *state) patchPart(o *object, subresource string, change fields) *Act {
 	return w.act(act, change)
 }
 
-// remove deletes an object as it is now. `more` are further DeleteOptions.
+// remove returns a delete request with preconditions. `more` holds additional DeleteOptions.
 func (w *state) remove(o *object, more fields) *Act {
 	return w.act(w.on(o, "delete"), merged(fields{"apiVersion": "v1", "kind": "DeleteOptions", "preconditions": o.identity()}, more))
 }
 
-// on begins an act on an object that exists.
+// on builds a request for an existing object.
 func (w *state) on(o *object, verb string) *Act {
 	return &Act{Verb: verb, Resource: w.resource(o.kind, text(o.all, "apiVersion")), Kind: o.kind.Kind, Namespace: o.namespace, Name: o.name}
 }
@@ -164,7 +165,7 @@ func (w *state) removeFinalizer(o *object, finalizer string) *Act {
 	return w.patch(o, fields{"metadata": fields{"finalizers": without(o.finalizers(), finalizer)}})
 }
 
-// first returns the first act that is not nil.
+// first returns the first non-nil request.
 func first(acts ...*Act) *Act {
 	for _, act := range acts {
 		if act != nil {

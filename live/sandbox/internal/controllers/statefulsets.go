@@ -19,7 +19,7 @@ func runStatefulSet(w *state) *Act {
 			return act
 		}
 		if s.update == nil {
-			continue // in a namespace that is going
+			continue // the namespace is terminating
 		}
 		for _, step := range []func() (*Act, bool){s.fill, s.shrink, s.replace} {
 			act, goOn := step()
@@ -43,9 +43,9 @@ type stateful struct {
 	set             *object
 	first, last     int
 	pods            map[int]*object
-	condemned       []*object // beyond the last, or before the first; those that go first come first
+	condemned       []*object // Pods outside the ordinal range, in deletion order
 	inOrder         bool
-	current, update *object // revisions: before and after a change of the template
+	current, update *object // the revisions before and after a template change
 }
 
 func newStateful(w *state, set *object) (*stateful, *Act) {
@@ -69,7 +69,7 @@ func newStateful(w *state, set *object) (*stateful, *Act) {
 	return s, act
 }
 
-// ordinal is a Pod's number in its StatefulSet, or -1 if its name is not one of the set's.
+// ordinal returns a Pod's index in its StatefulSet, or -1 if its name does not match.
 func ordinal(set, pod *object) int {
 	digits, found := strings.CutPrefix(pod.name, set.name+"-")
 	n, err := strconv.Atoi(digits)
@@ -89,7 +89,7 @@ func (s *stateful) fill() (act *Act, goOn bool) {
 			act = s.w.remove(pod, nil)
 		case pod.deleting:
 		case !ready(pod):
-			act = s.createClaims(n) // one that was deleted by hand
+			act = s.createClaims(n) // recreate manually deleted claims
 		default:
 			act = s.ownClaims(n, pod)
 		}
@@ -107,7 +107,8 @@ func (s *stateful) shrink() (act *Act, goOn bool) {
 		}
 	}
 	for i, pod := range s.condemned {
-		// In order, one that is not ready holds up those before it, unless it is the first to be unhealthy itself.
+		// With OrderedReady, an unready Pod is deleted only if all surplus Pods with lower ordinals
+		// are available.
 		held := s.inOrder && !ready(pod) && slices.ContainsFunc(s.condemned[i+1:], func(o *object) bool { return !available(o) })
 		if !pod.deleting && !held {
 			return s.w.remove(pod, nil), false
@@ -138,14 +139,14 @@ func (s *stateful) replace() (act *Act, goOn bool) {
 	return nil, true
 }
 
-// partition is the ordinal from which on Pods follow a new template.
+// partition returns the lowest ordinal that a rolling update replaces.
 func (s *stateful) partition() int {
 	return number(0, s.set.spec, "updateStrategy", "rollingUpdate", "partition")
 }
 
 func available(pod *object) bool { return !pod.deleting && ready(pod) }
 
-// create makes a Pod after its claims, with a name that says its number and where its volumes are.
+// create creates the claims for an ordinal, and then its Pod.
 func (s *stateful) create(n int) *Act {
 	name := s.podName(n)
 	if s.w.find(podKind, s.set.namespace, name) != nil {
@@ -182,7 +183,7 @@ func (s *stateful) claimName(template any, n int) string {
 	return text(template, "metadata", "name") + "-" + s.podName(n)
 }
 
-// volumes are those of the template, where claims take the place of volumes of the same name.
+// volumes returns the template's volumes plus the claims, which replace volumes of the same name.
 func (s *stateful) volumes(n int, others []any) []any {
 	result, named := []any{}, map[string]bool{}
 	for _, template := range s.claimTemplates() {
@@ -198,8 +199,8 @@ func (s *stateful) volumes(n int, others []any) []any {
 	return result
 }
 
-// createClaims makes the claims of a Pod that are missing, with all that their templates have (owners too) and the labels by
-// which the StatefulSet selects its Pods.
+// createClaims creates a Pod's missing claims from their templates, including owner references, and
+// adds the StatefulSet's selector labels.
 func (s *stateful) createClaims(n int) *Act {
 	for _, template := range s.claimTemplates() {
 		name := s.claimName(template, n)

@@ -22,7 +22,7 @@ spec:
   - metadata: {name: data, labels: {disk: fast}}
     spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}`
 
-// acted returns the acts that have to do with a Pod itself, in order.
+// acted returns the requests for Pods themselves, in order.
 func (s *store) acted(who string) []string {
 	return slices.DeleteFunc(slices.Clone(s.acts), func(act string) bool { return !strings.HasPrefix(act, who) || !strings.Contains(act, "Pod/") })
 }
@@ -56,7 +56,7 @@ func TestAStatefulSetFollowsItsTemplate(t *testing.T) {
 			s.settle()
 			s.apply("{kind: StatefulSet, metadata: {name: db, namespace: default}, spec: {updateStrategy: " + test.strategy + ", template: {spec: {containers: [{name: db, image: 'db:2'}]}}}}")
 			s.settle()
-			s.remove("Pod/default/db-1") // comes back at its own revision
+			s.remove("Pod/default/db-1") // recreated at the same revision
 			s.settle()
 			images := []string{}
 			for _, key := range s.keys("Pod/") {

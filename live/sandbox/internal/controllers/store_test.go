@@ -17,8 +17,8 @@ import (
 
 var begin = time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
 
-// store is an API server as far as the acts of a cluster need one. What is written goes through Kubernetes' own defaults and
-// validation, see admit.
+// store is a minimal in-memory API server. Writes go through Kubernetes' own defaulting and
+// validation; see admit.
 type store struct {
 	t       *testing.T
 	objects map[string]fields // by "Kind/namespace/name", or "Kind/name"
@@ -27,7 +27,7 @@ type store struct {
 	acts    []string
 }
 
-// newStore is a cluster with what the manifests say, and the namespace that they are in.
+// newStore returns a store with the given manifests and their namespace.
 func newStore(t *testing.T, manifests string) *store {
 	s := &store{t: t, objects: map[string]fields{}, options: Options{Now: begin}}
 	s.apply(manifests)
@@ -68,7 +68,8 @@ func (s *store) create(key string, object fields) {
 	s.store(key, admit(s.t, with(object, "metadata", metadata), nil, false))
 }
 
-// store keeps an object as a server does, or lets it go if that was all that kept it.
+// store saves an object, or removes it if it is terminating and has no finalizers or grace period
+// left.
 func (s *store) store(key string, object fields) {
 	s.version++
 	object = with(object, "metadata", with(part(object, "metadata"), "resourceVersion", fmt.Sprint(s.version)))

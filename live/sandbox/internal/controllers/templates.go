@@ -9,7 +9,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/rand"
 )
 
-// podFrom makes a Pod as its owner's template says.
+// podFrom builds a Pod from its owner's template.
 func podFrom(owner *object, name string, template fields) fields {
 	metadata := fields{
 		"name": name, "namespace": owner.namespace, "ownerReferences": []any{reference(owner)},
@@ -19,7 +19,8 @@ func podFrom(owner *object, name string, template fields) fields {
 	return fields{"metadata": metadata, "spec": merged(part(template, "spec"))}
 }
 
-// createPod makes a Pod, unless the account that it is to run as is missing: then the server refuses it until there is one.
+// createPod returns a request that creates a Pod, or nil while its ServiceAccount is missing, since
+// the API server would reject it.
 func (w *state) createPod(pod fields) *Act {
 	account := text(pod, "spec", "serviceAccountName")
 	if account != "" && account != "default" && w.find(serviceAccountKind, text(pod, "metadata", "namespace"), account) == nil {
@@ -28,9 +29,9 @@ func (w *state) createPod(pod fields) *Act {
 	return w.create(podKind, pod)
 }
 
-// hash is short and the same for equal content, written as Kubernetes writes its hashes: without vowels, so that it is no word.
+// hash returns a short content hash in Kubernetes' vowel-free encoding.
 func hash(content any) string {
-	bytes, _ := json.Marshal(content) // with sorted names
+	bytes, _ := json.Marshal(content) // sorts map keys
 	sum := fnv.New32a()
 	sum.Write(bytes)
 	return rand.SafeEncodeString(fmt.Sprint(sum.Sum32()))
@@ -39,7 +40,7 @@ func hash(content any) string {
 // freeName replaces generateName. It returns the first unused name of a fixed sequence, so that
 // equal snapshots get equal names.
 func (w *state) freeName(kind schema.GroupKind, namespace, prefix string) string {
-	prefix = prefix[:min(len(prefix), 58)] // as the server cuts it, to have 63 characters with the five that follow
+	prefix = prefix[:min(len(prefix), 58)] // like the API server: 63 characters including the suffix
 	for n := 0; ; n++ {
 		digits := hash(fmt.Sprint(prefix, n)) + "bcdfg"
 		if name := prefix + digits[:5]; w.find(kind, namespace, name) == nil {

@@ -13,7 +13,7 @@ func issueToken(w *state) *Act {
 		account := w.find(serviceAccountKind, secret.namespace, text(notes, name))
 		switch known := text(notes, uid); {
 		case account == nil && known == "":
-			continue // the account may still come
+			continue // the ServiceAccount may be created later
 		case account == nil, known != "" && known != account.uid:
 			return w.remove(secret, nil)
 		}

@@ -6,8 +6,8 @@ const (
 	defaultClass     = "storageclass.kubernetes.io/is-default-class"
 )
 
-// provision makes a volume for one claim, with the claim's uid in its name as provisioners do. Without any StorageClass every
-// class is taken to be there. A class may ask to wait until a Pod wants the claim.
+// provision creates a volume named after the claim's UID, and honors WaitForFirstConsumer. If the
+// cluster has no StorageClass, it accepts every class name.
 func provision(w *state, claim *object) *Act {
 	class := text(claim.spec, "storageClassName")
 	if class == "" {
@@ -36,7 +36,7 @@ func provision(w *state, claim *object) *Act {
 	})
 }
 
-// standardClass is the StorageClass for claims that name none, or empty.
+// standardClass returns the name of the default StorageClass, or "".
 func standardClass(w *state) string {
 	for _, class := range w.kinds[storageClassKind] {
 		if text(class.metadata, "annotations", defaultClass) == "true" {
@@ -46,7 +46,8 @@ func standardClass(w *state) string {
 	return ""
 }
 
-// releaseVolume deletes the volume of a claim that is gone if it was made for it, and keeps others for a person to look after.
+// releaseVolume reclaims the volumes of deleted claims. It deletes dynamically provisioned ones
+// with the Delete policy and marks the others Released.
 func releaseVolume(w *state) *Act {
 	for _, volume := range w.kinds[volumeKind] {
 		reference := part(volume.spec, "claimRef")
