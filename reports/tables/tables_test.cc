@@ -431,8 +431,8 @@ TEST(PropertiesTest, ListsKindAndPremiseCount) {
       text, "summary-says-no-more               comparison             7       0  a summary"));
   EXPECT_TRUE(absl::StrContains(
       text,
-      "names-never-repeat                 test                   0       0  names "
-      "are unrepeatable; proved by "
+      "names-never-repeat                 test                   0       0  Job names "
+      "are unique; proved by "
       "JobNameTest.ChangesWhenAnyOneOfItsInputsDoes"));
 }
 
