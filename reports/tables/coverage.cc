@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_split.h"
+#include "base/status_macros.h"
 #include "model/passes/writes.h"
 #include "model/scenarios/rules.h"
 
@@ -47,8 +48,8 @@ ReachedNames RulesReached(const GateReport& report) {
   return reached;
 }
 
-// A rule that is only said in parts was reached as often as its parts were.
-uint64_t TimesOfParts(const ReachedNames& reached, const std::string& rule,
+// Returns the total count of the sub-rules of `rule`, for rules that are not journaled directly.
+uint64_t SubRuleCount(const ReachedNames& reached, const std::string& rule,
                       const std::string& family) {
   uint64_t times = 0;
   for (const auto& [which, one] : reached) {
@@ -99,8 +100,8 @@ void AddRule(const CoverageItem& item, CoverageReport& coverage) {
   *coverage.add_rules() = item;
 }
 
-// What a pass of a family said or stored that is no rule or write of that family.
-void AddStrangers(const ReachedNames& reached, const std::vector<model::Named>& known,
+// Reports reached rules or writes that are not defined for the family that reached them.
+void AddUndefinedNames(const ReachedNames& reached, const std::vector<model::Named>& known,
                   const char* what, CoverageReport& coverage) {
   for (const auto& one : reached) {
     const std::string& name = one.first.first;
@@ -127,27 +128,27 @@ std::vector<std::string> CellsOf(absl::string_view line) {
 }
 
 absl::Status AddExemption(absl::string_view line, Exemptions& exemptions) {
-  const auto refuse = [&](absl::string_view why) {
+  const auto invalid = [&](absl::string_view why) {
     return absl::InvalidArgumentError(absl::StrCat("exemption \"", line, "\": ", why));
   };
   const std::vector<std::string> cells = CellsOf(line);
-  if (cells.size() != 3) return refuse("expected name, family and reason");
+  if (cells.size() != 3) return invalid("expected name, family and reason");
   const model::Named* named = model::FindNamed(cells[0]);
-  if (named == nullptr) return refuse("no rule or write has this name");
-  if (cells[2].empty()) return refuse("gives no reason");
+  if (named == nullptr) return invalid("no rule or write has this name");
+  if (cells[2].empty()) return invalid("missing reason");
   bool any = false;
   for (const char* family : kFamilies) {
     if (cells[1] != family && cells[1] != "both") continue;
-    if (!named->IsFor(family)) return refuse("it is not for this family");
+    if (!named->IsFor(family)) return invalid("not defined for this family");
     if (!exemptions.emplace(std::pair(cells[0], family), cells[2]).second) {
-      return refuse("said twice");
+      return invalid("duplicate entry");
     }
     any = true;
   }
-  return any ? absl::OkStatus() : refuse("expected schema, migration or both");
+  return any ? absl::OkStatus() : invalid("expected schema, migration or both");
 }
 
-// The column of names is as wide as the longest of them.
+// Returns the length of the longest name.
 int WidthOf(const google::protobuf::RepeatedPtrField<CoverageItem>& items) {
   size_t width = 0;
   for (const CoverageItem& item : items) width = std::max(width, item.name().size());
@@ -177,9 +178,9 @@ absl::StatusOr<Exemptions> ParseExemptions(absl::string_view decisions) {
       continue;
     }
     if (!inside || !absl::StartsWith(line, "|")) continue;
-    // The heading of the table and the rule below it.
+    // Skip the header and separator rows.
     if (++rows <= 2) continue;
-    if (absl::Status added = AddExemption(line, exemptions); !added.ok()) return added;
+    RETURN_IF_ERROR(AddExemption(line, exemptions));
   }
   return exemptions;
 }
@@ -199,12 +200,12 @@ CoverageReport CoverageOf(const GateReport& report, const Exemptions& exemptions
       if (!rule.IsFor(family)) continue;
       const std::string name(rule.name);
       CoverageItem item = ItemOf(name, family, rules, exemptions);
-      if (item.reached() == 0) item.set_reached(TimesOfParts(rules, name, family));
+      if (item.reached() == 0) item.set_reached(SubRuleCount(rules, name, family));
       AddRule(item, coverage);
     }
   }
-  AddStrangers(writes, model::Writes(), "stored", coverage);
-  AddStrangers(rules, model::Rules(), "followed", coverage);
+  AddUndefinedNames(writes, model::Writes(), "stored", coverage);
+  AddUndefinedNames(rules, model::Rules(), "followed", coverage);
   return coverage;
 }
 

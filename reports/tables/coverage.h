@@ -1,10 +1,7 @@
-// Coverage: which rules and which durable writes the passes of each family reached, and which of
-// those that have to be reached were not.
+// Computes which lifecycle rules and durable writes each family reached during a gate run. Every
+// rule and write must be reached unless it is exempted with a reason.
 //
-// What no pass can reach is exempted by name, with its reason, in a table of
-// docs/internals/decisions.md.
-//
-// See: docs/lifecycle/passes.md and 04, every rule and write.
+// See: docs/internals/decisions.md#coverage-exemptions.
 
 #ifndef REPORTS_TABLES_COVERAGE_H_
 #define REPORTS_TABLES_COVERAGE_H_
@@ -20,23 +17,23 @@
 namespace reports {
 
 // The section of docs/internals/decisions.md that holds the exemptions.
-inline constexpr char kExemptionsHeading[] = "## What no pass reaches";
+inline constexpr char kExemptionsHeading[] = "## Coverage exemptions";
 
-// Why a rule or a write is not reached, by name and family ("schema", "migration").
+// Maps (rule or write name, "schema" or "migration") to the reason for its exemption.
 using Exemptions = std::map<std::pair<std::string, std::string>, std::string>;
 
-// Reads the table under kExemptionsHeading: rows of name, family (schema, migration or both) and
-// reason. No such section: no exemptions. Errors: InvalidArgument, one line, for a row that is not
-// of three cells, names nothing that could be reached or a family it is not for, gives no reason,
-// or says it twice.
+// Parses the Markdown table under kExemptionsHeading in `decisions`. Its columns are name, family
+// (schema, migration or both) and reason. Returns an empty map if the section is absent, and
+// InvalidArgument for a malformed or duplicate row or a name that the family does not have.
 absl::StatusOr<Exemptions> ParseExemptions(absl::string_view decisions);
 
-// Adds up what the scenarios of `report` reached. A rule counts as reached with a part of it.
+// Sums coverage over the scenarios in `report` and lists the gaps in `problems`. A rule counts as
+// reached if any sub-rule is. A write also needs a stop before it and a stop after it.
 CoverageReport CoverageOf(const GateReport& report, const Exemptions& exemptions);
 
-// The coverage on a terminal: a line for each write and each rule, then what is wrong.
+// Formats coverage for a terminal: one line per write and rule, then the problems and a summary.
 std::string CoverageText(const CoverageReport& coverage);
-// "58 of 61 writes, 190 of 206 rules".
+// Returns a one-line summary such as "58 of 61 writes and 190 of 206 rules, ...".
 std::string CoverageSummary(const CoverageReport& coverage);
 
 }  // namespace reports

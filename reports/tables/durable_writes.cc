@@ -21,7 +21,7 @@ namespace {
 
 using WindowTexts = google::protobuf::RepeatedPtrField<WindowText>;
 
-// The first error of the parser, as "line 5: ...".
+// Records the first parse error as "line 5: ...".
 class FirstParseError final : public google::protobuf::io::ErrorCollector {
  public:
   void AddError(int line, int, const std::string& message) override {
@@ -33,141 +33,138 @@ class FirstParseError final : public google::protobuf::io::ErrorCollector {
   std::string text_;
 };
 
-// Words that are held to verdicts.
-struct BoundWords {
+// A `{verdict/verdict|words}` phrase in a description.
+struct BoundPhrase {
   std::string words;
   std::vector<std::string> verdicts;
 };
 
-std::vector<BoundWords> BoundWordsOf(absl::string_view text) {
-  std::vector<BoundWords> claims;
-  size_t begins = text.find('{');
-  while (begins != absl::string_view::npos) {
-    const size_t between = text.find('|', begins);
-    const size_t ends = text.find('}', begins);
-    if (between > ends || ends == absl::string_view::npos) break;
-    claims.push_back({std::string(text.substr(between + 1, ends - between - 1)),
-                      absl::StrSplit(text.substr(begins + 1, between - begins - 1), '/')});
-    begins = text.find('{', ends);
+std::vector<BoundPhrase> ParsePhrases(absl::string_view text) {
+  std::vector<BoundPhrase> phrases;
+  size_t begin = text.find('{');
+  while (begin != absl::string_view::npos) {
+    const size_t bar = text.find('|', begin);
+    const size_t end = text.find('}', begin);
+    if (bar > end || end == absl::string_view::npos) break;
+    phrases.push_back({std::string(text.substr(bar + 1, end - bar - 1)),
+                      absl::StrSplit(text.substr(begin + 1, bar - begin - 1), '/')});
+    begin = text.find('{', end);
   }
-  return claims;
+  return phrases;
 }
 
 std::string WithoutBraces(std::string text) {
-  for (const BoundWords& claim : BoundWordsOf(text)) {
+  for (const BoundPhrase& phrase : ParsePhrases(text)) {
     text = absl::StrReplaceAll(
-        text, {{absl::StrCat("{", absl::StrJoin(claim.verdicts, "/"), "|", claim.words, "}"),
-                claim.words}});
+        text, {{absl::StrCat("{", absl::StrJoin(phrase.verdicts, "/"), "|", phrase.words, "}"),
+                phrase.words}});
   }
   return text;
 }
 
-// Every pass may do these, and they say nothing of what it takes the window for.
+// Returns false for "go on" and "wait". Any pass may do these, so descriptions may omit them.
 bool IsVerdict(const std::string& conclusion) {
   return conclusion != "go on" && conclusion != "wait";
 }
 
-// What was seen at one side of the writes of a row, of one kind of claim.
-struct WindowSeen {
+// Observed stops on one side of a row's writes, for one kind of claim.
+struct WindowStats {
   uint64_t stops = 0;
-  std::map<std::string, uint64_t> next;  // Where as little as possible went wrong.
+  std::map<std::string, uint64_t> next;  // Count per verdict, in the runs with the fewest faults.
   std::set<std::string> scenarios;
 };
 
-// By claim: "change", "reading", "no operation".
-std::map<std::string, WindowSeen> SeenAt(const WriteRow& row, bool after,
+// Returns the observations keyed by kind of claim: "change", "reading" or "no operation".
+std::map<std::string, WindowStats> StatsByClaim(const WriteRow& row, bool after,
                                          const GateReport& report) {
-  // As little as possible is asked of each write and family by itself.
+  // The minimum fault count is determined separately for each claim kind, write and family.
   std::map<std::string, std::map<uint32_t, std::map<std::string, uint64_t>>> by_faults;
-  std::map<std::string, WindowSeen> seen;
+  std::map<std::string, WindowStats> seen;
   for (const ScenarioReport& scenario : report.scenarios()) {
     for (const WindowReport& window : scenario.windows()) {
-      const bool is_of_row =
+      const bool matches_row =
           window.after() == after && (row.family().empty() || row.family() == window.family()) &&
           std::find(row.write().begin(), row.write().end(), window.write()) != row.write().end();
-      if (!is_of_row) continue;
-      WindowSeen& here = seen[window.claim()];
-      here.stops += window.stops();
-      here.scenarios.insert(scenario.scenario());
+      if (!matches_row) continue;
+      WindowStats& stats = seen[window.claim()];
+      stats.stops += window.stops();
+      stats.scenarios.insert(scenario.scenario());
       auto& counts = by_faults[absl::StrCat(window.claim(), "\n", window.write(), window.family())];
       for (const Counted& one : window.next()) counts[window.faults()][one.text()] += one.states();
     }
   }
   for (const auto& [key, counts] : by_faults) {
-    if (counts.empty()) continue;  // A limit came before the next pass was looked at.
-    WindowSeen& here = seen[key.substr(0, key.find('\n'))];
-    for (const auto& [text, stops] : counts.begin()->second) here.next[text] += stops;
+    if (counts.empty()) continue;  // The search hit a limit before the next pass ran.
+    WindowStats& stats = seen[key.substr(0, key.find('\n'))];
+    for (const auto& [text, stops] : counts.begin()->second) stats.next[text] += stops;
   }
   return seen;
 }
 
-// Adds up what a text speaks of.
-WindowSeen SeenBy(const WindowText& text, const WindowTexts& all,
-                  const std::map<std::string, WindowSeen>& seen) {
-  WindowSeen sum;
-  for (const auto& [claim, here] : seen) {
+// Sums the observations for the kinds of claim that `text` describes.
+WindowStats StatsForText(const WindowText& text, const WindowTexts& all,
+                  const std::map<std::string, WindowStats>& seen) {
+  WindowStats sum;
+  for (const auto& [claim, stats] : seen) {
     const bool has_own =
         std::any_of(all.begin(), all.end(),
                     [&, &of = claim](const WindowText& other) { return other.of() == of; });
     if (text.of().empty() ? has_own : text.of() != claim) continue;
-    sum.stops += here.stops;
-    sum.scenarios.insert(here.scenarios.begin(), here.scenarios.end());
-    for (const auto& [conclusion, stops] : here.next) sum.next[conclusion] += stops;
+    sum.stops += stats.stops;
+    sum.scenarios.insert(stats.scenarios.begin(), stats.scenarios.end());
+    for (const auto& [conclusion, stops] : stats.next) sum.next[conclusion] += stops;
   }
   return sum;
 }
 
-// A conclusion that leaves people with more to do than they had.
-bool IsBad(const std::string& conclusion) {
+// Returns true if the verdict leaves an unknown or partial outcome to settle.
+bool NeedsSettling(const std::string& conclusion) {
   return conclusion == "unaccounted" || conclusion == "partial";
 }
 
-void HoldText(const std::string& place, const WindowText& text, const WindowSeen& seen,
-              std::vector<std::string>& wrong) {
-  std::set<std::string> said;
-  for (const BoundWords& claim : BoundWordsOf(text.text())) {
-    for (const std::string& verdict : claim.verdicts) {
-      said.insert(verdict);
+void CheckText(const std::string& place, const WindowText& text, const WindowStats& seen,
+              std::vector<std::string>& problems) {
+  std::set<std::string> described;
+  for (const BoundPhrase& phrase : ParsePhrases(text.text())) {
+    for (const std::string& verdict : phrase.verdicts) {
+      described.insert(verdict);
       if (seen.next.count(verdict) > 0) continue;
-      wrong.push_back(absl::StrCat(place, ": \"", claim.words,
-                                   "\" does not hold: no stop there led ", "to \"", verdict, "\""));
+      problems.push_back(absl::StrCat(place, ": \"", phrase.words, "\" does not hold: no stop there led to \"", verdict, "\""));
     }
   }
   for (const auto& [conclusion, stops] : seen.next) {
-    if (!IsVerdict(conclusion) || said.count(conclusion) > 0) continue;
-    wrong.push_back(
-        absl::StrCat(place, ": says nothing of \"", conclusion, "\", which the next ",
-                     "pass concluded after ", stops, stops == 1 ? " stop" : " stops",
-                     IsBad(conclusion) ? "; that is worse than what the page says" : ""));
+    if (!IsVerdict(conclusion) || described.count(conclusion) > 0) continue;
+    problems.push_back(
+        absl::StrCat(place, ": omits the verdict \"", conclusion, "\", observed after ", stops, stops == 1 ? " stop" : " stops", NeedsSettling(conclusion) ? "; this is worse than documented" : ""));
   }
 }
 
-void HoldSide(const WriteRow& row, bool after, const GateReport& report,
-              std::vector<std::string>& wrong) {
-  const std::map<std::string, WindowSeen> seen = SeenAt(row, after, report);
+void CheckSide(const WriteRow& row, bool after, const GateReport& report,
+              std::vector<std::string>& problems) {
+  const std::map<std::string, WindowStats> seen = StatsByClaim(row, after, report);
   const WindowTexts& texts = after ? row.after() : row.before();
   for (const WindowText& text : texts) {
     const std::string place = absl::StrCat(
         "row ", absl::StrJoin(row.write(), ", "), ", a stop ", after ? "after it" : "before it",
         text.of().empty() ? "" : absl::StrCat(" (", text.of(), ")"));
-    const WindowSeen here = SeenBy(text, texts, seen);
-    if (here.stops == 0) {
-      wrong.push_back(absl::StrCat(place, ": nothing was ever stopped there"));
+    const WindowStats stats = StatsForText(text, texts, seen);
+    if (stats.stops == 0) {
+      problems.push_back(absl::StrCat(place, ": no scenario reached this stop"));
     } else {
-      HoldText(place, text, here, wrong);
+      CheckText(place, text, stats, problems);
     }
   }
 }
 
-std::string Counting(uint64_t count, const char* one, const char* many) {
+std::string Pluralize(uint64_t count, const char* one, const char* many) {
   return absl::StrCat(count, " ", count == 1 ? one : many);
 }
 
-// "Changes: ...", where the texts of one side tell of different claims.
+// Returns the label that distinguishes `text` from others in its cell, or "" if it is alone.
 std::string Heading(const WindowText& text, const WindowTexts& texts) {
   if (texts.size() < 2) return "";
-  if (text.of() == "change") return "A change: ";
-  if (text.of() == "reading") return "A reading: ";
+  if (text.of() == "change") return "Apply: ";
+  if (text.of() == "reading") return "Reading: ";
   return "Otherwise: ";
 }
 
@@ -181,18 +178,17 @@ std::string CheckedText(const WriteRow& row) {
   const uint64_t before = StopsIn(row.before()), after = StopsIn(row.after());
   return absl::StrCat(
       before == after
-          ? Counting(before, "stop on either side", "stops on either side")
-          : absl::StrCat(Counting(before, "stop", "stops"), " before it and ", after, " after it"),
-      ", in ", Counting(row.scenarios(), "scenario", "scenarios"));
+          ? Pluralize(before, "stop on each side", "stops on each side")
+          : absl::StrCat(Pluralize(before, "stop", "stops"), " before it and ", after, " after it"),
+      ", in ", Pluralize(row.scenarios(), "scenario", "scenarios"));
 }
 
-// What stands at the foot of the page.
-std::string FootText(const WritesPage& page) {
+// Returns the page footer. WithoutCounts() matches its first words.
+std::string FooterText(const WritesPage& page) {
   return absl::StrCat(
       "Checked at revision ", page.revision(), ": the process was killed ", page.stops(),
-      " times in a simulated cluster, in ", Counting(page.scenarios(), "scenario", "scenarios"),
-      ", and whatever the next pass concluded was true. The last column says how often "
-      "that was at each write.");
+      " times in a simulated cluster, in ", Pluralize(page.scenarios(), "scenario", "scenarios"),
+      ", and every verdict of the next pass matched the ground truth. The last column counts the stops at each write.");
 }
 
 std::string MarkdownCell(const WindowTexts& texts) {
@@ -211,7 +207,7 @@ std::string Escaped(absl::string_view text) {
                              {{"&", "&amp;"}, {"<", "&lt;"}, {">", "&gt;"}, {"\"", "&quot;"}});
 }
 
-// Text with `code` in backquotes, as HTML.
+// Escapes `text` and converts `backquoted` spans to <code> elements.
 std::string HtmlText(absl::string_view text) {
   std::string html;
   bool code = false;
@@ -263,25 +259,25 @@ absl::StatusOr<WritesPage> WritesPageOf(absl::string_view text) {
 }
 
 std::vector<std::string> WordsThatDoNotHold(const WritesPage& page, const GateReport& report) {
-  std::vector<std::string> wrong;
-  std::set<std::string> told;
+  std::vector<std::string> problems;
+  std::set<std::string> listed;
   for (const WriteSection& section : page.section()) {
     for (const WriteRow& row : section.row()) {
       for (const std::string& write : row.write()) {
-        told.insert(write);
+        listed.insert(write);
         if (!model::WriteByName(write)) {
-          wrong.push_back(absl::StrCat("row ", write, ": there is no such write"));
+          problems.push_back(absl::StrCat("row ", write, ": there is no such write"));
         }
       }
-      HoldSide(row, false, report, wrong);
-      HoldSide(row, true, report, wrong);
+      CheckSide(row, false, report, problems);
+      CheckSide(row, true, report, problems);
     }
   }
   for (const model::Write write : model::AllWrites()) {
     const std::string name(model::InfoOf(write).name);
-    if (told.count(name) == 0) wrong.push_back(absl::StrCat(name, " has no row"));
+    if (listed.count(name) == 0) problems.push_back(absl::StrCat(name, " has no row"));
   }
-  return wrong;
+  return problems;
 }
 
 WritesPage Published(const WritesPage& page, const GateReport& report,
@@ -291,13 +287,13 @@ WritesPage Published(const WritesPage& page, const GateReport& report,
     for (WriteRow& row : *section.mutable_row()) {
       std::set<std::string> scenarios;
       for (const bool after : {false, true}) {
-        const std::map<std::string, WindowSeen> seen = SeenAt(row, after, report);
+        const std::map<std::string, WindowStats> seen = StatsByClaim(row, after, report);
         const WindowTexts texts = after ? row.after() : row.before();
         for (WindowText& text : *(after ? row.mutable_after() : row.mutable_before())) {
-          const WindowSeen here = SeenBy(text, texts, seen);
-          text.set_stops(here.stops);
+          const WindowStats stats = StatsForText(text, texts, seen);
+          text.set_stops(stats.stops);
           text.set_text(WithoutBraces(text.text()));
-          scenarios.insert(here.scenarios.begin(), here.scenarios.end());
+          scenarios.insert(stats.scenarios.begin(), stats.scenarios.end());
         }
       }
       row.set_scenarios(static_cast<uint32_t>(scenarios.size()));
@@ -318,8 +314,8 @@ std::string MarkdownOf(const WritesPage& page) {
   }
   for (const WriteSection& section : page.section()) {
     absl::StrAppend(&text, "\n## ", section.heading(), "\n\n",
-                    "| Write | What it records | A stop just before it | A stop just after it | "
-                    "For you to do | Checked |\n| --- | --- | --- | --- | --- | --- |\n");
+                    "| Write | Meaning | Stop just before it | Stop just after it | "
+                    "User action | Checked |\n| --- | --- | --- | --- | --- | --- |\n");
     for (const WriteRow& row : section.row()) {
       std::string links;
       for (const std::string& write : row.write()) {
@@ -331,7 +327,7 @@ std::string MarkdownOf(const WritesPage& page) {
                       " |\n");
     }
   }
-  return absl::StrCat(text, "\n", FootText(page), "\n");
+  return absl::StrCat(text, "\n", FooterText(page), "\n");
 }
 
 std::string HtmlOf(const WritesPage& page) {
@@ -348,27 +344,27 @@ std::string HtmlOf(const WritesPage& page) {
   for (const WriteSection& section : page.section()) {
     absl::StrAppend(
         &html, "<h2>", Escaped(section.heading()), "</h2>\n<table>\n<thead><tr>",
-        "<th>Write</th><th>What it records</th><th>A stop just before it</th>",
-        "<th>A stop just after it</th><th>For you to do</th><th>Checked</th></tr></thead>\n"
+        "<th>Write</th><th>Meaning</th><th>Stop just before it</th>",
+        "<th>Stop just after it</th><th>User action</th><th>Checked</th></tr></thead>\n"
         "<tbody>\n");
     for (const WriteRow& row : section.row()) {
       absl::StrAppend(&html, "<tr id=\"", row.write(0), "\"><td><strong>", Escaped(row.name()),
                       "</strong><br>", HtmlText(row.field()),
-                      "</td><td data-of=\"What it records\">", HtmlText(row.records()),
-                      "</td><td data-of=\"A stop just before it\">", HtmlCell(row.before()),
-                      "</td><td data-of=\"A stop just after it\">", HtmlCell(row.after()),
+                      "</td><td data-of=\"Meaning\">", HtmlText(row.records()),
+                      "</td><td data-of=\"Stop just before it\">", HtmlCell(row.before()),
+                      "</td><td data-of=\"Stop just after it\">", HtmlCell(row.after()),
                       "</td><td class=\"checked\">", CheckedText(row), "</td></tr>\n");
     }
     html += "</tbody>\n</table>\n";
   }
-  return absl::StrCat(html, "<p>", Escaped(FootText(page)), "</p>\n</html>\n");
+  return absl::StrCat(html, "<p>", Escaped(FooterText(page)), "</p>\n</html>\n");
 }
 
 std::string WithoutFigures(const std::string& markdown) {
   std::string text;
   for (absl::string_view line : absl::StrSplit(markdown, '\n')) {
     if (absl::StartsWith(line, "Checked at revision ")) continue;
-    // The last cell of a row.
+    // Drop the row's last cell, which holds the counts.
     if (absl::EndsWith(line, " |")) line = line.substr(0, line.rfind(" | "));
     absl::StrAppend(&text, line, "\n");
   }

@@ -7,24 +7,24 @@
 namespace reports {
 namespace {
 
-// What a property came to in the scenarios of one family.
-struct Proof {
+// The results of one property in one family's scenarios.
+struct PropertyResults {
   std::vector<std::string> held_in;
-  std::vector<std::string> broken_in;
-  size_t scenarios = 0;  // Of the family.
+  std::vector<std::string> violated_in;
+  size_t scenarios = 0;  // Total for the family.
 };
 
-Proof ProofOf(absl::string_view property, absl::string_view family, const GateReport& report) {
-  Proof proof;
+PropertyResults ResultsOf(absl::string_view property, absl::string_view family, const GateReport& report) {
+  PropertyResults results;
   for (const ScenarioReport& scenario : report.scenarios()) {
     if (scenario.family() != std::string(family)) continue;
-    ++proof.scenarios;
+    ++results.scenarios;
     for (const PropertyReport& one : scenario.properties()) {
       if (one.name() != std::string(property) || one.premises() == 0) continue;
-      (one.violations() > 0 ? proof.broken_in : proof.held_in).push_back(scenario.scenario());
+      (one.violations() > 0 ? results.violated_in : results.held_in).push_back(scenario.scenario());
     }
   }
-  return proof;
+  return results;
 }
 
 bool IsChecked(absl::string_view property, const GateReport& report) {
@@ -38,23 +38,24 @@ std::string NameOf(const Guarantee& guarantee) {
   return absl::StrCat("promise ", guarantee.number, " of a ", guarantee.family);
 }
 
-// One cell part for a property, and a problem when it proves nothing.
+// Returns the table text for `property`. Appends to `problems` if it was not checked, was violated
+// or held only vacuously.
 std::string PropertyText(const char* property, const Guarantee& guarantee, const GateReport& report,
                          std::vector<std::string>& problems) {
-  const auto refuse = [&](absl::string_view why) {
+  const auto fail = [&](absl::string_view why) {
     problems.push_back(absl::StrCat(NameOf(guarantee), ": ", property, " ", why));
     return absl::StrCat(property, " ", why);
   };
-  if (!IsChecked(property, report)) return refuse("is not checked");
-  const Proof proof = ProofOf(property, guarantee.family, report);
-  if (!proof.broken_in.empty()) {
-    return refuse(absl::StrCat("was broken in ", absl::StrJoin(proof.broken_in, ", ")));
+  if (!IsChecked(property, report)) return fail("is not checked");
+  const PropertyResults results = ResultsOf(property, guarantee.family, report);
+  if (!results.violated_in.empty()) {
+    return fail(absl::StrCat("was violated in ", absl::StrJoin(results.violated_in, ", ")));
   }
-  if (proof.held_in.empty()) return refuse("never had anything to check");
-  if (proof.held_in.size() == proof.scenarios) {
+  if (results.held_in.empty()) return fail("never had anything to check");
+  if (results.held_in.size() == results.scenarios) {
     return absl::StrCat(property, " in every scenario of the family");
   }
-  return absl::StrCat(property, " in ", absl::StrJoin(proof.held_in, ", "));
+  return absl::StrCat(property, " in ", absl::StrJoin(results.held_in, ", "));
 }
 
 std::string TestText(const NamedTest& test, const Guarantee& guarantee, const ReadSource& read,

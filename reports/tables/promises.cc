@@ -1,4 +1,4 @@
-// The promises to those who use the operator, and what this tree keeps each of them with.
+// The operator's guarantees, with the code, properties and tests that support each.
 
 #include "reports/tables/guarantees.h"
 
@@ -6,19 +6,18 @@ namespace reports {
 namespace {
 
 constexpr char kDecision[] =
-    "A plan runs only while a decision names exactly that plan, and once per decision.";
+    "A plan runs only while an approval decision references that exact plan, once per decision.";
 constexpr char kInputs[] =
-    "A claim keeps a fingerprint of what it was decided from; it is held to it before its dispatch "
-    "and again once its Job is done.";
+    "A claim stores a fingerprint of its inputs, which is checked before dispatch "
+    "and again after its Job finishes.";
 constexpr char kOneJob[] =
-    "Once an Apply's Job may exist, no other Job is made for it under any name.";
+    "Once an Apply's Job may exist, no other Job is created for it under any name.";
 constexpr char kRealm[] = "A database is held for as long as a run may still write to it.";
 constexpr char kSharing[] =
-    "A realm with more than one claimant is refused, unless every one of them shares it.";
+    "A realm with more than one claimant is refused, unless all of them opt in to sharing.";
 constexpr char kGrant[] =
-    "A claim reaches as far as its realm was granted, and one that was not granted contests "
-    "nothing.";
-constexpr char kVersion[] = "State that a newer manager stored is interpreted by no older one.";
+    "A resource can claim a realm only with a grant; without one it blocks no other claimant.";
+constexpr char kVersion[] = "An older manager never interprets state stored by a newer one.";
 
 constexpr char kSchemaApply[] = "lifecycle/schema/schema_apply_test.cc";
 constexpr char kSchemaGates[] = "lifecycle/schema/gates_test.cc";
@@ -28,7 +27,7 @@ constexpr char kCensus[] = "lifecycle/dispatch/census_test.cc";
 constexpr char kFence[] = "lifecycle/dispatch/fence_test.cc";
 
 constexpr char kCensusPlace[] =
-    "lifecycle/dispatch/census.cc, asked in GateCensus of both families before any claim";
+    "lifecycle/dispatch/census.cc, called from GateCensus of both families before any claim";
 constexpr char kFencePlace[] =
     "lifecycle/dispatch/fence.cc: every pass, and the scan of all four kinds that carry a version";
 
@@ -57,9 +56,9 @@ std::vector<Guarantee> MakeGuarantees() {
       {2,
        kInputs,
        "schema",
-       "lifecycle/schema/inputs.cc, asked at Authorize and at the harvest",
+       "lifecycle/schema/inputs.cc, checked in Authorize and when harvesting the result",
        "inputFingerprint in status.activeOperation",
-       "undispatched: the plan goes and the database is observed again; dispatched: the outcome "
+       "undispatched: the plan is dropped and the database is observed again; dispatched: the outcome "
        "is unknown",
        {"only-the-authorized-plan", "moved-inputs-are-not-harvested"},
        {{"TestStalePlanEvidenceForcesFreshObservation", "SchemaApplyTest",
@@ -70,10 +69,9 @@ std::vector<Guarantee> MakeGuarantees() {
       {2,
        kInputs,
        "migration",
-       "lifecycle/migration/inputs.cc and plan.cc, asked at Authorize and at the harvest",
+       "lifecycle/migration/inputs.cc and plan.cc, checked in Authorize and when harvesting the result",
        "inputFingerprint in status.activeOperation",
-       "undispatched: the claim goes, and the plan where its evidence moved; dispatched: the run "
-       "is unknown",
+       "undispatched: the claim is dropped, as is an outdated plan; dispatched: the outcome is unknown",
        {"only-the-authorized-plan", "moved-inputs-are-not-harvested"},
        {{"TestMigrationApplyDiscardsAPlanTheEvidenceNoLongerSupports", "MigrationApplyTest",
          "APlanTheHistoryNoLongerSupportsIsDropped", kMigrationApply},
@@ -85,7 +83,7 @@ std::vector<Guarantee> MakeGuarantees() {
        "schema",
        "lifecycle/dispatch/driver.cc (refuse-a-second-dispatch); lifecycle/schema/outcome.cc",
        "dispatchStarted in the claim, then status.pendingObservation",
-       "a reading of the database settles what the Apply did before anything is planned",
+       "a reading of the database determines the Apply's effect before anything is planned",
        {"one-job-per-claim", "never-dispatched-twice"},
        {{"TestMissingDispatchedApplyJobForcesObservationWithoutRecreation", "SchemaApplyTest",
          "AMarkedClaimWithoutAJobIsProvenAfterTheHorizonAndNeverDispatchedAgain", kSchemaApply}}});
@@ -95,7 +93,7 @@ std::vector<Guarantee> MakeGuarantees() {
        "migration",
        "lifecycle/dispatch/driver.cc (refuse-a-second-dispatch); lifecycle/migration/settle.cc",
        "dispatchStarted in the claim, then status.unresolvedRun and its copy",
-       "Blocked until a reading leaves nothing to run again, or a person acknowledges the run",
+       "Blocked until a reading finds nothing left to run, or a user acknowledges the run",
        {"one-job-per-claim", "never-dispatched-twice", "unresolved-run-blocks"},
        {{"TestMigrationApplyIsNeverRecreatedOnceDispatched", "MigrationApplyTest",
          "AMarkedClaimWithoutAJobIsNeverDispatchedAgain", kMigrationApply}}});
@@ -105,7 +103,7 @@ std::vector<Guarantee> MakeGuarantees() {
        "schema",
        "lifecycle/dispatch/realm.cc; lifecycle/schema/pass.cc, RetireClaim",
        "leaseEpoch in the claim or the proof, then status.pendingLockRelease",
-       "held through the reading that settles the account; a release that is owed is made by the "
+       "held through the reading that settles the account; a pending release is performed by the "
        "next pass",
        {"one-executor-per-realm", "release-only-when-owed", "no-owed-release-forgotten",
         "realm-held-through-the-proof"},
@@ -118,8 +116,7 @@ std::vector<Guarantee> MakeGuarantees() {
        "lifecycle/dispatch/evidence.cc, DispatchedApplyMayStillWrite; "
        "lifecycle/migration/retire.cc",
        "leaseEpoch in the claim, then status.pendingLockRelease",
-       "released once nothing of the claim can write, in the write that retires it; else the Lease "
-       "lapses after the executor was ended",
+       "the write that retires the claim stages a release if its Job can no longer write; otherwise the Lease expires after the executor's deadline",
        {"one-executor-per-realm", "release-only-when-owed", "no-owed-release-forgotten",
         "lease-outlives-the-executor"},
        {{"TestUncertainMigrationApplyKeepsTheDatabaseWhileItsPodMayRun", "MigrationApplyTest",
@@ -128,8 +125,8 @@ std::vector<Guarantee> MakeGuarantees() {
                  kSharing,
                  "schema",
                  kCensusPlace,
-                 "what each claimant's spec says, and the PtahRealm",
-                 "Blocked, RealmConflict, looked at again within a minute",
+                 "each claimant's spec and the PtahRealm",
+                 "Blocked, RealmConflict, rechecked within a minute",
                  {"contested-realm-starts-nothing"},
                  {{"TestSchemaBlocksOnAContestedRealmWithoutDispatchingAJob", "GatesTest",
                    "AContestedRealmIsBlockedUntilTheRefusalIsLookedAtAgain", kSchemaGates}}});
@@ -138,8 +135,8 @@ std::vector<Guarantee> MakeGuarantees() {
        kSharing,
        "migration",
        kCensusPlace,
-       "what each claimant's spec says, and the PtahRealm",
-       "Blocked, RealmConflict, looked at again within a minute",
+       "each claimant's spec and the PtahRealm",
+       "Blocked, RealmConflict, rechecked within a minute",
        {"contested-realm-starts-nothing"},
        {{"TestMigrationBlocksOnAContestedRealmWithoutDispatchingAJob", "MigrationGatesTest",
          "ASecondClaimantOfTheRealmBlocksAndIsWrittenOnce", kMigrationGates}}});
@@ -148,7 +145,7 @@ std::vector<Guarantee> MakeGuarantees() {
                  "schema",
                  kCensusPlace,
                  "the namespace in a key's digest; the namespaces and the engine of the PtahRealm",
-                 "Blocked, RealmNotAuthorized, counted nowhere; a grant lifts it within a minute",
+                 "Blocked, RealmNotAuthorized, excluded from the census; a grant unblocks it within a minute",
                  {"no-grant-no-job", "unadmitted-contest-nothing"},
                  {{"TestSchemaRefusesARealmThatDoesNotAdmitItsNamespace", "GatesTest",
                    "ARealmThatDoesNotAdmitTheNamespaceIsRefusedWithoutAJob", kSchemaGates},
@@ -163,7 +160,7 @@ std::vector<Guarantee> MakeGuarantees() {
                  "migration",
                  kCensusPlace,
                  "the namespace in a key's digest; the namespaces and the engine of the PtahRealm",
-                 "Blocked, RealmNotAuthorized, counted nowhere; a grant lifts it within a minute",
+                 "Blocked, RealmNotAuthorized, excluded from the census; a grant unblocks it within a minute",
                  {"no-grant-no-job", "unadmitted-contest-nothing"},
                  {{"TestMigrationRefusesARealmThatDoesNotAdmitItsNamespace", "MigrationGatesTest",
                    "ARealmThatDoesNotAdmitTheNamespaceIsRefusedWithoutAJob", kMigrationGates},
@@ -179,9 +176,9 @@ std::vector<Guarantee> MakeGuarantees() {
                  kVersion,
                  "schema",
                  kFencePlace,
-                 "controllerStateVersion in the binding, the plan, what was applied, the proof's "
+                 "controllerStateVersion in the binding, the plan, the applied record, the proof's "
                  "plan, and the plan object",
-                 "the pass or the upgrade is refused, and the release in force goes on",
+                 "the pass or the upgrade is refused, and the current release keeps running",
                  {"newer-state-is-untouched"},
                  {{"TestRuntimeVerifierRejectsStoredFutureControllerState", "FenceTest",
                    "OneNewerObjectOfAnyKindInAnyNamespaceFailsTheUpgrade", kFence},
@@ -192,7 +189,7 @@ std::vector<Guarantee> MakeGuarantees() {
        "migration",
        kFencePlace,
        "controllerStateVersion in the binding and the plan object",
-       "the pass or the upgrade is refused, and the release in force goes on",
+       "the pass or the upgrade is refused, and the current release keeps running",
        {"newer-state-is-untouched"},
        {{"TestRuntimeVerifierRejectsStoredFutureControllerState", "FenceTest",
          "OneNewerObjectOfAnyKindInAnyNamespaceFailsTheUpgrade", kFence},

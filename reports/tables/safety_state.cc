@@ -11,11 +11,11 @@ namespace {
 
 const char* YesOrNo(bool yes) { return yes ? "yes" : "no"; }
 
-// How often each record of a family (second) was changed by passes of a family (third).
-using Written = std::map<std::tuple<std::string, std::string, std::string>, uint64_t>;
+// Write counts keyed by (record, family that owns it, family of the writing pass).
+using WriteCounts = std::map<std::tuple<std::string, std::string, std::string>, uint64_t>;
 
-Written WrittenIn(const GateReport& report) {
-  Written written;
+WriteCounts CountWrites(const GateReport& report) {
+  WriteCounts written;
   for (const ScenarioReport& scenario : report.scenarios()) {
     for (const RecordReport& record : scenario.records()) {
       written[{record.record(), record.of(), record.by()}] += record.times();
@@ -24,9 +24,9 @@ Written WrittenIn(const GateReport& report) {
   return written;
 }
 
-void AddUnwritten(const std::string& record, bool kept, const std::string& family,
-                  const Written& written, std::vector<std::string>& problems) {
-  if (!kept || written.count({record, family, family}) > 0) return;
+void AddUnwritten(const std::string& record, bool has_record, const std::string& family,
+                  const WriteCounts& written, std::vector<std::string>& problems) {
+  if (!has_record || written.count({record, family, family}) > 0) return;
   problems.push_back(
       absl::StrCat(record, " of a ", family, " was written by no pass of a ", family));
 }
@@ -35,7 +35,7 @@ void AddUnwritten(const std::string& record, bool kept, const std::string& famil
 
 std::string SafetyStateTable() {
   std::string text =
-      "| Record | PtahSchema | PtahMigration | What it is for |\n| --- | --- | --- | --- |\n";
+      "| Record | PtahSchema | PtahMigration | Purpose |\n| --- | --- | --- | --- |\n";
   for (size_t record = 0; record < model::kSafetyRecordCount; ++record) {
     const model::SafetyRecord& info = model::SafetyRecords()[record];
     const model::RecordKeepers keepers = model::KeepersOf(record);
@@ -48,7 +48,7 @@ std::string SafetyStateTable() {
 std::vector<std::string> SafetyStateProblems(const GateReport& report,
                                              const SafetyStateOptions& options) {
   std::vector<std::string> problems;
-  const Written written = WrittenIn(report);
+  const WriteCounts written = CountWrites(report);
   for (size_t record = 0; record < model::kSafetyRecordCount; ++record) {
     const std::string path(model::SafetyRecords()[record].path);
     if (!options.whole) break;

@@ -1,5 +1,5 @@
-// The table of durable safety state: which record each family keeps, read off the API types, and
-// whether the passes of the run wrote the records that their family has, and no others.
+// Renders the table of safety-critical status records in each family's API type, and checks that
+// each family's passes wrote all of its own records and none of the other's.
 //
 // See: docs/lifecycle/objects.md#which-family-keeps-which-record.
 
@@ -17,11 +17,11 @@ namespace reports {
 std::string SafetyStateTable();
 
 struct SafetyStateOptions {
-  bool whole = true;  // Every scenario was explored, so every record has to be written.
+  bool whole = true;  // The report covers all scenarios, so an unwritten record is a problem.
 };
 
-// A line for each record that was written by no pass of a family that has it, and for each that was
-// written by a pass of the other family.
+// Returns one message per record written by the wrong family and, if `options.whole`, per record
+// that its own family never wrote.
 std::vector<std::string> SafetyStateProblems(const GateReport& report,
                                              const SafetyStateOptions& options = {});
 
