@@ -1,9 +1,9 @@
-# Nothing is downloaded at build time: every library comes from a package of Debian 12
-# (tools/install), and the three repositories below are what Bazel 4.2 itself insists on.
+# The build downloads nothing: all libraries are Debian 12 packages (see tools/install). Bazel 4.2
+# itself requires the three repositories below.
 workspace(name = "stopgap")
 
-# Debian's own bazel-rules-cc does not load under Debian's Bazel, so this re-exports Bazel's
-# built-in rules under the name that a current Bazel wants too.
+# Debian's bazel-rules-cc does not load under Debian's Bazel. This shim re-exports the built-in
+# rules under the name that newer Bazel versions require.
 local_repository(
     name = "rules_cc",
     path = "third_party/rules_cc",
@@ -16,7 +16,7 @@ local_repository(
     path = "/usr/share/bazel/rules/java",
 )
 
-# Every cc_test depends on a coverage merger, whether or not coverage is asked for.
+# Every cc_test depends on a coverage merger, whether or not coverage is enabled.
 local_repository(
     name = "remote_coverage_tools",
     path = "third_party/remote_coverage_tools",

@@ -1,4 +1,4 @@
-"""Headers that are parsed once and not by every source."""
+"""A rule that builds a precompiled header."""
 
 load("@bazel_tools//tools/cpp:toolchain_utils.bzl", "find_cpp_toolchain")
 
@@ -17,8 +17,7 @@ def _precompiled_headers_impl(ctx):
     used = cc_common.merge_cc_infos(cc_infos = [dep[CcInfo] for dep in ctx.attr.deps])
     context = used.compilation_context
 
-    # The very flags that a source of a cc_library gets: with others, the compiler would pass over
-    # what was compiled here and parse the header instead.
+    # Use the same flags as cc_library. If they differ, the compiler ignores the precompiled header.
     variables = cc_common.create_compile_variables(
         feature_configuration = features,
         cc_toolchain = toolchain,
@@ -35,7 +34,7 @@ def _precompiled_headers_impl(ctx):
     )
     ctx.actions.run(
         mnemonic = "CppPrecompile",
-        progress_message = "Compiling the headers that all share",
+        progress_message = "Precompiling shared headers",
         executable = cc_common.get_tool_for_action(
             feature_configuration = features,
             action_name = "c++-compile",
@@ -54,8 +53,8 @@ def _precompiled_headers_impl(ctx):
         outputs = [compiled],
     )
 
-    # The compiler does not say that a source depends on what was compiled here, so Bazel would keep
-    # its object when one of these headers changes. It does say that it read this file.
+    # Dependency files omit the contents of a precompiled header, so Bazel would keep stale objects.
+    # Each source therefore also includes this file, which holds a digest of the headers.
     contents = ctx.actions.declare_file(ctx.label.name + "_contents.h")
     ctx.actions.run_shell(
         mnemonic = "DigestHeaders",
@@ -72,13 +71,13 @@ def _precompiled_headers_impl(ctx):
 
 precompiled_headers = rule(
     implementation = _precompiled_headers_impl,
-    doc = "Compiles a header that includes `headers`, for sources that are given `-include` with it.",
+    doc = "Precompiles `headers` into NAME.h.gch, for use with `-include NAME.h`.",
     attrs = {
         "headers": attr.string_list(
-            doc = "What it includes, each as it stands after #include.",
+            doc = "Headers to include, with their quotes or angle brackets.",
             mandatory = True,
         ),
-        "copts": attr.string_list(doc = "Those of the sources that are given it."),
+        "copts": attr.string_list(doc = "Must match the options of the including sources."),
         "deps": attr.label_list(providers = [CcInfo]),
         "_cc_toolchain": attr.label(default = "@bazel_tools//tools/cpp:current_cc_toolchain"),
     },

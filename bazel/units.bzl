@@ -1,30 +1,29 @@
-"""cc_library and cc_test whose sources are compiled several at a time.
+"""Unity-build wrappers for cc_library and cc_test.
 
-Two thirds of what a source costs by itself is parsing headers and making the same templates again.
-So sources of one target share units: generated files that include them. An edit compiles one unit
-again, which takes about as long as one source did by itself. The compiler names a mistake by its
-own file and line.
+Parsing headers and instantiating templates takes two thirds of a source's compile time. These
+macros share that work by compiling generated units that each include several sources. Rebuilding a
+unit takes about as long as one standalone source, and errors point to the original file and line.
 
-The price: what one source names in its unnamed namespace, another of its target cannot name alike.
+Names in unnamed namespaces must be unique across the sources of a target.
 """
 
 load("@rules_cc//cc:defs.bzl", _cc_library = "cc_library", _cc_test = "cc_test")
 
-# Enough to share what they have in common, few enough for an edit.
+# Trades full build time against incremental build time.
 _SOURCES_PER_UNIT = 12
 
-# What a test says of its own is run once, so optimising it more costs more than it brings.
+# Test code runs once, so further optimization costs more time than it saves.
 TEST_OPTIONS = ["-O1"]
 
 def _units(name, srcs, sources_per_unit):
-    """Returns the units' files, and the sources that they include."""
+    """Returns (files to compile, sources included by the generated units)."""
     joined = [src for src in srcs if src.endswith(".cc")]
     if len(joined) < 2 or sources_per_unit == 1:
         return srcs, []
     count = (len(joined) + sources_per_unit - 1) // sources_per_unit
     units = []
     for unit in range(count):
-        # Neighbours by name have most in common.
+        # Sources with adjacent names tend to share the most headers.
         first = unit * len(joined) // count
         after = (unit + 1) * len(joined) // count
         file = "%s_unit_%d.cc" % (name, unit + 1)
@@ -41,8 +40,8 @@ def _units(name, srcs, sources_per_unit):
     return units + [src for src in srcs if src not in joined], joined
 
 def _options(precompiled):
-    """Returns the flags of sources that are joined, and are given these headers, if any."""
-    # GCC takes a type of an unnamed namespace for a header's in a file that is included.
+    """Returns the compiler options for a unit. `precompiled` is a label or None."""
+    # GCC treats included sources as headers and warns about their unnamed-namespace types.
     options = ["-Wno-subobject-linkage"]
     if not precompiled:
         return options
@@ -56,7 +55,7 @@ def cc_library(
         precompiled = "//bazel:common_headers",
         sources_per_unit = _SOURCES_PER_UNIT,
         **kwargs):
-    """As Bazel's. `precompiled`: headers that every source gets; None for a target without them."""
+    """A unity-build cc_library. `precompiled` is a precompiled_headers label or None."""
     if not srcs:
         _cc_library(name = name, deps = deps, **kwargs)
         return
@@ -71,7 +70,7 @@ def cc_library(
     )
 
 def cc_test(name, srcs, deps = [], precompiled = "//bazel:test_headers", **kwargs):
-    """As Bazel's. A folder has few: each is a program, and linking one takes a second."""
+    """A unity-build cc_test. Prefer one per directory, because each takes a second to link."""
     units, joined = _units(name, srcs, _SOURCES_PER_UNIT)
     if joined:
         # A cc_test takes no textual_hdrs.

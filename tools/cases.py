@@ -1,6 +1,6 @@
-"""Writes the XML that Bazel and count_tests.py read, a case for each thing that was checked.
+"""Writes per-case test results as JUnit XML for Bazel and count_tests.py.
 
-A script that is itself a test calls write_xml(); a file of unittest cases ends in cases.main().
+Standalone checks call write_xml(). Files of unittest cases call main().
 """
 
 import os
@@ -10,7 +10,7 @@ import xml.etree.ElementTree as ElementTree
 
 
 def write_xml(suite, cases):
-    """Writes `cases`, pairs of a name and None or what went wrong, to where Bazel wants it."""
+    """Writes (name, failure message or None) pairs to $XML_OUTPUT_FILE, if it is set."""
     path = os.environ.get("XML_OUTPUT_FILE")
     if not path:
         return
@@ -21,7 +21,7 @@ def write_xml(suite, cases):
     for name, failure in cases:
         case = ElementTree.SubElement(element, "testcase", name=name, classname=suite, status="run")
         if failure is not None:
-            # XML has no way to write control characters.
+            # XML cannot represent control characters.
             text = "".join(c for c in failure if c.isprintable() or c in "\n\t")
             ElementTree.SubElement(case, "failure", message=text)
     ElementTree.ElementTree(root).write(path, encoding="utf-8", xml_declaration=True)

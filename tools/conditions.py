@@ -1,20 +1,18 @@
 #!/usr/bin/env python3
-"""Forces each condition of the lifecycle, one at a time, and names those that no scenario misses.
+"""Forces each lifecycle condition to true or false and reports changes that no scenario detects.
 
-mutants.toml holds mistakes that somebody thought of; this asks about every condition there is.
-Each operand of an `if`, a `while`, a `? :` and a logical `return` gets a number, in a copy of the
-tree that is built once; the program is then told which one is to be always true, or always false.
+This complements the hand-written bugs in mutants.toml. It instruments every operand of an `if`,
+`while`, `? :` or logical `return` in a copy of the tree, builds once, and selects the forced
+condition at run time.
 
-First every scenario runs undisturbed, to learn which conditions it asks and what they say. A value
-that a condition never has anywhere is reported at once: nothing depends on it. Each other one is
-forced in the scenarios that it changes, the short ones first and each at a glance (--quick), until
-one fails.
+A reference run of each scenario records the values that each condition takes. Constant and
+unevaluated conditions are reported immediately. The rest are forced in the affected scenarios,
+fastest first and with --quick, until one fails.
 
-Some of what is left is no gap: a second guard may hold, or the condition may only save work. What
-is to be kept caught belongs in mutants.toml.
+A miss is not always a gap: the condition may be a redundant guard or an optimization. Add cases
+that must stay covered to mutants.toml.
 
-Exit codes: 0 all were caught; 1 some were not; 2 the copy does not build, or a scenario fails as it
-is.
+Exit codes: 0 all caught; 1 some missed; 2 the build or a reference run failed.
 """
 
 import argparse
@@ -34,30 +32,30 @@ sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.dirname(os.path.realpath(__file__)))
 import mutants  # noqa: E402
 
-# What only tests use.
-OF_TESTS = re.compile("_test|_benchmark|scene|samples|fixture")
-FOLDERS = ("dispatch", "lease", "migration", "rules", "schema", "admission")
+# Files that are not instrumented.
+TEST_ONLY = re.compile("_test|_benchmark|samples|fixture")
+DIRECTORIES = ("dispatch", "lease", "migration", "rules", "schema", "admission")
 
 Condition = collections.namedtuple("Condition", "number file line text")
 
-# Before each file that is changed. No header of its own: every target would have to name it.
-ASKED = """\
-#ifndef STOPGAP_ASKED
-#define STOPGAP_ASKED
+# Prepended to each instrumented file. A header would need a dependency in every target.
+PREAMBLE = """\
+#ifndef STOPGAP_PROBE
+#define STOPGAP_PROBE
 extern "C" {
 extern int stopgap_forced;
 extern bool stopgap_forced_to;
-extern unsigned char stopgap_said[];
+extern unsigned char stopgap_seen[];
 }
-inline bool Asked(int number, bool value) {
-  stopgap_said[number] |= value ? 2 : 1;
+inline bool Probe(int number, bool value) {
+  stopgap_seen[number] |= value ? 2 : 1;
   return number == stopgap_forced ? stopgap_forced_to : value;
 }
 #endif
 """
 
-# At the end of the program's main file: which condition is forced, and what each one said.
-# Scenarios run in processes of their own, so that is kept in memory that they share.
+# Appended to main.cc. Selects the forced condition and saves the observed values (bit 0: false, bit
+# 1: true). They are in shared memory because scenarios run in child processes.
 FORCED = """
 #include <sys/mman.h>
 
@@ -65,11 +63,11 @@ FORCED = """
 extern "C" {
 int stopgap_forced = -1;
 bool stopgap_forced_to = false;
-alignas(4096) unsigned char stopgap_said[%(bytes)d];
+alignas(4096) unsigned char stopgap_seen[%(bytes)d];
 }
 struct Forced {
   Forced() {
-    mmap(stopgap_said, sizeof stopgap_said, PROT_READ | PROT_WRITE,
+    mmap(stopgap_seen, sizeof stopgap_seen, PROT_READ | PROT_WRITE,
          MAP_SHARED | MAP_ANONYMOUS | MAP_FIXED, -1, 0);
     const char* forced = std::getenv("STOPGAP_FORCED");
     if (forced == nullptr || forced[0] == 0) return;
@@ -77,11 +75,11 @@ struct Forced {
     stopgap_forced_to = forced[0] == '+';
   }
   ~Forced() {
-    const char* path = std::getenv("STOPGAP_SAID");
+    const char* path = std::getenv("STOPGAP_SEEN");
     if (path == nullptr) return;
     std::FILE* file = std::fopen(path, "wb");
     if (file == nullptr) return;
-    std::fwrite(stopgap_said, 1, sizeof stopgap_said, file);
+    std::fwrite(stopgap_seen, 1, sizeof stopgap_seen, file);
     std::fclose(file);
   }
 } forced;
@@ -89,7 +87,7 @@ struct Forced {
 
 
 def blank(text):
-    """`text` without what comments and literals say, every position kept."""
+    """Blanks out comments, literals and preprocessor lines, preserving offsets."""
     pattern = re.compile(
         r'//[^\n]*|/\*.*?\*/|"(?:[^"\\\n]|\\.)*"|\'(?:[^\'\\\n]|\\.)*\'|^[ \t]*#(?:[^\n\\]|\\.)*',
         re.DOTALL | re.MULTILINE)
@@ -99,7 +97,7 @@ def blank(text):
 
 
 def end_of(code, start, ends):
-    """The first position from `start` where one of `ends` stands outside all brackets."""
+    """Returns the offset of the next unbracketed character in `ends`, or unmatched bracket."""
     depth = 0
     for at in range(start, len(code)):
         if depth == 0 and code[at] in ends:
@@ -113,8 +111,8 @@ def end_of(code, start, ends):
     return len(code)
 
 
-def top(code, start, end, pattern):
-    """The matches of `pattern` between `start` and `end` that stand outside all brackets."""
+def find_top_level(code, start, end, pattern):
+    """Returns the (start, end) offsets of unbracketed matches of `pattern` in code[start:end]."""
     depth = 0
     found = []
     at = start
@@ -132,7 +130,7 @@ def top(code, start, end, pattern):
 
 
 def operands(code, start, end):
-    """The operands of the logical expression between `start` and `end`, as (start, end)."""
+    """Yields (start, end) for each operand of the logical expression in code[start:end]."""
     while start < end and code[start].isspace():
         start += 1
     while start < end and code[end - 1].isspace():
@@ -140,7 +138,7 @@ def operands(code, start, end):
     if code[start:start + 1] == "(" and end_of(code, start + 1, "") == end - 1:
         yield from operands(code, start + 1, end - 1)
         return
-    marks = top(code, start, end, r"&&|\|\|")
+    marks = find_top_level(code, start, end, r"&&|\|\|")
     if not marks:
         yield start, end
         return
@@ -150,27 +148,25 @@ def operands(code, start, end):
 
 
 def expressions(code):
-    """The logical expressions of `code`, as (start, end, name): `name` is the variable that an `if`
-    declares and asks, and None elsewhere.
-    """
+    """Yields (start, end, variable declared by the `if` or None) for each logical expression."""
     for match in re.finditer(r"\b(?:if|while) \(", code):
         start, end = match.end(), end_of(code, match.end(), "")
-        if semicolons := top(code, start, end, ";"):
+        if semicolons := find_top_level(code, start, end, ";"):
             start = semicolons[-1][1]
-        declared = top(code, start, end, r" = ")
+        declared = find_top_level(code, start, end, r" = ")
         name = re.search(r"(\w+)\s*$", code[start:declared[0][0]]).group(1) if declared else None
         yield start, end, name
     for match in re.finditer(r"\breturn (?=\S)|\bbool \w+ = ", code):
         start, end = match.end(), end_of(code, match.end(), ";")
-        question = top(code, start, end, r"\?")
-        if question:
-            yield start, question[0][0], None
-        elif top(code, start, end, r"&&|\|\|"):
+        ternary = find_top_level(code, start, end, r"\?")
+        if ternary:
+            yield start, ternary[0][0], None
+        elif find_top_level(code, start, end, r"&&|\|\|"):
             yield start, end, None
 
 
 def number_conditions(text, file, first):
-    """Returns `text` with each condition asked through `Asked`, and the conditions."""
+    """Returns (instrumented text, conditions), numbering the conditions from `first`."""
     code = blank(text)
     inserts = []  # (position, order, what)
     found = []
@@ -185,30 +181,30 @@ def number_conditions(text, file, first):
             shown = " ".join(text[start if name else begin:stop].split())
             found.append(Condition(number, file, text.count("\n", 0, begin) + 1, shown))
             if name:
-                inserts.append((end, 0, f"; Asked({number}, static_cast<bool>({name}))"))
+                inserts.append((end, 0, f"; Probe({number}, static_cast<bool>({name}))"))
                 continue
-            # Where two begin or end together, the longer one is outside.
-            inserts.append((begin, -(stop - begin), f"Asked({number}, static_cast<bool>("))
+            # If two operands share a boundary, the longer one wraps the shorter.
+            inserts.append((begin, -(stop - begin), f"Probe({number}, static_cast<bool>("))
             inserts.append((stop, -1 / (stop - begin), "))"))
-    # What asks at run time is no constant expression.
+    # An instrumented function cannot be constexpr.
     for match in re.finditer(r"^constexpr (?=[^=;{]*\()", code, re.MULTILINE):
         body = code.find("{", match.end())
         if any(body < at < end_of(code, body + 1, "") for at, _, _ in inserts):
             inserts.append((match.start(), 0, "inline /*"))
             inserts.append((match.end(), 0, "*/ "))
-    # From the back, so that no position moves; of those at one position, the last first.
+    # Insert back to front, so that the remaining offsets stay valid.
     for at, _, what in sorted(inserts, key=lambda one: one[:2], reverse=True):
         text = text[:at] + what + text[at:]
-    return (ASKED + text if found else text), found
+    return (PREAMBLE + text if found else text), found
 
 
-def change_copy(copy):
-    """Numbers the conditions of the lifecycle in the copy. Returns them."""
+def instrument(copy):
+    """Instruments the lifecycle sources in `copy` and returns their conditions."""
     conditions = []
-    for folder in FOLDERS:
-        for path in sorted((copy / "lifecycle" / folder).iterdir()):
+    for directory in DIRECTORIES:
+        for path in sorted((copy / "lifecycle" / directory).iterdir()):
             file = str(path.relative_to(copy))
-            if not path.name.endswith((".cc", ".h")) or OF_TESTS.search(path.name):
+            if not path.name.endswith((".cc", ".h")) or TEST_ONLY.search(path.name):
                 continue
             text, found = number_conditions(path.read_text(), file, len(conditions))
             path.write_text(text)
@@ -219,68 +215,66 @@ def change_copy(copy):
 
 
 class Runner:
-    """Runs scenarios of the copy."""
+    """Runs scenarios with the instrumented binary."""
 
-    def __init__(self, copy, folder, seconds_max):
-        self.copy, self.folder, self.seconds_max = copy, pathlib.Path(folder), seconds_max
+    def __init__(self, copy, directory, seconds_max):
+        self.copy, self.directory, self.seconds_max = copy, pathlib.Path(directory), seconds_max
 
     def run(self, scenarios, *options, forced=""):
-        """Returns what fails, or None; and for each condition, what it said."""
+        """Returns (failure description or None, bitmask of observed values per condition)."""
         mark = scenarios[0] + forced
-        said, report = self.folder / f"{mark}.said", self.folder / f"{mark}.json"
+        seen, report = self.directory / f"{mark}.seen", self.directory / f"{mark}.json"
         done = subprocess.run(
             [self.copy / "bazel-bin/cli/stopgap", "gate", "--quiet", "--parallel", "1", *options,
              *scenarios,
              "--timeout", f"{self.seconds_max}s", "--json", report,
-             "--schedule-dir", self.folder / "schedules"],
-            env={**os.environ, "STOPGAP_ROOT": str(self.copy), "STOPGAP_SAID": str(said),
+             "--schedule-dir", self.directory / "schedules"],
+            env={**os.environ, "STOPGAP_ROOT": str(self.copy), "STOPGAP_SEEN": str(seen),
                  "STOPGAP_FORCED": forced}, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
-        says = said.read_bytes() if said.is_file() else b""
+        values = seen.read_bytes() if seen.is_file() else b""
         why = None
         if done.returncode != 0:
-            why = (what_fails(json.loads(report.read_text())["gate"]) if report.is_file()
+            why = (first_failure(json.loads(report.read_text())["gate"]) if report.is_file()
                    else "a crash")
-        for path in (said, report):
+        for path in (seen, report):
             path.unlink(missing_ok=True)
-        return why, says
+        return why, values
 
 
-def what_fails(report):
-    """Names the first scenario of a gate's report that fails, and how."""
+def first_failure(report):
+    """Describes the first failure in a gate report."""
     for one in report["scenarios"]:
         how = (" ".join(sorted({broken["property"] for broken in one["violations"]}))
                or one["error"] or "; ".join(one["unreached"]))
         if how or one["verdict"] == "unreadable":
             return f"{one['scenario']}: {how}"
-    return "the canary" if not report["canary"]["caught"] else "a limit came first"
+    return "the canary" if not report["canary"]["caught"] else "a limit was reached"
 
 
-def look(runner, scenarios, jobs):
-    """Runs all undisturbed. Returns {scenario: (seconds, what its conditions said)}; None when one
-    fails as it is.
-    """
+def run_references(runner, scenarios, jobs):
+    """Returns {scenario: (seconds, observed values)} with nothing forced, or None on failure."""
     def one(scenario):
         start = time.monotonic()
-        why, said = runner.run([scenario])
-        return scenario, why, time.monotonic() - start, said
+        why, seen = runner.run([scenario])
+        return scenario, why, time.monotonic() - start, seen
 
     found = {}
     with concurrent.futures.ThreadPoolExecutor(jobs) as pool:
-        for scenario, why, seconds, said in pool.map(one, scenarios):
+        for scenario, why, seconds, seen in pool.map(one, scenarios):
             if why:
-                mutants.say(f"fails as it is: {why}")
+                mutants.log(f"reference run failed: {why}")
                 return None
-            found[scenario] = seconds, said
+            found[scenario] = seconds, seen
     return found
 
 
 def force(runner, condition, value, found, at_most):
-    """Returns what caught the condition when it is always `value`; None when nothing did."""
+    """Forces `condition` to `value` and returns the resulting failure, or None if undetected."""
     other = 1 if value else 2
-    changed = sorted((seconds, scenario) for scenario, (seconds, said) in found.items()
-                     if said[condition.number] & other)
+    changed = sorted((seconds, scenario) for scenario, (seconds, seen) in found.items()
+                     if seen[condition.number] & other)
     changed = [scenario for _, scenario in changed[:at_most]]
-    # Few at first: most are caught at once, and a process for each scenario takes longer than it.
+    # Small batches amortize process startup and still stop early; most fail in the first.
     while changed:
         now, changed = changed[:4], changed[4:]
         why, _ = runner.run(now, "--quick", forced=f"{'+' if value else '-'}{condition.number}")
@@ -289,51 +283,51 @@ def force(runner, condition, value, found, at_most):
     return None
 
 
-def ask_all(copy, arguments):
+def check_all(copy, arguments):
     mutants.copy_tree(copy)
-    # All are numbered whichever are asked for, so that another choice builds nothing again.
-    conditions = [condition for condition in change_copy(copy)
+    # Instrument every file, so that a different selection needs no rebuild.
+    conditions = [condition for condition in instrument(copy)
                   if any(fnmatch.fnmatch(condition.file, glob) for glob in arguments.glob)]
     if not conditions:
-        mutants.say("no file with a condition is called that")
+        mutants.log("no matching file contains a condition")
         return 2
-    mutants.say(f"{len(conditions)} conditions; building the copy in {copy}")
-    code, said = mutants.bazel(copy, "build", "--config=release", "//cli:stopgap")
+    mutants.log(f"{len(conditions)} conditions; building the copy in {copy}")
+    code, output = mutants.bazel(copy, "build", "--config=release", "//cli:stopgap")
     if code != 0:
-        sys.stderr.write(said)
+        sys.stderr.write(output)
         return 2
     scenarios = sorted(path.stem for path in (copy / "scenarios").rglob("*.textproto")
                        if fnmatch.fnmatch(path.stem, arguments.scenario))
     missed = 0
-    with tempfile.TemporaryDirectory() as folder:
-        runner = Runner(copy, folder, mutants.SECONDS_MAX)
-        found = look(runner, scenarios, arguments.jobs)
+    with tempfile.TemporaryDirectory() as directory:
+        runner = Runner(copy, directory, mutants.SECONDS_MAX)
+        found = run_references(runner, scenarios, arguments.jobs)
         if found is None:
             return 2
         both = collections.Counter()
-        for _, said in found.values():
+        for _, seen in found.values():
             for condition in conditions:
-                both[condition.number] |= said[condition.number]
-        asked = []
+                both[condition.number] |= seen[condition.number]
+        to_force = []
         for condition in conditions:
             for value in (True, False):
                 if both[condition.number] & (1 if value else 2):
-                    asked.append((condition, value))
+                    to_force.append((condition, value))
                 elif both[condition.number]:
                     missed += 1
                     print(f"always {str(value).lower():5} {condition.file}:{condition.line}: "
                           f"{condition.text}", flush=True)
             if not both[condition.number]:
                 missed += 1
-                print(f"never asked  {condition.file}:{condition.line}: {condition.text}",
+                print(f"unevaluated  {condition.file}:{condition.line}: {condition.text}",
                       flush=True)
-        mutants.say(f"forcing {len(asked)}")
+        mutants.log(f"forcing {len(to_force)}")
 
-        def one(question):
-            return *question, force(runner, *question, found, arguments.at_most)
+        def one(case):
+            return *case, force(runner, *case, found, arguments.at_most)
 
         with concurrent.futures.ThreadPoolExecutor(arguments.jobs) as pool:
-            for count, (condition, value, caught) in enumerate(pool.map(one, asked), start=1):
+            for count, (condition, value, caught) in enumerate(pool.map(one, to_force), start=1):
                 place = f"{condition.file}:{condition.line}: {condition.text}"
                 if caught is None:
                     missed += 1
@@ -341,8 +335,8 @@ def ask_all(copy, arguments):
                 elif arguments.verbose:
                     print(f"caught {str(value).lower():5} {place}  [{caught}]", flush=True)
                 if count % 100 == 0:
-                    mutants.say(f"{count} of {len(asked)}")
-    print(f"{len(conditions)} conditions, {len(asked)} forced, {missed} make no difference")
+                    mutants.log(f"{count} of {len(to_force)}")
+    print(f"{len(conditions)} conditions, {len(to_force)} forced, {missed} make no difference")
     return 1 if missed else 0
 
 
@@ -350,16 +344,16 @@ def main():
     parser = argparse.ArgumentParser(prog="tools/conditions.py", description=__doc__,
                                      formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("glob", nargs="*", default=["*"],
-                        help="whose conditions, by file (default: all of lifecycle/ but api/)")
+                        help="source files to check (default: all of lifecycle/ but api/)")
     parser.add_argument("--scenario", default="*", help="only these scenarios (default: all)")
     parser.add_argument("--at-most", type=int, default=24, metavar="N",
-                        help="force a condition in so many scenarios (default: %(default)s)")
-    parser.add_argument("--jobs", type=int, default=os.cpu_count(), help="run so many at once")
-    parser.add_argument("--verbose", action="store_true", help="print what caught each, too")
+                        help="maximum scenarios per condition (default: %(default)s)")
+    parser.add_argument("--jobs", type=int, default=os.cpu_count(), help="number of parallel runs")
+    parser.add_argument("--verbose", action="store_true", help="also list caught conditions")
     mutants.add_copy_option(parser, "conditions")
     arguments = parser.parse_args()
-    with mutants.hold(arguments.copy):
-        return ask_all(arguments.copy, arguments)
+    with mutants.lock_copy(arguments.copy):
+        return check_all(arguments.copy, arguments)
 
 
 if __name__ == "__main__":

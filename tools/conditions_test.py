@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""How conditions are found in C++ and numbered, and which scenarios are asked about one."""
+"""Tests for conditions.py."""
 
 import argparse
 import contextlib
@@ -19,9 +19,9 @@ import conditions  # noqa: E402
 
 
 def number(text):
-    """Returns what follows the preamble, shortened, and the conditions' texts."""
+    """Returns the instrumented text without preamble or casts, and the text of each condition."""
     changed, found = conditions.number_conditions(text, "a.cc", 0)
-    return (changed.removeprefix(conditions.ASKED).replace("static_cast<bool>", ""),
+    return (changed.removeprefix(conditions.PREAMBLE).replace("static_cast<bool>", ""),
             [one.text for one in found])
 
 
@@ -29,33 +29,33 @@ class NumberingTest(unittest.TestCase):
     def test_each_operand_of_an_if_is_a_condition(self):
         self.assertEqual(
             number("if (a && (b() || !c)) d;"),
-            ("if (Asked(0, (a)) && (Asked(1, (b())) || Asked(2, (!c)))) d;", ["a", "b()", "!c"]))
+            ("if (Probe(0, (a)) && (Probe(1, (b())) || Probe(2, (!c)))) d;", ["a", "b()", "!c"]))
 
-    def test_a_declared_variable_is_asked_after_it(self):
+    def test_declared_variable_is_probed(self):
         self.assertEqual(number("if (const X* x = f(a, b)) d;"),
-                         ("if (const X* x = f(a, b); Asked(0, (x))) d;", ["const X* x = f(a, b)"]))
+                         ("if (const X* x = f(a, b); Probe(0, (x))) d;", ["const X* x = f(a, b)"]))
 
-    def test_what_stands_before_a_semicolon_is_no_condition(self):
+    def test_init_statement_is_skipped(self):
         self.assertEqual(number("if (auto x = f(); x > 1) d;"),
-                         ("if (auto x = f(); Asked(0, (x > 1))) d;", ["x > 1"]))
+                         ("if (auto x = f(); Probe(0, (x > 1))) d;", ["x > 1"]))
 
-    def test_returns_and_choices(self):
+    def test_returns_and_ternaries(self):
         self.assertEqual(number("return a && b;")[1], ["a", "b"])
-        self.assertEqual(number("return a ? b : c;")[0], "return Asked(0, (a)) ? b : c;")
+        self.assertEqual(number("return a ? b : c;")[0], "return Probe(0, (a)) ? b : c;")
         self.assertEqual(number("const bool x = a || b;")[1], ["a", "b"])
 
-    def test_a_return_of_one_value_is_left_alone(self):
+    def test_plain_return_is_skipped(self):
         self.assertEqual(number("return a(b && c);"), ("return a(b && c);", []))
 
     def test_a_condition_within_a_lambda_within_a_condition(self):
         self.assertEqual(
             number("if (any(x, [](auto y) { return y.a && y.b; })) d;")[0],
-            "if (Asked(0, (any(x, [](auto y) { return Asked(1, (y.a)) && Asked(2, (y.b)); })))) d;")
+            "if (Probe(0, (any(x, [](auto y) { return Probe(1, (y.a)) && Probe(2, (y.b)); })))) d;")
 
-    def test_literals_and_comments_are_read_over(self):
+    def test_literals_and_comments_are_skipped(self):
         self.assertEqual(number('if (a == "x && (") d;  // if (b)')[1], ['a == "x && ("'])
 
-    def test_what_asks_at_run_time_is_not_constexpr(self):
+    def test_instrumented_function_loses_constexpr(self):
         text = textwrap.dedent("""\
             constexpr int kOne = 1;
             constexpr bool F(X x) { return x.a && x.b; }
@@ -67,8 +67,8 @@ class NumberingTest(unittest.TestCase):
         self.assertIn("constexpr int kOne", changed)
 
 
-class Scenarios:
-    """Stands for the built copy: scenarios fail as they are told to."""
+class FakeRunner:
+    """A fake Runner in which the scenarios in `caught_in` fail."""
 
     def __init__(self, caught_in):
         self.caught_in, self.ran = caught_in, []
@@ -80,77 +80,77 @@ class Scenarios:
 
 class ForcingTest(unittest.TestCase):
     CONDITION = conditions.Condition(1, "a.cc", 1, "a")
-    # What two conditions said: 1 is false, 2 is true, 3 is both.
+    # Observed values of two conditions: 1 is false, 2 is true, 3 is both.
     FOUND = {"long": (3.0, b"\0\3"), "short": (1.0, b"\0\1"), "true": (0.5, b"\0\2")}
 
-    def test_only_scenarios_that_change_are_run_and_the_short_ones_first(self):
-        scenarios = Scenarios({"long"})
+    def test_runs_affected_scenarios_fastest_first(self):
+        scenarios = FakeRunner({"long"})
         self.assertEqual(conditions.force(scenarios, self.CONDITION, True, self.FOUND, 10), "long")
         self.assertEqual(scenarios.ran, [(["short", "long"], "+1")])
 
-    def test_no_more_are_run_than_asked_for(self):
-        scenarios = Scenarios({"long"})
+    def test_respects_the_scenario_limit(self):
+        scenarios = FakeRunner({"long"})
         self.assertIsNone(conditions.force(scenarios, self.CONDITION, False, self.FOUND, 1))
         self.assertEqual(scenarios.ran, [(["true"], "-1")])
 
-    def test_what_was_caught_ends_the_search(self):
+    def test_stops_at_the_first_failure(self):
         found = {f"{n}": (float(n), b"\0\3") for n in range(1, 10)}
-        scenarios = Scenarios({"2"})
+        scenarios = FakeRunner({"2"})
         self.assertEqual(conditions.force(scenarios, self.CONDITION, True, found, 9), "2")
         self.assertEqual(len(scenarios.ran), 1)
 
 
-class Said(Scenarios):
-    """Also stands for what two conditions said in the undisturbed run."""
+class ReferenceRunner(FakeRunner):
+    """A fake Runner that also returns the reference values of two conditions."""
 
     def run(self, scenarios, *options, forced=""):
         why, _ = super().run(scenarios, *options, forced=forced)
         return (why if forced or "broken" in scenarios else None), b"\3\2"
 
 
-class WholeTest(unittest.TestCase):
-    def ask(self, scenario, glob="*", caught_in=("one",)):
-        """Returns the exit code and what is printed for a lifecycle of two conditions."""
-        with tempfile.TemporaryDirectory() as folder:
-            copy = pathlib.Path(folder)
+class EndToEndTest(unittest.TestCase):
+    def check(self, scenario, glob="*", caught_in=("one",)):
+        """Returns (exit code, output) for a lifecycle with two conditions."""
+        with tempfile.TemporaryDirectory() as directory:
+            copy = pathlib.Path(directory)
             for path, text in (("lifecycle/lease/a.cc", "if (a && b) c;"), ("cli/main.cc", ""),
                                (f"scenarios/{scenario}.textproto", "")):
                 (copy / path).parent.mkdir(parents=True, exist_ok=True)
                 (copy / path).write_text(text)
-            asked = argparse.Namespace(glob=[glob], scenario="*", jobs=1, at_most=9, verbose=False)
-            said = io.StringIO()
-            with mock.patch.multiple(conditions, FOLDERS=("lease",),
-                                     Runner=lambda *_: Said(caught_in)), \
-                 mock.patch.multiple(conditions.mutants, copy_tree=mock.DEFAULT, say=mock.DEFAULT,
+            flags = argparse.Namespace(glob=[glob], scenario="*", jobs=1, at_most=9, verbose=False)
+            output = io.StringIO()
+            with mock.patch.multiple(conditions, DIRECTORIES=("lease",),
+                                     Runner=lambda *_: ReferenceRunner(caught_in)), \
+                 mock.patch.multiple(conditions.mutants, copy_tree=mock.DEFAULT, log=mock.DEFAULT,
                                      bazel=lambda *_: (0, "")), \
-                 contextlib.redirect_stdout(said):
-                return conditions.ask_all(copy, asked), said.getvalue()
+                 contextlib.redirect_stdout(output):
+                return conditions.check_all(copy, flags), output.getvalue()
 
-    def test_names_what_never_varies_and_what_nobody_misses(self):
-        code, said = self.ask("one")
+    def test_reports_constant_and_missed_conditions(self):
+        code, output = self.check("one")
         self.assertEqual(code, 1)
-        self.assertEqual(said, "always true  lifecycle/lease/a.cc:1: b\n"
-                               "2 conditions, 3 forced, 1 make no difference\n")
-        self.assertIn("MISSED true  lifecycle/lease/a.cc:1: a", self.ask("one", caught_in=())[1])
+        self.assertEqual(output, "always true  lifecycle/lease/a.cc:1: b\n"
+                                 "2 conditions, 3 forced, 1 make no difference\n")
+        self.assertIn("MISSED true  lifecycle/lease/a.cc:1: a", self.check("one", caught_in=())[1])
 
-    def test_a_scenario_that_fails_as_it_is_ends_it(self):
-        self.assertEqual(self.ask("broken", caught_in=("broken",)), (2, ""))
+    def test_failed_reference_run_exits_with_2(self):
+        self.assertEqual(self.check("broken", caught_in=("broken",)), (2, ""))
 
-    def test_files_that_are_not_there_end_it(self):
-        self.assertEqual(self.ask("one", glob="lifecycle/none/*"), (2, ""))
+    def test_unmatched_glob_exits_with_2(self):
+        self.assertEqual(self.check("one", glob="lifecycle/none/*"), (2, ""))
 
 
 class ReportTest(unittest.TestCase):
     def test_names_the_scenario_and_the_properties(self):
-        whole = {"scenario": "a", "violations": [], "error": "", "unreached": [],
+        passing = {"scenario": "a", "violations": [], "error": "", "unreached": [],
                  "verdict": "readable"}
-        broken = {**whole, "scenario": "b", "violations": [{"property": "one-job-per-claim"}],
+        broken = {**passing, "scenario": "b", "violations": [{"property": "one-job-per-claim"}],
                   "verdict": "unreadable"}
         canary = {"canary": {"caught": True}}
-        self.assertEqual(conditions.what_fails({"scenarios": [whole, broken], **canary}),
+        self.assertEqual(conditions.first_failure({"scenarios": [passing, broken], **canary}),
                          "b: one-job-per-claim")
-        self.assertEqual(conditions.what_fails({"scenarios": [whole], "canary": {"caught": False}}),
-                         "the canary")
+        self.assertEqual(conditions.first_failure({"scenarios": [passing],
+                                                   "canary": {"caught": False}}), "the canary")
 
 
 if __name__ == "__main__":

@@ -1,13 +1,13 @@
 #!/usr/bin/env python3
-"""Counts the test cases of one `bazel test`.
+"""Counts the test cases of one `bazel test` run.
 
-Prints `N passed, M failed`, and exits with 1 when anything failed or nothing ran.
+Prints `N passed, M failed`, and exits with 1 if anything failed or nothing ran.
 
     tools/count_tests.py --bazel_exit_code N EVENTS
 
-EVENTS is what --build_event_json_file wrote: one JSON object a line. Cases are counted in the XML
-that each test left. What left none counts as one failed case: a test that was not built or not
-run, one that died or hung, and, when Bazel itself gave up without naming a test, that.
+EVENTS is the output of --build_event_json_file. Cases are counted from each test's XML report. A
+test that crashed, timed out or never ran counts as one failure, as does a Bazel error without any
+failed test.
 """
 
 import argparse
@@ -30,20 +30,20 @@ def cases_of(xml_text):
 
 
 def result_of(test_result):
-    """Returns (cases, whole) for one testResult event, of one run of one shard: `whole` is false
-    when it failed and none of its cases did."""
+    """Returns (cases, complete) for one testResult event. `complete` is false if the test failed
+    without a failing case."""
     cases = []
     for output in test_result.get("testActionOutput", []):
         if output["name"] == "test.xml":
             uri = urllib.parse.urlparse(output["uri"])
             cases = read_cases(urllib.parse.unquote(uri.path))
-    # It may have died between two cases.
-    whole = test_result.get("status") == "PASSED" or not all(passed for _, passed in cases)
-    return cases, whole
+    # The test may have crashed between two cases.
+    complete = test_result.get("status") == "PASSED" or not all(passed for _, passed in cases)
+    return cases, complete
 
 
 def read_cases(path):
-    """Returns the cases of a file, and none where its test did not live to end it."""
+    """Returns the cases in an XML file, or none if it is missing or truncated."""
     try:
         with open(path, "rb") as xml:
             return cases_of(xml.read())
@@ -52,8 +52,7 @@ def read_cases(path):
 
 
 def results_of(events):
-    """Returns what result_of says of each shard of each test, and the labels of all that left
-    nothing."""
+    """Returns (result_of() for each test shard, labels of the tests without a result)."""
     tests, results = set(), {}
     for event in events:
         identity = event["id"]
@@ -61,9 +60,9 @@ def results_of(events):
             tests.add(identity["targetConfigured"]["label"])
         if "testResult" in event:
             run = identity["testResult"]
-            # Of several attempts of one shard the last one counts.
-            which = (run["label"], run.get("run"), run.get("shard"))
-            results[which] = result_of(event["testResult"])
+            # Only a shard's last attempt counts.
+            key = (run["label"], run.get("run"), run.get("shard"))
+            results[key] = result_of(event["testResult"])
     return list(results.values()), tests - {label for label, _, _ in results}
 
 
@@ -72,7 +71,7 @@ def count(events, bazel_exit_code):
     results, never_ran = results_of(events)
     passed = sum(ok for cases, _ in results for _, ok in cases)
     failed = sum(not ok for cases, _ in results for _, ok in cases)
-    failed += sum(not whole for _, whole in results) + len(never_ran)
+    failed += sum(not complete for _, complete in results) + len(never_ran)
     if bazel_exit_code != 0 and failed == 0:
         failed = 1
     return passed, failed

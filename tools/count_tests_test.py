@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""What `./tools/test` counts, from the events of small made-up test runs."""
+"""Tests for count_tests.py, using synthetic build events."""
 
 import os
 import sys
@@ -21,14 +21,14 @@ def configured(label=LABEL):
 
 class CountTest(unittest.TestCase):
     def setUp(self):
-        self.folder = tempfile.TemporaryDirectory()
-        self.addCleanup(self.folder.cleanup)
+        self.directory = tempfile.TemporaryDirectory()
+        self.addCleanup(self.directory.cleanup)
 
     def result(self, status, xml=None, label=LABEL, shard=1, attempt=1):
-        """One testResult event, whose test left `xml`."""
+        """Returns a testResult event whose report contains `xml`."""
         outputs = []
         if xml is not None:
-            path = os.path.join(self.folder.name, f"{shard} {attempt}.xml")
+            path = os.path.join(self.directory.name, f"{shard} {attempt}.xml")
             with open(path, "w", encoding="utf-8") as file:
                 file.write(xml)
             outputs = [{"name": "test.log", "uri": "file:///nowhere"},
@@ -60,22 +60,22 @@ class CountTest(unittest.TestCase):
         events = [configured(), self.result("PASSED", xml), self.result("PASSED", xml, shard=2)]
         self.assertEqual(count_tests.count(events, 0), (2, 0))
 
-    def test_of_two_attempts_the_last_counts(self):
+    def test_only_the_last_attempt_counts(self):
         good = '<testsuites><testsuite><testcase name="a" status="run"/></testsuite></testsuites>'
         events = [configured(), self.result("FAILED", attempt=1),
                   self.result("PASSED", good, attempt=2)]
         self.assertEqual(count_tests.count(events, 0), (1, 0))
 
-    def test_a_test_that_died_without_a_word_is_one_failure(self):
+    def test_crash_without_xml_is_one_failure(self):
         events = [configured(), self.result("FAILED")]
         self.assertEqual(count_tests.count(events, 3), (0, 1))
 
-    def test_a_test_that_died_after_good_cases_is_a_failure_too(self):
+    def test_timeout_after_passing_cases_is_one_failure(self):
         xml = '<testsuites><testsuite><testcase name="a" status="run"/></testsuite></testsuites>'
         events = [configured(), self.result("TIMEOUT", xml)]
         self.assertEqual(count_tests.count(events, 3), (1, 1))
 
-    def test_xml_cut_short_is_one_failure(self):
+    def test_truncated_xml_is_one_failure(self):
         events = [configured(), self.result("FAILED", "<testsuites><testsu")]
         self.assertEqual(count_tests.count(events, 3), (0, 1))
 

@@ -1,13 +1,13 @@
 #!/usr/bin/env python3
-"""Says what a name or a word of this project means, and where it is kept, checked and tried.
+"""Explains a name or term and lists the code, scenarios and documentation that use it.
 
     ./stopgap explain NAME
 
-NAME is a property, a durable write or a rule of a pass, as reports, timelines and comments name it;
-a heading of docs/; a field of the objects; what a pass concludes; a scenario, something that
-happens in one ("drop-status") or a setting of one ("lost_nodes"); or what a resource shows: the
-reason of a condition or of an Event. Everything is read from the clone, so nothing has to be built.
-Exit codes: 0 it was explained; 2 there is no such word.
+NAME is a property, durable write, rule, verdict, API field, condition or Event reason,
+documentation heading, scenario, simulated action ("drop-status") or scenario setting
+("lost_nodes"). The command reads the source tree and needs no build.
+
+Exit codes: 0 success; 2 unknown name.
 """
 
 import collections
@@ -24,16 +24,16 @@ sys.path.insert(0, str(ROOT / "tools"))
 import vocabulary  # noqa: E402
 
 COLUMNS = 100
-# Where a name turns up: the lifecycle keeps it, and the model asks for it.
-PLACES = (("kept in", "lifecycle"), ("used in", "model"))
-CHECKED = "checked in"  # So the model uses a property.
-# What only lists names.
+# The directories searched for a name, with their output labels.
+PLACES = (("enforced in", "lifecycle"), ("used in", "model"))
+CHECKED = "checked in"  # Replaces "used in" for properties.
+# Files that only enumerate names and are left out of the results.
 LISTS = (*(kind.listed_in for kind in vocabulary.KINDS), "model/scenarios/rules.h")
-SHOWN = 12
+MAX_ITEMS = 12
 
 
 def section(text, heading):
-    """Returns the lines under a heading, up to the next one, as people read them on a terminal."""
+    """Returns the lines between `heading` and the next heading, formatted for a terminal."""
     lines = text.split("\n")[heading.line:]
     fenced = False
     for index, line in enumerate(lines):
@@ -46,17 +46,17 @@ def section(text, heading):
 
 
 def _reflowed(lines):
-    """Returns the lines, sentences filled up again; tables, code and drawings stay as they are."""
+    """Rewraps paragraphs, leaving tables and code blocks unchanged."""
     result, fenced, filling = [], False, False
     for line in lines:
         fence = line.startswith("```")
         fenced ^= fence
-        as_it_is = fenced or fence or not line or line.startswith("|")
-        if filling and not as_it_is and not re.match(r"\s*([-*]|\d+\.) ", line):
+        verbatim = fenced or fence or not line or line.startswith("|")
+        if filling and not verbatim and not re.match(r"\s*([-*]|\d+\.) ", line):
             result[-1] += " " + line.strip()
         else:
             result.append(line)
-        filling = not as_it_is
+        filling = not verbatim
     wrapped = []
     for line in result:
         if line.startswith(("|", " ", "`")) or len(line) <= COLUMNS - 2:
@@ -69,14 +69,14 @@ def _reflowed(lines):
 
 
 def mentions(name):
-    """Returns the pattern of a name that stands alone."""
+    """Returns a pattern that matches `name` as a whole word."""
     return re.compile(rf"(?<![\w-]){re.escape(name)}(?![\w-])")
 
 
-def code_places(root, pattern, folder):
-    """Returns "path:line,line" of each source under `folder` that has the pattern, tests apart."""
+def code_places(root, pattern, directory):
+    """Returns "path:line,line" for each matching non-test source under `directory`."""
     found = []
-    for path in sorted((root / folder).rglob("*")):
+    for path in sorted((root / directory).rglob("*")):
         relative = path.relative_to(root).as_posix()
         if path.suffix not in (".h", ".cc") or relative in LISTS or "_test" in path.name:
             continue
@@ -88,78 +88,77 @@ def code_places(root, pattern, folder):
 
 
 def scenarios_about(root, name):
-    """Returns the scenarios that were written for it or speak of it."""
+    """Returns the scenarios that mention `name`."""
     return [path.stem for path in sorted((root / "scenarios").rglob("*.textproto"))
             if mentions(name).search(path.read_text(encoding="utf-8").replace('"\n       "', ""))]
 
 
-def makers(lines, names):
-    """Returns the rules by which a write is made, as the text under its heading names them."""
+def writing_rules(lines, names):
+    """Returns the rules in the "Made by" item of a write's documentation."""
     made_by = re.search(r"(?ms)^ *- Made by:(.*?)(?:^ *- |\Z)", "\n".join(lines))
     words = re.findall(r"[a-z]+(?:-[a-z]+)+", made_by.group(1)) if made_by else []
     return [word for word in words if word in names and names[word].enumeration is None]
 
 
 def mutants_about(root, name):
-    """Returns the mistakes that this property has to catch."""
+    """Returns the mutants that must violate the property `name`."""
     entries = tomllib.loads((root / "tools" / "mutants.toml").read_text(encoding="utf-8"))
     return [entry["name"] for entry in entries["mutant"] if name in entry["fails"]]
 
 
-def named_beside(known, name):
-    """Returns the other names of the code whose headings speak of this one."""
+def related_names(known, name):
+    """Returns the other names whose documentation mentions `name`."""
     return [heading.text for text, heading in known
             if heading.text != name and mentions(name).search("\n".join(section(text, heading)))]
 
 
 def row(label, items):
-    """Returns one wrapped line of results; none for no results."""
+    """Returns the wrapped lines of a labelled list, or no lines if `items` is empty."""
     if not items:
         return []
-    more = [f"and {len(items) - SHOWN} more"] if len(items) > SHOWN else []
-    text = ", ".join([*items[:SHOWN], *more])
+    more = [f"and {len(items) - MAX_ITEMS} more"] if len(items) > MAX_ITEMS else []
+    text = ", ".join([*items[:MAX_ITEMS], *more])
     return textwrap.wrap(text, COLUMNS, initial_indent=f"{label:<12}", subsequent_indent=" " * 12,
                          break_long_words=False, break_on_hyphens=False)
 
 
 def explain_heading(root, text, heading, names, known):
-    """Returns the lines that explain what stands under a heading, and where it lives."""
+    """Returns the output lines for a documentation section and its cross-references."""
     kind = names.get(heading.text)
     lines = [f"{heading.text}: {kind.what}" if kind else heading.text, ""]
     lines += [f"  {line}".rstrip() for line in section(text, heading)] + [""]
-    for rule in makers(lines, names) if kind else ():
-        lines += row("made in", code_places(root, mentions(rule), "lifecycle"))
+    for rule in writing_rules(lines, names) if kind else ():
+        lines += row("written in", code_places(root, mentions(rule), "lifecycle"))
     if kind:
         spelled = vocabulary.enumerator(heading.text, kind)
-        for label, folder in PLACES:
-            # What the model only mentions it does not check; the lifecycle knows no enumerators.
-            pattern = (re.compile(rf"\b{spelled}\b") if spelled and folder == "model"
+        for label, directory in PLACES:
+            # In model/, match enumerators to skip mere comments. lifecycle/ uses only names.
+            pattern = (re.compile(rf"\b{spelled}\b") if spelled and directory == "model"
                        else mentions(heading.text))
-            if folder == "model" and kind.enumeration == "Property":
+            if directory == "model" and kind.enumeration == "Property":
                 label = CHECKED
-            lines += row(label, code_places(root, pattern, folder))
+            lines += row(label, code_places(root, pattern, directory))
         lines += row("scenarios", scenarios_about(root, heading.text))
         lines += row("mutants", mutants_about(root, heading.text))
-        lines += row("see also", named_beside(known, heading.text))
-    return lines + row("read on", [f"{heading.path}#{heading.anchor}"])
+        lines += row("see also", related_names(known, heading.text))
+    return lines + row("source", [f"{heading.path}#{heading.anchor}"])
 
 
 def explain_scenario(root, name):
-    """Returns the lines that say what a scenario is about."""
+    """Returns the output lines for a scenario."""
     path = next((root / "scenarios").rglob(f"{name}.textproto"))
     text = path.read_text(encoding="utf-8")
     about = re.search(r'^about: ((?:\s*"[^\n]*"\n)+)', text, re.MULTILINE)
-    said = "".join(re.findall(r'"(.*)"\n', about.group(1))) if about else ""
+    summary = "".join(re.findall(r'"(.*)"\n', about.group(1))) if about else ""
     return [f"{name}: a scenario", "",
-            *textwrap.wrap(said, COLUMNS, initial_indent="  ", subsequent_indent="  "), "",
-            *row("for", re.findall(r'^(?:rules|writes): "([^"]+)"', text, re.MULTILINE)),
-            *row("explore it", [f"./stopgap gate {name}"]),
-            *row("read on", [path.relative_to(root).as_posix()])]
+            *textwrap.wrap(summary, COLUMNS, initial_indent="  ", subsequent_indent="  "), "",
+            *row("covers", re.findall(r'^(?:rules|writes): "([^"]+)"', text, re.MULTILINE)),
+            *row("run", [f"./stopgap gate {name}"]),
+            *row("source", [path.relative_to(root).as_posix()])]
 
 
 def explain_rows(read, wanted):
-    """Returns the lines of every table whose first column names the word, as the name of a field
-    or what a pass concludes."""
+    """Returns the output lines for documentation table rows whose first cell is `wanted`."""
     lines = []
     for path, text in vocabulary.chapters(read).items():
         heading, header = None, None
@@ -175,22 +174,22 @@ def explain_rows(read, wanted):
                 lines += [""] if lines else []
                 lines += [f"{cells[0].strip('`')}: {header[0].lower()}, under \"{heading}\"", ""]
                 for label, cell in zip(header[1:], cells[1:]):
-                    said = re.sub(r"\[([^\]]+)\]\([^)]+\)", r"\1", cell).replace("`", "")
-                    lines += textwrap.wrap(f"{label}: {said}", COLUMNS, initial_indent="  ",
+                    summary = re.sub(r"\[([^\]]+)\]\([^)]+\)", r"\1", cell).replace("`", "")
+                    lines += textwrap.wrap(f"{label}: {summary}", COLUMNS, initial_indent="  ",
                                            subsequent_indent="    ")
-                lines += ["", *row("read on", [f"{path}#{vocabulary.anchor_of(heading)}"])]
+                lines += ["", *row("source", [f"{path}#{vocabulary.anchor_of(heading)}"])]
     return lines
 
 
-# What a word of C++ stands for, by where it is declared.
-DECLARED = (("sim", "happens in scenarios"), ("lifecycle/api", "shown on resources"))
+# The description of a string constant, by the directory that declares it.
+DECLARED = (("sim", "a simulated action"), ("lifecycle/api", "shown on resources"))
 CONSTANT = re.compile(r'^\s*inline constexpr char \w+\[\] =\s*"([^"]+)";')
 ACT = re.compile(r"^  k(\w+),$")  # An enumerator of sim::Act; kEditSpec is "edit-spec".
 SETTING = re.compile(r"^\s*(?:repeated |optional )?\w+ (\w+) = \d+;")
 
 
 def comment_above(lines, index):
-    """Returns what a declaration's comment says. Neighbours without one share that of the first."""
+    """Returns a declaration's comment. Consecutive declarations share the first one's comment."""
     while index > 0 and re.match(r"\s*(inline constexpr|\w+ \w+ = \d+;)", lines[index - 1]):
         index -= 1
     first = index
@@ -200,11 +199,11 @@ def comment_above(lines, index):
 
 
 def explain_declared(root, wanted):
-    """Returns the lines for what scenarios and resources say, from where it is declared."""
-    sources = [(path, CONSTANT, what) for folder, what in DECLARED
-               for path in sorted((root / folder).rglob("*.h"))]
+    """Returns the output lines for an action, scenario setting or reason declared in the code."""
+    sources = [(path, CONSTANT, what) for directory, what in DECLARED
+               for path in sorted((root / directory).rglob("*.h"))]
     sources += [(path, ACT, DECLARED[0][1]) for path in root.glob("sim/state/act.h")]
-    sources += [(path, SETTING, "a setting of scenarios")
+    sources += [(path, SETTING, "a scenario setting")
                 for path in sorted((root / "model").rglob("scenario.proto"))]
     lines = []
     for path, pattern, what in sources:
@@ -220,26 +219,26 @@ def explain_declared(root, wanted):
                 name = re.sub(r"\B(?=[A-Z])", "-", name).lower()
             if name.lower() != wanted:
                 continue
-            # A reason is spelled as one; the rest of those constants are values of fields.
+            # Reasons are multi-word CamelCase; the other constants are field values.
             if what == DECLARED[1][1] and not re.match(r"[A-Z]\w+[A-Z]", found.group(1)):
                 continue
             at = f"{path.relative_to(root).as_posix()}:{index + 1}"
-            said = comment_above(text, index)
+            summary = comment_above(text, index)
             lines += [""] if lines else []
             lines += [f"{name}: {what}", ""]
-            lines += textwrap.wrap(said, COLUMNS, initial_indent="  ", subsequent_indent="  ")
-            lines += [""] if said else []
+            lines += textwrap.wrap(summary, COLUMNS, initial_indent="  ", subsequent_indent="  ")
+            lines += [""] if summary else []
             lines += row("scenarios", scenarios_about(root, name))
             if what == DECLARED[1][1]:
                 constant = re.search(r"char (\w+)\[\]", line).group(1)
-                lines += row("given in", code_places(root, mentions(constant), "lifecycle"))
-            lines += row("told in", chapters_that_tell(root, name))
-            lines += row("read on", [at])
+                lines += row("used in", code_places(root, mentions(constant), "lifecycle"))
+            lines += row("docs", sections_mentioning(root, name))
+            lines += row("source", [at])
     return lines
 
 
-def chapters_that_tell(root, name):
-    """Returns the headings of docs/ whose text has the name."""
+def sections_mentioning(root, name):
+    """Returns the documentation sections that mention `name`."""
     def read(path):
         return (root / path).read_text(encoding="utf-8")
 
@@ -250,7 +249,7 @@ def chapters_that_tell(root, name):
 
 
 def explain(root, word):
-    """Returns (lines, near): what the word means, or the nearest words if there is no such one."""
+    """Returns (output lines, []), or ([], suggestions) if `word` is unknown."""
     def read(path):
         return (root / path).read_text(encoding="utf-8")
 
@@ -261,7 +260,7 @@ def explain(root, word):
             known[heading.text.lower()].append((text, heading))
     coded = [one for same in known.values() for one in same if one[1].text in names]
     wanted = word.strip().lower()
-    # A name of the code has one heading of its own; a word may share its spelling with others.
+    # A rule, write or property has one heading; other terms may have several.
     if wanted in known:
         exact = ([one for one in known[wanted] if one[1].text in names]
                  or [one for one in known[wanted] if any(section(*one))] or known[wanted])
@@ -292,8 +291,8 @@ def main(arguments):
         return 2
     lines, near = explain(ROOT, " ".join(arguments))
     if not lines:
-        hint = f"; near it: {', '.join(near)}" if near else "; docs/README.md lists the chapters"
-        print(f"stopgap: nothing is called \"{' '.join(arguments)}\"{hint}", file=sys.stderr)
+        hint = f"; similar: {', '.join(near)}" if near else "; docs/README.md lists the chapters"
+        print(f"stopgap: unknown name \"{' '.join(arguments)}\"{hint}", file=sys.stderr)
         return 2
     print("\n".join(lines))
     return 0

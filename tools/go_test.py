@@ -18,8 +18,8 @@ FORMATTER = os.path.join(TREE, ".stopgap/go/go/bin/gofmt")
 
 
 def outcomes(events):
-    """Returns (name, None or what it wrote) for each test in what `go test -json` says, and for
-    each package that failed without one: it was not built, or died."""
+    """Returns (name, failure output or None) for each test in the `go test -json` events, and for
+    each package that failed to build or crashed."""
     written, results = {}, {}
     for event in events:
         test = (event.get("Package") or event.get("ImportPath"), event.get("Test", ""))
@@ -48,7 +48,7 @@ def main():
     results.append(("generated", None if generated.returncode == 0 else generated.stdout))
     results += outcomes(json.loads(line) for line in test.stdout.splitlines() if line[:1] == "{")
     if test.returncode != 0 and all(failure is None for _, failure in results):
-        results.append(("test", f"go test ended with {test.returncode}"))
+        results.append(("test", f"go test exited with {test.returncode}"))
     for name, failure in results:
         print(f"{'passed' if failure is None else 'FAILED'} {name}")
         if failure is not None:

@@ -1,11 +1,11 @@
 #!/usr/bin/env python3
-"""Checks the tree for what the compiler does not: banned names, the folders' arrows, layout.
+"""Checks forbidden APIs, include direction, terminology, documentation links and formatting.
 
-    tools/lint.py           prints each finding as `file:line: what to do instead`, exits 1 if any
+    tools/lint.py           prints each finding as `file:line: message`; exits with 1 if any
 
-Determinism is what most of this is about: same scenario and schedule, same bytes, on every run,
-build mode and machine. A place that is right to use a banned name says why in a comment, and ends
-that comment with NOLINT(rule) on the line itself or the line before.
+Most rules protect determinism: a scenario and schedule must produce identical output on every run,
+build mode and machine. To allow a forbidden API, give the reason in a comment ending in
+NOLINT(rule) on the same or the preceding line.
 """
 
 import collections
@@ -35,21 +35,21 @@ ALLOWED_INCLUDES = {
     "live": ("live", "model/engine"),
     "cli": ("cli", "reports", "live", "model"),
 }
-FOLDERS = tuple(dict.fromkeys(directory.split("/")[0] for directory in ALLOWED_INCLUDES))
+DIRECTORIES = tuple(dict.fromkeys(directory.split("/")[0] for directory in ALLOWED_INCLUDES))
 RETIRED_TERMS = os.path.join(os.path.dirname(os.path.realpath(__file__)), "retired_terms.toml")
 # These files have to quote retired terms.
 QUOTES_RETIRED_TERMS = ("CHANGELOG.md", "tools/retired_terms.toml")
 COLUMNS = 100
 # File types without a column limit.
 UNWRAPPED = (".go", ".html", ".js", ".schedule", ".yaml", ".yml")
-# Words of English, and of file formats, that look like one of our names.
+# Hyphenated words that are not rule, write or property names.
 PLAIN_WORDS = ("up-to-date", "out-of-order", "ptah-result-begin", "ptah-result-end")
 
 Finding = collections.namedtuple("Finding", "path line message")
 
 
 class File:
-    """A text file: its path from the root, its lines, and the lines less comments and strings."""
+    """A text file. `path` is root-relative; `code` is `lines` without comments and strings."""
 
     def __init__(self, path, text):
         self.path = path
@@ -70,8 +70,8 @@ class File:
     def is_test(self):
         return self.name.endswith(("_test.cc", "_benchmark.cc")) or "testing" in self.name
 
-    def excuses(self, index, rule):
-        """Says whether line `index` (from 0), or the line before, bears NOLINT(rule)."""
+    def suppresses(self, index, rule):
+        """Returns whether zero-based line `index` or the one before it has NOLINT(rule)."""
         return any(f"NOLINT({rule})" in line for line in self.lines[max(0, index - 1):index + 1])
 
 
@@ -80,7 +80,7 @@ def _code_of(line):
     return re.sub(r"//.*$", "", line)
 
 
-class Ban:
+class Rule:
     """A pattern that must not appear in a file, and what to use instead."""
 
     def __init__(self, name, pattern, instead, applies=lambda file: file.is_cpp, raw=False):
@@ -93,7 +93,7 @@ class Ban:
                 continue
             for index, line in enumerate(file.lines if self.raw else file.code):
                 match = self.pattern.search(line)
-                if match and not file.excuses(index, self.name):
+                if match and not file.suppresses(index, self.name):
                     yield Finding(file.path, index + 1, f"{match.group(0).strip()}: {self.instead}")
 
 
@@ -105,58 +105,58 @@ def _not_cli(file):
     return file.is_cpp and file.folder != "cli" and not file.name.endswith("_benchmark.cc")
 
 
-BANS = (
+PATTERN_RULES = (
     # Determinism.
-    Ban("unordered", r"\bstd::unordered_\w+",
-        "its order is not ours; use std::map, or absl::flat_hash_map only to look up"),
-    Ban("hash", r"\bstd::hash\b|\babsl::HashOf\b|\babsl::Hash\s*<",
-        "salted, or the library's own; use canonical bytes and our digest"),
-    Ban("random", r"\babsl::(?:Insecure)?BitGen\b|\bstd::\w+_distribution\b|\bstd::random_device\b"
-        r"|\bstd::mt19937\w*|\bstd::default_random_engine\b|\bstd::shuffle\b|\bs?rand\s*\(",
-        "unstable, even seeded; use our own seeded generator, or a choice point"),
-    Ban("clock", r"\babsl::Now\b|\babsl::SleepFor\b|\babsl::GetCurrentTimeNanos\b"
-        r"|\bstd::chrono::\w+_clock\b|\bgettimeofday\b|\bclock_gettime\b"
-        r"|\btime\(\s*(?:nullptr|NULL|0|&)|\b(?:u|nano)?sleep(?:_for|_until)?\s*\(",
-        "the wall clock; use the world's clock, which steps advance (real time is for cli/)",
-        _not_cli),
-    Ban("address", r"\bu?intptr_t\b|\b(?:map|set)<\s*(?:const\s+)?[\w:]+\s*\*",
-        "addresses change with every run; key by a name or an index"),
-    Ban("address-printed", r'"[^"]*%p', "addresses change with every run; print a name",
-        raw=True),
-    Ban("padding", r"\bmemcmp\s*\(\s*&",
-        "padding changes with every run; compare field by field"),
-    Ban("proto-bytes", r"\b\w*DebugString\s*\(|\bSerialize(?:Partial)?(?:As|To)\w+\s*\(",
-        "not canonical, so never an identity; use our encoder or our printer",
-        lambda file: _library(file) and file.folder != "cli"),  # It only hands reports over.
-    Ban("threads", r"\bstd::(?:j?thread|async|atomic\w*|(?:\w+_)?mutex|condition_variable)\b"
-        r"|\babsl::(?:Mutex|Notification|BlockingCounter)\b|\bpthread_\w+",
-        "a hidden chooser; one thread a run, merged in input order"),
-    Ban("floating-point", r"\b(?:float|double)\b",
-        "differs by flags and host; use integers, with the unit in the name", _not_cli),
-    Ban("environment", r"\b(?:std::)?getenv\s*\(",
-        "a hidden input; pass the value through the constructor (cli/ may read it)", _not_cli),
-    # The house's manners.
-    Ban("assert", r"(?<!\w)assert\s*\(|#include <cassert>",
-        "vanishes under -c opt; use STOPGAP_CHECK of base/check.h"),
-    Ban("exceptions", r"\bthrow\b|\btry\s*\{|\bcatch\s*\(",
-        "no exception crosses an API; return absl::Status or absl::StatusOr"),
-    Ban("standard-output", r"\bstd::cout\b|(?<!\w)printf\s*\(|(?<!\w)puts\s*\("
-        r"|\bfprintf\s*\(\s*stdout", "libraries return values; only main prints",
-        lambda file: _library(file) and file.folder != "cli"),
-    Ban("pragma-once", r"#pragma once", "use an include guard named after the path"),
-    Ban("using-namespace", r"\busing namespace\b", "name what you use"),
-    Ban("later", r"\b(?:TODO|FIXME|XXX)\b", "do it, or write what is missing as a sentence",
-        lambda file: file.name != "lint.py" and file.name != "lint_test.py", raw=True),
-    Ban("codes",
-        r"(?<![\w.-])(?:[A-Z]-\d{1,2}(?:\.\d+)?|[Ss]pec 0\d|k?[SLWE]\d\d(?:[A-Z]\w*)?)(?![\w-])",
-        "say it in a word: names are in model/, and docs/ explains them",
-        lambda file: file.folder not in ("live", "third_party"), raw=True),
-    Ban("disabled-test", r"\bDISABLED_\w+|\bGTEST_SKIP\b", "a test runs or is removed"),
+    Rule("unordered", r"\bstd::unordered_\w+",
+         "unspecified order; use std::map, or absl::flat_hash_map for lookup only"),
+    Rule("hash", r"\bstd::hash\b|\babsl::HashOf\b|\babsl::Hash\s*<",
+         "salted or implementation-defined; hash canonical bytes with base/hash.h"),
+    Rule("random", r"\babsl::(?:Insecure)?BitGen\b|\bstd::\w+_distribution\b|\bstd::random_device\b"
+         r"|\bstd::mt19937\w*|\bstd::default_random_engine\b|\bstd::shuffle\b|\bs?rand\s*\(",
+         "not portable, even when seeded; use our own seeded generator, or a choice point"),
+    Rule("clock", r"\babsl::Now\b|\babsl::SleepFor\b|\babsl::GetCurrentTimeNanos\b"
+         r"|\bstd::chrono::\w+_clock\b|\bgettimeofday\b|\bclock_gettime\b"
+         r"|\btime\(\s*(?:nullptr|NULL|0|&)|\b(?:u|nano)?sleep(?:_for|_until)?\s*\(",
+         "wall-clock time is allowed only in cli/; use the simulated clock",
+         _not_cli),
+    Rule("address", r"\bu?intptr_t\b|\b(?:map|set)<\s*(?:const\s+)?[\w:]+\s*\*",
+         "addresses change with every run; key by a name or an index"),
+    Rule("address-printed", r'"[^"]*%p', "addresses change with every run; print a name",
+         raw=True),
+    Rule("padding", r"\bmemcmp\s*\(\s*&",
+         "padding changes with every run; compare field by field"),
+    Rule("proto-bytes", r"\b\w*DebugString\s*\(|\bSerialize(?:Partial)?(?:As|To)\w+\s*\(",
+         "output is not canonical; use the canonical encoder or printer",
+         lambda file: _library(file) and file.folder != "cli"),  # cli/ only transfers reports.
+    Rule("threads", r"\bstd::(?:j?thread|async|atomic\w*|(?:\w+_)?mutex|condition_variable)\b"
+         r"|\babsl::(?:Mutex|Notification|BlockingCounter)\b|\bpthread_\w+",
+         "nondeterministic scheduling; use one thread per run and merge results in input order"),
+    Rule("floating-point", r"\b(?:float|double)\b",
+         "differs by flags and host; use integers, with the unit in the name", _not_cli),
+    Rule("environment", r"\b(?:std::)?getenv\s*\(",
+         "a hidden input; pass the value through the constructor (cli/ may read it)", _not_cli),
+    # Style.
+    Rule("assert", r"(?<!\w)assert\s*\(|#include <cassert>",
+         "disabled under -c opt; use STOPGAP_CHECK from base/check.h"),
+    Rule("exceptions", r"\bthrow\b|\btry\s*\{|\bcatch\s*\(",
+         "exceptions are not allowed; return absl::Status or absl::StatusOr"),
+    Rule("standard-output", r"\bstd::cout\b|(?<!\w)printf\s*\(|(?<!\w)puts\s*\("
+         r"|\bfprintf\s*\(\s*stdout", "libraries return values; only main prints",
+         lambda file: _library(file) and file.folder != "cli"),
+    Rule("pragma-once", r"#pragma once", "use an include guard named after the path"),
+    Rule("using-namespace", r"\busing namespace\b", "use a using-declaration or qualify the name"),
+    Rule("later", r"\b(?:TODO|FIXME|XXX)\b", "fix it, or document the limitation",
+         lambda file: file.name != "lint.py" and file.name != "lint_test.py", raw=True),
+    Rule("codes",
+         r"(?<![\w.-])(?:[A-Z]-\d{1,2}(?:\.\d+)?|[Ss]pec 0\d|k?[SLWE]\d\d(?:[A-Z]\w*)?)(?![\w-])",
+         "use the rule, write or property name instead of a numeric code",
+         lambda file: file.folder not in ("live", "third_party"), raw=True),
+    Rule("disabled-test", r"\bDISABLED_\w+|\bGTEST_SKIP\b", "enable or remove the test"),
 )
 
 
 def include_guards(files):
-    """A header's guard is its path."""
+    """A header's include guard is derived from its path."""
     for file in files:
         if not file.name.endswith(".h"):
             continue
@@ -167,20 +167,20 @@ def include_guards(files):
 
 
 def opening_comments(files):
-    """A header opens with what it is and why it exists, right above or right below its guard."""
+    """A header has a file comment directly above or below its guard."""
     for file in files:
         if not file.name.endswith(".h"):
             continue
         rest = [line for line in file.lines if line and not re.match(r"#\w+ \w+_H_$", line)]
         if not rest or not rest[0].startswith("//"):
-            yield Finding(file.path, 1, "open with what this is, why, and which rule it answers")
+            yield Finding(file.path, 1, "add a file comment that describes the component")
 
 
 def line_lengths(files):
-    """No line is longer than 100 columns, but for one that cannot be broken."""
+    """Lines fit in 100 columns, unless they are a single token."""
     for file in files:
         exempt = file.is_prose or file.name.endswith(UNWRAPPED)
-        # Tables, drawings and what a program printed have the width that they have.
+        # Prose is exempt because of tables, diagrams and program output.
         for index, line in enumerate(() if exempt else file.lines):
             unbreakable = re.match(r"\s*(#include|#ifndef|#define|//|# )?\s*\S+$", line)
             if len(line) > COLUMNS and not unbreakable:
@@ -188,7 +188,7 @@ def line_lengths(files):
 
 
 def hash_iteration(files):
-    """A hash container is only looked up in, never walked."""
+    """Hash containers are used for lookup only, never iterated."""
     declared = re.compile(r"\b(?:flat|node)_hash_(?:map|set)<.*>\s*&?\s*(\w+)\s*[;={,)]")
     names = collections.defaultdict(set)  # By the path without its extension: a .h and its .cc.
     for file in files:
@@ -199,14 +199,13 @@ def hash_iteration(files):
             walked = re.compile(rf"\bfor\s*\([^;]*:\s*(?:\w+(?:\.|->))*{name}\s*\)"
                                 rf"|\b{name}\s*(?:\.|->)\s*c?begin\s*\(")
             for index, line in enumerate(file.code):
-                if walked.search(line) and not file.excuses(index, "hash-iteration"):
+                if walked.search(line) and not file.suppresses(index, "hash-iteration"):
                     yield Finding(file.path, index + 1,
-                                  f"{name} has a hash's order; walk a std::map or a sorted copy")
+                                  f"{name} is unordered; iterate over a std::map or a sorted copy")
 
 
 def texts_by_address(files):
-    """A type that compares itself by its members holds no text as a pointer: it would compare where
-    literals happen to lie."""
+    """Types with defaulted comparisons have no `char*` members, which would compare by address."""
     opens = re.compile(r"^(struct|class) \w+[^;]*\{")
     for file in files:
         pointers, inside = [], False
@@ -220,7 +219,7 @@ def texts_by_address(files):
             elif inside and re.search(r"\boperator(?:==|<=>)\(.*= default;", line):
                 for pointer in pointers:
                     yield Finding(file.path, pointer + 1,
-                                  "compared by its address; hold an absl::string_view")
+                                  "compared by address; use absl::string_view")
 
 
 def _within(path, folders):
@@ -230,13 +229,13 @@ def _within(path, folders):
 def include_direction(files):
     """A source file includes only the directories that ALLOWED_INCLUDES lists for it."""
     for file in files:
-        if not file.is_cpp or file.folder not in FOLDERS:
+        if not file.is_cpp or file.folder not in DIRECTORIES:
             continue
         directory = max((key for key in ALLOWED_INCLUDES if _within(file.path, (key,))), key=len)
         allowed = sorted({"base", *ALLOWED_INCLUDES[directory]})
         for index, line in enumerate(file.lines):
             match = re.match(r'#include "([^"]+)"', line)
-            if match and _within(match[1], FOLDERS) and not _within(match[1], allowed):
+            if match and _within(match[1], DIRECTORIES) and not _within(match[1], allowed):
                 yield Finding(file.path, index + 1,
                               f"{match[1]}: {directory}/ may include only {', '.join(allowed)}")
 
@@ -253,21 +252,21 @@ def retired_terms(files):
         for index, text in ((0, file.path), *enumerate(file.lines)):
             words = " ".join(word.findall(text.replace("\\n", " "))).lower()
             for match in retired.finditer(f" {words} "):
-                if not file.excuses(index, "retired-term"):
+                if not file.suppresses(index, "retired-term"):
                     instead = next(new for old, new in replacements.items()
                                    if re.fullmatch(old, match[1]))
                     yield Finding(file.path, index + 1, f'"{match[1]}" is retired; use {instead}')
 
 
 def the_cluster_knows_no_operator(files):
-    """What an API server does is the same whatever its objects are about."""
+    """The simulated API server contains no Ptah-specific code."""
     for file in files:
         if file.path.endswith("_test.cc") or file.path.startswith("sim/apiserver/recording/"):
             continue  # Tests need a custom resource.
         for index, line in enumerate(file.code if _within(file.path, ("sim/apiserver",)) else ()):
             if "Ptah" in line:
-                yield Finding(file.path, index + 1, "sim/apiserver/ is any operator's; tell it by a "
-                              "hook (sim/apiserver/hooks.h)")
+                yield Finding(file.path, index + 1,
+                              "sim/apiserver/ must stay generic; use sim/apiserver/hooks.h")
 
 
 def checks_are_independent(files):
@@ -300,7 +299,7 @@ def properties_are_checked_in_one_file(files):
 
 
 def tests_are_built(files):
-    """Every test and benchmark beside the code is named, whole or in part, in its BUILD.bazel."""
+    """Every test and benchmark is listed in its directory's BUILD.bazel."""
     builds = {os.path.dirname(f.path): "\n".join(f.lines)
               for f in files if f.name == "BUILD.bazel"}
     for file in files:
@@ -308,14 +307,14 @@ def tests_are_built(files):
         if match:
             build = builds.get(os.path.dirname(file.path), "")
             stem = match.group(1)
-            # Also as the stem that a list comprehension over targets holds.
+            # A list comprehension may mention only the stem.
             spellings = (file.name, file.name[:-len(".cc")], stem, f"*{match.group(2)}.cc")
             if not any(f'"{spelling}"' in build for spelling in spellings):
-                yield Finding(file.path, 1, "no BUILD.bazel beside it names it, so it never runs")
+                yield Finding(file.path, 1, "not listed in BUILD.bazel, so it never runs")
 
 
 def tests_have_names_of_their_own(files):
-    """Every suite and name stands once: reports tell a test by the two, whichever file it is in."""
+    """Suite.Name is unique across files, because reports identify tests by it."""
     first = {}
     opening = re.compile(r"^(?:TEST(?:_[FP])?|RC_GTEST_PROP)\(\s*(\w+),\s*(\w+)", re.MULTILINE)
     for file in files:
@@ -323,7 +322,7 @@ def tests_have_names_of_their_own(files):
         for match in opening.finditer(code):
             if first.setdefault(match.groups(), file.path) != file.path:
                 yield Finding(file.path, code.count("\n", 0, match.start()) + 1,
-                              f"{'.'.join(match.groups())} stands in {first[match.groups()]} too")
+                              f"{'.'.join(match.groups())} is also in {first[match.groups()]}")
 
 
 def _reader(files):
@@ -332,8 +331,8 @@ def _reader(files):
 
 
 def names_are_headings(files):
-    """Each name of the code is a heading of a chapter, and each heading that looks like a name is
-    one. Rules stand in the code in the order in which the chapters explain them."""
+    """Rule, write and property names correspond to hyphenated documentation headings, and rules
+    appear in the same order in both places."""
     read = _reader(files)
     names = vocabulary.names(read)
     found = [heading for path, text in vocabulary.chapters(read).items()
@@ -341,21 +340,21 @@ def names_are_headings(files):
     explained = {heading.text: heading for heading in found}
     for name, kind in names.items():
         if name not in explained:
-            yield Finding(kind.listed_in, 1, f"{name}: no heading of docs/ explains it")
+            yield Finding(kind.listed_in, 1, f"{name}: no heading in docs/")
     for heading in found:
         if re.fullmatch(r"[a-z]+(-[a-z]+)+", heading.text) and heading.text not in names:
-            yield Finding(heading.path, heading.line, f"{heading.text}: nothing is so called")
+            yield Finding(heading.path, heading.line, f"{heading.text}: unknown name")
     rules = [name for name, kind in names.items() if kind.enumeration is None]
-    told = [heading.text for heading in found if heading.text in rules]
-    for name, expected in zip(rules, told):
+    documented = [heading.text for heading in found if heading.text in rules]
+    for name, expected in zip(rules, documented):
         if name != expected:
             yield Finding(explained[expected].path, explained[expected].line,
-                          f"{expected} is explained where the code has {name}; keep one order")
+                          f"{expected} is documented where the code has {name}; use the same order")
             return
 
 
 def enumerators_are_names(files):
-    """Code writes a name as its enumerator, and finds it by its place in the list."""
+    """Each enum matches its name table in spelling and order, because it indexes that table."""
     read = _reader(files)
     for kind in vocabulary.KINDS:
         header = re.sub(r"\.cc$", ".h", kind.listed_in)
@@ -368,27 +367,26 @@ def enumerators_are_names(files):
         written = re.findall(r"^\s*(k\w+),", body.group(1), re.MULTILINE)
         for name, enumerator in itertools.zip_longest(named, written):
             if name != enumerator:
-                yield Finding(header, 1, f"{enumerator} stands where {kind.listed_in} has {name}")
+                yield Finding(header, 1, f"found {enumerator} where {kind.listed_in} has {name}")
                 break
 
 
 def names_exist(files):
-    """What a comment, a chapter or a scenario's sentence calls by a name is there: several words
-    joined by hyphens are a name of ours, or a file's."""
+    """In prose, three or more hyphenated words name an existing rule, write, property or file."""
     ours = set(vocabulary.names(_reader(files)))
     if not ours:
         return
     known = ours.union(PLAIN_WORDS, (os.path.splitext(file.name)[0] for file in files))
     token = re.compile(r"(?<![\w./#-])[a-z]+(?:-[a-z]+){2,}(?![\w/-]|\.\w)")
     for file in files:
-        for index, line in enumerate(_sentences(file)):
+        for index, line in enumerate(_prose_lines(file)):
             for name in token.findall(line):
                 if name not in known:
-                    yield Finding(file.path, index + 1, f"{name}: nothing is so called")
+                    yield Finding(file.path, index + 1, f"{name}: unknown name")
 
 
-def _sentences(file):
-    """Returns a line for each line of the file: what it says to people, and not to a machine."""
+def _prose_lines(file):
+    """Returns the prose of each line, with code removed."""
     if file.is_cpp and file.folder != "live":
         return [line.partition("//")[2] for line in file.lines]
     if file.name.endswith(".textproto"):
@@ -401,7 +399,7 @@ def _sentences(file):
 
 
 def links_lead_somewhere(files):
-    """A link of a chapter, and a comment's pointer to one, ends at a file and a heading."""
+    """Markdown links and docs/ references in comments point to existing files and headings."""
     anchors = {file.path: {heading.anchor for heading in vocabulary.headings(
         file.path, "\n".join(file.lines))} for file in files if file.name.endswith(".md")}
     for file in files if anchors else ():
@@ -416,11 +414,11 @@ def links_lead_somewhere(files):
                 path, _, anchor = target.partition("#")
                 known = path in anchors if path.endswith(".md") else True
                 if not known or (anchor and anchor not in anchors.get(path, ())):
-                    yield Finding(file.path, index + 1, f"{target} leads nowhere")
+                    yield Finding(file.path, index + 1, f"dead link: {target}")
 
 
 def formatting(files, root):
-    """Every C++ file is as clang-format leaves it."""
+    """Every C++ file is formatted with clang-format."""
     paths = [file.path for file in files if file.is_cpp]
     if not paths:
         return
@@ -445,7 +443,7 @@ LAYOUT = (include_guards, opening_comments, line_lengths, hash_iteration, texts_
 
 def check(files, root=None):
     """Returns (name, findings) for every rule. Formatting needs the files on disk, under `root`."""
-    results = [(ban.name, list(ban.check(files))) for ban in BANS]
+    results = [(rule.name, list(rule.check(files))) for rule in PATTERN_RULES]
     results += [(rule.__name__, list(rule(files))) for rule in LAYOUT]
     if root is not None:
         results.append(("formatting", list(formatting(files, root))))
@@ -453,14 +451,14 @@ def check(files, root=None):
 
 
 def read_tree(root):
-    """Returns our text files under `root`, in the order of their paths."""
+    """Returns the project's text files under `root`, sorted by path."""
     files = []
-    for folder in (*FOLDERS, "bazel", "third_party", "tools", ".ci", "docs", "scenarios"):
+    for folder in (*DIRECTORIES, "bazel", "third_party", "tools", ".ci", "docs", "scenarios"):
         for directory, _, names in os.walk(os.path.join(root, folder)):
             for name in names:
                 path = os.path.join(directory, name)
                 relative = os.path.relpath(path, root)
-                if _is_ours(relative):
+                if _is_checked(relative):
                     with open(path, encoding="utf-8") as text:
                         files.append(File(relative, text.read()))
     for name in ("stopgap", "WORKSPACE", "BUILD.bazel", ".bazelrc", "README.md", "CONTRIBUTING.md",
@@ -470,7 +468,7 @@ def read_tree(root):
     return sorted(files, key=lambda file: file.path)
 
 
-def _is_ours(path):
+def _is_checked(path):
     extension = os.path.splitext(path)[1]
     return extension in (".h", ".cc", ".proto", ".bazel", ".bzl", ".sh", ".py", ".md", ".toml",
                          ".textproto", *UNWRAPPED) or (
@@ -478,7 +476,7 @@ def _is_ours(path):
 
 
 def main():
-    # Bazel runs a link to this file: the tree is where the file itself lies.
+    # Bazel runs a symlink to this file; resolve it to find the source tree.
     root = os.path.dirname(os.path.dirname(os.path.realpath(__file__)))
     results = check(read_tree(root), root)
     for _, findings in results:

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Every rule of lint.py bites on what it forbids, and leaves alone what it does not."""
+"""Tests that each rule in lint.py reports violations and accepts similar valid code."""
 
 import os
 import sys
@@ -12,12 +12,12 @@ import lint  # noqa: E402
 
 
 def broken_rules(*files):
-    """Returns the names of the rules that the files, pairs of path and text, break."""
+    """Returns the names of the rules violated by the given (path, text) pairs."""
     results = lint.check([lint.File(path, text) for path, text in files])
     return [name for name, findings in results if findings]
 
 
-# For each rule: a line of sim/clock.cc that breaks it, and one that comes close and does not.
+# For each rule: (a violating line of sim/clock.cc, a similar valid line).
 LINES = {
     "unordered": ("std::unordered_map<int, int> m;", "absl::flat_hash_map<int, int> m;"),
     "hash": ("size_t h = std::hash<std::string>()(s);", "H AbslHashValue(H h, const Key& key);"),
@@ -62,30 +62,30 @@ class PropertyRuleTest(unittest.TestCase):
 
 
 class LineRulesTest(unittest.TestCase):
-    def test_every_banned_name_has_an_example_here(self):
-        self.assertEqual({ban.name for ban in lint.BANS} - set(LINES), set())
+    def test_every_pattern_rule_has_an_example(self):
+        self.assertEqual({rule.name for rule in lint.PATTERN_RULES} - set(LINES), set())
 
-    def test_each_rule_finds_what_it_forbids_and_nothing_else_does(self):
+    def test_each_violation_triggers_only_its_rule(self):
         for name, (bad, _) in LINES.items():
             with self.subTest(name):
                 self.assertEqual(broken_rules(("sim/clock.cc", bad)), [name])
 
-    def test_no_rule_minds_what_only_looks_like_it(self):
+    def test_similar_valid_code_is_accepted(self):
         for name, (_, good) in LINES.items():
             with self.subTest(name):
                 self.assertEqual(broken_rules(("sim/clock.cc", good)), [])
 
-    def test_a_reasoned_exception_is_let_through_for_its_own_rule_only(self):
+    def test_nolint_suppresses_only_the_named_rule(self):
         line = "absl::Time t = absl::Now();"
         excused = "// Only printed. NOLINT(clock)\n" + line
         self.assertEqual(broken_rules(("sim/clock.cc", excused)), [])
         wrong = "// Only printed. NOLINT(random)\n" + line
         self.assertEqual(broken_rules(("sim/clock.cc", wrong)), ["clock"])
 
-    def test_real_time_belongs_to_the_command_line(self):
+    def test_cli_may_use_the_wall_clock(self):
         self.assertEqual(broken_rules(("cli/gate.cc", "absl::Time t = absl::Now();")), [])
 
-    def test_a_hash_container_of_the_header_is_not_walked_in_the_source(self):
+    def test_detects_iteration_over_a_member_declared_in_the_header(self):
         files = (("sim/a.cc", "for (const auto& x : seen_) {"),
                  ("sim/a.h", "#ifndef SIM_A_H_\n#define SIM_A_H_\n// What.\n"
                              "absl::flat_hash_set<int> seen_;"))
@@ -104,12 +104,12 @@ class LayoutRulesTest(unittest.TestCase):
         commented = text.replace("\n\n", "\n// What this is.\n")
         self.assertEqual(broken_rules(("sim/pod.h", commented)), [])
 
-    def test_a_test_that_no_build_file_names_is_found(self):
+    def test_detects_tests_missing_from_build_files(self):
         self.assertEqual(broken_rules(("sim/pod_test.cc", "")), ["tests_are_built"])
         build = ("sim/BUILD.bazel", 'srcs = ["pod_test.cc"],')
         self.assertEqual(broken_rules(("sim/pod_test.cc", ""), build), [])
 
-    def test_two_tests_of_one_name_are_found(self):
+    def test_detects_duplicate_test_names(self):
         build = ("sim/BUILD.bazel", 'srcs = ["job_test.cc", "pod_test.cc"],')
         one = ("sim/job_test.cc", "TEST(PodTest, Ends) {")
         same = ("sim/pod_test.cc", "TEST(PodTest,\n     Ends) {")
@@ -118,7 +118,7 @@ class LayoutRulesTest(unittest.TestCase):
         self.assertEqual(broken_rules(one, other, build), [])
 
 
-class WordsTest(unittest.TestCase):
+class NamesTest(unittest.TestCase):
     NAMED = (("model/passes/writes.cc", '    {"cup-filled", "cup"},\n'),
              ("model/scenarios/rules.cc",
               '    {"fill-the-cup", true},\n    {"drink-from-it", true},\n'),
@@ -129,13 +129,13 @@ class WordsTest(unittest.TestCase):
     def broken(self, chapter, *more):
         return broken_rules(*self.NAMED, (self.CUPS, chapter), *more)
 
-    def test_each_name_has_a_heading_and_each_such_heading_a_name(self):
+    def test_names_and_headings_correspond(self):
         self.assertEqual(self.broken(self.CHAPTER), [])
         self.assertEqual(self.broken(self.CHAPTER.replace("### cup-filled", "")),
                          ["names_are_headings"])
         self.assertEqual(self.broken(self.CHAPTER + "\n### cup-emptied\n"), ["names_are_headings"])
 
-    def test_enumerators_stand_where_their_names_do(self):
+    def test_enumerators_match_the_name_table(self):
         for written, expected in (("kCupFilled", []), ("kFilledCup", ["enumerators_are_names"]),
                                   ("kCupFilled,\n  kMore", ["enumerators_are_names"])):
             header = ("// Writes.\n#ifndef MODEL_PASSES_WRITES_H_\n#define MODEL_PASSES_WRITES_H_\n"
@@ -143,20 +143,20 @@ class WordsTest(unittest.TestCase):
             self.assertEqual(self.broken(self.CHAPTER, ("model/passes/writes.h", header)), expected,
                              written)
 
-    def test_rules_stand_in_the_order_in_which_they_are_explained(self):
+    def test_rule_order_matches_the_documentation(self):
         swapped = "# Cups\n### cup-filled\n### drink-from-it\n### fill-the-cup\n"
         self.assertEqual(self.broken(swapped), ["names_are_headings"])
 
-    def test_a_name_that_a_comment_uses_is_there(self):
-        for said, expected in (("fill-the-cup", []), ("fill-a-cup", ["names_exist"]),
+    def test_names_in_comments_must_exist(self):
+        for text, expected in (("fill-the-cup", []), ("fill-a-cup", ["names_exist"]),
                                ("half-full", []), (f"{self.CUPS}#cup-filled", []),
                                (f"{self.CUPS}#no-cup", ["links_lead_somewhere"]),
                                (f"{self.CUPS[:-3]}-too.md", ["links_lead_somewhere"])):
-            self.assertEqual(self.broken(self.CHAPTER, ("sim/cup.cc", f"// As {said} says.")),
-                             expected, said)
+            self.assertEqual(self.broken(self.CHAPTER, ("sim/cup.cc", f"// As {text} says.")),
+                             expected, text)
         self.assertEqual(self.broken(self.CHAPTER + "\n`a-b-c`, and a-b-c.\n"), ["names_exist"])
 
-    def test_a_link_ends_at_a_file_and_a_heading(self):
+    def test_links_must_resolve(self):
         for target, expected in (("#cup-filled", []), ("cups.md#fill-the-cup", []),
                                  ("#cups-filled", ["links_lead_somewhere"]),
                                  ("mugs.md", ["links_lead_somewhere"])):
@@ -183,7 +183,7 @@ class ArrowsTest(unittest.TestCase):
             self.assertEqual(broken_rules((path, f'#include "{included}"')),
                              [] if allowed else ["include_direction"], (path, included))
 
-    def test_the_cluster_knows_nothing_of_the_operator(self):
+    def test_api_server_must_be_generic(self):
         line = "case api::Kind::kPtahSchema:"
         self.assertEqual(broken_rules(("sim/apiserver/admit.cc", line)),
                          ["the_cluster_knows_no_operator"])

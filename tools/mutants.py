@@ -1,12 +1,11 @@
 #!/usr/bin/env python3
-"""Asks of each property whether its check could fail: breaks the lifecycle in one place at a time.
+"""Mutation testing: checks that the properties detect deliberate lifecycle bugs.
 
-Each entry of mutants.toml changes one text of one file in a copy of the tree, builds it, and runs
-the named scenarios or tests; the mutant is caught when every property it names is violated, or when
-a test fails. Prints a line a mutant and a summary. The copy is kept between runs, so that only the
-first builds everything.
+Applies each entry of mutants.toml to a copy of the tree, builds it and runs the entry's scenarios
+or tests. A mutant is caught if all its listed properties are violated or a test fails. The copy is
+reused, so only the first run needs a full build.
 
-Exit codes: 0 all were caught; 1 one was not; 2 an entry does not fit the tree, or does not build.
+Exit codes: 0 all caught; 1 a mutant was missed; 2 an entry does not apply or build.
 """
 
 import argparse
@@ -26,9 +25,9 @@ import tomllib
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent
 ENTRIES = ROOT / "tools" / "mutants.toml"
-# What is generated beside the sources, and so is not copied. The same as in .gitignore.
+# Generated paths that are not copied. Keep in sync with .gitignore.
 GENERATED = (".git", ".stopgap", "schedules", "bazel-*", "__pycache__")
-# What a mutant may take for each of its scenarios: one that is wrong everywhere has no end.
+# Time limit per scenario, because a mutant's state space may be unbounded.
 SECONDS_MAX = 60
 KEYS = {"name", "fails", "edit"}
 EDIT_KEYS = {"file", "old", "new"}
@@ -36,7 +35,7 @@ PLACES = ("scenarios", "tests")
 
 
 def read_entries(path=ENTRIES, root=ROOT):
-    """Returns (entries, problems): the mutants, and what keeps each from fitting the tree."""
+    """Returns (mutants, error messages for entries that are invalid or no longer apply)."""
     entries = tomllib.loads(path.read_text())["mutant"]
     problems = []
     names = set()
@@ -47,55 +46,55 @@ def read_entries(path=ENTRIES, root=ROOT):
             problems.append(f"{name}: needs {', '.join(sorted(KEYS))} and one of {PLACES}")
             continue
         if name in names:
-            problems.append(f"{name}: stands twice")
+            problems.append(f"{name}: duplicate name")
         names.add(name)
         for edit in entry["edit"]:
             if set(edit) != EDIT_KEYS:
-                # As where the next entry lacks its heading, and so changes this one.
-                problems.append(f"{name}: an edit holds {', '.join(sorted(edit))}, "
+                # Usually the next entry lacks its [[mutant]] header.
+                problems.append(f"{name}: an edit has keys {', '.join(sorted(edit))}, "
                                 f"not {', '.join(sorted(EDIT_KEYS))}")
                 continue
             file = root / edit["file"]
             found = file.read_text().count(edit["old"]) if file.is_file() else 0
             if found != 1:
                 problems.append(
-                    f"{name}: its text stands {found} times in {edit['file']}, not once")
+                    f"{name}: `old` occurs {found} times in {edit['file']}, not once")
         scenarios = [one.stem for one in (root / "scenarios").rglob("*.textproto")]
         for glob in entry.get("scenarios", []):
             if not fnmatch.filter(scenarios, glob):
-                problems.append(f"{name}: no scenario is called {glob}")
+                problems.append(f"{name}: no scenario matches {glob}")
     return entries, problems
 
 
-def say(message):
+def log(message):
     print(f"mutants: {message}", file=sys.stderr, flush=True)
 
 
 @contextlib.contextmanager
-def hold(copy):
-    """Keeps `copy` to this run: every clone breaks the same one, and two at once would each judge
-    the other's mutant. Waits for who holds it, and says so. The lock ends with the process, however
-    that ends; Bazel's server outlives it, but inherits no file.
+def lock_copy(copy):
+    """Locks `copy`, which all checkouts share, waiting for any other run to finish.
+
+    The lock is released when the process exits; the Bazel server does not inherit it.
     """
     copy.mkdir(parents=True, exist_ok=True)
     with open(copy / "lock", "a") as lock:
         try:
             fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
         except BlockingIOError:
-            say(f"waiting for another run to be done with {copy}; --copy takes a copy of its own")
+            log(f"waiting for another run to release {copy}; use --copy for a separate directory")
             fcntl.flock(lock, fcntl.LOCK_EX)
         yield
 
 
 def add_copy_option(parser, name):
-    """Lets `parser` take --copy, which is a folder of that name beside other caches by default."""
+    """Adds --copy to `parser`, defaulting to stopgap/`name` in the user's cache directory."""
     cache = pathlib.Path(os.environ.get("XDG_CACHE_HOME") or pathlib.Path.home() / ".cache")
     parser.add_argument("--copy", type=pathlib.Path, default=cache / "stopgap" / name,
-                        help="the folder to break the copy in (default: %(default)s)")
+                        help="directory for the mutated copy (default: %(default)s)")
 
 
 def copy_tree(copy, root=ROOT):
-    """Makes `copy` the tree as it stands; files that are equal keep their times."""
+    """Copies the source tree to `copy`, preserving timestamps."""
     ignored = shutil.ignore_patterns(*GENERATED)
     names = sorted(path.name for path in root.iterdir())
     for name in names:
@@ -110,24 +109,24 @@ def copy_tree(copy, root=ROOT):
 
 
 def bazel(copy, *arguments):
-    """Runs Bazel in the copy. Returns its exit code and what it said."""
+    """Runs Bazel in `copy` and returns (exit code, output)."""
     done = subprocess.run(["bazel", *arguments], cwd=copy, stdout=subprocess.PIPE,
                           stderr=subprocess.STDOUT, text=True)
     return done.returncode, done.stdout
 
 
-def run_gate(copy, scenarios, folder):
-    """Returns the properties violated; None when the gate gives no report.
+def run_gate(copy, scenarios, directory):
+    """Returns the set of violated properties, or None if the gate wrote no report.
 
-    A scenario that cannot run adds "error", and one that has no end "undecided".
+    A scenario that cannot run adds "error", and one that reaches a limit adds "undecided".
     """
     violated = set()
     for number, glob in enumerate(scenarios):
-        report = pathlib.Path(folder) / f"{number}.json"
+        report = pathlib.Path(directory) / f"{number}.json"
         subprocess.run(
             [copy / "bazel-bin/cli/stopgap", "gate", "--quiet", glob,
              "--timeout", f"{SECONDS_MAX}s", "--json", report,
-             "--schedule-dir", pathlib.Path(folder) / "schedules"],
+             "--schedule-dir", pathlib.Path(directory) / "schedules"],
             env={**os.environ, "STOPGAP_ROOT": str(copy)}, stdout=subprocess.DEVNULL)
         if not report.is_file():
             return None
@@ -141,7 +140,7 @@ def run_gate(copy, scenarios, folder):
 
 
 def apply_edits(copy, entry):
-    """Returns the texts as they were, by file."""
+    """Applies a mutant's edits and returns {file: original text}."""
     before = {}
     for edit in entry["edit"]:
         file = copy / edit["file"]
@@ -156,42 +155,42 @@ def undo_edits(before):
 
 
 def try_mutant(copy, entry):
-    """Returns whether it was caught, None when that cannot be said, and what to print."""
+    """Returns (caught, details). `caught` is None if the mutant could not be evaluated."""
     before = apply_edits(copy, entry)
     try:
         if "tests" in entry:
-            code, said = bazel(copy, "test", "--config=release", *entry["tests"])
+            code, output = bazel(copy, "test", "--config=release", *entry["tests"])
             if code in (0, 3):
                 return code == 3, " ".join(entry["tests"])
         else:
-            code, said = bazel(copy, "build", "--config=release", "//cli:stopgap")
+            code, output = bazel(copy, "build", "--config=release", "//cli:stopgap")
         if code != 0:
-            sys.stderr.write(said)
+            sys.stderr.write(output)
             return None, "does not build"
-        with tempfile.TemporaryDirectory() as folder:
-            violated = run_gate(copy, entry["scenarios"], folder)
+        with tempfile.TemporaryDirectory() as directory:
+            violated = run_gate(copy, entry["scenarios"], directory)
     finally:
         undo_edits(before)
     if violated is None:
-        return None, "the gate gives no report"
+        return None, "the gate wrote no report"
     missing = [one for one in entry["fails"] if one not in violated]
-    said = " ".join(sorted(violated)) or "nothing violated"
-    return not missing, f"not by {' '.join(missing)}: {said}" if missing else said
+    output = " ".join(sorted(violated)) or "nothing violated"
+    return not missing, f"not by {' '.join(missing)}: {output}" if missing else output
 
 
 def try_all(copy, entries):
-    """Returns the exit code."""
-    say(f"building the copy in {copy}, which takes minutes the first time")
+    """Runs the mutants, prints their results and returns the exit code."""
+    log(f"building the copy in {copy}, which takes minutes the first time")
     copy_tree(copy)
     outcomes = []
     for entry in entries:
         start = time.monotonic()
-        caught, said = try_mutant(copy, entry)
-        say(f"{entry['name']} took {time.monotonic() - start:.0f} s")
-        label = {True: "caught", False: "MISSED", None: "BROKEN"}[caught]
-        print(f"{label:7} {entry['name']:44} {said}", flush=True)
+        caught, output = try_mutant(copy, entry)
+        log(f"{entry['name']} took {time.monotonic() - start:.0f} s")
+        label = {True: "caught", False: "MISSED", None: "ERROR"}[caught]
+        print(f"{label:7} {entry['name']:44} {output}", flush=True)
         outcomes.append(caught)
-    print(f"{outcomes.count(True)} caught, {len(outcomes) - outcomes.count(True)} not")
+    print(f"{outcomes.count(True)} caught, {len(outcomes) - outcomes.count(True)} not caught")
     return 2 if None in outcomes else 1 if False in outcomes else 0
 
 
@@ -199,8 +198,8 @@ def main():
     parser = argparse.ArgumentParser(prog="tools/mutants.py", description=__doc__,
                                      formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("glob", nargs="*", default=["*"],
-                        help="which mutants, by name or by property (* and ?; default: all)")
-    parser.add_argument("--list", action="store_true", help="only name them")
+                        help="mutant or property name patterns (* and ?; default: all)")
+    parser.add_argument("--list", action="store_true", help="list the mutants without running them")
     parser.add_argument("--sample", type=int, metavar="N", help="run N randomly chosen mutants")
     parser.add_argument("--seed", type=int, default=1, help="seed for --sample (default: 1)")
     add_copy_option(parser, "mutants")
@@ -217,7 +216,7 @@ def main():
               if any(fnmatch.fnmatch(name, glob) for glob in arguments.glob
                      for name in (entry["name"], *entry["fails"]))]
     if not chosen:
-        print("tools/mutants.py: no mutant is called that", file=sys.stderr)
+        print("tools/mutants.py: no matching mutant", file=sys.stderr)
         return 2
     if arguments.sample:
         chosen = random.Random(arguments.seed).sample(chosen, min(arguments.sample, len(chosen)))
@@ -226,7 +225,7 @@ def main():
             print(f"{' '.join(entry['fails']):14} {entry['name']}")
         return 0
 
-    with hold(arguments.copy):
+    with lock_copy(arguments.copy):
         return try_all(arguments.copy, chosen)
 
 

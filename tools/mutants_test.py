@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The catalogue of mutants: that it fits the tree, and that it leaves no property out."""
+"""Tests mutants.py, and checks that mutants.toml applies and covers every property."""
 
 import contextlib
 import io
@@ -31,11 +31,11 @@ new = "false"
 
 
 class CatalogueTest(unittest.TestCase):
-    def test_every_entry_fits_the_tree(self):
+    def test_every_entry_applies(self):
         _, problems = mutants.read_entries()
         self.assertEqual(problems, [])
 
-    def test_every_property_has_a_mutant_that_has_to_violate_it(self):
+    def test_every_property_has_a_mutant(self):
         entries, _ = mutants.read_entries()
         named = {one for entry in entries for one in entry["fails"]}
         kinds = vocabulary.names(lambda path: (mutants.ROOT / path).read_text(encoding="utf-8"))
@@ -46,9 +46,9 @@ class CatalogueTest(unittest.TestCase):
 
 class EntryTest(unittest.TestCase):
     def setUp(self):
-        folder = tempfile.TemporaryDirectory()
-        self.addCleanup(folder.cleanup)
-        self.root = pathlib.Path(folder.name)
+        directory = tempfile.TemporaryDirectory()
+        self.addCleanup(directory.cleanup)
+        self.root = pathlib.Path(directory.name)
         (self.root / "a.cc").write_text("if (once) twice(twice);")
         (self.root / "scenarios").mkdir()
         (self.root / "scenarios" / "one-first.textproto").write_text("")
@@ -58,37 +58,38 @@ class EntryTest(unittest.TestCase):
         path.write_text(text)
         return mutants.read_entries(path, self.root)[1]
 
-    def test_an_entry_that_fits_has_no_problem(self):
+    def test_accepts_a_valid_entry(self):
         self.assertEqual(self.problems(ENTRY.format(name="a", old="once")), [])
 
-    def test_a_text_that_stands_twice_is_a_problem(self):
+    def test_rejects_ambiguous_text(self):
         self.assertEqual(self.problems(ENTRY.format(name="a", old="twice")),
-                         ["a: its text stands 2 times in a.cc, not once"])
+                         ["a: `old` occurs 2 times in a.cc, not once"])
 
-    def test_a_file_that_is_gone_is_a_problem(self):
+    def test_rejects_a_missing_file(self):
         (self.root / "a.cc").unlink()
         self.assertEqual(self.problems(ENTRY.format(name="a", old="once")),
-                         ["a: its text stands 0 times in a.cc, not once"])
+                         ["a: `old` occurs 0 times in a.cc, not once"])
 
-    def test_a_scenario_that_is_gone_is_a_problem(self):
+    def test_rejects_a_missing_scenario(self):
         text = ENTRY.format(name="a", old="once").replace("one-*", "two-*")
-        self.assertEqual(self.problems(text), ["a: no scenario is called two-*"])
+        self.assertEqual(self.problems(text), ["a: no scenario matches two-*"])
 
-    def test_a_name_that_stands_twice_is_a_problem(self):
+    def test_rejects_a_duplicate_name(self):
         text = ENTRY.format(name="a", old="once")
-        self.assertEqual(self.problems(text + text), ["a: stands twice"])
+        self.assertEqual(self.problems(text + text), ["a: duplicate name"])
 
-    def test_an_entry_without_its_heading_is_a_problem(self):
+    def test_rejects_a_missing_header(self):
         text = ENTRY.format(name="a", old="once")
         headless = ENTRY.format(name="b", old="once").replace("[[mutant]]\n", "")
-        self.assertIn("a: an edit holds fails, file, name, new, old, scenarios, not file, new, old",
+        self.assertIn("a: an edit has keys fails, file, name, new, old, scenarios, "
+                      "not file, new, old",
                       self.problems(text + headless))
 
-    def test_an_entry_without_a_place_is_a_problem(self):
+    def test_requires_scenarios_or_tests(self):
         text = ENTRY.format(name="a", old="once").replace('scenarios = ["one-*"]\n', "")
         self.assertEqual(len(self.problems(text)), 1)
 
-    def test_edits_are_undone_when_the_mutant_was_tried(self):
+    def test_undo_restores_the_file(self):
         entries, _ = (self.problems(ENTRY.format(name="a", old="once")),
                       mutants.read_entries(self.root / "mutants.toml", self.root))[1]
         before = mutants.apply_edits(self.root, entries[0])
@@ -99,32 +100,32 @@ class EntryTest(unittest.TestCase):
 
 class CopyTest(unittest.TestCase):
     def setUp(self):
-        folder = tempfile.TemporaryDirectory()
-        self.addCleanup(folder.cleanup)
-        self.copy = pathlib.Path(folder.name) / "made" / "copy"
+        directory = tempfile.TemporaryDirectory()
+        self.addCleanup(directory.cleanup)
+        self.copy = pathlib.Path(directory.name) / "made" / "copy"
 
-    def test_a_second_run_says_that_it_waits_and_waits(self):
-        said = io.StringIO()
+    def test_concurrent_run_waits_for_the_lock(self):
+        err = io.StringIO()
         order = []
 
         def second():
-            with mutants.hold(self.copy):
+            with mutants.lock_copy(self.copy):
                 order.append("second")
 
-        with contextlib.redirect_stderr(said):
+        with contextlib.redirect_stderr(err):
             thread = threading.Thread(target=second)
-            with mutants.hold(self.copy):
-                self.assertEqual(said.getvalue(), "")
+            with mutants.lock_copy(self.copy):
+                self.assertEqual(err.getvalue(), "")
                 thread.start()
-                while "waiting for another run" not in said.getvalue() and thread.is_alive():
+                while "waiting for another run" not in err.getvalue() and thread.is_alive():
                     time.sleep(0.01)
                 order.append("first")
             thread.join()
         self.assertEqual(order, ["first", "second"])
 
-    def test_has_every_folder_but_what_is_generated(self):
-        with tempfile.TemporaryDirectory() as folder:
-            root = pathlib.Path(folder)
+    def test_copy_skips_generated_files(self):
+        with tempfile.TemporaryDirectory() as directory:
+            root = pathlib.Path(directory)
             for name in ("live/sandbox", "bazel-out", ".stopgap", "tools/__pycache__"):
                 (root / name).mkdir(parents=True)
             (root / ".bazelignore").write_text("")
@@ -133,10 +134,10 @@ class CopyTest(unittest.TestCase):
         self.assertEqual(sorted(str(path.relative_to(self.copy)) for path in self.copy.rglob("*")),
                          [".bazelignore", "live", "live/sandbox", "tools"])
 
-    def test_says_that_it_builds_before_it_copies(self):
-        said = io.StringIO()
-        with contextlib.redirect_stderr(said), mock.patch.object(mutants, "copy_tree") as copy_tree:
-            copy_tree.side_effect = lambda _: self.assertIn("building the copy", said.getvalue())
+    def test_logs_before_copying(self):
+        err = io.StringIO()
+        with contextlib.redirect_stderr(err), mock.patch.object(mutants, "copy_tree") as copy_tree:
+            copy_tree.side_effect = lambda _: self.assertIn("building the copy", err.getvalue())
             with contextlib.redirect_stdout(io.StringIO()):
                 self.assertEqual(mutants.try_all(self.copy, []), 0)
         copy_tree.assert_called_once_with(self.copy)

@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
-"""What `./stopgap`, `./tools/test` and others do, run for real against a made-up machine.
+"""Tests for ./stopgap and the shell scripts in tools/.
 
-Each test has a clone of its own with nothing in it but the scripts and one source file, and a PATH
-whose first folder holds stand-ins for Bazel, dpkg, apt and id.
+Each test runs the real scripts in a minimal temporary checkout, with fakes for Bazel, dpkg, apt,
+pip and id on PATH.
 """
 
 import gzip
@@ -23,9 +23,9 @@ import cases  # noqa: E402
 
 TREE = os.path.dirname(os.path.dirname(os.path.realpath(__file__)))
 
-# Bazel "builds" a program that says its arguments and where it runs, and ends with 7, and one that
-# prints a file, and ends with 1. `broken` in the clone makes the build fail, `slow` makes it take a
-# while.
+# The fake Bazel generates a stopgap that prints its arguments and directory and exits with 7, and
+# an api_recording that prints a file and exits with 1. A file named `broken` in the checkout fails
+# the build, and one named `slow` delays it.
 BAZEL = """\
 echo "$*" >>"$LOG/bazel"
 echo "INFO: chatter"
@@ -48,7 +48,7 @@ exit 7
 END
 chmod 555 "$bin/cli/stopgap"
 """
-# Everything is installed but what $LOG/missing names.
+# Reports every package as installed unless $LOG/missing lists it.
 DPKG_QUERY = """\
 for package in "$@"; do
   grep -qxF "$package" "$LOG/missing" || echo "installed $package"
@@ -58,7 +58,7 @@ PIP = """\
 echo "$*" >>"$LOG/pip"
 [[ ! -e $LOG/offline ]]
 """
-# Afterwards it is.
+# Installing empties $LOG/missing.
 APT_GET = """\
 echo "$*" >>"$LOG/apt-get"
 echo "apt chatter"
@@ -66,71 +66,71 @@ echo "apt chatter"
 """
 
 
-class Machine(unittest.TestCase):
+class ScriptTestCase(unittest.TestCase):
     def setUp(self):
-        folder = tempfile.TemporaryDirectory()
-        self.addCleanup(folder.cleanup)
-        self.folder = os.path.realpath(folder.name)
-        self.clone = os.path.join(self.folder, "a clone")
+        tmp = tempfile.TemporaryDirectory()
+        self.addCleanup(tmp.cleanup)
+        self.tmp = os.path.realpath(tmp.name)
+        self.clone = os.path.join(self.tmp, "a clone")
         for name in ("stopgap", "tools/install", "tools/test", "tools/progress",
                      "tools/count_tests.py", "tools/api_recording"):
             os.makedirs(os.path.dirname(os.path.join(self.clone, name)), exist_ok=True)
             shutil.copy(os.path.join(TREE, name), os.path.join(self.clone, name))
-        for folder in ("bin", "elsewhere"):
-            os.mkdir(os.path.join(self.folder, folder))
+        for name in ("bin", "elsewhere"):
+            os.mkdir(os.path.join(self.tmp, name))
         for name, text in (("bazel", BAZEL), ("dpkg-query", DPKG_QUERY), ("apt-get", APT_GET),
                            ("pip", PIP), ("id", "echo 0\n")):
-            self.stand_in(name, text)
+            self.add_fake(name, text)
         self.write("missing", "")
         self.write("os-release", 'ID=debian\nVERSION_ID="12"\n')
         self.write("a clone/WORKSPACE", "")
         self.write("a clone/sim/clock.cc", "first")
 
-    def stand_in(self, name, text):
+    def add_fake(self, name, text):
         path = os.path.join("bin", name)
         self.write(path, "#!/bin/bash\n" + text)
-        os.chmod(os.path.join(self.folder, path), 0o755)
+        os.chmod(os.path.join(self.tmp, path), 0o755)
 
     def write(self, path, text):
-        path = os.path.join(self.folder, path)
+        path = os.path.join(self.tmp, path)
         os.makedirs(os.path.dirname(path), exist_ok=True)
         with open(path, "w", encoding="utf-8") as file:
             file.write(text)
 
     def calls(self, name):
-        """The arguments of each call of a stand-in, in order."""
+        """Returns the arguments of each call to the fake `name`, in order."""
         try:
-            with open(os.path.join(self.folder, name), encoding="utf-8") as log:
+            with open(os.path.join(self.tmp, name), encoding="utf-8") as log:
                 return log.read().splitlines()
         except FileNotFoundError:
             return []
 
     def start(self, script, *arguments, config=""):
-        environment = dict(os.environ, LOG=self.folder, STOPGAP_CONFIG=config,
-                           STOPGAP_OS_RELEASE=os.path.join(self.folder, "os-release"),
+        environment = dict(os.environ, LOG=self.tmp, STOPGAP_CONFIG=config,
+                           STOPGAP_OS_RELEASE=os.path.join(self.tmp, "os-release"),
                            STOPGAP_PIP="pip",
-                           PATH=os.path.join(self.folder, "bin") + ":" + os.environ["PATH"])
+                           PATH=os.path.join(self.tmp, "bin") + ":" + os.environ["PATH"])
         return subprocess.Popen([os.path.join(self.clone, script), *arguments], env=environment,
-                                cwd=os.path.join(self.folder, "elsewhere"), text=True,
+                                cwd=os.path.join(self.tmp, "elsewhere"), text=True,
                                 stdout=subprocess.PIPE, stderr=subprocess.PIPE)
 
     def run_script(self, script, *arguments, config=""):
-        """Runs the script to its end; returns the process with what it wrote as .out and .err."""
+        """Runs the script and returns the finished process, with its output in .out and .err."""
         process = self.start(script, *arguments, config=config)
         process.out, process.err = process.communicate()
         return process
 
 
-class ApiRecordingTest(Machine):
-    def test_it_builds_and_judges_a_file_also_a_packed_one(self):
+class ApiRecordingTest(ScriptTestCase):
+    def test_checks_plain_and_gzipped_files(self):
         self.write("elsewhere/plain.tsv", "rows\n")
-        with gzip.open(os.path.join(self.folder, "elsewhere/packed.tsv.gz"), "wt") as file:
+        with gzip.open(os.path.join(self.tmp, "elsewhere/packed.tsv.gz"), "wt") as file:
             file.write("packed rows\n")
         for name, text in (("plain.tsv", "rows\n"), ("packed.tsv.gz", "packed rows\n")):
             run = self.run_script("tools/api_recording", name)
             self.assertEqual((run.returncode, run.out), (1, text), run.err)
 
-    def test_what_cannot_be_judged_ends_with_2_and_one_line(self):
+    def test_bad_input_exits_with_2(self):
         self.write("elsewhere/bad.gz", "no archive")
         for words in ([], ["a", "b"], ["missing.tsv"], ["."]):
             run = self.run_script("tools/api_recording", *words)
@@ -139,25 +139,25 @@ class ApiRecordingTest(Machine):
         self.write("a clone/broken", "")
         self.assertEqual(self.run_script("tools/api_recording", "bad.gz").returncode, 2)
 
-    def test_help_names_what_it_takes(self):
+    def test_help_shows_usage(self):
         run = self.run_script("tools/api_recording", "--help")
         self.assertIn("tools/api_recording FILE", run.out)
         self.assertEqual((run.returncode, self.calls("bazel")), (0, []))
 
 
-class StopgapTest(Machine):
-    def test_it_builds_then_becomes_the_program_where_the_caller_is(self):
+class StopgapTest(ScriptTestCase):
+    def test_builds_and_runs_in_the_callers_directory(self):
         run = self.run_script("stopgap", "gate", "a b")
-        self.assertEqual(run.out, f"first: gate a b, in {self.folder}/elsewhere\n")
+        self.assertEqual(run.out, f"first: gate a b, in {self.tmp}/elsewhere\n")
         self.assertEqual(run.returncode, 7)
 
-    def test_bazel_is_not_asked_again_when_nothing_changed(self):
+    def test_unchanged_tree_skips_bazel(self):
         self.run_script("stopgap")
         run = self.run_script("stopgap")
         self.assertEqual(len(self.calls("bazel")), 1)
         self.assertEqual(run.err, "")
 
-    def test_programs_in_go_are_built_for_those_who_need_them(self):
+    def test_go_programs_are_built_only_when_needed(self):
         self.write("a clone/tools/build_go", '#!/bin/bash\necho "$1" >>"$LOG/build_go"\n')
         os.chmod(os.path.join(self.clone, "tools/build_go"), 0o755)
         self.write("elsewhere/own.schedule", 'design: "current"\n')
@@ -171,12 +171,12 @@ class StopgapTest(Machine):
         self.run_script("stopgap", "try", "--example", "fixed")
         self.assertEqual(self.calls("build_go")[2:], ["sandbox", "example-controllers"])
 
-    def test_an_edit_is_built(self):
+    def test_rebuilds_after_an_edit(self):
         self.run_script("stopgap")
-        self.write("a clone/sim/clock.cc", "again")  # As long as before.
+        self.write("a clone/sim/clock.cc", "again")  # Same size as before.
         self.assertTrue(self.run_script("stopgap").out.startswith("again: "))
 
-    def test_an_older_copy_put_back_is_built(self):
+    def test_rebuilds_after_restoring_an_older_file(self):
         path = os.path.join(self.clone, "sim/clock.cc")
         shutil.copy2(path, path + ".old")
         self.write("a clone/sim/clock.cc", "again")
@@ -184,7 +184,7 @@ class StopgapTest(Machine):
         os.replace(path + ".old", path)
         self.assertTrue(self.run_script("stopgap").out.startswith("first: "))
 
-    def test_a_new_file_and_a_removed_one_are_built(self):
+    def test_rebuilds_after_adding_or_removing_a_file(self):
         self.run_script("stopgap")
         self.write("a clone/sim/pod.h", "")
         self.run_script("stopgap")
@@ -192,13 +192,13 @@ class StopgapTest(Machine):
         self.run_script("stopgap")
         self.assertEqual(len(self.calls("bazel")), 3)
 
-    def test_what_bazel_reads_at_the_root_is_built(self):
+    def test_rebuilds_after_a_bazelrc_change(self):
         self.run_script("stopgap")
         self.write("a clone/.bazelrc", "build --copt=-Wall\n")
         self.run_script("stopgap")
         self.assertEqual(len(self.calls("bazel")), 2)
 
-    def test_scenarios_and_saved_schedules_are_not(self):
+    def test_scenarios_and_reports_do_not_trigger_a_rebuild(self):
         self.run_script("stopgap")
         self.write("a clone/scenarios/new.textproto", "")
         self.write("a clone/schedules/found.schedule", "")
@@ -206,25 +206,25 @@ class StopgapTest(Machine):
         self.run_script("stopgap")
         self.assertEqual(len(self.calls("bazel")), 1)
 
-    def test_a_build_that_fails_runs_nothing_though_an_older_program_is_there(self):
+    def test_failed_build_does_not_run_the_old_binary(self):
         self.run_script("stopgap")
         self.write("a clone/broken", "")
         self.write("a clone/sim/clock.cc", "again")
         run = self.run_script("stopgap")
         self.assertEqual((run.returncode, run.out), (2, ""))
         bisected = self.run_script("stopgap", "replay", "own.schedule", "--bisect")
-        self.assertEqual(bisected.returncode, 125, "`git bisect run` passes over it")
+        self.assertEqual(bisected.returncode, 125, "`git bisect run` must skip it")
         os.remove(os.path.join(self.clone, "broken"))
         self.assertTrue(self.run_script("stopgap").out.startswith("again: "))
 
-    def test_of_two_started_at_once_one_builds_and_both_run(self):
+    def test_concurrent_invocations_build_once(self):
         self.write("a clone/slow", "")
         both = [self.start("stopgap"), self.start("stopgap")]
         outputs = [process.communicate()[0] for process in both]
         self.assertTrue(all(output.startswith("first: ") for output in outputs), outputs)
         self.assertEqual(len(self.calls("bazel")), 1)
 
-    def test_a_build_stopped_half_way_is_made_up_for(self):
+    def test_recovers_from_an_interrupted_build(self):
         self.write("a clone/slow", "")
         process = self.start("stopgap")
         while not self.calls("bazel"):
@@ -240,13 +240,13 @@ class StopgapTest(Machine):
         self.write("a clone/sim/clock.cc", "again")
         self.assertTrue(self.run_script("stopgap").out.startswith("again: "))
 
-    def test_a_clone_that_cannot_be_written_is_named(self):
-        self.write("a clone/.stopgap", "")  # Not a folder, so that even root cannot write there.
+    def test_reports_an_unwritable_checkout(self):
+        self.write("a clone/.stopgap", "")  # A file, so that even root cannot write there.
         run = self.run_script("stopgap")
         self.assertEqual((run.returncode, run.out), (2, ""))
         self.assertIn("cannot be written", run.err)
 
-    def test_another_configuration_has_a_program_of_its_own(self):
+    def test_configurations_have_separate_binaries(self):
         self.run_script("stopgap")
         run = self.run_script("stopgap", config="clang")
         self.assertTrue(run.out.startswith("first: "))
@@ -256,8 +256,8 @@ class StopgapTest(Machine):
         self.assertEqual(len(self.calls("bazel")), 2)
 
 
-class InstallTest(Machine):
-    def test_what_is_missing_is_installed_once_and_nothing_else(self):
+class InstallTest(ScriptTestCase):
+    def test_installs_only_missing_packages(self):
         self.write("missing", "g++\nlibssl-dev\n")
         run = self.run_script("stopgap")
         self.assertEqual(run.returncode, 7, run.err)
@@ -265,20 +265,20 @@ class InstallTest(Machine):
         self.assertTrue(install.endswith(" g++ libssl-dev"), install)
         self.assertNotIn("chatter", run.out)
 
-    def test_a_program_needs_no_test_packages(self):
+    def test_build_needs_no_test_packages(self):
         self.write("missing", "libgtest-dev\n")
         self.run_script("stopgap")
         self.assertEqual(self.calls("apt-get"), [])
 
-    def test_without_root_it_names_what_is_missing_and_stops(self):
-        self.stand_in("id", "echo 1000\n")
+    def test_lists_missing_packages_without_root(self):
+        self.add_fake("id", "echo 1000\n")
         self.write("missing", "g++\nlibssl-dev\n")
         run = self.run_script("stopgap")
         self.assertEqual((run.returncode, run.out), (2, ""))
         self.assertIn("g++ libssl-dev", run.err)
         self.assertEqual(self.calls("apt-get") + self.calls("bazel"), [])
 
-    def test_on_another_system_it_names_what_is_missing_and_stops(self):
+    def test_lists_missing_packages_on_unsupported_systems(self):
         for release in ("ID=fedora\nVERSION_ID=40\n", 'ID=ubuntu\nVERSION_ID="24.04"\n',
                         'ID=debian\nVERSION_ID="11"\n'):
             with self.subTest(release):
@@ -289,12 +289,12 @@ class InstallTest(Machine):
                 self.assertIn("missing here: g++", run.err)
         self.assertEqual(self.calls("apt-get") + self.calls("bazel"), [])
 
-    def test_without_root_and_with_everything_there_it_runs(self):
-        self.stand_in("id", "echo 1000\n")
+    def test_runs_without_root_if_nothing_is_missing(self):
+        self.add_fake("id", "echo 1000\n")
         self.assertEqual(self.run_script("stopgap").returncode, 7)
 
 
-class TestTest(Machine):
+class TestScriptTest(ScriptTestCase):
     def run_tests(self, *arguments, events=(), exit_code=0):
         self.write("events", "".join(json.dumps(event) + "\n" for event in events))
         self.write("exit_code", str(exit_code))
@@ -303,7 +303,7 @@ class TestTest(Machine):
     def result(self):
         self.write("test.xml", textwrap.dedent("""\
             <testsuites><testsuite><testcase name="a" status="run"/></testsuite></testsuites>"""))
-        output = {"name": "test.xml", "uri": f"file://{self.folder}/test.xml"}
+        output = {"name": "test.xml", "uri": f"file://{self.tmp}/test.xml"}
         return {"id": {"testResult": {"label": "//sim:clock_test", "run": 1, "shard": 1}},
                 "testResult": {"testActionOutput": [output], "status": "PASSED"}}
 
@@ -317,7 +317,7 @@ class TestTest(Machine):
         self.assertEqual(run.out.splitlines()[-1], "1 passed, 1 failed")
         self.assertEqual(run.returncode, 1)
 
-    def test_that_nothing_ran_is_no_success(self):
+    def test_fails_if_no_test_ran(self):
         run = self.run_tests()
         self.assertEqual(run.out.splitlines()[-1], "0 passed, 0 failed")
         self.assertEqual(run.returncode, 1)
@@ -339,7 +339,7 @@ class TestTest(Machine):
         self.run_script("tools/install", "go")
         self.assertEqual(len(self.calls("pip")), 2)
 
-    def test_go_that_cannot_be_fetched_is_named(self):
+    def test_reports_a_failed_go_download(self):
         self.write("offline", "")
         run = self.run_script("tools/install", "go")
         self.assertEqual(run.returncode, 2)
@@ -352,7 +352,7 @@ class TestTest(Machine):
         self.assertTrue(self.calls("apt-get")[-1].endswith(" libgtest-dev"))
 
 
-class NightlyTest(Machine):
+class NightlyTest(ScriptTestCase):
     def setUp(self):
         super().setUp()
         shutil.copy(os.path.join(TREE, "tools/nightly"), os.path.join(self.clone, "tools"))
@@ -379,20 +379,20 @@ class NightlyTest(Machine):
 
 
 class ProgressTest(unittest.TestCase):
-    def told(self, *lines):
-        """What is said of these lines of Bazel."""
+    def shown(self, *lines):
+        """Returns the output of tools/progress for the given Bazel output."""
         return subprocess.run([os.path.join(TREE, "tools/progress"), "building"], text=True,
                               input="".join(line + "\n" for line in lines),
                               stderr=subprocess.PIPE, check=True).stderr
 
-    def test_what_the_compiler_says_passes_through_whole_and_chatter_does_not(self):
+    def test_keeps_compiler_errors_and_drops_status_messages(self):
         error = ("sim/clock.cc:7:1: error: expected ';'", "    7 | }", "      | ^")
-        told = self.told("Loading: 3 packages loaded", "[1 / 9] Compiling sim/clock.cc", *error,
+        out = self.shown("Loading: 3 packages loaded", "[1 / 9] Compiling sim/clock.cc", *error,
                          "INFO: Elapsed time: 9s", "Target //:stopgap up-to-date:",
                          "  bazel-bin/cli/stopgap")
-        self.assertEqual(told, "building: starting\n" + "".join(line + "\n" for line in error))
+        self.assertEqual(out, "building: starting\n" + "".join(line + "\n" for line in error))
 
-    def test_the_time_left_follows_the_steps_that_are_left(self):
+    def test_estimate_depends_on_remaining_steps(self):
         for done_steps, left in ((0, "about 20 minutes left"), (900, "a few seconds left")):
             with self.subTest(done_steps):
                 script = f"LINE_EVERY_S=0; . <(sed 's/^readonly LINE_EVERY_S=.*//' " \

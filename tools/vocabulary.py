@@ -1,41 +1,39 @@
-"""The words of this project: which names the code has, and which heading explains each.
+"""Reads property, write and rule names from model/, and headings from docs/.
 
-A property, a durable write and a rule of a pass are named once in model/, and each name is a
-heading of docs/. Everything else that has a heading there is a word too.
+Each name is defined once in model/ and documented under a heading of the same name.
 """
 
 import collections
 import re
 
-# Where each kind of name is listed, and the enumeration that code writes it by, if there is one.
+# A kind of name: its description, the file that defines the names, and its C++ enum or None.
 Kind = collections.namedtuple("Kind", "what listed_in enumeration")
 KINDS = (
     Kind("a property", "model/properties/properties.cc", "Property"),
     Kind("a durable write", "model/passes/writes.cc", "Write"),
-    Kind("a rule of a pass", "model/scenarios/rules.cc", None),
+    Kind("a lifecycle rule", "model/scenarios/rules.cc", None),
 )
-# Chapters that no person writes, and so explain nothing.
+# Generated pages, which define no terms.
 GENERATED = ("docs/gate/durable-writes.md", "docs/gate/safety-state.md")
 
 Heading = collections.namedtuple("Heading", "path line level text anchor")
 
 
 def names(read):
-    """Returns {name: Kind} of the code, each kind in its own order. `read` gives the text of a path
-    from the root."""
+    """Returns {name: Kind} in definition order. `read` maps a root-relative path to its text."""
     listed = re.compile(r'^    \{"([a-z]+(?:-[a-z]+)+)", ', re.MULTILINE)
     return {name: kind for kind in KINDS for name in listed.findall(read(kind.listed_in))}
 
 
 def enumerator(name, kind):
-    """Returns how code writes the name: "Write::kDispatchMark", or "" where it is only quoted."""
+    """Returns the C++ enumerator, such as "Write::kDispatchMark", or "" if `kind` has no enum."""
     if kind.enumeration is None:
         return ""
     return f"{kind.enumeration}::k{''.join(word.capitalize() for word in name.split('-'))}"
 
 
 def anchor_of(text):
-    """Returns what a link to this heading ends with, as GitHub makes it."""
+    """Returns GitHub's anchor for the heading `text`."""
     return re.sub(r"[^\w\- ]", "", text.lower()).replace(" ", "-")
 
 
@@ -56,7 +54,7 @@ def headings(path, text):
 
 
 def chapters(read):
-    """Returns {path: text} of the chapters that people write, in the order of docs/README.md."""
+    """Returns {path: text} for the hand-written pages, in the order of docs/README.md."""
     listed = re.findall(r"^- \[[^\]]+\]\(([\w/-]+\.md)\)", read("docs/README.md"), re.MULTILINE)
     paths = [f"docs/{name}" for name in listed if f"docs/{name}" not in GENERATED]
     return {path: read(path) for path in paths}
