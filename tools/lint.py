@@ -55,7 +55,7 @@ class File:
         self.path = path
         self.lines = text.split("\n")
         self.code = [_code_of(line) for line in self.lines]
-        self.folder = path.split("/")[0]
+        self.top_dir = path.split("/")[0]
         self.name = path.split("/")[-1]
 
     @property
@@ -102,7 +102,7 @@ def _library(file):
 
 
 def _not_cli(file):
-    return file.is_cpp and file.folder != "cli" and not file.name.endswith("_benchmark.cc")
+    return file.is_cpp and file.top_dir != "cli" and not file.name.endswith("_benchmark.cc")
 
 
 PATTERN_RULES = (
@@ -127,7 +127,7 @@ PATTERN_RULES = (
          "padding changes with every run; compare field by field"),
     Rule("proto-bytes", r"\b\w*DebugString\s*\(|\bSerialize(?:Partial)?(?:As|To)\w+\s*\(",
          "output is not canonical; use the canonical encoder or printer",
-         lambda file: _library(file) and file.folder != "cli"),  # cli/ only transfers reports.
+         lambda file: _library(file) and file.top_dir != "cli"),  # cli/ transfers reports.
     Rule("threads", r"\bstd::(?:j?thread|async|atomic\w*|(?:\w+_)?mutex|condition_variable)\b"
          r"|\babsl::(?:Mutex|Notification|BlockingCounter)\b|\bpthread_\w+",
          "nondeterministic scheduling; use one thread per run and merge results in input order"),
@@ -142,7 +142,7 @@ PATTERN_RULES = (
          "exceptions are not allowed; return absl::Status or absl::StatusOr"),
     Rule("standard-output", r"\bstd::cout\b|(?<!\w)printf\s*\(|(?<!\w)puts\s*\("
          r"|\bfprintf\s*\(\s*stdout", "libraries return values; only main prints",
-         lambda file: _library(file) and file.folder != "cli"),
+         lambda file: _library(file) and file.top_dir != "cli"),
     Rule("pragma-once", r"#pragma once", "use an include guard named after the path"),
     Rule("using-namespace", r"\busing namespace\b", "use a using-declaration or qualify the name"),
     Rule("later", r"\b(?:TODO|FIXME|XXX)\b", "fix it, or document the limitation",
@@ -150,7 +150,7 @@ PATTERN_RULES = (
     Rule("codes",
          r"(?<![\w.-])(?:[A-Z]-\d{1,2}(?:\.\d+)?|[Ss]pec 0\d|k?[SLWE]\d\d(?:[A-Z]\w*)?)(?![\w-])",
          "use the rule, write or property name instead of a numeric code",
-         lambda file: file.folder not in ("live", "third_party"), raw=True),
+         lambda file: file.top_dir not in ("live", "third_party"), raw=True),
     Rule("disabled-test", r"\bDISABLED_\w+|\bGTEST_SKIP\b", "enable or remove the test"),
 )
 
@@ -204,7 +204,7 @@ def hash_iteration(files):
                                   f"{name} is unordered; iterate over a std::map or a sorted copy")
 
 
-def texts_by_address(files):
+def string_pointer_members(files):
     """Types with defaulted comparisons have no `char*` members, which would compare by address."""
     opens = re.compile(r"^(struct|class) \w+[^;]*\{")
     for file in files:
@@ -222,14 +222,14 @@ def texts_by_address(files):
                                   "compared by address; use absl::string_view")
 
 
-def _within(path, folders):
-    return any(path == folder or path.startswith(folder + "/") for folder in folders)
+def _within(path, directories):
+    return any(path == directory or path.startswith(directory + "/") for directory in directories)
 
 
 def include_direction(files):
     """A source file includes only the directories that ALLOWED_INCLUDES lists for it."""
     for file in files:
-        if not file.is_cpp or file.folder not in DIRECTORIES:
+        if not file.is_cpp or file.top_dir not in DIRECTORIES:
             continue
         directory = max((key for key in ALLOWED_INCLUDES if _within(file.path, (key,))), key=len)
         allowed = sorted({"base", *ALLOWED_INCLUDES[directory]})
@@ -258,7 +258,7 @@ def retired_terms(files):
                     yield Finding(file.path, index + 1, f'"{match[1]}" is retired; use {instead}')
 
 
-def the_cluster_knows_no_operator(files):
+def api_server_is_generic(files):
     """The simulated API server contains no Ptah-specific code."""
     for file in files:
         if file.path.endswith("_test.cc") or file.path.startswith("sim/apiserver/recording/"):
@@ -313,7 +313,7 @@ def tests_are_built(files):
                 yield Finding(file.path, 1, "not listed in BUILD.bazel, so it never runs")
 
 
-def tests_have_names_of_their_own(files):
+def unique_test_names(files):
     """Suite.Name is unique across files, because reports identify tests by it."""
     first = {}
     opening = re.compile(r"^(?:TEST(?:_[FP])?|RC_GTEST_PROP)\(\s*(\w+),\s*(\w+)", re.MULTILINE)
@@ -387,7 +387,7 @@ def names_exist(files):
 
 def _prose_lines(file):
     """Returns the prose of each line, with code removed."""
-    if file.is_cpp and file.folder != "live":
+    if file.is_cpp and file.top_dir != "live":
         return [line.partition("//")[2] for line in file.lines]
     if file.name.endswith(".textproto"):
         return [line if re.match(r'about: |       "', line) else "" for line in file.lines]
@@ -398,7 +398,7 @@ def _prose_lines(file):
             for fence, line in zip(fences, file.lines)]
 
 
-def links_lead_somewhere(files):
+def links_resolve(files):
     """Markdown links and docs/ references in comments point to existing files and headings."""
     anchors = {file.path: {heading.anchor for heading in vocabulary.headings(
         file.path, "\n".join(file.lines))} for file in files if file.name.endswith(".md")}
@@ -406,8 +406,8 @@ def links_lead_somewhere(files):
         for index, line in enumerate(file.lines):
             targets = re.findall(r"(?<![\w/.])(docs/[\w/-]+\.md(?:#[\w-]+)?)", line)
             if file.name.endswith(".md"):
-                folder = os.path.dirname(file.path)
-                targets = [os.path.normpath(os.path.join(folder, target)) if target[0] != "#"
+                directory = os.path.dirname(file.path)
+                targets = [os.path.normpath(os.path.join(directory, target)) if target[0] != "#"
                            else file.path + target
                            for target in re.findall(r"\]\((?!\w+:)([^)\s]+)\)", line)]
             for target in targets:
@@ -434,11 +434,11 @@ def formatting(files, root):
             yield Finding(path, int(line), f"run clang-format -i {path}")
 
 
-LAYOUT = (include_guards, opening_comments, line_lengths, hash_iteration, texts_by_address,
-          include_direction, the_cluster_knows_no_operator, checks_are_independent,
+LAYOUT = (include_guards, opening_comments, line_lengths, hash_iteration, string_pointer_members,
+          include_direction, api_server_is_generic, checks_are_independent,
           retired_terms, tests_are_built,
-          tests_have_names_of_their_own, names_are_headings, enumerators_are_names, names_exist,
-          links_lead_somewhere, properties_are_checked_in_one_file)
+          unique_test_names, names_are_headings, enumerators_are_names, names_exist,
+          links_resolve, properties_are_checked_in_one_file)
 
 
 def check(files, root=None):
@@ -453,8 +453,8 @@ def check(files, root=None):
 def read_tree(root):
     """Returns the project's text files under `root`, sorted by path."""
     files = []
-    for folder in (*DIRECTORIES, "bazel", "third_party", "tools", ".ci", "docs", "scenarios"):
-        for directory, _, names in os.walk(os.path.join(root, folder)):
+    for top in (*DIRECTORIES, "bazel", "third_party", "tools", ".ci", "docs", "scenarios"):
+        for directory, _, names in os.walk(os.path.join(root, top)):
             for name in names:
                 path = os.path.join(directory, name)
                 relative = os.path.relpath(path, root)

@@ -41,7 +41,7 @@ LINES = {
     "line_lengths": ("int a;" + " " * 90 + "int b;", "// " + "u" * 120),
     "hash_iteration": ("absl::flat_hash_map<int, int> seen;\nfor (const auto& x : seen) {",
                        "absl::flat_hash_map<int, int> seen;\nfor (const auto& x : list) {"),
-    "texts_by_address": (
+    "string_pointer_members": (
         'struct Rule {\n  const char* name = "";\n'
         "  friend bool operator==(const Rule&, const Rule&) = default;\n};",
         'struct Rule {\n  const char* name = "";\n};\nstruct Time {\n  int ms = 0;\n'
@@ -113,7 +113,7 @@ class LayoutRulesTest(unittest.TestCase):
         build = ("sim/BUILD.bazel", 'srcs = ["job_test.cc", "pod_test.cc"],')
         one = ("sim/job_test.cc", "TEST(PodTest, Ends) {")
         same = ("sim/pod_test.cc", "TEST(PodTest,\n     Ends) {")
-        self.assertEqual(broken_rules(one, same, build), ["tests_have_names_of_their_own"])
+        self.assertEqual(broken_rules(one, same, build), ["unique_test_names"])
         other = ("sim/pod_test.cc", "TEST(PodTest, Starts) {")
         self.assertEqual(broken_rules(one, other, build), [])
 
@@ -150,27 +150,27 @@ class NamesTest(unittest.TestCase):
     def test_names_in_comments_must_exist(self):
         for text, expected in (("fill-the-cup", []), ("fill-a-cup", ["names_exist"]),
                                ("half-full", []), (f"{self.CUPS}#cup-filled", []),
-                               (f"{self.CUPS}#no-cup", ["links_lead_somewhere"]),
-                               (f"{self.CUPS[:-3]}-too.md", ["links_lead_somewhere"])):
+                               (f"{self.CUPS}#no-cup", ["links_resolve"]),
+                               (f"{self.CUPS[:-3]}-too.md", ["links_resolve"])):
             self.assertEqual(self.broken(self.CHAPTER, ("sim/cup.cc", f"// As {text} says.")),
                              expected, text)
         self.assertEqual(self.broken(self.CHAPTER + "\n`a-b-c`, and a-b-c.\n"), ["names_exist"])
 
     def test_links_must_resolve(self):
         for target, expected in (("#cup-filled", []), ("cups.md#fill-the-cup", []),
-                                 ("#cups-filled", ["links_lead_somewhere"]),
-                                 ("mugs.md", ["links_lead_somewhere"])):
+                                 ("#cups-filled", ["links_resolve"]),
+                                 ("mugs.md", ["links_resolve"])):
             self.assertEqual(self.broken(f"{self.CHAPTER}\n[it]({target})\n"), expected, target)
 
 
-class ArrowsTest(unittest.TestCase):
+class DependencyTest(unittest.TestCase):
     def test_a_check_includes_only_the_api(self):
-        for path, asked, expected in (
+        for path, header, expected in (
                 ("model/properties/check_lease.cc", "lifecycle/rules/names_rule.h",
                  ["checks_are_independent"]),
                 ("model/properties/check_lease.cc", "lifecycle/api/names.h", []),
                 ("model/properties/compare_jobs.cc", "lifecycle/rules/names_rule.h", [])):
-            self.assertEqual(broken_rules((path, f'#include "{asked}"')), expected, path)
+            self.assertEqual(broken_rules((path, f'#include "{header}"')), expected, path)
 
     def test_includes_follow_the_dependency_direction(self):
         for path, included, allowed in (
@@ -186,7 +186,7 @@ class ArrowsTest(unittest.TestCase):
     def test_api_server_must_be_generic(self):
         line = "case api::Kind::kPtahSchema:"
         self.assertEqual(broken_rules(("sim/apiserver/admit.cc", line)),
-                         ["the_cluster_knows_no_operator"])
+                         ["api_server_is_generic"])
         self.assertEqual(broken_rules(("sim/watch.cc", line)), [])
 
 

@@ -102,7 +102,7 @@ void AddRule(const CoverageItem& item, CoverageReport& coverage) {
 
 // Reports reached rules or writes that are not defined for the family that reached them.
 void AddUndefinedNames(const ReachedNames& reached, const std::vector<model::Named>& known,
-                  const char* what, CoverageReport& coverage) {
+                       const char* what, CoverageReport& coverage) {
   for (const auto& one : reached) {
     const std::string& name = one.first.first;
     const std::string& family = one.first.second;

@@ -47,7 +47,7 @@ std::vector<BoundPhrase> ParsePhrases(absl::string_view text) {
     const size_t end = text.find('}', begin);
     if (bar > end || end == absl::string_view::npos) break;
     phrases.push_back({std::string(text.substr(bar + 1, end - bar - 1)),
-                      absl::StrSplit(text.substr(begin + 1, bar - begin - 1), '/')});
+                       absl::StrSplit(text.substr(begin + 1, bar - begin - 1), '/')});
     begin = text.find('{', end);
   }
   return phrases;
@@ -76,7 +76,7 @@ struct WindowStats {
 
 // Returns the observations keyed by kind of claim: "change", "reading" or "no operation".
 std::map<std::string, WindowStats> StatsByClaim(const WriteRow& row, bool after,
-                                         const GateReport& report) {
+                                                const GateReport& report) {
   // The minimum fault count is determined separately for each claim kind, write and family.
   std::map<std::string, std::map<uint32_t, std::map<std::string, uint64_t>>> by_faults;
   std::map<std::string, WindowStats> seen;
@@ -103,7 +103,7 @@ std::map<std::string, WindowStats> StatsByClaim(const WriteRow& row, bool after,
 
 // Sums the observations for the kinds of claim that `text` describes.
 WindowStats StatsForText(const WindowText& text, const WindowTexts& all,
-                  const std::map<std::string, WindowStats>& seen) {
+                         const std::map<std::string, WindowStats>& seen) {
   WindowStats sum;
   for (const auto& [claim, stats] : seen) {
     const bool has_own =
@@ -123,24 +123,27 @@ bool NeedsSettling(const std::string& conclusion) {
 }
 
 void CheckText(const std::string& place, const WindowText& text, const WindowStats& seen,
-              std::vector<std::string>& problems) {
+               std::vector<std::string>& problems) {
   std::set<std::string> described;
   for (const BoundPhrase& phrase : ParsePhrases(text.text())) {
     for (const std::string& verdict : phrase.verdicts) {
       described.insert(verdict);
       if (seen.next.count(verdict) > 0) continue;
-      problems.push_back(absl::StrCat(place, ": \"", phrase.words, "\" does not hold: no stop there led to \"", verdict, "\""));
+      problems.push_back(absl::StrCat(place, ": \"", phrase.words,
+                                      "\" does not hold: no stop there led to \"", verdict, "\""));
     }
   }
   for (const auto& [conclusion, stops] : seen.next) {
     if (!IsVerdict(conclusion) || described.count(conclusion) > 0) continue;
     problems.push_back(
-        absl::StrCat(place, ": omits the verdict \"", conclusion, "\", observed after ", stops, stops == 1 ? " stop" : " stops", NeedsSettling(conclusion) ? "; this is worse than documented" : ""));
+        absl::StrCat(place, ": omits the verdict \"", conclusion, "\", observed after ", stops,
+                     stops == 1 ? " stop" : " stops",
+                     NeedsSettling(conclusion) ? "; this is worse than documented" : ""));
   }
 }
 
 void CheckSide(const WriteRow& row, bool after, const GateReport& report,
-              std::vector<std::string>& problems) {
+               std::vector<std::string>& problems) {
   const std::map<std::string, WindowStats> seen = StatsByClaim(row, after, report);
   const WindowTexts& texts = after ? row.after() : row.before();
   for (const WindowText& text : texts) {
@@ -176,19 +179,19 @@ uint64_t StopsIn(const WindowTexts& texts) {
 
 std::string CheckedText(const WriteRow& row) {
   const uint64_t before = StopsIn(row.before()), after = StopsIn(row.after());
-  return absl::StrCat(
-      before == after
-          ? Pluralize(before, "stop on each side", "stops on each side")
-          : absl::StrCat(Pluralize(before, "stop", "stops"), " before it and ", after, " after it"),
-      ", in ", Pluralize(row.scenarios(), "scenario", "scenarios"));
+  return absl::StrCat(before == after ? Pluralize(before, "stop on each side", "stops on each side")
+                                      : absl::StrCat(Pluralize(before, "stop", "stops"),
+                                                     " before it and ", after, " after it"),
+                      ", in ", Pluralize(row.scenarios(), "scenario", "scenarios"));
 }
 
 // Returns the page footer. WithoutCounts() matches its first words.
 std::string FooterText(const WritesPage& page) {
-  return absl::StrCat(
-      "Checked at revision ", page.revision(), ": the process was killed ", page.stops(),
-      " times in a simulated cluster, in ", Pluralize(page.scenarios(), "scenario", "scenarios"),
-      ", and every verdict of the next pass matched the ground truth. The last column counts the stops at each write.");
+  return absl::StrCat("Checked at revision ", page.revision(), ": the process was killed ",
+                      page.stops(), " times in a simulated cluster, in ",
+                      Pluralize(page.scenarios(), "scenario", "scenarios"),
+                      ", and every verdict of the next pass matched the ground truth. The last "
+                      "column counts the stops at each write.");
 }
 
 std::string MarkdownCell(const WindowTexts& texts) {
@@ -342,18 +345,17 @@ std::string HtmlOf(const WritesPage& page) {
   }
   html += "</dl>\n";
   for (const WriteSection& section : page.section()) {
-    absl::StrAppend(
-        &html, "<h2>", Escaped(section.heading()), "</h2>\n<table>\n<thead><tr>",
-        "<th>Write</th><th>Meaning</th><th>Stop just before it</th>",
-        "<th>Stop just after it</th><th>User action</th><th>Checked</th></tr></thead>\n"
-        "<tbody>\n");
+    absl::StrAppend(&html, "<h2>", Escaped(section.heading()), "</h2>\n<table>\n<thead><tr>",
+                    "<th>Write</th><th>Meaning</th><th>Stop just before it</th>",
+                    "<th>Stop just after it</th><th>User action</th><th>Checked</th></tr></thead>\n"
+                    "<tbody>\n");
     for (const WriteRow& row : section.row()) {
       absl::StrAppend(&html, "<tr id=\"", row.write(0), "\"><td><strong>", Escaped(row.name()),
-                      "</strong><br>", HtmlText(row.field()),
-                      "</td><td data-of=\"Meaning\">", HtmlText(row.records()),
-                      "</td><td data-of=\"Stop just before it\">", HtmlCell(row.before()),
-                      "</td><td data-of=\"Stop just after it\">", HtmlCell(row.after()),
-                      "</td><td class=\"checked\">", CheckedText(row), "</td></tr>\n");
+                      "</strong><br>", HtmlText(row.field()), "</td><td data-of=\"Meaning\">",
+                      HtmlText(row.records()), "</td><td data-of=\"Stop just before it\">",
+                      HtmlCell(row.before()), "</td><td data-of=\"Stop just after it\">",
+                      HtmlCell(row.after()), "</td><td class=\"checked\">", CheckedText(row),
+                      "</td></tr>\n");
     }
     html += "</tbody>\n</table>\n";
   }

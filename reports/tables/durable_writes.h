@@ -13,8 +13,8 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
-#include "reports/tables/published.pb.h"
 #include "reports/report.pb.h"
+#include "reports/tables/published.pb.h"
 
 namespace reports {
 

@@ -14,7 +14,8 @@ struct PropertyResults {
   size_t scenarios = 0;  // Total for the family.
 };
 
-PropertyResults ResultsOf(absl::string_view property, absl::string_view family, const GateReport& report) {
+PropertyResults ResultsOf(absl::string_view property, absl::string_view family,
+                          const GateReport& report) {
   PropertyResults results;
   for (const ScenarioReport& scenario : report.scenarios()) {
     if (scenario.family() != std::string(family)) continue;

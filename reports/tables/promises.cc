@@ -26,6 +26,9 @@ constexpr char kMigrationGates[] = "lifecycle/migration/gates_test.cc";
 constexpr char kCensus[] = "lifecycle/dispatch/census_test.cc";
 constexpr char kFence[] = "lifecycle/dispatch/fence_test.cc";
 
+// The name of an upstream test. NOLINT(retired-term)
+constexpr char kUnlistedNamespaceTest[] = "TestAnUnlistedNamespaceIsRefusedAndBlocksNobody";
+
 constexpr char kCensusPlace[] =
     "lifecycle/dispatch/census.cc, called from GateCensus of both families before any claim";
 constexpr char kFencePlace[] =
@@ -58,7 +61,8 @@ std::vector<Guarantee> MakeGuarantees() {
        "schema",
        "lifecycle/schema/inputs.cc, checked in Authorize and when harvesting the result",
        "inputFingerprint in status.activeOperation",
-       "undispatched: the plan is dropped and the database is observed again; dispatched: the outcome "
+       "undispatched: the plan is dropped and the database is observed again; dispatched: the "
+       "outcome "
        "is unknown",
        {"only-the-authorized-plan", "moved-inputs-are-not-harvested"},
        {{"TestStalePlanEvidenceForcesFreshObservation", "SchemaApplyTest",
@@ -69,9 +73,11 @@ std::vector<Guarantee> MakeGuarantees() {
       {2,
        kInputs,
        "migration",
-       "lifecycle/migration/inputs.cc and plan.cc, checked in Authorize and when harvesting the result",
+       "lifecycle/migration/inputs.cc and plan.cc, checked in Authorize and when harvesting the "
+       "result",
        "inputFingerprint in status.activeOperation",
-       "undispatched: the claim is dropped, as is an outdated plan; dispatched: the outcome is unknown",
+       "undispatched: the claim is dropped, as is an outdated plan; dispatched: the outcome is "
+       "unknown",
        {"only-the-authorized-plan", "moved-inputs-are-not-harvested"},
        {{"TestMigrationApplyDiscardsAPlanTheEvidenceNoLongerSupports", "MigrationApplyTest",
          "APlanTheHistoryNoLongerSupportsIsDropped", kMigrationApply},
@@ -116,7 +122,8 @@ std::vector<Guarantee> MakeGuarantees() {
        "lifecycle/dispatch/evidence.cc, DispatchedApplyMayStillWrite; "
        "lifecycle/migration/retire.cc",
        "leaseEpoch in the claim, then status.pendingLockRelease",
-       "the write that retires the claim stages a release if its Job can no longer write; otherwise the Lease expires after the executor's deadline",
+       "the write that retires the claim stages a release if its Job can no longer write; "
+       "otherwise the Lease expires after the executor's deadline",
        {"one-executor-per-realm", "release-only-when-owed", "no-owed-release-forgotten",
         "lease-outlives-the-executor"},
        {{"TestUncertainMigrationApplyKeepsTheDatabaseWhileItsPodMayRun", "MigrationApplyTest",
@@ -140,38 +147,38 @@ std::vector<Guarantee> MakeGuarantees() {
        {"contested-realm-starts-nothing"},
        {{"TestMigrationBlocksOnAContestedRealmWithoutDispatchingAJob", "MigrationGatesTest",
          "ASecondClaimantOfTheRealmBlocksAndIsWrittenOnce", kMigrationGates}}});
-  all.push_back({6,
-                 kGrant,
-                 "schema",
-                 kCensusPlace,
-                 "the namespace in a key's digest; the namespaces and the engine of the PtahRealm",
-                 "Blocked, RealmNotAuthorized, excluded from the census; a grant unblocks it within a minute",
-                 {"no-grant-no-job", "unadmitted-contest-nothing"},
-                 {{"TestSchemaRefusesARealmThatDoesNotAdmitItsNamespace", "GatesTest",
-                   "ARealmThatDoesNotAdmitTheNamespaceIsRefusedWithoutAJob", kSchemaGates},
-                  {"TestAnUnlistedNamespaceIsRefusedAndBlocksNobody", "GatesTest",
-                   "ARealmThatDoesNotAdmitTheNamespaceIsRefusedWithoutAJob", kSchemaGates},
-                  {"TestAnUnlistedNamespaceIsRefusedAndBlocksNobody", "CensusTest",
-                   "ARealmCountsOnlyTheNamespacesItLists", kCensus},
-                  {"TestAGrantLiftsARefusalAtItsDeadline", "GatesTest",
-                   "AGrantLiftsTheRefusalAtItsDeadlineAndNotBefore", kSchemaGates}}});
-  all.push_back({6,
-                 kGrant,
-                 "migration",
-                 kCensusPlace,
-                 "the namespace in a key's digest; the namespaces and the engine of the PtahRealm",
-                 "Blocked, RealmNotAuthorized, excluded from the census; a grant unblocks it within a minute",
-                 {"no-grant-no-job", "unadmitted-contest-nothing"},
-                 {{"TestMigrationRefusesARealmThatDoesNotAdmitItsNamespace", "MigrationGatesTest",
-                   "ARealmThatDoesNotAdmitTheNamespaceIsRefusedWithoutAJob", kMigrationGates},
-                  {"TestAnUnlistedNamespaceIsRefusedAndBlocksNobody", "MigrationGatesTest",
-                   "ARealmThatDoesNotAdmitTheNamespaceIsRefusedWithoutAJob", kMigrationGates},
-                  {"TestAnUnlistedNamespaceIsRefusedAndBlocksNobody", "CensusTest",
-                   "ARealmCountsOnlyTheNamespacesItLists", kCensus},
-                  {"TestAKeyWrittenInAnotherNamespaceContestsNothing", "CensusTest",
-                   "SameKeyInAnotherNamespaceDoesNotConflict", kCensus},
-                  {"TestAGrantLiftsARefusalAtItsDeadline", "MigrationGatesTest",
-                   "AGrantLiftsTheRefusalAtItsDeadlineAndNotBefore", kMigrationGates}}});
+  all.push_back(
+      {6,
+       kGrant,
+       "schema",
+       kCensusPlace,
+       "the namespace in a key's digest; the namespaces and the engine of the PtahRealm",
+       "Blocked, RealmNotAuthorized, excluded from the census; a grant unblocks it within a minute",
+       {"no-grant-no-job", "unadmitted-contest-nothing"},
+       {{"TestSchemaRefusesARealmThatDoesNotAdmitItsNamespace", "GatesTest",
+         "ARealmThatDoesNotAdmitTheNamespaceIsRefusedWithoutAJob", kSchemaGates},
+        {kUnlistedNamespaceTest, "GatesTest",
+         "ARealmThatDoesNotAdmitTheNamespaceIsRefusedWithoutAJob", kSchemaGates},
+        {kUnlistedNamespaceTest, "CensusTest", "ARealmCountsOnlyTheNamespacesItLists", kCensus},
+        {"TestAGrantLiftsARefusalAtItsDeadline", "GatesTest",
+         "AGrantLiftsTheRefusalAtItsDeadlineAndNotBefore", kSchemaGates}}});
+  all.push_back(
+      {6,
+       kGrant,
+       "migration",
+       kCensusPlace,
+       "the namespace in a key's digest; the namespaces and the engine of the PtahRealm",
+       "Blocked, RealmNotAuthorized, excluded from the census; a grant unblocks it within a minute",
+       {"no-grant-no-job", "unadmitted-contest-nothing"},
+       {{"TestMigrationRefusesARealmThatDoesNotAdmitItsNamespace", "MigrationGatesTest",
+         "ARealmThatDoesNotAdmitTheNamespaceIsRefusedWithoutAJob", kMigrationGates},
+        {kUnlistedNamespaceTest, "MigrationGatesTest",
+         "ARealmThatDoesNotAdmitTheNamespaceIsRefusedWithoutAJob", kMigrationGates},
+        {kUnlistedNamespaceTest, "CensusTest", "ARealmCountsOnlyTheNamespacesItLists", kCensus},
+        {"TestAKeyWrittenInAnotherNamespaceContestsNothing", "CensusTest",
+         "SameKeyInAnotherNamespaceDoesNotConflict", kCensus},
+        {"TestAGrantLiftsARefusalAtItsDeadline", "MigrationGatesTest",
+         "AGrantLiftsTheRefusalAtItsDeadlineAndNotBefore", kMigrationGates}}});
   all.push_back({7,
                  kVersion,
                  "schema",
