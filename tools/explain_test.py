@@ -98,7 +98,7 @@ source      """ + "docs/" + "lifecycle/writes.md#cup-filled")
 
 class ThisTreeTest(unittest.TestCase):
     def test_explains_verdicts_and_fields_from_tables(self):
-        for word, expected in (("restore", "put an unresolved run back from its copy"),
+        for word, expected in (("restore", "restores an unresolved run from its copy"),
                            ("unresolvedRun", "refuses every further Apply")):
             lines, _ = explain.explain(explain.ROOT, word)
             self.assertIn(expected, "\n".join(lines))

@@ -50,7 +50,7 @@ std::string DriftFrom(const std::string& name, const std::string& text,
 absl::StatusOr<reports::WritesPage> ReadWritesPage() {
   const std::string file = DocPath("gate/durable-writes.textproto");
   ASSIGN_OR_RETURN(const std::string text, base::ReadFile(file));
-  absl::StatusOr<reports::WritesPage> page = reports::WritesPageOf(text);
+  absl::StatusOr<reports::WritesPage> page = reports::ParseWritesPage(text);
   if (page.ok()) return page;
   return UsageError(file, ": ", page.status().message());
 }
@@ -58,11 +58,11 @@ absl::StatusOr<reports::WritesPage> ReadWritesPage() {
 std::vector<std::string> StaleWritesPage(const reports::GateReport& report) {
   const absl::StatusOr<reports::WritesPage> page = ReadWritesPage();
   if (!page.ok()) return {std::string(page.status().message())};
-  std::vector<std::string> wrong = reports::WordsThatDoNotHold(*page, report);
+  std::vector<std::string> wrong = reports::CheckWritesPage(*page, report);
   if (!wrong.empty()) return wrong;
   const std::string now = reports::MarkdownOf(reports::Published(*page, report, ""));
-  if (reports::WithoutFigures(SourceOf("docs/gate/durable-writes.md")) ==
-      reports::WithoutFigures(now)) {
+  if (reports::WithoutCounts(SourceOf("docs/gate/durable-writes.md")) ==
+      reports::WithoutCounts(now)) {
     return {};
   }
   return {"docs/gate/durable-writes.md is out of date; run ./stopgap table --write"};

@@ -44,7 +44,7 @@ absl::StatusOr<int> ReportDurableWrites(const ReportOptions& options) {
   ASSIGN_OR_RETURN(const reports::WritesPage page, ReadWritesPage());
   ASSIGN_OR_RETURN(const GateInput input, LoadGateInput(options));
   if (input.whole && input.complete &&
-      PrintProblems("STALE", reports::WordsThatDoNotHold(page, input.report))) {
+      PrintProblems("STALE", reports::CheckWritesPage(page, input.report))) {
     Warn("docs/gate/durable-writes.textproto contradicts the results; fix it or the lifecycle");
     return kExitStale;
   }

@@ -250,7 +250,7 @@ td.checked { color: #777; font-size: .85em; }
 
 }  // namespace
 
-absl::StatusOr<WritesPage> WritesPageOf(absl::string_view text) {
+absl::StatusOr<WritesPage> ParseWritesPage(absl::string_view text) {
   WritesPage page;
   FirstParseError error;
   google::protobuf::TextFormat::Parser parser;
@@ -261,7 +261,7 @@ absl::StatusOr<WritesPage> WritesPageOf(absl::string_view text) {
   return page;
 }
 
-std::vector<std::string> WordsThatDoNotHold(const WritesPage& page, const GateReport& report) {
+std::vector<std::string> CheckWritesPage(const WritesPage& page, const GateReport& report) {
   std::vector<std::string> problems;
   std::set<std::string> listed;
   for (const WriteSection& section : page.section()) {
@@ -362,7 +362,7 @@ std::string HtmlOf(const WritesPage& page) {
   return absl::StrCat(html, "<p>", Escaped(FooterText(page)), "</p>\n</html>\n");
 }
 
-std::string WithoutFigures(const std::string& markdown) {
+std::string WithoutCounts(const std::string& markdown) {
   std::string text;
   for (absl::string_view line : absl::StrSplit(markdown, '\n')) {
     if (absl::StartsWith(line, "Checked at revision ")) continue;

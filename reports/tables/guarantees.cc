@@ -67,7 +67,7 @@ std::string TestText(const NamedTest& test, const Guarantee& guarantee, const Re
     result.problems.push_back(absl::StrCat(NameOf(guarantee), ": there is no test ", place));
     return absl::StrCat("MISSING: ", place);
   }
-  return test.theirs[0] == '\0' ? place : absl::StrCat(place, " (for ", test.theirs, ")");
+  return test.upstream[0] == '\0' ? place : absl::StrCat(place, " (for ", test.upstream, ")");
 }
 
 }  // namespace
@@ -75,8 +75,8 @@ std::string TestText(const NamedTest& test, const Guarantee& guarantee, const Re
 GuaranteesReport GuaranteesOf(const GateReport& report, const ReadSource& read) {
   GuaranteesReport result;
   result.table =
-      "| # | Promise | Family | Enforced where | Durable state | When it cannot hold | Proved in "
-      "this run by |\n| --- | --- | --- | --- | --- | --- | --- |\n";
+      "| # | Promise | Family | Enforced in | Durable state | On failure | Evidence |\n"
+      "| --- | --- | --- | --- | --- | --- | --- |\n";
   for (const Guarantee& guarantee : Guarantees()) {
     std::vector<std::string> proofs;
     for (const char* property : guarantee.properties) {

@@ -1,9 +1,8 @@
-// The guarantees as a table: what is promised, where this tree enforces it, which durable state
-// carries it, what happens when it cannot hold, and what proved it in this run.
+// Builds the guarantees table: for each promise the operator makes, the code that enforces it, the
+// durable state it relies on, the behavior on failure, and the supporting evidence.
 //
-// The proof is of two kinds. A property proves a promise in every scenario in which its premise
-// held and nothing broke it. A test stands for each of the operator's own tests that the
-// same promise rests on there; one that is not there proves nothing.
+// Evidence is a property whose premise was reached without a violation in the gate run, or a unit
+// test. Tests are only checked to exist; they are not run here.
 //
 // See: docs/gate/properties.md.
 
@@ -18,34 +17,36 @@
 
 namespace reports {
 
-// A test of this tree, and the test of the operator's own that it stands for.
+// A unit test in this repository and its counterpart in the upstream operator.
 struct NamedTest {
-  const char* theirs;  // "TestMigrationApplyClaimsTheApprovedPlan"; empty: they have none.
-  const char* suite;   // "MigrationApplyTest"
+  const char* upstream;  // "TestMigrationApplyClaimsTheApprovedPlan", or empty if none.
+  const char* suite;     // "MigrationApplyTest"
   const char* name;
-  const char* file;  // From the root.
+  const char* file;  // Relative to the repository root.
 };
 
-// One promise as one family keeps it.
+// One table row: a promise and its implementation in one family.
 struct Guarantee {
-  int number = 0;  // Of the promise, 1 to 7.
+  int number = 0;  // Promise number, 1 to 7.
   const char* promise = "";
-  const char* family = "";  // "schema" or "migration"
-  const char* enforced = "";
-  const char* state = "";
-  const char* failure = "";
+  const char* family = "";    // "schema" or "migration"
+  const char* enforced = "";  // The code that enforces the promise.
+  const char* state = "";     // The durable state that it relies on.
+  const char* failure = "";   // The operator's behavior when a check fails.
   std::vector<const char*> properties;
   std::vector<NamedTest> tests;
 };
 
+// Returns all rows, ordered by promise number with the schema row first.
 const std::vector<Guarantee>& Guarantees();
 
 struct GuaranteesReport {
   std::string table;                  // Markdown.
-  std::vector<std::string> problems;  // What is not proved, one line each.
+  std::vector<std::string> problems;  // One message per piece of missing evidence.
 };
 
-// Returns the table, and what the report and the tests leave unproved.
+// Returns the table, with a problem for each property that is unchecked, vacuous or violated in
+// `report` and for each missing test. `read` supplies the test sources.
 GuaranteesReport GuaranteesOf(const GateReport& report, const ReadSource& read);
 
 }  // namespace reports

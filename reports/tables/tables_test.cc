@@ -60,10 +60,10 @@ GateReport StoppedAfterTheMark(const std::vector<std::string>& conclusions) {
 
 // Returns the problems with the dispatch-mark row.
 std::vector<std::string> WrongWith(const std::vector<std::string>& conclusions) {
-  const auto page = WritesPageOf(kPage);
+  const auto page = ParseWritesPage(kPage);
   EXPECT_TRUE(page.ok()) << page.status();
   std::vector<std::string> wrong;
-  for (const std::string& line : WordsThatDoNotHold(*page, StoppedAfterTheMark(conclusions))) {
+  for (const std::string& line : CheckWritesPage(*page, StoppedAfterTheMark(conclusions))) {
     if (absl::StartsWith(line, "row ")) wrong.push_back(line);
   }
   return wrong;
@@ -79,28 +79,28 @@ TEST(WritesPageTest, NamesContradictedDescriptions) {
 TEST(WritesPageTest, ReportsWorseVerdicts) {
   const std::vector<std::string> wrong = WrongWith({"adopt", "unaccounted", "partial"});
   ASSERT_EQ(wrong.size(), 1u);
-  EXPECT_TRUE(absl::StrContains(wrong[0], "says nothing of \"partial\"")) << wrong[0];
+  EXPECT_TRUE(absl::StrContains(wrong[0], "omits the verdict \"partial\"")) << wrong[0];
   EXPECT_TRUE(absl::StrContains(wrong[0], "worse")) << wrong[0];
 }
 
 TEST(WritesPageTest, EveryWriteHasARow) {
   std::ifstream file("docs/gate/durable-writes.textproto");
   const std::string text{std::istreambuf_iterator<char>(file), std::istreambuf_iterator<char>()};
-  const auto page = WritesPageOf(text);
+  const auto page = ParseWritesPage(text);
   ASSERT_TRUE(page.ok()) << page.status();
-  for (const std::string& line : WordsThatDoNotHold(*page, GateReport())) {
+  for (const std::string& line : CheckWritesPage(*page, GateReport())) {
     EXPECT_FALSE(absl::StrContains(line, "has no row")) << line;
     EXPECT_FALSE(absl::StrContains(line, "no such write")) << line;
   }
   EXPECT_FALSE(absl::StrContains(MarkdownOf(Published(*page, GateReport(), "x")), "{"));
-  EXPECT_FALSE(WritesPageOf("title: 5").ok());
+  EXPECT_FALSE(ParseWritesPage("title: 5").ok());
 }
 
 TEST(WritesPageTest, HandlesUnexploredWindows) {
   GateReport report = StoppedAfterTheMark({"adopt", "unaccounted"});
   for (WindowReport& window : *report.mutable_scenarios(0)->mutable_windows()) window.clear_next();
-  const auto page = WritesPageOf(kPage);
-  EXPECT_GT(WordsThatDoNotHold(*page, report).size(), 0u);
+  const auto page = ParseWritesPage(kPage);
+  EXPECT_GT(CheckWritesPage(*page, report).size(), 0u);
   EXPECT_FALSE(CompareRevisions(report, report).is_changed);
 }
 
@@ -124,13 +124,13 @@ TEST(RevisionsTest, ReportsViolationsAndChangedVerdicts) {
 }
 
 TEST(WritesPageTest, FiguresAndRevisionMakeNoPageStale) {
-  const auto page = WritesPageOf(kPage);
+  const auto page = ParseWritesPage(kPage);
   const std::string some =
       MarkdownOf(Published(*page, StoppedAfterTheMark({"adopt", "unaccounted"}), "one"));
   const std::string more =
       MarkdownOf(Published(*page, StoppedAfterTheMark({"adopt", "adopt", "unaccounted"}), "two"));
   EXPECT_NE(some, more);
-  EXPECT_EQ(WithoutFigures(some), WithoutFigures(more));
+  EXPECT_EQ(WithoutCounts(some), WithoutCounts(more));
 }
 
 constexpr const char* kFamilies[] = {"schema", "migration"};
@@ -235,8 +235,8 @@ TEST(CoverageTest, UnknownAndForeignRulesAreProblems) {
 
 TEST(ExemptionsTest, IgnoresOtherSections) {
   const auto exemptions = ParseExemptions(
-      "# Decisions\n\n| fingerprint-the-inputs | both | elsewhere |\n\n## What no pass "
-      "reaches\n\nProse.\n\n"
+      "# Decisions\n\n| fingerprint-the-inputs | both | elsewhere |\n\n## Coverage "
+      "exemptions\n\nProse.\n\n"
       "| name | family | reason |\n| --- | --- | --- |\n| record-before-acting | both | a "
       "principle |\n"
       "| rotate-an-old-plan | schema | asked before |\n\n## Next\n\n| name-the-claim | both | "
@@ -354,7 +354,7 @@ TEST(GuaranteesTest, EachFamilyHasSevenPromises) {
     EXPECT_STREQ(guarantee.family, kFamilies[i % 2]);
     EXPECT_FALSE(guarantee.properties.empty());
     ASSERT_FALSE(guarantee.tests.empty());
-    EXPECT_STRNE(guarantee.tests[0].theirs, "");
+    EXPECT_STRNE(guarantee.tests[0].upstream, "");
   }
 }
 
@@ -362,7 +362,7 @@ TEST(GuaranteesTest, EveryProofThatThePageNamesHasItsCounterpart) {
   std::set<std::string> named;
   for (const Guarantee& guarantee : Guarantees()) {
     for (const NamedTest& test : guarantee.tests) {
-      if (test.theirs[0] != '\0') named.insert(test.theirs);
+      if (test.upstream[0] != '\0') named.insert(test.upstream);
     }
   }
   EXPECT_EQ(named, (std::set<std::string>{
@@ -378,6 +378,7 @@ TEST(GuaranteesTest, EveryProofThatThePageNamesHasItsCounterpart) {
                        "TestMigrationBlocksOnAContestedRealmWithoutDispatchingAJob",
                        "TestSchemaRefusesARealmThatDoesNotAdmitItsNamespace",
                        "TestMigrationRefusesARealmThatDoesNotAdmitItsNamespace",
+                       // The name of an upstream test. NOLINT(retired-term)
                        "TestAnUnlistedNamespaceIsRefusedAndBlocksNobody",
                        "TestAKeyWrittenInAnotherNamespaceContestsNothing",
                        "TestAGrantLiftsARefusalAtItsDeadline",
@@ -406,7 +407,7 @@ TEST(GuaranteesTest, MissingVacuousOrViolatedPropertyIsAProblem) {
   const std::vector<std::string> problems = GuaranteesOf(report, EveryTest).problems;
   EXPECT_EQ(problems,
             (std::vector<std::string>{
-                "promise 3 of a migration: unresolved-run-blocks was broken in migration-one",
+                "promise 3 of a migration: unresolved-run-blocks was violated in migration-one",
                 "promise 4 of a schema: realm-held-through-the-proof never had anything to check",
                 "promise 7 of a schema: newer-state-is-untouched is not checked",
                 "promise 7 of a migration: newer-state-is-untouched is not checked"}));
