@@ -322,7 +322,8 @@ std::string MarkdownOf(const WritesPage& page) {
     for (const WriteRow& row : section.row()) {
       std::string links;
       for (const std::string& write : row.write()) {
-        absl::StrAppend(&links, links.empty() ? "" : ", ", "[", write, "](writes.md#", write, ")");
+        absl::StrAppend(&links, links.empty() ? "" : ", ", "[", write, "](../lifecycle/writes.md#",
+                        write, ")");
       }
       absl::StrAppend(&text, "| **", row.name(), "**<br>", row.field(), "<br>", links, " | ",
                       row.records(), " | ", MarkdownCell(row.before()), " | ",
@@ -354,7 +355,8 @@ std::string HtmlOf(const WritesPage& page) {
                       "</strong><br>", HtmlText(row.field()), "</td><td data-of=\"Meaning\">",
                       HtmlText(row.records()), "</td><td data-of=\"Stop just before it\">",
                       HtmlCell(row.before()), "</td><td data-of=\"Stop just after it\">",
-                      HtmlCell(row.after()), "</td><td class=\"checked\">", CheckedText(row),
+                      HtmlCell(row.after()), "</td><td data-of=\"User action\">",
+                      HtmlText(row.person()), "</td><td class=\"checked\">", CheckedText(row),
                       "</td></tr>\n");
     }
     html += "</tbody>\n</table>\n";

@@ -96,6 +96,12 @@ TEST(WritesPageTest, EveryWriteHasARow) {
   EXPECT_FALSE(ParseWritesPage("title: 5").ok());
 }
 
+TEST(WritesPageTest, HtmlIncludesTheUserAction) {
+  WritesPage page = *ParseWritesPage(kPage);
+  page.mutable_section(0)->mutable_row(0)->set_person("Approve again.");
+  EXPECT_TRUE(absl::StrContains(HtmlOf(page), ">Approve again.</td>"));
+}
+
 TEST(WritesPageTest, HandlesUnexploredWindows) {
   GateReport report = StoppedAfterTheMark({"adopt", "unaccounted"});
   for (WindowReport& window : *report.mutable_scenarios(0)->mutable_windows()) window.clear_next();
