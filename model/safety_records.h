@@ -4,7 +4,7 @@
 // stored objects. Reports can therefore flag a record that is never written, or that is written by
 // the wrong family.
 //
-// See: docs/lifecycle/objects.md#which-family-keeps-which-record.
+// See: docs/lifecycle/objects.md#records-by-family.
 
 #ifndef MODEL_SAFETY_RECORDS_H_
 #define MODEL_SAFETY_RECORDS_H_

@@ -82,7 +82,7 @@ api::UnresolvedRun UnresolvedRunOf(const RunJob& job, const RunAccount& account,
 
 // Under policy Always, a failed run would be replanned and repeated in a tight loop, so the next
 // reading waits for the failure interval
-// (docs/internals/decisions.md#a-failed-run-under-always-waits-before-the-next-one).
+// (docs/internals/decisions.md#back-off-after-a-failed-run-under-always).
 bool BacksOff(const RunAccount& account, const Pass& pass) {
   return account.outcome == rules::RunOutcome::kFailed &&
          pass.spec().policy().apply() == api::apply_policy::kAlways;

@@ -4,7 +4,7 @@
 // stored. An error is ambiguous unless the request is known to have ended before the storage write.
 //
 // See: docs/lifecycle/tables.md#response-to-a-create,
-// docs/internals/decisions.md#a-create-that-was-refused-costs-nothing.
+// docs/internals/decisions.md#retry-a-rejected-create.
 
 #ifndef LIFECYCLE_RULES_CREATE_CLASS_H_
 #define LIFECYCLE_RULES_CREATE_CLASS_H_
