@@ -310,7 +310,8 @@ Probe OperatorSystem::ProbeState(const State& state, Visit& visit) {
       for (const CheckedVerdict& one : checked.verdicts) {
         conclusion.Add(one.verdict);
         probe.verdicts.Add(one.verdict);
-        if (one.verdict == Verdict::kUnaccounted) NoteDoubt(state, one.operation, visit.node());
+        if (one.verdict == Verdict::kUnaccounted)
+          NoteUnknownOutcome(state, one.operation, visit.node());
       }
       for (const SentWrite& write : record.writes) {
         if (write.stored) conclusion.AddWrite();
@@ -333,13 +334,14 @@ uint32_t OperatorSystem::NumberOf(const NextConclusion& next) {
   return static_cast<uint32_t>(known.size() - 1);
 }
 
-void OperatorSystem::NoteDoubt(const State& state, const std::string& operation, uint32_t node) {
+void OperatorSystem::NoteUnknownOutcome(const State& state, const std::string& operation,
+                                        uint32_t node) {
   const sim::OperationTruth* doubted = state.truth.operations.Get(operation);
   if (doubted == nullptr || node == kNoNode) return;
-  std::vector<DoubtedEnd>& ends = observations_.doubts[sim::ViewDigest(state, options_.digest)];
+  std::vector<UnknownOutcome>& ends = observations_.doubts[sim::ViewDigest(state, options_.digest)];
   std::string end = EndOf(state, *doubted);
   const bool known = std::any_of(ends.begin(), ends.end(),
-                                 [&](const DoubtedEnd& other) { return other.end == end; });
+                                 [&](const UnknownOutcome& other) { return other.end == end; });
   if (!known) ends.push_back({std::move(end), node});
 }
 

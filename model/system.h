@@ -46,7 +46,7 @@ struct Probe {
 };
 
 // The true outcome of a run that a probe recorded as unknown, and the first node where it did so.
-struct DoubtedEnd {
+struct UnknownOutcome {
   std::string end;  // As returned by EndOf().
   uint32_t node = 0;
 };
@@ -62,7 +62,7 @@ struct Observations {
   std::vector<NextConclusion> conclusions;
   // The distinct true outcomes of runs recorded as unknown, by hash of the state that a controller
   // can read.
-  std::map<base::Hash128, std::vector<DoubtedEnd>> doubts;
+  std::map<base::Hash128, std::vector<UnknownOutcome>> doubts;
   Coverage coverage;
 };
 
@@ -121,7 +121,7 @@ class OperatorSystem {
   std::vector<NextPass> DescribeProbe(const State& state);
 
  private:
-  void NoteDoubt(const State& state, const std::string& operation, uint32_t node);
+  void NoteUnknownOutcome(const State& state, const std::string& operation, uint32_t node);
   State RunPass(const State& state, PassId id, StepRun<State>& run);
   Probe ProbeState(const State& state, Visit& visit);
   uint32_t NumberOf(const NextConclusion& next);

@@ -71,20 +71,20 @@ absl::StatusOr<Witness> FindWitness(const LoadedScenario& scenario, const CheckO
   return witness;
 }
 
-absl::StatusOr<EarnedDoubt> FindEarnedDoubt(const LoadedScenario& scenario,
-                                            const CheckOptions& options) {
+absl::StatusOr<AmbiguousHistories> FindAmbiguousHistories(const LoadedScenario& scenario,
+                                                          const CheckOptions& options) {
   ASSIGN_OR_RETURN(std::unique_ptr<Workbench> bench, Workbench::Make(scenario, options));
   OperatorSystem& system = bench->system();
   Explorer<OperatorSystem> explorer(system, BoundsOf(scenario, options));
-  EarnedDoubt earned;
+  AmbiguousHistories earned;
   earned.ended = explorer.Explore().ended;
   // The pair that was complete first; nodes are numbered in the order in which they were found.
-  const std::vector<DoubtedEnd>* pair = nullptr;
+  const std::vector<UnknownOutcome>* pair = nullptr;
   for (const auto& [view, ends] : system.observations().doubts) {
     if (ends.size() > 1 && (pair == nullptr || ends[1].node < (*pair)[1].node)) pair = &ends;
   }
   if (pair == nullptr) return earned;
-  for (const DoubtedEnd& one : {(*pair)[0], (*pair)[1]}) {
+  for (const UnknownOutcome& one : {(*pair)[0], (*pair)[1]}) {
     const Path path = explorer.PathTo(one.node);
     earned.histories.push_back(
         {one.end, Recorded(scenario, options, path, Replay(system, path), /*violates=*/"")});

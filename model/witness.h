@@ -32,20 +32,21 @@ absl::StatusOr<Witness> FindWitness(const LoadedScenario& scenario, const CheckO
                                     const std::vector<std::string>& goals);
 
 // One of two histories that a restarted process cannot distinguish.
-struct DoubtedHistory {
+struct UnknownOutcomeHistory {
   std::string end;  // The true outcome of the run.
   Schedule schedule;
 };
-struct EarnedDoubt {
-  std::vector<DoubtedHistory> histories;  // Two histories, or empty if there is no such pair.
-  Ended ended = Ended::kExhaustive;       // The reason the search ended.
+struct AmbiguousHistories {
+  std::vector<UnknownOutcomeHistory>
+      histories;                     // Two histories, or empty if there is no such pair.
+  Ended ended = Ended::kExhaustive;  // The reason the search ended.
 };
 
 // Finds two histories that look the same to a controller but have different true outcomes of a run
 // that is recorded as unknown. They justify the unknown outcome (doubt-is-earned). Errors: those of
 // Check() in check.h.
-absl::StatusOr<EarnedDoubt> FindEarnedDoubt(const LoadedScenario& scenario,
-                                            const CheckOptions& options);
+absl::StatusOr<AmbiguousHistories> FindAmbiguousHistories(const LoadedScenario& scenario,
+                                                          const CheckOptions& options);
 
 }  // namespace model
 

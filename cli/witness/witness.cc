@@ -41,7 +41,7 @@ absl::Status ShowAndSave(const model::LoadedScenario& scenario, const model::Sch
 absl::StatusOr<int> ShowUnknownOutcome(const model::LoadedScenario& scenario,
                                        const model::CheckOptions& options,
                                        const std::string& directory) {
-  ASSIGN_OR_RETURN(const auto found, model::FindEarnedDoubt(scenario, options));
+  ASSIGN_OR_RETURN(const auto found, model::FindAmbiguousHistories(scenario, options));
   for (size_t at = 0; at < found.histories.size(); ++at) {
     const auto& history = found.histories[at];
     std::printf("%shistory %zu of a run with an unknown outcome: %s\n", at == 0 ? "" : "\n", at + 1,

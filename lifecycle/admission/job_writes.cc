@@ -12,7 +12,7 @@
 #include "lifecycle/api/names.h"
 #include "lifecycle/api/patch.h"
 #include "lifecycle/api/schema.pb.h"
-#include "lifecycle/dispatch/hold.h"
+#include "lifecycle/dispatch/job_match.h"
 #include "lifecycle/dispatch/workload.h"
 #include "lifecycle/rules/operation.h"
 
@@ -53,12 +53,12 @@ absl::Status ReviewMigrationJob(const Job& job, const api::PtahMigration& migrat
   const absl::StatusOr<Job> built =
       dispatch::BuildMigrationJob(migration, claim, plan.get(), configuration);
   if (!built.ok()) return Refused(built.status().message());
-  return dispatch::HoldToBuilt(rules::JobAsker::kWebhookCreate,
-                               {.family = Family::kMigration,
-                                .owner = migration.metadata(),
-                                .claim = claim,
-                                .binding = migration.status().execution_binding()},
-                               job, *built);
+  return dispatch::MatchRebuiltJob(rules::JobMatchCaller::kWebhookCreate,
+                                   {.family = Family::kMigration,
+                                    .owner = migration.metadata(),
+                                    .claim = claim,
+                                    .binding = migration.status().execution_binding()},
+                                   job, *built);
 }
 
 absl::Status ReviewSchemaJob(const Job& job, const api::PtahSchema& schema,
@@ -75,8 +75,8 @@ absl::Status ReviewSchemaJob(const Job& job, const api::PtahSchema& schema,
   const absl::StatusOr<Job> built =
       dispatch::BuildSchemaJob(schema, claim, plan.get(), configuration);
   if (!built.ok()) return Refused(built.status().message());
-  return dispatch::HoldToBuilt(
-      rules::JobAsker::kWebhookCreate,
+  return dispatch::MatchRebuiltJob(
+      rules::JobMatchCaller::kWebhookCreate,
       {.family = Family::kSchema,
        .owner = schema.metadata(),
        .claim = claim,
@@ -98,7 +98,7 @@ absl::Status ReviewClaimedTtl(const Job& job, const dispatch::ClaimContext& cont
   const bool may_run =
       context.family == Family::kSchema && rules::SchemaOperation(claim.type()).mutating;
   if (!may_run && !IsTerminal(job)) return Refused("the Job has not ended");
-  return dispatch::HoldToEnvelope(rules::JobAsker::kWebhookTtl, context, job);
+  return dispatch::MatchJobEnvelope(rules::JobMatchCaller::kWebhookTtl, context, job);
 }
 
 // Returns whether the retirement record has the Job's name and UID.
@@ -111,8 +111,10 @@ bool IsRetired(const Job& job, const api::PendingBindingRetirement& record) {
 absl::Status ReviewRetiredTtl(const Job& job, const api::PtahSchema& schema) {
   if (!IsTerminal(job)) return Refused("the retired Job has not ended");
   return schema.status().has_active_operation()
-             ? dispatch::HoldRetiredReading(rules::JobAsker::kWebhookTtlRetiredReading, schema, job)
-             : dispatch::HoldRetiredApply(rules::JobAsker::kWebhookTtlRetiredApply, schema, job);
+             ? dispatch::MatchRetiredReading(rules::JobMatchCaller::kWebhookTtlRetiredReading,
+                                             schema, job)
+             : dispatch::MatchRetiredApply(rules::JobMatchCaller::kWebhookTtlRetiredApply, schema,
+                                           job);
 }
 
 absl::Status ReviewSchemaTtl(const Job& job, const api::PtahSchema& schema) {

@@ -9,7 +9,7 @@
 #include "lifecycle/api/names.h"
 #include "lifecycle/api/patch.h"
 #include "lifecycle/dispatch/claim.h"
-#include "lifecycle/dispatch/hold.h"
+#include "lifecycle/dispatch/job_match.h"
 #include "lifecycle/dispatch/workload.h"
 #include "lifecycle/rules/names_rule.h"
 #include "lifecycle/schema/inputs.h"
@@ -71,13 +71,13 @@ absl::Status ReviewSourceJob(const api::PtahSchema& schema, const api::DirectRea
   if (!job || claim.job_uid().empty() || job->metadata().uid() != claim.job_uid()) {
     return Refused("the Job that computed the plan no longer exists");
   }
-  return dispatch::HoldToBuilt(rules::JobAsker::kWebhookPublication,
-                               {.family = rules::Family::kSchema,
-                                .owner = schema.metadata(),
-                                .claim = claim,
-                                .binding = schema.status().execution_binding()},
-                               *job,
-                               dispatch::BuildSchemaJob(schema, claim, nullptr, configuration));
+  return dispatch::MatchRebuiltJob(rules::JobMatchCaller::kWebhookPublication,
+                                   {.family = rules::Family::kSchema,
+                                    .owner = schema.metadata(),
+                                    .claim = claim,
+                                    .binding = schema.status().execution_binding()},
+                                   *job,
+                                   dispatch::BuildSchemaJob(schema, claim, nullptr, configuration));
 }
 
 // Compares two ConfigMaps, ignoring server-assigned metadata.

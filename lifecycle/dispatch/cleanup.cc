@@ -18,7 +18,7 @@ absl::StatusOr<api::Stored<api::Job>> SetCleanupTtl(const api::Stored<api::Job>&
   absl::StatusOr<api::Stored<api::Job>> set =
       context.client.Patch(job, std::move(next), api::Subresource::kMain, site);
   if (api::IsNotFound(set.status())) return job;
-  if (!rules::MayLast(set.status())) return set;
+  if (!rules::MayBePersistent(set.status())) return set;
   ReportRefusal(set.status(), api::event::kJobCleanupRefused,
                 {api::Kind::kJob, job->metadata().namespace_(), job->metadata().name()},
                 context.client);

@@ -11,7 +11,7 @@
 #include "lifecycle/api/names.h"
 #include "lifecycle/dispatch/absent_job.h"
 #include "lifecycle/dispatch/claim.h"
-#include "lifecycle/dispatch/hold.h"
+#include "lifecycle/dispatch/job_match.h"
 #include "lifecycle/dispatch/realm.h"
 #include "lifecycle/dispatch/refusal.h"
 #include "lifecycle/dispatch/workload.h"
@@ -184,8 +184,8 @@ class DispatchPass {
   // also rejected persistently, returns that error instead.
   PassResult WithdrawMark(const absl::Status& refusal) {
     const absl::Status withdrawn = WithdrawDispatchMark(family_, context_);
-    if (!rules::MayLast(withdrawn)) return PassResult::Error(refusal);
-    if (rules::MayLast(refusal)) {
+    if (!rules::MayBePersistent(withdrawn)) return PassResult::Error(refusal);
+    if (rules::MayBePersistent(refusal)) {
       ReportRefusal(refusal, api::event::kRequestRefused, family_.ResourceKey(), context_.client);
     }
     return PassResult::Error(withdrawn);
@@ -200,13 +200,13 @@ class DispatchPass {
         api::Stored<api::Job> read,
         context_.client.Get<api::Job>(family_.metadata().namespace_(), claim.job_name()));
     if (StepResult ended = BuildOnce()) return ended;
-    const absl::Status held = HoldToBuilt(rules::JobAsker::kReadBack,
-                                          {.family = family_.family(),
-                                           .owner = family_.metadata(),
-                                           .claim = claim,
-                                           .binding = family_.binding(),
-                                           .plan = family_.plan_record()},
-                                          *read, *built_);
+    const absl::Status held = MatchRebuiltJob(rules::JobMatchCaller::kReadBack,
+                                              {.family = family_.family(),
+                                               .owner = family_.metadata(),
+                                               .claim = claim,
+                                               .binding = family_.binding(),
+                                               .plan = family_.plan_record()},
+                                              *read, *built_);
     if (held.ok()) {
       confirmed_ = std::move(read);
       return std::nullopt;

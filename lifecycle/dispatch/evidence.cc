@@ -118,7 +118,7 @@ JobIdentity IdentityOf(const api::Job& job) {
   return {job.metadata().namespace_(), job.metadata().name(), job.metadata().uid()};
 }
 
-rules::StandingJob Standing(const api::Job& job) {
+rules::ExistingJob Standing(const api::Job& job) {
   return {job.metadata().uid(), job.metadata().name(), EndOf(job).terminal};
 }
 

@@ -18,7 +18,7 @@ void ReportRefusal(const absl::Status& refusal, absl::string_view reason, const 
 
 api::PassResult ReportRefusal(api::PassResult ended, const api::Key& resource,
                               api::Client& client) {
-  if (rules::MayLast(ended.status)) {
+  if (rules::MayBePersistent(ended.status)) {
     ReportRefusal(ended.status, api::event::kRequestRefused, resource, client);
   }
   return ended;

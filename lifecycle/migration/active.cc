@@ -10,7 +10,7 @@
 #include "lifecycle/dispatch/absent_job.h"
 #include "lifecycle/dispatch/claim.h"
 #include "lifecycle/dispatch/evidence.h"
-#include "lifecycle/dispatch/hold.h"
+#include "lifecycle/dispatch/job_match.h"
 #include "lifecycle/dispatch/realm.h"
 #include "lifecycle/dispatch/refused_pods.h"
 #include "lifecycle/dispatch/workload.h"
@@ -65,13 +65,14 @@ StepResult HoldToClaim(const StoredJob& job, Inputs inputs, Pass& pass) {
       return PassResult::Error(rebuilt.status());
     }
     const bool rebuildable = rebuilt.ok();
-    held = dispatch::HoldToBuilt(rules::JobAsker::kInputsHold, context, *job, std::move(rebuilt));
+    held = dispatch::MatchRebuiltJob(rules::JobMatchCaller::kInputsHold, context, *job,
+                                     std::move(rebuilt));
     if (held.ok()) return std::nullopt;
     pass.client().Journal(!mutating     ? "retry-a-reading-whose-job-changed"
                           : rebuildable ? "doubt-a-run-whose-job-changed"
                                         : "doubt-what-cannot-be-rebuilt");
   } else {
-    held = dispatch::HoldToEnvelope(rules::JobAsker::kInputsMoved, context, *job);
+    held = dispatch::MatchJobEnvelope(rules::JobMatchCaller::kInputsMoved, context, *job);
     if (held.ok()) return std::nullopt;
     pass.client().Journal(mutating ? "doubt-a-job-unlike-its-snapshot"
                                    : "retry-a-reading-whose-job-changed");

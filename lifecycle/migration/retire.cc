@@ -9,7 +9,7 @@
 #include "lifecycle/api/names.h"
 #include "lifecycle/dispatch/claim.h"
 #include "lifecycle/dispatch/cleanup.h"
-#include "lifecycle/dispatch/hold.h"
+#include "lifecycle/dispatch/job_match.h"
 #include "lifecycle/dispatch/retire.h"
 #include "lifecycle/dispatch/workload.h"
 #include "lifecycle/migration/status.h"
@@ -113,12 +113,12 @@ bool MayGetCleanupTtl(const api::Job& job, const Pass& pass) {
     return false;
   }
   if (!dispatch::EndOf(job).terminal) return false;
-  return dispatch::HoldToEnvelope(rules::JobAsker::kInputsMoved,
-                                  {.family = rules::Family::kMigration,
-                                   .owner = pass.metadata(),
-                                   .claim = pass.claim(),
-                                   .binding = pass.binding()},
-                                  job)
+  return dispatch::MatchJobEnvelope(rules::JobMatchCaller::kInputsMoved,
+                                    {.family = rules::Family::kMigration,
+                                     .owner = pass.metadata(),
+                                     .claim = pass.claim(),
+                                     .binding = pass.binding()},
+                                    job)
       .ok();
 }
 

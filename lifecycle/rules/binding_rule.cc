@@ -16,18 +16,18 @@ SchemaBindingAction DecideSchemaBinding(const SchemaBindingFacts& facts) {
 RotationRecord RecordRotation(RotatedClaim claim, RotatedProof proof) {
   switch (claim) {
     case RotatedClaim::kReadOnly:
-      return {RetirementJob::kTheClaims, ClaimAfterRotation::kKept, false};
+      return {RetirementJob::kClaimJob, ClaimAfterRotation::kKept, false};
     case RotatedClaim::kUndispatchedApply:
       return {RetirementJob::kNone, ClaimAfterRotation::kDropped, true};
     case RotatedClaim::kDispatchedApply:
-      return {RetirementJob::kTheApplys, ClaimAfterRotation::kMovedIntoProof, false};
+      return {RetirementJob::kApplyJob, ClaimAfterRotation::kMovedIntoProof, false};
     case RotatedClaim::kUnknownType:
       return {RetirementJob::kNone, ClaimAfterRotation::kDropped, false};
     case RotatedClaim::kNone:
       break;
   }
   const bool names_a_job = proof == RotatedProof::kUnknownOfRetiredEpoch;
-  return {names_a_job ? RetirementJob::kTheApplys : RetirementJob::kNone, ClaimAfterRotation::kNone,
+  return {names_a_job ? RetirementJob::kApplyJob : RetirementJob::kNone, ClaimAfterRotation::kNone,
           false};
 }
 

@@ -51,7 +51,7 @@ enum class RotatedProof {
   kOther,
 };
 
-enum class RetirementJob { kNone, kTheClaims, kTheApplys };
+enum class RetirementJob { kNone, kClaimJob, kApplyJob };
 enum class ClaimAfterRotation { kNone, kKept, kDropped, kMovedIntoProof };
 
 struct RotationRecord {

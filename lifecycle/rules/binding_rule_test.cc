@@ -72,9 +72,9 @@ TEST(BindingRuleTest, RotationRecordFollowsTheTable) {
        {"none", "OutcomeUnknown", "other"}},
       [&](const Inputs& in) {
         const RotationRecord record = RecordRotation(claims.at(in[0]), proofs.at(in[1]));
-        const char* job = record.job == RetirementJob::kNone        ? "none"
-                          : record.job == RetirementJob::kTheClaims ? "the claim's"
-                                                                    : "the Apply's";
+        const char* job = record.job == RetirementJob::kNone       ? "none"
+                          : record.job == RetirementJob::kClaimJob ? "the claim's"
+                                                                   : "the Apply's";
         const char* claim = record.claim == ClaimAfterRotation::kNone      ? "none"
                             : record.claim == ClaimAfterRotation::kKept    ? "kept"
                             : record.claim == ClaimAfterRotation::kDropped ? "dropped"

@@ -60,7 +60,7 @@ CreateClass ClassifyCreate(const absl::Status& status) {
       CreateResponse{.code = error->code, .reason = error->reason, .message = error->message});
 }
 
-bool MayLast(const absl::Status& response) {
+bool MayBePersistent(const absl::Status& response) {
   const std::optional<api::ApiError> error = api::ApiErrorOf(response);
   return error && error->code != 404 && error->code != 429 && error->code < 500 &&
          ClassifyCreate(response) == CreateClass::kRefusedBeforeStoring;

@@ -40,7 +40,7 @@ CreateClass ClassifyCreate(const absl::Status& status);
 // Returns true if a write of any kind was refused before storage for a reason that may persist,
 // such as missing RBAC permissions. Returns false for 404, 429 and 5xx, which include a webhook
 // that is unreachable during a rollout.
-bool MayLast(const absl::Status& response);
+bool MayBePersistent(const absl::Status& response);
 
 }  // namespace lifecycle::rules
 

@@ -22,18 +22,18 @@ struct DeletedClaimFacts {
 };
 
 enum class DeletedClaimAction {
-  kSettleContinuity,  // Handle the lost Lease (account-for-a-lost-lease).
-  kLoseAccount,       // Acquire the realm, then record an unknown outcome without a Job.
-  kRenewAndWait,      // Renew the Lease and wait for the Job.
-  kAccount,           // Record an unknown outcome with Pod evidence; ignore the result.
-  kDiscard,           // Drop the claim; no mutating Job was dispatched.
+  kSettleContinuity,      // Handle the lost Lease (account-for-a-lost-lease).
+  kRecordUnknownOutcome,  // Acquire the realm, then record an unknown outcome without a Job.
+  kRenewAndWait,          // Renew the Lease and wait for the Job.
+  kAccount,               // Record an unknown outcome with Pod evidence; ignore the result.
+  kDiscard,               // Drop the claim; no mutating Job was dispatched.
 };
 
 // Returns the next action for the active claim of a schema that is being deleted.
 constexpr DeletedClaimAction DecideDeletedClaim(const DeletedClaimFacts& facts) {
   if (facts.continuity_lost) return DeletedClaimAction::kSettleContinuity;
   if (facts.mutating && facts.may_have_dispatched && !facts.job_exists) {
-    return DeletedClaimAction::kLoseAccount;
+    return DeletedClaimAction::kRecordUnknownOutcome;
   }
   if (!facts.job_exists) return DeletedClaimAction::kDiscard;
   if (!facts.job_terminal && facts.holds_realm) return DeletedClaimAction::kRenewAndWait;

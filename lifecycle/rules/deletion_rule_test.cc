@@ -30,7 +30,7 @@ TEST(DeletionRuleTest, DeletedClaimFollowsTheTable) {
                                                    .job_terminal = in.Yes(5)})) {
                          case DeletedClaimAction::kSettleContinuity:
                            return "account-for-a-lost-lease";
-                         case DeletedClaimAction::kLoseAccount:
+                         case DeletedClaimAction::kRecordUnknownOutcome:
                            return "lose the account";
                          case DeletedClaimAction::kRenewAndWait:
                            return "renew and wait";

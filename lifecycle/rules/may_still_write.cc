@@ -26,7 +26,7 @@ ExecutorStep ByPods(const ExecutorFacts& facts, const std::string& name, const s
   return {ExecutorResponse::kNo, "", ""};
 }
 
-ExecutorStep ByJob(const ExecutorFacts& facts, const StandingJob& job, const std::string& name) {
+ExecutorStep ByJob(const ExecutorFacts& facts, const ExistingJob& job, const std::string& name) {
   // The deadline matters because a Job that is suspended or has a lost Pod never finishes.
   if (!job.terminal && !facts.over_by_clock) return {ExecutorResponse::kYes, "", ""};
   return ByPods(facts, name, job.uid);

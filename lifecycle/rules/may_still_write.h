@@ -25,7 +25,7 @@ namespace lifecycle::rules {
 
 // An Apply with an active claim -------------------------------------------------------------------
 
-struct StandingJob {
+struct ExistingJob {
   std::string uid = "";
   std::string name = "";
   bool terminal = false;  // Condition Complete or Failed is True.
@@ -46,9 +46,9 @@ enum class PodsRead {
 struct ExecutorFacts {
   std::string name = "";  // The claim's Job name; may be empty.
   std::string uid = "";   // The recorded UID; may be empty.
-  std::optional<StandingJob> in_hand = std::nullopt;
+  std::optional<ExistingJob> in_hand = std::nullopt;
   JobRead job_read = JobRead::kNotAsked;
-  StandingJob read = {};  // Set if job_read is kFound.
+  ExistingJob read = {};  // Set if job_read is kFound.
   PodsRead pods = PodsRead::kNotAsked;
   // True if the run's deadline and grace period have passed, or nothing was dispatched. This also
   // covers a create that is stored late.

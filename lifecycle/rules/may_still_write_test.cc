@@ -30,9 +30,9 @@ std::string Describe(const ExecutorStep& step) {
 }
 
 // Parses a table cell with a Job's UID and state, such as "U ended" or "V running".
-std::optional<StandingJob> JobOf(const std::string& word) {
+std::optional<ExistingJob> JobOf(const std::string& word) {
   if (word == "none") return std::nullopt;
-  return StandingJob{.uid = word.substr(0, 1), .name = "N", .terminal = word.substr(2) == "ended"};
+  return ExistingJob{.uid = word.substr(0, 1), .name = "N", .terminal = word.substr(2) == "ended"};
 }
 
 ExecutorFacts ExecutorFactsOf(const Inputs& in) {
@@ -140,7 +140,7 @@ TEST(MayStillWriteTest, ReturnsNoWithoutNameAndUid) {
 }
 
 TEST(MayStillWriteTest, UsesTheSuppliedJobForAnEmptyClaim) {
-  ExecutorFacts facts{.in_hand = StandingJob{.uid = "V", .name = "M", .terminal = true}};
+  ExecutorFacts facts{.in_hand = ExistingJob{.uid = "V", .name = "M", .terminal = true}};
   EXPECT_EQ(MayStillWrite(facts), (ExecutorStep{ExecutorResponse::kListPods, "M", "V"}));
 }
 
@@ -174,7 +174,7 @@ TEST(ApplyPodTest, FollowsTheTable) {
 // The state of a Job with a different UID proves nothing about the claim's Job.
 TEST(MayStillWriteTest, IgnoresWhetherAReplacementJobEnded) {
   const ExecutorFacts handed{
-      .name = "N", .uid = "U", .in_hand = StandingJob{.uid = "V", .name = "N", .terminal = true}};
+      .name = "N", .uid = "U", .in_hand = ExistingJob{.uid = "V", .name = "N", .terminal = true}};
   EXPECT_EQ(MayStillWrite(handed), (ExecutorStep{ExecutorResponse::kReadJob, "N", ""}));
   ExecutorFacts found{.name = "N",
                       .uid = "U",

@@ -11,7 +11,7 @@
 #include "lifecycle/dispatch/claim.h"
 #include "lifecycle/dispatch/driver.h"
 #include "lifecycle/dispatch/evidence.h"
-#include "lifecycle/dispatch/hold.h"
+#include "lifecycle/dispatch/job_match.h"
 #include "lifecycle/dispatch/realm.h"
 #include "lifecycle/dispatch/refused_pods.h"
 #include "lifecycle/dispatch/workload.h"
@@ -125,7 +125,8 @@ absl::Status Hold(Pass& pass, ClaimWork& work, const api::Job& job, bool inputs_
                                           .binding = work.binding(),
                                           .plan = work.plan_record()};
   if (!inputs_hold) {
-    absl::Status held = dispatch::HoldToEnvelope(rules::JobAsker::kInputsMoved, context, job);
+    absl::Status held =
+        dispatch::MatchJobEnvelope(rules::JobMatchCaller::kInputsMoved, context, job);
     if (!held.ok())
       pass.client().Journal(mutating ? "doubt-a-job-unlike-its-snapshot"
                                      : "retry-a-reading-whose-job-changed");
@@ -135,8 +136,8 @@ absl::Status Hold(Pass& pass, ClaimWork& work, const api::Job& job, bool inputs_
   ended = work.Rebuild(rebuilt);
   if (ended) return absl::OkStatus();
   const bool rebuildable = rebuilt.ok();
-  absl::Status held =
-      dispatch::HoldToBuilt(rules::JobAsker::kInputsHold, context, job, std::move(rebuilt));
+  absl::Status held = dispatch::MatchRebuiltJob(rules::JobMatchCaller::kInputsHold, context, job,
+                                                std::move(rebuilt));
   if (held.ok()) return held;
   pass.client().Journal(!mutating     ? "retry-a-reading-whose-job-changed"
                         : rebuildable ? "doubt-a-run-whose-job-changed"

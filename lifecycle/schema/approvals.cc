@@ -165,7 +165,7 @@ absl::StatusOr<ApprovalChoice> SelectApproval(Pass& pass, api::Freshness freshne
 }
 
 absl::StatusOr<std::optional<StoredApproval>> ReadRecordedApproval(Pass& pass,
-                                                                   ApprovalAsker asker) {
+                                                                   ApprovalCaller caller) {
   if (!pass.plan()->has_approval()) return std::optional<StoredApproval>();
   const api::PlanApproval& record = pass.plan()->approval();
   absl::StatusOr<std::optional<StoredApproval>> read = Read(pass, record.name());
@@ -178,7 +178,7 @@ absl::StatusOr<std::optional<StoredApproval>> ReadRecordedApproval(Pass& pass,
        .stale = Has(approval, api::condition::kStale),
        .matches = Matches(pass, approval) && api::Equal(ApprovalRecordOf(approval), record),
        .consumed = Has(approval, api::condition::kConsumed),
-       .held_by_claim = asker == ApprovalAsker::kHoldingClaim});
+       .held_by_claim = caller == ApprovalCaller::kHoldingClaim});
   if (!valid) return std::optional<StoredApproval>();
   return read;
 }

@@ -39,11 +39,12 @@ struct ApprovalChoice {
 absl::StatusOr<ApprovalChoice> SelectApproval(Pass& pass, api::Freshness freshness);
 
 // Whether the approval is being checked for a new claim or for the claim that already holds it.
-enum class ApprovalAsker { kBeforeClaim, kHoldingClaim };
+enum class ApprovalCaller { kBeforeClaim, kHoldingClaim };
 
 // Re-reads the approval recorded in status.plan. Returns nullopt if it is missing or no longer
 // valid (docs/lifecycle/tables.md#choosing-an-approval).
-absl::StatusOr<std::optional<StoredApproval>> ReadRecordedApproval(Pass& pass, ApprovalAsker asker);
+absl::StatusOr<std::optional<StoredApproval>> ReadRecordedApproval(Pass& pass,
+                                                                   ApprovalCaller caller);
 
 // Sets Consumed and Accepted and clears Stale in one patch (approval-spent). Does nothing if the
 // approval is already Consumed and Accepted.

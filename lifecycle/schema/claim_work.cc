@@ -96,7 +96,7 @@ StepResult ClaimWork::AuthorizeApply() {
   if (!PolicyBinds(policy, *pass_.plan())) return DropChangedPolicy(pass_);
   if (!ApprovalIsRequired(pass_)) return std::nullopt;
   ASSIGN_OR_RETURN(const std::optional<StoredApproval> approval,
-                   ReadRecordedApproval(pass_, ApprovalAsker::kHoldingClaim));
+                   ReadRecordedApproval(pass_, ApprovalCaller::kHoldingClaim));
   if (!approval) return DropInvalidApproval(pass_);
   return std::nullopt;
 }
@@ -185,7 +185,7 @@ StepResult ClaimWork::Consume() {
   if (!ApprovalIsRequired(pass_)) return std::nullopt;
   pass_.client().Journal("spend-the-approval");
   ASSIGN_OR_RETURN(const std::optional<StoredApproval> approval,
-                   ReadRecordedApproval(pass_, ApprovalAsker::kHoldingClaim));
+                   ReadRecordedApproval(pass_, ApprovalCaller::kHoldingClaim));
   if (!approval) return DropInvalidApproval(pass_);
   RETURN_IF_ERROR(SpendApproval(pass_, *approval));
   return std::nullopt;

@@ -6,7 +6,7 @@
 #include "lifecycle/api/errors.h"
 #include "lifecycle/api/names.h"
 #include "lifecycle/dispatch/evidence.h"
-#include "lifecycle/dispatch/hold.h"
+#include "lifecycle/dispatch/job_match.h"
 #include "lifecycle/dispatch/realm.h"
 #include "lifecycle/dispatch/workload.h"
 #include "lifecycle/rules/job_claim.h"
@@ -27,13 +27,13 @@ bool OwnedByClaim(const ClaimWork& work, const api::Job& job) {
 // patch and every pass would fail.
 bool MayGetTtl(const Pass& pass, const ClaimWork& work, const api::Job& job) {
   return OwnedByClaim(work, job) && pass.metadata().deletion_timestamp_ms() == 0 &&
-         dispatch::HoldToEnvelope(rules::JobAsker::kInputsMoved,
-                                  {.family = rules::Family::kSchema,
-                                   .owner = work.metadata(),
-                                   .claim = work.claim(),
-                                   .binding = work.binding(),
-                                   .plan = work.plan_record()},
-                                  job)
+         dispatch::MatchJobEnvelope(rules::JobMatchCaller::kInputsMoved,
+                                    {.family = rules::Family::kSchema,
+                                     .owner = work.metadata(),
+                                     .claim = work.claim(),
+                                     .binding = work.binding(),
+                                     .plan = work.plan_record()},
+                                    job)
              .ok();
 }
 

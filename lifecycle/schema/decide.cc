@@ -126,7 +126,7 @@ PassResult DecideOnPlan(Pass& pass) {
   } else {
     if (!pass.plan()->has_approval()) return ReserveApproval(pass);
     ASSIGN_OR_RETURN(const std::optional<StoredApproval> approval,
-                     ReadRecordedApproval(pass, ApprovalAsker::kBeforeClaim));
+                     ReadRecordedApproval(pass, ApprovalCaller::kBeforeClaim));
     if (!approval) {
       pass.client().Journal("check-the-approval-again");
       return DropInvalidApproval(pass);

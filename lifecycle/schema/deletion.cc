@@ -80,7 +80,7 @@ PassResult EndClaim(Pass& pass) {
     case rules::DeletedClaimAction::kSettleContinuity:
       pass.client().Journal("delete-after-a-lost-lease");
       return SettleLostContinuity(pass, work);
-    case rules::DeletedClaimAction::kLoseAccount:
+    case rules::DeletedClaimAction::kRecordUnknownOutcome:
       pass.client().Journal("delete-without-the-job");
       return LoseAccountOfDeleted(pass, work);
     case rules::DeletedClaimAction::kRenewAndWait:

@@ -9,7 +9,7 @@
 #include "lifecycle/api/errors.h"
 #include "lifecycle/api/names.h"
 #include "lifecycle/dispatch/evidence.h"
-#include "lifecycle/dispatch/hold.h"
+#include "lifecycle/dispatch/job_match.h"
 #include "lifecycle/dispatch/realm.h"
 #include "lifecycle/dispatch/workload.h"
 #include "lifecycle/rules/job_claim.h"
@@ -114,7 +114,8 @@ PassResult WorkOffReading(Pass& pass) {
                                        .uid_known = !OpenRetirement(pass).job().uid().empty()};
   if (job) {
     facts.matches =
-        dispatch::HoldRetiredReading(rules::JobAsker::kRotationCleanup, pass.schema(), **job).ok();
+        dispatch::MatchRetiredReading(rules::JobMatchCaller::kRotationCleanup, pass.schema(), **job)
+            .ok();
   }
   if (job && MayBeRetiredJob(pass, **job)) {
     ASSIGN_OR_RETURN(const bool over,
@@ -159,7 +160,8 @@ bool RetirementNamesReading(const Pass& pass) {
 
 rules::RetiredApplyJob EvaluateRetiredApply(const Pass& pass, const std::optional<StoredJob>& job) {
   if (!job) return rules::RetiredApplyJob::kMissing;
-  if (!dispatch::HoldRetiredApply(rules::JobAsker::kRotationCleanup, pass.schema(), **job).ok()) {
+  if (!dispatch::MatchRetiredApply(rules::JobMatchCaller::kRotationCleanup, pass.schema(), **job)
+           .ok()) {
     return rules::RetiredApplyJob::kNoMatch;
   }
   if ((*job)->spec().has_ttl_seconds_after_finished()) return rules::RetiredApplyJob::kTtlSet;

@@ -69,7 +69,7 @@ rules::RotatedProof ProofFacts(const Pass& pass, const std::string& retired_epoc
 
 api::RetiredJob JobOf(rules::RetirementJob job, const api::PtahSchemaStatus& before) {
   api::RetiredJob retired;
-  if (job == rules::RetirementJob::kTheClaims || before.has_active_operation()) {
+  if (job == rules::RetirementJob::kClaimJob || before.has_active_operation()) {
     const api::ActiveOperation& claim = before.active_operation();
     retired.set_operation(claim.type());
     retired.set_name(claim.job_name());

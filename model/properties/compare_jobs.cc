@@ -9,7 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "lifecycle/api/kind.h"
 #include "lifecycle/api/names.h"
-#include "lifecycle/dispatch/hold.h"
+#include "lifecycle/dispatch/job_match.h"
 #include "lifecycle/rules/admission_snapshot.h"
 #include "lifecycle/rules/job_claim.h"
 #include "lifecycle/rules/variations.h"
@@ -89,10 +89,10 @@ class OverlayReader final : public api::DirectReader {
 // The controller's validation of a Job, both at creation and when reading it back.
 absl::Status MatchOfCreate(const lifecycle::dispatch::ClaimContext& context, const api::Job& stored,
                            const api::Job& expected) {
-  absl::Status match = lifecycle::dispatch::HoldToBuilt(lifecycle::rules::JobAsker::kWebhookCreate,
-                                                        context, stored, expected);
-  return match.ok() ? lifecycle::dispatch::HoldToBuilt(lifecycle::rules::JobAsker::kReadBack,
-                                                       context, stored, expected)
+  absl::Status match = lifecycle::dispatch::MatchRebuiltJob(
+      lifecycle::rules::JobMatchCaller::kWebhookCreate, context, stored, expected);
+  return match.ok() ? lifecycle::dispatch::MatchRebuiltJob(
+                          lifecycle::rules::JobMatchCaller::kReadBack, context, stored, expected)
                     : match;
 }
 
@@ -106,14 +106,14 @@ absl::Status MatchOfCleanup(const ResourceView& view, const api::Job& job) {
   if (retired) {
     if (!ended) return running;
     return view.claim != nullptr
-               ? lifecycle::dispatch::HoldRetiredReading(
-                     lifecycle::rules::JobAsker::kWebhookTtlRetiredReading, *view.schema, job)
-               : lifecycle::dispatch::HoldRetiredApply(
-                     lifecycle::rules::JobAsker::kWebhookTtlRetiredApply, *view.schema, job);
+               ? lifecycle::dispatch::MatchRetiredReading(
+                     lifecycle::rules::JobMatchCaller::kWebhookTtlRetiredReading, *view.schema, job)
+               : lifecycle::dispatch::MatchRetiredApply(
+                     lifecycle::rules::JobMatchCaller::kWebhookTtlRetiredApply, *view.schema, job);
   }
   if (!ended && !(view.schema != nullptr && IsApply(*view.claim))) return running;
-  return lifecycle::dispatch::HoldToEnvelope(lifecycle::rules::JobAsker::kWebhookTtl,
-                                             ContextOf(view), job);
+  return lifecycle::dispatch::MatchJobEnvelope(lifecycle::rules::JobMatchCaller::kWebhookTtl,
+                                               ContextOf(view), job);
 }
 
 // Returns a key shared by Jobs that differ only in names and timestamps. Varying one of them is

@@ -1,4 +1,4 @@
-#include "lifecycle/dispatch/hold.h"
+#include "lifecycle/dispatch/job_match.h"
 
 #include <optional>
 
@@ -47,7 +47,7 @@ rules::ClaimIdentity IdentityOf(rules::Family family, const api::ObjectMeta& own
           .started_at_ms = claim.started_at_ms()};
 }
 
-absl::Status MatchClaim(const rules::JobHolding& holding, const ClaimContext& context,
+absl::Status MatchClaim(const rules::JobMatchPolicy& holding, const ClaimContext& context,
                         const api::Job& job, const api::Job* built) {
   const std::optional<rules::PlanIdentity> plan =
       context.plan == nullptr ? std::nullopt : std::make_optional(PlanOf(*context.plan));
@@ -61,9 +61,9 @@ absl::Status MatchClaim(const rules::JobHolding& holding, const ClaimContext& co
 }
 
 // Passes no binding to Match, because a retired Job does not belong to the current one.
-absl::Status MatchRetired(rules::JobAsker asker, const rules::ClaimIdentity& identity,
+absl::Status MatchRetired(rules::JobMatchCaller caller, const rules::ClaimIdentity& identity,
                           const api::Job& live) {
-  const rules::JobHolding holding = rules::HoldingOf(asker);
+  const rules::JobMatchPolicy holding = rules::MatchPolicyOf(caller);
   STOPGAP_CHECK(holding.held_to_record && !holding.in_force,
                 "this caller cannot match retired Jobs");
   return MismatchStatus(rules::Match({.claim = identity, .job = live, .mode = holding.mode}));
@@ -83,10 +83,10 @@ absl::Status HoldToRecord(const api::PendingBindingRetirement& record, absl::str
 
 }  // namespace
 
-absl::Status HoldToBuilt(rules::JobAsker asker, const ClaimContext& context, const api::Job& job,
-                         absl::StatusOr<api::Job> built) {
-  const rules::JobHolding holding = rules::HoldingOf(asker);
-  STOPGAP_CHECK(rules::IsHeldToBuilt(asker), "this caller must use HoldToEnvelope");
+absl::Status MatchRebuiltJob(rules::JobMatchCaller caller, const ClaimContext& context,
+                             const api::Job& job, absl::StatusOr<api::Job> built) {
+  const rules::JobMatchPolicy holding = rules::MatchPolicyOf(caller);
+  STOPGAP_CHECK(rules::MatchesRebuiltJob(caller), "this caller must use MatchJobEnvelope");
   if (holding.succeeded && !EndOf(job).succeeded) {
     return absl::FailedPreconditionError("the Job has not succeeded");
   }
@@ -95,15 +95,15 @@ absl::Status HoldToBuilt(rules::JobAsker asker, const ClaimContext& context, con
   return MatchClaim(holding, context, job, &*built);
 }
 
-absl::Status HoldToEnvelope(rules::JobAsker asker, const ClaimContext& context,
-                            const api::Job& job) {
-  const rules::JobHolding holding = rules::HoldingOf(asker);
-  STOPGAP_CHECK(!rules::IsHeldToBuilt(asker), "this caller must use HoldToBuilt");
+absl::Status MatchJobEnvelope(rules::JobMatchCaller caller, const ClaimContext& context,
+                              const api::Job& job) {
+  const rules::JobMatchPolicy holding = rules::MatchPolicyOf(caller);
+  STOPGAP_CHECK(!rules::MatchesRebuiltJob(caller), "this caller must use MatchRebuiltJob");
   return MatchClaim(holding, context, job, nullptr);
 }
 
-absl::Status HoldRetiredReading(rules::JobAsker asker, const api::PtahSchema& schema,
-                                const api::Job& live) {
+absl::Status MatchRetiredReading(rules::JobMatchCaller caller, const api::PtahSchema& schema,
+                                 const api::Job& live) {
   const api::ActiveOperation& claim = schema.status().active_operation();
   if (!rules::SchemaOperation(claim.type()).read_only) {
     return absl::FailedPreconditionError("there is no read-only claim from a retired epoch");
@@ -112,11 +112,11 @@ absl::Status HoldRetiredReading(rules::JobAsker asker, const api::PtahSchema& sc
                                claim.job_name(), claim.execution_binding_id(), live));
   const rules::ClaimIdentity identity =
       IdentityOf(rules::Family::kSchema, schema.metadata(), claim);
-  return MatchRetired(asker, identity, live);
+  return MatchRetired(caller, identity, live);
 }
 
-absl::Status HoldRetiredApply(rules::JobAsker asker, const api::PtahSchema& schema,
-                              const api::Job& live) {
+absl::Status MatchRetiredApply(rules::JobMatchCaller caller, const api::PtahSchema& schema,
+                               const api::Job& live) {
   const api::PendingObservation& proof = schema.status().pending_observation();
   if (schema.status().has_active_operation() ||
       proof.outcome() != api::proof_outcome::kOutcomeUnknown) {
@@ -137,7 +137,7 @@ absl::Status HoldRetiredApply(rules::JobAsker asker, const api::PtahSchema& sche
       .epoch = proof.plan().execution_binding_id(),
       .snapshot = proof.has_admission_snapshot() ? &proof.admission_snapshot() : nullptr,
       .plan = &plan};
-  return MatchRetired(asker, identity, live);
+  return MatchRetired(caller, identity, live);
 }
 
 }  // namespace lifecycle::dispatch

@@ -5,14 +5,14 @@
 //
 // See: docs/lifecycle/tables.md#match-modes-by-caller.
 
-#ifndef LIFECYCLE_RULES_JOB_HOLDING_H_
-#define LIFECYCLE_RULES_JOB_HOLDING_H_
+#ifndef LIFECYCLE_RULES_JOB_MATCH_POLICY_H_
+#define LIFECYCLE_RULES_JOB_MATCH_POLICY_H_
 
 #include "lifecycle/rules/job_claim.h"
 
 namespace lifecycle::rules {
 
-enum class JobAsker {
+enum class JobMatchCaller {
   kReadBack,       // Just after creating the Job (confirm-the-job).
   kInputsHold,     // Adoption or supervision, inputs unchanged (hold-the-job-to-its-claim).
   kInputsMoved,    // Adoption or supervision, inputs changed.
@@ -24,7 +24,7 @@ enum class JobAsker {
   kRotationCleanup,           // Adoption and TTL after a rotation (work-off-the-retired-job).
 };
 
-struct JobHolding {
+struct JobMatchPolicy {
   MatchMode mode = MatchMode::kEnvelope;
   // The Job must match the current execution binding.
   bool in_force = true;
@@ -34,15 +34,17 @@ struct JobHolding {
   bool held_to_record = false;
   // The Job must have succeeded.
   bool succeeded = false;
-  friend bool operator==(const JobHolding&, const JobHolding&) = default;
+  friend bool operator==(const JobMatchPolicy&, const JobMatchPolicy&) = default;
 };
 
-// Returns the checks that `asker` must apply.
-JobHolding HoldingOf(JobAsker asker);
+// Returns the checks that `caller` must apply.
+JobMatchPolicy MatchPolicyOf(JobMatchCaller caller);
 
-// Returns true if `asker` compares the Job with a rebuilt one.
-inline bool IsHeldToBuilt(JobAsker asker) { return HoldingOf(asker).mode != MatchMode::kEnvelope; }
+// Returns true if `caller` compares the Job with a rebuilt one.
+inline bool MatchesRebuiltJob(JobMatchCaller caller) {
+  return MatchPolicyOf(caller).mode != MatchMode::kEnvelope;
+}
 
 }  // namespace lifecycle::rules
 
-#endif  // LIFECYCLE_RULES_JOB_HOLDING_H_
+#endif  // LIFECYCLE_RULES_JOB_MATCH_POLICY_H_

@@ -1,4 +1,4 @@
-#include "lifecycle/dispatch/hold.h"
+#include "lifecycle/dispatch/job_match.h"
 
 #include <functional>
 #include <string>
@@ -47,26 +47,27 @@ TEST(HoldTest, AReadBackJobIsTheOneThatWasSent) {
   MigrationApply migration;
   migration.TakeSnapshot();
   const api::Job sent = migration.Build();
-  EXPECT_EQ(HoldToBuilt(rules::JobAsker::kReadBack, ContextOf(migration), Stored(sent), sent),
-            absl::OkStatus());
+  EXPECT_EQ(
+      MatchRebuiltJob(rules::JobMatchCaller::kReadBack, ContextOf(migration), Stored(sent), sent),
+      absl::OkStatus());
   SchemaApply schema;
   schema.TakeSnapshot();
-  EXPECT_EQ(HoldToBuilt(rules::JobAsker::kReadBack, ContextOf(schema), Stored(schema.Build()),
-                        schema.Build()),
+  EXPECT_EQ(MatchRebuiltJob(rules::JobMatchCaller::kReadBack, ContextOf(schema),
+                            Stored(schema.Build()), schema.Build()),
             absl::OkStatus());
 }
 
 TEST(HoldTest, MatchesEnvelopeWithoutRebuild) {
   MigrationApply migration;
   migration.TakeSnapshot();
-  EXPECT_EQ(HoldToEnvelope(rules::JobAsker::kInputsMoved, ContextOf(migration),
-                           Stored(migration.Build())),
+  EXPECT_EQ(MatchJobEnvelope(rules::JobMatchCaller::kInputsMoved, ContextOf(migration),
+                             Stored(migration.Build())),
             absl::OkStatus());
   SchemaApply schema;
   schema.TakeSnapshot();
-  EXPECT_EQ(
-      HoldToEnvelope(rules::JobAsker::kInputsMoved, ContextOf(schema), Stored(schema.Build())),
-      absl::OkStatus());
+  EXPECT_EQ(MatchJobEnvelope(rules::JobMatchCaller::kInputsMoved, ContextOf(schema),
+                             Stored(schema.Build())),
+            absl::OkStatus());
 }
 
 TEST(HoldTest, MatchesSubmittedJobInWebhook) {
@@ -74,20 +75,20 @@ TEST(HoldTest, MatchesSubmittedJobInWebhook) {
   sample.TakeSnapshot();
   api::Job submitted = sample.Build();
   submitted.mutable_metadata()->set_uid("assigned-before-admission");
-  EXPECT_EQ(
-      HoldToBuilt(rules::JobAsker::kWebhookCreate, ContextOf(sample), submitted, sample.Build()),
-      absl::OkStatus());
+  EXPECT_EQ(MatchRebuiltJob(rules::JobMatchCaller::kWebhookCreate, ContextOf(sample), submitted,
+                            sample.Build()),
+            absl::OkStatus());
   submitted.mutable_spec()->set_ttl_seconds_after_finished(300);
-  EXPECT_FALSE(
-      HoldToBuilt(rules::JobAsker::kWebhookCreate, ContextOf(sample), submitted, sample.Build())
-          .ok());
+  EXPECT_FALSE(MatchRebuiltJob(rules::JobMatchCaller::kWebhookCreate, ContextOf(sample), submitted,
+                               sample.Build())
+                   .ok());
 }
 
 TEST(HoldTest, ClaimWithoutSnapshotMatchesNoJob) {
   const MigrationApply sample;
-  EXPECT_FALSE(
-      HoldToEnvelope(rules::JobAsker::kInputsMoved, ContextOf(sample), Stored(sample.Build()))
-          .ok());
+  EXPECT_FALSE(MatchJobEnvelope(rules::JobMatchCaller::kInputsMoved, ContextOf(sample),
+                                Stored(sample.Build()))
+                   .ok());
 }
 
 TEST(HoldTest, AManagerThatOnlyChangedItsIdentityAdoptsItsPredecessorsJob) {
@@ -98,11 +99,12 @@ TEST(HoldTest, AManagerThatOnlyChangedItsIdentityAdoptsItsPredecessorsJob) {
   successor.configuration.controller_image = samples::Pinned('d');
   successor.configuration.controller_revision = "r2";
   successor.configuration.runner_image = samples::Pinned('e');
-  EXPECT_FALSE(
-      HoldToBuilt(rules::JobAsker::kReadBack, ContextOf(successor), live, successor.Build()).ok());
-  EXPECT_EQ(
-      HoldToBuilt(rules::JobAsker::kInputsHold, ContextOf(successor), live, successor.Build()),
-      absl::OkStatus());
+  EXPECT_FALSE(MatchRebuiltJob(rules::JobMatchCaller::kReadBack, ContextOf(successor), live,
+                               successor.Build())
+                   .ok());
+  EXPECT_EQ(MatchRebuiltJob(rules::JobMatchCaller::kInputsHold, ContextOf(successor), live,
+                            successor.Build()),
+            absl::OkStatus());
 }
 
 template <class Sample>
@@ -111,14 +113,14 @@ void ExpectAnotherBuilderDoesNotHold(Sample predecessor) {
   const api::Job live = Stored(predecessor.Build());
   Sample successor = predecessor;
   successor.configuration.builder_revision = 2;
-  EXPECT_FALSE(
-      HoldToBuilt(rules::JobAsker::kInputsHold, ContextOf(successor), live, successor.Build())
-          .ok());
-  EXPECT_FALSE(HoldToBuilt(rules::JobAsker::kWebhookCreate, ContextOf(successor),
-                           predecessor.Build(), successor.Build())
+  EXPECT_FALSE(MatchRebuiltJob(rules::JobMatchCaller::kInputsHold, ContextOf(successor), live,
+                               successor.Build())
+                   .ok());
+  EXPECT_FALSE(MatchRebuiltJob(rules::JobMatchCaller::kWebhookCreate, ContextOf(successor),
+                               predecessor.Build(), successor.Build())
                    .ok());
   // The Job still matches the envelope, so it may be cleaned up.
-  EXPECT_EQ(HoldToEnvelope(rules::JobAsker::kInputsMoved, ContextOf(successor), live),
+  EXPECT_EQ(MatchJobEnvelope(rules::JobMatchCaller::kInputsMoved, ContextOf(successor), live),
             absl::OkStatus());
 }
 
@@ -130,10 +132,11 @@ TEST(HoldTest, DifferentBuilderRejectsPredecessorsJob) {
 TEST(HoldTest, RejectsJobThatCannotBeRebuilt) {
   MigrationApply sample;
   sample.TakeSnapshot();
-  EXPECT_EQ(HoldToBuilt(rules::JobAsker::kInputsHold, ContextOf(sample), Stored(sample.Build()),
-                        absl::FailedPreconditionError("the plan is gone"))
-                .message(),
-            "the plan is gone");
+  EXPECT_EQ(
+      MatchRebuiltJob(rules::JobMatchCaller::kInputsHold, ContextOf(sample), Stored(sample.Build()),
+                      absl::FailedPreconditionError("the plan is gone"))
+          .message(),
+      "the plan is gone");
 }
 
 TEST(HoldTest, JobWithCleanupTtlStillMatches) {
@@ -141,9 +144,10 @@ TEST(HoldTest, JobWithCleanupTtlStillMatches) {
   sample.TakeSnapshot();
   api::Job live = Stored(sample.Build());
   live.mutable_spec()->set_ttl_seconds_after_finished(300);
-  EXPECT_EQ(HoldToBuilt(rules::JobAsker::kInputsHold, ContextOf(sample), live, sample.Build()),
-            absl::OkStatus());
-  EXPECT_EQ(HoldToEnvelope(rules::JobAsker::kInputsMoved, ContextOf(sample), live),
+  EXPECT_EQ(
+      MatchRebuiltJob(rules::JobMatchCaller::kInputsHold, ContextOf(sample), live, sample.Build()),
+      absl::OkStatus());
+  EXPECT_EQ(MatchJobEnvelope(rules::JobMatchCaller::kInputsMoved, ContextOf(sample), live),
             absl::OkStatus());
 }
 
@@ -212,8 +216,9 @@ TEST(HoldTest, AJobThatDiffersInOneThingIsRefused) {
     api::Job live = Stored(sample.Build());
     variation.apply(live);
     EXPECT_FALSE(
-        HoldToBuilt(rules::JobAsker::kInputsHold, ContextOf(sample), live, sample.Build()).ok());
-    EXPECT_EQ(HoldToEnvelope(rules::JobAsker::kInputsMoved, ContextOf(sample), live).ok(),
+        MatchRebuiltJob(rules::JobMatchCaller::kInputsHold, ContextOf(sample), live, sample.Build())
+            .ok());
+    EXPECT_EQ(MatchJobEnvelope(rules::JobMatchCaller::kInputsMoved, ContextOf(sample), live).ok(),
               !variation.envelope_sees_it);
   }
 }
@@ -237,7 +242,8 @@ TEST(HoldTest, AClaimThatDiffersInOneThingRefusesTheJob) {
     sample.TakeSnapshot();
     const api::Job live = Stored(sample.Build());
     apply(*sample.migration.mutable_status()->mutable_active_operation());
-    EXPECT_FALSE(HoldToEnvelope(rules::JobAsker::kInputsMoved, ContextOf(sample), live).ok());
+    EXPECT_FALSE(
+        MatchJobEnvelope(rules::JobMatchCaller::kInputsMoved, ContextOf(sample), live).ok());
   }
 }
 
@@ -246,7 +252,7 @@ TEST(HoldTest, ClaimFromOldEpochMatchesNoJob) {
   sample.TakeSnapshot();
   const api::Job live = Stored(sample.Build());
   sample.migration.mutable_status()->mutable_execution_binding()->set_epoch(Epoch('f'));
-  EXPECT_FALSE(HoldToEnvelope(rules::JobAsker::kInputsMoved, ContextOf(sample), live).ok());
+  EXPECT_FALSE(MatchJobEnvelope(rules::JobMatchCaller::kInputsMoved, ContextOf(sample), live).ok());
 }
 
 }  // namespace
