@@ -169,7 +169,8 @@ class StopgapTest(ScriptTestCase):
             self.run_script("stopgap", *arguments)
         self.assertEqual(self.calls("build_go"), ["sandbox", "sandbox"])
         self.run_script("stopgap", "try", "--example", "fixed")
-        self.assertEqual(self.calls("build_go")[2:], ["sandbox", "example-controllers"])
+        self.run_script("stopgap", "try", "--example=fixed")
+        self.assertEqual(self.calls("build_go")[2:], ["sandbox", "example-controllers"] * 2)
 
     def test_rebuilds_after_an_edit(self):
         self.run_script("stopgap")
