@@ -108,6 +108,10 @@ class PackageTest(unittest.TestCase):
                            check=True)
             subprocess.run(["tar", "-xzf", archive, "--strip-components=1", "-C", root], check=True)
             os.remove(archive)
+            with open(os.path.join(root, "THIRD_PARTY_NOTICES"), encoding="utf-8") as file:
+                headings = "".join(line for line in file if line.startswith("======== "))
+            for component in ("libcli11-dev", "k8s.io/client-go@v0.", "controller-runtime@"):
+                self.assertIn(component, headings)
             for directory in ("dev", "proc", "tmp"):
                 os.mkdir(os.path.join(root, directory))
             # A machine with a kernel, and no file but ours.
