@@ -40,7 +40,7 @@ struct CheckOptions {
   bool resync = true;   // Also run passes that are not due.
   bool memo = true;     // Memoize passes by the responses they receive.
   bool journal = true;  // Record the rules that passes log.
-  // Check controller-and-webhook-agree on mutated Jobs as well as on the originals.
+  // Also check that the controller and the webhook agree on Jobs with one field changed.
   bool vary_jobs = true;
   bool hold_to_goals = true;  // Fail if a goal of the scenario is not reached.
   bool stop_at_first = false;
@@ -98,7 +98,7 @@ struct CheckResult {
   RuleCounts rules;                          // Rules that were reached.
   std::map<RecordWrite, uint64_t> records;   // Changes of safety records by passes.
   std::set<std::string> compared_jobs;       // Kinds of Jobs: see Comparer::compared_jobs.
-  std::map<std::string, uint64_t> verdicts;  // Number of probed states, by verdict name.
+  std::map<std::string, uint64_t> verdicts;  // States by verdict of a pass after a restart.
 
   // Returns whether the scenario passed.
   bool readable() const { return violations.empty() && unreached.empty() && IsComplete(ended); }

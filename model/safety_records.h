@@ -36,6 +36,7 @@ struct RecordKeepers {
   bool schema = false;
   bool migration = false;
 };
+// Returns the families that have SafetyRecords()[record]. Requires `record < kSafetyRecordCount`.
 RecordKeepers KeepersOf(size_t record);
 
 // A write to SafetyRecords()[record] in an object of family `of` by the controller of family `by`.

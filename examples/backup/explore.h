@@ -13,6 +13,8 @@ struct Found {
   bool holds = true;  // No property was violated.
   std::string text;   // The shortest trace for each violation, then statistics.
 };
+// Explores at most 100,000 states of `scenario`. `holds` covers only the states explored; the last
+// line of `text` shows whether the search was complete.
 Found Explore(const Scenario& scenario);
 
 }  // namespace backup

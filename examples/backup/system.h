@@ -31,7 +31,7 @@ const char* PropertyName(uint32_t property);
 // The API server's objects plus the ground truth about storage.
 struct World : sim::Cluster {
   std::vector<int> made;  // made[i] is the number of times copy i + 1 was made.
-  int asks_left = 0;
+  int asks_left = 0;      // Copies that the user may still request.
 };
 
 class BackupSystem {

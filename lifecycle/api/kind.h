@@ -85,7 +85,7 @@ inline constexpr std::array<Kind, 17> kAllKinds = {Kind::kPtahSchema,
 struct KindTraits {
   bool has_status = false;  // Has a /status subresource.
   bool namespaced = true;
-  bool shapes_pods = false;
+  bool shapes_pods = false;  // Affects Pod admission; see ShapesPods.
 };
 
 // The maximum number of kinds that a program can register with AddKind.

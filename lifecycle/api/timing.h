@@ -21,9 +21,9 @@ struct Timing {
   int64_t frame_poll_ms = 2'000;
   int64_t log_loss_window_ms = 120'000;  // Retry failing log reads for this long (read-the-log).
   int64_t log_retry_ms = 5'000;
-  int64_t default_interval_ms = 600'000;
-  int64_t default_failure_retry_ms = 30'000;
-  int64_t realm_recheck_max_ms = 60'000;
+  int64_t default_interval_ms = 600'000;      // Refresh interval if the spec sets none.
+  int64_t default_failure_retry_ms = 30'000;  // Retry delay if the spec sets none.
+  int64_t realm_recheck_max_ms = 60'000;      // Longest wait before rechecking a realm's refusal.
   int64_t default_apply_window_ms = 900'000;  // Time limit of an Apply if the spec sets none.
   int64_t lease_grace_ms = 60'000;          // Added to a Job's deadline to give the Lease duration.
   int64_t migration_job_grace_ms = 60'000;  // Added to a migration Apply's window for its Job.

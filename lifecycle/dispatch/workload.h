@@ -60,7 +60,8 @@ std::string TemplateDigestOf(const api::Job& job, const api::ActiveOperation& cl
 // covers them (hold-the-job-to-its-claim).
 void TakeManagerIdentity(const api::PodTemplateSpec& live, api::Job& expected);
 
-// Returns the manager that dispatched a Job, as its template records it. Audit only.
+// Returns the manager that dispatched a Job, as its template records it. Audit only. Values that
+// the template lacks are left unset.
 api::ManagerRecord DispatchedBy(const api::PodTemplateSpec& live);
 
 // A Job's completion state. `terminal` means Complete or Failed; `succeeded` means Complete.

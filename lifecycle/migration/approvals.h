@@ -38,7 +38,8 @@ struct HeldApprovalRead {
   std::optional<StoredApproval> approval;
   absl::Status error;  // The read error, if any.
 };
-// Re-reads the approval in the claim's approvalRef, if that is set.
+// Re-reads the approval in the claim's approvalRef, uncached. `approval` is nullopt if there is no
+// reference or the read fails; `error` holds any failure, including NotFound.
 HeldApprovalRead ReadHeldApproval(Pass& pass);
 
 // Sets the approval's Consumed condition (approval-spent). Propagates API errors.

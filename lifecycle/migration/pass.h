@@ -62,6 +62,7 @@ class Pass final : public dispatch::ClaimHolder {
   int64_t FailureRetryMs() const;
   int64_t ApplyWindowMs() const;
 
+  // Emits a Warning or Normal Event for the migration. Failures are ignored.
   void Event(bool warning, absl::string_view reason, absl::string_view message);
 
   // ClaimHolder.

@@ -46,6 +46,7 @@ absl::Status RetireClaim(const Retiring& retiring, StatusEdit edit, Pass& pass,
                          api::Site site = api::Site::Here());
 
 // Discards an undispatched or read-only claim and requeues immediately. `edit` sets the next phase.
+// Errors are as for RetireClaim.
 api::PassResult Discard(StatusEdit edit, Pass& pass, api::Site site = api::Site::Here());
 // Discard the claim and set phase Pending (discard-the-reading), or Failed with a retry deadline
 // (take-the-snapshot).
@@ -58,7 +59,8 @@ api::PassResult DiscardAsFailed(absl::string_view why, Pass& pass,
 // if the claim is not read-only.
 api::PassResult RetryReadOnly(const api::Stored<api::Job>* job, absl::string_view why, Pass& pass);
 
-// Sets the Job's ttlSecondsAfterFinished if absent (job-cleanup-set). Propagates API errors.
+// Sets the Job's ttlSecondsAfterFinished if absent (job-cleanup-set). Also returns OK if the Job is
+// gone or the patch is persistently rejected. Propagates other API errors.
 absl::Status SetCleanupTtl(const api::Stored<api::Job>& job, Pass& pass,
                            api::Site site = api::Site::Here());
 

@@ -48,6 +48,7 @@ api::PassResult RecordRunOfChangedJob(const api::Stored<api::Job>& job, absl::st
 
 // Like RecordUncertainRun, for a caller that has just proven that nothing can still write. Skips
 // that check, because a failed read would prevent the release (record-a-deleted-migrations-run).
+// Returns an error if the outcome cannot be stored.
 absl::Status RecordEndedRun(const api::Stored<api::Job>* job, absl::string_view why, Pass& pass);
 
 }  // namespace lifecycle::migration

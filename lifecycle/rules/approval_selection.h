@@ -35,8 +35,8 @@ struct SchemaCandidate {
 enum class SelectionAction {
   kNone,
   kChoose,
-  kMarkSuperseded,  // Mark a duplicate approval Stale and choose none in this pass.
-  kMarkPlanNoLongerCurrent,
+  kMarkSuperseded,           // Mark a duplicate approval Stale and choose none in this pass.
+  kMarkPlanNoLongerCurrent,  // None is usable: mark the oldest mismatched approval Stale.
 };
 
 struct Selection {

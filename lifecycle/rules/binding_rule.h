@@ -17,6 +17,7 @@ namespace lifecycle::rules {
 
 // Schema ------------------------------------------------------------------------------------------
 
+// How the claim's execution binding epoch compares with the one in status.
 enum class ClaimEpoch { kNoClaim, kSame, kOther };
 
 struct SchemaBindingFacts {
@@ -31,7 +32,7 @@ struct SchemaBindingFacts {
 };
 
 enum class SchemaBindingAction {
-  kWorkOffRetirement,  // Clean up (sweep-the-retired-plan, work-off-the-retired-job).
+  kWorkOffRetirement,  // Clean up the previous epoch's approvals and Job.
   kNothing,
   kRotateDispatchedApply,  // Also record an unknown outcome (record-the-run-and-rotate).
   kRotate,                 // Start a new epoch (rebind-the-schema).
@@ -43,6 +44,7 @@ SchemaBindingAction DecideSchemaBinding(const SchemaBindingFacts& facts);
 
 // Effects of a schema rotation --------------------------------------------------------------------
 
+// The active claim and the pending observation at the time of the rotation.
 enum class RotatedClaim { kNone, kReadOnly, kUndispatchedApply, kDispatchedApply, kUnknownType };
 
 enum class RotatedProof {
@@ -51,13 +53,14 @@ enum class RotatedProof {
   kOther,
 };
 
+// The Job to name in pendingBindingRetirement: none, a read-only claim's, or an Apply's.
 enum class RetirementJob { kNone, kClaimJob, kApplyJob };
 enum class ClaimAfterRotation { kNone, kKept, kDropped, kMovedIntoProof };
 
 struct RotationRecord {
   RetirementJob job = RetirementJob::kNone;
   ClaimAfterRotation claim = ClaimAfterRotation::kNone;
-  bool releases_claims_epoch = false;
+  bool releases_claims_epoch = false;  // The Lease held by the dropped claim must be released.
   friend bool operator==(const RotationRecord&, const RotationRecord&) = default;
 };
 

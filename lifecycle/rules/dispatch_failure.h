@@ -26,9 +26,9 @@ enum class DispatchStage {
 
 enum class DispatchDisposition {
   kWithdrawMark,  // Clear dispatchStarted, keep the claim and return an error.
-  kUnaccounted,
-  kRequeue,  // Keep the claim and return an error.
-  kRetry,    // Start a new attempt with a new Job name.
+  kUnaccounted,   // Record an unknown outcome.
+  kRequeue,       // Keep the claim and return an error.
+  kRetry,         // Start a new attempt with a new Job name.
 };
 
 struct DispatchFailureFacts {
@@ -47,9 +47,10 @@ enum class HarvestFault {
   kPodEvidence,       // More than one Pod, or a Pod that does not match the claim.
   kUnreadableResult,  // For a migration Apply, neither frame nor summary is usable.
   kJobNotSucceeded,
-  kProtocolRefusal,
+  kProtocolRefusal,  // The runner does not support the requested protocol version.
 };
 
+// The first three record an unknown outcome, drop the claim, or start a new attempt.
 enum class HarvestDisposition {
   kUnaccounted,
   kDiscard,
@@ -70,10 +71,10 @@ HarvestDisposition HarvestFailure(const HarvestFacts& facts);
 // Refused snapshot --------------------------------------------------------------------------------
 
 enum class JobRefusal {
-  kSnapshotInvalid,
-  kSnapshotUnresolvable,
-  kTemplateUnreadable,
-  kTemplateMovedTwice,
+  kSnapshotInvalid,       // The stored snapshot fails validation.
+  kSnapshotUnresolvable,  // There is no snapshot and none can be taken.
+  kTemplateUnreadable,    // The rebuilt Pod template's digest is unavailable.
+  kTemplateMovedTwice,    // The template changed again after the one permitted refresh.
 };
 
 enum class RefusalDisposition {

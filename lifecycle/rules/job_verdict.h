@@ -15,6 +15,7 @@ namespace lifecycle::rules {
 // In order: create the Job, record its UID, monitor it, start another attempt, or record an unknown
 // outcome.
 enum class JobVerdict { kDispatch, kAdopt, kSupervise, kRetry, kUnaccounted };
+// kReplaced: the Job's UID is not the recorded one. kDisowned: the resource is not its sole owner.
 enum class JobCause { kNone, kMissing, kReplaced, kDisowned };
 
 struct JobFacts {

@@ -73,7 +73,8 @@ LeaseDecision DecideAcquire(const std::optional<StoredLease>& stored, const Leas
 enum class LeaseWrite { kOk, kLostRace, kOtherError };
 enum class AttemptResult { kDone, kReadAgain, kConcurrentUpdate, kError };
 
-// Decides whether to retry an acquire or release after its write. `attempt` counts from 1.
+// Decides whether to retry an acquire or release after its write. `attempt` counts from 1. A lost
+// race gives kReadAgain, or kConcurrentUpdate once kLeaseAttempts are used up.
 AttemptResult AfterLeaseWrite(LeaseWrite write, int attempt);
 
 // Handling the acquisition result -----------------------------------------------------------------

@@ -72,7 +72,7 @@ ExecutorStep MayStillWrite(const ExecutorFacts& facts);
 // An Apply recorded in a pending observation ------------------------------------------------------
 
 struct ObservedApplyFacts {
-  bool retirement_names_job = false;
+  bool retirement_names_job = false;  // pendingBindingRetirement names the Apply's Job.
   bool uid_known = false;
   PodsRead pods = PodsRead::kNotAsked;  // Used only if uid_known.
 };
@@ -82,7 +82,7 @@ enum class ApplyPodResult { kYes, kNo, kError, kListPods };
 // An additional action for the caller.
 enum class ApplyPodEffect {
   kNone,
-  kMergeEvidence,
+  kMergeEvidence,  // Add the listed Pods to the pending observation.
   kAdoptOrGiveUp,  // Find the retired Job's UID, or stop waiting (work-off-the-retired-job).
   kCleanUp,        // Clean up the retired Job; all its Pods have stopped.
 };
@@ -94,7 +94,8 @@ struct ApplyPodStep {
 };
 
 // Returns whether a Pod of the Apply may still be running. On kListPods, list the Pods and call
-// again with `facts.pods` set.
+// again with `facts.pods` set. Returns kError if that list failed. Never returns kNo while
+// `facts.retirement_names_job` is set.
 ApplyPodStep ApplyPodMayRun(const ObservedApplyFacts& facts);
 
 // Pod evidence ------------------------------------------------------------------------------------

@@ -69,15 +69,17 @@ std::string LeaseName(absl::string_view coordination_digest);
 std::string HolderIdentity(absl::string_view resource_uid, absl::string_view operation_id);
 
 // Returns the placeholder epoch that a claim stores until it acquires its Lease. It is derived from
-// the operation ID, so it never equals a randomly assigned epoch (expect-an-epoch).
+// the operation ID, so it never equals a randomly assigned epoch (expect-an-epoch). Aborts unless
+// `operation_id` is a digest.
 std::string ExpectedLeaseToken(absl::string_view operation_id);
 
-// Formats 16 random bytes as an epoch.
+// Formats 16 random bytes as an epoch. Aborts on any other length.
 std::string EpochFromRandom(absl::string_view sixteen_bytes);
 
 // Plans --------------------------------------------------------------------------------------
 
 // Return a plan's object name. It depends only on the fingerprint, so publishing is idempotent.
+// Both abort unless `fingerprint` is a digest.
 std::string PlanName(absl::string_view fingerprint);
 std::string MigrationPlanName(absl::string_view fingerprint);
 // Returns the name of a plan chunk and of its ConfigMap, such as "<plan>-007". Aborts unless

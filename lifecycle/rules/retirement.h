@@ -15,11 +15,12 @@
 
 namespace lifecycle::rules {
 
+// Why a claim is retired: it is dropped, its result was read, or its outcome is unknown.
 enum class Disposition { kDiscard, kAccounted, kUnaccounted };
 
 enum class ReleasedEpoch {
   kNone,
-  kClaims,
+  kClaims,  // The claim's own Lease epoch.
   kProofs,  // The pending observation's epoch, under the Apply's operation ID.
 };
 

@@ -56,7 +56,8 @@ PassResult ResolveSourceAgain(Pass& pass, api::Stored<api::Job>& job, absl::stri
 PassResult FailAndKeepClaim(Pass& pass, absl::string_view why);
 
 // Sets the Job's ttlSecondsAfterFinished if absent, and updates `job` to the stored version
-// (job-cleanup-set). Returns the API error on failure.
+// (job-cleanup-set). Also returns OK if the Job is gone or the patch is persistently rejected.
+// Propagates other API errors.
 absl::Status SetCleanupTtl(Pass& pass, api::Stored<api::Job>& job,
                            api::Site site = api::Site::Here());
 

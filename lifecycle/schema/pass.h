@@ -94,7 +94,8 @@ class Pass {
   absl::Status PerformRelease();
 
   // Clears the pending observation and records its Lease release in one status patch
-  // (proof-abandoned). Does not perform the release. Requires a proof and no claim.
+  // (proof-abandoned). Does not perform the release. Requires a proof and no claim. Returns
+  // FailedPrecondition if another release is pending.
   absl::Status AbandonProof(api::Site site = api::Site::Here());
 
   // Re-reads the resource and removes the finalizer (finalizer-removed). Returns FailedPrecondition

@@ -28,6 +28,7 @@ class SchemaFixture {
   static constexpr char kName[] = "orders";
   static constexpr char kApproval[] = "approve-orders";
 
+  // `policy` is spec.policy.apply. No approval is created.
   explicit SchemaFixture(const char* policy = "OnApproval");
 
   // Calls Reconcile once and advances the clocks by the requeue delay.
@@ -62,7 +63,9 @@ class SchemaFixture {
   void RivalTakesRealm();
   // Returns true if any pass journaled `rule`.
   bool Followed(const char* rule) const;
+  // Stores an approval of status.plan under `name`, bypassing admission.
   void Approve(const char* name = kApproval);
+  // Returns whether `condition` is True on the approval kApproval. Aborts if that is missing.
   bool ApprovalIs(const char* condition) const;
 
   // Runs until an Apply claim records its Job, and leaves that Job running. Returns false at the

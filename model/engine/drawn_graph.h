@@ -34,6 +34,7 @@ class DrawnGraph {
   static constexpr size_t kProperties = 8;
   static constexpr size_t kGoals = 4;
 
+  // Adds an initial state. The default is the source of the first step added.
   DrawnGraph& Start(const std::string& node) {
     initial_.push_back(node);
     return *this;
@@ -48,6 +49,7 @@ class DrawnGraph {
     });
   }
 
+  // Adds a step that runs `script`, which returns the next node or nullopt for no successor.
   DrawnGraph& Scripted(const std::string& from, const std::string& label, StepTraits traits,
                        Script script) {
     if (initial_.empty()) Start(from);

@@ -66,6 +66,8 @@ class OneStepOf {
   std::vector<std::string> labels_;  // Canonical label of each step.
 };
 
+// Executes every step of `state`, with its faults, and returns the labels, successors and violated
+// properties. Omits properties that are checked in only some states.
 template <Explorable System>
 Outcomes OutcomesOf(System& system, const typename System::State& state) {
   OneStepOf<System> one_step(system, state);

@@ -48,6 +48,7 @@ class Nodes {
   // Records that the state was expanded, and its status.
   void MarkExpanded(uint32_t node, StateStatus status);
 
+  // Returns the previous node on the best known path, or kNoNode for an initial state.
   uint32_t ParentOf(uint32_t node) const { return nodes_[node].parent; }
   Hop HopTo(uint32_t node) const;
   Rank RankOf(uint32_t node) const { return {nodes_[node].faults, nodes_[node].steps}; }

@@ -25,6 +25,9 @@ std::optional<std::string> ChoicesDiffer(const std::vector<Choice>& recorded,
 // Lists the state components that are changed, missing or extra compared with the recording.
 std::string PartsDiffer(const PartDigests& recorded, const PartDigests& now);
 
+// Each returns the message for one divergence. In order: the initial state's index is not below
+// `count`; the step before `step` had no successor; `step` is not among the `enabled` labels; the
+// crash point is gone; its label has changed.
 std::string NoSuchInitialState(uint32_t recorded, size_t count);
 std::string LedNowhere(const std::string& step);
 std::string NoSuchStep(const std::string& step, const std::vector<std::string>& enabled);

@@ -30,7 +30,7 @@ namespace model {
 
 struct CompareOptions {
   sim::DigestOptions digest;
-  // Whether controller-and-webhook-agree also checks single-field variations of Jobs.
+  // Whether to also compare the controller and the webhook on single-field variations of Jobs.
   bool vary_jobs = true;
 };
 

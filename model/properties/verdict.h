@@ -21,25 +21,25 @@
 namespace model {
 
 enum class Verdict : uint8_t {
-  kDispatch,
-  kDispatchReadOnly,
-  kWithdraw,
-  kAdopt,   // Records the UID of a Job that an earlier pass created.
-  kRecord,  // Records the UID of a Job that this pass created.
-  kAccounted,
-  kPartial,
-  kUnaccounted,
-  kRetry,
-  kDiscard,
-  kStageRelease,
-  kRelease,
-  kTakeOver,
-  kAttribute,
-  kSettleSchema,
-  kSettleMigration,
-  kAcknowledge,
-  kRestore,
-  kFinalizerOff,
+  kDispatch,          // Creates an Apply's Job.
+  kDispatchReadOnly,  // Creates a read-only Job.
+  kWithdraw,          // Clears the dispatch mark.
+  kAdopt,             // Records the UID of a Job that an earlier pass created.
+  kRecord,            // Records the UID of a Job that this pass created.
+  kAccounted,         // Records a known outcome.
+  kPartial,           // Records a partly applied migration.
+  kUnaccounted,       // Records an unknown outcome.
+  kRetry,             // Starts another attempt.
+  kDiscard,           // Drops a claim without recording an outcome.
+  kStageRelease,      // Sets status.pendingLockRelease.
+  kRelease,           // Clears a Lease's holder.
+  kTakeOver,          // Replaces another holder of a Lease.
+  kAttribute,         // Sets status.applied.
+  kSettleSchema,      // Ends a proof with a Plan result.
+  kSettleMigration,   // Clears an unresolved run after a History result.
+  kAcknowledge,       // Clears an unresolved run after a user's acknowledgment.
+  kRestore,           // Restores an unresolved run from its annotation.
+  kFinalizerOff,      // Removes the finalizer.
 };
 inline constexpr int kVerdictCount = 19;
 

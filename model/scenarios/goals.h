@@ -66,6 +66,7 @@ class Goals {
   bool watches_writes_ = false;
 };
 
+// Returns the name used in a "step NAME" goal, such as "lose-log".
 absl::string_view StepKindName(sim::StepKind kind);
 
 }  // namespace model

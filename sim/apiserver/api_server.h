@@ -73,6 +73,7 @@ class ApiServer {
   // Garbage returns the objects that can be collected now, in key order. Collect deletes one of
   // them.
   std::vector<lifecycle::api::Key> Garbage(const Cluster& cluster) const;
+  // `key` must identify an existing object.
   void Collect(Cluster& cluster, const lifecycle::api::Key& key) const;
 
   Interner& interner() const { return interner_; }

@@ -37,6 +37,7 @@ enum class Artifact { kFirst, kWithoutLast, kFirstRewritten };
 inline constexpr char kTagWithoutLast[] = "v0";
 inline constexpr char kTagFirst[] = "v1";
 inline constexpr char kTagFirstRewritten[] = "v1-rewritten";
+// Returns the variant that the tag of an OCI reference selects; kFirst for an unrecognized tag.
 Artifact ArtifactOf(absl::string_view reference);
 
 // ---- Schema ----
@@ -50,6 +51,7 @@ struct SchemaPlan {
   std::vector<std::string> privilege_changes;
   int64_t statement_count = 0;  // 0: nothing to change, and `bytes` is empty.
 };
+// Returns a plan of the statements not yet applied to `database`. `engine` determines its dialect.
 SchemaPlan PlanToDeclared(const Database& database, absl::string_view engine);
 
 // Returns true if the database matches the declared schema.

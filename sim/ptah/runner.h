@@ -44,6 +44,7 @@ struct Instructions {
   bool mutating = false;  // Its operation can change the database.
   bool reads = false;     // Its operation reads the database.
 };
+// Parses the executor container's environment. A missing variable or container leaves the defaults.
 Instructions InstructionsOf(const lifecycle::api::Pod& pod);
 
 // Returns the time in milliseconds at which the runner kills its child: executionNotAfter plus two
@@ -91,7 +92,8 @@ struct RunReport {
 };
 // Returns the report that the runner would write if it exited now for `cause`.
 RunReport ReportOf(const RunView& view, ExitCause cause);
-// Serialize the report as the container's log and as its termination message.
+// Serialize the report as the container's log and as its termination message. SummaryText requires
+// `report.summary` to be set.
 std::string FrameText(const RunReport& report);
 std::string SummaryText(const RunReport& report);
 

@@ -103,7 +103,7 @@ struct OperationTruth {
   int32_t database = -1;           // Index of the first executor's database, or -1.
   std::vector<FileEffect> effect;  // Mutating only: one entry per file to apply.
   bool finished_ok = false;        // Mutating only: the executor completed all its work.
-  // A fault affected its Job, Pod or log, so no-fault-no-doubt does not apply.
+  // A fault affected its Job, Pod or log, which can justify an unknown outcome (no-fault-no-doubt).
   bool disturbed = false;
   std::optional<Reading> reading;  // Read-only: the latest observation.
   bool open = true;                // The account is not settled.

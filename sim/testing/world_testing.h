@@ -128,12 +128,14 @@ struct TestStore {
     const Entry* entry = world.Find(lifecycle::api::KeyOf(Named<T>(name)));
     return entry == nullptr ? nullptr : &entry->object->As<T>();
   }
+  // Returns the object's resource version, or 0 if it does not exist.
   template <class T>
   lifecycle::api::Version VersionOf(const std::string& name) const {
     const Entry* entry = world.Find(lifecycle::api::KeyOf(Named<T>(name)));
     return entry == nullptr ? 0 : entry->version;
   }
 
+  // Aborts unless `status` is OK.
   static void Require(const absl::Status& status);
 
  private:

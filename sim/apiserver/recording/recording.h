@@ -40,15 +40,15 @@ struct RecordedOutcome {
 };
 
 struct RecordedWrite {
-  int line = 0;  // 1-based line number in the recording.
-  std::string sequence;
+  int line = 0;          // 1-based line number in the recording.
+  std::string sequence;  // Consecutive writes with the same value form one test case.
   std::string verb;
   std::string subresource;
   std::string name;
   RecordedObject sent;  // `generation` and `deleting` are unused.
-  std::string version;
-  std::string uid;
-  std::string special;
+  std::string version;  // The precondition: "none", "current", or else a mismatching one.
+  std::string uid;      // The UID precondition, encoded like `version`.
+  std::string special;  // Metadata to alter: "generation", "creation", "name" or "deletion".
   RecordedOutcome real;
 };
 
