@@ -43,7 +43,8 @@ COLUMNS = 100
 # File types without a column limit.
 UNWRAPPED = (".go", ".html", ".js", ".schedule", ".yaml", ".yml")
 # Hyphenated words that are not rule, write or property names.
-PLAIN_WORDS = ("up-to-date", "out-of-order", "ptah-result-begin", "ptah-result-end")
+PLAIN_WORDS = ("copy-on-write", "up-to-date", "out-of-order", "ptah-result-begin",
+               "ptah-result-end", "refused-roll-back", "scale-job-down")
 
 Finding = collections.namedtuple("Finding", "path line message")
 
