@@ -60,6 +60,8 @@ def cc_library(
         _cc_library(name = name, deps = deps, **kwargs)
         return
     units, joined = _units(name, srcs, sources_per_unit)
+    if native.package_name().startswith("lifecycle/"):
+        units = select({"//bazel:mutants": srcs, "//conditions:default": units})
     _cc_library(
         name = name,
         srcs = units,

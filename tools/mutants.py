@@ -159,11 +159,11 @@ def try_mutant(copy, entry):
     before = apply_edits(copy, entry)
     try:
         if "tests" in entry:
-            code, output = bazel(copy, "test", "--config=release", *entry["tests"])
+            code, output = bazel(copy, "test", "--config=mutants", *entry["tests"])
             if code in (0, 3):
                 return code == 3, " ".join(entry["tests"])
         else:
-            code, output = bazel(copy, "build", "--config=release", "//cli:stopgap")
+            code, output = bazel(copy, "build", "--config=mutants", "//cli:stopgap")
         if code != 0:
             sys.stderr.write(output)
             return None, "does not build"
