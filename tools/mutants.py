@@ -182,6 +182,14 @@ def try_all(copy, entries):
     """Runs the mutants, prints their results and returns the exit code."""
     log(f"building the copy in {copy}, which takes minutes the first time")
     copy_tree(copy)
+    # A test that already fails would count every one of its mutants as caught.
+    tests = sorted({test for entry in entries for test in entry.get("tests", [])})
+    code, output = bazel(copy, "test" if tests else "build", "--config=mutants", "//cli:stopgap",
+                         *tests)
+    if code != 0:
+        sys.stderr.write(output)
+        log("the tree does not build or pass its tests even without a mutant")
+        return 2
     outcomes = []
     for entry in entries:
         start = time.monotonic()

@@ -134,6 +134,13 @@ class CopyTest(unittest.TestCase):
         self.assertEqual(sorted(str(path.relative_to(self.copy)) for path in self.copy.rglob("*")),
                          [".bazelignore", "live", "live/sandbox", "tools"])
 
+    @mock.patch.multiple(mutants, bazel=lambda *_: (3, ""), copy_tree=lambda _: None)
+    def test_a_test_that_already_fails_catches_no_mutant(self):
+        with contextlib.redirect_stderr(io.StringIO()):
+            entry = {"name": "a", "tests": ["//a:a_test"], "edit": []}
+            self.assertEqual(mutants.try_all(self.copy, [entry]), 2)
+
+    @mock.patch.object(mutants, "bazel", lambda *_: (0, ""))
     def test_logs_before_copying(self):
         err = io.StringIO()
         with contextlib.redirect_stderr(err), mock.patch.object(mutants, "copy_tree") as copy_tree:
