@@ -129,7 +129,7 @@ std::string DatabaseText(const sim::Database& database) {
   }
   std::vector<std::string> files;
   for (const sim::Database::File& file : database.files) {
-    files.push_back(absl::StrCat("file ", file.version, " ", file.committed, " of ",
+    files.push_back(absl::StrCat("file ", file.version, ": ", file.committed, " of ",
                                  file.statements, " statements", file.recorded ? ", recorded" : "",
                                  file.dirty ? ", half done" : ""));
   }
