@@ -4,6 +4,7 @@
 #include <string>
 #include <utility>
 
+#include "absl/strings/match.h"
 #include "base/status_macros.h"
 #include "lifecycle/admission/author.h"
 #include "lifecycle/admission/reading.h"

@@ -4,6 +4,7 @@
 
 #include "base/status_macros.h"
 #include "lifecycle/api/names.h"
+#include "lifecycle/api/runner_contract.h"
 #include "lifecycle/schema/approvals.h"
 #include "lifecycle/schema/decide.h"
 #include "lifecycle/schema/discard.h"
