@@ -425,6 +425,25 @@ absl::Status CheckComplete(const CLI::App& app) {
   return CheckComplete(*app.get_subcommands().front());
 }
 
+// Rejects a flag without its value, as produced by an unset shell variable. CLI11 would take the
+// next argument as the value. A value that starts with "--" must be written as --flag=VALUE.
+absl::Status CheckValuesPresent(const CLI::App& root, const std::vector<std::string>& arguments) {
+  for (size_t at = 1; at < arguments.size() && arguments[at] != "--"; ++at) {
+    const std::string& flag = arguments[at];
+    if (!absl::StartsWith(flag, "--")) continue;
+    if (flag.find('=') == flag.size() - 1) return UsageError(flag, ": expected a value");
+    if (at + 1 == arguments.size() || !absl::StartsWith(arguments[at + 1], "--")) continue;
+    for (const CLI::App* command : root.get_subcommands({})) {
+      const CLI::Option* option = command->get_option_no_throw(flag);
+      if (command->get_name() == arguments[0] && option != nullptr &&
+          option->get_items_expected_min() > 0) {
+        return UsageError(flag, ": ", CheckValue(arguments[at + 1]));
+      }
+    }
+  }
+  return absl::OkStatus();
+}
+
 }  // namespace
 
 absl::StatusOr<Invocation> ParseCommandLine(const std::vector<std::string>& arguments) {
@@ -445,6 +464,7 @@ absl::StatusOr<Invocation> ParseCommandLine(const std::vector<std::string>& argu
   const CLI::App& package =
       AddCommand(app, "package", "Build a self-contained archive for running `try` in CI", {});
 
+  RETURN_IF_ERROR(CheckValuesPresent(app, arguments));
   // The controller's own flags follow "--" and must not be parsed.
   const bool is_try = !arguments.empty() && arguments[0] == "try";
   const auto end = is_try ? std::find(arguments.begin(), arguments.end(), "--") : arguments.end();

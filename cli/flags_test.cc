@@ -73,6 +73,15 @@ TEST(FlagsTest, ExplainsInvalidInput) {
   }
 }
 
+TEST(FlagsTest, AMissingValueDoesNotConsumeTheNextArgument) {
+  for (const char* line : {"gate --junit= a b", "merge --junit= 1.json 2.json",
+                           "try --at-most-once --invariant=false -- manager"}) {
+    EXPECT_THAT(std::string(Parse(line).status().message()), HasSubstr("expected a value")) << line;
+  }
+  EXPECT_THAT(ParseAs<TryOptions>("try --at-most-once=--id= -- manager --name=").at_most_once,
+              ElementsAre("--id="));
+}
+
 TEST(FlagsTest, HelpShowsDefaultsAndHidesDebuggingFlags) {
   const std::string help = ParseAs<HelpText>("gate --help").text;
   EXPECT_THAT(help, HasSubstr("(default: 2)"));
