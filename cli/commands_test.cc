@@ -249,6 +249,19 @@ TEST(MergeTest, ShardsGiveTheSameCausesAsOneRun) {
   EXPECT_TRUE(absl::StrContains(ErrorOf([&] { return Merge({one, one}); }), "duplicate"));
 }
 
+TEST(MergeTest, OrdersScenariosByFileNameRegardlessOfDirectory) {
+  const std::string shard = Temporary("moved.json"), merged = Temporary("ordered.json");
+  Printed([&] {
+    Gate({"migration-always", "schema-always", "--states-max=5", "--shard=1/1", "--json", shard});
+  });
+  std::string json = base::ReadFile(shard).value();
+  json.insert(json.find("migration/migration-always"), "user-");
+  ASSERT_TRUE(base::WriteFile(shard, json).ok());
+  Printed([&] { Merge({shard, "--json", merged}); });
+  json = base::ReadFile(merged).value();
+  EXPECT_LT(json.find("migration-always.textproto"), json.find("schema-always.textproto"));
+}
+
 TEST(GateInputTest, RejectsAnExchangedDesign) {
   const std::string file = FoundWith("exchanged.json", {"--exchange", "mark,create"});
   EXPECT_TRUE(absl::StrContains(ErrorOf([&] {

@@ -1,6 +1,7 @@
 #include "cli/gate/merge.h"
 
 #include <algorithm>
+#include <filesystem>
 #include <map>
 #include <utility>
 
@@ -55,9 +56,11 @@ reports::GateReport Joined(std::map<uint32_t, reports::GateReport>& shards) {
       scenarios.push_back(std::move(scenario));
     }
   }
+  // Restore the order of model::ScenarioNames, which `--from` needs to recognize a full run.
   std::sort(scenarios.begin(), scenarios.end(),
             [](const reports::ScenarioReport& a, const reports::ScenarioReport& b) {
-              return a.path() < b.path();
+              return std::filesystem::path(a.path()).filename() <
+                     std::filesystem::path(b.path()).filename();
             });
   for (reports::ScenarioReport& scenario : scenarios) *all.add_scenarios() = std::move(scenario);
   return all;
