@@ -31,18 +31,18 @@ struct Witness {
 absl::StatusOr<Witness> FindWitness(const LoadedScenario& scenario, const CheckOptions& options,
                                     const std::vector<std::string>& goals);
 
-// One of two histories that a restarted process cannot distinguish.
+// One of two executions that a restarted process cannot distinguish.
 struct UnknownOutcomeHistory {
   std::string end;  // The true outcome of the run.
   Schedule schedule;
 };
 struct AmbiguousHistories {
-  std::vector<UnknownOutcomeHistory>
-      histories;                     // Two histories, or empty if there is no such pair.
+  // Two executions, or none if there is no such pair.
+  std::vector<UnknownOutcomeHistory> histories;
   Ended ended = Ended::kExhaustive;  // The reason the search ended.
 };
 
-// Finds two histories that look the same to a controller but have different true outcomes of a run
+// Finds two executions that look the same to a controller but have different true outcomes of a run
 // that is recorded as unknown. They justify the unknown outcome (doubt-is-earned). Errors: those of
 // Check() in check.h.
 absl::StatusOr<AmbiguousHistories> FindAmbiguousHistories(const LoadedScenario& scenario,

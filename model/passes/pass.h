@@ -42,10 +42,13 @@ class PassRunner {
   // Discards the controller's log of the rules it follows.
   void SilenceJournal() { journal_ = false; }
 
-  // Each sets one field of FaultOptions for all later passes.
+  // Lets reads from the API server time out in later passes.
   void OfferFailingReads() { faults_.failing_reads = true; }
+  // Counts each pause of a pass as one fault.
   void CountPauses() { faults_.pause_cost = 1; }
+  // Lets a Job create that timed out be stored later.
   void OfferLateCreates() { faults_.late_creates = true; }
+  // Lets the API server reject writes persistently.
   void OfferRejections() { faults_.rejections = true; }
 
   // Runs or resumes a pass and returns its record, which points to `world`. `run` chooses the

@@ -78,7 +78,7 @@ struct SentWrite {
   bool refused = false;  // The API server rejected it: admission, validation or a precondition.
   // The persistent rejection that refused it: kForbidden, kThrottled or kNone.
   WriteFault rejection = WriteFault::kNone;
-  WriteSet writes;  // Its classification. Empty if it was not stored or is unlisted.
+  WriteSet writes;  // The durable writes it performs. Empty if not stored or if none matches.
 
   // The target object and the whole world around the request. A missing object is null.
   sim::Handle before = nullptr;
@@ -93,7 +93,8 @@ struct SentWrite {
 struct PassRecord {
   PassTrace trace;  // For the whole pass. Only `id`, `resource` and `start` apply if it was paused.
   std::vector<SentWrite> writes;
-  // The lifecycle rules that the controller logged while Run::Fresh() was true. String literals.
+  // The lifecycle rules that the controller logged, except those that an earlier execution of this
+  // step already counted. The views point to string literals.
   std::vector<absl::string_view> rules;
   std::optional<lifecycle::api::PassResult> result;  // nullopt if the pass was paused.
   sim::World end;  // Not yet canonicalized: see PassRunner::NextState.

@@ -95,6 +95,7 @@ struct WriteInfo {
   bool migration = false;
 };
 
+// Returns the name and description of a durable write.
 const WriteInfo& InfoOf(Write write);
 
 // Returns the write of this name; nullopt for any other text.

@@ -65,6 +65,7 @@ lifecycle::api::Response Remove(const ApiServer& server, World& world,
 lifecycle::api::Response Restore(const ApiServer& server, World& world,
                                  std::shared_ptr<google::protobuf::Message> object);
 
+// Overwrites the stored status with that of `object`, as the restore user and without admission.
 lifecycle::api::Response RestoreStatus(const ApiServer& server, World& world,
                                        std::shared_ptr<google::protobuf::Message> object);
 

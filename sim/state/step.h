@@ -107,7 +107,7 @@ struct UserStep {
   Act act;
   std::string user{};    // Empty: the action's default user.
   int32_t mutation = 0;  // kAlter and kPutBack only: the index of the field mutation.
-  bool refused = false;  // Releases only: the new manager refuses to start.
+  bool refused = false;  // Upgrades and rollbacks only: the new manager refuses to start.
   bool operator==(const UserStep&) const = default;
 };
 

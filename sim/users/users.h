@@ -29,10 +29,12 @@ std::string UserOf(const WorldStep& step);
 bool AwaitsApproval(const ApiServer& server, const World& world,
                     const lifecycle::api::Key& resource);
 
-// List and apply UserSteps. Applying one charges the budget. Both calls must get the same
-// `mutations`. Act::kLift is listed separately, by OfferLift.
+// Appends the enabled user actions to `steps`, except for ending a persistent rejection
+// (OfferLift). `mutations` lists the permitted field edits.
 void OfferUserSteps(const ActorContext& context, const std::vector<FieldMutation>& mutations,
                     const World& world, std::vector<WorldStep>& steps);
+// Applies an offered `step` to `world` and decrements the number of times its action may still
+// occur. `mutations` must be the list that it was offered with.
 void TakeUserStep(const ActorContext& context, const std::vector<FieldMutation>& mutations,
                   World& world, const WorldStep& step);
 
