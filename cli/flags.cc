@@ -135,8 +135,9 @@ void AddWorkerFlags(CLI::App& app, ExploreOptions& options) {
 }
 
 CLI::Option* AddFaultsMax(CLI::App& app, std::optional<uint32_t>& value) {
-  return AddNumber(app, "--faults-max", value, 0, 1000,
-                   "Inject at most N faults per run (default: set by the scenario)");
+  return AddNumber(
+      app, "--faults-max", value, 0, 1000,
+      "Inject at most N faults per run; 0 injects none (default: set by the scenario)");
 }
 
 void AddAgainst(CLI::App& app, std::string& program) {
@@ -193,9 +194,9 @@ void AddTry(CLI::App& root, Invocation& parsed) {
            "Delete KIND/NAME or KIND/NAMESPACE/NAME once the cluster has converged (repeatable)");
 
   StartGroup(app, "Faults and checks");
-  app.add_flag(
-      "--thorough", options.thorough,
-      "Also inject any number of crashes per run, and persistent API rejections; much slower");
+  app.add_flag("--thorough", options.thorough,
+               "Also inject any number of crashes per run, persistent API rejections, concurrent "
+               "controllers, a busy cluster and long downtime; much slower");
   AddList(app, "--cluster-fault", "NAME", options.cluster_faults,
           "Inject pod-fails, pod-evicted or job-lost once per run, including the reference run; "
           "busy adds a run in which built-in controllers act between your controller's writes")
@@ -203,7 +204,7 @@ void AddTry(CLI::App& root, Invocation& parsed) {
   AddList(app, "--invariant", "CEL", options.invariants,
           "CEL expression that must hold whenever the cluster has converged");
   AddList(app, "--at-most-once", "TEXT", options.at_most_once,
-          "Report a bug if a Pod command containing TEXT runs more than once");
+          "Report a bug if an exec command containing TEXT runs more than once");
   AddDuration(app, "--settle", options.settle, absl::ZeroDuration(), absl::Hours(1),
               "Report a difference only if it persists this long");
 

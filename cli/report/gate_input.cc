@@ -79,7 +79,7 @@ absl::StatusOr<GateInput> LoadGateInput(const ReportOptions& options) {
     input.violated |= scenario.violations_size() > 0;
   }
   if (options.write && !(input.whole && input.complete)) {
-    return UsageError("--write needs a complete run of all scenarios");
+    return UsageError("--write needs a complete run of all current scenarios; rerun `gate --json`");
   }
   if (!input.complete) Warn("a limit was reached, so this report is incomplete");
   if (input.violated) Warn("a property is violated; run `stopgap gate` for details");

@@ -50,7 +50,9 @@ absl::StatusOr<int> ReportDurableWrites(const ReportOptions& options) {
   }
   if (options.check) {
     if (!input.complete) return kExitIncomplete;
-    if (!input.whole) return UsageError("--check needs a complete run of all scenarios");
+    if (!input.whole)
+      return UsageError(
+          "--check needs a complete run of all current scenarios; rerun `gate --json`");
     return PrintProblems("STALE", StaleWritesPage(input.report)) ? kExitStale : kExitOk;
   }
   const reports::WritesPage published = reports::Published(page, input.report, Revision());

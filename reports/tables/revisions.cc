@@ -146,7 +146,7 @@ Revisions CompareRevisions(const GateReport& old, const GateReport& now) {
   AddVerdictChanges(ReadingsIn(old), ReadingsIn(now), changes);
   changes.Section("New scenarios", ScenariosOnlyIn(now, old));
   changes.Section("Removed scenarios", ScenariosOnlyIn(old, now));
-  return changes.Take(absl::StrCat("### Windows: ", old.verdict(), " before, ", now.verdict(),
+  return changes.Take(absl::StrCat("### Gate verdict: ", old.verdict(), " before, ", now.verdict(),
                                    " now\n\n", StopsIn(old), " stops in ", old.scenarios_size(),
                                    " scenarios before, ", StopsIn(now), " in ",
                                    now.scenarios_size(), " now.\n"));
