@@ -158,6 +158,23 @@ TEST_F(CampaignTest, ReportsSandboxStartupFailure) {
   EXPECT_EQ(Campaign(options).Begin().code(), absl::StatusCode::kUnavailable);
 }
 
+TEST_F(CampaignTest, AddsASandboxDuringAWaitOnlyIfIsolated) {
+  for (const bool isolated : {false, true}) {
+    WorkerPoolOptions options = Options(isolated ? "good" : "host-network").pool;
+    options.parallel = 1;
+    options.next_wait_ms = [](const RunRequest&, const RunRecord&, int64_t waited_ms) {
+      return waited_ms < 10 ? 1 : 0;
+    };
+    {
+      WorkerPool pool(options);
+      const std::string start = pool.Open().value().snapshot();
+      pool.Prefetch({.snapshot = start, .attempt = 1}, 0);
+      pool.Run({.snapshot = start});
+    }
+    EXPECT_EQ(std::filesystem::exists(directory_ + "/sandbox-1.log"), isolated);
+  }
+}
+
 TEST_F(CampaignTest, StopsWhenInterrupted) {
   volatile std::sig_atomic_t interrupted = 0;
   CampaignOptions options = Options("random-name");

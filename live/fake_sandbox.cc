@@ -19,6 +19,7 @@
 //   misnamed         is correct, but the workload deletes an object that does not exist
 //   restarting       marks the Job as restarted if the Task changes after its creation
 //   repetitive       makes two no-op writes
+//   host-network     is correct, but the sandbox has no network namespace
 
 #include <unistd.h>
 
@@ -232,11 +233,11 @@ class FakeRun {
   int waits_ = 0;
 };
 
-void Open() {
+void Open(const OpenRequest& request) {
   std::filesystem::create_directory("objects");
   std::filesystem::create_directory("snapshots");
   Response response;
-  response.mutable_opened()->set_isolated(true);
+  response.mutable_opened()->set_isolated(request.command(0) != "host-network");
   response.mutable_opened()->set_snapshot(
       Save({{kTask, NewObject("Task", "a", {{"command", "true"}})}}, 0));
   Respond(response);
@@ -250,7 +251,7 @@ void Serve() {
     STOPGAP_CHECK(google::protobuf::util::JsonStringToMessage(line, &request).ok(), line);
     if (request.has_open()) {
       steps = request.open().workload_size();
-      Open();
+      Open(request.open());
     }
     if (request.has_run()) run.emplace(request.run(), steps).Start();
     if (request.has_next_step()) run->NextStep();

@@ -69,11 +69,7 @@ absl::StatusOr<protocol::Opened> WorkerPool::Open() {
   workers_.resize(1);
   Start(workers_[0]);
   while (!opened_ && !failed_ && !IsInterrupted()) Poll();
-  if (opened_) {
-    // Without network namespaces, two controllers would bind the same ports.
-    if (!opened_->isolated()) options_.parallel = 1;
-    return *opened_;
-  }
+  if (opened_) return *opened_;
   if (IsInterrupted()) return absl::CancelledError("interrupted");
   const std::string message = failed_ ? failed_->message() : "the sandbox did not start";
   if (failed_ && failed_->source() == protocol::Failure::INPUT) {
@@ -115,6 +111,8 @@ std::vector<RunRequest> WorkerPool::Running() const {
 // Adds a sandbox if runs are queued. Only one starts at a time, because startup uses a whole core.
 // Workers that are waiting for a timer use no CPU, so they raise the capacity.
 void WorkerPool::Grow() {
+  // Without network namespaces, two controllers would bind the same ports.
+  if (!opened_ || !opened_->isolated()) return;
   const bool starting = std::any_of(workers_.begin(), workers_.end(),
                                     [](const Worker& worker) { return !worker.is_open; });
   const auto waiting = static_cast<size_t>(std::count_if(

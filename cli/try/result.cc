@@ -135,7 +135,15 @@ void AddCounts(const Campaign& campaign, reports::Result& result) {
   reports::CampaignReport& report = *result.mutable_campaign();
   for (const std::string& label : campaign.system().labels()) report.add_writes(label);
   std::map<Fault::Kind, size_t> counts;
-  for (const live::RunResult& run : campaign.results()) ++counts[run.request.fault.kind];
+  for (const live::RunResult& run : campaign.results()) {
+    const TraceStep* before = run.trace->before.get();
+    if (run.request.fault.kind != Fault::Kind::kNone) {
+      ++counts[run.request.fault.kind];
+    } else if (before != nullptr) {
+      // A plain restart tests the crash or graceful shutdown that ended the previous process.
+      ++counts[before->entry.crash_point.ordinal != 0 ? Fault::Kind::kNone : before->fault.kind];
+    }
+  }
   for (const live::FaultDefinition& definition : live::FaultDefinitions()) {
     const size_t count = counts[definition.kind];
     if (count == 0) continue;

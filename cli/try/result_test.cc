@@ -47,6 +47,11 @@ TEST_F(CampaignResultTest, CorrectControllerPasses) {
   EXPECT_THAT(text_, HasSubstr("verdict: no bugs"));
 }
 
+TEST_F(CampaignResultTest, CountsOnlyRunsThatFollowACrash) {
+  Run("good");
+  EXPECT_THAT(text_, HasSubstr("Faults injected: 2 crashes, "));  // One after each write.
+}
+
 TEST_F(CampaignResultTest, ReportsABugWithItsFault) {
   Run("random-name");
   ASSERT_EQ(result_.causes_size(), 1);

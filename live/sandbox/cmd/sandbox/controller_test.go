@@ -7,8 +7,10 @@ import (
 	"fmt"
 	"net"
 	"os"
+	"strings"
 	"time"
 
+	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -34,6 +36,7 @@ var testControllers = map[string]func(context.Context, *rest.Config, clients.Int
 	"restless": restless,
 	"hooked":   hooked,
 	"electing": electing,
+	"podless":  podless,
 }
 
 const controllerVariable = "BE_CONTROLLER"
@@ -109,6 +112,19 @@ func hurry(ctx context.Context, _ *rest.Config, client clients.Interface) error 
 		return err
 	}
 	if _, err := client.CoreV1().Secrets("default").Create(ctx, &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Name: "made"}}, metav1.CreateOptions{}); err != nil {
+		return err
+	}
+	select {}
+}
+
+// podless creates a StatefulSet whose name is too long for the labels of its Pods.
+func podless(ctx context.Context, _ *rest.Config, client clients.Interface) error {
+	labels := map[string]string{"app": "podless"}
+	set := &appsv1.StatefulSet{ObjectMeta: metav1.ObjectMeta{Name: strings.Repeat("a", 63)}}
+	set.Spec.Selector = &metav1.LabelSelector{MatchLabels: labels}
+	set.Spec.Template.Labels = labels
+	set.Spec.Template.Spec.Containers = []corev1.Container{{Name: "only", Image: "any"}}
+	if _, err := client.AppsV1().StatefulSets("default").Create(ctx, set, metav1.CreateOptions{}); err != nil {
 		return err
 	}
 	select {}

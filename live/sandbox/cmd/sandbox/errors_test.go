@@ -1,7 +1,9 @@
 package main
 
 import (
+	"fmt"
 	"os"
+	"slices"
 	"strings"
 	"testing"
 
@@ -107,6 +109,41 @@ func TestValidationErrorsIncludeTheLine(t *testing.T) {
 		c.send(t, &protocol.OpenRequest{Apply: []string{write(t, "wrong.yaml", text)}})
 		if c.receive(t, s, "opened"); !strings.Contains(s.failed.GetMessage(), want) || s.failed.GetSource() != protocol.Failure_INPUT {
 			t.Errorf("%s\nfailed with %+v", text, s.failed)
+		}
+	}
+}
+
+func TestLateRequestDoesNotRepeatAnError(t *testing.T) {
+	c := given(t)
+	if s := c.run(t, c.start, nil, "./not-there"); s.failed == nil {
+		t.Fatal("the error was not reported")
+	}
+	c.send(t, &protocol.FinishRequest{})
+	c.send(t, &protocol.CheckRequest{Snapshot: c.start})
+	for s := (&transcript{}); c.receive(t, s, "checked") == "failed"; {
+		t.Errorf("repeated: %v", s.failed)
+	}
+}
+
+func TestBuiltInControllersRetryInEachRun(t *testing.T) {
+	c := given(t)
+	for run := range 2 {
+		s := c.run(t, c.start, nil, "podless")
+		rejected := slices.DeleteFunc(s.writes, func(w *protocol.WriteRecord) bool { return w.Kind != "Pod" || w.Code < 400 })
+		if len(rejected) != 4 {
+			t.Errorf("run %d made %d attempts, want 4: %v", run, len(rejected), s.ended)
+		}
+	}
+}
+
+func TestExitCodeShowsAFatalSignal(t *testing.T) {
+	for signal, want := range map[string]int{"KILL": 137, "TERM": 0} { // SIGTERM is an orderly shutdown
+		c := launch(t, withoutNamespaces...)
+		c.send(t, &protocol.OpenRequest{Dependency: fmt.Sprintf("kill -%s $PPID; sleep 100", signal)})
+		c.process.Wait()
+		os.RemoveAll(c.dir)
+		if got := c.process.ProcessState.ExitCode(); got != want {
+			t.Errorf("SIG%s: exit code %d, want %d", signal, got, want)
 		}
 	}
 }

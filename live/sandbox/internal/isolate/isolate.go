@@ -49,7 +49,8 @@ func IsChild() bool { return os.Getenv(levelVariable) != "" }
 func PrivateDir() string { return os.Getenv(privateVariable) }
 
 // Reexec runs this program again with the strongest available isolation and a private directory
-// under dir. It waits for the child, cleans up, and returns the child's exit code.
+// under dir. It waits for the child, cleans up, and returns the child's exit code, or 128 plus the
+// number of the signal that killed it.
 func Reexec(dir string) int {
 	runtime.LockOSThread() // the kernel kills the child when this thread ends
 	unix.Prctl(unix.PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0)
@@ -77,8 +78,12 @@ func Reexec(dir string) int {
 		}
 		command.Wait()
 		process.KillDescendants()
+		if status := command.ProcessState.Sys().(syscall.WaitStatus); status.Signaled() {
+			fmt.Fprintln(os.Stderr, "sandbox:", command.ProcessState)
+			return 128 + int(status.Signal())
+		}
 		if code := command.ProcessState.ExitCode(); code != setUpFailed {
-			return max(code, 0)
+			return code
 		}
 	}
 	return 1

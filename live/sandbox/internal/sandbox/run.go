@@ -47,6 +47,7 @@ func (r *run) injects(kind protocol.Fault_Kind) bool { return r.fault.GetKind() 
 func (s *sandbox) begin(q *protocol.RunRequest) (*run, error) {
 	r := &run{sandbox: s, fault: q.Fault, began: time.Now(), from: q.Snapshot, name: q.Snapshot}
 	r.deadline = r.began.Add(time.Duration(q.TimeoutMs) * time.Millisecond)
+	clear(s.cluster.failed)
 	staleVersion, err := r.restoreStale()
 	if err != nil {
 		return nil, err

@@ -69,6 +69,7 @@ func Serve(ctx context.Context, dir string, requests <-chan *protocol.Request, o
 		return err
 	}
 	for q := range requests {
+		var err error
 		switch {
 		case q.GetOpen() != nil:
 			if s.server == nil {
