@@ -21,7 +21,9 @@ namespace {
 absl::StatusOr<int> ReplayTrySchedule(const ReplayOptions& replay,
                                       const model::Schedule& schedule) {
   if (replay.step || replay.all || !replay.against.empty() || !replay.save_regression.empty()) {
-    return UsageError("a schedule saved by `try` supports only --json, --html and --bisect");
+    return UsageError(
+        "a schedule saved by `try` supports only --json, --html, --bisect and "
+        "--allow-host-network");
   }
   std::vector<std::string> arguments = {"try"};
   for (const auto& [name, value] : schedule.options) arguments.push_back(value);
@@ -30,6 +32,7 @@ absl::StatusOr<int> ReplayTrySchedule(const ReplayOptions& replay,
   if (options == nullptr) return UsageError("the schedule names no controller");
   if (schedule.path.entries.empty()) return UsageError("the schedule has no steps");
   options->outputs = replay.outputs;  // Do not overwrite the original campaign's reports.
+  options->allow_host_network = replay.allow_host_network;  // A file cannot grant this.
   return ReplayTry(*options, schedule.path);
 }
 

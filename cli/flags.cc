@@ -153,6 +153,20 @@ Options& Bind(CLI::App& app, Invocation& parsed) {
   return *options;
 }
 
+std::string CheckVariable(const std::string& text) {
+  const std::string name = text.substr(0, text.find('='));
+  if (name.empty() || name[0] == '-') return "expected NAME or NAME=VALUE";
+  if (name == "KUBECONFIG" || absl::StartsWith(name, "KUBERNETES_SERVICE_")) {
+    return name + " is reserved, because it points the controller at the sandbox";
+  }
+  return "";
+}
+
+void AddAllowHostNetwork(CLI::App& app, bool& value) {
+  app.add_flag("--allow-host-network", value,
+               "Run the controller even if this machine cannot isolate it from the network");
+}
+
 void AddTry(CLI::App& root, Invocation& parsed) {
   CLI::App& app = AddCommand(
       root, "try", "Crash-test your own controller, unmodified",
@@ -207,6 +221,13 @@ void AddTry(CLI::App& root, Invocation& parsed) {
           "Report a bug if an exec command containing TEXT runs more than once");
   AddDuration(app, "--settle", options.settle, absl::ZeroDuration(), absl::Hours(1),
               "Report a difference only if it persists this long");
+
+  StartGroup(app, "Isolation");
+  AddList(app, "--env", "NAME[=VALUE]", options.environment,
+          "Set a variable for the controller, stubs and dependency; without VALUE, inherit it and "
+          "keep it out of schedules and reports")
+      ->check(CheckVariable);
+  AddAllowHostNetwork(app, options.allow_host_network);
 
   StartGroup(app, "Pods and external dependencies");
   AddText(app, "--pod-stub", "COMMAND", options.pod_stub,
@@ -296,8 +317,8 @@ void AddReplay(CLI::App& root, Invocation& parsed) {
       AddCommand(root, "replay", "Replay a saved run against the current code",
                  {"Exit codes: 0 no violation; 1 a property is violated; 2 invalid input; 125 the "
                   "code diverges from the schedule, so the result is inconclusive.",
-                  "A schedule saved by `try` supports only --json, --html and --bisect, and has "
-                  "the exit codes of `try`."});
+                  "A schedule saved by `try` supports only --json, --html, --bisect and "
+                  "--allow-host-network, and has the exit codes of `try`."});
   auto& options = Bind<ReplayOptions>(app, parsed);
   app.add_option("FILE", options.file, "A schedule saved by gate, try or witness")->required();
   app.add_flag("--all", options.all, "Show every step and every changed field");
@@ -312,6 +333,7 @@ void AddReplay(CLI::App& root, Invocation& parsed) {
   app.add_flag("--bisect", options.bisect,
                "Exit with 125 if this revision cannot be built or cannot read the schedule, so "
                "that `git bisect run` skips it");
+  AddAllowHostNetwork(app, options.allow_host_network);
   AddJsonAndHtml(app, options.outputs);
   for (const char* flag : {"--json", "--html", "--save-regression", "--against"})
     step->excludes(flag);

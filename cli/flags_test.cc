@@ -65,6 +65,8 @@ TEST(FlagsTest, ExplainsInvalidInput) {
       {"try manager", "after --"},
       {"try --example -- manager", "either"},
       {"try --cluster-fault typo -- manager", "pod-evicted"},
+      {"try --env =x -- manager", "NAME=VALUE"},
+      {"try --env KUBECONFIG -- manager", "reserved"},
       {"replay file --objects", "--step"},
       {"explain name", "source checkout"},
   };

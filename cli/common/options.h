@@ -61,6 +61,7 @@ struct ReplayOptions {
   std::string against;
   std::string save_regression;
   bool bisect = false;
+  bool allow_host_network = false;
   OutputFiles outputs;  // Only `json` and `html` are available.
 };
 
@@ -101,6 +102,8 @@ struct TryOptions {
   std::vector<WorkloadStep> workload;  // In command-line order.
   std::vector<std::string> invariants, at_most_once, cluster_faults;
   bool thorough = false;
+  std::vector<std::string> environment;  // NAME or NAME=VALUE.
+  bool allow_host_network = false;
   std::string pod_stub, exec_stub;
   std::string dependency, dependency_dump, dependency_restore;
   absl::Duration timeout = absl::Seconds(30);

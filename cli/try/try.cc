@@ -18,6 +18,7 @@
 #include "cli/common/outputs.h"
 #include "cli/common/schedule_directory.h"
 #include "cli/common/temp_directory.h"
+#include "cli/try/environment.h"
 #include "cli/try/result.h"
 #include "live/campaign.h"
 #include "live/timeline.h"
@@ -47,7 +48,8 @@ void ExpandExample(TryOptions& options) {
   options.apply.push_back(directory + "task.yaml");
 }
 
-live::CampaignOptions CampaignOptionsFor(const TryOptions& options) {
+live::CampaignOptions CampaignOptionsFor(const TryOptions& options,
+                                         const Environment& environment) {
   live::CampaignOptions campaign;
   campaign.at_most_once = options.at_most_once;
   campaign.settle_ms = absl::ToInt64Milliseconds(options.settle);
@@ -68,6 +70,9 @@ live::CampaignOptions CampaignOptionsFor(const TryOptions& options) {
   open.set_pod_stub(options.pod_stub);
   open.set_exec_stub(options.exec_stub);
   open.set_assets(GetEnv("KUBEBUILDER_ASSETS"));
+  open.mutable_environment()->insert(environment.variables().begin(),
+                                     environment.variables().end());
+  open.set_allow_host_network(options.allow_host_network);
   open.set_thorough(options.thorough);
   for (const TryOptions::WorkloadStep& step : options.workload) {
     if (step.is_delete) {
@@ -108,11 +113,11 @@ void ClearProgress() {
 }
 
 // Starts a campaign and, if the reference run succeeds, returns the result of `body`.
-absl::StatusOr<int> WithCampaign(const TryOptions& options,
+absl::StatusOr<int> WithCampaign(const TryOptions& options, const Environment& environment,
                                  absl::FunctionRef<absl::StatusOr<int>(live::Campaign&)> body) {
   const TempDirectory directory;
   if (directory.name().empty()) return UsageError("cannot create a directory in /dev/shm or /tmp");
-  live::CampaignOptions settings = CampaignOptionsFor(options);
+  live::CampaignOptions settings = CampaignOptionsFor(options, environment);
   settings.pool.directory = directory.name();
   settings.pool.interrupted = InstallInterruptHandler();
   const live::Campaign* running = nullptr;
@@ -127,7 +132,8 @@ absl::StatusOr<int> WithCampaign(const TryOptions& options,
   }
   if (!status.ok()) {
     // Not Warn: the message may include several lines of the controller's output.
-    std::fprintf(stderr, "stopgap: %s\n", std::string(status.message()).c_str());
+    std::fprintf(stderr, "stopgap: %s\n",
+                 environment.Redact(std::string(status.message())).c_str());
     return kExitUsage;
   }
   for (const std::string& limit : campaign.opened().limits()) Warn(limit);
@@ -137,21 +143,26 @@ absl::StatusOr<int> WithCampaign(const TryOptions& options,
   return body(campaign);
 }
 
-model::Schedule ScheduleOf(const TryOptions& options, const live::Campaign& campaign,
-                           const live::Cause& cause) {
+model::Schedule ScheduleOf(const TryOptions& options, const Environment& environment,
+                           const live::Campaign& campaign, const live::Cause& cause) {
   model::Schedule schedule;
   schedule.scenario = options.command[0];
   schedule.scenario_sha256 = base::Sha256Hex(base::ReadFile(options.command[0]).value_or(""));
   schedule.design = kTryDesign;
   for (const std::string& word : options.arguments) schedule.options.emplace_back("word", word);
-  schedule.violates = TitleOf(cause);
+  schedule.violates = environment.Redact(TitleOf(cause));
   schedule.path.entries = live::EntriesOf(*campaign.results()[cause.results[0]].trace);
+  for (model::PathEntry& entry : schedule.path.entries) {
+    entry.step = environment.Redact(entry.step);
+    entry.crash_point.label = environment.Redact(entry.crash_point.label);
+  }
   return schedule;
 }
 
 // Saves the simplest schedule of each cause and returns the paths in order. The path is empty for a
 // cause that also occurs without faults.
-std::vector<std::string> SaveSchedules(const TryOptions& options, const live::Campaign& campaign) {
+std::vector<std::string> SaveSchedules(const TryOptions& options, const Environment& environment,
+                                       const live::Campaign& campaign) {
   ScheduleDirectory directory(options.schedule_dir);
   std::vector<std::string> files;
   size_t bugs = 0, flaky = 0;
@@ -161,8 +172,9 @@ std::vector<std::string> SaveSchedules(const TryOptions& options, const live::Ca
       continue;
     }
     const std::string name = cause.IsBug() ? absl::StrCat(++bugs) : absl::StrCat("flaky-", ++flaky);
-    files.push_back(directory.Save(name + ".schedule",
-                                   model::FormatSchedule(ScheduleOf(options, campaign, cause))));
+    files.push_back(
+        directory.Save(name + ".schedule",
+                       model::FormatSchedule(ScheduleOf(options, environment, campaign, cause))));
   }
   return files;
 }
@@ -174,9 +186,16 @@ std::string InputFile(const TryOptions& options) {
 }
 
 // Prints and writes the reports, and returns the exit code.
-int Report(const TryOptions& options, live::Campaign& campaign,
+int Report(const TryOptions& options, const Environment& environment, live::Campaign& campaign,
            const std::vector<std::string>& schedules) {
-  const reports::Result result = CampaignResult(campaign, schedules, InputFile(options));
+  reports::Result result = CampaignResult(campaign, schedules, InputFile(options));
+  environment.RedactFields(result);
+  for (auto* causes : {result.mutable_causes(), result.mutable_flaky()}) {
+    for (reports::CauseReport& cause : *causes) {
+      if (options.allow_host_network && !cause.replay().empty())
+        cause.mutable_replay()->append(" --allow-host-network");
+    }
+  }
   Print(reports::RenderTerminal(result));
   PrintAnnotations(result);
   int code = result.incomplete().empty() ? kExitOk : kExitIncomplete;
@@ -191,29 +210,41 @@ absl::StatusOr<int> RunTry(TryOptions options) {
   RETURN_IF_ERROR(CheckOutputs(options.outputs, {options.table}));
   if (!options.table.empty()) RETURN_IF_ERROR(base::CheckWritableFile(options.table));
   RETURN_IF_ERROR(base::CheckWritableDirectory(options.schedule_dir));
-  return WithCampaign(options, [&](live::Campaign& campaign) -> absl::StatusOr<int> {
+  const Environment environment(options.environment);
+  return WithCampaign(options, environment, [&](live::Campaign& campaign) -> absl::StatusOr<int> {
     campaign.Explore();
     ClearProgress();
-    const int code = Report(options, campaign, SaveSchedules(options, campaign));
+    const int code =
+        Report(options, environment, campaign, SaveSchedules(options, environment, campaign));
     return FinalExitCode(code,
-                         options.table.empty() || WriteOrWarn(options.table, WriteTable(campaign)));
+                         options.table.empty() ||
+                             WriteOrWarn(options.table, environment.Redact(WriteTable(campaign))));
   });
 }
 
-absl::StatusOr<int> ReplayTry(TryOptions options, const model::Path& path) {
+absl::StatusOr<int> ReplayTry(TryOptions options, model::Path path) {
   ExpandExample(options);
-  return WithCampaign(options, [&](live::Campaign& campaign) -> absl::StatusOr<int> {
+  const Environment environment(options.environment);
+  for (model::PathEntry& entry : path.entries) {
+    entry.step = environment.Expand(entry.step);
+    entry.crash_point.label = environment.Expand(entry.crash_point.label);
+  }
+  return WithCampaign(options, environment, [&](live::Campaign& campaign) -> absl::StatusOr<int> {
     const absl::Status replayed = campaign.Replay(path);
     ClearProgress();
-    RETURN_IF_ERROR(replayed);
+    if (!replayed.ok()) {
+      return absl::Status(replayed.code(), environment.Redact(std::string(replayed.message())));
+    }
     if (!campaign.results().empty()) {
       const live::RunResult& run = campaign.results().back();
-      Print(reports::TimelineText(live::TimelineOf(run, campaign.snapshots())));
+      model::Timeline timeline = live::TimelineOf(run, campaign.snapshots());
+      environment.RedactFields(timeline);
+      Print(reports::TimelineText(timeline));
       for (const std::string& line : live::LastOutput(run))
-        std::printf("     | %s\n", line.c_str());
+        std::printf("     | %s\n", environment.Redact(line).c_str());
       std::puts("");
     }
-    return Report(options, campaign, {});
+    return Report(options, environment, campaign, {});
   });
 }
 

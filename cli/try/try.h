@@ -18,7 +18,7 @@ absl::StatusOr<int> RunTry(TryOptions options);
 
 // As RunTry, but injects only the faults in `path` and prints the timeline. Returns an error if the
 // controller diverges from `path`.
-absl::StatusOr<int> ReplayTry(TryOptions options, const model::Path& path);
+absl::StatusOr<int> ReplayTry(TryOptions options, model::Path path);
 
 }  // namespace cli
 

@@ -9,6 +9,7 @@ Without the bug, the controller must pass.
 
 import json
 import os
+import pathlib
 import subprocess
 import sys
 import tempfile
@@ -60,6 +61,7 @@ def try_controller(command, workload, **variables):
         run = subprocess.run(
             [STOPGAP, "try", "--crds", "crds.yaml", "--apply", "scripts.yaml",
              "--apply", "task.yaml", *workload, "--settle", "3s",
+             *[f"--env={name}" for name in variables],
              "--schedule-dir", directory, "--json", report, "--", *command],
             cwd=EXAMPLES, env=environment, text=True, check=False,
             stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
@@ -100,6 +102,26 @@ class ClusterFaultTest(unittest.TestCase):
                          ["Extra Job default/backup"])
 
 
+class EnvironmentTest(unittest.TestCase):
+    def test_inherited_value_is_passed_but_not_saved(self):
+        secret = "inherited-secret"
+        task = pathlib.Path(EXAMPLES, "task.yaml").read_text("utf-8").replace("backup", secret)
+        environment = dict(os.environ, STOPGAP_SANDBOX=os.path.join(BUILT, "sandbox"), KEY=secret)
+        with tempfile.TemporaryDirectory() as directory:
+            pathlib.Path(directory, "task.yaml").write_text(task, "utf-8")
+            for arguments in (
+                    ["try", "--crds", f"{EXAMPLES}/crds.yaml", "--apply", "task.yaml", "--env=KEY",
+                     "--settle=0s", "--schedule-dir=.", "--json=1.json", "--table=1.md", "--",
+                     "sh", "-c", 'echo ${KEY:?}; exec "$0" random-name --with-bug', CONTROLLERS],
+                    ["replay", "1/1.schedule"]):
+                run = subprocess.run([STOPGAP, *arguments], cwd=directory, env=environment,
+                                     text=True, check=False, capture_output=True)
+                self.assertIn("Extra Job default/${KEY}-*", run.stdout, run.stderr)
+                self.assertNotIn(secret, run.stdout + run.stderr)
+            for name in ("1/1.schedule", "1.json", "1.md"):
+                self.assertNotIn(secret, pathlib.Path(directory, name).read_text("utf-8"))
+
+
 class PackageTest(unittest.TestCase):
     def test_runs_in_an_empty_root(self):
         with tempfile.TemporaryDirectory() as root:
@@ -114,12 +136,12 @@ class PackageTest(unittest.TestCase):
                 self.assertIn(component, headings)
             for directory in ("dev", "proc", "tmp"):
                 os.mkdir(os.path.join(root, directory))
-            # A machine with a kernel, and no file but ours.
+            # A machine with a kernel, and no file but ours. The chroot prevents isolation.
             run = subprocess.run(
                 ["unshare", "--user", "--map-root-user", "--mount", "--pid", "--fork",
                  f"--mount-proc={root}/proc", "sh", "-c",
                  'mount --rbind /dev "$0/dev" && '
-                 'exec /usr/sbin/chroot "$0" /stopgap try --example', root],
+                 'exec /usr/sbin/chroot "$0" /stopgap try --example --allow-host-network', root],
                 text=True, check=False, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
         self.assertEqual(run.returncode, 1, run.stdout)
         self.assertIn("BUG 1  Extra Job default/backup-*", run.stdout)

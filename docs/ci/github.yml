@@ -19,10 +19,11 @@ jobs:
       - run: curl --fail --location "$STOPGAP_ARCHIVE" | tar -xz
         env:
           STOPGAP_ARCHIVE: ${{ vars.STOPGAP_ARCHIVE }}
-      # Only root can create network namespaces on this runner. Without them, runs are serial.
+      # Only root can create network namespaces on this runner. To inherit a secret with
+      # --env NAME, also add NAME to --preserve-env.
       - run: >
           sudo --preserve-env=GITHUB_ACTIONS stopgap-linux-x86-64/stopgap try
-          --crds config/crd/bases --apply config/samples
+          --crds config/crd/bases --apply config/samples --env ENABLE_WEBHOOKS=false
           --then-apply test/changed.yaml --then-delete Example/default/example-sample
           --json crash-test.json --sarif crash-test.sarif --html crash-test.html
           --summary "$GITHUB_STEP_SUMMARY" -- bin/manager

@@ -15,9 +15,12 @@ crash-test:
   script:
     - go build -o bin/manager ./cmd
     - curl --fail --location "$STOPGAP_ARCHIVE" | tar -xz
+    # Unprivileged containers cannot isolate the network. On a runner that can reach real clusters
+    # or cloud services, allow user namespaces instead of passing --allow-host-network.
     - >-
       stopgap-linux-x86-64/stopgap try
       --crds config/crd/bases --apply config/samples
+      --env ENABLE_WEBHOOKS=false --allow-host-network
       --then-apply test/changed.yaml --then-delete Example/default/example-sample
       --json crash-test.json --junit crash-test.xml --html crash-test.html -- bin/manager
   artifacts:

@@ -80,7 +80,7 @@ func TestWorksWithoutNamespaces(t *testing.T) {
 	defer os.RemoveAll(c.dir)
 	defer c.process.Wait()
 	defer c.input.Close()
-	about := c.open(t, &protocol.OpenRequest{Apply: []string{write(t, "task.yaml", task)}})
+	about := c.open(t, &protocol.OpenRequest{AllowHostNetwork: true, Apply: []string{write(t, "task.yaml", task)}})
 	if about.Isolated || len(about.Limits) != 2 || !strings.Contains(about.Limits[0], "allow user namespaces") || !strings.Contains(about.Limits[1], "KUBECONFIG") {
 		t.Errorf("opened: %+v", about)
 	}
@@ -139,7 +139,7 @@ func TestBuiltInControllersRetryInEachRun(t *testing.T) {
 func TestExitCodeShowsAFatalSignal(t *testing.T) {
 	for signal, want := range map[string]int{"KILL": 137, "TERM": 0} { // SIGTERM is an orderly shutdown
 		c := launch(t, withoutNamespaces...)
-		c.send(t, &protocol.OpenRequest{Dependency: fmt.Sprintf("kill -%s $PPID; sleep 100", signal)})
+		c.send(t, &protocol.OpenRequest{AllowHostNetwork: true, Dependency: fmt.Sprintf("kill -%s $PPID; sleep 100", signal)})
 		c.process.Wait()
 		os.RemoveAll(c.dir)
 		if got := c.process.ProcessState.ExitCode(); got != want {

@@ -578,7 +578,7 @@ func TestCleansUpOnEveryExit(t *testing.T) {
 			c := launch(t, test.by...)
 			defer os.RemoveAll(c.dir)
 			os.WriteFile(filepath.Join(c.dir, "made-by-stopgap-try"), nil, 0o644)
-			c.open(t, &protocol.OpenRequest{Dependency: "sleep 1000"})
+			c.open(t, &protocol.OpenRequest{AllowHostNetwork: true, Dependency: "sleep 1000"})
 			mark := "MARK=" + filepath.Base(c.dir)
 			c.send(t, &protocol.RunRequest{Snapshot: c.start, Command: []string{"sh", "-c", "trap '' TERM; sleep 1001 & setsid sleep 1002 & wait"}, TimeoutMs: 60000,
 				Environment: map[string]string{"MARK": filepath.Base(c.dir)}})

@@ -36,9 +36,15 @@ func StartAssets(ctx context.Context, dir, assets string, run Runner) (*Server, 
 	if err != nil {
 		return nil, err
 	}
-	etcd, peer := "http://"+ports[0], "http://"+ports[1]
+	id, err := newKeyring(filepath.Dir(dir))
+	if err != nil {
+		return nil, err
+	}
+	etcd, peer := "https://"+ports[0], "https://"+ports[1]
 	ended, lastLine, err := run(filepath.Join(assets, "etcd"), "--data-dir="+dir, "--listen-client-urls="+etcd, "--advertise-client-urls="+etcd,
 		"--listen-peer-urls="+peer, "--initial-advertise-peer-urls="+peer, "--initial-cluster=default="+peer, "--unsafe-no-fsync",
+		"--client-cert-auth", "--trusted-ca-file="+id.certificate, "--cert-file="+id.certificate, "--key-file="+id.key,
+		"--peer-client-cert-auth", "--peer-trusted-ca-file="+id.certificate, "--peer-cert-file="+id.certificate, "--peer-key-file="+id.key,
 		"--max-txn-ops=100000", fmt.Sprint("--max-request-bytes=", largestMessage), "--log-level=error")
 	if err != nil {
 		return nil, err
@@ -46,15 +52,15 @@ func StartAssets(ctx context.Context, dir, assets string, run Runner) (*Server, 
 	if err := await(ctx, "etcd", ended, lastLine, func() bool { return isListening(ports[0]) }); err != nil {
 		return nil, err
 	}
-	s.Etcd, err = clientv3.New(clientv3.Config{Endpoints: []string{ports[0]}, DialTimeout: 10 * time.Second, MaxCallSendMsgSize: largestMessage, MaxCallRecvMsgSize: largestMessage,
+	s.Etcd, err = clientv3.New(clientv3.Config{Endpoints: []string{etcd}, TLS: id.tls, DialTimeout: 10 * time.Second, MaxCallSendMsgSize: largestMessage, MaxCallRecvMsgSize: largestMessage,
 		DialOptions: []grpc.DialOption{grpc.WithBlock()}})
 	if err != nil {
 		return nil, fmt.Errorf("etcd: %w", err)
 	}
-	if _, err := serveTranslated(s.Versions, s.Etcd.ActiveConnection(), ports[2]); err != nil {
+	if _, err := serveTranslated(s.Versions, s.Etcd.ActiveConnection(), ports[2], id.tls); err != nil {
 		return nil, err
 	}
-	arguments, err := s.arguments(filepath.Dir(dir), ports[2], ports[3])
+	arguments, err := s.arguments(filepath.Dir(dir), ports[2], ports[3], id)
 	if err != nil {
 		return nil, err
 	}
@@ -62,7 +68,7 @@ func StartAssets(ctx context.Context, dir, assets string, run Runner) (*Server, 
 	if err != nil {
 		return nil, err
 	}
-	s.Handler = forward(ports[3])
+	s.Handler = forward(ports[3], id)
 	listener := make(pipeListener)
 	s.Config = &restclient.Config{Host: URL, Dial: listener.dial, QPS: -1}
 	s.Client = &http.Client{Transport: &http.Transport{DialContext: listener.dial, MaxIdleConnsPerHost: 16}}
@@ -72,7 +78,7 @@ func StartAssets(ctx context.Context, dir, assets string, run Runner) (*Server, 
 
 // arguments returns flags that all recent kube-apiserver versions accept. Storage is JSON so that
 // snapshots are readable, and the watch cache is off so that reads see a restored snapshot.
-func (s *Server) arguments(dir, etcd, address string) ([]string, error) {
+func (s *Server) arguments(dir, etcd, address string, id *keyring) ([]string, error) {
 	key, err := rsa.GenerateKey(rand.Reader, 2048)
 	if err != nil {
 		return nil, err
@@ -82,12 +88,14 @@ func (s *Server) arguments(dir, etcd, address string) ([]string, error) {
 	if err := os.WriteFile(accounts, text, 0o600); err != nil {
 		return nil, err
 	}
-	if err := os.WriteFile(tokens, []byte("sandbox,admin,admin,system:masters\n"), 0o600); err != nil {
+	if err := os.WriteFile(tokens, []byte(id.token+",admin,admin,system:masters\n"), 0o600); err != nil {
 		return nil, err
 	}
 	host, port, _ := net.SplitHostPort(address)
 	return []string{
-		"--etcd-servers=http://" + etcd, "--etcd-prefix=" + strings.TrimSuffix(Prefix, "/"), "--storage-media-type=application/json", "--watch-cache=false",
+		"--etcd-cafile=" + id.certificate, "--etcd-certfile=" + id.certificate, "--etcd-keyfile=" + id.key,
+		"--tls-cert-file=" + id.certificate, "--tls-private-key-file=" + id.key, "--anonymous-auth=false",
+		"--etcd-servers=https://" + etcd, "--etcd-prefix=" + strings.TrimSuffix(Prefix, "/"), "--storage-media-type=application/json", "--watch-cache=false",
 		"--etcd-compaction-interval=0", "--etcd-count-metric-poll-period=0", "--etcd-db-metric-poll-interval=0",
 		"--bind-address=" + host, "--advertise-address=" + host, "--secure-port=" + port, "--cert-dir=" + filepath.Join(dir, "apiserver"),
 		"--token-auth-file=" + tokens, "--authorization-mode=AlwaysAllow", "--disable-admission-plugins=ServiceAccount", "--allow-privileged=true",
@@ -96,15 +104,15 @@ func (s *Server) arguments(dir, etcd, address string) ([]string, error) {
 	}, nil
 }
 
-// forward proxies requests to the API server on loopback without verifying its certificate.
-func forward(address string) http.Handler {
+// forward proxies requests to the API server on loopback.
+func forward(address string, id *keyring) http.Handler {
 	target := &url.URL{Scheme: "https", Host: address}
 	proxy := &httputil.ReverseProxy{
 		Rewrite: func(r *httputil.ProxyRequest) {
 			r.SetURL(target)
-			r.Out.Header.Set("Authorization", "Bearer sandbox")
+			r.Out.Header.Set("Authorization", "Bearer "+id.token)
 		},
-		Transport:     &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true}, ForceAttemptHTTP2: true},
+		Transport:     &http.Transport{TLSClientConfig: &tls.Config{RootCAs: id.tls.RootCAs}, ForceAttemptHTTP2: true},
 		FlushInterval: -1,
 		ErrorHandler: func(http.ResponseWriter, *http.Request, error) {
 			panic(http.ErrAbortHandler)

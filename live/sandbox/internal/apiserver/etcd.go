@@ -12,14 +12,14 @@ import (
 )
 
 // startEtcd starts an embedded single-member etcd with a short election timeout and no fsync, and
-// returns an in-process client.
+// returns an in-process client. It opens no port, which other users could reach.
 func startEtcd(dir string) (*clientv3.Client, error) {
 	wal.SegmentSizeBytes = 4 << 20 // by default it reserves 64 MB, twice
 	c := embed.NewConfig()
 	c.Dir = dir
 	anyPort := url.URL{Scheme: "http", Host: "127.0.0.1:0"}
-	c.ListenClientUrls, c.AdvertiseClientUrls = []url.URL{anyPort}, []url.URL{anyPort}
-	c.ListenPeerUrls, c.AdvertisePeerUrls = []url.URL{anyPort}, []url.URL{anyPort}
+	c.ListenClientUrls, c.AdvertiseClientUrls = nil, []url.URL{anyPort}
+	c.ListenPeerUrls, c.AdvertisePeerUrls = nil, []url.URL{anyPort}
 	c.InitialCluster = c.InitialClusterFromName(c.Name)
 	c.TickMs, c.ElectionMs = 10, 100
 	c.MaxTxnOps, c.MaxRequestBytes = 100000, 256<<20

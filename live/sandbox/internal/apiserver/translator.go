@@ -2,6 +2,7 @@ package apiserver
 
 import (
 	"context"
+	"crypto/tls"
 	"encoding/json"
 	"math"
 	"net"
@@ -10,6 +11,7 @@ import (
 	"go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/mvccpb"
 	"google.golang.org/grpc"
+	"google.golang.org/grpc/credentials"
 	"google.golang.org/grpc/keepalive"
 	"k8s.io/apimachinery/pkg/types"
 )
@@ -29,7 +31,7 @@ type translator struct {
 const largestMessage = 256 << 20
 
 // serveTranslated returns the address on loopback at which etcd is shown.
-func serveTranslated(versions *Versions, etcd *grpc.ClientConn, address string) (string, error) {
+func serveTranslated(versions *Versions, etcd *grpc.ClientConn, address string, config *tls.Config) (string, error) {
 	listener, err := net.Listen("tcp", address)
 	if err != nil {
 		return "", err
@@ -38,7 +40,7 @@ func serveTranslated(versions *Versions, etcd *grpc.ClientConn, address string) 
 		versions: versions, keys: etcdserverpb.NewKVClient(etcd), watches: etcdserverpb.NewWatchClient(etcd),
 		leases: etcdserverpb.NewLeaseClient(etcd), maintenance: etcdserverpb.NewMaintenanceClient(etcd),
 	}
-	web := grpc.NewServer(grpc.MaxRecvMsgSize(largestMessage), grpc.MaxSendMsgSize(largestMessage),
+	web := grpc.NewServer(grpc.Creds(credentials.NewTLS(config)), grpc.MaxRecvMsgSize(largestMessage), grpc.MaxSendMsgSize(largestMessage),
 		grpc.KeepaliveEnforcementPolicy(keepalive.EnforcementPolicy{MinTime: time.Second, PermitWithoutStream: true}))
 	etcdserverpb.RegisterKVServer(web, t)
 	etcdserverpb.RegisterWatchServer(web, t)

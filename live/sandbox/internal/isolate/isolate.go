@@ -12,6 +12,7 @@ import (
 	"os/signal"
 	"path/filepath"
 	"runtime"
+	"strings"
 	"syscall"
 	"unsafe"
 
@@ -23,6 +24,7 @@ import (
 const (
 	levelVariable   = "STOPGAP_ISOLATION"
 	privateVariable = "STOPGAP_PRIVATE"
+	hiddenVariable  = "STOPGAP_HIDDEN"
 	setUpFailed     = 125 // exit code of a child that could not set up its namespaces
 )
 
@@ -64,7 +66,7 @@ func Reexec(dir string) int {
 	for _, e := range levels() {
 		command := exec.Command("/proc/self/exe", os.Args[1:]...)
 		command.Args[0] = os.Args[0]
-		command.Env = append(os.Environ(), levelVariable+"="+e.name, privateVariable+"="+private)
+		command.Env = append(os.Environ(), levelVariable+"="+e.name, privateVariable+"="+private, hiddenVariable+"="+strings.Join(pathsToHide(), "\n"))
 		command.Stdin, command.Stdout, command.Stderr = os.Stdin, os.Stdout, os.Stderr
 		command.SysProcAttr = &syscall.SysProcAttr{Cloneflags: e.flags, Pdeathsig: syscall.SIGKILL}
 		if e.flags&syscall.CLONE_NEWPID == 0 {

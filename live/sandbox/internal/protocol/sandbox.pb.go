@@ -614,10 +614,13 @@ type OpenRequest struct {
 	// Also take snapshots between the controller's requests to the dependency.
 	Thorough bool `protobuf:"varint,12,opt,name=thorough,proto3" json:"thorough,omitempty"`
 	// The controller. It is started here only if the initial objects need its webhooks.
-	Command       []string          `protobuf:"bytes,13,rep,name=command,proto3" json:"command,omitempty"`
-	Environment   map[string]string `protobuf:"bytes,14,rep,name=environment,proto3" json:"environment,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Command []string `protobuf:"bytes,13,rep,name=command,proto3" json:"command,omitempty"`
+	// For the controller and the shell commands, in addition to a few inherited variables.
+	Environment map[string]string `protobuf:"bytes,14,rep,name=environment,proto3" json:"environment,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	// Proceed even if the sandbox cannot have its own network namespace.
+	AllowHostNetwork bool `protobuf:"varint,15,opt,name=allow_host_network,json=allowHostNetwork,proto3" json:"allow_host_network,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *OpenRequest) Reset() {
@@ -748,6 +751,13 @@ func (x *OpenRequest) GetEnvironment() map[string]string {
 	return nil
 }
 
+func (x *OpenRequest) GetAllowHostNetwork() bool {
+	if x != nil {
+		return x.AllowHostNetwork
+	}
+	return false
+}
+
 // A change that the user makes after the cluster has converged. Set exactly one field.
 type WorkloadStep struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -806,7 +816,7 @@ type RunRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Snapshot      string                 `protobuf:"bytes,1,opt,name=snapshot,proto3" json:"snapshot,omitempty"`
 	Command       []string               `protobuf:"bytes,2,rep,name=command,proto3" json:"command,omitempty"`
-	Environment   map[string]string      `protobuf:"bytes,3,rep,name=environment,proto3" json:"environment,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"` // Added to the sandbox's own environment.
+	Environment   map[string]string      `protobuf:"bytes,3,rep,name=environment,proto3" json:"environment,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"` // Added to the environment that `open` set up.
 	Fault         *Fault                 `protobuf:"bytes,4,opt,name=fault,proto3" json:"fault,omitempty"`
 	TimeoutMs     int64                  `protobuf:"varint,5,opt,name=timeout_ms,json=timeoutMs,proto3" json:"timeout_ms,omitempty"` // For the whole run, excluding WaitRequests.
 	unknownFields protoimpl.UnknownFields
@@ -1963,7 +1973,7 @@ const file_live_sandbox_proto_rawDesc = "" +
 	"\achecked\x18\x06 \x01(\v2\x16.live.protocol.CheckedH\x00R\achecked\x120\n" +
 	"\x06failed\x18\a \x01(\v2\x16.live.protocol.FailureH\x00R\x06failedB\n" +
 	"\n" +
-	"\bresponse\"\xc4\x04\n" +
+	"\bresponse\"\xf2\x04\n" +
 	"\vOpenRequest\x12\x12\n" +
 	"\x04crds\x18\x01 \x03(\tR\x04crds\x12\x14\n" +
 	"\x05apply\x18\x02 \x03(\tR\x05apply\x127\n" +
@@ -1983,7 +1993,8 @@ const file_live_sandbox_proto_rawDesc = "" +
 	"\x0ecluster_faults\x18\v \x03(\tR\rclusterFaults\x12\x1a\n" +
 	"\bthorough\x18\f \x01(\bR\bthorough\x12\x18\n" +
 	"\acommand\x18\r \x03(\tR\acommand\x12M\n" +
-	"\venvironment\x18\x0e \x03(\v2+.live.protocol.OpenRequest.EnvironmentEntryR\venvironment\x1a>\n" +
+	"\venvironment\x18\x0e \x03(\v2+.live.protocol.OpenRequest.EnvironmentEntryR\venvironment\x12,\n" +
+	"\x12allow_host_network\x18\x0f \x01(\bR\x10allowHostNetwork\x1a>\n" +
 	"\x10EnvironmentEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"R\n" +

@@ -4,6 +4,7 @@ import (
 	"context"
 	"io"
 	"net/http"
+	"net/url"
 	"time"
 
 	apirequest "k8s.io/apiserver/pkg/endpoints/request"
@@ -41,6 +42,7 @@ func (s *Session) exec(w http.ResponseWriter, q *http.Request, info *apirequest.
 func (s *Session) translate(w http.ResponseWriter, q *http.Request, o *remotecommand.Options) {
 	location := *q.URL
 	location.Scheme, location.Host = "http", s.proxy.Address
+	location.User = url.UserPassword("sandbox", s.proxy.Token) // the translator forwards no headers
 	streams := proxy.Options{Stdin: o.Stdin, Stdout: o.Stdout, Stderr: o.Stderr, Tty: o.TTY}
 	proxy.NewStreamTranslatorHandler(&location, nil, 0, streams).ServeHTTP(w, q)
 }

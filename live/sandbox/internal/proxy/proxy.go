@@ -5,6 +5,7 @@ package proxy
 import (
 	"bytes"
 	"context"
+	"crypto/subtle"
 	"io"
 	"net"
 	"net/http"
@@ -28,6 +29,7 @@ import (
 type Proxy struct {
 	Server  *apiserver.Server
 	Address string // the proxy's own plain HTTP address
+	Token   string // if not empty, every request must carry it
 
 	mu      sync.Mutex
 	session *Session // nil between runs
@@ -63,8 +65,21 @@ func (p *Proxy) connected(ctx context.Context, _ net.Conn) context.Context {
 	return context.WithValue(ctx, sessionKey{}, p.session)
 }
 
+// isAuthenticated accepts the token as a bearer token or, for Session.translate, as a password.
+func (p *Proxy) isAuthenticated(r *http.Request) bool {
+	_, token, isBasic := r.BasicAuth()
+	if !isBasic {
+		_, token, _ = strings.Cut(r.Header.Get("Authorization"), " ")
+	}
+	return p.Token == "" || subtle.ConstantTimeCompare([]byte(token), []byte(p.Token)) == 1
+}
+
 // ServeHTTP routes one request of the controller.
 func (p *Proxy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	if !p.isAuthenticated(r) {
+		http.Error(w, "the token in KUBECONFIG is required", http.StatusUnauthorized)
+		return
+	}
 	session, _ := r.Context().Value(sessionKey{}).(*Session)
 	if session == nil || session.over() {
 		panic(http.ErrAbortHandler)

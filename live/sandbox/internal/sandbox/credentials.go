@@ -64,10 +64,13 @@ func (a *authority) certify(names ...string) (certificate, key []byte, err error
 }
 
 // open starts the proxy on two ports: HTTP for KUBECONFIG, and HTTPS for in-cluster configuration.
+// On the host's network, other users can reach both, so they require the token.
 func (s *sandbox) open() error {
 	plain, secure := "127.0.0.1:0", "127.0.0.1:0"
 	if s.isolated { // fixed ports keep snapshots comparable if a controller stores the address
 		plain, secure = "127.0.0.1:16080", "127.0.0.1:16443"
+	} else {
+		s.proxy.Token = s.token
 	}
 	listener, web, err := s.proxy.Listen(plain)
 	if err != nil {
@@ -105,8 +108,8 @@ func portOf(address string) int {
 
 const kubeconfig = `apiVersion: v1
 kind: Config
-clusters: [{name: sandbox, cluster: {server: "http://%s"}}]
-users: [{name: admin, user: {token: sandbox}}]
+clusters: [{name: sandbox, cluster: {%s}}]
+users: [{name: admin, user: {token: "%s"}}]
 contexts: [{name: sandbox, context: {cluster: sandbox, user: admin, namespace: default}}]
 current-context: sandbox
 `
@@ -117,9 +120,13 @@ func (s *sandbox) writeFiles() error {
 	if err := os.MkdirAll(account, 0o755); err != nil {
 		return err
 	}
+	server := fmt.Sprintf(`server: "http://%s"`, s.address)
+	if !s.isolated { // client-go sends a token only over TLS
+		server = fmt.Sprintf(`server: "https://%s", certificate-authority: %q`, s.secureAddress, filepath.Join(account, "ca.crt"))
+	}
 	for path, text := range map[string]string{
-		s.kubeconfig:                        fmt.Sprintf(kubeconfig, s.address),
-		filepath.Join(account, "token"):     "sandbox",
+		s.kubeconfig:                        fmt.Sprintf(kubeconfig, server, s.token),
+		filepath.Join(account, "token"):     s.token,
 		filepath.Join(account, "namespace"): "default",
 		filepath.Join(account, "ca.crt"):    string(s.authority.text),
 	} {
@@ -136,14 +143,14 @@ func (s *sandbox) writeFiles() error {
 	return err
 }
 
+// home returns the controller's HOME, which each run finds empty.
+func (s *sandbox) home() string { return filepath.Join(s.private, "home") }
+
 // environment returns the variables to add to the controller's environment, including given.
 func (s *sandbox) environment(given map[string]string) []string {
-	all := []string{"KUBECONFIG=" + s.kubeconfig}
+	all := []string{"KUBECONFIG=" + s.kubeconfig, "HOME=" + s.home()}
 	if s.temporary != nil {
 		all = append(all, "TMPDIR="+s.temporary.Path())
-	}
-	if os.Getenv("HOME") == "" { // client libraries expect it
-		all = append(all, "HOME=/")
 	}
 	if s.hasAccount {
 		host, port, _ := net.SplitHostPort(s.secureAddress)

@@ -25,7 +25,7 @@ var hints = []hint{
 	{regexp.MustCompile(`the server could not find the requested resource|404 page not found`), "a requested kind is not served; pass its CustomResourceDefinition with --crds", true},
 	{regexp.MustCompile(`([^\s":]*(?:tls\.crt|tls\.key|ca\.crt|\.pem))\S* no such file or directory`), "no certificate at $1, but there is one in $$TMPDIR/" + isolate.WebhookCertDir + "; use that one or disable the controller's webhooks", true},
 	{regexp.MustCompile(`(?i)flag provided but not defined: (\S+)|unknown flag: (\S+)|unrecognized arguments?: (.+)`), "the controller does not accept the flag $1$2$3", false},
-	{regexp.MustCompile(`(?i)environment variable "?(\w+)"? .*(?:not set|must be set|required)|(\w+) (?:must be set|is not set|env.* not set)`), "the controller requires the environment variable $1$2", false},
+	{regexp.MustCompile(`(?i)environment variable "?(\w+)"? .*(?:not set|must be set|required)|(\w+) (?:must be set|is not set|env.* not set)`), "the controller requires the environment variable $1$2; pass it with --env", false},
 	{regexp.MustCompile(`unable to find leader election namespace|not running in-cluster, please specify`), "set the controller's leader election namespace, or disable leader election", false},
 	{regexp.MustCompile(`unable to load in-cluster config|no configuration has been provided|[Ss]ervice host/port is not set`), "in-cluster configuration requires user namespaces; allow them, or make the controller use KUBECONFIG", false},
 	{regexp.MustCompile(`(?i)successfully acquired lease`), "", true}, // cancels the next hint

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io/fs"
 	"net/http"
+	"os"
 	"os/exec"
 	"slices"
 	"sync"
@@ -64,7 +65,7 @@ func (s *sandbox) begin(q *protocol.RunRequest) (*run, error) {
 			return nil, err
 		}
 	}
-	if err := s.temporary.Reset(); err != nil {
+	if err := errors.Join(s.temporary.Reset(), os.RemoveAll(s.home()), os.Mkdir(s.home(), 0o700)); err != nil {
 		return nil, err
 	}
 	if s.isolated && (r.injects(protocol.Fault_SECOND_PROCESS) || s.interceptDependency) {

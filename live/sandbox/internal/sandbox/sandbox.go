@@ -6,7 +6,9 @@ package sandbox
 
 import (
 	"context"
+	"crypto/rand"
 	"net/http"
+	"os"
 	"path/filepath"
 	"slices"
 	"sync/atomic"
@@ -36,6 +38,7 @@ type sandbox struct {
 	secureAddress string
 	ports         map[int]bool // the proxy's ports; nil in a private network namespace
 	kubeconfig    string
+	token         string
 	temporary     *isolate.TempDir // nil if the controller uses the host's TMPDIR
 
 	network             *isolate.Network // the second network namespace, created on demand
@@ -62,8 +65,15 @@ type sandbox struct {
 // child of isolate.Reexec. It returns an error if the control plane cannot start, and reports all
 // other errors to out.
 func Serve(ctx context.Context, dir string, requests <-chan *protocol.Request, out *protocol.Writer) error {
-	s := &sandbox{dir: dir, private: isolate.PrivateDir(), out: out}
-	s.isolated = isolate.SetUp()
+	s := &sandbox{dir: dir, private: isolate.PrivateDir(), out: out, token: rand.Text()}
+	if s.isolated = isolate.SetUp(); s.isolated {
+		if err := isolate.HideCredentials(); err != nil {
+			return err
+		}
+	}
+	if err := isolate.RestrictEnvironment(filepath.Join(s.private, "commands-home")); err != nil {
+		return err
+	}
 	var err error
 	if s.authority, err = newAuthority(); err != nil {
 		return err
@@ -71,6 +81,8 @@ func Serve(ctx context.Context, dir string, requests <-chan *protocol.Request, o
 	for q := range requests {
 		var err error
 		switch {
+		case q.GetOpen() != nil && !s.isolated && !q.GetOpen().AllowHostNetwork:
+			err = protocol.InputErrorf("cannot isolate the network, so the controller could reach real clusters and services; %s, or pass --allow-host-network", namespacesRemedy)
 		case q.GetOpen() != nil:
 			if s.server == nil {
 				if err := s.startServer(ctx, q.GetOpen().Assets); err != nil {
@@ -124,6 +136,9 @@ func (s *sandbox) startHelper(command ...string) (<-chan struct{}, func() string
 
 // prepare validates the input and creates the initial snapshot.
 func (s *sandbox) prepare(q *protocol.OpenRequest) error {
+	for name, value := range q.Environment {
+		os.Setenv(name, value)
+	}
 	var err error
 	if s.kinds, err = apiserver.NewKinds(s.server.Config); err != nil {
 		return err
@@ -250,6 +265,8 @@ func (s *sandbox) converge(state *protocol.Snapshot) error {
 	}
 }
 
+const namespacesRemedy = "allow user namespaces (sysctl user.max_user_namespaces, kernel.apparmor_restrict_unprivileged_userns=0) or run as root with CAP_SYS_ADMIN"
+
 // limits returns warnings about features that are unavailable in this sandbox.
 func (s *sandbox) limits() []string {
 	limits := []string{}
@@ -257,7 +274,7 @@ func (s *sandbox) limits() []string {
 		limits = append(limits, "the embedded API server does not call admission webhooks; set KUBEBUILDER_ASSETS to use envtest's kube-apiserver")
 	}
 	if !s.isolated {
-		limits = append(limits, "runs cannot execute in parallel; allow user namespaces (sysctl user.max_user_namespaces, kernel.apparmor_restrict_unprivileged_userns=0) or run as root")
+		limits = append(limits, "the controller can reach the host's network, and runs cannot execute in parallel; "+namespacesRemedy)
 	}
 	if !s.hasAccount {
 		limits = append(limits, "in-cluster configuration is unavailable; the controller must use KUBECONFIG")

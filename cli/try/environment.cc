@@ -1,0 +1,101 @@
+#include "cli/try/environment.h"
+
+#include <algorithm>
+#include <cstdlib>
+#include <utility>
+
+#include "absl/strings/escaping.h"
+#include "absl/strings/str_replace.h"
+#include "absl/strings/str_split.h"
+#include "cli/common/command.h"
+
+namespace cli {
+namespace {
+
+constexpr size_t kRedactedBytesMin = 8;
+
+// Returns the forms in which `value` may appear in a log or an object.
+std::vector<std::string> FormsOf(const std::string& value) {
+  if (value.size() < kRedactedBytesMin) return {};
+  std::vector<std::string> forms = absl::StrSplit(value, '\n');
+  forms.push_back(value);
+  forms.push_back(absl::StrReplaceAll(
+      value, {{"\\", "\\\\"}, {"\"", "\\\""}, {"\n", "\\n"}, {"\r", "\\r"}, {"\t", "\\t"}}));
+  forms.push_back(absl::Base64Escape(value));
+  // Inside a longer text, the encoding depends on the value's offset.
+  for (size_t skip = 0; skip < 3; ++skip) {
+    forms.push_back(absl::Base64Escape(value.substr(skip, (value.size() - skip) / 3 * 3)));
+  }
+  std::erase_if(forms, [](const std::string& form) { return form.size() < kRedactedBytesMin; });
+  return forms;
+}
+
+// Returns the length of `form` at the start of `text`, whole or cut off, or 0 if it is not there.
+size_t MatchLength(absl::string_view text, absl::string_view form) {
+  size_t length = 0;
+  while (length < std::min(text.size(), form.size()) && text[length] == form[length]) ++length;
+  if (length < kRedactedBytesMin) return 0;
+  // The first of the three dots may have matched.
+  return length == form.size() || text.substr(length, 2) == ".." ? length : 0;
+}
+
+}  // namespace
+
+Environment::Environment(const std::vector<std::string>& entries) {
+  for (const std::string& entry : entries) {
+    if (const size_t equals = entry.find('='); equals != std::string::npos) {
+      variables_[entry.substr(0, equals)] = entry.substr(equals + 1);
+    } else if (const char* value = std::getenv(entry.c_str())) {
+      variables_[entry] = inherited_["${" + entry + "}"] = value;
+    } else {
+      Warn("--env " + entry + ": the variable is not set");
+    }
+  }
+}
+
+std::string Environment::Redact(std::string text) const {
+  std::map<std::string, std::string> placeholders;
+  for (const auto& [placeholder, value] : inherited_) {
+    for (const std::string& form : FormsOf(value)) placeholders[form] = placeholder;
+  }
+  for (size_t at = 0; at < text.size();) {
+    std::pair<size_t, absl::string_view> longest;  // One value may start with another.
+    for (const auto& [form, placeholder] : placeholders) {
+      const size_t length = MatchLength(absl::string_view(text).substr(at), form);
+      if (length > longest.first) longest = {length, placeholder};
+    }
+    if (longest.first > 0) text.replace(at, longest.first, std::string(longest.second));
+    at += std::max<size_t>(1, longest.second.size());
+  }
+  return text;
+}
+
+void Environment::RedactFields(google::protobuf::Message& message) const {
+  using Field = google::protobuf::FieldDescriptor;
+  const auto& access = *message.GetReflection();
+  std::vector<const Field*> fields;
+  access.ListFields(message, &fields);
+  for (const Field* field : fields) {
+    const std::string& name = field->name();
+    if (name == "verdict" || name == "replay" || name.ends_with("_file")) continue;
+    const bool is_text = field->cpp_type() == Field::CPPTYPE_STRING;
+    const bool is_message = field->cpp_type() == Field::CPPTYPE_MESSAGE;
+    if (!field->is_repeated()) {
+      if (is_text) access.SetString(&message, field, Redact(access.GetString(message, field)));
+      if (is_message) RedactFields(*access.MutableMessage(&message, field));
+      continue;
+    }
+    for (int at = 0; at < access.FieldSize(message, field); ++at) {
+      if (is_message) RedactFields(*access.MutableRepeatedMessage(&message, field, at));
+      if (!is_text) continue;
+      access.SetRepeatedString(&message, field, at,
+                               Redact(access.GetRepeatedString(message, field, at)));
+    }
+  }
+}
+
+std::string Environment::Expand(const std::string& text) const {
+  return absl::StrReplaceAll(text, inherited_);
+}
+
+}  // namespace cli

@@ -1,0 +1,36 @@
+// The variables of `try --env`, and the removal of inherited values from all output.
+
+#ifndef CLI_TRY_ENVIRONMENT_H_
+#define CLI_TRY_ENVIRONMENT_H_
+
+#include <map>
+#include <string>
+#include <vector>
+
+#include "google/protobuf/message.h"
+
+namespace cli {
+
+class Environment {
+ public:
+  // Each entry is NAME=VALUE, or NAME to inherit this process's value. Warns if there is none.
+  explicit Environment(const std::vector<std::string>& entries);
+
+  const std::map<std::string, std::string>& variables() const { return variables_; }
+
+  // Replaces inherited values by "${NAME}", also if they are JSON-escaped, in base64, split into
+  // lines or cut off by "...". Values under 8 bytes stay, since they also occur by coincidence.
+  std::string Redact(std::string text) const;
+  // Redacts all strings in a report, except its verdict and Stopgap's own paths.
+  void RedactFields(google::protobuf::Message& message) const;
+  // Replaces each "${NAME}" by its inherited value.
+  std::string Expand(const std::string& text) const;
+
+ private:
+  std::map<std::string, std::string> variables_;
+  std::map<std::string, std::string> inherited_;  // By placeholder.
+};
+
+}  // namespace cli
+
+#endif  // CLI_TRY_ENVIRONMENT_H_

@@ -1,0 +1,24 @@
+#include "cli/try/environment.h"
+
+#include <gtest/gtest.h>
+
+#include <cstdlib>
+
+namespace cli {
+namespace {
+
+TEST(TryEnvironmentTest, RedactsOnlyInheritedValues) {
+  setenv("TEST_KEY", "very\"secret-value", 1);
+  setenv("TEST_SHORT", "default", 1);
+  const Environment environment({"TEST_KEY", "TEST_SHORT", "TEST_UNSET", "GIVEN=a=public-value"});
+  EXPECT_EQ(environment.variables().size(), 3u);
+  EXPECT_EQ(environment.variables().at("GIVEN"), "a=public-value");
+  EXPECT_EQ(environment.Redact(R"(very"secret-value very\"secret-value very"secr...)"),
+            "${TEST_KEY} ${TEST_KEY} ${TEST_KEY}...");
+  EXPECT_EQ(environment.Redact("dmVyeSJzZWNyZXQtdmFsdWU="), "${TEST_KEY}");
+  EXPECT_EQ(environment.Redact("default a=public-value"), "default a=public-value");
+  EXPECT_EQ(environment.Expand("${TEST_KEY}"), "very\"secret-value");
+}
+
+}  // namespace
+}  // namespace cli

@@ -1,0 +1,122 @@
+package main
+
+import (
+	"crypto/tls"
+	"fmt"
+	"net"
+	"net/http"
+	"os"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"stopgap.dev/sandbox/internal/protocol"
+)
+
+func (c *client) close() {
+	c.input.Close()
+	c.process.Wait()
+	os.RemoveAll(c.dir)
+}
+
+func TestEnvironmentAndHomeArePrivate(t *testing.T) {
+	home, err := os.MkdirTemp("/tmp", "home") // short enough for a socket
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer os.RemoveAll(home)
+	for name, text := range map[string]string{".kube/config": "real", ".local/bin/operator": `#!/bin/sh
+echo "key=$CLOUD_KEY given=$GIVEN host=$KUBERNETES_SERVICE_HOST home=$(ls -A ~) $PYTHONUSERBASE"
+touch ~/left
+test -e $1/.kube/config && echo config
+test -S $1/agent && echo socket`} {
+		os.MkdirAll(filepath.Dir(filepath.Join(home, name)), 0o755)
+		os.WriteFile(filepath.Join(home, name), []byte(text), 0o755)
+	}
+	agent, err := net.Listen("unix", home+"/agent")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer agent.Close()
+	outer := []string{"env", "-u", "PYTHONUSERBASE", "HOME=" + home, "PATH=" + home + "/.local/bin:" + os.Getenv("PATH"), "CLOUD_KEY=secret", "KUBERNETES_SERVICE_HOST=real"}
+	for _, test := range []struct{ by, want []string }{
+		{nil, []string{"key= given=yes host=127.0.0.1 home= " + home + "/.local"}},
+		{withoutNamespaces, []string{"key= given=yes host= home= " + home + "/.local", "config", "socket"}},
+	} {
+		c := launch(t, append(outer, test.by...)...)
+		defer c.close()
+		c.open(t, &protocol.OpenRequest{AllowHostNetwork: true, Environment: map[string]string{"GIVEN": "yes"}, DependencyDump: `test "$CLOUD_KEY$GIVEN" = yes`})
+		for range 2 {
+			expect(t, c.run(t, c.start, nil, "operator", home).ended.GetOutput(), test.want)
+		}
+	}
+}
+
+func TestHostNetworkIsRefusedByDefault(t *testing.T) {
+	c, s := launch(t, withoutNamespaces...), &transcript{}
+	defer c.close()
+	c.send(t, &protocol.OpenRequest{})
+	if c.receive(t, s, "opened"); s.failed.GetSource() != protocol.Failure_INPUT || !strings.Contains(s.failed.GetMessage(), "--allow-host-network") {
+		t.Errorf("%+v", s)
+	}
+}
+
+func TestEmbeddedServerRejectsOtherUsers(t *testing.T) { checkPorts(t, "", 2) }
+
+func TestEnvtestRejectsOtherUsers(t *testing.T) { checkPorts(t, envtest(t), 6) }
+
+// checkPorts checks that a sandbox on the host's network serves only its controller.
+func checkPorts(t *testing.T, assets string, count int) {
+	c := launch(t, withoutNamespaces...)
+	defer c.close()
+	c.open(t, &protocol.OpenRequest{AllowHostNetwork: true, Assets: assets, Apply: []string{write(t, "task.yaml", task)}})
+	expect(t, writes(c.run(t, c.start, nil, "command")), []string{"exec Pod 200", "exec Pod 200"})
+	c.send(t, &protocol.RunRequest{Snapshot: c.start, Command: []string{os.Args[0]}, Environment: map[string]string{controllerVariable: "follow"}, TimeoutMs: 60000})
+	c.receive(t, &transcript{}, "idle", "ended")
+	ports := c.listeningPorts()
+	if len(ports) != count {
+		t.Errorf("it listens on %v, want %d ports", ports, count)
+	}
+	otherUser := &http.Client{Timeout: 10 * time.Second, Transport: &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true}, ForceAttemptHTTP2: true}}
+	for _, port := range ports {
+		for _, scheme := range []string{"http", "https"} {
+			for _, header := range []string{"", "Bearer sandbox"} {
+				q, _ := http.NewRequest(http.MethodGet, fmt.Sprint(scheme, "://127.0.0.1:", port, "/api/v1/secrets"), nil)
+				q.Header.Set("Authorization", header)
+				response, err := otherUser.Do(q)
+				if err != nil {
+					continue
+				}
+				response.Body.Close()
+				if code := response.StatusCode; code != http.StatusUnauthorized && code != http.StatusBadRequest { // 400: HTTP to a TLS port
+					t.Errorf("%s with %q: %d", q.URL, header, code)
+				}
+			}
+		}
+	}
+}
+
+// listeningPorts returns the TCP ports of the processes whose arguments name c's directory.
+func (c *client) listeningPorts() (ports []uint64) {
+	held := map[string]bool{}
+	processes, _ := filepath.Glob("/proc/[0-9]*")
+	for _, dir := range processes {
+		if arguments, _ := os.ReadFile(dir + "/cmdline"); strings.Contains(string(arguments), c.dir) {
+			files, _ := filepath.Glob(dir + "/fd/*")
+			for _, file := range files {
+				target, _ := os.Readlink(file)
+				held[target] = true
+			}
+		}
+	}
+	table, _ := os.ReadFile("/proc/net/tcp")
+	for _, line := range strings.Split(string(table), "\n") {
+		if f := strings.Fields(line); len(f) > 9 && f[3] == "0A" && held["socket:["+f[9]+"]"] {
+			port, _ := strconv.ParseUint(f[1][9:], 16, 16)
+			ports = append(ports, port)
+		}
+	}
+	return ports
+}

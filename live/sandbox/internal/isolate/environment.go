@@ -1,0 +1,42 @@
+package isolate
+
+import (
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+)
+
+// inherited lists the variables that locate programs and libraries or select the locale. Keep
+// docs/try/guide.md in step with it.
+var inherited = []string{
+	"PATH", "LD_LIBRARY_PATH", "TMPDIR", "USER", "LOGNAME", "TZ", "LANG", "LC_ALL", "LC_CTYPE",
+	"PYTHONPATH", "PYTHONHOME", "VIRTUAL_ENV", "PYENV_VERSION", "NODE_PATH", "JAVA_HOME", "CLASSPATH",
+	"GEM_HOME", "GEM_PATH", "DOTNET_ROOT", "GOROOT", "GOMODCACHE",
+}
+
+// installations maps further inherited variables to their defaults under the home directory. These
+// tools would otherwise look for their packages in the private home.
+var installations = map[string]string{
+	"PYTHONUSERBASE": ".local", "PYENV_ROOT": ".pyenv", "RBENV_ROOT": ".rbenv", "VOLTA_HOME": ".volta",
+	"ASDF_DATA_DIR": ".asdf", "MISE_DATA_DIR": ".local/share/mise", "RUSTUP_HOME": ".rustup", "CARGO_HOME": ".cargo",
+	"GOPATH": "go", "GOCACHE": ".cache/go-build",
+}
+
+// RestrictEnvironment reduces this process's environment, and so that of every child, to the
+// allow-list. It creates the directory home and makes it HOME.
+func RestrictEnvironment(home string) error {
+	for name, relative := range installations {
+		path := filepath.Join(os.Getenv("HOME"), relative)
+		if _, err := os.Stat(path); err == nil && filepath.IsAbs(path) && os.Getenv(name) == "" {
+			os.Setenv(name, path)
+		}
+	}
+	for _, entry := range os.Environ() {
+		if name, _, _ := strings.Cut(entry, "="); !slices.Contains(inherited, name) && installations[name] == "" {
+			os.Unsetenv(name)
+		}
+	}
+	os.Setenv("HOME", home)
+	return os.Mkdir(home, 0o700)
+}
