@@ -177,7 +177,7 @@ void AddTry(CLI::App& root, Invocation& parsed) {
        "end state differs from that of the reference run, which has none of these faults.",
        "The controller finds the API server through KUBECONFIG or the in-cluster configuration. "
        "Set KUBEBUILDER_ASSETS to use the kube-apiserver in that directory.",
-       "Exit codes: 0 no bug found; 1 bug found; 2 invalid input; 3 incomplete or interrupted."});
+       "Exit codes: 0 no bug found; 1 bug found; 2 invalid input; 3 inconclusive or incomplete."});
   auto& options = Bind<TryOptions>(app, parsed);
   AddText(app, "--example", "[buggy|fixed]", options.example,
           "Test a bundled example controller instead of your own")
@@ -217,10 +217,18 @@ void AddTry(CLI::App& root, Invocation& parsed) {
       ->check(CLI::IsMember({"pod-fails", "pod-evicted", "job-lost", "busy"}));
   AddList(app, "--invariant", "CEL", options.invariants,
           "CEL expression that must hold whenever the cluster has converged");
+  AddList(app, "--expect", "CEL", options.expectations,
+          "CEL expression that the reference run must satisfy before any final deletions; "
+          "otherwise the result is inconclusive");
+  AddList(app, "--allow-unready", "OBJECT", options.allow_unready,
+          "Accept that KIND, KIND/NAME or KIND/NAMESPACE/NAME does not become ready");
+  AddList(app, "--allow-error", "TEXT", options.allow_errors,
+          "Accept errors that contain TEXT in the reference run");
   AddList(app, "--at-most-once", "TEXT", options.at_most_once,
           "Report a bug if an exec command containing TEXT runs more than once");
   AddDuration(app, "--settle", options.settle, absl::ZeroDuration(), absl::Hours(1),
-              "Report a difference only if it persists this long");
+              "Report a difference only if it persists this long; also the wait for a resource to "
+              "become ready");
 
   StartGroup(app, "Isolation");
   AddList(app, "--env", "NAME[=VALUE]", options.environment,

@@ -35,9 +35,8 @@ absl::Status RunError(const RunRecord& record) {
   }
 }
 
-// Returns an error if the reference run is unusable as a baseline.
-absl::Status CheckReferenceRun(const RunRecord& record, SnapshotStore& snapshots) {
-  constexpr int64_t kNotFound = 404;
+// Returns an error if the reference run has no write to inject a fault into.
+absl::Status CheckControllerWrote(const RunRecord& record) {
   const bool wrote =
       std::any_of(record.writes.begin(), record.writes.end(),
                   [](const WriteRecord& write) { return write.by() == WriteRecord::CONTROLLER; });
@@ -47,6 +46,12 @@ absl::Status CheckReferenceRun(const RunRecord& record, SnapshotStore& snapshots
                      "watches the kinds and namespaces passed to --apply",
                      record.output.empty() ? "" : "\n  ", absl::StrJoin(record.output, "\n  ")));
   }
+  return absl::OkStatus();
+}
+
+// Returns an error if the workload or the invariants do not fit the reference run.
+absl::Status CheckInputs(const RunRecord& record, SnapshotStore& snapshots) {
+  constexpr int64_t kNotFound = 404;
   const auto missing =
       std::find_if(record.writes.begin(), record.writes.end(), [](const WriteRecord& write) {
         return write.by() == WriteRecord::USER && write.code() == kNotFound;
@@ -89,6 +94,9 @@ Campaign::Campaign(CampaignOptions options)
                                    int64_t waited_ms) {
           return oracle_->NextWaitMs(request, record, waited_ms);
         };
+        pool.unfinished_wait_ms = [this](int32_t steps_left) {
+          return !has_begun() || slow_stages_.contains(steps_left) ? options_.settle_ms : 0;
+        };
         return pool;
       }()) {}
 
@@ -102,14 +110,14 @@ absl::Status Campaign::Begin() {
   oracle_ = std::make_unique<Oracle>(pool_, snapshots_, std::move(oracle));
   const RunRecord* reference = oracle_->Learn();
   if (reference == nullptr) return absl::CancelledError("interrupted");
+  health_ = reference->health;
   if (reference->end != RunRecord::End::kConverged) return RunError(*reference);
-  RETURN_IF_ERROR(CheckReferenceRun(*reference, snapshots_));
+  RETURN_IF_ERROR(CheckControllerWrote(*reference));
+  if (absl::Status status = CheckInputs(*reference, snapshots_); !status.ok()) {
+    health_.Clear();  // Invalid input takes precedence.
+    return status;
+  }
   RETURN_IF_ERROR(CheckNoInvalidWrites(*reference, snapshots_));
-  system_ = std::make_unique<System>(pool_, snapshots_, *oracle_, *reference,
-                                     SystemOptions{.start = opened_.snapshot(),
-                                                   .workload = options_.workload,
-                                                   .thorough = options_.thorough,
-                                                   .busy = options_.busy});
   if (!options_.pool.open.cluster_faults().empty()) {
     const RunRecord* baseline = pool_.Run(
         {.snapshot = opened_.snapshot(), .fault = {.kind = Fault::Kind::kNoClusterFaults}});
@@ -117,7 +125,20 @@ absl::Status Campaign::Begin() {
     if (baseline->end != RunRecord::End::kConverged) return RunError(*baseline);
     cluster_fault_effects_ =
         Compare(snapshots_.Get(baseline->snapshot), snapshots_.Get(reference->snapshot));
+    // A cluster fault may rightly leave a resource unready.
+    *health_.mutable_unmet() = baseline->health.unmet();
   }
+  for (const auto& [steps_left, stage] : reference->stages) {
+    if (stage.waited_ms > 0 &&
+        snapshots_.KeyOf(stage.first_snapshot) != snapshots_.KeyOf(stage.last_snapshot)) {
+      slow_stages_.insert(steps_left);
+    }
+  }
+  system_ = std::make_unique<System>(pool_, snapshots_, *oracle_, *reference,
+                                     SystemOptions{.start = opened_.snapshot(),
+                                                   .workload = options_.workload,
+                                                   .thorough = options_.thorough,
+                                                   .busy = options_.busy});
   return absl::OkStatus();
 }
 

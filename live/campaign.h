@@ -10,6 +10,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -24,7 +25,7 @@
 namespace live {
 
 struct CampaignOptions {
-  WorkerPoolOptions pool;                 // The campaign sets `next_wait_ms` itself.
+  WorkerPoolOptions pool;                 // The campaign sets the wait callbacks.
   std::vector<std::string> workload;      // A label for each step: "--then-apply changed.yaml".
   std::vector<std::string> at_most_once;  // Substrings of Pod commands that must not repeat.
   bool thorough = false;                  // Inject all fault kinds, with no fault bound.
@@ -52,6 +53,12 @@ class Campaign {
   // Returns a one-line progress message.
   std::string Progress() const;
 
+  // The reference run's health, also after Begin has failed because of the controller.
+  const protocol::Health& health() const { return health_; }
+  bool is_inconclusive() const { return !health_.errors().empty() || !health_.unmet().empty(); }
+  // Whether Begin has succeeded.
+  bool has_begun() const { return system_ != nullptr; }
+
   // These accessors require a successful Begin.
   const protocol::Opened& opened() const { return opened_; }
   const System& system() const { return *system_; }
@@ -76,6 +83,9 @@ class Campaign {
   model::Exploration exploration_;
   std::vector<Cause> causes_;
   Differences cluster_fault_effects_;
+  protocol::Health health_;
+  // The keys of the stages in which waiting let the reference run proceed.
+  std::set<int32_t> slow_stages_;
 };
 
 }  // namespace live

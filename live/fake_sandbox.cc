@@ -20,6 +20,9 @@
 //   restarting       marks the Job as restarted if the Task changes after its creation
 //   repetitive       makes two no-op writes
 //   host-network     is correct, but the sandbox has no network namespace
+//   slow-start       becomes ready only when a timer fires
+//
+// A second argument is reported as an error in the run's health.
 
 #include <unistd.h>
 
@@ -85,6 +88,7 @@ class FakeRun {
  public:
   FakeRun(const RunRequest& request, int steps)
       : variant_(request.command(0)),
+        error_(request.command_size() > 1 ? request.command(1) : ""),
         fault_(request.fault()),
         steps_(steps),
         snapshot_(request.snapshot()) {
@@ -129,6 +133,10 @@ class FakeRun {
     Ended& ended = *response.mutable_ended();
     ended.set_reason(reason);
     ended.set_snapshot(snapshot_);
+    Health& health = *ended.mutable_health();
+    health.add_conditions("Task/default/a Known=True");
+    if (!error_.empty()) health.add_errors(error_);
+    if (IsUnready()) health.add_unmet("not ready");
     if (reason == Ended::EXITED) {
       ended.set_code(7);
       ended.add_output("no such flag");
@@ -141,6 +149,7 @@ class FakeRun {
   bool HasStatus(const char* field) const {
     return objects_.at(kTask).value("status", Json::object()).contains(field);
   }
+  bool IsUnready() const { return variant_ == "slow-start" && HasStatus("phase"); }
   bool Hits(Fault::Kind kind) const { return fault_.kind() == kind && fault_.write() == writes_; }
   bool IsTerminated() const { return Hits(Fault::TERMINATION); }
 
@@ -161,6 +170,7 @@ class FakeRun {
     }
     task["status"]["job"] = name;
     if (variant_.ends_with("-status") && writes_ == 0) task["status"]["phase"] = "Waiting";
+    if (variant_ == "slow-start") task["status"]["phase"] = "Starting";
     Write("update", "Task", kTask, task);
   }
 
@@ -216,6 +226,7 @@ class FakeRun {
     Idle& idle = *response.mutable_idle();
     idle.set_snapshot(snapshot_);
     idle.set_steps_left(steps_ - steps_done_);
+    idle.set_unfinished(IsUnready());
     idle.add_watched("/Job");
     if (HasStatus("phase")) {
       idle.set_next_timer_ms(variant_ == "rare-status" && waits_ == kTicks ? 40000 : 500);
@@ -223,7 +234,7 @@ class FakeRun {
     Respond(response);
   }
 
-  const std::string variant_;
+  const std::string variant_, error_;
   const Fault fault_;
   const int steps_;
   std::string snapshot_;

@@ -5,6 +5,7 @@
 
 #include <compare>
 #include <cstdint>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -45,7 +46,14 @@ struct RunRecord {
     kTimeout,     // The controller did not become idle in time.
     kError,       // The sandbox failed; `hint` has the reason.
   };
+  // The time between two workload steps.
+  struct Stage {
+    std::string first_snapshot, last_snapshot;  // At its first and last idle point.
+    int64_t waited_ms = 0;                      // For unfinished work.
+  };
   End end = End::kError;
+  std::map<int32_t, Stage> stages;  // By the number of steps left.
+  protocol::Health health;
   std::vector<WriteRecord> writes;
   std::vector<std::string> idle_snapshots;  // The snapshot ID at each idle point, in order.
   std::vector<int64_t> waits_ms;            // The wait for timers before each idle point.

@@ -15,6 +15,8 @@ constexpr int64_t kGraceMs = 20000;
 constexpr int64_t kOpenMs = 120000;
 // Interval between checks for an interruption.
 constexpr int kPollMs = 100;
+// Allows for a timer firing late.
+constexpr int64_t kLateTimerMs = 100;
 // A run whose sandbox failed is retried once.
 constexpr uint32_t kFailuresMax = 2;
 // The pool gives up after losing this many sandboxes in a row.
@@ -37,6 +39,7 @@ void RecordEnd(const protocol::Ended& ended, RunRecord& record) {
   record.end = EndOf(ended.reason());
   record.code = ended.code();
   record.hint = ended.hint();
+  record.health = ended.health();
   record.ms = ended.ms();
   if (!ended.snapshot().empty()) record.snapshot = ended.snapshot();
   record.output.assign(ended.output().begin(), ended.output().end());
@@ -208,6 +211,16 @@ void WorkerPool::HandleIdle(Worker& worker, const protocol::Idle& idle) {
   record.next_timer_ms = idle.next_timer_ms();
   record.violations.assign(idle.violations().begin(), idle.violations().end());
   protocol::Request request;
+  RunRecord::Stage& stage = record.stages[idle.steps_left()];
+  if (stage.first_snapshot.empty()) stage.first_snapshot = idle.snapshot();
+  stage.last_snapshot = idle.snapshot();
+  if (idle.unfinished() && idle.has_next_timer_ms() && options_.unfinished_wait_ms &&
+      stage.waited_ms + idle.next_timer_ms() < options_.unfinished_wait_ms(idle.steps_left())) {
+    worker.wait_ms = idle.next_timer_ms() + kLateTimerMs;
+    stage.waited_ms += worker.wait_ms;
+    request.mutable_wait()->set_ms(worker.wait_ms);
+    return Send(worker, request, worker.wait_ms + options_.timeout_ms);
+  }
   if (idle.steps_left() > 0) {
     request.mutable_next_step();
     return Send(worker, request, options_.timeout_ms);

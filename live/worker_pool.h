@@ -32,6 +32,8 @@ struct WorkerPoolOptions {
   // Called when a run is idle and has no workload steps left. Returns how long to wait for the
   // controller's timers, or 0 to finish the run.
   std::function<int64_t(const RunRequest&, const RunRecord&, int64_t waited_ms)> next_wait_ms = {};
+  // Returns how long in total a run may wait for timers at this stage while its work is unfinished.
+  std::function<int64_t(int32_t steps_left)> unfinished_wait_ms = {};
   // Called after each poll of the sandboxes.
   std::function<void()> on_progress = {};
   // If set, Open and Run return as soon as the flag becomes nonzero.

@@ -101,6 +101,7 @@ struct TryOptions {
   std::vector<std::string> crds, apply;
   std::vector<WorkloadStep> workload;  // In command-line order.
   std::vector<std::string> invariants, at_most_once, cluster_faults;
+  std::vector<std::string> expectations, allow_unready, allow_errors;
   bool thorough = false;
   std::vector<std::string> environment;  // NAME or NAME=VALUE.
   bool allow_host_network = false;

@@ -219,6 +219,22 @@ void AddMaskedFields(Campaign& campaign, reports::Result& result) {
   }
 }
 
+// Adds the reference run's conditions, and sets the verdict if that run is inconclusive.
+void AddHealth(const Campaign& campaign, reports::Result& result) {
+  *result.mutable_campaign()->mutable_conditions() = campaign.health().conditions();
+  if (!campaign.is_inconclusive()) return;
+  *result.mutable_inconclusive() = campaign.health().errors();
+  result.mutable_inconclusive()->MergeFrom(campaign.health().unmet());
+  reports::Check* check = result.add_checks();
+  check->set_group("controller");
+  check->set_name("the reference run does its work");
+  check->set_status("failed");
+  check->set_message("inconclusive: " + absl::StrJoin(result.inconclusive(), "\n"));
+  if (!result.causes().empty()) return;  // A bug is still a bug.
+  result.set_verdict("inconclusive");
+  result.set_headline("inconclusive; in the reference run, " + result.inconclusive(0));
+}
+
 void SetVerdict(const Campaign& campaign, reports::Result& result) {
   if (campaign.was_interrupted()) {
     result.add_incomplete("interrupted; the results are partial");
@@ -260,6 +276,11 @@ reports::Result CampaignResult(Campaign& campaign, const std::vector<std::string
                                const std::string& input_file) {
   reports::Result result = reports::NewResult("stopgap try");
   result.set_revision(Revision());
+  if (!campaign.has_begun()) {
+    result.add_incomplete("no faults were injected, because the reference run failed");
+    AddHealth(campaign, result);
+    return result;
+  }
   AddCounts(campaign, result);
   AddMaskedFields(campaign, result);
   AddNotes(campaign, result);
@@ -279,6 +300,7 @@ reports::Result CampaignResult(Campaign& campaign, const std::vector<std::string
   }
   AddChecks(campaign, result);
   SetVerdict(campaign, result);
+  AddHealth(campaign, result);
   return result;
 }
 

@@ -11,8 +11,9 @@
 
 namespace cli {
 
-// Returns the result of a campaign whose Begin succeeded. `schedules` has the saved file of each of
-// `campaign.causes()`, or is empty. `input_file` is the file that CI systems should annotate.
+// Returns the result of a campaign that has begun or is inconclusive. `schedules` has the saved
+// file of each of `campaign.causes()`, or is empty. `input_file` is the file that CI systems should
+// annotate.
 reports::Result CampaignResult(live::Campaign& campaign,
                                const std::vector<std::string>& schedules = {},
                                const std::string& input_file = "");

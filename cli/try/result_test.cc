@@ -8,6 +8,7 @@
 #include <string>
 
 #include "cli/common/temp_directory.h"
+#include "reports/render/ci.h"
 #include "reports/render/terminal.h"
 
 namespace cli {
@@ -23,7 +24,7 @@ class CampaignResultTest : public testing::Test {
     live::CampaignOptions options = options_;
     options.pool.sandbox = {"live/fake_sandbox"};
     options.pool.directory = directory.name();
-    options.pool.command = {controller};
+    options.pool.command.insert(options.pool.command.begin(), controller);
     options.pool.interrupted = &interrupted;
     live::Campaign campaign(options);
     ASSERT_TRUE(campaign.Begin().ok());
@@ -62,6 +63,34 @@ TEST_F(CampaignResultTest, ReportsABugWithItsFault) {
               testing::Contains(testing::Property(&reports::Check::status, "failed")));
   EXPECT_THAT(text_, HasSubstr("BUG 1  Extra Job default/a-*\n"));
   EXPECT_THAT(table_, HasSubstr("| create Job default/a-* | Extra Job default/a-* |"));
+}
+
+TEST_F(CampaignResultTest, EveryFormatExplainsAnInconclusiveResult) {
+  options_.pool.command = {"it panicked"};
+  Run("good");
+  EXPECT_EQ(result_.verdict(), "inconclusive");
+  for (const std::string& text :
+       {text_, reports::RenderJunit(result_), reports::RenderSarif(result_),
+        reports::RenderMarkdown(result_), reports::RenderGitHubAnnotations(result_)}) {
+    for (const char* part : {"inconclusive", "it panicked", "Task/default/a Known=True"}) {
+      EXPECT_THAT(text, HasSubstr(part));
+    }
+  }
+}
+
+TEST_F(CampaignResultTest, BugOutranksAnInconclusiveReferenceRun) {
+  options_.pool.command = {"it panicked"};
+  Run("random-name");
+  EXPECT_EQ(result_.verdict(), "failed");
+  EXPECT_THAT(text_, HasSubstr("INCONCLUSIVE  it panicked"));
+}
+
+TEST_F(CampaignResultTest, WaitsForReadinessUpToTheSettleTime) {
+  Run("slow-start");
+  EXPECT_EQ(result_.verdict(), "passed") << text_;
+  options_.settle_ms = 100;
+  Run("slow-start");
+  EXPECT_EQ(result_.verdict(), "inconclusive") << text_;
 }
 
 TEST_F(CampaignResultTest, ReportsMaskedFields) {

@@ -64,6 +64,9 @@ live::CampaignOptions CampaignOptionsFor(const TryOptions& options,
   open.mutable_crds()->Assign(options.crds.begin(), options.crds.end());
   open.mutable_apply()->Assign(options.apply.begin(), options.apply.end());
   open.mutable_invariants()->Assign(options.invariants.begin(), options.invariants.end());
+  open.mutable_expectations()->Assign(options.expectations.begin(), options.expectations.end());
+  open.mutable_allow_unready()->Assign(options.allow_unready.begin(), options.allow_unready.end());
+  open.mutable_allow_errors()->Assign(options.allow_errors.begin(), options.allow_errors.end());
   open.set_dependency(options.dependency);
   open.set_dependency_dump(options.dependency_dump);
   open.set_dependency_restore(options.dependency_restore);
@@ -110,37 +113,6 @@ void ShowProgress(const live::Campaign& campaign) {
 
 void ClearProgress() {
   if (isatty(STDERR_FILENO) == 1) std::fputs("\r\033[K", stderr);
-}
-
-// Starts a campaign and, if the reference run succeeds, returns the result of `body`.
-absl::StatusOr<int> WithCampaign(const TryOptions& options, const Environment& environment,
-                                 absl::FunctionRef<absl::StatusOr<int>(live::Campaign&)> body) {
-  const TempDirectory directory;
-  if (directory.name().empty()) return UsageError("cannot create a directory in /dev/shm or /tmp");
-  live::CampaignOptions settings = CampaignOptionsFor(options, environment);
-  settings.pool.directory = directory.name();
-  settings.pool.interrupted = InstallInterruptHandler();
-  const live::Campaign* running = nullptr;
-  settings.pool.on_progress = [&running] { ShowProgress(*running); };
-  live::Campaign campaign(std::move(settings));
-  running = &campaign;
-  const absl::Status status = campaign.Begin();
-  ClearProgress();
-  if (absl::IsCancelled(status)) {
-    Warn("interrupted during the reference run; nothing was checked");
-    return kExitIncomplete;
-  }
-  if (!status.ok()) {
-    // Not Warn: the message may include several lines of the controller's output.
-    std::fprintf(stderr, "stopgap: %s\n",
-                 environment.Redact(std::string(status.message())).c_str());
-    return kExitUsage;
-  }
-  for (const std::string& limit : campaign.opened().limits()) Warn(limit);
-  for (const auto& skipped : campaign.opened().skipped()) {
-    Warn(absl::StrCat("skipped ", skipped.file(), ": ", skipped.reason()));
-  }
-  return body(campaign);
 }
 
 model::Schedule ScheduleOf(const TryOptions& options, const Environment& environment,
@@ -198,9 +170,41 @@ int Report(const TryOptions& options, const Environment& environment, live::Camp
   }
   Print(reports::RenderTerminal(result));
   PrintAnnotations(result);
-  int code = result.incomplete().empty() ? kExitOk : kExitIncomplete;
+  int code =
+      result.incomplete().empty() && result.inconclusive().empty() ? kExitOk : kExitIncomplete;
   if (!result.causes().empty() && !campaign.was_interrupted()) code = kExitFailed;
   return FinalExitCode(code, WriteOutputs(options.outputs, result));
+}
+
+// Starts a campaign and, if the reference run succeeds, returns the result of `body`.
+absl::StatusOr<int> WithCampaign(const TryOptions& options, const Environment& environment,
+                                 absl::FunctionRef<absl::StatusOr<int>(live::Campaign&)> body) {
+  const TempDirectory directory;
+  if (directory.name().empty()) return UsageError("cannot create a directory in /dev/shm or /tmp");
+  live::CampaignOptions settings = CampaignOptionsFor(options, environment);
+  settings.pool.directory = directory.name();
+  settings.pool.interrupted = InstallInterruptHandler();
+  const live::Campaign* running = nullptr;
+  settings.pool.on_progress = [&running] { ShowProgress(*running); };
+  live::Campaign campaign(std::move(settings));
+  running = &campaign;
+  const absl::Status status = campaign.Begin();
+  ClearProgress();
+  if (absl::IsCancelled(status)) {
+    Warn("interrupted during the reference run; nothing was checked");
+    return kExitIncomplete;
+  }
+  if (!status.ok()) {
+    // Not Warn: the message may include several lines of the controller's output.
+    std::fprintf(stderr, "stopgap: %s\n",
+                 environment.Redact(std::string(status.message())).c_str());
+    return campaign.is_inconclusive() ? Report(options, environment, campaign, {}) : kExitUsage;
+  }
+  for (const std::string& limit : campaign.opened().limits()) Warn(limit);
+  for (const auto& skipped : campaign.opened().skipped()) {
+    Warn(absl::StrCat("skipped ", skipped.file(), ": ", skipped.reason()));
+  }
+  return body(campaign);
 }
 
 }  // namespace

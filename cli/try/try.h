@@ -13,7 +13,7 @@ namespace cli {
 inline constexpr char kTryDesign[] = "live";
 
 // Runs a fault-injection campaign, prints the report, writes the requested files and returns the
-// exit code, which is kExitUsage if the reference run fails. Returns an error for unusable paths.
+// exit code (see docs/try/guide.md). Returns an error for unusable paths.
 absl::StatusOr<int> RunTry(TryOptions options);
 
 // As RunTry, but injects only the faults in `path` and prints the timeline. Returns an error if the

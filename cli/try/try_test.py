@@ -102,6 +102,23 @@ class ClusterFaultTest(unittest.TestCase):
                          ["Extra Job default/backup"])
 
 
+class InconclusiveTest(unittest.TestCase):
+    def test_expectations_apply_before_a_final_deletion(self):
+        code, report, output = try_controller(
+            [CONTROLLERS, "early-release"],
+            [*DELETED, "--expect=Task: object.metadata.name == 'backup'", "--expect=Job: true",
+             "--expect=objects.all(o, o.kind != 'Task')"])
+        self.assertEqual(code, 3, output)
+        self.assertEqual(report["inconclusive"],
+                         ["--expect 'Job: true' does not hold: there is no Job",
+                          "--expect 'objects.all(o, o.kind != 'Task')' does not hold"])
+
+    def test_fatal_panic_differs_from_invalid_input(self):
+        for line, expected in (("panic: nil map", (3, "inconclusive")), ("usage", (2, None))):
+            code, report, output = try_controller(["sh", "-c", f"echo {line}; exit 2"], [])
+            self.assertEqual((code, report.get("verdict")), expected, output)
+
+
 class EnvironmentTest(unittest.TestCase):
     def test_inherited_value_is_passed_but_not_saved(self):
         secret = "inherited-secret"

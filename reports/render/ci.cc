@@ -43,6 +43,13 @@ std::vector<std::string> ShortText(const CauseReport& cause) {
   return lines;
 }
 
+std::vector<std::string> InconclusiveLines(const Result& result) {
+  std::vector<std::string> lines;
+  for (const std::string& reason : result.inconclusive())
+    lines.push_back("inconclusive: " + reason);
+  return lines;
+}
+
 // --- JUnit -----------------------------------------------------------------------------------
 
 // Escapes text for XML. Control characters become spaces because XML cannot represent them.
@@ -227,7 +234,8 @@ std::string RenderSarif(const Result& result) {
     rule->mutable_help()->set_text(cause.explain().empty() ? cause.expected() : cause.explain());
   }
   sarif::Invocation* invocation = run->add_invocations();
-  invocation->set_execution_successful(result.incomplete().empty());
+  invocation->set_execution_successful(result.incomplete().empty() &&
+                                       result.inconclusive().empty());
   const auto notify = [&](const char* level, const auto& lines) {
     for (const std::string& line : lines) {
       sarif::Notification* notification = invocation->add_tool_execution_notifications();
@@ -236,6 +244,7 @@ std::string RenderSarif(const Result& result) {
     }
   };
   notify("error", result.problems());
+  notify("error", InconclusiveLines(result));
   notify("warning", result.incomplete());
   notify("note", NoticesOf(result));
   google::protobuf::util::JsonPrintOptions options;
@@ -258,6 +267,7 @@ std::string RenderMarkdown(const Result& result) {
   if (!result.causes().empty()) {
     text += "\nTo replay a CI failure, download the schedule from the job's artifacts.\n";
   }
+  AddList("**Inconclusive**", result.inconclusive(), text);
   AddList("**Other problems**", result.problems(), text);
   AddList("**Not checked**", result.incomplete(), text);
   const std::vector<std::string> notices = NoticesOf(result);
@@ -278,6 +288,9 @@ std::string RenderGitHubAnnotations(const Result& result) {
   }
   for (const std::string& problem : result.problems()) {
     absl::StrAppend(&text, "::error title=stopgap::", CommandValue(problem), "\n");
+  }
+  for (const std::string& line : InconclusiveLines(result)) {
+    absl::StrAppend(&text, "::error title=stopgap::", CommandValue(line), "\n");
   }
   // One annotation for all, because GitHub shows only ten notices per step.
   if (const std::vector<std::string> notices = NoticesOf(result); !notices.empty()) {

@@ -50,6 +50,9 @@ std::vector<Detail> DetailsOf(const CauseReport& cause) {
 
 std::vector<std::string> NoticesOf(const Result& result) {
   std::vector<std::string> lines;
+  for (const std::string& line : result.campaign().conditions()) {
+    lines.push_back("condition: " + line);
+  }
   for (const MaskedField& masked : result.masked_fields()) {
     lines.push_back(absl::StrCat("masked: ", masked.object(), masked.field().empty() ? "" : " ",
                                  masked.field(), " (", masked.reason(), ")"));

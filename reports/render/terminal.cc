@@ -196,7 +196,7 @@ std::string TerminalLine(const ScenarioReport& scenario) {
 
 std::string RenderTerminal(const Result& result) {
   std::string text;
-  if (result.has_campaign()) {
+  if (!result.campaign().writes().empty()) {
     const CampaignReport& campaign = result.campaign();
     absl::StrAppend(&text, "Reference run: ", Plural(campaign.writes_size(), "write"),
                     ".\nFaults injected: ",
@@ -214,6 +214,9 @@ std::string RenderTerminal(const Result& result) {
     }
   }
   for (const CauseReport& cause : result.flaky()) text += CauseText("FLAKY", cause);
+  for (const std::string& reason : result.inconclusive()) {
+    absl::StrAppend(&text, "\nINCONCLUSIVE  ", reason, "\n");
+  }
   if (!result.has_gate()) return absl::StrCat(text, "\nverdict: ", result.headline(), "\n");
   return absl::StrCat(text, GateTotals(result.gate()), CauseIndex(result),
                       "verdict: ", GateVerdict(result.gate()), "\n");

@@ -147,3 +147,26 @@ func TestExitCodeShowsAFatalSignal(t *testing.T) {
 		}
 	}
 }
+
+func TestHealthShowsWorkThatCannotBeDone(t *testing.T) {
+	c := given(t)
+	get := func(query string) []string {
+		return []string{"bash", "-c", strings.Replace(hello, "/api/v1/namespaces/default", "/apis/absent.dev/v1/things"+query, 1) + "sleep 100"}
+	}
+	for _, test := range []struct {
+		command []string
+		want    string
+	}{
+		{[]string{"follow"}, ""},
+		{[]string{"podless"}, "statefulset controller cannot create Pod"},
+		{get(""), ""},
+		{get("?watch=true"), "things of absent.dev/v1"},
+		{get("?resourceVersion=0"), "things of absent.dev/v1"},
+		{[]string{"bash", "-c", "echo 'panic: early'; seq 9000; " + hello + "sleep 100"}, "panic: early"},
+	} {
+		got := strings.Join(c.run(t, c.start, nil, test.command...).ended.GetHealth().GetErrors(), "\n")
+		if (got == "") != (test.want == "") || !strings.Contains(got, test.want) {
+			t.Errorf("%q: got %q, want %q", test.command, got, test.want)
+		}
+	}
+}

@@ -24,8 +24,8 @@ type Invariant struct {
 
 var kindPrefix = regexp.MustCompile(`^([A-Z]\w*): (.+)$`)
 
-// Compile compiles each text. It returns an input error for invalid or non-boolean CEL.
-func Compile(texts []string) ([]*Invariant, error) {
+// Compile compiles the values of flag. It returns an input error for invalid or non-boolean CEL.
+func Compile(flag string, texts []string) ([]*Invariant, error) {
 	invariants := []*Invariant{}
 	for _, Text := range texts {
 		r := &Invariant{Text: Text}
@@ -34,7 +34,7 @@ func Compile(texts []string) ([]*Invariant, error) {
 			r.Kind, expression = parts[1], parts[2]
 		}
 		if err := r.compile(expression); err != nil {
-			return nil, protocol.InputErrorf("invalid --invariant %q: %v", Text, err)
+			return nil, protocol.InputErrorf("invalid %s %q: %v", flag, Text, err)
 		}
 		invariants = append(invariants, r)
 	}

@@ -3,7 +3,6 @@ package process
 
 import (
 	"bytes"
-	"io"
 	"os"
 	"os/exec"
 	"runtime"
@@ -34,15 +33,16 @@ var DefaultThread = func() chan<- func() {
 }()
 
 // Start runs command with additional environment variables and captures the end of its output.
-func Start(command []string, environment []string, input io.Reader) (*Process, error) {
-	return StartOn(DefaultThread, command, environment, input)
+// If onLine is not nil, it receives each line of the output.
+func Start(command []string, environment []string, onLine func(string)) (*Process, error) {
+	return StartOn(DefaultThread, command, environment, onLine)
 }
 
 // StartOn is like Start, but forks from the thread behind spawn and inherits its namespaces.
-func StartOn(spawn chan<- func(), command []string, environment []string, input io.Reader) (*Process, error) {
-	p := &Process{command: exec.Command(command[0], command[1:]...), Output: &Tail{}, Done: make(chan struct{})}
+func StartOn(spawn chan<- func(), command []string, environment []string, onLine func(string)) (*Process, error) {
+	p := &Process{command: exec.Command(command[0], command[1:]...), Output: &Tail{onLine: onLine}, Done: make(chan struct{})}
 	p.command.Env = append(os.Environ(), environment...)
-	p.command.Stdin, p.command.Stdout, p.command.Stderr = input, p.Output, p.Output
+	p.command.Stdout, p.command.Stderr = p.Output, p.Output
 	p.command.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL}
 	p.command.WaitDelay = 100 * time.Millisecond // descendants may hold the output open
 	failed := make(chan error)
@@ -127,6 +127,9 @@ func reap() {
 type Tail struct {
 	mu   sync.Mutex
 	text []byte
+
+	onLine func(string) // may be nil
+	line   []byte       // the start of the current line
 }
 
 const tailBytes = 16 << 10
@@ -134,6 +137,15 @@ const tailBytes = 16 << 10
 func (t *Tail) Write(b []byte) (int, error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
+	if t.onLine != nil {
+		for part := range bytes.Lines(b) {
+			t.line = append(t.line, part[:min(len(part), tailBytes-len(t.line))]...)
+			if part[len(part)-1] == '\n' {
+				t.onLine(strings.TrimRight(string(t.line), "\r\n"))
+				t.line = t.line[:0]
+			}
+		}
+	}
 	t.text = append(t.text, b...)
 	if extra := len(t.text) - tailBytes; extra > tailBytes {
 		t.text = bytes.Clone(t.text[extra:])

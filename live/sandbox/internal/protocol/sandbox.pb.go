@@ -233,7 +233,7 @@ func (x Ended_Reason) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Ended_Reason.Descriptor instead.
 func (Ended_Reason) EnumDescriptor() ([]byte, []int) {
-	return file_live_sandbox_proto_rawDescGZIP(), []int{15, 0}
+	return file_live_sandbox_proto_rawDescGZIP(), []int{16, 0}
 }
 
 type Failure_Source int32
@@ -282,7 +282,7 @@ func (x Failure_Source) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Failure_Source.Descriptor instead.
 func (Failure_Source) EnumDescriptor() ([]byte, []int) {
-	return file_live_sandbox_proto_rawDescGZIP(), []int{18, 0}
+	return file_live_sandbox_proto_rawDescGZIP(), []int{19, 0}
 }
 
 type Request struct {
@@ -619,8 +619,12 @@ type OpenRequest struct {
 	Environment map[string]string `protobuf:"bytes,14,rep,name=environment,proto3" json:"environment,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	// Proceed even if the sandbox cannot have its own network namespace.
 	AllowHostNetwork bool `protobuf:"varint,15,opt,name=allow_host_network,json=allowHostNetwork,proto3" json:"allow_host_network,omitempty"`
-	unknownFields    protoimpl.UnknownFields
-	sizeCache        protoimpl.SizeCache
+	// The inputs of Health.
+	Expectations  []string `protobuf:"bytes,16,rep,name=expectations,proto3" json:"expectations,omitempty"`                     // In the syntax of `invariants`.
+	AllowUnready  []string `protobuf:"bytes,17,rep,name=allow_unready,json=allowUnready,proto3" json:"allow_unready,omitempty"` // KIND, KIND/NAME or KIND/NAMESPACE/NAME.
+	AllowErrors   []string `protobuf:"bytes,18,rep,name=allow_errors,json=allowErrors,proto3" json:"allow_errors,omitempty"`    // Substrings of errors to ignore.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *OpenRequest) Reset() {
@@ -756,6 +760,27 @@ func (x *OpenRequest) GetAllowHostNetwork() bool {
 		return x.AllowHostNetwork
 	}
 	return false
+}
+
+func (x *OpenRequest) GetExpectations() []string {
+	if x != nil {
+		return x.Expectations
+	}
+	return nil
+}
+
+func (x *OpenRequest) GetAllowUnready() []string {
+	if x != nil {
+		return x.AllowUnready
+	}
+	return nil
+}
+
+func (x *OpenRequest) GetAllowErrors() []string {
+	if x != nil {
+		return x.AllowErrors
+	}
+	return nil
 }
 
 // A change that the user makes after the cluster has converged. Set exactly one field.
@@ -1425,12 +1450,14 @@ func (x *WriteRecord) GetMs() int64 {
 
 // Neither the controller nor the built-in controllers have work left, except on timers.
 type Idle struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Snapshot      string                 `protobuf:"bytes,1,opt,name=snapshot,proto3" json:"snapshot,omitempty"`
-	NextTimerMs   *int64                 `protobuf:"varint,2,opt,name=next_timer_ms,json=nextTimerMs,proto3,oneof" json:"next_timer_ms,omitempty"` // Unset if no timer is due within 61 seconds.
-	StepsLeft     int32                  `protobuf:"varint,3,opt,name=steps_left,json=stepsLeft,proto3" json:"steps_left,omitempty"`               // Workload steps not yet applied.
-	Watched       []string               `protobuf:"bytes,4,rep,name=watched,proto3" json:"watched,omitempty"`                                     // Kinds watched during this run, as in Fault.group_kind.
-	Violations    []*InvariantResult     `protobuf:"bytes,5,rep,name=violations,proto3" json:"violations,omitempty"`
+	state       protoimpl.MessageState `protogen:"open.v1"`
+	Snapshot    string                 `protobuf:"bytes,1,opt,name=snapshot,proto3" json:"snapshot,omitempty"`
+	NextTimerMs *int64                 `protobuf:"varint,2,opt,name=next_timer_ms,json=nextTimerMs,proto3,oneof" json:"next_timer_ms,omitempty"` // Unset if no timer is due within 61 seconds.
+	StepsLeft   int32                  `protobuf:"varint,3,opt,name=steps_left,json=stepsLeft,proto3" json:"steps_left,omitempty"`               // Workload steps not yet applied.
+	Watched     []string               `protobuf:"bytes,4,rep,name=watched,proto3" json:"watched,omitempty"`                                     // Kinds watched during this run, as in Fault.group_kind.
+	Violations  []*InvariantResult     `protobuf:"bytes,5,rep,name=violations,proto3" json:"violations,omitempty"`
+	// Whether a resource is unready, an expectation is unmet, or an error may still be retried.
+	Unfinished    bool `protobuf:"varint,6,opt,name=unfinished,proto3" json:"unfinished,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1500,6 +1527,74 @@ func (x *Idle) GetViolations() []*InvariantResult {
 	return nil
 }
 
+func (x *Idle) GetUnfinished() bool {
+	if x != nil {
+		return x.Unfinished
+	}
+	return false
+}
+
+// Evidence on whether the controller did its work in a run. Each string is a line for the user.
+type Health struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Conditions    []string               `protobuf:"bytes,1,rep,name=conditions,proto3" json:"conditions,omitempty"` // The last conditions of each custom resource.
+	Errors        []string               `protobuf:"bytes,2,rep,name=errors,proto3" json:"errors,omitempty"`         // Panics, lasting errors, unserved APIs and rejected Pods.
+	Unmet         []string               `protobuf:"bytes,3,rep,name=unmet,proto3" json:"unmet,omitempty"`           // Unready resources and unmet expectations.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Health) Reset() {
+	*x = Health{}
+	mi := &file_live_sandbox_proto_msgTypes[14]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Health) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Health) ProtoMessage() {}
+
+func (x *Health) ProtoReflect() protoreflect.Message {
+	mi := &file_live_sandbox_proto_msgTypes[14]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Health.ProtoReflect.Descriptor instead.
+func (*Health) Descriptor() ([]byte, []int) {
+	return file_live_sandbox_proto_rawDescGZIP(), []int{14}
+}
+
+func (x *Health) GetConditions() []string {
+	if x != nil {
+		return x.Conditions
+	}
+	return nil
+}
+
+func (x *Health) GetErrors() []string {
+	if x != nil {
+		return x.Errors
+	}
+	return nil
+}
+
+func (x *Health) GetUnmet() []string {
+	if x != nil {
+		return x.Unmet
+	}
+	return nil
+}
+
 // A REJECTED_WRITE fault ended because the controller became idle.
 type RejectionEnded struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -1510,7 +1605,7 @@ type RejectionEnded struct {
 
 func (x *RejectionEnded) Reset() {
 	*x = RejectionEnded{}
-	mi := &file_live_sandbox_proto_msgTypes[14]
+	mi := &file_live_sandbox_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1522,7 +1617,7 @@ func (x *RejectionEnded) String() string {
 func (*RejectionEnded) ProtoMessage() {}
 
 func (x *RejectionEnded) ProtoReflect() protoreflect.Message {
-	mi := &file_live_sandbox_proto_msgTypes[14]
+	mi := &file_live_sandbox_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1535,7 +1630,7 @@ func (x *RejectionEnded) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RejectionEnded.ProtoReflect.Descriptor instead.
 func (*RejectionEnded) Descriptor() ([]byte, []int) {
-	return file_live_sandbox_proto_rawDescGZIP(), []int{14}
+	return file_live_sandbox_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *RejectionEnded) GetSnapshot() string {
@@ -1554,13 +1649,14 @@ type Ended struct {
 	Ms            int64                  `protobuf:"varint,4,opt,name=ms,proto3" json:"ms,omitempty"`        // Duration of the run.
 	Output        []string               `protobuf:"bytes,5,rep,name=output,proto3" json:"output,omitempty"` // The controller's last lines of output.
 	Hint          string                 `protobuf:"bytes,6,opt,name=hint,proto3" json:"hint,omitempty"`     // Advice for the user after EXITED or TIMEOUT.
+	Health        *Health                `protobuf:"bytes,7,opt,name=health,proto3" json:"health,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Ended) Reset() {
 	*x = Ended{}
-	mi := &file_live_sandbox_proto_msgTypes[15]
+	mi := &file_live_sandbox_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1572,7 +1668,7 @@ func (x *Ended) String() string {
 func (*Ended) ProtoMessage() {}
 
 func (x *Ended) ProtoReflect() protoreflect.Message {
-	mi := &file_live_sandbox_proto_msgTypes[15]
+	mi := &file_live_sandbox_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1585,7 +1681,7 @@ func (x *Ended) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ended.ProtoReflect.Descriptor instead.
 func (*Ended) Descriptor() ([]byte, []int) {
-	return file_live_sandbox_proto_rawDescGZIP(), []int{15}
+	return file_live_sandbox_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *Ended) GetReason() Ended_Reason {
@@ -1630,6 +1726,13 @@ func (x *Ended) GetHint() string {
 	return ""
 }
 
+func (x *Ended) GetHealth() *Health {
+	if x != nil {
+		return x.Health
+	}
+	return nil
+}
+
 type Checked struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Results       []*InvariantResult     `protobuf:"bytes,1,rep,name=results,proto3" json:"results,omitempty"`
@@ -1639,7 +1742,7 @@ type Checked struct {
 
 func (x *Checked) Reset() {
 	*x = Checked{}
-	mi := &file_live_sandbox_proto_msgTypes[16]
+	mi := &file_live_sandbox_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1651,7 +1754,7 @@ func (x *Checked) String() string {
 func (*Checked) ProtoMessage() {}
 
 func (x *Checked) ProtoReflect() protoreflect.Message {
-	mi := &file_live_sandbox_proto_msgTypes[16]
+	mi := &file_live_sandbox_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1664,7 +1767,7 @@ func (x *Checked) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Checked.ProtoReflect.Descriptor instead.
 func (*Checked) Descriptor() ([]byte, []int) {
-	return file_live_sandbox_proto_rawDescGZIP(), []int{16}
+	return file_live_sandbox_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *Checked) GetResults() []*InvariantResult {
@@ -1686,7 +1789,7 @@ type InvariantResult struct {
 
 func (x *InvariantResult) Reset() {
 	*x = InvariantResult{}
-	mi := &file_live_sandbox_proto_msgTypes[17]
+	mi := &file_live_sandbox_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1698,7 +1801,7 @@ func (x *InvariantResult) String() string {
 func (*InvariantResult) ProtoMessage() {}
 
 func (x *InvariantResult) ProtoReflect() protoreflect.Message {
-	mi := &file_live_sandbox_proto_msgTypes[17]
+	mi := &file_live_sandbox_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1711,7 +1814,7 @@ func (x *InvariantResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InvariantResult.ProtoReflect.Descriptor instead.
 func (*InvariantResult) Descriptor() ([]byte, []int) {
-	return file_live_sandbox_proto_rawDescGZIP(), []int{17}
+	return file_live_sandbox_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *InvariantResult) GetInvariant() string {
@@ -1753,7 +1856,7 @@ type Failure struct {
 
 func (x *Failure) Reset() {
 	*x = Failure{}
-	mi := &file_live_sandbox_proto_msgTypes[18]
+	mi := &file_live_sandbox_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1765,7 +1868,7 @@ func (x *Failure) String() string {
 func (*Failure) ProtoMessage() {}
 
 func (x *Failure) ProtoReflect() protoreflect.Message {
-	mi := &file_live_sandbox_proto_msgTypes[18]
+	mi := &file_live_sandbox_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1778,7 +1881,7 @@ func (x *Failure) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Failure.ProtoReflect.Descriptor instead.
 func (*Failure) Descriptor() ([]byte, []int) {
-	return file_live_sandbox_proto_rawDescGZIP(), []int{18}
+	return file_live_sandbox_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *Failure) GetSource() Failure_Source {
@@ -1814,7 +1917,7 @@ type Snapshot struct {
 
 func (x *Snapshot) Reset() {
 	*x = Snapshot{}
-	mi := &file_live_sandbox_proto_msgTypes[19]
+	mi := &file_live_sandbox_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1826,7 +1929,7 @@ func (x *Snapshot) String() string {
 func (*Snapshot) ProtoMessage() {}
 
 func (x *Snapshot) ProtoReflect() protoreflect.Message {
-	mi := &file_live_sandbox_proto_msgTypes[19]
+	mi := &file_live_sandbox_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1839,7 +1942,7 @@ func (x *Snapshot) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Snapshot.ProtoReflect.Descriptor instead.
 func (*Snapshot) Descriptor() ([]byte, []int) {
-	return file_live_sandbox_proto_rawDescGZIP(), []int{19}
+	return file_live_sandbox_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *Snapshot) GetObjects() map[string]string {
@@ -1909,7 +2012,7 @@ type ExecRecord struct {
 
 func (x *ExecRecord) Reset() {
 	*x = ExecRecord{}
-	mi := &file_live_sandbox_proto_msgTypes[20]
+	mi := &file_live_sandbox_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1921,7 +2024,7 @@ func (x *ExecRecord) String() string {
 func (*ExecRecord) ProtoMessage() {}
 
 func (x *ExecRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_live_sandbox_proto_msgTypes[20]
+	mi := &file_live_sandbox_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1934,7 +2037,7 @@ func (x *ExecRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExecRecord.ProtoReflect.Descriptor instead.
 func (*ExecRecord) Descriptor() ([]byte, []int) {
-	return file_live_sandbox_proto_rawDescGZIP(), []int{20}
+	return file_live_sandbox_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *ExecRecord) GetPod() string {
@@ -1973,7 +2076,7 @@ const file_live_sandbox_proto_rawDesc = "" +
 	"\achecked\x18\x06 \x01(\v2\x16.live.protocol.CheckedH\x00R\achecked\x120\n" +
 	"\x06failed\x18\a \x01(\v2\x16.live.protocol.FailureH\x00R\x06failedB\n" +
 	"\n" +
-	"\bresponse\"\xf2\x04\n" +
+	"\bresponse\"\xde\x05\n" +
 	"\vOpenRequest\x12\x12\n" +
 	"\x04crds\x18\x01 \x03(\tR\x04crds\x12\x14\n" +
 	"\x05apply\x18\x02 \x03(\tR\x05apply\x127\n" +
@@ -1994,7 +2097,10 @@ const file_live_sandbox_proto_rawDesc = "" +
 	"\bthorough\x18\f \x01(\bR\bthorough\x12\x18\n" +
 	"\acommand\x18\r \x03(\tR\acommand\x12M\n" +
 	"\venvironment\x18\x0e \x03(\v2+.live.protocol.OpenRequest.EnvironmentEntryR\venvironment\x12,\n" +
-	"\x12allow_host_network\x18\x0f \x01(\bR\x10allowHostNetwork\x1a>\n" +
+	"\x12allow_host_network\x18\x0f \x01(\bR\x10allowHostNetwork\x12\"\n" +
+	"\fexpectations\x18\x10 \x03(\tR\fexpectations\x12#\n" +
+	"\rallow_unready\x18\x11 \x03(\tR\fallowUnready\x12!\n" +
+	"\fallow_errors\x18\x12 \x03(\tR\vallowErrors\x1a>\n" +
 	"\x10EnvironmentEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"R\n" +
@@ -2075,7 +2181,7 @@ const file_live_sandbox_proto_rawDesc = "" +
 	"CONTROLLER\x10\x00\x12\v\n" +
 	"\aCLUSTER\x10\x01\x12\b\n" +
 	"\x04USER\x10\x02\x12\f\n" +
-	"\bEXTERNAL\x10\x03\"\xd6\x01\n" +
+	"\bEXTERNAL\x10\x03\"\xf6\x01\n" +
 	"\x04Idle\x12\x1a\n" +
 	"\bsnapshot\x18\x01 \x01(\tR\bsnapshot\x12'\n" +
 	"\rnext_timer_ms\x18\x02 \x01(\x03H\x00R\vnextTimerMs\x88\x01\x01\x12\x1d\n" +
@@ -2084,17 +2190,27 @@ const file_live_sandbox_proto_rawDesc = "" +
 	"\awatched\x18\x04 \x03(\tR\awatched\x12>\n" +
 	"\n" +
 	"violations\x18\x05 \x03(\v2\x1e.live.protocol.InvariantResultR\n" +
-	"violationsB\x10\n" +
-	"\x0e_next_timer_ms\",\n" +
+	"violations\x12\x1e\n" +
+	"\n" +
+	"unfinished\x18\x06 \x01(\bR\n" +
+	"unfinishedB\x10\n" +
+	"\x0e_next_timer_ms\"V\n" +
+	"\x06Health\x12\x1e\n" +
+	"\n" +
+	"conditions\x18\x01 \x03(\tR\n" +
+	"conditions\x12\x16\n" +
+	"\x06errors\x18\x02 \x03(\tR\x06errors\x12\x14\n" +
+	"\x05unmet\x18\x03 \x03(\tR\x05unmet\",\n" +
 	"\x0eRejectionEnded\x12\x1a\n" +
-	"\bsnapshot\x18\x01 \x01(\tR\bsnapshot\"\xfa\x01\n" +
+	"\bsnapshot\x18\x01 \x01(\tR\bsnapshot\"\xa9\x02\n" +
 	"\x05Ended\x123\n" +
 	"\x06reason\x18\x01 \x01(\x0e2\x1b.live.protocol.Ended.ReasonR\x06reason\x12\x12\n" +
 	"\x04code\x18\x02 \x01(\x05R\x04code\x12\x1a\n" +
 	"\bsnapshot\x18\x03 \x01(\tR\bsnapshot\x12\x0e\n" +
 	"\x02ms\x18\x04 \x01(\x03R\x02ms\x12\x16\n" +
 	"\x06output\x18\x05 \x03(\tR\x06output\x12\x12\n" +
-	"\x04hint\x18\x06 \x01(\tR\x04hint\"P\n" +
+	"\x04hint\x18\x06 \x01(\tR\x04hint\x12-\n" +
+	"\x06health\x18\a \x01(\v2\x15.live.protocol.HealthR\x06health\"P\n" +
 	"\x06Reason\x12\x0f\n" +
 	"\vUNSPECIFIED\x10\x00\x12\f\n" +
 	"\bFINISHED\x10\x01\x12\x0e\n" +
@@ -2156,7 +2272,7 @@ func file_live_sandbox_proto_rawDescGZIP() []byte {
 }
 
 var file_live_sandbox_proto_enumTypes = make([]protoimpl.EnumInfo, 4)
-var file_live_sandbox_proto_msgTypes = make([]protoimpl.MessageInfo, 26)
+var file_live_sandbox_proto_msgTypes = make([]protoimpl.MessageInfo, 27)
 var file_live_sandbox_proto_goTypes = []any{
 	(Fault_Kind)(0),         // 0: live.protocol.Fault.Kind
 	(WriteRecord_Writer)(0), // 1: live.protocol.WriteRecord.Writer
@@ -2176,18 +2292,19 @@ var file_live_sandbox_proto_goTypes = []any{
 	(*SkippedInput)(nil),    // 15: live.protocol.SkippedInput
 	(*WriteRecord)(nil),     // 16: live.protocol.WriteRecord
 	(*Idle)(nil),            // 17: live.protocol.Idle
-	(*RejectionEnded)(nil),  // 18: live.protocol.RejectionEnded
-	(*Ended)(nil),           // 19: live.protocol.Ended
-	(*Checked)(nil),         // 20: live.protocol.Checked
-	(*InvariantResult)(nil), // 21: live.protocol.InvariantResult
-	(*Failure)(nil),         // 22: live.protocol.Failure
-	(*Snapshot)(nil),        // 23: live.protocol.Snapshot
-	(*ExecRecord)(nil),      // 24: live.protocol.ExecRecord
-	nil,                     // 25: live.protocol.OpenRequest.EnvironmentEntry
-	nil,                     // 26: live.protocol.RunRequest.EnvironmentEntry
-	nil,                     // 27: live.protocol.Snapshot.ObjectsEntry
-	nil,                     // 28: live.protocol.Snapshot.VersionsEntry
-	nil,                     // 29: live.protocol.Snapshot.LogsEntry
+	(*Health)(nil),          // 18: live.protocol.Health
+	(*RejectionEnded)(nil),  // 19: live.protocol.RejectionEnded
+	(*Ended)(nil),           // 20: live.protocol.Ended
+	(*Checked)(nil),         // 21: live.protocol.Checked
+	(*InvariantResult)(nil), // 22: live.protocol.InvariantResult
+	(*Failure)(nil),         // 23: live.protocol.Failure
+	(*Snapshot)(nil),        // 24: live.protocol.Snapshot
+	(*ExecRecord)(nil),      // 25: live.protocol.ExecRecord
+	nil,                     // 26: live.protocol.OpenRequest.EnvironmentEntry
+	nil,                     // 27: live.protocol.RunRequest.EnvironmentEntry
+	nil,                     // 28: live.protocol.Snapshot.ObjectsEntry
+	nil,                     // 29: live.protocol.Snapshot.VersionsEntry
+	nil,                     // 30: live.protocol.Snapshot.LogsEntry
 }
 var file_live_sandbox_proto_depIdxs = []int32{
 	6,  // 0: live.protocol.Request.open:type_name -> live.protocol.OpenRequest
@@ -2199,30 +2316,31 @@ var file_live_sandbox_proto_depIdxs = []int32{
 	14, // 6: live.protocol.Response.opened:type_name -> live.protocol.Opened
 	16, // 7: live.protocol.Response.write:type_name -> live.protocol.WriteRecord
 	17, // 8: live.protocol.Response.idle:type_name -> live.protocol.Idle
-	18, // 9: live.protocol.Response.rejection_ended:type_name -> live.protocol.RejectionEnded
-	19, // 10: live.protocol.Response.ended:type_name -> live.protocol.Ended
-	20, // 11: live.protocol.Response.checked:type_name -> live.protocol.Checked
-	22, // 12: live.protocol.Response.failed:type_name -> live.protocol.Failure
+	19, // 9: live.protocol.Response.rejection_ended:type_name -> live.protocol.RejectionEnded
+	20, // 10: live.protocol.Response.ended:type_name -> live.protocol.Ended
+	21, // 11: live.protocol.Response.checked:type_name -> live.protocol.Checked
+	23, // 12: live.protocol.Response.failed:type_name -> live.protocol.Failure
 	7,  // 13: live.protocol.OpenRequest.workload:type_name -> live.protocol.WorkloadStep
-	25, // 14: live.protocol.OpenRequest.environment:type_name -> live.protocol.OpenRequest.EnvironmentEntry
-	26, // 15: live.protocol.RunRequest.environment:type_name -> live.protocol.RunRequest.EnvironmentEntry
+	26, // 14: live.protocol.OpenRequest.environment:type_name -> live.protocol.OpenRequest.EnvironmentEntry
+	27, // 15: live.protocol.RunRequest.environment:type_name -> live.protocol.RunRequest.EnvironmentEntry
 	9,  // 16: live.protocol.RunRequest.fault:type_name -> live.protocol.Fault
 	0,  // 17: live.protocol.Fault.kind:type_name -> live.protocol.Fault.Kind
 	15, // 18: live.protocol.Opened.skipped:type_name -> live.protocol.SkippedInput
 	1,  // 19: live.protocol.WriteRecord.by:type_name -> live.protocol.WriteRecord.Writer
-	21, // 20: live.protocol.Idle.violations:type_name -> live.protocol.InvariantResult
+	22, // 20: live.protocol.Idle.violations:type_name -> live.protocol.InvariantResult
 	2,  // 21: live.protocol.Ended.reason:type_name -> live.protocol.Ended.Reason
-	21, // 22: live.protocol.Checked.results:type_name -> live.protocol.InvariantResult
-	3,  // 23: live.protocol.Failure.source:type_name -> live.protocol.Failure.Source
-	27, // 24: live.protocol.Snapshot.objects:type_name -> live.protocol.Snapshot.ObjectsEntry
-	28, // 25: live.protocol.Snapshot.versions:type_name -> live.protocol.Snapshot.VersionsEntry
-	24, // 26: live.protocol.Snapshot.execs:type_name -> live.protocol.ExecRecord
-	29, // 27: live.protocol.Snapshot.logs:type_name -> live.protocol.Snapshot.LogsEntry
-	28, // [28:28] is the sub-list for method output_type
-	28, // [28:28] is the sub-list for method input_type
-	28, // [28:28] is the sub-list for extension type_name
-	28, // [28:28] is the sub-list for extension extendee
-	0,  // [0:28] is the sub-list for field type_name
+	18, // 22: live.protocol.Ended.health:type_name -> live.protocol.Health
+	22, // 23: live.protocol.Checked.results:type_name -> live.protocol.InvariantResult
+	3,  // 24: live.protocol.Failure.source:type_name -> live.protocol.Failure.Source
+	28, // 25: live.protocol.Snapshot.objects:type_name -> live.protocol.Snapshot.ObjectsEntry
+	29, // 26: live.protocol.Snapshot.versions:type_name -> live.protocol.Snapshot.VersionsEntry
+	25, // 27: live.protocol.Snapshot.execs:type_name -> live.protocol.ExecRecord
+	30, // 28: live.protocol.Snapshot.logs:type_name -> live.protocol.Snapshot.LogsEntry
+	29, // [29:29] is the sub-list for method output_type
+	29, // [29:29] is the sub-list for method input_type
+	29, // [29:29] is the sub-list for extension type_name
+	29, // [29:29] is the sub-list for extension extendee
+	0,  // [0:29] is the sub-list for field type_name
 }
 
 func init() { file_live_sandbox_proto_init() }
@@ -2254,7 +2372,7 @@ func file_live_sandbox_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_live_sandbox_proto_rawDesc), len(file_live_sandbox_proto_rawDesc)),
 			NumEnums:      4,
-			NumMessages:   26,
+			NumMessages:   27,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -22,6 +22,7 @@ import (
 	"k8s.io/kubernetes/pkg/api/legacyscheme"
 
 	"stopgap.dev/sandbox/internal/apiserver"
+	"stopgap.dev/sandbox/internal/health"
 	"stopgap.dev/sandbox/internal/protocol"
 )
 
@@ -173,6 +174,10 @@ func (s *Session) write(w http.ResponseWriter, q *http.Request, info *apirequest
 	if record.Code >= http.StatusBadRequest {
 		record.Message = apiserver.ErrorMessage(response.Body.Bytes())
 	}
+	if record.Verb != "delete" { // controllers clean up optional kinds without checking for them
+		isServed := record.Code != http.StatusNotFound || record.Kind != info.Resource // see Kinds.KindOf
+		s.host.Accessed(health.Access{Resource: resourceIn(info), Served: isServed, Needed: true})
+	}
 	s.host.Record(record)
 	s.limitStaleRetries(response.Code)
 	s.injectAfter(record.Number)
@@ -230,7 +235,15 @@ func (s *Session) read(w http.ResponseWriter, q *http.Request, info *apirequest.
 		query.Set("resourceVersionMatch", "Exact")
 		q.URL.RawQuery = query.Encode()
 	}
-	s.proxy.Server.Handler.ServeHTTP(w, q)
+	if info.Verb != "list" {
+		s.proxy.Server.Handler.ServeHTTP(w, q)
+		return
+	}
+	response := httptest.NewRecorder()
+	s.proxy.Server.Handler.ServeHTTP(response, q)
+	isInformer := query.Get("resourceVersion") != ""
+	s.host.Accessed(health.Access{Resource: resourceIn(info), Served: response.Code != http.StatusNotFound, Needed: isInformer})
+	copyResponse(response, w)
 }
 
 // Listen binds a loopback address and returns the listener and an HTTP server to serve it with.

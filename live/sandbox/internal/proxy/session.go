@@ -9,12 +9,13 @@ import (
 	apirequest "k8s.io/apiserver/pkg/endpoints/request"
 
 	"stopgap.dev/sandbox/internal/apiserver"
+	"stopgap.dev/sandbox/internal/health"
 	"stopgap.dev/sandbox/internal/idle"
 	"stopgap.dev/sandbox/internal/protocol"
 )
 
 // Host is the run on whose behalf a Session serves requests. Its lock serializes all writes. The
-// session holds that lock when it calls any method except PodLog.
+// session holds that lock when it calls any method except PodLog and Accessed.
 type Host interface {
 	sync.Locker
 	// Record takes a snapshot after a write and reports both to the client.
@@ -29,6 +30,8 @@ type Host interface {
 	Exec(ctx context.Context, pod, container string, command []string, in io.Reader, out, errs io.Writer) error
 	// PodLog returns a Pod's log and whether the Pod exists.
 	PodLog(namespace, name string) ([]byte, bool)
+	// Accessed records whether a requested resource is served.
+	Accessed(health.Access)
 }
 
 // Session is the proxy's state for one run.

@@ -14,6 +14,7 @@ import (
 	apirequest "k8s.io/apiserver/pkg/endpoints/request"
 	"k8s.io/kubernetes/pkg/api/legacyscheme"
 
+	"stopgap.dev/sandbox/internal/health"
 	"stopgap.dev/sandbox/internal/idle"
 	"stopgap.dev/sandbox/internal/protocol"
 )
@@ -86,6 +87,7 @@ func (s *Session) watch(w http.ResponseWriter, q *http.Request, info *apirequest
 	ctx, cancel := context.WithCancel(q.Context())
 	defer cancel()
 	kind := s.kindIn(info)
+	s.host.Accessed(health.Access{Resource: resourceIn(info), Served: kind != info.APIGroup+"/"+info.Resource, Needed: true})
 	if s.isDisconnected(info) {
 		s.awaitRelease(ctx, builtInKinds)
 		if wantsSocket(q) {

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"net/http"
 	"os"
+	"path"
 	"time"
 
 	"stopgap.dev/sandbox/internal/apiserver"
@@ -30,6 +31,7 @@ func (r *run) clusterActs() bool {
 			r.err = err
 			return false
 		}
+		r.errors.SetClusterError("")
 		if act == nil {
 			return hasActed && r.requests.IsPolling()
 		}
@@ -40,6 +42,7 @@ func (r *run) clusterActs() bool {
 			return false
 		}
 		if code >= http.StatusBadRequest {
+			r.errors.SetClusterError(fmt.Sprintf("the %s cannot %s %s %s: %s", act.Actor, act.Verb, act.Kind, path.Join(act.Namespace, act.Name), apiserver.ErrorMessage(response)))
 			return r.sandbox.cluster.mayRetry(act, code, response)
 		}
 		if r.session.IsWatched(act.Resource.Group + "/" + act.Kind) {

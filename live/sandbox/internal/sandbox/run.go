@@ -12,6 +12,7 @@ import (
 	"syscall"
 	"time"
 
+	"stopgap.dev/sandbox/internal/health"
 	"stopgap.dev/sandbox/internal/idle"
 	"stopgap.dev/sandbox/internal/process"
 	"stopgap.dev/sandbox/internal/protocol"
@@ -33,6 +34,9 @@ type run struct {
 	detector  *idle.Detector
 	requests  *idle.Requests
 	session   *proxy.Session
+	errors    *health.Errors
+	readiness *health.Readiness
+	unmet     []string // expectations
 
 	sync.Mutex                     // serializes the writes of all writers
 	state       *protocol.Snapshot // the part of the state that is not in etcd
@@ -48,6 +52,7 @@ func (r *run) injects(kind protocol.Fault_Kind) bool { return r.fault.GetKind() 
 func (s *sandbox) begin(q *protocol.RunRequest) (*run, error) {
 	r := &run{sandbox: s, fault: q.Fault, began: time.Now(), from: q.Snapshot, name: q.Snapshot}
 	r.deadline = r.began.Add(time.Duration(q.TimeoutMs) * time.Millisecond)
+	r.errors, r.readiness = health.NewErrors(s.allowErrors), health.NewReadiness(s.allowUnready)
 	clear(s.cluster.failed)
 	staleVersion, err := r.restoreStale()
 	if err != nil {
@@ -80,7 +85,7 @@ func (s *sandbox) begin(q *protocol.RunRequest) (*run, error) {
 	} else if s.network != nil {
 		second = s.network.Thread
 	}
-	p, err := process.StartOn(first, q.Command, s.environment(q.Environment), nil)
+	p, err := process.StartOn(first, q.Command, s.environment(q.Environment), r.errors.Logged)
 	if err != nil {
 		r.end()
 		return nil, notStarted(q.Command[0], err)
@@ -269,7 +274,7 @@ func (r *run) reportIdle() {
 	r.Unlock()
 	q := protocol.Idle{
 		Snapshot: name, StepsLeft: int32(len(r.sandbox.workload)) - r.state.StepsDone,
-		Watched: r.session.Watched(), Violations: r.sandbox.violations(),
+		Watched: r.session.Watched(), Violations: r.sandbox.violations(), Unfinished: r.observeHealth(),
 	}
 	if due < farthestTimer {
 		ms := max(0, due.Milliseconds())
@@ -301,7 +306,7 @@ func (r *run) reportEnd(reason protocol.Ended_Reason) {
 	}
 	r.sandbox.out.Send(&protocol.Ended{
 		Reason: reason, Code: int32(code), Snapshot: r.name, Ms: time.Since(r.began).Milliseconds(),
-		Output: lines, Hint: r.hintAt(reason, code, lines),
+		Output: lines, Hint: r.hintAt(reason, code, lines), Health: r.healthAt(reason),
 	})
 }
 
@@ -347,6 +352,7 @@ func (r *run) report(write *protocol.WriteRecord) {
 	if write.By == protocol.WriteRecord_CONTROLLER {
 		r.recent = append(r.recent, write.Verb+" "+write.Kind+" "+write.Name)
 	}
+	r.errors.Wrote(write, name != r.name)
 	r.name = name
 	write.Snapshot, write.Ms = name, time.Since(r.began).Milliseconds()
 	r.sandbox.out.Send(write)

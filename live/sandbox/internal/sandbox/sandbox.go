@@ -59,6 +59,9 @@ type sandbox struct {
 	start        string // ID of the initial snapshot
 	workload     [][]*userRequest
 	invariants   []*invariant.Invariant
+	expectations []*invariant.Invariant
+	allowUnready []string
+	allowErrors  []string
 }
 
 // Serve handles requests until the channel is closed, storing snapshots in dir. It must run in the
@@ -158,17 +161,13 @@ func (s *sandbox) prepare(q *protocol.OpenRequest) error {
 	if err := s.define(input.CRDs); err != nil {
 		return err
 	}
-	if s.invariants, err = invariant.Compile(q.Invariants); err != nil {
+	if s.invariants, err = s.compile("--invariant", q.Invariants); err != nil {
 		return err
 	}
-	for _, r := range s.invariants {
-		if r.Kind == "" {
-			continue
-		}
-		if _, err := s.kinds.Named(r.Kind); err != nil {
-			return protocol.InputErrorf("invalid --invariant %q: %v", r.Text, err)
-		}
+	if s.expectations, err = s.compile("--expect", q.Expectations); err != nil {
+		return err
 	}
+	s.allowUnready, s.allowErrors = q.AllowUnready, q.AllowErrors
 	if err := checkClusterFaults(q.ClusterFaults); err != nil {
 		return err
 	}
@@ -195,6 +194,20 @@ func (s *sandbox) prepare(q *protocol.OpenRequest) error {
 		Skipped: input.Skipped, Limits: s.limits(),
 	})
 	return nil
+}
+
+// compile compiles the CEL values of a flag and checks their kinds.
+func (s *sandbox) compile(flag string, texts []string) ([]*invariant.Invariant, error) {
+	all, err := invariant.Compile(flag, texts)
+	for _, r := range all {
+		if r.Kind == "" {
+			continue
+		}
+		if _, err := s.kinds.Named(r.Kind); err != nil {
+			return nil, protocol.InputErrorf("invalid %s %q: %v", flag, r.Text, err)
+		}
+	}
+	return all, err
 }
 
 // populate creates the initial objects, lets the cluster converge, and returns the snapshot ID.

@@ -1,0 +1,231 @@
+// Package health collects evidence that a controller did not do its work, in which case equal end
+// states would prove nothing. See "Inconclusive results" in docs/try/guide.md.
+package health
+
+import (
+	"fmt"
+	"net/http"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+	"sync"
+
+	"k8s.io/apimachinery/pkg/runtime/schema"
+
+	"stopgap.dev/sandbox/internal/protocol"
+)
+
+const (
+	repeats = 3 // occurrences that make an error repeated
+	// A working controller may meet an ordinary error in every reconcile. Only a retry loop meets it
+	// this often without any change in the cluster.
+	ordinaryRepeats = 5
+	lineBytesMax    = 600
+)
+
+var (
+	panicLine    = regexp.MustCompile(`^(panic|fatal error): |Observed a panic|http: panic serving|^thread '.*panicked at|^Exception in thread `)
+	errorLine    = regexp.MustCompile(`^E\d{4} |(^|[\s\[])(ERROR|SEVERE)[\s\]:]|(?i:(level|severity)"?[=:] ?"?error)|^[\w.]*(Error|Exception): `)
+	ordinaryLine = regexp.MustCompile(`(?i)has been modified|conflict|already ?exists|not ?found`)
+	unservedLine = regexp.MustCompile(`no matches for kind|could not find the requested resource`)
+	colour       = regexp.MustCompile("\x1b\\[[0-9;]*m")
+	varying      = regexp.MustCompile(`[\w-]*\d[\w-]*`) // times and IDs
+)
+
+// Errors tracks the errors of one run. It is safe for concurrent use.
+type Errors struct {
+	allowed []string
+
+	mu       sync.Mutex
+	lasting  map[string]string // reasons that hold until their operation succeeds
+	rejected map[string]int    // consecutive rejections, by object
+	passing  map[string]*recurrence
+	unserved string // the last logged error, if it is about an unserved API
+}
+
+// recurrence is an error whose end is not observable, such as a log line.
+type recurrence struct {
+	reason      string
+	ordinary    bool
+	total       int
+	sinceChange int  // occurrences since anyone changed the cluster
+	overtaken   bool // the controller has made a change since the last occurrence
+}
+
+func (r *recurrence) isStuck() bool {
+	if r.ordinary {
+		return r.sinceChange >= ordinaryRepeats
+	}
+	return r.total >= repeats && r.sinceChange > 0
+}
+
+// NewErrors returns a tracker that ignores errors that contain one of the allowed texts.
+func NewErrors(allowed []string) *Errors {
+	return &Errors{allowed: allowed, lasting: map[string]string{}, rejected: map[string]int{}, passing: map[string]*recurrence{}}
+}
+
+func (e *Errors) isAllowed(reason string) bool {
+	return slices.ContainsFunc(e.allowed, func(text string) bool { return strings.Contains(reason, text) })
+}
+
+func (e *Errors) keep(key, reason string) {
+	if !e.isAllowed(reason) {
+		e.lasting[key] = reason
+	}
+}
+
+func (e *Errors) count(key string, seen recurrence) {
+	if e.isAllowed(seen.reason) {
+		return
+	}
+	if e.passing[key] == nil {
+		e.passing[key] = &seen
+	}
+	r := e.passing[key]
+	r.total, r.sinceChange, r.overtaken = r.total+1, r.sinceChange+1, false
+}
+
+// Logged examines one line of the controller's output.
+func (e *Errors) Logged(line string) {
+	line = colour.ReplaceAllString(line, "")
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	switch {
+	case panicLine.MatchString(line):
+		e.keep("panic", "the controller panicked: "+line)
+	case strings.Contains(line, "if kind is a CRD, it should be installed"): // a watch of controller-runtime
+		e.keep("watch", unservedReason(line))
+	case errorLine.MatchString(line):
+		if e.unserved = ""; unservedLine.MatchString(line) {
+			e.unserved = line
+		}
+		e.count(varying.ReplaceAllString(line, ""), recurrence{
+			reason: "the controller keeps logging an error: " + line, ordinary: e.unserved != "" || ordinaryLine.MatchString(line),
+		})
+	}
+}
+
+func unservedReason(what string) string {
+	return "the controller needs an API that is not served (add it with --crds): " + what
+}
+
+// Access is a list, watch or write request.
+type Access struct {
+	Resource schema.GroupVersionResource
+	Served   bool
+	Needed   bool // false if the request may be a probe for an optional API
+}
+
+// Accessed records whether a resource that the controller asked for is served.
+func (e *Errors) Accessed(a Access) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	key := a.Resource.GroupResource().String() // falling back to another version is fine
+	reason := unservedReason(a.Resource.Resource + " of " + a.Resource.GroupVersion().String())
+	switch {
+	case a.Served:
+		delete(e.lasting, key)
+		delete(e.passing, key)
+	case a.Needed:
+		e.keep(key, reason)
+	default:
+		e.count(key, recurrence{reason: reason, ordinary: true})
+	}
+}
+
+// Wrote records a write by anyone, and whether it changed the cluster.
+func (e *Errors) Wrote(w *protocol.WriteRecord, changed bool) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	isOwn := w.By == protocol.WriteRecord_CONTROLLER
+	if changed {
+		for key, r := range e.passing {
+			if w.By == protocol.WriteRecord_USER && w.Verb == "delete" && r.isStuck() {
+				e.keep(key, r.reason) // deleting the object ends the error without resolving it
+			}
+			r.sinceChange, r.overtaken = 0, r.overtaken || isOwn
+		}
+	}
+	if blocked := e.lasting["cluster"]; blocked != "" && w.By == protocol.WriteRecord_USER && w.Verb == "delete" {
+		e.keep("cluster, before a deletion", blocked)
+	}
+	if isOwn {
+		e.countRejection(w)
+	}
+}
+
+func (e *Errors) countRejection(w *protocol.WriteRecord) {
+	name := w.Name
+	if w.GenerateName != "" && w.Verb == "create" {
+		name = w.GenerateName + "*"
+	}
+	object := w.Kind + " " + path.Join(w.Namespace, name, w.Subresource)
+	creates := w.Verb == "create" && w.Subresource == ""
+	switch {
+	case w.Code == 0, w.Code == http.StatusConflict, w.Code == http.StatusTooManyRequests, w.Code == http.StatusNotFound && !creates:
+	case w.Code < http.StatusBadRequest:
+		delete(e.rejected, object)
+		delete(e.lasting, object)
+		if w.Kind == "CustomResourceDefinition" { // the controller installs its own
+			delete(e.lasting, "watch")
+		}
+	default:
+		if e.rejected[object]++; e.rejected[object] >= repeats || creates && w.Kind == "Pod" {
+			e.keep(object, fmt.Sprintf("the controller cannot %s %s: %s", w.Verb, object, w.Message))
+		}
+	}
+}
+
+// SetClusterError records why the built-in controllers cannot proceed, or "" if they can.
+func (e *Errors) SetClusterError(reason string) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	if delete(e.lasting, "cluster"); reason != "" {
+		e.keep("cluster", reason)
+	}
+}
+
+// Failed records that the controller exited or timed out, so its last error was not a mere probe.
+func (e *Errors) Failed() {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	if e.unserved != "" {
+		e.keep("watch", unservedReason(e.unserved))
+	}
+}
+
+// MayRetry reports whether waiting could show that an error repeats or passes.
+func (e *Errors) MayRetry() bool {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	for _, r := range e.passing {
+		if !r.overtaken && (!r.ordinary || r.sinceChange >= repeats) {
+			return true
+		}
+	}
+	return len(e.rejected) > 0
+}
+
+// Reasons returns the unresolved errors, sorted.
+func (e *Errors) Reasons() (all []string) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	for _, reason := range e.lasting {
+		all = append(all, oneLine(reason))
+	}
+	for _, r := range e.passing {
+		if r.isStuck() {
+			all = append(all, oneLine(r.reason))
+		}
+	}
+	slices.Sort(all)
+	return slices.Compact(all)
+}
+
+func oneLine(text string) string {
+	if text = strings.ReplaceAll(text, "\n", " "); len(text) > lineBytesMax {
+		return text[:lineBytesMax] + "..."
+	}
+	return text
+}

@@ -1,0 +1,92 @@
+package health
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"stopgap.dev/sandbox/internal/protocol"
+)
+
+func TestOnlyUnresolvedErrorsAreReported(t *testing.T) {
+	log := func(format string) func(*Errors) {
+		n := 0
+		return func(e *Errors) { n++; e.Logged(fmt.Sprintf(format, n)) }
+	}
+	write := func(verb, kind string, code int32) func(*Errors) {
+		return func(e *Errors) { e.Wrote(&protocol.WriteRecord{Verb: verb, Kind: kind, Code: code}, code < 400) }
+	}
+	access := func(a Access) func(*Errors) { return func(e *Errors) { e.Accessed(a) } }
+	events := map[string]func(*Errors){
+		"panic": log("E0101 %d Observed a panic"), "error": log(`{"level":"error","id":"a%d"}`), "info": log("INFO %d no error, no panic"),
+		"conflict": log("%d\tERROR\tthe object has been modified"), "allowed": log("ERROR %d harmless"), "nokind": log("ERROR %d no matches for kind"),
+		"200": write("update", "Job", 200), "403": write("update", "Job", 403), "404": write("delete", "Job", 404), "409": write("create", "Pod", 409),
+		"badpod": write("create", "Pod", 422), "pod": write("create", "Pod", 201), "exit": (*Errors).Failed,
+		"probe": access(Access{}), "watch": access(Access{Needed: true}), "served": access(Access{Served: true}),
+		"delete": func(e *Errors) { e.Wrote(&protocol.WriteRecord{By: protocol.WriteRecord_USER, Verb: "delete"}, true) },
+	}
+	for script, want := range map[string]string{
+		"panic 200":                              "panicked",
+		"info info info allowed allowed allowed": "",
+		"error error":                            "",
+		"error error 200 error":                  "keeps logging",
+		"error error error 200":                  "",
+		"error error error delete 200":           "keeps logging",
+		"conflict conflict conflict":             "",
+		"403 403 403":                            "cannot update Job",
+		"403 403 403 200":                        "",
+		"404 404 404 409 409 409":                "",
+		"badpod 200":                             "cannot create Pod",
+		"badpod pod":                             "",
+		"probe probe probe 200 probe probe":      "",
+		"probe probe probe probe probe":          "not served",
+		"watch 200":                              "not served",
+		"watch served":                           "",
+		"nokind":                                 "",
+		"nokind exit":                            "not served",
+	} {
+		e := NewErrors([]string{"harmless"})
+		for _, name := range strings.Fields(script) {
+			events[name](e)
+		}
+		if got := strings.Join(e.Reasons(), "\n"); (got == "") != (want == "") || !strings.Contains(got, want) {
+			t.Errorf("%s: got %q, want %q", script, got, want)
+		}
+	}
+}
+
+// A script lists the conditions at each idle point. "-" marks a point that follows a deletion.
+func TestReadinessAcrossTheWorkload(t *testing.T) {
+	for script, isUnready := range map[string]bool{
+		"none": false, "Paused=False": false, "Ready=Unknown": true, "Failed=True": true, "Synced=False": true,
+		"Ready=True,Synced=False": false, "Ready=False,Complete=True": false,
+		"Ready=False Ready=True": false, "Ready=True Ready=False": true,
+		"Ready=False -gone": true, "Ready=True -Ready=False -gone": false,
+	} {
+		for _, allowed := range []string{"App/other", "App", "App/shop/a"} {
+			r := NewReadiness([]string{allowed})
+			for _, point := range strings.Fields(script) {
+				point, afterDeletion := strings.CutPrefix(point, "-")
+				conditions := []any{}
+				for _, text := range strings.Split(point, ",") {
+					if kind, status, ok := strings.Cut(text, "="); ok {
+						conditions = append(conditions, map[string]any{"type": kind, "status": status})
+					}
+				}
+				objects := []*unstructured.Unstructured{{Object: map[string]any{
+					"apiVersion": "example.dev/v1", "kind": "App", "metadata": map[string]any{"name": "a", "namespace": "shop"},
+					"status": map[string]any{"conditions": conditions},
+				}}}
+				if point == "gone" {
+					objects = nil
+				}
+				r.Observe(objects, afterDeletion)
+			}
+			if _, unready := r.Report(); (len(unready) > 0) != (isUnready && allowed == "App/other") {
+				t.Errorf("%s, allowing %s: %q", script, allowed, unready)
+			}
+		}
+	}
+}

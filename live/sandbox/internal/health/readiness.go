@@ -1,0 +1,139 @@
+package health
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/client-go/kubernetes/scheme"
+
+	"stopgap.dev/sandbox/internal/invariant"
+)
+
+// Readiness follows the conditions of custom resources through one run, and remembers deleted ones.
+type Readiness struct {
+	allowed   []string
+	resources map[types.UID]*resource
+}
+
+type resource struct {
+	name       string
+	conditions []condition
+	unready    *condition // nil if the resource is ready, or need not be
+	deleted    bool
+}
+
+type condition struct{ kind, status, reason, message string }
+
+func (c condition) String() string {
+	if why := strings.Trim(c.reason+": "+c.message, ": "); why != "" {
+		return fmt.Sprintf("%s=%s (%s)", c.kind, c.status, why)
+	}
+	return c.kind + "=" + c.status
+}
+
+// NewReadiness returns a tracker. allowed holds the values of --allow-unready.
+func NewReadiness(allowed []string) *Readiness {
+	return &Readiness{allowed: allowed, resources: map[types.UID]*resource{}}
+}
+
+// Observe records the objects at an idle point, and reports whether any of them is unready. If the
+// last workload step was a deletion, a resource that was ready before it need not stay so.
+func (r *Readiness) Observe(objects []*unstructured.Unstructured, afterDeletion bool) (anyUnready bool) {
+	for _, known := range r.resources {
+		known.deleted = true
+	}
+	hasReady := map[types.UID]bool{}
+	for _, o := range objects {
+		hasReady[o.GetUID()] = slices.ContainsFunc(conditionsOf(o), func(c condition) bool { return c.kind == "Ready" })
+	}
+	for _, o := range objects {
+		now := &resource{name: invariant.NameOf(o), conditions: conditionsOf(o)}
+		if scheme.Scheme.IsGroupRegistered(o.GroupVersionKind().Group) || o.GetDeletionTimestamp() != nil {
+			continue
+		}
+		before := r.resources[o.GetUID()]
+		isPart := slices.ContainsFunc(o.GetOwnerReferences(), func(owner metav1.OwnerReference) bool { return hasReady[owner.UID] })
+		wasReady := afterDeletion && before != nil && before.unready == nil
+		if !isPart && !wasReady && !r.isAllowed(o) {
+			now.unready = unreadyIn(now.conditions)
+		}
+		r.resources[o.GetUID()] = now
+		anyUnready = anyUnready || now.unready != nil
+	}
+	return anyUnready
+}
+
+func (r *Readiness) isAllowed(o *unstructured.Unstructured) bool {
+	return slices.ContainsFunc(r.allowed, func(text string) bool {
+		return strings.EqualFold(text, o.GetKind()) || strings.EqualFold(text, o.GetKind()+"/"+o.GetName()) || strings.EqualFold(text, invariant.NameOf(o))
+	})
+}
+
+func conditionsOf(o *unstructured.Unstructured) (all []condition) {
+	field, _, _ := unstructured.NestedFieldNoCopy(o.Object, "status", "conditions")
+	items, _ := field.([]any)
+	for _, item := range items {
+		fields, _ := item.(map[string]any)
+		text := func(name string) string {
+			if fields[name] == nil {
+				return ""
+			}
+			return fmt.Sprint(fields[name])
+		}
+		if text("type") != "" {
+			all = append(all, condition{text("type"), text("status"), text("reason"), text("message")})
+		}
+	}
+	return all
+}
+
+// readyTypes are the condition types that state readiness. The first one present decides.
+var readyTypes = []string{"Ready", "Available", "Succeeded", "Healthy", "AllReplicasReady", "Synced", "Reconciled", "ReconcileSuccess"}
+
+// unreadyIn returns the condition that shows a resource to be unready, or nil.
+func unreadyIn(conditions []condition) *condition {
+	byType := map[string]*condition{}
+	for _, c := range conditions {
+		byType[c.kind] = &c
+	}
+	isTrue := func(kind string) bool { return byType[kind] != nil && strings.EqualFold(byType[kind].status, "true") }
+	if isTrue("Complete") || isTrue("Completed") || isTrue("Succeeded") {
+		return nil
+	}
+	for _, kind := range readyTypes {
+		if isTrue(kind) {
+			return nil
+		} else if byType[kind] != nil {
+			return byType[kind]
+		}
+	}
+	for _, kind := range []string{"Failed", "Stalled", "Degraded", "NotReady"} {
+		if isTrue(kind) {
+			return byType[kind]
+		}
+	}
+	return nil
+}
+
+// Report returns a sorted line for each last known condition, and for each unready resource.
+func (r *Readiness) Report() (conditions, unready []string) {
+	for _, one := range r.resources {
+		name := one.name
+		if one.deleted {
+			name += " (before its deletion)"
+		}
+		for _, c := range one.conditions {
+			conditions = append(conditions, oneLine(name+" "+c.String()))
+		}
+		if one.unready != nil {
+			unready = append(unready, fmt.Sprintf("%s did not become ready: %s; if that is intended, pass --allow-unready %s", name, oneLine(one.unready.String()), one.name))
+		}
+	}
+	slices.Sort(conditions)
+	slices.Sort(unready)
+	return conditions, unready
+}

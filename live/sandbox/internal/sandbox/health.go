@@ -1,0 +1,66 @@
+package sandbox
+
+import (
+	"slices"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"stopgap.dev/sandbox/internal/health"
+	"stopgap.dev/sandbox/internal/protocol"
+)
+
+// Accessed implements proxy.Host.
+func (r *run) Accessed(a health.Access) { r.errors.Accessed(a) }
+
+// observeHealth examines an idle point and returns the value of Idle.unfinished.
+func (r *run) observeHealth() bool {
+	s, done := r.sandbox, int(r.state.StepsDone)
+	objects := s.snapshots.Objects()
+	unfinished := r.readiness.Observe(objects, s.isDeletion(done))
+	last := len(s.workload) // expectations apply before the final deletions
+	for s.isDeletion(last) {
+		last--
+	}
+	if done == last {
+		r.unmet = s.unmetExpectations(objects)
+		unfinished = unfinished || len(r.unmet) > 0
+	}
+	return unfinished || r.errors.MayRetry()
+}
+
+// isDeletion reports whether the workload step with this number, counting from 1, is a deletion.
+func (s *sandbox) isDeletion(step int) bool {
+	return step > 0 && slices.ContainsFunc(s.workload[step-1], func(a *userRequest) bool { return a.verb == "delete" })
+}
+
+func (s *sandbox) unmetExpectations(objects []*unstructured.Unstructured) (unmet []string) {
+	for _, e := range s.expectations {
+		result := e.Check(objects)
+		if e.Kind != "" && !slices.ContainsFunc(objects, func(o *unstructured.Unstructured) bool { return o.GetKind() == e.Kind }) {
+			result.Holds, result.Error = false, "there is no "+e.Kind
+		}
+		if result.Holds {
+			continue
+		}
+		reason := "--expect '" + e.Text + "' does not hold"
+		for _, detail := range []string{result.Object, result.Error} {
+			if detail != "" {
+				reason += ": " + detail
+			}
+		}
+		unmet = append(unmet, reason)
+	}
+	return unmet
+}
+
+func (r *run) healthAt(reason protocol.Ended_Reason) *protocol.Health {
+	conditions, unready := r.readiness.Report()
+	h := &protocol.Health{Conditions: conditions}
+	if reason == protocol.Ended_FINISHED {
+		h.Unmet = append(unready, r.unmet...)
+	} else {
+		r.errors.Failed()
+	}
+	h.Errors = r.errors.Reasons()
+	return h
+}
