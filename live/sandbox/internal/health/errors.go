@@ -26,7 +26,8 @@ const (
 
 var (
 	panicLine    = regexp.MustCompile(`^(panic|fatal error): |Observed a panic|http: panic serving|^thread '.*panicked at|^Exception in thread `)
-	errorLine    = regexp.MustCompile(`^E\d{4} |(^|[\s\[])(ERROR|SEVERE)[\s\]:]|(?i:(level|severity)"?[=:] ?"?error)|^[\w.]*(Error|Exception): `)
+	errorLine    = regexp.MustCompile(`^E\d{4} |^fail: |(^|[\s\[])(ERR|ERRO|ERROR|SEVERE|CRITICAL)[\s\[\]:]|(?i:(level|levelname|severity)"?[=:] ?"?(error|critical))|"level":50\b|^[\w.]*(Error|Exception): `)
+	lowerLevel   = regexp.MustCompile(`^[IW]\d{4} |(^|[\s\[])(DEBUG|INF|INFO|WARN|WARNING)[\s\[\]:]|(?i:(level|levelname|severity)"?[=:] ?"?(debug|info|warn))`)
 	ordinaryLine = regexp.MustCompile(`(?i)has been modified|conflict|already ?exists|not ?found`)
 	unservedLine = regexp.MustCompile(`no matches for kind|could not find the requested resource`)
 	colour       = regexp.MustCompile("\x1b\\[[0-9;]*m")
@@ -96,7 +97,7 @@ func (e *Errors) Logged(line string) {
 		e.keep("panic", "the controller panicked: "+line)
 	case strings.Contains(line, "if kind is a CRD, it should be installed"): // a watch of controller-runtime
 		e.keep("watch", unservedReason(line))
-	case errorLine.MatchString(line):
+	case isError(line):
 		if e.unserved = ""; unservedLine.MatchString(line) {
 			e.unserved = line
 		}
@@ -104,6 +105,12 @@ func (e *Errors) Logged(line string) {
 			reason: "the controller keeps logging an error: " + line, ordinary: e.unserved != "" || ordinaryLine.MatchString(line),
 		})
 	}
+}
+
+// isError reports whether the first log level in a line is an error. Later ones are in the message.
+func isError(line string) bool {
+	at := errorLine.FindStringIndex(line)
+	return at != nil && !lowerLevel.MatchString(line[:at[1]])
 }
 
 func unservedReason(what string) string {

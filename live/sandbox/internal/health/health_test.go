@@ -90,3 +90,19 @@ func TestReadinessAcrossTheWorkload(t *testing.T) {
 		}
 	}
 }
+
+func TestTheFirstLogLevelDecides(t *testing.T) {
+	for line, want := range map[string]bool{
+		"ERRO[0000] no database": true, "3:04PM ERR no database": true, "CRITICAL:root:no database": true, "fail: Operator[0]": true,
+		`{"level":50}`: true, `{"levelname": "ERROR"}`: true, "ERROR cannot set level=info": true,
+		"INFO applied logLevel=error": false, `{"level":"info","severity":"error"}`: false, "I0101 no ERROR found": false,
+	} {
+		e := NewErrors(nil)
+		for range repeats {
+			e.Logged(line)
+		}
+		if got := e.Reasons(); (len(got) > 0) != want {
+			t.Errorf("%s: %q", line, got)
+		}
+	}
+}
