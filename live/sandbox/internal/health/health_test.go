@@ -106,3 +106,24 @@ func TestTheFirstLogLevelDecides(t *testing.T) {
 		}
 	}
 }
+
+// app returns one custom resource. The arguments are fields in JSON.
+func app(t *testing.T, metadata, status string) []*unstructured.Unstructured {
+	o := &unstructured.Unstructured{}
+	if err := o.UnmarshalJSON(fmt.Appendf(nil, `{"apiVersion":"example.dev/v1","kind":"App","metadata":{%s},"status":{%s}}`, metadata, status)); err != nil {
+		t.Fatal(err)
+	}
+	return []*unstructured.Unstructured{o}
+}
+
+func TestFailedPhasesAndOutdatedConditionsAreUnready(t *testing.T) {
+	const ready = `"conditions":[{"type":"Ready","status":"True","observedGeneration":%d}]`
+	for status, want := range map[string]bool{
+		`"phase":"Failed"`: true, `"phase":"Running"`: false,
+		fmt.Sprintf(ready, 0): false, fmt.Sprintf(ready, 1): true, fmt.Sprintf(ready, 2): false,
+	} {
+		if got := NewReadiness(nil).Observe(app(t, `"generation":2`, status), false); got != want {
+			t.Errorf("%s: unready is %t", status, got)
+		}
+	}
+}

@@ -3,6 +3,7 @@ package health
 import (
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -73,6 +74,7 @@ func (r *Readiness) isAllowed(o *unstructured.Unstructured) bool {
 	})
 }
 
+// conditionsOf returns an object's conditions or, if it has none, its phase.
 func conditionsOf(o *unstructured.Unstructured) (all []condition) {
 	field, _, _ := unstructured.NestedFieldNoCopy(o.Object, "status", "conditions")
 	items, _ := field.([]any)
@@ -84,9 +86,16 @@ func conditionsOf(o *unstructured.Unstructured) (all []condition) {
 			}
 			return fmt.Sprint(fields[name])
 		}
-		if text("type") != "" {
-			all = append(all, condition{text("type"), text("status"), text("reason"), text("message")})
+		c := condition{text("type"), text("status"), text("reason"), text("message")}
+		if seen, _ := strconv.ParseInt(text("observedGeneration"), 10, 64); 0 < seen && seen < o.GetGeneration() && slices.Contains(readyTypes, c.kind) {
+			c.status += fmt.Sprintf(" for generation %d of %d", seen, o.GetGeneration()) // and so not true
 		}
+		if c.kind != "" {
+			all = append(all, c)
+		}
+	}
+	if phase, _, _ := unstructured.NestedString(o.Object, "status", "phase"); phase != "" && len(all) == 0 {
+		all = append(all, condition{kind: "phase", status: phase})
 	}
 	return all
 }
@@ -115,6 +124,9 @@ func unreadyIn(conditions []condition) *condition {
 		if isTrue(kind) {
 			return byType[kind]
 		}
+	}
+	if phase := byType["phase"]; phase != nil && slices.Contains([]string{"failed", "error", "pending"}, strings.ToLower(phase.status)) {
+		return phase
 	}
 	return nil
 }
