@@ -127,3 +127,17 @@ func TestFailedPhasesAndOutdatedConditionsAreUnready(t *testing.T) {
 		}
 	}
 }
+
+func TestDeletionMustFinish(t *testing.T) {
+	terminating := app(t, `"deletionTimestamp":"2026-01-01T00:00:00Z"`, "")
+	r := NewReadiness(nil)
+	for _, objects := range [][]*unstructured.Unstructured{terminating, nil} {
+		waits := r.Observe(objects, true)
+		if _, unready := r.Report(); len(unready) != len(objects) || waits != (objects != nil) {
+			t.Errorf("%d terminating: waits is %t, reasons are %q", len(objects), waits, unready)
+		}
+	}
+	if NewReadiness([]string{"App"}).Observe(terminating, true) {
+		t.Error("--allow-unready has no effect")
+	}
+}

@@ -16,8 +16,9 @@ import (
 
 // Readiness follows the conditions of custom resources through one run, and remembers deleted ones.
 type Readiness struct {
-	allowed   []string
-	resources map[types.UID]*resource
+	allowed     []string
+	resources   map[types.UID]*resource
+	terminating []string // a reason for each resource whose deletion is unfinished
 }
 
 type resource struct {
@@ -47,13 +48,21 @@ func (r *Readiness) Observe(objects []*unstructured.Unstructured, afterDeletion 
 	for _, known := range r.resources {
 		known.deleted = true
 	}
+	r.terminating = nil
 	hasReady := map[types.UID]bool{}
 	for _, o := range objects {
 		hasReady[o.GetUID()] = slices.ContainsFunc(conditionsOf(o), func(c condition) bool { return c.kind == "Ready" })
 	}
 	for _, o := range objects {
 		now := &resource{name: invariant.NameOf(o), conditions: conditionsOf(o)}
-		if scheme.Scheme.IsGroupRegistered(o.GroupVersionKind().Group) || o.GetDeletionTimestamp() != nil {
+		if scheme.Scheme.IsGroupRegistered(o.GroupVersionKind().Group) {
+			continue
+		}
+		if o.GetDeletionTimestamp() != nil {
+			if !r.isAllowed(o) {
+				anyUnready = true
+				r.terminating = append(r.terminating, fmt.Sprintf("%s is still terminating, with finalizers %v; if that is intended, pass --allow-unready %[1]s", now.name, o.GetFinalizers()))
+			}
 			continue
 		}
 		before := r.resources[o.GetUID()]
@@ -145,6 +154,7 @@ func (r *Readiness) Report() (conditions, unready []string) {
 			unready = append(unready, fmt.Sprintf("%s did not become ready: %s; if that is intended, pass --allow-unready %s", name, oneLine(one.unready.String()), one.name))
 		}
 	}
+	unready = append(unready, r.terminating...)
 	slices.Sort(conditions)
 	slices.Sort(unready)
 	return conditions, unready
