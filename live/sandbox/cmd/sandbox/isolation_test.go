@@ -30,6 +30,7 @@ func TestEnvironmentAndHomeArePrivate(t *testing.T) {
 	for name, text := range map[string]string{".kube/config": "real", ".local/bin/operator": `#!/bin/sh
 echo "key=$CLOUD_KEY given=$GIVEN host=$KUBERNETES_SERVICE_HOST home=$(ls -A ~) $PYTHONUSERBASE"
 touch ~/left
+grep -ao CLOUD_KEY /proc/$PPID/environ
 test -e $1/.kube/config && echo config
 test -S $1/agent && echo socket`} {
 		os.MkdirAll(filepath.Dir(filepath.Join(home, name)), 0o755)

@@ -24,7 +24,7 @@ import (
 
 // The test binary also acts as the sandbox and as the controllers, selected by these variables.
 const (
-	sandboxVariable = "BE_SANDBOX"
+	sandboxVariable = "STOPGAP_BE_SANDBOX"
 	ledgerVariable  = "BE_LEDGER"
 )
 

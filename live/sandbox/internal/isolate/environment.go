@@ -23,6 +23,20 @@ var installations = map[string]string{
 	"GOPATH": "go", "GOCACHE": ".cache/go-build",
 }
 
+func isInherited(name string) bool {
+	return slices.Contains(inherited, name) || installations[name] != ""
+}
+
+// sandboxEnvironment returns the variables with which the sandbox itself starts. The controller can
+// read them in /proc even after RestrictEnvironment.
+func sandboxEnvironment() []string {
+	needed := []string{"HOME", "GOMAXPROCS", "GOGC", "GOMEMLIMIT", "GORACE"}
+	return slices.DeleteFunc(os.Environ(), func(entry string) bool {
+		name, _, _ := strings.Cut(entry, "=")
+		return !isInherited(name) && !slices.Contains(needed, name) && !strings.HasPrefix(name, "STOPGAP_")
+	})
+}
+
 // RestrictEnvironment reduces this process's environment, and so that of every child, to the
 // allow-list. It creates the directory home and makes it HOME.
 func RestrictEnvironment(home string) error {
@@ -33,7 +47,7 @@ func RestrictEnvironment(home string) error {
 		}
 	}
 	for _, entry := range os.Environ() {
-		if name, _, _ := strings.Cut(entry, "="); !slices.Contains(inherited, name) && installations[name] == "" {
+		if name, _, _ := strings.Cut(entry, "="); !isInherited(name) {
 			os.Unsetenv(name)
 		}
 	}

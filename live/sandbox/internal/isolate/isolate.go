@@ -66,7 +66,7 @@ func Reexec(dir string) int {
 	for _, e := range levels() {
 		command := exec.Command("/proc/self/exe", os.Args[1:]...)
 		command.Args[0] = os.Args[0]
-		command.Env = append(os.Environ(), levelVariable+"="+e.name, privateVariable+"="+private, hiddenVariable+"="+strings.Join(pathsToHide(), "\n"))
+		command.Env = append(sandboxEnvironment(), levelVariable+"="+e.name, privateVariable+"="+private, hiddenVariable+"="+strings.Join(pathsToHide(), "\n"))
 		command.Stdin, command.Stdout, command.Stderr = os.Stdin, os.Stdout, os.Stderr
 		command.SysProcAttr = &syscall.SysProcAttr{Cloneflags: e.flags, Pdeathsig: syscall.SIGKILL}
 		if e.flags&syscall.CLONE_NEWPID == 0 {
