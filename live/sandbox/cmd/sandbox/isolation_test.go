@@ -27,10 +27,11 @@ func TestEnvironmentAndHomeArePrivate(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer os.RemoveAll(home)
-	for name, text := range map[string]string{".kube/config": "real", ".local/bin/operator": `#!/bin/sh
+	for name, text := range map[string]string{".kube/config": "real", "prod.yaml": "prod\n", ".local/bin/operator": `#!/bin/sh
 echo "key=$CLOUD_KEY given=$GIVEN host=$KUBERNETES_SERVICE_HOST home=$(ls -A ~) $PYTHONUSERBASE"
 touch ~/left
 grep -ao CLOUD_KEY /proc/$PPID/environ
+cat $1/prod.yaml
 test -e $1/.kube/config && echo config
 test -S $1/agent && echo socket`} {
 		os.MkdirAll(filepath.Dir(filepath.Join(home, name)), 0o755)
@@ -41,10 +42,10 @@ test -S $1/agent && echo socket`} {
 		t.Fatal(err)
 	}
 	defer agent.Close()
-	outer := []string{"env", "-u", "PYTHONUSERBASE", "HOME=" + home, "PATH=" + home + "/.local/bin:" + os.Getenv("PATH"), "CLOUD_KEY=secret", "KUBERNETES_SERVICE_HOST=real"}
+	outer := []string{"env", "-u", "PYTHONUSERBASE", "HOME=" + home, "PATH=" + home + "/.local/bin:" + os.Getenv("PATH"), "CLOUD_KEY=secret", "KUBECONFIG=" + home + "/prod.yaml", "KUBERNETES_SERVICE_HOST=real"}
 	for _, test := range []struct{ by, want []string }{
 		{nil, []string{"key= given=yes host=127.0.0.1 home= " + home + "/.local"}},
-		{withoutNamespaces, []string{"key= given=yes host= home= " + home + "/.local", "config", "socket"}},
+		{withoutNamespaces, []string{"key= given=yes host= home= " + home + "/.local", "prod", "config", "socket"}},
 	} {
 		c := launch(t, append(outer, test.by...)...)
 		defer c.close()

@@ -15,12 +15,17 @@ import (
 
 var credentials = []string{".kube", ".aws", ".azure", ".config/gcloud", ".docker", ".ssh", ".gnupg", ".netrc", ".git-credentials", ".vault-token"}
 
-// pathsToHide returns the credentials and bound sockets in the home directory. It must run in the
-// host's network namespace, since the kernel lists sockets per namespace.
+// pathsToHide returns the files in KUBECONFIG, and the credentials and bound sockets in the home
+// directory. It must run in the host's network namespace, since sockets are listed per namespace.
 func pathsToHide() (paths []string) {
 	homes := []string{os.Getenv("HOME")}
 	if account, err := user.Current(); err == nil && account.HomeDir != homes[0] {
 		homes = append(homes, account.HomeDir)
+	}
+	for _, path := range filepath.SplitList(os.Getenv("KUBECONFIG")) {
+		if about, err := os.Stat(path); err == nil && about.Mode().IsRegular() {
+			paths = append(paths, path)
+		}
 	}
 	sockets, _ := os.ReadFile("/proc/net/unix")
 	for _, home := range homes {
