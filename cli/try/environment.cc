@@ -21,6 +21,9 @@ std::vector<std::string> FormsOf(const std::string& value) {
   forms.push_back(value);
   forms.push_back(absl::StrReplaceAll(
       value, {{"\\", "\\\\"}, {"\"", "\\\""}, {"\n", "\\n"}, {"\r", "\\r"}, {"\t", "\\t"}}));
+  // Go's JSON encoder also escapes HTML.
+  forms.push_back(
+      absl::StrReplaceAll(forms.back(), {{"&", "\\u0026"}, {"<", "\\u003c"}, {">", "\\u003e"}}));
   forms.push_back(absl::Base64Escape(value));
   // Inside a longer text, the encoding depends on the value's offset.
   for (size_t skip = 0; skip < 3; ++skip) {

@@ -20,5 +20,11 @@ TEST(TryEnvironmentTest, RedactsOnlyInheritedValues) {
   EXPECT_EQ(environment.Expand("${TEST_KEY}"), "very\"secret-value");
 }
 
+TEST(TryEnvironmentTest, RedactsJsonWrittenByGo) {
+  setenv("TEST_URL", "db?user=a&password=<b>", 1);
+  EXPECT_EQ(Environment({"TEST_URL"}).Redact("db?user=a\\u0026password=\\u003cb\\u003e"),
+            "${TEST_URL}");
+}
+
 }  // namespace
 }  // namespace cli
