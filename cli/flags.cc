@@ -216,7 +216,7 @@ void AddTry(CLI::App& root, Invocation& parsed) {
           "busy adds a run in which built-in controllers act between your controller's writes")
       ->check(CLI::IsMember({"pod-fails", "pod-evicted", "job-lost", "busy"}));
   AddList(app, "--invariant", "CEL", options.invariants,
-          "CEL expression that must hold whenever the cluster has converged");
+          "CEL expression that must hold in the end state of each run");
   AddList(app, "--expect", "CEL", options.expectations,
           "CEL expression that the reference run must satisfy before any final deletions; "
           "otherwise the result is inconclusive");
