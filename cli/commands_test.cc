@@ -218,7 +218,7 @@ TEST(GateInputTest, SavedResultsMatchExploration) {
   EXPECT_TRUE(absl::StrContains(ErrorOf([&] {
                                   return Table({"--from", file, "--write"});
                                 }),
-                                "all scenarios"));
+                                "all current scenarios"));
   EXPECT_TRUE(absl::StrContains(ErrorOf([&] {
                                   return Table({"--from", file, "--parallel", "1"});
                                 }),
