@@ -3,10 +3,10 @@
 // The client writes Requests to the sandbox's standard input and reads Responses from its standard
 // output, one message per line in the proto3 JSON mapping. Closing the input stops the sandbox.
 //
-//   open                  -> opened
-//   run, next_step, wait  -> any number of write and rejection_ended, then idle or ended
-//   finish                -> any number of write, then ended
-//   check                 -> checked
+//   open -> opened
+//   run  -> any number of write and converged, then ended
+//
+// Times are virtual unless a field is described as real.
 //
 // Any request can also produce `failed`. After editing this file, run tools/generate_go.
 
@@ -45,16 +45,17 @@ const (
 	Fault_REJECTED_WRITE Fault_Kind = 3
 	// Send SIGTERM after storing `write`.
 	Fault_TERMINATION Fault_Kind = 4
-	// Deliver watch events for `group_kind` only when the controller is idle.
+	// Deliver watch events for `group_kind` only when the controller is idle, and at most
+	// `seconds` late.
 	Fault_DELAYED_WATCH Fault_Kind = 5
 	// Disconnect watches of `group_kind` before `write`. Once the controller is idle, respond to
 	// reconnection attempts with 410 Gone.
 	Fault_DISCONNECTED_WATCH Fault_Kind = 6
-	// Serve initial lists with resourceVersion=0 from the older `snapshot`.
+	// Serve initial reads that permit a stale response from the older `snapshot`.
 	Fault_STALE_STATE Fault_Kind = 7
 	// Apply the next workload step before starting the controller.
 	Fault_EARLY_STEP Fault_Kind = 8
-	// Move all stored timestamps `seconds` into the past.
+	// Let the built-in controllers finish their work and `seconds` pass before the start.
 	Fault_DOWNTIME Fault_Kind = 9
 	// Start a second process when the first one accesses a Lease.
 	Fault_SECOND_PROCESS Fault_Kind = 10
@@ -64,6 +65,8 @@ const (
 	Fault_NO_CLUSTER_FAULTS Fault_Kind = 12
 	// Block all writes. The sandbox uses this to run a controller only for its webhooks.
 	Fault_BLACKHOLE_WRITES Fault_Kind = 13
+	// Pause the leader after `write` until a second process has taken its lock, then resume it.
+	Fault_PAUSED_LEADER Fault_Kind = 14
 )
 
 // Enum value maps for Fault_Kind.
@@ -83,6 +86,7 @@ var (
 		11: "BUSY_CLUSTER",
 		12: "NO_CLUSTER_FAULTS",
 		13: "BLACKHOLE_WRITES",
+		14: "PAUSED_LEADER",
 	}
 	Fault_Kind_value = map[string]int32{
 		"NONE":               0,
@@ -99,6 +103,7 @@ var (
 		"BUSY_CLUSTER":       11,
 		"NO_CLUSTER_FAULTS":  12,
 		"BLACKHOLE_WRITES":   13,
+		"PAUSED_LEADER":      14,
 	}
 )
 
@@ -126,7 +131,7 @@ func (x Fault_Kind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Fault_Kind.Descriptor instead.
 func (Fault_Kind) EnumDescriptor() ([]byte, []int) {
-	return file_live_sandbox_proto_rawDescGZIP(), []int{5, 0}
+	return file_live_sandbox_proto_rawDescGZIP(), []int{6, 0}
 }
 
 type WriteRecord_Writer int32
@@ -178,17 +183,17 @@ func (x WriteRecord_Writer) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use WriteRecord_Writer.Descriptor instead.
 func (WriteRecord_Writer) EnumDescriptor() ([]byte, []int) {
-	return file_live_sandbox_proto_rawDescGZIP(), []int{12, 0}
+	return file_live_sandbox_proto_rawDescGZIP(), []int{9, 0}
 }
 
 type Ended_Reason int32
 
 const (
 	Ended_UNSPECIFIED Ended_Reason = 0
-	Ended_FINISHED    Ended_Reason = 1 // The client sent a FinishRequest.
+	Ended_FINISHED    Ended_Reason = 1 // The system converged after the last workload step.
 	Ended_TERMINATED  Ended_Reason = 2 // A TERMINATION fault stopped the controller.
-	Ended_EXITED      Ended_Reason = 3 // The controller exited unexpectedly.
-	Ended_TIMEOUT     Ended_Reason = 4 // The controller did not become idle, or is stuck during startup.
+	Ended_EXITED      Ended_Reason = 3 // The controller is in a crash loop.
+	Ended_TIMEOUT     Ended_Reason = 4 // The controller did not converge, or is stuck during startup.
 )
 
 // Enum value maps for Ended_Reason.
@@ -233,7 +238,7 @@ func (x Ended_Reason) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Ended_Reason.Descriptor instead.
 func (Ended_Reason) EnumDescriptor() ([]byte, []int) {
-	return file_live_sandbox_proto_rawDescGZIP(), []int{16, 0}
+	return file_live_sandbox_proto_rawDescGZIP(), []int{13, 0}
 }
 
 type Failure_Source int32
@@ -282,7 +287,7 @@ func (x Failure_Source) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Failure_Source.Descriptor instead.
 func (Failure_Source) EnumDescriptor() ([]byte, []int) {
-	return file_live_sandbox_proto_rawDescGZIP(), []int{19, 0}
+	return file_live_sandbox_proto_rawDescGZIP(), []int{16, 0}
 }
 
 type Request struct {
@@ -291,10 +296,6 @@ type Request struct {
 	//
 	//	*Request_Open
 	//	*Request_Run
-	//	*Request_NextStep
-	//	*Request_Wait
-	//	*Request_Finish
-	//	*Request_Check
 	Request       isRequest_Request `protobuf_oneof:"request"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -355,42 +356,6 @@ func (x *Request) GetRun() *RunRequest {
 	return nil
 }
 
-func (x *Request) GetNextStep() *NextStepRequest {
-	if x != nil {
-		if x, ok := x.Request.(*Request_NextStep); ok {
-			return x.NextStep
-		}
-	}
-	return nil
-}
-
-func (x *Request) GetWait() *WaitRequest {
-	if x != nil {
-		if x, ok := x.Request.(*Request_Wait); ok {
-			return x.Wait
-		}
-	}
-	return nil
-}
-
-func (x *Request) GetFinish() *FinishRequest {
-	if x != nil {
-		if x, ok := x.Request.(*Request_Finish); ok {
-			return x.Finish
-		}
-	}
-	return nil
-}
-
-func (x *Request) GetCheck() *CheckRequest {
-	if x != nil {
-		if x, ok := x.Request.(*Request_Check); ok {
-			return x.Check
-		}
-	}
-	return nil
-}
-
 type isRequest_Request interface {
 	isRequest_Request()
 }
@@ -403,33 +368,9 @@ type Request_Run struct {
 	Run *RunRequest `protobuf:"bytes,2,opt,name=run,proto3,oneof"`
 }
 
-type Request_NextStep struct {
-	NextStep *NextStepRequest `protobuf:"bytes,3,opt,name=next_step,json=nextStep,proto3,oneof"`
-}
-
-type Request_Wait struct {
-	Wait *WaitRequest `protobuf:"bytes,4,opt,name=wait,proto3,oneof"`
-}
-
-type Request_Finish struct {
-	Finish *FinishRequest `protobuf:"bytes,5,opt,name=finish,proto3,oneof"`
-}
-
-type Request_Check struct {
-	Check *CheckRequest `protobuf:"bytes,6,opt,name=check,proto3,oneof"`
-}
-
 func (*Request_Open) isRequest_Request() {}
 
 func (*Request_Run) isRequest_Request() {}
-
-func (*Request_NextStep) isRequest_Request() {}
-
-func (*Request_Wait) isRequest_Request() {}
-
-func (*Request_Finish) isRequest_Request() {}
-
-func (*Request_Check) isRequest_Request() {}
 
 type Response struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -437,10 +378,8 @@ type Response struct {
 	//
 	//	*Response_Opened
 	//	*Response_Write
-	//	*Response_Idle
-	//	*Response_RejectionEnded
+	//	*Response_Converged
 	//	*Response_Ended
-	//	*Response_Checked
 	//	*Response_Failed
 	Response      isResponse_Response `protobuf_oneof:"response"`
 	unknownFields protoimpl.UnknownFields
@@ -502,19 +441,10 @@ func (x *Response) GetWrite() *WriteRecord {
 	return nil
 }
 
-func (x *Response) GetIdle() *Idle {
+func (x *Response) GetConverged() *Converged {
 	if x != nil {
-		if x, ok := x.Response.(*Response_Idle); ok {
-			return x.Idle
-		}
-	}
-	return nil
-}
-
-func (x *Response) GetRejectionEnded() *RejectionEnded {
-	if x != nil {
-		if x, ok := x.Response.(*Response_RejectionEnded); ok {
-			return x.RejectionEnded
+		if x, ok := x.Response.(*Response_Converged); ok {
+			return x.Converged
 		}
 	}
 	return nil
@@ -524,15 +454,6 @@ func (x *Response) GetEnded() *Ended {
 	if x != nil {
 		if x, ok := x.Response.(*Response_Ended); ok {
 			return x.Ended
-		}
-	}
-	return nil
-}
-
-func (x *Response) GetChecked() *Checked {
-	if x != nil {
-		if x, ok := x.Response.(*Response_Checked); ok {
-			return x.Checked
 		}
 	}
 	return nil
@@ -559,20 +480,12 @@ type Response_Write struct {
 	Write *WriteRecord `protobuf:"bytes,2,opt,name=write,proto3,oneof"`
 }
 
-type Response_Idle struct {
-	Idle *Idle `protobuf:"bytes,3,opt,name=idle,proto3,oneof"`
-}
-
-type Response_RejectionEnded struct {
-	RejectionEnded *RejectionEnded `protobuf:"bytes,4,opt,name=rejection_ended,json=rejectionEnded,proto3,oneof"`
+type Response_Converged struct {
+	Converged *Converged `protobuf:"bytes,3,opt,name=converged,proto3,oneof"`
 }
 
 type Response_Ended struct {
 	Ended *Ended `protobuf:"bytes,5,opt,name=ended,proto3,oneof"`
-}
-
-type Response_Checked struct {
-	Checked *Checked `protobuf:"bytes,6,opt,name=checked,proto3,oneof"`
 }
 
 type Response_Failed struct {
@@ -583,13 +496,9 @@ func (*Response_Opened) isResponse_Response() {}
 
 func (*Response_Write) isResponse_Response() {}
 
-func (*Response_Idle) isResponse_Response() {}
-
-func (*Response_RejectionEnded) isResponse_Response() {}
+func (*Response_Converged) isResponse_Response() {}
 
 func (*Response_Ended) isResponse_Response() {}
-
-func (*Response_Checked) isResponse_Response() {}
 
 func (*Response_Failed) isResponse_Response() {}
 
@@ -605,10 +514,12 @@ type OpenRequest struct {
 	DependencyRestore string `protobuf:"bytes,6,opt,name=dependency_restore,json=dependencyRestore,proto3" json:"dependency_restore,omitempty"` // Restores that state from standard input.
 	PodStub           string `protobuf:"bytes,7,opt,name=pod_stub,json=podStub,proto3" json:"pod_stub,omitempty"`                               // Runs in place of a Pod's containers.
 	ExecStub          string `protobuf:"bytes,8,opt,name=exec_stub,json=execStub,proto3" json:"exec_stub,omitempty"`                            // Runs in place of a command executed in a Pod.
-	// A directory with kube-apiserver and etcd binaries. If empty, the embedded server is used.
+	// The directory that contains kube-apiserver.
 	Assets string `protobuf:"bytes,9,opt,name=assets,proto3" json:"assets,omitempty"`
-	// CEL expressions, each optionally prefixed by "KIND: ".
+	// CEL expressions, each optionally prefixed by "KIND: ". Checked after every write.
 	Invariants []string `protobuf:"bytes,10,rep,name=invariants,proto3" json:"invariants,omitempty"`
+	// The same, but checked only at convergence points.
+	ConvergedInvariants []string `protobuf:"bytes,19,rep,name=converged_invariants,json=convergedInvariants,proto3" json:"converged_invariants,omitempty"`
 	// Faults to inject once each: "pod-fails", "pod-evicted" or "job-lost".
 	ClusterFaults []string `protobuf:"bytes,11,rep,name=cluster_faults,json=clusterFaults,proto3" json:"cluster_faults,omitempty"`
 	// Also take snapshots between the controller's requests to the dependency.
@@ -620,11 +531,22 @@ type OpenRequest struct {
 	// Proceed even if the sandbox cannot have its own network namespace.
 	AllowHostNetwork bool `protobuf:"varint,15,opt,name=allow_host_network,json=allowHostNetwork,proto3" json:"allow_host_network,omitempty"`
 	// The inputs of Health.
-	Expectations  []string `protobuf:"bytes,16,rep,name=expectations,proto3" json:"expectations,omitempty"`                     // In the syntax of `invariants`.
-	AllowUnready  []string `protobuf:"bytes,17,rep,name=allow_unready,json=allowUnready,proto3" json:"allow_unready,omitempty"` // KIND, KIND/NAME or KIND/NAMESPACE/NAME.
-	AllowErrors   []string `protobuf:"bytes,18,rep,name=allow_errors,json=allowErrors,proto3" json:"allow_errors,omitempty"`    // Substrings of errors to ignore.
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Expectations []string `protobuf:"bytes,16,rep,name=expectations,proto3" json:"expectations,omitempty"`                     // In the syntax of `invariants`.
+	AllowUnready []string `protobuf:"bytes,17,rep,name=allow_unready,json=allowUnready,proto3" json:"allow_unready,omitempty"` // KIND, KIND/NAME or KIND/NAMESPACE/NAME.
+	AllowErrors  []string `protobuf:"bytes,18,rep,name=allow_errors,json=allowErrors,proto3" json:"allow_errors,omitempty"`    // Substrings of errors to ignore.
+	// The system has converged when nothing relevant has changed for this long.
+	HorizonMs int64 `protobuf:"varint,20,opt,name=horizon_ms,json=horizonMs,proto3" json:"horizon_ms,omitempty"`
+	// The program that implements the virtual clock. If empty, runs use real time.
+	Clock string `protobuf:"bytes,21,opt,name=clock,proto3" json:"clock,omitempty"`
+	// Replaces `horizon_ms` when runs use real time.
+	RealHorizonMs int64 `protobuf:"varint,22,opt,name=real_horizon_ms,json=realHorizonMs,proto3" json:"real_horizon_ms,omitempty"`
+	// NAMESPACE/NAME of the ServiceAccount that the controller runs as. If empty, it is inferred from
+	// the initial objects' role bindings; without any, the controller is a cluster administrator.
+	ServiceAccount string `protobuf:"bytes,23,opt,name=service_account,json=serviceAccount,proto3" json:"service_account,omitempty"`
+	// Names of built-in controllers to turn off.
+	DisabledControllers []string `protobuf:"bytes,24,rep,name=disabled_controllers,json=disabledControllers,proto3" json:"disabled_controllers,omitempty"`
+	unknownFields       protoimpl.UnknownFields
+	sizeCache           protoimpl.SizeCache
 }
 
 func (x *OpenRequest) Reset() {
@@ -727,6 +649,13 @@ func (x *OpenRequest) GetInvariants() []string {
 	return nil
 }
 
+func (x *OpenRequest) GetConvergedInvariants() []string {
+	if x != nil {
+		return x.ConvergedInvariants
+	}
+	return nil
+}
+
 func (x *OpenRequest) GetClusterFaults() []string {
 	if x != nil {
 		return x.ClusterFaults
@@ -779,6 +708,41 @@ func (x *OpenRequest) GetAllowUnready() []string {
 func (x *OpenRequest) GetAllowErrors() []string {
 	if x != nil {
 		return x.AllowErrors
+	}
+	return nil
+}
+
+func (x *OpenRequest) GetHorizonMs() int64 {
+	if x != nil {
+		return x.HorizonMs
+	}
+	return 0
+}
+
+func (x *OpenRequest) GetClock() string {
+	if x != nil {
+		return x.Clock
+	}
+	return ""
+}
+
+func (x *OpenRequest) GetRealHorizonMs() int64 {
+	if x != nil {
+		return x.RealHorizonMs
+	}
+	return 0
+}
+
+func (x *OpenRequest) GetServiceAccount() string {
+	if x != nil {
+		return x.ServiceAccount
+	}
+	return ""
+}
+
+func (x *OpenRequest) GetDisabledControllers() []string {
+	if x != nil {
+		return x.DisabledControllers
 	}
 	return nil
 }
@@ -836,14 +800,15 @@ func (x *WorkloadStep) GetDeleteObject() string {
 	return ""
 }
 
-// Restores a snapshot and starts the controller.
+// Restores a snapshot, starts the controller, and applies each remaining workload step once the
+// system has converged. A controller that exits is restarted with a kubelet's back-off.
 type RunRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Snapshot      string                 `protobuf:"bytes,1,opt,name=snapshot,proto3" json:"snapshot,omitempty"`
 	Command       []string               `protobuf:"bytes,2,rep,name=command,proto3" json:"command,omitempty"`
 	Environment   map[string]string      `protobuf:"bytes,3,rep,name=environment,proto3" json:"environment,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"` // Added to the environment that `open` set up.
 	Fault         *Fault                 `protobuf:"bytes,4,opt,name=fault,proto3" json:"fault,omitempty"`
-	TimeoutMs     int64                  `protobuf:"varint,5,opt,name=timeout_ms,json=timeoutMs,proto3" json:"timeout_ms,omitempty"` // For the whole run, excluding WaitRequests.
+	TimeoutMs     int64                  `protobuf:"varint,5,opt,name=timeout_ms,json=timeoutMs,proto3" json:"timeout_ms,omitempty"` // Real time allowed for reaching each convergence point.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -913,11 +878,113 @@ func (x *RunRequest) GetTimeoutMs() int64 {
 	return 0
 }
 
+// Identifies one of the controller's writes independently of the order of unrelated writes.
+type WriteTarget struct {
+	state       protoimpl.MessageState `protogen:"open.v1"`
+	Verb        string                 `protobuf:"bytes,1,opt,name=verb,proto3" json:"verb,omitempty"`
+	Group       string                 `protobuf:"bytes,2,opt,name=group,proto3" json:"group,omitempty"`
+	Kind        string                 `protobuf:"bytes,3,opt,name=kind,proto3" json:"kind,omitempty"`
+	Namespace   string                 `protobuf:"bytes,4,opt,name=namespace,proto3" json:"namespace,omitempty"` // In `namespace` and `name`, "*" matches any text.
+	Name        string                 `protobuf:"bytes,5,opt,name=name,proto3" json:"name,omitempty"`           // Matched against generateName if the request has no name.
+	Subresource string                 `protobuf:"bytes,6,opt,name=subresource,proto3" json:"subresource,omitempty"`
+	Step        int32                  `protobuf:"varint,7,opt,name=step,proto3" json:"step,omitempty"` // As WriteRecord.step.
+	// Counts the matching writes of this run and step that have WriteRecord.changed set, from 1.
+	Occurrence    uint32 `protobuf:"varint,8,opt,name=occurrence,proto3" json:"occurrence,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *WriteTarget) Reset() {
+	*x = WriteTarget{}
+	mi := &file_live_sandbox_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *WriteTarget) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*WriteTarget) ProtoMessage() {}
+
+func (x *WriteTarget) ProtoReflect() protoreflect.Message {
+	mi := &file_live_sandbox_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use WriteTarget.ProtoReflect.Descriptor instead.
+func (*WriteTarget) Descriptor() ([]byte, []int) {
+	return file_live_sandbox_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *WriteTarget) GetVerb() string {
+	if x != nil {
+		return x.Verb
+	}
+	return ""
+}
+
+func (x *WriteTarget) GetGroup() string {
+	if x != nil {
+		return x.Group
+	}
+	return ""
+}
+
+func (x *WriteTarget) GetKind() string {
+	if x != nil {
+		return x.Kind
+	}
+	return ""
+}
+
+func (x *WriteTarget) GetNamespace() string {
+	if x != nil {
+		return x.Namespace
+	}
+	return ""
+}
+
+func (x *WriteTarget) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *WriteTarget) GetSubresource() string {
+	if x != nil {
+		return x.Subresource
+	}
+	return ""
+}
+
+func (x *WriteTarget) GetStep() int32 {
+	if x != nil {
+		return x.Step
+	}
+	return 0
+}
+
+func (x *WriteTarget) GetOccurrence() uint32 {
+	if x != nil {
+		return x.Occurrence
+	}
+	return 0
+}
+
 // The fault to inject into a run. Each kind names the fields that it uses.
 type Fault struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Kind          Fault_Kind             `protobuf:"varint,1,opt,name=kind,proto3,enum=live.protocol.Fault_Kind" json:"kind,omitempty"`
-	Write         uint32                 `protobuf:"varint,2,opt,name=write,proto3" json:"write,omitempty"`                         // A WriteRecord.number.
+	Write         *WriteTarget           `protobuf:"bytes,2,opt,name=write,proto3" json:"write,omitempty"`
 	GroupKind     string                 `protobuf:"bytes,3,opt,name=group_kind,json=groupKind,proto3" json:"group_kind,omitempty"` // "apps/StatefulSet", or "/Pod" for the core group.
 	Snapshot      string                 `protobuf:"bytes,4,opt,name=snapshot,proto3" json:"snapshot,omitempty"`
 	Code          int32                  `protobuf:"varint,5,opt,name=code,proto3" json:"code,omitempty"` // HTTP status: 403, 409, 429 or 500.
@@ -929,7 +996,7 @@ type Fault struct {
 
 func (x *Fault) Reset() {
 	*x = Fault{}
-	mi := &file_live_sandbox_proto_msgTypes[5]
+	mi := &file_live_sandbox_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -941,7 +1008,7 @@ func (x *Fault) String() string {
 func (*Fault) ProtoMessage() {}
 
 func (x *Fault) ProtoReflect() protoreflect.Message {
-	mi := &file_live_sandbox_proto_msgTypes[5]
+	mi := &file_live_sandbox_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -954,7 +1021,7 @@ func (x *Fault) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Fault.ProtoReflect.Descriptor instead.
 func (*Fault) Descriptor() ([]byte, []int) {
-	return file_live_sandbox_proto_rawDescGZIP(), []int{5}
+	return file_live_sandbox_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *Fault) GetKind() Fault_Kind {
@@ -964,11 +1031,11 @@ func (x *Fault) GetKind() Fault_Kind {
 	return Fault_NONE
 }
 
-func (x *Fault) GetWrite() uint32 {
+func (x *Fault) GetWrite() *WriteTarget {
 	if x != nil {
 		return x.Write
 	}
-	return 0
+	return nil
 }
 
 func (x *Fault) GetGroupKind() string {
@@ -1006,184 +1073,22 @@ func (x *Fault) GetSeconds() uint32 {
 	return 0
 }
 
-// Applies the next workload step. Valid after Idle.
-type NextStepRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *NextStepRequest) Reset() {
-	*x = NextStepRequest{}
-	mi := &file_live_sandbox_proto_msgTypes[6]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *NextStepRequest) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*NextStepRequest) ProtoMessage() {}
-
-func (x *NextStepRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_live_sandbox_proto_msgTypes[6]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use NextStepRequest.ProtoReflect.Descriptor instead.
-func (*NextStepRequest) Descriptor() ([]byte, []int) {
-	return file_live_sandbox_proto_rawDescGZIP(), []int{6}
-}
-
-// Lets real time pass so that the controller's timers fire. Valid after Idle.
-type WaitRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Ms            int64                  `protobuf:"varint,1,opt,name=ms,proto3" json:"ms,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *WaitRequest) Reset() {
-	*x = WaitRequest{}
-	mi := &file_live_sandbox_proto_msgTypes[7]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *WaitRequest) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*WaitRequest) ProtoMessage() {}
-
-func (x *WaitRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_live_sandbox_proto_msgTypes[7]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use WaitRequest.ProtoReflect.Descriptor instead.
-func (*WaitRequest) Descriptor() ([]byte, []int) {
-	return file_live_sandbox_proto_rawDescGZIP(), []int{7}
-}
-
-func (x *WaitRequest) GetMs() int64 {
-	if x != nil {
-		return x.Ms
-	}
-	return 0
-}
-
-// Kills the controller and ends the run. Valid after Idle.
-type FinishRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *FinishRequest) Reset() {
-	*x = FinishRequest{}
-	mi := &file_live_sandbox_proto_msgTypes[8]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *FinishRequest) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*FinishRequest) ProtoMessage() {}
-
-func (x *FinishRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_live_sandbox_proto_msgTypes[8]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use FinishRequest.ProtoReflect.Descriptor instead.
-func (*FinishRequest) Descriptor() ([]byte, []int) {
-	return file_live_sandbox_proto_rawDescGZIP(), []int{8}
-}
-
-// Evaluates the invariants on a snapshot. Valid between runs.
-type CheckRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Snapshot      string                 `protobuf:"bytes,1,opt,name=snapshot,proto3" json:"snapshot,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *CheckRequest) Reset() {
-	*x = CheckRequest{}
-	mi := &file_live_sandbox_proto_msgTypes[9]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *CheckRequest) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*CheckRequest) ProtoMessage() {}
-
-func (x *CheckRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_live_sandbox_proto_msgTypes[9]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use CheckRequest.ProtoReflect.Descriptor instead.
-func (*CheckRequest) Descriptor() ([]byte, []int) {
-	return file_live_sandbox_proto_rawDescGZIP(), []int{9}
-}
-
-func (x *CheckRequest) GetSnapshot() string {
-	if x != nil {
-		return x.Snapshot
-	}
-	return ""
-}
-
 type Opened struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Snapshot      string                 `protobuf:"bytes,1,opt,name=snapshot,proto3" json:"snapshot,omitempty"`  // The state before the controller first runs.
-	Isolated      bool                   `protobuf:"varint,2,opt,name=isolated,proto3" json:"isolated,omitempty"` // Whether the sandbox has its own network namespace.
-	Version       string                 `protobuf:"bytes,3,opt,name=version,proto3" json:"version,omitempty"`    // The API server's version.
-	Skipped       []*SkippedInput        `protobuf:"bytes,4,rep,name=skipped,proto3" json:"skipped,omitempty"`
-	Limits        []string               `protobuf:"bytes,5,rep,name=limits,proto3" json:"limits,omitempty"` // Warnings about features that are unavailable on this machine.
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	Snapshot       string                 `protobuf:"bytes,1,opt,name=snapshot,proto3" json:"snapshot,omitempty"`  // The state before the controller first runs.
+	Isolated       bool                   `protobuf:"varint,2,opt,name=isolated,proto3" json:"isolated,omitempty"` // Whether the sandbox has its own network namespace.
+	Version        string                 `protobuf:"bytes,3,opt,name=version,proto3" json:"version,omitempty"`    // The API server's version.
+	Skipped        []*SkippedInput        `protobuf:"bytes,4,rep,name=skipped,proto3" json:"skipped,omitempty"`
+	Limits         []string               `protobuf:"bytes,5,rep,name=limits,proto3" json:"limits,omitempty"`                                       // Warnings about features that are unavailable on this machine.
+	VirtualClock   bool                   `protobuf:"varint,6,opt,name=virtual_clock,json=virtualClock,proto3" json:"virtual_clock,omitempty"`      // False if runs use real time.
+	ServiceAccount string                 `protobuf:"bytes,7,opt,name=service_account,json=serviceAccount,proto3" json:"service_account,omitempty"` // Whose RBAC applies to the controller; empty if none does.
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *Opened) Reset() {
 	*x = Opened{}
-	mi := &file_live_sandbox_proto_msgTypes[10]
+	mi := &file_live_sandbox_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1195,7 +1100,7 @@ func (x *Opened) String() string {
 func (*Opened) ProtoMessage() {}
 
 func (x *Opened) ProtoReflect() protoreflect.Message {
-	mi := &file_live_sandbox_proto_msgTypes[10]
+	mi := &file_live_sandbox_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1208,7 +1113,7 @@ func (x *Opened) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Opened.ProtoReflect.Descriptor instead.
 func (*Opened) Descriptor() ([]byte, []int) {
-	return file_live_sandbox_proto_rawDescGZIP(), []int{10}
+	return file_live_sandbox_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *Opened) GetSnapshot() string {
@@ -1246,6 +1151,20 @@ func (x *Opened) GetLimits() []string {
 	return nil
 }
 
+func (x *Opened) GetVirtualClock() bool {
+	if x != nil {
+		return x.VirtualClock
+	}
+	return false
+}
+
+func (x *Opened) GetServiceAccount() string {
+	if x != nil {
+		return x.ServiceAccount
+	}
+	return ""
+}
+
 // An input file or document that was not applied.
 type SkippedInput struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -1257,7 +1176,7 @@ type SkippedInput struct {
 
 func (x *SkippedInput) Reset() {
 	*x = SkippedInput{}
-	mi := &file_live_sandbox_proto_msgTypes[11]
+	mi := &file_live_sandbox_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1269,7 +1188,7 @@ func (x *SkippedInput) String() string {
 func (*SkippedInput) ProtoMessage() {}
 
 func (x *SkippedInput) ProtoReflect() protoreflect.Message {
-	mi := &file_live_sandbox_proto_msgTypes[11]
+	mi := &file_live_sandbox_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1282,7 +1201,7 @@ func (x *SkippedInput) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SkippedInput.ProtoReflect.Descriptor instead.
 func (*SkippedInput) Descriptor() ([]byte, []int) {
-	return file_live_sandbox_proto_rawDescGZIP(), []int{11}
+	return file_live_sandbox_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *SkippedInput) GetFile() string {
@@ -1299,30 +1218,41 @@ func (x *SkippedInput) GetReason() string {
 	return ""
 }
 
-// One attempted write, and the snapshot taken after it.
+// One attempted write, and the snapshot taken after it. Renewals of a leader election lock are
+// stored in later snapshots but not reported.
 type WriteRecord struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Number        uint32                 `protobuf:"varint,1,opt,name=number,proto3" json:"number,omitempty"` // Counts the controller's writes from 1; 0 for other writers.
-	By            WriteRecord_Writer     `protobuf:"varint,2,opt,name=by,proto3,enum=live.protocol.WriteRecord_Writer" json:"by,omitempty"`
-	Actor         string                 `protobuf:"bytes,3,opt,name=actor,proto3" json:"actor,omitempty"` // The name of the built-in controller, if any.
-	Verb          string                 `protobuf:"bytes,4,opt,name=verb,proto3" json:"verb,omitempty"`   // create, update, patch, apply, delete, exec or change.
-	Group         string                 `protobuf:"bytes,5,opt,name=group,proto3" json:"group,omitempty"`
-	Kind          string                 `protobuf:"bytes,6,opt,name=kind,proto3" json:"kind,omitempty"`
-	Namespace     string                 `protobuf:"bytes,7,opt,name=namespace,proto3" json:"namespace,omitempty"`
-	Name          string                 `protobuf:"bytes,8,opt,name=name,proto3" json:"name,omitempty"`
-	GenerateName  string                 `protobuf:"bytes,9,opt,name=generate_name,json=generateName,proto3" json:"generate_name,omitempty"`
-	Subresource   string                 `protobuf:"bytes,10,opt,name=subresource,proto3" json:"subresource,omitempty"`
-	Code          int32                  `protobuf:"varint,11,opt,name=code,proto3" json:"code,omitempty"`      // HTTP status; 0 if the request was lost.
-	Message       string                 `protobuf:"bytes,12,opt,name=message,proto3" json:"message,omitempty"` // The API server's error message.
-	Snapshot      string                 `protobuf:"bytes,13,opt,name=snapshot,proto3" json:"snapshot,omitempty"`
-	Ms            int64                  `protobuf:"varint,14,opt,name=ms,proto3" json:"ms,omitempty"` // Time since the run started.
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state        protoimpl.MessageState `protogen:"open.v1"`
+	Number       uint32                 `protobuf:"varint,1,opt,name=number,proto3" json:"number,omitempty"` // Counts the controller's writes from 1; 0 for other writers.
+	By           WriteRecord_Writer     `protobuf:"varint,2,opt,name=by,proto3,enum=live.protocol.WriteRecord_Writer" json:"by,omitempty"`
+	Actor        string                 `protobuf:"bytes,3,opt,name=actor,proto3" json:"actor,omitempty"` // The name of the built-in controller, if any.
+	Verb         string                 `protobuf:"bytes,4,opt,name=verb,proto3" json:"verb,omitempty"`   // create, update, patch, apply, delete, exec or change.
+	Group        string                 `protobuf:"bytes,5,opt,name=group,proto3" json:"group,omitempty"`
+	Kind         string                 `protobuf:"bytes,6,opt,name=kind,proto3" json:"kind,omitempty"`
+	Namespace    string                 `protobuf:"bytes,7,opt,name=namespace,proto3" json:"namespace,omitempty"`
+	Name         string                 `protobuf:"bytes,8,opt,name=name,proto3" json:"name,omitempty"`
+	GenerateName string                 `protobuf:"bytes,9,opt,name=generate_name,json=generateName,proto3" json:"generate_name,omitempty"`
+	Subresource  string                 `protobuf:"bytes,10,opt,name=subresource,proto3" json:"subresource,omitempty"`
+	Code         int32                  `protobuf:"varint,11,opt,name=code,proto3" json:"code,omitempty"`      // HTTP status; 0 if the request was lost.
+	Message      string                 `protobuf:"bytes,12,opt,name=message,proto3" json:"message,omitempty"` // The API server's error message.
+	Snapshot     string                 `protobuf:"bytes,13,opt,name=snapshot,proto3" json:"snapshot,omitempty"`
+	Ms           int64                  `protobuf:"varint,14,opt,name=ms,proto3" json:"ms,omitempty"`           // Time since the run started.
+	Step         int32                  `protobuf:"varint,15,opt,name=step,proto3" json:"step,omitempty"`       // Workload steps applied before this write.
+	Changed      bool                   `protobuf:"varint,16,opt,name=changed,proto3" json:"changed,omitempty"` // Whether the write changed the stored state.
+	Faulted      bool                   `protobuf:"varint,17,opt,name=faulted,proto3" json:"faulted,omitempty"` // Whether the run's fault hit this write.
+	// Whether the write repeats earlier timer-driven writes, and so does not delay convergence.
+	Periodic bool `protobuf:"varint,18,opt,name=periodic,proto3" json:"periodic,omitempty"`
+	Election bool `protobuf:"varint,19,opt,name=election,proto3" json:"election,omitempty"` // Whether it acquires or releases a leader election lock.
+	// Whether a former leader made it after seeing that another process holds the lock.
+	Deposed        bool               `protobuf:"varint,20,opt,name=deposed,proto3" json:"deposed,omitempty"`
+	ClusterPending bool               `protobuf:"varint,21,opt,name=cluster_pending,json=clusterPending,proto3" json:"cluster_pending,omitempty"` // Whether the built-in controllers have work left.
+	Violations     []*InvariantResult `protobuf:"bytes,22,rep,name=violations,proto3" json:"violations,omitempty"`                                // Of OpenRequest.invariants, in `snapshot`.
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *WriteRecord) Reset() {
 	*x = WriteRecord{}
-	mi := &file_live_sandbox_proto_msgTypes[12]
+	mi := &file_live_sandbox_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1334,7 +1264,7 @@ func (x *WriteRecord) String() string {
 func (*WriteRecord) ProtoMessage() {}
 
 func (x *WriteRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_live_sandbox_proto_msgTypes[12]
+	mi := &file_live_sandbox_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1347,7 +1277,7 @@ func (x *WriteRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WriteRecord.ProtoReflect.Descriptor instead.
 func (*WriteRecord) Descriptor() ([]byte, []int) {
-	return file_live_sandbox_proto_rawDescGZIP(), []int{12}
+	return file_live_sandbox_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *WriteRecord) GetNumber() uint32 {
@@ -1448,35 +1378,92 @@ func (x *WriteRecord) GetMs() int64 {
 	return 0
 }
 
-// Neither the controller nor the built-in controllers have work left, except on timers.
-type Idle struct {
-	state       protoimpl.MessageState `protogen:"open.v1"`
-	Snapshot    string                 `protobuf:"bytes,1,opt,name=snapshot,proto3" json:"snapshot,omitempty"`
-	NextTimerMs *int64                 `protobuf:"varint,2,opt,name=next_timer_ms,json=nextTimerMs,proto3,oneof" json:"next_timer_ms,omitempty"` // Unset if no timer is due within 61 seconds.
-	StepsLeft   int32                  `protobuf:"varint,3,opt,name=steps_left,json=stepsLeft,proto3" json:"steps_left,omitempty"`               // Workload steps not yet applied.
-	Watched     []string               `protobuf:"bytes,4,rep,name=watched,proto3" json:"watched,omitempty"`                                     // Kinds watched during this run, as in Fault.group_kind.
-	Violations  []*InvariantResult     `protobuf:"bytes,5,rep,name=violations,proto3" json:"violations,omitempty"`
-	// Whether a resource is unready, an expectation is unmet, or an error may still be retried.
-	Unfinished    bool `protobuf:"varint,6,opt,name=unfinished,proto3" json:"unfinished,omitempty"`
+func (x *WriteRecord) GetStep() int32 {
+	if x != nil {
+		return x.Step
+	}
+	return 0
+}
+
+func (x *WriteRecord) GetChanged() bool {
+	if x != nil {
+		return x.Changed
+	}
+	return false
+}
+
+func (x *WriteRecord) GetFaulted() bool {
+	if x != nil {
+		return x.Faulted
+	}
+	return false
+}
+
+func (x *WriteRecord) GetPeriodic() bool {
+	if x != nil {
+		return x.Periodic
+	}
+	return false
+}
+
+func (x *WriteRecord) GetElection() bool {
+	if x != nil {
+		return x.Election
+	}
+	return false
+}
+
+func (x *WriteRecord) GetDeposed() bool {
+	if x != nil {
+		return x.Deposed
+	}
+	return false
+}
+
+func (x *WriteRecord) GetClusterPending() bool {
+	if x != nil {
+		return x.ClusterPending
+	}
+	return false
+}
+
+func (x *WriteRecord) GetViolations() []*InvariantResult {
+	if x != nil {
+		return x.Violations
+	}
+	return nil
+}
+
+// A convergence point: nothing relevant has changed for the horizon.
+type Converged struct {
+	state    protoimpl.MessageState `protogen:"open.v1"`
+	Snapshot string                 `protobuf:"bytes,1,opt,name=snapshot,proto3" json:"snapshot,omitempty"`
+	Step     int32                  `protobuf:"varint,2,opt,name=step,proto3" json:"step,omitempty"`     // Workload steps applied so far.
+	Writes   uint32                 `protobuf:"varint,3,opt,name=writes,proto3" json:"writes,omitempty"` // The number of WriteRecords that precede it in this run.
+	// Time from the workload step, or from the start of the run, to the last relevant change. It
+	// excludes downtime and waiting for leader election.
+	DelayMs       int64              `protobuf:"varint,4,opt,name=delay_ms,json=delayMs,proto3" json:"delay_ms,omitempty"`
+	Violations    []*InvariantResult `protobuf:"bytes,5,rep,name=violations,proto3" json:"violations,omitempty"` // Of both kinds of invariant.
+	Periodic      []*PeriodicChange  `protobuf:"bytes,6,rep,name=periodic,proto3" json:"periodic,omitempty"`     // Changes that were still recurring.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *Idle) Reset() {
-	*x = Idle{}
-	mi := &file_live_sandbox_proto_msgTypes[13]
+func (x *Converged) Reset() {
+	*x = Converged{}
+	mi := &file_live_sandbox_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *Idle) String() string {
+func (x *Converged) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*Idle) ProtoMessage() {}
+func (*Converged) ProtoMessage() {}
 
-func (x *Idle) ProtoReflect() protoreflect.Message {
-	mi := &file_live_sandbox_proto_msgTypes[13]
+func (x *Converged) ProtoReflect() protoreflect.Message {
+	mi := &file_live_sandbox_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1487,51 +1474,120 @@ func (x *Idle) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use Idle.ProtoReflect.Descriptor instead.
-func (*Idle) Descriptor() ([]byte, []int) {
-	return file_live_sandbox_proto_rawDescGZIP(), []int{13}
+// Deprecated: Use Converged.ProtoReflect.Descriptor instead.
+func (*Converged) Descriptor() ([]byte, []int) {
+	return file_live_sandbox_proto_rawDescGZIP(), []int{10}
 }
 
-func (x *Idle) GetSnapshot() string {
+func (x *Converged) GetSnapshot() string {
 	if x != nil {
 		return x.Snapshot
 	}
 	return ""
 }
 
-func (x *Idle) GetNextTimerMs() int64 {
-	if x != nil && x.NextTimerMs != nil {
-		return *x.NextTimerMs
+func (x *Converged) GetStep() int32 {
+	if x != nil {
+		return x.Step
 	}
 	return 0
 }
 
-func (x *Idle) GetStepsLeft() int32 {
+func (x *Converged) GetWrites() uint32 {
 	if x != nil {
-		return x.StepsLeft
+		return x.Writes
 	}
 	return 0
 }
 
-func (x *Idle) GetWatched() []string {
+func (x *Converged) GetDelayMs() int64 {
 	if x != nil {
-		return x.Watched
+		return x.DelayMs
 	}
-	return nil
+	return 0
 }
 
-func (x *Idle) GetViolations() []*InvariantResult {
+func (x *Converged) GetViolations() []*InvariantResult {
 	if x != nil {
 		return x.Violations
 	}
 	return nil
 }
 
-func (x *Idle) GetUnfinished() bool {
+func (x *Converged) GetPeriodic() []*PeriodicChange {
 	if x != nil {
-		return x.Unfinished
+		return x.Periodic
 	}
-	return false
+	return nil
+}
+
+// A change that recurs indefinitely, such as a heartbeat or a CronJob's Jobs.
+type PeriodicChange struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	GroupKind     string                 `protobuf:"bytes,1,opt,name=group_kind,json=groupKind,proto3" json:"group_kind,omitempty"` // As in Fault.
+	Namespace     string                 `protobuf:"bytes,2,opt,name=namespace,proto3" json:"namespace,omitempty"`
+	Name          string                 `protobuf:"bytes,3,opt,name=name,proto3" json:"name,omitempty"`   // "*" matches any text.
+	Paths         []string               `protobuf:"bytes,4,rep,name=paths,proto3" json:"paths,omitempty"` // Such as "status.lastSync"; empty if objects are created or deleted.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PeriodicChange) Reset() {
+	*x = PeriodicChange{}
+	mi := &file_live_sandbox_proto_msgTypes[11]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PeriodicChange) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PeriodicChange) ProtoMessage() {}
+
+func (x *PeriodicChange) ProtoReflect() protoreflect.Message {
+	mi := &file_live_sandbox_proto_msgTypes[11]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PeriodicChange.ProtoReflect.Descriptor instead.
+func (*PeriodicChange) Descriptor() ([]byte, []int) {
+	return file_live_sandbox_proto_rawDescGZIP(), []int{11}
+}
+
+func (x *PeriodicChange) GetGroupKind() string {
+	if x != nil {
+		return x.GroupKind
+	}
+	return ""
+}
+
+func (x *PeriodicChange) GetNamespace() string {
+	if x != nil {
+		return x.Namespace
+	}
+	return ""
+}
+
+func (x *PeriodicChange) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *PeriodicChange) GetPaths() []string {
+	if x != nil {
+		return x.Paths
+	}
+	return nil
 }
 
 // Evidence on whether the controller did its work in a run. Each string is a line for the user.
@@ -1546,7 +1602,7 @@ type Health struct {
 
 func (x *Health) Reset() {
 	*x = Health{}
-	mi := &file_live_sandbox_proto_msgTypes[14]
+	mi := &file_live_sandbox_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1558,7 +1614,7 @@ func (x *Health) String() string {
 func (*Health) ProtoMessage() {}
 
 func (x *Health) ProtoReflect() protoreflect.Message {
-	mi := &file_live_sandbox_proto_msgTypes[14]
+	mi := &file_live_sandbox_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1571,7 +1627,7 @@ func (x *Health) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Health.ProtoReflect.Descriptor instead.
 func (*Health) Descriptor() ([]byte, []int) {
-	return file_live_sandbox_proto_rawDescGZIP(), []int{14}
+	return file_live_sandbox_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *Health) GetConditions() []string {
@@ -1595,68 +1651,29 @@ func (x *Health) GetUnmet() []string {
 	return nil
 }
 
-// A REJECTED_WRITE fault ended because the controller became idle.
-type RejectionEnded struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Snapshot      string                 `protobuf:"bytes,1,opt,name=snapshot,proto3" json:"snapshot,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *RejectionEnded) Reset() {
-	*x = RejectionEnded{}
-	mi := &file_live_sandbox_proto_msgTypes[15]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *RejectionEnded) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*RejectionEnded) ProtoMessage() {}
-
-func (x *RejectionEnded) ProtoReflect() protoreflect.Message {
-	mi := &file_live_sandbox_proto_msgTypes[15]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use RejectionEnded.ProtoReflect.Descriptor instead.
-func (*RejectionEnded) Descriptor() ([]byte, []int) {
-	return file_live_sandbox_proto_rawDescGZIP(), []int{15}
-}
-
-func (x *RejectionEnded) GetSnapshot() string {
-	if x != nil {
-		return x.Snapshot
-	}
-	return ""
-}
-
 // The run is over and its processes are gone.
 type Ended struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Reason        Ended_Reason           `protobuf:"varint,1,opt,name=reason,proto3,enum=live.protocol.Ended_Reason" json:"reason,omitempty"`
-	Code          int32                  `protobuf:"varint,2,opt,name=code,proto3" json:"code,omitempty"` // The exit code, or 128 plus the signal number.
-	Snapshot      string                 `protobuf:"bytes,3,opt,name=snapshot,proto3" json:"snapshot,omitempty"`
-	Ms            int64                  `protobuf:"varint,4,opt,name=ms,proto3" json:"ms,omitempty"`        // Duration of the run.
-	Output        []string               `protobuf:"bytes,5,rep,name=output,proto3" json:"output,omitempty"` // The controller's last lines of output.
-	Hint          string                 `protobuf:"bytes,6,opt,name=hint,proto3" json:"hint,omitempty"`     // Advice for the user after EXITED or TIMEOUT.
-	Health        *Health                `protobuf:"bytes,7,opt,name=health,proto3" json:"health,omitempty"`
+	state      protoimpl.MessageState `protogen:"open.v1"`
+	Reason     Ended_Reason           `protobuf:"varint,1,opt,name=reason,proto3,enum=live.protocol.Ended_Reason" json:"reason,omitempty"`
+	Code       int32                  `protobuf:"varint,2,opt,name=code,proto3" json:"code,omitempty"` // The exit code, or 128 plus the signal number.
+	Snapshot   string                 `protobuf:"bytes,3,opt,name=snapshot,proto3" json:"snapshot,omitempty"`
+	Ms         int64                  `protobuf:"varint,4,opt,name=ms,proto3" json:"ms,omitempty"`        // Duration of the run.
+	Output     []string               `protobuf:"bytes,5,rep,name=output,proto3" json:"output,omitempty"` // The controller's last lines of output.
+	Hint       string                 `protobuf:"bytes,6,opt,name=hint,proto3" json:"hint,omitempty"`     // Advice for the user after EXITED or TIMEOUT.
+	Health     *Health                `protobuf:"bytes,7,opt,name=health,proto3" json:"health,omitempty"`
+	Watched    []string               `protobuf:"bytes,8,rep,name=watched,proto3" json:"watched,omitempty"`                          // Kinds watched during this run, as in Fault.group_kind.
+	FaultFired bool                   `protobuf:"varint,9,opt,name=fault_fired,json=faultFired,proto3" json:"fault_fired,omitempty"` // Whether the requested fault was injected.
+	Restarts   uint32                 `protobuf:"varint,10,opt,name=restarts,proto3" json:"restarts,omitempty"`                      // How often the controller exited and was restarted.
+	// Kinds that the controller read with a request that permits a stale response.
+	StaleReadable []string `protobuf:"bytes,11,rep,name=stale_readable,json=staleReadable,proto3" json:"stale_readable,omitempty"`
+	Timing        *Timing  `protobuf:"bytes,12,opt,name=timing,proto3" json:"timing,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Ended) Reset() {
 	*x = Ended{}
-	mi := &file_live_sandbox_proto_msgTypes[16]
+	mi := &file_live_sandbox_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1668,7 +1685,7 @@ func (x *Ended) String() string {
 func (*Ended) ProtoMessage() {}
 
 func (x *Ended) ProtoReflect() protoreflect.Message {
-	mi := &file_live_sandbox_proto_msgTypes[16]
+	mi := &file_live_sandbox_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1681,7 +1698,7 @@ func (x *Ended) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ended.ProtoReflect.Descriptor instead.
 func (*Ended) Descriptor() ([]byte, []int) {
-	return file_live_sandbox_proto_rawDescGZIP(), []int{16}
+	return file_live_sandbox_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *Ended) GetReason() Ended_Reason {
@@ -1733,28 +1750,67 @@ func (x *Ended) GetHealth() *Health {
 	return nil
 }
 
-type Checked struct {
+func (x *Ended) GetWatched() []string {
+	if x != nil {
+		return x.Watched
+	}
+	return nil
+}
+
+func (x *Ended) GetFaultFired() bool {
+	if x != nil {
+		return x.FaultFired
+	}
+	return false
+}
+
+func (x *Ended) GetRestarts() uint32 {
+	if x != nil {
+		return x.Restarts
+	}
+	return 0
+}
+
+func (x *Ended) GetStaleReadable() []string {
+	if x != nil {
+		return x.StaleReadable
+	}
+	return nil
+}
+
+func (x *Ended) GetTiming() *Timing {
+	if x != nil {
+		return x.Timing
+	}
+	return nil
+}
+
+// The real duration of a run by phase, in microseconds.
+type Timing struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Results       []*InvariantResult     `protobuf:"bytes,1,rep,name=results,proto3" json:"results,omitempty"`
+	RestoreUs     int64                  `protobuf:"varint,1,opt,name=restore_us,json=restoreUs,proto3" json:"restore_us,omitempty"`          // Restoring the snapshot.
+	StartUs       int64                  `protobuf:"varint,2,opt,name=start_us,json=startUs,proto3" json:"start_us,omitempty"`                // From starting the controller to its first request.
+	ControllerUs  int64                  `protobuf:"varint,3,opt,name=controller_us,json=controllerUs,proto3" json:"controller_us,omitempty"` // The controller was running, or waiting for the API server.
+	OverheadUs    int64                  `protobuf:"varint,4,opt,name=overhead_us,json=overheadUs,proto3" json:"overhead_us,omitempty"`       // Snapshots, built-in controllers, idle detection and clock jumps.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *Checked) Reset() {
-	*x = Checked{}
-	mi := &file_live_sandbox_proto_msgTypes[17]
+func (x *Timing) Reset() {
+	*x = Timing{}
+	mi := &file_live_sandbox_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *Checked) String() string {
+func (x *Timing) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*Checked) ProtoMessage() {}
+func (*Timing) ProtoMessage() {}
 
-func (x *Checked) ProtoReflect() protoreflect.Message {
-	mi := &file_live_sandbox_proto_msgTypes[17]
+func (x *Timing) ProtoReflect() protoreflect.Message {
+	mi := &file_live_sandbox_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1765,16 +1821,37 @@ func (x *Checked) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use Checked.ProtoReflect.Descriptor instead.
-func (*Checked) Descriptor() ([]byte, []int) {
-	return file_live_sandbox_proto_rawDescGZIP(), []int{17}
+// Deprecated: Use Timing.ProtoReflect.Descriptor instead.
+func (*Timing) Descriptor() ([]byte, []int) {
+	return file_live_sandbox_proto_rawDescGZIP(), []int{14}
 }
 
-func (x *Checked) GetResults() []*InvariantResult {
+func (x *Timing) GetRestoreUs() int64 {
 	if x != nil {
-		return x.Results
+		return x.RestoreUs
 	}
-	return nil
+	return 0
+}
+
+func (x *Timing) GetStartUs() int64 {
+	if x != nil {
+		return x.StartUs
+	}
+	return 0
+}
+
+func (x *Timing) GetControllerUs() int64 {
+	if x != nil {
+		return x.ControllerUs
+	}
+	return 0
+}
+
+func (x *Timing) GetOverheadUs() int64 {
+	if x != nil {
+		return x.OverheadUs
+	}
+	return 0
 }
 
 type InvariantResult struct {
@@ -1789,7 +1866,7 @@ type InvariantResult struct {
 
 func (x *InvariantResult) Reset() {
 	*x = InvariantResult{}
-	mi := &file_live_sandbox_proto_msgTypes[18]
+	mi := &file_live_sandbox_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1801,7 +1878,7 @@ func (x *InvariantResult) String() string {
 func (*InvariantResult) ProtoMessage() {}
 
 func (x *InvariantResult) ProtoReflect() protoreflect.Message {
-	mi := &file_live_sandbox_proto_msgTypes[18]
+	mi := &file_live_sandbox_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1814,7 +1891,7 @@ func (x *InvariantResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InvariantResult.ProtoReflect.Descriptor instead.
 func (*InvariantResult) Descriptor() ([]byte, []int) {
-	return file_live_sandbox_proto_rawDescGZIP(), []int{18}
+	return file_live_sandbox_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *InvariantResult) GetInvariant() string {
@@ -1856,7 +1933,7 @@ type Failure struct {
 
 func (x *Failure) Reset() {
 	*x = Failure{}
-	mi := &file_live_sandbox_proto_msgTypes[19]
+	mi := &file_live_sandbox_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1868,7 +1945,7 @@ func (x *Failure) String() string {
 func (*Failure) ProtoMessage() {}
 
 func (x *Failure) ProtoReflect() protoreflect.Message {
-	mi := &file_live_sandbox_proto_msgTypes[19]
+	mi := &file_live_sandbox_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1881,7 +1958,7 @@ func (x *Failure) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Failure.ProtoReflect.Descriptor instead.
 func (*Failure) Descriptor() ([]byte, []int) {
-	return file_live_sandbox_proto_rawDescGZIP(), []int{19}
+	return file_live_sandbox_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *Failure) GetSource() Failure_Source {
@@ -1911,13 +1988,15 @@ type Snapshot struct {
 	External      string                 `protobuf:"bytes,6,opt,name=external,proto3" json:"external,omitempty"`                                                                   // Digest of the dependency dump; empty if there is none.
 	StepsDone     int32                  `protobuf:"varint,7,opt,name=steps_done,json=stepsDone,proto3" json:"steps_done,omitempty"`                                               // Workload steps already applied.
 	ClusterFaults []string               `protobuf:"bytes,8,rep,name=cluster_faults,json=clusterFaults,proto3" json:"cluster_faults,omitempty"`                                    // Cluster faults already injected.
+	TimeMs        int64                  `protobuf:"varint,9,opt,name=time_ms,json=timeMs,proto3" json:"time_ms,omitempty"`                                                        // Unix time. A run from this snapshot starts at this time.
+	Locks         []string               `protobuf:"bytes,10,rep,name=locks,proto3" json:"locks,omitempty"`                                                                        // etcd keys of the leader election locks in `objects`.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Snapshot) Reset() {
 	*x = Snapshot{}
-	mi := &file_live_sandbox_proto_msgTypes[20]
+	mi := &file_live_sandbox_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1929,7 +2008,7 @@ func (x *Snapshot) String() string {
 func (*Snapshot) ProtoMessage() {}
 
 func (x *Snapshot) ProtoReflect() protoreflect.Message {
-	mi := &file_live_sandbox_proto_msgTypes[20]
+	mi := &file_live_sandbox_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1942,7 +2021,7 @@ func (x *Snapshot) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Snapshot.ProtoReflect.Descriptor instead.
 func (*Snapshot) Descriptor() ([]byte, []int) {
-	return file_live_sandbox_proto_rawDescGZIP(), []int{20}
+	return file_live_sandbox_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *Snapshot) GetObjects() map[string]string {
@@ -2001,6 +2080,20 @@ func (x *Snapshot) GetClusterFaults() []string {
 	return nil
 }
 
+func (x *Snapshot) GetTimeMs() int64 {
+	if x != nil {
+		return x.TimeMs
+	}
+	return 0
+}
+
+func (x *Snapshot) GetLocks() []string {
+	if x != nil {
+		return x.Locks
+	}
+	return nil
+}
+
 // A command that the controller executed in a Pod.
 type ExecRecord struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -2012,7 +2105,7 @@ type ExecRecord struct {
 
 func (x *ExecRecord) Reset() {
 	*x = ExecRecord{}
-	mi := &file_live_sandbox_proto_msgTypes[21]
+	mi := &file_live_sandbox_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2024,7 +2117,7 @@ func (x *ExecRecord) String() string {
 func (*ExecRecord) ProtoMessage() {}
 
 func (x *ExecRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_live_sandbox_proto_msgTypes[21]
+	mi := &file_live_sandbox_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2037,7 +2130,7 @@ func (x *ExecRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExecRecord.ProtoReflect.Descriptor instead.
 func (*ExecRecord) Descriptor() ([]byte, []int) {
-	return file_live_sandbox_proto_rawDescGZIP(), []int{21}
+	return file_live_sandbox_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *ExecRecord) GetPod() string {
@@ -2058,25 +2151,19 @@ var File_live_sandbox_proto protoreflect.FileDescriptor
 
 const file_live_sandbox_proto_rawDesc = "" +
 	"\n" +
-	"\x12live/sandbox.proto\x12\rlive.protocol\"\xd3\x02\n" +
+	"\x12live/sandbox.proto\x12\rlive.protocol\"u\n" +
 	"\aRequest\x120\n" +
 	"\x04open\x18\x01 \x01(\v2\x1a.live.protocol.OpenRequestH\x00R\x04open\x12-\n" +
-	"\x03run\x18\x02 \x01(\v2\x19.live.protocol.RunRequestH\x00R\x03run\x12=\n" +
-	"\tnext_step\x18\x03 \x01(\v2\x1e.live.protocol.NextStepRequestH\x00R\bnextStep\x120\n" +
-	"\x04wait\x18\x04 \x01(\v2\x1a.live.protocol.WaitRequestH\x00R\x04wait\x126\n" +
-	"\x06finish\x18\x05 \x01(\v2\x1c.live.protocol.FinishRequestH\x00R\x06finish\x123\n" +
-	"\x05check\x18\x06 \x01(\v2\x1b.live.protocol.CheckRequestH\x00R\x05checkB\t\n" +
-	"\arequest\"\x84\x03\n" +
+	"\x03run\x18\x02 \x01(\v2\x19.live.protocol.RunRequestH\x00R\x03runB\t\n" +
+	"\arequest\"\x95\x02\n" +
 	"\bResponse\x12/\n" +
 	"\x06opened\x18\x01 \x01(\v2\x15.live.protocol.OpenedH\x00R\x06opened\x122\n" +
-	"\x05write\x18\x02 \x01(\v2\x1a.live.protocol.WriteRecordH\x00R\x05write\x12)\n" +
-	"\x04idle\x18\x03 \x01(\v2\x13.live.protocol.IdleH\x00R\x04idle\x12H\n" +
-	"\x0frejection_ended\x18\x04 \x01(\v2\x1d.live.protocol.RejectionEndedH\x00R\x0erejectionEnded\x12,\n" +
-	"\x05ended\x18\x05 \x01(\v2\x14.live.protocol.EndedH\x00R\x05ended\x122\n" +
-	"\achecked\x18\x06 \x01(\v2\x16.live.protocol.CheckedH\x00R\achecked\x120\n" +
+	"\x05write\x18\x02 \x01(\v2\x1a.live.protocol.WriteRecordH\x00R\x05write\x128\n" +
+	"\tconverged\x18\x03 \x01(\v2\x18.live.protocol.ConvergedH\x00R\tconverged\x12,\n" +
+	"\x05ended\x18\x05 \x01(\v2\x14.live.protocol.EndedH\x00R\x05ended\x120\n" +
 	"\x06failed\x18\a \x01(\v2\x16.live.protocol.FailureH\x00R\x06failedB\n" +
 	"\n" +
-	"\bresponse\"\xde\x05\n" +
+	"\bresponse\"\xca\a\n" +
 	"\vOpenRequest\x12\x12\n" +
 	"\x04crds\x18\x01 \x03(\tR\x04crds\x12\x14\n" +
 	"\x05apply\x18\x02 \x03(\tR\x05apply\x127\n" +
@@ -2092,7 +2179,8 @@ const file_live_sandbox_proto_rawDesc = "" +
 	"\n" +
 	"invariants\x18\n" +
 	" \x03(\tR\n" +
-	"invariants\x12%\n" +
+	"invariants\x121\n" +
+	"\x14converged_invariants\x18\x13 \x03(\tR\x13convergedInvariants\x12%\n" +
 	"\x0ecluster_faults\x18\v \x03(\tR\rclusterFaults\x12\x1a\n" +
 	"\bthorough\x18\f \x01(\bR\bthorough\x12\x18\n" +
 	"\acommand\x18\r \x03(\tR\acommand\x12M\n" +
@@ -2100,7 +2188,13 @@ const file_live_sandbox_proto_rawDesc = "" +
 	"\x12allow_host_network\x18\x0f \x01(\bR\x10allowHostNetwork\x12\"\n" +
 	"\fexpectations\x18\x10 \x03(\tR\fexpectations\x12#\n" +
 	"\rallow_unready\x18\x11 \x03(\tR\fallowUnready\x12!\n" +
-	"\fallow_errors\x18\x12 \x03(\tR\vallowErrors\x1a>\n" +
+	"\fallow_errors\x18\x12 \x03(\tR\vallowErrors\x12\x1d\n" +
+	"\n" +
+	"horizon_ms\x18\x14 \x01(\x03R\thorizonMs\x12\x14\n" +
+	"\x05clock\x18\x15 \x01(\tR\x05clock\x12&\n" +
+	"\x0freal_horizon_ms\x18\x16 \x01(\x03R\rrealHorizonMs\x12'\n" +
+	"\x0fservice_account\x18\x17 \x01(\tR\x0eserviceAccount\x121\n" +
+	"\x14disabled_controllers\x18\x18 \x03(\tR\x13disabledControllers\x1a>\n" +
 	"\x10EnvironmentEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"R\n" +
@@ -2118,16 +2212,27 @@ const file_live_sandbox_proto_rawDesc = "" +
 	"timeout_ms\x18\x05 \x01(\x03R\ttimeoutMs\x1a>\n" +
 	"\x10EnvironmentEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xe6\x03\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xd3\x01\n" +
+	"\vWriteTarget\x12\x12\n" +
+	"\x04verb\x18\x01 \x01(\tR\x04verb\x12\x14\n" +
+	"\x05group\x18\x02 \x01(\tR\x05group\x12\x12\n" +
+	"\x04kind\x18\x03 \x01(\tR\x04kind\x12\x1c\n" +
+	"\tnamespace\x18\x04 \x01(\tR\tnamespace\x12\x12\n" +
+	"\x04name\x18\x05 \x01(\tR\x04name\x12 \n" +
+	"\vsubresource\x18\x06 \x01(\tR\vsubresource\x12\x12\n" +
+	"\x04step\x18\a \x01(\x05R\x04step\x12\x1e\n" +
+	"\n" +
+	"occurrence\x18\b \x01(\rR\n" +
+	"occurrence\"\x95\x04\n" +
 	"\x05Fault\x12-\n" +
-	"\x04kind\x18\x01 \x01(\x0e2\x19.live.protocol.Fault.KindR\x04kind\x12\x14\n" +
-	"\x05write\x18\x02 \x01(\rR\x05write\x12\x1d\n" +
+	"\x04kind\x18\x01 \x01(\x0e2\x19.live.protocol.Fault.KindR\x04kind\x120\n" +
+	"\x05write\x18\x02 \x01(\v2\x1a.live.protocol.WriteTargetR\x05write\x12\x1d\n" +
 	"\n" +
 	"group_kind\x18\x03 \x01(\tR\tgroupKind\x12\x1a\n" +
 	"\bsnapshot\x18\x04 \x01(\tR\bsnapshot\x12\x12\n" +
 	"\x04code\x18\x05 \x01(\x05R\x04code\x12%\n" +
 	"\x0emax_rejections\x18\x06 \x01(\rR\rmaxRejections\x12\x18\n" +
-	"\aseconds\x18\a \x01(\rR\aseconds\"\x87\x02\n" +
+	"\aseconds\x18\a \x01(\rR\aseconds\"\x9a\x02\n" +
 	"\x04Kind\x12\b\n" +
 	"\x04NONE\x10\x00\x12\x11\n" +
 	"\rLOST_RESPONSE\x10\x01\x12\x10\n" +
@@ -2144,22 +2249,19 @@ const file_live_sandbox_proto_rawDesc = "" +
 	"\x12\x10\n" +
 	"\fBUSY_CLUSTER\x10\v\x12\x15\n" +
 	"\x11NO_CLUSTER_FAULTS\x10\f\x12\x14\n" +
-	"\x10BLACKHOLE_WRITES\x10\r\"\x11\n" +
-	"\x0fNextStepRequest\"\x1d\n" +
-	"\vWaitRequest\x12\x0e\n" +
-	"\x02ms\x18\x01 \x01(\x03R\x02ms\"\x0f\n" +
-	"\rFinishRequest\"*\n" +
-	"\fCheckRequest\x12\x1a\n" +
-	"\bsnapshot\x18\x01 \x01(\tR\bsnapshot\"\xa9\x01\n" +
+	"\x10BLACKHOLE_WRITES\x10\r\x12\x11\n" +
+	"\rPAUSED_LEADER\x10\x0e\"\xf7\x01\n" +
 	"\x06Opened\x12\x1a\n" +
 	"\bsnapshot\x18\x01 \x01(\tR\bsnapshot\x12\x1a\n" +
 	"\bisolated\x18\x02 \x01(\bR\bisolated\x12\x18\n" +
 	"\aversion\x18\x03 \x01(\tR\aversion\x125\n" +
 	"\askipped\x18\x04 \x03(\v2\x1b.live.protocol.SkippedInputR\askipped\x12\x16\n" +
-	"\x06limits\x18\x05 \x03(\tR\x06limits\":\n" +
+	"\x06limits\x18\x05 \x03(\tR\x06limits\x12#\n" +
+	"\rvirtual_clock\x18\x06 \x01(\bR\fvirtualClock\x12'\n" +
+	"\x0fservice_account\x18\a \x01(\tR\x0eserviceAccount\":\n" +
 	"\fSkippedInput\x12\x12\n" +
 	"\x04file\x18\x01 \x01(\tR\x04file\x12\x16\n" +
-	"\x06reason\x18\x02 \x01(\tR\x06reason\"\xbe\x03\n" +
+	"\x06reason\x18\x02 \x01(\tR\x06reason\"\xc1\x05\n" +
 	"\vWriteRecord\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\rR\x06number\x121\n" +
 	"\x02by\x18\x02 \x01(\x0e2!.live.protocol.WriteRecord.WriterR\x02by\x12\x14\n" +
@@ -2175,34 +2277,44 @@ const file_live_sandbox_proto_rawDesc = "" +
 	"\x04code\x18\v \x01(\x05R\x04code\x12\x18\n" +
 	"\amessage\x18\f \x01(\tR\amessage\x12\x1a\n" +
 	"\bsnapshot\x18\r \x01(\tR\bsnapshot\x12\x0e\n" +
-	"\x02ms\x18\x0e \x01(\x03R\x02ms\"=\n" +
+	"\x02ms\x18\x0e \x01(\x03R\x02ms\x12\x12\n" +
+	"\x04step\x18\x0f \x01(\x05R\x04step\x12\x18\n" +
+	"\achanged\x18\x10 \x01(\bR\achanged\x12\x18\n" +
+	"\afaulted\x18\x11 \x01(\bR\afaulted\x12\x1a\n" +
+	"\bperiodic\x18\x12 \x01(\bR\bperiodic\x12\x1a\n" +
+	"\belection\x18\x13 \x01(\bR\belection\x12\x18\n" +
+	"\adeposed\x18\x14 \x01(\bR\adeposed\x12'\n" +
+	"\x0fcluster_pending\x18\x15 \x01(\bR\x0eclusterPending\x12>\n" +
+	"\n" +
+	"violations\x18\x16 \x03(\v2\x1e.live.protocol.InvariantResultR\n" +
+	"violations\"=\n" +
 	"\x06Writer\x12\x0e\n" +
 	"\n" +
 	"CONTROLLER\x10\x00\x12\v\n" +
 	"\aCLUSTER\x10\x01\x12\b\n" +
 	"\x04USER\x10\x02\x12\f\n" +
-	"\bEXTERNAL\x10\x03\"\xf6\x01\n" +
-	"\x04Idle\x12\x1a\n" +
-	"\bsnapshot\x18\x01 \x01(\tR\bsnapshot\x12'\n" +
-	"\rnext_timer_ms\x18\x02 \x01(\x03H\x00R\vnextTimerMs\x88\x01\x01\x12\x1d\n" +
-	"\n" +
-	"steps_left\x18\x03 \x01(\x05R\tstepsLeft\x12\x18\n" +
-	"\awatched\x18\x04 \x03(\tR\awatched\x12>\n" +
+	"\bEXTERNAL\x10\x03\"\xe9\x01\n" +
+	"\tConverged\x12\x1a\n" +
+	"\bsnapshot\x18\x01 \x01(\tR\bsnapshot\x12\x12\n" +
+	"\x04step\x18\x02 \x01(\x05R\x04step\x12\x16\n" +
+	"\x06writes\x18\x03 \x01(\rR\x06writes\x12\x19\n" +
+	"\bdelay_ms\x18\x04 \x01(\x03R\adelayMs\x12>\n" +
 	"\n" +
 	"violations\x18\x05 \x03(\v2\x1e.live.protocol.InvariantResultR\n" +
-	"violations\x12\x1e\n" +
+	"violations\x129\n" +
+	"\bperiodic\x18\x06 \x03(\v2\x1d.live.protocol.PeriodicChangeR\bperiodic\"w\n" +
+	"\x0ePeriodicChange\x12\x1d\n" +
 	"\n" +
-	"unfinished\x18\x06 \x01(\bR\n" +
-	"unfinishedB\x10\n" +
-	"\x0e_next_timer_ms\"V\n" +
+	"group_kind\x18\x01 \x01(\tR\tgroupKind\x12\x1c\n" +
+	"\tnamespace\x18\x02 \x01(\tR\tnamespace\x12\x12\n" +
+	"\x04name\x18\x03 \x01(\tR\x04name\x12\x14\n" +
+	"\x05paths\x18\x04 \x03(\tR\x05paths\"V\n" +
 	"\x06Health\x12\x1e\n" +
 	"\n" +
 	"conditions\x18\x01 \x03(\tR\n" +
 	"conditions\x12\x16\n" +
 	"\x06errors\x18\x02 \x03(\tR\x06errors\x12\x14\n" +
-	"\x05unmet\x18\x03 \x03(\tR\x05unmet\",\n" +
-	"\x0eRejectionEnded\x12\x1a\n" +
-	"\bsnapshot\x18\x01 \x01(\tR\bsnapshot\"\xa9\x02\n" +
+	"\x05unmet\x18\x03 \x03(\tR\x05unmet\"\xd6\x03\n" +
 	"\x05Ended\x123\n" +
 	"\x06reason\x18\x01 \x01(\x0e2\x1b.live.protocol.Ended.ReasonR\x06reason\x12\x12\n" +
 	"\x04code\x18\x02 \x01(\x05R\x04code\x12\x1a\n" +
@@ -2210,7 +2322,14 @@ const file_live_sandbox_proto_rawDesc = "" +
 	"\x02ms\x18\x04 \x01(\x03R\x02ms\x12\x16\n" +
 	"\x06output\x18\x05 \x03(\tR\x06output\x12\x12\n" +
 	"\x04hint\x18\x06 \x01(\tR\x04hint\x12-\n" +
-	"\x06health\x18\a \x01(\v2\x15.live.protocol.HealthR\x06health\"P\n" +
+	"\x06health\x18\a \x01(\v2\x15.live.protocol.HealthR\x06health\x12\x18\n" +
+	"\awatched\x18\b \x03(\tR\awatched\x12\x1f\n" +
+	"\vfault_fired\x18\t \x01(\bR\n" +
+	"faultFired\x12\x1a\n" +
+	"\brestarts\x18\n" +
+	" \x01(\rR\brestarts\x12%\n" +
+	"\x0estale_readable\x18\v \x03(\tR\rstaleReadable\x12-\n" +
+	"\x06timing\x18\f \x01(\v2\x15.live.protocol.TimingR\x06timing\"P\n" +
 	"\x06Reason\x12\x0f\n" +
 	"\vUNSPECIFIED\x10\x00\x12\f\n" +
 	"\bFINISHED\x10\x01\x12\x0e\n" +
@@ -2218,9 +2337,14 @@ const file_live_sandbox_proto_rawDesc = "" +
 	"TERMINATED\x10\x02\x12\n" +
 	"\n" +
 	"\x06EXITED\x10\x03\x12\v\n" +
-	"\aTIMEOUT\x10\x04\"C\n" +
-	"\aChecked\x128\n" +
-	"\aresults\x18\x01 \x03(\v2\x1e.live.protocol.InvariantResultR\aresults\"s\n" +
+	"\aTIMEOUT\x10\x04\"\x88\x01\n" +
+	"\x06Timing\x12\x1d\n" +
+	"\n" +
+	"restore_us\x18\x01 \x01(\x03R\trestoreUs\x12\x19\n" +
+	"\bstart_us\x18\x02 \x01(\x03R\astartUs\x12#\n" +
+	"\rcontroller_us\x18\x03 \x01(\x03R\fcontrollerUs\x12\x1f\n" +
+	"\voverhead_us\x18\x04 \x01(\x03R\n" +
+	"overheadUs\"s\n" +
 	"\x0fInvariantResult\x12\x1c\n" +
 	"\tinvariant\x18\x01 \x01(\tR\tinvariant\x12\x14\n" +
 	"\x05holds\x18\x02 \x01(\bR\x05holds\x12\x16\n" +
@@ -2234,7 +2358,7 @@ const file_live_sandbox_proto_rawDesc = "" +
 	"\x06SERVER\x10\x00\x12\t\n" +
 	"\x05INPUT\x10\x01\x12\x0e\n" +
 	"\n" +
-	"CONTROLLER\x10\x02\"\xa3\x04\n" +
+	"CONTROLLER\x10\x02\"\xd2\x04\n" +
 	"\bSnapshot\x12>\n" +
 	"\aobjects\x18\x01 \x03(\v2$.live.protocol.Snapshot.ObjectsEntryR\aobjects\x12A\n" +
 	"\bversions\x18\x02 \x03(\v2%.live.protocol.Snapshot.VersionsEntryR\bversions\x12\x18\n" +
@@ -2244,7 +2368,10 @@ const file_live_sandbox_proto_rawDesc = "" +
 	"\bexternal\x18\x06 \x01(\tR\bexternal\x12\x1d\n" +
 	"\n" +
 	"steps_done\x18\a \x01(\x05R\tstepsDone\x12%\n" +
-	"\x0ecluster_faults\x18\b \x03(\tR\rclusterFaults\x1a:\n" +
+	"\x0ecluster_faults\x18\b \x03(\tR\rclusterFaults\x12\x17\n" +
+	"\atime_ms\x18\t \x01(\x03R\x06timeMs\x12\x14\n" +
+	"\x05locks\x18\n" +
+	" \x03(\tR\x05locks\x1a:\n" +
 	"\fObjectsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\x1a;\n" +
@@ -2272,7 +2399,7 @@ func file_live_sandbox_proto_rawDescGZIP() []byte {
 }
 
 var file_live_sandbox_proto_enumTypes = make([]protoimpl.EnumInfo, 4)
-var file_live_sandbox_proto_msgTypes = make([]protoimpl.MessageInfo, 27)
+var file_live_sandbox_proto_msgTypes = make([]protoimpl.MessageInfo, 24)
 var file_live_sandbox_proto_goTypes = []any{
 	(Fault_Kind)(0),         // 0: live.protocol.Fault.Kind
 	(WriteRecord_Writer)(0), // 1: live.protocol.WriteRecord.Writer
@@ -2283,64 +2410,58 @@ var file_live_sandbox_proto_goTypes = []any{
 	(*OpenRequest)(nil),     // 6: live.protocol.OpenRequest
 	(*WorkloadStep)(nil),    // 7: live.protocol.WorkloadStep
 	(*RunRequest)(nil),      // 8: live.protocol.RunRequest
-	(*Fault)(nil),           // 9: live.protocol.Fault
-	(*NextStepRequest)(nil), // 10: live.protocol.NextStepRequest
-	(*WaitRequest)(nil),     // 11: live.protocol.WaitRequest
-	(*FinishRequest)(nil),   // 12: live.protocol.FinishRequest
-	(*CheckRequest)(nil),    // 13: live.protocol.CheckRequest
-	(*Opened)(nil),          // 14: live.protocol.Opened
-	(*SkippedInput)(nil),    // 15: live.protocol.SkippedInput
-	(*WriteRecord)(nil),     // 16: live.protocol.WriteRecord
-	(*Idle)(nil),            // 17: live.protocol.Idle
-	(*Health)(nil),          // 18: live.protocol.Health
-	(*RejectionEnded)(nil),  // 19: live.protocol.RejectionEnded
-	(*Ended)(nil),           // 20: live.protocol.Ended
-	(*Checked)(nil),         // 21: live.protocol.Checked
-	(*InvariantResult)(nil), // 22: live.protocol.InvariantResult
-	(*Failure)(nil),         // 23: live.protocol.Failure
-	(*Snapshot)(nil),        // 24: live.protocol.Snapshot
-	(*ExecRecord)(nil),      // 25: live.protocol.ExecRecord
-	nil,                     // 26: live.protocol.OpenRequest.EnvironmentEntry
-	nil,                     // 27: live.protocol.RunRequest.EnvironmentEntry
-	nil,                     // 28: live.protocol.Snapshot.ObjectsEntry
-	nil,                     // 29: live.protocol.Snapshot.VersionsEntry
-	nil,                     // 30: live.protocol.Snapshot.LogsEntry
+	(*WriteTarget)(nil),     // 9: live.protocol.WriteTarget
+	(*Fault)(nil),           // 10: live.protocol.Fault
+	(*Opened)(nil),          // 11: live.protocol.Opened
+	(*SkippedInput)(nil),    // 12: live.protocol.SkippedInput
+	(*WriteRecord)(nil),     // 13: live.protocol.WriteRecord
+	(*Converged)(nil),       // 14: live.protocol.Converged
+	(*PeriodicChange)(nil),  // 15: live.protocol.PeriodicChange
+	(*Health)(nil),          // 16: live.protocol.Health
+	(*Ended)(nil),           // 17: live.protocol.Ended
+	(*Timing)(nil),          // 18: live.protocol.Timing
+	(*InvariantResult)(nil), // 19: live.protocol.InvariantResult
+	(*Failure)(nil),         // 20: live.protocol.Failure
+	(*Snapshot)(nil),        // 21: live.protocol.Snapshot
+	(*ExecRecord)(nil),      // 22: live.protocol.ExecRecord
+	nil,                     // 23: live.protocol.OpenRequest.EnvironmentEntry
+	nil,                     // 24: live.protocol.RunRequest.EnvironmentEntry
+	nil,                     // 25: live.protocol.Snapshot.ObjectsEntry
+	nil,                     // 26: live.protocol.Snapshot.VersionsEntry
+	nil,                     // 27: live.protocol.Snapshot.LogsEntry
 }
 var file_live_sandbox_proto_depIdxs = []int32{
 	6,  // 0: live.protocol.Request.open:type_name -> live.protocol.OpenRequest
 	8,  // 1: live.protocol.Request.run:type_name -> live.protocol.RunRequest
-	10, // 2: live.protocol.Request.next_step:type_name -> live.protocol.NextStepRequest
-	11, // 3: live.protocol.Request.wait:type_name -> live.protocol.WaitRequest
-	12, // 4: live.protocol.Request.finish:type_name -> live.protocol.FinishRequest
-	13, // 5: live.protocol.Request.check:type_name -> live.protocol.CheckRequest
-	14, // 6: live.protocol.Response.opened:type_name -> live.protocol.Opened
-	16, // 7: live.protocol.Response.write:type_name -> live.protocol.WriteRecord
-	17, // 8: live.protocol.Response.idle:type_name -> live.protocol.Idle
-	19, // 9: live.protocol.Response.rejection_ended:type_name -> live.protocol.RejectionEnded
-	20, // 10: live.protocol.Response.ended:type_name -> live.protocol.Ended
-	21, // 11: live.protocol.Response.checked:type_name -> live.protocol.Checked
-	23, // 12: live.protocol.Response.failed:type_name -> live.protocol.Failure
-	7,  // 13: live.protocol.OpenRequest.workload:type_name -> live.protocol.WorkloadStep
-	26, // 14: live.protocol.OpenRequest.environment:type_name -> live.protocol.OpenRequest.EnvironmentEntry
-	27, // 15: live.protocol.RunRequest.environment:type_name -> live.protocol.RunRequest.EnvironmentEntry
-	9,  // 16: live.protocol.RunRequest.fault:type_name -> live.protocol.Fault
-	0,  // 17: live.protocol.Fault.kind:type_name -> live.protocol.Fault.Kind
-	15, // 18: live.protocol.Opened.skipped:type_name -> live.protocol.SkippedInput
-	1,  // 19: live.protocol.WriteRecord.by:type_name -> live.protocol.WriteRecord.Writer
-	22, // 20: live.protocol.Idle.violations:type_name -> live.protocol.InvariantResult
-	2,  // 21: live.protocol.Ended.reason:type_name -> live.protocol.Ended.Reason
-	18, // 22: live.protocol.Ended.health:type_name -> live.protocol.Health
-	22, // 23: live.protocol.Checked.results:type_name -> live.protocol.InvariantResult
-	3,  // 24: live.protocol.Failure.source:type_name -> live.protocol.Failure.Source
-	28, // 25: live.protocol.Snapshot.objects:type_name -> live.protocol.Snapshot.ObjectsEntry
-	29, // 26: live.protocol.Snapshot.versions:type_name -> live.protocol.Snapshot.VersionsEntry
-	25, // 27: live.protocol.Snapshot.execs:type_name -> live.protocol.ExecRecord
-	30, // 28: live.protocol.Snapshot.logs:type_name -> live.protocol.Snapshot.LogsEntry
-	29, // [29:29] is the sub-list for method output_type
-	29, // [29:29] is the sub-list for method input_type
-	29, // [29:29] is the sub-list for extension type_name
-	29, // [29:29] is the sub-list for extension extendee
-	0,  // [0:29] is the sub-list for field type_name
+	11, // 2: live.protocol.Response.opened:type_name -> live.protocol.Opened
+	13, // 3: live.protocol.Response.write:type_name -> live.protocol.WriteRecord
+	14, // 4: live.protocol.Response.converged:type_name -> live.protocol.Converged
+	17, // 5: live.protocol.Response.ended:type_name -> live.protocol.Ended
+	20, // 6: live.protocol.Response.failed:type_name -> live.protocol.Failure
+	7,  // 7: live.protocol.OpenRequest.workload:type_name -> live.protocol.WorkloadStep
+	23, // 8: live.protocol.OpenRequest.environment:type_name -> live.protocol.OpenRequest.EnvironmentEntry
+	24, // 9: live.protocol.RunRequest.environment:type_name -> live.protocol.RunRequest.EnvironmentEntry
+	10, // 10: live.protocol.RunRequest.fault:type_name -> live.protocol.Fault
+	0,  // 11: live.protocol.Fault.kind:type_name -> live.protocol.Fault.Kind
+	9,  // 12: live.protocol.Fault.write:type_name -> live.protocol.WriteTarget
+	12, // 13: live.protocol.Opened.skipped:type_name -> live.protocol.SkippedInput
+	1,  // 14: live.protocol.WriteRecord.by:type_name -> live.protocol.WriteRecord.Writer
+	19, // 15: live.protocol.WriteRecord.violations:type_name -> live.protocol.InvariantResult
+	19, // 16: live.protocol.Converged.violations:type_name -> live.protocol.InvariantResult
+	15, // 17: live.protocol.Converged.periodic:type_name -> live.protocol.PeriodicChange
+	2,  // 18: live.protocol.Ended.reason:type_name -> live.protocol.Ended.Reason
+	16, // 19: live.protocol.Ended.health:type_name -> live.protocol.Health
+	18, // 20: live.protocol.Ended.timing:type_name -> live.protocol.Timing
+	3,  // 21: live.protocol.Failure.source:type_name -> live.protocol.Failure.Source
+	25, // 22: live.protocol.Snapshot.objects:type_name -> live.protocol.Snapshot.ObjectsEntry
+	26, // 23: live.protocol.Snapshot.versions:type_name -> live.protocol.Snapshot.VersionsEntry
+	22, // 24: live.protocol.Snapshot.execs:type_name -> live.protocol.ExecRecord
+	27, // 25: live.protocol.Snapshot.logs:type_name -> live.protocol.Snapshot.LogsEntry
+	26, // [26:26] is the sub-list for method output_type
+	26, // [26:26] is the sub-list for method input_type
+	26, // [26:26] is the sub-list for extension type_name
+	26, // [26:26] is the sub-list for extension extendee
+	0,  // [0:26] is the sub-list for field type_name
 }
 
 func init() { file_live_sandbox_proto_init() }
@@ -2351,28 +2472,21 @@ func file_live_sandbox_proto_init() {
 	file_live_sandbox_proto_msgTypes[0].OneofWrappers = []any{
 		(*Request_Open)(nil),
 		(*Request_Run)(nil),
-		(*Request_NextStep)(nil),
-		(*Request_Wait)(nil),
-		(*Request_Finish)(nil),
-		(*Request_Check)(nil),
 	}
 	file_live_sandbox_proto_msgTypes[1].OneofWrappers = []any{
 		(*Response_Opened)(nil),
 		(*Response_Write)(nil),
-		(*Response_Idle)(nil),
-		(*Response_RejectionEnded)(nil),
+		(*Response_Converged)(nil),
 		(*Response_Ended)(nil),
-		(*Response_Checked)(nil),
 		(*Response_Failed)(nil),
 	}
-	file_live_sandbox_proto_msgTypes[13].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_live_sandbox_proto_rawDesc), len(file_live_sandbox_proto_rawDesc)),
 			NumEnums:      4,
-			NumMessages:   27,
+			NumMessages:   24,
 			NumExtensions: 0,
 			NumServices:   0,
 		},
