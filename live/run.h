@@ -4,8 +4,8 @@
 #define LIVE_RUN_H_
 
 #include <compare>
+#include <cstddef>
 #include <cstdint>
-#include <map>
 #include <string>
 #include <vector>
 
@@ -20,17 +20,9 @@ struct RunRequest {
   Fault fault = {};
   // Distinguishes repetitions, since a real controller is not deterministic.
   uint32_t attempt = 0;
-  // Wait for the controller's timers even if the state is already as expected.
-  bool wait_for_timers = false;
+  bool old_version = false;  // Run the --upgrade-from command instead of the controller.
   friend auto operator<=>(const RunRequest&, const RunRequest&) = default;
 };
-
-// Returns a request to repeat the run, allowing time for periodic reconciles.
-inline RunRequest Rerun(RunRequest request) {
-  ++request.attempt;
-  request.wait_for_timers = true;
-  return request;
-}
 
 using protocol::WriteRecord;
 
@@ -40,33 +32,54 @@ inline std::string KindOf(const WriteRecord& write) { return write.group() + "/"
 // Everything that a sandbox reported during one run.
 struct RunRecord {
   enum class End : uint8_t {
-    kConverged,   // The controller became idle after the last workload step.
+    kConverged,   // The system converged after the last workload step.
     kTerminated,  // An injected SIGTERM ended the run.
-    kExited,      // The controller exited unexpectedly.
-    kTimeout,     // The controller did not become idle in time.
+    kExited,      // The controller is in a crash loop.
+    kTimeout,     // The system did not converge.
     kError,       // The sandbox failed; `hint` has the reason.
   };
-  // The time between two workload steps.
-  struct Stage {
-    std::string first_snapshot, last_snapshot;  // At its first and last idle point.
-    int64_t waited_ms = 0;                      // For unfinished work.
-  };
   End end = End::kError;
-  std::map<int32_t, Stage> stages;  // By the number of steps left.
-  protocol::Health health;
-  std::vector<WriteRecord> writes;
-  std::vector<std::string> idle_snapshots;  // The snapshot ID at each idle point, in order.
-  std::vector<int64_t> waits_ms;            // The wait for timers before each idle point.
-  std::vector<std::string> watched;         // Watched kinds, formatted as by KindOf.
-  std::vector<protocol::InvariantResult> violations;  // At the last idle point.
+  protocol::Health health = {};
+  std::vector<WriteRecord> writes = {};
+  std::vector<protocol::Converged> converged = {};  // The convergence points, in order.
+  std::vector<std::string> watched = {};            // Watched kinds, formatted as by KindOf.
+  std::vector<std::string> stale_readable = {};     // Kinds whose reads permitted a stale response.
+  bool fault_fired = false;                         // Whether the requested fault was injected.
+  uint32_t restarts = 0;                            // Exits after which the controller restarted.
 
-  std::string snapshot;             // ID of the last snapshot.
-  int64_t code = 0;                 // The controller's exit code.
-  std::vector<std::string> output;  // The controller's last lines of output.
-  std::string hint;                 // Advice for the user if the run failed.
-  int64_t next_timer_ms = 0;        // Time from the last idle point to the next timer; 0 if none.
-  int64_t ms = 0;                   // Duration of the run.
+  std::string snapshot = {};             // ID of the last snapshot.
+  int64_t code = 0;                      // The controller's exit code.
+  std::vector<std::string> output = {};  // The controller's last lines of output.
+  std::string hint = {};                 // Advice for the user if the run failed.
+  int64_t ms = 0;                        // Virtual duration of the run.
 };
+
+// A whole run, or the prefix of a run up to a crash.
+struct Segment {
+  RunRequest request;
+  const RunRecord* record = nullptr;  // Owned by the runner.
+  size_t writes = 0;                  // The length of the prefix of `record->writes`.
+  size_t converged = 0;               // The length of the prefix of `record->converged`.
+  std::string snapshot = {};          // The state at the end, from which the next segment starts.
+  // If set, `record->end` and the rest of the run are not part of the history.
+  bool crashed = false;
+  // Clauses for reports; empty if there is no fault or no crash.
+  std::string fault_text = {};  // `the response to "create Job default/a" is lost`.
+  std::string crash_text = {};  // `the controller crashes after "create Job default/a"`.
+};
+
+// Returns the segment that covers all of `record`.
+inline Segment WholeRun(const RunRequest& request, const RunRecord& record) {
+  return {.request = request,
+          .record = &record,
+          .writes = record.writes.size(),
+          .converged = record.converged.size(),
+          .snapshot = record.snapshot};
+}
+
+// An execution from the initial snapshot across restarts, oldest segment first. Each segment starts
+// from the exact snapshot at which the previous one ended, so UIDs and random values carry over.
+using History = std::vector<Segment>;
 
 }  // namespace live
 

@@ -3,6 +3,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
+#include "absl/time/time.h"
 #include "base/check.h"
 
 namespace live {
@@ -27,14 +28,18 @@ constexpr FaultDefinition kDefinitions[] = {
     {Kind::kRejectedWrite, protocol::Fault::REJECTED_WRITE, "rejected write", "rejected writes",
      "$writes is temporarily rejected with HTTP $code"},
     {Kind::kDelayedWatch, protocol::Fault::DELAYED_WATCH, "delayed watch", "delayed watches",
-     "watch events for $kind are delayed"},
+     "watch events for $kind are delayed by up to $duration"},
     {Kind::kDisconnectedWatch, protocol::Fault::DISCONNECTED_WATCH, "disconnected watch",
      "disconnected watches", "the watch on $kind is disconnected and misses events"},
     {Kind::kEarlyStep, protocol::Fault::EARLY_STEP, "workload step during downtime",
      "workload steps during downtime",
-     "the workload step ($target) is applied while the controller is down"},
-    {Kind::kDowntime, protocol::Fault::DOWNTIME, "long downtime", "long downtimes",
-     "the controller is down for $hours h"},
+     "the user applies $target while the controller is down"},
+    {Kind::kDowntime, protocol::Fault::DOWNTIME, "delayed restart", "delayed restarts",
+     "the cluster proceeds while the controller is down for $duration"},
+    {Kind::kMissedSteps, protocol::Fault::MISSED_STEPS, "missed intermediate state",
+     "missed intermediate states", "the watches are disconnected during $target"},
+    {Kind::kPausedLeader, protocol::Fault::PAUSED_LEADER, "paused leader", "paused leaders",
+     "the leader is paused after $writes until it has lost its lock"},
     {Kind::kSecondProcess, protocol::Fault::SECOND_PROCESS, "run with two processes",
      "runs with two processes", "two controller processes run at once"},
     {Kind::kBusyCluster, protocol::Fault::BUSY_CLUSTER, "busy cluster", "busy clusters",
@@ -50,7 +55,34 @@ const FaultDefinition& DefinitionOf(Kind kind) {
   STOPGAP_UNREACHABLE("a fault kind has no definition");
 }
 
+std::string Ordinal(uint32_t number) {
+  constexpr const char* kSuffixes[] = {"th", "st", "nd", "rd"};
+  const bool regular = number % 10 > 3 || number % 100 / 10 == 1;
+  return absl::StrCat(number, kSuffixes[regular ? 0 : number % 10]);
+}
+
+std::string ActionOf(const WriteTarget& write) {
+  using protocol::WriteRecord;
+  if (write.by == WriteRecord::EXTERNAL) return "a change to external state";
+  const char* by = write.by == WriteRecord::CLUSTER ? "the cluster: "
+                   : write.by == WriteRecord::USER  ? "the user: "
+                                                    : "";
+  const std::string object = absl::StrCat(write.kind, " ", write.name_space,
+                                          write.name_space.empty() ? "" : "/", write.name);
+  if (write.verb == "exec") return absl::StrCat(by, "run a command in ", object);
+  return absl::StrCat(by, write.verb, " ", object,
+                      write.subresource.empty() ? "" : absl::StrCat(" (", write.subresource, ")"));
+}
+
 }  // namespace
+
+std::string LabelOf(const WriteTarget& write) {
+  if (write.verb.empty()) return "";
+  std::string label = ActionOf(write);
+  if (write.occurrence > 1) absl::StrAppend(&label, ", ", Ordinal(write.occurrence), " time");
+  if (write.step > 0) absl::StrAppend(&label, ", after step ", write.step);
+  return label;
+}
 
 absl::Span<const FaultDefinition> FaultDefinitions() { return kDefinitions; }
 
@@ -61,14 +93,28 @@ std::string Describe(const Fault& fault, const std::vector<std::string>& writes)
        {"$target", fault.target},
        {"$kind", fault.target.substr(fault.target.find('/') + 1)},
        {"$code", absl::StrCat(fault.code)},
-       {"$hours", absl::StrCat(fault.seconds / 3600)}});
+       {"$duration", absl::FormatDuration(absl::Seconds(fault.seconds))}});
 }
 
 protocol::Fault ToProto(const Fault& fault) {
   protocol::Fault message;
   message.set_kind(DefinitionOf(fault.kind).protocol_kind);
-  message.set_write(fault.write);
-  if (fault.kind != Kind::kEarlyStep) message.set_group_kind(fault.target);
+  if (fault.write != WriteTarget{} && fault.kind != Kind::kStaleState) {
+    protocol::WriteTarget& write = *message.mutable_write();
+    write.set_verb(fault.write.verb);
+    write.set_group(fault.write.group);
+    write.set_kind(fault.write.kind);
+    write.set_namespace_(fault.write.name_space);
+    write.set_name(fault.write.name);
+    write.set_subresource(fault.write.subresource);
+    write.set_step(fault.write.step);
+    write.set_occurrence(fault.write.occurrence);
+  }
+  if (fault.kind == Kind::kEarlyStep || fault.kind == Kind::kMissedSteps) {
+    message.set_steps(fault.steps);
+  } else {
+    message.set_group_kind(fault.target);
+  }
   message.set_snapshot(fault.snapshot);
   message.set_code(static_cast<int32_t>(fault.code));
   if (fault.kind == Kind::kRejectedWrite) message.set_max_rejections(kRejectionsMax);

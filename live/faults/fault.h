@@ -16,6 +16,16 @@
 
 namespace live {
 
+// Identifies a write independently of the order of unrelated writes. The fields are those of
+// protocol::WriteTarget, extended to writers other than the controller.
+struct WriteTarget {
+  protocol::WriteRecord::Writer by = protocol::WriteRecord::CONTROLLER;
+  std::string verb = {}, group = {}, kind = {}, name_space = {}, name = {}, subresource = {};
+  int32_t step = 0;
+  uint32_t occurrence = 0;  // From 1; 0 if there is no target.
+  friend auto operator<=>(const WriteTarget&, const WriteTarget&) = default;
+};
+
 // A fault and its parameters. A crash has no kind of its own: the sandbox takes a snapshot after
 // every write, so a crash is simulated by a kNone run that starts from that snapshot.
 struct Fault {
@@ -33,13 +43,16 @@ struct Fault {
     kSecondProcess,
     kBusyCluster,
     kNoClusterFaults,
+    kPausedLeader,
+    kMissedSteps,
   };
   Kind kind = Kind::kNone;
-  uint32_t write = 0;         // The targeted write, counting the controller's writes from 1.
-  std::string target = {};    // The watched kind ("apps/StatefulSet"), or kEarlyStep's label.
+  WriteTarget write = {};     // For kStaleState, the first write that the stale state lacks.
+  std::string target = {};    // The watched kind ("apps/StatefulSet"), or the labels of `steps`.
   std::string snapshot = {};  // The older snapshot that kStaleState serves.
   uint32_t code = 0;          // The HTTP status of kRejectedWrite.
-  uint32_t seconds = 0;       // The duration of kDowntime.
+  uint32_t seconds = 0;       // The duration of kDowntime, or the bound of kDelayedWatch.
+  uint32_t steps = 1;         // The number of workload steps in kEarlyStep and kMissedSteps.
   friend auto operator<=>(const Fault&, const Fault&) = default;
 };
 
@@ -57,6 +70,10 @@ absl::Span<const FaultDefinition> FaultDefinitions();
 // Returns a clause for reports and schedules, such as `the request "create Job default/a" is
 // lost`. `writes` are the labels of the targeted writes. kNone is described as a crash.
 std::string Describe(const Fault& fault, const std::vector<std::string>& writes);
+
+// Returns a label such as "patch Job default/a (status), 2nd time, after step 1", or "" if there is
+// no target.
+std::string LabelOf(const WriteTarget& write);
 
 // Returns the message that makes a sandbox inject `fault`.
 protocol::Fault ToProto(const Fault& fault);

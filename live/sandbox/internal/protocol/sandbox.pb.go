@@ -53,7 +53,8 @@ const (
 	Fault_DISCONNECTED_WATCH Fault_Kind = 6
 	// Serve initial reads that permit a stale response from the older `snapshot`.
 	Fault_STALE_STATE Fault_Kind = 7
-	// Apply the next workload step before starting the controller.
+	// Apply the next `steps` workload steps before starting the controller. The built-in
+	// controllers act between them. Stops early at a step that must wait for a finalizer.
 	Fault_EARLY_STEP Fault_Kind = 8
 	// Let the built-in controllers finish their work and `seconds` pass before the start.
 	Fault_DOWNTIME Fault_Kind = 9
@@ -67,6 +68,9 @@ const (
 	Fault_BLACKHOLE_WRITES Fault_Kind = 13
 	// Pause the leader after `write` until a second process has taken its lock, then resume it.
 	Fault_PAUSED_LEADER Fault_Kind = 14
+	// At the convergence point after `write.step` steps, disconnect all watches and apply `steps`
+	// steps as EARLY_STEP does. Then respond to reconnection attempts with 410 Gone.
+	Fault_MISSED_STEPS Fault_Kind = 15
 )
 
 // Enum value maps for Fault_Kind.
@@ -87,6 +91,7 @@ var (
 		12: "NO_CLUSTER_FAULTS",
 		13: "BLACKHOLE_WRITES",
 		14: "PAUSED_LEADER",
+		15: "MISSED_STEPS",
 	}
 	Fault_Kind_value = map[string]int32{
 		"NONE":               0,
@@ -104,6 +109,7 @@ var (
 		"NO_CLUSTER_FAULTS":  12,
 		"BLACKHOLE_WRITES":   13,
 		"PAUSED_LEADER":      14,
+		"MISSED_STEPS":       15,
 	}
 )
 
@@ -990,6 +996,7 @@ type Fault struct {
 	Code          int32                  `protobuf:"varint,5,opt,name=code,proto3" json:"code,omitempty"` // HTTP status: 403, 409, 429 or 500.
 	MaxRejections uint32                 `protobuf:"varint,6,opt,name=max_rejections,json=maxRejections,proto3" json:"max_rejections,omitempty"`
 	Seconds       uint32                 `protobuf:"varint,7,opt,name=seconds,proto3" json:"seconds,omitempty"`
+	Steps         uint32                 `protobuf:"varint,8,opt,name=steps,proto3" json:"steps,omitempty"` // 0 means 1.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1069,6 +1076,13 @@ func (x *Fault) GetMaxRejections() uint32 {
 func (x *Fault) GetSeconds() uint32 {
 	if x != nil {
 		return x.Seconds
+	}
+	return 0
+}
+
+func (x *Fault) GetSteps() uint32 {
+	if x != nil {
+		return x.Steps
 	}
 	return 0
 }
@@ -2223,7 +2237,7 @@ const file_live_sandbox_proto_rawDesc = "" +
 	"\x04step\x18\a \x01(\x05R\x04step\x12\x1e\n" +
 	"\n" +
 	"occurrence\x18\b \x01(\rR\n" +
-	"occurrence\"\x95\x04\n" +
+	"occurrence\"\xbd\x04\n" +
 	"\x05Fault\x12-\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x19.live.protocol.Fault.KindR\x04kind\x120\n" +
 	"\x05write\x18\x02 \x01(\v2\x1a.live.protocol.WriteTargetR\x05write\x12\x1d\n" +
@@ -2232,7 +2246,8 @@ const file_live_sandbox_proto_rawDesc = "" +
 	"\bsnapshot\x18\x04 \x01(\tR\bsnapshot\x12\x12\n" +
 	"\x04code\x18\x05 \x01(\x05R\x04code\x12%\n" +
 	"\x0emax_rejections\x18\x06 \x01(\rR\rmaxRejections\x12\x18\n" +
-	"\aseconds\x18\a \x01(\rR\aseconds\"\x9a\x02\n" +
+	"\aseconds\x18\a \x01(\rR\aseconds\x12\x14\n" +
+	"\x05steps\x18\b \x01(\rR\x05steps\"\xac\x02\n" +
 	"\x04Kind\x12\b\n" +
 	"\x04NONE\x10\x00\x12\x11\n" +
 	"\rLOST_RESPONSE\x10\x01\x12\x10\n" +
@@ -2250,7 +2265,8 @@ const file_live_sandbox_proto_rawDesc = "" +
 	"\fBUSY_CLUSTER\x10\v\x12\x15\n" +
 	"\x11NO_CLUSTER_FAULTS\x10\f\x12\x14\n" +
 	"\x10BLACKHOLE_WRITES\x10\r\x12\x11\n" +
-	"\rPAUSED_LEADER\x10\x0e\"\xf7\x01\n" +
+	"\rPAUSED_LEADER\x10\x0e\x12\x10\n" +
+	"\fMISSED_STEPS\x10\x0f\"\xf7\x01\n" +
 	"\x06Opened\x12\x1a\n" +
 	"\bsnapshot\x18\x01 \x01(\tR\bsnapshot\x12\x1a\n" +
 	"\bisolated\x18\x02 \x01(\bR\bisolated\x12\x18\n" +
