@@ -1,0 +1,106 @@
+#!/usr/bin/env python3
+"""Runs `stopgap try` on the cases in table.py and checks each verdict and its cause.
+
+    cases_test.py STOPGAP [--nightly] [--keep DIRECTORY] [CASE...] [-- OPTIONS OF TRY]
+
+Without names, it runs the presubmit cases. With names, it also prints their reports.
+Exit codes: 0 all results are as expected; 1 one is not; 2 bad input.
+"""
+
+import argparse
+import ctypes
+import errno
+import json
+import pathlib
+import re
+import subprocess
+import sys
+import tempfile
+import time
+
+HERE = pathlib.Path(__file__).resolve().parent
+sys.dont_write_bytecode = True
+sys.path.insert(0, str(HERE.parent.parent / "tools"))
+import cases  # noqa: E402
+import table  # noqa: E402
+
+
+def deny_ptrace():
+    """Makes ptrace fail in this process and its descendants. See seccomp_rule_add(3)."""
+    allow, fail = 0x7FFF0000, 0x00050000 | errno.EPERM
+    library = ctypes.CDLL("libseccomp.so.2")
+    library.seccomp_init.restype = ctypes.c_void_p
+    context = ctypes.c_void_p(library.seccomp_init(allow))
+    ptrace = library.seccomp_syscall_resolve_name(b"ptrace")
+    if library.seccomp_rule_add(context, fail, ptrace, 0) or library.seccomp_load(context):
+        raise OSError("cannot install the seccomp filter")
+
+
+def check_bugs(case, bugs):
+    """Returns why `bugs` (CauseReports as JSON) are not those of `case`, or None."""
+    for bug in bugs:
+        lines = [bug["title"], *(difference["text"] for difference in bug["differences"])]
+        if not any(re.search(case.finding, line) for line in lines):
+            return f"bug '{bug['title']}' does not match '{case.finding}'"
+    if not any(re.search(case.trigger, faults) for bug in bugs for faults in bug["seen_in"]):
+        return f"no bug is triggered by '{case.trigger}'"
+    return None
+
+
+def run_case(case, command, directory):
+    """Returns why the result is wrong (or None), and the output. Writes files to `directory`."""
+    result = directory / f"{case.name}.json"
+    result.unlink(missing_ok=True)
+    run = subprocess.run(
+        [*command, "--json", result, "--schedule-dir", directory / case.name, *case.arguments],
+        cwd=HERE, text=True, check=False, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
+        preexec_fn=deny_ptrace if case.deny_ptrace else None)
+    (directory / f"{case.name}.txt").write_text(run.stdout, "utf-8")
+    expected = 1 if case.finding else 0
+    problem = None
+    if run.returncode != expected or not result.exists():
+        problem = f"exit code {run.returncode}; expected {expected} and a JSON result"
+    elif not re.search(case.output, run.stdout):
+        problem = f"the output does not match '{case.output}'"
+    elif case.finding:
+        problem = check_bugs(case, json.loads(result.read_text("utf-8"))["causes"])
+    return problem, run.stdout
+
+
+def parse_arguments():
+    by_name = {case.name: case for case in table.PRESUBMIT + table.NIGHTLY}
+    parser = argparse.ArgumentParser(usage=__doc__, epilog="Cases: " + ", ".join(by_name))
+    parser.add_argument("stopgap", type=pathlib.Path)
+    parser.add_argument("names", nargs="*")
+    parser.add_argument("--nightly", action="store_true", help="run the nightly cases")
+    parser.add_argument("--keep", help="directory for reports and schedules")
+    end = [*sys.argv, "--"].index("--")
+    options = parser.parse_intermixed_args(sys.argv[1:end])
+    if unknown := set(options.names) - set(by_name):
+        parser.error(f"unknown case {min(unknown)}; --help lists the cases")
+    options.command = [options.stopgap.absolute(), "try", *sys.argv[end + 1:]]
+    options.cases = [by_name[name] for name in options.names] or (
+        table.NIGHTLY if options.nightly else table.PRESUBMIT)
+    return options
+
+
+def main():
+    options = parse_arguments()
+    results = []
+    with tempfile.TemporaryDirectory() as temporary:
+        directory = pathlib.Path(options.keep or temporary).absolute()
+        directory.mkdir(parents=True, exist_ok=True)
+        for case in options.cases:
+            started = time.monotonic()
+            problem, output = run_case(case, options.command, directory)
+            if problem or options.names:
+                print(output)
+            status = f"FAILED: {problem}" if problem else "ok"
+            print(f"case {case.name} ({time.monotonic() - started:.0f} s) {status}", flush=True)
+            results.append((case.name, problem and f"{problem}\n{output}"))
+    cases.write_xml("cases_test", results)
+    return 1 if any(problem for _, problem in results) else 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())

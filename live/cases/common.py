@@ -1,0 +1,83 @@
+"""The registry of controllers, and the helpers that they share."""
+
+import base64
+import hashlib
+import os
+import sys
+import time
+
+from kube import create, ensure, get, is_terminating, name_of, patch, set_status
+
+FIXED = sys.argv[2:] == ["fixed"]
+PROCESS_ID = os.urandom(8).hex()
+CLOUD = "127.0.0.1:18099"
+CLAIM = {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Gi"}}}
+CASES = {}
+memory = {}  # State that is lost on restart.
+
+
+def case(*kinds, first_delay=0.02, start_delay=0):
+    """Registers a reconcile function. See kube.run for `kinds` and `first_delay`.
+
+    The process sleeps for `start_delay` seconds before its first request.
+    """
+    def register(reconcile):
+        CASES[reconcile.__name__.replace("_", "-")] = (reconcile, kinds, first_delay, start_delay)
+        return reconcile
+    return register
+
+
+def log_damage(occurred, text):
+    """Logs once that the bug took effect, for comparison with a finding during a replay."""
+    if occurred and text not in memory:
+        memory[text] = True
+        print("damage:", text, flush=True)
+
+
+def encoded(text):
+    return base64.b64encode(text.encode()).decode()
+
+
+def digest(text):
+    return hashlib.sha256(text.encode()).hexdigest()
+
+
+def timestamp():
+    return time.strftime("%Y-%m-%dT%H:%M:%S", time.gmtime()) + f".{time.time_ns() % 10**9:09}Z"
+
+
+def pod_spec(image="db:1", **fields):
+    return {"containers": [{"name": "main", "image": image}], **fields}
+
+
+def job_spec():
+    return {"template": {"spec": pod_spec(restartPolicy="Never")}}
+
+
+def workload_spec(replicas):
+    labels = {"app": "db"}
+    template = {"metadata": {"labels": labels}, "spec": pod_spec()}
+    return {"replicas": replicas, "selector": {"matchLabels": labels}, "template": template}
+
+
+def is_ready(pod):
+    conditions = pod["status"].get("conditions", [])
+    ready = any(item["type"] == "Ready" and item["status"] == "True" for item in conditions)
+    return ready and not is_terminating(pod)
+
+
+def add_finalizer(app):
+    if not is_terminating(app) and not app["metadata"].get("finalizers"):
+        patch(app, {"finalizers": ["example.dev/cleanup"]})
+
+
+def back_up_once(app, metadata=None):
+    """Creates a ConfigMap, then records that. Unless FIXED, a retry creates a second one."""
+    app = get("App", name_of(app))
+    if not app or app.setdefault("status", {}).get("backedUp"):
+        return
+    if FIXED:
+        ensure("ConfigMap", "backup", metadata)
+    else:
+        create("ConfigMap", "backup-", metadata)
+    set_status(app, backedUp=True)

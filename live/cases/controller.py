@@ -1,0 +1,19 @@
+"""Runs one of the test controllers.
+
+    controller.py NAME [faulty|fixed]
+"""
+
+import sys
+import time
+
+import common
+import correct  # noqa: F401
+import history_bugs  # noqa: F401
+import kube
+import reported_bugs  # noqa: F401
+import timer_bugs  # noqa: F401
+
+reconcile, kinds, first_delay, start_delay = common.CASES[sys.argv[1]]
+if start_delay:
+    time.sleep(start_delay)
+kube.run(reconcile, kinds, first_delay)

@@ -1,0 +1,86 @@
+"""Correct controllers whose state or behaviour differs from the reference run after a fault."""
+
+import sys
+import time
+
+import kube
+from common import PROCESS_ID, case, memory
+from kube import Retry, ensure, get, name_of, set_status
+
+
+@case()
+def fine_counter(app):
+    """Counts controller starts in the status."""
+    ensure("ConfigMap", "settings")
+    starts = memory.setdefault("starts", app["status"].get("starts", 0) + 1)
+    set_status(app, phase="Ready", starts=starts)
+
+
+@case()
+def fine_holder(app):
+    """Stores the process's random identity in the status."""
+    ensure("ConfigMap", "settings")
+    set_status(app, phase="Ready", holder=f"operator-{PROCESS_ID}")
+
+
+@case()
+def fine_time(app):
+    """Puts a timestamp in Go's default format into a status message."""
+    ensure("ConfigMap", "settings")
+    if not app["status"]:
+        now = time.strftime("%Y-%m-%d %H:%M:%S +0000 UTC", time.gmtime())
+        set_status(app, phase="Ready", message=f"ready since {now}")
+
+
+@case()
+def fine_history(app):
+    """Stores the outcomes of its last three attempts."""
+    if app["status"].get("phase") == "Ready":
+        return
+    history = app["status"].get("history", [])[-2:]
+    try:
+        ensure("ConfigMap", "settings")
+    except kube.TRANSIENT_ERRORS:
+        set_status(app, history=history + ["failed"])
+        raise
+    set_status(app, phase="Ready", history=history + ["succeeded"])
+
+
+@case()
+def fine_order(app):
+    """Lists its ConfigMaps in creation order, and continues after a failed create."""
+    parts = list(app["status"].get("parts", []))
+    for name in sorted({"left", "right"} - set(parts)):
+        try:
+            parts.append(name_of(ensure("ConfigMap", name)))
+        except kube.TRANSIENT_ERRORS as error:
+            print(error, flush=True)
+    set_status(app, parts=parts)
+    if len(parts) < 2:
+        raise Retry("a part is missing")
+
+
+@case(first_delay=90)
+def fine_backoff(app):
+    """Retries only after 90 seconds."""
+    ensure("ConfigMap", "settings")
+    set_status(app, phase="Ready")
+
+
+@case()
+def fine_exit(app):
+    """Exits on any error, and relies on the kubelet to restart it."""
+    try:
+        ensure("ConfigMap", "settings")
+        set_status({"status": {}, **get("App", name_of(app))}, phase="Ready")
+    except kube.TRANSIENT_ERRORS as error:
+        sys.exit(f"giving up: {error}")
+
+
+@case()
+def records_origin(app):
+    """Records whether it created or adopted its ConfigMap. Passing requires --ignore."""
+    if "origin" not in memory:
+        memory["origin"] = "Adopted" if get("ConfigMap", "settings") else "Created"
+    ensure("ConfigMap", "settings")
+    set_status(app, phase="Ready", origin=memory["origin"])

@@ -1,0 +1,51 @@
+"""Controllers with bugs that a field-by-field comparison of end states cannot show."""
+
+import os
+
+from common import CLAIM, FIXED, back_up_once, case, encoded, memory, timestamp, workload_spec
+from kube import delete, ensure, get, name_of, patch, set_status, uid_of
+
+
+@case("PersistentVolumeClaim")
+def volume_recreated(app):
+    """Deletes and recreates its volume claim on every start."""
+    if "prepared" not in memory and not FIXED:
+        delete(get("PersistentVolumeClaim", "data"))
+    memory["prepared"] = True
+    ensure("PersistentVolumeClaim", "data", spec=CLAIM)
+    set_status(app, phase="Ready")
+
+
+@case()
+def hidden_by_delete(app):
+    """Creates a duplicate that the garbage collector removes together with the App."""
+    owner = {"apiVersion": "example.dev/v1", "kind": "App", "name": name_of(app)}
+    back_up_once(app, {"ownerReferences": [{**owner, "uid": uid_of(app)}]})
+
+
+@case()
+def pods_not_rolled(app):
+    """Rolls the Pods only in the reconcile that changed their ConfigMap."""
+    wanted = {"image": get("App", name_of(app))["spec"]["image"]}
+    settings = ensure("ConfigMap", "settings", data=wanted)
+    annotations = {"restartedAt": timestamp(), **(wanted if FIXED else {})}
+    changed = settings["data"] != wanted
+    if changed:
+        patch(settings, data=wanted)
+    spec = workload_spec(1)
+    spec["template"]["metadata"]["annotations"] = annotations
+    workload = ensure("StatefulSet", "db", spec=spec)
+    if FIXED:
+        stored = workload["spec"]["template"]["metadata"]["annotations"]
+        changed = stored["image"] != wanted["image"]
+    if changed:
+        patch(workload, spec=spec)
+
+
+@case()
+def copies_diverge(app):
+    """Generates a new password for the second Secret if only the first one exists."""
+    data = {"password": encoded(os.urandom(16).hex())}
+    server = ensure("Secret", "server", data=data)
+    ensure("Secret", "client", data=server["data"] if FIXED else data)
+    set_status(app, phase="Ready")

@@ -1,0 +1,146 @@
+"""A minimal controller library: requests, informer caches, and one worker with retries."""
+
+import http.client
+import json
+import os
+import re
+import threading
+import time
+
+GROUPS = {
+    "App": "example.dev/v1", "Deployment": "apps/v1", "StatefulSet": "apps/v1", "Job": "batch/v1",
+    "Lease": "coordination.k8s.io/v1",
+}
+NAMESPACE = "shop"
+with open(os.environ["KUBECONFIG"]) as config:
+    SERVER = re.search(r"http://([\d.:]+)", config.read())[1]
+
+cache = {}  # Kind -> name -> object.
+wake = threading.Event()
+
+
+class Retry(Exception):
+    """The reconcile failed and should be retried."""
+
+
+TRANSIENT_ERRORS = (Retry, OSError, http.client.HTTPException)
+
+
+def path(kind, name=""):
+    root = f"/apis/{GROUPS[kind]}" if kind in GROUPS else "/api/v1"
+    return f"{root}/namespaces/{NAMESPACE}/{kind.lower()}s/{name}".rstrip("/")
+
+
+def send(method, url, body=None, server=SERVER):
+    content_type = "application/merge-patch+json" if method == "PATCH" else "application/json"
+    connection = http.client.HTTPConnection(server)
+    connection.request(method, url, body and json.dumps(body), {"Content-Type": content_type})
+    return connection.getresponse()
+
+
+def call(method, url, body=None, ignore=None, server=SERVER):
+    """Returns the decoded response, or None for status `ignore`. Other failures raise Retry."""
+    response = send(method, url, body, server)
+    text = response.read()
+    if response.status == ignore:
+        return None
+    if response.status >= 400:
+        raise Retry(f"{method} {url}: {response.status} {text.decode()[:300]}")
+    return json.loads(text)
+
+
+def name_of(obj):
+    return obj["metadata"]["name"]
+
+
+def uid_of(obj):
+    return obj["metadata"]["uid"]
+
+
+def is_terminating(obj):
+    return "deletionTimestamp" in obj["metadata"]
+
+
+def get(kind, name):
+    """Reads from the API server, not the cache. Returns None if the object does not exist."""
+    return call("GET", path(kind, name), ignore=404)
+
+
+def list_objects(kind):
+    """Reads from the API server, not the cache."""
+    return [{"kind": kind, **item} for item in call("GET", path(kind))["items"]]
+
+
+def create(kind, name, meta=None, **fields):
+    """A name that ends in a dash is used as generateName."""
+    meta = {"generateName" if name.endswith("-") else "name": name, **(meta or {})}
+    body = {"apiVersion": GROUPS.get(kind, "v1"), "kind": kind, "metadata": meta, **fields}
+    return call("POST", path(kind), body)
+
+
+def ensure(kind, name, meta=None, **fields):
+    return get(kind, name) or create(kind, name, meta, **fields)
+
+
+def patch(obj, meta=None, subresource="", **fields):
+    """Patches with a resourceVersion precondition, and updates `obj` from the response."""
+    meta = {"resourceVersion": obj["metadata"]["resourceVersion"], **(meta or {})}
+    url = path(obj["kind"], name_of(obj)) + subresource
+    obj.update(call("PATCH", url, {"metadata": meta, **fields}))
+
+
+def set_status(app, **fields):
+    if any(app["status"].get(name) != value for name, value in fields.items()):
+        patch(app, subresource="/status", status=fields)
+
+
+def delete(obj):
+    if obj and not is_terminating(obj):
+        options = {"propagationPolicy": "Background", "preconditions": {"uid": uid_of(obj)}}
+        call("DELETE", path(obj["kind"], name_of(obj)), options, ignore=404)
+
+
+def inform(kind, listed):
+    """Maintains cache[kind]. As in client-go, only the first list permits a stale response."""
+    while True:
+        try:
+            found = call("GET", path(kind) + ("" if listed.is_set() else "?resourceVersion=0"))
+            cache[kind] = {name_of(item): {"kind": kind, **item} for item in found["items"]}
+            listed.set()
+            wake.set()
+            version = found["metadata"]["resourceVersion"]
+            for line in send("GET", f"{path(kind)}?watch=true&resourceVersion={version}"):
+                event = json.loads(line)
+                if event.get("type", "ERROR") == "ERROR":
+                    break
+                obj = event["object"]
+                objects = {**cache[kind], name_of(obj): obj}
+                if event["type"] == "DELETED":
+                    del objects[name_of(obj)]
+                cache[kind] = objects
+                wake.set()
+        except TRANSIENT_ERRORS:
+            time.sleep(0.05)
+
+
+def run(reconcile, kinds, first_delay):
+    """Reconciles all Apps in name order whenever an App or an object of `kinds` changes.
+
+    `reconcile` may return the seconds until its next call, like RequeueAfter in controller-runtime.
+    After an error, it is retried in `first_delay` seconds or more.
+    """
+    listed = {kind: threading.Event() for kind in ("App", *kinds)}
+    for pair in listed.items():
+        threading.Thread(target=inform, args=pair, daemon=True).start()
+    for event in listed.values():
+        event.wait()
+    delay = None
+    while True:
+        wake.wait(delay)
+        wake.clear()
+        try:
+            requeues = [reconcile({"status": {}, **app}) for _, app in sorted(cache["App"].items())]
+            delay = min(filter(None, requeues), default=None)
+        except TRANSIENT_ERRORS as error:
+            print("will try again:", error, flush=True)
+            delay = max(first_delay, min(2 * (delay or 0), 2))

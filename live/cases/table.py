@@ -1,0 +1,103 @@
+"""The arguments of `stopgap try` for each case, and the expected result.
+
+Options supply inputs such as the workload, a Role or external state. They must not describe the
+bug. The exceptions are two-down, whose availability requirement only a user can state, and the
+case for --ignore.
+"""
+
+import dataclasses
+
+
+@dataclasses.dataclass(frozen=True)
+class Case:
+    """One campaign. Patterns are regular expressions, and paths are relative to this directory."""
+
+    name: str
+    arguments: tuple
+    finding: str = ""  # Pattern for every bug's title or differences. If empty, the case passes.
+    trigger: str = ""  # Pattern for a fault sequence that exposes a bug.
+    output: str = ""  # Pattern for the printed report.
+    deny_ptrace: bool = False
+
+
+PYTHON = "/usr/bin/python3 -SB"
+CURL = "curl -sf --noproxy '*' http://127.0.0.1:18099/"
+CHANGE = ("--then-apply", "objects/changed.yaml")
+DELETE = ("--then-delete", "App/shop/main")
+RECREATE = (*DELETE, "--then-apply", "objects/app.yaml")
+ONE_POD_DOWN = 'objects.filter(o, o.kind == "Pod" && has(o.metadata.deletionTimestamp)).size() < 2'
+EXTRA_BACKUP = ("Extra ConfigMap shop/backup-", 'crashes after "create ConfigMap shop/backup-')
+
+
+def cloud(ids):
+    return ("--dependency", f"{PYTHON} cloud.py {ids}", "--dependency-dump", CURL,
+            "--dependency-restore", f"{CURL} -X PUT --data-binary @-")
+
+
+def arguments(controller, *options, variant="faulty"):
+    return ("--crds", "objects/crd.yaml", "--apply", "objects/app.yaml", *options,
+            "--", *PYTHON.split(), "controller.py", controller, variant)
+
+
+def bug(name, finding, trigger, *options, controller=None, **fields):
+    """Returns the cases NAME, which must fail, and NAME-fixed, which must pass."""
+    controller = controller or name
+    return (Case(name, arguments(controller, *options), finding, trigger, **fields),
+            Case(f"{name}-fixed", arguments(controller, *options, variant="fixed"), **fields))
+
+
+def fine(name):
+    return Case(name, arguments(name))
+
+
+PRESUBMIT = (
+    *bug("password-emptied", "Secret shop/login.*password", 'crashes after "create Secret'),
+    *bug("rolls-deployment", "(Deployment|ReplicaSet|Pod) shop/db", "crashes"),
+    *bug("claim-mounted", "PersistentVolumeClaim shop/data", "stale state", *RECREATE),
+    *bug("claim-idle", "PersistentVolumeClaim shop/data", "stale state", *RECREATE),
+    *bug("job-twice", "Job shop/step", "App are delayed|stale state"),
+    *bug("cloud-leak", "(?i)external", "crashes", *cloud("sequential")),
+    *bug("namespace-stuck", "App shop/main|Namespace shop", "controller is down",
+         "--then-delete", "Namespace/shop"),
+    *bug("two-down", "deletionTimestamp.*size", 'crashes after "delete Pod shop/db-0',
+         *CHANGE, "--invariant", ONE_POD_DOWN),
+    *bug("half-scaled", "App shop/main.*status.step", 'crashes after "patch StatefulSet', *CHANGE),
+    *bug("crash-loop", "crash loop", 'crashes after "create ConfigMap shop/request'),
+    *bug("missing-verb", "(?i)update.*configmap", "crashes", "--apply", "objects/role.yaml"),
+    *bug("upgrade-renames", "Job shop/(main-)?exit", "upgrade",
+         "--upgrade-from", f"RELEASE=old {PYTHON} controller.py upgrade-renames"),
+    *bug("deposed-leader", "ConfigMap shop/main-", "paused"),
+    *bug("address-twice", "App shop/another.*status", "crashes",
+         "--then-apply", "objects/another.yaml"),
+    fine("fine-counter"),
+    fine("fine-holder"),
+    fine("fine-time"),
+    fine("fine-history"),
+    fine("fine-order"),
+    fine("fine-backoff"),
+)
+
+NIGHTLY = (
+    *bug("volume-recreated", "PersistentVolumeClaim shop/data", "crashes"),
+    *bug("hidden-by-delete", *EXTRA_BACKUP, *DELETE),
+    *bug("pods-not-rolled", "(StatefulSet|Pod) shop/db", 'crashes after "patch ConfigMap', *CHANGE),
+    *bug("copies-diverge", "Secret shop/.*password", 'crashes after "create Secret shop/server'),
+    *bug("random-ids", "(?i)external", "crashes", *cloud("random"), controller="cloud-leak"),
+    *bug("pod-effect", "Job shop/step", "App are delayed|stale state", *cloud("sequential"),
+         "--pod-stub", f"{CURL}ran -X POST -o /dev/null", controller="job-twice"),
+    *bug("requeue-after", *EXTRA_BACKUP),
+    *bug("slow-start", *EXTRA_BACKUP),
+    *bug("heartbeat", *EXTRA_BACKUP),
+    *bug("heals-late", "10 ?m", 'crashes after "patch'),
+    *bug("configmap-lock", *EXTRA_BACKUP),
+    *bug("real-time", *EXTRA_BACKUP, "--real-horizon=1s", controller="hidden-by-delete",
+         output="verdict: .*real time", deny_ptrace=True),
+    fine("fine-exit"),
+    Case("without-ignore", arguments("records-origin"), "status.origin", "crashes"),
+    Case("with-ignore", arguments("records-origin", "--ignore=App:status.origin")),
+    Case("cronjob", (
+        "--apply", "objects/cronjob.yaml",
+        "--expect=CronJob: has(object.status.lastSuccessfulTime)",
+        "--", "sh", "-c", "exec ../../.stopgap/kubernetes/bin/kube-controller-manager "
+        '--kubeconfig="$KUBECONFIG" --controllers=cronjob --leader-elect=false --secure-port=0')),
+)

@@ -1,0 +1,84 @@
+"""Controllers with bugs that appear or disappear only as time passes."""
+
+import json
+import os
+import threading
+import time
+
+import kube
+from common import FIXED, PROCESS_ID, back_up_once, case, memory, timestamp
+from kube import ensure, patch, set_status
+
+LEADER_ANNOTATION = "control-plane.alpha.kubernetes.io/leader"
+LOCK_SECONDS = 60
+
+
+def remaining(timer, seconds):
+    """Starts `timer` unless it is running. Returns its remaining seconds, or 0 once it is due."""
+    return max(0, memory.setdefault(timer, time.monotonic() + seconds) - time.monotonic())
+
+
+@case()
+def requeue_after(app):
+    """Makes its unsafe write five minutes after the first reconcile."""
+    return remaining("backup", 300) or back_up_once(app)
+
+
+@case(start_delay=120)
+def slow_start(app):
+    """Sleeps for two minutes before its first request, then makes an unsafe write."""
+    back_up_once(app)
+
+
+@case()
+def heartbeat(app):
+    """Makes an unsafe write, and updates a timestamp in the status every minute."""
+    back_up_once(app)
+    if wait := remaining("heartbeat", 60):
+        return wait
+    set_status(app, lastSync=timestamp())
+    del memory["heartbeat"]
+    return remaining("heartbeat", 60)
+
+
+@case()
+def heals_late(app):
+    """Reports Ready before creating its ConfigMap. Only a resync after ten minutes repairs that."""
+    wait = remaining("resync", 600)
+    if FIXED or not wait or app["status"].get("phase") != "Ready":
+        set_status(app, phase="Ready")
+        ensure("ConfigMap", "settings")
+    return wait
+
+
+def take_lock():
+    """Acquires or renews a ConfigMap lock as client-go did. Returns whether it succeeded."""
+    record = {"holderIdentity": PROCESS_ID, "leaseDurationSeconds": LOCK_SECONDS,
+              "renewTime": timestamp()}
+    metadata = {"annotations": {LEADER_ANNOTATION: json.dumps(record)}}
+    try:
+        lock = ensure("ConfigMap", "leader", metadata)
+        stored = lock["metadata"]["annotations"][LEADER_ANNOTATION]
+        # Another holder's record expires LOCK_SECONDS after this process first saw it.
+        if json.loads(stored)["holderIdentity"] != PROCESS_ID and remaining(stored, LOCK_SECONDS):
+            return False
+        patch(lock, metadata)
+        return True
+    except kube.TRANSIENT_ERRORS:
+        return False
+
+
+@case()
+def configmap_lock(app):
+    """Repeats an unsafe write, but only after the previous process's lock has expired."""
+    def renew():
+        while take_lock():
+            time.sleep(LOCK_SECONDS / 3)
+        os._exit(1)
+
+    if "elected" not in memory:
+        while not take_lock():
+            time.sleep(LOCK_SECONDS / 3)
+        memory["elected"] = True
+        threading.Thread(target=renew, daemon=True).start()
+    back_up_once(app)
