@@ -1,0 +1,103 @@
+#!/usr/bin/env python3
+"""Measures a `stopgap try` command and prints the median and range of each figure.
+
+    tools/benchmark_try.py [--repeat N] [--warmup N] [STOPGAP try ARGUMENTS...]
+
+The default command is `./stopgap try --example`. Warm-up campaigns, which may include a build, are
+not measured. Memory is the proportional set size of the process tree, sampled twice per second, so
+shared pages count once. The four phases (Timing in live/sandbox.proto) are summed over all runs.
+They exclude starting the control plane, and can exceed the wall time because runs are parallel.
+
+Exit codes: 0 measured; 1 a campaign had no verdict, or the verdicts differed; 2 bad input.
+"""
+
+import argparse
+import contextlib
+import json
+import pathlib
+import re
+import statistics
+import subprocess
+import sys
+import tempfile
+import threading
+import time
+
+TREE = pathlib.Path(__file__).resolve().parent.parent
+PHASES = ("restore", "start", "controller", "overhead")
+SAMPLE_SECONDS = 0.5
+
+
+def tree_memory_kib(root):
+    """Returns the proportional set size of process `root` and its descendants. See proc(5)."""
+    children = {}
+    for path in pathlib.Path("/proc").iterdir():
+        if path.name.isdigit():
+            with contextlib.suppress(OSError, IndexError):  # The process may have exited.
+                parent = int((path / "stat").read_bytes().rpartition(b")")[2].split()[1])
+                children.setdefault(parent, []).append(int(path.name))
+    total, pending = 0, [root]
+    while pending:
+        pid = pending.pop()
+        pending += children.get(pid, [])
+        with contextlib.suppress(OSError):
+            mappings = pathlib.Path(f"/proc/{pid}/smaps_rollup").read_bytes()
+            total += sum(map(int, re.findall(rb"^Pss: +(\d+)", mappings, re.M)))
+    return total
+
+
+def run_sampled(command, log):
+    """Returns the command's exit code, wall time in seconds and peak memory in KiB."""
+    started = time.monotonic()
+    process = subprocess.Popen(command, stdout=log, stderr=log)
+    waiter = threading.Thread(target=process.wait)
+    waiter.start()
+    peak = 0
+    while waiter.is_alive():
+        peak = max(peak, tree_memory_kib(process.pid))
+        waiter.join(SAMPLE_SECONDS)
+    return process.returncode, time.monotonic() - started, peak
+
+
+def measure(command):
+    """Runs one campaign. Returns its verdict, and its figures by label."""
+    position = command.index("try") + 1
+    with tempfile.TemporaryDirectory() as directory, tempfile.TemporaryFile("w+") as log:
+        path = pathlib.Path(directory, "result.json")
+        options = ["--json", path, "--schedule-dir", directory]
+        code, seconds, peak = run_sampled(command[:position] + options + command[position:], log)
+        if code not in (0, 1) or not path.exists():
+            log.seek(0)
+            sys.exit(f"{log.read()}benchmark: the campaign has no verdict (exit code {code})")
+        result = json.loads(path.read_text("utf-8"))
+    figures = {figure["name"]: int(figure.get("value", 0)) for figure in result["figures"]}
+    return result["verdict"], {
+        "wall time (s)": seconds,
+        "peak memory (MiB)": peak / 1024,
+        "runs": figures["executions"],
+        **{f"{phase} (s)": figures[f"{phase}_ms"] / 1000 for phase in PHASES},
+    }
+
+
+def main():
+    parser = argparse.ArgumentParser(usage=__doc__)
+    parser.add_argument("--repeat", type=int, default=3, help="measured campaigns (default: 3)")
+    parser.add_argument("--warmup", type=int, default=1, help="warm-up campaigns (default: 1)")
+    parser.add_argument("command", nargs=argparse.REMAINDER)
+    options = parser.parse_args()
+    command = options.command or [TREE / "stopgap", "try", "--example"]
+    if "try" not in command[1:] or options.repeat < 1:
+        parser.error("expected a `stopgap try` command and a positive --repeat")
+    for _ in range(options.warmup):
+        measure(command)
+    verdicts, samples = zip(*(measure(command) for _ in range(options.repeat)))
+    print(f"{'':18}{'median':>9}{'min':>9}{'max':>9}")
+    for label in samples[0]:
+        values = [sample[label] for sample in samples]
+        print(f"{label:18}{statistics.median(values):9.1f}{min(values):9.1f}{max(values):9.1f}")
+    print("verdicts:", ", ".join(verdicts))
+    return 0 if len(set(verdicts)) == 1 else 1
+
+
+if __name__ == "__main__":
+    sys.exit(main())

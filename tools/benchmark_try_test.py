@@ -1,0 +1,57 @@
+#!/usr/bin/env python3
+"""Tests benchmark_try.py with a fake `stopgap try`."""
+
+import pathlib
+import subprocess
+import sys
+import tempfile
+import unittest
+
+sys.dont_write_bytecode = True
+import benchmark_try  # noqa: E402
+import cases  # noqa: E402
+
+# The Nth call takes its exit code and restore time from the Nth CODE:MILLISECONDS argument.
+FAKE = """
+import json, os, sys
+call = len(os.listdir())
+os.mkdir(str(call))
+code, restore = sys.argv[6 + call].split(":")
+figures = dict(executions=7, restore_ms=restore, start_ms=0, controller_ms=0, overhead_ms=0)
+with open(sys.argv[3], "w") as file:
+    json.dump({"verdict": code,
+               "figures": [dict(name=n, value=v) for n, v in figures.items()]}, file)
+sys.exit(int(code))
+"""
+
+
+def benchmark(*calls):
+    script = pathlib.Path(benchmark_try.__file__).resolve()
+    with tempfile.TemporaryDirectory() as directory:
+        return subprocess.run([script, sys.executable, "-Sc", FAKE, "try", *calls], cwd=directory,
+                              text=True, check=False, capture_output=True)
+
+
+class BenchmarkTest(unittest.TestCase):
+    def test_reports_the_median_and_range_without_the_warmup(self):
+        run = benchmark("1:50000", "1:9000", "1:1000", "1:2000")
+        self.assertEqual(run.returncode, 0, run.stderr)
+        self.assertRegex(run.stdout, r"restore \(s\) +2.0 +1.0 +9.0\n")
+
+    def test_fails_if_the_verdicts_differ(self):
+        run = benchmark("0:1", "0:1", "1:1", "0:1")
+        self.assertEqual((run.returncode, run.stdout.splitlines()[-1]), (1, "verdicts: 0, 1, 0"))
+
+    def test_rejects_an_inconclusive_campaign(self):
+        self.assertIn("no verdict (exit code 3)", benchmark("3:1").stderr)
+
+    def test_memory_includes_descendants(self):
+        child = "import sys; data = b'x' * (64 << 20); print(flush=True); sys.stdin.read()"
+        with subprocess.Popen(["sh", "-c", '"$@"; true', "sh", sys.executable, "-c", child],
+                              stdin=subprocess.PIPE, stdout=subprocess.PIPE) as shell:
+            shell.stdout.readline()
+            self.assertIn(benchmark_try.tree_memory_kib(shell.pid) // 1024, range(64, 96))
+
+
+if __name__ == "__main__":
+    cases.main()
