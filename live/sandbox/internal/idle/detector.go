@@ -1,93 +1,181 @@
-// Package idle detects when a controller has no work left except on timers.
+// Package idle detects when this process and its descendants have no work left except on timers.
 //
-// A fixed delay would be too short for a controller that computes and too long for the others.
-// Instead, a controller is idle when all its threads are blocked, no request is in flight, no
-// socket has unread data, and this process, which hosts the API server, has no runnable goroutine.
+// Work in progress is always a runnable thread, a runnable goroutine of this process, or bytes that
+// TCP has yet to deliver. The detector reads every thread's scheduling counters, checks for these
+// three, and reads the counters again. If no thread ran in between, the observations describe a
+// single instant. No delay is involved, so the result does not depend on the machine's load.
+//
+// See: Mattern, "Algorithms for distributed termination detection" (1987), the two-wave methods.
 package idle
 
 import (
-	"runtime/metrics"
+	"context"
+	"runtime"
+	"slices"
+	"sync"
 	"time"
 
-	"stopgap.dev/sandbox/internal/process"
+	"golang.org/x/sys/unix"
+
+	"stopgap.dev/sandbox/internal/clock"
 )
+
+// Never is the value of a duration in State that is not set.
+const Never = clock.Never
 
 const (
-	// PollInterval is the time to sleep between calls of Detector.Poll.
-	PollInterval = 2 * time.Millisecond
-	// minIdleTime is how long all idle conditions must hold.
-	minIdleTime = 8 * time.Millisecond
-	// A timer due within soon counts as pending work. Client libraries poll for cache sync every
-	// 100 ms and limit themselves to five requests per second.
-	soon = 210 * time.Millisecond
-	// Short timers that cause no request for tickWindow are periodic ticks, and are ignored.
-	tickWindow = 300 * time.Millisecond
+	// The bounds of the real time between two scans.
+	shortestPause = 100 * time.Microsecond
+	longestPause  = 4 * time.Millisecond
+	// stallTick is the real time between two checks for a stalled clock.
+	stallTick = 25 * time.Millisecond
 )
 
-// Detector observes one run. Set all exported fields. It is not safe for concurrent use.
+// State describes an idle system.
+type State struct {
+	NextTimer time.Duration // see clock.Clock.NextTimer
+	// MaxJump is at least NextTimer. A longer jump could skip both the dependency's response and
+	// the controller's timeout for it.
+	MaxJump time.Duration
+}
+
+// Detector observes this process and all its descendants. It is safe for concurrent use.
 type Detector struct {
-	Requests      *Requests
-	Tree          *process.Tree
-	HasUnreadData func() bool // whether any relevant socket has unread bytes
+	clock *clock.Clock
+	stop  context.CancelFunc
 
-	threads      threads
-	auxiliary    threads
-	lastActivity time.Time
-	due          time.Duration
+	mu          sync.Mutex
+	tree        *tree
+	scheduler   *scheduler
+	networks    []*network
+	connections []connection // of the first network, at the last scan
+	dependency  dependency
 }
 
-// Poll reports whether the controller is idle, and the time until its next timer (the maximum
-// Duration if there is none).
-func (s *Detector) Poll() (bool, time.Duration) {
-	now := time.Now()
-	inactive, mayBeIdle := s.Requests.since()
-	if !mayBeIdle || isServing() { // cheap checks first
-		s.Reset(now)
-		return false, s.due
+// NewDetector returns a detector for processes that run on c. Until Close, it also lets virtual
+// time pass at the real rate whenever everything is blocked and c is not being advanced.
+func NewDetector(c *clock.Clock) *Detector {
+	ctx, stop := context.WithCancel(context.Background())
+	d := &Detector{clock: c, stop: stop, tree: newTree(), scheduler: newScheduler(), networks: []*network{openNetwork()}}
+	if c.Virtual() {
+		go d.preventStalls(ctx)
 	}
-	controller, auxiliary := s.Tree.Scan(now)
-	parked, still, due := s.threads.look(controller, now)
-	s.due = due
-	parkedAuxiliary, _, _ := s.auxiliary.look(auxiliary, now)
-	if !parked || !still || !parkedAuxiliary && len(auxiliary) > 0 {
-		s.Reset(now)
-		return false, due
-	}
-	if now.Sub(s.lastActivity) < minIdleTime || inactive < minIdleTime {
-		return false, due
-	}
-	if due <= soon && inactive <= tickWindow {
-		return false, due
-	}
-	// Scanning sockets takes about a millisecond, so it comes last. Check the goroutines again
-	// afterwards, since one may just have consumed the bytes.
-	if s.HasUnreadData() || isServing() {
-		s.Reset(now)
-		return false, due
-	}
-	return true, due
+	return d
 }
 
-// Reset records activity at now.
-func (s *Detector) Reset(now time.Time) { s.lastActivity = now }
+// Close releases the detector's files.
+func (d *Detector) Close() {
+	d.stop()
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.tree.close()
+	for _, n := range d.networks {
+		n.close()
+	}
+	d.networks = nil
+}
 
-// AuxiliaryIsIdle samples the auxiliary processes of tree for up to 50 ms, and reports whether all
-// their threads stayed blocked between two samples.
-func AuxiliaryIsIdle(tree *process.Tree) bool {
-	var t threads
-	for range 5 {
-		_, pids := tree.Scan(time.Now())
-		if parked, still, _ := t.look(pids, time.Now()); parked && still {
-			return true
+// AddNetwork also observes the network namespace in which thread runs functions.
+func (d *Detector) AddNetwork(thread chan<- func()) {
+	opened := make(chan *network)
+	thread <- func() { opened <- openNetwork() }
+	n := <-opened
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.networks = append(d.networks, n)
+}
+
+// SetDependency names the process that, with its descendants, determines State.MaxJump.
+func (d *Detector) SetDependency(pid int) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.dependency = dependency{pid: pid}
+}
+
+// Await blocks until the system is idle and none of requests, which may be nil, is in flight. Paused
+// and exited processes are idle, and so is a goroutine in time.Sleep. The only error is ctx's.
+func (d *Detector) Await(ctx context.Context, requests *Requests) (State, error) {
+	var pause sleeper
+	defer pause.close()
+	for began := time.Now(); ctx.Err() == nil; {
+		if state, ok := d.poll(requests); ok {
+			return state, nil
 		}
-		time.Sleep(10 * time.Millisecond)
+		pause.sleep(min(shortestPause+time.Since(began)/8, longestPause))
+	}
+	return State{}, ctx.Err()
+}
+
+func (d *Detector) poll(requests *Requests) (State, bool) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if requests.pending() || !d.isBlocked() || requests.pending() {
+		return State{}, false
+	}
+	next := d.clock.NextTimer()
+	return State{NextTimer: next, MaxJump: max(next, d.dependency.youngestRequest(d.connections, d.clock.Now()))}, true
+}
+
+// isBlocked reports whether everything but the caller was blocked at some instant during the call.
+func (d *Detector) isBlocked() bool {
+	runtime.LockOSThread()
+	defer runtime.UnlockOSThread()
+	// Waking the caller also wakes threads of the Go runtime. Wait for them without its scheduler,
+	// which would wake them again.
+	for range 16 {
+		if d.scheduler.hasWork() {
+			return false
+		}
+		if result := d.scan(); result != unsettled {
+			return result == blocked
+		}
+		sleepThread(20 * time.Microsecond)
 	}
 	return false
 }
 
-// isServing reports whether any other goroutine of this process is running or runnable.
-func isServing() bool {
-	samples := []metrics.Sample{{Name: "/sched/goroutines/runnable:goroutines"}, {Name: "/sched/goroutines/running:goroutines"}}
-	metrics.Read(samples)
-	return samples[0].Value.Uint64() > 0 || samples[1].Value.Uint64() > 1
+func (d *Detector) scan() activity {
+	caller := unix.Gettid()
+	if result := d.tree.firstPass(caller); result != blocked {
+		return result
+	}
+	for _, n := range slices.Backward(d.networks) {
+		if d.connections = n.connections(); isDelivering(d.connections) {
+			return busy
+		}
+	}
+	// Work moves from the poller through the monitor thread to the run queue, so check in that order.
+	if d.scheduler.hasEvents() {
+		return busy
+	}
+	if !d.tree.monitorSleeps() {
+		return unsettled
+	}
+	if d.scheduler.hasWork() {
+		return busy
+	}
+	return d.tree.secondPass(caller)
+}
+
+// preventStalls resolves waits for a virtual timer that the caller of Advance is itself waiting
+// for, such as a webhook that sleeps during a write.
+func (d *Detector) preventStalls(ctx context.Context) {
+	advances, stalled := d.clock.Advances(), false
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-time.After(stallTick):
+		}
+		wasStalled := stalled
+		stalled = false
+		if d.clock.Advances() == advances && d.clock.NextTimer() != Never && d.mu.TryLock() {
+			stalled = ctx.Err() == nil && d.isBlocked()
+			d.mu.Unlock()
+		}
+		if wasStalled && stalled && d.clock.Advance(stallTick) != nil {
+			return
+		}
+		advances = d.clock.Advances()
+	}
 }

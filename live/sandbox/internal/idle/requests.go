@@ -4,52 +4,33 @@ import (
 	"net/http"
 	"sync"
 	"sync/atomic"
-	"time"
 )
 
-// Requests tracks the controller's API requests, except watches. It is safe for concurrent use.
+// Requests counts the controller's API requests in flight. A request can wait for a real timer in
+// the API server, in which case no thread is running. It is safe for concurrent use.
 type Requests struct {
 	inFlight atomic.Int64
+	started  atomic.Bool
 
-	mu           sync.Mutex
-	lastActivity time.Time       // the last state change, write or new read
-	notBefore    time.Time       // the controller is not idle before this time
-	known        map[string]bool // requests seen since the last state change
-	started      bool            // whether any request has arrived
-	polling      bool            // whether a read was repeated without a state change
+	mu      sync.Mutex
+	reads   map[string]bool // URLs read since the last state change
+	polling bool
 }
 
-// StartupGrace is how long a process may take to send its first request before it counts as idle.
-const StartupGrace = 5 * time.Second
+// NewRequests returns a counter for a process that is about to start.
+func NewRequests() *Requests { return &Requests{reads: map[string]bool{}} }
 
-// NewRequests returns a tracker for a process that is about to start.
-func NewRequests() *Requests {
-	now := time.Now()
-	return &Requests{lastActivity: now, notBefore: now.Add(StartupGrace), known: map[string]bool{}}
-}
-
-// Begin records the start of a request and returns a function that records its end. Repeated reads
-// do not count as activity; otherwise a polling controller would never be idle.
+// Begin records the start of a request and returns a function that records its end.
 func (c *Requests) Begin(r *http.Request) (end func()) {
 	c.inFlight.Add(1)
 	c.MarkStarted()
-	what := r.Method + " " + r.URL.String()
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	isActivity := r.Method != http.MethodGet || !c.known[what]
-	c.polling = c.polling || !isActivity
-	c.known[what] = true
-	if isActivity {
-		c.lastActivity = time.Now()
-	}
-	return func() {
+	if r.Method == http.MethodGet {
 		c.mu.Lock()
 		defer c.mu.Unlock()
-		if isActivity {
-			c.lastActivity = time.Now()
-		}
-		c.inFlight.Add(-1)
+		c.polling = c.polling || c.reads[r.URL.String()]
+		c.reads[r.URL.String()] = true
 	}
+	return func() { c.inFlight.Add(-1) }
 }
 
 // AddInFlight adjusts the number of requests in flight, to exclude one that is deliberately held.
@@ -62,42 +43,17 @@ func (c *Requests) IsPolling() bool {
 	return c.polling
 }
 
-// StateChanged records a write, after which every read counts as activity again.
+// StateChanged records a write.
 func (c *Requests) StateChanged() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.lastActivity, c.known = time.Now(), map[string]bool{}
+	clear(c.reads)
 }
 
-// MarkStarted ends the startup grace period.
-func (c *Requests) MarkStarted() {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if !c.started {
-		c.started, c.notBefore = true, time.Time{}
-	}
-}
+// MarkStarted records that a request has arrived.
+func (c *Requests) MarkStarted() { c.started.Store(true) }
 
-// Postpone prevents the controller from counting as idle for at least d.
-func (c *Requests) Postpone(d time.Duration) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if until := time.Now().Add(d); until.After(c.notBefore) {
-		c.notBefore = until
-	}
-}
+// Started reports whether any request has arrived.
+func (c *Requests) Started() bool { return c.started.Load() }
 
-// Resume replaces any earlier postponement by one of length d.
-func (c *Requests) Resume(d time.Duration) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.notBefore = time.Now().Add(d)
-}
-
-// since returns the time since the last activity, and whether nothing is in flight or postponed.
-func (c *Requests) since() (inactive time.Duration, mayBeIdle bool) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	now := time.Now()
-	return now.Sub(c.lastActivity), now.After(c.notBefore) && c.inFlight.Load() == 0
-}
+func (c *Requests) pending() bool { return c != nil && c.inFlight.Load() > 0 }

@@ -36,7 +36,8 @@ type level struct {
 // levels returns the isolation levels to try, strongest first. Root avoids a user namespace if
 // possible, because in one it cannot switch to another user, as many databases require.
 func levels() []level {
-	const network, all = syscall.CLONE_NEWNET | syscall.CLONE_NEWNS, syscall.CLONE_NEWNET | syscall.CLONE_NEWNS | syscall.CLONE_NEWPID
+	const network = syscall.CLONE_NEWNET | syscall.CLONE_NEWNS | syscall.CLONE_NEWIPC
+	const all = network | syscall.CLONE_NEWPID
 	tries := []level{{"processes", all | syscall.CLONE_NEWUSER}, {"network", network | syscall.CLONE_NEWUSER}, {"none", 0}}
 	if os.Geteuid() == 0 {
 		tries = append([]level{{"processes", all}, {"network", network}}, tries...)

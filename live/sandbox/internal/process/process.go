@@ -3,6 +3,7 @@ package process
 
 import (
 	"bytes"
+	"io"
 	"os"
 	"os/exec"
 	"runtime"
@@ -42,19 +43,44 @@ func Start(command []string, environment []string, onLine func(string)) (*Proces
 func StartOn(spawn chan<- func(), command []string, environment []string, onLine func(string)) (*Process, error) {
 	p := &Process{command: exec.Command(command[0], command[1:]...), Output: &Tail{onLine: onLine}, Done: make(chan struct{})}
 	p.command.Env = append(os.Environ(), environment...)
-	p.command.Stdout, p.command.Stderr = p.Output, p.Output
+	reader, writer, err := os.Pipe()
+	if err != nil {
+		return nil, err
+	}
+	defer writer.Close()
+	p.command.Stdout, p.command.Stderr = writer, writer
 	p.command.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL}
-	p.command.WaitDelay = 100 * time.Millisecond // descendants may hold the output open
 	failed := make(chan error)
 	spawn <- func() { failed <- p.command.Start() }
 	if err := <-failed; err != nil {
+		reader.Close()
 		return nil, err
 	}
-	go func() {
-		p.command.Wait()
-		close(p.Done)
-	}()
+	awaited.Store(p.PID(), p)
+	go p.wait(reader)
 	return p, nil
+}
+
+// awaited maps PIDs to the Processes that have yet to collect their exit status.
+var awaited sync.Map
+
+// wait copies the output until the process exits. Descendants may hold the pipe open for longer.
+func (p *Process) wait(output *os.File) {
+	var copying sync.WaitGroup
+	copying.Go(func() { io.Copy(p.Output, output) })
+	p.command.Wait()
+	awaited.CompareAndDelete(p.PID(), p)
+	output.SetReadDeadline(time.Now())
+	copying.Wait()
+	if raw, err := output.SyscallConn(); err == nil {
+		raw.Control(func(fd uintptr) {
+			rest := make([]byte, 64<<10) // a pipe's capacity
+			n, _ := syscall.Read(int(fd), rest)
+			p.Output.Write(rest[:max(n, 0)])
+		})
+	}
+	output.Close()
+	close(p.Done)
 }
 
 // PID returns the process ID.
@@ -84,15 +110,37 @@ func (p *Process) ExitCode() int {
 // Signal sends s to the process group.
 func (p *Process) Signal(s syscall.Signal) { syscall.Kill(-p.PID(), s) }
 
+// Pause stops the process and its descendants. A paused process is idle and has no timers.
+func (p *Process) Pause() { p.signalAll(syscall.SIGSTOP) }
+
+// Resume undoes Pause. Timers that became due in the meantime fire at once.
+func (p *Process) Resume() { p.signalAll(syscall.SIGCONT) }
+
+// signalAll sends s to the process group and to descendants that have left it.
+func (p *Process) signalAll(s syscall.Signal) {
+	var descendants []int
+	if !p.Exited() {
+		descendants = WithDescendants(p.PID())[1:]
+	}
+	p.Signal(s)
+	for _, pid := range descendants {
+		if group, err := syscall.Getpgid(pid); err == nil && group != p.PID() {
+			syscall.Kill(pid, s)
+		}
+	}
+}
+
+// KillGroup kills the process, its group and its descendants, and waits for the process.
+func (p *Process) KillGroup() {
+	p.signalAll(syscall.SIGKILL)
+	<-p.Done
+}
+
 // Kill kills the process group and all other controller processes in t, and waits for them.
 func (p *Process) Kill(t *Tree) {
 	p.Signal(syscall.SIGKILL)
 	<-p.Done
-	killAll(func() []int {
-		t.looked = time.Time{}
-		left, _ := t.Scan(time.Now())
-		return left
-	})
+	killAll(t.controller)
 }
 
 // killAll kills the listed processes until two consecutive scans are empty. One scan can miss a
@@ -105,20 +153,12 @@ func killAll(list func() []int) {
 		}
 		for _, stray := range left {
 			syscall.Kill(stray, syscall.SIGKILL)
+			if _, ok := awaited.Load(stray); !ok { // it may be an orphan adopted as a subreaper
+				syscall.Wait4(stray, nil, syscall.WNOHANG, nil)
+			}
 		}
-		reap()
 		if len(left) > 0 {
 			time.Sleep(time.Millisecond)
-		}
-	}
-}
-
-// reap collects exited children, including orphans adopted as a subreaper.
-func reap() {
-	for {
-		var status syscall.WaitStatus
-		if pid, err := syscall.Wait4(-1, &status, syscall.WNOHANG, nil); pid <= 0 || err != nil {
-			return
 		}
 	}
 }
@@ -175,5 +215,5 @@ func (t *Tail) Lines(most int) []string {
 
 // KillDescendants kills every process that descends from this one.
 func KillDescendants() {
-	killAll(func() []int { return descend(childrenOfAll(), os.Getpid(), nil)[1:] })
+	killAll(func() []int { return WithDescendants(os.Getpid())[1:] })
 }

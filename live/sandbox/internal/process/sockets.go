@@ -8,35 +8,27 @@ import (
 	"strings"
 )
 
-// HasUnreadData reports whether a TCP socket has a nonempty receive queue, in this network
-// namespace or in those of the processes elsewhere. If ports is not nil, only those ports count.
-func HasUnreadData(ports map[int]bool, elsewhere []*Process) bool {
-	files := []string{"/proc/thread-self/net/tcp", "/proc/thread-self/net/tcp6"}
-	for _, p := range elsewhere { // in another network
-		files = append(files, fmt.Sprintf("/proc/%d/net/tcp", p.PID()), fmt.Sprintf("/proc/%d/net/tcp6", p.PID()))
-	}
-	for _, file := range files {
-		text, err := os.ReadFile(file)
-		if err != nil {
-			continue
-		}
-		for _, line := range strings.Split(string(text), "\n") {
-			if isUnread(strings.Fields(line), ports) {
-				return true
+// SocketInodes returns the inode numbers of the sockets that pid and its descendants have open.
+func SocketInodes(pid int) map[uint32]bool {
+	inodes := map[uint32]bool{}
+	for _, pid := range WithDescendants(pid) {
+		for _, target := range OpenFiles(pid) {
+			var inode uint32
+			if _, err := fmt.Sscanf(target, "socket:[%d]", &inode); err == nil {
+				inodes[inode] = true
 			}
 		}
 	}
-	return false
+	return inodes
 }
 
-// isUnread parses a line such as "0: 0100007F:1F91 0100007F:D3C2 01 00000000:0000002A ...": local
-// and remote address, state, and send and receive queue sizes.
-func isUnread(fields []string, ports map[int]bool) bool {
-	const established, listens = "01", "0A"
-	if len(fields) < 5 || fields[3] != established && fields[3] != listens || strings.HasSuffix(fields[4], ":00000000") {
-		return false
+// OpenFiles maps the file descriptors of a process to their names in /proc, such as "pipe:[12]".
+func OpenFiles(pid int) map[int]string {
+	files, dir := map[int]string{}, fmt.Sprintf("/proc/%d/fd/", pid)
+	for _, fd := range numbersIn(dir) {
+		files[fd], _ = os.Readlink(dir + strconv.Itoa(fd))
 	}
-	return ports == nil || ports[port(fields[1])] || ports[port(fields[2])]
+	return files
 }
 
 func port(address string) int {
