@@ -9,10 +9,12 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "absl/strings/str_split.h"
 #include "base/status_macros.h"
 #include "base/version.h"
 #include "cli/common/command.h"
 #include "cli/common/nearest.h"
+#include "live/oracles/ignore.h"
 #include "model/engine/text_errors.h"
 #include "reports/render/timeline.h"
 
@@ -167,6 +169,26 @@ void AddAllowHostNetwork(CLI::App& app, bool& value) {
                "Run the controller even if this machine cannot isolate it from the network");
 }
 
+std::string CheckServiceAccount(const std::string& text) {
+  const std::vector<std::string> parts = absl::StrSplit(text, '/');
+  if (text == "none" || (parts.size() == 2 && !parts[0].empty() && !parts[1].empty())) return "";
+  return "expected NAMESPACE/NAME or none, got " + text;
+}
+
+void AddTimeFlags(CLI::App& app, TryOptions& options) {
+  StartGroup(app, "Time");
+  AddDuration(app, "--horizon", options.horizon, absl::Seconds(1), absl::Hours(24 * 30),
+              "Virtual time without a change after which the cluster has converged");
+  app.add_flag("--real-time", options.real_time,
+               "Do not use the virtual clock, as on a machine that denies ptrace; timers beyond "
+               "--real-horizon are then not tested")
+      ->excludes("--horizon");
+  AddDuration(app, "--real-horizon", options.real_horizon, absl::Milliseconds(100), absl::Hours(1),
+              "Replaces --horizon when runs use real time");
+  AddDuration(app, "--timeout", options.timeout, absl::Seconds(1), absl::Hours(1),
+              "Real time allowed for the cluster to converge after each workload step");
+}
+
 void AddTry(CLI::App& root, Invocation& parsed) {
   CLI::App& app = AddCommand(
       root, "try", "Crash-test your own controller, unmodified",
@@ -174,7 +196,7 @@ void AddTry(CLI::App& root, Invocation& parsed) {
        "  stopgap try --crds config/crd/bases --apply config/samples -- bin/manager",
        "Stopgap runs the controller against a real API server, crashes it after each write and "
        "restarts it. It also injects API faults such as lost responses. It reports a bug if the "
-       "end state differs from that of the reference run, which has none of these faults.",
+       "outcome differs from that of the reference run, which has none of these faults.",
        "The controller finds the API server through KUBECONFIG or the in-cluster configuration. "
        "Set KUBEBUILDER_ASSETS to use the kube-apiserver in that directory.",
        "Exit codes: 0 no bug found; 1 bug found; 2 invalid input; 3 inconclusive or incomplete."});
@@ -184,10 +206,8 @@ void AddTry(CLI::App& root, Invocation& parsed) {
       ->expected(0, 1)
       ->default_str("buggy")
       ->check(CLI::IsMember({"buggy", "fixed"}));
-  AddDuration(app, "--timeout", options.timeout, absl::Seconds(1), absl::Hours(1),
-              "Time allowed for the controller to become idle in each run");
   AddNumber(app, "--parallel", options.parallel, 1, 64,
-            "Number of control planes to run at once (default: two per core)");
+            "Maximum number of control planes to run at once (default: one per core, up to 4)");
 
   StartGroup(app, "Workload");
   AddList(app, "--crds", "PATH", options.crds, "YAML file or directory of CRDs to install");
@@ -216,7 +236,9 @@ void AddTry(CLI::App& root, Invocation& parsed) {
           "busy adds a run in which built-in controllers act between your controller's writes")
       ->check(CLI::IsMember({"pod-fails", "pod-evicted", "job-lost", "busy"}));
   AddList(app, "--invariant", "CEL", options.invariants,
-          "CEL expression that must hold in the end state of each run");
+          "CEL expression that must hold after every write");
+  AddList(app, "--converged-invariant", "CEL", options.converged_invariants,
+          "CEL expression that must hold whenever the cluster has converged");
   AddList(app, "--expect", "CEL", options.expectations,
           "CEL expression that the reference run must satisfy before any final deletions; "
           "otherwise the result is inconclusive");
@@ -226,9 +248,25 @@ void AddTry(CLI::App& root, Invocation& parsed) {
           "Accept errors that contain TEXT in the reference run");
   AddList(app, "--at-most-once", "TEXT", options.at_most_once,
           "Report a bug if an exec command containing TEXT runs more than once");
-  AddDuration(app, "--settle", options.settle, absl::ZeroDuration(), absl::Hours(1),
-              "Report a difference only if it persists this long; also the wait for a resource to "
-              "become ready");
+  AddList(app, "--ignore", "KIND:PATH", options.ignore,
+          "Do not compare this field, such as App:status.attempts")
+      ->check([](const std::string& text) {
+        return std::string(live::ParseIgnoreRule(text).status().message());
+      });
+  AddText(app, "--upgrade-from", "COMMAND", options.upgrade_from,
+          "Also run this older version, and replace it with the controller after each write");
+  AddNumber(app, "--states-max", options.states_max, 1, 1'000'000,
+            "Restart the controller from at most N distinct states");
+
+  AddTimeFlags(app, options);
+
+  StartGroup(app, "Cluster");
+  AddText(app, "--service-account", "ACCOUNT", options.service_account,
+          "Apply the RBAC rules of NAMESPACE/NAME to the controller, or none (default: inferred "
+          "from the role bindings in --apply)")
+      ->check(CheckServiceAccount);
+  AddList(app, "--disable-controller", "NAME", options.disabled_controllers,
+          "Turn off a built-in controller, such as job");
 
   StartGroup(app, "Isolation");
   AddList(app, "--env", "NAME[=VALUE]", options.environment,
@@ -522,9 +560,6 @@ absl::StatusOr<Invocation> ParseCommandLine(const std::vector<std::string>& argu
       return UsageError(
           "expected either --example or a controller: stopgap try [OPTIONS] -- bin/manager");
     }
-    // The example has no timers to wait for.
-    if (!options->example.empty() && app.get_subcommand("try")->count("--settle") == 0)
-      options->settle = absl::Seconds(2);
   }
   return parsed;
 }

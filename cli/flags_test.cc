@@ -41,8 +41,6 @@ TEST(FlagsTest, TryPreservesWorkloadOrderAndControllerFlags) {
 TEST(FlagsTest, ExampleTakesAnOptionalValue) {
   EXPECT_EQ(ParseAs<TryOptions>("try --example --thorough").example, "buggy");
   EXPECT_EQ(ParseAs<TryOptions>("try --example fixed").example, "fixed");
-  EXPECT_EQ(ParseAs<TryOptions>("try --example").settle, absl::Seconds(2));
-  EXPECT_EQ(ParseAs<TryOptions>("try --example --settle 10s").settle, absl::Seconds(10));
 }
 
 TEST(FlagsTest, ScenariosAreRepeatable) {
@@ -67,6 +65,10 @@ TEST(FlagsTest, ExplainsInvalidInput) {
       {"try --cluster-fault typo -- manager", "pod-evicted"},
       {"try --env =x -- manager", "NAME=VALUE"},
       {"try --env KUBECONFIG -- manager", "reserved"},
+      {"try --ignore status.phase -- manager", "KIND:PATH"},
+      {"try --service-account manager -- manager", "NAMESPACE/NAME"},
+      {"try --horizon 0s -- manager", "from 1s"},
+      {"try --real-time --horizon 1m -- manager", "excludes"},
       {"replay file --objects", "--step"},
       {"explain name", "source checkout"},
   };

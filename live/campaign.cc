@@ -1,22 +1,29 @@
 #include "live/campaign.h"
 
 #include <algorithm>
+#include <functional>
 #include <utility>
 
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "base/status_macros.h"
+#include "live/oracles/state.h"
+#include "live/replayer.h"
+#include "live/targets.h"
 #include "model/engine/explorer.h"
-#include "model/engine/replay.h"
 
 namespace live {
 namespace {
 
 // The default fault bound: two crashes, or one fault of cost 2. See system.h.
 constexpr uint32_t kFaultsMax = 2;
-// A cause that none of this many reruns reproduces is flaky.
-constexpr size_t kRerunsMax = 4;
+// A schedule is reliable if it reproduces this many times in a row.
+constexpr uint32_t kConfirmations = 3;
+// The number of a cause's schedules among which a reliable one is sought.
+constexpr size_t kCandidatesMax = 6;
+// A schedule that reproduces every other time is missed in 1 of 4096 replays.
+constexpr uint32_t kReplaysMax = 12;
 
 // Returns the error for a reference run that did not converge.
 absl::Status RunError(const RunRecord& record) {
@@ -29,7 +36,7 @@ absl::Status RunError(const RunRecord& record) {
           absl::StrCat("the controller exited with code ", record.code, hint, output));
     case RunRecord::End::kTimeout:
       return absl::InvalidArgumentError(
-          absl::StrCat("the controller never became idle", hint, output));
+          absl::StrCat("the controller did not converge", hint, output));
     default:
       return absl::UnavailableError(absl::StrCat("the controller could not be run", hint, output));
   }
@@ -38,8 +45,9 @@ absl::Status RunError(const RunRecord& record) {
 // Returns an error if the reference run has no write to inject a fault into.
 absl::Status CheckControllerWrote(const RunRecord& record) {
   const bool wrote =
-      std::any_of(record.writes.begin(), record.writes.end(),
-                  [](const WriteRecord& write) { return write.by() == WriteRecord::CONTROLLER; });
+      std::any_of(record.writes.begin(), record.writes.end(), [](const WriteRecord& write) {
+        return write.by() == WriteRecord::CONTROLLER && !write.election();
+      });
   if (!wrote) {
     return absl::InvalidArgumentError(
         absl::StrCat("the controller made no writes in the reference run; check that it "
@@ -47,6 +55,13 @@ absl::Status CheckControllerWrote(const RunRecord& record) {
                      record.output.empty() ? "" : "\n  ", absl::StrJoin(record.output, "\n  ")));
   }
   return absl::OkStatus();
+}
+
+absl::Status InvariantError(const protocol::InvariantResult& violation, const std::string& advice) {
+  return absl::InvalidArgumentError(
+      absl::StrCat("the reference run violates the invariant ", violation.invariant(),
+                   violation.object().empty() ? "" : ": ", violation.object(),
+                   violation.error().empty() ? "" : ": ", violation.error(), advice));
 }
 
 // Returns an error if the workload or the invariants do not fit the reference run.
@@ -61,11 +76,15 @@ absl::Status CheckInputs(const RunRecord& record, SnapshotStore& snapshots) {
                                                    snapshots.TitleOf(*missing), " to ",
                                                    missing->verb()));
   }
-  if (!record.violations.empty()) {
-    const protocol::InvariantResult& violation = record.violations[0];
-    return absl::InvalidArgumentError(
-        absl::StrCat("the reference run violates the invariant ", violation.invariant(),
-                     violation.object().empty() ? "" : ": ", violation.object()));
+  for (const protocol::Converged& point : record.converged) {
+    if (!point.violations().empty()) return InvariantError(point.violations(0), "");
+  }
+  for (const WriteRecord& write : record.writes) {
+    if (write.violations().empty()) continue;
+    return InvariantError(
+        write.violations(0),
+        absl::StrCat("\n  It does not hold after \"", write.verb(), " ", snapshots.TitleOf(write),
+                     "\". If it must hold only after convergence, use --converged-invariant."));
   }
   return absl::OkStatus();
 }
@@ -86,27 +105,15 @@ absl::Status CheckNoInvalidWrites(const RunRecord& record, SnapshotStore& snapsh
 }  // namespace
 
 Campaign::Campaign(CampaignOptions options)
-    : options_(std::move(options)),
-      snapshots_(options_.pool.directory, options_.at_most_once),
-      pool_([this] {
-        WorkerPoolOptions pool = options_.pool;
-        pool.next_wait_ms = [this](const RunRequest& request, const RunRecord& record,
-                                   int64_t waited_ms) {
-          return oracle_->NextWaitMs(request, record, waited_ms);
-        };
-        pool.unfinished_wait_ms = [this](int32_t steps_left) {
-          return !has_begun() || slow_stages_.contains(steps_left) ? options_.settle_ms : 0;
-        };
-        return pool;
-      }()) {}
+    : options_(std::move(options)), snapshots_(options_.pool.directory), pool_(options_.pool) {}
 
 absl::Status Campaign::Begin() {
   ASSIGN_OR_RETURN(opened_, pool_.Open());
   OracleOptions oracle;
   oracle.start = opened_.snapshot();
   oracle.at_most_once = options_.at_most_once;
-  oracle.timer_max_ms = options_.timer_max_ms;
-  oracle.settle_ms = options_.settle_ms;
+  oracle.ignore = options_.ignore;
+  oracle.upgrade = Plan().upgrade;
   oracle_ = std::make_unique<Oracle>(pool_, snapshots_, std::move(oracle));
   const RunRecord* reference = oracle_->Learn();
   if (reference == nullptr) return absl::CancelledError("interrupted");
@@ -128,66 +135,104 @@ absl::Status Campaign::Begin() {
     // A cluster fault may rightly leave a resource unready.
     *health_.mutable_unmet() = baseline->health.unmet();
   }
-  for (const auto& [steps_left, stage] : reference->stages) {
-    if (stage.waited_ms > 0 &&
-        snapshots_.KeyOf(stage.first_snapshot) != snapshots_.KeyOf(stage.last_snapshot)) {
-      slow_stages_.insert(steps_left);
-    }
-  }
-  system_ = std::make_unique<System>(pool_, snapshots_, *oracle_, *reference,
-                                     SystemOptions{.start = opened_.snapshot(),
-                                                   .workload = options_.workload,
-                                                   .thorough = options_.thorough,
-                                                   .busy = options_.busy});
+  if (Plan().upgrade) RETURN_IF_ERROR(CheckOldVersion());
+  reference_ = reference;
+  labels_ = LabelsOf(*reference, snapshots_);
   return absl::OkStatus();
+}
+
+PlannerOptions Campaign::Plan() const {
+  return {.start = opened_.snapshot(),
+          .workload = options_.workload,
+          .thorough = options_.thorough,
+          .busy = options_.busy,
+          .upgrade = !options_.pool.old_command.empty()};
+}
+
+absl::Status Campaign::CheckOldVersion() {
+  const RunRecord* record = pool_.Run({.snapshot = opened_.snapshot(), .old_version = true});
+  if (record == nullptr) return absl::CancelledError("interrupted");
+  absl::Status status =
+      record->end == RunRecord::End::kConverged ? CheckControllerWrote(*record) : RunError(*record);
+  status.Update(CheckInputs(*record, snapshots_));
+  if (status.ok()) return status;
+  return absl::Status(status.code(), absl::StrCat("--upgrade-from: ", status.message()));
 }
 
 void Campaign::Explore() {
   model::ExploreOptions options;
   options.faults_max = options_.thorough ? model::kNoLimit : kFaultsMax;
-  options.states_max = options_.snapshots_max;
-  model::Explorer<System> explorer(*system_, options);
-  exploration_ = explorer.Explore();
-  causes_ = GroupByCause(results());
-  if (was_interrupted()) return;
-  for (const Cause& cause : causes_) {
-    if (cause.reproduced == Cause::Reproduced::kWithoutFaults) continue;
-    pool_.Prefetch(Rerun(results()[cause.results[0]].request), 0);
+  options.states_max = options_.states_max;
+  options.ask_every_states = 1;
+  options.keep_going = [this](const model::Statistics&) { return !was_interrupted(); };
+  System system(pool_, snapshots_, *oracle_, *reference_, Plan(), results_);
+  const model::Exploration exploration = model::Explorer<System>(system, options).Explore();
+  pool_.DropQueued();
+  states_ = exploration.statistics.states;
+  if (exploration.ended == model::Ended::kStates) {
+    results_.incomplete.push_back(
+        absl::StrCat("the search reached its limit of ", states_, " states; raise --states-max"));
   }
+  causes_ = GroupByCause(results());
   for (Cause& cause : causes_) {
-    if (cause.reproduced == Cause::Reproduced::kWithoutFaults) continue;
-    const size_t count = std::min(cause.results.size(), kRerunsMax);
-    for (size_t i = 0; i < count && cause.reproduced != Cause::Reproduced::kYes; ++i) {
-      const bool again = Reproduces(cause, cause.results[i]);
-      if (was_interrupted()) return;
-      cause.reproduced = again ? Cause::Reproduced::kYes : Cause::Reproduced::kNo;
-      if (!again) continue;
-      std::rotate(cause.results.begin(), cause.results.begin() + static_cast<ptrdiff_t>(i),
-                  cause.results.begin() + static_cast<ptrdiff_t>(i) + 1);
-    }
+    if (cause.IsBug()) Confirm(cause);
   }
 }
 
-bool Campaign::Reproduces(const Cause& cause, size_t index) {
-  const RunRecord* record = pool_.Run(Rerun(results()[index].request));
-  if (record == nullptr) return false;
-  const Differences roots = Roots(oracle_->Check(*record, HasEarlyStep(*results()[index].trace)));
-  return std::includes(roots.begin(), roots.end(), cause.differences.begin(),
-                       cause.differences.end());
+void Campaign::Confirm(Cause& cause) {
+  const std::vector<size_t> candidates = Spread(cause.results, kCandidatesMax);
+  size_t best = candidates[0];
+  uint32_t best_count = 0;
+  // Further rounds are needed only while nothing has reproduced.
+  for (uint32_t first = 0; best_count == 0 && first * candidates.size() < kReplaysMax;
+       first += kConfirmations) {
+    for (size_t i = 0; i < candidates.size() && best_count < kConfirmations; ++i) {
+      uint32_t count = 0;
+      for (uint32_t attempt = first; attempt < first + kConfirmations; ++attempt) {
+        if (Reproduces(cause, candidates[i], attempt)) ++count;
+      }
+      if (was_interrupted()) return;
+      if (count > best_count) best = candidates[i];
+      best_count = std::max(best_count, count);
+    }
+  }
+  cause.reproduced = best_count > 0 ? Cause::Reproduced::kYes : Cause::Reproduced::kNo;
+  const auto position = std::find(cause.results.begin(), cause.results.end(), best);
+  std::rotate(cause.results.begin(), position, position + 1);
+}
+
+bool Campaign::Reproduces(const Cause& cause, size_t result, uint32_t attempt) {
+  const absl::StatusOr<History> history =
+      Replayer(pool_, snapshots_, Plan()).Execute(PathOf(results()[result].history), attempt);
+  return history.ok() && Shows(oracle_->Check(*history), cause);
 }
 
 absl::Status Campaign::Replay(const model::Path& path) {
-  const model::Replayed<System::State> replayed = model::Replay(*system_, path);
-  causes_ = GroupByCause(results());
-  if (replayed.divergence) return absl::FailedPreconditionError(replayed.divergence->text);
-  return absl::OkStatus();
+  const auto check = [this](const History& history) {
+    return RunResult{
+        .history = history, .faults = FaultCostOf(history), .differences = oracle_->Check(history)};
+  };
+  // As in the search, a difference that also occurs without faults is not a bug.
+  const RunResult baseline = check({WholeRun({.snapshot = opened_.snapshot()}, *reference_)});
+  Replayer replayer(pool_, snapshots_, Plan());
+  absl::Status error;
+  for (uint32_t attempt = 0; attempt < kReplaysMax && !was_interrupted(); ++attempt) {
+    const absl::StatusOr<History> history = replayer.Execute(path, attempt);
+    error.Update(history.status());
+    if (!history.ok()) continue;
+    const RunResult result = check(*history);
+    if (!results().empty() && result.differences.empty()) continue;
+    results_.checked = {baseline, result};
+    causes_ = GroupByCause(results());
+    if (std::any_of(causes_.begin(), causes_.end(), std::mem_fn(&Cause::IsBug))) break;
+  }
+  return results().empty() && !was_interrupted() ? error : absl::OkStatus();
 }
 
 std::string Campaign::Progress() const {
-  if (system_ == nullptr) return "executing the reference runs";
-  const std::vector<RunRequest> running = pool_.Running();
-  return absl::StrCat(pool_.runs_done(), " runs done, ", pool_.runs_waiting() + running.size(),
-                      " pending, ", system_->results().size(), " end states checked");
+  if (!has_begun()) return "executing the reference runs";
+  if (!causes_.empty()) return "reproducing the findings";
+  return absl::StrCat(pool_.runs_done(), " runs done, ", pool_.runs_pending(), " pending");
 }
 
 bool Campaign::was_interrupted() const {

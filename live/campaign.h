@@ -7,10 +7,7 @@
 
 #include <csignal>
 #include <cstdint>
-#include <functional>
-#include <map>
 #include <memory>
-#include <set>
 #include <string>
 #include <vector>
 
@@ -19,20 +16,18 @@
 #include "live/oracles/oracle.h"
 #include "live/system.h"
 #include "live/worker_pool.h"
-#include "model/engine/exploration.h"
 #include "model/engine/path.h"
 
 namespace live {
 
 struct CampaignOptions {
-  WorkerPoolOptions pool;                 // The campaign sets the wait callbacks.
+  WorkerPoolOptions pool;
   std::vector<std::string> workload;      // A label for each step: "--then-apply changed.yaml".
   std::vector<std::string> at_most_once;  // Substrings of Pod commands that must not repeat.
   bool thorough = false;                  // Inject all fault kinds, with no fault bound.
   bool busy = false;                      // Inject kBusyCluster even if not thorough.
-  uint64_t snapshots_max = 1000;          // Limit on the number of distinct states.
-  int64_t timer_max_ms = 12000;           // The search ignores timers that are due later.
-  int64_t settle_ms = 10500;              // How long a difference must persist to be a bug.
+  uint64_t states_max = 2000;             // Limit on the number of distinct states.
+  std::vector<IgnoreRule> ignore;
 };
 
 class Campaign {
@@ -44,10 +39,12 @@ class Campaign {
   // run; Cancelled if interrupted.
   absl::Status Begin();
 
-  // Injects faults, groups the failing runs by cause, and tries to reproduce each cause.
+  // Injects faults, groups the failing runs by cause, and executes their schedules again. The
+  // first result of each cause is then the one that reproduced most often.
   void Explore();
 
-  // Executes a recorded schedule. Returns FailedPrecondition if the controller diverges from it.
+  // Executes a recorded schedule, several times unless it fails at once. The last result is the
+  // execution to show. Returns FailedPrecondition if the controller always diverges from it.
   absl::Status Replay(const model::Path& path);
 
   // Returns a one-line progress message.
@@ -57,35 +54,44 @@ class Campaign {
   const protocol::Health& health() const { return health_; }
   bool is_inconclusive() const { return !health_.errors().empty() || !health_.unmet().empty(); }
   // Whether Begin has succeeded.
-  bool has_begun() const { return system_ != nullptr; }
+  bool has_begun() const { return reference_ != nullptr; }
 
   // These accessors require a successful Begin.
   const protocol::Opened& opened() const { return opened_; }
-  const System& system() const { return *system_; }
+  const RunRecord& reference() const { return *reference_; }
+  // The label of each write of the reference run.
+  const std::vector<std::string>& labels() const { return labels_; }
+  const WorkerPool& pool() const { return pool_; }
   const Oracle& oracle() const { return *oracle_; }
   SnapshotStore& snapshots() { return snapshots_; }
-  const std::vector<RunResult>& results() const { return system_->results(); }
+  const std::vector<RunResult>& results() const { return results_.checked; }
+  const std::vector<UntestedFault>& untested() const { return results_.untested; }
+  // Sandbox errors and limits that left part of the search unexecuted.
+  const std::vector<std::string>& incomplete() const { return results_.incomplete; }
   const std::vector<Cause>& causes() const { return causes_; }
   // How the requested cluster faults change the reference run's end state.
   const Differences& cluster_fault_effects() const { return cluster_fault_effects_; }
-  const model::Exploration& exploration() const { return exploration_; }
+  uint64_t states() const { return states_; }
   bool was_interrupted() const;
 
  private:
-  bool Reproduces(const Cause& cause, size_t index);
+  PlannerOptions Plan() const;
+  absl::Status CheckOldVersion();
+  void Confirm(Cause& cause);
+  bool Reproduces(const Cause& cause, size_t result, uint32_t attempt);
 
   CampaignOptions options_;
   SnapshotStore snapshots_;
   WorkerPool pool_;
   protocol::Opened opened_;
   std::unique_ptr<Oracle> oracle_;
-  std::unique_ptr<System> system_;
-  model::Exploration exploration_;
+  const RunRecord* reference_ = nullptr;
+  std::vector<std::string> labels_;
+  SearchResults results_;
+  uint64_t states_ = 0;
   std::vector<Cause> causes_;
   Differences cluster_fault_effects_;
   protocol::Health health_;
-  // The keys of the stages in which waiting let the reference run proceed.
-  std::set<int32_t> slow_stages_;
 };
 
 }  // namespace live

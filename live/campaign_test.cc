@@ -1,6 +1,7 @@
 // Tests whole campaigns against the scripted controllers of fake_sandbox.cc.
 #include "live/campaign.h"
 
+#include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include <filesystem>
@@ -9,10 +10,16 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "live/replayer.h"
 #include "live/timeline.h"
 
 namespace live {
 namespace {
+
+using ::testing::Contains;
+using ::testing::ElementsAre;
+using ::testing::HasSubstr;
+using ::testing::IsEmpty;
 
 constexpr char kSandbox[] = "live/fake_sandbox";
 
@@ -23,17 +30,53 @@ class CampaignTest : public testing::Test {
     directory_ = absl::StrCat(testing::TempDir(), "/", name);
     std::filesystem::create_directories(directory_);
   }
-  void TearDown() override { std::filesystem::remove_all(directory_); }
+  void TearDown() override {
+    campaign_.reset();
+    std::filesystem::remove_all(directory_);
+  }
 
-  CampaignOptions Options(const std::string& controller) const {
+  CampaignOptions Options(const std::string& controller, int steps = 0) const {
     CampaignOptions options;
+    options.pool.parallel = 1;
+    for (int i = 0; i < steps; ++i) {
+      options.pool.open.add_workload();
+      options.workload.push_back("edit");
+    }
     options.pool.sandbox = {kSandbox};
     options.pool.directory = directory_;
     options.pool.command = {controller};
     return options;
   }
 
+  Campaign& Explore(const CampaignOptions& options) {
+    campaign_ = std::make_unique<Campaign>(options);
+    const absl::Status status = campaign_->Begin();
+    EXPECT_TRUE(status.ok()) << status;
+    if (status.ok()) campaign_->Explore();
+    return *campaign_;
+  }
+
+  // Returns the representative history of each bug.
+  std::vector<History> Bugs() const {
+    std::vector<History> bugs;
+    for (const Cause& cause : campaign_->causes()) {
+      if (cause.IsBug()) bugs.push_back(campaign_->results()[cause.results[0]].history);
+    }
+    return bugs;
+  }
+
+  // Describes each injected fault of this kind, after the crash that preceded it.
+  std::vector<std::string> Injected(Fault::Kind kind) const {
+    std::vector<std::string> texts;
+    for (const RunResult& result : campaign_->results()) {
+      if (result.history.back().request.fault.kind != kind) continue;
+      texts.push_back(result.history[0].crash_text + "; " + result.history.back().fault_text);
+    }
+    return texts;
+  }
+
   std::string directory_;
+  std::unique_ptr<Campaign> campaign_;
 };
 
 TEST_F(CampaignTest, FindsNothingInAGoodController) {
@@ -42,6 +85,9 @@ TEST_F(CampaignTest, FindsNothingInAGoodController) {
   campaign.Explore();
   EXPECT_TRUE(campaign.causes().empty());
   EXPECT_GE(campaign.results().size(), 8u);
+  EXPECT_TRUE(campaign.untested().empty());
+  EXPECT_EQ(campaign.pool().timing().restore_us(),
+            1000 * static_cast<int64_t>(campaign.pool().runs_done()));
 }
 
 TEST_F(CampaignTest, FindsAndReplaysAnObjectLeakedByACrash) {
@@ -52,12 +98,10 @@ TEST_F(CampaignTest, FindsAndReplaysAnObjectLeakedByACrash) {
   const Cause& cause = campaign.causes()[0];
   EXPECT_TRUE(cause.IsBug());
   EXPECT_EQ(cause.differences[0].kind, Difference::Kind::kExtra);
-  const TraceStep& simplest = *campaign.results()[cause.results[0]].trace;
+  const model::Path path = PathOf(campaign.results()[cause.results[0]].history);
 
   Campaign again(Options("random-name"));
   ASSERT_TRUE(again.Begin().ok());
-  model::Path path;
-  path.entries = EntriesOf(simplest);
   ASSERT_TRUE(again.Replay(path).ok());
   EXPECT_EQ(again.causes().size(), 1u);
   const model::Timeline timeline = TimelineOf(again.results().back(), again.snapshots());
@@ -76,69 +120,151 @@ TEST_F(CampaignTest, FindsAControllerThatNeverBecomesIdleAfterACrash) {
   ASSERT_TRUE(campaign.Begin().ok());
   campaign.Explore();
   ASSERT_EQ(campaign.causes().size(), 1u);
-  EXPECT_EQ(Describe(campaign.causes()[0].differences[0]), "never becomes idle");
+  EXPECT_EQ(campaign.causes()[0].differences[0].kind, Difference::Kind::kNeverIdle);
 }
 
-TEST_F(CampaignTest, WaitsForTimersBeforeReportingABug) {
-  for (const char* controller : {"slow-status", "slower-status"}) {
-    Campaign campaign(Options(controller));
-    ASSERT_TRUE(campaign.Begin().ok());
-    campaign.Explore();
-    EXPECT_TRUE(campaign.causes().empty());
-  }
-
-  CampaignOptions hasty = Options("slow-status");
-  hasty.timer_max_ms = 0;
-  Campaign without(hasty);
-  ASSERT_TRUE(without.Begin().ok());
-  without.Explore();
-  EXPECT_FALSE(without.causes().empty());
+TEST_F(CampaignTest, FindsABugThatNeedsACrashDuringRecovery) {
+  Explore(Options("second-crash"));
+  ASSERT_EQ(Bugs().size(), 1u);
+  EXPECT_EQ(Bugs()[0].size(), 3u);
 }
 
-// The search waits only briefly and sees a difference. The rerun waits long enough.
-TEST_F(CampaignTest, RerunWaitsForALongTimerAfterManyTicks) {
-  Campaign campaign(Options("rare-status"));
-  ASSERT_TRUE(campaign.Begin().ok());
-  campaign.Explore();
-  ASSERT_FALSE(campaign.causes().empty());
-  for (const Cause& cause : campaign.causes()) {
-    EXPECT_FALSE(cause.IsBug());
+TEST_F(CampaignTest, DoesNotExtendAFailedHistory) {
+  for (const RunResult& result : Explore(Options("random-name")).results()) {
+    EXPECT_LE(result.history.size(), 2u);
   }
+}
+
+TEST_F(CampaignTest, SamplesSecondCrashesAndKeepsHistoriesContinuous) {
+  const Campaign& campaign = Explore(Options("counter"));
+  size_t second_crashes = 0;
+  for (const RunResult& result : campaign.results()) {
+    if (result.history.size() == 3) ++second_crashes;
+    std::string snapshot = campaign.opened().snapshot();
+    for (const Segment& segment : result.history) {
+      EXPECT_EQ(segment.request.snapshot, snapshot);
+      snapshot = segment.snapshot;
+    }
+  }
+  EXPECT_LE(second_crashes, campaign.reference().writes.size());
+  EXPECT_TRUE(Bugs().empty());
+}
+
+TEST_F(CampaignTest, KeepsAFailureThatDoesNotReproduce) {
+  const Campaign& campaign = Explore(Options("flaky"));
+  ASSERT_EQ(campaign.causes().size(), 1u);
+  EXPECT_EQ(campaign.causes()[0].reproduced, Cause::Reproduced::kNo);
+}
+
+TEST_F(CampaignTest, ReplayRetriesARaceAndPassesOnceItIsFixed) {
+  Explore(Options("racy"));
+  ASSERT_EQ(Bugs().size(), 1u);
+  const model::Path path = PathOf(Bugs()[0]);
+  for (const std::string controller : {"racy", "racy", "good"}) {
+    Campaign again(Options(controller));
+    ASSERT_TRUE(again.Begin().ok());
+    ASSERT_TRUE(again.Replay(path).ok());
+    EXPECT_EQ(again.causes().empty(), controller == "good");
+  }
+  Campaign other(Options("renamed"));
+  ASSERT_TRUE(other.Begin().ok());
+  EXPECT_EQ(other.Replay(path).code(), absl::StatusCode::kFailedPrecondition);
+}
+
+TEST_F(CampaignTest, EveryScheduleReplaysWithTheSameFaults) {
+  CampaignOptions options = Options("cached", 2);
+  options.pool.old_command = {"good"};
+  Campaign& campaign = Explore(options);
+  WorkerPool pool(options.pool);
+  Replayer replayer(
+      pool, campaign.snapshots(),
+      {.start = pool.Open().value().snapshot(), .workload = options.workload, .upgrade = true});
+  for (const RunResult& result : campaign.results()) {
+    const absl::StatusOr<History> again = replayer.Execute(PathOf(result.history), 0);
+    ASSERT_TRUE(again.ok()) << again.status();
+    EXPECT_EQ(PathOf(*again), PathOf(result.history));
+    EXPECT_EQ(again->back().request.fault.write, result.history.back().request.fault.write);
+  }
+}
+
+TEST_F(CampaignTest, AnUntestedFaultIsRequiredOnlyIfItsWriteRecurs) {
+  for (const bool recurs : {false, true}) {
+    const Campaign& campaign = Explore(Options(recurs ? "misses" : "optional"));
+    EXPECT_FALSE(campaign.untested().empty());
+    for (const UntestedFault& fault : campaign.untested()) {
+      EXPECT_EQ(fault.required, recurs) << fault.text;
+    }
+  }
+  EXPECT_THAT(Injected(Fault::Kind::kLostRequest), IsEmpty());
+}
+
+TEST_F(CampaignTest, SandboxErrorsAndLimitsMakeTheSearchIncomplete) {
+  EXPECT_THAT(Explore(Options("broken-sandbox")).incomplete(),
+              ElementsAre(HasSubstr("the disk is full")));
+  CampaignOptions options = Options("good");
+  EXPECT_THAT(Explore(options).incomplete(), IsEmpty());
+  options.states_max = 2;
+  EXPECT_THAT(Explore(options).incomplete(), ElementsAre(HasSubstr("--states-max")));
+}
+
+TEST_F(CampaignTest, DelaysTheRestartOnlyIfTheClusterHasWork) {
+  Explore(Options("good"));
+  EXPECT_THAT(Injected(Fault::Kind::kDowntime), ElementsAre(HasSubstr("create Job")));
+}
+
+TEST_F(CampaignTest, ServesStaleStatesAroundADeletionFromEachConvergencePoint) {
+  Explore(Options("cached", 1));
+  const std::vector<std::string> stale = Injected(Fault::Kind::kStaleState);
+  for (const char* point : {"idle", "idle after step 1"}) {
+    for (const char* write : {"delete Pod", "update Task"}) {
+      EXPECT_THAT(stale,
+                  Contains(HasSubstr(absl::StrCat(
+                      point, "; the controller restarts with stale state from before \"", write))));
+    }
+  }
+  EXPECT_THAT(stale, Contains(HasSubstr("stale Task objects from before \"the user: apply")));
+  Explore(Options("good", 1));
+  EXPECT_THAT(Injected(Fault::Kind::kStaleState), IsEmpty());
+}
+
+TEST_F(CampaignTest, HidesTheStateBetweenConsecutiveSteps) {
+  Explore(Options("good", 2));
+  const auto both = HasSubstr("step 1 (edit) and step 2 (edit)");
+  EXPECT_THAT(Injected(Fault::Kind::kMissedSteps), ElementsAre(both));
+  EXPECT_THAT(Injected(Fault::Kind::kEarlyStep), Contains(both));
+  EXPECT_TRUE(campaign_->causes().empty());
+}
+
+TEST_F(CampaignTest, UpgradesAfterEachWriteOfTheOldVersion) {
+  CampaignOptions options = Options("good");
+  options.pool.old_command = {"good"};
+  EXPECT_TRUE(Explore(options).causes().empty());
+  options.pool.old_command = {"renamed"};
+  Explore(options);
+  ASSERT_EQ(Bugs().size(), 1u);
+  EXPECT_THAT(Bugs()[0][0].crash_text, HasSubstr("create Job default/b"));
+  options.pool.old_command = {"exits"};
+  EXPECT_TRUE(absl::StartsWith(Campaign(options).Begin().message(), "--upgrade-from: "));
 }
 
 TEST_F(CampaignTest, AcceptsADifferentEndStateAfterAnEarlyStep) {
-  CampaignOptions options = Options("restarting");
-  options.pool.open.add_workload();
-  options.workload = {"--then-apply task-changed.yaml"};
-  Campaign campaign(options);
-  ASSERT_TRUE(campaign.Begin().ok());
-  campaign.Explore();
-  size_t early = 0;
-  for (const RunResult& result : campaign.results()) {
-    if (result.request.fault.kind == Fault::Kind::kEarlyStep) ++early;
-  }
-  EXPECT_GE(early, 1u);
-  EXPECT_TRUE(campaign.causes().empty());
+  Explore(Options("restarting", 1));
+  EXPECT_FALSE(Injected(Fault::Kind::kEarlyStep).empty());
+  EXPECT_TRUE(Bugs().empty());
 }
 
-TEST_F(CampaignTest, InjectsNoFaultsIntoNoOpWrites) {
-  size_t faults[2] = {};
-  for (const bool repetitive : {false, true}) {
-    Campaign campaign(Options(repetitive ? "repetitive" : "good"));
-    ASSERT_TRUE(campaign.Begin().ok());
-    campaign.Explore();
-    EXPECT_EQ(campaign.system().reference().writes.size(), repetitive ? 4u : 2u);
-    for (const RunResult& result : campaign.results()) {
-      if (result.request.fault.kind != Fault::Kind::kNone) ++faults[repetitive];
-    }
-  }
-  EXPECT_EQ(faults[0], faults[1]);
+TEST_F(CampaignTest, InjectsNoFaultsIntoNoOpPeriodicOrElectionWrites) {
+  const size_t runs = Explore(Options("good")).results().size();
+  EXPECT_EQ(Explore(Options("repetitive")).results().size(), runs);
+  EXPECT_EQ(Explore(Options("heartbeat")).results().size(), runs + 1);
+  EXPECT_EQ(Injected(Fault::Kind::kPausedLeader).size(), 1u);
+  EXPECT_TRUE(campaign_->untested().empty());
 }
 
 TEST_F(CampaignTest, ExplainsAFailedReferenceRun) {
   for (const auto& [controller, message] :
        {std::pair("exits", "exited with code 7: look at its flags\n  no such flag"),
-        std::pair("never-idle", "never became idle"), std::pair("idle", "made no writes"),
+        std::pair("never-idle", "did not converge"), std::pair("idle", "made no writes"),
         std::pair("invalid-job", "could not create Job default/a: no image"),
         std::pair("misnamed", "there is no Task default/b to delete")}) {
     CampaignOptions options = Options(controller);
@@ -158,21 +284,18 @@ TEST_F(CampaignTest, ReportsSandboxStartupFailure) {
   EXPECT_EQ(Campaign(options).Begin().code(), absl::StatusCode::kUnavailable);
 }
 
-TEST_F(CampaignTest, AddsASandboxDuringAWaitOnlyIfIsolated) {
-  for (const bool isolated : {false, true}) {
-    WorkerPoolOptions options = Options(isolated ? "good" : "host-network").pool;
-    options.parallel = 1;
-    options.next_wait_ms = [](const RunRequest&, const RunRecord&, int64_t waited_ms) {
-      return waited_ms < 10 ? 1 : 0;
-    };
-    {
-      WorkerPool pool(options);
-      const std::string start = pool.Open().value().snapshot();
-      pool.Prefetch({.snapshot = start, .attempt = 1}, 0);
-      pool.Run({.snapshot = start});
-    }
-    EXPECT_EQ(std::filesystem::exists(directory_ + "/sandbox-1.log"), isolated);
-  }
+TEST_F(CampaignTest, AddsASandboxOnlyIfIsolatedAndBusy) {
+  const auto grows = [&](const char* controller, int64_t backlog_min_ms) {
+    CampaignOptions options = Options(controller);
+    options.pool.parallel = 2;
+    options.pool.backlog_min_ms = backlog_min_ms;
+    Explore(options);
+    campaign_.reset();
+    return std::filesystem::exists(directory_ + "/sandbox-1.log");
+  };
+  EXPECT_FALSE(grows("host-network", 0));
+  EXPECT_FALSE(grows("good", 3'600'000));
+  EXPECT_TRUE(grows("good", 0));
 }
 
 TEST_F(CampaignTest, StopsWhenInterrupted) {

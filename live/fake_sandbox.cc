@@ -6,9 +6,18 @@
 //   good             is correct
 //   random-name      generates the Job's name, so a crash leaks a Job
 //   random-field     writes a random token into the Job
-//   slow-status      after a crash, corrects the status only when a timer fires
-//   slower-status    the same, after a few timer ticks that change nothing
-//   rare-status      the same, after many ticks and one long timer
+//   slow-status      after a crash, corrects the status only after five minutes
+//   flaky            after a crash, writes a wrong status, but only once in a campaign
+//   racy             the same, but every third time
+//   second-crash     after a crash, makes an extra write after which it cannot recover
+//   counter          counts its starts in the Task's status
+//   heartbeat        is correct, takes a Lease and writes periodically
+//   optional         makes an extra write, but only in the first run of a campaign
+//   misses           is correct, but the sandbox fails to inject faults into its writes
+//   cached           creates and deletes a Pod, and permits stale reads of Tasks and Pods
+//   renamed          is correct, but gives the Job another name
+//   real-time        is correct, but the sandbox has no virtual clock
+//   broken-sandbox   is correct, but the sandbox fails if a request is to be lost
 //   never-idle       never becomes idle
 //   stuck            never becomes idle if it finds a Job that the Task does not name
 //   exits            exits immediately
@@ -20,17 +29,16 @@
 //   restarting       marks the Job as restarted if the Task changes after its creation
 //   repetitive       makes two no-op writes
 //   host-network     is correct, but the sandbox has no network namespace
-//   slow-start       becomes ready only when a timer fires
 //
 // A second argument is reported as an error in the run's health.
 
+#include <fnmatch.h>
 #include <unistd.h>
 
 #include <filesystem>
 #include <fstream>
 #include <iostream>
 #include <map>
-#include <optional>
 #include <string>
 
 #include "base/check.h"
@@ -47,8 +55,12 @@ using Objects = std::map<std::string, Json>;
 
 constexpr char kTask[] = "/task/a";
 constexpr char kJob[] = "/job/a";
-// Enough ticks to fill the oracle's default settle time.
-constexpr int kTicks = 18;
+
+// Returns the number of earlier calls by all sandboxes of the campaign.
+uintmax_t CountCall() {
+  std::ofstream("calls", std::ios::app) << '.';
+  return std::filesystem::file_size("calls") - 1;
+}
 
 // Returns 16 hexadecimal digits that differ between calls and between processes.
 std::string UniqueId() {
@@ -101,33 +113,32 @@ class FakeRun {
     steps_done_ = snapshot.steps_done();
   }
 
-  void Start() {
-    const bool stuck = variant_ == "stuck" && objects_.contains(kJob) && !HasStatus("job");
-    if (fault_.kind() == Fault::EARLY_STEP) ApplyStep();
+  void Execute() {
     if (variant_ == "exits") return End(Ended::EXITED);
-    while (variant_ != "idle" && !HasStatus("job") && !IsTerminated()) Reconcile();
-    if (!IsTerminated()) RestartJob();
-    if (variant_ == "never-idle" || stuck) return End(Ended::TIMEOUT);
-    if (IsTerminated()) return End(Ended::TERMINATED);
-    ReportIdle();
-  }
-
-  void NextStep() {
-    ApplyStep();
-    RestartJob();
-    ReportIdle();
-  }
-
-  void Wait() {
-    const int needed = variant_ == "slower-status" ? 4 : variant_ == "rare-status" ? kTicks + 1 : 0;
-    if (++waits_ >= needed && HasStatus("phase")) {
-      Json task = objects_[kTask];
-      task["status"].erase("phase");
-      Write("update", "Task", kTask, task);
+    if (variant_ == "broken-sandbox" && fault_.kind() == Fault::LOST_REQUEST) {
+      Response response;
+      response.mutable_failed()->set_message("the disk is full");
+      return Respond(response);
     }
-    ReportIdle();
+    const bool recovering = objects_.contains(kJob) && !HasStatus("job");
+    if (fault_.kind() == Fault::EARLY_STEP) ApplySteps(fault_.steps());
+    Start();
+    if (recovering) Recover();
+    for (;;) {
+      while (variant_ != "idle" && !HasStatus("job") && !IsTerminated()) Reconcile();
+      RestartJob();
+      if (variant_ == "never-idle" || (variant_ == "stuck" && recovering))
+        return End(Ended::TIMEOUT);
+      if (IsTerminated()) return End(Ended::TERMINATED);
+      Converge();
+      if (steps_done_ == steps_) return End(Ended::FINISHED);
+      const bool missed =
+          fault_.kind() == Fault::MISSED_STEPS && fault_.write().step() == steps_done_;
+      ApplySteps(missed ? fault_.steps() : 1);
+    }
   }
 
+ private:
   void End(Ended::Reason reason) {
     Response response;
     Ended& ended = *response.mutable_ended();
@@ -136,7 +147,12 @@ class FakeRun {
     Health& health = *ended.mutable_health();
     health.add_conditions("Task/default/a Known=True");
     if (!error_.empty()) health.add_errors(error_);
-    if (IsUnready()) health.add_unmet("not ready");
+    ended.set_fault_fired(fired_ || fault_.write().occurrence() == 0);
+    ended.add_watched("/Job");
+    if (variant_ == "cached") {
+      for (const char* kind : {"/Pod", "/Task"}) ended.add_stale_readable(kind);
+    }
+    ended.mutable_timing()->set_restore_us(1000);
     if (reason == Ended::EXITED) {
       ended.set_code(7);
       ended.add_output("no such flag");
@@ -145,17 +161,57 @@ class FakeRun {
     Respond(response);
   }
 
- private:
   bool HasStatus(const char* field) const {
     return objects_.at(kTask).value("status", Json::object()).contains(field);
   }
-  bool IsUnready() const { return variant_ == "slow-start" && HasStatus("phase"); }
-  bool Hits(Fault::Kind kind) const { return fault_.kind() == kind && fault_.write() == writes_; }
-  bool IsTerminated() const { return Hits(Fault::TERMINATION); }
+  bool IsTerminated() const { return fired_ && fault_.kind() == Fault::TERMINATION; }
+
+  // Retries the write until it receives a response.
+  void Store(const std::string& verb, const std::string& key, const Json& object) {
+    while (!IsTerminated() && !Write(verb, object["kind"], key, object)) continue;
+  }
+
+  // A null value removes the field.
+  void SetStatus(const char* field, const Json& value) {
+    Json task = objects_[kTask];
+    task["status"][field] = value;
+    if (value.is_null()) task["status"].erase(field);
+    Store("update", kTask, task);
+  }
+
+  void Start() {
+    if (variant_ == "counter") {
+      SetStatus("starts", objects_[kTask].value("/status/starts"_json_pointer, 0) + 1);
+    }
+    if (variant_ == "optional" && CountCall() == 0) SetStatus("phase", "Starting");
+    if (variant_ == "optional" && HasStatus("phase")) SetStatus("phase", nullptr);
+    if (variant_ == "heartbeat") {
+      WriteRecord write = NewWrite("update", "Lease", NewObject("Lease", "leader", {}));
+      write.set_election(true);
+      Report(write);
+    }
+    if (variant_ == "cached" && !objects_.contains(kJob)) {
+      const Json pod = NewObject("Pod", "probe", {});
+      if (!objects_.contains("/pod")) Store("create", "/pod", pod);
+      Store("delete", "/pod", pod);
+    }
+  }
+
+  void Recover() {
+    if (variant_ == "slow-status" || (variant_ == "flaky" && CountCall() == 0) ||
+        (variant_ == "racy" && CountCall() % 3 == 0)) {
+      SetStatus("phase", "Waiting");
+    }
+    if (variant_ == "second-crash" && !HasStatus("phase")) {
+      SetStatus("phase", "Adopting");
+      SetStatus("phase", nullptr);
+    }
+  }
 
   void Reconcile() {
     Json task = objects_[kTask];
-    const std::string name = variant_ == "random-name" ? "a-" + UniqueId().substr(0, 5) : "a";
+    std::string name = variant_ == "renamed" ? "b" : "a";
+    if (variant_ == "random-name") name += "-" + UniqueId().substr(0, 5);
     if (!objects_.contains("/job/" + name)) {
       Json job = NewObject("Job", name, task["spec"]);
       if (variant_ == "random-name") job["metadata"]["generateName"] = "a-";
@@ -169,13 +225,12 @@ class FakeRun {
       Write("update", "Task", kTask, task);
     }
     task["status"]["job"] = name;
-    if (variant_.ends_with("-status") && writes_ == 0) task["status"]["phase"] = "Waiting";
-    if (variant_ == "slow-start") task["status"]["phase"] = "Starting";
     Write("update", "Task", kTask, task);
   }
 
   void RestartJob() {
-    while (variant_ == "restarting" && objects_[kJob]["spec"] != objects_[kTask]["spec"]) {
+    while (variant_ == "restarting" && !IsTerminated() &&
+           objects_[kJob]["spec"] != objects_[kTask]["spec"]) {
       Json job = objects_[kJob];
       job["spec"] = objects_[kTask]["spec"];
       job["restarted"] = "yes";
@@ -183,54 +238,89 @@ class FakeRun {
     }
   }
 
-  void ApplyStep() {
-    if (variant_ == "misnamed") {
-      ReportWrite(WriteRecord::USER, "delete", "Task", NewObject("Task", "b", {}), 404);
+  void ApplySteps(uint32_t count) {
+    for (uint32_t i = 0; i < count; ++i) {
+      WriteRecord write = NewWrite("apply", "Task", objects_[kTask]);
+      write.set_by(WriteRecord::USER);
+      if (variant_ == "misnamed") {
+        write.set_verb("delete");
+        write.set_name("b");
+        write.set_code(404);
+      }
+      objects_[kTask]["spec"]["command"] = "sleep " + std::to_string(++steps_done_);
+      Report(write);
     }
-    objects_[kTask]["spec"]["command"] = "false";
-    snapshot_ = Save(objects_, ++steps_done_);
+  }
+
+  bool Hits(const WriteRecord& write) {
+    const WriteTarget& target = fault_.write();
+    return variant_ != "misses" && write.changed() && write.verb() == target.verb() &&
+           write.kind() == target.kind() && write.step() == target.step() &&
+           fnmatch(target.name().c_str(), write.name().c_str(), 0) == 0 &&
+           ++matches_ == target.occurrence();
   }
 
   // Returns whether the controller receives a response.
   bool Write(const std::string& verb, const std::string& kind, const std::string& key,
              const Json& object) {
-    ++writes_;
-    if (Hits(Fault::LOST_REQUEST)) return false;
-    int code = kind == "Status" ? 404 : 200;
-    if (variant_ == "invalid-job" && kind == "Job") code = 422;
-    if (code == 200) objects_[key] = object;
-    snapshot_ = Save(objects_, steps_done_);
-    ReportWrite(WriteRecord::CONTROLLER, verb, kind, object, code);
-    return !Hits(Fault::LOST_RESPONSE);
+    WriteRecord write = NewWrite(verb, kind, object);
+    if (kind == "Status") write.set_code(404);
+    if (variant_ == "invalid-job" && kind == "Job") write.set_code(422);
+    if (write.code() != 200) write.set_message("no image");
+    Objects after = objects_;
+    after[key] = object;
+    if (verb == "delete") after.erase(key);
+    write.set_changed(write.code() == 200 && after != objects_);
+    write.set_faulted(Hits(write));
+    fired_ = fired_ || write.faulted();
+    if (write.faulted() && fault_.kind() == Fault::LOST_REQUEST) return false;
+    if (write.changed()) objects_ = after;
+    write.set_cluster_pending(verb == "create");
+    Report(write);
+    return !write.faulted() || fault_.kind() != Fault::LOST_RESPONSE;
   }
 
-  void ReportWrite(WriteRecord::Writer by, const std::string& verb, const std::string& kind,
-                   const Json& object, int code) {
-    Response response;
-    WriteRecord& write = *response.mutable_write();
-    if (by == WriteRecord::CONTROLLER) write.set_number(writes_);
-    write.set_by(by);
+  WriteRecord NewWrite(const std::string& verb, const std::string& kind, const Json& object) const {
+    WriteRecord write;
     write.set_verb(verb);
     write.set_kind(kind);
     write.set_namespace_(object["metadata"].value("namespace", ""));
     write.set_name(object["metadata"].value("name", ""));
+    write.set_generate_name(object["metadata"].value("generateName", ""));
     if (verb == "update") write.set_subresource("status");
-    write.set_code(code);
-    if (code != 200) write.set_message("no image");
+    write.set_code(200);
+    write.set_changed(true);
+    write.set_step(steps_done_);
+    return write;
+  }
+
+  void Report(WriteRecord write) {
+    ++records_;
+    if (write.by() == WriteRecord::CONTROLLER) write.set_number(++writes_);
+    snapshot_ = Save(objects_, steps_done_);
     write.set_snapshot(snapshot_);
+    write.set_ms(now_ms_);
+    Response response;
+    *response.mutable_write() = write;
     Respond(response);
   }
 
-  void ReportIdle() {
+  void Converge() {
     Response response;
-    Idle& idle = *response.mutable_idle();
-    idle.set_snapshot(snapshot_);
-    idle.set_steps_left(steps_ - steps_done_);
-    idle.set_unfinished(IsUnready());
-    idle.add_watched("/Job");
-    if (HasStatus("phase")) {
-      idle.set_next_timer_ms(variant_ == "rare-status" && waits_ == kTicks ? 40000 : 500);
+    Converged& point = *response.mutable_converged();
+    if (variant_ == "slow-status" && HasStatus("phase")) {
+      point.set_delay_ms(300'000);
+      now_ms_ += point.delay_ms();
+      SetStatus("phase", nullptr);
     }
+    for (int i = 0; variant_ == "heartbeat" && i < 5; ++i) {
+      WriteRecord write = NewWrite("update", "Task", objects_[kTask]);
+      write.set_periodic(true);
+      Report(write);
+    }
+    point.set_snapshot(snapshot_);
+    point.set_step(steps_done_);
+    point.set_writes(records_);
     Respond(response);
   }
 
@@ -240,8 +330,9 @@ class FakeRun {
   std::string snapshot_;
   Objects objects_;
   int steps_done_ = 0;
-  uint32_t writes_ = 0;
-  int waits_ = 0;
+  uint32_t writes_ = 0, records_ = 0, matches_ = 0;
+  int64_t now_ms_ = 0;
+  bool fired_ = false;
 };
 
 void Open(const OpenRequest& request) {
@@ -249,6 +340,7 @@ void Open(const OpenRequest& request) {
   std::filesystem::create_directory("snapshots");
   Response response;
   response.mutable_opened()->set_isolated(request.command(0) != "host-network");
+  response.mutable_opened()->set_virtual_clock(request.command(0) != "real-time");
   response.mutable_opened()->set_snapshot(
       Save({{kTask, NewObject("Task", "a", {{"command", "true"}})}}, 0));
   Respond(response);
@@ -256,7 +348,6 @@ void Open(const OpenRequest& request) {
 
 void Serve() {
   int steps = 0;
-  std::optional<FakeRun> run;
   for (std::string line; std::getline(std::cin, line);) {
     Request request;
     STOPGAP_CHECK(google::protobuf::util::JsonStringToMessage(line, &request).ok(), line);
@@ -264,10 +355,7 @@ void Serve() {
       steps = request.open().workload_size();
       Open(request.open());
     }
-    if (request.has_run()) run.emplace(request.run(), steps).Start();
-    if (request.has_next_step()) run->NextStep();
-    if (request.has_wait()) run->Wait();
-    if (request.has_finish()) run->End(Ended::FINISHED);
+    if (request.has_run()) FakeRun(request.run(), steps).Execute();
   }
 }
 

@@ -15,14 +15,12 @@ constexpr int64_t kGraceMs = 20000;
 constexpr int64_t kOpenMs = 120000;
 // Interval between checks for an interruption.
 constexpr int kPollMs = 100;
-// Allows for a timer firing late.
-constexpr int64_t kLateTimerMs = 100;
-// A run whose sandbox failed is retried once.
-constexpr uint32_t kFailuresMax = 2;
+// A run whose sandbox failed is retried twice.
+constexpr uint32_t kFailuresMax = 3;
 // The pool gives up after losing this many sandboxes in a row.
 constexpr uint32_t kLostMax = 4;
 
-// The wall clock is used only to detect unresponsive sandboxes.
+// The wall clock is used only to detect unresponsive sandboxes and to size the pool.
 int64_t NowMs() {
   const auto now = std::chrono::steady_clock::now();  // NOLINT(clock)
   return std::chrono::duration_cast<std::chrono::milliseconds>(now.time_since_epoch()).count();
@@ -43,6 +41,17 @@ void RecordEnd(const protocol::Ended& ended, RunRecord& record) {
   record.ms = ended.ms();
   if (!ended.snapshot().empty()) record.snapshot = ended.snapshot();
   record.output.assign(ended.output().begin(), ended.output().end());
+  record.watched.assign(ended.watched().begin(), ended.watched().end());
+  record.stale_readable.assign(ended.stale_readable().begin(), ended.stale_readable().end());
+  record.fault_fired = ended.fault_fired();
+  record.restarts = ended.restarts();
+}
+
+void AddTiming(const protocol::Timing& run, protocol::Timing& sum) {
+  sum.set_restore_us(sum.restore_us() + run.restore_us());
+  sum.set_start_us(sum.start_us() + run.start_us());
+  sum.set_controller_us(sum.controller_us() + run.controller_us());
+  sum.set_overhead_us(sum.overhead_us() + run.overhead_us());
 }
 
 }  // namespace
@@ -100,28 +109,28 @@ void WorkerPool::Prefetch(const RunRequest& request, uint32_t priority) {
 const RunRecord* WorkerPool::Run(const RunRequest& request) {
   Job& job = Enqueue(request, 0);
   while (!job.done && !IsInterrupted() && lost_in_a_row_ < kLostMax) Poll();
-  return job.done || !IsInterrupted() ? &job.record : nullptr;
+  if (job.done) return &job.record;
+  if (IsInterrupted()) return nullptr;
+  job.record.hint = failed_->message();
+  return &job.record;
 }
 
-std::vector<RunRequest> WorkerPool::Running() const {
-  std::vector<RunRequest> running;
-  for (const Worker& worker : workers_) {
-    if (worker.job != nullptr) running.push_back(worker.job->request);
-  }
-  return running;
+void WorkerPool::DropQueued() {
+  for (const auto& [position, request] : queue_) jobs_.erase(request);
+  queue_.clear();
 }
 
-// Adds a sandbox if runs are queued. Only one starts at a time, because startup uses a whole core.
-// Workers that are waiting for a timer use no CPU, so they raise the capacity.
+// Adds a sandbox if the queued runs justify the cost of starting another API server. Only one
+// starts at a time, because startup uses a whole core.
 void WorkerPool::Grow() {
   // Without network namespaces, two controllers would bind the same ports.
   if (!opened_ || !opened_->isolated()) return;
   const bool starting = std::any_of(workers_.begin(), workers_.end(),
                                     [](const Worker& worker) { return !worker.is_open; });
-  const auto waiting = static_cast<size_t>(std::count_if(
-      workers_.begin(), workers_.end(), [](const Worker& worker) { return worker.wait_ms > 0; }));
-  const size_t capacity = options_.parallel + std::min<size_t>(waiting, options_.parallel);
-  if (starting || queue_.empty() || workers_.size() >= capacity) return;
+  if (starting || queue_.empty() || runs_done_ == 0 || workers_.size() >= options_.parallel) return;
+  const int64_t backlog_ms =
+      busy_ms_ * std::ssize(queue_) / static_cast<int64_t>(runs_done_ * workers_.size());
+  if (backlog_ms < options_.backlog_min_ms) return;
   workers_.emplace_back();
   Start(workers_.back());
 }
@@ -140,18 +149,23 @@ void WorkerPool::AssignJobs() {
 
 void WorkerPool::Begin(Worker& worker, Job& job) {
   worker.job = &job;
-  worker.waited_ms = 0;
-  worker.wait_ms = 0;
+  worker.started_ms = NowMs();
   job.record = {};
   job.record.snapshot = job.request.snapshot;
   protocol::Request request;
   protocol::RunRequest& run = *request.mutable_run();
   run.set_snapshot(job.request.snapshot);
-  *run.mutable_command() = options_.open.command();
+  const auto& command = job.request.old_version ? options_.old_command : options_.command;
+  run.mutable_command()->Assign(command.begin(), command.end());
   *run.mutable_environment() = options_.open.environment();
   *run.mutable_fault() = ToProto(job.request.fault);
   run.set_timeout_ms(options_.timeout_ms);
-  Send(worker, request, options_.timeout_ms);
+  Send(worker, request, ConvergenceTimeoutMs());
+}
+
+// Returns how long a sandbox may be silent. In real time, it also waits for the horizon.
+int64_t WorkerPool::ConvergenceTimeoutMs() const {
+  return 2 * options_.timeout_ms + (opened_->virtual_clock() ? 0 : options_.open.real_horizon_ms());
 }
 
 void WorkerPool::Send(Worker& worker, const protocol::Request& request, int64_t timeout_ms) {
@@ -191,51 +205,18 @@ void WorkerPool::Handle(Worker& worker, const protocol::Response& response) {
   if (response.has_failed()) return HandleFailure(worker, response.failed());
   if (worker.job == nullptr) return;
   RunRecord& record = worker.job->record;
+  worker.deadline_ms = NowMs() + ConvergenceTimeoutMs() + kGraceMs;
   if (response.has_write()) {
     record.writes.push_back(response.write());
     if (!response.write().snapshot().empty()) record.snapshot = response.write().snapshot();
-  } else if (response.has_idle()) {
-    HandleIdle(worker, response.idle());
+  } else if (response.has_converged()) {
+    record.converged.push_back(response.converged());
+    record.snapshot = response.converged().snapshot();
   } else if (response.has_ended()) {
     RecordEnd(response.ended(), record);
+    AddTiming(response.ended().timing(), timing_);
     Finish(worker);
   }
-}
-
-void WorkerPool::HandleIdle(Worker& worker, const protocol::Idle& idle) {
-  RunRecord& record = worker.job->record;
-  record.snapshot = idle.snapshot();
-  record.idle_snapshots.push_back(record.snapshot);
-  record.waits_ms.push_back(std::exchange(worker.wait_ms, 0));
-  record.watched.assign(idle.watched().begin(), idle.watched().end());
-  record.next_timer_ms = idle.next_timer_ms();
-  record.violations.assign(idle.violations().begin(), idle.violations().end());
-  protocol::Request request;
-  RunRecord::Stage& stage = record.stages[idle.steps_left()];
-  if (stage.first_snapshot.empty()) stage.first_snapshot = idle.snapshot();
-  stage.last_snapshot = idle.snapshot();
-  if (idle.unfinished() && idle.has_next_timer_ms() && options_.unfinished_wait_ms &&
-      stage.waited_ms + idle.next_timer_ms() < options_.unfinished_wait_ms(idle.steps_left())) {
-    worker.wait_ms = idle.next_timer_ms() + kLateTimerMs;
-    stage.waited_ms += worker.wait_ms;
-    request.mutable_wait()->set_ms(worker.wait_ms);
-    return Send(worker, request, worker.wait_ms + options_.timeout_ms);
-  }
-  if (idle.steps_left() > 0) {
-    request.mutable_next_step();
-    return Send(worker, request, options_.timeout_ms);
-  }
-  const int64_t more = options_.next_wait_ms
-                           ? options_.next_wait_ms(worker.job->request, record, worker.waited_ms)
-                           : 0;
-  if (more == 0) {
-    request.mutable_finish();
-    return Send(worker, request, options_.timeout_ms);
-  }
-  worker.waited_ms += more;
-  worker.wait_ms = more;
-  request.mutable_wait()->set_ms(more);
-  Send(worker, request, more + options_.timeout_ms);
 }
 
 void WorkerPool::HandleFailure(Worker& worker, const protocol::Failure& failed) {
@@ -245,12 +226,16 @@ void WorkerPool::HandleFailure(Worker& worker, const protocol::Failure& failed) 
     return Replace(worker, message);
   }
   // Retrying does not help with invalid input or a controller that cannot start.
-  FailJob(worker, message, failed.source() == protocol::Failure::SERVER);
+  if (failed.source() != protocol::Failure::SERVER) return FailJob(worker, message, false);
+  // A control plane that has failed twice is probably broken, and would fail every later run.
+  if (std::exchange(worker.has_failed, true)) return Replace(worker, message);
+  FailJob(worker, message, true);
 }
 
 void WorkerPool::Finish(Worker& worker) {
   worker.job->done = true;
   worker.job = nullptr;
+  busy_ms_ += NowMs() - worker.started_ms;
   ++runs_done_;
 }
 

@@ -23,17 +23,15 @@
 namespace live {
 
 struct WorkerPoolOptions {
-  std::vector<std::string> sandbox;  // Program and arguments; the pool appends --directory.
-  std::string directory;             // Existing directory for snapshots and logs.
-  protocol::OpenRequest open;        // Sent to each sandbox; the pool fills in its command.
-  std::vector<std::string> command;  // The controller's program and arguments.
-  uint32_t parallel = 2;             // Sandboxes; up to twice as many while some wait for timers.
-  int64_t timeout_ms = 30000;        // Time limit for one run, excluding waits for timers.
-  // Called when a run is idle and has no workload steps left. Returns how long to wait for the
-  // controller's timers, or 0 to finish the run.
-  std::function<int64_t(const RunRequest&, const RunRecord&, int64_t waited_ms)> next_wait_ms = {};
-  // Returns how long in total a run may wait for timers at this stage while its work is unfinished.
-  std::function<int64_t(int32_t steps_left)> unfinished_wait_ms = {};
+  std::vector<std::string> sandbox;      // Program and arguments; the pool appends --directory.
+  std::string directory;                 // Existing directory for snapshots and logs.
+  protocol::OpenRequest open;            // Sent to each sandbox; the pool fills in its command.
+  std::vector<std::string> command;      // The controller's program and arguments.
+  std::vector<std::string> old_command;  // The same for RunRequest::old_version.
+  uint32_t parallel = 2;                 // The maximum number of sandboxes.
+  int64_t timeout_ms = 60000;            // Real time allowed for reaching each convergence point.
+  // Another sandbox starts only if the queued runs would take longer than this in real time.
+  int64_t backlog_min_ms = 8000;
   // Called after each poll of the sandboxes.
   std::function<void()> on_progress = {};
   // If set, Open and Run return as soon as the flag becomes nonzero.
@@ -50,11 +48,13 @@ class WorkerPool final : public Runner {
 
   void Prefetch(const RunRequest& request, uint32_t priority) override;
   const RunRecord* Run(const RunRequest& request) override;
+  // Discards the prefetched runs that have not started.
+  void DropQueued();
 
   uint64_t runs_done() const { return runs_done_; }
-  uint64_t runs_waiting() const { return queue_.size(); }
-  // Returns the requests that are currently executing.
-  std::vector<RunRequest> Running() const;
+  uint64_t runs_pending() const { return jobs_.size() - runs_done_; }
+  // The sum over all completed runs.
+  const protocol::Timing& timing() const { return timing_; }
 
  private:
   using Position = std::pair<uint32_t, uint64_t>;  // Priority, then sequence number.
@@ -68,9 +68,9 @@ class WorkerPool final : public Runner {
   struct Worker {
     std::unique_ptr<SandboxClient> sandbox;
     bool is_open = false;
+    bool has_failed = false;
     Job* job = nullptr;
-    int64_t waited_ms = 0;  // Total wait for the controller's timers in this run.
-    int64_t wait_ms = 0;    // Length of the wait in progress, or 0.
+    int64_t started_ms = 0;  // When `job` started.
     int64_t deadline_ms = 0;
   };
 
@@ -81,9 +81,9 @@ class WorkerPool final : public Runner {
   void Begin(Worker& worker, Job& job);
   void Poll();
   void Handle(Worker& worker, const protocol::Response& response);
-  void HandleIdle(Worker& worker, const protocol::Idle& idle);
   void HandleFailure(Worker& worker, const protocol::Failure& failed);
   void Send(Worker& worker, const protocol::Request& request, int64_t timeout_ms);
+  int64_t ConvergenceTimeoutMs() const;
   void Finish(Worker& worker);
   void FailJob(Worker& worker, const std::string& reason, bool try_again);
   void Replace(Worker& worker, const std::string& reason);
@@ -95,6 +95,8 @@ class WorkerPool final : public Runner {
   std::map<Position, RunRequest> queue_;
   uint64_t sequence_ = 0;
   uint64_t runs_done_ = 0;
+  int64_t busy_ms_ = 0;  // The real duration of the completed runs.
+  protocol::Timing timing_;
   std::optional<protocol::Opened> opened_;
   std::optional<protocol::Failure> failed_;  // Why a sandbox failed to open.
   uint32_t lost_in_a_row_ = 0;               // Sandboxes lost since one last opened.

@@ -100,15 +100,22 @@ struct TryOptions {
   std::string example;                 // "buggy" or "fixed", instead of `command`.
   std::vector<std::string> crds, apply;
   std::vector<WorkloadStep> workload;  // In command-line order.
-  std::vector<std::string> invariants, at_most_once, cluster_faults;
+  std::vector<std::string> invariants, converged_invariants, at_most_once, cluster_faults;
+  std::vector<std::string> ignore;  // KIND:PATH.
+  std::vector<std::string> disabled_controllers;
+  std::string service_account;  // NAMESPACE/NAME or "none".
+  std::string upgrade_from;     // A shell command.
   std::vector<std::string> expectations, allow_unready, allow_errors;
   bool thorough = false;
   std::vector<std::string> environment;  // NAME or NAME=VALUE.
   bool allow_host_network = false;
   std::string pod_stub, exec_stub;
   std::string dependency, dependency_dump, dependency_restore;
-  absl::Duration timeout = absl::Seconds(30);
-  absl::Duration settle = absl::Seconds(10);
+  absl::Duration timeout = absl::Seconds(60);
+  absl::Duration horizon = absl::Minutes(15);
+  absl::Duration real_horizon = absl::Seconds(10);
+  bool real_time = false;
+  uint64_t states_max = 2000;
   std::optional<uint32_t> parallel;
   std::string table;
   std::string schedule_dir = kDefaultScheduleDir;

@@ -1,5 +1,6 @@
 #include "cli/try/try.h"
 
+#include <sched.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -21,10 +22,12 @@
 #include "cli/try/environment.h"
 #include "cli/try/result.h"
 #include "live/campaign.h"
+#include "live/replayer.h"
 #include "live/timeline.h"
 #include "model/engine/schedule.h"
 #include "reports/render/terminal.h"
 #include "reports/render/timeline.h"
+#include "reports/result.h"
 
 namespace cli {
 namespace {
@@ -48,16 +51,29 @@ void ExpandExample(TryOptions& options) {
   options.apply.push_back(directory + "task.yaml");
 }
 
+// Each sandbox keeps a core busy and needs several hundred megabytes.
+uint32_t DefaultParallelism() {
+  cpu_set_t cores;
+  if (sched_getaffinity(0, sizeof(cores), &cores) != 0) return 1;
+  return static_cast<uint32_t>(std::clamp(CPU_COUNT(&cores), 1, 4));
+}
+
 live::CampaignOptions CampaignOptionsFor(const TryOptions& options,
                                          const Environment& environment) {
   live::CampaignOptions campaign;
   campaign.at_most_once = options.at_most_once;
-  campaign.settle_ms = absl::ToInt64Milliseconds(options.settle);
+  campaign.states_max = options.states_max;
+  for (const std::string& rule : options.ignore) {
+    campaign.ignore.push_back(live::ParseIgnoreRule(rule).value());  // Validated with the flags.
+  }
   campaign.thorough = options.thorough;
   campaign.pool.sandbox = {BundledPath("STOPGAP_SANDBOX", "sandbox")};
   campaign.pool.command = options.command;
-  campaign.pool.parallel =
-      options.parallel.value_or(2 * std::max(1L, sysconf(_SC_NPROCESSORS_ONLN)));
+  if (!options.upgrade_from.empty()) {
+    // `env` accepts leading assignments, and `exec` lets the program receive signals.
+    campaign.pool.old_command = {"sh", "-c", "exec env " + options.upgrade_from};
+  }
+  campaign.pool.parallel = options.parallel.value_or(DefaultParallelism());
   campaign.pool.timeout_ms = absl::ToInt64Milliseconds(options.timeout);
 
   live::protocol::OpenRequest& open = campaign.pool.open;
@@ -67,6 +83,14 @@ live::CampaignOptions CampaignOptionsFor(const TryOptions& options,
   open.mutable_expectations()->Assign(options.expectations.begin(), options.expectations.end());
   open.mutable_allow_unready()->Assign(options.allow_unready.begin(), options.allow_unready.end());
   open.mutable_allow_errors()->Assign(options.allow_errors.begin(), options.allow_errors.end());
+  open.mutable_converged_invariants()->Assign(options.converged_invariants.begin(),
+                                              options.converged_invariants.end());
+  open.mutable_disabled_controllers()->Assign(options.disabled_controllers.begin(),
+                                              options.disabled_controllers.end());
+  open.set_service_account(options.service_account);
+  open.set_horizon_ms(absl::ToInt64Milliseconds(options.horizon));
+  open.set_real_horizon_ms(absl::ToInt64Milliseconds(options.real_horizon));
+  if (!options.real_time) open.set_clock(BundledPath("STOPGAP_CLOCK", "clock"));
   open.set_dependency(options.dependency);
   open.set_dependency_dump(options.dependency_dump);
   open.set_dependency_restore(options.dependency_restore);
@@ -123,7 +147,7 @@ model::Schedule ScheduleOf(const TryOptions& options, const Environment& environ
   schedule.design = kTryDesign;
   for (const std::string& word : options.arguments) schedule.options.emplace_back("word", word);
   schedule.violates = environment.Redact(TitleOf(cause));
-  schedule.path.entries = live::EntriesOf(*campaign.results()[cause.results[0]].trace);
+  schedule.path = live::PathOf(campaign.results()[cause.results[0]].history);
   for (model::PathEntry& entry : schedule.path.entries) {
     entry.step = environment.Redact(entry.step);
     entry.crash_point.label = environment.Redact(entry.crash_point.label);
@@ -131,19 +155,21 @@ model::Schedule ScheduleOf(const TryOptions& options, const Environment& environ
   return schedule;
 }
 
-// Saves the simplest schedule of each cause and returns the paths in order. The path is empty for a
+// Saves the first schedule of each cause and returns the paths in order. The path is empty for a
 // cause that also occurs without faults.
 std::vector<std::string> SaveSchedules(const TryOptions& options, const Environment& environment,
                                        const live::Campaign& campaign) {
   ScheduleDirectory directory(options.schedule_dir);
   std::vector<std::string> files;
-  size_t bugs = 0, flaky = 0;
+  size_t bugs = 0, warnings = 0, flaky = 0;
   for (const live::Cause& cause : campaign.causes()) {
     if (cause.reproduced == live::Cause::Reproduced::kWithoutFaults) {
       files.emplace_back();
       continue;
     }
-    const std::string name = cause.IsBug() ? absl::StrCat(++bugs) : absl::StrCat("flaky-", ++flaky);
+    const std::string name = cause.IsBug()       ? absl::StrCat(++bugs)
+                             : cause.IsWarning() ? absl::StrCat("warning-", ++warnings)
+                                                 : absl::StrCat("flaky-", ++flaky);
     files.push_back(
         directory.Save(name + ".schedule",
                        model::FormatSchedule(ScheduleOf(options, environment, campaign, cause))));
@@ -157,12 +183,25 @@ std::string InputFile(const TryOptions& options) {
   return options.crds.empty() ? options.command[0] : options.crds[0];
 }
 
+// Adds the real time that all executed runs spent in each phase.
+void AddTimingFigures(const live::WorkerPool& pool, reports::Result& result) {
+  const auto add = [&](const char* name, int64_t us) {
+    reports::AddFigure(name, static_cast<uint64_t>(std::max<int64_t>(us, 0) / 1000), result);
+  };
+  reports::AddFigure("executions", pool.runs_done(), result);
+  add("restore_ms", pool.timing().restore_us());
+  add("start_ms", pool.timing().start_us());
+  add("controller_ms", pool.timing().controller_us());
+  add("overhead_ms", pool.timing().overhead_us());
+}
+
 // Prints and writes the reports, and returns the exit code.
 int Report(const TryOptions& options, const Environment& environment, live::Campaign& campaign,
            const std::vector<std::string>& schedules) {
   reports::Result result = CampaignResult(campaign, schedules, InputFile(options));
   environment.RedactFields(result);
-  for (auto* causes : {result.mutable_causes(), result.mutable_flaky()}) {
+  for (auto* causes :
+       {result.mutable_causes(), result.mutable_warnings(), result.mutable_flaky()}) {
     for (reports::CauseReport& cause : *causes) {
       if (options.allow_host_network && !cause.replay().empty())
         cause.mutable_replay()->append(" --allow-host-network");
@@ -170,6 +209,7 @@ int Report(const TryOptions& options, const Environment& environment, live::Camp
   }
   Print(reports::RenderTerminal(result));
   PrintAnnotations(result);
+  AddTimingFigures(campaign.pool(), result);
   int code =
       result.incomplete().empty() && result.inconclusive().empty() ? kExitOk : kExitIncomplete;
   if (!result.causes().empty() && !campaign.was_interrupted()) code = kExitFailed;

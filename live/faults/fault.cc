@@ -20,7 +20,7 @@ constexpr FaultDefinition kDefinitions[] = {
     {Kind::kTermination, protocol::Fault::TERMINATION, "graceful shutdown", "graceful shutdowns",
      "the controller receives SIGTERM after $writes"},
     {Kind::kStaleState, protocol::Fault::STALE_STATE, "restart with stale state",
-     "restarts with stale state", "the controller restarts with stale state from before $writes"},
+     "restarts with stale state", "the controller restarts with stale $state from before $writes"},
     {Kind::kLostResponse, protocol::Fault::LOST_RESPONSE, "lost response", "lost responses",
      "the response to $writes is lost"},
     {Kind::kLostRequest, protocol::Fault::LOST_REQUEST, "lost request", "lost requests",
@@ -30,16 +30,15 @@ constexpr FaultDefinition kDefinitions[] = {
     {Kind::kDelayedWatch, protocol::Fault::DELAYED_WATCH, "delayed watch", "delayed watches",
      "watch events for $kind are delayed by up to $duration"},
     {Kind::kDisconnectedWatch, protocol::Fault::DISCONNECTED_WATCH, "disconnected watch",
-     "disconnected watches", "the watch on $kind is disconnected and misses events"},
+     "disconnected watches", "the watch on $kind is disconnected before $writes and misses events"},
     {Kind::kEarlyStep, protocol::Fault::EARLY_STEP, "workload step during downtime",
-     "workload steps during downtime",
-     "the user applies $target while the controller is down"},
+     "workload steps during downtime", "the user applies $target while the controller is down"},
     {Kind::kDowntime, protocol::Fault::DOWNTIME, "delayed restart", "delayed restarts",
      "the cluster proceeds while the controller is down for $duration"},
     {Kind::kMissedSteps, protocol::Fault::MISSED_STEPS, "missed intermediate state",
      "missed intermediate states", "the watches are disconnected during $target"},
     {Kind::kPausedLeader, protocol::Fault::PAUSED_LEADER, "paused leader", "paused leaders",
-     "the leader is paused after $writes until it has lost its lock"},
+     "the leader is paused until it has lost its lock"},
     {Kind::kSecondProcess, protocol::Fault::SECOND_PROCESS, "run with two processes",
      "runs with two processes", "two controller processes run at once"},
     {Kind::kBusyCluster, protocol::Fault::BUSY_CLUSTER, "busy cluster", "busy clusters",
@@ -87,11 +86,13 @@ std::string LabelOf(const WriteTarget& write) {
 absl::Span<const FaultDefinition> FaultDefinitions() { return kDefinitions; }
 
 std::string Describe(const Fault& fault, const std::vector<std::string>& writes) {
+  const std::string kind = fault.target.substr(fault.target.find('/') + 1);
   return absl::StrReplaceAll(
       DefinitionOf(fault.kind).description,
       {{"$writes", absl::StrCat("\"", absl::StrJoin(writes, "\", or \""), "\"")},
        {"$target", fault.target},
-       {"$kind", fault.target.substr(fault.target.find('/') + 1)},
+       {"$kind", kind},
+       {"$state", kind.empty() ? "state" : kind + " objects"},
        {"$code", absl::StrCat(fault.code)},
        {"$duration", absl::FormatDuration(absl::Seconds(fault.seconds))}});
 }

@@ -1,7 +1,7 @@
 // The faults that `stopgap try` injects into a run.
 //
 // Each kind has one FaultDefinition, with its names, description and protocol value.
-// live/sandbox.proto specifies its effect, and live/system.h chooses where to inject it.
+// live/sandbox.proto specifies its effect, and live/planner.h chooses where to inject it.
 
 #ifndef LIVE_FAULTS_FAULT_H_
 #define LIVE_FAULTS_FAULT_H_
@@ -48,7 +48,7 @@ struct Fault {
   };
   Kind kind = Kind::kNone;
   WriteTarget write = {};     // For kStaleState, the first write that the stale state lacks.
-  std::string target = {};    // The watched kind ("apps/StatefulSet"), or the labels of `steps`.
+  std::string target = {};    // The affected kind ("apps/StatefulSet"), or the labels of `steps`.
   std::string snapshot = {};  // The older snapshot that kStaleState serves.
   uint32_t code = 0;          // The HTTP status of kRejectedWrite.
   uint32_t seconds = 0;       // The duration of kDowntime, or the bound of kDelayedWatch.

@@ -1,0 +1,97 @@
+#include "live/replayer.h"
+
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "base/status_macros.h"
+#include "live/targets.h"
+
+namespace live {
+namespace {
+
+// Above the attempt numbers of the search and the oracle, whose cached runs must not be reused.
+constexpr uint32_t kFirstReplayAttempt = 100;
+
+// A sample taken from another execution might omit the recorded fault.
+PlannerOptions WithoutSampling(PlannerOptions options) {
+  options.thorough = true;
+  return options;
+}
+
+absl::Status DidNotOccur(const std::string& label) {
+  return absl::FailedPreconditionError(
+      absl::StrCat("the controller diverges from the schedule; this did not occur: ", label));
+}
+
+absl::StatusOr<Segment> FindCrash(const Segment& run, const std::string& label,
+                                  SnapshotStore& snapshots) {
+  for (const Segment& crash : CrashesOf(run, snapshots)) {
+    if (crash.crash_text == label) return crash;
+  }
+  return DidNotOccur(label);
+}
+
+}  // namespace
+
+model::Path PathOf(const History& history) {
+  model::Path path;
+  for (const Segment& segment : history) {
+    model::PathEntry& entry = path.entries.emplace_back();
+    entry.step = LabelOf(segment.request);
+    if (!segment.crashed) continue;
+    entry.crash_point = {static_cast<uint32_t>(segment.writes + segment.converged),
+                         segment.crash_text};
+  }
+  return path;
+}
+
+Replayer::Replayer(Runner& runner, SnapshotStore& snapshots, PlannerOptions options)
+    : runner_(runner),
+      snapshots_(snapshots),
+      planner_(snapshots, WithoutSampling(std::move(options))) {}
+
+absl::StatusOr<History> Replayer::Execute(const model::Path& path, uint32_t attempt) {
+  History history;
+  bool is_down = true;
+  for (const model::PathEntry& entry : path.entries) {
+    if (!is_down) return DidNotOccur(entry.step);
+    ASSIGN_OR_RETURN(RunRequest request, FindRun(history, entry.step, attempt));
+    request.attempt = kFirstReplayAttempt + attempt;
+    ASSIGN_OR_RETURN(Segment segment, Run(request));
+    if (request.fault.kind != Fault::Kind::kNone && !segment.record->fault_fired) {
+      return DidNotOccur(segment.fault_text);
+    }
+    if (entry.crash_point.ordinal != 0) {
+      ASSIGN_OR_RETURN(segment, FindCrash(segment, entry.crash_point.label, snapshots_));
+    }
+    is_down = segment.crashed || segment.record->end == RunRecord::End::kTerminated;
+    history.push_back(std::move(segment));
+  }
+  if (is_down) return absl::FailedPreconditionError("the schedule ends without a restart");
+  return history;
+}
+
+// A write that depends on a race may be missing from a reference run, so each attempt may consult
+// one more of them.
+absl::StatusOr<RunRequest> Replayer::FindRun(const History& history, const std::string& label,
+                                             uint32_t attempt) {
+  for (uint32_t i = 0; i <= (history.empty() ? attempt : 0); ++i) {
+    ASSIGN_OR_RETURN(const Segment reference,
+                     Run({.snapshot = planner_.options().start, .attempt = i}));
+    for (const RunRequest& request : planner_.RunsAfter(history, *reference.record)) {
+      if (LabelOf(request) == label) return request;
+    }
+  }
+  return DidNotOccur(label);
+}
+
+absl::StatusOr<Segment> Replayer::Run(const RunRequest& request) {
+  const RunRecord* record = runner_.Run(request);
+  if (record == nullptr) return absl::CancelledError("interrupted");
+  if (record->end == RunRecord::End::kError) {
+    return absl::UnavailableError("a run could not be executed: " + record->hint);
+  }
+  return DescribedRun(request, *record);
+}
+
+}  // namespace live

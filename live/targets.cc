@@ -1,0 +1,132 @@
+#include "live/targets.h"
+
+#include <fnmatch.h>
+
+#include <algorithm>
+#include <set>
+
+#include "absl/strings/str_cat.h"
+
+namespace live {
+namespace {
+
+// Returns the target without its step and occurrence.
+WriteTarget PatternOf(const WriteRecord& write, SnapshotStore& snapshots) {
+  if (write.by() == WriteRecord::EXTERNAL) return {.by = write.by(), .verb = write.verb()};
+  // The title is "KIND NAMESPACE/NAME", with wildcards for the generated parts.
+  const std::string title = snapshots.TitleOf(write);
+  const size_t start = title.find(' ') + 1;
+  return {.by = write.by(),
+          .verb = write.verb(),
+          .group = write.group(),
+          .kind = write.kind(),
+          .name_space =
+              write.namespace_().empty() ? "" : title.substr(start, title.find('/', start) - start),
+          .name = snapshots.NameOf(write),
+          .subresource = write.subresource()};
+}
+
+bool MatchesTarget(const WriteTarget& target, const WriteRecord& write) {
+  if (!write.changed() || write.by() != target.by || write.step() != target.step) return false;
+  if (write.by() == WriteRecord::EXTERNAL) return true;
+  return write.verb() == target.verb && write.group() == target.group &&
+         write.kind() == target.kind && write.subresource() == target.subresource &&
+         fnmatch(target.name_space.c_str(), write.namespace_().c_str(), 0) == 0 &&
+         fnmatch(target.name.c_str(), write.name().c_str(), 0) == 0;
+}
+
+uint32_t CountMatches(const WriteTarget& target, absl::Span<const WriteRecord> writes) {
+  return static_cast<uint32_t>(std::count_if(writes.begin(), writes.end(), [&](const auto& write) {
+    return MatchesTarget(target, write);
+  }));
+}
+
+// Returns the kinds that the controller watches or writes.
+std::set<std::string> ObservedKinds(const RunRecord& record) {
+  std::set<std::string> kinds(record.watched.begin(), record.watched.end());
+  for (const WriteRecord& write : record.writes) {
+    if (write.by() == WriteRecord::CONTROLLER) kinds.insert(KindOf(write));
+  }
+  return kinds;
+}
+
+}  // namespace
+
+bool IsSignificant(const WriteRecord& write) {
+  return write.changed() && !write.periodic() && !write.election() && !write.snapshot().empty();
+}
+
+std::vector<WriteTarget> TargetsOf(const RunRecord& record, SnapshotStore& snapshots) {
+  std::vector<WriteTarget> targets;
+  for (const WriteRecord& write : record.writes) {
+    WriteTarget& target = targets.emplace_back(PatternOf(write, snapshots));
+    target.step = write.step();
+    if (write.changed()) {
+      target.occurrence = 1 + CountMatches(target, {record.writes.data(), targets.size() - 1});
+    }
+  }
+  return targets;
+}
+
+std::vector<std::string> LabelsOf(const RunRecord& record, SnapshotStore& snapshots) {
+  std::vector<std::string> labels;
+  for (const WriteTarget& target : TargetsOf(record, snapshots)) labels.push_back(LabelOf(target));
+  return labels;
+}
+
+std::map<std::string, const WriteRecord*> RejectedWrites(const RunRecord& record,
+                                                         SnapshotStore& snapshots) {
+  constexpr int32_t kFirstError = 400, kConflict = 409;
+  std::map<std::string, const WriteRecord*> last;
+  for (const WriteRecord& write : record.writes) {
+    if (write.by() == WriteRecord::CONTROLLER) last[LabelOf(PatternOf(write, snapshots))] = &write;
+  }
+  std::erase_if(last, [](const auto& write) {
+    return write.second->code() < kFirstError || write.second->code() == kConflict;
+  });
+  return last;
+}
+
+bool Recurs(const WriteTarget& target, const RunRecord& reference, const RunRecord& record) {
+  if (CountMatches(target, record.writes) >= target.occurrence) return true;
+  if (target.verb != "create" || target.occurrence > 1) return false;
+  // As many objects were created, so this one has a random name that was not recognized.
+  WriteTarget any = target;
+  any.name_space = any.name = "*";
+  return CountMatches(any, record.writes) >= CountMatches(any, reference.writes);
+}
+
+std::vector<Segment> CrashesOf(const Segment& run, SnapshotStore& snapshots) {
+  const RunRecord& record = *run.record;
+  const std::vector<std::string> labels = LabelsOf(record, snapshots);
+  const std::set<std::string> observed = ObservedKinds(record);
+  std::vector<Segment> crashes;
+  Segment crash = run;
+  crash.crashed = true;
+  crash.writes = crash.converged = 0;
+  while (crash.writes < run.writes || crash.converged < run.converged) {
+    if (crash.converged < run.converged &&
+        record.converged[crash.converged].writes() <= crash.writes) {
+      const protocol::Converged& point = record.converged[crash.converged++];
+      crash.snapshot = point.snapshot();
+      crash.crash_text = "the controller crashes while idle";
+      if (point.step() > 0) absl::StrAppend(&crash.crash_text, " after step ", point.step());
+    } else {
+      const WriteRecord& write = record.writes.at(crash.writes++);
+      const bool hidden = write.by() == WriteRecord::CLUSTER && !record.watched.empty() &&
+                          !observed.contains(KindOf(write));
+      if (hidden || !IsSignificant(write)) continue;
+      crash.snapshot = write.snapshot();
+      crash.crash_text = Describe(Fault{}, {labels[crash.writes - 1]});
+    }
+    crashes.push_back(crash);
+  }
+  return crashes;
+}
+
+bool EndsConverged(const Segment& segment) {
+  return segment.converged > 0 &&
+         segment.record->converged[segment.converged - 1].writes() == segment.writes;
+}
+
+}  // namespace live

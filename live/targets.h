@@ -1,0 +1,47 @@
+// Names the writes of a run in a way that is stable across executions, so that faults and schedules
+// can refer to them even if the controller reorders unrelated writes or generates names.
+
+#ifndef LIVE_TARGETS_H_
+#define LIVE_TARGETS_H_
+
+#include <map>
+#include <string>
+#include <vector>
+
+#include "live/oracles/snapshot.h"
+#include "live/run.h"
+
+namespace live {
+
+// Returns whether a fault or crash at `write` is worth testing: it changed the state, and is
+// neither periodic nor part of leader election.
+bool IsSignificant(const WriteRecord& write);
+
+// Returns the target of each write, as protocol::WriteTarget defines it. The occurrence is 0 for a
+// write that changed nothing.
+std::vector<WriteTarget> TargetsOf(const RunRecord& record, SnapshotStore& snapshots);
+
+// Returns the label of each write's target, such as "create Job default/a-*". Labels are unique
+// among the writes that changed the state.
+std::vector<std::string> LabelsOf(const RunRecord& record, SnapshotStore& snapshots);
+
+// Returns, by label, the controller's writes whose last attempt failed with an error other than a
+// conflict. The pointers refer to `record`.
+std::map<std::string, const WriteRecord*> RejectedWrites(const RunRecord& record,
+                                                         SnapshotStore& snapshots);
+
+// Returns whether `record` contains the write that `target` identifies in `reference`, possibly
+// under another name. If not, the write depends on a race.
+bool Recurs(const WriteTarget& target, const RunRecord& reference, const RunRecord& record);
+
+// Returns the prefixes of the whole run `run` that end in a crash: one after each significant write
+// that the controller could observe, and one at each convergence point. Each has a unique
+// `crash_text`.
+std::vector<Segment> CrashesOf(const Segment& run, SnapshotStore& snapshots);
+
+// Returns whether `segment` ends at a convergence point.
+bool EndsConverged(const Segment& segment);
+
+}  // namespace live
+
+#endif  // LIVE_TARGETS_H_
