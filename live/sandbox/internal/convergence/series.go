@@ -1,0 +1,64 @@
+package convergence
+
+import (
+	"crypto/sha256"
+	"time"
+)
+
+// Finite progress and an endless repetition can only be distinguished by waiting. These limits say
+// how many rounds a series delays convergence for.
+const (
+	// roundsIfRepeating applies to values that are timestamps or have occurred before.
+	roundsIfRepeating = 3
+	// roundsIfCounting applies to new values, such as a counter, a phase or a numbered replica.
+	roundsIfCounting = 32
+	// roundsIfUnfinished replaces it if there is evidence that the controller is still working.
+	roundsIfUnfinished = 128
+	// roundsTested is the number of initial rounds whose writes are never marked as periodic.
+	roundsTested = 2
+)
+
+// series is the history of one field, or of the creations in one family of objects. A round is the
+// activity between two clock jumps.
+type series struct {
+	family     Object // of the object that has the field
+	rounds     int    // rounds with a change
+	lastRound  int
+	counted    int // rounds with a new value
+	lastCount  int // the latest of those
+	values     map[[sha256.Size]byte]bool
+	names      map[string]bool // for a family: the objects created
+	last       time.Time
+	minGap     time.Duration
+	maxGap     time.Duration
+	isPeriodic bool // whether the last change was accepted as a repetition
+}
+
+func (s *series) add(round int, now time.Time, value string, countLimit int) {
+	if round != s.lastRound {
+		if gap := now.Sub(s.last); s.rounds == 1 {
+			s.minGap, s.maxGap = gap, gap
+		} else if s.rounds > 1 {
+			s.minGap, s.maxGap = min(s.minGap, gap), max(s.maxGap, gap)
+		}
+		s.rounds, s.lastRound = s.rounds+1, round
+	}
+	if sum := sha256.Sum256([]byte(value)); !s.values[sum] {
+		s.values[sum] = true
+		if s.lastCount != round {
+			s.counted, s.lastCount = s.counted+1, round
+		}
+	}
+	s.last = now
+	s.isPeriodic = s.rounds > roundsIfRepeating && (!s.isCounting() || s.counted > countLimit)
+}
+
+func (s *series) isCounting() bool { return s.lastCount == s.lastRound }
+
+// recurs reports whether the series is periodic and has not stopped.
+func (s *series) recurs(now time.Time) bool { return s.isPeriodic && now.Sub(s.last) <= 2*s.maxGap }
+
+// covers reports whether a family has been created repeatedly and includes the named object.
+func (s *series) covers(name string) bool {
+	return s != nil && s.rounds > 1 && (len(s.names) > 1 || s.names[name])
+}
