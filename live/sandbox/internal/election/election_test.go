@@ -1,0 +1,63 @@
+package election
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"sigs.k8s.io/yaml"
+)
+
+func parse(format string, arguments ...any) *unstructured.Unstructured {
+	o := &unstructured.Unstructured{}
+	if err := yaml.Unmarshal(fmt.Appendf(nil, format, arguments...), o); err != nil {
+		panic(err)
+	}
+	return o
+}
+
+func lease(metadata, holder string) *unstructured.Unstructured {
+	return parse("{apiVersion: coordination.k8s.io/v1, kind: Lease, metadata: {%s}, spec: {holderIdentity: %s}}", metadata, holder)
+}
+
+func cluster() []*unstructured.Unstructured {
+	return []*unstructured.Unstructured{parse("{apiVersion: example.dev/v1, kind: App, metadata: {name: main, uid: u-1}}")}
+}
+
+const complete = ", acquireTime: t, leaseTransitions: 0, leaseDurationSeconds: 15"
+
+func TestLocksAreDistinguishedFromData(t *testing.T) {
+	const configMap = `{apiVersion: v1, kind: ConfigMap, metadata: {annotations: {%s: '{"holderIdentity": "p"}'}}, data: {%s}}`
+	lock, data := [3]Event{Transfer, Renewal, Renewal}, [3]Event{}
+	for o, want := range map[*unstructured.Unstructured][3]Event{
+		lease("name: a", "p"+complete):                                      lock,
+		lease("name: a, labels: {a: b}", "host_1"+complete):                 lock,
+		lease("name: leader", "p"):                                          lock,
+		parse(configMap, annotation, ""):                                    lock,
+		lease("name: a", "p"):                                               {Ordinary, Ordinary, Transfer},
+		parse(configMap, annotation, "a: b"):                                data,
+		lease("name: a", "shop/main"+complete):                              data,
+		lease("name: leader", "u-1"):                                        data,
+		lease("name: leader, ownerReferences: [{kind: App}]", "p"+complete): data,
+	} {
+		l := NewLocks("host", nil)
+		if got := [3]Event{l.Observe(nil, o, cluster), l.Observe(o, o, cluster), l.Observe(o, o, cluster)}; got != want {
+			t.Errorf("%v: got %v, want %v", o, got, want)
+		}
+	}
+}
+
+func TestWaitingForALockIsBounded(t *testing.T) {
+	old, now := lease("name: a", "p"+complete), time.Unix(0, 0)
+	l := NewLocks("host", []*unstructured.Unstructured{old})
+	if l.Restarted(now); !l.IsAwaited(now.Add(20*time.Second)) || l.IsAwaited(now.Add(5*time.Minute)) {
+		t.Error("the wait must outlast the lease, and then end")
+	}
+	if l.Observe(old, lease("name: a", "q"+complete), cluster) != Transfer || l.IsAwaited(now) {
+		t.Error("acquiring the lock must end the wait")
+	}
+	if jump, _ := l.SafeJump(); jump != 5*time.Second {
+		t.Error(jump)
+	}
+}
