@@ -4,7 +4,6 @@ package main
 
 import (
 	"bytes"
-	"context"
 	"encoding/json"
 	"fmt"
 	"math/rand"
@@ -15,10 +14,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/go-logr/logr"
-	"k8s.io/klog/v2"
-
 	"stopgap.dev/sandbox/internal/apiserver"
+	"stopgap.dev/sandbox/internal/apiserver/apiservertest"
 )
 
 type object = map[string]any
@@ -40,33 +37,28 @@ var (
 )
 
 func main() {
-	klog.SetLogger(logr.Discard())
 	if err := record(os.Args[1:]); err != nil {
 		fmt.Fprintln(os.Stderr, "record:", err)
 		os.Exit(2)
 	}
 }
 
-func record(lastLine []string) error {
+func record(words []string) error {
 	var numbers [3]int
-	if len(lastLine) != len(numbers) {
+	if len(words) != len(numbers) {
 		return fmt.Errorf("expected SEED SEQUENCES WRITES")
 	}
-	for i, word := range lastLine {
+	for i, word := range words {
 		var err error
 		if numbers[i], err = strconv.Atoi(word); err != nil {
 			return err
 		}
 	}
-	dir, err := os.MkdirTemp("", "record")
+	s, stop, err := apiservertest.Launch(apiserver.Options{})
 	if err != nil {
 		return err
 	}
-	defer os.RemoveAll(dir)
-	s, err := apiserver.Start(context.Background(), dir)
-	if err != nil {
-		return err
-	}
+	defer stop()
 	r := &recorder{server: s}
 	if err := r.define(); err != nil {
 		return err
@@ -74,6 +66,7 @@ func record(lastLine []string) error {
 	fmt.Println(strings.Join(columns, "\t"))
 	for i := range numbers[1] {
 		r.sequence = strconv.Itoa(numbers[0] + i)
+		r.call(http.MethodPost, "/api/v1/namespaces", "application/json", object{"metadata": object{"name": "s" + r.sequence}})
 		r.random = rand.New(rand.NewSource(int64(numbers[0] + i)))
 		for range numbers[2] {
 			r.write()
@@ -104,7 +97,7 @@ func (r *recorder) define() error {
 }
 
 // pick returns one of the words; one that is there twice comes twice as often.
-func (r *recorder) pick(lastLine ...string) string { return lastLine[r.random.Intn(len(lastLine))] }
+func (r *recorder) pick(words ...string) string { return words[r.random.Intn(len(words))] }
 
 // write sends one random request and prints it with all that came of it.
 func (r *recorder) write() {

@@ -1,29 +1,22 @@
 // Command roundtrip checks that a real API server accepts objects under strict validation and
 // returns them unchanged.
 //
-//	roundtrip [ASSETS]
-//
 // It reads one JSON object per line from standard input, removes server-assigned fields, creates
-// the object and writes its status. ASSETS is a directory with kube-apiserver and etcd; the default
-// is the embedded server. The exit code is 1 if any object is rejected or changed.
+// the object and writes its status. The exit code is 1 if any object is rejected or changed.
 package main
 
 import (
 	"bytes"
-	"context"
 	"encoding/json"
 	"fmt"
 	"io"
 	"net/http"
 	"os"
-	"os/exec"
 	"reflect"
 	"strings"
 
-	"github.com/go-logr/logr"
-	"k8s.io/klog/v2"
-
 	"stopgap.dev/sandbox/internal/apiserver"
+	"stopgap.dev/sandbox/internal/apiserver/apiservertest"
 )
 
 type object = map[string]any
@@ -44,8 +37,7 @@ var paths = map[string]string{
 var generated = []string{"controller-uid", "job-name", "batch.kubernetes.io/controller-uid", "batch.kubernetes.io/job-name"}
 
 func main() {
-	klog.SetLogger(logr.Discard())
-	taken, err := takeAll(os.Stdin, os.Args[1:])
+	taken, err := takeAll(os.Stdin)
 	if err != nil {
 		fmt.Fprintln(os.Stderr, "roundtrip:", err)
 		os.Exit(2)
@@ -55,13 +47,9 @@ func main() {
 	}
 }
 
-func takeAll(input io.Reader, assets []string) (bool, error) {
-	dir, err := os.MkdirTemp("", "roundtrip")
-	if err != nil {
-		return false, err
-	}
-	defer os.RemoveAll(dir)
-	s, stop, err := start(dir+"/etcd", assets)
+func takeAll(input io.Reader) (bool, error) {
+	// The objects have already passed admission, and each is sent without its ServiceAccount.
+	s, stop, err := apiservertest.Launch(apiserver.Options{Flags: []string{"--disable-admission-plugins=ServiceAccount"}})
 	if err != nil {
 		return false, err
 	}
@@ -98,34 +86,6 @@ func read(input io.Reader) ([]object, error) {
 			classes = append(classes, o)
 		}
 	}
-}
-
-func start(dir string, assets []string) (*apiserver.Server, func(), error) {
-	ctx := context.Background()
-	if len(assets) == 0 {
-		s, err := apiserver.Start(ctx, dir)
-		return s, func() {}, err
-	}
-	var helpers []*exec.Cmd
-	stop := func() {
-		for _, helper := range helpers {
-			helper.Process.Kill()
-		}
-	}
-	s, err := apiserver.StartAssets(ctx, dir, assets[0], func(command ...string) (<-chan struct{}, func() string, error) {
-		helper, ended, lastLine := exec.Command(command[0], command[1:]...), make(chan struct{}), &bytes.Buffer{}
-		helper.Stderr = lastLine
-		if err := helper.Start(); err != nil {
-			return nil, nil, err
-		}
-		helpers = append(helpers, helper)
-		go func() { helper.Wait(); close(ended) }()
-		return ended, lastLine.String, nil
-	})
-	if err != nil {
-		stop()
-	}
-	return s, stop, err
 }
 
 // roundTrip describes how an object was rejected or changed, if it was.

@@ -2,7 +2,7 @@
 // against it. It takes a snapshot after each write, restores snapshots, and injects faults.
 //
 // `stopgap try` drives it over standard input and output; see live/sandbox.proto. It is written in
-// Go because the Kubernetes API server is a Go library.
+// Go because it uses Kubernetes' client libraries.
 package main
 
 import (
@@ -23,7 +23,7 @@ import (
 
 func main() {
 	dir := flag.String("directory", "", "snapshot directory shared by all sandboxes, preferably on tmpfs")
-	verbose := flag.Bool("verbose", false, "write the API server's log to standard error")
+	verbose := flag.Bool("verbose", false, "write the client libraries' log to standard error")
 	flag.Parse()
 	if *dir == "" || flag.NArg() > 0 {
 		fmt.Fprintln(os.Stderr, "usage: sandbox --directory DIR")

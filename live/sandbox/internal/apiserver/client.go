@@ -13,9 +13,9 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/client-go/discovery"
+	"k8s.io/client-go/kubernetes/scheme"
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/restmapper"
-	"k8s.io/kubernetes/pkg/api/legacyscheme"
 
 	"stopgap.dev/sandbox/internal/protocol"
 )
@@ -41,7 +41,7 @@ func (s *Server) Request(method, path, contentType string, body []byte) (int, []
 // ErrorMessage returns the message of a JSON or protobuf Status response. For any other response it
 // returns the printable characters.
 func ErrorMessage(response []byte) string {
-	o, _, err := legacyscheme.Codecs.UniversalDeserializer().Decode(response, nil, nil)
+	o, _, err := scheme.Codecs.UniversalDeserializer().Decode(response, nil, nil)
 	if status, ok := o.(*metav1.Status); err == nil && ok && status.Message != "" {
 		return status.Message
 	}

@@ -1,157 +1,172 @@
-// Package apiserver provides the sandbox's Kubernetes API server and etcd.
-//
-// Start embeds the upstream registries, with their defaulting, validation and subresources, and is
-// ready in about a second. It omits authorization, quotas and caches. StartAssets runs external
-// binaries instead. Both preserve resourceVersions when a snapshot is restored; see Versions.
+// Package apiserver runs kube-apiserver, with its default admission plugins and RBAC, on storage
+// that can be restored to an earlier state.
 package apiserver
 
 import (
 	"context"
+	"crypto/rand"
 	"fmt"
+	"net"
 	"net/http"
-	"net/url"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"sync/atomic"
 	"time"
 
-	clientv3 "go.etcd.io/etcd/client/v3"
-	"go.etcd.io/etcd/client/v3/kubernetes"
-	noopoteltrace "go.opentelemetry.io/otel/trace/noop"
-	custom "k8s.io/apiextensions-apiserver/pkg/apiserver"
-	customoptions "k8s.io/apiextensions-apiserver/pkg/cmd/server/options"
-	"k8s.io/apimachinery/pkg/runtime"
-	"k8s.io/apimachinery/pkg/runtime/schema"
-	"k8s.io/apiserver/pkg/authentication/authenticator"
-	"k8s.io/apiserver/pkg/authentication/user"
-	"k8s.io/apiserver/pkg/authorization/authorizerfactory"
-	openapinamer "k8s.io/apiserver/pkg/endpoints/openapi"
-	"k8s.io/apiserver/pkg/features"
-	genericapiserver "k8s.io/apiserver/pkg/server"
-	genericoptions "k8s.io/apiserver/pkg/server/options"
-	"k8s.io/apiserver/pkg/storage/storagebackend"
-	"k8s.io/apiserver/pkg/util/compatibility"
-	feature "k8s.io/apiserver/pkg/util/feature"
-	"k8s.io/apiserver/pkg/util/openapi"
-	"k8s.io/apiserver/pkg/util/webhook"
-	restclient "k8s.io/client-go/rest"
-	"k8s.io/kubernetes/pkg/api/legacyscheme"
-	generatedopenapi "k8s.io/kubernetes/pkg/generated/openapi"
+	"k8s.io/client-go/rest"
+
+	"stopgap.dev/sandbox/internal/pki"
+	"stopgap.dev/sandbox/internal/protocol"
+	"stopgap.dev/sandbox/internal/storage"
 )
 
-// Prefix is the etcd key prefix of all objects.
+// Prefix is the storage key prefix of all objects.
 const Prefix = "/registry/"
-
-// Server is a running control plane.
-type Server struct {
-	Handler  http.Handler // serves the API
-	Client   *http.Client // in-process client; request URLs must start with URL
-	Config   *restclient.Config
-	Etcd     *clientv3.Client // direct access to storage
-	Versions *Versions
-}
-
-// Version is the Kubernetes version of the embedded server.
-const Version = "1.36.3"
 
 // URL is the base URL for Server.Client.
 const URL = "http://inside"
 
-// Start starts the embedded control plane and waits until it is ready. dir should be on tmpfs.
-func Start(ctx context.Context, dir string) (*Server, error) {
-	etcd, err := startEtcd(dir)
-	if err != nil {
-		return nil, err
-	}
-	listener := make(pipeListener)
-	s := &Server{
-		Config:   &restclient.Config{Host: URL, Dial: listener.dial, QPS: -1},
-		Client:   &http.Client{Transport: &http.Transport{DialContext: listener.dial, MaxIdleConnsPerHost: 16}},
-		Etcd:     etcd,
-		Versions: &Versions{},
-	}
-	api, err := s.build(s.Config)
-	if err != nil {
-		return nil, err
-	}
-	prepared := api.PrepareRun()
-	s.Handler = discover(api, prepared.Handler)
-	go http.Serve(listener, s.Handler)
-	go prepared.RunWithContext(ctx)
-	return s, s.awaitReady(ctx)
+const startTimeout = 3 * time.Minute
+
+// Options configures Start. Only Dir is required.
+type Options struct {
+	Dir       string         // an existing directory that only this user can access
+	Assets    string         // contains kube-apiserver; by default kubernetes/bin next to this program
+	Authority *pki.Authority // signs the server's certificate and ServiceAccount tokens
+	Run       Runner         // by default, the server runs until Stop or the end of this process
+	Flags     []string       // additional flags for kube-apiserver
+	// WebhookPort returns the loopback port that serves a webhook Service's port.
+	WebhookPort func(namespace, name string, port int64) int64
 }
 
-func (s *Server) build(loopback *restclient.Config) (*genericapiserver.GenericAPIServer, error) {
-	// Fault injection cannot distinguish streaming lists from watches.
-	if err := feature.DefaultMutableFeatureGate.SetFromMap(map[string]bool{string(features.WatchList): false}); err != nil {
+// Server is a running control plane.
+type Server struct {
+	Handler http.Handler // serves the API with the controller's permissions; see SetAccount
+	Client  *http.Client // an administrator's client; request URLs must start with URL
+	Config  *rest.Config // an administrator's configuration
+	Storage *storage.Store
+
+	options Options
+	address string
+	token   string       // the administrator's
+	pid     atomic.Int32 // of kube-apiserver
+	user    atomic.Pointer[string]
+	closers []func()
+
+	restores int64
+}
+
+// Start starts kube-apiserver and waits until it is ready. A missing program is an input error.
+func Start(ctx context.Context, options Options) (*Server, error) {
+	s := &Server{Storage: storage.New(), options: options, token: rand.Text()}
+	if err := s.start(ctx); err != nil {
+		s.Stop()
 		return nil, err
 	}
-	c := genericapiserver.NewRecommendedConfig(custom.Codecs)
-	c.ExternalAddress = "inside:80"
-	c.LoopbackClientConfig = loopback
-	c.EffectiveVersion = compatibility.DefaultBuildEffectiveVersion()
-	c.Authentication.Authenticator = authenticateAsAdmin
-	c.Authorization.Authorizer = authorizerfactory.NewAlwaysAllowAuthorizer()
-	c.RuleResolver = authorizerfactory.NewAlwaysAllowAuthorizer()
-	c.MaxRequestsInFlight, c.MaxMutatingRequestsInFlight = 0, 0
-	c.MergedResourceConfig = custom.DefaultAPIResourceConfigSource()
-	definitions := openapi.GetOpenAPIDefinitionsWithoutDisabledFeatures(generatedopenapi.GetOpenAPIDefinitions)
-	c.OpenAPIV3Config = genericapiserver.DefaultOpenAPIV3Config(definitions, openapinamer.NewDefinitionNamer(custom.Scheme, legacyscheme.Scheme))
+	return s, nil
+}
 
-	definitionsAt := s.options(custom.Codecs.LegacyCodec(schema.GroupVersion{Group: "apiextensions.k8s.io", Version: "v1"}))
-	c.RESTOptionsGetter = storages{definitionsAt.CreateRESTOptionsGetter(&genericoptions.SimpleStorageFactory{StorageConfig: definitionsAt.StorageConfig}, nil), s}
-	config := &custom.Config{GenericConfig: c, ExtraConfig: custom.ExtraConfig{
-		CRDRESTOptionsGetter: storages{customoptions.NewCRDRESTOptionsGetter(*definitionsAt, nil, nil), s},
-		ServiceResolver:      loopbackServices{},
-		AuthResolverWrapper:  webhook.NewDefaultAuthenticationInfoResolverWrapper(nil, nil, loopback, noopoteltrace.NewTracerProvider()),
-	}}
-	server, err := config.Complete().New(genericapiserver.NewEmptyDelegate())
-	if err != nil {
-		return nil, fmt.Errorf("the server for custom resources: %w", err)
+// Stop closes the storage, and kills kube-apiserver unless Options.Run started it.
+func (s *Server) Stop() {
+	for _, stop := range slices.Backward(s.closers) {
+		stop()
 	}
-	return server.GenericAPIServer, s.installKinds(server.GenericAPIServer, loopback)
+	s.closers = nil
 }
 
-// options returns storage options for codec. Storage is JSON so that snapshots are readable, and
-// uncached so that reads see a restored snapshot.
-func (s *Server) options(codec runtime.Codec) *genericoptions.EtcdOptions {
-	backend := storagebackend.NewDefaultConfig(Prefix, codec)
-	backend.CompactionInterval, backend.CountMetricPollPeriod, backend.DBMetricPollInterval = 0, 0, 0
-	o := genericoptions.NewEtcdOptions(backend)
-	o.EnableWatchCache = false
-	o.DefaultStorageMediaType = "application/json"
-	return o
+// PID returns the process ID of kube-apiserver.
+func (s *Server) PID() int { return int(s.pid.Load()) }
+
+func (s *Server) start(ctx context.Context) error {
+	program, err := findProgram(s.options.Assets)
+	if err != nil {
+		return err
+	}
+	if s.options.Authority == nil {
+		if s.options.Authority, err = pki.Open(s.options.Dir); err != nil {
+			return err
+		}
+	}
+	if s.options.Run == nil {
+		s.options.Run = s.runChild
+	}
+	if err := s.writeCredentials(); err != nil {
+		return err
+	}
+	socket, err := s.serveStorage()
+	if err != nil {
+		return err
+	}
+	tunnel, err := s.serveTunnel()
+	if err != nil {
+		return err
+	}
+	if s.address, err = freeAddress(); err != nil {
+		return err
+	}
+	s.connect()
+	ended, lastLine, err := s.options.Run(s.command(program, socket, tunnel)...)
+	if err != nil {
+		return err
+	}
+	if err := s.awaitReady(ctx, ended); err != nil {
+		return fmt.Errorf("%s %w: %s", program, err, lastLine())
+	}
+	err = s.Sync()
+	s.Storage.MakeWatchesResumable()
+	return err
 }
 
-func (s *Server) awaitReady(ctx context.Context) error {
-	for deadline := time.Now().Add(time.Minute); time.Now().Before(deadline); time.Sleep(5 * time.Millisecond) {
-		response, err := s.Client.Get(URL + "/readyz")
+func findProgram(assets string) (string, error) {
+	if assets == "" {
+		self, err := os.Executable()
 		if err != nil {
-			continue
+			return "", err
 		}
-		response.Body.Close()
-		if response.StatusCode == http.StatusOK {
-			return nil
-		}
-		if ctx.Err() != nil {
+		assets = filepath.Join(filepath.Dir(self), "kubernetes", "bin")
+	}
+	program, err := filepath.Abs(filepath.Join(assets, "kube-apiserver"))
+	if err == nil {
+		_, err = exec.LookPath(program)
+	}
+	if err != nil {
+		return "", protocol.InputErrorf("%s contains no executable kube-apiserver; check KUBEBUILDER_ASSETS, or run tools/install kubernetes", assets)
+	}
+	return program, nil
+}
+
+func freeAddress() (string, error) {
+	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		return "", err
+	}
+	defer listener.Close()
+	return listener.Addr().String(), nil
+}
+
+func (s *Server) awaitReady(ctx context.Context, ended <-chan struct{}) error {
+	for timeout := time.After(startTimeout); !s.isReady(); {
+		select {
+		case <-ctx.Done():
 			return ctx.Err()
+		case <-ended:
+			return fmt.Errorf("exited during startup")
+		case <-timeout:
+			return fmt.Errorf("was not ready after %v", startTimeout)
+		case <-time.After(25 * time.Millisecond):
 		}
 	}
-	return fmt.Errorf("the API server was not ready after a minute")
+	return nil
 }
 
-// authenticateAsAdmin accepts every request. The sandbox does not test RBAC.
-var authenticateAsAdmin = authenticator.RequestFunc(func(*http.Request) (*authenticator.Response, bool, error) {
-	admin := &user.DefaultInfo{Name: "admin", Groups: []string{user.SystemPrivilegedGroup, user.AllAuthenticated}}
-	return &authenticator.Response{User: admin}, true, nil
-})
-
-// loopbackServices finds every Service (of a conversion webhook) on loopback, where the controller serves it.
-type loopbackServices struct{}
-
-func (loopbackServices) ResolveEndpoint(_, _ string, port int32) (*url.URL, error) {
-	return url.Parse(fmt.Sprintf("https://127.0.0.1:%d", port))
-}
-
-func kubernetesClient(c *clientv3.Client) *kubernetes.Client {
-	k := &kubernetes.Client{Client: c}
-	k.Kubernetes = k
-	return k
+// isReady also checks for the bootstrap objects that /readyz does not wait for.
+func (s *Server) isReady() bool {
+	for _, path := range []string{"/readyz", "/api/v1/namespaces/kube-node-lease", "/api/v1/namespaces/default/services/kubernetes"} {
+		if code, _, _ := s.Request(http.MethodGet, path, "", nil); code != http.StatusOK {
+			return false
+		}
+	}
+	return true
 }

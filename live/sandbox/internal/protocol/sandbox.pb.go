@@ -548,6 +548,7 @@ type OpenRequest struct {
 	RealHorizonMs int64 `protobuf:"varint,22,opt,name=real_horizon_ms,json=realHorizonMs,proto3" json:"real_horizon_ms,omitempty"`
 	// NAMESPACE/NAME of the ServiceAccount that the controller runs as. If empty, it is inferred from
 	// the initial objects' role bindings; without any, the controller is a cluster administrator.
+	// "none" turns the inference off.
 	ServiceAccount string `protobuf:"bytes,23,opt,name=service_account,json=serviceAccount,proto3" json:"service_account,omitempty"`
 	// Names of built-in controllers to turn off.
 	DisabledControllers []string `protobuf:"bytes,24,rep,name=disabled_controllers,json=disabledControllers,proto3" json:"disabled_controllers,omitempty"`
@@ -2004,6 +2005,9 @@ type Snapshot struct {
 	ClusterFaults []string               `protobuf:"bytes,8,rep,name=cluster_faults,json=clusterFaults,proto3" json:"cluster_faults,omitempty"`                                    // Cluster faults already injected.
 	TimeMs        int64                  `protobuf:"varint,9,opt,name=time_ms,json=timeMs,proto3" json:"time_ms,omitempty"`                                                        // Unix time. A run from this snapshot starts at this time.
 	Locks         []string               `protobuf:"bytes,10,rep,name=locks,proto3" json:"locks,omitempty"`                                                                        // etcd keys of the leader election locks in `objects`.
+	// ID of a Snapshot with the objects that no writer is responsible for: unmodified bootstrap
+	// objects and input CRDs, and the API server's own records, such as allocated addresses.
+	Hidden        string `protobuf:"bytes,15,opt,name=hidden,proto3" json:"hidden,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2106,6 +2110,13 @@ func (x *Snapshot) GetLocks() []string {
 		return x.Locks
 	}
 	return nil
+}
+
+func (x *Snapshot) GetHidden() string {
+	if x != nil {
+		return x.Hidden
+	}
+	return ""
 }
 
 // A command that the controller executed in a Pod.
@@ -2374,7 +2385,7 @@ const file_live_sandbox_proto_rawDesc = "" +
 	"\x06SERVER\x10\x00\x12\t\n" +
 	"\x05INPUT\x10\x01\x12\x0e\n" +
 	"\n" +
-	"CONTROLLER\x10\x02\"\xd2\x04\n" +
+	"CONTROLLER\x10\x02\"\xea\x04\n" +
 	"\bSnapshot\x12>\n" +
 	"\aobjects\x18\x01 \x03(\v2$.live.protocol.Snapshot.ObjectsEntryR\aobjects\x12A\n" +
 	"\bversions\x18\x02 \x03(\v2%.live.protocol.Snapshot.VersionsEntryR\bversions\x12\x18\n" +
@@ -2387,7 +2398,8 @@ const file_live_sandbox_proto_rawDesc = "" +
 	"\x0ecluster_faults\x18\b \x03(\tR\rclusterFaults\x12\x17\n" +
 	"\atime_ms\x18\t \x01(\x03R\x06timeMs\x12\x14\n" +
 	"\x05locks\x18\n" +
-	" \x03(\tR\x05locks\x1a:\n" +
+	" \x03(\tR\x05locks\x12\x16\n" +
+	"\x06hidden\x18\x0f \x01(\tR\x06hidden\x1a:\n" +
 	"\fObjectsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\x1a;\n" +

@@ -1,274 +1,236 @@
-// Package snapshot saves and restores the contents of etcd. Snapshots and objects are stored as
+// Package snapshot saves and restores the API server's storage. Snapshots and objects are stored as
 // content-addressed files, so any sandbox can restore a snapshot that another one took.
+//
+// Objects that no writer is responsible for are hidden: they are restored like all others, but
+// listed in a separate file that many snapshots share. Events are not saved.
 package snapshot
 
 import (
-	"context"
-	"crypto/sha256"
-	"encoding/hex"
-	"errors"
 	"fmt"
 	"maps"
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 	"sync"
 
 	"go.etcd.io/etcd/api/v3/mvccpb"
-	clientv3 "go.etcd.io/etcd/client/v3"
 	"google.golang.org/protobuf/proto"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/apimachinery/pkg/types"
 
 	"stopgap.dev/sandbox/internal/apiserver"
 	"stopgap.dev/sandbox/internal/protocol"
 )
-
-// excluded lists the etcd prefixes that snapshots omit: Events, Leases and API server internals.
-var excluded = []string{
-	"events", "events.k8s.io", "coordination.k8s.io", "leases", "apiextensions.k8s.io", "apiregistration.k8s.io", "masterleases", "ranges",
-	"flowschemas", "prioritylevelconfigurations", "servicecidrs", "ipaddresses",
-}
-
-// clearedOnRestore lists prefixes deleted before each run. An old Lease would block the new leader.
-var clearedOnRestore = []string{"events", "events.k8s.io", "coordination.k8s.io", "leases"}
 
 // Store saves and restores the state of one control plane. It is safe for concurrent use.
 type Store struct {
 	dir    string
 	server *apiserver.Server
 
-	mu      sync.Mutex
-	objects map[string]*Object // by etcd key, as of the last Refresh
-	version uint64
-	saved   map[string]bool // files known to exist
+	mu       sync.Mutex
+	objects  objectSet
+	hidden   objectSet
+	hiddenID string          // the file that lists hidden; empty if it is not saved yet
+	revision int64           // the storage revision that objects and hidden reflect
+	version  uint64          // the revision at which objects last changed
+	saved    map[string]bool // files known to exist
 }
 
-// Object is the value of one etcd key.
+// Object is the value of one storage key. It is immutable.
 type Object struct {
-	revision int64
-	version  uint64
-	digest   string
-	Parsed   *unstructured.Unstructured
+	Key    string
+	Parsed *unstructured.Unstructured
+	entry  *mvccpb.KeyValue
+	digest string
 }
 
-// NewStore returns a store in dir, which other sandboxes may share. Only Refresh and Restore use s.
+// objectSet holds objects by storage key.
+type objectSet map[string]*Object
+
+// NewStore returns a store in dir, which other sandboxes may share. s must not have been restored
+// yet, and may be nil if the store only reads snapshots.
 func NewStore(dir string, s *apiserver.Server) (*Store, error) {
 	for _, name := range []string{"snapshots", "objects"} {
 		if err := os.MkdirAll(filepath.Join(dir, name), 0o755); err != nil {
 			return nil, err
 		}
 	}
-	return &Store{dir: dir, server: s, objects: map[string]*Object{}, saved: map[string]bool{}}, nil
+	return &Store{dir: dir, server: s, objects: objectSet{}, hidden: objectSet{}, saved: map[string]bool{}}, nil
 }
 
-// Refresh reads etcd and returns the objects created or modified since the previous call.
+// HideExisting hides each current object, except Namespaces, until it is next written.
+func (w *Store) HideExisting() error {
+	if err := w.server.Sync(); err != nil {
+		return err
+	}
+	if _, err := w.Refresh(); err != nil {
+		return err
+	}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	for key, o := range w.objects {
+		if apiserver.ResourceOfKey(key) != "namespaces" {
+			w.hidden[key], w.hiddenID = o, ""
+			delete(w.objects, key)
+		}
+	}
+	return nil
+}
+
+// Refresh returns the visible objects created or modified since the previous call or restore, in
+// key order. It first lets the API server react, for example by establishing a new CRD.
 func (w *Store) Refresh() (changed []*Object, err error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	found, err := w.server.Etcd.Get(context.Background(), apiserver.Prefix, clientv3.WithPrefix())
-	if err != nil {
-		return nil, err
-	}
-	objects := make(map[string]*Object, len(found.Kvs))
-	for _, kv := range found.Kvs {
-		key := string(kv.Key)
-		if isExcluded(key) {
+	entries, _ := w.server.Storage.ChangesAfter(w.revision)
+	w.server.SyncKeys(slices.Collect(maps.Keys(entries)))
+	entries, revision := w.server.Storage.ChangesAfter(w.revision)
+	for _, key := range slices.Sorted(maps.Keys(entries)) {
+		if apiserver.ResourceOfKey(key) == "events" {
 			continue
 		}
-		if known := w.objects[key]; known != nil && known.revision == kv.ModRevision {
-			objects[key] = known
-			continue
-		}
-		o, err := w.read(kv)
-		if err != nil {
+		old := w.objects[key]
+		if err := w.update(key, entries[key]); err != nil {
 			return nil, err
 		}
-		objects[key] = o
-		changed = append(changed, o)
+		if o := w.objects[key]; o != old {
+			if w.version = uint64(revision); o != nil {
+				changed = append(changed, o)
+			}
+		}
 	}
-	if len(changed) > 0 || len(objects) != len(w.objects) {
-		w.version = w.server.Versions.Shown(uint64(found.Header.Revision), "")
-	}
-	w.objects = objects
+	w.revision = revision
 	return changed, nil
 }
 
-func isExcluded(key string) bool {
-	dir, _, _ := strings.Cut(strings.TrimLeft(strings.TrimPrefix(key, apiserver.Prefix), "/"), "/")
-	for _, name := range excluded {
-		if dir == name {
-			return true
-		}
+// update records a key's new entry, which is nil after a deletion.
+func (w *Store) update(key string, entry *mvccpb.KeyValue) error {
+	delete(w.objects, key)
+	if w.hidden[key] != nil {
+		delete(w.hidden, key)
+		w.hiddenID = ""
 	}
-	return false
+	if entry == nil {
+		return nil
+	}
+	digest, err := w.put("objects", entry.Value)
+	if err != nil {
+		return err
+	}
+	o, err := parse(entry, digest)
+	if err != nil {
+		return err
+	}
+	if o.isInternal() {
+		w.hidden[key], w.hiddenID = o, ""
+	} else {
+		w.objects[key] = o
+	}
+	return nil
 }
 
-func (w *Store) read(kv *mvccpb.KeyValue) (*Object, error) {
-	o := &Object{revision: kv.ModRevision, Parsed: &unstructured.Unstructured{}}
-	if err := o.Parsed.UnmarshalJSON(kv.Value); err != nil {
-		return nil, fmt.Errorf("invalid JSON at etcd key %s: %w", kv.Key, err)
+func parse(entry *mvccpb.KeyValue, digest string) (*Object, error) {
+	o := &Object{Key: string(entry.Key), Parsed: &unstructured.Unstructured{}, entry: entry, digest: digest}
+	if err := o.Parsed.UnmarshalJSON(entry.Value); err != nil {
+		return nil, fmt.Errorf("invalid JSON at storage key %s: %w", entry.Key, err)
 	}
-	o.version = w.server.Versions.Shown(uint64(kv.ModRevision), o.Parsed.GetUID())
-	o.Parsed.SetResourceVersion(fmt.Sprint(o.version))
-	var err error
-	o.digest, err = w.put("objects", kv.Value)
-	return o, err
+	o.Parsed.SetResourceVersion(fmt.Sprint(entry.ModRevision))
+	return o, nil
 }
 
-// Objects returns the objects as of the last Refresh, in key order. Callers must not modify them.
+// isInternal reports whether kube-apiserver maintains the object itself.
+func (o *Object) isInternal() bool {
+	switch apiserver.ResourceOfKey(o.Key) {
+	case "ranges":
+		return true
+	case "ipaddresses":
+		return o.Parsed.GetLabels()["ipaddress.kubernetes.io/managed-by"] == "ipallocator.k8s.io"
+	case "apiregistration.k8s.io":
+		return o.Parsed.GetLabels()["kube-aggregator.kubernetes.io/automanaged"] != ""
+	case "flowschemas", "prioritylevelconfigurations":
+		return o.Parsed.GetAnnotations()["apf.kubernetes.io/autoupdate-spec"] == "true"
+	}
+	return slices.Contains([]string{
+		apiserver.Prefix + "servicecidrs/kubernetes",
+		apiserver.Prefix + "configmaps/kube-system/extension-apiserver-authentication",
+		apiserver.Prefix + "configmaps/kube-system/kube-apiserver-legacy-service-account-token-tracking",
+	}, o.Key)
+}
+
+// Version returns a number that Refresh changes if and only if a visible object has changed.
+func (w *Store) Version() uint64 {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return w.version
+}
+
+// Objects returns the visible objects as of the last Refresh, in key order. Callers must not modify
+// them. An unchanged object keeps its address.
 func (w *Store) Objects() []*unstructured.Unstructured {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	all := make([]*unstructured.Unstructured, 0, len(w.objects))
-	for _, key := range slices.Sorted(maps.Keys(w.objects)) {
-		all = append(all, w.objects[key].Parsed)
+	return w.objects.sorted()
+}
+
+// Hidden is like Objects for the hidden objects.
+func (w *Store) Hidden() []*unstructured.Unstructured {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return w.hidden.sorted()
+}
+
+// ByKey returns Objects by storage key.
+func (w *Store) ByKey() map[string]*unstructured.Unstructured {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	all := make(map[string]*unstructured.Unstructured, len(w.objects))
+	for key, o := range w.objects {
+		all[key] = o.Parsed
+	}
+	return all
+}
+
+func (set objectSet) sorted() []*unstructured.Unstructured {
+	all := make([]*unstructured.Unstructured, 0, len(set))
+	for _, key := range slices.Sorted(maps.Keys(set)) {
+		all = append(all, set[key].Parsed)
 	}
 	return all
 }
 
 // Save stores a snapshot and returns its ID. It takes objects and versions from the last Refresh,
 // and all other fields from state.
-func (w *Store) Save(state *protocol.Snapshot) (string, error) {
+func (w *Store) Save(state *protocol.Snapshot) (id string, err error) {
 	state = proto.CloneOf(state)
 	protocol.Sanitize(state)
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	state.Version = w.version
-	state.Objects, state.Versions = make(map[string]string, len(w.objects)), make(map[string]uint64, len(w.objects))
-	for key, o := range w.objects {
-		state.Objects[key], state.Versions[key] = o.digest, o.version
+	if w.hiddenID == "" {
+		if w.hiddenID, err = w.saveSet(&protocol.Snapshot{}, w.hidden); err != nil {
+			return "", err
+		}
+	}
+	state.Hidden, state.Version = w.hiddenID, w.version
+	for _, o := range w.hidden {
+		state.Version = max(state.Version, o.version())
+	}
+	return w.saveSet(state, w.objects)
+}
+
+func (o *Object) version() uint64 {
+	if apiserver.IsAllocator(o.Key) {
+		return 0
+	}
+	return uint64(o.entry.ModRevision)
+}
+
+func (w *Store) saveSet(state *protocol.Snapshot, set objectSet) (string, error) {
+	state.Objects, state.Versions = make(map[string]string, len(set)), make(map[string]uint64, len(set))
+	for key, o := range set {
+		state.Objects[key], state.Versions[key] = o.digest, o.version()
 	}
 	text, err := proto.MarshalOptions{Deterministic: true}.Marshal(state)
 	if err != nil {
 		return "", err
 	}
 	return w.put("snapshots", text)
-}
-
-// put stores text under its digest. Another sandbox may write the same file concurrently.
-func (w *Store) put(kind string, text []byte) (string, error) {
-	sum := sha256.Sum256(text)
-	name := hex.EncodeToString(sum[:16])
-	path := filepath.Join(w.dir, kind, name)
-	if w.saved[path] {
-		return name, nil
-	}
-	if _, err := os.Stat(path); err != nil {
-		if err := writeAtomically(path, text); err != nil {
-			return "", err
-		}
-	}
-	w.saved[path] = true
-	return name, nil
-}
-
-// writeAtomically renames a temporary file into place. Its name is random because PIDs are not
-// unique across sandboxes.
-func writeAtomically(path string, text []byte) error {
-	part, err := os.CreateTemp(filepath.Dir(path), filepath.Base(path)+".*")
-	if err != nil {
-		return err
-	}
-	_, err = part.Write(text)
-	if err = errors.Join(err, part.Close()); err == nil {
-		err = os.Rename(part.Name(), path)
-	}
-	if err != nil {
-		os.Remove(part.Name())
-	}
-	return err
-}
-
-// SaveBlob stores arbitrary bytes and returns their digest.
-func (w *Store) SaveBlob(text []byte) (string, error) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	return w.put("objects", text)
-}
-
-// Blob returns the bytes with the given digest.
-func (w *Store) Blob(digest string) ([]byte, error) {
-	return os.ReadFile(filepath.Join(w.dir, "objects", digest))
-}
-
-// Load reads the snapshot with the given ID. Its Logs map is never nil.
-func (w *Store) Load(name string) (*protocol.Snapshot, error) {
-	text, err := os.ReadFile(filepath.Join(w.dir, "snapshots", name))
-	if err != nil {
-		return nil, protocol.InputErrorf("unknown snapshot %s", name)
-	}
-	saved := &protocol.Snapshot{Logs: map[string]string{}}
-	return saved, proto.UnmarshalOptions{Merge: true}.Unmarshal(text, saved)
-}
-
-// Restore resets etcd to a snapshot in one transaction, preserving resourceVersions. If change is
-// not nil, it transforms each object's JSON.
-func (w *Store) Restore(saved *protocol.Snapshot, change func([]byte) []byte) error {
-	if _, err := w.Refresh(); err != nil {
-		return err
-	}
-	if err := w.write(saved, change); err != nil {
-		return err
-	}
-	_, err := w.Refresh()
-	return err
-}
-
-func (w *Store) write(saved *protocol.Snapshot, change func([]byte) []byte) error {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	operations := []clientv3.Op{}
-	for _, dir := range clearedOnRestore {
-		operations = append(operations, clientv3.OpDelete(apiserver.Prefix+dir+"/", clientv3.WithPrefix()))
-	}
-	for key := range w.objects {
-		if _, ok := saved.Objects[key]; !ok {
-			operations = append(operations, clientv3.OpDelete(key))
-		}
-	}
-	versions := map[types.UID]uint64{}
-	for key, digest := range saved.Objects {
-		now := w.objects[key]
-		if change == nil && now != nil && now.digest == digest && now.version == saved.Versions[key] {
-			continue
-		}
-		text, err := w.Blob(digest)
-		if err != nil {
-			return err
-		}
-		if change != nil {
-			text = change(text)
-		}
-		operations = append(operations, clientv3.OpPut(key, string(text)))
-		versions[apiserver.UIDOf(text)] = saved.Versions[key]
-	}
-	done, err := w.server.Etcd.Txn(context.Background()).Then(operations...).Commit()
-	if err != nil {
-		return err
-	}
-	w.server.Versions.Restore(uint64(done.Header.Revision), saved.Version, versions)
-	return nil
-}
-
-// ObjectsOf returns the objects of a stored snapshot in key order, without restoring it.
-func (w *Store) ObjectsOf(name string) ([]*unstructured.Unstructured, error) {
-	saved, err := w.Load(name)
-	if err != nil {
-		return nil, err
-	}
-	all := []*unstructured.Unstructured{}
-	for _, key := range slices.Sorted(maps.Keys(saved.Objects)) {
-		text, err := w.Blob(saved.Objects[key])
-		if err != nil {
-			return nil, err
-		}
-		o := &unstructured.Unstructured{}
-		if err := o.UnmarshalJSON(text); err != nil {
-			return nil, err
-		}
-		all = append(all, o)
-	}
-	return all, nil
 }

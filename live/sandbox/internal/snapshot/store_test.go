@@ -5,7 +5,6 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
-	"time"
 )
 
 func TestConcurrentStoresWriteTheSameBlob(t *testing.T) {
@@ -29,12 +28,5 @@ func TestConcurrentStoresWriteTheSameBlob(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-	}
-}
-
-func TestAge(t *testing.T) {
-	got := string(Age([]byte(`{"a":"2026-01-02T03:04:05Z","b":"2026-01-02T03:04:05.000000Z","c":"at 2026-01-02T03:04:05Z"}`), time.Hour))
-	if want := `{"a":"2026-01-02T02:04:05Z","b":"2026-01-02T02:04:05.000000Z","c":"at 2026-01-02T03:04:05Z"}`; got != want {
-		t.Errorf("got %s", got)
 	}
 }

@@ -1,0 +1,81 @@
+package apiserver
+
+import (
+	"bytes"
+	"errors"
+	"net"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"runtime"
+	"strings"
+	"syscall"
+)
+
+// Runner starts a child process that dies with this one. It returns a channel that is closed on
+// exit, and a function that returns the last line of output.
+type Runner func(command ...string) (ended <-chan struct{}, lastLine func() string, err error)
+
+func (s *Server) path(name string) string { return filepath.Join(s.options.Dir, name) }
+
+func (s *Server) writeCredentials() error {
+	certificate, key, err := s.options.Authority.Certify("kube-apiserver")
+	return errors.Join(err,
+		os.WriteFile(s.path("apiserver.crt"), certificate, 0o600),
+		os.WriteFile(s.path("apiserver.key"), key, 0o600),
+		os.WriteFile(s.path("accounts.key"), s.options.Authority.Key, 0o600),
+		os.WriteFile(s.path("tokens.csv"), []byte(s.token+",admin,admin,system:masters\n"), 0o600))
+}
+
+// command returns the command line for the storage's socket and the webhook tunnel's address.
+func (s *Server) command(program, socket, tunnel string) []string {
+	host, port, _ := net.SplitHostPort(s.address)
+	return append([]string{
+		// Writes are serialized, so more threads would mostly spin.
+		"/usr/bin/env", "GOMAXPROCS=1", "GOGC=200", "HTTPS_PROXY=http://" + tunnel, "NO_PROXY=localhost", program,
+
+		"--bind-address=" + host, "--advertise-address=" + host, "--secure-port=" + port,
+		"--tls-cert-file=" + s.path("apiserver.crt"), "--tls-private-key-file=" + s.path("apiserver.key"),
+		"--anonymous-auth=false", "--token-auth-file=" + s.path("tokens.csv"), "--authorization-mode=RBAC",
+		"--service-account-issuer=https://kubernetes.default.svc",
+		"--service-account-key-file=" + s.path("accounts.key"), "--service-account-signing-key-file=" + s.path("accounts.key"),
+		"--service-cluster-ip-range=10.96.0.0/16", "--allow-privileged=true",
+
+		// Snapshots hold JSON. The watch cache requires resourceVersions that only increase.
+		"--etcd-servers=unix://" + socket, "--etcd-prefix=" + strings.TrimSuffix(Prefix, "/"),
+		"--storage-media-type=application/json", "--watch-cache=false",
+
+		// Turn off background work.
+		"--etcd-compaction-interval=0", "--etcd-count-metric-poll-period=0", "--etcd-db-metric-poll-interval=0",
+		"--endpoint-reconciler-type=none", "--feature-gates=APIServerIdentity=false", "--profiling=false",
+		"--enable-priority-and-fairness=false", "--max-requests-inflight=0", "--max-mutating-requests-inflight=0",
+	}, s.options.Flags...)
+}
+
+// runChild is the default Runner. It writes the output to apiserver.log.
+func (s *Server) runChild(command ...string) (<-chan struct{}, func() string, error) {
+	log, err := os.Create(s.path("apiserver.log"))
+	if err != nil {
+		return nil, nil, err
+	}
+	defer log.Close()
+	child := exec.Command(command[0], command[1:]...)
+	child.Stderr = log
+	child.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
+	started, ended := make(chan error), make(chan struct{})
+	go func() {
+		runtime.LockOSThread() // the parent-death signal is tied to this thread
+		started <- child.Start()
+		child.Wait()
+		close(ended)
+	}()
+	if err := <-started; err != nil {
+		return nil, nil, err
+	}
+	s.closers = append(s.closers, func() { child.Process.Kill(); <-ended })
+	return ended, func() string {
+		text, _ := os.ReadFile(log.Name())
+		text = bytes.TrimSpace(text)
+		return string(text[bytes.LastIndexByte(text, '\n')+1:])
+	}, nil
+}

@@ -1,0 +1,155 @@
+// Package storage is an in-memory key-value store that serves the part of etcd's v3 API that
+// kube-apiserver uses.
+//
+// It differs from etcd in two ways that the sandbox depends on. Its contents and revision can be
+// replaced, so restored objects keep their resourceVersions. And a watch from a past revision is
+// served at once; etcd does that on a 100 ms timer, during which a waiting controller looks idle.
+// Leases never expire, which only affects Events.
+package storage
+
+import (
+	"bytes"
+	"maps"
+	"slices"
+	"sync"
+
+	"go.etcd.io/etcd/api/v3/mvccpb"
+)
+
+// Contents maps keys to entries. Entries are immutable, so equal pointers mean no change.
+type Contents map[string]*mvccpb.KeyValue
+
+// Store holds the keys and their history since the last Reset. It is safe for concurrent use.
+type Store struct {
+	mu       sync.Mutex
+	contents Contents
+	revision int64
+	oldest   int64    // the earliest revision that can be read
+	history  []change // the changes after oldest, in order
+	watchers map[*watcher]bool
+	readOnly bool
+	leases   int64 // the number granted
+}
+
+type change struct {
+	revision int64
+	event    *mvccpb.Event
+}
+
+// New returns an empty store.
+func New() *Store {
+	return &Store{contents: Contents{}, revision: 1, oldest: 1, watchers: map[*watcher]bool{}}
+}
+
+// Revision returns the current revision, which lists report as their resourceVersion.
+func (s *Store) Revision() int64 {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.revision
+}
+
+// Contents returns a copy of the current contents, and their revision.
+func (s *Store) Contents() (Contents, int64) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return maps.Clone(s.contents), s.revision
+}
+
+// ChangesAfter returns the current entry, or nil, of each key written after a revision, and the
+// current revision. It omits changes up to and including the last Reset.
+func (s *Store) ChangesAfter(revision int64) (Contents, int64) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	changed := Contents{}
+	for _, c := range s.after(revision) {
+		key := string(c.event.Kv.Key)
+		changed[key] = s.contents[key]
+	}
+	return changed, s.revision
+}
+
+// SetReadOnly makes clients' writes fail, or permits them again.
+func (s *Store) SetReadOnly(readOnly bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.readOnly = readOnly
+}
+
+func (s *Store) after(revision int64) []change {
+	first := len(s.history)
+	for first > 0 && s.history[first-1].revision > revision {
+		first--
+	}
+	return s.history[first:]
+}
+
+// contentsAt undoes the changes after a revision. The caller must not modify the result.
+func (s *Store) contentsAt(revision int64) Contents {
+	if revision == s.revision {
+		return s.contents
+	}
+	contents := maps.Clone(s.contents)
+	for _, c := range slices.Backward(s.after(revision)) {
+		if key := string(c.event.Kv.Key); c.event.PrevKv == nil {
+			delete(contents, key)
+		} else {
+			contents[key] = c.event.PrevKv
+		}
+	}
+	return contents
+}
+
+// put stores an entry. kube-apiserver takes an event for a creation if its two revisions are equal,
+// and otherwise requires the previous entry.
+func (s *Store) put(entry mvccpb.KeyValue, revision int64) {
+	previous := s.contents[string(entry.Key)]
+	entry.CreateRevision, entry.Version = entry.ModRevision, 1
+	if previous != nil {
+		entry.CreateRevision = min(previous.CreateRevision, entry.ModRevision-1)
+		entry.Version = previous.Version + 1
+	}
+	s.contents[string(entry.Key)] = &entry
+	s.publish(change{revision, &mvccpb.Event{Type: mvccpb.PUT, Kv: &entry, PrevKv: previous}})
+}
+
+func (s *Store) remove(entry *mvccpb.KeyValue, revision int64) {
+	delete(s.contents, string(entry.Key))
+	tombstone := &mvccpb.KeyValue{Key: entry.Key, ModRevision: revision}
+	s.publish(change{revision, &mvccpb.Event{Type: mvccpb.DELETE, Kv: tombstone, PrevKv: entry}})
+}
+
+func (s *Store) publish(c change) {
+	s.history = append(s.history, c)
+	for w := range s.watchers {
+		if c.revision >= w.start {
+			s.deliver(w, c.event)
+		}
+	}
+}
+
+// keyRange is one key if end is empty, and otherwise the interval [key, end).
+type keyRange struct{ key, end string }
+
+func (r keyRange) contains(key string) bool {
+	if r.end == "" {
+		return key == r.key
+	}
+	return key >= r.key && (key < r.end || r.end == "\x00")
+}
+
+// within returns the entries in a range, in key order.
+func (c Contents) within(r keyRange) (entries []*mvccpb.KeyValue) {
+	if r.end == "" {
+		if entry := c[r.key]; entry != nil {
+			entries = append(entries, entry)
+		}
+		return entries
+	}
+	for key, entry := range c {
+		if r.contains(key) {
+			entries = append(entries, entry)
+		}
+	}
+	slices.SortFunc(entries, func(a, b *mvccpb.KeyValue) int { return bytes.Compare(a.Key, b.Key) })
+	return entries
+}

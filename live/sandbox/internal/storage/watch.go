@@ -1,0 +1,164 @@
+package storage
+
+import (
+	"cmp"
+
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"go.etcd.io/etcd/api/v3/mvccpb"
+)
+
+// stream is one gRPC stream, which carries any number of watches. Store.mu guards it.
+type stream struct {
+	queue   []*pb.WatchResponse
+	ready   chan struct{} // signals that queue is not empty
+	watches int64         // the number created
+}
+
+type watcher struct {
+	keys   keyRange
+	start  int64   // earlier changes are not delivered
+	stream *stream // nil while a resumable watcher is closed
+	id     int64
+
+	resumable bool
+	position  int64           // the last revision that the client was sent
+	missed    []*mvccpb.Event // while closed
+}
+
+// maxMissed is the number of events after which a closed watcher is no longer resumable.
+const maxMissed = 1000
+
+// MakeWatchesResumable lets the currently open watches be closed and reopened from their last
+// revision, even if a Reset has invalidated it. kube-apiserver's informers do so every few minutes,
+// and after an error their caches would be stale for a second.
+func (s *Store) MakeWatchesResumable() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for w := range s.watchers {
+		w.resumable = true
+	}
+}
+
+func (t *stream) send(r *pb.WatchResponse) {
+	t.queue = append(t.queue, r)
+	select {
+	case t.ready <- struct{}{}:
+	default:
+	}
+}
+
+func (s *Store) deliver(w *watcher, event *mvccpb.Event) {
+	switch {
+	case !w.keys.contains(string(event.Kv.Key)):
+	case w.stream != nil:
+		w.position = event.Kv.ModRevision
+		w.stream.send(&pb.WatchResponse{Header: s.header(), WatchId: w.id, Events: []*mvccpb.Event{event}})
+	case len(w.missed) < maxMissed:
+		w.missed = append(w.missed, event)
+	default:
+		delete(s.watchers, w)
+	}
+}
+
+// Watch serves a stream until the client closes it. Events always include the previous entry.
+func (s *service) Watch(client pb.Watch_WatchServer) error {
+	t := &stream{ready: make(chan struct{}, 1)}
+	go s.receive(client, t)
+	for {
+		select {
+		case <-client.Context().Done():
+			return client.Context().Err()
+		case <-t.ready:
+		}
+		s.mu.Lock()
+		queue := t.queue
+		t.queue = nil
+		s.mu.Unlock()
+		for _, r := range queue {
+			if err := client.Send(r); err != nil {
+				return err
+			}
+		}
+	}
+}
+
+func (s *Store) receive(client pb.Watch_WatchServer, t *stream) {
+	for open := true; open; {
+		q, err := client.Recv()
+		s.mu.Lock()
+		switch {
+		case err != nil:
+			s.closeWatchers(func(w *watcher) bool { return w.stream == t })
+			open = false
+		case q.GetCreateRequest() != nil:
+			s.openWatcher(t, q.GetCreateRequest())
+		case q.GetCancelRequest() != nil:
+			id := q.GetCancelRequest().WatchId
+			s.closeWatchers(func(w *watcher) bool { return w.stream == t && w.id == id })
+			t.send(&pb.WatchResponse{Header: s.header(), WatchId: id, Canceled: true})
+		case q.GetProgressRequest() != nil:
+			t.send(&pb.WatchResponse{Header: s.header(), WatchId: -1})
+		}
+		s.mu.Unlock()
+	}
+}
+
+func (s *Store) closeWatchers(matches func(*watcher) bool) {
+	for w := range s.watchers {
+		if matches(w) {
+			if w.stream = nil; !w.resumable {
+				delete(s.watchers, w)
+			}
+		}
+	}
+}
+
+func (s *Store) openWatcher(t *stream, q *pb.WatchCreateRequest) {
+	start := cmp.Or(q.StartRevision, s.revision+1)
+	w := &watcher{keys: keyRange{string(q.Key), string(q.RangeEnd)}, start: start, position: start - 1, stream: t, id: t.watches}
+	t.watches++
+	t.send(&pb.WatchResponse{Header: s.header(), WatchId: w.id, Created: true})
+	if s.resume(w) {
+		return
+	}
+	if !s.hasHistoryFor(w) {
+		t.send(&pb.WatchResponse{Header: s.header(), WatchId: w.id, Canceled: true, CompactRevision: s.oldest})
+		return
+	}
+	s.watchers[w] = true
+	for _, c := range s.after(w.position) {
+		s.deliver(w, c.event)
+	}
+}
+
+// resume lets w continue a resumable watcher with the same keys and position, if there is one. That
+// watcher may still be open, since its cancellation can arrive later.
+func (s *Store) resume(w *watcher) bool {
+	for old := range s.watchers {
+		if !old.resumable || old.keys != w.keys || old.position != w.position {
+			continue
+		}
+		if old.stream == nil {
+			delete(s.watchers, old)
+		} else if w.position >= s.oldest && w.position <= s.revision {
+			continue // probably another client, and the history suffices
+		}
+		w.resumable, w.start = true, 0
+		s.watchers[w] = true
+		for _, event := range old.missed {
+			s.deliver(w, event)
+		}
+		return true
+	}
+	return false
+}
+
+// hasHistoryFor reports whether all changes that w asks for are known. For a single key, that holds
+// from its last write before the Reset.
+func (s *Store) hasHistoryFor(w *watcher) bool {
+	if w.position >= s.oldest {
+		return true
+	}
+	entry := s.contentsAt(s.oldest)[w.keys.key]
+	return w.keys.end == "" && entry != nil && entry.ModRevision <= w.position
+}
