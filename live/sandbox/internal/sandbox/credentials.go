@@ -1,67 +1,14 @@
 package sandbox
 
 import (
-	"crypto/ecdsa"
-	"crypto/elliptic"
-	"crypto/rand"
 	"crypto/tls"
-	"crypto/x509"
-	"crypto/x509/pkix"
-	"encoding/pem"
 	"fmt"
-	"math/big"
 	"net"
 	"os"
 	"path/filepath"
-	"time"
 
 	"stopgap.dev/sandbox/internal/isolate"
 )
-
-// authority is this sandbox's certificate authority. Its key exists only in memory.
-type authority struct {
-	certificate *x509.Certificate
-	key         *ecdsa.PrivateKey
-	text        []byte // PEM
-}
-
-func newAuthority() (*authority, error) {
-	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
-	if err != nil {
-		return nil, err
-	}
-	about := &x509.Certificate{
-		SerialNumber: big.NewInt(1), Subject: pkix.Name{CommonName: "sandbox"},
-		NotBefore: time.Now().AddDate(-1, 0, 0), NotAfter: time.Now().AddDate(10, 0, 0),
-		IsCA: true, BasicConstraintsValid: true, KeyUsage: x509.KeyUsageCertSign | x509.KeyUsageDigitalSignature,
-	}
-	der, err := x509.CreateCertificate(rand.Reader, about, about, key.Public(), key)
-	if err != nil {
-		return nil, err
-	}
-	about, err = x509.ParseCertificate(der)
-	return &authority{about, key, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der})}, err
-}
-
-// certify returns a PEM certificate and key that are valid for loopback and for names.
-func (a *authority) certify(names ...string) (certificate, key []byte, err error) {
-	own, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
-	if err != nil {
-		return nil, nil, err
-	}
-	about := &x509.Certificate{
-		SerialNumber: big.NewInt(time.Now().UnixNano()), Subject: pkix.Name{CommonName: names[0]},
-		NotBefore: a.certificate.NotBefore, NotAfter: a.certificate.NotAfter,
-		KeyUsage: x509.KeyUsageDigitalSignature, ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth},
-		DNSNames: append(names, "localhost"), IPAddresses: []net.IP{net.IPv4(127, 0, 0, 1), net.IPv6loopback},
-	}
-	der, err := x509.CreateCertificate(rand.Reader, about, a.certificate, own.Public(), a.key)
-	if err != nil {
-		return nil, nil, err
-	}
-	secret, err := x509.MarshalECPrivateKey(own)
-	return pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der}), pem.EncodeToMemory(&pem.Block{Type: "EC PRIVATE KEY", Bytes: secret}), err
-}
 
 // open starts the proxy on two ports: HTTP for KUBECONFIG, and HTTPS for in-cluster configuration.
 // On the host's network, other users can reach both, so they require the token.
@@ -80,7 +27,7 @@ func (s *sandbox) open() error {
 	s.proxy.Address = s.address
 	go web.Serve(listener)
 
-	certificate, key, err := s.authority.certify("kubernetes.default.svc", "kubernetes.default", "kubernetes")
+	certificate, key, err := s.authority.Certify("kubernetes.default.svc", "kubernetes.default", "kubernetes")
 	if err != nil {
 		return err
 	}
@@ -98,7 +45,11 @@ func (s *sandbox) open() error {
 	if !s.isolated {
 		s.ports = map[int]bool{portOf(s.address): true, portOf(s.secureAddress): true}
 	}
-	return s.writeFiles()
+	if err := s.writeCredentials("default"); err != nil {
+		return err
+	}
+	s.hasAccount = s.isolated && isolate.MountServiceAccount(filepath.Join(s.private, "account"), s.private) == nil
+	return nil
 }
 
 func portOf(address string) int {
@@ -109,12 +60,13 @@ func portOf(address string) int {
 const kubeconfig = `apiVersion: v1
 kind: Config
 clusters: [{name: sandbox, cluster: {%s}}]
-users: [{name: admin, user: {token: "%s"}}]
-contexts: [{name: sandbox, context: {cluster: sandbox, user: admin, namespace: default}}]
+users: [{name: controller, user: {token: "%s"}}]
+contexts: [{name: sandbox, context: {cluster: sandbox, user: controller, namespace: %q}}]
 current-context: sandbox
 `
 
-func (s *sandbox) writeFiles() error {
+// writeCredentials writes the kubeconfig and the in-cluster files of a controller in a namespace.
+func (s *sandbox) writeCredentials(namespace string) error {
 	s.kubeconfig = filepath.Join(s.private, "kubeconfig")
 	account := filepath.Join(s.private, "account")
 	if err := os.MkdirAll(account, 0o755); err != nil {
@@ -125,22 +77,16 @@ func (s *sandbox) writeFiles() error {
 		server = fmt.Sprintf(`server: "https://%s", certificate-authority: %q`, s.secureAddress, filepath.Join(account, "ca.crt"))
 	}
 	for path, text := range map[string]string{
-		s.kubeconfig:                        fmt.Sprintf(kubeconfig, server, s.token),
+		s.kubeconfig:                        fmt.Sprintf(kubeconfig, server, s.token, namespace),
 		filepath.Join(account, "token"):     s.token,
-		filepath.Join(account, "namespace"): "default",
-		filepath.Join(account, "ca.crt"):    string(s.authority.text),
+		filepath.Join(account, "namespace"): namespace,
+		filepath.Join(account, "ca.crt"):    string(s.authority.Certificate),
 	} {
 		if err := os.WriteFile(path, []byte(text), 0o644); err != nil {
 			return err
 		}
 	}
-	s.hasAccount = s.isolated && isolate.MountServiceAccount(account, s.private) == nil
-	certificate, key, err := s.authority.certify("webhook-service")
-	if err != nil {
-		return err
-	}
-	s.temporary, err = isolate.NewTempDir(filepath.Join(s.private, "tmp"), s.isolated, certificate, key)
-	return err
+	return nil
 }
 
 // home returns the controller's HOME, which each run finds empty.

@@ -6,11 +6,8 @@ package sandbox
 
 import (
 	"context"
-	"crypto/rand"
-	"net/http"
 	"os"
 	"path/filepath"
-	"slices"
 	"sync/atomic"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -20,6 +17,7 @@ import (
 	"stopgap.dev/sandbox/internal/invariant"
 	"stopgap.dev/sandbox/internal/isolate"
 	"stopgap.dev/sandbox/internal/manifest"
+	"stopgap.dev/sandbox/internal/pki"
 	"stopgap.dev/sandbox/internal/process"
 	"stopgap.dev/sandbox/internal/protocol"
 	"stopgap.dev/sandbox/internal/proxy"
@@ -46,9 +44,11 @@ type sandbox struct {
 	relayUsed           atomic.Bool      // whether a process in it has connected
 	interceptDependency bool             // whether the controller runs in it
 
-	authority    *authority
+	authority    *pki.Authority
+	account      account
+	inputs       []*unstructured.Unstructured // the objects in the user's files
 	server       *apiserver.Server
-	helpers      []int // PIDs of kube-apiserver and etcd
+	helpers      []int // PIDs of the control plane
 	proxy        *proxy.Proxy
 	kinds        *apiserver.Kinds
 	snapshots    *snapshot.Store
@@ -68,7 +68,7 @@ type sandbox struct {
 // child of isolate.Reexec. It returns an error if the control plane cannot start, and reports all
 // other errors to out.
 func Serve(ctx context.Context, dir string, requests <-chan *protocol.Request, out *protocol.Writer) error {
-	s := &sandbox{dir: dir, private: isolate.PrivateDir(), out: out, token: rand.Text()}
+	s := &sandbox{dir: dir, private: isolate.PrivateDir(), out: out}
 	if s.isolated = isolate.SetUp(); s.isolated {
 		if err := isolate.HideCredentials(); err != nil {
 			return err
@@ -78,9 +78,10 @@ func Serve(ctx context.Context, dir string, requests <-chan *protocol.Request, o
 		return err
 	}
 	var err error
-	if s.authority, err = newAuthority(); err != nil {
+	if s.authority, err = pki.Open(dir); err != nil {
 		return err
 	}
+	s.token = s.authority.Token()
 	for q := range requests {
 		var err error
 		switch {
@@ -111,15 +112,12 @@ func Serve(ctx context.Context, dir string, requests <-chan *protocol.Request, o
 	return nil
 }
 
-// startServer starts the kube-apiserver in the directory assets, or the embedded one if it is "".
+// startServer starts the kube-apiserver in the directory assets, and the proxy.
 func (s *sandbox) startServer(ctx context.Context, assets string) error {
 	var err error
-	dir := filepath.Join(s.private, "etcd")
-	if assets == "" {
-		s.server, err = apiserver.Start(ctx, dir)
-	} else {
-		s.server, err = apiserver.StartAssets(ctx, dir, assets, s.startHelper)
-	}
+	s.server, err = apiserver.Start(ctx, apiserver.Options{
+		Dir: s.private, Assets: assets, Authority: s.authority, Run: s.startHelper, WebhookPort: s.webhookPort,
+	})
 	if err != nil {
 		return err
 	}
@@ -131,7 +129,7 @@ func (s *sandbox) startServer(ctx context.Context, assets string) error {
 func (s *sandbox) startHelper(command ...string) (<-chan struct{}, func() string, error) {
 	p, err := process.Start(command, nil, nil)
 	if err != nil {
-		return nil, nil, protocol.InputErrorf("KUBEBUILDER_ASSETS must be a directory with kube-apiserver and etcd (see setup-envtest): %v", err)
+		return nil, nil, err
 	}
 	s.helpers = append(s.helpers, p.PID())
 	return p.Done, func() string { return p.Output.LastLine() }, nil
@@ -153,10 +151,8 @@ func (s *sandbox) prepare(q *protocol.OpenRequest) error {
 	if err != nil {
 		return err
 	}
-	for _, m := range append(input.CRDs, input.Objects...) {
-		if port := s.redirect(m.Object, input.Objects); port != 0 && !slices.Contains(s.webhookPorts, port) {
-			s.webhookPorts = append(s.webhookPorts, port)
-		}
+	if err := s.trustWebhooks(input); err != nil {
+		return err
 	}
 	if err := s.define(input.CRDs); err != nil {
 		return err
@@ -173,7 +169,7 @@ func (s *sandbox) prepare(q *protocol.OpenRequest) error {
 	}
 	s.execStub = q.ExecStub
 	s.cluster = &cluster{pod: q.PodStub, failed: map[string]int{}, options: controllers.Options{
-		Kinds: controllers.KindsOf(input.CRDObjects()), RootCertificate: string(s.authority.text),
+		Kinds: controllers.KindsOf(input.CRDObjects()), RootCertificate: string(s.authority.Certificate),
 	}}
 	s.cluster.options.PodEnd = s.cluster.podEnd
 	s.dependency = &dependency{snapshots: s.snapshots, dumpCommand: q.DependencyDump, restoreCommand: q.DependencyRestore}
@@ -191,7 +187,7 @@ func (s *sandbox) prepare(q *protocol.OpenRequest) error {
 	s.start, s.cluster.faults = name, q.ClusterFaults // no cluster faults during setup
 	s.out.Send(&protocol.Opened{
 		Snapshot: name, Isolated: s.isolated, Version: s.kinds.ServerVersion(),
-		Skipped: input.Skipped, Limits: s.limits(),
+		Skipped: input.Skipped, Limits: s.limits(), ServiceAccount: s.account.name,
 	})
 	return nil
 }
@@ -210,81 +206,13 @@ func (s *sandbox) compile(flag string, texts []string) ([]*invariant.Invariant, 
 	return all, err
 }
 
-// populate creates the initial objects, lets the cluster converge, and returns the snapshot ID.
-func (s *sandbox) populate(q *protocol.OpenRequest, given []*manifest.Manifest) (string, error) {
-	pending, err := s.planApply(manifest.WithNamespaces(given))
-	if err != nil {
-		return "", err
-	}
-	if pending, err = s.defineWebhooks(pending); err != nil {
-		return "", err
-	}
-	late := []*userRequest{} // requests that need the controller's webhooks
-	for _, a := range pending {
-		if err := s.applyInitial(a); err == errNoWebhook {
-			late = append(late, a)
-		} else if err != nil {
-			return "", err
-		}
-	}
-	state := &protocol.Snapshot{Logs: map[string]string{}}
-	if state.External, err = s.dependency.save(); err != nil {
-		return "", err
-	}
-	if err := s.converge(state); err != nil {
-		return "", err
-	}
-	if len(late) > 0 {
-		if err := s.populateWithWebhooks(q, late, state); err != nil {
-			return "", err
-		}
-	}
-	return s.snapshots.Save(state)
-}
-
-// applyInitial returns errNoWebhook if the request needs a webhook that is not being served.
-func (s *sandbox) applyInitial(a *userRequest) error {
-	code, response, err := s.send(a)
-	switch {
-	case err != nil:
-		return err
-	case isWebhookUnavailable(code, response):
-		return errNoWebhook
-	case code >= http.StatusBadRequest:
-		return a.rejection(response)
-	}
-	return nil
-}
-
-var errNoWebhook = protocol.InputErrorf("the controller's webhook does not respond; check that it serves every configured path")
-
-// converge runs the built-in controllers until they have no work left.
-func (s *sandbox) converge(state *protocol.Snapshot) error {
-	for {
-		if _, err := s.snapshots.Refresh(); err != nil {
-			return err
-		}
-		next, err := s.nextAct(state)
-		if err != nil || next == nil {
-			return err
-		}
-		code, response, err := s.perform(next)
-		if err != nil {
-			return err
-		}
-		if isWebhookUnavailable(code, response) || code >= http.StatusBadRequest && !s.cluster.mayRetry(next, code, response) {
-			return nil // retried when the controller runs
-		}
-	}
-}
-
 const namespacesRemedy = "allow user namespaces (sysctl user.max_user_namespaces, kernel.apparmor_restrict_unprivileged_userns=0) or run as root with CAP_SYS_ADMIN"
 
 // limits returns warnings about features that are unavailable in this sandbox.
 func (s *sandbox) limits() []string {
 	limits := []string{}
-	if len(s.helpers) == 0 && s.hasWebhooks() {
-		limits = append(limits, "the embedded API server does not call admission webhooks; set KUBEBUILDER_ASSETS to use envtest's kube-apiserver")
+	if s.account.warning != "" {
+		limits = append(limits, s.account.warning)
 	}
 	if !s.isolated {
 		limits = append(limits, "the controller can reach the host's network, and runs cannot execute in parallel; "+namespacesRemedy)
@@ -293,13 +221,6 @@ func (s *sandbox) limits() []string {
 		limits = append(limits, "in-cluster configuration is unavailable; the controller must use KUBECONFIG")
 	}
 	return limits
-}
-
-// hasWebhooks reports whether any admission webhook is configured.
-func (s *sandbox) hasWebhooks() bool {
-	return slices.ContainsFunc(s.snapshots.Objects(), func(o *unstructured.Unstructured) bool {
-		return o.GetKind() == "MutatingWebhookConfiguration" || o.GetKind() == "ValidatingWebhookConfiguration"
-	})
 }
 
 // violations returns the invariants that the current state violates.

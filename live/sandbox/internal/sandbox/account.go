@@ -1,0 +1,79 @@
+package sandbox
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"net/http"
+	"slices"
+	"strings"
+
+	"k8s.io/apimachinery/pkg/runtime/schema"
+
+	"stopgap.dev/sandbox/internal/apiserver"
+	"stopgap.dev/sandbox/internal/protocol"
+	"stopgap.dev/sandbox/internal/rbac"
+)
+
+// account is the controller's identity.
+type account struct {
+	name    string // NAMESPACE/NAME of a ServiceAccount; empty for an administrator
+	warning string // set if the inputs have RBAC that is not applied
+}
+
+// chooseAccount sets the controller's identity from OpenRequest.service_account and the objects.
+func (s *sandbox) chooseAccount(requested string) error {
+	if err := s.aggregateRoles(); err != nil {
+		return err
+	}
+	bound := slices.Sorted(maps.Keys(rbac.Grants(s.snapshots.Objects())))
+	s.account = account{}
+	switch {
+	case requested == "none":
+	case requested == "":
+		if s.account.name = rbac.Infer(s.snapshots.Objects(), s.customResources()); s.account.name == "" && len(bound) > 0 {
+			s.account.warning = "RBAC is not tested, because the controller's account is unclear; pass --service-account with none or one of " + strings.Join(bound, ", ")
+		}
+	case slices.Contains(bound, requested):
+		s.account.name = requested
+	default:
+		return protocol.InputErrorf("--service-account %s: expected the NAMESPACE/NAME of an account with a role binding in --apply (found: %s)",
+			requested, cmp.Or(strings.Join(bound, ", "), "none"))
+	}
+	namespace, name, _ := strings.Cut(s.account.name, "/")
+	s.server.SetAccount(namespace, name)
+	return s.writeCredentials(cmp.Or(namespace, "default"))
+}
+
+// customResources returns the resources of the input CRDs.
+func (s *sandbox) customResources() (all []schema.GroupResource) {
+	for _, o := range s.snapshots.Hidden() {
+		if o.GetKind() == "CustomResourceDefinition" {
+			all = append(all, schema.ParseGroupResource(o.GetName()))
+		}
+	}
+	return all
+}
+
+// aggregateRoles fills in the rules of aggregated ClusterRoles, such as "edit".
+func (s *sandbox) aggregateRoles() error {
+	if _, err := s.snapshots.Refresh(); err != nil {
+		return err
+	}
+	for _, role := range rbac.Aggregate(append(s.snapshots.Hidden(), s.snapshots.Objects()...)) {
+		body, err := json.Marshal(role)
+		if err != nil {
+			return err
+		}
+		code, response, err := s.server.Request(http.MethodPut, "/apis/rbac.authorization.k8s.io/v1/clusterroles/"+role.Name, "application/json", body)
+		if err != nil {
+			return err
+		}
+		if code != http.StatusOK {
+			return fmt.Errorf("aggregating ClusterRole %s: %s", role.Name, apiserver.ErrorMessage(response))
+		}
+	}
+	_, err := s.snapshots.Refresh()
+	return err
+}
