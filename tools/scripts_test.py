@@ -37,7 +37,8 @@ for flag in "$@"; do
 done
 [[ -e slow ]] && sleep 1
 [[ -e broken ]] && exit 1
-mkdir -p "$bin/cli" "$bin/sim/apiserver/recording"
+mkdir -p "$bin/cli" "$bin/live/clock" "$bin/sim/apiserver/recording"
+touch "$bin/live/clock/clock"
 printf '#!/bin/bash\\ncat "$1"\\nexit 1\\n' >"$bin/sim/apiserver/recording/api_recording"
 chmod 755 "$bin/sim/apiserver/recording/api_recording"
 rm -f "$bin/cli/stopgap"
@@ -58,6 +59,20 @@ PIP = """\
 echo "$*" >>"$LOG/pip"
 [[ ! -e $LOG/offline ]]
 """
+# Stands in for py-rattler. The package's checksum is the contents of $LOG/checksum.
+RATTLER = """\
+import os, pathlib, sys, types
+package_streaming, Client = sys.modules[__name__], object
+def Channel(name):
+    return types.SimpleNamespace(base_url=name + "/")
+async def download_and_extract(client, url, into):
+    log = pathlib.Path(os.environ["LOG"])
+    with open(log / "conda", "a") as calls:
+        print(url, file=calls)
+    for name in ("bin/kube-apiserver", "bin/kube-controller-manager", "info/licenses"):
+        (into / name).mkdir(parents=True)
+    return bytes.fromhex((log / "checksum").read_text()), b""
+"""
 # Installing empties $LOG/missing.
 APT_GET = """\
 echo "$*" >>"$LOG/apt-get"
@@ -73,16 +88,20 @@ class ScriptTestCase(unittest.TestCase):
         self.tmp = os.path.realpath(tmp.name)
         self.clone = os.path.join(self.tmp, "a clone")
         for name in ("stopgap", "tools/install", "tools/test", "tools/progress",
-                     "tools/count_tests.py", "tools/api_recording"):
+                     "tools/count_tests.py", "tools/api_recording", "tools/install_kubernetes.py"):
             os.makedirs(os.path.dirname(os.path.join(self.clone, name)), exist_ok=True)
             shutil.copy(os.path.join(TREE, name), os.path.join(self.clone, name))
         for name in ("bin", "elsewhere"):
             os.mkdir(os.path.join(self.tmp, name))
         for name, text in (("bazel", BAZEL), ("dpkg-query", DPKG_QUERY), ("apt-get", APT_GET),
-                           ("pip", PIP), ("id", "echo 0\n")):
+                           ("pip", PIP), ("id", "echo 0\n"), ("uname", "echo x86_64\n")):
             self.add_fake(name, text)
         self.write("missing", "")
         self.write("os-release", 'ID=debian\nVERSION_ID="12"\n')
+        self.write("a clone/tools/rattler.py", RATTLER)
+        with open(os.path.join(TREE, "tools/install"), encoding="utf-8") as script:
+            self.write("checksum", script.read().split("KUBERNETES_SHA256=")[1][:64])
+        self.assets = ""
         self.write("a clone/WORKSPACE", "")
         self.write("a clone/sim/clock.cc", "first")
 
@@ -108,7 +127,7 @@ class ScriptTestCase(unittest.TestCase):
     def start(self, script, *arguments, config=""):
         environment = dict(os.environ, LOG=self.tmp, STOPGAP_CONFIG=config,
                            STOPGAP_OS_RELEASE=os.path.join(self.tmp, "os-release"),
-                           STOPGAP_PIP="pip",
+                           STOPGAP_PIP="pip", KUBEBUILDER_ASSETS=self.assets,
                            PATH=os.path.join(self.tmp, "bin") + ":" + os.environ["PATH"])
         return subprocess.Popen([os.path.join(self.clone, script), *arguments], env=environment,
                                 cwd=os.path.join(self.tmp, "elsewhere"), text=True,
@@ -119,6 +138,32 @@ class ScriptTestCase(unittest.TestCase):
         process = self.start(script, *arguments, config=config)
         process.out, process.err = process.communicate()
         return process
+
+
+class KubernetesTest(ScriptTestCase):
+    def setUp(self):
+        super().setUp()
+        self.write("a clone/tools/build_go", "#!/bin/bash\n")
+        os.chmod(os.path.join(self.clone, "tools/build_go"), 0o755)
+        self.server = os.path.join(self.clone, ".stopgap/kubernetes/bin/kube-apiserver")
+
+    def test_try_installs_it_once(self):
+        for _ in range(2):
+            self.assertEqual(self.run_script("stopgap", "try", "--example").returncode, 7)
+        self.assertTrue(os.path.exists(self.server))
+        self.assertEqual(len(self.calls("conda")), 1)
+
+    def test_kubebuilder_assets_overrides_it(self):
+        self.assets = self.tmp
+        self.assertEqual(self.run_script("stopgap", "try", "--example").returncode, 7)
+        self.assertEqual(self.calls("conda"), [])
+
+    def test_a_wrong_checksum_installs_nothing(self):
+        self.write("checksum", "00")
+        run = self.run_script("stopgap", "try", "--example")
+        self.assertEqual(run.returncode, 2)
+        self.assertIn("expected SHA-256", run.err)
+        self.assertFalse(os.path.exists(self.server))
 
 
 class ApiRecordingTest(ScriptTestCase):
