@@ -14,7 +14,7 @@ import (
 
 // Runner starts a child process that dies with this one. It returns a channel that is closed on
 // exit, and a function that returns the last line of output.
-type Runner func(command ...string) (ended <-chan struct{}, lastLine func() string, err error)
+type Runner func(command, environment []string) (ended <-chan struct{}, lastLine func() string, err error)
 
 func (s *Server) path(name string) string { return filepath.Join(s.options.Dir, name) }
 
@@ -27,13 +27,17 @@ func (s *Server) writeCredentials() error {
 		os.WriteFile(s.path("tokens.csv"), []byte(s.token+",admin,admin,system:masters\n"), 0o600))
 }
 
-// command returns the command line for the storage's socket and the webhook tunnel's address.
-func (s *Server) command(program, socket, tunnel string) []string {
+// environment returns the server's additional variables, given the webhook tunnel's address.
+// Writes are serialized, so more than one thread would mostly spin.
+func environment(tunnel string) []string {
+	return []string{"GOMAXPROCS=1", "GOGC=200", "HTTPS_PROXY=http://" + tunnel, "NO_PROXY=localhost"}
+}
+
+// command returns the command line for the storage's socket.
+func (s *Server) command(program, socket string) []string {
 	host, port, _ := net.SplitHostPort(s.address)
 	return append([]string{
-		// Writes are serialized, so more threads would mostly spin.
-		"/usr/bin/env", "GOMAXPROCS=1", "GOGC=200", "HTTPS_PROXY=http://" + tunnel, "NO_PROXY=localhost", program,
-
+		program,
 		"--bind-address=" + host, "--advertise-address=" + host, "--secure-port=" + port,
 		"--tls-cert-file=" + s.path("apiserver.crt"), "--tls-private-key-file=" + s.path("apiserver.key"),
 		"--anonymous-auth=false", "--token-auth-file=" + s.path("tokens.csv"), "--authorization-mode=RBAC",
@@ -53,14 +57,14 @@ func (s *Server) command(program, socket, tunnel string) []string {
 }
 
 // runChild is the default Runner. It writes the output to apiserver.log.
-func (s *Server) runChild(command ...string) (<-chan struct{}, func() string, error) {
+func (s *Server) runChild(command, environment []string) (<-chan struct{}, func() string, error) {
 	log, err := os.Create(s.path("apiserver.log"))
 	if err != nil {
 		return nil, nil, err
 	}
 	defer log.Close()
 	child := exec.Command(command[0], command[1:]...)
-	child.Stderr = log
+	child.Env, child.Stderr = append(os.Environ(), environment...), log
 	child.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
 	started, ended := make(chan error), make(chan struct{})
 	go func() {

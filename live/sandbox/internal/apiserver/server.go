@@ -107,7 +107,7 @@ func (s *Server) start(ctx context.Context) error {
 		return err
 	}
 	s.connect()
-	ended, lastLine, err := s.options.Run(s.command(program, socket, tunnel)...)
+	ended, lastLine, err := s.options.Run(s.command(program, socket), environment(tunnel))
 	if err != nil {
 		return err
 	}

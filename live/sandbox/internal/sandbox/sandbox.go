@@ -126,8 +126,8 @@ func (s *sandbox) startServer(ctx context.Context, assets string) error {
 }
 
 // startHelper starts a part of the control plane.
-func (s *sandbox) startHelper(command ...string) (<-chan struct{}, func() string, error) {
-	p, err := process.Start(command, nil, nil)
+func (s *sandbox) startHelper(command, environment []string) (<-chan struct{}, func() string, error) {
+	p, err := process.Start(command, environment, nil)
 	if err != nil {
 		return nil, nil, err
 	}
