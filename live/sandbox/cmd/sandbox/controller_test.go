@@ -37,6 +37,7 @@ var testControllers = map[string]func(context.Context, *rest.Config, clients.Int
 	"hooked":   hooked,
 	"electing": electing,
 	"podless":  podless,
+	"timed":    timed,
 }
 
 const controllerVariable = "BE_CONTROLLER"
@@ -167,8 +168,7 @@ func command(ctx context.Context, config *rest.Config, client clients.Interface)
 		err := executor.StreamWithContext(ctx, remotecommand.StreamOptions{Stdin: bytes.NewBufferString("hello"), Stdout: &out, Stderr: &errs})
 		fmt.Printf("%q %q %v\n", out.String(), errs.String(), err)
 	}
-	time.Sleep(time.Hour)
-	return nil
+	select {}
 }
 
 // inside prints the server version, using in-cluster configuration.

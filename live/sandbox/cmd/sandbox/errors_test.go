@@ -11,7 +11,7 @@ import (
 	"stopgap.dev/sandbox/internal/protocol"
 )
 
-// hello sends one request, which ends the startup grace period.
+// hello sends one request, which shows that the process has started.
 const hello = "exec 3<>/dev/tcp/127.0.0.1/16080; printf 'GET /api/v1/namespaces/default HTTP/1.0\\r\\n\\r\\n' >&3; cat <&3 >/dev/null; "
 
 func TestStartupErrorsHaveHints(t *testing.T) {
@@ -51,19 +51,17 @@ func TestBlockedStartupIsATimeout(t *testing.T) {
 		"Attempting to acquire leader lease...":                                             protocol.Ended_TIMEOUT,
 		"Attempting to acquire leader lease...\nSuccessfully acquired lease":                protocol.Ended_FINISHED,
 	} {
-		if s := c.run(t, c.start, nil, "bash", "-c", hello+"echo '"+output+"'; sleep 100"); s.ended.GetReason() != want || (want == protocol.Ended_TIMEOUT) != (s.ended.GetHint() != "") {
+		if s := c.run(t, c.start, nil, "bash", "-c", hello+"echo '"+output+"'; sleep infinity"); s.ended.GetReason() != want || (want == protocol.Ended_TIMEOUT) != (s.ended.GetHint() != "") {
 			t.Errorf("%s: %+v", output, s.ended)
 		}
 	}
 }
 
-func TestTimeoutHintListsRecentWrites(t *testing.T) {
+func TestAHotLoopIsATimeout(t *testing.T) {
 	c := given(t)
-	s := &transcript{}
-	c.send(t, &protocol.RunRequest{Snapshot: c.start, Command: []string{os.Args[0]}, Environment: map[string]string{controllerVariable: "restless"}, TimeoutMs: 1500})
-	c.receive(t, s, "idle", "ended")
+	s := c.run(t, c.start, nil, "restless")
 	if s.ended.GetReason() != protocol.Ended_TIMEOUT || !strings.Contains(s.ended.GetHint(), "update ConfigMap task") {
-		t.Errorf("%+v", s)
+		t.Errorf("%+v", s.ended)
 	}
 }
 
@@ -75,13 +73,13 @@ func TestTempDirIsResetForEachRun(t *testing.T) {
 	}
 }
 
-func TestWorksWithoutNamespaces(t *testing.T) {
+func TestWorksWithoutNamespacesInRealTime(t *testing.T) {
 	c := launch(t, withoutNamespaces...)
 	defer os.RemoveAll(c.dir)
 	defer c.process.Wait()
 	defer c.input.Close()
-	about := c.open(t, &protocol.OpenRequest{AllowHostNetwork: true, Apply: []string{write(t, "task.yaml", task)}})
-	if about.Isolated || len(about.Limits) != 2 || !strings.Contains(about.Limits[0], "allow user namespaces") || !strings.Contains(about.Limits[1], "KUBECONFIG") {
+	about := c.open(t, &protocol.OpenRequest{AllowHostNetwork: true, RealHorizonMs: 500, Apply: []string{write(t, "task.yaml", task)}})
+	if about.Isolated || about.VirtualClock || len(about.Limits) != 2 || !strings.Contains(about.Limits[0], "allow user namespaces") || !strings.Contains(about.Limits[1], "KUBECONFIG") {
 		t.Errorf("opened: %+v", about)
 	}
 	expect(t, writes(c.run(t, c.start, nil, "follow")), []string{"create Secret 201", "update ConfigMap 200"})
@@ -113,23 +111,11 @@ func TestValidationErrorsIncludeTheLine(t *testing.T) {
 	}
 }
 
-func TestLateRequestDoesNotRepeatAnError(t *testing.T) {
-	c := given(t)
-	if s := c.run(t, c.start, nil, "./not-there"); s.failed == nil {
-		t.Fatal("the error was not reported")
-	}
-	c.send(t, &protocol.FinishRequest{})
-	c.send(t, &protocol.CheckRequest{Snapshot: c.start})
-	for s := (&transcript{}); c.receive(t, s, "checked") == "failed"; {
-		t.Errorf("repeated: %v", s.failed)
-	}
-}
-
 func TestBuiltInControllersRetryInEachRun(t *testing.T) {
 	c := given(t)
 	for run := range 2 {
 		s := c.run(t, c.start, nil, "podless")
-		rejected := slices.DeleteFunc(s.writes, func(w *protocol.WriteRecord) bool { return w.Kind != "Pod" || w.Code < 400 })
+		rejected := slices.DeleteFunc(s.writes[:s.converged[0].Writes], func(w *protocol.WriteRecord) bool { return w.Kind != "Pod" || w.Code < 400 })
 		if len(rejected) != 4 {
 			t.Errorf("run %d made %d attempts, want 4: %v", run, len(rejected), s.ended)
 		}
@@ -151,7 +137,7 @@ func TestExitCodeShowsAFatalSignal(t *testing.T) {
 func TestHealthShowsWorkThatCannotBeDone(t *testing.T) {
 	c := given(t)
 	get := func(query string) []string {
-		return []string{"bash", "-c", strings.Replace(hello, "/api/v1/namespaces/default", "/apis/absent.dev/v1/things"+query, 1) + "sleep 100"}
+		return []string{"bash", "-c", strings.Replace(hello, "/api/v1/namespaces/default", "/apis/absent.dev/v1/things"+query, 1) + "sleep infinity"}
 	}
 	for _, test := range []struct {
 		command []string
@@ -162,7 +148,7 @@ func TestHealthShowsWorkThatCannotBeDone(t *testing.T) {
 		{get(""), ""},
 		{get("?watch=true"), "things of absent.dev/v1"},
 		{get("?resourceVersion=0"), "things of absent.dev/v1"},
-		{[]string{"bash", "-c", "echo 'panic: early'; seq 9000; " + hello + "sleep 100"}, "panic: early"},
+		{[]string{"bash", "-c", "echo 'panic: early'; seq 9000; " + hello + "sleep infinity"}, "panic: early"},
 	} {
 		got := strings.Join(c.run(t, c.start, nil, test.command...).ended.GetHealth().GetErrors(), "\n")
 		if (got == "") != (test.want == "") || !strings.Contains(got, test.want) {

@@ -17,6 +17,7 @@ import (
 	"google.golang.org/protobuf/encoding/prototext"
 	"google.golang.org/protobuf/proto"
 
+	"stopgap.dev/sandbox/internal/apiserver/apiservertest"
 	"stopgap.dev/sandbox/internal/isolate"
 	"stopgap.dev/sandbox/internal/protocol"
 	"stopgap.dev/sandbox/internal/snapshot"
@@ -77,8 +78,16 @@ func launch(t *testing.T, by ...string) *client {
 	return c
 }
 
+// send completes an OpenRequest with the programs. Setting its real horizon selects real time.
 func (c *client) send(t *testing.T, message proto.Message) {
 	t.Helper()
+	if q, ok := message.(*protocol.OpenRequest); ok {
+		if q.Assets = apiservertest.Assets(); q.RealHorizonMs == 0 {
+			if q.Clock = os.Getenv("STOPGAP_CLOCK"); q.Clock == "" {
+				t.Fatal("set STOPGAP_CLOCK to the output of //live/clock")
+			}
+		}
+	}
 	line, _ := protojson.Marshal(protocol.Wrap(&protocol.Request{}, message))
 	if _, err := c.input.Write(append(line, '\n')); err != nil {
 		t.Fatal(err)
@@ -87,13 +96,11 @@ func (c *client) send(t *testing.T, message proto.Message) {
 
 // transcript collects a sandbox's responses.
 type transcript struct {
-	writes          []*protocol.WriteRecord
-	idle            []*protocol.Idle
-	rejectionsEnded []*protocol.RejectionEnded
-	ended           *protocol.Ended
-	opened          *protocol.Opened
-	checked         []*protocol.InvariantResult
-	failed          *protocol.Failure
+	writes    []*protocol.WriteRecord
+	converged []*protocol.Converged
+	ended     *protocol.Ended
+	opened    *protocol.Opened
+	failed    *protocol.Failure
 }
 
 // receive reads up to a failure or one of the named responses, and returns that response's name.
@@ -112,16 +119,12 @@ func (c *client) receive(t *testing.T, s *transcript, until ...string) string {
 		switch r := response.Response.(type) {
 		case *protocol.Response_Write:
 			name, s.writes = "write", append(s.writes, r.Write)
-		case *protocol.Response_Idle:
-			name, s.idle = "idle", append(s.idle, r.Idle)
-		case *protocol.Response_RejectionEnded:
-			name, s.rejectionsEnded = "rejection_ended", append(s.rejectionsEnded, r.RejectionEnded)
+		case *protocol.Response_Converged:
+			name, s.converged = "converged", append(s.converged, r.Converged)
 		case *protocol.Response_Ended:
 			name, s.ended = "ended", r.Ended
 		case *protocol.Response_Opened:
 			name, s.opened = "opened", r.Opened
-		case *protocol.Response_Checked:
-			name, s.checked = "checked", r.Checked.Results
 		case *protocol.Response_Failed:
 			name, s.failed = "failed", r.Failed
 		}
@@ -142,20 +145,17 @@ func (c *client) open(t *testing.T, q *protocol.OpenRequest) *protocol.Opened {
 	return s.opened
 }
 
-// run starts a test controller or another command, and finishes the run once it is idle.
+// run executes a whole run of a test controller or another command.
 func (c *client) run(t *testing.T, id string, fault *protocol.Fault, command ...string) *transcript {
 	t.Helper()
 	q := &protocol.RunRequest{Snapshot: id, Command: command, Fault: fault, TimeoutMs: 60000}
 	if _, ok := testControllers[command[0]]; ok {
 		q.Environment = map[string]string{controllerVariable: command[0]}
-		q.Command = []string{"/proc/self/exe"}
+		q.Command = append([]string{os.Args[0]}, command[1:]...)
 	}
 	s := &transcript{}
 	c.send(t, q)
-	if c.receive(t, s, "idle", "ended") == "idle" {
-		c.send(t, &protocol.FinishRequest{})
-		c.receive(t, s, "ended")
-	}
+	c.receive(t, s, "ended")
 	return s
 }
 
@@ -196,17 +196,19 @@ func given(t *testing.T) *client {
 			Apply:    []string{write(t, "task.yaml", task)},
 			Workload: []*protocol.WorkloadStep{{ApplyPath: wanted}, {DeleteObject: "ConfigMap/wanted"}},
 			ExecStub: `read line; echo "$line $EXEC"; exit 3`, DependencyDump: "cat " + dependency, DependencyRestore: "cat > " + dependency,
-			Invariants: []string{"Secret: object.metadata.name == 'other'", "size(objects) > 0"},
+			Invariants:          []string{"Secret: object.metadata.name == 'other'", "size(objects) > 0"},
+			ConvergedInvariants: []string{"ConfigMap: object.metadata.name != 'wanted'"},
+			PodStub:             "echo ran >> " + dependency,
 		})
 		shared = c
 	}
 	return shared
 }
 
-// writes lists the controller's writes in the form "create Secret 201".
+// writes lists the controller's writes, except to locks, in the form "create Secret 201".
 func writes(s *transcript) (all []string) {
 	for _, d := range s.writes {
-		if d.By == protocol.WriteRecord_CONTROLLER {
+		if d.By == protocol.WriteRecord_CONTROLLER && !d.Election {
 			all = append(all, fmt.Sprint(d.Verb, " ", d.Kind, " ", d.Code))
 		}
 	}
@@ -224,7 +226,7 @@ func TestEachWriteHasASnapshot(t *testing.T) {
 	c := given(t)
 	s := c.run(t, c.start, nil, "follow")
 	expect(t, writes(s), []string{"create Secret 201", "update ConfigMap 200"})
-	if s.writes[0].Name != "made" || s.writes[0].Snapshot == c.start || s.writes[0].Snapshot == s.writes[1].Snapshot || s.idle[0].Snapshot != s.writes[1].Snapshot {
+	if s.writes[0].Name != "made" || s.writes[0].Snapshot == c.start || s.writes[0].Snapshot == s.writes[1].Snapshot || s.converged[0].Writes != 2 {
 		t.Errorf("snapshots do not follow writes: %+v", s.writes)
 	}
 	// A new process continues from each snapshot.
@@ -274,19 +276,19 @@ func parseFault(t *testing.T, text string) *protocol.Fault {
 
 func TestFaults(t *testing.T) {
 	c := given(t)
-	end := c.run(t, c.start, nil, "follow").ended.GetSnapshot()
+	end := c.run(t, c.start, nil, "follow").converged[0].Snapshot
 	for _, test := range []struct {
 		fault string
 		id    string
 		want  []string
 	}{
-		{`kind: LOST_REQUEST write: 1`, c.start, []string{"create Secret 0", "create Secret 201", "update ConfigMap 200"}},
-		{`kind: LOST_RESPONSE write: 1`, c.start, []string{"create Secret 201", "create Secret 409", "update ConfigMap 200"}},
-		{`kind: TERMINATION write: 1`, c.start, []string{"create Secret 201"}},
-		{`kind: REJECTED_WRITE write: 1 code: 403`, c.start, []string{"create Secret 403", "create Secret 201", "update ConfigMap 200"}},
-		{`kind: REJECTED_WRITE write: 1 code: 500 max_rejections: 2`, c.start, []string{"create Secret 500", "create Secret 500", "create Secret 201", "update ConfigMap 200"}},
+		{`kind: LOST_REQUEST write {verb: "create" kind: "Secret" namespace: "default" name: "made" occurrence: 1}`, c.start, []string{"create Secret 0", "create Secret 201", "update ConfigMap 200"}},
+		{`kind: LOST_RESPONSE write {verb: "create" kind: "Secret" namespace: "default" name: "made" occurrence: 1}`, c.start, []string{"create Secret 201", "create Secret 409", "update ConfigMap 200"}},
+		{`kind: TERMINATION write {verb: "create" kind: "Secret" namespace: "default" name: "made" occurrence: 1}`, c.start, []string{"create Secret 201"}},
+		{`kind: REJECTED_WRITE write {verb: "create" kind: "Secret" namespace: "default" name: "made" occurrence: 1} code: 403`, c.start, []string{"create Secret 403", "create Secret 201", "update ConfigMap 200"}},
+		{`kind: REJECTED_WRITE write {verb: "create" kind: "Secret" namespace: "default" name: "made" occurrence: 1} code: 500 max_rejections: 2`, c.start, []string{"create Secret 500", "create Secret 500", "create Secret 201", "update ConfigMap 200"}},
 		{`kind: DELAYED_WATCH group_kind: "/ConfigMap"`, c.start, []string{"create Secret 201", "update ConfigMap 200"}},
-		{`kind: DISCONNECTED_WATCH group_kind: "/ConfigMap" write: 1`, c.start, []string{"create Secret 201", "update ConfigMap 200"}},
+		{`kind: DISCONNECTED_WATCH group_kind: "/ConfigMap" write {verb: "create" kind: "Secret" namespace: "default" name: "made" occurrence: 1}`, c.start, []string{"create Secret 201", "update ConfigMap 200"}},
 		{`kind: STALE_STATE snapshot: "` + c.start + `"`, end, []string{"create Secret 409", "update ConfigMap 409"}},
 		{`kind: DOWNTIME seconds: 604800`, c.start, []string{"create Secret 201", "update ConfigMap 200"}},
 	} {
@@ -318,30 +320,13 @@ func TestABusyClusterActsBetweenTwoWrites(t *testing.T) {
 	}
 }
 
-// runWithTimers also waits for the controller's timers, as the search does before it reports a bug.
-func (c *client) runWithTimers(t *testing.T, fault *protocol.Fault, controller string) *transcript {
-	t.Helper()
-	s := &transcript{}
-	c.send(t, &protocol.RunRequest{
-		Snapshot: c.start, Command: []string{os.Args[0]}, Environment: map[string]string{controllerVariable: controller}, Fault: fault, TimeoutMs: 60000,
-	})
-	for c.receive(t, s, "idle", "ended") == "idle" {
-		if next := s.idle[len(s.idle)-1].NextTimerMs; next != nil && *next < 5000 {
-			c.send(t, &protocol.WaitRequest{Ms: *next + 50})
-		} else {
-			c.send(t, &protocol.FinishRequest{})
-		}
-	}
-	return s
-}
-
 func TestRejectionsEndWhenTheControllerIsIdle(t *testing.T) {
 	c := given(t)
 	for _, code := range []int{403, 429, 500} {
-		s := c.runWithTimers(t, parseFault(t, fmt.Sprintf(`kind: REJECTED_WRITE write: 1 code: %d max_rejections: 1000`, code)), "follow")
+		s := c.run(t, c.start, parseFault(t, fmt.Sprintf(`kind: REJECTED_WRITE write {verb: "create" kind: "Secret" namespace: "default" name: "made" occurrence: 1} code: %d max_rejections: 1000`, code)), "follow")
 		got := writes(s)
-		if len(s.rejectionsEnded) != 1 || s.rejectionsEnded[0].Snapshot != c.start || len(got) < 4 {
-			t.Fatalf("%d: lifted %+v after %q", code, s.rejectionsEnded, got)
+		if !s.ended.GetFaultFired() || len(got) < 4 {
+			t.Fatalf("%d: %+v after %q", code, s.ended, got)
 		}
 		refused, after := got[:len(got)-2], got[len(got)-2:]
 		for _, one := range refused {
@@ -352,49 +337,17 @@ func TestRejectionsEndWhenTheControllerIsIdle(t *testing.T) {
 		expect(t, after, []string{"create Secret 201", "update ConfigMap 200"})
 	}
 	// After a conflict this controller waits for a watch event, which never arrives.
-	s := c.run(t, c.start, parseFault(t, `kind: REJECTED_WRITE write: 1 code: 409 max_rejections: 1000`), "follow")
-	if expect(t, writes(s), []string{"create Secret 409"}); len(s.rejectionsEnded) != 1 {
-		t.Errorf("lifted %+v", s.rejectionsEnded)
+	s := c.run(t, c.start, parseFault(t, `kind: REJECTED_WRITE write {verb: "create" kind: "Secret" namespace: "default" name: "made" occurrence: 1} code: 409 max_rejections: 1000`), "follow")
+	if expect(t, writes(s), []string{"create Secret 409"}); !s.ended.GetFaultFired() {
+		t.Errorf("%+v", s.ended)
 	}
-}
-
-func TestTwoProcessesRunAtOnceWhereALeaderIsElected(t *testing.T) {
-	c := given(t)
-	for controller, want := range map[string]int{"electing": 4, "follow": 2} {
-		s := &transcript{}
-		c.send(t, &protocol.RunRequest{Snapshot: c.start, Command: []string{os.Args[0]}, Environment: map[string]string{controllerVariable: controller}, Fault: &protocol.Fault{Kind: protocol.Fault_SECOND_PROCESS}, TimeoutMs: 30000})
-		if c.receive(t, s, "idle", "ended") == "idle" {
-			c.send(t, &protocol.FinishRequest{})
-			c.receive(t, s, "ended")
-		}
-		if got := writes(s); len(got) != want || s.ended.GetReason() != protocol.Ended_FINISHED {
-			t.Errorf("%s made %q: %+v", controller, got, s.ended)
-		}
-	}
-}
-
-func TestDowntimeAgesTimestamps(t *testing.T) {
-	c := given(t)
-	now, aged := c.run(t, c.start, nil, "show"), c.run(t, c.start, &protocol.Fault{Kind: protocol.Fault_DOWNTIME, Seconds: 24 * 3600}, "show")
-	if slices.Equal(now.ended.GetOutput(), aged.ended.GetOutput()) {
-		t.Error("nothing is older")
-	}
-
 }
 
 func TestWorkloadSteps(t *testing.T) {
 	c := given(t)
-	s := &transcript{}
-	c.send(t, &protocol.RunRequest{Snapshot: c.start, Command: []string{"/proc/self/exe"}, Environment: map[string]string{controllerVariable: "follow"}, TimeoutMs: 60000})
-	c.receive(t, s, "idle", "ended")
-	for range 2 {
-		c.send(t, &protocol.NextStepRequest{})
-		c.receive(t, s, "idle", "ended")
-	}
-	c.send(t, &protocol.FinishRequest{})
-	c.receive(t, s, "ended")
+	s := c.run(t, c.start, nil, "follow")
 	users := slices.DeleteFunc(s.writes, func(d *protocol.WriteRecord) bool { return d.By != protocol.WriteRecord_USER })
-	if len(users) != 3 || users[0].Verb != "apply" || users[2].Verb != "delete" || s.idle[2].StepsLeft != 0 {
+	if len(users) != 3 || users[0].Verb != "apply" || users[2].Verb != "delete" || s.converged[2].Step != 2 {
 		t.Fatalf("the user did %+v", users)
 	}
 	// A step counts as done only after its last object is applied.
@@ -473,7 +426,7 @@ func TestSnapshotBetweenDependencyRequests(t *testing.T) {
 		Thorough: true, Dependency: "BE_LEDGER=" + notes + " exec " + os.Args[0],
 		DependencyDump: "cat " + notes, DependencyRestore: "cat > " + notes,
 	})
-	script := "exec 4<>/dev/tcp/127.0.0.1/5433; for what in begun ended; do echo $what >&4; read reply <&4; done; sleep 100"
+	script := "exec 4<>/dev/tcp/127.0.0.1/5433; for what in begun ended; do echo $what >&4; read reply <&4; done; sleep infinity"
 	s := c.run(t, c.start, nil, "bash", "-c", hello+script)
 	if len(s.writes) != 2 || s.writes[0].By != protocol.WriteRecord_EXTERNAL || s.writes[1].By != protocol.WriteRecord_EXTERNAL {
 		t.Fatalf("it did %+v, and ended %+v", s.writes, s.ended)
@@ -487,35 +440,15 @@ func TestSnapshotBetweenDependencyRequests(t *testing.T) {
 func TestInvariants(t *testing.T) {
 	c := given(t)
 	s := c.run(t, c.start, nil, "follow")
-	if violations := s.idle[0].Violations; len(violations) != 1 || violations[0].Object != "Secret/default/made" {
-		t.Errorf("violations: %+v", violations)
+	for _, w := range s.writes {
+		if len(w.Violations) != 1 || w.Violations[0].Object != "Secret/default/made" {
+			t.Errorf("%+v", w)
+		}
 	}
-	c.send(t, &protocol.CheckRequest{Snapshot: c.start})
-	c.receive(t, s, "checked")
-	if len(s.checked) != 2 || !s.checked[0].Holds || !s.checked[1].Holds {
-		t.Errorf("results: %+v", s.checked)
-	}
-}
-
-// A process that computes is not idle. One that sleeps or polls is.
-func TestIdleDetection(t *testing.T) {
-	c := given(t)
-	get := "exec 3<>/dev/tcp/127.0.0.1/16080; printf 'GET /api/v1/namespaces/default HTTP/1.0\\r\\n\\r\\n' >&3; cat <&3 >/dev/null; "
-	for name, test := range map[string]struct {
-		script          string
-		atLeast, atMost time.Duration
-	}{
-		"computes": {get + "i=0; while ((i < 300000)); do ((i++)); done; " + get + "sleep 100", 200 * time.Millisecond, 30 * time.Second},
-		"waits":    {get + "sleep 100", 0, 30 * time.Second},
-		"polls":    {"while true; do " + get + "sleep 0.05; done", 0, 30 * time.Second},
-	} {
-		t.Run(name, func(t *testing.T) {
-			began := time.Now()
-			s := c.run(t, c.start, nil, "bash", "-c", test.script)
-			if took := time.Since(began); len(s.idle) == 0 || took < test.atLeast || took > test.atMost {
-				t.Errorf("idle after %v: %+v", took, s.ended)
-			}
-		})
+	for step, want := range []int{1, 2, 1} {
+		if got := s.converged[step].Violations; len(got) != want {
+			t.Errorf("after step %d: %+v", step, got)
+		}
 	}
 }
 
@@ -531,7 +464,7 @@ func TestAWatchMayBeAWebSocket(t *testing.T) {
 	const script = `exec 3<>/dev/tcp/127.0.0.1/16080
 printf '%s\r\n' 'GET /api/v1/namespaces/default/configmaps?watch=true HTTP/1.1' 'Host: 127.0.0.1' 'Origin: http://127.0.0.1' \
   'Upgrade: websocket' 'Connection: Upgrade' 'Sec-WebSocket-Version: 13' 'Sec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==' '' >&3
-head -c 12 <&3; echo; grep --text --only-matching --max-count=1 '"name":"task"' <&3; sleep 100`
+head -c 12 <&3; echo; grep --text --only-matching --max-count=1 '"name":"task"' <&3; sleep infinity`
 	for _, fault := range []*protocol.Fault{nil, {Kind: protocol.Fault_DELAYED_WATCH, GroupKind: "/ConfigMap"}} {
 		s := c.run(t, c.start, fault, "bash", "-c", script)
 		expect(t, s.ended.GetOutput(), []string{"HTTP/1.1 101", `"name":"task"`})
@@ -541,7 +474,7 @@ head -c 12 <&3; echo; grep --text --only-matching --max-count=1 '"name":"task"' 
 func TestInClusterConfiguration(t *testing.T) {
 	c := given(t)
 	s := c.run(t, c.start, nil, "sh", "-c", "unset KUBECONFIG; BE_CONTROLLER=inside exec "+os.Args[0])
-	expect(t, s.ended.GetOutput(), []string{"v1.36.3"})
+	expect(t, s.ended.GetOutput(), []string{"v1.34.3"})
 	if _, err := os.Stat(isolate.ServiceAccountDir); err == nil {
 		t.Error("its files are there for others too")
 	}
@@ -578,9 +511,9 @@ func TestCleansUpOnEveryExit(t *testing.T) {
 			c := launch(t, test.by...)
 			defer os.RemoveAll(c.dir)
 			os.WriteFile(filepath.Join(c.dir, "made-by-stopgap-try"), nil, 0o644)
-			c.open(t, &protocol.OpenRequest{AllowHostNetwork: true, Dependency: "sleep 1000"})
+			c.open(t, &protocol.OpenRequest{AllowHostNetwork: true, Dependency: "sleep infinity"})
 			mark := "MARK=" + filepath.Base(c.dir)
-			c.send(t, &protocol.RunRequest{Snapshot: c.start, Command: []string{"sh", "-c", "trap '' TERM; sleep 1001 & setsid sleep 1002 & wait"}, TimeoutMs: 60000,
+			c.send(t, &protocol.RunRequest{Snapshot: c.start, Command: []string{"sh", "-c", "trap '' TERM; sleep 1001 & setsid sleep 1002 & while :; do :; done"}, TimeoutMs: 60000,
 				Environment: map[string]string{"MARK": filepath.Base(c.dir)}})
 			await(t, "the controller to run", func() bool { return marked(mark) >= 3 })
 			test.end(c)

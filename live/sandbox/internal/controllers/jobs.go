@@ -80,7 +80,11 @@ func expire(w *state, job *object) *Act {
 // passed reports whether the given number of seconds has elapsed since a timestamp.
 func (w *state) passed(since string, seconds int) bool {
 	begun, err := time.Parse(time.RFC3339, since)
-	return err == nil && !w.options.Now.Before(begun.Add(time.Duration(seconds)*time.Second))
+	deadline := begun.Add(time.Duration(seconds) * time.Second)
+	if w.options.Now.Before(deadline) && w.options.OnDeadline != nil {
+		w.options.OnDeadline(deadline)
+	}
+	return err == nil && !w.options.Now.Before(deadline)
 }
 
 // job is an unfinished Job with its Pods.

@@ -36,6 +36,9 @@ type Act struct {
 type Options struct {
 	Now time.Time
 
+	// OnDeadline, if not nil, receives each future time at which a controller may have work.
+	OnDeadline func(time.Time)
+
 	// Kinds lists the served custom kinds; see KindsOf. Without it, the garbage collector assumes
 	// that every kind is served and namespaced.
 	Kinds map[schema.GroupKind]Kind

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"time"
 
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
@@ -21,7 +22,10 @@ const (
 	// A working controller may meet an ordinary error in every reconcile. Only a retry loop meets it
 	// this often without any change in the cluster.
 	ordinaryRepeats = 5
-	lineBytesMax    = 600
+	// A probe for an optional API recurs with every resync. In a retry loop with exponential
+	// back-off, ordinaryRepeats of them fall within this time.
+	retryWindow  = 3 * time.Second
+	lineBytesMax = 600
 )
 
 var (
@@ -29,6 +33,7 @@ var (
 	errorLine    = regexp.MustCompile(`^E\d{4} |^fail: |(^|[\s\[])(ERR|ERRO|ERROR|SEVERE|CRITICAL)[\s\[\]:]|(?i:(level|levelname|severity)"?[=:] ?"?(error|critical))|"level":50\b|^[\w.]*(Error|Exception): `)
 	lowerLevel   = regexp.MustCompile(`^[IW]\d{4} |(^|[\s\[])(DEBUG|INF|INFO|WARN|WARNING)[\s\[\]:]|(?i:(level|levelname|severity)"?[=:] ?"?(debug|info|warn))`)
 	ordinaryLine = regexp.MustCompile(`(?i)has been modified|conflict|already ?exists|not ?found`)
+	conflictLine = regexp.MustCompile(`(?i)has been modified|conflict`)
 	unservedLine = regexp.MustCompile(`no matches for kind|could not find the requested resource`)
 	colour       = regexp.MustCompile("\x1b\\[[0-9;]*m")
 	varying      = regexp.MustCompile(`[\w-]*\d[\w-]*`) // times and IDs
@@ -38,27 +43,33 @@ var (
 type Errors struct {
 	allowed []string
 
-	mu       sync.Mutex
-	lasting  map[string]string // reasons that hold until their operation succeeds
-	rejected map[string]int    // consecutive rejections, by object
-	passing  map[string]*recurrence
-	unserved string // the last logged error, if it is about an unserved API
+	mu        sync.Mutex
+	lasting   map[string]string // reasons that hold until their operation succeeds
+	rejected  map[string]int    // consecutive rejections, by object
+	passing   map[string]*recurrence
+	unserved  string        // the last logged error, if it is about an unserved API
+	now       time.Duration // since the run started
+	hasWorked bool          // the controller has changed the cluster
 }
 
 // recurrence is an error whose end is not observable, such as a log line.
 type recurrence struct {
-	reason      string
-	ordinary    bool
-	total       int
-	sinceChange int  // occurrences since anyone changed the cluster
-	overtaken   bool // the controller has made a change since the last occurrence
+	reason    string
+	ordinary  bool
+	total     int
+	probe     bool            // it may be a check for an optional API
+	recent    []time.Duration // the distinct times of its occurrences since the last relevant change
+	isRetried bool            // see retryWindow
 }
 
-func (r *recurrence) isStuck() bool {
-	if r.ordinary {
-		return r.sinceChange >= ordinaryRepeats
+func (e *Errors) isStuck(r *recurrence) bool {
+	switch {
+	case r.probe && e.hasWorked:
+		return r.isRetried && len(r.recent) > 0
+	case r.ordinary:
+		return len(r.recent) >= ordinaryRepeats
 	}
-	return r.total >= repeats && r.sinceChange > 0
+	return r.total >= repeats && len(r.recent) > 0
 }
 
 // NewErrors returns a tracker that ignores errors that contain one of the allowed texts.
@@ -84,11 +95,16 @@ func (e *Errors) count(key string, seen recurrence) {
 		e.passing[key] = &seen
 	}
 	r := e.passing[key]
-	r.total, r.sinceChange, r.overtaken = r.total+1, r.sinceChange+1, false
+	if r.total++; !slices.Contains(r.recent, e.now) {
+		r.recent = append(r.recent, e.now)
+	}
+	if first := len(r.recent) - ordinaryRepeats; first >= 0 && e.now-r.recent[first] < retryWindow {
+		r.isRetried = true
+	}
 }
 
-// Logged examines one line of the controller's output.
-func (e *Errors) Logged(line string) {
+// Logged examines one line of the controller's output, and reports whether it is an error.
+func (e *Errors) Logged(line string) bool {
 	line = colour.ReplaceAllString(line, "")
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -102,9 +118,12 @@ func (e *Errors) Logged(line string) {
 			e.unserved = line
 		}
 		e.count(varying.ReplaceAllString(line, ""), recurrence{
-			reason: "the controller keeps logging an error: " + line, ordinary: e.unserved != "" || ordinaryLine.MatchString(line),
+			reason: "the controller keeps logging an error: " + line, ordinary: e.unserved != "" || ordinaryLine.MatchString(line), probe: e.unserved != "",
 		})
+	default:
+		return false
 	}
+	return true
 }
 
 // isError reports whether the first log level in a line is an error. Later ones are in the message.
@@ -137,21 +156,22 @@ func (e *Errors) Accessed(a Access) {
 	case a.Needed:
 		e.keep(key, reason)
 	default:
-		e.count(key, recurrence{reason: reason, ordinary: true})
+		e.count(key, recurrence{reason: reason, ordinary: true, probe: true})
 	}
 }
 
-// Wrote records a write by anyone, and whether it changed the cluster.
+// Wrote records a write by anyone, and whether it made a relevant change.
 func (e *Errors) Wrote(w *protocol.WriteRecord, changed bool) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	isOwn := w.By == protocol.WriteRecord_CONTROLLER
 	if changed {
+		e.hasWorked = e.hasWorked || isOwn
 		for key, r := range e.passing {
-			if w.By == protocol.WriteRecord_USER && w.Verb == "delete" && r.isStuck() {
+			if w.By == protocol.WriteRecord_USER && w.Verb == "delete" && e.isStuck(r) {
 				e.keep(key, r.reason) // deleting the object ends the error without resolving it
 			}
-			r.sinceChange, r.overtaken = 0, r.overtaken || isOwn
+			r.recent = nil
 		}
 	}
 	if blocked := e.lasting["cluster"]; blocked != "" && w.By == protocol.WriteRecord_USER && w.Verb == "delete" {
@@ -202,16 +222,22 @@ func (e *Errors) Failed() {
 	}
 }
 
-// MayRetry reports whether waiting could show that an error repeats or passes.
-func (e *Errors) MayRetry() bool {
+// Advance records a clock jump.
+func (e *Errors) Advance(d time.Duration) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	e.now += d
+}
+
+// Repeated records a periodic change. It explains a conflict, but resolves no other error.
+func (e *Errors) Repeated() {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	for _, r := range e.passing {
-		if !r.overtaken && (!r.ordinary || r.sinceChange >= repeats) {
-			return true
+		if r.ordinary && conflictLine.MatchString(r.reason) {
+			r.recent = nil
 		}
 	}
-	return len(e.rejected) > 0
 }
 
 // Reasons returns the unresolved errors, sorted.
@@ -222,7 +248,7 @@ func (e *Errors) Reasons() (all []string) {
 		all = append(all, oneLine(reason))
 	}
 	for _, r := range e.passing {
-		if r.isStuck() {
+		if e.isStuck(r) {
 			all = append(all, oneLine(r.reason))
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"time"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
@@ -25,6 +26,7 @@ func TestOnlyUnresolvedErrorsAreReported(t *testing.T) {
 		"200": write("update", "Job", 200), "403": write("update", "Job", 403), "404": write("delete", "Job", 404), "409": write("create", "Pod", 409),
 		"badpod": write("create", "Pod", 422), "pod": write("create", "Pod", 201), "exit": (*Errors).Failed,
 		"probe": access(Access{}), "watch": access(Access{Needed: true}), "served": access(Access{Served: true}),
+		"resync": func(e *Errors) { e.Advance(time.Minute); e.Accessed(Access{}) }, "beat": (*Errors).Repeated,
 		"delete": func(e *Errors) { e.Wrote(&protocol.WriteRecord{By: protocol.WriteRecord_USER, Verb: "delete"}, true) },
 	}
 	for script, want := range map[string]string{
@@ -46,10 +48,19 @@ func TestOnlyUnresolvedErrorsAreReported(t *testing.T) {
 		"watch served":                           "",
 		"nokind":                                 "",
 		"nokind exit":                            "not served",
+
+		"200 resync resync resync resync resync": "",
+		"resync resync resync resync resync":     "not served",
+		"200 probe probe probe probe probe":      "not served",
+		"error error error beat":                 "keeps logging",
+
+		"conflict conflict conflict conflict conflict":      "keeps logging",
+		"conflict conflict conflict beat conflict conflict": "",
 	} {
 		e := NewErrors([]string{"harmless"})
 		for _, name := range strings.Fields(script) {
 			events[name](e)
+			e.Advance(100 * time.Millisecond)
 		}
 		if got := strings.Join(e.Reasons(), "\n"); (got == "") != (want == "") || !strings.Contains(got, want) {
 			t.Errorf("%s: got %q, want %q", script, got, want)

@@ -42,19 +42,11 @@ func (s *sandbox) open() error {
 	web.TLSConfig = &tls.Config{Certificates: []tls.Certificate{pair}}
 	go web.ServeTLS(listener, "", "")
 	s.secureAddress = listener.Addr().String()
-	if !s.isolated {
-		s.ports = map[int]bool{portOf(s.address): true, portOf(s.secureAddress): true}
-	}
 	if err := s.writeCredentials("default"); err != nil {
 		return err
 	}
 	s.hasAccount = s.isolated && isolate.MountServiceAccount(filepath.Join(s.private, "account"), s.private) == nil
 	return nil
-}
-
-func portOf(address string) int {
-	resolved, _ := net.ResolveTCPAddr("tcp", address)
-	return resolved.Port
 }
 
 const kubeconfig = `apiVersion: v1

@@ -2,12 +2,15 @@ package sandbox
 
 import (
 	"bytes"
+	"context"
 	"fmt"
+	"net/http"
 	"os/exec"
 	"strings"
-	"syscall"
 	"time"
 
+	"stopgap.dev/sandbox/internal/clock"
+	"stopgap.dev/sandbox/internal/convergence"
 	"stopgap.dev/sandbox/internal/idle"
 	"stopgap.dev/sandbox/internal/process"
 	"stopgap.dev/sandbox/internal/protocol"
@@ -32,35 +35,36 @@ func (o *dependency) processes() []int {
 // auxiliaryPIDs returns the child processes that do not belong to the controller.
 func (s *sandbox) auxiliaryPIDs() []int { return append(s.dependency.processes(), s.helpers...) }
 
-// start launches the dependency and waits until it can be dumped. It also waits up to five seconds
-// for it to become idle.
-func (o *dependency) start(command string) error {
+// start launches the dependency on the clock, and waits until it is idle and can be dumped.
+func (o *dependency) start(command string, c *clock.Clock, detector *idle.Detector) error {
 	if command != "" {
-		p, err := process.Start([]string{"sh", "-c", command}, nil, nil)
+		p, err := c.Start(process.DefaultThread, []string{"sh", "-c", command}, nil, nil)
 		if err != nil {
 			return err
 		}
 		o.process = p
+		detector.SetDependency(p.PID())
 	}
-	began := time.Now()
-	for {
+	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
+	defer cancel()
+	for began := c.Now(); ; {
+		if _, err := detector.Await(ctx, nil); err != nil {
+			return protocol.InputErrorf("--dependency did not become idle within a minute")
+		}
 		if o.process != nil && o.process.Exited() {
 			return protocol.InputErrorf("--dependency exited during startup with code %d: %s", o.process.ExitCode(), o.process.Output.LastLine())
 		}
 		_, err := o.save()
-		if err == nil && (o.process == nil || o.isIdle() || time.Since(began) > 5*time.Second) {
+		waited := c.Now().Sub(began)
+		if err == nil {
 			return nil
-		}
-		if time.Since(began) > 30*time.Second {
+		} else if waited > 30*time.Second {
 			return protocol.InputErrorf("--dependency-dump failed: %v", err)
 		}
-		time.Sleep(20 * time.Millisecond)
+		if err := c.Advance(20*time.Millisecond + waited/10); err != nil {
+			return err
+		}
 	}
-}
-
-// isIdle reports whether all of the dependency's threads are blocked.
-func (o *dependency) isIdle() bool {
-	return idle.AuxiliaryIsIdle(process.NewTree(o.processes))
 }
 
 // save stores a dump and returns its digest, or "" if there is no dump command.
@@ -129,21 +133,35 @@ func firstDifference(expected, found string) string {
 // RecordExternal implements proxy.Host. It pauses the controller during the dump, so that the
 // external state is consistent with the cluster's.
 func (r *run) RecordExternal() {
-	o := r.sandbox.dependency
-	if o.dumpCommand == "" || r.err != nil {
+	if r.sandbox.dependency.dumpCommand == "" || len(r.journal.changes) > 0 { // Exec has just dumped it
 		return
 	}
-	for _, p := range r.processes {
-		p.Signal(syscall.SIGSTOP)
-		defer p.Signal(syscall.SIGCONT)
+	for _, one := range r.active() {
+		one.process.Pause()
+		defer one.process.Resume()
 	}
-	state, err := o.save()
+	r.recordExternal()
+}
+
+// recordExternal records a write if the external state has changed.
+func (r *run) recordExternal() {
+	if r.observeExternal() {
+		r.Record(&protocol.WriteRecord{By: protocol.WriteRecord_EXTERNAL, Verb: "change", Code: http.StatusOK})
+	}
+}
+
+// observeExternal adds a change of the external state, if there is one, to the write in progress.
+func (r *run) observeExternal() bool {
+	defer r.stopwatch.recorded(time.Now())
+	digest, err := r.sandbox.dependency.save()
 	if err != nil {
-		r.err = protocol.InputErrorf("--dependency-dump failed: %v", err)
-		return
+		r.stop(protocol.InputErrorf("--dependency-dump failed: %v", err))
 	}
-	if state != r.state.External {
-		r.state.External = state
-		r.report(&protocol.WriteRecord{By: protocol.WriteRecord_EXTERNAL, Verb: "change", Code: 200})
+	if err != nil || digest == r.state.External {
+		return false
 	}
+	dump, err := r.sandbox.snapshots.Blob(digest)
+	r.state.External = digest
+	r.journal.changes = append(r.journal.changes, convergence.Change{Object: convergence.Object{GroupKind: "external"}, Path: "dump", Value: string(dump)})
+	return r.check(err)
 }

@@ -1,6 +1,7 @@
 package sandbox
 
 import (
+	"fmt"
 	"slices"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -12,7 +13,7 @@ import (
 // Accessed implements proxy.Host.
 func (r *run) Accessed(a health.Access) { r.errors.Accessed(a) }
 
-// observeHealth examines an idle point and returns the value of Idle.unfinished.
+// observeHealth examines a convergence point and reports whether the controller has work left.
 func (r *run) observeHealth() bool {
 	s, done := r.sandbox, int(r.state.StepsDone)
 	objects := s.snapshots.Objects()
@@ -25,7 +26,7 @@ func (r *run) observeHealth() bool {
 		r.unmet = s.unmetExpectations(objects)
 		unfinished = unfinished || len(r.unmet) > 0
 	}
-	return unfinished || r.errors.MayRetry()
+	return unfinished
 }
 
 // isDeletion reports whether the workload step with this number, counting from 1, is a deletion.
@@ -58,6 +59,9 @@ func (r *run) healthAt(reason protocol.Ended_Reason) *protocol.Health {
 	h := &protocol.Health{Conditions: conditions}
 	if reason == protocol.Ended_FINISHED {
 		h.Unmet = append(unready, r.unmet...)
+		if r.stepsLeft() > 0 {
+			h.Unmet = append(h.Unmet, fmt.Sprintf("workload step %d cannot be applied: %s", r.state.StepsDone+1, r.steps.obstacle))
+		}
 	} else {
 		r.errors.Failed()
 	}

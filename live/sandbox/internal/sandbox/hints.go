@@ -49,7 +49,7 @@ func hintFor(lines []string, onlyWaits bool) string {
 // isStuck reports whether an idle controller is blocked during startup. Only a reference run shows
 // this; in other runs it may have nothing to do.
 func (r *run) isStuck(lines []string) bool {
-	isPlain := r.from == r.sandbox.start && (r.injects(protocol.Fault_NONE) || r.injects(protocol.Fault_SECOND_PROCESS))
+	isPlain := r.request.Snapshot == r.sandbox.start && (r.injects(protocol.Fault_NONE) || r.injects(protocol.Fault_SECOND_PROCESS))
 	return isPlain && r.session.Writes() == 0 && hintFor(lines, true) != ""
 }
 
@@ -66,8 +66,10 @@ func (r *run) hintAt(reason protocol.Ended_Reason, code int, lines []string) str
 		return "a controller must keep running; check the command"
 	case reason == protocol.Ended_EXITED:
 		return "see the controller's output"
-	case r.session.Writes() == 0:
+	case r.startup.phase == beforeFirstRequest:
+		return "it never requested a resource; check that it uses KUBECONFIG or in-cluster configuration"
+	case len(r.journal.own) == 0:
 		return "it made no writes before the timeout; see the controller's output"
 	}
-	return fmt.Sprintf("it made %d writes, most recently %s; does every reconcile write a timestamp or counter?", r.session.Writes(), strings.Join(r.latest(), ", "))
+	return fmt.Sprintf("it made %d writes, most recently %s; does every reconcile write a timestamp or counter?", len(r.journal.own), strings.Join(r.latest(), ", "))
 }

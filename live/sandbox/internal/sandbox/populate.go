@@ -39,6 +39,13 @@ func (s *sandbox) populate(q *protocol.OpenRequest, given []*manifest.Manifest) 
 			return "", err
 		}
 	}
+	return s.saveNow(state)
+}
+
+// saveNow stores a snapshot with the current time. Rounding up keeps the clock of a run from it
+// ahead of all stored timestamps.
+func (s *sandbox) saveNow(state *protocol.Snapshot) (string, error) {
+	state.TimeMs = s.clock.Now().UnixMilli() + 1
 	return s.snapshots.Save(state)
 }
 

@@ -20,6 +20,7 @@ func (s *sandbox) openNetwork() error {
 		if s.network, err = isolate.NewNetwork(); err != nil {
 			return fmt.Errorf("creating a network namespace: %w", err)
 		}
+		s.detector.AddNetwork(s.network.Thread)
 	}
 	for _, port := range process.ListeningPorts() {
 		if s.relayed[port] {
@@ -61,7 +62,6 @@ func (s *sandbox) connect(theirs net.Conn, address string) {
 		return
 	}
 	defer ours.Close()
-	s.relayUsed.Store(true)
 	t := &exchange{response: theirs}
 	if s.interceptDependency && address != s.address && address != s.secureAddress {
 		t.onBoundary = s.recordExternal

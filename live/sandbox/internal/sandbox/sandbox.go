@@ -1,20 +1,17 @@
 // Package sandbox implements the server side of live/sandbox.proto. It sets up the control plane
 // and the initial objects, and then executes runs (see run.go): it restores a snapshot, starts the
-// controller, and alternates between the controller and the built-in controllers until both are
-// idle.
+// controller, and applies each workload step once the system has converged.
 package sandbox
 
 import (
 	"context"
 	"os"
 	"path/filepath"
-	"sync/atomic"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"stopgap.dev/sandbox/internal/apiserver"
 	"stopgap.dev/sandbox/internal/controllers"
-	"stopgap.dev/sandbox/internal/invariant"
 	"stopgap.dev/sandbox/internal/isolate"
 	"stopgap.dev/sandbox/internal/manifest"
 	"stopgap.dev/sandbox/internal/pki"
@@ -34,14 +31,12 @@ type sandbox struct {
 	hasAccount    bool // whether the service account files are mounted
 	address       string
 	secureAddress string
-	ports         map[int]bool // the proxy's ports; nil in a private network namespace
 	kubeconfig    string
 	token         string
 	temporary     *isolate.TempDir // nil if the controller uses the host's TMPDIR
 
 	network             *isolate.Network // the second network namespace, created on demand
 	relayed             map[int]bool     // ports relayed into it
-	relayUsed           atomic.Bool      // whether a process in it has connected
 	interceptDependency bool             // whether the controller runs in it
 
 	authority    *pki.Authority
@@ -58,10 +53,8 @@ type sandbox struct {
 	webhookPorts []int64
 	start        string // ID of the initial snapshot
 	workload     [][]*userRequest
-	invariants   []*invariant.Invariant
-	expectations []*invariant.Invariant
-	allowUnready []string
-	allowErrors  []string
+
+	runConfig
 }
 
 // Serve handles requests until the channel is closed, storing snapshots in dir. It must run in the
@@ -89,6 +82,7 @@ func Serve(ctx context.Context, dir string, requests <-chan *protocol.Request, o
 			err = protocol.InputErrorf("cannot isolate the network, so the controller could reach real clusters and services; %s, or pass --allow-host-network", namespacesRemedy)
 		case q.GetOpen() != nil:
 			if s.server == nil {
+				s.openClock(q.GetOpen().Clock)
 				if err := s.startServer(ctx, q.GetOpen().Assets); err != nil {
 					return err
 				}
@@ -97,13 +91,7 @@ func Serve(ctx context.Context, dir string, requests <-chan *protocol.Request, o
 		case s.snapshots == nil:
 			err = protocol.InputErrorf("the first request must be open")
 		case q.GetRun() != nil:
-			var r *run
-			if r, err = s.begin(q.GetRun()); err == nil {
-				r.follow(requests)
-			}
-		case q.GetCheck() != nil:
-			err = s.check(q.GetCheck())
-		default: // addressed to a run whose end has already been reported
+			err = s.run(q.GetRun())
 		}
 		if err != nil {
 			s.out.Fail(err)
@@ -127,7 +115,7 @@ func (s *sandbox) startServer(ctx context.Context, assets string) error {
 
 // startHelper starts a part of the control plane.
 func (s *sandbox) startHelper(command, environment []string) (<-chan struct{}, func() string, error) {
-	p, err := process.Start(command, environment, nil)
+	p, err := process.Start(s.clock.WallCommand(command), environment, nil)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -157,13 +145,9 @@ func (s *sandbox) prepare(q *protocol.OpenRequest) error {
 	if err := s.define(input.CRDs); err != nil {
 		return err
 	}
-	if s.invariants, err = s.compile("--invariant", q.Invariants); err != nil {
+	if err := s.configureRuns(q); err != nil {
 		return err
 	}
-	if s.expectations, err = s.compile("--expect", q.Expectations); err != nil {
-		return err
-	}
-	s.allowUnready, s.allowErrors = q.AllowUnready, q.AllowErrors
 	if err := checkClusterFaults(q.ClusterFaults); err != nil {
 		return err
 	}
@@ -174,7 +158,7 @@ func (s *sandbox) prepare(q *protocol.OpenRequest) error {
 	s.cluster.options.PodEnd = s.cluster.podEnd
 	s.dependency = &dependency{snapshots: s.snapshots, dumpCommand: q.DependencyDump, restoreCommand: q.DependencyRestore}
 	s.interceptDependency = q.Thorough && q.Dependency != "" && q.DependencyDump != "" && len(s.webhookPorts) == 0 // the API server cannot reach webhooks in the second namespace
-	if err := s.dependency.start(q.Dependency); err != nil {
+	if err := s.dependency.start(q.Dependency, s.clock, s.detector); err != nil {
 		return err
 	}
 	if s.workload, err = s.plan(input.Workload); err != nil {
@@ -187,23 +171,9 @@ func (s *sandbox) prepare(q *protocol.OpenRequest) error {
 	s.start, s.cluster.faults = name, q.ClusterFaults // no cluster faults during setup
 	s.out.Send(&protocol.Opened{
 		Snapshot: name, Isolated: s.isolated, Version: s.kinds.ServerVersion(),
-		Skipped: input.Skipped, Limits: s.limits(), ServiceAccount: s.account.name,
+		Skipped: input.Skipped, Limits: s.limits(), ServiceAccount: s.account.name, VirtualClock: s.clock.Virtual(),
 	})
 	return nil
-}
-
-// compile compiles the CEL values of a flag and checks their kinds.
-func (s *sandbox) compile(flag string, texts []string) ([]*invariant.Invariant, error) {
-	all, err := invariant.Compile(flag, texts)
-	for _, r := range all {
-		if r.Kind == "" {
-			continue
-		}
-		if _, err := s.kinds.Named(r.Kind); err != nil {
-			return nil, protocol.InputErrorf("invalid %s %q: %v", flag, r.Text, err)
-		}
-	}
-	return all, err
 }
 
 const namespacesRemedy = "allow user namespaces (sysctl user.max_user_namespaces, kernel.apparmor_restrict_unprivileged_userns=0) or run as root with CAP_SYS_ADMIN"
@@ -211,6 +181,9 @@ const namespacesRemedy = "allow user namespaces (sysctl user.max_user_namespaces
 // limits returns warnings about features that are unavailable in this sandbox.
 func (s *sandbox) limits() []string {
 	limits := []string{}
+	if s.clockWarning != "" {
+		limits = append(limits, s.clockWarning)
+	}
 	if s.account.warning != "" {
 		limits = append(limits, s.account.warning)
 	}
@@ -221,27 +194,4 @@ func (s *sandbox) limits() []string {
 		limits = append(limits, "in-cluster configuration is unavailable; the controller must use KUBECONFIG")
 	}
 	return limits
-}
-
-// violations returns the invariants that the current state violates.
-func (s *sandbox) violations() (all []*protocol.InvariantResult) {
-	for _, r := range s.invariants {
-		if result := r.Check(s.snapshots.Objects()); !result.Holds {
-			all = append(all, result)
-		}
-	}
-	return all
-}
-
-func (s *sandbox) check(q *protocol.CheckRequest) error {
-	objects, err := s.snapshots.ObjectsOf(q.Snapshot)
-	if err != nil {
-		return err
-	}
-	checked := &protocol.Checked{}
-	for _, r := range s.invariants {
-		checked.Results = append(checked.Results, r.Check(objects))
-	}
-	s.out.Send(checked)
-	return nil
 }

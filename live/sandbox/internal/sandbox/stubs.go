@@ -13,13 +13,20 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	utilexec "k8s.io/utils/exec"
 
+	"stopgap.dev/sandbox/internal/convergence"
 	"stopgap.dev/sandbox/internal/protocol"
 )
 
 // Exec implements proxy.Host.
 func (r *run) Exec(ctx context.Context, pod, container string, command []string, in io.Reader, out, errs io.Writer) error {
 	err := r.sandbox.execute(ctx, pod, container, command, in, out, errs)
-	r.state.Execs = append(r.state.Execs, &protocol.ExecRecord{Pod: pod, Command: strings.Join(command, " ")})
+	text := strings.Join(command, " ")
+	r.state.Execs = append(r.state.Execs, &protocol.ExecRecord{Pod: pod, Command: text})
+	namespace, name, _ := strings.Cut(pod, "/")
+	r.journal.changes = append(r.journal.changes, convergence.Change{
+		Object: convergence.Object{GroupKind: "/Pod", Namespace: namespace, Name: name}, Path: "exec:" + convergence.Pattern(text), Value: text,
+	})
+	r.observeExternal()
 	return err
 }
 

@@ -1,14 +1,13 @@
 package sandbox
 
 import (
-	"context"
-	"fmt"
-	"net"
 	"net/http"
+	"slices"
 	"strings"
 	"time"
 
 	"stopgap.dev/sandbox/internal/apiserver"
+	"stopgap.dev/sandbox/internal/process"
 	"stopgap.dev/sandbox/internal/protocol"
 )
 
@@ -24,7 +23,7 @@ func (s *sandbox) populateWithWebhooks(q *protocol.OpenRequest, requests []*user
 	if len(q.Command) == 0 {
 		return protocol.InputErrorf("%s needs a webhook, but no controller command was given", requests[0].origin)
 	}
-	name, err := s.snapshots.Save(state)
+	name, err := s.saveNow(state)
 	if err != nil {
 		return err
 	}
@@ -49,18 +48,26 @@ func (s *sandbox) populateWithWebhooks(q *protocol.OpenRequest, requests []*user
 	return s.converge(state)
 }
 
+// awaitPort lets time pass until the controller listens on a port and has no short timers left.
 func (r *run) awaitPort(port int64) error {
-	for deadline := time.Now().Add(30 * time.Second); time.Now().Before(deadline) && !r.ended(); time.Sleep(10 * time.Millisecond) {
-		connection, err := (&net.Dialer{Timeout: time.Second}).DialContext(context.Background(), "tcp", fmt.Sprintf("127.0.0.1:%d", port))
-		if err == nil {
-			connection.Close()
+	r.Lock()
+	defer r.Unlock()
+	p := r.replicas[0].process
+	for state, ok := r.awaitIdle(); ok && !p.Exited(); state, ok = r.awaitIdle() {
+		waited := r.Now().Sub(r.began)
+		if jump := r.activity.shortJump(state.NextTimer); jump > 0 {
+			r.advance(jump)
+		} else if slices.Contains(process.ListeningPorts(), int(port)) {
 			return nil
+		} else if waited < startupHorizons*r.sandbox.horizon {
+			r.advance(100*time.Millisecond + waited/4)
+		} else {
+			break
 		}
 	}
-	lines := r.processes[0].Output.Lines(20)
-	reason := r.hintAt(protocol.Ended_EXITED, r.processes[0].ExitCode(), lines)
-	if !r.ended() {
-		reason = "if it listens on another port, set that as targetPort in the webhook's Service"
+	reason := "if it listens on another port, set that as targetPort in the webhook's Service"
+	if p.Exited() {
+		reason = r.hintAt(protocol.Ended_EXITED, p.ExitCode(), p.Output.Lines(20))
 	}
 	return protocol.InputErrorf("the controller serves no webhook at port %d: %s", port, reason)
 }

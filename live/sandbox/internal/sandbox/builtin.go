@@ -1,0 +1,114 @@
+package sandbox
+
+import (
+	"fmt"
+	"net/http"
+	"path"
+	"time"
+
+	"stopgap.dev/sandbox/internal/apiserver"
+	"stopgap.dev/sandbox/internal/controllers"
+	"stopgap.dev/sandbox/internal/protocol"
+)
+
+// builtIn is the state of the built-in controllers in one run.
+type builtIn struct {
+	deadline  time.Time // their next timer, or zero
+	isBlocked bool      // their next action keeps failing, and nothing has changed since
+}
+
+// clusterActs runs the built-in controllers up to the first write to a watched kind, and reports
+// whether they have acted.
+func (r *run) clusterActs() (hasActed bool) {
+	for act := r.stepCluster(); act != nil; act = r.stepCluster() {
+		if hasActed = true; r.session.IsWatched(act.Resource.Group + "/" + act.Kind) {
+			break
+		}
+	}
+	return hasActed
+}
+
+// drainCluster runs the built-in controllers until they have no work left.
+func (r *run) drainCluster() {
+	for r.stepCluster() != nil {
+	}
+}
+
+// passDowntime runs the built-in controllers alone for d, or for at most a horizon of real time.
+func (r *run) passDowntime(d time.Duration) {
+	if !r.sandbox.clock.Virtual() {
+		d = min(d, r.sandbox.horizon)
+	}
+	r.drainCluster()
+	for end := r.Now().Add(d); r.Now().Before(end) && r.ctx.Err() == nil; r.drainCluster() {
+		next := end
+		if at := r.builtIn.deadline; at.After(r.Now()) && at.Before(end) {
+			next = at
+		}
+		r.advance(next.Sub(r.Now()))
+	}
+}
+
+// StepCluster implements proxy.Host.
+func (r *run) StepCluster() {
+	if r.stepCluster() != nil {
+		r.fired = true
+	}
+}
+
+// stepCluster attempts and records the next action. It returns nil if there is none for now.
+func (r *run) stepCluster() *controllers.Act {
+	s := r.sandbox
+	if r.builtIn.isBlocked || r.ctx.Err() != nil {
+		return nil
+	}
+	if r.errors.SetClusterError(""); !r.isClusterPending() {
+		return nil
+	}
+	if s.cluster.pod != "" {
+		r.recordExternal() // separates the controller's effects from a Pod's
+	}
+	act, err := s.nextAct(r.state)
+	if !r.check(err) || act == nil {
+		return nil
+	}
+	code, response, err := s.perform(act)
+	if !r.check(err) {
+		return nil
+	}
+	w := &protocol.WriteRecord{
+		By: protocol.WriteRecord_CLUSTER, Actor: act.Actor, Verb: act.Verb, Group: act.Resource.Group, Kind: act.Kind,
+		Namespace: act.Namespace, Name: act.Name, Subresource: act.Subresource, Code: int32(code),
+	}
+	if code >= http.StatusBadRequest {
+		w.Message = apiserver.ErrorMessage(response)
+		r.errors.SetClusterError(fmt.Sprintf("the %s cannot %s %s %s: %s", act.Actor, act.Verb, act.Kind, path.Join(act.Namespace, act.Name), w.Message))
+	} else if s.cluster.injecting != "" {
+		r.state.ClusterFaults = append(r.state.ClusterFaults, s.cluster.injecting)
+	}
+	if isWebhookUnavailable(code, response) {
+		return nil // retried at the next idle point
+	}
+	if hasRunStub := len(s.cluster.logs) > 0; hasRunStub {
+		r.observeExternal()
+	}
+	r.Record(w)
+	r.builtIn.isBlocked = !w.Changed && !s.cluster.mayRetry(act, code, response)
+	return act
+}
+
+// isClusterPending reports whether the built-in controllers have work now, and notes their next
+// timer. It runs no stubs.
+func (r *run) isClusterPending() bool {
+	c := r.sandbox.cluster
+	c.injecting, r.builtIn.deadline = "", time.Time{}
+	options := c.with(r.state.ClusterFaults)
+	options.Now, options.PodEnd = r.Now(), nil
+	options.OnDeadline = func(at time.Time) {
+		if r.builtIn.deadline.IsZero() || at.Before(r.builtIn.deadline) {
+			r.builtIn.deadline = at
+		}
+	}
+	act, err := controllers.Next(r.sandbox.snapshots.Objects(), options)
+	return r.check(err) && act != nil
+}

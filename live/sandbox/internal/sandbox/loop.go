@@ -1,0 +1,185 @@
+package sandbox
+
+import (
+	"time"
+
+	"stopgap.dev/sandbox/internal/idle"
+	"stopgap.dev/sandbox/internal/protocol"
+)
+
+const (
+	realJump = 100 * time.Millisecond // the longest sleep in real time
+	hookJump = time.Second            // the longest jump while a hook is pending
+)
+
+// stage is the period from the start of a run, or from a workload step, to a convergence point.
+type stage struct {
+	began time.Time
+	waits []wait
+	exits int
+}
+
+// wait is a jump during which the controller was down or waiting for a lock.
+type wait struct {
+	began  time.Time
+	length time.Duration
+}
+
+// loop drives the run until it is over. See docs/internals/run-loop.md.
+func (r *run) loop() {
+	r.Lock()
+	defer r.Unlock()
+	for {
+		state, ok := r.awaitIdle()
+		if !ok {
+			return
+		}
+		if !r.act(state) && r.ctx.Err() == nil {
+			r.jumpOrConverge(state)
+		}
+	}
+}
+
+// unlocked calls f without the run's lock.
+func (r *run) unlocked(f func() bool) bool {
+	r.Unlock()
+	defer r.Lock()
+	return f()
+}
+
+// awaitIdle returns false if the run is over.
+func (r *run) awaitIdle() (state idle.State, ok bool) {
+	began := time.Now()
+	before, _ := r.activity.requestsSoFar()
+	r.stopwatch.recording = 0
+	ok = r.unlocked(func() bool {
+		var err error
+		state, err = r.sandbox.detector.Await(r.ctx, r.requests)
+		return err == nil
+	})
+	if after, first := r.activity.requestsSoFar(); after > before {
+		r.stopwatch.worked(began, first)
+	}
+	return state, ok
+}
+
+// act takes the most urgent action in an idle system, and reports whether there was one.
+func (r *run) act(state idle.State) bool {
+	if r.hook != nil && r.unlocked(r.hook.atIdle) || r.superviseReplicas() || r.applyDueStep() {
+		return true
+	}
+	r.followStartup()
+	if jump := r.activity.shortJump(state.NextTimer); jump > 0 {
+		r.advance(min(jump, state.MaxJump))
+		return true
+	}
+	clear(r.journal.repeats)
+	if r.resumeStandbys() {
+		return true
+	}
+	if r.session.EndRejection() {
+		r.disturb()
+	}
+	if !r.holdsCluster() && r.clusterActs() {
+		return true
+	}
+	if r.unlocked(r.session.Advance) {
+		// A delayed watch of a periodically written kind releases events forever.
+		if r.activity.changed(false); !r.injects(protocol.Fault_DELAYED_WATCH) {
+			r.disturb()
+		}
+		return true
+	}
+	r.recordExternal()
+	return false
+}
+
+// disturb restarts the horizon after an event other than a write.
+func (r *run) disturb() {
+	r.tracker.Restart(r.Now())
+	r.activity.changed(true)
+}
+
+func (r *run) jumpOrConverge(state idle.State) {
+	now := r.Now()
+	deadline := r.tracker.Deadline(now)
+	jump := min(r.tracker.Jump(now, state.NextTimer), state.MaxJump, r.sandbox.horizon)
+	if !r.sandbox.clock.Virtual() {
+		jump = min(jump, realJump)
+	} else if retry := r.activity.retryDeadline(); retry.After(deadline) {
+		deadline = retry
+	}
+	if r.hook != nil && r.unlocked(r.hook.pending) {
+		jump = min(jump, hookJump)
+		r.tracker.Restart(now)
+	} else if !now.Before(deadline) && r.isRunning() {
+		r.converge()
+		return
+	}
+	held, _ := r.session.Deadline()
+	for _, at := range append(r.replicaDeadlines(), deadline, held, r.builtIn.deadline) {
+		if at.After(now) {
+			jump = min(jump, at.Sub(now))
+		}
+	}
+	r.tracker.Jumped()
+	r.journal.attempts.Jumped()
+	r.advance(r.protectLeader(jump, state.NextTimer))
+}
+
+func (r *run) advance(jump time.Duration) {
+	if len(r.running()) == 0 || r.AwaitsElection() {
+		r.stage.waits = append(r.stage.waits, wait{r.Now(), jump})
+	}
+	r.errors.Advance(jump)
+	r.unlocked(func() bool { return r.check(r.sandbox.clock.Advance(jump)) })
+}
+
+func (r *run) beginStage() {
+	r.stage = stage{began: r.Now()}
+	r.tracker.NextStep(r.stage.began)
+	r.watchdog.Reset(r.timeout())
+}
+
+// converge reports a convergence point, and then continues the workload or ends the run.
+func (r *run) converge() {
+	now := r.Now()
+	if r.checkRenewals(); r.ctx.Err() != nil {
+		return
+	}
+	if r.observeHealth() && r.tracker.MayBeProgressing(now) {
+		r.tracker.Restart(now)
+		return
+	}
+	if r.steps.isOverdue { // this point was reported before
+		r.stop(ending(protocol.Ended_FINISHED))
+		return
+	}
+	r.flush()
+	s := r.sandbox
+	point := &protocol.Converged{
+		Snapshot: r.save(), Step: r.state.StepsDone, Writes: r.journal.sent, DelayMs: r.delay(now).Milliseconds(),
+		Violations: append(s.violations(s.invariants), s.violations(s.convergedInvariants)...),
+	}
+	for _, p := range r.tracker.Periodic(now) {
+		point.Periodic = append(point.Periodic, &protocol.PeriodicChange{GroupKind: p.GroupKind, Namespace: p.Namespace, Name: p.Name, Paths: p.Paths})
+	}
+	s.out.Send(point)
+	r.journal.hasConverged = true
+	r.continueWorkload()
+}
+
+// delay returns the value of Converged.delay_ms.
+func (r *run) delay(now time.Time) time.Duration {
+	from, last := r.stage.began, r.tracker.LastChange(now)
+	if released := r.session.LastRelease(); released.After(from) {
+		from = released
+	}
+	delay := last.Sub(from)
+	for _, w := range r.stage.waits {
+		if !w.began.Before(from) && w.began.Before(last) {
+			delay -= w.length
+		}
+	}
+	return max(0, delay)
+}

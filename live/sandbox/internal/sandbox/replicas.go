@@ -1,0 +1,195 @@
+package sandbox
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"os/exec"
+	"slices"
+	"syscall"
+	"time"
+
+	"stopgap.dev/sandbox/internal/process"
+	"stopgap.dev/sandbox/internal/protocol"
+)
+
+// See: https://kubernetes.io/docs/concepts/workloads/pods/pod-lifecycle/#container-restarts
+const (
+	firstBackOff = 10 * time.Second
+	maxBackOff   = 5 * time.Minute
+	backOffReset = 10 * time.Minute
+	gracePeriod  = 30 * time.Second
+)
+
+// These numbers of consecutive exits are a crash loop.
+const (
+	exitsWithoutRequests = 2
+	exitsWithoutProgress = 5
+	exitsDespiteProgress = 12
+)
+
+// replica is one Pod of the controller.
+type replica struct {
+	process   *process.Process // the latest
+	thread    chan<- func()    // determines the network namespace
+	paused    bool
+	started   time.Time
+	restartAt time.Time // zero unless it is backing off
+	exits     int       // since the back-off was reset
+	futile    int       // consecutive exits without a relevant change
+	isLooping bool
+}
+
+// addReplica starts the first or the second process.
+func (r *run) addReplica() error {
+	s, one := r.sandbox, &replica{thread: process.DefaultThread}
+	if isFirst := len(r.replicas) == 0; s.network != nil && isFirst == s.interceptDependency {
+		one.thread = s.network.Thread
+	}
+	if err := r.launch(one); err != nil {
+		return err
+	}
+	r.replicas = append(r.replicas, one)
+	return nil
+}
+
+// startSecond starts a second process. The run must not be locked.
+func (r *run) startSecond() error {
+	r.Lock()
+	defer r.Unlock()
+	return r.addReplica()
+}
+
+func (r *run) launch(one *replica) error {
+	s, q := r.sandbox, r.request
+	if len(r.running()) == 0 {
+		if err := errors.Join(s.temporary.Reset(), os.RemoveAll(s.home()), os.Mkdir(s.home(), 0o700)); err != nil {
+			return err
+		}
+		r.beginStartup()
+	}
+	r.activity.changed(false)
+	p, err := s.clock.Start(one.thread, q.Command, s.environment(q.Environment), r.logged)
+	if err != nil {
+		return notStarted(q.Command[0], err)
+	}
+	one.process, one.started, one.restartAt, one.paused = p, r.Now(), time.Time{}, false
+	return nil
+}
+
+// running returns the replicas whose process has not exited.
+func (r *run) running() []*replica {
+	return slices.DeleteFunc(slices.Clone(r.replicas), func(one *replica) bool { return one.process.Exited() })
+}
+
+// isRunning reports whether the controller is neither down, starting nor terminating.
+func (r *run) isRunning() bool {
+	return len(r.running()) > 0 && r.startup.phase == started && r.killAt.IsZero()
+}
+
+// superviseReplicas acts as the kubelet of the controller's Pods, and reports whether it has acted.
+func (r *run) superviseReplicas() bool {
+	now := r.Now()
+	if !r.killAt.IsZero() {
+		if len(r.running()) == 0 || !now.Before(r.killAt) {
+			r.stop(ending(protocol.Ended_TERMINATED))
+		}
+		return r.ctx.Err() != nil
+	}
+	for _, one := range r.replicas {
+		switch {
+		case !one.process.Exited() || one.isLooping:
+		case one.restartAt.IsZero():
+			r.backOff(one)
+			return true
+		case !now.Before(one.restartAt):
+			r.restarts++
+			r.check(r.launch(one))
+			return true
+		}
+	}
+	// A controller without leader election is not meant to run twice.
+	if r.injects(protocol.Fault_SECOND_PROCESS) && len(r.replicas) == 1 && r.leadership.isElected {
+		r.fired = r.check(r.addReplica())
+		return true
+	}
+	return false
+}
+
+// backOff schedules the restart of a replica that has exited, or detects a crash loop.
+func (r *run) backOff(one *replica) {
+	now := r.Now()
+	one.process.KillGroup()
+	r.checkOverrun()
+	if now.Sub(one.started) >= backOffReset {
+		one.exits, one.futile = 0, 0
+	} else if r.tracker.LastChange(now).After(one.started) {
+		one.futile = 0
+	}
+	delay := min(firstBackOff<<one.exits, maxBackOff)
+	if !r.sandbox.clock.Virtual() {
+		delay /= 100
+	}
+	one.exits, one.futile, one.restartAt = one.exits+1, one.futile+1, now.Add(delay)
+	one.isLooping = one.futile >= exitsWithoutProgress || one.exits >= exitsDespiteProgress ||
+		one.futile >= exitsWithoutRequests && !r.requests.Started()
+	if !slices.ContainsFunc(r.replicas, func(other *replica) bool { return !other.isLooping }) {
+		r.stop(ending(protocol.Ended_EXITED))
+	}
+	r.stage.exits++
+	r.disturbByRestart()
+}
+
+// disturbByRestart restarts the horizon, unless the controller exits at long intervals forever.
+func (r *run) disturbByRestart() {
+	if r.stage.exits <= exitsDespiteProgress {
+		r.disturb()
+	}
+}
+
+// replicaDeadlines returns the times that a jump must not pass. Some may be zero or in the past.
+func (r *run) replicaDeadlines() []time.Time {
+	deadlines := []time.Time{r.killAt, r.startup.holdsUntil}
+	for _, one := range r.replicas {
+		deadlines = append(deadlines, one.restartAt)
+	}
+	return deadlines
+}
+
+// Terminate implements proxy.Host. Like a kubelet, it signals only the main process.
+func (r *run) Terminate() {
+	grace := gracePeriod
+	if !r.sandbox.clock.Virtual() {
+		grace = min(grace, r.sandbox.horizon)
+	}
+	r.killAt = r.Now().Add(grace)
+	for _, one := range r.running() {
+		syscall.Kill(one.process.PID(), syscall.SIGTERM)
+	}
+}
+
+func (r *run) killReplicas() {
+	for _, one := range r.running() {
+		one.process.Signal(syscall.SIGKILL)
+	}
+	r.sandbox.proxy.SetSession(nil)
+	for _, one := range r.replicas {
+		<-one.process.Done // before Kill collects the exit codes of all children
+	}
+	for _, one := range r.replicas {
+		one.process.Kill(process.NewTree(r.sandbox.auxiliaryPIDs))
+	}
+}
+
+func notStarted(command string, err error) error {
+	switch {
+	case errors.Is(err, exec.ErrNotFound), errors.Is(err, fs.ErrNotExist):
+		return protocol.InputErrorf("%s: no such program; build the controller and pass its path after --", command)
+	case errors.Is(err, fs.ErrPermission):
+		return protocol.InputErrorf("%s is not executable; run chmod +x on it", command)
+	case errors.Is(err, syscall.ENOEXEC):
+		return protocol.InputErrorf("%s: exec format error; build it for linux/amd64, or start the script with #!", command)
+	}
+	return &protocol.Failure{Source: protocol.Failure_CONTROLLER, Message: fmt.Sprintf("cannot start %s: %v", command, err)}
+}
