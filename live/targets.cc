@@ -50,6 +50,13 @@ std::set<std::string> ObservedKinds(const RunRecord& record) {
   return kinds;
 }
 
+// A run cannot resume in the middle of a workload step, so only the step's last write counts, even
+// if it changes nothing.
+bool IsCrashPoint(const WriteRecord& write, SnapshotStore& snapshots) {
+  if (write.by() != WriteRecord::USER) return IsSignificant(write);
+  return !write.snapshot().empty() && snapshots.Get(write.snapshot()).steps_done > write.step();
+}
+
 }  // namespace
 
 bool IsSignificant(const WriteRecord& write) {
@@ -115,7 +122,7 @@ std::vector<Segment> CrashesOf(const Segment& run, SnapshotStore& snapshots) {
       const WriteRecord& write = record.writes.at(crash.writes++);
       const bool hidden = write.by() == WriteRecord::CLUSTER && !record.watched.empty() &&
                           !observed.contains(KindOf(write));
-      if (hidden || !IsSignificant(write)) continue;
+      if (hidden || !IsCrashPoint(write, snapshots)) continue;
       crash.snapshot = write.snapshot();
       crash.crash_text = Describe(Fault{}, {labels[crash.writes - 1]});
     }
