@@ -38,7 +38,7 @@ type change struct {
 
 // New returns an empty store.
 func New() *Store {
-	return &Store{contents: Contents{}, revision: 1, oldest: 1, watchers: map[*watcher]bool{}}
+	return &Store{contents: Contents{}, revision: 1, watchers: map[*watcher]bool{}}
 }
 
 // Revision returns the current revision, which lists report as their resourceVersion.
