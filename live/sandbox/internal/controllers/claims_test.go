@@ -18,8 +18,8 @@ func TestAClaimGetsAVolume(t *testing.T) {
 		{"large enough", claim("storageClassName: ''") + volume("small", "capacity: {storage: 1Mi}") + volume("large", "capacity: {storage: 2Gi}"), "{spec: {volumeName: large}, status: {capacity: {storage: 2Gi}}}"},
 		{"by name", claim("volumeName: mine") + volume("large", "capacity: {storage: 2Gi}") + volume("mine", "capacity: {storage: 1Gi}"), "{spec: {volumeName: mine}, status: {phase: Bound}}"},
 		{"that names it", claim("") + volume("a", "capacity: {storage: 1Gi}") + volume("b", "capacity: {storage: 1Gi}, claimRef: {name: c, namespace: default}"), "{spec: {volumeName: b}}"},
-		{"never, if another has it", claim("volumeName: a") + volume("a", "capacity: {storage: 1Gi}, claimRef: {name: c, namespace: default, uid: other}"), "{status: {phase: null}}"},
-		{"never, without a class", claim("storageClassName: ''"), "{spec: {volumeName: null}, status: {phase: null}}"},
+		{"never, if another has it", claim("volumeName: a") + volume("a", "capacity: {storage: 1Gi}, claimRef: {name: c, namespace: default, uid: other}"), "{status: {phase: Pending}}"},
+		{"never, without a class", claim("storageClassName: ''"), "{spec: {volumeName: null}, status: {phase: Pending}}"},
 		{"not before a Pod wants it", lazy + claim(""), "{spec: {volumeName: null, storageClassName: lazy}}"},
 		{"when a Pod wants it", lazy + claim("") + user, "{status: {phase: Bound}}"},
 	} {
