@@ -8,6 +8,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"runtime"
+	"slices"
 	"strings"
 	"syscall"
 )
@@ -36,8 +37,7 @@ func environment(tunnel string) []string {
 // command returns the command line for the storage's socket.
 func (s *Server) command(program, socket string) []string {
 	host, port, _ := net.SplitHostPort(s.address)
-	return append([]string{
-		program,
+	return slices.Concat(withLoader(program), []string{
 		"--bind-address=" + host, "--advertise-address=" + host, "--secure-port=" + port,
 		"--tls-cert-file=" + s.path("apiserver.crt"), "--tls-private-key-file=" + s.path("apiserver.key"),
 		"--anonymous-auth=false", "--token-auth-file=" + s.path("tokens.csv"), "--authorization-mode=RBAC",
@@ -53,7 +53,16 @@ func (s *Server) command(program, socket string) []string {
 		"--etcd-compaction-interval=0", "--etcd-count-metric-poll-period=0", "--etcd-db-metric-poll-interval=0",
 		"--endpoint-reconciler-type=none", "--feature-gates=APIServerIdentity=false", "--profiling=false",
 		"--enable-priority-and-fairness=false", "--max-requests-inflight=0", "--max-mutating-requests-inflight=0",
-	}, s.options.Flags...)
+	}, s.options.Flags)
+}
+
+// withLoader runs a program through the dynamic loader next to it, if there is one. kube-apiserver
+// needs no library but glibc's loader, which the release archive includes for systems without it.
+func withLoader(program string) []string {
+	if loader, err := exec.LookPath(filepath.Join(filepath.Dir(program), "ld.so")); err == nil {
+		return []string{loader, program}
+	}
+	return []string{program}
 }
 
 // runChild is the default Runner. It writes the output to apiserver.log.
