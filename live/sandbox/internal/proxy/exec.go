@@ -2,11 +2,14 @@ package proxy
 
 import (
 	"context"
+	"errors"
 	"io"
 	"net/http"
 	"net/url"
 	"time"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apiserver/pkg/endpoints/handlers/responsewriters"
 	apirequest "k8s.io/apiserver/pkg/endpoints/request"
 	"k8s.io/apiserver/pkg/util/proxy"
 	"k8s.io/cri-streaming/pkg/streaming/remotecommand"
@@ -28,11 +31,18 @@ func (s *Session) exec(w http.ResponseWriter, q *http.Request, info *apirequest.
 	}
 	s.host.Lock()
 	defer s.host.Unlock()
-	record := s.nextWrite(info, "exec")
-	if s.injectBefore(w, record, info) {
+	a := s.newAttempt(q, info, "exec", func() bool { return true })
+	if failure := s.admit(a); failure != nil {
+		errorResponse(failure).send(w)
 		return
 	}
-	c := &execution{session: s, record: record, pod: info.Namespace + "/" + info.Name}
+	if denial := s.authorize(info); denial != nil {
+		a.Code, a.Message = denial.Code, denial.Message
+		s.host.Record(a.WriteRecord)
+		errorResponse(denial).send(w)
+		return
+	}
+	c := &execution{session: s, attempt: a, pod: info.Namespace + "/" + info.Name}
 	remotecommand.ServeExec(w, q, c, info.Name, "", q.URL.Query().Get("container"), q.URL.Query()["command"], options, time.Minute, 10*time.Second,
 		[]string{"v4.channel.k8s.io", "v3.channel.k8s.io", "v2.channel.k8s.io", "channel.k8s.io"})
 }
@@ -47,15 +57,18 @@ func (s *Session) translate(w http.ResponseWriter, q *http.Request, o *remotecom
 	proxy.NewStreamTranslatorHandler(&location, nil, 0, streams).ServeHTTP(w, q)
 }
 
-func isSet(q *http.Request, name string) bool {
-	value := q.URL.Query().Get(name)
-	return value == "true" || value == "1"
+// authorize returns nil if the controller's RBAC permits a request that the proxy serves itself.
+func (s *Session) authorize(info *apirequest.RequestInfo) *metav1.Status {
+	if err := s.proxy.Server.Authorize(info); err != nil {
+		return responsewriters.ErrorToAPIStatus(err)
+	}
+	return nil
 }
 
 // execution is one command in a Pod.
 type execution struct {
 	session *Session
-	record  *protocol.WriteRecord
+	attempt *attempt
 	pod     string
 }
 
@@ -63,17 +76,25 @@ type execution struct {
 func (e *execution) ExecInContainer(ctx context.Context, _, _, container string, command []string, in io.Reader, out, errs io.WriteCloser, _ bool,
 	_ <-chan remotecommand.TerminalSize, _ time.Duration,
 ) error {
-	r := e.session
-	err := r.host.Exec(ctx, e.pod, container, command, in, out, errs)
-	r.host.RecordExternal()
-	e.record.Code = http.StatusOK
-	r.host.Record(e.record)
-	r.injectAfter(e.record.Number)
+	s := e.session
+	if s.injects(protocol.Fault_LOST_RESPONSE) && e.attempt.matches && s.target.isNext() {
+		out, errs = nil, nil
+	}
+	err := s.host.Exec(ctx, e.pod, container, command, in, out, errs)
+	s.host.RecordExternal()
+	e.attempt.Code = http.StatusOK
+	if failure := s.complete(e.attempt); failure != nil {
+		return errors.New(failure.Message)
+	}
 	return err
 }
 
 // log serves pods/log in place of the kubelet.
 func (s *Session) log(w http.ResponseWriter, info *apirequest.RequestInfo) {
+	if denial := s.authorize(info); denial != nil {
+		errorResponse(denial).send(w)
+		return
+	}
 	text, found := s.host.PodLog(info.Namespace, info.Name)
 	if !found {
 		http.Error(w, "pods \""+info.Name+"\" not found", http.StatusNotFound)

@@ -1,123 +1,97 @@
 package proxy
 
 import (
-	"encoding/json"
 	"fmt"
 	"net/http"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	apirequest "k8s.io/apiserver/pkg/endpoints/request"
 
 	"stopgap.dev/sandbox/internal/protocol"
 )
 
 func (s *Session) injects(kind protocol.Fault_Kind) bool { return s.fault.GetKind() == kind }
 
-func (s *Session) injectsAt(kind protocol.Fault_Kind, write uint32) bool {
-	return s.injects(kind) && s.fault.GetWrite() == write
+// hit records that the fault was injected at a write.
+func (s *Session) hit(a *attempt) {
+	a.Faulted = true
+	s.fired.Store(true)
 }
 
-// injectBefore injects faults that prevent a write. It reports whether it has sent a response.
-func (s *Session) injectBefore(w http.ResponseWriter, record *protocol.WriteRecord, info *apirequest.RequestInfo) bool {
-	if s.injectsAt(protocol.Fault_LOST_REQUEST, record.Number) {
-		s.host.Record(record)
-		panic(http.ErrAbortHandler)
-	}
-	if !s.rejection.rejects(record.Number, record.Group+"/"+record.Kind) {
-		return false
-	}
-	record.Code = s.fault.Code
-	s.host.Record(record)
-	writeRejection(w, int(record.Code), info.Resource+" \""+info.Name+"\"")
-	return true
+// isTarget reports whether a write that has not been performed is the fault's target, and counts it
+// if so. No-ops and writes that would fail are never the target.
+func (s *Session) isTarget(a *attempt) bool {
+	return a.matches && s.target.isNext() && a.wouldChange() && s.target.count()
 }
 
-// injectAfter injects faults between storing a write and responding to it.
-func (s *Session) injectAfter(number uint32) {
-	if s.injects(protocol.Fault_BUSY_CLUSTER) {
-		s.host.StepCluster()
+// injectBefore injects faults that precede a write. It returns an error if they prevent the write.
+func (s *Session) injectBefore(a *attempt) *metav1.Status {
+	switch {
+	case s.injects(protocol.Fault_DISCONNECTED_WATCH) && s.isTarget(a):
+		a.Faulted = true
+		s.disconnect(s.fault.GroupKind)
+	case s.injects(protocol.Fault_LOST_REQUEST) && s.isTarget(a):
+		s.hit(a)
+		return timeout()
+	case s.injects(protocol.Fault_REJECTED_WRITE) && s.rejects(a):
+		s.hit(a)
+		a.Code = s.fault.Code
+		return apiError(a.Code, reasons[a.Code], fmt.Sprintf(rejectionMessages[a.Code], fmt.Sprintf("%s %q", a.resource, a.Name)))
 	}
-	if s.injectsAt(protocol.Fault_TERMINATION, number) {
+	return nil
+}
+
+// injectAfter injects faults that follow a write. It returns an error if the response is lost.
+func (s *Session) injectAfter(a *attempt) *metav1.Status {
+	switch {
+	case a.Faulted && s.injects(protocol.Fault_TERMINATION):
 		s.host.Terminate()
+	case a.Faulted && s.injects(protocol.Fault_LOST_RESPONSE):
+		return timeout()
 	}
-	if s.injectsAt(protocol.Fault_LOST_RESPONSE, number) {
-		panic(http.ErrAbortHandler)
-	}
+	return nil
 }
 
-// limitStaleRetries releases the held watch events after 24 stale writes, and after every sixth
-// conflict. A controller with a stale cache might otherwise retry forever.
-func (s *Session) limitStaleRetries(code int) {
-	if s.stale[customKinds].Load() == 0 {
-		return
-	}
-	if s.stale[builtInKinds].Load() == 0 {
-		s.staleWrites++
-	}
-	if code == http.StatusConflict {
-		s.conflicts++
-	}
-	if s.staleWrites == 24 || code == http.StatusConflict && s.conflicts%6 == 0 {
-		s.ReleaseHeld()
-	}
+// timeout is the API server's error for a write whose outcome is unknown. Closing the connection
+// would not do: some HTTP libraries then repeat the request without reporting an error.
+func timeout() *metav1.Status {
+	return apiError(http.StatusGatewayTimeout, metav1.StatusReasonTimeout, "Timeout: request did not complete within the allotted timeout")
 }
 
-// rejection is the state of a REJECTED_WRITE fault. A nil rejection rejects nothing.
+// rejection is the state of a REJECTED_WRITE fault.
 type rejection struct {
-	first uint32 // number of the first write to reject
-	max   int
-
-	kind     string
-	rejected int
-	over     bool
+	kind string
+	left uint32
 }
 
-// rejects reports whether to reject write number k, and counts it if so.
-func (r *rejection) rejects(k uint32, kind string) bool {
-	if r == nil || r.over {
+// rejects reports whether to reject a write, and counts it if so.
+func (s *Session) rejects(a *attempt) bool {
+	if s.isTarget(a) {
+		s.rejection = rejection{kind: a.groupKind(), left: max(1, s.fault.MaxRejections)}
+	} else if s.rejection.left == 0 || s.rejection.kind != a.groupKind() || a.isLock {
 		return false
 	}
-	if k == r.first {
-		r.kind = kind
-	}
-	if r.kind != kind || r.kind == "" {
-		return false
-	}
-	r.rejected++
-	r.over = r.rejected >= r.max
+	s.rejection.left--
 	return true
 }
 
-// lift ends the rejections and reports whether they were in progress.
-func (r *rejection) lift() bool {
-	if r == nil || r.over || r.rejected == 0 {
-		return false
-	}
-	r.over = true
-	return true
+// EndRejection ends a REJECTED_WRITE fault and reports whether one was in progress. The host must
+// be locked.
+func (s *Session) EndRejection() bool {
+	wasActive := s.rejection.left > 0
+	s.rejection.left = 0
+	return wasActive
 }
 
-var reasons = map[int]metav1.StatusReason{
+var reasons = map[int32]metav1.StatusReason{
 	http.StatusForbidden:           metav1.StatusReasonForbidden,
 	http.StatusConflict:            metav1.StatusReasonConflict,
 	http.StatusTooManyRequests:     metav1.StatusReasonTooManyRequests,
 	http.StatusInternalServerError: metav1.StatusReasonInternalError,
 }
 
-var rejectionMessages = map[int]string{
+var rejectionMessages = map[int32]string{
 	http.StatusForbidden:           "%s is forbidden: exceeded quota",
 	http.StatusConflict:            "Operation cannot be fulfilled on %s: the object has been modified; please apply your changes to the latest version and try again",
 	http.StatusTooManyRequests:     "%s: too many requests, please try again later",
 	http.StatusInternalServerError: "%s: an error on the server has prevented the request from succeeding",
-}
-
-// writeRejection sends an API error. It omits Retry-After, with which client libraries would retry
-// without the controller seeing the error.
-func writeRejection(w http.ResponseWriter, code int, record string) {
-	w.Header().Set("Content-Type", "application/json")
-	w.WriteHeader(code)
-	json.NewEncoder(w).Encode(metav1.Status{
-		TypeMeta: metav1.TypeMeta{Kind: "Status", APIVersion: "v1"},
-		Status:   metav1.StatusFailure, Code: int32(code), Reason: reasons[code], Message: fmt.Sprintf(rejectionMessages[code], record),
-	})
 }

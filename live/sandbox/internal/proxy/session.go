@@ -3,8 +3,10 @@ package proxy
 import (
 	"context"
 	"io"
+	"net/http"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	apirequest "k8s.io/apiserver/pkg/endpoints/request"
 
@@ -15,9 +17,22 @@ import (
 )
 
 // Host is the run on whose behalf a Session serves requests. Its lock serializes all writes. The
-// session holds that lock when it calls any method except PodLog and Accessed.
+// session holds that lock when it calls any method except Now, Read, PodLog and Accessed.
 type Host interface {
 	sync.Locker
+	// Now returns the virtual time.
+	Now() time.Time
+	// Step returns the number of workload steps applied so far.
+	Step() int32
+	// IsLock reports whether an object is known to be a leader election lock.
+	IsLock(groupKind, namespace, name string) bool
+	// AwaitsElection reports whether the controller is waiting for a lock.
+	AwaitsElection() bool
+	// Read notes a get, list or watch. The namespace and name may be empty.
+	Read(groupKind, namespace, name string)
+	// Observe fills in the effect of a write that was performed. It returns false for the renewal
+	// of a lock.
+	Observe(*protocol.WriteRecord) bool
 	// Record takes a snapshot after a write and reports both to the client.
 	Record(*protocol.WriteRecord)
 	// RecordExternal records a write if the external dependency's state has changed.
@@ -34,47 +49,73 @@ type Host interface {
 	Accessed(health.Access)
 }
 
+// Config describes a run to the proxy.
+type Config struct {
+	Host         Host
+	Kinds        *apiserver.Kinds
+	Requests     *idle.Requests
+	Fault        *protocol.Fault // may be nil
+	StaleVersion uint64          // the resourceVersion of a STALE_STATE fault's snapshot
+	MaxHold      time.Duration   // limits each period in which watch events are held
+}
+
 // Session is the proxy's state for one run.
 type Session struct {
+	Takeover *Takeover // nil unless the fault is PAUSED_LEADER
+
 	proxy    *Proxy
 	host     Host
 	kinds    *apiserver.Kinds
 	requests *idle.Requests
 	fault    *protocol.Fault
-	watches  watches
+	maxHold  time.Duration
 	elects   atomic.Bool
-	stale    [stages]atomic.Uint64 // if not 0, the resourceVersion at which to serve initial lists
+	fired    atomic.Bool
 
 	// Guarded by the host's lock.
-	rejection   *rejection
-	writes      uint32
-	conflicts   int // conflicts while any kind is stale
-	staleWrites int // writes while only custom kinds are stale
+	target    target
+	rejection rejection
+	writes    uint32
+
+	mu            sync.Mutex // acquired after the host's lock and a stream's
+	watches       map[*watch]bool
+	watched       map[string]bool // by GROUP/KIND
+	hold          hold
+	stale         staleness
+	disconnection disconnection
 }
 
-// NewSession returns a session to pass to SetSession. The fault may be nil. staleVersion is the
-// resourceVersion of a STALE_STATE fault's snapshot, and 0 otherwise.
-func (p *Proxy) NewSession(host Host, kinds *apiserver.Kinds, requests *idle.Requests, fault *protocol.Fault, staleVersion uint64) *Session {
-	s := &Session{proxy: p, host: host, kinds: kinds, requests: requests, fault: fault}
-	s.watches.prepare()
-	for at := range s.stale {
-		s.stale[at].Store(staleVersion)
+// NewSession returns a session to pass to SetSession.
+func (p *Proxy) NewSession(c Config) *Session {
+	s := &Session{
+		proxy: p, host: c.Host, kinds: c.Kinds, requests: c.Requests, fault: c.Fault, maxHold: c.MaxHold,
+		target:  target{WriteTarget: c.Fault.GetWrite()},
+		watches: map[*watch]bool{}, watched: map[string]bool{}, hold: hold{repeats: map[string]int{}},
+		stale: staleness{only: c.Fault.GetGroupKind(), version: c.StaleVersion, readable: map[string]bool{}, served: map[string]bool{}},
 	}
-	if s.injects(protocol.Fault_REJECTED_WRITE) {
-		s.rejection = &rejection{first: fault.Write, max: int(fault.MaxRejections)}
+	switch c.Fault.GetKind() {
+	case protocol.Fault_STALE_STATE:
+		s.stale.stage = allKindsStale
+	case protocol.Fault_PAUSED_LEADER:
+		s.Takeover = &Takeover{session: s, unguarded: map[string]bool{}, wake: make(chan struct{})}
 	}
 	return s
 }
 
-// Writes returns the number of writes attempted. It must not be called during a write.
+// Fired reports whether the fault has affected a write, a read or a watch, or deposed a leader.
+func (s *Session) Fired() bool { return s.fired.Load() }
+
+// Writes returns the number of writes attempted, except to locks. It must not be called during one.
 func (s *Session) Writes() uint32 { return s.writes }
 
 // AccessedLease reports whether the controller appears to use leader election.
 func (s *Session) AccessedLease() bool { return s.elects.Load() }
 
-// EndRejection ends a REJECTED_WRITE fault and reports whether one was in progress. The host must
-// be locked.
-func (s *Session) EndRejection() bool { return s.rejection.lift() }
+func (s *Session) abortIfOver() {
+	if s.over() {
+		panic(http.ErrAbortHandler)
+	}
+}
 
 func (s *Session) over() bool {
 	s.proxy.mu.Lock()

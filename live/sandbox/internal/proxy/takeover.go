@@ -1,0 +1,113 @@
+package proxy
+
+import "net/http"
+
+// Phase is the progress of a PAUSED_LEADER fault.
+type Phase int
+
+const (
+	// Leading lasts until the first process attempts the fault's write as the leader.
+	Leading Phase = iota
+	// Interrupted covers the pause and a grace period after it. The first process's writes fail, so
+	// that work in progress ends. The new leader's writes are held, so that work remains.
+	Interrupted
+	// Probing offers the remaining work to the former leader alone, and marks its writes as deposed.
+	Probing
+	// Deposed lets the new leader proceed. The former leader's writes are still marked.
+	Deposed
+	// Over means that the first process has exited or holds a lock.
+	Over
+)
+
+// Takeover controls the writes of two processes during a PAUSED_LEADER fault. Writes to locks
+// always proceed. The host's lock guards it.
+type Takeover struct {
+	// IsSecond reports whether a request's remote address belongs to the second process. The fault
+	// does not start while it is nil.
+	IsSecond func(address string) bool
+
+	session       *Session
+	phase         Phase
+	firstElected  bool
+	secondElected bool
+	unguarded     map[string]bool // what the second process wrote without being the leader
+	waiting       int
+	wake          chan struct{}
+}
+
+// Phase returns the current phase. Only the changes to Interrupted and Over happen by themselves.
+func (t *Takeover) Phase() Phase { return t.phase }
+
+// Enter changes the phase. It takes effect for held writes at the next Wake.
+func (t *Takeover) Enter(phase Phase) { t.phase = phase }
+
+// MarkFired records that the paused leader has lost its locks.
+func (t *Takeover) MarkFired() { t.session.fired.Store(true) }
+
+// Wake fails the first process's held writes, which limits the rate of its retries, and performs
+// the second one's if the phase permits. It reports whether any write was held.
+func (t *Takeover) Wake() bool {
+	waiting := t.waiting
+	t.session.requests.AddInFlight(int64(waiting))
+	close(t.wake)
+	t.waiting, t.wake = 0, make(chan struct{})
+	return waiting > 0
+}
+
+// wait unlocks the host until the next Wake. It aborts the request if the client has gone.
+func (t *Takeover) wait(q *http.Request) {
+	s, wake := t.session, t.wake
+	t.waiting++
+	s.requests.AddInFlight(-1)
+	s.host.Unlock()
+	select {
+	case <-wake:
+	case <-q.Context().Done():
+	}
+	s.host.Lock()
+	if wake == t.wake {
+		t.waiting--
+		s.requests.AddInFlight(1)
+		panic(http.ErrAbortHandler)
+	}
+	s.abortIfOver()
+}
+
+// admit reports whether to perform a write. It may unlock the host while it holds the write.
+func (t *Takeover) admit(a *attempt) bool {
+	if t.IsSecond == nil || a.isLock || a.Group == "coordination.k8s.io" {
+		return true
+	}
+	what := a.groupKind() + "/" + a.Subresource + " " + a.Namespace + "/" + a.Name
+	if t.IsSecond(a.request.RemoteAddr) {
+		t.unguarded[what] = t.unguarded[what] || !t.secondElected
+		for t.secondElected && (t.phase == Interrupted || t.phase == Probing) {
+			t.wait(a.request)
+		}
+		return true
+	}
+	if s := t.session; t.phase == Leading && t.firstElected && (s.fault.Write == nil && a.wouldChange() || s.isTarget(a)) {
+		t.phase = Interrupted
+		a.Faulted = true
+		s.host.Record(a.WriteRecord)
+	}
+	if t.phase == Interrupted {
+		t.wait(a.request)
+		return false
+	}
+	a.Deposed = (t.phase == Probing || t.phase == Deposed) && !t.unguarded[what]
+	return true
+}
+
+// observe follows the election through a write that was performed.
+func (t *Takeover) observe(a *attempt) {
+	switch {
+	case t.IsSecond == nil || !a.Election || !a.Changed:
+	case t.IsSecond(a.request.RemoteAddr):
+		t.secondElected = true
+	case t.phase == Probing || t.phase == Deposed:
+		t.phase, a.Deposed = Over, false
+	default:
+		t.firstElected = true
+	}
+}
