@@ -402,14 +402,15 @@ class NightlyTest(ScriptTestCase):
     def setUp(self):
         super().setUp()
         shutil.copy(os.path.join(TREE, "tools/nightly"), os.path.join(self.clone, "tools"))
-        for name in ("stopgap", "tools/test", "tools/go", "tools/mutants.py"):
+        for name in ("stopgap", "tools/test", "tools/go", "tools/mutants.py",
+                     "live/cases/cases_test.py"):
             self.write(f"a clone/{name}", '#!/bin/bash\necho "$*" >>"$LOG/stages"\n'
                                           '[[ $* != *-race* ]]\n')
             os.chmod(os.path.join(self.clone, name), 0o755)
 
     def test_a_failed_stage_fails_the_run_without_stopping_the_others(self):
         run = self.run_script("tools/nightly", "--seed", "7", "--mutants", "3")
-        self.assertEqual((run.returncode, run.out.count(" passed ")), (1, 4))
+        self.assertEqual((run.returncode, run.out.count(" passed ")), (1, 5))
         self.assertIn("race FAILED", run.out)
         self.assertIn("RC_PARAMS=seed=7 ", self.calls("stages")[2])
         self.assertEqual(self.calls("stages")[4], "--seed 7 --sample 3")

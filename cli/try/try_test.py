@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Runs `stopgap try` on every example controller, with and without its bug.
 
-    try_test.py STOPGAP STOPGAP_ANYWHERE
+    try_test.py STOPGAP STOPGAP_ANYWHERE CLOCK
 
 With the bug, the report must have the title below and list the expected fault among its triggers.
 Without the bug, the controller must pass.
@@ -22,8 +22,9 @@ CONTROLLERS = os.path.join(BUILT, "example-controllers")
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.join(TREE, "tools"))
 import cases  # noqa: E402
+import try_setup  # noqa: E402
 
-STOPGAP, STOPGAP_ANYWHERE = [os.path.abspath(sys.argv.pop(1)) for _ in range(2)]
+STOPGAP, STOPGAP_ANYWHERE, CLOCK = [os.path.abspath(sys.argv.pop(1)) for _ in range(3)]
 
 CHANGED = ["--then-apply", "task-changed.yaml"]
 DELETED = ["--then-delete", "Task/default/backup"]
@@ -54,14 +55,12 @@ OTHERS = (
 
 def try_controller(command, workload, **variables):
     """Returns the exit code of `stopgap try`, its JSON result and its output."""
-    environment = dict(os.environ, STOPGAP_SANDBOX=os.path.join(BUILT, "sandbox"),
-                       PYTHONPATH=os.path.join(BUILT, "kopf"), **variables)
+    environment = dict(os.environ, PYTHONPATH=os.path.join(BUILT, "kopf"), **variables)
     with tempfile.TemporaryDirectory() as directory:
         report = os.path.join(directory, "report.json")
         run = subprocess.run(
             [STOPGAP, "try", "--crds", "crds.yaml", "--apply", "scripts.yaml",
-             "--apply", "task.yaml", *workload, "--settle", "3s",
-             *[f"--env={name}" for name in variables],
+             "--apply", "task.yaml", *workload, *[f"--env={name}" for name in variables],
              "--schedule-dir", directory, "--json", report, "--", *command],
             cwd=EXAMPLES, env=environment, text=True, check=False,
             stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
@@ -123,12 +122,12 @@ class EnvironmentTest(unittest.TestCase):
     def test_inherited_value_is_passed_but_not_saved(self):
         secret = "inherited-secret"
         task = pathlib.Path(EXAMPLES, "task.yaml").read_text("utf-8").replace("backup", secret)
-        environment = dict(os.environ, STOPGAP_SANDBOX=os.path.join(BUILT, "sandbox"), KEY=secret)
+        environment = dict(os.environ, KEY=secret)
         with tempfile.TemporaryDirectory() as directory:
             pathlib.Path(directory, "task.yaml").write_text(task, "utf-8")
             for arguments in (
                     ["try", "--crds", f"{EXAMPLES}/crds.yaml", "--apply", "task.yaml", "--env=KEY",
-                     "--settle=0s", "--schedule-dir=.", "--json=1.json", "--table=1.md", "--",
+                     "--schedule-dir=.", "--json=1.json", "--table=1.md", "--",
                      "sh", "-c", 'echo ${KEY:?}; exec "$0" random-name --with-bug', CONTROLLERS],
                     ["replay", "1/1.schedule"]):
                 run = subprocess.run([STOPGAP, *arguments], cwd=directory, env=environment,
@@ -143,7 +142,7 @@ class PackageTest(unittest.TestCase):
     def test_runs_in_an_empty_root(self):
         with tempfile.TemporaryDirectory() as root:
             archive = os.path.join(root, "package.tar.gz")
-            subprocess.run([os.path.join(TREE, "tools/package"), archive, STOPGAP_ANYWHERE],
+            subprocess.run([os.path.join(TREE, "tools/package"), archive, STOPGAP_ANYWHERE, CLOCK],
                            check=True)
             subprocess.run(["tar", "-xzf", archive, "--strip-components=1", "-C", root], check=True)
             os.remove(archive)
@@ -183,7 +182,6 @@ def add(name, workload, fixed, buggy, title, trigger, **variables):
 
 
 if __name__ == "__main__":
-    for program in ("sandbox", "example-controllers"):
-        subprocess.run([os.path.join(TREE, "tools/build_go"), program], check=True)
+    try_setup.prepare(CLOCK, "example-controllers")
     add_tests()
     cases.main()

@@ -23,6 +23,7 @@ sys.dont_write_bytecode = True
 sys.path.insert(0, str(HERE.parent.parent / "tools"))
 import cases  # noqa: E402
 import table  # noqa: E402
+import try_setup  # noqa: E402
 
 
 def deny_ptrace():
@@ -74,6 +75,7 @@ def parse_arguments():
     parser.add_argument("names", nargs="*")
     parser.add_argument("--nightly", action="store_true", help="run the nightly cases")
     parser.add_argument("--keep", help="directory for reports and schedules")
+    parser.add_argument("--clock", help="path of //live/clock, if STOPGAP is Bazel's binary")
     end = [*sys.argv, "--"].index("--")
     options = parser.parse_intermixed_args(sys.argv[1:end])
     if unknown := set(options.names) - set(by_name):
@@ -86,6 +88,8 @@ def parse_arguments():
 
 def main():
     options = parse_arguments()
+    if options.clock:
+        try_setup.prepare(options.clock)
     results = []
     with tempfile.TemporaryDirectory() as temporary:
         directory = pathlib.Path(options.keep or temporary).absolute()

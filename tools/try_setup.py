@@ -1,0 +1,20 @@
+"""Does the set-up of ./stopgap for tests that run Bazel's binary directly."""
+
+import os
+import pathlib
+import subprocess
+
+TREE = pathlib.Path(__file__).resolve().parent.parent
+
+
+def prepare(clock, *programs):
+    """Installs Kubernetes, builds the sandbox and other Go `programs`, and updates os.environ.
+
+    `clock` is the path of //live/clock. Raises CalledProcessError if a step fails.
+    """
+    subprocess.run([TREE / "tools/install", "kubernetes"], check=True)
+    for program in ("sandbox", *programs):
+        subprocess.run([TREE / "tools/build_go", program], check=True)
+    os.environ.update(STOPGAP_CLOCK=os.path.abspath(clock),
+                      STOPGAP_SANDBOX=str(TREE / ".stopgap/sandbox"),
+                      STOPGAP_KUBERNETES=str(TREE / ".stopgap/kubernetes/bin"))
