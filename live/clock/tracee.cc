@@ -1,0 +1,65 @@
+#include "live/clock/tracee.h"
+
+#include <sys/ptrace.h>
+#include <sys/uio.h>
+
+#include <algorithm>
+#include <cstdlib>
+#include <fstream>
+
+namespace live::clock {
+
+Tracee::Tracee(pid_t id) : id_(id) { ptrace(PTRACE_GETREGS, id_, nullptr, &registers_); }
+
+void Tracee::StoreRegisters() const { ptrace(PTRACE_SETREGS, id_, nullptr, &registers_); }
+
+unsigned long long& Tracee::argument(int index) {
+  using R = user_regs_struct;
+  static constexpr decltype(&R::rdi) kOrder[] = {&R::rdi, &R::rsi, &R::rdx,
+                                                 &R::r10, &R::r8,  &R::r9};
+  return registers_.*kOrder[index];
+}
+
+void Tracee::SkipCall(int64_t result) {
+  registers_.orig_rax = -1;
+  registers_.rax = result;
+  StoreRegisters();
+}
+
+bool Tracee::Read(uint64_t address, void* data, size_t size) const {
+  const iovec local = {data, size}, remote = {reinterpret_cast<void*>(address), size};
+  return process_vm_readv(id_, &local, 1, &remote, 1, 0) == static_cast<ssize_t>(size);
+}
+
+bool Tracee::Write(uint64_t address, const void* data, size_t size) const {
+  const iovec local = {const_cast<void*>(data), size};
+  const iovec remote = {reinterpret_cast<void*>(address), size};
+  return process_vm_writev(id_, &local, 1, &remote, 1, 0) == static_cast<ssize_t>(size);
+}
+
+std::optional<Nanos> Tracee::ReadTime(uint64_t address, Nanos unit) const {
+  timespec time;
+  if (!Read(address, &time, sizeof time)) return std::nullopt;
+  if (time.tv_sec < 0 || time.tv_nsec < 0 || time.tv_nsec >= kSecond) return std::nullopt;
+  return std::min<Nanos>(time.tv_sec, UINT32_MAX) * kSecond + time.tv_nsec * unit;
+}
+
+bool Tracee::WriteTime(uint64_t address, Nanos time, Nanos unit) const {
+  const timespec parts = {time / kSecond, time % kSecond / unit};
+  return Write(address, &parts, sizeof parts);
+}
+
+std::string ProcPath(pid_t id, const std::string& file) {
+  return "/proc/" + std::to_string(id) + "/" + file;
+}
+
+std::optional<uint64_t> ProcField(pid_t id, const std::string& file, const std::string& label,
+                                  int base) {
+  std::ifstream lines(ProcPath(id, file));
+  for (std::string line; std::getline(lines, line);) {
+    if (line.starts_with(label)) return std::strtoull(line.c_str() + label.size(), nullptr, base);
+  }
+  return std::nullopt;
+}
+
+}  // namespace live::clock

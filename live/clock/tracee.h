@@ -1,0 +1,57 @@
+// Access to the registers, memory and /proc files of a thread in a ptrace stop, on x86-64.
+//
+// A thread can be killed at any time. Operations then have no effect, and waitpid reports its exit.
+
+#ifndef LIVE_CLOCK_TRACEE_H_
+#define LIVE_CLOCK_TRACEE_H_
+
+#include <sys/types.h>
+#include <sys/user.h>
+
+#include <optional>
+#include <string>
+
+#include "live/clock/page.h"
+
+namespace live::clock {
+
+class Tracee {
+ public:
+  // Loads the registers. Changes to them take effect with StoreRegisters.
+  explicit Tracee(pid_t id);
+
+  pid_t id() const { return id_; }
+  user_regs_struct& registers() { return registers_; }
+  void StoreRegisters() const;
+
+  // The current system call's number, and its argument `index` (0 to 5).
+  int call() const { return registers_.orig_rax; }
+  unsigned long long& argument(int index);
+
+  // Makes the system call that is about to start return `result` (or -errno) without running.
+  void SkipCall(int64_t result);
+
+  // These return false if the memory is inaccessible.
+  bool Read(uint64_t address, void* data, size_t size) const;
+  bool Write(uint64_t address, const void* data, size_t size) const;
+
+  // Transfer a timespec (`unit` is 1) or a timeval (kMicrosecond). ReadTime returns nullopt for an
+  // inaccessible or invalid value, and caps others at about 136 years.
+  std::optional<Nanos> ReadTime(uint64_t address, Nanos unit) const;
+  bool WriteTime(uint64_t address, Nanos time, Nanos unit) const;
+
+ private:
+  pid_t id_;
+  user_regs_struct registers_ = {};
+};
+
+// Returns "/proc/ID/FILE".
+std::string ProcPath(pid_t id, const std::string& file);
+
+// Returns the number on the line of /proc/ID/FILE that starts with `label`, if there is one.
+std::optional<uint64_t> ProcField(pid_t id, const std::string& file, const std::string& label,
+                                  int base = 10);
+
+}  // namespace live::clock
+
+#endif  // LIVE_CLOCK_TRACEE_H_
