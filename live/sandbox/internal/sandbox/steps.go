@@ -7,7 +7,6 @@ import (
 	"stopgap.dev/sandbox/internal/apiserver"
 	"stopgap.dev/sandbox/internal/invariant"
 	"stopgap.dev/sandbox/internal/protocol"
-	"stopgap.dev/sandbox/internal/proxy"
 )
 
 // steps is a run's progress through the workload.
@@ -30,7 +29,7 @@ func (r *run) continueWorkload() {
 	r.beginStage()
 	r.steps.due, r.steps.isOverdue = 1, true
 	if r.injects(protocol.Fault_MISSED_STEPS) && r.fault.GetWrite().GetStep() == r.state.StepsDone {
-		r.session.Disconnect(proxy.AllKinds)
+		r.session.Suspend()
 		r.applyEarlySteps()
 		if r.fired = !r.steps.isOverdue; r.fired {
 			r.steps.due = 0
