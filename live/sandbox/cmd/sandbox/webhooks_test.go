@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"net/http"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -24,7 +23,7 @@ import (
 	"stopgap.dev/sandbox/internal/protocol"
 )
 
-// hooked serves a mutating and a conversion webhook with controller-runtime's default port and
+// hooked serves a mutating and a conversion webhook with controller-runtime's default
 // certificate, and then runs follow.
 func hooked(ctx context.Context, config *rest.Config, client clients.Interface) error {
 	http.HandleFunc("/mutate", func(w http.ResponseWriter, r *http.Request) {
@@ -49,7 +48,7 @@ func hooked(ctx context.Context, config *rest.Config, client clients.Interface) 
 		json.NewEncoder(w).Encode(review)
 	})
 	dir := filepath.Join(os.TempDir(), isolate.WebhookCertDir)
-	go func() { fmt.Println(http.ListenAndServeTLS(":9443", dir+"/tls.crt", dir+"/tls.key", nil)) }()
+	go func() { fmt.Println(http.ListenAndServeTLS("127.0.0.1:10250", dir+"/tls.crt", dir+"/tls.key", nil)) }()
 	return follow(ctx, config, client)
 }
 
@@ -84,7 +83,7 @@ webhooks:
 apiVersion: v1
 kind: Service
 metadata: {name: webhook-service, namespace: system}
-spec: {ports: [{port: 443, targetPort: 9443}]}
+spec: {ports: [{port: 443, targetPort: 10250}]}
 `
 
 const plan = `
@@ -94,13 +93,15 @@ metadata: {name: plan}
 `
 
 // openHooked opens a sandbox with objects that need webhooks, and returns the stored objects.
-func openHooked(t *testing.T, c *client, assets string, given ...string) []*unstructured.Unstructured {
+func openHooked(t *testing.T, c *client, given ...string) []*unstructured.Unstructured {
 	t.Helper()
-	q := &protocol.OpenRequest{Assets: assets, Command: []string{os.Args[0]}, Environment: map[string]string{controllerVariable: "hooked"}}
+	q := &protocol.OpenRequest{Command: []string{os.Args[0]}, Environment: map[string]string{controllerVariable: "hooked"}}
 	for i, text := range given {
 		q.Apply = append(q.Apply, write(t, fmt.Sprint(i, ".yaml"), text))
 	}
-	c.open(t, q)
+	if account := c.open(t, q).ServiceAccount; account != "system/operator" {
+		t.Errorf("the controller runs as %q", account)
+	}
 	objects, err := c.store(t).ObjectsOf(c.start)
 	if err != nil {
 		t.Fatal(err)
@@ -117,45 +118,26 @@ func find(objects []*unstructured.Unstructured, name string) *unstructured.Unstr
 	return &unstructured.Unstructured{}
 }
 
-func TestConversionWebhookForInitialObjects(t *testing.T) {
+// permissions identifies the controller's account, and lacks the verb "update" for ConfigMaps.
+const permissions = `
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata: {name: operator, labels: {rbac.authorization.k8s.io/aggregate-to-view: "true"}}
+rules: [{apiGroups: ["", example.dev], resources: [secrets, plans], verbs: ["*"]}]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata: {name: operator}
+roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: view}
+subjects: [{kind: ServiceAccount, namespace: system, name: operator}]
+`
+
+func TestWebhooksAndRBAC(t *testing.T) {
 	c := launch(t)
 	defer os.RemoveAll(c.dir)
 	defer c.process.Wait()
 	defer c.input.Close()
-	objects := openHooked(t, c, "", versioned, plan, task)
-	if version := find(objects, "/plan").GetAPIVersion(); version != "example.dev/v2" {
-		t.Errorf("it is stored as %q", version)
-	}
-	expect(t, writes(c.run(t, c.start, nil, "hooked")), []string{"create Secret 201", "update ConfigMap 200"})
-}
-
-// envtest builds kube-apiserver and etcd from the pinned modules. The directory is next to Go's
-// cache and persists, to avoid linking them again.
-func envtest(t *testing.T) string {
-	t.Helper()
-	cache, err := exec.Command("go", "env", "GOCACHE").Output()
-	if err != nil {
-		t.Fatal(err)
-	}
-	dir := filepath.Join(filepath.Dir(strings.TrimSpace(string(cache))), "envtest")
-	if err := os.MkdirAll(dir, 0o755); err != nil {
-		t.Fatal(err)
-	}
-	for name, source := range map[string]string{"etcd": "go.etcd.io/etcd/server/v3", "kube-apiserver": "k8s.io/kubernetes/cmd/kube-apiserver"} {
-		if output, err := exec.Command("go", "build", "-ldflags=-s -w", "-o", filepath.Join(dir, name), source).CombinedOutput(); err != nil {
-			t.Fatalf("%s: %v: %s", name, err, output)
-		}
-	}
-	return dir
-}
-
-func TestTheAPIServerOfEnvtestCallsTheControllersWebhooks(t *testing.T) {
-	assets := envtest(t)
-	c := launch(t)
-	defer os.RemoveAll(c.dir)
-	defer c.process.Wait()
-	defer c.input.Close()
-	objects := openHooked(t, c, assets, versioned, plan, hooks, task)
+	objects := openHooked(t, c, versioned, plan, hooks, task, permissions)
 	if got := find(objects, "/task").GetLabels()["hooked"]; got != "yes" {
 		t.Errorf("the task is %+v", find(objects, "/task"))
 	}
@@ -163,18 +145,6 @@ func TestTheAPIServerOfEnvtestCallsTheControllersWebhooks(t *testing.T) {
 		t.Errorf("it is stored as %q", version)
 	}
 	s := c.run(t, c.start, nil, "hooked")
-	expect(t, writes(s), []string{"create Secret 201", "update ConfigMap 200"})
-	expect(t, writes(c.run(t, s.writes[0].Snapshot, nil, "hooked")), []string{"create Secret 409", "update ConfigMap 200"})
-
-	// Restoring preserves metadata with this server too.
-	before := map[string][]string{}
-	for _, id := range []string{c.start, s.writes[0].Snapshot, s.writes[1].Snapshot, c.start} {
-		shown := c.run(t, id, nil, "show").ended.GetOutput()
-		if before[id] != nil {
-			expect(t, shown, before[id])
-		}
-		before[id] = shown
-	}
-	stale := parseFault(t, `kind: STALE_STATE snapshot: "`+c.start+`"`)
-	expect(t, writes(c.run(t, s.writes[1].Snapshot, stale, "follow")), []string{"create Secret 409", "update ConfigMap 409"})
+	expect(t, writes(s), []string{"create Secret 201", "update ConfigMap 403"})
+	expect(t, writes(c.run(t, s.writes[0].Snapshot, nil, "hooked")), []string{"create Secret 409", "update ConfigMap 403"})
 }
