@@ -48,14 +48,16 @@ type Server struct {
 	Config  *rest.Config // an administrator's configuration
 	Storage *storage.Store
 
-	options Options
-	address string
-	token   string       // the administrator's
-	pid     atomic.Int32 // of kube-apiserver
-	user    atomic.Pointer[string]
-	closers []func()
+	options  Options
+	address  string
+	token    string       // the administrator's
+	pid      atomic.Int32 // of kube-apiserver
+	user     atomic.Pointer[string]
+	closers  []func()
+	ended    <-chan struct{}
+	lastLine func() string
 
-	restores int64
+	restores int64 // the number of calls to Restore and Advance
 }
 
 // Start starts kube-apiserver and waits until it is ready. A missing program is an input error.
@@ -74,6 +76,16 @@ func (s *Server) Stop() {
 		stop()
 	}
 	s.closers = nil
+}
+
+// Err returns an error if kube-apiserver has exited.
+func (s *Server) Err() error {
+	select {
+	case <-s.ended:
+		return fmt.Errorf("kube-apiserver has exited: %s", s.lastLine())
+	default:
+		return nil
+	}
 }
 
 // PID returns the process ID of kube-apiserver.
@@ -107,12 +119,12 @@ func (s *Server) start(ctx context.Context) error {
 		return err
 	}
 	s.connect()
-	ended, lastLine, err := s.options.Run(s.command(program, socket), environment(tunnel))
+	s.ended, s.lastLine, err = s.options.Run(s.command(program, socket), environment(tunnel))
 	if err != nil {
 		return err
 	}
-	if err := s.awaitReady(ctx, ended); err != nil {
-		return fmt.Errorf("%s %w: %s", program, err, lastLine())
+	if err := s.awaitReady(ctx); err != nil {
+		return fmt.Errorf("%s %w: %s", program, err, s.lastLine())
 	}
 	err = s.Sync()
 	s.Storage.MakeWatchesResumable()
@@ -146,12 +158,12 @@ func freeAddress() (string, error) {
 	return listener.Addr().String(), nil
 }
 
-func (s *Server) awaitReady(ctx context.Context, ended <-chan struct{}) error {
+func (s *Server) awaitReady(ctx context.Context) error {
 	for timeout := time.After(startTimeout); !s.isReady(); {
 		select {
 		case <-ctx.Done():
 			return ctx.Err()
-		case <-ended:
+		case <-s.ended:
 			return fmt.Errorf("exited during startup")
 		case <-timeout:
 			return fmt.Errorf("was not ready after %v", startTimeout)

@@ -93,6 +93,9 @@ func (s *sandbox) run(q *protocol.RunRequest) error {
 		r.Unlock()
 		r.loop()
 		r.end()
+		if err := s.server.Err(); err != nil {
+			return err
+		}
 		cause := context.Cause(r.ctx)
 		if reason, ok := cause.(ending); ok {
 			r.reportEnd(protocol.Ended_Reason(reason))
