@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"unicode"
 
 	"k8s.io/apimachinery/pkg/api/meta"
@@ -53,10 +54,10 @@ func ErrorMessage(response []byte) string {
 	}, string(response))
 }
 
-// Kinds maps between kinds and resources, using API discovery.
+// Kinds maps between kinds and resources, using API discovery. It is safe for concurrent use.
 type Kinds struct {
 	client *discovery.DiscoveryClient
-	mapper meta.RESTMapper
+	latest atomic.Value // a meta.RESTMapper
 }
 
 // NewKinds loads discovery information from the server at config.
@@ -75,16 +76,18 @@ func (k *Kinds) Refresh() error {
 	if err != nil {
 		return err
 	}
-	k.mapper = restmapper.NewShortcutExpander(restmapper.NewDiscoveryRESTMapper(groups), k.client, nil)
+	k.latest.Store(restmapper.NewShortcutExpander(restmapper.NewDiscoveryRESTMapper(groups), k.client, nil))
 	return nil
 }
+
+func (k *Kinds) mapper() meta.RESTMapper { return k.latest.Load().(meta.RESTMapper) }
 
 // KindOf returns a resource's kind, or the resource name if it is unknown. It refreshes on a miss,
 // because a controller may create its own CRDs.
 func (k *Kinds) KindOf(resource schema.GroupVersionResource) string {
-	kind, err := k.mapper.KindFor(resource)
+	kind, err := k.mapper().KindFor(resource)
 	if err != nil && k.Refresh() == nil {
-		kind, err = k.mapper.KindFor(resource)
+		kind, err = k.mapper().KindFor(resource)
 	}
 	if err != nil {
 		return resource.Resource
@@ -104,16 +107,16 @@ func (k *Kinds) ServerVersion() string {
 // ResourceOf returns a kind's mapping. An empty version selects the preferred one.
 func (k *Kinds) ResourceOf(kind schema.GroupVersionKind) (*meta.RESTMapping, error) {
 	if kind.Version == "" {
-		return k.mapper.RESTMapping(kind.GroupKind())
+		return k.mapper().RESTMapping(kind.GroupKind())
 	}
-	return k.mapper.RESTMapping(kind.GroupKind(), kind.Version)
+	return k.mapper().RESTMapping(kind.GroupKind(), kind.Version)
 }
 
 // Named resolves a name as kubectl does: StatefulSet, statefulsets, sts, databases.example.dev. An
 // unknown name yields an input error.
 func (k *Kinds) Named(name string) (*meta.RESTMapping, error) {
 	resource := schema.ParseGroupResource(strings.ToLower(name)).WithVersion("")
-	kind, err := k.mapper.KindFor(resource)
+	kind, err := k.mapper().KindFor(resource)
 	if err != nil {
 		return nil, protocol.InputErrorf("unknown kind %q; pass custom kinds with --crds", name)
 	}
