@@ -10,6 +10,9 @@ import (
 	"stopgap.dev/sandbox/internal/process"
 )
 
+// relaySource is the address from which relayed connections reach the proxy.
+const relaySource = "127.0.0.2"
+
 // openNetwork prepares a second network namespace and relays all listening ports into it. It gives
 // a second controller process its own ports, or lets the sandbox intercept the controller's traffic
 // to the external dependency.
@@ -57,7 +60,11 @@ func (s *sandbox) relay(port int) error {
 
 func (s *sandbox) connect(theirs net.Conn, address string) {
 	defer theirs.Close()
-	ours, err := net.Dial("tcp", address)
+	dialer := net.Dialer{LocalAddr: &net.TCPAddr{IP: net.ParseIP(relaySource)}}
+	if address != s.address && address != s.secureAddress {
+		dialer.LocalAddr = nil // a dependency may accept only 127.0.0.1
+	}
+	ours, err := dialer.Dial("tcp", address)
 	if err != nil {
 		return
 	}

@@ -54,13 +54,6 @@ func (r *run) addReplica() error {
 	return nil
 }
 
-// startSecond starts a second process. The run must not be locked.
-func (r *run) startSecond() error {
-	r.Lock()
-	defer r.Unlock()
-	return r.addReplica()
-}
-
 func (r *run) launch(one *replica) error {
 	s, q := r.sandbox, r.request
 	if len(r.running()) == 0 {

@@ -127,6 +127,9 @@ func (s *sandbox) begin(q *protocol.RunRequest) (*run, error) {
 			return nil, err
 		}
 	}
+	if r.injects(protocol.Fault_PAUSED_LEADER) {
+		r.hook = newPausedLeader(r)
+	}
 	r.watchdog = time.AfterFunc(r.timeout(), func() { r.stop(ending(protocol.Ended_TIMEOUT)) })
 	s.proxy.SetSession(r.session)
 	r.Lock()
