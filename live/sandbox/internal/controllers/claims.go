@@ -8,22 +8,12 @@ import (
 
 const claimProtection = "kubernetes.io/pvc-protection"
 
-// bindClaim binds each PersistentVolumeClaim to an existing or newly provisioned volume, and blocks
-// its deletion while a Pod uses it.
-func bindClaim(w *state) *Act {
-	for _, claim := range w.kinds[claimKind] {
-		var act *Act
-		switch {
-		case !claim.deleting:
-			act = bind(w, claim)
-		case contains(claim.finalizers(), claimProtection) && !used(w, claim, true):
-			act = w.removeFinalizer(claim, claimProtection)
-		}
-		if act != nil {
-			return act
-		}
+// unprotectClaim completes the deletion of a claim that no Pod uses.
+func unprotectClaim(w *state, claim *object) *Act {
+	if !claim.deleting || used(w, claim, true) {
+		return nil
 	}
-	return nil
+	return w.removeFinalizer(claim, claimProtection)
 }
 
 // used reports whether any Pod, even a terminated one, refers to the claim. If onNode is set, only
@@ -42,16 +32,19 @@ func used(w *state, claim *object, onNode bool) bool {
 	return false
 }
 
+// bind binds a claim to a suitable volume, and expands the volume on request.
 func bind(w *state, claim *object) *Act {
 	volume := volumeFor(w, claim)
 	switch {
+	case claim.deleting:
+		return nil
 	case volume != nil:
 	case text(claim.status, "phase") == "Bound":
 		return w.patchStatus(claim, fields{"phase": "Lost"})
-	case text(claim.spec, "volumeName") != "", at(claim.spec, "storageClassName") == "":
-		return nil // waits for an externally provisioned volume
+	case at(claim.spec, "storageClassName") == nil && text(claim.spec, "volumeName") == "":
+		return w.patch(claim, fields{"spec": fields{"storageClassName": standardClass(w)}})
 	default:
-		return provision(w, claim)
+		return nil
 	}
 	size := larger(claim, volume)
 	if settled(claim, volume, size) {

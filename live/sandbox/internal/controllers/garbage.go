@@ -104,6 +104,9 @@ func findOwner(w *state, o *object, reference any) (owner *object, known bool) {
 		return nil, false
 	}
 	owner = w.find(kind, namespace, text(reference, "name"))
+	if owner == nil {
+		owner = w.findHidden(namespace, text(reference, "uid"))
+	}
 	if owner != nil && owner.uid != text(reference, "uid") {
 		owner = nil
 	}

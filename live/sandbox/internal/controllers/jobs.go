@@ -21,6 +21,12 @@ func loseJob(w *state) *Act {
 
 func finished(job *object) bool { return isTrue(job, "Complete") || isTrue(job, "Failed") }
 
+// isManaged reports whether the Job controller still has work to do for a Job.
+func isManaged(job *object) bool {
+	by := text(job.spec, "managedBy")
+	return !job.deleting && !finished(job) && (by == "" || by == "kubernetes.io/job-controller")
+}
+
 // runJob creates a Job's Pods, counts terminated ones and finishes the Job. To count each Pod
 // exactly once, it records the UID in status.uncountedTerminatedPods, removes the Pod's tracking
 // finalizer, and only then increments the counter.
@@ -29,13 +35,7 @@ func runJob(w *state) *Act {
 		return act
 	}
 	for _, o := range w.kinds[jobKind] {
-		if by := text(o.spec, "managedBy"); o.deleting || by != "" && by != "kubernetes.io/job-controller" {
-			continue
-		}
-		if finished(o) {
-			if act := expire(w, o); act != nil {
-				return act
-			}
+		if !isManaged(o) {
 			continue
 		}
 		j := newJob(w, o)
@@ -65,6 +65,9 @@ func releaseOrphans(w *state) *Act {
 
 // expire deletes a finished Job once ttlSecondsAfterFinished has elapsed.
 func expire(w *state, job *object) *Act {
+	if job.deleting || !finished(job) {
+		return nil
+	}
 	ttl := number(-1, job.spec, "ttlSecondsAfterFinished")
 	for _, condition := range list(job.status, "conditions") {
 		if kind := text(condition, "type"); ttl < 0 || kind != "Complete" && kind != "Failed" {
@@ -286,7 +289,7 @@ func (j *job) activity() fields {
 // countJob updates the status of a Job that is running or suspended.
 func countJob(w *state) *Act {
 	for _, o := range w.kinds[jobKind] {
-		if o.deleting || finished(o) {
+		if !isManaged(o) {
 			continue
 		}
 		j := newJob(w, o)

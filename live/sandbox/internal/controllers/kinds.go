@@ -27,6 +27,7 @@ var (
 	jobKind            = schema.GroupKind{Group: "batch", Kind: "Job"}
 	sliceKind          = schema.GroupKind{Group: "discovery.k8s.io", Kind: "EndpointSlice"}
 	budgetKind         = schema.GroupKind{Group: "policy", Kind: "PodDisruptionBudget"}
+	definitionKind     = schema.GroupKind{Group: "apiextensions.k8s.io", Kind: "CustomResourceDefinition"}
 	storageClassKind   = schema.GroupKind{Group: "storage.k8s.io", Kind: "StorageClass"}
 )
 
@@ -47,13 +48,24 @@ func KindsOf(definitions []*unstructured.Unstructured) map[schema.GroupKind]Kind
 	return kinds
 }
 
+// customKind looks in Options.Kinds and in the CustomResourceDefinitions among the objects.
+func (w *state) customKind(kind schema.GroupKind) (Kind, bool) {
+	for _, o := range w.kinds[definitionKind] {
+		if text(o.spec, "group") == kind.Group && text(o.spec, "names", "kind") == kind.Kind {
+			return KindsOf([]*unstructured.Unstructured{o.stored})[kind], true
+		}
+	}
+	custom, ok := w.options.Kinds[kind]
+	return custom, ok
+}
+
 // resource returns a kind's API resource. For built-in kinds, apimachinery derives the plural.
 func (w *state) resource(kind schema.GroupKind, apiVersion string) schema.GroupVersionResource {
 	version := "v1"
 	if apiVersion != "" {
 		version = apiVersion[strings.LastIndex(apiVersion, "/")+1:]
 	}
-	if custom, ok := w.options.Kinds[kind]; ok {
+	if custom, ok := w.customKind(kind); ok {
 		return schema.GroupVersionResource{Group: kind.Group, Version: version, Resource: custom.Resource}
 	}
 	resource, _ := meta.UnsafeGuessKindToResource(kind.WithVersion(version))
@@ -62,7 +74,7 @@ func (w *state) resource(kind schema.GroupKind, apiVersion string) schema.GroupV
 
 // served reports whether a kind is served and whether it is namespaced.
 func (w *state) served(kind schema.GroupKind) (namespaced, ok bool) {
-	if custom, ok := w.options.Kinds[kind]; ok {
+	if custom, ok := w.customKind(kind); ok {
 		return custom.Namespaced, true
 	}
 	return !clusterWide[kind.Kind] || !builtIn(kind.Group), w.options.Kinds == nil || builtIn(kind.Group)

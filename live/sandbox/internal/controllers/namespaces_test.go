@@ -32,7 +32,7 @@ func TestANamespaceGoesAfterAllThatIsInIt(t *testing.T) {
 	}
 	s.apply("{kind: Cactus, metadata: {name: c, namespace: default, finalizers: []}}")
 	s.settle()
-	if left := strings.Join(s.keys(""), " "); left != "ConfigMap/other/kube-root-ca.crt Namespace/other Node/node ServiceAccount/other/default" {
+	if left := strings.Join(s.keys(""), " "); left != "ConfigMap/other/kube-root-ca.crt Namespace/other Node/node ServiceAccount/other/default StorageClass/standard" {
 		t.Error(left)
 	}
 }

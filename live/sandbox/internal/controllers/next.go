@@ -39,6 +39,12 @@ type Options struct {
 	// OnDeadline, if not nil, receives each future time at which a controller may have work.
 	OnDeadline func(time.Time)
 
+	// Disabled holds the names of the controllers that do nothing; see Select.
+	Disabled map[string]bool
+
+	// Hidden, if not nil, returns further stored objects. They only count as owners.
+	Hidden func() []*unstructured.Unstructured
+
 	// Kinds lists the served custom kinds; see KindsOf. Without it, the garbage collector assumes
 	// that every kind is served and namespaced.
 	Kinds map[schema.GroupKind]Kind
@@ -64,48 +70,26 @@ type Options struct {
 // objects.
 func Next(objects []*unstructured.Unstructured, options Options) (*Act, error) {
 	w := newState(objects, options)
-	for _, a := range actors {
-		if act := a.next(w); act != nil || w.err != nil {
-			if act != nil && act.Actor == "" {
-				act.Actor = a.name
-			}
+	for _, r := range rules {
+		if options.Disabled[r.name] {
+			continue
+		}
+		if act := r.next(w); act != nil {
+			act.Actor = r.actor
 			return act, w.err
 		}
 	}
-	return nil, nil
+	return nil, w.err
 }
 
-// actors run in this order. Workload controllers precede the kubelet, so a terminating Pod is
-// replaced before it disappears, as in a real cluster. Status updates come last, to save writes.
-var actors = []struct {
-	name string
-	next func(*state) *Act
-}{
-	{"cluster fault", loseJob},
-	{"cluster fault", evictPod},
-	{"garbage collector", collectGarbage},
-	{"namespace controller", emptyNamespace},
-	{"service account controller", createServiceAccount},
-	{"token controller", issueToken},
-	{"root certificate publisher", publishRootCertificate},
-	{"", adoptOrphans},
-	{"deployment controller", rollOut},
-	{"replicaset controller", runReplicaSet},
-	{"statefulset controller", runStatefulSet},
-	{"daemonset controller", runDaemonSet},
-	{"job controller", runJob},
-	{"kubelet", registerNode},
-	{"volume controller", bindClaim},
-	{"volume controller", releaseVolume},
-	{"scheduler", schedulePod},
-	{"kubelet", runPod},
-	{"service controller", balanceLoad},
-	{"endpointslice controller", sliceEndpoints},
-	{"endpoints controller", listEndpoints},
-	{"replicaset controller", countReplicaSet},
-	{"statefulset controller", countStatefulSet},
-	{"daemonset controller", countDaemonSet},
-	{"deployment controller", countDeployment},
-	{"job controller", countJob},
-	{"disruption controller", countBudget},
+// forEach applies a rule to the objects of a kind until it returns a request.
+func forEach(kind schema.GroupKind, rule func(*state, *object) *Act) func(*state) *Act {
+	return func(w *state) *Act {
+		for _, o := range w.kinds[kind] {
+			if act := rule(w, o); act != nil {
+				return act
+			}
+		}
+		return nil
+	}
 }

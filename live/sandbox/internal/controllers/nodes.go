@@ -1,6 +1,10 @@
 package controllers
 
-import "k8s.io/apimachinery/pkg/runtime/schema"
+import (
+	"slices"
+
+	"k8s.io/apimachinery/pkg/runtime/schema"
+)
 
 const nodeAddress = "172.18.0.2"
 
@@ -24,6 +28,17 @@ func registerNode(w *state) *Act {
 	return nil
 }
 
+// untaint removes the taint that admission puts on a new node, once the node is ready.
+func untaint(w *state, node *object) *Act {
+	if !isTrue(node, "Ready") {
+		return nil
+	}
+	taints := slices.DeleteFunc(slices.Clone(list(node.spec, "taints")), func(taint any) bool {
+		return text(taint, "key") == "node.kubernetes.io/not-ready"
+	})
+	return w.patch(node, fields{"spec": fields{"taints": taints}})
+}
+
 // schedulePod binds a Pod to a node once its claims are bound. It ignores resource requests and
 // node labels.
 func schedulePod(w *state) *Act {
@@ -34,6 +49,9 @@ func schedulePod(w *state) *Act {
 		node := affinityNode(pod)
 		if node == "" && len(w.kinds[nodeKind]) > 0 {
 			node = w.kinds[nodeKind][0].name
+		}
+		if node == "" {
+			continue
 		}
 		act := w.on(pod, "create")
 		act.Subresource = "binding"

@@ -1,7 +1,7 @@
 package controllers
 
 import (
-	"strings"
+	"slices"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
@@ -28,28 +28,36 @@ func (w *state) controlled(owner *object, kind schema.GroupKind) []*object {
 	return result
 }
 
-// adoptOrphans assigns objects without a controller to the workload that selects them. Operators
-// rely on this when they recreate a StatefulSet with orphan deletion to change immutable fields.
-func adoptOrphans(w *state) *Act {
-	for _, family := range []struct{ parent, child schema.GroupKind }{
-		{deploymentKind, replicaSetKind}, {replicaSetKind, podKind}, {statefulSetKind, podKind}, {statefulSetKind, revisionKind},
-		{daemonSetKind, podKind}, {daemonSetKind, revisionKind}, {jobKind, podKind},
-	} {
-		for _, child := range w.kinds[family.child] {
-			if child.deleting || child.controller != nil {
-				continue
-			}
-			for _, parent := range w.kinds[family.parent] {
-				if parent.namespace == child.namespace && !parent.deleting && wants(parent, child) {
-					owners := append([]any{}, child.owners()...)
-					act := w.patch(child, fields{"metadata": fields{"ownerReferences": append(owners, reference(parent))}})
-					act.Actor = strings.ToLower(parent.kind.Kind) + " controller"
+// claimChildren makes workloads adopt the orphans that they select, and release the objects that
+// they no longer select. Operators rely on adoption when they recreate a StatefulSet with orphan
+// deletion to change immutable fields.
+func claimChildren(parents schema.GroupKind, children ...schema.GroupKind) func(*state) *Act {
+	return forEach(parents, func(w *state, parent *object) *Act {
+		if parent.deleting || parents == jobKind && !isManaged(parent) {
+			return nil
+		}
+		for _, kind := range children {
+			for _, child := range w.kinds[kind] {
+				if act := claimChild(w, parent, child); act != nil {
 					return act
 				}
 			}
 		}
+		return nil
+	})
+}
+
+func claimChild(w *state, parent, child *object) *Act {
+	isParent := func(owner any) bool { return text(owner, "uid") == parent.uid }
+	isOwned := isParent(child.controller)
+	if child.deleting || child.namespace != parent.namespace || child.controller != nil && !isOwned || isOwned == wants(parent, child) {
+		return nil
 	}
-	return nil
+	owners := slices.DeleteFunc(slices.Clone(child.owners()), isParent)
+	if !isOwned {
+		owners = append(owners, reference(parent))
+	}
+	return w.patch(child, fields{"metadata": fields{"ownerReferences": owners}})
 }
 
 func wants(parent, child *object) bool {
@@ -61,6 +69,9 @@ func wants(parent, child *object) bool {
 
 // selects reports whether a LabelSelector matches; an empty one, which is never valid here, matches nothing.
 func selects(selector, of fields) bool {
+	if wanted := part(selector, "matchLabels"); len(wanted) > 0 && len(selector) == 1 { // avoids a slow conversion
+		return has(of, wanted)
+	}
 	var typed metav1.LabelSelector
 	if len(selector) == 0 || runtime.DefaultUnstructuredConverter.FromUnstructured(selector, &typed) != nil {
 		return false

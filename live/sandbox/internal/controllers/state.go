@@ -111,6 +111,17 @@ func (w *state) find(kind schema.GroupKind, namespace, name string) *object {
 	return w.places[place{kind, namespace, name}]
 }
 
+func (w *state) findHidden(namespace, uid string) *object {
+	if w.options.Hidden != nil {
+		for _, o := range w.options.Hidden() {
+			if string(o.GetUID()) == uid && o.GetNamespace() == namespace {
+				return newObject(o)
+			}
+		}
+	}
+	return nil
+}
+
 // now returns the current time as an API timestamp.
 func (w *state) now() string { return w.options.Now.UTC().Format(time.RFC3339) }
 

@@ -3,19 +3,30 @@ package controllers
 const (
 	volumeProtection = "kubernetes.io/pv-protection"
 	provisionedBy    = "pv.kubernetes.io/provisioned-by"
+	provisionerName  = "stopgap.dev/provisioner"
 	defaultClass     = "storageclass.kubernetes.io/is-default-class"
 )
 
-// provision creates a volume named after the claim's UID, and honors WaitForFirstConsumer. If the
-// cluster has no StorageClass, it accepts every class name.
-func provision(w *state, claim *object) *Act {
-	class := text(claim.spec, "storageClassName")
-	if class == "" {
-		if class = standardClass(w); class != "" {
-			return w.patch(claim, fields{"spec": fields{"storageClassName": class}})
-		}
+// createStorageClass gives a cluster without any StorageClass a default one, as most distributions
+// do. Without it, admission rejects the expansion of a claim.
+func createStorageClass(w *state) *Act {
+	if len(w.kinds[storageClassKind]) > 0 {
+		return nil
 	}
-	policy, maker := "Delete", "stopgap.dev/provisioner"
+	return w.create(storageClassKind, fields{
+		"metadata":    fields{"name": "standard", "annotations": fields{defaultClass: "true"}},
+		"provisioner": provisionerName, "allowVolumeExpansion": true,
+	})
+}
+
+// provision creates a volume named after the claim's UID, and honors WaitForFirstConsumer. It also
+// accepts the name of a class that does not exist.
+func provision(w *state, claim *object) *Act {
+	if claim.deleting || text(claim.spec, "volumeName") != "" || at(claim.spec, "storageClassName") == "" || volumeFor(w, claim) != nil {
+		return nil
+	}
+	class := text(claim.spec, "storageClassName")
+	policy, maker := "Delete", provisionerName
 	if found := w.find(storageClassKind, "", class); found != nil {
 		if text(found.all, "volumeBindingMode") == "WaitForFirstConsumer" && !used(w, claim, false) {
 			return nil
@@ -46,27 +57,36 @@ func standardClass(w *state) string {
 	return ""
 }
 
-// releaseVolume reclaims the volumes of deleted claims. It deletes dynamically provisioned ones
-// with the Delete policy and marks the others Released.
-func releaseVolume(w *state) *Act {
-	for _, volume := range w.kinds[volumeKind] {
-		reference := part(volume.spec, "claimRef")
-		claim := w.find(claimKind, text(reference, "namespace"), text(reference, "name"))
-		var act *Act
-		switch {
-		case claim != nil && heldFor(volume, claim):
-		case volume.deleting:
-			act = w.removeFinalizer(volume, volumeProtection)
-		case text(reference, "uid") == "":
-			act = w.patchStatus(volume, fields{"phase": "Available"})
-		case text(volume.spec, "persistentVolumeReclaimPolicy") == "Delete" && text(volume.metadata, "annotations", provisionedBy) != "":
-			act = w.remove(volume, nil)
-		default:
-			act = w.patchStatus(volume, fields{"phase": "Released"})
-		}
-		if act != nil {
-			return act
-		}
+// isClaimed reports whether the claim that a volume refers to exists.
+func isClaimed(w *state, volume *object) bool {
+	claim := w.find(claimKind, text(volume.spec, "claimRef", "namespace"), text(volume.spec, "claimRef", "name"))
+	return claim != nil && heldFor(volume, claim)
+}
+
+// deleteVolume deletes a provisioned volume with the Delete policy once its claim is gone.
+func deleteVolume(w *state, volume *object) *Act {
+	if volume.deleting || text(volume.spec, "claimRef", "uid") == "" || isClaimed(w, volume) ||
+		text(volume.spec, "persistentVolumeReclaimPolicy") != "Delete" || text(volume.metadata, "annotations", provisionedBy) == "" {
+		return nil
 	}
-	return nil
+	return w.remove(volume, nil)
+}
+
+// unprotectVolume completes the deletion of a volume without a claim.
+func unprotectVolume(w *state, volume *object) *Act {
+	if !volume.deleting || isClaimed(w, volume) {
+		return nil
+	}
+	return w.removeFinalizer(volume, volumeProtection)
+}
+
+// releaseVolume sets the phase of a volume without a claim.
+func releaseVolume(w *state, volume *object) *Act {
+	switch {
+	case isClaimed(w, volume):
+		return nil
+	case text(volume.spec, "claimRef", "uid") == "":
+		return w.patchStatus(volume, fields{"phase": "Available"})
+	}
+	return w.patchStatus(volume, fields{"phase": "Released"})
 }

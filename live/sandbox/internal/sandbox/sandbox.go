@@ -155,7 +155,10 @@ func (s *sandbox) prepare(q *protocol.OpenRequest) error {
 	s.cluster = &cluster{pod: q.PodStub, failed: map[string]int{}, options: controllers.Options{
 		Kinds: controllers.KindsOf(input.CRDObjects()), RootCertificate: string(s.authority.Certificate),
 	}}
-	s.cluster.options.PodEnd = s.cluster.podEnd
+	s.cluster.options.PodEnd, s.cluster.options.Hidden = s.cluster.podEnd, s.snapshots.Hidden
+	if s.cluster.options.Disabled, err = controllers.Select(q.DisabledControllers...); err != nil {
+		return protocol.InputErrorf("--disable-controller: %v", err)
+	}
 	s.dependency = &dependency{snapshots: s.snapshots, dumpCommand: q.DependencyDump, restoreCommand: q.DependencyRestore}
 	s.interceptDependency = q.Thorough && q.Dependency != "" && q.DependencyDump != "" && len(s.webhookPorts) == 0 // the API server cannot reach webhooks in the second namespace
 	if err := s.dependency.start(q.Dependency, s.clock, s.detector); err != nil {

@@ -1,0 +1,120 @@
+package controllers
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// controller is a component that can be turned off.
+type controller struct {
+	name  string
+	alias string // kube-controller-manager's older name; empty for other components
+	actor string // Act.Actor
+}
+
+// The names are those of kube-controller-manager's --controllers flag, where it has one.
+var (
+	garbageCollector      = controller{"garbage-collector-controller", "garbagecollector", "garbage collector"}
+	namespaceController   = controller{"namespace-controller", "namespace", "namespace controller"}
+	accountController     = controller{"serviceaccount-controller", "serviceaccount", "service account controller"}
+	tokenController       = controller{"serviceaccount-token-controller", "serviceaccount-token", "token controller"}
+	certificatePublisher  = controller{"root-ca-certificate-publisher-controller", "root-ca-cert-publisher", "root certificate publisher"}
+	deploymentController  = controller{"deployment-controller", "deployment", "deployment controller"}
+	replicaSetController  = controller{"replicaset-controller", "replicaset", "replicaset controller"}
+	statefulSetController = controller{"statefulset-controller", "statefulset", "statefulset controller"}
+	daemonSetController   = controller{"daemonset-controller", "daemonset", "daemonset controller"}
+	jobController         = controller{"job-controller", "job", "job controller"}
+	ttlController         = controller{"ttl-after-finished-controller", "ttl-after-finished", "TTL controller"}
+	nodeController        = controller{"node-lifecycle-controller", "nodelifecycle", "node lifecycle controller"}
+	volumeBinder          = controller{"persistentvolume-binder-controller", "persistentvolume-binder", "volume controller"}
+	claimProtector        = controller{"persistentvolumeclaim-protection-controller", "pvc-protection", "claim protection controller"}
+	volumeProtector       = controller{"persistentvolume-protection-controller", "pv-protection", "volume protection controller"}
+	sliceController       = controller{"endpointslice-controller", "endpointslice", "endpointslice controller"}
+	endpointsController   = controller{"endpoints-controller", "endpoint", "endpoints controller"}
+	disruptionController  = controller{"disruption-controller", "disruption", "disruption controller"}
+
+	loadBalancer = controller{name: "service-lb-controller", actor: "service controller"}
+	provisioner  = controller{name: "volume-provisioner", actor: "volume provisioner"}
+	scheduler    = controller{name: "scheduler", actor: "scheduler"}
+	kubelet      = controller{name: "kubelet", actor: "kubelet"}
+	clusterFault = controller{actor: "cluster fault"}
+)
+
+// Manager is the name for all controllers that kube-controller-manager contains.
+const Manager = "kube-controller-manager"
+
+// rules apply in this order. Workload controllers precede the kubelet, so a terminating Pod is
+// replaced before it disappears, as in a real cluster. Status updates come last, to save writes.
+var rules = []struct {
+	controller
+	next func(*state) *Act
+}{
+	{clusterFault, loseJob},
+	{clusterFault, evictPod},
+	{garbageCollector, collectGarbage},
+	{namespaceController, emptyNamespace},
+	{accountController, createServiceAccount},
+	{tokenController, issueToken},
+	{certificatePublisher, publishRootCertificate},
+	{deploymentController, claimChildren(deploymentKind, replicaSetKind)},
+	{deploymentController, rollOut},
+	{replicaSetController, claimChildren(replicaSetKind, podKind)},
+	{replicaSetController, runReplicaSet},
+	{statefulSetController, claimChildren(statefulSetKind, podKind, revisionKind)},
+	{statefulSetController, runStatefulSet},
+	{daemonSetController, claimChildren(daemonSetKind, podKind, revisionKind)},
+	{daemonSetController, runDaemonSet},
+	{jobController, claimChildren(jobKind, podKind)},
+	{jobController, runJob},
+	{ttlController, forEach(jobKind, expire)},
+	{kubelet, registerNode},
+	{nodeController, forEach(nodeKind, untaint)},
+	{provisioner, createStorageClass},
+	{volumeBinder, forEach(claimKind, bind)},
+	{provisioner, forEach(claimKind, provision)},
+	{claimProtector, forEach(claimKind, unprotectClaim)},
+	{provisioner, forEach(volumeKind, deleteVolume)},
+	{volumeProtector, forEach(volumeKind, unprotectVolume)},
+	{volumeBinder, forEach(volumeKind, releaseVolume)},
+	{scheduler, schedulePod},
+	{kubelet, runPod},
+	{loadBalancer, balanceLoad},
+	{sliceController, sliceEndpoints},
+	{endpointsController, listEndpoints},
+	{replicaSetController, countReplicaSet},
+	{statefulSetController, countStatefulSet},
+	{daemonSetController, countDaemonSet},
+	{deploymentController, countDeployment},
+	{jobController, countJob},
+	{disruptionController, countBudget},
+}
+
+// Select resolves names, aliases and Manager to a set of names for Options.Disabled. The error for
+// an unknown name lists the valid ones.
+func Select(names ...string) (map[string]bool, error) {
+	selected := map[string]bool{}
+	for _, name := range names {
+		isKnown := false
+		for _, r := range rules {
+			if name != "" && (name == r.name || name == r.alias || name == Manager && r.alias != "") {
+				selected[r.name], isKnown = true, true
+			}
+		}
+		if !isKnown {
+			return nil, fmt.Errorf("unknown controller %q; expected one of %s", name, strings.Join(validNames(), ", "))
+		}
+	}
+	return selected, nil
+}
+
+func validNames() []string {
+	names := []string{Manager}
+	for _, r := range rules {
+		if r.name != "" {
+			names = append(names, r.name)
+		}
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
+}
