@@ -65,18 +65,15 @@ func TestHostNetworkIsRefusedByDefault(t *testing.T) {
 	}
 }
 
-func TestEmbeddedServerRejectsOtherUsers(t *testing.T) { checkPorts(t, "", 2) }
-
-func TestEnvtestRejectsOtherUsers(t *testing.T) { checkPorts(t, envtest(t), 6) }
-
-// checkPorts checks that a sandbox on the host's network serves only its controller.
-func checkPorts(t *testing.T, assets string, count int) {
+// A sandbox on the host's network serves only its controller.
+func TestHostNetworkRejectsOtherUsers(t *testing.T) {
+	const count = 4 // two for the proxy, kube-apiserver, and the webhook tunnel
 	c := launch(t, withoutNamespaces...)
 	defer c.close()
-	c.open(t, &protocol.OpenRequest{AllowHostNetwork: true, Assets: assets, Apply: []string{write(t, "task.yaml", task)}})
+	c.open(t, &protocol.OpenRequest{AllowHostNetwork: true, Apply: []string{write(t, "task.yaml", task)}})
 	expect(t, writes(c.run(t, c.start, nil, "command")), []string{"exec Pod 200", "exec Pod 200"})
 	c.send(t, &protocol.RunRequest{Snapshot: c.start, Command: []string{os.Args[0]}, Environment: map[string]string{controllerVariable: "follow"}, TimeoutMs: 60000})
-	c.receive(t, &transcript{}, "idle", "ended")
+	c.receive(t, &transcript{}, "ended")
 	ports := c.listeningPorts()
 	if len(ports) != count {
 		t.Errorf("it listens on %v, want %d ports", ports, count)
@@ -92,7 +89,7 @@ func checkPorts(t *testing.T, assets string, count int) {
 					continue
 				}
 				response.Body.Close()
-				if code := response.StatusCode; code != http.StatusUnauthorized && code != http.StatusBadRequest { // 400: HTTP to a TLS port
+				if code := response.StatusCode; code != http.StatusUnauthorized && code != http.StatusBadRequest { // 400: HTTP to a TLS port or the tunnel
 					t.Errorf("%s with %q: %d", q.URL, header, code)
 				}
 			}

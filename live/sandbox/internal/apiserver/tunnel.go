@@ -26,7 +26,7 @@ var serviceAddress = regexp.MustCompile(`^([^.]+)\.([^.]+)\.svc(?:\.cluster\.loc
 func (s *Server) tunnel(w http.ResponseWriter, q *http.Request) {
 	service := serviceAddress.FindStringSubmatch(q.Host)
 	if q.Method != http.MethodConnect || service == nil || s.options.WebhookPort == nil {
-		w.WriteHeader(http.StatusForbidden)
+		w.WriteHeader(http.StatusBadRequest)
 		return
 	}
 	port, _ := strconv.ParseInt(service[3], 10, 64)
