@@ -43,6 +43,7 @@ var testControllers = map[string]func(context.Context, *rest.Config, clients.Int
 const controllerVariable = "BE_CONTROLLER"
 
 func beController(name string) int {
+	go time.Sleep(1000 * time.Hour) // without any timer, Go takes select {} for a deadlock
 	config, err := clientcmd.NewNonInteractiveDeferredLoadingClientConfig(clientcmd.NewDefaultClientConfigLoadingRules(), nil).ClientConfig()
 	if err == nil {
 		err = testControllers[name](context.Background(), config, clients.NewForConfigOrDie(config))

@@ -141,6 +141,9 @@ func (c *client) open(t *testing.T, q *protocol.OpenRequest) *protocol.Opened {
 	if c.receive(t, s, "opened") == "failed" {
 		t.Fatal(s.failed.GetMessage())
 	}
+	if q.Clock != "" && !s.opened.VirtualClock {
+		t.Fatal(s.opened.Limits)
+	}
 	c.start = s.opened.Snapshot
 	return s.opened
 }

@@ -28,7 +28,7 @@ func (s script) apply(path, format string, arguments ...any) {
 const configMaps = "/api/v1/namespaces/default/configmaps/"
 
 func (s script) set(name string, value any) {
-	s.apply(configMaps+name, `{apiVersion: v1, kind: ConfigMap, data: {value: "%v"}}`, value)
+	s.apply(configMaps+name, `{apiVersion: v1, kind: ConfigMap, metadata: {name: %s}, data: {value: "%v"}}`, name, value)
 }
 
 func (s script) get(name string) string {
@@ -37,7 +37,7 @@ func (s script) get(name string) string {
 }
 
 func (s script) finalize(finalizers string) {
-	s.apply(configMaps+"task", "{apiVersion: v1, kind: ConfigMap, metadata: {finalizers: [%s]}}", finalizers)
+	s.apply(configMaps+"task", "{apiVersion: v1, kind: ConfigMap, metadata: {name: task, finalizers: [%s]}}", finalizers)
 }
 
 var scripts = map[string]func(script){
@@ -60,7 +60,7 @@ var scripts = map[string]func(script){
 		s.set("a", 2)
 	},
 	"job": func(s script) {
-		s.apply("/apis/batch/v1/namespaces/default/jobs/a", `{apiVersion: batch/v1, kind: Job, spec: {ttlSecondsAfterFinished: 100,
+		s.apply("/apis/batch/v1/namespaces/default/jobs/a", `{apiVersion: batch/v1, kind: Job, metadata: {name: a}, spec: {ttlSecondsAfterFinished: 100,
 			template: {spec: {restartPolicy: Never, containers: [{name: a, image: b}]}}}}`)
 	},
 	"lingers": func(s script) {
@@ -73,7 +73,7 @@ var scripts = map[string]func(script){
 	"strict-leader": func(s script) {
 		for renewed := time.Now(); time.Since(renewed) < 40*time.Second; time.Sleep(2 * time.Second) {
 			renewed = time.Now()
-			s.apply("/apis/coordination.k8s.io/v1/namespaces/default/leases/leader", `{apiVersion: coordination.k8s.io/v1, kind: Lease,
+			s.apply("/apis/coordination.k8s.io/v1/namespaces/default/leases/leader", `{apiVersion: coordination.k8s.io/v1, kind: Lease, metadata: {name: leader},
 				spec: {holderIdentity: a, leaseDurationSeconds: 90, renewTime: %q}}`, renewed.UTC().Format("2006-01-02T15:04:05.000000Z"))
 		}
 		os.Exit(1)
