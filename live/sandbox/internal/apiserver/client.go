@@ -76,7 +76,7 @@ func (k *Kinds) Refresh() error {
 	if err != nil {
 		return err
 	}
-	k.latest.Store(restmapper.NewShortcutExpander(restmapper.NewDiscoveryRESTMapper(groups), k.client, nil))
+	k.latest.Store(restmapper.NewDiscoveryRESTMapper(groups))
 	return nil
 }
 
@@ -116,7 +116,8 @@ func (k *Kinds) ResourceOf(kind schema.GroupVersionKind) (*meta.RESTMapping, err
 // unknown name yields an input error.
 func (k *Kinds) Named(name string) (*meta.RESTMapping, error) {
 	resource := schema.ParseGroupResource(strings.ToLower(name)).WithVersion("")
-	kind, err := k.mapper().KindFor(resource)
+	// The expander repeats discovery on every call, so other methods must not use it.
+	kind, err := restmapper.NewShortcutExpander(k.mapper(), k.client, nil).KindFor(resource)
 	if err != nil {
 		return nil, protocol.InputErrorf("unknown kind %q; pass custom kinds with --crds", name)
 	}
