@@ -154,6 +154,9 @@ func (c *client) run(t *testing.T, id string, fault *protocol.Fault, command ...
 	q := &protocol.RunRequest{Snapshot: id, Command: command, Fault: fault, TimeoutMs: 60000}
 	if _, ok := testControllers[command[0]]; ok {
 		q.Environment = map[string]string{controllerVariable: command[0]}
+		if fault.GetKind() == protocol.Fault_STALE_STATE { // client-go's streaming lists are never stale
+			q.Environment["KUBE_FEATURE_WatchListClient"] = "false"
+		}
 		q.Command = append([]string{os.Args[0]}, command[1:]...)
 	}
 	s := &transcript{}
@@ -229,7 +232,7 @@ func TestEachWriteHasASnapshot(t *testing.T) {
 	c := given(t)
 	s := c.run(t, c.start, nil, "follow")
 	expect(t, writes(s), []string{"create Secret 201", "update ConfigMap 200"})
-	if s.writes[0].Name != "made" || s.writes[0].Snapshot == c.start || s.writes[0].Snapshot == s.writes[1].Snapshot || s.converged[0].Writes != 2 {
+	if s.writes[0].Name != "made" || s.writes[0].Snapshot == c.start || s.writes[0].Snapshot == s.writes[1].Snapshot || s.converged[0].Snapshot != s.writes[1].Snapshot {
 		t.Errorf("snapshots do not follow writes: %+v", s.writes)
 	}
 	// A new process continues from each snapshot.

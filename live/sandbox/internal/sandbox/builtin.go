@@ -93,7 +93,7 @@ func (r *run) stepCluster() *controllers.Act {
 		r.observeExternal()
 	}
 	r.Record(w)
-	r.builtIn.isBlocked = !w.Changed && !s.cluster.mayRetry(act, code, response)
+	r.builtIn.isBlocked = !w.Changed && !s.cluster.mayRetry(act)
 	return act
 }
 

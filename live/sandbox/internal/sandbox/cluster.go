@@ -3,7 +3,6 @@ package sandbox
 import (
 	"fmt"
 	"net/http"
-	"os"
 
 	"stopgap.dev/sandbox/internal/apiserver"
 	"stopgap.dev/sandbox/internal/controllers"
@@ -21,14 +20,10 @@ type cluster struct {
 }
 
 // mayRetry counts a failed action and allows up to three retries.
-func (s *cluster) mayRetry(act *controllers.Act, code int, response []byte) bool {
+func (s *cluster) mayRetry(act *controllers.Act) bool {
 	what := fmt.Sprint(act.Actor, ": ", act.Verb, " ", act.Kind, " ", act.Namespace, "/", act.Name, " ", act.Subresource)
 	s.failed[what]++
-	if s.failed[what] > 3 {
-		fmt.Fprintf(os.Stderr, "a built-in controller keeps failing: %s: %d %s\n", what, code, apiserver.ErrorMessage(response))
-		return false
-	}
-	return true
+	return s.failed[what] <= 3
 }
 
 // nextAct returns the built-in controllers' next action and adds any new Pod logs to state.

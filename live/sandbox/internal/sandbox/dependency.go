@@ -157,7 +157,7 @@ func (r *run) observeExternal() bool {
 	if err != nil {
 		r.stop(protocol.InputErrorf("--dependency-dump failed: %v", err))
 	}
-	if err != nil || digest == r.state.External {
+	if err != nil || digest == "" || digest == r.state.External {
 		return false
 	}
 	dump, err := r.sandbox.snapshots.Blob(digest)

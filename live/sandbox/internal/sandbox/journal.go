@@ -183,8 +183,8 @@ func (r *run) countOwn(w *protocol.WriteRecord) {
 	}
 }
 
-// save takes a snapshot and returns its ID.
-func (r *run) save() string {
+// save takes a snapshot.
+func (r *run) save() {
 	r.state.Locks = nil
 	for _, key := range slices.Sorted(maps.Keys(r.journal.objects)) {
 		if r.locks.Has(election.KeyOf(r.journal.objects[key])) {
@@ -194,7 +194,6 @@ func (r *run) save() string {
 	if name, err := r.sandbox.saveNow(r.state); r.check(err) {
 		r.name = name
 	}
-	return r.name
 }
 
 // flush sends the held writes.

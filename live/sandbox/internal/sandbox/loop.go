@@ -157,8 +157,9 @@ func (r *run) converge() {
 	}
 	r.flush()
 	s := r.sandbox
+	// The snapshot is that of the last change. A newer one would give restarts an extra horizon.
 	point := &protocol.Converged{
-		Snapshot: r.save(), Step: r.state.StepsDone, Writes: r.journal.sent, DelayMs: r.delay(now).Milliseconds(),
+		Snapshot: r.name, Step: r.state.StepsDone, Writes: r.journal.sent, DelayMs: r.delay(now).Milliseconds(),
 		Violations: append(s.violations(s.invariants), s.violations(s.convergedInvariants)...),
 	}
 	for _, p := range r.tracker.Periodic(now) {

@@ -117,7 +117,7 @@ func (s *sandbox) converge(state *protocol.Snapshot) error {
 		if err != nil {
 			return err
 		}
-		if isWebhookUnavailable(code, response) || code >= http.StatusBadRequest && !s.cluster.mayRetry(next, code, response) {
+		if isWebhookUnavailable(code, response) || code >= http.StatusBadRequest && !s.cluster.mayRetry(next) {
 			return nil // retried when the controller runs
 		}
 	}

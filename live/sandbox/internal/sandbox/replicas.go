@@ -179,7 +179,7 @@ func notStarted(command string, err error) error {
 	switch {
 	case errors.Is(err, exec.ErrNotFound), errors.Is(err, fs.ErrNotExist):
 		return protocol.InputErrorf("%s: no such program; build the controller and pass its path after --", command)
-	case errors.Is(err, fs.ErrPermission):
+	case errors.Is(err, fs.ErrPermission), errors.Is(err, syscall.EISDIR):
 		return protocol.InputErrorf("%s is not executable; run chmod +x on it", command)
 	case errors.Is(err, syscall.ENOEXEC):
 		return protocol.InputErrorf("%s: exec format error; build it for linux/amd64, or start the script with #!", command)

@@ -56,6 +56,7 @@ func (r *run) applyDueStep() (hasActed bool) {
 	}
 	if len(requests) == 0 {
 		r.completeStep()
+		r.save()
 	}
 	for i, a := range requests {
 		w := r.sendForUser(a)
