@@ -49,7 +49,8 @@ func hooked(ctx context.Context, config *rest.Config, client clients.Interface) 
 	})
 	dir := filepath.Join(os.TempDir(), isolate.WebhookCertDir)
 	go func() { fmt.Println(http.ListenAndServeTLS("127.0.0.1:10250", dir+"/tls.crt", dir+"/tls.key", nil)) }()
-	return follow(ctx, config, client)
+	fmt.Println(follow(ctx, config, client))
+	select {} // exiting would cause a restart
 }
 
 const versioned = `
