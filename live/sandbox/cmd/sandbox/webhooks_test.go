@@ -49,8 +49,7 @@ func hooked(ctx context.Context, config *rest.Config, client clients.Interface) 
 	})
 	dir := filepath.Join(os.TempDir(), isolate.WebhookCertDir)
 	go func() { fmt.Println(http.ListenAndServeTLS("127.0.0.1:10250", dir+"/tls.crt", dir+"/tls.key", nil)) }()
-	fmt.Println(follow(ctx, config, client))
-	select {} // exiting would cause a restart
+	return follow(ctx, config, client)
 }
 
 const versioned = `
@@ -146,6 +145,7 @@ func TestWebhooksAndRBAC(t *testing.T) {
 		t.Errorf("it is stored as %q", version)
 	}
 	s := c.run(t, c.start, nil, "hooked")
-	expect(t, writes(s), []string{"create Secret 201", "update ConfigMap 403"})
-	expect(t, writes(c.run(t, s.writes[0].Snapshot, nil, "hooked")), []string{"create Secret 409", "update ConfigMap 403"})
+	// The controller retries the denied update indefinitely.
+	expect(t, writes(s)[:2], []string{"create Secret 201", "update ConfigMap 403"})
+	expect(t, writes(c.run(t, s.writes[0].Snapshot, nil, "hooked"))[:2], []string{"create Secret 409", "update ConfigMap 403"})
 }
