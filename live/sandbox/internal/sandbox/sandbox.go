@@ -7,6 +7,7 @@ import (
 	"context"
 	"os"
 	"path/filepath"
+	"slices"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
@@ -189,6 +190,9 @@ func (s *sandbox) limits() []string {
 	}
 	if s.account.warning != "" {
 		limits = append(limits, s.account.warning)
+	}
+	if slices.ContainsFunc(s.inputs, func(o *unstructured.Unstructured) bool { return o.GetKind() == "ResourceQuota" }) {
+		limits = append(limits, "no quota controller runs: a ResourceQuota is enforced only if its status is given, and its usage never decreases")
 	}
 	if !s.isolated {
 		limits = append(limits, "the controller can reach the host's network, and runs cannot execute in parallel; "+namespacesRemedy)
