@@ -113,7 +113,6 @@ absl::Status Campaign::Begin() {
   oracle.start = opened_.snapshot();
   oracle.at_most_once = options_.at_most_once;
   oracle.ignore = options_.ignore;
-  oracle.upgrade = Plan().upgrade;
   oracle_ = std::make_unique<Oracle>(pool_, snapshots_, std::move(oracle));
   const RunRecord* reference = oracle_->Learn();
   if (reference == nullptr) return absl::CancelledError("interrupted");

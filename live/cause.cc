@@ -3,111 +3,144 @@
 #include <algorithm>
 #include <map>
 #include <set>
+#include <string>
 #include <tuple>
 #include <utility>
 
-#include "absl/strings/ascii.h"
-#include "absl/strings/match.h"
+#include "absl/algorithm/container.h"
+#include "live/oracles/text.h"
+#include "live/oracles/trace.h"
 
 namespace live {
 namespace {
 
-using Kind = Difference::Kind;
-
-// Turns "Job default/a-*3" into "Job default/a-*".
-std::string WithoutNumbers(const std::string& title) {
-  std::string text;
-  bool after_star = false;
-  for (const char c : title) {
-    if (after_star && absl::ascii_isdigit(c)) continue;
-    after_star = c == '*';
-    text += c;
+Difference AsRoot(const Difference& difference) {
+  using enum Difference::Kind;
+  std::string field = difference.kind == kHealsLate ? "" : difference.field;
+  // The fields of one condition or unnamed list change together.
+  if (difference.kind == kField) {
+    field = field.starts_with("status.conditions[") ? field.substr(0, field.find(']') + 1)
+                                                    : field.substr(0, field.find("[#"));
   }
-  return text;
+  return {.kind = difference.kind,
+          .object = FamilyOf(difference.object),
+          .field = field,
+          .severity = difference.severity};
 }
 
-bool IsAboutStatus(const Difference& difference) {
-  return difference.kind == Kind::kField && absl::StartsWith(difference.field, "status");
+// Returns 0 for a difference that stands alone, and more the more it merely reflects others.
+int Indirection(const Difference& difference) {
+  const std::string kind = KindInTitle(difference.object);
+  if (difference.kind == Difference::Kind::kStepBlocked) return 3;
+  if (IsOneOf(kind, {"Endpoints", "EndpointSlice", "PersistentVolume"})) return 2;
+  return difference.kind != Difference::Kind::kInvariant && IsWithin(difference.field, "status")
+             ? 1
+             : 0;
 }
 
-// Returns a sort key that puts the traces that are easiest to follow first.
+bool Explains(const Difference& cause, const Difference& effect) {
+  using enum Difference::Kind;
+  if (cause.severity != effect.severity) return cause.severity == Severity::kError;
+  if (cause.step > effect.step || effect.kind == kInvariant) return false;
+  if (Indirection(cause) != Indirection(effect)) return Indirection(cause) < Indirection(effect);
+  const std::string object = FamilyOf(cause.object);
+  if (object == FamilyOf(effect.object)) {
+    if (IsWithin(cause.field, "metadata.ownerReferences") && effect.kind == kExtra)
+      return cause.step < effect.step;
+    return cause.kind < effect.kind &&
+           (cause.field.empty() || cause.kind == kDenied || cause.field == effect.field);
+  }
+  return object == FamilyOf(effect.owner) &&
+         (ManagesPods(KindInTitle(object)) || (cause.kind == effect.kind && cause.field.empty()));
+}
+
+// Returns a sort key that puts the histories that are easiest to follow first.
 auto Complexity(const std::vector<RunResult>& results, size_t number) {
-  const RunResult& result = results[number];
-  size_t steps = 0;
-  size_t faults = 0;
-  const TraceStep* first = nullptr;
-  for (const TraceStep* trace = result.trace.get(); trace != nullptr; trace = trace->before.get()) {
-    ++steps;
-    if (trace->fault.kind != Fault::Kind::kNone) ++faults;
-    first = trace;
-  }
-  return std::tuple(faults, steps, first == nullptr ? 0 : first->position, number);
+  const History& history = results[number].history;
+  const auto faults = absl::c_count_if(history, [](const Segment& segment) {
+    return segment.request.fault.kind != Fault::Kind::kNone;
+  });
+  return std::tuple(faults, history.size(), history[0].crashed ? history[0].writes : 0, number);
 }
 
-bool IsFaultFree(const TraceStep& last) {
-  for (const TraceStep* trace = &last; trace != nullptr; trace = trace->before.get()) {
-    if (trace->fault.kind != Fault::Kind::kNone || trace->entry.crash_point.ordinal != 0)
-      return false;
+// Returns the faults of each result, without the steps and occurrences of their writes.
+std::set<std::string> TriggersOf(const std::vector<size_t>& numbers,
+                                 const std::vector<RunResult>& results) {
+  std::set<std::string> triggers;
+  for (const size_t number : numbers) {
+    std::string trigger;
+    for (const Segment& segment : results[number].history) {
+      for (const std::string& text : {segment.fault_text, segment.crash_text}) {
+        trigger += text.substr(0, text.find_first_of(",\"", text.find('"') + 1));
+      }
+    }
+    triggers.insert(trigger);
   }
-  return true;
+  return triggers;
+}
+
+// Adds the results of `group` to each known cause that they show, and removes the roots that those
+// account for. The same fault at the same write may affect more fields of a status in another step.
+void Attribute(Cause& group, const std::vector<RunResult>& results, std::vector<Cause>& causes) {
+  const Differences roots = group.differences;
+  const std::set<std::string> triggers = TriggersOf(group.results, results);
+  for (Cause& cause : causes) {
+    if (!absl::c_includes(roots, cause.differences)) continue;
+    const bool same_trigger =
+        absl::c_any_of(TriggersOf(cause.results, results),
+                       [&](const std::string& trigger) { return triggers.contains(trigger); });
+    std::erase_if(group.differences, [&](const Difference& root) {
+      return absl::c_linear_search(cause.differences, root) ||
+             (same_trigger && Indirection(root) > 0 && root.object == cause.differences[0].object);
+    });
+    cause.results.insert(cause.results.end(), group.results.begin(), group.results.end());
+  }
 }
 
 }  // namespace
 
 Differences Roots(const Differences& differences) {
-  std::set<std::pair<Kind, std::string>> objects;
-  for (const Difference& difference : differences) {
-    objects.emplace(difference.kind, difference.object);
-  }
   std::set<Difference> roots;
-  std::set<Difference> statuses;
-  for (const Difference& difference : differences) {
-    if (objects.count({difference.kind, difference.owner}) > 0) continue;
-    Difference root = {.kind = difference.kind,
-                       .object = WithoutNumbers(difference.object),
-                       .field = difference.field};
-    (IsAboutStatus(difference) ? statuses : roots).insert(std::move(root));
+  for (const Difference& effect : differences) {
+    const auto explains = [&](const Difference& cause) { return Explains(cause, effect); };
+    if (absl::c_none_of(differences, explains)) roots.insert(AsRoot(effect));
   }
-  const std::set<Difference>& listed = roots.empty() ? statuses : roots;
-  return {listed.begin(), listed.end()};
+  // Objects can own each other.
+  if (roots.empty() && !differences.empty()) roots.insert(AsRoot(differences[0]));
+  return {roots.begin(), roots.end()};
+}
+
+bool Shows(const Differences& differences, const Cause& cause) {
+  std::set<Difference> all;
+  for (const Difference& difference : differences) all.insert(AsRoot(difference));
+  return absl::c_includes(all, cause.differences);
 }
 
 std::vector<Cause> GroupByCause(const std::vector<RunResult>& results) {
-  std::map<Differences, std::vector<size_t>> alike;
+  std::map<std::pair<size_t, Differences>, std::vector<size_t>> smallest_first;
   for (size_t i = 0; i < results.size(); ++i) {
-    if (!results[i].differences.empty()) alike[Roots(results[i].differences)].push_back(i);
+    const Differences roots = Roots(results[i].differences);
+    if (!roots.empty()) smallest_first[{roots.size(), roots}].push_back(i);
   }
-  // A result whose roots include those of a known cause is attributed to that cause, so process the
-  // smallest sets first.
-  std::vector<std::pair<Differences, std::vector<size_t>>> groups(alike.begin(), alike.end());
-  std::stable_sort(groups.begin(), groups.end(), [](const auto& a, const auto& b) {
-    return std::tuple(a.first.size(), a.second) < std::tuple(b.first.size(), b.second);
-  });
   std::vector<Cause> causes;
-  for (const auto& [roots, numbers] : groups) {
-    bool known = false;
-    for (Cause& cause : causes) {
-      if (!std::includes(roots.begin(), roots.end(), cause.differences.begin(),
-                         cause.differences.end())) {
-        continue;
-      }
-      cause.results.insert(cause.results.end(), numbers.begin(), numbers.end());
-      known = true;
-    }
-    if (!known) causes.push_back({.differences = roots, .results = numbers});
+  for (const auto& [key, numbers] : smallest_first) {
+    Cause group = {
+        .differences = key.second, .results = numbers, .severity = key.second[0].severity};
+    Attribute(group, results, causes);
+    if (!group.differences.empty()) causes.push_back(std::move(group));
   }
-  const auto simpler = [&](size_t a, size_t b) {
-    return Complexity(results, a) < Complexity(results, b);
-  };
   for (Cause& cause : causes) {
-    std::sort(cause.results.begin(), cause.results.end(), simpler);
-    const auto reference = [&](size_t index) { return IsFaultFree(*results[index].trace); };
-    if (std::any_of(cause.results.begin(), cause.results.end(), reference)) {
+    absl::c_sort(cause.results, [&](size_t a, size_t b) {
+      return Complexity(results, a) < Complexity(results, b);
+    });
+    const History& simplest = results[cause.results[0]].history;
+    if (simplest.size() == 1 && simplest[0].request.fault.kind == Fault::Kind::kNone) {
       cause.reproduced = Cause::Reproduced::kWithoutFaults;
     }
   }
-  std::sort(causes.begin(), causes.end(), [&](const Cause& a, const Cause& b) {
-    return simpler(a.results.front(), b.results.front());
+  absl::c_stable_sort(causes, [&](const Cause& a, const Cause& b) {
+    return std::pair(a.severity, Complexity(results, a.results[0])) <
+           std::pair(b.severity, Complexity(results, b.results[0]));
   });
   return causes;
 }

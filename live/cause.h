@@ -8,32 +8,44 @@
 #include <vector>
 
 #include "live/oracles/difference.h"
-#include "live/system.h"
+#include "live/run.h"
 
 namespace live {
 
-// A set of root differences and the runs that produced them.
+// A history and the oracle's findings about it.
+struct RunResult {
+  History history;
+  uint32_t faults = 0;      // Total fault cost.
+  Differences differences;  // The history passed unless there is an error.
+};
+
+// A set of root differences of one severity, and the runs that produced them.
 struct Cause {
   Differences differences;      // Common to all of `results`.
-  std::vector<size_t> results;  // Indexes into the run results, simplest trace first.
+  std::vector<size_t> results;  // Indexes into the run results, simplest history first.
+  Severity severity = Severity::kError;
   // Whether a rerun produced the same differences. kWithoutFaults: so did a run without faults.
   enum class Reproduced : uint8_t { kNotTried, kNo, kYes, kWithoutFaults };
   Reproduced reproduced = Reproduced::kNotTried;
 
-  // Returns false if the cause is flaky or also occurs without faults.
+  // Returns false for a warning, and if the cause is flaky or also occurs without faults.
   bool IsBug() const {
-    return reproduced == Reproduced::kNotTried || reproduced == Reproduced::kYes;
+    return !IsWarning() && (reproduced == Reproduced::kNotTried || reproduced == Reproduced::kYes);
   }
+  bool IsWarning() const { return severity == Severity::kWarning; }
 };
 
-// Returns the differences that do not follow from others, sorted and without their values. Drops an
-// object whose owner differs in the same manner, such as the Pods of a missing StatefulSet, and
-// drops status fields unless nothing else differs. Generated names lose their ordinal, so "a-*2"
-// and "a-*3" count as one.
+// Returns the errors that do not follow from other errors or, if there are none, such warnings.
+// Consequences include the Pods of a missing StatefulSet, and a status that differs together with
+// something else. Roots are sorted and lack values, steps and the numbers of generated names.
 Differences Roots(const Differences& differences);
 
-// Groups the results that have differences. Causes are ordered by their simplest trace: fewest
-// faults other than crashes, then fewest runs, then earliest write.
+// Returns whether the differences of a history include all those of `cause`.
+bool Shows(const Differences& differences, const Cause& cause);
+
+// Groups the results that have differences. Roots that no smaller cause has form a new cause.
+// Errors come first. Causes are then ordered by their simplest history: fewest faults other than
+// crashes, then fewest runs, then earliest crash.
 std::vector<Cause> GroupByCause(const std::vector<RunResult>& results);
 
 }  // namespace live

@@ -8,6 +8,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/string_view.h"
 #include "absl/strings/strip.h"
+#include "live/targets.h"
 
 namespace live {
 namespace {
@@ -34,7 +35,9 @@ Event EventOf(const WriteRecord& write, const std::string& label) {
   Event event;
   event.set_kind(Event::REQUEST);
   event.set_text(label);
-  if (write.code() < 400) {
+  if (write.by() == WriteRecord::CONTROLLER && write.code() == 0) {
+    event.set_response("lost");
+  } else if (write.code() < 400) {
     event.set_does(label);
     event.add_writes(label);
   } else {
@@ -70,15 +73,14 @@ class Others {
 };
 
 // Appends one run up to its crash point. Consecutive writes by the same writer form one step.
-void AddRun(const TraceStep& trace, size_t run, SnapshotStore& snapshots,
+void AddRun(const Segment& segment, size_t run, SnapshotStore& snapshots,
             model::Timeline& timeline) {
-  const std::vector<WriteRecord>& writes = trace.record->writes;
-  const std::vector<std::string> labels = LabelsOf(*trace.record, snapshots);
-  const bool killed = trace.entry.crash_point.ordinal != 0;
-  const size_t end = killed ? std::min<size_t>(trace.position, writes.size()) : writes.size();
+  const std::vector<WriteRecord>& writes = segment.record->writes;
+  const std::vector<std::string> labels = LabelsOf(*segment.record, snapshots);
   const int first = timeline.steps_size();
   Others others;
-  for (size_t at = 0; at < end; ++at) {
+  for (size_t at = 0; at < segment.writes; ++at) {
+    if (writes[at].periodic()) continue;
     const std::string who = WhoOf(writes[at]);
     std::string label = labels[at];
     for (const char* prefix : {"the user: ", "the cluster: "}) {
@@ -104,21 +106,16 @@ void AddRun(const TraceStep& trace, size_t run, SnapshotStore& snapshots,
     idle->set_about(absl::StrCat("process ", run));
   }
   TimelineStep& last = *timeline.mutable_steps(timeline.steps_size() - 1);
-  if (trace.fault.kind != Fault::Kind::kNone) {
-    last.add_faults(killed ? trace.entry.step : Describe(trace.fault, {trace.write}));
-  }
-  if (killed) last.add_faults(trace.entry.crash_point.label);
+  if (!segment.fault_text.empty()) last.add_faults(segment.fault_text);
+  if (!segment.crash_text.empty()) last.add_faults(segment.crash_text);
 }
 
 }  // namespace
 
 model::Timeline TimelineOf(const RunResult& result, SnapshotStore& snapshots) {
-  std::vector<const TraceStep*> runs;
-  for (const TraceStep* trace = result.trace.get(); trace != nullptr; trace = trace->before.get()) {
-    runs.insert(runs.begin(), trace);
-  }
+  const History& runs = result.history;
   model::Timeline timeline;
-  for (size_t run = 0; run < runs.size(); ++run) AddRun(*runs[run], run + 1, snapshots, timeline);
+  for (size_t run = 0; run < runs.size(); ++run) AddRun(runs[run], run + 1, snapshots, timeline);
   if (timeline.steps().empty()) return timeline;
   TimelineStep& last = *timeline.mutable_steps(timeline.steps_size() - 1);
   for (const Difference& difference : result.differences) {
@@ -130,7 +127,7 @@ model::Timeline TimelineOf(const RunResult& result, SnapshotStore& snapshots) {
 }
 
 std::vector<std::string> LastOutput(const RunResult& result) {
-  const std::vector<std::string>& lines = result.trace->record->output;
+  const std::vector<std::string>& lines = result.history.back().record->output;
   const size_t from = lines.size() - std::min(lines.size(), kOutputLinesMax);
   return {lines.begin() + static_cast<std::ptrdiff_t>(from), lines.end()};
 }

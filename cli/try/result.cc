@@ -8,8 +8,8 @@
 
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
-#include "absl/strings/strip.h"
 #include "cli/common/command.h"
+#include "live/targets.h"
 #include "live/timeline.h"
 #include "reports/result.h"
 
@@ -18,64 +18,49 @@ namespace {
 
 using live::Campaign;
 using live::Fault;
-using live::TraceStep;
+using live::History;
+using live::Segment;
 using reports::Plural;
 
 std::string DifferenceLine(const live::Difference& difference) {
-  return absl::StrCat(difference.object, " ", live::Describe(difference));
+  return absl::StrCat(
+      difference.object, " ", live::Describe(difference),
+      difference.step == 0 ? "" : absl::StrCat(" (after step ", difference.step, ")"));
 }
 
-// Describes the faults injected in one step, in order.
-std::vector<std::string> FaultsInStep(const TraceStep& step) {
+std::vector<std::string> FaultsIn(const History& history) {
   std::vector<std::string> faults;
-  const bool crashed = step.entry.crash_point.ordinal != 0;
-  if (step.fault.kind != Fault::Kind::kNone) {
-    faults.push_back(crashed ? step.entry.step : live::Describe(step.fault, {step.write}));
+  for (const Segment& segment : history) {
+    if (!segment.fault_text.empty()) faults.push_back(segment.fault_text);
+    if (!segment.crash_text.empty()) faults.push_back(segment.crash_text);
   }
-  if (crashed) faults.push_back(step.entry.crash_point.label);
   return faults;
 }
 
-std::vector<std::string> FaultsInTrace(const TraceStep& last) {
-  std::vector<std::string> all;
-  for (const TraceStep* step = &last; step != nullptr; step = step->before.get()) {
-    const std::vector<std::string> faults = FaultsInStep(*step);
-    all.insert(all.begin(), faults.begin(), faults.end());
-  }
-  return all;
-}
-
-std::string DescribeTrace(const TraceStep& last) {
-  const std::vector<std::string> faults = FaultsInTrace(last);
+std::string DescribeHistory(const History& history) {
+  const std::vector<std::string> faults = FaultsIn(history);
   return faults.empty() ? "no faults" : absl::StrJoin(faults, "; then ");
 }
 
-// Returns the step with the trace's only fault, or null unless there is exactly one.
-const TraceStep* OnlyFault(const TraceStep& last) {
-  if (FaultsInTrace(last).size() != 1) return nullptr;
-  const TraceStep* step = &last;
-  while (FaultsInStep(*step).empty()) step = step->before.get();
-  return step;
-}
-
-// Summarizes all traces of a cause except the simplest, with one line per kind of fault.
+// Summarizes all histories of a cause except the simplest, with one line per kind of fault.
 void AddOtherTriggers(const Campaign& campaign, const live::Cause& cause,
                       reports::CauseReport& report) {
-  std::vector<std::pair<Fault, std::vector<std::string>>> groups;
+  std::map<Fault, std::vector<std::string>> groups;
   size_t combined = 0;
   for (size_t i = 1; i < cause.results.size(); ++i) {
-    const TraceStep* step = OnlyFault(*campaign.results()[cause.results[i]].trace);
-    if (step == nullptr || (step->fault.kind == Fault::Kind::kNone && step->write.empty())) {
+    const History& history = campaign.results()[cause.results[i]].history;
+    const Segment& first = history[0];
+    if (FaultsIn(history).size() != 1 || first.request.old_version) {
       ++combined;
-      continue;
+    } else if (!first.crashed) {
+      Fault fault = first.request.fault;
+      const live::WriteTarget write = std::exchange(fault.write, {});
+      groups[fault].push_back(live::LabelOf(write));
+    } else if (first.record == &campaign.reference() && !live::EndsConverged(first)) {
+      groups[Fault()].push_back(campaign.labels()[first.writes - 1]);
+    } else {
+      report.add_other_triggers(first.crash_text);
     }
-    Fault fault = step->fault;
-    fault.write = 0;
-    fault.snapshot.clear();
-    auto group = std::find_if(groups.begin(), groups.end(),
-                              [&](const auto& other) { return other.first == fault; });
-    if (group == groups.end()) group = groups.emplace(group, fault, std::vector<std::string>());
-    group->second.push_back(step->write);
   }
   for (auto& [fault, writes] : groups) {
     constexpr size_t kWritesMax = 4;
@@ -90,25 +75,49 @@ void AddOtherTriggers(const Campaign& campaign, const live::Cause& cause,
   }
 }
 
+// Returns the differences of the cause's simplest history, its own first, and then the additional
+// roots of its other histories that no cause reports.
+live::Differences DifferencesOf(const Campaign& campaign, const live::Cause& cause) {
+  live::Differences all = campaign.results()[cause.results[0]].differences;
+  const auto is_among = [](const live::Difference& difference, const live::Differences& roots) {
+    return live::FindAlike(roots, live::Roots({difference})[0]) != nullptr;
+  };
+  std::stable_partition(all.begin(), all.end(),
+                        [&](const auto& one) { return is_among(one, cause.differences); });
+  live::Differences reported;
+  for (const live::Cause& other : campaign.causes()) live::Append(other.differences, reported);
+  for (const size_t run : cause.results) {
+    const live::Differences roots = live::Roots(campaign.results()[run].differences);
+    for (const live::Difference& one : campaign.results()[run].differences) {
+      if (is_among(one, roots) && !is_among(one, reported) && live::FindAlike(all, one) == nullptr)
+        all.push_back(one);
+    }
+  }
+  return all;
+}
+
 reports::CauseReport CauseOf(Campaign& campaign, const live::Cause& cause) {
   const live::RunResult& simplest = campaign.results()[cause.results[0]];
   reports::CauseReport report;
   report.set_title(TitleOf(cause));
-  report.set_property("same-end-state");
-  report.set_expected("The end state matches the reference run and satisfies all invariants.");
-  for (const live::Difference& difference : simplest.differences) {
+  report.set_severity(cause.IsWarning() ? "warning" : "error");
+  const live::Requirement requirement = live::RequirementOf(cause.differences[0].kind);
+  report.set_property(requirement.name);
+  report.set_expected(requirement.text);
+  for (const live::Difference& difference : DifferencesOf(campaign, cause)) {
     reports::StateDifference* added = report.add_differences();
     added->set_object(difference.object);
     added->set_field(difference.field);
     added->set_expected(difference.expected);
     added->set_actual(difference.found);
-    added->set_text(DifferenceLine(difference));
+    const bool elsewhere = live::FindAlike(simplest.differences, difference) == nullptr;
+    added->set_text((elsewhere ? "in another schedule, " : "") + DifferenceLine(difference));
   }
-  for (const std::string& fault : FaultsInTrace(*simplest.trace)) report.add_injected_faults(fault);
+  for (const std::string& fault : FaultsIn(simplest.history)) report.add_injected_faults(fault);
   report.set_faults(simplest.faults);
   AddOtherTriggers(campaign, cause, report);
   for (const size_t run : cause.results)
-    report.add_seen_in(DescribeTrace(*campaign.results()[run].trace));
+    report.add_seen_in(DescribeHistory(campaign.results()[run].history));
   *report.mutable_timeline() = live::TimelineOf(simplest, campaign.snapshots());
   report.set_steps(static_cast<uint32_t>(report.timeline().steps_size()));
   return report;
@@ -118,7 +127,7 @@ reports::CauseReport CauseOf(Campaign& campaign, const live::Cause& cause) {
 void AddChecks(const Campaign& campaign, reports::Result& result) {
   std::set<std::string> names;
   for (const live::RunResult& run : campaign.results()) {
-    const std::string name = DescribeTrace(*run.trace);
+    const std::string name = DescribeHistory(run.history);
     if (!names.insert(name).second) continue;
     reports::Check* check = result.add_checks();
     check->set_group("controller");
@@ -128,69 +137,60 @@ void AddChecks(const Campaign& campaign, reports::Result& result) {
         check->add_cause(cause.number());
     }
     check->set_status(check->cause().empty() ? "passed" : "failed");
+    if (check->cause().empty() && live::HasError(run.differences)) {
+      check->set_status("skipped");
+      check->set_message("not confirmed: " + DifferenceLine(run.differences[0]));
+    }
+  }
+}
+
+void AddUntested(const Campaign& campaign, reports::Result& result) {
+  for (const live::UntestedFault& fault : campaign.untested()) {
+    result.mutable_campaign()->add_untested(fault.text);
+    if (fault.required) result.add_incomplete("a fault never fired: " + fault.text);
+    reports::Check* check = result.add_checks();
+    check->set_group("controller");
+    check->set_name(fault.text);
+    check->set_status("skipped");
+    check->set_message("the fault never fired");
   }
 }
 
 void AddCounts(const Campaign& campaign, reports::Result& result) {
   reports::CampaignReport& report = *result.mutable_campaign();
-  for (const std::string& label : campaign.system().labels()) report.add_writes(label);
+  for (const std::string& label : campaign.labels()) report.add_writes(label);
+  report.set_virtual_clock(campaign.opened().virtual_clock());
+  report.set_service_account(campaign.opened().service_account());
   std::map<Fault::Kind, size_t> counts;
+  size_t upgrades = 0;
   for (const live::RunResult& run : campaign.results()) {
-    const TraceStep* before = run.trace->before.get();
-    if (run.request.fault.kind != Fault::Kind::kNone) {
-      ++counts[run.request.fault.kind];
-    } else if (before != nullptr) {
-      // A plain restart tests the crash or graceful shutdown that ended the previous process.
-      ++counts[before->entry.crash_point.ordinal != 0 ? Fault::Kind::kNone : before->fault.kind];
-    }
+    const Fault::Kind kind = run.history.back().request.fault.kind;
+    if (kind != Fault::Kind::kNone) ++counts[kind];
+    if (kind != Fault::Kind::kNone || run.history.size() < 2) continue;
+    // A plain restart tests the upgrade, crash or graceful shutdown that ended the previous
+    // process.
+    const Segment& before = run.history[run.history.size() - 2];
+    ++(before.request.old_version ? upgrades
+                                  : counts[before.crashed ? kind : before.request.fault.kind]);
   }
-  for (const live::FaultDefinition& definition : live::FaultDefinitions()) {
-    const size_t count = counts[definition.kind];
-    if (count == 0) continue;
+  const auto add = [&](size_t count, const char* name, const char* plural) {
+    if (count == 0) return;
     reports::Figure* figure = report.add_faults();
-    figure->set_name(count == 1 ? definition.name : definition.plural);
+    figure->set_name(count == 1 ? name : plural);
     figure->set_value(count);
+  };
+  for (const live::FaultDefinition& definition : live::FaultDefinitions()) {
+    add(counts[definition.kind], definition.name, definition.plural);
   }
+  add(upgrades, "upgrade", "upgrades");
   reports::AddFigure("writes", report.writes_size(), result);
   reports::AddFigure("runs", campaign.results().size(), result);
-  reports::AddFigure("states", campaign.exploration().statistics.states, result);
-}
-
-// Returns the nonexistent namespaces that the controller writes to. The sandbox allows such writes.
-std::set<std::string> MissingNamespaces(Campaign& campaign) {
-  const live::RunRecord& reference = campaign.system().reference();
-  const std::string& initial = campaign.opened().snapshot();
-  std::set<std::string> existing = {"default", "kube-system", "kube-public", "kube-node-lease"};
-  for (const std::string* snapshot : {&initial, &reference.snapshot}) {
-    for (const auto& [title, object] : campaign.snapshots().Get(*snapshot).objects) {
-      absl::string_view name = title;
-      if (absl::ConsumePrefix(&name, "Namespace ")) existing.emplace(name);
-    }
-  }
-  // Assume that the namespaces of the initial objects exist.
-  for (const auto& [title, object] : campaign.snapshots().Get(initial).objects) {
-    const size_t space = title.find(' ');
-    const size_t slash = title.find('/', space);
-    if (slash != std::string::npos) existing.insert(title.substr(space + 1, slash - space - 1));
-  }
-  std::set<std::string> missing;
-  for (const live::WriteRecord& write : reference.writes) {
-    const bool stored = write.by() == live::WriteRecord::CONTROLLER && write.code() < 400;
-    if (stored && !write.namespace_().empty() && existing.count(write.namespace_()) == 0) {
-      missing.insert(write.namespace_());
-    }
-  }
-  return missing;
+  reports::AddFigure("states", campaign.states(), result);
 }
 
 void AddNotes(Campaign& campaign, reports::Result& result) {
-  for (const std::string& name : MissingNamespaces(campaign)) {
-    result.add_notes(absl::StrCat("namespace ", name,
-                                  " does not exist, so a real cluster would reject the "
-                                  "controller's writes to it; add it with --apply"));
-  }
   for (const auto& [label, write] :
-       live::RejectedWrites(campaign.system().reference(), campaign.snapshots())) {
+       live::RejectedWrites(campaign.reference(), campaign.snapshots())) {
     result.add_notes(absl::StrCat("always rejected, even without faults: ", label, " (",
                                   write->code(), " ", write->message(), ")"));
   }
@@ -203,19 +203,11 @@ void AddNotes(Campaign& campaign, reports::Result& result) {
 }
 
 void AddMaskedFields(Campaign& campaign, reports::Result& result) {
-  const auto add = [&](const std::string& object, const std::string& field,
-                       const std::string& reason) {
+  for (const auto& [field, reason] : campaign.oracle().Exemptions()) {
     reports::MaskedField* masked = result.add_masked_fields();
-    masked->set_object(object);
-    masked->set_field(field);
+    masked->set_object(field.first);
+    masked->set_field(field.second);
     masked->set_reason(reason);
-  };
-  for (const auto& [object, fields] : campaign.snapshots().mask().fields) {
-    for (const std::string& field : fields) add(object, field, "differs between reference runs");
-  }
-  for (const live::Difference& difference : campaign.oracle().nondeterministic()) {
-    add(difference.object, difference.field,
-        "differs between reference runs: " + live::Describe(difference));
   }
 }
 
@@ -238,11 +230,10 @@ void AddHealth(const Campaign& campaign, reports::Result& result) {
 void SetVerdict(const Campaign& campaign, reports::Result& result) {
   if (campaign.was_interrupted()) {
     result.add_incomplete("interrupted; the results are partial");
-  } else if (!model::IsComplete(campaign.exploration().ended)) {
-    result.add_incomplete("a limit was reached before all faults were injected");
   }
-  for (const std::string& error : campaign.system().errors()) {
-    result.add_incomplete("a run could not be executed: " + error);
+  for (const std::string& reason : campaign.incomplete()) result.add_incomplete(reason);
+  for (const reports::CauseReport& cause : result.flaky()) {
+    result.add_incomplete("an error did not reproduce: " + cause.title());
   }
   if (!result.causes().empty()) {
     result.set_verdict("failed");
@@ -253,11 +244,20 @@ void SetVerdict(const Campaign& campaign, reports::Result& result) {
     result.set_headline(result.incomplete(0));
   } else {
     result.set_verdict("passed");
-    result.set_headline(result.flaky().empty()
-                            ? "no bugs; every end state matches the reference run"
-                            : "no reproducible bugs; " +
-                                  Plural(result.flaky_size(), "flaky difference"));
+    result.set_headline("no bugs");
   }
+}
+
+// Adds the verdict's limits to the headline, because many users read only that line.
+void QualifyHeadline(reports::Result& result) {
+  std::string* headline = result.mutable_headline();
+  const reports::CampaignReport& campaign = result.campaign();
+  if (!result.warnings().empty())
+    absl::StrAppend(headline, "; ", Plural(result.warnings_size(), "warning"));
+  if (!campaign.untested().empty())
+    absl::StrAppend(headline, "; ", Plural(campaign.untested_size(), "untested fault"));
+  if (!campaign.virtual_clock())
+    absl::StrAppend(headline, "; in real time, so long timers were not tested");
 }
 
 }  // namespace
@@ -267,8 +267,10 @@ std::string TitleOf(const live::Cause& cause) {
   const live::Difference& first = cause.differences.front();
   if (first.kind == Kind::kExtra) return "Extra " + first.object;
   if (first.kind == Kind::kMissing) return "Missing " + first.object;
-  if (first.kind == Kind::kField) return absl::StrCat(first.object, ": ", first.field, " differs");
-  if (first.kind == Kind::kExternal) return "The external dependency's state differs";
+  if (first.kind == Kind::kField) {
+    if (first.object == live::kExternalState) return "The external dependency's state differs";
+    return absl::StrCat(first.object, ": ", first.field, " differs");
+  }
   return DifferenceLine(first);
 }
 
@@ -287,10 +289,13 @@ reports::Result CampaignResult(Campaign& campaign, const std::vector<std::string
   for (size_t at = 0; at < campaign.causes().size(); ++at) {
     const live::Cause& cause = campaign.causes()[at];
     if (cause.reproduced == live::Cause::Reproduced::kWithoutFaults) {
-      result.add_notes("ignored because it also occurs without faults: " + TitleOf(cause));
+      auto& lines = cause.IsWarning() ? *result.mutable_notes() : *result.mutable_incomplete();
+      lines.Add("also occurs without faults: " + TitleOf(cause));
       continue;
     }
-    auto& list = cause.IsBug() ? *result.mutable_causes() : *result.mutable_flaky();
+    auto& list = cause.IsWarning() ? *result.mutable_warnings()
+                 : cause.IsBug()   ? *result.mutable_causes()
+                                   : *result.mutable_flaky();
     reports::CauseReport report = CauseOf(campaign, cause);
     report.set_number(static_cast<uint32_t>(list.size() + 1));
     report.set_input_file(input_file);
@@ -299,8 +304,10 @@ reports::Result CampaignResult(Campaign& campaign, const std::vector<std::string
     list.Add(std::move(report));
   }
   AddChecks(campaign, result);
+  AddUntested(campaign, result);
   SetVerdict(campaign, result);
   AddHealth(campaign, result);
+  QualifyHeadline(result);
   return result;
 }
 
@@ -315,18 +322,19 @@ std::string WriteTable(Campaign& campaign) {
       if (cause.IsBug() && std::count(cause.results.begin(), cause.results.end(), i) > 0)
         bugs.push_back(TitleOf(cause));
     }
-    const model::Key128 key = campaign.snapshots().KeyOf(run.request.snapshot);
-    if (run.request.fault.kind == Fault::Kind::kNone) {
-      outcomes[key] = bugs.empty() ? "recovers" : absl::StrJoin(bugs, "; ");
+    if (run.history[0].request.old_version) continue;
+    const Segment& last = run.history.back();
+    const model::Key128 key = campaign.snapshots().KeyOf(last.request.snapshot);
+    if (last.request.fault.kind == Fault::Kind::kNone) {
+      outcomes.emplace(key, "recovers");
+      if (!bugs.empty()) outcomes[key] = absl::StrJoin(bugs, "; ");
       continue;
     }
-    for (const std::string& bug : bugs) {
-      with_fault[key].insert(
-          absl::StrCat(bug, " if ", live::Describe(run.request.fault, {run.trace->write})));
-    }
+    for (const std::string& bug : bugs)
+      with_fault[key].insert(absl::StrCat(bug, " if ", last.fault_text));
   }
   std::string text = "| write | result of a crash after it |\n| --- | --- |\n";
-  const auto& writes = campaign.system().reference().writes;
+  const auto& writes = campaign.reference().writes;
   model::Key128 last = campaign.snapshots().KeyOf(campaign.opened().snapshot());
   std::string outcome = "not tested";
   size_t no_ops = 0;
@@ -342,8 +350,8 @@ std::string WriteTable(Campaign& campaign) {
     if (const auto known = outcomes.find(key); known != outcomes.end()) outcome = known->second;
     std::string cell = outcome;
     for (const std::string& bug : with_fault[key]) absl::StrAppend(&cell, "; ", bug);
-    absl::StrAppend(&text, "| ", absl::StrReplaceAll(campaign.system().labels()[i], {{"|", "\\|"}}),
-                    " | ", absl::StrReplaceAll(cell, {{"|", "\\|"}}), " |\n");
+    absl::StrAppend(&text, "| ", absl::StrReplaceAll(campaign.labels()[i], {{"|", "\\|"}}), " | ",
+                    absl::StrReplaceAll(cell, {{"|", "\\|"}}), " |\n");
   }
   if (no_ops > 0) absl::StrAppend(&text, "\nOmitted: ", Plural(no_ops, "no-op write"), ".\n");
   return text;

@@ -1,64 +1,78 @@
-// Compares snapshots and describes the differences in terms of Kubernetes objects and fields.
+// The findings of the oracles, in terms of Kubernetes objects and fields.
 
 #ifndef LIVE_ORACLES_DIFFERENCE_H_
 #define LIVE_ORACLES_DIFFERENCE_H_
 
 #include <compare>
+#include <cstddef>
 #include <cstdint>
 #include <string>
 #include <vector>
 
-#include "live/oracles/snapshot.h"
-
 namespace live {
 
-// One deviation of a run's end state from the expected state.
+// Only errors fail a campaign.
+enum class Severity : uint8_t { kError, kWarning };
+
+// One deviation of a history from the expected behaviour.
 struct Difference {
+  // A kind tends to explain those after it.
   enum class Kind : uint8_t {
+    kDenied,         // RBAC keeps denying a request.
+    kExited,         // The controller is in a crash loop.
+    kNeverIdle,      // The system does not converge.
+    kDeposed,        // A former leader writes.
+    kInvariant,      // An invariant is violated.
+    kDeleted,        // An object is deleted more often than expected.
+    kRolled,         // A workload's Pods are restarted more often than expected.
+    kStuckDeleting,  // An object still has a deletionTimestamp.
     kMissing,        // An expected object does not exist.
     kExtra,          // An unexpected object exists.
+    kRunTwice,       // A Job, one-off Pod or --at-most-once command is repeated.
+    kValueLost,      // A stored random value is replaced or removed.
     kField,          // A field has a different value.
-    kNotRun,         // An expected command was not executed in a Pod.
-    kRunTwice,       // An --at-most-once command was repeated.
-    kExternal,       // The output of --dependency-dump differs.
-    kOutdated,       // An object is Ready or Available with an old observedGeneration.
-    kInvariant,      // An --invariant is violated.
-    kStuckDeleting,  // An object still has a deletionTimestamp.
-    kNeverIdle,      // The run timed out.
-    kExited,         // The controller exited unexpectedly.
+    kValueMismatch,  // Random values that should be equal are not.
+    kValueKept,      // A random value is not replaced.
+    kNotReplaced,    // An object is not deleted and recreated.
+    kNotRun,         // An expected Job, one-off Pod or command is not run.
+    kStepBlocked,    // A workload step cannot be applied.
+    kKeepsChanging,  // A change recurs indefinitely.
+    kStopsChanging,  // A periodic change no longer occurs.
+    kHealsLate,      // The expected state is reached much later.
   };
+  static constexpr size_t kKinds = static_cast<size_t>(Kind::kHealsLate) + 1;
+
   Kind kind = Kind::kField;
   std::string object = {};  // "Task default/a", or the command.
-  std::string field = {};   // "status.phase", or the invariant.
+  std::string field = {};   // "status.phase", the invariant, or the denied request.
   std::string expected = {};
   std::string found = {};
-  std::string owner = {};  // The owner of a missing or extra object.
+  std::string owner = {};  // The title of the object's owner.
+  Severity severity = Severity::kError;
+  int64_t step = 0;  // Workload steps applied when the difference first appeared.
   friend auto operator<=>(const Difference&, const Difference&) = default;
 };
 using Differences = std::vector<Difference>;
 
-// Returns the differences in objects, executed commands and external state.
-Differences Compare(const Snapshot& expected, const Snapshot& found);
+bool HasError(const Differences& differences);
 
-// Returns the problems that need no reference run to detect: kStuckDeleting and kOutdated.
-// `snapshot` must be a converged state.
-Differences CheckEndState(const Snapshot& snapshot);
+void Append(const Differences& more, Differences& differences);
 
-// Returns true for a field difference in which both values resemble passwords, digests or IDs: at
-// least eight characters of JSON, including a digit.
-bool LooksRandom(const Difference& difference);
+// Returns the element with the kind, object and field of `wanted`, or null if there is none.
+const Difference* FindAlike(const Differences& differences, const Difference& wanted);
 
-// Selects the differing fields to mask. Use kRandomFields (see LooksRandom) for intermediate
-// states, where a field may differ only because one run has progressed further.
-enum class MaskScope : uint8_t { kAllFields, kRandomFields };
-
-// Returns `known` extended by the differences between snapshots of two reference runs. If object
-// names differ in a random suffix, only the names are added, because fields cannot be compared
-// until the objects are matched. Apply the new mask and call again to add the fields.
-Mask LearnMask(const Snapshot& one, const Snapshot& other, MaskScope scope, Mask known);
+// Returns the Kubernetes kind in a title such as "Task default/a".
+std::string KindInTitle(const std::string& title);
 
 // Returns one line to print after the object's name, such as "is missing".
 std::string Describe(const Difference& difference);
+
+// The requirement that a kind of difference violates.
+struct Requirement {
+  const char* name;  // "same-state".
+  const char* text;  // One sentence.
+};
+Requirement RequirementOf(Difference::Kind kind);
 
 }  // namespace live
 

@@ -1,199 +1,209 @@
 #include "live/oracles/oracle.h"
 
 #include <algorithm>
+#include <tuple>
 
-#include "absl/strings/match.h"
+#include "absl/algorithm/container.h"
+#include "absl/strings/str_cat.h"
+#include "base/hash.h"
+#include "live/oracles/alternatives.h"
+#include "live/oracles/delay.h"
+#include "live/oracles/executions.h"
+#include "live/oracles/identity.h"
+#include "live/oracles/invariants.h"
+#include "live/oracles/learn.h"
+#include "live/oracles/periodic.h"
+#include "live/oracles/process.h"
+#include "live/oracles/state.h"
+#include "live/oracles/text.h"
+#include "live/oracles/values.h"
 
 namespace live {
 namespace {
 
-using Kind = Difference::Kind;
+// Runs from one snapshot share their virtual time. One more run starts this much later, to reveal
+// values that derive from the clock.
+constexpr uint32_t kLaterStartSeconds = 67;
 
-// Allows for a timer firing late and for the work that it triggers.
-constexpr int64_t kTimerSlackMs = 100;
-// With wait_for_timers, timers due within this multiple of settle_ms are awaited.
-constexpr int64_t kTimerHorizonFactor = 6;
-// How long an unexpected state must persist during the search. Reruns use settle_ms.
-constexpr int64_t kSearchSettleMs = 2500;
-
-bool IsAbout(const Difference& a, const Difference& b) {
-  return a.kind == b.kind && a.object == b.object && a.field == b.field;
+// A number or an order that varies between reference runs can take further values.
+bool VariesFreely(const Difference& difference) {
+  return difference.kind == Difference::Kind::kField &&
+         (difference.field.ends_with(kOrder) ||
+          (HasDigit(difference.expected) && HasDigit(difference.found)));
 }
 
 }  // namespace
 
 const RunRecord* Oracle::Learn() {
-  const RunRequest first = {.snapshot = options_.start};
-  const RunRequest second = {.snapshot = options_.start, .attempt = 1};
-  runner_.Prefetch(first, 0);
-  runner_.Prefetch(second, 0);
-  const RunRecord* one = runner_.Run(first);
-  if (one == nullptr || one->end != RunRecord::End::kConverged) return one;
-  const RunRecord* other = runner_.Run(second);
-  if (other == nullptr || other->end != RunRecord::End::kConverged) return other;
-  if (!LearnFrom(*one, *other)) {
-    // The runs may have finished between two timers. Do not mask a value that is about to change.
-    snapshots_.SetMask({});
-    const RunRequest third = {.snapshot = options_.start, .attempt = 2, .wait_for_timers = true};
-    const RunRequest fourth = {.snapshot = options_.start, .attempt = 3, .wait_for_timers = true};
-    runner_.Prefetch(third, 0);
-    runner_.Prefetch(fourth, 0);
-    one = runner_.Run(third);
-    if (one == nullptr || one->end != RunRecord::End::kConverged) return one;
-    other = runner_.Run(fourth);
-    if (other == nullptr || other->end != RunRecord::End::kConverged) return other;
-    LearnFrom(*one, *other);
+  const std::vector<RunRequest> requests = {{.snapshot = options_.start},
+                                            {.snapshot = options_.start, .attempt = 1}};
+  const RunRequest later = {
+      .snapshot = options_.start,
+      .fault = {.kind = Fault::Kind::kDowntime, .seconds = kLaterStartSeconds}};
+  for (const RunRequest& request : requests) runner_.Prefetch(request, 0);
+  runner_.Prefetch(later, 0);
+  std::vector<const RunRecord*> runs;
+  for (const RunRequest& request : requests) {
+    runs.push_back(runner_.Run(request));
+    if (runs.back() == nullptr || runs.back()->end != RunRecord::End::kConverged)
+      return runs.back();
   }
-  end_ = one->snapshot;
-  expected_ = {snapshots_.KeyOf(end_)};
-  return one;
+  const RunRecord* late = runner_.Run(later);
+  if (late == nullptr || late->end == RunRecord::End::kError) return late;
+  if (late->end == RunRecord::End::kConverged) runs.push_back(late);
+  LearnMask(runs, snapshots_);
+  for (size_t i = 0; i < requests.size(); ++i)
+    references_.push_back(tracer_.TraceOf({WholeRun(requests[i], *runs[i])}));
+  LearnNondeterminism();
+  return reference_ = runs[0];
 }
 
-// Returns the last idle snapshot for each number of completed workload steps.
-std::map<int64_t, std::string> Oracle::StagesOf(const RunRecord& record) {
-  std::map<int64_t, std::string> stages;
-  for (const std::string& snapshot : record.idle_snapshots)
-    stages[snapshots_.Get(snapshot).steps_done] = snapshot;
-  return stages;
-}
-
-// Compares two reference runs after each workload step, since objects that are later deleted also
-// have random values. Returns true if the end states differ only in random-looking values.
-bool Oracle::LearnFrom(const RunRecord& one, const RunRecord& other) {
-  const std::map<int64_t, std::string> stages = StagesOf(one);
-  const std::map<int64_t, std::string> others = StagesOf(other);
-  // Early rounds mask names; later rounds mask the fields of the objects that then match.
-  constexpr int kRounds = 4;
-  bool all_random = true;
-  for (int round = 0; round < kRounds; ++round) {
-    Mask mask = snapshots_.mask();
-    for (const auto& [steps_done, snapshot] : stages) {
-      const auto same = others.find(steps_done);
-      if (same == others.end()) continue;
-      const Snapshot a = snapshots_.Get(snapshot);
-      const Snapshot b = snapshots_.Get(same->second);
-      const bool is_end = snapshot == one.snapshot;
-      for (const Difference& difference : Compare(a, b)) {
-        if (is_end && difference.kind == Kind::kField && !LooksRandom(difference)) {
-          all_random = false;
-        }
-      }
-      const MaskScope scope = is_end ? MaskScope::kAllFields : MaskScope::kRandomFields;
-      mask = LearnMask(a, b, scope, std::move(mask));
-    }
-    if (mask == snapshots_.mask()) break;
-    snapshots_.SetMask(std::move(mask));
-  }
-  nondeterministic_ = Compare(snapshots_.Get(one.snapshot), snapshots_.Get(other.snapshot));
-  return all_random && nondeterministic_.empty();
-}
-
-int64_t Oracle::NextWaitMs(const RunRequest& request, const RunRecord& record, int64_t waited_ms) {
-  const int64_t next = record.next_timer_ms;
-  const bool reference = expected_.empty() && !request.wait_for_timers;
-  // Some client libraries retry only after a minute.
-  const int64_t timer_max_ms =
-      request.wait_for_timers
-          ? std::max(options_.timer_max_ms, kTimerHorizonFactor * options_.settle_ms)
-          : options_.timer_max_ms;
-  if (reference || next == 0 || next > timer_max_ms) return 0;
-  if (waited_ms + next > timer_max_ms + options_.wait_max_ms) return 0;
-  const model::Key128 key = snapshots_.KeyOf(record.snapshot);
-  if (!request.wait_for_timers && (IsExpected(key) || final_.count(key) > 0)) return 0;
-  // Check will need this run, in case the reference run finished too early.
-  if (!request.wait_for_timers && expected_.size() == 1) runner_.Prefetch(LaterRequest(), 0);
-  // Only the earliest timer is visible, and a library's periodic tick may hide a relevant one. The
-  // state must therefore be stable for a while: briefly in the search, longer in a rerun.
-  const int64_t enough_ms =
-      request.wait_for_timers ? options_.settle_ms : std::min(kSearchSettleMs, options_.settle_ms);
-  const StablePeriod stable = StablePeriodOf(record);
-  if (stable.ms < enough_ms) return next + kTimerSlackMs;
-  // A timer longer than all previous ones is not a periodic tick.
-  if (request.wait_for_timers && next > stable.longest_ms) return next + kTimerSlackMs;
-  final_.insert(key);  // Other runs that reach this state need not wait.
-  // Start the likely rerun while the longer reference run is still in progress.
-  if (!request.wait_for_timers && expected_.size() == 1) runner_.Prefetch(Rerun(request), 0);
-  return 0;
-}
-
-Oracle::StablePeriod Oracle::StablePeriodOf(const RunRecord& record) {
-  const model::Key128 key = snapshots_.KeyOf(record.snapshot);
-  StablePeriod stable;
-  for (size_t i = record.idle_snapshots.size(); i-- > 1;) {
-    if (record.waits_ms[i] == 0 || snapshots_.KeyOf(record.idle_snapshots[i - 1]) != key) break;
-    stable.ms += record.waits_ms[i];
-    stable.longest_ms = std::max(stable.longest_ms, record.waits_ms[i]);
-  }
-  return stable;
-}
-
-// Like Compare, but omits differences that also occur between reference runs.
-Differences Oracle::DeterministicDifferences(const Snapshot& expected,
-                                             const Snapshot& found) const {
-  Differences deterministic;
-  for (Difference& difference : Compare(expected, found)) {
-    const bool nondeterministic =
-        std::any_of(nondeterministic_.begin(), nondeterministic_.end(),
-                    [&](const Difference& known) { return IsAbout(known, difference); });
-    if (!nondeterministic) deterministic.push_back(std::move(difference));
-  }
-  return deterministic;
-}
-
-Differences Oracle::Check(const RunRecord& record, bool early) {
-  if (record.end == RunRecord::End::kExited) {
-    return {{.kind = Kind::kExited, .object = "the controller", .found = record.hint}};
-  }
-  if (record.end == RunRecord::End::kTimeout) {
-    return {{.kind = Kind::kNeverIdle, .object = "the controller", .found = record.hint}};
-  }
-  if (record.end != RunRecord::End::kConverged) return {};
-  const model::Key128 key = snapshots_.KeyOf(record.snapshot);
-  const Snapshot& found = snapshots_.Get(record.snapshot);
-  Differences differences = CheckEndState(found);
-  for (const protocol::InvariantResult& violation : record.violations) {
-    const std::string object = violation.object().empty() ? "the cluster" : violation.object();
-    differences.push_back(
-        {.kind = Kind::kInvariant, .object = object, .field = violation.invariant()});
-  }
-  if (!IsExpected(key) && expected_.size() == 1) {
-    const RunRecord* later = runner_.Run(LaterRequest());
-    if (later != nullptr && later->end == RunRecord::End::kConverged) {
-      const model::Key128 later_key = snapshots_.KeyOf(later->snapshot);
-      if (expected_.insert(later_key).second) end_ = later->snapshot;
+void Oracle::LearnNondeterminism() {
+  for (const Stage& stage : references_[1]) {
+    Outcomes first;
+    AddOutcome(references_[0], Origin::kReference, stage, first);
+    if (first.empty() || stage.converged == nullptr) continue;
+    for (Difference difference : Compare(*first[0].state, *stage.state)) {
+      difference.step = stage.last;
+      nondeterministic_.push_back(difference);
     }
   }
-  const Snapshot& expected = snapshots_.Get(end_);
-  if (!IsExpected(key)) {
-    Differences others = DeterministicDifferences(expected, found);
-    const RunRecord* first = nullptr;
-    if (early && !others.empty()) {
-      first = runner_.Run({.snapshot = options_.start, .fault = {.kind = Fault::Kind::kEarlyStep}});
-    }
-    if (first != nullptr && first->end == RunRecord::End::kConverged) {
-      Differences fewer = DeterministicDifferences(snapshots_.Get(first->snapshot), found);
-      if (fewer.size() < others.size()) others = std::move(fewer);
-    }
-    differences.insert(differences.end(), others.begin(), others.end());
+}
+
+Differences Oracle::Check(const History& history) {
+  const Trace trace = tracer_.TraceOf(history);  // Also loads the generated names.
+  Differences all = CheckProcess(history, *reference_, snapshots_);
+  // A paused leader's requests are rejected or held for a long time, which distorts the state.
+  if (absl::c_none_of(history, [](const Segment& one) {
+        return one.request.fault.kind == Fault::Kind::kPausedLeader;
+      })) {
+    Append(CheckStages(history, trace), all);
   }
-  CheckRepeatedExecs(expected, found, differences);
-  if (!differences.empty()) final_.insert(key);
+  Append(CheckInvariants(history, snapshots_), all);
+  absl::c_stable_sort(all, [](const Difference& a, const Difference& b) {
+    return std::tie(a.severity, a.step, a.kind) < std::tie(b.severity, b.step, b.kind);
+  });
+  Differences differences;
+  for (const Difference& one : all) {
+    if (FindAlike(differences, one) == nullptr && !IsExempt(one)) differences.push_back(one);
+  }
   return differences;
 }
 
-void Oracle::CheckRepeatedExecs(const Snapshot& expected, const Snapshot& found,
-                                Differences& differences) {
-  std::map<std::string, size_t> times;
-  for (const std::string& command : found.execs) ++times[command];
-  for (const auto& [command, count] : times) {
-    const auto usual = std::count(expected.execs.begin(), expected.execs.end(), command);
-    if (count <= std::max<size_t>(1, static_cast<size_t>(usual))) continue;
-    repeated_[command] = std::max(repeated_[command], count);
-    const bool at_most_once = std::any_of(
-        options_.at_most_once.begin(), options_.at_most_once.end(),
-        [&, &text = command](const std::string& one) { return absl::StrContains(text, one); });
-    if (at_most_once) differences.push_back({.kind = Kind::kRunTwice, .object = command});
+Differences Oracle::CheckStages(const History& history, const Trace& trace) {
+  std::vector<std::pair<Origin, Trace>> correct;
+  for (const Trace& reference : references_) correct.emplace_back(Origin::kReference, reference);
+  for (const Alternative& one : AlternativesTo(history, trace, options_.start, runner_)) {
+    correct.emplace_back(one.origin, tracer_.TraceOf(one.history));
   }
+  Differences differences;
+  for (const Stage& stage : trace) {
+    Outcomes outcomes;
+    for (const auto& [origin, other] : correct) AddOutcome(other, origin, stage, outcomes);
+    // The reference run did not get this far, so the campaign is inconclusive.
+    if (outcomes.empty() || outcomes[0].origin != Origin::kReference) continue;
+    Trace earlier = trace;
+    std::erase_if(earlier, [&](const Stage& one) { return one.last >= stage.first; });
+    for (Difference difference : CheckStage(stage, earlier, outcomes)) {
+      difference.step = stage.last;
+      differences.push_back(difference);
+    }
+  }
+  return differences;
+}
+
+Differences Oracle::CheckStage(const Stage& stage, const Trace& earlier, const Outcomes& outcomes) {
+  for (const auto& [effect, tally] : stage.effects) {
+    if (effect.type != Effect::Type::kExec ||
+        tally.all <= std::max<int64_t>(1, Most(outcomes, effect).all))
+      continue;
+    repeated_[effect.subject] = std::max(repeated_[effect.subject], tally.all);
+  }
+  Differences differences = CheckIdentity(stage, outcomes);
+  Append(CheckExecutions(stage, earlier, outcomes, options_.at_most_once), differences);
+  Append(CheckValues(stage, outcomes), differences);
+  if (stage.converged == nullptr) return differences;
+  Append(CheckState(stage, outcomes), differences);
+  Append(CheckPeriodic(stage, outcomes, snapshots_), differences);
+  if (!HasError(differences)) Append(CheckDelay(stage, outcomes), differences);
+  return differences;
+}
+
+bool Oracle::IsExempt(const Difference& difference) const {
+  const auto ignores = [&](const IgnoreRule& rule) { return Ignores(rule, difference); };
+  const auto varies = [&](const Difference& known) {
+    return known.step == difference.step && FindAlike({known}, difference) != nullptr &&
+           VariesFreely(known) && VariesFreely(difference);
+  };
+  return absl::c_any_of(options_.ignore, ignores) || absl::c_any_of(nondeterministic_, varies);
+}
+
+// Returns the count from which further occurrences of `effect` cannot change a verdict.
+int64_t Oracle::DistinctCounts(const Effect& effect) const {
+  int64_t total = 0;
+  bool is_kept = false;
+  for (const Stage& stage : references_[0]) {
+    total += stage.Count(effect).all;
+    is_kept = is_kept || stage.state->Find(effect.subject) != nullptr;
+  }
+  if (MustNotRepeat(effect, options_.at_most_once)) return total + 2;
+  if (effect.type == Effect::Type::kExec) return 1;
+  if (!is_kept) return 0;
+  return effect.type == Effect::Type::kValueLoss ? 1 : total + 1;
+}
+
+model::Key128 Oracle::KeyOf(const History& history) {
+  const Trace trace = tracer_.TraceOf(history);
+  const Stage& stage = trace.back();
+  const bool is_established = absl::c_any_of(
+      trace, [&](const Stage& one) { return one.converged != nullptr && one.last == stage.last; });
+  base::Hasher hasher;
+  hasher.Hash({stage.state->key.hi, stage.state->key.lo})
+      .Int(base::Bits(stage.first))
+      .Bool(is_established);
+  // These select the permitted outcomes.
+  hasher.Bool(!history.empty() && history[0].request.old_version)
+      .Bool(absl::c_any_of(trace, [](const Stage& one) { return one.is_coalesced(); }));
+  for (const auto& [effect, tally] : stage.effects) {
+    const int64_t most = DistinctCounts(effect);
+    if (most == 0) continue;
+    hasher.Int(static_cast<uint64_t>(effect.type)).Text(effect.subject).Text(effect.path);
+    hasher.Int(base::Bits(std::min(tally.all, most)))
+        .Int(base::Bits(std::min(tally.established, most)));
+  }
+  for (const auto& [slots, count] : CopiesIn(*stage.state)) {
+    for (const Slot& slot : {slots.first, slots.second}) hasher.Text(slot.family).Text(slot.path);
+    hasher.Int(count);
+  }
+  const base::Hash128 hash = hasher.Finish();
+  return {hash.hi, hash.lo};
+}
+
+std::map<std::pair<std::string, std::string>, std::string> Oracle::Exemptions() const {
+  const std::string random = "generated; checked only for changes and equal copies";
+  const std::string periodic = "changes periodically";
+  std::map<std::pair<std::string, std::string>, std::string> reasons;
+  for (const Stage& stage : references_[0]) {
+    for (const auto& [title, object] : stage.state->objects) {
+      for (const auto& [path, values] : object->symbols) reasons[{object->family, path}] = random;
+    }
+  }
+  for (const auto& [family, mask] : snapshots_.mask().objects) {
+    for (const auto& [path, patterns] : mask.lines) reasons[{family, path}] = random;
+    for (const std::string& path : mask.periodic) reasons[{family, path}] = periodic;
+  }
+  for (const protocol::Converged& point : reference_->converged) {
+    for (const protocol::PeriodicChange& change : point.periodic()) {
+      for (const std::string& path : change.paths())
+        reasons[{TitleOf(change, snapshots_), path}] = periodic;
+    }
+  }
+  for (const std::string& glob : snapshots_.mask().periodic_objects) reasons[{glob, ""}] = periodic;
+  for (const Difference& one : nondeterministic_) {
+    reasons[{one.object, one.field}] = "differs between reference runs: " + Describe(one);
+  }
+  for (const IgnoreRule& rule : options_.ignore) reasons[{rule.kind, rule.path}] = "--ignore";
+  return reasons;
 }
 
 }  // namespace live

@@ -1,9 +1,8 @@
 // Loads the snapshots that sandboxes store and converts them to a canonical, comparable form.
 //
 // A snapshot is the state that survives a controller crash: the cluster's objects, the commands
-// executed in Pods, and the external dependency's state. In canonical form, generated values become
-// symbols: a UID becomes "<Task default/a>", and a name generated from "a-" becomes "a-*". An
-// object is identified by its title, such as "Task default/a".
+// executed in Pods, and the external dependency's state. The canonical form omits times, leader
+// election locks and periodic changes, and has symbols for generated names and random values.
 
 #ifndef LIVE_ORACLES_SNAPSHOT_H_
 #define LIVE_ORACLES_SNAPSHOT_H_
@@ -16,64 +15,89 @@
 #include <utility>
 #include <vector>
 
+#include "base/hash.h"
+#include "live/oracles/fields.h"
+#include "live/oracles/mask.h"
+#include "live/oracles/renamer.h"
 #include "live/run.h"
 #include "model/engine/key.h"
 
 namespace live {
 
-struct Snapshot {
-  model::Key128 key;                           // Hash of the canonical content.
-  std::map<std::string, std::string> objects;  // Title to canonical JSON.
-  std::vector<std::string> execs;             // "rabbitmqctl ... in Pod default/hello-0", in order.
-  std::string external;                       // Output of --dependency-dump.
-  int64_t steps_done = 0;                     // Workload steps already applied.
-  std::set<std::string> cluster_faults = {};  // Cluster faults already injected.
+// The title of the object that represents the output of --dependency-dump. Its kind is "external".
+// Output other than a JSON object or array is the list field "lines".
+inline constexpr char kExternalState[] = "external state";
+
+struct Object : Content {
+  std::string kind, name, uid;
+  std::string family;  // The title without numbers, shared by objects with alike generated names.
+  std::string owner;   // The first owner's title; a ReplicaSet stands for its Deployment.
+  std::string owner_uid;
+  bool is_garbage = false;   // An owner, direct or not, no longer exists.
+  bool is_deleting = false;  // It has a deletionTimestamp.
+  std::string pod_template;  // Including timestamps and random values.
+  base::Hash128 hash;        // Of `fields`, with little weight for cosmetic ones.
+
+  // Returns the field's text, or "" if it is not set.
+  std::string Text(const std::string& path) const;
 };
 
-// Values that differ between reference runs and are therefore excluded from comparisons.
-struct Mask {
-  std::map<std::string, std::set<std::string>> fields;  // Title to field paths.
-  std::set<std::string> names;  // Title prefixes with a random suffix: "Task default/a-".
-  friend bool operator==(const Mask&, const Mask&) = default;
+struct Snapshot {
+  model::Key128 key;  // Hash of the canonical content.
+  // By title, such as "Task default/a". The store owns the objects.
+  std::map<std::string, const Object*> objects;
+  std::vector<std::string> execs;  // `"rabbitmqctl ..." in Pod default/hello-0`, in order.
+  int64_t steps_done = 0;          // Workload steps already applied.
+
+  // These return null if there is no such object.
+  const Object* Find(const std::string& title) const;
+  const Object* FindUid(const std::string& uid) const;
+
+  // Returns the random values that the objects of `family` hold at a generic path.
+  std::set<std::string> SymbolsAt(const std::string& family, const std::string& path) const;
 };
 
 class SnapshotStore {
  public:
-  // Reads from the sandboxes' shared `directory`. Repeating a Pod command changes a snapshot's key
-  // only if the command contains one of the strings in `at_most_once`.
-  explicit SnapshotStore(std::string directory, std::vector<std::string> at_most_once = {})
-      : directory_(std::move(directory)), at_most_once_(std::move(at_most_once)) {}
+  // Reads from the sandboxes' shared `directory`.
+  explicit SnapshotStore(std::string directory) : directory_(std::move(directory)) {}
 
   // Returns the snapshot, which is valid until the next SetMask. Aborts if `id` cannot be read.
   const Snapshot& Get(const std::string& id);
-  // Returns Get(id).key without keeping the snapshot in memory.
-  model::Key128 KeyOf(const std::string& id);
+  model::Key128 KeyOf(const std::string& id) { return Get(id).key; }
+
+  // Returns whether an object disappears, starts deletion or is scaled down between two snapshots.
+  bool Removes(const std::string& before_id, const std::string& after_id);
 
   // Replaces the mask and discards all cached snapshots.
   void SetMask(Mask mask);
   const Mask& mask() const { return mask_; }
 
-  // Returns the title of the written object.
+  // These return the written object's name or title, with "*" for each random part.
+  std::string NameOf(const WriteRecord& write);
   std::string TitleOf(const WriteRecord& write);
+  // The same for any object of a snapshot that has been loaded.
+  std::string TitleOf(const std::string& kind, const std::string& name_space,
+                      const std::string& name) const;
 
  private:
-  struct Stored;  // A canonicalized object, shared between snapshots.
-  class Renamer;
+  using ByUid = std::map<std::string, const StoredObject*>;
 
-  const Stored& Read(const std::string& hash);
   Snapshot Load(const std::string& id);
-  model::Key128 KeyOf(const Snapshot& snapshot) const;
-  std::string GeneratedFrom(const std::string& kind, const std::string& name_space,
-                            const std::string& name, const std::string& generated) const;
+  const StoredObject& Read(const std::string& digest);
+  std::string ReadBlob(const std::string& digest) const;
+  bool IsCompared(const StoredObject& object, const ByUid& all) const;
+  const Object& Convert(const std::string& digest, const ByUid& all, const Renamer& renamer);
+  const Object& ConvertExternal(const std::string& dump);
+  void Fill(const Json& value, Object& object) const;
+  std::string StableName(const std::string& kind, const std::string& name) const;
 
   std::string directory_;
-  std::vector<std::string> at_most_once_;
   Mask mask_;
-  std::map<std::string, std::shared_ptr<const Stored>> stored_;
+  std::map<std::string, StoredObject> stored_;  // By digest.
+  std::map<std::string, Object> objects_;       // By all inputs of the conversion.
   std::map<std::string, Snapshot> snapshots_;
-  std::map<std::string, model::Key128> keys_;
-  std::map<std::string, std::string>
-      canonical_names_;  // The latest symbol for each generated name.
+  std::map<std::string, std::string> generated_names_;  // See Renamer.
 };
 
 }  // namespace live

@@ -50,12 +50,24 @@ std::vector<Detail> DetailsOf(const CauseReport& cause) {
 
 std::vector<std::string> NoticesOf(const Result& result) {
   std::vector<std::string> lines;
+  if (const CampaignReport& campaign = result.campaign(); !campaign.writes().empty()) {
+    const std::string& account = campaign.service_account();
+    lines.push_back(absl::StrCat(
+        "sandbox: ", campaign.virtual_clock() ? "virtual" : "real", " time; ",
+        account.empty() ? "no RBAC restrictions" : "RBAC of ServiceAccount " + account));
+  }
   for (const std::string& line : result.campaign().conditions()) {
     lines.push_back("condition: " + line);
   }
   for (const MaskedField& masked : result.masked_fields()) {
     lines.push_back(absl::StrCat("masked: ", masked.object(), masked.field().empty() ? "" : " ",
                                  masked.field(), " (", masked.reason(), ")"));
+  }
+  for (const std::string& fault : result.campaign().untested())
+    lines.push_back("untested: " + fault);
+  for (const CauseReport& cause : result.warnings()) {
+    lines.push_back("warning: " +
+                    (cause.differences().empty() ? cause.title() : cause.differences(0).text()));
   }
   for (const std::string& note : result.notes()) lines.push_back("note: " + note);
   for (const CauseReport& cause : result.flaky()) lines.push_back("flaky: " + cause.title());

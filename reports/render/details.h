@@ -20,8 +20,8 @@ struct Detail {
 // Returns the non-empty facts about `cause` in display order, without its title and timeline.
 std::vector<Detail> DetailsOf(const CauseReport& cause);
 
-// Returns one line per final condition, masked field, note and flaky difference, starting with
-// "condition: ", "masked: ", "note: " or "flaky: ".
+// Returns the lines that qualify a verdict. Each starts with "sandbox: ", "condition: ",
+// "masked: ", "untested: ", "warning: ", "note: " or "flaky: ".
 std::vector<std::string> NoticesOf(const Result& result);
 
 // Returns the figures as a list: "7 crashes, 2 lost responses".

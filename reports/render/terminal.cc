@@ -203,7 +203,12 @@ std::string RenderTerminal(const Result& result) {
                     campaign.faults().empty() ? "none" : FiguresText(campaign.faults()), ".\n");
   }
   for (const ScenarioReport& scenario : result.gate().scenarios()) text += UnreachedGoals(scenario);
-  for (const std::string& notice : NoticesOf(result)) absl::StrAppend(&text, notice, "\n");
+  for (const std::string& notice : NoticesOf(result)) {
+    if (!notice.starts_with("warning: ")) absl::StrAppend(&text, notice, "\n");
+  }
+  for (const CauseReport& cause : result.warnings()) {
+    text += CauseText(absl::StrCat("WARNING ", cause.number()), cause);
+  }
   for (const CauseReport& cause : result.causes()) {
     constexpr uint32_t kTimelinesMax = 3;  // Further violations appear in the index only.
     if (!result.has_gate()) {

@@ -1,0 +1,93 @@
+#include "live/oracles/alternatives.h"
+
+#include <optional>
+#include <set>
+#include <utility>
+
+#include "absl/algorithm/container.h"
+
+namespace live {
+namespace {
+
+using StepRanges = std::vector<std::pair<int64_t, int64_t>>;  // First and last step.
+
+bool Extend(const RunRequest& request, Runner& runner, History& history) {
+  const RunRecord* run = runner.Run(request);
+  if (run == nullptr || run->end != RunRecord::End::kConverged) return false;
+  history.push_back(WholeRun(request, *run));
+  return true;
+}
+
+// Ends the last run at its convergence point after `step`, if it has one.
+bool CutAfter(int64_t step, History& history) {
+  Segment& last = history.back();
+  for (size_t i = 0; i < last.converged; ++i) {
+    const protocol::Converged& point = last.record->converged[i];
+    if (point.step() != step) continue;
+    last.writes = point.writes();
+    last.converged = i + 1;
+    last.snapshot = point.snapshot();
+    last.crashed = true;
+    return true;
+  }
+  return false;
+}
+
+// Returns a history in which the controller is stopped throughout each range.
+std::optional<History> Coalesce(const StepRanges& ranges, const std::string& start,
+                                Runner& runner) {
+  History history;
+  if (ranges[0].first > 0 && !Extend({.snapshot = start}, runner, history)) return std::nullopt;
+  for (const auto& [first, last] : ranges) {
+    if (first > 0 && !CutAfter(first - 1, history)) return std::nullopt;
+    const auto steps = static_cast<uint32_t>(first == 0 ? last : last - first + 1);
+    const RunRequest request = {.snapshot = first == 0 ? start : history.back().snapshot,
+                                .fault = {.kind = Fault::Kind::kEarlyStep, .steps = steps}};
+    if (!Extend(request, runner, history)) return std::nullopt;
+  }
+  return history;
+}
+
+// The controller may have skipped all the steps that were followed early, or any consecutive ones.
+std::set<StepRanges> WaysToCoalesce(const Trace& trace) {
+  std::set<StepRanges> ways;
+  StepRanges all;
+  for (const Stage& stage : trace) {
+    if (!stage.is_coalesced() || (!all.empty() && all.back().first == stage.first)) continue;
+    all.emplace_back(stage.first, stage.last);
+    ways.insert(all);
+    for (int64_t first = stage.first; first < stage.last; ++first) {
+      for (int64_t last = first + 1; last <= stage.last; ++last)
+        ways.insert(StepRanges{{first, last}});
+    }
+  }
+  return ways;
+}
+
+}  // namespace
+
+std::vector<Alternative> AlternativesTo(const History& history, const Trace& trace,
+                                        const std::string& start, Runner& runner) {
+  std::vector<Alternative> alternatives;
+  for (const StepRanges& ranges : WaysToCoalesce(trace)) {
+    if (auto coalesced = Coalesce(ranges, start, runner))
+      alternatives.push_back({Origin::kCoalesced, *coalesced});
+  }
+  History old;
+  if (history.empty() || !history[0].request.old_version ||
+      !Extend({.snapshot = start, .old_version = true}, runner, old)) {
+    return alternatives;
+  }
+  alternatives.push_back({Origin::kOldVersion, old});
+  // Clean upgrades just before and just after the history's own.
+  const auto next = static_cast<int64_t>(history[0].converged);
+  for (const int64_t step : {next - 1, next}) {
+    History clean = old;
+    if (CutAfter(step, clean) && Extend({.snapshot = clean.back().snapshot}, runner, clean)) {
+      alternatives.push_back({Origin::kUpgrade, clean});
+    }
+  }
+  return alternatives;
+}
+
+}  // namespace live

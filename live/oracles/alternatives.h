@@ -1,0 +1,26 @@
+// Executes the runs that show how else a history with early steps or an upgrade may correctly end.
+
+#ifndef LIVE_ORACLES_ALTERNATIVES_H_
+#define LIVE_ORACLES_ALTERNATIVES_H_
+
+#include <string>
+#include <vector>
+
+#include "live/oracles/outcomes.h"
+#include "live/runner.h"
+
+namespace live {
+
+struct Alternative {
+  Origin origin;
+  History history;
+};
+
+// Returns the alternatives to the reference run for `history`, whose trace is `trace`, ordered by
+// origin. `start` is the ID of the initial snapshot. Runs that do not converge are omitted.
+std::vector<Alternative> AlternativesTo(const History& history, const Trace& trace,
+                                        const std::string& start, Runner& runner);
+
+}  // namespace live
+
+#endif  // LIVE_ORACLES_ALTERNATIVES_H_

@@ -1,0 +1,25 @@
+// The execution oracle: counts Jobs, one-off Pods and commands, which may leave no trace in a
+// state.
+
+#ifndef LIVE_ORACLES_EXECUTIONS_H_
+#define LIVE_ORACLES_EXECUTIONS_H_
+
+#include <string>
+#include <vector>
+
+#include "live/oracles/difference.h"
+#include "live/oracles/outcomes.h"
+
+namespace live {
+
+// Returns whether repeating `effect` is a bug. That holds for a command only if it contains one of
+// the strings in `at_most_once`, because no controller can run a command exactly once.
+bool MustNotRepeat(const Effect& effect, const std::vector<std::string>& at_most_once);
+
+// Returns kRunTwice and kNotRun differences. `earlier` are the stages of previous steps.
+Differences CheckExecutions(const Stage& stage, const Trace& earlier, const Outcomes& outcomes,
+                            const std::vector<std::string>& at_most_once);
+
+}  // namespace live
+
+#endif  // LIVE_ORACLES_EXECUTIONS_H_

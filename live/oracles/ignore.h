@@ -1,0 +1,28 @@
+// The user's exemptions from the comparison: --ignore KIND:PATH.
+
+#ifndef LIVE_ORACLES_IGNORE_H_
+#define LIVE_ORACLES_IGNORE_H_
+
+#include <string>
+
+#include "absl/status/statusor.h"
+#include "live/oracles/difference.h"
+
+namespace live {
+
+struct IgnoreRule {
+  std::string kind;  // In any case. "external" is the dependency's state; "*" matches any text.
+  // A path as reports print it, including the fields within it. "*" matches any text and "[]" any
+  // list item. A path of only "*" also covers the objects' existence and identity.
+  std::string path;
+};
+
+// Parses KIND:PATH. Returns InvalidArgument if a part is missing.
+absl::StatusOr<IgnoreRule> ParseIgnoreRule(const std::string& text);
+
+// Invariants and failures of the controller's process are never ignored.
+bool Ignores(const IgnoreRule& rule, const Difference& difference);
+
+}  // namespace live
+
+#endif  // LIVE_ORACLES_IGNORE_H_

@@ -1,0 +1,100 @@
+#include "live/oracles/state.h"
+
+#include <algorithm>
+#include <set>
+
+#include "absl/strings/escaping.h"
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "absl/strings/str_replace.h"
+#include "live/oracles/severity.h"
+#include "live/oracles/text.h"
+
+namespace live {
+namespace {
+
+// Returns a field for display, or "" if it is not set. A long value is reduced to the lines that
+// `other` lacks, and Secret data is encoded again.
+std::string Shown(const Object& object, const Object& other, const std::string& path) {
+  constexpr size_t kBytesMax = 100;
+  const auto field = object.fields.find(path);
+  if (field == object.fields.end()) return "";
+  std::string text = field->second.text;
+  if (object.kind == "Secret" && IsWithin(path, "data") && !text.starts_with(kRandom)) {
+    text = absl::Base64Escape(text);
+  }
+  if (std::max(text.size(), other.Text(path).size()) > kBytesMax && absl::StrContains(text, '\n')) {
+    text = absl::StrCat("...", absl::StrJoin(LinesOnlyIn(text, other.Text(path)), "\n"), "...");
+  }
+  if (field->second.type == Value::Type::kList) {
+    text = absl::StrCat("[", absl::StrReplaceAll(text, {{"\n", ", "}}), "]");
+  } else if (field->second.type == Value::Type::kString) {
+    text = PrintJson(text);
+  }
+  if (text.size() <= kBytesMax) return text;
+  size_t end = kBytesMax;
+  while (end > 0 && (text[end] & 0xC0) == 0x80) --end;  // Keep UTF-8 sequences whole.
+  return text.substr(0, end) + "...";
+}
+
+void CompareFields(const std::string& title, const Object& expected, const Object& found,
+                   Differences& differences) {
+  for (const std::string& path : ChangedPaths(expected.fields, found.fields)) {
+    differences.push_back({.kind = Difference::Kind::kField,
+                           .object = title,
+                           .field = path,
+                           .expected = Shown(expected, found, path),
+                           .found = Shown(found, expected, path),
+                           .owner = found.owner,
+                           .severity = SeverityOfField(path, expected.fields, found.fields)});
+  }
+}
+
+}  // namespace
+
+std::vector<std::string> ChangedPaths(const Fields& one, const Fields& other) {
+  if (&one == &other || one == other) return {};
+  std::set<std::string> changed;
+  for (const auto& [path, value] : one) {
+    const auto same = other.find(path);
+    if (same == other.end() || same->second != value) changed.insert(path);
+  }
+  for (const auto& [path, value] : other) {
+    if (!one.contains(path)) changed.insert(path);
+  }
+  std::vector<std::string> paths;
+  for (const std::string& path : changed) {
+    const auto is_item = [&](const std::string& item) {
+      return !item.ends_with(kOrder) && IsWithin(item, path.substr(0, path.rfind('[')));
+    };
+    if (!path.ends_with(kOrder) || std::none_of(changed.begin(), changed.end(), is_item))
+      paths.push_back(path);
+  }
+  return paths;
+}
+
+Differences Compare(const Snapshot& expected, const Snapshot& found) {
+  using enum Difference::Kind;
+  Differences differences;
+  for (const auto& [title, object] : expected.objects) {
+    if (found.Find(title) != nullptr) continue;
+    differences.push_back({.kind = kMissing, .object = title, .owner = object->owner});
+  }
+  for (const auto& [title, object] : found.objects) {
+    const Object* wanted = expected.Find(title);
+    if (object->is_deleting && (wanted == nullptr || !wanted->is_deleting)) {
+      differences.push_back({.kind = kStuckDeleting,
+                             .object = title,
+                             .found = Shown(*object, Object(), "metadata.finalizers"),
+                             .owner = object->owner});
+    } else if (wanted == nullptr) {
+      differences.push_back({.kind = kExtra, .object = title, .owner = object->owner});
+    } else {
+      CompareFields(title, *wanted, *object, differences);
+    }
+  }
+  return differences;
+}
+
+}  // namespace live

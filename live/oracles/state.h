@@ -1,0 +1,23 @@
+// The state oracle: compares the objects and the external state of two snapshots.
+// See: Sun et al., "Automatic Reliability Testing for Cluster Management Controllers", OSDI 2022.
+
+#ifndef LIVE_ORACLES_STATE_H_
+#define LIVE_ORACLES_STATE_H_
+
+#include <string>
+#include <vector>
+
+#include "live/oracles/difference.h"
+#include "live/oracles/snapshot.h"
+
+namespace live {
+
+// Returns the paths whose values differ. A list's order counts only if its items are equal.
+std::vector<std::string> ChangedPaths(const Fields& one, const Fields& other);
+
+// Returns the missing, extra and stuck objects, and the differing fields.
+Differences Compare(const Snapshot& expected, const Snapshot& found);
+
+}  // namespace live
+
+#endif  // LIVE_ORACLES_STATE_H_

@@ -1,0 +1,143 @@
+#include "live/oracles/values.h"
+
+#include <set>
+#include <vector>
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/escaping.h"
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/strip.h"
+#include "live/oracles/severity.h"
+#include "live/oracles/text.h"
+
+namespace live {
+namespace {
+
+// Shorter values must match whole, or they would match by chance.
+constexpr size_t kEmbeddedBytesMin = 6;
+
+// Returns `value` and the decoding of each long base64 token in it.
+std::vector<std::string> DecodingsOf(const std::string& value) {
+  std::vector<std::string> forms = {value};
+  if (value.starts_with("-----BEGIN ")) return forms;  // Unrelated certificates share lines.
+  WithTokens(value, "+/", [&](const std::string& token) {
+    std::string decoded;
+    if (absl::Base64Unescape(token, &decoded) && decoded.size() >= kEmbeddedBytesMin)
+      forms.push_back(decoded);
+    return "";
+  });
+  return forms;
+}
+
+bool IsCopiedIn(const std::string& value, const std::vector<std::string>& texts) {
+  return absl::c_any_of(texts, [&](const std::string& text) {
+    return value.size() < kEmbeddedBytesMin ? text == value : text.find(value) != std::string::npos;
+  });
+}
+
+bool IsInformational(const Slot& slot) {
+  if (KindInTitle(slot.family) == "Secret" && IsWithin(slot.path, "data")) return false;
+  return RoleOf(slot.path, kRandom) != Role::kState ||
+         HasWord(LastName(slot.path),
+                 {"by", "holder", "leader", "operator", "pid", "process", "session", "trace"});
+}
+
+Severity SeverityOfChanging(const Slot& slot) {
+  const bool is_report = IsWithin(slot.path, "status") || IsWithin(slot.path, "metadata");
+  const bool is_credential = HasWord(LastName(slot.path), {"password", "secret", "token", "key"});
+  return IsInformational(slot) || (is_report && !is_credential) ? Severity::kWarning
+                                                                : Severity::kError;
+}
+
+void CheckStability(const Object& object, const std::string& path, const Stage& stage,
+                    const Outcomes& outcomes, Differences& differences) {
+  const Effect loss = {Effect::Type::kValueLoss, object.family, path};
+  const Tally lost = stage.Count(loss), most = Most(outcomes, loss);
+  // A Pod can read a Secret as soon as it is stored. Other unfinished work may be redone.
+  const bool is_published = object.kind == "Secret" && !absl::StrContains(object.family, '*') &&
+                            !stage.is_coalesced() && outcomes.back().origin < Origin::kOldVersion;
+  Difference difference = {.object = object.family,
+                           .field = path,
+                           .owner = object.owner,
+                           .severity = SeverityOfChanging({object.family, path})};
+  if ((lost.established > 0 && most.established == 0) ||
+      (is_published && lost.all > 0 && most.all == 0)) {
+    difference.kind = Difference::Kind::kValueLost;
+    differences.push_back(difference);
+  } else if (stage.converged != nullptr && lost.all == 0 &&
+             Fewest(outcomes, loss).established > 0 &&
+             !stage.before->SymbolsAt(object.family, path).empty()) {
+    difference.kind = Difference::Kind::kValueKept;
+    differences.push_back(difference);
+  }
+}
+
+void CheckCopies(const Stage& stage, const Outcomes& outcomes, Differences& differences) {
+  Copies found = CopiesIn(*stage.state);
+  std::set<std::pair<Slot, Slot>> reported;
+  for (const auto& entry : CopiesIn(*outcomes[0].state)) {
+    const Slot &source = entry.first.first, &copy = entry.first.second;
+    const auto lacks_a_slot = [&](const Snapshot& state) {
+      return state.SymbolsAt(source.family, source.path).empty() ||
+             state.SymbolsAt(copy.family, copy.path).empty();
+    };
+    const auto permits = [&](const Outcome& outcome) {
+      return !lacks_a_slot(*outcome.state) &&
+             CopiesIn(*outcome.state)[entry.first] <= found[entry.first];
+    };
+    if (found[entry.first] >= entry.second || lacks_a_slot(*stage.state) ||
+        reported.contains({copy, source}) || absl::c_any_of(outcomes, permits)) {
+      continue;
+    }
+    reported.insert(entry.first);
+    // Work that a deletion cut short may leave outdated copies behind.
+    const bool is_minor =
+        IsInformational(source) || IsInformational(copy) || stage.after_early_deletion;
+    differences.push_back(
+        {.kind = Difference::Kind::kValueMismatch,
+         .object = source.family,
+         .field = source.path,
+         .expected = absl::StrCat(copy.family, copy.path.empty() ? "" : " ", copy.path),
+         .severity = is_minor ? Severity::kWarning : Severity::kError});
+  }
+}
+
+}  // namespace
+
+Copies CopiesIn(const Snapshot& state) {
+  std::map<Slot, std::set<std::string>> values;
+  std::map<Slot, std::vector<std::string>> texts;
+  for (const auto& [title, object] : state.objects) {
+    for (const auto& [path, symbols] : object->symbols) {
+      for (const std::string& value : symbols) {
+        values[{object->family, path}].insert(value);
+        absl::c_move(DecodingsOf(value), std::back_inserter(texts[{object->family, path}]));
+      }
+    }
+  }
+  Copies copies;
+  for (const auto& [source, originals] : values) {
+    for (const auto& [copy, forms] : texts) {
+      // Sequence numbers within the dependency coincide without being copies.
+      const bool is_internal = source.family == kExternalState && copy.family == kExternalState;
+      for (const std::string& value : originals) {
+        if (source != copy && !(is_internal && IsNumber(value)) && IsCopiedIn(value, forms))
+          ++copies[{source, copy}];
+      }
+    }
+  }
+  return copies;
+}
+
+Differences CheckValues(const Stage& stage, const Outcomes& outcomes) {
+  Differences differences;
+  for (const auto& [title, object] : outcomes[0].state->objects) {
+    for (const auto& [path, values] : object->symbols)
+      CheckStability(*object, path, stage, outcomes, differences);
+  }
+  if (stage.converged != nullptr) CheckCopies(stage, outcomes, differences);
+  return differences;
+}
+
+}  // namespace live

@@ -1,0 +1,34 @@
+// The oracle for random values, which cannot be compared across runs. Within a history, a stored
+// value must stay until the reference run replaces it, and its copies must agree.
+
+#ifndef LIVE_ORACLES_VALUES_H_
+#define LIVE_ORACLES_VALUES_H_
+
+#include <compare>
+#include <cstddef>
+#include <map>
+#include <string>
+#include <utility>
+
+#include "live/oracles/difference.h"
+#include "live/oracles/outcomes.h"
+
+namespace live {
+
+// A field that holds random values.
+struct Slot {
+  std::string family, path;
+  friend auto operator<=>(const Slot&, const Slot&) = default;
+};
+
+// For each source and copy: how many of the source's values the copy contains, plain or in base64.
+using Copies = std::map<std::pair<Slot, Slot>, size_t>;
+Copies CopiesIn(const Snapshot& state);
+
+// Returns kValueLost, kValueKept and kValueMismatch differences. A changed value is only a warning
+// in a status or an annotation, or if the field's name suggests the identity of a process.
+Differences CheckValues(const Stage& stage, const Outcomes& outcomes);
+
+}  // namespace live
+
+#endif  // LIVE_ORACLES_VALUES_H_
