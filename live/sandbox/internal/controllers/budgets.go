@@ -2,8 +2,7 @@ package controllers
 
 import "k8s.io/apimachinery/pkg/util/intstr"
 
-// countBudget updates each PodDisruptionBudget's status. It counts existing Pods as expected Pods;
-// a real cluster uses their controllers' replica counts, which is the same after convergence.
+// countBudget updates each PodDisruptionBudget's status.
 func countBudget(w *state) *Act {
 	for _, budget := range w.kinds[budgetKind] {
 		selector := part(budget.spec, "selector")
@@ -14,23 +13,56 @@ func countBudget(w *state) *Act {
 				pods = append(pods, pod)
 			}
 		}
-		pods = active(pods)
-		healthy, needed := countReady(pods), neededOf(budget, len(pods))
+		expected := expectedOf(w, budget, pods)
+		healthy, needed := countReady(active(pods)), neededOf(budget, expected)
 		allowed := max(0, healthy-needed)
+		if expected == 0 {
+			allowed = 0
+		}
 		conditions := list(budget.status, "conditions")
 		if allowed > 0 {
 			conditions = w.conditions(conditions, "DisruptionAllowed", "True", "SufficientPods", "")
 		} else {
 			conditions = w.conditions(conditions, "DisruptionAllowed", "False", "InsufficientPods", "")
 		}
+		for _, condition := range conditions {
+			if text(condition, "type") == "DisruptionAllowed" {
+				condition.(fields)["observedGeneration"] = budget.generation()
+			}
+		}
 		if act := w.patchStatus(budget, fields{
-			"currentHealthy": healthy, "desiredHealthy": needed, "expectedPods": len(pods), "disruptionsAllowed": allowed,
+			"currentHealthy": healthy, "desiredHealthy": needed, "expectedPods": expected, "disruptionsAllowed": allowed,
 			"observedGeneration": budget.generation(), "conditions": conditions,
 		}); act != nil {
 			return act
 		}
 	}
 	return nil
+}
+
+// expectedOf returns the number of Pods for an absolute minAvailable, and otherwise the replicas of
+// their controllers. A custom controller is assumed to have all its Pods.
+func expectedOf(w *state, budget *object, pods []*object) (expected int) {
+	if isNumber(at(budget.spec, "minAvailable")) {
+		return len(pods)
+	}
+	counted := map[*object]bool{}
+	for _, pod := range pods {
+		if pod.controller == nil {
+			continue
+		}
+		owner, _ := findOwner(w, pod, pod.controller)
+		if owner != nil && text(owner.controller, "kind") == deploymentKind.Kind {
+			owner, _ = findOwner(w, owner, owner.controller)
+		}
+		if owner == nil || owner.kind.Group != "apps" {
+			expected++
+		} else if !counted[owner] {
+			counted[owner] = true
+			expected += replicasOf(owner)
+		}
+	}
+	return expected
 }
 
 // neededOf returns how many Pods must stay healthy. Percentages round up, for both minAvailable and

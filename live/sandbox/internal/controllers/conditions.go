@@ -4,12 +4,17 @@ import "slices"
 
 // isTrue reports whether an object has the condition with status True.
 func isTrue(o *object, condition string) bool {
+	return text(conditionOf(o, condition), "status") == "True"
+}
+
+// conditionOf returns an object's condition of a type, or nil.
+func conditionOf(o *object, kind string) any {
 	for _, one := range list(o.status, "conditions") {
-		if text(one, "type") == condition {
-			return text(one, "status") == "True"
+		if text(one, "type") == kind {
+			return one
 		}
 	}
-	return false
+	return nil
 }
 
 // conditions returns an object's conditions with one of them set. Its lastTransitionTime and the

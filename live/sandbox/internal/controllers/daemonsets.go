@@ -124,7 +124,7 @@ func countDaemonSet(w *state) *Act {
 		}
 		if act := w.patchStatus(set, fields{
 			"currentNumberScheduled": scheduled, "desiredNumberScheduled": nodes, "numberMisscheduled": 0, "numberReady": running,
-			"numberAvailable": running, "numberUnavailable": nodes - running, "updatedNumberScheduled": updated,
+			"numberAvailable": w.countAvailable(set), "numberUnavailable": max(0, nodes-w.countAvailable(set)), "updatedNumberScheduled": updated,
 			"observedGeneration": set.generation(),
 		}); act != nil {
 			return act

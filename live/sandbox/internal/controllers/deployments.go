@@ -10,52 +10,89 @@ import (
 
 const (
 	templateHash       = "pod-template-hash"
+	historyAnnotation  = "deployment.kubernetes.io/revision-history"
 	revisionAnnotation = "deployment.kubernetes.io/revision"
 )
 
 // rollOut maintains a ReplicaSet for the Deployment's template and scales down the others:
-// immediately for Recreate, otherwise once the new Pods are ready. Unlike a real rolling update, it
-// creates all new Pods at once.
-func rollOut(w *state) *Act {
-	for _, deployment := range w.kinds[deploymentKind] {
-		if deployment.deleting {
-			continue
-		}
-		if act := rollOutOne(w, deployment); act != nil {
+// first for Recreate, and otherwise within maxSurge and maxUnavailable.
+func rollOut(w *state, deployment *object) *Act {
+	if deployment.deleting {
+		return nil
+	}
+	latest, old := replicaSets(w, deployment)
+	if yes(deployment.spec, "paused") {
+		return scalePaused(w, deployment)
+	}
+	if text(deployment.spec, "strategy", "type") == "Recreate" {
+		if act, gone := scaleDown(w, old); act != nil || !gone {
 			return act
+		}
+	}
+	wanted := replicasOf(deployment)
+	surge, unavailable := leeway(deployment, wanted)
+	room := wanted + surge
+	for _, set := range old {
+		room = max(0, room-max(replicasOf(set), len(active(w.controlled(set, podKind)))))
+	}
+	if latest == nil {
+		return createReplicaSet(w, deployment, old, min(wanted, room))
+	}
+	revision := max(revisionOf(latest), newestRevision(old)+1) // a rollback gets a new revision number
+	if act := first(
+		updateReplicaSet(w, deployment, latest, min(wanted, max(room, replicasOf(latest))), revision),
+		// Through the status, an annotation does not increment the generation.
+		w.patchPart(deployment, "status", fields{"metadata": fields{"annotations": fields{revisionAnnotation: strconv.Itoa(revision)}}}),
+		retire(w, old, replicasOf(old...)+w.countAvailable(latest)-(wanted-unavailable)),
+	); act != nil || replicasOf(old...) > 0 || w.countAvailable(latest) < wanted {
+		return act
+	}
+	return forget(w, deployment, old, revisionOf)
+}
+
+// replicasOf sums spec.replicas.
+func replicasOf(workloads ...*object) (sum int) {
+	for _, workload := range workloads {
+		sum += number(1, workload.spec, "replicas")
+	}
+	return sum
+}
+
+func byRevision(a, b *object) int { return cmp.Compare(revisionOf(a), revisionOf(b)) }
+
+// scalePaused scales the only ReplicaSet that has replicas, or else the newest.
+func scalePaused(w *state, deployment *object) *Act {
+	sets := w.controlled(deployment, replicaSetKind)
+	slices.SortFunc(sets, byRevision)
+	for _, set := range slices.Backward(sets) {
+		if replicasOf(set) == replicasOf(sets...) {
+			return updateReplicaSet(w, deployment, set, replicasOf(deployment), revisionOf(set))
 		}
 	}
 	return nil
 }
 
-func rollOutOne(w *state, deployment *object) *Act {
-	latest, old := replicaSets(w, deployment)
-	wanted := number(1, deployment.spec, "replicas")
-	paused := yes(deployment.spec, "paused")
-	if text(deployment.spec, "strategy", "type") == "Recreate" && !paused {
-		if act, gone := scaleDown(w, old); act != nil || !gone {
-			return act
+func updateReplicaSet(w *state, deployment, set *object, replicas, revision int) *Act {
+	notes := replicaSetNotes(deployment, revision)
+	if former := revisionOf(set); former != revision && former > 0 {
+		notes[historyAnnotation] = strings.TrimPrefix(fmt.Sprint(text(set.metadata, "annotations", historyAnnotation), ",", former), ",")
+	}
+	spec := fields{"replicas": replicas, "minReadySeconds": number(0, deployment.spec, "minReadySeconds")}
+	return w.patch(set, fields{"metadata": fields{"annotations": notes}, "spec": spec})
+}
+
+// retire removes at most limit replicas from an old ReplicaSet: unavailable ones, then the oldest.
+func retire(w *state, old []*object, limit int) *Act {
+	unavailable := func(set *object) int { return replicasOf(set) - w.countAvailable(set) }
+	all := func(set *object) int { return replicasOf(set) }
+	for _, removable := range []func(*object) int{unavailable, all} {
+		for _, set := range slices.SortedStableFunc(slices.Values(old), byRevision) {
+			if n := min(limit, removable(set)); n > 0 {
+				return w.patch(set, fields{"spec": fields{"replicas": replicasOf(set) - n}})
+			}
 		}
 	}
-	if latest == nil {
-		if paused {
-			return nil
-		}
-		return createReplicaSet(w, deployment, old, wanted)
-	}
-	revision := max(revisionOf(latest), newestRevision(old)+1) // a rollback gets a new revision number
-	number := fields{revisionAnnotation: strconv.Itoa(revision)}
-	if act := first(
-		w.patch(latest, fields{"metadata": fields{"annotations": replicaSetNotes(deployment, wanted, revision)}, "spec": fields{"replicas": wanted}}),
-		w.patch(deployment, fields{"metadata": fields{"annotations": number}}),
-	); act != nil || paused || countReady(active(w.controlled(latest, podKind))) < wanted {
-		return act
-	}
-	act, gone := scaleDown(w, old)
-	if act == nil && gone {
-		act = forget(w, deployment, old, revisionOf)
-	}
-	return act
+	return nil
 }
 
 // forget deletes the oldest ReplicaSet beyond revisionHistoryLimit.
@@ -114,7 +151,7 @@ func createReplicaSet(w *state, deployment *object, old []*object, replicas int)
 	template = with(template, "metadata", with(part(template, "metadata"), "labels", labels))
 	selector := part(deployment.spec, "selector")
 	selector = with(selector, "matchLabels", merged(part(selector, "matchLabels"), label))
-	notes := replicaSetNotes(deployment, replicas, newestRevision(old)+1)
+	notes := replicaSetNotes(deployment, newestRevision(old)+1)
 	return w.create(replicaSetKind, fields{
 		"metadata": fields{
 			"name": name, "namespace": deployment.namespace, "labels": labels, "annotations": notes,
@@ -128,7 +165,8 @@ func createReplicaSet(w *state, deployment *object, old []*object, replicas int)
 }
 
 // replicaSetNotes returns the Deployment's annotations plus the rollout annotations.
-func replicaSetNotes(deployment *object, replicas, revision int) fields {
+func replicaSetNotes(deployment *object, revision int) fields {
+	replicas := replicasOf(deployment)
 	surge, _ := leeway(deployment, replicas)
 	notes := merged(part(deployment.metadata, "annotations"), fields{
 		revisionAnnotation:                          strconv.Itoa(revision),
@@ -161,7 +199,7 @@ func newestRevision(sets []*object) int {
 	if len(sets) == 0 {
 		return 0
 	}
-	return revisionOf(slices.MaxFunc(sets, func(a, b *object) int { return cmp.Compare(revisionOf(a), revisionOf(b)) }))
+	return revisionOf(slices.MaxFunc(sets, byRevision))
 }
 
 func countDeployment(w *state) *Act {
@@ -175,10 +213,11 @@ func countDeployment(w *state) *Act {
 		for _, set := range old {
 			all = append(all, active(w.controlled(set, podKind))...)
 		}
-		running := countReady(all)
+		sets := w.controlled(deployment, replicaSetKind)
+		available := w.countAvailable(sets...)
 		if act := w.patchStatus(deployment, fields{
-			"replicas": len(all), "updatedReplicas": len(updated), "readyReplicas": running, "availableReplicas": running,
-			"unavailableReplicas": max(len(all), number(1, deployment.spec, "replicas")) - running, "observedGeneration": deployment.generation(),
+			"replicas": len(all), "updatedReplicas": len(updated), "readyReplicas": countReady(all), "availableReplicas": available,
+			"unavailableReplicas": max(0, replicasOf(sets...)-available), "observedGeneration": deployment.generation(),
 			"conditions": deploymentConditions(w, deployment, latest, all, updated),
 		}); act != nil {
 			return act
@@ -193,17 +232,20 @@ func deploymentConditions(w *state, deployment, latest *object, all, updated []*
 	wanted := number(1, deployment.spec, "replicas")
 	_, unavailable := leeway(deployment, wanted)
 	now := list(deployment.status, "conditions")
-	if countReady(all) >= wanted-unavailable {
+	if w.countAvailable(w.controlled(deployment, replicaSetKind)...) >= wanted-unavailable {
 		now = w.conditions(now, "Available", "True", "MinimumReplicasAvailable", "Deployment has minimum availability.", "lastUpdateTime")
 	} else {
 		now = w.conditions(now, "Available", "False", "MinimumReplicasUnavailable", "Deployment does not have minimum availability.", "lastUpdateTime")
+	}
+	if yes(deployment.spec, "paused") {
+		return w.conditions(now, "Progressing", "Unknown", "DeploymentPaused", "Deployment is paused", "lastUpdateTime")
 	}
 	if latest == nil {
 		return now
 	}
 	over := fmt.Sprintf("ReplicaSet %q has successfully progressed.", latest.name)
 	wasOver := slices.ContainsFunc(now, func(condition any) bool { return text(condition, "message") == over })
-	if len(all) == len(updated) && (wasOver || len(updated) == wanted && countReady(updated) == wanted) {
+	if len(all) == len(updated) && (wasOver || len(updated) == wanted && w.countAvailable(latest) == wanted) {
 		return w.conditions(now, "Progressing", "True", "NewReplicaSetAvailable", over, "lastUpdateTime")
 	}
 	return w.conditions(now, "Progressing", "True", "ReplicaSetUpdated", fmt.Sprintf("ReplicaSet %q is progressing.", latest.name), "lastUpdateTime")

@@ -35,7 +35,7 @@ func TestOldPodsStayUntilNewOnesAreReadyUnlessTheyAreRecreated(t *testing.T) {
 			s := newStore(t, strings.Replace(web, "replicas: 2", "replicas: 2\n  strategy: {type: "+strategy+"}", 1))
 			s.settle()
 			s.image("web:2")
-			if acts := s.acted("replicaset"); len(acts) != 4 || !strings.Contains(acts[0], first) || !strings.Contains(acts[1], first) {
+			if acts := s.acted("replicaset"); len(acts) != 4 || !strings.Contains(acts[0], first) || !strings.Contains(acts[1], "delete") {
 				t.Error(acts)
 			}
 		})
@@ -54,7 +54,7 @@ func TestADeploymentThatIsPausedOrCrashesKeepsItsOldPods(t *testing.T) {
 	s.options.PodFails = imageIs("web:2")
 	s.apply("{kind: Deployment, metadata: {name: web, namespace: default}, spec: {paused: false}}")
 	s.settle()
-	s.expect("Deployment/", "status: {replicas: 4, updatedReplicas: 2, readyReplicas: 2, conditions: [{type: Available, status: 'True'}, {reason: ReplicaSetUpdated}]}")
+	s.expect("Deployment/", "status: {replicas: 3, updatedReplicas: 1, readyReplicas: 2, conditions: [{type: Available, status: 'True'}, {reason: ReplicaSetUpdated}]}")
 	s.options.PodFails = nil
 	s.settle()
 	s.expect("Deployment/", "status: {replicas: 2, updatedReplicas: 2, readyReplicas: 2, conditions: [{}, {reason: NewReplicaSetAvailable}]}")

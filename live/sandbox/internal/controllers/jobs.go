@@ -39,7 +39,7 @@ func runJob(w *state) *Act {
 			continue
 		}
 		j := newJob(w, o)
-		for _, step := range []func() *Act{j.decide, j.note, j.managePods, j.release, j.count} {
+		for _, step := range []func() *Act{j.resume, j.decide, j.note, j.managePods, j.release, j.count} {
 			if act := step(); act != nil {
 				return act
 			}
@@ -144,6 +144,15 @@ func (j *job) completions() (wanted int, fixed bool) {
 	return number(1, j.o.spec, "completions"), true
 }
 
+// resume records the end of a suspension, which restarts activeDeadlineSeconds.
+func (j *job) resume() *Act {
+	if j.suspended() || !isTrue(j.o, "Suspended") {
+		return nil
+	}
+	conditions := j.w.conditions(list(j.o.status, "conditions"), "Suspended", "False", "JobResumed", "Job resumed", "lastProbeTime")
+	return j.w.patchStatus(j.o, fields{"conditions": conditions, "startTime": j.w.now()})
+}
+
 // decide determines whether the Job has failed or succeeded.
 func (j *job) decide() *Act {
 	if j.verdict != nil {
@@ -185,8 +194,17 @@ func (j *job) managePods() *Act {
 	if j.suspended() || j.verdict != nil {
 		wanted = 0
 	}
+	for _, pod := range j.active {
+		if !contains(pod.finalizers(), jobTracking) { // released below; its result would not be counted
+			return j.w.remove(pod, nil)
+		}
+	}
 	if len(j.active) > wanted {
-		return j.w.remove(leastUseful(j.active), nil)
+		pod := leastUseful(j.active)
+		if j.verdict == nil { // it must not count as failed
+			return j.w.removeFinalizer(pod, jobTracking)
+		}
+		return j.w.remove(pod, nil)
 	}
 	if len(j.active) < wanted && j.failed <= maxRetries {
 		return j.startPod()
@@ -280,6 +298,9 @@ func (j *job) going() int {
 // activity returns the status fields that count the current Pods.
 func (j *job) activity() fields {
 	status := fields{"active": len(j.active), "ready": countReady(j.active), "terminating": j.going()}
+	if at(j.o.status, "uncountedTerminatedPods") == nil {
+		status["uncountedTerminatedPods"] = fields{}
+	}
 	if text(j.o.status, "startTime") == "" && !j.suspended() {
 		status["startTime"] = j.w.now()
 	}
@@ -295,12 +316,8 @@ func countJob(w *state) *Act {
 		j := newJob(w, o)
 		status := j.activity()
 		now := list(o.status, "conditions")
-		switch was := isTrue(o, "Suspended"); {
-		case j.suspended() && !was:
+		if j.suspended() {
 			status["conditions"] = w.conditions(now, "Suspended", "True", "JobSuspended", "Job suspended", "lastProbeTime")
-		case was && !j.suspended():
-			status["conditions"] = w.conditions(now, "Suspended", "False", "JobResumed", "Job resumed", "lastProbeTime")
-			status["startTime"] = w.now()
 		}
 		if act := w.patchStatus(o, status); act != nil {
 			return act

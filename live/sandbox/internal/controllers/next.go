@@ -10,11 +10,14 @@
 package controllers
 
 import (
+	"net/http"
 	"time"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/types"
+
+	"stopgap.dev/sandbox/internal/apiserver"
 )
 
 // Act is one API request. Its Body carries the object's UID and, if known, its resourceVersion as
@@ -26,9 +29,20 @@ type Act struct {
 	Kind        string
 	Namespace   string // empty for cluster-scoped objects
 	Name        string
-	Subresource string          // status, binding, finalize or empty
-	PatchType   types.PatchType // for patch only
-	Body        []byte          // JSON: the object, the patch, or for delete its DeleteOptions
+	Subresource string // status, binding, finalize or empty
+	Body        []byte // JSON: the object, a merge patch, or for delete its DeleteOptions
+}
+
+// HTTP returns the method, URL path and content type with which to send Body.
+func (a *Act) HTTP() (method, path, contentType string) {
+	method = map[string]string{"create": http.MethodPost, "update": http.MethodPut, "patch": http.MethodPatch, "delete": http.MethodDelete}[a.Verb]
+	name, contentType := a.Name, "application/json"
+	if a.Verb == "create" && a.Subresource == "" {
+		name = ""
+	} else if a.Verb == "patch" {
+		contentType = string(types.MergePatchType)
+	}
+	return method, apiserver.PathOf(a.Resource, a.Namespace, name, a.Subresource), contentType
 }
 
 // Options configures Next. With the zero value, nothing fails. Callbacks must not modify their

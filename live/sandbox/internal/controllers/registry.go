@@ -58,7 +58,7 @@ var rules = []struct {
 	{tokenController, issueToken},
 	{certificatePublisher, publishRootCertificate},
 	{deploymentController, claimChildren(deploymentKind, replicaSetKind)},
-	{deploymentController, rollOut},
+	{deploymentController, forEach(deploymentKind, rollOut)},
 	{replicaSetController, claimChildren(replicaSetKind, podKind)},
 	{replicaSetController, runReplicaSet},
 	{statefulSetController, claimChildren(statefulSetKind, podKind, revisionKind)},

@@ -68,12 +68,30 @@ func countReady(pods []*object) int {
 	return count
 }
 
+// isAvailable reports whether a Pod has been ready for its workload's minReadySeconds.
+func (w *state) isAvailable(workload, pod *object) bool {
+	seconds := number(0, workload.spec, "minReadySeconds")
+	return ready(pod) && (seconds == 0 || w.passed(text(conditionOf(pod, "Ready"), "lastTransitionTime"), seconds))
+}
+
+// countAvailable counts the available Pods of a workload that are not terminating.
+func (w *state) countAvailable(workloads ...*object) (count int) {
+	for _, workload := range workloads {
+		for _, pod := range active(w.controlled(workload, podKind)) {
+			if w.isAvailable(workload, pod) {
+				count++
+			}
+		}
+	}
+	return count
+}
+
 func countReplicaSet(w *state) *Act {
 	for _, set := range w.kinds[replicaSetKind] {
 		pods := active(w.controlled(set, podKind))
 		running := countReady(pods)
 		if act := w.patchStatus(set, fields{
-			"replicas": len(pods), "fullyLabeledReplicas": len(pods), "readyReplicas": running, "availableReplicas": running,
+			"replicas": len(pods), "fullyLabeledReplicas": len(pods), "readyReplicas": running, "availableReplicas": w.countAvailable(set),
 			"observedGeneration": set.generation(),
 		}); act != nil {
 			return act

@@ -58,14 +58,20 @@ func sliceEndpoints(w *state) *Act {
 			serving := ready(pod)
 			endpoints = append(endpoints, merged(hostnameFor(service, pod), fields{
 				"addresses":  []any{text(pod.status, "podIP")},
-				"conditions": fields{"ready": publishes(service) || available(pod), "serving": serving, "terminating": pod.deleting},
+				"conditions": fields{"ready": publishes(service) || ready(pod) && !pod.deleting, "serving": serving, "terminating": pod.deleting},
 				"nodeName":   text(pod.spec, "nodeName"), "targetRef": target(pod),
 			}))
 		}
 		labels := merged(part(service.metadata, "labels"), headless(service), fields{
 			"kubernetes.io/service-name": service.name, sliceManager: "endpointslice-controller.k8s.io",
 		})
-		content := fields{"metadata": fields{"labels": labels}, "endpoints": endpoints, "ports": ports(service, pods)}
+		content := fields{"metadata": fields{"labels": labels}, "endpoints": nil, "ports": nil}
+		if len(pods) > 0 {
+			content["endpoints"] = endpoints
+			if all := ports(service, pods); len(all) > 0 {
+				content["ports"] = all
+			}
+		}
 		if act := writeSlice(w, service, content); act != nil {
 			return act
 		}
@@ -76,7 +82,7 @@ func sliceEndpoints(w *state) *Act {
 func writeSlice(w *state, service *object, content fields) *Act {
 	for _, slice := range w.controlled(service, sliceKind) {
 		if text(slice.labels(), sliceManager) == "endpointslice-controller.k8s.io" {
-			return w.patch(slice, content)
+			return w.patch(slice, replacingLabels(slice, content))
 		}
 	}
 	prefix := service.name + "-"
@@ -101,7 +107,7 @@ func listEndpoints(w *state) *Act {
 				"ip": text(pod.status, "podIP"), "nodeName": text(pod.spec, "nodeName"), "targetRef": target(pod),
 			})
 			switch {
-			case publishes(service) || available(pod):
+			case publishes(service) || ready(pod) && !pod.deleting:
 				reached = append(reached, address)
 			case !pod.deleting:
 				waiting = append(waiting, address)
@@ -121,7 +127,7 @@ func listEndpoints(w *state) *Act {
 		labels := merged(part(service.metadata, "labels"), headless(service), fields{endpointsManager: "endpoint-controller"})
 		content := fields{"metadata": fields{"labels": labels}, "subsets": subsets}
 		if endpoints := w.find(endpointsKind, service.namespace, service.name); endpoints != nil {
-			if act := w.patch(endpoints, content); act != nil {
+			if act := w.patch(endpoints, replacingLabels(endpoints, content)); act != nil {
 				return act
 			}
 			continue
@@ -137,6 +143,15 @@ func listEndpoints(w *state) *Act {
 		}
 	}
 	return nil
+}
+
+// replacingLabels extends a patch so that it removes the object's other labels.
+func replacingLabels(o *object, patch fields) fields {
+	removed := fields{}
+	for name := range o.labels() {
+		removed[name] = nil
+	}
+	return with(patch, "metadata", fields{"labels": merged(removed, part(patch, "metadata", "labels"))})
 }
 
 func selectsPods(service *object) bool {

@@ -11,7 +11,6 @@ import (
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
-	"k8s.io/apimachinery/pkg/types"
 )
 
 // object is a stored object with its frequently used fields extracted.
@@ -150,7 +149,7 @@ func (w *state) patchPart(o *object, subresource string, change fields) *Act {
 	}
 	change = with(change, "metadata", merged(part(change, "metadata"), o.identity()))
 	act := w.on(o, "patch")
-	act.Subresource, act.PatchType = subresource, types.MergePatchType
+	act.Subresource = subresource
 	return w.act(act, change)
 }
 

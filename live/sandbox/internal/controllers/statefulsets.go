@@ -93,7 +93,7 @@ func (s *stateful) fill() (act *Act, goOn bool) {
 		default:
 			act = s.ownClaims(n, pod)
 		}
-		if act != nil || s.inOrder && (pod == nil || !available(pod)) {
+		if act != nil || s.inOrder && (pod == nil || !s.available(pod)) {
 			return act, false
 		}
 	}
@@ -109,7 +109,7 @@ func (s *stateful) shrink() (act *Act, goOn bool) {
 	for i, pod := range s.condemned {
 		// With OrderedReady, an unready Pod is deleted only if all surplus Pods with lower ordinals
 		// are available.
-		held := s.inOrder && !ready(pod) && slices.ContainsFunc(s.condemned[i+1:], func(o *object) bool { return !available(o) })
+		held := s.inOrder && !ready(pod) && slices.ContainsFunc(s.condemned[i+1:], func(o *object) bool { return !s.available(o) })
 		if !pod.deleting && !held {
 			return s.w.remove(pod, nil), false
 		}
@@ -132,7 +132,7 @@ func (s *stateful) replace() (act *Act, goOn bool) {
 		if text(pod.labels(), "controller-revision-hash") != s.update.name {
 			return s.w.remove(pod, nil), false
 		}
-		if !available(pod) {
+		if !s.available(pod) {
 			return nil, false
 		}
 	}
@@ -144,7 +144,7 @@ func (s *stateful) partition() int {
 	return number(0, s.set.spec, "updateStrategy", "rollingUpdate", "partition")
 }
 
-func available(pod *object) bool { return !pod.deleting && ready(pod) }
+func (s *stateful) available(pod *object) bool { return !pod.deleting && s.w.isAvailable(s.set, pod) }
 
 // create creates the claims for an ordinal, and then its Pod.
 func (s *stateful) create(n int) *Act {
@@ -278,7 +278,7 @@ func (s *stateful) status() fields {
 		revision, current = s.update.name, updated // the update is complete
 	}
 	return fields{
-		"replicas": replicas, "readyReplicas": running, "availableReplicas": running, "currentReplicas": current, "updatedReplicas": updated,
+		"replicas": replicas, "readyReplicas": running, "availableReplicas": s.w.countAvailable(s.set), "currentReplicas": current, "updatedReplicas": updated,
 		"currentRevision": revision, "updateRevision": s.update.name, "observedGeneration": s.set.generation(), "collisionCount": 0,
 	}
 }

@@ -167,7 +167,7 @@ func (s *store) do(act *Act) {
 		s.store(key, merge(old, fields{"spec": fields{"nodeName": text(body, "target", "name")}}))
 	case act.Subresource == "finalize":
 		s.store(key, body)
-	case act.Verb == "patch" && (act.Subresource == "status") == (body["status"] != nil) && (act.Subresource == "" || body["spec"] == nil):
+	case act.Verb == "patch" && (act.Subresource == "status" || body["status"] == nil) && (act.Subresource == "" || body["spec"] == nil):
 		s.store(key, admit(s.t, merge(old, body), old, act.Subresource == "status"))
 	default:
 		s.t.Fatalf("no server would do this: %s %s %s %s", act.Verb, key, act.Subresource, act.Body)

@@ -2,9 +2,7 @@ package sandbox
 
 import (
 	"fmt"
-	"net/http"
 
-	"stopgap.dev/sandbox/internal/apiserver"
 	"stopgap.dev/sandbox/internal/controllers"
 	"stopgap.dev/sandbox/internal/protocol"
 )
@@ -42,14 +40,6 @@ func (s *sandbox) nextAct(state *protocol.Snapshot) (*controllers.Act, error) {
 }
 
 func (s *sandbox) perform(act *controllers.Act) (int, []byte, error) {
-	method := map[string]string{"create": http.MethodPost, "update": http.MethodPut, "patch": http.MethodPatch, "delete": http.MethodDelete}[act.Verb]
-	name := act.Name
-	if act.Verb == "create" && act.Subresource == "" {
-		name = ""
-	}
-	contentType := "application/json"
-	if act.Verb == "patch" {
-		contentType = string(act.PatchType)
-	}
-	return s.server.Request(method, apiserver.PathOf(act.Resource, act.Namespace, name, act.Subresource), contentType, act.Body)
+	method, path, contentType := act.HTTP()
+	return s.server.Request(method, path, contentType, act.Body)
 }

@@ -1,0 +1,2 @@
+- {kind: ServiceAccount, metadata: {name: default}, delete: Background}
+- {kind: ConfigMap, metadata: {name: kube-root-ca.crt}, delete: Background}

@@ -1,0 +1,11 @@
+- {kind: PersistentVolumeClaim, metadata: {name: used}, spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}}
+- {kind: Pod, metadata: {name: user}, spec: {containers: [{name: main, image: main}], volumes: [{name: data, persistentVolumeClaim: {claimName: used}}]}}
+- {kind: PersistentVolume, metadata: {name: static}, spec: {accessModes: [ReadWriteOnce], capacity: {storage: 2Gi}, hostPath: {path: /data}}}
+---
+- {kind: PersistentVolumeClaim, metadata: {name: used}, delete: Background}
+- {kind: PersistentVolumeClaim, metadata: {name: static}, spec: {storageClassName: "", accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}}
+---
+- {kind: Pod, metadata: {name: user}, delete: Background}
+- {kind: PersistentVolumeClaim, metadata: {name: static}, delete: Background}
+---
+- {kind: PersistentVolume, metadata: {name: static}, delete: Background}
