@@ -36,6 +36,7 @@ var testControllers = map[string]func(context.Context, *rest.Config, clients.Int
 	"restless": restless,
 	"hooked":   hooked,
 	"electing": electing,
+	"leading":  leading,
 	"podless":  podless,
 	"timed":    timed,
 }

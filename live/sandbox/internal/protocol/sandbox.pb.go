@@ -36,17 +36,16 @@ type Fault_Kind int32
 
 const (
 	Fault_NONE Fault_Kind = 0
-	// Store `write`, then close the connection without responding.
+	// Store `write`, then respond with 504 Timeout.
 	Fault_LOST_RESPONSE Fault_Kind = 1
-	// Close the connection without storing `write`.
+	// Respond with 504 Timeout without storing `write`.
 	Fault_LOST_REQUEST Fault_Kind = 2
 	// Reject `write` with `code`. Also reject later writes to the same resource kind until
 	// `max_rejections` is reached or the controller is idle.
 	Fault_REJECTED_WRITE Fault_Kind = 3
 	// Send SIGTERM after storing `write`.
 	Fault_TERMINATION Fault_Kind = 4
-	// Deliver watch events for `group_kind` only when the controller is idle, and at most
-	// `seconds` late.
+	// Hold each batch of watch events for `group_kind` for `seconds`, and until the system is idle.
 	Fault_DELAYED_WATCH Fault_Kind = 5
 	// Disconnect watches of `group_kind` before `write`. Once the controller is idle, respond to
 	// reconnection attempts with 410 Gone.
@@ -66,7 +65,8 @@ const (
 	Fault_NO_CLUSTER_FAULTS Fault_Kind = 12
 	// Block all writes. The sandbox uses this to run a controller only for its webhooks.
 	Fault_BLACKHOLE_WRITES Fault_Kind = 13
-	// Pause the leader after `write` until a second process has taken its lock, then resume it.
+	// Pause the leader before `write` (by default, its first change) until a second process has
+	// taken its lock, then resume it. See docs/internals/proxy.md.
 	Fault_PAUSED_LEADER Fault_Kind = 14
 	// At the convergence point after `write.step` steps, disconnect all watches and apply `steps`
 	// steps as EARLY_STEP does. Then respond to reconnection attempts with 410 Gone.
@@ -1257,7 +1257,7 @@ type WriteRecord struct {
 	// Whether the write repeats earlier timer-driven writes, and so does not delay convergence.
 	Periodic bool `protobuf:"varint,18,opt,name=periodic,proto3" json:"periodic,omitempty"`
 	Election bool `protobuf:"varint,19,opt,name=election,proto3" json:"election,omitempty"` // Whether it acquires or releases a leader election lock.
-	// Whether a former leader made it after seeing that another process holds the lock.
+	// Whether a former leader began it after the grace period of a PAUSED_LEADER fault.
 	Deposed        bool               `protobuf:"varint,20,opt,name=deposed,proto3" json:"deposed,omitempty"`
 	ClusterPending bool               `protobuf:"varint,21,opt,name=cluster_pending,json=clusterPending,proto3" json:"cluster_pending,omitempty"` // Whether the built-in controllers have work left.
 	Violations     []*InvariantResult `protobuf:"bytes,22,rep,name=violations,proto3" json:"violations,omitempty"`                                // Of OpenRequest.invariants, in `snapshot`.

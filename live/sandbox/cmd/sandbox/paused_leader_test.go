@@ -1,0 +1,57 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	clients "k8s.io/client-go/kubernetes"
+	"k8s.io/client-go/rest"
+	"k8s.io/client-go/tools/leaderelection"
+	"k8s.io/client-go/tools/leaderelection/resourcelock"
+
+	"stopgap.dev/sandbox/internal/protocol"
+)
+
+// leading retries a write every ten seconds as the leader. Its argument is its reaction to losing
+// the lock: "exits", "stops" or "continues".
+func leading(ctx context.Context, _ *rest.Config, client clients.Interface) error {
+	lock, err := resourcelock.New("leases", "default", "leader", client.CoreV1(), client.CoordinationV1(), resourcelock.ResourceLockConfig{Identity: fmt.Sprint(os.Getpid())})
+	if err != nil {
+		return err
+	}
+	work := func(term context.Context) {
+		for ; term.Err() == nil || os.Args[1] != "stops"; time.Sleep(10 * time.Second) {
+			s := script{client.CoreV1().RESTClient()}
+			if s.set("a", 1); !strings.Contains(s.get("a"), "NotFound") {
+				return
+			}
+		}
+	}
+	leaderelection.RunOrDie(ctx, leaderelection.LeaderElectionConfig{
+		Lock: lock, LeaseDuration: 15 * time.Second, RenewDeadline: 10 * time.Second, RetryPeriod: 2 * time.Second,
+		Callbacks: leaderelection.LeaderCallbacks{OnStartedLeading: work, OnStoppedLeading: func() {}},
+	})
+	if os.Args[1] != "exits" {
+		time.Sleep(1000 * time.Hour)
+	}
+	return nil
+}
+
+func TestOnlyALeaderThatIgnoresItsLossIsDeposed(t *testing.T) {
+	c, fault := given(t), parseFault(t, "kind: PAUSED_LEADER")
+	for _, reaction := range []string{"exits", "stops", "continues"} {
+		s := finished(t, c.run(t, c.start, fault, "leading", reaction))
+		at := slices.IndexFunc(s.writes, func(w *protocol.WriteRecord) bool { return w.Name == "a" && w.Changed })
+		if !s.ended.FaultFired || at < 0 || s.writes[at].Deposed != (reaction == "continues") {
+			t.Error(reaction, s.writes[:at+1], s.ended)
+		}
+	}
+	if c.run(t, c.start, fault, "follow").ended.FaultFired {
+		t.Error("a controller without leader election was paused")
+	}
+}
