@@ -2,7 +2,6 @@
 
 #include <gtest/gtest.h>
 
-#include <memory>
 #include <string>
 #include <vector>
 
@@ -13,9 +12,11 @@ using Kind = Difference::Kind;
 
 RunResult After(uint32_t position, Differences differences,
                 Fault::Kind fault = Fault::Kind::kNone) {
-  const auto trace = std::make_shared<const TraceStep>(TraceStep{
-      .before = nullptr, .entry = {}, .fault = {.kind = fault}, .write = "", .position = position});
-  return {.trace = trace, .request = {}, .faults = 1, .differences = std::move(differences)};
+  History history = {{.request = {.snapshot = "", .fault = {.kind = fault}},
+                      .writes = position,
+                      .crashed = position > 0}};
+  if (position > 0) history.emplace_back();
+  return {.history = history, .faults = 1, .differences = std::move(differences)};
 }
 
 const Difference kSet = {.kind = Kind::kMissing, .object = "StatefulSet a"};
@@ -47,11 +48,22 @@ TEST(CauseTest, GroupsTracesWithTheSameRoots) {
   EXPECT_EQ(causes[1].results, (std::vector<size_t>{4, 5}));
 }
 
+TEST(CauseTest, SmallerFindingDoesNotHideAnother) {
+  Difference warning = kSet;
+  warning.severity = Severity::kWarning;
+  for (const Difference& smaller : {kSet, warning}) {
+    const std::vector<Cause> causes =
+        GroupByCause({After(2, {smaller}), After(1, {kLeft, smaller})});
+    ASSERT_EQ(causes.size(), 2u);
+    const Cause& hidden = causes[smaller == warning ? 0 : 1];
+    EXPECT_TRUE(hidden.IsBug());
+    EXPECT_TRUE(Shows({kLeftToo}, hidden));
+    EXPECT_FALSE(Shows({smaller}, hidden));
+  }
+}
+
 TEST(CauseTest, IsNotABugIfItAlsoOccursWithoutFaults) {
   RunResult killed = After(1, {kSet});
-  const auto trace = std::make_shared<TraceStep>(*killed.trace);
-  trace->entry.crash_point.ordinal = 1;
-  killed.trace = trace;
   EXPECT_TRUE(GroupByCause({killed})[0].IsBug());
   const std::vector<Cause> causes = GroupByCause({killed, After(0, {kSet})});
   ASSERT_EQ(causes.size(), 1u);

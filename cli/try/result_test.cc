@@ -50,7 +50,7 @@ TEST_F(CampaignResultTest, CorrectControllerPasses) {
 
 TEST_F(CampaignResultTest, CountsOnlyRunsThatFollowACrash) {
   Run("good");
-  EXPECT_THAT(text_, HasSubstr("Faults injected: 2 crashes, "));  // One after each write.
+  EXPECT_THAT(text_, HasSubstr("Faults injected: 3 crashes, "));  // At each write, and when idle.
 }
 
 TEST_F(CampaignResultTest, ReportsABugWithItsFault) {
@@ -62,7 +62,7 @@ TEST_F(CampaignResultTest, ReportsABugWithItsFault) {
   EXPECT_THAT(result_.checks(),
               testing::Contains(testing::Property(&reports::Check::status, "failed")));
   EXPECT_THAT(text_, HasSubstr("BUG 1  Extra Job default/a-*\n"));
-  EXPECT_THAT(table_, HasSubstr("| create Job default/a-* | Extra Job default/a-* |"));
+  EXPECT_THAT(table_, HasSubstr("| create Job default/a-* | Extra Job default/a-*; "));
 }
 
 TEST_F(CampaignResultTest, EveryFormatExplainsAnInconclusiveResult) {
@@ -85,12 +85,15 @@ TEST_F(CampaignResultTest, BugOutranksAnInconclusiveReferenceRun) {
   EXPECT_THAT(text_, HasSubstr("INCONCLUSIVE  it panicked"));
 }
 
-TEST_F(CampaignResultTest, WaitsForReadinessUpToTheSettleTime) {
-  Run("slow-start");
+TEST_F(CampaignResultTest, WarningDoesNotFail) {
+  Run("counter");
   EXPECT_EQ(result_.verdict(), "passed") << text_;
-  options_.settle_ms = 100;
-  Run("slow-start");
-  EXPECT_EQ(result_.verdict(), "inconclusive") << text_;
+  EXPECT_THAT(text_, HasSubstr("WARNING 1  Task default/a"));
+}
+
+TEST_F(CampaignResultTest, VerdictMentionsRealTime) {
+  Run("real-time");
+  EXPECT_THAT(result_.headline(), HasSubstr("in real time"));
 }
 
 TEST_F(CampaignResultTest, ReportsMaskedFields) {
@@ -100,9 +103,10 @@ TEST_F(CampaignResultTest, ReportsMaskedFields) {
   EXPECT_EQ(result_.verdict(), "passed");
 }
 
-TEST_F(CampaignResultTest, ReportsMissingNamespaces) {
-  Run("elsewhere");
-  EXPECT_THAT(text_, HasSubstr("note: namespace shop does not exist"));
+TEST_F(CampaignResultTest, FaultThatNeverFiresPreventsAPass) {
+  Run("misses");
+  EXPECT_EQ(result_.verdict(), "undecided");
+  EXPECT_THAT(text_, HasSubstr("untested: "));
 }
 
 TEST_F(CampaignResultTest, ReportsRejectedWrites) {
@@ -114,14 +118,13 @@ TEST_F(CampaignResultTest, WriteTableListsOtherFaults) {
   options_.pool.open.add_workload();
   options_.workload = {"--then-apply changed.yaml"};
   Run("random-name");
-  EXPECT_THAT(table_,
-              HasSubstr("(--then-apply changed.yaml) is applied while the controller is down"));
+  EXPECT_THAT(table_, HasSubstr("if the user applies step 1 (--then-apply changed.yaml)"));
 }
 
 TEST_F(CampaignResultTest, FlakyDifferenceIsNotABug) {
-  Run("rare-status");
+  Run("flaky");
   EXPECT_THAT(text_, HasSubstr("FLAKY  Task default/a"));
-  EXPECT_THAT(text_, HasSubstr("verdict: no reproducible bugs; "));
+  EXPECT_EQ(result_.verdict(), "undecided");
 }
 
 TEST_F(CampaignResultTest, InterruptedCampaignIsIncomplete) {

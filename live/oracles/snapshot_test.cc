@@ -10,8 +10,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
-#include "live/oracles/canonicalize.h"
-#include "live/oracles/difference.h"
+#include "live/oracles/state.h"
+#include "live/oracles/text.h"
 
 namespace live {
 namespace {
@@ -30,14 +30,9 @@ class SnapshotStoreTest : public testing::Test {
   }
   void TearDown() override { std::filesystem::remove_all(directory_); }
 
-  // Stores a snapshot in which "migrate" was executed `execs` times, and returns its ID.
-  std::string Put(const std::vector<std::string>& objects, int execs = 0) {
+  // Stores a snapshot and returns its ID.
+  std::string Put(const std::vector<std::string>& objects) {
     protocol::Snapshot snapshot;
-    for (int i = 0; i < execs; ++i) {
-      protocol::ExecRecord& exec = *snapshot.add_execs();
-      exec.set_pod("default/a");
-      exec.set_command("migrate");
-    }
     for (const std::string& object : objects) {
       const std::string hash = std::to_string(++written_);
       std::ofstream(absl::StrCat(directory_, "/objects/", hash)) << object;
@@ -177,60 +172,12 @@ TEST_F(SnapshotStoreTest, ReplacesUidsByTitles) {
                                "should be \"<Task default/a>\""});
 }
 
-TEST_F(SnapshotStoreTest, MasksValuesThatDifferBetweenReferenceRuns) {
+TEST_F(SnapshotStoreTest, DetectsStuckDeletion) {
   SnapshotStore snapshots(directory_);
-  const auto secret = [](const std::string& name, const std::string& password,
-                         const std::string& user) {
-    return absl::StrCat(R"({"kind":"Secret","metadata":{"name":")", name,
-                        R"("},"data":{"password":")", password, R"(","user":")", user, "\"}}");
-  };
-  const std::string one = Put({secret("s-one", "aaa", "me")});
-  const std::string other = Put({secret("s-two", "bbb", "me")});
-  Mask mask;
-  for (int round = 0; round < 2; ++round) {
-    mask = LearnMask(snapshots.Get(one), snapshots.Get(other), MaskScope::kAllFields, mask);
-    snapshots.SetMask(mask);
-  }
-  EXPECT_EQ(snapshots.KeyOf(one), snapshots.KeyOf(other));
-  EXPECT_EQ(mask.fields.at("Secret s-*"), std::set<std::string>{"data.password"});
-  EXPECT_NE(snapshots.KeyOf(one), snapshots.KeyOf(Put({secret("s-six", "ccc", "you")})));
-}
-
-TEST_F(SnapshotStoreTest, DoesNotMaskProgressInIntermediateStates) {
-  SnapshotStore snapshots(directory_);
-  const std::string early = Put({Task(R"("status":{"phase":"Planned","digest":"sha-11111111"})")});
-  const std::string late = Put({Task(R"("status":{"phase":"Executed","digest":"sha-22222222"})")});
-  const Snapshot& one = snapshots.Get(early);
-  const Snapshot& other = snapshots.Get(late);
-  EXPECT_EQ(LearnMask(one, other, MaskScope::kRandomFields, {}).fields.at("Task default/a"),
-            std::set<std::string>{"status.digest"});
-  EXPECT_EQ(LearnMask(one, other, MaskScope::kAllFields, {}).fields.at("Task default/a").size(),
-            2u);
-}
-
-TEST_F(SnapshotStoreTest, ComparesExecCountsOnlyForAtMostOnceCommands) {
-  SnapshotStore snapshots(directory_);
-  SnapshotStore strict(directory_, {"migrate"});
-  const std::string a = Put({}, 1);
-  const std::string b = Put({}, 2);
-  EXPECT_EQ(snapshots.KeyOf(a), snapshots.KeyOf(b));
-  EXPECT_NE(strict.KeyOf(a), strict.KeyOf(b));
-  EXPECT_EQ(DescribeAll(snapshots, a, Put({})),
-            std::vector<std::string>{"\"migrate\" in Pod default/a was never run"});
-}
-
-TEST_F(SnapshotStoreTest, DetectsStuckDeletionAndOutdatedReadiness) {
-  SnapshotStore snapshots(directory_);
-  const std::string id = Put(
-      {R"({"kind":"Task","metadata":{"name":"a","deletionTimestamp":"2026-01-01T00:00:00Z","finalizers":["f"]}})",
-       R"({"kind":"Task","metadata":{"name":"b","generation":2},"status":{"observedGeneration":1,
-           "conditions":[{"type":"Ready","status":"True"}]}})",
-       R"({"kind":"Task","metadata":{"name":"c","generation":2},"status":{"observedGeneration":1,
-           "conditions":[{"type":"Ready","status":"False"}]}})"});
-  const Differences differences = CheckEndState(snapshots.Get(id));
-  ASSERT_EQ(differences.size(), 2u);
-  EXPECT_EQ(differences[0].kind, Difference::Kind::kStuckDeleting);
-  EXPECT_EQ(differences[1].object, "Task b");
+  const std::string id = Put({R"({"kind":"Task","metadata":{"name":"a","finalizers":["f"],
+      "deletionTimestamp":"2026-01-01T00:00:00Z"}})"});
+  EXPECT_EQ(DescribeAll(snapshots, Put({}), id),
+            std::vector<std::string>{"Task a is stuck in deletion; finalizers: [f]"});
 }
 
 }  // namespace

@@ -1,0 +1,303 @@
+// Tests each oracle in both directions on hand-written histories.
+
+#include "live/oracles/oracle.h"
+
+#include <gtest/gtest.h>
+
+#include <deque>
+#include <filesystem>
+#include <fstream>
+#include <functional>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "absl/strings/escaping.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
+
+namespace live {
+namespace {
+
+using enum Difference::Kind;
+using Kinds = std::vector<Difference::Kind>;
+
+// The objects after a write, as JSON with single quotes. An entry without "kind" is external state.
+using State = std::vector<std::string>;
+// The states of each workload step. The system converges in the last; a step without any is
+// skipped.
+using Script = std::vector<std::vector<State>>;
+
+std::string Make(const std::string& kind, const std::string& body = "", int uid = 1,
+                 const std::string& name = "a") {
+  return absl::StrCat("{'kind':'", kind, "','metadata':{'generation':2,'name':'", name, "','uid':'",
+                      kind, name, uid, "'}", body.empty() ? "" : ",", body, "}");
+}
+
+Script Only(const std::string& object) { return Script{{State{object}}}; }
+
+class OracleTest : public testing::Test, public Runner {
+ protected:
+  void SetUp() override {
+    for (const char* part : {"/snapshots", "/objects"})
+      std::filesystem::create_directories(directory_ + part);
+  }
+  void Prefetch(const RunRequest&, uint32_t) override {}
+  const RunRecord* Run(const RunRequest& request) override {
+    if (request.old_version || request.snapshot != start_ ||
+        request.fault.kind == Fault::Kind::kEarlyStep)
+      return &Record(alternative_);
+    return &Record(reference_);
+  }
+
+  std::string Save(const State& state, int step) {
+    protocol::Snapshot snapshot;
+    snapshot.set_steps_done(step);
+    for (const std::string& text : state) {
+      const std::string digest = std::to_string(++files_);
+      // $A and $B are random, but constant within a run.
+      const std::string a = absl::StrCat("a", 1000 + runs_.size(), "x7f");
+      std::ofstream(directory_ + "/objects/" + digest)
+          << absl::StrReplaceAll(text, {{"'", "\""},
+                                        {"$A", a},
+                                        {"$B", "b" + a.substr(1)},
+                                        {"$64A", absl::Base64Escape(a)},
+                                        {"$64B", absl::Base64Escape("b" + a.substr(1))}});
+      if (text.starts_with("exec ")) {
+        snapshot.add_execs()->set_command(text);
+      } else if (text.starts_with("{'kind'")) {
+        (*snapshot.mutable_objects())[digest] = digest;
+      } else {
+        snapshot.set_external(digest);
+      }
+    }
+    std::ofstream(absl::StrCat(directory_, "/snapshots/", ++files_))
+        << snapshot.SerializeAsString();
+    return std::to_string(files_);
+  }
+
+  RunRecord& Record(const Script& script) {
+    RunRecord& run = runs_.emplace_back(RunRecord{.end = RunRecord::End::kConverged});
+    for (int step = 0; step < std::ssize(script); ++step) {
+      if (script[step].empty()) continue;
+      for (const State& state : script[step]) {
+        run.writes.emplace_back().set_snapshot(run.snapshot = Save(state, step));
+        run.writes.back().set_changed(true);
+      }
+      run.converged.emplace_back().set_snapshot(run.snapshot);
+      run.converged.back().set_step(step);
+      run.converged.back().set_writes(static_cast<uint32_t>(run.writes.size()));
+    }
+    if (edit_) edit_(run);
+    return run;
+  }
+
+  void Learn(const Script& reference, OracleOptions options = {}) {
+    reference_ = reference;
+    options.start = start_ = Save({}, 0);
+    oracle_.emplace(*this, snapshots_, options).Learn();
+  }
+
+  History HistoryOf(const Script& script) {
+    return {WholeRun({.snapshot = start_, .old_version = upgrade_}, Record(script))};
+  }
+
+  // Returns the kinds of the errors, and stores the warnings.
+  Kinds Errors(const Script& script) {
+    Kinds errors;
+    warnings_.clear();
+    for (const Difference& one : oracle_->Check(HistoryOf(script))) {
+      if (one.severity == Severity::kWarning)
+        warnings_.push_back(one);
+      else
+        errors.push_back(one.kind);
+    }
+    return errors;
+  }
+
+  const std::string directory_ = testing::TempDir() + "/oracle";
+  SnapshotStore snapshots_{directory_};
+  std::optional<Oracle> oracle_;
+  std::string start_;
+  Script reference_, alternative_;
+  std::function<void(RunRecord&)> edit_;
+  bool upgrade_ = false;
+  Differences warnings_;
+  std::deque<RunRecord> runs_;
+  int files_ = 0;
+};
+
+TEST_F(OracleTest, FinalDeletionDoesNotHideAnEarlierState) {
+  const State good = {Make("App", "'status':{'phase':'Ready'}")}, bad = {Make("App")}, none;
+  Learn({{good}, {none}});
+  EXPECT_EQ(Errors({{bad, good}, {none}}), Kinds());
+  EXPECT_EQ(Errors({{bad}, {none}}), Kinds{kField});
+  EXPECT_EQ(Errors(Script{{good}}), Kinds{kStepBlocked});
+}
+
+TEST_F(OracleTest, OnlyCosmeticFieldsAreWarnings) {
+  const auto fails = [&](const std::string& body) {
+    Learn(Only(Make("App", body)));
+    const Kinds errors =
+        Errors(Only(Make("App", absl::StrReplaceAll(body, {{"1", "2"}, {"2", "1"}}))));
+    EXPECT_EQ(errors.size() + warnings_.size(), 1u) << body;
+    return !errors.empty();
+  };
+  for (const char* body : {"'status':{'starts':1}", "'status':{'message':'m1'}",
+                           "'status':{'history':[1]}", "'status':{'parts':[1,2]}"})
+    EXPECT_FALSE(fails(body)) << body;
+  for (const char* body :
+       {"'status':{'replicas':1}", "'status':{'observedGeneration':2}", "'spec':{'retries':1}",
+        "'data':{'message':'1'}", "'spec':{'args':[1,2]}",
+        "'spec':{'initContainers':[{'name':'1'},{'name':'2'}]}"})
+    EXPECT_TRUE(fails(body)) << body;
+}
+
+TEST_F(OracleTest, IgnoresOnlyTheGivenPath) {
+  Learn(Only(Make("App")), {.start = "", .ignore = {*ParseIgnoreRule("app:spec.a")}});
+  EXPECT_EQ(Errors(Only(Make("App", "'spec':{'a':{'b':1}}"))), Kinds());
+  EXPECT_EQ(Errors(Only(Make("App", "'spec':{'ab':1}"))), Kinds{kField});
+  EXPECT_FALSE(ParseIgnoreRule("App").ok());
+}
+
+TEST_F(OracleTest, RecreationMattersForStorageAndJobs) {
+  for (const auto& [kind, errors] :
+       {std::pair("PersistentVolumeClaim", Kinds{kDeleted}), std::pair("Job", Kinds{kRunTwice}),
+        std::pair("ConfigMap", Kinds())}) {
+    const State first = {Make(kind)}, second = {Make(kind, "", 2)};
+    Learn(Script{{first}});
+    EXPECT_EQ(Errors(Script{{second}}), Kinds());
+    EXPECT_EQ(Errors(Script{{first, second}}), errors) << kind;
+    const model::Key128 key = oracle_->KeyOf(HistoryOf(Script{{first}}));
+    EXPECT_EQ(key, oracle_->KeyOf(HistoryOf(Script{{second}})));
+    EXPECT_NE(key, oracle_->KeyOf(HistoryOf(Script{{first, second}})));
+  }
+}
+
+TEST_F(OracleTest, PodsRollOnlyWithTheReference) {
+  const State first = {Make("Pod")}, second = {Make("Pod", "", 2)};
+  Learn({{first}, {second}});
+  EXPECT_EQ(Errors({{first}, {second}}), Kinds());
+  EXPECT_EQ(Errors({{first}, {first}}), Kinds{kNotReplaced});
+  Learn({{first}, {first}});
+  EXPECT_EQ(Errors({{first}, {second}}), Kinds{kDeleted});
+}
+
+TEST_F(OracleTest, CommandsRepeatUnlessAtMostOnce) {
+  const Script twice = {{State(2, "exec migrate")}};
+  Learn(Only("exec migrate"));
+  EXPECT_EQ(Errors(twice), Kinds());
+  EXPECT_EQ(Errors(Script{{State()}}), Kinds{kNotRun});
+  Learn(Only("exec migrate"), {.start = "", .at_most_once = {"migrate"}});
+  EXPECT_EQ(Errors(twice), Kinds{kRunTwice});
+}
+
+TEST_F(OracleTest, RandomValuesStayAndAgree) {
+  const auto state = [](const std::string& password, const std::string& text) {
+    return State{Make("Secret", "'data':{'p':'" + password + "'}"),
+                 Make("ConfigMap", "'data':{'c':'" + text + "'}")};
+  };
+  const State good = state("$64A", "u:$A@db");
+  Learn(Script{{good}});
+  EXPECT_EQ(Errors(Script{{good}}), Kinds());
+  EXPECT_EQ(Errors(Script{{good, state("$64B", "u:$B@db")}}), Kinds{kValueLost});
+  EXPECT_EQ(Errors(Script{{state("$64A", "u:$B@db")}}), Kinds{kValueMismatch});
+  EXPECT_EQ(Errors(Script{{state("", "u:$A@db")}}), Kinds{kField});
+  EXPECT_EQ(Errors(Script{{state("$64A", "u:$A@other")}}), Kinds{kField});
+  Learn({{good}, {state("$64B", "u:$B@db")}});
+  EXPECT_EQ(Errors({{good}, {good}}), Kinds(2, kValueKept));
+}
+
+TEST_F(OracleTest, LearnsRandomNames) {
+  Learn(Only(Make("Secret", "", 1, "s.$A")));
+  EXPECT_EQ(Errors(Only(Make("Secret", "", 1, "s.$B"))), Kinds());
+  EXPECT_EQ(Errors(Script{{State{Make("Secret", "", 1, "s.$A"), Make("Secret", "", 1, "s.$B")}}}),
+            Kinds{kExtra});
+}
+
+TEST_F(OracleTest, ComparesExternalStateDespiteIds) {
+  for (const State& dumps :
+       {State{"{'net-$A':'x'}", "{'net-$B':'x'}", "{'net-$A':'x','net-$B':'x'}"},
+        State{"{'net-0':'x'}", "{'net-1':'x'}", "{'net-0':'x','net-1':'x'}"},
+        State{"[{'id':'$A','v':1}]", "[{'id':'$B','v':1}]", "[{'id':'$A','v':2}]"},
+        State{"$A x\nend", "$B x\nend", "$A x\n$B x\nend"}}) {
+    Learn(Only(dumps[0]));
+    EXPECT_EQ(Errors(Only(dumps[1])), Kinds()) << dumps[0];
+    EXPECT_EQ(Errors(Only(dumps[2])), Kinds{kField}) << dumps[0];
+  }
+}
+
+TEST_F(OracleTest, ReportsViolationsAndProcessFailures) {
+  const Script script = {std::vector<State>(3)};
+  Learn(script);
+  EXPECT_EQ(Errors(script), Kinds());
+  edit_ = [](RunRecord& run) { run.writes[0].add_violations(); };
+  EXPECT_EQ(Errors(script), Kinds{kInvariant});
+  edit_ = [](RunRecord& run) { run.converged[0].add_violations(); };
+  EXPECT_EQ(Errors(script), Kinds{kInvariant});
+  edit_ = [](RunRecord& run) { run.writes[0].set_deposed(true); };
+  EXPECT_EQ(Errors(script), Kinds{kDeposed});
+  edit_ = [](RunRecord& run) { run.end = RunRecord::End::kExited; };
+  EXPECT_EQ(Errors(script), Kinds{kExited});
+  edit_ = [](RunRecord& run) {
+    for (WriteRecord& write : run.writes) {
+      write.set_code(403);
+      write.set_message("User \"u\" cannot update resource \"configmaps\"");
+    }
+  };
+  EXPECT_EQ(Errors(script), Kinds{kDenied});
+  EXPECT_EQ(Errors(Script{{State()}}), Kinds());
+}
+
+TEST_F(OracleTest, PeriodicChangesMustMatchTheReference) {
+  const State one = {Make("App", "'spec':{'n':1}")}, two = {Make("App", "'spec':{'n':2}")};
+  Learn(Script{{one}});
+  edit_ = [](RunRecord& run) {
+    run.writes.back().set_periodic(true);
+    run.converged[0].add_periodic()->add_paths("spec.n");
+  };
+  EXPECT_EQ(Errors(Script{{two, one}}), Kinds{kKeepsChanging});
+  Learn(Script{{one, two}});
+  EXPECT_EQ(Errors(Script{{two, one}}), Kinds());
+  edit_ = nullptr;
+  EXPECT_EQ(Errors(Script{{one}}), Kinds{kStopsChanging});
+}
+
+TEST_F(OracleTest, LateRecoveryIsAWarning) {
+  Learn(Only(Make("App")));
+  for (const int ms : {5'000, 90'000}) {
+    edit_ = [ms](RunRecord& run) {
+      run.writes[0].set_ms(ms);
+      run.converged[0].set_delay_ms(ms);
+    };
+    EXPECT_EQ(Errors(reference_), Kinds());
+    ASSERT_EQ(warnings_.empty(), ms == 5'000);
+  }
+  EXPECT_EQ(Describe(warnings_[0]),
+            "heals late: after 90 s instead of 0 s; until then it is missing");
+}
+
+TEST_F(OracleTest, SkippedStepMayOmitWorkButNotChangeASpec) {
+  const auto set = [](int replicas) {
+    return Make("StatefulSet", absl::StrCat("'spec':{'replicas':", replicas, "}"));
+  };
+  const State one = {set(1)}, scaled = {set(3), Make("Job")};
+  Learn({{one}, {scaled}, {scaled}});
+  for (const int replicas : {2, 3}) {
+    alternative_ = {{}, {}, {State{set(replicas)}}};
+    EXPECT_EQ(Errors({{one}, {}, alternative_[2]}), replicas == 2 ? Kinds{kField} : Kinds());
+  }
+}
+
+TEST_F(OracleTest, UpgradeMayEndLikeEitherVersionButNotBoth) {
+  const State old = {Make("Job", "", 1, "old")}, renamed = {Make("Job")};
+  Learn(Script{{renamed}});
+  alternative_ = Script{{old}};
+  upgrade_ = true;
+  EXPECT_EQ(Errors(Script{{old}}), Kinds());
+  EXPECT_EQ(Errors(Script{{renamed}}), Kinds());
+  EXPECT_EQ(Errors(Script{{old, renamed}}), Kinds{kRunTwice});
+}
+
+}  // namespace
+}  // namespace live
