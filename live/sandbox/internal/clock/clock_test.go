@@ -109,6 +109,25 @@ func TestPausedProcessMissesTime(t *testing.T) {
 	f.expectTime(paused, 1500, 1502)
 }
 
+func TestBriefPausesKeepDeadlines(t *testing.T) {
+	f := newFixture(t)
+	processes := []*process.Process{f.start("sh", "-c", "sleep 1500; date +%s"), f.start(os.Args[0], "sleep")}
+	for i := range 100 {
+		for _, p := range processes {
+			if p.Pause(); i%2 == 1 {
+				f.await()
+			}
+			p.Resume()
+		}
+		f.await()
+		f.advance(10 * time.Second)
+	}
+	for _, p := range processes {
+		f.finish(p, 0)
+		f.expectTime(p, 1500, 1502)
+	}
+}
+
 func TestJumpsDoNotSkipADependencysResponse(t *testing.T) {
 	f := newFixture(t)
 	server := f.start("python3", "-uc", `

@@ -61,6 +61,23 @@ func TestBusyDescendantIsIdleOnlyWhilePaused(t *testing.T) {
 	}
 }
 
+// The child blocks on a FIFO before exec, which keeps its parent in an uninterruptible wait.
+func TestProcessPausedDuringVforkIsIdle(t *testing.T) {
+	d, p := newDetector(t), start(t, "python3", "-uc", `
+import os, sys
+os.mkfifo(sys.argv[1])
+print("spawning")
+os.posix_spawn("/bin/true", ["true"], {}, file_actions=[(os.POSIX_SPAWN_OPEN, 0, sys.argv[1], 0, 0)])`, t.TempDir()+"/fifo")
+	for p.Output.LastLine() != "spawning" || len(process.Children(p.PID())) == 0 {
+		if time.Sleep(5 * time.Millisecond); p.Exited() {
+			t.Fatal(p.Output.LastLine())
+		}
+	}
+	if p.Pause(); !becomesIdle(d, nil, time.Minute) {
+		t.Error("busy")
+	}
+}
+
 func TestRequestInFlightIsNotIdle(t *testing.T) {
 	d, requests := newDetector(t), NewRequests()
 	if requests.AddInFlight(1); becomesIdle(d, requests, 50*time.Millisecond) {

@@ -68,9 +68,32 @@ func (t *thread) readCounters(buffer []byte) []byte {
 
 // sleeps reports whether the thread is neither runnable nor waiting for a disk.
 func (t *thread) sleeps(buffer []byte) bool {
-	text := t.stat.read(buffer)
-	state := bytes.LastIndexByte(text, ')') + 2
-	return state < len(text) && text[state] != 'R' && text[state] != 'D'
+	state := stateIn(t.stat.read(buffer))
+	return state != 'R' && (state != 'D' || t.hasStoppedChild(buffer))
+}
+
+// hasStoppedChild detects a pause during vfork, in which the parent's wait is uninterruptible.
+func (t *thread) hasStoppedChild(buffer []byte) bool {
+	children := bytes.Fields(t.children.read(buffer))
+	if len(children) == 0 {
+		return false
+	}
+	stat := openProc("/proc/" + string(children[len(children)-1]) + "/stat")
+	defer unix.Close(int(stat))
+	return isStopped(stat)
+}
+
+// stateIn returns the state in a stat file. A thread that is gone has run, and counts as running.
+func stateIn(stat []byte) byte {
+	if at := bytes.LastIndexByte(stat, ')') + 2; at < len(stat) {
+		return stat[at]
+	}
+	return 'R'
+}
+
+func isStopped(stat procFile) bool {
+	state := stateIn(stat.read(make([]byte, 128)))
+	return state == 'T' || state == 't'
 }
 
 // recordBlocked stores counters if the thread is blocked, and reports whether it is. Unlike stat,

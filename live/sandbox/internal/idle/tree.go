@@ -195,11 +195,5 @@ func (g *group) awaitsHandoff() bool {
 			blocking = true
 		}
 	}
-	return monitoring && blocking && g.wakeups < 3 && !g.isStopped()
-}
-
-func (g *group) isStopped() bool {
-	var buffer [128]byte
-	text := g.threads[0].stat.read(buffer[:])
-	return bytes.Contains(text, []byte(") t ")) || bytes.Contains(text, []byte(") T "))
+	return monitoring && blocking && g.wakeups < 3 && !isStopped(g.threads[0].stat)
 }
