@@ -97,7 +97,7 @@ func (p *Proxy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		<-r.Context().Done()
 		panic(http.ErrAbortHandler)
 	default:
-		defer session.requests.Begin(r)()
+		defer session.requests.Begin()()
 		switch {
 		case info.Resource == "pods" && info.Subresource == "exec":
 			session.exec(w, r, info)
