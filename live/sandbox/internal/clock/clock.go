@@ -9,7 +9,6 @@ package clock
 import (
 	"math"
 	"math/rand/v2"
-	"sync/atomic"
 	"time"
 
 	"stopgap.dev/sandbox/internal/process"
@@ -27,8 +26,7 @@ const (
 
 // Clock is a virtual clock or the real one. It is safe for concurrent use.
 type Clock struct {
-	tracer   *tracer // nil in real time
-	advances atomic.Uint64
+	tracer *tracer // nil in real time
 }
 
 // Real returns the machine's clock.
@@ -81,16 +79,12 @@ func (c *Clock) Set(t time.Time) {
 // Advance lets d pass, and returns once the threads whose timers are due have been woken. In real
 // time it sleeps. It fails if d is Never or the clock's program has exited.
 func (c *Clock) Advance(d time.Duration) error {
-	c.advances.Add(1)
 	if !c.Virtual() {
 		time.Sleep(d)
 		return nil
 	}
 	return c.tracer.advance(max(d, 0))
 }
-
-// Advances counts the calls of Advance.
-func (c *Clock) Advances() uint64 { return c.advances.Load() }
 
 // NextTimer returns how far to advance to fire the earliest timer, or Never. The result is positive,
 // and is meaningful only while all processes are blocked.

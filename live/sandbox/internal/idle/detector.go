@@ -13,6 +13,7 @@ import (
 	"runtime"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -43,6 +44,7 @@ type State struct {
 type Detector struct {
 	clock *clock.Clock
 	stop  context.CancelFunc
+	polls atomic.Uint64 // by Await, with no request in flight
 
 	mu          sync.Mutex
 	tree        *tree
@@ -53,7 +55,7 @@ type Detector struct {
 }
 
 // NewDetector returns a detector for processes that run on c. Until Close, it also lets virtual
-// time pass at the real rate whenever everything is blocked and c is not being advanced.
+// time pass at the real rate whenever everything is blocked and no Await is about to return.
 func NewDetector(c *clock.Clock) *Detector {
 	ctx, stop := context.WithCancel(context.Background())
 	d := &Detector{clock: c, stop: stop, tree: newTree(), scheduler: newScheduler(), networks: []*network{openNetwork()}}
@@ -107,9 +109,13 @@ func (d *Detector) Await(ctx context.Context, requests *Requests) (State, error)
 }
 
 func (d *Detector) poll(requests *Requests) (State, bool) {
+	if requests.pending() {
+		return State{}, false
+	}
+	d.polls.Add(1)
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if requests.pending() || !d.isBlocked() || requests.pending() {
+	if !d.isBlocked() || requests.pending() {
 		return State{}, false
 	}
 	next := d.clock.NextTimer()
@@ -160,7 +166,7 @@ func (d *Detector) scan() activity {
 // preventStalls resolves waits for a virtual timer that the caller of Advance is itself waiting
 // for, such as a webhook that sleeps during a write.
 func (d *Detector) preventStalls(ctx context.Context) {
-	advances, stalled := d.clock.Advances(), false
+	polls, stalled := d.polls.Load(), false
 	for {
 		select {
 		case <-ctx.Done():
@@ -169,13 +175,13 @@ func (d *Detector) preventStalls(ctx context.Context) {
 		}
 		wasStalled := stalled
 		stalled = false
-		if d.clock.Advances() == advances && d.clock.NextTimer() != Never && d.mu.TryLock() {
+		if d.polls.Load() == polls && d.clock.NextTimer() != Never && d.mu.TryLock() {
 			stalled = ctx.Err() == nil && d.isBlocked()
 			d.mu.Unlock()
 		}
 		if wasStalled && stalled && d.clock.Advance(stallTick) != nil {
 			return
 		}
-		advances = d.clock.Advances()
+		polls = d.polls.Load()
 	}
 }
