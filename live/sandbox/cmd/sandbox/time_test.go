@@ -100,7 +100,6 @@ func finished(t *testing.T, s *transcript) *transcript {
 	if s.ended.GetReason() != protocol.Ended_FINISHED || len(s.ended.Health.Unmet) > 0 {
 		t.Fatalf("%v %v", s.ended, s.failed)
 	}
-	t.Log(s.ended.Timing)
 	return s
 }
 
@@ -183,6 +182,14 @@ func TestJumpsDoNotDeposeALeader(t *testing.T) {
 	}
 	if c.run(t, c.start, second, "follow").ended.FaultFired {
 		t.Error("a controller without leader election ran twice")
+	}
+}
+
+func TestMissedStepsHaveNoConvergencePointBetweenThem(t *testing.T) {
+	c := given(t)
+	s := finished(t, c.run(t, c.start, parseFault(t, "kind: MISSED_STEPS steps: 2"), "follow"))
+	if len(s.converged) != 2 || s.converged[1].Step != 2 || !s.ended.FaultFired {
+		t.Error(s.converged, s.ended)
 	}
 }
 

@@ -95,6 +95,18 @@ func TestFiniteProgressIsNotPeriodic(t *testing.T) {
 	}
 }
 
+func TestALateReturnToAnEarlierValueIsNotPeriodic(t *testing.T) {
+	tracker, now := NewTracker(horizon, start), start
+	for n, gap := range []time.Duration{0, time.Second, time.Second, time.Second, 10 * time.Minute} {
+		now = now.Add(gap)
+		tracker.Jumped()
+		tracker.Observe(now, set("status.ready", n%2))
+	}
+	if end := tracker.Deadline(now); len(tracker.Periodic(end)) > 0 || !tracker.LastChange(end).Equal(now) {
+		t.Error(tracker.Periodic(end), tracker.LastChange(end))
+	}
+}
+
 func TestAQuietHorizonTakesFewJumps(t *testing.T) {
 	if o := simulate(t, every(horizon), 1, counter); o.jumps > 45 || o.now.Sub(start) < horizon {
 		t.Errorf("%d jumps in %v", o.jumps, o.now.Sub(start))

@@ -24,6 +24,7 @@ type series struct {
 	family     Object // of the object that has the field
 	rounds     int    // rounds with a change
 	lastRound  int
+	regular    int // rounds since a gap that was much longer than all before it
 	counted    int // rounds with a new value
 	lastCount  int // the latest of those
 	values     map[[sha256.Size]byte]bool
@@ -39,9 +40,12 @@ func (s *series) add(round int, now time.Time, value string, countLimit int) {
 		if gap := now.Sub(s.last); s.rounds == 1 {
 			s.minGap, s.maxGap = gap, gap
 		} else if s.rounds > 1 {
+			if gap > 3*s.maxGap {
+				s.regular = 0
+			}
 			s.minGap, s.maxGap = min(s.minGap, gap), max(s.maxGap, gap)
 		}
-		s.rounds, s.lastRound = s.rounds+1, round
+		s.rounds, s.regular, s.lastRound = s.rounds+1, s.regular+1, round
 	}
 	if sum := sha256.Sum256([]byte(value)); !s.values[sum] {
 		s.values[sum] = true
@@ -50,7 +54,7 @@ func (s *series) add(round int, now time.Time, value string, countLimit int) {
 		}
 	}
 	s.last = now
-	s.isPeriodic = s.rounds > roundsIfRepeating && (!s.isCounting() || s.counted > countLimit)
+	s.isPeriodic = s.regular > roundsIfRepeating && (!s.isCounting() || s.counted > countLimit)
 }
 
 func (s *series) isCounting() bool { return s.lastCount == s.lastRound }

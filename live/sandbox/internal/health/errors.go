@@ -103,7 +103,8 @@ func (e *Errors) count(key string, seen recurrence) {
 	}
 }
 
-// Logged examines one line of the controller's output, and reports whether it is an error.
+// Logged examines one line of the controller's output, and reports whether it is an error other
+// than a conflict.
 func (e *Errors) Logged(line string) bool {
 	line = colour.ReplaceAllString(line, "")
 	e.mu.Lock()
@@ -123,7 +124,7 @@ func (e *Errors) Logged(line string) bool {
 	default:
 		return false
 	}
-	return true
+	return !conflictLine.MatchString(line)
 }
 
 // isError reports whether the first log level in a line is an error. Later ones are in the message.

@@ -196,7 +196,7 @@ type Ended_Reason int32
 
 const (
 	Ended_UNSPECIFIED Ended_Reason = 0
-	Ended_FINISHED    Ended_Reason = 1 // The system converged after the last workload step.
+	Ended_FINISHED    Ended_Reason = 1 // The system converged, and no further workload step can be applied.
 	Ended_TERMINATED  Ended_Reason = 2 // A TERMINATION fault stopped the controller.
 	Ended_EXITED      Ended_Reason = 3 // The controller is in a crash loop.
 	Ended_TIMEOUT     Ended_Reason = 4 // The controller did not converge, or is stuck during startup.
@@ -1536,7 +1536,8 @@ func (x *Converged) GetPeriodic() []*PeriodicChange {
 	return nil
 }
 
-// A change that recurs indefinitely, such as a heartbeat or a CronJob's Jobs.
+// A change that recurs indefinitely, such as a heartbeat or a CronJob's Jobs. An exec has its Pod's
+// name and the path "exec:COMMAND". The dependency's state has the group_kind "external".
 type PeriodicChange struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	GroupKind     string                 `protobuf:"bytes,1,opt,name=group_kind,json=groupKind,proto3" json:"group_kind,omitempty"` // As in Fault.

@@ -3,6 +3,7 @@ package sandbox
 import (
 	"time"
 
+	"stopgap.dev/sandbox/internal/convergence"
 	"stopgap.dev/sandbox/internal/idle"
 	"stopgap.dev/sandbox/internal/protocol"
 )
@@ -138,6 +139,7 @@ func (r *run) advance(jump time.Duration) {
 func (r *run) beginStage() {
 	r.stage = stage{began: r.Now()}
 	r.tracker.NextStep(r.stage.began)
+	r.journal.attempts = convergence.NewTracker(r.sandbox.horizon, r.stage.began)
 	r.watchdog.Reset(r.timeout())
 }
 
