@@ -255,15 +255,10 @@ func TestRestorePreservesMetadata(t *testing.T) {
 			expect(t, c.run(t, id, nil, "show").ended.GetOutput(), want)
 		}
 	}
-	other := launch(t)
+	other := launch(t, "sh", "-c", `exec "$0" --directory `+c.dir) // as in a campaign
 	defer other.process.Wait()
 	defer other.input.Close()
 	other.open(t, &protocol.OpenRequest{Apply: []string{write(t, "task.yaml", task)}})
-	for _, name := range []string{"snapshots", "objects"} {
-		if out, err := exec.Command("sh", "-c", "cp "+c.dir+"/"+name+"/* "+other.dir+"/"+name).CombinedOutput(); err != nil {
-			t.Fatal(string(out))
-		}
-	}
 	for id, want := range before {
 		expect(t, other.run(t, id, nil, "show").ended.GetOutput(), want)
 	}
