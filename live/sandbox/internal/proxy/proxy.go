@@ -83,9 +83,6 @@ func (p *Proxy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, err.Error(), http.StatusBadRequest)
 		return
 	}
-	if info.Resource == "leases" {
-		session.elects.Store(true)
-	}
 	switch {
 	case info.Verb == "watch":
 		session.watch(w, r, info)

@@ -69,7 +69,6 @@ type Session struct {
 	requests *idle.Requests
 	fault    *protocol.Fault
 	maxHold  time.Duration
-	elects   atomic.Bool
 	fired    atomic.Bool
 
 	// Guarded by the host's lock.
@@ -107,9 +106,6 @@ func (s *Session) Fired() bool { return s.fired.Load() }
 
 // Writes returns the number of writes attempted, except to locks. It must not be called during one.
 func (s *Session) Writes() uint32 { return s.writes }
-
-// AccessedLease reports whether the controller appears to use leader election.
-func (s *Session) AccessedLease() bool { return s.elects.Load() }
 
 func (s *Session) abortIfOver() {
 	if s.over() {
