@@ -26,6 +26,8 @@ CHANGE = ("--then-apply", "objects/changed.yaml")
 DELETE = ("--then-delete", "App/shop/main")
 RECREATE = (*DELETE, "--then-apply", "objects/app.yaml")
 ONE_POD_DOWN = 'objects.filter(o, o.kind == "Pod" && has(o.metadata.deletionTimestamp)).size() < 2'
+CLAIM_DELETED = "PersistentVolumeClaim shop/data is (deleted needlessly|stuck in deletion)"
+CLAIM_LEAKED = "WARNING.*Extra PersistentVolumeClaim shop/data"  # See oracles/stale_leaks.h.
 EXTRA_BACKUP = ("Extra ConfigMap shop/backup-", 'crashes after "create ConfigMap shop/backup-')
 
 
@@ -52,9 +54,9 @@ def fine(name):
 
 PRESUBMIT = (
     *bug("password-emptied", "Secret shop/login.*password", 'crashes after "create Secret'),
-    *bug("rolls-deployment", "(Deployment|ReplicaSet|Pod) shop/db", "crashes"),
-    *bug("claim-mounted", "PersistentVolumeClaim shop/data", "stale state", *RECREATE),
-    *bug("claim-idle", "PersistentVolumeClaim shop/data", "stale state", *RECREATE),
+    *bug("rolls-deployment", "Deployment shop/db.*rolled needlessly", "crashes"),
+    *bug("claim-mounted", CLAIM_DELETED, "stale state", *RECREATE, output=CLAIM_LEAKED),
+    *bug("claim-idle", CLAIM_DELETED, "stale state", *RECREATE, output=CLAIM_LEAKED),
     *bug("job-twice", "Job shop/step", "App are delayed|stale state"),
     *bug("cloud-leak", "(?i)external", "crashes", *cloud("sequential")),
     *bug("namespace-stuck", "App shop/main|Namespace shop", "controller is down",
@@ -78,7 +80,7 @@ PRESUBMIT = (
 )
 
 NIGHTLY = (
-    *bug("volume-recreated", "PersistentVolumeClaim shop/data", "crashes"),
+    *bug("volume-recreated", CLAIM_DELETED, "crashes"),
     *bug("hidden-by-delete", *EXTRA_BACKUP, *DELETE),
     *bug("pods-not-rolled", "(StatefulSet|Pod) shop/db", 'crashes after "patch ConfigMap', *CHANGE),
     *bug("copies-diverge", "Secret shop/.*password", 'crashes after "create Secret shop/server'),

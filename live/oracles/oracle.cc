@@ -14,6 +14,7 @@
 #include "live/oracles/learn.h"
 #include "live/oracles/periodic.h"
 #include "live/oracles/process.h"
+#include "live/oracles/stale_leaks.h"
 #include "live/oracles/state.h"
 #include "live/oracles/text.h"
 #include "live/oracles/values.h"
@@ -79,6 +80,7 @@ Differences Oracle::Check(const History& history) {
       })) {
     Append(CheckStages(history, trace), all);
   }
+  DowngradeStaleLeaks(history, snapshots_, all);
   Append(CheckInvariants(history, snapshots_), all);
   absl::c_stable_sort(all, [](const Difference& a, const Difference& b) {
     return std::tie(a.severity, a.step, a.kind) < std::tie(b.severity, b.step, b.kind);
