@@ -59,7 +59,7 @@ PRESUBMIT = (
     *bug("claim-idle", CLAIM_DELETED, "stale state", *RECREATE, output=CLAIM_LEAKED),
     *bug("job-twice", "Job shop/step", "App are delayed|stale state"),
     *bug("cloud-leak", "(?i)external", "crashes", *cloud("sequential")),
-    *bug("namespace-stuck", "App shop/main|Namespace shop", "controller is down",
+    *bug("namespace-stuck", "shop(/main)? is stuck in deletion", "controller is down",
          "--then-delete", "Namespace/shop"),
     *bug("two-down", "deletionTimestamp.*size", 'crashes after "delete Pod shop/db-0',
          *CHANGE, "--invariant", ONE_POD_DOWN),

@@ -39,9 +39,9 @@ bool NamesOwnObject(const Difference& difference, const Stage& stage, const Stag
 
 // Returns whether a difference from `reference` is wrong even if skipping a step explains it.
 bool IsEdgeTriggered(const Difference& difference, const Stage& stage, const Stage& reference) {
+  if (difference.kind == Difference::Kind::kStuckDeleting) return true;
   if (!stage.is_coalesced() || stage.first == 0) return false;
   if (stage.before->Find(difference.object) == nullptr) return false;
-  if (difference.kind == Difference::Kind::kStuckDeleting) return true;
   if (difference.kind == Difference::Kind::kExtra) {
     const std::string kind = KindInTitle(difference.object);
     return CountOfKind(*stage.state, kind) > CountOfKind(*reference.state, kind);
