@@ -66,7 +66,7 @@ PRESUBMIT = (
     *bug("half-scaled", "App shop/main.*status.step", 'crashes after "patch StatefulSet', *CHANGE),
     *bug("crash-loop", "crash loop", 'crashes after "create ConfigMap shop/request'),
     *bug("missing-verb", "(?i)update.*configmap", "crashes", "--apply", "objects/role.yaml"),
-    *bug("upgrade-renames", "Job shop/(main-)?exit", "upgrade",
+    *bug("upgrade-renames", "Job shop/(main-)?exit", 'old version.*"create Job shop/exit',
          "--upgrade-from", f"RELEASE=old {PYTHON} controller.py upgrade-renames"),
     *bug("deposed-leader", "ConfigMap shop/main-", "paused"),
     *bug("address-twice", "App shop/another.*status", "crashes",
