@@ -91,7 +91,7 @@ NIGHTLY = (
     *bug("slow-start", *EXTRA_BACKUP),
     *bug("heartbeat", *EXTRA_BACKUP),
     Case("heals-late", arguments("heals-late"),
-         output="(?s)ConfigMap shop/settings heals late.*10 ?m"),
+         output="ConfigMap shop/settings heals late: after 600 s"),
     Case("heals-late-fixed", arguments("heals-late", variant="fixed"),
          output="(?s)^(?!.*heals late)"),
     *bug("configmap-lock", *EXTRA_BACKUP),
