@@ -13,6 +13,7 @@
 #include "base/sha256.h"
 #include "base/status_macros.h"
 #include "lifecycle/api/digest.h"
+#include "model/scenarios/goals.h"
 #include "model/scenarios/scenario.pb.h"
 #include "sim/users/administrator.h"
 #include "sim/users/edits.h"
@@ -71,6 +72,16 @@ void AddPeople(const Scenario& from, Scenario& into) {
       known->set_times(std::max(known->times(), act.times()));
     }
   }
+}
+
+// Supplies the user actions that recovery needs. Any crash can leave a migration with a run that
+// only a user can settle, even if each scenario alone ends before that matters.
+void AddRecoveryActs(Scenario& into) {
+  if (FamiliesOf(into).migration) {
+    Scenario help;
+    help.add_person()->set_what(std::string(sim::ActName(sim::Act::kAcknowledge)));
+    AddPeople(help, into);
+  }
   for (Scenario::Act& act : *into.mutable_person()) {
     const bool helps = std::any_of(std::begin(kRecoveryActs), std::end(kRecoveryActs),
                                    [&](sim::Act name) { return act.what() == sim::ActName(name); });
@@ -92,6 +103,7 @@ absl::StatusOr<LoadedScenario> CombineScenarios(const LoadedScenario& first,
   Scenario scenario = *first.scenario;
   AddPeople(*second.scenario, scenario);
   FillIn(*second.scenario, scenario);
+  AddRecoveryActs(scenario);
   // A resource in another namespace and `other_database` would both use the second database.
   const bool has_its_own =
       std::any_of(scenario.others().begin(), scenario.others().end(),

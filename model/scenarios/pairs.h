@@ -14,8 +14,9 @@ namespace model {
 inline constexpr char kPairSeparator = '+';
 
 // Returns `first` with the user actions and environment faults of `second` added. Other fields come
-// from `second` only if unset in `first`. The pair has no goals and a fault bound of 2. Errors:
-// InvalidArgument if the families differ or the combination is invalid.
+// from `second` only if unset in `first`. The pair has no goals and a fault bound of 2. If it has a
+// migration, a user can acknowledge its runs. Errors: InvalidArgument if the families differ or the
+// combination is invalid.
 absl::StatusOr<LoadedScenario> CombineScenarios(const LoadedScenario& first,
                                                 const LoadedScenario& second);
 

@@ -59,5 +59,16 @@ TEST(PairsTest, RejectsIncompatibleScenarios) {
   EXPECT_FALSE(CombineScenarios(apart, two).ok()) << "both use the second database";
 }
 
+TEST(PairsTest, AUserCanSettleTheRunsOfEveryMigration) {
+  const LoadedScenario alone = Load("alone", "family: SCHEMA");
+  const LoadedScenario mixed =
+      Load("mixed", "family: SCHEMA files { version: 1 } others { family: MIGRATION }");
+  for (const auto& pair : {CombineScenarios(alone, mixed), CombineScenarios(mixed, alone)}) {
+    ASSERT_TRUE(pair.ok()) << pair.status();
+    ASSERT_EQ(pair->scenario->person_size(), 1);
+    EXPECT_EQ(pair->scenario->person(0).what(), "acknowledge");
+  }
+}
+
 }  // namespace
 }  // namespace model
