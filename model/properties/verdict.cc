@@ -309,9 +309,8 @@ class WriteChecker {
   // and last, so the list may be empty if there were more than two.
   Unsound UnsoundVersions(const api::RunRecord& run, const OperationTruth& operation) const {
     std::vector<int64_t> recorded;
-    for (const auto& database : world_.truth.databases) {
-      if (database->coordination_digest != operation.coordination_digest) continue;
-      for (const sim::Database::File& file : database->files) {
+    if (operation.database >= 0) {
+      for (const sim::Database::File& file : world_.truth.databases[operation.database]->files) {
         const bool by_it = std::any_of(operation.effect.begin(), operation.effect.end(),
                                        [&](const sim::FileEffect& effect) {
                                          return effect.recorded && effect.version == file.version;
@@ -380,10 +379,8 @@ class WriteChecker {
   bool AllRecorded(const OperationTruth* reading) const {
     if (reading == nullptr || !reading->reading) return false;
     for (const auto& database : world_.truth.databases) {
-      if (database->coordination_digest != reading->coordination_digest &&
-          !reading->coordination_digest.empty()) {
-        continue;
-      }
+      const std::string& read = reading->reading->database;
+      if (!read.empty() && database->identity_digest != read) continue;
       if (reading->reading->recorded.size() < database->files.size()) return false;
     }
     return !reading->reading->dirty;

@@ -371,6 +371,13 @@ TEST_F(MigrationAccountTest, AppliedNamesWhatWasApplied) {
             "accounted of op, but not every file of the plan was applied");
 }
 
+TEST_F(MigrationAccountTest, VersionsComeFromTheOpenedDatabaseInAnyRealm) {
+  LetHaveRun("op", {Applied("1")}, true);
+  Truth("op").coordination_digest = "an edited coordination key";
+  EXPECT_EQ(Run(api::run_outcome::kApplied, {1}), "accounted of op");
+  EXPECT_NE(Run(api::run_outcome::kApplied, {}), "accounted of op");
+}
+
 // A termination summary holds at most two versions.
 TEST_F(MigrationAccountTest, ThreeNeedNotBeNamed) {
   LetHaveRun("op", {Applied("1"), Applied("2"), Applied("3")}, true);
