@@ -211,7 +211,7 @@ void SeedResource(const Scenario& scenario, const Claimant& claimant, bool insta
   const api::Configuration configuration = api::DefaultConfiguration();
   const auto fill = [&](auto& resource, api::ArtifactSpec& artifact) {
     *resource.mutable_metadata() = Meta(claimant.namespace_, claimant.name);
-    if (HasAnotherApprover(scenario)) {
+    if (claimant.family == Scenario::MIGRATION) {
       // As admission stamped it when kPersonUser created the resource.
       (*resource.mutable_metadata()->mutable_annotations())[api::kSpecAuthor] =
           absl::StrCat("spec=", sim::kPersonUser);
