@@ -13,6 +13,7 @@
 #include "lifecycle/api/names.h"
 #include "lifecycle/api/patch.h"
 #include "lifecycle/dispatch/workload.h"
+#include "lifecycle/migration/inputs.h"
 #include "lifecycle/rules/names_rule.h"
 #include "lifecycle/schema/inputs.h"
 #include "lifecycle/schema/plan_object.h"
@@ -384,6 +385,12 @@ class AuthorTest : public MigrationDecisionTest {
       annotations.clear();
       if (!stamp.empty()) annotations[api::kSpecAuthor] = stamp;
     });
+    // The plan is bound to the approver rule.
+    auto plan = fixture_.store.At<api::PtahMigrationPlan>("app", fixture_.plan_name);
+    plan.mutable_spec()->set_policy_fingerprint(
+        migration::PolicyFingerprintOf(fixture_.migration().spec()));
+    fixture_.store.Put(plan);
+    approval_.mutable_spec()->set_policy_fingerprint(plan.spec().policy_fingerprint());
   }
   bool MayApprove(const char* user) { return webhook_.Create(approval_, user).status.ok(); }
 };

@@ -82,7 +82,12 @@ std::string CoordinationDigestOf(const api::PtahMigration& migration) {
 std::string CoordinationDigestOf(const Pass& pass) { return CoordinationDigestOf(pass.resource()); }
 
 std::string PolicyFingerprintOf(const api::PtahMigrationSpec& spec) {
+  api::ArtifactSpec access = spec.artifact();
+  access.clear_oci_ref();  // The plan binds the artifact by its digest.
   return rules::Fingerprint("migration policy")
+      .Message(access)
+      .Message(spec.target().url_from())
+      .Bool(spec.policy().require_distinct_approver())
       .Text(rules::CanonicalEngine(spec.target().engine()))
       .Int(spec.policy().lock_timeout_seconds())
       .Text(spec.policy().transaction_mode())

@@ -42,7 +42,8 @@ absl::StatusOr<Inputs> InputsOf(Pass& pass);
 // Return the digest that identifies the migration's realm.
 std::string CoordinationDigestOf(const Pass& pass);
 std::string CoordinationDigestOf(const api::PtahMigration& migration);
-// Returns a digest of the engine, transaction mode, and lock and connect timeouts.
+// Returns a digest of the settings that a plan is bound to: the engine, transaction mode, lock and
+// connect timeouts, approver rule, and the means of access to the artifact and the database.
 std::string PolicyFingerprintOf(const api::PtahMigrationSpec& spec);
 
 }  // namespace lifecycle::migration

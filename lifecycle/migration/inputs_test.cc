@@ -103,7 +103,9 @@ RC_GTEST_PROP(MigrationInputsTest, PolicyFingerprintCoversExecutionSettings, ())
   RC_ASSERT(rules::FindInputMismatch(
                 AnyMigration().spec(),
                 {"target.engine", "policy.lock_timeout_seconds", "policy.transaction_mode",
-                 "execution.connect_timeout_seconds"},
+                 "execution.connect_timeout_seconds", "policy.require_distinct_approver",
+                 "target.url_from", "artifact.registry_auth_from", "artifact.transport",
+                 "artifact.verification_policy_from"},
                 [](const Message& message) {
                   return PolicyFingerprintOf(static_cast<const api::PtahMigrationSpec&>(message));
                 }) == "");
@@ -145,6 +147,11 @@ RC_GTEST_PROP(MigrationInputsTest, PlanFingerprintCoversEveryBinding, ()) {
                    "status.execution_binding",
                    "spec.target.engine",
                    "spec.target.realm_ref.name",
+                   "spec.target.url_from",
+                   "spec.artifact.registry_auth_from",
+                   "spec.artifact.transport",
+                   "spec.artifact.verification_policy_from",
+                   "spec.policy.require_distinct_approver",
                    "spec.policy.lock_timeout_seconds",
                    "spec.policy.transaction_mode",
                    "spec.execution.connect_timeout_seconds"};
