@@ -93,6 +93,20 @@ TEST(FieldMutationTest, IsAFaultThatUsesBudgetAndIsRecorded) {
   EXPECT_FALSE(at.Find(Act::kAlter).has_value());
 }
 
+TEST(FieldMutationTest, IsOfferedToANamedUser) {
+  Changing at("spec.suspend: another");
+  ActKey by_bob = *ParseAct("alter-job");
+  by_bob.user = "bob";
+  at.world.person = {};
+  at.world.person.Edit(by_bob) = 1;
+  const auto step = at.Find(Act::kAlter);
+  ASSERT_TRUE(step.has_value());
+  EXPECT_EQ(step->label, "alter job/apply spec.suspend: another by bob");
+  at.Take(*step);
+  EXPECT_TRUE(at.TheJob()->spec().suspend());
+  EXPECT_EQ(at.world.person.Left(by_bob), 0);
+}
+
 TEST(FieldMutationTest, RejectedChangeUsesNoBudget) {
   Changing at("spec.template: gone");
   const Handle before = at.world.Find(api::KeyOf(*at.TheJob()))->object;

@@ -560,13 +560,14 @@ World WithActsOf(const World& world, const std::string& user) {
   return theirs;
 }
 
-void OfferActsOf(const ActorContext& context, const World& world, const std::string& user,
-                 std::vector<WorldStep>& steps) {
+void OfferActsOf(const ActorContext& context, const std::vector<FieldMutation>& mutations,
+                 const World& world, const std::string& user, std::vector<WorldStep>& steps) {
   const World theirs = WithActsOf(world, user);
   const size_t first = steps.size();
   DecisionOffers(context, theirs, steps).Offer();
   OfferEdits(context, theirs, steps);
   OfferExternalEdits(context, theirs, steps);
+  OfferFieldMutations(mutations, theirs, steps);
   for (size_t at = first; at < steps.size(); ++at) {
     std::get<UserStep>(steps[at].action).user = user;
     steps[at].label = ActBy(steps[at].label, user);
@@ -593,7 +594,8 @@ void OfferUserSteps(const ActorContext& context, const std::vector<FieldMutation
   OfferReleases(context, world, steps);
   OfferClusterActs(world, steps);
   OfferFieldMutations(mutations, world, steps);
-  for (const std::string& user : OthersIn(world)) OfferActsOf(context, world, user, steps);
+  for (const std::string& user : OthersIn(world))
+    OfferActsOf(context, mutations, world, user, steps);
   if (!context.rules.slow_people) return;
   for (WorldStep& step : steps) {
     if (step.kind() == StepKind::kPerson) step.may_be_delayed = true;
