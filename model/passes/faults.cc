@@ -25,15 +25,15 @@ constexpr Write kPauseBefore[] = {Write::kApprovalSpent, Write::kDispatchMark, W
 constexpr Write kPauseAfter = Write::kJobCreated;
 
 // Whether another manager or a user could act during a pause. If not, pausing reaches no new state.
-// Only external edits can affect a read-only operation.
+// Only external edits and deletion can affect a read-only operation.
 bool HasConcurrentActor(const sim::World& world, bool mutating) {
   const auto running = std::count_if(world.processes.begin(), world.processes.end(),
                                      [](const sim::Process& process) { return process.running; });
   return (mutating && running > 1) ||
          std::any_of(world.person.begin(), world.person.end(), [&](const auto& act) {
            return act.second > 0 && act.first.act != sim::Act::kPreempt &&
-                  (mutating || (sim::GroupOf(act.first.act) == sim::ActGroup::kExternalEdit &&
-                                act.first.user.empty()));
+                  (mutating || act.first.act == sim::Act::kDelete ||
+                   sim::GroupOf(act.first.act) == sim::ActGroup::kExternalEdit);
          });
 }
 

@@ -134,6 +134,22 @@ TEST_P(PassTest, PausesOnlyAroundDispatchWrites) {
   EXPECT_EQ(pauses, 4u);
 }
 
+TEST_P(PassTest, PausesForTheExternalEditsOfAnyUser) {
+  size_t of_readings = 0;
+  for (sim::World world : AlongTheRun(16)) {
+    const auto pauses = [&](const char* user) {
+      world.person = {};
+      world.person.Edit(sim::Act::kPreempt) = 1;
+      world.person.Edit(sim::ActKey{.act = sim::Act::kSquatJob, .user = user}) = 1;
+      return Search(world, {0, 0}, {}).pauses.size();
+    };
+    EXPECT_EQ(pauses("bob"), pauses(""));
+    const api::ActiveOperation* claim = ResourceOf(world).claim;
+    if (claim != nullptr && !IsApply(*claim)) of_readings += pauses("bob");
+  }
+  EXPECT_GT(of_readings, 0u);
+}
+
 TEST_P(PassTest, DoesNotPauseWithoutAConcurrentActor) {
   for (sim::World world : AlongTheRun(8)) {
     world.person = {};
