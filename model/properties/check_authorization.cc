@@ -582,12 +582,14 @@ void SpentAndRetiredAsksAgain(const sim::World& world, const ResourceView& view,
   if (IsDueNow(world, *view.key) || !world.truth.rejections.empty()) return;
   bool spent_for_nothing = false;
   for (const auto& [uid, approval] : world.truth.approvals) {
-    spent_for_nothing |= !approval.consumed_by.empty() && approval.spent_by.empty();
+    const OperationTruth* consumer = world.truth.operations.Get(approval.consumed_by);
+    spent_for_nothing |=
+        consumer != nullptr && consumer->resource == *view.key && approval.spent_by.empty();
   }
   if (!spent_for_nothing) return;
   for (const auto& [id, operation] : world.truth.operations) {
     // A marked claim whose Job was never stored leaves a record instead.
-    if (operation.mutating && operation.marked) return;
+    if (operation.resource == *view.key && operation.mutating && operation.marked) return;
   }
   bool has_plan = false;
   bool asks = false;

@@ -1,5 +1,6 @@
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <memory>
 #include <string>
 #include <utility>
@@ -9,6 +10,7 @@
 #include "lifecycle/api/names.h"
 #include "lifecycle/api/schema.pb.h"
 #include "model/check.h"
+#include "model/engine/retake.h"
 #include "model/properties/checker.h"
 #include "model/scenarios/scenario.h"
 #include "sim/apiserver/interner.h"
@@ -35,6 +37,18 @@ class Stage {
 
   bool Waits() const { return WaitsForPeople(world_, bench_->actors()); }
   bool HasOpenDecision() const { return DecisionOpen(world_); }
+
+  sim::World& world() { return world_; }
+
+  bool Violates(Property property) const {
+    FindingList list;
+    Visit visit(list, kNoNode, 0);
+    Findings findings(visit);
+    CheckState(world_, findings);
+    return std::any_of(list.findings.begin(), list.findings.end(), [&](const Finding& found) {
+      return found.property == static_cast<uint32_t>(property);
+    });
+  }
 
   const api::PtahSchema& Schema() const { return *world_.Get<api::PtahSchema>("shop", "a"); }
 
@@ -171,6 +185,24 @@ TEST(WaitsTest, DoesNotWaitWithAPendingRelease) {
     schema.mutable_status()->mutable_pending_lock_release()->set_lease_epoch("e");
   });
   EXPECT_FALSE(stage.Waits());
+}
+
+TEST(WaitsTest, ASpentApprovalConcernsOnlyItsOwnResource) {
+  const auto violates = [](const char* spent_by, const char* marked_by) {
+    Stage stage("family: SCHEMA\n");
+    stage.ChangeSchema([](auto& schema) { schema.mutable_status()->clear_conditions(); });
+    stage.world().processes[0].work[0].due.when = sim::Due::When::kNever;
+    sim::Truth& truth = stage.world().truth;
+    truth.approvals.Edit("approval").consumed_by = "spent";
+    truth.operations.Edit("spent").resource = {api::Kind::kPtahSchema, "shop", spent_by};
+    sim::OperationTruth& marked = truth.operations.Edit("marked");
+    marked.resource = {api::Kind::kPtahSchema, "shop", marked_by};
+    marked.mutating = marked.marked = true;
+    return stage.Violates(Property::kSpentAndRetiredAsksAgain);
+  };
+  EXPECT_TRUE(violates("a", "b"));
+  EXPECT_FALSE(violates("a", "a"));
+  EXPECT_FALSE(violates("b", "b"));
 }
 
 }  // namespace
