@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "absl/strings/str_cat.h"
 #include "base/status_macros.h"
 #include "lifecycle/api/names.h"
 #include "lifecycle/dispatch/evidence.h"
@@ -10,12 +11,14 @@
 #include "lifecycle/migration/retire.h"
 #include "lifecycle/migration/status.h"
 #include "lifecycle/migration/unresolved_copy.h"
+#include "lifecycle/rules/create_class.h"
 
 namespace lifecycle::migration {
 namespace {
 
 using api::PassResult;
 
+constexpr char kOutcomeNotStored[] = "RunOutcomeNotStored";
 constexpr size_t kMessageMax = 1024;
 constexpr int kAppliedVersionsMax = 256;
 
@@ -133,6 +136,16 @@ void TryCleanupTtl(const api::Stored<api::Job>* job, Pass& pass) {
   }
 }
 
+// The Job's TTL is running, so this Event may become the only evidence of the outcome
+// (docs/internals/decisions.md#set-the-ttl-before-recording-the-result).
+void ReportUnstored(const RunAccount& account, Pass& pass) {
+  pass.Event(
+      true, kOutcomeNotStored,
+      absl::StrCat(
+          "Job ", pass.claim().job_name(), " reported ", rules::RunOutcomeName(account.outcome),
+          ", which cannot be stored; the outcome becomes unknown if the Job is deleted first"));
+}
+
 struct UncertainRun {
   const api::Stored<api::Job>* job = nullptr;  // May be null.
   absl::string_view why;
@@ -173,8 +186,10 @@ PassResult RecordUnknownRun(UncertainRun run, Pass& pass) {
 PassResult AccountRun(const api::Stored<api::Job>& job, const RunAccount& account, Pass& pass) {
   pass.client().Journal("account-for-a-migration-run");
   RETURN_IF_ERROR(SetCleanupTtl(job, pass));
-  RETURN_IF_ERROR(StoreOutcome(JobOfRun(&*job, pass.claim()), account,
-                               {.disposition = rules::Disposition::kAccounted}, pass));
+  const absl::Status stored = StoreOutcome(JobOfRun(&*job, pass.claim()), account,
+                                           {.disposition = rules::Disposition::kAccounted}, pass);
+  if (pass.has_claim() && rules::MayBePersistent(stored)) ReportUnstored(account, pass);
+  RETURN_IF_ERROR(stored);
   return BacksOff(account, pass) ? PassResult::After(pass.FailureRetryMs()) : PassResult::Now();
 }
 

@@ -105,6 +105,17 @@ void DoubtIsEarned(const CheckContext& context, Findings& findings) {
   });
 }
 
+// Returns the value to which `request` patches a migration's status.lastRun, or null.
+const api::RunRecord* RunRecordedBy(const api::Request& request) {
+  const bool records =
+      request.key.kind == api::Kind::kPtahMigration &&
+      std::any_of(request.changed.begin(), request.changed.end(),
+                  [](const api::FieldPath& path) { return path.Touches("status.lastRun"); });
+  if (!records) return nullptr;
+  const auto& status = static_cast<const api::PtahMigration&>(*request.body).status();
+  return status.has_last_run() ? &status.last_run() : nullptr;
+}
+
 }  // namespace
 
 bool IsUnreadable(const sim::World& world, const ResourceView& view, const sim::Process& process) {
@@ -138,6 +149,24 @@ std::string EndOf(const sim::World& world, const OperationTruth& operation) {
 
 void CheckUnknownOutcomeChanged(const CheckContext& context, Findings& findings) {
   DoubtIsEarned(context, findings);
+}
+
+void CheckRejectedOutcomes(const PassRecord& record, Findings& findings) {
+  const std::vector<std::string>& warnings = record.trace.warnings;
+  for (const SentWrite& write : record.writes) {
+    if (write.rejection != WriteFault::kForbidden) continue;
+    const api::RunRecord* run = RunRecordedBy(write.request);
+    if (run == nullptr || IsUnknownOutcome(run->outcome())) continue;
+    const bool reported =
+        std::any_of(warnings.begin(), warnings.end(), [&](const std::string& warning) {
+          return absl::StrContains(warning, run->job_name()) &&
+                 absl::StrContains(warning, run->outcome());
+        });
+    findings.Expect(Property::kRefusalIsReported, reported, [&] {
+      return absl::StrCat(api::ShortName(record.trace.resource), ": the outcome ", run->outcome(),
+                          " was read, but neither stored nor reported in a Warning Event");
+    });
+  }
 }
 
 void CheckRefusalsEnded(const PassContext& context, Findings& findings) {

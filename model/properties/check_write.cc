@@ -210,6 +210,7 @@ CheckedPass CheckPass(const PassRecord& record, Findings& findings,
   CheckReads(context, verdicts, findings);
   CheckRecoveryEnded(context, findings);
   CheckRefusalsEnded(context, findings);
+  CheckRejectedOutcomes(record, findings);
   checked.used_stale_census = ClaimedByStaleCensus(context);
   return checked;
 }

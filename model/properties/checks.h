@@ -108,6 +108,9 @@ void CheckRotationEnded(const PassContext& context, Findings& findings);
 
 // Unknown outcomes and persistent rejections (check_unknown_outcome.cc).
 void CheckUnknownOutcomeChanged(const CheckContext& context, Findings& findings);
+// Checks that a completed pass reported each known migration outcome that it was forbidden to
+// store.
+void CheckRejectedOutcomes(const PassRecord& record, Findings& findings);
 void CheckRefusalsEnded(const PassContext& context, Findings& findings);
 
 // Admission to realms (check_realm.cc).
