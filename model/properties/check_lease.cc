@@ -338,6 +338,26 @@ void CheckLeaseChanged(const CheckContext& context, Findings& findings) {
   ProofAttributesOnlyWhatItHeld(context, findings);
 }
 
+void CheckLeaseConfirmed(const PassRecord& record, Findings& findings) {
+  bool unconfirmed = false;
+  for (const SentWrite& write : record.writes) {
+    const api::Request& request = write.request;
+    if (request.key.kind == api::Kind::kLease) {
+      const bool holds =
+          request.body != nullptr &&
+          !static_cast<const api::Lease&>(*request.body).spec().holder_identity().empty();
+      // A persistent rejection does not suggest another holder, and must not block an outcome.
+      unconfirmed = holds && !write.response.status.ok() && write.rejection == WriteFault::kNone;
+    } else if (unconfirmed && write.stored) {
+      findings.At(write.position).Violate(Property::kNoResultAfterALostLease, [&] {
+        return absl::StrCat(api::ShortName(write.trace.resource), ": wrote ",
+                            api::ShortName(request.key),
+                            " after failing to acquire or renew the Lease");
+      });
+    }
+  }
+}
+
 void CheckLeaseEnded(const PassContext& context, Findings& findings) {
   if (AwaitedLease(context) != nullptr) ContentionDoesNotStarve(context, findings);
   ProofRenewsItsLease(context, findings);

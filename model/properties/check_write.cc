@@ -193,6 +193,7 @@ CheckedPass CheckPass(const PassRecord& record, Findings& findings,
     if (write.position.fresh) CheckWrite(write, at_write);
     if (options.comparer != nullptr) options.comparer->OfWrite(write, at_write);
   }
+  CheckLeaseConfirmed(record, findings);
   if (!record.result) return checked;
 
   const PassTrace& trace = record.trace;

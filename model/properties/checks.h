@@ -59,6 +59,8 @@ bool MayStillRead(const CheckContext& context, const std::string& job_name,
 // Leases (check_lease.cc).
 void CheckLeaseStored(const CheckContext& context, Findings& findings);
 void CheckLeaseChanged(const CheckContext& context, Findings& findings);
+// Checks that a pass stores nothing between a failed attempt to hold a Lease and a successful one.
+void CheckLeaseConfirmed(const PassRecord& record, Findings& findings);
 void CheckLeaseEnded(const PassContext& context, Findings& findings);
 // Returns the operation that holds `lease`, or null.
 const sim::OperationTruth* HolderOf(const sim::World& world, const lifecycle::api::Lease& lease);
