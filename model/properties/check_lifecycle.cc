@@ -80,6 +80,16 @@ void DeletionWaitsForTheClaim(const CheckContext& context, Findings& findings) {
   });
 }
 
+// Admission must reject the create of a pass that read the resource before its deletion.
+void DeletionStartsNoJob(const CheckContext& context, Findings& findings) {
+  if (!IsJobCreate(context.write.request)) return;
+  const ResourceView owner = context.Resource();
+  if (owner.key != nullptr && !IsDeleting(owner)) return;
+  findings.Violate(Property::kDeletionWaitsForExecutors, [&] {
+    return absl::StrCat(context.Name(), ": a Job was admitted after its owner's deletion began");
+  });
+}
+
 // Whether a Warning Event of this pass named the run's outcome, Job, plan and database.
 bool IsAnnounced(const CheckContext& context, const api::UnresolvedRun& run) {
   const std::string* const parts[] = {&run.outcome(), &run.job_name(), &run.plan_ref().name(),
@@ -427,6 +437,7 @@ void CheckLifecycleStored(const CheckContext& context, Findings& findings) {
   ReplacedRunIsAnnounced(context, findings);
   UnresolvedRunKeepsItsFinalizer(context, findings);
   DeletionWaitsForTheClaim(context, findings);
+  DeletionStartsNoJob(context, findings);
   MovedInputsAreNotHarvested(context, findings);
 }
 
