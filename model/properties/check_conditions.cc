@@ -20,6 +20,11 @@ bool IsOneOf(const std::string& phase, std::initializer_list<const char*> phases
   return std::find(phases.begin(), phases.end(), phase) != phases.end();
 }
 
+const auto& StatusConditions(const ResourceView& view) {
+  return view.schema != nullptr ? view.schema->status().conditions()
+                                : view.migration->status().conditions();
+}
+
 // Whether the phase is part of a periodic refresh.
 bool IsRoutine(const ResourceView& view) {
   return IsOneOf(*view.phase,
@@ -41,9 +46,7 @@ bool FailedLast(const ResourceView& view, std::initializer_list<const char*> typ
 
 // Returns the type of a True condition that the rest of the status contradicts, or null.
 const char* FalseCondition(const ResourceView& before, const ResourceView& after) {
-  const bool schema = after.schema != nullptr;
-  const auto& conditions =
-      schema ? after.schema->status().conditions() : after.migration->status().conditions();
+  const auto& conditions = StatusConditions(after);
   const bool open =
       after.proof != nullptr || after.unresolved != nullptr || !PlanUidOf(after).empty();
   const bool claimed = after.claim != nullptr;
@@ -78,8 +81,7 @@ const char* FalseCondition(const ResourceView& before, const ResourceView& after
 // Whether the condition that explains a Blocked phase has a message.
 bool SaysWhy(const ResourceView& view) {
   const char* type = view.schema != nullptr ? api::condition::kReady : api::condition::kBlocked;
-  const auto& conditions = view.schema != nullptr ? view.schema->status().conditions()
-                                                  : view.migration->status().conditions();
+  const auto& conditions = StatusConditions(view);
   return std::any_of(conditions.begin(), conditions.end(), [&](const api::Condition& condition) {
     return condition.type() == type && !condition.message().empty();
   });
@@ -106,9 +108,27 @@ void WaitingSaysWhy(const CheckContext& context, Findings& findings) {
   });
 }
 
+// A condition that a write adds or changes must name the generation that the pass read.
+void ChangedConditionsAreCurrent(const CheckContext& context, Findings& findings) {
+  const auto& before = StatusConditions(context.before);
+  const int64_t generation = context.before.meta->generation();
+  for (const api::Condition& condition : StatusConditions(context.after)) {
+    if (condition.observed_generation() == generation) continue;
+    const bool unchanged =
+        std::any_of(before.begin(), before.end(), [&](const api::Condition& old) {
+          return old.type() == condition.type() && SameMessage(old, condition);
+        });
+    findings.Expect(Property::kConditionsAreAccurate, unchanged, [&] {
+      return absl::StrCat(context.Name(), ": ", condition.type(), " was written at generation ",
+                          generation, " with observedGeneration ", condition.observed_generation());
+    });
+  }
+}
+
 }  // namespace
 
 void CheckConditionsChanged(const CheckContext& context, Findings& findings) {
+  ChangedConditionsAreCurrent(context, findings);
   WaitingSaysWhy(context, findings);
   SuspendedRunIsShown(context, findings);
   const char* wrong = FalseCondition(context.before, context.after);
