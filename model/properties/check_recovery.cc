@@ -160,6 +160,20 @@ void RequeuesWithinInterval(const PassContext& context, Findings& findings) {
   });
 }
 
+constexpr int64_t kJobPollMaxMs = 5'000;  // docs/lifecycle/objects.md#constants.
+
+// The simulator treats every requeue of up to a minute as due at once, so a poll that is too slow
+// would not change the states that it reaches.
+void RecordedJobIsPolled(const PassContext& context, Findings& findings) {
+  const api::ActiveOperation* claim = context.now.claim;
+  if (claim == nullptr || claim->job_uid().empty() || !context.result.status.ok()) return;
+  const auto& after_ms = context.result.requeue_after_ms;
+  findings.Expect(Property::kEveryClaimEnds, after_ms && *after_ms <= kJobPollMaxMs, [&] {
+    return absl::StrCat(context.Name(),
+                        ": did not requeue within five seconds while following its Job");
+  });
+}
+
 }  // namespace
 
 void CheckRecoveryStored(const CheckContext& context, Findings& findings) {
@@ -171,6 +185,7 @@ void CheckRecoveryEnded(const PassContext& context, Findings& findings) {
     LapsedRealmIsTaken(context, *awaited, findings);
   }
   RequeuesWithinInterval(context, findings);
+  RecordedJobIsPolled(context, findings);
   RotationFinishes(context, findings);
 }
 
