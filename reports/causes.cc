@@ -254,8 +254,8 @@ class Gatherer {
     const ScenarioReport& scenario = report_.scenarios(seen_[simplest].scenario);
     CauseReport cause;
     cause.set_property(violation.property());
+    cause.set_title(TitleOfViolation(violation.text()));
     if (const auto property = model::PropertyByName(violation.property())) {
-      cause.set_title(std::string(model::InfoOf(*property).broken));
       cause.set_risk(std::string(model::InfoOf(*property).risk));
     }
     SetWorstRisk(members, cause);
@@ -305,6 +305,10 @@ Definitions ParseDefinitions(absl::string_view document) {
     }
   }
   return promises;
+}
+
+std::string TitleOfViolation(absl::string_view message) {
+  return absl::StrCat(message.substr(0, message.find("; ")), ".");
 }
 
 std::vector<std::string> FaultsIn(const model::Timeline& timeline) {

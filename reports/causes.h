@@ -38,6 +38,10 @@ std::vector<PlaceReport> LocateViolation(const model::Timeline& timeline,
 // otherwise the violation. Its `source` is empty if neither is known.
 PlaceReport FirstPlaceOf(const CauseReport& cause);
 
+// Returns a headline for a failed check: its `message` without any advice after a semicolon. Most
+// properties have several clauses, so no fixed sentence is true of all their violations.
+std::string TitleOfViolation(absl::string_view message);
+
 // Returns the descriptions of the faults injected in `timeline`, in order.
 std::vector<std::string> FaultsIn(const model::Timeline& timeline);
 

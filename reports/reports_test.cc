@@ -52,6 +52,14 @@ TEST(CausesTest, OneRunThatBreaksTwoPropertiesIsOneCause) {
   EXPECT_EQ(report.causes(0).also_violates(0), "every-verdict-is-sound");
 }
 
+TEST(CausesTest, TheTitleStatesTheClauseThatFailed) {
+  GateReport report;
+  AddViolation("only-the-authorized-plan", "a.cc:5", 0, *report.add_scenarios())
+      .set_text("migration/a: an approval was admitted; some advice");
+  GatherCauses({}, report);
+  EXPECT_EQ(report.causes(0).title(), "migration/a: an approval was admitted.");
+}
+
 TEST(CausesTest, DefinitionsAreFirstSentencesWithoutMarkup) {
   const Definitions promises = ParseDefinitions(
       "# Title\n\n### one-thing\n\nA `Job` is [created](x.md#y)\nonce. It stays.\n\n- **When:** "

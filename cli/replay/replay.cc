@@ -33,6 +33,16 @@ int CodeOf(const model::ReplayResult& result) {
   return kExitUsage;
 }
 
+// Returns a headline for the first violation of `property` in this replay.
+std::string TitleOfReplay(const model::Timeline& timeline, const std::string& property) {
+  for (const model::TimelineStep& step : timeline.steps()) {
+    for (const model::PropertyViolation& found : step.violations()) {
+      if (found.property() == property) return reports::TitleOfViolation(found.text());
+    }
+  }
+  return timeline.has_cycle() ? "The run cannot converge." : "The run violates a property.";
+}
+
 // Adds the trace as a cause, even if it passes, because the HTML report displays only causes.
 reports::Result WithTrace(reports::Result page, const model::ScheduleFile& file,
                           const model::ReplayResult& result) {
@@ -44,7 +54,7 @@ reports::Result WithTrace(reports::Result page, const model::ScheduleFile& file,
   run->set_scenario(file.schedule.scenario);
   if (result.claimed && result.outcome == model::ReplayResult::Outcome::kViolated) {
     const model::PropertyInfo& info = model::InfoOf(*result.claimed);
-    run->set_title(std::string(info.broken));
+    run->set_title(TitleOfReplay(result.timeline, std::string(info.name)));
     run->set_property(std::string(info.name));
     const std::map<std::string, std::string> definitions = ReadDefinitions();
     const auto promise = definitions.find(run->property());

@@ -115,7 +115,6 @@ struct PropertyInfo {
   absl::string_view name;  // "one-job-per-claim".
   PropertyKind kind;
   absl::string_view promise;    // The requirement, as a short phrase.
-  absl::string_view broken;     // A sentence describing a violation.
   absl::string_view risk;       // The possible consequence of a violation.
   absl::string_view test = {};  // kTest only: the test file and test names, space-separated.
 };

@@ -229,7 +229,8 @@ std::string RenderSarif(const Result& result) {
     if (!rules.insert(cause.property()).second) continue;
     sarif::Rule* rule = driver->add_rules();
     rule->set_id(cause.property());
-    rule->mutable_short_description()->set_text(cause.title());
+    rule->mutable_short_description()->set_text(result.has_gate() ? cause.property()
+                                                                  : cause.title());
     rule->mutable_full_description()->set_text(cause.expected());
     rule->mutable_help()->set_text(cause.explain().empty() ? cause.expected() : cause.explain());
   }

@@ -27,7 +27,7 @@ std::vector<Detail> DetailsOf(const CauseReport& cause) {
     if (!text.empty()) details.push_back({label, text, is_command});
   };
   add("expected", cause.expected());
-  add("actual", cause.actual());
+  if (cause.actual() + "." != cause.title()) add("actual", cause.actual());
   constexpr int kDifferencesMax = 8;
   for (int at = 0; at < std::min(cause.differences_size(), kDifferencesMax); ++at) {
     add("actual", cause.differences(at).text());

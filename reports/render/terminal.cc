@@ -41,8 +41,7 @@ std::string CauseIndex(const Result& result) {
   std::string text = absl::StrCat("\n", Plural(result.causes_size(), "violation"), ":\n");
   for (const CauseReport& cause : result.causes()) {
     absl::StrAppendFormat(&text, "%4d  %s\n", cause.number(), cause.title());
-    constexpr int kVerboseMax = 5;  // A longer list would not fit on a screen.
-    if (result.causes_size() <= kVerboseMax) absl::StrAppend(&text, "      ", cause.actual(), "\n");
+    absl::StrAppend(&text, "      violates ", cause.property(), "\n");
     if (!cause.baseline().both().source().empty()) {
       absl::StrAppend(&text, "      diverges from the baseline after ",
                       PlaceText(cause.baseline().both()), "\n");
