@@ -434,6 +434,21 @@ TEST(WitnessTest, SeveralGoalsAreReachedInOneRun) {
       << never;
 }
 
+TEST(WitnessTest, AnEarlierGoalDoesNotRuleOutALaterOne) {
+  const auto code = [](const char* first, const char* second) {
+    int exit_code = 0;
+    Printed([&] {
+      exit_code = Witness({"migration-always", first, second, "--faults-max", "1", "--schedule-dir",
+                           Temporary("witnessed-in-order")});
+    });
+    return exit_code;
+  };
+  EXPECT_EQ(code("dispatch-mark", "outcome Unknown"), kExitOk) << "the marking pass must crash";
+  EXPECT_EQ(code("verdict dispatch", "verdict withdraw"), kExitOk) << "both are in one pass";
+  EXPECT_EQ(code("dispatch-mark", "verdict withdraw"), kExitOk);
+  EXPECT_EQ(code("verdict record", "verdict withdraw"), kExitFailed);
+}
+
 TEST(WitnessTest, ReportsUnreachableGoals) {
   const std::string shown = Printed([] {
     EXPECT_EQ(Witness({"schema-always", "act suspend", "--faults-max", "1"}), kExitFailed);

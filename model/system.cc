@@ -251,15 +251,20 @@ sim::World OperatorSystem::RunPass(const State& state, PassId id, StepRun<State>
   Findings findings(run);
   if (options_.comparer != nullptr) options_.comparer->CompareAll(run.Describing());
   const CheckedPass checked = CheckPass(record, findings, {.comparer = options_.comparer});
-  for (const CheckedVerdict& one : checked.verdicts) {
-    run.ReachAt(one.position, goals_.OfVerdict(one.verdict));
-  }
-  if (goals_.watches_writes()) {
+  if (!goals_.watches_writes()) {
+    for (const CheckedVerdict& one : checked.verdicts) {
+      run.ReachAt(one.position, goals_.OfVerdict(one.verdict));
+    }
+  } else {
+    // A witness needs writes and verdicts in the order in which they happened.
     for (const SentWrite& sent : record.writes) {
       for (const Write write : AllWrites()) {
         if (!sent.writes.Has(write)) continue;
         const auto goal = goals_.OfText("write", InfoOf(write).name);
         if (goal) run.ReachAt(sent.position, *goal);
+      }
+      for (const CheckedVerdict& one : VerdictsOf(sent)) {
+        run.ReachAt(sent.position, goals_.OfVerdict(one.verdict));
       }
     }
   }

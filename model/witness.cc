@@ -1,6 +1,5 @@
 #include "model/witness.h"
 
-#include <algorithm>
 #include <memory>
 #include <utility>
 
@@ -8,7 +7,7 @@
 #include "base/status_macros.h"
 #include "model/engine/explorer.h"
 #include "model/engine/replay.h"
-#include "model/engine/starting_at.h"
+#include "model/goal_sequence.h"
 #include "model/scenarios/goals.h"
 #include "model/scenarios/scenario.pb.h"
 
@@ -24,27 +23,6 @@ LoadedScenario WithGoals(const LoadedScenario& scenario, const std::vector<std::
   return with_goals;
 }
 
-struct Leg {
-  std::optional<Path> path;
-  Ended ended = Ended::kExhaustive;
-};
-
-// Finds the shortest path from a state to a goal. Most goals need few faults, so the fault bound
-// starts at 0 and doubles; the total cost is close to that of the last search.
-Leg ShortestPath(OperatorSystem& system, const sim::World& from, uint32_t goal,
-                 ExploreOptions bounds) {
-  const uint32_t last = bounds.faults_max;
-  for (uint32_t faults = 0;; faults = std::min(std::max(1u, 2 * faults), last)) {
-    bounds.faults_max = faults;
-    StartingAt<OperatorSystem> onward(system, from);
-    Explorer<StartingAt<OperatorSystem>> explorer(onward, bounds);
-    const Exploration exploration = explorer.Explore();
-    const GoalRecord& record = exploration.goals[goal];
-    if (record.first) return {explorer.PathTo(*record.first), exploration.ended};
-    if (faults == last || exploration.ended != Ended::kFaultBound) return {{}, exploration.ended};
-  }
-}
-
 }  // namespace
 
 absl::StatusOr<Witness> FindWitness(const LoadedScenario& scenario, const CheckOptions& options,
@@ -56,17 +34,16 @@ absl::StatusOr<Witness> FindWitness(const LoadedScenario& scenario, const CheckO
   const LoadedScenario with_goals = WithGoals(scenario, goals);
   ASSIGN_OR_RETURN(std::unique_ptr<Workbench> bench, Workbench::Make(with_goals, options));
   OperatorSystem& system = bench->system();
-  Witness witness;
-  Path path;
-  for (const std::string& goal : goals) {
-    const Replayed<sim::World> so_far = Replay(system, path);
-    const Leg leg = ShortestPath(system, *so_far.last(), *bench->goals().OfName(goal),
-                                 BoundsOf(with_goals, options));
-    witness.ended = leg.ended;
-    if (!leg.path) return witness;
-    ++witness.reached;
-    path.entries.insert(path.entries.end(), leg.path->entries.begin(), leg.path->entries.end());
+  std::vector<uint32_t> numbers;
+  for (const std::string& goal : goals) numbers.push_back(*bench->goals().OfName(goal));
+  ExploreOptions bounds = BoundsOf(with_goals, options);
+  if (!options.faults_max && bounds.faults_max != kNoLimit) {
+    bounds.faults_max *= static_cast<uint32_t>(goals.size());
   }
+  const GoalSequence found = FindGoalSequence(system, numbers, bounds);
+  Witness witness{.reached = found.reached, .ended = found.ended, .faults_max = bounds.faults_max};
+  if (!found.path) return witness;
+  const Path& path = *found.path;
   witness.schedule = Recorded(scenario, options, path, Replay(system, path), /*violates=*/"");
   return witness;
 }

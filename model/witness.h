@@ -19,13 +19,15 @@ namespace model {
 
 struct Witness {
   // Nullopt if a goal was not reached.
-  std::optional<Schedule> schedule;
+  std::optional<Schedule> schedule = {};
   size_t reached = 0;                // Number of goals reached.
-  Ended ended = Ended::kExhaustive;  // The reason the last search ended.
+  Ended ended = Ended::kExhaustive;  // The reason the search ended.
+  uint32_t faults_max = kNoLimit;    // The fault bound of the search.
 };
 
-// Finds a schedule that reaches `goals` in order, taking the shortest path from each to the next.
-// Goals use the syntax of a scenario's `reaches` field. The fault bound applies to each segment.
+// Finds the shortest schedule that reaches `goals` in order.
+// Goals use the syntax of a scenario's `reaches` field. Unless `options` sets the fault
+// bound, it is the scenario's bound times the number of goals.
 // Errors: InvalidArgument for a goal that the scenario's families do not have; otherwise those of
 // Check() in check.h.
 absl::StatusOr<Witness> FindWitness(const LoadedScenario& scenario, const CheckOptions& options,

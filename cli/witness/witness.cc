@@ -81,8 +81,11 @@ absl::StatusOr<int> RunWitness(const WitnessOptions& options) {
     return kExitOk;
   }
   const bool complete = model::IsComplete(witness.ended);
-  const std::string after =
+  std::string after =
       witness.reached == 0 ? "" : absl::StrCat(" after \"", goals[witness.reached - 1], "\"");
+  if (witness.ended == model::Ended::kFaultBound) {
+    absl::StrAppend(&after, " with --faults-max ", witness.faults_max);
+  }
   std::printf("%s: \"%s\" %s%s\n", scenario.name.c_str(), goals[witness.reached].c_str(),
               complete ? "is never reached" : "was not reached before a limit", after.c_str());
   return complete ? kExitFailed : kExitIncomplete;
