@@ -140,8 +140,8 @@ std::string VerdictOf(model::Ended ended, bool violated, bool unreached) {
 TEST(SummarizeTest, LimitBeforeAGoalIsUndecided) {
   EXPECT_EQ(VerdictOf(model::Ended::kExhaustive, false, false), kReadable);
   EXPECT_EQ(VerdictOf(model::Ended::kFaultBound, false, false), kReadable);
-  EXPECT_EQ(VerdictOf(model::Ended::kExhaustive, false, true), kUnreadable);
-  EXPECT_EQ(VerdictOf(model::Ended::kFaultBound, false, true), kUnreadable);
+  EXPECT_EQ(VerdictOf(model::Ended::kExhaustive, false, true), kUnreached);
+  EXPECT_EQ(VerdictOf(model::Ended::kFaultBound, false, true), kUnreached);
   for (const model::Ended limit :
        {model::Ended::kStates, model::Ended::kMemory, model::Ended::kInterrupted}) {
     EXPECT_EQ(VerdictOf(limit, false, false), kUndecided);

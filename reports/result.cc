@@ -28,7 +28,7 @@ void AddScenario(const ScenarioReport& scenario, const GateReport& report, Resul
     result.add_incomplete(absl::StrCat(scenario.scenario(), ": ", scenario.error()));
     return;
   }
-  const bool failed = scenario.verdict() == kUnreadable;
+  const bool failed = scenario.verdict() == kUnreadable || scenario.verdict() == kUnreached;
   Check& check =
       AddCheck(scenario.family(), scenario.scenario(), failed ? "failed" : "passed", result);
   std::vector<std::string> messages;
@@ -74,7 +74,10 @@ std::string HeadlineOf(const GateReport& report) {
   }
   if (report.verdict() == kUndecided)
     return "No violation was found, but the search is incomplete.";
-  return "A coverage, canary or regression check failed.";
+  if (report.verdict() == kUnreached) {
+    return "No violation was found, but a goal or coverage target was not reached.";
+  }
+  return "A record, canary or regression check failed.";
 }
 
 }  // namespace

@@ -99,7 +99,7 @@ const char* VerdictOf(const model::CheckResult& result) {
   if (!result.violations.empty()) return kUnreadable;
   // An unreached goal may lie beyond the limit.
   if (!model::IsComplete(result.ended)) return kUndecided;
-  return result.unreached.empty() ? kReadable : kUnreadable;
+  return result.unreached.empty() ? kReadable : kUnreached;
 }
 
 }  // namespace

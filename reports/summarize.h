@@ -33,6 +33,8 @@ inline constexpr char kCurrentDesign[] = "current";
 inline constexpr char kReadable[] = "readable";
 inline constexpr char kUnreadable[] = "unreadable";
 inline constexpr char kUndecided[] = "undecided";
+// No property is violated, but a goal or a coverage target was not reached.
+inline constexpr char kUnreached[] = "unreached";
 // For the gate as a whole only: readable, but a checked-in file is out of date.
 inline constexpr char kStale[] = "stale";
 

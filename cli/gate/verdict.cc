@@ -16,15 +16,17 @@ int Conclude(reports::GateReport& report) {
     unreadable |= regression.verdict() == reports::kViolated;
     stale |= regression.verdict() == reports::kDiverged;
   }
+  bool unreached = false;
   for (const reports::ScenarioReport& scenario : report.scenarios()) {
+    unreached |= scenario.verdict() == reports::kUnreached;
     unreadable |= scenario.verdict() == reports::kUnreadable;
     undecided |= scenario.verdict() == reports::kUndecided &&
                  (!reports::ToleratesLimits(report) || !scenario.error().empty());
   }
   // Coverage gaps count only if the search was complete.
-  unreadable |= has_coverage_gap && !undecided;
-  if (unreadable) {
-    report.set_verdict(reports::kUnreadable);
+  unreached |= has_coverage_gap && !undecided;
+  if (unreadable || unreached) {
+    report.set_verdict(unreadable ? reports::kUnreadable : reports::kUnreached);
     return kExitFailed;
   }
   if (undecided) {

@@ -84,17 +84,27 @@ TEST(GateVerdictTest, UnexercisedPropertyFailsUnlessUnitTested) {
                     scenario->mutable_properties(static_cast<int>(number))->set_premises(0);
                     reports::Total(report);
                   },
-                  by_test ? reports::kReadable : reports::kUnreadable),
+                  by_test ? reports::kReadable : reports::kUnreached),
               by_test ? kExitOk : kExitFailed)
         << info.name;
   }
 }
 
 TEST(GateVerdictTest, CoverageGapFails) {
-  EXPECT_EQ(CodeWith([](reports::GateReport& report) {
-              report.mutable_coverage()->add_problems("dispatch-mark of migration is not reached");
-            }),
-            kExitFailed);
+  EXPECT_EQ(
+      CodeWith(
+          [](reports::GateReport& report) {
+            report.mutable_coverage()->add_problems("dispatch-mark of migration is not reached");
+          },
+          reports::kUnreached),
+      kExitFailed);
+}
+
+TEST(GateVerdictTest, AMissedGoalFailsWithoutClaimingAViolation) {
+  reports::GateReport report = Good();
+  report.mutable_scenarios(0)->set_verdict(reports::kUnreached);
+  EXPECT_EQ(CodeOf(report, reports::kUnreached), kExitFailed);
+  EXPECT_EQ(reports::ResultOf(report).checks(0).status(), "failed");
 }
 
 TEST(GateVerdictTest, ARecordInTheWrongFamilyFailsTheGate) {

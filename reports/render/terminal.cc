@@ -59,12 +59,13 @@ std::string CauseIndex(const Result& result) {
 
 // Returns the verdict and everything it does not cover, because many users read only this line.
 std::string GateVerdict(const GateReport& report) {
-  int unreadable = 0, failed = 0, limited = 0;
+  int unreadable = 0, unreached = 0, failed = 0, limited = 0;
   for (const ScenarioReport& scenario : report.scenarios()) {
     if (!scenario.error().empty()) {
       ++failed;
     } else {
       unreadable += scenario.verdict() == kUnreadable ? 1 : 0;
+      unreached += scenario.verdict() == kUnreached ? 1 : 0;
       limited += scenario.verdict() == kUndecided ? 1 : 0;
     }
   }
@@ -74,6 +75,7 @@ std::string GateVerdict(const GateReport& report) {
     line += ": every window is readable, but a checked-in file is out of date";
   }
   if (unreadable > 0) absl::StrAppend(&line, " in ", unreadable, of_all);
+  if (unreached > 0) absl::StrAppend(&line, "; ", unreached, of_all, " missed a goal");
   if (failed > 0) {
     absl::StrAppend(&line, "; ", failed, of_all,
                     report.interrupted() ? " not explored because the run was interrupted"

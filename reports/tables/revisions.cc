@@ -137,7 +137,8 @@ std::vector<std::string> ScenariosOnlyIn(const GateReport& one, const GateReport
 
 Revisions CompareRevisions(const GateReport& old, const GateReport& now) {
   ChangeList changes;
-  if (now.verdict() == kUnreadable && old.verdict() != kUnreadable) changes.Worse();
+  const bool fails = now.verdict() == kUnreadable || now.verdict() == kUnreached;
+  if (fails && old.verdict() != now.verdict() && old.verdict() != kUnreadable) changes.Worse();
   const auto were = CausesIn(old), are = CausesIn(now);
   const std::vector<std::string> opened = OnlyIn(are, were);
   if (!opened.empty()) changes.Worse();
