@@ -120,8 +120,8 @@ class InterruptTest(unittest.TestCase):
                 self.assertEqual(gate.wait(), 3, output)
             self.assertIn("not explored because the run was interrupted", output)
             xml = junitparser.JUnitXml.fromfile(os.path.join(directory, "gate.xml"))
-            self.assertGreater(xml.skipped, 100)
-            self.assertGreater(xml.tests, xml.skipped)
+            self.assertGreater(xml.errors, 100)
+            self.assertGreater(xml.tests, xml.errors)
 
 
 class PageTest(unittest.TestCase):

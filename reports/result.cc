@@ -23,7 +23,7 @@ Check& AddCheck(const std::string& group, const std::string& name, const char* s
 
 void AddScenario(const ScenarioReport& scenario, const GateReport& report, Result& result) {
   if (!scenario.error().empty()) {
-    AddCheck(scenario.family(), scenario.scenario(), "skipped", result)
+    AddCheck(scenario.family(), scenario.scenario(), "incomplete", result)
         .set_message(scenario.error());
     result.add_incomplete(absl::StrCat(scenario.scenario(), ": ", scenario.error()));
     return;
@@ -48,7 +48,7 @@ void AddScenario(const ScenarioReport& scenario, const GateReport& report, Resul
   }
   check.set_message(failed ? absl::StrJoin(messages, "\n") : scenario.covers());
   if (scenario.verdict() == kUndecided && !ToleratesLimits(report)) {
-    check.set_status("skipped");
+    check.set_status("incomplete");
     check.set_message(absl::StrCat("only partly checked: ", scenario.covers()));
     result.add_incomplete(absl::StrCat(scenario.scenario(), ": ", scenario.covers()));
   }
@@ -112,7 +112,7 @@ Result ResultOf(const GateReport& report) {
   }
   for (const std::string& shard : report.missing_shards()) {
     const std::string name = absl::StrCat("shard ", shard);
-    AddCheck(kGateGroup, name, "skipped", result).set_message("its report is missing");
+    AddCheck(kGateGroup, name, "incomplete", result).set_message("its report is missing");
     result.add_incomplete(name);
   }
   AddFigure("scenarios", static_cast<uint64_t>(report.scenarios_size()), result);

@@ -71,6 +71,10 @@ std::string TestCase(const Result& result, const Check& check) {
     return absl::StrCat(text, ">\n      <skipped message=\"", Xml(check.message()),
                         "\"/>\n    </testcase>\n");
   }
+  if (check.status() == "incomplete") {
+    return absl::StrCat(text, ">\n      <error type=\"incomplete\" message=\"",
+                        Xml(check.message()), "\"/>\n    </testcase>\n");
+  }
   std::string message = check.message(), type = check.name(), body = check.message();
   for (const CauseReport& cause : result.causes()) {
     if (check.cause().empty() || cause.number() != check.cause(0)) continue;
@@ -84,15 +88,16 @@ std::string TestCase(const Result& result, const Check& check) {
 }
 
 struct Counts {
-  int tests = 0, failures = 0, skipped = 0;
+  int tests = 0, failures = 0, errors = 0, skipped = 0;
   void Add(const Check& check) {
     ++tests;
     failures += check.status() == "failed" ? 1 : 0;
+    errors += check.status() == "incomplete" ? 1 : 0;
     skipped += check.status() == "skipped" ? 1 : 0;
   }
   std::string Text() const {
-    return absl::StrCat("tests=\"", tests, "\" failures=\"", failures, "\" errors=\"0\" skipped=\"",
-                        skipped, "\" time=\"0\"");
+    return absl::StrCat("tests=\"", tests, "\" failures=\"", failures, "\" errors=\"", errors,
+                        "\" skipped=\"", skipped, "\" time=\"0\"");
   }
 };
 
