@@ -4,6 +4,8 @@
 
 #include <fstream>
 #include <iterator>
+#include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -23,8 +25,8 @@ constexpr char kForeignStatus[] =
     "7\tpatch\tstatus\ta\t1\t2\t0\t10s\t1\tPending\tnone\tother\t\t200\t\t\t1\t1\t1\t2\t0\t10s\t1\t"
     "Pending\t0\n";
 
-std::string RecordedByARealServer() {
-  std::ifstream in("sim/apiserver/recording/recorded.tsv", std::ios::binary);
+std::string RecordedByARealServer(const std::string& file) {
+  std::ifstream in("sim/apiserver/recording/" + file, std::ios::binary);
   return {std::istreambuf_iterator<char>(in), std::istreambuf_iterator<char>()};
 }
 
@@ -39,9 +41,29 @@ std::string Refusal(const std::string& text) {
 }
 
 TEST(RecordingTest, BothServersAgreeOnAllThatWasRecorded) {
-  const RecordingVerdict verdict = CheckWrites(RecordedByARealServer());
+  const RecordingVerdict verdict = CheckWrites(RecordedByARealServer("recorded.tsv"));
   EXPECT_EQ(verdict.requests, 7200);
   EXPECT_EQ(verdict.sequences, 600);
+  EXPECT_EQ(verdict.differing, 0) << verdict.first;
+}
+
+// See docs/internals/api-server.md#conformance-tests.
+TEST(RecordingTest, Kubernetes134DiffersOnlyInTheVersionAfterANoOpStatusWrite) {
+  auto writes = ReadRecording(RecordedByARealServer("recorded-1.34.tsv"));
+  ASSERT_TRUE(writes.ok()) << writes.status();
+  std::map<std::string, std::optional<RecordedObject>> stored;
+  int version_only = 0;
+  for (RecordedWrite& write : *writes) {
+    auto& before = stored[absl::StrCat(write.sequence, "/", write.name)];
+    if (write.subresource == "status" && write.real.moved && write.real.after == before) {
+      ++version_only;
+      write.real.moved = false;
+    }
+    before = write.real.after;
+  }
+  EXPECT_EQ(version_only, 110);
+  const RecordingVerdict verdict = CheckRecording(*writes);
+  EXPECT_EQ(verdict.requests, 3600);
   EXPECT_EQ(verdict.differing, 0) << verdict.first;
 }
 
