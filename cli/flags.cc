@@ -384,8 +384,8 @@ CLI::Option* AddWrite(CLI::App& app, ReportOptions& options, const std::string& 
 void AddTable(CLI::App& root, Invocation& parsed) {
   CLI::App& app = AddCommand(
       root, "table", "Print how the lifecycle recovers from a crash at each write",
-      {"The descriptions come from docs/gate/durable-writes.textproto and are verified against the "
-       "gate's results.",
+      {"The observations are generated from the gate's results. The commentary comes from "
+       "docs/gate/durable-writes.textproto, and only its verdict tags are checked.",
        "Exit codes: 0 success; 2 invalid input; 3 a limit was reached; 4 a description contradicts "
        "the results or, with --check, the checked-in table is out of date."});
   ReportOptions& options = AddReportFlags(app, ReportOptions::Kind::kDurableWrites, parsed);

@@ -1,9 +1,9 @@
 // Checks and renders the durable-write table, which describes for each write the state left by a
 // stop before or after it and how the next pass recovers.
 //
-// The descriptions are written by hand in docs/gate/durable-writes.textproto. They are checked
-// against the verdicts that the gate observed for the same resource, in the runs that reach each
-// stop with the fewest faults.
+// The "Observed" cells are generated from the verdicts that the gate saw for the same resource, in
+// the runs that reach each stop with the fewest faults. The commentary is written by hand in
+// docs/gate/durable-writes.textproto, and only its verdict tags are checked.
 
 #ifndef REPORTS_TABLES_DURABLE_WRITES_H_
 #define REPORTS_TABLES_DURABLE_WRITES_H_
@@ -27,8 +27,8 @@ absl::StatusOr<WritesPage> ParseWritesPage(absl::string_view text);
 // a row. `report` should cover all scenarios.
 std::vector<std::string> CheckWritesPage(const WritesPage& page, const GateReport& report);
 
-// Returns `page` ready for rendering: verdict markup is removed, and `revision` and the stop and
-// scenario counts from `report` are filled in.
+// Returns `page` ready for rendering: verdict markup is removed, and `revision` and the
+// observations and counts from `report` are filled in.
 WritesPage Published(const WritesPage& page, const GateReport& report, const std::string& revision);
 
 // Renders the result of Published() as Markdown, with links relative to docs/gate/.

@@ -99,7 +99,28 @@ TEST(WritesPageTest, EveryWriteHasARow) {
 TEST(WritesPageTest, HtmlIncludesTheUserAction) {
   WritesPage page = *ParseWritesPage(kPage);
   page.mutable_section(0)->mutable_row(0)->set_person("Approve again.");
-  EXPECT_TRUE(absl::StrContains(HtmlOf(page), ">Approve again.</td>"));
+  EXPECT_TRUE(absl::StrContains(HtmlOf(page), "> Approve again.</p>"));
+}
+
+TEST(WritesPageTest, HandWrittenTextCannotReachTheObservedCells) {
+  WritesPage page = *ParseWritesPage(kPage);
+  WriteRow& row = *page.mutable_section(0)->mutable_row(0);
+  row.mutable_after(0)->set_text("It {adopt|deletes the database}.");
+  row.add_observed_after("It deletes the database.");
+  const WritesPage published = Published(page, StoppedAfterTheMark({"adopt"}), "x");
+  const std::string markdown = MarkdownOf(published);
+  EXPECT_TRUE(absl::StrContains(markdown, "| Apply: adopts the Job.<br>Reading: continues. |"))
+      << markdown;
+  const std::string html = HtmlOf(published);
+  EXPECT_LT(html.find("<td data-of=\"Commentary"), html.find("deletes the database"));
+}
+
+TEST(WritesPageTest, ShowsUnknownOutcomesThatNeedMoreFaults) {
+  GateReport report = StoppedAfterTheMark({"adopt"});
+  report.MergeFrom(StoppedAfterTheMark({"unaccounted"}));
+  report.mutable_scenarios(1)->mutable_windows(0)->set_faults(2);
+  EXPECT_EQ(Published(*ParseWritesPage(kPage), report, "x").section(0).row(0).observed_after(0),
+            "Apply: adopts the Job. With more faults, it may record an unknown outcome.");
 }
 
 TEST(WritesPageTest, HandlesUnexploredWindows) {
