@@ -21,6 +21,15 @@ namespace {
 
 namespace api = lifecycle::api;
 
+// Whether the manager has another state version than the resource, and so cannot follow its run.
+// Such an upgrade is not counted as a fault if another resource needs it to recover.
+bool StateVersionChanged(const PassTrace& trace) {
+  const sim::Entry* entry = trace.start->Find(trace.resource);
+  return entry != nullptr &&
+         BindingOf(ViewOf(entry->object)).controller_state_version() !=
+             trace.start->processes[trace.id.process].configuration->controller_state_version;
+}
+
 void CheckVerdict(const CheckedVerdict& checked, const PassTrace& trace, bool probe,
                   Findings& findings) {
   findings.Expect(Property::kEveryVerdictIsSound, !checked.unsound.has_value(), [&] {
@@ -31,7 +40,7 @@ void CheckVerdict(const CheckedVerdict& checked, const PassTrace& trace, bool pr
   const bool account =
       checked.verdict == Verdict::kAccounted || checked.verdict == Verdict::kPartial;
   // A probe follows a crash, so no-fault-no-doubt does not apply.
-  if (findings.faults() == 0 && !probe && (doubt || account)) {
+  if (findings.faults() == 0 && !probe && (doubt || account) && !StateVersionChanged(trace)) {
     findings.Expect(Property::kNoFaultNoDoubt, !doubt, [&] {
       return absl::StrCat(api::ShortName(trace.resource),
                           ": recorded an unknown outcome although no fault was injected");
