@@ -157,6 +157,14 @@ void CheckWrite(const SentWrite& write, Findings& findings) {
   CheckConditionsChanged(context, findings);
 }
 
+// Whether the claim's Job exists but differs from the one created, for example in its owner.
+bool ClaimedJobDrifted(const PassContext& context) {
+  const api::ActiveOperation& claim = *context.start.claim;
+  const auto* job = context.begin().Get<api::Job>(context.start.key->namespace_, claim.job_name());
+  const sim::OperationTruth* operation = context.begin().truth.operations.Get(claim.id());
+  return job != nullptr && operation != nullptr && !WhyNotAsMade(*operation, *job).empty();
+}
+
 void CheckReads(const PassContext& context, VerdictSet verdicts, Findings& findings) {
   if (context.trace.cached) {
     findings.Expect(Property::kFailedReadProvesNothing, !context.trace.cached_wrongly, [&] {
@@ -175,6 +183,7 @@ void CheckReads(const PassContext& context, VerdictSet verdicts, Findings& findi
       !verdicts.Has(Verdict::kAccounted) && !verdicts.Has(Verdict::kPartial) &&
       context.start.claim != nullptr &&
       (IsUnreadable(*context.trace.start, context.start, context.process()) ||
+       ClaimedJobDrifted(context) ||
        JobWasChanged(*context.trace.start, context.trace.resource, *context.start.claim));
   const bool lacks_evidence = context.trace.evidence_read_failed && !unread;
   const bool lapses = accounts && !lacks_evidence && !verdicts.Has(Verdict::kRelease);
