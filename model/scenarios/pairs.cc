@@ -104,6 +104,8 @@ absl::StatusOr<LoadedScenario> CombineScenarios(const LoadedScenario& first,
   AddPeople(*second.scenario, scenario);
   FillIn(*second.scenario, scenario);
   AddRecoveryActs(scenario);
+  // Without its realm, a resource never gets as far as a reading.
+  if (scenario.realm().absent()) scenario.clear_from_last_reading();
   // A resource in another namespace and `other_database` would both use the second database.
   const bool has_its_own =
       std::any_of(scenario.others().begin(), scenario.others().end(),

@@ -70,5 +70,12 @@ TEST(PairsTest, AUserCanSettleTheRunsOfEveryMigration) {
   }
 }
 
+TEST(PairsTest, DoesNotStartAtAReadingWithoutARealm) {
+  const auto pair = CombineScenarios(Load("late", "family: SCHEMA from_last_reading: true"),
+                                     Load("absent", "family: SCHEMA realm { absent: true }"));
+  ASSERT_TRUE(pair.ok()) << pair.status();
+  EXPECT_FALSE(pair->scenario->from_last_reading());
+}
+
 }  // namespace
 }  // namespace model
