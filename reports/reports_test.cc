@@ -52,6 +52,14 @@ TEST(CausesTest, OneRunThatBreaksTwoPropertiesIsOneCause) {
   EXPECT_EQ(report.causes(0).also_violates(0), "every-verdict-is-sound");
 }
 
+TEST(CausesTest, TheTitleStatesTheClauseThatFailed) {
+  GateReport report;
+  AddViolation("only-the-authorized-plan", "a.cc:5", 0, *report.add_scenarios())
+      .set_text("migration/a: an approval was admitted; some advice");
+  GatherCauses({}, report);
+  EXPECT_EQ(report.causes(0).title(), "migration/a: an approval was admitted.");
+}
+
 TEST(CausesTest, DefinitionsAreFirstSentencesWithoutMarkup) {
   const Definitions promises = ParseDefinitions(
       "# Title\n\n### one-thing\n\nA `Job` is [created](x.md#y)\nonce. It stays.\n\n- **When:** "
@@ -132,8 +140,8 @@ std::string VerdictOf(model::Ended ended, bool violated, bool unreached) {
 TEST(SummarizeTest, LimitBeforeAGoalIsUndecided) {
   EXPECT_EQ(VerdictOf(model::Ended::kExhaustive, false, false), kReadable);
   EXPECT_EQ(VerdictOf(model::Ended::kFaultBound, false, false), kReadable);
-  EXPECT_EQ(VerdictOf(model::Ended::kExhaustive, false, true), kUnreadable);
-  EXPECT_EQ(VerdictOf(model::Ended::kFaultBound, false, true), kUnreadable);
+  EXPECT_EQ(VerdictOf(model::Ended::kExhaustive, false, true), kUnreached);
+  EXPECT_EQ(VerdictOf(model::Ended::kFaultBound, false, true), kUnreached);
   for (const model::Ended limit :
        {model::Ended::kStates, model::Ended::kMemory, model::Ended::kInterrupted}) {
     EXPECT_EQ(VerdictOf(limit, false, false), kUndecided);

@@ -23,12 +23,12 @@ Check& AddCheck(const std::string& group, const std::string& name, const char* s
 
 void AddScenario(const ScenarioReport& scenario, const GateReport& report, Result& result) {
   if (!scenario.error().empty()) {
-    AddCheck(scenario.family(), scenario.scenario(), "skipped", result)
+    AddCheck(scenario.family(), scenario.scenario(), "incomplete", result)
         .set_message(scenario.error());
     result.add_incomplete(absl::StrCat(scenario.scenario(), ": ", scenario.error()));
     return;
   }
-  const bool failed = scenario.verdict() == kUnreadable;
+  const bool failed = scenario.verdict() == kUnreadable || scenario.verdict() == kUnreached;
   Check& check =
       AddCheck(scenario.family(), scenario.scenario(), failed ? "failed" : "passed", result);
   std::vector<std::string> messages;
@@ -48,7 +48,7 @@ void AddScenario(const ScenarioReport& scenario, const GateReport& report, Resul
   }
   check.set_message(failed ? absl::StrJoin(messages, "\n") : scenario.covers());
   if (scenario.verdict() == kUndecided && !ToleratesLimits(report)) {
-    check.set_status("skipped");
+    check.set_status("incomplete");
     check.set_message(absl::StrCat("only partly checked: ", scenario.covers()));
     result.add_incomplete(absl::StrCat(scenario.scenario(), ": ", scenario.covers()));
   }
@@ -74,7 +74,10 @@ std::string HeadlineOf(const GateReport& report) {
   }
   if (report.verdict() == kUndecided)
     return "No violation was found, but the search is incomplete.";
-  return "A coverage, canary or regression check failed.";
+  if (report.verdict() == kUnreached) {
+    return "No violation was found, but a goal or coverage target was not reached.";
+  }
+  return "A record, canary or regression check failed.";
 }
 
 }  // namespace
@@ -109,7 +112,7 @@ Result ResultOf(const GateReport& report) {
   }
   for (const std::string& shard : report.missing_shards()) {
     const std::string name = absl::StrCat("shard ", shard);
-    AddCheck(kGateGroup, name, "skipped", result).set_message("its report is missing");
+    AddCheck(kGateGroup, name, "incomplete", result).set_message("its report is missing");
     result.add_incomplete(name);
   }
   AddFigure("scenarios", static_cast<uint64_t>(report.scenarios_size()), result);

@@ -21,6 +21,15 @@ namespace {
 
 namespace api = lifecycle::api;
 
+// Whether the manager has another state version than the resource, and so cannot follow its run.
+// Such an upgrade is not counted as a fault if another resource needs it to recover.
+bool StateVersionChanged(const PassTrace& trace) {
+  const sim::Entry* entry = trace.start->Find(trace.resource);
+  return entry != nullptr &&
+         BindingOf(ViewOf(entry->object)).controller_state_version() !=
+             trace.start->processes[trace.id.process].configuration->controller_state_version;
+}
+
 void CheckVerdict(const CheckedVerdict& checked, const PassTrace& trace, bool probe,
                   Findings& findings) {
   findings.Expect(Property::kEveryVerdictIsSound, !checked.unsound.has_value(), [&] {
@@ -31,7 +40,7 @@ void CheckVerdict(const CheckedVerdict& checked, const PassTrace& trace, bool pr
   const bool account =
       checked.verdict == Verdict::kAccounted || checked.verdict == Verdict::kPartial;
   // A probe follows a crash, so no-fault-no-doubt does not apply.
-  if (findings.faults() == 0 && !probe && (doubt || account)) {
+  if (findings.faults() == 0 && !probe && (doubt || account) && !StateVersionChanged(trace)) {
     findings.Expect(Property::kNoFaultNoDoubt, !doubt, [&] {
       return absl::StrCat(api::ShortName(trace.resource),
                           ": recorded an unknown outcome although no fault was injected");
@@ -148,6 +157,14 @@ void CheckWrite(const SentWrite& write, Findings& findings) {
   CheckConditionsChanged(context, findings);
 }
 
+// Whether the claim's Job exists but differs from the one created, for example in its owner.
+bool ClaimedJobDrifted(const PassContext& context) {
+  const api::ActiveOperation& claim = *context.start.claim;
+  const auto* job = context.begin().Get<api::Job>(context.start.key->namespace_, claim.job_name());
+  const sim::OperationTruth* operation = context.begin().truth.operations.Get(claim.id());
+  return job != nullptr && operation != nullptr && !WhyNotAsMade(*operation, *job).empty();
+}
+
 void CheckReads(const PassContext& context, VerdictSet verdicts, Findings& findings) {
   if (context.trace.cached) {
     findings.Expect(Property::kFailedReadProvesNothing, !context.trace.cached_wrongly, [&] {
@@ -166,6 +183,7 @@ void CheckReads(const PassContext& context, VerdictSet verdicts, Findings& findi
       !verdicts.Has(Verdict::kAccounted) && !verdicts.Has(Verdict::kPartial) &&
       context.start.claim != nullptr &&
       (IsUnreadable(*context.trace.start, context.start, context.process()) ||
+       ClaimedJobDrifted(context) ||
        JobWasChanged(*context.trace.start, context.trace.resource, *context.start.claim));
   const bool lacks_evidence = context.trace.evidence_read_failed && !unread;
   const bool lapses = accounts && !lacks_evidence && !verdicts.Has(Verdict::kRelease);
@@ -193,6 +211,7 @@ CheckedPass CheckPass(const PassRecord& record, Findings& findings,
     if (write.position.fresh) CheckWrite(write, at_write);
     if (options.comparer != nullptr) options.comparer->OfWrite(write, at_write);
   }
+  CheckLeaseConfirmed(record, findings);
   if (!record.result) return checked;
 
   const PassTrace& trace = record.trace;
@@ -210,6 +229,7 @@ CheckedPass CheckPass(const PassRecord& record, Findings& findings,
   CheckReads(context, verdicts, findings);
   CheckRecoveryEnded(context, findings);
   CheckRefusalsEnded(context, findings);
+  CheckRejectedOutcomes(record, findings);
   checked.used_stale_census = ClaimedByStaleCensus(context);
   return checked;
 }

@@ -59,6 +59,8 @@ bool MayStillRead(const CheckContext& context, const std::string& job_name,
 // Leases (check_lease.cc).
 void CheckLeaseStored(const CheckContext& context, Findings& findings);
 void CheckLeaseChanged(const CheckContext& context, Findings& findings);
+// Checks that a pass stores nothing between a failed attempt to hold a Lease and a successful one.
+void CheckLeaseConfirmed(const PassRecord& record, Findings& findings);
 void CheckLeaseEnded(const PassContext& context, Findings& findings);
 // Returns the operation that holds `lease`, or null.
 const sim::OperationTruth* HolderOf(const sim::World& world, const lifecycle::api::Lease& lease);
@@ -108,6 +110,9 @@ void CheckRotationEnded(const PassContext& context, Findings& findings);
 
 // Unknown outcomes and persistent rejections (check_unknown_outcome.cc).
 void CheckUnknownOutcomeChanged(const CheckContext& context, Findings& findings);
+// Checks that a completed pass reported each known migration outcome that it was forbidden to
+// store.
+void CheckRejectedOutcomes(const PassRecord& record, Findings& findings);
 void CheckRefusalsEnded(const PassContext& context, Findings& findings);
 
 // Admission to realms (check_realm.cc).

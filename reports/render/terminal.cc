@@ -41,8 +41,7 @@ std::string CauseIndex(const Result& result) {
   std::string text = absl::StrCat("\n", Plural(result.causes_size(), "violation"), ":\n");
   for (const CauseReport& cause : result.causes()) {
     absl::StrAppendFormat(&text, "%4d  %s\n", cause.number(), cause.title());
-    constexpr int kVerboseMax = 5;  // A longer list would not fit on a screen.
-    if (result.causes_size() <= kVerboseMax) absl::StrAppend(&text, "      ", cause.actual(), "\n");
+    absl::StrAppend(&text, "      violates ", cause.property(), "\n");
     if (!cause.baseline().both().source().empty()) {
       absl::StrAppend(&text, "      diverges from the baseline after ",
                       PlaceText(cause.baseline().both()), "\n");
@@ -60,12 +59,13 @@ std::string CauseIndex(const Result& result) {
 
 // Returns the verdict and everything it does not cover, because many users read only this line.
 std::string GateVerdict(const GateReport& report) {
-  int unreadable = 0, failed = 0, limited = 0;
+  int unreadable = 0, unreached = 0, failed = 0, limited = 0;
   for (const ScenarioReport& scenario : report.scenarios()) {
     if (!scenario.error().empty()) {
       ++failed;
     } else {
       unreadable += scenario.verdict() == kUnreadable ? 1 : 0;
+      unreached += scenario.verdict() == kUnreached ? 1 : 0;
       limited += scenario.verdict() == kUndecided ? 1 : 0;
     }
   }
@@ -75,6 +75,7 @@ std::string GateVerdict(const GateReport& report) {
     line += ": every window is readable, but a checked-in file is out of date";
   }
   if (unreadable > 0) absl::StrAppend(&line, " in ", unreadable, of_all);
+  if (unreached > 0) absl::StrAppend(&line, "; ", unreached, of_all, " missed a goal");
   if (failed > 0) {
     absl::StrAppend(&line, "; ", failed, of_all,
                     report.interrupted() ? " not explored because the run was interrupted"
