@@ -23,7 +23,7 @@ using StringsByKey = std::map<std::string, Strings>;
 // Returns each version of each object, in order of appearance.
 std::vector<const Object*> VersionsIn(const RunRecord& run, SnapshotStore& snapshots) {
   std::vector<const Object*> versions;
-  std::set<const Object*> seen;
+  std::set<const Object*> seen;  // Never iterated. NOLINT(address)
   for (const WriteRecord& write : run.writes) {
     if (write.snapshot().empty()) continue;
     for (const auto& [title, object] : snapshots.Get(write.snapshot()).objects) {
