@@ -289,6 +289,14 @@ TEST_F(OracleTest, SkippedStepMayOmitWorkButNotChangeASpec) {
   }
 }
 
+TEST_F(OracleTest, EarlyStepDoesNotExcuseAStuckDeletion) {
+  const State alive = {Make("App")}, none;
+  const State stuck = {"{'kind':'App','metadata':{'name':'a','deletionTimestamp':'now'}}"};
+  Learn({{alive}, {none}});
+  alternative_ = {{}, {stuck}};
+  EXPECT_EQ(Errors(alternative_), Kinds{kStuckDeleting});
+}
+
 TEST_F(OracleTest, UpgradeMayEndLikeEitherVersionButNotBoth) {
   const State old = {Make("Job", "", 1, "old")}, renamed = {Make("Job")};
   Learn(Script{{renamed}});

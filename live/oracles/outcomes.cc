@@ -39,7 +39,6 @@ bool NamesOwnObject(const Difference& difference, const Stage& stage, const Stag
 
 // Returns whether a difference from `reference` is wrong even if skipping a step explains it.
 bool IsEdgeTriggered(const Difference& difference, const Stage& stage, const Stage& reference) {
-  if (difference.kind == Difference::Kind::kStuckDeleting) return true;
   if (!stage.is_coalesced() || stage.first == 0) return false;
   if (stage.before->Find(difference.object) == nullptr) return false;
   if (difference.kind == Difference::Kind::kExtra) {
@@ -108,7 +107,7 @@ Differences CheckState(const Stage& stage, const Outcomes& outcomes) {
   std::vector<Differences> all;
   for (const Outcome& outcome : outcomes) {
     all.push_back(Compare(*outcome.state, *stage.state));
-    if (all.back().empty() && outcome.origin != Origin::kCoalesced) return {};
+    if (all.back().empty() && outcome.origin == Origin::kReference) return {};
   }
   Differences differences;
   for (size_t i = 0; i < all.size(); ++i) {
@@ -116,6 +115,10 @@ Differences CheckState(const Stage& stage, const Outcomes& outcomes) {
       const bool is_strict = i == 0 && IsEdgeTriggered(difference, stage, outcomes[0]);
       bool permitted = false;
       for (size_t j = 0; j < all.size(); ++j) {
+        // An alternative may be stuck because of the same bug.
+        if (difference.kind == Difference::Kind::kStuckDeleting &&
+            outcomes[j].origin != Origin::kReference)
+          continue;
         if (is_strict && outcomes[j].origin == Origin::kCoalesced) continue;
         permitted = permitted || IsPermitted(difference, all[j], stage);
       }
