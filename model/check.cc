@@ -168,7 +168,7 @@ std::optional<Property> ViolatedBy(absl::string_view violates) {
   return PropertyByName(violates.substr(0, violates.find(':')));
 }
 
-// Like StartingAt, but also forwards Who() and About() for timelines.
+// Adapts the system to start from a given state.
 class FromHere {
  public:
   using State = sim::World;

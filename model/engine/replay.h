@@ -137,9 +137,7 @@ class Replayer {
       about = system_.About(state, steps[*chosen]);
     }
     const uint32_t faults = result_.steps.empty() ? 0 : result_.steps.back().faults;
-    const std::string* crash_label = OrderVaries<System>() ? &entry.crash_point.label : nullptr;
-    auto retaken = Retake(system_, state, steps[*chosen], picks, entry.crash_point.ordinal, faults,
-                          crash_label);
+    auto retaken = Retake(system_, state, steps[*chosen], picks, entry.crash_point.ordinal, faults);
     if (auto misfit = replay_diff::ChoicesDiffer(entry.choices, retaken.choices, retaken.options)) {
       return misfit;
     }

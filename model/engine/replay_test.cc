@@ -63,28 +63,6 @@ Path Recorded() {
   return path;
 }
 
-struct InAnyOrder : DrawnGraph {
-  static constexpr bool kOrderVaries = true;
-};
-
-TEST(ReplayTest, MatchesCrashPointsByLabelIfOrderVaries) {
-  InAnyOrder graph;
-  graph.Scripted("start", "pass", {}, [](StepRun<State>& run) {
-    for (const char* write : {"b", "a", "c"}) {
-      run.CrashPoint(
-          {}, [&] { return State(write); }, [&] { return std::string(write); });
-    }
-    return std::optional<State>("end");
-  });
-  Path path;
-  path.entries.push_back({"pass", {}, {1, "a"}, {}});
-  EXPECT_EQ(*Replay(graph, path).last(), "a");
-  path.entries[0].crash_point.label = "d";
-  EXPECT_TRUE(Replay(graph, path).divergence.has_value());
-  path.entries[0].crash_point = {};
-  EXPECT_EQ(*Replay(graph, path).last(), "end");
-}
-
 TEST(ReplayTest, ReproducesEveryExploredPath) {
   DrawnGraph graph = Draw();
   Explorer explorer(graph, {});

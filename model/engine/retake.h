@@ -50,17 +50,15 @@ struct Retaken {
   std::vector<uint32_t> goals;    // Likewise.
 };
 
-// Captures the state at the crash point with the given ordinal, or with `label` if that is not
-// null. Ordinal 0 captures nothing.
+// Captures the state at the crash point with the given ordinal. Ordinal 0 captures nothing.
 template <class State>
 class OneCrashPoint final : public CrashSink<State> {
  public:
-  OneCrashPoint(uint32_t ordinal, Retaken<State>& into, const std::string* label = nullptr)
-      : ordinal_(ordinal), into_(into), label_(label) {}
+  OneCrashPoint(uint32_t ordinal, Retaken<State>& into) : ordinal_(ordinal), into_(into) {}
 
   bool Take(const CrashOffer<State>& offer) override {
     if (ordinal_ == 0 || into_.crash_taken) return false;
-    if (label_ == nullptr ? offer.ordinal != ordinal_ : offer.label() != *label_) return false;
+    if (offer.ordinal != ordinal_) return false;
     into_.state = offer.make();
     into_.crash_taken = true;
     into_.crash_label = offer.label();
@@ -71,21 +69,18 @@ class OneCrashPoint final : public CrashSink<State> {
  private:
   uint32_t ordinal_;
   Retaken<State>& into_;
-  const std::string* label_;
 };
 
 // Executes `step` from `state` with `picks`. `faults` is the fault count on the path to `state`.
-// `crash_point` is the ordinal at which to crash, or 0 to complete the step. If `crash_label` is
-// not null, the crash point is matched by label instead.
+// `crash_point` is the ordinal at which to crash, or 0 to complete the step.
 template <Explorable System>
 Retaken<typename System::State> Retake(System& system, const typename System::State& state,
                                        const typename System::Step& step, const Picks& picks,
-                                       uint32_t crash_point, uint32_t faults,
-                                       const std::string* crash_label = nullptr) {
+                                       uint32_t crash_point, uint32_t faults) {
   using State = typename System::State;
   Retaken<State> retaken;
   FindingList list;
-  OneCrashPoint<State> sink(crash_point, retaken, crash_label);
+  OneCrashPoint<State> sink(crash_point, retaken);
   StepRun<State> run(list, sink);
   run.Start({.picks = picks, .faults = faults + step.traits.faults, .describing = true});
   std::optional<State> end = system.Execute(state, step, run);

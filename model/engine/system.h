@@ -29,9 +29,6 @@
 //   void Expect(const State&, uint32_t faults, uint32_t faults_left);
 //       Called when a state is queued. Its steps that cost at most `faults_left` will be executed,
 //       so slow ones can be started now.
-//   static constexpr bool kOrderVaries = true;
-//       Events within a step may be reordered between executions. Replays then match crash points
-//       by label, which must be unique within the step, instead of by ordinal.
 #ifndef MODEL_ENGINE_SYSTEM_H_
 #define MODEL_ENGINE_SYSTEM_H_
 
@@ -69,13 +66,6 @@ concept Explorable = std::copyable<typename S::State> && std::copyable<typename 
   { system.PropertyCount() } -> std::convertible_to<size_t>;
   { system.GoalCount() } -> std::convertible_to<size_t>;
 };
-
-// Returns whether replays of S match crash points by label.
-template <class S>
-constexpr bool OrderVaries() {
-  if constexpr (requires { S::kOrderVaries; }) return S::kOrderVaries;
-  return false;
-}
 
 }  // namespace model
 
