@@ -1,7 +1,9 @@
 #!/usr/bin/env python3
 """Runs `gofmt`, `go vet` and `go test` on a module, and checks that generated code is current.
 
-    tools/go_test.py live/sandbox
+    tools/go_test.py live/sandbox CLOCK
+
+CLOCK is the path of //live/clock.
 """
 
 import json
@@ -35,11 +37,13 @@ def outcomes(events):
 
 def main():
     module = sys.argv[1]
+    os.environ["STOPGAP_CLOCK"] = os.path.abspath(sys.argv[2])
     go = [os.path.join(TREE, "tools/go")]
     where = {"cwd": os.path.join(TREE, module), "text": True, "check": False}
     vet = subprocess.run(go + ["vet", "./..."], stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
                          **where)
-    test = subprocess.run(go + ["test", "-json", "./..."], stdout=subprocess.PIPE, **where)
+    test = subprocess.run(go + ["test", "-json", "-timeout=30m", "./..."],
+                          stdout=subprocess.PIPE, **where)
     layout = subprocess.run([FORMATTER, "-d", "."], stdout=subprocess.PIPE, **where)
     results = [("vet", None if vet.returncode == 0 else vet.stdout),
                ("gofmt", layout.stdout or None)]
