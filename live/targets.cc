@@ -83,12 +83,12 @@ std::vector<std::string> LabelsOf(const RunRecord& record, SnapshotStore& snapsh
 
 std::map<std::string, const WriteRecord*> RejectedWrites(const RunRecord& record,
                                                          SnapshotStore& snapshots) {
-  constexpr int32_t kFirstError = 400, kConflict = 409;
+  static constexpr int32_t kFirstError = 400, kConflict = 409;
   std::map<std::string, const WriteRecord*> last;
   for (const WriteRecord& write : record.writes) {
     if (write.by() == WriteRecord::CONTROLLER) last[LabelOf(PatternOf(write, snapshots))] = &write;
   }
-  std::erase_if(last, [](const auto& write) {
+  std::erase_if(last, [](const decltype(last)::value_type& write) {
     return write.second->code() < kFirstError || write.second->code() == kConflict;
   });
   return last;
