@@ -410,10 +410,10 @@ class NightlyTest(ScriptTestCase):
 
     def test_a_failed_stage_fails_the_run_without_stopping_the_others(self):
         run = self.run_script("tools/nightly", "--seed", "7", "--mutants", "3")
-        self.assertEqual((run.returncode, run.out.count(" passed ")), (1, 5))
+        self.assertEqual((run.returncode, run.out.count(" passed ")), (1, 6))
         self.assertIn("race FAILED", run.out)
-        self.assertIn("RC_PARAMS=seed=7 ", self.calls("stages")[2])
-        self.assertEqual(self.calls("stages")[4], "--seed 7 --sample 3")
+        self.assertIn("RC_PARAMS=seed=7 ", self.calls("stages")[3])
+        self.assertEqual(self.calls("stages")[5], "--seed 7 --sample 3")
 
     def test_only_the_named_stages_run(self):
         self.assertEqual(self.run_script("tools/nightly", "pairs").returncode, 0)
