@@ -425,7 +425,7 @@ func TestSnapshotBetweenDependencyRequests(t *testing.T) {
 	os.WriteFile(notes, nil, 0o644)
 	c.open(t, &protocol.OpenRequest{
 		Thorough: true, Dependency: "BE_LEDGER=" + notes + " exec " + os.Args[0],
-		DependencyDump: "cat " + notes, DependencyRestore: "cat > " + notes,
+		DependencyDump: "echo >> " + notes + ".dumps; cat " + notes, DependencyRestore: "cat > " + notes,
 	})
 	script := "exec 4<>/dev/tcp/127.0.0.1/5433; for what in begun ended; do echo $what >&4; read reply <&4; done; sleep infinity"
 	s := c.run(t, c.start, nil, "bash", "-c", hello+script)
@@ -436,6 +436,25 @@ func TestSnapshotBetweenDependencyRequests(t *testing.T) {
 	if text, _ := os.ReadFile(notes); string(text) != "begun\n" {
 		t.Errorf("a stop between the two leaves %q", text)
 	}
+
+	t.Run("skipped dumps lose no change", func(t *testing.T) {
+		changes := func(script string) int {
+			return len(c.run(t, c.start, nil, "bash", "-c", hello+script+"; while sleep 1; do :; done").writes)
+		}
+		twice := func(change string) string { return "for i in 1 2; do sleep 5; " + change + "; done" }
+		const connect, send = "exec 4<>/dev/tcp/127.0.0.1/5433; ", "echo $i >&4; read reply <&4"
+		os.Remove(notes + ".dumps")
+		changes("true")
+		if dumps, _ := os.ReadFile(notes + ".dumps"); len(dumps) > 10 {
+			t.Errorf("an unused dependency was dumped %d times", len(dumps))
+		}
+		if changes(connect+twice(send)) != 2 {
+			t.Error("a change over TCP was missed")
+		}
+		if changes("sleep 5; echo 0 >> "+notes) != 1 || changes(twice("echo $i >> "+notes)) != 2 {
+			t.Error("a change through a file was missed")
+		}
+	})
 }
 
 func TestInvariants(t *testing.T) {

@@ -3,6 +3,7 @@ package idle
 import (
 	"context"
 	"net"
+	"os"
 	"strconv"
 	"sync/atomic"
 	"testing"
@@ -49,6 +50,23 @@ func connect(t *testing.T, script string) net.Conn {
 	}
 	t.Cleanup(func() { peer.Close() })
 	return peer
+}
+
+func TestDependencyTrafficChangesWithUse(t *testing.T) {
+	d, peer := newDetector(t), connect(t, "time.sleep(60)")
+	if got := d.DependencyTraffic(); got != "" {
+		t.Errorf("without a dependency: %q", got)
+	}
+	d.SetDependency(os.Getpid())
+	for name, use := range map[string]func(){
+		"open connection":  func() { peer.Write([]byte("x")) },
+		"brief connection": func() { connect(t, "").Close() },
+	} {
+		before := d.DependencyTraffic()
+		if use(); d.DependencyTraffic() == before {
+			t.Errorf("%s: still %q", name, before)
+		}
+	}
 }
 
 func TestBusyDescendantIsIdleOnlyWhilePaused(t *testing.T) {

@@ -23,6 +23,9 @@ type dependency struct {
 	snapshots                   *snapshot.Store
 	process                     *process.Process
 	dumpCommand, restoreCommand string
+
+	isProfiled      bool // whether a whole run has dumped the state at every idle point
+	changesSilently bool // whether the state has ever changed without TCP traffic
 }
 
 func (o *dependency) processes() []int {
@@ -141,6 +144,23 @@ func (r *run) RecordExternal() {
 		defer one.process.Resume()
 	}
 	r.recordExternal()
+}
+
+// pollExternal is recordExternal for an idle system. Unless isRequired, it skips the dump of an
+// unused dependency. See docs/internals/run-loop.md.
+func (r *run) pollExternal(isRequired bool) {
+	o, detector := r.sandbox.dependency, r.sandbox.detector
+	if o.dumpCommand == "" {
+		return
+	}
+	isUnused := r.traffic != "" && r.traffic == detector.DependencyTraffic()
+	if isUnused && !isRequired && o.isProfiled && !o.changesSilently {
+		return
+	}
+	before := r.state.External
+	r.recordExternal()
+	r.traffic = detector.DependencyTraffic()
+	o.changesSilently = o.changesSilently || isUnused && r.state.External != before
 }
 
 // recordExternal records a write if the external state has changed.

@@ -91,7 +91,8 @@ func (r *run) act(state idle.State) bool {
 		}
 		return true
 	}
-	r.recordExternal()
+	mayConverge := !r.Now().Before(r.tracker.Deadline(r.Now()).Add(-time.Second)) // the clock may still move
+	r.pollExternal(mayConverge)
 	return false
 }
 

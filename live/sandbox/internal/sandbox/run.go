@@ -38,6 +38,7 @@ type run struct {
 	sync.Mutex                    // serializes the writes of all writers, and guards the rest
 	state      *protocol.Snapshot // the part of the state that is not in etcd
 	name       string             // ID of the snapshot after the last change
+	traffic    string             // of the dependency, after the last dump at an idle point
 	journal    journal
 	tracker    *convergence.Tracker
 	stage      stage
@@ -98,6 +99,7 @@ func (s *sandbox) run(q *protocol.RunRequest) error {
 		}
 		cause := context.Cause(r.ctx)
 		if reason, ok := cause.(ending); ok {
+			s.dependency.isProfiled = true
 			r.reportEnd(protocol.Ended_Reason(reason))
 			return nil
 		} else if !errors.Is(cause, errLeaseOverrun) {
