@@ -38,11 +38,21 @@ int Indirection(const Difference& difference) {
              : 0;
 }
 
+// Returns whether an extra object is a missing one with another number, such as a later revision.
+bool IsRenumbered(const Difference& missing, const Difference& extra) {
+  const auto stem = [](const std::string& title) {
+    return title.substr(0, title.find_last_not_of("0123456789") + 1);
+  };
+  return missing.kind == Difference::Kind::kMissing && extra.kind == Difference::Kind::kExtra &&
+         stem(missing.object) == stem(extra.object);
+}
+
 bool Explains(const Difference& cause, const Difference& effect) {
   using enum Difference::Kind;
   if (cause.severity != effect.severity) return cause.severity == Severity::kError;
   if (cause.step > effect.step || effect.kind == kInvariant) return false;
   if (Indirection(cause) != Indirection(effect)) return Indirection(cause) < Indirection(effect);
+  if (IsRenumbered(cause, effect)) return true;
   const std::string object = FamilyOf(cause.object);
   if (object == FamilyOf(effect.object)) {
     if (IsWithin(cause.field, "metadata.ownerReferences") && effect.kind == kExtra)
@@ -111,9 +121,9 @@ Differences Roots(const Differences& differences) {
 }
 
 bool Shows(const Differences& differences, const Cause& cause) {
-  std::set<Difference> all;
-  for (const Difference& difference : differences) all.insert(AsRoot(difference));
-  return absl::c_includes(all, cause.differences);
+  return absl::c_any_of(differences, [&](const Difference& difference) {
+    return absl::c_linear_search(cause.differences, AsRoot(difference));
+  });
 }
 
 std::vector<Cause> GroupByCause(const std::vector<RunResult>& results) {

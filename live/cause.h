@@ -40,7 +40,8 @@ struct Cause {
 // something else. Roots are sorted and lack values, steps and the numbers of generated names.
 Differences Roots(const Differences& differences);
 
-// Returns whether the differences of a history include all those of `cause`.
+// Returns whether the differences of a history include one of those of `cause`. The others may
+// depend on a race.
 bool Shows(const Differences& differences, const Cause& cause);
 
 // Groups the results that have differences. Roots that no smaller cause has form a new cause.

@@ -62,6 +62,21 @@ TEST(CauseTest, SmallerFindingDoesNotHideAnother) {
   }
 }
 
+TEST(CauseTest, RevisionNumberDoesNotSplitACause) {
+  const auto replaced_by = [](const std::string& title) {
+    return After(1, {{.kind = Kind::kMissing, .object = "Order a-1"},
+                     {.kind = Kind::kExtra, .object = title}});
+  };
+  EXPECT_EQ(GroupByCause({replaced_by("Order a-9"), replaced_by("Order a-10")}).size(), 1u);
+  EXPECT_EQ(GroupByCause({replaced_by("Order a-9"), replaced_by("Order b-9")}).size(), 2u);
+}
+
+TEST(CauseTest, OneRecurringRootConfirmsACause) {
+  const Cause cause = GroupByCause({After(1, {kSet, kLeft})})[0];
+  EXPECT_TRUE(Shows({kLeft}, cause));
+  EXPECT_FALSE(Shows({kStatus}, cause));
+}
+
 TEST(CauseTest, IsNotABugIfItAlsoOccursWithoutFaults) {
   RunResult killed = After(1, {kSet});
   EXPECT_TRUE(GroupByCause({killed})[0].IsBug());
