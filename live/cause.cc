@@ -17,10 +17,11 @@ namespace {
 Difference AsRoot(const Difference& difference) {
   using enum Difference::Kind;
   std::string field = difference.kind == kHealsLate ? "" : difference.field;
-  // The fields of one condition or unnamed list change together.
+  // The fields of one condition, owner reference or unnamed list change together.
   if (difference.kind == kField) {
-    field = field.starts_with("status.conditions[") ? field.substr(0, field.find(']') + 1)
-                                                    : field.substr(0, field.find("[#"));
+    const bool is_item =
+        field.starts_with("status.conditions[") || field.starts_with("metadata.ownerReferences[");
+    field = is_item ? field.substr(0, field.find(']') + 1) : field.substr(0, field.find("[#"));
   }
   return {.kind = difference.kind,
           .object = FamilyOf(difference.object),

@@ -33,6 +33,13 @@ TEST(CauseTest, RootsOmitConsequences) {
   EXPECT_EQ(Roots({kLeft, kLeftToo}).size(), 1u);
 }
 
+TEST(CauseTest, OwnerReferenceIsOneRoot) {
+  const std::string owner = "metadata.ownerReferences[a]";
+  const Differences roots = Roots({{.field = owner + ".kind"}, {.field = owner + ".uid"}});
+  ASSERT_EQ(roots.size(), 1u);
+  EXPECT_EQ(roots[0].field, owner);
+}
+
 TEST(CauseTest, GroupsTracesWithTheSameRoots) {
   const std::vector<RunResult> results = {
       After(1, {}),
