@@ -102,6 +102,18 @@ absl::Status CheckNoInvalidWrites(const RunRecord& record, SnapshotStore& snapsh
   return absl::OkStatus();
 }
 
+// Returns an error after a panic, even a recovered one. The state then depends on where the work
+// was cut short, so it cannot serve as the expected state. See sandbox/internal/health/errors.go.
+absl::Status CheckNoPanic(const protocol::Health& health) {
+  for (const std::string& error : health.errors()) {
+    if (!error.starts_with("the controller panicked")) continue;
+    return absl::InvalidArgumentError(
+        "the controller panicked without any fault; if a webhook normally sets defaults, apply its "
+        "configuration, or accept the panic with --allow-error");
+  }
+  return absl::OkStatus();
+}
+
 }  // namespace
 
 Campaign::Campaign(CampaignOptions options)
@@ -124,6 +136,7 @@ absl::Status Campaign::Begin() {
     return status;
   }
   RETURN_IF_ERROR(CheckNoInvalidWrites(*reference, snapshots_));
+  RETURN_IF_ERROR(CheckNoPanic(health_));
   if (!options_.pool.open.cluster_faults().empty()) {
     const RunRecord* baseline = pool_.Run(
         {.snapshot = opened_.snapshot(), .fault = {.kind = Fault::Kind::kNoClusterFaults}});

@@ -90,6 +90,16 @@ TEST_F(CampaignTest, FindsNothingInAGoodController) {
             1000 * static_cast<int64_t>(campaign.pool().runs_done()));
 }
 
+TEST_F(CampaignTest, SearchesAfterAnErrorButNotAfterAPanic) {
+  for (const bool panics : {false, true}) {
+    CampaignOptions options = Options("random-name");
+    options.pool.command.push_back(panics ? "the controller panicked: nil map" : "an error");
+    Campaign campaign(options);
+    EXPECT_EQ(campaign.Begin().ok(), !panics);
+    EXPECT_TRUE(campaign.is_inconclusive());
+  }
+}
+
 TEST_F(CampaignTest, FindsAndReplaysAnObjectLeakedByACrash) {
   Campaign campaign(Options("random-name"));
   ASSERT_TRUE(campaign.Begin().ok());
