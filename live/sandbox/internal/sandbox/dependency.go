@@ -173,6 +173,7 @@ func (r *run) recordExternal() {
 // observeExternal adds a change of the external state, if there is one, to the write in progress.
 func (r *run) observeExternal() bool {
 	defer r.stopwatch.recorded(time.Now())
+	defer r.watchdog.exclude(time.Now())
 	digest, err := r.sandbox.dependency.save()
 	if err != nil {
 		r.stop(protocol.InputErrorf("--dependency-dump failed: %v", err))

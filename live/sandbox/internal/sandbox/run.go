@@ -33,7 +33,7 @@ type run struct {
 	// The run is over when ctx is done. Its cause is an ending or a failure.
 	ctx      context.Context
 	stop     context.CancelCauseFunc
-	watchdog *time.Timer // enforces RunRequest.timeout_ms
+	watchdog *watchdog // enforces RunRequest.timeout_ms
 
 	sync.Mutex                    // serializes the writes of all writers, and guards the rest
 	state      *protocol.Snapshot // the part of the state that is not in etcd
@@ -132,7 +132,7 @@ func (s *sandbox) begin(q *protocol.RunRequest) (*run, error) {
 	if r.injects(protocol.Fault_PAUSED_LEADER) {
 		r.hook = newPausedLeader(r)
 	}
-	r.watchdog = time.AfterFunc(r.timeout(), func() { r.stop(ending(protocol.Ended_TIMEOUT)) })
+	r.watchdog = newWatchdog(r.timeout(), func() { r.stop(ending(protocol.Ended_TIMEOUT)) })
 	s.proxy.SetSession(r.session)
 	r.Lock()
 	r.injectBeforeStart()
