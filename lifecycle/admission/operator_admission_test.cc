@@ -983,6 +983,13 @@ TEST_F(SchemaTest, AnApprovalIsAdmittedWhileThePlanIsAwaitedAndNoneIsRecorded) {
   });
   EXPECT_FALSE(webhook_.Create(approval, "alice").status.ok());
   EditSchema([](api::PtahSchemaStatus& status) { status.mutable_plan()->clear_approval(); });
+  // The evidence can change without a new generation.
+  api::PtahSchema repointed = sample_.schema;
+  repointed.mutable_status()->mutable_target()->set_identity_digest(Digest('e'));
+  store_.Put(repointed);
+  EXPECT_FALSE(webhook_.Create(approval, "alice").status.ok());
+  store_.Put(sample_.schema);
+  EXPECT_TRUE(webhook_.Create(approval, "alice").status.ok());
   policy_.mutable_metadata()->set_uid("recreated");
   store_.Put(policy_);
   EXPECT_FALSE(webhook_.Create(approval, "alice").status.ok());

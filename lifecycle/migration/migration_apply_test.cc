@@ -526,6 +526,19 @@ TEST_F(MigrationApplyTest, APartialRunBlocksUntilAReadingOfItsDatabaseSettlesIt)
   EXPECT_FALSE(HasCopy());
 }
 
+TEST_F(MigrationApplyTest, HistoryOfAnotherDatabaseDoesNotSettleARun) {
+  MigrationFixture& fixture = Given("Always");
+  fixture.PassUntilRecorded();
+  api::FramePayload frame = fixture.RunFrame("partial", {3});
+  frame.set_target_identity_digest(TestDigest('e'));
+  fixture.EndJobWithFrame(frame);
+  fixture.Pass();
+  fixture.RunReadings({});
+  ASSERT_EQ(fixture.status().history().pending_count(), 0);
+  EXPECT_TRUE(fixture.status().has_unresolved_run());
+  EXPECT_EQ(fixture.status().phase(), kBlocked);
+}
+
 TEST_F(MigrationApplyTest, ARunInAnotherDatabaseIsUnknownAndNamesTheDatabaseItReported) {
   MigrationFixture& fixture = Given("Always");
   fixture.PassUntilRecorded();
@@ -595,6 +608,24 @@ TEST_F(MigrationApplyTest, ALostLogIsReadFromTheSummary) {
   fixture.Pass();
   EXPECT_EQ(fixture.status().last_run().outcome(), "Applied");
   EXPECT_EQ(fixture.status().last_run().applied_versions_size(), 2);
+}
+
+// waiting-says-why: a summary has no error message of its own.
+TEST_F(MigrationApplyTest, SummaryOfAPartialRunIsExplained) {
+  MigrationFixture& fixture = Given("Always");
+  fixture.PassUntilRecorded();
+  api::TerminationSummary summary = SummaryOf(fixture);
+  summary.set_uncertain(true);
+  summary.set_error_code("MigrationFailed");
+  summary.mutable_migration()->set_outcome("partial");
+  summary.mutable_migration()->set_applied_count(1);
+  summary.mutable_migration()->set_last_applied(3);
+  fixture.EndJob(true, "", api::RenderSummary(summary));
+  fixture.store.Advance(fixture.timing.frame_window_ms);
+  fixture.Pass();
+  EXPECT_EQ(fixture.status().last_run().outcome(), "Partial");
+  EXPECT_EQ(fixture.status().last_run().message(),
+            "the run stopped partway through a migration file");
 }
 
 // let-the-summary-stand-in: a summary has only the first and last version, so it cannot list three.
@@ -1038,6 +1069,7 @@ TEST_F(MigrationApplyTest, ApprovalDeletedMidPassPreventsDispatch) {
     if (request.key.kind != api::Kind::kLease || !fixture.claim().has_admission_snapshot()) return;
     fixture.store.Erase<api::PtahMigrationApproval>(space, name);
   };
+  fixture.store.admission = nullptr;  // The webhook would also reject the Job.
   for (int pass = 0; pass < 8; ++pass) fixture.Pass();
   EXPECT_FALSE(fixture.store.Has<api::PtahMigrationApproval>(space, name));
   EXPECT_FALSE(fixture.status().has_active_operation());

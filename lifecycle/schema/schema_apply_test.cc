@@ -1057,6 +1057,19 @@ TEST(SchemaApplyTest, NothingIsRecordedOfALostRunWhileAnotherHoldsTheRealm) {
   EXPECT_FALSE(fixture.status().has_pending_observation());
 }
 
+// Unlike a missing Job, a replaced one skips give-the-create-time, which also takes the realm.
+TEST(SchemaApplyTest, NothingIsRecordedOfAReplacedJobWhileAnotherHoldsTheRealm) {
+  SchemaFixture fixture("Always");
+  ASSERT_TRUE(fixture.RunToRecordedApply());
+  fixture.RivalTakesRealm();
+  fixture.env.Edit<api::Job>(kNamespace, fixture.status().active_operation().job_name(),
+                             [](api::Job& job) { job.mutable_metadata()->set_uid("replacement"); });
+  fixture.Pass();
+  EXPECT_TRUE(fixture.Followed("account-for-a-run-without-its-job"));
+  EXPECT_TRUE(fixture.HasClaim("Apply"));
+  EXPECT_FALSE(fixture.status().has_pending_observation());
+}
+
 // account-for-a-lost-lease: a TTL that the webhook would refuse would fail every pass.
 TEST(SchemaApplyTest, ALostRealmPutsNoTtlOnAJobThatIsNotTheClaimsAnyMore) {
   SchemaFixture fixture("Always");
