@@ -90,4 +90,8 @@ std::vector<Alternative> AlternativesTo(const History& history, const Trace& tra
   return alternatives;
 }
 
+std::optional<History> FreshInstall(int64_t step, const std::string& start, Runner& runner) {
+  return Coalesce(StepRanges{{0, step}}, start, runner);
+}
+
 }  // namespace live

@@ -3,6 +3,8 @@
 #ifndef LIVE_ORACLES_ALTERNATIVES_H_
 #define LIVE_ORACLES_ALTERNATIVES_H_
 
+#include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -20,6 +22,10 @@ struct Alternative {
 // origin. `start` is the ID of the initial snapshot. Runs that do not converge are omitted.
 std::vector<Alternative> AlternativesTo(const History& history, const Trace& trace,
                                         const std::string& start, Runner& runner);
+
+// Returns a history in which the controller first starts after `step`, or nothing if it does not
+// converge. It shows which parts of a state do not depend on the earlier steps.
+std::optional<History> FreshInstall(int64_t step, const std::string& start, Runner& runner);
 
 }  // namespace live
 

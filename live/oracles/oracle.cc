@@ -125,7 +125,12 @@ Differences Oracle::CheckStage(const Stage& stage, const Trace& earlier, const O
   Append(CheckExecutions(stage, earlier, outcomes, options_.at_most_once), differences);
   Append(CheckValues(stage, outcomes), differences);
   if (stage.converged == nullptr) return differences;
-  Append(CheckState(stage, outcomes), differences);
+  Outcomes fresh;
+  if (stage.is_coalesced() && stage.first > 0) {
+    if (const auto install = FreshInstall(stage.last, options_.start, runner_))
+      AddOutcome(tracer_.TraceOf(*install), Origin::kCoalesced, stage, fresh);
+  }
+  Append(CheckState(stage, outcomes, fresh.empty() ? nullptr : fresh[0].state), differences);
   Append(CheckPeriodic(stage, outcomes, snapshots_), differences);
   if (!HasError(differences)) Append(CheckDelay(stage, outcomes), differences);
   return differences;

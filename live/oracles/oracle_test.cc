@@ -44,6 +44,10 @@ class OracleTest : public testing::Test, public Runner {
   }
   void Prefetch(const RunRequest&, uint32_t) override {}
   const RunRecord* Run(const RunRequest& request) override {
+    const bool is_fresh =
+        request.snapshot == start_ && request.fault.kind == Fault::Kind::kEarlyStep;
+    if (is_fresh && !fresh_.empty()) return &Record(fresh_);
+    if (request.old_version && !old_.empty()) return &Record(old_);
     if (request.old_version || request.snapshot != start_ ||
         request.fault.kind == Fault::Kind::kEarlyStep)
       return &Record(alternative_);
@@ -103,10 +107,11 @@ class OracleTest : public testing::Test, public Runner {
   }
 
   // Returns the kinds of the errors, and stores the warnings.
-  Kinds Errors(const Script& script) {
+  Kinds Errors(const Script& script) { return ErrorsIn(HistoryOf(script)); }
+  Kinds ErrorsIn(const History& history) {
     Kinds errors;
     warnings_.clear();
-    for (const Difference& one : oracle_->Check(HistoryOf(script))) {
+    for (const Difference& one : oracle_->Check(history)) {
       if (one.severity == Severity::kWarning)
         warnings_.push_back(one);
       else
@@ -115,11 +120,25 @@ class OracleTest : public testing::Test, public Runner {
     return errors;
   }
 
+  // These return the errors of a history that ends exactly like its alternative.
+  Kinds ErrorsAfterSkipping(const State& end) {
+    alternative_ = {{}, {}, {end}};
+    return Errors({reference_[0], {}, {end}});
+  }
+  Kinds ErrorsAfterUpgrade(const Script& rest) {
+    alternative_ = rest;
+    History history = {
+        WholeRun({.snapshot = start_, .old_version = true}, Record(Script(1, old_[0])))};
+    history.push_back(WholeRun({.snapshot = history[0].snapshot}, Record(rest)));
+    return ErrorsIn(history);
+  }
+
   const std::string directory_ = testing::TempDir() + "/oracle";
   SnapshotStore snapshots_{directory_};
   std::optional<Oracle> oracle_;
   std::string start_;
   Script reference_, alternative_;
+  Script fresh_, old_;  // If empty, `alternative_` is used.
   std::function<void(RunRecord&)> edit_;
   bool upgrade_ = false;
   Differences warnings_;
@@ -305,6 +324,60 @@ TEST_F(OracleTest, UpgradeMayEndLikeEitherVersionButNotBoth) {
   EXPECT_EQ(Errors(Script{{old}}), Kinds());
   EXPECT_EQ(Errors(Script{{renamed}}), Kinds());
   EXPECT_EQ(Errors(Script{{old, renamed}}), Kinds{kRunTwice});
+}
+
+TEST_F(OracleTest, SkippedStepMustReachWhatAFreshInstallReaches) {
+  const std::string ready = Make("App", "'status':{'phase':'Ready'}"), member = Make("Service");
+  const State small = {ready}, large = {ready, member};
+  Learn({{small}, {large}, {large}});
+  fresh_ = {{}, {}, {large}};
+  EXPECT_EQ(ErrorsAfterSkipping(small), Kinds{kMissing});
+  EXPECT_EQ(ErrorsAfterSkipping({Make("App", "'status':{'phase':'Scaling'}"), member}),
+            Kinds{kField});
+  fresh_ = {{}, {}, {small}};
+  EXPECT_EQ(ErrorsAfterSkipping(small), Kinds());
+}
+
+TEST_F(OracleTest, SkippedStepMayChangeARecordOfThePast) {
+  const State none = {Make("ConfigMap")}, one = {Make("ConfigMap", "'data':{'v':1}")},
+              two = {Make("ConfigMap", "'data':{'v':2}")};
+  Learn({{none}, {one}, {two}});
+  fresh_ = {{}, {}, {none}};
+  EXPECT_EQ(ErrorsAfterSkipping(one), Kinds());
+  fresh_ = {{}, {}, {two}};
+  EXPECT_EQ(ErrorsAfterSkipping(one), Kinds{kField});
+}
+
+TEST_F(OracleTest, EarlyDeletionMustRemoveEntriesIfTheReferenceDoes) {
+  const State one = {"{'old':'x'}"}, two = {"{'new':'x'}"}, none = {"{}"};
+  edit_ = [](RunRecord& run) {
+    run.writes.back().set_by(WriteRecord::USER);
+    run.writes.back().set_verb("delete");
+    run.writes.back().set_step(1);
+  };
+  Learn({{one}, {two}, {none}});
+  EXPECT_EQ(ErrorsAfterSkipping(one), Kinds{kField});
+  Learn({{one}, {two}, {two}});
+  EXPECT_EQ(ErrorsAfterSkipping(one), Kinds());
+}
+
+TEST_F(OracleTest, CleanUpgradeMustDoWhatBothVersionsDo) {
+  const State one = {Make("App", "'spec':{'v':1}")}, two = {Make("App", "'spec':{'v':2}")};
+  const State migrated = {Make("App", "'spec':{'v':2,'migrated':true}")};
+  Learn(old_ = {{one}, {two}});
+  EXPECT_EQ(ErrorsAfterUpgrade({{one}, {migrated}}), Kinds());
+  EXPECT_EQ(ErrorsAfterUpgrade({{one}, {one}}), Kinds{kField});
+  EXPECT_EQ(ErrorsAfterUpgrade({{one}, {State()}}), Kinds{kMissing});
+}
+
+TEST_F(OracleTest, CleanUpgradeMustNotDuplicateStorage) {
+  for (const std::string kind : {"PersistentVolumeClaim", "ConfigMap"}) {
+    const State both = {Make(kind, "", 1, "old"), Make(kind)};
+    Learn(Only(both[1]));
+    old_ = Only(both[0]);
+    EXPECT_EQ(ErrorsAfterUpgrade(old_), Kinds());
+    EXPECT_EQ(ErrorsAfterUpgrade(Script{{both}}), kind == "ConfigMap" ? Kinds() : Kinds{kExtra});
+  }
 }
 
 }  // namespace

@@ -6,16 +6,11 @@
 #include <string>
 
 #include "absl/algorithm/container.h"
-#include "absl/strings/match.h"
+#include "live/oracles/shared_bugs.h"
 #include "live/oracles/state.h"
 
 namespace live {
 namespace {
-
-int64_t CountOfKind(const Snapshot& state, const std::string& kind) {
-  return absl::c_count_if(state.objects,
-                          [&](const auto& entry) { return entry.second->kind == kind; });
-}
 
 // Returns whether the combination of outcomes has more or fewer objects than any single one, as
 // when it has both the old and the new version's Job.
@@ -26,32 +21,6 @@ bool IsCountOutOfRange(const Difference& difference, const Stage& stage, const O
     return (difference.kind == Difference::Kind::kExtra && surplus > 0) ||
            (difference.kind == Difference::Kind::kMissing && surplus < 0);
   });
-}
-
-// Returns whether the value names an object that only this history has, such as a numbered
-// revision.
-bool NamesOwnObject(const Difference& difference, const Stage& stage, const Stage& reference) {
-  const std::string value = stage.state->Find(difference.object)->Text(difference.field);
-  return absl::c_any_of(stage.state->objects, [&](const auto& entry) {
-    return entry.second->name == value && reference.state->Find(entry.first) == nullptr;
-  });
-}
-
-// Returns whether a difference from `reference` is wrong even if skipping a step explains it.
-bool IsEdgeTriggered(const Difference& difference, const Stage& stage, const Stage& reference) {
-  if (!stage.is_coalesced() || stage.first == 0) return false;
-  if (stage.before->Find(difference.object) == nullptr) return false;
-  if (difference.kind == Difference::Kind::kExtra) {
-    const std::string kind = KindInTitle(difference.object);
-    return CountOfKind(*stage.state, kind) > CountOfKind(*reference.state, kind);
-  }
-  if (difference.kind != Difference::Kind::kField) return false;
-  // The objects that a deletion leaves behind keep whichever version the controller saw last.
-  if (stage.after_early_deletion) return false;
-  const std::string& path = difference.field;
-  if (IsWithin(path, "status")) return absl::StrContains(difference.found, "outdated");
-  return (IsWithin(path, "spec") || IsWithin(path, "data")) &&
-         !absl::StrContains(path, "metadata.") && !NamesOwnObject(difference, stage, reference);
 }
 
 // `others` are the differences from another outcome. May lower the severity.
@@ -103,7 +72,7 @@ Tally Fewest(const Outcomes& outcomes, const Effect& effect) {
   return fewest;
 }
 
-Differences CheckState(const Stage& stage, const Outcomes& outcomes) {
+Differences CheckState(const Stage& stage, const Outcomes& outcomes, const Snapshot* fresh) {
   std::vector<Differences> all;
   for (const Outcome& outcome : outcomes) {
     all.push_back(Compare(*outcome.state, *stage.state));
@@ -112,7 +81,7 @@ Differences CheckState(const Stage& stage, const Outcomes& outcomes) {
   Differences differences;
   for (size_t i = 0; i < all.size(); ++i) {
     for (Difference difference : all[i]) {
-      const bool is_strict = i == 0 && IsEdgeTriggered(difference, stage, outcomes[0]);
+      const bool is_strict = i == 0 && IsEdgeTriggered(difference, stage, outcomes[0], fresh);
       bool permitted = false;
       for (size_t j = 0; j < all.size(); ++j) {
         // An alternative may be stuck because of the same bug.
@@ -122,6 +91,7 @@ Differences CheckState(const Stage& stage, const Outcomes& outcomes) {
         if (is_strict && outcomes[j].origin == Origin::kCoalesced) continue;
         permitted = permitted || IsPermitted(difference, all[j], stage);
       }
+      if (i == 0 && IsBrokenUpgrade(difference, stage, outcomes)) permitted = false;
       if (permitted && (i > 0 || !IsCountOutOfRange(difference, stage, outcomes))) continue;
       if (FindAlike(differences, difference) == nullptr) differences.push_back(difference);
     }

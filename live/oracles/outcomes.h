@@ -35,10 +35,8 @@ Tally Most(const Outcomes& outcomes, const Effect& effect);
 Tally Fewest(const Outcomes& outcomes, const Effect& effect);
 
 // Returns the differences of a converged stage's state that no outcome permits.
-//
-// A controller must be level-triggered: skipping a step may omit work, but must not change the spec
-// or data of established objects, or leave behind objects that the reference run deletes.
-Differences CheckState(const Stage& stage, const Outcomes& outcomes);
+// See shared_bugs.h for `fresh`, and for the differences that an alternative cannot permit.
+Differences CheckState(const Stage& stage, const Outcomes& outcomes, const Snapshot* fresh);
 
 }  // namespace live
 

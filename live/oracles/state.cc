@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <set>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/escaping.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
@@ -95,6 +96,11 @@ Differences Compare(const Snapshot& expected, const Snapshot& found) {
     }
   }
   return differences;
+}
+
+int64_t CountOfKind(const Snapshot& state, const std::string& kind) {
+  return absl::c_count_if(state.objects,
+                          [&](const auto& entry) { return entry.second->kind == kind; });
 }
 
 }  // namespace live

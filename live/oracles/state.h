@@ -4,6 +4,7 @@
 #ifndef LIVE_ORACLES_STATE_H_
 #define LIVE_ORACLES_STATE_H_
 
+#include <cstdint>
 #include <string>
 #include <vector>
 
@@ -17,6 +18,8 @@ std::vector<std::string> ChangedPaths(const Fields& one, const Fields& other);
 
 // Returns the missing, extra and stuck objects, and the differing fields.
 Differences Compare(const Snapshot& expected, const Snapshot& found);
+
+int64_t CountOfKind(const Snapshot& state, const std::string& kind);
 
 }  // namespace live
 
