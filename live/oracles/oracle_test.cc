@@ -380,5 +380,27 @@ TEST_F(OracleTest, CleanUpgradeMustNotDuplicateStorage) {
   }
 }
 
+TEST_F(OracleTest, CleanUpgradeMayReplaceACertificateButNotAPassword) {
+  // Each run has its own random values.
+  Learn(old_ = Only(Make("Secret", "'data':{'p':'$64A'}")));
+  EXPECT_EQ(ErrorsAfterUpgrade(old_), Kinds{kValueLost});
+  Learn(old_ = Only(Make("Secret", "'data':{'p':'-----BEGIN X-----$A-----END X-----'}")));
+  EXPECT_EQ(ErrorsAfterUpgrade(old_), Kinds());
+}
+
+TEST_F(OracleTest, WritesMustNotStayInvalidAfterAnUpgrade) {
+  Learn(old_ = Only(Make("App")));
+  for (const bool recovers : {false, true}) {
+    edit_ = [recovers](RunRecord& run) {
+      for (const int ms : {0, 90'000}) {
+        run.writes.emplace_back().set_code(422);
+        run.writes.back().set_ms(ms);
+      }
+      run.writes.emplace_back().set_changed(recovers);
+    };
+    EXPECT_EQ(ErrorsAfterUpgrade(old_), recovers ? Kinds() : Kinds{kNeverIdle});
+  }
+}
+
 }  // namespace
 }  // namespace live

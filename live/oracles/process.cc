@@ -47,6 +47,29 @@ std::map<std::string, int> DenialsIn(const RunRecord& run) {
   return denials;
 }
 
+// Finds the writes that stay invalid for a minute or more, such as a change to an immutable field.
+// After an upgrade, they leave the old version's state, which the other oracles permit.
+Differences LastingInvalidWrites(const RunRecord& run, SnapshotStore& snapshots) {
+  constexpr int kInvalid = 422;
+  constexpr int64_t kLastingMs = 59'000;
+  std::map<std::string, std::vector<const WriteRecord*>> rejected;
+  for (const WriteRecord& write : run.writes) {
+    if (write.by() != WriteRecord::CONTROLLER || write.kind() == "Event") continue;
+    auto& writes = rejected[absl::StrCat(snapshots.TitleOf(write), " ", write.subresource())];
+    if (write.code() == kInvalid) writes.push_back(&write);
+    if (write.changed()) writes.clear();
+  }
+  Differences differences;
+  for (const auto& [target, writes] : rejected) {
+    if (writes.empty() || writes.back()->ms() - writes[0]->ms() < kLastingMs) continue;
+    differences.push_back({.kind = Difference::Kind::kNeverIdle,
+                           .object = snapshots.TitleOf(*writes[0]),
+                           .found = writes[0]->message(),
+                           .step = writes[0]->step()});
+  }
+  return differences;
+}
+
 }  // namespace
 
 Differences CheckProcess(const History& history, const RunRecord& reference,
@@ -80,6 +103,8 @@ Differences CheckProcess(const History& history, const RunRecord& reference,
                            .found = absl::StrJoin(run.health.unmet(), "; "),
                            .step = step});
   }
+  if (history[0].request.old_version && LastingInvalidWrites(reference, snapshots).empty())
+    Append(LastingInvalidWrites(run, snapshots), differences);
   const std::map<std::string, int> usual = DenialsIn(reference);
   for (const auto& [request, count] : DenialsIn(run)) {
     if (usual.contains(request)) continue;

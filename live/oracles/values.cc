@@ -50,6 +50,15 @@ Severity SeverityOfChanging(const Slot& slot) {
                                                                 : Severity::kError;
 }
 
+// An upgrade may issue new certificates, but clients and stored data depend on other credentials.
+Outcomes OutcomesForValue(const Object& object, const std::string& path, Outcomes outcomes) {
+  if (object.kind == "Secret" && IsWithin(path, "data") &&
+      !object.symbols.at(path).begin()->starts_with("-----BEGIN ")) {
+    std::erase_if(outcomes, [](const Outcome& one) { return one.origin == Origin::kUpgrade; });
+  }
+  return outcomes;
+}
+
 void CheckStability(const Object& object, const std::string& path, const Stage& stage,
                     const Outcomes& outcomes, Differences& differences) {
   const Effect loss = {Effect::Type::kValueLoss, object.family, path};
@@ -134,7 +143,7 @@ Differences CheckValues(const Stage& stage, const Outcomes& outcomes) {
   Differences differences;
   for (const auto& [title, object] : outcomes[0].state->objects) {
     for (const auto& [path, values] : object->symbols)
-      CheckStability(*object, path, stage, outcomes, differences);
+      CheckStability(*object, path, stage, OutcomesForValue(*object, path, outcomes), differences);
   }
   if (stage.converged != nullptr) CheckCopies(stage, outcomes, differences);
   return differences;
