@@ -33,6 +33,27 @@ bool VariesFreely(const Difference& difference) {
           (HasDigit(difference.expected) && HasDigit(difference.found)));
 }
 
+// An annotation that the reference run sets and removes again marks work in progress. Leaving it
+// behind is not cosmetic, even if its value is a time.
+bool IsLeftoverMarker(const Difference& difference, const RunRecord& reference,
+                      SnapshotStore& snapshots) {
+  if (difference.kind != Difference::Kind::kField || !difference.expected.empty() ||
+      !IsWithin(difference.field, "metadata.annotations"))
+    return false;
+  std::string marked;  // The UID of the object that has the annotation.
+  for (const WriteRecord& write : reference.writes) {
+    if (write.snapshot().empty() || write.step() != difference.step) continue;
+    const Object* object = snapshots.Get(write.snapshot()).Find(difference.object);
+    if (object == nullptr) continue;
+    if (object->Text(difference.field) == kTime) {
+      marked = object->uid;
+    } else if (object->uid == marked) {
+      return true;
+    }
+  }
+  return false;
+}
+
 }  // namespace
 
 const RunRecord* Oracle::Learn() {
@@ -79,6 +100,9 @@ Differences Oracle::Check(const History& history) {
         return one.request.fault.kind == Fault::Kind::kPausedLeader;
       })) {
     Append(CheckStages(history, trace), all);
+  }
+  for (Difference& one : all) {
+    if (IsLeftoverMarker(one, *reference_, snapshots_)) one.severity = Severity::kError;
   }
   DowngradeStaleLeaks(history, snapshots_, all);
   Append(CheckInvariants(history, snapshots_), all);

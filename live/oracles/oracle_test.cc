@@ -166,9 +166,9 @@ TEST_F(OracleTest, OnlyCosmeticFieldsAreWarnings) {
                            "'status':{'history':[1]}", "'status':{'parts':[1,2]}"})
     EXPECT_FALSE(fails(body)) << body;
   for (const char* body :
-       {"'status':{'replicas':1}", "'status':{'observedGeneration':2}", "'spec':{'retries':1}",
-        "'data':{'message':'1'}", "'spec':{'args':[1,2]}",
-        "'spec':{'initContainers':[{'name':'1'},{'name':'2'}]}"})
+       {"'status':{'replicas':1}", "'status':{'pendingUpdates':1}",
+        "'status':{'observedGeneration':2}", "'spec':{'retries':1}", "'data':{'message':'1'}",
+        "'spec':{'args':[1,2]}", "'spec':{'initContainers':[{'name':'1'},{'name':'2'}]}"})
     EXPECT_TRUE(fails(body)) << body;
 }
 
@@ -399,6 +399,41 @@ TEST_F(OracleTest, WritesMustNotStayInvalidAfterAnUpgrade) {
       run.writes.emplace_back().set_changed(recovers);
     };
     EXPECT_EQ(ErrorsAfterUpgrade(old_), recovers ? Kinds() : Kinds{kNeverIdle});
+  }
+}
+
+TEST_F(OracleTest, OnlySomeStatusFieldsMayBeAbsent) {
+  const auto errors_without = [&](const std::string& field) {
+    Learn(Only(Make("App", "'status':{" + field + "}")));
+    return Errors(Only(Make("App")));
+  };
+  EXPECT_EQ(errors_without("'lastUpdate':'2026-01-01T00:00:00Z'"), Kinds());
+  EXPECT_EQ(errors_without("'completionTime':'2026-01-01T00:00:00Z'"), Kinds{kField});
+  EXPECT_EQ(errors_without("'conditions':[{'type':'Progressing','status':'False'}]"), Kinds());
+  EXPECT_NE(errors_without("'conditions':[{'type':'Progressing','status':'True'}]"), Kinds());
+}
+
+TEST_F(OracleTest, TemporaryAnnotationMustBeRemoved) {
+  const State plain = {Make("App")};
+  const State marked = {absl::StrReplaceAll(
+      plain[0], {{"'name'", "'annotations':{'paused':'2026-01-01T00:00:00Z'},'name'"}})};
+  Learn(Script{{plain}});
+  EXPECT_EQ(Errors(Script{{marked}}), Kinds());
+  Learn(Script{{marked, plain}});
+  EXPECT_EQ(Errors(Script{{marked}}), Kinds{kField});
+}
+
+TEST_F(OracleTest, RenewalMustNotStop) {
+  for (const std::string kind : {"Lease", "App"}) {
+    edit_ = [&](RunRecord& run) {
+      protocol::PeriodicChange* change = run.converged[0].add_periodic();
+      change->set_group_kind("/" + kind);
+      change->set_name("a");
+      change->add_paths("spec.time");
+    };
+    Learn(Only(Make(kind, "'spec':{'time':'2026-01-01T00:00:00Z'}")));
+    edit_ = nullptr;
+    EXPECT_EQ(Errors(reference_), kind == "App" ? Kinds() : Kinds{kStopsChanging});
   }
 }
 

@@ -17,7 +17,10 @@ Differences RecurringIn(const Stage& stage, Difference::Kind kind, const Snapsho
     if (change.paths().empty()) all.push_back({.kind = kind, .object = title, .owner = owner});
     for (const std::string& path : change.paths()) {
       const std::string value = object == nullptr ? "" : object->Text(path);
-      const bool is_cosmetic = value == kTime || path.starts_with("exec:") ||
+      // A time in a Secret or Lease expires unless it is renewed.
+      const bool expires = kind == Difference::Kind::kStopsChanging &&
+                           IsOneOf(KindInTitle(title), {"Secret", "Lease"});
+      const bool is_cosmetic = (value == kTime && !expires) || path.starts_with("exec:") ||
                                RoleOf(path, value.empty() ? "0" : value) != Role::kState;
       all.push_back({.kind = kind,
                      .object = title,

@@ -15,13 +15,14 @@ std::string WithoutItems(std::string path) {
   return path;
 }
 
-// A controller that has cleared an error may keep a condition such as Degraded=False.
+// A controller that has seen an error or a wait may keep a condition such as Degraded=False.
 bool IsInClearedCondition(const std::string& path, const Fields& fields) {
   if (!path.starts_with("status.conditions[")) return false;
   const std::string condition = path.substr(0, path.find(']') + 1);
   const auto status = fields.find(condition + ".status");
   return status != fields.end() && status->second.text == "False" &&
-         HasWord(condition, {"degraded", "error", "failed", "failure", "stalled", "retrying"});
+         HasWord(condition, {"degraded", "error", "failed", "failure", "stalled", "retrying",
+                             "progressing", "reconciling", "waiting", "pending"});
 }
 
 }  // namespace
@@ -47,7 +48,9 @@ Role RoleOf(const std::string& path, const std::string& value) {
         HasWord(name, {"message", "messages", "msg", "reason"}) || name == "lastError";
     return is_message ? Role::kMessage : Role::kState;
   }
-  if (HasWord(name, {"generation", "replicas", "max", "limit"})) return Role::kState;
+  if (HasWord(name, {"generation", "replicas", "max", "limit", "pending", "remaining",
+                     "outstanding", "active", "required", "desired"}))
+    return Role::kState;
   return HasWord(name,
                  {"attempt",         "attempts", "counter",     "errors",     "failures",
                   "heartbeats",      "passes",   "reconcile",   "reconciles", "reconciliation",
@@ -63,8 +66,20 @@ Severity SeverityOfField(const std::string& path, const Fields& expected, const 
   const auto a = expected.find(path), b = found.find(path);
   const bool cosmetic = (a == expected.end() || RoleOf(path, a->second.text) != Role::kState) &&
                         (b == found.end() || RoleOf(path, b->second.text) != Role::kState);
+  // Clients wait for these times to be set, and clean-up depends on them.
+  if (cosmetic && b == found.end() && a->second.text == kTime &&
+      RoleOf(path, kTime) == Role::kTime &&
+      HasWord(LastName(path), {"completion", "completed", "finished", "expires", "expiry",
+                               "expiration", "deadline"}) &&
+      !HasWord(LastName(path), {"last"})) {
+    return Severity::kError;
+  }
   if (cosmetic) return Severity::kWarning;
-  if (b == found.end()) return Severity::kError;
+  if (b == found.end()) {
+    const std::string type = path.substr(0, path.find(']') + 1) + ".type";
+    return IsInClearedCondition(path, expected) && !found.contains(type) ? Severity::kWarning
+                                                                         : Severity::kError;
+  }
   if (a == expected.end())
     return IsInClearedCondition(path, found) ? Severity::kWarning : Severity::kError;
   // A revision that is ahead only counts additional writes. One that is behind is stale.
