@@ -105,6 +105,7 @@ Differences Oracle::Check(const History& history) {
     if (IsLeftoverMarker(one, *reference_, snapshots_)) one.severity = Severity::kError;
   }
   DowngradeStaleLeaks(history, snapshots_, all);
+  Append(CheckTicks(history, *reference_, snapshots_), all);
   Append(CheckInvariants(history, snapshots_), all);
   absl::c_stable_sort(all, [](const Difference& a, const Difference& b) {
     return std::tie(a.severity, a.step, a.kind) < std::tie(b.severity, b.step, b.kind);

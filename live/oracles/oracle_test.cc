@@ -437,5 +437,24 @@ TEST_F(OracleTest, RenewalMustNotStop) {
   }
 }
 
+TEST_F(OracleTest, LostResponseMustNotRepeatATick) {
+  int second_ms = 60'000;
+  edit_ = [&](RunRecord& run) {
+    for (WriteRecord& write : run.writes) {
+      write.set_verb("create");
+      write.set_kind("Job");
+    }
+    run.writes[0].set_faulted(true);
+    run.writes[1].set_ms(second_ms);
+    run.converged[0].add_periodic()->set_group_kind("batch/Job");
+    run.converged[0].mutable_periodic(0)->set_name("*");
+  };
+  Learn({std::vector<State>(2)});
+  const RunRequest request = {.snapshot = start_, .fault = {.kind = Fault::Kind::kLostResponse}};
+  EXPECT_EQ(ErrorsIn({WholeRun(request, Record(reference_))}), Kinds());
+  second_ms = 20;
+  EXPECT_EQ(ErrorsIn({WholeRun(request, Record(reference_))}), Kinds{kRunTwice});
+}
+
 }  // namespace
 }  // namespace live

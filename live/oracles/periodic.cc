@@ -1,6 +1,11 @@
 #include "live/oracles/periodic.h"
 
+#include <algorithm>
+#include <cstdint>
+#include <cstdlib>
+
 #include "absl/algorithm/container.h"
+#include "absl/strings/match.h"
 #include "live/oracles/severity.h"
 #include "live/oracles/text.h"
 
@@ -46,6 +51,26 @@ bool HasRecurring(const Stage& stage, const Difference& wanted, const SnapshotSt
   });
 }
 
+bool Creates(const WriteRecord& write, const std::string& glob) {
+  return write.by() == WriteRecord::CONTROLLER && write.verb() == "create" && write.changed() &&
+         MatchesGlob(glob, Title(write.kind(), write.namespace_(), write.name()));
+}
+
+// Counts the creations within `window_ms` of `center`, which must itself be one.
+int64_t CreationsAround(const WriteRecord& center, int64_t window_ms, const RunRecord& run,
+                        const std::string& glob) {
+  if (!Creates(center, glob)) return 0;
+  return absl::c_count_if(run.writes, [&](const WriteRecord& write) {
+    return std::abs(write.ms() - center.ms()) <= window_ms && Creates(write, glob);
+  });
+}
+
+Severity SeverityOfRepeating(const WriteRecord& write) {
+  const bool is_custom =
+      absl::StrContains(write.group(), '.') && !write.group().ends_with(".k8s.io");
+  return is_custom || IsOneOf(write.kind(), {"Job", "Pod"}) ? Severity::kError : Severity::kWarning;
+}
+
 }  // namespace
 
 std::string TitleOf(const protocol::PeriodicChange& change, const SnapshotStore& snapshots) {
@@ -69,6 +94,31 @@ Differences CheckPeriodic(const Stage& stage, const Outcomes& outcomes,
       differences.push_back(change);
   }
   return differences;
+}
+
+Differences CheckTicks(const History& history, const RunRecord& reference,
+                       const SnapshotStore& snapshots) {
+  // The reference run gets twice this window, so that jitter in a short period does not count.
+  constexpr int64_t kRetryMs = 12'000;
+  if (history.size() != 1 || history[0].request.fault.kind != Fault::Kind::kLostResponse) return {};
+  const RunRecord& run = *history[0].record;
+  const auto lost =
+      absl::c_find_if(run.writes, [](const WriteRecord& one) { return one.faulted(); });
+  if (lost == run.writes.end() || run.restarts > 0) return {};
+  for (const std::string& glob : snapshots.mask().periodic_objects) {
+    int64_t usual = 1;
+    for (const WriteRecord& write : reference.writes)
+      usual = std::max(usual, CreationsAround(write, 2 * kRetryMs, reference, glob));
+    const int64_t count = CreationsAround(*lost, kRetryMs, run, glob);
+    if (count <= usual) continue;
+    return {{.kind = Difference::Kind::kRunTwice,
+             .object = glob,
+             .expected = std::to_string(usual),
+             .found = std::to_string(count),
+             .severity = SeverityOfRepeating(*lost),
+             .step = lost->step()}};
+  }
+  return {};
 }
 
 }  // namespace live

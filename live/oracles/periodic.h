@@ -19,6 +19,12 @@ std::string TitleOf(const protocol::PeriodicChange& change, const SnapshotStore&
 Differences CheckPeriodic(const Stage& stage, const Outcomes& outcomes,
                           const SnapshotStore& snapshots);
 
+// Returns kRunTwice if a lost response makes the controller create a periodic object twice for one
+// tick. It is an error for Jobs, Pods and custom resources. Restarts are not checked, because a
+// ticker may rightly fire on every start.
+Differences CheckTicks(const History& history, const RunRecord& reference,
+                       const SnapshotStore& snapshots);
+
 }  // namespace live
 
 #endif  // LIVE_ORACLES_PERIODIC_H_
