@@ -456,5 +456,26 @@ TEST_F(OracleTest, LostResponseMustNotRepeatATick) {
   EXPECT_EQ(ErrorsIn({WholeRun(request, Record(reference_))}), Kinds{kRunTwice});
 }
 
+TEST_F(OracleTest, StaleViewOfADeletedParentExcusesOnlyALeak) {
+  const auto errors = [&](const std::string& kind, Fault::Kind fault) {
+    const State alive = {Make("App"), Make(kind)}, none, leaked = {Make(kind, "", 2)};
+    Learn({{alive}, {none}});
+    RunRecord &past = Record(reference_), &next = Record({{}, {leaked}});
+    past.writes[1].set_by(WriteRecord::USER);
+    past.writes[1].set_verb("delete");
+    past.writes[1].set_kind("App");
+    past.writes[1].set_name("a");
+    next.writes[0].set_kind(kind);
+    next.writes[0].set_name("a");
+    const Fault stale = {.kind = fault, .snapshot = past.writes[0].snapshot()};
+    return ErrorsIn({WholeRun({.snapshot = start_}, past),
+                     WholeRun({.snapshot = past.snapshot, .fault = stale}, next)});
+  };
+  EXPECT_EQ(errors("ConfigMap", Fault::Kind::kStaleState), Kinds());
+  EXPECT_EQ(warnings_.size(), 1u);
+  EXPECT_EQ(errors("ConfigMap", Fault::Kind::kNone), Kinds{kExtra});
+  EXPECT_EQ(errors("Job", Fault::Kind::kStaleState), Kinds{kRunTwice});
+}
+
 }  // namespace
 }  // namespace live
