@@ -46,6 +46,11 @@ bool HasSurvivor(const Stage& stage, const std::string& family) {
   });
 }
 
+bool RunsJob(const Stage& stage) {
+  return absl::c_any_of(stage.effects,
+                        [](const auto& entry) { return entry.first.type == Effect::Type::kJob; });
+}
+
 void CheckFamily(const Object& object, const Stage& stage, const Outcomes& outcomes,
                  Differences& differences) {
   using enum Difference::Kind;
@@ -88,6 +93,12 @@ Differences CheckIdentity(const Stage& stage, const Outcomes& outcomes) {
   for (const auto& [title, object] : outcomes[0].state->objects) {
     if (title != object->family || IsDerived(*object)) continue;
     CheckFamily(*object, stage, IsStorage(*object) ? strict : outcomes, differences);
+  }
+  // A new version may drop the old version's claim only if it runs a Job, which can copy the data.
+  if (strict.back().origin != Origin::kOldVersion || RunsJob(stage)) return differences;
+  for (const auto& [title, object] : strict.back().state->objects) {
+    if (object->kind == "PersistentVolumeClaim" && outcomes[0].state->Find(title) == nullptr)
+      CheckFamily(*object, stage, strict, differences);
   }
   return differences;
 }

@@ -477,5 +477,14 @@ TEST_F(OracleTest, StaleViewOfADeletedParentExcusesOnlyALeak) {
   EXPECT_EQ(errors("Job", Fault::Kind::kStaleState), Kinds{kRunTwice});
 }
 
+TEST_F(OracleTest, UpgradeMayDropAClaimOnlyWithAMigration) {
+  const State renamed = {Make("PersistentVolumeClaim")};
+  const State copying = {Make("PersistentVolumeClaim", "", 1, "old"), renamed[0], Make("Job")};
+  Learn(Script{{renamed}});
+  old_ = Only(copying[0]);
+  EXPECT_EQ(ErrorsAfterUpgrade(Script{{renamed}}), Kinds{kDeleted});
+  EXPECT_EQ(ErrorsAfterUpgrade(Script{{copying, renamed}}), Kinds());
+}
+
 }  // namespace
 }  // namespace live
