@@ -1,10 +1,11 @@
 """Correct controllers whose state or behaviour differs from the reference run after a fault."""
 
+import calendar
 import sys
 import time
 
 import kube
-from common import PROCESS_ID, case, memory
+from common import PROCESS_ID, case, memory, timestamp
 from kube import Retry, ensure, get, name_of, set_status
 
 
@@ -75,6 +76,17 @@ def fine_exit(app):
         set_status({"status": {}, **get("App", name_of(app))}, phase="Ready")
     except kube.TRANSIENT_ERRORS as error:
         sys.exit(f"giving up: {error}")
+
+
+@case()
+def fine_expiry(app):
+    """Expires after 30 minutes, which only a run with a restart reaches, and writes a heartbeat."""
+    created = time.strptime(app["metadata"]["creationTimestamp"], "%Y-%m-%dT%H:%M:%SZ")
+    if time.time() >= memory.get("due", 0):
+        expired = time.time() - calendar.timegm(created) > 1800
+        set_status(app, phase="Expired" if expired else "Ready", lastSync=timestamp())
+        memory["due"] = time.time() + 119
+    return 120
 
 
 @case()

@@ -98,6 +98,7 @@ NIGHTLY = (
     *bug("real-time", *EXTRA_BACKUP, "--real-horizon=1s", controller="hidden-by-delete",
          output="verdict: .*real time", deny_ptrace=True),
     fine("fine-exit"),
+    fine("fine-expiry"),
     Case("without-ignore", arguments("records-origin"), "status.origin", "crashes"),
     Case("with-ignore", arguments("records-origin", "--ignore=App:status.origin")),
     Case("cronjob", (

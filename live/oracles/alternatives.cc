@@ -64,6 +64,30 @@ std::set<StepRanges> WaysToCoalesce(const Trace& trace) {
   return ways;
 }
 
+// Returns the time from the start of the history to its last relevant change up to `step`.
+int64_t LastChangeMs(const History& history, int64_t step) {
+  int64_t began_ms = 0, last_ms = 0;
+  for (const Segment& segment : history) {
+    int64_t stored_ms = 0;
+    for (size_t i = 0; i < segment.writes; ++i) {
+      const WriteRecord& write = segment.record->writes[i];
+      if (!write.changed()) continue;
+      stored_ms = write.ms();
+      if (write.step() <= step && write.by() != WriteRecord::USER && !write.periodic())
+        last_ms = began_ms + write.ms();
+    }
+    began_ms += stored_ms;
+  }
+  return last_ms;
+}
+
+int64_t EndOfStepMs(const RunRecord& run, int64_t step) {
+  for (const WriteRecord& write : run.writes) {
+    if (write.by() == WriteRecord::USER && write.step() == step) return write.ms();
+  }
+  return run.ms;
+}
+
 }  // namespace
 
 std::vector<Alternative> AlternativesTo(const History& history, const Trace& trace,
@@ -92,6 +116,20 @@ std::vector<Alternative> AlternativesTo(const History& history, const Trace& tra
 
 std::optional<History> FreshInstall(int64_t step, const std::string& start, Runner& runner) {
   return Coalesce(StepRanges{{0, step}}, start, runner);
+}
+
+std::optional<History> LongerReference(const History& history, int64_t step,
+                                       const RunRecord& reference, const std::string& start,
+                                       Runner& runner) {
+  const int64_t ms = LastChangeMs(history, step);
+  if (ms <= EndOfStepMs(reference, step)) return std::nullopt;
+  constexpr int64_t kGridSeconds = 300;  // Lets similar histories share a run.
+  const Fault wait = {
+      .write = {.step = static_cast<int32_t>(step)},
+      .seconds = static_cast<uint32_t>((ms / 1000 / kGridSeconds + 1) * kGridSeconds)};
+  History longer;
+  if (!Extend({.snapshot = start, .fault = wait}, runner, longer)) return std::nullopt;
+  return longer;
 }
 
 }  // namespace live

@@ -27,6 +27,13 @@ std::vector<Alternative> AlternativesTo(const History& history, const Trace& tra
 // converge. It shows which parts of a state do not depend on the earlier steps.
 std::optional<History> FreshInstall(int64_t step, const std::string& start, Runner& runner);
 
+// If `history` still changes in `step` at a time when `reference` has left it, returns a run
+// without faults that stays in the step until then. Both pass the same deadlines, such as a time to
+// live.
+std::optional<History> LongerReference(const History& history, int64_t step,
+                                       const RunRecord& reference, const std::string& start,
+                                       Runner& runner);
+
 }  // namespace live
 
 #endif  // LIVE_ORACLES_ALTERNATIVES_H_

@@ -54,6 +54,12 @@ bool IsLeftoverMarker(const Difference& difference, const RunRecord& reference,
   return false;
 }
 
+Outcomes OutcomesOf(const std::vector<std::pair<Origin, Trace>>& traces, const Stage& stage) {
+  Outcomes outcomes;
+  for (const auto& [origin, trace] : traces) AddOutcome(trace, origin, stage, outcomes);
+  return outcomes;
+}
+
 }  // namespace
 
 const RunRecord* Oracle::Learn() {
@@ -125,13 +131,21 @@ Differences Oracle::CheckStages(const History& history, const Trace& trace) {
   }
   Differences differences;
   for (const Stage& stage : trace) {
-    Outcomes outcomes;
-    for (const auto& [origin, other] : correct) AddOutcome(other, origin, stage, outcomes);
+    const Outcomes outcomes = OutcomesOf(correct, stage);
     // The reference run did not get this far, so the campaign is inconclusive.
     if (outcomes.empty() || outcomes[0].origin != Origin::kReference) continue;
     Trace earlier = trace;
     std::erase_if(earlier, [&](const Stage& one) { return one.last >= stage.first; });
-    for (Difference difference : CheckStage(stage, earlier, outcomes)) {
+    Differences found = CheckStage(stage, earlier, outcomes);
+    const auto longer =
+        HasError(found) && !HasError(differences)
+            ? LongerReference(history, stage.last, *reference_, options_.start, runner_)
+            : std::nullopt;
+    if (longer) {
+      correct.emplace(correct.begin() + 1, Origin::kReference, tracer_.TraceOf(*longer));
+      found = CheckStage(stage, earlier, OutcomesOf(correct, stage));
+    }
+    for (Difference difference : found) {
       difference.step = stage.last;
       differences.push_back(difference);
     }

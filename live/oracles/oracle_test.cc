@@ -46,6 +46,8 @@ class OracleTest : public testing::Test, public Runner {
   const RunRecord* Run(const RunRequest& request) override {
     const bool is_fresh =
         request.snapshot == start_ && request.fault.kind == Fault::Kind::kEarlyStep;
+    if (request.fault.kind == Fault::Kind::kNone && request.fault.seconds > 0)
+      return &Record(alternative_);
     if (is_fresh && !fresh_.empty()) return &Record(fresh_);
     if (request.old_version && !old_.empty()) return &Record(old_);
     if (request.old_version || request.snapshot != start_ ||
@@ -484,6 +486,17 @@ TEST_F(OracleTest, UpgradeMayDropAClaimOnlyWithAMigration) {
   old_ = Only(copying[0]);
   EXPECT_EQ(ErrorsAfterUpgrade(Script{{renamed}}), Kinds{kDeleted});
   EXPECT_EQ(ErrorsAfterUpgrade(Script{{copying, renamed}}), Kinds());
+}
+
+TEST_F(OracleTest, LongerHistoryMayPassADeadlineThatALongerReferencePasses) {
+  const Script expired = Only(Make("App", "'status':{'phase':'Expired'}"));
+  Learn(Only(Make("App")));
+  alternative_ = expired;
+  EXPECT_EQ(Errors(expired), Kinds{kField});
+  edit_ = [](RunRecord& run) { run.writes[0].set_ms(1'800'000); };
+  EXPECT_EQ(Errors(expired), Kinds());
+  alternative_ = reference_;
+  EXPECT_EQ(Errors(expired), Kinds{kField});
 }
 
 }  // namespace

@@ -111,6 +111,9 @@ func (r *run) jumpOrConverge(state idle.State) {
 	} else if retry := r.activity.retryDeadline(); retry.After(deadline) {
 		deadline = retry
 	}
+	if earliest := r.earliestConvergence(); earliest.After(deadline) {
+		deadline = earliest
+	}
 	if r.hook != nil && r.unlocked(r.hook.pending) {
 		jump = min(jump, hookJump)
 		r.tracker.Restart(now)
@@ -127,6 +130,14 @@ func (r *run) jumpOrConverge(state idle.State) {
 	r.tracker.Jumped()
 	r.journal.attempts.Jumped()
 	r.advance(r.protectLeader(jump, state.NextTimer))
+}
+
+// earliestConvergence lets a run without faults stay in one step for as long as a faulty run did.
+func (r *run) earliestConvergence() time.Time {
+	if !r.injects(protocol.Fault_NONE) || r.fault.GetWrite().GetStep() != r.state.StepsDone || !r.sandbox.clock.Virtual() {
+		return time.Time{}
+	}
+	return r.began.Add(time.Duration(r.fault.GetSeconds()) * time.Second)
 }
 
 func (r *run) advance(jump time.Duration) {
