@@ -54,6 +54,16 @@ bool IsLeftoverMarker(const Difference& difference, const RunRecord& reference,
   return false;
 }
 
+// A longer reference run omits the convergence point that would have established its work in
+// `step`.
+Trace AsEstablished(Trace trace, int64_t step) {
+  for (Stage& stage : trace) {
+    if (stage.last != step) continue;
+    for (auto& [effect, tally] : stage.effects) tally.established = tally.all;
+  }
+  return trace;
+}
+
 Outcomes OutcomesOf(const std::vector<std::pair<Origin, Trace>>& traces, const Stage& stage) {
   Outcomes outcomes;
   for (const auto& [origin, trace] : traces) AddOutcome(trace, origin, stage, outcomes);
@@ -142,7 +152,8 @@ Differences Oracle::CheckStages(const History& history, const Trace& trace) {
             ? LongerReference(history, stage.last, *reference_, options_.start, runner_)
             : std::nullopt;
     if (longer) {
-      correct.emplace(correct.begin() + 1, Origin::kReference, tracer_.TraceOf(*longer));
+      correct.emplace(correct.begin() + 1, Origin::kReference,
+                      AsEstablished(tracer_.TraceOf(*longer), stage.last));
       found = CheckStage(stage, earlier, OutcomesOf(correct, stage));
     }
     for (Difference difference : found) {

@@ -499,5 +499,17 @@ TEST_F(OracleTest, LongerHistoryMayPassADeadlineThatALongerReferencePasses) {
   EXPECT_EQ(Errors(expired), Kinds{kField});
 }
 
+TEST_F(OracleTest, DeadlineMayDeleteAnEstablishedObject) {
+  const State alive = {Make("Pod")}, none;
+  Learn(Script{{alive}});
+  History history = HistoryOf(reference_);
+  edit_ = [](RunRecord& run) { run.writes.back().set_ms(1'800'000); };
+  history.push_back(WholeRun({.snapshot = history[0].snapshot}, Record(Script{{none}})));
+  alternative_ = Script{{alive, none}};
+  EXPECT_EQ(ErrorsIn(history), Kinds());
+  alternative_ = reference_;
+  EXPECT_EQ(ErrorsIn(history), (Kinds{kDeleted, kMissing}));
+}
+
 }  // namespace
 }  // namespace live
