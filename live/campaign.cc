@@ -114,6 +114,27 @@ absl::Status CheckNoPanic(const protocol::Health& health) {
   return absl::OkStatus();
 }
 
+// Returns whether further reference runs also have the cause's field values. The first two can miss
+// a choice among few values, such as the iteration order of a map.
+bool VariesWithoutFaults(const Cause& cause, const std::string& start, Runner& runner,
+                         Oracle& oracle) {
+  constexpr uint32_t kReferenceRunsMax = 8;
+  for (const Difference& difference : cause.differences) {
+    if (difference.kind != Difference::Kind::kField) return false;
+  }
+  for (RunRequest request = {.snapshot = start, .attempt = 2}; request.attempt < kReferenceRunsMax;
+       ++request.attempt) {
+    const RunRecord* run = runner.Run(request);
+    if (run == nullptr || run->end != RunRecord::End::kConverged) return false;
+    const Differences found = oracle.Check({WholeRun(request, *run)});
+    const auto is_shown = [&](const Difference& root) {
+      return Shows(found, {.differences = {root}, .results = {}});
+    };
+    if (std::all_of(cause.differences.begin(), cause.differences.end(), is_shown)) return true;
+  }
+  return false;
+}
+
 }  // namespace
 
 Campaign::Campaign(CampaignOptions options)
@@ -187,6 +208,8 @@ void Campaign::Explore() {
   }
   causes_ = GroupByCause(results());
   for (Cause& cause : causes_) {
+    if (cause.IsBug() && VariesWithoutFaults(cause, opened_.snapshot(), pool_, *oracle_))
+      cause.reproduced = Cause::Reproduced::kWithoutFaults;
     if (cause.IsBug()) Confirm(cause);
   }
 }

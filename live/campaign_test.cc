@@ -166,6 +166,12 @@ TEST_F(CampaignTest, KeepsAFailureThatDoesNotReproduce) {
   EXPECT_EQ(campaign.causes()[0].reproduced, Cause::Reproduced::kNo);
 }
 
+TEST_F(CampaignTest, AChoiceThatTheFirstReferenceRunsMissIsNotABug) {
+  const Campaign& campaign = Explore(Options("random-choice"));
+  ASSERT_EQ(campaign.causes().size(), 1u);
+  EXPECT_EQ(campaign.causes()[0].reproduced, Cause::Reproduced::kWithoutFaults);
+}
+
 TEST_F(CampaignTest, ReplayRetriesARaceAndPassesOnceItIsFixed) {
   Explore(Options("racy"));
   ASSERT_EQ(Bugs().size(), 1u);

@@ -6,6 +6,7 @@
 //   good             is correct
 //   random-name      generates the Job's name, so a crash leaks a Job
 //   random-field     writes a random token into the Job
+//   random-choice    gives every fourth Job another zone
 //   slow-status      after a crash, corrects the status only after five minutes
 //   flaky            after a crash, writes a wrong status, but only once in a campaign
 //   racy             the same, but every third time
@@ -216,6 +217,7 @@ class FakeRun {
       Json job = NewObject("Job", name, task["spec"]);
       if (variant_ == "random-name") job["metadata"]["generateName"] = "a-";
       if (variant_ == "random-field") job["spec"]["token"] = UniqueId();
+      if (variant_ == "random-choice") job["spec"]["zone"] = CountCall() % 4 == 3 ? "b" : "a";
       if (variant_ == "elsewhere") job["metadata"]["namespace"] = "shop";
       if (!Write("create", "Job", "/job/" + name, job) || IsTerminated()) return;
     }
