@@ -29,7 +29,7 @@ void KeepWrites(Passes& passes) {
 // Removes data that the page does not display, to keep the file small.
 Result Slim(const Result& result) {
   Result slim = result;
-  slim.clear_details();
+  if (!slim.has_campaign()) slim.clear_details();
   for (CauseReport& cause : *slim.mutable_causes()) {
     cause.clear_schedule();
     KeepWrites(*cause.mutable_timeline()->mutable_next());
