@@ -189,6 +189,11 @@ void AddCounts(const Campaign& campaign, reports::Result& result) {
 }
 
 void AddNotes(Campaign& campaign, reports::Result& result) {
+  if (campaign.reference().stale_readable.empty()) {
+    result.add_notes(
+        "restarts with stale state were not tested, because no read permits a stale response; with "
+        "client-go, pass --env KUBE_FEATURE_WatchListClient=false to test them");
+  }
   for (const auto& [label, write] :
        live::RejectedWrites(campaign.reference(), campaign.snapshots())) {
     result.add_notes(absl::StrCat("always rejected, even without faults: ", label, " (",

@@ -40,10 +40,15 @@ class CampaignResultTest : public testing::Test {
   std::string text_, table_;
 };
 
+TEST_F(CampaignResultTest, StaleReadsNeedNoNote) {
+  Run("cached");
+  EXPECT_TRUE(result_.notes().empty());
+}
+
 TEST_F(CampaignResultTest, CorrectControllerPasses) {
   Run("good");
   EXPECT_EQ(result_.verdict(), "passed");
-  EXPECT_TRUE(result_.notes().empty());
+  EXPECT_THAT(result_.notes(), ::testing::ElementsAre(HasSubstr("stale state were not tested")));
   EXPECT_THAT(text_, HasSubstr("Reference run: 2 writes.\nFaults injected: "));
   EXPECT_THAT(text_, HasSubstr("verdict: no bugs"));
 }
