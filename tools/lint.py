@@ -44,7 +44,8 @@ COLUMNS = 100
 UNWRAPPED = (".go", ".html", ".js", ".schedule", ".yaml", ".yml")
 # Hyphenated words that are not rule, write or property names.
 PLAIN_WORDS = ("copy-on-write", "up-to-date", "out-of-order", "ptah-result-begin",
-               "ptah-result-end", "refused-roll-back", "scale-job-down")
+               "ptah-result-end", "refused-roll-back", "scale-job-down", "out-of-memory",
+               "kube-controller-manager")
 
 Finding = collections.namedtuple("Finding", "path line message")
 
