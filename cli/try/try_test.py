@@ -39,7 +39,7 @@ IN_GO = (
     ("stale-start", ["--env=KUBE_FEATURE_WatchListClient=false"], "Extra Job default/backup-*",
      "restarts with stale state"),
     ("exists-is-enough", CHANGED, "ConfigMap default/backup: data.command differs",
-     "is applied while the controller is down"),
+     "while the controller is down"),
     ("unreported", CHANGED, "Task default/backup: status", CRASH),
     ("early-release", DELETED, "Extra ConfigMap scripts/backup", CRASH),
     ("noted-too-early", [], "sh -c save --all", CRASH),
