@@ -159,6 +159,7 @@ class PackageTest(unittest.TestCase):
                  f"--mount-proc={root}/proc", "sh", "-c",
                  'mount --rbind /dev "$0/dev" && '
                  'exec /usr/sbin/chroot "$0" /stopgap try --example --allow-host-network', root],
+                env={"PATH": os.environ["PATH"]},
                 text=True, check=False, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
         self.assertEqual(run.returncode, 1, run.stdout)
         self.assertIn("BUG 1  Extra Job default/backup-*", run.stdout)
