@@ -27,9 +27,9 @@ func TestSendReplacesInvalidUTF8(t *testing.T) {
 func TestReadRequestsContinuesAfterAMalformedLine(t *testing.T) {
 	var out bytes.Buffer
 	ended := false
-	input := strings.NewReader("nonsense\n" + `{"wait": {"ms": 5}}` + "\n")
+	input := strings.NewReader("nonsense\n" + `{"run": {"timeoutMs": 5}}` + "\n")
 	requests := ReadRequests(input, NewWriter(&out), func() { ended = true })
-	if got := <-requests; got.GetWait().GetMs() != 5 {
+	if got := <-requests; got.GetRun().GetTimeoutMs() != 5 {
 		t.Errorf("got %v", got)
 	}
 	if <-requests != nil || !ended || !strings.Contains(out.String(), "malformed request") {
