@@ -202,8 +202,8 @@ func given(t *testing.T) *client {
 			Apply:    []string{write(t, "task.yaml", task)},
 			Workload: []*protocol.WorkloadStep{{ApplyPath: wanted}, {DeleteObject: "ConfigMap/wanted"}},
 			ExecStub: `read line; echo "$line $EXEC"; exit 3`, DependencyDump: "cat " + dependency, DependencyRestore: "cat > " + dependency,
-			Invariants:          []string{"Secret: object.metadata.name == 'other'", "size(objects) > 0"},
-			ConvergedInvariants: []string{"ConfigMap: object.metadata.name != 'wanted'"},
+			Invariants:          []string{"Secrets: object.metadata.name == 'other'", "size(objects) > 0"},
+			ConvergedInvariants: []string{"Configmap: object.metadata.name != 'wanted'"}, // kinds resolve as in kubectl
 			PodStub:             "echo ran >> " + dependency,
 		})
 		shared = c

@@ -63,16 +63,18 @@ func (s *sandbox) configureRuns(q *protocol.OpenRequest) (err error) {
 	return err
 }
 
-// compile compiles the CEL values of a flag and checks their kinds.
+// compile compiles the CEL values of a flag and resolves their kinds.
 func (s *sandbox) compile(flag string, texts []string) ([]*invariant.Invariant, error) {
 	all, err := invariant.Compile(flag, texts)
 	for _, r := range all {
 		if r.Kind == "" {
 			continue
 		}
-		if _, err := s.kinds.Named(r.Kind); err != nil {
+		mapping, err := s.kinds.Named(r.Kind)
+		if err != nil {
 			return nil, protocol.InputErrorf("invalid %s %q: %v", flag, r.Text, err)
 		}
+		r.Kind = mapping.GroupVersionKind.Kind
 	}
 	return all, err
 }
