@@ -97,7 +97,7 @@ def cloud_leak(app):
         return
     earlier = networks() if FIXED else []
     network = earlier[0] if earlier else kube.call("POST", "/" + name_of(app), server=CLOUD)
-    log_damage(len(networks()) > 1, "the App has fields than one network")
+    log_damage(len(networks()) > 1, "the App has more than one network")
     set_status(app, network=network)
 
 
