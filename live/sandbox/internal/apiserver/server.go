@@ -5,14 +5,18 @@ package apiserver
 import (
 	"context"
 	"crypto/rand"
+	"errors"
 	"fmt"
+	"io"
 	"net"
 	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"sync/atomic"
+	"syscall"
 	"time"
 
 	"k8s.io/client-go/rest"
@@ -28,7 +32,11 @@ const Prefix = "/registry/"
 // URL is the base URL for Server.Client.
 const URL = "http://inside"
 
-const startTimeout = 3 * time.Minute
+// startTimeouts has one limit per attempt. A start takes two CPU seconds, but on a loaded machine
+// a server occasionally never becomes ready. The cause is not known.
+var startTimeouts = []time.Duration{40 * time.Second, 90 * time.Second}
+
+var errNotReady = errors.New("was not ready")
 
 // Options configures Start. Only Dir is required.
 type Options struct {
@@ -61,13 +69,22 @@ type Server struct {
 }
 
 // Start starts kube-apiserver and waits until it is ready. A missing program is an input error.
-func Start(ctx context.Context, options Options) (*Server, error) {
-	s := &Server{Storage: storage.New(), options: options, token: rand.Text()}
-	if err := s.start(ctx); err != nil {
+func Start(ctx context.Context, options Options) (s *Server, err error) {
+	for _, timeout := range startTimeouts {
+		s = &Server{Storage: storage.New(), options: options, token: rand.Text()}
+		if err = s.start(ctx, timeout); err == nil {
+			return s, nil
+		}
+		if pid := s.PID(); pid > 0 && s.Err() == nil {
+			syscall.Kill(pid, syscall.SIGKILL)
+		}
 		s.Stop()
-		return nil, err
+		if !errors.Is(err, errNotReady) {
+			break
+		}
+		fmt.Fprintln(os.Stderr, err)
 	}
-	return s, nil
+	return nil, err
 }
 
 // Stop closes the storage, and kills kube-apiserver unless Options.Run started it.
@@ -91,7 +108,7 @@ func (s *Server) Err() error {
 // PID returns the process ID of kube-apiserver.
 func (s *Server) PID() int { return int(s.pid.Load()) }
 
-func (s *Server) start(ctx context.Context) error {
+func (s *Server) start(ctx context.Context, timeout time.Duration) error {
 	program, err := findProgram(s.options.Assets)
 	if err != nil {
 		return err
@@ -123,7 +140,7 @@ func (s *Server) start(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := s.awaitReady(ctx); err != nil {
+	if err := s.awaitReady(ctx, timeout); err != nil {
 		return fmt.Errorf("%s %w: %s", program, err, s.lastLine())
 	}
 	err = s.Sync()
@@ -158,27 +175,40 @@ func freeAddress() (string, error) {
 	return listener.Addr().String(), nil
 }
 
-func (s *Server) awaitReady(ctx context.Context) error {
-	for timeout := time.After(startTimeout); !s.isReady(); {
+func (s *Server) awaitReady(ctx context.Context, timeout time.Duration) error {
+	for deadline := time.Now().Add(timeout); ; {
+		err := s.checkReady()
+		if err == nil {
+			return nil
+		}
+		if time.Now().After(deadline) {
+			return fmt.Errorf("%w after %v (%v)", errNotReady, timeout, err)
+		}
 		select {
 		case <-ctx.Done():
 			return ctx.Err()
 		case <-s.ended:
 			return fmt.Errorf("exited during startup")
-		case <-timeout:
-			return fmt.Errorf("was not ready after %v", startTimeout)
 		case <-time.After(25 * time.Millisecond):
+		}
+	}
+}
+
+// checkReady also checks for the bootstrap objects that /readyz does not wait for.
+func (s *Server) checkReady() error {
+	client := http.Client{Transport: s.Client.Transport, Timeout: 10 * time.Second}
+	for _, path := range []string{"/readyz", "/api/v1/namespaces/kube-node-lease", "/api/v1/namespaces/default/services/kubernetes"} {
+		response, err := client.Get(URL + path)
+		if err != nil {
+			return err
+		}
+		body, _ := io.ReadAll(response.Body)
+		response.Body.Close()
+		if response.StatusCode != http.StatusOK {
+			return fmt.Errorf("%s: %s %s", path, response.Status, failedCheck.FindAll(body, -1))
 		}
 	}
 	return nil
 }
 
-// isReady also checks for the bootstrap objects that /readyz does not wait for.
-func (s *Server) isReady() bool {
-	for _, path := range []string{"/readyz", "/api/v1/namespaces/kube-node-lease", "/api/v1/namespaces/default/services/kubernetes"} {
-		if code, _, _ := s.Request(http.MethodGet, path, "", nil); code != http.StatusOK {
-			return false
-		}
-	}
-	return true
-}
+var failedCheck = regexp.MustCompile(`\[-\]\S+`)
