@@ -39,8 +39,7 @@ func main() {
 		klog.SetLogger(logr.Discard())
 	}
 	out := protocol.NewWriter(os.Stdout)
-	requests := protocol.ReadRequests(os.Stdin, out, isolate.Exit)
-	if err := sandbox.Serve(context.Background(), *dir, requests, out); err != nil {
+	if err := sandbox.Serve(context.Background(), *dir, os.Stdin, out); err != nil {
 		out.Fail(err)
 		os.Exit(1)
 	}

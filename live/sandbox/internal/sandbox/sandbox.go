@@ -5,6 +5,7 @@ package sandbox
 
 import (
 	"context"
+	"io"
 	"os"
 	"path/filepath"
 	"slices"
@@ -58,10 +59,10 @@ type sandbox struct {
 	runConfig
 }
 
-// Serve handles requests until the channel is closed, storing snapshots in dir. It must run in the
+// Serve handles requests and exits at the end of in, storing snapshots in dir. It must run in the
 // child of isolate.Reexec. It returns an error if the control plane cannot start, and reports all
 // other errors to out.
-func Serve(ctx context.Context, dir string, requests <-chan *protocol.Request, out *protocol.Writer) error {
+func Serve(ctx context.Context, dir string, in io.Reader, out *protocol.Writer) error {
 	s := &sandbox{dir: dir, private: isolate.PrivateDir(), out: out}
 	if s.isolated = isolate.SetUp(); s.isolated {
 		if err := isolate.HideCredentials(); err != nil {
@@ -76,7 +77,8 @@ func Serve(ctx context.Context, dir string, requests <-chan *protocol.Request, o
 		return err
 	}
 	s.token = s.authority.Token()
-	for q := range requests {
+	// Read only after SetUp. If it fails, another child starts and needs the same input.
+	for q := range protocol.ReadRequests(in, out, isolate.Exit) {
 		var err error
 		switch {
 		case q.GetOpen() != nil && !s.isolated && !q.GetOpen().AllowHostNetwork:
