@@ -1,5 +1,6 @@
 #include "lifecycle/admission/operator_admission.h"
 
+#include "absl/strings/str_cat.h"
 #include "lifecycle/admission/author.h"
 #include "lifecycle/admission/decisions.h"
 #include "lifecycle/admission/job_writes.h"
@@ -113,12 +114,10 @@ absl::Status ReviewManager(const AdmissionRequest& request, const DirectReader& 
   return absl::OkStatus();
 }
 
-}  // namespace
-
-AdmissionResponse OperatorAdmission::Review(const AdmissionRequest& request,
-                                            const DirectReader& reader) const {
+AdmissionResponse ReviewWrite(const AdmissionRequest& request, const DirectReader& reader,
+                              const api::Configuration& configuration) {
   if (request.verb == Verb::kDelete) return {};
-  const bool manager = request.sender == configuration_.user;
+  const bool manager = request.sender == configuration.user;
   if (request.subresource == api::Subresource::kStatus) {
     if (!manager && IsManagersStatus(request.key.kind)) {
       return {Refused("only the manager may write this status"), nullptr};
@@ -126,10 +125,20 @@ AdmissionResponse OperatorAdmission::Review(const AdmissionRequest& request,
     return {};
   }
   if (manager) {
-    absl::Status reviewed = ReviewManager(request, reader, configuration_);
+    absl::Status reviewed = ReviewManager(request, reader, configuration);
     if (!reviewed.ok()) return {reviewed, nullptr};
   }
   return ReviewDecisions(request, reader);
+}
+
+}  // namespace
+
+AdmissionResponse OperatorAdmission::Review(const AdmissionRequest& request,
+                                            const DirectReader& reader) const {
+  AdmissionResponse response = ReviewWrite(request, reader, configuration_);
+  const absl::Status read = reader.status();
+  if (read.ok()) return response;
+  return {absl::UnavailableError(absl::StrCat("a read failed: ", read.message())), nullptr};
 }
 
 }  // namespace lifecycle::admission

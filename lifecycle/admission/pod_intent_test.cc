@@ -4,6 +4,7 @@
 
 #include <string>
 
+#include "lifecycle/admission/operator_admission.h"
 #include "lifecycle/api/core.pb.h"
 #include "lifecycle/api/migration.pb.h"
 #include "lifecycle/api/names.h"
@@ -82,6 +83,43 @@ TEST_F(MigrationPodTest, AdmitsPodWithoutClaimOrProof) {
   EXPECT_TRUE(Admits(pod));
   pod.mutable_metadata()->clear_owner_references();
   EXPECT_TRUE(Admits(pod));
+}
+
+// Fails the read with the given zero-based index.
+class FailingReader final : public api::DirectReader {
+ public:
+  FailingReader(const MemoryEnv& store, int index) : store_(store), remaining_(index) {}
+  api::AnyStored Read(const api::Key& key) const override {
+    return remaining_-- == 0 ? api::AnyStored{} : store_.Read(key);
+  }
+  std::vector<api::AnyStored> List(api::Kind kind, const std::string& namespace_) const override {
+    return remaining_-- == 0 ? std::vector<api::AnyStored>{} : store_.List(kind, namespace_);
+  }
+  int64_t WallMs() const override { return store_.WallMs(); }
+  absl::Status status() const override {
+    return remaining_ < 0 ? absl::DeadlineExceededError("timeout") : absl::OkStatus();
+  }
+
+ private:
+  const MemoryEnv& store_;
+  mutable int remaining_;
+};
+
+TEST_F(MigrationPodTest, RejectsPodIfAnyReadFails) {
+  api::AdmissionRequest request;
+  request.after = std::make_shared<api::Pod>(PodOf(fixture_.job()));
+  request.key = api::KeyOf(*request.after);
+  const OperatorAdmission webhook(api::DefaultConfiguration());
+  for (int index = 0;; ++index) {
+    const FailingReader reader(fixture_.store, index);
+    const absl::Status reviewed = webhook.Review(request, reader).status;
+    if (reader.status().ok()) {
+      EXPECT_TRUE(reviewed.ok()) << reviewed;
+      EXPECT_GE(index, 3) << "the Job, its owner and the service account are read";
+      break;
+    }
+    EXPECT_EQ(reviewed, absl::UnavailableError("a read failed: timeout")) << index;
+  }
 }
 
 TEST(SchemaPodTest, ChecksPodAgainstClaimAndThenProof) {

@@ -29,6 +29,9 @@ class DirectReader {
   virtual std::vector<AnyStored> List(Kind kind, const std::string& namespace_) const = 0;
   // Returns the webhook's wall-clock time in Unix milliseconds.
   virtual int64_t WallMs() const = 0;
+  // Returns the error of the first failed Read or List. A failed call returns no objects, so a
+  // decision is valid only if this is OK afterwards. Readers of in-memory state never fail.
+  virtual absl::Status status() const { return absl::OkStatus(); }
 };
 
 // A write under review. `before` is the stored object (null for a create); `after` is the object
