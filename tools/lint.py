@@ -31,6 +31,7 @@ ALLOWED_INCLUDES = {
     "model/engine": ("model/engine",),
     "model": ("model", "sim", "lifecycle"),
     "examples": ("examples", "sim/apiserver", "sim/values", "model/engine", "lifecycle/api"),
+    "operator": ("operator", "lifecycle"),
     "reports": ("reports", "model"),
     "live": ("live", "model/engine"),
     "cli": ("cli", "reports", "live", "model"),
@@ -103,8 +104,13 @@ def _library(file):
     return file.is_cpp and not file.is_test
 
 
+def _not_operator(file):
+    """operator/ runs against real clusters, and is never linked into the simulator."""
+    return file.is_cpp and file.top_dir != "operator"
+
+
 def _not_cli(file):
-    return file.is_cpp and file.top_dir != "cli" and not file.name.endswith("_benchmark.cc")
+    return _not_operator(file) and file.top_dir != "cli" and not file.name.endswith("_benchmark.cc")
 
 
 PATTERN_RULES = (
@@ -132,7 +138,8 @@ PATTERN_RULES = (
          lambda file: _library(file) and file.top_dir != "cli"),  # cli/ transfers reports.
     Rule("threads", r"\bstd::(?:j?thread|async|atomic\w*|(?:\w+_)?mutex|condition_variable)\b"
          r"|\babsl::(?:Mutex|Notification|BlockingCounter)\b|\bpthread_\w+",
-         "nondeterministic scheduling; use one thread per run and merge results in input order"),
+         "nondeterministic scheduling; use one thread per run and merge results in input order",
+         _not_operator),
     Rule("floating-point", r"\b(?:float|double)\b",
          "differs by flags and host; use integers, with the unit in the name", _not_cli),
     Rule("environment", r"\b(?:std::)?getenv\s*\(",

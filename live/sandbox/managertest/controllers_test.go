@@ -1,0 +1,116 @@
+//go:build manager
+
+package managertest
+
+import (
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"strconv"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+)
+
+func TestDispatchesAndReports(t *testing.T) {
+	m := startAlone(t)
+	for kind, family := range map[string]string{"PtahSchema": "schema", "PtahMigration": "migration"} {
+		o := must(create(resource(t, kind, family)))
+		expect(t, get(awaitJob(t, o)).at("metadata", "ownerReferences", 0, "kind"), kind)
+		events := fmt.Sprint("/api/v1/events?fieldSelector=reason=OperationStarted,involvedObject.uid=", o.at("metadata", "uid"))
+		await(t, "an Event", func() bool { return len(get(events).list("items")) == 1 })
+		expect(t, m.endpoint("/metrics"), `ptah_reconcile_duration_seconds_count{family="`+family+`",result="success"} [1-9]`)
+	}
+	expect(t, m.endpoint("/metrics"), `ptah_admission_reviews_total{kind="Job",result="allowed"} 2\n`)
+	expect(t, m.endpoint("/healthz"), "^200")
+}
+
+// A pass starts with a read, so two consecutive writes can only come from the transport.
+func TestWriteIsNotResentOnAClosedConnection(t *testing.T) {
+	m := startAlone(t)
+	var mu sync.Mutex
+	var previous *http.Request
+	counts := map[string]int{}
+	m.intercept(func(_ http.ResponseWriter, q *http.Request) bool {
+		if !strings.Contains(q.URL.Path, namespace(t)) || strings.HasSuffix(q.URL.Path, "/events") {
+			return false
+		}
+		mu.Lock()
+		counts[q.Method]++
+		drops := q.Method != "GET" && counts[q.Method] == 1
+		if previous != nil && previous.Method == q.Method {
+			t.Error("resent:", q.Method, q.URL)
+		}
+		previous = nil
+		mu.Unlock()
+		if !drops {
+			return false
+		}
+		server.Handler.ServeHTTP(httptest.NewRecorder(), q)
+		mu.Lock()
+		defer mu.Unlock()
+		previous = q
+		panic(http.ErrAbortHandler)
+	})
+	awaitJob(t, must(create(resource(t, "PtahSchema", "a"))))
+	m.awaitLog("closed without a response") // libcurl did attempt to resend the patch
+	mu.Lock()
+	defer mu.Unlock()
+	expect(t, counts["POST"], "^1$")
+}
+
+func TestWatchResumesAndRelistsOnlyWhenExpired(t *testing.T) {
+	m := startAlone(t)
+	var lists atomic.Int32
+	for wanted, name := range []string{"resumed", "expired"} {
+		isHolding, release := m.hold(func(q *http.Request) bool {
+			isSchemas := q.URL.Path == "/apis/"+group+"/ptahschemas"
+			if isSchemas && !q.URL.Query().Has("watch") {
+				lists.Add(1)
+			}
+			return isSchemas
+		})
+		m.proxy.CloseClientConnections()
+		await(t, "a new watch", isHolding)
+		missed := must(create(resource(t, "PtahSchema", name)))
+		if name == "expired" {
+			server.Storage.Reset(server.Storage.Contents()) // discards the history
+		}
+		release()
+		awaitJob(t, missed)
+		expect(t, lists.Load(), fmt.Sprintf("^%d$", wanted))
+	}
+}
+
+func TestNoPassRunsBeforeTheCacheIsComplete(t *testing.T) {
+	setUp(t)
+	schema, m := must(create(resource(t, "PtahSchema", "a"))), newManager(t)
+	isHolding, release := m.hold(func(q *http.Request) bool { return strings.HasSuffix(q.URL.Path, "/ptahrealms") })
+	m.start("--no-leader-election")
+	await(t, "the list of realms", isHolding)
+	time.Sleep(500 * time.Millisecond)
+	expect(t, get(schema.path())["status"], "^<nil>$")
+	release()
+	awaitJob(t, schema)
+}
+
+func TestMemoryWith100Resources(t *testing.T) {
+	m := startAlone(t)
+	var resources []object
+	for i := range 100 {
+		resources = append(resources, must(create(resource(t, []string{"PtahSchema", "PtahMigration"}[i%2], fmt.Sprint("a", i)))))
+	}
+	for _, o := range resources {
+		awaitJob(t, o)
+	}
+	_, peak, _ := strings.Cut(string(must(os.ReadFile(fmt.Sprintf("/proc/%d/status", m.command.Process.Pid)))), "VmHWM:")
+	mebibytes := must(strconv.Atoi(strings.Fields(peak)[0])) / 1024
+	t.Logf("peak resident memory: %d MiB", mebibytes)
+	// AddressSanitizer's own memory exceeds the limit.
+	if mebibytes >= 100 && os.Getenv("ASAN_OPTIONS") == "" {
+		t.Error("the limit is 100 MiB")
+	}
+}

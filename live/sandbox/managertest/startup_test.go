@@ -1,0 +1,66 @@
+//go:build manager
+
+package managertest
+
+import (
+	"crypto/rand"
+	"fmt"
+	"os"
+	"strings"
+	"testing"
+
+	"stopgap.dev/sandbox/internal/pki"
+)
+
+func TestBadInputIsExplained(t *testing.T) {
+	newManager(t).start("--kubeconfig", "/absent").expectExit(2, "kubeconfig /absent")
+	newManager(t).start("--executor-image", "ptah:latest").expectExit(2, "--executor-image.*pinned by digest")
+	newManager(t).start("--webhook-cert-dir", "/absent").expectExit(2, "/absent must contain")
+	newManager(t).start("--http-address", "8081").expectExit(2, "not HOST:PORT")
+	m := newManager(t)
+	m.start("--http-address", m.proxy.Listener.Addr().String()).expectExit(1, "already in use")
+}
+
+func TestUnusableServerIsExplained(t *testing.T) {
+	direct := must(server.Kubeconfig())
+	newManager(t).start("--check", "--kubeconfig", direct).expectExit(0, "^$")
+	m := newManager(t)
+	m.write("kubeconfig", strings.Replace(string(must(os.ReadFile(direct))), `token: "`, `token: "wrong`, 1))
+	m.start().expectExit(1, "cannot use the API server.*Unauthorized")
+	m = newManager(t)
+	m.write("ca.crt", string(must(pki.Open(t.TempDir())).Certificate))
+	m.start().expectExit(1, "cannot use the API server.*certificate")
+	m = newManager(t)
+	m.proxy.Close()
+	m.start().expectExit(1, "cannot use the API server.*connect")
+}
+
+func TestMissingCRDIsNamed(t *testing.T) {
+	setUp(t)
+	must(asAdmin("DELETE", "/apis/apiextensions.k8s.io/v1/customresourcedefinitions/ptahrealms.operator.ptah.run", object{}))
+	await(t, "the CRD's removal", func() bool { return !strings.Contains(fmt.Sprint(get("/apis/"+group)), "ptahrealms") })
+	newManager(t).start().expectExit(1, "missing CRDs in .*: PtahRealm; run")
+}
+
+func TestNewerStatePreventsTheStart(t *testing.T) {
+	setUp(t)
+	for i := range 100 { // fills the first page of the list
+		must(create(resource(t, "PtahSchema", fmt.Sprint("a", i))))
+	}
+	status := must(create(resource(t, "PtahSchema", "last"))).path() + "/status"
+	must(asManager("PATCH", status, parse(`status: {executionBinding: {controllerStateVersion: 1}}`)))
+	newManager(t).start("--check").expectExit(0, "^$")
+	must(asManager("PATCH", status, parse(`status: {executionBinding: {controllerStateVersion: 2}}`)))
+	newManager(t).start().expectExit(1, "/last holds state of version 2")
+	expect(t, errorOf(asAdmin("GET", leaderLease, nil)), "^404")
+}
+
+func TestCredentialsRotateWithoutARestart(t *testing.T) {
+	m := startAlone(t)
+	m.write("token", rand.Text())
+	m.certify("another.example")
+	migration := resource(t, "PtahMigration", "a")
+	expect(t, errorOf(create(migration)), "valid for another.example")
+	m.certify("ptah-operator.ptah-system.svc")
+	awaitJob(t, must(create(migration)))
+}

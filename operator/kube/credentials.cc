@@ -1,0 +1,112 @@
+#include "operator/kube/credentials.h"
+
+#include <yaml-cpp/yaml.h>
+
+#include "absl/strings/escaping.h"
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/strip.h"
+#include "base/files.h"
+#include "base/status_macros.h"
+
+namespace ptah::kube {
+namespace {
+
+std::string Setting(const YAML::Node& section, const std::string& name) {
+  const YAML::Node value = section[name];
+  return value && !value.IsNull() ? value.as<std::string>() : "";
+}
+
+// `type` is "context", "cluster" or "user".
+absl::StatusOr<YAML::Node> Section(const YAML::Node& root, const std::string& type,
+                                   const std::string& name) {
+  for (const YAML::Node& entry : root[type + "s"]) {
+    if (Setting(entry, "name") == name && entry[type]) return entry[type];
+  }
+  return absl::InvalidArgumentError(absl::StrCat("there is no ", type, " named \"", name, "\""));
+}
+
+// Paths in a kubeconfig are relative to its directory.
+std::string PathSetting(const YAML::Node& section, const std::string& name,
+                        const std::string& kubeconfig) {
+  const std::string path = Setting(section, name);
+  if (path.empty() || path[0] == '/') return path;
+  return kubeconfig.substr(0, kubeconfig.rfind('/') + 1) + path;
+}
+
+absl::StatusOr<std::string> PemSetting(const YAML::Node& section, const std::string& name,
+                                       const std::string& kubeconfig) {
+  std::string pem;
+  if (!absl::Base64Unescape(Setting(section, name + "-data"), &pem)) {
+    return absl::InvalidArgumentError(name + "-data is not base64");
+  }
+  const std::string file = PathSetting(section, name, kubeconfig);
+  if (!pem.empty() || file.empty()) return pem;
+  return base::ReadFile(file);
+}
+
+// Ignoring one of these settings would change the client's identity or the server's verification.
+absl::Status RejectUnsupported(const YAML::Node& section) {
+  for (const std::string name :
+       {"exec", "auth-provider", "username", "as", "tls-server-name", "insecure-skip-tls-verify"}) {
+    const YAML::Node value = section[name];
+    if (!value || value.IsNull() || value.Scalar() == "false") continue;
+    return absl::InvalidArgumentError(absl::StrCat(
+        "\"", name,
+        "\" is not supported; use a certificate authority and a token or client certificate"));
+  }
+  return absl::OkStatus();
+}
+
+absl::StatusOr<Credentials> CurrentCredentials(const YAML::Node& root, const std::string& path) {
+  const std::string current = root.IsMap() ? Setting(root, "current-context") : "";
+  if (current.empty()) return absl::InvalidArgumentError("current-context is not set");
+  ASSIGN_OR_RETURN(const YAML::Node context, Section(root, "context", current));
+  ASSIGN_OR_RETURN(const YAML::Node cluster, Section(root, "cluster", Setting(context, "cluster")));
+  RETURN_IF_ERROR(RejectUnsupported(cluster));
+  Credentials result;
+  result.server = std::string(absl::StripSuffix(Setting(cluster, "server"), "/"));
+  if (!absl::StartsWith(result.server, "https://") && !absl::StartsWith(result.server, "http://")) {
+    return absl::InvalidArgumentError("the cluster's server must be an https:// or http:// URL");
+  }
+  result.proxy_url = Setting(cluster, "proxy-url");
+  ASSIGN_OR_RETURN(result.authority_pem, PemSetting(cluster, "certificate-authority", path));
+  if (Setting(context, "user").empty()) return result;
+
+  ASSIGN_OR_RETURN(const YAML::Node user, Section(root, "user", Setting(context, "user")));
+  RETURN_IF_ERROR(RejectUnsupported(user));
+  ASSIGN_OR_RETURN(result.certificate_pem, PemSetting(user, "client-certificate", path));
+  ASSIGN_OR_RETURN(result.key_pem, PemSetting(user, "client-key", path));
+  result.token = Setting(user, "token");
+  result.token_file = PathSetting(user, "tokenFile", path);
+  return result;
+}
+
+}  // namespace
+
+absl::StatusOr<Credentials> LoadKubeconfig(const std::string& path) {
+  const absl::StatusOr<std::string> text = base::ReadFile(path);
+  if (!text.ok())
+    return absl::InvalidArgumentError(absl::StrCat("kubeconfig ", text.status().message()));
+  absl::StatusOr<Credentials> loaded;
+  try {  // yaml-cpp reports errors as exceptions. NOLINT(exceptions)
+    loaded = CurrentCredentials(YAML::Load(*text), path);
+  } catch (const YAML::Exception& error) {  // NOLINT(exceptions)
+    loaded = absl::InvalidArgumentError(error.what());
+  }
+  if (loaded.ok()) return loaded;
+  return absl::InvalidArgumentError(
+      absl::StrCat("kubeconfig ", path, ": ", loaded.status().message()));
+}
+
+absl::StatusOr<Credentials> LoadInCluster(const InCluster& pod) {
+  Credentials result;
+  const bool is_ipv6 = absl::StrContains(pod.host, ':');
+  result.server =
+      absl::StrCat("https://", is_ipv6 ? "[" + pod.host + "]" : pod.host, ":", pod.port);
+  result.token_file = pod.directory + "/token";
+  ASSIGN_OR_RETURN(result.authority_pem, base::ReadFile(pod.directory + "/ca.crt"));
+  return result;
+}
+
+}  // namespace ptah::kube
