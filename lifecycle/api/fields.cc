@@ -49,6 +49,7 @@ const MapAccess& AccessTo(const FieldDescriptor* field) {
       STOPGAP_MAP(PodTemplateMeta, annotations),
       STOPGAP_MAP(LabelSelector, match_labels),
       STOPGAP_MAP(PodSpec, node_selector),
+      STOPGAP_MAP(PodSpec, overhead),
       STOPGAP_MAP(ResourceRequirements, requests),
       STOPGAP_MAP(ResourceRequirements, limits),
       STOPGAP_MAP(PodMetadata, labels),

@@ -1,5 +1,6 @@
 #include "lifecycle/dispatch/envelope.h"
 
+#include <algorithm>
 #include <memory>
 #include <string>
 #include <utility>
@@ -13,6 +14,7 @@
 #include "lifecycle/api/names.h"
 #include "lifecycle/api/operation.pb.h"
 #include "lifecycle/api/patch.h"
+#include "lifecycle/api/quantity.h"
 #include "lifecycle/dispatch/workload.h"
 #include "lifecycle/rules/admission_snapshot.h"
 
@@ -26,6 +28,8 @@ using api::PodSpec;
 using api::Stored;
 
 constexpr char kLimitsOfContainers[] = "Container";
+// kube-apiserver's default for how long a Pod stays on a node that is not ready or unreachable.
+constexpr int64_t kDefaultTolerationSeconds = 300;
 
 // Adapters that give the manager's Client and the webhook's DirectReader a common interface.
 struct ThroughEnv {
@@ -167,6 +171,98 @@ AdmissionSnapshot ObjectsOf(const AdmissionSnapshot& snapshot) {
   return objects;
 }
 
+// The Expect functions add to a copy of the template the values that the API server gives a Pod.
+
+void ExpectAccount(const api::ServiceAccountSnapshot& account, PodSpec& expected) {
+  expected.set_service_account_name(AccountOf(expected));
+  expected.set_service_account(expected.service_account_name());
+  if (expected.image_pull_secrets().empty()) {
+    *expected.mutable_image_pull_secrets() = account.image_pull_secrets();
+  }
+}
+
+void ExpectPriority(const api::PriorityClassSnapshot& priority, PodSpec& expected) {
+  expected.set_priority_class_name(priority.name());
+  expected.set_priority(priority.value());
+  expected.set_preemption_policy(priority.has_preemption_policy() ? priority.preemption_policy()
+                                                                  : "PreemptLowerPriority");
+}
+
+// The server applies LimitRanges in no fixed order, so the default of any of them is valid.
+void ExpectDefaults(const api::ResourceList& defaults, const api::ResourceList& declared,
+                    const api::ResourceList& actual, api::ResourceList& expected) {
+  for (const auto& [resource, amount] : defaults) {
+    if (declared.contains(resource)) continue;
+    const bool chosen = actual.contains(resource) && actual.at(resource) == amount;
+    if (chosen || !expected.contains(resource)) expected[resource] = amount;
+  }
+}
+
+using Containers = google::protobuf::RepeatedPtrField<api::Container>;
+
+void ExpectResources(const AdmissionSnapshot& snapshot, const Containers& actual,
+                     Containers& expected) {
+  for (int i = 0; i < std::min(actual.size(), expected.size()); ++i) {
+    api::ResourceRequirements& resources = *expected[i].mutable_resources();
+    // A missing request defaults to the limit.
+    for (const auto& limit : resources.limits()) resources.mutable_requests()->insert(limit);
+    const api::ResourceRequirements declared = resources;
+    for (const api::LimitRangeSnapshot& range : snapshot.limit_ranges()) {
+      ExpectDefaults(range.default_requests(), declared.requests(),
+                     actual[i].resources().requests(), *resources.mutable_requests());
+      ExpectDefaults(range.default_limits(), declared.limits(), actual[i].resources().limits(),
+                     *resources.mutable_limits());
+    }
+  }
+}
+
+bool MatchesKeyAndEffect(const api::Toleration& wide, const api::Toleration& narrow) {
+  return (wide.key().empty() || wide.key() == narrow.key()) &&
+         (wide.effect().empty() || wide.effect() == narrow.effect());
+}
+
+void ExpectDefaultToleration(const char* taint, int64_t seconds, PodSpec& expected) {
+  api::Toleration added;
+  added.set_key(taint);
+  added.set_operator_("Exists");
+  added.set_effect("NoExecute");
+  added.set_toleration_seconds(seconds);
+  for (const api::Toleration& declared : expected.tolerations()) {
+    if (MatchesKeyAndEffect(declared, added)) return;
+  }
+  *expected.add_tolerations() = std::move(added);
+}
+
+// Returns whether `wide` tolerates every taint that `narrow` does, for at least as long.
+bool Implies(const api::Toleration& wide, const api::Toleration& narrow) {
+  const auto seconds = [](const api::Toleration& one) {
+    return one.has_toleration_seconds() ? one.toleration_seconds() : INT64_MAX;
+  };
+  return MatchesKeyAndEffect(wide, narrow) && seconds(wide) >= seconds(narrow) &&
+         (wide.operator_() == "Exists" ||
+          (narrow.operator_() != "Exists" && wide.value() == narrow.value()));
+}
+
+// The server drops redundant tolerations when it adds those of a RuntimeClass. Any subset with the
+// same effect is therefore valid.
+void ExpectRuntime(const api::RuntimeClassSnapshot& runtime, const PodSpec& actual,
+                   PodSpec& expected) {
+  *expected.mutable_overhead() = runtime.overhead();
+  for (const auto& label : runtime.node_selector()) expected.mutable_node_selector()->insert(label);
+  auto& all = *expected.mutable_tolerations();
+  all.MergeFrom(runtime.tolerations());
+  const auto& kept = actual.tolerations();
+  for (const api::Toleration& one : kept) {
+    const auto equals = [&](const api::Toleration& other) { return api::Equal(other, one); };
+    if (std::none_of(all.begin(), all.end(), equals)) return;
+  }
+  for (const api::Toleration& one : all) {
+    const auto implies = [&](const api::Toleration& other) { return Implies(other, one); };
+    if (std::none_of(kept.begin(), kept.end(), implies)) return;
+  }
+  all = kept;
+}
+
 }  // namespace
 
 absl::StatusOr<AdmissionSnapshot> ResolveSnapshot(const Job& job, const api::ActiveOperation& claim,
@@ -175,6 +271,9 @@ absl::StatusOr<AdmissionSnapshot> ResolveSnapshot(const Job& job, const api::Act
       AdmissionSnapshot snapshot,
       BindObjects(job.spec().template_().spec(), job.metadata().namespace_(), ThroughEnv{client}));
   snapshot.set_version(rules::kSnapshotVersion);
+  snapshot.set_default_tolerations_enabled(true);
+  snapshot.set_default_not_ready_toleration_seconds(kDefaultTolerationSeconds);
+  snapshot.set_default_unreachable_toleration_seconds(kDefaultTolerationSeconds);
   snapshot.set_template_digest(TemplateDigestOf(job, claim));
   snapshot.set_digest(rules::SnapshotDigest(snapshot));
   return snapshot;
@@ -192,15 +291,20 @@ absl::Status CheckSnapshotCurrent(const AdmissionSnapshot& snapshot, const Job& 
 
 bool IsWithin(const AdmissionSnapshot& snapshot, const PodSpec& pod_template, const PodSpec& pod) {
   PodSpec expected = pod_template;
-  expected.set_service_account_name(AccountOf(pod_template));
-  if (expected.priority_class_name().empty() && snapshot.priority_class().has_object()) {
-    expected.set_priority_class_name(snapshot.priority_class().object().name());
+  expected.set_node_name(pod.node_name());
+  if (!expected.has_enable_service_links()) expected.set_enable_service_links(true);
+  ExpectResources(snapshot, pod.init_containers(), *expected.mutable_init_containers());
+  ExpectResources(snapshot, pod.containers(), *expected.mutable_containers());
+  ExpectAccount(snapshot.service_account(), expected);
+  ExpectPriority(snapshot.priority_class(), expected);
+  if (snapshot.default_tolerations_enabled()) {
+    ExpectDefaultToleration("node.kubernetes.io/not-ready",
+                            snapshot.default_not_ready_toleration_seconds(), expected);
+    ExpectDefaultToleration("node.kubernetes.io/unreachable",
+                            snapshot.default_unreachable_toleration_seconds(), expected);
   }
-  PodSpec actual = pod;
-  actual.clear_node_name();
-  // The account's deprecated alias.
-  for (PodSpec* spec : {&expected, &actual}) spec->clear_service_account();
-  return api::Equal(expected, actual);
+  if (snapshot.has_runtime_class()) ExpectRuntime(snapshot.runtime_class(), pod, expected);
+  return api::Equal(expected, pod);
 }
 
 }  // namespace lifecycle::dispatch

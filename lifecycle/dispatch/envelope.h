@@ -37,8 +37,9 @@ absl::StatusOr<api::AdmissionSnapshot> ResolveSnapshot(const api::Job& job,
 absl::Status CheckSnapshotCurrent(const api::AdmissionSnapshot& snapshot, const api::Job& job,
                                   const api::DirectReader& reader);
 
-// Returns whether `pod` equals `pod_template` except for the defaulted service account and priority
-// class, and the assigned node.
+// Returns whether `pod` equals `pod_template`, which must come from a stored Job, except for the
+// assigned node and the values that the API server adds according to `snapshot`. Fields that this
+// release does not know are compared too.
 bool IsWithin(const api::AdmissionSnapshot& snapshot, const api::PodSpec& pod_template,
               const api::PodSpec& pod);
 

@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "lifecycle/api/errors.h"
+#include "lifecycle/api/json.h"
 #include "lifecycle/rules/admission_snapshot.h"
 #include "lifecycle/testing/memory_env.h"
 #include "lifecycle/testing/workload_samples.h"
@@ -135,10 +136,8 @@ TEST_F(EnvelopeTest, PodMayDifferOnlyInServerDefaults) {
   AddClass("usual", true);
   const api::AdmissionSnapshot snapshot = *Resolve();
   const api::PodSpec made_of = sample_.Build().spec().template_().spec();
-  api::PodSpec pod = made_of;
-  EXPECT_FALSE(IsWithin(snapshot, made_of, pod)) << "no account";
-  pod.set_service_account_name(api::kDefaultServiceAccount);
-  pod.set_service_account(api::kDefaultServiceAccount);
+  EXPECT_FALSE(IsWithin(snapshot, made_of, made_of)) << "not admitted";
+  api::PodSpec pod = lifecycle::testing::PodOf(sample_.Build(), "p").spec();
   EXPECT_FALSE(IsWithin(snapshot, made_of, pod)) << "no class";
   pod.set_priority_class_name("usual");
   pod.set_node_name("node");
@@ -152,6 +151,24 @@ TEST_F(EnvelopeTest, PodMayDifferOnlyInServerDefaults) {
   other = pod;
   other.mutable_containers(0)->set_image("another");
   EXPECT_FALSE(IsWithin(snapshot, made_of, other));
+  other = pod;
+  ASSERT_TRUE(api::FromObjectJson(R"({"runAsUser":0})", other.mutable_security_context()).ok());
+  EXPECT_FALSE(IsWithin(snapshot, made_of, other));
+}
+
+TEST_F(EnvelopeTest, PodMayHaveTheDefaultOfAnyLimitRange) {
+  NameNothing();
+  api::AdmissionSnapshot snapshot = *Resolve();
+  for (const char* cpu : {"1", "2"})
+    (*snapshot.add_limit_ranges()->mutable_default_limits())["cpu"] = cpu;
+  const api::Job job = sample_.Build();
+  api::PodSpec pod = lifecycle::testing::PodOf(job, "p").spec();
+  for (const std::string cpu : {"1", "2", "3"}) {
+    for (api::Container* container : {pod.mutable_init_containers(0), pod.mutable_containers(0)}) {
+      (*container->mutable_resources()->mutable_limits())["cpu"] = cpu;
+    }
+    EXPECT_EQ(IsWithin(snapshot, job.spec().template_().spec(), pod), cpu != "3") << cpu;
+  }
 }
 
 }  // namespace

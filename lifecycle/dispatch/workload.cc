@@ -13,6 +13,7 @@
 #include "lifecycle/api/migration.pb.h"
 #include "lifecycle/api/names.h"
 #include "lifecycle/api/operation.pb.h"
+#include "lifecycle/api/quantity.h"
 #include "lifecycle/api/runner_contract.h"
 #include "lifecycle/api/schema.pb.h"
 #include "lifecycle/rules/admission_snapshot.h"
@@ -174,6 +175,26 @@ void SetOwner(const Parts& parts, Job* job) {
   owner->set_block_owner_deletion(true);
 }
 
+// The builder sets every field that the API server would default, and spells quantities as the
+// server does. The stored Job then equals the built one, so they can be compared exactly.
+void SetServerDefaults(Container* container) {
+  container->set_image_pull_policy("IfNotPresent");  // Images are pinned by digest.
+  container->set_termination_message_path(api::job_shape::kTerminationMessagePath);
+  container->set_termination_message_policy(api::job_shape::kTerminationMessageFile);
+  api::CanonicalizeQuantities(container->mutable_resources()->mutable_requests());
+  api::CanonicalizeQuantities(container->mutable_resources()->mutable_limits());
+}
+
+void SetServerDefaults(api::JobSpec* spec) {
+  spec->set_manual_selector(false);
+  api::PodSpec* pod = spec->mutable_template_()->mutable_spec();
+  pod->set_dns_policy("ClusterFirst");
+  pod->set_scheduler_name("default-scheduler");
+  pod->mutable_security_context();
+  for (Container& container : *pod->mutable_init_containers()) SetServerDefaults(&container);
+  for (Container& container : *pod->mutable_containers()) SetServerDefaults(&container);
+}
+
 // Adds an init container that copies the runner into a volume shared with the stock Ptah image.
 void AddRunner(const Parts& parts, api::PodSpec* pod) {
   Container* runner = pod->add_init_containers();
@@ -194,8 +215,6 @@ Container* AddExecutor(const Parts& parts, api::PodSpec* pod) {
   executor->set_name(api::kExecutorContainer);
   executor->set_image(parts.configuration.executor_image);
   executor->add_command(absl::StrCat(kRunnerPath, "/run"));
-  executor->set_termination_message_path(api::job_shape::kTerminationMessagePath);
-  executor->set_termination_message_policy(api::job_shape::kTerminationMessageFile);
   if (parts.execution.has_resources()) *executor->mutable_resources() = parts.execution.resources();
   api::VolumeMount* mount = executor->add_volume_mounts();
   mount->set_name(kRunnerVolume);
@@ -272,6 +291,7 @@ Container* Build(const Parts& parts, Job* job) {
   AddRunner(parts, pod);
   Container* executor = AddExecutor(parts, pod);
   SetEnvironment(parts, executor);
+  SetServerDefaults(spec);
   return executor;
 }
 
@@ -320,6 +340,7 @@ std::string SequenceOf(const api::PtahMigrationPlanSpec& plan) {
 void MountPlan(const api::PtahSchemaPlanSpec& plan, api::PodSpec* pod, Container* executor) {
   api::Volume* volume = pod->add_volumes();
   volume->set_name(api::kPlanVolume);
+  volume->mutable_projected()->set_default_mode(0644);
   for (const api::PlanChunkRef& chunk : plan.chunks()) {
     api::ConfigMapProjection* source =
         volume->mutable_projected()->add_sources()->mutable_config_map();

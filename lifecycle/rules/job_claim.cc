@@ -86,10 +86,17 @@ bool BoundToJob(const api::Job& job, absl::string_view key, absl::string_view va
   return value == (by_name ? job.metadata().name() : job.metadata().uid());
 }
 
+// Returns whether `message` itself has a field that this release does not know. Such a field can
+// be unsafe: a Job's podFailurePolicy, for example, starts more Pods despite backoffLimit 0.
+bool HasUnknownField(const google::protobuf::Message& message) {
+  return !message.GetReflection()->GetUnknownFields(message).empty();
+}
+
 bool GeneratedIdentityHolds(const api::Job& job) {
   if (job.spec().has_selector()) {
     const Texts& selector = job.spec().selector().match_labels();
     if (selector.empty()) return false;  // Selects every Pod of the namespace.
+    if (HasUnknownField(job.spec().selector())) return false;
     for (const auto& [key, value] : selector) {
       if (!IsGeneratedLabel(key) || !BoundToJob(job, key, value)) return false;
     }
@@ -194,7 +201,7 @@ class Matcher {
     const api::JobSpec& live = job_.spec();
     const api::JobSpec& built = built_->spec();
     return job_.has_spec() == built_->has_spec() && SameTtl(live, built) &&
-           live.has_template_() == built.has_template_() &&
+           !HasUnknownField(live) && live.has_template_() == built.has_template_() &&
            api::EqualApartFrom(live, built,
                                {Spec::kTtlSecondsAfterFinishedFieldNumber,
                                 Spec::kSelectorFieldNumber, Spec::kTemplateFieldNumber}) &&
@@ -241,7 +248,8 @@ class Matcher {
     return spec.has_backoff_limit() && spec.backoff_limit() == 0 && spec.parallelism() == 1 &&
            spec.completions() == 1 && spec.completion_mode() == api::job_shape::kNonIndexed &&
            !spec.suspend() && spec.pod_replacement_policy() == api::job_shape::kReplaceFailed &&
-           spec.active_deadline_seconds() == spec.template_().spec().active_deadline_seconds();
+           spec.active_deadline_seconds() == spec.template_().spec().active_deadline_seconds() &&
+           !HasUnknownField(spec);
   }
 
   // Every fixed label has its value, and the rest are what podMetadata may declare.

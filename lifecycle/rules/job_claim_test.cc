@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "gtest/gtest.h"
 #include "lifecycle/api/digest.h"
+#include "lifecycle/api/json.h"
 #include "lifecycle/api/names.h"
 #include "lifecycle/api/patch.h"
 #include "lifecycle/rules/variations.h"
@@ -350,6 +351,26 @@ TEST(MatchTest, ChangingAnyOneFieldOfTheJobIsRefused) {
       }
     }
     EXPECT_GT(refused, 150);
+  }
+}
+
+TEST(MatchTest, AnUnknownFieldAnywhereInTheSpecIsRefused) {
+  const JobFixture claim = FixtureOf(Family::kSchema, "Apply");
+  for (const MatchMode mode : kModes) {
+    api::Job job = claim.JobOf(mode);
+    const std::string spec = api::ToJson(job.spec());
+    const auto check_with = [&](size_t brace, std::string member) {
+      if (spec[brace + 1] != '}') member += ",";
+      EXPECT_TRUE(
+          api::FromObjectJson(std::string(spec).insert(brace + 1, member), job.mutable_spec())
+              .ok());
+      return FailedCheck(claim.MatchJob(mode, job));
+    };
+    EXPECT_EQ(check_with(spec.find('{', spec.find("metadata")), R"("creationTimestamp":null)"),
+              kMatches);
+    for (size_t at = 0; at != std::string::npos; at = spec.find('{', at + 1)) {
+      EXPECT_NE(check_with(at, R"("added":"1")"), kMatches) << spec.substr(0, at);
+    }
   }
 }
 

@@ -1,5 +1,7 @@
 #include "lifecycle/rules/pod_template_bytes.h"
 
+#include <google/protobuf/unknown_field_set.h>
+
 #include <algorithm>
 
 #include "absl/container/inlined_vector.h"
@@ -23,8 +25,10 @@ class Writer {
     Entries(pod_template.metadata().annotations(),
             [](absl::string_view key) { return key == api::annotation::kAdmissionSnapshotDigest; });
     Pod(pod_template.spec());
+    Unknown(pod_template.metadata());
+    Unknown(pod_template);
   }
-  std::string Take() { return out_.bytes(); }
+  std::string Take() { return out_.Text(unknown_.bytes()).bytes(); }
 
  private:
   template <class LeftOut>
@@ -45,11 +49,28 @@ class Writer {
   template <class List, class Element>
   void Each(const List& list, Element element) {
     out_.Int(list.size());
-    for (const auto& one : list) element(one);
+    for (const auto& one : list) {
+      element(one);
+      Unknown(one);
+    }
   }
   template <class List>
   void Each(const List& texts) {
-    Each(texts, [this](const std::string& text) { out_.Text(text); });
+    out_.Int(texts.size());
+    for (const std::string& text : texts) out_.Text(text);
+  }
+
+  // Collects fields such as hostNetwork or envFrom, which are stored as alternating names and
+  // values. Servers before Kubernetes 1.34 add "creationTimestamp": null to every template.
+  template <class Message>
+  void Unknown(const Message& message) {
+    static const google::protobuf::Reflection* const reflection = Message::GetReflection();
+    const google::protobuf::UnknownFieldSet& fields = reflection->GetUnknownFields(message);
+    for (int i = 0; i + 1 < fields.field_count(); i += 2) {
+      const std::string& value = fields.field(i + 1).length_delimited();
+      if (value == "null") continue;
+      unknown_.Int(out_.bytes().size()).Text(fields.field(i).length_delimited()).Text(value);
+    }
   }
 
   // Writes a presence flag and returns it.
@@ -79,7 +100,14 @@ class Writer {
     if (Present(pod.has_runtime_class_name())) out_.Text(pod.runtime_class_name());
     Each(pod.tolerations(), [this](const api::Toleration& one) { Toleration(one); });
     All(pod.node_selector());
-    out_.Text(pod.node_name());
+    out_.Text(pod.node_name()).Text(pod.dns_policy()).Text(pod.scheduler_name());
+    if (Present(pod.has_security_context())) Unknown(pod.security_context());
+    if (Present(pod.has_enable_service_links())) out_.Bool(pod.enable_service_links());
+    if (Present(pod.has_priority())) out_.Int(pod.priority());
+    out_.Text(pod.preemption_policy());
+    Each(pod.image_pull_secrets(), [this](const auto& secret) { out_.Text(secret.name()); });
+    All(pod.overhead());
+    Unknown(pod);
   }
 
   void Toleration(const api::Toleration& toleration) {
@@ -104,6 +132,7 @@ class Writer {
     if (Present(container.has_resources())) {
       All(container.resources().requests());
       All(container.resources().limits());
+      Unknown(container.resources());
     }
     out_.Text(container.termination_message_path())
         .Text(container.termination_message_policy())
@@ -119,6 +148,7 @@ class Writer {
         out_.Bool(source.secret_key_ref().optional());
       }
       if (Present(source.has_config_map_key_ref())) Selector(source.config_map_key_ref());
+      Unknown(source);
     }
     if (Present(variable.time_ms() != 0)) out_.Int(variable.time_ms() - started_at_ms_);
   }
@@ -126,18 +156,31 @@ class Writer {
   template <class KeySelector>
   void Selector(const KeySelector& selector) {
     out_.Text(selector.name()).Text(selector.key());
+    Unknown(selector);
   }
 
   void Volume(const api::Volume& volume) {
     out_.Text(volume.name());
     if (Present(volume.has_projected())) {
       Each(volume.projected().sources(), [this](const api::VolumeProjection& source) {
-        if (Present(source.has_config_map())) Projection(source.config_map());
+        if (Present(source.has_config_map())) ConfigMap(source.config_map());
         if (Present(source.has_secret())) Projection(source.secret());
       });
+      Mode(volume.projected());
+      Unknown(volume.projected());
     }
-    if (Present(volume.has_config_map())) Projection(volume.config_map());
-    out_.Bool(volume.has_empty_dir());
+    if (Present(volume.has_config_map())) ConfigMap(volume.config_map());
+    if (Present(volume.has_empty_dir())) Unknown(volume.empty_dir());
+  }
+
+  void ConfigMap(const api::ConfigMapProjection& source) {
+    Projection(source);
+    Mode(source);
+  }
+
+  template <class Source>
+  void Mode(const Source& source) {
+    if (Present(source.has_default_mode())) out_.Int(source.default_mode());
   }
 
   template <class Source>
@@ -145,10 +188,12 @@ class Writer {
     out_.Text(source.name());
     Each(source.items(),
          [this](const api::KeyToPath& item) { out_.Text(item.key()).Text(item.path()); });
+    Unknown(source);
   }
 
   const int64_t started_at_ms_;
   api::Encoder out_;
+  api::Encoder unknown_;  // Each unknown field's position in `out_`, name and value.
 };
 
 }  // namespace

@@ -24,7 +24,8 @@ bool IsGeneratedLabel(absl::string_view key);
 
 // Returns the canonical bytes. They omit generated labels, the snapshot digest annotation, and the
 // deprecated serviceAccount field if it equals serviceAccountName. Timestamps are relative to
-// `started_at_ms`. Absent and empty fields are encoded differently.
+// `started_at_ms`. Absent and empty fields are encoded differently. Fields that this release does
+// not know (api::FromObjectJson) are included unless they are null.
 std::string PodTemplateBytes(const api::PodTemplateSpec& pod_template, int64_t started_at_ms);
 
 }  // namespace lifecycle::rules

@@ -28,8 +28,19 @@ api::Pod PodOf(const api::Job& job, const std::string& name) {
   owner.set_uid(job.metadata().uid());
   owner.set_controller(true);
   owner.set_block_owner_deletion(true);
-  *pod.mutable_spec() = job.spec().template_().spec();
-  pod.mutable_spec()->set_service_account_name(api::kDefaultServiceAccount);
+  api::PodSpec& spec = *pod.mutable_spec() = job.spec().template_().spec();
+  spec.set_service_account_name(api::kDefaultServiceAccount);
+  spec.set_service_account(api::kDefaultServiceAccount);
+  spec.set_enable_service_links(true);
+  spec.set_priority(0);
+  spec.set_preemption_policy("PreemptLowerPriority");
+  for (const char* taint : {"node.kubernetes.io/not-ready", "node.kubernetes.io/unreachable"}) {
+    api::Toleration& toleration = *spec.add_tolerations();
+    toleration.set_key(taint);
+    toleration.set_operator_("Exists");
+    toleration.set_effect("NoExecute");
+    toleration.set_toleration_seconds(300);
+  }
   return pod;
 }
 

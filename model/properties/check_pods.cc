@@ -86,6 +86,19 @@ std::vector<Identity> LimitRangesOf(const api::AdmissionSnapshot& snapshot) {
   return ranges;
 }
 
+// Returns `container` with the default resources that it gets in a Pod under `snapshot`.
+api::Container WithBoundResources(api::Container container,
+                                  const api::AdmissionSnapshot& snapshot) {
+  auto& requests = *container.mutable_resources()->mutable_requests();
+  auto& limits = *container.mutable_resources()->mutable_limits();
+  requests.insert(limits.begin(), limits.end());
+  for (const api::LimitRangeSnapshot& range : snapshot.limit_ranges()) {
+    requests.insert(range.default_requests().begin(), range.default_requests().end());
+    limits.insert(range.default_limits().begin(), range.default_limits().end());
+  }
+  return container;
+}
+
 // Describes the first difference between the Pod and the snapshot; empty if there is none.
 std::string Unbound(const sim::World& world, const api::Pod& pod, const api::Job& job,
                     const api::AdmissionSnapshot& snapshot) {
@@ -112,9 +125,13 @@ std::string Unbound(const sim::World& world, const api::Pod& pod, const api::Job
   }
   if (LimitRangesOf(world, space) != LimitRangesOf(snapshot)) return "other limit ranges";
   const api::PodSpec& from = job.spec().template_().spec();
+  const auto is_bound = [&](const api::Container& actual, const api::Container& declared) {
+    return SameMessage(actual, declared) ||
+           SameMessage(actual, WithBoundResources(declared, snapshot));
+  };
   const bool same = spec.containers_size() == from.containers_size() &&
                     std::equal(spec.containers().begin(), spec.containers().end(),
-                               from.containers().begin(), SameMessage);
+                               from.containers().begin(), is_bound);
   return same ? "" : "other containers";
 }
 

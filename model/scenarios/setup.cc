@@ -19,6 +19,7 @@
 #include "lifecycle/rules/names_rule.h"
 #include "model/passes/objects.h"
 #include "model/scenarios/scenario.pb.h"
+#include "sim/apiserver/defaults.h"
 #include "sim/kube/informers.h"
 #include "sim/ptah/database.h"
 #include "sim/state/actor.h"
@@ -99,6 +100,7 @@ void Seed(T object, sim::World& world, const sim::ApiServer& server) {
   object.mutable_metadata()->set_uid(sim::NextUid(world, key));
   object.mutable_metadata()->set_generation(1);
   object.mutable_metadata()->set_creation_timestamp_ms(world.now_ms);
+  sim::SetDefaults(key.kind, &object);
   world.Put({.object = server.interner().Intern(key.kind, std::make_shared<T>(std::move(object)))});
 }
 
@@ -164,6 +166,8 @@ bool NamesClusterObjects(const Scenario& scenario) {
 void FillExecution(const Scenario& scenario, api::ExecutionSpec& execution) {
   execution.set_service_account_name(kAccountName);
   execution.set_runtime_class_name(kRuntimeName);
+  // The API server respells this limit, and copies it to the Pod's requests.
+  (*execution.mutable_resources()->mutable_limits())["cpu"] = "0.5";
   // A default PriorityClass applies only to Pods that name none.
   if (!HasAct(scenario, sim::Act::kAddDefaultPriorityClass)) {
     execution.set_priority_class_name(kPriorityName);
@@ -189,19 +193,35 @@ void SeedAccount(const std::string& namespace_, const std::string& name, sim::Wo
   Seed(std::move(account), world, server);
 }
 
+void SeedLimitRange(const std::string& namespace_, sim::World& world,
+                    const sim::ApiServer& server) {
+  api::LimitRange range;
+  *range.mutable_metadata() = Meta(namespace_, "containers");
+  if (world.Find(api::KeyOf(range)) != nullptr) return;
+  api::LimitRangeItem& item = *range.mutable_spec()->add_limits();
+  item.set_type("Container");
+  (*item.mutable_default_())["memory"] = "1Gi";
+  Seed(std::move(range), world, server);
+}
+
 // Seeds the default ServiceAccount and, if needed, the named account and classes.
 void SeedClusterObjects(const Scenario& scenario, const std::string& namespace_, sim::World& world,
                         const sim::ApiServer& server) {
   SeedAccount(namespace_, api::kDefaultServiceAccount, world, server);
   if (!NamesClusterObjects(scenario)) return;
   SeedAccount(namespace_, kAccountName, world, server);
+  if (!HasAct(scenario, sim::Act::kAddLimitRange)) SeedLimitRange(namespace_, world, server);
   if (world.Get<api::RuntimeClass>("", kRuntimeName) != nullptr) return;
   api::RuntimeClass runtime;
   *runtime.mutable_metadata() = Meta("", kRuntimeName);
   runtime.set_handler(sim::kRuntimeHandler);
+  (*runtime.mutable_overhead()->mutable_pod_fixed())["cpu"] = "100m";
+  (*runtime.mutable_scheduling()->mutable_node_selector())["pool"] = "sandboxed";
+  runtime.mutable_scheduling()->add_tolerations()->set_key("sandboxed");
   Seed(std::move(runtime), world, server);
   api::PriorityClass priority;
   *priority.mutable_metadata() = Meta("", kPriorityName);
+  priority.set_value(1000);
   Seed(std::move(priority), world, server);
 }
 

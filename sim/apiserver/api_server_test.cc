@@ -848,6 +848,15 @@ TEST(JobsTest, TheTemplateIsImmutableAndTheCleanupTtlIsNot) {
   EXPECT_EQ(StatusText(store.Send(store.PatchRequest(job)).status), "422 Invalid");
 }
 
+TEST(JobsTest, ARemovedFieldGetsItsDefault) {
+  TestStore store;
+  api::Job job = SomeJob();
+  job.mutable_spec()->set_backoff_limit(0);
+  job = store.Create(job);
+  job.mutable_spec()->clear_backoff_limit();
+  EXPECT_EQ(store.Patch(job).spec().backoff_limit(), 6);
+}
+
 TEST(JobsTest, DeletingOneDoesNotStopItsPodsAtThatMoment) {
   TestStore store;
   store.Create(Named<api::ServiceAccount>(api::kDefaultServiceAccount));

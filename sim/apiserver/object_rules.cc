@@ -14,6 +14,7 @@
 #include "lifecycle/api/meta.pb.h"
 #include "lifecycle/api/names.h"
 #include "lifecycle/api/patch.h"
+#include "sim/apiserver/defaults.h"
 #include "sim/apiserver/interner.h"
 
 namespace sim {
@@ -23,8 +24,6 @@ namespace api = lifecycle::api;
 using google::protobuf::FieldDescriptor;
 using google::protobuf::Message;
 using google::protobuf::Reflection;
-
-constexpr int64_t kDefaultGraceSeconds = 30;
 
 std::unique_ptr<Message> Copy(const Message& message) {
   std::unique_ptr<Message> copy(message.New());
@@ -76,21 +75,12 @@ bool ClientMayPatch(const api::FieldPath& path, bool to_status, bool has_status)
   return path.fields.size() > 1 && !IsServerField(path.fields[1]->name());
 }
 
-// Increments the generation if the spec changed.
-void CountGeneration(const Message& base, Message* next) {
+// Applies the defaults, and increments the generation if the spec changed.
+void PrepareUpdate(const Message& base, Message* next) {
   const api::Kind kind = *api::KindOfMessage(base);
+  SetDefaults(kind, next);
   if (!HasGeneration(kind) || SameSpec(base, *next)) return;
   api::MutableMetaOf(next)->set_generation(api::MetaOf(base).generation() + 1);
-}
-
-void DefaultPodSpec(api::PodSpec* spec) {
-  if (!spec->has_termination_grace_period_seconds()) {
-    spec->set_termination_grace_period_seconds(kDefaultGraceSeconds);
-  }
-  // The deprecated alias, which the API server keeps equal.
-  if (!spec->service_account_name().empty()) {
-    spec->set_service_account(spec->service_account_name());
-  }
 }
 
 void SetLabelIfAbsent(const std::string& key, const std::string& value,
@@ -110,16 +100,6 @@ void GenerateSelector(const std::string& uid, api::Job* job) {
                    job->mutable_spec()->mutable_selector()->mutable_match_labels());
 }
 
-void PrepareJob(const std::string& uid, api::Job* job) {
-  GenerateSelector(uid, job);
-  DefaultPodSpec(job->mutable_spec()->mutable_template_()->mutable_spec());
-}
-
-void PreparePod(api::Pod* pod) {
-  DefaultPodSpec(pod->mutable_spec());
-  pod->mutable_status()->set_phase(api::pod_phase::kPending);
-}
-
 }  // namespace
 
 api::MessagePtr CreatedObject(api::Kind kind, const Message& body, const std::string& uid,
@@ -136,8 +116,11 @@ api::MessagePtr CreatedObject(api::Kind kind, const Message& body, const std::st
   server.set_generation(HasGeneration(kind) ? 1 : 0);
   server.set_creation_timestamp_ms(now_ms);
   TakeServerMetadata(server, meta);
-  if (kind == api::Kind::kJob) PrepareJob(uid, static_cast<api::Job*>(object.get()));
-  if (kind == api::Kind::kPod) PreparePod(static_cast<api::Pod*>(object.get()));
+  if (kind == api::Kind::kJob) GenerateSelector(uid, static_cast<api::Job*>(object.get()));
+  if (kind == api::Kind::kPod) {
+    static_cast<api::Pod&>(*object).mutable_status()->set_phase(api::pod_phase::kPending);
+  }
+  SetDefaults(kind, object.get());
   return object;
 }
 
@@ -151,7 +134,7 @@ api::MessagePtr UpdatedObject(const Message& base, const Message& body,
   std::unique_ptr<Message> next = Copy(body);
   if (api::HasStatusSubresource(*api::KindOfMessage(base))) TakeStatus(base, next.get());
   TakeServerMetadata(api::MetaOf(base), api::MutableMetaOf(next.get()));
-  CountGeneration(base, next.get());
+  PrepareUpdate(base, next.get());
   return next;
 }
 
@@ -164,7 +147,7 @@ api::MessagePtr PatchedObject(const Message& base, const api::Request& request) 
   }
   std::unique_ptr<Message> next = Copy(base);
   api::ApplyPatch(paths, *request.body, next.get());
-  if (!to_status) CountGeneration(base, next.get());
+  if (!to_status) PrepareUpdate(base, next.get());
   return next;
 }
 

@@ -21,7 +21,7 @@ class Job;
 namespace sim {
 
 // Returns `body` with its UID, creation time and generation set and the submitted status dropped.
-// Jobs and Pods also get their defaults.
+// It also gets its defaults (sim/apiserver/defaults.h), as do updated and patched objects.
 lifecycle::api::MessagePtr CreatedObject(lifecycle::api::Kind kind,
                                          const google::protobuf::Message& body,
                                          const std::string& uid, int64_t now_ms);

@@ -1,8 +1,6 @@
-// The built-in ServiceAccount, Priority and RuntimeClass admission plugins. They run on Pod
-// creation, before webhooks.
-//
-// They default the service account and priority class, and reject a Pod that refers to a missing
-// object. Simulated LimitRanges and RuntimeClasses never modify a Pod.
+// The admission plugins that modify a new Pod in a default kube-apiserver: LimitRanger,
+// ServiceAccount, Priority, DefaultTolerationSeconds and RuntimeClass. They run in that order,
+// before webhooks. model/objects_test.py compares them with a real server's.
 //
 // See: docs/internals/api-server.md#admission.
 
