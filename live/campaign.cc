@@ -51,7 +51,8 @@ absl::Status CheckControllerWrote(const RunRecord& record) {
   if (!wrote) {
     return absl::InvalidArgumentError(
         absl::StrCat("the controller made no writes in the reference run; check that it "
-                     "watches the kinds and namespaces passed to --apply",
+                     "watches the kinds and namespaces passed to --apply, or raise --horizon if it "
+                     "waits that long",
                      record.output.empty() ? "" : "\n  ", absl::StrJoin(record.output, "\n  ")));
   }
   return absl::OkStatus();
@@ -205,6 +206,10 @@ void Campaign::Explore() {
   if (exploration.ended == model::Ended::kStates) {
     results_.incomplete.push_back(
         absl::StrCat("the search reached its limit of ", states_, " states; raise --states-max"));
+  }
+  if (opened_.virtual_clock()) {
+    late_write_ = FindLateWrite(*reference_, opened_.snapshot(), options_.pool.open.horizon_ms(),
+                                pool_, snapshots_);
   }
   causes_ = GroupByCause(results());
   for (Cause& cause : causes_) {

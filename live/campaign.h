@@ -8,11 +8,13 @@
 #include <csignal>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "absl/status/status.h"
 #include "live/cause.h"
+#include "live/horizon.h"
 #include "live/oracles/oracle.h"
 #include "live/system.h"
 #include "live/worker_pool.h"
@@ -71,6 +73,8 @@ class Campaign {
   const std::vector<Cause>& causes() const { return causes_; }
   // How the requested cluster faults change the reference run's end state.
   const Differences& cluster_fault_effects() const { return cluster_fault_effects_; }
+  // A write that Explore found only beyond the horizon.
+  const std::optional<LateWrite>& late_write() const { return late_write_; }
   uint64_t states() const { return states_; }
   bool was_interrupted() const;
 
@@ -91,6 +95,7 @@ class Campaign {
   uint64_t states_ = 0;
   std::vector<Cause> causes_;
   Differences cluster_fault_effects_;
+  std::optional<LateWrite> late_write_;
   protocol::Health health_;
 };
 

@@ -8,6 +8,7 @@
 
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
+#include "absl/time/time.h"
 #include "cli/common/command.h"
 #include "live/targets.h"
 #include "live/timeline.h"
@@ -253,6 +254,16 @@ void SetVerdict(const Campaign& campaign, reports::Result& result) {
   }
 }
 
+// Names a write that no tested run reaches, and a horizon that would include it.
+void AddLateWrite(const live::LateWrite& write, reports::Result& result) {
+  const absl::Duration delay = absl::Milliseconds(write.delay_ms);
+  const absl::Duration unit = delay > absl::Minutes(30) ? absl::Hours(1) : absl::Minutes(1);
+  result.add_notes(
+      absl::StrCat("\"", write.label, "\" waits for a timer beyond the horizon; pass --horizon ",
+                   absl::FormatDuration(absl::Ceil(delay * 1.1, unit)), " to test it"));
+  result.mutable_headline()->append("; writes beyond the horizon were not tested");
+}
+
 // Adds the verdict's limits to the headline, because many users read only that line.
 void QualifyHeadline(reports::Result& result) {
   std::string* headline = result.mutable_headline();
@@ -313,6 +324,7 @@ reports::Result CampaignResult(Campaign& campaign, const std::vector<std::string
   SetVerdict(campaign, result);
   AddHealth(campaign, result);
   QualifyHeadline(result);
+  if (campaign.late_write()) AddLateWrite(*campaign.late_write(), result);
   return result;
 }
 

@@ -82,3 +82,10 @@ def configmap_lock(app):
         memory["elected"] = True
         threading.Thread(target=renew, daemon=True).start()
     back_up_once(app)
+
+
+@case()
+def hourly_timer(app):
+    """Makes its unsafe write after an hour, which is beyond the default horizon."""
+    set_status(app, phase="Ready")
+    return remaining("backup", 3600) or back_up_once(app)

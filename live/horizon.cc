@@ -1,0 +1,46 @@
+#include "live/horizon.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+
+namespace live {
+namespace {
+
+constexpr int64_t kLookAheadHorizons = 100;
+constexpr int64_t kLookAheadMsMax = 25 * 3600 * 1000;  // Includes a daily timer.
+
+// Returns the time of the first convergence point.
+int64_t FirstConvergenceMs(const RunRecord& run) {
+  const size_t next = run.converged[0].writes();
+  return next < run.writes.size() ? run.writes[next].ms() : run.ms;
+}
+
+}  // namespace
+
+std::optional<LateWrite> FindLateWrite(const RunRecord& reference, const std::string& start,
+                                       int64_t horizon_ms, Runner& runner,
+                                       SnapshotStore& snapshots) {
+  const int64_t wait_ms = std::min(kLookAheadHorizons * horizon_ms, kLookAheadMsMax);
+  if (reference.converged.empty() || !reference.converged[0].periodic().empty() ||
+      wait_ms <= FirstConvergenceMs(reference)) {
+    return std::nullopt;
+  }
+  const RunRecord* run =
+      runner.Run({.snapshot = start, .fault = {.seconds = static_cast<uint32_t>(wait_ms / 1000)}});
+  if (run == nullptr) return std::nullopt;
+  int64_t changed_ms = 0;
+  for (const WriteRecord& write : run->writes) {
+    if (write.by() == WriteRecord::USER) break;
+    if (!write.changed() || write.election()) continue;
+    const int64_t delay_ms = write.ms() - std::exchange(changed_ms, write.ms());
+    if (write.by() != WriteRecord::CLUSTER && delay_ms > horizon_ms &&
+        write.ms() > FirstConvergenceMs(reference)) {
+      return LateWrite{absl::StrCat(write.verb(), " ", snapshots.TitleOf(write)), delay_ms};
+    }
+  }
+  return std::nullopt;
+}
+
+}  // namespace live

@@ -1,0 +1,31 @@
+// Detects work that the search cannot test because it waits for a timer beyond the horizon.
+
+#ifndef LIVE_HORIZON_H_
+#define LIVE_HORIZON_H_
+
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "live/oracles/snapshot.h"
+#include "live/runner.h"
+
+namespace live {
+
+struct LateWrite {
+  std::string label;     // Such as "update Secret default/tls".
+  int64_t delay_ms = 0;  // Virtual time since the previous relevant change.
+};
+
+// Executes one run without faults from the snapshot `start`, which waits 100 horizons (at most 25
+// hours) before the first workload step. Returns the first change that follows a whole
+// horizon without one and that `reference` lacks.
+//
+// Runs nothing if `reference` has periodic changes, because each of them would have to be executed.
+std::optional<LateWrite> FindLateWrite(const RunRecord& reference, const std::string& start,
+                                       int64_t horizon_ms, Runner& runner,
+                                       SnapshotStore& snapshots);
+
+}  // namespace live
+
+#endif  // LIVE_HORIZON_H_
