@@ -1,8 +1,10 @@
 """Controllers with bugs that a field-by-field comparison of end states cannot show."""
 
+import base64
 import os
 
-from common import CLAIM, FIXED, back_up_once, case, encoded, memory, timestamp, workload_spec
+from common import (
+    CLAIM, FIXED, back_up_once, case, digest, encoded, memory, timestamp, workload_spec)
 from kube import delete, ensure, get, name_of, patch, set_status, uid_of
 
 
@@ -48,4 +50,14 @@ def copies_diverge(app):
     data = {"password": encoded(os.urandom(16).hex())}
     server = ensure("Secret", "server", data=data)
     ensure("Secret", "client", data=server["data"] if FIXED else data)
+    set_status(app, phase="Ready")
+
+
+@case()
+def digest_diverges(app):
+    """Stores the digest of a new password if only the Secret with the old one exists."""
+    data = {"password": encoded(os.urandom(16).hex())}
+    secret = ensure("Secret", "login", data=data)
+    password = base64.b64decode((secret["data"] if FIXED else data)["password"]).decode()
+    ensure("ConfigMap", "users", data={"admin": digest(password)})
     set_status(app, phase="Ready")

@@ -17,7 +17,7 @@ absl::StatusOr<IgnoreRule> ParseIgnoreRule(const std::string& text) {
                      std::string(absl::StripPrefix(absl::StripAsciiWhitespace(parts.second), "."))};
   if (rule.kind.empty() || rule.path.empty()) {
     return absl::InvalidArgumentError(
-        absl::StrCat("--ignore ", text, ": expected KIND:PATH, such as Database:status.lastSync"));
+        absl::StrCat(text, ": expected KIND:PATH, such as Database:status.lastSync"));
   }
   return rule;
 }

@@ -8,6 +8,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
+#include "live/oracles/digests.h"
 #include "live/oracles/severity.h"
 #include "live/oracles/text.h"
 
@@ -127,11 +128,18 @@ Copies CopiesIn(const Snapshot& state) {
   }
   Copies copies;
   for (const auto& [source, originals] : values) {
-    for (const auto& [copy, forms] : texts) {
-      // Sequence numbers within the dependency coincide without being copies.
-      const bool is_internal = source.family == kExternalState && copy.family == kExternalState;
-      for (const std::string& value : originals) {
-        if (source != copy && !(is_internal && IsNumber(value)) && IsCopiedIn(value, forms))
+    for (const std::string& value : originals) {
+      std::vector<std::string> derived = DigestPrefixesOf(value);
+      derived.push_back(value);
+      for (const auto& entry : texts) {
+        const Slot& copy = entry.first;
+        // Sequence numbers within the dependency coincide without being copies.
+        const bool is_internal = source.family == kExternalState && copy.family == kExternalState;
+        const auto is_copied = [&](const std::string& one) {
+          return IsCopiedIn(one, entry.second);
+        };
+        if (source != copy && !(is_internal && IsNumber(value)) &&
+            absl::c_any_of(derived, is_copied))
           ++copies[{source, copy}];
       }
     }

@@ -21,7 +21,8 @@ struct Slot {
   friend auto operator<=>(const Slot&, const Slot&) = default;
 };
 
-// For each source and copy: how many of the source's values the copy contains, plain or in base64.
+// For each source and copy: how many of the source's values the copy contains, whether plain, in
+// base64 or as a digest.
 using Copies = std::map<std::pair<Slot, Slot>, size_t>;
 Copies CopiesIn(const Snapshot& state);
 
