@@ -10,6 +10,19 @@
 #include "live/oracles/text.h"
 
 namespace live {
+namespace {
+
+// `objects` is KIND, KIND/NAME or KIND/NAMESPACE/NAME.
+bool Selects(const std::string& objects, const std::string& title) {
+  const std::pair<std::string, std::string> parts =
+      absl::StrSplit(objects, absl::MaxSplits('/', 1));
+  return MatchesGlob(absl::AsciiStrToLower(parts.first),
+                     absl::AsciiStrToLower(KindInTitle(title))) &&
+         (parts.second.empty() || MatchesGlob("* " + parts.second, title) ||
+          MatchesGlob("*/" + parts.second, title));
+}
+
+}  // namespace
 
 absl::StatusOr<IgnoreRule> ParseIgnoreRule(const std::string& text) {
   const std::pair<std::string, std::string> parts = absl::StrSplit(text, absl::MaxSplits(':', 1));
@@ -29,8 +42,7 @@ bool Ignores(const IgnoreRule& rule, const Difference& difference) {
   }
   const std::string path = absl::StrReplaceAll(rule.path, {{"[]", "[*]"}});
   const auto covers = [&](const std::string& title, const std::string& field) {
-    return MatchesGlob(absl::AsciiStrToLower(rule.kind),
-                       absl::AsciiStrToLower(KindInTitle(title))) &&
+    return Selects(rule.kind, title) &&
            (MatchesGlob(path, field) || MatchesGlob(path + ".*", field) ||
             MatchesGlob(path + "[*", field));
   };

@@ -11,7 +11,9 @@
 namespace live {
 
 struct IgnoreRule {
-  std::string kind;  // In any case. "external" is the dependency's state; "*" matches any text.
+  // A kind in any case, optionally with /NAME or /NAMESPACE/NAME. "external" is the dependency's
+  // state; "*" matches any text.
+  std::string kind;
   // A path as reports print it, including the fields within it. "*" matches any text and "[]" any
   // list item. A path of only "*" also covers the objects' existence and identity.
   std::string path;

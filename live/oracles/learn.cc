@@ -75,6 +75,22 @@ void LearnPeriodicObjects(const RunRecord& run, Mask& mask) {
   }
 }
 
+// The glob for "backup-1700000000" also matches "backup-setup". Such a name is created once in
+// every run, and does not end in a number as the first of a series may.
+void LearnLastingObjects(const std::vector<const RunRecord*>& runs, Mask& mask) {
+  std::map<std::string, size_t> creations;
+  for (const RunRecord* run : runs) {
+    for (const WriteRecord& write : run->writes) {
+      if (write.verb() == "create" && write.changed() &&
+          !HasDigit(write.name().substr(write.name().rfind('-') + 1)))
+        ++creations[Title(write.kind(), write.namespace_(), write.name())];
+    }
+  }
+  for (const auto& [title, count] : creations) {
+    if (count == runs.size()) mask.lasting_objects.insert(title);
+  }
+}
+
 // Masks only what the periodic writes change, and in a text only the lines that they replace.
 void LearnPeriodicFields(const Snapshot& before, const Snapshot& after, Mask& mask) {
   for (const auto& [title, object] : after.objects) {
@@ -273,6 +289,7 @@ void LearnValues(const RunRecord& one, const RunRecord& other, SnapshotStore& sn
 void LearnMask(const std::vector<const RunRecord*>& runs, SnapshotStore& snapshots) {
   Mask mask;
   for (const RunRecord* run : runs) LearnPeriodicObjects(*run, mask);
+  LearnLastingObjects(runs, mask);
   // Each phase needs the previous one to match objects and fields.
   const auto learn_from_pairs = [&](auto learn) {
     snapshots.SetMask(mask);

@@ -51,6 +51,7 @@ struct Mask {
   std::map<std::string, Patterns> names;      // By kind.
   std::map<std::string, ObjectMask> objects;  // By family; see Object::family.
   std::set<std::string> periodic_objects;     // Globs of titles. These objects are not compared.
+  std::set<std::string> lasting_objects;      // Titles that are exempt from `periodic_objects`.
 };
 
 }  // namespace live

@@ -6,6 +6,7 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "base/hash.h"
+#include "live/oracles/allocations.h"
 #include "live/oracles/alternatives.h"
 #include "live/oracles/delay.h"
 #include "live/oracles/executions.h"
@@ -140,6 +141,7 @@ Differences Oracle::CheckStages(const History& history, const Trace& trace) {
     correct.emplace_back(one.origin, tracer_.TraceOf(one.history));
   }
   Differences differences;
+  const Snapshot* established = trace[0].before;
   for (const Stage& stage : trace) {
     const Outcomes outcomes = OutcomesOf(correct, stage);
     // The reference run did not get this far, so the campaign is inconclusive.
@@ -156,6 +158,7 @@ Differences Oracle::CheckStages(const History& history, const Trace& trace) {
                       AsEstablished(tracer_.TraceOf(*longer), stage.last));
       found = CheckStage(stage, earlier, OutcomesOf(correct, stage));
     }
+    DowngradeReorderedAllocations(*std::exchange(established, stage.state), *stage.state, found);
     for (Difference difference : found) {
       difference.step = stage.last;
       differences.push_back(difference);

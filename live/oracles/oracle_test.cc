@@ -229,6 +229,62 @@ TEST_F(OracleTest, RandomValuesStayAndAgree) {
   EXPECT_EQ(Errors({{good}, {good}}), Kinds(2, kValueKept));
 }
 
+TEST_F(OracleTest, PasswordAgreesWithExternalAccountOfAnyName) {
+  const std::string secret = Make("Secret", "'data':{'p':'$64A'}");
+  Learn(Script{{State{secret, "{'operator':'$A'}"}}});
+  EXPECT_EQ(Errors(reference_), Kinds());
+  EXPECT_EQ(Errors(Script{{State{secret, "{'operator':'$B'}"}}}), Kinds{kValueMismatch});
+}
+
+TEST_F(OracleTest, PasswordKeepsItsLength) {
+  Learn(Only(Make("Secret", "'data':{'p':'$64A'}")));
+  EXPECT_EQ(Errors(Only(Make("Secret", "'data':{'p':'$64B'}"))), Kinds());
+  EXPECT_EQ(Errors(Only(Make("Secret", "'data':{'p':'cm9vdA=='}"))), Kinds{kField});
+}
+
+TEST_F(OracleTest, IdentifierInStatusStaysUnlessItNamesTheProcess) {
+  for (const std::string field : {"clusterId", "controllerId"}) {
+    const State a = {Make("App", "'status':{'" + field + "':'$A'}")};
+    const State b = {Make("App", "'status':{'" + field + "':'$B'}")};
+    Learn({{a}, {a}});
+    EXPECT_EQ(Errors({{a}, {b}}), field == "clusterId" ? Kinds{kValueLost} : Kinds());
+  }
+}
+
+TEST_F(OracleTest, AllocationsMayBeReorderedButNotMovedOrShared) {
+  const auto ports = [](int a, int b) {
+    return State{Make("App", absl::StrCat("'status':{'port':", a, "}"), 1, "a"),
+                 Make("App", absl::StrCat("'status':{'port':", b, "}"), 1, "b")};
+  };
+  Learn({{ports(80, 81)}, {ports(80, 81)}});
+  EXPECT_EQ(Errors({{ports(81, 80)}, {ports(81, 80)}}), Kinds());
+  EXPECT_EQ(Errors({{ports(80, 81)}, {ports(81, 80)}}), Kinds(2, kField));
+  EXPECT_EQ(Errors({{ports(80, 80)}, {ports(80, 80)}}), Kinds{kField});
+}
+
+TEST_F(OracleTest, ComparesAnObjectThatIsNamedLikePeriodicOnes) {
+  edit_ = [](RunRecord& run) {
+    protocol::PeriodicChange* change = run.converged[0].add_periodic();
+    change->set_group_kind("/ConfigMap");
+    change->set_name("a-*");
+    run.writes[0].set_verb("create");
+    run.writes[0].set_kind("ConfigMap");
+    run.writes[0].set_name("a-setup");
+  };
+  const auto named = [](const std::string& name) { return Make("ConfigMap", "", 1, name); };
+  Learn(Script{{State{named("a-setup"), named("a-1")}}});
+  EXPECT_EQ(Errors(Script{{State{named("a-setup"), named("a-2")}}}), Kinds());
+  EXPECT_EQ(Errors(Only(named("a-1"))), Kinds{kMissing});
+}
+
+TEST(IgnoreRuleTest, SelectsObjectsByName) {
+  for (const char* text : {"job/probe:*", "Job/shop/probe:*"}) {
+    const IgnoreRule rule = *ParseIgnoreRule(text);
+    EXPECT_TRUE(Ignores(rule, {.kind = kRunTwice, .object = "Job shop/probe"}));
+    EXPECT_FALSE(Ignores(rule, {.kind = kRunTwice, .object = "Job shop/db-probe"}));
+  }
+}
+
 TEST_F(OracleTest, LearnsRandomNames) {
   Learn(Only(Make("Secret", "", 1, "s.$A")));
   EXPECT_EQ(Errors(Only(Make("Secret", "", 1, "s.$B"))), Kinds());

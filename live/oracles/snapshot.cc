@@ -113,9 +113,12 @@ const StoredObject& SnapshotStore::Read(const std::string& digest) {
 
 bool SnapshotStore::IsCompared(const StoredObject& object, const ByUid& all) const {
   if (object.is_history || object.name == "kube-root-ca.crt") return false;
-  for (const std::string& glob : mask_.periodic_objects) {
-    for (const StoredObject* one : OwnerChain(object, all)) {
-      if (MatchesGlob(glob, Title(one->kind, one->name_space, one->name))) return false;
+  if (mask_.periodic_objects.empty()) return true;
+  for (const StoredObject* one : OwnerChain(object, all)) {
+    const std::string title = Title(one->kind, one->name_space, one->name);
+    if (mask_.lasting_objects.contains(title)) continue;
+    for (const std::string& glob : mask_.periodic_objects) {
+      if (MatchesGlob(glob, title)) return false;
     }
   }
   return true;

@@ -37,8 +37,20 @@ bool IsCopiedIn(const std::string& value, const std::vector<std::string>& texts)
   });
 }
 
+bool IsSecretData(const Slot& slot) {
+  return KindInTitle(slot.family) == "Secret" && IsWithin(slot.path, "data");
+}
+
+// Returns whether a field identifies a lasting thing, as opposed to a process or an attempt.
+bool IsLastingId(const std::string& name) {
+  return HasWord(name, {"id", "uuid", "guid"}) &&
+         !HasWord(name, {"agent", "attempt", "boot", "controller", "correlation", "instance",
+                         "last", "manager", "operation", "owner", "reconcile", "reconciler",
+                         "request", "run", "sync", "worker"});
+}
+
 bool IsInformational(const Slot& slot) {
-  if (KindInTitle(slot.family) == "Secret" && IsWithin(slot.path, "data")) return false;
+  if (IsSecretData(slot)) return false;
   return RoleOf(slot.path, kRandom) != Role::kState ||
          HasWord(LastName(slot.path),
                  {"by", "holder", "leader", "operator", "pid", "process", "session", "trace"});
@@ -47,8 +59,8 @@ bool IsInformational(const Slot& slot) {
 Severity SeverityOfChanging(const Slot& slot) {
   const bool is_report = IsWithin(slot.path, "status") || IsWithin(slot.path, "metadata");
   const bool is_credential = HasWord(LastName(slot.path), {"password", "secret", "token", "key"});
-  return IsInformational(slot) || (is_report && !is_credential) ? Severity::kWarning
-                                                                : Severity::kError;
+  const bool must_stay = !is_report || is_credential || IsLastingId(LastName(slot.path));
+  return IsInformational(slot) || !must_stay ? Severity::kWarning : Severity::kError;
 }
 
 // An upgrade may issue new certificates, but clients and stored data depend on other credentials.
@@ -83,6 +95,32 @@ void CheckStability(const Object& object, const std::string& path, const Stage& 
   }
 }
 
+// Returns 0 if the slot holds no value.
+size_t ShortestAt(const Slot& slot, const Snapshot& state) {
+  size_t shortest = 0;
+  for (const std::string& value : state.SymbolsAt(slot.family, slot.path)) {
+    if (shortest == 0 || value.size() < shortest) shortest = value.size();
+  }
+  return shortest;
+}
+
+// Any text is masked in a random field, so only its length reveals a default such as "changeme".
+void CheckLength(const Slot& slot, const Stage& stage, const Outcomes& outcomes,
+                 Differences& differences) {
+  const size_t found = ShortestAt(slot, *stage.state);
+  const auto is_alike = [&](const Outcome& outcome) {
+    const size_t expected = ShortestAt(slot, *outcome.state);
+    return expected > 0 && 3 * found > 2 * expected;
+  };
+  if (!IsSecretData(slot) || found == 0 || absl::c_any_of(outcomes, is_alike)) return;
+  differences.push_back(
+      {.kind = Difference::Kind::kField,
+       .object = slot.family,
+       .field = slot.path,
+       .expected = absl::StrCat(ShortestAt(slot, *outcomes[0].state), " random bytes"),
+       .found = absl::StrCat("only ", found, " bytes long")});
+}
+
 void CheckCopies(const Stage& stage, const Outcomes& outcomes, Differences& differences) {
   Copies found = CopiesIn(*stage.state);
   std::set<std::pair<Slot, Slot>> reported;
@@ -102,8 +140,10 @@ void CheckCopies(const Stage& stage, const Outcomes& outcomes, Differences& diff
     }
     reported.insert(entry.first);
     // Work that a deletion cut short may leave outdated copies behind.
-    const bool is_minor =
-        IsInformational(source) || IsInformational(copy) || stage.after_early_deletion;
+    const bool is_login = (IsSecretData(source) && copy.family == kExternalState) ||
+                          (IsSecretData(copy) && source.family == kExternalState);
+    const bool is_minor = (!is_login && (IsInformational(source) || IsInformational(copy))) ||
+                          stage.after_early_deletion;
     differences.push_back(
         {.kind = Difference::Kind::kValueMismatch,
          .object = source.family,
@@ -150,8 +190,11 @@ Copies CopiesIn(const Snapshot& state) {
 Differences CheckValues(const Stage& stage, const Outcomes& outcomes) {
   Differences differences;
   for (const auto& [title, object] : outcomes[0].state->objects) {
-    for (const auto& [path, values] : object->symbols)
+    for (const auto& [path, values] : object->symbols) {
       CheckStability(*object, path, stage, OutcomesForValue(*object, path, outcomes), differences);
+      if (stage.converged != nullptr)
+        CheckLength({object->family, path}, stage, outcomes, differences);
+    }
   }
   if (stage.converged != nullptr) CheckCopies(stage, outcomes, differences);
   return differences;
