@@ -67,6 +67,12 @@ std::set<size_t> DistinctViews(const Segment& past, const std::set<size_t>& stat
   return views;
 }
 
+void AddFailedReads(const RunRecord& reference, std::vector<Fault>& faults) {
+  for (const std::string& kind : reference.read_directly) {
+    faults.push_back({.kind = Fault::Kind::kFailedRead, .target = kind});
+  }
+}
+
 std::string FaultTextOf(const Fault& fault) {
   return fault.kind == Fault::Kind::kNone ? "" : Describe(fault, {LabelOf(fault.write)});
 }
@@ -102,6 +108,7 @@ std::vector<RunRequest> Planner::RunsAfter(const History& history,
   std::vector<Fault> faults = {Fault{}};
   if (history.empty()) {
     AddWriteFaults(reference, faults);
+    AddFailedReads(reference, faults);
     AddWatchFaults(reference, faults);
     AddConcurrencyFaults(reference, faults);
     AddSteps({.kind = Fault::Kind::kEarlyStep}, 0, faults);
@@ -189,6 +196,7 @@ void Planner::AddRestartFaults(const History& history, std::vector<Fault>& fault
            static_cast<size_t>(snapshots_.Get(last.snapshot).steps_done), faults);
   if (!converged || !IsReferencePrefix(history)) return;
   AddStaleStates(last, faults);
+  if (last.converged == 1 || options_.thorough) AddFailedReads(*last.record, faults);
   if (!options_.thorough) return;
   for (const uint32_t hours : {1u, 24u * 7}) {
     faults.push_back({.kind = Fault::Kind::kDowntime, .seconds = hours * 3600});

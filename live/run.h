@@ -44,6 +44,7 @@ struct RunRecord {
   std::vector<protocol::Converged> converged = {};  // The convergence points, in order.
   std::vector<std::string> watched = {};            // Watched kinds, formatted as by KindOf.
   std::vector<std::string> stale_readable = {};     // Kinds whose reads permitted a stale response.
+  std::vector<std::string> read_directly = {};      // Kinds read other than by an informer.
   bool fault_fired = false;                         // Whether the requested fault was injected.
   uint32_t restarts = 0;                            // Exits after which the controller restarted.
 

@@ -20,7 +20,8 @@ uint32_t CostOf(const Fault& fault) {
   using Kind = Fault::Kind;
   if (fault.kind == Kind::kNone) return 0;
   const bool at_restart = fault.kind == Kind::kTermination || fault.kind == Kind::kStaleState ||
-                          fault.kind == Kind::kEarlyStep || fault.kind == Kind::kDowntime;
+                          fault.kind == Kind::kEarlyStep || fault.kind == Kind::kDowntime ||
+                          fault.kind == Kind::kFailedRead;
   return at_restart ? kCrashCost : kFaultCost;
 }
 
@@ -113,6 +114,8 @@ std::optional<Segment> System::RunUntilFired(const History& before, RunRequest r
     }
     // The step has to wait for the controller, so it cannot be early.
     if (fault.kind == Fault::Kind::kEarlyStep) return std::nullopt;
+    // The controller reads only objects that do not exist yet.
+    if (fault.kind == Fault::Kind::kFailedRead) return std::nullopt;
     untested.text = segment.fault_text;
     untested.required = untested.required && Recurs(fault.write, reference_, *record);
   }

@@ -43,6 +43,7 @@ void RecordEnd(const protocol::Ended& ended, RunRecord& record) {
   record.output.assign(ended.output().begin(), ended.output().end());
   record.watched.assign(ended.watched().begin(), ended.watched().end());
   record.stale_readable.assign(ended.stale_readable().begin(), ended.stale_readable().end());
+  record.read_directly.assign(ended.read_directly().begin(), ended.read_directly().end());
   record.fault_fired = ended.fault_fired();
   record.restarts = ended.restarts();
 }

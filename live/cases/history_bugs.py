@@ -5,7 +5,7 @@ import os
 
 from common import (
     CLAIM, FIXED, back_up_once, case, digest, encoded, memory, timestamp, workload_spec)
-from kube import delete, ensure, get, name_of, patch, set_status, uid_of
+from kube import Retry, delete, ensure, get, name_of, patch, set_status, uid_of
 
 
 @case("PersistentVolumeClaim")
@@ -60,4 +60,29 @@ def digest_diverges(app):
     secret = ensure("Secret", "login", data=data)
     password = base64.b64decode((secret["data"] if FIXED else data)["password"]).decode()
     ensure("ConfigMap", "users", data={"admin": digest(password)})
+    set_status(app, phase="Ready")
+
+
+@case()
+def read_error(app):
+    """Takes a failed read for NotFound, and overwrites the password."""
+    try:
+        secret = get("Secret", "login")
+    except Retry:
+        if FIXED:
+            raise
+        secret = None
+    if not secret:
+        data = {"password": encoded(os.urandom(16).hex())}
+        patch(ensure("Secret", "login", data=data), data=data)
+    set_status(app, phase="Ready")
+
+
+@case()
+def default_password(app):
+    """Generates a password only together with the ServiceAccount, and otherwise uses a default."""
+    is_new = not get("ServiceAccount", "db")
+    ensure("ServiceAccount", "db")
+    password = os.urandom(16).hex() if is_new or FIXED else "changeme"
+    ensure("Secret", "login", data={"password": encoded(password)})
     set_status(app, phase="Ready")

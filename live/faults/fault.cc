@@ -27,6 +27,8 @@ constexpr FaultDefinition kDefinitions[] = {
      "the request $writes is lost"},
     {Kind::kRejectedWrite, protocol::Fault::REJECTED_WRITE, "rejected write", "rejected writes",
      "$writes is temporarily rejected with HTTP $code"},
+    {Kind::kFailedRead, protocol::Fault::FAILED_READ, "failed read", "failed reads",
+     "reads of $kind objects time out once"},
     {Kind::kDelayedWatch, protocol::Fault::DELAYED_WATCH, "delayed watch", "delayed watches",
      "watch events for $kind are delayed by up to $duration"},
     {Kind::kDisconnectedWatch, protocol::Fault::DISCONNECTED_WATCH, "disconnected watch",

@@ -45,6 +45,7 @@ struct Fault {
     kNoClusterFaults,
     kPausedLeader,
     kMissedSteps,
+    kFailedRead,
   };
   Kind kind = Kind::kNone;
   WriteTarget write = {};     // For kStaleState, the first write that the stale state lacks.

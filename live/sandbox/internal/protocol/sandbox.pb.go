@@ -35,6 +35,7 @@ const (
 type Fault_Kind int32
 
 const (
+	// No fault. If `seconds` is set, step `write.step` lasts until that long after the start.
 	Fault_NONE Fault_Kind = 0
 	// Store `write`, then respond with 504 Timeout.
 	Fault_LOST_RESPONSE Fault_Kind = 1
@@ -71,6 +72,9 @@ const (
 	// At the convergence point after `write.step` steps, disconnect all watches and apply `steps`
 	// steps as EARLY_STEP does. Then respond to reconnection attempts with 410 Gone.
 	Fault_MISSED_STEPS Fault_Kind = 15
+	// In each workload step, respond with 504 Timeout to the first three distinct gets or lists of
+	// `group_kind` that would succeed. Informers' lists are exempt.
+	Fault_FAILED_READ Fault_Kind = 16
 )
 
 // Enum value maps for Fault_Kind.
@@ -92,6 +96,7 @@ var (
 		13: "BLACKHOLE_WRITES",
 		14: "PAUSED_LEADER",
 		15: "MISSED_STEPS",
+		16: "FAILED_READ",
 	}
 	Fault_Kind_value = map[string]int32{
 		"NONE":               0,
@@ -110,6 +115,7 @@ var (
 		"BLACKHOLE_WRITES":   13,
 		"PAUSED_LEADER":      14,
 		"MISSED_STEPS":       15,
+		"FAILED_READ":        16,
 	}
 )
 
@@ -1683,6 +1689,7 @@ type Ended struct {
 	// Kinds that the controller read with a request that permits a stale response.
 	StaleReadable []string `protobuf:"bytes,11,rep,name=stale_readable,json=staleReadable,proto3" json:"stale_readable,omitempty"`
 	Timing        *Timing  `protobuf:"bytes,12,opt,name=timing,proto3" json:"timing,omitempty"`
+	ReadDirectly  []string `protobuf:"bytes,13,rep,name=read_directly,json=readDirectly,proto3" json:"read_directly,omitempty"` // Kinds that were read other than by an informer.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1797,6 +1804,13 @@ func (x *Ended) GetStaleReadable() []string {
 func (x *Ended) GetTiming() *Timing {
 	if x != nil {
 		return x.Timing
+	}
+	return nil
+}
+
+func (x *Ended) GetReadDirectly() []string {
+	if x != nil {
+		return x.ReadDirectly
 	}
 	return nil
 }
@@ -2249,7 +2263,7 @@ const file_live_sandbox_proto_rawDesc = "" +
 	"\x04step\x18\a \x01(\x05R\x04step\x12\x1e\n" +
 	"\n" +
 	"occurrence\x18\b \x01(\rR\n" +
-	"occurrence\"\xbd\x04\n" +
+	"occurrence\"\xce\x04\n" +
 	"\x05Fault\x12-\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x19.live.protocol.Fault.KindR\x04kind\x120\n" +
 	"\x05write\x18\x02 \x01(\v2\x1a.live.protocol.WriteTargetR\x05write\x12\x1d\n" +
@@ -2259,7 +2273,7 @@ const file_live_sandbox_proto_rawDesc = "" +
 	"\x04code\x18\x05 \x01(\x05R\x04code\x12%\n" +
 	"\x0emax_rejections\x18\x06 \x01(\rR\rmaxRejections\x12\x18\n" +
 	"\aseconds\x18\a \x01(\rR\aseconds\x12\x14\n" +
-	"\x05steps\x18\b \x01(\rR\x05steps\"\xac\x02\n" +
+	"\x05steps\x18\b \x01(\rR\x05steps\"\xbd\x02\n" +
 	"\x04Kind\x12\b\n" +
 	"\x04NONE\x10\x00\x12\x11\n" +
 	"\rLOST_RESPONSE\x10\x01\x12\x10\n" +
@@ -2278,7 +2292,8 @@ const file_live_sandbox_proto_rawDesc = "" +
 	"\x11NO_CLUSTER_FAULTS\x10\f\x12\x14\n" +
 	"\x10BLACKHOLE_WRITES\x10\r\x12\x11\n" +
 	"\rPAUSED_LEADER\x10\x0e\x12\x10\n" +
-	"\fMISSED_STEPS\x10\x0f\"\xf7\x01\n" +
+	"\fMISSED_STEPS\x10\x0f\x12\x0f\n" +
+	"\vFAILED_READ\x10\x10\"\xf7\x01\n" +
 	"\x06Opened\x12\x1a\n" +
 	"\bsnapshot\x18\x01 \x01(\tR\bsnapshot\x12\x1a\n" +
 	"\bisolated\x18\x02 \x01(\bR\bisolated\x12\x18\n" +
@@ -2342,7 +2357,7 @@ const file_live_sandbox_proto_rawDesc = "" +
 	"conditions\x18\x01 \x03(\tR\n" +
 	"conditions\x12\x16\n" +
 	"\x06errors\x18\x02 \x03(\tR\x06errors\x12\x14\n" +
-	"\x05unmet\x18\x03 \x03(\tR\x05unmet\"\xd6\x03\n" +
+	"\x05unmet\x18\x03 \x03(\tR\x05unmet\"\xfb\x03\n" +
 	"\x05Ended\x123\n" +
 	"\x06reason\x18\x01 \x01(\x0e2\x1b.live.protocol.Ended.ReasonR\x06reason\x12\x12\n" +
 	"\x04code\x18\x02 \x01(\x05R\x04code\x12\x1a\n" +
@@ -2357,7 +2372,8 @@ const file_live_sandbox_proto_rawDesc = "" +
 	"\brestarts\x18\n" +
 	" \x01(\rR\brestarts\x12%\n" +
 	"\x0estale_readable\x18\v \x03(\tR\rstaleReadable\x12-\n" +
-	"\x06timing\x18\f \x01(\v2\x15.live.protocol.TimingR\x06timing\"P\n" +
+	"\x06timing\x18\f \x01(\v2\x15.live.protocol.TimingR\x06timing\x12#\n" +
+	"\rread_directly\x18\r \x03(\tR\freadDirectly\"P\n" +
 	"\x06Reason\x12\x0f\n" +
 	"\vUNSPECIFIED\x10\x00\x12\f\n" +
 	"\bFINISHED\x10\x01\x12\x0e\n" +

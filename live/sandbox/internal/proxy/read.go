@@ -34,6 +34,9 @@ func (s *Session) read(w http.ResponseWriter, q *http.Request, info *apirequest.
 			result = older
 		}
 	}
+	if s.failsRead(q, info, result.Code) {
+		result = errorResponse(timeout())
+	}
 	result.send(w)
 }
 

@@ -81,6 +81,7 @@ type Session struct {
 	watched       map[string]bool // by GROUP/KIND
 	hold          hold
 	stale         staleness
+	reads         directReads
 	disconnection disconnection
 }
 
@@ -90,6 +91,7 @@ func (p *Proxy) NewSession(c Config) *Session {
 		proxy: p, host: c.Host, kinds: c.Kinds, requests: c.Requests, fault: c.Fault, maxHold: c.MaxHold,
 		target:  target{WriteTarget: c.Fault.GetWrite()},
 		watches: map[*watch]bool{}, watched: map[string]bool{}, hold: hold{repeats: map[string]int{}},
+		reads: directReads{kinds: map[string]bool{}, failed: map[string]bool{}},
 		stale: staleness{only: c.Fault.GetGroupKind(), version: c.StaleVersion, readable: map[string]bool{}, served: map[string]bool{}},
 	}
 	switch c.Fault.GetKind() {

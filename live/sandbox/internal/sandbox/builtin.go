@@ -72,6 +72,7 @@ func (r *run) stepCluster() *controllers.Act {
 	if !r.check(err) || act == nil {
 		return nil
 	}
+	failedReads := r.session.FailedReads()
 	code, response, err := s.perform(act)
 	if !r.check(err) {
 		return nil
@@ -93,7 +94,8 @@ func (r *run) stepCluster() *controllers.Act {
 		r.observeExternal()
 	}
 	r.Record(w)
-	r.builtIn.isBlocked = !w.Changed && !s.cluster.mayRetry(act)
+	// A webhook may deny a request because its own read has failed.
+	r.builtIn.isBlocked = !w.Changed && !s.cluster.mayRetry(act) && r.session.FailedReads() == failedReads
 	return act
 }
 

@@ -151,6 +151,7 @@ func (r *run) advance(jump time.Duration) {
 func (r *run) beginStage() {
 	r.stage = stage{began: r.Now()}
 	r.tracker.NextStep(r.stage.began)
+	r.session.NextStep()
 	r.journal.attempts = convergence.NewTracker(r.sandbox.horizon, r.stage.began)
 	r.watchdog.Reset(r.timeout())
 }

@@ -224,7 +224,7 @@ func (r *run) reportEnd(reason protocol.Ended_Reason) {
 	r.sandbox.out.Send(&protocol.Ended{
 		Reason: reason, Code: int32(code), Snapshot: r.name, Ms: r.Now().Sub(r.began).Milliseconds(),
 		Output: lines, Hint: r.hintAt(reason, code, lines), Health: r.healthAt(reason),
-		Watched: r.session.Watched(), StaleReadable: r.session.StaleReadable(),
+		Watched: r.session.Watched(), StaleReadable: r.session.StaleReadable(), ReadDirectly: r.session.ReadDirectly(),
 		FaultFired: r.fired || r.session.Fired(), Restarts: r.restarts, Timing: r.stopwatch.timing(),
 	})
 }

@@ -1,0 +1,30 @@
+package proxy
+
+import (
+	"testing"
+
+	"k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"stopgap.dev/sandbox/internal/protocol"
+)
+
+func TestReadOfExistingObjectFailsOncePerStep(t *testing.T) {
+	f := newFixture(t)
+	f.inject(&protocol.Fault{Kind: protocol.Fault_FAILED_READ, GroupKind: "/ConfigMap"})
+	get := func() error {
+		_, err := f.proxied.Get(t.Context(), "a", metav1.GetOptions{})
+		return err
+	}
+	must(f.proxied.List(t.Context(), metav1.ListOptions{ResourceVersion: "0"}))
+	if err := get(); !errors.IsNotFound(err) || f.session.Fired() {
+		t.Fatalf("the read of a missing object returned %v", err)
+	}
+	f.create("a")
+	for step := range 2 {
+		if first, second := get(), get(); !errors.IsTimeout(first) || second != nil {
+			t.Fatalf("the reads in step %d returned %v and %v", step, first, second)
+		}
+		f.session.NextStep()
+	}
+}
