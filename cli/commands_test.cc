@@ -115,6 +115,15 @@ TEST(GateTest, PrintsTheSameBytesWithTheJournalOff) {
   EXPECT_EQ(WithoutReached(with_journal), WithoutReached(without_journal));
 }
 
+TEST(GateTest, AddsACrashToTheScenariosOwnBound) {
+  const auto shows = [](const std::string& flag, absl::string_view bound) {
+    return absl::StrContains(Printed([&] { Gate({"migration-longest-window", flag}); }), bound);
+  };
+  EXPECT_TRUE(shows("--quiet", "up to 1 fault + 1 crash\n"));
+  EXPECT_TRUE(shows("--no-extra-crash", "up to 1 fault\n"));
+  EXPECT_TRUE(shows("--faults-max=1", "up to 1 fault\n"));
+}
+
 TEST(GateTest, QuickInjectsOneFault) {
   const std::string printed = Printed([] {
     EXPECT_EQ(Gate({"migration-always", "--quiet", "--quick"}), kExitOk);

@@ -139,7 +139,7 @@ void AddWorkerFlags(CLI::App& app, ExploreOptions& options) {
 CLI::Option* AddFaultsMax(CLI::App& app, std::optional<uint32_t>& value) {
   return AddNumber(
       app, "--faults-max", value, 0, 1000,
-      "Inject at most N faults per run; 0 injects none (default: set by the scenario)");
+      "Inject at most N faults per run, crashes included (default: set by the scenario)");
 }
 
 void AddAgainst(CLI::App& app, std::string& program) {
@@ -323,6 +323,8 @@ void AddGate(CLI::App& root, Invocation& parsed) {
                                          "whose state space keeps growing")
                                 ->excludes(quick);
   AddFaultsMax(app, options.faults_max)->excludes(quick)->excludes(exhaustive);
+  app.add_flag("--no-extra-crash", options.no_extra_crash,
+               "Do not allow one crash in addition to each scenario's fault bound");
   AddNumber(app, "--states-max", options.states_max, 0, 1'000'000'000,
             "Explore at most N states per scenario (default: set by the scenario)");
   AddDuration(app, "--timeout", options.timeout, absl::ZeroDuration(), absl::Hours(300),

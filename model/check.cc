@@ -304,6 +304,7 @@ ExploreOptions BoundsOf(const LoadedScenario& loaded, const CheckOptions& option
   ExploreOptions bounds;
   if (scenario.faults_max() > 0) bounds.faults_max = scenario.faults_max();
   if (options.faults_max) bounds.faults_max = *options.faults_max;
+  bounds.extra_crash = options.extra_crash && !options.faults_max;
   if (scenario.write_faults_per_pass() > 0)
     bounds.picks_per_step_max = scenario.write_faults_per_pass();
   bounds.states_max = options.states_max.value_or(
@@ -369,6 +370,7 @@ class Collector {
   ExploreOptions EngineOptions() {
     ExploreOptions engine = BoundsOf(scenario_, options_);
     if (engine.faults_max != kNoLimit) result_.faults_max = engine.faults_max;
+    result_.extra_crash = engine.extra_crash;
     engine.stop_at_first = options_.stop_at_first;
     engine.merge_checks_max = options_.merge_checks_max;
     engine.recovery_property = static_cast<uint32_t>(Property::kRecoveryEnds);

@@ -46,7 +46,9 @@ struct CheckOptions {
   bool stop_at_first = false;
   // Target number of merged states to verify (engine/merge_check.h). A mismatch aborts.
   uint32_t merge_checks_max = 0;
-  std::optional<uint32_t> faults_max;  // Overrides the scenario's fault bound.
+  // Allow one crash in addition to the scenario's own fault bound.
+  bool extra_crash = true;
+  std::optional<uint32_t> faults_max;  // Replaces that bound and the extra crash.
   std::optional<uint64_t> states_max;  // Overrides the scenario's state limit.
   bool watch_growth = false;           // Fill CheckResult::grows if a limit is reached.
   // The process exits after this check, so skip freeing the simulator's memory.
@@ -85,6 +87,7 @@ struct CheckResult {
   bool exact = false;
   Ended ended = Ended::kExhaustive;
   std::optional<uint32_t> faults_max;
+  bool extra_crash = false;  // One crash was allowed in addition to `faults_max`.
   Statistics statistics;
   uint64_t merge_checks = 0;  // Merged states verified.
   std::string grows;          // The result of Growth::Describe(); see watch_growth.

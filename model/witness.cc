@@ -1,5 +1,6 @@
 #include "model/witness.h"
 
+#include <algorithm>
 #include <memory>
 #include <utility>
 
@@ -38,7 +39,9 @@ absl::StatusOr<Witness> FindWitness(const LoadedScenario& scenario, const CheckO
   for (const std::string& goal : goals) numbers.push_back(*bench->goals().OfName(goal));
   ExploreOptions bounds = BoundsOf(with_goals, options);
   if (!options.faults_max && bounds.faults_max != kNoLimit) {
-    bounds.faults_max *= static_cast<uint32_t>(goals.size());
+    // The goal search has a single budget, which must cover the gate's extra crash.
+    bounds.faults_max = std::max(bounds.faults_max * static_cast<uint32_t>(goals.size()),
+                                 bounds.faults_max + (bounds.extra_crash ? 1 : 0));
   }
   const GoalSequence found = FindGoalSequence(system, numbers, bounds);
   Witness witness{.reached = found.reached, .ended = found.ended, .faults_max = bounds.faults_max};

@@ -110,7 +110,8 @@ std::string CoverageText(const model::CheckResult& result) {
       return "any number of faults";
     case model::Ended::kFaultBound:
       return absl::StrCat("up to ", result.faults_max.value_or(0),
-                          result.faults_max == 1 ? " fault" : " faults");
+                          result.faults_max == 1 ? " fault" : " faults",
+                          result.extra_crash ? " + 1 crash" : "");
     case model::Ended::kStates:
       return kStateLimitReached;
     case model::Ended::kMemory:

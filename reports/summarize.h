@@ -20,7 +20,7 @@ void Total(GateReport& report);
 // Returns whether every scenario lists exactly this build's properties, in order.
 bool HasThisBuildsProperties(const GateReport& report);
 
-// Returns "any number of faults", "up to 2 faults", or the limit that ended the search.
+// Returns "any number of faults", "up to 2 faults + 1 crash", or the limit that ended the search.
 std::string CoverageText(const model::CheckResult& result);
 
 // ScenarioReport.covers at the state limit, which unlike time and memory limits is deterministic.

@@ -34,6 +34,7 @@ struct GateOptions {
   std::optional<uint32_t> random_pairs;
   uint64_t seed = 1;
   std::optional<uint32_t> faults_max;
+  bool no_extra_crash = false;
   std::optional<uint64_t> states_max;
   absl::Duration timeout = absl::InfiniteDuration();
   std::string exchange;  // Two dispatch steps: "mark,create".

@@ -79,6 +79,7 @@ std::string SearchFlags(const GateOptions& options) {
   }
   if (!options.exchange.empty()) flags.push_back("--exchange=" + options.exchange);
   if (options.faults_max) flags.push_back(absl::StrCat("--faults-max=", *options.faults_max));
+  if (options.no_extra_crash) flags.push_back("--no-extra-crash");
   if (options.states_max) flags.push_back(absl::StrCat("--states-max=", *options.states_max));
   return absl::StrJoin(flags, " ");
 }
@@ -92,6 +93,8 @@ absl::StatusOr<model::CheckOptions> CheckOptionsFor(const GateOptions& options) 
   check.memo = !options.no_memo;
   check.journal = !options.no_journal;
   check.faults_max = options.faults_max;
+  // A random pair needs its few states to combine the disturbances of its two scenarios.
+  check.extra_crash = !options.no_extra_crash && !options.random_pairs;
   check.merge_checks_max = kMergeChecks;
   if (options.exhaustive) {
     check.faults_max = model::kNoLimit;

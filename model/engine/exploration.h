@@ -34,6 +34,9 @@ struct Statistics {
 struct ExploreOptions {
   // The fault bound: paths with more faults are not followed. kNoLimit searches exhaustively.
   uint32_t faults_max = kNoLimit;
+  // Allows one crash in addition to `faults_max`, anywhere on a path: a path that contains a crash
+  // may have `faults_max + 1` faults. Crashes that cost no fault do not qualify.
+  bool extra_crash = false;
   // Maximum number of fault-injecting choices in one execution of a step.
   uint32_t picks_per_step_max = 1;
   uint64_t states_max = UINT64_MAX;

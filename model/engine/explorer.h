@@ -9,6 +9,10 @@
 // order breaks ties. The fault count is not part of a state, so an unbounded search covers any
 // number of faults and ends when another fault yields no new state.
 //
+// With ExploreOptions::extra_crash, paths with a crash come first among those with equally many
+// faults (Priority in nodes.h). Each state is thus still expanded once, with the largest budget
+// that any path leaves it. The first path has the fewest faults, but may not have the fewest steps.
+//
 // A state is stored only while it is queued. Afterwards only its key and parent remain (nodes.h),
 // and paths are reconstructed on demand by executing their steps again.
 #ifndef MODEL_ENGINE_EXPLORER_H_
@@ -92,8 +96,13 @@ class Explorer final : private CrashSink<typename System::State> {
   struct Here {
     uint32_t node = 0;
     Rank rank;
+    bool crashed = false;  // See Priority.
     Hop hop;
   };
+
+  // Whether a path within a finite bound may have one more crash.
+  bool HasExtraCrash() const { return options_.extra_crash && options_.faults_max != kNoLimit; }
+  uint32_t FaultsMax(bool crashed) const { return options_.faults_max + (crashed ? 1 : 0); }
 
   void Search();
   bool IsOver();
@@ -102,8 +111,9 @@ class Explorer final : private CrashSink<typename System::State> {
   void RunOnce(const State& state, const Step& step, const Planned& planned);
   void PlanFurtherRuns(const Planned& done);
   bool Take(const CrashOffer<State>& offer) override;
-  uint32_t FollowEdge(Key128 key, absl::FunctionRef<State()> make, Hop hop, uint32_t faults);
-  void Enqueue(uint32_t node, Rank rank, State state);
+  uint32_t FollowEdge(Key128 key, absl::FunctionRef<State()> make, Hop hop, uint32_t faults,
+                      bool crashed);
+  void Enqueue(uint32_t node, Priority priority, State state);
   void SampleMergedState(uint32_t node, absl::FunctionRef<State()> make);
   Followed Follow(uint32_t node, const std::vector<Hop>& onward);
   void PollKeepGoing();
@@ -117,9 +127,9 @@ class Explorer final : private CrashSink<typename System::State> {
   StepRun<State> run_;
   Nodes nodes_;
   RecoveryGraph graph_;
-  // Queued states by rank. A state reached again by a better path is queued twice; Search() skips
-  // the entry whose rank is out of date.
-  std::map<Rank, std::deque<Queued>> frontier_;
+  // Queued states in order. A state reached again by a better path is queued twice; Search() skips
+  // the entry whose priority is out of date.
+  std::map<Priority, std::deque<Queued>> frontier_;
   Exploration result_;
   std::vector<MergedState> merge_checks_;
   std::vector<uint64_t> fingerprints_;  // By node.
@@ -152,13 +162,14 @@ template <Explorable System>
 void Explorer<System>::Search() {
   while (!frontier_.empty()) {
     auto bucket = frontier_.extract(frontier_.begin());
-    here_.rank = bucket.key();
+    here_.rank = bucket.key().rank;
+    here_.crashed = bucket.key().crashed;
     std::deque<Queued>& waiting = bucket.mapped();
     while (!waiting.empty()) {
       const Queued next = std::move(waiting.front());
       waiting.pop_front();
       --result_.statistics.waiting;
-      if (nodes_.RankOf(next.node) != here_.rank) continue;
+      if (nodes_.PriorityOf(next.node) != bucket.key()) continue;
       if (IsOver()) return;
       here_.node = next.node;
       Expand(next.state);
@@ -211,7 +222,7 @@ void Explorer<System>::Expand(const State& state) {
 template <Explorable System>
 void Explorer<System>::TakeStep(const State& state, uint32_t position) {
   const Step step = steps_[position];
-  if (step.traits.faults > options_.faults_max - here_.rank.faults) {
+  if (step.traits.faults > FaultsMax(here_.crashed) - here_.rank.faults) {
     ++result_.statistics.beyond_bound;
     return;
   }
@@ -244,7 +255,7 @@ void Explorer<System>::RunOnce(const State& state, const Step& step, const Plann
   }
   if (!end) return;
   const uint32_t target = FollowEdge(
-      system_.Key(*end), [&] { return *std::move(end); }, here_.hop, run_.faults());
+      system_.Key(*end), [&] { return *std::move(end); }, here_.hop, run_.faults(), here_.crashed);
   if (step.traits.recovers && run_.faults() == here_.rank.faults) {
     const bool spins = step.traits.pass && step.traits.due_now && !run_.wrote();
     graph_.Add({.target = target, .pass = step.traits.pass, .spins = spins});
@@ -258,7 +269,7 @@ void Explorer<System>::PlanFurtherRuns(const Planned& done) {
   for (uint32_t point = done.fresh_from; point < points.size(); ++point) {
     const uint32_t cost = points[point].faults;
     const uint32_t others = points[point].options - 1;
-    if (cost > options_.faults_max - run_.faults()) {
+    if (cost > FaultsMax(here_.crashed) - run_.faults()) {
       result_.statistics.beyond_bound += others;
     } else if (cost > 0 && done.paid_picks == options_.picks_per_step_max) {
       result_.statistics.beyond_picks += others;
@@ -277,7 +288,8 @@ void Explorer<System>::PlanFurtherRuns(const Planned& done) {
 
 template <Explorable System>
 bool Explorer<System>::Take(const CrashOffer<State>& offer) {
-  if (offer.faults > options_.faults_max) {
+  const bool crashed = here_.crashed || (HasExtraCrash() && offer.faults > run_.faults());
+  if (offer.faults > FaultsMax(crashed)) {
     ++result_.statistics.beyond_bound;
     return false;
   }
@@ -286,11 +298,11 @@ bool Explorer<System>::Take(const CrashOffer<State>& offer) {
   hop.crash_point = offer.ordinal;
   uint32_t target;
   if (offer.key != nullptr) {
-    target = FollowEdge((*offer.key)(), offer.make, hop, offer.faults);
+    target = FollowEdge((*offer.key)(), offer.make, hop, offer.faults, crashed);
   } else {
     State state = offer.make();
     target = FollowEdge(
-        system_.Key(state), [&] { return std::move(state); }, hop, offer.faults);
+        system_.Key(state), [&] { return std::move(state); }, hop, offer.faults, crashed);
   }
   if (options_.on_crash) options_.on_crash(offer.tag, target, offer.faults);
   return false;
@@ -300,12 +312,12 @@ bool Explorer<System>::Take(const CrashOffer<State>& offer) {
 // state and is called only if that state is queued or sampled.
 template <Explorable System>
 uint32_t Explorer<System>::FollowEdge(Key128 key, absl::FunctionRef<State()> make, Hop hop,
-                                      uint32_t faults) {
+                                      uint32_t faults, bool crashed) {
   ++result_.statistics.edges;
   const uint32_t target = nodes_.Intern(key).number;
-  const Rank rank{faults, here_.rank.steps + 1};
-  if (nodes_.Reach(target, here_.node, hop, rank)) {
-    Enqueue(target, rank, make());
+  const Priority priority{{faults, here_.rank.steps + 1}, crashed};
+  if (nodes_.Reach(target, here_.node, hop, priority)) {
+    Enqueue(target, priority, make());
   } else if (options_.merge_checks_max > 0) {
     SampleMergedState(target, make);
   }
@@ -331,9 +343,10 @@ void Explorer<System>::SampleMergedState(uint32_t node, absl::FunctionRef<State(
 }
 
 template <Explorable System>
-void Explorer<System>::Enqueue(uint32_t node, Rank rank, State state) {
-  if constexpr (requires { system_.Expect(state, rank.faults, options_.faults_max); }) {
-    system_.Expect(state, rank.faults, options_.faults_max - rank.faults);
+void Explorer<System>::Enqueue(uint32_t node, Priority priority, State state) {
+  if constexpr (requires { system_.Expect(state, 0u, 0u); }) {
+    const uint32_t faults = priority.rank.faults;
+    system_.Expect(state, faults, FaultsMax(priority.crashed) - faults);
   }
   if constexpr (requires { system_.ExactFingerprint(state); }) {
     if (options_.merge_checks_max > 0) {
@@ -341,7 +354,7 @@ void Explorer<System>::Enqueue(uint32_t node, Rank rank, State state) {
       fingerprints_[node] = system_.ExactFingerprint(state);
     }
   }
-  frontier_[rank].push_back({std::move(state), node});
+  frontier_[priority].push_back({std::move(state), node});
   ++result_.statistics.waiting;
 }
 

@@ -12,13 +12,15 @@ KeyIndex::Numbered Nodes::Intern(Key128 key) {
   return numbered;
 }
 
-bool Nodes::Reach(uint32_t node, uint32_t parent, Hop hop, Rank rank) {
-  if (rank >= RankOf(node)) return false;
+bool Nodes::Reach(uint32_t node, uint32_t parent, Hop hop, Priority priority) {
+  if (!(priority < PriorityOf(node))) return false;
+  const Rank rank = priority.rank;
   STOPGAP_CHECK(hop.step <= 0xffff && hop.crash_point <= 0xffff,
                 "more than 65535 steps in a state or crash points in a step");
   STOPGAP_CHECK(rank.faults < 0xffff, "more than 65534 faults on a path");
   Node& record = nodes_[node];
   record.parent = parent;
+  record.crashed = priority.crashed;
   record.picks = hop.picks;
   record.steps = rank.steps;
   record.faults = static_cast<uint16_t>(rank.faults);

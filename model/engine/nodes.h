@@ -9,6 +9,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
+#include <tuple>
 #include <vector>
 
 #include "model/engine/key.h"
@@ -16,11 +17,24 @@
 
 namespace model {
 
-// The cost of a path, which defines search order and "shortest": faults first, then steps.
+// The cost of a path, which defines "shortest": faults first, then steps.
 struct Rank {
   uint32_t faults = 0;
   uint32_t steps = 0;
   friend auto operator<=>(const Rank&, const Rank&) = default;
+};
+
+// The search order. With ExploreOptions::extra_crash, a path that has had its crash precedes one
+// with as many faults that has not, because it may spend all its remaining budget on any fault. A
+// path can therefore be continued in every way that a later one can.
+struct Priority {
+  Rank rank;
+  bool crashed = false;  // The path has used the extra crash.
+  friend bool operator==(const Priority&, const Priority&) = default;
+  friend bool operator<(const Priority& a, const Priority& b) {
+    return std::tuple(a.rank.faults, !a.crashed, a.rank.steps) <
+           std::tuple(b.rank.faults, !b.crashed, b.rank.steps);
+  }
 };
 
 // One step of a path, identified by indices instead of labels.
@@ -41,9 +55,9 @@ class Nodes {
   // Returns the node for `key`, or nullopt if there is none.
   std::optional<uint32_t> Find(Key128 key) const { return index_.Find(key); }
 
-  // Records the path to `node` through `parent` and returns true if `rank` improves on the known
+  // Records the path to `node` through `parent` and returns true if `priority` precedes the known
   // one. For an initial state, `parent` is kNoNode and `hop.step` is its index.
-  bool Reach(uint32_t node, uint32_t parent, Hop hop, Rank rank);
+  bool Reach(uint32_t node, uint32_t parent, Hop hop, Priority priority);
 
   // Records that the state was expanded, and its status.
   void MarkExpanded(uint32_t node, StateStatus status);
@@ -52,6 +66,7 @@ class Nodes {
   uint32_t ParentOf(uint32_t node) const { return nodes_[node].parent; }
   Hop HopTo(uint32_t node) const;
   Rank RankOf(uint32_t node) const { return {nodes_[node].faults, nodes_[node].steps}; }
+  Priority PriorityOf(uint32_t node) const { return {RankOf(node), nodes_[node].crashed}; }
   Key128 KeyOf(uint32_t node) const { return index_.KeyOf(node); }
   bool IsExpanded(uint32_t node) const { return nodes_[node].expanded; }
   StateStatus StatusOf(uint32_t node) const { return nodes_[node].status; }
@@ -72,7 +87,8 @@ class Nodes {
     uint16_t step = 0;
     uint16_t crash_point = 0;
     StateStatus status = StateStatus::kOpen;
-    bool expanded = false;
+    bool expanded : 1 = false;
+    bool crashed : 1 = false;
   };
 
   KeyIndex index_;

@@ -1,7 +1,9 @@
 // Checks shortest paths against a reference algorithm on random graphs, and checks determinism.
 #include <algorithm>
 #include <cstdint>
+#include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <tuple>
 #include <vector>
@@ -49,7 +51,8 @@ struct RandomSystem {
       if (edge.from != state || edge.kind == kStep) continue;
       if (edge.kind == kCrash) {
         run.CrashPoint(
-            {.faults = edge.faults}, [&] { return edge.to; }, [] { return std::string("crash"); });
+            {.faults = edge.faults, .tag = static_cast<uint32_t>(&edge - edges.data())},
+            [&] { return edge.to; }, [] { return std::string("crash"); });
       } else if (run.Choose(2, edge.faults, [](uint32_t) { return ChoiceText{"pick", "yes"}; })) {
         return edge.to;
       }
@@ -78,8 +81,7 @@ struct RandomSystem {
   }
 };
 
-RC_GTEST_PROP(OrderTest, FindsAReplayableShortestPathToEveryState, ()) {
-  const uint32_t size = *rc::gen::inRange<uint32_t>(1, 10);
+RandomSystem DrawSystem(uint32_t size) {
   RandomSystem system;
   const int edges = *rc::gen::inRange(0, 25);
   for (int i = 0; i < edges; ++i) {
@@ -88,6 +90,75 @@ RC_GTEST_PROP(OrderTest, FindsAReplayableShortestPathToEveryState, ()) {
          *rc::gen::inRange<uint32_t>(0, 3),
          *rc::gen::element(RandomSystem::kStep, RandomSystem::kCrash, RandomSystem::kPick)});
   }
+  return system;
+}
+
+// The states that a bound admits, each with its fewest faults, and the crashes.
+struct WithinBound {
+  std::map<uint32_t, uint32_t> states;
+  std::set<uint32_t> crashes;  // Edge numbers.
+};
+
+// Searches the product of the states and both budgets, charging a crash to either budget.
+WithinBound SearchBothBudgets(const RandomSystem& system, uint32_t faults_max) {
+  WithinBound within;
+  std::set<std::tuple<uint32_t, uint32_t, uint32_t>> seen;
+  const auto visit = [&](auto& self, uint32_t state, uint32_t faults, uint32_t extra) -> bool {
+    if (faults > faults_max || extra > 1) return false;
+    if (!seen.emplace(state, faults, extra).second) return true;
+    uint32_t& fewest = within.states.try_emplace(state, kNoLimit).first->second;
+    fewest = std::min(fewest, faults + extra);
+    for (uint32_t number = 0; number < system.edges.size(); ++number) {
+      const RandomSystem::Edge& edge = system.edges[number];
+      if (edge.from != state) continue;
+      bool taken = self(self, edge.to, faults + edge.faults, extra);
+      if (edge.kind != RandomSystem::kCrash) continue;
+      if (edge.faults > 0) taken |= self(self, edge.to, faults + edge.faults - 1, extra + 1);
+      if (taken) within.crashes.insert(number);
+    }
+    return true;
+  };
+  visit(visit, 0, 0, 0);
+  return within;
+}
+
+RC_GTEST_PROP(OrderTest, AnExtraCrashReachesExactlyTheStatesWithinBothBudgets, ()) {
+  RandomSystem system = DrawSystem(*rc::gen::inRange<uint32_t>(1, 14));
+  for (uint32_t faults_max = 0; faults_max < 4; ++faults_max) {
+    std::set<uint32_t> crashes;
+    ExploreOptions options{.faults_max = faults_max, .extra_crash = true};
+    options.on_crash = [&](uint32_t tag, uint32_t, uint32_t) { crashes.insert(tag); };
+    Explorer explorer(system, options);
+    const WithinBound expected = SearchBothBudgets(system, faults_max);
+    RC_ASSERT(explorer.Explore().statistics.states == expected.states.size());
+    RC_ASSERT(crashes == expected.crashes);
+    for (const auto& state : expected.states) {
+      const auto node = explorer.nodes().Find(system.Key(state.first));
+      RC_ASSERT(node.has_value());
+      RC_ASSERT(explorer.nodes().RankOf(*node).faults == state.second);
+      RC_ASSERT(explorer.StateOf(*node) == state.first);
+    }
+  }
+}
+
+TEST(OrderTest, ALongerPathWithMoreBudgetLeftReplacesAShorterOne) {
+  // State 2 follows a fault at once, and a crash later. Only the crash leaves a fault for state 3.
+  RandomSystem system{{{0, 2, 1, RandomSystem::kStep},
+                       {0, 1, 1, RandomSystem::kCrash},
+                       {1, 2, 0, RandomSystem::kStep},
+                       {2, 3, 1, RandomSystem::kStep},
+                       {3, 4, 1, RandomSystem::kCrash}}};
+  const auto states = [&](ExploreOptions options) {
+    return Explorer(system, options).Explore().statistics.states;
+  };
+  EXPECT_EQ(states({.faults_max = 1}), 3u);
+  EXPECT_EQ(states({.faults_max = 1, .extra_crash = true}), 4u);
+  EXPECT_EQ(states({.extra_crash = true}), 5u);
+}
+
+RC_GTEST_PROP(OrderTest, FindsAReplayableShortestPathToEveryState, ()) {
+  const uint32_t size = *rc::gen::inRange<uint32_t>(1, 10);
+  RandomSystem system = DrawSystem(size);
   Explorer explorer(system, {});
   const Exploration result = explorer.Explore();
   const auto expected = system.RanksByDefinition(size);
