@@ -2,16 +2,19 @@
 
 #include <google/protobuf/message.h>
 
+#include <map>
 #include <optional>
 #include <string>
 #include <utility>
 #include <variant>
 
 #include "absl/container/flat_hash_map.h"
+#include "absl/hash/hash.h"
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "base/hash.h"
 #include "lifecycle/api/patch.h"
+#include "sim/apiserver/request_bodies.h"
 
 namespace model {
 namespace {
@@ -20,6 +23,19 @@ namespace api = lifecycle::api;
 
 // Every Nth pass is verified against the real controller if it was a cache hit.
 constexpr uint64_t kSampleEvery = 64;
+
+// To bound memory, the trees are discarded when they hold this many calls.
+constexpr size_t kCallsMax = 700'000;
+
+// Equal responses have equal fingerprints. These depend on addresses, so they serve only for
+// lookup.
+size_t FingerprintOf(const api::Response& response) {
+  // NOLINT(hash): never part of a key or an output.
+  size_t hash = absl::HashOf(response.stored.object.get(), response.time_ms);
+  // NOLINT(hash): likewise.
+  for (const api::AnyStored& one : response.list) hash = absl::HashOf(hash, one.object.get());
+  return hash;
+}
 
 bool SameStored(const api::AnyStored& a, const api::AnyStored& b) {
   return a.object == b.object && a.version == b.version;
@@ -108,33 +124,36 @@ base::Hash128 HashOf(const api::Memory& memory) {
 // A tree node holds either the controller's next call or its result.
 struct PassMemo::Node {
   std::optional<api::Call> call;
-  std::vector<std::unique_ptr<Edge>> responses;  // In insertion order.
   std::optional<PassEnd> end;
+  // Most calls only ever get one response. Later ones are indexed by FingerprintOf().
+  std::unique_ptr<Edge> first;
+  std::multimap<size_t, std::unique_ptr<Edge>> others;
 
-  const Edge* Find(const api::Response& response) const;
-  const Edge* Add(api::Response response);
+  Edge* Find(const api::Response& response) const;
+  Edge* Add(api::Response response);
 };
 
 struct PassMemo::Edge {
   const Node* from = nullptr;
   api::Response response;
-  std::unique_ptr<Node> to;
+  Node to = {};
 };
 
-const PassMemo::Edge* PassMemo::Node::Find(const api::Response& response) const {
-  for (const std::unique_ptr<Edge>& edge : responses) {
-    if (SameResponse(edge->response, response)) return edge.get();
+PassMemo::Edge* PassMemo::Node::Find(const api::Response& response) const {
+  if (first != nullptr && SameResponse(first->response, response)) return first.get();
+  for (auto [at, last] = others.equal_range(FingerprintOf(response)); at != last; ++at) {
+    if (SameResponse(at->second->response, response)) return at->second.get();
   }
   return nullptr;
 }
 
-const PassMemo::Edge* PassMemo::Node::Add(api::Response response) {
-  responses.push_back(std::make_unique<Edge>());
-  Edge& edge = *responses.back();
-  edge.from = this;
-  edge.response = std::move(response);
-  edge.to = std::make_unique<Node>();
-  return &edge;
+PassMemo::Edge* PassMemo::Node::Add(api::Response response) {
+  std::unique_ptr<Edge>& edge =
+      first == nullptr ? first : others.emplace(FingerprintOf(response), nullptr)->second;
+  edge = std::make_unique<Edge>();
+  edge->from = this;
+  edge->response = std::move(response);
+  return edge.get();
 }
 
 struct PassMemo::Roots {
@@ -147,13 +166,15 @@ struct PassMemo::Roots {
   // Keyed by a hash of the process memory. Never iterated.
   absl::flat_hash_map<base::Hash128, std::vector<std::unique_ptr<Root>>, base::HashOfHash>
       by_memory;
+  sim::RequestBodies bodies;
+  size_t calls = 0;  // In all trees.
 };
 
 // Replays the responses along a known path, then forwards calls and extends the tree.
 class PassMemo::Recorder final : public api::Env {
  public:
-  Recorder(api::Env& live, const std::vector<const Edge*>& path, Node& at)
-      : live_(live), path_(path), at_(&at) {}
+  Recorder(api::Env& live, const std::vector<const Edge*>& path, Node& at, Roots& roots)
+      : roots_(roots), live_(live), path_(path), at_(&at) {}
 
   api::Response Execute(const api::Call& call) override {
     if (next_ < path_.size()) {
@@ -162,14 +183,17 @@ class PassMemo::Recorder final : public api::Env {
       return edge.response;
     }
     at_->call = call;
-    const Edge* edge = at_->Add(live_.Execute(call));
-    at_ = edge->to.get();
+    ++roots_.calls;
+    if (auto* request = std::get_if<api::Request>(&at_->call->body)) roots_.bodies.Intern(*request);
+    Edge* edge = at_->Add(live_.Execute(*at_->call));
+    at_ = &edge->to;
     return edge->response;
   }
   // Returns the current node.
   Node& at() { return *at_; }
 
  private:
+  Roots& roots_;
   api::Env& live_;
   const std::vector<const Edge*>& path_;
   size_t next_ = 0;
@@ -235,21 +259,23 @@ PassMemo::Node& PassMemo::RootOf(const Key& key) {
 
 PassEnd PassMemo::Run(const Key& key, api::Env& env, const Code& code) {
   ++passes_;
+  if (roots_->calls >= kCallsMax) roots_ = std::make_unique<Roots>();
   std::vector<const Edge*> path;
+  path.reserve(64);  // Enough for most passes.
   Node* at = &RootOf(key);
   while (at->call.has_value()) {
     api::Response response = env.Execute(*at->call);
-    const Edge* edge = at->Find(response);
+    Edge* edge = at->Find(response);
     if (edge == nullptr) edge = at->Add(std::move(response));
     path.push_back(edge);
-    at = edge->to.get();
+    at = &edge->to;
   }
   if (at->end.has_value()) {
     if (passes_ % kSampleEvery == 0) CheckSample(key, path, *at, code);
     return *at->end;
   }
   ++executed_;
-  Recorder recorder(env, path, *at);
+  Recorder recorder(env, path, *at, *roots_);
   api::Memory memory = *key.memory;
   PassEnd end;
   end.result = code(recorder, memory);

@@ -54,7 +54,11 @@ const api::Lease* LeaseOf(const sim::World& world, absl::string_view coordinatio
   return nullptr;
 }
 
-std::string WhyNotAsMade(const sim::OperationTruth& operation, const api::Job& job) {
+namespace {
+
+// `order` is sim::OrderOf(job).
+std::string WhyNotAsOrdered(const sim::OperationTruth& operation, const api::Job& job,
+                            base::Hash128 order) {
   if (operation.rewritten) return "a restore changed its claim";
   const std::vector<std::string>& uids = operation.job_uids;
   const auto found = std::lower_bound(uids.begin(), uids.end(), job.metadata().uid());
@@ -63,8 +67,14 @@ std::string WhyNotAsMade(const sim::OperationTruth& operation, const api::Job& j
     const bool many = !operation.mutating && operation.created == sim::Count::kMore;
     return many ? "" : "it was not created for the claim";
   }
-  const bool same = operation.job_orders[found - uids.begin()] == sim::OrderOf(job);
+  const bool same = operation.job_orders[found - uids.begin()] == order;
   return same ? "" : "it was modified after creation";
+}
+
+}  // namespace
+
+std::string WhyNotAsMade(const sim::OperationTruth& operation, const api::Job& job) {
+  return WhyNotAsOrdered(operation, job, sim::OrderOf(job));
 }
 
 std::string WhyNotJobOfClaim(const sim::World& world, const api::Key& resource,
@@ -72,11 +82,13 @@ std::string WhyNotJobOfClaim(const sim::World& world, const api::Key& resource,
   const sim::Entry* owner = world.Find(resource);
   const ResourceView view = ViewOf(owner == nullptr ? nullptr : owner->object);
   if (view.claim == nullptr) return "there is no claim";
-  const auto* job = world.Get<api::Job>(resource.namespace_, view.claim->job_name());
+  const sim::Entry* entry =
+      world.Find({api::Kind::kJob, resource.namespace_, view.claim->job_name()});
+  const api::Job* job = entry == nullptr ? nullptr : &entry->object->As<api::Job>();
   if (job == nullptr || job->metadata().uid() != job_uid) return "there is no such Job";
   const auto operation = world.truth.operations.find(view.claim->id());
   if (operation == world.truth.operations.end()) return "the claim is unknown";
-  return WhyNotAsMade(operation->second, *job);
+  return WhyNotAsOrdered(operation->second, *job, entry->object->Digest<api::Job, sim::OrderOf>());
 }
 
 std::string WhyNotAcknowledged(const sim::World& world, const api::PtahMigration& before,

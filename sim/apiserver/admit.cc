@@ -18,6 +18,7 @@
 #include "sim/apiserver/object_rules.h"
 #include "sim/apiserver/pod_admission.h"
 #include "sim/apiserver/preconditions.h"
+#include "sim/apiserver/request_bodies.h"
 #include "sim/apiserver/validation.h"
 
 namespace sim {
@@ -91,7 +92,7 @@ Handle ApiServer::Created(const Cluster& cluster, const api::Request& request) c
   const std::string uid = NextUid(cluster, request.key, hooks_);
   const base::Hash128 recipe = base::Hasher()
                                    .Int(2)
-                                   .Hash(ExactHashOf(*request.body))
+                                   .Hash(BodyDigest(request))
                                    .Text(uid)
                                    .Int(static_cast<uint64_t>(cluster.now_ms))
                                    .Finish();
@@ -110,7 +111,7 @@ Handle ApiServer::Changed(const Cluster& cluster, Handle before,
       return interner_.Patched(before, request);
     case api::Verb::kUpdate: {
       hasher.Int(3).Hash(before->exact).Int(static_cast<uint64_t>(request.subresource));
-      const base::Hash128 recipe = hasher.Hash(ExactHashOf(*request.body)).Finish();
+      const base::Hash128 recipe = hasher.Hash(BodyDigest(request)).Finish();
       if (const Handle known = interner_.Recall(recipe); known != nullptr) return known;
       const Handle made = interner_.Intern(
           before->key.kind, UpdatedObject(*before->message, *request.body, request.subresource));
@@ -204,8 +205,14 @@ absl::StatusOr<Admitted> ApiServer::AdmitChange(const Cluster& cluster, const ap
   const api::MessagePtr unreviewed = after;
   const auto validate = [&]() -> absl::Status {
     if (!has_body || of_status || after == before.message) return absl::OkStatus();
-    const absl::Status own = ValidateChange(request.key, *before.message, *after);
-    return own.ok() ? hooks_.ValidateChange(request.key, *before.message, *after) : own;
+    // Validation depends only on the two objects, so a valid change is checked once.
+    const base::Hash128 change =
+        base::Hasher().Int(4).Hash(before.exact).Hash(admitted.after->exact).Finish();
+    if (after == unreviewed && interner_.Recall(change) != nullptr) return absl::OkStatus();
+    RETURN_IF_ERROR(ValidateChange(request.key, *before.message, *after));
+    RETURN_IF_ERROR(hooks_.ValidateChange(request.key, *before.message, *after));
+    if (after == unreviewed) interner_.Remember(change, admitted.after);
+    return absl::OkStatus();
   };
   RETURN_IF_ERROR(reviewed ? validate()
                            : Review(cluster, request, before.message.get(), &after, validate));

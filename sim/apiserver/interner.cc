@@ -16,6 +16,7 @@
 #include "lifecycle/api/patch.h"
 #include "sim/apiserver/message_walk.h"
 #include "sim/apiserver/object_rules.h"
+#include "sim/apiserver/request_bodies.h"
 
 namespace sim {
 namespace {
@@ -100,8 +101,7 @@ Handle Interner::Intern(api::Kind kind, api::MessagePtr message) {
 Handle Interner::Patched(Handle base, const api::Request& request) {
   base::Hasher hasher;
   hasher.Int(1).Hash(base->exact).Int(static_cast<uint64_t>(request.subresource));
-  AbsorbPatch(request.changed, *request.body, hasher);
-  const base::Hash128 recipe = hasher.Finish();
+  const base::Hash128 recipe = hasher.Hash(BodyDigest(request)).Finish();
   Handle& result = state_->by_recipe[recipe];
   if (result == nullptr) {
     const Handle made = Intern(base->key.kind, PatchedObject(*base->message, request));
@@ -121,6 +121,13 @@ void Interner::Remember(const base::Hash128& recipe, Handle result) {
 }
 
 size_t Interner::size() const { return state_->objects.size(); }
+
+base::Hash128 StoredObject::CachedDigest(DigestFunction digest) const {
+  for (const auto& [function, value] : digests_) {
+    if (function == digest) return value;
+  }
+  return digests_.emplace_back(digest, digest(*this)).second;
+}
 
 bool StoredObject::MentionsHash(uint64_t word) const {
   return std::binary_search(mentions.begin(), mentions.end(), word);

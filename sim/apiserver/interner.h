@@ -13,6 +13,7 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <utility>
 #include <vector>
 
 #include "absl/strings/string_view.h"
@@ -55,6 +56,18 @@ struct StoredObject {
   bool MentionsHash(uint64_t word) const;
 
   static uint64_t WordHash(absl::string_view word);
+
+  // Returns `digest(As<T>())`, computing it once per object. `digest` must be a pure function.
+  template <class T, base::Hash128 (*digest)(const T&)>
+  base::Hash128 Digest() const {
+    return CachedDigest([](const StoredObject& object) { return digest(object.As<T>()); });
+  }
+
+ private:
+  using DigestFunction = base::Hash128 (*)(const StoredObject&);
+  base::Hash128 CachedDigest(DigestFunction digest) const;
+
+  mutable std::vector<std::pair<DigestFunction, base::Hash128>> digests_;
 };
 
 using Handle = const StoredObject*;

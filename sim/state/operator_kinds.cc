@@ -40,16 +40,16 @@ absl::Status ValidateRequired(const api::Key& key, const Message& before, const 
                               const std::string& path) {
   for (const api::Field& field : api::FieldsOf(after.GetDescriptor())) {
     if (field.shape != api::Shape::kScalar && field.shape != api::Shape::kMessage) continue;
-    const std::string name = absl::StrCat(path, field.descriptor->json_name());
-    const bool was = api::IsPresent(before, field);
+    if (!api::IsPresent(before, field)) continue;
+    const std::string& name = field.descriptor->json_name();
     if (!api::IsPresent(after, field)) {
-      if (!was || !IsRequired(field.descriptor)) continue;
-      return InvalidError(key, absl::StrCat(name, ": Required value"));
+      if (!IsRequired(field.descriptor)) continue;
+      return InvalidError(key, absl::StrCat(path, name, ": Required value"));
     }
     if (field.shape != api::Shape::kMessage) continue;
     RETURN_IF_ERROR(ValidateRequired(
         key, before.GetReflection()->GetMessage(before, field.descriptor),
-        after.GetReflection()->GetMessage(after, field.descriptor), absl::StrCat(name, ".")));
+        after.GetReflection()->GetMessage(after, field.descriptor), absl::StrCat(path, name, ".")));
   }
   return absl::OkStatus();
 }

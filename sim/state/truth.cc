@@ -314,7 +314,8 @@ void ObserveNewJob(World& world, const StoredObject& job) {
   const size_t uids_max = operation.mutating ? 2 : SIZE_MAX;
   const auto added = AddSorted(api::MetaOf(*job.message).uid(), uids_max, &operation.job_uids);
   if (added.has_value()) {
-    operation.job_orders.insert(operation.job_orders.begin() + *added, OrderOf(job.As<api::Job>()));
+    operation.job_orders.insert(operation.job_orders.begin() + *added,
+                                job.Digest<api::Job, OrderOf>());
   }
   if (operation.approval_uid.empty()) return;
   AddSorted(operation.id, 2, &world.truth.approvals.Edit(operation.approval_uid).spent_by);
