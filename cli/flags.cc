@@ -347,6 +347,7 @@ void AddGate(CLI::App& root, Invocation& parsed) {
       "Do not canonicalize states; practical only for small scenarios with --faults-max 1");
   app.add_flag("--no-memo", options.no_memo,
                "Execute every pass instead of reusing memoized results");
+  app.add_flag("--all-probes", options.all_probes, "Also run the probes that repeat a step");
   app.add_flag("--no-journal", options.no_journal, "Do not record which rules each pass follows");
 }
 

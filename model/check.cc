@@ -46,20 +46,28 @@ std::vector<std::string> AskedGoals(const LoadedScenario& loaded) {
 
 }  // namespace
 
+struct Caches {
+  sim::Interner interner{&sim::ContentOfAnyAttempt};
+  const ReleaseAdmission webhook{sim::Releases()};
+  const AdmissionMemo remembered{webhook};
+  PassMemo passes;
+  PassMemo setup_passes;  // Setup has its own design.
+  AgreedVariations agreed;
+};
+
+std::shared_ptr<Caches> MakeCaches() { return std::make_shared<Caches>(); }
+
 struct Workbench::Tools {
   Tools(const LoadedScenario& loaded, const CheckOptions& options)
       : scenario(loaded.scenario),
         design(options.design),
         digest{.exact = options.exact},
-        webhook(sim::Releases()),
-        remembered(webhook),
-        server(
-            interner,
-            {options.memo ? &remembered : static_cast<const lifecycle::api::Admission*>(&webhook)},
-            sim::WorldHooks()),
+        caches(options.caches != nullptr && options.memo ? options.caches : MakeCaches()),
+        server(interner, {options.memo ? &caches->remembered : &webhook}, sim::WorldHooks()),
         runner(server, design, timing, digest),
         varied(server, design, timing, digest),
-        comparer(interner, webhook, varied, {digest, options.vary_jobs}),
+        comparer(interner, webhook, varied,
+                 {digest, options.vary_jobs, options.memo ? &caches->agreed : nullptr}),
         actors(server, RulesOf(*scenario)),
         goals(AskedGoals(loaded)),
         growth(digest) {}
@@ -68,12 +76,12 @@ struct Workbench::Tools {
   const lifecycle::dispatch::Design design;
   const lifecycle::api::Timing timing;
   const sim::DigestOptions digest;
-  sim::Interner interner{&sim::ContentOfAnyAttempt};
-  const ReleaseAdmission webhook;
-  const AdmissionMemo remembered;
+  const std::shared_ptr<Caches> caches;
+  sim::Interner& interner = caches->interner;
+  const api::Admission& webhook = caches->webhook;
   const sim::ApiServer server;
   PassRunner runner;
-  const PassRunner varied;  // Runs passes on modified states for comparisons; not memoized.
+  PassRunner varied;  // Runs passes on modified states for comparisons.
   Comparer comparer;
   sim::Actors actors;
   const Goals goals;
@@ -117,7 +125,12 @@ absl::StatusOr<std::unique_ptr<Workbench>> Workbench::Make(const LoadedScenario&
   auto parts = std::make_unique<Tools>(scenario, options);
   // Setup always uses the current design. The design under test applies from the initial state on.
   const lifecycle::dispatch::Design current = lifecycle::dispatch::CurrentDesign();
-  const PassRunner setup_runner(parts->server, current, parts->timing, parts->digest);
+  PassRunner setup_runner(parts->server, current, parts->timing, parts->digest);
+  if (options.memo) {
+    setup_runner.UseMemo(parts->caches->setup_passes);
+    parts->runner.UseMemo(parts->caches->passes);
+    parts->varied.UseMemo(parts->caches->passes);
+  }
   absl::StatusOr<sim::World> initial =
       InitialWorld(*parts->scenario, parts->server, setup_runner, parts->actors, parts->digest);
   if (!initial.ok()) {
@@ -130,8 +143,10 @@ absl::StatusOr<std::unique_ptr<Workbench>> Workbench::Make(const LoadedScenario&
         RelevantFieldMutations(parts->initial, kinds, OperationsOf(*parts->scenario), parts->server,
                                setup_runner, parts->actors, parts->digest));
   }
-  if (options.memo) parts->runner.UseMemo();
-  if (!options.journal) parts->runner.SilenceJournal();
+  if (!options.journal) {
+    parts->runner.SilenceJournal();
+    parts->varied.SilenceJournal();
+  }
   if (parts->scenario->world().failing_reads()) parts->runner.OfferFailingReads();
   if (parts->scenario->world().long_pauses()) parts->runner.CountPauses();
   if (parts->scenario->world().late_creates()) parts->runner.OfferLateCreates();
@@ -344,7 +359,9 @@ class Collector {
 
   CheckResult Run() {
     Explorer<OperatorSystem> explorer(bench_.system(), EngineOptions());
+    bench_.system().SkipRepeatedProbes(!options_.all_probes);
     const Exploration exploration = explorer.Explore();
+    bench_.system().SkipRepeatedProbes(false);
     result_.scenario = scenario_.name;
     result_.path = scenario_.path;
     result_.family = scenario_.scenario->family() == Scenario::SCHEMA ? "schema" : "migration";
@@ -371,6 +388,7 @@ class Collector {
     ExploreOptions engine = BoundsOf(scenario_, options_);
     if (engine.faults_max != kNoLimit) result_.faults_max = engine.faults_max;
     result_.extra_crash = engine.extra_crash;
+    engine.check_after_steps = true;
     engine.stop_at_first = options_.stop_at_first;
     engine.merge_checks_max = options_.merge_checks_max;
     engine.recovery_property = static_cast<uint32_t>(Property::kRecoveryEnds);
@@ -514,9 +532,7 @@ class Collector {
 
 absl::StatusOr<CheckResult> Check(const LoadedScenario& scenario, const CheckOptions& options) {
   ASSIGN_OR_RETURN(std::unique_ptr<Workbench> bench, Workbench::Make(scenario, options));
-  CheckResult result = Collector(scenario, options, *bench).Run();
-  if (options.process_ends) static_cast<void>(bench.release());
-  return result;
+  return Collector(scenario, options, *bench).Run();
 }
 
 absl::StatusOr<lifecycle::dispatch::Design> DesignWithExchange(absl::string_view names) {

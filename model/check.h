@@ -1,7 +1,7 @@
 // Entry points of the model checker for the Ptah operator: Check() explores a scenario, and
 // ReplaySchedule() re-executes a recorded schedule.
 //
-// Each call builds its own Workbench, so calls share no simulator state.
+// Each call builds its own Workbench, so calls share nothing but CheckOptions::caches.
 
 #ifndef MODEL_CHECK_H_
 #define MODEL_CHECK_H_
@@ -34,6 +34,11 @@ namespace model {
 // Errors: InvalidArgument when `names` is not two different step names.
 absl::StatusOr<lifecycle::dispatch::Design> DesignWithExchange(absl::string_view names);
 
+// Interned objects and memoized results, which do not depend on the scenario. Sharing them between
+// checks changes no result. Not thread-safe.
+struct Caches;
+std::shared_ptr<Caches> MakeCaches();
+
 struct CheckOptions {
   lifecycle::dispatch::Design design;
   bool exact = false;   // Hash absolute times and original resource versions.
@@ -51,8 +56,10 @@ struct CheckOptions {
   std::optional<uint32_t> faults_max;  // Replaces that bound and the extra crash.
   std::optional<uint64_t> states_max;  // Overrides the scenario's state limit.
   bool watch_growth = false;           // Fill CheckResult::grows if a limit is reached.
-  // The process exits after this check, so skip freeing the simulator's memory.
-  bool process_ends = false;
+  // Shared with other checks of the same `design` and `journal`. If null, the check has its own.
+  std::shared_ptr<Caches> caches;
+  // Also run the probes that repeat a step; see OperatorSystem::SkipRepeatedProbes.
+  bool all_probes = false;
   uint64_t ask_every_states = 100;
   // Called every `ask_every_states` states. Returning false interrupts the search.
   std::function<bool(const Statistics&)> keep_going;

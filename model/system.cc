@@ -40,6 +40,24 @@ bool WaitsForWorker(const sim::Process& process, const sim::Work& work) {
   });
 }
 
+// Whether Stopped() would leave the process's passes unchanged. It would still make them due and
+// reset the monotonic clock, whose origin only matters to times in memory.
+bool HasNothingToLose(const sim::World& world, const sim::Process& process) {
+  [[maybe_unused]] const auto& [name, running, configuration, memory, started_ms, wall_offset_ms,
+                                works, cache] = process;
+  if (cache != nullptr || !(*memory == api::Memory{})) return false;
+  for (const auto& [id, operation] : world.truth.operations) {
+    if (operation.refused_to == name) return false;
+  }
+  return std::all_of(works.begin(), works.end(),
+                     [](const sim::Work& work) { return work.paused == nullptr; });
+}
+
+bool StoredAWrite(const PassRecord& record) {
+  return std::any_of(record.writes.begin(), record.writes.end(),
+                     [](const SentWrite& write) { return write.stored; });
+}
+
 }  // namespace
 
 OperatorSystem::OperatorSystem(sim::World initial, PassRunner& runner, const sim::Actors& actors,
@@ -151,6 +169,7 @@ PartDigests OperatorSystem::Parts(const State& state) const {
 }
 
 void OperatorSystem::Steps(const State& state, std::vector<Step>& steps) {
+  first_passes_.clear();
   if (HasEnded(state, options_.operations, options_.readings)) return;
   for (size_t process = 0; process < state.processes.size(); ++process) {
     const sim::Process& one = state.processes[process];
@@ -274,6 +293,10 @@ sim::World OperatorSystem::RunPass(const State& state, PassId id, StepRun<State>
     const sim::Family family = FamilyOf(record.trace.resource);
     observations_.coverage.Follow(family, "take-the-census-from-the-cache");
   }
+  if (skip_repeated_probes_ && run.Uneventful() &&
+      HasNothingToLose(state, state.processes[id.process])) {
+    first_passes_.push_back({id, checked.verdicts, StoredAWrite(record)});
+  }
   return runner_.NextState(std::move(record));
 }
 
@@ -302,15 +325,23 @@ StateStatus OperatorSystem::Check(const State& state, Visit& visit) {
   return WaitsForPeople(state, actors_) ? StateStatus::kWaiting : StateStatus::kOpen;
 }
 
+OperatorSystem::FirstPass OperatorSystem::FirstPassOf(const State& state, PassId id,
+                                                      Findings& findings) {
+  for (const FirstPass& known : first_passes_) {
+    if (known.id.process == id.process && known.id.work == id.work) return known;
+  }
+  const sim::World fresh = Stopped(state, id.process, options_.digest);
+  const PassRecord record = runner_.Record(fresh, id);
+  return {id, CheckPass(record, findings, {.probe = true}).verdicts, StoredAWrite(record)};
+}
+
 Probe OperatorSystem::ProbeState(const State& state, Visit& visit) {
   Probe probe;
   Findings findings(visit);
   for (size_t process = 0; process < state.processes.size(); ++process) {
     if (!state.processes[process].running) continue;
-    const sim::World fresh = Stopped(state, process, options_.digest);
     for (size_t work = 0; work < state.processes[process].work.size(); ++work) {
-      const PassRecord record = runner_.Record(fresh, {process, work});
-      const CheckedPass checked = CheckPass(record, findings, {.probe = true});
+      const FirstPass checked = FirstPassOf(state, {process, work}, findings);
       NextVerdict conclusion;
       for (const CheckedVerdict& one : checked.verdicts) {
         conclusion.Add(one.verdict);
@@ -318,9 +349,7 @@ Probe OperatorSystem::ProbeState(const State& state, Visit& visit) {
         if (one.verdict == Verdict::kUnaccounted)
           NoteUnknownOutcome(state, one.operation, visit.node());
       }
-      for (const SentWrite& write : record.writes) {
-        if (write.stored) conclusion.AddWrite();
-      }
+      if (checked.wrote) conclusion.AddWrite();
       probe.next.push_back(
           NumberOf({process, state.processes[process].work[work].resource, conclusion}));
     }

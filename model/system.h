@@ -120,7 +120,22 @@ class OperatorSystem {
   // Returns the first pass over each resource after a restart in `state`.
   std::vector<NextPass> DescribeProbe(const State& state);
 
+  // If a process has nothing to lose in a restart, its probe is the same pass as its step. While
+  // `skip` is set, such a probe takes its result from the step, unless that violated a property.
+  // Requires that Check() follows the steps of the same state (ExploreOptions::check_after_steps).
+  void SkipRepeatedProbes(bool skip) {
+    skip_repeated_probes_ = skip;
+    first_passes_.clear();
+  }
+
  private:
+  // The result of a restarted process's first pass over one resource.
+  struct FirstPass {
+    PassId id;
+    std::vector<CheckedVerdict> verdicts;
+    bool wrote = false;
+  };
+  FirstPass FirstPassOf(const State& state, PassId id, Findings& findings);
   void NoteUnknownOutcome(const State& state, const std::string& operation, uint32_t node);
   State RunPass(const State& state, PassId id, StepRun<State>& run);
   Probe ProbeState(const State& state, Visit& visit);
@@ -134,6 +149,8 @@ class OperatorSystem {
   const Goals& goals_;
   const Options options_;
   Observations observations_;
+  bool skip_repeated_probes_ = false;
+  std::vector<FirstPass> first_passes_;  // Known from the steps of the current state.
 };
 
 }  // namespace model

@@ -45,6 +45,7 @@ struct GateOptions {
   OutputFiles outputs;
   bool exact = false;
   bool no_memo = false;
+  bool all_probes = false;
   bool no_journal = false;
 };
 

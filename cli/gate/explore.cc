@@ -29,6 +29,9 @@ using Instant = std::chrono::steady_clock::time_point;
 
 constexpr std::chrono::seconds kShowEvery(2);
 
+// A worker keeps its caches for the next scenario until it has used this much memory.
+constexpr size_t kWorkerBytes = size_t{640} << 20;
+
 constexpr char kNotExplored[] = "not explored: the run was interrupted";
 
 std::string FamilyOf(const model::LoadedScenario& scenario) {
@@ -46,8 +49,8 @@ reports::ScenarioReport Failed(const model::LoadedScenario& scenario, const std:
 }
 
 // Runs in the child: explores and returns the report's bytes.
-std::string ExploreOne(const ExploreRequest& request, size_t index,
-                       std::optional<Instant> deadline) {
+std::string ExploreOne(const ExploreRequest& request, size_t index, std::optional<Instant> deadline,
+                       const std::shared_ptr<model::Caches>& caches) {
   const model::LoadedScenario& scenario = request.scenarios[index];
   if (std::optional<std::string> known = request.cache.Find(scenario)) return *std::move(known);
   const Position position = {.number = index + 1, .count = request.scenarios.size()};
@@ -61,7 +64,7 @@ std::string ExploreOne(const ExploreRequest& request, size_t index,
     }
     return !deadline || now < *deadline;
   };
-  options.process_ends = true;
+  options.caches = caches;
   const absl::StatusOr<model::CheckResult> result = model::Check(scenario, options);
   const reports::ScenarioReport report =
       result.ok() ? reports::Summarize(*result)
@@ -131,10 +134,11 @@ std::vector<reports::ScenarioReport> ExploreAll(const ExploreRequest& request) {
   if (request.timeout != absl::InfiniteDuration()) {
     deadline = std::chrono::steady_clock::now() + absl::ToChronoMilliseconds(request.timeout);
   }
-  model::PrepareTypes();  // Once, before forking.
+  model::PrepareTypes();                                              // Once, before forking.
+  const std::shared_ptr<model::Caches> caches = model::MakeCaches();  // Each worker fills its copy.
   std::vector<Task> tasks;
   for (size_t index = 0; index < request.scenarios.size(); ++index) {
-    tasks.push_back([&request, index, deadline] { return ExploreOne(request, index, deadline); });
+    tasks.push_back([&, index] { return ExploreOne(request, index, deadline, caches); });
   }
   std::vector<reports::ScenarioReport> reports;
   const auto take = [&](size_t index, const std::optional<std::string>& bytes) {
@@ -148,7 +152,7 @@ std::vector<reports::ScenarioReport> ExploreAll(const ExploreRequest& request) {
     if (request.on_report && report.error() != kNotExplored) request.on_report(report);
     reports.push_back(std::move(report));
   };
-  RunTasks(tasks, request.parallel, take, request.interrupted);
+  RunTasks(tasks, request.parallel, take, request.interrupted, kWorkerBytes);
   return reports;
 }
 

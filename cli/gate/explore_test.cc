@@ -115,5 +115,21 @@ TEST(WorkersTest, DeliversInOrderAndIsolatesCrashes) {
   EXPECT_EQ(sizes, (std::vector<size_t>{1, 99, 1 << 20}));
 }
 
+TEST(WorkersTest, ReusesAChildUntilItFailsOrExceedsItsMemory) {
+  int count = 0;
+  const Task counts = [&] { return absl::StrCat(++count); };
+  const std::vector<Task> tasks = {counts, counts, []() -> std::string { _exit(7); }, counts};
+  const auto outputs = [&](size_t reuse_below_bytes) {
+    std::string all;
+    const auto add = [&](size_t, const std::optional<std::string>& one) {
+      all += one.value_or("-");
+    };
+    RunTasks(tasks, 1, add, /*interrupted=*/nullptr, reuse_below_bytes);
+    return all;
+  };
+  EXPECT_EQ(outputs(SIZE_MAX), "12-1");
+  EXPECT_EQ(outputs(1024), "11-1");
+}
+
 }  // namespace
 }  // namespace cli

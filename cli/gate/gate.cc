@@ -70,6 +70,7 @@ std::string SearchFlags(const GateOptions& options) {
   std::vector<std::string> flags;
   if (options.exact) flags.push_back("--exact");
   if (options.no_memo) flags.push_back("--no-memo");
+  if (options.all_probes) flags.push_back("--all-probes");
   if (options.no_journal) flags.push_back("--no-journal");
   if (options.quick) flags.push_back("--quick");
   if (options.exhaustive) flags.push_back("--exhaustive");
@@ -91,6 +92,7 @@ absl::StatusOr<model::CheckOptions> CheckOptionsFor(const GateOptions& options) 
   }
   check.exact = options.exact;
   check.memo = !options.no_memo;
+  check.all_probes = options.all_probes;
   check.journal = !options.no_journal;
   check.faults_max = options.faults_max;
   // A random pair needs its few states to combine the disturbances of its two scenarios.

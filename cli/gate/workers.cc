@@ -3,126 +3,154 @@
 #include <poll.h>
 #include <signal.h>
 #include <sys/prctl.h>
+#include <sys/resource.h>
+#include <sys/socket.h>
 #include <unistd.h>
 
 #include <cerrno>
 #include <cstdio>
-#include <cstdlib>
 #include <map>
+#include <utility>
 
 #include "base/subprocess.h"
 
 namespace cli {
 namespace {
 
-struct Child {
-  pid_t pid = -1;
-  int fd = -1;
-  std::string bytes;
+// The parent sends a task's index. The child replies with this header and the task's output.
+struct ReplyHeader {
+  size_t output_bytes = 0;
+  size_t peak_memory_bytes = 0;
 };
 
-void WriteAll(int fd, const std::string& bytes) {
-  size_t at = 0;
-  while (at < bytes.size()) {
-    const ssize_t wrote = write(fd, bytes.data() + at, bytes.size() - at);
-    if (wrote < 0 && errno == EINTR) continue;
-    if (wrote <= 0) _exit(3);
-    at += static_cast<size_t>(wrote);
+// Calls send or recv until all bytes are transferred. Returns false if the peer is gone.
+template <class Transfer>
+bool TransferAll(Transfer transfer, int fd, void* data, size_t size) {
+  for (size_t at = 0; at < size;) {
+    const ssize_t count = transfer(fd, static_cast<char*>(data) + at, size - at, MSG_NOSIGNAL);
+    if (count < 0 && errno == EINTR) continue;
+    if (count <= 0) return false;
+    at += static_cast<size_t>(count);
   }
+  return true;
 }
 
-std::optional<Child> Start(const Task& task) {
-  int fds[2];
-  if (pipe(fds) != 0) return std::nullopt;
-  std::fflush(stdout);
-  const pid_t parent = getpid();
-  const pid_t pid = fork();
-  if (pid < 0) {
-    close(fds[0]);
+[[noreturn]] void ServeTasks(const std::vector<Task>& tasks, int fd) {
+  size_t index = 0;
+  while (TransferAll(recv, fd, &index, sizeof(index))) {
+    std::string output = tasks[index]();
+    rusage usage{};
+    getrusage(RUSAGE_SELF, &usage);
+    ReplyHeader header{output.size(), static_cast<size_t>(usage.ru_maxrss) * 1024};
+    if (!TransferAll(send, fd, &header, sizeof(header))) break;
+    if (!TransferAll(send, fd, output.data(), output.size())) break;
+  }
+  _exit(0);
+}
+
+// Runs one task at a time in a child process, which it starts and replaces as needed.
+class Worker {
+ public:
+  Worker() = default;
+  Worker(const Worker&) = delete;
+  Worker& operator=(const Worker&) = delete;
+  ~Worker() { Stop(); }
+
+  // Returns false if the task could not be started.
+  bool Begin(const std::vector<Task>& tasks, size_t index) {
+    if (pid_ < 0) Fork(tasks);
+    if (pid_ >= 0 && TransferAll(send, fd_, &index, sizeof(index))) task_ = index;
+    if (!task_) Stop();
+    return task_.has_value();
+  }
+
+  // Waits for the task's output. Returns nullopt if the child failed.
+  std::optional<std::string> Finish(size_t reuse_below_bytes) {
+    task_.reset();
+    ReplyHeader header;
+    std::optional<std::string> output;
+    if (TransferAll(recv, fd_, &header, sizeof(header))) {
+      output.emplace(header.output_bytes, '\0');
+      if (!TransferAll(recv, fd_, output->data(), output->size())) output.reset();
+    }
+    if (!output || header.peak_memory_bytes >= reuse_below_bytes) Stop();
+    return output;
+  }
+
+  std::optional<size_t> task() const { return task_; }
+  int fd() const { return fd_; }
+
+ private:
+  void Fork(const std::vector<Task>& tasks) {
+    int fds[2];
+    if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, fds) != 0) return;
+    std::fflush(stdout);
+    const pid_t parent = getpid();
+    pid_ = fork();
+    if (pid_ == 0) {
+      close(fds[0]);
+      // Exit when the parent does.
+      prctl(PR_SET_PDEATHSIG, SIGKILL);
+      if (getppid() != parent) _exit(3);
+      ServeTasks(tasks, fds[1]);
+    }
     close(fds[1]);
-    return std::nullopt;
+    fd_ = fds[0];
   }
-  if (pid == 0) {
-    close(fds[0]);
-    // Exit when the parent does.
-    prctl(PR_SET_PDEATHSIG, SIGKILL);
-    if (getppid() != parent) _exit(3);
-    WriteAll(fds[1], task());
-    close(fds[1]);
-    _exit(0);
+
+  void Stop() {
+    if (fd_ >= 0) close(std::exchange(fd_, -1));
+    if (pid_ < 0) return;
+    kill(pid_, SIGKILL);
+    base::Wait(std::exchange(pid_, -1));
   }
-  close(fds[1]);
-  return Child{.pid = pid, .fd = fds[0], .bytes = {}};
-}
 
-// Reads the available output. Returns false at end of file.
-bool ReadSome(Child& child) {
-  char buffer[1 << 16];
-  const ssize_t got = read(child.fd, buffer, sizeof(buffer));
-  if (got < 0) return errno == EINTR || errno == EAGAIN;
-  child.bytes.append(buffer, static_cast<size_t>(got));
-  return got > 0;
-}
+  pid_t pid_ = -1;
+  int fd_ = -1;
+  std::optional<size_t> task_;
+};
 
-std::optional<std::string> Finish(Child& child) {
-  close(child.fd);
-  if (base::Wait(child.pid).code != 0) return std::nullopt;
-  return std::move(child.bytes);
+// Waits briefly and returns the workers whose task has ended.
+std::vector<Worker*> AwaitWorkers(std::vector<Worker>& workers) {
+  std::vector<pollfd> waits;
+  for (const Worker& worker : workers) {
+    waits.push_back({.fd = worker.task() ? worker.fd() : -1, .events = POLLIN, .revents = 0});
+  }
+  // Use a timeout, because a signal may have arrived just before poll.
+  constexpr int kPollMs = 500;
+  if (poll(waits.data(), waits.size(), kPollMs) < 0) return {};
+  std::vector<Worker*> ready;
+  for (size_t at = 0; at < waits.size(); ++at) {
+    if (waits[at].revents != 0) ready.push_back(&workers[at]);
+  }
+  return ready;
 }
 
 }  // namespace
 
 void RunTasks(const std::vector<Task>& tasks, int parallel,
               const std::function<void(size_t, const std::optional<std::string>&)>& done,
-              const volatile std::sig_atomic_t* interrupted) {
-  std::map<size_t, Child> running;
+              const volatile std::sig_atomic_t* interrupted, size_t reuse_below_bytes) {
+  std::vector<Worker> workers(static_cast<size_t>(parallel));
   std::map<size_t, std::optional<std::string>> outputs;
   size_t next = 0;
   size_t delivered = 0;
-  while (delivered < tasks.size()) {
-    if (interrupted != nullptr && *interrupted != 0) {
-      for (auto& [index, child] : running) {
-        kill(child.pid, SIGKILL);
-        Finish(child);
+  while (delivered < tasks.size() && (interrupted == nullptr || *interrupted == 0)) {
+    for (Worker& worker : workers) {
+      for (; !worker.task() && next < tasks.size(); ++next) {
+        if (!worker.Begin(tasks, next)) outputs[next] = std::nullopt;
       }
-      for (; delivered < tasks.size(); ++delivered) {
-        const auto output = outputs.find(delivered);
-        done(delivered, output == outputs.end() ? std::nullopt : output->second);
-      }
-      return;
     }
-    while (next < tasks.size() && running.size() < static_cast<size_t>(parallel)) {
-      std::optional<Child> child = Start(tasks[next]);
-      if (child) {
-        running.emplace(next, *std::move(child));
-      } else {
-        outputs[next] = std::nullopt;
-      }
-      ++next;
+    for (Worker* worker : AwaitWorkers(workers)) {
+      const size_t index = *worker->task();
+      outputs[index] = worker->Finish(reuse_below_bytes);
     }
-    std::vector<pollfd> waits;
-    std::vector<size_t> indexes;
-    for (const auto& [index, child] : running) {
-      waits.push_back({.fd = child.fd, .events = POLLIN, .revents = 0});
-      indexes.push_back(index);
-    }
-    // Use a timeout, because a signal may arrive between the check above and poll.
-    constexpr int kPollMs = 500;
-    if (!waits.empty() && poll(waits.data(), waits.size(), kPollMs) < 0) continue;
-    for (size_t at = 0; at < waits.size(); ++at) {
-      if (waits[at].revents == 0) continue;
-      Child& child = running.at(indexes[at]);
-      if (ReadSome(child)) continue;
-      outputs[indexes[at]] = Finish(child);
-      running.erase(indexes[at]);
-    }
-    for (auto output = outputs.find(delivered); output != outputs.end();
-         output = outputs.find(delivered)) {
-      done(delivered, output->second);
-      outputs.erase(output);
-      ++delivered;
+    for (; outputs.contains(delivered); ++delivered) {
+      done(delivered, outputs.extract(delivered).mapped());
     }
   }
+  workers.clear();
+  for (; delivered < tasks.size(); ++delivered) done(delivered, outputs[delivered]);
 }
 
 }  // namespace cli

@@ -1,12 +1,12 @@
 // Runs tasks in forked child processes and delivers their outputs in order.
 //
-// Children share no state, so a crash affects only one task and the outputs do not depend on the
-// degree of parallelism.
+// Children share no state and run one task at a time, so a crash affects only one task.
 
 #ifndef CLI_GATE_WORKERS_H_
 #define CLI_GATE_WORKERS_H_
 
 #include <csignal>
+#include <cstddef>
 #include <functional>
 #include <optional>
 #include <string>
@@ -19,9 +19,13 @@ using Task = std::function<std::string()>;
 // Runs at most `parallel` tasks at once and calls `done(index, output)` for each, in index order.
 // `output` is nullopt if the child failed. If `interrupted` is not null and becomes nonzero, kills
 // the children and reports nullopt for all unfinished tasks.
+//
+// A child whose peak resident memory is below `reuse_below_bytes` runs further tasks, which see the
+// memory of its earlier ones. By default each task has a new child.
 void RunTasks(const std::vector<Task>& tasks, int parallel,
               const std::function<void(size_t, const std::optional<std::string>&)>& done,
-              const volatile std::sig_atomic_t* interrupted = nullptr);
+              const volatile std::sig_atomic_t* interrupted = nullptr,
+              size_t reuse_below_bytes = 0);
 
 }  // namespace cli
 

@@ -44,6 +44,8 @@ struct ExploreOptions {
   uint64_t bytes_per_state = 1024;  // Estimated size of a queued state.
   // Target number of merged states to sample for merge_check.h. Up to twice as many are retained.
   uint32_t merge_checks_max = 0;
+  // Call the system's Check() after the state's steps instead of before, so that it can reuse them.
+  bool check_after_steps = false;
   // Stop as soon as a violation is known and no shorter one can exist.
   bool stop_at_first = false;
   // Property numbers under which stuck states and busy loops (recovery.h) are reported, if any.

@@ -107,6 +107,7 @@ class Explorer final : private CrashSink<typename System::State> {
   void Search();
   bool IsOver();
   void Expand(const State& state);
+  void Check(const State& state);
   void TakeStep(const State& state, uint32_t position);
   void RunOnce(const State& state, const Step& step, const Planned& planned);
   void PlanFurtherRuns(const Planned& done);
@@ -206,15 +207,20 @@ void Explorer<System>::Expand(const State& state) {
   ++statistics.states_by_faults.back();
   statistics.steps_max = std::max(statistics.steps_max, here_.rank.steps);
 
-  ledger_.EnterState(here_.node, here_.rank);
-  Visit visit(ledger_, here_.node, here_.rank.faults);
-  nodes_.MarkExpanded(here_.node, system_.Check(state, visit));
-
+  if (!options_.check_after_steps) Check(state);
   steps_.clear();
   system_.Steps(state, steps_);
   graph_.Open(here_.node);
   for (uint32_t position = 0; position < steps_.size(); ++position) TakeStep(state, position);
   graph_.Close();
+  if (options_.check_after_steps) Check(state);
+}
+
+template <Explorable System>
+void Explorer<System>::Check(const State& state) {
+  ledger_.EnterState(here_.node, here_.rank);
+  Visit visit(ledger_, here_.node, here_.rank.faults);
+  nodes_.MarkExpanded(here_.node, system_.Check(state, visit));
 }
 
 // Executes a step once per combination of choices. Each execution schedules those that add one

@@ -13,6 +13,7 @@ void Run::Start(const RunStart& start) {
   fresh_from_ = start.fresh_from;
   describing_ = start.describing;
   wrote_ = false;
+  violated_ = false;
   stopped_ = false;
   described_.clear();
   events_.clear();
@@ -40,6 +41,7 @@ uint32_t Run::Choose(uint32_t options, uint32_t faults,
 
 void Run::ViolateAt(Position at, uint32_t property, TextFn text) {
   if (!at.fresh) return;
+  violated_ = true;
   if (describing_) violated_after_.push_back(at.events);
   recorder_.Violation(property, at.faults, text);
 }

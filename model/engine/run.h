@@ -79,6 +79,9 @@ class Run {
   // Returns whether labels and events are being recorded.
   bool Describing() const { return describing_; }
 
+  // Returns whether every choice so far took option 0 and no violation was reported.
+  bool Uneventful() const { return next_pick_ == 0 && !violated_; }
+
   // Faults from the initial state to this point of the run.
   uint32_t faults() const { return faults_; }
 
@@ -133,6 +136,7 @@ class Run {
   uint32_t fresh_from_ = 0;
   bool describing_ = false;
   bool wrote_ = false;
+  bool violated_ = false;
   bool stopped_ = false;  // A replay reached its crash point; ignore the rest of the run.
   std::vector<Choice> described_;
   std::vector<Event> events_;
@@ -202,7 +206,7 @@ enum class StateStatus : uint8_t {
 
 inline constexpr uint32_t kNoNode = 0xffffffff;
 
-// Passed to the system's Check(), once per distinct state, before the state is expanded.
+// Passed to the system's Check(), once per distinct state.
 class Visit {
  public:
   Visit(Recorder& recorder, uint32_t node, uint32_t faults)

@@ -10,7 +10,6 @@
 #define MODEL_PASSES_PASS_H_
 
 #include <cstddef>
-#include <memory>
 #include <optional>
 
 #include "lifecycle/api/env.h"
@@ -35,10 +34,9 @@ class PassRunner {
              const lifecycle::api::Timing& timing, sim::DigestOptions digest)
       : server_(server), design_(design), timing_(timing), digest_(digest) {}
 
-  // Enables memoization of passes (memo.h).
-  void UseMemo() { memo_ = std::make_unique<PassMemo>(); }
-  // Returns null unless UseMemo() was called.
-  const PassMemo* memo() const { return memo_.get(); }
+  // Memoizes passes in `memo`, which must outlive the runner. Runners that share it must have the
+  // same design, timing and journal setting.
+  void UseMemo(PassMemo& memo) { memo_ = &memo; }
   // Discards the controller's log of the rules it follows.
   void SilenceJournal() { journal_ = false; }
 
@@ -79,7 +77,7 @@ class PassRunner {
   const lifecycle::dispatch::Design& design_;
   const lifecycle::api::Timing& timing_;
   const sim::DigestOptions digest_;
-  std::unique_ptr<PassMemo> memo_;
+  PassMemo* memo_ = nullptr;
   bool journal_ = true;
   FaultOptions faults_;
 };

@@ -15,6 +15,7 @@
 #define MODEL_PROPERTIES_COMPARE_H_
 
 #include <cstdint>
+#include <map>
 #include <set>
 #include <string>
 #include <utility>
@@ -28,10 +29,16 @@
 
 namespace model {
 
+// The number of Jobs in each comparison of variations that found no disagreement, by a hash of all
+// its inputs.
+using AgreedVariations = std::map<base::Hash128, uint64_t>;
+
 struct CompareOptions {
   sim::DigestOptions digest;
   // Whether to also compare the controller and the webhook on single-field variations of Jobs.
   bool vary_jobs = true;
+  // Results to reuse and extend. Optional; not owned.
+  AgreedVariations* agreed = nullptr;
 };
 
 class Comparer {
@@ -75,6 +82,7 @@ class Comparer {
   const PassRunner& runner_;
   const sim::DigestOptions digest_;
   const bool vary_jobs_;
+  AgreedVariations* const agreed_;
   const sim::ApiServer bare_;  // An API server without webhooks.
   bool all_ = false;
   std::set<std::pair<uint64_t, uint64_t>> views_;

@@ -57,6 +57,42 @@ void ForEachJob(const api::Job& job, bool vary,
       });
 }
 
+// Reports the results of one comparison, and remembers it if all its Jobs agreed.
+class Agreement {
+ public:
+  // `inputs` holds everything that the comparison reads, apart from the objects and the time of
+  // `world`. If `known` is null, nothing is recalled or remembered.
+  Agreement(AgreedVariations* known, base::Hasher inputs, const sim::World& world,
+            Findings& findings)
+      : known_(known), findings_(findings) {
+    inputs.Hash(sim::EntriesDigest(world.objects, world.now_ms, {.exact = true}));
+    key_ = inputs.Int(base::Bits(world.now_ms)).Finish();
+  }
+
+  // If the comparison is known to pass, counts its premises and returns true.
+  bool Recall() {
+    if (known_ == nullptr || !known_->contains(key_)) return false;
+    for (uint64_t left = known_->at(key_); left > 0; --left) findings_.Premise(kProperty);
+    return true;
+  }
+  void Expect(bool agree, TextFn text) {
+    findings_.Expect(kProperty, agree, text);
+    ++jobs_;
+    if (!agree) known_ = nullptr;
+  }
+  void Remember() {
+    if (known_ != nullptr) known_->emplace(key_, jobs_);
+  }
+
+ private:
+  static constexpr Property kProperty = Property::kControllerAndWebhookAgree;
+
+  AgreedVariations* known_;
+  Findings& findings_;
+  base::Hash128 key_;
+  uint64_t jobs_ = 0;
+};
+
 // Returns a non-owning pointer. The callee must not retain it.
 api::MessagePtr Lent(const google::protobuf::Message& message) {
   return {std::shared_ptr<void>(), &message};
@@ -174,6 +210,10 @@ void Comparer::Create(const SentWrite& write, Findings& findings) {
   const bool vary = MayVary(ShapeOf(view, view.claim->type(), sent));
   const std::string uid = sim::NextUid(world, key);
   const sim::ClusterReader reader(world);
+  base::Hasher inputs;
+  inputs.Text("create").Bool(vary).Hash(entry->object->exact).Hash(sim::ExactHashOf(sent));
+  Agreement agreement(agreed_, inputs.Text(uid).Text(write.request.sender), world, findings);
+  if (agreement.Recall()) return;
   ForEachJob(sent, vary, [&](const std::string& what, const api::Job& one) {
     api::AdmissionRequest review;
     review.verb = api::Verb::kCreate;
@@ -188,11 +228,12 @@ void Comparer::Create(const SentWrite& write, Findings& findings) {
       request.body = std::make_shared<api::Job>(one);
       if (!bare_.Admit(world, request).ok()) return;
     }
-    findings.Expect(Property::kControllerAndWebhookAgree, admitted == match.ok(), [&] {
+    agreement.Expect(admitted == match.ok(), [&] {
       return absl::StrCat(api::ShortName(write.trace.resource), ": at the create, ",
                           Disagreement(admitted, what, match));
     });
   });
+  agreement.Remember();
 }
 
 void Comparer::CleanupTtl(const Cleanup& cleanup, Findings& findings) {
@@ -200,6 +241,11 @@ void Comparer::CleanupTtl(const Cleanup& cleanup, Findings& findings) {
   const sim::Entry& stored = cleanup.job;
   const api::Key& key = stored.object->key;
   const ResourceView view = ViewOf(cleanup.resource.object);
+  base::Hasher inputs;
+  inputs.Text("cleanup").Bool(cleanup.vary).Hash(cleanup.resource.object->exact);
+  Agreement agreement(agreed_, inputs.Hash(stored.object->exact).Text(cleanup.sender), world,
+                      findings);
+  if (agreement.Recall()) return;
   ForEachJob(
       stored.object->As<api::Job>(), cleanup.vary,
       [&](const std::string& what, const api::Job& job) {
@@ -229,11 +275,12 @@ void Comparer::CleanupTtl(const Cleanup& cleanup, Findings& findings) {
                       .version = stored.version});
           if (!bare_.Admit(around, request).ok()) return;
         }
-        findings.Expect(Property::kControllerAndWebhookAgree, admitted == match.ok(), [&] {
+        agreement.Expect(admitted == match.ok(), [&] {
           return absl::StrCat(api::ShortName(*view.key), ": at its cleanup, ",
                               Disagreement(admitted, what, match));
         });
       });
+  agreement.Remember();
 }
 
 void Comparer::CleanupTtls(const sim::World& world, Findings& findings) {
