@@ -18,17 +18,11 @@ ConfigMapKeySelector: {required: [name, key]}
 ArtifactSpec: {required: [ociRef]}
 RegistryAuthSource.mode: {enum: [Environment, DockerConfigJSON]}
 ExecutionSpec.activeDeadlineSeconds: {minimum: 30, maximum: 86400}
-# The API server rewrites other spellings, after which a Job would not match its claim.
 ResourceRequirements.requests: &quantities
-  maxProperties: 32
   additionalProperties:
     type: string
-    maxLength: 18
-    x-kubernetes-validations:
-      - rule: >-
-          self == '0' || self.matches('^[1-9][0-9]*([mkMGT]|[KMGT]i)?$') &&
-          int(self.find('[0-9]+')) % (self.endsWith('i') ? 1024 : 1000) != 0
-        message: must be canonical, such as 500m instead of 0.5, or 1Gi instead of 1024Mi
+    maxLength: 16
+    pattern: '^([0-9]*[.])?[0-9]+([numkMGTP]|[KMGTP]i|[eE][0-9])?$'
 ResourceRequirements.limits: *quantities
 PodMetadata.labels: {maxProperties: 16}
 PodMetadata.annotations: {maxProperties: 16}

@@ -13,13 +13,12 @@ func TestCRDsRejectInvalidSpecs(t *testing.T) {
 	setUp(t)
 	schema := must(create(resource(t, "PtahSchema", "a")))
 	for spec, problem := range map[string]string{
-		`{interval: 9s}`:                                         "between 10s and 24h",
-		`{interval: 10.5s}`:                                      "spec.interval",
-		`{target: {realmRef: {name: a}}}`:                        "exactly one of",
-		`{policy: {apply: always}}`:                              "Unsupported value",
-		`{execution: {resources: {limits: {cpu: "0.5"}}}}`:       "canonical",
-		`{execution: {resources: {requests: {memory: 1024Mi}}}}`: "canonical",
-		`{desired: null}`:                                        "Required",
+		`{interval: 9s}`:                                  "between 10s and 24h",
+		`{interval: 10.5s}`:                               "spec.interval",
+		`{target: {realmRef: {name: a}}}`:                 "exactly one of",
+		`{policy: {apply: always}}`:                       "Unsupported value",
+		`{execution: {resources: {limits: {cpu: half}}}}`: "limits.cpu",
+		`{desired: null}`:                                 "Required",
 	} {
 		expect(t, errorOf(patch(schema.path(), "spec: "+spec)), "^422.*"+problem)
 	}

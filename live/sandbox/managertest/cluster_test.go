@@ -164,7 +164,7 @@ func resource(t *testing.T, kind, name string) object {
 	artifact := map[string]string{"PtahSchema": "desired", "PtahMigration": "artifact"}[kind]
 	return parsef(`{apiVersion: %s, kind: %s, metadata: {namespace: %s, name: %s}, spec: {
 		target: {engine: postgres, coordinationKey: %[4]s, urlFrom: {name: database, key: url}}, interval: 1h,
-		execution: {resources: {limits: {cpu: 1500m, memory: 1000Mi}}},
+		execution: {resources: {limits: {cpu: "0.5", memory: 1024Mi}}},
 		%s: {ociRef: "oci://registry.example/app:v1", verificationPolicyFrom: {name: policy, key: policy}}}}`,
 		group, kind, namespace(t), name, artifact)
 }

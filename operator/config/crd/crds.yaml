@@ -135,20 +135,14 @@ spec:
                           type: object
                           additionalProperties:
                             type: string
-                            maxLength: 18
-                            x-kubernetes-validations:
-                              - rule: "self == '0' || self.matches('^[1-9][0-9]*([mkMGT]|[KMGT]i)?$') && int(self.find('[0-9]+')) % (self.endsWith('i') ? 1024 : 1000) != 0"
-                                message: must be canonical, such as 500m instead of 0.5, or 1Gi instead of 1024Mi
-                          maxProperties: 32
+                            maxLength: 16
+                            pattern: ^([0-9]*[.])?[0-9]+([numkMGTP]|[KMGTP]i|[eE][0-9])?$
                         limits:
                           type: object
                           additionalProperties:
                             type: string
-                            maxLength: 18
-                            x-kubernetes-validations:
-                              - rule: "self == '0' || self.matches('^[1-9][0-9]*([mkMGT]|[KMGT]i)?$') && int(self.find('[0-9]+')) % (self.endsWith('i') ? 1024 : 1000) != 0"
-                                message: must be canonical, such as 500m instead of 0.5, or 1Gi instead of 1024Mi
-                          maxProperties: 32
+                            maxLength: 16
+                            pattern: ^([0-9]*[.])?[0-9]+([numkMGTP]|[KMGTP]i|[eE][0-9])?$
                     serviceAccountName: {type: string}
                     nodeSelector:
                       type: object
@@ -872,20 +866,14 @@ spec:
                           type: object
                           additionalProperties:
                             type: string
-                            maxLength: 18
-                            x-kubernetes-validations:
-                              - rule: "self == '0' || self.matches('^[1-9][0-9]*([mkMGT]|[KMGT]i)?$') && int(self.find('[0-9]+')) % (self.endsWith('i') ? 1024 : 1000) != 0"
-                                message: must be canonical, such as 500m instead of 0.5, or 1Gi instead of 1024Mi
-                          maxProperties: 32
+                            maxLength: 16
+                            pattern: ^([0-9]*[.])?[0-9]+([numkMGTP]|[KMGTP]i|[eE][0-9])?$
                         limits:
                           type: object
                           additionalProperties:
                             type: string
-                            maxLength: 18
-                            x-kubernetes-validations:
-                              - rule: "self == '0' || self.matches('^[1-9][0-9]*([mkMGT]|[KMGT]i)?$') && int(self.find('[0-9]+')) % (self.endsWith('i') ? 1024 : 1000) != 0"
-                                message: must be canonical, such as 500m instead of 0.5, or 1Gi instead of 1024Mi
-                          maxProperties: 32
+                            maxLength: 16
+                            pattern: ^([0-9]*[.])?[0-9]+([numkMGTP]|[KMGTP]i|[eE][0-9])?$
                     serviceAccountName: {type: string}
                     nodeSelector:
                       type: object
