@@ -28,6 +28,21 @@ func TestDispatchesAndReports(t *testing.T) {
 	expect(t, m.endpoint("/healthz"), "^200")
 }
 
+func TestFailedPassIsRetriedAndReportedOnce(t *testing.T) {
+	m := startAlone(t)
+	var creates atomic.Int32
+	m.intercept(func(w http.ResponseWriter, q *http.Request) bool {
+		rejects := q.URL.Path == jobs(t) && creates.Add(1) <= 3
+		if rejects {
+			http.Error(w, "quota exceeded", http.StatusForbidden)
+		}
+		return rejects
+	})
+	awaitJob(t, must(create(resource(t, "PtahSchema", "a"))))
+	expect(t, len(get("/api/v1/events?fieldSelector=reason=RequestRefused").list("items")), "^1$")
+	expect(t, m.endpoint("/metrics"), `_count{family="schema",result="error"} 3\n`)
+}
+
 // A pass starts with a read, so two consecutive writes can only come from the transport.
 func TestWriteIsNotResentOnAClosedConnection(t *testing.T) {
 	m := startAlone(t)
