@@ -50,11 +50,13 @@ absl::Status ShowLingeringPods(const StoredJob* job, Pass& pass) {
 // because the executor may run even if the Lease is lost.
 PassResult WaitForExecutor(const StoredJob* job, Pass& pass) {
   pass.client().Journal("wait-for-a-deleted-migrations-run");
+  // The report comes first, because nothing may be stored after a failed renewal.
+  const absl::Status shown = ShowLingeringPods(job, pass);
   // A failed Job read must not make an undispatched claim acquire the realm.
   if (job != nullptr || dispatch::MayHaveDispatched(pass.claim())) {
     dispatch::TakeRealm(pass, pass.context());
   }
-  RETURN_IF_ERROR(ShowLingeringPods(job, pass));
+  RETURN_IF_ERROR(shown);
   return PassResult::After(pass.timing().supervision_poll_ms);
 }
 
