@@ -20,7 +20,8 @@ namespace {
 // Replays a schedule of `try` with the command line that is stored in it.
 absl::StatusOr<int> ReplayTrySchedule(const ReplayOptions& replay,
                                       const model::Schedule& schedule) {
-  if (replay.step || replay.all || !replay.against.empty() || !replay.save_regression.empty()) {
+  if (replay.step || replay.all || !replay.design.empty() || !replay.against.empty() ||
+      !replay.save_regression.empty()) {
     return UsageError(
         "a schedule saved by `try` supports only --json, --html, --bisect and "
         "--allow-host-network");
@@ -50,9 +51,10 @@ struct Dispatcher {
   ExitCode operator()(const CompareOptions& options) const { return RunCompare(options); }
   ExitCode operator()(const ReplayOptions& options) const {
     RETURN_IF_ERROR(CheckOutputs(options.outputs, {options.file}));
-    const absl::StatusOr<model::ScheduleFile> file = model::LoadSchedule(options.file);
+    absl::StatusOr<model::ScheduleFile> file = model::LoadSchedule(options.file);
     if (!file.ok()) return UnusableSchedule(options, file.status());
     if (file->schedule.design == kTryDesign) return ReplayTrySchedule(options, file->schedule);
+    if (!options.design.empty()) file->schedule.design = options.design;
     return RunReplay(options, *file);
   }
 };

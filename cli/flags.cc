@@ -142,6 +142,15 @@ CLI::Option* AddFaultsMax(CLI::App& app, std::optional<uint32_t>& value) {
       "Inject at most N faults per run, crashes included (default: set by the scenario)");
 }
 
+CLI::Option* AddDesign(CLI::App& app, std::string& design) {
+  const std::vector<std::string> names = {"current", "newer", "guarantees", "older",
+                                          "older-patched"};
+  const std::string help =
+      absl::StrCat("Variant of the lifecycle: ", absl::StrJoin(names, ", "),
+                   "; see docs/gate/designs.md", design.empty() ? " (default: as recorded)" : "");
+  return AddText(app, "--design", "NAME", design, help.c_str())->check(CLI::IsMember(names));
+}
+
 void AddAgainst(CLI::App& app, std::string& program) {
   AddText(app, "--against", "PROGRAM", program,
           "Also replay with this known-good stopgap binary and show where the two builds diverge");
@@ -338,6 +347,7 @@ void AddGate(CLI::App& root, Invocation& parsed) {
   AddText(app, "--exchange", "A,B", options.exchange,
           "Swap two Job dispatch steps to test whether their order matters, such as mark,create. "
           "Steps: authorize, lease, stage, snapshot, consume, mark, create, confirm, record");
+  AddDesign(app, options.explore.design)->excludes("--exchange");
 
   AddOutputs(app, options.outputs, options.schedule_dir);
 
@@ -370,6 +380,7 @@ void AddReplay(CLI::App& root, Invocation& parsed) {
                   "--allow-host-network, and has the exit codes of `try`."});
   auto& options = Bind<ReplayOptions>(app, parsed);
   app.add_option("FILE", options.file, "A schedule saved by gate, try or witness")->required();
+  AddDesign(app, options.design);
   app.add_flag("--all", options.all, "Show every step and every changed field");
   CLI::Option* step = AddNumber(
       app, "--step", options.step, 0, 1'000'000,
@@ -393,13 +404,14 @@ void AddWitness(CLI::App& root, Invocation& parsed) {
       root, "witness", "Show the shortest run of a scenario that reaches a goal",
       {"A goal is a durable write, such as dispatch-mark, or a value of a scenario's `reaches` "
        "field, such as \"verdict adopt\", \"step kill\", \"act suspend\", \"phase InSync\" or "
-       "\"outcome Partial\".",
+       "\"outcome Partial\". With --design, \"window NAME\" is an admitted window.",
        "The special goal unknown-outcome shows two runs that look identical to the controller "
        "although the Job ended differently.",
        "Exit codes: 0 reached; 1 unreachable; 2 invalid input; 3 a limit was reached first."});
   auto& options = Bind<WitnessOptions>(app, parsed);
   app.add_option("SCENARIO", options.scenario, "Name of a scenario in scenarios/")->required();
   app.add_option("GOAL", options.goals, "Goals to reach in one run, in this order")->required();
+  AddDesign(app, options.design);
   AddFaultsMax(app, options.faults_max);
   AddScheduleDir(app, options.schedule_dir);
 }
@@ -435,6 +447,7 @@ void AddTable(CLI::App& root, Invocation& parsed) {
   AddText(app, "--format", "FORMAT", options.format, "markdown, html or json")
       ->check(CLI::IsMember({"markdown", "html", "json"}));
   AddWrite(app, options, "docs/gate/durable-writes.md")->excludes("--check")->excludes("--format");
+  AddDesign(app, options.explore.design)->excludes("--write")->excludes("--check");
 }
 
 void AddReports(CLI::App& root, Invocation& parsed) {

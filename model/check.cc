@@ -5,17 +5,20 @@
 #include <string>
 #include <tuple>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "base/status_macros.h"
 #include "lifecycle/api/json.h"
 #include "lifecycle/api/timing.h"
+#include "model/designs.h"
 #include "model/engine/explorer.h"
 #include "model/engine/lasso.h"
 #include "model/engine/merge_check.h"
 #include "model/passes/admission_memo.h"
 #include "model/passes/releases.h"
+#include "model/properties/admitted.h"
 #include "model/scenarios/pairs.h"
 #include "model/scenarios/relevant_mutations.h"
 #include "model/scenarios/rules.h"
@@ -138,6 +141,7 @@ absl::StatusOr<std::unique_ptr<Workbench>> Workbench::Make(const LoadedScenario&
                         absl::StrCat(scenario.path, ": ", initial.status().message()));
   }
   parts->initial = *std::move(initial);
+  AdaptUsers(parts->runner.contract(), parts->initial);
   if (const std::set<lifecycle::api::Kind> kinds = KindsAltered(*parts->scenario); !kinds.empty()) {
     parts->actors.OfferFieldMutations(
         RelevantFieldMutations(parts->initial, kinds, OperationsOf(*parts->scenario), parts->server,
@@ -375,6 +379,7 @@ class Collector {
     AddGoals(exploration);
     AddTable();
     AddUnreachedRulesAndWrites();
+    AddAdmittedWindows(explorer, exploration);
     if (options_.watch_growth && !IsComplete(result_.ended)) {
       result_.grows = bench_.growth().Describe();
     }
@@ -449,8 +454,29 @@ class Collector {
     violation.schedule = Recorded(scenario_, options_, path, replayed, violates);
   }
 
+  // A scenario's goals describe the current design. Another design's goals are its windows.
+  bool HoldsToGoals() const {
+    return options_.hold_to_goals && bench_.runner().contract().windows.empty();
+  }
+
+  void AddAdmittedWindows(Explorer<OperatorSystem>& explorer, const Exploration& exploration) {
+    for (const AdmittedWindow window : bench_.runner().contract().windows) {
+      const AdmittedWindowInfo& info = InfoOf(window);
+      if (const std::optional<Occurrence>& first = exploration.goals[GoalOf(window)].first) {
+        Path path = explorer.PathTo(*first);
+        if (info.needs_stop) path = WithStopIn(window, bench_.system(), std::move(path));
+        const Replayed<sim::World> replayed = Replay(bench_.system(), path);
+        result_.admitted.push_back(
+            {window, replayed.steps.back().faults,
+             Recorded(scenario_, options_, path, replayed, /*violates=*/"")});
+      } else if (options_.hold_to_goals && absl::c_linear_search(info.scenarios, scenario_.name)) {
+        result_.unreached.push_back(bench_.goals().NameOf(GoalOf(window)));
+      }
+    }
+  }
+
   void AddGoals(const Exploration& exploration) {
-    if (!options_.hold_to_goals) return;
+    if (!HoldsToGoals()) return;
     for (const uint32_t goal : bench_.goals().asked()) {
       if (exploration.goals[goal].times == 0) {
         result_.unreached.push_back(bench_.goals().NameOf(goal));
@@ -460,7 +486,7 @@ class Collector {
 
   // Reports the scenario's `writes` and `rules` that no pass reached. Rules require the journal.
   void AddUnreachedRulesAndWrites() {
-    if (!options_.hold_to_goals) return;
+    if (!HoldsToGoals()) return;
     for (const std::string& name : scenario_.scenario->writes()) {
       const bool reached =
           std::any_of(result_.writes.begin(), result_.writes.end(),
@@ -623,6 +649,8 @@ absl::StatusOr<ReplayResult> ReplaySchedule(const LoadedScenario& scenario,
   if (request.detailed) AddDetails(system, replayed, description.timeline);
   result.timeline = std::move(description.timeline);
   result.violated = std::move(description.violated);
+  if (!bench->runner().contract().windows.empty())
+    result.admitted = WindowsOpenedBy(system, replayed);
   result.claimed = ViolatedBy(schedule.violates);
   result.divergence = followed.divergence;
   result.recorded = Recorded(scenario, options, replayed.path(), replayed, schedule.violates);

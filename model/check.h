@@ -30,6 +30,8 @@
 
 namespace model {
 
+using lifecycle::dispatch::DesignByName;
+
 // Returns the current design with two steps exchanged; `names` is a pair such as "mark,create".
 // Errors: InvalidArgument when `names` is not two different step names.
 absl::StatusOr<lifecycle::dispatch::Design> DesignWithExchange(absl::string_view names);
@@ -74,6 +76,13 @@ struct Violation {
   Timeline timeline;
 };
 
+// A window that the design admits, and the shortest schedule that shows it.
+struct FoundWindow {
+  AdmittedWindow window = AdmittedWindow::kMissingJob;
+  uint32_t faults = 0;
+  Schedule schedule;
+};
+
 struct PropertyResult {
   uint64_t premises = 0;  // Times the property applied; 0 means it holds vacuously.
   uint64_t violations = 0;
@@ -102,6 +111,7 @@ struct CheckResult {
   uint32_t longest_recovery_passes = 0;
   std::vector<PropertyResult> properties;    // By Property.
   std::vector<Violation> violations;         // The shortest one for each violated property.
+  std::vector<FoundWindow> admitted;         // They do not fail the scenario.
   std::vector<std::string> unreached;        // Goals the scenario must reach and did not.
   std::map<WriteOfFamily, WriteRow> writes;  // Durable writes that were reached.
   std::map<WindowKey, WindowRow> windows;    // Crash windows that were reached.
@@ -163,6 +173,7 @@ struct ReplayResult {
   std::optional<Divergence> divergence;  // The first entry that did not match.
   std::optional<Property> claimed;       // The property in the schedule's `violates` field.
   std::vector<Property> violated;        // In order of first occurrence.
+  std::vector<AdmittedWindow> admitted;  // The admitted windows that the run opens.
   std::vector<std::string> view;         // The final objects, if ReplayRequest::step is set.
   Schedule recorded;                     // The schedule re-recorded, without mismatched entries.
 };

@@ -302,7 +302,7 @@ sim::World OperatorSystem::RunPass(const State& state, PassId id, StepRun<State>
 
 StateStatus OperatorSystem::Check(const State& state, Visit& visit) {
   Findings findings(visit);
-  CheckState(state, findings);
+  CheckState(state, findings, runner_.contract());
   ReachPhases(state, visit);
   if (options_.growth != nullptr && visit.node() != kNoNode) options_.growth->See(state);
   const bool ended = HasEnded(state, options_.operations, options_.readings);

@@ -68,6 +68,10 @@ std::string HeadlineOf(const GateReport& report) {
   if (!report.causes().empty()) {
     return absl::StrCat(Plural(report.causes_size(), "violation"), ": ", report.causes(0).title());
   }
+  if (report.verdict() == kReadable && !report.admitted().empty()) {
+    return absl::StrCat("Every window is readable, except for ", report.admitted_size(),
+                        " that the design admits.");
+  }
   if (report.verdict() == kReadable) return "Every window is readable.";
   if (report.verdict() == kStale) {
     return "Every window is readable, but a checked-in file is out of date.";
@@ -109,6 +113,9 @@ Result ResultOf(const GateReport& report) {
     stops += scenario.stops();
     write_faults += scenario.write_faults();
     states += scenario.states();
+  }
+  for (const AdmittedWindowReport& window : report.admitted()) {
+    result.add_notes(absl::StrCat("admitted window ", window.name(), ": ", window.text()));
   }
   for (const std::string& shard : report.missing_shards()) {
     const std::string name = absl::StrCat("shard ", shard);

@@ -50,6 +50,32 @@ void AddViolation(const model::Violation& violation, ScenarioReport& report) {
   added->set_schedule(model::FormatSchedule(violation.schedule));
 }
 
+void AddAdmitted(const model::FoundWindow& found, ScenarioReport& report) {
+  AdmittedWindowReport* added = report.add_admitted();
+  added->set_name(std::string(model::InfoOf(found.window).name));
+  added->set_text(std::string(model::InfoOf(found.window).text));
+  added->set_faults(found.faults);
+  added->set_steps(static_cast<uint32_t>(found.schedule.path.entries.size()));
+  added->set_schedule(model::FormatSchedule(found.schedule));
+}
+
+void TotalAdmitted(GateReport& report) {
+  const auto rank = [](const AdmittedWindowReport& one) {
+    return std::pair(one.faults(), one.steps());
+  };
+  std::map<std::string, AdmittedWindowReport> simplest;
+  for (const ScenarioReport& scenario : report.scenarios()) {
+    for (const AdmittedWindowReport& found : scenario.admitted()) {
+      AdmittedWindowReport& best = simplest[found.name()];
+      const uint32_t seen = best.scenarios();
+      if (seen == 0 || rank(found) < rank(best)) best = found;
+      best.set_scenarios(seen + 1);
+    }
+  }
+  report.clear_admitted();
+  for (auto& [name, best] : simplest) *report.add_admitted() = std::move(best);
+}
+
 // Counts the distinct durable writes reached by either family.
 uint32_t CountOfWrites(const model::CheckResult& result) {
   std::set<model::Write> writes;
@@ -150,6 +176,7 @@ ScenarioReport Summarize(const model::CheckResult& result) {
   for (const model::Violation& violation : result.violations) {
     AddViolation(violation, report);
   }
+  for (const model::FoundWindow& found : result.admitted) AddAdmitted(found, report);
   for (const std::string& goal : result.unreached) report.add_unreached(goal);
   for (const auto& [which, row] : result.writes) {
     WriteReport* write = report.add_writes();
@@ -169,6 +196,7 @@ ScenarioReport Summarize(const model::CheckResult& result) {
 }
 
 void Total(GateReport& report) {
+  TotalAdmitted(report);
   std::vector<std::pair<uint64_t, uint64_t>> totals(model::kPropertyCount);
   for (const ScenarioReport& scenario : report.scenarios()) {
     for (int number = 0; number < scenario.properties_size(); ++number) {

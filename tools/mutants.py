@@ -42,7 +42,7 @@ def read_entries(path=ENTRIES, root=ROOT):
     for entry in entries:
         name = entry.get("name", "?")
         places = [place for place in PLACES if place in entry]
-        if set(entry) - set(PLACES) != KEYS or len(places) != 1:
+        if set(entry) - {*PLACES, "design"} != KEYS or len(places) != 1:
             problems.append(f"{name}: needs {', '.join(sorted(KEYS))} and one of {PLACES}")
             continue
         if name in names:
@@ -115,7 +115,7 @@ def bazel(copy, *arguments):
     return done.returncode, done.stdout
 
 
-def run_gate(copy, scenarios, directory):
+def run_gate(copy, scenarios, directory, design="current"):
     """Returns the set of violated properties, or None if the gate wrote no report.
 
     A scenario that cannot run adds "error", and one that reaches a limit adds "undecided".
@@ -124,7 +124,7 @@ def run_gate(copy, scenarios, directory):
     for number, glob in enumerate(scenarios):
         report = pathlib.Path(directory) / f"{number}.json"
         subprocess.run(
-            [copy / "bazel-bin/cli/stopgap", "gate", "--quiet", glob,
+            [copy / "bazel-bin/cli/stopgap", "gate", "--quiet", glob, "--design", design,
              "--timeout", f"{SECONDS_MAX}s", "--json", report,
              "--schedule-dir", pathlib.Path(directory) / "schedules"],
             env={**os.environ, "STOPGAP_ROOT": str(copy)}, stdout=subprocess.DEVNULL)
@@ -168,7 +168,7 @@ def try_mutant(copy, entry):
             sys.stderr.write(output)
             return None, "does not build"
         with tempfile.TemporaryDirectory() as directory:
-            violated = run_gate(copy, entry["scenarios"], directory)
+            violated = run_gate(copy, entry["scenarios"], directory, entry.get("design", "current"))
     finally:
         undo_edits(before)
     if violated is None:

@@ -405,12 +405,12 @@ class NightlyTest(ScriptTestCase):
         for name in ("stopgap", "tools/test", "tools/go", "tools/mutants.py",
                      "live/cases/cases_test.py"):
             self.write(f"a clone/{name}", '#!/bin/bash\necho "$*" >>"$LOG/stages"\n'
-                                          '[[ $* != *-race* ]]\n')
+                                          '[[ $* != *-race* && $* != *older ]]\n')
             os.chmod(os.path.join(self.clone, name), 0o755)
 
     def test_a_failed_stage_fails_the_run_without_stopping_the_others(self):
         run = self.run_script("tools/nightly", "--seed", "7", "--mutants", "3")
-        self.assertEqual((run.returncode, run.out.count(" passed ")), (1, 6))
+        self.assertEqual((run.returncode, run.out.count(" passed ")), (1, 7))
         self.assertIn("race FAILED", run.out)
         self.assertIn("RC_PARAMS=seed=7 ", self.calls("stages")[3])
         self.assertEqual(self.calls("stages")[5], "--seed 7 --sample 3")

@@ -23,6 +23,7 @@ struct OutputFiles {
 // Selects the scenarios to explore and controls the worker processes.
 struct ExploreOptions {
   std::vector<std::string> scenarios;  // Globs. Empty selects all.
+  std::string design = "current";
   int parallel = 2;
   bool quiet = false;
 };
@@ -57,6 +58,7 @@ struct MergeOptions {
 
 struct ReplayOptions {
   std::string file;
+  std::string design;  // Overrides the schedule's design.
   bool all = false;
   std::optional<uint32_t> step;  // From 0.
   bool objects = false;
@@ -70,6 +72,7 @@ struct ReplayOptions {
 struct WitnessOptions {
   std::string scenario;
   std::vector<std::string> goals;
+  std::string design = "current";
   std::optional<uint32_t> faults_max;
   std::string schedule_dir = kDefaultScheduleDir;
 };

@@ -23,9 +23,12 @@
 namespace cli {
 namespace {
 
-// Saves the schedule of each cause. One that cannot be written is printed instead.
+// Saves the schedule of each admitted window and cause. A cause's is printed if it cannot be saved.
 void SaveSchedules(const std::string& directory, reports::GateReport& report) {
   ScheduleDirectory run(directory);
+  for (reports::AdmittedWindowReport& window : *report.mutable_admitted()) {
+    window.set_replay(ReplayCommand(run.Save(window.name() + ".schedule", window.schedule())));
+  }
   for (reports::CauseReport& cause : *report.mutable_causes()) {
     cause.set_schedule_file(run.Save(absl::StrCat(cause.number(), ".schedule"), cause.schedule()));
     cause.set_replay(ReplayCommand(cause.schedule_file()));

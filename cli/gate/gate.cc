@@ -18,6 +18,7 @@
 #include "cli/gate/finish.h"
 #include "cli/gate/random_pairs.h"
 #include "reports/render/terminal.h"
+#include "reports/summarize.h"
 
 namespace cli {
 namespace {
@@ -65,6 +66,10 @@ absl::StatusOr<reports::ShardReport> SelectShard(const std::string& text,
   return shard;
 }
 
+bool HasOtherDesign(const GateOptions& options) {
+  return options.explore.design != reports::kCurrentDesign;
+}
+
 // Returns the flags that affect the search, in a canonical form.
 std::string SearchFlags(const GateOptions& options) {
   std::vector<std::string> flags;
@@ -78,6 +83,7 @@ std::string SearchFlags(const GateOptions& options) {
     flags.push_back(
         absl::StrCat("--random-pairs=", *options.random_pairs, " --seed=", options.seed));
   }
+  if (HasOtherDesign(options)) flags.push_back("--design=" + options.explore.design);
   if (!options.exchange.empty()) flags.push_back("--exchange=" + options.exchange);
   if (options.faults_max) flags.push_back(absl::StrCat("--faults-max=", *options.faults_max));
   if (options.no_extra_crash) flags.push_back("--no-extra-crash");
@@ -87,6 +93,7 @@ std::string SearchFlags(const GateOptions& options) {
 
 absl::StatusOr<model::CheckOptions> CheckOptionsFor(const GateOptions& options) {
   model::CheckOptions check;
+  ASSIGN_OR_RETURN(check.design, model::DesignByName(options.explore.design));
   if (!options.exchange.empty()) {
     ASSIGN_OR_RETURN(check.design, model::DesignWithExchange(options.exchange));
   }
@@ -117,6 +124,7 @@ absl::StatusOr<model::CheckOptions> CheckOptionsFor(const GateOptions& options) 
 }
 
 bool IsFiltered(const GateOptions& options) {
+  if (HasOtherDesign(options)) return true;
   return !options.explore.scenarios.empty() || !options.exchange.empty() || options.random_pairs;
 }
 

@@ -47,6 +47,13 @@ reports::RegressionReport ReplayRegression(const std::string& name) {
 std::string Conclusion(const model::ScheduleFile& file, const model::ReplayResult& result) {
   const std::string claimed =
       result.claimed ? std::string(model::InfoOf(*result.claimed).name) : "every property";
+  if (result.outcome == model::ReplayResult::Outcome::kHolds && !result.admitted.empty()) {
+    std::vector<absl::string_view> names;
+    for (const model::AdmittedWindow window : result.admitted)
+      names.push_back(model::InfoOf(window).name);
+    return absl::StrCat("admitted by the ", file.schedule.design,
+                        " design: ", absl::StrJoin(names, ", "));
+  }
   if (result.outcome == model::ReplayResult::Outcome::kHolds) {
     return absl::StrCat("holds now: ", claimed,
                         result.claimed ? ", which this schedule was saved for" : "");

@@ -40,8 +40,9 @@ absl::StatusOr<GateInput> ReadInput(const ReportOptions& options) {
   ASSIGN_OR_RETURN(input.report, ReadCompatibleGateReport(file));
   if (input.report.interrupted()) return UsageError(file, ": the gate run was interrupted");
   for (const reports::ScenarioReport& scenario : input.report.scenarios()) {
-    if (scenario.error().empty() && scenario.design() != reports::kCurrentDesign) {
-      return UsageError(file, ": expected the current design, got \"", scenario.design(), "\"");
+    if (scenario.error().empty() && scenario.design() != options.explore.design) {
+      return UsageError(file, ": expected the ", options.explore.design, " design, got \"",
+                        scenario.design(), "\"");
     }
   }
   std::error_code error;
@@ -58,10 +59,11 @@ absl::StatusOr<GateInput> ReadInput(const ReportOptions& options) {
 absl::StatusOr<GateInput> ExploreInput(const ExploreOptions& options) {
   ExploreRequest request;
   ASSIGN_OR_RETURN(request.scenarios, ScenariosNamed(options.scenarios));
+  ASSIGN_OR_RETURN(request.options.design, model::DesignByName(options.design));
   request.parallel = options.parallel;
   request.quiet = options.quiet;
   GateInput input;
-  input.whole = options.scenarios.empty();
+  input.whole = options.scenarios.empty() && options.design == reports::kCurrentDesign;
   for (reports::ScenarioReport& scenario : ExploreAll(request)) {
     *input.report.add_scenarios() = std::move(scenario);
   }

@@ -10,7 +10,9 @@
 #include "cli/gate/merge.h"
 #include "cli/report/gate_input.h"
 #include "reports/render/json.h"
+#include "reports/summarize.h"
 #include "reports/tables/coverage.h"
+#include "reports/tables/design_page.h"
 #include "reports/tables/durable_writes.h"
 #include "reports/tables/guarantees.h"
 #include "reports/tables/properties.h"
@@ -41,7 +43,7 @@ int ExitCodeFor(const GateInput& input, bool failed) {
 }
 
 absl::StatusOr<int> ReportDurableWrites(const ReportOptions& options) {
-  ASSIGN_OR_RETURN(const reports::WritesPage page, ReadWritesPage());
+  ASSIGN_OR_RETURN(reports::WritesPage page, ReadWritesPage());
   ASSIGN_OR_RETURN(const GateInput input, LoadGateInput(options));
   if (input.whole && input.complete &&
       PrintProblems("STALE", reports::CheckWritesPage(page, input.report))) {
@@ -54,6 +56,9 @@ absl::StatusOr<int> ReportDurableWrites(const ReportOptions& options) {
       return UsageError(
           "--check needs a complete run of all current scenarios; rerun `gate --json`");
     return PrintProblems("STALE", StaleWritesPage(input.report)) ? kExitStale : kExitOk;
+  }
+  if (options.explore.design != reports::kCurrentDesign) {
+    page = reports::PageOfDesign(options.explore.design, page, input.report);
   }
   const reports::WritesPage published = reports::Published(page, input.report, Revision());
   std::string text = reports::MarkdownOf(published);

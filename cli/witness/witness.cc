@@ -69,6 +69,7 @@ absl::StatusOr<int> RunWitness(const WitnessOptions& options) {
   RETURN_IF_ERROR(base::CheckWritableDirectory(options.schedule_dir));
   const model::LoadedScenario& scenario = scenarios[0];
   model::CheckOptions check;
+  ASSIGN_OR_RETURN(check.design, model::DesignByName(options.design));
   check.faults_max = options.faults_max;
 
   if (goals == std::vector<std::string>{"unknown-outcome"}) {

@@ -140,6 +140,8 @@ void Client::Event(const Key& about, bool warning, absl::string_view reason,
   env_.Execute(Call{EventCall{about, warning, std::string(reason), std::string(message)}, site});
 }
 
+void Client::Count(CountCall count, Site site) { env_.Execute(Call{std::move(count), site}); }
+
 void Client::Journal(absl::string_view rule, Site site) {
   env_.Execute(Call{JournalCall{rule}, site});
 }

@@ -107,6 +107,9 @@ class Client {
   // Emits a Kubernetes Event for the object `about`. Failures are ignored.
   void Event(const Key& about, bool warning, absl::string_view reason, absl::string_view message,
              Site site = Site::Here());
+  // Adds 1 to a telemetry counter. Never fails.
+  void Count(CountCall count, Site site = Site::Here());
+
   // Logs the name of the lifecycle rule being applied, such as "look-up-the-job". `rule` must be a
   // string literal.
   void Journal(absl::string_view rule, Site site = Site::Here());

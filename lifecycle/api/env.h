@@ -121,8 +121,16 @@ struct JournalCall {
   absl::string_view rule;
 };
 
+// Adds 1 to a telemetry counter, after the write that it counts (report-after-writing). The views
+// must point to string literals. Controllers never read a counter.
+struct CountCall {
+  absl::string_view counter;  // A Prometheus metric name.
+  absl::string_view family;   // Label: "schema" or "migration".
+  std::string operation;      // Label: the claim's type, such as "Apply".
+};
+
 using CallBody = std::variant<ReadCall, ListCall, Request, LogCall, WallClockCall,
-                              MonotonicClockCall, RandomCall, EventCall, JournalCall>;
+                              MonotonicClockCall, RandomCall, EventCall, JournalCall, CountCall>;
 
 struct Call {
   CallBody body;

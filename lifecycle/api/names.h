@@ -125,6 +125,9 @@ inline constexpr char kDeadlineExceeded[] = "DeadlineExceeded";
 inline constexpr char kContainerStatusUnknown[] = "ContainerStatusUnknown";
 }  // namespace reason
 
+// The telemetry counter of Jobs that this process created and recorded.
+inline constexpr char kOperationsStartedCounter[] = "ptah_operations_started_total";
+
 // `Event.reason`.
 namespace event {
 inline constexpr char kOperationStarted[] = "OperationStarted";
@@ -213,6 +216,8 @@ inline constexpr char kTerminationMessageFile[] = "File";  // terminationMessage
 namespace annotation {
 // On a PtahMigration: a JSON copy of status.unresolvedRun that survives a restore without status.
 inline constexpr char kUnresolvedRun[] = "operator.ptah.run/unresolved-run";
+// On a PtahSchema, set by a user: the operation ID of an Apply whose proof is to end unfinished.
+inline constexpr char kSettleProof[] = "operator.ptah.run/settle-proof";
 // On a Lease: identifies the current acquisition.
 inline constexpr char kLeaseEpoch[] = "operator.ptah.run/lease-epoch";
 // On a Job and its Pod template: the envelope that ties them to a claim.

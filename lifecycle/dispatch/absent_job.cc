@@ -47,7 +47,7 @@ StepResult AwaitTheCreate(ClaimHolder& holder, const Context& context) {
   }
   const int64_t left_ms =
       absent.first_missed_ms + context.timing.create_window_ms - context.client.MonotonicMs();
-  if (left_ms > 0) {
+  if (left_ms > 0 && context.design.policy.waits_for_create) {
     context.client.Journal("give-the-create-time");
     return PassResult::After(left_ms);
   }

@@ -47,6 +47,30 @@ absl::string_view StepName(Step step) {
 
 Design CurrentDesign() { return Design{}; }
 
+std::vector<Design> NamedDesigns() {
+  Design newer{.name = "newer"};
+  newer.policy.looks_after_unclear_create = false;
+  newer.policy.waits_for_create = false;
+
+  Design guarantees{.name = "guarantees", .policy = newer.policy};
+  guarantees.policy.stages_uncertain_release = false;
+  guarantees.policy.user_settles_proof = false;
+
+  Design older{.name = "older", .policy = guarantees.policy};
+  older.policy.retries_refused_create = false;
+  older.policy.stages_other_release = false;
+  older.policy.matches_supervised_job = false;
+  older.policy.reads_summary = false;
+  older.policy.copies_unresolved_run = false;
+  older.policy.user_settles_run = false;
+
+  // Closes the two windows that the older page does not admit.
+  Design patched{.name = "older-patched", .policy = older.policy};
+  patched.policy.matches_supervised_job = true;
+  patched.policy.user_settles_run = true;
+  return {CurrentDesign(), newer, guarantees, older, patched};
+}
+
 absl::StatusOr<Design> Exchanged(const Design& design, absl::string_view names) {
   const std::vector<absl::string_view> parts = absl::StrSplit(names, ',');
   std::optional<Step> first, second;
@@ -69,10 +93,14 @@ absl::StatusOr<Design> Exchanged(const Design& design, absl::string_view names) 
 }
 
 absl::StatusOr<Design> DesignByName(absl::string_view name) {
-  if (name == "current") return CurrentDesign();
+  std::string known;
+  for (const Design& design : NamedDesigns()) {
+    if (design.name == name) return design;
+    absl::StrAppend(&known, known.empty() ? "\"" : ", \"", design.name, "\"");
+  }
   if (absl::ConsumePrefix(&name, kExchangePrefix)) return Exchanged(CurrentDesign(), name);
   return absl::InvalidArgumentError(
-      absl::StrCat("expected design \"current\" or \"exchange STEP,STEP\", got \"", name, "\""));
+      absl::StrCat("expected design ", known, " or \"exchange STEP,STEP\", got \"", name, "\""));
 }
 
 }  // namespace lifecycle::dispatch

@@ -1,9 +1,10 @@
-// Design specifies the order of the nine dispatch steps.
+// Design selects a variant of the lifecycle: the order of the nine dispatch steps, and a Policy.
 //
-// The controllers use the order named "current". Swapping two steps gives a deliberately wrong
-// design; the property violation that the model checker then finds shows why the order matters.
+// The operator ships "current". The other named designs follow the pages of the Ptah operator's
+// documentation. Swapping two steps gives a deliberately wrong design; the property violation that
+// the model checker then finds shows why the order matters.
 //
-// See: docs/lifecycle/dispatch.md#exchanging-two-steps, docs/internals/design.md#designs.
+// See: docs/gate/designs.md, docs/lifecycle/dispatch.md#exchanging-two-steps.
 
 #ifndef LIFECYCLE_DISPATCH_DESIGN_H_
 #define LIFECYCLE_DISPATCH_DESIGN_H_
@@ -33,22 +34,52 @@ inline constexpr int kStepCount = 9;
 // Returns the step's command-line name, such as "mark".
 absl::string_view StepName(Step step);
 
+// The decisions in which the named designs differ. The defaults are those of "current".
+struct Policy {
+  // After a create that was rejected before storage, an Apply withdraws its mark and retries.
+  // Otherwise its outcome is unknown.
+  bool retries_refused_create = true;
+  // After any other create error, an Apply looks for its Job. Otherwise its outcome is unknown.
+  bool looks_after_unclear_create = true;
+  // A marked Apply without a Job waits for a delayed create before its outcome is unknown.
+  bool waits_for_create = true;
+  // A migration stages its release in the write that retires an uncertain run, or any other claim.
+  // Otherwise it releases after that write, and records only a release that failed.
+  bool stages_uncertain_release = true;
+  bool stages_other_release = true;
+  // A migration compares its Job with the claim in every pass, not only by UID and owner.
+  bool matches_supervised_job = true;
+  // A migration reads the termination summary if the log has no frame.
+  bool reads_summary = true;
+  // A migration copies its unresolved run to an annotation, and restores it from there.
+  bool copies_unresolved_run = true;
+  // A user can settle a migration's unresolved run, or a schema's proof.
+  bool user_settles_run = true;
+  bool user_settles_proof = true;
+  friend bool operator==(const Policy&, const Policy&) = default;
+};
+
 struct Design {
   std::string name = "current";
   std::array<Step, kStepCount> order = {Step::kAuthorize, Step::kLease,   Step::kStage,
                                         Step::kSnapshot,  Step::kConsume, Step::kMark,
                                         Step::kCreate,    Step::kConfirm, Step::kRecord};
+  Policy policy = {};
   friend bool operator==(const Design&, const Design&) = default;
 };
 
-// Returns the order in which the controllers dispatch.
+// Returns the design that ships.
 Design CurrentDesign();
+
+// Returns the designs of docs/gate/designs.md, starting with "current".
+std::vector<Design> NamedDesigns();
 
 // Returns `design` with the two steps in `names` (such as "mark,create") swapped, and renamed to
 // match. Errors: InvalidArgument unless `names` lists two different steps.
 absl::StatusOr<Design> Exchanged(const Design& design, absl::string_view names);
 
-// Parses a Design::name: "current" or "exchange STEP,STEP". Errors: InvalidArgument otherwise.
+// Parses a Design::name: that of a named design, or "exchange STEP,STEP".
+// Errors: InvalidArgument otherwise.
 absl::StatusOr<Design> DesignByName(absl::string_view name);
 
 }  // namespace lifecycle::dispatch

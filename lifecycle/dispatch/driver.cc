@@ -157,6 +157,7 @@ class DispatchPass {
     }
     const absl::Status& why = created.status();
     const rules::CreateClass failed = rules::ClassifyCreate(why);
+    if (GivesUpAfter(failed)) return GiveUpCreate(why);
     ReportFailedCreate(failed);
     switch (DispositionOf(rules::DispatchStage::kCreate, failed)) {
       case rules::DispatchDisposition::kWithdrawMark:
@@ -168,6 +169,18 @@ class DispatchPass {
         break;
     }
     return PassResult::Error(why);
+  }
+
+  bool GivesUpAfter(rules::CreateClass failed) const {
+    const Policy& policy = context_.design.policy;
+    const bool refused = failed == rules::CreateClass::kRefusedBeforeStoring;
+    return family_.operation().mutating &&
+           !(refused ? policy.retries_refused_create : policy.looks_after_unclear_create);
+  }
+
+  PassResult GiveUpCreate(const absl::Status& error) {
+    ReportRefusal(PassResult::Error(error), family_.ResourceKey(), context_.client);
+    return family_.Unaccounted(nullptr, "the request to create the Job failed");
   }
 
   // Logs the rule for a failed create. WithdrawDispatchMark logs definite rejections.
@@ -237,7 +250,15 @@ class DispatchPass {
     context_.client.Event(
         family_.ResourceKey(), false, api::event::kOperationStarted,
         absl::StrCat(family_.claim().type(), " runs as Job ", family_.claim().job_name()));
+    CountStart();
     return std::nullopt;
+  }
+
+  void CountStart() {
+    const bool schema = family_.family() == rules::Family::kSchema;
+    context_.client.Count({.counter = api::kOperationsStartedCounter,
+                           .family = schema ? "schema" : "migration",
+                           .operation = family_.claim().type()});
   }
 
   StepResult EndOnWrite(ClaimEdit edit, api::Site site = api::Site::Here()) {

@@ -123,6 +123,7 @@ absl::StatusOr<std::vector<StoredAcknowledgment>> PendingOldestFirst(Pass& pass)
 }  // namespace
 
 StepResult ProcessAcknowledgments(Pass& pass) {
+  if (!pass.policy().user_settles_run) return std::nullopt;
   ASSIGN_OR_RETURN(std::vector<StoredAcknowledgment> pending, PendingOldestFirst(pass));
   if (pending.empty()) return std::nullopt;
   pass.client().Journal("read-acknowledgments-early");

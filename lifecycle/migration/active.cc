@@ -52,6 +52,7 @@ PassResult GiveUpOn(const StoredJob& job, absl::string_view why, Pass& pass) {
 // hold-the-job-to-its-claim: returns nullopt if the Job matches the claim. Runs before adoption and
 // on every supervising pass.
 StepResult HoldToClaim(const StoredJob& job, Inputs inputs, Pass& pass) {
+  if (!pass.policy().matches_supervised_job) return std::nullopt;
   pass.client().Journal("hold-the-job-to-its-claim");
   const dispatch::ClaimContext context{.family = rules::Family::kMigration,
                                        .owner = pass.metadata(),

@@ -41,6 +41,7 @@ class MigrationHarvest final : public dispatch::Harvest {
 
   // let-the-summary-stand-in: falls back to the summary in the executor's termination message.
   StepResult StandIn(const api::FrameResult& frame, const std::string& log) override {
+    if (!pass_.policy().reads_summary) return std::nullopt;
     pass_.client().Journal("let-the-summary-stand-in");
     const std::string& message = evidence()->termination_message;
     const absl::StatusOr<api::TerminationSummary> summary =

@@ -29,6 +29,7 @@ class Pass final : public dispatch::ClaimHolder {
 
   const dispatch::Context& context() const { return context_; }
   api::Client& client() const { return context_.client; }
+  const dispatch::Policy& policy() const { return context_.design.policy; }
   const api::Timing& timing() const { return context_.timing; }
 
   const api::PtahMigration& resource() const { return *resource_; }

@@ -12,6 +12,7 @@
 #include "lifecycle/dispatch/job_match.h"
 #include "lifecycle/dispatch/retire.h"
 #include "lifecycle/dispatch/workload.h"
+#include "lifecycle/lease/target_lock.h"
 #include "lifecycle/migration/status.h"
 #include "lifecycle/migration/unresolved_copy.h"
 
@@ -24,6 +25,24 @@ using api::PassResult;
 constexpr char kReleaseDeferred[] = "RealmReleaseDeferred";
 constexpr char kReleaseNotStaged[] = "RealmReleaseNotStaged";
 constexpr char kOperationRetried[] = "OperationRetried";
+
+bool StagesRelease(const Retiring& retiring, const dispatch::Policy& policy) {
+  return retiring.disposition == rules::Disposition::kUnaccounted ? policy.stages_uncertain_release
+                                                                  : policy.stages_other_release;
+}
+
+// Performs a release that status does not name, and stores it if it fails
+// (failed-release-recorded).
+absl::Status ReleaseOrRecord(const api::PendingLockRelease& release, Pass& pass) {
+  const dispatch::Context& context = pass.context();
+  const absl::Status attempt =
+      lease::Release(context.client, context.memory, context.configuration.coordination_namespace,
+                     pass.metadata().uid(), release);
+  if (attempt.ok()) return attempt;
+  pass.Event(true, kReleaseDeferred, attempt.message());
+  return pass.WriteStatus(
+      [&](api::PtahMigrationStatus& next) { *next.mutable_pending_lock_release() = release; });
+}
 
 }  // namespace
 
@@ -40,6 +59,8 @@ absl::Status RetireClaim(const Retiring& retiring, StatusEdit edit, Pass& pass, 
   if (!retiring.leaves_record) {
     RETURN_IF_ERROR(RemoveCopyOf(pass.claim().id(), pass));
   }
+  std::optional<api::PendingLockRelease> unstaged;
+  if (!StagesRelease(retiring, pass.policy())) unstaged.swap(owed);
   if (owed) pass.client().Journal("stage-the-release-with-the-claim");
   absl::Status staged;
   RETURN_IF_ERROR(pass.WriteStatus(
@@ -49,6 +70,7 @@ absl::Status RetireClaim(const Retiring& retiring, StatusEdit edit, Pass& pass, 
         staged = dispatch::StageRelease(std::move(owed), status);
       },
       site));
+  if (unstaged) return ReleaseOrRecord(*unstaged, pass);
   // account-before-cleanup: the outcome is stored even if the release cannot be staged. The Lease
   // then expires.
   if (!staged.ok()) {

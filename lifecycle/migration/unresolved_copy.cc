@@ -24,6 +24,7 @@ constexpr size_t kPtahVersionMax = 128;
 constexpr char kUnresolvedRunLost[] = "UnresolvedRunLost";
 
 const std::string* FindCopy(const Pass& pass) {
+  if (!pass.policy().copies_unresolved_run) return nullptr;
   const auto& annotations = pass.metadata().annotations();
   const auto found = annotations.find(api::annotation::kUnresolvedRun);
   return found == annotations.end() ? nullptr : &found->second;
@@ -178,6 +179,7 @@ absl::StatusOr<api::UnresolvedRun> ReadCopy(absl::string_view value) {
 }
 
 StepResult ReconcileCopy(Pass& pass) {
+  if (!pass.policy().copies_unresolved_run) return std::nullopt;
   const std::string* value = FindCopy(pass);
   const api::PtahMigrationStatus& status = pass.status();
   if (value == nullptr && !status.has_unresolved_run()) return std::nullopt;
@@ -247,6 +249,7 @@ int64_t RecordedSinceMs(absl::string_view operation_id, Pass& pass) {
 }
 
 absl::Status PutCopy(const api::UnresolvedRun& record, Pass& pass) {
+  if (!pass.policy().copies_unresolved_run) return absl::OkStatus();
   std::string value = WriteCopy(record);
   const std::string* existing = FindCopy(pass);
   AnnounceReplaced(record, existing, pass);

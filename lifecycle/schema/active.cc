@@ -25,6 +25,7 @@
 #include "lifecycle/schema/outcome.h"
 #include "lifecycle/schema/proof.h"
 #include "lifecycle/schema/rotation.h"
+#include "lifecycle/schema/settlement.h"
 #include "lifecycle/schema/suspension.h"
 
 namespace lifecycle::schema {
@@ -105,6 +106,14 @@ PassResult WaitForJob(Pass& pass, ClaimWork& work, const StoredJob& job) {
   pass.client().Journal("wait-for-a-running-job");
   RETURN_IF_ERROR(ShowRefusedPods(pass, *job));
   return PassResult::After(pass.timing().supervision_poll_ms);
+}
+
+// A reading that always fails keeps its claim forever, so a settlement must stop its next attempt.
+PassResult DropSettledReading(Pass& pass) {
+  pass.client().Journal("drop-a-settled-proofs-reading");
+  return NowOr(pass.RetireClaim(rules::Disposition::kDiscard, [](api::PtahSchemaStatus& next) {
+    next.set_phase(api::phase::kVerifyingConvergence);
+  }));
 }
 
 // give-the-create-time: holds the realm while waiting for a delayed create.
@@ -235,6 +244,7 @@ PassResult WorkOnClaim(Pass& pass) {
       rules::Family::kSchema, pass.metadata(), work.claim(), read.ok() ? &**read : nullptr);
   switch (evaluation.verdict) {
     case rules::JobVerdict::kDispatch:
+      if (work.ServesProof() && UserSettledProof(pass)) return DropSettledReading(pass);
       return dispatch::Dispatch(work, pass.context());
     case rules::JobVerdict::kUnaccounted:
       if (evaluation.cause == rules::JobCause::kMissing) {

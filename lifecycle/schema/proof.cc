@@ -15,6 +15,7 @@
 #include "lifecycle/rules/may_still_write.h"
 #include "lifecycle/schema/claims.h"
 #include "lifecycle/schema/retired.h"
+#include "lifecycle/schema/settlement.h"
 #include "lifecycle/schema/suspension.h"
 
 namespace lifecycle::schema {
@@ -112,6 +113,7 @@ PassResult WorkOnProof(Pass& pass) {
   const int64_t poll_ms = pass.timing().supervision_poll_ms;
   const int64_t left_ms = pass.proof()->observe_after_ms() - pass.NowMs();
   if (!active && left_ms <= 0) {
+    if (UserSettledProof(pass)) return WaiveProof(pass);
     const int64_t pause_ms = pass.status().next_reconciliation_time_ms() - pass.NowMs();
     if (pass.status().phase() != api::phase::kBlocked || pause_ms <= 0) return ClaimProof(pass);
     pass.client().Journal("wait-for-the-proofs-database");

@@ -2,9 +2,11 @@
 
 #include <utility>
 
+#include "absl/strings/str_cat.h"
 #include "base/status_macros.h"
 #include "lifecycle/api/names.h"
 #include "lifecycle/api/runner_contract.h"
+#include "lifecycle/dispatch/retire.h"
 #include "lifecycle/schema/approvals.h"
 #include "lifecycle/schema/decide.h"
 #include "lifecycle/schema/discard.h"
@@ -20,6 +22,8 @@ using api::PendingObservation;
 
 // Condition reason for a proof that is blocked until the user fixes the database URL.
 constexpr char kTargetMoved[] = "TargetMoved";
+// Condition and Event reason for a proof that a user ended.
+constexpr char kProofWaived[] = "ProofWaived";
 
 bool IsTheRecordsDatabase(const PendingObservation& proof, const api::FramePayload& frame) {
   return frame.coordination_digest() == proof.coordination_digest() &&
@@ -211,6 +215,33 @@ PassResult AcceptProofReading(Pass& pass, StoredJob& job, const api::FramePayloa
   if (frame.error().code() == api::error_code::kArtifactNotFound) return EndUnproved(pass, job);
   return pass.claim()->type() == api::operation::kObserve ? ProveByObserve(pass, job, frame)
                                                           : ProveByPlan(pass, job, frame);
+}
+
+bool UserSettledProof(const Pass& pass) {
+  if (!pass.context().design.policy.user_settles_proof) return false;
+  const auto& annotations = pass.metadata().annotations();
+  const auto named = annotations.find(api::annotation::kSettleProof);
+  return named != annotations.end() && named->second == pass.proof()->apply_operation_id();
+}
+
+PassResult WaiveProof(Pass& pass) {
+  pass.client().Journal("accept-a-users-settlement");
+  const PendingObservation waived = *pass.proof();
+  if (waived.plan().execution_binding_id() != pass.status().execution_binding().epoch()) {
+    RETURN_IF_ERROR(SweepApprovals(pass, AppliedPlan(waived)));
+  }
+  RETURN_IF_ERROR(MarkRecordedApprovalStale(pass));
+  const std::string message =
+      absl::StrCat("a user ended the proof of Job ", waived.apply_job_name(), " without a reading");
+  RETURN_IF_ERROR(pass.WriteStatus([&](api::PtahSchemaStatus& status) {
+    status.clear_pending_observation();
+    *status.mutable_pending_lock_release() = dispatch::ReleaseOfProof(waived);
+    status.clear_plan();
+    status.set_phase(api::phase::kPending);
+    pass.SetCondition(api::condition::kReady, false, kProofWaived, message, status);
+  }));
+  pass.client().Event(pass.key(), true, kProofWaived, message);
+  return NowOr(pass.HandBack());
 }
 
 void CloseApproval(Pass& pass, absl::string_view reason, absl::string_view why,

@@ -26,6 +26,13 @@ namespace lifecycle::schema {
 PassResult AcceptProofReading(Pass& pass, api::Stored<api::Job>& job,
                               const api::FramePayload& frame);
 
+// Returns whether a user's annotation names the Apply of the pending proof. Requires a proof.
+bool UserSettledProof(const Pass& pass);
+
+// Ends the proof without a reading or attribution, releases the realm and restarts the readings
+// (accept-a-users-settlement). Requires that there is no claim and that the Apply cannot run.
+PassResult WaiveProof(Pass& pass);
+
 // Sets the plan, phase and conditions in `next` from a Plan result. If `plan` is nullopt, sets
 // InSync with `in_sync_reason`.
 void ShowPlanResult(Pass& pass, std::optional<api::PlanRecord> plan,

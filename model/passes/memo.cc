@@ -70,6 +70,9 @@ bool Same(const api::EventCall& a, const api::EventCall& b) {
   return a.about == b.about && a.warning == b.warning && a.reason == b.reason &&
          a.message == b.message;
 }
+bool Same(const api::CountCall& a, const api::CountCall& b) {
+  return a.counter == b.counter && a.family == b.family && a.operation == b.operation;
+}
 bool Same(const api::JournalCall& a, const api::JournalCall& b) { return a.rule == b.rule; }
 
 // Describes a call for the nondeterminism error.
@@ -84,6 +87,7 @@ struct Describer {
   std::string operator()(const api::MonotonicClockCall&) { return "monotonic clock"; }
   std::string operator()(const api::RandomCall& q) { return "random " + q.purpose; }
   std::string operator()(const api::EventCall& q) { return "event " + q.reason; }
+  std::string operator()(const api::CountCall& q) { return absl::StrCat("count ", q.counter); }
   std::string operator()(const api::JournalCall& q) { return absl::StrCat("rule ", q.rule); }
 };
 

@@ -74,8 +74,9 @@ class PassEnv final : public api::Env {
 
   api::Response Execute(const api::Call& call) override {
     const auto handle = [&](const auto& body) { return Handle(body, call.site); };
-    // Events and log lines do not change the world, so they are neither counted nor saved.
+    // Events, counters and log lines do not change the world, so they are not saved.
     if (std::holds_alternative<api::JournalCall>(call.body) ||
+        std::holds_alternative<api::CountCall>(call.body) ||
         std::holds_alternative<api::EventCall>(call.body)) {
       return std::visit(handle, call.body);
     }
@@ -153,6 +154,11 @@ class PassEnv final : public api::Env {
     recorder_.AddEvent(call, site);
     return {};
   }
+  api::Response Handle(const api::CountCall& call, api::Site) {
+    if (!IsReplaying()) recorder_.AddCount(call);
+    return {};
+  }
+
   api::Response Handle(const api::JournalCall& call, api::Site site) {
     if (!IsReplaying()) recorder_.AddRule(call, site);
     return {};
@@ -274,6 +280,7 @@ PassRecord PassRunner::Execute(const sim::World& world, PassId id, StepRun<sim::
   sim::Work& work = process.work[id.work];
   PassTrace& trace = record.trace;
   trace.id = id;
+  trace.contract = &contract_;
   trace.resource = work.resource;
   trace.start = &world;
   trace.resumed = work.paused != nullptr;

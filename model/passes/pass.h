@@ -34,6 +34,8 @@ class PassRunner {
              const lifecycle::api::Timing& timing, sim::DigestOptions digest)
       : server_(server), design_(design), timing_(timing), digest_(digest) {}
 
+  const Contract& contract() const { return contract_; }
+
   // Memoizes passes in `memo`, which must outlive the runner. Runners that share it must have the
   // same design, timing and journal setting.
   void UseMemo(PassMemo& memo) { memo_ = &memo; }
@@ -75,6 +77,7 @@ class PassRunner {
 
   const sim::ApiServer& server_;
   const lifecycle::dispatch::Design& design_;
+  const Contract& contract_ = ContractOf(design_.name);
   const lifecycle::api::Timing& timing_;
   const sim::DigestOptions digest_;
   PassMemo* memo_ = nullptr;

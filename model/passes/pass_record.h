@@ -18,6 +18,7 @@
 #include "lifecycle/api/env.h"
 #include "lifecycle/api/reconcile.h"
 #include "model/engine/run.h"
+#include "model/passes/contract.h"
 #include "model/passes/writes.h"
 #include "sim/state/world.h"
 
@@ -44,6 +45,8 @@ struct PassId {
 
 // Summarizes the calls and responses of a pass up to some point.
 struct PassTrace {
+  const Contract* contract = &ContractOf();  // Of the design that runs the pass.
+
   PassId id;
   lifecycle::api::Key resource;
   const sim::World* start = nullptr;  // The world in which the pass started or resumed. Not owned.
@@ -90,9 +93,16 @@ struct SentWrite {
   Run::Position position;  // Findings about this write are reported here.
 };
 
+// One increment of a telemetry counter.
+struct SentCount {
+  lifecycle::api::CountCall call;
+  size_t writes_before = 0;  // The number of write requests that preceded it in the record.
+};
+
 struct PassRecord {
   PassTrace trace;  // For the whole pass. Only `id`, `resource` and `start` apply if it was paused.
   std::vector<SentWrite> writes;
+  std::vector<SentCount> counts;
   // The lifecycle rules that the controller logged, except those that an earlier execution of this
   // step already counted. The views point to string literals.
   std::vector<absl::string_view> rules;

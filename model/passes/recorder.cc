@@ -81,6 +81,10 @@ void PassRecorder::AddRule(const api::JournalCall& call, api::Site site) {
   });
 }
 
+void PassRecorder::AddCount(const api::CountCall& call) {
+  record_.counts.push_back({call, record_.writes.size()});
+}
+
 void PassRecorder::AddEvent(const api::EventCall& call, api::Site site) {
   if (call.warning) trace_.warnings.push_back(call.message);
   Note([&] {
@@ -145,7 +149,8 @@ SentWrite& PassRecorder::AddWrite(SentWrite sent, api::Site site) {
     sent.writes = WritesOf(sent.request, sent.before, sent.after,
                            {.created_in_this_pass = trace_.create_stored});
     trace_.writes |= sent.writes;
-    trace_.wrote_after_failed_read |= trace_.read_failed && !IsRenewal(sent);
+    const bool records_failure = sent.writes == Write::kFailedReleaseRecorded;
+    trace_.wrote_after_failed_read |= trace_.read_failed && !IsRenewal(sent) && !records_failure;
     if (run_ != nullptr) run_->Wrote();
   }
   Note([&] { return EventOf(sent, site); });

@@ -16,6 +16,7 @@ class PassRecorder {
 
   // Each method records one call. `site` is its location in the controller's source.
   void AddRule(const lifecycle::api::JournalCall& call, lifecycle::api::Site site);
+  void AddCount(const lifecycle::api::CountCall& call);
   void AddEvent(const lifecycle::api::EventCall& call, lifecycle::api::Site site);
   void AddRead(const lifecycle::api::ReadCall& call, const lifecycle::api::Response& response);
   void AddList(const lifecycle::api::ListCall& call, const lifecycle::api::Response& response);

@@ -45,6 +45,8 @@ constexpr std::array<WriteInfo, kWriteCount> kWrites = {{
     {"run-accounted", "outcome of a migration's run", "records the run's outcome", false, true},
     {"lease-released", "Lease released", "releases the Lease", true, true},
     {"release-cleared", "release done", "clears the pending Lease release", true, true},
+    {"failed-release-recorded", "failed release", "records a Lease release that failed", false,
+     false},
     {"claim-discarded", "claim discarded", "drops the claim", true, true},
     {"reading-retried", "reading to run again", "retries the read-only operation", true, true},
     {"schema-reading-recorded", "result of a schema's reading", "records the result of the reading",
@@ -60,6 +62,7 @@ constexpr std::array<WriteInfo, kWriteCount> kWrites = {{
     {"plan-chunk-created", "chunk of the plan", "stores a chunk of the plan", true, false},
     {"plan-made-ready", "plan's storage committed", "makes the plan ready", true, false},
     {"proof-settled", "proof settled", "ends the proof", true, false},
+    {"proof-waived", "proof ended by a user", "ends the proof that a user settled", true, false},
     {"schema-plan-recorded", "result of a schema's Plan", "records the plan", true, false},
     {"first-binding-recorded", "first binding", "records the first execution binding", true, true},
     {"schema-binding-rotated", "binding rotated", "rotates the schema's execution binding", true,
@@ -253,7 +256,7 @@ WriteSet OfSchemaStatus(const PtahSchemaStatus& before, const PtahSchemaStatus& 
     }
   }
   if (before.has_pending_observation() && !after.has_pending_observation())
-    writes |= Write::kProofAbandoned;
+    writes |= deleting ? Write::kProofAbandoned : Write::kProofWaived;
   if (!writes.empty()) return writes;
   if (!before.plan().has_approval() && after.plan().has_approval()) return Write::kApprovalReserved;
   if (before.plan().has_approval() != after.plan().has_approval()) return Write::kClaimDiscarded;
@@ -278,6 +281,8 @@ WriteSet OfMigrationStatus(const PtahMigrationStatus& before, const PtahMigratio
   }
   if (before.has_pending_lock_release() && !after.has_pending_lock_release())
     writes |= Write::kReleaseCleared;
+  if (!before.has_pending_lock_release() && after.has_pending_lock_release())
+    writes |= Write::kFailedReleaseRecorded;
   if (!before.has_unresolved_run() && after.has_unresolved_run()) writes |= Write::kRecordRestored;
   if (before.has_unresolved_run() && !after.has_unresolved_run()) writes |= Write::kRunAcknowledged;
   if (!writes.empty()) return writes;

@@ -45,6 +45,7 @@ enum class Write : uint8_t {
   kRunAccounted,
   kLeaseReleased,
   kReleaseCleared,
+  kFailedReleaseRecorded,
   kClaimDiscarded,
   kReadingRetried,
   kSchemaReadingRecorded,
@@ -58,6 +59,7 @@ enum class Write : uint8_t {
   kPlanChunkCreated,
   kPlanMadeReady,
   kProofSettled,
+  kProofWaived,
   kSchemaPlanRecorded,
   kFirstBindingRecorded,
   kSchemaBindingRotated,
@@ -91,7 +93,7 @@ struct WriteInfo {
   absl::string_view name;   // "dispatch-mark".
   absl::string_view title;  // A short noun phrase for tables.
   absl::string_view does;   // A verb phrase for timelines: "creates the Job".
-  bool schema = false;      // Whether this family's controller makes the write.
+  bool schema = false;      // Whether this family makes the write in the current design.
   bool migration = false;
 };
 

@@ -212,6 +212,7 @@ TEST_F(WritesTest, AnApplysOutcomeAndTheProofOfIt) {
   EXPECT_EQ(Status(unknown, retaken), "proof-lease-lost");
   EXPECT_EQ(Status(WithClaim(unknown, operation::kPlan), Schema()), "proof-settled");
   EXPECT_EQ(Status(Deleting(unknown), Deleting(Schema())), "proof-abandoned");
+  EXPECT_EQ(Status(unknown, Schema()), "proof-waived");
 }
 
 TEST_F(WritesTest, TheFirstBindingIsNoRotation) {

@@ -13,6 +13,7 @@
 #include "lifecycle/api/digest.h"
 #include "lifecycle/api/identity.h"
 #include "lifecycle/api/names.h"
+#include "model/properties/admitted.h"
 #include "model/properties/checks.h"
 #include "sim/ptah/database.h"
 #include "sim/state/actor.h"
@@ -611,6 +612,7 @@ void SpentAndRetiredAsksAgain(const sim::World& world, const ResourceView& view,
 void RefusedCreateIsNotLost(const CheckContext& context, Findings& findings) {
   if (!context.trace.create_refused || context.trace.create_ambiguous) return;
   const bool doubted = RetiresApply(context) && IsUnknownOutcome(OutcomeOf(context));
+  if (doubted && Admit(AdmittedWindow::kRefusedCreate, context, findings)) return;
   findings.Expect(Property::kRefusedCreateIsNotLost, !doubted, [&] {
     return absl::StrCat(context.Name(),
                         ": a create refused before storage was recorded as unknown");

@@ -11,6 +11,7 @@
 #include "absl/strings/str_cat.h"
 #include "lifecycle/api/kind.h"
 #include "lifecycle/api/names.h"
+#include "model/properties/admitted.h"
 #include "model/properties/checks.h"
 #include "model/properties/compare.h"
 #include "sim/apiserver/interner.h"
@@ -91,7 +92,7 @@ void ReleaseOnlyWhenOwed(const CheckContext& context, Findings& findings) {
   if (!context.write.writes.Has(Write::kLeaseReleased)) return;
   const api::Lease& lease = context.write.before->As<api::Lease>();
   const std::string epoch = EpochOf(lease);
-  bool owed = false;
+  bool owed = IsAdmittedRelease(context.write);
   const OperationTruth* holder = HolderOf(context.world, lease);
   for (const sim::Entry& entry : context.world.objects) {
     const ResourceView view = ViewOf(entry.object);
@@ -161,8 +162,19 @@ bool MayStillWrite(const sim::World& world, const OperationTruth& operation) {
                      });
 }
 
-void NoOwedReleaseForgotten(const CheckContext& context, Findings& findings) {
-  if (context.before.key == nullptr || context.after.key == nullptr) return;
+// One acquisition of a Lease.
+struct OwedRelease {
+  const OperationTruth* operation;
+  std::string epoch;
+
+  bool IsNamedBy(const api::PendingLockRelease& release) const {
+    return release.operation_id() == operation->id && release.lease_epoch() == epoch;
+  }
+};
+
+// Returns the release that becomes due with this write, if any.
+std::optional<OwedRelease> ReleaseOwedBy(const CheckContext& context) {
+  if (context.before.key == nullptr || context.after.key == nullptr) return std::nullopt;
   // Find the Lease acquisition whose last record this write removes.
   std::string operation_id, epoch;
   if (context.before.proof != nullptr && context.after.proof == nullptr) {
@@ -174,28 +186,49 @@ void NoOwedReleaseForgotten(const CheckContext& context, Findings& findings) {
     epoch = context.before.claim->lease_epoch();
   }
   const OperationTruth* operation = context.OperationOf(operation_id);
-  if (operation == nullptr || epoch.empty()) return;
+  if (operation == nullptr || epoch.empty()) return std::nullopt;
   const api::Lease* lease = LeaseOf(context.world, operation->coordination_digest);
   if (lease == nullptr || lease->spec().holder_identity() != operation->holder ||
       EpochOf(*lease) != epoch) {
-    return;
+    return std::nullopt;
   }
   if (operation->family == sim::Family::kMigration && operation->mutating) {
-    if (MayStillWrite(context.world, *operation)) return;
+    if (MayStillWrite(context.world, *operation)) return std::nullopt;
     // After a failed read, the controller must assume that the executor is running
     // (docs/lifecycle/tables.md#may-a-migration-still-write).
-    if (context.trace.read_failed) return;
+    if (context.trace.read_failed) return std::nullopt;
     // Until its deadline, a run counts as active unless it was observed to end.
     const bool horizon_passed =
         context.WallMs() >= operation->execution_not_after_ms + operation->grace_ms;
     if (operation->marked && !horizon_passed && context.before.claim != nullptr &&
         !EndIsSeen(context.world, *context.before.claim, operation->resource.namespace_)) {
-      return;
+      return std::nullopt;
     }
   }
-  const bool staged = context.after.release != nullptr &&
-                      context.after.release->operation_id() == operation_id &&
-                      context.after.release->lease_epoch() == epoch;
+  return OwedRelease{operation, epoch};
+}
+
+// Whether the pass released the Lease, or failed to and then tried to record the release.
+bool ReleasesOrRecords(const PassRecord& record, const OwedRelease& owed) {
+  if (record.trace.writes.Has(Write::kLeaseReleased)) return true;
+  return record.trace.faulted &&
+         std::any_of(record.writes.begin(), record.writes.end(), [&](const SentWrite& write) {
+           if (write.request.key != record.trace.resource || write.request.body == nullptr)
+             return false;
+           const auto& sent = static_cast<const api::PtahMigration&>(*write.request.body);
+           return owed.IsNamedBy(sent.status().pending_lock_release());
+         });
+}
+
+void NoOwedReleaseForgotten(const CheckContext& context, Findings& findings) {
+  const std::optional<OwedRelease> owed = ReleaseOwedBy(context);
+  if (!owed) return;
+  const api::PendingLockRelease* release = context.after.release;
+  // CheckUnstagedReleases checks the rest of such a pass.
+  if (release == nullptr &&
+      Admit(ReleaseWindowOf(context.before, context.after), context, findings))
+    return;
+  const bool staged = release != nullptr && owed->IsNamedBy(*release);
   findings.Expect(Property::kNoOwedReleaseForgotten, staged, [&] {
     return absl::StrCat(context.Name(),
                         ": removed the last record of a held Lease without staging its release");
@@ -355,6 +388,29 @@ void CheckLeaseConfirmed(const PassRecord& record, Findings& findings) {
                             " after failing to acquire or renew the Lease");
       });
     }
+  }
+}
+
+void CheckUnstagedReleases(const PassRecord& record, Findings& findings) {
+  if (record.trace.contract->windows.empty()) return;
+  for (const SentWrite& write : record.writes) {
+    // After a lost response, the pass cannot know that the claim is retired.
+    if (!write.stored || !write.response.status.ok()) continue;
+    const CheckContext context{write,
+                               write.trace,
+                               *write.world_before,
+                               *write.world_after,
+                               ViewOf(write.before),
+                               ViewOf(write.after),
+                               nullptr};
+    if (context.after.migration == nullptr || context.after.release != nullptr) continue;
+    const std::optional<OwedRelease> owed = ReleaseOwedBy(context);
+    if (!owed) continue;
+    findings.Expect(Property::kNoOwedReleaseForgotten, ReleasesOrRecords(record, *owed), [&] {
+      return absl::StrCat(
+          context.Name(),
+          ": retired a claim, but neither released its Lease nor recorded a failed release");
+    });
   }
 }
 

@@ -137,8 +137,10 @@ bool PlansForTheProof(const CheckContext& context) {
 void EvidenceOrAPersonSettles(const CheckContext& context, Findings& findings) {
   if (context.before.proof != nullptr && context.after.key != nullptr &&
       context.after.proof == nullptr) {
-    const bool over = context.before.meta->deletion_timestamp_ms() != 0 ||
-                      IsWithoutItsArtifact(context.world, *context.before.proof);
+    const bool over =
+        context.before.meta->deletion_timestamp_ms() != 0 ||
+        (context.write.writes.Has(Write::kProofWaived) && IsSettledByUser(context.before)) ||
+        IsWithoutItsArtifact(context.world, *context.before.proof);
     findings.Expect(Property::kEvidenceOrAPersonSettles, over || PlansForTheProof(context), [&] {
       return absl::StrCat(context.Name(), ": a proof ended without a Plan of its database");
     });

@@ -194,9 +194,10 @@ void CopyEqualsTheRecord(const sim::World& world, const ResourceView& view, Find
 
 }  // namespace
 
-void CheckRecordOfState(const sim::World& world, const ResourceView& view, Findings& findings) {
+void CheckRecordOfState(const sim::World& world, const ResourceView& view, const Contract& contract,
+                        Findings& findings) {
   if (view.claim != nullptr) ClaimAndRecordExcludeEachOther(view, findings);
-  CopyEqualsTheRecord(world, view, findings);
+  if (contract.has_copy) CopyEqualsTheRecord(world, view, findings);
 }
 
 // An acknowledgment's status must show whether it was used (acknowledgment-evaluated).

@@ -307,7 +307,7 @@ bool WaitsForAPerson(const sim::World& world, const ResourceView& view, const si
   // read-acknowledgments-early).
   if (phase == api::phase::kSuspended) return IsSuspended(view);
   if (view.proof != nullptr && phase == api::phase::kBlocked) {
-    return ProofIsPointedAway(world, view);
+    return ProofIsPointedAway(world, view) && !IsSettledByUser(view);
   }
   if (view.proof != nullptr || view.unresolved != nullptr) return false;
   const bool schema = view.schema != nullptr;

@@ -193,7 +193,7 @@ void ProjectionIsExactlyItsPlan(const sim::World& world, const ResourceView& vie
 
 }  // namespace
 
-void CheckState(const sim::World& world, Findings& findings) {
+void CheckState(const sim::World& world, Findings& findings, const Contract& contract) {
   OneJobUnderOneName(world, findings);
   CheckAuthorizationOfState(world, findings);
   OneExecutorPerRealm(world, findings);
@@ -211,7 +211,7 @@ void CheckState(const sim::World& world, Findings& findings) {
       CheckDispatchOfState(world, view, findings);
       ProjectionIsExactlyItsPlan(world, view, findings);
     }
-    CheckRecordOfState(world, view, findings);
+    CheckRecordOfState(world, view, contract, findings);
     PremisesOfRecovery(world, view, findings);
   }
 }

@@ -14,6 +14,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "lifecycle/api/names.h"
+#include "model/properties/admitted.h"
 #include "model/properties/checks.h"
 
 namespace model {
@@ -100,6 +101,7 @@ void DoubtIsEarned(const CheckContext& context, Findings& findings) {
   if (!context.operation->marked || IsUnreadable(context.world, context.before, context.process()))
     return;
   const std::string needless = WhyUnjustified(context);
+  if (!needless.empty() && Admit(CreateWindowOf(context), context, findings)) return;
   findings.Expect(Property::kDoubtIsEarned, needless.empty(), [&] {
     return absl::StrCat(context.Name(), ": a run was recorded as unknown although ", needless);
   });

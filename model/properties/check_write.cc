@@ -141,6 +141,7 @@ void CheckWrite(const SentWrite& write, Findings& findings) {
   CheckOutcomeStored(context, findings);
   CheckLifecycleStored(context, findings);
   CheckAcknowledgmentStored(context, findings);
+  CheckSettlementStored(context, findings);
   CheckDecisionsStored(context, findings);
   if (context.before.key == nullptr || context.after.key == nullptr) return;
   TakenFromAList(context, findings);
@@ -223,6 +224,8 @@ CheckedPass CheckPass(const PassRecord& record, Findings& findings,
   const PassContext context{*record.result, trace, record.end, start, now};
   CheckAuthorizationEnded(context, findings);
   CheckLeaseEnded(context, findings);
+  CheckUnstagedReleases(record, findings);
+  CheckTelemetry(record, findings);
   CheckLifecycleEnded(context, findings);
   CheckRotationEnded(context, findings);
   CheckRealmEnded(context, findings);

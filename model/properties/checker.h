@@ -53,7 +53,8 @@ void CheckAct(const sim::World& before, const sim::World& after, const sim::Worl
 std::string EndOf(const sim::World& world, const sim::OperationTruth& operation);
 
 // Checks the invariants of one state.
-void CheckState(const sim::World& world, Findings& findings);
+void CheckState(const sim::World& world, Findings& findings,
+                const Contract& contract = ContractOf());
 
 // Returns the liveness property to report if the system cannot recover from `world`.
 Property RecoveryPropertyOf(const sim::World& world);

@@ -61,6 +61,8 @@ void CheckLeaseStored(const CheckContext& context, Findings& findings);
 void CheckLeaseChanged(const CheckContext& context, Findings& findings);
 // Checks that a pass stores nothing between a failed attempt to hold a Lease and a successful one.
 void CheckLeaseConfirmed(const PassRecord& record, Findings& findings);
+// Checks that a completed pass performed or recorded each release that its design does not stage.
+void CheckUnstagedReleases(const PassRecord& record, Findings& findings);
 void CheckLeaseEnded(const PassContext& context, Findings& findings);
 // Returns the operation that holds `lease`, or null.
 const sim::OperationTruth* HolderOf(const sim::World& world, const lifecycle::api::Lease& lease);
@@ -125,11 +127,20 @@ void CheckRealmState(const sim::World& world, Findings& findings);
 bool IsRefusedByRealm(const sim::World& world, const ResourceView& view);
 
 // Outcome records, their copies and acknowledgments (check_record.cc).
-void CheckRecordOfState(const sim::World& world, const ResourceView& view, Findings& findings);
+void CheckRecordOfState(const sim::World& world, const ResourceView& view, const Contract& contract,
+                        Findings& findings);
 void CheckRecordChanged(const CheckContext& context, Findings& findings);
 void CheckAcknowledgmentStored(const CheckContext& context, Findings& findings);
 void CheckAcknowledgmentOfAct(const sim::World& before, const sim::World& after,
                               const sim::WorldStep& act, Findings& findings);
+
+// A user's settlement of a proof (check_settlement.cc).
+void CheckSettlementStored(const CheckContext& context, Findings& findings);
+// Whether the resource has a proof, and an annotation that names its Apply.
+bool IsSettledByUser(const ResourceView& view);
+
+// Telemetry of a completed pass (check_telemetry.cc).
+void CheckTelemetry(const PassRecord& record, Findings& findings);
 
 // Job configuration (check_job_config.cc).
 void CheckJobConfigSent(const CheckContext& context, Findings& findings);

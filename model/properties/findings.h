@@ -53,6 +53,8 @@ class Findings {
       visit_->Reach(goal);
     }
   }
+  // False in a state, including the passes that probe it.
+  bool in_step() const { return run_ != nullptr; }
   // Faults from the initial state to here.
   uint32_t faults() const { return run_ != nullptr ? position_.faults : visit_->faults(); }
 

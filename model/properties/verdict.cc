@@ -8,6 +8,7 @@
 #include "lifecycle/api/names.h"
 #include "model/passes/check_context.h"
 #include "model/passes/objects.h"
+#include "model/properties/admitted.h"
 #include "sim/ptah/database.h"
 
 namespace model {
@@ -338,7 +339,7 @@ class WriteChecker {
 
   void OfEndedProof(const ResourceView& before, const ResourceView& after) {
     const OperationTruth* apply = OperationById(world_, before.proof->apply_operation_id());
-    if (before.claim == nullptr) return;  // Abandoned at deletion: no reading is claimed.
+    if (before.claim == nullptr) return;  // Ended by a deletion or a user, without a reading.
     const OperationTruth* reading = OperationById(world_, before.claim->id());
     Unsound unsound;
     if (apply != nullptr && sim::CanRun(world_, *apply)) {
@@ -427,7 +428,8 @@ class WriteChecker {
     Unsound unsound;
     if (can_run) {
       unsound = "the Lease holder can still run";
-    } else if (!OwedByRecord(holder, EpochOf(write_.before->As<api::Lease>()))) {
+    } else if (!OwedByRecord(holder, EpochOf(write_.before->As<api::Lease>())) &&
+               !IsAdmittedRelease(write_)) {
       unsound = "no pendingLockRelease matches this holder";
     }
     Add(Verdict::kRelease, holder, unsound);

@@ -8,6 +8,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/strip.h"
 #include "lifecycle/api/names.h"
+#include "model/passes/contract.h"
 #include "model/passes/writes.h"
 #include "model/scenarios/scenario.pb.h"
 #include "sim/state/step.h"
@@ -55,6 +56,14 @@ Names VerdictNames() {
   Names names;
   for (int verdict = 0; verdict < kVerdictCount; ++verdict) {
     names.push_back(VerdictName(static_cast<Verdict>(verdict)));
+  }
+  return names;
+}
+
+Names WindowNames() {
+  Names names;
+  for (uint32_t window = 0; window < kAdmittedWindowCount; ++window) {
+    names.push_back(InfoOf(static_cast<AdmittedWindow>(window)).name);
   }
   return names;
 }
@@ -129,6 +138,7 @@ std::string ExpectedGoal(absl::string_view name, const GoalFamilies& families) {
                               "\"");
   }
   if (absl::ConsumePrefix(&name, "verdict ")) return OneOf("a verdict", VerdictNames(), name);
+  if (absl::ConsumePrefix(&name, "window ")) return OneOf("a window", WindowNames(), name);
   if (absl::ConsumePrefix(&name, "step ")) return OneOf("a step", StepNames(), name);
   if (absl::ConsumePrefix(&name, "act ")) {
     return sim::IsStepName(name.substr(0, name.find(" by ")))
@@ -147,6 +157,8 @@ Goals::Goals(const std::vector<std::string>& asked) {
   for (int verdict = 0; verdict < kVerdictCount; ++verdict) {
     names_.push_back(VerdictGoal(static_cast<Verdict>(verdict)));
   }
+  for (const absl::string_view window : WindowNames())
+    names_.push_back(absl::StrCat("window ", window));
   for (const sim::StepKind kind : kStepKinds) names_.push_back(StepGoal(kind));
   for (uint32_t goal = 0; goal < names_.size(); ++goal) numbers_[names_[goal]] = goal;
   for (const std::string& name : asked) {
@@ -160,7 +172,7 @@ Goals::Goals(const std::vector<std::string>& asked) {
 uint32_t Goals::OfVerdict(Verdict verdict) const { return static_cast<uint32_t>(verdict); }
 
 uint32_t Goals::OfStep(sim::StepKind kind) const {
-  return kVerdictCount + static_cast<uint32_t>(kind);
+  return kVerdictCount + kAdmittedWindowCount + static_cast<uint32_t>(kind);
 }
 
 std::optional<uint32_t> Goals::OfText(absl::string_view kind, absl::string_view name) const {

@@ -164,6 +164,8 @@ constexpr Named kRules[] = {
     {"wait-for-the-proofs-database", true, false},
     {"settle-the-proof", true, false},
     {"end-a-proof-without-its-artifact", true, false, "settle-the-proof"},
+    {"accept-a-users-settlement", true, false},
+    {"drop-a-settled-proofs-reading", true, false},
     {"end-a-proof-no-other-way", true, false},
     {"read-history-without-the-realm", false, true},
     {"classify-the-history", false, true},

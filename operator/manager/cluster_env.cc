@@ -107,8 +107,7 @@ absl::Status ClusterEnv::Handle(const api::JournalCall& call, api::Response&) {
   return absl::OkStatus();
 }
 
-template <class C>
-absl::Status ClusterEnv::Handle(const C& call, api::Response&) {
+absl::Status ClusterEnv::Handle(const api::CountCall& call, api::Response&) {
   process_.metrics.Count(std::string(call.counter),
                          {{"family", std::string(call.family)}, {"operation", call.operation}});
   return absl::OkStatus();

@@ -35,8 +35,7 @@ class ClusterEnv final : public api::Env {
   absl::Status Handle(const api::RandomCall& call, api::Response& response);
   absl::Status Handle(const api::EventCall& call, api::Response& response);
   absl::Status Handle(const api::JournalCall& call, api::Response& response);
-  template <class C>
-  absl::Status Handle(const C& call, api::Response& response);
+  absl::Status Handle(const api::CountCall& call, api::Response& response);
   absl::Status ConfirmLeadership();
 
   Process& process_;

@@ -57,6 +57,17 @@ std::string CauseIndex(const Result& result) {
   return text + "\n";
 }
 
+std::string AdmittedIndex(const GateReport& report) {
+  if (report.admitted().empty()) return "";
+  std::string text = absl::StrCat("\n", Plural(report.admitted_size(), "admitted window"), ":\n");
+  for (const AdmittedWindowReport& window : report.admitted()) {
+    absl::StrAppend(&text, "  ", window.name(), "\n      ", Plural(window.faults(), "fault"), ", ",
+                    Plural(window.steps(), "step"), ", in ", window.scenarios(), " of ",
+                    Plural(report.scenarios_size(), "scenario"), "  ", window.replay(), "\n");
+  }
+  return text;
+}
+
 // Returns the verdict and everything it does not cover, because many users read only this line.
 std::string GateVerdict(const GateReport& report) {
   int unreadable = 0, unreached = 0, failed = 0, limited = 0;
@@ -75,6 +86,9 @@ std::string GateVerdict(const GateReport& report) {
     line += ": every window is readable, but a checked-in file is out of date";
   }
   if (unreadable > 0) absl::StrAppend(&line, " in ", unreadable, of_all);
+  if (!report.admitted().empty()) {
+    absl::StrAppend(&line, ", apart from ", Plural(report.admitted_size(), "admitted window"));
+  }
   if (unreached > 0) absl::StrAppend(&line, "; ", unreached, of_all, " missed a goal");
   if (failed > 0) {
     absl::StrAppend(&line, "; ", failed, of_all,
@@ -173,6 +187,7 @@ std::string GateTotals(const GateReport& report) {
                     "quick: at most one fault per run; coverage and documents were not checked\n");
   }
   if (report.exhaustive()) absl::StrAppend(&text, ExhaustiveSummary(report));
+  text += AdmittedIndex(report);
 
   return text;
 }

@@ -273,11 +273,12 @@ std::string CheckedText(const WriteRow& row) {
 
 // Returns the page footer. WithoutCounts() matches its first words.
 std::string FooterText(const WritesPage& page) {
-  return absl::StrCat("Checked at revision ", page.revision(), ": the process was killed ",
-                      page.stops(), " times in a simulated cluster, in ",
-                      Pluralize(page.scenarios(), "scenario", "scenarios"),
-                      ", and every verdict of the next pass matched the ground truth. The last "
-                      "column counts the stops at each write.");
+  return absl::StrCat(
+      "Checked at revision ", page.revision(), ": the process was killed ", page.stops(),
+      " times in a simulated cluster, in ", Pluralize(page.scenarios(), "scenario", "scenarios"),
+      page.violated() ? ", and a property was violated"
+                      : ", and every verdict of the next pass matched the ground truth",
+      ". The last column counts the stops at each write.");
 }
 
 std::string SideText(const WindowTexts& texts) {
@@ -297,6 +298,7 @@ std::vector<std::pair<const char*, std::string>> CommentaryOf(const WriteRow& ro
 std::string MarkdownCommentary(const WriteRow& row) {
   std::string cell;
   for (const auto& [label, text] : CommentaryOf(row)) {
+    if (text.empty()) continue;
     absl::StrAppend(&cell, cell.empty() ? "" : "<br>", "*", label, ".* ", text);
   }
   return cell;
@@ -327,6 +329,7 @@ std::string HtmlObserved(const char* column, const Lines& lines) {
 std::string HtmlCommentary(const WriteRow& row) {
   std::string html = absl::StrCat("<td data-of=\"", kCommentaryColumn, "\">");
   for (const auto& [label, text] : CommentaryOf(row)) {
+    if (text.empty()) continue;
     absl::StrAppend(&html, "<p><em>", label, ".</em> ", HtmlText(text), "</p>");
   }
   return html + "</td>";
@@ -378,6 +381,7 @@ std::vector<std::string> CheckWritesPage(const WritesPage& page, const GateRepor
     }
   }
   for (const model::Write write : model::AllWrites()) {
+    if (!model::InfoOf(write).schema && !model::InfoOf(write).migration) continue;
     const std::string name(model::InfoOf(write).name);
     if (listed.count(name) == 0) problems.push_back(absl::StrCat(name, " has no row"));
   }
@@ -408,6 +412,9 @@ WritesPage Published(const WritesPage& page, const GateReport& report,
   }
   uint64_t stops = 0;
   for (const ScenarioReport& scenario : report.scenarios()) stops += scenario.stops();
+  published.set_violated(
+      std::any_of(report.scenarios().begin(), report.scenarios().end(),
+                  [](const ScenarioReport& one) { return !one.violations().empty(); }));
   published.set_stops(stops);
   published.set_scenarios(static_cast<uint32_t>(report.scenarios_size()));
   published.set_revision(revision);

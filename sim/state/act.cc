@@ -26,6 +26,8 @@ constexpr ActInfo kActInfo[] = {
     {Act::kDeletePlan, "delete-plan", ActGroup::kDecision},
     {Act::kRepair, "repair", ActGroup::kDecision},
     {Act::kAcknowledge, "acknowledge", ActGroup::kDecision},
+    {Act::kSettleProof, "settle-proof", ActGroup::kDecision},
+    {Act::kSettleOtherProof, "settle-other-proof", ActGroup::kDecision},
     {Act::kRestoreApproval, "restore-approval", ActGroup::kDecision},
     {Act::kRestoreSpentApproval, "restore-spent-approval", ActGroup::kDecision},
     {Act::kRestoreAcknowledgment, "restore-acknowledgment", ActGroup::kDecision},

@@ -40,6 +40,10 @@ enum class Act : uint8_t {
   kRepair,
   // Creates an acknowledgment for a migration's unresolved run.
   kAcknowledge,
+  // Annotates a schema to end its pending proof. Counts as a fault unless the schema is Blocked.
+  kSettleProof,
+  // Annotates a schema that has a pending proof with the settlement of an unrelated Apply.
+  kSettleOtherProof,
   // Restores a second approval of a plan whose proof is pending, bypassing admission.
   kRestoreApproval,
   // Restores an already consumed approval of a schema's current plan, bypassing admission.

@@ -358,6 +358,15 @@ void ProtectTable(const ApiServer& server, World& world, const Entry& entry) {
   CheckSucceeded(Update(server, world, kPersonUser, std::move(schema), api::Subresource::kMain));
 }
 
+void SettleProof(const ActContext& at) {
+  auto schema = std::make_shared<api::PtahSchema>(at.entry.object->As<api::PtahSchema>());
+  (*schema->mutable_metadata()->mutable_annotations())[api::annotation::kSettleProof] =
+      at.step.Is(Act::kSettleProof) ? schema->status().pending_observation().apply_operation_id()
+                                    : api::DigestOf("an earlier Apply");
+  CheckSucceeded(
+      Update(at.server, at.world, kPersonUser, std::move(schema), api::Subresource::kMain));
+}
+
 class DecisionOffers {
  public:
   DecisionOffers(const ActorContext& context, const World& world, std::vector<WorldStep>& steps)
@@ -400,6 +409,7 @@ class DecisionOffers {
     if (Has(Act::kRestoreSpentApproval) && WaitsForApproval(world_, entry)) {
       Add(Act::kRestoreSpentApproval, entry, 1);
     }
+    if (entry.object->key.kind == api::Kind::kPtahSchema) OfferSettlements(entry);
     if (Has(Act::kRepair) && IsRepairable(world_, entry)) Add(Act::kRepair, entry, 0);
     if (Has(Act::kAcknowledge)) {
       OfferCreate(Act::kAcknowledge, entry, AcknowledgmentFor(world_, entry));
@@ -407,6 +417,15 @@ class DecisionOffers {
     if (Has(Act::kRestoreAcknowledgment) && OldAcknowledgmentFor(world_, entry) != nullptr) {
       Add(Act::kRestoreAcknowledgment, entry, 1);
     }
+  }
+
+  void OfferSettlements(const Entry& entry) {
+    const api::PtahSchemaStatus& status = entry.object->As<api::PtahSchema>().status();
+    if (!status.has_pending_observation()) return;
+    if (Has(Act::kSettleProof)) {
+      Add(Act::kSettleProof, entry, status.phase() == api::phase::kBlocked ? 0 : 1);
+    }
+    if (Has(Act::kSettleOtherProof)) Add(Act::kSettleOtherProof, entry, 1);
   }
 
   void OfferCreate(Act act, const Entry& entry, std::shared_ptr<google::protobuf::Message> object) {
@@ -492,6 +511,8 @@ constexpr ActHandler kDecisionHandlers[] = {
     {Act::kReplaceApproval, ReplaceApproval},
     {Act::kDeleteApproval, DeleteIt},
     {Act::kDeletePlan, DeleteIt},
+    {Act::kSettleProof, SettleProof},
+    {Act::kSettleOtherProof, SettleProof},
     {Act::kRepublish, Republish},
     {Act::kDeleteHeldDecision,
      [](const ActContext& at) { DeleteHeldDecision(at.server, at.world, at.step.target); }},

@@ -1,0 +1,104 @@
+#!/usr/bin/env python3
+"""Tests --design in gate, replay, witness and table on a few scenarios.
+
+    designs_test.py STOPGAP
+
+`tools/nightly designs` runs all scenarios.
+"""
+
+import json
+import os
+import pathlib
+import subprocess
+import sys
+import tempfile
+import unittest
+
+TREE = os.path.dirname(os.path.dirname(os.path.realpath(__file__)))
+sys.dont_write_bytecode = True
+sys.path.insert(0, os.path.join(TREE, "tools"))
+import cases  # noqa: E402
+
+STOPGAP = os.path.abspath(sys.argv.pop(1))
+NEWER = {"missing-job-is-unknown", "unclear-create-is-unknown"}
+GUARANTEES = NEWER | {"uncertain-release-is-unrecorded"}
+OLDER = GUARANTEES | {"refused-create-is-unknown", "ordinary-release-is-unrecorded"}
+
+
+class DesignFlagTest(unittest.TestCase):
+    def setUp(self):
+        self.directory = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+
+    def stopgap(self, command, code=0):
+        """Runs `command`, checks its exit code and returns its output."""
+        done = subprocess.run([STOPGAP, *command], cwd=self.directory, text=True, check=False,
+                              env=dict(os.environ, STOPGAP_ROOT=TREE), stdout=subprocess.PIPE,
+                              stderr=subprocess.STDOUT)
+        self.assertEqual(done.returncode, code, done.stdout)
+        return done.stdout
+
+    def gate(self, design, *scenarios, faults=1, code=0):
+        """Returns the gate's report, which is also in gate.json."""
+        self.stopgap(["gate", "--design", design, "--faults-max", str(faults), "--parallel", "1",
+                      "--json", "gate.json", *scenarios], code)
+        return json.loads((self.directory / "gate.json").read_text())["gate"]
+
+    def test_each_design_shows_exactly_its_windows(self):
+        for design, windows in [("newer", NEWER), ("guarantees", GUARANTEES), ("older", OLDER)]:
+            report = self.gate(design, "schema-always", "migration-always", "migration-pod-killed")
+            self.assertEqual({one["name"] for one in report["admitted"]}, windows)
+            table = self.stopgap(["table", "--design", design, "--from", "gate.json"])
+            for window in windows:
+                self.assertIn(f"Admitted window `{window}`", table)
+                replayed = self.stopgap(["replay", f"schedules/latest/{window}.schedule"])
+                self.assertIn(f"admitted by the {design} design: {window}", replayed)
+            stored = {write["name"] for one in report["scenarios"] for write in one["writes"]}
+            for write in ["mark-withdrawn", "copy-written"]:
+                self.assertEqual(write in stored, design != "older")
+
+    def test_the_current_design_closes_the_release_window(self):
+        self.gate("older", "migration-always")
+        schedule = "schedules/latest/ordinary-release-is-unrecorded.schedule"
+        self.assertIn("stop after run-accounted", (self.directory / schedule).read_text())
+        self.assertIn("holds now", self.stopgap(["replay", schedule, "--design", "current"]))
+
+    def test_the_older_design_reads_no_summary(self):
+        for design in ["guarantees", "older"]:
+            report = self.gate(design, "migration-half-done-log-lost")
+            rules = {rule["name"] for rule in report["scenarios"][0]["rules"]}
+            self.assertEqual("let-the-summary-stand-in" in rules, design != "older")
+
+    def test_a_listed_window_must_be_found(self):
+        report = self.gate("newer", "schema-always", faults=0, code=1)
+        self.assertIn("window missing-job-is-unknown", report["scenarios"][0]["unreached"])
+
+    def test_a_window_that_the_page_does_not_admit_fails(self):
+        report = self.gate("older", "migration-job-annotated", code=1)
+        self.assertTrue(report["admitted"])
+        table = self.stopgap(["table", "--design", "older", "--from", "gate.json"])
+        self.assertIn("Not admitted: `recorded-job-was-read-back`", table)
+        self.assertNotIn("matched the ground truth", table)
+        report = self.gate("older", "migration-elsewhere-killed", code=1)
+        self.assertEqual([one["property"] for one in report["scenarios"][0]["violations"]],
+                         ["unresolved-run-is-read-again"])
+        self.gate("older-patched", "migration-job-annotated", "migration-elsewhere-killed")
+
+    def test_a_release_that_fails_to_read_the_lease_is_recorded(self):
+        self.gate("older", "migration-reads-fail")
+
+    def test_witness_and_table_explore_the_design(self):
+        witness = ["witness", "migration-always", "window refused-create-is-unknown",
+                   "--faults-max", "1"]
+        self.stopgap([*witness, "--design", "older"])
+        self.stopgap(witness, code=1)
+        table = self.stopgap(["table", "--design", "older", "--scenario", "migration-always"])
+        self.assertIn("[failed-release-recorded]", table)
+
+    def test_invalid_uses_of_the_flag_are_refused(self):
+        self.assertIn("guarantees", self.stopgap(["gate", "--design", "oldest"], code=2))
+        self.stopgap(["gate", "--design", "older", "--exchange", "mark,create"], code=2)
+        self.stopgap(["table", "--design", "older", "--write"], code=2)
+
+
+if __name__ == "__main__":
+    cases.main()

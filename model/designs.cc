@@ -1,0 +1,76 @@
+#include "model/designs.h"
+
+#include "absl/algorithm/container.h"
+#include "base/check.h"
+#include "model/engine/retake.h"
+#include "model/properties/admitted.h"
+
+namespace model {
+namespace {
+
+bool IsPossible(sim::Act act, const Contract& contract) {
+  using enum sim::Act;
+  if (act == kDropCopy || act == kGarbleCopy || act == kRestoreCopy) return contract.has_copy;
+  if (act == kAcknowledge || act == kRestoreAcknowledgment) return contract.has_acknowledgment;
+  if (act == kSettleProof || act == kSettleOtherProof) return contract.has_proof_settlement;
+  return true;
+}
+
+// Executes step `at` of `replayed` again, up to the crash point `ordinal`, or to its end for 0.
+Retaken<sim::World> RetakeEntry(OperatorSystem& system, const Replayed<sim::World>& replayed,
+                                size_t at, uint32_t ordinal) {
+  const sim::World& state = at == 0 ? *replayed.start : *replayed.steps[at - 1].state;
+  const PathEntry& entry = replayed.steps[at].entry;
+  std::vector<OperatorSystem::Step> steps;
+  system.Steps(state, steps);
+  const auto step = absl::c_find_if(
+      steps, [&](const auto& one) { return system.Label(state, one) == entry.step; });
+  STOPGAP_CHECK(step != steps.end(), "a replayed step is no longer offered");
+  Picks picks;
+  for (const Choice& choice : entry.choices) picks.push_back({choice.point, choice.picked});
+  return Retake(system, state, *step, picks, ordinal, replayed.steps[at].faults);
+}
+
+}  // namespace
+
+void AdaptUsers(const Contract& contract, sim::World& initial) {
+  const sim::ActBudget listed = initial.person;
+  for (const auto& [key, left] : listed) {
+    if (IsPossible(key.act, contract)) continue;
+    initial.person.Edit(key) = 0;
+    if (key.act == sim::Act::kAcknowledge) initial.person.Edit(sim::Act::kRepair) += left;
+  }
+}
+
+std::vector<AdmittedWindow> WindowsOpenedBy(OperatorSystem& system,
+                                            const Replayed<sim::World>& replayed) {
+  std::vector<AdmittedWindow> opened;
+  for (size_t at = 0; at < replayed.steps.size(); ++at) {
+    const auto retaken =
+        RetakeEntry(system, replayed, at, replayed.steps[at].entry.crash_point.ordinal);
+    for (uint32_t number = 0; number < kAdmittedWindowCount; ++number) {
+      const auto window = static_cast<AdmittedWindow>(number);
+      if (absl::c_linear_search(retaken.goals, GoalOf(window)) &&
+          !absl::c_linear_search(opened, window)) {
+        opened.push_back(window);
+      }
+    }
+  }
+  return opened;
+}
+
+Path WithStopIn(AdmittedWindow window, OperatorSystem& system, Path path) {
+  const Replayed<sim::World> replayed = Replay(system, path);
+  for (uint32_t ordinal = 1;; ++ordinal) {
+    const auto stopped = RetakeEntry(system, replayed, path.entries.size() - 1, ordinal);
+    STOPGAP_CHECK(stopped.crash_taken, "no crash point follows the write that opens a window");
+    if (stopped.crash_label.starts_with("stop after") &&
+        absl::c_linear_search(stopped.goals, GoalOf(window))) {
+      path.entries.back().crash_point = {ordinal, stopped.crash_label};
+      path.entries.back().key = system.Key(*stopped.state);
+      return path;
+    }
+  }
+}
+
+}  // namespace model

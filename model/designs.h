@@ -1,0 +1,30 @@
+// Applies the scenarios, which are written for the current design, to the other designs, and
+// extracts the admitted windows from a search.
+//
+// See: docs/gate/designs.md.
+
+#ifndef MODEL_DESIGNS_H_
+#define MODEL_DESIGNS_H_
+
+#include <vector>
+
+#include "model/engine/replay.h"
+#include "model/passes/contract.h"
+#include "model/system.h"
+
+namespace model {
+
+// Removes the user actions that need a mechanism which the design lacks. A user who would
+// acknowledge a run repairs the database instead.
+void AdaptUsers(const Contract& contract, sim::World& initial);
+
+// Returns the admitted windows that the steps of `replayed` open, in order of first occurrence.
+std::vector<AdmittedWindow> WindowsOpenedBy(OperatorSystem& system,
+                                            const Replayed<sim::World>& replayed);
+
+// Returns `path`, whose last step must open `window`, with a stop after the write that opens it.
+Path WithStopIn(AdmittedWindow window, OperatorSystem& system, Path path);
+
+}  // namespace model
+
+#endif  // MODEL_DESIGNS_H_

@@ -1,0 +1,55 @@
+// Runs one design's policy under another design's contract, to test admitted windows in both
+// directions. cli/designs_test.py tests the designs as they are.
+
+#include <gtest/gtest.h>
+
+#include <set>
+#include <string>
+
+#include "model/check.h"
+#include "model/scenarios/scenario.h"
+
+namespace model {
+namespace {
+
+struct MixedDesign {
+  const char* contract;
+  const char* policy;
+};
+
+// Returns the violated properties and unreached goals of migration-always with one fault.
+std::set<std::string> FailuresOf(MixedDesign mixed) {
+  CheckOptions options;
+  options.design = lifecycle::dispatch::DesignByName(mixed.policy).value();
+  options.design.name = mixed.contract;
+  options.faults_max = 1;
+  options.vary_jobs = false;
+  const CheckResult result =
+      Check(LoadNamedScenario("scenarios", "migration-always").value(), options).value();
+  std::set<std::string> failures(result.unreached.begin(), result.unreached.end());
+  for (const Violation& one : result.violations) failures.emplace(InfoOf(one.property).name);
+  return failures;
+}
+
+TEST(DesignsTest, AListedWindowThatIsGoneFails) {
+  EXPECT_TRUE(FailuresOf({.contract = "older", .policy = "older"}).empty());
+  EXPECT_EQ(FailuresOf({.contract = "older", .policy = "guarantees"}),
+            (std::set<std::string>{"window ordinary-release-is-unrecorded",
+                                   "window refused-create-is-unknown"}));
+}
+
+TEST(DesignsTest, AnAdmittedWindowExcusesNoOtherCauseOfItsProperty) {
+  const auto failures = FailuresOf({.contract = "guarantees", .policy = "older"});
+  for (const char* property :
+       {"doubt-is-earned", "refused-create-is-not-lost", "no-owed-release-forgotten",
+        "release-only-when-owed", "copy-brackets-the-record"}) {
+    EXPECT_TRUE(failures.contains(property)) << property;
+  }
+}
+
+TEST(DesignsTest, TheCurrentDesignAdmitsNothing) {
+  EXPECT_TRUE(FailuresOf({.contract = "current", .policy = "newer"}).contains("doubt-is-earned"));
+}
+
+}  // namespace
+}  // namespace model

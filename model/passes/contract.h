@@ -1,0 +1,56 @@
+// A Contract states how the page that describes a design departs from the properties: the windows
+// that it admits, and the mechanisms that it lacks.
+//
+// Contracts are looked up by name and never derived from the design's Policy, which is code under
+// test. A wrong policy therefore fails the gate instead of excusing itself.
+//
+// See: docs/gate/designs.md.
+
+#ifndef MODEL_PASSES_CONTRACT_H_
+#define MODEL_PASSES_CONTRACT_H_
+
+#include <array>
+#include <cstdint>
+#include <vector>
+
+#include "absl/strings/string_view.h"
+
+namespace model {
+
+enum class AdmittedWindow : uint8_t {
+  kMissingJob,
+  kUnclearCreate,
+  kRefusedCreate,
+  kUncertainRelease,
+  kOrdinaryRelease,
+};
+inline constexpr uint32_t kAdmittedWindowCount =
+    static_cast<uint32_t>(AdmittedWindow::kOrdinaryRelease) + 1;
+
+struct AdmittedWindowInfo {
+  absl::string_view name;  // A heading in docs/gate/designs.md.
+  absl::string_view text;  // The cause and its consequence, in one sentence.
+  // The scenarios that must show the window. Unused entries are empty.
+  std::array<absl::string_view, 2> scenarios;
+  bool needs_stop = false;  // The consequence requires a stop after the write that opens it.
+};
+
+const AdmittedWindowInfo& InfoOf(AdmittedWindow window);
+
+// The default is the contract of the current design, which admits nothing.
+struct Contract {
+  std::vector<AdmittedWindow> windows = {};
+  bool has_copy = true;              // An annotation copies the unresolved run.
+  bool has_acknowledgment = true;    // A user can settle a migration's run.
+  bool has_proof_settlement = true;  // A user can settle a schema's proof.
+
+  bool Admits(AdmittedWindow window) const;
+};
+
+// Returns the contract for a Design::name, or the default one for a design without a page. The
+// reference stays valid forever.
+const Contract& ContractOf(absl::string_view design = {});
+
+}  // namespace model
+
+#endif  // MODEL_PASSES_CONTRACT_H_
