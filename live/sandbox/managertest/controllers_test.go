@@ -22,6 +22,8 @@ func TestDispatchesAndReports(t *testing.T) {
 		expect(t, get(awaitJob(t, o)).at("metadata", "ownerReferences", 0, "kind"), kind)
 		events := fmt.Sprint("/api/v1/events?fieldSelector=reason=OperationStarted,involvedObject.uid=", o.at("metadata", "uid"))
 		await(t, "an Event", func() bool { return len(get(events).list("items")) == 1 })
+		counter := `ptah_operations_started_total{family="` + family + `",operation="Resolve"} 1`
+		await(t, counter, func() bool { return strings.Contains(m.endpoint("/metrics"), counter) })
 		expect(t, m.endpoint("/metrics"), `ptah_reconcile_duration_seconds_count{family="`+family+`",result="success"} [1-9]`)
 	}
 	expect(t, m.endpoint("/metrics"), `ptah_admission_reviews_total{kind="Job",result="allowed"} 2\n`)
