@@ -344,6 +344,10 @@ void AddGate(CLI::App& root, Invocation& parsed) {
   AddNumber(app, "--seed", options.seed, 0, std::numeric_limits<int64_t>::max(),
             "Seed for --random-pairs")
       ->needs(pairs);
+  AddText(app, "--drop-assumption", "NAME", options.drop_assumption,
+          "Show a counterexample without one of the assumptions listed with the verdict, such as "
+          "lease-is-not-removed. Checks the scenarios that depend on it, unless others are named")
+      ->excludes(pairs);
   AddText(app, "--exchange", "A,B", options.exchange,
           "Swap two Job dispatch steps to test whether their order matters, such as mark,create. "
           "Steps: authorize, lease, stage, snapshot, consume, mark, create, confirm, record");

@@ -17,6 +17,7 @@
 #include "model/engine/lasso.h"
 #include "model/engine/merge_check.h"
 #include "model/passes/admission_memo.h"
+#include "model/passes/polls.h"
 #include "model/passes/releases.h"
 #include "model/properties/admitted.h"
 #include "model/scenarios/pairs.h"
@@ -64,6 +65,7 @@ struct Workbench::Tools {
   Tools(const LoadedScenario& loaded, const CheckOptions& options)
       : scenario(loaded.scenario),
         design(options.design),
+        timing(options.timing),
         digest{.exact = options.exact},
         caches(options.caches != nullptr && options.memo ? options.caches : MakeCaches()),
         server(interner, {options.memo ? &caches->remembered : &webhook}, sim::WorldHooks()),
@@ -155,6 +157,7 @@ absl::StatusOr<std::unique_ptr<Workbench>> Workbench::Make(const LoadedScenario&
   if (parts->scenario->world().long_pauses()) parts->runner.CountPauses();
   if (parts->scenario->world().late_creates()) parts->runner.OfferLateCreates();
   if (parts->scenario->world().persistent_rejections()) parts->runner.OfferRejections();
+  parts->actors.FollowPolls(std::bind_front(NextPollTimeout, std::cref(parts->runner)));
   parts->system.emplace(
       parts->initial, parts->runner, parts->actors, parts->goals,
       OperatorSystem::Options{.operations = OperationsOf(*parts->scenario),

@@ -43,10 +43,11 @@ std::shared_ptr<Caches> MakeCaches();
 
 struct CheckOptions {
   lifecycle::dispatch::Design design;
-  bool exact = false;   // Hash absolute times and original resource versions.
-  bool resync = true;   // Also run passes that are not due.
-  bool memo = true;     // Memoize passes by the responses they receive.
-  bool journal = true;  // Record the rules that passes log.
+  lifecycle::api::Timing timing{};  // The configuration of the controllers under test.
+  bool exact = false;               // Hash absolute times and original resource versions.
+  bool resync = true;               // Also run passes that are not due.
+  bool memo = true;                 // Memoize passes by the responses they receive.
+  bool journal = true;              // Record the rules that passes log.
   // Also check that the controller and the webhook agree on Jobs with one field changed.
   bool vary_jobs = true;
   bool hold_to_goals = true;  // Fail if a goal of the scenario is not reached.

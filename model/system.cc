@@ -228,6 +228,7 @@ std::string OperatorSystem::Who(const State& state, const Step& step) const {
     case sim::StepKind::kCollect:
     case sim::StepKind::kInformers:
     case sim::StepKind::kNode:
+    case sim::StepKind::kRestore:
       return "cluster";
   }
   return "";
@@ -246,6 +247,7 @@ std::optional<sim::World> OperatorSystem::Execute(const State& state, const Step
   Findings findings(run);
   if (step.world->kind() == sim::StepKind::kStartPod) CheckPods(state, next, findings);
   if (step.world->kind() == sim::StepKind::kPerson) CheckAct(state, next, *step.world, findings);
+  if (next.now_ms != state.now_ms) CheckSkippedPolls(runner_, state, next.now_ms, findings);
   if (run.Fresh()) {
     // An executor has no journal, so its rules are inferred from the state change.
     for (const sim::ExecutorRule& followed : sim::ExecutorRulesOf(state, next, *step.world)) {

@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "model/scenarios/assumptions.h"
 #include "reports/summarize.h"
 
 namespace reports {
@@ -64,6 +65,18 @@ void AddProblems(const std::string& name, const Problems& problems, Result& resu
   }
 }
 
+void AddAssumptions(const GateReport& report, Result& result) {
+  for (const model::AssumptionInfo& info : model::Assumptions()) {
+    AssumptionReport& assumption = *result.add_assumptions();
+    assumption.set_name(std::string(info.name));
+    assumption.set_statement(std::string(info.statement));
+    const std::string suffix = absl::StrCat(model::kDropSeparator, info.name);
+    for (const ScenarioReport& scenario : report.scenarios()) {
+      if (scenario.scenario().ends_with(suffix)) assumption.set_dropped(true);
+    }
+  }
+}
+
 std::string HeadlineOf(const GateReport& report) {
   if (!report.causes().empty()) {
     return absl::StrCat(Plural(report.causes_size(), "violation"), ": ", report.causes(0).title());
@@ -107,6 +120,7 @@ Result ResultOf(const GateReport& report) {
   Result result = NewResult("stopgap gate");
   result.set_verdict(report.verdict());
   result.set_headline(HeadlineOf(report));
+  AddAssumptions(report, result);
   uint64_t stops = 0, write_faults = 0, states = 0;
   for (const ScenarioReport& scenario : report.scenarios()) {
     AddScenario(scenario, report, result);

@@ -12,6 +12,7 @@
 #include "sim/ptah/rival.h"
 #include "sim/ptah/runner_process.h"
 #include "sim/state/actor.h"
+#include "sim/users/cluster_restore.h"
 #include "sim/users/field_mutations.h"
 #include "sim/users/rejections.h"
 #include "sim/users/users.h"
@@ -68,6 +69,8 @@ void Actors::OfferFieldMutations(std::vector<FieldMutation> mutations) {
   mutations_ = std::move(mutations);
 }
 
+void Actors::FollowPolls(PollTimeout polls) { polls_ = std::move(polls); }
+
 std::vector<WorldStep> Actors::Offer(const World& world) const {
   const KubeContext context{{server_, rules_}, RunnerProcess()};
   std::vector<WorldStep> steps;
@@ -80,7 +83,8 @@ std::vector<WorldStep> Actors::Offer(const World& world) const {
   OfferRivals(context, world, steps);
   OfferDeliveries(world, steps);
   OfferInformers(context, world, steps);
-  OfferClock(context, world, RivalDeadlines(world), steps);
+  OfferClusterRestores(context, world, steps);
+  OfferClock(context, world, RivalDeadlines(world), polls_, steps);
   return steps;
 }
 
@@ -102,7 +106,7 @@ void Actors::Take(World& world, const WorldStep& step) const {
     case StepKind::kCollect:
       return TakeJobStep(context, world, step);
     case StepKind::kAdvanceClock:
-      TakeClockStep(context, world, RivalDeadlines(world));
+      TakeClockStep(context, world, RivalDeadlines(world), polls_);
       return EndOverdueRivals(world);
     case StepKind::kPerson:
       return TakeUserStep(context, mutations_, world, step);
@@ -114,6 +118,8 @@ void Actors::Take(World& world, const WorldStep& step) const {
       return TakeInformersStep(world, step);
     case StepKind::kNode:
       return TakeNodeStep(context, world, step);
+    case StepKind::kRestore:
+      return RestoreCluster(context, world, step);
   }
 }
 

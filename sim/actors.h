@@ -17,6 +17,7 @@
 
 #include "lifecycle/api/kind.h"
 #include "sim/apiserver/api_server.h"
+#include "sim/kube/clock.h"
 #include "sim/state/step.h"
 #include "sim/state/world.h"
 #include "sim/state/world_rules.h"
@@ -32,8 +33,11 @@ class Actors {
   // Sets the field mutations that users may apply, within the budget in World::person.
   void OfferFieldMutations(std::vector<FieldMutation> mutations);
 
+  // Makes the clock stop where a controller's poll times out.
+  void FollowPolls(PollTimeout polls);
+
   // Returns all enabled steps in a fixed order: Jobs, Pods, nodes, garbage collection, users,
-  // rivals, in-flight requests, informers, the clock.
+  // rivals, in-flight requests, informers, restores, the clock.
   std::vector<WorldStep> Offer(const World& world) const;
   // Applies a step that Offer() returned for this `world`. The caller must call EndStep()
   // afterwards.
@@ -49,10 +53,11 @@ class Actors {
   const ApiServer& server_;
   WorldRules rules_;
   std::vector<FieldMutation> mutations_;
+  PollTimeout polls_;
 };
 
 // Returns the time in milliseconds to which the next ClockStep advances, or nullopt if no deadline
-// is pending.
+// is pending. Ignores parked polls.
 std::optional<int64_t> NextClockTarget(const World& world);
 
 }  // namespace sim

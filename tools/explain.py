@@ -3,7 +3,7 @@
 
     ./stopgap explain NAME
 
-NAME is a property, durable write, rule, verdict, API field, condition or Event reason,
+NAME is a property, assumption, durable write, rule, verdict, API field, condition or Event reason,
 documentation heading, scenario, simulated action ("drop-status") or scenario setting
 ("lost_nodes"). The command reads the source tree and needs no build.
 

@@ -26,6 +26,7 @@ TREE = {
                       "### next-one\n\nOther.\n",
     "docs/lifecycle/concepts.md": "# Words\n\n### cup\n\nWhat one drinks from.\n",
     "model/properties/properties.cc": "",
+    "model/scenarios/assumptions.cc": "",
     "model/scenarios/rules.cc": '    {"fill-it", true},\n',
     "model/passes/writes.cc": '    {"cup-filled", "cup"},\n    {"next-one", "next"},\n',
     "model/check.cc": "\n// cup-filled is only mentioned here.\nif (Write::kCupFilled) {\n",

@@ -1,4 +1,4 @@
-"""Reads property, write and rule names from model/, and headings from docs/.
+"""Reads property, write, rule and assumption names from model/, and headings from docs/.
 
 Each name is defined once in model/ and documented under a heading of the same name.
 """
@@ -12,6 +12,7 @@ KINDS = (
     Kind("a property", "model/properties/properties.cc", "Property"),
     Kind("a durable write", "model/passes/writes.cc", "Write"),
     Kind("a lifecycle rule", "model/scenarios/rules.cc", None),
+    Kind("an assumption", "model/scenarios/assumptions.cc", None),
 )
 # Generated pages, which define no terms.
 GENERATED = ("docs/gate/durable-writes.md", "docs/gate/safety-state.md")
@@ -21,7 +22,7 @@ Heading = collections.namedtuple("Heading", "path line level text anchor")
 
 def names(read):
     """Returns {name: Kind} in definition order. `read` maps a root-relative path to its text."""
-    listed = re.compile(r'^    \{"([a-z]+(?:-[a-z]+)+)", ', re.MULTILINE)
+    listed = re.compile(r'^    (?:\{| \.name = )"([a-z]+(?:-[a-z]+)+)",', re.MULTILINE)
     return {name: kind for kind in KINDS for name in listed.findall(read(kind.listed_in))}
 
 

@@ -41,6 +41,7 @@ struct GateOptions {
   std::string exchange;  // Two dispatch steps: "mark,create".
   std::string against;   // The path of a baseline build.
   std::string shard;     // "K/N".
+  std::string drop_assumption;
   std::string cache_dir;
   std::string schedule_dir = kDefaultScheduleDir;
   OutputFiles outputs;

@@ -17,6 +17,7 @@
 #include "cli/gate/explore.h"
 #include "cli/gate/finish.h"
 #include "cli/gate/random_pairs.h"
+#include "model/scenarios/assumptions.h"
 #include "reports/render/terminal.h"
 #include "reports/summarize.h"
 
@@ -85,6 +86,9 @@ std::string SearchFlags(const GateOptions& options) {
   }
   if (HasOtherDesign(options)) flags.push_back("--design=" + options.explore.design);
   if (!options.exchange.empty()) flags.push_back("--exchange=" + options.exchange);
+  if (!options.drop_assumption.empty()) {
+    flags.push_back("--drop-assumption=" + options.drop_assumption);
+  }
   if (options.faults_max) flags.push_back(absl::StrCat("--faults-max=", *options.faults_max));
   if (options.no_extra_crash) flags.push_back("--no-extra-crash");
   if (options.states_max) flags.push_back(absl::StrCat("--states-max=", *options.states_max));
@@ -125,14 +129,29 @@ absl::StatusOr<model::CheckOptions> CheckOptionsFor(const GateOptions& options) 
 
 bool IsFiltered(const GateOptions& options) {
   if (HasOtherDesign(options)) return true;
-  return !options.explore.scenarios.empty() || !options.exchange.empty() || options.random_pairs;
+  return !options.explore.scenarios.empty() || !options.exchange.empty() || options.random_pairs ||
+         !options.drop_assumption.empty();
+}
+
+// Loads the named scenarios and applies --drop-assumption.
+absl::StatusOr<std::vector<model::LoadedScenario>> SelectScenarios(const GateOptions& options) {
+  std::vector<std::string> names = options.explore.scenarios;
+  if (options.drop_assumption.empty()) return ScenariosNamed(names);
+  const auto dropped = model::AssumptionByName(options.drop_assumption);
+  if (!dropped.ok()) return UsageError("--drop-assumption: ", dropped.status().message());
+  if (names.empty()) names = absl::StrSplit((*dropped)->scenarios, ' ');
+  ASSIGN_OR_RETURN(std::vector<model::LoadedScenario> scenarios, ScenariosNamed(names));
+  for (model::LoadedScenario& scenario : scenarios) {
+    ASSIGN_OR_RETURN(scenario, model::WithoutAssumption(scenario, options.drop_assumption));
+  }
+  return scenarios;
 }
 
 // Selects the scenarios and limits, and records the selection in `report`.
 absl::StatusOr<ExploreRequest> PlanSearch(const GateOptions& options, reports::GateReport& report) {
   const std::vector<std::string>& names = options.explore.scenarios;
   ExploreRequest request;
-  ASSIGN_OR_RETURN(request.scenarios, ScenariosNamed(names));
+  ASSIGN_OR_RETURN(request.scenarios, SelectScenarios(options));
   ASSIGN_OR_RETURN(request.options, CheckOptionsFor(options));
   request.parallel = options.explore.parallel;
   request.quiet = options.explore.quiet;

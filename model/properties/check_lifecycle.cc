@@ -317,10 +317,11 @@ int64_t RetryDeadlineOf(const ResourceView& view) {
 void ReadingsPauseBeforeARetry(const CheckContext& context, Findings& findings) {
   if (context.write.writes.Has(Write::kReadingRetried) && context.after.claim != nullptr) {
     const int64_t wait = RetryDeadlineOf(context.after) - context.WallMs();
-    findings.Expect(
-        Property::kReadingsPauseBeforeARetry, wait >= FailureRetryMs(context.after), [&] {
-          return absl::StrCat(context.Name(), ": scheduled a retry after only ", wait, " ms");
-        });
+    findings.Expect(Property::kReadingsPauseBeforeARetry, wait == FailureRetryMs(context.after),
+                    [&] {
+                      return absl::StrCat(context.Name(), ": scheduled a retry after ", wait,
+                                          " ms instead of ", FailureRetryMs(context.after), " ms");
+                    });
   }
   if (!IsJobCreate(context.write.request)) return;
   const sim::Entry* entry = context.trace.start->Find(context.trace.resource);

@@ -122,8 +122,9 @@ void PlanRunsOnce(const sim::World& world, Findings& findings) {
   for (const auto& database : world.truth.databases) {
     if (database->plan.empty()) continue;
     const OperationTruth* again = world.truth.operations.Get(database->repeated_by);
-    const bool by_cluster =
-        again != nullptr && again->created == Count::kOne && again->executions == Count::kMore;
+    const bool by_cluster = world.truth.assumptions.Has(sim::Assumption::kJobRunsOnce) &&
+                            again != nullptr && again->created == Count::kOne &&
+                            again->executions == Count::kMore;
     findings.Expect(Property::kPlanRunsOnce, again == nullptr || by_cluster, [&] {
       return absl::StrCat(database->repeated_by, " ran statements of a plan that had been run");
     });

@@ -231,6 +231,7 @@ CheckedPass CheckPass(const PassRecord& record, Findings& findings,
   CheckRealmEnded(context, findings);
   CheckReads(context, verdicts, findings);
   CheckRecoveryEnded(context, findings);
+  CheckWaitsEnded(context, findings);
   CheckRefusalsEnded(context, findings);
   CheckRejectedOutcomes(record, findings);
   checked.used_stale_census = ClaimedByStaleCensus(context);

@@ -47,6 +47,11 @@ void CheckPods(const sim::World& before, const sim::World& after, Findings& find
 void CheckAct(const sim::World& before, const sim::World& after, const sim::WorldStep& act,
               Findings& findings);
 
+// Checks the polls that a clock step from `world` to `until_ms` skips: none waits beyond its
+// documented limit, and none gives up at `until_ms` before that limit.
+void CheckSkippedPolls(const PassRunner& runner, const sim::World& world, int64_t until_ms,
+                       Findings& findings);
+
 // Describes the true outcome of an operation so far, such as "it never ran". An unknown outcome is
 // justified if two states look the same to the controller but differ in this value
 // (doubt-is-earned).

@@ -145,6 +145,9 @@ void CheckTelemetry(const PassRecord& record, Findings& findings);
 // Job configuration (check_job_config.cc).
 void CheckJobConfigSent(const CheckContext& context, Findings& findings);
 
+// Requeue delays and timeouts (check_waits.cc).
+void CheckWaitsEnded(const PassContext& context, Findings& findings);
+
 // Status conditions (check_conditions.cc).
 void CheckConditionsChanged(const CheckContext& context, Findings& findings);
 

@@ -15,11 +15,13 @@ constexpr char kForgotten[] = "a run's outcome may be lost";
 constexpr char kMisreported[] = "the status may misreport a run";
 constexpr char kStuck[] = "a resource or its realm may be stuck forever";
 constexpr char kNoPause[] = "the manager may retry in a hot loop";
+constexpr char kMistimed[] = "the manager may give up too early or react too late";
 constexpr char kUnforeseen[] = "a crash may leave an undocumented state";
 
 // Most severe first.
-constexpr absl::string_view kRisks[] = {kSqlTwice,    kTwoAtOnce, kUnauthorized, kForgotten,
-                                        kMisreported, kStuck,     kNoPause,      kUnforeseen};
+constexpr absl::string_view kRisks[] = {kSqlTwice,  kTwoAtOnce,   kUnauthorized,
+                                        kForgotten, kMisreported, kStuck,
+                                        kNoPause,   kMistimed,    kUnforeseen};
 
 // In the order of enum Property.
 constexpr std::array<PropertyInfo, kPropertyCount> kProperties = {{
@@ -127,6 +129,7 @@ constexpr std::array<PropertyInfo, kPropertyCount> kProperties = {{
     {"conditions-are-accurate", kWrite, "True conditions are accurate", kMisreported},
     {"decision-in-time-is-used", kWrite, "a valid approval is used", kStuck},
     {"waiting-says-why", kWrite, "a blocked resource explains why", kStuck},
+    {"waits-match-their-limits", kWrite, "a wait lasts as long as documented", kMistimed},
     {"doubt-is-earned", kWrite, "an unknown outcome is justified", kForgotten},
     {"refusal-is-reported", kWrite, "a persistent rejection is reported", kStuck},
     {"recovery-ends", kRecovery, "recovery ends", kStuck},

@@ -103,6 +103,7 @@ enum class Property : uint32_t {
   kConditionsAreAccurate,
   kDecisionInTimeIsUsed,
   kWaitingSaysWhy,
+  kWaitsMatchTheirLimits,
   kDoubtIsEarned,
   kRefusalIsReported,
   kRecoveryEnds,

@@ -20,7 +20,8 @@ constexpr std::array kStepKinds = {
     sim::StepKind::kStartPod,     sim::StepKind::kRun,       sim::StepKind::kKillPod,
     sim::StepKind::kFinishJob,    sim::StepKind::kLoseLog,   sim::StepKind::kCollect,
     sim::StepKind::kAdvanceClock, sim::StepKind::kPerson,    sim::StepKind::kRival,
-    sim::StepKind::kDeliver,      sim::StepKind::kInformers, sim::StepKind::kNode};
+    sim::StepKind::kDeliver,      sim::StepKind::kInformers, sim::StepKind::kNode,
+    sim::StepKind::kRestore};
 
 std::string VerdictGoal(Verdict verdict) { return absl::StrCat("verdict ", VerdictName(verdict)); }
 std::string StepGoal(sim::StepKind kind) { return absl::StrCat("step ", StepKindName(kind)); }
@@ -107,6 +108,8 @@ absl::string_view StepKindName(sim::StepKind kind) {
       return "informers";
     case sim::StepKind::kNode:
       return "node";
+    case sim::StepKind::kRestore:
+      return "restore";
   }
   return "";
 }

@@ -15,6 +15,7 @@
 #include "base/sha256.h"
 #include "base/status_macros.h"
 #include "model/engine/text_errors.h"
+#include "model/scenarios/assumptions.h"
 #include "model/scenarios/pairs.h"
 #include "model/scenarios/scenario.pb.h"
 #include "model/scenarios/scenario_check.h"
@@ -47,6 +48,10 @@ absl::StatusOr<FileIndex> IndexDirectory(const std::string& directory) {
 
 absl::StatusOr<LoadedScenario> LoadIndexed(const std::string& directory, const FileIndex& index,
                                            absl::string_view name) {
+  if (const size_t at = name.rfind(kDropSeparator); at != absl::string_view::npos) {
+    ASSIGN_OR_RETURN(const auto base, LoadIndexed(directory, index, name.substr(0, at)));
+    return WithoutAssumption(base, name.substr(at + 1));
+  }
   if (const size_t at = name.find(kPairSeparator); at != absl::string_view::npos) {
     ASSIGN_OR_RETURN(const auto first, LoadIndexed(directory, index, name.substr(0, at)));
     ASSIGN_OR_RETURN(const auto second, LoadIndexed(directory, index, name.substr(at + 1)));

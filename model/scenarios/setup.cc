@@ -18,6 +18,7 @@
 #include "lifecycle/api/schema.pb.h"
 #include "lifecycle/rules/names_rule.h"
 #include "model/passes/objects.h"
+#include "model/scenarios/assumptions.h"
 #include "model/scenarios/scenario.pb.h"
 #include "sim/apiserver/defaults.h"
 #include "sim/kube/informers.h"
@@ -458,7 +459,11 @@ sim::WorldRules RulesOf(const Scenario& scenario) {
           .restarted_containers = world.restarted_containers(),
           .mislaid_containers = world.mislaid_containers(),
           .outages = world.outages(),
-          .long_pauses = world.long_pauses()};
+          .long_pauses = world.long_pauses(),
+          .paused_nodes = world.paused_nodes(),
+          .lost_commits = world.lost_commits(),
+          .orphaned_statements = world.orphaned_statements(),
+          .cluster_restores = world.cluster_restores()};
 }
 
 int OperationsOf(const Scenario& scenario) {
@@ -637,6 +642,10 @@ absl::StatusOr<sim::World> InitialWorld(const Scenario& scenario, const sim::Api
   world.now_ms = kStartMs;
   world.truth.apply_claims_max = OperationsOf(scenario) + 1;
   world.truth.second_pods = scenario.world().second_pods();
+  for (const std::string& name : scenario.dropped_assumptions()) {
+    ASSIGN_OR_RETURN(const AssumptionInfo* dropped, AssumptionByName(name));
+    world.truth.assumptions.Drop(dropped->assumption);
+  }
   AddManager(scenario, world);
   SeedRealm(scenario, world, server);
   // With several claimants the cache starts without them, so each appears to be alone.

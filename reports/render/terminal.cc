@@ -192,6 +192,27 @@ std::string GateTotals(const GateReport& report) {
   return text;
 }
 
+// Names the assumptions in force, and states those that were dropped.
+std::string AssumptionsText(const Result& result) {
+  constexpr size_t kNameColumns = 90;
+  std::vector<std::string> names;
+  std::string text, dropped;
+  for (const AssumptionReport& one : result.assumptions()) {
+    if (one.dropped()) {
+      absl::StrAppend(&dropped, "dropped: ", one.name(), ": ", one.statement(), "\n");
+    } else {
+      names.push_back(one.name());
+    }
+  }
+  if (names.empty()) return dropped;
+  const std::string list =
+      absl::StrJoin(names, ", ") + " (see `explain NAME` and --drop-assumption)";
+  for (const std::string& line : Wrapped(list, kNameColumns)) {
+    absl::StrAppend(&text, text.empty() ? "assumes: " : "         ", line, "\n");
+  }
+  return text + dropped;
+}
+
 }  // namespace
 
 std::string TerminalHeading() {
@@ -220,7 +241,8 @@ std::string RenderTerminal(const Result& result) {
   }
   for (const ScenarioReport& scenario : result.gate().scenarios()) text += UnreachedGoals(scenario);
   for (const std::string& notice : NoticesOf(result)) {
-    if (!notice.starts_with("warning: ")) absl::StrAppend(&text, notice, "\n");
+    if (!notice.starts_with("warning: ") && !notice.starts_with("assumption "))
+      absl::StrAppend(&text, notice, "\n");
   }
   for (const CauseReport& cause : result.warnings()) {
     text += CauseText(absl::StrCat("WARNING ", cause.number()), cause);
@@ -239,7 +261,7 @@ std::string RenderTerminal(const Result& result) {
     absl::StrAppend(&text, "\nINCONCLUSIVE  ", reason, "\n");
   }
   if (!result.has_gate()) return absl::StrCat(text, "\nverdict: ", result.headline(), "\n");
-  return absl::StrCat(text, GateTotals(result.gate()), CauseIndex(result),
+  return absl::StrCat(text, GateTotals(result.gate()), AssumptionsText(result), CauseIndex(result),
                       "verdict: ", GateVerdict(result.gate()), "\n");
 }
 

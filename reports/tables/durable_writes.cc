@@ -16,6 +16,7 @@
 #include "absl/strings/str_split.h"
 #include "model/passes/writes.h"
 #include "model/properties/verdict.h"
+#include "model/scenarios/assumptions.h"
 
 namespace reports {
 namespace {
@@ -391,6 +392,11 @@ std::vector<std::string> CheckWritesPage(const WritesPage& page, const GateRepor
 WritesPage Published(const WritesPage& page, const GateReport& report,
                      const std::string& revision) {
   WritesPage published = page;
+  published.clear_limit();
+  for (const model::AssumptionInfo& info : model::Assumptions()) {
+    published.add_limit(absl::StrCat("Assumption `", info.name, "`: ", info.statement));
+  }
+  published.mutable_limit()->MergeFrom(page.limit());
   for (WriteSection& section : *published.mutable_section()) {
     for (WriteRow& row : *section.mutable_row()) {
       std::set<std::string> scenarios;

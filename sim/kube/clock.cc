@@ -6,7 +6,6 @@
 
 #include "base/check.h"
 #include "lifecycle/api/operation.pb.h"
-#include "lifecycle/api/timing.h"
 #include "sim/kube/job_controller.h"
 #include "sim/kube/kubelet.h"
 
@@ -54,8 +53,6 @@ class Targets {
         return AddResource(entry);
       case api::Kind::kJob:
         return AddJob(entry.object->As<api::Job>());
-      case api::Kind::kPod:
-        return AddPod(entry.object->As<api::Pod>());
       default:
         return;
     }
@@ -64,56 +61,18 @@ class Targets {
   // Deadlines are compared with the wall clocks of the processes.
   void AddResource(const Entry& entry) {
     for (const TimeValue& time : entry.object->times) {
-      if (time.role != TimeRole::kDeadline) continue;
-      earliest_.Consider(time.at_ms);
-      for (const Process& process : world_.processes) {
-        earliest_.Consider(time.at_ms - process.wall_offset_ms);
-      }
+      if (time.role == TimeRole::kDeadline) AddWallTime(time.at_ms);
     }
     // A run whose exit was not observed has ended by the end of its grace period.
     const api::ActiveOperation& claim = ClaimOf(entry);
     if (claim.dispatch_started() && claim.execution_not_after_ms() != 0) {
-      const int64_t over_ms =
-          claim.execution_not_after_ms() + 1000 * claim.termination_grace_period_seconds();
-      AddWallTime(over_ms);
-      // Its Job should have ended by then.
-      AddWallTime(over_ms + timing_.migration_job_grace_ms);
+      AddWallTime(claim.execution_not_after_ms() + 1000 * claim.termination_grace_period_seconds());
     }
-  }
-
-  // Only orphaned Pods need this. AddJob and AddRun cover the others.
-  void AddPod(const api::Pod& pod) {
-    if (HasEnded(pod) || pod.status().start_time_ms() == 0 || JobOf(world_, pod) != nullptr) return;
-    AddPodTimeout(pod.status().start_time_ms(), pod.spec().active_deadline_seconds());
-  }
-
-  // Adds the time at which the controller assumes that an unreachable Pod has hit its own deadline.
-  void AddPodTimeout(int64_t start_ms, int64_t deadline_seconds) {
-    AddWallTime(start_ms + 1000 * deadline_seconds + 1000 * timing_.termination_grace_seconds +
-                timing_.frame_window_ms);
   }
 
   void AddJob(const api::Job& job) {
     if (const auto deadline = DeadlineOf(job)) earliest_.Consider(*deadline);
     if (const auto removal = RemovalTimeOf(job)) earliest_.Consider(*removal);
-    if (IsTerminatingWithPods(job)) {
-      AddPodTimeout(job.status().start_time_ms(), job.spec().active_deadline_seconds());
-    }
-    int64_t finished_ms = 0;
-    if (!IsFinished(job, &finished_ms)) return;
-    const std::optional<int64_t> claimed_ms = ClaimedSince(job);
-    if (!claimed_ms.has_value()) return;
-    // A frame may still arrive, or a Pod still become visible.
-    const bool has_pod = !PodsOf(world_, job).empty();
-    if (!has_pod) AddWallTime(*claimed_ms + timing_.pod_visible_window_ms);
-    AddWallTime(finished_ms + timing_.frame_window_ms);
-  }
-
-  bool IsTerminatingWithPods(const api::Job& job) const {
-    if (!IsFinished(job, nullptr) && !TerminatingSince(job).has_value()) return false;
-    const std::vector<const api::Pod*> pods = PodsOf(world_, job);
-    return std::any_of(pods.begin(), pods.end(),
-                       [](const api::Pod* pod) { return !HasEnded(*pod); });
   }
 
   void AddWallTime(int64_t at_ms) {
@@ -121,21 +80,6 @@ class Targets {
     for (const Process& process : world_.processes) {
       earliest_.Consider(at_ms - process.wall_offset_ms);
     }
-  }
-
-  // Returns the start time of the claim that names the Job, or nullopt.
-  std::optional<int64_t> ClaimedSince(const api::Job& job) const {
-    std::optional<int64_t> since;
-    const auto visit = [&](const Entry& entry) {
-      if (entry.object->key.namespace_ == job.metadata().namespace_() &&
-          ClaimOf(entry).job_name() == job.metadata().name()) {
-        since = ClaimOf(entry).started_at_ms();
-      }
-      return !since.has_value();
-    };
-    ForEachOfKind(world_, api::Kind::kPtahSchema, visit);
-    ForEachOfKind(world_, api::Kind::kPtahMigration, visit);
-    return since;
   }
 
   void AddRun(const PodRun& run) {
@@ -157,17 +101,10 @@ class Targets {
     for (const auto& [name, lease] : process.memory->leases) {
       earliest_.Consider(process.started_ms + lease.first_seen_ms + lease.duration_seconds * 1000);
     }
-    for (const auto& [pod, failure] : process.memory->log_failures) {
-      earliest_.Consider(process.started_ms + failure.first_failed_ms + timing_.log_loss_window_ms);
-    }
-    for (const auto& [resource, absent] : process.memory->absent_jobs) {
-      earliest_.Consider(process.started_ms + absent.first_missed_ms + timing_.create_window_ms);
-    }
   }
 
   const ContainerProcess& process_;
   const World& world_;
-  const api::Timing timing_;
   Earliest earliest_;
 };
 
@@ -190,20 +127,25 @@ std::optional<int64_t> NextDeadline(const ContainerProcess& process, const World
 }
 
 void OfferClock(const KubeContext& context, const World& world,
-                const std::vector<int64_t>& other_deadlines_ms, std::vector<WorldStep>& steps) {
+                const std::vector<int64_t>& other_deadlines_ms, const PollTimeout& polls,
+                std::vector<WorldStep>& steps) {
   const bool busy = SomethingIsDue(context, world) ||
                     std::any_of(steps.begin(), steps.end(), [](const WorldStep& step) {
                       return step.cost == 0 && !step.may_be_delayed;
                     });
   if (busy && !context.rules.late_clock) return;
-  if (!NextDeadline(context.process, world, other_deadlines_ms).has_value()) return;
+  if (!NextDeadline(context.process, world, other_deadlines_ms) &&
+      !(polls && polls(world, std::nullopt))) {
+    return;
+  }
   OfferStep(steps, {.action = ClockStep{}, .cost = busy ? 1 : 0},
             busy ? "advance the clock early" : "advance the clock");
 }
 
 void TakeClockStep(const KubeContext& context, World& world,
-                   const std::vector<int64_t>& other_deadlines_ms) {
-  const std::optional<int64_t> target = NextDeadline(context.process, world, other_deadlines_ms);
+                   const std::vector<int64_t>& other_deadlines_ms, const PollTimeout& polls) {
+  std::optional<int64_t> target = NextDeadline(context.process, world, other_deadlines_ms);
+  if (const auto timeout = polls ? polls(world, target) : std::nullopt) target = timeout;
   STOPGAP_CHECK(target.has_value(), "no deadline to advance to");
   world.now_ms = *target;
   // A poll may depend on the time.

@@ -116,11 +116,15 @@ TEST(ClockTest, ForeignLeaseExpiresOnTheObserversMonotonicClock) {
   EXPECT_EQ(NextClockTarget(at.world), kNow - 100 + 40 + 960'000);
 }
 
-TEST(ClockTest, FailuresToReadALogEndInALossAfterTheWindow) {
+TEST(ClockTest, StopsWhereAPollTimesOut) {
   ActorWorld at;
-  WithDue(at, {.when = Due::When::kNever});
+  WithDue(at, {.when = Due::When::kParked, .seen = ContentDigest(at.world)});
   at.world.processes[0].memory.Edit().log_failures["pod"] = {.first_failed_ms = 100};
-  EXPECT_EQ(NextClockTarget(at.world), kNow + 120'000);
+  EXPECT_FALSE(at.Find(StepKind::kAdvanceClock)) << "the clock knows no timeout of its own";
+  at.actors.FollowPolls([](const World&, std::optional<int64_t>) { return kNow + 17'000; });
+  at.Take(StepKind::kAdvanceClock);
+  EXPECT_EQ(at.world.now_ms, kNow + 17'000);
+  EXPECT_TRUE(IsFirstDue(at));
 }
 
 TEST(ClockTest, AdvancesAtNoCostOnlyWhenIdle) {

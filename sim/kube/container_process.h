@@ -19,7 +19,7 @@ namespace sim {
 enum class ExitCause {
   kFinished,  // It succeeded, failed or had nothing to do.
   kStopped,   // It stopped on request and can report its progress (leave-time-for-the-frame).
-  kKilled,    // Its work was killed, so the outcome is unknown (end-the-run-in-time).
+  kKilled,    // Its work was killed or lost its connection, so the outcome is unknown.
   kProtocolMismatch,  // It does not support the requested protocol version and did no work.
   kOutage,            // Its database or registry was unreachable and it did no work.
 };

@@ -139,6 +139,18 @@ Handle WithExpandedVariables(const ApiServer& server, Handle object) {
   return server.interner().Intern(api::Kind::kPod, std::move(pod));
 }
 
+bool ObeysItsDeadline(const World& world, const PodRun& run) {
+  switch (run.condition) {
+    case RunCondition::kPaused:
+      return world.truth.assumptions.Has(Assumption::kExecutorStopsOnTime);
+    case RunCondition::kOrphaned:
+      return world.truth.assumptions.Has(Assumption::kStatementEndsWithClient);
+    case RunCondition::kNormal:
+      break;
+  }
+  return true;
+}
+
 }  // namespace
 
 bool VolumesExist(const World& world, const api::Pod& pod) {
@@ -187,17 +199,19 @@ void EndContainer(const KubeContext& context, World& world, const std::string& u
   const PodRun* existing = RunOf(world, uid);
   STOPGAP_CHECK(existing != nullptr, "cannot end a Pod without a run");
   const bool unreported = IsUnreported(world, *existing);
-  ProcessExit result = context.process.Exit(world, *existing, end.cause, end.output);
-  if (end.output != Output::kNone) WriteLog(world, uid, std::move(result.log));
+  const Output output = existing->condition == RunCondition::kNormal ? end.output : Output::kNone;
+  ProcessExit result = context.process.Exit(world, *existing, end.cause, output);
+  if (output != Output::kNone) WriteLog(world, uid, std::move(result.log));
 
   PodRun& run = *EditRun(world, uid);
   if (OperationTruth* operation = EditOperation(world, run.operation_id)) {
     operation->disturbed = operation->disturbed || end.disturbed;
   }
   run.state = RunState::kEnded;
+  run.condition = RunCondition::kNormal;
   if (!unreported) {
     auto pod = std::make_shared<api::Pod>(PodOf(world, run)->object->As<api::Pod>());
-    const int32_t exit_code = end.output == Output::kLogAndMessage ? result.code : kKilledExitCode;
+    const int32_t exit_code = output == Output::kLogAndMessage ? result.code : kKilledExitCode;
     SetTerminated(world.now_ms, exit_code, result.termination_message, end.pod_reason, *pod);
     Report(context.server, world, std::move(pod));
   }
@@ -213,6 +227,19 @@ void LoseTrackOfContainer(const ApiServer& server, World& world, const std::stri
   }
   auto pod = std::make_shared<api::Pod>(PodOf(world, run)->object->As<api::Pod>());
   SetStatusUnknown(*pod);
+  Report(server, world, std::move(pod));
+}
+
+void OrphanStatement(const ApiServer& server, World& world, const std::string& uid) {
+  PodRun& run = *EditRun(world, uid);
+  run.condition = RunCondition::kOrphaned;
+  if (OperationTruth* operation = EditOperation(world, run.operation_id)) {
+    operation->disturbed = true;
+  }
+  if (world.truth.assumptions.Has(Assumption::kStatementEndsWithClient)) return;
+  run.mislaid = true;
+  auto pod = std::make_shared<api::Pod>(PodOf(world, run)->object->As<api::Pod>());
+  SetTerminated(world.now_ms, kKilledExitCode, "", "", *pod);
   Report(server, world, std::move(pod));
 }
 
@@ -263,7 +290,7 @@ void FailPod(const ApiServer& server, World& world, const api::Key& key,
 void EndOverdueRuns(const KubeContext& context, World& world) {
   std::vector<std::string> overdue;
   for (const Cow<PodRun>& run : world.runs) {
-    if (run->state != RunState::kRunning) continue;
+    if (run->state != RunState::kRunning || !ObeysItsDeadline(world, *run)) continue;
     if (world.now_ms >= context.process.SpecOf(*run).kill_at_ms) overdue.push_back(run->pod_uid);
   }
   for (const std::string& uid : overdue) {

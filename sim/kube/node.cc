@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "base/check.h"
 #include "lifecycle/api/kind.h"
 #include "sim/kube/kubelet.h"
 
@@ -16,20 +15,35 @@ namespace {
 
 constexpr char kNodeLost[] = "NodeLost";
 
+// Whether the kubelet could continue to report the run: neither it nor its Pod has been ended.
+bool MayReconnect(const World& world, const PodRun& run) {
+  const Entry* entry = PodOf(world, run);
+  if (entry == nullptr || run.state == RunState::kEnded) return false;
+  const api::Pod& pod = entry->object->As<api::Pod>();
+  return run.condition != RunCondition::kPaused && pod.metadata().deletion_timestamp_ms() == 0 &&
+         !HasEnded(pod);
+}
+
 class NodeOffers {
  public:
   NodeOffers(const KubeContext& context, const World& world, std::vector<WorldStep>& steps)
       : context_(context), world_(world), steps_(steps) {}
 
   void Offer(const PodRun& run) {
+    key_ = {api::Kind::kPod, run.namespace_, run.pod_name};
+    if (run.condition == RunCondition::kPaused) Add(NodeStep::kResume, 0, "resume the node of");
     const Entry* entry = PodOf(world_, run);
     if (entry == nullptr) return;  // The Pod is already deleted.
-    key_ = entry->object->key;
     if (run.lost_at_ms != 0) {
       if (context_.rules.nodes_stay_lost) return;
       return OfferAfterwards(run, entry->object->As<api::Pod>());
     }
-    if (!context_.rules.lost_nodes || run.state == RunState::kEnded || run.mislaid) return;
+    if (run.state == RunState::kEnded || run.mislaid) return;
+    if (context_.rules.paused_nodes && run.condition == RunCondition::kNormal &&
+        context_.process.StatementsLeft(world_, run) > 0) {
+      Add(NodeStep::kPause, 1, "pause the node of");
+    }
+    if (!context_.rules.lost_nodes) return;
     // Inject only into the first attempt. Retries behave the same under other names.
     const OperationTruth* operation = OperationOf(world_, run.operation_id);
     if (operation != nullptr && operation->repeated) return;
@@ -39,17 +53,18 @@ class NodeOffers {
 
  private:
   void OfferAfterwards(const PodRun& run, const api::Pod& pod) {
-    const bool alive = run.state != RunState::kEnded;
-    if (alive && pod.metadata().deletion_timestamp_ms() == 0 && !HasEnded(pod)) {
-      Add(NodeStep::kReconnect, 1, "reconnect the node of");
-    }
+    if (MayReconnect(world_, run)) Add(NodeStep::kReconnect, 1, "reconnect the node of");
     if (world_.now_ms < NodeForgottenAtMs(run)) return;
     if (!HasEnded(pod)) return Add(NodeStep::kFailPod, 0, "fail unreachable");
     Add(NodeStep::kDeletePod, 0, "delete unreachable");
   }
 
   void Add(NodeStep::Mode mode, int32_t cost, absl::string_view verb) {
-    OfferStep(steps_, {.action = NodeStep{mode}, .target = key_, .cost = cost},
+    OfferStep(steps_,
+              {.action = NodeStep{mode},
+               .target = key_,
+               .cost = cost,
+               .may_be_delayed = mode == NodeStep::kResume},
               absl::StrCat(verb, " ", api::ShortName(key_)));
   }
 
@@ -70,6 +85,23 @@ void Lose(const KubeContext& context, World& world, const std::string& uid, bool
                {.cause = ExitCause::kKilled, .output = Output::kNone, .disturbed = true});
 }
 
+void Reconnect(World& world, const std::string& uid) {
+  EditRun(world, uid)->lost_at_ms = 0;
+  world.logs.Edit(uid).unreadable = false;
+}
+
+void PauseNode(const KubeContext& context, World& world, const std::string& uid) {
+  context.process.Advance(world, uid, 0);
+  Lose(context, world, uid, /*executor_dies=*/false);
+  EditRun(world, uid)->condition = RunCondition::kPaused;
+}
+
+// An overdue process races with its own timer: it can send SQL until the clock next advances.
+void ResumeNode(World& world, const std::string& uid) {
+  EditRun(world, uid)->condition = RunCondition::kNormal;
+  if (MayReconnect(world, *RunOf(world, uid))) Reconnect(world, uid);
+}
+
 }  // namespace
 
 void OfferNodeSteps(const KubeContext& context, const World& world, std::vector<WorldStep>& steps) {
@@ -79,17 +111,13 @@ void OfferNodeSteps(const KubeContext& context, const World& world, std::vector<
 
 void TakeNodeStep(const KubeContext& context, World& world, const WorldStep& step) {
   const ApiServer& server = context.server;
-  const Entry* entry = world.Find(step.target);
-  STOPGAP_CHECK(entry != nullptr, "the step's Pod does not exist");
-  const std::string uid = entry->object->As<api::Pod>().metadata().uid();
+  const std::string uid = RunUidOf(world, step.target);
   if (step.Is(NodeStep::kPartition) || step.Is(NodeStep::kCrash)) {
     return Lose(context, world, uid, step.Is(NodeStep::kCrash));
   }
-  if (step.Is(NodeStep::kReconnect)) {
-    EditRun(world, uid)->lost_at_ms = 0;
-    world.logs.Edit(uid).unreadable = false;
-    return;
-  }
+  if (step.Is(NodeStep::kReconnect)) return Reconnect(world, uid);
+  if (step.Is(NodeStep::kPause)) return PauseNode(context, world, uid);
+  if (step.Is(NodeStep::kResume)) return ResumeNode(world, uid);
   if (step.Is(NodeStep::kFailPod)) return FailPod(server, world, step.target, kNodeLost);
   // Like the Pod garbage collector, delete without a grace period.
   Delete(server, world, kKubelet, step.target);

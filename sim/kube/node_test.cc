@@ -121,7 +121,7 @@ TEST(NodeTest, OrphanedProcessEndsAtItsOwnDeadline) {
   at.Take(RunStep{RunStep::kPause, 1});
   at.Take(StepKind::kFinishJob);
   EXPECT_EQ(at.Find(StepKind::kAdvanceClock)->cost, 0) << "the clock does not wait for it";
-  const int64_t killed_at_ms = ExecutionHorizonMs(at.TheOperation());
+  const int64_t killed_at_ms = at.TheOperation().execution_not_after_ms + 20'000;
   while (at.world.now_ms < killed_at_ms) {
     ASSERT_EQ(at.world.runs.size(), 1u);
     EXPECT_TRUE(CanRun(at.world, at.TheOperation()));

@@ -1,5 +1,6 @@
 // The kubelet's steps: advancing and killing processes, and log faults.
 
+#include <algorithm>
 #include <memory>
 #include <string>
 #include <utility>
@@ -88,6 +89,8 @@ class PodOffers {
   // The kubelet cannot disrupt an unreported run.
   void OfferRun(const PodRun& run, bool reported) {
     spec_ = context_.process.SpecOf(run);
+    if (run.condition == RunCondition::kPaused) return;
+    if (run.condition == RunCondition::kOrphaned) return OfferOrphan(run);
     // An unreported run may take arbitrarily long.
     may_be_delayed_ = !reported || (context_.rules.lingering_pods && MayLinger(run));
     if (reported && context_.rules.protocol_mismatch && run.state == RunState::kWaiting &&
@@ -104,6 +107,26 @@ class PodOffers {
       OfferMutating(run, reported);
     } else {
       OfferReader(run, reported);
+    }
+  }
+
+  void OfferOrphan(const PodRun& run) {
+    may_be_delayed_ = true;
+    Add(RunStep{RunStep::kFinishOrphan, std::min(1, context_.process.StatementsLeft(world_, run))},
+        0, absl::StrCat("finish the statement of the killed ", name_));
+  }
+
+  // Offers the faults that separate the process from one of its next `last` statements.
+  void OfferConnectionFaults(int32_t last) {
+    for (int32_t k = 1; k <= last; ++k) {
+      if (context_.rules.lost_commits) {
+        Add(RunStep{RunStep::kLoseCommit, k}, 1,
+            absl::StrCat("lose the response to statement ", k, " of ", name_));
+      }
+      if (context_.rules.orphaned_statements) {
+        Add(KillPodStep{KillPodStep::kOrphan, k - 1}, 1,
+            absl::StrCat("kill ", name_, " during statement ", k));
+      }
     }
   }
 
@@ -125,6 +148,7 @@ class PodOffers {
     }
     if (reported && context_.rules.kills) OfferKills(watched ? 0 : left, left);
     if (!reported) return;
+    OfferConnectionFaults(watched ? 1 : left);
     if (context_.rules.mislaid_containers) {
       Add(KillPodStep{KillPodStep::kLoseTrack}, 1,
           absl::StrCat("lose track of the container of ", name_));
@@ -234,6 +258,10 @@ void Kill(const KubeContext& context, World& world, const WorldStep& step, const
     context.process.Advance(world, uid, statements);
     return RestartContainer(context.server, world, uid);
   }
+  if (step.Is(KillPodStep::kOrphan)) {
+    context.process.Advance(world, uid, statements);
+    return OrphanStatement(context.server, world, uid);
+  }
   ContainerEnd end{.disturbed = true};
   if (step.Is(KillPodStep::kAfterFrame)) {
     context.process.Advance(world, uid, statements);
@@ -244,6 +272,20 @@ void Kill(const KubeContext& context, World& world, const WorldStep& step, const
     end.output = step.Is(KillPodStep::kHard) ? Output::kNone : Output::kLogAndMessage;
   }
   EndContainer(context, world, uid, end);
+}
+
+// The database executes all `statements`, but the process sees an error for the last one.
+void LoseCommit(const KubeContext& context, World& world, const std::string& uid,
+                int32_t statements) {
+  context.process.Advance(world, uid, statements - 1);
+  const PodRun acknowledged = *RunOf(world, uid);
+  context.process.Advance(world, uid, 1);
+  if (world.truth.assumptions.Has(Assumption::kLostCommitIsReported)) {
+    return EndContainer(context, world, uid, {.cause = ExitCause::kKilled, .disturbed = true});
+  }
+  // The process takes the error for a rollback and reports only its acknowledged progress.
+  *EditRun(world, uid) = acknowledged;
+  EndContainer(context, world, uid, {.cause = ExitCause::kStopped, .disturbed = true});
 }
 
 void SetText(PodLog& log, std::string text) {
@@ -281,7 +323,8 @@ void TakeLogStep(const ContainerProcess& process, World& world, const WorldStep&
   log.lost = true;
 }
 
-// Returns the Pod's UID, taken from its run if the Pod object has been deleted.
+}  // namespace
+
 std::string RunUidOf(const World& world, const api::Key& pod) {
   if (const Entry* entry = world.Find(pod); entry != nullptr) {
     return entry->object->As<api::Pod>().metadata().uid();
@@ -291,8 +334,6 @@ std::string RunUidOf(const World& world, const api::Key& pod) {
   }
   STOPGAP_CHECK(false, "the step's target has no Pod or run");
 }
-
-}  // namespace
 
 void OfferPodSteps(const KubeContext& context, const World& world, std::vector<WorldStep>& steps) {
   PodOffers offers(context, world, steps);
@@ -325,7 +366,11 @@ void TakePodStep(const KubeContext& context, World& world, const WorldStep& step
   if (step.Is(RunStep::kOutage)) {
     return EndContainer(context, world, uid, {.cause = ExitCause::kOutage});
   }
-  context.process.Advance(world, uid, step.As<RunStep>().statements);
+  const int32_t statements = step.As<RunStep>().statements;
+  if (step.Is(RunStep::kLoseCommit)) return LoseCommit(context, world, uid, statements);
+  context.process.Advance(world, uid, statements);
+  if (step.Is(RunStep::kFinishOrphan))
+    EndContainer(context, world, uid, {.cause = ExitCause::kKilled});
   if (step.Is(RunStep::kFinish)) EndContainer(context, world, uid, {});
 }
 

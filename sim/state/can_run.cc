@@ -9,7 +9,6 @@
 #include "lifecycle/api/kind.h"
 #include "lifecycle/api/meta.pb.h"
 #include "lifecycle/api/names.h"
-#include "lifecycle/api/runner_contract.h"
 #include "sim/state/truth.h"
 #include "sim/state/world.h"
 
@@ -102,17 +101,9 @@ void CountInFlightCreates(World& world) {
   for (const auto& [id, count] : changed) world.truth.operations.Edit(id).creates_in_flight = count;
 }
 
-int64_t ExecutionHorizonMs(const OperationTruth& operation) {
-  return operation.execution_not_after_ms +
-         operation.grace_ms * api::kStopShareNumerator / api::kStopShareDenominator;
-}
-
 bool CanRun(const World& world, const OperationTruth& operation) {
   if (!operation.mutating) return false;
   if (operation.type == kRivalType) return RivalCanRun(world, operation);
-  if (operation.execution_not_after_ms != 0 && world.now_ms >= ExecutionHorizonMs(operation)) {
-    return false;
-  }
   const bool may_start =
       operation.dispatch_not_after_ms == 0 || world.now_ms < operation.dispatch_not_after_ms;
   if (ProcessCanRun(world, operation, may_start)) return true;

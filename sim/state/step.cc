@@ -26,12 +26,15 @@ constexpr ModeName kModeNames[] = {
     {&HasMode<RunStep::kPause>, "pause"},
     {&HasMode<RunStep::kProtocolMismatch>, "mismatch"},
     {&HasMode<RunStep::kOutage>, "away"},
+    {&HasMode<RunStep::kLoseCommit>, "lose-commit"},
+    {&HasMode<RunStep::kFinishOrphan>, "finish-statement"},
     {&HasMode<KillPodStep::kHard>, "hard"},
     {&HasMode<KillPodStep::kGraceful>, "grace"},
     {&HasMode<KillPodStep::kAfterFrame>, "unsummarized"},
     {&HasMode<KillPodStep::kEvict>, "evict"},
     {&HasMode<KillPodStep::kRestart>, "restart"},
     {&HasMode<KillPodStep::kLoseTrack>, "mislay"},
+    {&HasMode<KillPodStep::kOrphan>, "orphan-statement"},
     {&HasMode<FinishJobStep::kDeadline>, "deadline"},
     {&HasMode<FinishJobStep::kLinger>, "linger"},
     {&HasMode<FinishJobStep::kWithdraw>, "withdraw"},
@@ -59,6 +62,8 @@ constexpr ModeName kModeNames[] = {
     {&HasMode<NodeStep::kReconnect>, "return"},
     {&HasMode<NodeStep::kFailPod>, "fail"},
     {&HasMode<NodeStep::kDeletePod>, "forget"},
+    {&HasMode<NodeStep::kPause>, "pause-node"},
+    {&HasMode<NodeStep::kResume>, "resume-node"},
 };
 
 }  // namespace

@@ -38,6 +38,8 @@ struct RunStep {
     kPause,             // Executes some statements and keeps running.
     kProtocolMismatch,  // Fault: exits at once because of an unsupported protocol version.
     kOutage,            // Fault: exits at once because the database or registry is unreachable.
+    kLoseCommit,        // Fault: executes statements, gets no response to the last one and exits.
+    kFinishOrphan,      // The database finishes the statement of a killed process.
   };
   Mode mode;
   int32_t statements = 0;  // The number of SQL statements to execute.
@@ -53,6 +55,7 @@ struct KillPodStep {
     kEvict,       // Deleted through the API. The kubelet stops it in a later step.
     kRestart,     // Killed, then started again in the same Pod.
     kLoseTrack,   // Reported as terminated by the kubelet while it keeps running.
+    kOrphan,      // Killed after sending one more statement, which the database goes on executing.
   };
   Mode mode;
   int32_t statements = 0;  // The number of SQL statements executed first.
@@ -156,14 +159,23 @@ struct NodeStep {
     kReconnect,  // The node is reachable again. Counts as a fault.
     kFailPod,    // The control plane marks the Pod as Failed.
     kDeletePod,  // The control plane deletes the Pod object.
+    kPause,      // Fault: the node is paused after the process has checked its deadline.
+    kResume,     // The paused node continues.
   };
   Mode mode;
   bool operator==(const NodeStep&) const = default;
 };
 
+// Fault: the cluster is restored from a backup of the current state, after an Apply of the target
+// resource has changed the database (sim/users/cluster_restore.h).
+struct RestoreStep {
+  int32_t commits = 0;  // The number of commits that the lost Apply made.
+  bool operator==(const RestoreStep&) const = default;
+};
+
 using StepAction =
     std::variant<StartPodStep, RunStep, KillPodStep, FinishJobStep, LogStep, CollectStep, ClockStep,
-                 UserStep, RivalStep, DeliverStep, InformerStep, NodeStep>;
+                 UserStep, RivalStep, DeliverStep, InformerStep, NodeStep, RestoreStep>;
 
 // The alternatives of StepAction, in the same order.
 enum class StepKind : uint8_t {
@@ -179,8 +191,9 @@ enum class StepKind : uint8_t {
   kDeliver,
   kInformers,
   kNode,
+  kRestore,
 };
-static_assert(std::variant_size_v<StepAction> == static_cast<size_t>(StepKind::kNode) + 1);
+static_assert(std::variant_size_v<StepAction> == static_cast<size_t>(StepKind::kRestore) + 1);
 
 struct WorldStep {
   StepAction action = ClockStep{};

@@ -18,6 +18,7 @@
 #include "lifecycle/api/env.h"
 #include "lifecycle/api/kind.h"
 #include "sim/apiserver/interner.h"
+#include "sim/state/assumption.h"
 #include "sim/values/cow.h"
 #include "sim/values/cow_map.h"
 
@@ -141,7 +142,7 @@ struct Database {
     friend bool operator==(const File&, const File&) = default;
   };
   std::vector<File> files;
-  std::string last_changed_by;  // An operation ID, "person", or empty if unchanged.
+  std::string last_changed_by;  // An operation ID or another actor; empty if unchanged.
   // The last schema plan executed (resource UID and content digest) and the index of its first
   // statement. Executing the same plan again restarts from that index.
   std::string plan;
@@ -190,6 +191,7 @@ struct Truth {
   std::vector<Cow<Database>> databases;
   // A copy of WorldRules::second_pods: a Job that has a Pod may still start another.
   bool second_pods = false;
+  AssumptionSet assumptions;  // Constant within a scenario.
   // Digests of the policies under which the artifact passed verification, sorted.
   std::vector<std::string> verified_under;
   std::vector<PlannedSpec> planned;  // Ordered by resource UID.
@@ -256,10 +258,6 @@ const OperationTruth* OperationOfJobName(const World& world, absl::string_view n
 // tracked approval retains its identity, so that its ID is not reused. Unless `options.exact`,
 // first removes unreferenced finished Jobs and their Pods.
 void ForgetSettled(World& world, const DigestOptions& options);
-
-// Returns the time from which the operation cannot send SQL: its execution deadline plus the delay
-// after which the runner kills its child process.
-int64_t ExecutionHorizonMs(const OperationTruth& operation);
 
 }  // namespace sim
 

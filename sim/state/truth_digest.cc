@@ -102,7 +102,7 @@ base::Hash128 DatabaseDigest(const Database& database) {
 // covers the Pod's deadlines.
 base::Hash128 RunDigest(const PodRun& run) {
   const auto& [pod_name, pod_uid, job_uid, namespace_, operation_id, pod, database, lost_at_ms,
-               mislaid, state, file, statement, started_ms] = run;
+               mislaid, condition, state, file, statement, started_ms] = run;
   static_cast<void>(started_ms);
   return base::Hasher()
       .Text(pod_name)
@@ -114,6 +114,7 @@ base::Hash128 RunDigest(const PodRun& run) {
       .Int(base::Bits(database))
       .Bool(lost_at_ms != 0)
       .Bool(mislaid)
+      .Int(static_cast<uint64_t>(condition))
       .Int(static_cast<uint64_t>(state))
       .Int(base::Bits(file))
       .Int(base::Bits(statement))
@@ -185,11 +186,12 @@ void AbsorbRivals(const World& world, base::Hasher& hasher) {
 }  // namespace
 
 base::Hash128 TruthDigest(const World& world, const DigestOptions& options) {
-  const auto& [operations, approvals, rejections, databases, second_pods, verified_under, planned,
-               pushes, authors, status_tampering_tried, status_tampered, copy_tampered,
-               exclusion_ended, apply_claims, apply_claims_max] = world.truth;
+  const auto& [operations, approvals, rejections, databases, second_pods, assumptions,
+               verified_under, planned, pushes, authors, status_tampering_tried, status_tampered,
+               copy_tampered, exclusion_ended, apply_claims, apply_claims_max] = world.truth;
   // Constant within a scenario.
   static_cast<void>(second_pods);
+  static_cast<void>(assumptions);
   static_cast<void>(apply_claims_max);
   base::Hasher hasher;
   AbsorbOperations(world, operations, options, hasher);

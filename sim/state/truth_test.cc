@@ -259,7 +259,7 @@ TEST_F(TruthTest, AFinishedJobStartsNothing) {
   EXPECT_FALSE(Can(id));
 }
 
-TEST_F(TruthTest, AChildRunsAtMostUntilItsDeadlineAndItsShareOfTheGrace) {
+TEST_F(TruthTest, AChildCanRunUntilItHasEnded) {
   const std::string id = Claim("Apply");
   const int64_t deadline_ms = store_.world.now_ms + kWindowMs;
   const api::Job job = AddJob();
@@ -267,10 +267,9 @@ TEST_F(TruthTest, AChildRunsAtMostUntilItsDeadlineAndItsShareOfTheGrace) {
   // Even after its Job is deleted.
   store_.Delete<api::Job>("job-1");
   EXPECT_TRUE(Can(id));
-  EXPECT_EQ(ExecutionHorizonMs(Of(id)), deadline_ms + 20'000);
-  store_.world.now_ms = deadline_ms + 19'999;
-  EXPECT_TRUE(Can(id));
-  store_.world.now_ms = deadline_ms + 20'000;
+  store_.world.now_ms = deadline_ms + 3'600'000;
+  EXPECT_TRUE(Can(id)) << "a deadline alone stops no process";
+  store_.world.runs[0].Edit().state = RunState::kEnded;
   EXPECT_FALSE(Can(id));
 }
 

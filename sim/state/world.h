@@ -42,6 +42,13 @@ enum class RunState : uint8_t {
   kEnded,    // The container terminated.
 };
 
+// A fault that prevents a running process from enforcing its own deadline.
+enum class RunCondition : uint8_t {
+  kNormal,
+  kPaused,    // Its node is paused, so neither the process nor its timers advance.
+  kOrphaned,  // The process is dead, but the database is still executing its last statement.
+};
+
 // The process in one Pod's executor container. Times are World::now_ms values.
 struct PodRun {
   std::string pod_name;
@@ -54,7 +61,8 @@ struct PodRun {
   Handle pod = nullptr;
   int32_t database = -1;   // Index into Truth::databases, or -1.
   int64_t lost_at_ms = 0;  // The time its node became unreachable, or 0.
-  bool mislaid = false;    // The kubelet wrongly reported it as terminated.
+  bool mislaid = false;    // The kubelet reported it as terminated while it could still write.
+  RunCondition condition = RunCondition::kNormal;
   RunState state = RunState::kWaiting;
   int32_t file = 0;  // Indexes of the next file and statement.
   int32_t statement = 0;

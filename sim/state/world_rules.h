@@ -42,6 +42,10 @@ struct WorldRules {
   bool outages = false;  // The database or registry may be unreachable when a run starts.
   // Time may pass freely while a pass is paused.
   bool long_pauses = false;
+  bool paused_nodes = false;         // The node of a mutating process may be paused and resumed.
+  bool lost_commits = false;         // The response to a statement, such as COMMIT, may be lost.
+  bool orphaned_statements = false;  // A statement may finish after its client was killed.
+  bool cluster_restores = false;  // The cluster may be restored to a state older than the database.
   friend bool operator==(const WorldRules&, const WorldRules&) = default;
 };
 

@@ -69,17 +69,6 @@ int CountRunning(const World& world) {
                                         [](const Process& process) { return process.running; }));
 }
 
-// Resets the process as after a restart: empty memory, and every resource enqueued.
-void Begin(World& world, Process& process) {
-  ForgetRefusals(world, process.name);
-  process.memory = {};
-  process.started_ms = world.now_ms;
-  for (Work& work : process.work) {
-    work.due = Due{.when = Due::When::kNow};
-    work.paused = nullptr;
-  }
-}
-
 bool IsKnownOperation(const std::string& type) {
   namespace operation = api::operation;
   for (const char* known : {operation::kResolve, operation::kVerify, operation::kObserve,
@@ -114,6 +103,16 @@ bool WaitsForANewerManager(const World& world, int64_t version) {
 }
 
 }  // namespace
+
+void RestartProcess(World& world, Process& process) {
+  ForgetRefusals(world, process.name);
+  process.memory = {};
+  process.started_ms = world.now_ms;
+  for (Work& work : process.work) {
+    work.due = Due{.when = Due::When::kNow};
+    work.paused = nullptr;
+  }
+}
 
 std::optional<api::Configuration> ReleaseStarted(const WorldStep& step) {
   const auto* action = std::get_if<UserStep>(&step.action);
@@ -168,7 +167,7 @@ void TakeRelease(const ActorContext&, World& world, const WorldStep& step) {
     Process& first = world.processes.front();
     first.running = false;
     first.work.clear();
-    return Begin(world, first);
+    return RestartProcess(world, first);
   }
   if (step.Is(Act::kOverlap) || step.Is(Act::kRollOut)) {
     Process second = world.processes[ManagerOf(world)];
@@ -176,13 +175,13 @@ void TakeRelease(const ActorContext&, World& world, const WorldStep& step) {
       second.configuration = Cow<api::Configuration>(ReleaseOf(Act::kUpgrade));
     }
     second.name = kSecondManager;
-    Begin(world, second);
+    RestartProcess(world, second);
     world.processes.push_back(std::move(second));
     return;
   }
   Process& manager = world.processes[ManagerOf(world)];
   manager.configuration = Cow<api::Configuration>(ReleaseOf(step.As<UserStep>().act));
-  Begin(world, manager);
+  RestartProcess(world, manager);
 }
 
 }  // namespace sim

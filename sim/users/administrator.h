@@ -40,6 +40,9 @@ std::vector<lifecycle::api::Configuration> Releases();
 void OfferReleases(const ActorContext& context, const World& world, std::vector<WorldStep>& steps);
 void TakeRelease(const ActorContext& context, World& world, const WorldStep& step);
 
+// Resets the process as after a restart: empty memory, and every resource enqueued.
+void RestartProcess(World& world, Process& process);
+
 }  // namespace sim
 
 #endif  // SIM_USERS_ADMINISTRATOR_H_

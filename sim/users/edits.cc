@@ -407,8 +407,9 @@ void UpdateAccountsAfterRestore(World& world, const api::Key& key, const std::st
   }
   for (const std::string& id : of_it) {
     OperationTruth& operation = world.truth.operations.Edit(id);
-    operation.lost = !absl::StrContains(copied, id);
-    if (operation.lost) continue;
+    const bool erased = !absl::StrContains(copied, id);
+    operation.lost = erased && world.truth.assumptions.Has(Assumption::kStatusIsNotLost);
+    if (erased) continue;
     operation.open = true;
     operation.resource_uid = meta.uid();
   }
@@ -625,7 +626,9 @@ bool HasPausedPass(const World& world, const OperationTruth& operation) {
 // (docs/internals/decisions.md#removing-a-held-lease-breaks-mutual-exclusion).
 void NoteTakenLease(World& world, const api::Lease& before, const std::string& holder_after) {
   const std::string& holder = before.spec().holder_identity();
-  if (holder == holder_after) return;
+  if (holder == holder_after || !world.truth.assumptions.Has(Assumption::kLeaseIsNotRemoved)) {
+    return;
+  }
   for (const auto& [id, operation] : world.truth.operations) {
     if (operation.holder == holder &&
         (CanRun(world, operation) || HasPausedPass(world, operation))) {

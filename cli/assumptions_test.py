@@ -1,0 +1,80 @@
+#!/usr/bin/env python3
+"""End-to-end tests of the gate's assumptions and of --drop-assumption."""
+
+import json
+import os
+import pathlib
+import subprocess
+import sys
+import tempfile
+import unittest
+
+STOPGAP = os.path.abspath(sys.argv.pop(1))
+TREE = pathlib.Path.cwd()
+
+# Without the assumption, each of its scenarios violates one of these properties.
+VIOLATES = {
+    "executor-stops-on-time": {"proof-waits-for-the-executor", "one-executor-per-realm"},
+    "statement-ends-with-client": {"proof-waits-for-the-executor", "release-only-when-owed"},
+    "lost-commit-is-reported": {"every-verdict-is-sound"},
+    "restore-revives-no-plan": {"plan-runs-once"},
+    "status-is-not-lost": {"deletion-waits-for-executors"},
+    "lease-is-not-removed": {"one-executor-per-realm"},
+    "job-runs-once": {"plan-runs-once"},
+    "clocks-agree": {"proof-waits-for-the-executor"},
+}
+
+
+class AssumptionsTest(unittest.TestCase):
+    def setUp(self):
+        self.directory = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+
+    def stopgap(self, code, *arguments):
+        """Runs the program, expects the exit code and returns all output."""
+        run = subprocess.run([STOPGAP, *arguments], cwd=self.directory, text=True, check=False,
+                             env=dict(os.environ, STOPGAP_ROOT=str(TREE)), capture_output=True)
+        self.assertEqual(run.returncode, code, run.stdout + run.stderr)
+        return run.stdout + run.stderr
+
+    def result(self):
+        return json.loads((self.directory / "json").read_text())
+
+    def test_every_report_and_document_lists_them(self):
+        formats = ("json", "junit", "sarif", "summary", "html")
+        printed = self.stopgap(0, "gate", "schema-always", "--quick",
+                               *(f"--{name}={name}" for name in formats))
+        assumptions = self.result()["assumptions"]
+        self.assertEqual([one["name"] for one in assumptions], list(VIOLATES))
+        page = " ".join((TREE / "docs/gate/assumptions.md").read_text().split())
+        for one in assumptions:
+            self.assertIn(one["name"], printed)
+            for name in formats:
+                self.assertIn(one["name"], (self.directory / name).read_text(), name)
+            self.assertIn(f"### {one['name']} {one['statement']}", page)
+            self.assertIn(one["statement"], (TREE / "docs/gate/durable-writes.md").read_text())
+
+    def test_each_has_a_replayable_counterexample(self):
+        for name, properties in VIOLATES.items():
+            with self.subTest(name):
+                printed = self.stopgap(1, "gate", "--drop-assumption", name, "--json=json",
+                                       "--no-extra-crash")
+                self.assertIn(f"dropped: {name}", printed)
+                result = self.result()
+                for scenario in result["gate"]["scenarios"]:
+                    violated = {one["property"] for one in scenario.get("violations", [])}
+                    self.assertTrue(violated & properties, (scenario["scenario"], violated))
+                cause = result["causes"][0]
+                self.assertIn(cause["property"], self.stopgap(1, "replay", cause["schedule_file"]))
+
+    def test_the_other_family_does_not_need_them(self):
+        for scenario, name in (("schema-commit-lost", "lost-commit-is-reported"),
+                               ("migration-cluster-restored", "restore-revives-no-plan"),
+                               ("migration-container-restarted", "job-runs-once")):
+            self.stopgap(0, "gate", scenario, "--drop-assumption", name, "--faults-max=1")
+
+    def test_an_unknown_name_lists_the_valid_ones(self):
+        self.assertIn("clocks-agree", self.stopgap(2, "gate", "--drop-assumption", "nope"))
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -1,0 +1,41 @@
+// The named assumptions on which the gate's verdict depends, and scenarios derived by dropping one.
+//
+// See: docs/gate/assumptions.md.
+
+#ifndef MODEL_SCENARIOS_ASSUMPTIONS_H_
+#define MODEL_SCENARIOS_ASSUMPTIONS_H_
+
+#include <span>
+
+#include "absl/status/statusor.h"
+#include "absl/strings/string_view.h"
+#include "model/scenarios/scenario.h"
+#include "sim/state/assumption.h"
+
+namespace model {
+
+// Joins the names of a scenario and a dropped assumption: "schema-always~clocks-agree".
+inline constexpr char kDropSeparator[] = "~";
+
+struct AssumptionInfo {
+  sim::Assumption assumption;
+  absl::string_view name;       // A heading in docs/gate/assumptions.md.
+  absl::string_view statement;  // One sentence.
+  absl::string_view faults;     // The Scenario fields, in text format, that can break it.
+  absl::string_view scenarios;  // Space-separated. Each has a violation without the assumption.
+};
+
+// Returns all assumptions, in the order in which reports list them.
+std::span<const AssumptionInfo> Assumptions();
+
+// Errors: InvalidArgument that lists the valid names.
+absl::StatusOr<const AssumptionInfo*> AssumptionByName(absl::string_view name);
+
+// Returns `base` with the named assumption dropped, its faults enabled, and no goals. Errors: as
+// AssumptionByName.
+absl::StatusOr<LoadedScenario> WithoutAssumption(const LoadedScenario& base,
+                                                 absl::string_view name);
+
+}  // namespace model
+
+#endif  // MODEL_SCENARIOS_ASSUMPTIONS_H_

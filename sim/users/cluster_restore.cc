@@ -1,0 +1,108 @@
+#include "sim/users/cluster_restore.h"
+
+#include <algorithm>
+#include <string>
+
+#include "absl/strings/str_cat.h"
+#include "lifecycle/api/names.h"
+#include "lifecycle/api/schema.pb.h"
+#include "sim/kube/kubelet.h"
+#include "sim/ptah/database.h"
+#include "sim/users/administrator.h"
+
+namespace sim {
+
+namespace api = lifecycle::api;
+
+namespace {
+
+// Makes the next commit of an Apply of a resource of `kind`. Returns false if there is none.
+bool CommitNext(api::Kind kind, Database& database) {
+  if (kind == api::Kind::kPtahSchema) {
+    if (IsDeclared(database)) return false;
+    ++database.in_force;
+    return true;
+  }
+  const std::vector<int32_t> pending = PendingFiles(database);
+  if (pending.empty()) return false;
+  Database::File& file = database.files[pending.front()];
+  if (file.transactional ? file.fails_at >= 0 : file.fails_at == file.committed) return false;
+  file.recorded = file.transactional || file.committed == file.statements;
+  file.dirty = !file.recorded;
+  file.committed = file.recorded ? file.statements : file.committed + 1;
+  return true;
+}
+
+// Whether the schema has a computed plan for which an executor can still be started.
+bool HasStartablePlan(const World& world, const api::PtahSchema& schema) {
+  const api::ActiveOperation& claim = schema.status().active_operation();
+  const OperationTruth* operation = OperationOf(world, claim.id());
+  if (operation != nullptr && operation->mutating && claim.dispatch_started()) {
+    return operation->created != Count::kNone && operation->executions == Count::kNone;
+  }
+  const bool unpublished =
+      operation != nullptr && claim.type() == api::operation::kPlan && operation->reading;
+  return unpublished || schema.status().has_plan();
+}
+
+bool RestoreIsAssumedAway(const World& world, const Entry& resource) {
+  return resource.object->key.kind == api::Kind::kPtahSchema &&
+         world.truth.assumptions.Has(Assumption::kRestoreRevivesNoPlan) &&
+         HasStartablePlan(world, resource.object->As<api::PtahSchema>());
+}
+
+void RunLostApply(const Entry& resource, int32_t commits, Database& database) {
+  const api::Kind kind = resource.object->key.kind;
+  if (kind == api::Kind::kPtahSchema) {
+    const auto& schema = resource.object->As<api::PtahSchema>();
+    const SchemaPlan plan = PlanToDeclared(database, schema.spec().target().engine());
+    database.plan = absl::StrCat(schema.metadata().uid(), " ", plan.content_digest);
+    database.plan_begins_at = database.in_force;
+  }
+  for (int32_t done = 0; done < commits; ++done) CommitNext(kind, database);
+  database.last_changed_by = "an Apply lost in a restore";
+}
+
+}  // namespace
+
+void OfferClusterRestores(const KubeContext& context, const World& world,
+                          std::vector<WorldStep>& steps) {
+  if (!context.rules.cluster_restores) return;
+  const Database& database = *world.truth.databases.front();
+  if (!database.last_changed_by.empty()) return;
+  for (const api::Kind kind : {api::Kind::kPtahSchema, api::Kind::kPtahMigration}) {
+    ForEachOfKind(world, kind, [&](const Entry& resource) {
+      if (RestoreIsAssumedAway(world, resource)) return true;
+      const api::Key& key = resource.object->key;
+      Database ahead = database;
+      for (int32_t commits = 1; CommitNext(kind, ahead); ++commits) {
+        OfferStep(steps, {.action = RestoreStep{commits}, .target = key, .cost = 1},
+                  absl::StrCat("back up the cluster, apply ", api::ShortName(key), " up to commit ",
+                               commits, ", restore the backup"));
+      }
+      return true;
+    });
+  }
+}
+
+void RestoreCluster(const KubeContext& context, World& world, const WorldStep& step) {
+  std::vector<std::string> running;
+  for (const Cow<PodRun>& run : world.runs) {
+    if (run->state != RunState::kEnded) running.push_back(run->pod_uid);
+  }
+  for (const std::string& uid : running) {
+    EndContainer(context, world, uid,
+                 {.cause = ExitCause::kKilled, .output = Output::kNone, .disturbed = true});
+  }
+  world.in_flight.clear();
+  for (Process& process : world.processes) {
+    if (!process.running) continue;
+    RestartProcess(world, process);
+    process.cache = nullptr;
+  }
+  RunLostApply(*world.Find(step.target), step.As<RestoreStep>().commits,
+               world.truth.databases.front().Edit());
+  world.truth.apply_claims = std::max(world.truth.apply_claims, 1);
+}
+
+}  // namespace sim
