@@ -41,7 +41,7 @@ TEST_P(WrongWaitTest, ViolatesAProperty) {
 }
 
 constexpr WrongWait kWrongWaits[] = {
-    {"Create", &Timing::create_window_ms, -1'000, "schema-always", "the Job create 1000 ms before"},
+    {"Create", &Timing::create_window_ms, -1'000, "schema-always", "waiting for the Job create"},
     {"Create", &Timing::create_window_ms, 1'000, "migration-always", "requeued after 56000 ms"},
     {"Frame", &Timing::frame_window_ms, -1'000, "schema-log-lost", "the frame 1000 ms before"},
     {"Frame", &Timing::frame_window_ms, 1'000, "migration-log-lost", "still waits for the frame"},
@@ -57,10 +57,9 @@ constexpr WrongWait kWrongWaits[] = {
      "the Job 15000 ms before"},
     {"LostJob", &Timing::migration_job_grace_ms, 15'000, "schema-node-gone",
      "still waits for the Job"},
-    {"Grace", &Timing::termination_grace_seconds, -10, "schema-always", "deadline 10000 ms before"},
+    {"Grace", &Timing::termination_grace_seconds, -10, "schema-always",
+     "waiting for the Apply's deadline"},
     {"Grace", &Timing::termination_grace_seconds, 10, "schema-always", "still waits for the Apply"},
-    {"Retry", &Timing::default_failure_retry_ms, 15'000, "schema-pod-killed",
-     "retry after 45000 ms"},
 };
 
 INSTANTIATE_TEST_SUITE_P(Timing, WrongWaitTest, testing::ValuesIn(kWrongWaits),

@@ -164,10 +164,12 @@ void AbsorbRuns(const World& world, base::Hasher& hasher) {
   hasher.Int(world.runs.size());
   for (const Cow<PodRun>& run : world.runs) {
     hasher.Hash(run.Digest(RunDigest));
+    const PodLog* log = world.logs.Get(run->pod_uid);
+    // The view does not show whether an unreadable log will recover.
+    if (log != nullptr && log->unreadable) hasher.Bool(log->faulted);
     if (run->lost_at_ms == 0) continue;
     hasher.Int(Remaining(NodeForgottenAtMs(*run), world.now_ms));
     // The view omits unreadable logs, but they become readable if the node reconnects.
-    const PodLog* log = world.logs.Get(run->pod_uid);
     if (log != nullptr) hasher.Hash(log->content);
   }
 }
