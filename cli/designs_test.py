@@ -68,6 +68,9 @@ class DesignFlagTest(unittest.TestCase):
             rules = {rule["name"] for rule in report["scenarios"][0]["rules"]}
             self.assertEqual("let-the-summary-stand-in" in rules, design != "older")
 
+    def test_a_paused_pass_may_leave_the_lease_to_expire(self):
+        self.gate("newer", "migration-stands-for-a-day", faults=2)
+
     def test_a_listed_window_must_be_found(self):
         report = self.gate("newer", "schema-always", faults=0, code=1)
         self.assertIn("window missing-job-is-unknown", report["scenarios"][0]["unreached"])

@@ -198,8 +198,11 @@ std::optional<OwedRelease> ReleaseOwedBy(const CheckContext& context) {
     // (docs/lifecycle/tables.md#may-a-migration-still-write).
     if (context.trace.read_failed) return std::nullopt;
     // Until its deadline, a run counts as active unless it was observed to end.
+    // A pass that paused before a failed create read its clock before that pause.
+    const bool stale_clock =
+        context.trace.resumed && context.trace.create_sent && !context.trace.create_stored;
     const bool horizon_passed =
-        context.WallMs() >= operation->execution_not_after_ms + operation->grace_ms;
+        !stale_clock && context.WallMs() >= operation->execution_not_after_ms + operation->grace_ms;
     if (operation->marked && !horizon_passed && context.before.claim != nullptr &&
         !EndIsSeen(context.world, *context.before.claim, operation->resource.namespace_)) {
       return std::nullopt;
