@@ -210,11 +210,12 @@ void AddTry(CLI::App& root, Invocation& parsed) {
        "Set KUBEBUILDER_ASSETS to use the kube-apiserver in that directory.",
        "Exit codes: 0 no bug found; 1 bug found; 2 invalid input; 3 inconclusive or incomplete."});
   auto& options = Bind<TryOptions>(app, parsed);
-  AddText(app, "--example", "[buggy|fixed]", options.example,
-          "Test a bundled example controller instead of your own")
+  AddText(app, "--example", "[NAME]", options.example,
+          "Test a bundled controller instead of your own: buggy or fixed; or the Ptah operator on "
+          "PostgreSQL, ptah or ptah-exchanged")
       ->expected(0, 1)
       ->default_str("buggy")
-      ->check(CLI::IsMember({"buggy", "fixed"}));
+      ->check(CLI::IsMember({"buggy", "fixed", "ptah", "ptah-exchanged"}));
   AddNumber(app, "--parallel", options.parallel, 1, 64,
             "Maximum number of control planes to run at once (default: one per core, up to 4)");
 
@@ -242,8 +243,11 @@ void AddTry(CLI::App& root, Invocation& parsed) {
                "controllers, a busy cluster and long downtime; much slower");
   AddList(app, "--cluster-fault", "NAME", options.cluster_faults,
           "Inject pod-fails, pod-evicted or job-lost once per run, including the reference run; "
-          "busy adds a run in which built-in controllers act between your controller's writes")
-      ->check(CLI::IsMember({"pod-fails", "pod-evicted", "job-lost", "busy"}));
+          "busy adds a run in which built-in controllers act between your controller's writes; "
+          "jobs-pruned deletes finished Jobs during a delayed restart")
+      ->check(CLI::IsMember({"pod-fails", "pod-evicted", "job-lost", "jobs-pruned", "busy"}));
+  AddList(app, "--focus", "CEL", options.focus,
+          "Inject faults only at writes to an object for which this expression holds");
   AddList(app, "--invariant", "CEL", options.invariants,
           "CEL expression that must hold after every write");
   AddList(app, "--converged-invariant", "CEL", options.converged_invariants,
@@ -251,12 +255,16 @@ void AddTry(CLI::App& root, Invocation& parsed) {
   AddList(app, "--expect", "CEL", options.expectations,
           "CEL expression that the reference run must satisfy before any final deletions; "
           "otherwise the result is inconclusive");
+  AddList(app, "--allow-outcome", "CEL", options.allowed_outcomes,
+          "After a fault, also accept a converged state that satisfies this expression");
   AddList(app, "--allow-unready", "OBJECT", options.allow_unready,
           "Accept that KIND, KIND/NAME or KIND/NAMESPACE/NAME does not become ready");
   AddList(app, "--allow-error", "TEXT", options.allow_errors,
           "Accept errors that contain TEXT in the reference run");
   AddList(app, "--at-most-once", "TEXT", options.at_most_once,
           "Report a bug if an exec command containing TEXT runs more than once");
+  AddList(app, "--may-repeat", "TEXT", options.may_repeat,
+          "Accept that a Job whose name contains TEXT runs more often after a fault");
   AddList(app, "--ignore", "KIND:PATH", options.ignore,
           "Do not compare this field, such as App:status.attempts")
       ->check([](const std::string& text) {
@@ -576,6 +584,11 @@ absl::StatusOr<Invocation> ParseCommandLine(const std::vector<std::string>& argu
   if (auto* options = std::get_if<TryOptions>(&parsed)) {
     options->arguments.assign(arguments.begin() + 1, arguments.end());
     if (end != arguments.end()) options->command.assign(end + 1, arguments.end());
+    // The launcher expands these examples into other options.
+    if (options->example.starts_with("ptah")) {
+      return UsageError(
+          "--example ptah needs the ./stopgap of a source checkout, and no controller");
+    }
     if (options->command.empty() == options->example.empty()) {
       return UsageError(
           "expected either --example or a controller: stopgap try [OPTIONS] -- bin/manager");

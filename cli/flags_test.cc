@@ -62,6 +62,7 @@ TEST(FlagsTest, ExplainsInvalidInput) {
       {"try", "a controller"},
       {"try manager", "after --"},
       {"try --example -- manager", "either"},
+      {"try --example ptah", "source checkout"},
       {"try --cluster-fault typo -- manager", "pod-evicted"},
       {"try --env =x -- manager", "NAME=VALUE"},
       {"try --env KUBECONFIG -- manager", "reserved"},

@@ -79,6 +79,15 @@ absl::Status CheckInputs(const RunRecord& record, SnapshotStore& snapshots) {
   }
   for (const protocol::Converged& point : record.converged) {
     if (!point.violations().empty()) return InvariantError(point.violations(0), "");
+    if (point.allowed_outcome().empty()) continue;
+    return absl::InvalidArgumentError(absl::StrCat(
+        "--allow-outcome '", point.allowed_outcome(),
+        "' also holds without faults, so states would not be compared; make it more specific"));
+  }
+  if (std::any_of(record.writes.begin(), record.writes.end(),
+                  std::mem_fn(&WriteRecord::out_of_focus)) &&
+      std::none_of(record.writes.begin(), record.writes.end(), IsFaultTarget)) {
+    return absl::InvalidArgumentError("--focus selects no write of the reference run");
   }
   for (const WriteRecord& write : record.writes) {
     if (write.violations().empty()) continue;
@@ -146,6 +155,7 @@ absl::Status Campaign::Begin() {
   OracleOptions oracle;
   oracle.start = opened_.snapshot();
   oracle.at_most_once = options_.at_most_once;
+  oracle.may_repeat = options_.may_repeat;
   oracle.ignore = options_.ignore;
   oracle_ = std::make_unique<Oracle>(pool_, snapshots_, std::move(oracle));
   const RunRecord* reference = oracle_->Learn();

@@ -24,11 +24,12 @@ namespace live {
 
 struct CampaignOptions {
   WorkerPoolOptions pool;
-  std::vector<std::string> workload;      // A label for each step: "--then-apply changed.yaml".
-  std::vector<std::string> at_most_once;  // Substrings of Pod commands that must not repeat.
-  bool thorough = false;                  // Inject all fault kinds, with no fault bound.
-  bool busy = false;                      // Inject kBusyCluster even if not thorough.
-  uint64_t states_max = 2000;             // Limit on the number of distinct states.
+  std::vector<std::string> workload;         // A label for each step: "--then-apply changed.yaml".
+  std::vector<std::string> at_most_once;     // Substrings of Pod commands that must not repeat.
+  std::vector<std::string> may_repeat = {};  // Substrings of the names of idempotent Jobs.
+  bool thorough = false;                     // Inject all fault kinds, with no fault bound.
+  bool busy = false;                         // Inject kBusyCluster even if not thorough.
+  uint64_t states_max = 2000;                // Limit on the number of distinct states.
   std::vector<IgnoreRule> ignore;
 };
 

@@ -25,7 +25,7 @@ std::vector<size_t> ControllerChanges(const RunRecord& record, size_t count) {
   std::vector<size_t> indexes;
   for (size_t i = 0; i < count; ++i) {
     const WriteRecord& write = record.writes[i];
-    if (write.by() == WriteRecord::CONTROLLER && IsSignificant(write)) indexes.push_back(i);
+    if (write.by() == WriteRecord::CONTROLLER && IsFaultTarget(write)) indexes.push_back(i);
   }
   return indexes;
 }
@@ -67,7 +67,13 @@ std::set<size_t> DistinctViews(const Segment& past, const std::set<size_t>& stat
   return views;
 }
 
+// --focus selects writes, so it excludes the faults that affect reads and watches.
+bool IsFocused(const RunRecord& record) {
+  return absl::c_any_of(record.writes, [](const auto& write) { return write.out_of_focus(); });
+}
+
 void AddFailedReads(const RunRecord& reference, std::vector<Fault>& faults) {
+  if (IsFocused(reference)) return;
   for (const std::string& kind : reference.read_directly) {
     faults.push_back({.kind = Fault::Kind::kFailedRead, .target = kind});
   }
@@ -109,7 +115,7 @@ std::vector<RunRequest> Planner::RunsAfter(const History& history,
   if (history.empty()) {
     AddWriteFaults(reference, faults);
     AddFailedReads(reference, faults);
-    AddWatchFaults(reference, faults);
+    if (!IsFocused(reference)) AddWatchFaults(reference, faults);
     AddConcurrencyFaults(reference, faults);
     AddSteps({.kind = Fault::Kind::kEarlyStep}, 0, faults);
   } else {
@@ -195,7 +201,7 @@ void Planner::AddRestartFaults(const History& history, std::vector<Fault>& fault
   AddSteps({.kind = Fault::Kind::kEarlyStep, .steps = converged ? 2u : 1u},
            static_cast<size_t>(snapshots_.Get(last.snapshot).steps_done), faults);
   if (!converged || !IsReferencePrefix(history)) return;
-  AddStaleStates(last, faults);
+  if (!IsFocused(*last.record)) AddStaleStates(last, faults);
   if (last.converged == 1 || options_.thorough) AddFailedReads(*last.record, faults);
   if (!options_.thorough) return;
   for (const uint32_t hours : {1u, 24u * 7}) {

@@ -53,6 +53,7 @@ std::set<std::string> ObservedKinds(const RunRecord& record) {
 // A run cannot resume in the middle of a workload step, so only the step's last write counts, even
 // if it changes nothing.
 bool IsCrashPoint(const WriteRecord& write, SnapshotStore& snapshots) {
+  if (write.out_of_focus()) return false;
   if (write.by() != WriteRecord::USER) return IsSignificant(write);
   return !write.snapshot().empty() && snapshots.Get(write.snapshot()).steps_done > write.step();
 }
@@ -61,6 +62,10 @@ bool IsCrashPoint(const WriteRecord& write, SnapshotStore& snapshots) {
 
 bool IsSignificant(const WriteRecord& write) {
   return write.changed() && !write.periodic() && !write.election() && !write.snapshot().empty();
+}
+
+bool IsFaultTarget(const WriteRecord& write) {
+  return IsSignificant(write) && !write.out_of_focus();
 }
 
 std::vector<WriteTarget> TargetsOf(const RunRecord& record, SnapshotStore& snapshots) {

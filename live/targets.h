@@ -17,6 +17,9 @@ namespace live {
 // neither periodic nor part of leader election.
 bool IsSignificant(const WriteRecord& write);
 
+// Returns whether the write is significant and --focus does not exclude it.
+bool IsFaultTarget(const WriteRecord& write);
+
 // Returns the target of each write, as protocol::WriteTarget defines it. The occurrence is 0 for a
 // write that changed nothing.
 std::vector<WriteTarget> TargetsOf(const RunRecord& record, SnapshotStore& snapshots);

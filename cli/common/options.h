@@ -107,6 +107,7 @@ struct TryOptions {
   std::vector<std::string> crds, apply;
   std::vector<WorkloadStep> workload;  // In command-line order.
   std::vector<std::string> invariants, converged_invariants, at_most_once, cluster_faults;
+  std::vector<std::string> allowed_outcomes, may_repeat, focus;
   std::vector<std::string> ignore;  // KIND:PATH.
   std::vector<std::string> disabled_controllers;
   std::string service_account;  // NAMESPACE/NAME or "none".

@@ -264,6 +264,26 @@ void AddLateWrite(const live::LateWrite& write, reports::Result& result) {
   result.mutable_headline()->append("; writes beyond the horizon were not tested");
 }
 
+// Reports how far --allow-outcome and --focus have narrowed the checks.
+void AddRestrictions(const Campaign& campaign, reports::Result& result) {
+  std::map<std::string, size_t> runs;
+  for (const live::RunResult& run : campaign.results()) {
+    std::set<std::string> outcomes;
+    for (const auto& point : run.history.back().record->converged)
+      outcomes.insert(point.allowed_outcome());
+    for (const std::string& outcome : outcomes) ++runs[outcome];
+  }
+  runs.erase("");
+  for (const auto& [outcome, count] : runs) {
+    result.add_notes(absl::StrCat(Plural(count, "run"), " reached the allowed outcome ", outcome));
+  }
+  const auto& writes = campaign.reference().writes;
+  const auto all = std::count_if(writes.begin(), writes.end(), live::IsSignificant);
+  const auto targets = std::count_if(writes.begin(), writes.end(), live::IsFaultTarget);
+  if (targets == all) return;
+  absl::StrAppend(result.mutable_headline(), "; focused on ", targets, " of ", all, " changes");
+}
+
 // Adds the verdict's limits to the headline, because many users read only that line.
 void QualifyHeadline(reports::Result& result) {
   std::string* headline = result.mutable_headline();
@@ -323,6 +343,7 @@ reports::Result CampaignResult(Campaign& campaign, const std::vector<std::string
   AddUntested(campaign, result);
   SetVerdict(campaign, result);
   AddHealth(campaign, result);
+  AddRestrictions(campaign, result);
   QualifyHeadline(result);
   if (campaign.late_write()) AddLateWrite(*campaign.late_write(), result);
   return result;
@@ -363,6 +384,7 @@ std::string WriteTable(Campaign& campaign) {
       continue;
     }
     last = key;
+    if (writes[i].out_of_focus()) outcome = "not tested";
     // A write that the controller never observes has no run and inherits the previous outcome.
     if (const auto known = outcomes.find(key); known != outcomes.end()) outcome = known->second;
     std::string cell = outcome;

@@ -62,6 +62,7 @@ live::CampaignOptions CampaignOptionsFor(const TryOptions& options,
                                          const Environment& environment) {
   live::CampaignOptions campaign;
   campaign.at_most_once = options.at_most_once;
+  campaign.may_repeat = options.may_repeat;
   campaign.states_max = options.states_max;
   for (const std::string& rule : options.ignore) {
     campaign.ignore.push_back(live::ParseIgnoreRule(rule).value());  // Validated with the flags.
@@ -87,6 +88,9 @@ live::CampaignOptions CampaignOptionsFor(const TryOptions& options,
                                               options.converged_invariants.end());
   open.mutable_disabled_controllers()->Assign(options.disabled_controllers.begin(),
                                               options.disabled_controllers.end());
+  open.mutable_allowed_outcomes()->Assign(options.allowed_outcomes.begin(),
+                                          options.allowed_outcomes.end());
+  open.mutable_focus()->Assign(options.focus.begin(), options.focus.end());
   open.set_service_account(options.service_account);
   open.set_horizon_ms(absl::ToInt64Milliseconds(options.horizon));
   open.set_real_horizon_ms(absl::ToInt64Milliseconds(options.real_horizon));

@@ -4,7 +4,7 @@ import base64
 import os
 
 from common import (
-    CLAIM, FIXED, back_up_once, case, digest, encoded, memory, timestamp, workload_spec)
+    CLAIM, FIXED, back_up_once, case, digest, encoded, job_spec, memory, timestamp, workload_spec)
 from kube import Retry, delete, ensure, get, name_of, patch, set_status, uid_of
 
 
@@ -86,3 +86,16 @@ def default_password(app):
     password = os.urandom(16).hex() if is_new or FIXED else "changeme"
     ensure("Secret", "login", data={"password": encoded(password)})
     set_status(app, phase="Ready")
+
+
+@case("Job")
+def marks_late(app):
+    """Records a Job only after creating it. The fix records it first, and may then lose it."""
+    phase = get("App", name_of(app)).get("status", {}).get("phase")
+    if phase is None:
+        if FIXED:
+            set_status(app, phase="Marked")
+        ensure("Job", "step", spec=job_spec())
+        set_status(app, phase="Started")
+    elif phase == "Marked":
+        set_status(app, phase="Started" if get("Job", "step") else "Unknown")

@@ -2,7 +2,7 @@
 
 Options supply inputs such as the workload, a Role or external state. They must not describe the
 bug. The exceptions are two-down, whose availability requirement only a user can state, and the
-case for --ignore.
+cases that test an option.
 """
 
 import dataclasses
@@ -28,6 +28,8 @@ RECREATE = (*DELETE, "--then-apply", "objects/app.yaml")
 ONE_POD_DOWN = 'objects.filter(o, o.kind == "Pod" && has(o.metadata.deletionTimestamp)).size() < 2'
 CLAIM_DELETED = "PersistentVolumeClaim shop/data is (deleted needlessly|stuck in deletion)"
 CLAIM_LEAKED = "WARNING.*Extra PersistentVolumeClaim shop/data"  # See oracles/stale_leaks.h.
+PRUNED = ("--cluster-fault=jobs-pruned", "--focus=Job: oldObject == null")
+UNKNOWN = '--allow-outcome=App: object.status.phase == "Unknown"'
 EXTRA_BACKUP = ("Extra ConfigMap shop/backup-", 'crashes after "create ConfigMap shop/backup-')
 
 
@@ -71,6 +73,8 @@ PRESUBMIT = (
     *bug("deposed-leader", "ConfigMap shop/main-", "paused"),
     *bug("address-twice", "App shop/another.*status", "crashes",
          "--then-apply", "objects/another.yaml"),
+    *bug("marks-late", "Job shop/step.*more than once", 'crashes after "create Job',
+         *PRUNED, UNKNOWN, output="focused on 1 of"),
     fine("fine-counter"),
     fine("fine-holder"),
     fine("fine-time"),
@@ -105,6 +109,9 @@ NIGHTLY = (
          output="verdict: .*real time", deny_ptrace=True),
     fine("fine-exit"),
     fine("fine-expiry"),
+    Case("outcome-not-allowed", arguments("marks-late", *PRUNED, variant="fixed"),
+         "Job shop/step|status.phase"),
+    Case("may-repeat", arguments("marks-late", *PRUNED, "--may-repeat=step")),
     Case("without-ignore", arguments("records-origin"), "status.origin", "crashes"),
     Case("with-ignore", arguments("records-origin", "--ignore=App:status.origin")),
     Case("cronjob", (

@@ -178,6 +178,14 @@ Differences Oracle::CheckStage(const Stage& stage, const Trace& earlier, const O
   Append(CheckExecutions(stage, earlier, outcomes, options_.at_most_once), differences);
   Append(CheckValues(stage, outcomes), differences);
   if (stage.converged == nullptr) return differences;
+  if (!stage.converged->allowed_outcome().empty()) {
+    // Work may be missing from an allowed outcome, but must not be repeated or undone.
+    std::erase_if(differences, [](const Difference& one) {
+      using enum Difference::Kind;
+      return one.kind == kNotRun || one.kind == kNotReplaced || one.kind == kValueKept;
+    });
+    return differences;
+  }
   Outcomes fresh;
   if (stage.is_coalesced() && stage.first > 0) {
     if (const auto install = FreshInstall(stage.last, options_.start, runner_))
@@ -195,7 +203,13 @@ bool Oracle::IsExempt(const Difference& difference) const {
     return known.step == difference.step && FindAlike({known}, difference) != nullptr &&
            VariesFreely(known) && VariesFreely(difference);
   };
-  return absl::c_any_of(options_.ignore, ignores) || absl::c_any_of(nondeterministic_, varies);
+  const auto may_repeat = [&](const std::string& text) {
+    const std::string& title = difference.object;
+    return difference.kind == Difference::Kind::kRunTwice && KindInTitle(title) == "Job" &&
+           title.find(text, title.find('/')) != std::string::npos;
+  };
+  return absl::c_any_of(options_.may_repeat, may_repeat) ||
+         absl::c_any_of(options_.ignore, ignores) || absl::c_any_of(nondeterministic_, varies);
 }
 
 // Returns the count from which further occurrences of `effect` cannot change a verdict.

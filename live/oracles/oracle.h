@@ -22,6 +22,7 @@ struct OracleOptions {
   std::string start;                           // ID of the initial snapshot.
   std::vector<std::string> at_most_once = {};  // Substrings of Pod commands that must not repeat.
   std::vector<IgnoreRule> ignore = {};
+  std::vector<std::string> may_repeat = {};  // Substrings of the names of idempotent Jobs.
 };
 
 class Oracle {

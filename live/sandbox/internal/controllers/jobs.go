@@ -68,6 +68,9 @@ func expire(w *state, job *object) *Act {
 	if job.deleting || !finished(job) {
 		return nil
 	}
+	if w.options.PruneJobs {
+		return w.remove(job, fields{"propagationPolicy": "Background"})
+	}
 	ttl := number(-1, job.spec, "ttlSecondsAfterFinished")
 	for _, condition := range list(job.status, "conditions") {
 		if kind := text(condition, "type"); ttl < 0 || kind != "Complete" && kind != "Failed" {

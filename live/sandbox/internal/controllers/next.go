@@ -73,6 +73,9 @@ type Options struct {
 	// PodEvicted selects ready, long-running Pods to evict, as in a node drain.
 	PodEvicted func(pod *unstructured.Unstructured) bool
 
+	// PruneJobs deletes finished Jobs regardless of their TTL, as a cleanup tool would.
+	PruneJobs bool
+
 	// JobLost selects unfinished Jobs to delete.
 	JobLost func(job *unstructured.Unstructured) bool
 

@@ -1,8 +1,10 @@
-// Package invariant evaluates the user's CEL invariants on cluster objects.
+// Package invariant evaluates the user's CEL expressions on the state of a sandbox.
 package invariant
 
 import (
+	"cmp"
 	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/google/cel-go/cel"
@@ -22,7 +24,38 @@ type Invariant struct {
 	program cel.Program
 }
 
-var kindPrefix = regexp.MustCompile(`^([A-Z]\w*): (.+)$`)
+// State holds the values of an expression's variables.
+type State struct {
+	Objects  []*unstructured.Unstructured
+	External string   // the dependency's dump
+	Changes  []Change // of the write that led to this state
+}
+
+// Change holds two versions of an object. Before is nil for a creation, and After for a removal.
+type Change struct{ Before, After *unstructured.Unstructured }
+
+func (s State) variables() map[string]any {
+	all := make([]any, 0, len(s.Objects))
+	for _, o := range s.Objects {
+		all = append(all, o.Object)
+	}
+	return map[string]any{"objects": all, "external": s.External, "object": nil, "oldObject": nil}
+}
+
+// bind sets `object` and `oldObject`, which are equal unless the write created or modified o.
+func (s State) bind(o *unstructured.Unstructured, variables map[string]any) map[string]any {
+	variables["object"], variables["oldObject"] = o.Object, o.Object
+	for _, c := range s.Changes {
+		if c.After == o && c.Before == nil {
+			variables["oldObject"] = nil
+		} else if c.After == o {
+			variables["oldObject"] = c.Before.Object
+		}
+	}
+	return variables
+}
+
+var kindPrefix = regexp.MustCompile(`(?s)^([A-Z]\w*):\s(.+)$`)
 
 // Compile compiles the values of flag. It returns an input error for invalid or non-boolean CEL.
 func Compile(flag string, texts []string) ([]*Invariant, error) {
@@ -33,7 +66,7 @@ func Compile(flag string, texts []string) ([]*Invariant, error) {
 		if parts := kindPrefix.FindStringSubmatch(Text); parts != nil {
 			r.Kind, expression = parts[1], parts[2]
 		}
-		if err := r.compile(expression); err != nil {
+		if err := r.compile(expression, cel.BoolType, "boolean"); err != nil {
 			return nil, protocol.InputErrorf("invalid %s %q: %v", flag, Text, err)
 		}
 		invariants = append(invariants, r)
@@ -41,11 +74,14 @@ func Compile(flag string, texts []string) ([]*Invariant, error) {
 	return invariants, nil
 }
 
-func (r *Invariant) compile(expression string) error {
+func (r *Invariant) compile(expression string, result *cel.Type, noun string) error {
 	base := environment.MustBaseEnvSet(environment.DefaultCompatibilityVersion())
 	set, err := base.Extend(environment.VersionedOptions{
 		IntroducedVersion: version.MajorMinor(1, 0),
-		EnvOptions:        []cel.EnvOption{cel.Variable("object", cel.DynType), cel.Variable("objects", cel.ListType(cel.DynType))},
+		EnvOptions: []cel.EnvOption{
+			cel.Variable("object", cel.DynType), cel.Variable("oldObject", cel.DynType),
+			cel.Variable("objects", cel.ListType(cel.DynType)), cel.Variable("external", cel.StringType),
+		},
 	})
 	if err != nil {
 		return err
@@ -55,34 +91,53 @@ func (r *Invariant) compile(expression string) error {
 	if issues.Err() != nil {
 		return issues.Err()
 	}
-	if checked.OutputType() != cel.BoolType && checked.OutputType() != cel.DynType {
-		return protocol.InputErrorf("expected a boolean expression, got %s", checked.OutputType())
+	if checked.OutputType() != result && checked.OutputType() != cel.DynType {
+		return protocol.InputErrorf("expected a %s expression, got %s", noun, checked.OutputType())
 	}
 	r.program, err = env.Program(checked)
 	return err
 }
 
 // Check evaluates the invariant. An evaluation error counts as a violation.
-func (r *Invariant) Check(objects []*unstructured.Unstructured) *protocol.InvariantResult {
+func (r *Invariant) Check(s State) *protocol.InvariantResult {
 	result := &protocol.InvariantResult{Invariant: r.Text, Holds: true}
-	all := make([]any, 0, len(objects))
-	for _, o := range objects {
-		all = append(all, o.Object)
-	}
+	variables := s.variables()
 	if r.Kind == "" {
-		result.Holds, result.Error = r.holds(map[string]any{"objects": all, "object": nil})
+		result.Holds, result.Error = r.holds(variables)
 		return result
 	}
-	for _, o := range objects {
+	for _, o := range s.Objects {
 		if o.GetKind() != r.Kind {
 			continue
 		}
-		if holds, reason := r.holds(map[string]any{"objects": all, "object": o.Object}); !holds {
+		if holds, reason := r.holds(s.bind(o, variables)); !holds {
 			result.Holds, result.Object, result.Error = false, NameOf(o), reason
 			return result
 		}
 	}
 	return result
+}
+
+// Require is like Check, but also fails if there is no object of the expression's kind.
+func (r *Invariant) Require(s State) *protocol.InvariantResult {
+	result := r.Check(s)
+	if r.Kind != "" && !slices.ContainsFunc(s.Objects, func(o *unstructured.Unstructured) bool { return o.GetKind() == r.Kind }) {
+		result.Holds, result.Error = false, "there is no "+r.Kind
+	}
+	return result
+}
+
+// Selects reports whether the expression holds for an object that the write changed. An evaluation
+// error selects the write, so that a mistake cannot reduce coverage.
+func (r *Invariant) Selects(s State) bool {
+	return slices.ContainsFunc(s.Changes, func(c Change) bool {
+		o := cmp.Or(c.After, c.Before)
+		if r.Kind != "" && r.Kind != o.GetKind() {
+			return false
+		}
+		holds, problem := r.holds(s.bind(o, s.variables()))
+		return holds || problem != ""
+	})
 }
 
 func (r *Invariant) holds(variables map[string]any) (bool, string) {

@@ -532,7 +532,7 @@ type OpenRequest struct {
 	Invariants []string `protobuf:"bytes,10,rep,name=invariants,proto3" json:"invariants,omitempty"`
 	// The same, but checked only at convergence points.
 	ConvergedInvariants []string `protobuf:"bytes,19,rep,name=converged_invariants,json=convergedInvariants,proto3" json:"converged_invariants,omitempty"`
-	// Faults to inject once each: "pod-fails", "pod-evicted" or "job-lost".
+	// "pod-fails", "pod-evicted" or "job-lost", each injected once; or "jobs-pruned".
 	ClusterFaults []string `protobuf:"bytes,11,rep,name=cluster_faults,json=clusterFaults,proto3" json:"cluster_faults,omitempty"`
 	// Also take snapshots between the controller's requests to the dependency.
 	Thorough bool `protobuf:"varint,12,opt,name=thorough,proto3" json:"thorough,omitempty"`
@@ -558,8 +558,11 @@ type OpenRequest struct {
 	ServiceAccount string `protobuf:"bytes,23,opt,name=service_account,json=serviceAccount,proto3" json:"service_account,omitempty"`
 	// Names of built-in controllers to turn off.
 	DisabledControllers []string `protobuf:"bytes,24,rep,name=disabled_controllers,json=disabledControllers,proto3" json:"disabled_controllers,omitempty"`
-	unknownFields       protoimpl.UnknownFields
-	sizeCache           protoimpl.SizeCache
+	// In the syntax of `invariants`. See Converged.allowed_outcome and WriteRecord.out_of_focus.
+	AllowedOutcomes []string `protobuf:"bytes,85,rep,name=allowed_outcomes,json=allowedOutcomes,proto3" json:"allowed_outcomes,omitempty"`
+	Focus           []string `protobuf:"bytes,86,rep,name=focus,proto3" json:"focus,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *OpenRequest) Reset() {
@@ -756,6 +759,20 @@ func (x *OpenRequest) GetServiceAccount() string {
 func (x *OpenRequest) GetDisabledControllers() []string {
 	if x != nil {
 		return x.DisabledControllers
+	}
+	return nil
+}
+
+func (x *OpenRequest) GetAllowedOutcomes() []string {
+	if x != nil {
+		return x.AllowedOutcomes
+	}
+	return nil
+}
+
+func (x *OpenRequest) GetFocus() []string {
+	if x != nil {
+		return x.Focus
 	}
 	return nil
 }
@@ -1267,8 +1284,10 @@ type WriteRecord struct {
 	Deposed        bool               `protobuf:"varint,20,opt,name=deposed,proto3" json:"deposed,omitempty"`
 	ClusterPending bool               `protobuf:"varint,21,opt,name=cluster_pending,json=clusterPending,proto3" json:"cluster_pending,omitempty"` // Whether the built-in controllers have work left.
 	Violations     []*InvariantResult `protobuf:"bytes,22,rep,name=violations,proto3" json:"violations,omitempty"`                                // Of OpenRequest.invariants, in `snapshot`.
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// Whether OpenRequest.focus is set and the write changed only objects that it does not select.
+	OutOfFocus    bool `protobuf:"varint,85,opt,name=out_of_focus,json=outOfFocus,proto3" json:"out_of_focus,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *WriteRecord) Reset() {
@@ -1455,6 +1474,13 @@ func (x *WriteRecord) GetViolations() []*InvariantResult {
 	return nil
 }
 
+func (x *WriteRecord) GetOutOfFocus() bool {
+	if x != nil {
+		return x.OutOfFocus
+	}
+	return false
+}
+
 // A convergence point: nothing relevant has changed for the horizon.
 type Converged struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
@@ -1463,11 +1489,12 @@ type Converged struct {
 	Writes   uint32                 `protobuf:"varint,3,opt,name=writes,proto3" json:"writes,omitempty"` // The number of WriteRecords that precede it in this run.
 	// Time from the workload step, or from the start of the run, to the last relevant change. It
 	// excludes downtime and waiting for leader election.
-	DelayMs       int64              `protobuf:"varint,4,opt,name=delay_ms,json=delayMs,proto3" json:"delay_ms,omitempty"`
-	Violations    []*InvariantResult `protobuf:"bytes,5,rep,name=violations,proto3" json:"violations,omitempty"` // Of both kinds of invariant.
-	Periodic      []*PeriodicChange  `protobuf:"bytes,6,rep,name=periodic,proto3" json:"periodic,omitempty"`     // Changes that were still recurring.
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	DelayMs        int64              `protobuf:"varint,4,opt,name=delay_ms,json=delayMs,proto3" json:"delay_ms,omitempty"`
+	Violations     []*InvariantResult `protobuf:"bytes,5,rep,name=violations,proto3" json:"violations,omitempty"`                                // Of both kinds of invariant.
+	Periodic       []*PeriodicChange  `protobuf:"bytes,6,rep,name=periodic,proto3" json:"periodic,omitempty"`                                    // Changes that were still recurring.
+	AllowedOutcome string             `protobuf:"bytes,85,opt,name=allowed_outcome,json=allowedOutcome,proto3" json:"allowed_outcome,omitempty"` // The first of the allowed outcomes that holds, if any.
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *Converged) Reset() {
@@ -1540,6 +1567,13 @@ func (x *Converged) GetPeriodic() []*PeriodicChange {
 		return x.Periodic
 	}
 	return nil
+}
+
+func (x *Converged) GetAllowedOutcome() string {
+	if x != nil {
+		return x.AllowedOutcome
+	}
+	return ""
 }
 
 // A change that recurs indefinitely, such as a heartbeat or a CronJob's Jobs. An exec has its Pod's
@@ -2203,7 +2237,7 @@ const file_live_sandbox_proto_rawDesc = "" +
 	"\x05ended\x18\x05 \x01(\v2\x14.live.protocol.EndedH\x00R\x05ended\x120\n" +
 	"\x06failed\x18\a \x01(\v2\x16.live.protocol.FailureH\x00R\x06failedB\n" +
 	"\n" +
-	"\bresponse\"\xca\a\n" +
+	"\bresponse\"\x8b\b\n" +
 	"\vOpenRequest\x12\x12\n" +
 	"\x04crds\x18\x01 \x03(\tR\x04crds\x12\x14\n" +
 	"\x05apply\x18\x02 \x03(\tR\x05apply\x127\n" +
@@ -2234,7 +2268,9 @@ const file_live_sandbox_proto_rawDesc = "" +
 	"\x05clock\x18\x15 \x01(\tR\x05clock\x12&\n" +
 	"\x0freal_horizon_ms\x18\x16 \x01(\x03R\rrealHorizonMs\x12'\n" +
 	"\x0fservice_account\x18\x17 \x01(\tR\x0eserviceAccount\x121\n" +
-	"\x14disabled_controllers\x18\x18 \x03(\tR\x13disabledControllers\x1a>\n" +
+	"\x14disabled_controllers\x18\x18 \x03(\tR\x13disabledControllers\x12)\n" +
+	"\x10allowed_outcomes\x18U \x03(\tR\x0fallowedOutcomes\x12\x14\n" +
+	"\x05focus\x18V \x03(\tR\x05focus\x1a>\n" +
 	"\x10EnvironmentEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"R\n" +
@@ -2304,7 +2340,7 @@ const file_live_sandbox_proto_rawDesc = "" +
 	"\x0fservice_account\x18\a \x01(\tR\x0eserviceAccount\":\n" +
 	"\fSkippedInput\x12\x12\n" +
 	"\x04file\x18\x01 \x01(\tR\x04file\x12\x16\n" +
-	"\x06reason\x18\x02 \x01(\tR\x06reason\"\xc1\x05\n" +
+	"\x06reason\x18\x02 \x01(\tR\x06reason\"\xe3\x05\n" +
 	"\vWriteRecord\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\rR\x06number\x121\n" +
 	"\x02by\x18\x02 \x01(\x0e2!.live.protocol.WriteRecord.WriterR\x02by\x12\x14\n" +
@@ -2330,13 +2366,15 @@ const file_live_sandbox_proto_rawDesc = "" +
 	"\x0fcluster_pending\x18\x15 \x01(\bR\x0eclusterPending\x12>\n" +
 	"\n" +
 	"violations\x18\x16 \x03(\v2\x1e.live.protocol.InvariantResultR\n" +
-	"violations\"=\n" +
+	"violations\x12 \n" +
+	"\fout_of_focus\x18U \x01(\bR\n" +
+	"outOfFocus\"=\n" +
 	"\x06Writer\x12\x0e\n" +
 	"\n" +
 	"CONTROLLER\x10\x00\x12\v\n" +
 	"\aCLUSTER\x10\x01\x12\b\n" +
 	"\x04USER\x10\x02\x12\f\n" +
-	"\bEXTERNAL\x10\x03\"\xe9\x01\n" +
+	"\bEXTERNAL\x10\x03\"\x92\x02\n" +
 	"\tConverged\x12\x1a\n" +
 	"\bsnapshot\x18\x01 \x01(\tR\bsnapshot\x12\x12\n" +
 	"\x04step\x18\x02 \x01(\x05R\x04step\x12\x16\n" +
@@ -2345,7 +2383,8 @@ const file_live_sandbox_proto_rawDesc = "" +
 	"\n" +
 	"violations\x18\x05 \x03(\v2\x1e.live.protocol.InvariantResultR\n" +
 	"violations\x129\n" +
-	"\bperiodic\x18\x06 \x03(\v2\x1d.live.protocol.PeriodicChangeR\bperiodic\"w\n" +
+	"\bperiodic\x18\x06 \x03(\v2\x1d.live.protocol.PeriodicChangeR\bperiodic\x12'\n" +
+	"\x0fallowed_outcome\x18U \x01(\tR\x0eallowedOutcome\"w\n" +
 	"\x0ePeriodicChange\x12\x1d\n" +
 	"\n" +
 	"group_kind\x18\x01 \x01(\tR\tgroupKind\x12\x1c\n" +

@@ -39,6 +39,8 @@ func (r *run) passDowntime(d time.Duration) {
 	if !r.sandbox.clock.Virtual() {
 		d = min(d, r.sandbox.horizon)
 	}
+	r.sandbox.cluster.isDowntime = true
+	defer func() { r.sandbox.cluster.isDowntime = false }()
 	r.drainCluster()
 	for end := r.Now().Add(d); r.Now().Before(end) && r.ctx.Err() == nil; r.drainCluster() {
 		next := end

@@ -3,6 +3,9 @@ package sandbox
 import (
 	"fmt"
 
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"stopgap.dev/sandbox/internal/clock"
 	"stopgap.dev/sandbox/internal/controllers"
 	"stopgap.dev/sandbox/internal/protocol"
 )
@@ -15,6 +18,10 @@ type cluster struct {
 	failed    map[string]int
 	faults    []string // the requested cluster faults
 	injecting string   // the cluster fault that the current action injects, if any
+
+	isDowntime bool // whether the controller's restart is being delayed
+	clock      *clock.Clock
+	objects    func() []*unstructured.Unstructured
 }
 
 // mayRetry counts a failed action and allows up to three retries.

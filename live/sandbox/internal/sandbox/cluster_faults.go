@@ -12,7 +12,7 @@ import (
 )
 
 // clusterFaults defines the values of --cluster-fault. Each hits the first eligible object once.
-// The snapshot records that, so a restart does not repeat the fault.
+// The snapshot records that, so a restart does not repeat the fault. Only jobs-pruned recurs.
 var clusterFaults = map[string]func(s *cluster, o *controllers.Options, now func() bool){
 	"pod-fails": func(s *cluster, o *controllers.Options, now func() bool) {
 		o.PodEnd = func(pod *unstructured.Unstructured) (string, int, string) {
@@ -25,6 +25,7 @@ var clusterFaults = map[string]func(s *cluster, o *controllers.Options, now func
 	"pod-evicted": func(_ *cluster, o *controllers.Options, now func() bool) {
 		o.PodEvicted = func(*unstructured.Unstructured) bool { return now() }
 	},
+	"jobs-pruned": func(s *cluster, o *controllers.Options, _ func() bool) { o.PruneJobs = s.isDowntime },
 	"job-lost": func(_ *cluster, o *controllers.Options, now func() bool) {
 		o.JobLost = func(*unstructured.Unstructured) bool { return now() }
 	},

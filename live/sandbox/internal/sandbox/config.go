@@ -28,6 +28,8 @@ type runConfig struct {
 	invariants          []*invariant.Invariant
 	convergedInvariants []*invariant.Invariant
 	expectations        []*invariant.Invariant
+	allowedOutcomes     []*invariant.Invariant
+	focus               []*invariant.Invariant
 	allowUnready        []string
 	allowErrors         []string
 }
@@ -59,6 +61,12 @@ func (s *sandbox) configureRuns(q *protocol.OpenRequest) (err error) {
 	if s.convergedInvariants, err = s.compile("--converged-invariant", q.ConvergedInvariants); err != nil {
 		return err
 	}
+	if s.allowedOutcomes, err = s.compile("--allow-outcome", q.AllowedOutcomes); err != nil {
+		return err
+	}
+	if s.focus, err = s.compile("--focus", q.Focus); err != nil {
+		return err
+	}
 	s.expectations, err = s.compile("--expect", q.Expectations)
 	return err
 }
@@ -77,14 +85,4 @@ func (s *sandbox) compile(flag string, texts []string) ([]*invariant.Invariant, 
 		r.Kind = mapping.GroupVersionKind.Kind
 	}
 	return all, err
-}
-
-// violations returns the invariants that the current state violates.
-func (s *sandbox) violations(invariants []*invariant.Invariant) (all []*protocol.InvariantResult) {
-	for _, r := range invariants {
-		if result := r.Check(s.snapshots.Objects()); !result.Holds {
-			all = append(all, result)
-		}
-	}
-	return all
 }

@@ -4,9 +4,8 @@ import (
 	"fmt"
 	"slices"
 
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-
 	"stopgap.dev/sandbox/internal/health"
+	"stopgap.dev/sandbox/internal/invariant"
 	"stopgap.dev/sandbox/internal/protocol"
 )
 
@@ -23,7 +22,7 @@ func (r *run) observeHealth() bool {
 		last--
 	}
 	if done == last {
-		r.unmet = s.unmetExpectations(objects)
+		r.unmet = s.unmetExpectations(r.expressionState())
 		unfinished = unfinished || len(r.unmet) > 0
 	}
 	return unfinished
@@ -34,12 +33,9 @@ func (s *sandbox) isDeletion(step int) bool {
 	return step > 0 && slices.ContainsFunc(s.workload[step-1], func(a *userRequest) bool { return a.verb == "delete" })
 }
 
-func (s *sandbox) unmetExpectations(objects []*unstructured.Unstructured) (unmet []string) {
+func (s *sandbox) unmetExpectations(state invariant.State) (unmet []string) {
 	for _, e := range s.expectations {
-		result := e.Check(objects)
-		if e.Kind != "" && !slices.ContainsFunc(objects, func(o *unstructured.Unstructured) bool { return o.GetKind() == e.Kind }) {
-			result.Holds, result.Error = false, "there is no "+e.Kind
-		}
+		result := e.Require(state)
 		if result.Holds {
 			continue
 		}

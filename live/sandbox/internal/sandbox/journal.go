@@ -11,6 +11,7 @@ import (
 
 	"stopgap.dev/sandbox/internal/convergence"
 	"stopgap.dev/sandbox/internal/election"
+	"stopgap.dev/sandbox/internal/invariant"
 	"stopgap.dev/sandbox/internal/protocol"
 )
 
@@ -28,6 +29,7 @@ type journal struct {
 	// The write in progress.
 	observed  *protocol.WriteRecord
 	changes   []convergence.Change
+	versions  []invariant.Change
 	isRenewal bool
 
 	held         []heldWrite
@@ -59,7 +61,7 @@ func (r *run) Observe(w *protocol.WriteRecord) bool {
 		return true
 	}
 	before := j.objects
-	j.objects = r.sandbox.snapshots.ByKey()
+	j.objects, j.versions = r.sandbox.snapshots.ByKey(), nil
 	for key, o := range j.objects {
 		if o != before[key] {
 			r.observeObject(w, before[key], o)
@@ -90,6 +92,7 @@ func (r *run) observeObject(w *protocol.WriteRecord, before, after *unstructured
 		w.Name, w.GenerateName = o.GetName(), o.GetGenerateName()
 	}
 	w.Changed = true
+	r.journal.versions = append(r.journal.versions, invariant.Change{Before: before, After: after})
 	event := election.Ordinary
 	if isTarget && w.By == protocol.WriteRecord_CONTROLLER {
 		event = r.locks.Observe(before, after, r.sandbox.snapshots.Objects)
@@ -125,7 +128,8 @@ func (r *run) Record(w *protocol.WriteRecord) {
 	}
 	r.errors.Wrote(w, effect.Relevant)
 	w.Snapshot, w.Ms = r.name, now.Sub(r.began).Milliseconds()
-	w.ClusterPending, w.Violations = r.isClusterPending(), r.sandbox.violations(r.sandbox.invariants)
+	w.ClusterPending = r.isClusterPending()
+	r.evaluateWrite(w)
 	j.held = append(j.held, heldWrite{w, effect})
 	r.stopwatch.recorded(began)
 	if w.By == protocol.WriteRecord_CONTROLLER {

@@ -175,8 +175,8 @@ func (r *run) converge() {
 	// The snapshot is that of the last change. A newer one would give restarts an extra horizon.
 	point := &protocol.Converged{
 		Snapshot: r.name, Step: r.state.StepsDone, Writes: r.journal.sent, DelayMs: r.delay(now).Milliseconds(),
-		Violations: append(s.violations(s.invariants), s.violations(s.convergedInvariants)...),
 	}
+	r.evaluateConverged(point)
 	for _, p := range r.tracker.Periodic(now) {
 		point.Periodic = append(point.Periodic, &protocol.PeriodicChange{GroupKind: p.GroupKind, Namespace: p.Namespace, Name: p.Name, Paths: p.Paths})
 	}

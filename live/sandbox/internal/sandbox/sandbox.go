@@ -155,7 +155,7 @@ func (s *sandbox) prepare(q *protocol.OpenRequest) error {
 		return err
 	}
 	s.execStub = q.ExecStub
-	s.cluster = &cluster{pod: q.PodStub, failed: map[string]int{}, options: controllers.Options{
+	s.cluster = &cluster{pod: q.PodStub, clock: s.clock, objects: s.snapshots.Objects, failed: map[string]int{}, options: controllers.Options{
 		Kinds: controllers.KindsOf(input.CRDObjects()), RootCertificate: string(s.authority.Certificate),
 	}}
 	s.cluster.options.PodEnd, s.cluster.options.Hidden = s.cluster.podEnd, s.snapshots.Hidden

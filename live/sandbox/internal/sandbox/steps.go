@@ -99,6 +99,13 @@ func (r *run) unfinishedDeletion(requests []*userRequest) string {
 // sendForUser returns the record of a request, or nil if it failed. An early deletion waits for its
 // object to exist. Only a rejection in a fault-free run shows that the input is invalid.
 func (r *run) sendForUser(a *userRequest) *protocol.WriteRecord {
+	if a.template != nil {
+		var err error
+		if a.body, err = a.template.Expand(r.expressionState()); err != nil {
+			r.steps.obstacle = fmt.Sprintf("%s: %v", a.origin, err)
+			return nil
+		}
+	}
 	code, response, err := r.sandbox.send(a)
 	if !r.check(err) {
 		return nil

@@ -14,6 +14,7 @@ import (
 	utilexec "k8s.io/utils/exec"
 
 	"stopgap.dev/sandbox/internal/convergence"
+	"stopgap.dev/sandbox/internal/podfiles"
 	"stopgap.dev/sandbox/internal/protocol"
 )
 
@@ -81,22 +82,27 @@ func (r *run) PodLog(namespace, name string) (log []byte, found bool) {
 
 // podEnd runs --pod-stub with the Pod as JSON on standard input. The stub's output is the log, its
 // exit code is the Pod's, and it may write a termination message to the file $TERMINATION_LOG.
+// $POD_ENV and $POD_ROOT hold the inputs of the first container; see package podfiles.
 func (s *cluster) podEnd(pod *unstructured.Unstructured) (log string, exitCode int, message string) {
 	if s.pod == "" {
 		return "", 0, ""
 	}
-	file, err := os.CreateTemp("", "termination")
+	dir, err := os.MkdirTemp(os.Getenv("HOME"), "pod")
 	if err != nil {
 		return err.Error(), 1, ""
 	}
-	file.Close()
-	defer os.Remove(file.Name())
+	defer os.RemoveAll(dir)
+	env, root, termination := dir+"/env", dir+"/root", dir+"/termination"
+	if err := errors.Join(podfiles.Write(pod, s.objects(), env, root), os.WriteFile(termination, nil, 0o600)); err != nil {
+		return err.Error(), 1, err.Error()
+	}
 	text, _ := json.Marshal(pod.Object)
-	command := exec.Command("sh", "-c", s.pod)
-	command.Env = append(os.Environ(), "TERMINATION_LOG="+file.Name())
+	line := s.clock.WallCommand([]string{"/bin/sh", "-c", s.pod})
+	command := exec.Command(line[0], line[1:]...)
+	command.Env = append(os.Environ(), "TERMINATION_LOG="+termination, "POD_ENV="+env, "POD_ROOT="+root)
 	command.Stdin = bytes.NewReader(text)
 	output, _ := command.CombinedOutput()
-	written, _ := os.ReadFile(file.Name())
+	written, _ := os.ReadFile(termination)
 	s.logs[string(pod.GetUID())] = string(output)
 	return string(output), command.ProcessState.ExitCode(), string(written)
 }

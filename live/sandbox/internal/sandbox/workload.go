@@ -13,6 +13,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"stopgap.dev/sandbox/internal/apiserver"
+	"stopgap.dev/sandbox/internal/invariant"
 	"stopgap.dev/sandbox/internal/manifest"
 	"stopgap.dev/sandbox/internal/protocol"
 )
@@ -27,8 +28,9 @@ type userRequest struct {
 	name        string
 	subresource string
 	body        []byte
-	origin      string             // for error messages: FILE:LINE, or the deletion
-	source      *manifest.Manifest // nil if there is no file
+	template    *invariant.Template // yields the body of a workload step; may be nil
+	origin      string              // for error messages: FILE:LINE, or the deletion
+	source      *manifest.Manifest  // nil if there is no file
 }
 
 // rejection converts the API server's error response into an input error with a source location.
@@ -68,6 +70,11 @@ func (s *sandbox) plan(workload []manifest.Step) ([][]*userRequest, error) {
 		}
 		if err != nil {
 			return nil, err
+		}
+		for _, a := range requests {
+			if a.template, err = invariant.NewTemplate(a.body); err != nil {
+				return nil, protocol.InputErrorf("%s: %v", a.origin, err)
+			}
 		}
 		plans = append(plans, requests)
 	}
