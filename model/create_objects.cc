@@ -1,7 +1,7 @@
 // Creates objects in the simulated API server, for model/objects_test.py.
 //
 // Each input line is a kind, a space and an object as JSON. Each output line is a JSON object with
-// `stored` or an error `code`. For a Pod, `within` tells whether the lifecycle accepts it as a Pod
+// `stored` or an error `code`. For a Pod, `within` is whether the lifecycle accepts it as a Pod
 // of the preceding Job, and `tolerated` lists the single-field changes that it accepts too.
 
 #include <cstdio>

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
-"""Downloads a conda-forge package and keeps its control plane programs. Used by tools/install.
+"""Downloads a conda-forge package and keeps some of its programs. Used by tools/install.
 
-    tools/install_kubernetes.py PACKAGE SHA256 DIRECTORY
+    tools/install_kubernetes.py PACKAGE SHA256 DIRECTORY PROGRAM...
 
 PACKAGE is a path within the channel. DIRECTORY receives the programs and their licences. Requires
 py-rattler on PYTHONPATH. Exit code 1: the download failed or has another checksum.
@@ -14,8 +14,6 @@ import tempfile
 
 import rattler
 from rattler import package_streaming
-
-PROGRAMS = ("kube-apiserver", "kube-controller-manager")
 
 
 def main():
@@ -30,7 +28,7 @@ def main():
             sys.exit(f"{url}: {error}")
         if digest.hex() != checksum:
             sys.exit(f"{url}: expected SHA-256 {checksum}, got {digest.hex()}")
-        for program in PROGRAMS:
+        for program in sys.argv[4:]:
             (unpacked / "bin" / program).rename(directory / program)
         (unpacked / "info/licenses").rename(directory / "licenses")
 

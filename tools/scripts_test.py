@@ -69,9 +69,10 @@ async def download_and_extract(client, url, into):
     log = pathlib.Path(os.environ["LOG"])
     with open(log / "conda", "a") as calls:
         print(url, file=calls)
-    for name in ("bin/kube-apiserver", "bin/kube-controller-manager", "info/licenses"):
+    for name in ("bin/kube-apiserver", "bin/kube-controller-manager", "bin/kubectl", "info/licenses"):
         (into / name).mkdir(parents=True)
-    return bytes.fromhex((log / "checksum").read_text()), b""
+    name = "client-checksum" if "client" in url else "checksum"
+    return bytes.fromhex((log / name).read_text()), b""
 """
 # Installing empties $LOG/missing.
 APT_GET = """\
@@ -100,7 +101,9 @@ class ScriptTestCase(unittest.TestCase):
         self.write("os-release", 'ID=debian\nVERSION_ID="12"\n')
         self.write("a clone/tools/rattler.py", RATTLER)
         with open(os.path.join(TREE, "tools/install"), encoding="utf-8") as script:
-            self.write("checksum", script.read().split("KUBERNETES_SHA256=")[1][:64])
+            text = script.read()
+        self.write("checksum", text.split("KUBERNETES_SHA256=")[1][:64])
+        self.write("client-checksum", text.split("KUBECTL_SHA256=")[1][:64])
         self.assets = ""
         self.write("a clone/WORKSPACE", "")
         self.write("a clone/sim/clock.cc", "first")
@@ -152,6 +155,18 @@ class KubernetesTest(ScriptTestCase):
             self.assertEqual(self.run_script("stopgap", "try", "--example").returncode, 7)
         self.assertTrue(os.path.exists(self.server))
         self.assertEqual(len(self.calls("conda")), 1)
+
+    def test_only_the_ptah_example_installs_postgresql(self):
+        self.write("missing", "postgresql\n")
+        script = os.path.join(self.clone, "examples/ptah/example.py")
+        os.makedirs(os.path.dirname(script))
+        os.symlink("/bin/echo", script)
+        for words in ("gate", "try -- x --example ptah", "try --example ptah --help"):
+            self.assertEqual(self.run_script("stopgap", *words.split()).returncode, 7)
+        self.assertEqual(self.calls("apt-get"), [])
+        for words in ("try -a --example ptah -b", "try --example=ptah -a -b"):
+            self.assertEqual(self.run_script("stopgap", *words.split()).out, "ptah -a -b\n")
+        self.assertIn("postgresql", self.calls("apt-get")[-1])
 
     def test_kubebuilder_assets_overrides_it(self):
         self.assets = self.tmp

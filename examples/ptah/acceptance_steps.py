@@ -1,0 +1,85 @@
+"""Acts as a user with kubectl. acceptance_test.py runs it in a sandbox, on the virtual clock.
+
+    acceptance_steps.py KUBECTL RESULT_FILE MANAGER_COMMAND...
+
+It starts the manager, and writes its observations to RESULT_FILE as JSON.
+"""
+
+import json
+import os
+import pathlib
+import subprocess
+import sys
+import time
+import traceback
+
+HERE = pathlib.Path(__file__).resolve().parent
+
+
+def kubectl(*arguments, **options):
+    return subprocess.check_output(
+        [sys.argv[1], "--as=alice", "--as-group=system:masters", "--namespace=default", *arguments],
+        text=True, **options)
+
+
+def sql(database, statement):
+    home = (pathlib.Path(sys.argv[2]).parent / "home").read_text().strip()
+    return subprocess.check_output([HERE / "database", "sql", "--dbname", database, "-c",
+                                    statement], text=True, env={**os.environ, "HOME": home})
+
+
+def allow_connections(value):
+    sql("template1", f"ALTER DATABASE postgres ALLOW_CONNECTIONS {value}")
+
+
+def observe(seconds):
+    """Waits, and returns the resources and their plans by kind."""
+    time.sleep(seconds)
+    kinds = "ptahmigrations,ptahschemas,ptahmigrationplans,ptahschemaplans"
+    return {one["kind"]: one for one in json.loads(kubectl("get", kinds, "-o=json"))["items"]}
+
+
+def columns():
+    return sql("postgres", "SELECT table_name || '.' || column_name FROM information_schema.columns"
+                " WHERE table_name IN ('orders', 'customers') ORDER BY 1").split()
+
+
+def approval(family, objects):
+    resource, plan = objects[f"Ptah{family}"], objects[f"Ptah{family}Plan"]
+    resource_ref, plan_ref = ({field: one["metadata"][field] for field in ("name", "uid")}
+                              for one in (resource, plan))
+    return json.dumps({
+        "apiVersion": plan["apiVersion"], "kind": f"Ptah{family}Approval",
+        "metadata": {"name": "approval"},
+        "spec": {f"{family.lower()}Ref": resource_ref, "planRef": plan_ref,
+                 "planFingerprint": plan["spec"]["fingerprint"]}})
+
+
+def take_steps(seen):
+    allow_connections(False)
+    time.sleep(5)
+    kubectl("apply", "-f", HERE / "resources.yaml")
+    seen["unreachable"] = observe(20)
+    seen["still unreachable"] = observe(30)
+    events = json.loads(kubectl("get", "events", "--field-selector=type=Warning", "-o=json"))
+    seen["warnings"] = [f"{one['involvedObject']['kind']}: {one['message']}"
+                        for one in events["items"]]
+    allow_connections(True)
+    seen["planned"] = {**observe(60), "columns": columns()}
+    kubectl("apply", "-f", "-",
+            input="".join(approval(family, seen["planned"]) for family in ("Migration", "Schema")))
+    seen["approved"] = {**observe(60), "columns": columns()}
+
+
+def main():
+    seen = {}
+    with subprocess.Popen(sys.argv[3:]):
+        try:
+            take_steps(seen)
+        except (subprocess.CalledProcessError, KeyError):
+            seen["error"] = traceback.format_exc()
+        pathlib.Path(sys.argv[2]).write_text(json.dumps(seen))
+
+
+if __name__ == "__main__":
+    main()

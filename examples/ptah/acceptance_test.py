@@ -1,0 +1,96 @@
+#!/usr/bin/python3
+"""Tests the manager and the runner with kubectl, kube-apiserver and PostgreSQL.
+
+    acceptance_test.py CLOCK MANAGER RUNNER
+
+One run of a sandbox (live/sandbox.proto) executes acceptance_steps.py.
+"""
+
+import json
+import os
+import pathlib
+import subprocess
+import sys
+import tempfile
+import unittest
+
+sys.dont_write_bytecode = True
+import example  # noqa: E402
+
+sys.path.insert(0, str(example.TREE / "tools"))
+import cases  # noqa: E402
+import try_setup  # noqa: E402
+
+FAMILIES = ("PtahMigration", "PtahSchema")
+
+
+def ask(sandbox, request, awaited):
+    """Sends a request and returns the response of the awaited type."""
+    print(json.dumps(request, default=str), file=sandbox.stdin, flush=True)
+    for response in map(json.loads, sandbox.stdout):
+        assert "failed" not in response, response
+        assert not response.get("write", {}).get("violations"), response
+        if awaited in response:
+            return response[awaited]
+    raise AssertionError("the sandbox exited")
+
+
+def run_steps(directory, clock, manager, runner):
+    """Returns the observations of acceptance_steps.py."""
+    try_setup.prepare(clock)
+    subprocess.run([example.TREE / "tools/install", "kubectl"], check=True)
+    options = example.try_options(runner, directory)
+    command = [sys.executable, "-B", example.HERE / "acceptance_steps.py",
+               example.TREE / ".stopgap/kubectl/bin/kubectl", directory / "seen",
+               *example.manager_command(manager)]
+    with subprocess.Popen([os.environ["STOPGAP_SANDBOX"], "--directory", directory], text=True,
+                          stdin=subprocess.PIPE, stdout=subprocess.PIPE) as sandbox:
+        opened = ask(sandbox, {"open": {
+            "assets": os.environ.get("KUBEBUILDER_ASSETS", os.environ["STOPGAP_KUBERNETES"]),
+            "clock": clock, "crds": options["crds"], "invariants": options["invariant"],
+            "apply": [example.CONFIG / "rbac", example.CONFIG / "webhook",
+                      example.HERE / "namespace.yaml"],
+            "dependency": f"echo ~ >{directory}/home; {options['dependency'][0]}",
+            "horizon_ms": 120_000,
+            "dependency_dump": options["dependency-dump"][0], "pod_stub": options["pod-stub"][0],
+        }}, "opened")
+        ended = ask(sandbox, {"run": {"snapshot": opened["snapshot"], "command": command,
+                                      "timeout_ms": 600_000}}, "ended")
+    assert ended["reason"] == "FINISHED", ended
+    seen = json.loads((directory / "seen").read_text())
+    assert "error" not in seen, (seen, ended)
+    return seen
+
+
+class AcceptanceTest(unittest.TestCase):
+    """Checks the observations."""
+
+    @classmethod
+    def setUpClass(cls):
+        with tempfile.TemporaryDirectory(dir="/tmp") as directory:
+            cls.seen = run_steps(pathlib.Path(directory), *map(os.path.abspath, sys.argv[1:]))
+
+    def statuses(self, step):
+        return [self.seen[step][kind]["status"] for kind in FAMILIES]
+
+    def test_an_unreachable_database_is_reported_and_the_claim_is_retried(self):
+        error = "database is unreachable: .*not currently accepting"
+        self.assertRegex("\n".join(self.seen["warnings"]), f"PtahMigration: .*{error}")
+        self.assertRegex(str(self.seen["unreachable"]["PtahSchema"]["status"]["conditions"]), error)
+        for first, later in zip(self.statuses("unreachable"), self.statuses("still unreachable")):
+            first, later = first["activeOperation"], later["activeOperation"]
+            self.assertEqual(first["id"], later["id"])
+            self.assertLess(first["attempt"], later["attempt"])
+
+    def test_nothing_changes_without_an_approval(self):
+        self.assertEqual({one["phase"] for one in self.statuses("planned")}, {"AwaitingApproval"})
+        self.assertEqual(self.seen["planned"]["columns"], [])
+
+    def test_each_approved_family_changes_the_database(self):
+        self.assertEqual({one["phase"] for one in self.statuses("approved")}, {"InSync"})
+        self.assertEqual(self.seen["approved"]["columns"],
+                         ["customers.id", "customers.name", "orders.id", "orders.total"])
+
+
+if __name__ == "__main__":
+    cases.main()

@@ -1,0 +1,56 @@
+# The example's checks, as options of `stopgap try`.
+
+invariant:
+  # Never both: an Apply's claim and the record of its outcome.
+  - >-
+    PtahSchema: object.?status.activeOperation.type.orValue("") != "Apply" ||
+    !has(object.status.pendingObservation)
+  - >-
+    PtahMigration: object.?status.activeOperation.type.orValue("") != "Apply" ||
+    !has(object.status.unresolvedRun) &&
+    object.status.?lastRun.jobName != object.status.?activeOperation.jobName
+  # Never neither: the write that ends a marked claim stores its record.
+  - >-
+    PtahSchema: oldObject == null || oldObject.?status.activeOperation.type.orValue("") != "Apply" ||
+    !has(oldObject.status.activeOperation.dispatchStarted) ||
+    oldObject.status.?activeOperation.id in
+    [object.status.?activeOperation.id, object.status.?pendingObservation.applyOperationID]
+  - >-
+    PtahMigration: oldObject == null ||
+    oldObject.?status.activeOperation.type.orValue("") != "Apply" ||
+    !has(oldObject.status.activeOperation.dispatchStarted) ||
+    oldObject.status.?activeOperation.id in
+    [object.status.?activeOperation.id, object.status.?unresolvedRun.operationID] ||
+    oldObject.status.?activeOperation.jobName == object.status.?lastRun.jobName
+  # The ledger counts no change twice.
+  - external.findAll("ledger.changes VALUES .[0-9]+").all(row, row.endsWith("(1"))
+
+expect:
+  # Two migrations, their history table, and the schema's table.
+  - external.findAll("ledger.changes VALUES").size() == 4
+
+# A marked claim without its Job has an unknown outcome (docs/lifecycle/outcomes.md).
+allow-outcome:
+  - 'PtahMigration: object.status.lastRun.outcome == "Unknown"'
+  - >-
+    PtahSchema: !has(object.status.applied) && objects.exists(o, o.kind == "PtahSchemaApproval" &&
+    o.status.conditions.exists(c, c.type == "Consumed" && c.status == "True"))
+
+# These also hold in the allowed outcomes.
+converged-invariant:
+  - >-
+    objects.all(o, !o.?status.activeOperation.hasValue() &&
+    !o.?status.pendingObservation.hasValue() && !o.?status.pendingLockRelease.hasValue())
+  - >-
+    PtahSchema: object.status.phase ==
+    (external.contains("TABLE public.customers") ? "InSync" : "AwaitingApproval")
+  - >-
+    PtahMigration: has(object.status.unresolvedRun) ||
+    object.status.phase == (external.contains("total numeric") ? "InSync" : "AwaitingApproval")
+
+# Only an Apply changes the database.
+may-repeat: [-resolve-, -verify-, -observe-, -plan-, -history-]
+
+# A run has over 200 writes. The create of an Apply's Job is the one that must never be repeated.
+focus:
+  - 'Job: oldObject == null && object.metadata.name.contains("-apply-")'

@@ -1,0 +1,14 @@
+-- Counts the committed executions of each DDL statement, independently of the runner. The example's
+-- statements use IF NOT EXISTS, so a repeated one succeeds and is counted.
+CREATE SCHEMA ledger;
+CREATE TABLE ledger.changes (runs integer, statement text);
+CREATE FUNCTION ledger.count_change() RETURNS event_trigger LANGUAGE plpgsql AS $$
+DECLARE
+  change text := btrim(current_query(), E';\n');
+BEGIN
+  UPDATE ledger.changes SET runs = runs + 1 WHERE statement = change;
+  IF NOT FOUND THEN
+    INSERT INTO ledger.changes VALUES (1, change);
+  END IF;
+END $$;
+CREATE EVENT TRIGGER count_change ON ddl_command_start EXECUTE FUNCTION ledger.count_change();

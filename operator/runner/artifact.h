@@ -1,0 +1,35 @@
+// Reads artifacts from a local directory, in place of an OCI registry.
+//
+// See: docs/operator/runner.md#artifacts.
+
+#ifndef OPERATOR_RUNNER_ARTIFACT_H_
+#define OPERATOR_RUNNER_ARTIFACT_H_
+
+#include <map>
+#include <string>
+
+#include "absl/status/statusor.h"
+#include "operator/runner/settings.h"
+
+namespace ptah_runner {
+
+// Contents by file name.
+using Files = std::map<std::string, std::string>;
+
+struct Artifact {
+  std::string repository;
+  std::string digest;  // Of the names and contents of the files.
+  Files files;
+};
+
+// Returns the files directly in `directory`, without those whose name starts with a dot.
+// Errors: NotFound.
+absl::StatusOr<Files> ReadFiles(const std::string& directory);
+
+// Returns the artifact with the pinned digest, or else the one with the reference's tag.
+// Errors: the Failures InvalidReference, TagNotFound and ArtifactNotFound; NotFound.
+absl::StatusOr<Artifact> FetchArtifact(const Settings& settings);
+
+}  // namespace ptah_runner
+
+#endif  // OPERATOR_RUNNER_ARTIFACT_H_

@@ -1,0 +1,177 @@
+#include "operator/runner/schema.h"
+
+#include <fnmatch.h>
+
+#include <algorithm>
+#include <map>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
+#include "absl/strings/str_split.h"
+#include "base/status_macros.h"
+#include "lifecycle/api/digest.h"
+#include "lifecycle/api/names.h"
+#include "lifecycle/api/plan_content.h"
+#include "operator/runner/migrations.h"
+#include "operator/runner/report.h"
+
+namespace ptah_runner {
+namespace {
+
+using Columns = std::map<std::string, std::string>;  // Types by name.
+using Tables = std::map<std::string, Columns>;
+
+std::string Quoted(const std::string& name) {
+  return absl::StrCat("\"", absl::StrReplaceAll(name, {{"\"", "\"\""}}), "\"");
+}
+
+bool MatchesAny(const std::vector<std::string>& patterns, const std::string& table) {
+  return std::any_of(patterns.begin(), patterns.end(), [&](const std::string& pattern) {
+    return fnmatch(pattern.c_str(), table.c_str(), 0) == 0;
+  });
+}
+
+bool IsDestructive(const std::string& category) { return !category.ends_with("_added"); }
+
+absl::StatusOr<Tables> DeclaredTables(const Files& files, Database& database) {
+  Tables tables;
+  for (const auto& [name, text] : files) {
+    if (!name.ends_with(".table"))
+      return Failure("InvalidArtifact", name + ": expected NAME.table");
+    Columns& columns = tables[name.substr(0, name.rfind('.'))];
+    for (const absl::string_view line : absl::StrSplit(text, '\n', absl::SkipWhitespace())) {
+      const Row words = absl::StrSplit(absl::StripAsciiWhitespace(line), absl::MaxSplits(' ', 1));
+      if (words.size() != 2 || columns.contains(words[0])) {
+        return Failure("InvalidArtifact", name + ": expected one line COLUMN TYPE per column");
+      }
+      ASSIGN_OR_RETURN(columns[words[0]], database.CanonicalType(words[1]));
+    }
+  }
+  return tables;
+}
+
+absl::StatusOr<Tables> ActualTables(Database& database) {
+  constexpr char kColumns[] = R"(
+      SELECT relname, attname, format_type(atttypid, atttypmod) FROM pg_class
+      LEFT JOIN pg_attribute ON attrelid = pg_class.oid AND attnum > 0 AND NOT attisdropped
+      WHERE relkind = 'r' AND relnamespace = 'public'::regnamespace)";
+  ASSIGN_OR_RETURN(const Rows rows, database.Query(kColumns));
+  Tables tables;
+  for (const Row& row : rows) {
+    Columns& columns = tables[row[0]];
+    if (!row[1].empty()) columns[row[1]] = row[2];
+  }
+  return tables;
+}
+
+SchemaChange CreateTable(const std::string& table, const Columns& columns) {
+  std::string list;
+  for (const auto& [name, type] : columns) {
+    absl::StrAppend(&list, list.empty() ? "" : ", ", Quoted(name), " ", type);
+  }
+  return {table, "tables_added",
+          absl::StrCat("CREATE TABLE IF NOT EXISTS ", Quoted(table), " (", list, ")")};
+}
+
+void AlterTable(const std::string& table, Columns actual, const Columns& declared,
+                SchemaChanges& changes) {
+  const auto add = [&](const char* category, const std::string& action) {
+    changes.push_back({table, category, absl::StrCat("ALTER TABLE ", Quoted(table), " ", action)});
+  };
+  for (const auto& [name, type] : declared) {
+    const auto found = actual.extract(name);
+    if (!found) {
+      add("columns_added", absl::StrCat("ADD IF NOT EXISTS ", Quoted(name), " ", type));
+    } else if (found.mapped() != type) {
+      add("columns_modified", absl::StrCat("ALTER ", Quoted(name), " TYPE ", type));
+    }
+  }
+  for (const auto& [name, type] : actual) add("columns_removed", "DROP IF EXISTS " + Quoted(name));
+}
+
+}  // namespace
+
+absl::StatusOr<SchemaChanges> CompareSchema(const Settings& settings, const Files& files,
+                                            Database& database) {
+  ASSIGN_OR_RETURN(const Tables declared, DeclaredTables(files, database));
+  ASSIGN_OR_RETURN(Tables actual, ActualTables(database));
+  SchemaChanges changes;
+  for (const auto& [table, columns] : declared) {
+    if (const auto found = actual.extract(table)) {
+      AlterTable(table, found.mapped(), columns, changes);
+    } else {
+      changes.push_back(CreateTable(table, columns));
+    }
+  }
+  for (const auto& [table, columns] : actual) {
+    changes.push_back({table, "tables_removed", "DROP TABLE IF EXISTS " + Quoted(table)});
+  }
+  std::erase_if(changes, [&](const SchemaChange& change) {
+    return change.table == kHistoryTable || MatchesAny(settings.exclude, change.table);
+  });
+  return changes;
+}
+
+void ReportDrift(const SchemaChanges& changes, api::FramePayload& frame) {
+  api::Encoder report;
+  std::map<std::string, int64_t> counts;
+  for (const SchemaChange& change : changes) {
+    report.Text(change.statement);
+    ++counts[change.category];
+  }
+  frame.set_drift_report_digest(report.Digest());
+  frame.set_observed_drift(!changes.empty());
+  frame.set_drift_finding_count(std::ssize(changes));
+  for (const auto& [category, count] : counts) {
+    api::DriftFinding& finding = *frame.add_drift_findings();
+    finding.set_category(category);
+    finding.set_count(count);
+    finding.set_severity(IsDestructive(category) ? "destructive" : "warning");
+    if (IsDestructive(category) || frame.highest_drift_severity().empty()) {
+      frame.set_highest_drift_severity(finding.severity());
+    }
+  }
+}
+
+absl::Status ReportPlan(const Settings& settings, const SchemaChanges& changes,
+                        api::FramePayload& frame) {
+  api::PlanContent plan;
+  plan.dialect = api::DialectOfEngine(settings.engine);
+  for (const SchemaChange& change : changes) {
+    if (MatchesAny(settings.protected_tables, change.table)) {
+      return Failure(api::error_code::kProtectedTable, "the plan changes a protected table");
+    }
+    // A plan has one statement per line, so the rest of the name would run as SQL.
+    if (change.statement.find('\n') != std::string::npos) {
+      return Failure("UnsupportedName", "a table or column name contains a line break");
+    }
+    plan.destructive = plan.destructive || IsDestructive(change.category);
+    plan.statements.push_back(change.statement);
+  }
+  frame.set_plan_outcome(changes.empty() ? api::plan_outcome::kNoChanges
+                                         : api::plan_outcome::kChanges);
+  frame.set_stdout(api::RenderPlanContent(plan));
+  frame.set_plan_content_digest(api::DigestOf(frame.stdout()));
+  return absl::OkStatus();
+}
+
+absl::Status ApplyPlan(const Settings& settings, Database& database, api::FramePayload& frame) {
+  ASSIGN_OR_RETURN(const Files chunks, ReadFiles(settings.plan_directory));
+  std::string bytes;
+  for (const auto& [name, chunk] : chunks) bytes += chunk;
+  if (api::DigestOf(bytes) != settings.plan_digest) {
+    return Failure("PlanMismatch", "the mounted plan has an unexpected digest");
+  }
+  ASSIGN_OR_RETURN(const api::PlanContent plan, api::ParsePlanContent(bytes));
+  const bool in_transaction = settings.transaction_mode != "none";
+  if (in_transaction) RETURN_IF_ERROR(database.Change("BEGIN"));
+  frame.set_mutation_started(true);
+  frame.set_uncertain(true);
+  for (const std::string& statement : plan.statements) RETURN_IF_ERROR(database.Change(statement));
+  if (in_transaction) RETURN_IF_ERROR(database.Change("COMMIT"));
+  frame.set_uncertain(false);
+  return absl::OkStatus();
+}
+
+}  // namespace ptah_runner
