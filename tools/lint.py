@@ -151,7 +151,7 @@ PATTERN_RULES = (
          "exceptions are not allowed; return absl::Status or absl::StatusOr"),
     Rule("standard-output", r"\bstd::cout\b|(?<!\w)printf\s*\(|(?<!\w)puts\s*\("
          r"|\bfprintf\s*\(\s*stdout", "libraries return values; only main prints",
-         lambda file: _library(file) and file.top_dir != "cli"),
+         lambda file: _library(file) and file.top_dir != "cli" and file.name != "main.cc"),
     Rule("pragma-once", r"#pragma once", "use an include guard named after the path"),
     Rule("using-namespace", r"\busing namespace\b", "use a using-declaration or qualify the name"),
     Rule("later", r"\b(?:TODO|FIXME|XXX)\b", "fix it, or document the limitation",

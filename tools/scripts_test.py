@@ -418,7 +418,7 @@ class NightlyTest(ScriptTestCase):
         super().setUp()
         shutil.copy(os.path.join(TREE, "tools/nightly"), os.path.join(self.clone, "tools"))
         for name in ("stopgap", "tools/test", "tools/go", "tools/mutants.py",
-                     "live/cases/cases_test.py"):
+                     "tools/mutation_score.py", "live/cases/cases_test.py"):
             self.write(f"a clone/{name}", '#!/bin/bash\necho "$*" >>"$LOG/stages"\n'
                                           '[[ $* != *-race* && $* != *older ]]\n')
             os.chmod(os.path.join(self.clone, name), 0o755)

@@ -10,6 +10,7 @@
 #include "lifecycle/schema/schema_reconciler.h"
 #include "model/passes/check_context.h"
 #include "model/passes/objects.h"
+#include "model/passes/operator_calls.h"
 #include "model/passes/recorder.h"
 #include "sim/actors.h"
 #include "sim/kube/informers.h"
@@ -272,6 +273,17 @@ sim::Due NextDue(const sim::World& before, const sim::World& after, const sim::D
 
 }  // namespace
 
+api::PassResult Controller::Reconcile(api::Env& env, api::Memory& memory) const {
+  api::Client client(env, configuration.user);
+  return MakeReconciler(resource, client, memory, configuration, timing, design)
+      ->Reconcile(resource.namespace_, resource.name);
+}
+
+[[gnu::weak]] api::PassResult CallController(const Controller& controller, api::Env& env,
+                                             api::Memory& memory) {
+  return controller.Reconcile(env, memory);
+}
+
 PassRecord PassRunner::Execute(const sim::World& world, PassId id, StepRun<sim::World>* run,
                                std::optional<size_t> pause_after) const {
   PassRecord record;
@@ -299,9 +311,8 @@ PassRecord PassRunner::Execute(const sim::World& world, PassId id, StepRun<sim::
   PassEnv env(server_, record.end, id, faults, recorder, pause);
   const PassMemo::Code code = [&](api::Env& target, api::Memory& memory) {
     SilentEnv silent(target);
-    api::Client client(journal_ ? target : silent, process.configuration->user);
-    return MakeReconciler(trace.resource, client, memory, *process.configuration, timing_, design_)
-        ->Reconcile(trace.resource.namespace_, trace.resource.name);
+    return CallController({trace.resource, *process.configuration, timing_, design_},
+                          journal_ ? target : silent, memory);
   };
   // Replays and resumed passes always run the real controller.
   const bool describing = run != nullptr && run->Describing();

@@ -10,6 +10,7 @@
 #include "lifecycle/api/names.h"
 #include "lifecycle/api/schema.pb.h"
 #include "lifecycle/dispatch/fence.h"
+#include "model/passes/operator_calls.h"
 
 namespace model {
 namespace {
@@ -59,6 +60,12 @@ absl::Status MayStart(const api::Configuration& release, const api::DirectReader
   return lifecycle::dispatch::CheckStoredState(client, release.controller_state_version);
 }
 
+[[gnu::weak]] api::AdmissionResponse CallWebhook(const api::Admission& webhook,
+                                                 const api::AdmissionRequest& request,
+                                                 const api::DirectReader& reader) {
+  return webhook.Review(request, reader);
+}
+
 ReleaseAdmission::ReleaseAdmission(const std::vector<api::Configuration>& releases) {
   STOPGAP_CHECK(!releases.empty(), "at least one release is required");
   for (const api::Configuration& release : releases) {
@@ -71,9 +78,9 @@ api::AdmissionResponse ReleaseAdmission::Review(const api::AdmissionRequest& req
                                                 const api::DirectReader& reader) const {
   const std::string manager = ManagerOf(request);
   for (const Release& release : releases_) {
-    if (release.controller_image == manager) return release.webhook.Review(request, reader);
+    if (release.controller_image == manager) return CallWebhook(release.webhook, request, reader);
   }
-  return releases_.front().webhook.Review(request, reader);
+  return CallWebhook(releases_.front().webhook, request, reader);
 }
 
 }  // namespace model

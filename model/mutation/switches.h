@@ -1,0 +1,51 @@
+// Run-time switches for mutants. tools/mutation_sites.py pastes this file into each source that it
+// instruments, so that the lifecycle's targets need no new dependency.
+//
+// See: Untch, Offutt and Harrold, "Mutation analysis using mutant schemata" (1993).
+
+#ifndef MODEL_MUTATION_SWITCHES_H_
+#define MODEL_MUTATION_SWITCHES_H_
+
+#include <memory>
+#include <type_traits>
+
+namespace mutation {
+
+// Records that mutant `number` would change a value here, and returns whether it is enabled. A
+// negative number marks code shared with the simulator, which is mutated only for the operator.
+bool Infects(int number);
+
+constexpr bool On(int number) { return !std::is_constant_evaluated() && Infects(number); }
+
+constexpr bool Negate(int number, bool value) { return value != On(number); }
+
+constexpr bool Force(int number, bool forced, bool value) {
+  return value != forced && On(number) ? forced : value;
+}
+
+// Returns a default value. Pointers refer to an empty object, as after an unchecked Get in Go.
+template <class T>
+T Empty() {
+  T value{};
+  if constexpr (requires { typename T::element_type; }) {
+    value = std::make_shared<typename T::element_type>();
+  } else if constexpr (requires { value.object->metadata(); }) {
+    value.object = Empty<decltype(value.object)>();
+  }
+  return value;
+}
+
+// Replaces an error in an absl::Status or absl::StatusOr with success.
+template <class Result>
+Result Ignore(int number, Result result) {
+  if (result.ok() || !On(number)) return result;
+  if constexpr (requires { typename Result::value_type; }) {
+    return Empty<typename Result::value_type>();
+  } else {
+    return Result();
+  }
+}
+
+}  // namespace mutation
+
+#endif  // MODEL_MUTATION_SWITCHES_H_

@@ -1,0 +1,245 @@
+#!/usr/bin/env python3
+"""Measures the share of mechanically generated lifecycle bugs that violate a property.
+
+Draws a random sample of mutants, builds them all into one copy of the tree, and runs each in the
+scenarios that it affects. Prints the score and the survivors as Markdown. See
+docs/gate/mutation-score.md.
+
+Exit codes: 0 the score is at least --score-min; 1 it is lower; 2 bad input, or the build or an
+unmutated run failed.
+"""
+
+import argparse
+import collections
+import concurrent.futures
+import dataclasses
+import fnmatch
+import math
+import os
+import re
+import subprocess
+import sys
+import tomllib
+
+sys.dont_write_bytecode = True
+sys.path.insert(0, os.path.dirname(os.path.realpath(__file__)))
+import mutants  # noqa: E402
+import mutation_sites  # noqa: E402
+
+EQUIVALENT = mutants.ROOT / "tools" / "equivalent_mutants.toml"
+# These small scenarios kill many mutants, which then need not be observed in the others.
+FIRST_SCENARIOS = "*-from-start"
+# The cost of starting a process and setting up a scenario, in passes.
+START_PASSES = 300
+# Gate failures that are not kills, by the fact that run_mutant prints.
+OTHER_FAILURES = {"crash": "crash", "setup": "set-up failure", "unreached": "missed goal"}
+
+Reference = collections.namedtuple("Reference", "states passes")
+
+
+class Failure(Exception):
+    """The measurement cannot be made."""
+
+
+@dataclasses.dataclass
+class Case:
+    """The progress of one mutant."""
+    number: int
+    mutant: mutation_sites.Mutant
+    # The untried scenarios that it infects, each with the shapes of the passes that it changes.
+    pending: dict = dataclasses.field(default_factory=dict)
+    tried_shapes: collections.Counter = dataclasses.field(default_factory=collections.Counter)
+    tried: int = 0
+    passes: int = 0
+    killed_by: str = ""
+    failures: set = dataclasses.field(default_factory=set)
+
+    def outcome(self):
+        if self.killed_by:
+            return "killed"
+        if self.failures:
+            return min(self.failures)
+        if any(self.pending.values()):
+            return "effort limit"
+        if self.tried_shapes:
+            return "undetected"
+        return "no effect seen" if self.pending or self.tried else "not reached"
+
+
+def rejected_by(output, numbered):
+    """Returns the numbers of the mutants on the lines that the compiler's `output` rejects."""
+    places = re.findall(r"(lifecycle/[\w/.]+):(\d+):\d+: +(?:error|required from here)", output)
+    return {number for number, mutant in numbered.items() for file, line in places
+            if file == mutant.file and mutant.line <= int(line) <= mutant.last_line}
+
+
+def build(copy, candidates, count):
+    """Builds the first `count` candidates that compile, and returns {number: mutant}."""
+    # Spares replace ill-formed mutants without changing, and so rebuilding, other files.
+    numbered = dict(enumerate(candidates[:count + count // 20 + 2], start=1))
+    switches = (copy / "model/mutation/switches.h").read_text()
+    originals = {one.file: (copy / one.file).read_text() for one in numbered.values()}
+    while True:
+        for file, text in originals.items():
+            own = {number: one for number, one in numbered.items() if one.file == file}
+            (copy / file).write_text(mutation_sites.instrument(text, own, switches))
+        code, output = mutants.bazel(copy, "build", "--config=mutation", "--keep_going",
+                                     "//model/mutation:run_mutant")
+        if code == 0:
+            return dict(list(numbered.items())[:count])
+        rejected = rejected_by(output, numbered)
+        if not rejected:
+            raise Failure(f"the build failed:\n{output}")
+        for number in sorted(rejected):
+            mutants.log(f"does not compile: {describe(numbered.pop(number))}")
+
+
+def run_scenario(copy, scenario, *arguments):
+    """Returns the output of run_mutant as {first word: [rest of each line]}."""
+    done = subprocess.run(
+        [copy / "bazel-bin/model/mutation/run_mutant", scenario, *map(str, arguments)],
+        capture_output=True, text=True, errors="replace")
+    facts = {"crash": [done.stderr]} if done.returncode else {}
+    for line in done.stdout.splitlines():
+        word, _, rest = line.partition(" ")
+        facts.setdefault(word, []).append(rest)
+    return facts
+
+
+class Campaign:
+    """Runs cases. `run` is run_scenario without its first argument; `effort` is in passes."""
+
+    def __init__(self, run, effort):
+        self.run, self.effort = run, effort
+        self.references = {}
+
+    def observe(self, scenario, cases):
+        """Runs a scenario unmutated, and adds it to the cases that it would infect."""
+        by_number = {str(case.number): case for case in cases}
+        facts = self.run(scenario, "observe", *by_number)
+        for word in ("violated", *OTHER_FAILURES):
+            if word in facts:
+                raise Failure(f"{scenario.stem} fails without a mutant: {word} {facts[word][0]}")
+        self.references[scenario] = Reference(int(facts["states"][0]), int(facts["passes"][0]))
+        for number in facts.get("infected", []):
+            by_number[number].pending[scenario] = set()
+        for number, shape in map(str.split, facts.get("effect", [])):
+            by_number[number].pending[scenario].add(sys.intern(shape))
+
+    def next_scenario(self, case):
+        """Returns the scenario with the most untried effects for its cost, or None."""
+        def promise(scenario):
+            cost = START_PASSES + self.references[scenario].passes
+            novelty = sum(4096 >> 4 * case.tried_shapes[shape] for shape in case.pending[scenario])
+            return novelty / cost, -cost, scenario
+
+        if case.killed_by or case.passes >= self.effort:
+            return None
+        # Effects are sampled, so an unlimited run also tries the scenarios that showed none.
+        return max((scenario for scenario, shapes in case.pending.items()
+                    if shapes or self.effort == math.inf), key=promise, default=None)
+
+    def attack(self, case):
+        """Runs the mutant until it is killed, or its scenarios or its effort are used up."""
+        while scenario := self.next_scenario(case):
+            # A mutant's state space may be unbounded.
+            states_max = 2 * self.references[scenario].states + 500
+            facts = self.run(scenario, "enable", case.number, states_max)
+            case.tried += 1
+            case.tried_shapes.update(case.pending.pop(scenario))
+            case.passes += START_PASSES + int(facts.get("passes", [10 * START_PASSES])[0])
+            case.failures.update(name for word, name in OTHER_FAILURES.items() if word in facts)
+            if "violated" in facts:
+                case.killed_by = f"{facts['violated'][0]} in {scenario.stem}"
+        mutants.log(f"{case.number} {describe(case.mutant)}: {case.outcome()} "
+                    f"({case.killed_by or f'{case.tried} scenarios'})")
+
+    def measure(self, scenarios, cases, jobs):
+        first = [one for one in scenarios if fnmatch.fnmatch(one.stem, FIRST_SCENARIOS)]
+        with concurrent.futures.ThreadPoolExecutor(jobs) as pool:
+            for group in (first, [one for one in scenarios if one not in first]):
+                if alive := [case for case in cases if not case.killed_by]:
+                    mutants.log(f"observing {len(alive)} mutants in {len(group)} scenarios")
+                    list(pool.map(lambda scenario: self.observe(scenario, alive), group))
+                    list(pool.map(self.attack, alive))
+
+
+def describe(mutant):
+    text = mutant.text if len(mutant.text) <= 70 else mutant.text[:67] + "..."
+    return f"`{mutant.id}`, line {mutant.line}: `{text}` → {mutant.edit.change}"
+
+
+def report(cases, equivalent):
+    """Returns (score in percent, Markdown). `equivalent` holds IDs; a kill overrides it."""
+    groups = collections.defaultdict(list)
+    for case in cases:
+        excused = case.mutant.id in equivalent and not case.killed_by
+        groups["equivalent" if excused else case.outcome()].append(case.mutant)
+    killed = len(groups.pop("killed", []))
+    counted = len(cases) - len(groups.get("equivalent", []))
+    score = 100 * killed / counted if counted else 100
+    lines = [f"Killed {killed} of {counted} non-equivalent mutants: {score:.1f} %."]
+    for outcome, group in sorted(groups.items()):
+        lines += ["", f"### {outcome.capitalize()} ({len(group)})", ""]
+        lines += sorted(f"- {describe(mutant)}" for mutant in group)
+    return score, "\n".join(lines)
+
+
+def select(root, arguments):
+    """Returns the mutants that match the globs, in the order of the seed."""
+    found = [one for one in mutation_sites.find_mutants(root)
+             if any(fnmatch.fnmatch(one.id, glob) for glob in arguments.glob)]
+    if not found:
+        raise Failure("no mutant matches; --list shows the IDs")
+    return mutation_sites.shuffled(found, arguments.seed)
+
+
+def score_sample(arguments):
+    copy = arguments.copy
+    mutants.copy_tree(copy)
+    candidates = select(copy, arguments)
+    scenarios = sorted((copy / "scenarios").rglob(f"{arguments.scenario}.textproto"))
+    if not scenarios:
+        raise Failure(f"no scenario matches {arguments.scenario}")
+    mutants.log(f"building the copy in {copy}")
+    cases = [Case(*one) for one in build(copy, candidates, arguments.sample).items()]
+    campaign = Campaign(lambda *run: run_scenario(copy, *run), arguments.effort or math.inf)
+    campaign.measure(scenarios, cases, arguments.jobs)
+    score, text = report(cases, tomllib.loads(EQUIVALENT.read_text()))
+    print(f"Seed {arguments.seed}, {len(cases)} of {len(candidates)} mutants, "
+          f"{len(scenarios)} scenarios, effort {arguments.effort or 'unlimited'}.\n{text}")
+    return 0 if score >= arguments.score_min else 1
+
+
+def main():
+    parser = argparse.ArgumentParser(prog="tools/mutation_score.py", description=__doc__,
+                                     formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("glob", nargs="*", default=["*"],
+                        help="mutant IDs to draw from, such as 'lease/*' (default: all)")
+    for name, default, text in (
+            ("--seed", 1, "selects the sample"),
+            ("--sample", 200, "number of mutants"),
+            ("--effort", 12000, "passes after which a mutant starts no scenario; 0 is unlimited"),
+            ("--score-min", 0, "fail below this percentage"),
+            ("--jobs", os.cpu_count(), "number of parallel runs")):
+        parser.add_argument(name, type=int, default=default, metavar="N",
+                            help=f"{text} (default: %(default)s)")
+    parser.add_argument("--scenario", default="*", help="only these scenarios (default: all)")
+    parser.add_argument("--list", action="store_true", help="print the sample and exit")
+    mutants.add_copy_option(parser, "mutation")
+    arguments = parser.parse_args()
+    if min(arguments.sample, arguments.jobs) < 1 or arguments.effort < 0:
+        parser.error("--sample and --jobs must be positive, and --effort not negative")
+    try:
+        if arguments.list:
+            print(*map(describe, select(mutants.ROOT, arguments)[:arguments.sample]), sep="\n")
+            return 0
+        with mutants.lock_copy(arguments.copy):
+            return score_sample(arguments)
+    except Failure as failure:
+        mutants.log(str(failure))
+        return 2
+
+
+if __name__ == "__main__":
+    sys.exit(main())
