@@ -12,6 +12,7 @@
 #include "base/status_macros.h"
 #include "lifecycle/api/json.h"
 #include "lifecycle/api/timing.h"
+#include "model/contracts/contracts.h"
 #include "model/designs.h"
 #include "model/engine/explorer.h"
 #include "model/engine/lasso.h"
@@ -92,6 +93,7 @@ struct Workbench::Tools {
   const Goals goals;
   Growth growth;
   sim::World initial;
+  std::optional<contracts::Contracts> contracts;
   std::optional<OperatorSystem> system;
 };
 
@@ -158,6 +160,12 @@ absl::StatusOr<std::unique_ptr<Workbench>> Workbench::Make(const LoadedScenario&
   if (parts->scenario->world().late_creates()) parts->runner.OfferLateCreates();
   if (parts->scenario->world().persistent_rejections()) parts->runner.OfferRejections();
   parts->actors.FollowPolls(std::bind_front(NextPollTimeout, std::cref(parts->runner)));
+  // The contracts specify only the current design.
+  if (options.design.name == current.name) {
+    parts->contracts.emplace(
+        contracts::Contracts::Options{parts->webhook, parts->timing, parts->design,
+                                      options.vary_jobs && parts->scenario->vary_inputs()});
+  }
   parts->system.emplace(
       parts->initial, parts->runner, parts->actors, parts->goals,
       OperatorSystem::Options{.operations = OperationsOf(*parts->scenario),
@@ -165,7 +173,8 @@ absl::StatusOr<std::unique_ptr<Workbench>> Workbench::Make(const LoadedScenario&
                               .digest = parts->digest,
                               .resync = options.resync,
                               .comparer = &parts->comparer,
-                              .growth = options.watch_growth ? &parts->growth : nullptr});
+                              .growth = options.watch_growth ? &parts->growth : nullptr,
+                              .contracts = parts->contracts ? &*parts->contracts : nullptr});
   return std::unique_ptr<Workbench>(new Workbench(std::move(parts)));
 }
 

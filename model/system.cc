@@ -12,6 +12,7 @@
 #include "lifecycle/api/kind.h"
 #include "lifecycle/api/migration.pb.h"
 #include "lifecycle/api/time_fields.h"
+#include "model/contracts/contracts.h"
 #include "model/engine/retake.h"
 #include "model/passes/releases.h"
 #include "model/properties/findings.h"
@@ -248,6 +249,7 @@ std::optional<sim::World> OperatorSystem::Execute(const State& state, const Step
   if (step.world->kind() == sim::StepKind::kStartPod) CheckPods(state, next, findings);
   if (step.world->kind() == sim::StepKind::kPerson) CheckAct(state, next, *step.world, findings);
   if (next.now_ms != state.now_ms) CheckSkippedPolls(runner_, state, next.now_ms, findings);
+  if (options_.contracts != nullptr) options_.contracts->OfStep(state, next, run);
   if (run.Fresh()) {
     // An executor has no journal, so its rules are inferred from the state change.
     for (const sim::ExecutorRule& followed : sim::ExecutorRulesOf(state, next, *step.world)) {
@@ -289,6 +291,7 @@ sim::World OperatorSystem::RunPass(const State& state, PassId id, StepRun<State>
       }
     }
   }
+  if (options_.contracts != nullptr) options_.contracts->OfPass(record, run);
   observations_.coverage.Add(record);
   // The controller cannot know that its cache was stale, so it does not log this rule itself.
   if (checked.used_stale_census && run.Fresh()) {

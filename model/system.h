@@ -32,6 +32,10 @@
 
 namespace model {
 
+namespace contracts {
+class Contracts;
+}
+
 // The verdict of a restarted process's first pass over one resource.
 struct NextConclusion {
   size_t process = 0;
@@ -85,6 +89,8 @@ class OperatorSystem {
     bool probe = true;             // Probe every state.
     Comparer* comparer = nullptr;  // Checks comparison properties. Optional; not owned.
     Growth* growth = nullptr;      // Optional; not owned.
+    // Checks single steps against the specification. Optional; not owned.
+    contracts::Contracts* contracts = nullptr;
   };
 
   // `runner`, `actors` and `goals` must outlive the system.

@@ -18,6 +18,8 @@ Mutant = collections.namedtuple("Mutant", "id file line last_line text edit")
 EXCLUDED_FILES = re.compile(
     r"_test\.|_benchmark\.|/testing/|/api/\w+\.h$"
     r"|/(describe_change|time_fields|configuration|decision_table|exact_inputs|variations|design)\.")
+# Only the designs that do not ship call these.
+EXCLUDED_FUNCTIONS = ("GiveUpCreate", "ReleaseOrRecord")
 # Declarations, assertions, and the journal, which only reports read.
 EXCLUDED_CODE = re.compile(
     r"\b(?:static|constexpr|using|static_assert|STOPGAP_\w+)\b(?<!if constexpr)[^;]*;"
@@ -190,6 +192,8 @@ def mutants_of(file, text, siblings):
     lines = text.split("\n")
     seen = collections.Counter()
     for function, start, end in functions(code):
+        if function in EXCLUDED_FUNCTIONS:
+            continue
         excluded = [match.span() for match in EXCLUDED_CODE.finditer(code, start, end)]
         for edit in (*condition_edits(code, start, end), *statement_edits(code, start, end),
                      *error_edits(code, start, end), *constant_edits(code, start, end, siblings),

@@ -119,6 +119,9 @@ absl::StatusOr<LoadedScenario> CombineScenarios(const LoadedScenario& first,
   scenario.clear_rules();
   scenario.clear_writes();
   scenario.clear_reaches();
+  // User actions assume the typical settings, and varied inputs must start out valid.
+  scenario.clear_settings();
+  scenario.clear_vary_inputs();
   scenario.set_faults_max(kFaults);
   scenario.set_states_max(kStatesMax);
   const std::string text = FormatScenario(scenario);

@@ -1,5 +1,7 @@
 #include "model/scenarios/setup.h"
 
+#include <google/protobuf/text_format.h>
+
 #include <algorithm>
 #include <memory>
 #include <set>
@@ -8,6 +10,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "base/check.h"
 #include "base/status_macros.h"
 #include "lifecycle/api/core.pb.h"
 #include "lifecycle/api/digest.h"
@@ -158,6 +161,7 @@ bool HasAnotherApprover(const Scenario& scenario) {
 
 // Scenarios that edit ServiceAccounts or classes need resources that refer to them by name.
 bool NamesClusterObjects(const Scenario& scenario) {
+  if (scenario.settings() == Scenario::FULL) return true;
   return std::any_of(
       scenario.person().begin(), scenario.person().end(), [](const Scenario::Act& act) {
         return sim::GroupOf(sim::ParseAct(act.what()).value().act) == sim::ActGroup::kClusterObject;
@@ -184,6 +188,36 @@ void FillNonDefaultSettings(Spec* spec) {
   spec->mutable_execution()->set_connect_timeout_seconds(7);
   spec->mutable_policy()->set_lock_timeout_seconds(11);
   spec->mutable_policy()->set_transaction_mode("perFile");
+}
+
+// Merges fields in text format into `message`.
+void Merge(const char* text, google::protobuf::Message& message) {
+  STOPGAP_CHECK(google::protobuf::TextFormat::MergeFromString(text, &message), text);
+}
+
+// Turns the typical settings into those that the scenario selects.
+template <class Spec>
+void SelectSettings(const Scenario& scenario, Spec& spec, api::ArtifactSpec& artifact) {
+  if (scenario.settings() == Scenario::MINIMAL) {
+    spec.clear_interval_seconds();
+    spec.clear_execution();
+    spec.clear_policy();
+    if constexpr (requires { spec.clear_dev(); }) spec.clear_dev();
+    artifact.clear_registry_auth_from();
+    artifact.clear_transport();
+  } else if (scenario.settings() == Scenario::FULL) {
+    artifact.mutable_registry_auth_from()->set_mode(api::registry_auth::kDockerConfigJson);
+    Merge(R"(target { engine: "PGX" }
+             execution {
+               resources { requests { key: "memory" value: "0.5Gi" } }
+               node_selector { key: "zone" value: "east" }
+               tolerations { key: "batch" operator: "Equal" value: "yes" effect: "NoExecute"
+                             toleration_seconds: 60 }
+               pod_metadata { labels { key: "team" value: "orders" }
+                              annotations { key: "example.com/owner" value: "orders" } }
+             })",
+          spec);
+  }
 }
 
 void SeedAccount(const std::string& namespace_, const std::string& name, sim::World& world,
@@ -223,6 +257,7 @@ void SeedClusterObjects(const Scenario& scenario, const std::string& namespace_,
   api::PriorityClass priority;
   *priority.mutable_metadata() = Meta("", kPriorityName);
   priority.set_value(1000);
+  if (scenario.settings() == Scenario::FULL) priority.set_preemption_policy("Never");
   Seed(std::move(priority), world, server);
 }
 
@@ -240,6 +275,7 @@ void SeedResource(const Scenario& scenario, const Claimant& claimant, bool insta
     FillTarget(scenario, claimant, *resource.mutable_spec()->mutable_target());
     FillArtifact(artifact);
     FillNonDefaultSettings(resource.mutable_spec());
+    SelectSettings(scenario, *resource.mutable_spec(), artifact);
     resource.mutable_spec()->mutable_policy()->set_apply(scenario.policy());
     if (scenario.window_seconds() != 0) {
       resource.mutable_spec()->mutable_execution()->set_active_deadline_seconds(

@@ -1,0 +1,51 @@
+// Checks single steps against the specification in docs/lifecycle/: the content of each write, and
+// the reaction to a failed request or a changed input.
+//
+// Most of these checks do not depend on the schedule, so the search runs each once per kind of
+// step. A replay runs them all.
+//
+// See: writes-match-their-sources, errors-are-not-ignored, events-follow-writes,
+// admission-rejects-forgeries, decisions-check-their-inputs, no-fault-no-setback.
+
+#ifndef MODEL_CONTRACTS_CONTRACTS_H_
+#define MODEL_CONTRACTS_CONTRACTS_H_
+
+#include <cstdint>
+
+#include "absl/container/flat_hash_set.h"
+#include "base/hash.h"
+#include "lifecycle/api/admission.h"
+#include "lifecycle/api/timing.h"
+#include "lifecycle/dispatch/design.h"
+#include "model/passes/pass_record.h"
+#include "model/properties/findings.h"
+
+namespace model::contracts {
+
+class Contracts {
+ public:
+  // The references must outlive the checker.
+  struct Options {
+    const lifecycle::api::Admission& webhook;
+    const lifecycle::api::Timing& timing;
+    const lifecycle::dispatch::Design& design;
+    bool vary_inputs = false;  // Also run the checks of vary.h, which take about a second.
+  };
+  explicit Contracts(Options options) : options_(options) {}
+
+  void OfPass(const PassRecord& record, Run& run);
+  // Checks the admission of the objects that an environment step created.
+  void OfStep(const sim::World& before, const sim::World& after, Run& run);
+
+ private:
+  bool IsNew(const base::Hasher& kind, const Run& run);
+  void CheckContent(const SentWrite& write, Run& run);
+  void VaryInputs(const PassRecord& record, const SentWrite& write, Run& run);
+
+  const Options options_;
+  absl::flat_hash_set<uint64_t> checked_;
+};
+
+}  // namespace model::contracts
+
+#endif  // MODEL_CONTRACTS_CONTRACTS_H_

@@ -1,0 +1,106 @@
+// Checks errors-are-not-ignored and events-follow-writes.
+
+#include <algorithm>
+#include <string>
+#include <vector>
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/string_view.h"
+#include "lifecycle/api/names.h"
+#include "model/contracts/rerun.h"
+#include "model/passes/objects.h"
+
+namespace model::contracts {
+namespace {
+
+ResourceView StartOf(const OriginalPass& pass) {
+  return ViewOf(pass.record.trace.start->Find(pass.record.trace.resource)->object);
+}
+
+const api::EventCall* FindEvent(const Rerun& rerun, absl::string_view reason) {
+  for (const api::EventCall& event : rerun.events) {
+    if (event.reason == reason) return &event;
+  }
+  return nullptr;
+}
+
+bool DefersCleanup(const Rerun& rerun) {
+  return FindEvent(rerun, "RealmReleaseDeferred") != nullptr ||
+         FindEvent(rerun, api::event::kMigrationJobCleanupDeferred) != nullptr;
+}
+
+// Whether the lifecycle lets a pass continue after the failure of request `at`.
+bool MayContinue(const ResourceView& start, const Rerun& rerun, size_t at) {
+  const Request& failed = rerun.requests[at];
+  if (DefersCleanup(rerun)) return true;  // account-before-cleanup.
+  if (!rerun.result.requeue_after_ms) return false;
+  const bool applying = start.claim != nullptr && IsApply(*start.claim);
+  if (failed.write || failed.kind == api::Kind::kLease) {
+    // wait-for-a-deleted-migrations-run ignores the renewal, and keeps the claim.
+    return applying && start.migration != nullptr && IsDeleting(start) &&
+           std::none_of(
+               rerun.requests.begin(), rerun.requests.begin() + at,
+               [](const Request& one) { return one.write && one.kind != api::Kind::kLease; });
+  }
+  // A failed check for a live executor counts as finding one, and the Pods that are listed only
+  // for a condition can wait. failed-read-proves-nothing checks the verdicts that follow.
+  const bool repeated = std::any_of(rerun.requests.begin(), rerun.requests.begin() + at,
+                                    [&](const Request& one) { return one.kind == failed.kind; });
+  if (failed.kind == api::Kind::kJob)
+    return applying &&
+           (repeated || start.schema != nullptr || start.claim->lease_continuity_lost());
+  return failed.kind == api::Kind::kPod && (at + 1 == rerun.requests.size() ||
+                                            (applying && (repeated || start.migration != nullptr)));
+}
+
+}  // namespace
+
+std::vector<std::string> IgnoredErrors(const OriginalPass& pass) {
+  std::vector<std::string> wrong;
+  const Rerun original = pass.With({});
+  if (!original.result.status.ok()) return wrong;
+  for (size_t at = 0; at < original.requests.size(); ++at) {
+    const Rerun rerun = pass.With({.failing = at});
+    const bool stops = !rerun.result.status.ok() && rerun.requests.size() == at + 1;
+    if (stops || MayContinue(StartOf(pass), rerun, at)) continue;
+    const Request& failed = original.requests[at];
+    wrong.push_back(absl::StrCat("a timeout of request ", at + 1, ", a ",
+                                 failed.write ? "write" : "read", " of a ",
+                                 api::KindName(failed.kind)));
+  }
+  const Rerun gone = pass.With({.key = pass.record.trace.resource});
+  if (!gone.result.status.ok() || gone.result.requeue_after_ms)
+    wrong.push_back("NotFound for its resource");
+  return wrong;
+}
+
+std::vector<std::string> WrongEvents(const OriginalPass& pass) {
+  const Rerun rerun = pass.With({});
+  const ResourceView start = StartOf(pass);
+  const WriteSet writes = pass.record.trace.writes;
+  Fields events;
+  const auto expect = [&](const char* reason, bool due) {
+    events.Expect(reason, (FindEvent(rerun, reason) != nullptr) == due);
+  };
+  expect(api::event::kOperationStarted, writes.Has(Write::kJobRecorded));
+  expect(api::event::kUnresolvedRunRestored,
+         writes.Has(Write::kRecordRestored) && !writes.Has(Write::kRunAccounted));
+  expect("OperationRetried", start.migration != nullptr && writes.Has(Write::kReadingRetried));
+  expect("RealmReleaseNotStaged", false);
+  events.Expect("a deferral without a failure", !DefersCleanup(rerun));
+  if (!IsDeleting(start) && start.unresolved == nullptr &&
+      !start.meta->annotations().contains(api::annotation::kUnresolvedRun))
+    expect("UnresolvedRunLost", false);
+  for (const api::EventCall& event : rerun.events) {
+    const bool started = event.reason == api::event::kOperationStarted;
+    events.Expect(event.reason,
+                  event.about == *start.key && !event.message.empty() && event.warning != started);
+    if (!started || start.claim == nullptr) continue;
+    events.Expect(event.reason, absl::StrContains(event.message, start.claim->type()) &&
+                                    absl::StrContains(event.message, start.claim->job_name()));
+  }
+  return events.wrong();
+}
+
+}  // namespace model::contracts

@@ -1,0 +1,20 @@
+// Checks no-fault-no-setback. The liveness analysis accepts a cycle through a state that waits for
+// a user, so it misses a controller that discards each plan and asks for another approval.
+
+#ifndef MODEL_CONTRACTS_SETBACKS_H_
+#define MODEL_CONTRACTS_SETBACKS_H_
+
+#include <string>
+#include <vector>
+
+#include "model/passes/pass_record.h"
+
+namespace model::contracts {
+
+// Returns the ways in which a completed pass without faults loses or delays work. `undisturbed`
+// means that no fault came before it either. The pass's resource must have existed at its start.
+std::vector<std::string> SetbacksOf(const PassRecord& record, bool undisturbed);
+
+}  // namespace model::contracts
+
+#endif  // MODEL_CONTRACTS_SETBACKS_H_
