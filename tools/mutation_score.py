@@ -203,7 +203,8 @@ def score_sample(arguments):
         raise Failure(f"no scenario matches {arguments.scenario}")
     mutants.log(f"building the copy in {copy}")
     cases = [Case(*one) for one in build(copy, candidates, arguments.sample).items()]
-    campaign = Campaign(lambda *run: run_scenario(copy, *run), arguments.effort or math.inf)
+    bound = [] if arguments.effort else ["--extra-crash"]
+    campaign = Campaign(lambda *run: run_scenario(copy, *run, *bound), arguments.effort or math.inf)
     campaign.measure(scenarios, cases, arguments.jobs)
     score, text = report(cases, tomllib.loads(EQUIVALENT.read_text()))
     print(f"Seed {arguments.seed}, {len(cases)} of {len(candidates)} mutants, "

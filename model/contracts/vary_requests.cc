@@ -132,7 +132,10 @@ void Vary(const Message& message, absl::string_view fields, VisitVariation visit
   const std::vector<std::string> patterns = PatternsOf(fields);
   if (Covers(patterns, "gone")) visit("gone", nullptr);
   lifecycle::rules::ForEachVariation(message, [&](const std::string& path, const Message& varied) {
-    if (Covers(patterns, path)) visit(path, api::MessagePtr(api::MessagePtr(), &varied));
+    if (!Covers(patterns, path)) return;
+    const std::shared_ptr<Message> copy(varied.New());
+    copy->CopyFrom(varied);
+    visit(path, copy);
   });
 }
 

@@ -19,8 +19,8 @@
 namespace {
 
 constexpr char kUsage[] =
-    "usage: run_mutant SCENARIO_FILE observe [MUTANT...]\n"
-    "       run_mutant SCENARIO_FILE enable MUTANT STATES_MAX\n";
+    "usage: run_mutant SCENARIO_FILE observe [MUTANT...] [--extra-crash]\n"
+    "       run_mutant SCENARIO_FILE enable MUTANT STATES_MAX [--extra-crash]\n";
 
 // Ends a mutant that loops or allocates forever.
 void LimitResources(rlim_t cpu_seconds) {
@@ -65,6 +65,8 @@ void PrintEffects(int mutant) {
 }  // namespace
 
 int main(int argc, char** argv) {
+  const bool extra_crash = std::string(argv[argc - 1]) == "--extra-crash";
+  if (extra_crash) --argc;
   const std::string mode = argc > 2 ? argv[2] : "";
   bool valid = mode == "observe" || (mode == "enable" && argc == 5);
   std::vector<int> numbers;
@@ -79,7 +81,8 @@ int main(int argc, char** argv) {
   model::PrepareTypes();
   model::CheckOptions options;
   options.stop_at_first = true;
-  options.process_ends = true;
+  options.extra_crash = extra_crash;
+  options.caches = model::MakeCaches();  // The recorded passes refer to its objects.
   if (mode == "enable") {
     options.states_max = numbers[1];
     LimitResources(/*cpu_seconds=*/5 + numbers[1] / 200);
