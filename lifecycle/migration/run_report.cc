@@ -38,6 +38,7 @@ std::string MessageOf(const api::FramePayload& payload, const rules::SettleFacts
   if (!payload.error().message().empty()) parts.push_back(payload.error().message());
   if (!note.empty()) parts.push_back(note);
   // A termination summary has no error message, so supply one.
+  if (parts.empty() && !facts.report_present) parts.push_back("the run did not start");
   if (parts.empty() && rules::LeavesUnresolvedRun(facts.reported)) {
     parts.push_back(facts.reported == rules::RunOutcome::kPartial
                         ? "the run stopped partway through a migration file"
