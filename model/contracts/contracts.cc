@@ -19,11 +19,6 @@ namespace {
 
 void Report(Findings findings, Property property, const api::Key& about, TextFn what,
             const std::vector<std::string>& wrong) {
-  if (!wrong.empty() && getenv("DBG")) {
-    fprintf(stderr, "DBG %s %s %s\n", api::ShortKindName(about.kind), what().c_str(),
-            absl::StrJoin(wrong, "; ").c_str());
-    return;
-  }  // DBG
   findings.Expect(property, wrong.empty(), [&] {
     constexpr size_t kShownMax = 5;
     return absl::StrCat(api::ShortName(about), ": ", what(), " ",

@@ -7,7 +7,7 @@
 
 #include "lifecycle/api/errors.h"
 #include "lifecycle/api/names.h"
-#include "model/contracts/fields.h"
+#include "model/contracts/content.h"
 #include "model/passes/check_context.h"
 #include "model/passes/objects.h"
 #include "model/properties/checks.h"
@@ -26,7 +26,10 @@ void CheckPromptness(const PassContext& pass, Fields& setbacks) {
   const bool held = std::any_of(finalizers.begin(), finalizers.end(), [&](const std::string& name) {
     return name == (now.schema != nullptr ? api::kSchemaFinalizer : api::kMigrationFinalizer);
   });
-  if (now.meta->annotations().contains(api::annotation::kUnresolvedRun)) return;
+  // An unresolved run keeps the finalizer until the pass after the one that settles it.
+  if (pass.start.unresolved != nullptr ||
+      now.meta->annotations().contains(api::annotation::kUnresolvedRun))
+    return;
   setbacks.Expect("leaves a spare finalizer", !held || !(waits || retired));
   const bool due = NextTimeOf(now) != 0 && NextTimeOf(now) <= pass.WallMs();
   setbacks.Expect("skips a refresh that is due", !waits || !due || IsSuspended(now));
@@ -42,13 +45,17 @@ void CheckEarlyRefresh(const PassContext& pass, Fields& setbacks) {
   setbacks.Expect("refreshes before it is due", NextTimeOf(pass.start) <= pass.WallMs());
 }
 
-void CheckUndisturbed(const PassContext& pass, const PassRecord& record, Fields& setbacks) {
+void CheckFaultFree(const PassContext& pass, const PassRecord& record, Fields& setbacks) {
   const WriteSet writes = pass.trace.writes;
   for (const SentWrite& write : record.writes) {
     setbacks.Expect("sends a request that is rejected",
                     !write.refused || api::IsAlreadyExists(write.response.status));
   }
   setbacks.Expect("returns an error", pass.result.status.ok());
+  // A slow Job can miss its deadline without a fault.
+  if (pass.start.claim != nullptr &&
+      pass.WallMs() >= pass.start.claim->started_at_ms() + 1000 * WindowSecondsOf(pass.start))
+    return;
   setbacks.Expect("emits a Warning", pass.trace.warnings.empty());
   setbacks.Expect("retries a reading", !writes.Has(Write::kReadingRetried));
   setbacks.Expect("drops its snapshot", !writes.Has(Write::kSnapshotDropped));
@@ -64,7 +71,7 @@ void CheckUndisturbed(const PassContext& pass, const PassRecord& record, Fields&
 
 }  // namespace
 
-std::vector<std::string> SetbacksOf(const PassRecord& record, bool undisturbed) {
+std::vector<std::string> SetbacksOf(const PassRecord& record, bool fault_free) {
   const PassTrace& trace = record.trace;
   const sim::Entry* end = record.end.Find(trace.resource);
   if (end == nullptr || StartsNewer(trace)) return {};
@@ -78,8 +85,7 @@ std::vector<std::string> SetbacksOf(const PassRecord& record, bool undisturbed) 
     return setbacks.wrong();
   if (observed != 0) CheckEarlyRefresh(pass, setbacks);
   // A user who ends a proof causes a Warning and the loss of the plan.
-  if (undisturbed && !trace.writes.Has(Write::kProofWaived))
-    CheckUndisturbed(pass, record, setbacks);
+  if (fault_free && !trace.writes.Has(Write::kProofWaived)) CheckFaultFree(pass, record, setbacks);
   return setbacks.wrong();
 }
 

@@ -11,9 +11,9 @@
 
 namespace model::contracts {
 
-// Returns the ways in which a completed pass without faults loses or delays work. `undisturbed`
+// Returns the ways in which a completed pass without faults loses or delays work. `fault_free`
 // means that no fault came before it either. The pass's resource must have existed at its start.
-std::vector<std::string> SetbacksOf(const PassRecord& record, bool undisturbed);
+std::vector<std::string> SetbacksOf(const PassRecord& record, bool fault_free);
 
 }  // namespace model::contracts
 

@@ -127,7 +127,7 @@ constexpr std::array<PropertyInfo, kPropertyCount> kProperties = {{
     {"reading-keeps-its-realm", kWrite, "a reading keeps its realm until its Job has ended",
      kTwoAtOnce},
     {"conditions-are-accurate", kWrite, "True conditions are accurate", kMisreported},
-    {"no-fault-no-setback", kWrite, "without faults, no work is lost or delayed", kStuck},
+    {"no-fault-no-setback", kComparison, "without faults, no work is lost or delayed", kStuck},
     {"writes-match-their-sources", kComparison, "written values are as specified", kMisreported},
     {"errors-are-not-ignored", kComparison, "a failed request fails the pass", kUnforeseen},
     {"events-follow-writes", kComparison, "Events describe the stored writes", kMisreported},
