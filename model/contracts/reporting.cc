@@ -34,15 +34,14 @@ bool DefersCleanup(const Rerun& rerun) {
 bool MayContinue(const ResourceView& start, const Rerun& rerun, size_t at) {
   const Request& failed = rerun.requests[at];
   if (DefersCleanup(rerun)) return true;  // account-before-cleanup.
-  if (!rerun.result.requeue_after_ms) return false;
   const bool applying = start.claim != nullptr && IsApply(*start.claim);
-  if (failed.write || failed.kind == api::Kind::kLease) {
-    // wait-for-a-deleted-migrations-run ignores the renewal, and keeps the claim.
-    return applying && start.migration != nullptr && IsDeleting(start) &&
-           std::none_of(
-               rerun.requests.begin(), rerun.requests.begin() + at,
-               [](const Request& one) { return one.write && one.kind != api::Kind::kLease; });
+  const auto of_lease = [](const Request& one) { return one.kind == api::Kind::kLease; };
+  // wait-for-a-deleted-migrations-run always ends with a renewal, and ignores its result.
+  if (applying && start.migration != nullptr && IsDeleting(start) &&
+      (of_lease(failed) || !rerun.result.status.ok())) {
+    return std::all_of(rerun.requests.begin() + at + 1, rerun.requests.end(), of_lease);
   }
+  if (failed.write || !rerun.result.requeue_after_ms) return false;
   // A failed check for a live executor counts as finding one, and the Pods that are listed only
   // for a condition can wait. failed-read-proves-nothing checks the verdicts that follow.
   const bool repeated = std::any_of(rerun.requests.begin(), rerun.requests.begin() + at,
