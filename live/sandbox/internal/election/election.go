@@ -130,7 +130,7 @@ func (l *Locks) electsLeader(o *unstructured.Unstructured, old, lock Lock, objec
 	key := KeyOf(o)
 	if _, isCandidate := l.renewals[key]; isCandidate && old.Holder == lock.Holder {
 		l.renewals[key]++
-	} else if !l.hasWork {
+	} else if !l.hasWork && len(l.known) == 0 { // an elected leader may begin with an application's Lease
 		l.renewals[key] = 0
 	}
 	isPlain := len(o.GetLabels())+len(o.GetAnnotations()) == 0

@@ -48,6 +48,16 @@ func TestLocksAreDistinguishedFromData(t *testing.T) {
 	}
 }
 
+func TestARestartedLeaderMayRenewAnApplicationsLeaseFirst(t *testing.T) {
+	l := NewLocks("host", []*unstructured.Unstructured{lease("name: leader", "p")})
+	data := lease("name: database, labels: {a: b}", "operation"+complete)
+	for range 4 {
+		if l.Observe(data, data, cluster) != Ordinary {
+			t.Fatal("the Lease was taken for a lock")
+		}
+	}
+}
+
 func TestWaitingForALockIsBounded(t *testing.T) {
 	old, now := lease("name: a", "p"+complete), time.Unix(0, 0)
 	l := NewLocks("host", []*unstructured.Unstructured{old})
