@@ -62,6 +62,7 @@ def try_options(runner, state):
                   HERE / "namespace.yaml", HERE / "resources.yaml"],
         "then-apply": [HERE / "approvals.yaml"],
         "horizon": ["6m"],  # Longer than the Leases and the Jobs' TTL.
+        "timeout": ["15m"],
         "cluster-fault": ["jobs-pruned"],
         **{name: [command] for name, command in database_commands(runner, state).items()},
         **yaml.safe_load((HERE / "checks.yaml").read_text()),
@@ -98,7 +99,7 @@ def main():
     except subprocess.CalledProcessError:
         print("stopgap: could not set up the example", file=sys.stderr)
         return 2
-    for name in ("--focus", "--horizon"):  # The user's value replaces the example's.
+    for name in ("--focus", "--horizon", "--timeout"):  # The user's value replaces the example's.
         if any(word.split("=")[0] == name for word in sys.argv):
             del options[name[2:]]
     arguments = as_arguments(options)

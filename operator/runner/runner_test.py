@@ -245,6 +245,14 @@ class RunnerTest(unittest.TestCase):
         self.assertTrue(self.perform("apply", "StatementFailed")["uncertain"])
         self.assertEqual(tables(), ["b"])
 
+    def test_the_ledger_counts_a_repeated_plan(self):
+        (self.artifact / "twice.table").write_text("id int")
+        self.plan()
+        for runs in "12":
+            self.perform("apply")
+            counted = sql("SELECT runs FROM ledger.changes WHERE statement ~ 'twice'")
+            self.assertEqual(counted, [runs])
+
     def test_another_database_has_another_identity(self):
         other = self.settings["target_url"] + "&dbname=template1"
         self.assertNotEqual(self.perform("observe")["targetIdentityDigest"],
