@@ -41,14 +41,14 @@ sigset_t AwaitedSignals() {
 
 void AwaitChild(const Settings& settings, pid_t child) {
   const sigset_t signals = AwaitedSignals();
-  const absl::Duration patience =
+  const absl::Duration kill_delay =
       absl::Seconds(settings.grace_seconds) * api::kStopShareNumerator / api::kStopShareDenominator;
   absl::Time stop_at = settings.execution_not_after;
   bool is_signalled = false;
   while (waitpid(child, nullptr, WNOHANG) == 0) {
     const absl::Time now = absl::Now();
     if (now >= stop_at && !std::exchange(is_signalled, true)) kill(child, SIGTERM);
-    if (now >= stop_at + patience) kill(child, SIGKILL);
+    if (now >= stop_at + kill_delay) kill(child, SIGKILL);
     // The deadlines are on the wall clock, which can jump during a longer wait.
     const timespec interval = absl::ToTimespec(absl::Milliseconds(100));
     if (sigtimedwait(&signals, nullptr, &interval) == SIGTERM) stop_at = std::min(stop_at, now);

@@ -128,7 +128,7 @@ func (r *Invariant) Require(s State) *protocol.InvariantResult {
 }
 
 // Selects reports whether the expression holds for an object that the write changed. An evaluation
-// error selects the write, so that a mistake cannot reduce coverage.
+// error selects the write, so that a wrong expression cannot reduce coverage.
 func (r *Invariant) Selects(s State) bool {
 	return slices.ContainsFunc(s.Changes, func(c Change) bool {
 		o := cmp.Or(c.After, c.Before)
