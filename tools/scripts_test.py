@@ -69,7 +69,8 @@ async def download_and_extract(client, url, into):
     log = pathlib.Path(os.environ["LOG"])
     with open(log / "conda", "a") as calls:
         print(url, file=calls)
-    for name in ("bin/kube-apiserver", "bin/kube-controller-manager", "bin/kubectl", "info/licenses"):
+    for name in ("bin/kube-apiserver", "bin/kube-controller-manager", "bin/kubectl",
+                 "info/licenses"):
         (into / name).mkdir(parents=True)
     name = "client-checksum" if "client" in url else "checksum"
     return bytes.fromhex((log / name).read_text()), b""
@@ -418,14 +419,14 @@ class NightlyTest(ScriptTestCase):
         super().setUp()
         shutil.copy(os.path.join(TREE, "tools/nightly"), os.path.join(self.clone, "tools"))
         for name in ("stopgap", "tools/test", "tools/go", "tools/mutants.py",
-                     "tools/mutation_score.py", "live/cases/cases_test.py"):
+                     "tools/mutation_score.py", "tools/same_bytes", "live/cases/cases_test.py"):
             self.write(f"a clone/{name}", '#!/bin/bash\necho "$*" >>"$LOG/stages"\n'
-                                          '[[ $* != *-race* && $* != *older ]]\n')
+                                          '[[ ! $* =~ -race|older$|exchanged ]]\n')
             os.chmod(os.path.join(self.clone, name), 0o755)
 
     def test_a_failed_stage_fails_the_run_without_stopping_the_others(self):
         run = self.run_script("tools/nightly", "--seed", "7", "--mutants", "3")
-        self.assertEqual((run.returncode, run.out.count(" passed ")), (1, 8))
+        self.assertEqual((run.returncode, run.out.count(" passed ")), (1, 10))
         self.assertIn("race FAILED", run.out)
         self.assertIn("RC_PARAMS=seed=7 ", self.calls("stages")[3])
         self.assertEqual(self.calls("stages")[5], "--seed 7 --sample 3")
