@@ -31,11 +31,18 @@ bool DefersCleanup(const Rerun& rerun) {
 }
 
 // Whether the lifecycle lets a pass continue after the failure of request `at`.
-bool MayContinue(const ResourceView& start, const Rerun& rerun, size_t at) {
+bool MayContinue(const OriginalPass& pass, const Rerun& rerun, size_t at) {
+  const ResourceView start = StartOf(pass);
   const Request& failed = rerun.requests[at];
   if (DefersCleanup(rerun)) return true;  // account-before-cleanup.
   const bool applying = start.claim != nullptr && IsApply(*start.claim);
-  const auto of_lease = [](const Request& one) { return one.kind == api::Kind::kLease; };
+  // Storing a changed epoch is part of a renewal.
+  const WriteSet writes = pass.record.trace.writes;
+  const bool new_epoch =
+      writes.Has(Write::kLeaseLossRecorded) || writes.Has(Write::kLeaseEpochRecorded);
+  const auto of_lease = [&](const Request& one) {
+    return one.kind == api::Kind::kLease || (new_epoch && one.write);
+  };
   // wait-for-a-deleted-migrations-run always ends with a renewal, and ignores its result.
   if (applying && start.migration != nullptr && IsDeleting(start) &&
       (of_lease(failed) || !rerun.result.status.ok())) {
@@ -62,7 +69,7 @@ std::vector<std::string> IgnoredErrors(const OriginalPass& pass) {
   for (size_t at = 0; at < original.requests.size(); ++at) {
     const Rerun rerun = pass.With({.failing = at});
     const bool stops = !rerun.result.status.ok() && rerun.requests.size() == at + 1;
-    if (stops || MayContinue(StartOf(pass), rerun, at)) continue;
+    if (stops || MayContinue(pass, rerun, at)) continue;
     const Request& failed = original.requests[at];
     wrong.push_back(absl::StrCat("a timeout of request ", at + 1, ", a ",
                                  failed.write ? "write" : "read", " of a ",
