@@ -230,6 +230,10 @@ class DispatchPass {
       case rules::DispatchDisposition::kUnaccounted:
         return family_.Unaccounted(&read, held.message());
       case rules::DispatchDisposition::kRetry:
+        // reading-keeps-its-realm: a retry would release the Lease while this Job runs. Supervision
+        // finds the same mismatch, and waits for the Job first.
+        if (family_.HoldsRealm() && !family_.ServesProof())
+          return PassResult::After(context_.timing.supervision_poll_ms);
         return family_.RetryReadOnly(nullptr, held.message());
       case rules::DispatchDisposition::kWithdrawMark:
       case rules::DispatchDisposition::kRequeue:
