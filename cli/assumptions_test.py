@@ -66,6 +66,11 @@ class AssumptionsTest(unittest.TestCase):
                 cause = result["causes"][0]
                 self.assertIn(cause["property"], self.stopgap(1, "replay", cause["schedule_file"]))
 
+    def test_a_migration_also_needs_its_status(self):
+        self.assertIn("the finalizer was removed", self.stopgap(
+            1, "gate", "migration-always", "--drop-assumption=status-is-not-lost",
+            "--faults-max=1"))
+
     def test_the_other_family_does_not_need_them(self):
         for scenario, name in (("schema-commit-lost", "lost-commit-is-reported"),
                                ("migration-cluster-restored", "restore-revives-no-plan"),

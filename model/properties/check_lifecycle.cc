@@ -52,7 +52,11 @@ std::string StillNeeded(const CheckContext& context, const ResourceView& view) {
     // An unresolved run does not delay deletion (announce-the-loss). Neither does a settled one:
     // with every file applied, its executor can change nothing.
     api::UnresolvedRun run;
-    if (operation.family == sim::Family::kMigration && (HeldRun(view, run) || !operation.open)) {
+    // Erasing the status also closes an account, but does not settle the run.
+    const bool erased = !context.world.truth.assumptions.Has(sim::Assumption::kStatusIsNotLost) &&
+                        view.migration != nullptr && !view.migration->status().has_last_run();
+    const bool settled = !operation.open && !erased;
+    if (operation.family == sim::Family::kMigration && (HeldRun(view, run) || settled)) {
       continue;
     }
     if (sim::CanRun(context.world, operation)) return absl::StrCat(id, " can still run");
