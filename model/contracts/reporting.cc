@@ -60,6 +60,16 @@ bool MayContinue(const OriginalPass& pass, const Rerun& rerun, size_t at) {
                                             (applying && (repeated || start.migration != nullptr)));
 }
 
+// Whether the pass creates a Job, or changes another holder's Lease, after Lease write `at` fails.
+bool ActsWithoutTheLease(const OriginalPass& pass, size_t at, Error error) {
+  const Rerun rerun = pass.With({.failing = at, .error = error});
+  return std::any_of(
+      rerun.requests.begin() + at + 1, rerun.requests.end(), [&](const Request& one) {
+        return (one.kind == api::Kind::kJob && one.create) ||
+               (one.kind == api::Kind::kLease && one.write && error == Error::kTakeover);
+      });
+}
+
 }  // namespace
 
 std::vector<std::string> IgnoredErrors(const OriginalPass& pass) {
@@ -67,10 +77,16 @@ std::vector<std::string> IgnoredErrors(const OriginalPass& pass) {
   const Rerun original = pass.With({});
   if (!original.result.status.ok()) return wrong;
   for (size_t at = 0; at < original.requests.size(); ++at) {
+    const Request& failed = original.requests[at];
+    if (failed.write && failed.kind == api::Kind::kLease) {
+      if (ActsWithoutTheLease(pass, at, Error::kForbidden))
+        wrong.push_back("a rejected Lease write");
+      if (ActsWithoutTheLease(pass, at, Error::kTakeover))
+        wrong.push_back("a takeover just before its Lease write");
+    }
     const Rerun rerun = pass.With({.failing = at});
     const bool stops = !rerun.result.status.ok() && rerun.requests.size() == at + 1;
     if (stops || MayContinue(pass, rerun, at)) continue;
-    const Request& failed = original.requests[at];
     wrong.push_back(absl::StrCat("a timeout of request ", at + 1, ", a ",
                                  failed.write ? "write" : "read", " of a ",
                                  api::KindName(failed.kind)));

@@ -56,15 +56,37 @@ class RerunEnv final : public api::Env {
     return change_.failing == rerun_.requests.size() - 1;
   }
 
+  // The same for a get, or a list if `key` has no name.
+  bool SendRead(const api::Key& key) {
+    constexpr int kRetriesMax = 10;
+    if (failed_read_ == key && change_.failing == rerun_.requests.size() - 1 &&
+        ++retries_ <= kRetriesMax)
+      return true;
+    if (!Send({key.kind})) return false;
+    failed_read_ = key;
+    return true;
+  }
+
+  api::Response FailWrite(const api::Request& request) {
+    if (change_.error == Error::kTimeout) return Failure(504, api::kTimeout);
+    if (change_.error == Error::kForbidden) return Failure(403, api::kForbidden);
+    const api::MessagePtr before = store_.Read(request.key).object;
+    const auto taken = std::make_shared<api::Lease>();
+    taken->CopyFrom(static_cast<const api::Lease&>(before != nullptr ? *before : *request.body));
+    taken->mutable_spec()->set_holder_identity("another holder");
+    store_.Put(request.key, taken);
+    return Failure(409, before != nullptr ? api::kConflict : api::kAlreadyExists);
+  }
+
   api::Response Get(const api::Key& key) {
-    if (Send({key.kind})) return Failure(504, api::kTimeout);
+    if (SendRead(key)) return Failure(504, api::kTimeout);
     api::Response response;
     response.stored = store_.Read(key);
     return response.stored.object == nullptr ? Failure(404, api::kNotFound) : response;
   }
 
   api::Response List(const api::ListCall& call) {
-    if (Send({call.kind})) return Failure(504, api::kTimeout);
+    if (SendRead({call.kind, call.namespace_, ""})) return Failure(504, api::kTimeout);
     api::Response response;
     response.list = store_.List(call.kind, call.namespace_);
     return response;
@@ -81,9 +103,10 @@ class RerunEnv final : public api::Env {
   }
 
   api::Response Store(const api::Request& request) {
-    if (Send({request.key.kind, true})) return Failure(504, api::kTimeout);
-    const api::MessagePtr before = store_.Read(request.key).object;
     const bool create = request.verb == api::Verb::kCreate;
+    if (Send({.kind = request.key.kind, .write = true, .create = create}))
+      return FailWrite(request);
+    const api::MessagePtr before = store_.Read(request.key).object;
     if (create && before != nullptr) return Failure(409, api::kAlreadyExists);
     if (!create && before == nullptr) return Failure(404, api::kNotFound);
     std::shared_ptr<Message> after;
@@ -104,6 +127,8 @@ class RerunEnv final : public api::Env {
   const Change& change_;
   Rerun& rerun_;
   Overlay store_;
+  std::optional<api::Key> failed_read_;
+  int retries_ = 0;
 };
 
 }  // namespace

@@ -46,13 +46,20 @@ class Overlay final : public api::DirectReader {
   mutable std::set<api::Key> seen_;
 };
 
+enum class Error {
+  kTimeout,    // Immediate retries of a read time out too, and are not listed as requests.
+  kForbidden,  // For a write.
+  kTakeover,   // For a Lease write: a conflict, because another holder has just acquired it.
+};
+
 // The difference between a rerun and the original pass.
 struct Change {
   std::optional<api::Key> key = {};  // This object is replaced by `object`, or removed.
   api::MessagePtr object = nullptr;
   std::optional<std::string> log = {};  // Replaces every Pod's log.
-  std::optional<size_t> failing = {};   // The index of the request that times out.
-  int64_t later_ms = 0;                 // Added to the wall clock.
+  std::optional<size_t> failing = {};   // The index of the request that fails with `error`.
+  Error error = Error::kTimeout;
+  int64_t later_ms = 0;  // Added to the wall clock.
 };
 
 // A get, list or write.
@@ -60,6 +67,7 @@ struct Request {
   api::Kind kind;
   bool write = false;
   api::MessagePtr stored = nullptr;  // The result of a successful write.
+  bool create = false;
 };
 
 struct Rerun {

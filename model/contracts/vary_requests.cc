@@ -12,6 +12,27 @@
 namespace model::contracts {
 namespace {
 
+// Fails the get or list with index `failing`.
+class FailingReader final : public api::DirectReader {
+ public:
+  FailingReader(const sim::World& world, int failing) : world_(world), reads_left_(failing) {}
+
+  api::AnyStored Read(const api::Key& key) const override {
+    return reads_left_-- == 0 ? api::AnyStored() : world_.Read(key);
+  }
+  std::vector<api::AnyStored> List(api::Kind kind, const std::string& namespace_) const override {
+    return reads_left_-- == 0 ? std::vector<api::AnyStored>() : world_.List(kind, namespace_);
+  }
+  int64_t WallMs() const override { return world_.WallMs(); }
+  absl::Status status() const override {
+    return reads_left_ < 0 ? absl::UnavailableError("timeout") : absl::OkStatus();
+  }
+
+ private:
+  const sim::ClusterReader world_;
+  mutable int reads_left_;
+};
+
 class Forger {
  public:
   Forger(const api::Admission& webhook, const sim::World& world,
@@ -30,6 +51,7 @@ class Forger {
         if (IsInput(row.input, *world_.Find(key)->object)) VaryStored(key, row.fields);
       }
     }
+    FailEachRead();
     if (api::IsCustom(request_.key.kind)) EditAfterwards();
     if (request_.key.kind == api::Kind::kPtahMigrationPlan) ForgeAuthors();
     return admitted_;
@@ -40,6 +62,15 @@ class Forger {
            absl::string_view path) {
     if (webhook_.Review(request, reader).status.ok())
       admitted_.push_back(absl::StrCat(where, " ", path));
+  }
+
+  void FailEachRead() {
+    for (int at = 0;; ++at) {
+      const FailingReader reader(world_, at);
+      const bool admitted = webhook_.Review(request_, reader).status.ok();
+      if (reader.status().ok()) return;
+      if (admitted) admitted_.push_back(absl::StrCat("a timeout of the webhook's read ", at + 1));
+    }
   }
 
   void VarySubmitted(api::AdmissionRequest request, absl::string_view fields) {
