@@ -290,6 +290,7 @@ class DispatchPass {
 
 }  // namespace
 
+// meet-six-obligations: both families dispatch through these steps.
 PassResult Dispatch(FamilyDispatch& family, const Context& context) {
   context.client.Journal("refuse-a-second-dispatch");
   if (!family.operation().known) {

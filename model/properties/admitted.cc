@@ -39,6 +39,7 @@ std::optional<AdmittedWindow> ReleaseWindowOf(const ResourceView& before,
 
 bool IsAdmittedRelease(const SentWrite& release) {
   const PassTrace& trace = release.trace;
+  if (trace.contract->windows.empty()) return false;
   const sim::Entry* start = trace.start->Find(trace.resource);
   const sim::Entry* now = release.world_before->Find(trace.resource);
   if (start == nullptr || now == nullptr) return false;

@@ -322,7 +322,7 @@ class WriteChecker {
     const std::vector<int64_t> named(run.applied_versions().begin(), run.applied_versions().end());
     if (named.empty() && recorded.size() > 2) return std::nullopt;
     if (named == recorded) return std::nullopt;
-    return absl::StrCat("the record names ", absl::StrJoin(named, ", "),
+    return absl::StrCat("the record names ", named.empty() ? "nothing" : absl::StrJoin(named, ", "),
                         " as applied, the run applied ", absl::StrJoin(recorded, ", "));
   }
 

@@ -365,7 +365,7 @@ TEST_F(MigrationAccountTest, AppliedNamesWhatWasApplied) {
   EXPECT_EQ(Run(api::run_outcome::kApplied, {1, 3}),
             "accounted of op, but the record names 1, 3 as applied, the run applied 1, 2");
   EXPECT_EQ(Run(api::run_outcome::kApplied, {}),
-            "accounted of op, but the record names  as applied, the run applied 1, 2");
+            "accounted of op, but the record names nothing as applied, the run applied 1, 2");
   Truth("op").finished_ok = false;
   EXPECT_EQ(Run(api::run_outcome::kApplied, {1, 2}),
             "accounted of op, but not every file of the plan was applied");
@@ -388,7 +388,7 @@ TEST_F(MigrationAccountTest, FailedLeftNothingHalfDone) {
   LetHaveRun("op", {Applied("1"), {.version = "2"}}, false);
   EXPECT_EQ(Run(api::run_outcome::kFailed, {1}), "accounted of op");
   EXPECT_EQ(Run(api::run_outcome::kFailed, {}),
-            "accounted of op, but the record names  as applied, the run applied 1");
+            "accounted of op, but the record names nothing as applied, the run applied 1");
   Truth("op").effect[1].committed = 1;
   EXPECT_EQ(Run(api::run_outcome::kFailed, {1}),
             "accounted of op, but a file is partially applied");

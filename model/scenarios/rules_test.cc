@@ -19,7 +19,10 @@ TEST(RulesTest, NamesAreUnique) {
 
 TEST(RulesTest, EachIsForAFamily) {
   for (const std::vector<Named>* all : {&Rules(), &Writes()}) {
-    for (const Named& one : *all) EXPECT_TRUE(one.schema || one.migration) << one.name;
+    for (const Named& one : *all) {
+      // Only the older designs make this write.
+      EXPECT_EQ(one.schema || one.migration, one.name != "failed-release-recorded") << one.name;
+    }
   }
 }
 

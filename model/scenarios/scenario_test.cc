@@ -408,6 +408,7 @@ class Filler {
         {"rules", {"mark-the-dispatch", "retire-a-late-apply"}},
         {"writes", {"claim-written", "dispatch-mark"}},
         {"reaches", {"step run", "verdict adopt", "log lost, summarized", "phase InSync"}},
+        {"dropped_assumptions", {"clocks-agree", "job-runs-once"}},
         {"sharing", {"", "Exclusive", "Shared"}},
         {"namespace", {"", "b-2"}},
         {"engine", {"", "postgres", "mysql"}},
