@@ -58,8 +58,9 @@ constexpr WrongWait kWrongWaits[] = {
     {"LostJob", &Timing::migration_job_grace_ms, 15'000, "schema-node-gone",
      "still waits for the Job"},
     {"Grace", &Timing::termination_grace_seconds, -10, "schema-always",
-     "waiting for the Apply's deadline"},
-    {"Grace", &Timing::termination_grace_seconds, 10, "schema-always", "still waits for the Apply"},
+     "terminationGracePeriodSeconds"},
+    {"Grace", &Timing::termination_grace_seconds, 10, "schema-always",
+     "terminationGracePeriodSeconds"},
 };
 
 INSTANTIATE_TEST_SUITE_P(Timing, WrongWaitTest, testing::ValuesIn(kWrongWaits),
