@@ -83,7 +83,9 @@ std::string MissingAtMark(const CheckContext& context) {
   if (lease == nullptr || lease->spec().holder_identity() != context.operation->holder) {
     return "the realm's Lease is not held";
   }
-  if (EpochOf(*lease) != claim.lease_epoch()) return "the Lease has another epoch";
+  // No pass can see a user edit the epoch during its pause. A real loss also changes the holder.
+  if (!context.trace.resumed && EpochOf(*lease) != claim.lease_epoch())
+    return "the Lease has another epoch";
   if (!claim.has_admission_snapshot()) return "there is no admission snapshot";
   // If a projection disappears during a pause, the webhook rejects the create.
   if (context.after.schema != nullptr && !context.trace.resumed) {

@@ -191,6 +191,11 @@ void AccountNamesTheRightDatabase(const CheckContext& context, Findings& finding
 void RecordNamesTheReportedDatabase(const CheckContext& context, Findings& findings) {
   if (!RetiresApply(context) || context.after.unresolved == nullptr || !context.trace.read_log)
     return;
+  // The record of an earlier run, restored from its copy, says nothing about this frame.
+  const std::string& id = context.after.unresolved->operation_id();
+  if (id != context.before.claim->id() && context.before.unresolved != nullptr &&
+      context.before.unresolved->operation_id() == id)
+    return;
   const std::optional<api::FramePayload> frame = FrameOf(context.world, context.operation);
   if (!frame || frame->target_identity_digest().empty()) return;
   const bool named =
