@@ -12,6 +12,7 @@
 #include "lifecycle/api/digest.h"
 #include "lifecycle/api/json.h"
 #include "lifecycle/api/names.h"
+#include "lifecycle/api/patch.h"
 #include "model/contracts/content.h"
 #include "model/passes/check_context.h"
 
@@ -193,7 +194,8 @@ void CheckConditions(const Conditions& before, const Conditions& after, int64_t 
                   !condition.type().empty() && &ConditionOf(after, condition.type()) == &condition);
     fields.Expect("a condition's status",
                   condition.status() == "True" || condition.status() == "False");
-    fields.Expect("a condition's reason", !condition.reason().empty());
+    fields.Expect("a condition's reason",
+                  !condition.reason().empty() || api::Equal(old, condition));
     fields.Expect("a condition's message", !absl::EndsWith(condition.message(), " ") &&
                                                !absl::StartsWith(condition.message(), ";"));
   }
