@@ -53,8 +53,9 @@ def comparable(stored):
         copy["metadata"].pop(field, None)
     if copy["kind"] == "Pod":
         copy["status"].pop("qosClass", None)
-    if copy.get("status") == {}:
-        del copy["status"]
+    for field in ("spec", "status"):  # A real server prints these even if they are empty.
+        if copy.get(field) == {}:
+            del copy[field]
     return copy
 
 

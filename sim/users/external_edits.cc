@@ -9,6 +9,7 @@
 #include "base/check.h"
 #include "lifecycle/api/core.pb.h"
 #include "lifecycle/api/names.h"
+#include "sim/apiserver/pod_admission.h"
 #include "sim/users/act_handler.h"
 
 namespace sim {
@@ -175,6 +176,15 @@ void Plant(const ApiServer& server, World& world, const api::Key& key) {
   api::Volume* volume = pod->mutable_spec()->add_volumes();
   volume->set_name(kSomething);
   volume->mutable_config_map()->set_name(kNoSuchConfigMap);
+  // The Pod bypasses the operator's webhook, but not the built-in admission plugins.
+  pod->mutable_spec()->set_service_account_name(
+      job.spec().template_().spec().service_account_name());
+  api::Request create;
+  create.key = pod_key;
+  create.body = pod;
+  const absl::StatusOr<std::shared_ptr<api::Pod>> admitted = AdmitPod(world, create);
+  if (!admitted.ok()) return;
+  pod = *admitted;
   auto counted = std::make_shared<api::Job>(job);
   counted->mutable_status()->set_active(job.status().active() + 1);
   if (job.status().start_time_ms() == 0) {
