@@ -102,7 +102,7 @@ template <class T>
 void Seed(T object, sim::World& world, const sim::ApiServer& server) {
   const api::Key key{api::KindOf<T>(), object.metadata().namespace_(), object.metadata().name()};
   object.mutable_metadata()->set_uid(sim::NextUid(world, key));
-  object.mutable_metadata()->set_generation(1);
+  if (sim::HasGeneration(key.kind)) object.mutable_metadata()->set_generation(1);
   object.mutable_metadata()->set_creation_timestamp_ms(world.now_ms);
   sim::SetDefaults(key.kind, &object);
   world.Put({.object = server.interner().Intern(key.kind, std::make_shared<T>(std::move(object)))});
@@ -187,7 +187,7 @@ void FillNonDefaultSettings(Spec* spec) {
   spec->mutable_execution()->set_failure_retry_interval_seconds(45);
   spec->mutable_execution()->set_connect_timeout_seconds(7);
   spec->mutable_policy()->set_lock_timeout_seconds(11);
-  spec->mutable_policy()->set_transaction_mode("perFile");
+  spec->mutable_policy()->set_transaction_mode("file");
 }
 
 // Merges fields in text format into `message`.
@@ -330,7 +330,7 @@ void SeedRealm(const Scenario& scenario, sim::World& world, const sim::ApiServer
                                                                      : scenario.realm().engine());
   realm.mutable_spec()->set_sharing(
       scenario.realm().sharing().empty() ? "Exclusive" : scenario.realm().sharing());
-  std::set<std::string> namespaces;
+  std::set<std::string> namespaces = {"unused"};  // The CRD forbids an empty list.
   for (const Claimant& claimant : ClaimantsOf(scenario)) namespaces.insert(claimant.namespace_);
   for (const std::string& namespace_ : namespaces) realm.mutable_spec()->add_namespaces(namespace_);
   Seed(std::move(realm), world, server);

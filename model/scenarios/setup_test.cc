@@ -136,8 +136,9 @@ TEST(SetupTest, ARealmIsOneForAllNamespacesAndMayBeDenied) {
   const auto* realm = world.Get<api::PtahRealm>("", "orders");
   ASSERT_NE(realm, nullptr);
   EXPECT_EQ(realm->spec().sharing(), "Shared");
-  ASSERT_EQ(realm->spec().namespaces_size(), 1);
+  ASSERT_EQ(realm->spec().namespaces_size(), 2);
   EXPECT_EQ(realm->spec().namespaces(0), "other");
+  EXPECT_EQ(realm->spec().namespaces(1), "unused");
   EXPECT_EQ(Schema(world).spec().target().realm_ref().name(), "orders");
   EXPECT_EQ(world.truth.databases.size(), 1u);
 }

@@ -157,6 +157,8 @@ void AbsorbTimes(const std::vector<TimeValue>& times, int64_t now_ms, bool exact
   }
 }
 
-bool HasGeneration(api::Kind kind) { return api::IsCustom(kind) || kind == api::Kind::kJob; }
+bool HasGeneration(api::Kind kind) {
+  return api::IsCustom(kind) || kind == api::Kind::kJob || kind == api::Kind::kPriorityClass;
+}
 
 }  // namespace sim

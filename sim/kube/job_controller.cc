@@ -22,6 +22,7 @@ constexpr char kNode[] = "node-1";
 // The index of the second database in Truth::databases.
 constexpr int32_t kOtherDatabase = 1;
 constexpr char kForegroundDeletion[] = "foregroundDeletion";
+constexpr char kCompletionsReached[] = "CompletionsReached";
 constexpr char kSuspended[] = "JobSuspended";
 constexpr char kResumed[] = "JobResumed";
 
@@ -129,15 +130,15 @@ void Finish(const ApiServer& server, World& world, const api::Key& key, bool com
   // This includes Pods that are being deleted.
   const int32_t pods = status->active();
   status->set_active(0);
-  SetJobCondition(world.now_ms,
-                  complete ? api::condition::kJobComplete : api::condition::kJobFailed, true,
-                  reason, *job);
   // The API server accepts a terminal condition only together with its interim condition.
   const char* interim =
       complete ? api::condition::kJobSuccessCriteriaMet : api::condition::kJobFailureTarget;
   if (ConditionOf(*job, interim) == nullptr) {
     SetJobCondition(world.now_ms, interim, true, reason, *job);
   }
+  SetJobCondition(world.now_ms,
+                  complete ? api::condition::kJobComplete : api::condition::kJobFailed, true,
+                  reason, *job);
   if (complete) {
     status->set_succeeded(1);
     status->set_failed(std::max(0, pods - 1));
@@ -194,7 +195,8 @@ void FinishAfterPods(const ApiServer& server, World& world, const api::Key& key)
                         std::any_of(pods.begin(), pods.end(), [](const api::Pod* pod) {
                           return pod->status().phase() == api::pod_phase::kSucceeded;
                         });
-  Conclude(server, world, key, complete, complete ? "" : api::reason::kBackoffLimitExceeded);
+  Conclude(server, world, key, complete,
+           complete ? kCompletionsReached : api::reason::kBackoffLimitExceeded);
 }
 
 // Deletes the Pods of a suspended or scaled-down Job without counting them as failed.

@@ -70,7 +70,9 @@ TEST(JobControllerTest, AJobIsCompleteOnceItsPodSucceeded) {
   int64_t finished_ms = 0;
   ASSERT_TRUE(IsFinished(*at.TheJob(), &finished_ms));
   EXPECT_EQ(finished_ms, at.world.now_ms);
-  EXPECT_EQ(at.TheJob()->status().conditions(0).type(), api::condition::kJobComplete);
+  EXPECT_EQ(at.TheJob()->status().conditions(0).type(), api::condition::kJobSuccessCriteriaMet);
+  EXPECT_EQ(at.TheJob()->status().conditions(1).type(), api::condition::kJobComplete);
+  EXPECT_EQ(at.TheJob()->status().conditions(1).reason(), "CompletionsReached");
 }
 
 TEST(JobControllerTest, AFailedPodFailsTheJobAndHasNoSuccessor) {
@@ -80,7 +82,7 @@ TEST(JobControllerTest, AFailedPodFailsTheJobAndHasNoSuccessor) {
   at.Take(KillPodStep{KillPodStep::kHard, 0});
   at.Take(StepKind::kFinishJob);
 
-  EXPECT_EQ(at.TheJob()->status().conditions(0).type(), api::condition::kJobFailed);
+  EXPECT_EQ(at.TheJob()->status().conditions(1).type(), api::condition::kJobFailed);
   EXPECT_EQ(at.TheJob()->status().conditions(0).reason(), api::reason::kBackoffLimitExceeded);
   EXPECT_FALSE(at.Find(StepKind::kStartPod).has_value());
 }
@@ -216,7 +218,7 @@ TEST(SecondPodTest, KeepsRunningAfterTheJobDeletesIt) {
   at.Take(KillPodStep{KillPodStep::kHard, 1});
   at.Take(StartPodStep::kDuplicate);
   at.Take(StepKind::kFinishJob);
-  EXPECT_EQ(at.TheJob()->status().conditions(0).type(), api::condition::kJobFailed);
+  EXPECT_EQ(at.TheJob()->status().conditions(1).type(), api::condition::kJobFailed);
   EXPECT_EQ(at.TheJob()->status().failed(), 2) << "deleted Pods are counted";
   EXPECT_TRUE(CanRun(at.world, at.TheOperation(job)));
   at.Take(RunStep{RunStep::kPause, 2});

@@ -149,6 +149,7 @@ void CreateRealm(const ApiServer& server, World& world, const Entry& entry) {
   realm->mutable_spec()->set_engine(PlacesOf(entry).target.engine());
   realm->mutable_spec()->set_sharing(api::sharing::kExclusive);
   realm->mutable_spec()->add_namespaces(entry.object->key.namespace_);
+  realm->mutable_spec()->add_namespaces("unused");  // The CRD forbids an empty list.
   const api::Response response = Create(server, world, kPersonUser, std::move(realm));
   STOPGAP_CHECK(response.status.ok(), response.status.message());
 }
