@@ -2,6 +2,7 @@
 
 #include <dirent.h>
 
+#include <algorithm>
 #include <set>
 #include <utility>
 
@@ -48,6 +49,16 @@ absl::StatusOr<Files> ReadFiles(const std::string& directory) {
   return files;
 }
 
+Files OwnFiles(Files files, absl::string_view own_suffix, absl::string_view other_suffix) {
+  const auto ends_with = [](absl::string_view suffix) {
+    return [suffix](const auto& file) { return absl::EndsWith(file.first, suffix); };
+  };
+  if (std::any_of(files.begin(), files.end(), ends_with(own_suffix))) {
+    std::erase_if(files, ends_with(other_suffix));
+  }
+  return files;
+}
+
 absl::StatusOr<Artifact> FetchArtifact(const Settings& settings) {
   auto [name, digest] = SplitOnce(absl::StripPrefix(settings.artifact_reference, "oci://"), '@');
   if (!settings.artifact_digest.empty()) digest = settings.artifact_digest;
@@ -61,7 +72,7 @@ absl::StatusOr<Artifact> FetchArtifact(const Settings& settings) {
     if (digest.empty() && tag != wanted_tag) continue;
     ASSIGN_OR_RETURN(Files files, ReadFiles(directory + "/" + tag));
     const std::string found = DigestOfFiles(files);
-    if (digest.empty() || found == digest) return Artifact{repository, found, std::move(files)};
+    if (digest.empty() || found == digest) return Artifact{found, std::move(files)};
   }
   if (digest.empty()) return Failure("TagNotFound", repository + " has no tag " + wanted_tag);
   return Failure(api::error_code::kArtifactNotFound, repository + " has no artifact " + digest);

@@ -17,7 +17,6 @@ namespace ptah_runner {
 using Files = std::map<std::string, std::string>;
 
 struct Artifact {
-  std::string repository;
   std::string digest;  // Of the names and contents of the files.
   Files files;
 };
@@ -29,6 +28,10 @@ absl::StatusOr<Files> ReadFiles(const std::string& directory);
 // Returns the artifact with the pinned digest, or else the one with the reference's tag.
 // Errors: the Failures InvalidReference, TagNotFound and ArtifactNotFound; NotFound.
 absl::StatusOr<Artifact> FetchArtifact(const Settings& settings);
+
+// Drops the files of the other family, unless the artifact has none of one's own. Those remain, so
+// that an artifact of the wrong family is an error and not an empty schema.
+Files OwnFiles(Files files, absl::string_view own_suffix, absl::string_view other_suffix);
 
 }  // namespace ptah_runner
 

@@ -19,7 +19,7 @@ using Migrations = std::map<int64_t, api::PlannedMigration>;
 
 absl::StatusOr<Migrations> ParseMigrations(const Files& files) {
   Migrations migrations;
-  for (const auto& [name, sql] : files) {
+  for (const auto& [name, sql] : OwnFiles(files, ".sql", ".table")) {
     const std::string key = name.substr(0, name.find('_'));
     int64_t version = 0;
     if (!name.ends_with(".sql") || !absl::SimpleAtoi(key, &version) || version <= 0 ||
@@ -143,7 +143,8 @@ absl::Status ApplyMigrations(const Settings& settings, const Files& files, Datab
         RunFile(settings, migration, files.at(migration.description()), database);
     if (!status.ok()) {
       SetOutcome(OutcomeOfFailure(migration.version(), database), frame);
-      return Failure("RunFailed", absl::StrCat(migration.description(), ": ", status.message()));
+      return Failure(frame.uncertain() ? "RunUncertain" : "RunFailed",
+                     absl::StrCat(migration.description(), ": ", status.message()));
     }
     run.add_applied(migration.version());
   }

@@ -21,13 +21,15 @@ absl::StatusOr<Database> OpenDatabase(const Settings& settings, api::FramePayloa
 
 void ReportSource(const Settings& settings, const Artifact& artifact, api::FramePayload& frame) {
   frame.set_resolved_digest(artifact.digest);
-  frame.set_resolved_reference("oci://" + artifact.repository + "@" + artifact.digest);
+  const std::string& reference = settings.artifact_reference;
+  frame.set_resolved_reference(reference.substr(0, reference.find('@')) + "@" + artifact.digest);
   frame.set_resolved_media_type("inode/directory");
   for (const auto& [name, content] : artifact.files) {
     frame.set_resolved_size(frame.resolved_size() + std::ssize(content));
   }
   if (settings.operation != operation::kVerify) return;
   frame.set_verification_policy_digest(settings.policy_digest);
+  frame.set_observed_artifact_type("inode/directory");
   frame.add_verification_requirements("digest");
 }
 
@@ -41,6 +43,9 @@ absl::Status Read(const Settings& settings, api::FramePayload& frame) {
   ASSIGN_OR_RETURN(Database database, OpenDatabase(settings, frame));
   if (name == operation::kMigrationHistory) {
     ASSIGN_OR_RETURN(*frame.mutable_migration_history(), ReadHistory(artifact.files, database));
+    for (api::PlannedMigration& file : *frame.mutable_migration_history()->mutable_pending()) {
+      file.set_transaction_mode(settings.transaction_mode);
+    }
     return absl::OkStatus();
   }
   if (name != operation::kPlan && name != operation::kObserve) {

@@ -138,6 +138,15 @@ class RunnerTest(unittest.TestCase):
         self.perform("verify", "ArtifactNotFound", artifact_reference=pinned)
         self.perform("resolve", "InvalidReference", artifact_reference="../app:v2")
 
+    def test_each_family_ignores_the_files_of_the_other_if_it_has_its_own(self):
+        (self.artifact / "1_first.sql").touch()
+        self.perform("observe", "InvalidArtifact")
+        (self.artifact / "t.table").write_text("id int")
+        self.assertEqual(self.perform("observe")["driftFindingCount"], 1)
+        self.assertEqual(len(self.history()["pending"]), 1)
+        (self.artifact / "1_first.sql").unlink()
+        self.perform("migration-history", "InvalidArtifact")
+
     def test_migrations_run_once_in_numeric_order(self):
         self.approve("CREATE TABLE t1 ()",
                      *(f"ALTER TABLE t{n} RENAME TO t{n + 1}" for n in range(1, 11)))
@@ -172,7 +181,7 @@ class RunnerTest(unittest.TestCase):
         for mode, text in (("file", f"{FIRST}; COMMIT; SELECT 1/0"), ("none", "SELECT 1/0")):
             self.setUp()
             self.approve(text)
-            frame = self.perform("migration-apply", "RunFailed", transaction_mode=mode)
+            frame = self.perform("migration-apply", "RunUncertain", transaction_mode=mode)
             self.assert_run(frame, "partial", [])
             self.assertTrue(self.history()["dirty"])
             self.assert_run(self.perform("migration-apply", "RunFailed"), "failed", [])
@@ -215,7 +224,7 @@ class RunnerTest(unittest.TestCase):
     def test_a_lost_connection_gives_an_unknown_outcome(self):
         process = self.start_slow_run()
         sql(f"SELECT pg_terminate_backend({sleepers()[0]})")
-        self.assert_run(self.finish(process, "RunFailed"), "unknown", [1])
+        self.assert_run(self.finish(process, "RunUncertain"), "unknown", [1])
 
     def test_a_killed_runner_leaves_no_statement_running(self):
         with self.start_slow_run() as process:

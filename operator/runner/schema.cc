@@ -36,7 +36,7 @@ bool IsDestructive(const std::string& category) { return !category.ends_with("_a
 
 absl::StatusOr<Tables> DeclaredTables(const Files& files, Database& database) {
   Tables tables;
-  for (const auto& [name, text] : files) {
+  for (const auto& [name, text] : OwnFiles(files, ".table", ".sql")) {
     if (!name.ends_with(".table"))
       return Failure("InvalidArtifact", name + ": expected NAME.table");
     Columns& columns = tables[name.substr(0, name.rfind('.'))];
@@ -115,6 +115,7 @@ absl::StatusOr<SchemaChanges> CompareSchema(const Settings& settings, const File
 
 void ReportDrift(const SchemaChanges& changes, api::FramePayload& frame) {
   api::Encoder report;
+  report.Text("drift");
   std::map<std::string, int64_t> counts;
   for (const SchemaChange& change : changes) {
     report.Text(change.statement);
