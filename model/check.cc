@@ -69,7 +69,8 @@ struct Workbench::Tools {
         timing(options.timing),
         digest{.exact = options.exact},
         caches(options.caches != nullptr && options.memo ? options.caches : MakeCaches()),
-        server(interner, {options.memo ? &caches->remembered : &webhook}, sim::WorldHooks()),
+        server(interner, {options.memo ? &caches->remembered : &webhook}, sim::WorldHooks(),
+               options.write_log),
         runner(server, design, timing, digest),
         varied(server, design, timing, digest),
         comparer(interner, webhook, varied,
@@ -139,7 +140,8 @@ absl::StatusOr<std::unique_ptr<Workbench>> Workbench::Make(const LoadedScenario&
     parts->varied.UseMemo(parts->caches->passes);
   }
   absl::StatusOr<sim::World> initial =
-      InitialWorld(*parts->scenario, parts->server, setup_runner, parts->actors, parts->digest);
+      InitialWorld(*parts->scenario, parts->server, setup_runner, parts->actors, parts->digest,
+                   options.setup_observer);
   if (!initial.ok()) {
     return absl::Status(initial.status().code(),
                         absl::StrCat(scenario.path, ": ", initial.status().message()));
@@ -583,7 +585,8 @@ std::string At(const ScheduleFile& file, size_t line, absl::string_view text) {
   return absl::StrCat(file.file, ":", line, ": ", text);
 }
 
-// Validates the schedule's design, options and property, and converts them to CheckOptions.
+}  // namespace
+
 absl::StatusOr<CheckOptions> OptionsOf(const ScheduleFile& file) {
   CheckOptions options;
   const Schedule& schedule = file.schedule;
@@ -609,6 +612,8 @@ absl::StatusOr<CheckOptions> OptionsOf(const ScheduleFile& file) {
   }
   return options;
 }
+
+namespace {
 
 // The result of replaying as much of a path as matches. Changed choices or crash points in the last
 // step are not a divergence, because a fix is expected to change that step.

@@ -32,6 +32,8 @@ namespace model {
 
 using lifecycle::dispatch::DesignByName;
 
+class SetupObserver;
+
 // Returns the current design with two steps exchanged; `names` is a pair such as "mark,create".
 // Errors: InvalidArgument when `names` is not two different step names.
 absl::StatusOr<lifecycle::dispatch::Design> DesignWithExchange(absl::string_view names);
@@ -63,6 +65,9 @@ struct CheckOptions {
   std::shared_ptr<Caches> caches;
   // Also run the probes that repeat a step; see OperatorSystem::SkipRepeatedProbes.
   bool all_probes = false;
+  // These receive the steps of setup and all writes to the API server. Optional; not owned.
+  SetupObserver* setup_observer = nullptr;
+  std::vector<sim::LoggedWrite>* write_log = nullptr;
   uint64_t ask_every_states = 100;
   // Called every `ask_every_states` states. Returning false interrupts the search.
   std::function<bool(const Statistics&)> keep_going;
@@ -159,6 +164,10 @@ Schedule Recorded(const LoadedScenario& scenario, const CheckOptions& options, c
 // Explores the scenario. Violations are part of the result. Errors: FailedPrecondition if the
 // scenario cannot be set up.
 absl::StatusOr<CheckResult> Check(const LoadedScenario& scenario, const CheckOptions& options);
+
+// Returns the options with which a schedule was recorded. Errors: InvalidArgument, "file:line:
+// expected ...", for an unknown design, option or property.
+absl::StatusOr<CheckOptions> OptionsOf(const ScheduleFile& file);
 
 // The result of replaying a schedule against the current code.
 struct ReplayResult {

@@ -423,12 +423,15 @@ bool AllAre(StartCondition condition, const sim::World& world) {
 // Runs a due pass of a resource that has not met `condition`, or else a fault-free environment
 // step. Returns false if there is neither.
 bool TakeSetupStep(StartCondition condition, sim::World& world, const PassRunner& runner,
-                   const sim::Actors& actors, const sim::DigestOptions& digest) {
+                   const sim::Actors& actors, const sim::DigestOptions& digest,
+                   SetupObserver* observer) {
   const sim::Process& process = world.processes[0];
   for (size_t work = 0; work < process.work.size(); ++work) {
     if (!sim::IsDue(world, process, process.work[work])) continue;
     if (Is(condition, world, process.work[work].resource)) continue;
-    world = runner.Run(world, {0, work});
+    PassRecord record = runner.Record(world, {0, work});
+    if (observer != nullptr) observer->Passed(record);
+    world = runner.NextState(std::move(record));
     return true;
   }
   for (const sim::WorldStep& step : actors.Offer(world)) {
@@ -437,7 +440,9 @@ bool TakeSetupStep(StartCondition condition, sim::World& world, const PassRunner
         step.Is(sim::RunStep::kPause)) {
       continue;
     }
+    const sim::World before = world;
     actors.Take(world, step);
+    if (observer != nullptr) observer->Stepped(before, step, world);
     sim::EndStep(world, digest);
     return true;
   }
@@ -510,9 +515,11 @@ namespace {
 
 // Runs the real controllers without faults until every resource meets `condition`.
 absl::Status RunSetup(StartCondition condition, sim::World& world, const PassRunner& runner,
-                      const sim::Actors& actors, const sim::DigestOptions& digest) {
+                      const sim::Actors& actors, const sim::DigestOptions& digest,
+                      SetupObserver* observer) {
   for (int steps = 0; !AllAre(condition, world); ++steps) {
-    if (steps == kSetupStepsMax || !TakeSetupStep(condition, world, runner, actors, digest)) {
+    if (steps == kSetupStepsMax ||
+        !TakeSetupStep(condition, world, runner, actors, digest, observer)) {
       return absl::FailedPreconditionError(absl::StrCat(
           "scenario setup published no plan; it stopped at ", DescribeProgress(world)));
     }
@@ -673,7 +680,7 @@ void AddManager(const Scenario& scenario, sim::World& world) {
 
 absl::StatusOr<sim::World> InitialWorld(const Scenario& scenario, const sim::ApiServer& server,
                                         const PassRunner& runner, const sim::Actors& actors,
-                                        const sim::DigestOptions& digest) {
+                                        const sim::DigestOptions& digest, SetupObserver* observer) {
   sim::World world;
   world.now_ms = kStartMs;
   world.truth.apply_claims_max = OperationsOf(scenario) + 1;
@@ -702,7 +709,7 @@ absl::StatusOr<sim::World> InitialWorld(const Scenario& scenario, const sim::Api
   AddOtherDatabase(scenario, world);
   if (!scenario.from_start()) {
     const StartCondition condition = scenario.from_last_reading() ? IsAtLastReading : IsReady;
-    RETURN_IF_ERROR(RunSetup(condition, world, runner, actors, digest));
+    RETURN_IF_ERROR(RunSetup(condition, world, runner, actors, digest, observer));
   }
   for (const Claimant& claimant : claimants) {
     if (claimant.later) begin(claimant);

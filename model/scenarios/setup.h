@@ -21,11 +21,22 @@ class Scenario;
 inline constexpr char kScenarioNamespace[] = "shop";
 inline constexpr char kScenarioResource[] = "a";
 
+// Receives the steps of setup. Between them, setup also modifies the store directly.
+class SetupObserver {
+ public:
+  virtual ~SetupObserver() = default;
+  virtual void Passed(const PassRecord& record) = 0;
+  // `end` is the result of the step, before sim::EndStep.
+  virtual void Stepped(const sim::World& before, const sim::WorldStep& step,
+                       const sim::World& end) = 0;
+};
+
 // Returns the initial state, with no request in flight. Errors: FailedPrecondition, with the
 // resource's phase and claim, if setup does not reach the starting point.
 absl::StatusOr<sim::World> InitialWorld(const Scenario& scenario, const sim::ApiServer& server,
                                         const PassRunner& runner, const sim::Actors& actors,
-                                        const sim::DigestOptions& digest);
+                                        const sim::DigestOptions& digest,
+                                        SetupObserver* observer = nullptr);
 
 // Returns the environment behaviours that the scenario enables.
 sim::WorldRules RulesOf(const Scenario& scenario);

@@ -30,8 +30,8 @@ api::Response ErrorResponse(absl::Status status) {
 }  // namespace
 
 ApiServer::ApiServer(Interner& interner, std::vector<const api::Admission*> webhooks,
-                     const StoreHooks& hooks)
-    : interner_(interner), webhooks_(std::move(webhooks)), hooks_(hooks) {}
+                     const StoreHooks& hooks, std::vector<LoggedWrite>* log)
+    : interner_(interner), webhooks_(std::move(webhooks)), hooks_(hooks), log_(log) {}
 
 // ---- Reads ----
 
@@ -132,7 +132,7 @@ api::Response ApiServer::StoreChange(Cluster& cluster, const Admitted& admitted)
   return response;
 }
 
-api::Response ApiServer::Store(Cluster& cluster, const Admitted& admitted) const {
+api::Response ApiServer::StoreAdmitted(Cluster& cluster, const Admitted& admitted) const {
   if (admitted.request.verb == api::Verb::kCreate) return StoreCreate(cluster, admitted);
   const Entry* entry = cluster.Find(admitted.request.key);
   const bool as_admitted = entry != nullptr && entry->object == admitted.before &&
@@ -145,10 +145,25 @@ api::Response ApiServer::Store(Cluster& cluster, const Admitted& admitted) const
                                                    : StoreChange(cluster, *again);
 }
 
+api::Response ApiServer::Logged(const Cluster& cluster, const api::Request& request,
+                                absl::FunctionRef<api::Response()> write) const {
+  if (log_ == nullptr) return write();
+  const Entry* entry = cluster.Find(request.key);
+  const Handle before = entry == nullptr ? nullptr : entry->object;
+  api::Response response = write();
+  log_->push_back({request, before, response.status});
+  return response;
+}
+
+api::Response ApiServer::Store(Cluster& cluster, const Admitted& admitted) const {
+  return Logged(cluster, admitted.request, [&] { return StoreAdmitted(cluster, admitted); });
+}
+
 api::Response ApiServer::Write(Cluster& cluster, const api::Request& request) const {
-  absl::StatusOr<Admitted> admitted = Admit(cluster, request);
-  if (!admitted.ok()) return ErrorResponse(admitted.status());
-  return Store(cluster, *admitted);
+  return Logged(cluster, request, [&] {
+    const absl::StatusOr<Admitted> admitted = Admit(cluster, request);
+    return admitted.ok() ? StoreAdmitted(cluster, *admitted) : ErrorResponse(admitted.status());
+  });
 }
 
 }  // namespace sim

@@ -31,6 +31,13 @@ struct Admitted {
   Handle after = nullptr;
 };
 
+// A write request and its result.
+struct LoggedWrite {
+  lifecycle::api::Request request;  // As sent, without the changes of webhooks.
+  Handle before = nullptr;          // The stored object at that time; null if there was none.
+  absl::Status status;
+};
+
 // The kubelet's user name. Its Pod deletes have no grace period.
 inline constexpr char kKubelet[] = "system:node:node-1";
 // The garbage collector's user name.
@@ -39,9 +46,10 @@ inline constexpr char kGarbageCollectorUser[] =
 
 class ApiServer {
  public:
-  // Webhooks are called in order. They, `interner` and `hooks` must outlive the server.
+  // Webhooks are called in order. They, `interner` and `hooks` must outlive the server. If `log` is
+  // not null, each call of Write or Store is appended to it.
   ApiServer(Interner& interner, std::vector<const lifecycle::api::Admission*> webhooks,
-            const StoreHooks& hooks);
+            const StoreHooks& hooks, std::vector<LoggedWrite>* log = nullptr);
 
   // Get an object, list objects in key order, and read a container's log. Errors: NotFound; for
   // logs also BadRequest (container missing or not started) and 500 (node unreachable).
@@ -96,6 +104,10 @@ class ApiServer {
                  const lifecycle::api::Request& request) const;
   Handle Deleted(const Cluster& cluster, Handle before, const std::string& sender) const;
 
+  // Returns the response of `write`, which executes `request`.
+  lifecycle::api::Response Logged(const Cluster& cluster, const lifecycle::api::Request& request,
+                                  absl::FunctionRef<lifecycle::api::Response()> write) const;
+  lifecycle::api::Response StoreAdmitted(Cluster& cluster, const Admitted& admitted) const;
   lifecycle::api::Response StoreCreate(Cluster& cluster, const Admitted& admitted) const;
   lifecycle::api::Response StoreChange(Cluster& cluster, const Admitted& admitted) const;
   void Remove(Cluster& cluster, Handle object) const;
@@ -103,6 +115,7 @@ class ApiServer {
   Interner& interner_;
   std::vector<const lifecycle::api::Admission*> webhooks_;
   const StoreHooks& hooks_;
+  std::vector<LoggedWrite>* log_;
 };
 
 }  // namespace sim
