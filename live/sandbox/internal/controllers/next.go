@@ -67,6 +67,9 @@ type Options struct {
 	// per container run, and the caller must store the log. If nil, Pods succeed without output.
 	PodEnd func(pod *unstructured.Unstructured) (log string, exitCode int, message string)
 
+	// PodsKeepRunning prevents running Pods from ending, unless they are deleted.
+	PodsKeepRunning bool
+
 	// PodFails selects Pods that exit with code 1 or, with restartPolicy Always, crash repeatedly.
 	PodFails func(pod *unstructured.Unstructured) bool
 

@@ -74,7 +74,7 @@ func stopPod(w *state, pod *object) *Act {
 // endPod reports a Pod's termination. With restartPolicy OnFailure, failed containers restart.
 func endPod(w *state, pod *object) *Act {
 	restarts := number(0, firstStatus(pod), "restartCount")
-	if restarts >= maxRetries {
+	if restarts >= maxRetries || w.options.PodsKeepRunning {
 		return nil
 	}
 	log, code, message := "", 0, ""

@@ -108,6 +108,16 @@ func Select(names ...string) (map[string]bool, error) {
 	return selected, nil
 }
 
+// SelectOthers is like Select, but returns the controllers that are not named.
+func SelectOthers(names ...string) (map[string]bool, error) {
+	selected, err := Select(names...)
+	others := map[string]bool{}
+	for _, r := range rules {
+		others[r.name] = !selected[r.name]
+	}
+	return others, err
+}
+
 func validNames() []string {
 	names := []string{Manager}
 	for _, r := range rules {

@@ -65,6 +65,9 @@ func NewDetector(c *clock.Clock) *Detector {
 	return d
 }
 
+// AllowStalls stops virtual time from passing at the real rate; see NewDetector.
+func (d *Detector) AllowStalls() { d.stop() }
+
 // Close releases the detector's files.
 func (d *Detector) Close() {
 	d.stop()

@@ -5,6 +5,7 @@
 //
 //   open -> opened
 //   run  -> any number of write and converged, then ended
+//   control -> controlled
 //
 // Times are virtual unless a field is described as real.
 //
@@ -299,7 +300,7 @@ func (x Failure_Source) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Failure_Source.Descriptor instead.
 func (Failure_Source) EnumDescriptor() ([]byte, []int) {
-	return file_live_sandbox_proto_rawDescGZIP(), []int{16, 0}
+	return file_live_sandbox_proto_rawDescGZIP(), []int{19, 0}
 }
 
 type Request struct {
@@ -308,6 +309,7 @@ type Request struct {
 	//
 	//	*Request_Open
 	//	*Request_Run
+	//	*Request_Control
 	Request       isRequest_Request `protobuf_oneof:"request"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -368,6 +370,15 @@ func (x *Request) GetRun() *RunRequest {
 	return nil
 }
 
+func (x *Request) GetControl() *ControlRequest {
+	if x != nil {
+		if x, ok := x.Request.(*Request_Control); ok {
+			return x.Control
+		}
+	}
+	return nil
+}
+
 type isRequest_Request interface {
 	isRequest_Request()
 }
@@ -380,9 +391,15 @@ type Request_Run struct {
 	Run *RunRequest `protobuf:"bytes,2,opt,name=run,proto3,oneof"`
 }
 
+type Request_Control struct {
+	Control *ControlRequest `protobuf:"bytes,140,opt,name=control,proto3,oneof"`
+}
+
 func (*Request_Open) isRequest_Request() {}
 
 func (*Request_Run) isRequest_Request() {}
+
+func (*Request_Control) isRequest_Request() {}
 
 type Response struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -393,6 +410,7 @@ type Response struct {
 	//	*Response_Converged
 	//	*Response_Ended
 	//	*Response_Failed
+	//	*Response_Controlled
 	Response      isResponse_Response `protobuf_oneof:"response"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -480,6 +498,15 @@ func (x *Response) GetFailed() *Failure {
 	return nil
 }
 
+func (x *Response) GetControlled() *Controlled {
+	if x != nil {
+		if x, ok := x.Response.(*Response_Controlled); ok {
+			return x.Controlled
+		}
+	}
+	return nil
+}
+
 type isResponse_Response interface {
 	isResponse_Response()
 }
@@ -504,6 +531,10 @@ type Response_Failed struct {
 	Failed *Failure `protobuf:"bytes,7,opt,name=failed,proto3,oneof"`
 }
 
+type Response_Controlled struct {
+	Controlled *Controlled `protobuf:"bytes,140,opt,name=controlled,proto3,oneof"`
+}
+
 func (*Response_Opened) isResponse_Response() {}
 
 func (*Response_Write) isResponse_Response() {}
@@ -513,6 +544,8 @@ func (*Response_Converged) isResponse_Response() {}
 func (*Response_Ended) isResponse_Response() {}
 
 func (*Response_Failed) isResponse_Response() {}
+
+func (*Response_Controlled) isResponse_Response() {}
 
 // Starts the control plane and creates the initial objects. Must be the first request.
 type OpenRequest struct {
@@ -1986,6 +2019,358 @@ func (x *InvariantResult) GetError() string {
 	return ""
 }
 
+// Performs one action in a sandbox that executes no runs, and waits until all processes are idle.
+// Nothing else happens: no time passes and no built-in controller acts. It needs a network
+// namespace and the virtual clock.
+type ControlRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Types that are valid to be assigned to Action:
+	//
+	//	*ControlRequest_Start_
+	//	*ControlRequest_KillAll
+	//	*ControlRequest_Send
+	//	*ControlRequest_Respond
+	//	*ControlRequest_Cluster_
+	//	*ControlRequest_UnixMs
+	//	*ControlRequest_Shell
+	Action        isControlRequest_Action `protobuf_oneof:"action"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ControlRequest) Reset() {
+	*x = ControlRequest{}
+	mi := &file_live_sandbox_proto_msgTypes[16]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ControlRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ControlRequest) ProtoMessage() {}
+
+func (x *ControlRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_live_sandbox_proto_msgTypes[16]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ControlRequest.ProtoReflect.Descriptor instead.
+func (*ControlRequest) Descriptor() ([]byte, []int) {
+	return file_live_sandbox_proto_rawDescGZIP(), []int{16}
+}
+
+func (x *ControlRequest) GetAction() isControlRequest_Action {
+	if x != nil {
+		return x.Action
+	}
+	return nil
+}
+
+func (x *ControlRequest) GetStart() *ControlRequest_Start {
+	if x != nil {
+		if x, ok := x.Action.(*ControlRequest_Start_); ok {
+			return x.Start
+		}
+	}
+	return nil
+}
+
+func (x *ControlRequest) GetKillAll() bool {
+	if x != nil {
+		if x, ok := x.Action.(*ControlRequest_KillAll); ok {
+			return x.KillAll
+		}
+	}
+	return false
+}
+
+func (x *ControlRequest) GetSend() *HttpMessage {
+	if x != nil {
+		if x, ok := x.Action.(*ControlRequest_Send); ok {
+			return x.Send
+		}
+	}
+	return nil
+}
+
+func (x *ControlRequest) GetRespond() *HttpMessage {
+	if x != nil {
+		if x, ok := x.Action.(*ControlRequest_Respond); ok {
+			return x.Respond
+		}
+	}
+	return nil
+}
+
+func (x *ControlRequest) GetCluster() *ControlRequest_Cluster {
+	if x != nil {
+		if x, ok := x.Action.(*ControlRequest_Cluster_); ok {
+			return x.Cluster
+		}
+	}
+	return nil
+}
+
+func (x *ControlRequest) GetUnixMs() int64 {
+	if x != nil {
+		if x, ok := x.Action.(*ControlRequest_UnixMs); ok {
+			return x.UnixMs
+		}
+	}
+	return 0
+}
+
+func (x *ControlRequest) GetShell() string {
+	if x != nil {
+		if x, ok := x.Action.(*ControlRequest_Shell); ok {
+			return x.Shell
+		}
+	}
+	return ""
+}
+
+type isControlRequest_Action interface {
+	isControlRequest_Action()
+}
+
+type ControlRequest_Start_ struct {
+	Start *ControlRequest_Start `protobuf:"bytes,1,opt,name=start,proto3,oneof"`
+}
+
+type ControlRequest_KillAll struct {
+	KillAll bool `protobuf:"varint,2,opt,name=kill_all,json=killAll,proto3,oneof"` // Sends SIGKILL to all started programs.
+}
+
+type ControlRequest_Send struct {
+	// Sends a request to the API server, or to a loopback server if `path` is a URL.
+	Send *HttpMessage `protobuf:"bytes,3,opt,name=send,proto3,oneof"`
+}
+
+type ControlRequest_Respond struct {
+	Respond *HttpMessage `protobuf:"bytes,4,opt,name=respond,proto3,oneof"` // Responds to the held request `id` with `code` and `body`.
+}
+
+type ControlRequest_Cluster_ struct {
+	Cluster *ControlRequest_Cluster `protobuf:"bytes,5,opt,name=cluster,proto3,oneof"`
+}
+
+type ControlRequest_UnixMs struct {
+	UnixMs int64 `protobuf:"varint,6,opt,name=unix_ms,json=unixMs,proto3,oneof"` // Sets the time of day. An increase also advances the monotonic clocks.
+}
+
+type ControlRequest_Shell struct {
+	Shell string `protobuf:"bytes,7,opt,name=shell,proto3,oneof"` // Runs a command with the dependency's HOME. It must succeed.
+}
+
+func (*ControlRequest_Start_) isControlRequest_Action() {}
+
+func (*ControlRequest_KillAll) isControlRequest_Action() {}
+
+func (*ControlRequest_Send) isControlRequest_Action() {}
+
+func (*ControlRequest_Respond) isControlRequest_Action() {}
+
+func (*ControlRequest_Cluster_) isControlRequest_Action() {}
+
+func (*ControlRequest_UnixMs) isControlRequest_Action() {}
+
+func (*ControlRequest_Shell) isControlRequest_Action() {}
+
+// An HTTP request or response.
+type HttpMessage struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Id            uint64                 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"` // Of a held request.
+	Method        string                 `protobuf:"bytes,2,opt,name=method,proto3" json:"method,omitempty"`
+	Path          string                 `protobuf:"bytes,3,opt,name=path,proto3" json:"path,omitempty"` // With the query.
+	ContentType   string                 `protobuf:"bytes,4,opt,name=content_type,json=contentType,proto3" json:"content_type,omitempty"`
+	Accept        string                 `protobuf:"bytes,5,opt,name=accept,proto3" json:"accept,omitempty"`
+	User          string                 `protobuf:"bytes,6,opt,name=user,proto3" json:"user,omitempty"` // An administrator with this name sends it. Empty: the controller's account.
+	Code          int32                  `protobuf:"varint,7,opt,name=code,proto3" json:"code,omitempty"`
+	Body          []byte                 `protobuf:"bytes,8,opt,name=body,proto3" json:"body,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *HttpMessage) Reset() {
+	*x = HttpMessage{}
+	mi := &file_live_sandbox_proto_msgTypes[17]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *HttpMessage) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*HttpMessage) ProtoMessage() {}
+
+func (x *HttpMessage) ProtoReflect() protoreflect.Message {
+	mi := &file_live_sandbox_proto_msgTypes[17]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use HttpMessage.ProtoReflect.Descriptor instead.
+func (*HttpMessage) Descriptor() ([]byte, []int) {
+	return file_live_sandbox_proto_rawDescGZIP(), []int{17}
+}
+
+func (x *HttpMessage) GetId() uint64 {
+	if x != nil {
+		return x.Id
+	}
+	return 0
+}
+
+func (x *HttpMessage) GetMethod() string {
+	if x != nil {
+		return x.Method
+	}
+	return ""
+}
+
+func (x *HttpMessage) GetPath() string {
+	if x != nil {
+		return x.Path
+	}
+	return ""
+}
+
+func (x *HttpMessage) GetContentType() string {
+	if x != nil {
+		return x.ContentType
+	}
+	return ""
+}
+
+func (x *HttpMessage) GetAccept() string {
+	if x != nil {
+		return x.Accept
+	}
+	return ""
+}
+
+func (x *HttpMessage) GetUser() string {
+	if x != nil {
+		return x.User
+	}
+	return ""
+}
+
+func (x *HttpMessage) GetCode() int32 {
+	if x != nil {
+		return x.Code
+	}
+	return 0
+}
+
+func (x *HttpMessage) GetBody() []byte {
+	if x != nil {
+		return x.Body
+	}
+	return nil
+}
+
+type Controlled struct {
+	state    protoimpl.MessageState `protogen:"open.v1"`
+	Response *HttpMessage           `protobuf:"bytes,1,opt,name=response,proto3" json:"response,omitempty"` // To `send`. After `shell`, its body is the output.
+	Held     []*HttpMessage         `protobuf:"bytes,2,rep,name=held,proto3" json:"held,omitempty"`         // All waiting requests, oldest first.
+	// The JSON of the objects that changed, by UID. Empty for a removed object.
+	Changed       map[string][]byte `protobuf:"bytes,3,rep,name=changed,proto3" json:"changed,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	PodLogs       map[string][]byte `protobuf:"bytes,4,rep,name=pod_logs,json=podLogs,proto3" json:"pod_logs,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"` // Of the Pods that ended, by UID.
+	UnixMs        int64             `protobuf:"varint,5,opt,name=unix_ms,json=unixMs,proto3" json:"unix_ms,omitempty"`
+	Output        []string          `protobuf:"bytes,6,rep,name=output,proto3" json:"output,omitempty"` // The last lines of the program that started last.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Controlled) Reset() {
+	*x = Controlled{}
+	mi := &file_live_sandbox_proto_msgTypes[18]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Controlled) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Controlled) ProtoMessage() {}
+
+func (x *Controlled) ProtoReflect() protoreflect.Message {
+	mi := &file_live_sandbox_proto_msgTypes[18]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Controlled.ProtoReflect.Descriptor instead.
+func (*Controlled) Descriptor() ([]byte, []int) {
+	return file_live_sandbox_proto_rawDescGZIP(), []int{18}
+}
+
+func (x *Controlled) GetResponse() *HttpMessage {
+	if x != nil {
+		return x.Response
+	}
+	return nil
+}
+
+func (x *Controlled) GetHeld() []*HttpMessage {
+	if x != nil {
+		return x.Held
+	}
+	return nil
+}
+
+func (x *Controlled) GetChanged() map[string][]byte {
+	if x != nil {
+		return x.Changed
+	}
+	return nil
+}
+
+func (x *Controlled) GetPodLogs() map[string][]byte {
+	if x != nil {
+		return x.PodLogs
+	}
+	return nil
+}
+
+func (x *Controlled) GetUnixMs() int64 {
+	if x != nil {
+		return x.UnixMs
+	}
+	return 0
+}
+
+func (x *Controlled) GetOutput() []string {
+	if x != nil {
+		return x.Output
+	}
+	return nil
+}
+
 // A request failed.
 type Failure struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -1997,7 +2382,7 @@ type Failure struct {
 
 func (x *Failure) Reset() {
 	*x = Failure{}
-	mi := &file_live_sandbox_proto_msgTypes[16]
+	mi := &file_live_sandbox_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2009,7 +2394,7 @@ func (x *Failure) String() string {
 func (*Failure) ProtoMessage() {}
 
 func (x *Failure) ProtoReflect() protoreflect.Message {
-	mi := &file_live_sandbox_proto_msgTypes[16]
+	mi := &file_live_sandbox_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2022,7 +2407,7 @@ func (x *Failure) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Failure.ProtoReflect.Descriptor instead.
 func (*Failure) Descriptor() ([]byte, []int) {
-	return file_live_sandbox_proto_rawDescGZIP(), []int{16}
+	return file_live_sandbox_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *Failure) GetSource() Failure_Source {
@@ -2063,7 +2448,7 @@ type Snapshot struct {
 
 func (x *Snapshot) Reset() {
 	*x = Snapshot{}
-	mi := &file_live_sandbox_proto_msgTypes[17]
+	mi := &file_live_sandbox_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2075,7 +2460,7 @@ func (x *Snapshot) String() string {
 func (*Snapshot) ProtoMessage() {}
 
 func (x *Snapshot) ProtoReflect() protoreflect.Message {
-	mi := &file_live_sandbox_proto_msgTypes[17]
+	mi := &file_live_sandbox_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2088,7 +2473,7 @@ func (x *Snapshot) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Snapshot.ProtoReflect.Descriptor instead.
 func (*Snapshot) Descriptor() ([]byte, []int) {
-	return file_live_sandbox_proto_rawDescGZIP(), []int{17}
+	return file_live_sandbox_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *Snapshot) GetObjects() map[string]string {
@@ -2179,7 +2564,7 @@ type ExecRecord struct {
 
 func (x *ExecRecord) Reset() {
 	*x = ExecRecord{}
-	mi := &file_live_sandbox_proto_msgTypes[18]
+	mi := &file_live_sandbox_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2191,7 +2576,7 @@ func (x *ExecRecord) String() string {
 func (*ExecRecord) ProtoMessage() {}
 
 func (x *ExecRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_live_sandbox_proto_msgTypes[18]
+	mi := &file_live_sandbox_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2204,7 +2589,7 @@ func (x *ExecRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExecRecord.ProtoReflect.Descriptor instead.
 func (*ExecRecord) Descriptor() ([]byte, []int) {
-	return file_live_sandbox_proto_rawDescGZIP(), []int{18}
+	return file_live_sandbox_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *ExecRecord) GetPod() string {
@@ -2221,21 +2606,140 @@ func (x *ExecRecord) GetCommand() string {
 	return ""
 }
 
+// Starts a program with the controller's environment and account.
+type ControlRequest_Start struct {
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Command []string               `protobuf:"bytes,1,rep,name=command,proto3" json:"command,omitempty"`
+	// Hold its API requests, except watches, until the client responds to them.
+	HoldRequests  bool `protobuf:"varint,2,opt,name=hold_requests,json=holdRequests,proto3" json:"hold_requests,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ControlRequest_Start) Reset() {
+	*x = ControlRequest_Start{}
+	mi := &file_live_sandbox_proto_msgTypes[24]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ControlRequest_Start) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ControlRequest_Start) ProtoMessage() {}
+
+func (x *ControlRequest_Start) ProtoReflect() protoreflect.Message {
+	mi := &file_live_sandbox_proto_msgTypes[24]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ControlRequest_Start.ProtoReflect.Descriptor instead.
+func (*ControlRequest_Start) Descriptor() ([]byte, []int) {
+	return file_live_sandbox_proto_rawDescGZIP(), []int{16, 0}
+}
+
+func (x *ControlRequest_Start) GetCommand() []string {
+	if x != nil {
+		return x.Command
+	}
+	return nil
+}
+
+func (x *ControlRequest_Start) GetHoldRequests() bool {
+	if x != nil {
+		return x.HoldRequests
+	}
+	return false
+}
+
+// Runs built-in controllers until they have no work left or a request of theirs fails.
+type ControlRequest_Cluster struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Controllers   []string               `protobuf:"bytes,1,rep,name=controllers,proto3" json:"controllers,omitempty"`        // Names as in OpenRequest.disabled_controllers.
+	Frozen        []string               `protobuf:"bytes,2,rep,name=frozen,proto3" json:"frozen,omitempty"`                  // UIDs of objects that count only as owners.
+	PodStub       string                 `protobuf:"bytes,3,opt,name=pod_stub,json=podStub,proto3" json:"pod_stub,omitempty"` // Ends each running Pod. If empty, Pods keep running.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ControlRequest_Cluster) Reset() {
+	*x = ControlRequest_Cluster{}
+	mi := &file_live_sandbox_proto_msgTypes[25]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ControlRequest_Cluster) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ControlRequest_Cluster) ProtoMessage() {}
+
+func (x *ControlRequest_Cluster) ProtoReflect() protoreflect.Message {
+	mi := &file_live_sandbox_proto_msgTypes[25]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ControlRequest_Cluster.ProtoReflect.Descriptor instead.
+func (*ControlRequest_Cluster) Descriptor() ([]byte, []int) {
+	return file_live_sandbox_proto_rawDescGZIP(), []int{16, 1}
+}
+
+func (x *ControlRequest_Cluster) GetControllers() []string {
+	if x != nil {
+		return x.Controllers
+	}
+	return nil
+}
+
+func (x *ControlRequest_Cluster) GetFrozen() []string {
+	if x != nil {
+		return x.Frozen
+	}
+	return nil
+}
+
+func (x *ControlRequest_Cluster) GetPodStub() string {
+	if x != nil {
+		return x.PodStub
+	}
+	return ""
+}
+
 var File_live_sandbox_proto protoreflect.FileDescriptor
 
 const file_live_sandbox_proto_rawDesc = "" +
 	"\n" +
-	"\x12live/sandbox.proto\x12\rlive.protocol\"u\n" +
+	"\x12live/sandbox.proto\x12\rlive.protocol\"\xb1\x01\n" +
 	"\aRequest\x120\n" +
 	"\x04open\x18\x01 \x01(\v2\x1a.live.protocol.OpenRequestH\x00R\x04open\x12-\n" +
-	"\x03run\x18\x02 \x01(\v2\x19.live.protocol.RunRequestH\x00R\x03runB\t\n" +
-	"\arequest\"\x95\x02\n" +
+	"\x03run\x18\x02 \x01(\v2\x19.live.protocol.RunRequestH\x00R\x03run\x12:\n" +
+	"\acontrol\x18\x8c\x01 \x01(\v2\x1d.live.protocol.ControlRequestH\x00R\acontrolB\t\n" +
+	"\arequest\"\xd3\x02\n" +
 	"\bResponse\x12/\n" +
 	"\x06opened\x18\x01 \x01(\v2\x15.live.protocol.OpenedH\x00R\x06opened\x122\n" +
 	"\x05write\x18\x02 \x01(\v2\x1a.live.protocol.WriteRecordH\x00R\x05write\x128\n" +
 	"\tconverged\x18\x03 \x01(\v2\x18.live.protocol.ConvergedH\x00R\tconverged\x12,\n" +
 	"\x05ended\x18\x05 \x01(\v2\x14.live.protocol.EndedH\x00R\x05ended\x120\n" +
-	"\x06failed\x18\a \x01(\v2\x16.live.protocol.FailureH\x00R\x06failedB\n" +
+	"\x06failed\x18\a \x01(\v2\x16.live.protocol.FailureH\x00R\x06failed\x12<\n" +
+	"\n" +
+	"controlled\x18\x8c\x01 \x01(\v2\x19.live.protocol.ControlledH\x00R\n" +
+	"controlledB\n" +
 	"\n" +
 	"\bresponse\"\x8b\b\n" +
 	"\vOpenRequest\x12\x12\n" +
@@ -2432,7 +2936,46 @@ const file_live_sandbox_proto_rawDesc = "" +
 	"\tinvariant\x18\x01 \x01(\tR\tinvariant\x12\x14\n" +
 	"\x05holds\x18\x02 \x01(\bR\x05holds\x12\x16\n" +
 	"\x06object\x18\x03 \x01(\tR\x06object\x12\x14\n" +
-	"\x05error\x18\x04 \x01(\tR\x05error\"\x8b\x01\n" +
+	"\x05error\x18\x04 \x01(\tR\x05error\"\xfc\x03\n" +
+	"\x0eControlRequest\x12;\n" +
+	"\x05start\x18\x01 \x01(\v2#.live.protocol.ControlRequest.StartH\x00R\x05start\x12\x1b\n" +
+	"\bkill_all\x18\x02 \x01(\bH\x00R\akillAll\x120\n" +
+	"\x04send\x18\x03 \x01(\v2\x1a.live.protocol.HttpMessageH\x00R\x04send\x126\n" +
+	"\arespond\x18\x04 \x01(\v2\x1a.live.protocol.HttpMessageH\x00R\arespond\x12A\n" +
+	"\acluster\x18\x05 \x01(\v2%.live.protocol.ControlRequest.ClusterH\x00R\acluster\x12\x19\n" +
+	"\aunix_ms\x18\x06 \x01(\x03H\x00R\x06unixMs\x12\x16\n" +
+	"\x05shell\x18\a \x01(\tH\x00R\x05shell\x1aF\n" +
+	"\x05Start\x12\x18\n" +
+	"\acommand\x18\x01 \x03(\tR\acommand\x12#\n" +
+	"\rhold_requests\x18\x02 \x01(\bR\fholdRequests\x1a^\n" +
+	"\aCluster\x12 \n" +
+	"\vcontrollers\x18\x01 \x03(\tR\vcontrollers\x12\x16\n" +
+	"\x06frozen\x18\x02 \x03(\tR\x06frozen\x12\x19\n" +
+	"\bpod_stub\x18\x03 \x01(\tR\apodStubB\b\n" +
+	"\x06action\"\xc0\x01\n" +
+	"\vHttpMessage\x12\x0e\n" +
+	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x16\n" +
+	"\x06method\x18\x02 \x01(\tR\x06method\x12\x12\n" +
+	"\x04path\x18\x03 \x01(\tR\x04path\x12!\n" +
+	"\fcontent_type\x18\x04 \x01(\tR\vcontentType\x12\x16\n" +
+	"\x06accept\x18\x05 \x01(\tR\x06accept\x12\x12\n" +
+	"\x04user\x18\x06 \x01(\tR\x04user\x12\x12\n" +
+	"\x04code\x18\a \x01(\x05R\x04code\x12\x12\n" +
+	"\x04body\x18\b \x01(\fR\x04body\"\xa2\x03\n" +
+	"\n" +
+	"Controlled\x126\n" +
+	"\bresponse\x18\x01 \x01(\v2\x1a.live.protocol.HttpMessageR\bresponse\x12.\n" +
+	"\x04held\x18\x02 \x03(\v2\x1a.live.protocol.HttpMessageR\x04held\x12@\n" +
+	"\achanged\x18\x03 \x03(\v2&.live.protocol.Controlled.ChangedEntryR\achanged\x12A\n" +
+	"\bpod_logs\x18\x04 \x03(\v2&.live.protocol.Controlled.PodLogsEntryR\apodLogs\x12\x17\n" +
+	"\aunix_ms\x18\x05 \x01(\x03R\x06unixMs\x12\x16\n" +
+	"\x06output\x18\x06 \x03(\tR\x06output\x1a:\n" +
+	"\fChangedEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\fR\x05value:\x028\x01\x1a:\n" +
+	"\fPodLogsEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\fR\x05value:\x028\x01\"\x8b\x01\n" +
 	"\aFailure\x125\n" +
 	"\x06source\x18\x01 \x01(\x0e2\x1d.live.protocol.Failure.SourceR\x06source\x12\x18\n" +
 	"\amessage\x18\x02 \x01(\tR\amessage\"/\n" +
@@ -2483,69 +3026,86 @@ func file_live_sandbox_proto_rawDescGZIP() []byte {
 }
 
 var file_live_sandbox_proto_enumTypes = make([]protoimpl.EnumInfo, 4)
-var file_live_sandbox_proto_msgTypes = make([]protoimpl.MessageInfo, 24)
+var file_live_sandbox_proto_msgTypes = make([]protoimpl.MessageInfo, 31)
 var file_live_sandbox_proto_goTypes = []any{
-	(Fault_Kind)(0),         // 0: live.protocol.Fault.Kind
-	(WriteRecord_Writer)(0), // 1: live.protocol.WriteRecord.Writer
-	(Ended_Reason)(0),       // 2: live.protocol.Ended.Reason
-	(Failure_Source)(0),     // 3: live.protocol.Failure.Source
-	(*Request)(nil),         // 4: live.protocol.Request
-	(*Response)(nil),        // 5: live.protocol.Response
-	(*OpenRequest)(nil),     // 6: live.protocol.OpenRequest
-	(*WorkloadStep)(nil),    // 7: live.protocol.WorkloadStep
-	(*RunRequest)(nil),      // 8: live.protocol.RunRequest
-	(*WriteTarget)(nil),     // 9: live.protocol.WriteTarget
-	(*Fault)(nil),           // 10: live.protocol.Fault
-	(*Opened)(nil),          // 11: live.protocol.Opened
-	(*SkippedInput)(nil),    // 12: live.protocol.SkippedInput
-	(*WriteRecord)(nil),     // 13: live.protocol.WriteRecord
-	(*Converged)(nil),       // 14: live.protocol.Converged
-	(*PeriodicChange)(nil),  // 15: live.protocol.PeriodicChange
-	(*Health)(nil),          // 16: live.protocol.Health
-	(*Ended)(nil),           // 17: live.protocol.Ended
-	(*Timing)(nil),          // 18: live.protocol.Timing
-	(*InvariantResult)(nil), // 19: live.protocol.InvariantResult
-	(*Failure)(nil),         // 20: live.protocol.Failure
-	(*Snapshot)(nil),        // 21: live.protocol.Snapshot
-	(*ExecRecord)(nil),      // 22: live.protocol.ExecRecord
-	nil,                     // 23: live.protocol.OpenRequest.EnvironmentEntry
-	nil,                     // 24: live.protocol.RunRequest.EnvironmentEntry
-	nil,                     // 25: live.protocol.Snapshot.ObjectsEntry
-	nil,                     // 26: live.protocol.Snapshot.VersionsEntry
-	nil,                     // 27: live.protocol.Snapshot.LogsEntry
+	(Fault_Kind)(0),                // 0: live.protocol.Fault.Kind
+	(WriteRecord_Writer)(0),        // 1: live.protocol.WriteRecord.Writer
+	(Ended_Reason)(0),              // 2: live.protocol.Ended.Reason
+	(Failure_Source)(0),            // 3: live.protocol.Failure.Source
+	(*Request)(nil),                // 4: live.protocol.Request
+	(*Response)(nil),               // 5: live.protocol.Response
+	(*OpenRequest)(nil),            // 6: live.protocol.OpenRequest
+	(*WorkloadStep)(nil),           // 7: live.protocol.WorkloadStep
+	(*RunRequest)(nil),             // 8: live.protocol.RunRequest
+	(*WriteTarget)(nil),            // 9: live.protocol.WriteTarget
+	(*Fault)(nil),                  // 10: live.protocol.Fault
+	(*Opened)(nil),                 // 11: live.protocol.Opened
+	(*SkippedInput)(nil),           // 12: live.protocol.SkippedInput
+	(*WriteRecord)(nil),            // 13: live.protocol.WriteRecord
+	(*Converged)(nil),              // 14: live.protocol.Converged
+	(*PeriodicChange)(nil),         // 15: live.protocol.PeriodicChange
+	(*Health)(nil),                 // 16: live.protocol.Health
+	(*Ended)(nil),                  // 17: live.protocol.Ended
+	(*Timing)(nil),                 // 18: live.protocol.Timing
+	(*InvariantResult)(nil),        // 19: live.protocol.InvariantResult
+	(*ControlRequest)(nil),         // 20: live.protocol.ControlRequest
+	(*HttpMessage)(nil),            // 21: live.protocol.HttpMessage
+	(*Controlled)(nil),             // 22: live.protocol.Controlled
+	(*Failure)(nil),                // 23: live.protocol.Failure
+	(*Snapshot)(nil),               // 24: live.protocol.Snapshot
+	(*ExecRecord)(nil),             // 25: live.protocol.ExecRecord
+	nil,                            // 26: live.protocol.OpenRequest.EnvironmentEntry
+	nil,                            // 27: live.protocol.RunRequest.EnvironmentEntry
+	(*ControlRequest_Start)(nil),   // 28: live.protocol.ControlRequest.Start
+	(*ControlRequest_Cluster)(nil), // 29: live.protocol.ControlRequest.Cluster
+	nil,                            // 30: live.protocol.Controlled.ChangedEntry
+	nil,                            // 31: live.protocol.Controlled.PodLogsEntry
+	nil,                            // 32: live.protocol.Snapshot.ObjectsEntry
+	nil,                            // 33: live.protocol.Snapshot.VersionsEntry
+	nil,                            // 34: live.protocol.Snapshot.LogsEntry
 }
 var file_live_sandbox_proto_depIdxs = []int32{
 	6,  // 0: live.protocol.Request.open:type_name -> live.protocol.OpenRequest
 	8,  // 1: live.protocol.Request.run:type_name -> live.protocol.RunRequest
-	11, // 2: live.protocol.Response.opened:type_name -> live.protocol.Opened
-	13, // 3: live.protocol.Response.write:type_name -> live.protocol.WriteRecord
-	14, // 4: live.protocol.Response.converged:type_name -> live.protocol.Converged
-	17, // 5: live.protocol.Response.ended:type_name -> live.protocol.Ended
-	20, // 6: live.protocol.Response.failed:type_name -> live.protocol.Failure
-	7,  // 7: live.protocol.OpenRequest.workload:type_name -> live.protocol.WorkloadStep
-	23, // 8: live.protocol.OpenRequest.environment:type_name -> live.protocol.OpenRequest.EnvironmentEntry
-	24, // 9: live.protocol.RunRequest.environment:type_name -> live.protocol.RunRequest.EnvironmentEntry
-	10, // 10: live.protocol.RunRequest.fault:type_name -> live.protocol.Fault
-	0,  // 11: live.protocol.Fault.kind:type_name -> live.protocol.Fault.Kind
-	9,  // 12: live.protocol.Fault.write:type_name -> live.protocol.WriteTarget
-	12, // 13: live.protocol.Opened.skipped:type_name -> live.protocol.SkippedInput
-	1,  // 14: live.protocol.WriteRecord.by:type_name -> live.protocol.WriteRecord.Writer
-	19, // 15: live.protocol.WriteRecord.violations:type_name -> live.protocol.InvariantResult
-	19, // 16: live.protocol.Converged.violations:type_name -> live.protocol.InvariantResult
-	15, // 17: live.protocol.Converged.periodic:type_name -> live.protocol.PeriodicChange
-	2,  // 18: live.protocol.Ended.reason:type_name -> live.protocol.Ended.Reason
-	16, // 19: live.protocol.Ended.health:type_name -> live.protocol.Health
-	18, // 20: live.protocol.Ended.timing:type_name -> live.protocol.Timing
-	3,  // 21: live.protocol.Failure.source:type_name -> live.protocol.Failure.Source
-	25, // 22: live.protocol.Snapshot.objects:type_name -> live.protocol.Snapshot.ObjectsEntry
-	26, // 23: live.protocol.Snapshot.versions:type_name -> live.protocol.Snapshot.VersionsEntry
-	22, // 24: live.protocol.Snapshot.execs:type_name -> live.protocol.ExecRecord
-	27, // 25: live.protocol.Snapshot.logs:type_name -> live.protocol.Snapshot.LogsEntry
-	26, // [26:26] is the sub-list for method output_type
-	26, // [26:26] is the sub-list for method input_type
-	26, // [26:26] is the sub-list for extension type_name
-	26, // [26:26] is the sub-list for extension extendee
-	0,  // [0:26] is the sub-list for field type_name
+	20, // 2: live.protocol.Request.control:type_name -> live.protocol.ControlRequest
+	11, // 3: live.protocol.Response.opened:type_name -> live.protocol.Opened
+	13, // 4: live.protocol.Response.write:type_name -> live.protocol.WriteRecord
+	14, // 5: live.protocol.Response.converged:type_name -> live.protocol.Converged
+	17, // 6: live.protocol.Response.ended:type_name -> live.protocol.Ended
+	23, // 7: live.protocol.Response.failed:type_name -> live.protocol.Failure
+	22, // 8: live.protocol.Response.controlled:type_name -> live.protocol.Controlled
+	7,  // 9: live.protocol.OpenRequest.workload:type_name -> live.protocol.WorkloadStep
+	26, // 10: live.protocol.OpenRequest.environment:type_name -> live.protocol.OpenRequest.EnvironmentEntry
+	27, // 11: live.protocol.RunRequest.environment:type_name -> live.protocol.RunRequest.EnvironmentEntry
+	10, // 12: live.protocol.RunRequest.fault:type_name -> live.protocol.Fault
+	0,  // 13: live.protocol.Fault.kind:type_name -> live.protocol.Fault.Kind
+	9,  // 14: live.protocol.Fault.write:type_name -> live.protocol.WriteTarget
+	12, // 15: live.protocol.Opened.skipped:type_name -> live.protocol.SkippedInput
+	1,  // 16: live.protocol.WriteRecord.by:type_name -> live.protocol.WriteRecord.Writer
+	19, // 17: live.protocol.WriteRecord.violations:type_name -> live.protocol.InvariantResult
+	19, // 18: live.protocol.Converged.violations:type_name -> live.protocol.InvariantResult
+	15, // 19: live.protocol.Converged.periodic:type_name -> live.protocol.PeriodicChange
+	2,  // 20: live.protocol.Ended.reason:type_name -> live.protocol.Ended.Reason
+	16, // 21: live.protocol.Ended.health:type_name -> live.protocol.Health
+	18, // 22: live.protocol.Ended.timing:type_name -> live.protocol.Timing
+	28, // 23: live.protocol.ControlRequest.start:type_name -> live.protocol.ControlRequest.Start
+	21, // 24: live.protocol.ControlRequest.send:type_name -> live.protocol.HttpMessage
+	21, // 25: live.protocol.ControlRequest.respond:type_name -> live.protocol.HttpMessage
+	29, // 26: live.protocol.ControlRequest.cluster:type_name -> live.protocol.ControlRequest.Cluster
+	21, // 27: live.protocol.Controlled.response:type_name -> live.protocol.HttpMessage
+	21, // 28: live.protocol.Controlled.held:type_name -> live.protocol.HttpMessage
+	30, // 29: live.protocol.Controlled.changed:type_name -> live.protocol.Controlled.ChangedEntry
+	31, // 30: live.protocol.Controlled.pod_logs:type_name -> live.protocol.Controlled.PodLogsEntry
+	3,  // 31: live.protocol.Failure.source:type_name -> live.protocol.Failure.Source
+	32, // 32: live.protocol.Snapshot.objects:type_name -> live.protocol.Snapshot.ObjectsEntry
+	33, // 33: live.protocol.Snapshot.versions:type_name -> live.protocol.Snapshot.VersionsEntry
+	25, // 34: live.protocol.Snapshot.execs:type_name -> live.protocol.ExecRecord
+	34, // 35: live.protocol.Snapshot.logs:type_name -> live.protocol.Snapshot.LogsEntry
+	36, // [36:36] is the sub-list for method output_type
+	36, // [36:36] is the sub-list for method input_type
+	36, // [36:36] is the sub-list for extension type_name
+	36, // [36:36] is the sub-list for extension extendee
+	0,  // [0:36] is the sub-list for field type_name
 }
 
 func init() { file_live_sandbox_proto_init() }
@@ -2556,6 +3116,7 @@ func file_live_sandbox_proto_init() {
 	file_live_sandbox_proto_msgTypes[0].OneofWrappers = []any{
 		(*Request_Open)(nil),
 		(*Request_Run)(nil),
+		(*Request_Control)(nil),
 	}
 	file_live_sandbox_proto_msgTypes[1].OneofWrappers = []any{
 		(*Response_Opened)(nil),
@@ -2563,6 +3124,16 @@ func file_live_sandbox_proto_init() {
 		(*Response_Converged)(nil),
 		(*Response_Ended)(nil),
 		(*Response_Failed)(nil),
+		(*Response_Controlled)(nil),
+	}
+	file_live_sandbox_proto_msgTypes[16].OneofWrappers = []any{
+		(*ControlRequest_Start_)(nil),
+		(*ControlRequest_KillAll)(nil),
+		(*ControlRequest_Send)(nil),
+		(*ControlRequest_Respond)(nil),
+		(*ControlRequest_Cluster_)(nil),
+		(*ControlRequest_UnixMs)(nil),
+		(*ControlRequest_Shell)(nil),
 	}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
@@ -2570,7 +3141,7 @@ func file_live_sandbox_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_live_sandbox_proto_rawDesc), len(file_live_sandbox_proto_rawDesc)),
 			NumEnums:      4,
-			NumMessages:   24,
+			NumMessages:   31,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -55,6 +55,7 @@ type sandbox struct {
 	webhookPorts []int64
 	start        string // ID of the initial snapshot
 	workload     [][]*userRequest
+	manual       *manual // nil before the first ControlRequest
 
 	runConfig
 }
@@ -95,6 +96,8 @@ func Serve(ctx context.Context, dir string, in io.Reader, out *protocol.Writer) 
 			err = protocol.InputErrorf("the first request must be open")
 		case q.GetRun() != nil:
 			err = s.run(q.GetRun())
+		case q.GetControl() != nil:
+			err = s.control(q.GetControl())
 		}
 		if err != nil {
 			s.out.Fail(err)
