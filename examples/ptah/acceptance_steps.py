@@ -8,24 +8,30 @@ It starts the manager, and writes its observations to RESULT_FILE as JSON.
 import json
 import os
 import pathlib
+import signal
 import subprocess
 import sys
 import time
 import traceback
 
 HERE = pathlib.Path(__file__).resolve().parent
+MANAGER = "system:serviceaccount:ptah-system:ptah-operator"
 
 
-def kubectl(*arguments, **options):
+def kubectl(*arguments, user="alice", **options):
     return subprocess.check_output(
-        [sys.argv[1], "--as=alice", "--as-group=system:masters", "--namespace=default", *arguments],
-        text=True, **options)
+        [sys.argv[1], f"--as={user}", "--as-group=system:masters", "--namespace=default",
+         *arguments], text=True, **options)
+
+
+def home():
+    """Returns the database's HOME."""
+    return (pathlib.Path(sys.argv[2]).parent / "home").read_text().strip()
 
 
 def sql(database, statement):
-    home = (pathlib.Path(sys.argv[2]).parent / "home").read_text().strip()
     return subprocess.check_output([HERE / "database", "sql", "--dbname", database, "-c",
-                                    statement], text=True, env={**os.environ, "HOME": home})
+                                    statement], text=True, env={**os.environ, "HOME": home()})
 
 
 def allow_connections(value):
@@ -71,11 +77,27 @@ def take_steps(seen):
     seen["approved"] = {**observe(60), "columns": columns()}
 
 
+def violate_invariants():
+    """Does what a buggy operator would. The ConfigMap marks the start of this in the history."""
+    kubectl("create", "configmap", "violations-follow")
+    claim = {"type": "Apply", "id": "x", "jobName": "x", "dispatchStarted": True}
+    for resource, record in (("ptahschema/customers", "pendingObservation"),
+                             ("ptahmigration/orders", "unresolvedRun")):
+        both = {"activeOperation": claim, record: {"outcome": "Unknown"}}
+        for status in (both, dict.fromkeys(both)):
+            kubectl("patch", resource, "--subresource=status", "--type=merge",
+                    "--patch", json.dumps({"status": status}), user=MANAGER)
+    sql("postgres", (HERE / "registry/orders/v1/002_add_total.sql").read_text())
+    pathlib.Path(home(), "dump").unlink()
+
+
 def main():
     seen = {}
-    with subprocess.Popen(sys.argv[3:]):
+    with subprocess.Popen(sys.argv[3:]) as manager:
         try:
             take_steps(seen)
+            manager.send_signal(signal.SIGSTOP)
+            violate_invariants()
         except (subprocess.CalledProcessError, KeyError):
             seen["error"] = traceback.format_exc()
         pathlib.Path(sys.argv[2]).write_text(json.dumps(seen))

@@ -24,19 +24,21 @@ import try_setup  # noqa: E402
 FAMILIES = ("PtahMigration", "PtahSchema")
 
 
-def ask(sandbox, request, awaited):
-    """Sends a request and returns the response of the awaited type."""
+def ask(sandbox, request, awaited, writes):
+    """Sends a request and returns the response of the awaited type. Appends to `writes`."""
     print(json.dumps(request, default=str), file=sandbox.stdin, flush=True)
     for response in map(json.loads, sandbox.stdout):
         assert "failed" not in response, response
-        assert not response.get("write", {}).get("violations"), response
+        if "write" in response:
+            writes.append(response["write"])
         if awaited in response:
             return response[awaited]
     raise AssertionError("the sandbox exited")
 
 
 def run_steps(directory, clock, manager, runner):
-    """Returns the observations of acceptance_steps.py."""
+    """Returns the observations of acceptance_steps.py, and all writes."""
+    writes = []
     try_setup.prepare(clock)
     subprocess.run([example.TREE / "tools/install", "kubectl"], check=True)
     options = example.try_options(runner, directory)
@@ -53,13 +55,13 @@ def run_steps(directory, clock, manager, runner):
             "dependency": f"echo ~ >{directory}/home; {options['dependency'][0]}",
             "horizon_ms": 120_000,
             "dependency_dump": options["dependency-dump"][0], "pod_stub": options["pod-stub"][0],
-        }}, "opened")
+        }}, "opened", writes)
         ended = ask(sandbox, {"run": {"snapshot": opened["snapshot"], "command": command,
-                                      "timeout_ms": 600_000}}, "ended")
+                                      "timeout_ms": 600_000}}, "ended", writes)
     assert ended["reason"] == "FINISHED", ended
     seen = json.loads((directory / "seen").read_text())
-    assert "error" not in seen, (seen, ended)
-    return seen
+    assert "error" not in seen, (seen["error"], ended["output"])
+    return seen, writes
 
 
 class AcceptanceTest(unittest.TestCase):
@@ -68,7 +70,8 @@ class AcceptanceTest(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
         with tempfile.TemporaryDirectory(dir="/tmp") as directory:
-            cls.seen = run_steps(pathlib.Path(directory), *map(os.path.abspath, sys.argv[1:]))
+            cls.seen, cls.writes = run_steps(
+                pathlib.Path(directory), *map(os.path.abspath, sys.argv[1:]))
 
     def statuses(self, step):
         return [self.seen[step][kind]["status"] for kind in FAMILIES]
@@ -90,6 +93,14 @@ class AcceptanceTest(unittest.TestCase):
         self.assertEqual({one["phase"] for one in self.statuses("approved")}, {"InSync"})
         self.assertEqual(self.seen["approved"]["columns"],
                          ["customers.id", "customers.name", "orders.id", "orders.total"])
+
+    def test_each_invariant_holds_for_the_operator_and_can_fail(self):
+        start = [write.get("name") for write in self.writes].index("violations-follow")
+        own, planted = ({one["invariant"] for write in part for one in write.get("violations", [])}
+                        for part in (self.writes[:start], self.writes[start:]))
+        self.assertEqual(own, set())
+        checks = example.yaml.safe_load((example.HERE / "checks.yaml").read_text())
+        self.assertEqual(planted, set(checks["invariant"]))
 
 
 if __name__ == "__main__":
