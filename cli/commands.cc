@@ -20,8 +20,8 @@ namespace {
 // Replays a schedule of `try` with the command line that is stored in it.
 absl::StatusOr<int> ReplayTrySchedule(const ReplayOptions& replay,
                                       const model::Schedule& schedule) {
-  if (replay.step || replay.all || !replay.design.empty() || !replay.against.empty() ||
-      !replay.save_regression.empty()) {
+  if (replay.step || replay.all || replay.live || !replay.design.empty() ||
+      !replay.against.empty() || !replay.save_regression.empty()) {
     return UsageError(
         "a schedule saved by `try` supports only --json, --html, --bisect and "
         "--allow-host-network");

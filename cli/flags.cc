@@ -409,6 +409,14 @@ void AddReplay(CLI::App& root, Invocation& parsed) {
   AddJsonAndHtml(app, options.outputs);
   for (const char* flag : {"--json", "--html", "--save-regression", "--against"})
     step->excludes(flag);
+  CLI::Option* live = app.add_flag(
+      "--live", options.live,
+      "Repeat a schedule of the simulator with the real manager, API server and database, and "
+      "compare each write. Exits with 125 if they differ, and 3 if a step cannot be done live");
+  for (const char* flag : {"--step", "--json", "--html", "--save-regression", "--against",
+                           "--bisect", "--allow-host-network"}) {
+    live->excludes(flag);
+  }
 }
 
 void AddWitness(CLI::App& root, Invocation& parsed) {

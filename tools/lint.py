@@ -34,7 +34,8 @@ ALLOWED_INCLUDES = {
     "operator": ("operator", "lifecycle"),
     "reports": ("reports", "model"),
     "live": ("live", "model/engine"),
-    "cli": ("cli", "reports", "live", "model"),
+    "conformance": ("conformance", "live", "model", "sim", "lifecycle"),
+    "cli": ("cli", "conformance", "reports", "live", "model"),
 }
 DIRECTORIES = tuple(dict.fromkeys(directory.split("/")[0] for directory in ALLOWED_INCLUDES))
 RETIRED_TERMS = os.path.join(os.path.dirname(os.path.realpath(__file__)), "retired_terms.toml")

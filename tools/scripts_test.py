@@ -233,6 +233,15 @@ class StopgapTest(ScriptTestCase):
         self.run_script("stopgap", "try", "--example=fixed")
         self.assertEqual(self.calls("build_go")[2:], ["sandbox", "example-controllers"] * 2)
 
+    def test_a_live_replay_builds_the_sandbox_and_the_operator(self):
+        for script in ("tools/build_go", "examples/ptah/example.py"):
+            self.write(f"a clone/{script}", '#!/bin/bash\necho "$1" >>"$LOG/built"\n')
+            os.chmod(os.path.join(self.clone, script), 0o755)
+        self.run_script("stopgap", "replay", "--live", "--help")
+        self.assertEqual(self.calls("built"), [])
+        self.run_script("stopgap", "replay", "own.schedule", "--live")
+        self.assertEqual(self.calls("built"), ["sandbox", "build"])
+
     def test_rebuilds_after_an_edit(self):
         self.run_script("stopgap")
         self.write("a clone/sim/clock.cc", "again")  # Same size as before.
@@ -426,7 +435,7 @@ class NightlyTest(ScriptTestCase):
 
     def test_a_failed_stage_fails_the_run_without_stopping_the_others(self):
         run = self.run_script("tools/nightly", "--seed", "7", "--mutants", "3")
-        self.assertEqual((run.returncode, run.out.count(" passed ")), (1, 10))
+        self.assertEqual((run.returncode, run.out.count(" passed ")), (1, 11))
         self.assertIn("race FAILED", run.out)
         self.assertIn("RC_PARAMS=seed=7 ", self.calls("stages")[3])
         self.assertEqual(self.calls("stages")[5], "--seed 7 --sample 3")

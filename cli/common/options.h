@@ -66,6 +66,7 @@ struct ReplayOptions {
   std::string against;
   std::string save_regression;
   bool bisect = false;
+  bool live = false;  // Also run it with the real manager, API server and database.
   bool allow_host_network = false;
   OutputFiles outputs;  // Only `json` and `html` are available.
 };

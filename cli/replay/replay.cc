@@ -11,6 +11,7 @@
 #include "cli/gate/documents.h"
 #include "cli/gate/explore.h"
 #include "cli/gate/regressions.h"
+#include "cli/replay/live.h"
 #include "model/check.h"
 #include "model/properties/properties.h"
 #include "reports/causes.h"
@@ -133,6 +134,8 @@ absl::StatusOr<int> RunReplay(const ReplayOptions& options, const model::Schedul
   Print(options.all ? reports::WholeTimelineText(result->timeline)
                     : reports::TimelineText(result->timeline));
   std::printf("\n%s\n", Conclusion(file, *result).c_str());
+  if (options.live && !result->divergence) return RunLiveReplay(*scenario, file, CodeOf(*result));
+  if (options.live) return kExitDiverged;
   if (!options.against.empty()) {
     ASSIGN_OR_RETURN(const model::Timeline baseline,
                      BaselineTimeline(options.against, options.file));

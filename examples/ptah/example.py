@@ -2,8 +2,10 @@
 """Crash-tests the Ptah operator on PostgreSQL. `./stopgap try --example ptah` runs this script.
 
     example.py ptah|ptah-exchanged [OPTIONS OF TRY]
+    example.py build
 
-It builds the manager and the runner, and calls `stopgap try` with public options only.
+It builds the manager and the runner, and calls `stopgap try` with public options only. `build` only
+puts the programs and a database into .stopgap/ptah, for `./stopgap replay --live`.
 """
 
 import fcntl
@@ -27,14 +29,28 @@ def manager_command(manager):
                             for name in ("executor", "runner", "controller"))]
 
 
-def database_commands(runner, state):
-    """Returns the options for PostgreSQL and the Pods. Creates a database in directory `state`."""
+def create_database(state):
+    """Returns the data directory that every sandbox copies, creating it in directory `state`."""
     template, partial = state / "database", state / "database.new"
     if not template.exists() or template.stat().st_mtime < (HERE / "ledger.sql").stat().st_mtime:
         for directory in (template, partial):
             shutil.rmtree(directory, ignore_errors=True)
         subprocess.run([HERE / "database", "init", partial], check=True)
         partial.rename(template)
+    return template
+
+
+def install(state, *programs):
+    """Fills directory `state` for `stopgap replay --live`."""
+    create_database(state)
+    for program in map(pathlib.Path, programs):
+        if not (state / program.name).is_symlink():
+            (state / program.name).symlink_to(program.absolute())
+
+
+def database_commands(runner, state):
+    """Returns the options for PostgreSQL and the Pods. Creates a database in directory `state`."""
+    template = create_database(state)
     database, pod, template, runner = (
         shlex.quote(str(path)) for path in (HERE / "database", HERE / "pod", template, runner))
     return {"dependency": f"exec {database} serve {template}",
@@ -85,7 +101,7 @@ def build(state, *programs):
 
 
 def main():
-    if sys.argv[1:2] not in (["ptah"], ["ptah-exchanged"]) or "--" in sys.argv:
+    if sys.argv[1:2] not in (["ptah"], ["ptah-exchanged"], ["build"]) or "--" in sys.argv:
         print(__doc__, file=sys.stderr)
         return 2
     state = TREE / ".stopgap/ptah"
@@ -93,6 +109,10 @@ def main():
     try:
         with open(state / "lock", "w", encoding="utf-8") as lock:
             fcntl.flock(lock, fcntl.LOCK_EX)
+            if sys.argv[1] == "build":
+                install(state, *build(state, "manager/ptah-manager", "runner/ptah-runner",
+                                      "manager/ptah-manager-exchanged"))
+                return 0
             manager, runner = build(
                 state, sys.argv[1].replace("ptah", "manager/ptah-manager"), "runner/ptah-runner")
             options = try_options(runner, state)

@@ -1,0 +1,84 @@
+#include "cli/replay/live.h"
+
+#include <unistd.h>
+
+#include <cstdio>
+#include <filesystem>
+#include <string>
+
+#include "absl/strings/str_split.h"
+#include "base/status_macros.h"
+#include "cli/common/command.h"
+#include "cli/common/interruption.h"
+#include "cli/common/temp_directory.h"
+#include "conformance/live_replay.h"
+
+namespace cli {
+namespace {
+
+using Outcome = conformance::LiveResult::Outcome;
+
+void ShowProgress(size_t done, size_t all) {
+  if (isatty(STDERR_FILENO)) std::fprintf(stderr, "\r\033[Klive: step %zu of %zu", done + 1, all);
+}
+
+void PrintEnd(const conformance::LiveResult& result) {
+  const std::string where = result.entry ? absl::StrCat("step ", *result.entry) : "setup";
+  std::printf("\n%s at %s: %s\n", result.outcome == Outcome::kDiverges ? "DIVERGENCE" : "NOT DONE",
+              where.c_str(), result.label.c_str());
+  for (const absl::string_view line : absl::StrSplit(result.explanation, '\n', absl::SkipEmpty())) {
+    std::printf("  %s\n", std::string(line).c_str());
+  }
+  if (!result.manager_log.empty()) std::puts("  the manager's last output");
+  for (const std::string& line : result.manager_log) std::printf("    %s\n", line.c_str());
+}
+
+}  // namespace
+
+absl::StatusOr<int> RunLiveReplay(const model::LoadedScenario& scenario,
+                                  const model::ScheduleFile& file, int simulated_code) {
+  if (GetEnv("STOPGAP_PTAH").empty()) {
+    return UsageError("--live builds the Ptah operator; run ./stopgap in a source checkout");
+  }
+  const TempDirectory temporary;
+  if (temporary.name().empty()) return UsageError("cannot create a temporary directory");
+  const conformance::Installation installation = {
+      .sandbox = GetEnv("STOPGAP_SANDBOX"),
+      .clock = GetEnv("STOPGAP_CLOCK"),
+      .assets = GetEnv("KUBEBUILDER_ASSETS", GetEnv("STOPGAP_KUBERNETES")),
+      .source = std::filesystem::absolute(Root()),
+      .ptah = GetEnv("STOPGAP_PTAH"),
+      .temporary = temporary.name()};
+  std::fflush(stdout);
+  Warn("repeating the run with the manager, kube-apiserver and PostgreSQL");
+  const volatile std::sig_atomic_t* interrupted = InstallInterruptHandler();
+  const absl::StatusOr<conformance::LiveResult> result =
+      conformance::ReplayLive(scenario, file, installation, [&](size_t done, size_t all) {
+        ShowProgress(done, all);
+        return *interrupted == 0;
+      });
+  if (isatty(STDERR_FILENO)) std::fputs("\r\033[K", stderr);
+  if (*interrupted != 0) {
+    Warn("interrupted");
+    return kExitIncomplete;
+  }
+  RETURN_IF_ERROR(result.status());
+
+  if (result->outcome != Outcome::kAgrees) PrintEnd(*result);
+  std::printf("\ncompared: %zu steps with setup, %zu writes, %zu %s\n", result->steps,
+              result->writes, result->crashes, result->crashes == 1 ? "crash" : "crashes");
+  switch (result->outcome) {
+    case Outcome::kAgrees:
+      std::puts("live: agrees with the simulator");
+      return simulated_code;
+    case Outcome::kDiverges:
+      std::puts("live: diverges from the simulator");
+      return kExitDiverged;
+    case Outcome::kUnsupported:
+      std::puts("live: incomplete, because a step cannot be done live");
+      return kExitIncomplete;
+  }
+  return kExitUsage;
+}
+
+}  // namespace cli

@@ -1,0 +1,35 @@
+// Translates a simulated database into artifacts for the reference runner and SQL for PostgreSQL.
+//
+// A schema's statement N adds the column cN to the table `declared`. Statement N of a migration's
+// file inserts a row into `replay.executed`, so that a second execution is visible.
+//
+// See: docs/operator/runner.md, examples/ptah/ledger.sql.
+
+#ifndef CONFORMANCE_DATABASE_H_
+#define CONFORMANCE_DATABASE_H_
+
+#include <cstdint>
+#include <map>
+#include <string>
+
+#include "sim/state/truth.h"
+
+namespace conformance {
+
+// Later statements grant privileges or drop columns; see sim/ptah/database.cc.
+inline constexpr int32_t kSchemaStatementsMax = 3;
+
+// Returns the contents of the artifact's files, by name.
+std::map<std::string, std::string> ArtifactOf(const sim::Database& database);
+
+// Returns SQL that puts PostgreSQL into the state of `database`, from any state.
+std::string StateSql(const sim::Database& database);
+
+// DescribeState returns one line with the applied statements, the history, and whether any
+// statement ran twice. DescribeStateSql returns a query that prints this line for PostgreSQL.
+std::string DescribeState(const sim::Database& database);
+std::string DescribeStateSql(const sim::Database& database);
+
+}  // namespace conformance
+
+#endif  // CONFORMANCE_DATABASE_H_

@@ -1,0 +1,136 @@
+#include "conformance/limits.h"
+
+#include <algorithm>
+
+#include "conformance/database.h"
+#include "lifecycle/api/runner_contract.h"
+#include "model/scenarios/scenario.pb.h"
+#include "sim/kube/kubelet.h"
+#include "sim/ptah/runner.h"
+#include "sim/state/actor.h"
+
+namespace conformance {
+namespace {
+
+constexpr char kWholeRuns[] = "the runner cannot be interrupted or made to fail";
+
+bool HasAct(const sim::World& world, sim::Act act) {
+  return std::any_of(world.person.begin(), world.person.end(),
+                     [act](const auto& one) { return one.first.act == act && one.second > 0; });
+}
+
+sim::RunView RunOfStep(const sim::World& world, const sim::WorldStep& step) {
+  return sim::ViewOf(world, *sim::RunOf(world, sim::RunUidOf(world, step.target)));
+}
+
+std::string LimitOfRun(const sim::World& before, const sim::WorldStep& step) {
+  if (!step.Is(sim::RunStep::kFinish)) return kWholeRuns;
+  const sim::RunView run = RunOfStep(before, step);
+  const bool is_protected = run.instructions.reads &&
+                            sim::ReportOf(run, sim::ExitCause::kFinished).frame.error().code() ==
+                                lifecycle::api::error_code::kProtectedTable;
+  return is_protected ? "the database has no protected table" : "";
+}
+
+std::string LimitOfKill(const sim::World& before, const sim::WorldStep& step) {
+  using sim::KillPodStep;
+  if (step.Is(KillPodStep::kEvict) || step.Is(KillPodStep::kAfterFrame)) return "";
+  const int32_t statements = step.As<KillPodStep>().statements;
+  if (step.Is(KillPodStep::kGraceful) && step.cost == 0) return "";  // The Pod is being deleted.
+  const bool is_whole =
+      statements == 0 || statements == sim::StatementsLeft(RunOfStep(before, step));
+  return step.Is(KillPodStep::kHard) && is_whole ? "" : kWholeRuns;
+}
+
+std::string LimitOfUser(const sim::WorldStep& step, const sim::World& end) {
+  using sim::Act;
+  switch (step.As<sim::UserStep>().act) {
+    case Act::kEditReference:
+    case Act::kInstallOlder:
+    case Act::kInstallRewritten:
+    case Act::kPushTag:
+      return "the registry has only one artifact";
+    case Act::kPlantPod:
+      return "the Job controller would start the planted Pod";
+    default:
+      break;
+  }
+  if (step.As<sim::UserStep>().refused) return "a manager that refuses to start is not run";
+  if (end.processes.size() > 1) return "only one manager can run";
+  const lifecycle::api::Configuration initial, &now = *end.processes.front().configuration;
+  const bool has_flags = now.controller_state_version == initial.controller_state_version &&
+                         now.runner_protocol_version == initial.runner_protocol_version &&
+                         now.builder_revision == initial.builder_revision;
+  return has_flags ? "" : "that release would be a different binary";
+}
+
+}  // namespace
+
+std::string LimitOf(const model::Scenario& scenario, const sim::World& initial) {
+  if (initial.truth.databases.size() != 1) return "there is only one database";
+  const sim::Database& database = *initial.truth.databases.front();
+  if (database.statements > kSchemaStatementsMax) return "the runner's schemas have no privileges";
+  if (scenario.chunk_bytes() != 0) return "the manager has no flag for the chunk size";
+  if (scenario.clock_ahead_seconds() != 0) return "all processes share one clock";
+  if (scenario.foreign() != model::Scenario::NOTHING) return "no newer manager exists";
+  if (initial.processes.front().cache != nullptr) return "the manager's caches are never stale";
+  if (HasAct(initial, sim::Act::kSign)) return "the runner does not verify signatures";
+  if (HasAct(initial, sim::Act::kStopInjection)) return "no webhook injects a sidecar";
+  if (HasAct(initial, sim::Act::kInstallCrds)) return "only the current CRDs are installed";
+  return "";
+}
+
+std::string LimitOf(const model::PassRecord& record) {
+  if (!record.result || record.trace.resumed) return "a pass cannot be paused";
+  const bool has_write_fault =
+      std::any_of(record.writes.begin(), record.writes.end(), [](const model::SentWrite& sent) {
+        return sent.fault != model::WriteFault::kNone || sent.rejection != model::WriteFault::kNone;
+      });
+  if (record.trace.read_failed || (record.trace.faulted && !has_write_fault)) {
+    return "reads cannot be made to fail";
+  }
+  return record.end.in_flight.empty() ? "" : "a write cannot stay in flight";
+}
+
+std::string LimitOf(const sim::World& before, const sim::WorldStep& step, const sim::World& end) {
+  switch (step.kind()) {
+    case sim::StepKind::kStartPod:
+      if (!step.Is(sim::StartPodStep::kNormal)) return "a Job has only one Pod and one database";
+      return step.target.kind == lifecycle::api::Kind::kJob &&
+                     end.objects.size() == before.objects.size()
+                 ? "the Job controller sets no start time if its Pod is rejected"
+                 : "";
+    case sim::StepKind::kRun:
+      return LimitOfRun(before, step);
+    case sim::StepKind::kKillPod:
+      return LimitOfKill(before, step);
+    case sim::StepKind::kFinishJob:
+      return step.Is(sim::FinishJobStep::kNormal) || step.Is(sim::FinishJobStep::kWithdraw)
+                 ? ""
+                 : "no kubelet enforces deadlines";
+    case sim::StepKind::kLoseLog:
+      return step.Is(sim::LogStep::kTruncate) || step.Is(sim::LogStep::kForeignFrame)
+                 ? "the runner's log is never modified"
+                 : "";
+    case sim::StepKind::kCollect:
+      return step.Is(sim::CollectStep::kExpiredJob) || step.Is(sim::CollectStep::kAllGarbage)
+                 ? ""
+                 : "the garbage collector cannot be stopped between two objects";
+    case sim::StepKind::kAdvanceClock:
+    case sim::StepKind::kRival:
+      return "";
+    case sim::StepKind::kPerson:
+      return LimitOfUser(step, end);
+    case sim::StepKind::kDeliver:
+      return "a write cannot stay in flight";
+    case sim::StepKind::kInformers:
+      return "the manager's caches are never stale";
+    case sim::StepKind::kNode:
+      return "there are no real nodes";
+    case sim::StepKind::kRestore:
+      return "the cluster cannot be restored from a backup";
+  }
+  return "";
+}
+
+}  // namespace conformance
