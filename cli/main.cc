@@ -3,6 +3,7 @@
 #include <csignal>
 #include <cstdio>
 #include <cstdlib>
+#include <filesystem>
 
 #include "cli/commands.h"
 #include "cli/common/command.h"
@@ -12,6 +13,12 @@ int main(int argc, char** argv) {
   // not inherited by the programs that we start.
   std::signal(SIGPIPE, [](int) {});
   setenv("STOPGAP_CALLED", argv[0], /*overwrite=*/0);  // See cli::Program.
+  // A release archive has the scenarios next to the executable. See cli::Root.
+  std::error_code error;
+  const auto directory = std::filesystem::read_symlink("/proc/self/exe", error).parent_path();
+  if (std::filesystem::exists(directory / "scenarios", error)) {
+    setenv("STOPGAP_ROOT", directory.c_str(), /*overwrite=*/0);
+  }
   const int code = cli::RunCommand({argv + 1, argv + argc});
   const bool written = std::fflush(stdout) == 0 && std::ferror(stdout) == 0;
   if (!written) cli::Warn("standard output cannot be written");

@@ -201,17 +201,27 @@ class PageTest(unittest.TestCase):
                 self.browser.execute_script("return document.documentElement.scrollWidth"), width)
 
 
+def assert_matches_schema(path, schema):
+    """Validates a YAML file of the source tree with one of check-jsonschema's schemas."""
+    schemas = os.path.join(READERS, "check_jsonschema/builtin_schemas/vendor")
+    with open(os.path.join(TREE, path), encoding="utf-8") as file:
+        # YAML 1.1 takes the key `on` for True.
+        workflow = {"on" if key is True else key: value
+                    for key, value in yaml.safe_load(file).items()}
+    with open(os.path.join(schemas, f"{schema}.json"), encoding="utf-8") as file:
+        jsonschema.validate(workflow, json.load(file))
+
+
 class WorkflowsTest(unittest.TestCase):
     def test_match_their_schemas(self):
-        schemas = os.path.join(READERS, "check_jsonschema/builtin_schemas/vendor")
         for name, schema in (("github", "github-workflows"), ("gate-github", "github-workflows"),
                              ("gitlab", "gitlab-ci"), ("gate-gitlab", "gitlab-ci")):
-            with open(os.path.join(TREE, f"docs/ci/{name}.yml"), encoding="utf-8") as file:
-                # YAML 1.1 takes the key `on` for True.
-                workflow = {"on" if key is True else key: value
-                            for key, value in yaml.safe_load(file).items()}
-            with open(os.path.join(schemas, f"{schema}.json"), encoding="utf-8") as file:
-                jsonschema.validate(workflow, json.load(file))
+            assert_matches_schema(f"docs/ci/{name}.yml", schema)
+
+    def test_the_action_and_the_release_match_their_schemas(self):
+        for schema, path in (("github-actions", "action.yml"),
+                             ("github-workflows", ".github/workflows/release.yml")):
+            assert_matches_schema(path, schema)
 
 
 if __name__ == "__main__":

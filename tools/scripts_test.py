@@ -341,8 +341,16 @@ class InstallTest(ScriptTestCase):
         self.run_script("stopgap")
         self.assertEqual(self.calls("apt-get"), [])
 
-    def test_lists_missing_packages_without_root(self):
+    def test_uses_sudo_only_for_apt(self):
         self.add_fake("id", "echo 1000\n")
+        self.add_fake("sudo", '[[ $1 == --* ]] && exit\necho "$3 $4" >>"$LOG/sudo"\nexec "$@"\n')
+        self.write("missing", "g++\n")
+        self.assertEqual(self.run_script("stopgap").returncode, 7)
+        self.assertEqual(self.calls("sudo"), ["apt-get update", "apt-get install"])
+
+    def test_lists_missing_packages_without_root_or_sudo(self):
+        self.add_fake("id", "echo 1000\n")
+        self.add_fake("sudo", "exit 1\n")
         self.write("missing", "g++\nlibssl-dev\n")
         run = self.run_script("stopgap")
         self.assertEqual((run.returncode, run.out), (2, ""))
@@ -421,6 +429,33 @@ class TestScriptTest(ScriptTestCase):
         self.write("missing", "libgtest-dev\n")
         self.run_tests(events=[self.result()])
         self.assertTrue(self.calls("apt-get")[-1].endswith(" libgtest-dev"))
+
+
+class ActionTest(ScriptTestCase):
+    """Runs the script behind action.yml against a release in a directory."""
+
+    def setUp(self):
+        super().setUp()
+        shutil.copy(os.path.join(TREE, "tools/fetch_release"), os.path.join(self.clone, "tools"))
+        self.write("a clone/base/version.h", 'inline constexpr char kVersion[] = "1.2.3";\n')
+        self.write("stopgap-1.2.3-linux-x86-64/stopgap", "program")
+        self.archive = "releases/v1.2.3/stopgap-1.2.3-linux-x86-64.tar.gz"
+        subprocess.run(f"mkdir -p releases/v1.2.3 && tar -czf {self.archive} stopgap-1.2.3-* && "
+                       "cd releases/v1.2.3 && sha256sum *.gz >SHA256SUMS",
+                       shell=True, cwd=self.tmp, check=True)
+
+    def fetch(self):
+        return self.run_script("tools/fetch_release", f"file://{self.tmp}/releases", "into")
+
+    def test_unpacks_the_release_of_its_own_version(self):
+        self.assertEqual(self.fetch().returncode, 0)
+        self.assertEqual(self.calls("elsewhere/into/stopgap"), ["program"])
+
+    def test_rejects_a_modified_archive(self):
+        with open(os.path.join(self.tmp, self.archive), "ab") as archive:
+            archive.write(bytes(512))
+        self.assertEqual(self.fetch().returncode, 2)
+        self.assertEqual(self.calls("elsewhere/into/stopgap"), [])
 
 
 class NightlyTest(ScriptTestCase):

@@ -147,6 +147,12 @@ class PackageTest(unittest.TestCase):
                            check=True)
             subprocess.run(["tar", "-xzf", archive, "--strip-components=1", "-C", root], check=True)
             os.remove(archive)
+            os.chmod(root, 0o755)
+            user = {"user": 65534, "group": 65534, "extra_groups": []} if os.getuid() == 0 else {}
+            gate = subprocess.run(
+                [os.path.join(root, "stopgap"), "gate", "migration-always", "--faults-max", "1"],
+                cwd="/tmp", env={}, text=True, check=False, capture_output=True, **user)
+            self.assertIn("verdict: readable", gate.stdout, gate.stderr)
             with open(os.path.join(root, "THIRD_PARTY_NOTICES"), encoding="utf-8") as file:
                 headings = "".join(line for line in file if line.startswith("======== "))
             for component in ("libcli11-dev", "k8s.io/client-go@v0.", "controller-runtime@"):

@@ -1,6 +1,6 @@
 # Crash-tests the controller of this repository in each pull request.
 #
-# Set the repository variable STOPGAP_ARCHIVE to the URL of an archive from `./stopgap package`.
+# Replace OWNER with the owner of the repository that publishes Stopgap's releases.
 name: crash-test
 on: pull_request
 permissions:
@@ -16,13 +16,9 @@ jobs:
         with:
           go-version-file: go.mod
       - run: go build -o bin/manager ./cmd
-      - run: curl --fail --location "$STOPGAP_ARCHIVE" | tar -xz
-        env:
-          STOPGAP_ARCHIVE: ${{ vars.STOPGAP_ARCHIVE }}
-      # Only root can create network namespaces on this runner. To inherit a secret with
-      # --env NAME, also add NAME to --preserve-env.
+      - uses: OWNER/stopgap@v0.1.0
       - run: >
-          sudo --preserve-env=GITHUB_ACTIONS stopgap-linux-x86-64/stopgap try
+          stopgap try
           --crds config/crd/bases --apply config/samples --env ENABLE_WEBHOOKS=false
           --then-apply test/changed.yaml --then-delete Example/default/example-sample
           --json crash-test.json --sarif crash-test.sarif --html crash-test.html

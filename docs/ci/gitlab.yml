@@ -14,11 +14,12 @@ crash-test:
       - .cache/go
   script:
     - go build -o bin/manager ./cmd
-    - curl --fail --location "$STOPGAP_ARCHIVE" | tar -xz
+    - mkdir /opt/stopgap
+    - curl --fail --location "$STOPGAP_ARCHIVE" | tar -xz --strip-components=1 -C /opt/stopgap
     # Unprivileged containers cannot isolate the network. On a runner that can reach real clusters
     # or cloud services, allow user namespaces instead of passing --allow-host-network.
     - >-
-      stopgap-linux-x86-64/stopgap try
+      /opt/stopgap/stopgap try
       --crds config/crd/bases --apply config/samples
       --env ENABLE_WEBHOOKS=false --allow-host-network
       --then-apply test/changed.yaml --then-delete Example/default/example-sample

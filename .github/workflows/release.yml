@@ -1,0 +1,36 @@
+# Publishes the archive for a tag vVERSION, where VERSION is the one in base/version.h.
+name: release
+on:
+  push:
+    tags: ["v*"]
+jobs:
+  build:
+    runs-on: ubuntu-latest
+    container:
+      image: debian:12
+      options: --privileged  # The tests create namespaces and trace processes.
+    timeout-minutes: 120
+    steps:
+      - run: apt-get update && apt-get install --yes git ca-certificates
+      - uses: actions/checkout@v4
+      - run: grep -F "kVersion[] = \"${GITHUB_REF_NAME#v}\"" base/version.h
+      - run: .ci/run
+      - run: ./stopgap package && sha256sum stopgap-*.tar.gz >SHA256SUMS
+      - uses: actions/upload-artifact@v4
+        with:
+          name: release
+          path: |
+            stopgap-*.tar.gz
+            SHA256SUMS
+  publish:
+    needs: build
+    runs-on: ubuntu-latest
+    permissions:
+      contents: write
+    steps:
+      - uses: actions/download-artifact@v4
+        with:
+          name: release
+      - run: gh release create "$GITHUB_REF_NAME" --repo "$GITHUB_REPOSITORY" --generate-notes ./*
+        env:
+          GH_TOKEN: ${{ github.token }}

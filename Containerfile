@@ -1,0 +1,13 @@
+# An image with Stopgap on PATH. See docs/install.md.
+FROM --platform=linux/amd64 debian:12 AS build
+COPY . /source
+RUN /source/stopgap package /stopgap.tar.gz \
+  && /source/tools/install kustomize && /source/tools/install helm \
+  && mkdir /opt/stopgap && tar -xzf /stopgap.tar.gz --strip-components=1 -C /opt/stopgap \
+  && cp /source/.stopgap/kustomize/bin/kustomize /source/.stopgap/helm/bin/helm /opt/stopgap
+
+FROM --platform=linux/amd64 debian:12-slim
+COPY --from=build /opt/stopgap /opt/stopgap
+ENV PATH=/opt/stopgap:$PATH
+WORKDIR /project
+ENTRYPOINT ["stopgap"]
