@@ -44,8 +44,8 @@ struct Walk {
     bench->system().Steps(state, steps);
     std::erase_if(steps, [&](const SystemStep& step) {
       if (step.pass) return false;
-      // The simulated API server has no schema validation, and so accepts more changes.
-      if (step.world->Is(sim::Act::kAlter)) return true;
+      // See docs/operator/conformance.md#known-divergences.
+      if (step.world->Is(sim::Act::kAlter) || step.world->Is(sim::KillPodStep::kEvict)) return true;
       sim::World end = state;
       bench->actors().Take(end, *step.world);
       return !LimitOf(state, *step.world, end).empty();

@@ -64,7 +64,9 @@ absl::StatusOr<std::string> RespondToReview(const std::string& body, AdmissionPh
   response["uid"] = uid;
   response["allowed"] = patch.ok();
   if (!patch.ok()) {
-    response["status"]["code"] = absl::IsUnavailable(patch.status()) ? 503 : 403;
+    const bool has_failed = absl::IsUnavailable(patch.status());
+    response["status"]["code"] = has_failed ? 503 : 403;
+    response["status"]["reason"] = has_failed ? "ServiceUnavailable" : "Forbidden";
     response["status"]["message"] = std::string(patch.status().message());
   } else if (phase == AdmissionPhase::kMutating && !patch->empty()) {
     response["patchType"] = "JSONPatch";

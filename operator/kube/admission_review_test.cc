@@ -19,6 +19,7 @@ TEST(AdmissionReviewTest, DeniesRequestsThatCannotBeDecoded) {
         R"("operation":"CREATE","object":[])", R"("operation":"UPDATE","object":{"metadata":{}})",
         R"("operation":7)"}) {
     EXPECT_THAT(respond(members).value(), testing::HasSubstr(R"("allowed":false)")) << members;
+    EXPECT_THAT(respond(members).value(), testing::HasSubstr(R"("reason":"Forbidden")"));
   }
   EXPECT_FALSE(respond("not JSON").ok());
 }
