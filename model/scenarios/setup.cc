@@ -642,6 +642,7 @@ void PrepareRun(const Scenario& scenario, sim::World& world, const sim::ApiServe
     Rewrite<api::PtahRealm>(
         {api::Kind::kPtahRealm, "", kRealmName},
         [](api::PtahRealm& realm) {
+          realm.mutable_metadata()->set_generation(realm.metadata().generation() + 1);
           auto& namespaces = *realm.mutable_spec()->mutable_namespaces();
           namespaces.erase(std::remove(namespaces.begin(), namespaces.end(), kScenarioNamespace),
                            namespaces.end());
