@@ -388,6 +388,8 @@ void AddReplay(CLI::App& root, Invocation& parsed) {
       AddCommand(root, "replay", "Replay a saved run against the current code",
                  {"Exit codes: 0 no violation; 1 a property is violated; 2 invalid input; 125 the "
                   "code diverges from the schedule, so the result is inconclusive.",
+                  "With --live, also: 125 the real system differs from the simulator; 3 a step "
+                  "cannot be done live, or the replay was interrupted.",
                   "A schedule saved by `try` supports only --json, --html, --bisect and "
                   "--allow-host-network, and has the exit codes of `try`."});
   auto& options = Bind<ReplayOptions>(app, parsed);
@@ -405,14 +407,14 @@ void AddReplay(CLI::App& root, Invocation& parsed) {
   app.add_flag("--bisect", options.bisect,
                "Exit with 125 if this revision cannot be built or cannot read the schedule, so "
                "that `git bisect run` skips it");
+  CLI::Option* live = app.add_flag(
+      "--live", options.live,
+      "Repeat a schedule of gate or witness with the real manager, API server and database, and "
+      "compare each write. Of the other flags, only --all and --design apply");
   AddAllowHostNetwork(app, options.allow_host_network);
   AddJsonAndHtml(app, options.outputs);
   for (const char* flag : {"--json", "--html", "--save-regression", "--against"})
     step->excludes(flag);
-  CLI::Option* live = app.add_flag(
-      "--live", options.live,
-      "Repeat a schedule of the simulator with the real manager, API server and database, and "
-      "compare each write. Exits with 125 if they differ, and 3 if a step cannot be done live");
   for (const char* flag : {"--step", "--json", "--html", "--save-regression", "--against",
                            "--bisect", "--allow-host-network"}) {
     live->excludes(flag);

@@ -28,13 +28,14 @@ import example  # noqa: E402
 import try_setup  # noqa: E402
 
 # The rows of the write table in the operator's page "Mutation lifecycle", by the names of
-# docs/lifecycle/writes.md, and the two writes between its rows that leave the resource.
+# docs/lifecycle/writes.md, with the writes to the Job and the Lease between them.
 DISPATCH = ["finalizer-added", "claim-written", "lease-held", "lease-epoch-recorded",
             "snapshot-stored", "approval-spent", "dispatch-mark", "job-created", "job-recorded",
-            "job-cleanup-set", "lease-released", "release-cleared"]
+            "job-adopted", "job-cleanup-set", "lease-released", "release-cleared"]
 TABLE = {
-    "schema-approved": [*DISPATCH, "plan-projected", "apply-succeeded", "proof-settled"],
-    "migration-approved": [*DISPATCH, "run-accounted"],
+    "schema-approved": [*DISPATCH, "plan-projected", "apply-succeeded", "apply-unknown",
+                        "proof-settled"],
+    "migration-approved": [*DISPATCH, "run-accounted", "copy-written"],
     "schema-upgraded-meanwhile": ["schema-binding-rotated"],
     "migration-upgraded-meanwhile": ["migration-binding-rotated"],
 }
@@ -59,7 +60,7 @@ class Live:
         file = self.directory / f"{scenario}.{side}.{write}.schedule"
         if not file.exists():
             self.generate(write, scenario)
-        assert file.read_text().count("crash {") == 1
+        assert f"stop {side} " in file.read_text()
         return file
 
     def run(self, *arguments, ptah=None):
@@ -157,7 +158,10 @@ def main():
             return 0 if replay_all(live, schedules) else 1
         _, seed, count = mode
         scenarios = sorted(file.stem for file in (TREE / "scenarios").glob("*/*.textproto"))
-        live.generate(seed, *random.Random(seed).sample(scenarios, int(count)))
+        random.Random(seed).shuffle(scenarios)
+        # A scenario that cannot be set up live gets no schedule.
+        while scenarios and len(list(live.directory.glob("*.schedule"))) < int(count):
+            live.generate(seed, scenarios.pop())
         return 0 if replay_all(live, sorted(live.directory.glob("*.schedule"))) else 1
 
 

@@ -1,7 +1,7 @@
 // Writes schedules for conformance_test.py.
 //
-//   schedules SCENARIO_DIRECTORY OUTPUT_DIRECTORY WRITE,WRITE... SCENARIO...
-//     For the first occurrence of each durable write, one run with a crash before it and one with a
+//   schedules SCENARIO_DIRECTORY OUTPUT_DIRECTORY WRITE SCENARIO...
+//     For the first occurrence of a durable write, one run with a crash before it and one with a
 //     crash after it: SCENARIO.before.WRITE.schedule. If the scenario has an upgrade, it happens
 //     while the Apply runs.
 //   schedules SCENARIO_DIRECTORY OUTPUT_DIRECTORY SEED SCENARIO...
@@ -86,6 +86,27 @@ struct Walk {
   }
 };
 
+// Continues `walk` without faults up to a crash on one `side` of the next `write`, if there is one.
+std::optional<Walk> CrashAt(Walk walk, const std::string& side, const std::string& write) {
+  bool has_job = false;
+  while (const std::optional<SystemStep> step = walk.Next()) {
+    Walk crashed = walk;
+    for (uint32_t ordinal = 1; crashed.Take(*step, ordinal); ++ordinal, crashed = walk) {
+      // "stop after job-created job/x"
+      const std::vector<std::string> words =
+          absl::StrSplit(crashed.path.entries.back().crash_point.label, ' ');
+      const std::set<std::string> writes = absl::StrSplit(words[2], '+');
+      if (words[1] == side && writes.contains(write)) return crashed;
+      has_job = has_job || writes.contains("job-recorded");
+    }
+    walk.Take(*step);
+    for (const SystemStep& other : walk.Steps()) {
+      if (has_job && !other.pass && other.world->Is(sim::Act::kUpgrade)) walk.Take(other);
+    }
+  }
+  return std::nullopt;
+}
+
 class Generator {
  public:
   Generator(const model::LoadedScenario& scenario, const std::string& directory)
@@ -95,29 +116,20 @@ class Generator {
     bench_ = model::Workbench::Make(scenario, options_).value();
   }
 
-  void WriteCrashes(const std::set<std::string>& writes) {
-    Walk walk{bench_.get(), bench_->initial()};
-    std::set<std::string> seen;
-    while (const std::optional<SystemStep> step = walk.Next()) {
-      for (uint32_t ordinal = 1;; ++ordinal) {
-        Walk crashed = walk;
-        if (!crashed.Take(*step, ordinal)) break;
-        // "stop after job-created job/x"
-        const std::vector<std::string> words =
-            absl::StrSplit(crashed.path.entries.back().crash_point.label, ' ');
-        for (const absl::string_view write : absl::StrSplit(words[2], '+')) {
-          const std::string name = absl::StrCat(words[1], ".", write);
-          if (!seen.insert(name).second || !writes.contains(std::string(write))) continue;
-          crashed.Recover();
-          Save(crashed, name);
-        }
+  void WriteCrashes(const std::string& write) {
+    Walk start{bench_.get(), bench_->initial()};
+    // Some writes happen only in the recovery from an earlier crash.
+    for (const char* earlier : {"", "dispatch-mark", "job-created"}) {
+      const Walk walk = *earlier == '\0' ? start : CrashAt(start, "after", earlier).value();
+      if (!CrashAt(walk, "before", write)) continue;
+      for (const char* side : {"before", "after"}) {
+        Walk crashed = CrashAt(walk, side, write).value();
+        crashed.Recover();
+        Save(crashed, absl::StrCat(side, ".", write));
       }
-      walk.Take(*step);
-      if (!seen.contains("after.job-recorded")) continue;
-      for (const SystemStep& other : walk.Steps()) {
-        if (!other.pass && other.world->Is(sim::Act::kUpgrade)) walk.Take(other);
-      }
+      return;
     }
+    STOPGAP_UNREACHABLE(absl::StrCat(scenario_.name, " never makes the write ", write));
   }
 
   void WriteRandom(const std::string& seed) {
@@ -166,7 +178,7 @@ class Generator {
 }  // namespace conformance
 
 int main(int argc, char** argv) {
-  STOPGAP_CHECK(argc >= 5, "usage: schedules SCENARIOS OUTPUT WRITES|SEED SCENARIO...");
+  STOPGAP_CHECK(argc >= 5, "usage: schedules SCENARIOS OUTPUT WRITE|SEED SCENARIO...");
   const auto scenarios = model::LoadScenarios(argv[1], {argv + 4, argv + argc});
   STOPGAP_CHECK(scenarios.ok(), scenarios.status().message());
   for (const model::LoadedScenario& scenario : *scenarios) {
@@ -174,7 +186,7 @@ int main(int argc, char** argv) {
     if (absl::ascii_isdigit(argv[3][0])) {
       generator.WriteRandom(argv[3]);
     } else {
-      generator.WriteCrashes(absl::StrSplit(argv[3], ','));
+      generator.WriteCrashes(argv[3]);
     }
   }
 }
