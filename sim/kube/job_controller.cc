@@ -428,7 +428,7 @@ void OfferGarbage(const KubeContext& context, const World& world, std::vector<Wo
   if (context.rules.piecewise_garbage) {
     for (const api::Key& key : context.server.Garbage(world)) {
       OfferStep(steps, {.action = CollectStep{CollectStep::kOneObject}, .target = key},
-                absl::StrCat("collect ", api::ShortName(key)));
+                absl::StrCat("collect ", api::ShortName(key), " as garbage"));
     }
     return;
   }

@@ -371,6 +371,8 @@ TEST(CollectionTest, PiecewiseGarbageGoesInAnyOrder) {
   at.Take(StepKind::kStartPod);
   at.Take(RunStep::kFinish);
   ASSERT_TRUE(Delete(at.server, at.world, "test", api::KeyOf(*at.TheJob())).status.ok());
+  // An expired Job can be garbage too, and a replay needs different labels for the two steps.
+  EXPECT_TRUE(at.Find(StepKind::kCollect)->label.ends_with(" as garbage"));
   at.Take(CollectStep::kOneObject);
   EXPECT_EQ(at.ThePod(), nullptr);
   EXPECT_FALSE(at.Find(StepKind::kCollect).has_value());
