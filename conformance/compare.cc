@@ -6,6 +6,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
 
 namespace conformance {
 namespace {
@@ -150,10 +151,15 @@ void Comparison::CompareValues(const std::string& subject, const std::string& pa
       CompareValues(absl::StrCat(subject, "[", at, "]"), path, simulated[at], live[at]);
     }
   } else if (simulated.is_string() && live.is_string()
-                 ? !renaming_.Match(simulated.get<std::string>(), live.get<std::string>())
+                 ? !renaming_.Match(simulated.get<std::string>(),
+                                    absl::StrReplaceAll(live.get<std::string>(), synonyms_))
                  : simulated != live) {
     found_.push_back({subject, Shown(simulated), Shown(live)});
   }
+}
+
+void Comparison::AddSynonym(const std::string& simulated, const std::string& live) {
+  if (!simulated.empty() && !live.empty()) synonyms_[live] = simulated;
 }
 
 Json Comparison::ToLive(const Json& simulated) {

@@ -42,6 +42,9 @@ class Comparison {
   std::vector<Difference> Compare(const std::vector<Json>& simulated,
                                   const std::vector<Json>& live);
 
+  // From now on, `live` stands for `simulated` in any string. Does nothing if either is empty.
+  void AddSynonym(const std::string& simulated, const std::string& live);
+
   // Translates an object or a patch that is sent to the live system.
   Json ToLive(const Json& simulated);
 
@@ -54,6 +57,7 @@ class Comparison {
 
   Renaming renaming_;
   std::map<Json, Json> descriptions_;  // The live values of fields that only describe.
+  std::map<std::string, std::string> synonyms_;  // Simulated text by live text.
   std::vector<Difference> found_;
 };
 

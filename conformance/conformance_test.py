@@ -63,9 +63,9 @@ class Live:
         assert f"stop {side} " in file.read_text()
         return file
 
-    def run(self, *arguments, ptah=None):
+    def run(self, *arguments, ptah=None, source=TREE):
         """Returns the exit code and the output of a command."""
-        env = {**os.environ, "STOPGAP_ROOT": str(TREE), "STOPGAP_PTAH": str(ptah or self.directory)}
+        env = {**os.environ, "STOPGAP_ROOT": source, "STOPGAP_PTAH": ptah or self.directory}
         done = subprocess.run([self.stopgap, *arguments], env=env, text=True, check=False,
                               stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
         return done.returncode, done.stdout
@@ -116,7 +116,24 @@ class ConformanceTest(unittest.TestCase):
         ptah = self.live.replacing("ptah-runner", "./ptah-runner >/dev/null\nexec ./ptah-runner")
         self.assert_ends(
             self.live.replay(self.live.crash("schema-approved", "after", "job-created"), ptah=ptah),
-            125, r"DIVERGENCE at step \d+: run pod/", "live +2 columns; a statement ran twice")
+            125, r"DIVERGENCE at step \d+: run pod/", "live .* c2:integer.*ran twice")
+
+    def test_a_failing_migration_agrees(self):
+        saved = self.live.directory / "failing"
+        self.live.run("witness", "migration-second-file-half-done", "outcome Partial",
+                      "--schedule-dir", saved)
+        self.assert_ends(self.live.replay(next(saved.glob("*.schedule"))), 0, AGREES)
+
+    def test_a_manager_that_may_not_read_logs_diverges(self):
+        source = self.live.directory / "source"
+        shutil.copytree(TREE / "operator/config", source / "operator/config")
+        for name in ("examples", "scenarios"):
+            (source / name).symlink_to(TREE / name)
+        rbac = source / "operator/config/rbac/rbac.yaml"
+        rbac.write_text(rbac.read_text().replace("pods/log", "pods/other"))
+        self.assert_ends(
+            self.live.replay(self.live.crash("migration-approved", "after", "job-created"),
+                             source=source), 125, "DIVERGENCE at setup: pass")
 
     def test_a_violation_of_the_gate_happens_live(self):
         saved = self.live.directory / "violations"

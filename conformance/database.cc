@@ -54,29 +54,37 @@ std::string StateSql(const sim::Database& database) {
 }
 
 std::string DescribeState(const sim::Database& database) {
-  std::string text = absl::StrCat(database.in_force, " columns");
+  std::string columns, executed, history;
+  for (int32_t number = 1; number <= database.in_force; ++number) {
+    absl::StrAppend(&columns, " c", number, ":integer");
+  }
   bool repeated = !database.repeated_by.empty();
   for (const sim::Database::File& file : database.files) {
-    const char* row = file.dirty ? "dirty" : file.recorded ? "recorded" : "not recorded";
-    absl::StrAppend(&text, "; file ", file.version, ": ", file.committed, " statements, ", row);
+    for (int32_t index = 0; index < file.committed; ++index) {
+      absl::StrAppend(&executed, " ", file.version, ".", index);
+    }
+    if (file.recorded || file.dirty) {
+      absl::StrAppend(&history, " ", file.version, file.dirty ? ":dirty" : "");
+    }
     repeated = repeated || file.run_again;
   }
-  return text + (repeated ? "; a statement ran twice" : "");
+  return absl::StrCat("tables declared executed ptah_history; columns", columns, "; executed",
+                      executed, "; history", history, repeated ? "; a statement ran twice" : "");
 }
 
-std::string DescribeStateSql(const sim::Database& database) {
-  std::string sql = R"(SELECT concat((SELECT count(*) FROM information_schema.columns
-                                      WHERE table_name = 'declared'), ' columns',)";
-  for (const sim::Database::File& file : database.files) {
-    absl::SubstituteAndAppend(&sql, R"('; file $0: ',
-        (SELECT count(DISTINCT statement) FROM replay.executed WHERE version = $0), ' statements, ',
-        CASE (SELECT dirty FROM ptah_history WHERE version = $0)
-          WHEN true THEN 'dirty' WHEN false THEN 'recorded' ELSE 'not recorded' END,)",
-                              file.version);
-  }
-  return sql + R"(CASE WHEN EXISTS (SELECT FROM ledger.changes WHERE runs > 1) OR EXISTS (
-                    SELECT FROM replay.executed GROUP BY version, statement HAVING count(*) > 1)
-                  THEN '; a statement ran twice' END))";
-}
+const char kDescribeStateSql[] = R"(SELECT concat(
+    'tables', (SELECT string_agg(' ' || tablename, '' ORDER BY tablename) FROM pg_tables
+               WHERE schemaname NOT IN ('pg_catalog', 'information_schema', 'ledger')),
+    '; columns', (SELECT string_agg(concat(' ', column_name, ':', data_type), ''
+                                    ORDER BY column_name)
+                  FROM information_schema.columns WHERE table_name = 'declared'),
+    '; executed', (SELECT string_agg(concat(' ', version, '.', statement), ''
+                                     ORDER BY version, statement)
+                   FROM (SELECT DISTINCT * FROM replay.executed) AS once),
+    '; history', (SELECT string_agg(concat(' ', version, CASE WHEN dirty THEN ':dirty' END), ''
+                                    ORDER BY version) FROM ptah_history),
+    CASE WHEN EXISTS (SELECT FROM ledger.changes WHERE runs > 1) OR EXISTS (
+      SELECT FROM replay.executed GROUP BY version, statement HAVING count(*) > 1)
+    THEN '; a statement ran twice' END))";
 
 }  // namespace conformance

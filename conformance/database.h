@@ -25,10 +25,10 @@ std::map<std::string, std::string> ArtifactOf(const sim::Database& database);
 // Returns SQL that puts PostgreSQL into the state of `database`, from any state.
 std::string StateSql(const sim::Database& database);
 
-// DescribeState returns one line with the applied statements, the history, and whether any
-// statement ran twice. DescribeStateSql returns a query that prints this line for PostgreSQL.
+// DescribeState returns one line with the tables, the applied statements, the history, and whether
+// any statement ran twice. The query kDescribeStateSql prints this line for PostgreSQL.
 std::string DescribeState(const sim::Database& database);
-std::string DescribeStateSql(const sim::Database& database);
+extern const char kDescribeStateSql[];
 
 }  // namespace conformance
 

@@ -26,6 +26,10 @@ sim::RunView RunOfStep(const sim::World& world, const sim::WorldStep& step) {
 std::string LimitOfRun(const sim::World& before, const sim::WorldStep& step) {
   if (!step.Is(sim::RunStep::kFinish)) return kWholeRuns;
   const sim::RunView run = RunOfStep(before, step);
+  const sim::Entry* pod = sim::PodOf(before, run.run);
+  if (pod != nullptr && pod->object->As<lifecycle::api::Pod>().metadata().deletion_timestamp_ms()) {
+    return "the kubelet stops a deleted Pod before it can finish";
+  }
   const bool is_protected = run.instructions.reads &&
                             sim::ReportOf(run, sim::ExitCause::kFinished).frame.error().code() ==
                                 lifecycle::api::error_code::kProtectedTable;

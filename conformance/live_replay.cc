@@ -117,6 +117,7 @@ class Replayer {
         if (action.Is(sim::KillPodStep::kEvict)) return RepeatRequests(step);
         RETURN_IF_ERROR(RunControllers({"kubelet"}, step, action.target, PodStub(action)));
         RETURN_IF_ERROR(ReleaseOrphans());
+        mirror_.PairErrorMessages(step.end);
         return CompareDatabase(step.end);
       case sim::StepKind::kCollect:
         if (action.Is(sim::CollectStep::kExpiredJob)) {
@@ -190,7 +191,7 @@ class Replayer {
 
   absl::Status CompareDatabase(const sim::World& world) {
     const std::string simulated = DescribeState(DatabaseIn(world));
-    ASSIGN_OR_RETURN(const std::string live, cluster_.RunSql(DescribeStateSql(DatabaseIn(world))));
+    ASSIGN_OR_RETURN(const std::string live, cluster_.RunSql(kDescribeStateSql));
     return simulated == live ? absl::OkStatus() : Diverged({{"the database", simulated, live}});
   }
 

@@ -39,6 +39,24 @@ bool IsWrite(const HttpMessage& request) {
 
 absl::Status NotScheduled() { return api::ToStatus({503, "ServiceUnavailable", kNotScheduled}); }
 
+// Names the preconditions of a write. The API server checks their values.
+std::string Preconditions(bool has_version, bool has_uid) {
+  return absl::StrCat(has_version ? "resourceVersion" : "no resourceVersion", ", ",
+                      has_uid ? "uid" : "no uid");
+}
+
+absl::Status ComparePreconditions(const api::Request& sent, const HttpMessage& request) {
+  if (sent.verb == api::Verb::kCreate) return absl::OkStatus();
+  const Json body = Json::parse(request.body(), nullptr, /*allow_exceptions=*/false);
+  const auto has = [&](const char* name) {
+    const char* section = sent.verb == api::Verb::kDelete ? "/preconditions/" : "/metadata/";
+    return !TextAt(body, absl::StrCat(section, name).c_str()).empty();
+  };
+  const std::string simulated = Preconditions(sent.version != 0, !sent.uid.empty());
+  const std::string live = Preconditions(has("resourceVersion"), has("uid"));
+  return simulated == live ? absl::OkStatus() : Diverged({{"the preconditions", simulated, live}});
+}
+
 // Adds a line above the differences of a divergence.
 absl::Status During(const std::string& context, const absl::Status& status) {
   if (!absl::IsAborted(status)) return status;
@@ -140,8 +158,11 @@ absl::StatusOr<Manager::Finished> Manager::CountPasses(api::Kind kind) {
   return finished;
 }
 
-// There is no kubelet to ask. A log that the schedule has lost or blocked gets the simulated error.
+// The API server authorizes and validates the request, and then fails to reach a kubelet. A log
+// that the schedule has lost or blocked gets the simulated error.
 absl::Status Manager::ServeLog(const HttpMessage& request, const sim::World& world) {
+  ASSIGN_OR_RETURN(const HttpMessage checked, cluster_.Send(request));
+  if (checked.code() != 500) return cluster_.Respond(request.id(), checked.code(), checked.body());
   for (const sim::Entry& entry : world.objects) {
     const api::Key& key = entry.object->key;
     if (mirror_.renaming().ToLive(PathOf(key)) + "/log" != WithoutQuery(request)) continue;
@@ -158,6 +179,7 @@ absl::Status Manager::ServeLog(const HttpMessage& request, const sim::World& wor
 absl::Status Manager::ServeWrite(const HttpMessage& request, const model::SentWrite& sent,
                                  bool crashes) {
   using model::WriteFault;
+  RETURN_IF_ERROR(ComparePreconditions(sent.request, request));
   const bool is_injected = sent.fault != WriteFault::kNone || sent.rejection != WriteFault::kNone;
   if (is_injected && sent.fault != WriteFault::kLostStored &&
       sent.fault != WriteFault::kErrorStored) {
@@ -203,7 +225,7 @@ absl::Status Manager::RunPass(const Pass& pass, const sim::World& before) {
       const bool crashes = pass.crash != Pass::Crash::kNone && written == pass.writes.size();
       if (crashes && pass.crash == Pass::Crash::kBeforeLastWrite) return absl::OkStatus();
       RETURN_IF_ERROR(
-          During(absl::StrCat("after write ", written, ", ", model::RequestText(sent.request), " (",
+          During(absl::StrCat("at write ", written, ", ", model::RequestText(sent.request), " (",
                               model::WriteNames(sent.writes), "):"),
                  ServeWrite(request, sent, crashes)));
       if (crashes) return absl::OkStatus();

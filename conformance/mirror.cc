@@ -47,6 +47,15 @@ Json BodyOf(const sim::LoggedWrite& write) {
   return body;
 }
 
+// The payload of a result frame is one line of JSON.
+std::string ErrorMessageIn(const std::string& log) {
+  for (const absl::string_view line : absl::StrSplit(log, '\n')) {
+    const Json payload = Json::parse(line, nullptr, /*allow_exceptions=*/false);
+    if (payload.is_object()) return TextAt(payload, "/error/message");
+  }
+  return "";
+}
+
 // The simulator has no finalizer for counting a Job's Pods.
 Json WithoutJobTracking(Json object) {
   Json& metadata = object["metadata"];
@@ -175,6 +184,14 @@ absl::Status Mirror::Repeat(const sim::LoggedWrite& write, const sim::World& end
   renaming().Forget(uid);
   renaming().Match(uid, TextAt(Json::parse(response.body()), "/metadata/uid"));
   return absl::OkStatus();
+}
+
+void Mirror::PairErrorMessages(const sim::World& world) {
+  for (const auto& [uid, log] : world.logs) {
+    const auto live = cluster_.pod_logs().find(renaming().ToLive(uid));
+    if (log.text == nullptr || live == cluster_.pod_logs().end()) continue;
+    comparison_.AddSynonym(ErrorMessageIn(*log.text), ErrorMessageIn(live->second));
+  }
 }
 
 absl::Status Mirror::Compare(const sim::World& world) {

@@ -51,6 +51,10 @@ class Mirror {
   // simulated world after the step that it belongs to.
   absl::Status Repeat(const sim::LoggedWrite& write, const sim::World& end);
 
+  // Treats the error message in each live Pod's result as equal to that of the simulated Pod. The
+  // runner words it freely, and the manager copies it into a status.
+  void PairErrorMessages(const sim::World& world);
+
   // Compares all stored objects.
   absl::Status Compare(const sim::World& world);
 
