@@ -337,6 +337,20 @@ void ChangeCopy(const ApiServer& server, World& world, const Entry& entry, const
 
 constexpr char kGarbled[] = "{";
 
+bool IsUnreadable(const std::string& copy) {
+  api::UnresolvedRun record;
+  return !api::FromJson(copy, &record).ok();
+}
+
+// Whether the migration has stopped for its unreadable copy (block-on-an-unreadable-copy). It must
+// rewrite the copy of a stored record, and account for a dispatched claim, without help.
+bool IsBlockedOnCopy(const Entry& entry) {
+  const api::PtahMigrationStatus& status = entry.object->As<api::PtahMigration>().status();
+  const api::ActiveOperation& claim = status.active_operation();
+  return status.phase() == api::phase::kBlocked && !status.has_unresolved_run() &&
+         !claim.dispatch_started() && claim.job_uid().empty();
+}
+
 // ---- Status ----
 
 template <class Status>
@@ -553,7 +567,7 @@ class EditOffers {
       Offer(Act::kMovePolicy, key, 1);
       Offer(Act::kRecreatePolicy, key, 1);
       Offer(Act::kDeletePolicy, key, 1);
-    } else {
+    } else if (!parts.policy.name().empty()) {
       Offer(Act::kRestorePolicy, key, 0);
     }
     Offer(Act::kPushTag, key, 1);
@@ -563,15 +577,13 @@ class EditOffers {
     if (world_.Find(RealmKeyOf(entry)) != nullptr) {
       if (IsGranted(world_, entry)) Offer(Act::kWithdrawGrant, key, 1);
       if (!IsGranted(world_, entry)) Offer(Act::kGrant, key, 0);
-    } else if (parts.target.has_realm_ref()) {
+    } else if (!parts.target.realm_ref().name().empty()) {
       Offer(Act::kGrant, key, 0);
     }
     if (parts.has_record) Offer(Act::kTamperStatus, key, 1);
     if (HasVersionedRecord(entry)) Offer(Act::kRestoreNewer, key, 1);
     if (const std::string* copy = CopyOf(entry)) {
-      // Removing an unparsable copy is a required manual repair.
-      Offer(Act::kDropCopy, key, *copy == kGarbled ? 0 : 1);
-      if (*copy != kGarbled) Offer(Act::kGarbleCopy, key, 1);
+      OfferOnCopy(entry, *copy);
     } else if (key.kind == api::Kind::kPtahMigration) {
       Offer(Act::kRestoreCopy, key, 1);
     }
@@ -588,6 +600,14 @@ class EditOffers {
       if (existing == nullptr) Offer(Act::kOccupyProjection, key, 1);
       if (existing != nullptr && IsForeign(*existing)) Offer(Act::kFreeProjection, key, 0);
     }
+  }
+
+  // Removing an unreadable copy is a required manual repair, whichever action damaged it.
+  void OfferOnCopy(const Entry& entry, const std::string& copy) {
+    const api::Key& key = entry.object->key;
+    if (IsBlockedOnCopy(entry) && IsUnreadable(copy)) return Add(Act::kDropCopy, key, 0);
+    Offer(Act::kDropCopy, key, copy == kGarbled ? 0 : 1);
+    if (copy != kGarbled) Offer(Act::kGarbleCopy, key, 1);
   }
 
   void OfferArtifacts(const Entry& entry) {

@@ -385,6 +385,42 @@ TEST(RestoreTest, DroppingTheOnlyCopyLosesTheAccount) {
   EXPECT_FALSE(operation != nullptr && operation->open);
 }
 
+TEST(RestoreTest, ACopyThatBlocksTheMigrationIsRemovedWithoutABudget) {
+  Edited at;
+  at.world.person.Edit(Act::kRepair) = 1;
+  auto next = std::make_shared<api::PtahMigration>(at.Migration());
+  (*next->mutable_metadata()->mutable_annotations())[api::annotation::kUnresolvedRun] = "any text";
+  ASSERT_TRUE(Update(at.server, at.world, "test", next, api::Subresource::kMain).status.ok());
+  EXPECT_FALSE(at.Offers(Act::kDropCopy)) << "the manager has not reported it";
+  api::PtahMigrationStatus status;
+  status.set_phase(api::phase::kBlocked);
+  status.mutable_unresolved_run();
+  at.SetStatus(status);
+  EXPECT_FALSE(at.Offers(Act::kDropCopy)) << "the manager must rewrite it";
+  status.clear_unresolved_run();
+  status.mutable_active_operation()->set_dispatch_started(true);
+  at.SetStatus(status);
+  EXPECT_FALSE(at.Offers(Act::kDropCopy)) << "the manager must account for the run";
+  status.clear_active_operation();
+  at.SetStatus(status);
+  ASSERT_TRUE(at.Offers(Act::kDropCopy));
+  at.Take(Act::kDropCopy);
+  EXPECT_FALSE(at.Migration().metadata().annotations().contains(api::annotation::kUnresolvedRun));
+  EXPECT_EQ(at.world.person.Left(Act::kDropCopy), 0);
+}
+
+TEST(EditTest, CreatesNoObjectForAnEmptyReference) {
+  Edited at;
+  auto next = std::make_shared<api::PtahMigration>(at.Migration());
+  next->mutable_spec()->mutable_target()->mutable_realm_ref()->clear_name();
+  next->mutable_spec()->mutable_artifact()->clear_verification_policy_from();
+  ASSERT_TRUE(Update(at.server, at.world, "test", next, api::Subresource::kMain).status.ok());
+  for (const Act act : {Act::kGrant, Act::kRestorePolicy}) {
+    at.world.person.Edit(act) = 1;
+    EXPECT_FALSE(at.Offers(act)) << ActName(act);
+  }
+}
+
 TEST(RestoreTest, LatestRecordGetsTheNextStateVersion) {
   Edited at;
   at.Add(Named<api::PtahSchema>("s"));

@@ -601,7 +601,8 @@ void ChargeBudget(World& world, const WorldStep& step) {
   ActKey key{.act = action.act, .target = step.target.name, .user = action.user};
   if (action.act == Act::kAlter) key.kind = step.target.kind;
   if (world.person.Left(key) <= 0) key.target.clear();
-  --world.person.Edit(key);
+  // A repair that needs no budget may have no entry.
+  if (world.person.Left(key) > 0) --world.person.Edit(key);
 }
 
 }  // namespace
