@@ -32,11 +32,14 @@ const char* ReasonOf(Census census) {
                                      : api::reason::kRealmNotAuthorized;
 }
 
+// A reference without a name counts as none (docs/lifecycle/realms.md#naming-a-realm).
+bool NamesARealm(const ResourceView& view) { return !TargetOf(view).realm_ref().name().empty(); }
+
 // Returns a key for the resource's realm, normalizing engine aliases.
 std::string RealmOf(const ResourceView& view) {
   const api::TargetSpec& target = TargetOf(view);
   const std::string dialect = api::DialectOfEngine(target.engine());
-  if (target.has_realm_ref()) {
+  if (NamesARealm(view)) {
     return absl::StrCat(dialect, " realm ", target.realm_ref().name());
   }
   return absl::StrCat(dialect, " key ", view.key->namespace_, " ", target.coordination_key());
@@ -47,7 +50,7 @@ const api::PtahRealm* NamedRealm(const sim::World& world, const ResourceView& vi
 }
 
 bool IsAdmitted(const sim::World& world, const ResourceView& view) {
-  if (!TargetOf(view).has_realm_ref()) return true;
+  if (!NamesARealm(view)) return true;
   const api::PtahRealm* realm = NamedRealm(world, view);
   if (realm == nullptr || api::DialectOfEngine(realm->spec().engine()) !=
                               api::DialectOfEngine(TargetOf(view).engine())) {
@@ -76,8 +79,7 @@ Census CensusOf(const sim::World& world, const ResourceView& view) {
   if (!IsAdmitted(world, view)) return Census::kNotAuthorized;
   const std::vector<ResourceView> others = Claimants(world, view);
   if (others.empty()) return Census::kAdmitted;
-  if (TargetOf(view).has_realm_ref() &&
-      NamedRealm(world, view)->spec().sharing() != api::sharing::kShared) {
+  if (NamesARealm(view) && NamedRealm(world, view)->spec().sharing() != api::sharing::kShared) {
     return Census::kConflict;
   }
   const bool all_share = TargetOf(view).shared_realm() &&
@@ -100,9 +102,9 @@ bool HasUnadmittedPeer(const sim::World& world, const ResourceView& view) {
   for (const sim::Entry& entry : world.objects) {
     const ResourceView other = ViewOf(entry.object);
     if (other.key == nullptr || other.meta->uid() == view.meta->uid() || !IsActive(other)) continue;
-    if (TargetOf(view).has_realm_ref()) {
+    if (NamesARealm(view)) {
       if (RealmOf(other) == RealmOf(view) && !IsAdmitted(world, other)) return true;
-    } else if (!TargetOf(other).has_realm_ref() && RealmOf(other) != RealmOf(view) &&
+    } else if (!NamesARealm(other) && RealmOf(other) != RealmOf(view) &&
                TargetOf(other).coordination_key() == TargetOf(view).coordination_key()) {
       return true;
     }
@@ -143,6 +145,8 @@ bool ComesToCensus(const PassContext& context) {
   }
   if (view.schema != nullptr && view.schema->status().has_pending_binding_retirement())
     return false;
+  // refuse-an-unsupported-engine comes first, and waits for an edit instead of requeueing.
+  if (api::DialectOfEngine(TargetOf(view).engine()).empty()) return false;
   return SameComponents(BindingOf(view), *context.process().configuration);
 }
 
