@@ -36,6 +36,19 @@ constexpr sim::Act kRecoveryActs[] = {sim::Act::kApprove, sim::Act::kRepair, sim
                                       sim::Act::kPermit, sim::Act::kUpgradeState};
 constexpr int32_t kRecoveryActTimes = 4;
 
+// User actions that block a resource until another undoes them.
+constexpr struct {
+  sim::Act damage;
+  sim::Act repair;
+} kRepairs[] = {{sim::Act::kMisspellEngine, sim::Act::kCorrectSpec},
+                {sim::Act::kMisspellExclude, sim::Act::kCorrectSpec},
+                {sim::Act::kInstallOlder, sim::Act::kCorrectSpec},
+                {sim::Act::kInstallRewritten, sim::Act::kCorrectSpec},
+                {sim::Act::kDeletePolicy, sim::Act::kRestorePolicy},
+                {sim::Act::kDeleteServiceAccount, sim::Act::kRestoreServiceAccount},
+                {sim::Act::kDeleteRuntimeClass, sim::Act::kRestoreRuntimeClass},
+                {sim::Act::kOccupyProjection, sim::Act::kFreeProjection}};
+
 // Recursively copies the fields of `from` that are unset in `into`.
 void FillIn(const Message& from, Message& into) {
   const Reflection* fields = from.GetReflection();
@@ -77,11 +90,18 @@ void AddPeople(const Scenario& from, Scenario& into) {
 // Supplies the user actions that recovery needs. Any crash can leave a migration with a run that
 // only a user can settle, even if each scenario alone ends before that matters.
 void AddRecoveryActs(Scenario& into) {
-  if (FamiliesOf(into).migration) {
-    Scenario help;
+  Scenario help;
+  if (FamiliesOf(into).migration)
     help.add_person()->set_what(std::string(sim::ActName(sim::Act::kAcknowledge)));
-    AddPeople(help, into);
+  for (const Scenario::Act& act : into.person()) {
+    for (const auto& [damage, repair] : kRepairs) {
+      if (act.what() != sim::ActName(damage)) continue;
+      Scenario::Act& added = *help.add_person();
+      added.set_what(std::string(sim::ActName(repair)));
+      added.set_times(kFaults);
+    }
   }
+  AddPeople(help, into);
   for (Scenario::Act& act : *into.mutable_person()) {
     const bool helps = std::any_of(std::begin(kRecoveryActs), std::end(kRecoveryActs),
                                    [&](sim::Act name) { return act.what() == sim::ActName(name); });

@@ -70,6 +70,16 @@ TEST(PairsTest, AUserCanSettleTheRunsOfEveryMigration) {
   }
 }
 
+TEST(PairsTest, AUserCanUndoEachEditThatBlocksAResource) {
+  const auto pair = CombineScenarios(
+      Load("engine", R"(family: SCHEMA person { what: "misspell-engine" resource: "a" })"),
+      Load("policy", R"(family: SCHEMA person { what: "delete-policy" })"));
+  ASSERT_TRUE(pair.ok()) << pair.status();
+  ASSERT_EQ(pair->scenario->person_size(), 4);
+  EXPECT_EQ(pair->scenario->person(2).what(), "correct-spec");
+  EXPECT_EQ(pair->scenario->person(3).what(), "restore-policy");
+}
+
 TEST(PairsTest, DoesNotStartAtAReadingWithoutARealm) {
   const auto pair = CombineScenarios(Load("late", "family: SCHEMA from_last_reading: true"),
                                      Load("absent", "family: SCHEMA realm { absent: true }"));

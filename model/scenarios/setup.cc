@@ -400,10 +400,12 @@ bool IsReady(const ResourceView& view) {
          view.release == nullptr;
 }
 
-// Returns whether only the reading that produces the plan remains.
+// Returns whether only the reading that produces the plan remains, or the resource is Blocked
+// before it, for example by its realm.
 bool IsAtLastReading(const ResourceView& view) {
   const char* phase = view.schema != nullptr ? api::phase::kPlanning : api::phase::kReading;
-  return *view.phase == phase && view.claim == nullptr && view.release == nullptr;
+  return (*view.phase == phase || *view.phase == api::phase::kBlocked) && view.claim == nullptr &&
+         view.release == nullptr;
 }
 
 // Returns whether a resource has reached the scenario's starting point.

@@ -66,6 +66,12 @@ TEST(SetupTest, FromLastReadingStartsBeforeThePlan) {
   EXPECT_FALSE(Migration(migration.world).status().has_plan());
 }
 
+TEST(SetupTest, FromLastReadingStartsBlockedInAContestedRealm) {
+  const Began began = Begin("family: SCHEMA from_last_reading: true others { family: SCHEMA }");
+  ASSERT_NE(began.bench, nullptr);
+  EXPECT_EQ(Schema(began.world).status().phase(), api::phase::kBlocked);
+}
+
 TEST(SetupTest, BeginsWithAPublishedPlanAndNothingElse) {
   const Began began_world = Begin("family: SCHEMA\n");
   const sim::World& world = began_world.world;
