@@ -107,6 +107,9 @@ const sim::Actors& Workbench::actors() const { return parts_->actors; }
 const sim::ApiServer& Workbench::server() const { return parts_->server; }
 const Comparer& Workbench::comparer() const { return parts_->comparer; }
 const Goals& Workbench::goals() const { return parts_->goals; }
+std::vector<std::string> Workbench::UnreachedWhatIfs() const {
+  return parts_->contracts ? parts_->contracts->what_ifs().Unreached() : std::vector<std::string>();
+}
 const Growth& Workbench::growth() const { return parts_->growth; }
 
 namespace {
@@ -162,9 +165,9 @@ absl::StatusOr<std::unique_ptr<Workbench>> Workbench::Make(const LoadedScenario&
   parts->actors.FollowPolls(std::bind_front(NextPollTimeout, std::cref(parts->runner)));
   // The contracts specify only the current design.
   if (options.design.name == current.name) {
-    parts->contracts.emplace(
-        contracts::Contracts::Options{parts->webhook, parts->timing, parts->design,
-                                      options.vary_jobs && parts->scenario->vary_inputs()});
+    parts->contracts.emplace(contracts::Contracts::Options{
+        *parts->scenario, parts->webhook, parts->timing, parts->design,
+        options.vary_jobs && parts->scenario->vary_inputs()});
   }
   parts->system.emplace(
       parts->initial, parts->runner, parts->actors, parts->goals,
@@ -489,6 +492,7 @@ class Collector {
 
   void AddGoals(const Exploration& exploration) {
     if (!HoldsToGoals()) return;
+    result_.unreached = bench_.UnreachedWhatIfs();
     for (const uint32_t goal : bench_.goals().asked()) {
       if (exploration.goals[goal].times == 0) {
         result_.unreached.push_back(bench_.goals().NameOf(goal));

@@ -142,6 +142,7 @@ class Workbench {
   const Comparer& comparer() const;
   const Goals& goals() const;
   const Growth& growth() const;
+  std::vector<std::string> UnreachedWhatIfs() const;
 
  private:
   struct Tools;

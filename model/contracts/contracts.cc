@@ -40,6 +40,12 @@ std::string ClaimOf(const ResourceView& view) {
   return absl::StrCat(view.proof != nullptr ? "proof " : "", view.claim->type());
 }
 
+// Returns the resource with the claim that the write belongs to.
+ResourceView ResourceAt(const SentWrite& write) {
+  const bool claims = write.writes.Has(Write::kClaimWritten);
+  return ResourceIn(claims ? *write.world_after : *write.world_before, write.trace.resource);
+}
+
 // Passes of one kind very likely take the same path through the controller.
 base::Hasher KindOfPass(const PassRecord& record, const ResourceView& start) {
   base::Hasher kind;
@@ -92,8 +98,7 @@ void Contracts::CheckContent(const SentWrite& write, Run& run) {
 void Contracts::VaryInputs(const PassRecord& record, const SentWrite& write, Run& run) {
   if (!write.stored || write.after == nullptr || !NeedsValidInputs(write)) return;
   const api::Key& resource = write.trace.resource;
-  const ResourceView view = ResourceIn(
-      write.writes.Has(Write::kClaimWritten) ? *write.world_after : *write.world_before, resource);
+  const ResourceView view = ResourceAt(write);
   const std::string claim = ClaimOf(view);
   // A resumed publication reads the objects that it would otherwise create.
   const bool publishes =
@@ -125,6 +130,17 @@ void Contracts::VaryInputs(const PassRecord& record, const SentWrite& write, Run
       AdmittedForgeries(options_.webhook, *write.world_before, request, claim));
 }
 
+void Contracts::RunWhatIfs(const SentWrite& write, Run& run) {
+  if (!write.stored || write.after == nullptr) return;
+  auto failures = what_ifs_.Run(write, ClaimOf(ResourceAt(write)), run.Describing());
+  if (!failures) return;
+  if (const size_t count = failures->size(); count > 1)
+    *failures = {absl::StrCat(failures->front(), " (and ", count - 1, " other scripts)")};
+  Report(
+      Findings(run).At(write.position), Property::kEditedStatesFollowTheRules, write.trace.resource,
+      [&] { return "a what-if before " + WriteNames(write.writes) + " breaks"; }, *failures);
+}
+
 void Contracts::OfPass(const PassRecord& record, Run& run) {
   const PassTrace& trace = record.trace;
   const ResourceView start = ResourceIn(*trace.start, trace.resource);
@@ -136,6 +152,9 @@ void Contracts::OfPass(const PassRecord& record, Run& run) {
       Findings(run), Property::kNoFaultNoSetback, trace.resource,
       [] { return std::string("a pass without faults"); }, SetbacksOf(record, run.faults() == 0));
   if (!record.result->status.ok()) return;
+  if (run.faults() == 0) {
+    for (const SentWrite& write : record.writes) RunWhatIfs(write, run);
+  }
   if (options_.vary_inputs) {
     for (const SentWrite& write : record.writes) VaryInputs(record, write, run);
   }

@@ -5,7 +5,8 @@
 // step. A replay runs them all.
 //
 // See: writes-match-their-sources, errors-are-not-ignored, events-follow-writes,
-// admission-rejects-forgeries, decisions-check-their-inputs, no-fault-no-setback.
+// admission-rejects-forgeries, decisions-check-their-inputs, no-fault-no-setback,
+// edited-states-follow-the-rules.
 
 #ifndef MODEL_CONTRACTS_CONTRACTS_H_
 #define MODEL_CONTRACTS_CONTRACTS_H_
@@ -17,6 +18,7 @@
 #include "lifecycle/api/admission.h"
 #include "lifecycle/api/timing.h"
 #include "lifecycle/dispatch/design.h"
+#include "model/contracts/what_if.h"
 #include "model/passes/pass_record.h"
 #include "model/properties/findings.h"
 
@@ -26,23 +28,30 @@ class Contracts {
  public:
   // The references must outlive the checker.
   struct Options {
+    const Scenario& scenario;
     const lifecycle::api::Admission& webhook;
     const lifecycle::api::Timing& timing;
     const lifecycle::dispatch::Design& design;
     bool vary_inputs = false;  // Also run the checks of vary.h, which take about a second.
   };
-  explicit Contracts(Options options) : options_(options) {}
+  explicit Contracts(Options options)
+      : options_(options),
+        what_ifs_({options.scenario, options.webhook, options.timing, options.design}) {}
 
   void OfPass(const PassRecord& record, Run& run);
   // Checks the admission of the objects that an environment step created.
   void OfStep(const sim::World& before, const sim::World& after, Run& run);
 
+  const WhatIfs& what_ifs() const { return what_ifs_; }
+
  private:
   bool IsNew(const base::Hasher& kind, const Run& run);
   void CheckContent(const SentWrite& write, Run& run);
   void VaryInputs(const PassRecord& record, const SentWrite& write, Run& run);
+  void RunWhatIfs(const SentWrite& write, Run& run);
 
   const Options options_;
+  WhatIfs what_ifs_;
   absl::flat_hash_set<uint64_t> checked_;
 };
 

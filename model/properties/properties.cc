@@ -17,11 +17,12 @@ constexpr char kStuck[] = "a resource or its realm may be stuck forever";
 constexpr char kNoPause[] = "the manager may retry in a hot loop";
 constexpr char kMistimed[] = "the manager may give up too early or react too late";
 constexpr char kUnforeseen[] = "a crash may leave an undocumented state";
+constexpr char kUndocumented[] = "the operator may break a documented rule";
 
 // Most severe first.
-constexpr absl::string_view kRisks[] = {kSqlTwice,  kTwoAtOnce,   kUnauthorized,
-                                        kForgotten, kMisreported, kStuck,
-                                        kNoPause,   kMistimed,    kUnforeseen};
+constexpr absl::string_view kRisks[] = {kSqlTwice,    kTwoAtOnce,   kUnauthorized, kForgotten,
+                                        kMisreported, kStuck,       kNoPause,      kMistimed,
+                                        kUnforeseen,  kUndocumented};
 
 // In the order of enum Property.
 constexpr std::array<PropertyInfo, kPropertyCount> kProperties = {{
@@ -134,6 +135,8 @@ constexpr std::array<PropertyInfo, kPropertyCount> kProperties = {{
     {"admission-rejects-forgeries", kComparison, "the webhook checks every input", kUnauthorized},
     {"decisions-check-their-inputs", kComparison, "the controller checks every input",
      kUnauthorized},
+    {"edited-states-follow-the-rules", kComparison, "the operator follows its rules in rare states",
+     kUndocumented},
     {"decision-in-time-is-used", kWrite, "a valid approval is used", kStuck},
     {"waiting-says-why", kWrite, "a blocked resource explains why", kStuck},
     {"waits-match-their-limits", kWrite, "a wait lasts as long as documented", kMistimed},

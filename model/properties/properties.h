@@ -107,6 +107,7 @@ enum class Property : uint32_t {
   kEventsFollowWrites,
   kAdmissionRejectsForgeries,
   kDecisionsCheckTheirInputs,
+  kEditedStatesFollowTheRules,
   kDecisionInTimeIsUsed,
   kWaitingSaysWhy,
   kWaitsMatchTheirLimits,

@@ -142,6 +142,8 @@ absl::StatusOr<LoadedScenario> CombineScenarios(const LoadedScenario& first,
   // User actions assume the typical settings, and varied inputs must start out valid.
   scenario.clear_settings();
   scenario.clear_vary_inputs();
+  scenario.clear_what_if();
+  scenario.clear_shorthand();
   scenario.set_faults_max(kFaults);
   scenario.set_states_max(kStatesMax);
   const std::string text = FormatScenario(scenario);

@@ -412,6 +412,11 @@ class Filler {
         {"sharing", {"", "Exclusive", "Shared"}},
         {"namespace", {"", "b-2"}},
         {"engine", {"", "postgres", "mysql"}},
+        {"rule", {"", "adopt-the-job"}},
+        {"before", {"", "job-created Apply"}},
+        {"given", {"", "wait 1"}},
+        {"script", {"", "log = \"a\"\n; pass"}},
+        {"name", {"", "lost"}},
     };
     const auto texts = kTexts.find(field->name());
     if (texts == kTexts.end()) {
