@@ -23,7 +23,7 @@ absl::StatusOr<int> ReplayTrySchedule(const ReplayOptions& replay,
   if (replay.step || replay.all || !replay.design.empty() || !replay.against.empty() ||
       !replay.save_regression.empty()) {
     return UsageError(
-        "a schedule saved by `try` supports only --json, --html, --bisect and "
+        "a schedule saved by `try` supports only --json, --html, --bisect, --pause-at and "
         "--allow-host-network");
   }
   std::vector<std::string> arguments = {"try"};
@@ -34,6 +34,7 @@ absl::StatusOr<int> ReplayTrySchedule(const ReplayOptions& replay,
   if (schedule.path.entries.empty()) return UsageError("the schedule has no steps");
   options->outputs = replay.outputs;  // Do not overwrite the original campaign's reports.
   options->allow_host_network = replay.allow_host_network;  // A file cannot grant this.
+  options->pause_at = replay.pause_at;
   return ReplayTry(*options, schedule.path);
 }
 
@@ -54,6 +55,7 @@ struct Dispatcher {
     absl::StatusOr<model::ScheduleFile> file = model::LoadSchedule(options.file);
     if (!file.ok()) return UnusableSchedule(options, file.status());
     if (file->schedule.design == kTryDesign) return ReplayTrySchedule(options, file->schedule);
+    if (options.pause_at) return UsageError("--pause-at needs a schedule of `try`; use --step");
     if (!options.design.empty()) file->schedule.design = options.design;
     return RunReplay(options, *file);
   }

@@ -384,12 +384,12 @@ void AddMerge(CLI::App& root, Invocation& parsed) {
 }
 
 void AddReplay(CLI::App& root, Invocation& parsed) {
-  CLI::App& app =
-      AddCommand(root, "replay", "Replay a saved run against the current code",
-                 {"Exit codes: 0 no violation; 1 a property is violated; 2 invalid input; 125 the "
-                  "code diverges from the schedule, so the result is inconclusive.",
-                  "A schedule saved by `try` supports only --json, --html, --bisect and "
-                  "--allow-host-network, and has the exit codes of `try`."});
+  CLI::App& app = AddCommand(
+      root, "replay", "Replay a saved run against the current code",
+      {"Exit codes: 0 no violation; 1 a property is violated; 2 invalid input; 125 the "
+       "code diverges from the schedule, so the result is inconclusive.",
+       "A schedule saved by `try` supports only --json, --html, --bisect, --pause-at and "
+       "--allow-host-network, and has the exit codes of `try`."});
   auto& options = Bind<ReplayOptions>(app, parsed);
   app.add_option("FILE", options.file, "A schedule saved by gate, try or witness")->required();
   AddDesign(app, options.design);
@@ -399,6 +399,9 @@ void AddReplay(CLI::App& root, Invocation& parsed) {
       "Show only step N: its changes, the resulting state and the next reconcile after a restart");
   app.add_flag("--objects", options.objects, "With --step, also print the full objects")
       ->needs(step);
+  AddNumber(app, "--pause-at", options.pause_at, 0, 1'000'000,
+            "For a schedule of `try`: then serve the cluster as it was after step N, and print a "
+            "kubeconfig for kubectl");
   AddAgainst(app, options.against);
   AddText(app, "--save-regression", "NAME", options.save_regression,
           "Save a passing run in scenarios/regressions/, which the gate replays");

@@ -20,12 +20,12 @@ TREE = os.path.dirname(os.path.dirname(os.path.realpath(__file__)))
 READERS = os.path.join(TREE, ".stopgap/readers")
 sys.dont_write_bytecode = True
 sys.path[:0] = [os.path.join(TREE, "tools"), READERS]
+import browser  # noqa: E402
 import cases  # noqa: E402
 import jsonschema  # noqa: E402
 import junitparser  # noqa: E402
 import yaml  # noqa: E402
 from sarif import loader  # noqa: E402
-from selenium import webdriver  # noqa: E402
 from selenium.webdriver.common.keys import Keys  # noqa: E402
 
 STOPGAP = os.path.abspath(sys.argv.pop(1))
@@ -133,16 +133,7 @@ class PageTest(unittest.TestCase):
         page = os.path.join(cls.own.name, "gate.html")
         stopgap(cls.own.name, *FAILING, "--html", page)
         cls.size = os.path.getsize(page)
-        options = webdriver.ChromeOptions()
-        options.binary_location = "/usr/bin/chromium"
-        for argument in ("headless", "disable-gpu", "disable-dev-shm-usage", "disable-sync",
-                         "disable-background-networking", "disable-component-update",
-                         # Chromium does not start as root otherwise.
-                         *(["no-sandbox"] if os.geteuid() == 0 else [])):
-            options.add_argument(f"--{argument}")
-        options.set_capability("goog:loggingPrefs", {"browser": "ALL", "performance": "ALL"})
-        cls.browser = webdriver.Chrome(
-            service=webdriver.chrome.service.Service("/usr/bin/chromedriver"), options=options)
+        cls.browser = browser.start()
         cls.browser.get(f"file://{page}")
 
     @classmethod
@@ -181,6 +172,12 @@ class PageTest(unittest.TestCase):
     def test_marks_the_violation(self):
         self.assertTrue(self.browser.find_elements("css selector", ".row.violation"))
 
+    def test_the_matrix_marks_the_stop_of_the_violation(self):
+        self.assertEqual(browser.matrix_cell(self.browser, "job-created", "stop after").text,
+                         "violation 1")
+        self.assertRegex(browser.matrix_cell(self.browser, "job-created", "stop before").text,
+                         r"^\? \d+$")
+
     def test_shows_masked_fields(self):
         original = self.browser.current_url
         self.addCleanup(self.browser.get, original)
@@ -195,10 +192,7 @@ class PageTest(unittest.TestCase):
 
     def test_fits_a_phone(self):
         for width in (360, 1400):
-            self.browser.execute_cdp_cmd("Emulation.setDeviceMetricsOverride", {
-                "width": width, "height": 800, "deviceScaleFactor": 1, "mobile": width < 500})
-            self.assertLessEqual(
-                self.browser.execute_script("return document.documentElement.scrollWidth"), width)
+            self.assertLessEqual(browser.page_width(self.browser, width), width)
 
 
 class WorkflowsTest(unittest.TestCase):

@@ -50,6 +50,9 @@ class Campaign {
   // execution to show. Returns FailedPrecondition if the controller always diverges from it.
   absl::Status Replay(const model::Path& path);
 
+  // See WorkerPool::Pause.
+  absl::StatusOr<std::string> Pause(const std::string& snapshot) { return pool_.Pause(snapshot); }
+
   // Returns a one-line progress message.
   std::string Progress() const;
 

@@ -115,13 +115,15 @@ TEST_F(CampaignTest, FindsAndReplaysAnObjectLeakedByACrash) {
   ASSERT_TRUE(again.Replay(path).ok());
   EXPECT_EQ(again.causes().size(), 1u);
   const model::Timeline timeline = TimelineOf(again.results().back(), again.snapshots());
-  ASSERT_GE(timeline.steps_size(), 2);
-  EXPECT_EQ(timeline.steps(0).who(), "controller");
-  EXPECT_EQ(timeline.steps(0).about(), "process 1");
-  EXPECT_EQ(timeline.steps(0).events(0).does(), "create Job default/a-*");
-  ASSERT_EQ(timeline.steps(0).faults_size(), 1);
-  EXPECT_TRUE(absl::StrContains(timeline.steps(0).faults(0), "the controller crashes after"));
-  EXPECT_EQ(timeline.steps(1).about(), "process 2");
+  ASSERT_GE(timeline.steps_size(), 4);
+  EXPECT_EQ(timeline.steps(0).step(), "starts");
+  EXPECT_EQ(timeline.steps(1).who(), "controller");
+  EXPECT_EQ(timeline.steps(1).about(), "process 1");
+  EXPECT_EQ(timeline.steps(1).events(0).does(), "create Job default/a-*");
+  ASSERT_EQ(timeline.steps(1).faults_size(), 1);
+  EXPECT_TRUE(absl::StrContains(timeline.steps(1).faults(0), "the controller crashes after"));
+  EXPECT_EQ(timeline.steps(2).step(), "restarts");
+  EXPECT_EQ(timeline.steps(3).about(), "process 2");
   EXPECT_TRUE(absl::StrContains(timeline.steps().rbegin()->violations(0).text(), "is extra"));
 }
 

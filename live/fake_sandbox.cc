@@ -5,6 +5,7 @@
 //
 //   good             is correct
 //   random-name      generates the Job's name, so a crash leaks a Job
+//   secret           the same, and first stores and logs a password that a crash changes
 //   random-field     writes a random token into the Job
 //   random-choice    gives every fourth Job another zone
 //   slow-status      after a crash, corrects the status only after five minutes
@@ -41,6 +42,7 @@
 #include <iostream>
 #include <map>
 #include <string>
+#include <vector>
 
 #include "base/check.h"
 #include "base/sha256.h"
@@ -145,6 +147,10 @@ class FakeRun {
     Ended& ended = *response.mutable_ended();
     ended.set_reason(reason);
     ended.set_snapshot(snapshot_);
+    ended.set_log(UniqueId());
+    std::ofstream log("logs/" + ended.log());
+    for (const std::string& line : log_) log << line << '\n';
+    log.close();
     Health& health = *ended.mutable_health();
     health.add_conditions("Task/default/a Known=True");
     if (!error_.empty()) health.add_errors(error_);
@@ -181,6 +187,15 @@ class FakeRun {
   }
 
   void Start() {
+    if (variant_ == "secret") {
+      const bool exists = objects_.contains("/secret");
+      Json secret = exists ? objects_["/secret"] : NewObject("Secret", "login", {});
+      // "other-password" and "first-password", and the short "abc".
+      secret["data"] = {{"key", exists ? "b3RoZXItcGFzc3dvcmQ=" : "Zmlyc3QtcGFzc3dvcmQ="},
+                        {"pin", "YWJj"}};
+      log_.push_back(exists ? "using other-password" : "using first-password");
+      Store(exists ? "update" : "create", "/secret", secret);
+    }
     if (variant_ == "counter") {
       SetStatus("starts", objects_[kTask].value("/status/starts"_json_pointer, 0) + 1);
     }
@@ -212,10 +227,11 @@ class FakeRun {
   void Reconcile() {
     Json task = objects_[kTask];
     std::string name = variant_ == "renamed" ? "b" : "a";
-    if (variant_ == "random-name") name += "-" + UniqueId().substr(0, 5);
+    const bool is_random = variant_ == "random-name" || variant_ == "secret";
+    if (is_random) name += "-" + UniqueId().substr(0, 5);
     if (!objects_.contains("/job/" + name)) {
       Json job = NewObject("Job", name, task["spec"]);
-      if (variant_ == "random-name") job["metadata"]["generateName"] = "a-";
+      if (is_random) job["metadata"]["generateName"] = "a-";
       if (variant_ == "random-field") job["spec"]["token"] = UniqueId();
       if (variant_ == "random-choice") job["spec"]["zone"] = CountCall() % 4 == 3 ? "b" : "a";
       if (variant_ == "elsewhere") job["metadata"]["namespace"] = "shop";
@@ -265,6 +281,7 @@ class FakeRun {
   // Returns whether the controller receives a response.
   bool Write(const std::string& verb, const std::string& kind, const std::string& key,
              const Json& object) {
+    log_.push_back("about to " + verb + " " + kind);
     WriteRecord write = NewWrite(verb, kind, object);
     if (kind == "Status") write.set_code(404);
     if (variant_ == "invalid-job" && kind == "Job") write.set_code(422);
@@ -302,6 +319,7 @@ class FakeRun {
     snapshot_ = Save(objects_, steps_done_);
     write.set_snapshot(snapshot_);
     write.set_ms(now_ms_);
+    write.set_log_lines(static_cast<uint32_t>(log_.size()));
     Response response;
     *response.mutable_write() = write;
     Respond(response);
@@ -323,6 +341,8 @@ class FakeRun {
     point.set_snapshot(snapshot_);
     point.set_step(steps_done_);
     point.set_writes(records_);
+    log_.push_back("idle");
+    point.set_log_lines(static_cast<uint32_t>(log_.size()));
     Respond(response);
   }
 
@@ -331,6 +351,7 @@ class FakeRun {
   const int steps_;
   std::string snapshot_;
   Objects objects_;
+  std::vector<std::string> log_;
   int steps_done_ = 0;
   uint32_t writes_ = 0, records_ = 0, matches_ = 0;
   int64_t now_ms_ = 0;
@@ -338,6 +359,7 @@ class FakeRun {
 };
 
 void Open(const OpenRequest& request) {
+  std::filesystem::create_directory("logs");
   std::filesystem::create_directory("objects");
   std::filesystem::create_directory("snapshots");
   Response response;

@@ -51,6 +51,7 @@ struct RunRecord {
   std::string snapshot = {};             // ID of the last snapshot.
   int64_t code = 0;                      // The controller's exit code.
   std::vector<std::string> output = {};  // The controller's last lines of output.
+  std::string log = {};                  // Names all of it; see SnapshotStore::LogOf.
   std::string hint = {};                 // Advice for the user if the run failed.
   int64_t ms = 0;                        // Virtual duration of the run.
 };

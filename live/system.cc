@@ -77,19 +77,24 @@ std::optional<System::State> System::Execute(const State& state, const Step& ste
   history.push_back(*segment);
   if (segment->record->end == RunRecord::End::kTerminated) return StateOf(std::move(history));
 
-  bool failed = false;
+  bool failed = false, differs = false;
   if (!step.request.old_version) {
     Differences differences = oracle_.Check(history);
     failed = HasError(differences);
+    differs = !differences.empty();
     results_.checked.push_back(
         {.history = history, .faults = run.faults(), .differences = std::move(differences)});
   }
+  const size_t offered = offered_.size();
   // Further faults in a failed history would only find the same bug again.
   if (run.faults() == 0 || (planner_.options().thorough && !failed)) {
     OfferCrashes(std::move(history), run);
   } else if (!failed && run.faults() == kCrashCost && !state.history.empty()) {
     OfferSecondCrashes(std::move(history), run);
   }
+  // No report will show this run. The first restart from a snapshot may serve another history too.
+  const bool is_shared = step.request.fault.kind == Fault::Kind::kNone && state.history.size() < 2;
+  if (!differs && !is_shared && offered_.size() == offered) snapshots_.DiscardLog(*segment->record);
   return std::nullopt;
 }
 
@@ -124,6 +129,8 @@ std::optional<Segment> System::RunUntilFired(const History& before, RunRequest r
   if (!before.empty() && before.back().crashed) {
     untested.text = absl::StrCat(before.back().crash_text, "; then ", untested.text);
   }
+  untested.before = before;
+  untested.request = request;
   results_.untested.push_back(std::move(untested));
   return std::nullopt;
 }

@@ -31,6 +31,8 @@ struct UntestedFault {
   std::string text;
   // Whether its write occurred in every attempt, so that a race does not explain the miss.
   bool required = false;
+  History before = {};
+  RunRequest request = {};
 };
 
 struct SearchResults {

@@ -1,7 +1,9 @@
 #include "live/timeline.h"
 
 #include <algorithm>
+#include <limits>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
@@ -31,18 +33,19 @@ const char* WhoOf(const WriteRecord& write) {
   }
 }
 
-Event EventOf(const WriteRecord& write, const std::string& label) {
+std::string ResponseTo(const WriteRecord& write) {
+  if (write.code() == 0) return "lost";
+  return write.code() < 400 ? "" : absl::StrCat(write.code(), " ", write.message());
+}
+
+Event EventOf(const HistoryStep& step) {
   Event event;
   event.set_kind(Event::REQUEST);
-  event.set_text(label);
-  if (write.by() == WriteRecord::CONTROLLER && write.code() == 0) {
-    event.set_response("lost");
-  } else if (write.code() < 400) {
-    event.set_does(label);
-    event.add_writes(label);
-  } else {
-    event.set_response(absl::StrCat(write.code(), " ", write.message()));
-  }
+  event.set_text(step.label);
+  event.set_response(step.response);
+  if (!step.response.empty()) return event;
+  event.set_does(step.label);
+  event.add_writes(step.label);
   return event;
 }
 
@@ -72,50 +75,86 @@ class Others {
   size_t more_ = 0;
 };
 
-// Appends one run up to its crash point. Consecutive writes by the same writer form one step.
-void AddRun(const Segment& segment, size_t run, SnapshotStore& snapshots,
-            model::Timeline& timeline) {
-  const std::vector<WriteRecord>& writes = segment.record->writes;
-  const std::vector<std::string> labels = LabelsOf(*segment.record, snapshots);
-  const int first = timeline.steps_size();
+// Appends one run up to its crash point.
+void AddRun(const History& history, size_t index, SnapshotStore& snapshots,
+            std::vector<HistoryStep>& steps) {
+  const Segment& segment = history[index];
+  const RunRecord& record = *segment.record;
+  const std::vector<std::string> labels = LabelsOf(record, snapshots);
+  const auto add = [&](const std::string& actor, const std::string& label,
+                       const std::string& snapshot, size_t log_lines) {
+    steps.push_back({.segment = index,
+                     .actor = actor,
+                     .label = label,
+                     .snapshot = snapshot.empty() ? steps.back().snapshot : snapshot,
+                     .log_lines = log_lines});
+  };
+  add("controller", index == 0 ? "starts" : "restarts", segment.request.snapshot, 0);
+  size_t faulted = steps.size() - 1, points = 0;
   Others others;
-  for (size_t at = 0; at < segment.writes; ++at) {
-    if (writes[at].periodic()) continue;
-    const std::string who = WhoOf(writes[at]);
+  bool is_hit = false, others_go_on = false;
+  for (size_t at = 0; at <= segment.writes; ++at) {
+    for (; points < segment.converged && record.converged[points].writes() <= at; ++points) {
+      const protocol::Converged& point = record.converged[points];
+      add("cluster",
+          point.step() == 0 ? "converges" : absl::StrCat("converges after step ", point.step()),
+          point.snapshot(), point.log_lines());
+      others_go_on = false;
+    }
+    if (at == segment.writes || record.writes[at].periodic()) continue;
+    const WriteRecord& write = record.writes[at];
     std::string label = labels[at];
     for (const char* prefix : {"the user: ", "the cluster: "}) {
       label = std::string(absl::StripPrefix(label, prefix));
     }
-    const bool own = writes[at].by() == WriteRecord::CONTROLLER;
-    const bool goes_on = timeline.steps_size() > first && timeline.steps().rbegin()->who() == who;
-    TimelineStep* step =
-        goes_on ? timeline.mutable_steps(timeline.steps_size() - 1) : timeline.add_steps();
-    step->set_who(who);
-    if (own) {
-      step->set_about(absl::StrCat("process ", run));
-      *step->add_events() = EventOf(writes[at], label);
-    } else {
-      if (!goes_on) others = {};
-      others.Add(writes[at], label);
-      step->set_step(others.Text());
+    const bool own = write.by() == WriteRecord::CONTROLLER;
+    if (!own) {
+      if (others_go_on && steps.back().actor == WhoOf(write) && !write.snapshot().empty()) {
+        steps.pop_back();
+      } else {
+        others = {};
+      }
+      others.Add(write, label);
+      label = others.Text();
     }
+    others_go_on = !own;
+    add(WhoOf(write), label, write.snapshot(), write.log_lines());
+    steps.back().is_own_write = own;
+    if (own) steps.back().response = ResponseTo(write);
+    if (write.faulted() && !std::exchange(is_hit, true)) faulted = steps.size() - 1;
   }
-  if (timeline.steps_size() == first) {
-    TimelineStep* idle = timeline.add_steps();
-    idle->set_who("controller");
-    idle->set_about(absl::StrCat("process ", run));
+  if (!segment.crashed) {
+    using enum RunRecord::End;
+    if (record.end != kConverged) {
+      add("controller", record.end == kTimeout ? "does not converge" : "exits", record.snapshot, 0);
+    }
+    steps.back().log_lines = std::numeric_limits<size_t>::max();
   }
-  TimelineStep& last = *timeline.mutable_steps(timeline.steps_size() - 1);
-  if (!segment.fault_text.empty()) last.add_faults(segment.fault_text);
-  if (!segment.crash_text.empty()) last.add_faults(segment.crash_text);
+  if (!segment.fault_text.empty()) steps[faulted].faults.push_back(segment.fault_text);
+  if (!segment.crash_text.empty()) steps.back().faults.push_back(segment.crash_text);
 }
 
 }  // namespace
 
+std::vector<HistoryStep> StepsOf(const History& history, SnapshotStore& snapshots) {
+  std::vector<HistoryStep> steps;
+  for (size_t index = 0; index < history.size(); ++index) AddRun(history, index, snapshots, steps);
+  return steps;
+}
+
 model::Timeline TimelineOf(const RunResult& result, SnapshotStore& snapshots) {
-  const History& runs = result.history;
   model::Timeline timeline;
-  for (size_t run = 0; run < runs.size(); ++run) AddRun(runs[run], run + 1, snapshots, timeline);
+  for (const HistoryStep& step : StepsOf(result.history, snapshots)) {
+    TimelineStep& added = *timeline.add_steps();
+    added.set_who(step.actor);
+    added.mutable_faults()->Assign(step.faults.begin(), step.faults.end());
+    if (step.is_own_write) {
+      added.set_about(absl::StrCat("process ", step.segment + 1));
+      *added.add_events() = EventOf(step);
+    } else {
+      added.set_step(step.label);
+    }
+  }
   if (timeline.steps().empty()) return timeline;
   TimelineStep& last = *timeline.mutable_steps(timeline.steps_size() - 1);
   for (const Difference& difference : result.differences) {

@@ -12,8 +12,23 @@
 
 namespace live {
 
-// Returns the writes and injected faults of every run in the result's history. The result's
-// differences are attached to the last step.
+// A start of the controller, one of its writes, consecutive writes of another actor, a convergence
+// point, or the end of a run that did not converge. Periodic writes are not steps.
+struct HistoryStep {
+  size_t segment = 0;  // Index into the history.
+  std::string actor;   // "controller", "person", "cluster" or "external".
+  std::string label;
+  bool is_own_write = false;
+  std::string response = {};  // Set if the controller's write was lost or rejected.
+  std::vector<std::string> faults = {};
+  std::string snapshot;  // ID of the state after the step.
+  size_t log_lines = 0;  // The lines of the run's log up to the end of the step; may exceed it.
+};
+
+// Returns the steps of `history`. Reports and `replay --pause-at` number them from 0.
+std::vector<HistoryStep> StepsOf(const History& history, SnapshotStore& snapshots);
+
+// Returns the steps of the result's history. Its differences are attached to the last one.
 model::Timeline TimelineOf(const RunResult& result, SnapshotStore& snapshots);
 
 // Returns up to eight final lines of the controller's output in the history's last run.

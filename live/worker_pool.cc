@@ -6,6 +6,7 @@
 #include <chrono>
 
 #include "absl/strings/str_cat.h"
+#include "base/status_macros.h"
 
 namespace live {
 namespace {
@@ -39,6 +40,7 @@ void RecordEnd(const protocol::Ended& ended, RunRecord& record) {
   record.hint = ended.hint();
   record.health = ended.health();
   record.ms = ended.ms();
+  record.log = ended.log();
   if (!ended.snapshot().empty()) record.snapshot = ended.snapshot();
   record.output.assign(ended.output().begin(), ended.output().end());
   record.watched.assign(ended.watched().begin(), ended.watched().end());
@@ -119,6 +121,41 @@ const RunRecord* WorkerPool::Run(const RunRequest& request) {
 void WorkerPool::DropQueued() {
   for (const auto& [position, request] : queue_) jobs_.erase(request);
   queue_.clear();
+}
+
+absl::StatusOr<std::string> WorkerPool::Pause(const std::string& snapshot) {
+  DropQueued();
+  Worker& worker = workers_[0];
+  while ((!worker.is_open || worker.job != nullptr) && !IsInterrupted()) {
+    if (lost_in_a_row_ >= kLostMax) return absl::UnavailableError(failed_->message());
+    Poll();
+  }
+  std::vector<std::string> command = options_.sandbox;
+  command.insert(command.end(), {"--directory", options_.directory, "--forward"});
+  forwarder_ = std::make_unique<SandboxClient>(command, options_.directory + "/forward.log");
+  ASSIGN_OR_RETURN(protocol::Paused paused, AwaitPaused(*forwarder_));
+  protocol::Request request;
+  request.mutable_pause()->set_snapshot(snapshot);
+  request.mutable_pause()->set_address(paused.address());
+  worker.sandbox->Send(request);
+  ASSIGN_OR_RETURN(paused, AwaitPaused(*worker.sandbox));
+  return paused.kubeconfig();
+}
+
+absl::StatusOr<protocol::Paused> WorkerPool::AwaitPaused(SandboxClient& sandbox) const {
+  const int64_t deadline_ms = NowMs() + kOpenMs;
+  while (!IsInterrupted()) {
+    pollfd wait = {.fd = sandbox.fd(), .events = POLLIN, .revents = 0};
+    poll(&wait, 1, kPollMs);
+    sandbox.Receive();
+    while (const auto response = sandbox.Next()) {
+      if (response->has_paused()) return response->paused();
+      if (response->has_failed()) return absl::UnavailableError(response->failed().message());
+    }
+    if (!sandbox.IsAlive() || NowMs() > deadline_ms)
+      return absl::UnavailableError("the sandbox did not pause: " + sandbox.LastLogLine());
+  }
+  return absl::CancelledError("interrupted");
 }
 
 // Adds a sandbox if the queued runs justify the cost of starting another API server. Only one

@@ -51,6 +51,10 @@ class WorkerPool final : public Runner {
   // Discards the prefetched runs that have not started.
   void DropQueued();
 
+  // Serves `snapshot` on the host's loopback interface until the pool is destroyed, and returns the
+  // text of a kubeconfig. No run may follow. Errors: Unavailable; Cancelled if interrupted.
+  absl::StatusOr<std::string> Pause(const std::string& snapshot);
+
   uint64_t runs_done() const { return runs_done_; }
   uint64_t runs_pending() const { return jobs_.size() - runs_done_; }
   // The sum over all completed runs.
@@ -88,9 +92,11 @@ class WorkerPool final : public Runner {
   void FailJob(Worker& worker, const std::string& reason, bool try_again);
   void Replace(Worker& worker, const std::string& reason);
   bool IsInterrupted() const;
+  absl::StatusOr<protocol::Paused> AwaitPaused(SandboxClient& sandbox) const;
 
   WorkerPoolOptions options_;
   std::vector<Worker> workers_;
+  std::unique_ptr<SandboxClient> forwarder_;  // Set by Pause.
   std::map<RunRequest, Job> jobs_;
   std::map<Position, RunRequest> queue_;
   uint64_t sequence_ = 0;

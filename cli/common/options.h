@@ -63,6 +63,7 @@ struct ReplayOptions {
   bool all = false;
   std::optional<uint32_t> step;  // From 0.
   bool objects = false;
+  std::optional<uint32_t> pause_at;  // From 0.
   std::string against;
   std::string save_regression;
   bool bisect = false;
@@ -125,6 +126,7 @@ struct TryOptions {
   uint64_t states_max = 2000;
   std::optional<uint32_t> parallel;
   std::string table;
+  std::optional<uint32_t> pause_at;  // Set by `replay`.
   std::string schedule_dir = kDefaultScheduleDir;
   OutputFiles outputs;
 };

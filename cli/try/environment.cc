@@ -4,10 +4,13 @@
 #include <cstdlib>
 #include <utility>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "cli/common/command.h"
+#include "live/oracles/text.h"
 
 namespace cli {
 namespace {
@@ -18,6 +21,7 @@ constexpr size_t kRedactedBytesMin = 8;
 std::vector<std::string> FormsOf(const std::string& value) {
   if (value.size() < kRedactedBytesMin) return {};
   std::vector<std::string> forms = absl::StrSplit(value, '\n');
+  for (std::string& line : forms) absl::StripAsciiWhitespace(&line);
   forms.push_back(value);
   forms.push_back(absl::StrReplaceAll(
       value, {{"\\", "\\\\"}, {"\"", "\\\""}, {"\n", "\\n"}, {"\r", "\\r"}, {"\t", "\\t"}}));
@@ -42,6 +46,16 @@ size_t MatchLength(absl::string_view text, absl::string_view form) {
   return length == form.size() || text.substr(length, 2) == ".." ? length : 0;
 }
 
+// Returns the length of the longest start of `text` that is any part of `form`, or 0 if it is
+// short.
+size_t PartLength(absl::string_view text, absl::string_view form) {
+  size_t length = kRedactedBytesMin;
+  while (length <= text.size() && absl::StrContains(form, text.substr(0, length))) ++length;
+  if (--length < kRedactedBytesMin) return 0;
+  while (length < text.size() && (text[length] & 0xC0) == 0x80) ++length;  // Whole UTF-8 sequences.
+  return length;
+}
+
 }  // namespace
 
 Environment::Environment(const std::vector<std::string>& entries) {
@@ -50,27 +64,38 @@ Environment::Environment(const std::vector<std::string>& entries) {
       variables_[entry.substr(0, equals)] = entry.substr(equals + 1);
     } else if (const char* value = std::getenv(entry.c_str())) {
       variables_[entry] = inherited_["${" + entry + "}"] = value;
+      Hide(value, "${" + entry + "}");
     } else {
       Warn("--env " + entry + ": the variable is not set");
     }
   }
 }
 
+void Environment::Hide(const std::string& value, const std::string& placeholder) {
+  for (const std::string& form : FormsOf(value)) placeholders_.emplace(form, placeholder);
+}
+
 std::string Environment::Redact(std::string text) const {
-  std::map<std::string, std::string> placeholders;
-  for (const auto& [placeholder, value] : inherited_) {
-    for (const std::string& form : FormsOf(value)) placeholders[form] = placeholder;
-  }
-  for (size_t at = 0; at < text.size();) {
+  if (placeholders_.empty()) return text;
+  std::string redacted;
+  for (absl::string_view rest = text; !rest.empty();) {
     std::pair<size_t, absl::string_view> longest;  // One value may start with another.
-    for (const auto& [form, placeholder] : placeholders) {
-      const size_t length = MatchLength(absl::string_view(text).substr(at), form);
-      if (length > longest.first) longest = {length, placeholder};
+    const std::string_view start(rest.data(), std::min(rest.size(), kRedactedBytesMin));
+    for (auto form = placeholders_.lower_bound(start);
+         form != placeholders_.end() && form->first.starts_with(start); ++form) {
+      const size_t length = MatchLength(rest, form->first);
+      if (length > longest.first) longest = {length, form->second};
     }
-    if (longest.first > 0) text.replace(at, longest.first, std::string(longest.second));
-    at += std::max<size_t>(1, longest.second.size());
+    if (redacted.ends_with("...")) {  // The start of a value may have been cut off.
+      for (const auto& [form, placeholder] : placeholders_) {
+        const size_t length = PartLength(rest, form);
+        if (length > longest.first) longest = {length, placeholder};
+      }
+    }
+    absl::StrAppend(&redacted, longest.first > 0 ? longest.second : rest.substr(0, 1));
+    rest.remove_prefix(std::max<size_t>(1, longest.first));
   }
-  return text;
+  return redacted;
 }
 
 void Environment::RedactFields(google::protobuf::Message& message) const {
@@ -80,7 +105,9 @@ void Environment::RedactFields(google::protobuf::Message& message) const {
   access.ListFields(message, &fields);
   for (const Field* field : fields) {
     const std::string& name = field->name();
-    if (name == "verdict" || name == "replay" || name.ends_with("_file")) continue;
+    const bool is_word = live::IsOneOf(
+        name, {"verdict", "status", "severity", "group", "actor", "change", "fault", "property"});
+    if (is_word || name == "replay" || name == "files" || name.ends_with("_file")) continue;
     const bool is_text = field->cpp_type() == Field::CPPTYPE_STRING;
     const bool is_message = field->cpp_type() == Field::CPPTYPE_MESSAGE;
     if (!field->is_repeated()) {

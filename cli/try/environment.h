@@ -18,17 +18,21 @@ class Environment {
 
   const std::map<std::string, std::string>& variables() const { return variables_; }
 
+  // Makes Redact replace `value` by `placeholder` too. Inherited values keep their placeholders.
+  void Hide(const std::string& value, const std::string& placeholder);
+
   // Replaces inherited values by "${NAME}", also if they are JSON-escaped, in base64, split into
   // lines or cut off by "...". Values under 8 bytes stay, since they also occur by coincidence.
   std::string Redact(std::string text) const;
-  // Redacts all strings in a report, except its verdict and Stopgap's own paths.
+  // Redacts all strings in a report, except fixed words, file contents and Stopgap's own paths.
   void RedactFields(google::protobuf::Message& message) const;
   // Replaces each "${NAME}" by its inherited value.
   std::string Expand(const std::string& text) const;
 
  private:
   std::map<std::string, std::string> variables_;
-  std::map<std::string, std::string> inherited_;  // By placeholder.
+  std::map<std::string, std::string> inherited_;                  // By placeholder.
+  std::map<std::string, std::string, std::less<>> placeholders_;  // By form of a hidden value.
 };
 
 }  // namespace cli

@@ -20,6 +20,13 @@ TEST(TryEnvironmentTest, RedactsOnlyInheritedValues) {
   EXPECT_EQ(environment.Expand("${TEST_KEY}"), "very\"secret-value");
 }
 
+TEST(TryEnvironmentTest, RedactsAValueWhoseStartIsCutOff) {
+  Environment environment({});
+  environment.Hide("correct-horse-battery-staple", "<redacted>");
+  EXPECT_EQ(environment.Redact("...battery-staple, ...horse-battery... battery-staple"),
+            "...<redacted>, ...<redacted>... battery-staple");
+}
+
 TEST(TryEnvironmentTest, RedactsJsonWrittenByGo) {
   setenv("TEST_URL", "db?user=a&password=<b>", 1);
   EXPECT_EQ(Environment({"TEST_URL"}).Redact("db?user=a\\u0026password=\\u003cb\\u003e"),

@@ -10,8 +10,11 @@
 #include "absl/strings/str_replace.h"
 #include "absl/time/time.h"
 #include "cli/common/command.h"
+#include "cli/try/evidence.h"
+#include "cli/try/position.h"
 #include "live/targets.h"
 #include "live/timeline.h"
+#include "reports/matrix.h"
 #include "reports/result.h"
 
 namespace cli {
@@ -109,8 +112,8 @@ reports::CauseReport CauseOf(Campaign& campaign, const live::Cause& cause) {
     reports::StateDifference* added = report.add_differences();
     added->set_object(difference.object);
     added->set_field(difference.field);
-    added->set_expected(difference.expected);
-    added->set_actual(difference.found);
+    added->set_expected(live::Redacted(difference).expected);
+    added->set_actual(live::Redacted(difference).found);
     const bool elsewhere = live::FindAlike(simplest.differences, difference) == nullptr;
     added->set_text((elsewhere ? "in another schedule, " : "") + DifferenceLine(difference));
   }
@@ -125,7 +128,7 @@ reports::CauseReport CauseOf(Campaign& campaign, const live::Cause& cause) {
 }
 
 // Adds one check per distinct fault sequence, which fails if one of `result.causes` lists it.
-void AddChecks(const Campaign& campaign, reports::Result& result) {
+void AddChecks(Campaign& campaign, reports::Result& result) {
   std::set<std::string> names;
   for (const live::RunResult& run : campaign.results()) {
     const std::string name = DescribeHistory(run.history);
@@ -137,6 +140,12 @@ void AddChecks(const Campaign& campaign, reports::Result& result) {
       if (std::count(cause.seen_in().begin(), cause.seen_in().end(), name) > 0)
         check->add_cause(cause.number());
     }
+    for (const reports::CauseReport& warning : result.warnings()) {
+      if (std::count(warning.seen_in().begin(), warning.seen_in().end(), name) > 0)
+        check->add_warning(warning.number());
+    }
+    SetPosition(campaign, {run.history.begin(), run.history.end() - 1}, run.history.back().request,
+                *check);
     check->set_status(check->cause().empty() ? "passed" : "failed");
     if (check->cause().empty() && live::HasError(run.differences)) {
       check->set_status("skipped");
@@ -145,7 +154,7 @@ void AddChecks(const Campaign& campaign, reports::Result& result) {
   }
 }
 
-void AddUntested(const Campaign& campaign, reports::Result& result) {
+void AddUntested(Campaign& campaign, reports::Result& result) {
   for (const live::UntestedFault& fault : campaign.untested()) {
     result.mutable_campaign()->add_untested(fault.text);
     if (fault.required) result.add_incomplete("a fault never fired: " + fault.text);
@@ -153,7 +162,8 @@ void AddUntested(const Campaign& campaign, reports::Result& result) {
     check->set_group("controller");
     check->set_name(fault.text);
     check->set_status("skipped");
-    check->set_message("the fault never fired");
+    check->set_message(absl::StrCat(reports::kUntestedPrefix, ", because the fault never fired"));
+    SetPosition(campaign, fault.before, fault.request, *check);
   }
 }
 
@@ -311,7 +321,7 @@ std::string TitleOf(const live::Cause& cause) {
 }
 
 reports::Result CampaignResult(Campaign& campaign, const std::vector<std::string>& schedules,
-                               const std::string& input_file) {
+                               const std::string& input_file, const Environment& redactor) {
   reports::Result result = reports::NewResult("stopgap try");
   result.set_revision(Revision());
   if (!campaign.has_begun()) {
@@ -335,6 +345,7 @@ reports::Result CampaignResult(Campaign& campaign, const std::vector<std::string
     reports::CauseReport report = CauseOf(campaign, cause);
     report.set_number(static_cast<uint32_t>(list.size() + 1));
     report.set_input_file(input_file);
+    AddEvidence(campaign, cause, redactor, report);
     if (at < schedules.size()) report.set_schedule_file(schedules[at]);
     report.set_replay(ReplayCommand(report.schedule_file()));
     list.Add(std::move(report));

@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "cli/try/environment.h"
 #include "live/campaign.h"
 #include "reports/result.pb.h"
 
@@ -13,10 +14,11 @@ namespace cli {
 
 // Returns the result of a campaign that has begun or is inconclusive. `schedules` has the saved
 // file of each of `campaign.causes()`, or is empty. `input_file` is the file that CI systems should
-// annotate.
+// annotate. For `redactor`, see AddEvidence.
 reports::Result CampaignResult(live::Campaign& campaign,
                                const std::vector<std::string>& schedules = {},
-                               const std::string& input_file = "");
+                               const std::string& input_file = "",
+                               const Environment& redactor = Environment({}));
 
 // Returns a one-line title, such as "Extra Job default/backup-*".
 std::string TitleOf(const live::Cause& cause);

@@ -6,8 +6,13 @@
 #include <gtest/gtest.h>
 
 #include <string>
+#include <vector>
 
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "cli/common/temp_directory.h"
+#include "cli/try/evidence.h"
+#include "reports/matrix.h"
 #include "reports/render/ci.h"
 #include "reports/render/terminal.h"
 
@@ -30,9 +35,21 @@ class CampaignResultTest : public testing::Test {
     ASSERT_TRUE(campaign.Begin().ok());
     interrupted = interrupt;
     campaign.Explore();
-    result_ = CampaignResult(campaign);
+    const Environment redactor = WithSecretsOf(campaign, Environment({}));
+    result_ = CampaignResult(campaign, {}, "", redactor);
+    redactor.RedactFields(result_);
     text_ = reports::RenderTerminal(result_);
     table_ = WriteTable(campaign);
+  }
+
+  std::string Outcome(const std::string& write, const std::string& fault) const {
+    const reports::Matrix matrix = reports::MatrixOf(result_);
+    for (const reports::Matrix::Row& row : matrix.rows()) {
+      for (const reports::Matrix::Cell& cell : row.cells()) {
+        if (row.write() == write && cell.fault() == fault) return cell.outcome();
+      }
+    }
+    return "";
   }
 
   live::CampaignOptions options_;
@@ -68,6 +85,59 @@ TEST_F(CampaignResultTest, ReportsABugWithItsFault) {
               testing::Contains(testing::Property(&reports::Check::status, "failed")));
   EXPECT_THAT(text_, HasSubstr("BUG 1  Extra Job default/a-*\n"));
   EXPECT_THAT(table_, HasSubstr("| create Job default/a-* | Extra Job default/a-*; "));
+}
+
+TEST_F(CampaignResultTest, AlignsTheFailingRunWithTheReferenceRun) {
+  Run("random-name");
+  const reports::Comparison& runs = result_.causes(0).comparison();
+  std::vector<std::string> rows;
+  for (const reports::Comparison::Row& row : runs.rows()) {
+    const reports::RunStep& step = runs.failing(row.failing());
+    rows.push_back(
+        absl::StrCat(row.reference(), " ", step.label(), ": ", absl::StrJoin(step.log(), "; ")));
+  }
+  // The log of the first process ends at its crash.
+  EXPECT_THAT(
+      rows, testing::ElementsAre("0 starts: ", "1 create Job default/a-*: about to create Job",
+                                 "-1 restarts: ", "-1 create Job default/a-*: about to create Job",
+                                 "2 update Task default/a (status): about to update Task",
+                                 "3 converges: idle"));
+  EXPECT_EQ(result_.causes(0).timeline().steps_size(), runs.failing_size());
+  ASSERT_EQ(runs.failing(4).changes_size(), 1);
+  EXPECT_EQ(runs.failing(4).changes(0).fields(0).path(), "status.job");
+  ASSERT_EQ(runs.state_size(), 1);
+  EXPECT_EQ(runs.state(0).object() + " " + runs.state(0).change(), "Job default/a-*2 added");
+}
+
+TEST_F(CampaignResultTest, RedactsSecretValuesEverywhere) {
+  Run("secret");
+  const std::string all = result_.DebugString();
+  for (const char* shown : {"data.key is <redacted>; it should be <another redacted value>",
+                            "using <redacted>", "<redacted 1>", "<redacted 3>"}) {
+    EXPECT_THAT(all, HasSubstr(shown));
+  }
+  for (const char* value : {"-password", "cGFzc3dvcmQ", "YWJj", "\"abc\\"}) {
+    EXPECT_THAT(all, testing::Not(HasSubstr(value)));
+  }
+}
+
+TEST_F(CampaignResultTest, MatrixHasTheOutcomeOfEachFault) {
+  const std::string create = "create Job default/a", update = "update Task default/a (status)";
+  Run("random-name");
+  EXPECT_EQ(Outcome(create + "-*", "crash"), "failed");
+  EXPECT_EQ(Outcome(create + "-*", "lost response"), "failed");
+  EXPECT_EQ(Outcome(create + "-*", "lost request"), "passed");
+  EXPECT_EQ(Outcome(update, "crash"), "passed");
+  EXPECT_EQ(Outcome("while idle", "crash"), "passed");
+  Run("second-crash");
+  EXPECT_EQ(Outcome(create, "crash"), "passed");
+  EXPECT_EQ(Outcome(create, "second crash"), "failed");
+  Run("counter");
+  EXPECT_EQ(Outcome(create, "crash"), "warning");
+  Run("misses");
+  EXPECT_EQ(Outcome(create, "lost request"), "untested");
+  Run("flaky");
+  EXPECT_THAT(reports::MatrixOf(result_).DebugString(), HasSubstr("outcome: \"unknown\""));
 }
 
 TEST_F(CampaignResultTest, EveryFormatExplainsAnInconclusiveResult) {

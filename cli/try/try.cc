@@ -20,6 +20,8 @@
 #include "cli/common/schedule_directory.h"
 #include "cli/common/temp_directory.h"
 #include "cli/try/environment.h"
+#include "cli/try/evidence.h"
+#include "cli/try/pause.h"
 #include "cli/try/result.h"
 #include "live/campaign.h"
 #include "live/replayer.h"
@@ -202,8 +204,10 @@ void AddTimingFigures(const live::WorkerPool& pool, reports::Result& result) {
 // Prints and writes the reports, and returns the exit code.
 int Report(const TryOptions& options, const Environment& environment, live::Campaign& campaign,
            const std::vector<std::string>& schedules) {
-  reports::Result result = CampaignResult(campaign, schedules, InputFile(options));
-  environment.RedactFields(result);
+  const Environment redactor = WithSecretsOf(campaign, environment);
+  reports::Result result = CampaignResult(campaign, schedules, InputFile(options), redactor);
+  redactor.RedactFields(result);
+  SaveEvidence(result);
   for (auto* causes :
        {result.mutable_causes(), result.mutable_warnings(), result.mutable_flaky()}) {
     for (reports::CauseReport& cause : *causes) {
@@ -240,8 +244,9 @@ absl::StatusOr<int> WithCampaign(const TryOptions& options, const Environment& e
   }
   if (!status.ok()) {
     // Not Warn: the message may include several lines of the controller's output.
-    std::fprintf(stderr, "stopgap: %s\n",
-                 environment.Redact(std::string(status.message())).c_str());
+    std::fprintf(
+        stderr, "stopgap: %s\n",
+        WithSecretsOf(campaign, environment).Redact(std::string(status.message())).c_str());
     return campaign.is_inconclusive() ? Report(options, environment, campaign, {}) : kExitUsage;
   }
   for (const std::string& limit : campaign.opened().limits()) Warn(limit);
@@ -286,13 +291,16 @@ absl::StatusOr<int> ReplayTry(TryOptions options, model::Path path) {
     if (!campaign.results().empty()) {
       const live::RunResult& run = campaign.results().back();
       model::Timeline timeline = live::TimelineOf(run, campaign.snapshots());
-      environment.RedactFields(timeline);
+      const Environment redactor = WithSecretsOf(campaign, environment);
+      redactor.RedactFields(timeline);
       Print(reports::TimelineText(timeline));
       for (const std::string& line : live::LastOutput(run))
-        std::printf("     | %s\n", environment.Redact(line).c_str());
+        std::printf("     | %s\n", redactor.Redact(line).c_str());
       std::puts("");
     }
-    return Report(options, environment, campaign, {});
+    const int code = Report(options, environment, campaign, {});
+    if (options.pause_at) RETURN_IF_ERROR(PauseAt(*options.pause_at, environment, campaign));
+    return code;
   });
 }
 

@@ -34,6 +34,27 @@ const Difference* FindAlike(const Differences& differences, const Difference& wa
 
 std::string KindInTitle(const std::string& title) { return title.substr(0, title.find(' ')); }
 
+bool HoldsSecretValues(const std::string& title, const std::string& field) {
+  return KindInTitle(title) == "Secret" &&
+         (field.starts_with("data.") || field.ends_with("/last-applied-configuration"));
+}
+
+Difference Redacted(Difference difference) {
+  if (difference.kind != Difference::Kind::kField ||
+      !HoldsSecretValues(difference.object, difference.field))
+    return difference;
+  // Other texts describe a value, as "32 random bytes" does.
+  const auto is_value = [](const std::string& text) {
+    return (text.starts_with('"') || text.starts_with("...")) && text != "\"\"" &&
+           text != "\"<random>\"";
+  };
+  const bool found_value = is_value(difference.found);
+  if (found_value) difference.found = "<redacted>";
+  if (is_value(difference.expected))
+    difference.expected = found_value ? "<another redacted value>" : "<redacted>";
+  return difference;
+}
+
 std::string Describe(const Difference& difference) {
   using enum Difference::Kind;
   const std::string& found = difference.found;
@@ -68,7 +89,7 @@ std::string Describe(const Difference& difference) {
     case kValueLost:
       return field + "loses its generated value";
     case kField:
-      return DescribeField(difference);
+      return DescribeField(Redacted(difference));
     case kValueMismatch:
       return field + "does not match " +
              (difference.expected.empty() ? "its copy" : difference.expected);

@@ -64,6 +64,12 @@ const Difference* FindAlike(const Differences& differences, const Difference& wa
 // Returns the Kubernetes kind in a title such as "Task default/a".
 std::string KindInTitle(const std::string& title);
 
+// Returns whether a field of the object with this title holds the values of a Secret.
+bool HoldsSecretValues(const std::string& title, const std::string& field);
+
+// Returns `difference` with placeholders for the values of a Secret.
+Difference Redacted(Difference difference);
+
 // Returns one line to print after the object's name, such as "is missing".
 std::string Describe(const Difference& difference);
 

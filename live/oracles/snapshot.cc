@@ -1,10 +1,13 @@
 #include "live/oracles/snapshot.h"
 
 #include <algorithm>
+#include <cstdio>
 #include <fstream>
 #include <optional>
 #include <sstream>
 
+#include "absl/strings/escaping.h"
+#include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
@@ -169,10 +172,58 @@ const Object& SnapshotStore::ConvertExternal(const std::string& dump) {
   return object;
 }
 
-Snapshot SnapshotStore::Load(const std::string& id) {
+protocol::Snapshot SnapshotStore::ReadSnapshot(const std::string& id) const {
   protocol::Snapshot stored;
   std::ifstream file(absl::StrCat(directory_, "/snapshots/", id), std::ios::binary);
   STOPGAP_CHECK(file && stored.ParseFromIstream(&file), "cannot read snapshot " + id);
+  return stored;
+}
+
+std::vector<Json> SnapshotStore::StoredObjects(const std::string& id) const {
+  const protocol::Snapshot stored = ReadSnapshot(id);
+  std::vector<Json> objects;
+  for (const auto& [key, digest] :
+       std::map<std::string, std::string>(stored.objects().begin(), stored.objects().end())) {
+    objects.push_back(ParseJson(ReadBlob(digest)).value_or(Json::object()));
+  }
+  return objects;
+}
+
+std::set<std::string> SnapshotStore::SecretValues(const std::string& id) {
+  const protocol::Snapshot stored = ReadSnapshot(id);
+  std::set<std::string> values;
+  std::string names;
+  for (const auto& [key, digest] : stored.objects()) {
+    const StoredObject& object = Read(digest);
+    absl::StrAppend(&names, object.name_space, " ", object.name, " ");
+    if (object.kind != "Secret") continue;
+    const Json secret = ParseJson(ReadBlob(digest)).value_or(Json::object());
+    const Json* data = FindField(secret, "data");
+    if (data == nullptr || !data->is_object()) continue;
+    for (const auto& [name, encoded] : data->get_ref<const Json::object_t&>()) {
+      absl::StrAppend(&names, name, " ");
+      std::string value;
+      if (absl::Base64Unescape(ScalarText(encoded), &value)) values.insert(value);
+    }
+  }
+  std::erase_if(values, [&](const std::string& value) { return absl::StrContains(names, value); });
+  return values;
+}
+
+std::vector<std::string> SnapshotStore::LogOf(const RunRecord& run) const {
+  std::vector<std::string> lines;
+  if (run.log.empty()) return lines;
+  std::ifstream file(absl::StrCat(directory_, "/logs/", run.log), std::ios::binary);
+  for (std::string line; std::getline(file, line);) lines.push_back(line);
+  return lines;
+}
+
+void SnapshotStore::DiscardLog(const RunRecord& run) const {
+  if (!run.log.empty()) std::remove(absl::StrCat(directory_, "/logs/", run.log).c_str());
+}
+
+Snapshot SnapshotStore::Load(const std::string& id) {
+  const protocol::Snapshot stored = ReadSnapshot(id);
   // Protobuf maps have no defined order.
   std::map<std::string, std::string> digests(stored.objects().begin(), stored.objects().end());
   for (const std::string& lock : stored.locks()) digests.erase(lock);

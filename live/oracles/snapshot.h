@@ -69,6 +69,16 @@ class SnapshotStore {
   // Returns whether an object disappears, starts deletion or is scaled down between two snapshots.
   bool Removes(const std::string& before_id, const std::string& after_id);
 
+  // Returns the snapshot's objects as the API server stored them, in key order. Aborts as Get does.
+  std::vector<Json> StoredObjects(const std::string& id) const;
+  // Returns the decoded values of the snapshot's Secrets, apart from those that are also part of an
+  // object's name or of the Secret's keys.
+  std::set<std::string> SecretValues(const std::string& id);
+
+  // Returns the lines of the controller's output in a run, or none if they were discarded.
+  std::vector<std::string> LogOf(const RunRecord& run) const;
+  void DiscardLog(const RunRecord& run) const;
+
   // Replaces the mask and discards all cached snapshots.
   void SetMask(Mask mask);
   const Mask& mask() const { return mask_; }
@@ -83,6 +93,7 @@ class SnapshotStore {
  private:
   using ByUid = std::map<std::string, const StoredObject*>;
 
+  protocol::Snapshot ReadSnapshot(const std::string& id) const;
   Snapshot Load(const std::string& id);
   const StoredObject& Read(const std::string& digest);
   std::string ReadBlob(const std::string& digest) const;

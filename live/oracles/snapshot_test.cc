@@ -68,6 +68,27 @@ std::string Job(const std::string& name, const std::string& owner = kUid) {
       R"(","ownerReferences":[{"name":"a","uid":")", owner, R"("}]}})");
 }
 
+TEST_F(SnapshotStoreTest, ShowsALongValueWhereItDiffers) {
+  SnapshotStore snapshots(directory_);
+  const auto describe = [&](const std::string& a, const std::string& b) {
+    const auto put = [&](const std::string& text) {
+      return Put({Task(absl::StrCat(R"("spec":{"text":")", text, "\"}"))});
+    };
+    return DescribeAll(snapshots, put(a), put(b)).at(0);
+  };
+  const std::string same(300, 'x');
+  // In the middle, in a line's middle, and only in the order of lines.
+  for (const auto& [expected, found] : std::map<std::string, std::string>{
+           {same + "good" + same, same + "evil" + same},
+           {"a\\n" + same + "good" + same, "a\\n" + same + "evil" + same},
+           {same + "\\ngood\\n" + same + "\\nevil", same + "\\nevil\\n" + same + "\\ngood"}}) {
+    const std::string line = describe(expected, found);
+    EXPECT_LT(line.find("evil"), line.find("it should be")) << line;
+    EXPECT_NE(line.find("good", line.find("it should be")), std::string::npos) << line;
+    EXPECT_LT(line.size(), 300u);
+  }
+}
+
 TEST_F(SnapshotStoreTest, IgnoresServerAssignedValues) {
   SnapshotStore snapshots(directory_);
   const std::string one =

@@ -15,28 +15,44 @@
 namespace live {
 namespace {
 
-// Returns a field for display, or "" if it is not set. A long value is reduced to the lines that
-// `other` lacks, and Secret data is encoded again.
-std::string Shown(const Object& object, const Object& other, const std::string& path) {
-  constexpr size_t kBytesMax = 100;
+constexpr size_t kShownBytesMax = 100;
+
+// Returns a field on one line, or "" if it is not set. Secret data is encoded again. With `reduce`,
+// a long value keeps only the lines that `other` lacks.
+std::string OneLine(const Object& object, const Object& other, const std::string& path,
+                    bool reduce) {
   const auto field = object.fields.find(path);
   if (field == object.fields.end()) return "";
   std::string text = field->second.text;
   if (object.kind == "Secret" && IsWithin(path, "data") && !text.starts_with(kRandom)) {
     text = absl::Base64Escape(text);
   }
-  if (std::max(text.size(), other.Text(path).size()) > kBytesMax && absl::StrContains(text, '\n')) {
+  if (reduce && std::max(text.size(), other.Text(path).size()) > kShownBytesMax &&
+      absl::StrContains(text, '\n')) {
     text = absl::StrCat("...", absl::StrJoin(LinesOnlyIn(text, other.Text(path)), "\n"), "...");
   }
   if (field->second.type == Value::Type::kList) {
-    text = absl::StrCat("[", absl::StrReplaceAll(text, {{"\n", ", "}}), "]");
-  } else if (field->second.type == Value::Type::kString) {
-    text = PrintJson(text);
+    return absl::StrCat("[", absl::StrReplaceAll(text, {{"\n", ", "}}), "]");
   }
-  if (text.size() <= kBytesMax) return text;
-  size_t end = kBytesMax;
-  while (end > 0 && (text[end] & 0xC0) == 0x80) --end;  // Keep UTF-8 sequences whole.
-  return text.substr(0, end) + "...";
+  return field->second.type == Value::Type::kString ? PrintJson(text) : text;
+}
+
+// Returns a field for display. A long value is cut to the part where it first differs from `other`.
+std::string Shown(const Object& object, const Object& other, const std::string& path) {
+  constexpr size_t kContextBytes = 40;
+  // If only the order of the lines differs, the reduced values are equal.
+  const bool reduce = OneLine(object, other, path, true) != OneLine(other, object, path, true);
+  const std::string text = OneLine(object, other, path, reduce);
+  const std::string theirs = OneLine(other, object, path, reduce);
+  if (text.size() <= kShownBytesMax) return text;
+  const auto common = static_cast<size_t>(absl::c_mismatch(text, theirs).first - text.begin());
+  size_t begin = common < kShownBytesMax - kContextBytes ? 0 : common - kContextBytes;
+  size_t end = std::min(text.size(), begin + kShownBytesMax);
+  for (size_t* cut : {&begin, &end}) {
+    while (*cut > 0 && (text[*cut] & 0xC0) == 0x80) --*cut;  // Keep UTF-8 sequences whole.
+  }
+  return absl::StrCat(begin > 0 ? "..." : "", text.substr(begin, end - begin),
+                      end < text.size() ? "..." : "");
 }
 
 void CompareFields(const std::string& title, const Object& expected, const Object& found,

@@ -1,6 +1,7 @@
 #include "reports/render/details.h"
 
 #include <algorithm>
+#include <map>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
@@ -17,6 +18,37 @@ std::string ScenarioList(const CauseReport& cause) {
   return absl::StrCat(Plural(names.size(), "scenario"), ": ",
                       absl::StrJoin(names.begin(), names.begin() + shown, ", "),
                       shown < names.size() ? ", ..." : "");
+}
+
+// Longer lists of masked fields and untested faults are summarized.
+constexpr int kListedMax = 12;
+constexpr char kWholeList[] = "; --json and --html list them all";
+
+// In a long list, counts the fields that are masked for the same reason by their objects' kind.
+void AddMasked(const Result& result, std::vector<std::string>& lines) {
+  std::map<std::string, std::vector<const MaskedField*>> by_reason;
+  for (const MaskedField& masked : result.masked_fields()) {
+    // A difference between the reference runs follows the colon.
+    by_reason[masked.reason().substr(0, masked.reason().find(':'))].push_back(&masked);
+  }
+  constexpr size_t kFew = 3;
+  for (const auto& [reason, fields] : by_reason) {
+    std::map<std::string, int> kinds;
+    for (const MaskedField* masked : fields) {
+      if (result.masked_fields_size() > kListedMax && fields.size() > kFew) {
+        ++kinds[masked->object().substr(0, masked->object().find(' '))];
+        continue;
+      }
+      lines.push_back(absl::StrCat("masked: ", masked->object(), masked->field().empty() ? "" : " ",
+                                   masked->field(), " (", masked->reason(), ")"));
+    }
+    if (kinds.empty()) continue;
+    const auto count = [](std::string* text, const auto& kind) {
+      absl::StrAppend(text, kind.second, " in ", kind.first);
+    };
+    lines.push_back(absl::StrCat("masked: ", fields.size(), " fields (", reason,
+                                 "): ", absl::StrJoin(kinds, ", ", count), kWholeList));
+  }
 }
 
 }  // namespace
@@ -44,6 +76,7 @@ std::vector<Detail> DetailsOf(const CauseReport& cause) {
   if (!cause.scenario().empty()) add("seen in", ScenarioList(cause));
   add("also fails", absl::StrJoin(cause.also_violates(), ", "));
   add("replay", cause.replay(), /*is_command=*/true);
+  if (!cause.saved_file().empty()) add("log", cause.saved_file(0), /*is_command=*/true);
   add("explain", cause.explain(), /*is_command=*/true);
   return details;
 }
@@ -59,12 +92,13 @@ std::vector<std::string> NoticesOf(const Result& result) {
   for (const std::string& line : result.campaign().conditions()) {
     lines.push_back("condition: " + line);
   }
-  for (const MaskedField& masked : result.masked_fields()) {
-    lines.push_back(absl::StrCat("masked: ", masked.object(), masked.field().empty() ? "" : " ",
-                                 masked.field(), " (", masked.reason(), ")"));
+  AddMasked(result, lines);
+  const auto& untested = result.campaign().untested();
+  for (int at = 0; at < std::min(untested.size(), kListedMax); ++at)
+    lines.push_back("untested: " + untested[at]);
+  if (untested.size() > kListedMax) {
+    lines.push_back(absl::StrCat("untested: ", untested.size() - kListedMax, " more", kWholeList));
   }
-  for (const std::string& fault : result.campaign().untested())
-    lines.push_back("untested: " + fault);
   for (const CauseReport& cause : result.warnings()) {
     lines.push_back("warning: " +
                     (cause.differences().empty() ? cause.title() : cause.differences(0).text()));

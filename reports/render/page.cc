@@ -5,6 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/string_view.h"
+#include "reports/matrix.h"
 #include "reports/render/page_html.h"
 
 namespace reports {
@@ -29,7 +30,14 @@ void KeepWrites(Passes& passes) {
 // Removes data that the page does not display, to keep the file small.
 Result Slim(const Result& result) {
   Result slim = result;
+  *slim.mutable_matrix() = MatrixOf(result);
   if (!slim.has_campaign()) slim.clear_details();
+  for (auto* findings : {slim.mutable_causes(), slim.mutable_warnings(), slim.mutable_flaky()}) {
+    for (CauseReport& finding : *findings) {
+      finding.clear_files();
+      if (finding.has_comparison()) finding.clear_timeline();
+    }
+  }
   for (CauseReport& cause : *slim.mutable_causes()) {
     cause.clear_schedule();
     KeepWrites(*cause.mutable_timeline()->mutable_next());

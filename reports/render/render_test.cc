@@ -32,6 +32,38 @@ std::string LastLine(const std::string& verdict, const std::vector<std::string>&
   return summary.substr(summary.rfind('\n', summary.size() - 2) + 1);
 }
 
+TEST(TerminalTest, SummarizesALongListOfMaskedFields) {
+  Result result;
+  for (int i = 0; i < 140; ++i) {
+    MaskedField* masked = result.add_masked_fields();
+    masked->set_object(absl::StrCat(i < 100 ? "Job" : "Pod", " default/a"));
+    masked->set_field(absl::StrCat("field", i));
+    masked->set_reason(i == 0 ? "--ignore" : "generated");
+  }
+  EXPECT_EQ(
+      RenderTerminal(result),
+      "masked: Job default/a field0 (--ignore)\n"
+      "masked: 139 fields (generated): 99 in Job, 40 in Pod; --json and --html list them all\n"
+      "\nverdict: \n");
+  for (const std::string& whole : {ToJson(result), RenderHtml(result)}) {
+    for (int i = 0; i < 140; ++i)
+      EXPECT_TRUE(absl::StrContains(whole, absl::StrCat("\"field", i, "\"")));
+  }
+}
+
+TEST(PageTest, GateMatrixPassesOnlyTheStopsOfCompleteScenariosWithoutViolations) {
+  for (const std::string verdict : {kReadable, kUndecided, kUnreadable}) {
+    Result result;
+    ScenarioReport* scenario = result.mutable_gate()->add_scenarios();
+    scenario->set_verdict(verdict);
+    scenario->add_windows()->set_write("job-created");
+    if (verdict == kUnreadable) scenario->add_violations();
+    EXPECT_TRUE(absl::StrContains(RenderHtml(result), verdict == kReadable
+                                                          ? R"("outcome":"passed")"
+                                                          : R"("outcome":"unknown")"));
+  }
+}
+
 TEST(TerminalTest, EndsWithAnIndexOfCauses) {
   GateReport report;
   ScenarioReport* scenario = report.add_scenarios();

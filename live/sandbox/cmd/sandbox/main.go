@@ -24,6 +24,7 @@ import (
 func main() {
 	dir := flag.String("directory", "", "snapshot directory shared by all sandboxes, preferably on tmpfs")
 	verbose := flag.Bool("verbose", false, "write the client libraries' log to standard error")
+	forward := flag.Bool("forward", false, "only relay connections from the host to a paused sandbox")
 	flag.Parse()
 	if *dir == "" || flag.NArg() > 0 {
 		fmt.Fprintln(os.Stderr, "usage: sandbox --directory DIR")
@@ -31,6 +32,13 @@ func main() {
 	}
 	// The client handles interruptions, and stops the sandbox by closing its input.
 	signal.Ignore(syscall.SIGINT, syscall.SIGPIPE)
+	if *forward {
+		if err := sandbox.Forward(*dir, os.Stdin, protocol.NewWriter(os.Stdout)); err != nil {
+			fmt.Fprintln(os.Stderr, err)
+			os.Exit(1)
+		}
+		return
+	}
 	if !isolate.IsChild() {
 		os.Exit(isolate.Reexec(*dir))
 	}

@@ -109,6 +109,14 @@ current-context: direct
 
 // Kubeconfig writes an administrator's kubeconfig for other processes and returns its path.
 func (s *Server) Kubeconfig() (string, error) {
-	file, authority := s.path("admin.kubeconfig"), base64.StdEncoding.EncodeToString(s.options.Authority.Certificate)
-	return file, os.WriteFile(file, fmt.Appendf(nil, adminKubeconfig, s.address, authority, s.token), 0o600)
+	file := s.path("admin.kubeconfig")
+	return file, os.WriteFile(file, []byte(s.KubeconfigAt(s.address)), 0o600)
 }
+
+// KubeconfigAt returns an administrator's kubeconfig for a loopback address that leads to Address.
+func (s *Server) KubeconfigAt(address string) string {
+	return fmt.Sprintf(adminKubeconfig, address, base64.StdEncoding.EncodeToString(s.options.Authority.Certificate), s.token)
+}
+
+// Address returns the HOST:PORT at which kube-apiserver listens.
+func (s *Server) Address() string { return s.address }

@@ -26,6 +26,7 @@ func (r *run) Read(groupKind, namespace, name string) {
 }
 
 func (r *run) logged(line string) {
+	r.log.add(line)
 	if r.errors.Logged(line) {
 		r.activity.failed(loggedError, r.Now())
 	}

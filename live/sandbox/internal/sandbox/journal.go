@@ -128,7 +128,7 @@ func (r *run) Record(w *protocol.WriteRecord) {
 	}
 	r.errors.Wrote(w, effect.Relevant)
 	w.Snapshot, w.Ms = r.name, now.Sub(r.began).Milliseconds()
-	w.ClusterPending = r.isClusterPending()
+	w.ClusterPending, w.LogLines = r.isClusterPending(), r.log.count()
 	r.evaluateWrite(w)
 	j.held = append(j.held, heldWrite{w, effect})
 	r.stopwatch.recorded(began)

@@ -175,6 +175,7 @@ func (r *run) converge() {
 	// The snapshot is that of the last change. A newer one would give restarts an extra horizon.
 	point := &protocol.Converged{
 		Snapshot: r.name, Step: r.state.StepsDone, Writes: r.journal.sent, DelayMs: r.delay(now).Milliseconds(),
+		LogLines: r.log.count(),
 	}
 	r.evaluateConverged(point)
 	for _, p := range r.tracker.Periodic(now) {

@@ -29,6 +29,7 @@ type run struct {
 	session  *proxy.Session
 	errors   *health.Errors
 	activity activity
+	log      runLog
 
 	// The run is over when ctx is done. Its cause is an ending or a failure.
 	ctx      context.Context
@@ -226,5 +227,6 @@ func (r *run) reportEnd(reason protocol.Ended_Reason) {
 		Output: lines, Hint: r.hintAt(reason, code, lines), Health: r.healthAt(reason),
 		Watched: r.session.Watched(), StaleReadable: r.session.StaleReadable(), ReadDirectly: r.session.ReadDirectly(),
 		FaultFired: r.fired || r.session.Fired(), Restarts: r.restarts, Timing: r.stopwatch.timing(),
+		Log: r.log.save(r.sandbox.dir),
 	})
 }

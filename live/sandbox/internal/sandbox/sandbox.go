@@ -95,6 +95,8 @@ func Serve(ctx context.Context, dir string, in io.Reader, out *protocol.Writer) 
 			err = protocol.InputErrorf("the first request must be open")
 		case q.GetRun() != nil:
 			err = s.run(q.GetRun())
+		case q.GetPause() != nil:
+			err = s.pause(q.GetPause())
 		}
 		if err != nil {
 			s.out.Fail(err)

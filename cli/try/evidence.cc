@@ -1,0 +1,260 @@
+#include "cli/try/evidence.h"
+
+#include <algorithm>
+#include <filesystem>
+#include <map>
+#include <set>
+#include <string>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
+#include "cli/common/outputs.h"
+#include "live/oracles/state.h"
+#include "live/timeline.h"
+
+namespace cli {
+namespace {
+
+using ObjectDiffs = google::protobuf::RepeatedPtrField<reports::ObjectDiff>;
+using RunSteps = google::protobuf::RepeatedPtrField<reports::RunStep>;
+
+constexpr size_t kStepLogLinesMax = 50;
+
+// Compares snapshots. It numbers the values of Secrets, so that equal ones can be recognized.
+class Differ {
+ public:
+  // Pairs objects by UID within a run, and by title across runs.
+  enum class Match { kByUid, kByTitle };
+
+  ObjectDiffs Diff(const live::Snapshot& before, const live::Snapshot& after, Match match) {
+    const auto find = [&](const live::Snapshot& in, const auto& entry) {
+      return match == Match::kByUid ? in.FindUid(entry.second->uid) : in.Find(entry.first);
+    };
+    ObjectDiffs diffs;
+    for (const auto& entry : before.objects) {
+      if (after.Find(entry.first) == entry.second || find(after, entry) != nullptr) continue;
+      reports::ObjectDiff& diff = *diffs.Add();
+      diff.set_object(entry.first);
+      diff.set_change("removed");
+    }
+    const live::Fields none;
+    for (const auto& entry : after.objects) {
+      if (before.Find(entry.first) == entry.second) continue;
+      const live::Object* old = find(before, entry);
+      const live::Fields &from = old == nullptr ? none : old->fields, &to = entry.second->fields;
+      reports::ObjectDiff diff;
+      diff.set_object(entry.first);
+      diff.set_change(old == nullptr ? "added" : "changed");
+      for (const std::string& path : live::ChangedPaths(from, to)) {
+        reports::ObjectDiff::Field& field = *diff.add_fields();
+        field.set_path(path);
+        field.set_before(Text(entry.first, from, path));
+        field.set_after(Text(entry.first, to, path));
+      }
+      if (!diff.fields().empty()) diffs.Add(std::move(diff));
+    }
+    return diffs;
+  }
+
+ private:
+  std::string Text(const std::string& title, const live::Fields& fields, const std::string& path) {
+    const auto field = fields.find(path);
+    if (field == fields.end()) return "";
+    const auto& [text, type] = field->second;
+    if (live::HoldsSecretValues(title, path) && !text.empty() && text != live::kRandom) {
+      return absl::StrCat("<redacted ", secrets_.emplace(text, secrets_.size() + 1).first->second,
+                          ">");
+    }
+    if (type == live::Value::Type::kList)
+      return absl::StrCat("[", absl::StrReplaceAll(text, {{"\n", ", "}}), "]");
+    return type == live::Value::Type::kString ? absl::StrCat("\"", text, "\"") : text;
+  }
+
+  std::map<std::string, size_t> secrets_;
+};
+
+// Fills `steps` and returns the whole log, in which a line marks each step.
+std::string AddRunSteps(const live::History& history, live::SnapshotStore& snapshots,
+                        Differ& differ, RunSteps& steps) {
+  std::string text, before = history[0].request.snapshot;
+  std::vector<std::string> log;
+  size_t line = 0, segment = history.size();
+  for (const live::HistoryStep& step : live::StepsOf(history, snapshots)) {
+    if (std::exchange(segment, step.segment) != step.segment) {
+      log = snapshots.LogOf(*history[segment].record);
+      line = 0;
+    }
+    reports::RunStep& added = *steps.Add();
+    added.set_actor(step.actor);
+    added.set_label(step.label);
+    added.set_response(step.response);
+    added.mutable_faults()->Assign(step.faults.begin(), step.faults.end());
+    *added.mutable_changes() =
+        differ.Diff(snapshots.Get(before), snapshots.Get(step.snapshot), Differ::Match::kByUid);
+    before = step.snapshot;
+    for (const size_t end = std::min(step.log_lines, log.size()); line < end; ++line) {
+      absl::StrAppend(&text, log[line], "\n");
+      if (end - line <= kStepLogLinesMax) {
+        added.add_log(log[line]);
+      } else {
+        added.set_log_omitted(added.log_omitted() + 1);
+      }
+    }
+    absl::StrAppend(&text, "---- step ", steps.size() - 1, ", ", step.actor, ": ", step.label,
+                    "\n");
+    for (const std::string& fault : step.faults)
+      absl::StrAppend(&text, "---- fault: ", fault, "\n");
+  }
+  return text;
+}
+
+// Steps with equal keys correspond. Occurrences are counted from each start of the controller, and
+// the built-in controllers' writes are grouped by timing, so the key omits both.
+std::string AlignmentKey(const reports::RunStep& step) {
+  if (step.actor() == "cluster" && !step.label().starts_with("converges")) return step.actor();
+  std::string label = step.label();
+  if (const size_t end = label.find(" time"); end != std::string::npos) {
+    const size_t begin = label.rfind(", ", end);
+    if (begin != std::string::npos) label.erase(begin, end + 5 - begin);
+  }
+  return absl::StrCat(step.actor(), " ", label, " ", step.response());
+}
+
+// Aligns the runs on a longest common subsequence.
+void Align(reports::Comparison& comparison) {
+  std::vector<std::string> left, right;
+  for (const reports::RunStep& step : comparison.reference()) left.push_back(AlignmentKey(step));
+  for (const reports::RunStep& step : comparison.failing()) right.push_back(AlignmentKey(step));
+  // By the two positions from which the suffixes start.
+  std::vector common(left.size() + 1, std::vector<uint32_t>(right.size() + 1));
+  for (size_t i = left.size(); i-- > 0;) {
+    for (size_t j = right.size(); j-- > 0;) {
+      common[i][j] = left[i] == right[j] ? common[i + 1][j + 1] + 1
+                                         : std::max(common[i + 1][j], common[i][j + 1]);
+    }
+  }
+  for (size_t i = 0, j = 0; i < left.size() || j < right.size();) {
+    const bool both = i < left.size() && j < right.size();
+    const bool same = both && left[i] == right[j];
+    const bool only_right = both ? !same && common[i][j + 1] >= common[i + 1][j] : i == left.size();
+    reports::Comparison::Row& row = *comparison.add_rows();
+    row.set_reference(only_right ? -1 : static_cast<int32_t>(i++));
+    row.set_failing(same || only_right ? static_cast<int32_t>(j++) : -1);
+  }
+}
+
+// Returns the snapshot at the last convergence point after a workload step, or else the last one.
+std::string StateAfterStep(const live::History& history, int64_t step) {
+  std::string snapshot = history.back().snapshot;
+  for (const live::Segment& segment : history) {
+    for (size_t i = 0; i < segment.converged; ++i) {
+      if (segment.record->converged[i].step() == step)
+        snapshot = segment.record->converged[i].snapshot();
+    }
+  }
+  return snapshot;
+}
+
+void RedactJson(const Environment& redactor, const std::string& title, const std::string& path,
+                live::Json& value) {
+  if (value.is_string()) {
+    std::string& text = value.get_ref<std::string&>();
+    text = live::HoldsSecretValues(title, path) && !text.empty() ? "<redacted>"
+                                                                 : redactor.Redact(text);
+  } else if (value.is_array()) {
+    for (live::Json& item : value) RedactJson(redactor, title, path, item);
+  } else if (value.is_object()) {
+    live::Json redacted = live::Json::object();
+    for (auto& [key, member] : value.get_ref<live::Json::object_t&>()) {
+      RedactJson(redactor, title, path.empty() ? key : absl::StrCat(path, ".", key), member);
+      redacted[redactor.Redact(key)] = std::move(member);
+    }
+    value = std::move(redacted);
+  }
+}
+
+// Returns a List, as `kubectl get -o json` prints it.
+std::string ObjectsFile(std::vector<live::Json> objects, const Environment& redactor) {
+  for (live::Json& object : objects) {
+    if (const auto metadata = object.find("metadata");
+        metadata != object.end() && metadata->is_object()) {
+      metadata->erase("managedFields");
+    }
+    RedactJson(redactor, live::StringField(object, "kind"), "", object);
+  }
+  const live::Json list = {{"apiVersion", "v1"}, {"kind", "List"}, {"items", objects}};
+  return list.dump(2, ' ', false, live::Json::error_handler_t::replace) + "\n";
+}
+
+}  // namespace
+
+Environment WithSecretsOf(live::Campaign& campaign, Environment environment) {
+  if (campaign.opened().snapshot().empty()) return environment;
+  std::set<const live::RunRecord*> runs;
+  if (campaign.has_begun()) runs.insert(&campaign.reference());
+  for (const live::RunResult& run : campaign.results()) {
+    if (run.differences.empty() && &run != &campaign.results().back()) continue;
+    for (const live::Segment& segment : run.history) runs.insert(segment.record);
+  }
+  std::set<std::string> ids = {campaign.opened().snapshot()}, values;
+  for (const live::RunRecord* run : runs) {
+    for (const live::WriteRecord& write : run->writes) {
+      if (write.kind() == "Secret" && !write.snapshot().empty()) ids.insert(write.snapshot());
+    }
+  }
+  for (const std::string& id : ids) values.merge(campaign.snapshots().SecretValues(id));
+  for (const std::string& value : values) environment.Hide(value, "<redacted>");
+  return environment;
+}
+
+void AddEvidence(live::Campaign& campaign, const live::Cause& cause, const Environment& redactor,
+                 reports::CauseReport& report) {
+  live::SnapshotStore& snapshots = campaign.snapshots();
+  const live::RunResult& failing = campaign.results()[cause.results[0]];
+  const live::History reference = {
+      live::WholeRun({.snapshot = campaign.opened().snapshot()}, campaign.reference())};
+  reports::Comparison& comparison = *report.mutable_comparison();
+  Differ differ;
+  const auto add = [&](const std::string& name, const live::History& history, RunSteps& steps) {
+    reports::CauseReport::File& log = *report.add_files();
+    log.set_suffix(name + ".log");
+    log.set_content(redactor.Redact(AddRunSteps(history, snapshots, differ, steps)));
+    reports::CauseReport::File& objects = *report.add_files();
+    objects.set_suffix(name + ".objects.json");
+    objects.set_content(ObjectsFile(snapshots.StoredObjects(history.back().snapshot), redactor));
+  };
+  add("", failing.history, *comparison.mutable_failing());
+  add(".reference", reference, *comparison.mutable_reference());
+  Align(comparison);
+
+  const auto own = std::find_if(failing.differences.begin(), failing.differences.end(),
+                                [&](const auto& one) { return live::Shows({one}, cause); });
+  const int64_t step = own == failing.differences.end() ? failing.differences[0].step : own->step;
+  comparison.set_workload_step(static_cast<uint32_t>(step));
+  *comparison.mutable_state() =
+      differ.Diff(snapshots.Get(StateAfterStep(reference, step)),
+                  snapshots.Get(StateAfterStep(failing.history, step)), Differ::Match::kByTitle);
+}
+
+std::vector<reports::CauseReport*> FindingsOf(reports::Result& result) {
+  std::vector<reports::CauseReport*> findings;
+  for (auto* list : {result.mutable_causes(), result.mutable_warnings(), result.mutable_flaky()}) {
+    for (reports::CauseReport& finding : *list) findings.push_back(&finding);
+  }
+  return findings;
+}
+
+void SaveEvidence(reports::Result& result) {
+  for (reports::CauseReport* finding : FindingsOf(result)) {
+    for (const reports::CauseReport::File& file : finding->files()) {
+      if (finding->schedule_file().empty()) break;
+      const std::string path =
+          std::filesystem::path(finding->schedule_file()).replace_extension(file.suffix());
+      if (WriteOrWarn(path, file.content())) finding->add_saved_file(path);
+    }
+    if (!result.campaign().has_shard()) finding->clear_files();
+  }
+}
+
+}  // namespace cli

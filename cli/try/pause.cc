@@ -1,0 +1,37 @@
+#include "cli/try/pause.h"
+
+#include <poll.h>
+
+#include <cstdio>
+#include <string>
+#include <vector>
+
+#include "base/files.h"
+#include "base/status_macros.h"
+#include "cli/common/command.h"
+#include "cli/common/temp_directory.h"
+#include "live/timeline.h"
+
+namespace cli {
+
+absl::Status PauseAt(uint32_t step, const Environment& environment, live::Campaign& campaign) {
+  if (campaign.was_interrupted()) return absl::OkStatus();
+  const std::vector<live::HistoryStep> steps =
+      live::StepsOf(campaign.results().back().history, campaign.snapshots());
+  if (step >= steps.size())
+    return UsageError("--pause-at: expected 0 to ", steps.size() - 1, ", got ", step);
+  ASSIGN_OR_RETURN(const std::string kubeconfig, campaign.Pause(steps[step].snapshot));
+  const TempDirectory directory;  // Only this user can read it.
+  if (directory.name().empty()) return UsageError("cannot create a directory in /dev/shm or /tmp");
+  const std::string file = directory.name() + "/kubeconfig";
+  RETURN_IF_ERROR(base::WriteFile(file, kubeconfig));
+  std::printf(
+      "\nPaused after step %u (%s: %s). No controller is running. In another terminal:\n\n"
+      "    export KUBECONFIG=%s\n    kubectl get all --all-namespaces\n\nPress Ctrl-C to stop.\n",
+      step, steps[step].actor.c_str(), environment.Redact(steps[step].label).c_str(), file.c_str());
+  std::fflush(stdout);
+  while (!campaign.was_interrupted()) poll(nullptr, 0, /*timeout=*/200);
+  return absl::OkStatus();
+}
+
+}  // namespace cli

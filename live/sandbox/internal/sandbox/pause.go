@@ -1,0 +1,69 @@
+package sandbox
+
+import (
+	"io"
+	"net"
+	"path/filepath"
+	"time"
+
+	"stopgap.dev/sandbox/internal/protocol"
+)
+
+// pauseSocket is in the shared directory. Unlike a port, it is reachable from the host's network
+// namespace. Connections carry TLS to kube-apiserver, which requires the administrator's token.
+const pauseSocket = "paused.sock"
+
+// pause restores a snapshot and serves it until the sandbox exits.
+func (s *sandbox) pause(q *protocol.PauseRequest) error {
+	state, err := s.snapshots.Load(q.Snapshot)
+	if err != nil {
+		return err
+	}
+	s.clock.Set(time.UnixMilli(state.TimeMs))
+	if err := s.snapshots.Restore(state); err != nil {
+		return err
+	}
+	listener, err := net.Listen("unix", filepath.Join(s.dir, pauseSocket))
+	if err != nil {
+		return err
+	}
+	go splice(listener, "tcp", s.server.Address())
+	s.out.Send(&protocol.Paused{Address: q.Address, Kubeconfig: s.server.KubeconfigAt(q.Address)})
+	return nil
+}
+
+// Forward relays a loopback port to the sandbox that is paused in dir, until the end of in. It
+// first sends the port's address to out.
+func Forward(dir string, in io.Reader, out *protocol.Writer) error {
+	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		return err
+	}
+	defer listener.Close()
+	go splice(listener, "unix", filepath.Join(dir, pauseSocket))
+	out.Send(&protocol.Paused{Address: listener.Addr().String()})
+	_, err = io.Copy(io.Discard, in)
+	return err
+}
+
+// splice connects each client of listener to address.
+func splice(listener net.Listener, network, address string) {
+	for {
+		client, err := listener.Accept()
+		if err != nil {
+			return
+		}
+		go func() {
+			defer client.Close()
+			server, err := net.Dial(network, address)
+			if err != nil {
+				return
+			}
+			go func() {
+				io.Copy(server, client)
+				server.Close()
+			}()
+			io.Copy(client, server)
+		}()
+	}
+}
