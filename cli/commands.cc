@@ -11,6 +11,7 @@
 #include "cli/gate/merge.h"
 #include "cli/replay/replay.h"
 #include "cli/report/report.h"
+#include "cli/try/merge.h"
 #include "cli/try/try.h"
 #include "cli/witness/witness.h"
 
@@ -34,6 +35,7 @@ absl::StatusOr<int> ReplayTrySchedule(const ReplayOptions& replay,
   if (schedule.path.entries.empty()) return UsageError("the schedule has no steps");
   options->outputs = replay.outputs;  // Do not overwrite the original campaign's reports.
   options->allow_host_network = replay.allow_host_network;  // A file cannot grant this.
+  options->shard.clear();
   options->pause_at = replay.pause_at;
   return ReplayTry(*options, schedule.path);
 }
@@ -46,7 +48,9 @@ struct Dispatcher {
   }
   ExitCode operator()(const TryOptions& options) const { return RunTry(options); }
   ExitCode operator()(const GateOptions& options) const { return RunGate(options); }
-  ExitCode operator()(const MergeOptions& options) const { return RunMerge(options); }
+  ExitCode operator()(const MergeOptions& options) const {
+    return IsTryResult(options.files[0]) ? RunTryMerge(options) : RunMerge(options);
+  }
   ExitCode operator()(const WitnessOptions& options) const { return RunWitness(options); }
   ExitCode operator()(const ReportOptions& options) const { return RunReport(options); }
   ExitCode operator()(const CompareOptions& options) const { return RunCompare(options); }

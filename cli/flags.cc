@@ -275,6 +275,11 @@ void AddTry(CLI::App& root, Invocation& parsed) {
   AddNumber(app, "--states-max", options.states_max, 1, 1'000'000,
             "Restart the controller from at most N distinct states");
 
+  AddDuration(app, "--time-budget", options.time_budget, absl::Seconds(1), absl::Hours(300),
+              "Inject no more faults after this much real time, and list those left untested");
+  AddText(app, "--shard", "K/N", options.shard,
+          "Run only shard K of N; combine the --json files with `stopgap merge`");
+
   AddTimeFlags(app, options);
 
   StartGroup(app, "Cluster");
@@ -375,10 +380,11 @@ void AddGate(CLI::App& root, Invocation& parsed) {
 
 void AddMerge(CLI::App& root, Invocation& parsed) {
   CLI::App& app = AddCommand(
-      root, "merge", "Combine the results of gate shards into one report",
-      {"All shards must come from the same binary and flags. Exit codes: as for `stopgap gate`."});
+      root, "merge", "Combine the shards of gate or try into one report",
+      {"All shards must come from the same binary and flags. Exit codes: as for `stopgap gate` "
+       "or `stopgap try`."});
   auto& options = Bind<MergeOptions>(app, parsed);
-  app.add_option("FILE", options.files, "Output of `stopgap gate --shard K/N --json FILE`")
+  app.add_option("FILE", options.files, "Output of gate or try with `--shard K/N --json FILE`")
       ->required();
   AddOutputs(app, options.outputs, options.schedule_dir);
 }

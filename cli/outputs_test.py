@@ -199,7 +199,8 @@ class WorkflowsTest(unittest.TestCase):
     def test_match_their_schemas(self):
         schemas = os.path.join(READERS, "check_jsonschema/builtin_schemas/vendor")
         for name, schema in (("github", "github-workflows"), ("gate-github", "github-workflows"),
-                             ("gitlab", "gitlab-ci"), ("gate-gitlab", "gitlab-ci")):
+                             ("gitlab", "gitlab-ci"), ("gate-gitlab", "gitlab-ci"),
+                             ("shards-github", "github-workflows"), ("shards-gitlab", "gitlab-ci")):
             with open(os.path.join(TREE, f"docs/ci/{name}.yml"), encoding="utf-8") as file:
                 # YAML 1.1 takes the key `on` for True.
                 workflow = {"on" if key is True else key: value

@@ -209,7 +209,11 @@ void Campaign::Explore() {
   options.states_max = options_.states_max;
   options.ask_every_states = 1;
   options.keep_going = [this](const model::Statistics&) { return !was_interrupted(); };
-  System system(pool_, snapshots_, *oracle_, *reference_, Plan(), results_);
+  // Oracle::Learn has executed this run.
+  const RunRecord& second = *pool_.Run({.snapshot = opened_.snapshot(), .attempt = 1});
+  shard_ = Shard(options_.shard, Planner(snapshots_, Plan()), second, snapshots_);
+  System system(pool_, snapshots_, *oracle_, *reference_, Plan(), shard_, options_.is_out_of_time,
+                results_);
   const model::Exploration exploration = model::Explorer<System>(system, options).Explore();
   pool_.DropQueued();
   states_ = exploration.statistics.states;
@@ -217,7 +221,11 @@ void Campaign::Explore() {
     results_.incomplete.push_back(
         absl::StrCat("the search reached its limit of ", states_, " states; raise --states-max"));
   }
-  if (opened_.virtual_clock()) {
+  const bool skipped =
+      std::any_of(untested().begin(), untested().end(), std::mem_fn(&UntestedFault::out_of_time));
+  if (skipped) {
+    results_.incomplete.push_back("the time budget ran out; raise --time-budget or use --shard");
+  } else if (opened_.virtual_clock()) {
     late_write_ = FindLateWrite(*reference_, opened_.snapshot(), options_.pool.open.horizon_ms(),
                                 pool_, snapshots_);
   }

@@ -7,6 +7,7 @@
 
 #include <csignal>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -31,6 +32,9 @@ struct CampaignOptions {
   bool busy = false;                         // Inject kBusyCluster even if not thorough.
   uint64_t states_max = 2000;                // Limit on the number of distinct states.
   std::vector<IgnoreRule> ignore;
+  ShardOptions shard = {};
+  // Called before each run of the search. Once it returns true, the remaining runs are untested.
+  std::function<bool()> is_out_of_time = [] { return false; };
 };
 
 class Campaign {
@@ -61,6 +65,9 @@ class Campaign {
   bool is_inconclusive() const { return !health_.errors().empty() || !health_.unmet().empty(); }
   // Whether Begin has succeeded.
   bool has_begun() const { return reference_ != nullptr; }
+
+  const CampaignOptions& options() const { return options_; }
+  const Shard& shard() const { return shard_; }
 
   // These accessors require a successful Begin.
   const protocol::Opened& opened() const { return opened_; }
@@ -95,6 +102,7 @@ class Campaign {
   std::unique_ptr<Oracle> oracle_;
   const RunRecord* reference_ = nullptr;
   std::vector<std::string> labels_;
+  Shard shard_;
   SearchResults results_;
   uint64_t states_ = 0;
   std::vector<Cause> causes_;

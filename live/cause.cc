@@ -4,7 +4,6 @@
 #include <map>
 #include <set>
 #include <string>
-#include <tuple>
 #include <utility>
 
 #include "absl/algorithm/container.h"
@@ -65,13 +64,8 @@ bool Explains(const Difference& cause, const Difference& effect) {
          (ManagesPods(KindInTitle(object)) || (cause.kind == effect.kind && cause.field.empty()));
 }
 
-// Returns a sort key that puts the histories that are easiest to follow first.
 auto Complexity(const std::vector<RunResult>& results, size_t number) {
-  const History& history = results[number].history;
-  const auto faults = absl::c_count_if(history, [](const Segment& segment) {
-    return segment.request.fault.kind != Fault::Kind::kNone;
-  });
-  return std::tuple(faults, history.size(), history[0].crashed ? history[0].writes : 0, number);
+  return std::pair(ComplexityOf(results[number].history), number);
 }
 
 // Returns the faults of each result, without the steps and occurrences of their writes.
@@ -109,6 +103,13 @@ void Attribute(Cause& group, const std::vector<RunResult>& results, std::vector<
 }
 
 }  // namespace
+
+std::array<size_t, 3> ComplexityOf(const History& history) {
+  const auto faults = absl::c_count_if(history, [](const Segment& segment) {
+    return segment.request.fault.kind != Fault::Kind::kNone;
+  });
+  return {static_cast<size_t>(faults), history.size(), history[0].crashed ? history[0].writes : 0};
+}
 
 Differences Roots(const Differences& differences) {
   std::set<Difference> roots;

@@ -3,6 +3,7 @@
 #ifndef LIVE_CAUSE_H_
 #define LIVE_CAUSE_H_
 
+#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <vector>
@@ -34,6 +35,9 @@ struct Cause {
   }
   bool IsWarning() const { return severity == Severity::kWarning; }
 };
+
+// Returns a sort key that puts the histories that are easiest to follow first.
+std::array<size_t, 3> ComplexityOf(const History& history);
 
 // Returns the errors that do not follow from other errors or, if there are none, such warnings.
 // Consequences include the Pods of a missing StatefulSet, and a status that differs together with

@@ -103,6 +103,15 @@ std::string LabelOf(const RunRequest& request) {
   return fault.empty() ? "start" : "start, and " + fault;
 }
 
+std::vector<std::string> FaultsIn(const History& history) {
+  std::vector<std::string> faults;
+  for (const Segment& segment : history) {
+    if (!segment.fault_text.empty()) faults.push_back(segment.fault_text);
+    if (!segment.crash_text.empty()) faults.push_back(segment.crash_text);
+  }
+  return faults;
+}
+
 Segment DescribedRun(const RunRequest& request, const RunRecord& record) {
   Segment segment = WholeRun(request, record);
   segment.fault_text = request.old_version ? "the old version runs" : FaultTextOf(request.fault);

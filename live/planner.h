@@ -58,6 +58,9 @@ std::string LabelOf(const RunRequest& request);
 // Returns WholeRun(request, record) with the description of its fault.
 Segment DescribedRun(const RunRequest& request, const RunRecord& record);
 
+// Returns the descriptions of the faults and crashes in `history`, in order.
+std::vector<std::string> FaultsIn(const History& history);
+
 // Returns up to `most` evenly spaced elements, including the first and the last. Requires most > 1.
 std::vector<size_t> Spread(const std::vector<size_t>& all, size_t most);
 

@@ -4,6 +4,7 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "base/hash.h"
 #include "live/targets.h"
 
@@ -36,13 +37,16 @@ uint32_t FaultCostOf(const History& history) {
 }
 
 System::System(Runner& runner, SnapshotStore& snapshots, Oracle& oracle, const RunRecord& reference,
-               PlannerOptions options, SearchResults& results)
+               PlannerOptions options, Shard& shard, std::function<bool()> is_out_of_time,
+               SearchResults& results)
     : runner_(runner),
       snapshots_(snapshots),
       oracle_(oracle),
       reference_(reference),
       reference_targets_(TargetsOf(reference, snapshots)),
       planner_(snapshots, std::move(options)),
+      shard_(shard),
+      is_out_of_time_(std::move(is_out_of_time)),
       results_(results) {}
 
 // The key also covers the properties of a history that change the planner's choice of faults.
@@ -59,18 +63,25 @@ System::State System::StateOf(History history) {
 
 void System::Steps(const State& state, std::vector<Step>& steps) {
   for (const RunRequest& request : planner_.RunsAfter(state.history, reference_)) {
+    if (!shard_.Takes(state.history, request)) continue;
     steps.push_back({.traits = {.faults = CostOf(request.fault)}, .request = request});
   }
 }
 
 void System::Expect(const State& state, uint32_t faults, uint32_t faults_left) {
   for (const RunRequest& request : planner_.RunsAfter(state.history, reference_)) {
-    if (CostOf(request.fault) <= faults_left) runner_.Prefetch(request, faults);
+    if (CostOf(request.fault) <= faults_left && shard_.Takes(state.history, request))
+      runner_.Prefetch(request, faults);
   }
 }
 
 std::optional<System::State> System::Execute(const State& state, const Step& step,
                                              model::StepRun<State>& run) {
+  const bool is_reference = state.history.empty() && run.faults() == 0 && !step.request.old_version;
+  if (!is_reference && is_out_of_time_()) {
+    Skip(state.history, step.request);
+    return std::nullopt;
+  }
   const std::optional<Segment> segment = RunUntilFired(state.history, step.request);
   if (!segment) return std::nullopt;
   History history = state.history;
@@ -96,6 +107,15 @@ std::optional<System::State> System::Execute(const State& state, const Step& ste
   const bool is_shared = step.request.fault.kind == Fault::Kind::kNone && state.history.size() < 2;
   if (!differs && !is_shared && offered_.size() == offered) snapshots_.DiscardLog(*segment->record);
   return std::nullopt;
+}
+
+void System::Skip(const History& before, const RunRequest& request) {
+  History history = before;
+  history.push_back(DescribedRun(request, reference_));
+  results_.untested.push_back({.text = absl::StrJoin(FaultsIn(history), "; then "),
+                               .out_of_time = true,
+                               .before = before,
+                               .request = request});
 }
 
 // Returns a run in which the fault fired. Otherwise records the reason, unless interrupted.

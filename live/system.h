@@ -12,6 +12,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <set>
 #include <string>
@@ -22,15 +23,17 @@
 #include "live/oracles/snapshot.h"
 #include "live/planner.h"
 #include "live/runner.h"
+#include "live/shard.h"
 #include "model/engine/system.h"
 
 namespace live {
 
-// A planned fault that did not fire in any attempt.
+// A planned fault that did not fire in any attempt, or did not fit in the time budget.
 struct UntestedFault {
   std::string text;
   // Whether its write occurred in every attempt, so that a race does not explain the miss.
   bool required = false;
+  bool out_of_time = false;
   History before = {};
   RunRequest request = {};
 };
@@ -55,8 +58,10 @@ class System {
   };
 
   // The referenced objects must outlive the system. `reference` is the result of Oracle::Learn.
+  // While `is_out_of_time` returns true, steps are recorded as untested instead of executed.
   System(Runner& runner, SnapshotStore& snapshots, Oracle& oracle, const RunRecord& reference,
-         PlannerOptions options, SearchResults& results);
+         PlannerOptions options, Shard& shard, std::function<bool()> is_out_of_time,
+         SearchResults& results);
 
   std::vector<State> Initial() { return {StateOf({})}; }
   model::Key128 Key(const State& state) { return state.key; }
@@ -71,6 +76,7 @@ class System {
  private:
   State StateOf(History history);
   std::optional<Segment> RunUntilFired(const History& before, RunRequest request);
+  void Skip(const History& before, const RunRequest& request);
   void OfferCrashes(History history, model::StepRun<State>& run);
   void OfferSecondCrashes(History history, model::StepRun<State>& run);
   bool Offer(const History& history, model::StepRun<State>& run);
@@ -81,6 +87,8 @@ class System {
   const RunRecord& reference_;
   const std::vector<WriteTarget> reference_targets_;
   const Planner planner_;
+  Shard& shard_;
+  const std::function<bool()> is_out_of_time_;
   SearchResults& results_;
   std::set<model::Key128> offered_;
   std::multiset<WriteTarget> second_crashes_;  // The write before each second crash so far.

@@ -3,9 +3,11 @@
 #ifndef CLI_COMMON_COMMAND_H_
 #define CLI_COMMON_COMMAND_H_
 
+#include <cstdint>
 #include <string>
 
 #include "absl/status/status.h"
+#include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 
@@ -28,6 +30,13 @@ template <class... Parts>
 absl::Status UsageError(const Parts&... parts) {
   return absl::InvalidArgumentError(absl::StrCat(parts...));
 }
+
+struct ShardNumber {
+  uint32_t number = 1, count = 1;
+};
+
+// Parses the K/N of --shard. Returns InvalidArgument unless 1 <= K <= N <= 1000.
+absl::StatusOr<ShardNumber> ParseShard(const std::string& text);
 
 // Prints "stopgap: MESSAGE" to standard error as one line, escaping control characters.
 void Warn(absl::string_view message);

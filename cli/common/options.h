@@ -126,6 +126,8 @@ struct TryOptions {
   uint64_t states_max = 2000;
   std::optional<uint32_t> parallel;
   std::string table;
+  std::string shard;  // "K/N".
+  absl::Duration time_budget = absl::InfiniteDuration();
   std::optional<uint32_t> pause_at;  // Set by `replay`.
   std::string schedule_dir = kDefaultScheduleDir;
   OutputFiles outputs;

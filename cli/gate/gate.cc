@@ -49,13 +49,8 @@ constexpr uint32_t kExhaustiveMergeChecks = 16;
 // similar names tend to have similar costs.
 absl::StatusOr<reports::ShardReport> SelectShard(const std::string& text,
                                                  std::vector<model::LoadedScenario>& scenarios) {
-  const std::vector<std::string> parts = absl::StrSplit(text, '/');
-  uint32_t number = 0, count = 0;
-  constexpr uint32_t kShardsMax = 1000;
-  if (parts.size() != 2 || !absl::SimpleAtoi(parts[0], &number) ||
-      !absl::SimpleAtoi(parts[1], &count) || number < 1 || number > count || count > kShardsMax) {
-    return UsageError("--shard: expected K/N with 1 <= K <= N <= ", kShardsMax, ", got ", text);
-  }
+  ASSIGN_OR_RETURN(const ShardNumber parsed, ParseShard(text));
+  const auto [number, count] = parsed;
   std::vector<model::LoadedScenario> selected;
   for (size_t at = number - 1; at < scenarios.size(); at += count) {
     selected.push_back(std::move(scenarios[at]));

@@ -62,7 +62,8 @@ class DebuggingTest(unittest.TestCase):
         self.assertEqual((CREATE in reference, "crashes" in reference), (True, False))
         self.assertEqual((CREATE in failing, "crashes" in failing), (True, True))
         self.assertTrue(any(CREATE in text for text in self.texts(".row > .only")))
-        self.assertIn("Job default/backup-*2 exists only in the failing run", self.texts(".pane")[0])
+        self.assertIn("Job default/backup-*2 exists only in the failing run",
+                      self.texts(".pane")[0])
         for pane in self.texts(".panes .pane"):
             for part in ("Job default/backup-* is created", "using <redacted>", "earlier lines"):
                 self.assertIn(part, pane)

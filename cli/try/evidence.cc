@@ -46,7 +46,14 @@ class Differ {
       reports::ObjectDiff diff;
       diff.set_object(entry.first);
       diff.set_change(old == nullptr ? "added" : "changed");
+      // Objects with alike generated names are numbered again in each snapshot.
+      const bool is_renumbered =
+          match == Match::kByUid && old != nullptr &&
+          (before.Find(entry.first) != old || old->owner != entry.second->owner);
       for (const std::string& path : live::ChangedPaths(from, to)) {
+        if (is_renumbered && from.contains(path) && to.contains(path) &&
+            live::FamilyOf(from.at(path).text) == live::FamilyOf(to.at(path).text))
+          continue;
         reports::ObjectDiff::Field& field = *diff.add_fields();
         field.set_path(path);
         field.set_before(Text(entry.first, from, path));
@@ -191,11 +198,11 @@ std::string ObjectsFile(std::vector<live::Json> objects, const Environment& reda
 
 Environment WithSecretsOf(live::Campaign& campaign, Environment environment) {
   if (campaign.opened().snapshot().empty()) return environment;
-  std::set<const live::RunRecord*> runs;
-  if (campaign.has_begun()) runs.insert(&campaign.reference());
+  std::vector<const live::RunRecord*> runs;
+  if (campaign.has_begun()) runs.push_back(&campaign.reference());
   for (const live::RunResult& run : campaign.results()) {
     if (run.differences.empty() && &run != &campaign.results().back()) continue;
-    for (const live::Segment& segment : run.history) runs.insert(segment.record);
+    for (const live::Segment& segment : run.history) runs.push_back(segment.record);
   }
   std::set<std::string> ids = {campaign.opened().snapshot()}, values;
   for (const live::RunRecord* run : runs) {
@@ -253,7 +260,9 @@ void SaveEvidence(reports::Result& result) {
           std::filesystem::path(finding->schedule_file()).replace_extension(file.suffix());
       if (WriteOrWarn(path, file.content())) finding->add_saved_file(path);
     }
-    if (!result.campaign().has_shard()) finding->clear_files();
+    if (result.campaign().has_shard()) continue;
+    finding->clear_files();
+    finding->clear_shard();
   }
 }
 

@@ -25,8 +25,8 @@ void AddEvidence(live::Campaign& campaign, const live::Cause& cause, const Envir
 std::vector<reports::CauseReport*> FindingsOf(reports::Result& result);
 
 // Writes the `files` of each finding next to its `schedule_file`, if it has one, and lists them in
-// `saved_file`. Prints a warning for a file that cannot be written. Clears `files` unless the
-// result is a shard's.
+// `saved_file`. Prints a warning for a file that cannot be written. Clears `files` and `shard`
+// unless the result is a shard's.
 void SaveEvidence(reports::Result& result);
 
 }  // namespace cli

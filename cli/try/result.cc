@@ -12,6 +12,7 @@
 #include "cli/common/command.h"
 #include "cli/try/evidence.h"
 #include "cli/try/position.h"
+#include "cli/try/shard.h"
 #include "live/targets.h"
 #include "live/timeline.h"
 #include "reports/matrix.h"
@@ -30,15 +31,6 @@ std::string DifferenceLine(const live::Difference& difference) {
   return absl::StrCat(
       difference.object, " ", live::Describe(difference),
       difference.step == 0 ? "" : absl::StrCat(" (after step ", difference.step, ")"));
-}
-
-std::vector<std::string> FaultsIn(const History& history) {
-  std::vector<std::string> faults;
-  for (const Segment& segment : history) {
-    if (!segment.fault_text.empty()) faults.push_back(segment.fault_text);
-    if (!segment.crash_text.empty()) faults.push_back(segment.crash_text);
-  }
-  return faults;
 }
 
 std::string DescribeHistory(const History& history) {
@@ -75,7 +67,7 @@ void AddOtherTriggers(const Campaign& campaign, const live::Cause& cause,
   }
   if (combined > 0) {
     report.add_other_triggers(
-        absl::StrCat("several faults are combined (", Plural(combined, "schedule"), ")"));
+        absl::StrCat(kCombinedPrefix, " (", Plural(combined, "schedule"), ")"));
   }
 }
 
@@ -161,8 +153,10 @@ void AddUntested(Campaign& campaign, reports::Result& result) {
     reports::Check* check = result.add_checks();
     check->set_group("controller");
     check->set_name(fault.text);
-    check->set_status("skipped");
-    check->set_message(absl::StrCat(reports::kUntestedPrefix, ", because the fault never fired"));
+    check->set_status(fault.out_of_time ? "incomplete" : "skipped");
+    check->set_message(
+        absl::StrCat(reports::kUntestedPrefix, ", because the ",
+                     fault.out_of_time ? "time budget ran out" : "fault never fired"));
     SetPosition(campaign, fault.before, fault.request, *check);
   }
 }
@@ -249,7 +243,7 @@ void SetVerdict(const Campaign& campaign, reports::Result& result) {
   }
   for (const std::string& reason : campaign.incomplete()) result.add_incomplete(reason);
   for (const reports::CauseReport& cause : result.flaky()) {
-    result.add_incomplete("an error did not reproduce: " + cause.title());
+    result.add_incomplete(kFlakyPrefix + cause.title());
   }
   if (!result.causes().empty()) {
     result.set_verdict("failed");
@@ -264,6 +258,11 @@ void SetVerdict(const Campaign& campaign, reports::Result& result) {
   }
 }
 
+void AddLimit(const std::string& limit, reports::Result& result) {
+  absl::StrAppend(result.mutable_headline(), "; ", limit);
+  result.mutable_campaign()->add_limits(limit);
+}
+
 // Names a write that no tested run reaches, and a horizon that would include it.
 void AddLateWrite(const live::LateWrite& write, reports::Result& result) {
   const absl::Duration delay = absl::Milliseconds(write.delay_ms);
@@ -271,7 +270,7 @@ void AddLateWrite(const live::LateWrite& write, reports::Result& result) {
   result.add_notes(
       absl::StrCat("\"", write.label, "\" waits for a timer beyond the horizon; pass --horizon ",
                    absl::FormatDuration(absl::Ceil(delay * 1.1, unit)), " to test it"));
-  result.mutable_headline()->append("; writes beyond the horizon were not tested");
+  AddLimit("writes beyond the horizon were not tested", result);
 }
 
 // Reports how far --allow-outcome and --focus have narrowed the checks.
@@ -291,10 +290,11 @@ void AddRestrictions(const Campaign& campaign, reports::Result& result) {
   const auto all = std::count_if(writes.begin(), writes.end(), live::IsSignificant);
   const auto targets = std::count_if(writes.begin(), writes.end(), live::IsFaultTarget);
   if (targets == all) return;
-  absl::StrAppend(result.mutable_headline(), "; focused on ", targets, " of ", all, " changes");
+  AddLimit(absl::StrCat("focused on ", targets, " of ", all, " changes"), result);
 }
 
-// Adds the verdict's limits to the headline, because many users read only that line.
+}  // namespace
+
 void QualifyHeadline(reports::Result& result) {
   std::string* headline = result.mutable_headline();
   const reports::CampaignReport& campaign = result.campaign();
@@ -305,8 +305,6 @@ void QualifyHeadline(reports::Result& result) {
   if (!campaign.virtual_clock())
     absl::StrAppend(headline, "; in real time, so long timers were not tested");
 }
-
-}  // namespace
 
 std::string TitleOf(const live::Cause& cause) {
   using Kind = live::Difference::Kind;
@@ -346,6 +344,7 @@ reports::Result CampaignResult(Campaign& campaign, const std::vector<std::string
     report.set_number(static_cast<uint32_t>(list.size() + 1));
     report.set_input_file(input_file);
     AddEvidence(campaign, cause, redactor, report);
+    AddRoots(campaign, cause, report);
     if (at < schedules.size()) report.set_schedule_file(schedules[at]);
     report.set_replay(ReplayCommand(report.schedule_file()));
     list.Add(std::move(report));

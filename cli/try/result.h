@@ -12,6 +12,10 @@
 
 namespace cli {
 
+// These start a line of Result.incomplete, and one of CauseReport.other_triggers.
+inline constexpr char kFlakyPrefix[] = "an error did not reproduce: ";
+inline constexpr char kCombinedPrefix[] = "several faults are combined";
+
 // Returns the result of a campaign that has begun or is inconclusive. `schedules` has the saved
 // file of each of `campaign.causes()`, or is empty. `input_file` is the file that CI systems should
 // annotate. For `redactor`, see AddEvidence.
@@ -19,6 +23,9 @@ reports::Result CampaignResult(live::Campaign& campaign,
                                const std::vector<std::string>& schedules = {},
                                const std::string& input_file = "",
                                const Environment& redactor = Environment({}));
+
+// Adds the verdict's limits to the headline, because many users read only that line.
+void QualifyHeadline(reports::Result& result);
 
 // Returns a one-line title, such as "Extra Job default/backup-*".
 std::string TitleOf(const live::Cause& cause);

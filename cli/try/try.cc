@@ -23,6 +23,7 @@
 #include "cli/try/evidence.h"
 #include "cli/try/pause.h"
 #include "cli/try/result.h"
+#include "cli/try/shard.h"
 #include "live/campaign.h"
 #include "live/replayer.h"
 #include "live/timeline.h"
@@ -207,6 +208,7 @@ int Report(const TryOptions& options, const Environment& environment, live::Camp
   const Environment redactor = WithSecretsOf(campaign, environment);
   reports::Result result = CampaignResult(campaign, schedules, InputFile(options), redactor);
   redactor.RedactFields(result);
+  MarkShard(options, environment, campaign, result);
   SaveEvidence(result);
   for (auto* causes :
        {result.mutable_causes(), result.mutable_warnings(), result.mutable_flaky()}) {
@@ -216,7 +218,7 @@ int Report(const TryOptions& options, const Environment& environment, live::Camp
     }
   }
   Print(reports::RenderTerminal(result));
-  PrintAnnotations(result);
+  if (options.shard.empty()) PrintAnnotations(result);
   AddTimingFigures(campaign.pool(), result);
   int code =
       result.incomplete().empty() && result.inconclusive().empty() ? kExitOk : kExitIncomplete;
@@ -230,6 +232,7 @@ absl::StatusOr<int> WithCampaign(const TryOptions& options, const Environment& e
   const TempDirectory directory;
   if (directory.name().empty()) return UsageError("cannot create a directory in /dev/shm or /tmp");
   live::CampaignOptions settings = CampaignOptionsFor(options, environment);
+  RETURN_IF_ERROR(SetShardAndBudget(options, settings));
   settings.pool.directory = directory.name();
   settings.pool.interrupted = InstallInterruptHandler();
   const live::Campaign* running = nullptr;

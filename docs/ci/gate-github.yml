@@ -1,10 +1,12 @@
 # Runs the gate on each pull request in four shards, then merges their reports. Build outputs and
-# scenario results are cached between runs.
+# scenario results are cached between runs. A weekly run has no fault bound.
 name: gate
 on:
   pull_request:
   push:
     branches: [main]
+  schedule:
+    - cron: "0 3 * * 0"
 permissions:
   contents: read
   security-events: write
@@ -12,7 +14,7 @@ jobs:
   explore:
     runs-on: ubuntu-latest
     container: debian:12
-    timeout-minutes: 60
+    timeout-minutes: 180
     strategy:
       fail-fast: false
       matrix:
@@ -30,6 +32,7 @@ jobs:
       # The report job decides the verdict. A shard fails only if it cannot run.
       - run: >
           ./stopgap gate --shard ${{ matrix.shard }}/4 --cache-dir .stopgap/results
+          ${{ github.event_name == 'schedule' && '--exhaustive' || '' }}
           --json shard-${{ matrix.shard }}.json || test $? != 2
       - uses: actions/upload-artifact@v4
         with:
@@ -79,10 +82,10 @@ jobs:
             gate.xml
             gate.html
             schedules/
-      - if: github.ref == 'refs/heads/main'
+      - if: github.event_name == 'push'
         run: cp gate.json main.json
       - uses: actions/cache/save@v4
-        if: github.ref == 'refs/heads/main'
+        if: github.event_name == 'push'
         with:
           path: main.json
           key: report-${{ github.sha }}

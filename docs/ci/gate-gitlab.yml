@@ -1,5 +1,6 @@
 # Runs the gate on each merge request in four shards, then merges their reports. Build outputs and
-# scenario results are cached between runs.
+# scenario results are cached between runs. For a run without a fault bound, set GATE_FLAGS to
+# --exhaustive in a pipeline schedule.
 stages:
   - explore
   - report
@@ -21,12 +22,12 @@ explore:
   extends: .on-debian
   stage: explore
   parallel: 4
-  timeout: 60 minutes
+  timeout: 180 minutes
   script:
     # The report job decides the verdict. A shard fails only if it cannot run.
     - >-
       ./stopgap gate --shard $CI_NODE_INDEX/$CI_NODE_TOTAL --cache-dir .stopgap/results
-      --json shard-$CI_NODE_INDEX.json || test $? != 2
+      $GATE_FLAGS --json shard-$CI_NODE_INDEX.json || test $? != 2
   artifacts:
     paths:
       - shard-*.json

@@ -5,6 +5,7 @@
 //
 //   open -> opened
 //   run  -> any number of write and converged, then ended
+//   pause -> paused; must be the last request
 //
 // Times are virtual unless a field is described as real.
 //
@@ -143,7 +144,7 @@ func (x Fault_Kind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Fault_Kind.Descriptor instead.
 func (Fault_Kind) EnumDescriptor() ([]byte, []int) {
-	return file_live_sandbox_proto_rawDescGZIP(), []int{6, 0}
+	return file_live_sandbox_proto_rawDescGZIP(), []int{8, 0}
 }
 
 type WriteRecord_Writer int32
@@ -195,7 +196,7 @@ func (x WriteRecord_Writer) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use WriteRecord_Writer.Descriptor instead.
 func (WriteRecord_Writer) EnumDescriptor() ([]byte, []int) {
-	return file_live_sandbox_proto_rawDescGZIP(), []int{9, 0}
+	return file_live_sandbox_proto_rawDescGZIP(), []int{11, 0}
 }
 
 type Ended_Reason int32
@@ -250,7 +251,7 @@ func (x Ended_Reason) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Ended_Reason.Descriptor instead.
 func (Ended_Reason) EnumDescriptor() ([]byte, []int) {
-	return file_live_sandbox_proto_rawDescGZIP(), []int{13, 0}
+	return file_live_sandbox_proto_rawDescGZIP(), []int{15, 0}
 }
 
 type Failure_Source int32
@@ -299,7 +300,7 @@ func (x Failure_Source) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Failure_Source.Descriptor instead.
 func (Failure_Source) EnumDescriptor() ([]byte, []int) {
-	return file_live_sandbox_proto_rawDescGZIP(), []int{16, 0}
+	return file_live_sandbox_proto_rawDescGZIP(), []int{18, 0}
 }
 
 type Request struct {
@@ -308,6 +309,7 @@ type Request struct {
 	//
 	//	*Request_Open
 	//	*Request_Run
+	//	*Request_Pause
 	Request       isRequest_Request `protobuf_oneof:"request"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -368,6 +370,15 @@ func (x *Request) GetRun() *RunRequest {
 	return nil
 }
 
+func (x *Request) GetPause() *PauseRequest {
+	if x != nil {
+		if x, ok := x.Request.(*Request_Pause); ok {
+			return x.Pause
+		}
+	}
+	return nil
+}
+
 type isRequest_Request interface {
 	isRequest_Request()
 }
@@ -380,9 +391,15 @@ type Request_Run struct {
 	Run *RunRequest `protobuf:"bytes,2,opt,name=run,proto3,oneof"`
 }
 
+type Request_Pause struct {
+	Pause *PauseRequest `protobuf:"bytes,120,opt,name=pause,proto3,oneof"`
+}
+
 func (*Request_Open) isRequest_Request() {}
 
 func (*Request_Run) isRequest_Request() {}
+
+func (*Request_Pause) isRequest_Request() {}
 
 type Response struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -393,6 +410,7 @@ type Response struct {
 	//	*Response_Converged
 	//	*Response_Ended
 	//	*Response_Failed
+	//	*Response_Paused
 	Response      isResponse_Response `protobuf_oneof:"response"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -480,6 +498,15 @@ func (x *Response) GetFailed() *Failure {
 	return nil
 }
 
+func (x *Response) GetPaused() *Paused {
+	if x != nil {
+		if x, ok := x.Response.(*Response_Paused); ok {
+			return x.Paused
+		}
+	}
+	return nil
+}
+
 type isResponse_Response interface {
 	isResponse_Response()
 }
@@ -504,6 +531,10 @@ type Response_Failed struct {
 	Failed *Failure `protobuf:"bytes,7,opt,name=failed,proto3,oneof"`
 }
 
+type Response_Paused struct {
+	Paused *Paused `protobuf:"bytes,120,opt,name=paused,proto3,oneof"`
+}
+
 func (*Response_Opened) isResponse_Response() {}
 
 func (*Response_Write) isResponse_Response() {}
@@ -513,6 +544,8 @@ func (*Response_Converged) isResponse_Response() {}
 func (*Response_Ended) isResponse_Response() {}
 
 func (*Response_Failed) isResponse_Response() {}
+
+func (*Response_Paused) isResponse_Response() {}
 
 // Starts the control plane and creates the initial objects. Must be the first request.
 type OpenRequest struct {
@@ -908,6 +941,112 @@ func (x *RunRequest) GetTimeoutMs() int64 {
 	return 0
 }
 
+// Restores a snapshot and serves it to the user, without the controller or built-in controllers.
+// `sandbox --forward` relays connections from the host's network.
+type PauseRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Snapshot      string                 `protobuf:"bytes,1,opt,name=snapshot,proto3" json:"snapshot,omitempty"`
+	Address       string                 `protobuf:"bytes,2,opt,name=address,proto3" json:"address,omitempty"` // From the Paused that `sandbox --forward` sends when it starts.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PauseRequest) Reset() {
+	*x = PauseRequest{}
+	mi := &file_live_sandbox_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PauseRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PauseRequest) ProtoMessage() {}
+
+func (x *PauseRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_live_sandbox_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PauseRequest.ProtoReflect.Descriptor instead.
+func (*PauseRequest) Descriptor() ([]byte, []int) {
+	return file_live_sandbox_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *PauseRequest) GetSnapshot() string {
+	if x != nil {
+		return x.Snapshot
+	}
+	return ""
+}
+
+func (x *PauseRequest) GetAddress() string {
+	if x != nil {
+		return x.Address
+	}
+	return ""
+}
+
+type Paused struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Address       string                 `protobuf:"bytes,1,opt,name=address,proto3" json:"address,omitempty"`       // HOST:PORT on the host's loopback interface.
+	Kubeconfig    string                 `protobuf:"bytes,2,opt,name=kubeconfig,proto3" json:"kubeconfig,omitempty"` // The text of an administrator's kubeconfig. Not sent by --forward.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Paused) Reset() {
+	*x = Paused{}
+	mi := &file_live_sandbox_proto_msgTypes[6]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Paused) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Paused) ProtoMessage() {}
+
+func (x *Paused) ProtoReflect() protoreflect.Message {
+	mi := &file_live_sandbox_proto_msgTypes[6]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Paused.ProtoReflect.Descriptor instead.
+func (*Paused) Descriptor() ([]byte, []int) {
+	return file_live_sandbox_proto_rawDescGZIP(), []int{6}
+}
+
+func (x *Paused) GetAddress() string {
+	if x != nil {
+		return x.Address
+	}
+	return ""
+}
+
+func (x *Paused) GetKubeconfig() string {
+	if x != nil {
+		return x.Kubeconfig
+	}
+	return ""
+}
+
 // Identifies one of the controller's writes independently of the order of unrelated writes.
 type WriteTarget struct {
 	state       protoimpl.MessageState `protogen:"open.v1"`
@@ -926,7 +1065,7 @@ type WriteTarget struct {
 
 func (x *WriteTarget) Reset() {
 	*x = WriteTarget{}
-	mi := &file_live_sandbox_proto_msgTypes[5]
+	mi := &file_live_sandbox_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -938,7 +1077,7 @@ func (x *WriteTarget) String() string {
 func (*WriteTarget) ProtoMessage() {}
 
 func (x *WriteTarget) ProtoReflect() protoreflect.Message {
-	mi := &file_live_sandbox_proto_msgTypes[5]
+	mi := &file_live_sandbox_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -951,7 +1090,7 @@ func (x *WriteTarget) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WriteTarget.ProtoReflect.Descriptor instead.
 func (*WriteTarget) Descriptor() ([]byte, []int) {
-	return file_live_sandbox_proto_rawDescGZIP(), []int{5}
+	return file_live_sandbox_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *WriteTarget) GetVerb() string {
@@ -1027,7 +1166,7 @@ type Fault struct {
 
 func (x *Fault) Reset() {
 	*x = Fault{}
-	mi := &file_live_sandbox_proto_msgTypes[6]
+	mi := &file_live_sandbox_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1039,7 +1178,7 @@ func (x *Fault) String() string {
 func (*Fault) ProtoMessage() {}
 
 func (x *Fault) ProtoReflect() protoreflect.Message {
-	mi := &file_live_sandbox_proto_msgTypes[6]
+	mi := &file_live_sandbox_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1052,7 +1191,7 @@ func (x *Fault) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Fault.ProtoReflect.Descriptor instead.
 func (*Fault) Descriptor() ([]byte, []int) {
-	return file_live_sandbox_proto_rawDescGZIP(), []int{6}
+	return file_live_sandbox_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *Fault) GetKind() Fault_Kind {
@@ -1126,7 +1265,7 @@ type Opened struct {
 
 func (x *Opened) Reset() {
 	*x = Opened{}
-	mi := &file_live_sandbox_proto_msgTypes[7]
+	mi := &file_live_sandbox_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1138,7 +1277,7 @@ func (x *Opened) String() string {
 func (*Opened) ProtoMessage() {}
 
 func (x *Opened) ProtoReflect() protoreflect.Message {
-	mi := &file_live_sandbox_proto_msgTypes[7]
+	mi := &file_live_sandbox_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1151,7 +1290,7 @@ func (x *Opened) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Opened.ProtoReflect.Descriptor instead.
 func (*Opened) Descriptor() ([]byte, []int) {
-	return file_live_sandbox_proto_rawDescGZIP(), []int{7}
+	return file_live_sandbox_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *Opened) GetSnapshot() string {
@@ -1214,7 +1353,7 @@ type SkippedInput struct {
 
 func (x *SkippedInput) Reset() {
 	*x = SkippedInput{}
-	mi := &file_live_sandbox_proto_msgTypes[8]
+	mi := &file_live_sandbox_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1226,7 +1365,7 @@ func (x *SkippedInput) String() string {
 func (*SkippedInput) ProtoMessage() {}
 
 func (x *SkippedInput) ProtoReflect() protoreflect.Message {
-	mi := &file_live_sandbox_proto_msgTypes[8]
+	mi := &file_live_sandbox_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1239,7 +1378,7 @@ func (x *SkippedInput) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SkippedInput.ProtoReflect.Descriptor instead.
 func (*SkippedInput) Descriptor() ([]byte, []int) {
-	return file_live_sandbox_proto_rawDescGZIP(), []int{8}
+	return file_live_sandbox_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *SkippedInput) GetFile() string {
@@ -1285,14 +1424,15 @@ type WriteRecord struct {
 	ClusterPending bool               `protobuf:"varint,21,opt,name=cluster_pending,json=clusterPending,proto3" json:"cluster_pending,omitempty"` // Whether the built-in controllers have work left.
 	Violations     []*InvariantResult `protobuf:"bytes,22,rep,name=violations,proto3" json:"violations,omitempty"`                                // Of OpenRequest.invariants, in `snapshot`.
 	// Whether OpenRequest.focus is set and the write changed only objects that it does not select.
-	OutOfFocus    bool `protobuf:"varint,85,opt,name=out_of_focus,json=outOfFocus,proto3" json:"out_of_focus,omitempty"`
+	OutOfFocus    bool   `protobuf:"varint,85,opt,name=out_of_focus,json=outOfFocus,proto3" json:"out_of_focus,omitempty"`
+	LogLines      uint32 `protobuf:"varint,120,opt,name=log_lines,json=logLines,proto3" json:"log_lines,omitempty"` // The lines of Ended.log that precede it.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *WriteRecord) Reset() {
 	*x = WriteRecord{}
-	mi := &file_live_sandbox_proto_msgTypes[9]
+	mi := &file_live_sandbox_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1304,7 +1444,7 @@ func (x *WriteRecord) String() string {
 func (*WriteRecord) ProtoMessage() {}
 
 func (x *WriteRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_live_sandbox_proto_msgTypes[9]
+	mi := &file_live_sandbox_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1317,7 +1457,7 @@ func (x *WriteRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WriteRecord.ProtoReflect.Descriptor instead.
 func (*WriteRecord) Descriptor() ([]byte, []int) {
-	return file_live_sandbox_proto_rawDescGZIP(), []int{9}
+	return file_live_sandbox_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *WriteRecord) GetNumber() uint32 {
@@ -1481,6 +1621,13 @@ func (x *WriteRecord) GetOutOfFocus() bool {
 	return false
 }
 
+func (x *WriteRecord) GetLogLines() uint32 {
+	if x != nil {
+		return x.LogLines
+	}
+	return 0
+}
+
 // A convergence point: nothing relevant has changed for the horizon.
 type Converged struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
@@ -1493,13 +1640,14 @@ type Converged struct {
 	Violations     []*InvariantResult `protobuf:"bytes,5,rep,name=violations,proto3" json:"violations,omitempty"`                                // Of both kinds of invariant.
 	Periodic       []*PeriodicChange  `protobuf:"bytes,6,rep,name=periodic,proto3" json:"periodic,omitempty"`                                    // Changes that were still recurring.
 	AllowedOutcome string             `protobuf:"bytes,85,opt,name=allowed_outcome,json=allowedOutcome,proto3" json:"allowed_outcome,omitempty"` // The first of the allowed outcomes that holds, if any.
+	LogLines       uint32             `protobuf:"varint,120,opt,name=log_lines,json=logLines,proto3" json:"log_lines,omitempty"`                 // The lines of Ended.log that precede it.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
 
 func (x *Converged) Reset() {
 	*x = Converged{}
-	mi := &file_live_sandbox_proto_msgTypes[10]
+	mi := &file_live_sandbox_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1511,7 +1659,7 @@ func (x *Converged) String() string {
 func (*Converged) ProtoMessage() {}
 
 func (x *Converged) ProtoReflect() protoreflect.Message {
-	mi := &file_live_sandbox_proto_msgTypes[10]
+	mi := &file_live_sandbox_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1524,7 +1672,7 @@ func (x *Converged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Converged.ProtoReflect.Descriptor instead.
 func (*Converged) Descriptor() ([]byte, []int) {
-	return file_live_sandbox_proto_rawDescGZIP(), []int{10}
+	return file_live_sandbox_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *Converged) GetSnapshot() string {
@@ -1576,6 +1724,13 @@ func (x *Converged) GetAllowedOutcome() string {
 	return ""
 }
 
+func (x *Converged) GetLogLines() uint32 {
+	if x != nil {
+		return x.LogLines
+	}
+	return 0
+}
+
 // A change that recurs indefinitely, such as a heartbeat or a CronJob's Jobs. An exec has its Pod's
 // name and the path "exec:COMMAND". The dependency's state has the group_kind "external".
 type PeriodicChange struct {
@@ -1590,7 +1745,7 @@ type PeriodicChange struct {
 
 func (x *PeriodicChange) Reset() {
 	*x = PeriodicChange{}
-	mi := &file_live_sandbox_proto_msgTypes[11]
+	mi := &file_live_sandbox_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1602,7 +1757,7 @@ func (x *PeriodicChange) String() string {
 func (*PeriodicChange) ProtoMessage() {}
 
 func (x *PeriodicChange) ProtoReflect() protoreflect.Message {
-	mi := &file_live_sandbox_proto_msgTypes[11]
+	mi := &file_live_sandbox_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1615,7 +1770,7 @@ func (x *PeriodicChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PeriodicChange.ProtoReflect.Descriptor instead.
 func (*PeriodicChange) Descriptor() ([]byte, []int) {
-	return file_live_sandbox_proto_rawDescGZIP(), []int{11}
+	return file_live_sandbox_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *PeriodicChange) GetGroupKind() string {
@@ -1658,7 +1813,7 @@ type Health struct {
 
 func (x *Health) Reset() {
 	*x = Health{}
-	mi := &file_live_sandbox_proto_msgTypes[12]
+	mi := &file_live_sandbox_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1670,7 +1825,7 @@ func (x *Health) String() string {
 func (*Health) ProtoMessage() {}
 
 func (x *Health) ProtoReflect() protoreflect.Message {
-	mi := &file_live_sandbox_proto_msgTypes[12]
+	mi := &file_live_sandbox_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1683,7 +1838,7 @@ func (x *Health) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Health.ProtoReflect.Descriptor instead.
 func (*Health) Descriptor() ([]byte, []int) {
-	return file_live_sandbox_proto_rawDescGZIP(), []int{12}
+	return file_live_sandbox_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *Health) GetConditions() []string {
@@ -1724,13 +1879,15 @@ type Ended struct {
 	StaleReadable []string `protobuf:"bytes,11,rep,name=stale_readable,json=staleReadable,proto3" json:"stale_readable,omitempty"`
 	Timing        *Timing  `protobuf:"bytes,12,opt,name=timing,proto3" json:"timing,omitempty"`
 	ReadDirectly  []string `protobuf:"bytes,13,rep,name=read_directly,json=readDirectly,proto3" json:"read_directly,omitempty"` // Kinds that were read other than by an informer.
+	// The name of a file in logs/ with the output of all the controller's processes, up to 16 MiB.
+	Log           string `protobuf:"bytes,120,opt,name=log,proto3" json:"log,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Ended) Reset() {
 	*x = Ended{}
-	mi := &file_live_sandbox_proto_msgTypes[13]
+	mi := &file_live_sandbox_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1742,7 +1899,7 @@ func (x *Ended) String() string {
 func (*Ended) ProtoMessage() {}
 
 func (x *Ended) ProtoReflect() protoreflect.Message {
-	mi := &file_live_sandbox_proto_msgTypes[13]
+	mi := &file_live_sandbox_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1755,7 +1912,7 @@ func (x *Ended) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ended.ProtoReflect.Descriptor instead.
 func (*Ended) Descriptor() ([]byte, []int) {
-	return file_live_sandbox_proto_rawDescGZIP(), []int{13}
+	return file_live_sandbox_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *Ended) GetReason() Ended_Reason {
@@ -1849,6 +2006,13 @@ func (x *Ended) GetReadDirectly() []string {
 	return nil
 }
 
+func (x *Ended) GetLog() string {
+	if x != nil {
+		return x.Log
+	}
+	return ""
+}
+
 // The real duration of a run by phase, in microseconds.
 type Timing struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -1862,7 +2026,7 @@ type Timing struct {
 
 func (x *Timing) Reset() {
 	*x = Timing{}
-	mi := &file_live_sandbox_proto_msgTypes[14]
+	mi := &file_live_sandbox_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1874,7 +2038,7 @@ func (x *Timing) String() string {
 func (*Timing) ProtoMessage() {}
 
 func (x *Timing) ProtoReflect() protoreflect.Message {
-	mi := &file_live_sandbox_proto_msgTypes[14]
+	mi := &file_live_sandbox_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1887,7 +2051,7 @@ func (x *Timing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Timing.ProtoReflect.Descriptor instead.
 func (*Timing) Descriptor() ([]byte, []int) {
-	return file_live_sandbox_proto_rawDescGZIP(), []int{14}
+	return file_live_sandbox_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *Timing) GetRestoreUs() int64 {
@@ -1930,7 +2094,7 @@ type InvariantResult struct {
 
 func (x *InvariantResult) Reset() {
 	*x = InvariantResult{}
-	mi := &file_live_sandbox_proto_msgTypes[15]
+	mi := &file_live_sandbox_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1942,7 +2106,7 @@ func (x *InvariantResult) String() string {
 func (*InvariantResult) ProtoMessage() {}
 
 func (x *InvariantResult) ProtoReflect() protoreflect.Message {
-	mi := &file_live_sandbox_proto_msgTypes[15]
+	mi := &file_live_sandbox_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1955,7 +2119,7 @@ func (x *InvariantResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InvariantResult.ProtoReflect.Descriptor instead.
 func (*InvariantResult) Descriptor() ([]byte, []int) {
-	return file_live_sandbox_proto_rawDescGZIP(), []int{15}
+	return file_live_sandbox_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *InvariantResult) GetInvariant() string {
@@ -1997,7 +2161,7 @@ type Failure struct {
 
 func (x *Failure) Reset() {
 	*x = Failure{}
-	mi := &file_live_sandbox_proto_msgTypes[16]
+	mi := &file_live_sandbox_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2009,7 +2173,7 @@ func (x *Failure) String() string {
 func (*Failure) ProtoMessage() {}
 
 func (x *Failure) ProtoReflect() protoreflect.Message {
-	mi := &file_live_sandbox_proto_msgTypes[16]
+	mi := &file_live_sandbox_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2022,7 +2186,7 @@ func (x *Failure) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Failure.ProtoReflect.Descriptor instead.
 func (*Failure) Descriptor() ([]byte, []int) {
-	return file_live_sandbox_proto_rawDescGZIP(), []int{16}
+	return file_live_sandbox_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *Failure) GetSource() Failure_Source {
@@ -2063,7 +2227,7 @@ type Snapshot struct {
 
 func (x *Snapshot) Reset() {
 	*x = Snapshot{}
-	mi := &file_live_sandbox_proto_msgTypes[17]
+	mi := &file_live_sandbox_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2075,7 +2239,7 @@ func (x *Snapshot) String() string {
 func (*Snapshot) ProtoMessage() {}
 
 func (x *Snapshot) ProtoReflect() protoreflect.Message {
-	mi := &file_live_sandbox_proto_msgTypes[17]
+	mi := &file_live_sandbox_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2088,7 +2252,7 @@ func (x *Snapshot) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Snapshot.ProtoReflect.Descriptor instead.
 func (*Snapshot) Descriptor() ([]byte, []int) {
-	return file_live_sandbox_proto_rawDescGZIP(), []int{17}
+	return file_live_sandbox_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *Snapshot) GetObjects() map[string]string {
@@ -2179,7 +2343,7 @@ type ExecRecord struct {
 
 func (x *ExecRecord) Reset() {
 	*x = ExecRecord{}
-	mi := &file_live_sandbox_proto_msgTypes[18]
+	mi := &file_live_sandbox_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2191,7 +2355,7 @@ func (x *ExecRecord) String() string {
 func (*ExecRecord) ProtoMessage() {}
 
 func (x *ExecRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_live_sandbox_proto_msgTypes[18]
+	mi := &file_live_sandbox_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2204,7 +2368,7 @@ func (x *ExecRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExecRecord.ProtoReflect.Descriptor instead.
 func (*ExecRecord) Descriptor() ([]byte, []int) {
-	return file_live_sandbox_proto_rawDescGZIP(), []int{18}
+	return file_live_sandbox_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *ExecRecord) GetPod() string {
@@ -2225,17 +2389,19 @@ var File_live_sandbox_proto protoreflect.FileDescriptor
 
 const file_live_sandbox_proto_rawDesc = "" +
 	"\n" +
-	"\x12live/sandbox.proto\x12\rlive.protocol\"u\n" +
+	"\x12live/sandbox.proto\x12\rlive.protocol\"\xaa\x01\n" +
 	"\aRequest\x120\n" +
 	"\x04open\x18\x01 \x01(\v2\x1a.live.protocol.OpenRequestH\x00R\x04open\x12-\n" +
-	"\x03run\x18\x02 \x01(\v2\x19.live.protocol.RunRequestH\x00R\x03runB\t\n" +
-	"\arequest\"\x95\x02\n" +
+	"\x03run\x18\x02 \x01(\v2\x19.live.protocol.RunRequestH\x00R\x03run\x123\n" +
+	"\x05pause\x18x \x01(\v2\x1b.live.protocol.PauseRequestH\x00R\x05pauseB\t\n" +
+	"\arequest\"\xc6\x02\n" +
 	"\bResponse\x12/\n" +
 	"\x06opened\x18\x01 \x01(\v2\x15.live.protocol.OpenedH\x00R\x06opened\x122\n" +
 	"\x05write\x18\x02 \x01(\v2\x1a.live.protocol.WriteRecordH\x00R\x05write\x128\n" +
 	"\tconverged\x18\x03 \x01(\v2\x18.live.protocol.ConvergedH\x00R\tconverged\x12,\n" +
 	"\x05ended\x18\x05 \x01(\v2\x14.live.protocol.EndedH\x00R\x05ended\x120\n" +
-	"\x06failed\x18\a \x01(\v2\x16.live.protocol.FailureH\x00R\x06failedB\n" +
+	"\x06failed\x18\a \x01(\v2\x16.live.protocol.FailureH\x00R\x06failed\x12/\n" +
+	"\x06paused\x18x \x01(\v2\x15.live.protocol.PausedH\x00R\x06pausedB\n" +
 	"\n" +
 	"\bresponse\"\x8b\b\n" +
 	"\vOpenRequest\x12\x12\n" +
@@ -2288,7 +2454,15 @@ const file_live_sandbox_proto_rawDesc = "" +
 	"timeout_ms\x18\x05 \x01(\x03R\ttimeoutMs\x1a>\n" +
 	"\x10EnvironmentEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xd3\x01\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"D\n" +
+	"\fPauseRequest\x12\x1a\n" +
+	"\bsnapshot\x18\x01 \x01(\tR\bsnapshot\x12\x18\n" +
+	"\aaddress\x18\x02 \x01(\tR\aaddress\"B\n" +
+	"\x06Paused\x12\x18\n" +
+	"\aaddress\x18\x01 \x01(\tR\aaddress\x12\x1e\n" +
+	"\n" +
+	"kubeconfig\x18\x02 \x01(\tR\n" +
+	"kubeconfig\"\xd3\x01\n" +
 	"\vWriteTarget\x12\x12\n" +
 	"\x04verb\x18\x01 \x01(\tR\x04verb\x12\x14\n" +
 	"\x05group\x18\x02 \x01(\tR\x05group\x12\x12\n" +
@@ -2340,7 +2514,7 @@ const file_live_sandbox_proto_rawDesc = "" +
 	"\x0fservice_account\x18\a \x01(\tR\x0eserviceAccount\":\n" +
 	"\fSkippedInput\x12\x12\n" +
 	"\x04file\x18\x01 \x01(\tR\x04file\x12\x16\n" +
-	"\x06reason\x18\x02 \x01(\tR\x06reason\"\xe3\x05\n" +
+	"\x06reason\x18\x02 \x01(\tR\x06reason\"\x80\x06\n" +
 	"\vWriteRecord\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\rR\x06number\x121\n" +
 	"\x02by\x18\x02 \x01(\x0e2!.live.protocol.WriteRecord.WriterR\x02by\x12\x14\n" +
@@ -2368,13 +2542,14 @@ const file_live_sandbox_proto_rawDesc = "" +
 	"violations\x18\x16 \x03(\v2\x1e.live.protocol.InvariantResultR\n" +
 	"violations\x12 \n" +
 	"\fout_of_focus\x18U \x01(\bR\n" +
-	"outOfFocus\"=\n" +
+	"outOfFocus\x12\x1b\n" +
+	"\tlog_lines\x18x \x01(\rR\blogLines\"=\n" +
 	"\x06Writer\x12\x0e\n" +
 	"\n" +
 	"CONTROLLER\x10\x00\x12\v\n" +
 	"\aCLUSTER\x10\x01\x12\b\n" +
 	"\x04USER\x10\x02\x12\f\n" +
-	"\bEXTERNAL\x10\x03\"\x92\x02\n" +
+	"\bEXTERNAL\x10\x03\"\xaf\x02\n" +
 	"\tConverged\x12\x1a\n" +
 	"\bsnapshot\x18\x01 \x01(\tR\bsnapshot\x12\x12\n" +
 	"\x04step\x18\x02 \x01(\x05R\x04step\x12\x16\n" +
@@ -2384,7 +2559,8 @@ const file_live_sandbox_proto_rawDesc = "" +
 	"violations\x18\x05 \x03(\v2\x1e.live.protocol.InvariantResultR\n" +
 	"violations\x129\n" +
 	"\bperiodic\x18\x06 \x03(\v2\x1d.live.protocol.PeriodicChangeR\bperiodic\x12'\n" +
-	"\x0fallowed_outcome\x18U \x01(\tR\x0eallowedOutcome\"w\n" +
+	"\x0fallowed_outcome\x18U \x01(\tR\x0eallowedOutcome\x12\x1b\n" +
+	"\tlog_lines\x18x \x01(\rR\blogLines\"w\n" +
 	"\x0ePeriodicChange\x12\x1d\n" +
 	"\n" +
 	"group_kind\x18\x01 \x01(\tR\tgroupKind\x12\x1c\n" +
@@ -2396,7 +2572,7 @@ const file_live_sandbox_proto_rawDesc = "" +
 	"conditions\x18\x01 \x03(\tR\n" +
 	"conditions\x12\x16\n" +
 	"\x06errors\x18\x02 \x03(\tR\x06errors\x12\x14\n" +
-	"\x05unmet\x18\x03 \x03(\tR\x05unmet\"\xfb\x03\n" +
+	"\x05unmet\x18\x03 \x03(\tR\x05unmet\"\x8d\x04\n" +
 	"\x05Ended\x123\n" +
 	"\x06reason\x18\x01 \x01(\x0e2\x1b.live.protocol.Ended.ReasonR\x06reason\x12\x12\n" +
 	"\x04code\x18\x02 \x01(\x05R\x04code\x12\x1a\n" +
@@ -2412,7 +2588,8 @@ const file_live_sandbox_proto_rawDesc = "" +
 	" \x01(\rR\brestarts\x12%\n" +
 	"\x0estale_readable\x18\v \x03(\tR\rstaleReadable\x12-\n" +
 	"\x06timing\x18\f \x01(\v2\x15.live.protocol.TimingR\x06timing\x12#\n" +
-	"\rread_directly\x18\r \x03(\tR\freadDirectly\"P\n" +
+	"\rread_directly\x18\r \x03(\tR\freadDirectly\x12\x10\n" +
+	"\x03log\x18x \x01(\tR\x03log\"P\n" +
 	"\x06Reason\x12\x0f\n" +
 	"\vUNSPECIFIED\x10\x00\x12\f\n" +
 	"\bFINISHED\x10\x01\x12\x0e\n" +
@@ -2483,7 +2660,7 @@ func file_live_sandbox_proto_rawDescGZIP() []byte {
 }
 
 var file_live_sandbox_proto_enumTypes = make([]protoimpl.EnumInfo, 4)
-var file_live_sandbox_proto_msgTypes = make([]protoimpl.MessageInfo, 24)
+var file_live_sandbox_proto_msgTypes = make([]protoimpl.MessageInfo, 26)
 var file_live_sandbox_proto_goTypes = []any{
 	(Fault_Kind)(0),         // 0: live.protocol.Fault.Kind
 	(WriteRecord_Writer)(0), // 1: live.protocol.WriteRecord.Writer
@@ -2494,58 +2671,62 @@ var file_live_sandbox_proto_goTypes = []any{
 	(*OpenRequest)(nil),     // 6: live.protocol.OpenRequest
 	(*WorkloadStep)(nil),    // 7: live.protocol.WorkloadStep
 	(*RunRequest)(nil),      // 8: live.protocol.RunRequest
-	(*WriteTarget)(nil),     // 9: live.protocol.WriteTarget
-	(*Fault)(nil),           // 10: live.protocol.Fault
-	(*Opened)(nil),          // 11: live.protocol.Opened
-	(*SkippedInput)(nil),    // 12: live.protocol.SkippedInput
-	(*WriteRecord)(nil),     // 13: live.protocol.WriteRecord
-	(*Converged)(nil),       // 14: live.protocol.Converged
-	(*PeriodicChange)(nil),  // 15: live.protocol.PeriodicChange
-	(*Health)(nil),          // 16: live.protocol.Health
-	(*Ended)(nil),           // 17: live.protocol.Ended
-	(*Timing)(nil),          // 18: live.protocol.Timing
-	(*InvariantResult)(nil), // 19: live.protocol.InvariantResult
-	(*Failure)(nil),         // 20: live.protocol.Failure
-	(*Snapshot)(nil),        // 21: live.protocol.Snapshot
-	(*ExecRecord)(nil),      // 22: live.protocol.ExecRecord
-	nil,                     // 23: live.protocol.OpenRequest.EnvironmentEntry
-	nil,                     // 24: live.protocol.RunRequest.EnvironmentEntry
-	nil,                     // 25: live.protocol.Snapshot.ObjectsEntry
-	nil,                     // 26: live.protocol.Snapshot.VersionsEntry
-	nil,                     // 27: live.protocol.Snapshot.LogsEntry
+	(*PauseRequest)(nil),    // 9: live.protocol.PauseRequest
+	(*Paused)(nil),          // 10: live.protocol.Paused
+	(*WriteTarget)(nil),     // 11: live.protocol.WriteTarget
+	(*Fault)(nil),           // 12: live.protocol.Fault
+	(*Opened)(nil),          // 13: live.protocol.Opened
+	(*SkippedInput)(nil),    // 14: live.protocol.SkippedInput
+	(*WriteRecord)(nil),     // 15: live.protocol.WriteRecord
+	(*Converged)(nil),       // 16: live.protocol.Converged
+	(*PeriodicChange)(nil),  // 17: live.protocol.PeriodicChange
+	(*Health)(nil),          // 18: live.protocol.Health
+	(*Ended)(nil),           // 19: live.protocol.Ended
+	(*Timing)(nil),          // 20: live.protocol.Timing
+	(*InvariantResult)(nil), // 21: live.protocol.InvariantResult
+	(*Failure)(nil),         // 22: live.protocol.Failure
+	(*Snapshot)(nil),        // 23: live.protocol.Snapshot
+	(*ExecRecord)(nil),      // 24: live.protocol.ExecRecord
+	nil,                     // 25: live.protocol.OpenRequest.EnvironmentEntry
+	nil,                     // 26: live.protocol.RunRequest.EnvironmentEntry
+	nil,                     // 27: live.protocol.Snapshot.ObjectsEntry
+	nil,                     // 28: live.protocol.Snapshot.VersionsEntry
+	nil,                     // 29: live.protocol.Snapshot.LogsEntry
 }
 var file_live_sandbox_proto_depIdxs = []int32{
 	6,  // 0: live.protocol.Request.open:type_name -> live.protocol.OpenRequest
 	8,  // 1: live.protocol.Request.run:type_name -> live.protocol.RunRequest
-	11, // 2: live.protocol.Response.opened:type_name -> live.protocol.Opened
-	13, // 3: live.protocol.Response.write:type_name -> live.protocol.WriteRecord
-	14, // 4: live.protocol.Response.converged:type_name -> live.protocol.Converged
-	17, // 5: live.protocol.Response.ended:type_name -> live.protocol.Ended
-	20, // 6: live.protocol.Response.failed:type_name -> live.protocol.Failure
-	7,  // 7: live.protocol.OpenRequest.workload:type_name -> live.protocol.WorkloadStep
-	23, // 8: live.protocol.OpenRequest.environment:type_name -> live.protocol.OpenRequest.EnvironmentEntry
-	24, // 9: live.protocol.RunRequest.environment:type_name -> live.protocol.RunRequest.EnvironmentEntry
-	10, // 10: live.protocol.RunRequest.fault:type_name -> live.protocol.Fault
-	0,  // 11: live.protocol.Fault.kind:type_name -> live.protocol.Fault.Kind
-	9,  // 12: live.protocol.Fault.write:type_name -> live.protocol.WriteTarget
-	12, // 13: live.protocol.Opened.skipped:type_name -> live.protocol.SkippedInput
-	1,  // 14: live.protocol.WriteRecord.by:type_name -> live.protocol.WriteRecord.Writer
-	19, // 15: live.protocol.WriteRecord.violations:type_name -> live.protocol.InvariantResult
-	19, // 16: live.protocol.Converged.violations:type_name -> live.protocol.InvariantResult
-	15, // 17: live.protocol.Converged.periodic:type_name -> live.protocol.PeriodicChange
-	2,  // 18: live.protocol.Ended.reason:type_name -> live.protocol.Ended.Reason
-	16, // 19: live.protocol.Ended.health:type_name -> live.protocol.Health
-	18, // 20: live.protocol.Ended.timing:type_name -> live.protocol.Timing
-	3,  // 21: live.protocol.Failure.source:type_name -> live.protocol.Failure.Source
-	25, // 22: live.protocol.Snapshot.objects:type_name -> live.protocol.Snapshot.ObjectsEntry
-	26, // 23: live.protocol.Snapshot.versions:type_name -> live.protocol.Snapshot.VersionsEntry
-	22, // 24: live.protocol.Snapshot.execs:type_name -> live.protocol.ExecRecord
-	27, // 25: live.protocol.Snapshot.logs:type_name -> live.protocol.Snapshot.LogsEntry
-	26, // [26:26] is the sub-list for method output_type
-	26, // [26:26] is the sub-list for method input_type
-	26, // [26:26] is the sub-list for extension type_name
-	26, // [26:26] is the sub-list for extension extendee
-	0,  // [0:26] is the sub-list for field type_name
+	9,  // 2: live.protocol.Request.pause:type_name -> live.protocol.PauseRequest
+	13, // 3: live.protocol.Response.opened:type_name -> live.protocol.Opened
+	15, // 4: live.protocol.Response.write:type_name -> live.protocol.WriteRecord
+	16, // 5: live.protocol.Response.converged:type_name -> live.protocol.Converged
+	19, // 6: live.protocol.Response.ended:type_name -> live.protocol.Ended
+	22, // 7: live.protocol.Response.failed:type_name -> live.protocol.Failure
+	10, // 8: live.protocol.Response.paused:type_name -> live.protocol.Paused
+	7,  // 9: live.protocol.OpenRequest.workload:type_name -> live.protocol.WorkloadStep
+	25, // 10: live.protocol.OpenRequest.environment:type_name -> live.protocol.OpenRequest.EnvironmentEntry
+	26, // 11: live.protocol.RunRequest.environment:type_name -> live.protocol.RunRequest.EnvironmentEntry
+	12, // 12: live.protocol.RunRequest.fault:type_name -> live.protocol.Fault
+	0,  // 13: live.protocol.Fault.kind:type_name -> live.protocol.Fault.Kind
+	11, // 14: live.protocol.Fault.write:type_name -> live.protocol.WriteTarget
+	14, // 15: live.protocol.Opened.skipped:type_name -> live.protocol.SkippedInput
+	1,  // 16: live.protocol.WriteRecord.by:type_name -> live.protocol.WriteRecord.Writer
+	21, // 17: live.protocol.WriteRecord.violations:type_name -> live.protocol.InvariantResult
+	21, // 18: live.protocol.Converged.violations:type_name -> live.protocol.InvariantResult
+	17, // 19: live.protocol.Converged.periodic:type_name -> live.protocol.PeriodicChange
+	2,  // 20: live.protocol.Ended.reason:type_name -> live.protocol.Ended.Reason
+	18, // 21: live.protocol.Ended.health:type_name -> live.protocol.Health
+	20, // 22: live.protocol.Ended.timing:type_name -> live.protocol.Timing
+	3,  // 23: live.protocol.Failure.source:type_name -> live.protocol.Failure.Source
+	27, // 24: live.protocol.Snapshot.objects:type_name -> live.protocol.Snapshot.ObjectsEntry
+	28, // 25: live.protocol.Snapshot.versions:type_name -> live.protocol.Snapshot.VersionsEntry
+	24, // 26: live.protocol.Snapshot.execs:type_name -> live.protocol.ExecRecord
+	29, // 27: live.protocol.Snapshot.logs:type_name -> live.protocol.Snapshot.LogsEntry
+	28, // [28:28] is the sub-list for method output_type
+	28, // [28:28] is the sub-list for method input_type
+	28, // [28:28] is the sub-list for extension type_name
+	28, // [28:28] is the sub-list for extension extendee
+	0,  // [0:28] is the sub-list for field type_name
 }
 
 func init() { file_live_sandbox_proto_init() }
@@ -2556,6 +2737,7 @@ func file_live_sandbox_proto_init() {
 	file_live_sandbox_proto_msgTypes[0].OneofWrappers = []any{
 		(*Request_Open)(nil),
 		(*Request_Run)(nil),
+		(*Request_Pause)(nil),
 	}
 	file_live_sandbox_proto_msgTypes[1].OneofWrappers = []any{
 		(*Response_Opened)(nil),
@@ -2563,6 +2745,7 @@ func file_live_sandbox_proto_init() {
 		(*Response_Converged)(nil),
 		(*Response_Ended)(nil),
 		(*Response_Failed)(nil),
+		(*Response_Paused)(nil),
 	}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
@@ -2570,7 +2753,7 @@ func file_live_sandbox_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_live_sandbox_proto_rawDesc), len(file_live_sandbox_proto_rawDesc)),
 			NumEnums:      4,
-			NumMessages:   24,
+			NumMessages:   26,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

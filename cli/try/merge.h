@@ -1,0 +1,35 @@
+// `stopgap merge` for the shards of `try`.
+
+#ifndef CLI_TRY_MERGE_H_
+#define CLI_TRY_MERGE_H_
+
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "cli/common/options.h"
+#include "reports/result.pb.h"
+
+namespace cli {
+
+// The --json output of a shard, and the name of its file for error messages.
+struct ShardFile {
+  std::string name;
+  reports::Result result;
+};
+
+// Returns the result of the whole campaign. Its findings have their `schedule` and `files`, but no
+// paths. `shards` must not be empty. Returns InvalidArgument if a shard is missing, duplicated or
+// interrupted, or differs from the others in its inputs.
+absl::StatusOr<reports::Result> MergeShards(std::vector<ShardFile> shards);
+
+// Returns whether `file` is the JSON output of `try`.
+bool IsTryResult(const std::string& file);
+
+// Merges the files, saves the schedules, prints and writes the reports, and returns the exit code
+// of `try`. Errors: those of MergeShards; unusable paths.
+absl::StatusOr<int> RunTryMerge(const MergeOptions& options);
+
+}  // namespace cli
+
+#endif  // CLI_TRY_MERGE_H_

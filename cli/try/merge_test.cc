@@ -1,0 +1,180 @@
+// Tests sharded and time-limited campaigns against the controllers in live/fake_sandbox.cc.
+
+#include "cli/try/merge.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <set>
+#include <string>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "cli/common/temp_directory.h"
+#include "cli/try/result.h"
+#include "cli/try/shard.h"
+#include "reports/matrix.h"
+#include "reports/render/ci.h"
+
+namespace cli {
+namespace {
+
+class TryShardsTest : public testing::Test {
+ protected:
+  TryShardsTest() {
+    options_.pool.open.add_workload();
+    options_.workload = {"edit"};
+  }
+
+  // A `count` of 0 runs the whole campaign.
+  reports::Result Run(const std::string& controller, uint32_t number = 0, uint32_t count = 0) {
+    const TempDirectory directory({testing::TempDir()});
+    live::CampaignOptions options = options_;
+    options.pool.sandbox = {"live/fake_sandbox"};
+    options.pool.directory = directory.name();
+    options.pool.command.insert(options.pool.command.begin(), controller);
+    TryOptions flags;
+    if (count > 0) {
+      options.shard = {number, count};
+      flags.shard = absl::StrCat(number, "/", count);
+    }
+    live::Campaign campaign(options);
+    EXPECT_TRUE(campaign.Begin().ok());
+    campaign.Explore();
+    reports::Result result = CampaignResult(campaign);
+    MarkShard(flags, Environment({}), campaign, result);
+    return result;
+  }
+
+  std::vector<ShardFile> RunShards(const std::string& controller, uint32_t count = 3) {
+    std::vector<ShardFile> shards;
+    for (uint32_t number = 1; number <= count; ++number)
+      shards.push_back({absl::StrCat(number, ".json"), Run(controller, number, count)});
+    return shards;
+  }
+
+  static std::string ErrorOf(const std::vector<ShardFile>& shards) {
+    return std::string(MergeShards(shards).status().message());
+  }
+
+  static std::vector<std::string> Findings(const reports::Result& result) {
+    std::vector<std::string> lines;
+    for (const auto* list : {&result.causes(), &result.warnings(), &result.flaky()}) {
+      for (const reports::CauseReport& one : *list)
+        lines.push_back(absl::StrCat(one.severity(), one.number(), one.title(), one.seen_in(0)));
+    }
+    return lines;
+  }
+
+  static std::set<std::string> Outcomes(const reports::Result& result) {
+    std::set<std::string> lines;
+    for (const reports::Check& check : result.checks())
+      lines.insert(check.name() + ": " + check.status());
+    return lines;
+  }
+
+  live::CampaignOptions options_;
+};
+
+TEST_F(TryShardsTest, MergedFindingsAndChecksAreThoseOfOneCampaign) {
+  for (const char* controller :
+       {"good", "random-name", "second-crash", "counter", "misses", "secret", "stuck", "cached"}) {
+    SCOPED_TRACE(controller);
+    const reports::Result whole = Run(controller);
+    const absl::StatusOr<reports::Result> merged = MergeShards(RunShards(controller));
+    ASSERT_TRUE(merged.ok()) << merged.status();
+    EXPECT_EQ(merged->verdict(), whole.verdict());
+    EXPECT_EQ(Findings(*merged), Findings(whole));
+    EXPECT_THAT(Outcomes(*merged), testing::IsSupersetOf(Outcomes(whole)));
+  }
+}
+
+TEST_F(TryShardsTest, ShardsDivideUpgradesToo) {
+  options_.pool.old_command = {"renamed"};
+  EXPECT_THAT(Outcomes(*MergeShards(RunShards("good"))),
+              testing::IsSupersetOf(Outcomes(Run("good"))));
+}
+
+TEST_F(TryShardsTest, OneShardDoesLessWorkAndNeverPasses) {
+  const int all = Run("good").checks_size();
+  for (const ShardFile& shard : RunShards("good")) {
+    EXPECT_LT(shard.result.checks_size(), all);
+    EXPECT_EQ(shard.result.verdict(), "undecided");
+    EXPECT_FALSE(shard.result.incomplete().empty());
+    EXPECT_THAT(reports::RenderJunit(shard.result), testing::HasSubstr("errors=\"1\""));
+  }
+}
+
+TEST_F(TryShardsTest, RejectsMissingAndMismatchedShards) {
+  const std::vector<ShardFile> good = RunShards("good", 2);
+  const auto with = [&](const reports::Result& second) {
+    return ErrorOf({good[0], {"other.json", second}});
+  };
+  using testing::HasSubstr;
+  EXPECT_EQ(ErrorOf({good[1], good[0]}), "");
+  EXPECT_EQ(ErrorOf({good[0]}), "missing shards: 2/2");
+  EXPECT_THAT(with(good[0].result), HasSubstr("duplicate shard 1"));
+  EXPECT_THAT(with(Run("good")), HasSubstr("not written by `try --shard`"));
+  EXPECT_THAT(with(Run("good", 2, 3)), HasSubstr("in its shard count"));
+  EXPECT_THAT(with(Run("renamed", 2, 2)), HasSubstr("in its controller"));
+  reports::Result interrupted = good[1].result;
+  interrupted.mutable_campaign()->mutable_shard()->set_interrupted(true);
+  EXPECT_THAT(with(interrupted), HasSubstr("was interrupted"));
+  options_.pool.open.add_invariants("true");
+  EXPECT_THAT(with(Run("good", 2, 2)), HasSubstr("in its flags"));
+  options_.pool.open.add_apply("more.yaml");
+  EXPECT_THAT(with(Run("good", 2, 2)), HasSubstr("in its manifests"));
+}
+
+TEST_F(TryShardsTest, PassesOnlyIfOnePlanIsCoveredCompletely) {
+  std::vector<ShardFile> shards = RunShards("good", 2);
+  shards[0].result.mutable_campaign()->mutable_shard()->add_left("a racy write");
+  EXPECT_EQ(MergeShards(shards)->headline(), "no bugs; 1 untested fault");
+  shards[1].result.mutable_campaign()->mutable_shard()->add_left("another racy write");
+  EXPECT_EQ(MergeShards(shards)->verdict(), "undecided");
+}
+
+TEST_F(TryShardsTest, EachShardTakesTheWritesThatItKnowsToBeRacy) {
+  for (const ShardFile& shard : RunShards("optional")) {
+    EXPECT_THAT(shard.result.campaign().shard().taken(),
+                testing::Contains(testing::HasSubstr("(status), 3rd time\" is lost")).Times(2));
+  }
+}
+
+TEST_F(TryShardsTest, AnInconclusiveShardMakesTheMergeInconclusive) {
+  std::vector<ShardFile> shards = RunShards("good", 2);
+  shards[1].result.add_inconclusive("it panicked");
+  EXPECT_EQ(MergeShards(shards)->verdict(), "inconclusive");
+}
+
+TEST_F(TryShardsTest, NoTimeBudgetPassesUnlessEveryRunFits) {
+  const reports::Result whole = Run("good");
+  int runs_left = 0;
+  options_.is_out_of_time = [&] { return runs_left-- <= 0; };
+  for (int budget = 0;; budget += 3) {
+    runs_left = budget;
+    const reports::Result result = Run("good");
+    if (runs_left >= 0) {
+      EXPECT_EQ(result.verdict(), "passed");
+      EXPECT_EQ(Outcomes(result), Outcomes(whole));
+      break;
+    }
+    EXPECT_EQ(result.verdict(), "undecided");
+    EXPECT_THAT(result.headline(), testing::HasSubstr("time budget"));
+    EXPECT_EQ(result.campaign().untested_size(), -runs_left);
+    EXPECT_THAT(reports::MatrixOf(result).DebugString(),
+                testing::HasSubstr("outcome: \"untested\""));
+  }
+}
+
+TEST_F(TryShardsTest, AShardOutOfTimeLeavesTheMergeUndecided) {
+  std::vector<ShardFile> shards = RunShards("good", 2);
+  options_.is_out_of_time = [] { return true; };
+  shards[1].result = Run("good", 2, 2);
+  const reports::Result merged = *MergeShards(shards);
+  EXPECT_EQ(merged.verdict(), "undecided");
+  EXPECT_THAT(merged.headline(), testing::HasSubstr("shard 2/2: the time budget"));
+}
+
+}  // namespace
+}  // namespace cli
