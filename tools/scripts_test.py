@@ -419,14 +419,15 @@ class NightlyTest(ScriptTestCase):
         super().setUp()
         shutil.copy(os.path.join(TREE, "tools/nightly"), os.path.join(self.clone, "tools"))
         for name in ("stopgap", "tools/test", "tools/go", "tools/mutants.py",
-                     "tools/mutation_score.py", "tools/same_bytes", "live/cases/cases_test.py"):
+                     "tools/mutation_score.py", "tools/same_bytes", "live/cases/cases_test.py",
+                     "tools/job_test.py"):
             self.write(f"a clone/{name}", '#!/bin/bash\necho "$*" >>"$LOG/stages"\n'
                                           '[[ ! $* =~ -race|older$|exchanged ]]\n')
             os.chmod(os.path.join(self.clone, name), 0o755)
 
     def test_a_failed_stage_fails_the_run_without_stopping_the_others(self):
         run = self.run_script("tools/nightly", "--seed", "7", "--mutants", "3")
-        self.assertEqual((run.returncode, run.out.count(" passed ")), (1, 10))
+        self.assertEqual((run.returncode, run.out.count(" passed ")), (1, 11))
         self.assertIn("race FAILED", run.out)
         self.assertIn("RC_PARAMS=seed=7 ", self.calls("stages")[3])
         self.assertEqual(self.calls("stages")[5], "--seed 7 --sample 3")

@@ -1,0 +1,184 @@
+#!/usr/bin/python3
+"""Runs the Indexed Jobs in docs/ci/ under the real Job controller.
+
+    tools/job_test.py STOPGAP
+
+STOPGAP is the launcher. The API server is that of a paused replay. This script acts as the kubelet:
+it runs each Pod's command as a local process, with directories in place of the image and the
+volume, and kills one shard. The merged findings must equal those of a single run.
+"""
+
+import json
+import os
+import pathlib
+import re
+import shutil
+import signal
+import subprocess
+import sys
+import tempfile
+import time
+import unittest
+
+from kubernetes import client, config
+
+TREE = pathlib.Path(__file__).resolve().parent.parent
+STATE = TREE / ".stopgap"
+sys.dont_write_bytecode = True
+import cases  # noqa: E402
+
+STOPGAP = os.path.abspath(sys.argv.pop(1))
+KUBECTL = STATE / "kubectl/bin/kubectl"
+TIMEOUT_S = 1800
+# Keeps the exhaustive gate short, and gives it a violation.
+SMALL_GATE = "schema-always migration-always --exchange mark,create --states-max 300 --quiet"
+
+
+def write_script(path, command):
+    path.write_text(f"#!/bin/sh\nexec {command}\n")
+    path.chmod(0o755)
+
+
+def findings_in(file):
+    result = json.loads(file.read_text())
+    return result["verdict"], [(one["title"], one["injected_faults"], sorted(one["seen_in"]))
+                               for one in result["causes"] + result["warnings"] + result["flaky"]]
+
+
+class Kubelet:
+    """Runs Pods. `paths` maps the top-level directories of a container to local ones."""
+
+    def __init__(self, paths, kill_after_s):
+        self.paths = paths
+        self.kill_after_s = kill_after_s
+        self.processes = {}  # By Pod name.
+        self.started = []  # The completion index of each Pod, or None.
+        self.killed = None
+
+    def local(self, text):
+        return re.sub(r"(?<![\w.])/(work|results|tmp)\b", lambda m: str(self.paths[m[1]]), text)
+
+    def start(self, pod):
+        container, = pod.spec.containers
+        environment = dict(os.environ, PATH=f"{self.paths['work']}:{os.environ['PATH']}")
+        for variable in container.env or []:  # The Job controller adds JOB_COMPLETION_INDEX.
+            field, key = re.fullmatch(r"metadata\.(\w+)\['(.*)'\]",
+                                      variable.value_from.field_ref.field_path).groups()
+            environment[variable.name] = getattr(pod.metadata, field)[key]
+        self.started.append(environment.get("JOB_COMPLETION_INDEX"))
+        self.processes[pod.metadata.name] = subprocess.Popen(
+            [self.local(word) for word in container.command], cwd=self.local(container.working_dir),
+            env=environment, stdout=subprocess.DEVNULL, start_new_session=True)
+        if self.started[-1] == "1" and not self.killed:
+            self.killed = pod.metadata.name
+            time.sleep(self.kill_after_s)
+            os.killpg(self.processes[self.killed].pid, signal.SIGKILL)
+
+    def sync(self, namespace):
+        core = client.CoreV1Api()
+        for pod in core.list_namespaced_pod(namespace).items:
+            name, phase = pod.metadata.name, pod.status.phase
+            busy = any(process.poll() is None for process in self.processes.values())
+            if phase == "Pending" and not busy:  # The node has room for one Pod.
+                self.start(pod)
+                phase = "Running"
+            elif phase == "Running" and (code := self.processes[name].poll()) is not None:
+                phase = "Failed" if code else "Succeeded"
+            if phase != pod.status.phase:
+                core.patch_namespaced_pod_status(name, namespace, {"status": {"phase": phase}})
+
+    def finish(self, job, namespace):
+        """Runs Pods until the Job ends, and returns "Complete" or "Failed"."""
+        deadline = time.monotonic() + TIMEOUT_S
+        while time.monotonic() < deadline:
+            self.sync(namespace)
+            status = client.BatchV1Api().read_namespaced_job(job, namespace).status
+            for one in status.conditions or []:
+                if one.type in ("Complete", "Failed"):
+                    return one.type
+            time.sleep(1)
+        raise TimeoutError(job)
+
+    def stop(self):
+        for process in self.processes.values():
+            if process.poll() is None:
+                os.killpg(process.pid, signal.SIGKILL)
+                process.wait()
+
+
+class JobTest(unittest.TestCase):
+    @classmethod
+    def start(cls, *command, **options):
+        process = cls.enterClassContext(subprocess.Popen(command, text=True, **options))
+        cls.addClassCleanup(process.terminate)
+        return process
+
+    @classmethod
+    def setUpClass(cls):
+        cls.work = pathlib.Path(cls.enterClassContext(tempfile.TemporaryDirectory()))
+        for directory, file in (("crd", "crds.yaml"), ("samples", "task.yaml")):
+            (cls.work / "config" / directory).mkdir(parents=True)
+            shutil.copy(TREE / "examples/controllers" / file, cls.work / "config" / directory)
+        (cls.work / "bin").mkdir()
+        write_script(cls.work / "bin/manager",
+                     f"'{STATE}/example-controllers' random-name --with-bug")
+        write_script(cls.work / "stopgap", f"'{STOPGAP}' \"$@\"")
+        subprocess.run([STOPGAP, *"try --crds config/crd --apply config/samples --json single.json "
+                        "-- bin/manager".split()], cwd=cls.work, check=False)
+        replay = cls.start(STOPGAP, "replay", "schedules/1/1.schedule", "--pause-at=0",
+                           cwd=cls.work, stdout=subprocess.PIPE)
+        cls.kubeconfig = next(line for line in replay.stdout if "KUBECONFIG=" in line)
+        cls.kubeconfig = cls.kubeconfig.strip().partition("=")[2]
+        config.load_kube_config(cls.kubeconfig)
+        cls.start(STATE / "kubernetes/bin/kube-controller-manager", "--kubeconfig", cls.kubeconfig,
+                  "--controllers=job,serviceaccount", "--leader-elect=false", "--secure-port=0",
+                  stderr=subprocess.DEVNULL)
+
+    def run_jobs(self, file, prefix, kill_after_s, flags=""):
+        """Follows the steps at the top of a manifest, and returns the volume's directory."""
+        results = self.work / f"results-of-{prefix}"
+        results.mkdir()
+        kubelet = Kubelet({"work": self.work, "results": results, "tmp": self.work / "scratch"},
+                          kill_after_s)
+        self.addCleanup(kubelet.stop)
+        kubectl = [KUBECTL, "--kubeconfig", self.kubeconfig, "--cache-dir", self.work / "cache",
+                   "--namespace", prefix]
+        client.CoreV1Api().create_namespace({"metadata": {"name": prefix}})
+        manifest = (TREE / "docs/ci" / file).read_text().replace("--shard $", f"{flags} --shard $")
+        subprocess.run([*kubectl, "apply", "-f", "-"], input=manifest, text=True, check=True)
+        self.assertEqual(kubelet.finish(f"{prefix}-shards", prefix), "Complete")
+        self.assertEqual(sorted(kubelet.started), ["0", "1", "1", "2", "3"])
+        subprocess.run([*kubectl, "patch", f"job/{prefix}-merge", "--patch",
+                        '{"spec": {"suspend": false}}'], check=True)
+        self.assertEqual(kubelet.finish(f"{prefix}-merge", prefix), "Failed")  # There is a bug.
+        return results
+
+    def stopgap(self, *arguments):
+        return subprocess.run([STOPGAP, *arguments], cwd=self.work, text=True, check=False,
+                              capture_output=True)
+
+    def test_the_shards_of_try_find_what_one_campaign_finds(self):
+        results = self.run_jobs("job.yml", "stopgap", kill_after_s=3)
+        verdict, merged = findings_in(results / "result.json")
+        _, single = findings_in(self.work / "single.json")
+        self.assertEqual((verdict, [one[:2] for one in merged]),
+                         ("failed", [one[:2] for one in single]))
+        self.assertLessEqual(set(single[0][2]), set(merged[0][2]))
+        self.assertTrue((results / "schedules/1/1.log").exists())
+        replay = self.stopgap("replay", results / "schedules/1/1.schedule")
+        self.assertEqual((replay.returncode, "only shard" in replay.stdout), (1, False))
+        partial = self.stopgap("merge", *sorted(results.glob("shard-*.json"))[1:])
+        self.assertEqual((partial.returncode, partial.stderr),
+                         (2, "stopgap: missing shards: 1/4\n"))
+
+    def test_the_shards_of_the_gate_find_what_one_gate_finds(self):
+        results = self.run_jobs("gate-job.yml", "gate", kill_after_s=0, flags=SMALL_GATE)
+        self.stopgap("gate", "--exhaustive", *SMALL_GATE.split(), "--json=gate.json")
+        self.assertEqual(findings_in(results / "result.json"), findings_in(self.work / "gate.json"))
+        self.assertEqual(findings_in(results / "result.json")[0], "unreadable")
+
+
+if __name__ == "__main__":
+    subprocess.run([TREE / "tools/install", "kubectl"], check=True)
+    subprocess.run([TREE / "tools/build_go", "example-controllers"], check=True)
+    cases.main()
