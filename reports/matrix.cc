@@ -97,6 +97,7 @@ void MarkStops(const CauseReport& cause, Cells& cells) {
 
 Matrix GateMatrix(const Result& result) {
   Cells cells;
+  // The order of the cells does not affect the result. NOLINT(address)
   std::map<Matrix::Cell*, std::map<std::string, uint64_t>> verdicts;
   for (const ScenarioReport& scenario : result.gate().scenarios()) {
     for (const WindowReport& window : scenario.windows()) {
