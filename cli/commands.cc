@@ -11,6 +11,7 @@
 #include "cli/gate/merge.h"
 #include "cli/replay/replay.h"
 #include "cli/report/report.h"
+#include "cli/try/merge.h"
 #include "cli/try/try.h"
 #include "cli/witness/witness.h"
 
@@ -23,7 +24,7 @@ absl::StatusOr<int> ReplayTrySchedule(const ReplayOptions& replay,
   if (replay.step || replay.all || replay.live || !replay.design.empty() ||
       !replay.against.empty() || !replay.save_regression.empty()) {
     return UsageError(
-        "a schedule saved by `try` supports only --json, --html, --bisect and "
+        "a schedule saved by `try` supports only --json, --html, --bisect, --pause-at and "
         "--allow-host-network");
   }
   std::vector<std::string> arguments = {"try"};
@@ -34,6 +35,8 @@ absl::StatusOr<int> ReplayTrySchedule(const ReplayOptions& replay,
   if (schedule.path.entries.empty()) return UsageError("the schedule has no steps");
   options->outputs = replay.outputs;  // Do not overwrite the original campaign's reports.
   options->allow_host_network = replay.allow_host_network;  // A file cannot grant this.
+  options->shard.clear();
+  options->pause_at = replay.pause_at;
   return ReplayTry(*options, schedule.path);
 }
 
@@ -45,7 +48,9 @@ struct Dispatcher {
   }
   ExitCode operator()(const TryOptions& options) const { return RunTry(options); }
   ExitCode operator()(const GateOptions& options) const { return RunGate(options); }
-  ExitCode operator()(const MergeOptions& options) const { return RunMerge(options); }
+  ExitCode operator()(const MergeOptions& options) const {
+    return IsTryResult(options.files[0]) ? RunTryMerge(options) : RunMerge(options);
+  }
   ExitCode operator()(const WitnessOptions& options) const { return RunWitness(options); }
   ExitCode operator()(const ReportOptions& options) const { return RunReport(options); }
   ExitCode operator()(const CompareOptions& options) const { return RunCompare(options); }
@@ -54,6 +59,7 @@ struct Dispatcher {
     absl::StatusOr<model::ScheduleFile> file = model::LoadSchedule(options.file);
     if (!file.ok()) return UnusableSchedule(options, file.status());
     if (file->schedule.design == kTryDesign) return ReplayTrySchedule(options, file->schedule);
+    if (options.pause_at) return UsageError("--pause-at needs a schedule of `try`; use --step");
     if (!options.design.empty()) file->schedule.design = options.design;
     return RunReplay(options, *file);
   }

@@ -275,6 +275,11 @@ void AddTry(CLI::App& root, Invocation& parsed) {
   AddNumber(app, "--states-max", options.states_max, 1, 1'000'000,
             "Restart the controller from at most N distinct states");
 
+  AddDuration(app, "--time-budget", options.time_budget, absl::Seconds(1), absl::Hours(300),
+              "Inject no more faults after this much real time, and list those left untested");
+  AddText(app, "--shard", "K/N", options.shard,
+          "Run only shard K of N; combine the --json files with `stopgap merge`");
+
   AddTimeFlags(app, options);
 
   StartGroup(app, "Cluster");
@@ -375,10 +380,11 @@ void AddGate(CLI::App& root, Invocation& parsed) {
 
 void AddMerge(CLI::App& root, Invocation& parsed) {
   CLI::App& app = AddCommand(
-      root, "merge", "Combine the results of gate shards into one report",
-      {"All shards must come from the same binary and flags. Exit codes: as for `stopgap gate`."});
+      root, "merge", "Combine the shards of gate or try into one report",
+      {"All shards must come from the same binary and flags. Exit codes: as for `stopgap gate` "
+       "or `stopgap try`."});
   auto& options = Bind<MergeOptions>(app, parsed);
-  app.add_option("FILE", options.files, "Output of `stopgap gate --shard K/N --json FILE`")
+  app.add_option("FILE", options.files, "Output of gate or try with `--shard K/N --json FILE`")
       ->required();
   AddOutputs(app, options.outputs, options.schedule_dir);
 }
@@ -390,7 +396,7 @@ void AddReplay(CLI::App& root, Invocation& parsed) {
                   "code diverges from the schedule, so the result is inconclusive.",
                   "With --live, also: 125 the real system differs from the simulator; 3 a step "
                   "cannot be done live, or the replay was interrupted.",
-                  "A schedule saved by `try` supports only --json, --html, --bisect and "
+                  "A schedule saved by `try` supports only --json, --html, --bisect, --pause-at and "
                   "--allow-host-network, and has the exit codes of `try`."});
   auto& options = Bind<ReplayOptions>(app, parsed);
   app.add_option("FILE", options.file, "A schedule saved by gate, try or witness")->required();
@@ -401,6 +407,9 @@ void AddReplay(CLI::App& root, Invocation& parsed) {
       "Show only step N: its changes, the resulting state and the next reconcile after a restart");
   app.add_flag("--objects", options.objects, "With --step, also print the full objects")
       ->needs(step);
+  AddNumber(app, "--pause-at", options.pause_at, 0, 1'000'000,
+            "For a schedule of `try`: then serve the cluster as it was after step N, and print a "
+            "kubeconfig for kubectl");
   AddAgainst(app, options.against);
   AddText(app, "--save-regression", "NAME", options.save_regression,
           "Save a passing run in scenarios/regressions/, which the gate replays");

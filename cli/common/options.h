@@ -63,6 +63,7 @@ struct ReplayOptions {
   bool all = false;
   std::optional<uint32_t> step;  // From 0.
   bool objects = false;
+  std::optional<uint32_t> pause_at;  // From 0.
   std::string against;
   std::string save_regression;
   bool bisect = false;
@@ -126,6 +127,9 @@ struct TryOptions {
   uint64_t states_max = 2000;
   std::optional<uint32_t> parallel;
   std::string table;
+  std::string shard;  // "K/N".
+  absl::Duration time_budget = absl::InfiniteDuration();
+  std::optional<uint32_t> pause_at;  // Set by `replay`.
   std::string schedule_dir = kDefaultScheduleDir;
   OutputFiles outputs;
 };

@@ -10,8 +10,12 @@
 #include "absl/strings/str_replace.h"
 #include "absl/time/time.h"
 #include "cli/common/command.h"
+#include "cli/try/evidence.h"
+#include "cli/try/position.h"
+#include "cli/try/shard.h"
 #include "live/targets.h"
 #include "live/timeline.h"
+#include "reports/matrix.h"
 #include "reports/result.h"
 
 namespace cli {
@@ -27,15 +31,6 @@ std::string DifferenceLine(const live::Difference& difference) {
   return absl::StrCat(
       difference.object, " ", live::Describe(difference),
       difference.step == 0 ? "" : absl::StrCat(" (after step ", difference.step, ")"));
-}
-
-std::vector<std::string> FaultsIn(const History& history) {
-  std::vector<std::string> faults;
-  for (const Segment& segment : history) {
-    if (!segment.fault_text.empty()) faults.push_back(segment.fault_text);
-    if (!segment.crash_text.empty()) faults.push_back(segment.crash_text);
-  }
-  return faults;
 }
 
 std::string DescribeHistory(const History& history) {
@@ -72,7 +67,7 @@ void AddOtherTriggers(const Campaign& campaign, const live::Cause& cause,
   }
   if (combined > 0) {
     report.add_other_triggers(
-        absl::StrCat("several faults are combined (", Plural(combined, "schedule"), ")"));
+        absl::StrCat(kCombinedPrefix, " (", Plural(combined, "schedule"), ")"));
   }
 }
 
@@ -109,8 +104,8 @@ reports::CauseReport CauseOf(Campaign& campaign, const live::Cause& cause) {
     reports::StateDifference* added = report.add_differences();
     added->set_object(difference.object);
     added->set_field(difference.field);
-    added->set_expected(difference.expected);
-    added->set_actual(difference.found);
+    added->set_expected(live::Redacted(difference).expected);
+    added->set_actual(live::Redacted(difference).found);
     const bool elsewhere = live::FindAlike(simplest.differences, difference) == nullptr;
     added->set_text((elsewhere ? "in another schedule, " : "") + DifferenceLine(difference));
   }
@@ -125,7 +120,7 @@ reports::CauseReport CauseOf(Campaign& campaign, const live::Cause& cause) {
 }
 
 // Adds one check per distinct fault sequence, which fails if one of `result.causes` lists it.
-void AddChecks(const Campaign& campaign, reports::Result& result) {
+void AddChecks(Campaign& campaign, reports::Result& result) {
   std::set<std::string> names;
   for (const live::RunResult& run : campaign.results()) {
     const std::string name = DescribeHistory(run.history);
@@ -137,6 +132,12 @@ void AddChecks(const Campaign& campaign, reports::Result& result) {
       if (std::count(cause.seen_in().begin(), cause.seen_in().end(), name) > 0)
         check->add_cause(cause.number());
     }
+    for (const reports::CauseReport& warning : result.warnings()) {
+      if (std::count(warning.seen_in().begin(), warning.seen_in().end(), name) > 0)
+        check->add_warning(warning.number());
+    }
+    SetPosition(campaign, {run.history.begin(), run.history.end() - 1}, run.history.back().request,
+                *check);
     check->set_status(check->cause().empty() ? "passed" : "failed");
     if (check->cause().empty() && live::HasError(run.differences)) {
       check->set_status("skipped");
@@ -145,15 +146,18 @@ void AddChecks(const Campaign& campaign, reports::Result& result) {
   }
 }
 
-void AddUntested(const Campaign& campaign, reports::Result& result) {
+void AddUntested(Campaign& campaign, reports::Result& result) {
   for (const live::UntestedFault& fault : campaign.untested()) {
     result.mutable_campaign()->add_untested(fault.text);
     if (fault.required) result.add_incomplete("a fault never fired: " + fault.text);
     reports::Check* check = result.add_checks();
     check->set_group("controller");
     check->set_name(fault.text);
-    check->set_status("skipped");
-    check->set_message("the fault never fired");
+    check->set_status(fault.out_of_time ? "incomplete" : "skipped");
+    check->set_message(
+        absl::StrCat(reports::kUntestedPrefix, ", because the ",
+                     fault.out_of_time ? "time budget ran out" : "fault never fired"));
+    SetPosition(campaign, fault.before, fault.request, *check);
   }
 }
 
@@ -239,7 +243,7 @@ void SetVerdict(const Campaign& campaign, reports::Result& result) {
   }
   for (const std::string& reason : campaign.incomplete()) result.add_incomplete(reason);
   for (const reports::CauseReport& cause : result.flaky()) {
-    result.add_incomplete("an error did not reproduce: " + cause.title());
+    result.add_incomplete(kFlakyPrefix + cause.title());
   }
   if (!result.causes().empty()) {
     result.set_verdict("failed");
@@ -254,6 +258,11 @@ void SetVerdict(const Campaign& campaign, reports::Result& result) {
   }
 }
 
+void AddLimit(const std::string& limit, reports::Result& result) {
+  absl::StrAppend(result.mutable_headline(), "; ", limit);
+  result.mutable_campaign()->add_limits(limit);
+}
+
 // Names a write that no tested run reaches, and a horizon that would include it.
 void AddLateWrite(const live::LateWrite& write, reports::Result& result) {
   const absl::Duration delay = absl::Milliseconds(write.delay_ms);
@@ -261,7 +270,7 @@ void AddLateWrite(const live::LateWrite& write, reports::Result& result) {
   result.add_notes(
       absl::StrCat("\"", write.label, "\" waits for a timer beyond the horizon; pass --horizon ",
                    absl::FormatDuration(absl::Ceil(delay * 1.1, unit)), " to test it"));
-  result.mutable_headline()->append("; writes beyond the horizon were not tested");
+  AddLimit("writes beyond the horizon were not tested", result);
 }
 
 // Reports how far --allow-outcome and --focus have narrowed the checks.
@@ -281,10 +290,11 @@ void AddRestrictions(const Campaign& campaign, reports::Result& result) {
   const auto all = std::count_if(writes.begin(), writes.end(), live::IsSignificant);
   const auto targets = std::count_if(writes.begin(), writes.end(), live::IsFaultTarget);
   if (targets == all) return;
-  absl::StrAppend(result.mutable_headline(), "; focused on ", targets, " of ", all, " changes");
+  AddLimit(absl::StrCat("focused on ", targets, " of ", all, " changes"), result);
 }
 
-// Adds the verdict's limits to the headline, because many users read only that line.
+}  // namespace
+
 void QualifyHeadline(reports::Result& result) {
   std::string* headline = result.mutable_headline();
   const reports::CampaignReport& campaign = result.campaign();
@@ -295,8 +305,6 @@ void QualifyHeadline(reports::Result& result) {
   if (!campaign.virtual_clock())
     absl::StrAppend(headline, "; in real time, so long timers were not tested");
 }
-
-}  // namespace
 
 std::string TitleOf(const live::Cause& cause) {
   using Kind = live::Difference::Kind;
@@ -311,7 +319,7 @@ std::string TitleOf(const live::Cause& cause) {
 }
 
 reports::Result CampaignResult(Campaign& campaign, const std::vector<std::string>& schedules,
-                               const std::string& input_file) {
+                               const std::string& input_file, const Environment& redactor) {
   reports::Result result = reports::NewResult("stopgap try");
   result.set_revision(Revision());
   if (!campaign.has_begun()) {
@@ -335,6 +343,8 @@ reports::Result CampaignResult(Campaign& campaign, const std::vector<std::string
     reports::CauseReport report = CauseOf(campaign, cause);
     report.set_number(static_cast<uint32_t>(list.size() + 1));
     report.set_input_file(input_file);
+    AddEvidence(campaign, cause, redactor, report);
+    AddRoots(campaign, cause, report);
     if (at < schedules.size()) report.set_schedule_file(schedules[at]);
     report.set_replay(ReplayCommand(report.schedule_file()));
     list.Add(std::move(report));

@@ -20,7 +20,10 @@
 #include "cli/common/schedule_directory.h"
 #include "cli/common/temp_directory.h"
 #include "cli/try/environment.h"
+#include "cli/try/evidence.h"
+#include "cli/try/pause.h"
 #include "cli/try/result.h"
+#include "cli/try/shard.h"
 #include "live/campaign.h"
 #include "live/replayer.h"
 #include "live/timeline.h"
@@ -202,8 +205,11 @@ void AddTimingFigures(const live::WorkerPool& pool, reports::Result& result) {
 // Prints and writes the reports, and returns the exit code.
 int Report(const TryOptions& options, const Environment& environment, live::Campaign& campaign,
            const std::vector<std::string>& schedules) {
-  reports::Result result = CampaignResult(campaign, schedules, InputFile(options));
-  environment.RedactFields(result);
+  const Environment redactor = WithSecretsOf(campaign, environment);
+  reports::Result result = CampaignResult(campaign, schedules, InputFile(options), redactor);
+  redactor.RedactFields(result);
+  MarkShard(options, environment, campaign, result);
+  SaveEvidence(result);
   for (auto* causes :
        {result.mutable_causes(), result.mutable_warnings(), result.mutable_flaky()}) {
     for (reports::CauseReport& cause : *causes) {
@@ -212,7 +218,7 @@ int Report(const TryOptions& options, const Environment& environment, live::Camp
     }
   }
   Print(reports::RenderTerminal(result));
-  PrintAnnotations(result);
+  if (options.shard.empty()) PrintAnnotations(result);
   AddTimingFigures(campaign.pool(), result);
   int code =
       result.incomplete().empty() && result.inconclusive().empty() ? kExitOk : kExitIncomplete;
@@ -226,6 +232,7 @@ absl::StatusOr<int> WithCampaign(const TryOptions& options, const Environment& e
   const TempDirectory directory;
   if (directory.name().empty()) return UsageError("cannot create a directory in /dev/shm or /tmp");
   live::CampaignOptions settings = CampaignOptionsFor(options, environment);
+  RETURN_IF_ERROR(SetShardAndBudget(options, settings));
   settings.pool.directory = directory.name();
   settings.pool.interrupted = InstallInterruptHandler();
   const live::Campaign* running = nullptr;
@@ -240,8 +247,9 @@ absl::StatusOr<int> WithCampaign(const TryOptions& options, const Environment& e
   }
   if (!status.ok()) {
     // Not Warn: the message may include several lines of the controller's output.
-    std::fprintf(stderr, "stopgap: %s\n",
-                 environment.Redact(std::string(status.message())).c_str());
+    std::fprintf(
+        stderr, "stopgap: %s\n",
+        WithSecretsOf(campaign, environment).Redact(std::string(status.message())).c_str());
     return campaign.is_inconclusive() ? Report(options, environment, campaign, {}) : kExitUsage;
   }
   for (const std::string& limit : campaign.opened().limits()) Warn(limit);
@@ -286,13 +294,16 @@ absl::StatusOr<int> ReplayTry(TryOptions options, model::Path path) {
     if (!campaign.results().empty()) {
       const live::RunResult& run = campaign.results().back();
       model::Timeline timeline = live::TimelineOf(run, campaign.snapshots());
-      environment.RedactFields(timeline);
+      const Environment redactor = WithSecretsOf(campaign, environment);
+      redactor.RedactFields(timeline);
       Print(reports::TimelineText(timeline));
       for (const std::string& line : live::LastOutput(run))
-        std::printf("     | %s\n", environment.Redact(line).c_str());
+        std::printf("     | %s\n", redactor.Redact(line).c_str());
       std::puts("");
     }
-    return Report(options, environment, campaign, {});
+    const int code = Report(options, environment, campaign, {});
+    if (options.pause_at) RETURN_IF_ERROR(PauseAt(*options.pause_at, environment, campaign));
+    return code;
   });
 }
 

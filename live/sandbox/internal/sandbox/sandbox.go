@@ -98,6 +98,8 @@ func Serve(ctx context.Context, dir string, in io.Reader, out *protocol.Writer) 
 			err = s.run(q.GetRun())
 		case q.GetControl() != nil:
 			err = s.control(q.GetControl())
+		case q.GetPause() != nil:
+			err = s.pause(q.GetPause())
 		}
 		if err != nil {
 			s.out.Fail(err)
