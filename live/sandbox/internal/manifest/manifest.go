@@ -25,7 +25,17 @@ type Manifest struct {
 	line   int
 	Object *unstructured.Unstructured
 	within document
+	Source Source
 }
+
+// Source is the way in which an object was given. It decides whether the object may be skipped.
+type Source int
+
+const (
+	InFile      Source = iota // must be created
+	InDirectory               // may be an unusable sample
+	InBundle                  // may be of a kind that an absent add-on defines
+)
 
 // Origin returns the location as FILE:LINE.
 func (m *Manifest) Origin() string { return fmt.Sprintf("%s:%d", m.file, m.line) }
@@ -36,18 +46,26 @@ type Input struct {
 	Objects  []*Manifest
 	Workload []Step
 	Skipped  []*protocol.SkippedInput
+	// Deployments holds the bundle's Deployments and StatefulSets, which are not in Objects.
+	Deployments []*Manifest
+
+	namespace    string // of objects that name none
+	readsSamples bool   // whether an invalid document in a directory is skipped
 }
 
-// Step is a workload step: either objects to apply or the name of an object to delete.
+// Step is a workload step and the objects that it applies.
 type Step struct {
-	Apply  []*Manifest
-	Delete string
+	*protocol.WorkloadStep
+	Apply []*Manifest
 }
 
 // ReadInput loads the files named in q. Unreadable or invalid files yield an input error.
 // Templates, kustomize files and other non-objects are listed in Input.Skipped.
 func ReadInput(q *protocol.OpenRequest) (*Input, error) {
-	in := &Input{}
+	in := &Input{namespace: cmp.Or(q.DefaultNamespace, "default")}
+	if err := in.readBundle(q.Bundle); err != nil {
+		return nil, err
+	}
 	for _, path := range q.Crds {
 		found, err := in.read(path)
 		if err != nil {
@@ -62,8 +80,9 @@ func ReadInput(q *protocol.OpenRequest) (*Input, error) {
 		}
 	}
 	for _, path := range q.Apply {
+		in.readsSamples = true
 		found, err := in.read(path)
-		if err != nil {
+		if in.readsSamples = false; err != nil {
 			return nil, err
 		}
 		for _, m := range found {
@@ -75,7 +94,7 @@ func ReadInput(q *protocol.OpenRequest) (*Input, error) {
 		}
 	}
 	for _, w := range q.Workload {
-		step := Step{Delete: w.DeleteObject}
+		step := Step{WorkloadStep: w}
 		if w.ApplyPath != "" {
 			var err error
 			if step.Apply, err = in.read(w.ApplyPath); err != nil {
@@ -94,7 +113,7 @@ func ReadInput(q *protocol.OpenRequest) (*Input, error) {
 func (in *Input) addObject(m *Manifest) {
 	o := m.Object
 	about := func(o *unstructured.Unstructured) [4]string {
-		return [4]string{o.GroupVersionKind().Group, o.GetKind(), cmp.Or(o.GetNamespace(), "default"), o.GetName()}
+		return [4]string{o.GroupVersionKind().Group, o.GetKind(), cmp.Or(o.GetNamespace(), in.namespace), o.GetName()}
 	}
 	earlier := slices.IndexFunc(in.Objects, func(other *Manifest) bool {
 		return o.GetName() != "" && about(other.Object) == about(o)
@@ -121,6 +140,15 @@ func (in *Input) skip(file, reason string) {
 	if !slices.ContainsFunc(in.Skipped, same) {
 		in.Skipped = append(in.Skipped, &protocol.SkippedInput{File: file, Reason: reason})
 	}
+}
+
+// Unusable records that the object at origin is skipped because of an input error.
+func (in *Input) Unusable(origin string, problem error) {
+	reason := problem.Error()
+	if file, rest, found := strings.Cut(reason, ": "); found && strings.HasPrefix(file, strings.Split(origin, ":")[0]) {
+		origin, reason = file, rest // the error has the more exact line
+	}
+	in.Skipped = append(in.Skipped, &protocol.SkippedInput{File: origin, Reason: reason, Unusable: true})
 }
 
 // read returns the objects in a file, or in all YAML and JSON files under a directory.
@@ -155,6 +183,9 @@ func (in *Input) read(path string) ([]*Manifest, error) {
 		if err != nil {
 			return nil, err
 		}
+		for _, m := range found {
+			m.Source = InDirectory
+		}
 		all = append(all, found...)
 	}
 	return all, nil
@@ -175,7 +206,9 @@ func (in *Input) readFile(path string, inDirectory bool) ([]*Manifest, error) {
 	all := []*Manifest{}
 	for _, d := range documents(string(text)) {
 		found, reason, err := d.objects(path)
-		if err != nil {
+		if err != nil && inDirectory && in.readsSamples {
+			in.Unusable(path, err)
+		} else if err != nil {
 			return nil, err
 		}
 		if reason != "" {
@@ -236,13 +269,13 @@ func (d document) objects(file string) (found []*Manifest, reason string, err er
 			return nil, "", protocol.InputErrorf("%s:%d: %v", file, line, err)
 		}
 		for i := range list.Items {
-			found = append(found, &Manifest{file, line, &list.Items[i], d})
+			found = append(found, &Manifest{file, line, &list.Items[i], d, InFile})
 		}
 		return found, "", nil
 	case o.GetName() == "" && o.GetGenerateName() == "":
 		return nil, "", protocol.InputErrorf("%s:%d: this %s has no metadata.name", file, line, o.GetKind())
 	}
-	m := &Manifest{file, line, o, d}
+	m := &Manifest{file, line, o, d, InFile}
 	if _, isWhole, _ := unstructured.NestedMap(content, "spec", "names"); isDefinition(m) && !isWhole {
 		return nil, "a patch of a CustomResourceDefinition", nil
 	}
@@ -287,11 +320,12 @@ func patchesIn(files []string) map[string]string {
 	return patches
 }
 
-// WithNamespaces moves Namespaces to the front and adds those that are used but not declared.
-func WithNamespaces(given []*Manifest) []*Manifest {
+// WithNamespaces moves Namespaces to the front, and adds those that are used or listed in more, but
+// not declared.
+func WithNamespaces(given []*Manifest, more ...string) []*Manifest {
 	isNamespace := func(m *Manifest) bool { return m.Object.GetKind() == "Namespace" && m.Object.GetAPIVersion() == "v1" }
 	namespaces, others := []*Manifest{}, []*Manifest{}
-	names := []string{"default", "kube-system"}
+	names := append([]string{"default", "kube-system"}, more...)
 	for _, m := range given {
 		if isNamespace(m) {
 			namespaces = append(namespaces, m)

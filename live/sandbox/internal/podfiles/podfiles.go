@@ -1,5 +1,6 @@
 // Package podfiles gives a Pod's stub the variables and files that a kubelet would give its first
 // container. It supports literal values, ConfigMaps and Secrets, and omits other or missing sources.
+// Container does the same for the controller's own processes.
 package podfiles
 
 import (
@@ -41,11 +42,16 @@ func Write(stored *unstructured.Unstructured, objects []*unstructured.Unstructur
 	}
 	err := errors.Join(os.WriteFile(envFile, []byte(script), 0o600), os.Mkdir(root, 0o700))
 	for _, mount := range container.VolumeMounts {
-		for name, content := range s.files(pod.Spec.Volumes, mount.Name) {
-			if relative, _ := filepath.Rel(mount.SubPath, name); filepath.IsLocal(relative) {
-				path := root + filepath.Join("/", mount.MountPath, relative)
-				err = errors.Join(err, os.MkdirAll(filepath.Dir(path), 0o700), os.WriteFile(path, []byte(content), 0o700))
-			}
+		err = errors.Join(err, writeMount(mount, s.files(pod.Spec.Volumes, mount.Name), root))
+	}
+	return err
+}
+
+func writeMount(mount core.VolumeMount, files map[string]string, root string) (err error) {
+	for name, content := range files {
+		if relative, _ := filepath.Rel(mount.SubPath, name); filepath.IsLocal(relative) {
+			path := root + filepath.Join("/", mount.MountPath, relative)
+			err = errors.Join(err, os.MkdirAll(filepath.Dir(path), 0o700), os.WriteFile(path, []byte(content), 0o700))
 		}
 	}
 	return err

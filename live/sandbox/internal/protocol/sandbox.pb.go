@@ -143,7 +143,7 @@ func (x Fault_Kind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Fault_Kind.Descriptor instead.
 func (Fault_Kind) EnumDescriptor() ([]byte, []int) {
-	return file_live_sandbox_proto_rawDescGZIP(), []int{6, 0}
+	return file_live_sandbox_proto_rawDescGZIP(), []int{9, 0}
 }
 
 type WriteRecord_Writer int32
@@ -195,7 +195,7 @@ func (x WriteRecord_Writer) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use WriteRecord_Writer.Descriptor instead.
 func (WriteRecord_Writer) EnumDescriptor() ([]byte, []int) {
-	return file_live_sandbox_proto_rawDescGZIP(), []int{9, 0}
+	return file_live_sandbox_proto_rawDescGZIP(), []int{12, 0}
 }
 
 type Ended_Reason int32
@@ -250,7 +250,7 @@ func (x Ended_Reason) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Ended_Reason.Descriptor instead.
 func (Ended_Reason) EnumDescriptor() ([]byte, []int) {
-	return file_live_sandbox_proto_rawDescGZIP(), []int{13, 0}
+	return file_live_sandbox_proto_rawDescGZIP(), []int{16, 0}
 }
 
 type Failure_Source int32
@@ -299,7 +299,7 @@ func (x Failure_Source) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Failure_Source.Descriptor instead.
 func (Failure_Source) EnumDescriptor() ([]byte, []int) {
-	return file_live_sandbox_proto_rawDescGZIP(), []int{16, 0}
+	return file_live_sandbox_proto_rawDescGZIP(), []int{19, 0}
 }
 
 type Request struct {
@@ -561,8 +561,13 @@ type OpenRequest struct {
 	// In the syntax of `invariants`. See Converged.allowed_outcome and WriteRecord.out_of_focus.
 	AllowedOutcomes []string `protobuf:"bytes,85,rep,name=allowed_outcomes,json=allowedOutcomes,proto3" json:"allowed_outcomes,omitempty"`
 	Focus           []string `protobuf:"bytes,86,rep,name=focus,proto3" json:"focus,omitempty"`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	Bundle          *Bundle  `protobuf:"bytes,100,opt,name=bundle,proto3" json:"bundle,omitempty"`
+	// If set, these complete the command of each run. They start and stop together.
+	Processes        []*Process         `protobuf:"bytes,101,rep,name=processes,proto3" json:"processes,omitempty"`
+	DefaultNamespace string             `protobuf:"bytes,102,opt,name=default_namespace,json=defaultNamespace,proto3" json:"default_namespace,omitempty"` // Of objects that name none. Empty means "default".
+	StepExpectations []*StepExpectation `protobuf:"bytes,103,rep,name=step_expectations,json=stepExpectations,proto3" json:"step_expectations,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *OpenRequest) Reset() {
@@ -777,18 +782,252 @@ func (x *OpenRequest) GetFocus() []string {
 	return nil
 }
 
-// A change that the user makes after the cluster has converged. Set exactly one field.
-type WorkloadStep struct {
+func (x *OpenRequest) GetBundle() *Bundle {
+	if x != nil {
+		return x.Bundle
+	}
+	return nil
+}
+
+func (x *OpenRequest) GetProcesses() []*Process {
+	if x != nil {
+		return x.Processes
+	}
+	return nil
+}
+
+func (x *OpenRequest) GetDefaultNamespace() string {
+	if x != nil {
+		return x.DefaultNamespace
+	}
+	return ""
+}
+
+func (x *OpenRequest) GetStepExpectations() []*StepExpectation {
+	if x != nil {
+		return x.StepExpectations
+	}
+	return nil
+}
+
+// The manifests that install an operator. No workload in them is created.
+type Bundle struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	ApplyPath     string                 `protobuf:"bytes,1,opt,name=apply_path,json=applyPath,proto3" json:"apply_path,omitempty"`
-	DeleteObject  string                 `protobuf:"bytes,2,opt,name=delete_object,json=deleteObject,proto3" json:"delete_object,omitempty"` // KIND/NAME or KIND/NAMESPACE/NAME.
+	Paths         []string               `protobuf:"bytes,1,rep,name=paths,proto3" json:"paths,omitempty"` // Files or directories.
+	Title         string                 `protobuf:"bytes,2,opt,name=title,proto3" json:"title,omitempty"` // If set, replaces the files' names in messages.
+	Skip          []string               `protobuf:"bytes,3,rep,name=skip,proto3" json:"skip,omitempty"`   // KIND or KIND/NAME of objects to leave out.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Bundle) Reset() {
+	*x = Bundle{}
+	mi := &file_live_sandbox_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Bundle) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Bundle) ProtoMessage() {}
+
+func (x *Bundle) ProtoReflect() protoreflect.Message {
+	mi := &file_live_sandbox_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Bundle.ProtoReflect.Descriptor instead.
+func (*Bundle) Descriptor() ([]byte, []int) {
+	return file_live_sandbox_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *Bundle) GetPaths() []string {
+	if x != nil {
+		return x.Paths
+	}
+	return nil
+}
+
+func (x *Bundle) GetTitle() string {
+	if x != nil {
+		return x.Title
+	}
+	return ""
+}
+
+func (x *Bundle) GetSkip() []string {
+	if x != nil {
+		return x.Skip
+	}
+	return nil
+}
+
+// A process of the controller. With a bundle, it stands for one of its containers.
+type Process struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// One word replaces the container's program, and several replace its whole command. The first
+	// process uses the command of the request instead.
+	Command       []string          `protobuf:"bytes,1,rep,name=command,proto3" json:"command,omitempty"`
+	ReplacesArgs  bool              `protobuf:"varint,2,opt,name=replaces_args,json=replacesArgs,proto3" json:"replaces_args,omitempty"`                                                    // Whether to omit the container's `args`.
+	Args          []string          `protobuf:"bytes,3,rep,name=args,proto3" json:"args,omitempty"`                                                                                         // Appended.
+	Environment   map[string]string `protobuf:"bytes,4,rep,name=environment,proto3" json:"environment,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"` // Overrides the container's variables.
+	Deployment    string            `protobuf:"bytes,5,opt,name=deployment,proto3" json:"deployment,omitempty"`                                                                             // May be empty if the bundle has only one.
+	Container     string            `protobuf:"bytes,6,opt,name=container,proto3" json:"container,omitempty"`                                                                               // If empty, the Pod's main container.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Process) Reset() {
+	*x = Process{}
+	mi := &file_live_sandbox_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Process) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Process) ProtoMessage() {}
+
+func (x *Process) ProtoReflect() protoreflect.Message {
+	mi := &file_live_sandbox_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Process.ProtoReflect.Descriptor instead.
+func (*Process) Descriptor() ([]byte, []int) {
+	return file_live_sandbox_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *Process) GetCommand() []string {
+	if x != nil {
+		return x.Command
+	}
+	return nil
+}
+
+func (x *Process) GetReplacesArgs() bool {
+	if x != nil {
+		return x.ReplacesArgs
+	}
+	return false
+}
+
+func (x *Process) GetArgs() []string {
+	if x != nil {
+		return x.Args
+	}
+	return nil
+}
+
+func (x *Process) GetEnvironment() map[string]string {
+	if x != nil {
+		return x.Environment
+	}
+	return nil
+}
+
+func (x *Process) GetDeployment() string {
+	if x != nil {
+		return x.Deployment
+	}
+	return ""
+}
+
+func (x *Process) GetContainer() string {
+	if x != nil {
+		return x.Container
+	}
+	return ""
+}
+
+// An expression that must hold at the convergence point after `step` steps. See Health.unmet.
+type StepExpectation struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Step          int32                  `protobuf:"varint,1,opt,name=step,proto3" json:"step,omitempty"`
+	Expression    string                 `protobuf:"bytes,2,opt,name=expression,proto3" json:"expression,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *StepExpectation) Reset() {
+	*x = StepExpectation{}
+	mi := &file_live_sandbox_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *StepExpectation) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*StepExpectation) ProtoMessage() {}
+
+func (x *StepExpectation) ProtoReflect() protoreflect.Message {
+	mi := &file_live_sandbox_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use StepExpectation.ProtoReflect.Descriptor instead.
+func (*StepExpectation) Descriptor() ([]byte, []int) {
+	return file_live_sandbox_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *StepExpectation) GetStep() int32 {
+	if x != nil {
+		return x.Step
+	}
+	return 0
+}
+
+func (x *StepExpectation) GetExpression() string {
+	if x != nil {
+		return x.Expression
+	}
+	return ""
+}
+
+// A change that the user makes after the cluster has converged. Set exactly one field, or `patch`
+// and `patch_object`.
+type WorkloadStep struct {
+	state        protoimpl.MessageState `protogen:"open.v1"`
+	ApplyPath    string                 `protobuf:"bytes,1,opt,name=apply_path,json=applyPath,proto3" json:"apply_path,omitempty"`
+	DeleteObject string                 `protobuf:"bytes,2,opt,name=delete_object,json=deleteObject,proto3" json:"delete_object,omitempty"` // KIND/NAME or KIND/NAMESPACE/NAME.
+	PatchObject  string                 `protobuf:"bytes,100,opt,name=patch_object,json=patchObject,proto3" json:"patch_object,omitempty"`
+	Patch        string                 `protobuf:"bytes,101,opt,name=patch,proto3" json:"patch,omitempty"` // A JSON merge patch, without white space.
+	// Changes nothing, but delays the next step and convergence point by this long.
+	AdvanceMs     int64 `protobuf:"varint,102,opt,name=advance_ms,json=advanceMs,proto3" json:"advance_ms,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *WorkloadStep) Reset() {
 	*x = WorkloadStep{}
-	mi := &file_live_sandbox_proto_msgTypes[3]
+	mi := &file_live_sandbox_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -800,7 +1039,7 @@ func (x *WorkloadStep) String() string {
 func (*WorkloadStep) ProtoMessage() {}
 
 func (x *WorkloadStep) ProtoReflect() protoreflect.Message {
-	mi := &file_live_sandbox_proto_msgTypes[3]
+	mi := &file_live_sandbox_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -813,7 +1052,7 @@ func (x *WorkloadStep) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkloadStep.ProtoReflect.Descriptor instead.
 func (*WorkloadStep) Descriptor() ([]byte, []int) {
-	return file_live_sandbox_proto_rawDescGZIP(), []int{3}
+	return file_live_sandbox_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *WorkloadStep) GetApplyPath() string {
@@ -828,6 +1067,27 @@ func (x *WorkloadStep) GetDeleteObject() string {
 		return x.DeleteObject
 	}
 	return ""
+}
+
+func (x *WorkloadStep) GetPatchObject() string {
+	if x != nil {
+		return x.PatchObject
+	}
+	return ""
+}
+
+func (x *WorkloadStep) GetPatch() string {
+	if x != nil {
+		return x.Patch
+	}
+	return ""
+}
+
+func (x *WorkloadStep) GetAdvanceMs() int64 {
+	if x != nil {
+		return x.AdvanceMs
+	}
+	return 0
 }
 
 // Restores a snapshot, starts the controller, and applies each remaining workload step once the
@@ -845,7 +1105,7 @@ type RunRequest struct {
 
 func (x *RunRequest) Reset() {
 	*x = RunRequest{}
-	mi := &file_live_sandbox_proto_msgTypes[4]
+	mi := &file_live_sandbox_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -857,7 +1117,7 @@ func (x *RunRequest) String() string {
 func (*RunRequest) ProtoMessage() {}
 
 func (x *RunRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_live_sandbox_proto_msgTypes[4]
+	mi := &file_live_sandbox_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -870,7 +1130,7 @@ func (x *RunRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RunRequest.ProtoReflect.Descriptor instead.
 func (*RunRequest) Descriptor() ([]byte, []int) {
-	return file_live_sandbox_proto_rawDescGZIP(), []int{4}
+	return file_live_sandbox_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *RunRequest) GetSnapshot() string {
@@ -926,7 +1186,7 @@ type WriteTarget struct {
 
 func (x *WriteTarget) Reset() {
 	*x = WriteTarget{}
-	mi := &file_live_sandbox_proto_msgTypes[5]
+	mi := &file_live_sandbox_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -938,7 +1198,7 @@ func (x *WriteTarget) String() string {
 func (*WriteTarget) ProtoMessage() {}
 
 func (x *WriteTarget) ProtoReflect() protoreflect.Message {
-	mi := &file_live_sandbox_proto_msgTypes[5]
+	mi := &file_live_sandbox_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -951,7 +1211,7 @@ func (x *WriteTarget) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WriteTarget.ProtoReflect.Descriptor instead.
 func (*WriteTarget) Descriptor() ([]byte, []int) {
-	return file_live_sandbox_proto_rawDescGZIP(), []int{5}
+	return file_live_sandbox_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *WriteTarget) GetVerb() string {
@@ -1027,7 +1287,7 @@ type Fault struct {
 
 func (x *Fault) Reset() {
 	*x = Fault{}
-	mi := &file_live_sandbox_proto_msgTypes[6]
+	mi := &file_live_sandbox_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1039,7 +1299,7 @@ func (x *Fault) String() string {
 func (*Fault) ProtoMessage() {}
 
 func (x *Fault) ProtoReflect() protoreflect.Message {
-	mi := &file_live_sandbox_proto_msgTypes[6]
+	mi := &file_live_sandbox_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1052,7 +1312,7 @@ func (x *Fault) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Fault.ProtoReflect.Descriptor instead.
 func (*Fault) Descriptor() ([]byte, []int) {
-	return file_live_sandbox_proto_rawDescGZIP(), []int{6}
+	return file_live_sandbox_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *Fault) GetKind() Fault_Kind {
@@ -1126,7 +1386,7 @@ type Opened struct {
 
 func (x *Opened) Reset() {
 	*x = Opened{}
-	mi := &file_live_sandbox_proto_msgTypes[7]
+	mi := &file_live_sandbox_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1138,7 +1398,7 @@ func (x *Opened) String() string {
 func (*Opened) ProtoMessage() {}
 
 func (x *Opened) ProtoReflect() protoreflect.Message {
-	mi := &file_live_sandbox_proto_msgTypes[7]
+	mi := &file_live_sandbox_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1151,7 +1411,7 @@ func (x *Opened) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Opened.ProtoReflect.Descriptor instead.
 func (*Opened) Descriptor() ([]byte, []int) {
-	return file_live_sandbox_proto_rawDescGZIP(), []int{7}
+	return file_live_sandbox_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *Opened) GetSnapshot() string {
@@ -1208,13 +1468,14 @@ type SkippedInput struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	File          string                 `protobuf:"bytes,1,opt,name=file,proto3" json:"file,omitempty"`
 	Reason        string                 `protobuf:"bytes,2,opt,name=reason,proto3" json:"reason,omitempty"`
+	Unusable      bool                   `protobuf:"varint,100,opt,name=unusable,proto3" json:"unusable,omitempty"` // An object in a directory of OpenRequest.apply that cannot be created.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *SkippedInput) Reset() {
 	*x = SkippedInput{}
-	mi := &file_live_sandbox_proto_msgTypes[8]
+	mi := &file_live_sandbox_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1226,7 +1487,7 @@ func (x *SkippedInput) String() string {
 func (*SkippedInput) ProtoMessage() {}
 
 func (x *SkippedInput) ProtoReflect() protoreflect.Message {
-	mi := &file_live_sandbox_proto_msgTypes[8]
+	mi := &file_live_sandbox_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1239,7 +1500,7 @@ func (x *SkippedInput) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SkippedInput.ProtoReflect.Descriptor instead.
 func (*SkippedInput) Descriptor() ([]byte, []int) {
-	return file_live_sandbox_proto_rawDescGZIP(), []int{8}
+	return file_live_sandbox_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *SkippedInput) GetFile() string {
@@ -1254,6 +1515,13 @@ func (x *SkippedInput) GetReason() string {
 		return x.Reason
 	}
 	return ""
+}
+
+func (x *SkippedInput) GetUnusable() bool {
+	if x != nil {
+		return x.Unusable
+	}
+	return false
 }
 
 // One attempted write, and the snapshot taken after it. Renewals of a leader election lock are
@@ -1292,7 +1560,7 @@ type WriteRecord struct {
 
 func (x *WriteRecord) Reset() {
 	*x = WriteRecord{}
-	mi := &file_live_sandbox_proto_msgTypes[9]
+	mi := &file_live_sandbox_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1304,7 +1572,7 @@ func (x *WriteRecord) String() string {
 func (*WriteRecord) ProtoMessage() {}
 
 func (x *WriteRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_live_sandbox_proto_msgTypes[9]
+	mi := &file_live_sandbox_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1317,7 +1585,7 @@ func (x *WriteRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WriteRecord.ProtoReflect.Descriptor instead.
 func (*WriteRecord) Descriptor() ([]byte, []int) {
-	return file_live_sandbox_proto_rawDescGZIP(), []int{9}
+	return file_live_sandbox_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *WriteRecord) GetNumber() uint32 {
@@ -1499,7 +1767,7 @@ type Converged struct {
 
 func (x *Converged) Reset() {
 	*x = Converged{}
-	mi := &file_live_sandbox_proto_msgTypes[10]
+	mi := &file_live_sandbox_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1511,7 +1779,7 @@ func (x *Converged) String() string {
 func (*Converged) ProtoMessage() {}
 
 func (x *Converged) ProtoReflect() protoreflect.Message {
-	mi := &file_live_sandbox_proto_msgTypes[10]
+	mi := &file_live_sandbox_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1524,7 +1792,7 @@ func (x *Converged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Converged.ProtoReflect.Descriptor instead.
 func (*Converged) Descriptor() ([]byte, []int) {
-	return file_live_sandbox_proto_rawDescGZIP(), []int{10}
+	return file_live_sandbox_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *Converged) GetSnapshot() string {
@@ -1590,7 +1858,7 @@ type PeriodicChange struct {
 
 func (x *PeriodicChange) Reset() {
 	*x = PeriodicChange{}
-	mi := &file_live_sandbox_proto_msgTypes[11]
+	mi := &file_live_sandbox_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1602,7 +1870,7 @@ func (x *PeriodicChange) String() string {
 func (*PeriodicChange) ProtoMessage() {}
 
 func (x *PeriodicChange) ProtoReflect() protoreflect.Message {
-	mi := &file_live_sandbox_proto_msgTypes[11]
+	mi := &file_live_sandbox_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1615,7 +1883,7 @@ func (x *PeriodicChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PeriodicChange.ProtoReflect.Descriptor instead.
 func (*PeriodicChange) Descriptor() ([]byte, []int) {
-	return file_live_sandbox_proto_rawDescGZIP(), []int{11}
+	return file_live_sandbox_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *PeriodicChange) GetGroupKind() string {
@@ -1658,7 +1926,7 @@ type Health struct {
 
 func (x *Health) Reset() {
 	*x = Health{}
-	mi := &file_live_sandbox_proto_msgTypes[12]
+	mi := &file_live_sandbox_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1670,7 +1938,7 @@ func (x *Health) String() string {
 func (*Health) ProtoMessage() {}
 
 func (x *Health) ProtoReflect() protoreflect.Message {
-	mi := &file_live_sandbox_proto_msgTypes[12]
+	mi := &file_live_sandbox_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1683,7 +1951,7 @@ func (x *Health) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Health.ProtoReflect.Descriptor instead.
 func (*Health) Descriptor() ([]byte, []int) {
-	return file_live_sandbox_proto_rawDescGZIP(), []int{12}
+	return file_live_sandbox_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *Health) GetConditions() []string {
@@ -1730,7 +1998,7 @@ type Ended struct {
 
 func (x *Ended) Reset() {
 	*x = Ended{}
-	mi := &file_live_sandbox_proto_msgTypes[13]
+	mi := &file_live_sandbox_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1742,7 +2010,7 @@ func (x *Ended) String() string {
 func (*Ended) ProtoMessage() {}
 
 func (x *Ended) ProtoReflect() protoreflect.Message {
-	mi := &file_live_sandbox_proto_msgTypes[13]
+	mi := &file_live_sandbox_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1755,7 +2023,7 @@ func (x *Ended) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ended.ProtoReflect.Descriptor instead.
 func (*Ended) Descriptor() ([]byte, []int) {
-	return file_live_sandbox_proto_rawDescGZIP(), []int{13}
+	return file_live_sandbox_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *Ended) GetReason() Ended_Reason {
@@ -1862,7 +2130,7 @@ type Timing struct {
 
 func (x *Timing) Reset() {
 	*x = Timing{}
-	mi := &file_live_sandbox_proto_msgTypes[14]
+	mi := &file_live_sandbox_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1874,7 +2142,7 @@ func (x *Timing) String() string {
 func (*Timing) ProtoMessage() {}
 
 func (x *Timing) ProtoReflect() protoreflect.Message {
-	mi := &file_live_sandbox_proto_msgTypes[14]
+	mi := &file_live_sandbox_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1887,7 +2155,7 @@ func (x *Timing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Timing.ProtoReflect.Descriptor instead.
 func (*Timing) Descriptor() ([]byte, []int) {
-	return file_live_sandbox_proto_rawDescGZIP(), []int{14}
+	return file_live_sandbox_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *Timing) GetRestoreUs() int64 {
@@ -1930,7 +2198,7 @@ type InvariantResult struct {
 
 func (x *InvariantResult) Reset() {
 	*x = InvariantResult{}
-	mi := &file_live_sandbox_proto_msgTypes[15]
+	mi := &file_live_sandbox_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1942,7 +2210,7 @@ func (x *InvariantResult) String() string {
 func (*InvariantResult) ProtoMessage() {}
 
 func (x *InvariantResult) ProtoReflect() protoreflect.Message {
-	mi := &file_live_sandbox_proto_msgTypes[15]
+	mi := &file_live_sandbox_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1955,7 +2223,7 @@ func (x *InvariantResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InvariantResult.ProtoReflect.Descriptor instead.
 func (*InvariantResult) Descriptor() ([]byte, []int) {
-	return file_live_sandbox_proto_rawDescGZIP(), []int{15}
+	return file_live_sandbox_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *InvariantResult) GetInvariant() string {
@@ -1997,7 +2265,7 @@ type Failure struct {
 
 func (x *Failure) Reset() {
 	*x = Failure{}
-	mi := &file_live_sandbox_proto_msgTypes[16]
+	mi := &file_live_sandbox_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2009,7 +2277,7 @@ func (x *Failure) String() string {
 func (*Failure) ProtoMessage() {}
 
 func (x *Failure) ProtoReflect() protoreflect.Message {
-	mi := &file_live_sandbox_proto_msgTypes[16]
+	mi := &file_live_sandbox_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2022,7 +2290,7 @@ func (x *Failure) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Failure.ProtoReflect.Descriptor instead.
 func (*Failure) Descriptor() ([]byte, []int) {
-	return file_live_sandbox_proto_rawDescGZIP(), []int{16}
+	return file_live_sandbox_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *Failure) GetSource() Failure_Source {
@@ -2056,14 +2324,15 @@ type Snapshot struct {
 	Locks         []string               `protobuf:"bytes,10,rep,name=locks,proto3" json:"locks,omitempty"`                                                                        // etcd keys of the leader election locks in `objects`.
 	// ID of a Snapshot with the objects that no writer is responsible for: unmodified bootstrap
 	// objects and input CRDs, and the API server's own records, such as allocated addresses.
-	Hidden        string `protobuf:"bytes,15,opt,name=hidden,proto3" json:"hidden,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Hidden         string `protobuf:"bytes,15,opt,name=hidden,proto3" json:"hidden,omitempty"`
+	AdvanceUntilMs int64  `protobuf:"varint,100,opt,name=advance_until_ms,json=advanceUntilMs,proto3" json:"advance_until_ms,omitempty"` // Unix time at which the last WorkloadStep.advance_ms ends.
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *Snapshot) Reset() {
 	*x = Snapshot{}
-	mi := &file_live_sandbox_proto_msgTypes[17]
+	mi := &file_live_sandbox_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2075,7 +2344,7 @@ func (x *Snapshot) String() string {
 func (*Snapshot) ProtoMessage() {}
 
 func (x *Snapshot) ProtoReflect() protoreflect.Message {
-	mi := &file_live_sandbox_proto_msgTypes[17]
+	mi := &file_live_sandbox_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2088,7 +2357,7 @@ func (x *Snapshot) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Snapshot.ProtoReflect.Descriptor instead.
 func (*Snapshot) Descriptor() ([]byte, []int) {
-	return file_live_sandbox_proto_rawDescGZIP(), []int{17}
+	return file_live_sandbox_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *Snapshot) GetObjects() map[string]string {
@@ -2168,6 +2437,13 @@ func (x *Snapshot) GetHidden() string {
 	return ""
 }
 
+func (x *Snapshot) GetAdvanceUntilMs() int64 {
+	if x != nil {
+		return x.AdvanceUntilMs
+	}
+	return 0
+}
+
 // A command that the controller executed in a Pod.
 type ExecRecord struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -2179,7 +2455,7 @@ type ExecRecord struct {
 
 func (x *ExecRecord) Reset() {
 	*x = ExecRecord{}
-	mi := &file_live_sandbox_proto_msgTypes[18]
+	mi := &file_live_sandbox_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2191,7 +2467,7 @@ func (x *ExecRecord) String() string {
 func (*ExecRecord) ProtoMessage() {}
 
 func (x *ExecRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_live_sandbox_proto_msgTypes[18]
+	mi := &file_live_sandbox_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2204,7 +2480,7 @@ func (x *ExecRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExecRecord.ProtoReflect.Descriptor instead.
 func (*ExecRecord) Descriptor() ([]byte, []int) {
-	return file_live_sandbox_proto_rawDescGZIP(), []int{18}
+	return file_live_sandbox_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *ExecRecord) GetPod() string {
@@ -2237,7 +2513,7 @@ const file_live_sandbox_proto_rawDesc = "" +
 	"\x05ended\x18\x05 \x01(\v2\x14.live.protocol.EndedH\x00R\x05ended\x120\n" +
 	"\x06failed\x18\a \x01(\v2\x16.live.protocol.FailureH\x00R\x06failedB\n" +
 	"\n" +
-	"\bresponse\"\x8b\b\n" +
+	"\bresponse\"\xea\t\n" +
 	"\vOpenRequest\x12\x12\n" +
 	"\x04crds\x18\x01 \x03(\tR\x04crds\x12\x14\n" +
 	"\x05apply\x18\x02 \x03(\tR\x05apply\x127\n" +
@@ -2270,14 +2546,43 @@ const file_live_sandbox_proto_rawDesc = "" +
 	"\x0fservice_account\x18\x17 \x01(\tR\x0eserviceAccount\x121\n" +
 	"\x14disabled_controllers\x18\x18 \x03(\tR\x13disabledControllers\x12)\n" +
 	"\x10allowed_outcomes\x18U \x03(\tR\x0fallowedOutcomes\x12\x14\n" +
-	"\x05focus\x18V \x03(\tR\x05focus\x1a>\n" +
+	"\x05focus\x18V \x03(\tR\x05focus\x12-\n" +
+	"\x06bundle\x18d \x01(\v2\x15.live.protocol.BundleR\x06bundle\x124\n" +
+	"\tprocesses\x18e \x03(\v2\x16.live.protocol.ProcessR\tprocesses\x12+\n" +
+	"\x11default_namespace\x18f \x01(\tR\x10defaultNamespace\x12K\n" +
+	"\x11step_expectations\x18g \x03(\v2\x1e.live.protocol.StepExpectationR\x10stepExpectations\x1a>\n" +
 	"\x10EnvironmentEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"R\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"H\n" +
+	"\x06Bundle\x12\x14\n" +
+	"\x05paths\x18\x01 \x03(\tR\x05paths\x12\x14\n" +
+	"\x05title\x18\x02 \x01(\tR\x05title\x12\x12\n" +
+	"\x04skip\x18\x03 \x03(\tR\x04skip\"\xa5\x02\n" +
+	"\aProcess\x12\x18\n" +
+	"\acommand\x18\x01 \x03(\tR\acommand\x12#\n" +
+	"\rreplaces_args\x18\x02 \x01(\bR\freplacesArgs\x12\x12\n" +
+	"\x04args\x18\x03 \x03(\tR\x04args\x12I\n" +
+	"\venvironment\x18\x04 \x03(\v2'.live.protocol.Process.EnvironmentEntryR\venvironment\x12\x1e\n" +
+	"\n" +
+	"deployment\x18\x05 \x01(\tR\n" +
+	"deployment\x12\x1c\n" +
+	"\tcontainer\x18\x06 \x01(\tR\tcontainer\x1a>\n" +
+	"\x10EnvironmentEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"E\n" +
+	"\x0fStepExpectation\x12\x12\n" +
+	"\x04step\x18\x01 \x01(\x05R\x04step\x12\x1e\n" +
+	"\n" +
+	"expression\x18\x02 \x01(\tR\n" +
+	"expression\"\xaa\x01\n" +
 	"\fWorkloadStep\x12\x1d\n" +
 	"\n" +
 	"apply_path\x18\x01 \x01(\tR\tapplyPath\x12#\n" +
-	"\rdelete_object\x18\x02 \x01(\tR\fdeleteObject\"\x9b\x02\n" +
+	"\rdelete_object\x18\x02 \x01(\tR\fdeleteObject\x12!\n" +
+	"\fpatch_object\x18d \x01(\tR\vpatchObject\x12\x14\n" +
+	"\x05patch\x18e \x01(\tR\x05patch\x12\x1d\n" +
+	"\n" +
+	"advance_ms\x18f \x01(\x03R\tadvanceMs\"\x9b\x02\n" +
 	"\n" +
 	"RunRequest\x12\x1a\n" +
 	"\bsnapshot\x18\x01 \x01(\tR\bsnapshot\x12\x18\n" +
@@ -2337,10 +2642,11 @@ const file_live_sandbox_proto_rawDesc = "" +
 	"\askipped\x18\x04 \x03(\v2\x1b.live.protocol.SkippedInputR\askipped\x12\x16\n" +
 	"\x06limits\x18\x05 \x03(\tR\x06limits\x12#\n" +
 	"\rvirtual_clock\x18\x06 \x01(\bR\fvirtualClock\x12'\n" +
-	"\x0fservice_account\x18\a \x01(\tR\x0eserviceAccount\":\n" +
+	"\x0fservice_account\x18\a \x01(\tR\x0eserviceAccount\"V\n" +
 	"\fSkippedInput\x12\x12\n" +
 	"\x04file\x18\x01 \x01(\tR\x04file\x12\x16\n" +
-	"\x06reason\x18\x02 \x01(\tR\x06reason\"\xe3\x05\n" +
+	"\x06reason\x18\x02 \x01(\tR\x06reason\x12\x1a\n" +
+	"\bunusable\x18d \x01(\bR\bunusable\"\xe3\x05\n" +
 	"\vWriteRecord\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\rR\x06number\x121\n" +
 	"\x02by\x18\x02 \x01(\x0e2!.live.protocol.WriteRecord.WriterR\x02by\x12\x14\n" +
@@ -2441,7 +2747,7 @@ const file_live_sandbox_proto_rawDesc = "" +
 	"\x06SERVER\x10\x00\x12\t\n" +
 	"\x05INPUT\x10\x01\x12\x0e\n" +
 	"\n" +
-	"CONTROLLER\x10\x02\"\xea\x04\n" +
+	"CONTROLLER\x10\x02\"\x94\x05\n" +
 	"\bSnapshot\x12>\n" +
 	"\aobjects\x18\x01 \x03(\v2$.live.protocol.Snapshot.ObjectsEntryR\aobjects\x12A\n" +
 	"\bversions\x18\x02 \x03(\v2%.live.protocol.Snapshot.VersionsEntryR\bversions\x12\x18\n" +
@@ -2455,7 +2761,8 @@ const file_live_sandbox_proto_rawDesc = "" +
 	"\atime_ms\x18\t \x01(\x03R\x06timeMs\x12\x14\n" +
 	"\x05locks\x18\n" +
 	" \x03(\tR\x05locks\x12\x16\n" +
-	"\x06hidden\x18\x0f \x01(\tR\x06hidden\x1a:\n" +
+	"\x06hidden\x18\x0f \x01(\tR\x06hidden\x12(\n" +
+	"\x10advance_until_ms\x18d \x01(\x03R\x0eadvanceUntilMs\x1a:\n" +
 	"\fObjectsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\x1a;\n" +
@@ -2483,7 +2790,7 @@ func file_live_sandbox_proto_rawDescGZIP() []byte {
 }
 
 var file_live_sandbox_proto_enumTypes = make([]protoimpl.EnumInfo, 4)
-var file_live_sandbox_proto_msgTypes = make([]protoimpl.MessageInfo, 24)
+var file_live_sandbox_proto_msgTypes = make([]protoimpl.MessageInfo, 28)
 var file_live_sandbox_proto_goTypes = []any{
 	(Fault_Kind)(0),         // 0: live.protocol.Fault.Kind
 	(WriteRecord_Writer)(0), // 1: live.protocol.WriteRecord.Writer
@@ -2492,60 +2799,68 @@ var file_live_sandbox_proto_goTypes = []any{
 	(*Request)(nil),         // 4: live.protocol.Request
 	(*Response)(nil),        // 5: live.protocol.Response
 	(*OpenRequest)(nil),     // 6: live.protocol.OpenRequest
-	(*WorkloadStep)(nil),    // 7: live.protocol.WorkloadStep
-	(*RunRequest)(nil),      // 8: live.protocol.RunRequest
-	(*WriteTarget)(nil),     // 9: live.protocol.WriteTarget
-	(*Fault)(nil),           // 10: live.protocol.Fault
-	(*Opened)(nil),          // 11: live.protocol.Opened
-	(*SkippedInput)(nil),    // 12: live.protocol.SkippedInput
-	(*WriteRecord)(nil),     // 13: live.protocol.WriteRecord
-	(*Converged)(nil),       // 14: live.protocol.Converged
-	(*PeriodicChange)(nil),  // 15: live.protocol.PeriodicChange
-	(*Health)(nil),          // 16: live.protocol.Health
-	(*Ended)(nil),           // 17: live.protocol.Ended
-	(*Timing)(nil),          // 18: live.protocol.Timing
-	(*InvariantResult)(nil), // 19: live.protocol.InvariantResult
-	(*Failure)(nil),         // 20: live.protocol.Failure
-	(*Snapshot)(nil),        // 21: live.protocol.Snapshot
-	(*ExecRecord)(nil),      // 22: live.protocol.ExecRecord
-	nil,                     // 23: live.protocol.OpenRequest.EnvironmentEntry
-	nil,                     // 24: live.protocol.RunRequest.EnvironmentEntry
-	nil,                     // 25: live.protocol.Snapshot.ObjectsEntry
-	nil,                     // 26: live.protocol.Snapshot.VersionsEntry
-	nil,                     // 27: live.protocol.Snapshot.LogsEntry
+	(*Bundle)(nil),          // 7: live.protocol.Bundle
+	(*Process)(nil),         // 8: live.protocol.Process
+	(*StepExpectation)(nil), // 9: live.protocol.StepExpectation
+	(*WorkloadStep)(nil),    // 10: live.protocol.WorkloadStep
+	(*RunRequest)(nil),      // 11: live.protocol.RunRequest
+	(*WriteTarget)(nil),     // 12: live.protocol.WriteTarget
+	(*Fault)(nil),           // 13: live.protocol.Fault
+	(*Opened)(nil),          // 14: live.protocol.Opened
+	(*SkippedInput)(nil),    // 15: live.protocol.SkippedInput
+	(*WriteRecord)(nil),     // 16: live.protocol.WriteRecord
+	(*Converged)(nil),       // 17: live.protocol.Converged
+	(*PeriodicChange)(nil),  // 18: live.protocol.PeriodicChange
+	(*Health)(nil),          // 19: live.protocol.Health
+	(*Ended)(nil),           // 20: live.protocol.Ended
+	(*Timing)(nil),          // 21: live.protocol.Timing
+	(*InvariantResult)(nil), // 22: live.protocol.InvariantResult
+	(*Failure)(nil),         // 23: live.protocol.Failure
+	(*Snapshot)(nil),        // 24: live.protocol.Snapshot
+	(*ExecRecord)(nil),      // 25: live.protocol.ExecRecord
+	nil,                     // 26: live.protocol.OpenRequest.EnvironmentEntry
+	nil,                     // 27: live.protocol.Process.EnvironmentEntry
+	nil,                     // 28: live.protocol.RunRequest.EnvironmentEntry
+	nil,                     // 29: live.protocol.Snapshot.ObjectsEntry
+	nil,                     // 30: live.protocol.Snapshot.VersionsEntry
+	nil,                     // 31: live.protocol.Snapshot.LogsEntry
 }
 var file_live_sandbox_proto_depIdxs = []int32{
 	6,  // 0: live.protocol.Request.open:type_name -> live.protocol.OpenRequest
-	8,  // 1: live.protocol.Request.run:type_name -> live.protocol.RunRequest
-	11, // 2: live.protocol.Response.opened:type_name -> live.protocol.Opened
-	13, // 3: live.protocol.Response.write:type_name -> live.protocol.WriteRecord
-	14, // 4: live.protocol.Response.converged:type_name -> live.protocol.Converged
-	17, // 5: live.protocol.Response.ended:type_name -> live.protocol.Ended
-	20, // 6: live.protocol.Response.failed:type_name -> live.protocol.Failure
-	7,  // 7: live.protocol.OpenRequest.workload:type_name -> live.protocol.WorkloadStep
-	23, // 8: live.protocol.OpenRequest.environment:type_name -> live.protocol.OpenRequest.EnvironmentEntry
-	24, // 9: live.protocol.RunRequest.environment:type_name -> live.protocol.RunRequest.EnvironmentEntry
-	10, // 10: live.protocol.RunRequest.fault:type_name -> live.protocol.Fault
-	0,  // 11: live.protocol.Fault.kind:type_name -> live.protocol.Fault.Kind
-	9,  // 12: live.protocol.Fault.write:type_name -> live.protocol.WriteTarget
-	12, // 13: live.protocol.Opened.skipped:type_name -> live.protocol.SkippedInput
-	1,  // 14: live.protocol.WriteRecord.by:type_name -> live.protocol.WriteRecord.Writer
-	19, // 15: live.protocol.WriteRecord.violations:type_name -> live.protocol.InvariantResult
-	19, // 16: live.protocol.Converged.violations:type_name -> live.protocol.InvariantResult
-	15, // 17: live.protocol.Converged.periodic:type_name -> live.protocol.PeriodicChange
-	2,  // 18: live.protocol.Ended.reason:type_name -> live.protocol.Ended.Reason
-	16, // 19: live.protocol.Ended.health:type_name -> live.protocol.Health
-	18, // 20: live.protocol.Ended.timing:type_name -> live.protocol.Timing
-	3,  // 21: live.protocol.Failure.source:type_name -> live.protocol.Failure.Source
-	25, // 22: live.protocol.Snapshot.objects:type_name -> live.protocol.Snapshot.ObjectsEntry
-	26, // 23: live.protocol.Snapshot.versions:type_name -> live.protocol.Snapshot.VersionsEntry
-	22, // 24: live.protocol.Snapshot.execs:type_name -> live.protocol.ExecRecord
-	27, // 25: live.protocol.Snapshot.logs:type_name -> live.protocol.Snapshot.LogsEntry
-	26, // [26:26] is the sub-list for method output_type
-	26, // [26:26] is the sub-list for method input_type
-	26, // [26:26] is the sub-list for extension type_name
-	26, // [26:26] is the sub-list for extension extendee
-	0,  // [0:26] is the sub-list for field type_name
+	11, // 1: live.protocol.Request.run:type_name -> live.protocol.RunRequest
+	14, // 2: live.protocol.Response.opened:type_name -> live.protocol.Opened
+	16, // 3: live.protocol.Response.write:type_name -> live.protocol.WriteRecord
+	17, // 4: live.protocol.Response.converged:type_name -> live.protocol.Converged
+	20, // 5: live.protocol.Response.ended:type_name -> live.protocol.Ended
+	23, // 6: live.protocol.Response.failed:type_name -> live.protocol.Failure
+	10, // 7: live.protocol.OpenRequest.workload:type_name -> live.protocol.WorkloadStep
+	26, // 8: live.protocol.OpenRequest.environment:type_name -> live.protocol.OpenRequest.EnvironmentEntry
+	7,  // 9: live.protocol.OpenRequest.bundle:type_name -> live.protocol.Bundle
+	8,  // 10: live.protocol.OpenRequest.processes:type_name -> live.protocol.Process
+	9,  // 11: live.protocol.OpenRequest.step_expectations:type_name -> live.protocol.StepExpectation
+	27, // 12: live.protocol.Process.environment:type_name -> live.protocol.Process.EnvironmentEntry
+	28, // 13: live.protocol.RunRequest.environment:type_name -> live.protocol.RunRequest.EnvironmentEntry
+	13, // 14: live.protocol.RunRequest.fault:type_name -> live.protocol.Fault
+	0,  // 15: live.protocol.Fault.kind:type_name -> live.protocol.Fault.Kind
+	12, // 16: live.protocol.Fault.write:type_name -> live.protocol.WriteTarget
+	15, // 17: live.protocol.Opened.skipped:type_name -> live.protocol.SkippedInput
+	1,  // 18: live.protocol.WriteRecord.by:type_name -> live.protocol.WriteRecord.Writer
+	22, // 19: live.protocol.WriteRecord.violations:type_name -> live.protocol.InvariantResult
+	22, // 20: live.protocol.Converged.violations:type_name -> live.protocol.InvariantResult
+	18, // 21: live.protocol.Converged.periodic:type_name -> live.protocol.PeriodicChange
+	2,  // 22: live.protocol.Ended.reason:type_name -> live.protocol.Ended.Reason
+	19, // 23: live.protocol.Ended.health:type_name -> live.protocol.Health
+	21, // 24: live.protocol.Ended.timing:type_name -> live.protocol.Timing
+	3,  // 25: live.protocol.Failure.source:type_name -> live.protocol.Failure.Source
+	29, // 26: live.protocol.Snapshot.objects:type_name -> live.protocol.Snapshot.ObjectsEntry
+	30, // 27: live.protocol.Snapshot.versions:type_name -> live.protocol.Snapshot.VersionsEntry
+	25, // 28: live.protocol.Snapshot.execs:type_name -> live.protocol.ExecRecord
+	31, // 29: live.protocol.Snapshot.logs:type_name -> live.protocol.Snapshot.LogsEntry
+	30, // [30:30] is the sub-list for method output_type
+	30, // [30:30] is the sub-list for method input_type
+	30, // [30:30] is the sub-list for extension type_name
+	30, // [30:30] is the sub-list for extension extendee
+	0,  // [0:30] is the sub-list for field type_name
 }
 
 func init() { file_live_sandbox_proto_init() }
@@ -2570,7 +2885,7 @@ func file_live_sandbox_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_live_sandbox_proto_rawDesc), len(file_live_sandbox_proto_rawDesc)),
 			NumEnums:      4,
-			NumMessages:   24,
+			NumMessages:   28,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -38,12 +38,12 @@ func (s *sandbox) chooseAccount(requested string) error {
 	case slices.Contains(bound, requested):
 		s.account.name = requested
 	default:
-		return protocol.InputErrorf("--service-account %s: expected the NAMESPACE/NAME of an account with a role binding in --apply (found: %s)",
+		return protocol.InputErrorf("the ServiceAccount %s has no role binding in the inputs; pass --service-account with none or the NAMESPACE/NAME of one that has (found: %s)",
 			requested, cmp.Or(strings.Join(bound, ", "), "none"))
 	}
 	namespace, name, _ := strings.Cut(s.account.name, "/")
 	s.server.SetAccount(namespace, name)
-	return s.writeCredentials(cmp.Or(namespace, "default"))
+	return s.writeCredentials(cmp.Or(s.pods.namespace, namespace, s.namespace))
 }
 
 // customResources returns the resources of the input CRDs.

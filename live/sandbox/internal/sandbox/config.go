@@ -28,6 +28,7 @@ type runConfig struct {
 	invariants          []*invariant.Invariant
 	convergedInvariants []*invariant.Invariant
 	expectations        []*invariant.Invariant
+	stepExpectations    map[int][]*invariant.Invariant
 	allowedOutcomes     []*invariant.Invariant
 	focus               []*invariant.Invariant
 	allowUnready        []string
@@ -66,6 +67,14 @@ func (s *sandbox) configureRuns(q *protocol.OpenRequest) (err error) {
 	}
 	if s.focus, err = s.compile("--focus", q.Focus); err != nil {
 		return err
+	}
+	s.stepExpectations = map[int][]*invariant.Invariant{}
+	for _, e := range q.StepExpectations {
+		compiled, err := s.compile("--expect", []string{e.Expression})
+		if err != nil {
+			return err
+		}
+		s.stepExpectations[int(e.Step)] = append(s.stepExpectations[int(e.Step)], compiled...)
 	}
 	s.expectations, err = s.compile("--expect", q.Expectations)
 	return err

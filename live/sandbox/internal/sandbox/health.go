@@ -2,6 +2,7 @@ package sandbox
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 
 	"stopgap.dev/sandbox/internal/health"
@@ -21,11 +22,14 @@ func (r *run) observeHealth() bool {
 	for s.isDeletion(last) {
 		last--
 	}
+	expected := s.stepExpectations[done]
 	if done == last {
-		r.unmet = s.unmetExpectations(r.expressionState())
-		unfinished = unfinished || len(r.unmet) > 0
+		expected = slices.Concat(expected, s.expectations)
 	}
-	return unfinished
+	if len(expected) > 0 {
+		r.unmet[done] = unmetExpectations(expected, r.expressionState())
+	}
+	return unfinished || len(r.unmet[done]) > 0
 }
 
 // isDeletion reports whether the workload step with this number, counting from 1, is a deletion.
@@ -33,8 +37,8 @@ func (s *sandbox) isDeletion(step int) bool {
 	return step > 0 && slices.ContainsFunc(s.workload[step-1], func(a *userRequest) bool { return a.verb == "delete" })
 }
 
-func (s *sandbox) unmetExpectations(state invariant.State) (unmet []string) {
-	for _, e := range s.expectations {
+func unmetExpectations(expected []*invariant.Invariant, state invariant.State) (unmet []string) {
+	for _, e := range expected {
 		result := e.Require(state)
 		if result.Holds {
 			continue
@@ -54,7 +58,10 @@ func (r *run) healthAt(reason protocol.Ended_Reason) *protocol.Health {
 	conditions, unready := r.readiness.Report()
 	h := &protocol.Health{Conditions: conditions}
 	if reason == protocol.Ended_FINISHED {
-		h.Unmet = append(unready, r.unmet...)
+		h.Unmet = unready
+		for _, step := range slices.Sorted(maps.Keys(r.unmet)) {
+			h.Unmet = append(h.Unmet, r.unmet[step]...)
+		}
 		if r.stepsLeft() > 0 {
 			h.Unmet = append(h.Unmet, fmt.Sprintf("workload step %d cannot be applied: %s", r.state.StepsDone+1, r.steps.obstacle))
 		}

@@ -111,8 +111,10 @@ func (r *run) jumpOrConverge(state idle.State) {
 	} else if retry := r.activity.retryDeadline(); retry.After(deadline) {
 		deadline = retry
 	}
-	if earliest := r.earliestConvergence(); earliest.After(deadline) {
-		deadline = earliest
+	for _, earliest := range []time.Time{r.earliestConvergence(), r.advanceEnd()} {
+		if earliest.After(deadline) {
+			deadline = earliest
+		}
 	}
 	if r.hook != nil && r.unlocked(r.hook.pending) {
 		jump = min(jump, hookJump)

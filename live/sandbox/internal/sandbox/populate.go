@@ -1,16 +1,20 @@
 package sandbox
 
 import (
+	"cmp"
 	"net/http"
 	"slices"
+	"strings"
+
+	"k8s.io/client-go/kubernetes/scheme"
 
 	"stopgap.dev/sandbox/internal/manifest"
 	"stopgap.dev/sandbox/internal/protocol"
 )
 
 // populate creates the initial objects, lets the cluster converge, and returns the snapshot ID.
-func (s *sandbox) populate(q *protocol.OpenRequest, given []*manifest.Manifest) (string, error) {
-	requests, err := s.planApply(manifest.WithNamespaces(given))
+func (s *sandbox) populate(q *protocol.OpenRequest) (string, error) {
+	requests, err := s.planInitial()
 	if err != nil {
 		return "", err
 	}
@@ -28,18 +32,54 @@ func (s *sandbox) populate(q *protocol.OpenRequest, given []*manifest.Manifest) 
 	if err != nil {
 		return "", err
 	}
-	if err := s.chooseAccount(q.ServiceAccount); err != nil {
+	requested := cmp.Or(q.ServiceAccount, s.pods.account)
+	if err := s.chooseAccount(requested); err != nil {
 		return "", err
 	}
 	if len(late) > 0 {
 		if err := s.populateWithWebhooks(q, late, state); err != nil {
 			return "", err
 		}
-		if err := s.chooseAccount(q.ServiceAccount); err != nil { // late objects may name an account
+		if err := s.chooseAccount(requested); err != nil { // late objects may name an account
 			return "", err
 		}
 	}
+	if err := s.checkSamples(); err != nil {
+		return "", err
+	}
 	return s.saveNow(state)
+}
+
+// planInitial returns the requests for the initial objects, without the skipped ones.
+func (s *sandbox) planInitial() (requests []*userRequest, err error) {
+	for _, m := range manifest.WithNamespaces(s.input.Objects, s.namespace, s.pods.namespace) {
+		found, err := s.planObject(m)
+		switch {
+		case err == nil:
+			requests = append(requests, found...)
+		case m.Source == manifest.InBundle && !scheme.Scheme.IsGroupRegistered(m.Object.GroupVersionKind().Group):
+			s.input.SkipUnserved(m)
+		case m.Source == manifest.InDirectory:
+			s.input.Unusable(m.Origin(), err)
+		default:
+			return nil, err
+		}
+	}
+	return requests, nil
+}
+
+// checkSamples fails if objects were skipped as unusable, and no other one was created.
+func (s *sandbox) checkSamples() error {
+	var reasons []string
+	for _, one := range s.input.Skipped {
+		if one.Unusable {
+			reasons = append(reasons, one.File+": "+one.Reason)
+		}
+	}
+	if len(reasons) == 0 || slices.ContainsFunc(s.input.Objects, func(m *manifest.Manifest) bool { return s.created[m] && m.Source != manifest.InBundle }) {
+		return nil
+	}
+	return protocol.InputErrorf("none of the initial objects is usable:\n  %s", strings.Join(reasons, "\n  "))
 }
 
 // saveNow stores a snapshot with the current time. Rounding up keeps the clock of a run from it
@@ -89,13 +129,20 @@ func (s *sandbox) applyInStages(requests []*userRequest, state *protocol.Snapsho
 
 // applyInitial returns errNoWebhook if the request needs a webhook that is not being served.
 func (s *sandbox) applyInitial(a *userRequest) error {
+	if a.subresource != "" && !s.created[a.source] {
+		return nil
+	}
 	code, response, err := s.send(a)
 	switch {
 	case err != nil:
 		return err
 	case isWebhookUnavailable(code, response):
 		return errNoWebhook
-	case code >= http.StatusBadRequest:
+	case code < http.StatusBadRequest:
+		s.created[a.source] = true
+	case a.source.Source == manifest.InDirectory && a.subresource == "":
+		s.input.Unusable(a.origin, a.rejection(response))
+	default:
 		return a.rejection(response)
 	}
 	return nil

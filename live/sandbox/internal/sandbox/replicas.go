@@ -63,7 +63,11 @@ func (r *run) launch(one *replica) error {
 		r.beginStartup()
 	}
 	r.activity.changed(false)
-	p, err := s.clock.Start(one.thread, q.Command, s.environment(q.Environment), r.logged)
+	command, variables, err := s.commandLine(q, slices.Index(append(slices.Clone(r.replicas), one), one))
+	if err != nil {
+		return err
+	}
+	p, err := s.clock.Start(one.thread, command, s.environment(variables), r.logged)
 	if err != nil {
 		return notStarted(q.Command[0], err)
 	}

@@ -51,8 +51,8 @@ type run struct {
 	leadership leadership
 	builtIn    builtIn
 	readiness  *health.Readiness
-	unmet      []string // expectations
-	fired      bool     // for the faults that the proxy does not inject
+	unmet      map[int][]string // expectations, by step
+	fired      bool             // for the faults that the proxy does not inject
 	stopwatch  stopwatch
 }
 
@@ -112,7 +112,7 @@ func (s *sandbox) run(q *protocol.RunRequest) error {
 func (s *sandbox) begin(q *protocol.RunRequest) (*run, error) {
 	r := &run{
 		sandbox: s, request: q, fault: q.Fault, name: q.Snapshot, requests: idle.NewRequests(),
-		errors: health.NewErrors(s.allowErrors), readiness: health.NewReadiness(s.allowUnready),
+		errors: health.NewErrors(s.allowErrors), readiness: health.NewReadiness(s.allowUnready), unmet: map[int][]string{},
 		activity: activity{retries: convergence.Retries{}}, stopwatch: stopwatch{began: time.Now()},
 	}
 	r.ctx, r.stop = context.WithCancelCause(context.Background())

@@ -4,6 +4,7 @@
 package sandbox
 
 import (
+	"cmp"
 	"context"
 	"io"
 	"os"
@@ -55,6 +56,11 @@ type sandbox struct {
 	webhookPorts []int64
 	start        string // ID of the initial snapshot
 	workload     [][]*userRequest
+
+	input     *manifest.Input
+	created   map[*manifest.Manifest]bool // the initial objects that were not skipped
+	namespace string                      // of objects that name none
+	pods      pods
 
 	runConfig
 }
@@ -142,6 +148,10 @@ func (s *sandbox) prepare(q *protocol.OpenRequest) error {
 	if err != nil {
 		return err
 	}
+	s.input, s.created, s.namespace = input, map[*manifest.Manifest]bool{}, cmp.Or(q.DefaultNamespace, "default")
+	if err := s.choosePods(q.Processes); err != nil {
+		return err
+	}
 	if err := s.trustWebhooks(input); err != nil {
 		return err
 	}
@@ -170,7 +180,7 @@ func (s *sandbox) prepare(q *protocol.OpenRequest) error {
 	if s.workload, err = s.plan(input.Workload); err != nil {
 		return err
 	}
-	name, err := s.populate(q, input.Objects)
+	name, err := s.populate(q)
 	if err != nil {
 		return err
 	}
@@ -190,8 +200,8 @@ func (s *sandbox) limits() []string {
 	if s.clockWarning != "" {
 		limits = append(limits, s.clockWarning)
 	}
-	if s.account.warning != "" {
-		limits = append(limits, s.account.warning)
+	if warning := cmp.Or(s.pods.warning, s.account.warning); warning != "" && s.account.name == "" {
+		limits = append(limits, warning)
 	}
 	if slices.ContainsFunc(s.inputs, func(o *unstructured.Unstructured) bool { return o.GetKind() == "ResourceQuota" }) {
 		limits = append(limits, "no quota controller runs: a ResourceQuota is enforced only if its status is given, and its usage never decreases")

@@ -3,6 +3,7 @@ package sandbox
 import (
 	"fmt"
 	"net/http"
+	"time"
 
 	"stopgap.dev/sandbox/internal/apiserver"
 	"stopgap.dev/sandbox/internal/invariant"
@@ -47,7 +48,7 @@ func (r *run) applyEarlySteps() {
 
 // applyDueStep reports whether it has completed any request of a step.
 func (r *run) applyDueStep() (hasActed bool) {
-	if r.steps.due == 0 {
+	if r.steps.due == 0 || r.Now().Before(r.advanceEnd()) {
 		return false
 	}
 	requests := r.sandbox.workload[r.state.StepsDone][r.steps.sent:]
@@ -55,6 +56,7 @@ func (r *run) applyDueStep() (hasActed bool) {
 		return false
 	}
 	if len(requests) == 0 {
+		r.beginAdvance()
 		r.completeStep()
 		r.save()
 	}
@@ -71,6 +73,21 @@ func (r *run) applyDueStep() (hasActed bool) {
 	}
 	return true
 }
+
+// beginAdvance starts the next step if it lets time pass. In real time it lasts at most a horizon.
+func (r *run) beginAdvance() {
+	s := r.sandbox
+	d := time.Duration(s.input.Workload[r.state.StepsDone].AdvanceMs) * time.Millisecond
+	if !s.clock.Virtual() {
+		d = min(d, s.horizon)
+	}
+	if d > 0 {
+		r.state.AdvanceUntilMs = r.Now().Add(d).UnixMilli()
+	}
+}
+
+// advanceEnd returns the time before which there is no further step or convergence point.
+func (r *run) advanceEnd() time.Time { return time.UnixMilli(r.state.AdvanceUntilMs) }
 
 func (r *run) completeStep() {
 	r.fired = r.fired || !r.steps.isOverdue

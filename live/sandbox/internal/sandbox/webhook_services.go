@@ -23,7 +23,7 @@ const defaultWebhookPort = 9443
 // trustWebhooks puts a certificate for the inputs' webhook Services into the controller's TMPDIR,
 // and makes the webhooks trust it. A controller with its own certificate replaces the caBundle.
 func (s *sandbox) trustWebhooks(input *manifest.Input) error {
-	all := slices.Concat(input.CRDs, input.Objects)
+	all := slices.Concat(input.CRDs, input.Objects, input.Deployments)
 	initial := len(all)
 	for _, step := range input.Workload {
 		all = append(all, step.Apply...)
@@ -47,6 +47,7 @@ func (s *sandbox) trustWebhooks(input *manifest.Input) error {
 	if err != nil {
 		return err
 	}
+	s.pods.certificate = map[string][]byte{"tls.crt": certificate, "tls.key": key, "ca.crt": s.authority.Certificate}
 	s.temporary, err = isolate.NewTempDir(filepath.Join(s.private, "tmp"), s.isolated, certificate, key)
 	return err
 }

@@ -65,7 +65,7 @@ func (r *run) awaitPort(port int64) error {
 			break
 		}
 	}
-	reason := "if it listens on another port, set that as targetPort in the webhook's Service"
+	reason := "if it listens on another port, set that as targetPort in the webhook's Service; to test without webhooks, leave out their configurations"
 	if p.Exited() {
 		reason = r.hintAt(protocol.Ended_EXITED, p.ExitCode(), p.Output.Lines(20))
 	}

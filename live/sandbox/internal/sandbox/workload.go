@@ -21,7 +21,7 @@ import (
 // userRequest is an API request made on the user's behalf, for an initial object or a workload
 // step.
 type userRequest struct {
-	verb        string // apply, create or delete
+	verb        string // apply, create, patch or delete
 	kind        schema.GroupVersionKind
 	resource    schema.GroupVersionResource
 	namespace   string
@@ -50,11 +50,11 @@ func (s *sandbox) send(a *userRequest) (int, []byte, error) {
 	case "create":
 		return s.server.Request(http.MethodPost, path+"?fieldValidation=Strict", "application/json", a.body)
 	}
-	contentType := types.ApplyYAMLPatchType
-	if a.subresource != "" {
-		contentType = types.MergePatchType
+	path += "?fieldManager=kubectl&fieldValidation=Strict"
+	if a.verb == "patch" || a.subresource != "" {
+		return s.server.Request(http.MethodPatch, path, string(types.MergePatchType), a.body)
 	}
-	return s.server.Request(http.MethodPatch, path+"?fieldManager=kubectl&force=true&fieldValidation=Strict", string(contentType), a.body)
+	return s.server.Request(http.MethodPatch, path+"&force=true", string(types.ApplyYAMLPatchType), a.body)
 }
 
 // plan converts the workload into requests, so that invalid steps are reported before any run.
@@ -63,9 +63,12 @@ func (s *sandbox) plan(workload []manifest.Step) ([][]*userRequest, error) {
 	for _, w := range workload {
 		var requests []*userRequest
 		var err error
-		if w.Delete != "" {
-			requests, err = s.planDelete(w.Delete)
-		} else {
+		switch {
+		case w.DeleteObject != "":
+			requests, err = s.planNamed("delete", w.DeleteObject, nil)
+		case w.PatchObject != "":
+			requests, err = s.planNamed("patch", w.PatchObject, []byte(w.Patch))
+		default:
 			requests, err = s.planApply(w.Apply)
 		}
 		if err != nil {
@@ -81,23 +84,24 @@ func (s *sandbox) plan(workload []manifest.Step) ([][]*userRequest, error) {
 	return plans, nil
 }
 
-func (s *sandbox) planDelete(what string) ([]*userRequest, error) {
+// planNamed returns a request for KIND/NAME or KIND/NAMESPACE/NAME.
+func (s *sandbox) planNamed(verb, what string, body []byte) ([]*userRequest, error) {
 	parts := strings.Split(what, "/")
 	if len(parts) < 2 || len(parts) > 3 {
-		return nil, protocol.InputErrorf("--then-delete %s: expected KIND/NAME or KIND/NAMESPACE/NAME", what)
+		return nil, protocol.InputErrorf("%s %s: expected KIND/NAME or KIND/NAMESPACE/NAME", verb, what)
 	}
 	mapping, err := s.kinds.Named(parts[0])
 	if err != nil {
-		return nil, err
+		return nil, protocol.InputErrorf("%s %s: %v", verb, what, err)
 	}
-	a := &userRequest{verb: "delete", kind: mapping.GroupVersionKind, resource: mapping.Resource, name: parts[len(parts)-1], origin: "delete " + what}
+	a := &userRequest{verb: verb, kind: mapping.GroupVersionKind, resource: mapping.Resource, name: parts[len(parts)-1], body: body, origin: verb + " " + what}
 	if isNamespaced := mapping.Scope.Name() == meta.RESTScopeNameNamespace; isNamespaced {
-		a.namespace = "default"
+		a.namespace = s.namespace
 		if len(parts) == 3 {
 			a.namespace = parts[1]
 		}
 	} else if len(parts) == 3 {
-		return nil, protocol.InputErrorf("--then-delete %s: %s is not namespaced", what, mapping.GroupVersionKind.Kind)
+		return nil, protocol.InputErrorf("%s %s: %s is not namespaced", verb, what, mapping.GroupVersionKind.Kind)
 	}
 	return []*userRequest{a}, nil
 }
@@ -124,7 +128,7 @@ func (s *sandbox) planObject(m *manifest.Manifest) ([]*userRequest, error) {
 	if mapping.Scope.Name() == meta.RESTScopeNameNamespace {
 		a.namespace = m.Object.GetNamespace()
 		if a.namespace == "" {
-			a.namespace = "default"
+			a.namespace = s.namespace
 		}
 	}
 	if a.name == "" {
@@ -136,7 +140,7 @@ func (s *sandbox) planObject(m *manifest.Manifest) ([]*userRequest, error) {
 		return nil, err
 	}
 	requests := []*userRequest{&a}
-	if status, ok := m.Object.Object["status"]; ok && a.verb == "apply" && s.kinds.HasStatus(a.resource) {
+	if status, ok := m.Object.Object["status"].(map[string]any); ok && len(status) > 0 && a.verb == "apply" && s.kinds.HasStatus(a.resource) {
 		second := a
 		second.subresource = "status"
 		second.body, err = json.Marshal(map[string]any{"status": status})

@@ -1,0 +1,141 @@
+package main
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"stopgap.dev/sandbox/internal/protocol"
+)
+
+const operatorDeployment = `
+apiVersion: apps/v1
+kind: Deployment
+metadata: {name: operator, namespace: system}
+spec:
+  template:
+    spec:
+      serviceAccountName: operator
+      containers:
+      - {name: kube-rbac-proxy, args: [--wrong]}
+      - name: main
+        command: [/manager, serve]
+        args: ["--namespace=$(OWN)"]
+        env: [{name: OWN, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}, {name: BE_CONTROLLER, value: hooked}]
+---
+{apiVersion: cert-manager.io/v1, kind: Certificate, metadata: {name: serving, namespace: system}}
+---
+{apiVersion: batch/v1, kind: Job, metadata: {name: hook, namespace: system}}
+---
+{apiVersion: v1, kind: ConfigMap, metadata: {name: unwanted}}
+`
+
+// launchAlone starts a sandbox that ends with the test.
+func launchAlone(t *testing.T) *client {
+	c := launch(t)
+	t.Cleanup(func() {
+		c.input.Close()
+		c.process.Wait()
+		os.RemoveAll(c.dir)
+	})
+	return c
+}
+
+func (c *client) refuses(t *testing.T, q *protocol.OpenRequest, want string) {
+	t.Helper()
+	s := &transcript{}
+	c.send(t, q)
+	if c.receive(t, s, "opened"); !strings.Contains(s.failed.GetMessage(), want) {
+		t.Errorf("got %v, want %q", s.failed, want)
+	}
+}
+
+func TestABundleInstallsTheOperator(t *testing.T) {
+	c := launchAlone(t)
+	bundle := write(t, "bundle.yaml", strings.Join([]string{versioned, hooks, permissions, operatorDeployment}, "\n---\n"))
+	q := &protocol.OpenRequest{
+		Command: []string{os.Args[0]}, Processes: []*protocol.Process{{Deployment: "other"}}, DefaultNamespace: "shop",
+		Bundle: &protocol.Bundle{Paths: []string{bundle}, Skip: []string{"Secret"}}, Apply: []string{write(t, "task.yaml", task)},
+	}
+	c.refuses(t, q, "cannot skip Secret")
+	q.Bundle.Skip = []string{"ConfigMap/unwanted"}
+	c.refuses(t, q, "no Deployment other (found: operator)")
+	q.Processes = []*protocol.Process{{Args: []string{"--extra"}}}
+	opened := c.open(t, q)
+	if opened.ServiceAccount != "system/operator" || len(opened.Skipped) != 2 || opened.Skipped[0].File != "Job/hook" || opened.Skipped[1].File != "Certificate/serving" {
+		t.Error(opened)
+	}
+	objects, _ := c.store(t).ObjectsOf(c.start)
+	if find(objects, "/shop/task").GetLabels()["hooked"] != "yes" {
+		t.Errorf("the webhook did not see %v", find(objects, "/task"))
+	}
+	for _, name := range []string{"/unwanted", "Deployment/system/operator"} {
+		if find(objects, name).GetName() != "" {
+			t.Errorf("%s was created", name)
+		}
+	}
+	script := write(t, "show", "#!/bin/sh\necho \"$* $OWN\"")
+	os.Chmod(script, 0o755)
+	expect(t, c.run(t, c.start, nil, script).ended.GetOutput(), []string{"serve --namespace=system --extra system"})
+	expect(t, c.run(t, c.start, nil, script, "own").ended.GetOutput(), []string{"own --namespace=system --extra system"})
+}
+
+func TestSamplesStepsAndSeveralProcesses(t *testing.T) {
+	c := launchAlone(t)
+	samples := filepath.Dir(write(t, "a.yaml", "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: a}\ndta: {}\n---\n"+plan+"\n---\na: b: c"))
+	c.refuses(t, &protocol.OpenRequest{Apply: []string{samples}}, "none of the initial objects is usable")
+	os.WriteFile(filepath.Join(samples, "b.yaml"), []byte(task+`---
+{apiVersion: v1, kind: Namespace, metadata: {name: empty}, status: {}}
+---
+{apiVersion: v1, kind: ResourceQuota, metadata: {name: used, namespace: empty}, status: {used: {pods: "7"}}}`), 0o644)
+	const hour = 3600_000
+	isPatched := `objects.exists(o, o.metadata.name == "task" && has(o.data))`
+	opened := c.open(t, &protocol.OpenRequest{
+		Apply: []string{samples},
+		Processes: []*protocol.Process{
+			{}, {Command: []string{os.Args[0]}, Environment: map[string]string{controllerVariable: "follow"}},
+		},
+		Workload: []*protocol.WorkloadStep{{AdvanceMs: 3 * hour}, {PatchObject: "ConfigMap/task", Patch: `{"data":{"a":"b"}}`}},
+		StepExpectations: []*protocol.StepExpectation{
+			{Step: 0, Expression: "!" + isPatched}, {Step: 1, Expression: isPatched}, {Step: 2, Expression: "true && " + isPatched},
+		},
+	})
+	var skipped []string
+	for _, one := range opened.Skipped {
+		skipped = append(skipped, fmt.Sprint(filepath.Base(one.File), " ", one.Unusable))
+	}
+	expect(t, skipped, []string{"a.yaml:12 true", "a.yaml:7 true", "a.yaml:4 true"})
+	objects, _ := c.store(t).ObjectsOf(c.start)
+	if status := fmt.Sprint(find(objects, "/used").Object["status"]); !strings.Contains(status, "pods:7") {
+		t.Errorf("the status is %s", status)
+	}
+
+	patchMs := func(s *transcript) int64 {
+		at := slices.IndexFunc(s.writes, func(w *protocol.WriteRecord) bool { return w.Verb == "patch" && w.By == protocol.WriteRecord_USER })
+		if at < 0 {
+			t.Fatal(s.ended, s.failed)
+		}
+		return s.writes[at].Ms
+	}
+	s := c.run(t, c.start, nil, "sleep", "infinity")
+	expect(t, writes(s), []string{"create Secret 201", "update ConfigMap 200"})
+	expect(t, s.ended.GetHealth().GetUnmet(), []string{"--expect '" + isPatched + "' does not hold"})
+	// A restart, and steps while the controller is down, wait just as long.
+	for _, run := range []*transcript{s, c.run(t, s.converged[1].Snapshot, nil, "sleep", "infinity"),
+		c.run(t, c.start, &protocol.Fault{Kind: protocol.Fault_EARLY_STEP, Steps: 2}, "sleep", "infinity")} {
+		if ms := patchMs(run); ms < 3*hour-1000 || ms > 4*hour {
+			t.Errorf("the patch follows after %d ms", ms)
+		}
+	}
+
+	if end := c.run(t, c.start, nil, "sh", "-c", "sleep 1; exit 3").ended; end.GetReason() != protocol.Ended_EXITED || !slices.Contains(end.Output, "process 1 exited with code 3") {
+		t.Errorf("one process exits: %v", end)
+	}
+	termination := &protocol.Fault{Kind: protocol.Fault_TERMINATION, Write: &protocol.WriteTarget{Verb: "create", Kind: "Secret", Namespace: "default", Name: "made", Occurrence: 1}}
+	if end := c.run(t, c.start, termination, "sh", "-c", "trap 'sleep 5; echo finished; exit' TERM; sleep infinity").ended; end.GetReason() != protocol.Ended_TERMINATED || !slices.Contains(end.Output, "finished") {
+		t.Errorf("SIGTERM: %v", end)
+	}
+}

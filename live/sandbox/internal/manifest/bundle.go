@@ -1,0 +1,55 @@
+package manifest
+
+import (
+	"slices"
+	"strings"
+
+	"stopgap.dev/sandbox/internal/protocol"
+)
+
+// readBundle adds the CRDs and objects of an operator's bundle, which may be nil. It leaves out all
+// that needs a running container.
+func (in *Input) readBundle(bundle *protocol.Bundle) error {
+	unused := slices.Clone(bundle.GetSkip())
+	for _, path := range bundle.GetPaths() {
+		found, err := in.read(path)
+		if err != nil {
+			return err
+		}
+		for _, m := range found {
+			if m.Source = InBundle; bundle.Title != "" {
+				m.file = bundle.Title
+			}
+			kind := m.Object.GetKind()
+			names := func(text string) bool {
+				return strings.EqualFold(text, kind) || strings.EqualFold(text, m.Title())
+			}
+			switch unused = slices.DeleteFunc(unused, names); {
+			case slices.ContainsFunc(bundle.Skip, names):
+			case isDefinition(m):
+				in.CRDs = append(in.CRDs, m)
+			case m.Object.GroupVersionKind().Group == "apps" && (kind == "Deployment" || kind == "StatefulSet"):
+				in.Deployments = append(in.Deployments, m)
+			case slices.Contains([]string{"DaemonSet", "Job", "CronJob", "Pod", "APIService"}, kind):
+				in.SkipNotRun(m)
+			default:
+				in.addObject(m)
+			}
+		}
+	}
+	if len(unused) > 0 {
+		return protocol.InputErrorf("cannot skip %s: the bundle has no such KIND or KIND/NAME", unused[0])
+	}
+	return nil
+}
+
+// Title returns KIND/NAME.
+func (m *Manifest) Title() string { return m.Object.GetKind() + "/" + m.Object.GetName() }
+
+// SkipNotRun records that no process stands for the containers of an object in the bundle.
+func (in *Input) SkipNotRun(m *Manifest) { in.skip(m.Title(), "no process runs in its place") }
+
+// SkipUnserved records that no CRD defines the kind of an object in the bundle.
+func (in *Input) SkipUnserved(m *Manifest) {
+	in.skip(m.Title(), "its CustomResourceDefinition is not installed")
+}

@@ -1,0 +1,173 @@
+package podfiles
+
+import (
+	"encoding/base64"
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	core "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+)
+
+// Container is a container of the controller's Pod, for which a local process runs.
+type Container struct {
+	Pod       core.PodTemplateSpec // with its name and namespace
+	Spec      core.Container
+	Overrides map[string]string // variables that replace those of Spec
+	// Certificate holds the files of each mounted Secret that is missing, empty or a certificate. In
+	// a cluster, cert-manager or Helm would provide them.
+	Certificate map[string][]byte
+}
+
+// reserved are the variables that describe the image or the cluster, and not the sandbox.
+var reserved = regexp.MustCompile(`^(PATH|HOME|TMPDIR|KUBECONFIG|KUBERNETES_SERVICE_\w+)$`)
+
+// Prepare writes the container's volumes under the directory root, and returns its arguments (the
+// command followed by the args) and variables. Their references to variables are expanded, and paths
+// in volumes lead to root. It fails if a variable has no source or a file cannot be written.
+func (c *Container) Prepare(objects []*unstructured.Unstructured, root string) (arguments []string, variables map[string]string, err error) {
+	s := sources(slices.DeleteFunc(slices.Clone(objects), func(o *unstructured.Unstructured) bool { return o.GetNamespace() != c.Pod.Namespace }))
+	if variables, err = c.variables(s); err != nil {
+		return nil, nil, err
+	}
+	for _, word := range slices.Concat(c.Spec.Command, c.Spec.Args) {
+		arguments = append(arguments, c.relocate(expand(word, variables), root))
+	}
+	for name, value := range variables {
+		if _, isOverridden := c.Overrides[name]; !isOverridden {
+			variables[name] = c.relocate(value, root)
+		}
+	}
+	s = append(s, c.certificates(s)...)
+	for _, mount := range c.Spec.VolumeMounts {
+		files := s.files(c.Pod.Spec.Volumes, mount.Name)
+		if _, isFile := files[mount.SubPath]; !isFile {
+			if err := os.MkdirAll(root+filepath.Join("/", mount.MountPath), 0o700); err != nil {
+				return nil, nil, err
+			}
+		}
+		if err := writeMount(mount, files, root); err != nil {
+			return nil, nil, err
+		}
+	}
+	return arguments, variables, nil
+}
+
+var absolutePath = regexp.MustCompile(`(^|[=, ])/[^=, ]*`)
+
+// relocate puts root before each path in text that lies in a volume.
+func (c *Container) relocate(text, root string) string {
+	return absolutePath.ReplaceAllStringFunc(text, func(match string) string {
+		start := strings.Index(match, "/")
+		for _, mount := range c.Spec.VolumeMounts {
+			if strings.HasPrefix(match[start:]+"/", filepath.Clean(mount.MountPath)+"/") {
+				return match[:start] + root + match[start:]
+			}
+		}
+		return match
+	})
+}
+
+// certificates returns Secrets that replace those of the Pod's volumes.
+func (c *Container) certificates(s sources) (secrets sources) {
+	for _, v := range c.Pod.Spec.Volumes {
+		if v.Secret == nil {
+			continue
+		}
+		stored := s.data("Secret", v.Secret.SecretName)
+		if _, isCertificate := stored[core.TLSCertKey]; len(stored) > 0 && !isCertificate {
+			continue
+		}
+		data := map[string]any{}
+		for key, value := range stored {
+			data[key] = base64.StdEncoding.EncodeToString([]byte(value))
+		}
+		for key, value := range c.Certificate {
+			data[key] = base64.StdEncoding.EncodeToString(value)
+		}
+		secrets = append(secrets, &unstructured.Unstructured{Object: map[string]any{
+			"apiVersion": "v1", "kind": "Secret", "metadata": map[string]any{"name": v.Secret.SecretName}, "data": data,
+		}})
+	}
+	return secrets
+}
+
+func (c *Container) variables(s sources) (map[string]string, error) {
+	variables := map[string]string{}
+	for _, from := range c.Spec.EnvFrom {
+		var data map[string]string
+		if from.ConfigMapRef != nil {
+			data = s.data("ConfigMap", from.ConfigMapRef.Name)
+		} else if from.SecretRef != nil {
+			data = s.data("Secret", from.SecretRef.Name)
+		}
+		for key, value := range data {
+			variables[from.Prefix+key] = value
+		}
+	}
+	maps.Copy(variables, c.Overrides)
+	for _, v := range c.Spec.Env {
+		if _, isOverridden := c.Overrides[v.Name]; isOverridden {
+			continue
+		}
+		var err error
+		switch from := v.ValueFrom; {
+		case from == nil:
+			variables[v.Name] = expand(v.Value, variables)
+		case from.FieldRef != nil:
+			variables[v.Name] = c.field(from.FieldRef.FieldPath)
+		case from.ResourceFieldRef != nil:
+			c.addResource(v.Name, from.ResourceFieldRef, variables)
+		case from.SecretKeyRef != nil:
+			err = s.addKey(v.Name, "Secret", from.SecretKeyRef.Name, from.SecretKeyRef.Key, from.SecretKeyRef.Optional, variables)
+		case from.ConfigMapKeyRef != nil:
+			err = s.addKey(v.Name, "ConfigMap", from.ConfigMapKeyRef.Name, from.ConfigMapKeyRef.Key, from.ConfigMapKeyRef.Optional, variables)
+		}
+		if err != nil {
+			return nil, err
+		}
+	}
+	maps.DeleteFunc(variables, func(name, _ string) bool { return reserved.MatchString(name) })
+	maps.Copy(variables, c.Overrides)
+	return variables, nil
+}
+
+func (s sources) addKey(variable, kind, name, key string, optional *bool, variables map[string]string) error {
+	if value, found := s.data(kind, name)[key]; found {
+		variables[variable] = value
+	} else if optional == nil || !*optional {
+		return fmt.Errorf("the variable %s needs the key %s of the %s %s; apply that object, or set the variable with env", variable, key, kind, name)
+	}
+	return nil
+}
+
+// field implements the downward API. As in a cluster, a missing label or annotation is empty.
+func (c *Container) field(path string) string {
+	path, key, _ := strings.Cut(strings.TrimSuffix(path, "']"), "['")
+	const loopback = "127.0.0.1"
+	return map[string]string{
+		"metadata.name": c.Pod.Name, "metadata.namespace": c.Pod.Namespace, "metadata.uid": "uid-of-" + c.Pod.Name,
+		"metadata.labels": c.Pod.Labels[key], "metadata.annotations": c.Pod.Annotations[key],
+		"spec.serviceAccountName": c.Pod.Spec.ServiceAccountName, "spec.nodeName": "sandbox",
+		"status.podIP": loopback, "status.podIPs": loopback, "status.hostIP": loopback, "status.hostIPs": loopback,
+	}[path]
+}
+
+// addResource sets a variable to a request or limit, if the container has that one.
+func (c *Container) addResource(variable string, ref *core.ResourceFieldSelector, variables map[string]string) {
+	list, name, _ := strings.Cut(ref.Resource, ".")
+	amount, found := map[string]core.ResourceList{"limits": c.Spec.Resources.Limits, "requests": c.Spec.Resources.Requests}[list][core.ResourceName(name)]
+	divisor := ref.Divisor.MilliValue()
+	if divisor <= 0 {
+		divisor = 1000
+	}
+	if found {
+		variables[variable] = strconv.FormatInt((amount.MilliValue()+divisor-1)/divisor, 10)
+	}
+}

@@ -1,0 +1,149 @@
+package sandbox
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	core "k8s.io/api/core/v1"
+
+	"stopgap.dev/sandbox/internal/manifest"
+	"stopgap.dev/sandbox/internal/podfiles"
+	"stopgap.dev/sandbox/internal/protocol"
+)
+
+// pods describes the controller's processes, and the containers of the bundle that they stand for.
+type pods struct {
+	processes   []*protocol.Process
+	containers  []podfiles.Container // one for each process; empty containers without a Deployment
+	namespace   string               // of the first container
+	account     string               // in the syntax of OpenRequest.service_account
+	warning     string               // why the bundle's RBAC is not applied
+	certificate map[string][]byte    // of the webhooks, by file name
+}
+
+// choosePods finds each process's container in the bundle.
+func (s *sandbox) choosePods(processes []*protocol.Process) error {
+	s.pods = pods{processes: processes, containers: make([]podfiles.Container, len(processes))}
+	idle, accounts := slices.Clone(s.input.Deployments), map[string]bool{}
+	for i, p := range processes {
+		if len(s.input.Deployments) == 0 && p.Deployment == "" && p.Container == "" {
+			continue
+		}
+		m, err := deploymentOf(p, s.input.Deployments)
+		if err != nil {
+			return err
+		}
+		idle = slices.DeleteFunc(idle, func(other *manifest.Manifest) bool { return other == m })
+		c := &s.pods.containers[i]
+		template, _ := json.Marshal(fieldOf(m.Object.Object, "spec", "template"))
+		if err := json.Unmarshal(template, &c.Pod); err != nil {
+			return protocol.InputErrorf("%s: %v", m.Origin(), err)
+		}
+		c.Pod.Name, c.Pod.Namespace = m.Object.GetName(), cmp.Or(m.Object.GetNamespace(), s.namespace)
+		c.Pod.Spec.ServiceAccountName = cmp.Or(c.Pod.Spec.ServiceAccountName, c.Pod.Spec.DeprecatedServiceAccount, "default")
+		if c.Spec, err = containerOf(p, c.Pod); err != nil {
+			return err
+		}
+		s.pods.namespace = cmp.Or(s.pods.namespace, c.Pod.Namespace)
+		s.pods.account = c.Pod.Namespace + "/" + c.Pod.Spec.ServiceAccountName
+		accounts[s.pods.account] = true
+	}
+	if len(accounts) > 1 {
+		s.pods.account, s.pods.warning = "none", "RBAC is not tested, because the processes have different ServiceAccounts"
+	}
+	for _, m := range idle {
+		s.input.SkipNotRun(m)
+	}
+	return nil
+}
+
+func deploymentOf(p *protocol.Process, all []*manifest.Manifest) (*manifest.Manifest, error) {
+	var names []string
+	for _, m := range all {
+		if name := m.Object.GetName(); name == p.Deployment || p.Deployment == "" && len(all) == 1 {
+			return m, nil
+		}
+		names = append(names, m.Object.GetName())
+	}
+	if p.Deployment == "" {
+		return nil, protocol.InputErrorf("%s: the bundle has several Deployments; set the process's deployment to one of %s", p.Command[0], strings.Join(names, ", "))
+	}
+	return nil, protocol.InputErrorf("the bundle has no Deployment %s (found: %s)", p.Deployment, cmp.Or(strings.Join(names, ", "), "none"))
+}
+
+// containerOf returns the named container, or else kubectl's default one, "manager", or the first
+// that is not a proxy.
+func containerOf(p *protocol.Process, pod core.PodTemplateSpec) (core.Container, error) {
+	wanted := cmp.Or(p.Container, pod.Annotations["kubectl.kubernetes.io/default-container"], "manager")
+	all := pod.Spec.Containers
+	at := slices.IndexFunc(all, func(c core.Container) bool { return c.Name == wanted })
+	if at < 0 && p.Container == "" {
+		at = slices.IndexFunc(all, func(c core.Container) bool { return len(all) == 1 || !strings.HasSuffix(c.Name, "proxy") })
+	}
+	if at < 0 {
+		return core.Container{}, protocol.InputErrorf("the Deployment %s has no container %s", pod.Name, wanted)
+	}
+	return all[at], nil
+}
+
+// commandLine returns the command and the variables with which a replica, counted from 0, starts. It
+// writes the files of the volumes into the controller's home.
+func (s *sandbox) commandLine(q *protocol.RunRequest, replica int) ([]string, map[string]string, error) {
+	if len(s.pods.processes) == 0 {
+		return q.Command, q.Environment, nil
+	}
+	script := superviseScript
+	for i, p := range s.pods.processes {
+		c, own := s.pods.containers[i], p.Command
+		if i == 0 {
+			own = q.Command
+		}
+		if len(own) > 1 || len(c.Spec.Command) == 0 {
+			c.Spec.Command = nil
+		} else {
+			c.Spec.Command = c.Spec.Command[1:]
+		}
+		if p.ReplacesArgs {
+			c.Spec.Args = nil
+		}
+		c.Pod.Name = fmt.Sprint(c.Pod.Name, "-", replica)
+		c.Certificate, c.Overrides = s.pods.certificate, map[string]string{}
+		maps.Copy(c.Overrides, p.Environment)
+		maps.Copy(c.Overrides, q.Environment)
+		arguments, variables, err := c.Prepare(s.snapshots.Objects(), filepath.Join(s.home(), fmt.Sprint("volumes-", replica, "-", i)))
+		if err != nil {
+			return nil, nil, protocol.InputErrorf("container %s: %v", c.Spec.Name, err)
+		}
+		command := slices.Concat(own, arguments, p.Args)
+		if len(s.pods.processes) == 1 {
+			return command, variables, nil
+		}
+		words := []string{}
+		for name, value := range variables {
+			if _, isShared := q.Environment[name]; !isShared {
+				words = append(words, name+"="+value)
+			}
+		}
+		script += fmt.Sprintf(processScript, shellWords(append(words, command...)), i+1)
+	}
+	return []string{"sh", "-c", script + "wait"}, q.Environment, nil
+}
+
+// Several processes run under one shell. It forwards SIGTERM, and otherwise exits with the first of
+// them, upon which the sandbox kills and restarts all.
+const (
+	superviseScript = "trap 'exit 1' USR1; trap 'trap \"\" TERM USR1; kill 0; wait; exit' TERM\n"
+	processScript   = "(trap : TERM; env %s; echo \"process %d exited with code $?\"; kill -USR1 $$) &\n"
+)
+
+func shellWords(words []string) string {
+	for i, word := range words {
+		words[i] = "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
+	}
+	return strings.Join(words, " ")
+}
