@@ -221,6 +221,11 @@ void Campaign::Explore() {
     late_write_ = FindLateWrite(*reference_, opened_.snapshot(), options_.pool.open.horizon_ms(),
                                 pool_, snapshots_);
   }
+  const auto& steps = options_.pool.open.workload();
+  if (late_write_ && !steps.empty() && steps[0].advance_ms() >= late_write_->delay_ms)
+    late_write_.reset();
+  for (RunResult& run : results_.checked)
+    run.known = MatchKnown(options_.known, run, options_.workload_name, snapshots_);
   causes_ = GroupByCause(results());
   for (Cause& cause : causes_) {
     if (cause.IsBug() && VariesWithoutFaults(cause, opened_.snapshot(), pool_, *oracle_))

@@ -15,6 +15,7 @@
 #include "absl/status/status.h"
 #include "live/cause.h"
 #include "live/horizon.h"
+#include "live/known.h"
 #include "live/oracles/oracle.h"
 #include "live/system.h"
 #include "live/worker_pool.h"
@@ -27,6 +28,8 @@ struct CampaignOptions {
   std::vector<std::string> workload;         // A label for each step: "--then-apply changed.yaml".
   std::vector<std::string> at_most_once;     // Substrings of Pod commands that must not repeat.
   std::vector<std::string> may_repeat = {};  // Substrings of the names of idempotent Jobs.
+  KnownFindings known = {};                  // Explore forms no causes from their histories.
+  std::string workload_name = {};            // For matching `known`.
   bool thorough = false;                     // Inject all fault kinds, with no fault bound.
   bool busy = false;                         // Inject kBusyCluster even if not thorough.
   uint64_t states_max = 2000;                // Limit on the number of distinct states.
@@ -64,6 +67,7 @@ class Campaign {
   const RunRecord& reference() const { return *reference_; }
   // The label of each write of the reference run.
   const std::vector<std::string>& labels() const { return labels_; }
+  const KnownFindings& known() const { return options_.known; }
   const WorkerPool& pool() const { return pool_; }
   const Oracle& oracle() const { return *oracle_; }
   SnapshotStore& snapshots() { return snapshots_; }

@@ -131,7 +131,8 @@ std::vector<Cause> GroupByCause(const std::vector<RunResult>& results) {
   std::map<std::pair<size_t, Differences>, std::vector<size_t>> smallest_first;
   for (size_t i = 0; i < results.size(); ++i) {
     const Differences roots = Roots(results[i].differences);
-    if (!roots.empty()) smallest_first[{roots.size(), roots}].push_back(i);
+    if (!roots.empty() && results[i].known.empty())
+      smallest_first[{roots.size(), roots}].push_back(i);
   }
   std::vector<Cause> causes;
   for (const auto& [key, numbers] : smallest_first) {

@@ -5,6 +5,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <set>
 #include <vector>
 
 #include "live/oracles/difference.h"
@@ -17,6 +18,8 @@ struct RunResult {
   History history;
   uint32_t faults = 0;      // Total fault cost.
   Differences differences;  // The history passed unless there is an error.
+  // The indexes of the known findings that account for all errors, if there are such. See known.h.
+  std::set<size_t> known = {};
 };
 
 // A set of root differences of one severity, and the runs that produced them.
@@ -44,9 +47,9 @@ Differences Roots(const Differences& differences);
 // depend on a race.
 bool Shows(const Differences& differences, const Cause& cause);
 
-// Groups the results that have differences. Roots that no smaller cause has form a new cause.
-// Errors come first. Causes are then ordered by their simplest history: fewest faults other than
-// crashes, then fewest runs, then earliest crash.
+// Groups the results that have differences and are not known. Roots that no smaller cause has form
+// a new cause. Errors come first. Causes are then ordered by their simplest history: fewest faults
+// other than crashes, then fewest runs, then earliest crash.
 std::vector<Cause> GroupByCause(const std::vector<RunResult>& results);
 
 }  // namespace live

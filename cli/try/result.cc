@@ -101,6 +101,7 @@ reports::CauseReport CauseOf(Campaign& campaign, const live::Cause& cause) {
   const live::RunResult& simplest = campaign.results()[cause.results[0]];
   reports::CauseReport report;
   report.set_title(TitleOf(cause));
+  report.set_id(live::IdOf(cause));
   report.set_severity(cause.IsWarning() ? "warning" : "error");
   const live::Requirement requirement = live::RequirementOf(cause.differences[0].kind);
   report.set_property(requirement.name);
@@ -140,7 +141,8 @@ void AddChecks(const Campaign& campaign, reports::Result& result) {
     check->set_status(check->cause().empty() ? "passed" : "failed");
     if (check->cause().empty() && live::HasError(run.differences)) {
       check->set_status("skipped");
-      check->set_message("not confirmed: " + DifferenceLine(run.differences[0]));
+      check->set_message((run.known.empty() ? "not confirmed: " : "known: ") +
+                         DifferenceLine(run.differences[0]));
     }
   }
 }
@@ -284,6 +286,17 @@ void AddRestrictions(const Campaign& campaign, reports::Result& result) {
   absl::StrAppend(result.mutable_headline(), "; focused on ", targets, " of ", all, " changes");
 }
 
+// Reports the unusable samples, which the verdict does not cover.
+void AddSkipped(const Campaign& campaign, reports::Result& result) {
+  size_t count = 0;
+  for (const auto& skipped : campaign.opened().skipped()) {
+    if (!skipped.unusable()) continue;
+    result.add_notes(absl::StrCat("skipped ", skipped.file(), ": ", skipped.reason()));
+    ++count;
+  }
+  if (count > 0) absl::StrAppend(result.mutable_headline(), "; ", Plural(count, "skipped sample"));
+}
+
 // Adds the verdict's limits to the headline, because many users read only that line.
 void QualifyHeadline(reports::Result& result) {
   std::string* headline = result.mutable_headline();
@@ -344,6 +357,7 @@ reports::Result CampaignResult(Campaign& campaign, const std::vector<std::string
   SetVerdict(campaign, result);
   AddHealth(campaign, result);
   AddRestrictions(campaign, result);
+  AddSkipped(campaign, result);
   QualifyHeadline(result);
   if (campaign.late_write()) AddLateWrite(*campaign.late_write(), result);
   return result;
@@ -360,6 +374,7 @@ std::string WriteTable(Campaign& campaign) {
       if (cause.IsBug() && std::count(cause.results.begin(), cause.results.end(), i) > 0)
         bugs.push_back(TitleOf(cause));
     }
+    for (const size_t at : run.known) bugs.push_back("known finding " + campaign.known()[at].id);
     if (run.history[0].request.old_version) continue;
     const Segment& last = run.history.back();
     const model::Key128 key = campaign.snapshots().KeyOf(last.request.snapshot);

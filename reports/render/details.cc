@@ -43,6 +43,7 @@ std::vector<Detail> DetailsOf(const CauseReport& cause) {
   add("risk", cause.risk());
   if (!cause.scenario().empty()) add("seen in", ScenarioList(cause));
   add("also fails", absl::StrJoin(cause.also_violates(), ", "));
+  add("id", cause.id());
   add("replay", cause.replay(), /*is_command=*/true);
   add("explain", cause.explain(), /*is_command=*/true);
   return details;
@@ -68,6 +69,14 @@ std::vector<std::string> NoticesOf(const Result& result) {
   for (const CauseReport& cause : result.warnings()) {
     lines.push_back("warning: " +
                     (cause.differences().empty() ? cause.title() : cause.differences(0).text()));
+  }
+  for (const KnownReport& known : result.known()) {
+    lines.push_back(known.schedules() == 0
+                        ? absl::StrCat("gone: ", known.id(), " did not occur; if it is fixed, ",
+                                       "remove it from the known findings")
+                        : absl::StrCat("known: ", known.id(), " in ",
+                                       Plural(known.schedules(), "schedule"), ": ",
+                                       known.reason()));
   }
   for (const std::string& note : result.notes()) lines.push_back("note: " + note);
   for (const CauseReport& cause : result.flaky()) lines.push_back("flaky: " + cause.title());

@@ -1,0 +1,193 @@
+#include "live/known.h"
+
+#include <algorithm>
+#include <tuple>
+#include <utility>
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/ascii.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "base/sha256.h"
+#include "live/oracles/text.h"
+#include "live/oracles/trace.h"
+#include "live/targets.h"
+
+namespace live {
+namespace {
+
+constexpr char kThen[] = "; then ";
+
+// Users' files contain these texts and their hashes, so they do not follow the reports' wording.
+const char* SymptomWord(Difference::Kind kind) {
+  constexpr const char* kWords[] = {
+      "denied",         "crash loop",     "never idle", "deposed write", "violated",  "deleted",
+      "rolled",         "stuck deleting", "missing",    "extra",         "run twice", "lost value",
+      "wrong",          "unequal copies", "kept value", "kept",          "not run",   "blocked",
+      "keeps changing", "stops changing", "heals late"};
+  static_assert(std::size(kWords) == Difference::kKinds);
+  return kWords[static_cast<size_t>(kind)];
+}
+
+std::string SymptomText(const Difference& root) {
+  return absl::StrCat(SymptomWord(root.kind), " ", root.object, root.field.empty() ? "" : " ",
+                      root.field);
+}
+
+// Returns " = VALUE" for a phase, a boolean or the like, whose values mean different things.
+std::string ValueSuffix(const Difference& difference, const Difference& root) {
+  constexpr size_t kBytesMax = 40;
+  const std::string& value = difference.found;
+  if (difference.kind != Difference::Kind::kField || HasDigit(value) || value.size() > kBytesMax ||
+      KindInTitle(root.object) == "Secret" ||
+      (difference.field != root.field && difference.field != root.field + ".status")) {
+    return "";
+  }
+  return value.empty() ? " unset" : " = " + value;
+}
+
+std::string WithoutOccurrence(WriteTarget write) {
+  write.occurrence = 1;
+  return LabelOf(write);
+}
+
+std::string FaultSite(const Fault& fault) {
+  const std::string text = Describe(fault, {WithoutOccurrence(fault.write)});
+  // The planner samples these faults' writes, or takes whichever came first.
+  if (fault.kind == Fault::Kind::kStaleState) return text.substr(0, text.find(" from before "));
+  if (fault.kind == Fault::Kind::kDisconnectedWatch) return text.substr(0, text.find(" before "));
+  return text;
+}
+
+// Returns the faults of TriggerOf, in order. A graceful shutdown counts as a crash.
+std::vector<std::string> SitesOf(const History& history, SnapshotStore& snapshots) {
+  std::vector<std::string> sites;
+  std::string last_write;
+  for (const Segment& segment : history) {
+    const Fault& fault = segment.request.fault;
+    const bool is_terminated = fault.kind == Fault::Kind::kTermination;
+    if (fault.kind != Fault::Kind::kNone && !is_terminated) sites.push_back(FaultSite(fault));
+    if (!segment.crashed && !is_terminated) continue;
+    const std::vector<WriteTarget> targets = TargetsOf(*segment.record, snapshots);
+    for (size_t i = 0; i < segment.writes; ++i) {
+      const WriteRecord& write = segment.record->writes[i];
+      if (IsSignificant(write) && write.by() != WriteRecord::CLUSTER)
+        last_write = WithoutOccurrence(targets[i]);
+    }
+    sites = {EndsConverged(segment) && segment.crashed ? segment.crash_text
+             : last_write.empty() ? "the controller crashes before its first write"
+                                  : Describe(Fault{}, {last_write})};
+    if (segment.request.old_version) sites[0] += " and is upgraded";
+  }
+  return sites;
+}
+
+bool ListsFault(const KnownFinding& finding, const std::vector<std::string>& sites,
+                const std::string& workload) {
+  const auto is_listed = [&](const std::string& text) {
+    return finding.faults.contains(text) ||
+           finding.faults.contains(absl::StrCat(workload, ": ", text));
+  };
+  return !sites.empty() &&
+         (finding.faults.contains(kAnyFault) || is_listed(absl::StrJoin(sites, kThen)) ||
+          absl::c_any_of(sites, is_listed));
+}
+
+// Returns the symptoms that no finding accounts for, and adds the findings that do to `used`.
+std::set<std::string> UnknownSymptoms(const KnownFindings& known, const RunResult& result,
+                                      const std::string& workload, SnapshotStore& snapshots,
+                                      std::set<size_t>& used) {
+  const std::set<std::string> all = SymptomsOf(result.differences);
+  const std::vector<std::string> sites = SitesOf(result.history, snapshots);
+  std::set<std::string> unknown = all;
+  for (size_t i = 0; i < known.size(); ++i) {
+    if (!ListsFault(known[i], sites, workload)) continue;
+    for (const std::string& symptom : known[i].symptoms) {
+      if (all.contains(symptom)) used.insert(i);
+      unknown.erase(symptom);
+    }
+  }
+  return unknown;
+}
+
+}  // namespace
+
+std::string IdOf(const Cause& cause) {
+  constexpr size_t kDigits = 8;
+  const Difference& root = cause.differences.front();
+  const std::string kind = KindInTitle(root.object);
+  std::string name = SymptomWord(root.kind);
+  if (absl::c_all_of(kind, absl::ascii_isalnum)) name += " " + absl::AsciiStrToLower(kind);
+  absl::c_replace(name, ' ', '-');
+  return absl::StrCat(name, "-", base::Sha256Hex(SymptomText(root)).substr(0, kDigits));
+}
+
+std::set<std::string> SymptomsOf(const Differences& differences) {
+  Differences errors, statuses;
+  for (const Difference& one : differences) {
+    if (one.severity != Severity::kError) continue;
+    errors.push_back(one);
+    const std::string kind = KindInTitle(one.object);
+    const bool is_derived =
+        ManagesPods(kind) || IsOneOf(kind, {"Pod", "PersistentVolumeClaim", "PersistentVolume"});
+    if (IsWithin(one.field, "status") && !is_derived) statuses.push_back(one);
+  }
+  Differences roots = Roots(errors);
+  Append(Roots(statuses), roots);
+  std::set<std::string> symptoms;
+  for (const Difference& root : roots) {
+    std::set<std::string> values;
+    for (const Difference& one : errors) {
+      if (Roots({one})[0] == root) values.insert(ValueSuffix(one, root));
+    }
+    if (values.size() > 1) values.erase("");
+    for (const std::string& value : values) symptoms.insert(SymptomText(root) + value);
+  }
+  return symptoms;
+}
+
+std::string TriggerOf(const RunResult& result, const std::string& workload,
+                      SnapshotStore& snapshots) {
+  const std::string text = absl::StrJoin(SitesOf(result.history, snapshots), kThen);
+  const bool needs_step = absl::c_any_of(result.differences, [](const Difference& one) {
+    return one.severity == Severity::kError && one.step > 0;
+  });
+  return needs_step && !text.empty() ? absl::StrCat(workload, ": ", text) : text;
+}
+
+std::set<size_t> MatchKnown(const KnownFindings& known, const RunResult& result,
+                            const std::string& workload, SnapshotStore& snapshots) {
+  std::set<size_t> used;
+  if (known.empty() || !HasError(result.differences)) return used;
+  if (!UnknownSymptoms(known, result, workload, snapshots, used).empty()) used.clear();
+  return used;
+}
+
+KnownFindings NewFindings(KnownFindings known, const std::vector<Cause>& causes,
+                          const std::vector<RunResult>& results, const std::string& workload,
+                          SnapshotStore& snapshots) {
+  const auto first_new = std::ssize(known);
+  // The simplest histories come first, because their entries often cover the others.
+  std::set<std::tuple<size_t, size_t, size_t, size_t>> order;
+  for (const Cause& cause : causes) {
+    if (cause.IsWarning() || cause.reproduced == Cause::Reproduced::kWithoutFaults) continue;
+    for (const size_t run : cause.results) {
+      order.emplace(SitesOf(results[run].history, snapshots).size(),
+                    SymptomsOf(results[run].differences).size(), known.size(), run);
+    }
+    known.push_back({.id = IdOf(cause)});
+  }
+  for (const auto& [faults, symptoms, at, run] : order) {
+    std::set<size_t> used;
+    std::set<std::string> unknown = UnknownSymptoms(known, results[run], workload, snapshots, used);
+    if (unknown.empty() || faults == 0) continue;
+    known[at].symptoms.merge(unknown);
+    if (!ListsFault(known[at], SitesOf(results[run].history, snapshots), workload))
+      known[at].faults.insert(TriggerOf(results[run], workload, snapshots));
+  }
+  known.erase(known.begin(), known.begin() + first_new);
+  std::erase_if(known, [](const KnownFinding& one) { return one.symptoms.empty(); });
+  return known;
+}
+
+}  // namespace live

@@ -1,0 +1,123 @@
+#include "live/known.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <filesystem>
+#include <memory>
+#include <string>
+
+#include "absl/strings/str_cat.h"
+#include "live/campaign.h"
+
+namespace live {
+namespace {
+
+using ::testing::ElementsAre;
+using ::testing::IsEmpty;
+
+constexpr char kCrashAfterCreation[] = "the controller crashes after \"create Job default/a-*\"";
+constexpr char kLostCreation[] = "the response to \"create Job default/a-*\" is lost";
+
+class KnownTest : public testing::Test {
+ protected:
+  // Runs a campaign against a controller of fake_sandbox.cc, and returns its new findings.
+  KnownFindings Find(const std::string& controller, const KnownFindings& known = {}) {
+    campaign_.reset();
+    CampaignOptions options;
+    options.pool.sandbox = {"live/fake_sandbox"};
+    options.pool.directory = absl::StrCat(testing::TempDir(), "/known");
+    std::filesystem::remove_all(options.pool.directory);
+    std::filesystem::create_directories(options.pool.directory);
+    options.pool.command = {controller};
+    options.pool.parallel = 1;
+    options.known = known;
+    campaign_ = std::make_unique<Campaign>(options);
+    EXPECT_TRUE(campaign_->Begin().ok());
+    campaign_->Explore();
+    return NewFindings(known, campaign_->causes(), campaign_->results(), "w",
+                       campaign_->snapshots());
+  }
+
+  std::unique_ptr<Campaign> campaign_;
+};
+
+TEST_F(KnownTest, AnAcceptedFindingFormsNoCause) {
+  const KnownFindings found = Find("random-name");
+  ASSERT_EQ(found.size(), 1u);
+  // Users' files contain these texts.
+  EXPECT_EQ(found[0].id, "extra-job-45898f72");
+  EXPECT_THAT(found[0].symptoms, testing::Contains("extra Job default/a-*"));
+  EXPECT_THAT(found[0].faults, testing::IsSupersetOf({kCrashAfterCreation, kLostCreation}));
+  EXPECT_THAT(Find("random-name", found), IsEmpty());
+  EXPECT_THAT(campaign_->causes(), IsEmpty());
+}
+
+TEST_F(KnownTest, TheSameSymptomAfterAnotherFaultIsABug) {
+  KnownFindings known = Find("random-name");
+  known[0].faults.erase(kLostCreation);
+  const KnownFindings found = Find("random-name", known);
+  ASSERT_EQ(found.size(), 1u);
+  EXPECT_THAT(found[0].faults, ElementsAre(kLostCreation));
+  const Cause& cause = campaign_->causes()[0];
+  EXPECT_TRUE(cause.IsBug());
+  EXPECT_EQ(campaign_->results()[cause.results[0]].history[0].fault_text, kLostCreation);
+
+  known[0].faults = {kAnyFault};
+  EXPECT_THAT(Find("random-name", known), IsEmpty());
+}
+
+TEST_F(KnownTest, AllSymptomsOfAHistoryMustBeKnown) {
+  const KnownFindings known = Find("random-name");
+  RunResult run = campaign_->results()[campaign_->causes()[0].results[0]];
+  EXPECT_THAT(MatchKnown(known, run, "w", campaign_->snapshots()), ElementsAre(0));
+  for (const Difference& other :
+       {Difference{.kind = Difference::Kind::kExtra, .object = "Job default/b"},
+        Difference{.object = "Task default/a", .field = "status.phase"}}) {
+    run.differences.push_back(other);
+    EXPECT_THAT(MatchKnown(known, run, "w", campaign_->snapshots()), IsEmpty());
+    run.differences.pop_back();
+  }
+}
+
+TEST_F(KnownTest, ASymptomThatNeedsAStepIsKnownOnlyInItsWorkload) {
+  Find("random-name");
+  RunResult run = campaign_->results()[campaign_->causes()[0].results[0]];
+  SnapshotStore& snapshots = campaign_->snapshots();
+  EXPECT_EQ(TriggerOf(run, "scale", snapshots), kCrashAfterCreation);
+  run.differences[0].step = 1;
+  const KnownFindings known = {
+      {"id", SymptomsOf(run.differences), {TriggerOf(run, "scale", snapshots)}}};
+  EXPECT_THAT(MatchKnown(known, run, "scale", snapshots), ElementsAre(0));
+  EXPECT_THAT(MatchKnown(known, run, "toggle", snapshots), IsEmpty());
+}
+
+TEST_F(KnownTest, AnErrorWithoutAFaultIsNeverKnown) {
+  Find("good");
+  RunResult run = campaign_->results()[0];
+  run.differences = {{.kind = Difference::Kind::kExtra, .object = "Job b"}};
+  EXPECT_THAT(
+      MatchKnown({{"id", {"extra Job b"}, {kAnyFault, ""}}}, run, "w", campaign_->snapshots()),
+      IsEmpty());
+}
+
+TEST(SymptomsTest, KeepWordsButNotNumbersOrConsequences) {
+  using enum Difference::Kind;
+  EXPECT_THAT(
+      SymptomsOf({{.kind = kMissing, .object = "StatefulSet a"},
+                  {.kind = kMissing, .object = "Pod a-0", .owner = "StatefulSet a"},
+                  {.kind = kExtra, .object = "Job a-*2"},
+                  {.object = "App a", .field = "status.phase", .found = "\"Failed\""},
+                  {.object = "App a", .field = "status.revision", .found = "37"},
+                  {.object = "App a", .field = "status.conditions[Ready].reason", .found = "\"A\""},
+                  {.object = "App a", .field = "status.conditions[Ready].status"},
+                  {.object = "Secret a", .field = "data.key", .found = "\"YWJj\""},
+                  {.object = "App a", .field = "status.note", .severity = Severity::kWarning}}),
+      ElementsAre("extra Job a-*", "missing StatefulSet a",
+                  "wrong App a status.conditions[Ready] unset",
+                  "wrong App a status.phase = \"Failed\"", "wrong App a status.revision",
+                  "wrong Secret a data.key"));
+}
+
+}  // namespace
+}  // namespace live
