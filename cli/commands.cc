@@ -9,6 +9,8 @@
 #include "cli/flags.h"
 #include "cli/gate/gate.h"
 #include "cli/gate/merge.h"
+#include "cli/project/init.h"
+#include "cli/project/project.h"
 #include "cli/replay/replay.h"
 #include "cli/report/report.h"
 #include "cli/try/try.h"
@@ -32,9 +34,12 @@ absl::StatusOr<int> ReplayTrySchedule(const ReplayOptions& replay,
   auto* options = std::get_if<TryOptions>(&invocation);
   if (options == nullptr) return UsageError("the schedule names no controller");
   if (schedule.path.entries.empty()) return UsageError("the schedule has no steps");
-  options->outputs = replay.outputs;  // Do not overwrite the original campaign's reports.
-  options->allow_host_network = replay.allow_host_network;  // A file cannot grant this.
-  return ReplayTry(*options, schedule.path);
+  const auto run = [&](TryOptions one) {
+    one.outputs = replay.outputs;  // Do not overwrite the original campaign's reports.
+    one.allow_host_network = replay.allow_host_network;  // A file cannot grant this.
+    return ReplayTry(one, schedule.path);
+  };
+  return options->config.empty() ? run(*options) : ReplayProject(*options, run);
 }
 
 struct Dispatcher {
@@ -43,7 +48,10 @@ struct Dispatcher {
     std::fputs(help.text.c_str(), stdout);
     return kExitOk;
   }
-  ExitCode operator()(const TryOptions& options) const { return RunTry(options); }
+  ExitCode operator()(const InitOptions& options) const { return RunInit(options); }
+  ExitCode operator()(const TryOptions& options) const {
+    return options.config.empty() ? RunTry(options) : RunProject(options);
+  }
   ExitCode operator()(const GateOptions& options) const { return RunGate(options); }
   ExitCode operator()(const MergeOptions& options) const { return RunMerge(options); }
   ExitCode operator()(const WitnessOptions& options) const { return RunWitness(options); }

@@ -201,7 +201,8 @@ void AddTimeFlags(CLI::App& app, TryOptions& options) {
 void AddTry(CLI::App& root, Invocation& parsed) {
   CLI::App& app = AddCommand(
       root, "try", "Crash-test your own controller, unmodified",
-      {"Put the controller's command after --, for example:",
+      {"Without a command, this tests the workloads of stopgap.yaml, which `stopgap init` writes. "
+       "Otherwise put the controller's command after --, for example:",
        "  stopgap try --crds config/crd/bases --apply config/samples -- bin/manager",
        "Stopgap runs the controller against a real API server, crashes it after each write and "
        "restarts it. It also injects API faults such as lost responses. It reports a bug if the "
@@ -218,6 +219,14 @@ void AddTry(CLI::App& root, Invocation& parsed) {
       ->check(CLI::IsMember({"buggy", "fixed", "ptah", "ptah-exchanged"}));
   AddNumber(app, "--parallel", options.parallel, 1, 64,
             "Maximum number of control planes to run at once (default: one per core, up to 4)");
+
+  StartGroup(app, "Project");
+  AddText(app, "--config", "FILE", options.config,
+          "Read this project file (default: stopgap.yaml, unless a command is given)")
+      ->excludes("--example");
+  AddList(app, "--workload", "NAME", options.workloads, "Test only this workload of the file");
+  AddText(app, "--accept", "REASON", options.accept,
+          "Add the bugs that are found to the file's known findings");
 
   StartGroup(app, "Workload");
   AddList(app, "--crds", "PATH", options.crds, "YAML file or directory of CRDs to install");
@@ -307,6 +316,17 @@ void AddTry(CLI::App& root, Invocation& parsed) {
   AddOutputs(app, options.outputs, options.schedule_dir);
   AddText(app, "--table", "FILE", options.table,
           "Write a Markdown table of each write and the result of a crash after it");
+}
+
+void AddInit(CLI::App& root, Invocation& parsed) {
+  CLI::App& app = AddCommand(
+      root, "init", "Write stopgap.yaml for the operator in this directory",
+      {"Looks for a kustomize directory, Helm chart or rendered bundle, the controller's source "
+       "and a sample. Then run `stopgap try`.",
+       "Exit codes: 0 the file was written; 2 it exists, or no operator was found."});
+  auto& options = Bind<InitOptions>(app, parsed);
+  app.add_flag("--force", options.force, "Replace an existing file");
+  app.add_flag("--schema", options.schema, "Only print the file's JSON Schema");
 }
 
 void AddGate(CLI::App& root, Invocation& parsed) {
@@ -553,7 +573,8 @@ absl::StatusOr<Invocation> ParseCommandLine(const std::vector<std::string>& argu
   app.footer("Run `stopgap COMMAND --help` for a command's flags and exit codes.");
   app.set_version_flag("--version",
                        absl::StrCat("stopgap ", base::kVersion, " (revision ", Revision(), ")"));
-  for (const auto add : {AddTry, AddGate, AddMerge, AddReplay, AddWitness, AddTable, AddReports})
+  for (const auto add :
+       {AddInit, AddTry, AddGate, AddMerge, AddReplay, AddWitness, AddTable, AddReports})
     add(app, parsed);
   // The ./stopgap launcher handles these two.
   const CLI::App& explain =
@@ -589,10 +610,14 @@ absl::StatusOr<Invocation> ParseCommandLine(const std::vector<std::string>& argu
       return UsageError(
           "--example ptah needs the ./stopgap of a source checkout, and no controller");
     }
-    if (options->command.empty() == options->example.empty()) {
+    if (!options->command.empty() && !options->example.empty()) {
       return UsageError(
           "expected either --example or a controller: stopgap try [OPTIONS] -- bin/manager");
     }
+    if (options->config.empty() && options->command.empty() && options->example.empty())
+      options->config = kDefaultConfig;
+    if (options->config.empty() && (!options->workloads.empty() || !options->accept.empty()))
+      return UsageError("--workload and --accept need a project file; pass --config");
   }
   return parsed;
 }

@@ -18,7 +18,7 @@ struct HelpText {
 };
 
 using Invocation = std::variant<HelpText, TryOptions, GateOptions, MergeOptions, ReplayOptions,
-                                WitnessOptions, ReportOptions, CompareOptions>;
+                                WitnessOptions, ReportOptions, CompareOptions, InitOptions>;
 
 // Parses the arguments after the program name. Does not access the files that they name.
 // Errors: InvalidArgument for an unknown, missing, malformed or conflicting argument.

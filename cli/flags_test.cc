@@ -59,7 +59,7 @@ TEST(FlagsTest, ExplainsInvalidInput) {
       {"gate --parallel 1 --parallel 2", "--parallel"},
       {"gate --timeout 30", "such as 30s"},
       {"gate --json --quiet", "expected a value"},
-      {"try", "a controller"},
+      {"try --accept later -- manager", "--config"},
       {"try manager", "after --"},
       {"try --example -- manager", "either"},
       {"try --example ptah", "source checkout"},

@@ -94,6 +94,15 @@ struct CompareOptions {
   std::string old_file, new_file;
 };
 
+struct InitOptions {
+  bool force = false;
+  bool schema = false;
+};
+
+inline constexpr char kDefaultConfig[] = "stopgap.yaml";
+
+class TryExtension;  // See cli/try/extension.h.
+
 struct TryOptions {
   // One --then-apply or --then-delete.
   struct WorkloadStep {
@@ -104,6 +113,10 @@ struct TryOptions {
   std::vector<std::string> arguments;  // Everything after "try"; saved in schedules for replay.
   std::vector<std::string> command;    // The controller and its arguments.
   std::string example;                 // "buggy" or "fixed", instead of `command`.
+  std::string config;                  // The project file; empty if none is used.
+  std::vector<std::string> workloads;  // Names in that file. Empty selects all.
+  std::string accept;                  // The reason for adding new findings to that file.
+  TryExtension* extension = nullptr;   // Not a flag. Set for the workloads of a project.
   std::vector<std::string> crds, apply;
   std::vector<WorkloadStep> workload;  // In command-line order.
   std::vector<std::string> invariants, converged_invariants, at_most_once, cluster_faults;

@@ -20,6 +20,7 @@
 #include "cli/common/schedule_directory.h"
 #include "cli/common/temp_directory.h"
 #include "cli/try/environment.h"
+#include "cli/try/extension.h"
 #include "cli/try/result.h"
 #include "live/campaign.h"
 #include "live/replayer.h"
@@ -121,6 +122,7 @@ live::CampaignOptions CampaignOptionsFor(const TryOptions& options,
       open.add_cluster_faults(fault);
     }
   }
+  if (options.extension != nullptr) options.extension->Configure(environment, campaign);
   return campaign;
 }
 
@@ -183,6 +185,7 @@ std::vector<std::string> SaveSchedules(const TryOptions& options, const Environm
 
 // Returns the file that CI annotates, since the controller's source is unknown.
 std::string InputFile(const TryOptions& options) {
+  if (!options.config.empty()) return options.config;
   if (!options.apply.empty()) return options.apply[0];
   return options.crds.empty() ? options.command[0] : options.crds[0];
 }
@@ -211,6 +214,7 @@ int Report(const TryOptions& options, const Environment& environment, live::Camp
         cause.mutable_replay()->append(" --allow-host-network");
     }
   }
+  if (options.extension != nullptr) options.extension->Amend(environment, campaign, result);
   Print(reports::RenderTerminal(result));
   PrintAnnotations(result);
   AddTimingFigures(campaign.pool(), result);
@@ -238,16 +242,18 @@ absl::StatusOr<int> WithCampaign(const TryOptions& options, const Environment& e
     Warn("interrupted during the reference run; nothing was checked");
     return kExitIncomplete;
   }
+  for (const auto& skipped : campaign.opened().skipped()) {
+    if (skipped.unusable() && status.ok()) continue;  // The report lists it.
+    Warn(absl::StrCat("skipped ", skipped.file(), ": ", skipped.reason()));
+  }
   if (!status.ok()) {
+    std::string message = environment.Redact(std::string(status.message()));
+    if (options.extension != nullptr) message = options.extension->Locate(message);
     // Not Warn: the message may include several lines of the controller's output.
-    std::fprintf(stderr, "stopgap: %s\n",
-                 environment.Redact(std::string(status.message())).c_str());
+    std::fprintf(stderr, "stopgap: %s\n", message.c_str());
     return campaign.is_inconclusive() ? Report(options, environment, campaign, {}) : kExitUsage;
   }
   for (const std::string& limit : campaign.opened().limits()) Warn(limit);
-  for (const auto& skipped : campaign.opened().skipped()) {
-    Warn(absl::StrCat("skipped ", skipped.file(), ": ", skipped.reason()));
-  }
   return body(campaign);
 }
 

@@ -1,0 +1,111 @@
+#include "cli/project/bundle.h"
+
+#include <fcntl.h>
+#include <unistd.h>
+
+#include <filesystem>
+#include <vector>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "absl/strings/str_split.h"
+#include "base/files.h"
+#include "base/status_macros.h"
+#include "base/subprocess.h"
+#include "cli/common/command.h"
+
+namespace cli {
+namespace {
+
+// That of the kube-apiserver in tools/install. Charts check it.
+constexpr char kKubernetesVersion[] = "1.34.3";
+
+bool RunVisibly(const std::string& script, const std::string& argument) {
+  const absl::StatusOr<pid_t> pid =
+      base::Spawn({"sh", "-c", "exec 2>&1\n" + script, argument}, {.stdout_fd = STDERR_FILENO});
+  return pid.ok() && base::Wait(*pid).code == 0;
+}
+
+std::string ToolPath(const std::string& name) {
+  const std::string root = GetEnv("STOPGAP_ROOT");
+  const bool is_pinned = !root.empty() && access((root + "/tools/install").c_str(), X_OK) == 0 &&
+                         RunVisibly("\"$0\" " + name, root + "/tools/install");
+  return is_pinned ? absl::StrCat(root, "/.stopgap/", name, "/bin/", name) : name;
+}
+
+// Runs a tool, which writes to the file `output`. Returns its error messages if it fails.
+absl::Status RunTool(std::vector<std::string> command, const std::string& output) {
+  const std::string tool = command[0], log = output + ".log";
+  command[0] = ToolPath(tool);
+  unlink(log.c_str());
+  const int fd = open(output.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
+  if (fd < 0) return UsageError("cannot write ", output);
+  const absl::StatusOr<pid_t> pid = base::Spawn(command, {.stdout_fd = fd, .stderr_file = log});
+  close(fd);
+  if (!pid.ok()) {
+    return UsageError("cannot run ", tool, "; put it on PATH, or render the bundle yourself and ",
+                      "name the result in install.manifests");
+  }
+  if (base::Wait(*pid).code == 0) return absl::OkStatus();
+  std::vector<std::string> lines =
+      absl::StrSplit(base::ReadFile(log).value_or(""), '\n', absl::SkipWhitespace());
+  std::erase_if(lines, [](const std::string& line) { return line.starts_with("# Warning"); });
+  return UsageError(tool, " failed: ", absl::StrJoin(lines, " "));
+}
+
+absl::StatusOr<std::vector<std::string>> HelmCommand(const ProjectFile& file, std::string chart) {
+  const Json& install = file.root["install"];
+  std::vector<std::string> command = {
+      "helm", "template",       install.value("release", "operator"),
+      chart,  "--include-crds", "--skip-tests"};
+  command.push_back("--namespace=" + file.root.value("namespace", "default"));
+  command.push_back(absl::StrCat("--kube-version=", kKubernetesVersion));
+  const std::vector<std::string> values = TextsAt(install, {"values"});
+  for (size_t i = 0; i < values.size(); ++i) {
+    RETURN_IF_ERROR(file.CheckExists(ItemPath("install.values", i), values[i]));
+    command.push_back("--values=" + values[i]);
+  }
+  for (const std::string& pair : TextsAt(install, {"set"})) command.push_back("--set=" + pair);
+  return command;
+}
+
+}  // namespace
+
+bool RunShell(const std::string& command) { return RunVisibly(command, "sh"); }
+
+absl::StatusOr<live::protocol::Bundle> RenderBundle(const ProjectFile& file,
+                                                    const std::string& directory) {
+  live::protocol::Bundle bundle;
+  const Json& install = At(file.root, {"install"});
+  if (install.is_null()) return bundle;
+  if (install.count("kustomize") + install.count("helm") + install.count("manifests") != 1)
+    return file.Error("install", "expected exactly one of kustomize, helm and manifests");
+  for (const char* key : {"release", "values", "set"}) {
+    if (install.contains(key) && !install.contains("helm"))
+      return file.Error(KeyPath("install", key), "applies only to helm; remove it");
+  }
+  for (const std::string& name : TextsAt(install, {"skip"})) bundle.add_skip(name);
+  for (const std::string& path : TextsAt(install, {"manifests"})) {
+    RETURN_IF_ERROR(file.CheckExists(ItemPath("install.manifests", bundle.paths_size()), path));
+    bundle.add_paths(path);
+  }
+  if (install.contains("manifests")) return bundle;
+
+  const std::string tool = install.contains("helm") ? "helm" : "kustomize";
+  const std::string source = install[tool], place = KeyPath("install", tool);
+  RETURN_IF_ERROR(file.CheckExists(place, source));
+  // Without "./", the tools could take the path for a remote repository or a flag.
+  const std::string local = std::filesystem::path(".") / source;
+  std::vector<std::string> command = {tool, "build", local};
+  if (tool == "helm") {
+    ASSIGN_OR_RETURN(command, HelmCommand(file, local));
+  }
+  bundle.add_paths(directory + "/bundle.yaml");
+  bundle.set_title(absl::StrCat("output of ", tool, " for ", source));
+  if (const absl::Status status = RunTool(command, bundle.paths(0)); !status.ok())
+    return file.Error(place, std::string(status.message()));
+  return bundle;
+}
+
+}  // namespace cli

@@ -1,0 +1,25 @@
+// Renders an operator's install bundle with kustomize or Helm. The sandbox interprets the result.
+
+#ifndef CLI_PROJECT_BUNDLE_H_
+#define CLI_PROJECT_BUNDLE_H_
+
+#include <string>
+
+#include "absl/status/statusor.h"
+#include "cli/project/file.h"
+#include "live/sandbox.pb.h"
+
+namespace cli {
+
+// Runs a shell command with its output on standard error, and returns whether it succeeded.
+bool RunShell(const std::string& command);
+
+// Returns the bundle of the key `install`; empty if there is none. Rendered manifests are written
+// into `directory`. In a source checkout, the pinned tool is installed on first use; otherwise it
+// must be on PATH. Errors: InvalidArgument with the place in `file` and the tool's message.
+absl::StatusOr<live::protocol::Bundle> RenderBundle(const ProjectFile& file,
+                                                    const std::string& directory);
+
+}  // namespace cli
+
+#endif  // CLI_PROJECT_BUNDLE_H_

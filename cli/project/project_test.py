@@ -1,0 +1,396 @@
+#!/usr/bin/env python3
+"""Tests `stopgap init`, and `stopgap try` with a project file.
+
+    project_test.py STOPGAP CLOCK FAKE_SANDBOX
+    project_test.py STOPGAP CLOCK --nightly
+
+Most cases use the scripted controllers of live/fake_sandbox.cc. The others need an API server.
+"""
+
+import json
+import os
+import pathlib
+import re
+import subprocess
+import sys
+import tempfile
+import unittest
+
+import jsonschema
+import junitparser
+import yaml
+
+TREE = pathlib.Path(__file__).resolve().parents[2]
+sys.dont_write_bytecode = True
+sys.path.insert(0, str(TREE / "tools"))
+import cases  # noqa: E402
+import try_setup  # noqa: E402
+
+NIGHTLY = sys.argv[3] == "--nightly"
+STOPGAP, CLOCK, FAKE_SANDBOX = [os.path.abspath(sys.argv.pop(1)) for _ in range(3)]
+CONTROLLERS = str(TREE / ".stopgap/example-controllers")
+SCHEMA = json.loads((TREE / "cli/project/stopgap.schema.json").read_text("utf-8"))
+CRD = (TREE / "examples/controllers/crds.yaml").read_text("utf-8")
+TASK = "{apiVersion: example.dev/v1, kind: Task, metadata: {name: backup}, spec: {command: save}}"
+GOOD = "processes: [{command: [good]}]\n"
+
+OPERATOR = """\
+apiVersion: v1
+kind: ServiceAccount
+metadata: {name: operator, namespace: system}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata: {name: operator}
+rules: [{apiGroups: ["", batch, example.dev], resources: ["*"], verbs: ["*"]}]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata: {name: operator}
+roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: operator}
+subjects: [{kind: ServiceAccount, name: operator, namespace: system}]
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: {name: operator, namespace: system}
+spec:
+  template:
+    spec:
+      serviceAccountName: operator
+      containers: [{name: manager, command: [/manager], args: ARGS}]
+"""
+KUBEBUILDER = {
+    "go.mod": "module example.dev/operator",
+    "cmd/main.go": "package main",
+    "cmd/plugin/main.go": "package main",
+    "config/crd/tasks.yaml": CRD,
+    "config/crd/kustomization.yaml": "resources: [tasks.yaml]",
+    "config/default/operator.yaml": OPERATOR.replace("ARGS", "[random-name, --with-bug]"),
+    "config/default/kustomization.yaml":
+        "{namespace: tasks, namePrefix: task-, resources: [../crd, operator.yaml]}",
+    "config/samples/a.yaml": TASK.replace("command", "cmd"),
+    "config/samples/b.yaml": TASK.replace("v1", "v0"),
+    "config/samples/task.yaml": "# A sample.\n" + TASK[:-1] + ", status: {}}",
+}
+CHART = {
+    "chart/Chart.yaml": "{apiVersion: v2, name: tasks, version: 1.0.0, kubeVersion: '>=1.34.0'}",
+    "chart/values.yaml": "args: [early-release]",
+    "chart/crds/tasks.yaml": CRD,
+    "chart/templates/operator.yaml": OPERATOR.replace("ARGS", "{{ toJson .Values.args }}").replace(
+        "system", "'{{ .Release.Namespace }}'"),
+    "examples/task.yaml":
+        "{apiVersion: v1, kind: Namespace, metadata: {name: scripts}}\n---\n" + TASK,
+}
+
+
+class ProjectTestCase(unittest.TestCase):
+    fake = True
+
+    def setUp(self):
+        temporary = tempfile.TemporaryDirectory()
+        self.addCleanup(temporary.cleanup)
+        self.root = pathlib.Path(temporary.name)
+        self.environment = dict(os.environ, STOPGAP_ROOT=str(TREE))
+        if self.fake:
+            # Keeps the first request of each sandbox, and the rendered bundle.
+            self.write({".sandbox": f"""#!/bin/sh
+                IFS= read -r line; printf '%s\\n' "$line" >>.opened
+                cat $(printf %s "$line" | grep -o '[^"]*/bundle.yaml') </dev/null >.bundle
+                {{ printf '%s\\n' "$line"; cat; }} | '{FAKE_SANDBOX}' "$@"
+                """})
+            (self.root / ".sandbox").chmod(0o755)
+            self.environment["STOPGAP_SANDBOX"] = str(self.root / ".sandbox")
+
+    def write(self, files):
+        for name, text in files.items():
+            (self.root / name).parent.mkdir(parents=True, exist_ok=True)
+            (self.root / name).write_text(text, "utf-8")
+
+    def read(self, name="stopgap.yaml"):
+        return (self.root / name).read_text("utf-8")
+
+    def edit(self, old, new):
+        self.assertIn(old, self.read())
+        self.write({"stopgap.yaml": self.read().replace(old, new)})
+
+    def stopgap(self, code, *arguments):
+        """Checks the exit code and returns the output."""
+        run = subprocess.run([STOPGAP, *arguments], cwd=self.root, env=self.environment, text=True,
+                             check=False, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
+        self.assertEqual(run.returncode, code, run.stdout)
+        return run.stdout
+
+    def opened(self, config, *arguments):
+        """Returns the OpenRequest of each workload. The controller exits, which saves the runs."""
+        self.write({"stopgap.yaml": config, ".opened": ""})
+        self.stopgap(2, "try", "--config=stopgap.yaml", *arguments, "--", "exits")
+        return [json.loads(line)["open"] for line in self.read(".opened").splitlines()]
+
+    def init(self, files):
+        self.write(files)
+        output = self.stopgap(0, "init")
+        config = yaml.safe_load(self.read())
+        jsonschema.validate(config, SCHEMA)
+        return config, output
+
+
+class FileTest(ProjectTestCase):
+    def test_schema_errors_have_a_line_and_a_remedy(self):
+        for text, message in (
+                ("build: make", "1: the key processes is missing. The operator's processes"),
+                (GOOD + "ignores: []", "2: ignores: unknown key; did you mean ignore?"),
+                (GOOD + "allow-host-network: true", "2: allow-host-network: unknown key"),
+                ("processes:\n- command: a", "2: processes[0].command: expected a list, got a str"),
+                ("processes: []", "1: processes: must not be empty"),
+                (GOOD + "env:\n- A\n- 1", "4: env[1]: expected a string, got an integer (put it"),
+                (GOOD + "workloads:\n  A: {}", '3: workloads.A: "A" is malformed. A name consists'),
+                (GOOD + "workloads:\n  a:\n    sampel: b", "4: workloads.a.sampel: unknown key"),
+                (GOOD + "workloads: {a: {generate: [b]}}", "2: workloads.a.generate[0]: expected"),
+                (GOOD + "workloads: {a: {steps: [{delete: a/b, advance: 1h}]}}",
+                 "2: workloads.a.steps[0]: has too many keys. A step has exactly one"),
+                (GOOD + "known:\n- id: a", "3: known[0]: the key reason is missing")):
+            with self.subTest(text):
+                self.write({"stopgap.yaml": text})
+                self.assertIn("stopgap.yaml:" + message, self.stopgap(2, "try"))
+                with self.assertRaises(jsonschema.ValidationError):
+                    jsonschema.validate(yaml.safe_load(text), SCHEMA)
+
+    def test_other_errors_have_a_line(self):
+        self.assertIn("stopgap init", self.stopgap(2, "try"))
+        self.write({"task.yaml": TASK, "bad/kustomization.yaml": "resources: [absent.yaml]"})
+        for text, message in (
+                ("a: b: c", "2: invalid YAML"),
+                ("processes: []", "2: invalid YAML: repeated key processes"),
+                ("a: &a [*a]", "2: invalid YAML"),
+                ("build: exit 1", "2: build: the command failed"),
+                ("ignore:\n- 'A:b'\n- status", "4: ignore[1]: --ignore: "),
+                ("apply: [absent]", "2: apply[0]: absent does not exist"),
+                ("install: {}", "2: install: expected exactly one of"),
+                ("install:\n  kustomize: bad", "3: install.kustomize: kustomize failed: .*absent"),
+                ("install:\n  kustomize: bad\n  set: []", "4: install.set: applies only to helm"),
+                ("workloads:\n  a:\n    steps:\n    - advance: a", "5: .* expected a duration"),
+                ("workloads:\n  a: {scale: spec.a}", "3: .* needs the key sample"),
+                ("workloads:\n  a: {sample: task.yaml, steps: []}", "3: .* generates its steps"),
+                ("workloads:\n  a: {sample: task.yaml, generate: [scale]}", "3: .* no field"),
+                ("workloads:\n  a: {sample: task.yaml, scale: spec.command}", "3: .* no integer"),
+                ("workloads:\n  a: {sample: task.yaml, toggle: spec.command.a}", "3: .* cannot"),
+                ("workloads:\n  a: {sample: task.yaml}\n  a-create: {}", "4: .* already")):
+            with self.subTest(text):
+                self.write({"stopgap.yaml": GOOD + text})
+                self.assertRegex(self.stopgap(2, "try"),
+                                 "stopgap.yaml:" + message.replace("[", r"\["))
+
+    def test_the_checker_implements_the_whole_schema(self):
+        jsonschema.Draft202012Validator.check_schema(SCHEMA)
+        self.assertEqual(json.loads(self.stopgap(0, "init", "--schema")), SCHEMA)
+        source = (TREE / "cli/project/file.cc").read_text("utf-8")
+        schemas = [SCHEMA]
+        for schema in schemas:
+            for keyword, value in schema.items():
+                if keyword not in ("$schema", "$defs", "$comment", "title"):
+                    self.assertIn(f'"{keyword}"', source)
+                if isinstance(value, dict):
+                    schemas += value.values() if keyword in ("$defs", "properties") else [value]
+        flags = self.stopgap(0, "try", "--help")
+        for key in SCHEMA["$defs"]["flags"]["properties"]:
+            self.assertIn(f"  --{key} ", flags)
+
+    def test_the_documented_file_reaches_the_sandbox(self):
+        text = "".join(re.findall(r"```yaml\n(.*?)```", (TREE / "docs/try/project.md").read_text(),
+                                  re.DOTALL))
+        jsonschema.validate(yaml.safe_load(text), SCHEMA)
+        self.write({**KUBEBUILDER, "config/samples/database.yaml": TASK, "test/restore.yaml": TASK})
+        request, = self.opened(text.replace("go build", "echo"), "--workload=backup")
+        self.assertEqual(request["workload"], [
+            {"patchObject": "Database/shop", "patch": '{"spec":{"backup":{"every":"1h"}}}'},
+            {"advanceMs": "5400000"}, {"applyPath": "test/restore.yaml"},
+            {"deleteObject": "Database/shop"}])
+        self.assertEqual([one["step"] for one in request["stepExpectations"]], [2])
+        self.assertEqual(len(request["invariants"]), 1)
+        self.assertIn("name: task-operator", self.read(".bundle"))
+
+    def test_lists_add_up_and_the_nearest_value_counts(self):
+        config = GOOD + "focus: [a]\nhorizon: 1s\nworkloads: {a: {focus: [b], horizon: 2s}, b: {}}"
+        for flags, expected in (([], [(["a", "b"], "2000"), (["a"], "1000")]),
+                                (["--focus=c", "--horizon", "3s", "--workload=a"],
+                                 [(["a", "b", "c"], "3000")])):
+            requests = self.opened(config, *flags)
+            self.assertEqual([(one["focus"], one["horizonMs"]) for one in requests], expected)
+        self.assertIn("are a, b", self.stopgap(2, "try", "--workload=c"))
+
+    def test_helm_gets_the_release_namespace_and_values(self):
+        self.write({**CHART, "values.yaml": "args: [a, b]"})
+        self.opened(GOOD + "namespace: own\ninstall: {helm: chart, values: [values.yaml], "
+                    "set: ['args[1]=c']}")
+        for part in ("kind: CustomResourceDefinition", "namespace: 'own'", 'args: ["a","c"]'):
+            self.assertIn(part, self.read(".bundle"))
+
+
+class GenerateTest(ProjectTestCase):
+    def steps(self, spec, keys=""):
+        self.write({"s.yaml": "{apiVersion: v1, kind: Secret, metadata: {name: a}}\n---\n" +
+                    TASK.replace("{command: save}", spec)})
+        requests = self.opened(GOOD + f"workloads: {{a: {{sample: s.yaml, {keys}}}}}")
+        return [[json.loads(step["patch"])["spec"] if "patch" in step else step
+                 for step in request.get("workload", [])] for request in requests]
+
+    def test_all_five(self):
+        delete = {"deleteObject": "Task.example.dev/backup"}
+        self.assertEqual(
+            self.steps("{a: {replicas: 7, enabled: true}, size: 3, paused: false}"),
+            [[], [delete], [delete, {"applyPath": "s.yaml"}], [{"size": 2}, {"size": 3}],
+             [{"a": {"enabled": False}}, {"a": {"enabled": True}}]])
+        self.assertEqual(len(self.steps("{size: 1Gi}")), 3)
+
+    def test_unset_fields_go_up_first(self):
+        self.assertEqual(
+            self.steps("{}", "generate: [scale, toggle], scale: spec.count, toggle: spec.a.b"),
+            [[{"count": n} for n in (2, 1, 2)], [{"a": {"b": on}} for on in (True, False, True)]])
+
+    def test_lists_and_options_that_are_not_booleans(self):
+        self.assertEqual(
+            self.steps("{pools: [{replicas: 2, a: '1'}], tls: {a: b}}",
+                       "generate: [scale, toggle], toggle: spec.tls"),
+            [[{"pools": [{"replicas": n, "a": "1"}]} for n in (1, 2)],
+             [{"tls": None}, {"tls": {"a": "b"}}]])
+
+
+class InitTest(ProjectTestCase):
+    def test_kubebuilder(self):
+        config, output = self.init({**KUBEBUILDER, **CHART})
+        self.assertEqual(config, {
+            "build": "go build -o bin/manager ./cmd", "processes": [{"command": ["bin/manager"]}],
+            "install": {"kustomize": "config/default"},
+            "workloads": {"task": {"sample": "config/samples/task.yaml"}}})
+        self.assertIn("skipped config/samples/a.yaml: spec.command is missing", output)
+        self.assertIn("skipped config/samples/b.yaml: no CRD serves Task of example.dev/v0", output)
+        self.assertIn("--force", self.stopgap(2, "init"))
+        self.stopgap(0, "init", "--force")
+
+    def test_chart_after_a_broken_kustomization(self):
+        config, output = self.init({**CHART, "config/default/kustomization.yaml": "resources: [a]"})
+        self.assertEqual(config["install"], {"helm": "chart"})
+        self.assertEqual(config["workloads"], {"task": {"sample": "examples/task.yaml"}})
+        self.assertIn("skipped config/default: kustomize failed", output)
+        self.assertIn("No Go program was found", output)
+
+    def test_rendered_bundle_without_a_namespace_crds_or_samples(self):
+        bundle = OPERATOR.replace("metadata: {name: operator, namespace: system}",
+                                  "metadata: {name: operator}")
+        config, output = self.init({"deploy/all.yaml": bundle, "deploy/crds/tasks.yaml": CRD})
+        self.assertEqual((config["install"], config["namespace"], config["crds"]),
+                         ({"manifests": ["deploy/all.yaml"]}, "system", ["deploy/crds"]))
+        self.assertIn("No usable sample was found", output)
+
+    def test_no_operator(self):
+        self.assertIn("found no install bundle", self.stopgap(2, "init"))
+        self.assertFalse((self.root / "stopgap.yaml").exists())
+
+
+class KnownTest(ProjectTestCase):
+    def setUp(self):
+        super().setUp()
+        self.write({"stopgap.yaml": "# Kept.\nprocesses: [{command: [random-name]}]\nknown: []\n"
+                    "workloads: {a: {}, b: {steps: [delete: Task/a]}}\n"})
+
+    def test_accepted_findings_pass_until_they_are_gone(self):
+        output = self.stopgap(1, "try", "--accept", "It's: #1", "--json=r.json", "--junit=r.xml")
+        self.assertIn("verdict: 1 bug in 2 of 2 workloads", output)
+        self.assertIn("# Kept.", self.read())
+        causes = json.loads(self.read("r.json"))["causes"]
+        self.assertEqual([(one["number"], one["title"][:8]) for one in causes],
+                         [(1, "a: Extra"), (2, "b: Extra")])
+        for suite in junitparser.JUnitXml.fromfile(str(self.root / "r.xml")):
+            messages = {one.message[:2] for case in suite for one in case.result}
+            self.assertEqual(messages, {suite.name + ":"})
+        self.assertIn("BUG 1", self.stopgap(1, "replay", causes[1]["schedule_file"]))
+
+        output = self.stopgap(0, "try", "--table=t.md", "--junit=r.xml")
+        self.assertRegex(output, rf"known: {causes[0]['id']} in \d+ schedules: It's: #1\n\n"
+                         "verdict: no new bugs in 2 workloads; .*1 known finding\n")
+        self.assertIn("known finding extra-job-", self.read("t.a.md"))
+        self.assertNotIn("<failure", self.read("r.xml"))
+
+        self.edit("random-name", "good")
+        self.assertIn(f"gone: {causes[0]['id']}", self.stopgap(0, "try"))
+        self.assertNotIn("gone", self.stopgap(0, "try", "--workload=a"))
+        self.edit("good", "misses")
+        self.assertNotIn("gone", self.stopgap(3, "try"))
+
+    def test_another_fault_or_bug_fails(self):
+        self.stopgap(1, "try", "--accept=later", "--workload=a")
+        self.edit("the response to", "no response to")
+        self.assertRegex(self.stopgap(1, "try", "--accept=also", "--workload=a"),
+                         r"note: extra-job-\w+ is known, but not with: .* the response to")
+        self.stopgap(0, "try", "--workload=a")
+        self.edit("random-name", "second-crash")
+        self.assertIn("BUG 1  Task default/a", self.stopgap(1, "try", "--workload=a"))
+
+    def test_an_untestable_workload_fails_every_format(self):
+        self.edit("random-name", "misnamed")
+        output = self.stopgap(2, "try", "--json=r.json", "--junit=r.xml")
+        self.assertIn("verdict: undecided in 1 of 2 workloads", output)
+        self.assertEqual(json.loads(self.read("r.json"))["verdict"], "undecided")
+        self.assertIn("<error ", self.read("r.xml"))
+
+
+class RealTestCase(ProjectTestCase):
+    fake = False
+
+    def init(self, files):
+        super().init(files)
+        self.write({"stopgap.yaml": re.sub("build: .*\n", "", self.read())})
+        self.edit("bin/manager", CONTROLLERS)
+
+
+class KustomizeTest(RealTestCase):
+    def test_from_a_repository_to_a_passing_gate(self):
+        self.init(KUBEBUILDER)
+        output = self.stopgap(1, "try", "--workload=task-create", "--accept=See issue 123.")
+        self.assertIn("RBAC of ServiceAccount tasks/task-operator", output)
+        documented = (TREE / "docs/try/project.md").read_text("utf-8")
+        self.assertIn(self.read()[self.read().index("known:"):], documented)
+        output = self.stopgap(0, "try", "--workload=task-create", "--apply=config/samples")
+        self.assertIn("verdict: no new bugs; 1 skipped sample; 1 known finding", output)
+        self.edit("workloads:", "invariant:\n- 'size(\"a\") +'\nworkloads:")
+        line = self.read().splitlines().index("invariant:") + 2
+        self.assertIn(f"stopgap.yaml:{line}: invalid --invariant",
+                      self.stopgap(2, "try", "--workload=task-create"))
+
+
+class NightlyTest(RealTestCase):
+    def test_generated_workloads_find_a_bug_in_a_chart(self):
+        self.init(CHART)
+        self.assertIn("verdict: no bugs in 3 workloads", self.stopgap(0, "try"))
+        self.edit("helm: chart", "helm: chart\n  set: ['args={early-release,--with-bug}']")
+        output = self.stopgap(1, "try", "--accept=later")
+        self.assertRegex(output, "task-create +no bugs.*\ntask-delete +1 bug")
+        self.assertIn("Extra ConfigMap", self.stopgap(1, "replay", "schedules/1/1.schedule"))
+        for _ in range(5):
+            self.stopgap(0, "try", "--workload=task-delete")
+
+    def test_time_passes_between_steps(self):
+        self.init(CHART)
+        self.edit("helm: chart", "helm: chart\n  set: ['args={unreported}']")
+        self.edit("sample: examples/task.yaml", """apply: [examples/task.yaml]
+    steps:
+    - advance: 2h
+    - patch: {object: Task/backup, merge: {spec: {command: new}}}
+    - expect: 'Task: object.status.observedGeneration == 2'
+    - advance: 1h""")
+        self.assertIn("verdict: no bugs\n", self.stopgap(0, "try"))
+        self.edit("unreported", "unreported,--with-bug")
+        self.assertIn("Task default/backup: status", self.stopgap(1, "try"))
+
+
+def load_tests(loader, tests, _):
+    """Selects either the nightly cases or the others, or those named in the remaining arguments."""
+    if sys.argv[1:]:
+        return loader.loadTestsFromNames(sys.argv[1:], sys.modules[__name__])
+    return unittest.TestSuite(test for suite in tests for test in suite
+                              if isinstance(test, NightlyTest) == NIGHTLY)
+
+
+if __name__ == "__main__":
+    try_setup.prepare(CLOCK, "example-controllers")
+    cases.main()

@@ -1,0 +1,31 @@
+// Combines the results of a project's workloads.
+
+#ifndef CLI_PROJECT_SUMMARY_H_
+#define CLI_PROJECT_SUMMARY_H_
+
+#include <string>
+#include <vector>
+
+#include "reports/result.pb.h"
+
+namespace cli {
+
+struct WorkloadResult {
+  std::string name;
+  int exit_code = 0;
+  reports::Result result = {};  // Has only a headline if the workload could not be tested.
+};
+
+// Returns the exit code that matters most: a bug, then invalid input, then an incomplete search.
+int CombinedExitCode(const std::vector<WorkloadResult>& workloads);
+
+// Returns one result, in which each finding and line names its workload.
+reports::Result CombineWorkloads(const std::vector<WorkloadResult>& workloads);
+
+// Returns a line for each workload and each known finding, and the verdict of `combined`.
+std::string SummaryText(const std::vector<WorkloadResult>& workloads,
+                        const reports::Result& combined);
+
+}  // namespace cli
+
+#endif  // CLI_PROJECT_SUMMARY_H_

@@ -1,0 +1,301 @@
+#include "cli/project/survey.h"
+
+#include <algorithm>
+#include <filesystem>
+#include <map>
+#include <set>
+#include <tuple>
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "base/files.h"
+#include "base/status_macros.h"
+#include "cli/common/command.h"
+#include "cli/project/bundle.h"
+#include "cli/project/generate.h"
+
+namespace cli {
+namespace {
+
+namespace fs = std::filesystem;
+
+using Files = std::map<std::string, std::string>;  // Contents by path.
+
+bool Mentions(const std::string& text, std::initializer_list<const char*> parts) {
+  return absl::c_any_of(parts, [&](const char* part) { return absl::StrContains(text, part); });
+}
+
+bool IsSamplePath(const std::string& path) {
+  return Mentions(path, {"sample", "example", "quickstart", "_cr.y", "/cr.y"});
+}
+
+// Reads the YAML files and each main.go, except for those of tests and dependencies.
+Files ReadRepository() {
+  const std::set<std::string> skipped = {"e2e",   "hack",     "node_modules", "test",
+                                         "tests", "testdata", "third_party",  "vendor"};
+  Files files;
+  std::error_code error;
+  fs::recursive_directory_iterator at(".", fs::directory_options::skip_permission_denied, error);
+  for (; !error && at != fs::end(at); at.increment(error)) {
+    const std::string name = at->path().filename(), path = at->path().lexically_normal();
+    if (name[0] == '.' || skipped.contains(name)) {
+      at.disable_recursion_pending();
+    } else if (name.ends_with(".yaml") || name.ends_with(".yml") || name == "main.go") {
+      files[path] = base::ReadFile(path).value_or("");
+    }
+  }
+  return files;
+}
+
+std::string DirectoryOf(const std::string& path) {
+  const std::string directory = fs::path(path).parent_path();
+  return directory.empty() ? "." : directory;
+}
+
+bool HasKind(const std::string& text, const char* kind) {
+  return absl::StrContains("\n" + text, absl::StrCat("\nkind: ", kind));
+}
+
+std::vector<Json> ObjectsIn(const std::string& text) {
+  return ParseYaml(text, "").value_or(std::vector<Json>());
+}
+
+// Returns (rank, length, tool, source) for each possible bundle.
+auto BundleCandidates(const Files& files) {
+  std::set<std::tuple<int, size_t, std::string, std::string>> candidates;
+  for (const auto& [path, text] : files) {
+    const std::string name = fs::path(path).filename(), directory = DirectoryOf(path);
+    if (IsSamplePath(path)) continue;
+    const auto add = [&](int rank, const char* tool, const std::string& source) {
+      candidates.emplace(rank, source.size(), tool, source);
+    };
+    if (name.starts_with("kustomization.")) {
+      const bool is_whole = Mentions(directory, {"default", "install", "cluster"});
+      add(directory == "config/default" ? 0 : is_whole ? 3 : 5, "kustomize", directory);
+    } else if (name == "Chart.yaml") {
+      add(Mentions(directory, {"operator", "controller"}) ? 1 : 2, "helm", directory);
+    } else if (HasKind(text, "Deployment") && !absl::StrContains(path, "templates/")) {
+      const bool is_whole = HasKind(text, "ClusterRoleBinding") || HasKind(text, "RoleBinding");
+      if (is_whole) add(HasKind(text, "CustomResourceDefinition") ? 4 : 6, "manifests", path);
+      if (!is_whole && directory != ".") add(7, "manifests", directory);
+    }
+  }
+  return candidates;
+}
+
+absl::StatusOr<std::vector<Json>> RenderCandidate(const std::string& tool,
+                                                  const std::string& source, const Files& files,
+                                                  const std::string& scratch) {
+  std::vector<Json> objects;
+  if (tool == "manifests") {
+    for (const auto& [path, text] : files) {
+      if (path == source || path.starts_with(source + "/"))
+        absl::c_move(ObjectsIn(text), std::back_inserter(objects));
+    }
+    return objects;
+  }
+  ProjectFile file;
+  file.root["install"][tool] = source;
+  const absl::StatusOr<live::protocol::Bundle> bundle = RenderBundle(file, scratch);
+  if (bundle.ok()) return ObjectsIn(base::ReadFile(bundle->paths(0)).value_or(""));
+  const absl::string_view message = bundle.status().message();
+  return UsageError(message.substr(file.Error(KeyPath("install", tool), "").message().size()));
+}
+
+std::vector<Json> OfKind(const std::vector<Json>& objects, const std::string& kind) {
+  std::vector<Json> found;
+  absl::c_copy_if(objects, std::back_inserter(found),
+                  [&](const Json& object) { return TextAt(object, {"kind"}) == kind; });
+  return found;
+}
+
+// Returns the namespace that the bindings expect a Deployment without one to be in, or else the
+// Deployment's own if it watches only that.
+std::string RequiredNamespace(const Json& deployment, const std::vector<Json>& objects) {
+  const Json& pod = At(deployment, {"spec", "template", "spec"});
+  std::string own = TextAt(deployment, {"metadata", "namespace"});
+  if (own.empty()) {
+    for (const Json& object : objects) {
+      for (const Json& subject : At(object, {"subjects"})) {
+        if (own.empty() && At(subject, {"name"}) == At(pod, {"serviceAccountName"}))
+          own = TextAt(subject, {"namespace"});
+      }
+    }
+    return own;
+  }
+  for (const Json& container : At(pod, {"containers"})) {
+    for (const Json& variable : At(container, {"env"})) {
+      if (TextAt(variable, {"name"}) == "WATCH_NAMESPACE" &&
+          (TextAt(variable, {"valueFrom", "fieldRef", "fieldPath"}) == "metadata.namespace" ||
+           TextAt(variable, {"value"}) == own)) {
+        return own;
+      }
+    }
+  }
+  return OfKind(objects, "ClusterRoleBinding").empty() ? own : "";
+}
+
+// Returns the CRDs of the bundle that it finds.
+std::vector<Json> FindBundle(const Files& files, const std::string& scratch, Survey& survey) {
+  for (const auto& [rank, length, tool, source] : BundleCandidates(files)) {
+    const absl::StatusOr<std::vector<Json>> objects = RenderCandidate(tool, source, files, scratch);
+    if (!objects.ok()) {
+      survey.rejected.push_back(absl::StrCat(source, ": ", objects.status().message()));
+      continue;
+    }
+    std::vector<Json> deployments = OfKind(*objects, "Deployment");
+    if (deployments.empty()) deployments = OfKind(*objects, "StatefulSet");
+    if (deployments.empty() ||
+        (OfKind(*objects, "ClusterRoleBinding").empty() && OfKind(*objects, "RoleBinding").empty()))
+      continue;
+    absl::c_stable_partition(deployments, [](const Json& one) {
+      const std::string name = TextAt(one, {"metadata", "name"});
+      return !Mentions(name, {"webhook", "cert-controller", "cainjector", "dashboard"});
+    });
+    survey.tool = tool;
+    survey.source = source;
+    survey.name_space = RequiredNamespace(deployments[0], *objects);
+    survey.deployments = std::move(deployments);
+    return OfKind(*objects, "CustomResourceDefinition");
+  }
+  return {};
+}
+
+// Returns the CRDs of the directory that has the most.
+std::vector<Json> FindCrds(const Files& files, Survey& survey) {
+  std::map<std::string, std::vector<Json>> by_directory;
+  for (const auto& [path, text] : files) {
+    if (!HasKind(text, "CustomResourceDefinition") || Mentions(path, {"templates/"})) continue;
+    for (const Json& crd : OfKind(ObjectsIn(text), "CustomResourceDefinition")) {
+      const std::string directory = DirectoryOf(path);
+      if (!At(crd, {"spec", "names"}).is_null())
+        by_directory[Mentions(directory, {"crd"}) ? directory : path].push_back(crd);
+    }
+  }
+  std::vector<Json> most;
+  for (auto& [directory, crds] : by_directory) {
+    if (crds.size() <= most.size() && directory != "config/crd/bases") continue;
+    most = std::move(crds);
+    if ((survey.crds = directory) == "config/crd/bases") break;
+  }
+  return most;
+}
+
+std::string FindGoPackage(const Files& files) {
+  std::set<std::tuple<int, size_t, std::string>> candidates;
+  for (const auto& [path, text] : files) {
+    if (!path.ends_with("main.go") || !absl::StrContains("\n" + text, "\npackage main") ||
+        IsSamplePath(path))
+      continue;
+    const std::string directory = DirectoryOf(path);
+    const bool is_named = Mentions(directory, {"manager", "operator", "controller"});
+    const int rank = directory == "." || directory == "cmd" ? 0 : is_named ? 1 : 2;
+    candidates.emplace(rank, directory.size(), directory == "." ? "." : "./" + directory);
+  }
+  std::error_code error;
+  return candidates.empty() || !fs::exists("go.mod", error) ? "" : std::get<2>(*candidates.begin());
+}
+
+// Returns the schema of a custom resource's served version, or null.
+const Json* SchemaOf(const Json& object, const std::vector<Json>& crds) {
+  for (const Json& crd : crds) {
+    for (const Json& version : At(crd, {"spec", "versions"})) {
+      if (At(crd, {"spec", "names", "kind"}) == At(object, {"kind"}) &&
+          At(version, {"served"}) == true &&
+          TextAt(object, {"apiVersion"}) ==
+              absl::StrCat(TextAt(crd, {"spec", "group"}), "/", TextAt(version, {"name"}))) {
+        return &At(version, {"schema", "openAPIV3Schema"});
+      }
+    }
+  }
+  return nullptr;
+}
+
+std::string SampleProblem(const std::vector<Json>& objects, const std::vector<Json>& crds) {
+  for (const Json& object : objects) {
+    if (TextAt(object, {"metadata", "name"}).empty()) return "an object has no name";
+    if (!IsCustomResource(object)) continue;
+    const Json* schema = SchemaOf(object, crds);
+    if (schema == nullptr) {
+      return absl::StrCat("no CRD serves ", TextAt(object, {"kind"}), " of ",
+                          TextAt(object, {"apiVersion"}));
+    }
+    if (object.contains("spec") && object["spec"].is_null()) return "its spec is empty";
+    if (std::string problem = SchemaProblem(object, *schema); !problem.empty()) return problem;
+  }
+  return "";
+}
+
+void FindSamples(const Files& files, const std::vector<Json>& crds, Survey& survey) {
+  // Those of kubebuilder come first, and then the shortest, which need the fewest other objects.
+  std::set<std::tuple<int, size_t, std::string>> candidates;
+  for (const auto& [path, text] : files) {
+    if (!IsSamplePath(path) || path.ends_with("kustomization.yaml")) continue;
+    const bool is_basic = Mentions(path, {"basic", "simple", "minimal", "hello", "quickstart"});
+    candidates.emplace(path.starts_with("config/samples/") ? 0
+                       : is_basic                          ? 1
+                                                           : 2,
+                       text.size(), path);
+  }
+  std::map<std::pair<size_t, std::string>, Sample> by_kind;  // Main kinds have short names.
+  for (const auto& [rank, size, path] : candidates) {
+    const std::vector<Json> objects = ObjectsIn(files.at(path));
+    const auto first = absl::c_find_if(objects, IsCustomResource);
+    if (first == objects.end()) continue;
+    const std::string kind = TextAt(*first, {"kind"});
+    if (by_kind.contains({kind.size(), kind})) continue;
+    if (const std::string problem = SampleProblem(objects, crds); !problem.empty()) {
+      if (rank == 0) survey.rejected.push_back(absl::StrCat(path, ": ", problem));
+      continue;
+    }
+    Sample& sample = by_kind[{kind.size(), kind}];
+    sample.file = path;
+    sample.object = *first;
+    const Json& fields = At(*SchemaOf(*first, crds), {"properties", "spec", "properties"});
+    if (ScaleFieldOf(*first).empty() && TextAt(fields, {"replicas", "type"}) == "integer")
+      sample.scale = "spec.replicas";
+  }
+  for (const auto& [kind, sample] : by_kind) survey.samples.push_back(sample);
+}
+
+}  // namespace
+
+std::string SchemaProblem(const Json& value, const Json& schema, const std::string& path) {
+  const std::string type = TextAt(schema, {"type"});
+  if (value.is_null() || type.empty()) return "";
+  if (type != (type == "integer" && value.is_number_integer() ? "integer" : value.type_name()))
+    return absl::StrCat(path, " is not of type ", type);
+  for (size_t i = 0; value.is_array() && i < value.size(); ++i) {
+    std::string problem = SchemaProblem(value[i], At(schema, {"items"}), ItemPath(path, i));
+    if (!problem.empty()) return problem;
+  }
+  if (!value.is_object()) return "";
+  const Json& properties = At(schema, {"properties"});
+  for (const std::string& key : TextsAt(schema, {"required"})) {
+    if (!value.contains(key) && At(properties, {key.c_str(), "default"}).is_null())
+      return KeyPath(path, key) + " is missing";
+  }
+  const bool is_open = schema.contains("additionalProperties") ||
+                       schema.contains("x-kubernetes-preserve-unknown-fields");
+  const bool is_resource = path.empty() || schema.contains("x-kubernetes-embedded-resource");
+  for (const auto& [key, member] : value.items()) {
+    if (is_resource && (key == "apiVersion" || key == "kind" || key == "metadata")) continue;
+    if (!properties.contains(key) && !is_open) return KeyPath(path, key) + " is unknown";
+    std::string problem = SchemaProblem(member, At(properties, {key.c_str()}), KeyPath(path, key));
+    if (!problem.empty()) return problem;
+  }
+  return "";
+}
+
+Survey SurveyRepository(const std::string& scratch) {
+  const Files files = ReadRepository();
+  Survey survey;
+  std::vector<Json> crds = FindBundle(files, scratch, survey);
+  if (crds.empty()) crds = FindCrds(files, survey);
+  survey.go_package = FindGoPackage(files);
+  FindSamples(files, crds, survey);
+  return survey;
+}
+
+}  // namespace cli

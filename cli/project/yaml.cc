@@ -1,0 +1,126 @@
+#include "cli/project/yaml.h"
+
+#include <yaml-cpp/yaml.h>
+
+#include <cstdlib>
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/ascii.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
+#include "cli/common/command.h"
+
+namespace cli {
+namespace {
+
+// Types an unquoted scalar. As in Kubernetes, a leading zero makes an integer octal.
+Json PlainScalar(const std::string& text) {
+  if (text == "true" || text == "True") return true;
+  if (text == "false" || text == "False") return false;
+  if (text.starts_with('0') && text.find_first_not_of("01234567") == std::string::npos)
+    return std::strtoll(text.c_str(), nullptr, 8);
+  const Json number = Json::parse(text, nullptr, /*allow_exceptions=*/false);
+  return number.is_number() ? number : Json(text);
+}
+
+class YamlConverter {
+ public:
+  explicit YamlConverter(Lines* lines) : lines_(lines) {}
+
+  Json Convert(const YAML::Node& node, const std::string& path, int depth) {
+    // An alias can refer to its own ancestor, or multiply the document's size.
+    constexpr int kDepthMax = 200, kNodesMax = 5'000'000;
+    if (depth > kDepthMax || ++nodes_ > kNodesMax) Fail(node, "the document is too large");
+    if (node.IsScalar())
+      return node.Tag() == "?" ? PlainScalar(node.Scalar()) : Json(node.Scalar());
+    if (!node.IsMap() && !node.IsSequence()) return nullptr;
+    Json value = node.IsMap() ? Json::object() : Json::array();
+    for (const auto& entry : node) {
+      if (node.IsSequence()) {
+        value.push_back(Convert(entry, Note(entry, path, "", value.size()), depth + 1));
+        continue;
+      }
+      const std::string& key = entry.first.Scalar();
+      if (lines_ != nullptr && value.contains(key)) Fail(entry.first, "repeated key " + key);
+      value[key] = Convert(entry.second, Note(entry.first, path, key, 0), depth + 1);
+    }
+    return value;
+  }
+
+ private:
+  [[noreturn]] static void Fail(const YAML::Node& node, const std::string& message) {
+    throw YAML::Exception(node.Mark(), message);  // NOLINT(exceptions): caught in ParseYaml.
+  }
+
+  // Records the line of a member or item, and returns its path.
+  std::string Note(const YAML::Node& node, const std::string& parent, const std::string& key,
+                   size_t index) {
+    if (lines_ == nullptr) return "";
+    const std::string path = key.empty() ? ItemPath(parent, index) : KeyPath(parent, key);
+    (*lines_)[path] = node.Mark().line + 1;
+    return path;
+  }
+
+  Lines* lines_;
+  int nodes_ = 0;
+};
+
+}  // namespace
+
+absl::StatusOr<std::vector<Json>> ParseYaml(const std::string& text, const std::string& file,
+                                            Lines* lines) {
+  std::vector<Json> documents;
+  try {  // NOLINT(exceptions): yaml-cpp reports errors by throwing.
+    for (const YAML::Node& node : YAML::LoadAll(text)) {
+      if (!node.IsNull()) documents.push_back(YamlConverter(lines).Convert(node, "", 0));
+    }
+  } catch (const YAML::Exception& error) {  // NOLINT(exceptions)
+    return UsageError(file, ":", error.mark.line + 1, ": invalid YAML: ", error.msg);
+  }
+  return documents;
+}
+
+std::string KeyPath(const std::string& path, const std::string& key) {
+  return path.empty() ? key : absl::StrCat(path, ".", key);
+}
+
+std::string ItemPath(const std::string& path, size_t index) {
+  return absl::StrCat(path, "[", index, "]");
+}
+
+const Json& At(const Json& value, std::initializer_list<const char*> keys) {
+  static const Json kNull;
+  const Json* at = &value;
+  for (const char* key : keys) at = at->contains(key) ? &(*at)[key] : &kNull;
+  return *at;
+}
+
+std::string TextAt(const Json& value, std::initializer_list<const char*> keys) {
+  const Json& found = At(value, keys);
+  return found.is_string() ? found.get<std::string>() : "";
+}
+
+std::vector<std::string> TextsAt(const Json& value, std::initializer_list<const char*> keys) {
+  std::vector<std::string> texts;
+  for (const Json& item : At(value, keys)) texts.push_back(TextAt(item, {}));
+  return texts;
+}
+
+std::string CompactJson(const Json& value) {
+  return value.dump(-1, ' ', /*ensure_ascii=*/false, Json::error_handler_t::replace);
+}
+
+std::string YamlScalar(const std::string& text) {
+  const auto is_plain = [](char c) {
+    return absl::ascii_isalnum(c) || absl::string_view(" -_./*=()\"").find(c) != std::string::npos;
+  };
+  if (!text.empty() && absl::ascii_isalpha(text[0]) && text.back() != ' ' &&
+      absl::c_all_of(text, is_plain) && PlainScalar(text).is_string() &&
+      absl::AsciiStrToLower(text) != "null") {
+    return text;
+  }
+  if (absl::c_any_of(text, absl::ascii_iscntrl)) return CompactJson(text);
+  return absl::StrCat("'", absl::StrReplaceAll(text, {{"'", "''"}}), "'");
+}
+
+}  // namespace cli

@@ -1,0 +1,44 @@
+// Reads YAML as JSON values, and remembers the line of each.
+
+#ifndef CLI_PROJECT_YAML_H_
+#define CLI_PROJECT_YAML_H_
+
+#include <initializer_list>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "nlohmann/json.hpp"
+
+namespace cli {
+
+using Json = nlohmann::ordered_json;
+
+// Lines from 1, by a path such as "workloads.basic.steps[0]". The root's path is empty.
+using Lines = std::map<std::string, int>;
+
+// Returns the non-empty documents of `text`, and fills `lines` unless it is null. Errors:
+// InvalidArgument, starting with "FILE:LINE:", for invalid YAML or, with `lines`, a repeated key.
+absl::StatusOr<std::vector<Json>> ParseYaml(const std::string& text, const std::string& file,
+                                            Lines* lines = nullptr);
+
+// These extend a path of Lines.
+std::string KeyPath(const std::string& path, const std::string& key);
+std::string ItemPath(const std::string& path, size_t index);
+
+// Returns a nested member, or null if there is none.
+const Json& At(const Json& value, std::initializer_list<const char*> keys);
+// The same for a string; empty if there is none.
+std::string TextAt(const Json& value, std::initializer_list<const char*> keys);
+// The same for the strings of a list.
+std::vector<std::string> TextsAt(const Json& value, std::initializer_list<const char*> keys);
+
+// Returns compact JSON, which is also YAML. Invalid UTF-8 is replaced.
+std::string CompactJson(const Json& value);
+// Returns `text` as a YAML scalar for use in a block or flow, quoted if necessary.
+std::string YamlScalar(const std::string& text);
+
+}  // namespace cli
+
+#endif  // CLI_PROJECT_YAML_H_
