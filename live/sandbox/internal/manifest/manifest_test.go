@@ -83,9 +83,15 @@ func TestErrorsIncludeTheLine(t *testing.T) {
 		"# nothing\n\n---\na: b\nc: d: e\n":            "bad.yaml:5: invalid YAML",
 		"apiVersion: v1\nkind: Secret\nmetadata: {}\n": "bad.yaml:1: this Secret has no metadata.name",
 	} {
-		_, err := ReadInput(&protocol.OpenRequest{Apply: []string{writeFiles(t, map[string]string{"bad.yaml": text})}})
-		if err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("%q: %v", text, err)
+		root := writeFiles(t, map[string]string{"bad.yaml": text})
+		for _, q := range []*protocol.OpenRequest{{Apply: []string{root + "/bad.yaml"}}, {Crds: []string{root}}} {
+			if _, err := ReadInput(q); err == nil || !strings.Contains(err.Error(), want) {
+				t.Errorf("%q: %v", text, err)
+			}
+		}
+		in, err := ReadInput(&protocol.OpenRequest{Apply: []string{root}})
+		if err != nil || !in.Skipped[0].Unusable || !strings.Contains(in.Skipped[0].File+": "+in.Skipped[0].Reason, want) {
+			t.Errorf("%q as a sample: %v, %v", text, in, err)
 		}
 	}
 	if _, err := ReadInput(&protocol.OpenRequest{Apply: []string{"not-there.yaml"}}); err == nil || !strings.Contains(err.Error(), "no such file") {
