@@ -6,6 +6,7 @@
 //   open -> opened
 //   run  -> any number of write and converged, then ended
 //   control -> controlled
+//   pause -> paused; must be the last request
 //
 // Times are virtual unless a field is described as real.
 //
@@ -144,7 +145,7 @@ func (x Fault_Kind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Fault_Kind.Descriptor instead.
 func (Fault_Kind) EnumDescriptor() ([]byte, []int) {
-	return file_live_sandbox_proto_rawDescGZIP(), []int{6, 0}
+	return file_live_sandbox_proto_rawDescGZIP(), []int{11, 0}
 }
 
 type WriteRecord_Writer int32
@@ -196,7 +197,7 @@ func (x WriteRecord_Writer) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use WriteRecord_Writer.Descriptor instead.
 func (WriteRecord_Writer) EnumDescriptor() ([]byte, []int) {
-	return file_live_sandbox_proto_rawDescGZIP(), []int{9, 0}
+	return file_live_sandbox_proto_rawDescGZIP(), []int{14, 0}
 }
 
 type Ended_Reason int32
@@ -251,7 +252,7 @@ func (x Ended_Reason) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Ended_Reason.Descriptor instead.
 func (Ended_Reason) EnumDescriptor() ([]byte, []int) {
-	return file_live_sandbox_proto_rawDescGZIP(), []int{13, 0}
+	return file_live_sandbox_proto_rawDescGZIP(), []int{18, 0}
 }
 
 type Failure_Source int32
@@ -300,7 +301,7 @@ func (x Failure_Source) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Failure_Source.Descriptor instead.
 func (Failure_Source) EnumDescriptor() ([]byte, []int) {
-	return file_live_sandbox_proto_rawDescGZIP(), []int{19, 0}
+	return file_live_sandbox_proto_rawDescGZIP(), []int{24, 0}
 }
 
 type Request struct {
@@ -310,6 +311,7 @@ type Request struct {
 	//	*Request_Open
 	//	*Request_Run
 	//	*Request_Control
+	//	*Request_Pause
 	Request       isRequest_Request `protobuf_oneof:"request"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -379,6 +381,15 @@ func (x *Request) GetControl() *ControlRequest {
 	return nil
 }
 
+func (x *Request) GetPause() *PauseRequest {
+	if x != nil {
+		if x, ok := x.Request.(*Request_Pause); ok {
+			return x.Pause
+		}
+	}
+	return nil
+}
+
 type isRequest_Request interface {
 	isRequest_Request()
 }
@@ -395,11 +406,17 @@ type Request_Control struct {
 	Control *ControlRequest `protobuf:"bytes,140,opt,name=control,proto3,oneof"`
 }
 
+type Request_Pause struct {
+	Pause *PauseRequest `protobuf:"bytes,120,opt,name=pause,proto3,oneof"`
+}
+
 func (*Request_Open) isRequest_Request() {}
 
 func (*Request_Run) isRequest_Request() {}
 
 func (*Request_Control) isRequest_Request() {}
+
+func (*Request_Pause) isRequest_Request() {}
 
 type Response struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -411,6 +428,7 @@ type Response struct {
 	//	*Response_Ended
 	//	*Response_Failed
 	//	*Response_Controlled
+	//	*Response_Paused
 	Response      isResponse_Response `protobuf_oneof:"response"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -507,6 +525,15 @@ func (x *Response) GetControlled() *Controlled {
 	return nil
 }
 
+func (x *Response) GetPaused() *Paused {
+	if x != nil {
+		if x, ok := x.Response.(*Response_Paused); ok {
+			return x.Paused
+		}
+	}
+	return nil
+}
+
 type isResponse_Response interface {
 	isResponse_Response()
 }
@@ -535,6 +562,10 @@ type Response_Controlled struct {
 	Controlled *Controlled `protobuf:"bytes,140,opt,name=controlled,proto3,oneof"`
 }
 
+type Response_Paused struct {
+	Paused *Paused `protobuf:"bytes,120,opt,name=paused,proto3,oneof"`
+}
+
 func (*Response_Opened) isResponse_Response() {}
 
 func (*Response_Write) isResponse_Response() {}
@@ -546,6 +577,8 @@ func (*Response_Ended) isResponse_Response() {}
 func (*Response_Failed) isResponse_Response() {}
 
 func (*Response_Controlled) isResponse_Response() {}
+
+func (*Response_Paused) isResponse_Response() {}
 
 // Starts the control plane and creates the initial objects. Must be the first request.
 type OpenRequest struct {
@@ -594,8 +627,13 @@ type OpenRequest struct {
 	// In the syntax of `invariants`. See Converged.allowed_outcome and WriteRecord.out_of_focus.
 	AllowedOutcomes []string `protobuf:"bytes,85,rep,name=allowed_outcomes,json=allowedOutcomes,proto3" json:"allowed_outcomes,omitempty"`
 	Focus           []string `protobuf:"bytes,86,rep,name=focus,proto3" json:"focus,omitempty"`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	Bundle          *Bundle  `protobuf:"bytes,100,opt,name=bundle,proto3" json:"bundle,omitempty"`
+	// If set, these complete the command of each run. They start and stop together.
+	Processes        []*Process         `protobuf:"bytes,101,rep,name=processes,proto3" json:"processes,omitempty"`
+	DefaultNamespace string             `protobuf:"bytes,102,opt,name=default_namespace,json=defaultNamespace,proto3" json:"default_namespace,omitempty"` // Of objects that name none. Empty means "default".
+	StepExpectations []*StepExpectation `protobuf:"bytes,103,rep,name=step_expectations,json=stepExpectations,proto3" json:"step_expectations,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *OpenRequest) Reset() {
@@ -810,18 +848,252 @@ func (x *OpenRequest) GetFocus() []string {
 	return nil
 }
 
-// A change that the user makes after the cluster has converged. Set exactly one field.
-type WorkloadStep struct {
+func (x *OpenRequest) GetBundle() *Bundle {
+	if x != nil {
+		return x.Bundle
+	}
+	return nil
+}
+
+func (x *OpenRequest) GetProcesses() []*Process {
+	if x != nil {
+		return x.Processes
+	}
+	return nil
+}
+
+func (x *OpenRequest) GetDefaultNamespace() string {
+	if x != nil {
+		return x.DefaultNamespace
+	}
+	return ""
+}
+
+func (x *OpenRequest) GetStepExpectations() []*StepExpectation {
+	if x != nil {
+		return x.StepExpectations
+	}
+	return nil
+}
+
+// The manifests that install an operator. No workload in them is created.
+type Bundle struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	ApplyPath     string                 `protobuf:"bytes,1,opt,name=apply_path,json=applyPath,proto3" json:"apply_path,omitempty"`
-	DeleteObject  string                 `protobuf:"bytes,2,opt,name=delete_object,json=deleteObject,proto3" json:"delete_object,omitempty"` // KIND/NAME or KIND/NAMESPACE/NAME.
+	Paths         []string               `protobuf:"bytes,1,rep,name=paths,proto3" json:"paths,omitempty"` // Files or directories.
+	Title         string                 `protobuf:"bytes,2,opt,name=title,proto3" json:"title,omitempty"` // If set, replaces the files' names in messages.
+	Skip          []string               `protobuf:"bytes,3,rep,name=skip,proto3" json:"skip,omitempty"`   // KIND or KIND/NAME of objects to leave out.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Bundle) Reset() {
+	*x = Bundle{}
+	mi := &file_live_sandbox_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Bundle) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Bundle) ProtoMessage() {}
+
+func (x *Bundle) ProtoReflect() protoreflect.Message {
+	mi := &file_live_sandbox_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Bundle.ProtoReflect.Descriptor instead.
+func (*Bundle) Descriptor() ([]byte, []int) {
+	return file_live_sandbox_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *Bundle) GetPaths() []string {
+	if x != nil {
+		return x.Paths
+	}
+	return nil
+}
+
+func (x *Bundle) GetTitle() string {
+	if x != nil {
+		return x.Title
+	}
+	return ""
+}
+
+func (x *Bundle) GetSkip() []string {
+	if x != nil {
+		return x.Skip
+	}
+	return nil
+}
+
+// A process of the controller. With a bundle, it stands for one of its containers.
+type Process struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// One word replaces the container's program, and several replace its whole command. The first
+	// process uses the command of the request instead.
+	Command       []string          `protobuf:"bytes,1,rep,name=command,proto3" json:"command,omitempty"`
+	ReplacesArgs  bool              `protobuf:"varint,2,opt,name=replaces_args,json=replacesArgs,proto3" json:"replaces_args,omitempty"`                                                    // Whether to omit the container's `args`.
+	Args          []string          `protobuf:"bytes,3,rep,name=args,proto3" json:"args,omitempty"`                                                                                         // Appended.
+	Environment   map[string]string `protobuf:"bytes,4,rep,name=environment,proto3" json:"environment,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"` // Overrides the container's variables.
+	Deployment    string            `protobuf:"bytes,5,opt,name=deployment,proto3" json:"deployment,omitempty"`                                                                             // May be empty if the bundle has only one.
+	Container     string            `protobuf:"bytes,6,opt,name=container,proto3" json:"container,omitempty"`                                                                               // If empty, the Pod's main container.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Process) Reset() {
+	*x = Process{}
+	mi := &file_live_sandbox_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Process) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Process) ProtoMessage() {}
+
+func (x *Process) ProtoReflect() protoreflect.Message {
+	mi := &file_live_sandbox_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Process.ProtoReflect.Descriptor instead.
+func (*Process) Descriptor() ([]byte, []int) {
+	return file_live_sandbox_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *Process) GetCommand() []string {
+	if x != nil {
+		return x.Command
+	}
+	return nil
+}
+
+func (x *Process) GetReplacesArgs() bool {
+	if x != nil {
+		return x.ReplacesArgs
+	}
+	return false
+}
+
+func (x *Process) GetArgs() []string {
+	if x != nil {
+		return x.Args
+	}
+	return nil
+}
+
+func (x *Process) GetEnvironment() map[string]string {
+	if x != nil {
+		return x.Environment
+	}
+	return nil
+}
+
+func (x *Process) GetDeployment() string {
+	if x != nil {
+		return x.Deployment
+	}
+	return ""
+}
+
+func (x *Process) GetContainer() string {
+	if x != nil {
+		return x.Container
+	}
+	return ""
+}
+
+// An expression that must hold at the convergence point after `step` steps. See Health.unmet.
+type StepExpectation struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Step          int32                  `protobuf:"varint,1,opt,name=step,proto3" json:"step,omitempty"`
+	Expression    string                 `protobuf:"bytes,2,opt,name=expression,proto3" json:"expression,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *StepExpectation) Reset() {
+	*x = StepExpectation{}
+	mi := &file_live_sandbox_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *StepExpectation) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*StepExpectation) ProtoMessage() {}
+
+func (x *StepExpectation) ProtoReflect() protoreflect.Message {
+	mi := &file_live_sandbox_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use StepExpectation.ProtoReflect.Descriptor instead.
+func (*StepExpectation) Descriptor() ([]byte, []int) {
+	return file_live_sandbox_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *StepExpectation) GetStep() int32 {
+	if x != nil {
+		return x.Step
+	}
+	return 0
+}
+
+func (x *StepExpectation) GetExpression() string {
+	if x != nil {
+		return x.Expression
+	}
+	return ""
+}
+
+// A change that the user makes after the cluster has converged. Set exactly one field, or `patch`
+// and `patch_object`.
+type WorkloadStep struct {
+	state        protoimpl.MessageState `protogen:"open.v1"`
+	ApplyPath    string                 `protobuf:"bytes,1,opt,name=apply_path,json=applyPath,proto3" json:"apply_path,omitempty"`
+	DeleteObject string                 `protobuf:"bytes,2,opt,name=delete_object,json=deleteObject,proto3" json:"delete_object,omitempty"` // KIND/NAME or KIND/NAMESPACE/NAME.
+	PatchObject  string                 `protobuf:"bytes,100,opt,name=patch_object,json=patchObject,proto3" json:"patch_object,omitempty"`
+	Patch        string                 `protobuf:"bytes,101,opt,name=patch,proto3" json:"patch,omitempty"` // A JSON merge patch, without white space.
+	// Changes nothing, but delays the next step and convergence point by this long.
+	AdvanceMs     int64 `protobuf:"varint,102,opt,name=advance_ms,json=advanceMs,proto3" json:"advance_ms,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *WorkloadStep) Reset() {
 	*x = WorkloadStep{}
-	mi := &file_live_sandbox_proto_msgTypes[3]
+	mi := &file_live_sandbox_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -833,7 +1105,7 @@ func (x *WorkloadStep) String() string {
 func (*WorkloadStep) ProtoMessage() {}
 
 func (x *WorkloadStep) ProtoReflect() protoreflect.Message {
-	mi := &file_live_sandbox_proto_msgTypes[3]
+	mi := &file_live_sandbox_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -846,7 +1118,7 @@ func (x *WorkloadStep) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkloadStep.ProtoReflect.Descriptor instead.
 func (*WorkloadStep) Descriptor() ([]byte, []int) {
-	return file_live_sandbox_proto_rawDescGZIP(), []int{3}
+	return file_live_sandbox_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *WorkloadStep) GetApplyPath() string {
@@ -861,6 +1133,27 @@ func (x *WorkloadStep) GetDeleteObject() string {
 		return x.DeleteObject
 	}
 	return ""
+}
+
+func (x *WorkloadStep) GetPatchObject() string {
+	if x != nil {
+		return x.PatchObject
+	}
+	return ""
+}
+
+func (x *WorkloadStep) GetPatch() string {
+	if x != nil {
+		return x.Patch
+	}
+	return ""
+}
+
+func (x *WorkloadStep) GetAdvanceMs() int64 {
+	if x != nil {
+		return x.AdvanceMs
+	}
+	return 0
 }
 
 // Restores a snapshot, starts the controller, and applies each remaining workload step once the
@@ -878,7 +1171,7 @@ type RunRequest struct {
 
 func (x *RunRequest) Reset() {
 	*x = RunRequest{}
-	mi := &file_live_sandbox_proto_msgTypes[4]
+	mi := &file_live_sandbox_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -890,7 +1183,7 @@ func (x *RunRequest) String() string {
 func (*RunRequest) ProtoMessage() {}
 
 func (x *RunRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_live_sandbox_proto_msgTypes[4]
+	mi := &file_live_sandbox_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -903,7 +1196,7 @@ func (x *RunRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RunRequest.ProtoReflect.Descriptor instead.
 func (*RunRequest) Descriptor() ([]byte, []int) {
-	return file_live_sandbox_proto_rawDescGZIP(), []int{4}
+	return file_live_sandbox_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *RunRequest) GetSnapshot() string {
@@ -941,6 +1234,112 @@ func (x *RunRequest) GetTimeoutMs() int64 {
 	return 0
 }
 
+// Restores a snapshot and serves it to the user, without the controller or built-in controllers.
+// `sandbox --forward` relays connections from the host's network.
+type PauseRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Snapshot      string                 `protobuf:"bytes,1,opt,name=snapshot,proto3" json:"snapshot,omitempty"`
+	Address       string                 `protobuf:"bytes,2,opt,name=address,proto3" json:"address,omitempty"` // From the Paused that `sandbox --forward` sends when it starts.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PauseRequest) Reset() {
+	*x = PauseRequest{}
+	mi := &file_live_sandbox_proto_msgTypes[8]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PauseRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PauseRequest) ProtoMessage() {}
+
+func (x *PauseRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_live_sandbox_proto_msgTypes[8]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PauseRequest.ProtoReflect.Descriptor instead.
+func (*PauseRequest) Descriptor() ([]byte, []int) {
+	return file_live_sandbox_proto_rawDescGZIP(), []int{8}
+}
+
+func (x *PauseRequest) GetSnapshot() string {
+	if x != nil {
+		return x.Snapshot
+	}
+	return ""
+}
+
+func (x *PauseRequest) GetAddress() string {
+	if x != nil {
+		return x.Address
+	}
+	return ""
+}
+
+type Paused struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Address       string                 `protobuf:"bytes,1,opt,name=address,proto3" json:"address,omitempty"`       // HOST:PORT on the host's loopback interface.
+	Kubeconfig    string                 `protobuf:"bytes,2,opt,name=kubeconfig,proto3" json:"kubeconfig,omitempty"` // The text of an administrator's kubeconfig. Not sent by --forward.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Paused) Reset() {
+	*x = Paused{}
+	mi := &file_live_sandbox_proto_msgTypes[9]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Paused) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Paused) ProtoMessage() {}
+
+func (x *Paused) ProtoReflect() protoreflect.Message {
+	mi := &file_live_sandbox_proto_msgTypes[9]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Paused.ProtoReflect.Descriptor instead.
+func (*Paused) Descriptor() ([]byte, []int) {
+	return file_live_sandbox_proto_rawDescGZIP(), []int{9}
+}
+
+func (x *Paused) GetAddress() string {
+	if x != nil {
+		return x.Address
+	}
+	return ""
+}
+
+func (x *Paused) GetKubeconfig() string {
+	if x != nil {
+		return x.Kubeconfig
+	}
+	return ""
+}
+
 // Identifies one of the controller's writes independently of the order of unrelated writes.
 type WriteTarget struct {
 	state       protoimpl.MessageState `protogen:"open.v1"`
@@ -959,7 +1358,7 @@ type WriteTarget struct {
 
 func (x *WriteTarget) Reset() {
 	*x = WriteTarget{}
-	mi := &file_live_sandbox_proto_msgTypes[5]
+	mi := &file_live_sandbox_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -971,7 +1370,7 @@ func (x *WriteTarget) String() string {
 func (*WriteTarget) ProtoMessage() {}
 
 func (x *WriteTarget) ProtoReflect() protoreflect.Message {
-	mi := &file_live_sandbox_proto_msgTypes[5]
+	mi := &file_live_sandbox_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -984,7 +1383,7 @@ func (x *WriteTarget) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WriteTarget.ProtoReflect.Descriptor instead.
 func (*WriteTarget) Descriptor() ([]byte, []int) {
-	return file_live_sandbox_proto_rawDescGZIP(), []int{5}
+	return file_live_sandbox_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *WriteTarget) GetVerb() string {
@@ -1060,7 +1459,7 @@ type Fault struct {
 
 func (x *Fault) Reset() {
 	*x = Fault{}
-	mi := &file_live_sandbox_proto_msgTypes[6]
+	mi := &file_live_sandbox_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1072,7 +1471,7 @@ func (x *Fault) String() string {
 func (*Fault) ProtoMessage() {}
 
 func (x *Fault) ProtoReflect() protoreflect.Message {
-	mi := &file_live_sandbox_proto_msgTypes[6]
+	mi := &file_live_sandbox_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1085,7 +1484,7 @@ func (x *Fault) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Fault.ProtoReflect.Descriptor instead.
 func (*Fault) Descriptor() ([]byte, []int) {
-	return file_live_sandbox_proto_rawDescGZIP(), []int{6}
+	return file_live_sandbox_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *Fault) GetKind() Fault_Kind {
@@ -1159,7 +1558,7 @@ type Opened struct {
 
 func (x *Opened) Reset() {
 	*x = Opened{}
-	mi := &file_live_sandbox_proto_msgTypes[7]
+	mi := &file_live_sandbox_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1171,7 +1570,7 @@ func (x *Opened) String() string {
 func (*Opened) ProtoMessage() {}
 
 func (x *Opened) ProtoReflect() protoreflect.Message {
-	mi := &file_live_sandbox_proto_msgTypes[7]
+	mi := &file_live_sandbox_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1184,7 +1583,7 @@ func (x *Opened) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Opened.ProtoReflect.Descriptor instead.
 func (*Opened) Descriptor() ([]byte, []int) {
-	return file_live_sandbox_proto_rawDescGZIP(), []int{7}
+	return file_live_sandbox_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *Opened) GetSnapshot() string {
@@ -1241,13 +1640,14 @@ type SkippedInput struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	File          string                 `protobuf:"bytes,1,opt,name=file,proto3" json:"file,omitempty"`
 	Reason        string                 `protobuf:"bytes,2,opt,name=reason,proto3" json:"reason,omitempty"`
+	Unusable      bool                   `protobuf:"varint,100,opt,name=unusable,proto3" json:"unusable,omitempty"` // An object in a directory of OpenRequest.apply that cannot be created.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *SkippedInput) Reset() {
 	*x = SkippedInput{}
-	mi := &file_live_sandbox_proto_msgTypes[8]
+	mi := &file_live_sandbox_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1259,7 +1659,7 @@ func (x *SkippedInput) String() string {
 func (*SkippedInput) ProtoMessage() {}
 
 func (x *SkippedInput) ProtoReflect() protoreflect.Message {
-	mi := &file_live_sandbox_proto_msgTypes[8]
+	mi := &file_live_sandbox_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1272,7 +1672,7 @@ func (x *SkippedInput) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SkippedInput.ProtoReflect.Descriptor instead.
 func (*SkippedInput) Descriptor() ([]byte, []int) {
-	return file_live_sandbox_proto_rawDescGZIP(), []int{8}
+	return file_live_sandbox_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *SkippedInput) GetFile() string {
@@ -1287,6 +1687,13 @@ func (x *SkippedInput) GetReason() string {
 		return x.Reason
 	}
 	return ""
+}
+
+func (x *SkippedInput) GetUnusable() bool {
+	if x != nil {
+		return x.Unusable
+	}
+	return false
 }
 
 // One attempted write, and the snapshot taken after it. Renewals of a leader election lock are
@@ -1318,14 +1725,15 @@ type WriteRecord struct {
 	ClusterPending bool               `protobuf:"varint,21,opt,name=cluster_pending,json=clusterPending,proto3" json:"cluster_pending,omitempty"` // Whether the built-in controllers have work left.
 	Violations     []*InvariantResult `protobuf:"bytes,22,rep,name=violations,proto3" json:"violations,omitempty"`                                // Of OpenRequest.invariants, in `snapshot`.
 	// Whether OpenRequest.focus is set and the write changed only objects that it does not select.
-	OutOfFocus    bool `protobuf:"varint,85,opt,name=out_of_focus,json=outOfFocus,proto3" json:"out_of_focus,omitempty"`
+	OutOfFocus    bool   `protobuf:"varint,85,opt,name=out_of_focus,json=outOfFocus,proto3" json:"out_of_focus,omitempty"`
+	LogLines      uint32 `protobuf:"varint,120,opt,name=log_lines,json=logLines,proto3" json:"log_lines,omitempty"` // The lines of Ended.log that precede it.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *WriteRecord) Reset() {
 	*x = WriteRecord{}
-	mi := &file_live_sandbox_proto_msgTypes[9]
+	mi := &file_live_sandbox_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1337,7 +1745,7 @@ func (x *WriteRecord) String() string {
 func (*WriteRecord) ProtoMessage() {}
 
 func (x *WriteRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_live_sandbox_proto_msgTypes[9]
+	mi := &file_live_sandbox_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1350,7 +1758,7 @@ func (x *WriteRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WriteRecord.ProtoReflect.Descriptor instead.
 func (*WriteRecord) Descriptor() ([]byte, []int) {
-	return file_live_sandbox_proto_rawDescGZIP(), []int{9}
+	return file_live_sandbox_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *WriteRecord) GetNumber() uint32 {
@@ -1514,6 +1922,13 @@ func (x *WriteRecord) GetOutOfFocus() bool {
 	return false
 }
 
+func (x *WriteRecord) GetLogLines() uint32 {
+	if x != nil {
+		return x.LogLines
+	}
+	return 0
+}
+
 // A convergence point: nothing relevant has changed for the horizon.
 type Converged struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
@@ -1526,13 +1941,14 @@ type Converged struct {
 	Violations     []*InvariantResult `protobuf:"bytes,5,rep,name=violations,proto3" json:"violations,omitempty"`                                // Of both kinds of invariant.
 	Periodic       []*PeriodicChange  `protobuf:"bytes,6,rep,name=periodic,proto3" json:"periodic,omitempty"`                                    // Changes that were still recurring.
 	AllowedOutcome string             `protobuf:"bytes,85,opt,name=allowed_outcome,json=allowedOutcome,proto3" json:"allowed_outcome,omitempty"` // The first of the allowed outcomes that holds, if any.
+	LogLines       uint32             `protobuf:"varint,120,opt,name=log_lines,json=logLines,proto3" json:"log_lines,omitempty"`                 // The lines of Ended.log that precede it.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
 
 func (x *Converged) Reset() {
 	*x = Converged{}
-	mi := &file_live_sandbox_proto_msgTypes[10]
+	mi := &file_live_sandbox_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1544,7 +1960,7 @@ func (x *Converged) String() string {
 func (*Converged) ProtoMessage() {}
 
 func (x *Converged) ProtoReflect() protoreflect.Message {
-	mi := &file_live_sandbox_proto_msgTypes[10]
+	mi := &file_live_sandbox_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1557,7 +1973,7 @@ func (x *Converged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Converged.ProtoReflect.Descriptor instead.
 func (*Converged) Descriptor() ([]byte, []int) {
-	return file_live_sandbox_proto_rawDescGZIP(), []int{10}
+	return file_live_sandbox_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *Converged) GetSnapshot() string {
@@ -1609,6 +2025,13 @@ func (x *Converged) GetAllowedOutcome() string {
 	return ""
 }
 
+func (x *Converged) GetLogLines() uint32 {
+	if x != nil {
+		return x.LogLines
+	}
+	return 0
+}
+
 // A change that recurs indefinitely, such as a heartbeat or a CronJob's Jobs. An exec has its Pod's
 // name and the path "exec:COMMAND". The dependency's state has the group_kind "external".
 type PeriodicChange struct {
@@ -1623,7 +2046,7 @@ type PeriodicChange struct {
 
 func (x *PeriodicChange) Reset() {
 	*x = PeriodicChange{}
-	mi := &file_live_sandbox_proto_msgTypes[11]
+	mi := &file_live_sandbox_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1635,7 +2058,7 @@ func (x *PeriodicChange) String() string {
 func (*PeriodicChange) ProtoMessage() {}
 
 func (x *PeriodicChange) ProtoReflect() protoreflect.Message {
-	mi := &file_live_sandbox_proto_msgTypes[11]
+	mi := &file_live_sandbox_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1648,7 +2071,7 @@ func (x *PeriodicChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PeriodicChange.ProtoReflect.Descriptor instead.
 func (*PeriodicChange) Descriptor() ([]byte, []int) {
-	return file_live_sandbox_proto_rawDescGZIP(), []int{11}
+	return file_live_sandbox_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *PeriodicChange) GetGroupKind() string {
@@ -1691,7 +2114,7 @@ type Health struct {
 
 func (x *Health) Reset() {
 	*x = Health{}
-	mi := &file_live_sandbox_proto_msgTypes[12]
+	mi := &file_live_sandbox_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1703,7 +2126,7 @@ func (x *Health) String() string {
 func (*Health) ProtoMessage() {}
 
 func (x *Health) ProtoReflect() protoreflect.Message {
-	mi := &file_live_sandbox_proto_msgTypes[12]
+	mi := &file_live_sandbox_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1716,7 +2139,7 @@ func (x *Health) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Health.ProtoReflect.Descriptor instead.
 func (*Health) Descriptor() ([]byte, []int) {
-	return file_live_sandbox_proto_rawDescGZIP(), []int{12}
+	return file_live_sandbox_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *Health) GetConditions() []string {
@@ -1757,13 +2180,15 @@ type Ended struct {
 	StaleReadable []string `protobuf:"bytes,11,rep,name=stale_readable,json=staleReadable,proto3" json:"stale_readable,omitempty"`
 	Timing        *Timing  `protobuf:"bytes,12,opt,name=timing,proto3" json:"timing,omitempty"`
 	ReadDirectly  []string `protobuf:"bytes,13,rep,name=read_directly,json=readDirectly,proto3" json:"read_directly,omitempty"` // Kinds that were read other than by an informer.
+	// The name of a file in logs/ with the output of all the controller's processes, up to 16 MiB.
+	Log           string `protobuf:"bytes,120,opt,name=log,proto3" json:"log,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Ended) Reset() {
 	*x = Ended{}
-	mi := &file_live_sandbox_proto_msgTypes[13]
+	mi := &file_live_sandbox_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1775,7 +2200,7 @@ func (x *Ended) String() string {
 func (*Ended) ProtoMessage() {}
 
 func (x *Ended) ProtoReflect() protoreflect.Message {
-	mi := &file_live_sandbox_proto_msgTypes[13]
+	mi := &file_live_sandbox_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1788,7 +2213,7 @@ func (x *Ended) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ended.ProtoReflect.Descriptor instead.
 func (*Ended) Descriptor() ([]byte, []int) {
-	return file_live_sandbox_proto_rawDescGZIP(), []int{13}
+	return file_live_sandbox_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *Ended) GetReason() Ended_Reason {
@@ -1882,6 +2307,13 @@ func (x *Ended) GetReadDirectly() []string {
 	return nil
 }
 
+func (x *Ended) GetLog() string {
+	if x != nil {
+		return x.Log
+	}
+	return ""
+}
+
 // The real duration of a run by phase, in microseconds.
 type Timing struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -1895,7 +2327,7 @@ type Timing struct {
 
 func (x *Timing) Reset() {
 	*x = Timing{}
-	mi := &file_live_sandbox_proto_msgTypes[14]
+	mi := &file_live_sandbox_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1907,7 +2339,7 @@ func (x *Timing) String() string {
 func (*Timing) ProtoMessage() {}
 
 func (x *Timing) ProtoReflect() protoreflect.Message {
-	mi := &file_live_sandbox_proto_msgTypes[14]
+	mi := &file_live_sandbox_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1920,7 +2352,7 @@ func (x *Timing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Timing.ProtoReflect.Descriptor instead.
 func (*Timing) Descriptor() ([]byte, []int) {
-	return file_live_sandbox_proto_rawDescGZIP(), []int{14}
+	return file_live_sandbox_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *Timing) GetRestoreUs() int64 {
@@ -1963,7 +2395,7 @@ type InvariantResult struct {
 
 func (x *InvariantResult) Reset() {
 	*x = InvariantResult{}
-	mi := &file_live_sandbox_proto_msgTypes[15]
+	mi := &file_live_sandbox_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1975,7 +2407,7 @@ func (x *InvariantResult) String() string {
 func (*InvariantResult) ProtoMessage() {}
 
 func (x *InvariantResult) ProtoReflect() protoreflect.Message {
-	mi := &file_live_sandbox_proto_msgTypes[15]
+	mi := &file_live_sandbox_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1988,7 +2420,7 @@ func (x *InvariantResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InvariantResult.ProtoReflect.Descriptor instead.
 func (*InvariantResult) Descriptor() ([]byte, []int) {
-	return file_live_sandbox_proto_rawDescGZIP(), []int{15}
+	return file_live_sandbox_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *InvariantResult) GetInvariant() string {
@@ -2040,7 +2472,7 @@ type ControlRequest struct {
 
 func (x *ControlRequest) Reset() {
 	*x = ControlRequest{}
-	mi := &file_live_sandbox_proto_msgTypes[16]
+	mi := &file_live_sandbox_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2052,7 +2484,7 @@ func (x *ControlRequest) String() string {
 func (*ControlRequest) ProtoMessage() {}
 
 func (x *ControlRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_live_sandbox_proto_msgTypes[16]
+	mi := &file_live_sandbox_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2065,7 +2497,7 @@ func (x *ControlRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ControlRequest.ProtoReflect.Descriptor instead.
 func (*ControlRequest) Descriptor() ([]byte, []int) {
-	return file_live_sandbox_proto_rawDescGZIP(), []int{16}
+	return file_live_sandbox_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *ControlRequest) GetAction() isControlRequest_Action {
@@ -2202,7 +2634,7 @@ type HttpMessage struct {
 
 func (x *HttpMessage) Reset() {
 	*x = HttpMessage{}
-	mi := &file_live_sandbox_proto_msgTypes[17]
+	mi := &file_live_sandbox_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2214,7 +2646,7 @@ func (x *HttpMessage) String() string {
 func (*HttpMessage) ProtoMessage() {}
 
 func (x *HttpMessage) ProtoReflect() protoreflect.Message {
-	mi := &file_live_sandbox_proto_msgTypes[17]
+	mi := &file_live_sandbox_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2227,7 +2659,7 @@ func (x *HttpMessage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HttpMessage.ProtoReflect.Descriptor instead.
 func (*HttpMessage) Descriptor() ([]byte, []int) {
-	return file_live_sandbox_proto_rawDescGZIP(), []int{17}
+	return file_live_sandbox_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *HttpMessage) GetId() uint64 {
@@ -2301,7 +2733,7 @@ type Controlled struct {
 
 func (x *Controlled) Reset() {
 	*x = Controlled{}
-	mi := &file_live_sandbox_proto_msgTypes[18]
+	mi := &file_live_sandbox_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2313,7 +2745,7 @@ func (x *Controlled) String() string {
 func (*Controlled) ProtoMessage() {}
 
 func (x *Controlled) ProtoReflect() protoreflect.Message {
-	mi := &file_live_sandbox_proto_msgTypes[18]
+	mi := &file_live_sandbox_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2326,7 +2758,7 @@ func (x *Controlled) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Controlled.ProtoReflect.Descriptor instead.
 func (*Controlled) Descriptor() ([]byte, []int) {
-	return file_live_sandbox_proto_rawDescGZIP(), []int{18}
+	return file_live_sandbox_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *Controlled) GetResponse() *HttpMessage {
@@ -2382,7 +2814,7 @@ type Failure struct {
 
 func (x *Failure) Reset() {
 	*x = Failure{}
-	mi := &file_live_sandbox_proto_msgTypes[19]
+	mi := &file_live_sandbox_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2394,7 +2826,7 @@ func (x *Failure) String() string {
 func (*Failure) ProtoMessage() {}
 
 func (x *Failure) ProtoReflect() protoreflect.Message {
-	mi := &file_live_sandbox_proto_msgTypes[19]
+	mi := &file_live_sandbox_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2407,7 +2839,7 @@ func (x *Failure) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Failure.ProtoReflect.Descriptor instead.
 func (*Failure) Descriptor() ([]byte, []int) {
-	return file_live_sandbox_proto_rawDescGZIP(), []int{19}
+	return file_live_sandbox_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *Failure) GetSource() Failure_Source {
@@ -2441,14 +2873,15 @@ type Snapshot struct {
 	Locks         []string               `protobuf:"bytes,10,rep,name=locks,proto3" json:"locks,omitempty"`                                                                        // etcd keys of the leader election locks in `objects`.
 	// ID of a Snapshot with the objects that no writer is responsible for: unmodified bootstrap
 	// objects and input CRDs, and the API server's own records, such as allocated addresses.
-	Hidden        string `protobuf:"bytes,15,opt,name=hidden,proto3" json:"hidden,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Hidden         string `protobuf:"bytes,15,opt,name=hidden,proto3" json:"hidden,omitempty"`
+	AdvanceUntilMs int64  `protobuf:"varint,100,opt,name=advance_until_ms,json=advanceUntilMs,proto3" json:"advance_until_ms,omitempty"` // Unix time at which the last WorkloadStep.advance_ms ends.
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *Snapshot) Reset() {
 	*x = Snapshot{}
-	mi := &file_live_sandbox_proto_msgTypes[20]
+	mi := &file_live_sandbox_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2460,7 +2893,7 @@ func (x *Snapshot) String() string {
 func (*Snapshot) ProtoMessage() {}
 
 func (x *Snapshot) ProtoReflect() protoreflect.Message {
-	mi := &file_live_sandbox_proto_msgTypes[20]
+	mi := &file_live_sandbox_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2473,7 +2906,7 @@ func (x *Snapshot) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Snapshot.ProtoReflect.Descriptor instead.
 func (*Snapshot) Descriptor() ([]byte, []int) {
-	return file_live_sandbox_proto_rawDescGZIP(), []int{20}
+	return file_live_sandbox_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *Snapshot) GetObjects() map[string]string {
@@ -2553,6 +2986,13 @@ func (x *Snapshot) GetHidden() string {
 	return ""
 }
 
+func (x *Snapshot) GetAdvanceUntilMs() int64 {
+	if x != nil {
+		return x.AdvanceUntilMs
+	}
+	return 0
+}
+
 // A command that the controller executed in a Pod.
 type ExecRecord struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -2564,7 +3004,7 @@ type ExecRecord struct {
 
 func (x *ExecRecord) Reset() {
 	*x = ExecRecord{}
-	mi := &file_live_sandbox_proto_msgTypes[21]
+	mi := &file_live_sandbox_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2576,7 +3016,7 @@ func (x *ExecRecord) String() string {
 func (*ExecRecord) ProtoMessage() {}
 
 func (x *ExecRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_live_sandbox_proto_msgTypes[21]
+	mi := &file_live_sandbox_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2589,7 +3029,7 @@ func (x *ExecRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExecRecord.ProtoReflect.Descriptor instead.
 func (*ExecRecord) Descriptor() ([]byte, []int) {
-	return file_live_sandbox_proto_rawDescGZIP(), []int{21}
+	return file_live_sandbox_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *ExecRecord) GetPod() string {
@@ -2618,7 +3058,7 @@ type ControlRequest_Start struct {
 
 func (x *ControlRequest_Start) Reset() {
 	*x = ControlRequest_Start{}
-	mi := &file_live_sandbox_proto_msgTypes[24]
+	mi := &file_live_sandbox_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2630,7 +3070,7 @@ func (x *ControlRequest_Start) String() string {
 func (*ControlRequest_Start) ProtoMessage() {}
 
 func (x *ControlRequest_Start) ProtoReflect() protoreflect.Message {
-	mi := &file_live_sandbox_proto_msgTypes[24]
+	mi := &file_live_sandbox_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2643,7 +3083,7 @@ func (x *ControlRequest_Start) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ControlRequest_Start.ProtoReflect.Descriptor instead.
 func (*ControlRequest_Start) Descriptor() ([]byte, []int) {
-	return file_live_sandbox_proto_rawDescGZIP(), []int{16, 0}
+	return file_live_sandbox_proto_rawDescGZIP(), []int{21, 0}
 }
 
 func (x *ControlRequest_Start) GetCommand() []string {
@@ -2672,7 +3112,7 @@ type ControlRequest_Cluster struct {
 
 func (x *ControlRequest_Cluster) Reset() {
 	*x = ControlRequest_Cluster{}
-	mi := &file_live_sandbox_proto_msgTypes[25]
+	mi := &file_live_sandbox_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2684,7 +3124,7 @@ func (x *ControlRequest_Cluster) String() string {
 func (*ControlRequest_Cluster) ProtoMessage() {}
 
 func (x *ControlRequest_Cluster) ProtoReflect() protoreflect.Message {
-	mi := &file_live_sandbox_proto_msgTypes[25]
+	mi := &file_live_sandbox_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2697,7 +3137,7 @@ func (x *ControlRequest_Cluster) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ControlRequest_Cluster.ProtoReflect.Descriptor instead.
 func (*ControlRequest_Cluster) Descriptor() ([]byte, []int) {
-	return file_live_sandbox_proto_rawDescGZIP(), []int{16, 1}
+	return file_live_sandbox_proto_rawDescGZIP(), []int{21, 1}
 }
 
 func (x *ControlRequest_Cluster) GetControllers() []string {
@@ -2725,12 +3165,13 @@ var File_live_sandbox_proto protoreflect.FileDescriptor
 
 const file_live_sandbox_proto_rawDesc = "" +
 	"\n" +
-	"\x12live/sandbox.proto\x12\rlive.protocol\"\xb1\x01\n" +
+	"\x12live/sandbox.proto\x12\rlive.protocol\"\xe6\x01\n" +
 	"\aRequest\x120\n" +
 	"\x04open\x18\x01 \x01(\v2\x1a.live.protocol.OpenRequestH\x00R\x04open\x12-\n" +
 	"\x03run\x18\x02 \x01(\v2\x19.live.protocol.RunRequestH\x00R\x03run\x12:\n" +
-	"\acontrol\x18\x8c\x01 \x01(\v2\x1d.live.protocol.ControlRequestH\x00R\acontrolB\t\n" +
-	"\arequest\"\xd3\x02\n" +
+	"\acontrol\x18\x8c\x01 \x01(\v2\x1d.live.protocol.ControlRequestH\x00R\acontrol\x123\n" +
+	"\x05pause\x18x \x01(\v2\x1b.live.protocol.PauseRequestH\x00R\x05pauseB\t\n" +
+	"\arequest\"\x84\x03\n" +
 	"\bResponse\x12/\n" +
 	"\x06opened\x18\x01 \x01(\v2\x15.live.protocol.OpenedH\x00R\x06opened\x122\n" +
 	"\x05write\x18\x02 \x01(\v2\x1a.live.protocol.WriteRecordH\x00R\x05write\x128\n" +
@@ -2739,9 +3180,10 @@ const file_live_sandbox_proto_rawDesc = "" +
 	"\x06failed\x18\a \x01(\v2\x16.live.protocol.FailureH\x00R\x06failed\x12<\n" +
 	"\n" +
 	"controlled\x18\x8c\x01 \x01(\v2\x19.live.protocol.ControlledH\x00R\n" +
-	"controlledB\n" +
+	"controlled\x12/\n" +
+	"\x06paused\x18x \x01(\v2\x15.live.protocol.PausedH\x00R\x06pausedB\n" +
 	"\n" +
-	"\bresponse\"\x8b\b\n" +
+	"\bresponse\"\xea\t\n" +
 	"\vOpenRequest\x12\x12\n" +
 	"\x04crds\x18\x01 \x03(\tR\x04crds\x12\x14\n" +
 	"\x05apply\x18\x02 \x03(\tR\x05apply\x127\n" +
@@ -2774,14 +3216,43 @@ const file_live_sandbox_proto_rawDesc = "" +
 	"\x0fservice_account\x18\x17 \x01(\tR\x0eserviceAccount\x121\n" +
 	"\x14disabled_controllers\x18\x18 \x03(\tR\x13disabledControllers\x12)\n" +
 	"\x10allowed_outcomes\x18U \x03(\tR\x0fallowedOutcomes\x12\x14\n" +
-	"\x05focus\x18V \x03(\tR\x05focus\x1a>\n" +
+	"\x05focus\x18V \x03(\tR\x05focus\x12-\n" +
+	"\x06bundle\x18d \x01(\v2\x15.live.protocol.BundleR\x06bundle\x124\n" +
+	"\tprocesses\x18e \x03(\v2\x16.live.protocol.ProcessR\tprocesses\x12+\n" +
+	"\x11default_namespace\x18f \x01(\tR\x10defaultNamespace\x12K\n" +
+	"\x11step_expectations\x18g \x03(\v2\x1e.live.protocol.StepExpectationR\x10stepExpectations\x1a>\n" +
 	"\x10EnvironmentEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"R\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"H\n" +
+	"\x06Bundle\x12\x14\n" +
+	"\x05paths\x18\x01 \x03(\tR\x05paths\x12\x14\n" +
+	"\x05title\x18\x02 \x01(\tR\x05title\x12\x12\n" +
+	"\x04skip\x18\x03 \x03(\tR\x04skip\"\xa5\x02\n" +
+	"\aProcess\x12\x18\n" +
+	"\acommand\x18\x01 \x03(\tR\acommand\x12#\n" +
+	"\rreplaces_args\x18\x02 \x01(\bR\freplacesArgs\x12\x12\n" +
+	"\x04args\x18\x03 \x03(\tR\x04args\x12I\n" +
+	"\venvironment\x18\x04 \x03(\v2'.live.protocol.Process.EnvironmentEntryR\venvironment\x12\x1e\n" +
+	"\n" +
+	"deployment\x18\x05 \x01(\tR\n" +
+	"deployment\x12\x1c\n" +
+	"\tcontainer\x18\x06 \x01(\tR\tcontainer\x1a>\n" +
+	"\x10EnvironmentEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"E\n" +
+	"\x0fStepExpectation\x12\x12\n" +
+	"\x04step\x18\x01 \x01(\x05R\x04step\x12\x1e\n" +
+	"\n" +
+	"expression\x18\x02 \x01(\tR\n" +
+	"expression\"\xaa\x01\n" +
 	"\fWorkloadStep\x12\x1d\n" +
 	"\n" +
 	"apply_path\x18\x01 \x01(\tR\tapplyPath\x12#\n" +
-	"\rdelete_object\x18\x02 \x01(\tR\fdeleteObject\"\x9b\x02\n" +
+	"\rdelete_object\x18\x02 \x01(\tR\fdeleteObject\x12!\n" +
+	"\fpatch_object\x18d \x01(\tR\vpatchObject\x12\x14\n" +
+	"\x05patch\x18e \x01(\tR\x05patch\x12\x1d\n" +
+	"\n" +
+	"advance_ms\x18f \x01(\x03R\tadvanceMs\"\x9b\x02\n" +
 	"\n" +
 	"RunRequest\x12\x1a\n" +
 	"\bsnapshot\x18\x01 \x01(\tR\bsnapshot\x12\x18\n" +
@@ -2792,7 +3263,15 @@ const file_live_sandbox_proto_rawDesc = "" +
 	"timeout_ms\x18\x05 \x01(\x03R\ttimeoutMs\x1a>\n" +
 	"\x10EnvironmentEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xd3\x01\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"D\n" +
+	"\fPauseRequest\x12\x1a\n" +
+	"\bsnapshot\x18\x01 \x01(\tR\bsnapshot\x12\x18\n" +
+	"\aaddress\x18\x02 \x01(\tR\aaddress\"B\n" +
+	"\x06Paused\x12\x18\n" +
+	"\aaddress\x18\x01 \x01(\tR\aaddress\x12\x1e\n" +
+	"\n" +
+	"kubeconfig\x18\x02 \x01(\tR\n" +
+	"kubeconfig\"\xd3\x01\n" +
 	"\vWriteTarget\x12\x12\n" +
 	"\x04verb\x18\x01 \x01(\tR\x04verb\x12\x14\n" +
 	"\x05group\x18\x02 \x01(\tR\x05group\x12\x12\n" +
@@ -2841,10 +3320,11 @@ const file_live_sandbox_proto_rawDesc = "" +
 	"\askipped\x18\x04 \x03(\v2\x1b.live.protocol.SkippedInputR\askipped\x12\x16\n" +
 	"\x06limits\x18\x05 \x03(\tR\x06limits\x12#\n" +
 	"\rvirtual_clock\x18\x06 \x01(\bR\fvirtualClock\x12'\n" +
-	"\x0fservice_account\x18\a \x01(\tR\x0eserviceAccount\":\n" +
+	"\x0fservice_account\x18\a \x01(\tR\x0eserviceAccount\"V\n" +
 	"\fSkippedInput\x12\x12\n" +
 	"\x04file\x18\x01 \x01(\tR\x04file\x12\x16\n" +
-	"\x06reason\x18\x02 \x01(\tR\x06reason\"\xe3\x05\n" +
+	"\x06reason\x18\x02 \x01(\tR\x06reason\x12\x1a\n" +
+	"\bunusable\x18d \x01(\bR\bunusable\"\x80\x06\n" +
 	"\vWriteRecord\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\rR\x06number\x121\n" +
 	"\x02by\x18\x02 \x01(\x0e2!.live.protocol.WriteRecord.WriterR\x02by\x12\x14\n" +
@@ -2872,13 +3352,14 @@ const file_live_sandbox_proto_rawDesc = "" +
 	"violations\x18\x16 \x03(\v2\x1e.live.protocol.InvariantResultR\n" +
 	"violations\x12 \n" +
 	"\fout_of_focus\x18U \x01(\bR\n" +
-	"outOfFocus\"=\n" +
+	"outOfFocus\x12\x1b\n" +
+	"\tlog_lines\x18x \x01(\rR\blogLines\"=\n" +
 	"\x06Writer\x12\x0e\n" +
 	"\n" +
 	"CONTROLLER\x10\x00\x12\v\n" +
 	"\aCLUSTER\x10\x01\x12\b\n" +
 	"\x04USER\x10\x02\x12\f\n" +
-	"\bEXTERNAL\x10\x03\"\x92\x02\n" +
+	"\bEXTERNAL\x10\x03\"\xaf\x02\n" +
 	"\tConverged\x12\x1a\n" +
 	"\bsnapshot\x18\x01 \x01(\tR\bsnapshot\x12\x12\n" +
 	"\x04step\x18\x02 \x01(\x05R\x04step\x12\x16\n" +
@@ -2888,7 +3369,8 @@ const file_live_sandbox_proto_rawDesc = "" +
 	"violations\x18\x05 \x03(\v2\x1e.live.protocol.InvariantResultR\n" +
 	"violations\x129\n" +
 	"\bperiodic\x18\x06 \x03(\v2\x1d.live.protocol.PeriodicChangeR\bperiodic\x12'\n" +
-	"\x0fallowed_outcome\x18U \x01(\tR\x0eallowedOutcome\"w\n" +
+	"\x0fallowed_outcome\x18U \x01(\tR\x0eallowedOutcome\x12\x1b\n" +
+	"\tlog_lines\x18x \x01(\rR\blogLines\"w\n" +
 	"\x0ePeriodicChange\x12\x1d\n" +
 	"\n" +
 	"group_kind\x18\x01 \x01(\tR\tgroupKind\x12\x1c\n" +
@@ -2900,7 +3382,7 @@ const file_live_sandbox_proto_rawDesc = "" +
 	"conditions\x18\x01 \x03(\tR\n" +
 	"conditions\x12\x16\n" +
 	"\x06errors\x18\x02 \x03(\tR\x06errors\x12\x14\n" +
-	"\x05unmet\x18\x03 \x03(\tR\x05unmet\"\xfb\x03\n" +
+	"\x05unmet\x18\x03 \x03(\tR\x05unmet\"\x8d\x04\n" +
 	"\x05Ended\x123\n" +
 	"\x06reason\x18\x01 \x01(\x0e2\x1b.live.protocol.Ended.ReasonR\x06reason\x12\x12\n" +
 	"\x04code\x18\x02 \x01(\x05R\x04code\x12\x1a\n" +
@@ -2916,7 +3398,8 @@ const file_live_sandbox_proto_rawDesc = "" +
 	" \x01(\rR\brestarts\x12%\n" +
 	"\x0estale_readable\x18\v \x03(\tR\rstaleReadable\x12-\n" +
 	"\x06timing\x18\f \x01(\v2\x15.live.protocol.TimingR\x06timing\x12#\n" +
-	"\rread_directly\x18\r \x03(\tR\freadDirectly\"P\n" +
+	"\rread_directly\x18\r \x03(\tR\freadDirectly\x12\x10\n" +
+	"\x03log\x18x \x01(\tR\x03log\"P\n" +
 	"\x06Reason\x12\x0f\n" +
 	"\vUNSPECIFIED\x10\x00\x12\f\n" +
 	"\bFINISHED\x10\x01\x12\x0e\n" +
@@ -2984,7 +3467,7 @@ const file_live_sandbox_proto_rawDesc = "" +
 	"\x06SERVER\x10\x00\x12\t\n" +
 	"\x05INPUT\x10\x01\x12\x0e\n" +
 	"\n" +
-	"CONTROLLER\x10\x02\"\xea\x04\n" +
+	"CONTROLLER\x10\x02\"\x94\x05\n" +
 	"\bSnapshot\x12>\n" +
 	"\aobjects\x18\x01 \x03(\v2$.live.protocol.Snapshot.ObjectsEntryR\aobjects\x12A\n" +
 	"\bversions\x18\x02 \x03(\v2%.live.protocol.Snapshot.VersionsEntryR\bversions\x12\x18\n" +
@@ -2998,7 +3481,8 @@ const file_live_sandbox_proto_rawDesc = "" +
 	"\atime_ms\x18\t \x01(\x03R\x06timeMs\x12\x14\n" +
 	"\x05locks\x18\n" +
 	" \x03(\tR\x05locks\x12\x16\n" +
-	"\x06hidden\x18\x0f \x01(\tR\x06hidden\x1a:\n" +
+	"\x06hidden\x18\x0f \x01(\tR\x06hidden\x12(\n" +
+	"\x10advance_until_ms\x18d \x01(\x03R\x0eadvanceUntilMs\x1a:\n" +
 	"\fObjectsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\x1a;\n" +
@@ -3026,7 +3510,7 @@ func file_live_sandbox_proto_rawDescGZIP() []byte {
 }
 
 var file_live_sandbox_proto_enumTypes = make([]protoimpl.EnumInfo, 4)
-var file_live_sandbox_proto_msgTypes = make([]protoimpl.MessageInfo, 31)
+var file_live_sandbox_proto_msgTypes = make([]protoimpl.MessageInfo, 37)
 var file_live_sandbox_proto_goTypes = []any{
 	(Fault_Kind)(0),                // 0: live.protocol.Fault.Kind
 	(WriteRecord_Writer)(0),        // 1: live.protocol.WriteRecord.Writer
@@ -3035,77 +3519,89 @@ var file_live_sandbox_proto_goTypes = []any{
 	(*Request)(nil),                // 4: live.protocol.Request
 	(*Response)(nil),               // 5: live.protocol.Response
 	(*OpenRequest)(nil),            // 6: live.protocol.OpenRequest
-	(*WorkloadStep)(nil),           // 7: live.protocol.WorkloadStep
-	(*RunRequest)(nil),             // 8: live.protocol.RunRequest
-	(*WriteTarget)(nil),            // 9: live.protocol.WriteTarget
-	(*Fault)(nil),                  // 10: live.protocol.Fault
-	(*Opened)(nil),                 // 11: live.protocol.Opened
-	(*SkippedInput)(nil),           // 12: live.protocol.SkippedInput
-	(*WriteRecord)(nil),            // 13: live.protocol.WriteRecord
-	(*Converged)(nil),              // 14: live.protocol.Converged
-	(*PeriodicChange)(nil),         // 15: live.protocol.PeriodicChange
-	(*Health)(nil),                 // 16: live.protocol.Health
-	(*Ended)(nil),                  // 17: live.protocol.Ended
-	(*Timing)(nil),                 // 18: live.protocol.Timing
-	(*InvariantResult)(nil),        // 19: live.protocol.InvariantResult
-	(*ControlRequest)(nil),         // 20: live.protocol.ControlRequest
-	(*HttpMessage)(nil),            // 21: live.protocol.HttpMessage
-	(*Controlled)(nil),             // 22: live.protocol.Controlled
-	(*Failure)(nil),                // 23: live.protocol.Failure
-	(*Snapshot)(nil),               // 24: live.protocol.Snapshot
-	(*ExecRecord)(nil),             // 25: live.protocol.ExecRecord
-	nil,                            // 26: live.protocol.OpenRequest.EnvironmentEntry
-	nil,                            // 27: live.protocol.RunRequest.EnvironmentEntry
-	(*ControlRequest_Start)(nil),   // 28: live.protocol.ControlRequest.Start
-	(*ControlRequest_Cluster)(nil), // 29: live.protocol.ControlRequest.Cluster
-	nil,                            // 30: live.protocol.Controlled.ChangedEntry
-	nil,                            // 31: live.protocol.Controlled.PodLogsEntry
-	nil,                            // 32: live.protocol.Snapshot.ObjectsEntry
-	nil,                            // 33: live.protocol.Snapshot.VersionsEntry
-	nil,                            // 34: live.protocol.Snapshot.LogsEntry
+	(*Bundle)(nil),                 // 7: live.protocol.Bundle
+	(*Process)(nil),                // 8: live.protocol.Process
+	(*StepExpectation)(nil),        // 9: live.protocol.StepExpectation
+	(*WorkloadStep)(nil),           // 10: live.protocol.WorkloadStep
+	(*RunRequest)(nil),             // 11: live.protocol.RunRequest
+	(*PauseRequest)(nil),           // 12: live.protocol.PauseRequest
+	(*Paused)(nil),                 // 13: live.protocol.Paused
+	(*WriteTarget)(nil),            // 14: live.protocol.WriteTarget
+	(*Fault)(nil),                  // 15: live.protocol.Fault
+	(*Opened)(nil),                 // 16: live.protocol.Opened
+	(*SkippedInput)(nil),           // 17: live.protocol.SkippedInput
+	(*WriteRecord)(nil),            // 18: live.protocol.WriteRecord
+	(*Converged)(nil),              // 19: live.protocol.Converged
+	(*PeriodicChange)(nil),         // 20: live.protocol.PeriodicChange
+	(*Health)(nil),                 // 21: live.protocol.Health
+	(*Ended)(nil),                  // 22: live.protocol.Ended
+	(*Timing)(nil),                 // 23: live.protocol.Timing
+	(*InvariantResult)(nil),        // 24: live.protocol.InvariantResult
+	(*ControlRequest)(nil),         // 25: live.protocol.ControlRequest
+	(*HttpMessage)(nil),            // 26: live.protocol.HttpMessage
+	(*Controlled)(nil),             // 27: live.protocol.Controlled
+	(*Failure)(nil),                // 28: live.protocol.Failure
+	(*Snapshot)(nil),               // 29: live.protocol.Snapshot
+	(*ExecRecord)(nil),             // 30: live.protocol.ExecRecord
+	nil,                            // 31: live.protocol.OpenRequest.EnvironmentEntry
+	nil,                            // 32: live.protocol.Process.EnvironmentEntry
+	nil,                            // 33: live.protocol.RunRequest.EnvironmentEntry
+	(*ControlRequest_Start)(nil),   // 34: live.protocol.ControlRequest.Start
+	(*ControlRequest_Cluster)(nil), // 35: live.protocol.ControlRequest.Cluster
+	nil,                            // 36: live.protocol.Controlled.ChangedEntry
+	nil,                            // 37: live.protocol.Controlled.PodLogsEntry
+	nil,                            // 38: live.protocol.Snapshot.ObjectsEntry
+	nil,                            // 39: live.protocol.Snapshot.VersionsEntry
+	nil,                            // 40: live.protocol.Snapshot.LogsEntry
 }
 var file_live_sandbox_proto_depIdxs = []int32{
 	6,  // 0: live.protocol.Request.open:type_name -> live.protocol.OpenRequest
-	8,  // 1: live.protocol.Request.run:type_name -> live.protocol.RunRequest
-	20, // 2: live.protocol.Request.control:type_name -> live.protocol.ControlRequest
-	11, // 3: live.protocol.Response.opened:type_name -> live.protocol.Opened
-	13, // 4: live.protocol.Response.write:type_name -> live.protocol.WriteRecord
-	14, // 5: live.protocol.Response.converged:type_name -> live.protocol.Converged
-	17, // 6: live.protocol.Response.ended:type_name -> live.protocol.Ended
-	23, // 7: live.protocol.Response.failed:type_name -> live.protocol.Failure
-	22, // 8: live.protocol.Response.controlled:type_name -> live.protocol.Controlled
-	7,  // 9: live.protocol.OpenRequest.workload:type_name -> live.protocol.WorkloadStep
-	26, // 10: live.protocol.OpenRequest.environment:type_name -> live.protocol.OpenRequest.EnvironmentEntry
-	27, // 11: live.protocol.RunRequest.environment:type_name -> live.protocol.RunRequest.EnvironmentEntry
-	10, // 12: live.protocol.RunRequest.fault:type_name -> live.protocol.Fault
-	0,  // 13: live.protocol.Fault.kind:type_name -> live.protocol.Fault.Kind
-	9,  // 14: live.protocol.Fault.write:type_name -> live.protocol.WriteTarget
-	12, // 15: live.protocol.Opened.skipped:type_name -> live.protocol.SkippedInput
-	1,  // 16: live.protocol.WriteRecord.by:type_name -> live.protocol.WriteRecord.Writer
-	19, // 17: live.protocol.WriteRecord.violations:type_name -> live.protocol.InvariantResult
-	19, // 18: live.protocol.Converged.violations:type_name -> live.protocol.InvariantResult
-	15, // 19: live.protocol.Converged.periodic:type_name -> live.protocol.PeriodicChange
-	2,  // 20: live.protocol.Ended.reason:type_name -> live.protocol.Ended.Reason
-	16, // 21: live.protocol.Ended.health:type_name -> live.protocol.Health
-	18, // 22: live.protocol.Ended.timing:type_name -> live.protocol.Timing
-	28, // 23: live.protocol.ControlRequest.start:type_name -> live.protocol.ControlRequest.Start
-	21, // 24: live.protocol.ControlRequest.send:type_name -> live.protocol.HttpMessage
-	21, // 25: live.protocol.ControlRequest.respond:type_name -> live.protocol.HttpMessage
-	29, // 26: live.protocol.ControlRequest.cluster:type_name -> live.protocol.ControlRequest.Cluster
-	21, // 27: live.protocol.Controlled.response:type_name -> live.protocol.HttpMessage
-	21, // 28: live.protocol.Controlled.held:type_name -> live.protocol.HttpMessage
-	30, // 29: live.protocol.Controlled.changed:type_name -> live.protocol.Controlled.ChangedEntry
-	31, // 30: live.protocol.Controlled.pod_logs:type_name -> live.protocol.Controlled.PodLogsEntry
-	3,  // 31: live.protocol.Failure.source:type_name -> live.protocol.Failure.Source
-	32, // 32: live.protocol.Snapshot.objects:type_name -> live.protocol.Snapshot.ObjectsEntry
-	33, // 33: live.protocol.Snapshot.versions:type_name -> live.protocol.Snapshot.VersionsEntry
-	25, // 34: live.protocol.Snapshot.execs:type_name -> live.protocol.ExecRecord
-	34, // 35: live.protocol.Snapshot.logs:type_name -> live.protocol.Snapshot.LogsEntry
-	36, // [36:36] is the sub-list for method output_type
-	36, // [36:36] is the sub-list for method input_type
-	36, // [36:36] is the sub-list for extension type_name
-	36, // [36:36] is the sub-list for extension extendee
-	0,  // [0:36] is the sub-list for field type_name
+	11, // 1: live.protocol.Request.run:type_name -> live.protocol.RunRequest
+	25, // 2: live.protocol.Request.control:type_name -> live.protocol.ControlRequest
+	12, // 3: live.protocol.Request.pause:type_name -> live.protocol.PauseRequest
+	16, // 4: live.protocol.Response.opened:type_name -> live.protocol.Opened
+	18, // 5: live.protocol.Response.write:type_name -> live.protocol.WriteRecord
+	19, // 6: live.protocol.Response.converged:type_name -> live.protocol.Converged
+	22, // 7: live.protocol.Response.ended:type_name -> live.protocol.Ended
+	28, // 8: live.protocol.Response.failed:type_name -> live.protocol.Failure
+	27, // 9: live.protocol.Response.controlled:type_name -> live.protocol.Controlled
+	13, // 10: live.protocol.Response.paused:type_name -> live.protocol.Paused
+	10, // 11: live.protocol.OpenRequest.workload:type_name -> live.protocol.WorkloadStep
+	31, // 12: live.protocol.OpenRequest.environment:type_name -> live.protocol.OpenRequest.EnvironmentEntry
+	7,  // 13: live.protocol.OpenRequest.bundle:type_name -> live.protocol.Bundle
+	8,  // 14: live.protocol.OpenRequest.processes:type_name -> live.protocol.Process
+	9,  // 15: live.protocol.OpenRequest.step_expectations:type_name -> live.protocol.StepExpectation
+	32, // 16: live.protocol.Process.environment:type_name -> live.protocol.Process.EnvironmentEntry
+	33, // 17: live.protocol.RunRequest.environment:type_name -> live.protocol.RunRequest.EnvironmentEntry
+	15, // 18: live.protocol.RunRequest.fault:type_name -> live.protocol.Fault
+	0,  // 19: live.protocol.Fault.kind:type_name -> live.protocol.Fault.Kind
+	14, // 20: live.protocol.Fault.write:type_name -> live.protocol.WriteTarget
+	17, // 21: live.protocol.Opened.skipped:type_name -> live.protocol.SkippedInput
+	1,  // 22: live.protocol.WriteRecord.by:type_name -> live.protocol.WriteRecord.Writer
+	24, // 23: live.protocol.WriteRecord.violations:type_name -> live.protocol.InvariantResult
+	24, // 24: live.protocol.Converged.violations:type_name -> live.protocol.InvariantResult
+	20, // 25: live.protocol.Converged.periodic:type_name -> live.protocol.PeriodicChange
+	2,  // 26: live.protocol.Ended.reason:type_name -> live.protocol.Ended.Reason
+	21, // 27: live.protocol.Ended.health:type_name -> live.protocol.Health
+	23, // 28: live.protocol.Ended.timing:type_name -> live.protocol.Timing
+	34, // 29: live.protocol.ControlRequest.start:type_name -> live.protocol.ControlRequest.Start
+	26, // 30: live.protocol.ControlRequest.send:type_name -> live.protocol.HttpMessage
+	26, // 31: live.protocol.ControlRequest.respond:type_name -> live.protocol.HttpMessage
+	35, // 32: live.protocol.ControlRequest.cluster:type_name -> live.protocol.ControlRequest.Cluster
+	26, // 33: live.protocol.Controlled.response:type_name -> live.protocol.HttpMessage
+	26, // 34: live.protocol.Controlled.held:type_name -> live.protocol.HttpMessage
+	36, // 35: live.protocol.Controlled.changed:type_name -> live.protocol.Controlled.ChangedEntry
+	37, // 36: live.protocol.Controlled.pod_logs:type_name -> live.protocol.Controlled.PodLogsEntry
+	3,  // 37: live.protocol.Failure.source:type_name -> live.protocol.Failure.Source
+	38, // 38: live.protocol.Snapshot.objects:type_name -> live.protocol.Snapshot.ObjectsEntry
+	39, // 39: live.protocol.Snapshot.versions:type_name -> live.protocol.Snapshot.VersionsEntry
+	30, // 40: live.protocol.Snapshot.execs:type_name -> live.protocol.ExecRecord
+	40, // 41: live.protocol.Snapshot.logs:type_name -> live.protocol.Snapshot.LogsEntry
+	42, // [42:42] is the sub-list for method output_type
+	42, // [42:42] is the sub-list for method input_type
+	42, // [42:42] is the sub-list for extension type_name
+	42, // [42:42] is the sub-list for extension extendee
+	0,  // [0:42] is the sub-list for field type_name
 }
 
 func init() { file_live_sandbox_proto_init() }
@@ -3117,6 +3613,7 @@ func file_live_sandbox_proto_init() {
 		(*Request_Open)(nil),
 		(*Request_Run)(nil),
 		(*Request_Control)(nil),
+		(*Request_Pause)(nil),
 	}
 	file_live_sandbox_proto_msgTypes[1].OneofWrappers = []any{
 		(*Response_Opened)(nil),
@@ -3125,8 +3622,9 @@ func file_live_sandbox_proto_init() {
 		(*Response_Ended)(nil),
 		(*Response_Failed)(nil),
 		(*Response_Controlled)(nil),
+		(*Response_Paused)(nil),
 	}
-	file_live_sandbox_proto_msgTypes[16].OneofWrappers = []any{
+	file_live_sandbox_proto_msgTypes[21].OneofWrappers = []any{
 		(*ControlRequest_Start_)(nil),
 		(*ControlRequest_KillAll)(nil),
 		(*ControlRequest_Send)(nil),
@@ -3141,7 +3639,7 @@ func file_live_sandbox_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_live_sandbox_proto_rawDesc), len(file_live_sandbox_proto_rawDesc)),
 			NumEnums:      4,
-			NumMessages:   31,
+			NumMessages:   37,
 			NumExtensions: 0,
 			NumServices:   0,
 		},
