@@ -410,14 +410,14 @@ void AddMerge(CLI::App& root, Invocation& parsed) {
 }
 
 void AddReplay(CLI::App& root, Invocation& parsed) {
-  CLI::App& app =
-      AddCommand(root, "replay", "Replay a saved run against the current code",
-                 {"Exit codes: 0 no violation; 1 a property is violated; 2 invalid input; 125 the "
-                  "code diverges from the schedule, so the result is inconclusive.",
-                  "With --live, also: 125 the real system differs from the simulator; 3 a step "
-                  "cannot be done live, or the replay was interrupted.",
-                  "A schedule saved by `try` supports only --json, --html, --bisect, --pause-at and "
-                  "--allow-host-network, and has the exit codes of `try`."});
+  CLI::App& app = AddCommand(
+      root, "replay", "Replay a saved run against the current code",
+      {"Exit codes: 0 no violation; 1 a property is violated; 2 invalid input; 125 the "
+       "code diverges from the schedule, so the result is inconclusive.",
+       "With --live, also: 125 the real system differs from the simulator; 3 a step "
+       "cannot be done live, or the replay was interrupted.",
+       "A schedule saved by `try` supports only --json, --html, --bisect, --pause-at and "
+       "--allow-host-network, and has the exit codes of `try`."});
   auto& options = Bind<ReplayOptions>(app, parsed);
   app.add_option("FILE", options.file, "A schedule saved by gate, try or witness")->required();
   AddDesign(app, options.design);

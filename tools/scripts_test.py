@@ -471,7 +471,7 @@ class NightlyTest(ScriptTestCase):
 
     def test_a_failed_stage_fails_the_run_without_stopping_the_others(self):
         run = self.run_script("tools/nightly", "--seed", "7", "--mutants", "3")
-        self.assertEqual((run.returncode, run.out.count(" passed ")), (1, 11))
+        self.assertEqual((run.returncode, run.out.count(" passed ")), (1, 13))
         self.assertIn("race FAILED", run.out)
         self.assertIn("RC_PARAMS=seed=7 ", self.calls("stages")[3])
         self.assertEqual(self.calls("stages")[5], "--seed 7 --sample 3")

@@ -84,6 +84,10 @@ class Project : public TryExtension {
   absl::StatusOr<int> Run() {
     reports_known_ = true;
     if (workloads_.size() == 1) return RunTry(Begin(workloads_[0]));
+    if (!flags_.shard.empty()) {
+      return UsageError("--shard divides one workload; add --workload, such as --workload ",
+                        workloads_[0].name);
+    }
     const volatile std::sig_atomic_t* interrupted = InstallInterruptHandler();
     for (const Workload& workload : workloads_) {
       TryOptions options = Begin(workload);

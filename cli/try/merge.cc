@@ -255,6 +255,20 @@ void MergeLines(const Shards& shards, reports::Result& merged) {
   }
 }
 
+// No shard is complete by itself, so none reports a known finding as gone.
+void MergeKnown(const Shards& shards, reports::Result& merged) {
+  std::map<std::string, reports::KnownReport*> by_id;
+  for (const ShardFile& file : shards) {
+    for (const reports::KnownReport& one : file.result.known()) {
+      reports::KnownReport*& known = by_id[one.id()];
+      const uint32_t earlier = known == nullptr ? 0 : known->schedules();
+      if (known == nullptr) known = merged.add_known();
+      *known = one;
+      known->set_schedules(earlier + one.schedules());
+    }
+  }
+}
+
 void SetMergedVerdict(reports::Result& merged) {
   const auto set = [&](const char* verdict, const std::string& headline) {
     merged.set_verdict(verdict);
@@ -267,7 +281,7 @@ void SetMergedVerdict(reports::Result& merged) {
   } else if (!merged.incomplete().empty()) {
     set("undecided", merged.incomplete(0));
   } else {
-    set("passed", "no bugs");
+    set("passed", merged.known().empty() ? "no bugs" : "no new bugs");
   }
   QualifyHeadline(merged);
   for (const std::string& limit : merged.campaign().limits())
@@ -333,6 +347,7 @@ absl::StatusOr<reports::Result> MergeShards(std::vector<ShardFile> shards) {
   MergeChecks(shards, merged);
   CheckCoverage(shards, merged);
   MergeCounts(shards, merged);
+  MergeKnown(shards, merged);
   SetMergedVerdict(merged);
   return merged;
 }

@@ -69,7 +69,8 @@ void AddInputs(const TryOptions& options, const live::Campaign& campaign,
 
   live::protocol::OpenRequest open = settings.pool.open;
   std::string manifests;
-  for (auto* paths : {open.mutable_crds(), open.mutable_apply()}) {
+  for (auto* paths :
+       {open.mutable_crds(), open.mutable_apply(), open.mutable_bundle()->mutable_paths()}) {
     for (const std::string& path : *paths) manifests += ManifestIdentity(path) + "\n";
     paths->Clear();
   }
@@ -90,6 +91,12 @@ void AddInputs(const TryOptions& options, const live::Campaign& campaign,
     absl::StrAppend(&flags, "\n", absl::StrJoin(*list, "\t"));
   }
   add("flags", flags);
+  std::string known = settings.workload_name;
+  for (const live::KnownFinding& one : settings.known) {
+    absl::StrAppend(&known, "\n", absl::StrJoin(one.symptoms, "\t"), "\n",
+                    absl::StrJoin(one.faults, "\t"));
+  }
+  add("workload name or known findings", known);
   add("API server version", campaign.opened().version());
   add("clock (virtual or real)", campaign.opened().virtual_clock() ? "virtual" : "real");
 }
