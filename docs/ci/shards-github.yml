@@ -1,12 +1,10 @@
 # Crash-tests the controller of this repository in four shards, then merges their results.
 #
-# Set the repository variable STOPGAP_ARCHIVE to the URL of an archive from `./stopgap package`.
+# Replace OWNER with the owner of the repository that publishes Stopgap's releases.
 name: crash-test
 on: pull_request
 permissions:
   contents: read
-env:
-  STOPGAP_ARCHIVE: ${{ vars.STOPGAP_ARCHIVE }}
 jobs:
   shard:
     runs-on: ubuntu-latest
@@ -22,10 +20,10 @@ jobs:
           go-version-file: go.mod
       # All shards need the same binary.
       - run: go build -trimpath -o bin/manager ./cmd
-      - run: curl --fail --location "$STOPGAP_ARCHIVE" | tar -xz
-      # The report job decides the verdict. Only root can create network namespaces on this runner.
+      - uses: OWNER/stopgap@v0.1.0
+      # The report job decides the verdict.
       - run: >
-          sudo stopgap-linux-x86-64/stopgap try --shard ${{ matrix.shard }}/4 --time-budget 20m
+          stopgap try --shard ${{ matrix.shard }}/4 --time-budget 20m
           --crds config/crd/bases --apply config/samples --json shard-${{ matrix.shard }}.json
           -- bin/manager || test $? != 2
       - uses: actions/upload-artifact@v4
@@ -38,13 +36,13 @@ jobs:
     runs-on: ubuntu-latest
     timeout-minutes: 10
     steps:
-      - run: curl --fail --location "$STOPGAP_ARCHIVE" | tar -xz
+      - uses: OWNER/stopgap@v0.1.0
       - uses: actions/download-artifact@v4
         with:
           pattern: shard-*
           merge-multiple: true
       - run: >
-          stopgap-linux-x86-64/stopgap merge shard-*.json --html crash-test.html
+          stopgap merge shard-*.json --html crash-test.html
           --summary "$GITHUB_STEP_SUMMARY"
       - uses: actions/upload-artifact@v4
         if: failure()

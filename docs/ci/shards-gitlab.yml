@@ -8,7 +8,8 @@ stages:
 default:
   image: golang:1.26
   before_script:
-    - curl --fail --location "$STOPGAP_ARCHIVE" | tar -xz
+    - mkdir /opt/stopgap
+    - curl --fail --location "$STOPGAP_ARCHIVE" | tar -xz --strip-components=1 -C /opt/stopgap
 
 shard:
   stage: shard
@@ -19,7 +20,7 @@ shard:
     - go build -trimpath -o bin/manager ./cmd
     # The report job decides the verdict. For --allow-host-network, see gitlab.yml.
     - >-
-      stopgap-linux-x86-64/stopgap try --shard $CI_NODE_INDEX/$CI_NODE_TOTAL --time-budget 20m
+      /opt/stopgap/stopgap try --shard $CI_NODE_INDEX/$CI_NODE_TOTAL --time-budget 20m
       --crds config/crd/bases --apply config/samples --allow-host-network
       --json shard-$CI_NODE_INDEX.json -- bin/manager || test $? != 2
   artifacts:
@@ -30,7 +31,7 @@ report:
   stage: report
   timeout: 10 minutes
   script:
-    - stopgap-linux-x86-64/stopgap merge shard-*.json --junit crash-test.xml --html crash-test.html
+    - /opt/stopgap/stopgap merge shard-*.json --junit crash-test.xml --html crash-test.html
   artifacts:
     when: always
     reports:
