@@ -109,6 +109,8 @@ class SchemaChecker {
     std::vector<std::string> keys;
     for (const auto& property : properties.items()) keys.push_back(property.key());
     absl::c_sort(keys);
+    if (key.ends_with('s') && properties.contains(key.substr(0, key.size() - 1)))
+      keys = {key.substr(0, key.size() - 1)};
     return file_.Error(path, NearestTo(key, keys).empty()
                                  ? "unknown key; expected one of " + absl::StrJoin(keys, ", ")
                                  : "unknown key" + DidYouMean(key, keys));

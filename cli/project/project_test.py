@@ -138,7 +138,7 @@ class FileTest(ProjectTestCase):
     def test_schema_errors_have_a_line_and_a_remedy(self):
         for text, message in (
                 ("build: make", "1: the key processes is missing. The operator's processes"),
-                (GOOD + "ignores: []", "2: ignores: unknown key; did you mean ignore?"),
+                (GOOD + "invariants: []", "2: invariants: unknown key; did you mean invariant?"),
                 (GOOD + "allow-host-network: true", "2: allow-host-network: unknown key"),
                 ("processes:\n- command: a", "2: processes[0].command: expected a list, got a str"),
                 ("processes: []", "1: processes: must not be empty"),
@@ -325,6 +325,18 @@ class KnownTest(ProjectTestCase):
         self.stopgap(0, "try", "--workload=a")
         self.edit("random-name", "second-crash")
         self.assertIn("BUG 1  Task default/a", self.stopgap(1, "try", "--workload=a"))
+
+    def test_shards_keep_known_findings(self):
+        self.write({"b/kustomization.yaml": "resources: [t.yaml]", "b/t.yaml": TASK})
+        self.edit("known:", "install: {kustomize: b}\nknown:")
+        self.stopgap(1, "try", "--accept=later", "--workload=a")
+        self.assertIn("--workload", self.stopgap(2, "try", "--shard=1/2", "--json=1.json"))
+        for k in (1, 2):
+            self.stopgap(3, "try", "--workload=a", f"--shard={k}/2", f"--json={k}.json")
+        self.assertIn("no new bugs; 1 known finding", self.stopgap(0, "merge", "1.json", "2.json"))
+        self.write({"b/t.yaml": TASK.replace("save", "load")})
+        self.stopgap(3, "try", "--workload=a", "--shard=2/2", "--json=2.json")
+        self.assertIn("in its manifests", self.stopgap(2, "merge", "1.json", "2.json"))
 
     def test_an_untestable_workload_fails_every_format(self):
         self.edit("random-name", "misnamed")

@@ -55,6 +55,8 @@ reports::Result Labelled(const WorkloadResult& workload, const reports::Result& 
   for (reports::Check& check : *result.mutable_checks()) {
     check.set_group(workload.name);
     for (uint32_t& number : *check.mutable_cause()) number += all.causes_size();
+    for (uint32_t& number : *check.mutable_warning()) number += all.warnings_size();
+    if (!check.write().empty()) check.mutable_write()->insert(0, prefix);
   }
   if (workload.exit_code == kExitUsage || result.verdict().empty()) {
     reports::Check& check = *result.add_checks();

@@ -124,6 +124,7 @@ void Regroup(Findings& findings) {
     }
     if (roots.empty()) continue;
     finding.set_title(roots[0].title());
+    finding.set_id(roots[0].id());
     finding.set_property(roots[0].property());
     finding.set_expected(roots[0].expected());
     groups.push_back(std::move(finding));
@@ -249,22 +250,17 @@ void MergeLines(const Shards& shards, reports::Result& merged) {
       AddLine(line, *campaign.mutable_untested());
     for (const std::string& line : part.campaign().limits())
       AddLine(line, *campaign.mutable_limits());
+    for (const reports::KnownReport& known : part.known()) {
+      const auto same = absl::c_find_if(*merged.mutable_known(),
+                                        [&](const auto& one) { return one.id() == known.id(); });
+      if (same == merged.mutable_known()->end()) {
+        *merged.add_known() = known;
+      } else {
+        same->set_schedules(same->schedules() + known.schedules());
+      }
+    }
     for (const reports::MaskedField& field : part.masked_fields()) {
       if (masked.emplace(field.object(), field.field()).second) *merged.add_masked_fields() = field;
-    }
-  }
-}
-
-// No shard is complete by itself, so none reports a known finding as gone.
-void MergeKnown(const Shards& shards, reports::Result& merged) {
-  std::map<std::string, reports::KnownReport*> by_id;
-  for (const ShardFile& file : shards) {
-    for (const reports::KnownReport& one : file.result.known()) {
-      reports::KnownReport*& known = by_id[one.id()];
-      const uint32_t earlier = known == nullptr ? 0 : known->schedules();
-      if (known == nullptr) known = merged.add_known();
-      *known = one;
-      known->set_schedules(earlier + one.schedules());
     }
   }
 }
@@ -282,6 +278,10 @@ void SetMergedVerdict(reports::Result& merged) {
     set("undecided", merged.incomplete(0));
   } else {
     set("passed", merged.known().empty() ? "no bugs" : "no new bugs");
+  }
+  if (!merged.known().empty()) {
+    absl::StrAppend(merged.mutable_headline(), "; ",
+                    reports::Plural(merged.known_size(), "known finding"));
   }
   QualifyHeadline(merged);
   for (const std::string& limit : merged.campaign().limits())
@@ -347,7 +347,6 @@ absl::StatusOr<reports::Result> MergeShards(std::vector<ShardFile> shards) {
   MergeChecks(shards, merged);
   CheckCoverage(shards, merged);
   MergeCounts(shards, merged);
-  MergeKnown(shards, merged);
   SetMergedVerdict(merged);
   return merged;
 }

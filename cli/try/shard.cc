@@ -30,6 +30,7 @@ std::string FileDigestOr(const std::string& word) {
 
 // Identifies a command by the contents of its program and of the files among its arguments.
 std::string CommandIdentity(std::vector<std::string> command) {
+  if (command.empty()) return "";
   const std::string path = GetEnv("PATH");
   for (const absl::string_view directory : absl::StrSplit(path, ':')) {
     if (absl::StrContains(command[0], '/')) break;
@@ -79,6 +80,11 @@ void AddInputs(const TryOptions& options, const live::Campaign& campaign,
     step.clear_apply_path();
   }
   add("manifests", manifests);
+  std::string processes;
+  for (const live::protocol::Process& process : open.processes())
+    processes += CommandIdentity({process.command().begin(), process.command().end()}) + "\n";
+  add("processes", processes);
+  add("project file", FileDigestOr(options.config));
 
   // These may differ between machines. Inherited values must not be derivable from a digest.
   open.clear_assets();
@@ -91,12 +97,7 @@ void AddInputs(const TryOptions& options, const live::Campaign& campaign,
     absl::StrAppend(&flags, "\n", absl::StrJoin(*list, "\t"));
   }
   add("flags", flags);
-  std::string known = settings.workload_name;
-  for (const live::KnownFinding& one : settings.known) {
-    absl::StrAppend(&known, "\n", absl::StrJoin(one.symptoms, "\t"), "\n",
-                    absl::StrJoin(one.faults, "\t"));
-  }
-  add("workload name or known findings", known);
+  add("workload name", settings.workload_name);
   add("API server version", campaign.opened().version());
   add("clock (virtual or real)", campaign.opened().virtual_clock() ? "virtual" : "real");
 }
@@ -124,6 +125,7 @@ void AddRoots(const live::Campaign& campaign, const live::Cause& cause,
     root.set_key(absl::StrCat(static_cast<int>(difference.kind), " ", difference.object, " ",
                               difference.field));
     root.set_title(TitleOf({.differences = {difference}, .results = {}}));
+    root.set_id(live::IdOf({.differences = {difference}, .results = {}}));
     root.set_property(live::RequirementOf(difference.kind).name);
     root.set_expected(live::RequirementOf(difference.kind).text);
   }
