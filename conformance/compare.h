@@ -56,7 +56,7 @@ class Comparison {
   Json Translate(const std::string& path, const Json& simulated);
 
   Renaming renaming_;
-  std::map<Json, Json> descriptions_;  // The live values of fields that only describe.
+  std::map<Json, Json> descriptions_;            // The live values of fields that only describe.
   std::map<std::string, std::string> synonyms_;  // Simulated text by live text.
   std::vector<Difference> found_;
 };
