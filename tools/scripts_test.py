@@ -464,7 +464,7 @@ class NightlyTest(ScriptTestCase):
         shutil.copy(os.path.join(TREE, "tools/nightly"), os.path.join(self.clone, "tools"))
         for name in ("stopgap", "tools/test", "tools/go", "tools/mutants.py",
                      "tools/mutation_score.py", "tools/same_bytes", "live/cases/cases_test.py",
-                     "tools/job_test.py"):
+                     "tools/job_test.py", "cli/project/project_test.py"):
             self.write(f"a clone/{name}", '#!/bin/bash\necho "$*" >>"$LOG/stages"\n'
                                           '[[ ! $* =~ -race|older$|exchanged ]]\n')
             os.chmod(os.path.join(self.clone, name), 0o755)
