@@ -56,11 +56,11 @@ class Kubelet:
         self.killed = None
 
     def local(self, text):
-        return re.sub(r"(?<![\w.])/(work|results|tmp)\b", lambda m: str(self.paths[m[1]]), text)
+        return re.sub(r"(?<![\w.])/(project|results|tmp)\b", lambda m: str(self.paths[m[1]]), text)
 
     def start(self, pod):
         container, = pod.spec.containers
-        environment = dict(os.environ, PATH=f"{self.paths['work']}:{os.environ['PATH']}")
+        environment = dict(os.environ, PATH=f"{self.paths['project']}:{os.environ['PATH']}")
         for variable in container.env or []:  # The Job controller adds JOB_COMPLETION_INDEX.
             field, key = re.fullmatch(r"metadata\.(\w+)\['(.*)'\]",
                                       variable.value_from.field_ref.field_path).groups()
@@ -138,7 +138,7 @@ class JobTest(unittest.TestCase):
         """Follows the steps at the top of a manifest, and returns the volume's directory."""
         results = self.work / f"results-of-{prefix}"
         results.mkdir()
-        kubelet = Kubelet({"work": self.work, "results": results, "tmp": self.work / "scratch"},
+        kubelet = Kubelet({"project": self.work, "results": results, "tmp": self.work / "tmp"},
                           kill_after_s)
         self.addCleanup(kubelet.stop)
         kubectl = [KUBECTL, "--kubeconfig", self.kubeconfig, "--cache-dir", self.work / "cache",

@@ -6,7 +6,7 @@
 #   kubectl logs --follow job/gate-merge
 #
 # gate-merge succeeds only if the gate passes. The reports stay on the volume; use a new one for
-# each run. Your image needs a checkout in /work in which `./stopgap --version` has run.
+# each run. Your image needs a checkout in /project in which `./stopgap --version` has run.
 apiVersion: v1
 kind: PersistentVolumeClaim
 metadata:
@@ -33,7 +33,7 @@ spec:
       containers:
         - name: shard
           image: registry.example/stopgap-checkout
-          workingDir: /work
+          workingDir: /project
           # The merge decides the verdict. A shard fails, and is retried, only if it cannot run.
           command:
             - sh
@@ -72,7 +72,7 @@ spec:
           command:
             - sh
             - -c
-            - /work/stopgap merge shard-*.json --json result.json --html result.html
+            - /project/stopgap merge shard-*.json --json result.json --html result.html
           volumeMounts:
             - {name: results, mountPath: /results}
       volumes:

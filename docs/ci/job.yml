@@ -7,7 +7,7 @@
 #
 # stopgap-merge succeeds only if the campaign passes. The reports stay on the volume; use a new one
 # for each campaign. Your image needs a shell, the archive from `./stopgap package` on PATH, and
-# your controller and manifests in /work.
+# your controller and manifests in /project.
 apiVersion: v1
 kind: PersistentVolumeClaim
 metadata:
@@ -49,7 +49,7 @@ spec:
       containers:
         - name: shard
           image: registry.example/my-operator-test
-          workingDir: /work
+          workingDir: /project
           # The merge decides the verdict. A shard fails, and is retried, only if it cannot run.
           command:
             - sh
