@@ -73,12 +73,12 @@ def mentions(name):
     return re.compile(rf"(?<![\w-]){re.escape(name)}(?![\w-])")
 
 
-def code_places(root, pattern, directory):
-    """Returns "path:line,line" for each matching non-test source under `directory`."""
+def code_places(root, pattern, directory, tests=False):
+    """Returns "path:line,line" for each matching source, or each test, under `directory`."""
     found = []
     for path in sorted((root / directory).rglob("*")):
         relative = path.relative_to(root).as_posix()
-        if path.suffix not in (".h", ".cc") or relative in LISTS or "_test" in path.name:
+        if path.suffix not in (".h", ".cc") or relative in LISTS or ("_test" in path.name) != tests:
             continue
         lines = path.read_text(encoding="utf-8").split("\n")
         hits = [str(index + 1) for index, line in enumerate(lines) if pattern.search(line)]
@@ -138,6 +138,7 @@ def explain_heading(root, text, heading, names, known):
             if directory == "model" and kind.enumeration == "Property":
                 label = CHECKED
             lines += row(label, code_places(root, pattern, directory))
+        lines += row("tested in", code_places(root, mentions(heading.text), "lifecycle", True))
         lines += row("scenarios", scenarios_about(root, heading.text))
         lines += row("mutants", mutants_about(root, heading.text))
         lines += row("see also", related_names(known, heading.text))

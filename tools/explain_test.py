@@ -83,6 +83,7 @@ cup-filled: a durable write
 written in  lifecycle/pour.cc:2
 enforced in lifecycle/pour.cc:1
 used in     model/check.cc:3
+tested in   lifecycle/pour_test.cc:1
 scenarios   tea
 source      """ + "docs/" + "lifecycle/writes.md#cup-filled")
 
@@ -107,12 +108,14 @@ class ThisTreeTest(unittest.TestCase):
     def test_names_have_descriptions_and_locations(self):
         names = vocabulary.names(lambda path: (explain.ROOT / path).read_text(encoding="utf-8"))
         self.assertGreater(len(names), 300)
-        for name in ("dispatch-mark", "adopt-the-job", "one-job-per-claim", *list(names)[::40]):
+        for name in ("dispatch-mark", "adopt-the-job", "one-job-per-claim",
+                     "dispatch-over-four-passes", *list(names)[::40]):
             with self.subTest(name):
                 lines, _ = explain.explain(explain.ROOT, name)
                 self.assertRegex(lines[0], f"^{name}: a")
                 self.assertRegex(lines[2], r"^  \w.{20}")
-                self.assertRegex("\n".join(lines), "\n(enforced|written|checked) in +[a-z]+/")
+                self.assertRegex("\n".join(lines),
+                                 "\n(enforced|written|checked|tested) in +[a-z]+/")
 
     def test_missing_or_unknown_name_exits_with_2(self):
         for words in ([], ["no", "such", "thing", "here"]):
