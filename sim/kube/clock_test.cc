@@ -41,6 +41,7 @@ void AddSchema(ActorWorld& at, const api::PtahSchemaStatus& status) {
   auto schema = std::make_shared<api::PtahSchema>();
   schema->mutable_metadata()->set_namespace_("test");
   schema->mutable_metadata()->set_name("s");
+  schema->mutable_spec()->mutable_desired()->mutable_verification_policy_from()->set_name("p");
   at.Add(schema);
   auto next = std::make_shared<api::PtahSchema>(*at.world.Get<api::PtahSchema>("test", "s"));
   *next->mutable_status() = status;

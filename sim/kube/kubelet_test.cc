@@ -189,7 +189,7 @@ TEST(EvictionTest, DeletesThePodAndStopsItLater) {
   EXPECT_EQ(at.ThePod(), nullptr) << "and its log with it";
   EXPECT_TRUE(at.world.logs.empty());
   at.Take(StepKind::kFinishJob);
-  EXPECT_EQ(at.TheJob()->status().conditions(0).type(), api::condition::kJobFailed);
+  EXPECT_EQ(at.TheJob()->status().conditions(1).type(), api::condition::kJobFailed);
 }
 
 }  // namespace
