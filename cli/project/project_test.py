@@ -69,7 +69,7 @@ KUBEBUILDER = {
     "config/default/kustomization.yaml":
         "{namespace: tasks, namePrefix: task-, resources: [../crd, operator.yaml]}",
     "config/samples/a.yaml": TASK.replace("command", "cmd"),
-    "config/samples/b.yaml": TASK.replace("v1", "v0"),
+    "config/samples/b.yaml": TASK.replace("v1", "v0").replace("backup", "old"),
     "config/samples/task.yaml": "# A sample.\n" + TASK[:-1] + ", status: {}}",
 }
 CHART = {
