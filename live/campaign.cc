@@ -158,6 +158,10 @@ absl::Status Campaign::Begin() {
   oracle.may_repeat = options_.may_repeat;
   oracle.ignore = options_.ignore;
   oracle_ = std::make_unique<Oracle>(pool_, snapshots_, std::move(oracle));
+  const bool has_cluster_faults = !options_.pool.open.cluster_faults().empty();
+  const RunRequest undisturbed = {.snapshot = opened_.snapshot(),
+                                  .fault = {.kind = Fault::Kind::kNoClusterFaults}};
+  if (has_cluster_faults) pool_.Prefetch(undisturbed, 1);
   const RunRecord* reference = oracle_->Learn();
   if (reference == nullptr) return absl::CancelledError("interrupted");
   health_ = reference->health;
@@ -169,9 +173,8 @@ absl::Status Campaign::Begin() {
   }
   RETURN_IF_ERROR(CheckNoInvalidWrites(*reference, snapshots_));
   RETURN_IF_ERROR(CheckNoPanic(health_));
-  if (!options_.pool.open.cluster_faults().empty()) {
-    const RunRecord* baseline = pool_.Run(
-        {.snapshot = opened_.snapshot(), .fault = {.kind = Fault::Kind::kNoClusterFaults}});
+  if (has_cluster_faults) {
+    const RunRecord* baseline = pool_.Run(undisturbed);
     if (baseline == nullptr) return absl::CancelledError("interrupted");
     if (baseline->end != RunRecord::End::kConverged) return RunError(*baseline);
     cluster_fault_effects_ =

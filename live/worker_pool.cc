@@ -165,10 +165,11 @@ void WorkerPool::Grow() {
   if (!opened_ || !opened_->isolated()) return;
   const bool starting = std::any_of(workers_.begin(), workers_.end(),
                                     [](const Worker& worker) { return !worker.is_open; });
-  if (starting || queue_.empty() || runs_done_ == 0 || workers_.size() >= options_.parallel) return;
-  const int64_t backlog_ms =
-      busy_ms_ * std::ssize(queue_) / static_cast<int64_t>(runs_done_ * workers_.size());
-  if (backlog_ms < options_.backlog_min_ms) return;
+  if (starting || queue_.empty() || workers_.size() >= options_.parallel) return;
+  // Until a run has ended, the first one's duration so far is a lower bound.
+  const int64_t run_ms = runs_done_ > 0 ? busy_ms_ / static_cast<int64_t>(runs_done_)
+                                        : NowMs() - workers_[0].started_ms;
+  if (run_ms * std::ssize(queue_) / std::ssize(workers_) < options_.backlog_min_ms) return;
   workers_.emplace_back();
   Start(workers_.back());
 }
