@@ -11,6 +11,7 @@ import (
 	"fmt"
 	"os"
 	"os/signal"
+	"runtime/debug"
 	"syscall"
 
 	"github.com/go-logr/logr"
@@ -43,6 +44,9 @@ func main() {
 		os.Exit(isolate.Reexec(*dir))
 	}
 	go isolate.ExitWithLauncher()
+	if os.Getenv("GOGC") == "" {
+		debug.SetGCPercent(400) // The heap is small, so the default would collect very often.
+	}
 	if !*verbose {
 		klog.SetLogger(logr.Discard())
 	}
