@@ -1,7 +1,9 @@
 #!/usr/bin/env python3
-"""Runs `stopgap try` on every example controller, with and without its bug.
+"""Runs `stopgap try` on the example controllers, with and without their bugs.
 
-    try_test.py STOPGAP STOPGAP_ANYWHERE CLOCK
+    try_test.py STOPGAP STOPGAP_ANYWHERE CLOCK [--nightly]
+
+--nightly tests the controllers that PRESUBMIT omits.
 
 With the bug, the report must have the title below and list the expected fault among its triggers.
 Without the bug, the controller must pass.
@@ -25,6 +27,9 @@ import cases  # noqa: E402
 import try_setup  # noqa: E402
 
 STOPGAP, STOPGAP_ANYWHERE, CLOCK = [os.path.abspath(sys.argv.pop(1)) for _ in range(3)]
+NIGHTLY = sys.argv[1:] == ["--nightly"]
+PRESUBMIT = ("retried-create", "stale-start", "exists-is-enough", "noted-too-early",
+             "missed-events")
 
 CHANGED = ["--then-apply", "task-changed.yaml"]
 DELETED = ["--then-delete", "Task/default/backup"]
@@ -182,6 +187,8 @@ def add_tests():
 
 
 def add(name, workload, fixed, buggy, title, trigger, **variables):
+    if (name in PRESUBMIT) == NIGHTLY:
+        return
     name = name.replace("-", "_")
     setattr(ExamplesTest, f"test_{name}_is_found",
             lambda self: self.is_found(buggy, workload, title, trigger, **variables))

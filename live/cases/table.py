@@ -54,36 +54,37 @@ def fine(name):
     return Case(name, arguments(name))
 
 
+# A campaign takes 10 to 50 s, so the presubmit tests have a sample.
 PRESUBMIT = (
     *bug("password-emptied", "Secret shop/login.*password", 'crashes after "create Secret'),
+    *bug("job-twice", "Job shop/step", "App are delayed|stale state"),
+    *bug("cloud-leak", "(?i)external", "crashes", *cloud("sequential")),
+    *bug("crash-loop", "crash loop", 'crashes after "create ConfigMap shop/request'),
+    *bug("deposed-leader", "ConfigMap shop/main-", "paused"),
+    *bug("marks-late", "Job shop/step.*more than once", 'crashes after "create Job',
+         *PRUNED, UNKNOWN, output="focused on 1 of"),
+    fine("fine-counter"),
+    fine("fine-order"),
+)
+
+NIGHTLY = (
     *bug("rolls-deployment", "Deployment shop/db.*rolled needlessly", "crashes"),
     *bug("claim-mounted", CLAIM_DELETED, "stale state", *RECREATE, output=CLAIM_LEAKED),
     *bug("claim-idle", CLAIM_DELETED, "stale state", *RECREATE, output=CLAIM_LEAKED),
-    *bug("job-twice", "Job shop/step", "App are delayed|stale state"),
-    *bug("cloud-leak", "(?i)external", "crashes", *cloud("sequential")),
     *bug("namespace-stuck", "shop(/main)? is stuck in deletion", "controller is down",
          "--then-delete", "Namespace/shop"),
     *bug("two-down", "deletionTimestamp.*size", 'crashes after "delete Pod shop/db-0',
          *CHANGE, "--invariant", ONE_POD_DOWN),
     *bug("half-scaled", "App shop/main.*status.step", 'crashes after "patch StatefulSet', *CHANGE),
-    *bug("crash-loop", "crash loop", 'crashes after "create ConfigMap shop/request'),
     *bug("missing-verb", "(?i)update.*configmap", "crashes", "--apply", "objects/role.yaml"),
     *bug("upgrade-renames", "Job shop/(main-)?exit", 'old version.*"create Job shop/exit',
          "--upgrade-from", f"RELEASE=old {PYTHON} controller.py upgrade-renames"),
-    *bug("deposed-leader", "ConfigMap shop/main-", "paused"),
     *bug("address-twice", "App shop/another.*status", "crashes",
          "--then-apply", "objects/another.yaml"),
-    *bug("marks-late", "Job shop/step.*more than once", 'crashes after "create Job',
-         *PRUNED, UNKNOWN, output="focused on 1 of"),
-    fine("fine-counter"),
     fine("fine-holder"),
     fine("fine-time"),
     fine("fine-history"),
-    fine("fine-order"),
     fine("fine-backoff"),
-)
-
-NIGHTLY = (
     *bug("volume-recreated", CLAIM_DELETED, "crashes"),
     *bug("hidden-by-delete", *EXTRA_BACKUP, *DELETE),
     *bug("pods-not-rolled", "(StatefulSet|Pod) shop/db", 'crashes after "patch ConfigMap', *CHANGE),
