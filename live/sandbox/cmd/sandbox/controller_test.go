@@ -35,6 +35,7 @@ var testControllers = map[string]func(context.Context, *rest.Config, clients.Int
 	"inside":   inside,
 	"restless": restless,
 	"hooked":   hooked,
+	"issuing":  issuing,
 	"electing": electing,
 	"leading":  leading,
 	"podless":  podless,

@@ -1,7 +1,9 @@
 package main
 
 import (
+	"bytes"
 	"context"
+	"encoding/base64"
 	"encoding/json"
 	"fmt"
 	"net/http"
@@ -9,23 +11,65 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	admissionv1 "k8s.io/api/admission/v1"
 	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/types"
 	clients "k8s.io/client-go/kubernetes"
 	"k8s.io/client-go/rest"
 
 	"stopgap.dev/sandbox/internal/invariant"
 	"stopgap.dev/sandbox/internal/isolate"
+	"stopgap.dev/sandbox/internal/pki"
 	"stopgap.dev/sandbox/internal/protocol"
 )
 
 // hooked serves a mutating and a conversion webhook with controller-runtime's default
 // certificate, and then runs follow.
 func hooked(ctx context.Context, config *rest.Config, client clients.Interface) error {
+	serveWebhooks(filepath.Join(os.TempDir(), isolate.WebhookCertDir))
+	return follow(ctx, config, client)
+}
+
+// ownCertificateDir is a mount path of issuingBundle that no host has.
+const ownCertificateDir = "/var/stopgap-test/certificates"
+
+// issuing is like hooked, but first stores its own certificate in a Secret and waits for its volume.
+func issuing(ctx context.Context, config *rest.Config, client clients.Interface) error {
+	secret, err := client.CoreV1().Secrets("system").Get(ctx, "serving", metav1.GetOptions{})
+	if err != nil {
+		return err
+	}
+	if len(secret.Data) == 0 {
+		authority, err := pki.Open(os.TempDir())
+		if err != nil {
+			return err
+		}
+		certificate, key, _ := authority.Certify("webhook-service.system.svc")
+		secret.Data = map[string][]byte{"tls.crt": certificate, "tls.key": key, "ca.crt": authority.Certificate}
+		if _, err := client.CoreV1().Secrets("system").Update(ctx, secret, metav1.UpdateOptions{}); err != nil {
+			return err
+		}
+	}
+	for _, dir := range []string{ownCertificateDir, filepath.Join(os.TempDir(), isolate.WebhookCertDir)} {
+		if mounted, _ := os.ReadFile(dir + "/tls.crt"); !bytes.Equal(mounted, secret.Data["tls.crt"]) {
+			select {}
+		}
+	}
+	serveWebhooks(ownCertificateDir)
+	time.Sleep(3 * time.Second)
+	patch := fmt.Sprintf(`[{"op": "replace", "path": "/webhooks/0/clientConfig/caBundle", "value": %q}]`, base64.StdEncoding.EncodeToString(secret.Data["ca.crt"]))
+	if _, err := client.AdmissionregistrationV1().MutatingWebhookConfigurations().Patch(ctx, "hooks", types.JSONPatchType, []byte(patch), metav1.PatchOptions{}); err != nil {
+		return err
+	}
+	return follow(ctx, config, client)
+}
+
+func serveWebhooks(dir string) {
 	http.HandleFunc("/mutate", func(w http.ResponseWriter, r *http.Request) {
 		var review admissionv1.AdmissionReview
 		json.NewDecoder(r.Body).Decode(&review)
@@ -47,9 +91,7 @@ func hooked(ctx context.Context, config *rest.Config, client clients.Interface) 
 		}
 		json.NewEncoder(w).Encode(review)
 	})
-	dir := filepath.Join(os.TempDir(), isolate.WebhookCertDir)
 	go func() { fmt.Println(http.ListenAndServeTLS("127.0.0.1:10250", dir+"/tls.crt", dir+"/tls.key", nil)) }()
-	return follow(ctx, config, client)
 }
 
 const versioned = `
@@ -148,4 +190,39 @@ func TestWebhooksAndRBAC(t *testing.T) {
 	// The controller retries the denied update indefinitely.
 	expect(t, writes(s)[:2], []string{"create Secret 201", "update ConfigMap 403"})
 	expect(t, writes(c.run(t, s.writes[0].Snapshot, nil, "hooked"))[:2], []string{"create Secret 409", "update ConfigMap 403"})
+}
+
+const issuingBundle = `
+apiVersion: apps/v1
+kind: Deployment
+metadata: {name: operator, namespace: system}
+spec:
+  template:
+    spec:
+      volumes: [{name: certificate, secret: {secretName: serving}}]
+      containers:
+      - name: manager
+        volumeMounts:
+        - {name: certificate, mountPath: ` + ownCertificateDir + `}
+        - {name: certificate, mountPath: /tmp/k8s-webhook-server/serving-certs}
+---
+{apiVersion: v1, kind: Secret, metadata: {name: serving, namespace: system}}
+`
+
+func TestAControllerMayIssueItsOwnCertificate(t *testing.T) {
+	c := launchAlone(t)
+	c.open(t, &protocol.OpenRequest{
+		Command: []string{os.Args[0]}, Environment: map[string]string{controllerVariable: "issuing"}, ServiceAccount: "none",
+		Processes: []*protocol.Process{{}}, Apply: []string{write(t, "task.yaml", task)},
+		Bundle: &protocol.Bundle{Paths: []string{write(t, "bundle.yaml", hooks+"---"+issuingBundle)}},
+	})
+	objects, _ := c.store(t).ObjectsOf(c.start)
+	if find(objects, "/task").GetLabels()["hooked"] != "yes" || find(objects, "/made").GetName() != "" {
+		t.Errorf("set-up left %v and %v", find(objects, "/task"), find(objects, "/made"))
+	}
+	// The certificate is part of the initial snapshot, and the reconcile is not.
+	expect(t, writes(c.run(t, c.start, nil, "issuing")), []string{"patch MutatingWebhookConfiguration 200", "create Secret 201", "update ConfigMap 200"})
+	if _, err := os.Lstat(filepath.Dir(ownCertificateDir)); err == nil {
+		t.Error("the volume was created on the host")
+	}
 }

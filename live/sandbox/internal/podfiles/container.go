@@ -20,9 +20,10 @@ type Container struct {
 	Pod       core.PodTemplateSpec // with its name and namespace
 	Spec      core.Container
 	Overrides map[string]string // variables that replace those of Spec
-	// Certificate holds the files of each mounted Secret that is missing, empty or a certificate. In
-	// a cluster, cert-manager or Helm would provide them.
+	// Certificate holds the files of each mounted Secret that is missing or empty, or whose tls.crt
+	// is empty or one of Shipped. In a cluster, cert-manager or Helm would provide them.
 	Certificate map[string][]byte
+	Shipped     []string
 }
 
 // reserved are the variables that describe the image or the cluster, and not the sandbox.
@@ -32,8 +33,7 @@ var reserved = regexp.MustCompile(`^(PATH|HOME|TMPDIR|KUBECONFIG|KUBERNETES_SERV
 // command followed by the args) and variables. Their references to variables are expanded, and paths
 // in volumes lead to root. It fails if a variable has no source or a file cannot be written.
 func (c *Container) Prepare(objects []*unstructured.Unstructured, root string) (arguments []string, variables map[string]string, err error) {
-	s := sources(slices.DeleteFunc(slices.Clone(objects), func(o *unstructured.Unstructured) bool { return o.GetNamespace() != c.Pod.Namespace }))
-	if variables, err = c.variables(s); err != nil {
+	if variables, err = c.variables(c.sources(objects)); err != nil {
 		return nil, nil, err
 	}
 	for _, word := range slices.Concat(c.Spec.Command, c.Spec.Args) {
@@ -44,19 +44,55 @@ func (c *Container) Prepare(objects []*unstructured.Unstructured, root string) (
 			variables[name] = c.relocate(value, root)
 		}
 	}
+	return arguments, variables, c.write(c.Spec.VolumeMounts, objects, root)
+}
+
+// Update rewrites the files that Prepare wrote. Like a kubelet, it skips mounts with a subPath.
+func (c *Container) Update(objects []*unstructured.Unstructured, root string) error {
+	return c.write(slices.DeleteFunc(slices.Clone(c.Spec.VolumeMounts), func(m core.VolumeMount) bool { return m.SubPath != "" }), objects, root)
+}
+
+// Mounts reports whether the Pod has a volume for a ConfigMap or Secret.
+func (c *Container) Mounts(kind, namespace, name string) bool {
+	isSecret, isConfigMap := kind == "Secret", kind == "ConfigMap"
+	isProjected := func(p core.VolumeProjection) bool {
+		return isSecret && p.Secret != nil && p.Secret.Name == name || isConfigMap && p.ConfigMap != nil && p.ConfigMap.Name == name
+	}
+	return namespace == c.Pod.Namespace && slices.ContainsFunc(c.Pod.Spec.Volumes, func(v core.Volume) bool {
+		return isSecret && v.Secret != nil && v.Secret.SecretName == name || isConfigMap && v.ConfigMap != nil && v.ConfigMap.Name == name ||
+			v.Projected != nil && slices.ContainsFunc(v.Projected.Sources, isProjected)
+	})
+}
+
+// Certificates returns the tls.crt of each mounted Secret.
+func (c *Container) Certificates(objects []*unstructured.Unstructured) (all []string) {
+	for _, v := range c.Pod.Spec.Volumes {
+		if v.Secret != nil {
+			all = append(all, c.sources(objects).data("Secret", v.Secret.SecretName)[core.TLSCertKey])
+		}
+	}
+	return all
+}
+
+func (c *Container) sources(objects []*unstructured.Unstructured) sources {
+	return slices.DeleteFunc(slices.Clone(objects), func(o *unstructured.Unstructured) bool { return o.GetNamespace() != c.Pod.Namespace })
+}
+
+func (c *Container) write(mounts []core.VolumeMount, objects []*unstructured.Unstructured, root string) error {
+	s := c.sources(objects)
 	s = append(s, c.certificates(s)...)
-	for _, mount := range c.Spec.VolumeMounts {
+	for _, mount := range mounts {
 		files := s.files(c.Pod.Spec.Volumes, mount.Name)
 		if _, isFile := files[mount.SubPath]; !isFile {
 			if err := os.MkdirAll(root+filepath.Join("/", mount.MountPath), 0o700); err != nil {
-				return nil, nil, err
+				return err
 			}
 		}
 		if err := writeMount(mount, files, root); err != nil {
-			return nil, nil, err
+			return err
 		}
 	}
-	return arguments, variables, nil
+	return nil
 }
 
 var absolutePath = regexp.MustCompile(`(^|[=, ])/[^=, ]*`)
@@ -81,7 +117,8 @@ func (c *Container) certificates(s sources) (secrets sources) {
 			continue
 		}
 		stored := s.data("Secret", v.Secret.SecretName)
-		if _, isCertificate := stored[core.TLSCertKey]; len(stored) > 0 && !isCertificate {
+		certificate, hasKey := stored[core.TLSCertKey]
+		if len(stored) > 0 && (!hasKey || certificate != "" && !slices.Contains(c.Shipped, certificate)) {
 			continue
 		}
 		data := map[string]any{}

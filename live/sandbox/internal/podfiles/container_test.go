@@ -62,3 +62,23 @@ func TestAProcessGetsItsContainersArgumentsVariablesAndFiles(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyAShippedCertificateIsReplaced(t *testing.T) {
+	c := &Container{Certificate: map[string][]byte{"tls.crt": []byte("ours")}}
+	yaml.Unmarshal([]byte(operatorPod), &c.Pod)
+	c.Spec = c.Pod.Spec.Containers[0]
+	secret := func(encoded string) []*unstructured.Unstructured {
+		return []*unstructured.Unstructured{{Object: map[string]any{
+			"apiVersion": "v1", "kind": "Secret", "metadata": map[string]any{"name": "issued", "namespace": "system"},
+			"data": map[string]any{"tls.crt": encoded},
+		}}}
+	}
+	c.Shipped = c.Certificates(secret("MQ=="))
+	root := t.TempDir()
+	for encoded, want := range map[string]string{"": "ours", "MQ==": "ours", "Mg==": "2"} {
+		c.Update(secret(encoded), root)
+		if got, _ := os.ReadFile(root + "/tmp/certs/tls.crt"); string(got) != want {
+			t.Errorf("%q: got %q, want %q", encoded, got, want)
+		}
+	}
+}

@@ -51,7 +51,9 @@ func writeMount(mount core.VolumeMount, files map[string]string, root string) (e
 	for name, content := range files {
 		if relative, _ := filepath.Rel(mount.SubPath, name); filepath.IsLocal(relative) {
 			path := root + filepath.Join("/", mount.MountPath, relative)
-			err = errors.Join(err, os.MkdirAll(filepath.Dir(path), 0o700), os.WriteFile(path, []byte(content), 0o700))
+			if old, missing := os.ReadFile(path); missing != nil || string(old) != content { // a write wakes file watchers
+				err = errors.Join(err, os.MkdirAll(filepath.Dir(path), 0o700), os.WriteFile(path, []byte(content), 0o700))
+			}
 		}
 	}
 	return err

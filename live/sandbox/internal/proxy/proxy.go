@@ -90,7 +90,7 @@ func (p *Proxy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		session.requests.AddInFlight(1)
 		defer session.requests.AddInFlight(-1)
 		p.Server.Handler.ServeHTTP(w, r)
-	case session.injects(protocol.Fault_BLACKHOLE_WRITES) && info.Resource != "leases" && (isWrite(r, info) || info.Subresource == "exec"):
+	case session.injects(protocol.Fault_BLACKHOLE_WRITES) && info.Resource != "leases" && (isWrite(r, info) && !session.isExempt(r, info) || info.Subresource == "exec"):
 		<-r.Context().Done()
 		panic(http.ErrAbortHandler)
 	default:

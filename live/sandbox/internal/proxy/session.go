@@ -57,6 +57,8 @@ type Config struct {
 	Fault        *protocol.Fault // may be nil
 	StaleVersion uint64          // the resourceVersion of a STALE_STATE fault's snapshot
 	MaxHold      time.Duration   // limits each period in which watch events are held
+	// Exempt selects the writes that a BLACKHOLE_WRITES fault lets through. It may be nil.
+	Exempt func(resource, namespace, name string) bool
 }
 
 // Session is the proxy's state for one run.
@@ -69,6 +71,7 @@ type Session struct {
 	requests *idle.Requests
 	fault    *protocol.Fault
 	maxHold  time.Duration
+	exempt   func(resource, namespace, name string) bool
 	fired    atomic.Bool
 
 	// Guarded by the host's lock.
@@ -88,7 +91,7 @@ type Session struct {
 // NewSession returns a session to pass to SetSession.
 func (p *Proxy) NewSession(c Config) *Session {
 	s := &Session{
-		proxy: p, host: c.Host, kinds: c.Kinds, requests: c.Requests, fault: c.Fault, maxHold: c.MaxHold,
+		proxy: p, host: c.Host, kinds: c.Kinds, requests: c.Requests, fault: c.Fault, maxHold: c.MaxHold, exempt: c.Exempt,
 		target:  target{WriteTarget: c.Fault.GetWrite()},
 		watches: map[*watch]bool{}, watched: map[string]bool{}, hold: hold{repeats: map[string]int{}},
 		reads: directReads{kinds: map[string]bool{}, failed: map[string]bool{}},

@@ -50,6 +50,17 @@ func (s *Session) write(w http.ResponseWriter, q *http.Request, info *apirequest
 	s.store(a, info).send(w)
 }
 
+// isExempt applies Config.Exempt to a write, whose body remains readable.
+func (s *Session) isExempt(q *http.Request, info *apirequest.RequestInfo) bool {
+	body, _ := io.ReadAll(q.Body)
+	q.Body = io.NopCloser(bytes.NewReader(body))
+	name := info.Name
+	if name == "" {
+		name, _ = nameIn(body)
+	}
+	return s.exempt != nil && s.exempt(info.Resource, info.Namespace, name)
+}
+
 // store forwards and records a write, and returns the response that the controller is to receive.
 func (s *Session) store(a *attempt, info *apirequest.RequestInfo) response {
 	s.host.Lock()

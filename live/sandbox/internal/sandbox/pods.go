@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
-	"path/filepath"
 	"slices"
 	"strings"
 
@@ -112,10 +111,10 @@ func (s *sandbox) commandLine(q *protocol.RunRequest, replica int) ([]string, ma
 			c.Spec.Args = nil
 		}
 		c.Pod.Name = fmt.Sprint(c.Pod.Name, "-", replica)
-		c.Certificate, c.Overrides = s.pods.certificate, map[string]string{}
+		c.Overrides = map[string]string{}
 		maps.Copy(c.Overrides, p.Environment)
 		maps.Copy(c.Overrides, q.Environment)
-		arguments, variables, err := c.Prepare(s.snapshots.Objects(), filepath.Join(s.home(), fmt.Sprint("volumes-", replica, "-", i)))
+		arguments, variables, err := c.Prepare(s.snapshots.Objects(), s.volumeRoot(replica, i))
 		if err != nil {
 			return nil, nil, protocol.InputErrorf("container %s: %v", c.Spec.Name, err)
 		}

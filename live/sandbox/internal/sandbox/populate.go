@@ -32,6 +32,9 @@ func (s *sandbox) populate(q *protocol.OpenRequest) (string, error) {
 	if err != nil {
 		return "", err
 	}
+	if err := s.mountVolumes(); err != nil {
+		return "", err
+	}
 	requested := cmp.Or(q.ServiceAccount, s.pods.account)
 	if err := s.chooseAccount(requested); err != nil {
 		return "", err

@@ -64,6 +64,9 @@ func (r *run) launch(one *replica) error {
 	}
 	r.activity.changed(false)
 	command, variables, err := s.commandLine(q, slices.Index(append(slices.Clone(r.replicas), one), one))
+	if err == nil && len(r.running()) == 0 {
+		err = s.linkTemporaryVolumes()
+	}
 	if err != nil {
 		return err
 	}

@@ -124,6 +124,7 @@ func (s *sandbox) begin(q *protocol.RunRequest) (*run, error) {
 	r.stopwatch.restore = time.Since(r.stopwatch.began)
 	r.session = s.proxy.NewSession(proxy.Config{
 		Host: r, Kinds: s.kinds, Requests: r.requests, Fault: r.fault, StaleVersion: staleVersion, MaxHold: s.horizon / 4,
+		Exempt: s.installsCertificate,
 	})
 	if s.isolated && (r.injects(protocol.Fault_SECOND_PROCESS) || r.injects(protocol.Fault_PAUSED_LEADER) || s.interceptDependency) {
 		if err := s.openNetwork(); err != nil {

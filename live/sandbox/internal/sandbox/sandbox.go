@@ -10,6 +10,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"sync/atomic"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
@@ -54,7 +55,8 @@ type sandbox struct {
 	cluster      *cluster
 	execStub     string
 	webhookPorts []int64
-	start        string // ID of the initial snapshot
+	mayCertify   atomic.Bool // see installsCertificate
+	start        string      // ID of the initial snapshot
 	workload     [][]*userRequest
 	manual       *manual // nil before the first ControlRequest
 

@@ -18,7 +18,7 @@ func isWebhookUnavailable(code int, response []byte) bool {
 }
 
 // populateWithWebhooks applies the initial objects that need the controller's webhooks. It runs the
-// controller meanwhile, with its writes blocked.
+// controller meanwhile, and blocks all writes but those that install its own certificate.
 func (s *sandbox) populateWithWebhooks(q *protocol.OpenRequest, requests []*userRequest, state *protocol.Snapshot) error {
 	if len(q.Command) == 0 {
 		return protocol.InputErrorf("%s needs a webhook, but no controller command was given", requests[0].origin)
@@ -27,6 +27,7 @@ func (s *sandbox) populateWithWebhooks(q *protocol.OpenRequest, requests []*user
 	if err != nil {
 		return err
 	}
+	s.mayCertify.Store(true)
 	r, err := s.begin(&protocol.RunRequest{
 		Snapshot: name, Command: q.Command, Environment: q.Environment, TimeoutMs: 60000,
 		Fault: &protocol.Fault{Kind: protocol.Fault_BLACKHOLE_WRITES},
@@ -41,21 +42,51 @@ func (s *sandbox) populateWithWebhooks(q *protocol.OpenRequest, requests []*user
 		}
 	}
 	for _, a := range requests {
-		if err := s.applyInitial(a); err != nil {
+		if err := r.applyWhenServed(a); err != nil {
 			return err
 		}
 	}
 	return s.converge(state)
 }
 
+// installsCertificate reports whether a write stores the controller's certificate or makes the API
+// server trust it. It is false once the first object is sent, so that no reconcile has an effect.
+func (s *sandbox) installsCertificate(resource, namespace, name string) bool {
+	isCertificate := s.isMounted("Secret", namespace, name) || strings.Contains(name, "webhook")
+	return s.mayCertify.Load() && (resource == "secrets" && isCertificate ||
+		resource == "customresourcedefinitions" || strings.HasSuffix(resource, "webhookconfigurations"))
+}
+
+// applyWhenServed sends an initial object. The first one may wait for the controller to get ready.
+func (r *run) applyWhenServed(a *userRequest) error {
+	s := r.sandbox
+	for wait := 100 * time.Millisecond; ; wait *= 2 {
+		isFirst := s.mayCertify.Swap(false)
+		if err := s.applyInitial(a); err != errNoWebhook || !isFirst || wait > s.horizon/8 || len(s.webhookPorts) == 0 {
+			return err
+		}
+		s.mayCertify.Store(true)
+		r.Lock()
+		r.advance(wait)
+		r.Unlock()
+		if err := r.awaitPort(s.webhookPorts[0]); err != nil {
+			return err
+		}
+	}
+}
+
 // awaitPort lets time pass until the controller listens on a port and has no short timers left.
 func (r *run) awaitPort(port int64) error {
 	r.Lock()
 	defer r.Unlock()
-	p := r.replicas[0].process
-	for state, ok := r.awaitIdle(); ok && !p.Exited(); state, ok = r.awaitIdle() {
+	one, restarted := r.replicas[0], false
+	for state, ok := r.awaitIdle(); ok && !(one.process.Exited() && restarted); state, ok = r.awaitIdle() {
 		waited := r.Now().Sub(r.began)
-		if jump := r.activity.shortJump(state.NextTimer); jump > 0 {
+		if one.process.Exited() { // some controllers exit after issuing their certificate
+			restarted = true
+			one.process.KillGroup()
+			r.check(r.launch(one))
+		} else if jump := r.activity.shortJump(state.NextTimer); jump > 0 {
 			r.advance(jump)
 		} else if slices.Contains(process.ListeningPorts(), int(port)) {
 			return nil
@@ -66,7 +97,7 @@ func (r *run) awaitPort(port int64) error {
 		}
 	}
 	reason := "if it listens on another port, set that as targetPort in the webhook's Service; to test without webhooks, leave out their configurations"
-	if p.Exited() {
+	if p := one.process; p.Exited() {
 		reason = r.hintAt(protocol.Ended_EXITED, p.ExitCode(), p.Output.Lines(20))
 	}
 	return protocol.InputErrorf("the controller serves no webhook at port %d: %s", port, reason)

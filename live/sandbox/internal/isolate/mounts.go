@@ -1,0 +1,97 @@
+package isolate
+
+import (
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"golang.org/x/sys/unix"
+)
+
+// ServiceAccountDir is where in-cluster clients look for their credentials.
+const ServiceAccountDir = "/var/run/secrets/kubernetes.io/serviceaccount"
+
+// MountServiceAccount mounts dir at ServiceAccountDir in this mount namespace. If the mount point
+// is missing, it first covers /var/run with a mirror under private, leaving the host unchanged.
+func MountServiceAccount(dir, private string) error {
+	if _, err := os.Stat(ServiceAccountDir); err != nil {
+		if err := cover("/var/run", "secrets", private); err != nil {
+			return err
+		}
+		if err := os.MkdirAll(ServiceAccountDir, 0o755); err != nil {
+			return err
+		}
+	}
+	return unix.Mount(dir, ServiceAccountDir, "", unix.MS_BIND, "")
+}
+
+// Link makes the clean, absolute path a symbolic link to target in this mount namespace, and leaves
+// the host unchanged. It does nothing if the host has that path outside /tmp, or if the link would
+// need a new entry in the root directory.
+func Link(path, target, private string) error {
+	if _, err := os.Lstat(path); err == nil && !strings.HasPrefix(path, "/tmp/") {
+		return nil
+	}
+	for missing := path; filepath.Dir(missing) != "/"; missing = filepath.Dir(missing) {
+		if _, err := os.Stat(filepath.Dir(missing)); err != nil {
+			continue
+		}
+		if err := cover(filepath.Dir(missing), filepath.Base(missing), private); err != nil {
+			return err
+		}
+		return errors.Join(os.MkdirAll(filepath.Dir(path), 0o755), os.Symlink(target, path))
+	}
+	return nil
+}
+
+// cover mounts a new directory under private over dir. It shows all entries of dir but one.
+func cover(dir, omitted, private string) error {
+	entries, err := os.ReadDir(dir)
+	if err != nil {
+		return err
+	}
+	about, err := os.Stat(dir)
+	if err != nil {
+		return err
+	}
+	mirrored, err := os.MkdirTemp(private, "cover")
+	if err != nil {
+		return err
+	}
+	if err := os.Chmod(mirrored, about.Mode()|0o700); err != nil {
+		return err
+	}
+	for _, entry := range entries {
+		if entry.Name() == omitted {
+			continue
+		}
+		err := mirror(filepath.Join(dir, entry.Name()), filepath.Join(mirrored, entry.Name()), entry.Type())
+		if err != nil && !errors.Is(err, fs.ErrNotExist) { // another process may have removed it
+			return err
+		}
+	}
+	return unix.Mount(mirrored, dir, "", unix.MS_BIND|unix.MS_REC, "")
+}
+
+// mirror makes the file, directory or symlink at from also appear at to.
+func mirror(from, to string, kind os.FileMode) error {
+	switch {
+	case kind&os.ModeSymlink != 0:
+		target, err := os.Readlink(from)
+		if err != nil {
+			return err
+		}
+		return os.Symlink(target, to)
+	case kind.IsDir():
+		if err := os.MkdirAll(to, 0o755); err != nil {
+			return err
+		}
+	default:
+		if err := os.WriteFile(to, nil, 0o644); err != nil {
+			return err
+		}
+	}
+	return unix.Mount(from, to, "", unix.MS_BIND|unix.MS_REC, "")
+}

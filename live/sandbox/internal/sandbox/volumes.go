@@ -1,0 +1,89 @@
+package sandbox
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"stopgap.dev/sandbox/internal/isolate"
+	"stopgap.dev/sandbox/internal/podfiles"
+)
+
+// volumeRoot returns the directory with the volumes of a replica's process. Both count from 0.
+func (s *sandbox) volumeRoot(replica, process int) string {
+	return filepath.Join(s.home(), fmt.Sprint("volumes-", replica, "-", process))
+}
+
+// volumeLinks maps each outermost mount path to the first replica's volume. It omits /tmp itself.
+func (s *sandbox) volumeLinks() map[string]string {
+	links := map[string]string{}
+	for i, c := range slices.Backward(s.pods.containers) {
+		for _, mount := range c.Spec.VolumeMounts {
+			if path := filepath.Join("/", mount.MountPath); path != "/tmp" {
+				links[path] = s.volumeRoot(0, i) + path
+			}
+		}
+	}
+	for path := range links {
+		for outer := filepath.Dir(path); outer != "/"; outer = filepath.Dir(outer) {
+			if links[outer] != "" {
+				delete(links, path)
+			}
+		}
+	}
+	return links
+}
+
+// mountVolumes makes the volumes appear at their mount paths, where that is possible. It also notes
+// the certificates that the bundle came with, which the sandbox's own replaces.
+func (s *sandbox) mountVolumes() error {
+	for i := range s.pods.containers {
+		c := &s.pods.containers[i]
+		c.Certificate, c.Shipped = s.pods.certificate, c.Certificates(s.snapshots.Objects())
+	}
+	if !s.isolated {
+		return nil
+	}
+	for path, target := range s.volumeLinks() {
+		if err := isolate.Link(path, target, s.private); err != nil {
+			return fmt.Errorf("providing the volume at %s: %w", path, err)
+		}
+	}
+	return nil
+}
+
+// linkTemporaryVolumes makes the volumes below /tmp appear in the controller's TMPDIR as well. An
+// empty one does not replace the webhooks' certificate.
+func (s *sandbox) linkTemporaryVolumes() (err error) {
+	for path, target := range s.volumeLinks() {
+		relative, isBelow := strings.CutPrefix(path, "/tmp/")
+		if files, _ := os.ReadDir(target); isBelow && len(files) > 0 && s.temporary != nil {
+			link := filepath.Join(s.temporary.Path(), relative)
+			err = errors.Join(err, os.RemoveAll(link), os.MkdirAll(filepath.Dir(link), 0o755), os.Symlink(target, link))
+		}
+	}
+	return err
+}
+
+// isMounted reports whether one of the controller's Pods has a volume for an object.
+func (s *sandbox) isMounted(kind, namespace, name string) bool {
+	return slices.ContainsFunc(s.pods.containers, func(c podfiles.Container) bool { return c.Mounts(kind, namespace, name) })
+}
+
+// updateVolumes shows a change of an object to the running controller, as its kubelet would.
+func (r *run) updateVolumes(changed *unstructured.Unstructured) {
+	s := r.sandbox
+	if !s.isMounted(changed.GetKind(), changed.GetNamespace(), changed.GetName()) {
+		return
+	}
+	for replica := range r.replicas {
+		for i, c := range s.pods.containers {
+			r.check(c.Update(s.snapshots.Objects(), s.volumeRoot(replica, i)))
+		}
+	}
+}
