@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include <filesystem>
+#include <utility>
 #include <vector>
 
 #include "absl/strings/ascii.h"
@@ -17,6 +18,8 @@
 
 namespace cli {
 namespace {
+
+namespace fs = std::filesystem;
 
 // That of the kube-apiserver in tools/install. Charts check it.
 constexpr char kKubernetesVersion[] = "1.34.3";
@@ -52,6 +55,51 @@ absl::Status RunTool(std::vector<std::string> command, const std::string& output
       absl::StrSplit(base::ReadFile(log).value_or(""), '\n', absl::SkipWhitespace());
   std::erase_if(lines, [](const std::string& line) { return line.starts_with("# Warning"); });
   return UsageError(tool, " failed: ", absl::StrJoin(lines, " "));
+}
+
+bool HasSubchart(const fs::path& chart, const std::string& name) {
+  std::error_code error;
+  for (const fs::directory_entry& entry : fs::directory_iterator(chart / "charts", error)) {
+    const std::string file = entry.path().filename();
+    if (file == name || (file.starts_with(name + "-") && file.ends_with(".tgz"))) return true;
+  }
+  return false;
+}
+
+// Helm refuses a chart until `helm dependency build` has filled its charts/ directory, which needs
+// the network. Returns `chart`, or else a copy in `directory` that has the missing local subcharts
+// and omits the missing remote ones.
+absl::StatusOr<std::string> WithoutMissingSubcharts(const fs::path& chart,
+                                                    const fs::path& directory) {
+  std::vector<Json> documents = ParseYaml(base::ReadFile(chart / "Chart.yaml").value_or(""), "")
+                                    .value_or(std::vector<Json>());
+  if (documents.empty()) return chart.string();
+  Json kept = Json::array();
+  std::vector<std::pair<fs::path, fs::path>> copies = {{chart, directory / "chart"}};
+  for (const Json& dependency : At(documents[0], {"dependencies"})) {
+    const std::string name = TextAt(dependency, {"name"});
+    const std::string source = TextAt(dependency, {"repository"});
+    if (HasSubchart(chart, name)) {
+      kept.push_back(dependency);
+    } else if (source.starts_with("file://")) {
+      kept.push_back(dependency);
+      copies.emplace_back(chart / source.substr(7), directory / "chart/charts" / name);
+    } else {
+      Warn(absl::StrCat("skipped the subchart ", name, "; `helm dependency build` downloads it"));
+    }
+  }
+  if (copies.size() == 1 && kept.size() == At(documents[0], {"dependencies"}).size())
+    return chart.string();
+  std::error_code error;
+  fs::remove_all(copies[0].second, error);
+  for (const auto& [from, to] : copies) {
+    fs::create_directories(to, error);
+    fs::copy(from, to, fs::copy_options::recursive, error);
+    if (error) return UsageError("cannot copy ", from.string(), ": ", error.message());
+  }
+  documents[0]["dependencies"] = kept;
+  RETURN_IF_ERROR(base::WriteFile(copies[0].second / "Chart.yaml", CompactJson(documents[0])));
+  return copies[0].second.string();
 }
 
 absl::StatusOr<std::vector<std::string>> HelmCommand(const ProjectFile& file, std::string chart) {
@@ -96,10 +144,12 @@ absl::StatusOr<live::protocol::Bundle> RenderBundle(const ProjectFile& file,
   const std::string source = install[tool], place = KeyPath("install", tool);
   RETURN_IF_ERROR(file.CheckExists(place, source));
   // Without "./", the tools could take the path for a remote repository or a flag.
-  const std::string local = std::filesystem::path(".") / source;
+  const std::string local = fs::path(".") / source;
   std::vector<std::string> command = {tool, "build", local};
   if (tool == "helm") {
-    ASSIGN_OR_RETURN(command, HelmCommand(file, local));
+    const absl::StatusOr<std::string> chart = WithoutMissingSubcharts(local, directory);
+    if (!chart.ok()) return file.Error(place, std::string(chart.status().message()));
+    ASSIGN_OR_RETURN(command, HelmCommand(file, *chart));
   }
   bundle.add_paths(directory + "/bundle.yaml");
   bundle.set_title(absl::StrCat("output of ", tool, " for ", source));

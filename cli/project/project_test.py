@@ -225,6 +225,19 @@ class FileTest(ProjectTestCase):
         for part in ("kind: CustomResourceDefinition", "namespace: 'own'", 'args: ["a","c"]'):
             self.assertIn(part, self.read(".bundle"))
 
+    def test_helm_needs_no_download_of_subcharts(self):
+        chart = CHART["chart/Chart.yaml"][:-1] + """, dependencies: [
+            {name: remote, version: 1.0.0, repository: 'https://charts.example'},
+            {name: near, version: 1.0.0, repository: 'file://../near'}]}"""
+        self.write({**CHART, "chart/Chart.yaml": chart, "near/templates/task.yaml": TASK,
+                    "near/Chart.yaml": "{apiVersion: v2, name: near, version: 1.0.0}",
+                    "stopgap.yaml": GOOD + "install: {helm: chart}"})
+        self.assertIn("skipped the subchart remote",
+                      self.stopgap(2, "try", "--config=stopgap.yaml", "--", "exits"))
+        for part in ("kind: Deployment", TASK):
+            self.assertIn(part, self.read(".bundle"))
+        self.assertEqual(self.read("chart/Chart.yaml"), chart)
+
 
 class GenerateTest(ProjectTestCase):
     def steps(self, spec, keys=""):
