@@ -295,6 +295,17 @@ class InitTest(ProjectTestCase):
                          ({"manifests": ["deploy/all.yaml"]}, "system", ["deploy/crds"]))
         self.assertIn("No usable sample was found", output)
 
+    def test_the_main_kind_and_a_self_contained_sample_come_first(self):
+        crd = CRD.replace("command:", "jobRef: {type: object, additionalProperties: true}\n"
+                          + re.search(" *(?=command:)", CRD)[0] + "command:", 1)
+        config, _ = self.init({
+            "deploy/all.yaml": OPERATOR, "deploy/crds/tasks.yaml": crd,
+            "deploy/crds/others.yaml": CRD.replace("Task", "Ax").replace("task", "ax"),
+            "examples/ax.yaml": TASK.replace("Task", "Ax"),
+            "examples/basic.yaml": TASK.replace("save", "save, jobRef: {name: elsewhere}"),
+            "examples/long.yaml": TASK.replace("save", "save" * 20)})
+        self.assertEqual(config["workloads"], {"task": {"sample": "examples/long.yaml"}})
+
     def test_no_operator(self):
         self.assertIn("found no install bundle", self.stopgap(2, "init"))
         self.assertFalse((self.root / "stopgap.yaml").exists())

@@ -7,6 +7,7 @@
 #include <tuple>
 
 #include "absl/algorithm/container.h"
+#include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "base/files.h"
@@ -227,36 +228,57 @@ std::string SampleProblem(const std::vector<Json>& objects, const std::vector<Js
   return "";
 }
 
+// Returns whether a field such as secretRef.name names something that `objects` lacks.
+bool RefersOutside(const Json& value, const std::vector<Json>& objects) {
+  if (!value.is_structured()) return false;
+  for (const auto& [key, member] : value.items()) {
+    const std::string name = key.ends_with("Ref") ? TextAt(member, {"name"}) : "";
+    const auto is_named = [&](const Json& one) {
+      return TextAt(one, {"metadata", "name"}) == name;
+    };
+    if (!name.empty() && absl::c_none_of(objects, is_named)) return true;
+    if (RefersOutside(member, objects)) return true;
+  }
+  return false;
+}
+
+// Lower is better. Self-contained samples come first, then those that kubebuilder scaffolds, and at
+// last the shortest, which need the fewest features.
+auto RankOfSample(const std::string& path, const std::string& kind,
+                  const std::vector<Json>& objects, size_t size) {
+  return std::tuple(RefersOutside(objects, objects), !path.starts_with("config/samples/"),
+                    !path.ends_with("_" + absl::AsciiStrToLower(kind) + ".yaml"),
+                    !Mentions(path, {"basic", "simple", "minimal", "hello", "quickstart"}), size,
+                    path);
+}
+
 void FindSamples(const Files& files, const std::vector<Json>& crds, Survey& survey) {
-  // Those of kubebuilder come first, and then the shortest, which need the fewest other objects.
-  std::set<std::tuple<int, size_t, std::string>> candidates;
+  using Rank = decltype(RankOfSample("", "", {}, 0));
+  std::map<std::string, std::map<Rank, Sample>> by_kind;
   for (const auto& [path, text] : files) {
     if (!IsSamplePath(path) || path.ends_with("kustomization.yaml")) continue;
-    const bool is_basic = Mentions(path, {"basic", "simple", "minimal", "hello", "quickstart"});
-    candidates.emplace(path.starts_with("config/samples/") ? 0
-                       : is_basic                          ? 1
-                                                           : 2,
-                       text.size(), path);
-  }
-  std::map<std::pair<size_t, std::string>, Sample> by_kind;  // Main kinds have short names.
-  for (const auto& [rank, size, path] : candidates) {
-    const std::vector<Json> objects = ObjectsIn(files.at(path));
+    const std::vector<Json> objects = ObjectsIn(text);
     const auto first = absl::c_find_if(objects, IsCustomResource);
     if (first == objects.end()) continue;
-    const std::string kind = TextAt(*first, {"kind"});
-    if (by_kind.contains({kind.size(), kind})) continue;
     if (const std::string problem = SampleProblem(objects, crds); !problem.empty()) {
-      if (rank == 0) survey.rejected.push_back(absl::StrCat(path, ": ", problem));
+      if (path.starts_with("config/samples/"))
+        survey.rejected.push_back(absl::StrCat(path, ": ", problem));
       continue;
     }
-    Sample& sample = by_kind[{kind.size(), kind}];
+    const std::string kind = TextAt(*first, {"kind"});
+    Sample& sample = by_kind[kind][RankOfSample(path, kind, objects, text.size())];
     sample.file = path;
     sample.object = *first;
     const Json& fields = At(*SchemaOf(*first, crds), {"properties", "spec", "properties"});
     if (ScaleFieldOf(*first).empty() && TextAt(fields, {"replicas", "type"}) == "integer")
       sample.scale = "spec.replicas";
   }
-  for (const auto& [kind, sample] : by_kind) survey.samples.push_back(sample);
+  // The main kind has the most samples, or else the shortest name.
+  std::set<std::tuple<int64_t, size_t, std::string>> kinds;
+  for (const auto& [kind, samples] : by_kind)
+    kinds.emplace(-std::ssize(samples), kind.size(), kind);
+  for (const auto& [count, size, kind] : kinds)
+    survey.samples.push_back(by_kind[kind].begin()->second);
 }
 
 }  // namespace
