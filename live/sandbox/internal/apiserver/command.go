@@ -31,7 +31,7 @@ func (s *Server) writeCredentials() error {
 // environment returns the server's additional variables, given the webhook tunnel's address.
 // Writes are serialized, so more than one thread would mostly spin. GOGC trades memory for time.
 func environment(tunnel string) []string {
-	return []string{"GOMAXPROCS=1", "GOGC=300", "HTTPS_PROXY=http://" + tunnel, "NO_PROXY=localhost"}
+	return []string{"GOMAXPROCS=1", "GOGC=200", "HTTPS_PROXY=http://" + tunnel, "NO_PROXY=localhost"}
 }
 
 // command returns the command line for the storage's socket.
