@@ -45,6 +45,14 @@ def findings_in(file):
                                for one in result["causes"] + result["warnings"] + result["flaky"]]
 
 
+def final_status(pod, code):
+    """Without finishedAt, a Job's back-off would start at the API server's virtual time."""
+    ended = {"exitCode": code, "finishedAt": time.strftime("%FT%TZ", time.gmtime())}
+    container = {"name": pod.spec.containers[0].name, "state": {"terminated": ended},
+                 "image": pod.spec.containers[0].image, "ready": False}
+    return {"phase": "Failed" if code else "Succeeded", "containerStatuses": [container]}
+
+
 class Kubelet:
     """Runs Pods. `paths` maps the top-level directories of a container to local ones."""
 
@@ -81,11 +89,12 @@ class Kubelet:
             busy = any(process.poll() is None for process in self.processes.values())
             if phase == "Pending" and not busy:  # The node has room for one Pod.
                 self.start(pod)
-                phase = "Running"
+                status = {"phase": "Running"}
             elif phase == "Running" and (code := self.processes[name].poll()) is not None:
-                phase = "Failed" if code else "Succeeded"
-            if phase != pod.status.phase:
-                core.patch_namespaced_pod_status(name, namespace, {"status": {"phase": phase}})
+                status = final_status(pod, code)
+            else:
+                continue
+            core.patch_namespaced_pod_status(name, namespace, {"status": status})
 
     def finish(self, job, namespace):
         """Runs Pods until the Job ends, and returns "Complete" or "Failed"."""
