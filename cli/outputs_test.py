@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/python3
 """Tests the gate's report files with the tools that consume them.
 
     outputs_test.py STOPGAP

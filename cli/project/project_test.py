@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/python3
 """Tests `stopgap init`, and `stopgap try` with a project file.
 
     project_test.py STOPGAP CLOCK FAKE_SANDBOX

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/python3
 """Debugs a real campaign's finding with Chromium, the saved files and kubectl.
 
     debugging_test.py STOPGAP CLOCK
