@@ -11,6 +11,7 @@
 #include "cli/gate/merge.h"
 #include "cli/project/init.h"
 #include "cli/project/project.h"
+#include "cli/project/shards.h"
 #include "cli/replay/replay.h"
 #include "cli/report/report.h"
 #include "cli/try/merge.h"
@@ -57,6 +58,7 @@ struct Dispatcher {
   }
   ExitCode operator()(const GateOptions& options) const { return RunGate(options); }
   ExitCode operator()(const MergeOptions& options) const {
+    if (IsProjectShard(options.files[0])) return RunProjectMerge(options);
     return IsTryResult(options.files[0]) ? RunTryMerge(options) : RunMerge(options);
   }
   ExitCode operator()(const WitnessOptions& options) const { return RunWitness(options); }

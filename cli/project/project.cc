@@ -19,6 +19,7 @@
 #include "cli/common/temp_directory.h"
 #include "cli/project/bundle.h"
 #include "cli/project/findings.h"
+#include "cli/project/shards.h"
 #include "cli/project/summary.h"
 #include "cli/project/workloads.h"
 #include "cli/try/extension.h"
@@ -84,17 +85,16 @@ class Project : public TryExtension {
   absl::StatusOr<int> Run() {
     reports_known_ = true;
     if (workloads_.size() == 1) return RunTry(Begin(workloads_[0]));
-    if (!flags_.shard.empty()) {
-      return UsageError("--shard divides one workload; add --workload, such as --workload ",
-                        workloads_[0].name);
-    }
+    const bool is_shard = !flags_.shard.empty();
     const volatile std::sig_atomic_t* interrupted = InstallInterruptHandler();
     for (const Workload& workload : workloads_) {
       TryOptions options = Begin(workload);
       if (*interrupted != 0) continue;
-      Print(absl::StrCat(results_.size() == 1 ? "" : "\n", "== Workload ", workload.name, "\n"));
+      Print(WorkloadHeading(workload.name, results_.size() == 1));
       std::fflush(stdout);
       options.outputs = {};
+      if (is_shard && !flags_.outputs.json.empty())
+        options.outputs.json = WorkloadShardFile(directory_.name(), workload.name);
       if (std::filesystem::path table = options.table; !table.empty())
         options.table = table.replace_extension(workload.name + table.extension().string());
       ASSIGN_OR_RETURN(results_.back().exit_code, RunTry(options));
@@ -102,7 +102,11 @@ class Project : public TryExtension {
     reports::Result all = CombineWorkloads(results_);
     AddKnown(seen_, absl::c_all_of(results_, IsComplete), all);
     Print(SummaryText(results_, all));
-    return FinalExitCode(CombinedExitCode(results_), WriteOutputs(flags_.outputs, all));
+    OutputFiles outputs = flags_.outputs;
+    const bool has_shard_file =
+        !is_shard || WriteOrWarn(std::exchange(outputs.json, ""),
+                                 JoinWorkloadShards(directory_.name(), results_));
+    return FinalExitCode(CombinedExitCode(results_), WriteOutputs(outputs, all) && has_shard_file);
   }
 
   // Adds the new findings to the file if --accept asks for it, and otherwise mentions that flag.
@@ -221,19 +225,13 @@ class Project : public TryExtension {
       report.set_schedules(report.schedules() + seen[i]);
       if (report.reason().empty()) report.set_reason(TextAt(file_.root["known"][i], {"reason"}));
     }
-    size_t present = 0, gone = 0;
     for (const auto& entry : by_id) {
       const reports::KnownReport& report = entry.second;
       const auto has_id = [&](const auto& cause) { return cause.id() == report.id(); };
       const bool is_gone = is_complete && tests_all_ && absl::c_none_of(result.causes(), has_id);
-      if (report.schedules() == 0 && !is_gone) continue;
-      ++(report.schedules() > 0 ? present : gone);
-      *result.add_known() = report;
+      if (report.schedules() > 0 || is_gone) *result.add_known() = report;
     }
-    std::string* headline = result.mutable_headline();
-    if (present > 0 && headline->starts_with("no bugs")) headline->insert(2, " new");
-    if (present > 0) absl::StrAppend(headline, "; ", reports::Plural(present, "known finding"));
-    if (gone > 0) absl::StrAppend(headline, "; ", reports::Plural(gone, "known finding"), " gone");
+    CountKnownInHeadline(result);
   }
 
   const TryOptions& flags_;

@@ -354,13 +354,39 @@ class KnownTest(ProjectTestCase):
         self.write({"b/kustomization.yaml": "resources: [t.yaml]", "b/t.yaml": TASK})
         self.edit("known:", "install: {kustomize: b}\nknown:")
         self.stopgap(1, "try", "--accept=later", "--workload=a")
-        self.assertIn("--workload", self.stopgap(2, "try", "--shard=1/2", "--json=1.json"))
         for k in (1, 2):
             self.stopgap(3, "try", "--workload=a", f"--shard={k}/2", f"--json={k}.json")
         self.assertIn("no new bugs; 1 known finding", self.stopgap(0, "merge", "1.json", "2.json"))
         self.write({"b/t.yaml": TASK.replace("save", "load")})
         self.stopgap(3, "try", "--workload=a", "--shard=2/2", "--json=2.json")
         self.assertIn("in its manifests", self.stopgap(2, "merge", "1.json", "2.json"))
+
+    def test_shards_of_several_workloads_equal_a_single_run(self):
+        def findings(file):
+            return [(bug["title"], bug["id"]) for bug in json.loads(self.read(file))["causes"]]
+
+        def shard(k, *flags):
+            subprocess.run([STOPGAP, "try", f"--shard={k}/2", f"--json={k}.json", *flags],
+                           cwd=self.root, env=self.environment, check=False, capture_output=True)
+
+        self.assertIn("--json", self.stopgap(2, "try", "--shard=1/2"))
+        self.stopgap(1, "try", "--json=single.json")
+        shard(1)
+        shard(2)
+        self.assertIn("in 2 of 2 workloads",
+                      self.stopgap(1, "merge", "1.json", "2.json", "--json=merged.json"))
+        self.assertEqual(findings("merged.json"), findings("single.json"))
+        self.assertIn("missing shards: 2/2", self.stopgap(2, "merge", "1.json"))
+        shard(2, "--workload=a")
+        self.assertIn("expected a shard of several", self.stopgap(2, "merge", "1.json", "2.json"))
+        shard(2, "--workload=b", "--workload=a")
+        self.assertIn("in its workloads", self.stopgap(2, "merge", "1.json", "2.json"))
+        shard(2, "--config=stopgap.yaml", "--", "exits")
+        self.assertIn("2.json: workload a: ", self.stopgap(2, "merge", "1.json", "2.json"))
+        self.stopgap(1, "try", "--accept=later")
+        shard(1)
+        shard(2)
+        self.assertIn("verdict: no new bugs in 2", self.stopgap(0, "merge", "1.json", "2.json"))
 
     def test_an_untestable_workload_fails_every_format(self):
         self.edit("random-name", "misnamed")

@@ -109,6 +109,20 @@ reports::Result CombineWorkloads(const std::vector<WorkloadResult>& workloads) {
   return all;
 }
 
+void CountKnownInHeadline(reports::Result& result) {
+  const size_t gone =
+      absl::c_count_if(result.known(), [](const auto& one) { return one.schedules() == 0; });
+  const size_t present = result.known_size() - gone;
+  std::string* headline = result.mutable_headline();
+  if (present > 0 && headline->starts_with("no bugs")) headline->insert(2, " new");
+  if (present > 0) absl::StrAppend(headline, "; ", reports::Plural(present, "known finding"));
+  if (gone > 0) absl::StrAppend(headline, "; ", reports::Plural(gone, "known finding"), " gone");
+}
+
+std::string WorkloadHeading(const std::string& name, bool is_first) {
+  return absl::StrCat(is_first ? "" : "\n", "== Workload ", name, "\n");
+}
+
 std::string SummaryText(const std::vector<WorkloadResult>& workloads,
                         const reports::Result& combined) {
   int width = 0;

@@ -22,6 +22,12 @@ int CombinedExitCode(const std::vector<WorkloadResult>& workloads);
 // Returns one result, in which each finding and line names its workload.
 reports::Result CombineWorkloads(const std::vector<WorkloadResult>& workloads);
 
+// Adds the numbers of present and gone entries of `result.known` to its headline.
+void CountKnownInHeadline(reports::Result& result);
+
+// Returns the line that precedes a workload's report.
+std::string WorkloadHeading(const std::string& name, bool is_first);
+
 // Returns a line for each workload and each known finding, and the verdict of `combined`.
 std::string SummaryText(const std::vector<WorkloadResult>& workloads,
                         const reports::Result& combined);

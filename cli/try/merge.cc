@@ -351,6 +351,15 @@ absl::StatusOr<reports::Result> MergeShards(std::vector<ShardFile> shards) {
   return merged;
 }
 
+int ReportMerged(const std::string& schedule_dir, reports::Result& merged) {
+  SaveMergedSchedules(schedule_dir, merged);
+  SaveEvidence(merged);
+  Print(reports::RenderTerminal(merged));
+  PrintAnnotations(merged);
+  if (merged.verdict() == "passed") return kExitOk;
+  return merged.verdict() == "failed" ? kExitFailed : kExitIncomplete;
+}
+
 bool IsTryResult(const std::string& file) {
   const absl::StatusOr<reports::Result> result = ReadTryResult(file);
   return result.ok() && result->command() == "stopgap try";
@@ -365,13 +374,7 @@ absl::StatusOr<int> RunTryMerge(const MergeOptions& options) {
     shards.push_back({file, std::move(result)});
   }
   ASSIGN_OR_RETURN(reports::Result merged, MergeShards(std::move(shards)));
-  SaveMergedSchedules(options.schedule_dir, merged);
-  SaveEvidence(merged);
-  Print(reports::RenderTerminal(merged));
-  PrintAnnotations(merged);
-  const int code = merged.verdict() == "passed"   ? kExitOk
-                   : merged.verdict() == "failed" ? kExitFailed
-                                                  : kExitIncomplete;
+  const int code = ReportMerged(options.schedule_dir, merged);
   return FinalExitCode(code, WriteOutputs(options.outputs, merged));
 }
 

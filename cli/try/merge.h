@@ -23,6 +23,10 @@ struct ShardFile {
 // interrupted, or differs from the others in its inputs.
 absl::StatusOr<reports::Result> MergeShards(std::vector<ShardFile> shards);
 
+// Saves the schedules and logs of a merged result under `schedule_dir`, prints its report, and
+// returns the exit code of `try`.
+int ReportMerged(const std::string& schedule_dir, reports::Result& merged);
+
 // Returns whether `file` is the JSON output of `try`.
 bool IsTryResult(const std::string& file);
 
