@@ -31,6 +31,11 @@ type service struct {
 	rewrite func(key, value []byte) []byte
 }
 
+// connectionAge is how long a connection takes new requests. gRPC clients time keepalive pings by
+// the wall clock. When that stands still or goes back, kube-apiserver closes a connection after 40
+// real seconds, and a write in progress fails with "transport is closing".
+var connectionAge = 25 * time.Second
+
 // NewServer returns a gRPC server for s. For each value that a client writes, it stores the result
 // of rewrite. Requests that kube-apiserver does not make fail with Unimplemented.
 func NewServer(s *Store, rewrite func(key, value []byte) []byte) *grpc.Server {
@@ -38,6 +43,7 @@ func NewServer(s *Store, rewrite func(key, value []byte) []byte) *grpc.Server {
 	// the pings that estimate bandwidth.
 	server := grpc.NewServer(grpc.ReadBufferSize(4<<10), grpc.SharedWriteBuffer(true),
 		grpc.InitialWindowSize(4<<20), grpc.InitialConnWindowSize(4<<20),
+		grpc.KeepaliveParams(keepalive.ServerParameters{MaxConnectionAge: connectionAge}),
 		grpc.KeepaliveEnforcementPolicy(keepalive.EnforcementPolicy{MinTime: time.Nanosecond, PermitWithoutStream: true}))
 	api := &service{Store: s, rewrite: rewrite}
 	pb.RegisterKVServer(server, api)

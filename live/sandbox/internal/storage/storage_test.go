@@ -3,6 +3,7 @@ package storage
 import (
 	"context"
 	"net"
+	"strconv"
 	"testing"
 	"time"
 
@@ -92,6 +93,36 @@ func TestResumableWatchSurvivesResets(t *testing.T) {
 		create(t, c, "/a", "")
 		if r := next(t, watch); len(r.Events) != 1 {
 			t.Errorf("after a reset to %d: %v", revision, r)
+		}
+	}
+}
+
+func TestWritesMoveToNewConnectionsWithoutAnError(t *testing.T) {
+	defer func(age time.Duration) { connectionAge = age }(connectionAge)
+	connectionAge = 50 * time.Millisecond
+	c := serve(t, New())
+	watch := c.Watch(t.Context(), "", clientv3.WithPrefix(), clientv3.WithCreatedNotify())
+	next(t, watch)
+	changes := make(chan bool)
+	go func() {
+		for range 3 {
+			c.ActiveConnection().WaitForStateChange(t.Context(), c.ActiveConnection().GetState())
+		}
+		close(changes)
+	}()
+	for i, deadline := 0, time.After(time.Minute); ; i++ {
+		if err := create(t, c, strconv.Itoa(i), "value"); err != nil {
+			t.Fatal(err)
+		}
+		if key := next(t, watch).Events[0].Kv.Key; string(key) != strconv.Itoa(i) {
+			t.Fatalf("write %d has the event %s", i, key)
+		}
+		select {
+		case <-changes:
+			return
+		case <-deadline:
+			t.Fatal("the connection is never replaced")
+		default:
 		}
 	}
 }
