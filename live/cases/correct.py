@@ -1,6 +1,7 @@
 """Correct controllers whose state or behaviour differs from the reference run after a fault."""
 
 import calendar
+import hashlib
 import sys
 import time
 
@@ -22,6 +23,16 @@ def fine_holder(app):
     """Stores the process's random identity in the status."""
     ensure("ConfigMap", "settings")
     set_status(app, phase="Ready", holder=f"operator-{PROCESS_ID}")
+
+
+@case()
+def fine_version(app):
+    """Copies a ConfigMap's resourceVersion, which a retry shifts, and a digest of it."""
+    set_status(app, attempts=memory.setdefault("attempts", app["status"].get("attempts", 0) + 1))
+    version = ensure("ConfigMap", "settings")["metadata"]["resourceVersion"]
+    ensure("ConfigMap", "reload",
+           data={"source": version, "sum": hashlib.sha1(version.encode()).hexdigest()})
+    set_status(app, phase="Ready")
 
 
 @case()

@@ -63,7 +63,7 @@ PRESUBMIT = (
     *bug("deposed-leader", "ConfigMap shop/main-", "paused"),
     *bug("marks-late", "Job shop/step.*more than once", 'crashes after "create Job',
          *PRUNED, UNKNOWN, output="focused on 1 of"),
-    fine("fine-counter"),
+    fine("fine-version"),
     fine("fine-order"),
 )
 
@@ -81,6 +81,7 @@ NIGHTLY = (
          "--upgrade-from", f"RELEASE=old {PYTHON} controller.py upgrade-renames"),
     *bug("address-twice", "App shop/another.*status", "crashes",
          "--then-apply", "objects/another.yaml"),
+    fine("fine-counter"),
     fine("fine-holder"),
     fine("fine-time"),
     fine("fine-history"),

@@ -12,6 +12,9 @@ import (
 	"stopgap.dev/sandbox/internal/storage"
 )
 
+// firstRevision gives every resourceVersion enough digits for the oracles to learn a copy of one.
+const firstRevision = 1000
+
 // serveStorage serves the storage on a Unix socket in the private directory, and returns its path.
 func (s *Server) serveStorage() (string, error) {
 	const name = "storage.sock"
@@ -28,6 +31,7 @@ func (s *Server) serveStorage() (string, error) {
 	if err != nil {
 		return "", err
 	}
+	s.Storage.Skip(firstRevision)
 	server := storage.NewServer(s.Storage, backdateEstablished)
 	s.closers = append(s.closers, server.Stop)
 	go server.Serve(peerListener{listener, &s.pid})

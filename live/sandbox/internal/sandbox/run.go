@@ -199,6 +199,9 @@ func (r *run) injectBeforeStart() {
 	case protocol.Fault_EARLY_STEP:
 		r.applyEarlySteps()
 	case protocol.Fault_DOWNTIME:
+		if r.name == r.sandbox.start { // this reference run reveals values derived from resourceVersions
+			r.sandbox.server.Storage.Skip(1111)
+		}
 		r.passDowntime(time.Duration(r.fault.Seconds) * time.Second)
 		r.fired = true
 	}

@@ -34,6 +34,13 @@ func (s *Store) Advance(contents Contents, revision int64) error {
 	return nil
 }
 
+// Skip raises the revision by n without any change.
+func (s *Store) Skip(n int64) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.revision += n
+}
+
 // replace writes the changed entries in the order of their revisions, and then deletes the others.
 func (s *Store) replace(contents Contents, revision int64) {
 	var written, removed []*mvccpb.KeyValue
