@@ -226,3 +226,12 @@ func TestAControllerMayIssueItsOwnCertificate(t *testing.T) {
 		t.Error("the volume was created on the host")
 	}
 }
+
+func TestAControllerThatExitsDuringSetUpIsExplained(t *testing.T) {
+	bundle := strings.Replace(issuingBundle, "containers:", "initContainers: [{name: fetch}]\n      containers:", 1)
+	launchAlone(t).refuses(t, &protocol.OpenRequest{
+		Command: []string{"sh", "-c", "echo no package; exit 4"}, ServiceAccount: "none",
+		Processes: []*protocol.Process{{}}, Apply: []string{write(t, "task.yaml", task)},
+		Bundle: &protocol.Bundle{Paths: []string{write(t, "bundle.yaml", hooks+"---"+bundle)}},
+	}, "exited with code 4: it may need the init container fetch, which does not run\n  no package")
+}

@@ -64,6 +64,8 @@ func (r *run) hintAt(reason protocol.Ended_Reason, code int, lines []string) str
 	switch {
 	case reason == protocol.Ended_EXITED && code == 0:
 		return "a controller must keep running; check the command"
+	case reason == protocol.Ended_EXITED && len(r.sandbox.pods.notRun) > 0:
+		return "it may need the init container " + r.sandbox.pods.notRun[0] + ", which does not run"
 	case reason == protocol.Ended_EXITED:
 		return "see the controller's output"
 	case r.startup.phase == beforeFirstRequest:

@@ -22,6 +22,7 @@ type pods struct {
 	namespace   string               // of the first container
 	account     string               // in the syntax of OpenRequest.service_account
 	warning     string               // why the bundle's RBAC is not applied
+	notRun      []string             // the names of init containers
 	certificate map[string][]byte    // of the webhooks, by file name
 }
 
@@ -47,6 +48,9 @@ func (s *sandbox) choosePods(processes []*protocol.Process) error {
 		c.Pod.Spec.ServiceAccountName = cmp.Or(c.Pod.Spec.ServiceAccountName, c.Pod.Spec.DeprecatedServiceAccount, "default")
 		if c.Spec, err = containerOf(p, c.Pod); err != nil {
 			return err
+		}
+		for _, init := range c.Pod.Spec.InitContainers {
+			s.pods.notRun = append(s.pods.notRun, init.Name)
 		}
 		s.pods.namespace = cmp.Or(s.pods.namespace, c.Pod.Namespace)
 		s.pods.account = c.Pod.Namespace + "/" + c.Pod.Spec.ServiceAccountName

@@ -1,6 +1,7 @@
 package sandbox
 
 import (
+	"fmt"
 	"net/http"
 	"slices"
 	"strings"
@@ -98,7 +99,8 @@ func (r *run) awaitPort(port int64) error {
 	}
 	reason := "if it listens on another port, set that as targetPort in the webhook's Service; to test without webhooks, leave out their configurations"
 	if p := one.process; p.Exited() {
-		reason = r.hintAt(protocol.Ended_EXITED, p.ExitCode(), p.Output.Lines(20))
+		reason = fmt.Sprintf("it exited with code %d: %s", p.ExitCode(), r.hintAt(protocol.Ended_EXITED, p.ExitCode(), p.Output.Lines(20)))
 	}
-	return protocol.InputErrorf("the controller serves no webhook at port %d: %s", port, reason)
+	lines := append([]string{reason}, one.process.Output.Lines(10)...)
+	return protocol.InputErrorf("the controller serves no webhook at port %d: %s", port, strings.Join(lines, "\n  "))
 }
