@@ -13,6 +13,12 @@
 namespace live {
 namespace {
 
+// Turns "Order a-7" into "Order a-*".
+std::string WithoutOrdinal(const std::string& title) {
+  const std::string stem = title.substr(0, title.find_last_not_of("0123456789") + 1);
+  return stem != title && stem.ends_with('-') ? stem + "*" : title;
+}
+
 Difference AsRoot(const Difference& difference) {
   using enum Difference::Kind;
   std::string field = difference.kind == kHealsLate ? "" : difference.field;
@@ -22,8 +28,10 @@ Difference AsRoot(const Difference& difference) {
         field.starts_with("status.conditions[") || field.starts_with("metadata.ownerReferences[");
     field = is_item ? field.substr(0, field.find(']') + 1) : field.substr(0, field.find("[#"));
   }
+  // The number of duplicates, such as further revisions, can depend on a race.
+  const std::string family = FamilyOf(difference.object);
   return {.kind = difference.kind,
-          .object = FamilyOf(difference.object),
+          .object = difference.kind == kExtra ? WithoutOrdinal(family) : family,
           .field = field,
           .severity = difference.severity};
 }

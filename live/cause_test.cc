@@ -78,6 +78,16 @@ TEST(CauseTest, RevisionNumberDoesNotSplitACause) {
   EXPECT_EQ(GroupByCause({replaced_by("Order a-9"), replaced_by("Order b-9")}).size(), 2u);
 }
 
+TEST(CauseTest, NumberedDuplicatesAreOneCause) {
+  const auto extra = [](const char* title) {
+    return Difference{.kind = Kind::kExtra, .object = title};
+  };
+  const RunResult few = After(1, {extra("Order a-2")});
+  EXPECT_EQ(GroupByCause({few, After(2, {extra("Order a-3"), extra("Order a-10")})}).size(), 1u);
+  EXPECT_EQ(GroupByCause({few, After(2, {extra("Order b-2")})}).size(), 2u);
+  EXPECT_EQ(Roots({extra("Order v1"), extra("Order v2")}).size(), 2u);
+}
+
 TEST(CauseTest, OneRecurringRootConfirmsACause) {
   const Cause cause = GroupByCause({After(1, {kSet, kLeft})})[0];
   EXPECT_TRUE(Shows({kLeft}, cause));
