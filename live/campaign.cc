@@ -51,7 +51,7 @@ absl::Status CheckControllerWrote(const RunRecord& record) {
   if (!wrote) {
     return absl::InvalidArgumentError(
         absl::StrCat("the controller made no writes in the reference run; check that it "
-                     "watches the kinds and namespaces passed to --apply, or raise --horizon if it "
+                     "reconciles the kinds and namespaces of the samples, or raise --horizon if it "
                      "waits that long",
                      record.output.empty() ? "" : "\n  ", absl::StrJoin(record.output, "\n  ")));
   }

@@ -305,6 +305,12 @@ class InitTest(ProjectTestCase):
             "examples/basic.yaml": TASK.replace("save", "save, jobRef: {name: elsewhere}"),
             "examples/long.yaml": TASK.replace("save", "save" * 20)})
         self.assertEqual(config["workloads"], {"task": {"sample": "examples/long.yaml"}})
+        (self.root / "stopgap.yaml").unlink()
+        config, _ = self.init({"deploy/crds/others.yaml":
+                               self.read("deploy/crds/others.yaml").replace("command", "image"),
+                               "examples/ax.yaml": self.read("examples/ax.yaml").replace(
+                                   "command", "image")})
+        self.assertEqual(config["workloads"], {"ax": {"sample": "examples/ax.yaml"}})
 
     def test_no_operator(self):
         self.assertIn("found no install bundle", self.stopgap(2, "init"))

@@ -1,6 +1,7 @@
 #include "cli/project/survey.h"
 
 #include <algorithm>
+#include <array>
 #include <filesystem>
 #include <map>
 #include <set>
@@ -213,6 +214,11 @@ const Json* SchemaOf(const Json& object, const std::vector<Json>& crds) {
   return nullptr;
 }
 
+// Requires that SchemaOf is not null.
+const Json& SpecFieldsOf(const Json& object, const std::vector<Json>& crds) {
+  return At(*SchemaOf(object, crds), {"properties", "spec", "properties"});
+}
+
 std::string SampleProblem(const std::vector<Json>& objects, const std::vector<Json>& crds) {
   for (const Json& object : objects) {
     if (TextAt(object, {"metadata", "name"}).empty()) return "an object has no name";
@@ -269,16 +275,21 @@ void FindSamples(const Files& files, const std::vector<Json>& crds, Survey& surv
     Sample& sample = by_kind[kind][RankOfSample(path, kind, objects, text.size())];
     sample.file = path;
     sample.object = *first;
-    const Json& fields = At(*SchemaOf(*first, crds), {"properties", "spec", "properties"});
+    const Json& fields = SpecFieldsOf(*first, crds);
     if (ScaleFieldOf(*first).empty() && TextAt(fields, {"replicas", "type"}) == "integer")
       sample.scale = "spec.replicas";
   }
-  // The main kind has the most samples, or else the shortest name.
-  std::set<std::tuple<int64_t, size_t, std::string>> kinds;
-  for (const auto& [kind, samples] : by_kind)
-    kinds.emplace(-std::ssize(samples), kind.size(), kind);
-  for (const auto& [count, size, kind] : kinds)
-    survey.samples.push_back(by_kind[kind].begin()->second);
+  // The main kind describes Pods. Among equals, it has the most samples or the shortest name.
+  std::set<std::tuple<bool, int64_t, size_t, std::string>> kinds;
+  for (const auto& [kind, samples] : by_kind) {
+    const Json& fields = SpecFieldsOf(samples.begin()->second.object, crds);
+    const bool has_pods =
+        absl::c_any_of(std::array{"replicas", "image", "nodeSelector", "podTemplate", "deployment"},
+                       [&](const char* name) { return fields.contains(name); });
+    kinds.emplace(!has_pods, -std::ssize(samples), kind.size(), kind);
+  }
+  for (const auto& kind : kinds)
+    survey.samples.push_back(by_kind[std::get<3>(kind)].begin()->second);
 }
 
 }  // namespace
