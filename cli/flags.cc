@@ -271,7 +271,8 @@ void AddTry(CLI::App& root, Invocation& parsed) {
   AddList(app, "--allow-error", "TEXT", options.allow_errors,
           "Accept errors that contain TEXT in the reference run");
   AddList(app, "--at-most-once", "TEXT", options.at_most_once,
-          "Report a bug if an exec command containing TEXT runs more than once");
+          "Report a bug if an exec command or a call containing TEXT, such as 'POST /backups', is "
+          "repeated");
   AddList(app, "--may-repeat", "TEXT", options.may_repeat,
           "Accept that a Job whose name contains TEXT runs more often after a fault");
   AddList(app, "--ignore", "KIND:PATH", options.ignore,
@@ -311,6 +312,9 @@ void AddTry(CLI::App& root, Invocation& parsed) {
           "Run in place of a Pod's containers; reads the Pod as JSON and prints its log");
   AddText(app, "--exec-stub", "COMMAND", options.exec_stub,
           "Run in place of a command executed in a Pod");
+  AddText(app, "--app-stub", "COMMAND", options.app_stub,
+          "Serve the controller's calls to Services and Pods; listens on 127.0.0.1 at the "
+          "containers' ports and keeps its state in files in $STUB_DIR");
   AddText(app, "--dependency", "COMMAND", options.dependency,
           "Start this service, such as a database, before the controller");
   AddText(app, "--dependency-dump", "COMMAND", options.dependency_dump,

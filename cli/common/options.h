@@ -131,7 +131,7 @@ struct TryOptions {
   bool thorough = false;
   std::vector<std::string> environment;  // NAME or NAME=VALUE.
   bool allow_host_network = false;
-  std::string pod_stub, exec_stub;
+  std::string pod_stub, exec_stub, app_stub;
   std::string dependency, dependency_dump, dependency_restore;
   absl::Duration timeout = absl::Seconds(60);
   absl::Duration horizon = absl::Minutes(15);

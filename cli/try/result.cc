@@ -325,7 +325,7 @@ std::string TitleOf(const live::Cause& cause) {
   if (first.kind == Kind::kExtra) return "Extra " + first.object;
   if (first.kind == Kind::kMissing) return "Missing " + first.object;
   if (first.kind == Kind::kField) {
-    if (first.object == live::kExternalState) return "The external dependency's state differs";
+    if (first.object == live::kExternalState) return "The external state differs";
     return absl::StrCat(first.object, ": ", first.field, " differs");
   }
   return DifferenceLine(first);

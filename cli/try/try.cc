@@ -104,6 +104,7 @@ live::CampaignOptions CampaignOptionsFor(const TryOptions& options,
   open.set_dependency_restore(options.dependency_restore);
   open.set_pod_stub(options.pod_stub);
   open.set_exec_stub(options.exec_stub);
+  open.set_app_stub(options.app_stub);
   open.set_assets(GetEnv("KUBEBUILDER_ASSETS", GetEnv("STOPGAP_KUBERNETES")));
   open.mutable_environment()->insert(environment.variables().begin(),
                                      environment.variables().end());

@@ -6,6 +6,7 @@
 import sys
 import time
 
+import application_bugs  # noqa: F401
 import common
 import correct  # noqa: F401
 import history_bugs  # noqa: F401

@@ -31,6 +31,7 @@ CLAIM_LEAKED = "WARNING.*Extra PersistentVolumeClaim shop/data"  # See oracles/s
 PRUNED = ("--cluster-fault=jobs-pruned", "--focus=Job: oldObject == null")
 UNKNOWN = '--allow-outcome=App: object.status.phase == "Unknown"'
 EXTRA_BACKUP = ("Extra ConfigMap shop/backup-", 'crashes after "create ConfigMap shop/backup-')
+APP = ("--app-stub", f"exec {PYTHON} app.py", "--apply", "objects/service.yaml")
 
 
 def cloud(ids):
@@ -61,6 +62,7 @@ PRESUBMIT = (
     *bug("claim-idle", CLAIM_DELETED, "stale state", *RECREATE, output=CLAIM_LEAKED),
     *bug("job-twice", "Job shop/step", "App are delayed|stale state"),
     *bug("cloud-leak", "(?i)external", "crashes", *cloud("sequential")),
+    *bug("folder-twice", "external.*folders", 'crashes after "POST Service shop/web /folders', *APP),
     *bug("namespace-stuck", "shop(/main)? is stuck in deletion", "controller is down",
          "--then-delete", "Namespace/shop"),
     *bug("two-down", "deletionTimestamp.*size", 'crashes after "delete Pod shop/db-0',
@@ -94,6 +96,12 @@ NIGHTLY = (
     *bug("random-ids", "(?i)external", "crashes", *cloud("random"), controller="cloud-leak"),
     *bug("pod-effect", "Job shop/step", "App are delayed|stale state", *cloud("sequential"),
          "--pod-stub", f"{CURL}ran -X POST -o /dev/null", controller="job-twice"),
+    *bug("folder-retried", "external.*folders", 'response.*"POST Service shop/web /folders', *APP),
+    *bug("joins-twice", "external.*db-0", "crashes after.*external state", *APP),
+    *bug("reload-skipped", "POST Service shop/web /reload was never run", "crashes", *APP),
+    Case("call-at-most-once", arguments(
+        "reload-skipped", *APP, "--at-most-once=POST /reload", variant="fixed"),
+         "POST Service shop/web /reload was run more than once", 'crashes after "POST'),
     *bug("requeue-after", *EXTRA_BACKUP),
     Case("beyond-horizon", arguments("hourly-timer"),
          output="(?s)--horizon 2h.*verdict: .*beyond the horizon"),

@@ -71,6 +71,8 @@ std::string ActionOf(const WriteTarget& write) {
   const std::string object = absl::StrCat(write.kind, " ", write.name_space,
                                           write.name_space.empty() ? "" : "/", write.name);
   if (write.verb == "exec") return absl::StrCat(by, "run a command in ", object);
+  if (write.group == "application")
+    return absl::StrCat(write.verb, " ", object, " ", write.subresource);
   return absl::StrCat(by, write.verb, " ", object,
                       write.subresource.empty() ? "" : absl::StrCat(" (", write.subresource, ")"));
 }

@@ -21,13 +21,29 @@ int64_t AllowedRuns(const Effect& effect, const Stage& stage, const Trace& earli
   return effect.type == Effect::Type::kJob ? allowed + stage.last - stage.first : allowed;
 }
 
+// See Snapshot::execs.
+bool IsCall(const Effect& effect) {
+  return effect.type == Effect::Type::kExec && !effect.subject.starts_with('"');
+}
+
+// Turns "POST Service shop/db /users" into "POST /users".
+std::string WithoutTarget(const std::string& call) {
+  return call.substr(0, call.find(' ')) + call.substr(call.rfind(' '));
+}
+
+bool HasExternalState(const Snapshot& snapshot) {
+  const Object* state = snapshot.Find(kExternalState);
+  return state != nullptr && !state->fields.empty();
+}
+
 }  // namespace
 
 bool MustNotRepeat(const Effect& effect, const std::vector<std::string>& at_most_once) {
   using enum Effect::Type;
   if (effect.type != kExec) return effect.type == kJob || effect.type == kJobSpec;
   return absl::c_any_of(at_most_once, [&](const std::string& text) {
-    return absl::StrContains(effect.subject, text);
+    return absl::StrContains(effect.subject, text) ||
+           (IsCall(effect) && absl::StrContains(WithoutTarget(effect.subject), text));
   });
 }
 
@@ -47,8 +63,12 @@ Differences CheckExecutions(const Stage& stage, const Trace& earlier, const Outc
                            .found = std::to_string(tally.all)});
   }
   if (stage.converged == nullptr) return differences;
+  // Different calls can lead to the same state, so they count only if there is no state to compare.
+  const bool has_state =
+      HasExternalState(*outcomes[0].before) || HasExternalState(*outcomes[0].state);
   for (const auto& [effect, tally] : outcomes[0].effects) {
     if (effect.type != kJob && effect.type != kExec) continue;
+    if (has_state && IsCall(effect)) continue;
     if (stage.effects.contains(effect) || Fewest(outcomes, effect).all == 0) continue;
     differences.push_back({.kind = Difference::Kind::kNotRun, .object = effect.subject});
   }

@@ -1,5 +1,5 @@
-// The execution oracle: counts Jobs, one-off Pods and commands, which may leave no trace in a
-// state.
+// The execution oracle: counts Jobs, one-off Pods, commands and calls, which may leave no trace in
+// a state.
 
 #ifndef LIVE_ORACLES_EXECUTIONS_H_
 #define LIVE_ORACLES_EXECUTIONS_H_
@@ -12,8 +12,8 @@
 
 namespace live {
 
-// Returns whether repeating `effect` is a bug. That holds for a command only if it contains one of
-// the strings in `at_most_once`, because no controller can run a command exactly once.
+// Returns whether repeating `effect` is a bug. That holds for a command or call only if it contains
+// one of the strings in `at_most_once`, because no controller can perform it exactly once.
 bool MustNotRepeat(const Effect& effect, const std::vector<std::string>& at_most_once);
 
 // Returns kRunTwice and kNotRun differences. `earlier` are the stages of previous steps.

@@ -71,6 +71,11 @@ class OracleTest : public testing::Test, public Runner {
                                         {"$64B", absl::Base64Escape("b" + a.substr(1))}});
       if (text.starts_with("exec ")) {
         snapshot.add_execs()->set_command(text);
+      } else if (text.starts_with("POST ")) {
+        protocol::ExecRecord& call = *snapshot.add_execs();
+        call.set_command(text);
+        call.set_called_kind("Service");
+        call.set_pod("shop/db");
       } else if (text.starts_with("{'kind'")) {
         (*snapshot.mutable_objects())[digest] = digest;
       } else {
@@ -211,6 +216,23 @@ TEST_F(OracleTest, CommandsRepeatUnlessAtMostOnce) {
   EXPECT_EQ(Errors(Script{{State()}}), Kinds{kNotRun});
   Learn(Only("exec migrate"), {.start = "", .at_most_once = {"migrate"}});
   EXPECT_EQ(Errors(twice), Kinds{kRunTwice});
+}
+
+TEST_F(OracleTest, CallsRepeatUnlessAtMostOnce) {
+  const Script twice = {{State(2, "POST /users")}};
+  Learn(Only("POST /users"), {.start = "", .at_most_once = {"PUT /users"}});
+  EXPECT_EQ(Errors(twice), Kinds());
+  for (const char* text : {"POST /users", "POST Service shop/db /users"}) {
+    Learn(Only("POST /users"), {.start = "", .at_most_once = {text}});
+    EXPECT_EQ(Errors(twice), Kinds{kRunTwice});
+  }
+}
+
+TEST_F(OracleTest, AnOmittedCallCountsOnlyIfTheStubHasNoState) {
+  Learn({{State{"POST /users", "{}"}}});
+  EXPECT_EQ(Errors(Only("{}")), Kinds{kNotRun});
+  Learn({{State{"POST /users", "{'app/user':'ann'}"}}});
+  EXPECT_EQ(Errors(Only("{'app/user':'ann'}")), Kinds());
 }
 
 TEST_F(OracleTest, RandomValuesStayAndAgree) {

@@ -26,6 +26,7 @@ Differences RecurringIn(const Stage& stage, Difference::Kind kind, const Snapsho
       const bool expires = kind == Difference::Kind::kStopsChanging &&
                            IsOneOf(KindInTitle(title), {"Secret", "Lease"});
       const bool is_cosmetic = (value == kTime && !expires) || path.starts_with("exec:") ||
+                               path.starts_with("call:") ||
                                RoleOf(path, value.empty() ? "0" : value) != Role::kState;
       all.push_back({.kind = kind,
                      .object = title,

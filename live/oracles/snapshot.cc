@@ -247,9 +247,14 @@ Snapshot SnapshotStore::Load(const std::string& id) {
   }
   for (const protocol::ExecRecord& exec : stored.execs()) {
     const std::pair<std::string, std::string> pod = absl::StrSplit(exec.pod(), '/');
-    snapshot.execs.push_back(
-        absl::StrCat("\"", WithoutSymbols(FamilyOf(renamer.Apply(exec.command())), snapshot),
-                     "\" in ", TitleOf("Pod", pod.first, pod.second)));
+    std::string text = WithoutSymbols(FamilyOf(renamer.Apply(exec.command())), snapshot);
+    if (exec.called_kind().empty()) {
+      text = absl::StrCat("\"", text, "\" in ", TitleOf("Pod", pod.first, pod.second));
+    } else {
+      text.insert(std::min(text.find(' '), text.size()),
+                  " " + TitleOf(exec.called_kind(), pod.first, pod.second));
+    }
+    snapshot.execs.push_back(text);
   }
   snapshot.steps_done = stored.steps_done();
   snapshot.key = KeyOfContent(snapshot, stored);

@@ -46,8 +46,9 @@ struct Snapshot {
   model::Key128 key;  // Hash of the canonical content.
   // By title, such as "Task default/a". The store owns the objects.
   std::map<std::string, const Object*> objects;
-  std::vector<std::string> execs;  // `"rabbitmqctl ..." in Pod default/hello-0`, in order.
-  int64_t steps_done = 0;          // Workload steps already applied.
+  // In order: `"rabbitmqctl ..." in Pod default/hello-0` or `POST Service default/hello /users`.
+  std::vector<std::string> execs;
+  int64_t steps_done = 0;  // Workload steps already applied.
 
   // These return null if there is no such object.
   const Object* Find(const std::string& title) const;

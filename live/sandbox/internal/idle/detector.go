@@ -52,6 +52,7 @@ type Detector struct {
 	networks    []*network
 	connections []connection // of the first network, at the last scan
 	dependency  dependency
+	application dependency
 }
 
 // NewDetector returns a detector for processes that run on c. Until Close, it also lets virtual
@@ -97,6 +98,13 @@ func (d *Detector) SetDependency(pid int) {
 	d.dependency = dependency{pid: pid}
 }
 
+// SetApplication names a second such process.
+func (d *Detector) SetApplication(pid int) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.application = dependency{pid: pid}
+}
+
 // Await blocks until the system is idle and none of requests, which may be nil, is in flight. Paused
 // and exited processes are idle, and so is a goroutine in time.Sleep. The only error is ctx's.
 func (d *Detector) Await(ctx context.Context, requests *Requests) (State, error) {
@@ -121,8 +129,9 @@ func (d *Detector) poll(requests *Requests) (State, bool) {
 	if !d.isBlocked() || requests.pending() {
 		return State{}, false
 	}
-	next := d.clock.NextTimer()
-	return State{NextTimer: next, MaxJump: max(next, d.dependency.youngestRequest(d.connections, d.clock.Now()))}, true
+	next, now := d.clock.NextTimer(), d.clock.Now()
+	youngest := min(d.dependency.youngestRequest(d.connections, now), d.application.youngestRequest(d.connections, now))
+	return State{NextTimer: next, MaxJump: max(next, youngest)}, true
 }
 
 // isBlocked reports whether everything but the caller was blocked at some instant during the call.

@@ -104,7 +104,7 @@ func bytesOf[T any](value *T) []byte {
 // A blocked peer that already has unread bytes is not waiting for more.
 func isDelivering(connections []connection) bool {
 	for _, c := range connections {
-		if c.state == unix.BPF_TCP_SYN_SENT && c.local == c.remote {
+		if c.state == unix.BPF_TCP_SYN_SENT && (c.local == c.remote || c.remote[0] == 127) {
 			return true
 		}
 		if c.unacknowledged == 0 {

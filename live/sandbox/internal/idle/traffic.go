@@ -1,7 +1,9 @@
 package idle
 
 import (
+	"encoding/binary"
 	"fmt"
+	"net"
 	"os"
 	"slices"
 	"strings"
@@ -27,6 +29,21 @@ func (d *Detector) DependencyTraffic() string {
 		}
 	}
 	return strings.Join(counters, ",")
+}
+
+// PeerInode returns the inode of the other end of a TCP connection within the first network, or 0.
+func (d *Detector) PeerInode(socket net.Conn) uint32 {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	portOf := func(address net.Addr) uint16 { // in network byte order
+		return binary.NativeEndian.Uint16(binary.BigEndian.AppendUint16(nil, uint16(address.(*net.TCPAddr).Port)))
+	}
+	for _, c := range d.networks[0].connections() {
+		if c.localPort == portOf(socket.RemoteAddr()) && c.remotePort == portOf(socket.LocalAddr()) {
+			return c.inode
+		}
+	}
+	return 0
 }
 
 // acceptedConnections returns tcpPassiveOpens (RFC 4022) of a process's network namespace, or "".

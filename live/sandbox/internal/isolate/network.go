@@ -1,6 +1,8 @@
 package isolate
 
 import (
+	"encoding/binary"
+	"net/netip"
 	"runtime"
 
 	"golang.org/x/sys/unix"
@@ -27,4 +29,40 @@ func NewNetwork() (*Network, error) {
 		}
 	}()
 	return n, <-ready
+}
+
+// AddLocalRoute makes all addresses of an IPv4 prefix local to the calling thread's network
+// namespace, as `ip route add local PREFIX dev lo` does. See rtnetlink(7).
+func AddLocalRoute(prefix netip.Prefix) error {
+	socket, err := unix.Socket(unix.AF_NETLINK, unix.SOCK_RAW|unix.SOCK_CLOEXEC, unix.NETLINK_ROUTE)
+	if err != nil {
+		return err
+	}
+	defer unix.Close(socket)
+	const loopbackIndex = 1
+	request := struct {
+		Header      unix.NlMsghdr
+		Route       unix.RtMsg
+		Destination unix.RtAttr
+		Address     [4]byte
+		Device      unix.RtAttr
+		Index       uint32
+	}{
+		unix.NlMsghdr{Type: unix.RTM_NEWROUTE, Flags: unix.NLM_F_REQUEST | unix.NLM_F_CREATE | unix.NLM_F_ACK},
+		unix.RtMsg{Family: unix.AF_INET, Dst_len: uint8(prefix.Bits()), Table: unix.RT_TABLE_LOCAL, Scope: unix.RT_SCOPE_HOST, Type: unix.RTN_LOCAL},
+		unix.RtAttr{Len: 8, Type: unix.RTA_DST}, prefix.Addr().As4(),
+		unix.RtAttr{Len: 8, Type: unix.RTA_OIF}, loopbackIndex,
+	}
+	request.Header.Len = uint32(binary.Size(request))
+	message, _ := binary.Append(nil, binary.NativeEndian, request)
+	if _, err := unix.Write(socket, message); err != nil {
+		return err
+	}
+	if _, err := unix.Read(socket, message); err != nil {
+		return err
+	}
+	if code := int32(binary.NativeEndian.Uint32(message[unix.SizeofNlMsghdr:])); code != 0 {
+		return unix.Errno(-code)
+	}
+	return nil
 }

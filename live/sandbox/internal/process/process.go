@@ -7,6 +7,7 @@ import (
 	"os"
 	"os/exec"
 	"runtime"
+	"slices"
 	"strings"
 	"sync"
 	"syscall"
@@ -115,6 +116,15 @@ func (p *Process) Pause() { p.signalAll(syscall.SIGSTOP) }
 
 // Resume undoes Pause. Timers that became due in the meantime fire at once.
 func (p *Process) Resume() { p.signalAll(syscall.SIGCONT) }
+
+// AwaitSleep waits for up to a second until no thread of the process or its descendants has work.
+func (p *Process) AwaitSleep() {
+	for began := time.Now(); !p.Exited() && time.Since(began) < time.Second; time.Sleep(100*time.Microsecond + time.Since(began)/8) {
+		if !slices.ContainsFunc(WithDescendants(p.PID()), hasWork) {
+			return
+		}
+	}
+}
 
 // signalAll sends s to the process group and to descendants that have left it.
 func (p *Process) signalAll(s syscall.Signal) {

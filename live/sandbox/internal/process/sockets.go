@@ -1,7 +1,9 @@
 package process
 
 import (
+	"encoding/binary"
 	"fmt"
+	"net/netip"
 	"os"
 	"slices"
 	"strconv"
@@ -31,24 +33,56 @@ func OpenFiles(pid int) map[int]string {
 	return files
 }
 
-func port(address string) int {
-	_, text, _ := strings.Cut(address, ":")
-	number, _ := strconv.ParseUint(text, 16, 16)
-	return int(number)
+// parseAddress parses an address of /proc/net/tcp, whose 32-bit words are in the host's byte order.
+func parseAddress(text string) netip.AddrPort {
+	host, port, _ := strings.Cut(text, ":")
+	var raw []byte
+	for word := range slices.Chunk([]byte(host), 8) {
+		number, _ := strconv.ParseUint(string(word), 16, 32)
+		raw = binary.NativeEndian.AppendUint32(raw, uint32(number))
+	}
+	address, _ := netip.AddrFromSlice(raw)
+	number, _ := strconv.ParseUint(port, 16, 16)
+	return netip.AddrPortFrom(address, uint16(number))
 }
 
-// ListeningPorts returns the listening TCP ports in the calling thread's network namespace. It
-// avoids /proc/self, since the main thread may be in another namespace.
-func ListeningPorts() []int {
+// listeners returns the listening TCP sockets in the calling thread's network namespace, by inode.
+// It avoids /proc/self, since the main thread may be in another namespace.
+func listeners() map[uint32]netip.AddrPort {
 	const listens = "0A"
-	ports := []int{}
+	found := map[uint32]netip.AddrPort{}
 	for _, file := range []string{"/proc/thread-self/net/tcp", "/proc/thread-self/net/tcp6"} {
 		text, _ := os.ReadFile(file)
-		for _, line := range strings.Split(string(text), "\n") {
-			if fields := strings.Fields(line); len(fields) > 3 && fields[3] == listens && !slices.Contains(ports, port(fields[1])) {
-				ports = append(ports, port(fields[1]))
+		for line := range strings.Lines(string(text)) {
+			if fields := strings.Fields(line); len(fields) > 9 && fields[3] == listens {
+				inode, _ := strconv.ParseUint(fields[9], 10, 32)
+				found[uint32(inode)] = parseAddress(fields[1])
 			}
 		}
 	}
-	return ports
+	return found
+}
+
+// ListeningPorts returns the sorted TCP ports at which a process listens in the calling thread's
+// network namespace, apart from those of a cluster's Services, Pods and DNS server.
+func ListeningPorts() (ports []int) {
+	for _, address := range listeners() {
+		if ip := address.Addr().Unmap(); !ip.IsPrivate() && address.Port() != 53 {
+			ports = append(ports, int(address.Port()))
+		}
+	}
+	slices.Sort(ports)
+	return slices.Compact(ports)
+}
+
+// ListeningAddresses returns the sorted TCP addresses at which pid and its descendants listen.
+func ListeningAddresses(pid int) (addresses []netip.AddrPort) {
+	owned := SocketInodes(pid)
+	for inode, address := range listeners() {
+		if owned[inode] {
+			addresses = append(addresses, address)
+		}
+	}
+	slices.SortFunc(addresses, netip.AddrPort.Compare)
+	return addresses
 }

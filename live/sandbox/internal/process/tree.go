@@ -62,6 +62,15 @@ func Children(pid int) (children []int) {
 // Threads returns the thread IDs of a process in order of creation, or nothing if it is gone.
 func Threads(pid int) []int { return numbersIn("/proc/" + strconv.Itoa(pid) + "/task") }
 
+// hasWork reports whether a thread of a process is running, or waits for the disk or its tracer.
+func hasWork(pid int) bool {
+	return slices.ContainsFunc(Threads(pid), func(thread int) bool {
+		text, _ := os.ReadFile("/proc/" + strconv.Itoa(pid) + "/task/" + strconv.Itoa(thread) + "/stat")
+		fields := strings.Fields(string(text[strings.LastIndexByte(string(text), ')')+1:]))
+		return len(fields) > 0 && strings.Contains("RDt", fields[0])
+	})
+}
+
 // parentOf parses "PID (name) state parent ...", in which the name may contain any character.
 func parentOf(pid int) (parent int) {
 	text, _ := os.ReadFile("/proc/" + strconv.Itoa(pid) + "/stat")

@@ -154,7 +154,7 @@ const (
 	WriteRecord_CONTROLLER WriteRecord_Writer = 0 // The controller under test.
 	WriteRecord_CLUSTER    WriteRecord_Writer = 1 // A built-in controller.
 	WriteRecord_USER       WriteRecord_Writer = 2 // A workload step.
-	WriteRecord_EXTERNAL   WriteRecord_Writer = 3 // The external dependency's state changed.
+	WriteRecord_EXTERNAL   WriteRecord_Writer = 3 // The external state changed, or a stub wrote an object.
 )
 
 // Enum value maps for WriteRecord_Writer.
@@ -592,6 +592,7 @@ type OpenRequest struct {
 	DependencyRestore string `protobuf:"bytes,6,opt,name=dependency_restore,json=dependencyRestore,proto3" json:"dependency_restore,omitempty"` // Restores that state from standard input.
 	PodStub           string `protobuf:"bytes,7,opt,name=pod_stub,json=podStub,proto3" json:"pod_stub,omitempty"`                               // Runs in place of a Pod's containers.
 	ExecStub          string `protobuf:"bytes,8,opt,name=exec_stub,json=execStub,proto3" json:"exec_stub,omitempty"`                            // Runs in place of a command executed in a Pod.
+	AppStub           string `protobuf:"bytes,160,opt,name=app_stub,json=appStub,proto3" json:"app_stub,omitempty"`                             // Serves the controller's connections to Services and Pods.
 	// The directory that contains kube-apiserver.
 	Assets string `protobuf:"bytes,9,opt,name=assets,proto3" json:"assets,omitempty"`
 	// CEL expressions, each optionally prefixed by "KIND: ". Checked after every write.
@@ -718,6 +719,13 @@ func (x *OpenRequest) GetPodStub() string {
 func (x *OpenRequest) GetExecStub() string {
 	if x != nil {
 		return x.ExecStub
+	}
+	return ""
+}
+
+func (x *OpenRequest) GetAppStub() string {
+	if x != nil {
+		return x.AppStub
 	}
 	return ""
 }
@@ -1697,7 +1705,8 @@ func (x *SkippedInput) GetUnusable() bool {
 }
 
 // One attempted write, and the snapshot taken after it. Renewals of a leader election lock are
-// stored in later snapshots but not reported.
+// stored in later snapshots but not reported. A mutating HTTP call to OpenRequest.app_stub has the
+// group "application", its method as the verb, and a pattern of its path as the subresource.
 type WriteRecord struct {
 	state        protoimpl.MessageState `protogen:"open.v1"`
 	Number       uint32                 `protobuf:"varint,1,opt,name=number,proto3" json:"number,omitempty"` // Counts the controller's writes from 1; 0 for other writers.
@@ -2033,7 +2042,8 @@ func (x *Converged) GetLogLines() uint32 {
 }
 
 // A change that recurs indefinitely, such as a heartbeat or a CronJob's Jobs. An exec has its Pod's
-// name and the path "exec:COMMAND". The dependency's state has the group_kind "external".
+// name and the path "exec:COMMAND", and a call has the path "call:METHOD PATH". The external state
+// has the group_kind "external".
 type PeriodicChange struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	GroupKind     string                 `protobuf:"bytes,1,opt,name=group_kind,json=groupKind,proto3" json:"group_kind,omitempty"` // As in Fault.
@@ -2866,7 +2876,7 @@ type Snapshot struct {
 	Version       uint64                 `protobuf:"varint,3,opt,name=version,proto3" json:"version,omitempty"`                                                                             // The resourceVersion that lists return.
 	Execs         []*ExecRecord          `protobuf:"bytes,4,rep,name=execs,proto3" json:"execs,omitempty"`
 	Logs          map[string]string      `protobuf:"bytes,5,rep,name=logs,proto3" json:"logs,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"` // Pod UID to the digest of its log.
-	External      string                 `protobuf:"bytes,6,opt,name=external,proto3" json:"external,omitempty"`                                                                   // Digest of the dependency dump; empty if there is none.
+	External      string                 `protobuf:"bytes,6,opt,name=external,proto3" json:"external,omitempty"`                                                                   // Digest of the external state; empty if there is none.
 	StepsDone     int32                  `protobuf:"varint,7,opt,name=steps_done,json=stepsDone,proto3" json:"steps_done,omitempty"`                                               // Workload steps already applied.
 	ClusterFaults []string               `protobuf:"bytes,8,rep,name=cluster_faults,json=clusterFaults,proto3" json:"cluster_faults,omitempty"`                                    // Cluster faults already injected.
 	TimeMs        int64                  `protobuf:"varint,9,opt,name=time_ms,json=timeMs,proto3" json:"time_ms,omitempty"`                                                        // Unix time. A run from this snapshot starts at this time.
@@ -2875,8 +2885,11 @@ type Snapshot struct {
 	// objects and input CRDs, and the API server's own records, such as allocated addresses.
 	Hidden         string `protobuf:"bytes,15,opt,name=hidden,proto3" json:"hidden,omitempty"`
 	AdvanceUntilMs int64  `protobuf:"varint,100,opt,name=advance_until_ms,json=advanceUntilMs,proto3" json:"advance_until_ms,omitempty"` // Unix time at which the last WorkloadStep.advance_ms ends.
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// Digest of the stubs' files and the dependency's dump, in a form that only the sandbox reads.
+	// `external` is then a JSON view of both. If this is empty, `external` is the dump itself.
+	StubFiles     string `protobuf:"bytes,160,opt,name=stub_files,json=stubFiles,proto3" json:"stub_files,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Snapshot) Reset() {
@@ -2993,11 +3006,19 @@ func (x *Snapshot) GetAdvanceUntilMs() int64 {
 	return 0
 }
 
-// A command that the controller executed in a Pod.
+func (x *Snapshot) GetStubFiles() string {
+	if x != nil {
+		return x.StubFiles
+	}
+	return ""
+}
+
+// A command that the controller executed in a Pod, or a mutating call to OpenRequest.app_stub.
 type ExecRecord struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Pod           string                 `protobuf:"bytes,1,opt,name=pod,proto3" json:"pod,omitempty"` // NAMESPACE/NAME.
-	Command       string                 `protobuf:"bytes,2,opt,name=command,proto3" json:"command,omitempty"`
+	Pod           string                 `protobuf:"bytes,1,opt,name=pod,proto3" json:"pod,omitempty"`                                   // NAMESPACE/NAME.
+	Command       string                 `protobuf:"bytes,2,opt,name=command,proto3" json:"command,omitempty"`                           // For a call, "METHOD PATH".
+	CalledKind    string                 `protobuf:"bytes,160,opt,name=called_kind,json=calledKind,proto3" json:"called_kind,omitempty"` // For a call, the kind that `pod` names: Service or Pod.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3042,6 +3063,13 @@ func (x *ExecRecord) GetPod() string {
 func (x *ExecRecord) GetCommand() string {
 	if x != nil {
 		return x.Command
+	}
+	return ""
+}
+
+func (x *ExecRecord) GetCalledKind() string {
+	if x != nil {
+		return x.CalledKind
 	}
 	return ""
 }
@@ -3183,7 +3211,8 @@ const file_live_sandbox_proto_rawDesc = "" +
 	"controlled\x12/\n" +
 	"\x06paused\x18x \x01(\v2\x15.live.protocol.PausedH\x00R\x06pausedB\n" +
 	"\n" +
-	"\bresponse\"\xea\t\n" +
+	"\bresponse\"\x86\n" +
+	"\n" +
 	"\vOpenRequest\x12\x12\n" +
 	"\x04crds\x18\x01 \x03(\tR\x04crds\x12\x14\n" +
 	"\x05apply\x18\x02 \x03(\tR\x05apply\x127\n" +
@@ -3194,7 +3223,8 @@ const file_live_sandbox_proto_rawDesc = "" +
 	"\x0fdependency_dump\x18\x05 \x01(\tR\x0edependencyDump\x12-\n" +
 	"\x12dependency_restore\x18\x06 \x01(\tR\x11dependencyRestore\x12\x19\n" +
 	"\bpod_stub\x18\a \x01(\tR\apodStub\x12\x1b\n" +
-	"\texec_stub\x18\b \x01(\tR\bexecStub\x12\x16\n" +
+	"\texec_stub\x18\b \x01(\tR\bexecStub\x12\x1a\n" +
+	"\bapp_stub\x18\xa0\x01 \x01(\tR\aappStub\x12\x16\n" +
 	"\x06assets\x18\t \x01(\tR\x06assets\x12\x1e\n" +
 	"\n" +
 	"invariants\x18\n" +
@@ -3467,7 +3497,7 @@ const file_live_sandbox_proto_rawDesc = "" +
 	"\x06SERVER\x10\x00\x12\t\n" +
 	"\x05INPUT\x10\x01\x12\x0e\n" +
 	"\n" +
-	"CONTROLLER\x10\x02\"\x94\x05\n" +
+	"CONTROLLER\x10\x02\"\xb4\x05\n" +
 	"\bSnapshot\x12>\n" +
 	"\aobjects\x18\x01 \x03(\v2$.live.protocol.Snapshot.ObjectsEntryR\aobjects\x12A\n" +
 	"\bversions\x18\x02 \x03(\v2%.live.protocol.Snapshot.VersionsEntryR\bversions\x12\x18\n" +
@@ -3482,7 +3512,9 @@ const file_live_sandbox_proto_rawDesc = "" +
 	"\x05locks\x18\n" +
 	" \x03(\tR\x05locks\x12\x16\n" +
 	"\x06hidden\x18\x0f \x01(\tR\x06hidden\x12(\n" +
-	"\x10advance_until_ms\x18d \x01(\x03R\x0eadvanceUntilMs\x1a:\n" +
+	"\x10advance_until_ms\x18d \x01(\x03R\x0eadvanceUntilMs\x12\x1e\n" +
+	"\n" +
+	"stub_files\x18\xa0\x01 \x01(\tR\tstubFiles\x1a:\n" +
 	"\fObjectsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\x1a;\n" +
@@ -3491,11 +3523,13 @@ const file_live_sandbox_proto_rawDesc = "" +
 	"\x05value\x18\x02 \x01(\x04R\x05value:\x028\x01\x1a7\n" +
 	"\tLogsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"8\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"Z\n" +
 	"\n" +
 	"ExecRecord\x12\x10\n" +
 	"\x03pod\x18\x01 \x01(\tR\x03pod\x12\x18\n" +
-	"\acommand\x18\x02 \x01(\tR\acommandB'Z%stopgap.dev/sandbox/internal/protocolb\x06proto3"
+	"\acommand\x18\x02 \x01(\tR\acommand\x12 \n" +
+	"\vcalled_kind\x18\xa0\x01 \x01(\tR\n" +
+	"calledKindB'Z%stopgap.dev/sandbox/internal/protocolb\x06proto3"
 
 var (
 	file_live_sandbox_proto_rawDescOnce sync.Once

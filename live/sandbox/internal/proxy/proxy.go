@@ -39,14 +39,11 @@ func (p *Proxy) SetSession(r *Session) {
 	p.session = r
 }
 
-// Host returns the current session's host, or nil between runs.
-func (p *Proxy) Host() Host {
+// Session returns the current session, or nil between runs.
+func (p *Proxy) Session() *Session {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.session == nil {
-		return nil
-	}
-	return p.session.host
+	return p.session
 }
 
 type sessionKey struct{}

@@ -43,6 +43,9 @@ type Host interface {
 	Terminate()
 	// Exec runs a command in the Pod NAMESPACE/NAME and adds it to the state.
 	Exec(ctx context.Context, pod, container string, command []string, in io.Reader, out, errs io.Writer) error
+	// Call runs perform, which sends a mutating call to the application and sets the record's code,
+	// and adds the call to the state. The context ends with the run.
+	Call(record *protocol.WriteRecord, uri string, perform func(context.Context))
 	// PodLog returns a Pod's log and whether the Pod exists.
 	PodLog(namespace, name string) ([]byte, bool)
 	// Accessed records whether a requested resource is served.
@@ -57,6 +60,8 @@ type Config struct {
 	Fault        *protocol.Fault // may be nil
 	StaleVersion uint64          // the resourceVersion of a STALE_STATE fault's snapshot
 	MaxHold      time.Duration   // limits each period in which watch events are held
+	// BeforeEvent, if set, is called without the host's lock before a watch event is sent or held.
+	BeforeEvent func(groupKind string)
 }
 
 // Session is the proxy's state for one run.
@@ -70,6 +75,8 @@ type Session struct {
 	fault    *protocol.Fault
 	maxHold  time.Duration
 	fired    atomic.Bool
+
+	beforeEvent func(groupKind string) // may be nil
 
 	// Guarded by the host's lock.
 	target    target
@@ -88,7 +95,7 @@ type Session struct {
 // NewSession returns a session to pass to SetSession.
 func (p *Proxy) NewSession(c Config) *Session {
 	s := &Session{
-		proxy: p, host: c.Host, kinds: c.Kinds, requests: c.Requests, fault: c.Fault, maxHold: c.MaxHold,
+		proxy: p, host: c.Host, kinds: c.Kinds, requests: c.Requests, fault: c.Fault, maxHold: c.MaxHold, beforeEvent: c.BeforeEvent,
 		target:  target{WriteTarget: c.Fault.GetWrite()},
 		watches: map[*watch]bool{}, watched: map[string]bool{}, hold: hold{repeats: map[string]int{}},
 		reads: directReads{kinds: map[string]bool{}, failed: map[string]bool{}},
@@ -102,6 +109,9 @@ func (p *Proxy) NewSession(c Config) *Session {
 	}
 	return s
 }
+
+// Host returns the run that the session belongs to.
+func (s *Session) Host() Host { return s.host }
 
 // Fired reports whether the fault has affected a write, a read or a watch, or deposed a leader.
 func (s *Session) Fired() bool { return s.fired.Load() }

@@ -47,7 +47,12 @@ func (s *Session) watch(w http.ResponseWriter, q *http.Request, info *apirequest
 	ctx, cancel := context.WithCancel(q.Context())
 	defer cancel()
 	one := &watch{kind: kind, cancel: cancel}
-	one.ResponseWriter, one.holds = w, func() bool { return s.holds(one) }
+	one.ResponseWriter, one.holds = w, func() bool {
+		if s.beforeEvent != nil && !s.over() {
+			s.beforeEvent(kind)
+		}
+		return s.holds(one)
+	}
 	q = s.startStaleWatch(one, q.WithContext(ctx), info)
 	one.onHeader = established
 	s.addWatch(one, q)

@@ -19,9 +19,10 @@ type cluster struct {
 	faults    []string // the requested cluster faults
 	injecting string   // the cluster fault that the current action injects, if any
 
-	isDowntime bool // whether the controller's restart is being delayed
-	clock      *clock.Clock
-	objects    func() []*unstructured.Unstructured
+	isDowntime  bool     // whether the controller's restart is being delayed
+	environment []string // of the Pod stub
+	clock       *clock.Clock
+	objects     func() []*unstructured.Unstructured
 }
 
 // mayRetry counts a failed action and allows up to three retries.

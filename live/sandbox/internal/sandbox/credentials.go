@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 
+	"stopgap.dev/sandbox/internal/application"
 	"stopgap.dev/sandbox/internal/isolate"
 )
 
@@ -57,6 +58,9 @@ contexts: [{name: sandbox, context: {cluster: sandbox, user: controller, namespa
 current-context: sandbox
 `
 
+// resolvConf is in the private directory. It is mounted only for --app-stub.
+const resolvConf = "resolv.conf"
+
 // writeCredentials writes the kubeconfig and the in-cluster files of a controller in a namespace.
 func (s *sandbox) writeCredentials(namespace string) error {
 	s.kubeconfig = filepath.Join(s.private, "kubeconfig")
@@ -69,10 +73,11 @@ func (s *sandbox) writeCredentials(namespace string) error {
 		server = fmt.Sprintf(`server: "https://%s", certificate-authority: %q`, s.secureAddress, filepath.Join(account, "ca.crt"))
 	}
 	for path, text := range map[string]string{
-		s.kubeconfig:                        fmt.Sprintf(kubeconfig, server, s.token, namespace),
-		filepath.Join(account, "token"):     s.token,
-		filepath.Join(account, "namespace"): namespace,
-		filepath.Join(account, "ca.crt"):    string(s.authority.Certificate),
+		s.kubeconfig:                         fmt.Sprintf(kubeconfig, server, s.token, namespace),
+		filepath.Join(s.private, resolvConf): application.ResolvConf(namespace),
+		filepath.Join(account, "token"):      s.token,
+		filepath.Join(account, "namespace"):  namespace,
+		filepath.Join(account, "ca.crt"):     string(s.authority.Certificate),
 	} {
 		if err := os.WriteFile(path, []byte(text), 0o644); err != nil {
 			return err

@@ -4,7 +4,9 @@ import (
 	"bytes"
 	"context"
 	"fmt"
+	"maps"
 	"net/http"
+	"os"
 	"os/exec"
 	"strings"
 	"time"
@@ -23,6 +25,7 @@ type dependency struct {
 	snapshots                   *snapshot.Store
 	process                     *process.Process
 	dumpCommand, restoreCommand string
+	environment                 []string
 
 	isProfiled      bool // whether a whole run has dumped the state at every idle point
 	changesSilently bool // whether the state has ever changed without TCP traffic
@@ -36,12 +39,24 @@ func (o *dependency) processes() []int {
 }
 
 // auxiliaryPIDs returns the child processes that do not belong to the controller.
-func (s *sandbox) auxiliaryPIDs() []int { return append(s.dependency.processes(), s.helpers...) }
+func (s *sandbox) auxiliaryPIDs() []int {
+	pids := append(s.dependency.processes(), s.helpers...)
+	if p := s.app.process(); p != nil {
+		pids = append(pids, p.PID())
+	}
+	return pids
+}
+
+func (o *dependency) shell(text string) *exec.Cmd {
+	command := exec.Command("sh", "-c", text)
+	command.Env = append(os.Environ(), o.environment...)
+	return command
+}
 
 // start launches the dependency on the clock, and waits until it is idle and can be dumped.
 func (o *dependency) start(command string, c *clock.Clock, detector *idle.Detector) error {
 	if command != "" {
-		p, err := c.Start(process.DefaultThread, []string{"sh", "-c", command}, nil, nil)
+		p, err := c.Start(process.DefaultThread, []string{"sh", "-c", command}, o.environment, nil)
 		if err != nil {
 			return err
 		}
@@ -75,7 +90,7 @@ func (o *dependency) save() (string, error) {
 	if o.dumpCommand == "" {
 		return "", nil
 	}
-	command := exec.Command("sh", "-c", o.dumpCommand)
+	command := o.shell(o.dumpCommand)
 	stderr := &process.Tail{}
 	command.Stderr = stderr
 	state, err := command.Output()
@@ -97,7 +112,7 @@ func (o *dependency) load(digest string) error {
 	if err != nil {
 		return err
 	}
-	command := exec.Command("sh", "-c", o.restoreCommand)
+	command := o.shell(o.restoreCommand)
 	command.Stdin = bytes.NewReader(state)
 	if output, err := command.CombinedOutput(); err != nil {
 		return protocol.InputErrorf("--dependency-restore failed: %v: %s", err, bytes.TrimSpace(output))
@@ -136,12 +151,14 @@ func firstDifference(expected, found string) string {
 // RecordExternal implements proxy.Host. It pauses the controller during the dump, so that the
 // external state is consistent with the cluster's.
 func (r *run) RecordExternal() {
-	if r.sandbox.dependency.dumpCommand == "" || len(r.journal.changes) > 0 { // Exec has just dumped it
+	if len(r.journal.changes) > 0 { // Exec has just dumped it
 		return
 	}
-	for _, one := range r.active() {
-		one.process.Pause()
-		defer one.process.Resume()
+	if r.sandbox.dependency.dumpCommand != "" {
+		for _, one := range r.active() {
+			one.process.Pause()
+			defer one.process.Resume()
+		}
 	}
 	r.recordExternal()
 }
@@ -150,7 +167,7 @@ func (r *run) RecordExternal() {
 // unused dependency. See docs/internals/run-loop.md.
 func (r *run) pollExternal(isRequired bool) {
 	o, detector := r.sandbox.dependency, r.sandbox.detector
-	if o.dumpCommand == "" {
+	if o.dumpCommand == "" { // superviseStubs has recorded any other change
 		return
 	}
 	isUnused := r.traffic != "" && r.traffic == detector.DependencyTraffic()
@@ -163,9 +180,32 @@ func (r *run) pollExternal(isRequired bool) {
 	o.changesSilently = o.changesSilently || isUnused && r.state.External != before
 }
 
-// recordExternal records a write if the external state has changed.
+// superviseStubs attends to the stubs in an idle system, and reports whether it has acted.
+func (r *run) superviseStubs() bool {
+	s := r.sandbox
+	if !r.check(s.checkApplication()) || s.app != nil && s.app.router.ConnectSilent() {
+		return true
+	}
+	if r.stubWroteObject() || s.app != nil && s.stubs.haveChanged() {
+		r.recordExternal()
+		return true
+	}
+	return false
+}
+
+// stubWroteObject reports whether a stub that runs on its own has written since the last write.
+func (r *run) stubWroteObject() bool {
+	s := r.sandbox
+	if s.app == nil && s.dependency.process == nil {
+		return false
+	}
+	_, err := s.snapshots.Refresh()
+	return r.check(err) && !maps.Equal(r.journal.objects, s.snapshots.ByKey())
+}
+
+// recordExternal records a write if the external state has changed, or a stub has written an object.
 func (r *run) recordExternal() {
-	if r.observeExternal() {
+	if r.observeExternal() || r.stubWroteObject() {
 		r.Record(&protocol.WriteRecord{By: protocol.WriteRecord_EXTERNAL, Verb: "change", Code: http.StatusOK})
 	}
 }
@@ -174,15 +214,12 @@ func (r *run) recordExternal() {
 func (r *run) observeExternal() bool {
 	defer r.stopwatch.recorded(time.Now())
 	defer r.watchdog.exclude(time.Now())
-	digest, err := r.sandbox.dependency.save()
-	if err != nil {
-		r.stop(protocol.InputErrorf("--dependency-dump failed: %v", err))
-	}
-	if err != nil || digest == "" || digest == r.state.External {
+	before := r.state.External
+	if !r.check(r.sandbox.saveExternal(r.state)) || r.state.External == before {
 		return false
 	}
-	dump, err := r.sandbox.snapshots.Blob(digest)
-	r.state.External = digest
-	r.journal.changes = append(r.journal.changes, convergence.Change{Object: convergence.Object{GroupKind: "external"}, Path: "dump", Value: string(dump)})
-	return r.check(err)
+	r.journal.changes = append(r.journal.changes, convergence.Change{
+		Object: convergence.Object{GroupKind: "external"}, Path: "dump", Value: r.expressionState().External,
+	})
+	return true
 }

@@ -60,6 +60,7 @@ func (r *run) Observe(w *protocol.WriteRecord) bool {
 	if _, err := r.sandbox.snapshots.Refresh(); !r.check(err) {
 		return true
 	}
+	r.check(r.sandbox.updateRoutes())
 	before := j.objects
 	j.objects, j.versions = r.sandbox.snapshots.ByKey(), nil
 	for key, o := range j.objects {

@@ -66,7 +66,7 @@ func (r *run) awaitIdle() (state idle.State, ok bool) {
 
 // act takes the most urgent action in an idle system, and reports whether there was one.
 func (r *run) act(state idle.State) bool {
-	if r.hook != nil && r.unlocked(r.hook.atIdle) || r.superviseReplicas() || r.applyDueStep() {
+	if r.superviseStubs() || r.hook != nil && r.unlocked(r.hook.atIdle) || r.superviseReplicas() || r.applyDueStep() {
 		return true
 	}
 	r.followStartup()

@@ -25,9 +25,6 @@ func (s *sandbox) populate(q *protocol.OpenRequest) (string, error) {
 		return "", err
 	}
 	state := &protocol.Snapshot{Logs: map[string]string{}}
-	if state.External, err = s.dependency.save(); err != nil {
-		return "", err
-	}
 	late, err := s.applyInStages(requests, state)
 	if err != nil {
 		return "", err
@@ -45,6 +42,9 @@ func (s *sandbox) populate(q *protocol.OpenRequest) (string, error) {
 		}
 	}
 	if err := s.checkSamples(); err != nil {
+		return "", err
+	}
+	if err := s.saveExternal(state); err != nil {
 		return "", err
 	}
 	return s.saveNow(state)
@@ -154,6 +154,9 @@ var errNoWebhook = protocol.InputErrorf("the controller's webhook does not respo
 func (s *sandbox) converge(state *protocol.Snapshot) error {
 	for {
 		if _, err := s.snapshots.Refresh(); err != nil {
+			return err
+		}
+		if err := s.updateRoutes(); err != nil { // for Pod stubs
 			return err
 		}
 		next, err := s.nextAct(state)

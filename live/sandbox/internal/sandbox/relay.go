@@ -24,6 +24,11 @@ func (s *sandbox) openNetwork() error {
 			return fmt.Errorf("creating a network namespace: %w", err)
 		}
 		s.detector.AddNetwork(s.network.Thread)
+		if s.app != nil {
+			if err := s.app.router.AddNetwork(s.network.Thread); err != nil {
+				return fmt.Errorf("setting up the second network for --app-stub: %w", err)
+			}
+		}
 	}
 	for _, port := range process.ListeningPorts() {
 		if s.relayed[port] {
@@ -69,16 +74,24 @@ func (s *sandbox) connect(theirs net.Conn, address string) {
 		return
 	}
 	defer ours.Close()
-	t := &exchange{response: theirs}
+	var onBoundary func()
 	if s.interceptDependency && address != s.address && address != s.secureAddress {
-		t.onBoundary = s.recordExternal
+		onBoundary = s.recordExternal
 	}
+	relayBytes(theirs, ours, onBoundary)
+}
+
+// relayBytes copies in both directions until the server, a TCP connection, is done. See exchange.
+func relayBytes(client, server net.Conn, onBoundary func()) {
+	t := &exchange{response: client, onBoundary: onBoundary}
 	go func() {
-		io.Copy(requestWriter{ours, t}, theirs)
+		_, err := io.Copy(requestWriter{server, t}, client)
 		t.boundary()
-		ours.Close()
+		if server.(*net.TCPConn).CloseWrite(); err != nil {
+			server.Close()
+		}
 	}()
-	io.Copy(t, ours)
+	io.Copy(t, server)
 }
 
 // exchange forwards the dependency's responses. The boundary between a response and the next
@@ -113,7 +126,8 @@ func (a requestWriter) Write(b []byte) (int, error) {
 
 // recordExternal records changes to the external state in the current run, if there is one.
 func (s *sandbox) recordExternal() {
-	if r := s.proxy.Host(); r != nil {
+	if session := s.proxy.Session(); session != nil {
+		r := session.Host()
 		r.Lock()
 		defer r.Unlock()
 		r.RecordExternal()

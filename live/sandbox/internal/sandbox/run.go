@@ -124,6 +124,7 @@ func (s *sandbox) begin(q *protocol.RunRequest) (*run, error) {
 	r.stopwatch.restore = time.Since(r.stopwatch.began)
 	r.session = s.proxy.NewSession(proxy.Config{
 		Host: r, Kinds: s.kinds, Requests: r.requests, Fault: r.fault, StaleVersion: staleVersion, MaxHold: s.horizon / 4,
+		BeforeEvent: r.beforeEvent,
 	})
 	if s.isolated && (r.injects(protocol.Fault_SECOND_PROCESS) || r.injects(protocol.Fault_PAUSED_LEADER) || s.interceptDependency) {
 		if err := s.openNetwork(); err != nil {
@@ -156,13 +157,14 @@ func (r *run) timeout() time.Duration {
 	return timeout
 }
 
-// restore resets the cluster, the dependency and the clock. For a STALE_STATE fault, it puts the
-// older snapshot into the storage's history and returns its resourceVersion.
+// restore resets the cluster, the external state and the clock. For a STALE_STATE fault, it puts
+// the older snapshot into the storage's history and returns its resourceVersion.
 func (r *run) restore() (staleVersion uint64, err error) {
 	s := r.sandbox
 	if r.state, err = s.snapshots.Load(r.name); err != nil {
 		return 0, err
 	}
+	s.stopApplication()
 	s.clock.Set(time.UnixMilli(r.state.TimeMs))
 	restore := s.snapshots.Restore
 	if r.injects(protocol.Fault_STALE_STATE) {
@@ -178,17 +180,22 @@ func (r *run) restore() (staleVersion uint64, err error) {
 	if err := restore(r.state); err != nil {
 		return 0, err
 	}
+	objects := s.snapshots.ByKey()
+	if err := s.loadExternal(r.state); err != nil {
+		return 0, err
+	}
+	s.clock.Set(time.UnixMilli(r.state.TimeMs)) // the stub may have taken time to start
 	clear(s.cluster.failed)
 	r.began = r.Now()
 	r.tracker = convergence.NewTracker(s.horizon, r.began)
-	r.journal = journal{objects: s.snapshots.ByKey(), repeats: map[string]int{}, attempts: convergence.NewTracker(s.horizon, r.began)}
+	r.journal = journal{objects: objects, repeats: map[string]int{}, attempts: convergence.NewTracker(s.horizon, r.began)}
 	var locks []*unstructured.Unstructured
 	for _, key := range r.state.Locks {
 		locks = append(locks, r.journal.objects[key])
 	}
 	hostname, _ := os.Hostname()
 	r.locks = election.NewLocks(hostname, locks)
-	return staleVersion, s.dependency.load(r.state.External)
+	return staleVersion, nil
 }
 
 func (r *run) injectBeforeStart() {

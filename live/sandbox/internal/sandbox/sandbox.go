@@ -51,6 +51,8 @@ type sandbox struct {
 	kinds        *apiserver.Kinds
 	snapshots    *snapshot.Store
 	dependency   *dependency
+	stubs        *stubFiles
+	app          *appStub // nil without --app-stub
 	cluster      *cluster
 	execStub     string
 	webhookPorts []int64
@@ -88,6 +90,8 @@ func Serve(ctx context.Context, dir string, in io.Reader, out *protocol.Writer) 
 	for q := range protocol.ReadRequests(in, out, isolate.Exit) {
 		var err error
 		switch {
+		case q.GetOpen().GetAppStub() != "" && !s.isolated:
+			err = protocol.InputErrorf("--app-stub needs a private network, so it does not work with --allow-host-network; %s", namespacesRemedy)
 		case q.GetOpen() != nil && !s.isolated && !q.GetOpen().AllowHostNetwork:
 			err = protocol.InputErrorf("cannot isolate the network, so the controller could reach real clusters and services; %s, or pass --allow-host-network", namespacesRemedy)
 		case q.GetOpen() != nil:
@@ -169,17 +173,23 @@ func (s *sandbox) prepare(q *protocol.OpenRequest) error {
 	if err := checkClusterFaults(q.ClusterFaults); err != nil {
 		return err
 	}
+	if err := s.openStubs(q); err != nil {
+		return err
+	}
 	s.execStub = q.ExecStub
-	s.cluster = &cluster{pod: q.PodStub, clock: s.clock, objects: s.snapshots.Objects, failed: map[string]int{}, options: controllers.Options{
+	s.cluster = &cluster{pod: q.PodStub, environment: s.stubs.environment(podKind), clock: s.clock, objects: s.snapshots.Objects, failed: map[string]int{}, options: controllers.Options{
 		Kinds: controllers.KindsOf(input.CRDObjects()), RootCertificate: string(s.authority.Certificate),
 	}}
 	s.cluster.options.PodEnd, s.cluster.options.Hidden = s.cluster.podEnd, s.snapshots.Hidden
 	if s.cluster.options.Disabled, err = controllers.Select(q.DisabledControllers...); err != nil {
 		return protocol.InputErrorf("--disable-controller: %v", err)
 	}
-	s.dependency = &dependency{snapshots: s.snapshots, dumpCommand: q.DependencyDump, restoreCommand: q.DependencyRestore}
+	s.dependency = &dependency{snapshots: s.snapshots, environment: s.stubs.environment(dependencyKind), dumpCommand: q.DependencyDump, restoreCommand: q.DependencyRestore}
 	s.interceptDependency = q.Thorough && q.Dependency != "" && q.DependencyDump != "" && len(s.webhookPorts) == 0 // the API server cannot reach webhooks in the second namespace
 	if err := s.dependency.start(q.Dependency, s.clock, s.detector); err != nil {
+		return err
+	}
+	if err := s.openApplication(q.AppStub); err != nil {
 		return err
 	}
 	if s.workload, err = s.plan(input.Workload); err != nil {

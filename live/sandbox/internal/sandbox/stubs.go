@@ -8,6 +8,7 @@ import (
 	"io"
 	"os"
 	"os/exec"
+	"slices"
 	"strings"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -39,7 +40,7 @@ func (s *sandbox) execute(ctx context.Context, pod, container string, command []
 	}
 	query, _ := json.Marshal(map[string]any{"pod": pod, "container": container, "command": command})
 	c := exec.CommandContext(ctx, "sh", "-c", s.execStub)
-	c.Env = append(os.Environ(), "EXEC="+string(query))
+	c.Env = append(slices.Concat(os.Environ(), s.stubs.environment(execKind)), "EXEC="+string(query))
 	c.Stdin, c.Stdout, c.Stderr = orEmpty(in), orDiscard(out), orDiscard(errs)
 	err := c.Run()
 	var exit *exec.ExitError
@@ -99,7 +100,7 @@ func (s *cluster) podEnd(pod *unstructured.Unstructured) (log string, exitCode i
 	text, _ := json.Marshal(pod.Object)
 	line := s.clock.WallCommand([]string{"/bin/sh", "-c", s.pod})
 	command := exec.Command(line[0], line[1:]...)
-	command.Env = append(os.Environ(), "TERMINATION_LOG="+termination, "POD_ENV="+env, "POD_ROOT="+root)
+	command.Env = append(slices.Concat(os.Environ(), s.environment), "TERMINATION_LOG="+termination, "POD_ENV="+env, "POD_ROOT="+root)
 	command.Stdin = bytes.NewReader(text)
 	output, _ := command.CombinedOutput()
 	written, _ := os.ReadFile(termination)

@@ -23,6 +23,9 @@ func (s *sandbox) populateWithWebhooks(q *protocol.OpenRequest, requests []*user
 	if len(q.Command) == 0 {
 		return protocol.InputErrorf("%s needs a webhook, but no controller command was given", requests[0].origin)
 	}
+	if err := s.saveExternal(state); err != nil {
+		return err
+	}
 	name, err := s.saveNow(state)
 	if err != nil {
 		return err

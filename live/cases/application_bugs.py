@@ -1,0 +1,70 @@
+"""Controllers that call their application, which is app.py."""
+
+import json
+import socket
+
+from common import FIXED, case, is_ready, pod_spec
+from kube import Retry, cache, call, ensure, get, name_of, set_status
+
+
+def web(method, path, body=None):
+    return call(method, path, body, server="web.shop.svc")
+
+
+def current(app):
+    return {"status": {}, **get("App", name_of(app))}
+
+
+@case()
+def folder_twice(app):
+    """Adds a folder, then records that. The PUT of each resync is harmless in both versions."""
+    app = current(app)
+    web("PUT", "/settings", {"size": app["spec"]["size"]})
+    if not (web("GET", "/folders") if FIXED else app["status"].get("hasFolder")):
+        web("POST", "/folders", {"title": "sales"})
+    set_status(app, hasFolder=True)
+    return 300
+
+
+@case()
+def folder_retried(app):
+    """Looks for the folder first, but repeats a failed call without looking again."""
+    if not web("GET", "/folders"):
+        try:
+            web("POST", "/folders", {"title": "sales"})
+        except Retry:
+            if FIXED:
+                raise
+            web("POST", "/folders", {"title": "sales"})
+
+
+@case()
+def reload_skipped(app):
+    """Records a call that leaves no state. Unless FIXED, it does so before the call."""
+    app = current(app)
+    if not app["status"].get("reloaded"):
+        if not FIXED:
+            set_status(app, reloaded=True)
+        web("POST", "/reload")
+        set_status(app, reloaded=True)
+
+
+@case("Pod")
+def joins_twice(app):
+    """Adds two members over TCP. Unless FIXED, it starts over until it has added both."""
+    ensure("Pod", "db-0", spec=pod_spec())
+    pod = cache["Pod"].get("db-0")
+    if not pod or not is_ready(pod):
+        return
+    with socket.create_connection((pod["status"]["podIP"], 6379)) as connection:
+        stream = connection.makefile("rw")
+        stream.readline()
+
+        def send(line):
+            print(line, file=stream, flush=True)
+            return json.loads(stream.readline())
+
+        members = send("LIST")
+        for member in ("a", "b"):
+            if (member if FIXED else "b") not in members:
+                send(member)

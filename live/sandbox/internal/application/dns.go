@@ -1,0 +1,84 @@
+package application
+
+import (
+	"encoding/binary"
+	"fmt"
+	"io"
+	"net"
+	"slices"
+	"strings"
+
+	"golang.org/x/net/dns/dnsmessage"
+)
+
+const nameserver = "127.0.0.53"
+
+// ResolvConf returns the /etc/resolv.conf of a Pod in a namespace. It asks for TCP, because the idle
+// detector cannot see datagrams in transit.
+func ResolvConf(namespace string) string {
+	return fmt.Sprintf("nameserver %s\nsearch %s.svc.cluster.local svc.cluster.local cluster.local\noptions ndots:5 use-vc\n", nameserver, namespace)
+}
+
+// answer returns the response to a DNS query, or nothing if it is malformed. It forwards no query.
+func (t table) answer(query []byte) []byte {
+	var m dnsmessage.Message
+	if m.Unpack(query) != nil || len(m.Questions) != 1 {
+		return nil
+	}
+	question := m.Questions[0]
+	name := strings.ToLower(question.Name.String())
+	m = dnsmessage.Message{Questions: m.Questions, Header: dnsmessage.Header{
+		ID: m.ID, Response: true, Authoritative: true, RecursionDesired: m.RecursionDesired, RecursionAvailable: true,
+		RCode: dnsmessage.RCodeNameError,
+	}}
+	add := func(kind dnsmessage.Type, body dnsmessage.ResourceBody) {
+		if m.RCode = dnsmessage.RCodeSuccess; question.Type == kind {
+			m.Answers = append(m.Answers, dnsmessage.Resource{Header: dnsmessage.ResourceHeader{Name: question.Name, Class: dnsmessage.ClassINET}, Body: body})
+		}
+	}
+	for _, address := range t.names[name] {
+		add(dnsmessage.TypeA, &dnsmessage.AResource{A: address.As4()})
+	}
+	if reversed, ok := strings.CutSuffix(name, ".in-addr.arpa."); ok {
+		parts := strings.Split(reversed, ".")
+		slices.Reverse(parts)
+		if pointer, err := dnsmessage.NewName(t.pointers[addressOf(strings.Join(parts, "."))]); err == nil && pointer.Length > 0 {
+			add(dnsmessage.TypePTR, &dnsmessage.PTRResource{PTR: pointer})
+		}
+	}
+	response, _ := m.Pack()
+	return response
+}
+
+// serveDNS listens in the calling thread's network namespace.
+func (r *Router) serveDNS() error {
+	packets, err := net.ListenPacket("udp", nameserver+":53")
+	if err != nil {
+		return err
+	}
+	listener, err := net.Listen("tcp", nameserver+":53")
+	if err != nil {
+		return err
+	}
+	go func() {
+		for query := make([]byte, 4096); ; {
+			n, from, err := packets.ReadFrom(query)
+			if err != nil {
+				return
+			}
+			packets.WriteTo(r.current().answer(query[:n]), from)
+		}
+	}()
+	go acceptAll(listener, func(client net.Conn) {
+		defer client.Close()
+		for size := uint16(0); binary.Read(client, binary.BigEndian, &size) == nil; {
+			query := make([]byte, size)
+			if _, err := io.ReadFull(client, query); err != nil {
+				return
+			}
+			response := r.current().answer(query)
+			client.Write(append(binary.BigEndian.AppendUint16(nil, uint16(len(response))), response...))
+		}
+	})
+	return nil
+}
