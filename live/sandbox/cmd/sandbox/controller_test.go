@@ -39,6 +39,7 @@ var testControllers = map[string]func(context.Context, *rest.Config, clients.Int
 	"leading":  leading,
 	"podless":  podless,
 	"timed":    timed,
+	"calling":  calling,
 }
 
 const controllerVariable = "BE_CONTROLLER"

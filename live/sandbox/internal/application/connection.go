@@ -25,13 +25,13 @@ const greetingDelay = 200 * time.Millisecond
 var (
 	// The inline commands of Redis, such as "GET key", lack the version.
 	requestLine = regexp.MustCompile(`^[A-Z]+ \S+ HTTP/1\.[01]\r?\n`)
-	// startOfLine matches the beginnings of a request line that could be of no other protocol.
-	startOfLine = regexp.MustCompile(`^(GET|HEAD|POST|PUT|PATCH|DELETE) (/\S*( [HTP/1.0]*\r?)?)?$`)
+	// startOfLine matches text that more bytes may turn into a request line.
+	startOfLine = regexp.MustCompile(`^([A-Z]{1,7}|[A-Z]{3,7} (/\S*( [HTP/1.0]*\r?)?)?)$`)
 	discardLog  = log.New(io.Discard, "", 0)
 )
 
-// ConnectSilent connects the clients that have sent nothing to the stub, which speaks first in some
-// protocols. Call it when the system is idle. It reports whether there were any.
+// ConnectSilent connects the clients whose protocol is still unknown to the stub, which may speak
+// first. Call it when the system is idle. It reports whether there were any.
 //
 // Connecting them at once would let a spare connection of an HTTP client block a simple stub.
 func (r *Router) ConnectSilent() (found bool) {

@@ -34,7 +34,7 @@ type Caller struct {
 type Router struct {
 	identify func(client net.Conn, network int) Caller
 	isHTTP   sync.Map // the stub's ports that have received an HTTP request
-	silent   sync.Map // the connections on which the client has sent nothing yet
+	silent   sync.Map // the connections whose protocol is still unknown
 
 	mu        sync.Mutex
 	networks  []chan<- func()

@@ -28,8 +28,7 @@ func (s *Session) Call(w http.ResponseWriter, q *http.Request, to application.Ta
 	if !slices.Contains(mutatingMethods, q.Method) {
 		s.host.Read(callGroup+"/"+to.Kind, to.Namespace, to.Name+q.URL.Path)
 		if !wantsSocket(q) {
-			s.requests.AddInFlight(1)
-			defer s.requests.AddInFlight(-1)
+			defer s.Busy()()
 		}
 		stub.ServeHTTP(w, q)
 		return
@@ -39,9 +38,9 @@ func (s *Session) Call(w http.ResponseWriter, q *http.Request, to application.Ta
 		<-q.Context().Done()
 		panic(http.ErrAbortHandler)
 	}
-	s.requests.AddInFlight(1)
-	defer s.requests.AddInFlight(-1)
-	// Simple servers cannot read chunks.
+	defer s.Busy()()
+	// The body is complete, and simple servers cannot read chunks.
+	q.Header.Del("Expect")
 	q.Body, q.ContentLength, q.TransferEncoding = io.NopCloser(bytes.NewReader(body)), int64(len(body)), nil
 	s.mutate(q, to, stub).send(w)
 }

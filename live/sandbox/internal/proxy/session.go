@@ -113,6 +113,16 @@ func (p *Proxy) NewSession(c Config) *Session {
 // Host returns the run that the session belongs to.
 func (s *Session) Host() Host { return s.host }
 
+// Busy keeps the system from being idle until end is called, for work that may wait in real time.
+// It does nothing if s is nil.
+func (s *Session) Busy() (end func()) {
+	if s == nil {
+		return func() {}
+	}
+	s.requests.AddInFlight(1)
+	return func() { s.requests.AddInFlight(-1) }
+}
+
 // Fired reports whether the fault has affected a write, a read or a watch, or deposed a leader.
 func (s *Session) Fired() bool { return s.fired.Load() }
 

@@ -133,7 +133,8 @@ func (s *sandbox) updateRoutes() error {
 
 // beforeEvent lets a controller that is told of a ready Pod connect to it at once.
 func (r *run) beforeEvent(groupKind string) {
-	if groupKind == "/Pod" || groupKind == "/Service" {
+	if r.sandbox.app != nil && (groupKind == "/Pod" || groupKind == "/Service") {
+		defer r.session.Busy()()
 		r.check(r.sandbox.updateRoutes())
 	}
 }
@@ -142,6 +143,7 @@ func (r *run) beforeEvent(groupKind string) {
 // not the controller's, and may happen while a write holds the run's lock.
 func (s *sandbox) identifyCaller(client net.Conn, network int) application.Caller {
 	session := s.proxy.Session()
+	defer session.Busy()() // isStub waits for the idle detector
 	caller := application.Caller{
 		BlocksIdle: session == nil || network == 0 && s.isStub(client),
 		Intercept:  func(_ application.Target, stub http.Handler) http.Handler { return stub },
@@ -161,13 +163,17 @@ func (s *sandbox) identifyCaller(client net.Conn, network int) application.Calle
 	}
 	caller.Relay = func(client, server net.Conn) {
 		relayBytes(client, server, func() {
+			defer session.Busy()()
 			if s.stubs.haveChanged() { // a webhook that only reads must not wait for the lock
 				s.recordExternal()
 			}
 		})
 	}
 	caller.Failed = func(err error) {
-		s.app.process().AwaitSleep()
+		defer session.Busy()()
+		ctx, cancel := context.WithTimeout(context.Background(), time.Second)
+		defer cancel()
+		s.detector.Await(ctx, nil) // the stub may still be printing the reason
 		session.Host().(*run).stop(protocol.InputErrorf("--app-stub did not respond to %v; its output: %s", err, s.app.process().lastOutput()))
 	}
 	return caller
@@ -193,4 +199,13 @@ func (r *run) Call(w *protocol.WriteRecord, uri string, perform func(context.Con
 		})
 	}
 	r.observeExternal()
+}
+
+// statelessNote warns of a stub that keeps its state in memory, where no oracle sees it.
+func (r *run) statelessNote() []string {
+	isCall := func(e *protocol.ExecRecord) bool { return e.CalledKind != "" }
+	if r.hasStubFiles || r.sandbox.dependency.dumpCommand != "" || !slices.ContainsFunc(r.state.Execs, isCall) {
+		return nil
+	}
+	return []string{"--app-stub wrote no file in $" + directoryVariable + ", so its state is not compared"}
 }

@@ -215,7 +215,10 @@ func (r *run) observeExternal() bool {
 	defer r.stopwatch.recorded(time.Now())
 	defer r.watchdog.exclude(time.Now())
 	before := r.state.External
-	if !r.check(r.sandbox.saveExternal(r.state)) || r.state.External == before {
+	if !r.check(r.sandbox.saveExternal(r.state)) {
+		return false
+	}
+	if r.hasStubFiles = r.hasStubFiles || len(*r.sandbox.stubs.last.Load()) > 0; r.state.External == before {
 		return false
 	}
 	r.journal.changes = append(r.journal.changes, convergence.Change{

@@ -56,7 +56,7 @@ func unmetExpectations(expected []*invariant.Invariant, state invariant.State) (
 
 func (r *run) healthAt(reason protocol.Ended_Reason) *protocol.Health {
 	conditions, unready := r.readiness.Report()
-	h := &protocol.Health{Conditions: conditions}
+	h := &protocol.Health{Conditions: append(conditions, r.statelessNote()...)}
 	if reason == protocol.Ended_FINISHED {
 		h.Unmet = unready
 		for _, step := range slices.Sorted(maps.Keys(r.unmet)) {

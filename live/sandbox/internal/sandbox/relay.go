@@ -127,6 +127,7 @@ func (a requestWriter) Write(b []byte) (int, error) {
 // recordExternal records changes to the external state in the current run, if there is one.
 func (s *sandbox) recordExternal() {
 	if session := s.proxy.Session(); session != nil {
+		defer session.Busy()()
 		r := session.Host()
 		r.Lock()
 		defer r.Unlock()

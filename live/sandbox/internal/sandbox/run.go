@@ -55,6 +55,8 @@ type run struct {
 	unmet      map[int][]string // expectations, by step
 	fired      bool             // for the faults that the proxy does not inject
 	stopwatch  stopwatch
+
+	hasStubFiles bool // at any time in the run
 }
 
 // hook is a fault that needs control at idle points. Its methods are called without the run's lock.

@@ -1,0 +1,191 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"net/http"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	clients "k8s.io/client-go/kubernetes"
+	"k8s.io/client-go/rest"
+
+	"stopgap.dev/sandbox/internal/protocol"
+)
+
+const application = `
+{apiVersion: v1, kind: Service, metadata: {name: web}, spec: {selector: {app: web}, ports: [{port: 80, targetPort: 3000}]}}
+---
+{apiVersion: v1, kind: Service, metadata: {name: peers}, spec: {selector: {app: web}, clusterIP: None}}
+---
+{apiVersion: v1, kind: Pod, metadata: {name: worker, labels: {app: web}}, spec: {hostname: worker, subdomain: peers, containers: [{name: only, image: any}]}}
+`
+
+// create is a script that creates the ConfigMap $1 with the credentials in $KUBECONFIG.
+const create = `curl -skf -o /dev/null -H "Authorization: Bearer $(sed -n 's/.*token: "\([^"]*\)".*/\1/p' $KUBECONFIG)" ` +
+	`-H 'Content-Type: application/json' -d "{\"metadata\":{\"name\":\"$1\"}}" ` +
+	`$(grep -o 'https://[^"]*' $KUBECONFIG)/api/v1/namespaces/default/configmaps`
+
+func appStub() string {
+	path, _ := filepath.Abs("testdata/app.py")
+	return "exec /usr/bin/python3 -SB " + path
+}
+
+// calling creates a Pod and calls it as soon as it runs. It then calls each argument.
+func calling(ctx context.Context, _ *rest.Config, client clients.Interface) error {
+	pods := client.CoreV1().Pods("default")
+	pod, err := pods.Create(ctx, &corev1.Pod{
+		ObjectMeta: metav1.ObjectMeta{Name: "new"}, Spec: corev1.PodSpec{Containers: []corev1.Container{{Name: "only", Image: "any"}}},
+	}, metav1.CreateOptions{})
+	if err != nil {
+		return err
+	}
+	events, err := pods.Watch(ctx, metav1.SingleObject(pod.ObjectMeta))
+	if err != nil {
+		return err
+	}
+	for pod.Status.Phase != corev1.PodRunning {
+		pod = (<-events.ResultChan()).Object.(*corev1.Pod)
+	}
+	for _, host := range append([]string{pod.Status.PodIP + ":3000"}, os.Args[1:]...) {
+		response, err := http.Get("http://" + host)
+		if err != nil {
+			fmt.Println(err.Error()[strings.LastIndex(err.Error(), ": ")+2:])
+			continue
+		}
+		io.Copy(os.Stdout, response.Body)
+	}
+	select {}
+}
+
+func TestApplicationStub(t *testing.T) {
+	c := launch(t)
+	defer c.close()
+	c.open(t, &protocol.OpenRequest{
+		Apply: []string{write(t, "app.yaml", application)}, AppStub: appStub(), Environment: map[string]string{"CREATE": create},
+		ExecStub: `curl -s -X POST web/by-exec >> $STUB_DIR/seen`,
+		PodStub:  `touch $STUB_DIR/ran; sh -c "$CREATE" sh by-pod`,
+	})
+	script := func(t *testing.T, id string, fault *protocol.Fault, text string) *transcript {
+		const post = `post() { curl -s -o /dev/null -w '%{http_code}\n' -X POST web/$1; }; `
+		const api = `api() { curl -sf -o /dev/null -H 'Content-Type: application/json' "${@:2}" 127.0.0.1:16080/api/v1/namespaces/default/$1; }; `
+		return c.run(t, id, fault, "bash", "-c", hello+post+api+text+"; sleep infinity")
+	}
+	external := func(s *transcript) string {
+		text, _ := os.ReadFile(filepath.Join(c.dir, "objects", c.load(t, s.ended.GetSnapshot()).External))
+		return strings.TrimSpace(string(text))
+	}
+	const service, pod = "Service default/web []", "Pod default/worker []"
+
+	t.Run("names and addresses lead to it", func(t *testing.T) {
+		s := c.run(t, c.start, nil, "calling", "web", "web.default", "web.default.svc", "web.default.svc.cluster.local",
+			"peers:3000", "worker.peers.default.svc:3000", "web:81", "web.other", "192.0.2.1")
+		expect(t, s.ended.GetOutput(), []string{
+			"Pod default/new []", service, service, service, service, pod, pod, "connection refused", "no such host", "network is unreachable",
+		})
+	})
+	t.Run("they disappear with their objects", func(t *testing.T) {
+		s := script(t, c.start, nil, `ip=$(getent hosts web | cut -d' ' -f1); curl -s $ip; api services/web -X DELETE; curl -s web; echo $?; curl -s $ip; echo $?`)
+		expect(t, s.ended.GetOutput(), []string{service, "6", "7"})
+	})
+	t.Run("a mutating call is a write with a snapshot", func(t *testing.T) {
+		s := script(t, c.start, nil, "post a; post denied; post b")
+		expect(t, writes(s), []string{"POST Service 200", "POST Service 403", "POST Service 200"})
+		if w := s.writes[0]; w.Subresource != "/a" || !w.Changed || s.writes[1].Changed || external(s) != `{"app/a":"","app/b":""}` {
+			t.Errorf("%v, with the state %s", s.writes, external(s))
+		}
+		expect(t, script(t, s.writes[0].Snapshot, nil, "curl -s web").ended.GetOutput(), []string{"Service default/web ['a']"})
+	})
+	t.Run("requests and responses are lost", func(t *testing.T) {
+		target := &protocol.WriteTarget{Verb: "POST", Group: "application", Kind: "Service", Namespace: "default", Name: "web", Subresource: "/a"}
+		for kind, want := range map[protocol.Fault_Kind]string{protocol.Fault_LOST_REQUEST: service, protocol.Fault_LOST_RESPONSE: "Service default/web ['a']"} {
+			expect(t, script(t, c.start, &protocol.Fault{Kind: kind, Write: target}, "post a; curl -s web").ended.GetOutput(), []string{"504", want})
+		}
+	})
+	t.Run("the clock does not jump during a call", func(t *testing.T) {
+		s := script(t, c.start, nil, `api pods -d '{"metadata":{"name":"late"},"spec":{"containers":[{"name":"only","image":"any"}]}}'; curl -s web/slow; post slow`)
+		expect(t, s.ended.GetOutput(), []string{service, "200"})
+		if w := s.writes[1]; w.Verb != "POST" || w.Ms < 200 {
+			t.Errorf("the system was idle during the calls: %v", s.writes)
+		}
+	})
+	t.Run("each change through another protocol is recorded at once", func(t *testing.T) {
+		s := script(t, c.start, nil, "exec 4<>/dev/tcp/peers/6379; read <&4; for i in {1..20}; do echo $i >&4; read <&4; done")
+		if len(s.writes) != 20 || s.writes[19].By != protocol.WriteRecord_EXTERNAL || s.writes[19].Ms > 100 {
+			t.Errorf("%v", s.writes)
+		}
+	})
+	t.Run("other stubs may call it, and their files are state", func(t *testing.T) {
+		s := c.run(t, c.start, nil, "command")
+		expect(t, writes(s), []string{"exec Pod 200", "exec Pod 200"})
+		const seen = `"Service default/web ['by-exec']"`
+		expect(t, []string{external(s)}, []string{`{"app/by-exec":"","exec/seen":[` + seen + "," + seen + "]}"})
+	})
+	t.Run("stubs write objects in their own name", func(t *testing.T) {
+		s := script(t, c.start, nil, `post object; api pods -d '{"metadata":{"name":"once"},"spec":{"restartPolicy":"Never","containers":[{"name":"only","image":"any"}]}}'`)
+		expect(t, writes(s), []string{"POST Service 200", "create Pod 201"})
+		objects := c.load(t, s.ended.Snapshot).Objects
+		if objects["/registry/configmaps/default/by-app"] == "" || objects["/registry/configmaps/default/by-pod"] == "" || external(s) != `{"pod/ran":""}` {
+			t.Errorf("%v, with the state %s", objects, external(s))
+		}
+	})
+	t.Run("its failure is an input error", func(t *testing.T) {
+		expectInputError(t, script(t, c.start, nil, "post broken"), "did not respond to POST Service default/web /broken", "no such folder")
+	})
+	t.Run("a port that the controller occupies is an input error", func(t *testing.T) {
+		s := script(t, c.start, nil, `/usr/bin/python3 -m http.server 8080 & sleep 1; api services -d '{"metadata":{"name":"new"},"spec":{"ports":[{"port":8080,"targetPort":3000}]}}'`)
+		expectInputError(t, s, "cannot serve port 8080 of Service default/new")
+	})
+}
+
+func expectInputError(t *testing.T, s *transcript, texts ...string) {
+	t.Helper()
+	for _, text := range texts {
+		if s.failed.GetSource() != protocol.Failure_INPUT || !strings.Contains(s.failed.GetMessage(), text) {
+			t.Errorf("got %v, want %q", s.failed, text)
+		}
+	}
+}
+
+// With Thorough and a dependency, the controller is in the second network namespace.
+func TestApplicationAndDependency(t *testing.T) {
+	c := launch(t)
+	defer c.close()
+	c.open(t, &protocol.OpenRequest{
+		Apply: []string{write(t, "app.yaml", application)}, AppStub: appStub(), Environment: map[string]string{"CREATE": create}, Thorough: true,
+		Dependency:     `echo 1 > $STUB_DIR/state; sleep 60; sh -c "$CREATE" sh by-dependency; sleep infinity`,
+		DependencyDump: "cat $STUB_DIR/state", DependencyRestore: "cat > $STUB_DIR/state",
+	})
+	s := c.run(t, c.start, nil, "bash", "-c", hello+"curl -s -X POST web/a; sleep infinity")
+	if len(s.writes) != 2 || s.writes[0].Verb != "POST" || s.writes[1].By != protocol.WriteRecord_EXTERNAL || !s.writes[1].Changed {
+		t.Fatalf("%+v", s)
+	}
+	text, _ := os.ReadFile(filepath.Join(c.dir, "objects", c.load(t, s.ended.Snapshot).External))
+	expect(t, []string{string(text)}, []string{`{"app/a":"","dependency":1}` + "\n"})
+}
+
+func TestUnusableApplicationStubs(t *testing.T) {
+	for _, test := range []struct {
+		by         []string
+		stub, want string
+	}{
+		{withoutNamespaces, appStub(), "does not work with --allow-host-network"},
+		{nil, "echo sorry; exit 3", "exited with code 3: sorry"},
+		{nil, "sleep infinity", "listens at no TCP port"},
+		{nil, "/usr/bin/python3 -m http.server 3000", "must listen on 127.0.0.1:3000"},
+		{nil, "echo started >> $STUB_DIR/log; " + appStub(), "changed app/log when it was started again"},
+	} {
+		c, s := launch(t, test.by...), &transcript{}
+		c.send(t, &protocol.OpenRequest{AppStub: test.stub, AllowHostNetwork: true})
+		if c.receive(t, s, "opened") == "opened" {
+			s = c.run(t, s.opened.Snapshot, nil, "true")
+		}
+		expectInputError(t, s, test.want)
+		c.close()
+	}
+}
