@@ -44,13 +44,15 @@ func (s *sandbox) openApplication(command string) error {
 	if err := s.app.router.AddNetwork(process.DefaultThread); err != nil {
 		return fmt.Errorf("setting up the network for --app-stub: %w", err)
 	}
+	// Without TIME_WAIT, even a stub that does not set SO_REUSEADDR can start again at once.
+	os.WriteFile("/proc/sys/net/ipv4/tcp_max_tw_buckets", []byte("0"), 0)
 	return s.startApplication()
 }
 
 // stopApplication kills the stub, so that it keeps nothing in memory for the next run.
 func (s *sandbox) stopApplication() {
 	if p := s.app.process(); p != nil {
-		p.KillGroup()
+		p.Kill(process.NewTree(s.lastingPIDs))
 	}
 }
 

@@ -38,9 +38,12 @@ func (o *dependency) processes() []int {
 	return []int{o.process.PID()}
 }
 
+// lastingPIDs returns the child processes that outlast a run.
+func (s *sandbox) lastingPIDs() []int { return append(s.dependency.processes(), s.helpers...) }
+
 // auxiliaryPIDs returns the child processes that do not belong to the controller.
 func (s *sandbox) auxiliaryPIDs() []int {
-	pids := append(s.dependency.processes(), s.helpers...)
+	pids := s.lastingPIDs()
 	if p := s.app.process(); p != nil {
 		pids = append(pids, p.PID())
 	}
