@@ -66,17 +66,18 @@ func TestNamesResolveAsInACluster(t *testing.T) {
 		{dnsmessage.TypePTR, "2.0.128.10.in-addr.arpa.", "db-1.shop.pod.cluster.local."},
 		{dnsmessage.TypePTR, "3.0.128.10.in-addr.arpa.", missing},
 	} {
+		// The terms of RFC 1035. NOLINT(retired-term)
 		m := dnsmessage.Message{Questions: []dnsmessage.Question{{Name: dnsmessage.MustNewName(test.name), Type: test.kind, Class: dnsmessage.ClassINET}}}
 		query, _ := m.Pack()
-		if err := m.Unpack(network.answer(query)); err != nil {
+		if err := m.Unpack(network.respond(query)); err != nil {
 			t.Fatal(err)
 		}
 		var got []string
 		if m.RCode == dnsmessage.RCodeNameError {
 			got = append(got, missing)
 		}
-		for _, answer := range m.Answers {
-			switch body := answer.Body.(type) {
+		for _, record := range m.Answers { // NOLINT(retired-term)
+			switch body := record.Body.(type) {
 			case *dnsmessage.AResource:
 				got = append(got, netip.AddrFrom4(body.A).String())
 			case *dnsmessage.PTRResource:
@@ -87,7 +88,7 @@ func TestNamesResolveAsInACluster(t *testing.T) {
 			t.Errorf("%v %s: got %q, want %q", test.kind, test.name, got, test.want)
 		}
 	}
-	if response := network.answer([]byte("garbage")); response != nil {
+	if response := network.respond([]byte("garbage")); response != nil {
 		t.Errorf("a malformed query got %q", response)
 	}
 }

@@ -16,7 +16,7 @@ import (
 	"time"
 )
 
-// TargetHeader tells the stub which Service or Pod an HTTP request addressed.
+// TargetHeader names the Service or Pod that an HTTP request addressed.
 const TargetHeader = "Stopgap-Target"
 
 // greetingDelay is the real time after which a silent caller that blocks idleness is connected.

@@ -19,21 +19,23 @@ func ResolvConf(namespace string) string {
 	return fmt.Sprintf("nameserver %s\nsearch %s.svc.cluster.local svc.cluster.local cluster.local\noptions ndots:5 use-vc\n", nameserver, namespace)
 }
 
-// answer returns the response to a DNS query, or nothing if it is malformed. It forwards no query.
-func (t table) answer(query []byte) []byte {
+// respond returns the response to a DNS query, or nothing if it is malformed. It forwards no query.
+func (t table) respond(query []byte) []byte {
 	var m dnsmessage.Message
-	if m.Unpack(query) != nil || len(m.Questions) != 1 {
+	asked, records := &m.Questions, &m.Answers // the terms of RFC 1035. NOLINT(retired-term)
+	if m.Unpack(query) != nil || len(*asked) != 1 {
 		return nil
 	}
-	question := m.Questions[0]
-	name := strings.ToLower(question.Name.String())
-	m = dnsmessage.Message{Questions: m.Questions, Header: dnsmessage.Header{
+	wanted := (*asked)[0]
+	name := strings.ToLower(wanted.Name.String())
+	*records, m.Authorities, m.Additionals = nil, nil, nil
+	m.Header = dnsmessage.Header{
 		ID: m.ID, Response: true, Authoritative: true, RecursionDesired: m.RecursionDesired, RecursionAvailable: true,
 		RCode: dnsmessage.RCodeNameError,
-	}}
+	}
 	add := func(kind dnsmessage.Type, body dnsmessage.ResourceBody) {
-		if m.RCode = dnsmessage.RCodeSuccess; question.Type == kind {
-			m.Answers = append(m.Answers, dnsmessage.Resource{Header: dnsmessage.ResourceHeader{Name: question.Name, Class: dnsmessage.ClassINET}, Body: body})
+		if m.RCode = dnsmessage.RCodeSuccess; wanted.Type == kind {
+			*records = append(*records, dnsmessage.Resource{Header: dnsmessage.ResourceHeader{Name: wanted.Name, Class: dnsmessage.ClassINET}, Body: body})
 		}
 	}
 	for _, address := range t.names[name] {
@@ -66,7 +68,7 @@ func (r *Router) serveDNS() error {
 			if err != nil {
 				return
 			}
-			packets.WriteTo(r.current().answer(query[:n]), from)
+			packets.WriteTo(r.current().respond(query[:n]), from)
 		}
 	}()
 	go acceptAll(listener, func(client net.Conn) {
@@ -76,7 +78,7 @@ func (r *Router) serveDNS() error {
 			if _, err := io.ReadFull(client, query); err != nil {
 				return
 			}
-			response := r.current().answer(query)
+			response := r.current().respond(query)
 			client.Write(append(binary.BigEndian.AppendUint16(nil, uint16(len(response))), response...))
 		}
 	})

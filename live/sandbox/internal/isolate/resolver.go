@@ -10,7 +10,7 @@ import (
 var hostsLine = regexp.MustCompile(`(?m)^\s*hosts:.*$`)
 
 // UseResolver mounts the file config at /etc/resolv.conf in this mount namespace. It also turns off
-// name services such as systemd-resolved, which would answer from the host's network.
+// name services such as systemd-resolved, which would use the host's network.
 func UseResolver(config string) error {
 	const resolver, services = "/etc/resolv.conf", "/etc/nsswitch.conf"
 	if err := unix.Mount(config, resolver, "", unix.MS_BIND, ""); err != nil {

@@ -133,7 +133,7 @@ func (s *sandbox) updateRoutes() error {
 	return nil
 }
 
-// beforeEvent lets a controller that is told of a ready Pod connect to it at once.
+// beforeEvent lets a controller that sees a ready Pod connect to it at once.
 func (r *run) beforeEvent(groupKind string) {
 	if r.sandbox.app != nil && (groupKind == "/Pod" || groupKind == "/Service") {
 		defer r.session.Busy()()
