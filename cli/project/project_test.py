@@ -207,6 +207,7 @@ class FileTest(ProjectTestCase):
             {"deleteObject": "Database/shop"}])
         self.assertEqual([one["step"] for one in request["stepExpectations"]], [2])
         self.assertEqual(len(request["invariants"]), 1)
+        self.assertEqual(request["appStub"], "python3 test/grafana.py")
         self.assertIn("name: task-operator", self.read(".bundle"))
 
     def test_lists_add_up_and_the_nearest_value_counts(self):
