@@ -31,6 +31,7 @@ CLAIM_LEAKED = "WARNING.*Extra PersistentVolumeClaim shop/data"  # See oracles/s
 PRUNED = ("--cluster-fault=jobs-pruned", "--focus=Job: oldObject == null")
 UNKNOWN = '--allow-outcome=App: object.status.phase == "Unknown"'
 EXTRA_BACKUP = ("Extra ConfigMap shop/backup-", 'crashes after "create ConfigMap shop/backup-')
+APP = ("--app-stub", f"exec {PYTHON} app.py", "--apply", "objects/service.yaml")
 
 
 def cloud(ids):
@@ -59,6 +60,8 @@ PRESUBMIT = (
     *bug("password-emptied", "Secret shop/login.*password", 'crashes after "create Secret'),
     *bug("job-twice", "Job shop/step", "App are delayed|stale state"),
     *bug("cloud-leak", "(?i)external", "crashes", *cloud("sequential")),
+    *bug("folder-twice", "external.*folders", 'crashes after "POST Service shop/web /folders',
+         *APP, output="(?s)^(?!.*wrote no file)"),
     *bug("crash-loop", "crash loop", 'crashes after "create ConfigMap shop/request'),
     *bug("deposed-leader", "ConfigMap shop/main-", "paused"),
     *bug("marks-late", "Job shop/step.*more than once", 'crashes after "create Job',
@@ -96,6 +99,14 @@ NIGHTLY = (
     *bug("random-ids", "(?i)external", "crashes", *cloud("random"), controller="cloud-leak"),
     *bug("pod-effect", "Job shop/step", "App are delayed|stale state", *cloud("sequential"),
          "--pod-stub", f"{CURL}ran -X POST -o /dev/null", controller="job-twice"),
+    *bug("folder-retried", "external.*folders", 'response.*"POST Service shop/web /folders', *APP),
+    *bug("joins-twice", "external.*db-0", "crashes after.*external state", *APP,
+         output="(?s)^(?!.*heals late)"),
+    *bug("reload-skipped", "POST Service shop/web /reload was never run", "crashes", *APP,
+         output="--app-stub wrote no file"),
+    Case("call-at-most-once", arguments(
+        "reload-skipped", *APP, "--at-most-once=POST /reload", variant="fixed"),
+         "POST Service shop/web /reload was run more than once", 'crashes after "POST'),
     *bug("requeue-after", *EXTRA_BACKUP),
     Case("beyond-horizon", arguments("hourly-timer"),
          output="(?s)--horizon 2h.*verdict: .*beyond the horizon"),

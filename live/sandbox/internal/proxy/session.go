@@ -43,6 +43,9 @@ type Host interface {
 	Terminate()
 	// Exec runs a command in the Pod NAMESPACE/NAME and adds it to the state.
 	Exec(ctx context.Context, pod, container string, command []string, in io.Reader, out, errs io.Writer) error
+	// Call runs perform, which sends a mutating call to the application and sets the record's code,
+	// and adds the call to the state. The context ends with the run.
+	Call(record *protocol.WriteRecord, uri string, perform func(context.Context))
 	// PodLog returns a Pod's log and whether the Pod exists.
 	PodLog(namespace, name string) ([]byte, bool)
 	// Accessed records whether a requested resource is served.
@@ -59,6 +62,8 @@ type Config struct {
 	MaxHold      time.Duration   // limits each period in which watch events are held
 	// Exempt selects the writes that a BLACKHOLE_WRITES fault lets through. It may be nil.
 	Exempt func(resource, namespace, name string) bool
+	// BeforeEvent, if set, is called without the host's lock before a watch event is sent or held.
+	BeforeEvent func(groupKind string)
 }
 
 // Session is the proxy's state for one run.
@@ -73,6 +78,8 @@ type Session struct {
 	maxHold  time.Duration
 	exempt   func(resource, namespace, name string) bool
 	fired    atomic.Bool
+
+	beforeEvent func(groupKind string) // may be nil
 
 	// Guarded by the host's lock.
 	target    target
@@ -91,7 +98,8 @@ type Session struct {
 // NewSession returns a session to pass to SetSession.
 func (p *Proxy) NewSession(c Config) *Session {
 	s := &Session{
-		proxy: p, host: c.Host, kinds: c.Kinds, requests: c.Requests, fault: c.Fault, maxHold: c.MaxHold, exempt: c.Exempt,
+		proxy: p, host: c.Host, kinds: c.Kinds, requests: c.Requests, fault: c.Fault, maxHold: c.MaxHold,
+		exempt: c.Exempt, beforeEvent: c.BeforeEvent,
 		target:  target{WriteTarget: c.Fault.GetWrite()},
 		watches: map[*watch]bool{}, watched: map[string]bool{}, hold: hold{repeats: map[string]int{}},
 		reads: directReads{kinds: map[string]bool{}, failed: map[string]bool{}},
@@ -104,6 +112,19 @@ func (p *Proxy) NewSession(c Config) *Session {
 		s.Takeover = &Takeover{session: s, unguarded: map[string]bool{}, wake: make(chan struct{})}
 	}
 	return s
+}
+
+// Host returns the run that the session belongs to.
+func (s *Session) Host() Host { return s.host }
+
+// Busy keeps the system from being idle until end is called, for work that may wait in real time.
+// It does nothing if s is nil.
+func (s *Session) Busy() (end func()) {
+	if s == nil {
+		return func() {}
+	}
+	s.requests.AddInFlight(1)
+	return func() { s.requests.AddInFlight(-1) }
 }
 
 // Fired reports whether the fault has affected a write, a read or a watch, or deposed a leader.
