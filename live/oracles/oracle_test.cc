@@ -61,11 +61,12 @@ class OracleTest : public testing::Test, public Runner {
     snapshot.set_steps_done(step);
     for (const std::string& text : state) {
       const std::string digest = std::to_string(++files_);
-      // $A and $B are random, but constant within a run.
+      // $A, $B and the number $N are random, but constant within a run.
       const std::string a = absl::StrCat("a", 1000 + runs_.size(), "x7f");
       std::ofstream(directory_ + "/objects/" + digest)
           << absl::StrReplaceAll(text, {{"'", "\""},
                                         {"$A", a},
+                                        {"$N", absl::StrCat(1000 + runs_.size())},
                                         {"$B", "b" + a.substr(1)},
                                         {"$64A", absl::Base64Escape(a)},
                                         {"$64B", absl::Base64Escape("b" + a.substr(1))}});
@@ -226,6 +227,12 @@ TEST_F(OracleTest, CallsRepeatUnlessAtMostOnce) {
     Learn(Only("POST /users"), {.start = "", .at_most_once = {text}});
     EXPECT_EQ(Errors(twice), Kinds{kRunTwice});
   }
+}
+
+TEST_F(OracleTest, AWordIsNoGeneratedNumber) {
+  Learn(Only(Make("ConfigMap", "'data':{'source':'$N'}")));
+  EXPECT_EQ(Errors(Only(Make("ConfigMap", "'data':{'source':'$N'}"))), Kinds());
+  EXPECT_EQ(Errors(Only(Make("ConfigMap", "'data':{'source':'unknown'}"))), Kinds{kField});
 }
 
 TEST_F(OracleTest, AnOmittedCallCountsOnlyIfTheStubHasNoState) {

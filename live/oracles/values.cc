@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "absl/algorithm/container.h"
+#include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
@@ -121,6 +122,30 @@ void CheckLength(const Slot& slot, const Stage& stage, const Outcomes& outcomes,
        .found = absl::StrCat("only ", found, " bytes long")});
 }
 
+// A number or digest, such as that of a resourceVersion, is masked too. A word cannot be one.
+void CheckPlaceholder(const Slot& slot, const Stage& stage, const Outcomes& outcomes,
+                      Differences& differences) {
+  constexpr size_t kDigestBytesMin = 16;
+  const auto is_numeric = [](const std::string& value) {
+    return IsNumber(value) || (value.size() >= kDigestBytesMin && HasDigit(value) &&
+                               absl::c_all_of(value, absl::ascii_isxdigit));
+  };
+  const auto has_only_numbers = [&](const Outcome& outcome) {
+    const std::set<std::string> values = outcome.state->SymbolsAt(slot.family, slot.path);
+    return !values.empty() && absl::c_all_of(values, is_numeric);
+  };
+  if (IsSecretData(slot) || IsInformational(slot) || !absl::c_all_of(outcomes, has_only_numbers))
+    return;
+  for (const std::string& value : stage.state->SymbolsAt(slot.family, slot.path)) {
+    if (HasDigit(value)) continue;
+    return differences.push_back({.kind = Difference::Kind::kField,
+                                  .object = slot.family,
+                                  .field = slot.path,
+                                  .expected = "a number or digest",
+                                  .found = absl::StrCat("\"", value, "\"")});
+  }
+}
+
 void CheckCopies(const Stage& stage, const Outcomes& outcomes, Differences& differences) {
   Copies found = CopiesIn(*stage.state);
   std::set<std::pair<Slot, Slot>> reported;
@@ -192,8 +217,9 @@ Differences CheckValues(const Stage& stage, const Outcomes& outcomes) {
   for (const auto& [title, object] : outcomes[0].state->objects) {
     for (const auto& [path, values] : object->symbols) {
       CheckStability(*object, path, stage, OutcomesForValue(*object, path, outcomes), differences);
-      if (stage.converged != nullptr)
-        CheckLength({object->family, path}, stage, outcomes, differences);
+      if (stage.converged == nullptr) continue;
+      CheckLength({object->family, path}, stage, outcomes, differences);
+      CheckPlaceholder({object->family, path}, stage, outcomes, differences);
     }
   }
   if (stage.converged != nullptr) CheckCopies(stage, outcomes, differences);

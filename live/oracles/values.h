@@ -27,9 +27,9 @@ using Copies = std::map<std::pair<Slot, Slot>, size_t>;
 Copies CopiesIn(const Snapshot& state);
 
 // Returns kValueLost, kValueKept and kValueMismatch differences, and kField for a Secret's value of
-// at most two thirds of the usual length. A changed value is only a warning if the field's name
-// suggests the identity of a process, or if it is in a status or an annotation and is neither a
-// credential nor an identifier.
+// at most two thirds of the usual length or for a word in place of a number. A changed value is
+// only a warning if the field's name suggests the identity of a process, or if it is in a status or
+// an annotation and is neither a credential nor an identifier.
 Differences CheckValues(const Stage& stage, const Outcomes& outcomes);
 
 }  // namespace live
