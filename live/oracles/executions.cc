@@ -4,6 +4,7 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
 
 namespace live {
 namespace {
@@ -28,7 +29,32 @@ bool IsCall(const Effect& effect) {
 
 // Turns "POST Service shop/db /users" into "POST /users".
 std::string WithoutTarget(const std::string& call) {
-  return call.substr(0, call.find(' ')) + call.substr(call.rfind(' '));
+  return call.substr(0, call.find(' ')) + call.substr(std::min(call.rfind(' '), call.size()));
+}
+
+// Returns how many commands and calls contain an --at-most-once text.
+int64_t RunsWith(const std::string& text, const Stage& stage) {
+  int64_t runs = 0;
+  for (const auto& [effect, tally] : stage.effects) {
+    if (effect.type == Effect::Type::kExec && MustNotRepeat(effect, {text})) runs += tally.all;
+  }
+  return runs;
+}
+
+// Finds repetitions that differ elsewhere in their text, as in a request's identifier.
+void CheckTotal(const std::string& text, const Stage& stage, const Outcomes& outcomes,
+                Differences& differences) {
+  int64_t allowed = 1;
+  for (const Outcome& outcome : outcomes) allowed = std::max(allowed, RunsWith(text, outcome));
+  const int64_t runs = RunsWith(text, stage);
+  const auto is_reported = [&](const Difference& one) {
+    return MustNotRepeat({Effect::Type::kExec, one.object}, {text});
+  };
+  if (runs <= allowed || absl::c_any_of(differences, is_reported)) return;
+  differences.push_back({.kind = Difference::Kind::kRunTwice,
+                         .object = absl::StrCat("\"", text, "\""),
+                         .expected = std::to_string(allowed),
+                         .found = std::to_string(runs)});
 }
 
 bool HasExternalState(const Snapshot& snapshot) {
@@ -62,6 +88,7 @@ Differences CheckExecutions(const Stage& stage, const Trace& earlier, const Outc
                            .expected = std::to_string(allowed),
                            .found = std::to_string(tally.all)});
   }
+  for (const std::string& text : at_most_once) CheckTotal(text, stage, outcomes, differences);
   if (stage.converged == nullptr) return differences;
   // Different calls can lead to the same state, so they count only if there is no state to compare.
   const bool has_state =

@@ -235,6 +235,14 @@ TEST_F(OracleTest, AWordIsNoGeneratedNumber) {
   EXPECT_EQ(Errors(Only(Make("ConfigMap", "'data':{'source':'unknown'}"))), Kinds{kField});
 }
 
+TEST_F(OracleTest, AtMostOnceCountsAllThatContainItsText) {
+  Learn(Only("POST /backup?id=1"), {.start = "", .at_most_once = {"POST /backup"}});
+  EXPECT_EQ(Errors({{State{"POST /backup?id=1", "POST /backup?id=2"}}}), Kinds{kRunTwice});
+  const Script both = {{State{"exec save a", "exec save b"}}};
+  Learn(both, {.start = "", .at_most_once = {"save"}});
+  EXPECT_EQ(Errors(both), Kinds());
+}
+
 TEST_F(OracleTest, AnOmittedCallCountsOnlyIfTheStubHasNoState) {
   Learn({{State{"POST /users", "{}"}}});
   EXPECT_EQ(Errors(Only("{}")), Kinds{kNotRun});
