@@ -57,9 +57,22 @@ void CheckTotal(const std::string& text, const Stage& stage, const Outcomes& out
                          .found = std::to_string(runs)});
 }
 
-bool HasExternalState(const Snapshot& snapshot) {
+bool HasApplicationState(const Snapshot& snapshot) {
   const Object* state = snapshot.Find(kExternalState);
-  return state != nullptr && !state->fields.empty();
+  return state != nullptr && absl::c_any_of(state->fields, [](const auto& field) {
+           return field.first.starts_with("app/");
+         });
+}
+
+// A call's query is ignored, because it often has a version or an identifier.
+bool HasRun(const Effect& effect, const Stage& stage) {
+  const auto path = [](const Effect& call) {
+    return call.subject.substr(0, call.subject.find('?'));
+  };
+  return absl::c_any_of(stage.effects, [&](const auto& other) {
+    return other.first == effect ||
+           (IsCall(effect) && IsCall(other.first) && path(effect) == path(other.first));
+  });
 }
 
 }  // namespace
@@ -92,12 +105,15 @@ Differences CheckExecutions(const Stage& stage, const Trace& earlier, const Outc
   if (stage.converged == nullptr) return differences;
   // Different calls can lead to the same state, so they count only if there is no state to compare.
   const bool has_state =
-      HasExternalState(*outcomes[0].before) || HasExternalState(*outcomes[0].state);
+      HasApplicationState(*outcomes[0].before) || HasApplicationState(*outcomes[0].state);
   for (const auto& [effect, tally] : outcomes[0].effects) {
     if (effect.type != kJob && effect.type != kExec) continue;
     if (has_state && IsCall(effect)) continue;
-    if (stage.effects.contains(effect) || Fewest(outcomes, effect).all == 0) continue;
-    differences.push_back({.kind = Difference::Kind::kNotRun, .object = effect.subject});
+    const auto has_run = [&, &wanted = effect](const Stage& one) { return HasRun(wanted, one); };
+    if (has_run(stage) || !absl::c_all_of(outcomes, has_run)) continue;
+    const size_t end = IsCall(effect) ? effect.subject.find('?') : std::string::npos;
+    differences.push_back(
+        {.kind = Difference::Kind::kNotRun, .object = effect.subject.substr(0, end)});
   }
   return differences;
 }

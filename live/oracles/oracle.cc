@@ -94,6 +94,7 @@ const RunRecord* Oracle::Learn() {
   for (size_t i = 0; i < requests.size(); ++i)
     references_.push_back(tracer_.TraceOf({WholeRun(requests[i], *runs[i])}));
   LearnNondeterminism();
+  if (runs.back() == late) LearnVaryingCommands(tracer_.TraceOf({WholeRun(later, *late)}));
   return reference_ = runs[0];
 }
 
@@ -105,6 +106,18 @@ void Oracle::LearnNondeterminism() {
     for (Difference difference : Compare(*first[0].state, *stage.state)) {
       difference.step = stage.last;
       nondeterministic_.push_back(difference);
+    }
+  }
+}
+
+void Oracle::LearnVaryingCommands(const Trace& later) {
+  for (const Stage& stage : later) {
+    Outcomes first;
+    AddOutcome(references_[0], Origin::kReference, stage, first);
+    if (first.empty() || stage.converged == nullptr) continue;
+    for (const Difference& one : CheckExecutions(stage, {}, first, {})) {
+      if (one.kind == Difference::Kind::kNotRun && HasDigit(one.object))
+        varying_.insert(one.object);
     }
   }
 }
@@ -198,6 +211,8 @@ Differences Oracle::CheckStage(const Stage& stage, const Trace& earlier, const O
 }
 
 bool Oracle::IsExempt(const Difference& difference) const {
+  if (difference.kind == Difference::Kind::kNotRun && varying_.contains(difference.object))
+    return true;
   const auto ignores = [&](const IgnoreRule& rule) { return Ignores(rule, difference); };
   const auto varies = [&](const Difference& known) {
     return known.step == difference.step && FindAlike({known}, difference) != nullptr &&

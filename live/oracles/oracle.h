@@ -6,6 +6,7 @@
 
 #include <cstdint>
 #include <map>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -54,6 +55,7 @@ class Oracle {
 
  private:
   void LearnNondeterminism();
+  void LearnVaryingCommands(const Trace& later);
   Differences CheckStages(const History& history, const Trace& trace);
   Differences CheckStage(const Stage& stage, const Trace& earlier, const Outcomes& outcomes);
   bool IsExempt(const Difference& difference) const;
@@ -65,7 +67,8 @@ class Oracle {
   Tracer tracer_;
   const RunRecord* reference_ = nullptr;
   std::vector<Trace> references_;
-  Differences nondeterministic_;  // Between the reference runs, after masking.
+  Differences nondeterministic_;   // Between the reference runs, after masking.
+  std::set<std::string> varying_;  // Commands and calls with a number that the later run lacks.
   std::map<std::string, int64_t> repeated_;
 };
 

@@ -48,6 +48,7 @@ class OracleTest : public testing::Test, public Runner {
         request.snapshot == start_ && request.fault.kind == Fault::Kind::kEarlyStep;
     if (request.fault.kind == Fault::Kind::kNone && request.fault.seconds > 0)
       return &Record(alternative_);
+    if (request.fault.kind == Fault::Kind::kDowntime && !later_.empty()) return &Record(later_);
     if (is_fresh && !fresh_.empty()) return &Record(fresh_);
     if (request.old_version && !old_.empty()) return &Record(old_);
     if (request.old_version || request.snapshot != start_ ||
@@ -146,7 +147,7 @@ class OracleTest : public testing::Test, public Runner {
   std::optional<Oracle> oracle_;
   std::string start_;
   Script reference_, alternative_;
-  Script fresh_, old_;  // If empty, `alternative_` is used.
+  Script fresh_, later_, old_;  // If empty, `alternative_` is used.
   std::function<void(RunRecord&)> edit_;
   bool upgrade_ = false;
   Differences warnings_;
@@ -243,11 +244,27 @@ TEST_F(OracleTest, AtMostOnceCountsAllThatContainItsText) {
   EXPECT_EQ(Errors(both), Kinds());
 }
 
+TEST_F(OracleTest, ACallWithAnotherQueryIsNotOmitted) {
+  Learn(Only("POST /reload?version=$N"));
+  EXPECT_EQ(Errors(Only("POST /reload?version=7")), Kinds());
+  EXPECT_EQ(Errors(Only("POST /other")), Kinds{kNotRun});
+}
+
+TEST_F(OracleTest, ACommandMayHaveAVersionThatOnlyTheLaterRunChanges) {
+  Learn(Only("exec reload 7"));
+  EXPECT_EQ(Errors(Only("exec reload 8")), Kinds{kNotRun});
+  later_ = Only("exec reload 9");
+  Learn(Only("exec reload 7"));
+  EXPECT_EQ(Errors(Only("exec reload 8")), Kinds());
+}
+
 TEST_F(OracleTest, AnOmittedCallCountsOnlyIfTheStubHasNoState) {
   Learn({{State{"POST /users", "{}"}}});
   EXPECT_EQ(Errors(Only("{}")), Kinds{kNotRun});
   Learn({{State{"POST /users", "{'app/user':'ann'}"}}});
   EXPECT_EQ(Errors(Only("{'app/user':'ann'}")), Kinds());
+  Learn({{State{"POST /users", "{'pod/ran':'yes'}"}}});
+  EXPECT_EQ(Errors(Only("{'pod/ran':'yes'}")), Kinds{kNotRun});
 }
 
 TEST_F(OracleTest, RandomValuesStayAndAgree) {

@@ -206,7 +206,7 @@ func (r *run) Call(w *protocol.WriteRecord, uri string, perform func(context.Con
 // statelessNote warns of a stub that keeps its state in memory, where no oracle sees it.
 func (r *run) statelessNote() []string {
 	isCall := func(e *protocol.ExecRecord) bool { return e.CalledKind != "" }
-	if r.hasStubFiles || r.sandbox.dependency.dumpCommand != "" || !slices.ContainsFunc(r.state.Execs, isCall) {
+	if r.hasAppFiles || !slices.ContainsFunc(r.state.Execs, isCall) {
 		return nil
 	}
 	return []string{"--app-stub wrote no file in $" + directoryVariable + ", so its state is not compared"}

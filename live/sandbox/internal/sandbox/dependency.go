@@ -221,7 +221,7 @@ func (r *run) observeExternal() bool {
 	if !r.check(r.sandbox.saveExternal(r.state)) {
 		return false
 	}
-	if r.hasStubFiles = r.hasStubFiles || len(*r.sandbox.stubs.last.Load()) > 0; r.state.External == before {
+	if r.hasAppFiles = r.hasAppFiles || r.sandbox.stubs.last.Load().has(appKind); r.state.External == before {
 		return false
 	}
 	r.journal.changes = append(r.journal.changes, convergence.Change{

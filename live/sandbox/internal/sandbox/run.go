@@ -56,7 +56,7 @@ type run struct {
 	fired      bool             // for the faults that the proxy does not inject
 	stopwatch  stopwatch
 
-	hasStubFiles bool // at any time in the run
+	hasAppFiles bool // at any time in the run
 }
 
 // hook is a fault that needs control at idle points. Its methods are called without the run's lock.

@@ -152,6 +152,16 @@ func (f *stubFiles) write(all files) (err error) {
 	return err
 }
 
+// has reports whether one kind of stub has any file.
+func (all files) has(kind string) bool {
+	for path := range all {
+		if strings.HasPrefix(path, kind+"/") {
+			return true
+		}
+	}
+	return false
+}
+
 // view returns the value that the oracles compare, by path.
 func (all files) view() map[string]any {
 	view := map[string]any{}
