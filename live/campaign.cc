@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <functional>
+#include <set>
 #include <utility>
 
 #include "absl/status/statusor.h"
@@ -124,6 +125,29 @@ absl::Status CheckNoPanic(const protocol::Health& health) {
   return absl::OkStatus();
 }
 
+// Adds a reason for each binary file of a stub that differs between the reference runs. Its digest
+// is masked, so nothing of it is compared. See viewOf in sandbox/internal/sandbox/stub_files.go.
+void AddOpaqueFiles(const RunRecord& reference, const std::vector<IgnoreRule>& rules,
+                    SnapshotStore& snapshots, protocol::Health& health) {
+  std::set<std::string> paths;
+  for (const protocol::Converged& point : reference.converged) {
+    const Object* state = snapshots.Get(point.snapshot()).Find(kExternalState);
+    if (state == nullptr) continue;
+    for (const auto& [path, values] : state->symbols) {
+      if (state->Text(path).starts_with("binary sha256:")) paths.insert(path);
+    }
+  }
+  for (const std::string& path : paths) {
+    const auto ignores = [&](const IgnoreRule& rule) {
+      return Ignores(rule, {.object = kExternalState, .field = path});
+    };
+    if (std::any_of(rules.begin(), rules.end(), ignores)) continue;
+    health.add_unmet(absl::StrCat(
+        "the stub's binary file ", path,
+        " differs in every run; keep its state as JSON or text, or pass --ignore external:", path));
+  }
+}
+
 // Returns whether further reference runs also have the cause's field values. The first two can miss
 // a choice among few values, such as the iteration order of a map.
 bool VariesWithoutFaults(const Cause& cause, const std::string& start, Runner& runner,
@@ -182,6 +206,7 @@ absl::Status Campaign::Begin() {
     // A cluster fault may rightly leave a resource unready.
     *health_.mutable_unmet() = baseline->health.unmet();
   }
+  AddOpaqueFiles(*reference, options_.ignore, snapshots_, health_);
   if (Plan().upgrade) RETURN_IF_ERROR(CheckOldVersion());
   reference_ = reference;
   labels_ = LabelsOf(*reference, snapshots_);

@@ -118,6 +118,14 @@ class InconclusiveTest(unittest.TestCase):
                          ["--expect 'Job: true' does not hold: there is no Job",
                           "--expect 'objects.all(o, o.kind != 'Task')' does not hold"])
 
+    def test_random_binary_state_cannot_be_compared(self):
+        stub = """--pod-stub=(printf '\\0'; head -c 9 /dev/urandom) >"$STUB_DIR/state.db" """
+        for flags, expected in (([], 3), (["--ignore=external:pod/state.db"], 0)):
+            code, _, output = try_controller([CONTROLLERS, "random-name"],
+                                             [stub, "--focus=false", *flags])
+            self.assertEqual(code, expected, output)
+            self.assertEqual("binary file pod/state.db differs" in output, not flags, output)
+
     def test_fatal_panic_differs_from_invalid_input(self):
         for line, expected in (("panic: nil map", (3, "inconclusive")), ("usage", (2, None))):
             code, report, output = try_controller(["sh", "-c", f"echo {line}; exit 2"], [])

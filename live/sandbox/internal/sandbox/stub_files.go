@@ -177,7 +177,7 @@ func (all files) view() map[string]any {
 // viewOf returns JSON as it is, text as a line or a list of lines, and other data as a digest.
 func viewOf(data []byte) any {
 	if !utf8.Valid(data) || bytes.IndexByte(data, 0) >= 0 {
-		return fmt.Sprintf("sha256:%x", sha256.Sum256(data))
+		return fmt.Sprintf("binary sha256:%x", sha256.Sum256(data))
 	}
 	if json.Valid(data) {
 		return json.RawMessage(data)
