@@ -13,10 +13,17 @@
 namespace live {
 namespace {
 
-// Turns "Order a-7" into "Order a-*".
-std::string WithoutOrdinal(const std::string& title) {
-  const std::string stem = title.substr(0, title.find_last_not_of("0123456789") + 1);
-  return stem != title && stem.ends_with('-') ? stem + "*" : title;
+// Turns "Order a-7" into "Order a-*", and likewise a suffix that looks random: hexadecimal, or in
+// the alphabet of generateName. No reference run may have such a name to learn it from.
+std::string WithoutSuffix(const std::string& title) {
+  const size_t start = title.rfind('-') + 1;
+  const std::string suffix = title.substr(start);
+  const auto consists_of = [&](const char* alphabet, size_t shortest) {
+    return suffix.size() >= shortest && suffix.find_first_not_of(alphabet) == std::string::npos;
+  };
+  const bool varies = IsNumber(suffix) || consists_of("0123456789abcdef", 6) ||
+                      consists_of("bcdfghjklmnpqrstvwxz2456789", 5);
+  return start > 0 && varies ? title.substr(0, start) + "*" : title;
 }
 
 Difference AsRoot(const Difference& difference) {
@@ -31,7 +38,7 @@ Difference AsRoot(const Difference& difference) {
   // The number of duplicates, such as further revisions, can depend on a race.
   const std::string family = FamilyOf(difference.object);
   return {.kind = difference.kind,
-          .object = difference.kind == kExtra ? WithoutOrdinal(family) : family,
+          .object = difference.kind == kExtra ? WithoutSuffix(family) : family,
           .field = field,
           .severity = difference.severity};
 }

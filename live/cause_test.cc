@@ -85,6 +85,8 @@ TEST(CauseTest, NumberedDuplicatesAreOneCause) {
   const RunResult few = After(1, {extra("Order a-2")});
   EXPECT_EQ(GroupByCause({few, After(2, {extra("Order a-3"), extra("Order a-10")})}).size(), 1u);
   EXPECT_EQ(GroupByCause({few, After(2, {extra("Order b-2")})}).size(), 2u);
+  EXPECT_EQ(Roots({extra("Order a-3fe01c"), extra("Order a-x7kqz")}).size(), 1u);
+  EXPECT_EQ(Roots({extra("Order a-login"), extra("Order a-mysql")}).size(), 2u);
   EXPECT_EQ(Roots({extra("Order v1"), extra("Order v2")}).size(), 2u);
 }
 
