@@ -6,6 +6,7 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "base/sha256.h"
@@ -35,9 +36,14 @@ std::string SymptomText(const Difference& root) {
 }
 
 // Returns " = VALUE" for a phase, a boolean or the like, whose values mean different things.
+// For a list of unnamed items, it says in which way the list is wrong.
 std::string ValueSuffix(const Difference& difference, const Difference& root) {
   constexpr size_t kBytesMax = 40;
   const std::string& value = difference.found;
+  if (difference.kind == Difference::Kind::kField && absl::StrContains(difference.field, "[#")) {
+    if (difference.expected.empty()) return " has more";
+    return value.empty() ? " has less" : " has other items";
+  }
   if (difference.kind != Difference::Kind::kField || HasDigit(value) || value.size() > kBytesMax ||
       KindInTitle(root.object) == "Secret" ||
       (difference.field != root.field && difference.field != root.field + ".status")) {
@@ -123,16 +129,23 @@ std::string IdOf(const Cause& cause) {
 }
 
 std::set<std::string> SymptomsOf(const Differences& differences) {
-  Differences errors, statuses;
+  using enum Difference::Kind;
+  // A root in the history does not imply a wrong state, nor does any root imply a wrong status.
+  Differences errors, states, statuses;
   for (const Difference& one : differences) {
     if (one.severity != Severity::kError) continue;
     errors.push_back(one);
     const std::string kind = KindInTitle(one.object);
     const bool is_derived =
         ManagesPods(kind) || IsOneOf(kind, {"Pod", "PersistentVolumeClaim", "PersistentVolume"});
-    if (IsWithin(one.field, "status") && !is_derived) statuses.push_back(one);
+    if (IsWithin(one.field, "status")) {
+      if (!is_derived) statuses.push_back(one);
+    } else if (one.kind != kDeleted && one.kind != kRolled && one.kind != kRunTwice) {
+      states.push_back(one);
+    }
   }
   Differences roots = Roots(errors);
+  Append(Roots(states), roots);
   Append(Roots(statuses), roots);
   std::set<std::string> symptoms;
   for (const Difference& root : roots) {

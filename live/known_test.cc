@@ -67,6 +67,23 @@ TEST_F(KnownTest, TheSameSymptomAfterAnotherFaultIsABug) {
   EXPECT_THAT(Find("random-name", known), IsEmpty());
 }
 
+TEST(SymptomsTest, ARecreationDoesNotHideAWrongState) {
+  const Difference deleted = {.kind = Difference::Kind::kDeleted, .object = "Pod a"};
+  EXPECT_THAT(SymptomsOf({deleted, {.object = "Pod a", .field = "status.phase"}}),
+              ElementsAre("deleted Pod a"));
+  EXPECT_THAT(SymptomsOf({deleted, {.object = "Pod a", .field = "spec.image", .found = "b:2"}}),
+              ElementsAre("deleted Pod a", "wrong Pod a spec.image"));
+  EXPECT_THAT(SymptomsOf({deleted, {.kind = Difference::Kind::kMissing, .object = "Pod a"}}),
+              ElementsAre("deleted Pod a", "missing Pod a"));
+}
+
+TEST(SymptomsTest, AnExtraItemDiffersFromALostOne) {
+  EXPECT_THAT(SymptomsOf({{.object = "App a", .field = "spec.all[#1].title", .found = "x"}}),
+              ElementsAre("wrong App a spec.all has more"));
+  EXPECT_THAT(SymptomsOf({{.object = "App a", .field = "spec.all[#1].title", .expected = "x"}}),
+              ElementsAre("wrong App a spec.all has less"));
+}
+
 TEST_F(KnownTest, AllSymptomsOfAHistoryMustBeKnown) {
   const KnownFindings known = Find("random-name");
   RunResult run = campaign_->results()[campaign_->causes()[0].results[0]];
