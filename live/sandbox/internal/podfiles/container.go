@@ -47,9 +47,20 @@ func (c *Container) Prepare(objects []*unstructured.Unstructured, root string) (
 	return arguments, variables, c.write(c.Spec.VolumeMounts, objects, root)
 }
 
-// Update rewrites the files that Prepare wrote. Like a kubelet, it skips mounts with a subPath.
-func (c *Container) Update(objects []*unstructured.Unstructured, root string) error {
-	return c.write(slices.DeleteFunc(slices.Clone(c.Spec.VolumeMounts), func(m core.VolumeMount) bool { return m.SubPath != "" }), objects, root)
+// Update replaces the files that were written for the objects before. Like a kubelet, it skips
+// mounts with a subPath.
+func (c *Container) Update(before, objects []*unstructured.Unstructured, root string) error {
+	mounts := slices.DeleteFunc(slices.Clone(c.Spec.VolumeMounts), func(m core.VolumeMount) bool { return m.SubPath != "" })
+	old, s := c.withCertificates(before), c.withCertificates(objects)
+	for _, mount := range mounts {
+		files := s.files(c.Pod.Spec.Volumes, mount.Name)
+		for name := range old.files(c.Pod.Spec.Volumes, mount.Name) {
+			if _, isKept := files[name]; !isKept && filepath.IsLocal(name) {
+				os.Remove(root + filepath.Join("/", mount.MountPath, name))
+			}
+		}
+	}
+	return c.write(mounts, objects, root)
 }
 
 // Mounts reports whether the Pod has a volume for a ConfigMap or Secret.
@@ -78,9 +89,13 @@ func (c *Container) sources(objects []*unstructured.Unstructured) sources {
 	return slices.DeleteFunc(slices.Clone(objects), func(o *unstructured.Unstructured) bool { return o.GetNamespace() != c.Pod.Namespace })
 }
 
-func (c *Container) write(mounts []core.VolumeMount, objects []*unstructured.Unstructured, root string) error {
+func (c *Container) withCertificates(objects []*unstructured.Unstructured) sources {
 	s := c.sources(objects)
-	s = append(s, c.certificates(s)...)
+	return append(s, c.certificates(s)...)
+}
+
+func (c *Container) write(mounts []core.VolumeMount, objects []*unstructured.Unstructured, root string) error {
+	s := c.withCertificates(objects)
 	for _, mount := range mounts {
 		files := s.files(c.Pod.Spec.Volumes, mount.Name)
 		if _, isFile := files[mount.SubPath]; !isFile {

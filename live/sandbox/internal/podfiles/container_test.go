@@ -76,9 +76,28 @@ func TestOnlyAShippedCertificateIsReplaced(t *testing.T) {
 	c.Shipped = c.Certificates(secret("MQ=="))
 	root := t.TempDir()
 	for encoded, want := range map[string]string{"": "ours", "MQ==": "ours", "Mg==": "2"} {
-		c.Update(secret(encoded), root)
+		c.Update(nil, secret(encoded), root)
 		if got, _ := os.ReadFile(root + "/tmp/certs/tls.crt"); string(got) != want {
 			t.Errorf("%q: got %q, want %q", encoded, got, want)
 		}
+	}
+}
+
+func TestARemovedKeyLeavesTheVolume(t *testing.T) {
+	c := &Container{}
+	var parsed []map[string]any
+	yaml.Unmarshal([]byte(operatorPod), &c.Pod)
+	yaml.Unmarshal([]byte(operatorObjects), &parsed)
+	c.Spec = c.Pod.Spec.Containers[0]
+	full, root := []*unstructured.Unstructured{{Object: parsed[1]}}, t.TempDir()
+	c.Update(nil, full, root)
+	if _, err := os.Stat(root + "/s/k"); err != nil {
+		t.Fatal(err)
+	}
+	emptied := full[0].DeepCopy()
+	delete(emptied.Object, "data")
+	c.Update(full, []*unstructured.Unstructured{emptied}, root)
+	if _, err := os.Stat(root + "/s/k"); err == nil {
+		t.Error("the file remains")
 	}
 }

@@ -93,7 +93,7 @@ func (r *run) observeObject(w *protocol.WriteRecord, before, after *unstructured
 		w.Name, w.GenerateName = o.GetName(), o.GetGenerateName()
 	}
 	w.Changed = true
-	r.updateVolumes(o)
+	r.updateVolumes(before, o)
 	r.journal.versions = append(r.journal.versions, invariant.Change{Before: before, After: after})
 	event := election.Ordinary
 	if isTarget && w.By == protocol.WriteRecord_CONTROLLER {

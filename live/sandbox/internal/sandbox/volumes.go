@@ -76,14 +76,19 @@ func (s *sandbox) isMounted(kind, namespace, name string) bool {
 }
 
 // updateVolumes shows a change of an object to the running controller, as its kubelet would.
-func (r *run) updateVolumes(changed *unstructured.Unstructured) {
+// old is the previous version, or nil.
+func (r *run) updateVolumes(old, changed *unstructured.Unstructured) {
 	s := r.sandbox
 	if !s.isMounted(changed.GetKind(), changed.GetNamespace(), changed.GetName()) {
 		return
 	}
+	before := s.snapshots.Objects()
+	if old != nil {
+		before = append(before, old) // the last version of an object counts
+	}
 	for replica := range r.replicas {
 		for i, c := range s.pods.containers {
-			r.check(c.Update(s.snapshots.Objects(), s.volumeRoot(replica, i)))
+			r.check(c.Update(before, s.snapshots.Objects(), s.volumeRoot(replica, i)))
 		}
 	}
 }
