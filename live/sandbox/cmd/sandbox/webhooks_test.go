@@ -14,6 +14,7 @@ import (
 	"time"
 
 	admissionv1 "k8s.io/api/admission/v1"
+	corev1 "k8s.io/api/core/v1"
 	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -32,6 +33,9 @@ import (
 // certificate, and then runs follow.
 func hooked(ctx context.Context, config *rest.Config, client clients.Interface) error {
 	serveWebhooks(filepath.Join(os.TempDir(), isolate.WebhookCertDir))
+	if name := os.Getenv("FIRST_SECRET"); name != "" {
+		client.CoreV1().Secrets("default").Create(ctx, &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Name: name}}, metav1.CreateOptions{})
+	}
 	return follow(ctx, config, client)
 }
 
@@ -137,7 +141,7 @@ metadata: {name: plan}
 // openHooked opens a sandbox with objects that need webhooks, and returns the stored objects.
 func openHooked(t *testing.T, c *client, given ...string) []*unstructured.Unstructured {
 	t.Helper()
-	q := &protocol.OpenRequest{Command: []string{os.Args[0]}, Environment: map[string]string{controllerVariable: "hooked"}}
+	q := &protocol.OpenRequest{Command: []string{os.Args[0]}, Environment: map[string]string{controllerVariable: "hooked", "FIRST_SECRET": "webhook-token"}}
 	for i, text := range given {
 		q.Apply = append(q.Apply, write(t, fmt.Sprint(i, ".yaml"), text))
 	}
@@ -186,10 +190,13 @@ func TestWebhooksAndRBAC(t *testing.T) {
 	if version := find(objects, "/plan").GetAPIVersion(); version != "example.dev/v2" {
 		t.Errorf("it is stored as %q", version)
 	}
-	s := c.run(t, c.start, nil, "hooked")
+	if find(objects, "/webhook-token").GetName() != "" {
+		t.Error("set-up hides a write that the webhooks do not need")
+	}
+	s := c.run(t, c.start, nil, "follow")
 	// The controller retries the denied update indefinitely.
 	expect(t, writes(s)[:2], []string{"create Secret 201", "update ConfigMap 403"})
-	expect(t, writes(c.run(t, s.writes[0].Snapshot, nil, "hooked"))[:2], []string{"create Secret 409", "update ConfigMap 403"})
+	expect(t, writes(c.run(t, s.writes[0].Snapshot, nil, "follow"))[:2], []string{"create Secret 409", "update ConfigMap 403"})
 }
 
 const issuingBundle = `

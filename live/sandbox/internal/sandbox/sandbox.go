@@ -43,24 +43,25 @@ type sandbox struct {
 	relayed             map[int]bool     // ports relayed into it
 	interceptDependency bool             // whether the controller runs in it
 
-	authority    *pki.Authority
-	account      account
-	inputs       []*unstructured.Unstructured // the objects in the user's files
-	server       *apiserver.Server
-	helpers      []int // PIDs of the control plane
-	proxy        *proxy.Proxy
-	kinds        *apiserver.Kinds
-	snapshots    *snapshot.Store
-	dependency   *dependency
-	stubs        *stubFiles
-	app          *appStub // nil without --app-stub
-	cluster      *cluster
-	execStub     string
-	webhookPorts []int64
-	mayCertify   atomic.Bool // see installsCertificate
-	start        string      // ID of the initial snapshot
-	workload     [][]*userRequest
-	manual       *manual // nil before the first ControlRequest
+	authority        *pki.Authority
+	account          account
+	inputs           []*unstructured.Unstructured // the objects in the user's files
+	server           *apiserver.Server
+	helpers          []int // PIDs of the control plane
+	proxy            *proxy.Proxy
+	kinds            *apiserver.Kinds
+	snapshots        *snapshot.Store
+	dependency       *dependency
+	stubs            *stubFiles
+	app              *appStub // nil without --app-stub
+	cluster          *cluster
+	execStub         string
+	webhookPorts     []int64
+	mayCertify       atomic.Bool // see installsCertificate
+	needsCertificate atomic.Bool // whether the controller has attempted such a write
+	start            string      // ID of the initial snapshot
+	workload         [][]*userRequest
+	manual           *manual // nil before the first ControlRequest
 
 	input     *manifest.Input
 	created   map[*manifest.Manifest]bool // the initial objects that were not skipped

@@ -19,7 +19,7 @@ func isWebhookUnavailable(code int, response []byte) bool {
 }
 
 // populateWithWebhooks applies the initial objects that need the controller's webhooks. It runs the
-// controller meanwhile, and blocks all writes but those that install its own certificate.
+// controller meanwhile, with its writes blocked. Only if that fails may it install a certificate.
 func (s *sandbox) populateWithWebhooks(q *protocol.OpenRequest, requests []*userRequest, state *protocol.Snapshot) error {
 	if len(q.Command) == 0 {
 		return protocol.InputErrorf("%s needs a webhook, but no controller command was given", requests[0].origin)
@@ -31,7 +31,17 @@ func (s *sandbox) populateWithWebhooks(q *protocol.OpenRequest, requests []*user
 	if err != nil {
 		return err
 	}
-	s.mayCertify.Store(true)
+	s.needsCertificate.Store(false)
+	err = s.admitInitial(q, name, requests, state, false)
+	if err != nil && s.needsCertificate.Load() {
+		err = s.admitInitial(q, name, requests, state, true)
+	}
+	return err
+}
+
+// admitInitial is one attempt of populateWithWebhooks, from the snapshot with the given name.
+func (s *sandbox) admitInitial(q *protocol.OpenRequest, name string, requests []*userRequest, state *protocol.Snapshot, mayCertify bool) error {
+	s.mayCertify.Store(mayCertify)
 	r, err := s.begin(&protocol.RunRequest{
 		Snapshot: name, Command: q.Command, Environment: q.Environment, TimeoutMs: 60000,
 		Fault: &protocol.Fault{Kind: protocol.Fault_BLACKHOLE_WRITES},
@@ -57,8 +67,11 @@ func (s *sandbox) populateWithWebhooks(q *protocol.OpenRequest, requests []*user
 // server trust it. It is false once the first object is sent, so that no reconcile has an effect.
 func (s *sandbox) installsCertificate(resource, namespace, name string) bool {
 	isCertificate := s.isMounted("Secret", namespace, name) || strings.Contains(name, "webhook")
-	return s.mayCertify.Load() && (resource == "secrets" && isCertificate ||
-		resource == "customresourcedefinitions" || strings.HasSuffix(resource, "webhookconfigurations"))
+	if !(resource == "secrets" && isCertificate || resource == "customresourcedefinitions" || strings.HasSuffix(resource, "webhookconfigurations")) {
+		return false
+	}
+	s.needsCertificate.Store(true)
+	return s.mayCertify.Load()
 }
 
 // applyWhenServed sends an initial object. The first one may wait for the controller to get ready.
@@ -90,6 +103,8 @@ func (r *run) awaitPort(port int64) error {
 			restarted = true
 			one.process.KillGroup()
 			r.check(r.launch(one))
+		} else if app := r.sandbox.app; app != nil && app.router.ConnectSilent() {
+			continue
 		} else if jump := r.activity.shortJump(state.NextTimer); jump > 0 {
 			r.advance(jump)
 		} else if slices.Contains(process.ListeningPorts(), int(port)) {
