@@ -183,9 +183,9 @@ absl::Status Campaign::Begin() {
   oracle.ignore = options_.ignore;
   oracle_ = std::make_unique<Oracle>(pool_, snapshots_, std::move(oracle));
   const bool has_cluster_faults = !options_.pool.open.cluster_faults().empty();
-  const RunRequest undisturbed = {.snapshot = opened_.snapshot(),
-                                  .fault = {.kind = Fault::Kind::kNoClusterFaults}};
-  if (has_cluster_faults) pool_.Prefetch(undisturbed, 1);
+  const RunRequest without_faults = {.snapshot = opened_.snapshot(),
+                                     .fault = {.kind = Fault::Kind::kNoClusterFaults}};
+  if (has_cluster_faults) pool_.Prefetch(without_faults, 1);
   const RunRecord* reference = oracle_->Learn();
   if (reference == nullptr) return absl::CancelledError("interrupted");
   health_ = reference->health;
@@ -198,7 +198,7 @@ absl::Status Campaign::Begin() {
   RETURN_IF_ERROR(CheckNoInvalidWrites(*reference, snapshots_));
   RETURN_IF_ERROR(CheckNoPanic(health_));
   if (has_cluster_faults) {
-    const RunRecord* baseline = pool_.Run(undisturbed);
+    const RunRecord* baseline = pool_.Run(without_faults);
     if (baseline == nullptr) return absl::CancelledError("interrupted");
     if (baseline->end != RunRecord::End::kConverged) return RunError(*baseline);
     cluster_fault_effects_ =

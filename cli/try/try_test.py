@@ -122,7 +122,7 @@ class InconclusiveTest(unittest.TestCase):
         stub = """--pod-stub=(printf '\\0'; head -c 9 /dev/urandom) >"$STUB_DIR/state.db" """
         for flags, expected in (([], 3), (["--ignore=external:pod/state.db"], 0)):
             code, _, output = try_controller([CONTROLLERS, "random-name"],
-                                             [stub, "--focus=false", *flags])
+                                             [stub, "--focus=Job: oldObject == null", *flags])
             self.assertEqual(code, expected, output)
             self.assertEqual("binary file pod/state.db differs" in output, not flags, output)
 
