@@ -3,6 +3,7 @@
 import json
 import socket
 
+import webhook
 from common import FIXED, case, is_ready, pod_spec
 from kube import Retry, cache, call, ensure, get, name_of, set_status
 
@@ -49,14 +50,9 @@ def reload_skipped(app):
         set_status(app, reloaded=True)
 
 
-@case("Pod")
-def joins_twice(app):
+def add_members(host):
     """Adds two members over TCP. Unless FIXED, it starts over until it has added both."""
-    ensure("Pod", "db-0", spec=pod_spec())
-    pod = cache["Pod"].get("db-0")
-    if not pod or not is_ready(pod):
-        return
-    with socket.create_connection((pod["status"]["podIP"], 6379)) as connection:
+    with socket.create_connection((host, 6379)) as connection:
         stream = connection.makefile("rw")
         stream.readline()
 
@@ -68,3 +64,23 @@ def joins_twice(app):
         for member in ("a", "b"):
             if (member if FIXED else "b") not in members:
                 send(member)
+
+
+@case("Pod")
+def joins_twice(app):
+    """Adds the members once its Pod is ready."""
+    ensure("Pod", "db-0", spec=pod_spec())
+    pod = cache["Pod"].get("db-0")
+    if pod and is_ready(pod):
+        add_members(pod["status"]["podIP"])
+
+
+def join_and_serve():
+    add_members("db.shop.svc")
+    webhook.serve()
+
+
+@case(start=join_and_serve)
+def joins_at_start(app):
+    """Adds the members before it serves its webhook, so also during the sandbox's set-up."""
+    set_status(current(app), phase="Ready")

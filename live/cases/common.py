@@ -16,13 +16,13 @@ CASES = {}
 memory = {}  # State that is lost on restart.
 
 
-def case(*kinds, first_delay=0.02, start_delay=0):
+def case(*kinds, first_delay=0.02, start=None):
     """Registers a reconcile function. See kube.run for `kinds` and `first_delay`.
 
-    The process sleeps for `start_delay` seconds before its first request.
+    The process calls `start` before its first request.
     """
     def register(reconcile):
-        CASES[reconcile.__name__.replace("_", "-")] = (reconcile, kinds, first_delay, start_delay)
+        CASES[reconcile.__name__.replace("_", "-")] = (reconcile, kinds, first_delay, start)
         return reconcile
     return register
 

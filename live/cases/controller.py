@@ -4,7 +4,6 @@
 """
 
 import sys
-import time
 
 import application_bugs  # noqa: F401
 import common
@@ -14,7 +13,7 @@ import kube
 import reported_bugs  # noqa: F401
 import timer_bugs  # noqa: F401
 
-reconcile, kinds, first_delay, start_delay = common.CASES[sys.argv[1]]
-if start_delay:
-    time.sleep(start_delay)
+reconcile, kinds, first_delay, start = common.CASES[sys.argv[1]]
+if start:
+    start()
 kube.run(reconcile, kinds, first_delay)

@@ -102,6 +102,8 @@ NIGHTLY = (
     *bug("folder-retried", "external.*folders", 'response.*"POST Service shop/web /folders', *APP),
     *bug("joins-twice", "external.*db-0", "crashes after.*external state", *APP,
          output="(?s)^(?!.*heals late)"),
+    *bug("joins-at-start", "external", "crashes after.*external state", *APP,
+         "--apply", "objects/webhook.yaml"),
     *bug("reload-skipped", "POST Service shop/web /reload was never run", "crashes", *APP,
          output="--app-stub wrote no file"),
     Case("call-at-most-once", arguments(

@@ -24,7 +24,7 @@ def requeue_after(app):
     return remaining("backup", 300) or back_up_once(app)
 
 
-@case(start_delay=120)
+@case(start=lambda: time.sleep(120))
 def slow_start(app):
     """Sleeps for two minutes before its first request, then makes an unsafe write."""
     back_up_once(app)

@@ -20,6 +20,8 @@ func isWebhookUnavailable(code int, response []byte) bool {
 
 // populateWithWebhooks applies the initial objects that need the controller's webhooks. It runs the
 // controller meanwhile, with its writes blocked. Only if that fails may it install a certificate.
+// Changes to the external state cannot be blocked, so they are undone: the first run must make them
+// again, where faults can hit them.
 func (s *sandbox) populateWithWebhooks(q *protocol.OpenRequest, requests []*userRequest, state *protocol.Snapshot) error {
 	if len(q.Command) == 0 {
 		return protocol.InputErrorf("%s needs a webhook, but no controller command was given", requests[0].origin)
@@ -32,15 +34,20 @@ func (s *sandbox) populateWithWebhooks(q *protocol.OpenRequest, requests []*user
 		return err
 	}
 	s.needsCertificate.Store(false)
-	err = s.admitInitial(q, name, requests, state, false)
+	err = s.admitInitial(q, name, requests, false)
 	if err != nil && s.needsCertificate.Load() {
-		err = s.admitInitial(q, name, requests, state, true)
+		err = s.admitInitial(q, name, requests, true)
 	}
-	return err
+	if err != nil {
+		return err
+	}
+	s.stopApplication()
+	return s.loadExternal(state)
 }
 
-// admitInitial is one attempt of populateWithWebhooks, from the snapshot with the given name.
-func (s *sandbox) admitInitial(q *protocol.OpenRequest, name string, requests []*userRequest, state *protocol.Snapshot, mayCertify bool) error {
+// admitInitial is one attempt of populateWithWebhooks, from the snapshot with the given name. It
+// leaves the built-in controllers' work to the first run, because a Pod's effects must not be undone.
+func (s *sandbox) admitInitial(q *protocol.OpenRequest, name string, requests []*userRequest, mayCertify bool) error {
 	s.mayCertify.Store(mayCertify)
 	r, err := s.begin(&protocol.RunRequest{
 		Snapshot: name, Command: q.Command, Environment: q.Environment, TimeoutMs: 60000,
@@ -60,7 +67,8 @@ func (s *sandbox) admitInitial(q *protocol.OpenRequest, name string, requests []
 			return err
 		}
 	}
-	return s.converge(state)
+	_, err = s.snapshots.Refresh()
+	return err
 }
 
 // installsCertificate reports whether a write stores the controller's certificate or makes the API
