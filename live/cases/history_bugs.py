@@ -4,8 +4,28 @@ import base64
 import os
 
 from common import (
-    CLAIM, FIXED, back_up_once, case, digest, encoded, job_spec, memory, timestamp, workload_spec)
+    CLAIM, FIXED, PROCESS_ID, back_up_once, case, digest, encoded, job_spec, memory, timestamp,
+    workload_spec)
 from kube import Retry, delete, ensure, get, name_of, patch, set_status, uid_of
+
+
+@case()
+def version_copied(app):
+    """Keeps a copy of a ConfigMap's resourceVersion.
+
+    Unless FIXED, only the reconcile that changes the data updates the copy. If FIXED, each new
+    process also changes the version, by an annotation.
+    """
+    data = {"image": app["spec"]["image"]}
+    source = ensure("ConfigMap", "settings", data=data)
+    holder = {"example.dev/holder": f"operator-{PROCESS_ID}"}
+    is_changed = source["data"] != data
+    if is_changed or (FIXED and source["metadata"].get("annotations") != holder):
+        patch(source, {"annotations": holder} if FIXED else {}, data=data)
+    version = {"source": source["metadata"]["resourceVersion"]}
+    copy = ensure("ConfigMap", "reload", data=version)
+    if copy["data"] != version and (FIXED or is_changed):
+        patch(copy, data=version)
 
 
 @case("PersistentVolumeClaim")

@@ -94,6 +94,8 @@ NIGHTLY = (
     *bug("pods-not-rolled", "(StatefulSet|Pod) shop/db", 'crashes after "patch ConfigMap', *CHANGE),
     *bug("copies-diverge", "Secret shop/.*password", 'crashes after "create Secret shop/server'),
     *bug("digest-diverges", "Secret shop/login.*ConfigMap shop/users", "crashes"),
+    *bug("version-copied", "ConfigMap shop/reload.*data.source",
+         'crashes after "patch ConfigMap shop/settings', *CHANGE),
     *bug("read-error", "Secret shop/login.*password", "reads of Secret"),
     *bug("default-password", "Secret shop/login.*password", 'crashes after "create ServiceAccount'),
     *bug("random-ids", "(?i)external", "crashes", *cloud("random"), controller="cloud-leak"),

@@ -242,6 +242,8 @@ Snapshot SnapshotStore::Load(const std::string& id) {
     std::string title = renamer.TitleOf(object.uid);
     while (!snapshot.objects.emplace(title, &object).second) title += "'";
   }
+  for (const auto& [key, version] : stored.versions())
+    snapshot.versions.insert(absl::StrCat(version));
   if (!stored.external().empty()) {
     snapshot.objects[kExternalState] = &ConvertExternal(renamer.Apply(ReadBlob(stored.external())));
   }

@@ -48,7 +48,8 @@ struct Snapshot {
   std::map<std::string, const Object*> objects;
   // In order: `"rabbitmqctl ..." in Pod default/hello-0` or `POST Service default/hello /users`.
   std::vector<std::string> execs;
-  int64_t steps_done = 0;  // Workload steps already applied.
+  int64_t steps_done = 0;          // Workload steps already applied.
+  std::set<std::string> versions;  // The objects' resourceVersions. Not part of `key`.
 
   // These return null if there is no such object.
   const Object* Find(const std::string& title) const;

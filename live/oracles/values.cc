@@ -73,6 +73,25 @@ Outcomes OutcomesForValue(const Object& object, const std::string& path, Outcome
   return outcomes;
 }
 
+// Returns whether the slot has values, and each is a current resourceVersion or its digest.
+bool HoldsCurrentVersions(const Slot& slot, const Snapshot& state) {
+  const std::set<std::string> values = state.SymbolsAt(slot.family, slot.path);
+  const auto is_current = [&](const std::string& value) {
+    const auto starts_value = [&](const std::string& prefix) { return value.starts_with(prefix); };
+    return state.versions.contains(value) ||
+           absl::c_any_of(state.versions, [&](const std::string& version) {
+             return absl::c_any_of(DigestPrefixesOf(version), starts_value);
+           });
+  };
+  return !values.empty() && absl::c_all_of(values, is_current);
+}
+
+// A copy of a resourceVersion has to change with its source. It may lag until convergence.
+bool FollowsVersion(const Slot& slot, const Stage& stage, const Outcomes& outcomes) {
+  return HoldsCurrentVersions(slot, *outcomes[0].state) &&
+         (stage.converged == nullptr || HoldsCurrentVersions(slot, *stage.state));
+}
+
 void CheckStability(const Object& object, const std::string& path, const Stage& stage,
                     const Outcomes& outcomes, Differences& differences) {
   const Effect loss = {Effect::Type::kValueLoss, object.family, path};
@@ -87,7 +106,7 @@ void CheckStability(const Object& object, const std::string& path, const Stage& 
   if ((lost.established > 0 && most.established == 0) ||
       (is_published && lost.all > 0 && most.all == 0)) {
     difference.kind = Difference::Kind::kValueLost;
-    differences.push_back(difference);
+    if (!FollowsVersion({object.family, path}, stage, outcomes)) differences.push_back(difference);
   } else if (stage.converged != nullptr && lost.all == 0 &&
              Fewest(outcomes, loss).established > 0 &&
              !stage.before->SymbolsAt(object.family, path).empty()) {

@@ -29,7 +29,8 @@ Copies CopiesIn(const Snapshot& state);
 // Returns kValueLost, kValueKept and kValueMismatch differences, and kField for a Secret's value of
 // at most two thirds of the usual length or for a word in place of a number. A changed value is
 // only a warning if the field's name suggests the identity of a process, or if it is in a status or
-// an annotation and is neither a credential nor an identifier.
+// an annotation and is neither a credential nor an identifier. A copy of a resourceVersion may
+// change to the current one.
 Differences CheckValues(const Stage& stage, const Outcomes& outcomes);
 
 }  // namespace live
