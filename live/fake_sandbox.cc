@@ -12,6 +12,8 @@
 //   flaky            after a crash, writes a wrong status, but only once in a campaign
 //   racy             the same, but every third time
 //   second-crash     after a crash, makes an extra write after which it cannot recover
+//   phases           omits a ConfigMap after a crash in its first phase
+//   phases-worse     also deletes it after a crash in its second phase
 //   counter          counts its starts in the Task's status
 //   heartbeat        is correct, takes a Lease and writes periodically
 //   optional         makes an extra write, but only in the first run of a campaign
@@ -196,6 +198,7 @@ class FakeRun {
       log_.push_back(exists ? "using other-password" : "using first-password");
       Store(exists ? "update" : "create", "/secret", secret);
     }
+    if (variant_.starts_with("phases")) GoThroughPhases();
     if (variant_ == "counter") {
       SetStatus("starts", objects_[kTask].value("/status/starts"_json_pointer, 0) + 1);
     }
@@ -211,6 +214,19 @@ class FakeRun {
       if (!objects_.contains("/pod")) Store("create", "/pod", pod);
       Store("delete", "/pod", pod);
     }
+  }
+
+  void GoThroughPhases() {
+    const std::string found = objects_[kTask].value("/status/phase"_json_pointer, "");
+    const Json copy = NewObject("ConfigMap", "copy", {});
+    if (found.empty()) {
+      SetStatus("phase", "Copying");
+      Store("create", "/copy", copy);
+    }
+    if (found == "Copied" && variant_ == "phases-worse") Store("delete", "/copy", copy);
+    if (found == "Ready") return;
+    if (found != "Copied") SetStatus("phase", "Copied");
+    SetStatus("phase", "Ready");
   }
 
   void Recover() {

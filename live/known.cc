@@ -1,6 +1,7 @@
 #include "live/known.h"
 
 #include <algorithm>
+#include <array>
 #include <tuple>
 #include <utility>
 
@@ -18,6 +19,7 @@ namespace live {
 namespace {
 
 constexpr char kThen[] = "; then ";
+constexpr char kPhase[] = " [phase ";
 
 // Users' files contain these texts and their hashes, so they do not follow the reports' wording.
 const char* SymptomWord(Difference::Kind kind) {
@@ -57,42 +59,78 @@ std::string WithoutOccurrence(WriteTarget write) {
   return LabelOf(write);
 }
 
-std::string FaultSite(const Fault& fault) {
+// Returns " [phase NAME]" if write `at` is the controller's update of a status with a phase. Unlike
+// the number of a write, which can depend on a race, this identifies a step of a state machine.
+std::string PhaseSuffix(const RunRecord& record, size_t at, SnapshotStore& snapshots) {
+  const WriteRecord& write = record.writes[at];
+  if (write.by() != WriteRecord::CONTROLLER || write.subresource() != "status") return "";
+  // A write that was not stored may have no snapshot.
+  while (at > 0 && record.writes[at].snapshot().empty()) --at;
+  const std::string& id = record.writes[at].snapshot();
+  const Object* object =
+      snapshots.Get(id.empty() ? record.snapshot : id).Find(snapshots.TitleOf(write));
+  if (object == nullptr) return "";
+  for (const char* field : {"status.phase", "status.state", "status.stage", "status.step"}) {
+    const std::string phase = object->Text(field);
+    const auto is_in_word = [](char c) { return absl::ascii_isalpha(c) || c == '-' || c == '_'; };
+    if (!phase.empty() && absl::c_all_of(phase, is_in_word))
+      return absl::StrCat(kPhase, phase, "]");
+  }
+  return "";
+}
+
+std::string FaultSite(const Segment& segment, SnapshotStore& snapshots) {
+  const Fault& fault = segment.request.fault;
   const std::string text = Describe(fault, {WithoutOccurrence(fault.write)});
   // The planner samples these faults' writes, or takes whichever came first.
   if (fault.kind == Fault::Kind::kStaleState) return text.substr(0, text.find(" from before "));
   if (fault.kind == Fault::Kind::kDisconnectedWatch) return text.substr(0, text.find(" before "));
+  if (fault.write.verb.empty()) return text;
+  const std::vector<WriteRecord>& writes = segment.record->writes;
+  for (size_t i = 0; i < writes.size(); ++i) {
+    if (writes[i].faulted()) return text + PhaseSuffix(*segment.record, i, snapshots);
+  }
   return text;
 }
 
 // Returns the faults of TriggerOf, in order. A graceful shutdown counts as a crash.
 std::vector<std::string> SitesOf(const History& history, SnapshotStore& snapshots) {
   std::vector<std::string> sites;
-  std::string last_write;
+  std::string last_write, phase;
   for (const Segment& segment : history) {
     const Fault& fault = segment.request.fault;
     const bool is_terminated = fault.kind == Fault::Kind::kTermination;
-    if (fault.kind != Fault::Kind::kNone && !is_terminated) sites.push_back(FaultSite(fault));
+    if (fault.kind != Fault::Kind::kNone && !is_terminated)
+      sites.push_back(FaultSite(segment, snapshots));
     if (!segment.crashed && !is_terminated) continue;
     const std::vector<WriteTarget> targets = TargetsOf(*segment.record, snapshots);
     for (size_t i = 0; i < segment.writes; ++i) {
       const WriteRecord& write = segment.record->writes[i];
-      if (IsSignificant(write) && write.by() != WriteRecord::CLUSTER)
-        last_write = WithoutOccurrence(targets[i]);
+      if (!IsSignificant(write) || write.by() == WriteRecord::CLUSTER) continue;
+      last_write = WithoutOccurrence(targets[i]);
+      phase = PhaseSuffix(*segment.record, i, snapshots);
     }
     sites = {EndsConverged(segment) && segment.crashed ? segment.crash_text
              : last_write.empty() ? "the controller crashes before its first write"
-                                  : Describe(Fault{}, {last_write})};
+                                  : Describe(Fault{}, {last_write}) + phase};
     if (segment.request.old_version) sites[0] += " and is upgraded";
   }
   return sites;
 }
 
+std::string WithoutPhases(std::string text) {
+  for (size_t at = text.find(kPhase); at != std::string::npos; at = text.find(kPhase, at))
+    text.erase(at, text.find(']', at) + 1 - at);
+  return text;
+}
+
 bool ListsFault(const KnownFinding& finding, const std::vector<std::string>& sites,
                 const std::string& workload) {
   const auto is_listed = [&](const std::string& text) {
-    return finding.faults.contains(text) ||
-           finding.faults.contains(absl::StrCat(workload, ": ", text));
+    return absl::c_any_of(std::array{text, WithoutPhases(text)}, [&](const std::string& form) {
+      return finding.faults.contains(form) ||
+             finding.faults.contains(absl::StrCat(workload, ": ", form));
+    });
   };
   return !sites.empty() &&
          (finding.faults.contains(kAnyFault) || is_listed(absl::StrJoin(sites, kThen)) ||

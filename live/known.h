@@ -34,12 +34,13 @@ std::set<std::string> SymptomsOf(const Differences& differences);
 
 // Returns the last crash of a history and the faults after it, without details that depend on a
 // race. A crash is named after the last write that is not by a built-in controller. The text starts
-// with "WORKLOAD: " if an error first appears after a step. It is empty if there is no fault.
+// with "WORKLOAD: " if an error first appears after a step. It is empty if there is no fault. A
+// status update is followed by " [phase NAME]" if the object then has a phase.
 std::string TriggerOf(const RunResult& result, const std::string& workload,
                       SnapshotStore& snapshots);
 
 // Returns the indexes of the findings that account for all errors of `result`, or none. A finding
-// applies if it lists the trigger or one of its faults, with or without the workload.
+// applies if it lists the trigger or one of its faults, with or without the workload and phase.
 std::set<size_t> MatchKnown(const KnownFindings& known, const RunResult& result,
                             const std::string& workload, SnapshotStore& snapshots);
 

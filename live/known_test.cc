@@ -67,6 +67,22 @@ TEST_F(KnownTest, TheSameSymptomAfterAnotherFaultIsABug) {
   EXPECT_THAT(Find("random-name", known), IsEmpty());
 }
 
+TEST_F(KnownTest, TheSameSymptomInAnotherPhaseIsABug) {
+  const std::string crash = "the controller crashes after \"update Task default/a (status)\"";
+  KnownFindings known = Find("phases");
+  ASSERT_EQ(known.size(), 1u);
+  EXPECT_THAT(known[0].faults, ElementsAre(crash + " [phase Copying]"));
+  EXPECT_THAT(Find("phases", known), IsEmpty());
+
+  known[0].symptoms.insert("deleted ConfigMap default/copy");
+  const KnownFindings found = Find("phases-worse", known);
+  ASSERT_EQ(found.size(), 1u);
+  EXPECT_THAT(found[0].faults, ElementsAre(crash + " [phase Copied]"));
+
+  known[0].faults = {crash};
+  EXPECT_THAT(Find("phases-worse", known), IsEmpty());
+}
+
 TEST(SymptomsTest, ARecreationDoesNotHideAWrongState) {
   const Difference deleted = {.kind = Difference::Kind::kDeleted, .object = "Pod a"};
   EXPECT_THAT(SymptomsOf({deleted, {.object = "Pod a", .field = "status.phase"}}),
