@@ -107,15 +107,6 @@ absl::StatusOr<AnyStored> Client::UpdateAny(Kind kind, AnyStored read, MessagePt
   return std::move(response.stored);
 }
 
-absl::Status Client::Delete(const Key& key, absl::string_view uid, Site site) {
-  Request request;
-  request.verb = Verb::kDelete;
-  request.key = key;
-  request.uid = std::string(uid);
-  request.sender = sender_;
-  return env_.Execute(Call{std::move(request), site}).status;
-}
-
 absl::StatusOr<std::string> Client::ReadLog(absl::string_view namespace_, absl::string_view pod,
                                             absl::string_view container, Site site) {
   Response response = env_.Execute(

@@ -87,10 +87,6 @@ class Client {
                               std::make_shared<T>(std::move(next)), subresource, site));
   }
 
-  // Deletes the object if its UID is still `uid`; an empty `uid` matches any. Errors: NotFound;
-  // Conflict if the UID differs; any other API error.
-  absl::Status Delete(const Key& key, absl::string_view uid, Site site = Site::Here());
-
   // Returns the container's log so far. Errors: NotFound if the Pod or its log is gone; other API
   // errors may be transient.
   absl::StatusOr<std::string> ReadLog(absl::string_view namespace_, absl::string_view pod,

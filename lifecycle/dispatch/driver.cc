@@ -27,13 +27,8 @@ using api::PassResult;
 // Runs the steps in one pass and holds their intermediate results.
 class DispatchPass {
  public:
-  // FamilyDispatch::Consume decides whether the plan actually needs an approval.
   DispatchPass(FamilyDispatch& family, const Context& context)
-      : family_(family),
-        context_(context),
-        owed_(rules::ObligationsOf(
-            family.operation(),
-            {.proof_outstanding = family.proof_outstanding(), .approval_required = true})) {}
+      : family_(family), context_(context) {}
 
   PassResult InOrder() {
     for (const Step step : context_.design.order) {
@@ -55,9 +50,10 @@ class DispatchPass {
       case Step::kSnapshot:
         return Snapshot();
       case Step::kConsume:
-        return owed_.spend_approval ? family_.Consume() : std::nullopt;
+        // Consume decides whether the plan needs an approval.
+        return family_.operation().mutating ? family_.Consume() : std::nullopt;
       case Step::kMark:
-        return owed_.mark ? Mark() : std::nullopt;
+        return family_.HoldsRealm() ? Mark() : std::nullopt;
       case Step::kCreate:
         return Create();
       case Step::kConfirm:
@@ -282,7 +278,6 @@ class DispatchPass {
 
   FamilyDispatch& family_;
   const Context& context_;
-  const rules::Obligations owed_;
   std::optional<api::Job> built_;
   std::optional<api::Stored<api::Job>> created_;    // From the create response.
   std::optional<api::Stored<api::Job>> confirmed_;  // Read back and matched to the claim.

@@ -63,7 +63,7 @@ api::PassResult SettleRun(const api::Stored<api::Job>& job, const api::FramePayl
     return RecordUncertainRun(&job, kReachedAnother, payload.target_identity_digest(), pass);
   }
   RunAccount account;
-  account.outcome = rules::SettleRun(facts).outcome;
+  account.outcome = rules::SettleRun(facts);
   account.reported_target = payload.target_identity_digest();
   account.applied_versions.assign(payload.migration_run().applied().begin(),
                                   payload.migration_run().applied().end());

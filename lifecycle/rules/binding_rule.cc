@@ -16,19 +16,17 @@ SchemaBindingAction DecideSchemaBinding(const SchemaBindingFacts& facts) {
 RotationRecord RecordRotation(RotatedClaim claim, RotatedProof proof) {
   switch (claim) {
     case RotatedClaim::kReadOnly:
-      return {RetirementJob::kClaimJob, ClaimAfterRotation::kKept, false};
+      return {RetirementJob::kClaimJob, ClaimAfterRotation::kKept};
     case RotatedClaim::kUndispatchedApply:
-      return {RetirementJob::kNone, ClaimAfterRotation::kDropped, true};
-    case RotatedClaim::kDispatchedApply:
-      return {RetirementJob::kApplyJob, ClaimAfterRotation::kMovedIntoProof, false};
     case RotatedClaim::kUnknownType:
-      return {RetirementJob::kNone, ClaimAfterRotation::kDropped, false};
+      return {RetirementJob::kNone, ClaimAfterRotation::kDropped};
+    case RotatedClaim::kDispatchedApply:
+      return {RetirementJob::kApplyJob, ClaimAfterRotation::kMovedIntoProof};
     case RotatedClaim::kNone:
       break;
   }
   const bool names_a_job = proof == RotatedProof::kUnknownOfRetiredEpoch;
-  return {names_a_job ? RetirementJob::kApplyJob : RetirementJob::kNone, ClaimAfterRotation::kNone,
-          false};
+  return {names_a_job ? RetirementJob::kApplyJob : RetirementJob::kNone, ClaimAfterRotation::kNone};
 }
 
 MigrationBindingAction DecideMigrationBinding(const MigrationBindingFacts& facts) {

@@ -60,11 +60,10 @@ enum class ClaimAfterRotation { kNone, kKept, kDropped, kMovedIntoProof };
 struct RotationRecord {
   RetirementJob job = RetirementJob::kNone;
   ClaimAfterRotation claim = ClaimAfterRotation::kNone;
-  bool releases_claims_epoch = false;  // The Lease held by the dropped claim must be released.
   friend bool operator==(const RotationRecord&, const RotationRecord&) = default;
 };
 
-// Returns the Job to record for cleanup and the rotation's effect on the claim and its Lease.
+// Returns the Job to record for cleanup and the rotation's effect on the claim.
 RotationRecord RecordRotation(RotatedClaim claim, RotatedProof proof);
 
 // Migration ---------------------------------------------------------------------------------------

@@ -57,16 +57,16 @@ TEST(BindingRuleTest, RotationRecordFollowsTheTable) {
       {"none", RotatedProof::kNone},
       {"OutcomeUnknown", RotatedProof::kUnknownOfRetiredEpoch},
       {"other", RotatedProof::kOther}};
-  // Claim | pendingObservation | retirement.job | claim after | released. An Apply and a proof
+  // Claim | pendingObservation | retirement.job | claim after. An Apply and a proof
   // never coexist; if both are given, the claim takes precedence.
   ExpectFollowsTable(
       R"(
-    | read-only          | -              | the claim's | kept    | nothing     |
-    | undispatched Apply | -              | none        | dropped | the claim's |
-    | dispatched Apply   | -              | the Apply's | moved   | nothing     |
-    | unknown type       | -              | none        | dropped | nothing     |
-    | none               | OutcomeUnknown | the Apply's | none    | nothing     |
-    | none               | other/none     | none        | none    | nothing     |
+    | read-only          | -              | the claim's | kept    |
+    | undispatched Apply | -              | none        | dropped |
+    | dispatched Apply   | -              | the Apply's | moved   |
+    | unknown type       | -              | none        | dropped |
+    | none               | OutcomeUnknown | the Apply's | none    |
+    | none               | other/none     | none        | none    |
   )",
       {{"read-only", "undispatched Apply", "dispatched Apply", "unknown type", "none"},
        {"none", "OutcomeUnknown", "other"}},
@@ -79,8 +79,7 @@ TEST(BindingRuleTest, RotationRecordFollowsTheTable) {
                             : record.claim == ClaimAfterRotation::kKept    ? "kept"
                             : record.claim == ClaimAfterRotation::kDropped ? "dropped"
                                                                            : "moved";
-        return absl::StrCat(job, "; ", claim, "; ",
-                            record.releases_claims_epoch ? "the claim's" : "nothing");
+        return absl::StrCat(job, "; ", claim);
       });
 }
 

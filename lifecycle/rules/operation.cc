@@ -69,26 +69,4 @@ const char* ClaimPhase(const OperationTraits& operation, bool proof_outstanding)
                                                              : operation.phase;
 }
 
-Obligations ObligationsOf(const OperationTraits& operation, const ObligationFacts& facts) {
-  if (!operation.known) return {};
-  if (operation.mutating) {
-    return {.authorize = true,
-            .persist = true,
-            .mark = true,
-            .spend_approval = facts.approval_required,
-            .account = true,
-            .resolve_uncertainty = true,
-            .release = ReleaseDuty::kThroughItsRecord};
-  }
-  Obligations owed{.authorize = true, .persist = true};
-  if (operation.HoldsRealm(facts.proof_outstanding)) {
-    owed.mark = true;
-    // A proof claim only copies the proof's epoch; the proof owns the Lease.
-    owed.release = operation.ServesOutstandingProof(facts.proof_outstanding)
-                       ? ReleaseDuty::kNone
-                       : ReleaseDuty::kOwnEpoch;
-  }
-  return owed;
-}
-
 }  // namespace lifecycle::rules

@@ -47,30 +47,6 @@ const OperationTraits& OperationOf(Family family, absl::string_view type);
 // `operation.phase`.
 const char* ClaimPhase(const OperationTraits& operation, bool proof_outstanding);
 
-// How the realm is released: not by this claim, with the claim's epoch, or as determined by the
-// outcome record that replaces the claim.
-enum class ReleaseDuty { kNone, kOwnEpoch, kThroughItsRecord };
-
-// The lifecycle steps that a claim must perform.
-struct Obligations {
-  bool authorize = false;
-  bool persist = false;
-  bool mark = false;
-  bool spend_approval = false;
-  bool account = false;
-  bool resolve_uncertainty = false;
-  ReleaseDuty release = ReleaseDuty::kNone;
-  friend bool operator==(const Obligations&, const Obligations&) = default;
-};
-
-struct ObligationFacts {
-  bool proof_outstanding = false;
-  bool approval_required = false;
-};
-
-// Returns the lifecycle steps that a claim of this operation type must perform.
-Obligations ObligationsOf(const OperationTraits& operation, const ObligationFacts& facts);
-
 }  // namespace lifecycle::rules
 
 #endif  // LIFECYCLE_RULES_OPERATION_H_

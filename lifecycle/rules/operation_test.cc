@@ -76,50 +76,5 @@ TEST(OperationTest, PublishesVerifyingConvergenceWhileItServesAnOutstandingProof
       [](const Inputs& in) { return std::string(ClaimPhase(SchemaOperation(in[0]), in.Yes(1))); });
 }
 
-std::string Describe(const Obligations& owed) {
-  const char* release = owed.release == ReleaseDuty::kNone       ? "nothing"
-                        : owed.release == ReleaseDuty::kOwnEpoch ? "own epoch"
-                                                                 : "through its record";
-  return absl::StrCat(Word(owed.authorize), "; ", Word(owed.persist), "; ", Word(owed.mark), "; ",
-                      Word(owed.spend_approval), "; ", Word(owed.account), "; ",
-                      Word(owed.resolve_uncertainty), "; ", release);
-}
-
-std::string ObligationsIn(Family family, const Inputs& in) {
-  return Describe(ObligationsOf(OperationOf(family, in[0]),
-                                {.proof_outstanding = in.Yes(1), .approval_required = in.Yes(2)}));
-}
-
-// Type | proof outstanding | approval required | authorize | persist | mark | spend approval |
-// account | resolve uncertainty | release. An unknown type is refused: it carries nothing.
-TEST(OperationTest, CarriesTheObligationsOfItsKind) {
-  ExpectFollowsTable(
-      R"(
-    | Apply          | -   | yes | yes | yes | yes | yes | yes | yes | through its record |
-    | Apply          | -   | no  | yes | yes | yes | no  | yes | yes | through its record |
-    | Plan           | no  | -   | yes | yes | yes | no  | no  | no  | own epoch          |
-    | Plan           | yes | -   | yes | yes | yes | no  | no  | no  | nothing            |
-    | Observe        | yes | -   | yes | yes | yes | no  | no  | no  | nothing            |
-    | Observe        | no  | -   | yes | yes | no  | no  | no  | no  | nothing            |
-    | Resolve/Verify | -   | -   | yes | yes | no  | no  | no  | no  | nothing            |
-    | Rollback       | -   | -   | no  | no  | no  | no  | no  | no  | nothing            |
-  )",
-      {{"Resolve", "Verify", "Observe", "Plan", "Apply", "Rollback"}, YesNo(), YesNo()},
-      [](const Inputs& in) { return ObligationsIn(Family::kSchema, in); });
-}
-
-// A migration has no proof, so one that is said to be outstanding changes nothing.
-TEST(OperationTest, MigrationClaimsHaveTheSameObligations) {
-  ExpectFollowsTable(
-      R"(
-    | Apply                  | - | yes | yes | yes | yes | yes | yes | yes | through its record |
-    | Apply                  | - | no  | yes | yes | yes | no  | yes | yes | through its record |
-    | Resolve/Verify/History | - | -   | yes | yes | no  | no  | no  | no  | nothing            |
-    | Plan/Observe/Rollback  | - | -   | no  | no  | no  | no  | no  | no  | nothing            |
-  )",
-      {{"Resolve", "Verify", "History", "Apply", "Plan", "Observe", "Rollback"}, YesNo(), YesNo()},
-      [](const Inputs& in) { return ObligationsIn(Family::kMigration, in); });
-}
-
 }  // namespace
 }  // namespace lifecycle::rules

@@ -26,20 +26,19 @@ RunOutcome RunOutcomeOf(absl::string_view reported) {
   return RunOutcome::kUnknown;
 }
 
-SettledRun SettleRun(const SettleFacts& facts) {
-  const SettledRun unknown{.outcome = RunOutcome::kUnknown, .names_reported_target = true};
+RunOutcome SettleRun(const SettleFacts& facts) {
   if (!facts.report_present) {
     // Nothing was opened, so there is no database to compare.
-    if (!facts.started_nothing) return unknown;
-    return {.outcome = RunOutcome::kFailed, .names_reported_target = true};
+    if (!facts.started_nothing) return RunOutcome::kUnknown;
+    return RunOutcome::kFailed;
   }
   if (IsUncertain(facts)) {
     // The uncertain flag overrides a definite outcome.
-    if (!LeavesUnresolvedRun(facts.reported)) return unknown;
-    return {.outcome = facts.reported, .names_reported_target = true};
+    if (!LeavesUnresolvedRun(facts.reported)) return RunOutcome::kUnknown;
+    return facts.reported;
   }
-  if (!facts.coordination_equal || !facts.target_equal) return unknown;
-  return {.outcome = facts.reported, .names_reported_target = true};
+  if (!facts.coordination_equal || !facts.target_equal) return RunOutcome::kUnknown;
+  return facts.reported;
 }
 
 }  // namespace lifecycle::rules

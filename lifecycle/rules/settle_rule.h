@@ -31,13 +31,6 @@ struct SettleFacts {
   bool target_equal = false;        // The reported digest equals the claim's.
 };
 
-struct SettledRun {
-  RunOutcome outcome = RunOutcome::kUnknown;
-  // The record names the database the run itself reported.
-  bool names_reported_target = true;
-  friend bool operator==(const SettledRun&, const SettledRun&) = default;
-};
-
 // Returns true if the outcome sets status.unresolvedRun, which blocks further Applies until it is
 // settled. Other outcomes are followed by a History reading.
 constexpr bool LeavesUnresolvedRun(RunOutcome outcome) {
@@ -51,7 +44,7 @@ constexpr bool IsUncertain(const SettleFacts& facts) {
 
 // Returns the outcome to record. Without a report it is kFailed if the runner started no child
 // process, and kUnknown otherwise.
-SettledRun SettleRun(const SettleFacts& facts);
+RunOutcome SettleRun(const SettleFacts& facts);
 
 // Returns the migration's status.phase after a run with this outcome.
 constexpr const char* PhaseAfterRun(RunOutcome outcome) {

@@ -28,14 +28,13 @@ TEST(SettleRuleTest, FollowsTheTable) {
        YesNo(),
        YesNo()},
       [](const Inputs& in) -> std::string {
-        const SettledRun run = SettleRun({.report_present = in.Yes(0),
+        const RunOutcome run = SettleRun({.report_present = in.Yes(0),
                                           .started_nothing = in[0] == "started nothing",
                                           .reported = RunOutcomeOf(in[1]),
                                           .uncertain = in.Yes(2),
                                           .coordination_equal = in.Yes(3),
                                           .target_equal = in.Yes(4)});
-        EXPECT_TRUE(run.names_reported_target);
-        return RunOutcomeName(run.outcome);
+        return RunOutcomeName(run);
       });
 }
 
