@@ -848,6 +848,13 @@ TEST(JobsTest, TheTemplateIsImmutableAndTheCleanupTtlIsNot) {
   EXPECT_EQ(StatusText(store.Send(store.PatchRequest(job)).status), "422 Invalid");
 }
 
+TEST(JobsTest, AManualSelectorIsRequiredIfItIsAnnounced) {
+  TestStore store;
+  api::Job job = SomeJob();
+  job.mutable_spec()->set_manual_selector(true);
+  EXPECT_EQ(StatusText(store.Send(store.CreateRequest(job)).status), "422 Invalid");
+}
+
 TEST(JobsTest, ARemovedFieldGetsItsDefault) {
   TestStore store;
   api::Job job = SomeJob();

@@ -143,6 +143,11 @@ absl::Status ValidateCreate(const api::Key& key, const Message& object) {
     return InvalidError(key,
                         "spec.template.labels: Invalid value: must be no more than 63 characters");
   }
+  if (key.kind == api::Kind::kJob) {
+    const api::JobSpec& spec = static_cast<const api::Job&>(object).spec();
+    if (spec.manual_selector() && !spec.has_selector())
+      return InvalidError(key, "spec.selector: Required value");
+  }
   return ValidateOwners(key, api::MetaOf(object));
 }
 
