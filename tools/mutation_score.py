@@ -66,6 +66,10 @@ class Case:
         return "no effect seen" if self.pending or self.tried else "not reached"
 
 
+def is_first(scenario):
+    return fnmatch.fnmatch(scenario.stem, FIRST_SCENARIOS)
+
+
 def rejected_by(output, numbered):
     """Returns the numbers of the mutants on the lines that the compiler's `output` rejects."""
     places = re.findall(r"(lifecycle/[\w/.]+):(\d+):\d+: +(?:error|required from here)", output)
@@ -135,9 +139,10 @@ class Campaign:
 
         if case.killed_by or case.passes >= self.effort:
             return None
-        # Effects are sampled, so an unlimited run also tries the scenarios that showed none.
+        # Effects are sampled, and not at all in what-if scripts, which the first scenarios hold.
         return max((scenario for scenario, shapes in case.pending.items()
-                    if shapes or self.effort == math.inf), key=promise, default=None)
+                    if shapes or is_first(scenario) or self.effort == math.inf),
+                   key=promise, default=None)
 
     def attack(self, case):
         """Runs the mutant until it is killed, or its scenarios or its effort are used up."""
@@ -155,7 +160,7 @@ class Campaign:
                     f"({case.killed_by or f'{case.tried} scenarios'})")
 
     def measure(self, scenarios, cases, jobs):
-        first = [one for one in scenarios if fnmatch.fnmatch(one.stem, FIRST_SCENARIOS)]
+        first = [one for one in scenarios if is_first(one)]
         with concurrent.futures.ThreadPoolExecutor(jobs) as pool:
             for group in (first, [one for one in scenarios if one not in first]):
                 if alive := [case for case in cases if not case.killed_by]:

@@ -100,15 +100,15 @@ class CampaignTest(unittest.TestCase):
     EFFECT = {"infected": ["1"], "effect": ["1 7"]}
     KILL = {"violated": ["one-job-per-claim"]}
 
-    def measure(self, observed, in_large, effort=10**6):
+    def measure(self, observed, in_large, effort=10**6, name="large"):
         """Measures one mutant, to which only the larger of two scenarios reacts."""
         def run(scenario, mode, *_):
-            large = scenario.stem == "large"
+            large = scenario.stem == name
             facts = observed if mode == "observe" else in_large if large else {}
             return {"states": ["1"], "passes": ["900" if large else "1"], **facts}
 
         case = mutation_score.Case(1, found_in(SOURCE)[0])
-        scenarios = [pathlib.Path("large"), pathlib.Path("small")]
+        scenarios = [pathlib.Path(name), pathlib.Path("small")]
         mutation_score.Campaign(run, effort).measure(scenarios, [case], jobs=1)
         return case
 
@@ -124,6 +124,10 @@ class CampaignTest(unittest.TestCase):
         self.assertEqual(self.measure({}, self.KILL, math.inf).outcome(), "not reached")
         self.assertEqual(self.measure({"infected": ["1"]}, self.KILL).outcome(), "no effect seen")
         self.assertEqual(self.measure({"infected": ["1"]}, self.KILL, math.inf).outcome(), "killed")
+
+    def test_the_first_scenarios_are_tried_without_an_effect(self):
+        case = self.measure({"infected": ["1"]}, self.KILL, name="a-from-start")
+        self.assertEqual(case.outcome(), "killed")
 
     def test_a_violation_without_a_mutant_stops_the_measurement(self):
         with self.assertRaisesRegex(mutation_score.Failure, "without a mutant"):
