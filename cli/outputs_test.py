@@ -182,6 +182,10 @@ class PageTest(unittest.TestCase):
         self.assertRegex(browser.matrix_cell(self.browser, "job-created", "stop before").text,
                          r"^\? \d+$")
 
+    def test_the_matrix_counts_api_faults(self):
+        self.assertRegex(browser.matrix_cell(self.browser, "dispatch-mark", "conflict").text,
+                         r"^\? \d+$")
+
     def test_shows_masked_fields(self):
         original = self.browser.current_url
         self.addCleanup(self.browser.get, original)

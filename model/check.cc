@@ -541,6 +541,8 @@ class Collector {
     result_.compared_jobs = bench_.comparer().compared_jobs();
     for (const auto& [write, stored] : seen.coverage.writes())
       result_.writes[write].stored = stored;
+    for (const auto& [write, faults] : seen.coverage.faults())
+      result_.writes[write].faults = faults;
     for (const InjectedStop& stop : stops_) {
       const Boundary& boundary = seen.boundaries[stop.tag];
       const sim::Family family = FamilyOf(boundary.resource);

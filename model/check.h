@@ -99,6 +99,7 @@ struct WriteRow {
   uint64_t stored = 0;        // Times a pass stored it.
   uint64_t stops_before = 0;  // Crashes injected just before it.
   uint64_t stops_after = 0;
+  FaultCounts faults;  // See Coverage::faults.
 };
 
 struct CheckResult {

@@ -1,5 +1,7 @@
 #include "model/coverage.h"
 
+#include <algorithm>
+
 namespace model {
 
 absl::string_view FamilyName(sim::Family family) {
@@ -27,6 +29,26 @@ void Coverage::Store(sim::Family family, const SentWrite& write) {
   }
 }
 
+// A request that is not stored cannot be classified. The search executes a step without faults just
+// before it injects them, so that execution shows what the request would have done.
+void Coverage::CountFirstFault(sim::Family family, const PassRecord& record) {
+  if (!record.trace.faulted && record.result) {
+    fault_free_.clear();
+    for (const SentWrite& sent : record.writes) fault_free_.emplace_back(sent.before, sent.writes);
+  }
+  size_t at = 0;
+  while (at < record.writes.size() && !record.writes[at].trace.faulted) ++at;
+  if (at >= std::min(record.writes.size(), fault_free_.size())) return;
+  const SentWrite& sent = record.writes[at];
+  if (sent.fault == WriteFault::kNone || sent.trace.read_failed ||
+      sent.before != fault_free_[at].first) {
+    return;
+  }
+  for (const Write one : AllWrites()) {
+    if (fault_free_[at].second.Has(one)) ++faults_[{family, one}][sent.fault];
+  }
+}
+
 RuleCounts Coverage::rules() const {
   RuleCounts counts;
   for (const sim::Family family : {sim::Family::kSchema, sim::Family::kMigration}) {
@@ -43,6 +65,7 @@ void Coverage::Add(const PassRecord& record) {
   for (const SentWrite& write : record.writes) {
     if (write.stored && write.position.fresh) Store(family, write);
   }
+  CountFirstFault(family, record);
 }
 
 }  // namespace model

@@ -38,6 +38,9 @@ struct WriteOfFamily {
   friend auto operator<=>(const WriteOfFamily&, const WriteOfFamily&) = default;
 };
 
+// How often each API fault hit a write.
+using FaultCounts = std::map<WriteFault, uint64_t>;
+
 using RuleCounts = std::map<std::pair<sim::Family, std::string>, uint64_t>;
 
 class Coverage {
@@ -50,10 +53,13 @@ class Coverage {
   // By family and name.
   RuleCounts rules() const;
   const std::map<WriteOfFamily, uint64_t>& writes() const { return writes_; }
+  // Counts only the first fault of a pass, at a write that the pass stores without that fault.
+  const std::map<WriteOfFamily, FaultCounts>& faults() const { return faults_; }
   const std::map<RecordWrite, uint64_t>& records() const { return records_; }
 
  private:
   void Store(sim::Family family, const SentWrite& write);
+  void CountFirstFault(sim::Family family, const PassRecord& record);
 
   struct Rules {
     absl::flat_hash_map<absl::string_view, size_t> places;  // Never iterated.
@@ -61,7 +67,10 @@ class Coverage {
   };
   Rules rules_[2];  // By family.
   std::map<WriteOfFamily, uint64_t> writes_;
+  std::map<WriteOfFamily, FaultCounts> faults_;
   std::map<RecordWrite, uint64_t> records_;
+  // The requests of the last whole pass without a fault: each one's target, and what it stored.
+  std::vector<std::pair<sim::Handle, WriteSet>> fault_free_;
 };
 
 }  // namespace model

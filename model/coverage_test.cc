@@ -97,6 +97,19 @@ TEST_P(CoverageTest, CrashesBeforeAndAfterEachWriteOfAFaultFreeRun) {
   }
 }
 
+TEST_P(CoverageTest, EachApiFaultIsCountedAtItsWrite) {
+  using enum WriteFault;
+  const CheckResult result = Explored(GetParam(), true);
+  for (const auto& [which, row] : result.writes) {
+    // With one fault, it can hit a write exactly where a crash can.
+    const uint64_t lost = row.faults.contains(kLostStored) ? row.faults.at(kLostStored) : 0;
+    EXPECT_EQ(lost, row.stops_after) << InfoOf(which.write).name;
+    if (lost == 0) continue;
+    EXPECT_EQ(row.faults.at(kLostNotStored), lost) << InfoOf(which.write).name;
+    EXPECT_EQ(row.faults.contains(kRefused), which.write == Write::kJobCreated);
+  }
+}
+
 TEST_P(CoverageTest, AFamilysPassesFollowItsOwnRulesAndWriteItsOwnRecords) {
   const CheckResult result = Explored(GetParam(), true);
   const bool schema = absl::StartsWith(GetParam(), "schema");

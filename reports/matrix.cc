@@ -100,11 +100,21 @@ Matrix GateMatrix(const Result& result) {
   // The order of the cells does not affect the result. NOLINT(address)
   std::map<Matrix::Cell*, std::map<std::string, uint64_t>> verdicts;
   for (const ScenarioReport& scenario : result.gate().scenarios()) {
+    // After a limit, the state that follows a fault may not have been checked.
+    const bool holds = scenario.violations().empty() && scenario.verdict() != kUndecided;
+    for (const WriteReport& write : scenario.writes()) {
+      for (const FaultReport& fault : write.faults()) {
+        Matrix::Cell& cell = cells[write.name()][fault.name()];
+        cell.set_runs(cell.runs() + fault.passes());
+        Worsen(cell, holds ? "passed" : "unknown");
+        if (!holds)
+          AddOnce(absl::StrCat(scenario.scenario(), ": ", scenario.verdict()),
+                  *cell.mutable_details());
+      }
+    }
     for (const WindowReport& window : scenario.windows()) {
       Matrix::Cell& cell = cells[window.write()][window.after() ? "stop after" : "stop before"];
       cell.set_runs(cell.runs() + window.stops());
-      // After a limit, the state that follows a stop may not have been checked.
-      const bool holds = scenario.violations().empty() && scenario.verdict() != kUndecided;
       Worsen(cell, holds ? "passed" : "unknown");
       for (const Counted& next : window.next_of_all())
         verdicts[&cell][next.text()] += next.states();

@@ -11,8 +11,8 @@ namespace reports {
 inline constexpr char kUntestedPrefix[] = "untested";
 
 // For `try`, arranges the checks. For the gate, counts the stops before and after each durable
-// write. The gate keeps only the shortest trace of a cause, so the other stops of a scenario with a
-// violation are "unknown". Other results have an empty matrix.
+// write, and its API faults. The gate keeps only the shortest trace of a cause, so all but that
+// trace's stops in a scenario with a violation are "unknown". Other results have an empty matrix.
 Matrix MatrixOf(const Result& result);
 
 }  // namespace reports

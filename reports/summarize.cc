@@ -185,6 +185,11 @@ ScenarioReport Summarize(const model::CheckResult& result) {
     write->set_stored(row.stored);
     write->set_stops_before(row.stops_before);
     write->set_stops_after(row.stops_after);
+    for (const auto& [fault, passes] : row.faults) {
+      FaultReport* counted = write->add_faults();
+      counted->set_name(std::string(model::WriteFaultName(fault)));
+      counted->set_passes(passes);
+    }
   }
   AddWindows(result, report);
   AddCounted(result.verdicts, *report.mutable_verdicts());
