@@ -14,6 +14,8 @@
 //   second-crash     after a crash, makes an extra write after which it cannot recover
 //   phases           omits a ConfigMap after a crash in its first phase
 //   phases-worse     also deletes it after a crash in its second phase
+//   any-order        creates three ConfigMaps in varying order, unless one of them exists
+//   any-order-back   the same, but its sequence of orders differs
 //   counter          counts its starts in the Task's status
 //   heartbeat        is correct, takes a Lease and writes periodically
 //   optional         makes an extra write, but only in the first run of a campaign
@@ -39,6 +41,7 @@
 #include <fnmatch.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <filesystem>
 #include <fstream>
 #include <iostream>
@@ -199,6 +202,7 @@ class FakeRun {
       Store(exists ? "update" : "create", "/secret", secret);
     }
     if (variant_.starts_with("phases")) GoThroughPhases();
+    if (variant_.starts_with("any-order")) CreateInAnyOrder();
     if (variant_ == "counter") {
       SetStatus("starts", objects_[kTask].value("/status/starts"_json_pointer, 0) + 1);
     }
@@ -214,6 +218,13 @@ class FakeRun {
       if (!objects_.contains("/pod")) Store("create", "/pod", pod);
       Store("delete", "/pod", pod);
     }
+  }
+
+  void CreateInAnyOrder() {
+    std::string names = variant_ == "any-order" ? "abc" : "cba";
+    std::rotate(names.begin(), names.begin() + static_cast<int>(CountCall() % 3), names.end());
+    if (objects_.contains("/a") || objects_.contains("/b") || objects_.contains("/c")) return;
+    for (const char name : names) Store("create", {'/', name}, NewObject("ConfigMap", {name}, {}));
   }
 
   void GoThroughPhases() {

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <map>
 #include <tuple>
 #include <utility>
 
@@ -154,6 +155,82 @@ std::set<std::string> UnknownSymptoms(const KnownFindings& known, const RunResul
   return unknown;
 }
 
+// By title, the objects of the same kind that the controller writes in varying order, itself
+// included.
+using Peers = std::map<std::string, std::set<std::string>>;
+
+// Returns the title of each object at its first write in a step, up to the run's fault.
+std::vector<std::pair<int32_t, std::string>> WriteOrder(const Segment& run,
+                                                        SnapshotStore& snapshots) {
+  std::vector<std::pair<int32_t, std::string>> order;
+  if (!absl::c_linear_search(
+          std::array{Fault::Kind::kNone, Fault::Kind::kLostRequest, Fault::Kind::kLostResponse},
+          run.request.fault.kind))
+    return order;
+  for (const WriteRecord& write : run.record->writes) {
+    if (write.faulted()) break;
+    if (write.by() != WriteRecord::CONTROLLER || !IsSignificant(write)) continue;
+    const std::pair entry(write.step(), snapshots.TitleOf(write));
+    if (!absl::c_linear_search(order, entry)) order.push_back(entry);
+  }
+  return order;
+}
+
+Peers PeersIn(const std::vector<RunResult>& results, SnapshotStore& snapshots) {
+  std::set<std::tuple<int32_t, std::string, std::string>> precedes;
+  for (const RunResult& result : results) {
+    if (result.history.size() > 1) continue;
+    const auto order = WriteOrder(result.history[0], snapshots);
+    for (auto later = order.begin(); later != order.end(); ++later) {
+      for (auto earlier = order.begin(); earlier != later; ++earlier) {
+        if (earlier->first == later->first &&
+            KindInTitle(earlier->second) == KindInTitle(later->second))
+          precedes.emplace(later->first, earlier->second, later->second);
+      }
+    }
+  }
+  Peers peers;
+  for (const auto& [step, one, other] : precedes) {
+    if (!precedes.contains({step, other, one})) continue;
+    std::set<std::string> group = {one, other};
+    for (const std::string& title : {one, other})
+      group.insert(peers[title].begin(), peers[title].end());
+    for (const std::string& title : group) peers[title] = group;
+  }
+  return peers;
+}
+
+// Returns `text` once for each peer of `title`, or nothing if it does not mention that object.
+std::set<std::string> ForEachPeer(const std::string& text, const std::string& title,
+                                  const Peers& peers) {
+  std::set<std::string> texts;
+  for (const char end : {' ', '"', ','}) {
+    const size_t at = (text + " ").find(" " + title + end);
+    if (at == std::string::npos) continue;
+    for (const std::string& peer : peers.at(title))
+      texts.insert(std::string(text).replace(at + 1, title.size(), peer));
+  }
+  return texts;
+}
+
+// A fault in a loop over a Go map or the like affects whichever objects come later. If a fault at
+// one object gives a peer a symptom, the next campaign can show this for any two of them.
+void AddOtherOrders(const std::string& trigger, const std::set<std::string>& symptoms,
+                    const Peers& peers, KnownFinding& finding) {
+  for (const auto& [faulted, group] : peers) {
+    const std::set<std::string> faults = ForEachPeer(trigger, faulted, peers);
+    if (faults.empty()) continue;
+    for (const std::string& affected : group) {
+      for (const std::string& symptom : symptoms) {
+        std::set<std::string> others = ForEachPeer(symptom, affected, peers);
+        if (affected == faulted || others.empty()) continue;
+        finding.symptoms.merge(others);
+        finding.faults.insert(faults.begin(), faults.end());
+      }
+    }
+  }
+}
+
 }  // namespace
 
 std::string IdOf(const Cause& cause) {
@@ -228,13 +305,16 @@ KnownFindings NewFindings(KnownFindings known, const std::vector<Cause>& causes,
     }
     known.push_back({.id = IdOf(cause)});
   }
+  const Peers peers = order.empty() ? Peers() : PeersIn(results, snapshots);
   for (const auto& [faults, symptoms, at, run] : order) {
     std::set<size_t> used;
     std::set<std::string> unknown = UnknownSymptoms(known, results[run], workload, snapshots, used);
     if (unknown.empty() || faults == 0) continue;
-    known[at].symptoms.merge(unknown);
+    const std::string trigger = TriggerOf(results[run], workload, snapshots);
     if (!ListsFault(known[at], SitesOf(results[run].history, snapshots), workload))
-      known[at].faults.insert(TriggerOf(results[run], workload, snapshots));
+      known[at].faults.insert(trigger);
+    AddOtherOrders(trigger, unknown, peers, known[at]);
+    known[at].symptoms.merge(unknown);
   }
   known.erase(known.begin(), known.begin() + first_new);
   std::erase_if(known, [](const KnownFinding& one) { return one.symptoms.empty(); });

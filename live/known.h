@@ -45,7 +45,8 @@ std::set<size_t> MatchKnown(const KnownFindings& known, const RunResult& result,
                             const std::string& workload, SnapshotStore& snapshots);
 
 // Returns the findings that `known` lacks for all results of `causes` to match, one per cause.
-// Warnings and causes that also occur without faults are left out.
+// Warnings and causes that also occur without faults are left out. A finding about objects that the
+// controller writes in varying order lists its symptoms and faults for each of them.
 KnownFindings NewFindings(KnownFindings known, const std::vector<Cause>& causes,
                           const std::vector<RunResult>& results, const std::string& workload,
                           SnapshotStore& snapshots);

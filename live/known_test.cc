@@ -83,6 +83,16 @@ TEST_F(KnownTest, TheSameSymptomInAnotherPhaseIsABug) {
   EXPECT_THAT(Find("phases-worse", known), IsEmpty());
 }
 
+TEST_F(KnownTest, AFindingCoversEachOrderOfUnorderedWrites) {
+  const KnownFindings known = Find("any-order");
+  ASSERT_EQ(known.size(), 1u);
+  EXPECT_THAT(known[0].symptoms,
+              ElementsAre("missing ConfigMap default/a", "missing ConfigMap default/b",
+                          "missing ConfigMap default/c"));
+  EXPECT_EQ(known[0].faults.size(), 3u);
+  EXPECT_THAT(Find("any-order-back", known), IsEmpty());
+}
+
 TEST(SymptomsTest, ARecreationDoesNotHideAWrongState) {
   const Difference deleted = {.kind = Difference::Kind::kDeleted, .object = "Pod a"};
   EXPECT_THAT(SymptomsOf({deleted, {.object = "Pod a", .field = "status.phase"}}),
