@@ -206,7 +206,11 @@ std::set<std::string> SnapshotStore::SecretValues(const std::string& id) {
       if (absl::Base64Unescape(ScalarText(encoded), &value)) values.insert(value);
     }
   }
-  std::erase_if(values, [&](const std::string& value) { return absl::StrContains(names, value); });
+  std::erase_if(values, [&](const std::string& value) {
+    // A number that looks like a Unix time may be a credential.
+    return absl::StrContains(names, value) ||
+           (absl::StrContains(value, ':') && WithoutTimes(value) == kTime);
+  });
   return values;
 }
 

@@ -73,8 +73,8 @@ class SnapshotStore {
 
   // Returns the snapshot's objects as the API server stored them, in key order. Aborts as Get does.
   std::vector<Json> StoredObjects(const std::string& id) const;
-  // Returns the decoded values of the snapshot's Secrets, apart from those that are also part of an
-  // object's name or of the Secret's keys.
+  // Returns the decoded values of the snapshot's Secrets, apart from dates with a time and those
+  // that are part of an object's name or of the Secret's keys.
   std::set<std::string> SecretValues(const std::string& id);
 
   // Returns the lines of the controller's output in a run, or none if they were discarded.

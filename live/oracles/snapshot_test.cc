@@ -5,9 +5,11 @@
 #include <filesystem>
 #include <fstream>
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
+#include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "live/oracles/state.h"
@@ -66,6 +68,15 @@ std::string Job(const std::string& name, const std::string& owner = kUid) {
   return absl::StrCat(
       R"({"kind":"Job","metadata":{"generateName":"a-","namespace":"default","name":")", name,
       R"(","ownerReferences":[{"name":"a","uid":")", owner, R"("}]}})");
+}
+
+TEST_F(SnapshotStoreTest, ATimestampIsNoSecretValue) {
+  const std::string secret =
+      absl::StrCat(R"({"kind": "Secret", "metadata": {"name": "a"}, "data": {"at": ")",
+                   absl::Base64Escape("2026-01-02T13:05:00Z"), R"(", "pin": ")",
+                   absl::Base64Escape("1700000000"), R"("}})");
+  EXPECT_EQ(SnapshotStore(directory_).SecretValues(Put({secret})),
+            std::set<std::string>{"1700000000"});
 }
 
 TEST_F(SnapshotStoreTest, ShowsALongValueWhereItDiffers) {
