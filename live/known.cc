@@ -62,14 +62,15 @@ std::string WithoutOccurrence(WriteTarget write) {
 
 // Returns " [phase NAME]" if write `at` is the controller's update of a status with a phase. Unlike
 // the number of a write, which can depend on a race, this identifies a step of a state machine.
-std::string PhaseSuffix(const RunRecord& record, size_t at, SnapshotStore& snapshots) {
+std::string PhaseSuffix(const Segment& segment, size_t at, SnapshotStore& snapshots) {
+  const RunRecord& record = *segment.record;
   const WriteRecord& write = record.writes[at];
   if (write.by() != WriteRecord::CONTROLLER || write.subresource() != "status") return "";
   // A write that was not stored may have no snapshot.
   while (at > 0 && record.writes[at].snapshot().empty()) --at;
   const std::string& id = record.writes[at].snapshot();
   const Object* object =
-      snapshots.Get(id.empty() ? record.snapshot : id).Find(snapshots.TitleOf(write));
+      snapshots.Get(id.empty() ? segment.request.snapshot : id).Find(snapshots.TitleOf(write));
   if (object == nullptr) return "";
   for (const char* field : {"status.phase", "status.state", "status.stage", "status.step"}) {
     const std::string phase = object->Text(field);
@@ -89,7 +90,7 @@ std::string FaultSite(const Segment& segment, SnapshotStore& snapshots) {
   if (fault.write.verb.empty()) return text;
   const std::vector<WriteRecord>& writes = segment.record->writes;
   for (size_t i = 0; i < writes.size(); ++i) {
-    if (writes[i].faulted()) return text + PhaseSuffix(*segment.record, i, snapshots);
+    if (writes[i].faulted()) return text + PhaseSuffix(segment, i, snapshots);
   }
   return text;
 }
@@ -109,7 +110,7 @@ std::vector<std::string> SitesOf(const History& history, SnapshotStore& snapshot
       const WriteRecord& write = segment.record->writes[i];
       if (!IsSignificant(write) || write.by() == WriteRecord::CLUSTER) continue;
       last_write = WithoutOccurrence(targets[i]);
-      phase = PhaseSuffix(*segment.record, i, snapshots);
+      phase = PhaseSuffix(segment, i, snapshots);
     }
     sites = {EndsConverged(segment) && segment.crashed ? segment.crash_text
              : last_write.empty() ? "the controller crashes before its first write"
