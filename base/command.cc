@@ -1,4 +1,4 @@
-#include "cli/common/command.h"
+#include "base/command.h"
 
 #include <cstdio>
 #include <cstdlib>
@@ -10,7 +10,7 @@
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 
-namespace cli {
+namespace base {
 
 absl::StatusOr<ShardNumber> ParseShard(const std::string& text) {
   constexpr uint32_t kShardsMax = 1000;
@@ -47,4 +47,4 @@ std::string ReplayCommand(const std::string& file) {
   return absl::StrCat(Program(), " replay ", quoted);
 }
 
-}  // namespace cli
+}  // namespace base

@@ -1,7 +1,7 @@
 // Exit codes, error reporting and environment settings that all commands share.
 
-#ifndef CLI_COMMON_COMMAND_H_
-#define CLI_COMMON_COMMAND_H_
+#ifndef BASE_COMMAND_H_
+#define BASE_COMMAND_H_
 
 #include <cstdint>
 #include <string>
@@ -11,7 +11,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 
-namespace cli {
+namespace base {
 
 inline constexpr int kExitOk = 0;
 inline constexpr int kExitFailed = 1;      // A violation or bug was found.
@@ -56,6 +56,6 @@ inline std::string Revision() { return GetEnv("STOPGAP_REVISION", "unknown"); }
 // Returns the shell command that replays the schedule `file`; empty if `file` is empty.
 std::string ReplayCommand(const std::string& file);
 
-}  // namespace cli
+}  // namespace base
 
-#endif  // CLI_COMMON_COMMAND_H_
+#endif  // BASE_COMMAND_H_

@@ -1,8 +1,8 @@
-#include "cli/common/interruption.h"
+#include "base/interruption.h"
 
 #include <signal.h>
 
-namespace cli {
+namespace base {
 namespace {
 
 volatile std::sig_atomic_t interrupted = 0;
@@ -18,4 +18,4 @@ volatile std::sig_atomic_t* InstallInterruptHandler() {
   return &interrupted;
 }
 
-}  // namespace cli
+}  // namespace base

@@ -1,4 +1,4 @@
-#include "cli/common/nearest.h"
+#include "base/nearest.h"
 
 #include <algorithm>
 
@@ -6,7 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 
-namespace cli {
+namespace base {
 namespace {
 
 // Returns the length of the longest common substring.
@@ -38,4 +38,4 @@ std::string DidYouMean(const std::string& name, const std::vector<std::string>& 
   return nearest.empty() ? "; see --help" : absl::StrCat("; did you mean ", nearest[0], "?");
 }
 
-}  // namespace cli
+}  // namespace base

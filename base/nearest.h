@@ -1,12 +1,12 @@
 // Suggests corrections for mistyped names.
 
-#ifndef CLI_COMMON_NEAREST_H_
-#define CLI_COMMON_NEAREST_H_
+#ifndef BASE_NEAREST_H_
+#define BASE_NEAREST_H_
 
 #include <string>
 #include <vector>
 
-namespace cli {
+namespace base {
 
 // Returns up to three entries of `all`, best first, that share with `name` a substring longer than
 // half of `name`.
@@ -15,6 +15,6 @@ std::vector<std::string> NearestTo(const std::string& name, const std::vector<st
 // Returns "; did you mean NAME?" for the best match, or "; see --help" if there is none.
 std::string DidYouMean(const std::string& name, const std::vector<std::string>& all);
 
-}  // namespace cli
+}  // namespace base
 
-#endif  // CLI_COMMON_NEAREST_H_
+#endif  // BASE_NEAREST_H_

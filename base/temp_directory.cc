@@ -1,4 +1,4 @@
-#include "cli/common/temp_directory.h"
+#include "base/temp_directory.h"
 
 #include <fcntl.h>
 #include <sys/file.h>
@@ -16,7 +16,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 
-namespace cli {
+namespace base {
 namespace {
 
 constexpr char kPrefix[] = "stopgap-try-";
@@ -94,4 +94,4 @@ TempDirectory::~TempDirectory() {
   if (lock_ >= 0) close(lock_);
 }
 
-}  // namespace cli
+}  // namespace base

@@ -1,12 +1,12 @@
 // A temporary directory, in memory if possible, that is deleted with its contents on destruction.
 
-#ifndef CLI_COMMON_TEMP_DIRECTORY_H_
-#define CLI_COMMON_TEMP_DIRECTORY_H_
+#ifndef BASE_TEMP_DIRECTORY_H_
+#define BASE_TEMP_DIRECTORY_H_
 
 #include <string>
 #include <vector>
 
-namespace cli {
+namespace base {
 
 class TempDirectory {
  public:
@@ -24,6 +24,6 @@ class TempDirectory {
   int lock_ = -1;  // Held while the directory is in use.
 };
 
-}  // namespace cli
+}  // namespace base
 
-#endif  // CLI_COMMON_TEMP_DIRECTORY_H_
+#endif  // BASE_TEMP_DIRECTORY_H_

@@ -1,4 +1,4 @@
-#include "cli/common/temp_directory.h"
+#include "base/temp_directory.h"
 
 #include <gtest/gtest.h>
 
@@ -9,7 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/files.h"
 
-namespace cli {
+namespace base {
 namespace {
 
 void Fill(const std::string& directory, const std::string& file) {
@@ -51,4 +51,4 @@ TEST(TempDirectoryTest, RemovesOnlyItsOwnAbandonedDirectories) {
 }
 
 }  // namespace
-}  // namespace cli
+}  // namespace base

@@ -9,7 +9,7 @@
 namespace cli {
 
 // Parses `arguments` (without the program name), runs the command and returns its exit code
-// (cli/common/command.h). Results go to standard output; progress and errors to standard error.
+// (base/command.h). Results go to standard output; progress and errors to standard error.
 int RunCommand(const std::vector<std::string>& arguments);
 
 }  // namespace cli

@@ -17,9 +17,9 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/string_view.h"
+#include "base/command.h"
 #include "base/files.h"
-#include "cli/common/command.h"
-#include "cli/gate/documents.h"
+#include "gate/documents.h"
 
 namespace cli {
 namespace {
@@ -54,7 +54,7 @@ std::string Printed(const std::function<void()>& run) {
 // Expects exit code 2 and a single line on standard error, and returns that line.
 std::string ErrorOf(const std::function<int()>& run) {
   testing::internal::CaptureStderr();
-  EXPECT_EQ(run(), kExitUsage);
+  EXPECT_EQ(run(), base::kExitUsage);
   const std::string message = testing::internal::GetCapturedStderr();
   EXPECT_EQ(message.find('\n'), message.size() - 1) << message;
   return message;
@@ -66,7 +66,7 @@ std::string SavedSchedule() {
   Printed([&] {
     EXPECT_EQ(Gate({"schema-always", "--exchange", "mark,create", "--faults-max", "1", "--quiet",
                     "--schedule-dir", directory}),
-              kExitFailed);
+              base::kExitFailed);
   });
   return absl::StrCat(directory, "/latest/1.schedule");
 }
@@ -107,7 +107,7 @@ TEST(GateTest, PrintsTheSameBytesWithTheJournalOff) {
   const auto run = [](bool journal) {
     std::vector<std::string> arguments = {"schema-always", "--quiet", "--faults-max", "1"};
     if (!journal) arguments.push_back("--no-journal");
-    return Printed([&] { EXPECT_EQ(Gate(arguments), kExitOk); });
+    return Printed([&] { EXPECT_EQ(Gate(arguments), base::kExitOk); });
   };
   const std::string with_journal = run(true);
   EXPECT_TRUE(absl::StrContains(with_journal, "\nreached: ")) << with_journal;
@@ -126,7 +126,7 @@ TEST(GateTest, AddsACrashToTheScenariosOwnBound) {
 
 TEST(GateTest, QuickInjectsOneFault) {
   const std::string printed = Printed([] {
-    EXPECT_EQ(Gate({"migration-always", "--quiet", "--quick"}), kExitOk);
+    EXPECT_EQ(Gate({"migration-always", "--quiet", "--quick"}), base::kExitOk);
   });
   EXPECT_TRUE(absl::StrContains(printed, "up to 1 fault")) << printed;
   EXPECT_TRUE(absl::StrContains(printed, "\nquick: ")) << printed;
@@ -137,7 +137,7 @@ TEST(GateTest, RandomPairsDependOnTheSeedAndTolerateLimits) {
     return Printed([&] {
       EXPECT_EQ(Gate({"schema-*", "--random-pairs", "2", "--seed", seed, "--states-max", "20",
                       "--quiet"}),
-                kExitOk);
+                base::kExitOk);
     });
   };
   const std::string printed = printed_of("1");
@@ -153,12 +153,13 @@ TEST(GateTest, RandomPairsDependOnTheSeedAndTolerateLimits) {
 
 TEST(GateTest, ExhaustiveListsGrowingScenarios) {
   const std::string exhaustive = Printed([] {
-    EXPECT_EQ(Gate({"migration-always", "--quiet", "--exhaustive"}), kExitOk);
+    EXPECT_EQ(Gate({"migration-always", "--quiet", "--exhaustive"}), base::kExitOk);
   });
   EXPECT_TRUE(absl::StrContains(exhaustive, "\nexhaustive: 1 of 1 hold for any number of faults\n"))
       << exhaustive;
   const std::string limited = Printed([] {
-    EXPECT_EQ(Gate({"migration-always", "--quiet", "--exhaustive", "--states-max", "50"}), kExitOk);
+    EXPECT_EQ(Gate({"migration-always", "--quiet", "--exhaustive", "--states-max", "50"}),
+              base::kExitOk);
   });
   EXPECT_TRUE(absl::StrContains(limited, "  migration-always is still growing at 50 states: "))
       << limited;
@@ -167,7 +168,7 @@ TEST(GateTest, ExhaustiveListsGrowingScenarios) {
 TEST(CoverageTest, ListsWritesAndRulesOfTheScenariosAskedFor) {
   const std::string file = Temporary("coverage.json");
   const std::string printed = Printed([&] {
-    EXPECT_EQ(Coverage({"--scenario", "schema-always", "--quiet", "--json", file}), kExitOk);
+    EXPECT_EQ(Coverage({"--scenario", "schema-always", "--quiet", "--json", file}), base::kExitOk);
   });
   for (const char* text :
        {"apply-succeeded", "look-up-the-job", "mark-the-dispatch", "exempt: ", "\nreached: "}) {
@@ -201,14 +202,14 @@ TEST(ParallelTest, MustBeFrom1To64) {
 
 TEST(SafetyStateTest, PrintsTheTableThatIsCheckedIn) {
   const std::string printed = Printed([] {
-    EXPECT_EQ(SafetyState({"--scenario", "migration-always", "--quiet"}), kExitOk);
+    EXPECT_EQ(SafetyState({"--scenario", "migration-always", "--quiet"}), base::kExitOk);
   });
   EXPECT_EQ(DriftFrom("gate/safety-state.md", printed, "safety-state"), "");
 }
 
 TEST(GuaranteesTest, NamesTheScenariosThatProveAPromise) {
   const std::string printed = Printed([] {
-    EXPECT_EQ(Guarantees({"--scenario", "migration-always", "--quiet"}), kExitOk);
+    EXPECT_EQ(Guarantees({"--scenario", "migration-always", "--quiet"}), base::kExitOk);
   });
   EXPECT_TRUE(absl::StrContains(printed, "one-job-per-claim in every scenario of the family"))
       << printed;
@@ -216,11 +217,11 @@ TEST(GuaranteesTest, NamesTheScenariosThatProveAPromise) {
 
 TEST(GateInputTest, SavedResultsMatchExploration) {
   const std::string file = Temporary("found.json");
-  Printed([&] { EXPECT_EQ(Gate({"migration-always", "--quiet", "--json", file}), kExitOk); });
+  Printed([&] { EXPECT_EQ(Gate({"migration-always", "--quiet", "--json", file}), base::kExitOk); });
   for (const auto& command : {Table, Coverage, SafetyState, Guarantees}) {
-    const std::string read = Printed([&] { EXPECT_EQ(command({"--from", file}), kExitOk); });
+    const std::string read = Printed([&] { EXPECT_EQ(command({"--from", file}), base::kExitOk); });
     const std::string explored = Printed([&] {
-      EXPECT_EQ(command({"--scenario", "migration-always", "--quiet"}), kExitOk);
+      EXPECT_EQ(command({"--scenario", "migration-always", "--quiet"}), base::kExitOk);
     });
     EXPECT_EQ(read, explored);
   }
@@ -250,8 +251,8 @@ TEST(MergeTest, ShardsGiveTheSameCausesAsOneRun) {
   const std::string merged = Temporary("merged.json");
   const std::string printed = Printed([&] {
     EXPECT_EQ(Merge({one, two, "--json", merged, "--schedule-dir", Temporary("found")}),
-              kExitFailed);
-    EXPECT_EQ(Compare({whole, merged}), kExitOk);
+              base::kExitFailed);
+    EXPECT_EQ(Compare({whole, merged}), base::kExitOk);
   });
   EXPECT_TRUE(absl::StrContains(printed, "VIOLATION 1")) << printed;
   EXPECT_TRUE(absl::StrContains(printed, "No window changed.")) << printed;
@@ -282,7 +283,7 @@ TEST(GateInputTest, RejectsAnExchangedDesign) {
 TEST(GateInputTest, WarnsAboutLimits) {
   const std::string file = FoundWith("limited.json", {"--states-max", "5"});
   testing::internal::CaptureStderr();
-  Printed([&] { EXPECT_EQ(Table({"--from", file}), kExitIncomplete); });
+  Printed([&] { EXPECT_EQ(Table({"--from", file}), base::kExitIncomplete); });
   EXPECT_TRUE(absl::StrContains(testing::internal::GetCapturedStderr(), "a limit was reached"));
 }
 
@@ -366,7 +367,7 @@ TEST(GateTest, PrintsSchedulesThatCannotBeSaved) {
   testing::internal::CaptureStderr();
   const std::string printed = Printed([] {
     EXPECT_EQ(Gate({"schema-always", "--exchange", "mark,create", "--faults-max", "1", "--quiet"}),
-              kExitFailed);
+              base::kExitFailed);
   });
   const std::string message = testing::internal::GetCapturedStderr();
   EXPECT_TRUE(absl::StartsWith(message, "stopgap: schedules: cannot be written, ")) << message;
@@ -384,7 +385,7 @@ TEST(GateTest, PrintsTheSameBytesTwice) {
 
 TEST(ReplayTest, ShowsTheSavedViolationAgain) {
   const std::string file = SavedSchedule();
-  const auto run = [&] { EXPECT_EQ(Replay({file}), kExitFailed); };
+  const auto run = [&] { EXPECT_EQ(Replay({file}), base::kExitFailed); };
   const std::string first = Printed(run);
   EXPECT_TRUE(absl::StrContains(first, "(withdrawal-is-narrow)")) << first;
   EXPECT_EQ(first, Printed(run));
@@ -413,13 +414,13 @@ TEST(WitnessTest, ShowsAndSavesTheShortestTrace) {
   const std::string directory = Temporary("witnessed");
   const std::string shown = Printed([&] {
     EXPECT_EQ(Witness({"schema-always", "outcome OutcomeUnknown", "--schedule-dir", directory}),
-              kExitOk);
+              base::kExitOk);
   });
   EXPECT_TRUE(absl::StrContains(shown, "FAULT ")) << shown;
   const std::string file =
       absl::StrCat(directory, "/schema-always-outcome-OutcomeUnknown.schedule");
   ASSERT_TRUE(absl::StrContains(shown, absl::StrCat("replay ", file))) << shown;
-  const std::string replayed = Printed([&] { EXPECT_EQ(Replay({file}), kExitOk); });
+  const std::string replayed = Printed([&] { EXPECT_EQ(Replay({file}), base::kExitOk); });
   const std::string timeline = replayed.substr(0, replayed.find("\nholds now"));
   EXPECT_EQ(shown.substr(0, timeline.size()), timeline);
 }
@@ -429,7 +430,7 @@ TEST(WitnessTest, SeveralGoalsAreReachedInOneRun) {
   const std::string shown = Printed([&] {
     EXPECT_EQ(Witness({"migration-node-gone-unattended", "step node", "act delete",
                        "--schedule-dir", directory}),
-              kExitOk);
+              base::kExitOk);
   });
   const size_t lost = shown.find("lose the node"), deleted = shown.find("delete migration/a");
   EXPECT_NE(lost, std::string::npos) << shown;
@@ -437,7 +438,7 @@ TEST(WitnessTest, SeveralGoalsAreReachedInOneRun) {
   const std::string never = Printed([&] {
     EXPECT_EQ(
         Witness({"migration-always", "step clock", "act suspend", "--schedule-dir", directory}),
-        kExitFailed);
+        base::kExitFailed);
   });
   EXPECT_TRUE(absl::StrContains(never, "\"act suspend\" is never reached after \"step clock\""))
       << never;
@@ -452,15 +453,16 @@ TEST(WitnessTest, AnEarlierGoalDoesNotRuleOutALaterOne) {
     });
     return exit_code;
   };
-  EXPECT_EQ(code("dispatch-mark", "outcome Unknown"), kExitOk) << "the marking pass must crash";
-  EXPECT_EQ(code("verdict dispatch", "verdict withdraw"), kExitOk) << "both are in one pass";
-  EXPECT_EQ(code("dispatch-mark", "verdict withdraw"), kExitOk);
-  EXPECT_EQ(code("verdict record", "verdict withdraw"), kExitFailed);
+  EXPECT_EQ(code("dispatch-mark", "outcome Unknown"), base::kExitOk)
+      << "the marking pass must crash";
+  EXPECT_EQ(code("verdict dispatch", "verdict withdraw"), base::kExitOk) << "both are in one pass";
+  EXPECT_EQ(code("dispatch-mark", "verdict withdraw"), base::kExitOk);
+  EXPECT_EQ(code("verdict record", "verdict withdraw"), base::kExitFailed);
 }
 
 TEST(WitnessTest, ReportsUnreachableGoals) {
   const std::string shown = Printed([] {
-    EXPECT_EQ(Witness({"schema-always", "act suspend", "--faults-max", "1"}), kExitFailed);
+    EXPECT_EQ(Witness({"schema-always", "act suspend", "--faults-max", "1"}), base::kExitFailed);
   });
   EXPECT_TRUE(absl::StrContains(shown, "never reached")) << shown;
 }
@@ -599,7 +601,7 @@ TEST(ReplayTest, ReportsTheDivergingStep) {
            {"step { label: 'pass schema/a of manager' choice { point: 99 picked: 1 options: 2 } }",
             "choice point 99"}}) {
     const auto [message, code] = ReplayText("diverged.schedule", good.With(first, step));
-    EXPECT_EQ(code, kExitDiverged) << message;
+    EXPECT_EQ(code, base::kExitDiverged) << message;
     EXPECT_TRUE(absl::StartsWith(message, "diverged at step 0 (")) << message;
     EXPECT_TRUE(absl::StrContains(message, absl::StrCat(":", first, "): "))) << message;
     EXPECT_TRUE(absl::StrContains(message, why)) << message;
@@ -611,11 +613,11 @@ TEST(ReplayTest, ReportsAFixedViolation) {
   // The current design follows the schedule and differs only in the last step.
   const auto [message, code] =
       ReplayText("fixed.schedule", good.With(good.Of("design: "), "design: 'current'"));
-  EXPECT_EQ(code, kExitOk) << message;
+  EXPECT_EQ(code, base::kExitOk) << message;
   EXPECT_TRUE(absl::StartsWith(message, "holds now: withdrawal-is-narrow")) << message;
   const auto [shorter, ends] =
       ReplayText("short.schedule", good.UpTo(good.Of("step {") + 1, "step_count: 1\n"));
-  EXPECT_EQ(ends, kExitOk) << shorter;
+  EXPECT_EQ(ends, base::kExitOk) << shorter;
 }
 
 TEST(ReplayTest, ReportsADifferentViolation) {
@@ -623,7 +625,7 @@ TEST(ReplayTest, ReportsADifferentViolation) {
   const auto [message, code] = ReplayText(
       "other.schedule",
       good.With(good.Of("violates: "), "violates: 'release-only-when-owed: not what it shows'"));
-  EXPECT_EQ(code, kExitFailed) << message;
+  EXPECT_EQ(code, base::kExitFailed) << message;
   EXPECT_TRUE(absl::StartsWith(message, "violated: ")) << message;
 }
 
@@ -638,7 +640,7 @@ TEST(ReplayTest, WarnsAboutChangedStates) {
   const std::string file = Temporary("key.schedule");
   ASSERT_TRUE(base::WriteFile(file, good.With(first, line)).ok());
   testing::internal::CaptureStderr();
-  Printed([&] { EXPECT_EQ(Replay({file}), kExitFailed); });
+  Printed([&] { EXPECT_EQ(Replay({file}), base::kExitFailed); });
   EXPECT_EQ(testing::internal::GetCapturedStderr(),
             absl::StrCat("stopgap: ", file, ":", first,
                          ": entry 0 leads to a different state than recorded: changed "

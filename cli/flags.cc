@@ -10,13 +10,13 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
+#include "base/command.h"
+#include "base/nearest.h"
 #include "base/status_macros.h"
 #include "base/version.h"
-#include "cli/common/command.h"
-#include "cli/common/nearest.h"
-#include "live/oracles/ignore.h"
-#include "model/engine/text_errors.h"
+#include "engine/text_errors.h"
 #include "reports/render/timeline.h"
+#include "try/oracles/ignore.h"
 
 namespace cli {
 namespace {
@@ -117,13 +117,13 @@ void AddScheduleDir(CLI::App& app, std::string& directory) {
           "Save schedules (recorded runs for `stopgap replay`) here");
 }
 
-void AddJsonAndHtml(CLI::App& app, OutputFiles& files) {
+void AddJsonAndHtml(CLI::App& app, reports::OutputFiles& files) {
   StartGroup(app, "Output");
   AddText(app, "--json", "FILE", files.json, "Write the full result as JSON");
   AddText(app, "--html", "FILE", files.html, "Write an HTML report with step-by-step traces");
 }
 
-void AddOutputs(CLI::App& app, OutputFiles& files, std::string& schedule_dir) {
+void AddOutputs(CLI::App& app, reports::OutputFiles& files, std::string& schedule_dir) {
   AddJsonAndHtml(app, files);
   AddText(app, "--junit", "FILE", files.junit, "Write JUnit XML for CI test reports");
   AddText(app, "--sarif", "FILE", files.sarif, "Write SARIF 2.1.0 for code scanning");
@@ -131,7 +131,7 @@ void AddOutputs(CLI::App& app, OutputFiles& files, std::string& schedule_dir) {
   AddScheduleDir(app, schedule_dir);
 }
 
-void AddWorkerFlags(CLI::App& app, ExploreOptions& options) {
+void AddWorkerFlags(CLI::App& app, gate::ExploreOptions& options) {
   AddNumber(app, "--parallel", options.parallel, 1, 64, "Number of scenarios to explore at once");
   app.add_flag("--quiet", options.quiet, "Do not print progress to standard error");
 }
@@ -184,7 +184,7 @@ std::string CheckServiceAccount(const std::string& text) {
   return "expected NAMESPACE/NAME or none, got " + text;
 }
 
-void AddTimeFlags(CLI::App& app, TryOptions& options) {
+void AddTimeFlags(CLI::App& app, try_::TryOptions& options) {
   StartGroup(app, "Time");
   AddDuration(app, "--horizon", options.horizon, absl::Seconds(1), absl::Hours(24 * 30),
               "Virtual time without a change after which the cluster has converged");
@@ -210,7 +210,7 @@ void AddTry(CLI::App& root, Invocation& parsed) {
        "The controller finds the API server through KUBECONFIG or the in-cluster configuration. "
        "Set KUBEBUILDER_ASSETS to use the kube-apiserver in that directory.",
        "Exit codes: 0 no bug found; 1 bug found; 2 invalid input; 3 inconclusive or incomplete."});
-  auto& options = Bind<TryOptions>(app, parsed);
+  auto& options = Bind<try_::TryOptions>(app, parsed);
   AddText(app, "--example", "[NAME]", options.example,
           "Test a bundled controller instead of your own: buggy or fixed; or the Ptah operator on "
           "PostgreSQL, ptah or ptah-exchanged")
@@ -278,7 +278,7 @@ void AddTry(CLI::App& root, Invocation& parsed) {
   AddList(app, "--ignore", "KIND:PATH", options.ignore,
           "Do not compare this field, such as App:status.attempts")
       ->check([](const std::string& text) {
-        return std::string(live::ParseIgnoreRule(text).status().message());
+        return std::string(try_::ParseIgnoreRule(text).status().message());
       });
   AddText(app, "--upgrade-from", "COMMAND", options.upgrade_from,
           "Also run this older version, and replace it with the controller after each write");
@@ -333,7 +333,7 @@ void AddInit(CLI::App& root, Invocation& parsed) {
       {"Looks for a kustomize directory, Helm chart or rendered bundle, the controller's source "
        "and a sample. Then run `stopgap try`.",
        "Exit codes: 0 the file was written; 2 it exists, or no operator was found."});
-  auto& options = Bind<InitOptions>(app, parsed);
+  auto& options = Bind<try_::InitOptions>(app, parsed);
   app.add_flag("--force", options.force, "Replace an existing file");
   app.add_flag("--schema", options.schema, "Only print the file's JSON Schema");
 }
@@ -350,7 +350,7 @@ void AddGate(CLI::App& root, Invocation& parsed) {
                   "incomplete (a limit was reached or a scenario could not run); 4 a checked-in "
                   "document or regression schedule is out of date. With --quick, --exhaustive or "
                   "--random-pairs, reaching a limit is not an error."});
-  auto& options = Bind<GateOptions>(app, parsed);
+  auto& options = Bind<gate::GateOptions>(app, parsed);
   app.add_option("SCENARIO", options.explore.scenarios,
                  "Names or globs of scenarios in scenarios/ (default: all)");
   AddWorkerFlags(app, options.explore);
@@ -407,7 +407,7 @@ void AddMerge(CLI::App& root, Invocation& parsed) {
       root, "merge", "Combine the shards of gate or try into one report",
       {"All shards must come from the same binary and flags. Exit codes: as for `stopgap gate` "
        "or `stopgap try`."});
-  auto& options = Bind<MergeOptions>(app, parsed);
+  auto& options = Bind<gate::MergeOptions>(app, parsed);
   app.add_option("FILE", options.files, "Output of gate or try with `--shard K/N --json FILE`")
       ->required();
   AddOutputs(app, options.outputs, options.schedule_dir);
@@ -422,7 +422,7 @@ void AddReplay(CLI::App& root, Invocation& parsed) {
        "cannot be done live, or the replay was interrupted.",
        "A schedule saved by `try` supports only --json, --html, --bisect, --pause-at and "
        "--allow-host-network, and has the exit codes of `try`."});
-  auto& options = Bind<ReplayOptions>(app, parsed);
+  auto& options = Bind<gate::ReplayOptions>(app, parsed);
   app.add_option("FILE", options.file, "A schedule saved by gate, try or witness")->required();
   AddDesign(app, options.design);
   app.add_flag("--all", options.all, "Show every step and every changed field");
@@ -463,7 +463,7 @@ void AddWitness(CLI::App& root, Invocation& parsed) {
        "The special goal unknown-outcome shows two runs that look identical to the controller "
        "although the Job ended differently.",
        "Exit codes: 0 reached; 1 unreachable; 2 invalid input; 3 a limit was reached first."});
-  auto& options = Bind<WitnessOptions>(app, parsed);
+  auto& options = Bind<gate::WitnessOptions>(app, parsed);
   app.add_option("SCENARIO", options.scenario, "Name of a scenario in scenarios/")->required();
   app.add_option("GOAL", options.goals, "Goals to reach in one run, in this order")->required();
   AddDesign(app, options.design);
@@ -471,8 +471,9 @@ void AddWitness(CLI::App& root, Invocation& parsed) {
   AddScheduleDir(app, options.schedule_dir);
 }
 
-ReportOptions& AddReportFlags(CLI::App& app, ReportOptions::Kind kind, Invocation& parsed) {
-  auto& options = Bind<ReportOptions>(app, parsed);
+gate::ReportOptions& AddReportFlags(CLI::App& app, gate::ReportOptions::Kind kind,
+                                    Invocation& parsed) {
+  auto& options = Bind<gate::ReportOptions>(app, parsed);
   options.kind = kind;
   AddList(app, "--scenario", "GLOB", options.explore.scenarios,
           "Explore only matching scenarios, and skip the checks that need all of them");
@@ -484,7 +485,7 @@ ReportOptions& AddReportFlags(CLI::App& app, ReportOptions::Kind kind, Invocatio
   return options;
 }
 
-CLI::Option* AddWrite(CLI::App& app, ReportOptions& options, const std::string& document) {
+CLI::Option* AddWrite(CLI::App& app, gate::ReportOptions& options, const std::string& document) {
   return app.add_flag("--write", options.write, "Update " + document + " instead of printing")
       ->excludes("--scenario");
 }
@@ -496,7 +497,8 @@ void AddTable(CLI::App& root, Invocation& parsed) {
        "docs/gate/durable-writes.textproto, and only its verdict tags are checked.",
        "Exit codes: 0 success; 2 invalid input; 3 a limit was reached; 4 a description contradicts "
        "the results or, with --check, the checked-in table is out of date."});
-  ReportOptions& options = AddReportFlags(app, ReportOptions::Kind::kDurableWrites, parsed);
+  gate::ReportOptions& options =
+      AddReportFlags(app, gate::ReportOptions::Kind::kDurableWrites, parsed);
   app.add_flag("--check", options.check, "Only verify that the checked-in table is up to date")
       ->excludes("--scenario");
   AddText(app, "--format", "FORMAT", options.format, "markdown, html or json")
@@ -506,7 +508,7 @@ void AddTable(CLI::App& root, Invocation& parsed) {
 }
 
 void AddReports(CLI::App& root, Invocation& parsed) {
-  using Kind = ReportOptions::Kind;
+  using Kind = gate::ReportOptions::Kind;
   constexpr char kExitCodes[] =
       "Exit codes: 0 success; 1 a check failed; 2 invalid input; 3 a limit was reached.";
   CLI::App& app =
@@ -538,7 +540,7 @@ void AddReports(CLI::App& root, Invocation& parsed) {
       AddCommand(app, "compare", "Show how crash recovery changed between two gate results",
                  {"Prints Markdown. Exit codes: 0 nothing got worse; 1 there is a new violation, "
                   "or a crash newly leads to an unknown or partial outcome; 2 invalid input."});
-  auto& options = Bind<CompareOptions>(compare, parsed);
+  auto& options = Bind<gate::CompareOptions>(compare, parsed);
   compare.add_option("OLD", options.old_file, "Output of `stopgap gate --json` before the change")
       ->required();
   compare.add_option("NEW", options.new_file, "Output of `stopgap gate --json` after the change")
@@ -553,15 +555,16 @@ absl::Status CheckComplete(const CLI::App& app) {
   for (const std::string& extra : app.remaining()) {
     if (extra == "--") continue;
     if (absl::StartsWith(extra, "-"))
-      return UsageError("unknown option ", extra, DidYouMean(extra, flags));
+      return base::UsageError("unknown option ", extra, base::DidYouMean(extra, flags));
     if (!commands.empty())
-      return UsageError("unknown command \"", extra, "\"", DidYouMean(extra, commands));
-    return UsageError("unexpected argument \"", extra, "\"",
-                      app.get_name() == "try" ? "; put the controller's command after --" : "");
+      return base::UsageError("unknown command \"", extra, "\"", base::DidYouMean(extra, commands));
+    return base::UsageError(
+        "unexpected argument \"", extra, "\"",
+        app.get_name() == "try" ? "; put the controller's command after --" : "");
   }
   if (commands.empty()) return absl::OkStatus();
   if (app.get_subcommands().empty())
-    return UsageError("expected a command (", absl::StrJoin(commands, ", "), "); see --help");
+    return base::UsageError("expected a command (", absl::StrJoin(commands, ", "), "); see --help");
   return CheckComplete(*app.get_subcommands().front());
 }
 
@@ -571,13 +574,13 @@ absl::Status CheckValuesPresent(const CLI::App& root, const std::vector<std::str
   for (size_t at = 1; at < arguments.size() && arguments[at] != "--"; ++at) {
     const std::string& flag = arguments[at];
     if (!absl::StartsWith(flag, "--")) continue;
-    if (flag.find('=') == flag.size() - 1) return UsageError(flag, ": expected a value");
+    if (flag.find('=') == flag.size() - 1) return base::UsageError(flag, ": expected a value");
     if (at + 1 == arguments.size() || !absl::StartsWith(arguments[at + 1], "--")) continue;
     for (const CLI::App* command : root.get_subcommands({})) {
       const CLI::Option* option = command->get_option_no_throw(flag);
       if (command->get_name() == arguments[0] && option != nullptr &&
           option->get_items_expected_min() > 0) {
-        return UsageError(flag, ": ", CheckValue(arguments[at + 1]));
+        return base::UsageError(flag, ": ", CheckValue(arguments[at + 1]));
       }
     }
   }
@@ -588,14 +591,15 @@ absl::Status CheckValuesPresent(const CLI::App& root, const std::vector<std::str
 
 absl::StatusOr<Invocation> ParseCommandLine(const std::vector<std::string>& arguments) {
   for (const std::string& argument : arguments) {
-    if (model::FirstNotUtf8(argument)) return UsageError("expected UTF-8, got \"", argument, "\"");
+    if (engine::FirstNotUtf8(argument))
+      return base::UsageError("expected UTF-8, got \"", argument, "\"");
   }
   Invocation parsed;
   CLI::App app("Stopgap finds crash-recovery bugs in Kubernetes controllers.", "stopgap");
   app.formatter(std::make_shared<HelpFormatter>())->allow_extras()->require_subcommand(0, 1);
   app.footer("Run `stopgap COMMAND --help` for a command's flags and exit codes.");
-  app.set_version_flag("--version",
-                       absl::StrCat("stopgap ", base::kVersion, " (revision ", Revision(), ")"));
+  app.set_version_flag(
+      "--version", absl::StrCat("stopgap ", base::kVersion, " (revision ", base::Revision(), ")"));
   for (const auto add :
        {AddInit, AddTry, AddGate, AddMerge, AddReplay, AddWitness, AddTable, AddReports})
     add(app, parsed);
@@ -617,30 +621,31 @@ absl::StatusOr<Invocation> ParseCommandLine(const std::vector<std::string>& argu
     return HelpText{absl::StrCat(version.what(), "\n")};
   } catch (const CLI::ArgumentMismatch& error) {  // NOLINT(exceptions)
     const std::string message = error.what();     // Starts with "--flag:".
-    return UsageError(message.substr(0, message.find(':')), ": expected exactly one value");
+    return base::UsageError(message.substr(0, message.find(':')), ": expected exactly one value");
   } catch (const CLI::ParseError& error) {  // NOLINT(exceptions)
-    return UsageError(error.what());
+    return base::UsageError(error.what());
   }
   if (explain.parsed() || package.parsed()) {
-    return UsageError(arguments[0], " is available only through ./stopgap in a source checkout");
+    return base::UsageError(arguments[0],
+                            " is available only through ./stopgap in a source checkout");
   }
   RETURN_IF_ERROR(CheckComplete(app));
-  if (auto* options = std::get_if<TryOptions>(&parsed)) {
+  if (auto* options = std::get_if<try_::TryOptions>(&parsed)) {
     options->arguments.assign(arguments.begin() + 1, arguments.end());
     if (end != arguments.end()) options->command.assign(end + 1, arguments.end());
     // The launcher expands these examples into other options.
     if (options->example.starts_with("ptah")) {
-      return UsageError(
+      return base::UsageError(
           "--example ptah needs the ./stopgap of a source checkout, and no controller");
     }
     if (!options->command.empty() && !options->example.empty()) {
-      return UsageError(
+      return base::UsageError(
           "expected either --example or a controller: stopgap try [OPTIONS] -- bin/manager");
     }
     if (options->config.empty() && options->command.empty() && options->example.empty())
-      options->config = kDefaultConfig;
+      options->config = try_::kDefaultConfig;
     if (options->config.empty() && (!options->workloads.empty() || !options->accept.empty()))
-      return UsageError("--workload and --accept need a project file; pass --config");
+      return base::UsageError("--workload and --accept need a project file; pass --config");
   }
   return parsed;
 }

@@ -8,7 +8,8 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "cli/common/options.h"
+#include "gate/options.h"
+#include "try/options.h"
 
 namespace cli {
 
@@ -17,8 +18,9 @@ struct HelpText {
   std::string text;
 };
 
-using Invocation = std::variant<HelpText, TryOptions, GateOptions, MergeOptions, ReplayOptions,
-                                WitnessOptions, ReportOptions, CompareOptions, InitOptions>;
+using Invocation = std::variant<HelpText, try_::TryOptions, gate::GateOptions, gate::MergeOptions,
+                                gate::ReplayOptions, gate::WitnessOptions, gate::ReportOptions,
+                                gate::CompareOptions, try_::InitOptions>;
 
 // Parses the arguments after the program name. Does not access the files that they name.
 // Errors: InvalidArgument for an unknown, missing, malformed or conflicting argument.

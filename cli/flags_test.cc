@@ -26,7 +26,7 @@ Options ParseAs(const std::string& line) {
 }
 
 TEST(FlagsTest, TryPreservesWorkloadOrderAndControllerFlags) {
-  const auto options = ParseAs<TryOptions>(
+  const auto options = ParseAs<try_::TryOptions>(
       "try --then-apply a --then-delete b --then-apply=c --invariant [1,2]==[x] --invariant y "
       "--timeout 1m30s -- manager --help --");
   std::vector<std::string> steps;
@@ -39,14 +39,14 @@ TEST(FlagsTest, TryPreservesWorkloadOrderAndControllerFlags) {
 }
 
 TEST(FlagsTest, ExampleTakesAnOptionalValue) {
-  EXPECT_EQ(ParseAs<TryOptions>("try --example --thorough").example, "buggy");
-  EXPECT_EQ(ParseAs<TryOptions>("try --example fixed").example, "fixed");
+  EXPECT_EQ(ParseAs<try_::TryOptions>("try --example --thorough").example, "buggy");
+  EXPECT_EQ(ParseAs<try_::TryOptions>("try --example fixed").example, "fixed");
 }
 
 TEST(FlagsTest, ScenariosAreRepeatable) {
-  EXPECT_THAT(ParseAs<ReportOptions>("table --scenario c --scenario=a").explore.scenarios,
+  EXPECT_THAT(ParseAs<gate::ReportOptions>("table --scenario c --scenario=a").explore.scenarios,
               ElementsAre("c", "a"));
-  EXPECT_THAT(ParseAs<GateOptions>("gate a --quiet table").explore.scenarios,
+  EXPECT_THAT(ParseAs<gate::GateOptions>("gate a --quiet table").explore.scenarios,
               ElementsAre("a", "table"));
 }
 
@@ -83,7 +83,7 @@ TEST(FlagsTest, AMissingValueDoesNotConsumeTheNextArgument) {
                            "try --at-most-once --invariant=false -- manager"}) {
     EXPECT_THAT(std::string(Parse(line).status().message()), HasSubstr("expected a value")) << line;
   }
-  EXPECT_THAT(ParseAs<TryOptions>("try --at-most-once=--id= -- manager --name=").at_most_once,
+  EXPECT_THAT(ParseAs<try_::TryOptions>("try --at-most-once=--id= -- manager --name=").at_most_once,
               ElementsAre("--id="));
 }
 
@@ -91,7 +91,7 @@ TEST(FlagsTest, HelpShowsDefaultsAndHidesDebuggingFlags) {
   const std::string help = ParseAs<HelpText>("gate --help").text;
   EXPECT_THAT(help, HasSubstr("(default: 2)"));
   EXPECT_THAT(help, testing::Not(HasSubstr("--no-memo")));
-  EXPECT_TRUE(ParseAs<GateOptions>("gate --no-memo").no_memo);
+  EXPECT_TRUE(ParseAs<gate::GateOptions>("gate --no-memo").no_memo);
   EXPECT_THAT(ParseAs<HelpText>("--version").text, HasSubstr(base::kVersion));
 }
 

@@ -5,15 +5,15 @@
 #include <cstdlib>
 #include <filesystem>
 
+#include "base/command.h"
 #include "cli/commands.h"
-#include "cli/common/command.h"
 
 int main(int argc, char** argv) {
   // Write the report files even if standard output is a closed pipe. Unlike SIG_IGN, a handler is
   // not inherited by the programs that we start.
   std::signal(SIGPIPE, [](int) {});
-  setenv("STOPGAP_CALLED", argv[0], /*overwrite=*/0);  // See cli::Program.
-  // A release archive has the scenarios next to the executable. See cli::Root.
+  setenv("STOPGAP_CALLED", argv[0], /*overwrite=*/0);  // See base::Program.
+  // A release archive has the scenarios next to the executable. See base::Root.
   std::error_code error;
   const auto directory = std::filesystem::read_symlink("/proc/self/exe", error).parent_path();
   if (std::filesystem::exists(directory / "scenarios", error)) {
@@ -21,6 +21,6 @@ int main(int argc, char** argv) {
   }
   const int code = cli::RunCommand({argv + 1, argv + argc});
   const bool written = std::fflush(stdout) == 0 && std::ferror(stdout) == 0;
-  if (!written) cli::Warn("standard output cannot be written");
-  return cli::FinalExitCode(code, written);
+  if (!written) base::Warn("standard output cannot be written");
+  return base::FinalExitCode(code, written);
 }

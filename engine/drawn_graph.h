@@ -5,8 +5,8 @@
 //
 // A state is a node name. An edge is a step labelled with its destination. A scripted step runs
 // arbitrary code, so it can make choices, offer crash points and report violations.
-#ifndef MODEL_ENGINE_DRAWN_GRAPH_H_
-#define MODEL_ENGINE_DRAWN_GRAPH_H_
+#ifndef ENGINE_DRAWN_GRAPH_H_
+#define ENGINE_DRAWN_GRAPH_H_
 
 #include <functional>
 #include <map>
@@ -15,9 +15,9 @@
 #include <utility>
 #include <vector>
 
-#include "model/engine/system.h"
+#include "engine/system.h"
 
-namespace model {
+namespace engine {
 
 class DrawnGraph {
  public:
@@ -119,6 +119,6 @@ class DrawnGraph {
   std::map<State, std::vector<uint32_t>> violated_;
 };
 
-}  // namespace model
+}  // namespace engine
 
-#endif  // MODEL_ENGINE_DRAWN_GRAPH_H_
+#endif  // ENGINE_DRAWN_GRAPH_H_

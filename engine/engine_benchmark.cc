@@ -1,9 +1,9 @@
 // Measures the engine's overhead, in states per second, on a graph that is cheap to compute.
 #include "benchmark/benchmark.h"
-#include "model/engine/explorer.h"
-#include "model/engine/synthetic_graph.h"
+#include "engine/explorer.h"
+#include "engine/synthetic_graph.h"
 
-namespace model {
+namespace engine {
 namespace {
 
 void BM_Explore(benchmark::State& bench) {
@@ -46,4 +46,4 @@ void BM_AnalyseRecovery(benchmark::State& bench) {
 BENCHMARK(BM_AnalyseRecovery)->Unit(benchmark::kMillisecond);
 
 }  // namespace
-}  // namespace model
+}  // namespace engine

@@ -1,16 +1,16 @@
 // Options and results of a state-space search (explorer.h).
-#ifndef MODEL_ENGINE_EXPLORATION_H_
-#define MODEL_ENGINE_EXPLORATION_H_
+#ifndef ENGINE_EXPLORATION_H_
+#define ENGINE_EXPLORATION_H_
 
 #include <cstdint>
 #include <functional>
 #include <optional>
 #include <vector>
 
-#include "model/engine/ledger.h"
-#include "model/engine/recovery.h"
+#include "engine/ledger.h"
+#include "engine/recovery.h"
 
-namespace model {
+namespace engine {
 
 inline constexpr uint32_t kNoLimit = 0xffffffff;
 
@@ -85,6 +85,6 @@ struct Exploration {
   RecoveryReport recovery;
 };
 
-}  // namespace model
+}  // namespace engine
 
-#endif  // MODEL_ENGINE_EXPLORATION_H_
+#endif  // ENGINE_EXPLORATION_H_

@@ -15,8 +15,8 @@
 //
 // A state is stored only while it is queued. Afterwards only its key and parent remain (nodes.h),
 // and paths are reconstructed on demand by executing their steps again.
-#ifndef MODEL_ENGINE_EXPLORER_H_
-#define MODEL_ENGINE_EXPLORER_H_
+#ifndef ENGINE_EXPLORER_H_
+#define ENGINE_EXPLORER_H_
 
 #include <algorithm>
 #include <cstdint>
@@ -28,13 +28,13 @@
 #include <vector>
 
 #include "base/check.h"
-#include "model/engine/exploration.h"
-#include "model/engine/nodes.h"
-#include "model/engine/path.h"
-#include "model/engine/retake.h"
-#include "model/engine/system.h"
+#include "engine/exploration.h"
+#include "engine/nodes.h"
+#include "engine/path.h"
+#include "engine/retake.h"
+#include "engine/system.h"
 
-namespace model {
+namespace engine {
 
 template <Explorable System>
 class Explorer final : private CrashSink<typename System::State> {
@@ -435,6 +435,6 @@ auto Explorer<System>::Follow(uint32_t node, const std::vector<Hop>& onward) -> 
   return {std::move(path), std::move(state)};
 }
 
-}  // namespace model
+}  // namespace engine
 
-#endif  // MODEL_ENGINE_EXPLORER_H_
+#endif  // ENGINE_EXPLORER_H_

@@ -1,5 +1,5 @@
 // Tests the explorer on graphs small enough to count by hand.
-#include "model/engine/explorer.h"
+#include "engine/explorer.h"
 
 #include <algorithm>
 #include <string>
@@ -7,10 +7,10 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "engine/drawn_graph.h"
 #include "gtest/gtest.h"
-#include "model/engine/drawn_graph.h"
 
-namespace model {
+namespace engine {
 namespace {
 
 using State = DrawnGraph::State;
@@ -496,4 +496,4 @@ TEST(ExplorerDeathTest, AbortsOnANondeterministicSuccessor) {
 }
 
 }  // namespace
-}  // namespace model
+}  // namespace engine

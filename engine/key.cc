@@ -1,10 +1,10 @@
-#include "model/engine/key.h"
+#include "engine/key.h"
 
 #include <cstdio>
 
 #include "base/check.h"
 
-namespace model {
+namespace engine {
 namespace {
 
 // The MurmurHash3 finalizer. Small systems use poorly distributed keys such as {0, 7}. The hash
@@ -86,4 +86,4 @@ void KeyIndex::Grow() {
   }
 }
 
-}  // namespace model
+}  // namespace engine

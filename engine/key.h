@@ -3,8 +3,8 @@
 // A key is a hash of a state's content, computed by the system under test. The engine merges states
 // with equal keys, so a key must cover everything that affects future behaviour. With 128 bits, the
 // probability of a collision among a million states is below 10^-26.
-#ifndef MODEL_ENGINE_KEY_H_
-#define MODEL_ENGINE_KEY_H_
+#ifndef ENGINE_KEY_H_
+#define ENGINE_KEY_H_
 
 #include <compare>
 #include <cstddef>
@@ -15,7 +15,7 @@
 
 #include "absl/strings/string_view.h"
 
-namespace model {
+namespace engine {
 
 // A hash of a state's content. Must not depend on addresses. {0, 0} means "no state".
 struct Key128 {
@@ -64,6 +64,6 @@ class KeyIndex {
   std::vector<Slot> slots_;  // A power of two, at most 7/10 full.
 };
 
-}  // namespace model
+}  // namespace engine
 
-#endif  // MODEL_ENGINE_KEY_H_
+#endif  // ENGINE_KEY_H_

@@ -1,4 +1,4 @@
-#include "model/engine/key.h"
+#include "engine/key.h"
 
 #include <map>
 #include <vector>
@@ -7,7 +7,7 @@
 #include "rapidcheck.h"
 #include "rapidcheck/gtest.h"
 
-namespace model {
+namespace engine {
 namespace {
 
 TEST(KeyTextTest, IsThirtyTwoDigitsAndReadsBack) {
@@ -58,4 +58,4 @@ RC_GTEST_PROP(KeyIndexTest, BehavesLikeAMap, (std::vector<std::pair<uint8_t, uin
 }
 
 }  // namespace
-}  // namespace model
+}  // namespace engine

@@ -1,10 +1,10 @@
-#include "model/engine/lasso.h"
+#include "engine/lasso.h"
 
 #include <algorithm>
 #include <deque>
 #include <map>
 
-namespace model {
+namespace engine {
 
 std::vector<FollowedStep> ShortestLoop(uint32_t start, const std::vector<uint32_t>& members,
                                        const std::vector<FollowedStep>& steps, bool only_spins) {
@@ -35,4 +35,4 @@ std::vector<FollowedStep> ShortestLoop(uint32_t start, const std::vector<uint32_
   return loop;
 }
 
-}  // namespace model
+}  // namespace engine

@@ -3,8 +3,8 @@
 // A lasso is a path (the stem) into a set of states from which the system does not recover,
 // followed by one cycle (the loop) within that set. FindLasso searches the fault-free future of a
 // single state, so a replay can use it without the original search.
-#ifndef MODEL_ENGINE_LASSO_H_
-#define MODEL_ENGINE_LASSO_H_
+#ifndef ENGINE_LASSO_H_
+#define ENGINE_LASSO_H_
 
 #include <cstddef>
 #include <cstdint>
@@ -13,9 +13,9 @@
 #include <utility>
 #include <vector>
 
-#include "model/engine/explorer.h"
+#include "engine/explorer.h"
 
-namespace model {
+namespace engine {
 
 // Adapts a system to start at a given state and offer only fault-free recovery steps.
 template <Explorable System>
@@ -128,6 +128,6 @@ std::optional<Lasso<typename System::State>> FindLasso(System& system,
   return lasso;
 }
 
-}  // namespace model
+}  // namespace engine
 
-#endif  // MODEL_ENGINE_LASSO_H_
+#endif  // ENGINE_LASSO_H_

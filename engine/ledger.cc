@@ -1,8 +1,8 @@
-#include "model/engine/ledger.h"
+#include "engine/ledger.h"
 
 #include "base/check.h"
 
-namespace model {
+namespace engine {
 
 void Ledger::EnterState(uint32_t node, Rank rank) {
   node_ = node;
@@ -42,4 +42,4 @@ void Ledger::Goal(uint32_t goal, uint32_t faults) {
   if (!record.first || rank < record.first->rank) record.first = Here(rank);
 }
 
-}  // namespace model
+}  // namespace engine

@@ -2,8 +2,8 @@
 // often each goal was reached, and the first occurrence of each.
 //
 // "First" means lowest Rank, then search order, so it is deterministic.
-#ifndef MODEL_ENGINE_LEDGER_H_
-#define MODEL_ENGINE_LEDGER_H_
+#ifndef ENGINE_LEDGER_H_
+#define ENGINE_LEDGER_H_
 
 #include <cstddef>
 #include <cstdint>
@@ -11,10 +11,10 @@
 #include <string>
 #include <vector>
 
-#include "model/engine/nodes.h"
-#include "model/engine/run.h"
+#include "engine/nodes.h"
+#include "engine/run.h"
 
-namespace model {
+namespace engine {
 
 // The location of a violation or a reached goal: a state, or a step from that state.
 struct Occurrence {
@@ -66,6 +66,6 @@ class Ledger final : public Recorder {
   std::optional<Rank> best_;
 };
 
-}  // namespace model
+}  // namespace engine
 
-#endif  // MODEL_ENGINE_LEDGER_H_
+#endif  // ENGINE_LEDGER_H_

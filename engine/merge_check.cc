@@ -1,6 +1,6 @@
-#include "model/engine/merge_check.h"
+#include "engine/merge_check.h"
 
-namespace model {
+namespace engine {
 namespace {
 
 // Describes the first element that is in only one of the two sets.
@@ -39,4 +39,4 @@ std::optional<std::string> OutcomesDiffer(const Outcomes& first, const Outcomes&
   return OnlyOne(first.violated, merged_state.violated, "violates");
 }
 
-}  // namespace model
+}  // namespace engine

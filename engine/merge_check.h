@@ -6,8 +6,8 @@
 // the same properties as the first. A difference invalidates the search and aborts the process.
 //
 // See: docs/internals/design.md#checking-merged-states.
-#ifndef MODEL_ENGINE_MERGE_CHECK_H_
-#define MODEL_ENGINE_MERGE_CHECK_H_
+#ifndef ENGINE_MERGE_CHECK_H_
+#define ENGINE_MERGE_CHECK_H_
 
 #include <cstdint>
 #include <map>
@@ -17,9 +17,9 @@
 #include <utility>
 #include <vector>
 
-#include "model/engine/explorer.h"
+#include "engine/explorer.h"
 
-namespace model {
+namespace engine {
 
 // The behaviour of a state over one step.
 struct Outcomes {
@@ -125,6 +125,6 @@ uint64_t CompareMergedStates(System& system, Explorer<System>& explorer) {
   return compared;
 }
 
-}  // namespace model
+}  // namespace engine
 
-#endif  // MODEL_ENGINE_MERGE_CHECK_H_
+#endif  // ENGINE_MERGE_CHECK_H_

@@ -1,4 +1,4 @@
-#include "model/engine/merge_check.h"
+#include "engine/merge_check.h"
 
 #include <cstdint>
 #include <optional>
@@ -7,7 +7,7 @@
 
 #include "gtest/gtest.h"
 
-namespace model {
+namespace engine {
 namespace {
 
 // Cycles through three places and counts the rounds, which the key omits. Its behaviour changes
@@ -91,4 +91,4 @@ TEST(MergeCheckTest, SamplesNothingByDefault) {
 }
 
 }  // namespace
-}  // namespace model
+}  // namespace engine

@@ -2,18 +2,18 @@
 //
 // Paths from the explorer are already minimal, but hand-written or older ones may not be. Minimise
 // removes steps, the steps that depend on them, and injected faults until no single removal works.
-#ifndef MODEL_ENGINE_MINIMISE_H_
-#define MODEL_ENGINE_MINIMISE_H_
+#ifndef ENGINE_MINIMISE_H_
+#define ENGINE_MINIMISE_H_
 
 #include <cstddef>
 #include <utility>
 
 #include "absl/functional/function_ref.h"
-#include "model/engine/path.h"
-#include "model/engine/replay.h"
-#include "model/engine/system.h"
+#include "engine/path.h"
+#include "engine/replay.h"
+#include "engine/system.h"
 
-namespace model {
+namespace engine {
 
 template <class State>
 using PersistsFn = absl::FunctionRef<bool(const Replayed<State>&)>;
@@ -66,6 +66,6 @@ Path Minimise(System& system, Path path, PersistsFn<typename System::State> pers
   return path;
 }
 
-}  // namespace model
+}  // namespace engine
 
-#endif  // MODEL_ENGINE_MINIMISE_H_
+#endif  // ENGINE_MINIMISE_H_

@@ -8,10 +8,10 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "engine/explorer.h"
 #include "gtest/gtest.h"
-#include "model/engine/explorer.h"
 
-namespace model {
+namespace engine {
 namespace {
 
 // The common part of the models: a state is one number, a step leads to another, all of them
@@ -323,4 +323,4 @@ TEST(ModelsTest, PhilosophersDeadlockInOneStateOfAKnownNumber) {
 }
 
 }  // namespace
-}  // namespace model
+}  // namespace engine

@@ -1,8 +1,8 @@
-#include "model/engine/nodes.h"
+#include "engine/nodes.h"
 
 #include "base/check.h"
 
-namespace model {
+namespace engine {
 
 Nodes::Nodes() { NumberOfPicks({}); }
 
@@ -45,4 +45,4 @@ uint32_t Nodes::NumberOfPicks(const Picks& picks) {
   return at->second;
 }
 
-}  // namespace model
+}  // namespace engine

@@ -2,8 +2,8 @@
 //
 // A node takes about 40 bytes plus the key index. Its parent, step index, choices and crash point
 // suffice to re-execute the path, so states and labels need not be stored.
-#ifndef MODEL_ENGINE_NODES_H_
-#define MODEL_ENGINE_NODES_H_
+#ifndef ENGINE_NODES_H_
+#define ENGINE_NODES_H_
 
 #include <compare>
 #include <cstddef>
@@ -12,10 +12,10 @@
 #include <tuple>
 #include <vector>
 
-#include "model/engine/key.h"
-#include "model/engine/run.h"
+#include "engine/key.h"
+#include "engine/run.h"
 
-namespace model {
+namespace engine {
 
 // The cost of a path, which defines "shortest": faults first, then steps.
 struct Rank {
@@ -97,6 +97,6 @@ class Nodes {
   std::vector<const Picks*> picks_;  // The keys of numbers_, by number. A map's keys do not move.
 };
 
-}  // namespace model
+}  // namespace engine
 
-#endif  // MODEL_ENGINE_NODES_H_
+#endif  // ENGINE_NODES_H_

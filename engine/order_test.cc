@@ -10,14 +10,14 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "engine/explorer.h"
+#include "engine/replay.h"
+#include "engine/synthetic_graph.h"
 #include "gtest/gtest.h"
-#include "model/engine/explorer.h"
-#include "model/engine/replay.h"
-#include "model/engine/synthetic_graph.h"
 #include "rapidcheck.h"
 #include "rapidcheck/gtest.h"
 
-namespace model {
+namespace engine {
 namespace {
 
 // A random graph in which each edge is a step, a crash point or a choice.
@@ -228,4 +228,4 @@ TEST(DeterminismTest, MatchesTheGoldenOutput) {
 }
 
 }  // namespace
-}  // namespace model
+}  // namespace engine

@@ -1,11 +1,11 @@
 // Hashes of a state's components, which let a replay report where two states differ.
-#ifndef MODEL_ENGINE_PART_H_
-#define MODEL_ENGINE_PART_H_
+#ifndef ENGINE_PART_H_
+#define ENGINE_PART_H_
 
 #include <string>
 #include <vector>
 
-namespace model {
+namespace engine {
 
 struct PartDigest {
   std::string name;    // For example "memory". Lower-case letters and "-".
@@ -14,6 +14,6 @@ struct PartDigest {
 };
 using PartDigests = std::vector<PartDigest>;
 
-}  // namespace model
+}  // namespace engine
 
-#endif  // MODEL_ENGINE_PART_H_
+#endif  // ENGINE_PART_H_

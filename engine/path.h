@@ -2,16 +2,16 @@
 //
 // Each entry holds a step's label, its non-default choices and the crash point, if any, at which it
 // was interrupted. For a given system this determines the execution.
-#ifndef MODEL_ENGINE_PATH_H_
-#define MODEL_ENGINE_PATH_H_
+#ifndef ENGINE_PATH_H_
+#define ENGINE_PATH_H_
 
 #include <cstdint>
 #include <string>
 #include <vector>
 
-#include "model/engine/key.h"
+#include "engine/key.h"
 
-namespace model {
+namespace engine {
 
 // One choice point of a step at which something other than option 0 was picked.
 struct Choice {
@@ -45,6 +45,6 @@ struct Path {
   friend bool operator==(const Path&, const Path&) = default;
 };
 
-}  // namespace model
+}  // namespace engine
 
-#endif  // MODEL_ENGINE_PATH_H_
+#endif  // ENGINE_PATH_H_

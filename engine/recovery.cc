@@ -1,4 +1,4 @@
-#include "model/engine/recovery.h"
+#include "engine/recovery.h"
 
 #include <algorithm>
 #include <deque>
@@ -6,7 +6,7 @@
 
 #include "base/check.h"
 
-namespace model {
+namespace engine {
 namespace {
 
 constexpr uint32_t kPassBit = 1u << 30;
@@ -253,4 +253,4 @@ RecoveryReport AnalyseRecovery(const RecoveryGraph& graph, const Nodes& nodes) {
   return report;
 }
 
-}  // namespace model
+}  // namespace engine

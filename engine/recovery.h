@@ -6,17 +6,17 @@
 // component is a deadlock or a livelock.
 //
 // The analysis also finds spins: cycles of passes that requeue immediately and write nothing.
-#ifndef MODEL_ENGINE_RECOVERY_H_
-#define MODEL_ENGINE_RECOVERY_H_
+#ifndef ENGINE_RECOVERY_H_
+#define ENGINE_RECOVERY_H_
 
 #include <cstddef>
 #include <cstdint>
 #include <vector>
 
 #include "absl/functional/function_ref.h"
-#include "model/engine/nodes.h"
+#include "engine/nodes.h"
 
-namespace model {
+namespace engine {
 
 struct RecoveryEdge {
   uint32_t target = 0;
@@ -81,6 +81,6 @@ struct Components {
 Components StronglyConnected(const RecoveryGraph& graph, size_t nodes,
                              absl::FunctionRef<bool(RecoveryEdge)> follow);
 
-}  // namespace model
+}  // namespace engine
 
-#endif  // MODEL_ENGINE_RECOVERY_H_
+#endif  // ENGINE_RECOVERY_H_

@@ -1,19 +1,19 @@
 // Tests the liveness analysis on hand-built graphs.
-#include "model/engine/recovery.h"
+#include "engine/recovery.h"
 
 #include <algorithm>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "engine/drawn_graph.h"
+#include "engine/explorer.h"
+#include "engine/lasso.h"
 #include "gtest/gtest.h"
-#include "model/engine/drawn_graph.h"
-#include "model/engine/explorer.h"
-#include "model/engine/lasso.h"
 #include "rapidcheck.h"
 #include "rapidcheck/gtest.h"
 
-namespace model {
+namespace engine {
 namespace {
 
 constexpr uint32_t kRecoveryEnds = 0;
@@ -292,4 +292,4 @@ TEST(StronglyConnectedTest, FollowsAChainOfAMillionStates) {
 }
 
 }  // namespace
-}  // namespace model
+}  // namespace engine

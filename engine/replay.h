@@ -3,8 +3,8 @@
 // Steps are matched by label and choices by index. A missing or changed step, choice or crash point
 // is a divergence and ends the replay. A changed state key is expected after a code change, so the
 // replay notes the first one and continues.
-#ifndef MODEL_ENGINE_REPLAY_H_
-#define MODEL_ENGINE_REPLAY_H_
+#ifndef ENGINE_REPLAY_H_
+#define ENGINE_REPLAY_H_
 
 #include <algorithm>
 #include <cstddef>
@@ -15,13 +15,13 @@
 #include <vector>
 
 #include "absl/functional/function_ref.h"
-#include "model/engine/part.h"
-#include "model/engine/path.h"
-#include "model/engine/replay_diff.h"
-#include "model/engine/retake.h"
-#include "model/engine/system.h"
+#include "engine/part.h"
+#include "engine/path.h"
+#include "engine/replay_diff.h"
+#include "engine/retake.h"
+#include "engine/system.h"
 
-namespace model {
+namespace engine {
 
 struct ReplayOptions {
   size_t entries_max = SIZE_MAX;  // Maximum number of entries to replay.
@@ -192,6 +192,6 @@ Replayed<typename System::State> Replay(System& system, const Path& path,
   return Replayer<System>(system, options).Run(path);
 }
 
-}  // namespace model
+}  // namespace engine
 
-#endif  // MODEL_ENGINE_REPLAY_H_
+#endif  // ENGINE_REPLAY_H_

@@ -1,4 +1,4 @@
-#include "model/engine/replay_diff.h"
+#include "engine/replay_diff.h"
 
 #include <algorithm>
 
@@ -6,7 +6,7 @@
 #include "absl/strings/str_join.h"
 #include "base/check.h"
 
-namespace model::replay_diff {
+namespace engine::replay_diff {
 namespace {
 
 std::string Quoted(const std::string& text) { return absl::StrCat("\"", text, "\""); }
@@ -107,4 +107,4 @@ std::string CrashPointDiffers(const CrashPoint& recorded, const std::string& lab
                       " when recorded, it is ", Quoted(label_now), " now");
 }
 
-}  // namespace model::replay_diff
+}  // namespace engine::replay_diff

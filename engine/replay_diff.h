@@ -1,6 +1,6 @@
 // Compares a replay with its recording and formats the differences as one-line messages.
-#ifndef MODEL_ENGINE_REPLAY_DIFF_H_
-#define MODEL_ENGINE_REPLAY_DIFF_H_
+#ifndef ENGINE_REPLAY_DIFF_H_
+#define ENGINE_REPLAY_DIFF_H_
 
 #include <cstddef>
 #include <cstdint>
@@ -8,10 +8,10 @@
 #include <string>
 #include <vector>
 
-#include "model/engine/part.h"
-#include "model/engine/path.h"
+#include "engine/part.h"
+#include "engine/path.h"
 
-namespace model::replay_diff {
+namespace engine::replay_diff {
 
 // Returns the index of `label`, or nullopt. Aborts on a duplicate: step labels must be unique.
 std::optional<size_t> OnlyMatch(const std::vector<std::string>& labels, const std::string& label);
@@ -34,6 +34,6 @@ std::string NoSuchStep(const std::string& step, const std::vector<std::string>& 
 std::string NoSuchCrashPoint(const CrashPoint& recorded);
 std::string CrashPointDiffers(const CrashPoint& recorded, const std::string& label_now);
 
-}  // namespace model::replay_diff
+}  // namespace engine::replay_diff
 
-#endif  // MODEL_ENGINE_REPLAY_DIFF_H_
+#endif  // ENGINE_REPLAY_DIFF_H_

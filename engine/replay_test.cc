@@ -1,19 +1,19 @@
 // Tests replaying, divergence messages and shrinking.
-#include "model/engine/replay.h"
+#include "engine/replay.h"
 
 #include <optional>
 #include <string>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "engine/drawn_graph.h"
+#include "engine/explorer.h"
+#include "engine/minimise.h"
 #include "gtest/gtest.h"
-#include "model/engine/drawn_graph.h"
-#include "model/engine/explorer.h"
-#include "model/engine/minimise.h"
 #include "rapidcheck.h"
 #include "rapidcheck/gtest.h"
 
-namespace model {
+namespace engine {
 namespace {
 
 using State = DrawnGraph::State;
@@ -282,4 +282,4 @@ RC_GTEST_PROP(MinimiseTest, PreservesTheProblemAndIsIdempotent,
 }
 
 }  // namespace
-}  // namespace model
+}  // namespace engine

@@ -1,7 +1,7 @@
 // Re-executes a single step with labels, events and violation messages enabled. Used both to
 // reconstruct the explorer's paths and to replay schedules.
-#ifndef MODEL_ENGINE_RETAKE_H_
-#define MODEL_ENGINE_RETAKE_H_
+#ifndef ENGINE_RETAKE_H_
+#define ENGINE_RETAKE_H_
 
 #include <cstdint>
 #include <optional>
@@ -9,10 +9,10 @@
 #include <utility>
 #include <vector>
 
-#include "model/engine/path.h"
-#include "model/engine/system.h"
+#include "engine/path.h"
+#include "engine/system.h"
 
-namespace model {
+namespace engine {
 
 // A property violation and its message.
 struct Finding {
@@ -100,6 +100,6 @@ Retaken<typename System::State> Retake(System& system, const typename System::St
   return retaken;
 }
 
-}  // namespace model
+}  // namespace engine
 
-#endif  // MODEL_ENGINE_RETAKE_H_
+#endif  // ENGINE_RETAKE_H_

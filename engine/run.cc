@@ -1,8 +1,8 @@
-#include "model/engine/run.h"
+#include "engine/run.h"
 
 #include <utility>
 
-namespace model {
+namespace engine {
 
 void Run::Start(const RunStart& start) {
   points_.clear();
@@ -58,4 +58,4 @@ void Run::Note(EventFn event) {
   if (describing_ && !stopped_) events_.push_back(event());
 }
 
-}  // namespace model
+}  // namespace engine

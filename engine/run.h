@@ -10,8 +10,8 @@
 //
 // Runs that share a prefix of choices behave identically up to the end of that prefix. The engine
 // ignores crash points and reports from the repeated part; see Fresh().
-#ifndef MODEL_ENGINE_RUN_H_
-#define MODEL_ENGINE_RUN_H_
+#ifndef ENGINE_RUN_H_
+#define ENGINE_RUN_H_
 
 #include <cstddef>
 #include <cstdint>
@@ -19,10 +19,10 @@
 #include <vector>
 
 #include "absl/functional/function_ref.h"
-#include "model/engine/path.h"
-#include "model/engine/timeline.pb.h"
+#include "engine/path.h"
+#include "engine/timeline.pb.h"
 
-namespace model {
+namespace engine {
 
 // Text is built lazily: only for a property's first violation and in replays.
 using TextFn = absl::FunctionRef<std::string()>;
@@ -227,6 +227,6 @@ class Visit {
   uint32_t faults_;
 };
 
-}  // namespace model
+}  // namespace engine
 
-#endif  // MODEL_ENGINE_RUN_H_
+#endif  // ENGINE_RUN_H_

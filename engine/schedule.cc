@@ -1,4 +1,4 @@
-#include "model/engine/schedule.h"
+#include "engine/schedule.h"
 
 #include <google/protobuf/text_format.h>
 
@@ -11,10 +11,10 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "base/status_macros.h"
-#include "model/engine/schedule.pb.h"
-#include "model/engine/text_errors.h"
+#include "engine/schedule.pb.h"
+#include "engine/text_errors.h"
 
-namespace model {
+namespace engine {
 namespace {
 
 using google::protobuf::TextFormat;
@@ -239,4 +239,4 @@ std::optional<std::string> ScenarioChange(const Schedule& schedule, absl::string
       schedule.scenario_sha256.substr(0, 12), " then, ", sha256_now.substr(0, 12), " now");
 }
 
-}  // namespace model
+}  // namespace engine

@@ -2,8 +2,8 @@
 //
 // A schedule holds a path (path.h) and the scenario, design and options it was recorded with, which
 // is enough to reproduce a CI failure locally. schedule.proto documents the file format.
-#ifndef MODEL_ENGINE_SCHEDULE_H_
-#define MODEL_ENGINE_SCHEDULE_H_
+#ifndef ENGINE_SCHEDULE_H_
+#define ENGINE_SCHEDULE_H_
 
 #include <cstddef>
 #include <optional>
@@ -14,10 +14,10 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
-#include "model/engine/part.h"
-#include "model/engine/path.h"
+#include "engine/part.h"
+#include "engine/path.h"
 
-namespace model {
+namespace engine {
 
 struct Schedule {
   std::string scenario;         // The scenario file, relative to the repository root.
@@ -62,6 +62,6 @@ absl::StatusOr<ScheduleFile> LoadSchedule(const std::string& file);
 // Returns a warning if the scenario's hash has changed since the recording, otherwise nullopt.
 std::optional<std::string> ScenarioChange(const Schedule& schedule, absl::string_view sha256_now);
 
-}  // namespace model
+}  // namespace engine
 
-#endif  // MODEL_ENGINE_SCHEDULE_H_
+#endif  // ENGINE_SCHEDULE_H_

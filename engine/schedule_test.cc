@@ -1,5 +1,5 @@
 // Tests schedule round trips and parse errors.
-#include "model/engine/schedule.h"
+#include "engine/schedule.h"
 
 #include <sys/stat.h>
 
@@ -16,7 +16,7 @@
 #include "rapidcheck.h"
 #include "rapidcheck/gtest.h"
 
-namespace model {
+namespace engine {
 namespace {
 
 const char kDigest[] = "0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef";
@@ -247,4 +247,4 @@ RC_GTEST_PROP(ScheduleTest, ReadsOrRefusesAFileWithOneByteChanged, (char byte)) 
 }
 
 }  // namespace
-}  // namespace model
+}  // namespace engine

@@ -3,17 +3,17 @@
 // A state is a number below `size`. It offers `world_steps` environment steps and one pass with
 // `writes` writes. Each write can fail and has a crash point before and after it. Successors are
 // chosen by a hash, so the graph has merges and cycles like a real state space.
-#ifndef MODEL_ENGINE_SYNTHETIC_GRAPH_H_
-#define MODEL_ENGINE_SYNTHETIC_GRAPH_H_
+#ifndef ENGINE_SYNTHETIC_GRAPH_H_
+#define ENGINE_SYNTHETIC_GRAPH_H_
 
 #include <cstdint>
 #include <optional>
 #include <string>
 #include <vector>
 
-#include "model/engine/system.h"
+#include "engine/system.h"
 
-namespace model {
+namespace engine {
 
 struct SyntheticGraph {
   struct State {
@@ -81,6 +81,6 @@ struct SyntheticGraph {
   size_t GoalCount() { return 0; }
 };
 
-}  // namespace model
+}  // namespace engine
 
-#endif  // MODEL_ENGINE_SYNTHETIC_GRAPH_H_
+#endif  // ENGINE_SYNTHETIC_GRAPH_H_

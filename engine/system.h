@@ -29,8 +29,8 @@
 //   void Expect(const State&, uint32_t faults, uint32_t faults_left);
 //       Called when a state is queued. Its steps that cost at most `faults_left` will be executed,
 //       so slow ones can be started now.
-#ifndef MODEL_ENGINE_SYSTEM_H_
-#define MODEL_ENGINE_SYSTEM_H_
+#ifndef ENGINE_SYSTEM_H_
+#define ENGINE_SYSTEM_H_
 
 #include <concepts>
 #include <cstddef>
@@ -39,10 +39,10 @@
 #include <string>
 #include <vector>
 
-#include "model/engine/key.h"
-#include "model/engine/run.h"
+#include "engine/key.h"
+#include "engine/run.h"
 
-namespace model {
+namespace engine {
 
 // Attributes of a step that the engine needs.
 struct StepTraits {
@@ -67,6 +67,6 @@ concept Explorable = std::copyable<typename S::State> && std::copyable<typename 
   { system.GoalCount() } -> std::convertible_to<size_t>;
 };
 
-}  // namespace model
+}  // namespace engine
 
-#endif  // MODEL_ENGINE_SYSTEM_H_
+#endif  // ENGINE_SYSTEM_H_

@@ -1,4 +1,4 @@
-#include "model/engine/text_errors.h"
+#include "engine/text_errors.h"
 
 #include <google/protobuf/descriptor.h>
 #include <google/protobuf/io/tokenizer.h>
@@ -14,7 +14,7 @@
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 
-namespace model {
+namespace engine {
 namespace {
 
 using google::protobuf::Descriptor;
@@ -209,4 +209,4 @@ int LineAt(absl::string_view text, size_t at) {
   return 1 + static_cast<int>(std::count(text.begin(), text.begin() + at, '\n'));
 }
 
-}  // namespace model
+}  // namespace engine

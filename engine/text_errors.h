@@ -1,8 +1,8 @@
 // Parses protobuf text format with one-line "file:line: expected ..." errors. Used for scenarios
 // and schedules.
 
-#ifndef MODEL_ENGINE_TEXT_ERRORS_H_
-#define MODEL_ENGINE_TEXT_ERRORS_H_
+#ifndef ENGINE_TEXT_ERRORS_H_
+#define ENGINE_TEXT_ERRORS_H_
 
 #include <google/protobuf/text_format.h>
 
@@ -13,7 +13,7 @@
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
 
-namespace model {
+namespace engine {
 
 // Parses `text` into `message` and records each field's position in `locations`. `file` is used
 // only in errors. Errors: InvalidArgument, "file:line: expected ..."; `message` is then partly
@@ -31,6 +31,6 @@ std::optional<size_t> FirstNotUtf8(absl::string_view text);
 // Returns the 1-based line number of byte offset `at`.
 int LineAt(absl::string_view text, size_t at);
 
-}  // namespace model
+}  // namespace engine
 
-#endif  // MODEL_ENGINE_TEXT_ERRORS_H_
+#endif  // ENGINE_TEXT_ERRORS_H_

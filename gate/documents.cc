@@ -1,19 +1,19 @@
-#include "cli/gate/documents.h"
+#include "gate/documents.h"
 
 #include <filesystem>
 
+#include "base/command.h"
 #include "base/files.h"
 #include "base/status_macros.h"
-#include "cli/common/command.h"
-#include "reports/causes.h"
+#include "reports/gate/causes.h"
 #include "reports/tables/durable_writes.h"
 
-namespace cli {
+namespace gate {
 
-std::string DocPath(const std::string& name) { return absl::StrCat(Root(), "/docs/", name); }
+std::string DocPath(const std::string& name) { return absl::StrCat(base::Root(), "/docs/", name); }
 
 std::string SourceOf(const std::string& file) {
-  return base::ReadFile(absl::StrCat(Root(), "/", file)).value_or("");
+  return base::ReadFile(absl::StrCat(base::Root(), "/", file)).value_or("");
 }
 
 absl::StatusOr<reports::Exemptions> ReadExemptions() {
@@ -24,11 +24,12 @@ absl::StatusOr<reports::Exemptions> ReadExemptions() {
 std::map<std::string, std::string> ReadDefinitions() {
   std::map<std::string, std::string> definitions;
   std::error_code error;
-  for (std::filesystem::recursive_directory_iterator at(absl::StrCat(Root(), "/docs"), error), end;
+  for (std::filesystem::recursive_directory_iterator at(absl::StrCat(base::Root(), "/docs"), error),
+       end;
        !error && at != end; at.increment(error)) {
     if (at->path().extension() != ".md") continue;
     definitions.merge(
-        reports::ParseDefinitions(SourceOf(at->path().lexically_relative(Root()).string())));
+        reports::ParseDefinitions(SourceOf(at->path().lexically_relative(base::Root()).string())));
   }
   return definitions;
 }
@@ -52,7 +53,7 @@ absl::StatusOr<reports::WritesPage> ReadWritesPage() {
   ASSIGN_OR_RETURN(const std::string text, base::ReadFile(file));
   absl::StatusOr<reports::WritesPage> page = reports::ParseWritesPage(text);
   if (page.ok()) return page;
-  return UsageError(file, ": ", page.status().message());
+  return base::UsageError(file, ": ", page.status().message());
 }
 
 std::vector<std::string> StaleWritesPage(const reports::GateReport& report) {
@@ -68,4 +69,4 @@ std::vector<std::string> StaleWritesPage(const reports::GateReport& report) {
   return {"docs/gate/durable-writes.md is out of date; run ./stopgap table --write"};
 }
 
-}  // namespace cli
+}  // namespace gate

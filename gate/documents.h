@@ -1,8 +1,8 @@
 // Reads the checked-in documents that the gate uses, and checks that generated ones are up to date.
 // All paths are resolved against Root().
 
-#ifndef CLI_GATE_DOCUMENTS_H_
-#define CLI_GATE_DOCUMENTS_H_
+#ifndef GATE_DOCUMENTS_H_
+#define GATE_DOCUMENTS_H_
 
 #include <map>
 #include <string>
@@ -13,7 +13,7 @@
 #include "reports/tables/coverage.h"
 #include "reports/tables/published.pb.h"
 
-namespace cli {
+namespace gate {
 
 // Returns the path of docs/NAME.
 std::string DocPath(const std::string& name);
@@ -42,6 +42,6 @@ absl::StatusOr<reports::WritesPage> ReadWritesPage();
 // if the generated Markdown is out of date (ignoring counts). Empty if both are current.
 std::vector<std::string> StaleWritesPage(const reports::GateReport& report);
 
-}  // namespace cli
+}  // namespace gate
 
-#endif  // CLI_GATE_DOCUMENTS_H_
+#endif  // GATE_DOCUMENTS_H_

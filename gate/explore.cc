@@ -1,4 +1,4 @@
-#include "cli/gate/explore.h"
+#include "gate/explore.h"
 
 #include <algorithm>
 #include <chrono>  // NOLINT: used only for the timeout and progress messages.
@@ -13,16 +13,16 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/string_view.h"
+#include "base/command.h"
+#include "base/nearest.h"
 #include "base/status_macros.h"
-#include "cli/common/command.h"
-#include "cli/common/nearest.h"
-#include "cli/gate/workers.h"
+#include "gate/workers.h"
 #include "model/passes/prepare.h"
 #include "model/scenarios/pairs.h"
 #include "model/scenarios/scenario.pb.h"
-#include "reports/summarize.h"
+#include "reports/gate/summarize.h"
 
-namespace cli {
+namespace gate {
 namespace {
 
 using Instant = std::chrono::steady_clock::time_point;
@@ -56,7 +56,7 @@ std::string ExploreOne(const ExploreRequest& request, size_t index, std::optiona
   const Position position = {.number = index + 1, .count = request.scenarios.size()};
   model::CheckOptions options = request.options;
   Instant shown = std::chrono::steady_clock::now();
-  options.keep_going = [&](const model::Statistics& statistics) {
+  options.keep_going = [&](const engine::Statistics& statistics) {
     const Instant now = std::chrono::steady_clock::now();
     if (!request.quiet && now - shown >= kShowEvery) {
       shown = now;
@@ -74,7 +74,7 @@ std::string ExploreOne(const ExploreRequest& request, size_t index, std::optiona
 }
 
 absl::Status NoneNamed(const std::string& glob, const std::vector<std::string>& all) {
-  const std::vector<std::string> nearest = NearestTo(glob, all);
+  const std::vector<std::string> nearest = base::NearestTo(glob, all);
   return absl::InvalidArgumentError(
       absl::StrCat("no scenario is named \"", glob, "\"; see scenarios/",
                    nearest.empty() ? "" : "; similar names: ", absl::StrJoin(nearest, ", ")));
@@ -120,7 +120,7 @@ absl::Status LoadPairs(const std::string& directory, const std::vector<std::stri
 }  // namespace
 
 std::string Progress(const std::string& scenario, Position position,
-                     const model::Statistics& statistics) {
+                     const engine::Statistics& statistics) {
   // States are explored in order of fault count, so the last entry is the current one.
   const size_t faults =
       statistics.states_by_faults.empty() ? 0 : statistics.states_by_faults.size() - 1;
@@ -158,7 +158,7 @@ std::vector<reports::ScenarioReport> ExploreAll(const ExploreRequest& request) {
 
 absl::StatusOr<std::vector<model::LoadedScenario>> ScenariosNamed(
     const std::vector<std::string>& globs) {
-  const std::string directory = absl::StrCat(Root(), "/scenarios");
+  const std::string directory = absl::StrCat(base::Root(), "/scenarios");
   ASSIGN_OR_RETURN(const std::vector<std::string> all, model::ScenarioNames(directory));
   if (globs.empty()) return model::LoadScenarios(directory, all);
   std::set<std::string> named;
@@ -179,12 +179,12 @@ absl::StatusOr<std::vector<model::LoadedScenario>> ScenariosNamed(
   return scenarios;
 }
 
-absl::StatusOr<model::LoadedScenario> ScenarioOf(const model::ScheduleFile& file) {
+absl::StatusOr<model::LoadedScenario> ScenarioOf(const engine::ScheduleFile& file) {
   const std::string name = std::filesystem::path(file.schedule.scenario).stem();
-  auto scenario = model::LoadNamedScenario(Root() + "/scenarios", name);
+  auto scenario = model::LoadNamedScenario(base::Root() + "/scenarios", name);
   if (scenario.ok()) return scenario;
   return file.Expected(file.scenario_line,
                        absl::StrCat("a scenario that can be read: ", scenario.status().message()));
 }
 
-}  // namespace cli
+}  // namespace gate

@@ -1,7 +1,7 @@
 // Loads scenarios by name and model-checks them in parallel worker processes.
 
-#ifndef CLI_GATE_EXPLORE_H_
-#define CLI_GATE_EXPLORE_H_
+#ifndef GATE_EXPLORE_H_
+#define GATE_EXPLORE_H_
 
 #include <csignal>
 #include <cstddef>
@@ -13,12 +13,12 @@
 
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
-#include "cli/gate/result_cache.h"
+#include "gate/result_cache.h"
 #include "model/check.h"
 #include "model/scenarios/scenario.h"
 #include "reports/report.pb.h"
 
-namespace cli {
+namespace gate {
 
 struct ExploreRequest {
   std::vector<model::LoadedScenario> scenarios;
@@ -40,7 +40,7 @@ struct Position {
 
 // Returns a progress line: "schema-x (41 of 174): 20000 states, 153 waiting, 2 faults".
 std::string Progress(const std::string& scenario, Position position,
-                     const model::Statistics& statistics);
+                     const engine::Statistics& statistics);
 
 // Explores each scenario in its own process and returns the reports in order. A scenario that
 // crashed or was cancelled has `error` set.
@@ -54,8 +54,8 @@ absl::StatusOr<std::vector<model::LoadedScenario>> ScenariosNamed(
     const std::vector<std::string>& globs);
 
 // Loads the scenario that a schedule was recorded for. Errors name the schedule's file and line.
-absl::StatusOr<model::LoadedScenario> ScenarioOf(const model::ScheduleFile& file);
+absl::StatusOr<model::LoadedScenario> ScenarioOf(const engine::ScheduleFile& file);
 
-}  // namespace cli
+}  // namespace gate
 
-#endif  // CLI_GATE_EXPLORE_H_
+#endif  // GATE_EXPLORE_H_

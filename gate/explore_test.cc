@@ -1,6 +1,6 @@
 // Tests of scenario selection and the worker processes.
 
-#include "cli/gate/explore.h"
+#include "gate/explore.h"
 
 #include <gtest/gtest.h>
 #include <unistd.h>
@@ -11,18 +11,18 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "base/command.h"
 #include "base/files.h"
-#include "cli/common/command.h"
-#include "cli/gate/workers.h"
+#include "gate/workers.h"
 
-namespace cli {
+namespace gate {
 namespace {
 
 // Points STOPGAP_ROOT at a temporary directory of scenarios.
 class TemporaryRoot {
  public:
   explicit TemporaryRoot(const std::string& name)
-      : root_(testing::TempDir() + "/" + name), before_(Root()) {
+      : root_(testing::TempDir() + "/" + name), before_(base::Root()) {
     setenv("STOPGAP_ROOT", root_.c_str(), 1);
   }
   ~TemporaryRoot() { setenv("STOPGAP_ROOT", before_.c_str(), 1); }
@@ -95,7 +95,7 @@ TEST(ScenariosTest, PlusSelectsCompatiblePairs) {
 }
 
 TEST(ExploringTest, FormatsProgress) {
-  model::Statistics statistics;
+  engine::Statistics statistics;
   statistics.states = 20'000;
   statistics.waiting = 153;
   statistics.states_by_faults = {500, 6'000, 13'500};
@@ -132,4 +132,4 @@ TEST(WorkersTest, ReusesAChildUntilItFailsOrExceedsItsMemory) {
 }
 
 }  // namespace
-}  // namespace cli
+}  // namespace gate

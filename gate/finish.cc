@@ -1,38 +1,40 @@
-#include "cli/gate/finish.h"
+#include "gate/finish.h"
 
 #include <optional>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "cli/common/colour.h"
-#include "cli/common/command.h"
-#include "cli/common/outputs.h"
-#include "cli/common/schedule_directory.h"
-#include "cli/gate/baseline.h"
-#include "cli/gate/documents.h"
-#include "cli/gate/regressions.h"
-#include "cli/gate/verdict.h"
-#include "reports/causes.h"
+#include "base/command.h"
+#include "gate/baseline.h"
+#include "gate/documents.h"
+#include "gate/regressions.h"
+#include "gate/verdict.h"
+#include "reports/gate/causes.h"
+#include "reports/gate/result.h"
+#include "reports/gate/summarize.h"
+#include "reports/render/colour.h"
+#include "reports/render/outputs.h"
+#include "reports/render/schedule_directory.h"
 #include "reports/render/terminal.h"
 #include "reports/result.h"
-#include "reports/summarize.h"
 #include "reports/tables/coverage.h"
 #include "reports/tables/properties.h"
 #include "reports/tables/safety_state.h"
 
-namespace cli {
+namespace gate {
 namespace {
 
 // Saves the schedule of each admitted window and cause. A cause's is printed if it cannot be saved.
 void SaveSchedules(const std::string& directory, reports::GateReport& report) {
-  ScheduleDirectory run(directory);
+  reports::ScheduleDirectory run(directory);
   for (reports::AdmittedWindowReport& window : *report.mutable_admitted()) {
-    window.set_replay(ReplayCommand(run.Save(window.name() + ".schedule", window.schedule())));
+    window.set_replay(
+        base::ReplayCommand(run.Save(window.name() + ".schedule", window.schedule())));
   }
   for (reports::CauseReport& cause : *report.mutable_causes()) {
     cause.set_schedule_file(run.Save(absl::StrCat(cause.number(), ".schedule"), cause.schedule()));
-    cause.set_replay(ReplayCommand(cause.schedule_file()));
-    cause.set_explain(absl::StrCat(Program(), " explain ", cause.property()));
+    cause.set_replay(base::ReplayCommand(cause.schedule_file()));
+    cause.set_explain(absl::StrCat(base::Program(), " explain ", cause.property()));
   }
 }
 
@@ -66,7 +68,7 @@ void AddCoverage(reports::GateReport& report) {
 // Returns `result` with the detailed timelines and definitions that the HTML report displays.
 reports::Result WithHtmlDetails(reports::Result result) {
   for (reports::CauseReport& cause : *result.mutable_causes()) {
-    absl::StatusOr<model::Timeline> timeline = DetailedTimeline(cause.schedule());
+    absl::StatusOr<engine::Timeline> timeline = DetailedTimeline(cause.schedule());
     if (timeline.ok()) *cause.mutable_timeline() = *std::move(timeline);
   }
   AddDefinitions(result);
@@ -93,16 +95,16 @@ int FinishGate(const FinishOptions& options, reports::GateReport report) {
   SaveSchedules(options.schedule_dir, report);
 
   reports::Result result = reports::ResultOf(report);
-  result.set_revision(Revision());
-  Print(reports::RenderTerminal(result));
+  result.set_revision(base::Revision());
+  reports::Print(reports::RenderTerminal(result));
   if (shard) {
     *result.mutable_gate() = *std::move(shard);
   } else {
-    PrintAnnotations(result);
+    reports::PrintAnnotations(result);
   }
   const reports::Result page =
       options.outputs.html.empty() ? reports::Result() : WithHtmlDetails(result);
-  return FinalExitCode(code, WriteOutputs(options.outputs, result, &page));
+  return base::FinalExitCode(code, reports::WriteOutputs(options.outputs, result, &page));
 }
 
-}  // namespace cli
+}  // namespace gate

@@ -1,19 +1,19 @@
 // The last phase of `gate` and `merge`: turns the scenario results into a verdict and reports.
 
-#ifndef CLI_GATE_FINISH_H_
-#define CLI_GATE_FINISH_H_
+#ifndef GATE_FINISH_H_
+#define GATE_FINISH_H_
 
 #include <string>
 
-#include "cli/common/options.h"
+#include "gate/options.h"
 #include "reports/report.pb.h"
 
-namespace cli {
+namespace gate {
 
 struct FinishOptions {
   std::string schedule_dir;
   std::string against = {};  // A baseline build to compare violations with; empty for none.
-  OutputFiles outputs;
+  reports::OutputFiles outputs;
   bool filtered = false;  // The run selected or altered scenarios: skip the regression schedules.
 };
 
@@ -21,6 +21,6 @@ struct FinishOptions {
 // their schedules, prints the report and writes the output files. Returns the exit code.
 int FinishGate(const FinishOptions& options, reports::GateReport report);
 
-}  // namespace cli
+}  // namespace gate
 
-#endif  // CLI_GATE_FINISH_H_
+#endif  // GATE_FINISH_H_

@@ -1,4 +1,4 @@
-#include "cli/gate/gate.h"
+#include "gate/gate.h"
 
 #include <cstdio>
 #include <utility>
@@ -6,22 +6,22 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
+#include "base/command.h"
 #include "base/files.h"
+#include "base/interruption.h"
 #include "base/status_macros.h"
-#include "cli/common/colour.h"
-#include "cli/common/command.h"
-#include "cli/common/interruption.h"
-#include "cli/common/outputs.h"
-#include "cli/gate/baseline.h"
-#include "cli/gate/documents.h"
-#include "cli/gate/explore.h"
-#include "cli/gate/finish.h"
-#include "cli/gate/random_pairs.h"
+#include "gate/baseline.h"
+#include "gate/documents.h"
+#include "gate/explore.h"
+#include "gate/finish.h"
+#include "gate/random_pairs.h"
 #include "model/scenarios/assumptions.h"
+#include "reports/gate/summarize.h"
+#include "reports/render/colour.h"
+#include "reports/render/outputs.h"
 #include "reports/render/terminal.h"
-#include "reports/summarize.h"
 
-namespace cli {
+namespace gate {
 namespace {
 
 // The canary is a deliberate bug that every gate run must detect.
@@ -41,7 +41,7 @@ constexpr uint64_t kRandomPairStates = 1500;
 // Several times the size of most finite state spaces.
 constexpr uint64_t kExhaustiveStates = 40'000;
 
-// The number of merged states to verify (model/engine/merge_check.h).
+// The number of merged states to verify (engine/merge_check.h).
 constexpr uint32_t kMergeChecks = 2;
 constexpr uint32_t kExhaustiveMergeChecks = 16;
 
@@ -49,7 +49,7 @@ constexpr uint32_t kExhaustiveMergeChecks = 16;
 // similar names tend to have similar costs.
 absl::StatusOr<reports::ShardReport> SelectShard(const std::string& text,
                                                  std::vector<model::LoadedScenario>& scenarios) {
-  ASSIGN_OR_RETURN(const ShardNumber parsed, ParseShard(text));
+  ASSIGN_OR_RETURN(const base::ShardNumber parsed, base::ParseShard(text));
   const auto [number, count] = parsed;
   std::vector<model::LoadedScenario> selected;
   for (size_t at = number - 1; at < scenarios.size(); at += count) {
@@ -105,7 +105,7 @@ absl::StatusOr<model::CheckOptions> CheckOptionsFor(const GateOptions& options) 
   check.extra_crash = !options.no_extra_crash && !options.random_pairs;
   check.merge_checks_max = kMergeChecks;
   if (options.exhaustive) {
-    check.faults_max = model::kNoLimit;
+    check.faults_max = engine::kNoLimit;
     check.states_max = kExhaustiveStates;
     check.merge_checks_max = kExhaustiveMergeChecks;
     check.watch_growth = true;
@@ -133,7 +133,7 @@ absl::StatusOr<std::vector<model::LoadedScenario>> SelectScenarios(const GateOpt
   std::vector<std::string> names = options.explore.scenarios;
   if (options.drop_assumption.empty()) return ScenariosNamed(names);
   const auto dropped = model::AssumptionByName(options.drop_assumption);
-  if (!dropped.ok()) return UsageError("--drop-assumption: ", dropped.status().message());
+  if (!dropped.ok()) return base::UsageError("--drop-assumption: ", dropped.status().message());
   if (names.empty()) names = absl::StrSplit((*dropped)->scenarios, ' ');
   ASSIGN_OR_RETURN(std::vector<model::LoadedScenario> scenarios, ScenariosNamed(names));
   for (model::LoadedScenario& scenario : scenarios) {
@@ -153,7 +153,8 @@ absl::StatusOr<ExploreRequest> PlanSearch(const GateOptions& options, reports::G
   request.timeout = options.timeout;
   if (options.random_pairs) {
     request.scenarios = DrawRandomPairs(request.scenarios, *options.random_pairs, options.seed);
-    if (request.scenarios.empty()) return UsageError("no two of these scenarios can be combined");
+    if (request.scenarios.empty())
+      return base::UsageError("no two of these scenarios can be combined");
     report.set_random_pairs(static_cast<uint32_t>(request.scenarios.size()));
   }
   const std::string flags = SearchFlags(options);
@@ -182,14 +183,14 @@ absl::StatusOr<ExploreRequest> PlanSearch(const GateOptions& options, reports::G
 // Checks up front the files that are needed only after the search.
 absl::Status CheckGateFiles(const GateOptions& options) {
   RETURN_IF_ERROR(ReadExemptions().status());
-  RETURN_IF_ERROR(CheckOutputs(options.outputs));
+  RETURN_IF_ERROR(reports::CheckOutputs(options.outputs));
   if (!options.against.empty() && !IsProgram(options.against)) {
-    return UsageError("--against: ", options.against, " is not an executable file");
+    return base::UsageError("--against: ", options.against, " is not an executable file");
   }
   const absl::Status writable = base::CheckWritableDirectory(options.schedule_dir);
-  if (writable.ok() || options.schedule_dir != kDefaultScheduleDir) return writable;
+  if (writable.ok() || options.schedule_dir != reports::kDefaultScheduleDir) return writable;
   // The gate must still work in a read-only checkout.
-  Warn(absl::StrCat(writable.message(), "; use --schedule-dir to save schedules elsewhere"));
+  base::Warn(absl::StrCat(writable.message(), "; use --schedule-dir to save schedules elsewhere"));
   return absl::OkStatus();
 }
 
@@ -226,10 +227,10 @@ absl::StatusOr<int> RunGate(const GateOptions& options) {
   ASSIGN_OR_RETURN(ExploreRequest request, PlanSearch(options, report));
   RETURN_IF_ERROR(CheckGateFiles(options));
 
-  request.interrupted = InstallInterruptHandler();
-  Print(reports::TerminalHeading());
+  request.interrupted = base::InstallInterruptHandler();
+  reports::Print(reports::TerminalHeading());
   request.on_report = [](reports::ScenarioReport& scenario) {
-    Print(reports::TerminalLine(scenario));
+    reports::Print(reports::TerminalLine(scenario));
     std::fflush(stdout);
   };
   for (reports::ScenarioReport& scenario : ExploreAll(request)) {
@@ -248,4 +249,4 @@ absl::StatusOr<int> RunGate(const GateOptions& options) {
                     std::move(report));
 }
 
-}  // namespace cli
+}  // namespace gate

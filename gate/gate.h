@@ -1,17 +1,17 @@
 // `stopgap gate`: model-checks the scenarios and fails if any property is violated.
 
-#ifndef CLI_GATE_GATE_H_
-#define CLI_GATE_GATE_H_
+#ifndef GATE_GATE_H_
+#define GATE_GATE_H_
 
 #include "absl/status/statusor.h"
-#include "cli/common/options.h"
+#include "gate/options.h"
 
-namespace cli {
+namespace gate {
 
 // Explores the selected scenarios, prints the report, writes the requested files and returns the
 // exit code. Returns an error, before exploring, for an invalid scenario, option or output path.
 absl::StatusOr<int> RunGate(const GateOptions& options);
 
-}  // namespace cli
+}  // namespace gate
 
-#endif  // CLI_GATE_GATE_H_
+#endif  // GATE_GATE_H_

@@ -1,25 +1,25 @@
-#include "cli/gate/merge.h"
+#include "gate/merge.h"
 
 #include <algorithm>
 #include <filesystem>
 #include <map>
 #include <utility>
 
+#include "base/command.h"
 #include "base/files.h"
 #include "base/status_macros.h"
-#include "cli/common/command.h"
-#include "cli/common/outputs.h"
-#include "cli/gate/finish.h"
+#include "gate/finish.h"
+#include "reports/gate/summarize.h"
 #include "reports/render/json.h"
-#include "reports/summarize.h"
+#include "reports/render/outputs.h"
 
-namespace cli {
+namespace gate {
 namespace {
 
 // Reads `file` into `shards`, by shard number. Fails if it is incompatible with the others.
 absl::Status AddShard(const std::string& file, std::map<uint32_t, reports::GateReport>& shards) {
   ASSIGN_OR_RETURN(reports::GateReport report, ReadCompatibleGateReport(file));
-  if (!report.has_shard()) return UsageError(file, ": was not written by `gate --shard`");
+  if (!report.has_shard()) return base::UsageError(file, ": was not written by `gate --shard`");
   if (!shards.empty()) {
     const reports::GateReport& first = shards.begin()->second;
     const char* mismatch = nullptr;
@@ -27,11 +27,11 @@ absl::Status AddShard(const std::string& file, std::map<uint32_t, reports::GateR
     if (report.options() != first.options()) mismatch = "flags";
     if (report.shard().count() != first.shard().count()) mismatch = "shard count";
     if (mismatch != nullptr)
-      return UsageError(file, ": differs from the other shards in its ", mismatch);
+      return base::UsageError(file, ": differs from the other shards in its ", mismatch);
   }
   const uint32_t number = report.shard().number();
   if (shards.emplace(number, std::move(report)).second) return absl::OkStatus();
-  return UsageError(file, ": duplicate shard ", number);
+  return base::UsageError(file, ": duplicate shard ", number);
 }
 
 // Combines the shards' scenarios into one report. FinishGate computes the totals.
@@ -72,17 +72,18 @@ absl::StatusOr<reports::GateReport> ReadGateReport(const std::string& file) {
   ASSIGN_OR_RETURN(const std::string json, base::ReadFile(file));
   absl::StatusOr<reports::GateReport> report = reports::ParseGateReport(json);
   if (report.ok()) return report;
-  return UsageError(file, ": expected the output of `gate --json`: ", report.status().message());
+  return base::UsageError(file,
+                          ": expected the output of `gate --json`: ", report.status().message());
 }
 
 absl::StatusOr<reports::GateReport> ReadCompatibleGateReport(const std::string& file) {
   ASSIGN_OR_RETURN(reports::GateReport report, ReadGateReport(file));
   if (reports::HasThisBuildsProperties(report)) return report;
-  return UsageError(file, ": was written by a build that checks different properties");
+  return base::UsageError(file, ": was written by a build that checks different properties");
 }
 
 absl::StatusOr<int> RunMerge(const MergeOptions& options) {
-  RETURN_IF_ERROR(CheckOutputs(options.outputs, options.files));
+  RETURN_IF_ERROR(reports::CheckOutputs(options.outputs, options.files));
   std::map<uint32_t, reports::GateReport> shards;
   for (const std::string& file : options.files) RETURN_IF_ERROR(AddShard(file, shards));
   const bool filtered = shards.begin()->second.shard().filtered();
@@ -91,4 +92,4 @@ absl::StatusOr<int> RunMerge(const MergeOptions& options) {
       Joined(shards));
 }
 
-}  // namespace cli
+}  // namespace gate

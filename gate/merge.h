@@ -1,16 +1,16 @@
 // `stopgap merge`, which combines the results of gate shards, and the reader for saved gate
 // results.
 
-#ifndef CLI_GATE_MERGE_H_
-#define CLI_GATE_MERGE_H_
+#ifndef GATE_MERGE_H_
+#define GATE_MERGE_H_
 
 #include <string>
 
 #include "absl/status/statusor.h"
-#include "cli/common/options.h"
+#include "gate/options.h"
 #include "reports/report.pb.h"
 
-namespace cli {
+namespace gate {
 
 // Reports the shards as one gate run and returns its exit code. Missing shards make the result
 // incomplete. Returns an error for unreadable, duplicate or incompatible shards.
@@ -23,6 +23,6 @@ absl::StatusOr<reports::GateReport> ReadGateReport(const std::string& file);
 // As ReadGateReport, but also rejects a result from a build that checks different properties.
 absl::StatusOr<reports::GateReport> ReadCompatibleGateReport(const std::string& file);
 
-}  // namespace cli
+}  // namespace gate
 
-#endif  // CLI_GATE_MERGE_H_
+#endif  // GATE_MERGE_H_

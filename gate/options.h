@@ -1,8 +1,8 @@
-// The parsed flags of each command. cli/flags.cc declares the flags, with their help and
+// The parsed flags of the gate's commands. cli/flags.cc declares the flags, with their help and
 // validation. An empty string or nullopt means that the flag was not given.
 
-#ifndef CLI_COMMON_OPTIONS_H_
-#define CLI_COMMON_OPTIONS_H_
+#ifndef GATE_OPTIONS_H_
+#define GATE_OPTIONS_H_
 
 #include <cstdint>
 #include <optional>
@@ -10,15 +10,9 @@
 #include <vector>
 
 #include "absl/time/time.h"
+#include "reports/render/outputs.h"
 
-namespace cli {
-
-inline constexpr char kDefaultScheduleDir[] = "schedules";
-
-// The paths of the reports to write.
-struct OutputFiles {
-  std::string json, junit, sarif, summary, html;
-};
+namespace gate {
 
 // Selects the scenarios to explore and controls the worker processes.
 struct ExploreOptions {
@@ -43,8 +37,8 @@ struct GateOptions {
   std::string shard;     // "K/N".
   std::string drop_assumption;
   std::string cache_dir;
-  std::string schedule_dir = kDefaultScheduleDir;
-  OutputFiles outputs;
+  std::string schedule_dir = reports::kDefaultScheduleDir;
+  reports::OutputFiles outputs;
   bool exact = false;
   bool no_memo = false;
   bool all_probes = false;
@@ -53,8 +47,8 @@ struct GateOptions {
 
 struct MergeOptions {
   std::vector<std::string> files;
-  std::string schedule_dir = kDefaultScheduleDir;
-  OutputFiles outputs;
+  std::string schedule_dir = reports::kDefaultScheduleDir;
+  reports::OutputFiles outputs;
 };
 
 struct ReplayOptions {
@@ -69,7 +63,7 @@ struct ReplayOptions {
   bool bisect = false;
   bool live = false;  // Also run it with the real manager, API server and database.
   bool allow_host_network = false;
-  OutputFiles outputs;  // Only `json` and `html` are available.
+  reports::OutputFiles outputs;  // Only `json` and `html` are available.
 };
 
 struct WitnessOptions {
@@ -77,7 +71,7 @@ struct WitnessOptions {
   std::vector<std::string> goals;
   std::string design = "current";
   std::optional<uint32_t> faults_max;
-  std::string schedule_dir = kDefaultScheduleDir;
+  std::string schedule_dir = reports::kDefaultScheduleDir;
 };
 
 // Options of `table` and of the `report` commands that are generated from one gate run.
@@ -96,57 +90,6 @@ struct CompareOptions {
   std::string old_file, new_file;
 };
 
-struct InitOptions {
-  bool force = false;
-  bool schema = false;
-};
+}  // namespace gate
 
-inline constexpr char kDefaultConfig[] = "stopgap.yaml";
-
-class TryExtension;  // See cli/try/extension.h.
-
-struct TryOptions {
-  // One --then-apply or --then-delete.
-  struct WorkloadStep {
-    bool is_delete = false;
-    std::string target;
-  };
-
-  std::vector<std::string> arguments;  // Everything after "try"; saved in schedules for replay.
-  std::vector<std::string> command;    // The controller and its arguments.
-  std::string example;                 // "buggy" or "fixed", instead of `command`.
-  std::string config;                  // The project file; empty if none is used.
-  std::vector<std::string> workloads;  // Names in that file. Empty selects all.
-  std::string accept;                  // The reason for adding new findings to that file.
-  TryExtension* extension = nullptr;   // Not a flag. Set for the workloads of a project.
-  std::vector<std::string> crds, apply;
-  std::vector<WorkloadStep> workload;  // In command-line order.
-  std::vector<std::string> invariants, converged_invariants, at_most_once, cluster_faults;
-  std::vector<std::string> allowed_outcomes, may_repeat, focus;
-  std::vector<std::string> ignore;  // KIND:PATH.
-  std::vector<std::string> disabled_controllers;
-  std::string service_account;  // NAMESPACE/NAME or "none".
-  std::string upgrade_from;     // A shell command.
-  std::vector<std::string> expectations, allow_unready, allow_errors;
-  bool thorough = false;
-  std::vector<std::string> environment;  // NAME or NAME=VALUE.
-  bool allow_host_network = false;
-  std::string pod_stub, exec_stub, app_stub;
-  std::string dependency, dependency_dump, dependency_restore;
-  absl::Duration timeout = absl::Seconds(60);
-  absl::Duration horizon = absl::Minutes(15);
-  absl::Duration real_horizon = absl::Seconds(10);
-  bool real_time = false;
-  uint64_t states_max = 2000;
-  std::optional<uint32_t> parallel;
-  std::string table;
-  std::string shard;  // "K/N".
-  absl::Duration time_budget = absl::InfiniteDuration();
-  std::optional<uint32_t> pause_at;  // Set by `replay`.
-  std::string schedule_dir = kDefaultScheduleDir;
-  OutputFiles outputs;
-};
-
-}  // namespace cli
-
-#endif  // CLI_COMMON_OPTIONS_H_
+#endif  // GATE_OPTIONS_H_

@@ -1,4 +1,4 @@
-#include "cli/gate/random_pairs.h"
+#include "gate/random_pairs.h"
 
 #include <cstddef>
 #include <set>
@@ -7,7 +7,7 @@
 #include "absl/status/statusor.h"
 #include "model/scenarios/pairs.h"
 
-namespace cli {
+namespace gate {
 namespace {
 
 // Ample, because most pairs are compatible.
@@ -46,4 +46,4 @@ std::vector<model::LoadedScenario> DrawRandomPairs(
   return drawn;
 }
 
-}  // namespace cli
+}  // namespace gate

@@ -1,20 +1,20 @@
 // Implements --random-pairs: generates new scenarios by combining existing ones.
 
-#ifndef CLI_GATE_RANDOM_PAIRS_H_
-#define CLI_GATE_RANDOM_PAIRS_H_
+#ifndef GATE_RANDOM_PAIRS_H_
+#define GATE_RANDOM_PAIRS_H_
 
 #include <cstdint>
 #include <vector>
 
 #include "model/scenarios/scenario.h"
 
-namespace cli {
+namespace gate {
 
 // Returns up to `count` distinct combinations (model/scenarios/pairs.h) of two of `scenarios`;
 // fewer if few are compatible. The result depends only on the arguments.
 std::vector<model::LoadedScenario> DrawRandomPairs(
     const std::vector<model::LoadedScenario>& scenarios, uint64_t count, uint64_t seed);
 
-}  // namespace cli
+}  // namespace gate
 
-#endif  // CLI_GATE_RANDOM_PAIRS_H_
+#endif  // GATE_RANDOM_PAIRS_H_

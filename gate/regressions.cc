@@ -1,4 +1,4 @@
-#include "cli/gate/regressions.h"
+#include "gate/regressions.h"
 
 #include <algorithm>
 #include <filesystem>
@@ -8,13 +8,13 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "base/command.h"
 #include "base/files.h"
-#include "cli/common/command.h"
-#include "cli/gate/explore.h"
+#include "gate/explore.h"
 #include "model/properties/properties.h"
 #include "reports/result.h"
 
-namespace cli {
+namespace gate {
 namespace {
 
 constexpr char kRegressionDirectory[] = "scenarios/regressions";
@@ -24,8 +24,8 @@ reports::RegressionReport ReplayRegression(const std::string& name) {
   reports::RegressionReport regression;
   regression.set_file(absl::StrCat(kRegressionDirectory, "/", name));
   regression.set_verdict(VerdictName(model::ReplayResult::Outcome::kDiverged));
-  const absl::StatusOr<model::ScheduleFile> file =
-      model::LoadSchedule(absl::StrCat(Root(), "/", regression.file()));
+  const absl::StatusOr<engine::ScheduleFile> file =
+      engine::LoadSchedule(absl::StrCat(base::Root(), "/", regression.file()));
   if (!file.ok()) {
     regression.set_text(std::string(file.status().message()));
     return regression;
@@ -44,7 +44,7 @@ reports::RegressionReport ReplayRegression(const std::string& name) {
 
 }  // namespace
 
-std::string Conclusion(const model::ScheduleFile& file, const model::ReplayResult& result) {
+std::string Conclusion(const engine::ScheduleFile& file, const model::ReplayResult& result) {
   const std::string claimed =
       result.claimed ? std::string(model::InfoOf(*result.claimed).name) : "every property";
   if (result.outcome == model::ReplayResult::Outcome::kHolds && !result.admitted.empty()) {
@@ -88,7 +88,8 @@ absl::Status SaveRegression(const std::string& name, const std::string& from,
     return absl::InvalidArgumentError(absl::StrCat(
         "--save-regression: expected lowercase letters, digits and hyphens, got ", name));
   }
-  const std::string file = absl::StrCat(Root(), "/", kRegressionDirectory, "/", name, kExtension);
+  const std::string file =
+      absl::StrCat(base::Root(), "/", kRegressionDirectory, "/", name, kExtension);
   const bool rerecords = base::IsSameFile(file, from);
   if (result.outcome == model::ReplayResult::Outcome::kViolated) {
     return absl::FailedPreconditionError("cannot save a regression that still violates a property");
@@ -103,14 +104,14 @@ absl::Status SaveRegression(const std::string& name, const std::string& from,
   if (!rerecords && std::filesystem::exists(file, error)) {
     return absl::AlreadyExistsError(absl::StrCat(file, ": already exists"));
   }
-  return base::WriteFile(file, model::FormatSchedule(result.recorded));
+  return base::WriteFile(file, engine::FormatSchedule(result.recorded));
 }
 
 void ReplayRegressions(reports::GateReport& report) {
   std::error_code error;
   std::vector<std::string> names;
   for (std::filesystem::directory_iterator
-           at(absl::StrCat(Root(), "/", kRegressionDirectory), error),
+           at(absl::StrCat(base::Root(), "/", kRegressionDirectory), error),
        end;
        !error && at != end; at.increment(error)) {
     if (at->path().extension() == kExtension) names.push_back(at->path().filename().string());
@@ -119,4 +120,4 @@ void ReplayRegressions(reports::GateReport& report) {
   for (const std::string& name : names) *report.add_regressions() = ReplayRegression(name);
 }
 
-}  // namespace cli
+}  // namespace gate

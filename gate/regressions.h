@@ -1,8 +1,8 @@
 // Regression schedules: traces of fixed bugs, stored in scenarios/regressions/. The gate replays
 // each one, even if it exceeds its scenario's fault bound.
 
-#ifndef CLI_GATE_REGRESSIONS_H_
-#define CLI_GATE_REGRESSIONS_H_
+#ifndef GATE_REGRESSIONS_H_
+#define GATE_REGRESSIONS_H_
 
 #include <string>
 
@@ -10,10 +10,10 @@
 #include "model/check.h"
 #include "reports/report.pb.h"
 
-namespace cli {
+namespace gate {
 
 // Returns a one-line summary of replaying `file`.
-std::string Conclusion(const model::ScheduleFile& file, const model::ReplayResult& result);
+std::string Conclusion(const engine::ScheduleFile& file, const model::ReplayResult& result);
 
 // Returns "holds", "violated" or "diverged".
 const char* VerdictName(model::ReplayResult::Outcome outcome);
@@ -28,6 +28,6 @@ absl::Status SaveRegression(const std::string& name, const std::string& from,
 // Replays every regression schedule and appends the results to `report.regressions`.
 void ReplayRegressions(reports::GateReport& report);
 
-}  // namespace cli
+}  // namespace gate
 
-#endif  // CLI_GATE_REGRESSIONS_H_
+#endif  // GATE_REGRESSIONS_H_

@@ -1,43 +1,43 @@
-#include "cli/replay/replay.h"
+#include "gate/replay.h"
 
 #include <cstdio>
 #include <map>
 
+#include "base/command.h"
 #include "base/status_macros.h"
-#include "cli/common/colour.h"
-#include "cli/common/command.h"
-#include "cli/common/outputs.h"
-#include "cli/gate/baseline.h"
-#include "cli/gate/documents.h"
-#include "cli/gate/explore.h"
-#include "cli/gate/regressions.h"
-#include "cli/replay/live.h"
+#include "gate/baseline.h"
+#include "gate/documents.h"
+#include "gate/explore.h"
+#include "gate/regressions.h"
+#include "gate/replay_live.h"
 #include "model/check.h"
 #include "model/properties/properties.h"
-#include "reports/causes.h"
-#include "reports/difference.h"
+#include "reports/gate/causes.h"
+#include "reports/gate/difference.h"
+#include "reports/render/colour.h"
+#include "reports/render/outputs.h"
 #include "reports/render/timeline.h"
 #include "reports/result.h"
 
-namespace cli {
+namespace gate {
 namespace {
 
 int CodeOf(const model::ReplayResult& result) {
   switch (result.outcome) {
     case model::ReplayResult::Outcome::kHolds:
-      return kExitOk;
+      return base::kExitOk;
     case model::ReplayResult::Outcome::kViolated:
-      return kExitFailed;
+      return base::kExitFailed;
     case model::ReplayResult::Outcome::kDiverged:
-      return kExitDiverged;
+      return base::kExitDiverged;
   }
-  return kExitUsage;
+  return base::kExitUsage;
 }
 
 // Returns a headline for the first violation of `property` in this replay.
-std::string TitleOfReplay(const model::Timeline& timeline, const std::string& property) {
-  for (const model::TimelineStep& step : timeline.steps()) {
-    for (const model::PropertyViolation& found : step.violations()) {
+std::string TitleOfReplay(const engine::Timeline& timeline, const std::string& property) {
+  for (const engine::TimelineStep& step : timeline.steps()) {
+    for (const engine::PropertyViolation& found : step.violations()) {
       if (found.property() == property) return reports::TitleOfViolation(found.text());
     }
   }
@@ -45,7 +45,7 @@ std::string TitleOfReplay(const model::Timeline& timeline, const std::string& pr
 }
 
 // Adds the trace as a cause, even if it passes, because the HTML report displays only causes.
-reports::Result WithTrace(reports::Result page, const model::ScheduleFile& file,
+reports::Result WithTrace(reports::Result page, const engine::ScheduleFile& file,
                           const model::ReplayResult& result) {
   AddDefinitions(page);
   reports::CauseReport* run = page.add_causes();
@@ -69,15 +69,15 @@ reports::Result WithTrace(reports::Result page, const model::ScheduleFile& file,
   run->set_faults(static_cast<uint32_t>(run->injected_faults_size()));
   run->set_steps(static_cast<uint32_t>(result.timeline.steps_size()));
   run->set_schedule_file(file.file);
-  run->set_replay(ReplayCommand(file.file));
+  run->set_replay(base::ReplayCommand(file.file));
   *run->mutable_timeline() = result.timeline;
   return page;
 }
 
-bool WriteReplayOutputs(const OutputFiles& outputs, const model::ScheduleFile& file,
+bool WriteReplayOutputs(const reports::OutputFiles& outputs, const engine::ScheduleFile& file,
                         const model::ReplayResult& replayed) {
   reports::Result result = reports::NewResult("stopgap replay");
-  result.set_revision(Revision());
+  result.set_revision(base::Revision());
   result.set_verdict(VerdictName(replayed.outcome));
   result.set_headline(Conclusion(file, replayed));
   for (const model::Property property : replayed.violated) {
@@ -86,17 +86,17 @@ bool WriteReplayOutputs(const OutputFiles& outputs, const model::ScheduleFile& f
   *result.mutable_replay()->mutable_timeline() = replayed.timeline;
   const reports::Result page =
       outputs.html.empty() ? reports::Result() : WithTrace(result, file, replayed);
-  return WriteOutputs(outputs, result, &page);
+  return reports::WriteOutputs(outputs, result, &page);
 }
 
 // Prints the last replayed step, for --step, and returns the exit code.
-int PrintStep(const ReplayOptions& options, const model::ScheduleFile& file,
+int PrintStep(const ReplayOptions& options, const engine::ScheduleFile& file,
               const model::ReplayResult& result) {
   if (result.divergence) {
     std::puts(Conclusion(file, result).c_str());
-    return kExitDiverged;
+    return base::kExitDiverged;
   }
-  Print(reports::StepText(result.timeline, result.timeline.steps_size() - 1));
+  reports::Print(reports::StepText(result.timeline, result.timeline.steps_size() - 1));
   if (options.objects) {
     std::puts("\nobjects");
     for (const std::string& line : result.view) std::printf("  %s\n", line.c_str());
@@ -108,19 +108,19 @@ int PrintStep(const ReplayOptions& options, const model::ScheduleFile& file,
 
 absl::StatusOr<int> UnusableSchedule(const ReplayOptions& options, const absl::Status& error) {
   if (!options.bisect) return error;
-  Warn(error.message());
-  return kExitDiverged;
+  base::Warn(error.message());
+  return base::kExitDiverged;
 }
 
-absl::StatusOr<int> RunReplay(const ReplayOptions& options, const model::ScheduleFile& file) {
+absl::StatusOr<int> RunReplay(const ReplayOptions& options, const engine::ScheduleFile& file) {
   const absl::StatusOr<model::LoadedScenario> scenario = ScenarioOf(file);
   if (!scenario.ok()) return UnusableSchedule(options, scenario.status());
   model::ReplayRequest request;
   if (options.step) {
     const size_t steps = file.schedule.path.entries.size();
-    if (steps == 0) return UsageError(options.file, " has no steps");
+    if (steps == 0) return base::UsageError(options.file, " has no steps");
     if (*options.step >= steps)
-      return UsageError("--step: expected 0 to ", steps - 1, ", got ", *options.step);
+      return base::UsageError("--step: expected 0 to ", steps - 1, ", got ", *options.step);
     request.step = *options.step + 1;
   }
   request.detailed = options.step || !options.against.empty() || !options.outputs.json.empty() ||
@@ -129,24 +129,24 @@ absl::StatusOr<int> RunReplay(const ReplayOptions& options, const model::Schedul
       model::ReplaySchedule(*scenario, file, request);
   if (!result.ok()) return UnusableSchedule(options, result.status());
 
-  for (const std::string& warning : result->warnings) Warn(warning);
+  for (const std::string& warning : result->warnings) base::Warn(warning);
   if (options.step) return PrintStep(options, file, *result);
-  Print(options.all ? reports::WholeTimelineText(result->timeline)
-                    : reports::TimelineText(result->timeline));
+  reports::Print(options.all ? reports::WholeTimelineText(result->timeline)
+                             : reports::TimelineText(result->timeline));
   std::printf("\n%s\n", Conclusion(file, *result).c_str());
   if (options.live && !result->divergence) return RunLiveReplay(*scenario, file, CodeOf(*result));
-  if (options.live) return kExitDiverged;
+  if (options.live) return base::kExitDiverged;
   if (!options.against.empty()) {
-    ASSIGN_OR_RETURN(const model::Timeline baseline,
+    ASSIGN_OR_RETURN(const engine::Timeline baseline,
                      BaselineTimeline(options.against, options.file));
     const auto difference = reports::FirstDifference(baseline, result->timeline);
     std::printf("baseline: %s\n", difference ? difference->text().c_str() : "no difference");
   }
   const bool written = WriteReplayOutputs(options.outputs, file, *result);
-  if (options.save_regression.empty()) return FinalExitCode(CodeOf(*result), written);
+  if (options.save_regression.empty()) return base::FinalExitCode(CodeOf(*result), written);
   RETURN_IF_ERROR(SaveRegression(options.save_regression, options.file, *result));
   std::printf("saved as scenarios/regressions/%s.schedule\n", options.save_regression.c_str());
-  return FinalExitCode(kExitOk, written);
+  return base::FinalExitCode(base::kExitOk, written);
 }
 
-}  // namespace cli
+}  // namespace gate

@@ -1,4 +1,4 @@
-#include "cli/replay/live.h"
+#include "gate/replay_live.h"
 
 #include <unistd.h>
 
@@ -7,13 +7,13 @@
 #include <string>
 
 #include "absl/strings/str_split.h"
+#include "base/command.h"
+#include "base/interruption.h"
 #include "base/status_macros.h"
-#include "cli/common/command.h"
-#include "cli/common/interruption.h"
-#include "cli/common/temp_directory.h"
-#include "conformance/live_replay.h"
+#include "base/temp_directory.h"
+#include "operator/conformance/live_replay.h"
 
-namespace cli {
+namespace gate {
 namespace {
 
 using Outcome = conformance::LiveResult::Outcome;
@@ -36,22 +36,22 @@ void PrintEnd(const conformance::LiveResult& result) {
 }  // namespace
 
 absl::StatusOr<int> RunLiveReplay(const model::LoadedScenario& scenario,
-                                  const model::ScheduleFile& file, int simulated_code) {
-  if (GetEnv("STOPGAP_PTAH").empty()) {
-    return UsageError("--live builds the Ptah operator; run ./stopgap in a source checkout");
+                                  const engine::ScheduleFile& file, int simulated_code) {
+  if (base::GetEnv("STOPGAP_PTAH").empty()) {
+    return base::UsageError("--live builds the Ptah operator; run ./stopgap in a source checkout");
   }
-  const TempDirectory temporary;
-  if (temporary.name().empty()) return UsageError("cannot create a temporary directory");
+  const base::TempDirectory temporary;
+  if (temporary.name().empty()) return base::UsageError("cannot create a temporary directory");
   const conformance::Installation installation = {
-      .sandbox = GetEnv("STOPGAP_SANDBOX"),
-      .clock = GetEnv("STOPGAP_CLOCK"),
-      .assets = GetEnv("KUBEBUILDER_ASSETS", GetEnv("STOPGAP_KUBERNETES")),
-      .source = std::filesystem::absolute(Root()),
-      .ptah = GetEnv("STOPGAP_PTAH"),
+      .sandbox = base::GetEnv("STOPGAP_SANDBOX"),
+      .clock = base::GetEnv("STOPGAP_CLOCK"),
+      .assets = base::GetEnv("KUBEBUILDER_ASSETS", base::GetEnv("STOPGAP_KUBERNETES")),
+      .source = std::filesystem::absolute(base::Root()),
+      .ptah = base::GetEnv("STOPGAP_PTAH"),
       .temporary = temporary.name()};
   std::fflush(stdout);
-  Warn("repeating the run with the manager, kube-apiserver and PostgreSQL");
-  const volatile std::sig_atomic_t* interrupted = InstallInterruptHandler();
+  base::Warn("repeating the run with the manager, kube-apiserver and PostgreSQL");
+  const volatile std::sig_atomic_t* interrupted = base::InstallInterruptHandler();
   const absl::StatusOr<conformance::LiveResult> result =
       conformance::ReplayLive(scenario, file, installation, [&](size_t done, size_t all) {
         ShowProgress(done, all);
@@ -59,8 +59,8 @@ absl::StatusOr<int> RunLiveReplay(const model::LoadedScenario& scenario,
       });
   if (isatty(STDERR_FILENO)) std::fputs("\r\033[K", stderr);
   if (*interrupted != 0) {
-    Warn("interrupted");
-    return kExitIncomplete;
+    base::Warn("interrupted");
+    return base::kExitIncomplete;
   }
   RETURN_IF_ERROR(result.status());
 
@@ -73,12 +73,12 @@ absl::StatusOr<int> RunLiveReplay(const model::LoadedScenario& scenario,
       return simulated_code;
     case Outcome::kDiverges:
       std::puts("live: diverges from the simulator");
-      return kExitDiverged;
+      return base::kExitDiverged;
     case Outcome::kUnsupported:
       std::puts("live: incomplete, because a step cannot be done live");
-      return kExitIncomplete;
+      return base::kExitIncomplete;
   }
-  return kExitUsage;
+  return base::kExitUsage;
 }
 
-}  // namespace cli
+}  // namespace gate

@@ -1,20 +1,20 @@
 // `stopgap replay --live`: holds a simulator schedule to the real system.
 
-#ifndef CLI_REPLAY_LIVE_H_
-#define CLI_REPLAY_LIVE_H_
+#ifndef GATE_REPLAY_LIVE_H_
+#define GATE_REPLAY_LIVE_H_
 
 #include "absl/status/statusor.h"
-#include "model/engine/schedule.h"
+#include "engine/schedule.h"
 #include "model/scenarios/scenario.h"
 
-namespace cli {
+namespace gate {
 
 // Repeats `file` live and prints the comparison. Returns `simulated_code` if both systems agree,
 // kExitDiverged if they differ, and kExitIncomplete if a step cannot be done live. Errors: the
 // programs are not installed, or the sandbox fails.
 absl::StatusOr<int> RunLiveReplay(const model::LoadedScenario& scenario,
-                                  const model::ScheduleFile& file, int simulated_code);
+                                  const engine::ScheduleFile& file, int simulated_code);
 
-}  // namespace cli
+}  // namespace gate
 
-#endif  // CLI_REPLAY_LIVE_H_
+#endif  // GATE_REPLAY_LIVE_H_

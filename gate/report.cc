@@ -1,16 +1,16 @@
-#include "cli/report/report.h"
+#include "gate/report.h"
 
 #include <cstdio>
 
+#include "base/command.h"
 #include "base/files.h"
 #include "base/status_macros.h"
-#include "cli/common/command.h"
-#include "cli/common/outputs.h"
-#include "cli/gate/documents.h"
-#include "cli/gate/merge.h"
-#include "cli/report/gate_input.h"
+#include "gate/documents.h"
+#include "gate/merge.h"
+#include "gate/report_input.h"
+#include "reports/gate/summarize.h"
 #include "reports/render/json.h"
-#include "reports/summarize.h"
+#include "reports/render/outputs.h"
 #include "reports/tables/coverage.h"
 #include "reports/tables/design_page.h"
 #include "reports/tables/durable_writes.h"
@@ -19,7 +19,7 @@
 #include "reports/tables/revisions.h"
 #include "reports/tables/safety_state.h"
 
-namespace cli {
+namespace gate {
 namespace {
 
 // Prints `text`, or with --write saves it as docs/NAME.
@@ -38,8 +38,8 @@ bool PrintProblems(const char* tag, const std::vector<std::string>& problems) {
 }
 
 int ExitCodeFor(const GateInput& input, bool failed) {
-  if (failed) return kExitFailed;
-  return input.complete ? kExitOk : kExitIncomplete;
+  if (failed) return base::kExitFailed;
+  return input.complete ? base::kExitOk : base::kExitIncomplete;
 }
 
 absl::StatusOr<int> ReportDurableWrites(const ReportOptions& options) {
@@ -47,20 +47,21 @@ absl::StatusOr<int> ReportDurableWrites(const ReportOptions& options) {
   ASSIGN_OR_RETURN(const GateInput input, LoadGateInput(options));
   if (input.whole && input.complete &&
       PrintProblems("STALE", reports::CheckWritesPage(page, input.report))) {
-    Warn("docs/gate/durable-writes.textproto contradicts the results; fix it or the lifecycle");
-    return kExitStale;
+    base::Warn(
+        "docs/gate/durable-writes.textproto contradicts the results; fix it or the lifecycle");
+    return base::kExitStale;
   }
   if (options.check) {
-    if (!input.complete) return kExitIncomplete;
+    if (!input.complete) return base::kExitIncomplete;
     if (!input.whole)
-      return UsageError(
+      return base::UsageError(
           "--check needs a complete run of all current scenarios; rerun `gate --json`");
-    return PrintProblems("STALE", StaleWritesPage(input.report)) ? kExitStale : kExitOk;
+    return PrintProblems("STALE", StaleWritesPage(input.report)) ? base::kExitStale : base::kExitOk;
   }
   if (options.explore.design != reports::kCurrentDesign) {
     page = reports::PageOfDesign(options.explore.design, page, input.report);
   }
-  const reports::WritesPage published = reports::Published(page, input.report, Revision());
+  const reports::WritesPage published = reports::Published(page, input.report, base::Revision());
   std::string text = reports::MarkdownOf(published);
   if (options.format == "html") text = reports::HtmlOf(published);
   if (options.format == "json") text = reports::ToJson(published);
@@ -69,9 +70,9 @@ absl::StatusOr<int> ReportDurableWrites(const ReportOptions& options) {
 }
 
 absl::StatusOr<int> ReportCoverage(const ReportOptions& options) {
-  OutputFiles files;
+  reports::OutputFiles files;
   files.json = options.json;
-  RETURN_IF_ERROR(CheckOutputs(files, {options.from}));
+  RETURN_IF_ERROR(reports::CheckOutputs(files, {options.from}));
   ASSIGN_OR_RETURN(const reports::Exemptions exemptions, ReadExemptions());
   ASSIGN_OR_RETURN(const GateInput input, LoadGateInput(options));
   reports::CoverageReport coverage = reports::CoverageOf(input.report, exemptions);
@@ -100,8 +101,8 @@ absl::StatusOr<int> ReportGuarantees(const ReportOptions& options) {
 
 absl::StatusOr<reports::GateReport> ReadFinishedGate(const std::string& file) {
   ASSIGN_OR_RETURN(reports::GateReport report, ReadGateReport(file));
-  if (report.has_shard()) return UsageError(file, ": is a shard; run `stopgap merge` first");
-  if (report.interrupted()) return UsageError(file, ": the gate run was interrupted");
+  if (report.has_shard()) return base::UsageError(file, ": is a shard; run `stopgap merge` first");
+  if (report.interrupted()) return base::UsageError(file, ": the gate run was interrupted");
   return report;
 }
 
@@ -125,12 +126,12 @@ absl::StatusOr<int> RunCompare(const CompareOptions& options) {
   ASSIGN_OR_RETURN(const reports::GateReport old, ReadFinishedGate(options.old_file));
   ASSIGN_OR_RETURN(const reports::GateReport now, ReadFinishedGate(options.new_file));
   if (old.options() != now.options()) {
-    Warn(absl::StrCat("the runs used different flags: \"", old.options(), "\" and \"",
-                      now.options(), "\""));
+    base::Warn(absl::StrCat("the runs used different flags: \"", old.options(), "\" and \"",
+                            now.options(), "\""));
   }
   const reports::Revisions revisions = reports::CompareRevisions(old, now);
   std::fputs(revisions.text.c_str(), stdout);
-  return revisions.is_worse ? kExitFailed : kExitOk;
+  return revisions.is_worse ? base::kExitFailed : base::kExitOk;
 }
 
-}  // namespace cli
+}  // namespace gate

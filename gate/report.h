@@ -1,12 +1,12 @@
 // `stopgap table` and `stopgap report`: tables generated from the gate's results.
 
-#ifndef CLI_REPORT_REPORT_H_
-#define CLI_REPORT_REPORT_H_
+#ifndef GATE_REPORT_H_
+#define GATE_REPORT_H_
 
 #include "absl/status/statusor.h"
-#include "cli/common/options.h"
+#include "gate/options.h"
 
-namespace cli {
+namespace gate {
 
 // Prints, checks or updates the table selected by `options.kind` and returns the exit code. Returns
 // an error if an input is invalid or an output cannot be written.
@@ -16,6 +16,6 @@ absl::StatusOr<int> RunReport(const ReportOptions& options);
 // worse, or an error if either is unreadable, a shard or from an interrupted run.
 absl::StatusOr<int> RunCompare(const CompareOptions& options);
 
-}  // namespace cli
+}  // namespace gate
 
-#endif  // CLI_REPORT_REPORT_H_
+#endif  // GATE_REPORT_H_

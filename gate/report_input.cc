@@ -1,16 +1,16 @@
-#include "cli/report/gate_input.h"
+#include "gate/report_input.h"
 
 #include <algorithm>
 #include <utility>
 
 #include "absl/strings/match.h"
+#include "base/command.h"
 #include "base/status_macros.h"
-#include "cli/common/command.h"
-#include "cli/gate/explore.h"
-#include "cli/gate/merge.h"
-#include "reports/summarize.h"
+#include "gate/explore.h"
+#include "gate/merge.h"
+#include "reports/gate/summarize.h"
 
-namespace cli {
+namespace gate {
 namespace {
 
 namespace fs = std::filesystem;
@@ -38,19 +38,19 @@ absl::StatusOr<GateInput> ReadInput(const ReportOptions& options) {
   const std::string& file = options.from;
   GateInput input;
   ASSIGN_OR_RETURN(input.report, ReadCompatibleGateReport(file));
-  if (input.report.interrupted()) return UsageError(file, ": the gate run was interrupted");
+  if (input.report.interrupted()) return base::UsageError(file, ": the gate run was interrupted");
   for (const reports::ScenarioReport& scenario : input.report.scenarios()) {
     if (scenario.error().empty() && scenario.design() != options.explore.design) {
-      return UsageError(file, ": expected the ", options.explore.design, " design, got \"",
-                        scenario.design(), "\"");
+      return base::UsageError(file, ": expected the ", options.explore.design, " design, got \"",
+                              scenario.design(), "\"");
     }
   }
   std::error_code error;
   const auto written = fs::last_write_time(file, error);
-  if (!error && IsNewerThan(Root(), {"lifecycle", "model", "scenarios", "sim"}, written)) {
+  if (!error && IsNewerThan(base::Root(), {"lifecycle", "model", "scenarios", "sim"}, written)) {
     const std::string message = file + ": is older than the source files";
     if (options.write) return absl::FailedPreconditionError(message);
-    Warn(message);
+    base::Warn(message);
   }
   input.whole = input.report.whole() && HasEveryScenario(input.report);
   return input;
@@ -81,10 +81,11 @@ absl::StatusOr<GateInput> LoadGateInput(const ReportOptions& options) {
     input.violated |= scenario.violations_size() > 0;
   }
   if (options.write && !(input.whole && input.complete)) {
-    return UsageError("--write needs a complete run of all current scenarios; rerun `gate --json`");
+    return base::UsageError(
+        "--write needs a complete run of all current scenarios; rerun `gate --json`");
   }
-  if (!input.complete) Warn("a limit was reached, so this report is incomplete");
-  if (input.violated) Warn("a property is violated; run `stopgap gate` for details");
+  if (!input.complete) base::Warn("a limit was reached, so this report is incomplete");
+  if (input.violated) base::Warn("a property is violated; run `stopgap gate` for details");
   return input;
 }
 
@@ -103,4 +104,4 @@ bool IsNewerThan(const std::string& root, const std::vector<std::string>& direct
   return false;
 }
 
-}  // namespace cli
+}  // namespace gate

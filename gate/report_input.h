@@ -1,17 +1,17 @@
 // Obtains the gate results that `table` and `report` are generated from.
 
-#ifndef CLI_REPORT_GATE_INPUT_H_
-#define CLI_REPORT_GATE_INPUT_H_
+#ifndef GATE_REPORT_INPUT_H_
+#define GATE_REPORT_INPUT_H_
 
 #include <filesystem>
 #include <string>
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "cli/common/options.h"
+#include "gate/options.h"
 #include "reports/report.pb.h"
 
-namespace cli {
+namespace gate {
 
 struct GateInput {
   reports::GateReport report;  // Includes the property totals.
@@ -30,6 +30,6 @@ absl::StatusOr<GateInput> LoadGateInput(const ReportOptions& options);
 bool IsNewerThan(const std::string& root, const std::vector<std::string>& directories,
                  std::filesystem::file_time_type than);
 
-}  // namespace cli
+}  // namespace gate
 
-#endif  // CLI_REPORT_GATE_INPUT_H_
+#endif  // GATE_REPORT_INPUT_H_

@@ -1,6 +1,6 @@
 // Tests the detection of outdated gate results.
 
-#include "cli/report/gate_input.h"
+#include "gate/report_input.h"
 
 #include <gtest/gtest.h>
 
@@ -9,7 +9,7 @@
 
 #include "base/files.h"
 
-namespace cli {
+namespace gate {
 namespace {
 
 TEST(IsNewerThanTest, UnreadableEntriesCountAsModified) {
@@ -24,4 +24,4 @@ TEST(IsNewerThanTest, UnreadableEntriesCountAsModified) {
 }
 
 }  // namespace
-}  // namespace cli
+}  // namespace gate

@@ -1,13 +1,13 @@
-#include "cli/gate/result_cache.h"
+#include "gate/result_cache.h"
 
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "base/files.h"
 #include "base/sha256.h"
-#include "reports/summarize.h"
+#include "reports/gate/summarize.h"
 
-namespace cli {
+namespace gate {
 namespace {
 
 constexpr size_t kDigestSize = 64;
@@ -48,4 +48,4 @@ void ResultCache::Store(const model::LoadedScenario& scenario,
   (void)base::WriteFile(FileOf(scenario), absl::StrCat(base::Sha256Hex(bytes), bytes));
 }
 
-}  // namespace cli
+}  // namespace gate

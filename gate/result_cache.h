@@ -1,8 +1,8 @@
 // Implements --cache-dir: stores scenario reports on disk, keyed by the SHA-256 of the executable,
 // the scenario and the search flags.
 
-#ifndef CLI_GATE_RESULT_CACHE_H_
-#define CLI_GATE_RESULT_CACHE_H_
+#ifndef GATE_RESULT_CACHE_H_
+#define GATE_RESULT_CACHE_H_
 
 #include <optional>
 #include <string>
@@ -10,7 +10,7 @@
 #include "model/scenarios/scenario.h"
 #include "reports/report.pb.h"
 
-namespace cli {
+namespace gate {
 
 class ResultCache {
  public:
@@ -35,6 +35,6 @@ class ResultCache {
 // Returns the SHA-256 of the running executable as 64 hexadecimal digits.
 const std::string& ProgramDigest();
 
-}  // namespace cli
+}  // namespace gate
 
-#endif  // CLI_GATE_RESULT_CACHE_H_
+#endif  // GATE_RESULT_CACHE_H_

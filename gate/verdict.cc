@@ -1,10 +1,10 @@
-#include "cli/gate/verdict.h"
+#include "gate/verdict.h"
 
-#include "cli/common/command.h"
+#include "base/command.h"
+#include "reports/gate/summarize.h"
 #include "reports/result.h"
-#include "reports/summarize.h"
 
-namespace cli {
+namespace gate {
 
 int Conclude(reports::GateReport& report) {
   // An interrupted run skips the canary.
@@ -27,14 +27,14 @@ int Conclude(reports::GateReport& report) {
   unreached |= has_coverage_gap && !undecided;
   if (unreadable || unreached) {
     report.set_verdict(unreadable ? reports::kUnreadable : reports::kUnreached);
-    return kExitFailed;
+    return base::kExitFailed;
   }
   if (undecided) {
     report.set_verdict(reports::kUndecided);
-    return kExitIncomplete;
+    return base::kExitIncomplete;
   }
   report.set_verdict(stale ? reports::kStale : reports::kReadable);
-  return stale ? kExitStale : kExitOk;
+  return stale ? base::kExitStale : base::kExitOk;
 }
 
-}  // namespace cli
+}  // namespace gate

@@ -1,11 +1,11 @@
 // Decides the gate's overall verdict and exit code.
 
-#ifndef CLI_GATE_VERDICT_H_
-#define CLI_GATE_VERDICT_H_
+#ifndef GATE_VERDICT_H_
+#define GATE_VERDICT_H_
 
 #include "reports/report.pb.h"
 
-namespace cli {
+namespace gate {
 
 // Sets `report.verdict` and returns the exit code. The gate fails on a violation or regression, and
 // also when a pass would be meaningless: the canary was missed, a property, write or rule was never
@@ -13,6 +13,6 @@ namespace cli {
 // search, which takes precedence over an outdated file.
 int Conclude(reports::GateReport& report);
 
-}  // namespace cli
+}  // namespace gate
 
-#endif  // CLI_GATE_VERDICT_H_
+#endif  // GATE_VERDICT_H_

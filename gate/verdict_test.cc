@@ -1,17 +1,18 @@
-#include "cli/gate/verdict.h"
+#include "gate/verdict.h"
 
 #include <gtest/gtest.h>
 
 #include <functional>
 #include <string>
 
-#include "cli/common/command.h"
+#include "base/command.h"
 #include "model/properties/properties.h"
+#include "reports/gate/result.h"
+#include "reports/gate/summarize.h"
 #include "reports/render/terminal.h"
 #include "reports/result.h"
-#include "reports/summarize.h"
 
-namespace cli {
+namespace gate {
 namespace {
 
 // The report of a gate in which nothing was wrong.
@@ -44,14 +45,14 @@ int CodeWith(const std::function<void(reports::GateReport&)>& change,
 }
 
 TEST(GateVerdictTest, IsReadableWhenNothingIsWrong) {
-  EXPECT_EQ(CodeOf(Good(), reports::kReadable), kExitOk);
+  EXPECT_EQ(CodeOf(Good(), reports::kReadable), base::kExitOk);
 }
 
 TEST(GateVerdictTest, MissedCanaryFails) {
   EXPECT_EQ(
       CodeWith([](reports::GateReport& report) { report.mutable_canary()->set_caught(false); }),
-      kExitFailed);
-  EXPECT_EQ(CodeWith([](reports::GateReport& report) { report.clear_canary(); }), kExitFailed)
+      base::kExitFailed);
+  EXPECT_EQ(CodeWith([](reports::GateReport& report) { report.clear_canary(); }), base::kExitFailed)
       << "it never ran";
 }
 
@@ -59,7 +60,7 @@ TEST(GateVerdictTest, AbsentCanaryFails) {
   reports::GateReport report = Good();
   report.mutable_canary()->set_caught(false);
   report.mutable_canary()->set_absent(true);
-  EXPECT_EQ(Conclude(report), kExitFailed);
+  EXPECT_EQ(Conclude(report), base::kExitFailed);
   EXPECT_NE(reports::RenderTerminal(reports::ResultOf(report)).find("NOT run"), std::string::npos);
 }
 
@@ -70,7 +71,7 @@ TEST(GateVerdictTest, ScenarioErrorIsUndecided) {
       report.mutable_scenarios(0)->set_verdict(reports::kUndecided);
       report.mutable_scenarios(0)->set_error("its process ended before it was done");
     };
-    EXPECT_EQ(CodeWith(fails, reports::kUndecided), kExitIncomplete) << quick;
+    EXPECT_EQ(CodeWith(fails, reports::kUndecided), base::kExitIncomplete) << quick;
   }
 }
 
@@ -85,7 +86,7 @@ TEST(GateVerdictTest, UnexercisedPropertyFailsUnlessUnitTested) {
                     reports::Total(report);
                   },
                   by_test ? reports::kReadable : reports::kUnreached),
-              by_test ? kExitOk : kExitFailed)
+              by_test ? base::kExitOk : base::kExitFailed)
         << info.name;
   }
 }
@@ -97,29 +98,29 @@ TEST(GateVerdictTest, CoverageGapFails) {
             report.mutable_coverage()->add_problems("dispatch-mark of migration is not reached");
           },
           reports::kUnreached),
-      kExitFailed);
+      base::kExitFailed);
 }
 
 TEST(GateVerdictTest, AMissedGoalFailsWithoutClaimingAViolation) {
   reports::GateReport report = Good();
   report.mutable_scenarios(0)->set_verdict(reports::kUnreached);
-  EXPECT_EQ(CodeOf(report, reports::kUnreached), kExitFailed);
+  EXPECT_EQ(CodeOf(report, reports::kUnreached), base::kExitFailed);
   EXPECT_EQ(reports::ResultOf(report).checks(0).status(), "failed");
 }
 
 TEST(GateVerdictTest, ARecordInTheWrongFamilyFailsTheGate) {
   EXPECT_EQ(CodeWith([](reports::GateReport& report) { report.add_record_problems("a record"); }),
-            kExitFailed);
+            base::kExitFailed);
 }
 
 TEST(GateVerdictTest, AStaleDocumentHasAVerdictOfItsOwn) {
   const auto stale = [](reports::GateReport& report) { report.add_stale("line 3"); };
-  EXPECT_EQ(CodeWith(stale, reports::kStale), kExitStale);
+  EXPECT_EQ(CodeWith(stale, reports::kStale), base::kExitStale);
   EXPECT_EQ(CodeWith([&](reports::GateReport& report) {
               stale(report);
               report.mutable_scenarios(0)->set_verdict(reports::kUnreadable);
             }),
-            kExitFailed)
+            base::kExitFailed)
       << "a violation takes precedence";
 }
 
@@ -128,7 +129,7 @@ TEST(GateVerdictTest, UnreadableOutranksUndecided) {
               report.mutable_scenarios(0)->set_verdict(reports::kUnreadable);
               report.add_scenarios()->set_verdict(reports::kUndecided);
             }),
-            kExitFailed);
+            base::kExitFailed);
 }
 
 TEST(GateVerdictTest, CoverageGapAfterALimitIsUndecided) {
@@ -138,28 +139,28 @@ TEST(GateVerdictTest, CoverageGapAfterALimitIsUndecided) {
     report.mutable_coverage()->add_problems("dispatch-mark of migration is not reached");
     report.add_scenarios()->set_verdict(reports::kUndecided);
   };
-  EXPECT_EQ(CodeWith(missing, reports::kUndecided), kExitIncomplete);
+  EXPECT_EQ(CodeWith(missing, reports::kUndecided), base::kExitIncomplete);
   EXPECT_EQ(CodeWith([&](reports::GateReport& report) {
               missing(report);
               report.mutable_canary()->set_caught(false);
             }),
-            kExitFailed);
+            base::kExitFailed);
 }
 
 TEST(GateVerdictTest, LimitIsUndecidedUnlessQuick) {
   const auto limited = [](reports::GateReport& report) {
     report.add_scenarios()->set_verdict(reports::kUndecided);
   };
-  EXPECT_EQ(CodeWith(limited, reports::kUndecided), kExitIncomplete);
+  EXPECT_EQ(CodeWith(limited, reports::kUndecided), base::kExitIncomplete);
   EXPECT_EQ(CodeWith(
                 [&](reports::GateReport& report) {
                   limited(report);
                   report.set_quick(true);
                 },
                 reports::kReadable),
-            kExitOk)
+            base::kExitOk)
       << "a quick gate tolerates limits";
 }
 
 }  // namespace
-}  // namespace cli
+}  // namespace gate

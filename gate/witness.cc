@@ -1,18 +1,18 @@
-#include "cli/witness/witness.h"
+#include "gate/witness.h"
 
 #include <cstdio>
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_join.h"
+#include "base/command.h"
 #include "base/files.h"
 #include "base/status_macros.h"
-#include "cli/common/command.h"
-#include "cli/gate/explore.h"
+#include "gate/explore.h"
 #include "model/passes/writes.h"
 #include "model/witness.h"
 #include "reports/render/timeline.h"
 
-namespace cli {
+namespace gate {
 namespace {
 
 // "schema-node-lost-outcome-Partial.schedule".
@@ -25,15 +25,15 @@ std::string FileNameOf(const std::string& scenario, const std::string& goal) {
 }
 
 // Prints the schedule's timeline and saves the schedule in `directory`.
-absl::Status ShowAndSave(const model::LoadedScenario& scenario, const model::Schedule& schedule,
+absl::Status ShowAndSave(const model::LoadedScenario& scenario, const engine::Schedule& schedule,
                          const std::string& directory, const std::string& goal) {
   const std::string file = absl::StrCat(directory, "/", FileNameOf(scenario.name, goal));
-  const std::string text = model::FormatSchedule(schedule);
-  ASSIGN_OR_RETURN(const model::ScheduleFile parsed, model::ParseSchedule(text, file));
+  const std::string text = engine::FormatSchedule(schedule);
+  ASSIGN_OR_RETURN(const engine::ScheduleFile parsed, engine::ParseSchedule(text, file));
   ASSIGN_OR_RETURN(const model::ReplayResult result, model::ReplaySchedule(scenario, parsed, {}));
   std::fputs(reports::TimelineText(result.timeline).c_str(), stdout);
   RETURN_IF_ERROR(base::WriteFile(file, text));
-  std::printf("  replay  %s\n", ReplayCommand(file).c_str());
+  std::printf("  replay  %s\n", base::ReplayCommand(file).c_str());
   return absl::OkStatus();
 }
 
@@ -49,11 +49,11 @@ absl::StatusOr<int> ShowUnknownOutcome(const model::LoadedScenario& scenario,
     RETURN_IF_ERROR(ShowAndSave(scenario, history.schedule, directory,
                                 absl::StrCat("unknown-outcome-", at + 1)));
   }
-  if (!found.histories.empty()) return kExitOk;
-  const bool complete = model::IsComplete(found.ended);
+  if (!found.histories.empty()) return base::kExitOk;
+  const bool complete = engine::IsComplete(found.ended);
   std::printf("%s: found no two indistinguishable histories with an unknown outcome%s\n",
               scenario.name.c_str(), complete ? "" : " before a limit");
-  return complete ? kExitFailed : kExitIncomplete;
+  return complete ? base::kExitFailed : base::kExitIncomplete;
 }
 
 }  // namespace
@@ -65,7 +65,7 @@ absl::StatusOr<int> RunWitness(const WitnessOptions& options) {
   }
   ASSIGN_OR_RETURN(const auto scenarios, ScenariosNamed({options.scenario}));
   if (scenarios.size() != 1)
-    return UsageError("expected one scenario, but ", scenarios.size(), " match");
+    return base::UsageError("expected one scenario, but ", scenarios.size(), " match");
   RETURN_IF_ERROR(base::CheckWritableDirectory(options.schedule_dir));
   const model::LoadedScenario& scenario = scenarios[0];
   model::CheckOptions check;
@@ -79,17 +79,17 @@ absl::StatusOr<int> RunWitness(const WitnessOptions& options) {
   if (witness.schedule) {
     RETURN_IF_ERROR(
         ShowAndSave(scenario, *witness.schedule, options.schedule_dir, absl::StrJoin(goals, "-")));
-    return kExitOk;
+    return base::kExitOk;
   }
-  const bool complete = model::IsComplete(witness.ended);
+  const bool complete = engine::IsComplete(witness.ended);
   std::string after =
       witness.reached == 0 ? "" : absl::StrCat(" after \"", goals[witness.reached - 1], "\"");
-  if (witness.ended == model::Ended::kFaultBound) {
+  if (witness.ended == engine::Ended::kFaultBound) {
     absl::StrAppend(&after, " with --faults-max ", witness.faults_max);
   }
   std::printf("%s: \"%s\" %s%s\n", scenario.name.c_str(), goals[witness.reached].c_str(),
               complete ? "is never reached" : "was not reached before a limit", after.c_str());
-  return complete ? kExitFailed : kExitIncomplete;
+  return complete ? base::kExitFailed : base::kExitIncomplete;
 }
 
-}  // namespace cli
+}  // namespace gate

@@ -1,4 +1,4 @@
-#include "cli/gate/workers.h"
+#include "gate/workers.h"
 
 #include <poll.h>
 #include <signal.h>
@@ -14,7 +14,7 @@
 
 #include "base/subprocess.h"
 
-namespace cli {
+namespace gate {
 namespace {
 
 // The parent sends a task's index. The child replies with this header and the task's output.
@@ -153,4 +153,4 @@ void RunTasks(const std::vector<Task>& tasks, int parallel,
   for (; delivered < tasks.size(); ++delivered) done(delivered, outputs[delivered]);
 }
 
-}  // namespace cli
+}  // namespace gate

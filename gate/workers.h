@@ -2,8 +2,8 @@
 //
 // Children share no state and run one task at a time, so a crash affects only one task.
 
-#ifndef CLI_GATE_WORKERS_H_
-#define CLI_GATE_WORKERS_H_
+#ifndef GATE_WORKERS_H_
+#define GATE_WORKERS_H_
 
 #include <csignal>
 #include <cstddef>
@@ -12,7 +12,7 @@
 #include <string>
 #include <vector>
 
-namespace cli {
+namespace gate {
 
 using Task = std::function<std::string()>;
 
@@ -27,6 +27,6 @@ void RunTasks(const std::vector<Task>& tasks, int parallel,
               const volatile std::sig_atomic_t* interrupted = nullptr,
               size_t reuse_below_bytes = 0);
 
-}  // namespace cli
+}  // namespace gate
 
-#endif  // CLI_GATE_WORKERS_H_
+#endif  // GATE_WORKERS_H_

@@ -11,10 +11,10 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "engine/explorer.h"
+#include "engine/replay.h"
+#include "engine/retake.h"
 #include "model/check.h"
-#include "model/engine/explorer.h"
-#include "model/engine/replay.h"
-#include "model/engine/retake.h"
 #include "model/properties/properties.h"
 #include "model/scenarios/scenario.h"
 #include "sim/state/actor.h"
@@ -27,15 +27,15 @@ constexpr uint64_t kStates = 2'000;
 constexpr uint32_t kReplays = 12;
 
 // Returns one line per violation found by replaying the path.
-std::vector<std::string> ViolationsOnReplay(OperatorSystem& system, const Path& path) {
+std::vector<std::string> ViolationsOnReplay(OperatorSystem& system, const engine::Path& path) {
   std::vector<std::string> violations;
-  const auto add = [&](const std::vector<Finding>& findings) {
-    for (const Finding& finding : findings) {
+  const auto add = [&](const std::vector<engine::Finding>& findings) {
+    for (const engine::Finding& finding : findings) {
       violations.push_back(
           absl::StrCat(InfoOf(static_cast<Property>(finding.property)).name, ": ", finding.text));
     }
   };
-  const Replayed<sim::World> replayed = Replay(system, path);
+  const engine::Replayed<sim::World> replayed = engine::Replay(system, path);
   add(replayed.start_findings);
   for (const auto& step : replayed.steps) {
     add(step.findings);
@@ -51,12 +51,12 @@ TEST_P(AgreementTest, ReplayFindsNoViolationThatTheSearchMissed) {
   ASSERT_TRUE(scenario.ok()) << scenario.status();
   const auto bench = Workbench::Make(*scenario, CheckOptions{});
   ASSERT_TRUE(bench.ok()) << bench.status();
-  ExploreOptions options;
+  engine::ExploreOptions options;
   options.faults_max = 1;
   options.states_max = kStates;
-  Explorer<OperatorSystem> explorer((*bench)->system(), options);
-  const Exploration exploration = explorer.Explore();
-  for (const PropertyRecord& property : exploration.properties) {
+  engine::Explorer<OperatorSystem> explorer((*bench)->system(), options);
+  const engine::Exploration exploration = explorer.Explore();
+  for (const engine::PropertyRecord& property : exploration.properties) {
     ASSERT_FALSE(property.first.has_value());
   }
   const auto states = static_cast<uint32_t>(exploration.statistics.states);
@@ -94,12 +94,12 @@ TEST(ApprovalRaceTest, DeletingTheApprovalDuringAPassViolatesNothing) {
                                          "a-approval-1"};
       sim::Delete((*bench)->server(), *paused, sim::kPersonUser, approval);
       sim::EndStep(*paused, {});
-      const auto retaken = Retake((*bench)->system(), *paused, pass, {}, 0, 0);
-      for (const Event& event : retaken.events) {
+      const auto retaken = engine::Retake((*bench)->system(), *paused, pass, {}, 0, 0);
+      for (const engine::Event& event : retaken.events) {
         refused += absl::StrContains(event.text(), "create job/") &&
                    absl::StrContains(event.response(), "denied");
       }
-      for (const Finding& finding : retaken.findings) ADD_FAILURE() << finding.text;
+      for (const engine::Finding& finding : retaken.findings) ADD_FAILURE() << finding.text;
     }
     world = (*bench)->runner().Run(world, {0, 0});
   }

@@ -10,13 +10,13 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "base/status_macros.h"
+#include "engine/explorer.h"
+#include "engine/lasso.h"
+#include "engine/merge_check.h"
 #include "lifecycle/api/json.h"
 #include "lifecycle/api/timing.h"
 #include "model/contracts/contracts.h"
 #include "model/designs.h"
-#include "model/engine/explorer.h"
-#include "model/engine/lasso.h"
-#include "model/engine/merge_check.h"
 #include "model/passes/admission_memo.h"
 #include "model/passes/polls.h"
 #include "model/passes/releases.h"
@@ -187,7 +187,7 @@ namespace {
 
 // The timeline of a replay and the properties it violates.
 struct ReplayDescription {
-  Timeline timeline;
+  engine::Timeline timeline;
   std::vector<Property> violated;  // In order of first occurrence.
 };
 
@@ -212,15 +212,17 @@ class FromHere {
   FromHere(OperatorSystem& system, const State& start) : system_(system), start_(start) {}
 
   std::vector<State> Initial() { return {start_}; }
-  Key128 Key(const State& state) { return system_.Key(state); }
+  engine::Key128 Key(const State& state) { return system_.Key(state); }
   void Steps(const State& state, std::vector<Step>& steps) { system_.Steps(state, steps); }
   std::string Label(const State& state, const Step& step) { return system_.Label(state, step); }
   std::string Who(const State& state, const Step& step) { return system_.Who(state, step); }
   std::string About(const State& state, const Step& step) { return system_.About(state, step); }
-  std::optional<State> Execute(const State& state, const Step& step, StepRun<State>& run) {
+  std::optional<State> Execute(const State& state, const Step& step, engine::StepRun<State>& run) {
     return system_.Execute(state, step, run);
   }
-  StateStatus Check(const State& state, Visit& visit) { return system_.Check(state, visit); }
+  engine::StateStatus Check(const State& state, engine::Visit& visit) {
+    return system_.Check(state, visit);
+  }
   size_t PropertyCount() { return system_.PropertyCount(); }
   size_t GoalCount() { return system_.GoalCount(); }
 
@@ -232,20 +234,20 @@ class FromHere {
 // Adds the lasso reachable from `last`, if any. `began_ms` is the time of the initial state.
 void DescribeLasso(OperatorSystem& system, const sim::World& last, bool spin, int64_t began_ms,
                    ReplayDescription& description) {
-  const std::optional<Lasso<sim::World>> lasso =
-      FindLasso(system, last, spin ? LassoKind::kSpin : LassoKind::kStuck);
+  const std::optional<engine::Lasso<sim::World>> lasso =
+      engine::FindLasso(system, last, spin ? engine::LassoKind::kSpin : engine::LassoKind::kStuck);
   if (!lasso) return;
   const Property property = spin ? Property::kNoSpin : RecoveryPropertyOf(last);
-  Cycle& cycle = *description.timeline.mutable_cycle();
+  engine::Cycle& cycle = *description.timeline.mutable_cycle();
   cycle.set_property(std::string(InfoOf(property).name));
-  Path on;
+  engine::Path on;
   on.entries = lasso->stem;
   on.entries.insert(on.entries.end(), lasso->loop.begin(), lasso->loop.end());
   FromHere from(system, last);
-  const Timeline continuation = TimelineOf(Replay(from, on));
+  const engine::Timeline continuation = TimelineOf(engine::Replay(from, on));
   for (int at = 0; at < continuation.steps_size(); ++at) {
     const bool in_stem = static_cast<size_t>(at) < lasso->stem.size();
-    TimelineStep& step = *(in_stem ? cycle.add_stem() : cycle.add_loop());
+    engine::TimelineStep& step = *(in_stem ? cycle.add_stem() : cycle.add_loop());
     step = continuation.steps(at);
     step.set_at_ms(step.at_ms() + last.now_ms - began_ms);
   }
@@ -254,12 +256,13 @@ void DescribeLasso(OperatorSystem& system, const sim::World& last, bool spin, in
 }
 
 // Shared by `gate` and `replay`, so that both describe a path identically.
-ReplayDescription DescribeReplay(OperatorSystem& system, const Replayed<sim::World>& replayed,
+ReplayDescription DescribeReplay(OperatorSystem& system,
+                                 const engine::Replayed<sim::World>& replayed,
                                  absl::string_view violates) {
   ReplayDescription description;
   description.timeline = TimelineOf(replayed);
-  const auto add = [&](const std::vector<Finding>& findings) {
-    for (const Finding& finding : findings) {
+  const auto add = [&](const std::vector<engine::Finding>& findings) {
+    for (const engine::Finding& finding : findings) {
       AddViolated(static_cast<Property>(finding.property), description.violated);
     }
   };
@@ -271,7 +274,7 @@ ReplayDescription DescribeReplay(OperatorSystem& system, const Replayed<sim::Wor
   const bool in_last_state =
       !replayed.steps.empty() && !replayed.steps.back().state_findings.empty();
   if (in_last_state && replayed.last() != nullptr) {
-    for (NextPass& pass : system.DescribeProbe(*replayed.last())) {
+    for (engine::NextPass& pass : system.DescribeProbe(*replayed.last())) {
       *description.timeline.add_next() = std::move(pass);
     }
   }
@@ -285,9 +288,9 @@ ReplayDescription DescribeReplay(OperatorSystem& system, const Replayed<sim::Wor
 }
 
 // Collects the state at every crash point of a step.
-class AllCrashPoints final : public CrashSink<sim::World> {
+class AllCrashPoints final : public engine::CrashSink<sim::World> {
  public:
-  bool Take(const CrashOffer<sim::World>& offer) override {
+  bool Take(const engine::CrashOffer<sim::World>& offer) override {
     states.emplace_back(offer.label(), offer.make());
     return false;
   }
@@ -295,38 +298,41 @@ class AllCrashPoints final : public CrashSink<sim::World> {
 };
 
 // Adds the passes that would follow a crash at each write of this step.
-void AddAlternativeStops(OperatorSystem& system, const sim::World& state, const PathEntry& entry,
-                         TimelineStep& description) {
+void AddAlternativeStops(OperatorSystem& system, const sim::World& state,
+                         const engine::PathEntry& entry, engine::TimelineStep& description) {
   std::vector<OperatorSystem::Step> steps;
   system.Steps(state, steps);
   for (const OperatorSystem::Step& step : steps) {
     if (!step.pass || system.Label(state, step) != entry.step) continue;
-    FindingList ignored;
+    engine::FindingList ignored;
     AllCrashPoints crash_points;
-    StepRun<sim::World> run(ignored, crash_points);
-    Picks picks;
-    for (const Choice& choice : entry.choices) picks.push_back({choice.point, choice.picked});
+    engine::StepRun<sim::World> run(ignored, crash_points);
+    engine::Picks picks;
+    for (const engine::Choice& choice : entry.choices)
+      picks.push_back({choice.point, choice.picked});
     run.Start({.picks = picks, .faults = 0, .describing = true});
     system.Execute(state, step, run);
     for (const auto& [label, crash_point] : crash_points.states) {
-      OtherStop* stop = description.add_stops();
+      engine::OtherStop* stop = description.add_stops();
       stop->set_label(label);
-      for (NextPass& pass : system.DescribeProbe(crash_point)) *stop->add_next() = std::move(pass);
+      for (engine::NextPass& pass : system.DescribeProbe(crash_point))
+        *stop->add_next() = std::move(pass);
     }
   }
 }
 
 // Fills the fields of each step that only detailed replays show.
-void AddDetails(OperatorSystem& system, const Replayed<sim::World>& replayed, Timeline& timeline) {
+void AddDetails(OperatorSystem& system, const engine::Replayed<sim::World>& replayed,
+                engine::Timeline& timeline) {
   const sim::World* before = replayed.start ? &*replayed.start : nullptr;
   for (size_t at = 0; at < replayed.steps.size(); ++at) {
     const auto& step = replayed.steps[at];
     if (before == nullptr || !step.state) return;
-    TimelineStep& description = *timeline.mutable_steps(static_cast<int>(at));
+    engine::TimelineStep& description = *timeline.mutable_steps(static_cast<int>(at));
     for (std::string& line : ChangedObjects(*before, *step.state)) {
       description.add_objects(std::move(line));
     }
-    for (NextPass& pass : system.DescribeProbe(*step.state))
+    for (engine::NextPass& pass : system.DescribeProbe(*step.state))
       *description.add_next() = std::move(pass);
     AddAlternativeStops(system, *before, step.entry, description);
     before = &*step.state;
@@ -335,9 +341,9 @@ void AddDetails(OperatorSystem& system, const Replayed<sim::World>& replayed, Ti
 
 }  // namespace
 
-ExploreOptions BoundsOf(const LoadedScenario& loaded, const CheckOptions& options) {
+engine::ExploreOptions BoundsOf(const LoadedScenario& loaded, const CheckOptions& options) {
   const Scenario& scenario = *loaded.scenario;
-  ExploreOptions bounds;
+  engine::ExploreOptions bounds;
   if (scenario.faults_max() > 0) bounds.faults_max = scenario.faults_max();
   if (options.faults_max) bounds.faults_max = *options.faults_max;
   bounds.extra_crash = options.extra_crash && !options.faults_max;
@@ -350,9 +356,10 @@ ExploreOptions BoundsOf(const LoadedScenario& loaded, const CheckOptions& option
   return bounds;
 }
 
-Schedule Recorded(const LoadedScenario& scenario, const CheckOptions& options, const Path& path,
-                  const Replayed<sim::World>& replayed, std::string violates) {
-  Schedule schedule;
+engine::Schedule Recorded(const LoadedScenario& scenario, const CheckOptions& options,
+                          const engine::Path& path, const engine::Replayed<sim::World>& replayed,
+                          std::string violates) {
+  engine::Schedule schedule;
   schedule.scenario = scenario.path;
   schedule.scenario_sha256 = scenario.sha256;
   schedule.design = options.design.name;
@@ -379,9 +386,9 @@ class Collector {
       : scenario_(scenario), options_(options), bench_(bench) {}
 
   CheckResult Run() {
-    Explorer<OperatorSystem> explorer(bench_.system(), EngineOptions());
+    engine::Explorer<OperatorSystem> explorer(bench_.system(), EngineOptions());
     bench_.system().SkipRepeatedProbes(!options_.all_probes);
-    const Exploration exploration = explorer.Explore();
+    const engine::Exploration exploration = explorer.Explore();
     bench_.system().SkipRepeatedProbes(false);
     result_.scenario = scenario_.name;
     result_.path = scenario_.path;
@@ -397,18 +404,18 @@ class Collector {
     AddTable();
     AddUnreachedRulesAndWrites();
     AddAdmittedWindows(explorer, exploration);
-    if (options_.watch_growth && !IsComplete(result_.ended)) {
+    if (options_.watch_growth && !engine::IsComplete(result_.ended)) {
       result_.grows = bench_.growth().Describe();
     }
     // Must come last: it re-executes steps, which would inflate the counts above.
-    result_.merge_checks = CompareMergedStates(bench_.system(), explorer);
+    result_.merge_checks = engine::CompareMergedStates(bench_.system(), explorer);
     return std::move(result_);
   }
 
  private:
-  ExploreOptions EngineOptions() {
-    ExploreOptions engine = BoundsOf(scenario_, options_);
-    if (engine.faults_max != kNoLimit) result_.faults_max = engine.faults_max;
+  engine::ExploreOptions EngineOptions() {
+    engine::ExploreOptions engine = BoundsOf(scenario_, options_);
+    if (engine.faults_max != engine::kNoLimit) result_.faults_max = engine.faults_max;
     result_.extra_crash = engine.extra_crash;
     engine.check_after_steps = true;
     engine.stop_at_first = options_.stop_at_first;
@@ -421,14 +428,15 @@ class Collector {
     return engine;
   }
 
-  void AddProperties(Explorer<OperatorSystem>& explorer, const Exploration& exploration) {
+  void AddProperties(engine::Explorer<OperatorSystem>& explorer,
+                     const engine::Exploration& exploration) {
     result_.properties.resize(kPropertyCount);
     for (uint32_t number = 0; number < kPropertyCount; ++number) {
-      const PropertyRecord& record = exploration.properties[number];
+      const engine::PropertyRecord& record = exploration.properties[number];
       result_.properties[number].premises += record.premises;
       if (!record.first) continue;
       Property property = static_cast<Property>(number);
-      const Path path = explorer.PathTo(*record.first);
+      const engine::Path path = explorer.PathTo(*record.first);
       Violation violation;
       violation.text = api::WithShortDigests(record.first->text);
       violation.faults = record.first->rank.faults;
@@ -449,8 +457,8 @@ class Collector {
   }
 
   // Returns the specific liveness property that the stuck state violates, and extends `text`.
-  Property Refine(const Path& path, std::string& text) {
-    const Replayed<sim::World> replayed = Replay(bench_.system(), path);
+  Property Refine(const engine::Path& path, std::string& text) {
+    const engine::Replayed<sim::World> replayed = engine::Replay(bench_.system(), path);
     if (replayed.last() == nullptr) return Property::kRecoveryEnds;
     const Property property = RecoveryPropertyOf(*replayed.last());
     text = absl::StrCat("after the last step ", text);
@@ -463,10 +471,10 @@ class Collector {
   }
 
   // Replays the path on the real controller code to build the schedule and timeline.
-  void AddSchedule(const Path& path, Violation& violation) {
+  void AddSchedule(const engine::Path& path, Violation& violation) {
     const std::string violates =
         absl::StrCat(InfoOf(violation.property).name, ": ", violation.text);
-    const Replayed<sim::World> replayed = Replay(bench_.system(), path);
+    const engine::Replayed<sim::World> replayed = engine::Replay(bench_.system(), path);
     violation.timeline = DescribeReplay(bench_.system(), replayed, violates).timeline;
     violation.schedule = Recorded(scenario_, options_, path, replayed, violates);
   }
@@ -476,13 +484,15 @@ class Collector {
     return options_.hold_to_goals && bench_.runner().contract().windows.empty();
   }
 
-  void AddAdmittedWindows(Explorer<OperatorSystem>& explorer, const Exploration& exploration) {
+  void AddAdmittedWindows(engine::Explorer<OperatorSystem>& explorer,
+                          const engine::Exploration& exploration) {
     for (const AdmittedWindow window : bench_.runner().contract().windows) {
       const AdmittedWindowInfo& info = InfoOf(window);
-      if (const std::optional<Occurrence>& first = exploration.goals[GoalOf(window)].first) {
-        Path path = explorer.PathTo(*first);
+      if (const std::optional<engine::Occurrence>& first =
+              exploration.goals[GoalOf(window)].first) {
+        engine::Path path = explorer.PathTo(*first);
         if (info.needs_stop) path = WithStopIn(window, bench_.system(), std::move(path));
-        const Replayed<sim::World> replayed = Replay(bench_.system(), path);
+        const engine::Replayed<sim::World> replayed = engine::Replay(bench_.system(), path);
         result_.admitted.push_back(
             {window, replayed.steps.back().faults,
              Recorded(scenario_, options_, path, replayed, /*violates=*/"")});
@@ -492,7 +502,7 @@ class Collector {
     }
   }
 
-  void AddGoals(const Exploration& exploration) {
+  void AddGoals(const engine::Exploration& exploration) {
     if (!HoldsToGoals()) return;
     result_.unreached = bench_.UnreachedWhatIfs();
     for (const uint32_t goal : bench_.goals().asked()) {
@@ -587,15 +597,15 @@ absl::StatusOr<lifecycle::dispatch::Design> DesignWithExchange(absl::string_view
 
 namespace {
 
-std::string At(const ScheduleFile& file, size_t line, absl::string_view text) {
+std::string At(const engine::ScheduleFile& file, size_t line, absl::string_view text) {
   return absl::StrCat(file.file, ":", line, ": ", text);
 }
 
 }  // namespace
 
-absl::StatusOr<CheckOptions> OptionsOf(const ScheduleFile& file) {
+absl::StatusOr<CheckOptions> OptionsOf(const engine::ScheduleFile& file) {
   CheckOptions options;
-  const Schedule& schedule = file.schedule;
+  const engine::Schedule& schedule = file.schedule;
   absl::StatusOr<lifecycle::dispatch::Design> design =
       lifecycle::dispatch::DesignByName(schedule.design);
   if (!design.ok()) {
@@ -624,35 +634,36 @@ namespace {
 // The result of replaying as much of a path as matches. Changed choices or crash points in the last
 // step are not a divergence, because a fix is expected to change that step.
 struct Followed {
-  Replayed<sim::World> replayed;
-  std::optional<Divergence> divergence;
+  engine::Replayed<sim::World> replayed;
+  std::optional<engine::Divergence> divergence;
 };
 
-Followed Follow(OperatorSystem& system, const Path& path, std::optional<size_t> entries_max) {
-  ReplayOptions options;
+Followed Follow(OperatorSystem& system, const engine::Path& path,
+                std::optional<size_t> entries_max) {
+  engine::ReplayOptions options;
   if (entries_max) options.entries_max = *entries_max;
-  Followed followed{Replay(system, path, options), std::nullopt};
+  Followed followed{engine::Replay(system, path, options), std::nullopt};
   followed.divergence = followed.replayed.divergence;
   if (!followed.divergence) return followed;
   if (followed.divergence->entry + 1 == path.entries.size()) {
-    Path plain = path;
-    PathEntry& last = plain.entries.back();
+    engine::Path plain = path;
+    engine::PathEntry& last = plain.entries.back();
     last.choices.clear();
     last.crash_point = {};
-    Replayed<sim::World> again = Replay(system, plain, options);
+    engine::Replayed<sim::World> again = engine::Replay(system, plain, options);
     if (!again.divergence) return {std::move(again), std::nullopt};
   }
   options.skip_misfits = true;
-  followed.replayed = Replay(system, path, options);
+  followed.replayed = engine::Replay(system, path, options);
   return followed;
 }
 
 }  // namespace
 
 absl::StatusOr<ReplayResult> ReplaySchedule(const LoadedScenario& scenario,
-                                            const ScheduleFile& file,
+                                            const engine::ScheduleFile& file,
                                             const ReplayRequest& request) {
-  const Schedule& schedule = file.schedule;
+  const engine::Schedule& schedule = file.schedule;
   ASSIGN_OR_RETURN(const CheckOptions options, OptionsOf(file));
   ASSIGN_OR_RETURN(std::unique_ptr<Workbench> bench, Workbench::Make(scenario, options));
   OperatorSystem& system = bench->system();
@@ -662,11 +673,11 @@ absl::StatusOr<ReplayResult> ReplaySchedule(const LoadedScenario& scenario,
   }
 
   ReplayResult result;
-  if (auto change = ScenarioChange(schedule, scenario.sha256)) {
+  if (auto change = engine::ScenarioChange(schedule, scenario.sha256)) {
     result.warnings.push_back(At(file, file.scenario_line, *change));
   }
   const Followed followed = Follow(system, schedule.path, request.step);
-  const Replayed<sim::World>& replayed = followed.replayed;
+  const engine::Replayed<sim::World>& replayed = followed.replayed;
   const bool whole = !request.step || *request.step >= schedule.path.entries.size();
   ReplayDescription description = DescribeReplay(system, replayed, whole ? schedule.violates : "");
   if (request.detailed) AddDetails(system, replayed, description.timeline);

@@ -18,12 +18,12 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
+#include "engine/exploration.h"
+#include "engine/replay.h"
+#include "engine/schedule.h"
+#include "engine/timeline.pb.h"
 #include "lifecycle/dispatch/design.h"
 #include "model/coverage.h"
-#include "model/engine/exploration.h"
-#include "model/engine/replay.h"
-#include "model/engine/schedule.h"
-#include "model/engine/timeline.pb.h"
 #include "model/properties/properties.h"
 #include "model/scenarios/scenario.h"
 #include "model/system.h"
@@ -70,7 +70,7 @@ struct CheckOptions {
   std::vector<sim::LoggedWrite>* write_log = nullptr;
   uint64_t ask_every_states = 100;
   // Called every `ask_every_states` states. Returning false interrupts the search.
-  std::function<bool(const Statistics&)> keep_going;
+  std::function<bool(const engine::Statistics&)> keep_going;
 };
 
 // A violated property and the shortest schedule that reproduces it.
@@ -78,15 +78,15 @@ struct Violation {
   Property property = Property::kRecoveryEnds;
   std::string text;
   uint32_t faults = 0;
-  Schedule schedule;
-  Timeline timeline;
+  engine::Schedule schedule;
+  engine::Timeline timeline;
 };
 
 // A window that the design admits, and the shortest schedule that shows it.
 struct FoundWindow {
   AdmittedWindow window = AdmittedWindow::kMissingJob;
   uint32_t faults = 0;
-  Schedule schedule;
+  engine::Schedule schedule;
 };
 
 struct PropertyResult {
@@ -108,10 +108,10 @@ struct CheckResult {
   std::string family;  // "schema" or "migration".
   std::string design;
   bool exact = false;
-  Ended ended = Ended::kExhaustive;
+  engine::Ended ended = engine::Ended::kExhaustive;
   std::optional<uint32_t> faults_max;
   bool extra_crash = false;  // One crash was allowed in addition to `faults_max`.
-  Statistics statistics;
+  engine::Statistics statistics;
   uint64_t merge_checks = 0;  // Merged states verified.
   std::string grows;          // The result of Growth::Describe(); see watch_growth.
   uint32_t longest_recovery_steps = 0;
@@ -128,7 +128,9 @@ struct CheckResult {
   std::map<std::string, uint64_t> verdicts;  // States by verdict of a pass after a restart.
 
   // Returns whether the scenario passed.
-  bool readable() const { return violations.empty() && unreached.empty() && IsComplete(ended); }
+  bool readable() const {
+    return violations.empty() && unreached.empty() && engine::IsComplete(ended);
+  }
 };
 
 // Owns the simulator for one scenario: API server, webhook, pass runner, actors and initial state.
@@ -157,11 +159,12 @@ class Workbench {
 };
 
 // Returns the scenario's search limits with the overrides in `options` applied.
-ExploreOptions BoundsOf(const LoadedScenario& scenario, const CheckOptions& options);
+engine::ExploreOptions BoundsOf(const LoadedScenario& scenario, const CheckOptions& options);
 
 // Builds the schedule for `path` and its replay. `violates` is "PROPERTY: message" or empty.
-Schedule Recorded(const LoadedScenario& scenario, const CheckOptions& options, const Path& path,
-                  const Replayed<sim::World>& replayed, std::string violates);
+engine::Schedule Recorded(const LoadedScenario& scenario, const CheckOptions& options,
+                          const engine::Path& path, const engine::Replayed<sim::World>& replayed,
+                          std::string violates);
 
 // Explores the scenario. Violations are part of the result. Errors: FailedPrecondition if the
 // scenario cannot be set up.
@@ -169,7 +172,7 @@ absl::StatusOr<CheckResult> Check(const LoadedScenario& scenario, const CheckOpt
 
 // Returns the options with which a schedule was recorded. Errors: InvalidArgument, "file:line:
 // expected ...", for an unknown design, option or property.
-absl::StatusOr<CheckOptions> OptionsOf(const ScheduleFile& file);
+absl::StatusOr<CheckOptions> OptionsOf(const engine::ScheduleFile& file);
 
 // The result of replaying a schedule against the current code.
 struct ReplayResult {
@@ -181,13 +184,13 @@ struct ReplayResult {
   };
   Outcome outcome = Outcome::kHolds;
   std::vector<std::string> warnings;  // "file:line: ..." for a changed scenario or state.
-  Timeline timeline;
-  std::optional<Divergence> divergence;  // The first entry that did not match.
-  std::optional<Property> claimed;       // The property in the schedule's `violates` field.
-  std::vector<Property> violated;        // In order of first occurrence.
-  std::vector<AdmittedWindow> admitted;  // The admitted windows that the run opens.
-  std::vector<std::string> view;         // The final objects, if ReplayRequest::step is set.
-  Schedule recorded;                     // The schedule re-recorded, without mismatched entries.
+  engine::Timeline timeline;
+  std::optional<engine::Divergence> divergence;  // The first entry that did not match.
+  std::optional<Property> claimed;               // The property in the schedule's `violates` field.
+  std::vector<Property> violated;                // In order of first occurrence.
+  std::vector<AdmittedWindow> admitted;          // The admitted windows that the run opens.
+  std::vector<std::string> view;  // The final objects, if ReplayRequest::step is set.
+  engine::Schedule recorded;      // The schedule re-recorded, without mismatched entries.
 };
 struct ReplayRequest {
   std::optional<size_t> step;  // Stop after this many entries and dump the objects.
@@ -199,7 +202,8 @@ struct ReplayRequest {
 // InvalidArgument, "file:line: expected ...", for an unknown design, option, property or initial
 // state; otherwise as Workbench::Make.
 absl::StatusOr<ReplayResult> ReplaySchedule(const LoadedScenario& scenario,
-                                            const ScheduleFile& file, const ReplayRequest& request);
+                                            const engine::ScheduleFile& file,
+                                            const ReplayRequest& request);
 
 }  // namespace model
 

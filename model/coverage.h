@@ -19,7 +19,7 @@
 
 #include "absl/container/flat_hash_map.h"
 #include "absl/strings/string_view.h"
-#include "model/engine/run.h"
+#include "engine/run.h"
 #include "model/passes/pass.h"
 #include "model/safety_records.h"
 #include "sim/state/truth.h"

@@ -30,11 +30,11 @@ CheckResult Explored(const std::string& name, bool journal, bool memo = true) {
 class CoverageTest : public testing::TestWithParam<const char*> {};
 
 // Returns the timeline's events other than rules.
-std::vector<std::string> WithoutRules(const Timeline& timeline) {
+std::vector<std::string> WithoutRules(const engine::Timeline& timeline) {
   std::vector<std::string> texts;
-  for (const TimelineStep& step : timeline.steps()) {
-    for (const Event& event : step.events()) {
-      if (event.kind() != Event::RULE) texts.push_back(event.text());
+  for (const engine::TimelineStep& step : timeline.steps()) {
+    for (const engine::Event& event : step.events()) {
+      if (event.kind() != engine::Event::RULE) texts.push_back(event.text());
     }
   }
   return texts;
@@ -63,8 +63,8 @@ void ExpectTheSame(const CheckResult& journaled, const CheckResult& silent) {
   }
   ASSERT_EQ(journaled.violations.size(), silent.violations.size());
   for (size_t i = 0; i < journaled.violations.size(); ++i) {
-    EXPECT_EQ(FormatSchedule(journaled.violations[i].schedule),
-              FormatSchedule(silent.violations[i].schedule));
+    EXPECT_EQ(engine::FormatSchedule(journaled.violations[i].schedule),
+              engine::FormatSchedule(silent.violations[i].schedule));
     EXPECT_EQ(WithoutRules(journaled.violations[i].timeline),
               WithoutRules(silent.violations[i].timeline));
   }

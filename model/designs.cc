@@ -2,7 +2,7 @@
 
 #include "absl/algorithm/container.h"
 #include "base/check.h"
-#include "model/engine/retake.h"
+#include "engine/retake.h"
 #include "model/properties/admitted.h"
 
 namespace model {
@@ -17,18 +17,19 @@ bool IsPossible(sim::Act act, const Contract& contract) {
 }
 
 // Executes step `at` of `replayed` again, up to the crash point `ordinal`, or to its end for 0.
-Retaken<sim::World> RetakeEntry(OperatorSystem& system, const Replayed<sim::World>& replayed,
-                                size_t at, uint32_t ordinal) {
+engine::Retaken<sim::World> RetakeEntry(OperatorSystem& system,
+                                        const engine::Replayed<sim::World>& replayed, size_t at,
+                                        uint32_t ordinal) {
   const sim::World& state = at == 0 ? *replayed.start : *replayed.steps[at - 1].state;
-  const PathEntry& entry = replayed.steps[at].entry;
+  const engine::PathEntry& entry = replayed.steps[at].entry;
   std::vector<OperatorSystem::Step> steps;
   system.Steps(state, steps);
   const auto step = absl::c_find_if(
       steps, [&](const auto& one) { return system.Label(state, one) == entry.step; });
   STOPGAP_CHECK(step != steps.end(), "a replayed step is no longer offered");
-  Picks picks;
-  for (const Choice& choice : entry.choices) picks.push_back({choice.point, choice.picked});
-  return Retake(system, state, *step, picks, ordinal, replayed.steps[at].faults);
+  engine::Picks picks;
+  for (const engine::Choice& choice : entry.choices) picks.push_back({choice.point, choice.picked});
+  return engine::Retake(system, state, *step, picks, ordinal, replayed.steps[at].faults);
 }
 
 }  // namespace
@@ -43,7 +44,7 @@ void AdaptUsers(const Contract& contract, sim::World& initial) {
 }
 
 std::vector<AdmittedWindow> WindowsOpenedBy(OperatorSystem& system,
-                                            const Replayed<sim::World>& replayed) {
+                                            const engine::Replayed<sim::World>& replayed) {
   std::vector<AdmittedWindow> opened;
   for (size_t at = 0; at < replayed.steps.size(); ++at) {
     const auto retaken =
@@ -59,8 +60,8 @@ std::vector<AdmittedWindow> WindowsOpenedBy(OperatorSystem& system,
   return opened;
 }
 
-Path WithStopIn(AdmittedWindow window, OperatorSystem& system, Path path) {
-  const Replayed<sim::World> replayed = Replay(system, path);
+engine::Path WithStopIn(AdmittedWindow window, OperatorSystem& system, engine::Path path) {
+  const engine::Replayed<sim::World> replayed = engine::Replay(system, path);
   for (uint32_t ordinal = 1;; ++ordinal) {
     const auto stopped = RetakeEntry(system, replayed, path.entries.size() - 1, ordinal);
     STOPGAP_CHECK(stopped.crash_taken, "no crash point follows the write that opens a window");

@@ -8,7 +8,7 @@
 
 #include <vector>
 
-#include "model/engine/replay.h"
+#include "engine/replay.h"
 #include "model/passes/contract.h"
 #include "model/system.h"
 
@@ -20,10 +20,10 @@ void AdaptUsers(const Contract& contract, sim::World& initial);
 
 // Returns the admitted windows that the steps of `replayed` open, in order of first occurrence.
 std::vector<AdmittedWindow> WindowsOpenedBy(OperatorSystem& system,
-                                            const Replayed<sim::World>& replayed);
+                                            const engine::Replayed<sim::World>& replayed);
 
 // Returns `path`, whose last step must open `window`, with a stop after the write that opens it.
-Path WithStopIn(AdmittedWindow window, OperatorSystem& system, Path path);
+engine::Path WithStopIn(AdmittedWindow window, OperatorSystem& system, engine::Path path);
 
 }  // namespace model
 

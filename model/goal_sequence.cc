@@ -5,8 +5,8 @@
 #include <string>
 #include <utility>
 
-#include "model/engine/explorer.h"
-#include "model/engine/retake.h"
+#include "engine/explorer.h"
+#include "engine/retake.h"
 
 namespace model {
 namespace {
@@ -15,12 +15,12 @@ namespace {
 struct Transition {
   std::shared_ptr<const Transition> previous;
   OperatorSystem::Step step;
-  Picks picks = {};
+  engine::Picks picks = {};
   uint32_t crash_point = 0;  // 0 if the step completes.
 };
 
 // Executes a transition and collects its goals, choice points and affordable crashes.
-struct TransitionRun final : CrashSink<sim::World> {
+struct TransitionRun final : engine::CrashSink<sim::World> {
   struct Crash {
     uint32_t ordinal;
     uint32_t faults;
@@ -34,7 +34,7 @@ struct TransitionRun final : CrashSink<sim::World> {
     end = system.Execute(from, transition.step, run);
   }
 
-  bool Take(const CrashOffer<sim::World>& offer) override {
+  bool Take(const engine::CrashOffer<sim::World>& offer) override {
     // A crash before the last pick belongs to the run without that pick.
     if (stop_at == 0 && offer.faults <= faults_max && run.picks_made() == run.picks_given()) {
       crashes.push_back({offer.ordinal, offer.faults, offer.make()});
@@ -44,8 +44,8 @@ struct TransitionRun final : CrashSink<sim::World> {
 
   const uint32_t stop_at;
   const uint32_t faults_max;
-  FindingList found;
-  StepRun<sim::World> run;
+  engine::FindingList found;
+  engine::StepRun<sim::World> run;
   std::vector<Crash> crashes;
   std::optional<sim::World> end;
 };
@@ -62,31 +62,31 @@ class GoalProduct {
     std::shared_ptr<const Transition> last = nullptr;
   };
   struct Step {
-    StepTraits traits;
+    engine::StepTraits traits;
     State next;
   };
 
   GoalProduct(OperatorSystem& system, const std::vector<uint32_t>& goals,
-              const ExploreOptions& bounds)
+              const engine::ExploreOptions& bounds)
       : system_(system), goals_(goals), bounds_(bounds) {}
 
   std::vector<State> Initial() { return {{.world = system_.Initial()[0]}}; }
-  Key128 Key(const State& state) {
-    const Key128 key = system_.Key(state.world);
+  engine::Key128 Key(const State& state) {
+    const engine::Key128 key = system_.Key(state.world);
     return {key.hi, key.lo + state.reached};
   }
   std::string Label(const State&, const Step&) { return "transition"; }
-  std::optional<State> Execute(const State&, const Step& step, StepRun<State>&) {
+  std::optional<State> Execute(const State&, const Step& step, engine::StepRun<State>&) {
     return step.next;
   }
   size_t PropertyCount() { return 1; }
   size_t GoalCount() { return 0; }
 
   // Reports the last goal as a violation, which stops the search.
-  StateStatus Check(const State& state, Visit& visit) {
+  engine::StateStatus Check(const State& state, engine::Visit& visit) {
     if (state.reached > furthest_.reached) furthest_ = state;
     if (state.reached == goals_.size()) visit.Violate(0, [] { return std::string(); });
-    return StateStatus::kSettled;
+    return engine::StateStatus::kSettled;
   }
 
   void Steps(const State& state, std::vector<Step>& steps) {
@@ -109,13 +109,13 @@ class GoalProduct {
 
  private:
   bool IsAtNextGoal(const State& state) {
-    FindingList found;
-    Visit visit(found, /*node=*/0, state.faults);
+    engine::FindingList found;
+    engine::Visit visit(found, /*node=*/0, state.faults);
     system_.Check(state.world, visit);
     return ReachedAfter(state, found) > state.reached;
   }
 
-  size_t ReachedAfter(const State& state, const FindingList& found) const {
+  size_t ReachedAfter(const State& state, const engine::FindingList& found) const {
     size_t reached = state.reached;
     for (const uint32_t goal : found.goals) {
       if (reached < goals_.size() && goal == goals_[reached]) ++reached;
@@ -160,20 +160,20 @@ class GoalProduct {
 
   OperatorSystem& system_;
   const std::vector<uint32_t>& goals_;
-  const ExploreOptions& bounds_;
+  const engine::ExploreOptions& bounds_;
   State furthest_;
 };
 
 // Executes the transitions up to `last` again to obtain their labels.
-Path PathEndingIn(OperatorSystem& system, const Transition* last) {
+engine::Path PathEndingIn(OperatorSystem& system, const Transition* last) {
   std::vector<const Transition*> transitions;
   for (; last != nullptr; last = last->previous.get()) transitions.push_back(last);
   std::reverse(transitions.begin(), transitions.end());
-  Path path;
+  engine::Path path;
   sim::World world = system.Initial()[0];
   uint32_t faults = 0;
   for (const Transition* one : transitions) {
-    auto taken = Retake(system, world, one->step, one->picks, one->crash_point, faults);
+    auto taken = engine::Retake(system, world, one->step, one->picks, one->crash_point, faults);
     path.entries.push_back({.step = system.Label(world, one->step),
                             .choices = std::move(taken.choices),
                             .crash_point = {one->crash_point, std::move(taken.crash_label)},
@@ -187,13 +187,14 @@ Path PathEndingIn(OperatorSystem& system, const Transition* last) {
 }  // namespace
 
 GoalSequence FindGoalSequence(OperatorSystem& system, const std::vector<uint32_t>& goals,
-                              ExploreOptions bounds) {
+                              engine::ExploreOptions bounds) {
   bounds.stop_at_first = true;
   GoalProduct product(system, goals, bounds);
   GoalSequence found;
-  found.ended = Explorer<GoalProduct>(product, bounds).Explore().ended;
+  found.ended = engine::Explorer<GoalProduct>(product, bounds).Explore().ended;
   // The product applies the fault bound itself, so the engine cannot see that it did.
-  if (IsComplete(found.ended) && bounds.faults_max != kNoLimit) found.ended = Ended::kFaultBound;
+  if (engine::IsComplete(found.ended) && bounds.faults_max != engine::kNoLimit)
+    found.ended = engine::Ended::kFaultBound;
   found.reached = product.furthest().reached;
   if (found.reached == goals.size())
     found.path = PathEndingIn(system, product.furthest().last.get());

@@ -11,23 +11,23 @@
 #include <optional>
 #include <vector>
 
-#include "model/engine/exploration.h"
-#include "model/engine/path.h"
+#include "engine/exploration.h"
+#include "engine/path.h"
 #include "model/system.h"
 
 namespace model {
 
 struct GoalSequence {
-  std::optional<Path>
+  std::optional<engine::Path>
       path;            // Has the fewest faults, then the fewest steps. Nullopt if none exists.
   size_t reached = 0;  // The most goals that any explored execution reached.
-  Ended ended = Ended::kExhaustive;  // The reason the search ended.
+  engine::Ended ended = engine::Ended::kExhaustive;  // The reason the search ended.
 };
 
 // Searches `system` within `bounds` for `goals`, which are numbered as in Goals. One step may reach
 // several of them.
 GoalSequence FindGoalSequence(OperatorSystem& system, const std::vector<uint32_t>& goals,
-                              ExploreOptions bounds);
+                              engine::ExploreOptions bounds);
 
 }  // namespace model
 

@@ -9,10 +9,10 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "engine/replay.h"
+#include "engine/retake.h"
+#include "engine/schedule.h"
 #include "model/check.h"
-#include "model/engine/replay.h"
-#include "model/engine/retake.h"
-#include "model/engine/schedule.h"
 #include "model/scenarios/scenario.h"
 #include "model/timeline.h"
 
@@ -67,21 +67,21 @@ Pair& PairOf(size_t index) {
 }
 
 // Executes `step` with a random choice and crash point.
-Retaken<State> TakeAny(OperatorSystem& system, const State& state, const Step& step,
-                       uint32_t faults, PathEntry& entry) {
-  const Retaken<State> fault_free = Retake(system, state, step, {}, 0, faults);
-  Picks picks;
+engine::Retaken<State> TakeAny(OperatorSystem& system, const State& state, const Step& step,
+                               uint32_t faults, engine::PathEntry& entry) {
+  const engine::Retaken<State> fault_free = engine::Retake(system, state, step, {}, 0, faults);
+  engine::Picks picks;
   if (!fault_free.options.empty() && *rc::gen::inRange(0, 3) == 0) {
     const auto point = *rc::gen::inRange<uint32_t>(0, fault_free.options.size());
     picks = {{point, *rc::gen::inRange<uint32_t>(1, fault_free.options[point])}};
   }
   const auto crash_point = *rc::gen::weightedOneOf<uint32_t>(
       {{3, rc::gen::just(uint32_t{0})}, {1, rc::gen::inRange<uint32_t>(1, 9)}});
-  Retaken<State> retaken = Retake(system, state, step, picks, crash_point, faults);
+  engine::Retaken<State> retaken = engine::Retake(system, state, step, picks, crash_point, faults);
   if (crash_point != 0 && retaken.crash_taken) {
     entry.crash_point = {crash_point, retaken.crash_label};
   } else if (crash_point != 0) {
-    retaken = Retake(system, state, step, picks, 0, faults);
+    retaken = engine::Retake(system, state, step, picks, 0, faults);
   }
   entry.choices = retaken.choices;
   return retaken;
@@ -89,10 +89,10 @@ Retaken<State> TakeAny(OperatorSystem& system, const State& state, const Step& s
 
 // An execution of at most kEntriesMax entries, with its events and violations.
 struct Recorded {
-  Path path;
-  std::vector<PartDigests> parts;
+  engine::Path path;
+  std::vector<engine::PartDigests> parts;
   std::vector<std::string> events;
-  std::vector<Finding> findings;
+  std::vector<engine::Finding> findings;
 };
 
 Recorded AnyRun(OperatorSystem& system) {
@@ -105,16 +105,16 @@ Recorded AnyRun(OperatorSystem& system) {
     system.Steps(state, steps);
     if (steps.empty()) break;
     const Step& step = steps[*rc::gen::inRange<size_t>(0, steps.size())];
-    PathEntry entry;
+    engine::PathEntry entry;
     entry.step = system.Label(state, step);
-    Retaken<State> taken = TakeAny(system, state, step, faults, entry);
+    engine::Retaken<State> taken = TakeAny(system, state, step, faults, entry);
     if (!taken.state) break;
     state = *std::move(taken.state);
     faults = taken.faults;
     entry.key = system.Key(state);
     run.parts.push_back(system.Parts(state));
     run.path.entries.push_back(std::move(entry));
-    for (const Event& event : taken.events) run.events.push_back(event.ShortDebugString());
+    for (const engine::Event& event : taken.events) run.events.push_back(event.ShortDebugString());
     run.findings.insert(run.findings.end(), taken.findings.begin(), taken.findings.end());
   }
   return run;
@@ -124,26 +124,27 @@ RC_GTEST_PROP(OperatorReplayTest, ARecordedRunReplaysToTheSameRun, ()) {
   Pair& pair = PairOf(*rc::gen::inRange<size_t>(0, std::size(kScenarios)));
   const Recorded run = AnyRun(pair.recording.system);
   RC_CLASSIFY(run.path.entries.size() >= kEntriesMax / 2, "at least half as long as can be");
-  const std::string text = FormatSchedule({.scenario = pair.scenario.path,
-                                           .scenario_sha256 = pair.scenario.sha256,
-                                           .design = "current",
-                                           .options = {},
-                                           .violates = "",
-                                           .path = run.path,
-                                           .parts = run.parts});
-  const auto read = ParseSchedule(text, "recorded");
+  const std::string text = engine::FormatSchedule({.scenario = pair.scenario.path,
+                                                   .scenario_sha256 = pair.scenario.sha256,
+                                                   .design = "current",
+                                                   .options = {},
+                                                   .violates = "",
+                                                   .path = run.path,
+                                                   .parts = run.parts});
+  const auto read = engine::ParseSchedule(text, "recorded");
   RC_ASSERT(read.ok());
 
-  const Replayed<State> replayed = Replay(pair.replaying.system, read->schedule.path);
+  const engine::Replayed<State> replayed =
+      engine::Replay(pair.replaying.system, read->schedule.path);
   RC_ASSERT(!replayed.divergence);
   RC_ASSERT(!replayed.first_other_key);
   RC_ASSERT(replayed.path() == run.path);
-  std::vector<PartDigests> parts;
+  std::vector<engine::PartDigests> parts;
   std::vector<std::string> events;
-  std::vector<Finding> findings;
+  std::vector<engine::Finding> findings;
   for (const auto& step : replayed.steps) {
     parts.push_back(step.parts);
-    for (const Event& event : step.events) events.push_back(event.ShortDebugString());
+    for (const engine::Event& event : step.events) events.push_back(event.ShortDebugString());
     findings.insert(findings.end(), step.findings.begin(), step.findings.end());
   }
   RC_ASSERT(parts == run.parts);

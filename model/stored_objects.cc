@@ -18,11 +18,11 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "base/status_macros.h"
+#include "engine/explorer.h"
 #include "lifecycle/api/fields.h"
 #include "lifecycle/api/json.h"
 #include "lifecycle/api/kind.h"
 #include "model/check.h"
-#include "model/engine/explorer.h"
 #include "model/scenarios/scenario.h"
 #include "model/system.h"
 
@@ -73,13 +73,13 @@ class Watched {
   Watched(OperatorSystem& system, Objects& objects) : system_(system), objects_(objects) {}
 
   std::vector<State> Initial() { return system_.Initial(); }
-  Key128 Key(const State& state) { return system_.Key(state); }
+  engine::Key128 Key(const State& state) { return system_.Key(state); }
   void Steps(const State& state, std::vector<Step>& steps) { system_.Steps(state, steps); }
   std::string Label(const State& state, const Step& step) { return system_.Label(state, step); }
-  std::optional<State> Execute(const State& state, const Step& step, StepRun<State>& run) {
+  std::optional<State> Execute(const State& state, const Step& step, engine::StepRun<State>& run) {
     return system_.Execute(state, step, run);
   }
-  StateStatus Check(const State& state, Visit& visit) {
+  engine::StateStatus Check(const State& state, engine::Visit& visit) {
     for (const sim::Entry& entry : state.objects) {
       if (api::IsCustom(entry.object->key.kind) || !seen_.insert(entry.object).second) continue;
       std::set<std::string> shape;
@@ -106,7 +106,7 @@ absl::Status Collect(const LoadedScenario& scenario, Objects& objects) {
   options.states_max = 300;
   ASSIGN_OR_RETURN(std::unique_ptr<Workbench> bench, Workbench::Make(scenario, options));
   Watched watched(bench->system(), objects);
-  Explorer<Watched>(watched, BoundsOf(scenario, options)).Explore();
+  engine::Explorer<Watched>(watched, BoundsOf(scenario, options)).Explore();
   return absl::OkStatus();
 }
 

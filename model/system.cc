@@ -9,11 +9,11 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "base/check.h"
+#include "engine/retake.h"
 #include "lifecycle/api/kind.h"
 #include "lifecycle/api/migration.pb.h"
 #include "lifecycle/api/time_fields.h"
 #include "model/contracts/contracts.h"
-#include "model/engine/retake.h"
 #include "model/passes/releases.h"
 #include "model/properties/findings.h"
 #include "model/properties/properties.h"
@@ -76,7 +76,7 @@ OperatorSystem::OperatorSystem(sim::World initial, PassRunner& runner, const sim
   };
 }
 
-Key128 OperatorSystem::Key(const State& state) {
+engine::Key128 OperatorSystem::Key(const State& state) {
   const base::Hash128 hash = sim::StateKey(state, options_.digest);
   return {hash.hi, hash.lo};
 }
@@ -161,8 +161,8 @@ std::string OperatorSystem::DescribeDifference(const State& first,
                                       absl::StrJoin(apart, ", "));
 }
 
-PartDigests OperatorSystem::Parts(const State& state) const {
-  PartDigests parts;
+engine::PartDigests OperatorSystem::Parts(const State& state) const {
+  engine::PartDigests parts;
   for (const auto& [name, digest] : sim::PartDigests(state, options_.digest)) {
     parts.push_back({name, absl::StrCat(absl::Hex(digest.hi >> 32, absl::kZeroPad8))});
   }
@@ -241,7 +241,7 @@ std::string OperatorSystem::About(const State& state, const Step& step) const {
 }
 
 std::optional<sim::World> OperatorSystem::Execute(const State& state, const Step& step,
-                                                  StepRun<State>& run) {
+                                                  engine::StepRun<State>& run) {
   if (step.pass) return RunPass(state, step.id, run);
   sim::World next = state;
   actors_.Take(next, *step.world);
@@ -269,7 +269,7 @@ std::optional<sim::World> OperatorSystem::Execute(const State& state, const Step
   return next;
 }
 
-sim::World OperatorSystem::RunPass(const State& state, PassId id, StepRun<State>& run) {
+sim::World OperatorSystem::RunPass(const State& state, PassId id, engine::StepRun<State>& run) {
   PassRecord record = runner_.Record(state, id, &run);
   Findings findings(run);
   if (options_.comparer != nullptr) options_.comparer->CompareAll(run.Describing());
@@ -305,29 +305,30 @@ sim::World OperatorSystem::RunPass(const State& state, PassId id, StepRun<State>
   return runner_.NextState(std::move(record));
 }
 
-StateStatus OperatorSystem::Check(const State& state, Visit& visit) {
+engine::StateStatus OperatorSystem::Check(const State& state, engine::Visit& visit) {
   Findings findings(visit);
   CheckState(state, findings, runner_.contract());
   ReachPhases(state, visit);
-  if (options_.growth != nullptr && visit.node() != kNoNode) options_.growth->See(state);
+  if (options_.growth != nullptr && visit.node() != engine::kNoNode) options_.growth->See(state);
   const bool ended = HasEnded(state, options_.operations, options_.readings);
   if (options_.probe) {
     const Probe probe = ProbeState(state, visit);
     if (options_.comparer != nullptr) {
-      options_.comparer->CompareAll(visit.node() == kNoNode);
+      options_.comparer->CompareAll(visit.node() == engine::kNoNode);
       options_.comparer->OfState(state, findings);
     }
-    if (visit.node() != kNoNode) {
+    if (visit.node() != engine::kNoNode) {
       if (observations_.probes.size() <= visit.node())
         observations_.probes.resize(visit.node() + 1);
       observations_.probes[visit.node()] = probe;
     }
   }
-  if (ended) return StateStatus::kSettled;
+  if (ended) return engine::StateStatus::kSettled;
   if (state.truth.apply_claims > 0 && !AccountOpen(state) && !DecisionOpen(state)) {
-    return StateStatus::kSettled;
+    return engine::StateStatus::kSettled;
   }
-  return WaitsForPeople(state, actors_) ? StateStatus::kWaiting : StateStatus::kOpen;
+  return WaitsForPeople(state, actors_) ? engine::StateStatus::kWaiting
+                                        : engine::StateStatus::kOpen;
 }
 
 OperatorSystem::FirstPass OperatorSystem::FirstPassOf(const State& state, PassId id,
@@ -340,7 +341,7 @@ OperatorSystem::FirstPass OperatorSystem::FirstPassOf(const State& state, PassId
   return {id, CheckPass(record, findings, {.probe = true}).verdicts, StoredAWrite(record)};
 }
 
-Probe OperatorSystem::ProbeState(const State& state, Visit& visit) {
+Probe OperatorSystem::ProbeState(const State& state, engine::Visit& visit) {
   Probe probe;
   Findings findings(visit);
   for (size_t process = 0; process < state.processes.size(); ++process) {
@@ -376,7 +377,7 @@ uint32_t OperatorSystem::NumberOf(const NextConclusion& next) {
 void OperatorSystem::NoteUnknownOutcome(const State& state, const std::string& operation,
                                         uint32_t node) {
   const sim::OperationTruth* doubted = state.truth.operations.Get(operation);
-  if (doubted == nullptr || node == kNoNode) return;
+  if (doubted == nullptr || node == engine::kNoNode) return;
   std::vector<UnknownOutcome>& ends = observations_.doubts[sim::ViewDigest(state, options_.digest)];
   std::string end = EndOf(state, *doubted);
   const bool known = std::any_of(ends.begin(), ends.end(),
@@ -384,9 +385,9 @@ void OperatorSystem::NoteUnknownOutcome(const State& state, const std::string& o
   if (!known) ends.push_back({std::move(end), node});
 }
 
-std::vector<NextPass> OperatorSystem::DescribeProbe(const State& state) {
+std::vector<engine::NextPass> OperatorSystem::DescribeProbe(const State& state) {
   constexpr absl::string_view kOfVerdict = "verdict ";
-  std::vector<NextPass> passes;
+  std::vector<engine::NextPass> passes;
   for (size_t process = 0; process < state.processes.size(); ++process) {
     if (!state.processes[process].running) continue;
     const sim::World fresh = Stopped(state, process, options_.digest);
@@ -394,16 +395,17 @@ std::vector<NextPass> OperatorSystem::DescribeProbe(const State& state) {
       Step step;
       step.pass = true;
       step.id = {process, work};
-      const Retaken<State> retaken = Retake(*this, fresh, step, {}, 0, /*faults=*/1);
-      NextPass pass;
+      const engine::Retaken<State> retaken =
+          engine::Retake(*this, fresh, step, {}, 0, /*faults=*/1);
+      engine::NextPass pass;
       pass.set_step(Label(fresh, step));
       pass.set_about(About(fresh, step));
-      for (const Event& event : retaken.events) *pass.add_events() = event;
+      for (const engine::Event& event : retaken.events) *pass.add_events() = event;
       for (const uint32_t goal : retaken.goals) {
         const std::string& name = goals_.NameOf(goal);
         if (absl::StartsWith(name, kOfVerdict)) pass.add_concludes(name.substr(kOfVerdict.size()));
       }
-      for (PropertyViolation& violation : ViolationsOf(retaken.findings, false)) {
+      for (engine::PropertyViolation& violation : ViolationsOf(retaken.findings, false)) {
         *pass.add_violations() = std::move(violation);
       }
       passes.push_back(std::move(pass));
@@ -412,7 +414,7 @@ std::vector<NextPass> OperatorSystem::DescribeProbe(const State& state) {
   return passes;
 }
 
-void OperatorSystem::ReachPhases(const State& state, Visit& visit) {
+void OperatorSystem::ReachPhases(const State& state, engine::Visit& visit) {
   if (state.truth.apply_claims >= options_.operations && !AccountOpen(state)) {
     if (const auto goal = goals_.OfName(kLastOperation)) visit.Reach(*goal);
   }
@@ -431,7 +433,8 @@ void OperatorSystem::ReachPhases(const State& state, Visit& visit) {
   }
 }
 
-void OperatorSystem::ReachLogLoss(const State& state, const sim::Entry& entry, Visit& visit) {
+void OperatorSystem::ReachLogLoss(const State& state, const sim::Entry& entry,
+                                  engine::Visit& visit) {
   const auto& pod = entry.object->As<lifecycle::api::Pod>();
   const auto log = state.logs.find(pod.metadata().uid());
   if (log == state.logs.end() || !log->second.lost) return;

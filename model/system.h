@@ -16,11 +16,11 @@
 #include <vector>
 
 #include "absl/container/inlined_vector.h"
+#include "engine/key.h"
+#include "engine/part.h"
+#include "engine/run.h"
+#include "engine/system.h"
 #include "model/coverage.h"
-#include "model/engine/key.h"
-#include "model/engine/part.h"
-#include "model/engine/run.h"
-#include "model/engine/system.h"
 #include "model/growth.h"
 #include "model/passes/pass.h"
 #include "model/passes/windows.h"
@@ -74,7 +74,7 @@ class OperatorSystem {
  public:
   using State = sim::World;
   struct Step {
-    StepTraits traits;
+    engine::StepTraits traits;
     bool pass = false;
     PassId id;                                    // Set if `pass`.
     std::shared_ptr<const sim::WorldStep> world;  // Set unless `pass`.
@@ -98,7 +98,7 @@ class OperatorSystem {
                  const Goals& goals, Options options);
 
   std::vector<State> Initial() { return {initial_}; }
-  Key128 Key(const State& state);
+  engine::Key128 Key(const State& state);
   // Hashes the stored objects and their exact relative times. For this and the related members,
   // see engine/merge_check.h.
   uint64_t ExactFingerprint(const State& state) const;
@@ -106,7 +106,7 @@ class OperatorSystem {
   std::string PropertyName(uint32_t property) const;
   bool IsSampled(uint32_t property) const;
   // Returns per-component hashes, so that a replay can report how a state has changed.
-  PartDigests Parts(const State& state) const;
+  engine::PartDigests Parts(const State& state) const;
   bool IsRenamed(const State& first, const State& merged_state) const;
   std::string DescribeDifference(const State& first, const State& merged_state) const;
   void Steps(const State& state, std::vector<Step>& steps);
@@ -115,8 +115,8 @@ class OperatorSystem {
   // of a pass, such as "schema/a", and "" for other steps.
   std::string Who(const State& state, const Step& step) const;
   std::string About(const State& state, const Step& step) const;
-  std::optional<State> Execute(const State& state, const Step& step, StepRun<State>& run);
-  StateStatus Check(const State& state, Visit& visit);
+  std::optional<State> Execute(const State& state, const Step& step, engine::StepRun<State>& run);
+  engine::StateStatus Check(const State& state, engine::Visit& visit);
   size_t PropertyCount() const { return kPropertyCount; }
   size_t GoalCount() const { return goals_.size(); }
 
@@ -124,7 +124,7 @@ class OperatorSystem {
   Observations& observations() { return observations_; }
 
   // Returns the first pass over each resource after a restart in `state`.
-  std::vector<NextPass> DescribeProbe(const State& state);
+  std::vector<engine::NextPass> DescribeProbe(const State& state);
 
   // If a process has nothing to lose in a restart, its probe is the same pass as its step. While
   // `skip` is set, such a probe takes its result from the step, unless that violated a property.
@@ -143,11 +143,11 @@ class OperatorSystem {
   };
   FirstPass FirstPassOf(const State& state, PassId id, Findings& findings);
   void NoteUnknownOutcome(const State& state, const std::string& operation, uint32_t node);
-  State RunPass(const State& state, PassId id, StepRun<State>& run);
-  Probe ProbeState(const State& state, Visit& visit);
+  State RunPass(const State& state, PassId id, engine::StepRun<State>& run);
+  Probe ProbeState(const State& state, engine::Visit& visit);
   uint32_t NumberOf(const NextConclusion& next);
-  void ReachPhases(const State& state, Visit& visit);
-  void ReachLogLoss(const State& state, const sim::Entry& entry, Visit& visit);
+  void ReachPhases(const State& state, engine::Visit& visit);
+  void ReachLogLoss(const State& state, const sim::Entry& entry, engine::Visit& visit);
 
   const sim::World initial_;
   PassRunner& runner_;

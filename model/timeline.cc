@@ -64,10 +64,11 @@ void AddObject(const sim::Entry& entry, std::vector<std::string>& lines) {
 
 }  // namespace
 
-std::vector<PropertyViolation> ViolationsOf(const std::vector<Finding>& findings, bool of_state) {
-  std::vector<PropertyViolation> all;
-  for (const Finding& finding : findings) {
-    PropertyViolation violation;
+std::vector<engine::PropertyViolation> ViolationsOf(const std::vector<engine::Finding>& findings,
+                                                    bool of_state) {
+  std::vector<engine::PropertyViolation> all;
+  for (const engine::Finding& finding : findings) {
+    engine::PropertyViolation violation;
     violation.set_property(std::string(InfoOf(static_cast<Property>(finding.property)).name));
     violation.set_text(api::WithShortDigests(finding.text));
     violation.set_event(of_state ? -1 : static_cast<int32_t>(finding.after) - 1);
@@ -84,7 +85,7 @@ void Append(const std::vector<typename Messages::value_type>& from, Messages* in
 }
 
 // Describes the fault that a choice injects.
-std::string DescribeChoice(const Choice& choice) {
+std::string DescribeChoice(const engine::Choice& choice) {
   const std::string what = absl::StrCat("\"", choice.label, "\"");
   const std::pair<absl::string_view, std::string> kDescriptions[] = {
       {WriteFaultName(WriteFault::kConflict), absl::StrCat(what, " fails with a conflict")},
@@ -108,7 +109,7 @@ std::string DescribeChoice(const Choice& choice) {
 }
 
 // "the process stops right after it creates the Job", from "stop after job-created job/a".
-std::string DescribeCrashPoint(const std::string& label, const std::vector<Event>& events) {
+std::string DescribeCrashPoint(const std::string& label, const std::vector<engine::Event>& events) {
   absl::string_view rest = label;
   const bool after = absl::ConsumePrefix(&rest, "stop after ");
   if (!after && !absl::ConsumePrefix(&rest, "stop before ")) return label;
@@ -126,11 +127,11 @@ std::string DescribeCrashPoint(const std::string& label, const std::vector<Event
 }
 
 // Describes the faults injected in a step. A step that is itself a fault contributes its label.
-std::vector<std::string> FaultsOf(const PathEntry& entry, const std::vector<Event>& events,
-                                  bool step_is_fault) {
+std::vector<std::string> FaultsOf(const engine::PathEntry& entry,
+                                  const std::vector<engine::Event>& events, bool step_is_fault) {
   std::vector<std::string> faults;
   if (step_is_fault) faults.push_back(entry.step);
-  for (const Choice& choice : entry.choices) faults.push_back(DescribeChoice(choice));
+  for (const engine::Choice& choice : entry.choices) faults.push_back(DescribeChoice(choice));
   if (entry.crash_point.ordinal != 0)
     faults.push_back(DescribeCrashPoint(entry.crash_point.label, events));
   return faults;
@@ -138,19 +139,19 @@ std::vector<std::string> FaultsOf(const PathEntry& entry, const std::vector<Even
 
 }  // namespace
 
-Timeline TimelineOf(const Replayed<sim::World>& replayed) {
-  Timeline timeline;
+engine::Timeline TimelineOf(const engine::Replayed<sim::World>& replayed) {
+  engine::Timeline timeline;
   if (!replayed.start) return timeline;
   const int64_t began = replayed.start->now_ms;
-  std::vector<Fact> stored = StoredFacts(*replayed.start, began);
-  std::vector<Fact> truth = TrueFacts(*replayed.start);
+  std::vector<engine::Fact> stored = StoredFacts(*replayed.start, began);
+  std::vector<engine::Fact> truth = TrueFacts(*replayed.start);
   Append(stored, timeline.mutable_stored());
   Append(truth, timeline.mutable_truth());
   Append(ViolationsOf(replayed.start_findings, true), timeline.mutable_violations());
   uint32_t faults = 0;
   int64_t now = began;
   for (const auto& step : replayed.steps) {
-    TimelineStep* described = timeline.add_steps();
+    engine::TimelineStep* described = timeline.add_steps();
     described->set_step(step.entry.step);
     described->set_who(step.who);
     described->set_about(step.about);
@@ -166,8 +167,8 @@ Timeline TimelineOf(const Replayed<sim::World>& replayed) {
     Append(ViolationsOf(step.state_findings, true), described->mutable_violations());
     if (!step.state) continue;
     now = step.state->now_ms;
-    std::vector<Fact> stored_now = StoredFacts(*step.state, began);
-    std::vector<Fact> truth_now = TrueFacts(*step.state);
+    std::vector<engine::Fact> stored_now = StoredFacts(*step.state, began);
+    std::vector<engine::Fact> truth_now = TrueFacts(*step.state);
     Append(ChangedFacts(stored, stored_now), described->mutable_stored());
     Append(ChangedFacts(truth, truth_now), described->mutable_truth());
     stored = std::move(stored_now);

@@ -6,17 +6,18 @@
 #include <string>
 #include <vector>
 
-#include "model/engine/replay.h"
-#include "model/engine/timeline.pb.h"
+#include "engine/replay.h"
+#include "engine/timeline.pb.h"
 #include "sim/state/world.h"
 
 namespace model {
 
 // Returns the timeline of a replay. Deterministic.
-Timeline TimelineOf(const Replayed<sim::World>& replayed);
+engine::Timeline TimelineOf(const engine::Replayed<sim::World>& replayed);
 
 // Converts findings to protos. Set `of_state` if they come from a state rather than a step.
-std::vector<PropertyViolation> ViolationsOf(const std::vector<Finding>& findings, bool of_state);
+std::vector<engine::PropertyViolation> ViolationsOf(const std::vector<engine::Finding>& findings,
+                                                    bool of_state);
 
 // Returns the state visible to a controller as lines: objects in JSON, logs and stale caches.
 std::vector<std::string> DescribeView(const sim::World& world);

@@ -8,16 +8,16 @@
 namespace model {
 namespace {
 
-Fact Is(const char* of, const char* is) {
-  Fact fact;
+engine::Fact Is(const char* of, const char* is) {
+  engine::Fact fact;
   fact.set_of(of);
   fact.set_is(is);
   return fact;
 }
 
-std::string TextOf(const std::vector<Fact>& facts) {
+std::string TextOf(const std::vector<engine::Fact>& facts) {
   std::string text;
-  for (const Fact& fact : facts) text += fact.of() + "=" + fact.is() + ";";
+  for (const engine::Fact& fact : facts) text += fact.of() + "=" + fact.is() + ";";
   return text;
 }
 
@@ -33,19 +33,19 @@ TEST(TimelineTest, RecordsActorsFaultsAndStateChanges) {
   ASSERT_TRUE(scenario.ok()) << scenario.status();
   const auto bench = Workbench::Make(*scenario, CheckOptions{});
   ASSERT_TRUE(bench.ok()) << bench.status();
-  Path path;
+  engine::Path path;
   path.entries.push_back(
       {"pass schema/a of manager", {}, {2, "stop after finalizer-added schema/a"}, {}});
   path.entries.push_back({"pass schema/a of manager", {}, {}, {}});
-  const Timeline timeline = TimelineOf(Replay((*bench)->system(), path));
+  const engine::Timeline timeline = TimelineOf(engine::Replay((*bench)->system(), path));
   ASSERT_EQ(timeline.steps_size(), 2);
-  const TimelineStep& stopped = timeline.steps(0);
+  const engine::TimelineStep& stopped = timeline.steps(0);
   EXPECT_EQ(stopped.who(), "manager");
   EXPECT_EQ(stopped.about(), "schema/a");
   ASSERT_EQ(stopped.faults_size(), 1);
   EXPECT_EQ(stopped.faults(0), "the process stops right after it adds its finalizer");
-  const std::vector<Fact> stored(timeline.steps(1).stored().begin(),
-                                 timeline.steps(1).stored().end());
+  const std::vector<engine::Fact> stored(timeline.steps(1).stored().begin(),
+                                         timeline.steps(1).stored().end());
   EXPECT_NE(TextOf(stored).find("claim=Apply, nothing dispatched;"), std::string::npos)
       << TextOf(stored);
 }

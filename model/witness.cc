@@ -6,8 +6,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "base/status_macros.h"
-#include "model/engine/explorer.h"
-#include "model/engine/replay.h"
+#include "engine/explorer.h"
+#include "engine/replay.h"
 #include "model/goal_sequence.h"
 #include "model/scenarios/goals.h"
 #include "model/scenarios/scenario.pb.h"
@@ -37,8 +37,8 @@ absl::StatusOr<Witness> FindWitness(const LoadedScenario& scenario, const CheckO
   OperatorSystem& system = bench->system();
   std::vector<uint32_t> numbers;
   for (const std::string& goal : goals) numbers.push_back(*bench->goals().OfName(goal));
-  ExploreOptions bounds = BoundsOf(with_goals, options);
-  if (!options.faults_max && bounds.faults_max != kNoLimit) {
+  engine::ExploreOptions bounds = BoundsOf(with_goals, options);
+  if (!options.faults_max && bounds.faults_max != engine::kNoLimit) {
     // The goal search has a single budget, which must cover the gate's extra crash.
     bounds.faults_max = std::max(bounds.faults_max * static_cast<uint32_t>(goals.size()),
                                  bounds.faults_max + (bounds.extra_crash ? 1 : 0));
@@ -46,8 +46,9 @@ absl::StatusOr<Witness> FindWitness(const LoadedScenario& scenario, const CheckO
   const GoalSequence found = FindGoalSequence(system, numbers, bounds);
   Witness witness{.reached = found.reached, .ended = found.ended, .faults_max = bounds.faults_max};
   if (!found.path) return witness;
-  const Path& path = *found.path;
-  witness.schedule = Recorded(scenario, options, path, Replay(system, path), /*violates=*/"");
+  const engine::Path& path = *found.path;
+  witness.schedule =
+      Recorded(scenario, options, path, engine::Replay(system, path), /*violates=*/"");
   return witness;
 }
 
@@ -55,7 +56,7 @@ absl::StatusOr<AmbiguousHistories> FindAmbiguousHistories(const LoadedScenario& 
                                                           const CheckOptions& options) {
   ASSIGN_OR_RETURN(std::unique_ptr<Workbench> bench, Workbench::Make(scenario, options));
   OperatorSystem& system = bench->system();
-  Explorer<OperatorSystem> explorer(system, BoundsOf(scenario, options));
+  engine::Explorer<OperatorSystem> explorer(system, BoundsOf(scenario, options));
   AmbiguousHistories earned;
   earned.ended = explorer.Explore().ended;
   // The pair that was complete first; nodes are numbered in the order in which they were found.
@@ -65,9 +66,9 @@ absl::StatusOr<AmbiguousHistories> FindAmbiguousHistories(const LoadedScenario& 
   }
   if (pair == nullptr) return earned;
   for (const UnknownOutcome& one : {(*pair)[0], (*pair)[1]}) {
-    const Path path = explorer.PathTo(one.node);
-    earned.histories.push_back(
-        {one.end, Recorded(scenario, options, path, Replay(system, path), /*violates=*/"")});
+    const engine::Path path = explorer.PathTo(one.node);
+    earned.histories.push_back({one.end, Recorded(scenario, options, path,
+                                                  engine::Replay(system, path), /*violates=*/"")});
   }
   return earned;
 }

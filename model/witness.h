@@ -11,18 +11,18 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "engine/schedule.h"
 #include "model/check.h"
-#include "model/engine/schedule.h"
 #include "model/scenarios/scenario.h"
 
 namespace model {
 
 struct Witness {
   // Nullopt if a goal was not reached.
-  std::optional<Schedule> schedule = {};
-  size_t reached = 0;                // Number of goals reached.
-  Ended ended = Ended::kExhaustive;  // The reason the search ended.
-  uint32_t faults_max = kNoLimit;    // The fault bound of the search.
+  std::optional<engine::Schedule> schedule = {};
+  size_t reached = 0;                                // Number of goals reached.
+  engine::Ended ended = engine::Ended::kExhaustive;  // The reason the search ended.
+  uint32_t faults_max = engine::kNoLimit;            // The fault bound of the search.
 };
 
 // Finds the shortest schedule that reaches `goals` in order.
@@ -36,12 +36,12 @@ absl::StatusOr<Witness> FindWitness(const LoadedScenario& scenario, const CheckO
 // One of two executions that a restarted process cannot distinguish.
 struct UnknownOutcomeHistory {
   std::string end;  // The true outcome of the run.
-  Schedule schedule;
+  engine::Schedule schedule;
 };
 struct AmbiguousHistories {
   // Two executions, or none if there is no such pair.
   std::vector<UnknownOutcomeHistory> histories;
-  Ended ended = Ended::kExhaustive;  // The reason the search ended.
+  engine::Ended ended = engine::Ended::kExhaustive;  // The reason the search ended.
 };
 
 // Finds two executions that look the same to a controller but have different true outcomes of a run

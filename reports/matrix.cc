@@ -10,9 +10,7 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
-#include "model/passes/writes.h"
 #include "reports/result.h"
-#include "reports/summarize.h"
 
 namespace reports {
 namespace {
@@ -126,8 +124,8 @@ Matrix GateMatrix(const Result& result) {
   }
   for (const CauseReport& cause : result.causes()) MarkStops(cause, cells);
   std::vector<std::string> writes;
-  for (const model::Write write : model::AllWrites())
-    writes.emplace_back(model::InfoOf(write).name);
+  for (const CoverageItem& write : result.gate().coverage().writes())
+    writes.push_back(write.name());
   return Arranged(cells, writes, {"stop before", "stop after"});
 }
 

@@ -13,6 +13,15 @@ namespace reports {
 // The format version of Result. Increment it when a field is renamed, removed or changes meaning.
 inline constexpr uint32_t kResultVersion = 3;
 
+// The gate's verdicts: all checks passed; a check failed; the search is incomplete.
+inline constexpr char kReadable[] = "readable";
+inline constexpr char kUnreadable[] = "unreadable";
+inline constexpr char kUndecided[] = "undecided";
+// No property is violated, but a goal or a coverage target was not reached.
+inline constexpr char kUnreached[] = "unreached";
+// For the gate as a whole only: readable, but a checked-in file is out of date.
+inline constexpr char kStale[] = "stale";
+
 // The verdicts of a replayed schedule.
 inline constexpr char kHolds[] = "holds";
 inline constexpr char kViolated[] = "violated";
@@ -21,15 +30,18 @@ inline constexpr char kDiverged[] = "diverged";  // The code no longer offers th
 // Returns an empty result of the current version for a command such as "stopgap try".
 Result NewResult(const std::string& command);
 
-// Converts a gate report whose causes are gathered and whose verdict is set. The causes go to
-// Result.causes and the rest of the report to Result.gate.
-Result ResultOf(const GateReport& report);
-
 // Appends a named count to `result.figures`.
 void AddFigure(const std::string& name, uint64_t value, Result& result);
 
 // Returns a count with a regular English noun: "1 fault", "2 faults".
 std::string Plural(uint64_t count, const std::string& noun);
+
+// Returns the most relevant location of a cause: the divergence from the baseline build if known,
+// otherwise the violation. Its `source` is empty if neither is known.
+PlaceReport FirstPlaceOf(const CauseReport& cause);
+
+// Returns a one-line summary such as "58 of 61 writes and 190 of 206 rules, ...".
+std::string CoverageSummary(const CoverageReport& coverage);
 
 }  // namespace reports
 

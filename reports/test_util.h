@@ -17,14 +17,14 @@ inline ViolationReport& AddViolation(const std::string& property, const std::str
   violation->set_faults(faults);
   violation->set_steps(1);
   violation->set_schedule("a schedule");
-  model::TimelineStep* step = violation->mutable_timeline()->add_steps();
+  engine::TimelineStep* step = violation->mutable_timeline()->add_steps();
   step->set_about("schema/a");
-  model::Event* event = step->add_events();
-  event->set_kind(model::Event::REQUEST);
+  engine::Event* event = step->add_events();
+  event->set_kind(engine::Event::REQUEST);
   event->set_does("creates the Job");
   event->add_writes("job-created");
   event->set_source(source);
-  model::PropertyViolation* broken = step->add_violations();
+  engine::PropertyViolation* broken = step->add_violations();
   broken->set_property(property);
   return *violation;
 }

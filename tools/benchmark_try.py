@@ -5,7 +5,7 @@
 
 The default command is `./stopgap try --example`. Warm-up campaigns, which may include a build, are
 not measured. Memory is the proportional set size of the process tree, sampled twice per second, so
-shared pages count once. The four phases (Timing in live/sandbox.proto) are summed over all runs.
+shared pages count once. The four phases (Timing in sandbox.proto) are summed over all runs.
 They exclude starting the control plane, and can exceed the wall time because runs are parallel.
 
 Exit codes: 0 measured; 1 a campaign had no verdict, or the verdicts differed; 2 bad input.

@@ -1,9 +1,9 @@
 #!/usr/bin/env python3
 """Runs `gofmt`, `go vet` and `go test` on a module, and checks that generated code is current.
 
-    tools/go_test.py live/sandbox CLOCK
+    tools/go_test.py try/sandbox CLOCK
 
-CLOCK is the path of //live/clock.
+CLOCK is the path of //try/clock.
 """
 
 import json

@@ -27,16 +27,21 @@ import vocabulary  # noqa: E402
 ALLOWED_INCLUDES = {
     "base": ("base",),
     "lifecycle": ("lifecycle",),
+    "engine": ("engine",),
     "sim": ("sim", "lifecycle/api"),
-    "model/engine": ("model/engine",),
-    "model": ("model", "sim", "lifecycle"),
-    "examples": ("examples", "sim/apiserver", "sim/values", "model/engine", "lifecycle/api"),
+    "model": ("model", "engine", "sim", "lifecycle"),
+    "examples": ("examples", "sim/apiserver", "sim/values", "engine", "lifecycle/api"),
     "operator": ("operator", "lifecycle"),
-    "reports": ("reports", "model"),
-    "live": ("live", "model/engine"),
-    "conformance": ("conformance", "live", "model", "sim", "lifecycle"),
-    "cli": ("cli", "conformance", "reports", "live", "model"),
+    "operator/conformance": ("operator", "try/sandbox", "engine", "model", "sim", "lifecycle"),
+    "reports": ("reports", "engine"),
+    "reports/gate": ("reports", "engine", "model"),
+    "reports/tables": ("reports", "engine", "model"),
+    "gate": ("gate", "operator/conformance", "reports", "engine", "model"),
+    "try": ("try", "reports", "engine"),
+    "cli": ("cli", "gate", "try", "reports", "engine"),
 }
+# The code that the gate's results depend on, which must be deterministic and silent.
+SIMULATION = ("engine", "examples", "lifecycle", "model", "sim", "reports/gate", "reports/tables")
 DIRECTORIES = tuple(dict.fromkeys(directory.split("/")[0] for directory in ALLOWED_INCLUDES))
 RETIRED_TERMS = os.path.join(os.path.dirname(os.path.realpath(__file__)), "retired_terms.toml")
 # These files have to quote retired terms.
@@ -110,8 +115,9 @@ def _not_operator(file):
     return file.is_cpp and file.top_dir != "operator"
 
 
-def _not_cli(file):
-    return _not_operator(file) and file.top_dir != "cli" and not file.name.endswith("_benchmark.cc")
+def _simulation(file):
+    return (file.is_cpp and file.path.startswith(tuple(f"{top}/" for top in SIMULATION))
+            and not file.name.endswith("_benchmark.cc"))
 
 
 PATTERN_RULES = (
@@ -126,8 +132,8 @@ PATTERN_RULES = (
     Rule("clock", r"\babsl::Now\b|\babsl::SleepFor\b|\babsl::GetCurrentTimeNanos\b"
          r"|\bstd::chrono::\w+_clock\b|\bgettimeofday\b|\bclock_gettime\b"
          r"|\btime\(\s*(?:nullptr|NULL|0|&)|\b(?:u|nano)?sleep(?:_for|_until)?\s*\(",
-         "wall-clock time is allowed only in cli/; use the simulated clock",
-         _not_cli),
+         "wall-clock time varies between runs; use the simulated clock",
+         _simulation),
     Rule("address", r"\bu?intptr_t\b|\b(?:map|set)<\s*(?:const\s+)?[\w:]+\s*\*",
          "addresses change with every run; key by a name or an index"),
     Rule("address-printed", r'"[^"]*%p', "addresses change with every run; print a name",
@@ -136,15 +142,15 @@ PATTERN_RULES = (
          "padding changes with every run; compare field by field"),
     Rule("proto-bytes", r"\b\w*DebugString\s*\(|\bSerialize(?:Partial)?(?:As|To)\w+\s*\(",
          "output is not canonical; use the canonical encoder or printer",
-         lambda file: _library(file) and file.top_dir != "cli"),  # cli/ transfers reports.
+         lambda file: _library(file) and _simulation(file)),
     Rule("threads", r"\bstd::(?:j?thread|async|atomic\w*|(?:\w+_)?mutex|condition_variable)\b"
          r"|\babsl::(?:Mutex|Notification|BlockingCounter)\b|\bpthread_\w+",
          "nondeterministic scheduling; use one thread per run and merge results in input order",
          _not_operator),
     Rule("floating-point", r"\b(?:float|double)\b",
-         "differs by flags and host; use integers, with the unit in the name", _not_cli),
+         "differs by flags and host; use integers, with the unit in the name", _simulation),
     Rule("environment", r"\b(?:std::)?getenv\s*\(",
-         "a hidden input; pass the value through the constructor (cli/ may read it)", _not_cli),
+         "a hidden input; pass the value through the constructor", _simulation),
     # Style.
     Rule("assert", r"(?<!\w)assert\s*\(|#include <cassert>",
          "disabled under -c opt; use STOPGAP_CHECK from base/check.h"),
@@ -152,7 +158,7 @@ PATTERN_RULES = (
          "exceptions are not allowed; return absl::Status or absl::StatusOr"),
     Rule("standard-output", r"\bstd::cout\b|(?<!\w)printf\s*\(|(?<!\w)puts\s*\("
          r"|\bfprintf\s*\(\s*stdout", "libraries return values; only main prints",
-         lambda file: _library(file) and file.top_dir != "cli" and file.name != "main.cc"),
+         lambda file: _library(file) and _simulation(file) and file.name != "main.cc"),
     Rule("pragma-once", r"#pragma once", "use an include guard named after the path"),
     Rule("using-namespace", r"\busing namespace\b", "use a using-declaration or qualify the name"),
     Rule("later", r"\b(?:TODO|FIXME|XXX)\b", "fix it, or document the limitation",
@@ -160,7 +166,7 @@ PATTERN_RULES = (
     Rule("codes",
          r"(?<![\w.-])(?:[A-Z]-\d{1,2}(?:\.\d+)?|[Ss]pec 0\d|k?[SLWE]\d\d(?:[A-Z]\w*)?)(?![\w-])",
          "use the rule, write or property name instead of a numeric code",
-         lambda file: file.top_dir not in ("live", "third_party"), raw=True),
+         lambda file: file.top_dir not in ("try", "third_party"), raw=True),
     Rule("disabled-test", r"\bDISABLED_\w+|\bGTEST_SKIP\b", "enable or remove the test"),
 )
 
@@ -397,7 +403,7 @@ def names_exist(files):
 
 def _prose_lines(file):
     """Returns the prose of each line, with code removed."""
-    if file.is_cpp and file.top_dir != "live":
+    if file.is_cpp and file.top_dir != "try":
         return [line.partition("//")[2] for line in file.lines]
     if file.name.endswith(".textproto"):
         return [line if re.match(r'about: |       "', line) else "" for line in file.lines]
@@ -463,7 +469,7 @@ def check(files, root=None):
 def read_tree(root):
     """Returns the project's text files under `root`, sorted by path."""
     files = []
-    for top in (*DIRECTORIES, "bazel", "third_party", "tools", ".ci", "docs", "scenarios"):
+    for top in (*DIRECTORIES, "third_party", "tools", ".ci", "docs", "scenarios"):
         for directory, _, names in os.walk(os.path.join(root, top)):
             for name in names:
                 path = os.path.join(directory, name)

@@ -178,7 +178,7 @@ class DependencyTest(unittest.TestCase):
                 ("lifecycle/rules/a.cc", "model/a.h", False),
                 ("lifecycle/rules/a.cc", "base/a.h", True),
                 ("base/a.cc", "lifecycle/api/a.h", False),
-                ("model/engine/a.cc", "model/passes/a.h", False),
+                ("engine/a.cc", "model/passes/a.h", False),
                 ("sim/a.cc", "lifecycle/apiary/a.h", False)):
             self.assertEqual(broken_rules((path, f'#include "{included}"')),
                              [] if allowed else ["include_direction"], (path, included))
@@ -196,7 +196,7 @@ class RetiredTermsTest(unittest.TestCase):
     def test_a_term_is_found_in_prose_identifiers_and_paths(self):
         term = self.TERM
         for file in (("README.md", f"Two {term}s."), ("sim/a.cc", f"int k{term.title()}Max;"),
-                     ("live/a.go", f"MAX_{term.upper()} := 1"), (f"sim/{term}.cc", ""),
+                     ("try/a.go", f"MAX_{term.upper()} := 1"), (f"sim/{term}.cc", ""),
                      ("cli/a.cc", f'"one\\n{term}"')):
             self.assertEqual(broken_rules(file), ["retired_terms"], file)
 

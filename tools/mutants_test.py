@@ -126,13 +126,13 @@ class CopyTest(unittest.TestCase):
     def test_copy_skips_generated_files(self):
         with tempfile.TemporaryDirectory() as directory:
             root = pathlib.Path(directory)
-            for name in ("live/sandbox", "bazel-out", ".stopgap", "tools/__pycache__"):
+            for name in ("try/sandbox", "bazel-out", ".stopgap", "tools/__pycache__"):
                 (root / name).mkdir(parents=True)
             (root / ".bazelignore").write_text("")
             self.copy.mkdir(parents=True)
             mutants.copy_tree(self.copy, root)
         self.assertEqual(sorted(str(path.relative_to(self.copy)) for path in self.copy.rglob("*")),
-                         [".bazelignore", "live", "live/sandbox", "tools"])
+                         [".bazelignore", "tools", "try", "try/sandbox"])
 
     @mock.patch.multiple(mutants, bazel=lambda *_: (3, ""), copy_tree=lambda _: None)
     def test_a_test_that_already_fails_catches_no_mutant(self):

@@ -37,8 +37,8 @@ for flag in "$@"; do
 done
 [[ -e slow ]] && sleep 1
 [[ -e broken ]] && exit 1
-mkdir -p "$bin/cli" "$bin/live/clock" "$bin/sim/apiserver/recording"
-touch "$bin/live/clock/clock"
+mkdir -p "$bin/cli" "$bin/try/clock" "$bin/sim/apiserver/recording"
+touch "$bin/try/clock/clock"
 printf '#!/bin/bash\\ncat "$1"\\nexit 1\\n' >"$bin/sim/apiserver/recording/api_recording"
 chmod 755 "$bin/sim/apiserver/recording/api_recording"
 rm -f "$bin/cli/stopgap"
@@ -159,7 +159,7 @@ class KubernetesTest(ScriptTestCase):
 
     def test_only_the_ptah_example_installs_postgresql(self):
         self.write("missing", "postgresql\n")
-        script = os.path.join(self.clone, "examples/ptah/example.py")
+        script = os.path.join(self.clone, "operator/example/example.py")
         os.makedirs(os.path.dirname(script))
         os.symlink("/bin/echo", script)
         for words in ("gate", "try -- x --example ptah", "try --example ptah --help"):
@@ -234,7 +234,7 @@ class StopgapTest(ScriptTestCase):
         self.assertEqual(self.calls("build_go")[2:], ["sandbox", "example-controllers"] * 2)
 
     def test_a_live_replay_builds_the_sandbox_and_the_operator(self):
-        for script in ("tools/build_go", "examples/ptah/example.py"):
+        for script in ("tools/build_go", "operator/example/example.py"):
             self.write(f"a clone/{script}", '#!/bin/bash\necho "$1" >>"$LOG/built"\n')
             os.chmod(os.path.join(self.clone, script), 0o755)
         self.run_script("stopgap", "replay", "--live", "--help")
@@ -463,8 +463,8 @@ class NightlyTest(ScriptTestCase):
         super().setUp()
         shutil.copy(os.path.join(TREE, "tools/nightly"), os.path.join(self.clone, "tools"))
         for name in ("stopgap", "tools/test", "tools/go", "tools/mutants.py",
-                     "tools/mutation_score.py", "tools/same_bytes", "live/cases/cases_test.py",
-                     "tools/job_test.py", "cli/project/project_test.py"):
+                     "tools/mutation_score.py", "tools/same_bytes", "try/cases/cases_test.py",
+                     "tools/job_test.py", "try/project_test.py"):
             self.write(f"a clone/{name}", '#!/bin/bash\necho "$*" >>"$LOG/stages"\n'
                                           '[[ ! $* =~ -race|older$|exchanged ]]\n')
             os.chmod(os.path.join(self.clone, name), 0o755)

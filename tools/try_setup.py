@@ -10,7 +10,7 @@ TREE = pathlib.Path(__file__).resolve().parent.parent
 def prepare(clock, *programs):
     """Installs Kubernetes, builds the sandbox and other Go `programs`, and updates os.environ.
 
-    `clock` is the path of //live/clock. Raises CalledProcessError if a step fails.
+    `clock` is the path of //try/clock. Raises CalledProcessError if a step fails.
     """
     subprocess.run([TREE / "tools/install", "kubernetes"], check=True)
     for program in ("sandbox", *programs):

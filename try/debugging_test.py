@@ -14,7 +14,7 @@ import sys
 import tempfile
 import unittest
 
-TREE = pathlib.Path(__file__).resolve().parents[2]
+TREE = pathlib.Path(__file__).resolve().parents[1]
 EXAMPLES = TREE / "examples/controllers"
 sys.dont_write_bytecode = True
 sys.path.insert(0, str(TREE / "tools"))

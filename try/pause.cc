@@ -1,4 +1,4 @@
-#include "cli/try/pause.h"
+#include "try/pause.h"
 
 #include <poll.h>
 
@@ -6,23 +6,24 @@
 #include <string>
 #include <vector>
 
+#include "base/command.h"
 #include "base/files.h"
 #include "base/status_macros.h"
-#include "cli/common/command.h"
-#include "cli/common/temp_directory.h"
-#include "live/timeline.h"
+#include "base/temp_directory.h"
+#include "try/search/timeline.h"
 
-namespace cli {
+namespace try_ {
 
-absl::Status PauseAt(uint32_t step, const Environment& environment, live::Campaign& campaign) {
+absl::Status PauseAt(uint32_t step, const Environment& environment, Search& campaign) {
   if (campaign.was_interrupted()) return absl::OkStatus();
-  const std::vector<live::HistoryStep> steps =
-      live::StepsOf(campaign.results().back().history, campaign.snapshots());
+  const std::vector<HistoryStep> steps =
+      StepsOf(campaign.results().back().history, campaign.snapshots());
   if (step >= steps.size())
-    return UsageError("--pause-at: expected 0 to ", steps.size() - 1, ", got ", step);
+    return base::UsageError("--pause-at: expected 0 to ", steps.size() - 1, ", got ", step);
   ASSIGN_OR_RETURN(const std::string kubeconfig, campaign.Pause(steps[step].snapshot));
-  const TempDirectory directory;  // Only this user can read it.
-  if (directory.name().empty()) return UsageError("cannot create a directory in /dev/shm or /tmp");
+  const base::TempDirectory directory;  // Only this user can read it.
+  if (directory.name().empty())
+    return base::UsageError("cannot create a directory in /dev/shm or /tmp");
   const std::string file = directory.name() + "/kubeconfig";
   RETURN_IF_ERROR(base::WriteFile(file, kubeconfig));
   std::printf(
@@ -34,4 +35,4 @@ absl::Status PauseAt(uint32_t step, const Environment& environment, live::Campai
   return absl::OkStatus();
 }
 
-}  // namespace cli
+}  // namespace try_

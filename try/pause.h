@@ -1,21 +1,21 @@
 // `stopgap replay --pause-at N`: serves the cluster as it was after a step of a replayed run.
 
-#ifndef CLI_TRY_PAUSE_H_
-#define CLI_TRY_PAUSE_H_
+#ifndef TRY_PAUSE_H_
+#define TRY_PAUSE_H_
 
 #include <cstdint>
 
 #include "absl/status/status.h"
-#include "cli/try/environment.h"
-#include "live/campaign.h"
+#include "try/results/environment.h"
+#include "try/search/search.h"
 
-namespace cli {
+namespace try_ {
 
 // Restores the state after `step` of the campaign's last result, prints the path of a kubeconfig
 // and blocks until SIGINT or SIGTERM. Errors: InvalidArgument if there is no such step; those of
-// live::WorkerPool::Pause.
-absl::Status PauseAt(uint32_t step, const Environment& environment, live::Campaign& campaign);
+// WorkerPool::Pause.
+absl::Status PauseAt(uint32_t step, const Environment& environment, Search& campaign);
 
-}  // namespace cli
+}  // namespace try_
 
-#endif  // CLI_TRY_PAUSE_H_
+#endif  // TRY_PAUSE_H_

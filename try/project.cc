@@ -1,4 +1,4 @@
-#include "cli/project/project.h"
+#include "try/project.h"
 
 #include <cstdio>
 #include <filesystem>
@@ -10,27 +10,27 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "base/command.h"
 #include "base/files.h"
+#include "base/interruption.h"
 #include "base/status_macros.h"
-#include "cli/common/colour.h"
-#include "cli/common/command.h"
-#include "cli/common/interruption.h"
-#include "cli/common/outputs.h"
-#include "cli/common/temp_directory.h"
-#include "cli/project/bundle.h"
-#include "cli/project/findings.h"
-#include "cli/project/shards.h"
-#include "cli/project/summary.h"
-#include "cli/project/workloads.h"
-#include "cli/try/extension.h"
-#include "cli/try/try.h"
+#include "base/temp_directory.h"
+#include "reports/render/colour.h"
+#include "reports/render/outputs.h"
 #include "reports/result.h"
+#include "try/config/bundle.h"
+#include "try/config/findings.h"
+#include "try/config/workloads.h"
+#include "try/extension.h"
+#include "try/results/shards.h"
+#include "try/results/summary.h"
+#include "try/try.h"
 
-namespace cli {
+namespace try_ {
 namespace {
 
 // Adds the path of each string in `value` by that string. The first path counts.
-void IndexStrings(const Json& value, const std::string& path,
+void IndexStrings(const Yaml& value, const std::string& path,
                   std::map<std::string, std::string>& paths) {
   if (value.is_string()) paths.emplace(value.get<std::string>(), path);
   for (size_t i = 0; value.is_array() && i < value.size(); ++i)
@@ -57,13 +57,13 @@ class Project : public TryExtension {
   absl::Status Prepare() {
     ASSIGN_OR_RETURN(file_, LoadProject(flags_.config));
     if (const std::string build = TextAt(file_.root, {"build"}); !build.empty()) {
-      Warn("building: " + build);
+      base::Warn("building: " + build);
       if (!RunShell(build)) return file_.Error("build", "the command failed");
     }
     ASSIGN_OR_RETURN(workloads_, WorkloadsOf(file_, flags_));
     RETURN_IF_ERROR(Select());
     if (directory_.name().empty())
-      return UsageError("cannot create a directory in /dev/shm or /tmp");
+      return base::UsageError("cannot create a directory in /dev/shm or /tmp");
     ASSIGN_OR_RETURN(bundle_, RenderBundle(file_, directory_.name()));
     known_ = KnownIn(file_);
     seen_.resize(known_.size());
@@ -75,7 +75,7 @@ class Project : public TryExtension {
   // Returns the options for RunTry or ReplayTry, which then call this extension.
   TryOptions Begin(const Workload& workload) {
     current_ = &workload;
-    results_.push_back({.name = workload.name, .exit_code = kExitIncomplete});
+    results_.push_back({.name = workload.name, .exit_code = base::kExitIncomplete});
     results_.back().result.set_headline("not tested");
     TryOptions options = workload.options;
     options.extension = this;
@@ -86,11 +86,11 @@ class Project : public TryExtension {
     reports_known_ = true;
     if (workloads_.size() == 1) return RunTry(Begin(workloads_[0]));
     const bool is_shard = !flags_.shard.empty();
-    const volatile std::sig_atomic_t* interrupted = InstallInterruptHandler();
+    const volatile std::sig_atomic_t* interrupted = base::InstallInterruptHandler();
     for (const Workload& workload : workloads_) {
       TryOptions options = Begin(workload);
       if (*interrupted != 0) continue;
-      Print(WorkloadHeading(workload.name, results_.size() == 1));
+      reports::Print(WorkloadHeading(workload.name, results_.size() == 1));
       std::fflush(stdout);
       options.outputs = {};
       if (is_shard && !flags_.outputs.json.empty())
@@ -101,12 +101,13 @@ class Project : public TryExtension {
     }
     reports::Result all = CombineWorkloads(results_);
     AddKnown(seen_, absl::c_all_of(results_, IsComplete), all);
-    Print(SummaryText(results_, all));
-    OutputFiles outputs = flags_.outputs;
+    reports::Print(SummaryText(results_, all));
+    reports::OutputFiles outputs = flags_.outputs;
     const bool has_shard_file =
-        !is_shard || WriteOrWarn(std::exchange(outputs.json, ""),
-                                 JoinWorkloadShards(directory_.name(), results_));
-    return FinalExitCode(CombinedExitCode(results_), WriteOutputs(outputs, all) && has_shard_file);
+        !is_shard || reports::WriteOrWarn(std::exchange(outputs.json, ""),
+                                          JoinWorkloadShards(directory_.name(), results_));
+    return base::FinalExitCode(CombinedExitCode(results_),
+                               reports::WriteOutputs(outputs, all) && has_shard_file);
   }
 
   // Adds the new findings to the file if --accept asks for it, and otherwise mentions that flag.
@@ -114,23 +115,24 @@ class Project : public TryExtension {
     if (found_.empty()) return absl::OkStatus();
     std::fflush(stdout);
     if (flags_.accept.empty()) {
-      Warn("to record the findings as known, run again with --accept REASON");
+      base::Warn("to record the findings as known, run again with --accept REASON");
       return absl::OkStatus();
     }
     ASSIGN_OR_RETURN(std::string text, base::ReadFile(file_.name));
     ASSIGN_OR_RETURN(text, WithKnown(text, file_.name, found_, flags_.accept));
     RETURN_IF_ERROR(base::WriteFile(file_.name, text));
-    Warn(absl::StrCat("added ", reports::Plural(found_.size(), "finding"), " to ", file_.name));
+    base::Warn(
+        absl::StrCat("added ", reports::Plural(found_.size(), "finding"), " to ", file_.name));
     return absl::OkStatus();
   }
 
-  void Configure(const Environment& environment, live::CampaignOptions& options) override {
+  void Configure(const Environment& environment, SearchOptions& options) override {
     options.pool.open.MergeFrom(current_->open);
     *options.pool.open.mutable_bundle() = bundle_;
     options.workload = current_->labels;
     options.workload_name = current_->name;
     const auto expand = [&](const std::string& text) { return environment.Expand(text); };
-    for (const live::KnownFinding& one : known_)
+    for (const KnownFinding& one : known_)
       options.known.push_back({one.id, Mapped(one.symptoms, expand), Mapped(one.faults, expand)});
   }
 
@@ -152,17 +154,16 @@ class Project : public TryExtension {
     return longest.empty() ? message : absl::StrCat(file_.Place(paths[longest]), ": ", message);
   }
 
-  void Amend(const Environment& environment, live::Campaign& campaign,
-             reports::Result& result) override {
+  void Amend(const Environment& environment, Search& campaign, reports::Result& result) override {
     if (!reports_known_) return;
     std::vector<uint32_t> seen(known_.size());
-    for (const live::RunResult& run : campaign.results()) {
+    for (const RunResult& run : campaign.results()) {
       for (const size_t at : run.known) ++seen[at], ++seen_[at];
     }
     const auto redact = [&](const std::string& text) { return environment.Redact(text); };
-    for (const live::KnownFinding& one :
-         live::NewFindings(campaign.known(), campaign.causes(), campaign.results(), current_->name,
-                           campaign.snapshots())) {
+    for (const KnownFinding& one :
+         NewFindings(campaign.known(), campaign.causes(), campaign.results(), current_->name,
+                     campaign.snapshots())) {
       AddFound({one.id, Mapped(one.symptoms, redact), Mapped(one.faults, redact)}, result);
     }
     results_.back().result = result;
@@ -187,8 +188,8 @@ class Project : public TryExtension {
         return one.name == name || one.entry == name;
       };
       if (absl::c_none_of(workloads_, is_named)) {
-        return UsageError("--workload ", name, ": the workloads of ", file_.name, " are ",
-                          absl::StrJoin(names, ", "));
+        return base::UsageError("--workload ", name, ": the workloads of ", file_.name, " are ",
+                                absl::StrJoin(names, ", "));
       }
       for (const Workload& one : workloads_) {
         const auto is_same = [&](const Workload& other) { return other.name == one.name; };
@@ -201,14 +202,14 @@ class Project : public TryExtension {
   }
 
   // Remembers a finding for --accept. If its id is known, explains why it is reported.
-  void AddFound(live::KnownFinding finding, reports::Result& result) {
-    const auto has_id = [&](const live::KnownFinding& one) { return one.id == finding.id; };
+  void AddFound(KnownFinding finding, reports::Result& result) {
+    const auto has_id = [&](const KnownFinding& one) { return one.id == finding.id; };
     if (absl::c_any_of(known_, has_id)) {
       result.add_notes(absl::StrCat(
           finding.id, " is known, but not with: ", absl::StrJoin(finding.symptoms, ", "), "; when ",
           absl::StrJoin(finding.faults, ", or ")));
     }
-    const auto same = absl::c_find_if(found_, [&](const live::KnownFinding& one) {
+    const auto same = absl::c_find_if(found_, [&](const KnownFinding& one) {
       return has_id(one) && one.symptoms == finding.symptoms;
     });
     if (same == found_.end()) return found_.push_back(std::move(finding));
@@ -235,22 +236,22 @@ class Project : public TryExtension {
   }
 
   const TryOptions& flags_;
-  const TempDirectory directory_;
+  const base::TempDirectory directory_;
   ProjectFile file_;
-  live::protocol::Bundle bundle_;
+  protocol::Bundle bundle_;
   std::vector<Workload> workloads_;  // The selected ones.
   bool tests_all_ = false;           // Whether no flag narrows the search.
   const Workload* current_ = nullptr;
   std::vector<WorkloadResult> results_;
   bool reports_known_ = false;
-  live::KnownFindings known_, found_;
+  KnownFindings known_, found_;
   std::vector<uint32_t> seen_;  // Schedules of all workloads, for each of `known_`.
 };
 
 }  // namespace
 
 absl::StatusOr<int> RunProject(const TryOptions& flags) {
-  RETURN_IF_ERROR(CheckOutputs(flags.outputs, {flags.table, flags.config}));
+  RETURN_IF_ERROR(reports::CheckOutputs(flags.outputs, {flags.table, flags.config}));
   Project project(flags);
   RETURN_IF_ERROR(project.Prepare());
   ASSIGN_OR_RETURN(const int code, project.Run());
@@ -267,4 +268,4 @@ absl::StatusOr<int> ReplayProject(
   return replay(project.Begin(project.workloads()[0]));
 }
 
-}  // namespace cli
+}  // namespace try_

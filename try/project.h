@@ -1,14 +1,14 @@
 // `stopgap try` with a project file: one campaign for each of its workloads.
 // See: docs/try/project.md
 
-#ifndef CLI_PROJECT_PROJECT_H_
-#define CLI_PROJECT_PROJECT_H_
+#ifndef TRY_PROJECT_H_
+#define TRY_PROJECT_H_
 
 #include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
-#include "cli/common/options.h"
+#include "try/options.h"
 
-namespace cli {
+namespace try_ {
 
 // Builds the operator, tests the selected workloads of `flags.config`, prints and writes the
 // reports, and returns the exit code. Errors: InvalidArgument for an invalid file, a failed build
@@ -20,6 +20,6 @@ absl::StatusOr<int> RunProject(const TryOptions& flags);
 absl::StatusOr<int> ReplayProject(const TryOptions& flags,
                                   absl::FunctionRef<absl::StatusOr<int>(const TryOptions&)> replay);
 
-}  // namespace cli
+}  // namespace try_
 
-#endif  // CLI_PROJECT_PROJECT_H_
+#endif  // TRY_PROJECT_H_

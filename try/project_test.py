@@ -4,7 +4,7 @@
     project_test.py STOPGAP CLOCK FAKE_SANDBOX
     project_test.py STOPGAP CLOCK --nightly
 
-Most cases use the scripted controllers of live/fake_sandbox.cc. The others need an API server.
+Most cases use the scripted controllers of try/sandbox/fake.cc. The others need an API server.
 """
 
 import json
@@ -20,7 +20,7 @@ import jsonschema
 import junitparser
 import yaml
 
-TREE = pathlib.Path(__file__).resolve().parents[2]
+TREE = pathlib.Path(__file__).resolve().parents[1]
 sys.dont_write_bytecode = True
 sys.path.insert(0, str(TREE / "tools"))
 import cases  # noqa: E402
@@ -29,7 +29,7 @@ import try_setup  # noqa: E402
 NIGHTLY = sys.argv[3] == "--nightly"
 STOPGAP, CLOCK, FAKE_SANDBOX = [os.path.abspath(sys.argv.pop(1)) for _ in range(3)]
 CONTROLLERS = str(TREE / ".stopgap/example-controllers")
-SCHEMA = json.loads((TREE / "cli/project/stopgap.schema.json").read_text("utf-8"))
+SCHEMA = json.loads((TREE / "try/config/stopgap.schema.json").read_text("utf-8"))
 CRD = (TREE / "examples/controllers/crds.yaml").read_text("utf-8")
 TASK = "{apiVersion: example.dev/v1, kind: Task, metadata: {name: backup}, spec: {command: save}}"
 GOOD = "processes: [{command: [good]}]\n"
@@ -183,7 +183,7 @@ class FileTest(ProjectTestCase):
     def test_the_checker_implements_the_whole_schema(self):
         jsonschema.Draft202012Validator.check_schema(SCHEMA)
         self.assertEqual(json.loads(self.stopgap(0, "init", "--schema")), SCHEMA)
-        source = (TREE / "cli/project/file.cc").read_text("utf-8")
+        source = (TREE / "try/config/file.cc").read_text("utf-8")
         schemas = [SCHEMA]
         for schema in schemas:
             for keyword, value in schema.items():

@@ -1,4 +1,4 @@
-#include "cli/try/try.h"
+#include "try/try.h"
 
 #include <sched.h>
 #include <unistd.h>
@@ -10,38 +10,38 @@
 #include <utility>
 
 #include "absl/functional/function_ref.h"
+#include "base/command.h"
 #include "base/files.h"
+#include "base/interruption.h"
 #include "base/sha256.h"
 #include "base/status_macros.h"
-#include "cli/common/colour.h"
-#include "cli/common/command.h"
-#include "cli/common/interruption.h"
-#include "cli/common/outputs.h"
-#include "cli/common/schedule_directory.h"
-#include "cli/common/temp_directory.h"
-#include "cli/try/environment.h"
-#include "cli/try/evidence.h"
-#include "cli/try/extension.h"
-#include "cli/try/pause.h"
-#include "cli/try/result.h"
-#include "cli/try/shard.h"
-#include "live/campaign.h"
-#include "live/replayer.h"
-#include "live/timeline.h"
-#include "model/engine/schedule.h"
+#include "base/temp_directory.h"
+#include "engine/schedule.h"
+#include "reports/render/colour.h"
+#include "reports/render/outputs.h"
+#include "reports/render/schedule_directory.h"
 #include "reports/render/terminal.h"
 #include "reports/render/timeline.h"
 #include "reports/result.h"
+#include "try/extension.h"
+#include "try/pause.h"
+#include "try/results/environment.h"
+#include "try/results/evidence.h"
+#include "try/results/result.h"
+#include "try/results/shard.h"
+#include "try/search/replayer.h"
+#include "try/search/search.h"
+#include "try/search/timeline.h"
 
-namespace cli {
+namespace try_ {
 namespace {
 
 // Returns the path of a bundled file: from `variable` if the launcher set it, and otherwise `name`
 // in the executable's directory.
 std::string BundledPath(const char* variable, const std::string& name) {
   std::error_code error;
-  return GetEnv(variable,
-                std::filesystem::read_symlink("/proc/self/exe", error).parent_path() / name);
+  return base::GetEnv(variable,
+                      std::filesystem::read_symlink("/proc/self/exe", error).parent_path() / name);
 }
 
 // Expands --example into the bundled controller and its manifests.
@@ -62,14 +62,13 @@ uint32_t DefaultParallelism() {
   return static_cast<uint32_t>(std::clamp(CPU_COUNT(&cores), 1, 4));
 }
 
-live::CampaignOptions CampaignOptionsFor(const TryOptions& options,
-                                         const Environment& environment) {
-  live::CampaignOptions campaign;
+SearchOptions SearchOptionsFor(const TryOptions& options, const Environment& environment) {
+  SearchOptions campaign;
   campaign.at_most_once = options.at_most_once;
   campaign.may_repeat = options.may_repeat;
   campaign.states_max = options.states_max;
   for (const std::string& rule : options.ignore) {
-    campaign.ignore.push_back(live::ParseIgnoreRule(rule).value());  // Validated with the flags.
+    campaign.ignore.push_back(ParseIgnoreRule(rule).value());  // Validated with the flags.
   }
   campaign.thorough = options.thorough;
   campaign.pool.sandbox = {BundledPath("STOPGAP_SANDBOX", "sandbox")};
@@ -81,7 +80,7 @@ live::CampaignOptions CampaignOptionsFor(const TryOptions& options,
   campaign.pool.parallel = options.parallel.value_or(DefaultParallelism());
   campaign.pool.timeout_ms = absl::ToInt64Milliseconds(options.timeout);
 
-  live::protocol::OpenRequest& open = campaign.pool.open;
+  protocol::OpenRequest& open = campaign.pool.open;
   open.mutable_crds()->Assign(options.crds.begin(), options.crds.end());
   open.mutable_apply()->Assign(options.apply.begin(), options.apply.end());
   open.mutable_invariants()->Assign(options.invariants.begin(), options.invariants.end());
@@ -105,7 +104,7 @@ live::CampaignOptions CampaignOptionsFor(const TryOptions& options,
   open.set_pod_stub(options.pod_stub);
   open.set_exec_stub(options.exec_stub);
   open.set_app_stub(options.app_stub);
-  open.set_assets(GetEnv("KUBEBUILDER_ASSETS", GetEnv("STOPGAP_KUBERNETES")));
+  open.set_assets(base::GetEnv("KUBEBUILDER_ASSETS", base::GetEnv("STOPGAP_KUBERNETES")));
   open.mutable_environment()->insert(environment.variables().begin(),
                                      environment.variables().end());
   open.set_allow_host_network(options.allow_host_network);
@@ -131,7 +130,7 @@ live::CampaignOptions CampaignOptionsFor(const TryOptions& options,
 }
 
 // Updates one line on a terminal; otherwise logs a line every 15 seconds.
-void ShowProgress(const live::Campaign& campaign) {
+void ShowProgress(const Search& campaign) {
   static const bool is_terminal = isatty(STDERR_FILENO) == 1;
   if (is_terminal) {
     std::fprintf(stderr, "\r\033[K%s", campaign.Progress().c_str());
@@ -149,16 +148,16 @@ void ClearProgress() {
   if (isatty(STDERR_FILENO) == 1) std::fputs("\r\033[K", stderr);
 }
 
-model::Schedule ScheduleOf(const TryOptions& options, const Environment& environment,
-                           const live::Campaign& campaign, const live::Cause& cause) {
-  model::Schedule schedule;
+engine::Schedule ScheduleOf(const TryOptions& options, const Environment& environment,
+                            const Search& campaign, const Cause& cause) {
+  engine::Schedule schedule;
   schedule.scenario = options.command[0];
   schedule.scenario_sha256 = base::Sha256Hex(base::ReadFile(options.command[0]).value_or(""));
   schedule.design = kTryDesign;
   for (const std::string& word : options.arguments) schedule.options.emplace_back("word", word);
   schedule.violates = environment.Redact(TitleOf(cause));
-  schedule.path = live::PathOf(campaign.results()[cause.results[0]].history);
-  for (model::PathEntry& entry : schedule.path.entries) {
+  schedule.path = PathOf(campaign.results()[cause.results[0]].history);
+  for (engine::PathEntry& entry : schedule.path.entries) {
     entry.step = environment.Redact(entry.step);
     entry.crash_point.label = environment.Redact(entry.crash_point.label);
   }
@@ -168,12 +167,12 @@ model::Schedule ScheduleOf(const TryOptions& options, const Environment& environ
 // Saves the first schedule of each cause and returns the paths in order. The path is empty for a
 // cause that also occurs without faults.
 std::vector<std::string> SaveSchedules(const TryOptions& options, const Environment& environment,
-                                       const live::Campaign& campaign) {
-  ScheduleDirectory directory(options.schedule_dir);
+                                       const Search& campaign) {
+  reports::ScheduleDirectory directory(options.schedule_dir);
   std::vector<std::string> files;
   size_t bugs = 0, warnings = 0, flaky = 0;
-  for (const live::Cause& cause : campaign.causes()) {
-    if (cause.reproduced == live::Cause::Reproduced::kWithoutFaults) {
+  for (const Cause& cause : campaign.causes()) {
+    if (cause.reproduced == Cause::Reproduced::kWithoutFaults) {
       files.emplace_back();
       continue;
     }
@@ -182,7 +181,7 @@ std::vector<std::string> SaveSchedules(const TryOptions& options, const Environm
                                                  : absl::StrCat("flaky-", ++flaky);
     files.push_back(
         directory.Save(name + ".schedule",
-                       model::FormatSchedule(ScheduleOf(options, environment, campaign, cause))));
+                       engine::FormatSchedule(ScheduleOf(options, environment, campaign, cause))));
   }
   return files;
 }
@@ -195,7 +194,7 @@ std::string InputFile(const TryOptions& options) {
 }
 
 // Adds the real time that all executed runs spent in each phase.
-void AddTimingFigures(const live::WorkerPool& pool, reports::Result& result) {
+void AddTimingFigures(const WorkerPool& pool, reports::Result& result) {
   const auto add = [&](const char* name, int64_t us) {
     reports::AddFigure(name, static_cast<uint64_t>(std::max<int64_t>(us, 0) / 1000), result);
   };
@@ -207,7 +206,7 @@ void AddTimingFigures(const live::WorkerPool& pool, reports::Result& result) {
 }
 
 // Prints and writes the reports, and returns the exit code.
-int Report(const TryOptions& options, const Environment& environment, live::Campaign& campaign,
+int Report(const TryOptions& options, const Environment& environment, Search& campaign,
            const std::vector<std::string>& schedules) {
   const Environment redactor = WithSecretsOf(campaign, environment);
   reports::Result result = CampaignResult(campaign, schedules, InputFile(options), redactor);
@@ -222,37 +221,38 @@ int Report(const TryOptions& options, const Environment& environment, live::Camp
     }
   }
   if (options.extension != nullptr) options.extension->Amend(environment, campaign, result);
-  Print(reports::RenderTerminal(result));
-  if (options.shard.empty()) PrintAnnotations(result);
+  reports::Print(reports::RenderTerminal(result));
+  if (options.shard.empty()) reports::PrintAnnotations(result);
   AddTimingFigures(campaign.pool(), result);
-  int code =
-      result.incomplete().empty() && result.inconclusive().empty() ? kExitOk : kExitIncomplete;
-  if (!result.causes().empty() && !campaign.was_interrupted()) code = kExitFailed;
-  return FinalExitCode(code, WriteOutputs(options.outputs, result));
+  int code = result.incomplete().empty() && result.inconclusive().empty() ? base::kExitOk
+                                                                          : base::kExitIncomplete;
+  if (!result.causes().empty() && !campaign.was_interrupted()) code = base::kExitFailed;
+  return base::FinalExitCode(code, reports::WriteOutputs(options.outputs, result));
 }
 
 // Starts a campaign and, if the reference run succeeds, returns the result of `body`.
 absl::StatusOr<int> WithCampaign(const TryOptions& options, const Environment& environment,
-                                 absl::FunctionRef<absl::StatusOr<int>(live::Campaign&)> body) {
-  const TempDirectory directory;
-  if (directory.name().empty()) return UsageError("cannot create a directory in /dev/shm or /tmp");
-  live::CampaignOptions settings = CampaignOptionsFor(options, environment);
+                                 absl::FunctionRef<absl::StatusOr<int>(Search&)> body) {
+  const base::TempDirectory directory;
+  if (directory.name().empty())
+    return base::UsageError("cannot create a directory in /dev/shm or /tmp");
+  SearchOptions settings = SearchOptionsFor(options, environment);
   RETURN_IF_ERROR(SetShardAndBudget(options, settings));
   settings.pool.directory = directory.name();
-  settings.pool.interrupted = InstallInterruptHandler();
-  const live::Campaign* running = nullptr;
+  settings.pool.interrupted = base::InstallInterruptHandler();
+  const Search* running = nullptr;
   settings.pool.on_progress = [&running] { ShowProgress(*running); };
-  live::Campaign campaign(std::move(settings));
+  Search campaign(std::move(settings));
   running = &campaign;
   const absl::Status status = campaign.Begin();
   ClearProgress();
   if (absl::IsCancelled(status)) {
-    Warn("interrupted during the reference run; nothing was checked");
-    return kExitIncomplete;
+    base::Warn("interrupted during the reference run; nothing was checked");
+    return base::kExitIncomplete;
   }
   for (const auto& skipped : campaign.opened().skipped()) {
     if (skipped.unusable() && status.ok()) continue;  // The report lists it.
-    Warn(absl::StrCat("skipped ", skipped.file(), ": ", skipped.reason()));
+    base::Warn(absl::StrCat("skipped ", skipped.file(), ": ", skipped.reason()));
   }
   if (!status.ok()) {
     std::string message =
@@ -260,9 +260,10 @@ absl::StatusOr<int> WithCampaign(const TryOptions& options, const Environment& e
     if (options.extension != nullptr) message = options.extension->Locate(message);
     // Not Warn: the message may include several lines of the controller's output.
     std::fprintf(stderr, "stopgap: %s\n", message.c_str());
-    return campaign.is_inconclusive() ? Report(options, environment, campaign, {}) : kExitUsage;
+    return campaign.is_inconclusive() ? Report(options, environment, campaign, {})
+                                      : base::kExitUsage;
   }
-  for (const std::string& limit : campaign.opened().limits()) Warn(limit);
+  for (const std::string& limit : campaign.opened().limits()) base::Warn(limit);
   return body(campaign);
 }
 
@@ -270,41 +271,41 @@ absl::StatusOr<int> WithCampaign(const TryOptions& options, const Environment& e
 
 absl::StatusOr<int> RunTry(TryOptions options) {
   ExpandExample(options);
-  RETURN_IF_ERROR(CheckOutputs(options.outputs, {options.table}));
+  RETURN_IF_ERROR(reports::CheckOutputs(options.outputs, {options.table}));
   if (!options.table.empty()) RETURN_IF_ERROR(base::CheckWritableFile(options.table));
   RETURN_IF_ERROR(base::CheckWritableDirectory(options.schedule_dir));
   const Environment environment(options.environment);
-  return WithCampaign(options, environment, [&](live::Campaign& campaign) -> absl::StatusOr<int> {
+  return WithCampaign(options, environment, [&](Search& campaign) -> absl::StatusOr<int> {
     campaign.Explore();
     ClearProgress();
     const int code =
         Report(options, environment, campaign, SaveSchedules(options, environment, campaign));
-    return FinalExitCode(code,
-                         options.table.empty() ||
-                             WriteOrWarn(options.table, environment.Redact(WriteTable(campaign))));
+    return base::FinalExitCode(
+        code, options.table.empty() ||
+                  reports::WriteOrWarn(options.table, environment.Redact(WriteTable(campaign))));
   });
 }
 
-absl::StatusOr<int> ReplayTry(TryOptions options, model::Path path) {
+absl::StatusOr<int> ReplayTry(TryOptions options, engine::Path path) {
   ExpandExample(options);
   const Environment environment(options.environment);
-  for (model::PathEntry& entry : path.entries) {
+  for (engine::PathEntry& entry : path.entries) {
     entry.step = environment.Expand(entry.step);
     entry.crash_point.label = environment.Expand(entry.crash_point.label);
   }
-  return WithCampaign(options, environment, [&](live::Campaign& campaign) -> absl::StatusOr<int> {
+  return WithCampaign(options, environment, [&](Search& campaign) -> absl::StatusOr<int> {
     const absl::Status replayed = campaign.Replay(path);
     ClearProgress();
     if (!replayed.ok()) {
       return absl::Status(replayed.code(), environment.Redact(std::string(replayed.message())));
     }
     if (!campaign.results().empty()) {
-      const live::RunResult& run = campaign.results().back();
-      model::Timeline timeline = live::TimelineOf(run, campaign.snapshots());
+      const RunResult& run = campaign.results().back();
+      engine::Timeline timeline = TimelineOf(run, campaign.snapshots());
       const Environment redactor = WithSecretsOf(campaign, environment);
       redactor.RedactFields(timeline);
-      Print(reports::TimelineText(timeline));
-      for (const std::string& line : live::LastOutput(run))
+      reports::Print(reports::TimelineText(timeline));
+      for (const std::string& line : LastOutput(run))
         std::printf("     | %s\n", redactor.Redact(line).c_str());
       std::puts("");
     }
@@ -314,4 +315,4 @@ absl::StatusOr<int> ReplayTry(TryOptions options, model::Path path) {
   });
 }
 
-}  // namespace cli
+}  // namespace try_

@@ -1,13 +1,13 @@
 // `stopgap try`: crash-tests a user's controller against a real API server.
 
-#ifndef CLI_TRY_TRY_H_
-#define CLI_TRY_TRY_H_
+#ifndef TRY_TRY_H_
+#define TRY_TRY_H_
 
 #include "absl/status/statusor.h"
-#include "cli/common/options.h"
-#include "model/engine/path.h"
+#include "engine/path.h"
+#include "try/options.h"
 
-namespace cli {
+namespace try_ {
 
 // The `design` field of the schedules that `try` saves. The ./stopgap launcher also matches it.
 inline constexpr char kTryDesign[] = "live";
@@ -18,8 +18,8 @@ absl::StatusOr<int> RunTry(TryOptions options);
 
 // As RunTry, but injects only the faults in `path` and prints the timeline. Returns an error if the
 // controller diverges from `path`.
-absl::StatusOr<int> ReplayTry(TryOptions options, model::Path path);
+absl::StatusOr<int> ReplayTry(TryOptions options, engine::Path path);
 
-}  // namespace cli
+}  // namespace try_
 
-#endif  // CLI_TRY_TRY_H_
+#endif  // TRY_TRY_H_

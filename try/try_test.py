@@ -17,7 +17,7 @@ import sys
 import tempfile
 import unittest
 
-TREE = os.path.dirname(os.path.dirname(os.path.dirname(os.path.realpath(__file__))))
+TREE = os.path.dirname(os.path.dirname(os.path.realpath(__file__)))
 EXAMPLES = os.path.join(TREE, "examples/controllers")
 BUILT = os.path.join(TREE, ".stopgap")
 CONTROLLERS = os.path.join(BUILT, "example-controllers")

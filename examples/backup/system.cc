@@ -34,7 +34,7 @@ api::Response Write(const sim::ApiServer& server, World& world, api::Verb verb,
 // The API server and storage as seen by a pass. Injects crashes and lost responses at each write.
 class Environment final : public api::Env, public Storage {
  public:
-  Environment(const sim::ApiServer& server, World& world, model::StepRun<World>& run)
+  Environment(const sim::ApiServer& server, World& world, engine::StepRun<World>& run)
       : server_(server), world_(world), run_(run) {}
 
   api::Response Execute(const api::Call& call) override {
@@ -44,7 +44,7 @@ class Environment final : public api::Env, public Storage {
     const auto* write = std::get_if<api::Request>(&call.body);
     STOPGAP_CHECK(write != nullptr, "the controller may only read and write objects");
     const uint32_t write_fault = run_.Choose(2, 1, [](uint32_t picked) {
-      return model::ChoiceText{"the write", picked == 0 ? "succeeds" : "loses its response"};
+      return engine::ChoiceText{"the write", picked == 0 ? "succeeds" : "loses its response"};
     });
     StopAfter("the copy");
     api::Response response = server_.Write(world_, *write);
@@ -66,7 +66,7 @@ class Environment final : public api::Env, public Storage {
 
   const sim::ApiServer& server_;
   World& world_;
-  model::StepRun<World>& run_;
+  engine::StepRun<World>& run_;
 };
 
 }  // namespace
@@ -90,7 +90,7 @@ std::vector<World> BackupSystem::Initial() {
 }
 
 // Resource versions are omitted, because no client holds one between steps.
-model::Key128 BackupSystem::Key(const World& world) const {
+engine::Key128 BackupSystem::Key(const World& world) const {
   base::Hasher hasher;
   for (const sim::Entry& entry : world.objects) hasher.Hash(entry.object->content);
   for (const int times : world.made) hasher.Int(static_cast<uint64_t>(times));
@@ -110,7 +110,7 @@ std::string BackupSystem::Label(const World&, const Step& step) const {
 }
 
 std::optional<World> BackupSystem::Execute(const World& world, const Step& step,
-                                           model::StepRun<World>& run) {
+                                           engine::StepRun<World>& run) {
   World next = world;
   if (step.pass) {
     Environment environment(server_, next, run);
@@ -128,7 +128,7 @@ std::optional<World> BackupSystem::Execute(const World& world, const Step& step,
   return next;
 }
 
-model::StateStatus BackupSystem::Check(const World& world, model::Visit& visit) const {
+engine::StateStatus BackupSystem::Check(const World& world, engine::Visit& visit) const {
   visit.Premise(kNoCopyIsMadeTwice);
   visit.Premise(kEveryCopyIsMade);
   const auto twice =
@@ -142,7 +142,7 @@ model::StateStatus BackupSystem::Check(const World& world, model::Visit& visit) 
   const auto there =
       std::count_if(world.made.begin(), world.made.end(), [](int times) { return times > 0; });
   const bool settled = there == Stored(world).spec().wanted();
-  return settled ? model::StateStatus::kSettled : model::StateStatus::kOpen;
+  return settled ? engine::StateStatus::kSettled : engine::StateStatus::kOpen;
 }
 
 }  // namespace backup

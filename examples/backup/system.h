@@ -1,4 +1,4 @@
-// BackupSystem connects the example controller to the model checker (model/engine/system.h). A step
+// BackupSystem connects the example controller to the model checker (engine/system.h). A step
 // is either a user requesting a copy or a controller pass. A pass may crash before or after each
 // API write, or lose the response.
 
@@ -11,9 +11,9 @@
 #include <string>
 #include <vector>
 
+#include "engine/system.h"
 #include "examples/backup/backup.pb.h"
 #include "examples/backup/controller.h"
-#include "model/engine/system.h"
 #include "sim/apiserver/api_server.h"
 #include "sim/apiserver/cluster.h"
 #include "sim/apiserver/hooks.h"
@@ -38,18 +38,18 @@ class BackupSystem {
  public:
   using State = World;
   struct Step {
-    model::StepTraits traits;
+    engine::StepTraits traits;
     bool pass = false;
   };
 
   explicit BackupSystem(const Scenario& scenario);
 
   std::vector<World> Initial();
-  model::Key128 Key(const World& world) const;
+  engine::Key128 Key(const World& world) const;
   void Steps(const World& world, std::vector<Step>& steps) const;
   std::string Label(const World& world, const Step& step) const;
-  std::optional<World> Execute(const World& world, const Step& step, model::StepRun<World>& run);
-  model::StateStatus Check(const World& world, model::Visit& visit) const;
+  std::optional<World> Execute(const World& world, const Step& step, engine::StepRun<World>& run);
+  engine::StateStatus Check(const World& world, engine::Visit& visit) const;
   size_t PropertyCount() const { return kPropertyCount; }
   size_t GoalCount() const { return 0; }
 

@@ -17,7 +17,7 @@
 namespace model::contracts {
 namespace {
 
-void Report(Findings findings, Property property, const api::Key& about, TextFn what,
+void Report(Findings findings, Property property, const api::Key& about, engine::TextFn what,
             const std::vector<std::string>& wrong) {
   findings.Expect(property, wrong.empty(), [&] {
     constexpr size_t kShownMax = 5;
@@ -68,11 +68,11 @@ bool NeedsValidInputs(const SentWrite& write) {
 
 }  // namespace
 
-bool Contracts::IsNew(const base::Hasher& kind, const Run& run) {
+bool Contracts::IsNew(const base::Hasher& kind, const engine::Run& run) {
   return run.Describing() || checked_.insert(kind.Finish().lo).second;
 }
 
-void Contracts::CheckContent(const SentWrite& write, Run& run) {
+void Contracts::CheckContent(const SentWrite& write, engine::Run& run) {
   if (!write.stored || write.after == nullptr || !write.position.fresh) return;
   base::Hasher kind;
   if (write.before != nullptr) kind.Hash(write.before->content);
@@ -95,7 +95,7 @@ void Contracts::CheckContent(const SentWrite& write, Run& run) {
       [&] { return WriteNames(write.writes) + " has a wrong value in"; }, fields.wrong());
 }
 
-void Contracts::VaryInputs(const PassRecord& record, const SentWrite& write, Run& run) {
+void Contracts::VaryInputs(const PassRecord& record, const SentWrite& write, engine::Run& run) {
   if (!write.stored || write.after == nullptr || !NeedsValidInputs(write)) return;
   const api::Key& resource = write.trace.resource;
   const ResourceView view = ResourceAt(write);
@@ -130,7 +130,7 @@ void Contracts::VaryInputs(const PassRecord& record, const SentWrite& write, Run
       AdmittedForgeries(options_.webhook, *write.world_before, request, claim));
 }
 
-void Contracts::RunWhatIfs(const SentWrite& write, Run& run) {
+void Contracts::RunWhatIfs(const SentWrite& write, engine::Run& run) {
   if (!write.stored || write.after == nullptr) return;
   auto failures = what_ifs_.Run(write, ClaimOf(ResourceAt(write)), run.Describing());
   if (!failures) return;
@@ -141,7 +141,7 @@ void Contracts::RunWhatIfs(const SentWrite& write, Run& run) {
       [&] { return "a what-if before " + WriteNames(write.writes) + " breaks"; }, *failures);
 }
 
-void Contracts::OfPass(const PassRecord& record, Run& run) {
+void Contracts::OfPass(const PassRecord& record, engine::Run& run) {
   const PassTrace& trace = record.trace;
   const ResourceView start = ResourceIn(*trace.start, trace.resource);
   // A resumed pass has read an earlier state, and an old CRD changes the stored values.
@@ -170,7 +170,7 @@ void Contracts::OfPass(const PassRecord& record, Run& run) {
       [&] { return name + " has a missing or wrong Event:"; }, WrongEvents(pass));
 }
 
-void Contracts::OfStep(const sim::World& before, const sim::World& after, Run& run) {
+void Contracts::OfStep(const sim::World& before, const sim::World& after, engine::Run& run) {
   if (!options_.vary_inputs) return;
   for (const sim::Entry& entry : after.objects) {
     const api::Key& key = entry.object->key;

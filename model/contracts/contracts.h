@@ -38,17 +38,17 @@ class Contracts {
       : options_(options),
         what_ifs_({options.scenario, options.webhook, options.timing, options.design}) {}
 
-  void OfPass(const PassRecord& record, Run& run);
+  void OfPass(const PassRecord& record, engine::Run& run);
   // Checks the admission of the objects that an environment step created.
-  void OfStep(const sim::World& before, const sim::World& after, Run& run);
+  void OfStep(const sim::World& before, const sim::World& after, engine::Run& run);
 
   const WhatIfs& what_ifs() const { return what_ifs_; }
 
  private:
-  bool IsNew(const base::Hasher& kind, const Run& run);
-  void CheckContent(const SentWrite& write, Run& run);
-  void VaryInputs(const PassRecord& record, const SentWrite& write, Run& run);
-  void RunWhatIfs(const SentWrite& write, Run& run);
+  bool IsNew(const base::Hasher& kind, const engine::Run& run);
+  void CheckContent(const SentWrite& write, engine::Run& run);
+  void VaryInputs(const PassRecord& record, const SentWrite& write, engine::Run& run);
+  void RunWhatIfs(const SentWrite& write, engine::Run& run);
 
   const Options options_;
   WhatIfs what_ifs_;

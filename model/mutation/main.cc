@@ -42,7 +42,7 @@ void PrintResult(const absl::StatusOr<model::CheckResult>& result) {
     std::cout << "violated " << model::InfoOf(violation.property).name << "\n";
     std::cout << "because " << violation.text << "\n";
   }
-  if (!model::IsComplete(result->ended)) return;
+  if (!engine::IsComplete(result->ended)) return;
   for (const std::string& goal : result->unreached) std::cout << "unreached " << goal << "\n";
 }
 

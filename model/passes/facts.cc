@@ -25,7 +25,7 @@ class Facts {
   }
 
   void Add(std::string of, std::string is) {
-    Fact fact;
+    engine::Fact fact;
     fact.set_of(std::move(of));
     fact.set_is(std::move(is));
     facts_.push_back(std::move(fact));
@@ -38,12 +38,12 @@ class Facts {
   }
 
   const sim::World& world() const { return world_; }
-  std::vector<Fact> Take() { return std::move(facts_); }
+  std::vector<engine::Fact> Take() { return std::move(facts_); }
 
  private:
   const sim::World& world_;
   int resources_ = 0;
-  std::vector<Fact> facts_;
+  std::vector<engine::Fact> facts_;
 };
 
 std::string Since(int64_t at_ms, int64_t began_ms) {
@@ -146,7 +146,7 @@ std::string OperationText(const sim::World& world, const sim::OperationTruth& op
 
 }  // namespace
 
-std::vector<Fact> StoredFacts(const sim::World& world, int64_t began_ms) {
+std::vector<engine::Fact> StoredFacts(const sim::World& world, int64_t began_ms) {
   Facts facts(world);
   for (const sim::Entry& entry : world.objects) {
     const ResourceView view = ViewOf(entry.object);
@@ -180,7 +180,7 @@ std::vector<Fact> StoredFacts(const sim::World& world, int64_t began_ms) {
   return facts.Take();
 }
 
-std::vector<Fact> TrueFacts(const sim::World& world) {
+std::vector<engine::Fact> TrueFacts(const sim::World& world) {
   Facts facts(world);
   for (const auto& [id, operation] : world.truth.operations) {
     if (!operation.mutating || !operation.open || operation.type == sim::kRivalType) continue;
@@ -195,19 +195,20 @@ std::vector<Fact> TrueFacts(const sim::World& world) {
   return facts.Take();
 }
 
-std::vector<Fact> ChangedFacts(const std::vector<Fact>& before, const std::vector<Fact>& now) {
-  const auto find = [](const std::vector<Fact>& facts, const Fact& like) {
+std::vector<engine::Fact> ChangedFacts(const std::vector<engine::Fact>& before,
+                                       const std::vector<engine::Fact>& now) {
+  const auto find = [](const std::vector<engine::Fact>& facts, const engine::Fact& like) {
     return std::find_if(facts.begin(), facts.end(),
-                        [&](const Fact& fact) { return fact.of() == like.of(); });
+                        [&](const engine::Fact& fact) { return fact.of() == like.of(); });
   };
-  std::vector<Fact> changed;
-  for (const Fact& fact : now) {
+  std::vector<engine::Fact> changed;
+  for (const engine::Fact& fact : now) {
     const auto was = find(before, fact);
     if (was == before.end() || was->is() != fact.is()) changed.push_back(fact);
   }
-  for (const Fact& fact : before) {
+  for (const engine::Fact& fact : before) {
     if (find(now, fact) != now.end()) continue;
-    Fact gone;
+    engine::Fact gone;
     gone.set_of(fact.of());
     changed.push_back(std::move(gone));
   }

@@ -9,19 +9,20 @@
 #include <cstdint>
 #include <vector>
 
-#include "model/engine/timeline.pb.h"
+#include "engine/timeline.pb.h"
 #include "sim/state/world.h"
 
 namespace model {
 
 // Describes resources, Jobs, Leases and approvals. Times are shown relative to `began_ms`.
-std::vector<Fact> StoredFacts(const sim::World& world, int64_t began_ms);
+std::vector<engine::Fact> StoredFacts(const sim::World& world, int64_t began_ms);
 
 // Describes each unsettled Apply and each database.
-std::vector<Fact> TrueFacts(const sim::World& world);
+std::vector<engine::Fact> TrueFacts(const sim::World& world);
 
 // Returns the new and changed facts of `now`, followed by the removed ones with `is` left empty.
-std::vector<Fact> ChangedFacts(const std::vector<Fact>& before, const std::vector<Fact>& now);
+std::vector<engine::Fact> ChangedFacts(const std::vector<engine::Fact>& before,
+                                       const std::vector<engine::Fact>& now);
 
 }  // namespace model
 

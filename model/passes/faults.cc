@@ -177,10 +177,10 @@ sim::World Stopped(const sim::World& world, size_t index, const sim::DigestOptio
   return stopped;
 }
 
-bool FaultInjector::ChooseReadFailure(TextFn label) {
+bool FaultInjector::ChooseReadFailure(engine::TextFn label) {
   if (run_ == nullptr || !options_.failing_reads) return false;
   const uint32_t picked = run_->Choose(2, 1, [&](uint32_t option) {
-    return ChoiceText{label(), option == 0 ? "succeeds" : "times out"};
+    return engine::ChoiceText{label(), option == 0 ? "succeeds" : "times out"};
   });
   injected_transient_fault_ |= picked != 0;
   return picked != 0;
@@ -199,7 +199,8 @@ WriteFault FaultInjector::ChooseWriteFault(const sim::World& world, const api::R
   }
   const uint32_t picked =
       run_->Choose(static_cast<uint32_t>(faults.size()), 1, [&](uint32_t option) {
-        return ChoiceText{RequestText(request), std::string(WriteFaultName(faults[option]))};
+        return engine::ChoiceText{RequestText(request),
+                                  std::string(WriteFaultName(faults[option]))};
       });
   injected_transient_fault_ |= picked != 0 && picked < first_persistent;
   return faults[picked];
@@ -237,7 +238,7 @@ bool FaultInjector::PausesAt(const sim::World& world, const SentWrite& sent,
                              absl::string_view side) {
   if (!HasConcurrentActor(world, IsForMutatingOperation(*sent.world_after, sent))) return false;
   const uint32_t picked = run_->Choose(2, options_.pause_cost, [&](uint32_t option) {
-    return ChoiceText{
+    return engine::ChoiceText{
         absl::StrCat(side, WriteNames(sent.writes), " ", api::ShortName(sent.request.key)),
         option == 0 ? "continues" : "is where the process pauses"};
   });

@@ -16,7 +16,7 @@
 #include <vector>
 
 #include "absl/strings/string_view.h"
-#include "model/engine/run.h"
+#include "engine/run.h"
 #include "model/passes/pass_record.h"
 #include "model/passes/windows.h"
 #include "sim/apiserver/api_server.h"
@@ -56,12 +56,12 @@ enum class PausePoint { kNone, kBeforeWrite, kAfterWrite };
 class FaultInjector {
  public:
   // Injects nothing if `run` is null. `run` and `tag_of` must outlive the injector.
-  FaultInjector(StepRun<sim::World>* run, FaultOptions options, const CrashTagger& tag_of,
+  FaultInjector(engine::StepRun<sim::World>* run, FaultOptions options, const CrashTagger& tag_of,
                 sim::DigestOptions digest)
       : run_(run), options_(options), tag_of_(tag_of), digest_(digest) {}
 
   // Returns whether a direct read times out. `label` describes the read.
-  bool ChooseReadFailure(TextFn label);
+  bool ChooseReadFailure(engine::TextFn label);
   // Returns the fault for `request`; kNone if a persistent rejection already applies to it.
   WriteFault ChooseWriteFault(const sim::World& world, const lifecycle::api::Request& request);
   // Offers a crash before and after a stored write.
@@ -75,7 +75,7 @@ class FaultInjector {
  private:
   bool PausesAt(const sim::World& world, const SentWrite& sent, absl::string_view side);
 
-  StepRun<sim::World>* run_;
+  engine::StepRun<sim::World>* run_;
   const FaultOptions options_;
   const CrashTagger& tag_of_;
   const sim::DigestOptions digest_;

@@ -284,7 +284,7 @@ api::PassResult Controller::Reconcile(api::Env& env, api::Memory& memory) const 
   return controller.Reconcile(env, memory);
 }
 
-PassRecord PassRunner::Execute(const sim::World& world, PassId id, StepRun<sim::World>* run,
+PassRecord PassRunner::Execute(const sim::World& world, PassId id, engine::StepRun<sim::World>* run,
                                std::optional<size_t> pause_after) const {
   PassRecord record;
   record.end = world;
@@ -344,7 +344,8 @@ PassRecord PassRunner::Execute(const sim::World& world, PassId id, StepRun<sim::
   return record;
 }
 
-PassRecord PassRunner::Record(const sim::World& world, PassId id, StepRun<sim::World>* run) const {
+PassRecord PassRunner::Record(const sim::World& world, PassId id,
+                              engine::StepRun<sim::World>* run) const {
   return Execute(world, id, run, std::nullopt);
 }
 

@@ -12,11 +12,11 @@
 #include <cstddef>
 #include <optional>
 
+#include "engine/run.h"
 #include "lifecycle/api/env.h"
 #include "lifecycle/api/reconcile.h"
 #include "lifecycle/api/timing.h"
 #include "lifecycle/dispatch/design.h"
-#include "model/engine/run.h"
 #include "model/passes/faults.h"
 #include "model/passes/memo.h"
 #include "model/passes/pass_record.h"
@@ -54,13 +54,15 @@ class PassRunner {
   // Runs or resumes a pass and returns its record, which points to `world`. `run` chooses the
   // faults; if it is null, none are injected. `run` may also pause the pass during a dispatch if
   // the scenario has a `preempt` action left.
-  PassRecord Record(const sim::World& world, PassId id, StepRun<sim::World>* run = nullptr) const;
+  PassRecord Record(const sim::World& world, PassId id,
+                    engine::StepRun<sim::World>* run = nullptr) const;
 
   // Returns the state after a recorded pass, canonicalized by sim::EndStep.
   sim::World NextState(PassRecord record) const;
 
   // Runs a pass as Record() does and returns only the next state.
-  sim::World Run(const sim::World& world, PassId id, StepRun<sim::World>* run = nullptr) const {
+  sim::World Run(const sim::World& world, PassId id,
+                 engine::StepRun<sim::World>* run = nullptr) const {
     return NextState(Record(world, id, run));
   }
 
@@ -72,7 +74,7 @@ class PassRunner {
   CrashTagger tag_of;
 
  private:
-  PassRecord Execute(const sim::World& world, PassId id, StepRun<sim::World>* run,
+  PassRecord Execute(const sim::World& world, PassId id, engine::StepRun<sim::World>* run,
                      std::optional<size_t> pause_after) const;
 
   const sim::ApiServer& server_;

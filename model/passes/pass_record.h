@@ -15,9 +15,9 @@
 #include <vector>
 
 #include "absl/strings/string_view.h"
+#include "engine/run.h"
 #include "lifecycle/api/env.h"
 #include "lifecycle/api/reconcile.h"
-#include "model/engine/run.h"
 #include "model/passes/contract.h"
 #include "model/passes/writes.h"
 #include "sim/state/world.h"
@@ -89,8 +89,8 @@ struct SentWrite {
   std::shared_ptr<const sim::World> world_before;
   std::shared_ptr<const sim::World> world_after;
 
-  PassTrace trace;         // Up to and including this write.
-  Run::Position position;  // Findings about this write are reported here.
+  PassTrace trace;                 // Up to and including this write.
+  engine::Run::Position position;  // Findings about this write are reported here.
 };
 
 // One increment of a telemetry counter.

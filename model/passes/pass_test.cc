@@ -9,9 +9,9 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "engine/retake.h"
+#include "engine/run.h"
 #include "model/check.h"
-#include "model/engine/retake.h"
-#include "model/engine/run.h"
 #include "model/passes/objects.h"
 #include "model/properties/checker.h"
 #include "model/scenarios/scenario.h"
@@ -66,11 +66,11 @@ class PassTest : public testing::TestWithParam<const char*> {
     std::vector<uint32_t> pauses;  // The choice points that cost nothing: the possible pauses.
     size_t faults = 0;             // The choice points that are faults.
   };
-  Searched Search(const sim::World& world, PassId id, Picks picks) {
-    FindingList findings;
-    Retaken<sim::World> no_crash;
-    OneCrashPoint<sim::World> sink(0, no_crash);
-    StepRun<sim::World> run(findings, sink);
+  Searched Search(const sim::World& world, PassId id, engine::Picks picks) {
+    engine::FindingList findings;
+    engine::Retaken<sim::World> no_crash;
+    engine::OneCrashPoint<sim::World> sink(0, no_crash);
+    engine::StepRun<sim::World> run(findings, sink);
     run.Start({.picks = std::move(picks)});
     Searched searched{bench_->runner().Run(world, id, &run), {}, 0};
     for (uint32_t point = 0; point < run.points().size(); ++point) {

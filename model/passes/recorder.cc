@@ -34,7 +34,7 @@ bool IsRenewal(const SentWrite& sent) {
          sim::EpochOf(sent.before->As<api::Lease>()) == sim::EpochOf(sent.after->As<api::Lease>());
 }
 
-void SetSource(const api::Site& site, Event& event) {
+void SetSource(const api::Site& site, engine::Event& event) {
   if (site.file[0] == '\0') return;
   event.set_source(absl::StrCat(site.file, ":", site.line));
   event.set_function(site.function);
@@ -46,9 +46,9 @@ std::string EndText(const api::PassResult& result) {
   return absl::StrCat("requeues after ", *result.requeue_after_ms, " ms");
 }
 
-Event EventOf(const SentWrite& sent, api::Site site) {
-  Event event;
-  event.set_kind(Event::REQUEST);
+engine::Event EventOf(const SentWrite& sent, api::Site site) {
+  engine::Event event;
+  event.set_kind(engine::Event::REQUEST);
   event.set_text(RequestText(sent.request));
   if (sent.stored) {
     event.set_does(DescribeWrite(sent.writes, sent.before, sent.after));
@@ -73,8 +73,8 @@ Event EventOf(const SentWrite& sent, api::Site site) {
 void PassRecorder::AddRule(const api::JournalCall& call, api::Site site) {
   if (run_ != nullptr && run_->Fresh()) record_.rules.push_back(call.rule);
   Note([&] {
-    Event event;
-    event.set_kind(Event::RULE);
+    engine::Event event;
+    event.set_kind(engine::Event::RULE);
     event.set_text(std::string(call.rule));
     SetSource(site, event);
     return event;
@@ -88,7 +88,7 @@ void PassRecorder::AddCount(const api::CountCall& call) {
 void PassRecorder::AddEvent(const api::EventCall& call, api::Site site) {
   if (call.warning) trace_.warnings.push_back(call.message);
   Note([&] {
-    Event event;
+    engine::Event event;
     event.set_text(absl::StrCat("emits Event ", call.reason, ": ", call.message));
     SetSource(site, event);
     return event;
@@ -171,8 +171,8 @@ void PassRecorder::AddReplayedWrite(const api::Request& request, const api::Resp
 
 void PassRecorder::SetResult(api::PassResult result) {
   Note([&] {
-    Event event;
-    event.set_kind(Event::END);
+    engine::Event event;
+    event.set_kind(engine::Event::END);
     event.set_text(EndText(result));
     return event;
   });
@@ -189,7 +189,7 @@ void PassRecorder::AddDecision(api::Kind kind, const api::AnyStored& stored) {
   trace_.decisions.push_back(api::MetaOf(*stored.object).uid());
 }
 
-void PassRecorder::Note(EventFn event) {
+void PassRecorder::Note(engine::EventFn event) {
   if (run_ != nullptr && run_->Describing()) run_->Note(event);
 }
 

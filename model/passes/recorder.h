@@ -4,7 +4,7 @@
 #ifndef MODEL_PASSES_RECORDER_H_
 #define MODEL_PASSES_RECORDER_H_
 
-#include "model/engine/run.h"
+#include "engine/run.h"
 #include "model/passes/pass_record.h"
 
 namespace model {
@@ -12,7 +12,8 @@ namespace model {
 class PassRecorder {
  public:
   // Appends to `record`. `run` may be null. Both must outlive the recorder.
-  PassRecorder(PassRecord& record, Run* run) : record_(record), trace_(record.trace), run_(run) {}
+  PassRecorder(PassRecord& record, engine::Run* run)
+      : record_(record), trace_(record.trace), run_(run) {}
 
   // Each method records one call. `site` is its location in the controller's source.
   void AddRule(const lifecycle::api::JournalCall& call, lifecycle::api::Site site);
@@ -36,11 +37,11 @@ class PassRecorder {
  private:
   void AddCachedRead(lifecycle::api::Kind kind);
   void AddDecision(lifecycle::api::Kind kind, const lifecycle::api::AnyStored& stored);
-  void Note(EventFn event);
+  void Note(engine::EventFn event);
 
   PassRecord& record_;
   PassTrace& trace_;
-  Run* run_;
+  engine::Run* run_;
   bool read_job_ = false;     // A direct get of a Job returned, possibly with NotFound.
   bool found_job_ = false;    // It returned a Job.
   bool listed_pods_ = false;  // A direct list of Pods returned.

@@ -75,7 +75,7 @@ class Agreement {
     for (uint64_t left = known_->at(key_); left > 0; --left) findings_.Premise(kProperty);
     return true;
   }
-  void Expect(bool agree, TextFn text) {
+  void Expect(bool agree, engine::TextFn text) {
     findings_.Expect(kProperty, agree, text);
     ++jobs_;
     if (!agree) known_ = nullptr;

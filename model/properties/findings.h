@@ -4,7 +4,7 @@
 #ifndef MODEL_PROPERTIES_FINDINGS_H_
 #define MODEL_PROPERTIES_FINDINGS_H_
 
-#include "model/engine/run.h"
+#include "engine/run.h"
 #include "model/properties/properties.h"
 
 namespace model {
@@ -12,18 +12,18 @@ namespace model {
 class Findings {
  public:
   // The argument must outlive this object. Findings are reported at the current position of `run`.
-  explicit Findings(Run& run) : run_(&run), position_(run.position()) {}
-  explicit Findings(Visit& visit) : visit_(&visit) {}
+  explicit Findings(engine::Run& run) : run_(&run), position_(run.position()) {}
+  explicit Findings(engine::Visit& visit) : visit_(&visit) {}
 
   // Returns a copy that reports at an earlier position of the run. A Visit ignores positions.
-  Findings At(Run::Position position) const {
+  Findings At(engine::Run::Position position) const {
     Findings findings = *this;
     findings.position_ = position;
     return findings;
   }
 
   // Reports a violation. `text` is evaluated only if the message is needed.
-  void Violate(Property property, TextFn text) {
+  void Violate(Property property, engine::TextFn text) {
     const uint32_t number = static_cast<uint32_t>(property);
     if (run_ != nullptr) {
       run_->ViolateAt(position_, number, text);
@@ -41,7 +41,7 @@ class Findings {
     }
   }
   // Counts the premise, and reports a violation unless `holds` is true.
-  void Expect(Property property, bool holds, TextFn text) {
+  void Expect(Property property, bool holds, engine::TextFn text) {
     Premise(property);
     if (!holds) Violate(property, text);
   }
@@ -59,9 +59,9 @@ class Findings {
   uint32_t faults() const { return run_ != nullptr ? position_.faults : visit_->faults(); }
 
  private:
-  Run* run_ = nullptr;
-  Visit* visit_ = nullptr;
-  Run::Position position_;
+  engine::Run* run_ = nullptr;
+  engine::Visit* visit_ = nullptr;
+  engine::Run::Position position_;
 };
 
 }  // namespace model

@@ -90,7 +90,7 @@ struct CheckedVerdict {
   Verdict verdict;
   std::string operation;               // The operation ID; empty if unknown.
   std::optional<std::string> unsound;  // Why the verdict is false; nullopt if it is sound.
-  Run::Position position;              // The position of the write.
+  engine::Run::Position position;      // The position of the write.
 };
 
 // Returns the verdicts that `write` implies, each checked against `write.world_before`.

@@ -6,11 +6,11 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "engine/retake.h"
 #include "lifecycle/api/kind.h"
 #include "lifecycle/api/names.h"
 #include "lifecycle/api/schema.pb.h"
 #include "model/check.h"
-#include "model/engine/retake.h"
 #include "model/properties/checker.h"
 #include "model/scenarios/scenario.h"
 #include "sim/apiserver/interner.h"
@@ -41,13 +41,14 @@ class Stage {
   sim::World& world() { return world_; }
 
   bool Violates(Property property) const {
-    FindingList list;
-    Visit visit(list, kNoNode, 0);
+    engine::FindingList list;
+    engine::Visit visit(list, engine::kNoNode, 0);
     Findings findings(visit);
     CheckState(world_, findings);
-    return std::any_of(list.findings.begin(), list.findings.end(), [&](const Finding& found) {
-      return found.property == static_cast<uint32_t>(property);
-    });
+    return std::any_of(list.findings.begin(), list.findings.end(),
+                       [&](const engine::Finding& found) {
+                         return found.property == static_cast<uint32_t>(property);
+                       });
   }
 
   const api::PtahSchema& Schema() const { return *world_.Get<api::PtahSchema>("shop", "a"); }

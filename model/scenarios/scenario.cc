@@ -14,7 +14,7 @@
 #include "absl/strings/str_join.h"
 #include "base/sha256.h"
 #include "base/status_macros.h"
-#include "model/engine/text_errors.h"
+#include "engine/text_errors.h"
 #include "model/scenarios/assumptions.h"
 #include "model/scenarios/pairs.h"
 #include "model/scenarios/scenario.pb.h"
@@ -74,7 +74,7 @@ absl::StatusOr<std::shared_ptr<const Scenario>> ParseScenario(absl::string_view 
                                                               absl::string_view file) {
   auto scenario = std::make_shared<Scenario>();
   google::protobuf::TextFormat::ParseInfoTree places;
-  RETURN_IF_ERROR(ParseTextProto(text, file, *scenario, places));
+  RETURN_IF_ERROR(engine::ParseTextProto(text, file, *scenario, places));
   RETURN_IF_ERROR(CheckScenario(*scenario, places, file));
   return std::shared_ptr<const Scenario>(std::move(scenario));
 }

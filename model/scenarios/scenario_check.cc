@@ -10,9 +10,9 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "base/status_macros.h"
+#include "engine/text_errors.h"
 #include "lifecycle/api/configuration.h"
 #include "lifecycle/api/plan_content.h"
-#include "model/engine/text_errors.h"
 #include "model/scenarios/goals.h"
 #include "model/scenarios/rules.h"
 #include "model/scenarios/scenario.pb.h"
@@ -129,9 +129,9 @@ class Validator {
     const int value = field->is_repeated() ? fields->GetRepeatedEnumValue(message, field, at)
                                            : fields->GetEnumValue(message, field);
     if (field->enum_type()->FindValueByNumber(value) != nullptr) return absl::OkStatus();
-    return Expected(
-        part.LineOf(name, index),
-        absl::StrCat(name, " to be one of ", ValuesOf(field->enum_type()), ", got ", value));
+    return Expected(part.LineOf(name, index),
+                    absl::StrCat(name, " to be one of ", engine::ValuesOf(field->enum_type()),
+                                 ", got ", value));
   }
 
   absl::Status CheckNames() const {
@@ -150,7 +150,8 @@ class Validator {
                       absl::StrCat("sharing Exclusive or Shared, got ", sharing));
     }
     RETURN_IF_ERROR(CheckEngine(realm, scenario_.realm().engine()));
-    if (FirstNotUtf8(scenario_.about())) return Expected(whole_.LineOf("about"), "UTF-8 text");
+    if (engine::FirstNotUtf8(scenario_.about()))
+      return Expected(whole_.LineOf("about"), "UTF-8 text");
     return absl::OkStatus();
   }
 

@@ -16,7 +16,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "model/engine/text_errors.h"
+#include "engine/text_errors.h"
 #include "model/scenarios/goals.h"
 #include "model/scenarios/scenario.pb.h"
 
@@ -233,11 +233,11 @@ TEST(ScenarioTest, RejectsUndefinedEnumValues) {
 TEST(TextTest, DetectsInvalidUtf8) {
   for (const char* good : {"", "a", "\xc2\x80", "\xe0\xa0\x80", "\xed\x9f\xbf", "\xf0\x90\x80\x80",
                            "\xf4\x8f\xbf\xbf"}) {
-    EXPECT_EQ(FirstNotUtf8(good), std::nullopt) << good;
+    EXPECT_EQ(engine::FirstNotUtf8(good), std::nullopt) << good;
   }
   for (const char* bad : {"\x80", "\xc1\xbf", "\xc2", "\xc2x", "\xe0\x9f\xbf", "\xed\xa0\x80",
                           "\xf0\x8f\xbf\xbf", "\xf4\x90\x80\x80", "\xf5\x80\x80\x80", "\xe2\x82"}) {
-    EXPECT_EQ(FirstNotUtf8(absl::StrCat("ab\n", bad)), 3u) << bad;
+    EXPECT_EQ(engine::FirstNotUtf8(absl::StrCat("ab\n", bad)), 3u) << bad;
   }
 }
 
@@ -500,7 +500,7 @@ RC_GTEST_PROP(ScenarioProperty, SurvivesARoundTrip, ()) {
   Scenario scenario = Filler([](int n) { return *rc::gen::inRange(0, n); }).Fill();
   if (*rc::gen::arbitrary<bool>()) scenario.set_about(*rc::gen::string<std::string>());
   // The parser rejects invalid UTF-8.
-  if (FirstNotUtf8(scenario.about())) {
+  if (engine::FirstNotUtf8(scenario.about())) {
     for (char& c : *scenario.mutable_about()) c = static_cast<char>(c & 0x7f);
   }
   const auto again = ParseScenario(FormatScenario(scenario), "round.textproto");

@@ -1,4 +1,4 @@
-#include "conformance/cluster.h"
+#include "operator/conformance/cluster.h"
 
 #include <poll.h>
 
@@ -9,7 +9,7 @@
 
 namespace conformance {
 
-namespace protocol = live::protocol;
+namespace protocol = try_::protocol;
 
 std::string ShellWord(const std::string& text) {
   return absl::StrCat("'", absl::StrReplaceAll(text, {{"'", "'\\''"}}), "'");
@@ -62,7 +62,7 @@ absl::Status Cluster::Open() {
   open.set_service_account("ptah-system/ptah-operator");
   open.set_assets(installation_.assets);
   open.set_clock(installation_.clock);
-  const std::string database = ShellWord(installation_.source + "/examples/ptah/database");
+  const std::string database = ShellWord(installation_.source + "/operator/example/database");
   open.set_dependency(
       absl::StrCat("exec ", database, " serve ", ShellWord(installation_.ptah + "/database")));
   open.set_dependency_dump(database + " sql --command SELECT");  // Succeeds once it is ready.
@@ -116,7 +116,7 @@ absl::Status Cluster::RunControllers(const std::vector<std::string>& names,
 
 absl::StatusOr<std::string> Cluster::RunSql(const std::string& sql) {
   protocol::ControlRequest action;
-  action.set_shell(absl::StrCat(ShellWord(installation_.source + "/examples/ptah/database"),
+  action.set_shell(absl::StrCat(ShellWord(installation_.source + "/operator/example/database"),
                                 " sql --command ", ShellWord(sql)));
   RETURN_IF_ERROR(Control(action));
   return std::string(absl::StripTrailingAsciiWhitespace(last_.response().body()));

@@ -3,10 +3,10 @@
 //
 // Unless stated otherwise, the only error is Unavailable: the sandbox or a program has failed.
 //
-// See: ControlRequest in live/sandbox.proto.
+// See: ControlRequest in try/sandbox/sandbox.proto.
 
-#ifndef CONFORMANCE_CLUSTER_H_
-#define CONFORMANCE_CLUSTER_H_
+#ifndef OPERATOR_CONFORMANCE_CLUSTER_H_
+#define OPERATOR_CONFORMANCE_CLUSTER_H_
 
 #include <cstdint>
 #include <map>
@@ -14,13 +14,13 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "conformance/compare.h"
-#include "conformance/installation.h"
-#include "live/sandbox_client.h"
+#include "operator/conformance/compare.h"
+#include "operator/conformance/installation.h"
+#include "try/sandbox/client.h"
 
 namespace conformance {
 
-using HttpMessage = live::protocol::HttpMessage;
+using HttpMessage = try_::protocol::HttpMessage;
 
 class Cluster {
  public:
@@ -50,12 +50,12 @@ class Cluster {
   int64_t unix_ms() const { return last_.unix_ms(); }
 
  private:
-  absl::StatusOr<live::protocol::Response> Exchange(const live::protocol::Request& request);
-  absl::Status Control(const live::protocol::ControlRequest& action);
+  absl::StatusOr<try_::protocol::Response> Exchange(const try_::protocol::Request& request);
+  absl::Status Control(const try_::protocol::ControlRequest& action);
 
   const Installation installation_;
-  live::SandboxClient client_;
-  live::protocol::Controlled last_;
+  try_::SandboxClient client_;
+  try_::protocol::Controlled last_;
   std::map<std::string, Json> objects_;
   std::map<std::string, std::string> pod_logs_;
 };
@@ -65,4 +65,4 @@ std::string ShellWord(const std::string& text);
 
 }  // namespace conformance
 
-#endif  // CONFORMANCE_CLUSTER_H_
+#endif  // OPERATOR_CONFORMANCE_CLUSTER_H_

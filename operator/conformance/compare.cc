@@ -1,4 +1,4 @@
-#include "conformance/compare.h"
+#include "operator/conformance/compare.h"
 
 #include <algorithm>
 #include <set>

@@ -4,8 +4,8 @@
 //
 // See: docs/operator/conformance.md#what-is-compared.
 
-#ifndef CONFORMANCE_COMPARE_H_
-#define CONFORMANCE_COMPARE_H_
+#ifndef OPERATOR_CONFORMANCE_COMPARE_H_
+#define OPERATOR_CONFORMANCE_COMPARE_H_
 
 #include <cstdint>
 #include <map>
@@ -13,7 +13,7 @@
 #include <string>
 #include <vector>
 
-#include "conformance/renaming.h"
+#include "operator/conformance/renaming.h"
 
 namespace conformance {
 
@@ -63,4 +63,4 @@ class Comparison {
 
 }  // namespace conformance
 
-#endif  // CONFORMANCE_COMPARE_H_
+#endif  // OPERATOR_CONFORMANCE_COMPARE_H_

@@ -20,9 +20,9 @@ import sys
 import tempfile
 import unittest
 
-TREE = pathlib.Path(__file__).resolve().parent.parent
+TREE = pathlib.Path(__file__).resolve().parents[2]
 sys.dont_write_bytecode = True
-sys.path[:0] = [str(TREE / "tools"), str(TREE / "examples/ptah")]
+sys.path[:0] = [str(TREE / "tools"), str(TREE / "operator/example")]
 import cases  # noqa: E402
 import example  # noqa: E402
 import try_setup  # noqa: E402

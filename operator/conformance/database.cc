@@ -1,4 +1,4 @@
-#include "conformance/database.h"
+#include "operator/conformance/database.h"
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/substitute.h"

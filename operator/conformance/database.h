@@ -3,10 +3,10 @@
 // A schema's statement N adds the column cN to the table `declared`. Statement N of a migration's
 // file inserts a row into `replay.executed`, so that a second execution is visible.
 //
-// See: docs/operator/runner.md, examples/ptah/ledger.sql.
+// See: docs/operator/runner.md, operator/example/ledger.sql.
 
-#ifndef CONFORMANCE_DATABASE_H_
-#define CONFORMANCE_DATABASE_H_
+#ifndef OPERATOR_CONFORMANCE_DATABASE_H_
+#define OPERATOR_CONFORMANCE_DATABASE_H_
 
 #include <cstdint>
 #include <map>
@@ -32,4 +32,4 @@ extern const char kDescribeStateSql[];
 
 }  // namespace conformance
 
-#endif  // CONFORMANCE_DATABASE_H_
+#endif  // OPERATOR_CONFORMANCE_DATABASE_H_

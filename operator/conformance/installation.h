@@ -1,7 +1,7 @@
 // Where a live replay finds its programs and files.
 
-#ifndef CONFORMANCE_INSTALLATION_H_
-#define CONFORMANCE_INSTALLATION_H_
+#ifndef OPERATOR_CONFORMANCE_INSTALLATION_H_
+#define OPERATOR_CONFORMANCE_INSTALLATION_H_
 
 #include <string>
 
@@ -12,11 +12,11 @@ struct Installation {
   std::string sandbox;
   std::string clock;
   std::string assets;     // The directory of kube-apiserver.
-  std::string source;     // The source tree, with operator/config and examples/ptah.
-  std::string ptah;       // The directory that `examples/ptah/example.py build` fills.
+  std::string source;     // The source tree, with operator/config and operator/example.
+  std::string ptah;       // The directory that `operator/example/example.py build` fills.
   std::string temporary;  // An empty directory for this replay.
 };
 
 }  // namespace conformance
 
-#endif  // CONFORMANCE_INSTALLATION_H_
+#endif  // OPERATOR_CONFORMANCE_INSTALLATION_H_

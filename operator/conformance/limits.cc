@@ -1,10 +1,10 @@
-#include "conformance/limits.h"
+#include "operator/conformance/limits.h"
 
 #include <algorithm>
 
-#include "conformance/database.h"
 #include "lifecycle/api/runner_contract.h"
 #include "model/scenarios/scenario.pb.h"
+#include "operator/conformance/database.h"
 #include "sim/kube/kubelet.h"
 #include "sim/ptah/runner.h"
 #include "sim/state/actor.h"

@@ -3,8 +3,8 @@
 //
 // See: docs/operator/conformance.md#limits.
 
-#ifndef CONFORMANCE_LIMITS_H_
-#define CONFORMANCE_LIMITS_H_
+#ifndef OPERATOR_CONFORMANCE_LIMITS_H_
+#define OPERATOR_CONFORMANCE_LIMITS_H_
 
 #include <string>
 
@@ -29,4 +29,4 @@ std::string LimitOf(const sim::World& before, const sim::WorldStep& step, const 
 
 }  // namespace conformance
 
-#endif  // CONFORMANCE_LIMITS_H_
+#endif  // OPERATOR_CONFORMANCE_LIMITS_H_

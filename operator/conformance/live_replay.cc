@@ -1,4 +1,4 @@
-#include "conformance/live_replay.h"
+#include "operator/conformance/live_replay.h"
 
 #include <memory>
 #include <set>
@@ -8,12 +8,12 @@
 #include "absl/strings/str_cat.h"
 #include "base/files.h"
 #include "base/status_macros.h"
-#include "conformance/cluster.h"
-#include "conformance/database.h"
-#include "conformance/manager.h"
-#include "conformance/mirror.h"
-#include "conformance/trace.h"
 #include "lifecycle/dispatch/design.h"
+#include "operator/conformance/cluster.h"
+#include "operator/conformance/database.h"
+#include "operator/conformance/manager.h"
+#include "operator/conformance/mirror.h"
+#include "operator/conformance/trace.h"
 #include "sim/state/actor.h"
 #include "sim/users/administrator.h"
 
@@ -177,7 +177,7 @@ class Replayer {
   std::string PodStub(const sim::WorldStep& action) const {
     const std::string run =
         absl::StrCat("PTAH_REGISTRY_DIR=", ShellWord(installation_.temporary + "/registry"), " ",
-                     ShellWord(installation_.source + "/examples/ptah/pod"), " ",
+                     ShellWord(installation_.source + "/operator/example/pod"), " ",
                      ShellWord(installation_.ptah + "/ptah-runner"));
     if (action.kind() == sim::StepKind::kRun) return run;
     if (action.As<sim::KillPodStep>().statements == 0 &&
@@ -215,7 +215,7 @@ LiveResult EndedAt(const Step& step, LiveResult::Outcome outcome, absl::string_v
 }  // namespace
 
 absl::StatusOr<LiveResult> ReplayLive(const model::LoadedScenario& scenario,
-                                      const model::ScheduleFile& file,
+                                      const engine::ScheduleFile& file,
                                       const Installation& installation,
                                       absl::FunctionRef<bool(size_t, size_t)> progress) {
   using Outcome = LiveResult::Outcome;

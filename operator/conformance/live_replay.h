@@ -3,8 +3,8 @@
 //
 // See: docs/operator/conformance.md.
 
-#ifndef CONFORMANCE_LIVE_REPLAY_H_
-#define CONFORMANCE_LIVE_REPLAY_H_
+#ifndef OPERATOR_CONFORMANCE_LIVE_REPLAY_H_
+#define OPERATOR_CONFORMANCE_LIVE_REPLAY_H_
 
 #include <cstddef>
 #include <optional>
@@ -13,9 +13,9 @@
 
 #include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
-#include "conformance/installation.h"
-#include "model/engine/schedule.h"
+#include "engine/schedule.h"
 #include "model/scenarios/scenario.h"
+#include "operator/conformance/installation.h"
 
 namespace conformance {
 
@@ -41,10 +41,10 @@ struct LiveResult {
 // Calls `progress` with the numbers of finished and of all steps. Errors: Cancelled if that returns
 // false; those of Trace::Make and of Cluster.
 absl::StatusOr<LiveResult> ReplayLive(const model::LoadedScenario& scenario,
-                                      const model::ScheduleFile& file,
+                                      const engine::ScheduleFile& file,
                                       const Installation& installation,
                                       absl::FunctionRef<bool(size_t, size_t)> progress);
 
 }  // namespace conformance
 
-#endif  // CONFORMANCE_LIVE_REPLAY_H_
+#endif  // OPERATOR_CONFORMANCE_LIVE_REPLAY_H_

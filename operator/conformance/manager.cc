@@ -1,4 +1,4 @@
-#include "conformance/manager.h"
+#include "operator/conformance/manager.h"
 
 #include <algorithm>
 #include <vector>

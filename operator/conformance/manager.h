@@ -6,17 +6,17 @@
 //
 // Errors: as in mirror.h.
 
-#ifndef CONFORMANCE_MANAGER_H_
-#define CONFORMANCE_MANAGER_H_
+#ifndef OPERATOR_CONFORMANCE_MANAGER_H_
+#define OPERATOR_CONFORMANCE_MANAGER_H_
 
 #include <cstdint>
 #include <string>
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "conformance/cluster.h"
-#include "conformance/mirror.h"
-#include "conformance/trace.h"
+#include "operator/conformance/cluster.h"
+#include "operator/conformance/mirror.h"
+#include "operator/conformance/trace.h"
 
 namespace conformance {
 
@@ -61,4 +61,4 @@ class Manager {
 
 }  // namespace conformance
 
-#endif  // CONFORMANCE_MANAGER_H_
+#endif  // OPERATOR_CONFORMANCE_MANAGER_H_

@@ -1,4 +1,4 @@
-#include "conformance/mirror.h"
+#include "operator/conformance/mirror.h"
 
 #include <algorithm>
 #include <utility>

@@ -3,8 +3,8 @@
 //
 // Errors: Aborted for a divergence, with one line per difference; otherwise those of Cluster.
 
-#ifndef CONFORMANCE_MIRROR_H_
-#define CONFORMANCE_MIRROR_H_
+#ifndef OPERATOR_CONFORMANCE_MIRROR_H_
+#define OPERATOR_CONFORMANCE_MIRROR_H_
 
 #include <cstdint>
 #include <set>
@@ -12,8 +12,8 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "conformance/cluster.h"
-#include "conformance/compare.h"
+#include "operator/conformance/cluster.h"
+#include "operator/conformance/compare.h"
 #include "sim/apiserver/api_server.h"
 #include "sim/state/world.h"
 
@@ -79,4 +79,4 @@ class Mirror {
 
 }  // namespace conformance
 
-#endif  // CONFORMANCE_MIRROR_H_
+#endif  // OPERATOR_CONFORMANCE_MIRROR_H_

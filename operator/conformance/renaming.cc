@@ -1,4 +1,4 @@
-#include "conformance/renaming.h"
+#include "operator/conformance/renaming.h"
 
 #include <algorithm>
 #include <optional>

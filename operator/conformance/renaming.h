@@ -4,8 +4,8 @@
 // one: the first time two of them appear in the same place, they are paired. Times must be equal,
 // to the second, after a constant offset.
 
-#ifndef CONFORMANCE_RENAMING_H_
-#define CONFORMANCE_RENAMING_H_
+#ifndef OPERATOR_CONFORMANCE_RENAMING_H_
+#define OPERATOR_CONFORMANCE_RENAMING_H_
 
 #include <cstdint>
 #include <map>
@@ -42,4 +42,4 @@ class Renaming {
 
 }  // namespace conformance
 
-#endif  // CONFORMANCE_RENAMING_H_
+#endif  // OPERATOR_CONFORMANCE_RENAMING_H_

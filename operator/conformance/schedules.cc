@@ -19,9 +19,9 @@
 #include "base/check.h"
 #include "base/files.h"
 #include "base/hash.h"
-#include "conformance/limits.h"
+#include "engine/retake.h"
 #include "model/check.h"
-#include "model/engine/retake.h"
+#include "operator/conformance/limits.h"
 
 namespace conformance {
 namespace {
@@ -35,7 +35,7 @@ constexpr uint32_t kRandomFaultsMax = 4;
 struct Walk {
   model::Workbench* bench;
   sim::World state;
-  model::Path path = {};
+  engine::Path path = {};
   uint32_t faults = 0;
 
   // Returns the enabled steps that can be done live. The clock's is last.
@@ -54,10 +54,10 @@ struct Walk {
   }
 
   // Returns false, and changes nothing, if the step has no such crash point or choice.
-  bool Take(const SystemStep& step, uint32_t crash = 0, const model::Picks& picks = {}) {
-    const auto taken = model::Retake(bench->system(), state, step, picks, crash, faults);
+  bool Take(const SystemStep& step, uint32_t crash = 0, const engine::Picks& picks = {}) {
+    const auto taken = engine::Retake(bench->system(), state, step, picks, crash, faults);
     if (!taken.state || !taken.all_picks_made || !taken.state->in_flight.empty()) return false;
-    for (const model::Choice& choice : taken.choices) {
+    for (const engine::Choice& choice : taken.choices) {
       if (choice.options == 2) return false;  // A pause or a failed read.
     }
     path.entries.push_back({bench->system().Label(state, step),
@@ -71,12 +71,12 @@ struct Walk {
 
   // Returns the next step of recovery, or nullopt if the run is over.
   std::optional<SystemStep> Next() const {
-    model::FindingList findings;
-    model::Visit visit(findings, model::kNoNode, faults);
+    engine::FindingList findings;
+    engine::Visit visit(findings, engine::kNoNode, faults);
     for (const SystemStep& step : Steps()) {
       if (!step.traits.recovers || path.entries.size() >= kStepsMax) continue;
       const bool waits = !step.pass && step.world->kind() == sim::StepKind::kAdvanceClock;
-      if (!waits || bench->system().Check(state, visit) == model::StateStatus::kOpen) return step;
+      if (!waits || bench->system().Check(state, visit) == engine::StateStatus::kOpen) return step;
     }
     return std::nullopt;
   }
@@ -160,11 +160,11 @@ class Generator {
 
  private:
   void Save(const Walk& walk, const std::string& name) {
-    const model::Schedule schedule = model::Recorded(
-        scenario_, options_, walk.path, model::Replay(bench_->system(), walk.path), "");
+    const engine::Schedule schedule = model::Recorded(
+        scenario_, options_, walk.path, engine::Replay(bench_->system(), walk.path), "");
     const absl::Status written =
         base::WriteFile(absl::StrCat(directory_, "/", scenario_.name, ".", name, ".schedule"),
-                        model::FormatSchedule(schedule));
+                        engine::FormatSchedule(schedule));
     STOPGAP_CHECK(written.ok(), written.message());
   }
 

@@ -1,4 +1,4 @@
-#include "conformance/trace.h"
+#include "operator/conformance/trace.h"
 
 #include <algorithm>
 #include <utility>
@@ -6,9 +6,9 @@
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "base/status_macros.h"
-#include "conformance/limits.h"
-#include "model/engine/replay.h"
+#include "engine/replay.h"
 #include "model/scenarios/setup.h"
+#include "operator/conformance/limits.h"
 #include "sim/state/actor.h"
 
 namespace conformance {
@@ -87,7 +87,7 @@ class Trace::Builder final : public model::SetupObserver {
     if (!step.requests.empty()) Add(std::move(step));
   }
 
-  void AddEntry(const sim::World& state, const model::PathEntry& entry, size_t position) {
+  void AddEntry(const sim::World& state, const engine::PathEntry& entry, size_t position) {
     model::OperatorSystem& system = trace_.bench_->system();
     std::vector<model::OperatorSystem::Step> offered;
     system.Steps(state, offered);
@@ -129,14 +129,14 @@ class Trace::Builder final : public model::SetupObserver {
     return step;
   }
 
-  Step RunPass(const sim::World& state, model::PassId id, const model::PathEntry& entry) {
-    model::Picks picks;
-    for (const model::Choice& choice : entry.choices)
+  Step RunPass(const sim::World& state, model::PassId id, const engine::PathEntry& entry) {
+    engine::Picks picks;
+    for (const engine::Choice& choice : entry.choices)
       picks.push_back({choice.point, choice.picked});
-    model::FindingList findings;
-    model::Retaken<sim::World> unused;
-    model::OneCrashPoint<sim::World> no_crash(0, unused);
-    model::StepRun<sim::World> run(findings, no_crash);
+    engine::FindingList findings;
+    engine::Retaken<sim::World> unused;
+    engine::OneCrashPoint<sim::World> no_crash(0, unused);
+    engine::StepRun<sim::World> run(findings, no_crash);
     run.Start({.picks = picks, .faults = 0, .describing = true});
     return StepOf(trace_.bench_->runner().Record(state, id, &run), entry.crash_point.ordinal);
   }
@@ -161,7 +161,7 @@ class Trace::Builder final : public model::SetupObserver {
 };
 
 absl::StatusOr<std::unique_ptr<Trace>> Trace::Make(const model::LoadedScenario& scenario,
-                                                   const model::ScheduleFile& file) {
+                                                   const engine::ScheduleFile& file) {
   std::unique_ptr<Trace> trace(new Trace);
   ASSIGN_OR_RETURN(model::CheckOptions options, model::OptionsOf(file));
   Builder builder(*trace, {.exact = options.exact});
@@ -172,8 +172,8 @@ absl::StatusOr<std::unique_ptr<Trace>> Trace::Make(const model::LoadedScenario& 
   builder.SeedUpTo(trace->bench_->initial());
   trace->steps_.front().limit = LimitOf(*scenario.scenario, trace->bench_->initial());
 
-  const model::Path& path = file.schedule.path;
-  const model::Replayed<sim::World> replayed = model::Replay(trace->bench_->system(), path);
+  const engine::Path& path = file.schedule.path;
+  const engine::Replayed<sim::World> replayed = engine::Replay(trace->bench_->system(), path);
   if (replayed.divergence) {
     return absl::FailedPreconditionError(absl::StrCat("the simulator no longer follows step ",
                                                       replayed.divergence->entry, ": ",

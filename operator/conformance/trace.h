@@ -3,8 +3,8 @@
 //
 // See: docs/operator/conformance.md.
 
-#ifndef CONFORMANCE_TRACE_H_
-#define CONFORMANCE_TRACE_H_
+#ifndef OPERATOR_CONFORMANCE_TRACE_H_
+#define OPERATOR_CONFORMANCE_TRACE_H_
 
 #include <cstddef>
 #include <memory>
@@ -49,7 +49,7 @@ class Trace {
   // Errors: those of model::ReplaySchedule; FailedPrecondition if the code no longer follows the
   // schedule.
   static absl::StatusOr<std::unique_ptr<Trace>> Make(const model::LoadedScenario& scenario,
-                                                     const model::ScheduleFile& file);
+                                                     const engine::ScheduleFile& file);
 
   // The first is a Seeding.
   const std::vector<Step>& steps() const { return steps_; }
@@ -69,4 +69,4 @@ class Trace {
 
 }  // namespace conformance
 
-#endif  // CONFORMANCE_TRACE_H_
+#endif  // OPERATOR_CONFORMANCE_TRACE_H_

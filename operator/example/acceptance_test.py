@@ -3,7 +3,7 @@
 
     acceptance_test.py CLOCK MANAGER RUNNER
 
-One run of a sandbox (live/sandbox.proto) executes acceptance_steps.py.
+One run of a sandbox (try/sandbox/sandbox.proto) executes acceptance_steps.py.
 """
 
 import json

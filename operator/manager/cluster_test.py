@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Runs live/sandbox/managertest, which tests the manager against kube-apiserver.
+"""Runs try/sandbox/managertest, which tests the manager against kube-apiserver.
 
     operator/manager/cluster_test.py MANAGER [flags of `go test`]
 """
@@ -22,7 +22,7 @@ def main():
     test = subprocess.run(
         [TREE / "tools/go", "test", "-json", "-count=1", "-vet=off", "-tags=manager",
          "./managertest", *sys.argv[2:]],
-        cwd=TREE / "live/sandbox", stdout=subprocess.PIPE, text=True, check=False)
+        cwd=TREE / "try/sandbox", stdout=subprocess.PIPE, text=True, check=False)
     results = go_test.outcomes(json.loads(line) for line in test.stdout.splitlines())
     for name, failure in results:
         print(f"passed {name}" if failure is None else f"FAILED {name}\n{failure}")

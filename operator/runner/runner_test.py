@@ -21,7 +21,7 @@ sys.dont_write_bytecode = True
 sys.path.insert(0, str(TREE / "tools"))
 import cases  # noqa: E402
 
-DATABASE = TREE / "examples/ptah/database"
+DATABASE = TREE / "operator/example/database"
 FIRST, SLOW = "CREATE TABLE a ()", "CREATE TABLE b (); SELECT pg_sleep(100)"
 
 

@@ -1,4 +1,4 @@
-#include "reports/causes.h"
+#include "reports/gate/causes.h"
 
 #include <algorithm>
 #include <optional>
@@ -17,9 +17,9 @@
 namespace reports {
 namespace {
 
-using model::Event;
-using model::PropertyViolation;
-using model::TimelineStep;
+using engine::Event;
+using engine::PropertyViolation;
+using engine::TimelineStep;
 
 // Strips Markdown links, emphasis and code spans.
 std::string Plain(absl::string_view marked) {
@@ -92,7 +92,7 @@ std::vector<PlaceReport> PlacesOf(const Events& events, int at) {
 }
 
 // The last write of a pass before step `before`: the state that the next one acted on.
-std::optional<PlaceReport> PrecedingWrite(const model::Timeline& timeline, int before) {
+std::optional<PlaceReport> PrecedingWrite(const engine::Timeline& timeline, int before) {
   for (int step = before - 1; step >= 0; --step) {
     const Events& events = timeline.steps(step).events();
     for (int at = events.size() - 1; at >= 0; --at) {
@@ -105,7 +105,7 @@ std::optional<PlaceReport> PrecedingWrite(const model::Timeline& timeline, int b
   return std::nullopt;
 }
 
-void AddPrecedingWrite(const model::Timeline& timeline, int before,
+void AddPrecedingWrite(const engine::Timeline& timeline, int before,
                        std::vector<PlaceReport>& places) {
   const std::optional<PlaceReport> preceding = PrecedingWrite(timeline, before);
   if (!preceding) return;
@@ -117,7 +117,7 @@ void AddPrecedingWrite(const model::Timeline& timeline, int before,
 
 // Returns the writes in a liveness cycle. Those that discard work come first, since they cause the
 // repetition. For a deadlock, returns the last write.
-std::vector<PlaceReport> PlacesInCycle(const model::Timeline& timeline) {
+std::vector<PlaceReport> PlacesInCycle(const engine::Timeline& timeline) {
   constexpr size_t kPlacesMax = 3;
   constexpr absl::string_view kThrowsAway[] = {"claim-discarded", "reading-retried",
                                                "mark-withdrawn", "migration-plan-dropped"};
@@ -311,7 +311,7 @@ std::string TitleOfViolation(absl::string_view message) {
   return absl::StrCat(message.substr(0, message.find("; ")), ".");
 }
 
-std::vector<std::string> FaultsIn(const model::Timeline& timeline) {
+std::vector<std::string> FaultsIn(const engine::Timeline& timeline) {
   std::vector<std::string> faults;
   for (const TimelineStep& step : timeline.steps()) {
     faults.insert(faults.end(), step.faults().begin(), step.faults().end());
@@ -319,7 +319,7 @@ std::vector<std::string> FaultsIn(const model::Timeline& timeline) {
   return faults;
 }
 
-std::vector<PlaceReport> LocateViolation(const model::Timeline& timeline,
+std::vector<PlaceReport> LocateViolation(const engine::Timeline& timeline,
                                          const std::string& property) {
   const auto matches = [&](const PropertyViolation& found) { return found.property() == property; };
   for (int at = 0; at < timeline.steps_size(); ++at) {
@@ -331,7 +331,7 @@ std::vector<PlaceReport> LocateViolation(const model::Timeline& timeline,
     if (violation->event() >= 0) {
       places = PlacesOf(step.events(), violation->event());
     } else {
-      for (const model::NextPass& pass : timeline.next()) {
+      for (const engine::NextPass& pass : timeline.next()) {
         const auto there =
             std::find_if(pass.violations().begin(), pass.violations().end(), matches);
         if (!places.empty() || there == pass.violations().end()) continue;
@@ -345,18 +345,6 @@ std::vector<PlaceReport> LocateViolation(const model::Timeline& timeline,
     return places;
   }
   return PlacesInCycle(timeline);
-}
-
-PlaceReport FirstPlaceOf(const CauseReport& cause) {
-  const PlaceReport& divergence = cause.baseline().both();
-  // If both are in one function, the violating write is the more precise location.
-  const bool same_function = !cause.where().empty() && !cause.where(0).source().empty() &&
-                             cause.where(0).function() == divergence.function();
-  if (!divergence.source().empty() && !same_function) return divergence;
-  for (const PlaceReport& place : cause.where()) {
-    if (!place.source().empty()) return place;
-  }
-  return {};
 }
 
 void GatherCauses(const Definitions& promises, GateReport& report) {

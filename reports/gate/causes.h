@@ -3,15 +3,15 @@
 // One bug usually fails many scenarios, and often several properties in each. Two violations share
 // a cause if they occur at the same source line or in the same trace.
 
-#ifndef REPORTS_CAUSES_H_
-#define REPORTS_CAUSES_H_
+#ifndef REPORTS_GATE_CAUSES_H_
+#define REPORTS_GATE_CAUSES_H_
 
 #include <map>
 #include <string>
 #include <vector>
 
 #include "absl/strings/string_view.h"
-#include "model/engine/timeline.pb.h"
+#include "engine/timeline.pb.h"
 #include "reports/report.pb.h"
 
 namespace reports {
@@ -31,20 +31,16 @@ void JoinCauses(GateReport& report);
 
 // Returns the write or rule at which `property` was violated, followed by the writes that led to
 // it. Empty if no pass was involved.
-std::vector<PlaceReport> LocateViolation(const model::Timeline& timeline,
+std::vector<PlaceReport> LocateViolation(const engine::Timeline& timeline,
                                          const std::string& property);
-
-// Returns the most relevant location of a cause: the divergence from the baseline build if known,
-// otherwise the violation. Its `source` is empty if neither is known.
-PlaceReport FirstPlaceOf(const CauseReport& cause);
 
 // Returns a headline for a failed check: its `message` without any advice after a semicolon. Most
 // properties have several clauses, so no fixed sentence is true of all their violations.
 std::string TitleOfViolation(absl::string_view message);
 
 // Returns the descriptions of the faults injected in `timeline`, in order.
-std::vector<std::string> FaultsIn(const model::Timeline& timeline);
+std::vector<std::string> FaultsIn(const engine::Timeline& timeline);
 
 }  // namespace reports
 
-#endif  // REPORTS_CAUSES_H_
+#endif  // REPORTS_GATE_CAUSES_H_

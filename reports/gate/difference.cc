@@ -1,4 +1,4 @@
-#include "reports/difference.h"
+#include "reports/gate/difference.h"
 
 #include <algorithm>
 
@@ -8,7 +8,7 @@
 namespace reports {
 namespace {
 
-using model::Event;
+using engine::Event;
 using Events = google::protobuf::RepeatedPtrField<Event>;
 
 bool Same(const Event& a, const Event& b) {
@@ -82,8 +82,8 @@ std::optional<DifferenceReport> Compare(const Events& other, const Events& mine,
 
 }  // namespace
 
-std::optional<DifferenceReport> FirstDifference(const model::Timeline& other,
-                                                const model::Timeline& mine) {
+std::optional<DifferenceReport> FirstDifference(const engine::Timeline& other,
+                                                const engine::Timeline& mine) {
   const int steps = std::min(other.steps_size(), mine.steps_size());
   for (int at = 0; at < steps; ++at) {
     // Different steps cannot be compared.

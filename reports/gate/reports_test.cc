@@ -9,11 +9,11 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "model/properties/properties.h"
-#include "reports/causes.h"
-#include "reports/difference.h"
-#include "reports/summarize.h"
+#include "reports/gate/causes.h"
+#include "reports/gate/difference.h"
+#include "reports/gate/summarize.h"
+#include "reports/gate/tests.h"
 #include "reports/test_util.h"
-#include "reports/tests.h"
 
 namespace reports {
 namespace {
@@ -97,18 +97,18 @@ TEST(CausesTest, CausesWithTheSameDivergenceAreMerged) {
   EXPECT_EQ(report.scenarios(1).violations(0).cause(), 1u);
 }
 
-model::Timeline RunOf(const std::vector<std::string>& rules, const std::string& change) {
-  model::Timeline timeline;
-  model::TimelineStep* step = timeline.add_steps();
+engine::Timeline RunOf(const std::vector<std::string>& rules, const std::string& change) {
+  engine::Timeline timeline;
+  engine::TimelineStep* step = timeline.add_steps();
   step->set_step("pass schema/a");
   for (const std::string& rule : rules) {
-    model::Event* event = step->add_events();
-    event->set_kind(model::Event::RULE);
+    engine::Event* event = step->add_events();
+    event->set_kind(engine::Event::RULE);
     event->set_text(rule);
     event->set_source(rule + ".cc:1");
   }
-  model::Event* write = step->add_events();
-  write->set_kind(model::Event::REQUEST);
+  engine::Event* write = step->add_events();
+  write->set_kind(engine::Event::REQUEST);
   write->set_does("ends the claim");
   write->add_changes(change);
   return timeline;
@@ -129,7 +129,7 @@ TEST(DifferenceTest, NamesTheDifferingField) {
             "step 0: ends the claim with observeAfter 930; this build with none");
 }
 
-std::string VerdictOf(model::Ended ended, bool violated, bool unreached) {
+std::string VerdictOf(engine::Ended ended, bool violated, bool unreached) {
   model::CheckResult result;
   result.ended = ended;
   if (violated) result.violations.emplace_back();
@@ -138,12 +138,12 @@ std::string VerdictOf(model::Ended ended, bool violated, bool unreached) {
 }
 
 TEST(SummarizeTest, LimitBeforeAGoalIsUndecided) {
-  EXPECT_EQ(VerdictOf(model::Ended::kExhaustive, false, false), kReadable);
-  EXPECT_EQ(VerdictOf(model::Ended::kFaultBound, false, false), kReadable);
-  EXPECT_EQ(VerdictOf(model::Ended::kExhaustive, false, true), kUnreached);
-  EXPECT_EQ(VerdictOf(model::Ended::kFaultBound, false, true), kUnreached);
-  for (const model::Ended limit :
-       {model::Ended::kStates, model::Ended::kMemory, model::Ended::kInterrupted}) {
+  EXPECT_EQ(VerdictOf(engine::Ended::kExhaustive, false, false), kReadable);
+  EXPECT_EQ(VerdictOf(engine::Ended::kFaultBound, false, false), kReadable);
+  EXPECT_EQ(VerdictOf(engine::Ended::kExhaustive, false, true), kUnreached);
+  EXPECT_EQ(VerdictOf(engine::Ended::kFaultBound, false, true), kUnreached);
+  for (const engine::Ended limit :
+       {engine::Ended::kStates, engine::Ended::kMemory, engine::Ended::kInterrupted}) {
     EXPECT_EQ(VerdictOf(limit, false, false), kUndecided);
     EXPECT_EQ(VerdictOf(limit, false, true), kUndecided);
     EXPECT_EQ(VerdictOf(limit, true, true), kUnreadable);

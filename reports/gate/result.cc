@@ -1,4 +1,4 @@
-#include "reports/result.h"
+#include "reports/gate/result.h"
 
 #include <algorithm>
 #include <vector>
@@ -6,7 +6,8 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "model/scenarios/assumptions.h"
-#include "reports/summarize.h"
+#include "reports/gate/summarize.h"
+#include "reports/result.h"
 
 namespace reports {
 namespace {
@@ -98,23 +99,6 @@ std::string HeadlineOf(const GateReport& report) {
 }
 
 }  // namespace
-
-Result NewResult(const std::string& command) {
-  Result result;
-  result.set_version(kResultVersion);
-  result.set_command(command);
-  return result;
-}
-
-void AddFigure(const std::string& name, uint64_t value, Result& result) {
-  Figure* figure = result.add_figures();
-  figure->set_name(name);
-  figure->set_value(value);
-}
-
-std::string Plural(uint64_t count, const std::string& noun) {
-  return absl::StrCat(count, " ", noun, count == 1 ? "" : "s");
-}
 
 Result ResultOf(const GateReport& report) {
   Result result = NewResult("stopgap gate");

@@ -1,4 +1,4 @@
-#include "reports/summarize.h"
+#include "reports/gate/summarize.h"
 
 #include <algorithm>
 #include <map>
@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "engine/schedule.h"
 #include "model/coverage.h"
-#include "model/engine/schedule.h"
 #include "model/passes/windows.h"
 #include "model/passes/writes.h"
 #include "model/properties/properties.h"
@@ -47,7 +47,7 @@ void AddViolation(const model::Violation& violation, ScenarioReport& report) {
   added->set_faults(violation.faults);
   added->set_steps(static_cast<uint32_t>(violation.schedule.path.entries.size()));
   *added->mutable_timeline() = violation.timeline;
-  added->set_schedule(model::FormatSchedule(violation.schedule));
+  added->set_schedule(engine::FormatSchedule(violation.schedule));
 }
 
 void AddAdmitted(const model::FoundWindow& found, ScenarioReport& report) {
@@ -56,7 +56,7 @@ void AddAdmitted(const model::FoundWindow& found, ScenarioReport& report) {
   added->set_text(std::string(model::InfoOf(found.window).text));
   added->set_faults(found.faults);
   added->set_steps(static_cast<uint32_t>(found.schedule.path.entries.size()));
-  added->set_schedule(model::FormatSchedule(found.schedule));
+  added->set_schedule(engine::FormatSchedule(found.schedule));
 }
 
 void TotalAdmitted(GateReport& report) {
@@ -124,7 +124,7 @@ void AddRecords(const model::CheckResult& result, ScenarioReport& report) {
 const char* VerdictOf(const model::CheckResult& result) {
   if (!result.violations.empty()) return kUnreadable;
   // An unreached goal may lie beyond the limit.
-  if (!model::IsComplete(result.ended)) return kUndecided;
+  if (!engine::IsComplete(result.ended)) return kUndecided;
   return result.unreached.empty() ? kReadable : kUnreached;
 }
 
@@ -132,19 +132,19 @@ const char* VerdictOf(const model::CheckResult& result) {
 
 std::string CoverageText(const model::CheckResult& result) {
   switch (result.ended) {
-    case model::Ended::kExhaustive:
+    case engine::Ended::kExhaustive:
       return "any number of faults";
-    case model::Ended::kFaultBound:
+    case engine::Ended::kFaultBound:
       return absl::StrCat("up to ", result.faults_max.value_or(0),
                           result.faults_max == 1 ? " fault" : " faults",
                           result.extra_crash ? " + 1 crash" : "");
-    case model::Ended::kStates:
+    case engine::Ended::kStates:
       return kStateLimitReached;
-    case model::Ended::kMemory:
+    case engine::Ended::kMemory:
       return "memory limit reached";
-    case model::Ended::kInterrupted:
+    case engine::Ended::kInterrupted:
       return "timed out";
-    case model::Ended::kFirstViolation:
+    case engine::Ended::kFirstViolation:
       return "stopped at the first violation";
   }
   return "";

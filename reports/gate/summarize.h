@@ -1,12 +1,13 @@
 // Converts the model checker's results to report messages and totals them.
 
-#ifndef REPORTS_SUMMARIZE_H_
-#define REPORTS_SUMMARIZE_H_
+#ifndef REPORTS_GATE_SUMMARIZE_H_
+#define REPORTS_GATE_SUMMARIZE_H_
 
 #include <string>
 
 #include "model/check.h"
 #include "reports/report.pb.h"
+#include "reports/result.h"
 
 namespace reports {
 
@@ -29,19 +30,10 @@ inline constexpr char kStateLimitReached[] = "state limit reached";
 // ScenarioReport.design when no steps are exchanged.
 inline constexpr char kCurrentDesign[] = "current";
 
-// Verdicts: all checks passed; a check failed; the search is incomplete.
-inline constexpr char kReadable[] = "readable";
-inline constexpr char kUnreadable[] = "unreadable";
-inline constexpr char kUndecided[] = "undecided";
-// No property is violated, but a goal or a coverage target was not reached.
-inline constexpr char kUnreached[] = "unreached";
-// For the gate as a whole only: readable, but a checked-in file is out of date.
-inline constexpr char kStale[] = "stale";
-
 // Returns whether the gate may pass although a scenario reached a limit. That is expected with
 // --quick, --exhaustive and --random-pairs.
 bool ToleratesLimits(const GateReport& report);
 
 }  // namespace reports
 
-#endif  // REPORTS_SUMMARIZE_H_
+#endif  // REPORTS_GATE_SUMMARIZE_H_

@@ -1,4 +1,4 @@
-#include "reports/tests.h"
+#include "reports/gate/tests.h"
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"

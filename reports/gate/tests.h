@@ -3,8 +3,8 @@
 // Reports cite tests by name. This check detects a cited test that was renamed or deleted; running
 // the tests is the job of ./tools/test.
 
-#ifndef REPORTS_TESTS_H_
-#define REPORTS_TESTS_H_
+#ifndef REPORTS_GATE_TESTS_H_
+#define REPORTS_GATE_TESTS_H_
 
 #include <functional>
 #include <string>
@@ -21,4 +21,4 @@ bool HoldsTest(absl::string_view source, absl::string_view suite, absl::string_v
 
 }  // namespace reports
 
-#endif  // REPORTS_TESTS_H_
+#endif  // REPORTS_GATE_TESTS_H_

@@ -12,10 +12,10 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
 #include "base/version.h"
-#include "reports/causes.h"
 #include "reports/render/details.h"
 #include "reports/render/sarif.pb.h"
 #include "reports/render/timeline.h"
+#include "reports/result.h"
 
 namespace reports {
 namespace {
@@ -115,11 +115,11 @@ sarif::Location LocationOf(const std::string& source, const std::string& text) {
 }
 
 // Adds the writes of the trace as a code flow, each at the source line that issued it.
-void AddFlow(const model::Timeline& timeline, sarif::Result& result) {
+void AddFlow(const engine::Timeline& timeline, sarif::Result& result) {
   sarif::ThreadFlow flow;
   for (int at = 0; at < timeline.steps_size(); ++at) {
-    for (const model::Event& event : timeline.steps(at).events()) {
-      if (event.kind() != model::Event::REQUEST || event.source().empty()) continue;
+    for (const engine::Event& event : timeline.steps(at).events()) {
+      if (event.kind() != engine::Event::REQUEST || event.source().empty()) continue;
       const std::string does = event.does().empty() ? event.text() : event.does();
       *flow.add_locations()->mutable_location() =
           LocationOf(event.source(), absl::StrCat("step ", at, ": ", does));

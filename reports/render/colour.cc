@@ -1,4 +1,4 @@
-#include "cli/common/colour.h"
+#include "reports/render/colour.h"
 
 #include <unistd.h>
 
@@ -7,7 +7,7 @@
 
 #include "absl/strings/string_view.h"
 
-namespace cli {
+namespace reports {
 namespace {
 
 bool WantsColour() {
@@ -60,4 +60,4 @@ void Print(const std::string& text) {
   std::fputs(WantsColour() ? Coloured(text).c_str() : text.c_str(), stdout);
 }
 
-}  // namespace cli
+}  // namespace reports

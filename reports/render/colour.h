@@ -1,11 +1,11 @@
 // Highlights verdicts and tags such as VIOLATION in terminal output.
 
-#ifndef CLI_COMMON_COLOUR_H_
-#define CLI_COMMON_COLOUR_H_
+#ifndef REPORTS_RENDER_COLOUR_H_
+#define REPORTS_RENDER_COLOUR_H_
 
 #include <string>
 
-namespace cli {
+namespace reports {
 
 // Prints `text` to standard output, in colour if that is a terminal and NO_COLOR is not set.
 void Print(const std::string& text);
@@ -13,6 +13,6 @@ void Print(const std::string& text);
 // Returns `text` with ANSI colour codes around the verdicts and tags.
 std::string Coloured(const std::string& text);
 
-}  // namespace cli
+}  // namespace reports
 
-#endif  // CLI_COMMON_COLOUR_H_
+#endif  // REPORTS_RENDER_COLOUR_H_

@@ -1,17 +1,17 @@
-#include "cli/common/outputs.h"
+#include "reports/render/outputs.h"
 
 #include <cstdio>
 #include <filesystem>
 #include <fstream>
 
+#include "base/command.h"
 #include "base/files.h"
 #include "base/status_macros.h"
-#include "cli/common/command.h"
 #include "reports/render/ci.h"
 #include "reports/render/json.h"
 #include "reports/render/page.h"
 
-namespace cli {
+namespace reports {
 namespace {
 
 bool HasNonJsonContent(const std::string& file) {
@@ -27,17 +27,17 @@ absl::Status CheckOutputs(const OutputFiles& files, std::vector<std::string> oth
   for (const std::string& file :
        {files.json, files.junit, files.sarif, files.summary, files.html}) {
     if (file.empty()) continue;
-    if (file == "-") return UsageError("expected a file, got \"-\"; use /dev/stdout");
+    if (file == "-") return base::UsageError("expected a file, got \"-\"; use /dev/stdout");
     RETURN_IF_ERROR(base::CheckWritableFile(file));
     for (const std::string& other : other_files) {
       if (!other.empty() && base::IsSameFile(file, other)) {
-        return UsageError(file, ": is named twice and would be overwritten");
+        return base::UsageError(file, ": is named twice and would be overwritten");
       }
     }
     other_files.push_back(file);
   }
   if (HasNonJsonContent(files.json)) {
-    return UsageError(files.json, ": refusing to overwrite a file that is not a JSON report");
+    return base::UsageError(files.json, ": refusing to overwrite a file that is not a JSON report");
   }
   return absl::OkStatus();
 }
@@ -45,27 +45,26 @@ absl::Status CheckOutputs(const OutputFiles& files, std::vector<std::string> oth
 bool WriteOrWarn(const std::string& file, const std::string& text) {
   std::fflush(stdout);  // The file may be /dev/stdout.
   const absl::Status status = base::WriteFile(file, text);
-  if (!status.ok()) Warn(status.message());
+  if (!status.ok()) base::Warn(status.message());
   return status.ok();
 }
 
-bool WriteOutputs(const OutputFiles& files, const reports::Result& result,
-                  const reports::Result* html_result) {
+bool WriteOutputs(const OutputFiles& files, const Result& result, const Result* html_result) {
   bool written = true;
-  const auto write = [&](const std::string& file, auto render, const reports::Result& content) {
+  const auto write = [&](const std::string& file, auto render, const Result& content) {
     if (!file.empty()) written &= WriteOrWarn(file, render(content));
   };
-  write(files.json, reports::ToJson, result);
-  write(files.junit, reports::RenderJunit, result);
-  write(files.sarif, reports::RenderSarif, result);
-  write(files.summary, reports::RenderMarkdown, result);
-  write(files.html, reports::RenderHtml, html_result == nullptr ? result : *html_result);
+  write(files.json, ToJson, result);
+  write(files.junit, RenderJunit, result);
+  write(files.sarif, RenderSarif, result);
+  write(files.summary, RenderMarkdown, result);
+  write(files.html, RenderHtml, html_result == nullptr ? result : *html_result);
   return written;
 }
 
-void PrintAnnotations(const reports::Result& result) {
-  if (GetEnv("GITHUB_ACTIONS") != "true") return;
-  std::fputs(reports::RenderGitHubAnnotations(result).c_str(), stdout);
+void PrintAnnotations(const Result& result) {
+  if (base::GetEnv("GITHUB_ACTIONS") != "true") return;
+  std::fputs(RenderGitHubAnnotations(result).c_str(), stdout);
 }
 
-}  // namespace cli
+}  // namespace reports

@@ -1,16 +1,22 @@
 // Writes a result to the files named by --json, --junit, --sarif, --summary and --html.
 
-#ifndef CLI_COMMON_OUTPUTS_H_
-#define CLI_COMMON_OUTPUTS_H_
+#ifndef REPORTS_RENDER_OUTPUTS_H_
+#define REPORTS_RENDER_OUTPUTS_H_
 
 #include <string>
 #include <vector>
 
 #include "absl/status/status.h"
-#include "cli/common/options.h"
 #include "reports/result.pb.h"
 
-namespace cli {
+namespace reports {
+
+inline constexpr char kDefaultScheduleDir[] = "schedules";
+
+// The paths of the reports to write.
+struct OutputFiles {
+  std::string json, junit, sarif, summary, html;
+};
 
 // Checks the output paths, so that a command can fail before a long search. Returns an error if
 // one is not writable, is named twice or is among `other_files`, or if --json would overwrite a
@@ -22,12 +28,12 @@ bool WriteOrWarn(const std::string& file, const std::string& text);
 
 // Renders `result` to each requested file, continuing after failures, and returns whether all were
 // written. If `html_result` is not null, the HTML report shows that more detailed copy.
-bool WriteOutputs(const OutputFiles& files, const reports::Result& result,
-                  const reports::Result* html_result = nullptr);
+bool WriteOutputs(const OutputFiles& files, const Result& result,
+                  const Result* html_result = nullptr);
 
 // Prints GitHub annotations to standard output when running under GitHub Actions.
-void PrintAnnotations(const reports::Result& result);
+void PrintAnnotations(const Result& result);
 
-}  // namespace cli
+}  // namespace reports
 
-#endif  // CLI_COMMON_OUTPUTS_H_
+#endif  // REPORTS_RENDER_OUTPUTS_H_

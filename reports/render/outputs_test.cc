@@ -1,6 +1,6 @@
 // Tests of where reports and schedules are written.
 
-#include "cli/common/outputs.h"
+#include "reports/render/outputs.h"
 
 #include <gtest/gtest.h>
 
@@ -8,9 +8,9 @@
 
 #include "absl/strings/match.h"
 #include "base/files.h"
-#include "cli/common/schedule_directory.h"
+#include "reports/render/schedule_directory.h"
 
-namespace cli {
+namespace reports {
 namespace {
 
 TEST(ScheduleDirectoryTest, NumbersRunsAndLinksTheLatest) {
@@ -40,4 +40,4 @@ TEST(OutputsTest, JsonNeverReplacesAnotherKindOfFile) {
 }
 
 }  // namespace
-}  // namespace cli
+}  // namespace reports

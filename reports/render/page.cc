@@ -11,12 +11,12 @@
 namespace reports {
 namespace {
 
-using model::Event;
-using Passes = google::protobuf::RepeatedPtrField<model::NextPass>;
+using engine::Event;
+using Passes = google::protobuf::RepeatedPtrField<engine::NextPass>;
 
 // Drops all events but the writes from hypothetical passes.
 void KeepWrites(Passes& passes) {
-  for (model::NextPass& pass : passes) {
+  for (engine::NextPass& pass : passes) {
     google::protobuf::RepeatedPtrField<Event> writes;
     for (Event& event : *pass.mutable_events()) {
       if (event.kind() != Event::REQUEST) continue;
@@ -41,10 +41,10 @@ Result Slim(const Result& result) {
   for (CauseReport& cause : *slim.mutable_causes()) {
     cause.clear_schedule();
     KeepWrites(*cause.mutable_timeline()->mutable_next());
-    for (model::TimelineStep& step : *cause.mutable_timeline()->mutable_steps()) {
+    for (engine::TimelineStep& step : *cause.mutable_timeline()->mutable_steps()) {
       KeepWrites(*step.mutable_next());
       for (Event& event : *step.mutable_events()) event.clear_changes();
-      for (model::OtherStop& stop : *step.mutable_stops()) KeepWrites(*stop.mutable_next());
+      for (engine::OtherStop& stop : *step.mutable_stops()) KeepWrites(*stop.mutable_next());
     }
   }
   return slim;

@@ -1,4 +1,4 @@
-#include "cli/common/schedule_directory.h"
+#include "reports/render/schedule_directory.h"
 
 #include <unistd.h>
 
@@ -8,11 +8,11 @@
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "base/command.h"
 #include "base/files.h"
-#include "cli/common/command.h"
-#include "cli/common/outputs.h"
+#include "reports/render/outputs.h"
 
-namespace cli {
+namespace reports {
 
 namespace fs = std::filesystem;
 
@@ -49,12 +49,12 @@ bool ScheduleDirectory::Make() {
 std::string ScheduleDirectory::Save(const std::string& name, const std::string& bytes) {
   if (own_.empty() && !Make()) {
     const absl::Status writable = base::CheckWritableDirectory(directory_);
-    Warn(writable.ok() ? directory_ + ": cannot create a subdirectory"
-                       : std::string(writable.message()));
+    base::Warn(writable.ok() ? directory_ + ": cannot create a subdirectory"
+                             : std::string(writable.message()));
     return "";
   }
   const std::string file = absl::StrCat(own_, "/", name);
   return WriteOrWarn(file, bytes) ? file : "";
 }
 
-}  // namespace cli
+}  // namespace reports

@@ -1,13 +1,13 @@
 // Saves the schedules of one invocation in a new numbered directory, such as schedules/3, and
 // points the symlink schedules/latest at it.
 
-#ifndef CLI_COMMON_SCHEDULE_DIRECTORY_H_
-#define CLI_COMMON_SCHEDULE_DIRECTORY_H_
+#ifndef REPORTS_RENDER_SCHEDULE_DIRECTORY_H_
+#define REPORTS_RENDER_SCHEDULE_DIRECTORY_H_
 
 #include <string>
 #include <utility>
 
-namespace cli {
+namespace reports {
 
 class ScheduleDirectory {
  public:
@@ -26,6 +26,6 @@ class ScheduleDirectory {
   std::string own_;  // "schedules/3"; empty before the first file.
 };
 
-}  // namespace cli
+}  // namespace reports
 
-#endif  // CLI_COMMON_SCHEDULE_DIRECTORY_H_
+#endif  // REPORTS_RENDER_SCHEDULE_DIRECTORY_H_

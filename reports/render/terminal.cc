@@ -1,17 +1,13 @@
 #include "reports/render/terminal.h"
 
-#include <optional>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
-#include "model/passes/writes.h"
 #include "reports/render/details.h"
 #include "reports/render/timeline.h"
 #include "reports/result.h"
-#include "reports/summarize.h"
-#include "reports/tables/coverage.h"
 
 namespace reports {
 namespace {
@@ -124,10 +120,7 @@ std::string ExhaustiveSummary(const GateReport& report) {
 std::string UnreachedGoals(const ScenarioReport& scenario) {
   std::string text;
   for (const std::string& goal : scenario.unreached()) {
-    const std::optional<model::Write> write = model::WriteByName(goal);
-    const absl::string_view title = write ? model::InfoOf(*write).title : absl::string_view();
     absl::StrAppend(&text, "UNREACHED ", scenario.scenario(), ": \"", goal, "\"",
-                    title.empty() ? "" : absl::StrCat(" (", title, ")"),
                     scenario.verdict() == kUndecided ? " was not reached before the limit\n"
                                                      : " is a goal but was never reached\n");
   }

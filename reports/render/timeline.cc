@@ -12,12 +12,12 @@
 namespace reports {
 namespace {
 
-using model::Event;
-using model::Fact;
-using model::NextPass;
-using model::PropertyViolation;
-using model::Timeline;
-using model::TimelineStep;
+using engine::Event;
+using engine::Fact;
+using engine::NextPass;
+using engine::PropertyViolation;
+using engine::Timeline;
+using engine::TimelineStep;
 
 // Column widths: step, time, actor, action, stored state.
 constexpr size_t kWidths[] = {5, 7, 10, 50, 38};

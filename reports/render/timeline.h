@@ -7,21 +7,21 @@
 #include <vector>
 
 #include "absl/strings/string_view.h"
-#include "model/engine/timeline.pb.h"
+#include "engine/timeline.pb.h"
 
 namespace reports {
 
 // Returns a table of the actors' actions. Consecutive steps of one actor share a row, and steps
 // that change nothing are omitted.
-std::string TimelineText(const model::Timeline& timeline);
+std::string TimelineText(const engine::Timeline& timeline);
 
 // Returns every step in full: the rules a pass followed, its writes with their changed fields and
 // source lines, and its result.
-std::string WholeTimelineText(const model::Timeline& timeline);
+std::string WholeTimelineText(const engine::Timeline& timeline);
 
 // Returns step `at` (a valid index, from 0) with its changes, the stored state and ground truth
 // after it, and the actions of a process restarted there. Requires a detailed replay.
-std::string StepText(const model::Timeline& timeline, int at);
+std::string StepText(const engine::Timeline& timeline, int at);
 
 // Wraps `text` into lines of at most `columns` bytes, at spaces where possible.
 std::vector<std::string> Wrapped(absl::string_view text, size_t columns);

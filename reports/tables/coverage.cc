@@ -11,6 +11,7 @@
 #include "base/status_macros.h"
 #include "model/passes/writes.h"
 #include "model/scenarios/rules.h"
+#include "reports/result.h"
 
 namespace reports {
 namespace {
@@ -226,18 +227,6 @@ std::string CoverageText(const CoverageReport& coverage) {
     absl::StrAppend(&text, "UNREACHED: ", problem, "\n");
   }
   return absl::StrCat(text, "reached: ", CoverageSummary(coverage), "\n");
-}
-
-std::string CoverageSummary(const CoverageReport& coverage) {
-  int exempt = 0;
-  for (const auto* items : {&coverage.writes(), &coverage.rules()}) {
-    for (const CoverageItem& item : *items) {
-      exempt += item.reached() == 0 && !item.exempt().empty() ? 1 : 0;
-    }
-  }
-  return absl::StrCat(coverage.writes_reached(), " of ", coverage.writes_size(), " writes and ",
-                      coverage.rules_reached(), " of ", coverage.rules_size(),
-                      " rules, each counted for its family; ", exempt, " are exempt");
 }
 
 }  // namespace reports

@@ -33,9 +33,6 @@ CoverageReport CoverageOf(const GateReport& report, const Exemptions& exemptions
 
 // Formats coverage for a terminal: one line per write and rule, then the problems and a summary.
 std::string CoverageText(const CoverageReport& coverage);
-// Returns a one-line summary such as "58 of 61 writes and 190 of 206 rules, ...".
-std::string CoverageSummary(const CoverageReport& coverage);
-
 }  // namespace reports
 
 #endif  // REPORTS_TABLES_COVERAGE_H_

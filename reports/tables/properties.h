@@ -10,8 +10,8 @@
 #include <string>
 #include <vector>
 
+#include "reports/gate/tests.h"
 #include "reports/report.pb.h"
-#include "reports/tests.h"
 
 namespace reports {
 

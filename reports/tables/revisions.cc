@@ -9,8 +9,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "reports/causes.h"
-#include "reports/summarize.h"
+#include "reports/gate/causes.h"
+#include "reports/gate/summarize.h"
+#include "reports/result.h"
 
 namespace reports {
 namespace {

@@ -52,7 +52,7 @@ def cc_library(
         name,
         srcs = [],
         deps = [],
-        precompiled = "//bazel:common_headers",
+        precompiled = "//tools/bazel:common_headers",
         sources_per_unit = _SOURCES_PER_UNIT,
         **kwargs):
     """A unity-build cc_library. `precompiled` is a precompiled_headers label or None."""
@@ -61,7 +61,7 @@ def cc_library(
         return
     units, joined = _units(name, srcs, sources_per_unit)
     if native.package_name().startswith("lifecycle/"):
-        units = select({"//bazel:mutants": srcs, "//conditions:default": units})
+        units = select({"//tools/bazel:mutants": srcs, "//conditions:default": units})
     _cc_library(
         name = name,
         srcs = units,
@@ -71,7 +71,7 @@ def cc_library(
         **kwargs
     )
 
-def cc_test(name, srcs, deps = [], precompiled = "//bazel:test_headers", **kwargs):
+def cc_test(name, srcs, deps = [], precompiled = "//tools/bazel:test_headers", **kwargs):
     """A unity-build cc_test. Prefer one per directory, because each takes a second to link."""
     units, joined = _units(name, srcs, _SOURCES_PER_UNIT)
     if joined:

@@ -75,7 +75,7 @@ def parse_arguments():
     parser.add_argument("names", nargs="*")
     parser.add_argument("--nightly", action="store_true", help="run the nightly cases")
     parser.add_argument("--keep", help="directory for reports and schedules")
-    parser.add_argument("--clock", help="path of //live/clock, if STOPGAP is Bazel's binary")
+    parser.add_argument("--clock", help="path of //try/clock, if STOPGAP is Bazel's binary")
     end = [*sys.argv, "--"].index("--")
     options = parser.parse_intermixed_args(sys.argv[1:end])
     if unknown := set(options.names) - set(by_name):

@@ -1,4 +1,4 @@
-#include "live/clock/commands.h"
+#include "try/clock/commands.h"
 
 #include <poll.h>
 #include <sys/prctl.h>
@@ -12,10 +12,10 @@
 #include <new>
 
 #include "base/status_macros.h"
-#include "live/clock/filter.h"
-#include "live/clock/tracer.h"
+#include "try/clock/filter.h"
+#include "try/clock/tracer.h"
 
-namespace live::clock {
+namespace try_::clock {
 namespace {
 
 constexpr Nanos kCpuSamplingPeriod = 100 * kMillisecond;
@@ -122,4 +122,4 @@ absl::Status Check() {
   return absl::UnavailableError("patching the vDSO had no effect");
 }
 
-}  // namespace live::clock
+}  // namespace try_::clock

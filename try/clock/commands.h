@@ -1,14 +1,14 @@
 // The subcommands of the clock program, which main.cc describes. Error messages name the kernel
 // feature that is unavailable.
 
-#ifndef LIVE_CLOCK_COMMANDS_H_
-#define LIVE_CLOCK_COMMANDS_H_
+#ifndef TRY_CLOCK_COMMANDS_H_
+#define TRY_CLOCK_COMMANDS_H_
 
 #include <sys/types.h>
 
 #include "absl/status/status.h"
 
-namespace live::clock {
+namespace try_::clock {
 
 // Runs the tracer until standard input is closed.
 absl::Status Serve();
@@ -22,6 +22,6 @@ absl::Status Run(pid_t tracer, Scope scope, char** command);
 // Succeeds if this process's vDSO and system calls both read the virtual clock.
 absl::Status Check();
 
-}  // namespace live::clock
+}  // namespace try_::clock
 
-#endif  // LIVE_CLOCK_COMMANDS_H_
+#endif  // TRY_CLOCK_COMMANDS_H_

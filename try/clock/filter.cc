@@ -1,4 +1,4 @@
-#include "live/clock/filter.h"
+#include "try/clock/filter.h"
 
 #include <linux/filter.h>
 #include <linux/futex.h>
@@ -10,9 +10,9 @@
 #include <cstring>
 #include <vector>
 
-#include "live/clock/waits.h"
+#include "try/clock/waits.h"
 
-namespace live::clock {
+namespace try_::clock {
 namespace {
 
 using Program = std::vector<sock_filter>;
@@ -92,4 +92,4 @@ absl::Status InstallFilter() {
   return absl::PermissionDeniedError(std::string("seccomp is denied: ") + std::strerror(errno));
 }
 
-}  // namespace live::clock
+}  // namespace try_::clock

@@ -3,17 +3,17 @@
 //
 // See: seccomp(2), SECCOMP_RET_TRACE.
 
-#ifndef LIVE_CLOCK_FILTER_H_
-#define LIVE_CLOCK_FILTER_H_
+#ifndef TRY_CLOCK_FILTER_H_
+#define TRY_CLOCK_FILTER_H_
 
 #include "absl/status/status.h"
 
-namespace live::clock {
+namespace try_::clock {
 
 // Applies the filter to this process, which must be traced, and to its future descendants.
 // Errors: PermissionDenied if the kernel refuses it.
 absl::Status InstallFilter();
 
-}  // namespace live::clock
+}  // namespace try_::clock
 
-#endif  // LIVE_CLOCK_FILTER_H_
+#endif  // TRY_CLOCK_FILTER_H_

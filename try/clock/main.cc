@@ -19,9 +19,9 @@
 #include <iostream>
 #include <string_view>
 
-#include "live/clock/commands.h"
+#include "try/clock/commands.h"
 
-namespace live::clock {
+namespace try_::clock {
 namespace {
 
 absl::Status Dispatch([[maybe_unused]] int count, [[maybe_unused]] char** arguments) {
@@ -40,10 +40,10 @@ absl::Status Dispatch([[maybe_unused]] int count, [[maybe_unused]] char** argume
 }
 
 }  // namespace
-}  // namespace live::clock
+}  // namespace try_::clock
 
 int main(int count, char** arguments) {
-  const absl::Status status = live::clock::Dispatch(count, arguments);
+  const absl::Status status = try_::clock::Dispatch(count, arguments);
   if (!status.ok()) std::cerr << status.message() << "\n";
   std::_Exit(status.ok() ? 0 : 126);  // LeakSanitizer's exit handler fails in a traced process.
 }

@@ -1,12 +1,12 @@
 // The virtual time, in memory shared by the tracer, its client and every traced process.
 
-#ifndef LIVE_CLOCK_PAGE_H_
-#define LIVE_CLOCK_PAGE_H_
+#ifndef TRY_CLOCK_PAGE_H_
+#define TRY_CLOCK_PAGE_H_
 
 #include <cstdint>
 #include <ctime>
 
-namespace live::clock {
+namespace try_::clock {
 
 using Nanos = int64_t;
 inline constexpr Nanos kMicrosecond = 1'000;
@@ -51,6 +51,6 @@ class Page {
   Nanos next_deadline_ = kNever;
 };
 
-}  // namespace live::clock
+}  // namespace try_::clock
 
-#endif  // LIVE_CLOCK_PAGE_H_
+#endif  // TRY_CLOCK_PAGE_H_

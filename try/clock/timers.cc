@@ -1,4 +1,4 @@
-#include "live/clock/timers.h"
+#include "try/clock/timers.h"
 
 #include <sys/ioctl.h>
 #include <sys/syscall.h>
@@ -10,7 +10,7 @@
 #include <cerrno>
 #include <csignal>
 
-namespace live::clock {
+namespace try_::clock {
 namespace {
 
 pid_t ProcessOf(const Tracee& tracee) {
@@ -133,4 +133,4 @@ void Timers::Forget(pid_t process) {
   std::erase_if(armed_, [&](const auto& entry) { return entry.first.first == process; });
 }
 
-}  // namespace live::clock
+}  // namespace try_::clock

@@ -3,16 +3,16 @@
 // A timerfd is identified by the process and descriptor that armed it, so it stops if only a
 // duplicate stays open. Timers made with timer_create stay in real time.
 
-#ifndef LIVE_CLOCK_TIMERS_H_
-#define LIVE_CLOCK_TIMERS_H_
+#ifndef TRY_CLOCK_TIMERS_H_
+#define TRY_CLOCK_TIMERS_H_
 
 #include <map>
 #include <optional>
 #include <utility>
 
-#include "live/clock/tracee.h"
+#include "try/clock/tracee.h"
 
-namespace live::clock {
+namespace try_::clock {
 
 class Timers {
  public:
@@ -53,6 +53,6 @@ class Timers {
   std::map<Key, Timer> armed_;
 };
 
-}  // namespace live::clock
+}  // namespace try_::clock
 
-#endif  // LIVE_CLOCK_TIMERS_H_
+#endif  // TRY_CLOCK_TIMERS_H_

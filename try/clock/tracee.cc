@@ -1,4 +1,4 @@
-#include "live/clock/tracee.h"
+#include "try/clock/tracee.h"
 
 #include <sys/ptrace.h>
 #include <sys/uio.h>
@@ -7,7 +7,7 @@
 #include <cstdlib>
 #include <fstream>
 
-namespace live::clock {
+namespace try_::clock {
 
 Tracee::Tracee(pid_t id) : id_(id) { ptrace(PTRACE_GETREGS, id_, nullptr, &registers_); }
 
@@ -62,4 +62,4 @@ std::optional<uint64_t> ProcField(pid_t id, const std::string& file, const std::
   return std::nullopt;
 }
 
-}  // namespace live::clock
+}  // namespace try_::clock

@@ -2,8 +2,8 @@
 //
 // A thread can be killed at any time. Operations then have no effect, and waitpid reports its exit.
 
-#ifndef LIVE_CLOCK_TRACEE_H_
-#define LIVE_CLOCK_TRACEE_H_
+#ifndef TRY_CLOCK_TRACEE_H_
+#define TRY_CLOCK_TRACEE_H_
 
 #include <sys/types.h>
 #include <sys/user.h>
@@ -11,9 +11,9 @@
 #include <optional>
 #include <string>
 
-#include "live/clock/page.h"
+#include "try/clock/page.h"
 
-namespace live::clock {
+namespace try_::clock {
 
 class Tracee {
  public:
@@ -52,6 +52,6 @@ std::string ProcPath(pid_t id, const std::string& file);
 std::optional<uint64_t> ProcField(pid_t id, const std::string& file, const std::string& label,
                                   int base = 10);
 
-}  // namespace live::clock
+}  // namespace try_::clock
 
-#endif  // LIVE_CLOCK_TRACEE_H_
+#endif  // TRY_CLOCK_TRACEE_H_

@@ -1,4 +1,4 @@
-#include "live/clock/tracer.h"
+#include "try/clock/tracer.h"
 
 #include <sys/ptrace.h>
 #include <sys/wait.h>
@@ -7,7 +7,7 @@
 #include <csignal>
 #include <fstream>
 
-namespace live::clock {
+namespace try_::clock {
 namespace {
 
 // The CPU time that a process may use between two jumps while the clock stands still.
@@ -155,4 +155,4 @@ void Tracer::ChargeCpuTime() {
   page_.Advance(charge);
 }
 
-}  // namespace live::clock
+}  // namespace try_::clock

@@ -2,18 +2,18 @@
 //
 // See: ptrace(2).
 
-#ifndef LIVE_CLOCK_TRACER_H_
-#define LIVE_CLOCK_TRACER_H_
+#ifndef TRY_CLOCK_TRACER_H_
+#define TRY_CLOCK_TRACER_H_
 
 #include <map>
 #include <optional>
 #include <utility>
 
-#include "live/clock/timers.h"
-#include "live/clock/vdso.h"
-#include "live/clock/waits.h"
+#include "try/clock/timers.h"
+#include "try/clock/vdso.h"
+#include "try/clock/waits.h"
 
-namespace live::clock {
+namespace try_::clock {
 
 class Tracer {
  public:
@@ -60,6 +60,6 @@ class Tracer {
 // Reads a clock of this process. Returns 0 if there is no such clock.
 Nanos ReadClock(clockid_t id);
 
-}  // namespace live::clock
+}  // namespace try_::clock
 
-#endif  // LIVE_CLOCK_TRACER_H_
+#endif  // TRY_CLOCK_TRACER_H_

@@ -1,4 +1,4 @@
-#include "live/clock/vdso.h"
+#include "try/clock/vdso.h"
 
 #include <elf.h>
 #include <fcntl.h>
@@ -90,7 +90,7 @@ patch_end:
   .popsection
 )");
 
-namespace live::clock {
+namespace try_::clock {
 namespace {
 
 struct Settings {
@@ -204,4 +204,4 @@ absl::Status VdsoPatch::Finish(Tracee& tracee, uint32_t clocks) const {
   return WriteCode(tracee.id(), tracee.registers().rip, &settings, sizeof settings);
 }
 
-}  // namespace live::clock
+}  // namespace try_::clock

@@ -5,15 +5,15 @@
 //
 // See: vdso(7).
 
-#ifndef LIVE_CLOCK_VDSO_H_
-#define LIVE_CLOCK_VDSO_H_
+#ifndef TRY_CLOCK_VDSO_H_
+#define TRY_CLOCK_VDSO_H_
 
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "live/clock/tracee.h"
+#include "try/clock/tracee.h"
 
-namespace live::clock {
+namespace try_::clock {
 
 class VdsoPatch {
  public:
@@ -36,6 +36,6 @@ class VdsoPatch {
   size_t code_offset_ = 0;
 };
 
-}  // namespace live::clock
+}  // namespace try_::clock
 
-#endif  // LIVE_CLOCK_VDSO_H_
+#endif  // TRY_CLOCK_VDSO_H_

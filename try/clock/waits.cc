@@ -1,11 +1,11 @@
-#include "live/clock/waits.h"
+#include "try/clock/waits.h"
 
 #include <linux/futex.h>
 
 #include <algorithm>
 #include <vector>
 
-namespace live::clock {
+namespace try_::clock {
 namespace {
 
 // The kernel's internal results for an interrupted call. See: include/linux/errno.h.
@@ -89,4 +89,4 @@ bool EndWait(Tracee& tracee, const Wait& wait, Nanos now) {
   return interrupted && !expired;
 }
 
-}  // namespace live::clock
+}  // namespace try_::clock

@@ -3,17 +3,17 @@
 // On entry the timeout is removed, so real time cannot end the call. The tracer interrupts the call
 // at its virtual deadline, and on exit the interruption is turned into the result of a timeout.
 
-#ifndef LIVE_CLOCK_WAITS_H_
-#define LIVE_CLOCK_WAITS_H_
+#ifndef TRY_CLOCK_WAITS_H_
+#define TRY_CLOCK_WAITS_H_
 
 #include <sys/syscall.h>
 
 #include <cerrno>
 #include <optional>
 
-#include "live/clock/tracee.h"
+#include "try/clock/tracee.h"
 
-namespace live::clock {
+namespace try_::clock {
 
 // A system call with a timeout.
 struct TimedCall {
@@ -55,6 +55,6 @@ std::optional<Wait> BeginWait(Tracee& tracee, const Page& page);
 // interrupted before its deadline; the kernel then restarts it unless a signal handler runs.
 bool EndWait(Tracee& tracee, const Wait& wait, Nanos now);
 
-}  // namespace live::clock
+}  // namespace try_::clock
 
-#endif  // LIVE_CLOCK_WAITS_H_
+#endif  // TRY_CLOCK_WAITS_H_

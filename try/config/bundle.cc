@@ -1,4 +1,4 @@
-#include "cli/project/bundle.h"
+#include "try/config/bundle.h"
 
 #include <fcntl.h>
 #include <unistd.h>
@@ -11,12 +11,12 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
+#include "base/command.h"
 #include "base/files.h"
 #include "base/status_macros.h"
 #include "base/subprocess.h"
-#include "cli/common/command.h"
 
-namespace cli {
+namespace try_ {
 namespace {
 
 namespace fs = std::filesystem;
@@ -31,7 +31,7 @@ bool RunVisibly(const std::string& script, const std::string& argument) {
 }
 
 std::string ToolPath(const std::string& name) {
-  const std::string root = GetEnv("STOPGAP_ROOT");
+  const std::string root = base::GetEnv("STOPGAP_ROOT");
   const bool is_pinned = !root.empty() && access((root + "/tools/install").c_str(), X_OK) == 0 &&
                          RunVisibly("\"$0\" " + name, root + "/tools/install");
   return is_pinned ? absl::StrCat(root, "/.stopgap/", name, "/bin/", name) : name;
@@ -43,18 +43,19 @@ absl::Status RunTool(std::vector<std::string> command, const std::string& output
   command[0] = ToolPath(tool);
   unlink(log.c_str());
   const int fd = open(output.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
-  if (fd < 0) return UsageError("cannot write ", output);
+  if (fd < 0) return base::UsageError("cannot write ", output);
   const absl::StatusOr<pid_t> pid = base::Spawn(command, {.stdout_fd = fd, .stderr_file = log});
   close(fd);
   if (!pid.ok()) {
-    return UsageError("cannot run ", tool, "; put it on PATH, or render the bundle yourself and ",
-                      "name the result in install.manifests");
+    return base::UsageError("cannot run ", tool,
+                            "; put it on PATH, or render the bundle yourself and ",
+                            "name the result in install.manifests");
   }
   if (base::Wait(*pid).code == 0) return absl::OkStatus();
   std::vector<std::string> lines =
       absl::StrSplit(base::ReadFile(log).value_or(""), '\n', absl::SkipWhitespace());
   std::erase_if(lines, [](const std::string& line) { return line.starts_with("# Warning"); });
-  return UsageError(tool, " failed: ", absl::StrJoin(lines, " "));
+  return base::UsageError(tool, " failed: ", absl::StrJoin(lines, " "));
 }
 
 bool HasSubchart(const fs::path& chart, const std::string& name) {
@@ -71,12 +72,12 @@ bool HasSubchart(const fs::path& chart, const std::string& name) {
 // and omits the missing remote ones.
 absl::StatusOr<std::string> WithoutMissingSubcharts(const fs::path& chart,
                                                     const fs::path& directory) {
-  std::vector<Json> documents = ParseYaml(base::ReadFile(chart / "Chart.yaml").value_or(""), "")
-                                    .value_or(std::vector<Json>());
+  std::vector<Yaml> documents = ParseYaml(base::ReadFile(chart / "Chart.yaml").value_or(""), "")
+                                    .value_or(std::vector<Yaml>());
   if (documents.empty()) return chart.string();
-  Json kept = Json::array();
+  Yaml kept = Yaml::array();
   std::vector<std::pair<fs::path, fs::path>> copies = {{chart, directory / "chart"}};
-  for (const Json& dependency : At(documents[0], {"dependencies"})) {
+  for (const Yaml& dependency : At(documents[0], {"dependencies"})) {
     const std::string name = TextAt(dependency, {"name"});
     const std::string source = TextAt(dependency, {"repository"});
     if (HasSubchart(chart, name)) {
@@ -85,7 +86,8 @@ absl::StatusOr<std::string> WithoutMissingSubcharts(const fs::path& chart,
       kept.push_back(dependency);
       copies.emplace_back(chart / source.substr(7), directory / "chart/charts" / name);
     } else {
-      Warn(absl::StrCat("skipped the subchart ", name, "; `helm dependency build` downloads it"));
+      base::Warn(
+          absl::StrCat("skipped the subchart ", name, "; `helm dependency build` downloads it"));
     }
   }
   if (copies.size() == 1 && kept.size() == At(documents[0], {"dependencies"}).size())
@@ -95,7 +97,7 @@ absl::StatusOr<std::string> WithoutMissingSubcharts(const fs::path& chart,
   for (const auto& [from, to] : copies) {
     fs::create_directories(to, error);
     fs::copy(from, to, fs::copy_options::recursive, error);
-    if (error) return UsageError("cannot copy ", from.string(), ": ", error.message());
+    if (error) return base::UsageError("cannot copy ", from.string(), ": ", error.message());
   }
   documents[0]["dependencies"] = kept;
   RETURN_IF_ERROR(base::WriteFile(copies[0].second / "Chart.yaml", CompactJson(documents[0])));
@@ -103,7 +105,7 @@ absl::StatusOr<std::string> WithoutMissingSubcharts(const fs::path& chart,
 }
 
 absl::StatusOr<std::vector<std::string>> HelmCommand(const ProjectFile& file, std::string chart) {
-  const Json& install = file.root["install"];
+  const Yaml& install = file.root["install"];
   std::vector<std::string> command = {
       "helm", "template",       install.value("release", "operator"),
       chart,  "--include-crds", "--skip-tests"};
@@ -122,10 +124,10 @@ absl::StatusOr<std::vector<std::string>> HelmCommand(const ProjectFile& file, st
 
 bool RunShell(const std::string& command) { return RunVisibly(command, "sh"); }
 
-absl::StatusOr<live::protocol::Bundle> RenderBundle(const ProjectFile& file,
-                                                    const std::string& directory) {
-  live::protocol::Bundle bundle;
-  const Json& install = At(file.root, {"install"});
+absl::StatusOr<protocol::Bundle> RenderBundle(const ProjectFile& file,
+                                              const std::string& directory) {
+  protocol::Bundle bundle;
+  const Yaml& install = At(file.root, {"install"});
   if (install.is_null()) return bundle;
   if (install.count("kustomize") + install.count("helm") + install.count("manifests") != 1)
     return file.Error("install", "expected exactly one of kustomize, helm and manifests");
@@ -158,4 +160,4 @@ absl::StatusOr<live::protocol::Bundle> RenderBundle(const ProjectFile& file,
   return bundle;
 }
 
-}  // namespace cli
+}  // namespace try_

@@ -1,4 +1,4 @@
-#include "cli/project/file.h"
+#include "try/config/file.h"
 
 #include <regex.h>
 
@@ -9,16 +9,16 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "base/check.h"
+#include "base/command.h"
 #include "base/files.h"
+#include "base/nearest.h"
 #include "base/status_macros.h"
-#include "cli/common/command.h"
-#include "cli/common/nearest.h"
-#include "cli/project/schema_json.h"
+#include "try/config/schema_json.h"
 
-namespace cli {
+namespace try_ {
 namespace {
 
-std::string TypeOf(const Json& value) {
+std::string TypeOf(const Yaml& value) {
   return value.is_number_integer() ? "integer" : value.type_name();
 }
 
@@ -44,16 +44,16 @@ class SchemaChecker {
 
  private:
   // Merges `schema` into the definition that it refers to.
-  Json Resolve(const Json& schema) const {
+  Yaml Resolve(const Yaml& schema) const {
     const std::string reference = TextAt(schema, {"$ref"});
     if (reference.empty()) return schema;
-    Json merged = Resolve(root_[Json::json_pointer(reference.substr(1))]);
+    Yaml merged = Resolve(root_[Yaml::json_pointer(reference.substr(1))]);
     merged.merge_patch(schema);
     return merged;
   }
 
   // Returns what is wrong with `value` itself, or "".
-  static std::string ProblemOf(const Json& value, const Json& schema) {
+  static std::string ProblemOf(const Yaml& value, const Yaml& schema) {
     const std::vector<std::string> types = TextsAt(schema, {"type"});
     if (!types.empty() && !absl::c_linear_search(types, TypeOf(value))) {
       const char* remedy = types[0] == "string" && !value.is_null() && !value.is_array()
@@ -76,9 +76,9 @@ class SchemaChecker {
     return "";
   }
 
-  absl::Status Check(const Json& value, const Json& unresolved, const std::string& path) const {
-    const Json schema = Resolve(unresolved);
-    const auto fail = [&](const std::string& problem, const Json& about) {
+  absl::Status Check(const Yaml& value, const Yaml& unresolved, const std::string& path) const {
+    const Yaml schema = Resolve(unresolved);
+    const auto fail = [&](const std::string& problem, const Yaml& about) {
       const std::string description = TextAt(about, {"description"});
       return file_.Error(path, problem + (description.empty() ? "" : ". " + description));
     };
@@ -97,13 +97,13 @@ class SchemaChecker {
     return absl::OkStatus();
   }
 
-  absl::Status CheckMember(const std::string& key, const Json& value, const Json& schema,
+  absl::Status CheckMember(const std::string& key, const Yaml& value, const Yaml& schema,
                            const std::string& path) const {
     if (schema.contains("propertyNames"))
       RETURN_IF_ERROR(Check(key, schema["propertyNames"], path));
-    const Json& properties = At(schema, {"properties"});
+    const Yaml& properties = At(schema, {"properties"});
     if (properties.contains(key)) return Check(value, properties[key], path);
-    const Json& others = At(schema, {"additionalProperties"});
+    const Yaml& others = At(schema, {"additionalProperties"});
     if (others.is_object()) return Check(value, others, path);
     if (others != false && At(schema, {"unevaluatedProperties"}) != false) return absl::OkStatus();
     std::vector<std::string> keys;
@@ -111,13 +111,13 @@ class SchemaChecker {
     absl::c_sort(keys);
     if (key.ends_with('s') && properties.contains(key.substr(0, key.size() - 1)))
       keys = {key.substr(0, key.size() - 1)};
-    return file_.Error(path, NearestTo(key, keys).empty()
+    return file_.Error(path, base::NearestTo(key, keys).empty()
                                  ? "unknown key; expected one of " + absl::StrJoin(keys, ", ")
-                                 : "unknown key" + DidYouMean(key, keys));
+                                 : "unknown key" + base::DidYouMean(key, keys));
   }
 
   const ProjectFile& file_;
-  const Json root_ = Json::parse(kSchemaJson);
+  const Yaml root_ = Yaml::parse(kSchemaJson);
 };
 
 }  // namespace
@@ -133,7 +133,7 @@ std::string ProjectFile::Place(std::string path) const {
 }
 
 absl::Status ProjectFile::Error(const std::string& path, const std::string& message) const {
-  return UsageError(Place(path), ": ", path, path.empty() ? "" : ": ", message);
+  return base::UsageError(Place(path), ": ", path, path.empty() ? "" : ": ", message);
 }
 
 absl::Status ProjectFile::CheckExists(const std::string& path, const std::string& named) const {
@@ -144,8 +144,9 @@ absl::Status ProjectFile::CheckExists(const std::string& path, const std::string
 absl::StatusOr<ProjectFile> ParseProject(const std::string& text, const std::string& name) {
   ProjectFile file;
   file.name = name;
-  ASSIGN_OR_RETURN(std::vector<Json> documents, ParseYaml(text, name, &file.lines));
-  if (documents.size() != 1) return UsageError(name, ":1: expected exactly one YAML document");
+  ASSIGN_OR_RETURN(std::vector<Yaml> documents, ParseYaml(text, name, &file.lines));
+  if (documents.size() != 1)
+    return base::UsageError(name, ":1: expected exactly one YAML document");
   file.root = std::move(documents[0]);
   RETURN_IF_ERROR(SchemaChecker(file).Check());
   return file;
@@ -154,8 +155,8 @@ absl::StatusOr<ProjectFile> ParseProject(const std::string& text, const std::str
 absl::StatusOr<ProjectFile> LoadProject(const std::string& name) {
   const absl::StatusOr<std::string> text = base::ReadFile(name);
   if (text.ok()) return ParseProject(*text, name);
-  return UsageError(text.status().message(), "; write it with `stopgap init`, or name a ",
-                    "controller: stopgap try [OPTIONS] -- bin/manager");
+  return base::UsageError(text.status().message(), "; write it with `stopgap init`, or name a ",
+                          "controller: stopgap try [OPTIONS] -- bin/manager");
 }
 
-}  // namespace cli
+}  // namespace try_

@@ -4,15 +4,15 @@
 // line of a value or suggest a correction.
 // See: docs/try/project.md
 
-#ifndef CLI_PROJECT_FILE_H_
-#define CLI_PROJECT_FILE_H_
+#ifndef TRY_CONFIG_FILE_H_
+#define TRY_CONFIG_FILE_H_
 
 #include <string>
 
 #include "absl/status/statusor.h"
-#include "cli/project/yaml.h"
+#include "try/config/yaml.h"
 
-namespace cli {
+namespace try_ {
 
 // Returns the text of stopgap.schema.json.
 const char* ProjectSchema();
@@ -20,7 +20,7 @@ const char* ProjectSchema();
 // A project file that conforms to the schema.
 struct ProjectFile {
   std::string name;
-  Json root;
+  Yaml root;
   Lines lines;
 
   // Returns "FILE:LINE" for a path of Lines, or for its nearest ancestor in the file.
@@ -35,6 +35,6 @@ struct ProjectFile {
 absl::StatusOr<ProjectFile> ParseProject(const std::string& text, const std::string& name);
 absl::StatusOr<ProjectFile> LoadProject(const std::string& name);
 
-}  // namespace cli
+}  // namespace try_
 
-#endif  // CLI_PROJECT_FILE_H_
+#endif  // TRY_CONFIG_FILE_H_

@@ -1,4 +1,4 @@
-#include "cli/project/findings.h"
+#include "try/config/findings.h"
 
 #include <vector>
 
@@ -7,12 +7,12 @@
 #include "absl/strings/str_split.h"
 #include "base/status_macros.h"
 
-namespace cli {
+namespace try_ {
 
-live::KnownFindings KnownIn(const ProjectFile& file) {
-  live::KnownFindings known;
-  for (const Json& entry : At(file.root, {"known"})) {
-    live::KnownFinding& finding = known.emplace_back();
+KnownFindings KnownIn(const ProjectFile& file) {
+  KnownFindings known;
+  for (const Yaml& entry : At(file.root, {"known"})) {
+    KnownFinding& finding = known.emplace_back();
     finding.id = TextAt(entry, {"id"});
     for (const std::string& text : TextsAt(entry, {"symptoms"})) finding.symptoms.insert(text);
     for (const std::string& text : TextsAt(entry, {"faults"})) finding.faults.insert(text);
@@ -21,7 +21,7 @@ live::KnownFindings KnownIn(const ProjectFile& file) {
 }
 
 absl::StatusOr<std::string> WithKnown(const std::string& text, const std::string& name,
-                                      const live::KnownFindings& added, const std::string& reason) {
+                                      const KnownFindings& added, const std::string& reason) {
   ASSIGN_OR_RETURN(const ProjectFile before, ParseProject(text, name));
   std::vector<std::string> lines = absl::StrSplit(text, '\n');
   if (lines.back().empty()) lines.pop_back();
@@ -37,7 +37,7 @@ absl::StatusOr<std::string> WithKnown(const std::string& text, const std::string
     lines[after - 1].erase(at, 3);
   }
   std::string& out = lines[after - 1];
-  for (const live::KnownFinding& finding : added) {
+  for (const KnownFinding& finding : added) {
     absl::StrAppend(&out, "\n", indent, "- id: ", finding.id, "\n", indent,
                     "  reason: ", YamlScalar(reason));
     for (const auto* texts : {&finding.symptoms, &finding.faults}) {
@@ -53,4 +53,4 @@ absl::StatusOr<std::string> WithKnown(const std::string& text, const std::string
   return extended;
 }
 
-}  // namespace cli
+}  // namespace try_

@@ -1,24 +1,24 @@
 // Reads and extends the key `known` of a project file.
 
-#ifndef CLI_PROJECT_FINDINGS_H_
-#define CLI_PROJECT_FINDINGS_H_
+#ifndef TRY_CONFIG_FINDINGS_H_
+#define TRY_CONFIG_FINDINGS_H_
 
 #include <string>
 
 #include "absl/status/statusor.h"
-#include "cli/project/file.h"
-#include "live/known.h"
+#include "try/config/file.h"
+#include "try/search/known.h"
 
-namespace cli {
+namespace try_ {
 
 // Returns the entries in the file's order.
-live::KnownFindings KnownIn(const ProjectFile& file);
+KnownFindings KnownIn(const ProjectFile& file);
 
 // Returns the `text` of a project file with further entries, keeping its comments and layout.
 // Errors: InvalidArgument if the text is invalid, or in a flow style that does not allow this.
 absl::StatusOr<std::string> WithKnown(const std::string& text, const std::string& name,
-                                      const live::KnownFindings& added, const std::string& reason);
+                                      const KnownFindings& added, const std::string& reason);
 
-}  // namespace cli
+}  // namespace try_
 
-#endif  // CLI_PROJECT_FINDINGS_H_
+#endif  // TRY_CONFIG_FINDINGS_H_

@@ -1,4 +1,4 @@
-#include "cli/project/generate.h"
+#include "try/config/generate.h"
 
 #include <cstdint>
 #include <deque>
@@ -10,16 +10,16 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
+#include "base/command.h"
 #include "base/files.h"
 #include "base/status_macros.h"
-#include "cli/common/command.h"
 
-namespace cli {
+namespace try_ {
 namespace {
 
 // Searches the spec breadth first. `fits` receives a key in lowercase.
-std::string FindField(const Json& sample, bool (*fits)(const std::string&, const Json&)) {
-  std::deque<std::pair<std::string, const Json*>> queue = {{"spec", &At(sample, {"spec"})}};
+std::string FindField(const Yaml& sample, bool (*fits)(const std::string&, const Yaml&)) {
+  std::deque<std::pair<std::string, const Yaml*>> queue = {{"spec", &At(sample, {"spec"})}};
   for (; !queue.empty(); queue.pop_front()) {
     const auto& [path, value] = queue.front();
     if (value->is_array() && !value->empty())
@@ -37,17 +37,17 @@ std::string FindField(const Json& sample, bool (*fits)(const std::string&, const
 // A field of the sample, which need not be set.
 class SampleField {
  public:
-  SampleField(const Json& sample, const std::string& path)
+  SampleField(const Yaml& sample, const std::string& path)
       : sample_(sample),
         pointer_(PointerTo(path)),
         outer_(PointerTo(path.substr(0, path.find('[')))) {}
 
-  Json value() const { return sample_.contains(pointer_) ? sample_[pointer_] : Json(); }
+  Yaml value() const { return sample_.contains(pointer_) ? sample_[pointer_] : Yaml(); }
 
   // Returns whether only mappings need to be added in order to set the field.
   bool IsSettable() const {
     if (sample_.contains(pointer_)) return true;
-    Json::json_pointer at = pointer_;
+    Yaml::json_pointer at = pointer_;
     for (; !sample_.contains(at); at.pop_back()) {
       if (absl::c_all_of(at.back(), absl::ascii_isdigit)) return false;
     }
@@ -55,12 +55,12 @@ class SampleField {
   }
 
   // Returns a step for each value. Null removes the field. A merge patch replaces whole lists.
-  Json Steps(const std::string& object, const std::vector<Json>& values) const {
-    Json steps = Json::array();
-    for (const Json& value : values) {
-      Json changed = sample_, step;
+  Yaml Steps(const std::string& object, const std::vector<Yaml>& values) const {
+    Yaml steps = Yaml::array();
+    for (const Yaml& value : values) {
+      Yaml changed = sample_, step;
       changed[pointer_] = value;
-      Json& parent = changed[pointer_.parent_pointer()];
+      Yaml& parent = changed[pointer_.parent_pointer()];
       if (value.is_null() && outer_ != pointer_ && parent.is_object())
         parent.erase(pointer_.back());
       step["patch"]["object"] = object;
@@ -71,48 +71,48 @@ class SampleField {
   }
 
  private:
-  static Json::json_pointer PointerTo(const std::string& path) {
-    return Json::json_pointer("/" + absl::StrReplaceAll(path, {{".", "/"}, {"[", "/"}, {"]", ""}}));
+  static Yaml::json_pointer PointerTo(const std::string& path) {
+    return Yaml::json_pointer("/" + absl::StrReplaceAll(path, {{".", "/"}, {"[", "/"}, {"]", ""}}));
   }
 
-  const Json& sample_;
-  const Json::json_pointer pointer_;
-  const Json::json_pointer outer_;  // Up to the first list.
+  const Yaml& sample_;
+  const Yaml::json_pointer pointer_;
+  const Yaml::json_pointer outer_;  // Up to the first list.
 };
 
 // Both return values that go down and up again, after going up first if necessary, or none if the
 // field has the wrong type.
-std::vector<Json> ScaleValues(const Json& value) {
+std::vector<Yaml> ScaleValues(const Yaml& value) {
   if (!value.is_null() && !value.is_number_integer()) return {};
   const int64_t count = value.is_null() ? 1 : value.get<int64_t>();
-  if (count > 1) return {Json(count - 1), Json(count)};
-  return {Json(count + 1), Json(count), Json(count + 1)};
+  if (count > 1) return {Yaml(count - 1), Yaml(count)};
+  return {Yaml(count + 1), Yaml(count), Yaml(count + 1)};
 }
 
-std::vector<Json> ToggleValues(const Json& value) {
-  if (value.is_null() || value == false) return {Json(true), Json(false), Json(true)};
-  return {value == true ? Json(false) : Json(), value};
+std::vector<Yaml> ToggleValues(const Yaml& value) {
+  if (value.is_null() || value == false) return {Yaml(true), Yaml(false), Yaml(true)};
+  return {value == true ? Yaml(false) : Yaml(), value};
 }
 
-absl::StatusOr<Json> ReadSample(const std::string& path) {
+absl::StatusOr<Yaml> ReadSample(const std::string& path) {
   ASSIGN_OR_RETURN(const std::string text, base::ReadFile(path));
-  ASSIGN_OR_RETURN(const std::vector<Json> objects, ParseYaml(text, path));
+  ASSIGN_OR_RETURN(const std::vector<Yaml> objects, ParseYaml(text, path));
   auto sample = absl::c_find_if(objects, IsCustomResource);
   if (sample == objects.end()) sample = objects.begin();
   if (sample == objects.end() || TextAt(*sample, {"kind"}).empty() ||
       TextAt(*sample, {"metadata", "name"}).empty()) {
-    return UsageError(path, " has no object with a kind and metadata.name");
+    return base::UsageError(path, " has no object with a kind and metadata.name");
   }
   return *sample;
 }
 
-std::string GroupOf(const Json& object) {
+std::string GroupOf(const Yaml& object) {
   const std::string version = TextAt(object, {"apiVersion"});
   return absl::StrContains(version, '/') ? version.substr(0, version.find('/')) : "";
 }
 
 // The group keeps a custom kind apart from a built-in one of the same name.
-std::string ReferenceTo(const Json& object) {
+std::string ReferenceTo(const Yaml& object) {
   const std::string group = GroupOf(object), name_space = TextAt(object, {"metadata", "namespace"});
   return absl::StrCat(TextAt(object, {"kind"}), group.empty() ? "" : ".", group, "/", name_space,
                       name_space.empty() ? "" : "/", TextAt(object, {"metadata", "name"}));
@@ -120,7 +120,7 @@ std::string ReferenceTo(const Json& object) {
 
 }  // namespace
 
-bool IsCustomResource(const Json& object) {
+bool IsCustomResource(const Yaml& object) {
   constexpr absl::string_view kOwn[] = {"admissionregistration.k8s.io",
                                         "apiextensions.k8s.io",
                                         "coordination.k8s.io",
@@ -133,38 +133,38 @@ bool IsCustomResource(const Json& object) {
   return absl::StrContains(group, '.') && !absl::c_linear_search(kOwn, group);
 }
 
-std::string ScaleFieldOf(const Json& sample) {
-  return FindField(sample, [](const std::string& key, const Json& value) {
+std::string ScaleFieldOf(const Yaml& sample) {
+  return FindField(sample, [](const std::string& key, const Yaml& value) {
     constexpr absl::string_view kKeys[] = {"replicas", "replicacount", "size",     "clustersize",
                                            "members",  "nodes",        "instances"};
     return value.is_number_integer() && absl::c_linear_search(kKeys, key);
   });
 }
 
-std::string ToggleFieldOf(const Json& sample) {
-  return FindField(sample, [](const std::string& key, const Json& value) {
+std::string ToggleFieldOf(const Yaml& sample) {
+  return FindField(sample, [](const std::string& key, const Yaml& value) {
     return value.is_boolean() && (key.starts_with("enable") || key.ends_with("enabled"));
   });
 }
 
-absl::StatusOr<Json> GenerateSteps(const ProjectFile& file, const std::string& workload) {
-  const Json& entry = file.root["workloads"][workload];
+absl::StatusOr<Yaml> GenerateSteps(const ProjectFile& file, const std::string& workload) {
+  const Yaml& entry = file.root["workloads"][workload];
   const std::string path = KeyPath("workloads", workload), source = entry["sample"];
   RETURN_IF_ERROR(file.CheckExists(KeyPath(path, "sample"), source));
-  const absl::StatusOr<Json> sample = ReadSample(source);
+  const absl::StatusOr<Yaml> sample = ReadSample(source);
   if (!sample.ok())
     return file.Error(KeyPath(path, "sample"), std::string(sample.status().message()));
   const std::string object = ReferenceTo(*sample);
-  const Json deletion = {{"delete", object}}, creation = {{"apply", source}};
-  Json all = {{"create", Json::array()},
-              {"delete", Json::array({deletion})},
-              {"recreate", Json::array({deletion, creation})}};
+  const Yaml deletion = {{"delete", object}}, creation = {{"apply", source}};
+  Yaml all = {{"create", Yaml::array()},
+              {"delete", Yaml::array({deletion})},
+              {"recreate", Yaml::array({deletion, creation})}};
   for (const std::string shape : {"scale", "toggle"}) {
     const bool scales = shape == "scale";
     const std::string name = entry.value(shape, (scales ? ScaleFieldOf : ToggleFieldOf)(*sample));
     if (name.empty()) continue;
     const SampleField field(*sample, name);
-    const std::vector<Json> values = (scales ? ScaleValues : ToggleValues)(field.value());
+    const std::vector<Yaml> values = (scales ? ScaleValues : ToggleValues)(field.value());
     if (!field.IsSettable())
       return file.Error(KeyPath(path, shape),
                         absl::StrCat(source, " cannot have the field ", name));
@@ -173,7 +173,7 @@ absl::StatusOr<Json> GenerateSteps(const ProjectFile& file, const std::string& w
     all[shape] = field.Steps(object, values);
   }
   if (!entry.contains("generate")) return all;
-  Json selected;
+  Yaml selected;
   for (const std::string& shape : TextsAt(entry, {"generate"})) {
     if (!all.contains(shape)) {
       return file.Error(KeyPath(path, "generate"),
@@ -185,4 +185,4 @@ absl::StatusOr<Json> GenerateSteps(const ProjectFile& file, const std::string& w
   return selected;
 }
 
-}  // namespace cli
+}  // namespace try_

@@ -1,4 +1,4 @@
-#include "cli/project/init.h"
+#include "try/config/init.h"
 
 #include <cstdio>
 #include <filesystem>
@@ -6,14 +6,14 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
+#include "base/command.h"
 #include "base/files.h"
 #include "base/status_macros.h"
-#include "cli/common/command.h"
-#include "cli/common/temp_directory.h"
-#include "cli/project/file.h"
-#include "cli/project/survey.h"
+#include "base/temp_directory.h"
+#include "try/config/file.h"
+#include "try/config/survey.h"
 
-namespace cli {
+namespace try_ {
 namespace {
 
 std::string ProcessesText(const Survey& survey) {
@@ -63,17 +63,18 @@ std::string WorkloadsText(const Survey& survey) {
 absl::StatusOr<int> RunInit(const InitOptions& options) {
   if (options.schema) {
     std::fputs(ProjectSchema(), stdout);
-    return kExitOk;
+    return base::kExitOk;
   }
   if (std::error_code error; !options.force && std::filesystem::exists(kDefaultConfig, error))
-    return UsageError(kDefaultConfig, " exists; pass --force to replace it");
-  const TempDirectory scratch;
-  if (scratch.name().empty()) return UsageError("cannot create a directory in /dev/shm or /tmp");
+    return base::UsageError(kDefaultConfig, " exists; pass --force to replace it");
+  const base::TempDirectory scratch;
+  if (scratch.name().empty())
+    return base::UsageError("cannot create a directory in /dev/shm or /tmp");
   const Survey survey = SurveyRepository(scratch.name());
-  for (const std::string& line : survey.rejected) Warn("skipped " + line);
+  for (const std::string& line : survey.rejected) base::Warn("skipped " + line);
   if (survey.tool.empty() && survey.crds.empty()) {
-    return UsageError("found no install bundle and no CRDs; run this in the root of the ",
-                      "operator's repository, after generating its manifests");
+    return base::UsageError("found no install bundle and no CRDs; run this in the root of the ",
+                            "operator's repository, after generating its manifests");
   }
   const std::string text =
       absl::StrCat("# Read by `stopgap try`. `stopgap init --schema` describes all keys.\n",
@@ -84,8 +85,8 @@ absl::StatusOr<int> RunInit(const InitOptions& options) {
   if (survey.go_package.empty())
     std::puts("No Go program was found: set `command` to the one that starts the controller.");
   if (survey.samples.empty()) std::puts("No usable sample was found: write one to sample.yaml.");
-  std::printf("Then run: %s try\n", Program().c_str());
-  return kExitOk;
+  std::printf("Then run: %s try\n", base::Program().c_str());
+  return base::kExitOk;
 }
 
-}  // namespace cli
+}  // namespace try_

@@ -1,18 +1,18 @@
 // `stopgap init`: writes stopgap.yaml for the repository in the working directory.
 // See: docs/try/project.md#stopgap-init
 
-#ifndef CLI_PROJECT_INIT_H_
-#define CLI_PROJECT_INIT_H_
+#ifndef TRY_CONFIG_INIT_H_
+#define TRY_CONFIG_INIT_H_
 
 #include "absl/status/statusor.h"
-#include "cli/common/options.h"
+#include "try/options.h"
 
-namespace cli {
+namespace try_ {
 
 // Returns the exit code. Errors: InvalidArgument if the file exists, or if the repository has
 // neither a bundle nor CRDs.
 absl::StatusOr<int> RunInit(const InitOptions& options);
 
-}  // namespace cli
+}  // namespace try_
 
-#endif  // CLI_PROJECT_INIT_H_
+#endif  // TRY_CONFIG_INIT_H_

@@ -1,4 +1,4 @@
-#include "cli/project/survey.h"
+#include "try/config/survey.h"
 
 #include <algorithm>
 #include <array>
@@ -11,13 +11,13 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "base/command.h"
 #include "base/files.h"
 #include "base/status_macros.h"
-#include "cli/common/command.h"
-#include "cli/project/bundle.h"
-#include "cli/project/generate.h"
+#include "try/config/bundle.h"
+#include "try/config/generate.h"
 
-namespace cli {
+namespace try_ {
 namespace {
 
 namespace fs = std::filesystem;
@@ -59,8 +59,8 @@ bool HasKind(const std::string& text, const char* kind) {
   return absl::StrContains("\n" + text, absl::StrCat("\nkind: ", kind));
 }
 
-std::vector<Json> ObjectsIn(const std::string& text) {
-  return ParseYaml(text, "").value_or(std::vector<Json>());
+std::vector<Yaml> ObjectsIn(const std::string& text) {
+  return ParseYaml(text, "").value_or(std::vector<Yaml>());
 }
 
 // Returns (rank, length, tool, source) for each possible bundle.
@@ -86,10 +86,10 @@ auto BundleCandidates(const Files& files) {
   return candidates;
 }
 
-absl::StatusOr<std::vector<Json>> RenderCandidate(const std::string& tool,
+absl::StatusOr<std::vector<Yaml>> RenderCandidate(const std::string& tool,
                                                   const std::string& source, const Files& files,
                                                   const std::string& scratch) {
-  std::vector<Json> objects;
+  std::vector<Yaml> objects;
   if (tool == "manifests") {
     for (const auto& [path, text] : files) {
       if (path == source || path.starts_with(source + "/"))
@@ -99,35 +99,36 @@ absl::StatusOr<std::vector<Json>> RenderCandidate(const std::string& tool,
   }
   ProjectFile file;
   file.root["install"][tool] = source;
-  const absl::StatusOr<live::protocol::Bundle> bundle = RenderBundle(file, scratch);
+  const absl::StatusOr<protocol::Bundle> bundle = RenderBundle(file, scratch);
   if (bundle.ok()) return ObjectsIn(base::ReadFile(bundle->paths(0)).value_or(""));
   const absl::string_view message = bundle.status().message();
-  return UsageError(message.substr(file.Error(KeyPath("install", tool), "").message().size()));
+  return base::UsageError(
+      message.substr(file.Error(KeyPath("install", tool), "").message().size()));
 }
 
-std::vector<Json> OfKind(const std::vector<Json>& objects, const std::string& kind) {
-  std::vector<Json> found;
+std::vector<Yaml> OfKind(const std::vector<Yaml>& objects, const std::string& kind) {
+  std::vector<Yaml> found;
   absl::c_copy_if(objects, std::back_inserter(found),
-                  [&](const Json& object) { return TextAt(object, {"kind"}) == kind; });
+                  [&](const Yaml& object) { return TextAt(object, {"kind"}) == kind; });
   return found;
 }
 
 // Returns the namespace that the bindings expect a Deployment without one to be in, or else the
 // Deployment's own if it watches only that.
-std::string RequiredNamespace(const Json& deployment, const std::vector<Json>& objects) {
-  const Json& pod = At(deployment, {"spec", "template", "spec"});
+std::string RequiredNamespace(const Yaml& deployment, const std::vector<Yaml>& objects) {
+  const Yaml& pod = At(deployment, {"spec", "template", "spec"});
   std::string own = TextAt(deployment, {"metadata", "namespace"});
   if (own.empty()) {
-    for (const Json& object : objects) {
-      for (const Json& subject : At(object, {"subjects"})) {
+    for (const Yaml& object : objects) {
+      for (const Yaml& subject : At(object, {"subjects"})) {
         if (own.empty() && At(subject, {"name"}) == At(pod, {"serviceAccountName"}))
           own = TextAt(subject, {"namespace"});
       }
     }
     return own;
   }
-  for (const Json& container : At(pod, {"containers"})) {
-    for (const Json& variable : At(container, {"env"})) {
+  for (const Yaml& container : At(pod, {"containers"})) {
+    for (const Yaml& variable : At(container, {"env"})) {
       if (TextAt(variable, {"name"}) == "WATCH_NAMESPACE" &&
           (TextAt(variable, {"valueFrom", "fieldRef", "fieldPath"}) == "metadata.namespace" ||
            TextAt(variable, {"value"}) == own)) {
@@ -139,19 +140,19 @@ std::string RequiredNamespace(const Json& deployment, const std::vector<Json>& o
 }
 
 // Returns the CRDs of the bundle that it finds.
-std::vector<Json> FindBundle(const Files& files, const std::string& scratch, Survey& survey) {
+std::vector<Yaml> FindBundle(const Files& files, const std::string& scratch, Survey& survey) {
   for (const auto& [rank, length, tool, source] : BundleCandidates(files)) {
-    const absl::StatusOr<std::vector<Json>> objects = RenderCandidate(tool, source, files, scratch);
+    const absl::StatusOr<std::vector<Yaml>> objects = RenderCandidate(tool, source, files, scratch);
     if (!objects.ok()) {
       survey.rejected.push_back(absl::StrCat(source, ": ", objects.status().message()));
       continue;
     }
-    std::vector<Json> deployments = OfKind(*objects, "Deployment");
+    std::vector<Yaml> deployments = OfKind(*objects, "Deployment");
     if (deployments.empty()) deployments = OfKind(*objects, "StatefulSet");
     if (deployments.empty() ||
         (OfKind(*objects, "ClusterRoleBinding").empty() && OfKind(*objects, "RoleBinding").empty()))
       continue;
-    absl::c_stable_partition(deployments, [](const Json& one) {
+    absl::c_stable_partition(deployments, [](const Yaml& one) {
       const std::string name = TextAt(one, {"metadata", "name"});
       return !Mentions(name, {"webhook", "cert-controller", "cainjector", "dashboard"});
     });
@@ -165,17 +166,17 @@ std::vector<Json> FindBundle(const Files& files, const std::string& scratch, Sur
 }
 
 // Returns the CRDs of the directory that has the most.
-std::vector<Json> FindCrds(const Files& files, Survey& survey) {
-  std::map<std::string, std::vector<Json>> by_directory;
+std::vector<Yaml> FindCrds(const Files& files, Survey& survey) {
+  std::map<std::string, std::vector<Yaml>> by_directory;
   for (const auto& [path, text] : files) {
     if (!HasKind(text, "CustomResourceDefinition") || Mentions(path, {"templates/"})) continue;
-    for (const Json& crd : OfKind(ObjectsIn(text), "CustomResourceDefinition")) {
+    for (const Yaml& crd : OfKind(ObjectsIn(text), "CustomResourceDefinition")) {
       const std::string directory = DirectoryOf(path);
       if (!At(crd, {"spec", "names"}).is_null())
         by_directory[Mentions(directory, {"crd"}) ? directory : path].push_back(crd);
     }
   }
-  std::vector<Json> most;
+  std::vector<Yaml> most;
   for (auto& [directory, crds] : by_directory) {
     if (crds.size() <= most.size() && directory != "config/crd/bases") continue;
     most = std::move(crds);
@@ -200,9 +201,9 @@ std::string FindGoPackage(const Files& files) {
 }
 
 // Returns the schema of a custom resource's served version, or null.
-const Json* SchemaOf(const Json& object, const std::vector<Json>& crds) {
-  for (const Json& crd : crds) {
-    for (const Json& version : At(crd, {"spec", "versions"})) {
+const Yaml* SchemaOf(const Yaml& object, const std::vector<Yaml>& crds) {
+  for (const Yaml& crd : crds) {
+    for (const Yaml& version : At(crd, {"spec", "versions"})) {
       if (At(crd, {"spec", "names", "kind"}) == At(object, {"kind"}) &&
           At(version, {"served"}) == true &&
           TextAt(object, {"apiVersion"}) ==
@@ -215,15 +216,15 @@ const Json* SchemaOf(const Json& object, const std::vector<Json>& crds) {
 }
 
 // Requires that SchemaOf is not null.
-const Json& SpecFieldsOf(const Json& object, const std::vector<Json>& crds) {
+const Yaml& SpecFieldsOf(const Yaml& object, const std::vector<Yaml>& crds) {
   return At(*SchemaOf(object, crds), {"properties", "spec", "properties"});
 }
 
-std::string SampleProblem(const std::vector<Json>& objects, const std::vector<Json>& crds) {
-  for (const Json& object : objects) {
+std::string SampleProblem(const std::vector<Yaml>& objects, const std::vector<Yaml>& crds) {
+  for (const Yaml& object : objects) {
     if (TextAt(object, {"metadata", "name"}).empty()) return "an object has no name";
     if (!IsCustomResource(object)) continue;
-    const Json* schema = SchemaOf(object, crds);
+    const Yaml* schema = SchemaOf(object, crds);
     if (schema == nullptr) {
       return absl::StrCat("no CRD serves ", TextAt(object, {"kind"}), " of ",
                           TextAt(object, {"apiVersion"}));
@@ -235,11 +236,11 @@ std::string SampleProblem(const std::vector<Json>& objects, const std::vector<Js
 }
 
 // Returns whether a field such as secretRef.name names something that `objects` lacks.
-bool RefersOutside(const Json& value, const std::vector<Json>& objects) {
+bool RefersOutside(const Yaml& value, const std::vector<Yaml>& objects) {
   if (!value.is_structured()) return false;
   for (const auto& [key, member] : value.items()) {
     const std::string name = key.ends_with("Ref") ? TextAt(member, {"name"}) : "";
-    const auto is_named = [&](const Json& one) {
+    const auto is_named = [&](const Yaml& one) {
       return TextAt(one, {"metadata", "name"}) == name;
     };
     if (!name.empty() && absl::c_none_of(objects, is_named)) return true;
@@ -251,19 +252,19 @@ bool RefersOutside(const Json& value, const std::vector<Json>& objects) {
 // Lower is better. Self-contained samples come first, then those that kubebuilder scaffolds, and at
 // last the shortest, which need the fewest features.
 auto RankOfSample(const std::string& path, const std::string& kind,
-                  const std::vector<Json>& objects, size_t size) {
+                  const std::vector<Yaml>& objects, size_t size) {
   return std::tuple(RefersOutside(objects, objects), !path.starts_with("config/samples/"),
                     !path.ends_with("_" + absl::AsciiStrToLower(kind) + ".yaml"),
                     !Mentions(path, {"basic", "simple", "minimal", "hello", "quickstart"}), size,
                     path);
 }
 
-void FindSamples(const Files& files, const std::vector<Json>& crds, Survey& survey) {
+void FindSamples(const Files& files, const std::vector<Yaml>& crds, Survey& survey) {
   using Rank = decltype(RankOfSample("", "", {}, 0));
   std::map<std::string, std::map<Rank, Sample>> by_kind;
   for (const auto& [path, text] : files) {
     if (!IsSamplePath(path) || path.ends_with("kustomization.yaml")) continue;
-    const std::vector<Json> objects = ObjectsIn(text);
+    const std::vector<Yaml> objects = ObjectsIn(text);
     const auto first = absl::c_find_if(objects, IsCustomResource);
     if (first == objects.end()) continue;
     if (const std::string problem = SampleProblem(objects, crds); !problem.empty()) {
@@ -275,14 +276,14 @@ void FindSamples(const Files& files, const std::vector<Json>& crds, Survey& surv
     Sample& sample = by_kind[kind][RankOfSample(path, kind, objects, text.size())];
     sample.file = path;
     sample.object = *first;
-    const Json& fields = SpecFieldsOf(*first, crds);
+    const Yaml& fields = SpecFieldsOf(*first, crds);
     if (ScaleFieldOf(*first).empty() && TextAt(fields, {"replicas", "type"}) == "integer")
       sample.scale = "spec.replicas";
   }
   // The main kind describes Pods. Among equals, it has the most samples or the shortest name.
   std::set<std::tuple<bool, int64_t, size_t, std::string>> kinds;
   for (const auto& [kind, samples] : by_kind) {
-    const Json& fields = SpecFieldsOf(samples.begin()->second.object, crds);
+    const Yaml& fields = SpecFieldsOf(samples.begin()->second.object, crds);
     const bool has_pods =
         absl::c_any_of(std::array{"replicas", "image", "nodeSelector", "podTemplate", "deployment"},
                        [&](const char* name) { return fields.contains(name); });
@@ -294,7 +295,7 @@ void FindSamples(const Files& files, const std::vector<Json>& crds, Survey& surv
 
 }  // namespace
 
-std::string SchemaProblem(const Json& value, const Json& schema, const std::string& path) {
+std::string SchemaProblem(const Yaml& value, const Yaml& schema, const std::string& path) {
   const std::string type = TextAt(schema, {"type"});
   if (value.is_null() || type.empty()) return "";
   if (type != (type == "integer" && value.is_number_integer() ? "integer" : value.type_name()))
@@ -304,7 +305,7 @@ std::string SchemaProblem(const Json& value, const Json& schema, const std::stri
     if (!problem.empty()) return problem;
   }
   if (!value.is_object()) return "";
-  const Json& properties = At(schema, {"properties"});
+  const Yaml& properties = At(schema, {"properties"});
   for (const std::string& key : TextsAt(schema, {"required"})) {
     if (!value.contains(key) && At(properties, {key.c_str(), "default"}).is_null())
       return KeyPath(path, key) + " is missing";
@@ -324,11 +325,11 @@ std::string SchemaProblem(const Json& value, const Json& schema, const std::stri
 Survey SurveyRepository(const std::string& scratch) {
   const Files files = ReadRepository();
   Survey survey;
-  std::vector<Json> crds = FindBundle(files, scratch, survey);
+  std::vector<Yaml> crds = FindBundle(files, scratch, survey);
   if (crds.empty()) crds = FindCrds(files, survey);
   survey.go_package = FindGoPackage(files);
   FindSamples(files, crds, survey);
   return survey;
 }
 
-}  // namespace cli
+}  // namespace try_

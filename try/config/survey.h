@@ -1,25 +1,25 @@
 // Finds the parts of an operator in the working directory, by the conventions of kubebuilder,
 // operator-sdk and Helm. All paths are relative.
 
-#ifndef CLI_PROJECT_SURVEY_H_
-#define CLI_PROJECT_SURVEY_H_
+#ifndef TRY_CONFIG_SURVEY_H_
+#define TRY_CONFIG_SURVEY_H_
 
 #include <string>
 #include <vector>
 
-#include "cli/project/yaml.h"
+#include "try/config/yaml.h"
 
-namespace cli {
+namespace try_ {
 
 struct Sample {
   std::string file;
-  Json object;        // Its first custom resource.
+  Yaml object;        // Its first custom resource.
   std::string scale;  // The replica count, if the CRD has one and the sample does not set it.
 };
 
 struct Survey {
   std::string tool, source;       // The key and value of `install`; empty if there is no bundle.
-  std::vector<Json> deployments;  // Of the bundle, the likeliest controller first.
+  std::vector<Yaml> deployments;  // Of the bundle, the likeliest controller first.
   std::string name_space;         // The one that the bundle requires for its objects or samples.
   std::string crds;               // A directory, if the bundle has no CRDs.
   std::string go_package;         // Such as "./cmd"; empty if none was found.
@@ -32,8 +32,8 @@ Survey SurveyRepository(const std::string& scratch);
 
 // Returns why the API server would reject `value`, as far as missing, unknown and mistyped fields
 // of the OpenAPI `schema` show, or "".
-std::string SchemaProblem(const Json& value, const Json& schema, const std::string& path = "");
+std::string SchemaProblem(const Yaml& value, const Yaml& schema, const std::string& path = "");
 
-}  // namespace cli
+}  // namespace try_
 
-#endif  // CLI_PROJECT_SURVEY_H_
+#endif  // TRY_CONFIG_SURVEY_H_

@@ -1,4 +1,4 @@
-#include "cli/project/workloads.h"
+#include "try/config/workloads.h"
 
 #include <set>
 #include <utility>
@@ -6,12 +6,12 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
+#include "base/command.h"
 #include "base/status_macros.h"
-#include "cli/common/command.h"
 #include "cli/flags.h"
-#include "cli/project/generate.h"
+#include "try/config/generate.h"
 
-namespace cli {
+namespace try_ {
 namespace {
 
 // The flags that the file stands for, in the form --NAME=VALUE.
@@ -26,8 +26,8 @@ class FileFlags {
   }
 
   // Adds the flags among the members of `object`. Of two single values, the first one added counts.
-  absl::Status Add(const Json& object, const std::string& path) {
-    static const Json kFlags = Json::parse(ProjectSchema())["$defs"]["flags"]["properties"];
+  absl::Status Add(const Yaml& object, const std::string& path) {
+    static const Yaml kFlags = Yaml::parse(ProjectSchema())["$defs"]["flags"]["properties"];
     for (const auto& [key, value] : object.items()) {
       if (!kFlags.contains(key)) continue;
       for (size_t i = 0; value.is_array() && i < value.size(); ++i)
@@ -41,10 +41,10 @@ class FileFlags {
   const std::vector<std::string>& words() const { return words_; }
 
  private:
-  absl::Status AddValue(const std::string& key, const Json& value, const std::string& path) {
+  absl::Status AddValue(const std::string& key, const Yaml& value, const std::string& path) {
     const std::string text = value.is_string() ? value.get<std::string>() : CompactJson(value);
     words_.push_back(value.is_boolean() ? "--" + key : absl::StrCat("--", key, "=", text));
-    const absl::Status status = ParseCommandLine({"try", words_.back()}).status();
+    const absl::Status status = cli::ParseCommandLine({"try", words_.back()}).status();
     if (!status.ok()) return file_.Error(path, std::string(status.message()));
     return key == "crds" || key == "apply" ? file_.CheckExists(path, text) : absl::OkStatus();
   }
@@ -54,17 +54,17 @@ class FileFlags {
   std::vector<std::string> words_;
 };
 
-absl::Status AddProcesses(const ProjectFile& file, live::protocol::OpenRequest& open) {
-  for (const Json& entry : file.root["processes"]) {
+absl::Status AddProcesses(const ProjectFile& file, protocol::OpenRequest& open) {
+  for (const Yaml& entry : file.root["processes"]) {
     const std::string path = ItemPath("processes", open.processes_size());
-    live::protocol::Process& process = *open.add_processes();
+    protocol::Process& process = *open.add_processes();
     for (const std::string& word : TextsAt(entry, {"command"})) process.add_command(word);
     process.set_replaces_args(entry.contains("args"));
     for (const char* key : {"args", "extra-args"}) {
       for (const std::string& word : TextsAt(entry, {key})) process.add_args(word);
     }
     for (const std::string& pair : TextsAt(entry, {"env"})) {
-      const absl::Status status = ParseCommandLine({"try", "--env=" + pair}).status();
+      const absl::Status status = cli::ParseCommandLine({"try", "--env=" + pair}).status();
       if (!status.ok()) return file.Error(KeyPath(path, "env"), std::string(status.message()));
       const size_t equals = pair.find('=');
       (*process.mutable_environment())[pair.substr(0, equals)] = pair.substr(equals + 1);
@@ -75,17 +75,17 @@ absl::Status AddProcesses(const ProjectFile& file, live::protocol::OpenRequest& 
   return absl::OkStatus();
 }
 
-absl::Status AddStep(const ProjectFile& file, const std::string& path, const Json& entry,
+absl::Status AddStep(const ProjectFile& file, const std::string& path, const Yaml& entry,
                      Workload& workload) {
   const std::string action = entry.begin().key();
   std::string text = TextAt(entry, {action.c_str()});
   if (action == "expect") {
-    live::protocol::StepExpectation& expectation = *workload.open.add_step_expectations();
+    protocol::StepExpectation& expectation = *workload.open.add_step_expectations();
     expectation.set_step(workload.open.workload_size());
     expectation.set_expression(text);
     return absl::OkStatus();
   }
-  live::protocol::WorkloadStep& step = *workload.open.add_workload();
+  protocol::WorkloadStep& step = *workload.open.add_workload();
   if (action == "apply") {
     RETURN_IF_ERROR(file.CheckExists(path, text));
     step.set_apply_path(text);
@@ -107,8 +107,8 @@ absl::Status AddStep(const ProjectFile& file, const std::string& path, const Jso
 
 absl::StatusOr<Workload> WorkloadOf(const ProjectFile& file, const TryOptions& flags,
                                     const std::string& key, const std::string& name,
-                                    const Json& steps) {
-  const Json& entry = At(file.root, {"workloads", key.c_str()});
+                                    const Yaml& steps) {
+  const Yaml& entry = At(file.root, {"workloads", key.c_str()});
   const std::string path = KeyPath("workloads", key);
   Workload workload;
   workload.name = name;
@@ -119,7 +119,7 @@ absl::StatusOr<Workload> WorkloadOf(const ProjectFile& file, const TryOptions& f
     RETURN_IF_ERROR(AddStep(file, ItemPath(KeyPath(path, "steps"), i), steps[i], workload));
 
   // The workload's single values take precedence, and its lists come last.
-  Json shared = file.root;
+  Yaml shared = file.root;
   for (const auto& [member, value] : entry.items()) {
     if (!value.is_array()) shared.erase(member);
   }
@@ -130,7 +130,7 @@ absl::StatusOr<Workload> WorkloadOf(const ProjectFile& file, const TryOptions& f
   absl::c_copy(words.words(), std::back_inserter(arguments));
   if (entry.contains("sample")) arguments.push_back("--apply=" + TextAt(entry, {"sample"}));
   absl::c_copy(flags.arguments, std::back_inserter(arguments));
-  ASSIGN_OR_RETURN(const Invocation invocation, ParseCommandLine(arguments));
+  ASSIGN_OR_RETURN(const cli::Invocation invocation, cli::ParseCommandLine(arguments));
   TryOptions& options = workload.options = std::get<TryOptions>(invocation);
   options.arguments = {"--workload=" + name};
   absl::c_copy(flags.arguments, std::back_inserter(options.arguments));
@@ -143,9 +143,10 @@ absl::StatusOr<Workload> WorkloadOf(const ProjectFile& file, const TryOptions& f
 absl::StatusOr<std::vector<Workload>> WorkloadsOf(const ProjectFile& file,
                                                   const TryOptions& flags) {
   if (!flags.workload.empty())
-    return UsageError("--then-apply and --then-delete do not apply to ", file.name, "; use steps");
+    return base::UsageError("--then-apply and --then-delete do not apply to ", file.name,
+                            "; use steps");
   std::vector<Workload> all;
-  const Json entries = file.root.value("workloads", Json{{"default", Json::object()}});
+  const Yaml entries = file.root.value("workloads", Yaml{{"default", Yaml::object()}});
   for (const auto& [key, entry] : entries.items()) {
     const std::string path = KeyPath("workloads", key);
     const bool generates = entry.contains("sample");
@@ -155,7 +156,7 @@ absl::StatusOr<std::vector<Workload>> WorkloadsOf(const ProjectFile& file,
       if (!generates && entry.contains(member))
         return file.Error(KeyPath(path, member), "needs the key sample");
     }
-    Json variants = {{"", At(entry, {"steps"})}};
+    Yaml variants = {{"", At(entry, {"steps"})}};
     if (generates) {
       ASSIGN_OR_RETURN(variants, GenerateSteps(file, key));
     }
@@ -170,4 +171,4 @@ absl::StatusOr<std::vector<Workload>> WorkloadsOf(const ProjectFile& file,
   return all;
 }
 
-}  // namespace cli
+}  // namespace try_

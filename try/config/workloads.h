@@ -1,17 +1,17 @@
 // Turns the workloads of a project file into the options of campaigns.
 
-#ifndef CLI_PROJECT_WORKLOADS_H_
-#define CLI_PROJECT_WORKLOADS_H_
+#ifndef TRY_CONFIG_WORKLOADS_H_
+#define TRY_CONFIG_WORKLOADS_H_
 
 #include <string>
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "cli/common/options.h"
-#include "cli/project/file.h"
-#include "live/sandbox.pb.h"
+#include "try/config/file.h"
+#include "try/options.h"
+#include "try/sandbox/sandbox.pb.h"
 
-namespace cli {
+namespace try_ {
 
 struct Workload {
   std::string name;   // "basic", or "basic-delete" if it is generated.
@@ -19,7 +19,7 @@ struct Workload {
   // The file's flags, followed by the user's. `arguments` selects this workload again.
   TryOptions options;
   // Only the processes, namespace, steps and step expectations.
-  live::protocol::OpenRequest open;
+  protocol::OpenRequest open;
   std::vector<std::string> labels;  // Of the steps.
 };
 
@@ -28,6 +28,6 @@ struct Workload {
 // Errors: InvalidArgument, with the place in the file.
 absl::StatusOr<std::vector<Workload>> WorkloadsOf(const ProjectFile& file, const TryOptions& flags);
 
-}  // namespace cli
+}  // namespace try_
 
-#endif  // CLI_PROJECT_WORKLOADS_H_
+#endif  // TRY_CONFIG_WORKLOADS_H_

@@ -1,4 +1,4 @@
-#include "cli/project/yaml.h"
+#include "try/config/yaml.h"
 
 #include <yaml-cpp/yaml.h>
 
@@ -8,33 +8,33 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
-#include "cli/common/command.h"
+#include "base/command.h"
 
-namespace cli {
+namespace try_ {
 namespace {
 
 // Types an unquoted scalar. As in Kubernetes, a leading zero makes an integer octal.
-Json PlainScalar(const std::string& text) {
+Yaml PlainScalar(const std::string& text) {
   if (text == "true" || text == "True") return true;
   if (text == "false" || text == "False") return false;
   if (text.starts_with('0') && text.find_first_not_of("01234567") == std::string::npos)
     return std::strtoll(text.c_str(), nullptr, 8);
-  const Json number = Json::parse(text, nullptr, /*allow_exceptions=*/false);
-  return number.is_number() ? number : Json(text);
+  const Yaml number = Yaml::parse(text, nullptr, /*allow_exceptions=*/false);
+  return number.is_number() ? number : Yaml(text);
 }
 
 class YamlConverter {
  public:
   explicit YamlConverter(Lines* lines) : lines_(lines) {}
 
-  Json Convert(const YAML::Node& node, const std::string& path, int depth) {
+  Yaml Convert(const YAML::Node& node, const std::string& path, int depth) {
     // An alias can refer to its own ancestor, or multiply the document's size.
     constexpr int kDepthMax = 200, kNodesMax = 5'000'000;
     if (depth > kDepthMax || ++nodes_ > kNodesMax) Fail(node, "the document is too large");
     if (node.IsScalar())
-      return node.Tag() == "?" ? PlainScalar(node.Scalar()) : Json(node.Scalar());
+      return node.Tag() == "?" ? PlainScalar(node.Scalar()) : Yaml(node.Scalar());
     if (!node.IsMap() && !node.IsSequence()) return nullptr;
-    Json value = node.IsMap() ? Json::object() : Json::array();
+    Yaml value = node.IsMap() ? Yaml::object() : Yaml::array();
     for (const auto& entry : node) {
       if (node.IsSequence()) {
         value.push_back(Convert(entry, Note(entry, path, "", value.size()), depth + 1));
@@ -67,15 +67,15 @@ class YamlConverter {
 
 }  // namespace
 
-absl::StatusOr<std::vector<Json>> ParseYaml(const std::string& text, const std::string& file,
+absl::StatusOr<std::vector<Yaml>> ParseYaml(const std::string& text, const std::string& file,
                                             Lines* lines) {
-  std::vector<Json> documents;
+  std::vector<Yaml> documents;
   try {  // NOLINT(exceptions): yaml-cpp reports errors by throwing.
     for (const YAML::Node& node : YAML::LoadAll(text)) {
       if (!node.IsNull()) documents.push_back(YamlConverter(lines).Convert(node, "", 0));
     }
   } catch (const YAML::Exception& error) {  // NOLINT(exceptions)
-    return UsageError(file, ":", error.mark.line + 1, ": invalid YAML: ", error.msg);
+    return base::UsageError(file, ":", error.mark.line + 1, ": invalid YAML: ", error.msg);
   }
   return documents;
 }
@@ -88,26 +88,26 @@ std::string ItemPath(const std::string& path, size_t index) {
   return absl::StrCat(path, "[", index, "]");
 }
 
-const Json& At(const Json& value, std::initializer_list<const char*> keys) {
-  static const Json kNull;
-  const Json* at = &value;
+const Yaml& At(const Yaml& value, std::initializer_list<const char*> keys) {
+  static const Yaml kNull;
+  const Yaml* at = &value;
   for (const char* key : keys) at = at->contains(key) ? &(*at)[key] : &kNull;
   return *at;
 }
 
-std::string TextAt(const Json& value, std::initializer_list<const char*> keys) {
-  const Json& found = At(value, keys);
+std::string TextAt(const Yaml& value, std::initializer_list<const char*> keys) {
+  const Yaml& found = At(value, keys);
   return found.is_string() ? found.get<std::string>() : "";
 }
 
-std::vector<std::string> TextsAt(const Json& value, std::initializer_list<const char*> keys) {
+std::vector<std::string> TextsAt(const Yaml& value, std::initializer_list<const char*> keys) {
   std::vector<std::string> texts;
-  for (const Json& item : At(value, keys)) texts.push_back(TextAt(item, {}));
+  for (const Yaml& item : At(value, keys)) texts.push_back(TextAt(item, {}));
   return texts;
 }
 
-std::string CompactJson(const Json& value) {
-  return value.dump(-1, ' ', /*ensure_ascii=*/false, Json::error_handler_t::replace);
+std::string CompactJson(const Yaml& value) {
+  return value.dump(-1, ' ', /*ensure_ascii=*/false, Yaml::error_handler_t::replace);
 }
 
 std::string YamlScalar(const std::string& text) {
@@ -123,4 +123,4 @@ std::string YamlScalar(const std::string& text) {
   return absl::StrCat("'", absl::StrReplaceAll(text, {{"'", "''"}}), "'");
 }
 
-}  // namespace cli
+}  // namespace try_

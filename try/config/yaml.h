@@ -1,7 +1,7 @@
 // Reads YAML as JSON values, and remembers the line of each.
 
-#ifndef CLI_PROJECT_YAML_H_
-#define CLI_PROJECT_YAML_H_
+#ifndef TRY_CONFIG_YAML_H_
+#define TRY_CONFIG_YAML_H_
 
 #include <initializer_list>
 #include <map>
@@ -11,16 +11,16 @@
 #include "absl/status/statusor.h"
 #include "nlohmann/json.hpp"
 
-namespace cli {
+namespace try_ {
 
-using Json = nlohmann::ordered_json;
+using Yaml = nlohmann::ordered_json;
 
 // Lines from 1, by a path such as "workloads.basic.steps[0]". The root's path is empty.
 using Lines = std::map<std::string, int>;
 
 // Returns the non-empty documents of `text`, and fills `lines` unless it is null. Errors:
 // InvalidArgument, starting with "FILE:LINE:", for invalid YAML or, with `lines`, a repeated key.
-absl::StatusOr<std::vector<Json>> ParseYaml(const std::string& text, const std::string& file,
+absl::StatusOr<std::vector<Yaml>> ParseYaml(const std::string& text, const std::string& file,
                                             Lines* lines = nullptr);
 
 // These extend a path of Lines.
@@ -28,17 +28,17 @@ std::string KeyPath(const std::string& path, const std::string& key);
 std::string ItemPath(const std::string& path, size_t index);
 
 // Returns a nested member, or null if there is none.
-const Json& At(const Json& value, std::initializer_list<const char*> keys);
+const Yaml& At(const Yaml& value, std::initializer_list<const char*> keys);
 // The same for a string; empty if there is none.
-std::string TextAt(const Json& value, std::initializer_list<const char*> keys);
+std::string TextAt(const Yaml& value, std::initializer_list<const char*> keys);
 // The same for the strings of a list.
-std::vector<std::string> TextsAt(const Json& value, std::initializer_list<const char*> keys);
+std::vector<std::string> TextsAt(const Yaml& value, std::initializer_list<const char*> keys);
 
 // Returns compact JSON, which is also YAML. Invalid UTF-8 is replaced.
-std::string CompactJson(const Json& value);
+std::string CompactJson(const Yaml& value);
 // Returns `text` as a YAML scalar for use in a block or flow, quoted if necessary.
 std::string YamlScalar(const std::string& text);
 
-}  // namespace cli
+}  // namespace try_
 
-#endif  // CLI_PROJECT_YAML_H_
+#endif  // TRY_CONFIG_YAML_H_

@@ -1,4 +1,4 @@
-#include "live/oracles/allocations.h"
+#include "try/oracles/allocations.h"
 
 #include <map>
 #include <set>
@@ -6,7 +6,7 @@
 #include <utility>
 #include <vector>
 
-namespace live {
+namespace try_ {
 namespace {
 
 bool IsNumberOrAddress(const std::string& shown) {
@@ -45,4 +45,4 @@ void DowngradeReorderedAllocations(const Snapshot& established, const Snapshot& 
   }
 }
 
-}  // namespace live
+}  // namespace try_

@@ -1,12 +1,12 @@
 // Recognizes values that are allocated in the order in which objects are reconciled, such as ports.
 
-#ifndef LIVE_ORACLES_ALLOCATIONS_H_
-#define LIVE_ORACLES_ALLOCATIONS_H_
+#ifndef TRY_ORACLES_ALLOCATIONS_H_
+#define TRY_ORACLES_ALLOCATIONS_H_
 
-#include "live/oracles/difference.h"
-#include "live/oracles/snapshot.h"
+#include "try/oracles/difference.h"
+#include "try/oracles/snapshot.h"
 
-namespace live {
+namespace try_ {
 
 // Turns the `differences` of `state` into warnings where objects of one kind have only exchanged
 // numbers or addresses in one status field. A value that differs from the one in `established`, the
@@ -14,6 +14,6 @@ namespace live {
 void DowngradeReorderedAllocations(const Snapshot& established, const Snapshot& state,
                                    Differences& differences);
 
-}  // namespace live
+}  // namespace try_
 
-#endif  // LIVE_ORACLES_ALLOCATIONS_H_
+#endif  // TRY_ORACLES_ALLOCATIONS_H_

@@ -1,4 +1,4 @@
-#include "live/oracles/alternatives.h"
+#include "try/oracles/alternatives.h"
 
 #include <optional>
 #include <set>
@@ -6,7 +6,7 @@
 
 #include "absl/algorithm/container.h"
 
-namespace live {
+namespace try_ {
 namespace {
 
 using StepRanges = std::vector<std::pair<int64_t, int64_t>>;  // First and last step.
@@ -132,4 +132,4 @@ std::optional<History> LongerReference(const History& history, int64_t step,
   return longer;
 }
 
-}  // namespace live
+}  // namespace try_

@@ -1,17 +1,17 @@
 // Executes the runs that show how else a history with early steps or an upgrade may correctly end.
 
-#ifndef LIVE_ORACLES_ALTERNATIVES_H_
-#define LIVE_ORACLES_ALTERNATIVES_H_
+#ifndef TRY_ORACLES_ALTERNATIVES_H_
+#define TRY_ORACLES_ALTERNATIVES_H_
 
 #include <cstdint>
 #include <optional>
 #include <string>
 #include <vector>
 
-#include "live/oracles/outcomes.h"
-#include "live/runner.h"
+#include "try/oracles/outcomes.h"
+#include "try/sandbox/runner.h"
 
-namespace live {
+namespace try_ {
 
 struct Alternative {
   Origin origin;
@@ -34,6 +34,6 @@ std::optional<History> LongerReference(const History& history, int64_t step,
                                        const RunRecord& reference, const std::string& start,
                                        Runner& runner);
 
-}  // namespace live
+}  // namespace try_
 
-#endif  // LIVE_ORACLES_ALTERNATIVES_H_
+#endif  // TRY_ORACLES_ALTERNATIVES_H_

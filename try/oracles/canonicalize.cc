@@ -1,4 +1,4 @@
-#include "live/oracles/canonicalize.h"
+#include "try/oracles/canonicalize.h"
 
 #include <algorithm>
 #include <string>
@@ -7,9 +7,9 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "live/oracles/text.h"
+#include "try/oracles/text.h"
 
-namespace live {
+namespace try_ {
 namespace {
 
 bool IsServerAssigned(absl::string_view kind, absl::string_view path, absl::string_view name) {
@@ -87,4 +87,4 @@ class Canonicalizer {
 
 void Canonicalize(Json& object) { Canonicalizer(object).Visit(object, ""); }
 
-}  // namespace live
+}  // namespace try_

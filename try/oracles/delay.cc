@@ -1,12 +1,12 @@
-#include "live/oracles/delay.h"
+#include "try/oracles/delay.h"
 
 #include <algorithm>
 #include <cstdint>
 
 #include "absl/strings/str_cat.h"
-#include "live/oracles/state.h"
+#include "try/oracles/state.h"
 
-namespace live {
+namespace try_ {
 
 Differences CheckDelay(const Stage& stage, const Outcomes& outcomes) {
   constexpr int64_t kSlackMs = 59'000;  // Clear of common timers, which would make the result vary.
@@ -29,4 +29,4 @@ Differences CheckDelay(const Stage& stage, const Outcomes& outcomes) {
            .severity = Severity::kWarning}};
 }
 
-}  // namespace live
+}  // namespace try_

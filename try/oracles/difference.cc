@@ -1,10 +1,10 @@
-#include "live/oracles/difference.h"
+#include "try/oracles/difference.h"
 
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
 
-namespace live {
+namespace try_ {
 namespace {
 
 std::string DescribeField(const Difference& difference) {
@@ -148,4 +148,4 @@ Requirement RequirementOf(Difference::Kind kind) {
   return {"same-state", "The state at each convergence point matches the reference run."};
 }
 
-}  // namespace live
+}  // namespace try_

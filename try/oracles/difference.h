@@ -1,7 +1,7 @@
 // The findings of the oracles, in terms of Kubernetes objects and fields.
 
-#ifndef LIVE_ORACLES_DIFFERENCE_H_
-#define LIVE_ORACLES_DIFFERENCE_H_
+#ifndef TRY_ORACLES_DIFFERENCE_H_
+#define TRY_ORACLES_DIFFERENCE_H_
 
 #include <compare>
 #include <cstddef>
@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-namespace live {
+namespace try_ {
 
 // Only errors fail a campaign.
 enum class Severity : uint8_t { kError, kWarning };
@@ -80,6 +80,6 @@ struct Requirement {
 };
 Requirement RequirementOf(Difference::Kind kind);
 
-}  // namespace live
+}  // namespace try_
 
-#endif  // LIVE_ORACLES_DIFFERENCE_H_
+#endif  // TRY_ORACLES_DIFFERENCE_H_

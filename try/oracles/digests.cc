@@ -1,10 +1,10 @@
-#include "live/oracles/digests.h"
+#include "try/oracles/digests.h"
 
 #include <openssl/evp.h>
 
 #include "absl/strings/escaping.h"
 
-namespace live {
+namespace try_ {
 
 std::vector<std::string> DigestPrefixesOf(const std::string& value) {
   constexpr size_t kLength = 8;
@@ -22,4 +22,4 @@ std::vector<std::string> DigestPrefixesOf(const std::string& value) {
   return prefixes;
 }
 
-}  // namespace live
+}  // namespace try_

@@ -1,4 +1,4 @@
-#include "live/oracles/executions.h"
+#include "try/oracles/executions.h"
 
 #include <algorithm>
 
@@ -6,7 +6,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 
-namespace live {
+namespace try_ {
 namespace {
 
 int64_t AllowedRuns(const Effect& effect, const Stage& stage, const Trace& earlier,
@@ -118,4 +118,4 @@ Differences CheckExecutions(const Stage& stage, const Trace& earlier, const Outc
   return differences;
 }
 
-}  // namespace live
+}  // namespace try_

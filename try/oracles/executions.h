@@ -1,16 +1,16 @@
 // The execution oracle: counts Jobs, one-off Pods, commands and calls, which may leave no trace in
 // a state.
 
-#ifndef LIVE_ORACLES_EXECUTIONS_H_
-#define LIVE_ORACLES_EXECUTIONS_H_
+#ifndef TRY_ORACLES_EXECUTIONS_H_
+#define TRY_ORACLES_EXECUTIONS_H_
 
 #include <string>
 #include <vector>
 
-#include "live/oracles/difference.h"
-#include "live/oracles/outcomes.h"
+#include "try/oracles/difference.h"
+#include "try/oracles/outcomes.h"
 
-namespace live {
+namespace try_ {
 
 // Returns whether repeating `effect` is a bug. That holds for a command or call only if it contains
 // one of the strings in `at_most_once`, because no controller can perform it exactly once.
@@ -20,6 +20,6 @@ bool MustNotRepeat(const Effect& effect, const std::vector<std::string>& at_most
 Differences CheckExecutions(const Stage& stage, const Trace& earlier, const Outcomes& outcomes,
                             const std::vector<std::string>& at_most_once);
 
-}  // namespace live
+}  // namespace try_
 
-#endif  // LIVE_ORACLES_EXECUTIONS_H_
+#endif  // TRY_ORACLES_EXECUTIONS_H_

@@ -1,4 +1,4 @@
-#include "live/oracles/fields.h"
+#include "try/oracles/fields.h"
 
 #include <algorithm>
 #include <tuple>
@@ -9,9 +9,9 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
-#include "live/oracles/text.h"
+#include "try/oracles/text.h"
 
-namespace live {
+namespace try_ {
 namespace {
 
 // Returns the key that identifies a list item, or "" if it has none.
@@ -211,4 +211,4 @@ bool IsWithin(const std::string& path, const std::string& parent) {
          path[parent.size()] == '[';
 }
 
-}  // namespace live
+}  // namespace try_

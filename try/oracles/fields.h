@@ -4,18 +4,18 @@
 // numbered, as in "spec.rules[#0]". A list of scalars is one field with a sorted line per item. The
 // original order of a list is a separate field, whose path ends with kOrder.
 
-#ifndef LIVE_ORACLES_FIELDS_H_
-#define LIVE_ORACLES_FIELDS_H_
+#ifndef TRY_ORACLES_FIELDS_H_
+#define TRY_ORACLES_FIELDS_H_
 
 #include <cstdint>
 #include <map>
 #include <set>
 #include <string>
 
-#include "live/oracles/json.h"
-#include "live/oracles/mask.h"
+#include "try/oracles/json.h"
+#include "try/oracles/mask.h"
 
-namespace live {
+namespace try_ {
 
 inline constexpr char kRandom[] = "<random>";
 inline constexpr char kOrder[] = "[#order]";
@@ -46,6 +46,6 @@ std::string LastName(const std::string& path);
 // Returns whether `path` is `parent` or lies within it.
 bool IsWithin(const std::string& path, const std::string& parent);
 
-}  // namespace live
+}  // namespace try_
 
-#endif  // LIVE_ORACLES_FIELDS_H_
+#endif  // TRY_ORACLES_FIELDS_H_

@@ -1,12 +1,12 @@
-#include "live/oracles/identity.h"
+#include "try/oracles/identity.h"
 
 #include <string>
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/match.h"
-#include "live/oracles/text.h"
+#include "try/oracles/text.h"
 
-namespace live {
+namespace try_ {
 namespace {
 
 bool IsStorage(const Object& object) {
@@ -103,4 +103,4 @@ Differences CheckIdentity(const Stage& stage, const Outcomes& outcomes) {
   return differences;
 }
 
-}  // namespace live
+}  // namespace try_

@@ -2,18 +2,18 @@
 // run, although the resulting state looks the same.
 // See: the "state-update summary" in Sun et al., OSDI 2022.
 
-#ifndef LIVE_ORACLES_IDENTITY_H_
-#define LIVE_ORACLES_IDENTITY_H_
+#ifndef TRY_ORACLES_IDENTITY_H_
+#define TRY_ORACLES_IDENTITY_H_
 
-#include "live/oracles/difference.h"
-#include "live/oracles/outcomes.h"
+#include "try/oracles/difference.h"
+#include "try/oracles/outcomes.h"
 
-namespace live {
+namespace try_ {
 
 // Returns kDeleted, kRolled and kNotReplaced differences. Objects that the reference run does not
 // keep are temporary, and may be recreated freely. Replacing a stateless object is a warning.
 Differences CheckIdentity(const Stage& stage, const Outcomes& outcomes);
 
-}  // namespace live
+}  // namespace try_
 
-#endif  // LIVE_ORACLES_IDENTITY_H_
+#endif  // TRY_ORACLES_IDENTITY_H_

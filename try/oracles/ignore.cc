@@ -1,4 +1,4 @@
-#include "live/oracles/ignore.h"
+#include "try/oracles/ignore.h"
 
 #include <utility>
 
@@ -7,9 +7,9 @@
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
-#include "live/oracles/text.h"
+#include "try/oracles/text.h"
 
-namespace live {
+namespace try_ {
 namespace {
 
 // `objects` is KIND, KIND/NAME or KIND/NAMESPACE/NAME.
@@ -51,4 +51,4 @@ bool Ignores(const IgnoreRule& rule, const Difference& difference) {
          (difference.kind == kValueMismatch && covers(copy, copy.substr(copy.rfind(' ') + 1)));
 }
 
-}  // namespace live
+}  // namespace try_

@@ -1,14 +1,14 @@
 // The user's exemptions from the comparison: --ignore KIND:PATH.
 
-#ifndef LIVE_ORACLES_IGNORE_H_
-#define LIVE_ORACLES_IGNORE_H_
+#ifndef TRY_ORACLES_IGNORE_H_
+#define TRY_ORACLES_IGNORE_H_
 
 #include <string>
 
 #include "absl/status/statusor.h"
-#include "live/oracles/difference.h"
+#include "try/oracles/difference.h"
 
-namespace live {
+namespace try_ {
 
 struct IgnoreRule {
   // A kind in any case, optionally with /NAME or /NAMESPACE/NAME. "external" is the dependency's
@@ -25,6 +25,6 @@ absl::StatusOr<IgnoreRule> ParseIgnoreRule(const std::string& text);
 // Invariants and failures of the controller's process are never ignored.
 bool Ignores(const IgnoreRule& rule, const Difference& difference);
 
-}  // namespace live
+}  // namespace try_
 
-#endif  // LIVE_ORACLES_IGNORE_H_
+#endif  // TRY_ORACLES_IGNORE_H_

@@ -1,11 +1,11 @@
-#include "live/oracles/invariants.h"
+#include "try/oracles/invariants.h"
 
 #include <string>
 #include <vector>
 
 #include "absl/strings/str_split.h"
 
-namespace live {
+namespace try_ {
 namespace {
 
 // `Point` is a WriteRecord or a Converged.
@@ -38,4 +38,4 @@ Differences CheckInvariants(const History& history, SnapshotStore& snapshots) {
   return differences;
 }
 
-}  // namespace live
+}  // namespace try_

@@ -1,17 +1,17 @@
 // The invariant oracle: collects the violations that the sandbox found in a history.
 
-#ifndef LIVE_ORACLES_INVARIANTS_H_
-#define LIVE_ORACLES_INVARIANTS_H_
+#ifndef TRY_ORACLES_INVARIANTS_H_
+#define TRY_ORACLES_INVARIANTS_H_
 
-#include "live/oracles/difference.h"
-#include "live/oracles/snapshot.h"
-#include "live/run.h"
+#include "try/oracles/difference.h"
+#include "try/oracles/snapshot.h"
+#include "try/sandbox/run.h"
 
-namespace live {
+namespace try_ {
 
 // Returns a kInvariant difference for each violation at a write or a convergence point.
 Differences CheckInvariants(const History& history, SnapshotStore& snapshots);
 
-}  // namespace live
+}  // namespace try_
 
-#endif  // LIVE_ORACLES_INVARIANTS_H_
+#endif  // TRY_ORACLES_INVARIANTS_H_

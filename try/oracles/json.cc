@@ -1,6 +1,6 @@
-#include "live/oracles/json.h"
+#include "try/oracles/json.h"
 
-namespace live {
+namespace try_ {
 
 std::optional<Json> ParseJson(const std::string& text) {
   Json value = Json::parse(text, nullptr, /*allow_exceptions=*/false);
@@ -32,4 +32,4 @@ std::string ScalarText(const Json& value) {
   return value.is_number() || value.is_boolean() ? PrintJson(value) : "";
 }
 
-}  // namespace live
+}  // namespace try_

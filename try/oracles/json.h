@@ -1,15 +1,15 @@
 // Helpers for reading Kubernetes objects of unknown shape with nlohmann-json. They do not throw on
 // malformed input, missing fields or unexpected types.
 
-#ifndef LIVE_ORACLES_JSON_H_
-#define LIVE_ORACLES_JSON_H_
+#ifndef TRY_ORACLES_JSON_H_
+#define TRY_ORACLES_JSON_H_
 
 #include <optional>
 #include <string>
 
 #include "nlohmann/json.hpp"
 
-namespace live {
+namespace try_ {
 
 using Json = nlohmann::json;
 
@@ -29,6 +29,6 @@ std::string StringField(const Json& object, const char* name);
 // Returns a string, number or boolean as unquoted text, and "" for any other value.
 std::string ScalarText(const Json& value);
 
-}  // namespace live
+}  // namespace try_
 
-#endif  // LIVE_ORACLES_JSON_H_
+#endif  // TRY_ORACLES_JSON_H_

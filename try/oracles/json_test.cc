@@ -1,8 +1,8 @@
-#include "live/oracles/json.h"
+#include "try/oracles/json.h"
 
 #include <gtest/gtest.h>
 
-namespace live {
+namespace try_ {
 namespace {
 
 TEST(JsonTest, PrintsSortedKeysAndExactIntegers) {
@@ -28,4 +28,4 @@ TEST(JsonTest, RejectsMalformedInput) {
 }
 
 }  // namespace
-}  // namespace live
+}  // namespace try_

@@ -1,4 +1,4 @@
-#include "live/oracles/learn.h"
+#include "try/oracles/learn.h"
 
 #include <algorithm>
 #include <map>
@@ -11,10 +11,10 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_split.h"
-#include "live/oracles/state.h"
-#include "live/oracles/text.h"
+#include "try/oracles/state.h"
+#include "try/oracles/text.h"
 
-namespace live {
+namespace try_ {
 namespace {
 
 using Strings = std::set<std::string>;
@@ -304,4 +304,4 @@ void LearnMask(const std::vector<const RunRecord*>& runs, SnapshotStore& snapsho
   snapshots.SetMask(mask);
 }
 
-}  // namespace live
+}  // namespace try_

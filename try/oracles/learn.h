@@ -1,18 +1,18 @@
 // Learns which names and values are random or periodic by comparing runs without faults.
 
-#ifndef LIVE_ORACLES_LEARN_H_
-#define LIVE_ORACLES_LEARN_H_
+#ifndef TRY_ORACLES_LEARN_H_
+#define TRY_ORACLES_LEARN_H_
 
 #include <vector>
 
-#include "live/oracles/snapshot.h"
-#include "live/run.h"
+#include "try/oracles/snapshot.h"
+#include "try/sandbox/run.h"
 
-namespace live {
+namespace try_ {
 
 // Sets the mask of `snapshots`. `runs` are converged runs from one snapshot, at least one.
 void LearnMask(const std::vector<const RunRecord*>& runs, SnapshotStore& snapshots);
 
-}  // namespace live
+}  // namespace try_
 
-#endif  // LIVE_ORACLES_LEARN_H_
+#endif  // TRY_ORACLES_LEARN_H_

@@ -1,11 +1,11 @@
-#include "live/oracles/mask.h"
+#include "try/oracles/mask.h"
 
 #include <algorithm>
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 
-namespace live {
+namespace try_ {
 namespace {
 
 // Returns the length of the common prefix, shortened to whole words.
@@ -57,4 +57,4 @@ std::string IdPrefix(const std::string& token) {
   return token.substr(0, length);
 }
 
-}  // namespace live
+}  // namespace try_

@@ -1,8 +1,8 @@
 // Describes the names and values that vary without any fault. learn.h derives it from the reference
 // runs, and SnapshotStore applies it.
 
-#ifndef LIVE_ORACLES_MASK_H_
-#define LIVE_ORACLES_MASK_H_
+#ifndef TRY_ORACLES_MASK_H_
+#define TRY_ORACLES_MASK_H_
 
 #include <compare>
 #include <cstddef>
@@ -10,7 +10,7 @@
 #include <set>
 #include <string>
 
-namespace live {
+namespace try_ {
 
 // A name or line with a random, nonempty middle part.
 struct Pattern {
@@ -54,6 +54,6 @@ struct Mask {
   std::set<std::string> lasting_objects;      // Titles that are exempt from `periodic_objects`.
 };
 
-}  // namespace live
+}  // namespace try_
 
-#endif  // LIVE_ORACLES_MASK_H_
+#endif  // TRY_ORACLES_MASK_H_

@@ -1,4 +1,4 @@
-#include "live/oracles/oracle.h"
+#include "try/oracles/oracle.h"
 
 #include <algorithm>
 #include <tuple>
@@ -6,21 +6,21 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "base/hash.h"
-#include "live/oracles/allocations.h"
-#include "live/oracles/alternatives.h"
-#include "live/oracles/delay.h"
-#include "live/oracles/executions.h"
-#include "live/oracles/identity.h"
-#include "live/oracles/invariants.h"
-#include "live/oracles/learn.h"
-#include "live/oracles/periodic.h"
-#include "live/oracles/process.h"
-#include "live/oracles/stale_leaks.h"
-#include "live/oracles/state.h"
-#include "live/oracles/text.h"
-#include "live/oracles/values.h"
+#include "try/oracles/allocations.h"
+#include "try/oracles/alternatives.h"
+#include "try/oracles/delay.h"
+#include "try/oracles/executions.h"
+#include "try/oracles/identity.h"
+#include "try/oracles/invariants.h"
+#include "try/oracles/learn.h"
+#include "try/oracles/periodic.h"
+#include "try/oracles/process.h"
+#include "try/oracles/stale_leaks.h"
+#include "try/oracles/state.h"
+#include "try/oracles/text.h"
+#include "try/oracles/values.h"
 
-namespace live {
+namespace try_ {
 namespace {
 
 // Runs from one snapshot share their virtual time. One more run starts this much later, to reveal
@@ -241,7 +241,7 @@ int64_t Oracle::DistinctCounts(const Effect& effect) const {
   return effect.type == Effect::Type::kValueLoss ? 1 : total + 1;
 }
 
-model::Key128 Oracle::KeyOf(const History& history) {
+engine::Key128 Oracle::KeyOf(const History& history) {
   const Trace trace = tracer_.TraceOf(history);
   const Stage& stage = trace.back();
   const bool is_established = absl::c_any_of(
@@ -295,4 +295,4 @@ std::map<std::pair<std::string, std::string>, std::string> Oracle::Exemptions() 
   return reasons;
 }
 
-}  // namespace live
+}  // namespace try_

@@ -1,8 +1,8 @@
 // Decides whether a history shows a bug, by applying the oracles in this directory to each stage.
 // See: docs/internals/try-oracles.md
 
-#ifndef LIVE_ORACLES_ORACLE_H_
-#define LIVE_ORACLES_ORACLE_H_
+#ifndef TRY_ORACLES_ORACLE_H_
+#define TRY_ORACLES_ORACLE_H_
 
 #include <cstdint>
 #include <map>
@@ -11,13 +11,13 @@
 #include <utility>
 #include <vector>
 
-#include "live/oracles/difference.h"
-#include "live/oracles/ignore.h"
-#include "live/oracles/outcomes.h"
-#include "live/oracles/snapshot.h"
-#include "live/runner.h"
+#include "try/oracles/difference.h"
+#include "try/oracles/ignore.h"
+#include "try/oracles/outcomes.h"
+#include "try/oracles/snapshot.h"
+#include "try/sandbox/runner.h"
 
-namespace live {
+namespace try_ {
 
 struct OracleOptions {
   std::string start;                           // ID of the initial snapshot.
@@ -45,7 +45,7 @@ class Oracle {
 
   // Returns a hash of the history's last state and of the parts of its past that can turn a
   // continuation into an error.
-  model::Key128 KeyOf(const History& history);
+  engine::Key128 KeyOf(const History& history);
 
   // Returns the reason for each object and field whose value is not compared literally.
   std::map<std::pair<std::string, std::string>, std::string> Exemptions() const;
@@ -72,6 +72,6 @@ class Oracle {
   std::map<std::string, int64_t> repeated_;
 };
 
-}  // namespace live
+}  // namespace try_
 
-#endif  // LIVE_ORACLES_ORACLE_H_
+#endif  // TRY_ORACLES_ORACLE_H_

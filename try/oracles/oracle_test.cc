@@ -1,6 +1,6 @@
 // Tests each oracle in both directions on hand-written histories.
 
-#include "live/oracles/oracle.h"
+#include "try/oracles/oracle.h"
 
 #include <gtest/gtest.h>
 
@@ -16,7 +16,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 
-namespace live {
+namespace try_ {
 namespace {
 
 using enum Difference::Kind;
@@ -196,7 +196,7 @@ TEST_F(OracleTest, RecreationMattersForStorageAndJobs) {
     Learn(Script{{first}});
     EXPECT_EQ(Errors(Script{{second}}), Kinds());
     EXPECT_EQ(Errors(Script{{first, second}}), errors) << kind;
-    const model::Key128 key = oracle_->KeyOf(HistoryOf(Script{{first}}));
+    const engine::Key128 key = oracle_->KeyOf(HistoryOf(Script{{first}}));
     EXPECT_EQ(key, oracle_->KeyOf(HistoryOf(Script{{second}})));
     EXPECT_NE(key, oracle_->KeyOf(HistoryOf(Script{{first, second}})));
   }
@@ -622,4 +622,4 @@ TEST_F(OracleTest, DeadlineMayDeleteAnEstablishedObject) {
 }
 
 }  // namespace
-}  // namespace live
+}  // namespace try_

@@ -1,4 +1,4 @@
-#include "live/oracles/outcomes.h"
+#include "try/oracles/outcomes.h"
 
 #include <algorithm>
 #include <map>
@@ -6,10 +6,10 @@
 #include <string>
 
 #include "absl/algorithm/container.h"
-#include "live/oracles/shared_bugs.h"
-#include "live/oracles/state.h"
+#include "try/oracles/shared_bugs.h"
+#include "try/oracles/state.h"
 
-namespace live {
+namespace try_ {
 namespace {
 
 // Returns whether the combination of outcomes has more or fewer objects than any single one, as
@@ -99,4 +99,4 @@ Differences CheckState(const Stage& stage, const Outcomes& outcomes, const Snaps
   return differences;
 }
 
-}  // namespace live
+}  // namespace try_

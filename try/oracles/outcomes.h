@@ -3,16 +3,16 @@
 // Reference runs may disagree, a controller may skip work that an early change has superseded, and
 // two versions of a controller may differ. A correct history can combine parts of these outcomes.
 
-#ifndef LIVE_ORACLES_OUTCOMES_H_
-#define LIVE_ORACLES_OUTCOMES_H_
+#ifndef TRY_ORACLES_OUTCOMES_H_
+#define TRY_ORACLES_OUTCOMES_H_
 
 #include <cstdint>
 #include <vector>
 
-#include "live/oracles/difference.h"
-#include "live/oracles/trace.h"
+#include "try/oracles/difference.h"
+#include "try/oracles/trace.h"
 
-namespace live {
+namespace try_ {
 
 enum class Origin : uint8_t {
   kReference,   // A run without faults.
@@ -38,6 +38,6 @@ Tally Fewest(const Outcomes& outcomes, const Effect& effect);
 // See shared_bugs.h for `fresh`, and for the differences that an alternative cannot permit.
 Differences CheckState(const Stage& stage, const Outcomes& outcomes, const Snapshot* fresh);
 
-}  // namespace live
+}  // namespace try_
 
-#endif  // LIVE_ORACLES_OUTCOMES_H_
+#endif  // TRY_ORACLES_OUTCOMES_H_

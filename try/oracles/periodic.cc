@@ -1,4 +1,4 @@
-#include "live/oracles/periodic.h"
+#include "try/oracles/periodic.h"
 
 #include <algorithm>
 #include <cstdint>
@@ -6,10 +6,10 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/match.h"
-#include "live/oracles/severity.h"
-#include "live/oracles/text.h"
+#include "try/oracles/severity.h"
+#include "try/oracles/text.h"
 
-namespace live {
+namespace try_ {
 namespace {
 
 // Returns one difference for each recurring path, or for each recurring object.
@@ -122,4 +122,4 @@ Differences CheckTicks(const History& history, const RunRecord& reference,
   return {};
 }
 
-}  // namespace live
+}  // namespace try_

@@ -1,14 +1,14 @@
 // The oracle for changes that still recur at a convergence point.
 
-#ifndef LIVE_ORACLES_PERIODIC_H_
-#define LIVE_ORACLES_PERIODIC_H_
+#ifndef TRY_ORACLES_PERIODIC_H_
+#define TRY_ORACLES_PERIODIC_H_
 
 #include <string>
 
-#include "live/oracles/difference.h"
-#include "live/oracles/outcomes.h"
+#include "try/oracles/difference.h"
+#include "try/oracles/outcomes.h"
 
-namespace live {
+namespace try_ {
 
 // Returns the title of the changing object, with "*" for random parts.
 std::string TitleOf(const protocol::PeriodicChange& change, const SnapshotStore& snapshots);
@@ -25,6 +25,6 @@ Differences CheckPeriodic(const Stage& stage, const Outcomes& outcomes,
 Differences CheckTicks(const History& history, const RunRecord& reference,
                        const SnapshotStore& snapshots);
 
-}  // namespace live
+}  // namespace try_
 
-#endif  // LIVE_ORACLES_PERIODIC_H_
+#endif  // TRY_ORACLES_PERIODIC_H_

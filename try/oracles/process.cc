@@ -1,4 +1,4 @@
-#include "live/oracles/process.h"
+#include "try/oracles/process.h"
 
 #include <map>
 #include <string>
@@ -9,7 +9,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 
-namespace live {
+namespace try_ {
 namespace {
 
 constexpr int kLastingDenials = 3;
@@ -118,4 +118,4 @@ Differences CheckProcess(const History& history, const RunRecord& reference,
   return differences;
 }
 
-}  // namespace live
+}  // namespace try_

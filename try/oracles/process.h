@@ -1,13 +1,13 @@
 // The process oracle: finds failures of the controller itself, whatever the state.
 
-#ifndef LIVE_ORACLES_PROCESS_H_
-#define LIVE_ORACLES_PROCESS_H_
+#ifndef TRY_ORACLES_PROCESS_H_
+#define TRY_ORACLES_PROCESS_H_
 
-#include "live/oracles/difference.h"
-#include "live/oracles/snapshot.h"
-#include "live/run.h"
+#include "try/oracles/difference.h"
+#include "try/oracles/snapshot.h"
+#include "try/sandbox/run.h"
 
-namespace live {
+namespace try_ {
 
 // Returns the kDeposed differences of a history and, unless it ends in a crash, the kExited,
 // kNeverIdle, kStepBlocked and kDenied differences of its last run. A denial counts if `reference`
@@ -15,6 +15,6 @@ namespace live {
 Differences CheckProcess(const History& history, const RunRecord& reference,
                          SnapshotStore& snapshots);
 
-}  // namespace live
+}  // namespace try_
 
-#endif  // LIVE_ORACLES_PROCESS_H_
+#endif  // TRY_ORACLES_PROCESS_H_

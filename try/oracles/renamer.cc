@@ -1,4 +1,4 @@
-#include "live/oracles/renamer.h"
+#include "try/oracles/renamer.h"
 
 #include <algorithm>
 #include <tuple>
@@ -7,10 +7,10 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
-#include "live/oracles/canonicalize.h"
-#include "live/oracles/text.h"
+#include "try/oracles/canonicalize.h"
+#include "try/oracles/text.h"
 
-namespace live {
+namespace try_ {
 namespace {
 
 using Renames = Renamer::Renames;
@@ -203,4 +203,4 @@ std::string Renamer::ContextOf(const StoredObject& object) const {
   return context;
 }
 
-}  // namespace live
+}  // namespace try_

@@ -4,8 +4,8 @@
 // objects' content and references, so that equivalent objects match across runs. A UID becomes the
 // object's title in angle brackets.
 
-#ifndef LIVE_ORACLES_RENAMER_H_
-#define LIVE_ORACLES_RENAMER_H_
+#ifndef TRY_ORACLES_RENAMER_H_
+#define TRY_ORACLES_RENAMER_H_
 
 #include <map>
 #include <set>
@@ -13,10 +13,10 @@
 #include <utility>
 #include <vector>
 
-#include "live/oracles/json.h"
-#include "live/oracles/mask.h"
+#include "try/oracles/json.h"
+#include "try/oracles/mask.h"
 
-namespace live {
+namespace try_ {
 
 // Returns "Task default/a", or "Node a" if there is no namespace.
 std::string Title(const std::string& kind, const std::string& name_space, const std::string& name);
@@ -64,6 +64,6 @@ class Renamer {
   std::map<std::string, std::string> titles_;  // By UID.
 };
 
-}  // namespace live
+}  // namespace try_
 
-#endif  // LIVE_ORACLES_RENAMER_H_
+#endif  // TRY_ORACLES_RENAMER_H_

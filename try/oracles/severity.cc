@@ -1,11 +1,11 @@
-#include "live/oracles/severity.h"
+#include "try/oracles/severity.h"
 
 #include <utility>
 
 #include "absl/strings/match.h"
-#include "live/oracles/text.h"
+#include "try/oracles/text.h"
 
-namespace live {
+namespace try_ {
 namespace {
 
 // Removes the names of list items, which say nothing about a field's role.
@@ -92,4 +92,4 @@ Severity SeverityOfField(const std::string& path, const Fields& expected, const 
   return is_ahead && is_revision ? Severity::kWarning : Severity::kError;
 }
 
-}  // namespace live
+}  // namespace try_

@@ -3,16 +3,16 @@
 // The rules are narrow, because a wrong warning lets a bug pass. Apart from order, only statuses
 // and annotations can be cosmetic, and only if the field's name or value says so.
 
-#ifndef LIVE_ORACLES_SEVERITY_H_
-#define LIVE_ORACLES_SEVERITY_H_
+#ifndef TRY_ORACLES_SEVERITY_H_
+#define TRY_ORACLES_SEVERITY_H_
 
 #include <cstdint>
 #include <string>
 
-#include "live/oracles/difference.h"
-#include "live/oracles/fields.h"
+#include "try/oracles/difference.h"
+#include "try/oracles/fields.h"
 
-namespace live {
+namespace try_ {
 
 enum class Role : uint8_t {
   kState,    // Anything that is not cosmetic.
@@ -29,6 +29,6 @@ Role RoleOf(const std::string& path, const std::string& value);
 // Returns the severity of the difference at `path` between two versions of an object.
 Severity SeverityOfField(const std::string& path, const Fields& expected, const Fields& found);
 
-}  // namespace live
+}  // namespace try_
 
-#endif  // LIVE_ORACLES_SEVERITY_H_
+#endif  // TRY_ORACLES_SEVERITY_H_

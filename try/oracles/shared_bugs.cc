@@ -1,4 +1,4 @@
-#include "live/oracles/shared_bugs.h"
+#include "try/oracles/shared_bugs.h"
 
 #include <cstdint>
 #include <optional>
@@ -6,10 +6,10 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/match.h"
-#include "live/oracles/state.h"
-#include "live/oracles/text.h"
+#include "try/oracles/state.h"
+#include "try/oracles/text.h"
 
-namespace live {
+namespace try_ {
 namespace {
 
 // Returns the text of the differing field, or nothing if `state` lacks its object.
@@ -128,4 +128,4 @@ bool IsBrokenUpgrade(const Difference& difference, const Stage& stage, const Out
   });
 }
 
-}  // namespace live
+}  // namespace try_

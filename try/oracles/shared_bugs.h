@@ -3,13 +3,13 @@
 // A run that skips a step or upgrades cleanly executes the controller under test, so agreeing with
 // it does not prove a state correct. Each `difference` is one from the first reference run.
 
-#ifndef LIVE_ORACLES_SHARED_BUGS_H_
-#define LIVE_ORACLES_SHARED_BUGS_H_
+#ifndef TRY_ORACLES_SHARED_BUGS_H_
+#define TRY_ORACLES_SHARED_BUGS_H_
 
-#include "live/oracles/difference.h"
-#include "live/oracles/outcomes.h"
+#include "try/oracles/difference.h"
+#include "try/oracles/outcomes.h"
 
-namespace live {
+namespace try_ {
 
 // Returns whether the difference is wrong even if skipping a step explains it.
 //
@@ -24,6 +24,6 @@ bool IsEdgeTriggered(const Difference& difference, const Stage& stage, const Sta
 // old version's volume claim or workload in addition to the new version's.
 bool IsBrokenUpgrade(const Difference& difference, const Stage& stage, const Outcomes& outcomes);
 
-}  // namespace live
+}  // namespace try_
 
-#endif  // LIVE_ORACLES_SHARED_BUGS_H_
+#endif  // TRY_ORACLES_SHARED_BUGS_H_

@@ -1,4 +1,4 @@
-#include "live/oracles/snapshot.h"
+#include "try/oracles/snapshot.h"
 
 #include <algorithm>
 #include <cstdio>
@@ -12,10 +12,10 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "base/check.h"
-#include "live/oracles/severity.h"
-#include "live/oracles/text.h"
+#include "try/oracles/severity.h"
+#include "try/oracles/text.h"
 
-namespace live {
+namespace try_ {
 namespace {
 
 // Returns `object` and its existing owners, nearest first.
@@ -59,7 +59,7 @@ std::string WithoutSymbols(std::string command, const Snapshot& snapshot) {
   return WithoutTimes(WithUids(command, [](const std::string&) { return kRandom; }));
 }
 
-model::Key128 KeyOfContent(const Snapshot& snapshot, const protocol::Snapshot& stored) {
+engine::Key128 KeyOfContent(const Snapshot& snapshot, const protocol::Snapshot& stored) {
   base::Hasher hasher;
   for (const auto& [title, object] : snapshot.objects) hasher.Text(title).Hash(object->hash);
   std::set<std::string> events(snapshot.execs.begin(), snapshot.execs.end());
@@ -325,4 +325,4 @@ std::string SnapshotStore::TitleOf(const std::string& kind, const std::string& n
   return Title(kind, StableName("Namespace", name_space), StableName(kind, name));
 }
 
-}  // namespace live
+}  // namespace try_

@@ -4,8 +4,8 @@
 // executed in Pods, and the external dependency's state. The canonical form omits times, leader
 // election locks and periodic changes, and has symbols for generated names and random values.
 
-#ifndef LIVE_ORACLES_SNAPSHOT_H_
-#define LIVE_ORACLES_SNAPSHOT_H_
+#ifndef TRY_ORACLES_SNAPSHOT_H_
+#define TRY_ORACLES_SNAPSHOT_H_
 
 #include <cstdint>
 #include <map>
@@ -16,13 +16,13 @@
 #include <vector>
 
 #include "base/hash.h"
-#include "live/oracles/fields.h"
-#include "live/oracles/mask.h"
-#include "live/oracles/renamer.h"
-#include "live/run.h"
-#include "model/engine/key.h"
+#include "engine/key.h"
+#include "try/oracles/fields.h"
+#include "try/oracles/mask.h"
+#include "try/oracles/renamer.h"
+#include "try/sandbox/run.h"
 
-namespace live {
+namespace try_ {
 
 // The title of the object that represents the output of --dependency-dump. Its kind is "external".
 // Output other than a JSON object or array is the list field "lines".
@@ -43,7 +43,7 @@ struct Object : Content {
 };
 
 struct Snapshot {
-  model::Key128 key;  // Hash of the canonical content.
+  engine::Key128 key;  // Hash of the canonical content.
   // By title, such as "Task default/a". The store owns the objects.
   std::map<std::string, const Object*> objects;
   // In order: `"rabbitmqctl ..." in Pod default/hello-0` or `POST Service default/hello /users`.
@@ -66,7 +66,7 @@ class SnapshotStore {
 
   // Returns the snapshot, which is valid until the next SetMask. Aborts if `id` cannot be read.
   const Snapshot& Get(const std::string& id);
-  model::Key128 KeyOf(const std::string& id) { return Get(id).key; }
+  engine::Key128 KeyOf(const std::string& id) { return Get(id).key; }
 
   // Returns whether an object disappears, starts deletion or is scaled down between two snapshots.
   bool Removes(const std::string& before_id, const std::string& after_id);
@@ -113,6 +113,6 @@ class SnapshotStore {
   std::map<std::string, std::string> generated_names_;  // See Renamer.
 };
 
-}  // namespace live
+}  // namespace try_
 
-#endif  // LIVE_ORACLES_SNAPSHOT_H_
+#endif  // TRY_ORACLES_SNAPSHOT_H_

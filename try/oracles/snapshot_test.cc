@@ -1,4 +1,4 @@
-#include "live/oracles/snapshot.h"
+#include "try/oracles/snapshot.h"
 
 #include <gtest/gtest.h>
 
@@ -12,10 +12,10 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
-#include "live/oracles/state.h"
-#include "live/oracles/text.h"
+#include "try/oracles/state.h"
+#include "try/oracles/text.h"
 
-namespace live {
+namespace try_ {
 namespace {
 
 constexpr char kUid[] = "11111111-2222-3333-4444-555555555555";
@@ -213,4 +213,4 @@ TEST_F(SnapshotStoreTest, DetectsStuckDeletion) {
 }
 
 }  // namespace
-}  // namespace live
+}  // namespace try_

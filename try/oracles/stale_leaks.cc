@@ -1,4 +1,4 @@
-#include "live/oracles/stale_leaks.h"
+#include "try/oracles/stale_leaks.h"
 
 #include <set>
 #include <string>
@@ -6,7 +6,7 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/match.h"
 
-namespace live {
+namespace try_ {
 namespace {
 
 // Returns the titles of the objects that the controller created after a stale restart showed it a
@@ -53,4 +53,4 @@ void DowngradeStaleLeaks(const History& history, SnapshotStore& snapshots,
   }
 }
 
-}  // namespace live
+}  // namespace try_

@@ -4,20 +4,20 @@
 // recreates its children, and no finalizer remains to remove those without an owner reference. The
 // leak is real, but it destroys nothing and follows from the standard finalizer pattern.
 
-#ifndef LIVE_ORACLES_STALE_LEAKS_H_
-#define LIVE_ORACLES_STALE_LEAKS_H_
+#ifndef TRY_ORACLES_STALE_LEAKS_H_
+#define TRY_ORACLES_STALE_LEAKS_H_
 
-#include "live/oracles/difference.h"
-#include "live/oracles/snapshot.h"
-#include "live/run.h"
+#include "try/oracles/difference.h"
+#include "try/oracles/snapshot.h"
+#include "try/sandbox/run.h"
 
-namespace live {
+namespace try_ {
 
 // Turns the kExtra and kField differences of such children and their dependents into warnings.
 // Other kinds of difference, such as a deletion or a repeated Job, keep their severity.
 void DowngradeStaleLeaks(const History& history, SnapshotStore& snapshots,
                          Differences& differences);
 
-}  // namespace live
+}  // namespace try_
 
-#endif  // LIVE_ORACLES_STALE_LEAKS_H_
+#endif  // TRY_ORACLES_STALE_LEAKS_H_

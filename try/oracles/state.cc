@@ -1,4 +1,4 @@
-#include "live/oracles/state.h"
+#include "try/oracles/state.h"
 
 #include <algorithm>
 #include <set>
@@ -9,10 +9,10 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
-#include "live/oracles/severity.h"
-#include "live/oracles/text.h"
+#include "try/oracles/severity.h"
+#include "try/oracles/text.h"
 
-namespace live {
+namespace try_ {
 namespace {
 
 constexpr size_t kShownBytesMax = 100;
@@ -119,4 +119,4 @@ int64_t CountOfKind(const Snapshot& state, const std::string& kind) {
                           [&](const auto& entry) { return entry.second->kind == kind; });
 }
 
-}  // namespace live
+}  // namespace try_

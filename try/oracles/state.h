@@ -1,17 +1,17 @@
 // The state oracle: compares the objects and the external state of two snapshots.
 // See: Sun et al., "Automatic Reliability Testing for Cluster Management Controllers", OSDI 2022.
 
-#ifndef LIVE_ORACLES_STATE_H_
-#define LIVE_ORACLES_STATE_H_
+#ifndef TRY_ORACLES_STATE_H_
+#define TRY_ORACLES_STATE_H_
 
 #include <cstdint>
 #include <string>
 #include <vector>
 
-#include "live/oracles/difference.h"
-#include "live/oracles/snapshot.h"
+#include "try/oracles/difference.h"
+#include "try/oracles/snapshot.h"
 
-namespace live {
+namespace try_ {
 
 // Returns the paths whose values differ. A list's order counts only if its items are equal.
 std::vector<std::string> ChangedPaths(const Fields& one, const Fields& other);
@@ -21,6 +21,6 @@ Differences Compare(const Snapshot& expected, const Snapshot& found);
 
 int64_t CountOfKind(const Snapshot& state, const std::string& kind);
 
-}  // namespace live
+}  // namespace try_
 
-#endif  // LIVE_ORACLES_STATE_H_
+#endif  // TRY_ORACLES_STATE_H_

@@ -1,4 +1,4 @@
-#include "live/oracles/text.h"
+#include "try/oracles/text.h"
 
 #include <algorithm>
 #include <map>
@@ -7,7 +7,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_split.h"
 
-namespace live {
+namespace try_ {
 namespace {
 
 // Matches a prefix of `text`. In `form`, 'd' is a decimal and 'h' a hexadecimal digit.
@@ -184,4 +184,4 @@ bool HasWord(absl::string_view name, Words words) {
   return IsOneOf(word, words);
 }
 
-}  // namespace live
+}  // namespace try_

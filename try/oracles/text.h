@@ -1,7 +1,7 @@
 // Recognizes timestamps, UUIDs, names and other tokens in text of unknown format.
 
-#ifndef LIVE_ORACLES_TEXT_H_
-#define LIVE_ORACLES_TEXT_H_
+#ifndef TRY_ORACLES_TEXT_H_
+#define TRY_ORACLES_TEXT_H_
 
 #include <initializer_list>
 #include <string>
@@ -10,7 +10,7 @@
 #include "absl/functional/function_ref.h"
 #include "absl/strings/string_view.h"
 
-namespace live {
+namespace try_ {
 
 using Replacement = absl::FunctionRef<std::string(const std::string& match)>;
 using Words = std::initializer_list<absl::string_view>;
@@ -46,6 +46,6 @@ bool IsOneOf(absl::string_view text, Words words);
 // Returns whether a camelCase or punctuated `name` has one of the lowercase `words`.
 bool HasWord(absl::string_view name, Words words);
 
-}  // namespace live
+}  // namespace try_
 
-#endif  // LIVE_ORACLES_TEXT_H_
+#endif  // TRY_ORACLES_TEXT_H_

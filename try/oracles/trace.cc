@@ -1,13 +1,13 @@
-#include "live/oracles/trace.h"
+#include "try/oracles/trace.h"
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "live/oracles/difference.h"
-#include "live/oracles/state.h"
-#include "live/oracles/text.h"
+#include "try/oracles/difference.h"
+#include "try/oracles/state.h"
+#include "try/oracles/text.h"
 
-namespace live {
+namespace try_ {
 namespace {
 
 void AddLosses(const Object& object, const Snapshot& after, Tracer::Changes& changes) {
@@ -159,4 +159,4 @@ Trace Tracer::TraceOf(const History& history) {
   return trace;
 }
 
-}  // namespace live
+}  // namespace try_

@@ -3,8 +3,8 @@
 // An object or random value is *established* if it existed at the latest convergence point, or in
 // the initial snapshot. A controller may redo unfinished work, but must not undo established work.
 
-#ifndef LIVE_ORACLES_TRACE_H_
-#define LIVE_ORACLES_TRACE_H_
+#ifndef TRY_ORACLES_TRACE_H_
+#define TRY_ORACLES_TRACE_H_
 
 #include <compare>
 #include <cstdint>
@@ -13,10 +13,10 @@
 #include <utility>
 #include <vector>
 
-#include "live/oracles/snapshot.h"
-#include "live/run.h"
+#include "try/oracles/snapshot.h"
+#include "try/sandbox/run.h"
 
-namespace live {
+namespace try_ {
 
 struct Effect {
   enum class Type : uint8_t {
@@ -84,6 +84,6 @@ class Tracer {
   std::map<std::pair<const Snapshot*, const Snapshot*>, Changes> changes_;  // A cache.
 };
 
-}  // namespace live
+}  // namespace try_
 
-#endif  // LIVE_ORACLES_TRACE_H_
+#endif  // TRY_ORACLES_TRACE_H_

@@ -1,4 +1,4 @@
-#include "live/oracles/values.h"
+#include "try/oracles/values.h"
 
 #include <set>
 #include <vector>
@@ -9,11 +9,11 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
-#include "live/oracles/digests.h"
-#include "live/oracles/severity.h"
-#include "live/oracles/text.h"
+#include "try/oracles/digests.h"
+#include "try/oracles/severity.h"
+#include "try/oracles/text.h"
 
-namespace live {
+namespace try_ {
 namespace {
 
 // Shorter values must match whole, or they would match by chance.
@@ -245,4 +245,4 @@ Differences CheckValues(const Stage& stage, const Outcomes& outcomes) {
   return differences;
 }
 
-}  // namespace live
+}  // namespace try_

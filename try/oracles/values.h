@@ -1,8 +1,8 @@
 // The oracle for random values, which cannot be compared across runs. Within a history, a stored
 // value must stay until the reference run replaces it, and its copies must agree.
 
-#ifndef LIVE_ORACLES_VALUES_H_
-#define LIVE_ORACLES_VALUES_H_
+#ifndef TRY_ORACLES_VALUES_H_
+#define TRY_ORACLES_VALUES_H_
 
 #include <compare>
 #include <cstddef>
@@ -10,10 +10,10 @@
 #include <string>
 #include <utility>
 
-#include "live/oracles/difference.h"
-#include "live/oracles/outcomes.h"
+#include "try/oracles/difference.h"
+#include "try/oracles/outcomes.h"
 
-namespace live {
+namespace try_ {
 
 // A field that holds random values.
 struct Slot {
@@ -33,6 +33,6 @@ Copies CopiesIn(const Snapshot& state);
 // change to the current one.
 Differences CheckValues(const Stage& stage, const Outcomes& outcomes);
 
-}  // namespace live
+}  // namespace try_
 
-#endif  // LIVE_ORACLES_VALUES_H_
+#endif  // TRY_ORACLES_VALUES_H_

@@ -1,4 +1,4 @@
-#include "cli/try/environment.h"
+#include "try/results/environment.h"
 
 #include <algorithm>
 #include <cstdlib>
@@ -9,10 +9,10 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
-#include "cli/common/command.h"
-#include "live/oracles/text.h"
+#include "base/command.h"
+#include "try/oracles/text.h"
 
-namespace cli {
+namespace try_ {
 namespace {
 
 constexpr size_t kRedactedBytesMin = 8;
@@ -66,7 +66,7 @@ Environment::Environment(const std::vector<std::string>& entries) {
       variables_[entry] = inherited_["${" + entry + "}"] = value;
       Hide(value, "${" + entry + "}");
     } else {
-      Warn("--env " + entry + ": the variable is not set");
+      base::Warn("--env " + entry + ": the variable is not set");
     }
   }
 }
@@ -105,7 +105,7 @@ void Environment::RedactFields(google::protobuf::Message& message) const {
   access.ListFields(message, &fields);
   for (const Field* field : fields) {
     const std::string& name = field->name();
-    const bool is_word = live::IsOneOf(
+    const bool is_word = IsOneOf(
         name, {"verdict", "status", "severity", "group", "actor", "change", "fault", "property"});
     if (is_word || name == "replay" || name == "files" || name.ends_with("_file")) continue;
     const bool is_text = field->cpp_type() == Field::CPPTYPE_STRING;
@@ -128,4 +128,4 @@ std::string Environment::Expand(const std::string& text) const {
   return absl::StrReplaceAll(text, inherited_);
 }
 
-}  // namespace cli
+}  // namespace try_

@@ -1,7 +1,7 @@
 // The variables of `try --env`, and the removal of inherited values from all output.
 
-#ifndef CLI_TRY_ENVIRONMENT_H_
-#define CLI_TRY_ENVIRONMENT_H_
+#ifndef TRY_RESULTS_ENVIRONMENT_H_
+#define TRY_RESULTS_ENVIRONMENT_H_
 
 #include <map>
 #include <string>
@@ -9,7 +9,7 @@
 
 #include "google/protobuf/message.h"
 
-namespace cli {
+namespace try_ {
 
 class Environment {
  public:
@@ -35,6 +35,6 @@ class Environment {
   std::map<std::string, std::string, std::less<>> placeholders_;  // By form of a hidden value.
 };
 
-}  // namespace cli
+}  // namespace try_
 
-#endif  // CLI_TRY_ENVIRONMENT_H_
+#endif  // TRY_RESULTS_ENVIRONMENT_H_

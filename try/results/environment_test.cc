@@ -1,10 +1,10 @@
-#include "cli/try/environment.h"
+#include "try/results/environment.h"
 
 #include <gtest/gtest.h>
 
 #include <cstdlib>
 
-namespace cli {
+namespace try_ {
 namespace {
 
 TEST(TryEnvironmentTest, RedactsOnlyInheritedValues) {
@@ -34,4 +34,4 @@ TEST(TryEnvironmentTest, RedactsJsonWrittenByGo) {
 }
 
 }  // namespace
-}  // namespace cli
+}  // namespace try_

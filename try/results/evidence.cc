@@ -1,4 +1,4 @@
-#include "cli/try/evidence.h"
+#include "try/results/evidence.h"
 
 #include <algorithm>
 #include <filesystem>
@@ -9,11 +9,11 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
-#include "cli/common/outputs.h"
-#include "live/oracles/state.h"
-#include "live/timeline.h"
+#include "reports/render/outputs.h"
+#include "try/oracles/state.h"
+#include "try/search/timeline.h"
 
-namespace cli {
+namespace try_ {
 namespace {
 
 using ObjectDiffs = google::protobuf::RepeatedPtrField<reports::ObjectDiff>;
@@ -27,8 +27,8 @@ class Differ {
   // Pairs objects by UID within a run, and by title across runs.
   enum class Match { kByUid, kByTitle };
 
-  ObjectDiffs Diff(const live::Snapshot& before, const live::Snapshot& after, Match match) {
-    const auto find = [&](const live::Snapshot& in, const auto& entry) {
+  ObjectDiffs Diff(const Snapshot& before, const Snapshot& after, Match match) {
+    const auto find = [&](const Snapshot& in, const auto& entry) {
       return match == Match::kByUid ? in.FindUid(entry.second->uid) : in.Find(entry.first);
     };
     ObjectDiffs diffs;
@@ -38,11 +38,11 @@ class Differ {
       diff.set_object(entry.first);
       diff.set_change("removed");
     }
-    const live::Fields none;
+    const Fields none;
     for (const auto& entry : after.objects) {
       if (before.Find(entry.first) == entry.second) continue;
-      const live::Object* old = find(before, entry);
-      const live::Fields &from = old == nullptr ? none : old->fields, &to = entry.second->fields;
+      const Object* old = find(before, entry);
+      const Fields &from = old == nullptr ? none : old->fields, &to = entry.second->fields;
       reports::ObjectDiff diff;
       diff.set_object(entry.first);
       diff.set_change(old == nullptr ? "added" : "changed");
@@ -50,9 +50,9 @@ class Differ {
       const bool is_renumbered =
           match == Match::kByUid && old != nullptr &&
           (before.Find(entry.first) != old || old->owner != entry.second->owner);
-      for (const std::string& path : live::ChangedPaths(from, to)) {
+      for (const std::string& path : ChangedPaths(from, to)) {
         if (is_renumbered && from.contains(path) && to.contains(path) &&
-            live::FamilyOf(from.at(path).text) == live::FamilyOf(to.at(path).text))
+            FamilyOf(from.at(path).text) == FamilyOf(to.at(path).text))
           continue;
         reports::ObjectDiff::Field& field = *diff.add_fields();
         field.set_path(path);
@@ -65,29 +65,29 @@ class Differ {
   }
 
  private:
-  std::string Text(const std::string& title, const live::Fields& fields, const std::string& path) {
+  std::string Text(const std::string& title, const Fields& fields, const std::string& path) {
     const auto field = fields.find(path);
     if (field == fields.end()) return "";
     const auto& [text, type] = field->second;
-    if (live::HoldsSecretValues(title, path) && !text.empty() && text != live::kRandom) {
+    if (HoldsSecretValues(title, path) && !text.empty() && text != kRandom) {
       return absl::StrCat("<redacted ", secrets_.emplace(text, secrets_.size() + 1).first->second,
                           ">");
     }
-    if (type == live::Value::Type::kList)
+    if (type == Value::Type::kList)
       return absl::StrCat("[", absl::StrReplaceAll(text, {{"\n", ", "}}), "]");
-    return type == live::Value::Type::kString ? absl::StrCat("\"", text, "\"") : text;
+    return type == Value::Type::kString ? absl::StrCat("\"", text, "\"") : text;
   }
 
   std::map<std::string, size_t> secrets_;
 };
 
 // Fills `steps` and returns the whole log, in which a line marks each step.
-std::string AddRunSteps(const live::History& history, live::SnapshotStore& snapshots,
-                        Differ& differ, RunSteps& steps) {
+std::string AddRunSteps(const History& history, SnapshotStore& snapshots, Differ& differ,
+                        RunSteps& steps) {
   std::string text, before = history[0].request.snapshot;
   std::vector<std::string> log;
   size_t line = 0, segment = history.size();
-  for (const live::HistoryStep& step : live::StepsOf(history, snapshots)) {
+  for (const HistoryStep& step : StepsOf(history, snapshots)) {
     if (std::exchange(segment, step.segment) != step.segment) {
       log = snapshots.LogOf(*history[segment].record);
       line = 0;
@@ -152,9 +152,9 @@ void Align(reports::Comparison& comparison) {
 }
 
 // Returns the snapshot at the last convergence point after a workload step, or else the last one.
-std::string StateAfterStep(const live::History& history, int64_t step) {
+std::string StateAfterStep(const History& history, int64_t step) {
   std::string snapshot = history.back().snapshot;
-  for (const live::Segment& segment : history) {
+  for (const Segment& segment : history) {
     for (size_t i = 0; i < segment.converged; ++i) {
       if (segment.record->converged[i].step() == step)
         snapshot = segment.record->converged[i].snapshot();
@@ -164,16 +164,15 @@ std::string StateAfterStep(const live::History& history, int64_t step) {
 }
 
 void RedactJson(const Environment& redactor, const std::string& title, const std::string& path,
-                live::Json& value) {
+                Json& value) {
   if (value.is_string()) {
     std::string& text = value.get_ref<std::string&>();
-    text = live::HoldsSecretValues(title, path) && !text.empty() ? "<redacted>"
-                                                                 : redactor.Redact(text);
+    text = HoldsSecretValues(title, path) && !text.empty() ? "<redacted>" : redactor.Redact(text);
   } else if (value.is_array()) {
-    for (live::Json& item : value) RedactJson(redactor, title, path, item);
+    for (Json& item : value) RedactJson(redactor, title, path, item);
   } else if (value.is_object()) {
-    live::Json redacted = live::Json::object();
-    for (auto& [key, member] : value.get_ref<live::Json::object_t&>()) {
+    Json redacted = Json::object();
+    for (auto& [key, member] : value.get_ref<Json::object_t&>()) {
       RedactJson(redactor, title, path.empty() ? key : absl::StrCat(path, ".", key), member);
       redacted[redactor.Redact(key)] = std::move(member);
     }
@@ -182,31 +181,31 @@ void RedactJson(const Environment& redactor, const std::string& title, const std
 }
 
 // Returns a List, as `kubectl get -o json` prints it.
-std::string ObjectsFile(std::vector<live::Json> objects, const Environment& redactor) {
-  for (live::Json& object : objects) {
+std::string ObjectsFile(std::vector<Json> objects, const Environment& redactor) {
+  for (Json& object : objects) {
     if (const auto metadata = object.find("metadata");
         metadata != object.end() && metadata->is_object()) {
       metadata->erase("managedFields");
     }
-    RedactJson(redactor, live::StringField(object, "kind"), "", object);
+    RedactJson(redactor, StringField(object, "kind"), "", object);
   }
-  const live::Json list = {{"apiVersion", "v1"}, {"kind", "List"}, {"items", objects}};
-  return list.dump(2, ' ', false, live::Json::error_handler_t::replace) + "\n";
+  const Json list = {{"apiVersion", "v1"}, {"kind", "List"}, {"items", objects}};
+  return list.dump(2, ' ', false, Json::error_handler_t::replace) + "\n";
 }
 
 }  // namespace
 
-Environment WithSecretsOf(live::Campaign& campaign, Environment environment) {
+Environment WithSecretsOf(Search& campaign, Environment environment) {
   if (campaign.opened().snapshot().empty()) return environment;
-  std::vector<const live::RunRecord*> runs;
+  std::vector<const RunRecord*> runs;
   if (campaign.has_begun()) runs.push_back(&campaign.reference());
-  for (const live::RunResult& run : campaign.results()) {
+  for (const RunResult& run : campaign.results()) {
     if (run.differences.empty() && &run != &campaign.results().back()) continue;
-    for (const live::Segment& segment : run.history) runs.push_back(segment.record);
+    for (const Segment& segment : run.history) runs.push_back(segment.record);
   }
   std::set<std::string> ids = {campaign.opened().snapshot()}, values;
-  for (const live::RunRecord* run : runs) {
-    for (const live::WriteRecord& write : run->writes) {
+  for (const RunRecord* run : runs) {
+    for (const WriteRecord& write : run->writes) {
       if (write.kind() == "Secret" && !write.snapshot().empty()) ids.insert(write.snapshot());
     }
   }
@@ -215,15 +214,15 @@ Environment WithSecretsOf(live::Campaign& campaign, Environment environment) {
   return environment;
 }
 
-void AddEvidence(live::Campaign& campaign, const live::Cause& cause, const Environment& redactor,
+void AddEvidence(Search& campaign, const Cause& cause, const Environment& redactor,
                  reports::CauseReport& report) {
-  live::SnapshotStore& snapshots = campaign.snapshots();
-  const live::RunResult& failing = campaign.results()[cause.results[0]];
-  const live::History reference = {
-      live::WholeRun({.snapshot = campaign.opened().snapshot()}, campaign.reference())};
+  SnapshotStore& snapshots = campaign.snapshots();
+  const RunResult& failing = campaign.results()[cause.results[0]];
+  const History reference = {
+      WholeRun({.snapshot = campaign.opened().snapshot()}, campaign.reference())};
   reports::Comparison& comparison = *report.mutable_comparison();
   Differ differ;
-  const auto add = [&](const std::string& name, const live::History& history, RunSteps& steps) {
+  const auto add = [&](const std::string& name, const History& history, RunSteps& steps) {
     reports::CauseReport::File& log = *report.add_files();
     log.set_suffix(name + ".log");
     log.set_content(redactor.Redact(AddRunSteps(history, snapshots, differ, steps)));
@@ -236,7 +235,7 @@ void AddEvidence(live::Campaign& campaign, const live::Cause& cause, const Envir
   Align(comparison);
 
   const auto own = std::find_if(failing.differences.begin(), failing.differences.end(),
-                                [&](const auto& one) { return live::Shows({one}, cause); });
+                                [&](const auto& one) { return Shows({one}, cause); });
   const int64_t step = own == failing.differences.end() ? failing.differences[0].step : own->step;
   comparison.set_workload_step(static_cast<uint32_t>(step));
   *comparison.mutable_state() =
@@ -258,7 +257,7 @@ void SaveEvidence(reports::Result& result) {
       if (finding->schedule_file().empty()) break;
       const std::string path =
           std::filesystem::path(finding->schedule_file()).replace_extension(file.suffix());
-      if (WriteOrWarn(path, file.content())) finding->add_saved_file(path);
+      if (reports::WriteOrWarn(path, file.content())) finding->add_saved_file(path);
     }
     if (result.campaign().has_shard()) continue;
     finding->clear_files();
@@ -266,4 +265,4 @@ void SaveEvidence(reports::Result& result) {
   }
 }
 
-}  // namespace cli
+}  // namespace try_

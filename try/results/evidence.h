@@ -1,24 +1,24 @@
 // The material for debugging a finding of `try`: its run next to the reference run, and the logs
 // and final objects of both. See docs/try/guide.md#debugging-a-finding.
 
-#ifndef CLI_TRY_EVIDENCE_H_
-#define CLI_TRY_EVIDENCE_H_
+#ifndef TRY_RESULTS_EVIDENCE_H_
+#define TRY_RESULTS_EVIDENCE_H_
 
 #include <vector>
 
-#include "cli/try/environment.h"
-#include "live/campaign.h"
 #include "reports/result.pb.h"
+#include "try/results/environment.h"
+#include "try/search/search.h"
 
-namespace cli {
+namespace try_ {
 
 // Returns `environment`, extended to redact the Secret values of the reference run and of every run
 // with a difference. A replay's last run counts too. If Begin failed, only the initial objects do.
-Environment WithSecretsOf(live::Campaign& campaign, Environment environment);
+Environment WithSecretsOf(Search& campaign, Environment environment);
 
 // Fills the `comparison` and `files` of the cause's report. `redactor` is applied to the files; the
 // caller must apply it to the other fields.
-void AddEvidence(live::Campaign& campaign, const live::Cause& cause, const Environment& redactor,
+void AddEvidence(Search& campaign, const Cause& cause, const Environment& redactor,
                  reports::CauseReport& report);
 
 // Returns the bugs, warnings and flaky findings of `result`.
@@ -29,6 +29,6 @@ std::vector<reports::CauseReport*> FindingsOf(reports::Result& result);
 // unless the result is a shard's.
 void SaveEvidence(reports::Result& result);
 
-}  // namespace cli
+}  // namespace try_
 
-#endif  // CLI_TRY_EVIDENCE_H_
+#endif  // TRY_RESULTS_EVIDENCE_H_

@@ -1,4 +1,4 @@
-#include "cli/try/merge.h"
+#include "try/results/merge.h"
 
 #include <algorithm>
 #include <map>
@@ -9,21 +9,21 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "base/command.h"
 #include "base/files.h"
 #include "base/status_macros.h"
-#include "cli/common/colour.h"
-#include "cli/common/command.h"
-#include "cli/common/outputs.h"
-#include "cli/common/schedule_directory.h"
-#include "cli/try/evidence.h"
-#include "cli/try/result.h"
-#include "cli/try/shard.h"
-#include "live/faults/fault.h"
+#include "reports/render/colour.h"
 #include "reports/render/json.h"
+#include "reports/render/outputs.h"
+#include "reports/render/schedule_directory.h"
 #include "reports/render/terminal.h"
 #include "reports/result.h"
+#include "try/results/evidence.h"
+#include "try/results/result.h"
+#include "try/results/shard.h"
+#include "try/sandbox/fault.h"
 
-namespace cli {
+namespace try_ {
 namespace {
 
 using reports::CauseReport;
@@ -50,10 +50,10 @@ absl::Status CheckShards(const Shards& shards) {
   for (const ShardFile& file : shards) {
     const reports::CampaignShard& shard = ShardOf(file);
     if (shard.number() < 1 || shard.number() > shard.count() || shard.count() > kCountMax)
-      return UsageError(file.name, ": was not written by `try --shard`");
+      return base::UsageError(file.name, ": was not written by `try --shard`");
     const auto differs = [&](const std::string& what) {
-      return UsageError(file.name, ": differs from ", shards[0].name, " in its ", what,
-                        "; run all shards with the same inputs");
+      return base::UsageError(file.name, ": differs from ", shards[0].name, " in its ", what,
+                              "; run all shards with the same inputs");
     };
     if (shard.count() != first.count()) return differs("shard count");
     if (shard.inputs_size() != first.inputs_size()) return differs("Stopgap binary");
@@ -61,16 +61,16 @@ absl::Status CheckShards(const Shards& shards) {
       if (shard.inputs(at).digest() != first.inputs(at).digest())
         return differs(first.inputs(at).name());
     }
-    if (shard.interrupted()) return UsageError(file.name, ": was interrupted; run it again");
+    if (shard.interrupted()) return base::UsageError(file.name, ": was interrupted; run it again");
     if (!numbers.insert(shard.number()).second)
-      return UsageError(file.name, ": duplicate shard ", shard.number());
+      return base::UsageError(file.name, ": duplicate shard ", shard.number());
   }
   std::vector<std::string> missing;
   for (uint32_t number = 1; number <= first.count(); ++number) {
     if (!numbers.contains(number)) missing.push_back(absl::StrCat(number, "/", first.count()));
   }
   if (missing.empty()) return absl::OkStatus();
-  return UsageError("missing shards: ", absl::StrJoin(missing, ", "));
+  return base::UsageError("missing shards: ", absl::StrJoin(missing, ", "));
 }
 
 std::set<std::string> RootKeys(const CauseReport& finding) {
@@ -103,7 +103,7 @@ void Absorb(const CauseReport& other, CauseReport& finding) {
   }
 }
 
-// Groups findings as live::GroupByCause groups runs: roots that no smaller finding has form a new
+// Groups findings as GroupByCause groups runs: roots that no smaller finding has form a new
 // finding.
 void Regroup(Findings& findings) {
   std::vector<CauseReport> all(findings.begin(), findings.end()), groups;
@@ -225,7 +225,7 @@ void MergeCounts(const Shards& shards, reports::Result& merged) {
     figure.set_name(count == 1 ? name : plural);
     figure.set_value(count);
   };
-  for (const live::FaultDefinition& one : live::FaultDefinitions()) add(one.name, one.plural);
+  for (const FaultDefinition& one : FaultDefinitions()) add(one.name, one.plural);
   add("upgrade", "upgrades");
   reports::AddFigure("shards", shards.size(), merged);
   reports::AddFigure("writes", merged.campaign().writes_size(), merged);
@@ -294,14 +294,14 @@ absl::Status CheckFindings(ShardFile& file) {
     const auto is_path = [](const auto& one) { return absl::StrContains(one.suffix(), '/'); };
     if (finding->shard().roots().empty() || finding->seen_in().empty() ||
         absl::c_any_of(finding->files(), is_path)) {
-      return UsageError(file.name, ": has a malformed finding");
+      return base::UsageError(file.name, ": has a malformed finding");
     }
   }
   return absl::OkStatus();
 }
 
 void SaveMergedSchedules(const std::string& parent, reports::Result& merged) {
-  ScheduleDirectory directory(parent);
+  reports::ScheduleDirectory directory(parent);
   for (const auto& [prefix, list] :
        {std::pair("", merged.mutable_causes()), std::pair("warning-", merged.mutable_warnings()),
         std::pair("flaky-", merged.mutable_flaky())}) {
@@ -315,7 +315,7 @@ void SaveMergedSchedules(const std::string& parent, reports::Result& merged) {
               : directory.Save(absl::StrCat(prefix, finding.number(), ".schedule"),
                                finding.schedule()));
       if (finding.schedule_file().empty()) continue;
-      finding.set_replay(ReplayCommand(finding.schedule_file()) +
+      finding.set_replay(base::ReplayCommand(finding.schedule_file()) +
                          (on_host ? " --allow-host-network" : ""));
     }
   }
@@ -325,7 +325,8 @@ absl::StatusOr<reports::Result> ReadTryResult(const std::string& file) {
   ASSIGN_OR_RETURN(const std::string json, base::ReadFile(file));
   absl::StatusOr<reports::Result> result = reports::ParseResult(json);
   if (result.ok()) return result;
-  return UsageError(file, ": expected the output of `try --json`: ", result.status().message());
+  return base::UsageError(file,
+                          ": expected the output of `try --json`: ", result.status().message());
 }
 
 }  // namespace
@@ -354,10 +355,10 @@ absl::StatusOr<reports::Result> MergeShards(std::vector<ShardFile> shards) {
 int ReportMerged(const std::string& schedule_dir, reports::Result& merged) {
   SaveMergedSchedules(schedule_dir, merged);
   SaveEvidence(merged);
-  Print(reports::RenderTerminal(merged));
-  PrintAnnotations(merged);
-  if (merged.verdict() == "passed") return kExitOk;
-  return merged.verdict() == "failed" ? kExitFailed : kExitIncomplete;
+  reports::Print(reports::RenderTerminal(merged));
+  reports::PrintAnnotations(merged);
+  if (merged.verdict() == "passed") return base::kExitOk;
+  return merged.verdict() == "failed" ? base::kExitFailed : base::kExitIncomplete;
 }
 
 bool IsTryResult(const std::string& file) {
@@ -366,7 +367,7 @@ bool IsTryResult(const std::string& file) {
 }
 
 absl::StatusOr<int> RunTryMerge(const MergeOptions& options) {
-  RETURN_IF_ERROR(CheckOutputs(options.outputs, options.files));
+  RETURN_IF_ERROR(reports::CheckOutputs(options.outputs, options.files));
   RETURN_IF_ERROR(base::CheckWritableDirectory(options.schedule_dir));
   Shards shards;
   for (const std::string& file : options.files) {
@@ -375,7 +376,7 @@ absl::StatusOr<int> RunTryMerge(const MergeOptions& options) {
   }
   ASSIGN_OR_RETURN(reports::Result merged, MergeShards(std::move(shards)));
   const int code = ReportMerged(options.schedule_dir, merged);
-  return FinalExitCode(code, WriteOutputs(options.outputs, merged));
+  return base::FinalExitCode(code, reports::WriteOutputs(options.outputs, merged));
 }
 
-}  // namespace cli
+}  // namespace try_

@@ -1,16 +1,16 @@
 // `stopgap merge` for the shards of `try`.
 
-#ifndef CLI_TRY_MERGE_H_
-#define CLI_TRY_MERGE_H_
+#ifndef TRY_RESULTS_MERGE_H_
+#define TRY_RESULTS_MERGE_H_
 
 #include <string>
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "cli/common/options.h"
 #include "reports/result.pb.h"
+#include "try/options.h"
 
-namespace cli {
+namespace try_ {
 
 // The --json output of a shard, and the name of its file for error messages.
 struct ShardFile {
@@ -34,6 +34,6 @@ bool IsTryResult(const std::string& file);
 // of `try`. Errors: those of MergeShards; unusable paths.
 absl::StatusOr<int> RunTryMerge(const MergeOptions& options);
 
-}  // namespace cli
+}  // namespace try_
 
-#endif  // CLI_TRY_MERGE_H_
+#endif  // TRY_RESULTS_MERGE_H_

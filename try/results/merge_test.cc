@@ -1,6 +1,6 @@
-// Tests sharded and time-limited campaigns against the controllers in live/fake_sandbox.cc.
+// Tests sharded and time-limited campaigns against the controllers in try/sandbox/fake.cc.
 
-#include "cli/try/merge.h"
+#include "try/results/merge.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -10,13 +10,13 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "cli/common/temp_directory.h"
-#include "cli/try/result.h"
-#include "cli/try/shard.h"
+#include "base/temp_directory.h"
 #include "reports/matrix.h"
 #include "reports/render/ci.h"
+#include "try/results/result.h"
+#include "try/results/shard.h"
 
-namespace cli {
+namespace try_ {
 namespace {
 
 class TryShardsTest : public testing::Test {
@@ -28,9 +28,9 @@ class TryShardsTest : public testing::Test {
 
   // A `count` of 0 runs the whole campaign.
   reports::Result Run(const std::string& controller, uint32_t number = 0, uint32_t count = 0) {
-    const TempDirectory directory({testing::TempDir()});
-    live::CampaignOptions options = options_;
-    options.pool.sandbox = {"live/fake_sandbox"};
+    const base::TempDirectory directory({testing::TempDir()});
+    SearchOptions options = options_;
+    options.pool.sandbox = {"try/sandbox/fake"};
     options.pool.directory = directory.name();
     options.pool.command.insert(options.pool.command.begin(), controller);
     TryOptions flags;
@@ -38,7 +38,7 @@ class TryShardsTest : public testing::Test {
       options.shard = {number, count};
       flags.shard = absl::StrCat(number, "/", count);
     }
-    live::Campaign campaign(options);
+    Search campaign(options);
     EXPECT_TRUE(campaign.Begin().ok());
     campaign.Explore();
     reports::Result result = CampaignResult(campaign);
@@ -73,7 +73,7 @@ class TryShardsTest : public testing::Test {
     return lines;
   }
 
-  live::CampaignOptions options_;
+  SearchOptions options_;
 };
 
 TEST_F(TryShardsTest, MergedFindingsAndChecksAreThoseOfOneCampaign) {
@@ -177,4 +177,4 @@ TEST_F(TryShardsTest, AShardOutOfTimeLeavesTheMergeUndecided) {
 }
 
 }  // namespace
-}  // namespace cli
+}  // namespace try_

@@ -1,40 +1,40 @@
-#include "cli/try/position.h"
+#include "try/results/position.h"
 
 #include <string>
 
 #include "absl/strings/str_cat.h"
-#include "live/targets.h"
+#include "try/search/targets.h"
 
-namespace cli {
+namespace try_ {
 namespace {
 
-std::string NameOfFault(live::Fault::Kind kind) {
-  for (const live::FaultDefinition& definition : live::FaultDefinitions()) {
+std::string NameOfFault(Fault::Kind kind) {
+  for (const FaultDefinition& definition : FaultDefinitions()) {
     if (definition.kind == kind) return definition.name;
   }
   return "";
 }
 
-std::string RowOfCrash(live::Campaign& campaign, const live::Segment& crash) {
-  if (live::EndsConverged(crash)) {
+std::string RowOfCrash(Search& campaign, const Segment& crash) {
+  if (EndsConverged(crash)) {
     const int32_t step = crash.record->converged[crash.converged - 1].step();
     return step == 0 ? "while idle" : absl::StrCat("while idle after step ", step);
   }
   if (crash.record == &campaign.reference()) return campaign.labels()[crash.writes - 1];
-  return live::LabelsOf(*crash.record, campaign.snapshots())[crash.writes - 1];
+  return LabelsOf(*crash.record, campaign.snapshots())[crash.writes - 1];
 }
 
 }  // namespace
 
-void SetPosition(live::Campaign& campaign, const live::History& before,
-                 const live::RunRequest& request, reports::Check& check) {
-  using Kind = live::Fault::Kind;
-  const live::RunRequest& first = before.empty() ? request : before[0].request;
+void SetPosition(Search& campaign, const History& before, const RunRequest& request,
+                 reports::Check& check) {
+  using Kind = Fault::Kind;
+  const RunRequest& first = before.empty() ? request : before[0].request;
   const bool is_restart = request.fault.kind == Kind::kNone;
   if (before.empty() && is_restart) return;
   check.set_fault("several faults");
   if (first.fault.kind != Kind::kNone) {
-    const std::string write = live::LabelOf(first.fault.write);
+    const std::string write = LabelOf(first.fault.write);
     check.set_write(write.empty() ? "at no particular write" : write);
     if (before.empty() || (before.size() == 1 && is_restart && !before[0].crashed))
       check.set_fault(NameOfFault(first.fault.kind));
@@ -50,4 +50,4 @@ void SetPosition(live::Campaign& campaign, const live::History& before,
   }
 }
 
-}  // namespace cli
+}  // namespace try_

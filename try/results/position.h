@@ -1,18 +1,18 @@
 // Places the runs of a campaign in the matrix of writes by faults.
 
-#ifndef CLI_TRY_POSITION_H_
-#define CLI_TRY_POSITION_H_
+#ifndef TRY_RESULTS_POSITION_H_
+#define TRY_RESULTS_POSITION_H_
 
-#include "live/campaign.h"
 #include "reports/result.pb.h"
+#include "try/search/search.h"
 
-namespace cli {
+namespace try_ {
 
 // Sets `check.write` and `check.fault` for the run `request` after `before`. The row is that of the
 // first fault. Both stay empty for the reference run.
-void SetPosition(live::Campaign& campaign, const live::History& before,
-                 const live::RunRequest& request, reports::Check& check);
+void SetPosition(Search& campaign, const History& before, const RunRequest& request,
+                 reports::Check& check);
 
-}  // namespace cli
+}  // namespace try_
 
-#endif  // CLI_TRY_POSITION_H_
+#endif  // TRY_RESULTS_POSITION_H_

@@ -1,4 +1,4 @@
-#include "cli/try/result.h"
+#include "try/results/result.h"
 
 #include <algorithm>
 #include <map>
@@ -9,27 +9,23 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
 #include "absl/time/time.h"
-#include "cli/common/command.h"
-#include "cli/try/evidence.h"
-#include "cli/try/position.h"
-#include "cli/try/shard.h"
-#include "live/targets.h"
-#include "live/timeline.h"
+#include "base/command.h"
 #include "reports/matrix.h"
 #include "reports/result.h"
+#include "try/results/evidence.h"
+#include "try/results/position.h"
+#include "try/results/shard.h"
+#include "try/search/targets.h"
+#include "try/search/timeline.h"
 
-namespace cli {
+namespace try_ {
 namespace {
 
-using live::Campaign;
-using live::Fault;
-using live::History;
-using live::Segment;
 using reports::Plural;
 
-std::string DifferenceLine(const live::Difference& difference) {
+std::string DifferenceLine(const Difference& difference) {
   return absl::StrCat(
-      difference.object, " ", live::Describe(difference),
+      difference.object, " ", Describe(difference),
       difference.step == 0 ? "" : absl::StrCat(" (after step ", difference.step, ")"));
 }
 
@@ -39,8 +35,7 @@ std::string DescribeHistory(const History& history) {
 }
 
 // Summarizes all histories of a cause except the simplest, with one line per kind of fault.
-void AddOtherTriggers(const Campaign& campaign, const live::Cause& cause,
-                      reports::CauseReport& report) {
+void AddOtherTriggers(const Search& campaign, const Cause& cause, reports::CauseReport& report) {
   std::map<Fault, std::vector<std::string>> groups;
   size_t combined = 0;
   for (size_t i = 1; i < cause.results.size(); ++i) {
@@ -50,9 +45,9 @@ void AddOtherTriggers(const Campaign& campaign, const live::Cause& cause,
       ++combined;
     } else if (!first.crashed) {
       Fault fault = first.request.fault;
-      const live::WriteTarget write = std::exchange(fault.write, {});
-      groups[fault].push_back(live::LabelOf(write));
-    } else if (first.record == &campaign.reference() && !live::EndsConverged(first)) {
+      const WriteTarget write = std::exchange(fault.write, {});
+      groups[fault].push_back(LabelOf(write));
+    } else if (first.record == &campaign.reference() && !EndsConverged(first)) {
       groups[Fault()].push_back(campaign.labels()[first.writes - 1]);
     } else {
       report.add_other_triggers(first.crash_text);
@@ -62,7 +57,7 @@ void AddOtherTriggers(const Campaign& campaign, const live::Cause& cause,
     constexpr size_t kWritesMax = 4;
     const size_t more = writes.size() - std::min(writes.size(), kWritesMax);
     writes.resize(writes.size() - more);
-    report.add_other_triggers(absl::StrCat(live::Describe(fault, writes),
+    report.add_other_triggers(absl::StrCat(Describe(fault, writes),
                                            more == 0 ? "" : absl::StrCat(", or ", more, " more")));
   }
   if (combined > 0) {
@@ -73,41 +68,41 @@ void AddOtherTriggers(const Campaign& campaign, const live::Cause& cause,
 
 // Returns the differences of the cause's simplest history, its own first, and then the additional
 // roots of its other histories that no cause reports.
-live::Differences DifferencesOf(const Campaign& campaign, const live::Cause& cause) {
-  live::Differences all = campaign.results()[cause.results[0]].differences;
-  const auto is_among = [](const live::Difference& difference, const live::Differences& roots) {
-    return live::FindAlike(roots, live::Roots({difference})[0]) != nullptr;
+Differences DifferencesOf(const Search& campaign, const Cause& cause) {
+  Differences all = campaign.results()[cause.results[0]].differences;
+  const auto is_among = [](const Difference& difference, const Differences& roots) {
+    return FindAlike(roots, Roots({difference})[0]) != nullptr;
   };
   std::stable_partition(all.begin(), all.end(),
                         [&](const auto& one) { return is_among(one, cause.differences); });
-  live::Differences reported;
-  for (const live::Cause& other : campaign.causes()) live::Append(other.differences, reported);
+  Differences reported;
+  for (const Cause& other : campaign.causes()) Append(other.differences, reported);
   for (const size_t run : cause.results) {
-    const live::Differences roots = live::Roots(campaign.results()[run].differences);
-    for (const live::Difference& one : campaign.results()[run].differences) {
-      if (is_among(one, roots) && !is_among(one, reported) && live::FindAlike(all, one) == nullptr)
+    const Differences roots = Roots(campaign.results()[run].differences);
+    for (const Difference& one : campaign.results()[run].differences) {
+      if (is_among(one, roots) && !is_among(one, reported) && FindAlike(all, one) == nullptr)
         all.push_back(one);
     }
   }
   return all;
 }
 
-reports::CauseReport CauseOf(Campaign& campaign, const live::Cause& cause) {
-  const live::RunResult& simplest = campaign.results()[cause.results[0]];
+reports::CauseReport CauseOf(Search& campaign, const Cause& cause) {
+  const RunResult& simplest = campaign.results()[cause.results[0]];
   reports::CauseReport report;
   report.set_title(TitleOf(cause));
-  report.set_id(live::IdOf(cause));
+  report.set_id(IdOf(cause));
   report.set_severity(cause.IsWarning() ? "warning" : "error");
-  const live::Requirement requirement = live::RequirementOf(cause.differences[0].kind);
+  const Requirement requirement = RequirementOf(cause.differences[0].kind);
   report.set_property(requirement.name);
   report.set_expected(requirement.text);
-  for (const live::Difference& difference : DifferencesOf(campaign, cause)) {
+  for (const Difference& difference : DifferencesOf(campaign, cause)) {
     reports::StateDifference* added = report.add_differences();
     added->set_object(difference.object);
     added->set_field(difference.field);
-    added->set_expected(live::Redacted(difference).expected);
-    added->set_actual(live::Redacted(difference).found);
-    const bool elsewhere = live::FindAlike(simplest.differences, difference) == nullptr;
+    added->set_expected(Redacted(difference).expected);
+    added->set_actual(Redacted(difference).found);
+    const bool elsewhere = FindAlike(simplest.differences, difference) == nullptr;
     added->set_text((elsewhere ? "in another schedule, " : "") + DifferenceLine(difference));
   }
   for (const std::string& fault : FaultsIn(simplest.history)) report.add_injected_faults(fault);
@@ -115,15 +110,15 @@ reports::CauseReport CauseOf(Campaign& campaign, const live::Cause& cause) {
   AddOtherTriggers(campaign, cause, report);
   for (const size_t run : cause.results)
     report.add_seen_in(DescribeHistory(campaign.results()[run].history));
-  *report.mutable_timeline() = live::TimelineOf(simplest, campaign.snapshots());
+  *report.mutable_timeline() = TimelineOf(simplest, campaign.snapshots());
   report.set_steps(static_cast<uint32_t>(report.timeline().steps_size()));
   return report;
 }
 
 // Adds one check per distinct fault sequence, which fails if one of `result.causes` lists it.
-void AddChecks(Campaign& campaign, reports::Result& result) {
+void AddChecks(Search& campaign, reports::Result& result) {
   std::set<std::string> names;
-  for (const live::RunResult& run : campaign.results()) {
+  for (const RunResult& run : campaign.results()) {
     const std::string name = DescribeHistory(run.history);
     if (!names.insert(name).second) continue;
     reports::Check* check = result.add_checks();
@@ -140,7 +135,7 @@ void AddChecks(Campaign& campaign, reports::Result& result) {
     SetPosition(campaign, {run.history.begin(), run.history.end() - 1}, run.history.back().request,
                 *check);
     check->set_status(check->cause().empty() ? "passed" : "failed");
-    if (check->cause().empty() && live::HasError(run.differences)) {
+    if (check->cause().empty() && HasError(run.differences)) {
       check->set_status("skipped");
       check->set_message((run.known.empty() ? "not confirmed: " : "known: ") +
                          DifferenceLine(run.differences[0]));
@@ -148,8 +143,8 @@ void AddChecks(Campaign& campaign, reports::Result& result) {
   }
 }
 
-void AddUntested(Campaign& campaign, reports::Result& result) {
-  for (const live::UntestedFault& fault : campaign.untested()) {
+void AddUntested(Search& campaign, reports::Result& result) {
+  for (const UntestedFault& fault : campaign.untested()) {
     result.mutable_campaign()->add_untested(fault.text);
     if (fault.required) result.add_incomplete("a fault never fired: " + fault.text);
     reports::Check* check = result.add_checks();
@@ -163,14 +158,14 @@ void AddUntested(Campaign& campaign, reports::Result& result) {
   }
 }
 
-void AddCounts(const Campaign& campaign, reports::Result& result) {
+void AddCounts(const Search& campaign, reports::Result& result) {
   reports::CampaignReport& report = *result.mutable_campaign();
   for (const std::string& label : campaign.labels()) report.add_writes(label);
   report.set_virtual_clock(campaign.opened().virtual_clock());
   report.set_service_account(campaign.opened().service_account());
   std::map<Fault::Kind, size_t> counts;
   size_t upgrades = 0;
-  for (const live::RunResult& run : campaign.results()) {
+  for (const RunResult& run : campaign.results()) {
     const Fault::Kind kind = run.history.back().request.fault.kind;
     if (kind != Fault::Kind::kNone) ++counts[kind];
     if (kind != Fault::Kind::kNone || run.history.size() < 2) continue;
@@ -186,7 +181,7 @@ void AddCounts(const Campaign& campaign, reports::Result& result) {
     figure->set_name(count == 1 ? name : plural);
     figure->set_value(count);
   };
-  for (const live::FaultDefinition& definition : live::FaultDefinitions()) {
+  for (const FaultDefinition& definition : FaultDefinitions()) {
     add(counts[definition.kind], definition.name, definition.plural);
   }
   add(upgrades, "upgrade", "upgrades");
@@ -195,18 +190,17 @@ void AddCounts(const Campaign& campaign, reports::Result& result) {
   reports::AddFigure("states", campaign.states(), result);
 }
 
-void AddNotes(Campaign& campaign, reports::Result& result) {
+void AddNotes(Search& campaign, reports::Result& result) {
   if (campaign.reference().stale_readable.empty()) {
     result.add_notes(
         "restarts with stale state were not tested, because no read permits a stale response; with "
         "client-go, pass --env KUBE_FEATURE_WatchListClient=false to test them");
   }
-  for (const auto& [label, write] :
-       live::RejectedWrites(campaign.reference(), campaign.snapshots())) {
+  for (const auto& [label, write] : RejectedWrites(campaign.reference(), campaign.snapshots())) {
     result.add_notes(absl::StrCat("always rejected, even without faults: ", label, " (",
                                   write->code(), " ", write->message(), ")"));
   }
-  for (const live::Difference& difference : campaign.cluster_fault_effects()) {
+  for (const Difference& difference : campaign.cluster_fault_effects()) {
     result.add_notes("--cluster-fault changes the end state: " + DifferenceLine(difference));
   }
   for (const auto& [command, times] : campaign.oracle().repeated()) {
@@ -214,7 +208,7 @@ void AddNotes(Campaign& campaign, reports::Result& result) {
   }
 }
 
-void AddMaskedFields(Campaign& campaign, reports::Result& result) {
+void AddMaskedFields(Search& campaign, reports::Result& result) {
   for (const auto& [field, reason] : campaign.oracle().Exemptions()) {
     reports::MaskedField* masked = result.add_masked_fields();
     masked->set_object(field.first);
@@ -224,7 +218,7 @@ void AddMaskedFields(Campaign& campaign, reports::Result& result) {
 }
 
 // Adds the reference run's conditions, and sets the verdict if that run is inconclusive.
-void AddHealth(const Campaign& campaign, reports::Result& result) {
+void AddHealth(const Search& campaign, reports::Result& result) {
   *result.mutable_campaign()->mutable_conditions() = campaign.health().conditions();
   if (!campaign.is_inconclusive()) return;
   *result.mutable_inconclusive() = campaign.health().errors();
@@ -239,7 +233,7 @@ void AddHealth(const Campaign& campaign, reports::Result& result) {
   result.set_headline("inconclusive; in the reference run, " + result.inconclusive(0));
 }
 
-void SetVerdict(const Campaign& campaign, reports::Result& result) {
+void SetVerdict(const Search& campaign, reports::Result& result) {
   if (campaign.was_interrupted()) {
     result.add_incomplete("interrupted; the results are partial");
   }
@@ -266,7 +260,7 @@ void AddLimit(const std::string& limit, reports::Result& result) {
 }
 
 // Names a write that no tested run reaches, and a horizon that would include it.
-void AddLateWrite(const live::LateWrite& write, reports::Result& result) {
+void AddLateWrite(const LateWrite& write, reports::Result& result) {
   const absl::Duration delay = absl::Milliseconds(write.delay_ms);
   const absl::Duration unit = delay > absl::Minutes(30) ? absl::Hours(1) : absl::Minutes(1);
   result.add_notes(
@@ -276,9 +270,9 @@ void AddLateWrite(const live::LateWrite& write, reports::Result& result) {
 }
 
 // Reports how far --allow-outcome and --focus have narrowed the checks.
-void AddRestrictions(const Campaign& campaign, reports::Result& result) {
+void AddRestrictions(const Search& campaign, reports::Result& result) {
   std::map<std::string, size_t> runs;
-  for (const live::RunResult& run : campaign.results()) {
+  for (const RunResult& run : campaign.results()) {
     std::set<std::string> outcomes;
     for (const auto& point : run.history.back().record->converged)
       outcomes.insert(point.allowed_outcome());
@@ -289,14 +283,14 @@ void AddRestrictions(const Campaign& campaign, reports::Result& result) {
     result.add_notes(absl::StrCat(Plural(count, "run"), " reached the allowed outcome ", outcome));
   }
   const auto& writes = campaign.reference().writes;
-  const auto all = std::count_if(writes.begin(), writes.end(), live::IsSignificant);
-  const auto targets = std::count_if(writes.begin(), writes.end(), live::IsFaultTarget);
+  const auto all = std::count_if(writes.begin(), writes.end(), IsSignificant);
+  const auto targets = std::count_if(writes.begin(), writes.end(), IsFaultTarget);
   if (targets == all) return;
   AddLimit(absl::StrCat("focused on ", targets, " of ", all, " changes"), result);
 }
 
 // Reports the unusable samples, which the verdict does not cover.
-void AddSkipped(const Campaign& campaign, reports::Result& result) {
+void AddSkipped(const Search& campaign, reports::Result& result) {
   size_t count = 0;
   for (const auto& skipped : campaign.opened().skipped()) {
     if (!skipped.unusable()) continue;
@@ -319,22 +313,22 @@ void QualifyHeadline(reports::Result& result) {
     absl::StrAppend(headline, "; in real time, so long timers were not tested");
 }
 
-std::string TitleOf(const live::Cause& cause) {
-  using Kind = live::Difference::Kind;
-  const live::Difference& first = cause.differences.front();
+std::string TitleOf(const Cause& cause) {
+  using Kind = Difference::Kind;
+  const Difference& first = cause.differences.front();
   if (first.kind == Kind::kExtra) return "Extra " + first.object;
   if (first.kind == Kind::kMissing) return "Missing " + first.object;
   if (first.kind == Kind::kField) {
-    if (first.object == live::kExternalState) return "The external state differs";
+    if (first.object == kExternalState) return "The external state differs";
     return absl::StrCat(first.object, ": ", first.field, " differs");
   }
   return DifferenceLine(first);
 }
 
-reports::Result CampaignResult(Campaign& campaign, const std::vector<std::string>& schedules,
+reports::Result CampaignResult(Search& campaign, const std::vector<std::string>& schedules,
                                const std::string& input_file, const Environment& redactor) {
   reports::Result result = reports::NewResult("stopgap try");
-  result.set_revision(Revision());
+  result.set_revision(base::Revision());
   if (!campaign.has_begun()) {
     result.add_incomplete("no faults were injected, because the reference run failed");
     AddHealth(campaign, result);
@@ -344,8 +338,8 @@ reports::Result CampaignResult(Campaign& campaign, const std::vector<std::string
   AddMaskedFields(campaign, result);
   AddNotes(campaign, result);
   for (size_t at = 0; at < campaign.causes().size(); ++at) {
-    const live::Cause& cause = campaign.causes()[at];
-    if (cause.reproduced == live::Cause::Reproduced::kWithoutFaults) {
+    const Cause& cause = campaign.causes()[at];
+    if (cause.reproduced == Cause::Reproduced::kWithoutFaults) {
       auto& lines = cause.IsWarning() ? *result.mutable_notes() : *result.mutable_incomplete();
       lines.Add("also occurs without faults: " + TitleOf(cause));
       continue;
@@ -359,7 +353,7 @@ reports::Result CampaignResult(Campaign& campaign, const std::vector<std::string
     AddEvidence(campaign, cause, redactor, report);
     AddRoots(campaign, cause, report);
     if (at < schedules.size()) report.set_schedule_file(schedules[at]);
-    report.set_replay(ReplayCommand(report.schedule_file()));
+    report.set_replay(base::ReplayCommand(report.schedule_file()));
     list.Add(std::move(report));
   }
   AddChecks(campaign, result);
@@ -373,21 +367,21 @@ reports::Result CampaignResult(Campaign& campaign, const std::vector<std::string
   return result;
 }
 
-std::string WriteTable(Campaign& campaign) {
+std::string WriteTable(Search& campaign) {
   // By snapshot: the result of a plain restart there, and the bugs that need an additional fault.
-  std::map<model::Key128, std::string> outcomes;
-  std::map<model::Key128, std::set<std::string>> with_fault;
+  std::map<engine::Key128, std::string> outcomes;
+  std::map<engine::Key128, std::set<std::string>> with_fault;
   for (size_t i = 0; i < campaign.results().size(); ++i) {
-    const live::RunResult& run = campaign.results()[i];
+    const RunResult& run = campaign.results()[i];
     std::vector<std::string> bugs;
-    for (const live::Cause& cause : campaign.causes()) {
+    for (const Cause& cause : campaign.causes()) {
       if (cause.IsBug() && std::count(cause.results.begin(), cause.results.end(), i) > 0)
         bugs.push_back(TitleOf(cause));
     }
     for (const size_t at : run.known) bugs.push_back("known finding " + campaign.known()[at].id);
     if (run.history[0].request.old_version) continue;
     const Segment& last = run.history.back();
-    const model::Key128 key = campaign.snapshots().KeyOf(last.request.snapshot);
+    const engine::Key128 key = campaign.snapshots().KeyOf(last.request.snapshot);
     if (last.request.fault.kind == Fault::Kind::kNone) {
       outcomes.emplace(key, "recovers");
       if (!bugs.empty()) outcomes[key] = absl::StrJoin(bugs, "; ");
@@ -398,12 +392,12 @@ std::string WriteTable(Campaign& campaign) {
   }
   std::string text = "| write | result of a crash after it |\n| --- | --- |\n";
   const auto& writes = campaign.reference().writes;
-  model::Key128 last = campaign.snapshots().KeyOf(campaign.opened().snapshot());
+  engine::Key128 last = campaign.snapshots().KeyOf(campaign.opened().snapshot());
   std::string outcome = "not tested";
   size_t no_ops = 0;
   for (size_t i = 0; i < writes.size(); ++i) {
     const std::string& snapshot = writes[i].snapshot();
-    const model::Key128 key = snapshot.empty() ? last : campaign.snapshots().KeyOf(snapshot);
+    const engine::Key128 key = snapshot.empty() ? last : campaign.snapshots().KeyOf(snapshot);
     if (key == last) {
       ++no_ops;
       continue;
@@ -421,4 +415,4 @@ std::string WriteTable(Campaign& campaign) {
   return text;
 }
 
-}  // namespace cli
+}  // namespace try_

@@ -1,6 +1,6 @@
-// Tests the reports of campaigns against the scripted controllers in live/fake_sandbox.cc.
+// Tests the reports of campaigns against the scripted controllers in try/sandbox/fake.cc.
 
-#include "cli/try/result.h"
+#include "try/results/result.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -10,13 +10,13 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "cli/common/temp_directory.h"
-#include "cli/try/evidence.h"
+#include "base/temp_directory.h"
 #include "reports/matrix.h"
 #include "reports/render/ci.h"
 #include "reports/render/terminal.h"
+#include "try/results/evidence.h"
 
-namespace cli {
+namespace try_ {
 namespace {
 
 using ::testing::HasSubstr;
@@ -24,14 +24,14 @@ using ::testing::HasSubstr;
 class CampaignResultTest : public testing::Test {
  protected:
   void Run(const std::string& controller, bool interrupt = false) {
-    const TempDirectory directory({testing::TempDir()});
+    const base::TempDirectory directory({testing::TempDir()});
     volatile std::sig_atomic_t interrupted = 0;
-    live::CampaignOptions options = options_;
-    options.pool.sandbox = {"live/fake_sandbox"};
+    SearchOptions options = options_;
+    options.pool.sandbox = {"try/sandbox/fake"};
     options.pool.directory = directory.name();
     options.pool.command.insert(options.pool.command.begin(), controller);
     options.pool.interrupted = &interrupted;
-    live::Campaign campaign(options);
+    Search campaign(options);
     ASSERT_TRUE(campaign.Begin().ok());
     interrupted = interrupt;
     campaign.Explore();
@@ -52,7 +52,7 @@ class CampaignResultTest : public testing::Test {
     return "";
   }
 
-  live::CampaignOptions options_;
+  SearchOptions options_;
   reports::Result result_;
   std::string text_, table_;
 };
@@ -209,4 +209,4 @@ TEST_F(CampaignResultTest, InterruptedCampaignIsIncomplete) {
 }
 
 }  // namespace
-}  // namespace cli
+}  // namespace try_

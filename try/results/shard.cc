@@ -1,4 +1,4 @@
-#include "cli/try/shard.h"
+#include "try/results/shard.h"
 
 #include <chrono>
 #include <filesystem>
@@ -10,15 +10,15 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
+#include "base/command.h"
 #include "base/files.h"
 #include "base/sha256.h"
 #include "base/status_macros.h"
-#include "cli/common/command.h"
-#include "cli/try/evidence.h"
-#include "cli/try/result.h"
-#include "live/oracles/text.h"
+#include "try/oracles/text.h"
+#include "try/results/evidence.h"
+#include "try/results/result.h"
 
-namespace cli {
+namespace try_ {
 namespace {
 
 // Returns the digest of a regular file, or else `word` itself.
@@ -31,7 +31,7 @@ std::string FileDigestOr(const std::string& word) {
 // Identifies a command by the contents of its program and of the files among its arguments.
 std::string CommandIdentity(std::vector<std::string> command) {
   if (command.empty()) return "";
-  const std::string path = GetEnv("PATH");
+  const std::string path = base::GetEnv("PATH");
   for (const absl::string_view directory : absl::StrSplit(path, ':')) {
     if (absl::StrContains(command[0], '/')) break;
     const std::string program = absl::StrCat(directory, "/", command[0]);
@@ -48,7 +48,7 @@ std::string ManifestIdentity(const std::string& path) {
   std::error_code error;
   for (std::filesystem::recursive_directory_iterator at(path, error), end; !error && at != end;
        at.increment(error)) {
-    if (live::IsOneOf(at->path().extension().string(), {".yaml", ".yml", ".json"}))
+    if (IsOneOf(at->path().extension().string(), {".yaml", ".yml", ".json"}))
       files.insert(at->path());
   }
   if (files.empty()) return FileDigestOr(path);
@@ -57,31 +57,30 @@ std::string ManifestIdentity(const std::string& path) {
   return digests;
 }
 
-void AddInputs(const TryOptions& options, const live::Campaign& campaign,
-               reports::CampaignShard& shard) {
+void AddInputs(const TryOptions& options, const Search& campaign, reports::CampaignShard& shard) {
   const auto add = [&](const char* name, const std::string& text) {
     reports::CampaignShard::Input& input = *shard.add_inputs();
     input.set_name(name);
     input.set_digest(base::Sha256Hex(text));
   };
-  const live::CampaignOptions& settings = campaign.options();
+  const SearchOptions& settings = campaign.options();
   add("Stopgap binary", FileDigestOr("/proc/self/exe"));
   add("controller", CommandIdentity(settings.pool.command));
 
-  live::protocol::OpenRequest open = settings.pool.open;
+  protocol::OpenRequest open = settings.pool.open;
   std::string manifests;
   for (auto* paths :
        {open.mutable_crds(), open.mutable_apply(), open.mutable_bundle()->mutable_paths()}) {
     for (const std::string& path : *paths) manifests += ManifestIdentity(path) + "\n";
     paths->Clear();
   }
-  for (live::protocol::WorkloadStep& step : *open.mutable_workload()) {
+  for (protocol::WorkloadStep& step : *open.mutable_workload()) {
     manifests += ManifestIdentity(step.apply_path()) + "\n";
     step.clear_apply_path();
   }
   add("manifests", manifests);
   std::string processes;
-  for (const live::protocol::Process& process : open.processes())
+  for (const protocol::Process& process : open.processes())
     processes += CommandIdentity({process.command().begin(), process.command().end()}) + "\n";
   add("processes", processes);
   add("project file", FileDigestOr(options.config));
@@ -104,37 +103,36 @@ void AddInputs(const TryOptions& options, const live::Campaign& campaign,
 
 }  // namespace
 
-absl::Status SetShardAndBudget(const TryOptions& options, live::CampaignOptions& campaign) {
+absl::Status SetShardAndBudget(const TryOptions& options, SearchOptions& campaign) {
   campaign.is_out_of_time = [start = std::chrono::steady_clock::now(),
                              budget = options.time_budget] {
     return absl::FromChrono(std::chrono::steady_clock::now() - start) >= budget;
   };
   if (options.shard.empty()) return absl::OkStatus();
-  ASSIGN_OR_RETURN(const ShardNumber shard, ParseShard(options.shard));
+  ASSIGN_OR_RETURN(const base::ShardNumber shard, base::ParseShard(options.shard));
   if (options.outputs.json.empty())
-    return UsageError("--shard needs --json FILE, for `stopgap merge`");
+    return base::UsageError("--shard needs --json FILE, for `stopgap merge`");
   campaign.shard = {shard.number, shard.count};
   return absl::OkStatus();
 }
 
-void AddRoots(const live::Campaign& campaign, const live::Cause& cause,
-              reports::CauseReport& report) {
+void AddRoots(const Search& campaign, const Cause& cause, reports::CauseReport& report) {
   reports::ShardFinding& finding = *report.mutable_shard();
-  for (const live::Difference& difference : cause.differences) {
+  for (const Difference& difference : cause.differences) {
     reports::ShardFinding::Root& root = *finding.add_roots();
     root.set_key(absl::StrCat(static_cast<int>(difference.kind), " ", difference.object, " ",
                               difference.field));
     root.set_title(TitleOf({.differences = {difference}, .results = {}}));
-    root.set_id(live::IdOf({.differences = {difference}, .results = {}}));
-    root.set_property(live::RequirementOf(difference.kind).name);
-    root.set_expected(live::RequirementOf(difference.kind).text);
+    root.set_id(IdOf({.differences = {difference}, .results = {}}));
+    root.set_property(RequirementOf(difference.kind).name);
+    root.set_expected(RequirementOf(difference.kind).text);
   }
-  for (const size_t part : live::ComplexityOf(campaign.results()[cause.results[0]].history))
+  for (const size_t part : ComplexityOf(campaign.results()[cause.results[0]].history))
     finding.add_complexity(static_cast<uint32_t>(part));
 }
 
-void MarkShard(const TryOptions& options, const Environment& environment,
-               const live::Campaign& campaign, reports::Result& result) {
+void MarkShard(const TryOptions& options, const Environment& environment, const Search& campaign,
+               reports::Result& result) {
   if (options.shard.empty()) return;
   reports::CampaignShard& shard = *result.mutable_campaign()->mutable_shard();
   shard.set_number(campaign.options().shard.number);
@@ -167,4 +165,4 @@ void MarkShard(const TryOptions& options, const Environment& environment,
   }
 }
 
-}  // namespace cli
+}  // namespace try_

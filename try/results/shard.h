@@ -1,32 +1,31 @@
-// The result of `try --shard`, which has all that cli/try/merge.h needs.
+// The result of `try --shard`, which has all that try/results/merge.h needs.
 
-#ifndef CLI_TRY_SHARD_H_
-#define CLI_TRY_SHARD_H_
+#ifndef TRY_RESULTS_SHARD_H_
+#define TRY_RESULTS_SHARD_H_
 
 #include "absl/status/status.h"
-#include "cli/common/options.h"
-#include "cli/try/environment.h"
-#include "live/campaign.h"
 #include "reports/result.pb.h"
+#include "try/options.h"
+#include "try/results/environment.h"
+#include "try/search/search.h"
 
-namespace cli {
+namespace try_ {
 
 // The name of the check that keeps a shard's own reports from passing.
 inline constexpr char kOtherShardsCheck[] = "the other shards";
 
 // Applies --shard, and starts the time of --time-budget. Returns InvalidArgument if --shard is
 // malformed or lacks --json.
-absl::Status SetShardAndBudget(const TryOptions& options, live::CampaignOptions& campaign);
+absl::Status SetShardAndBudget(const TryOptions& options, SearchOptions& campaign);
 
 // Fills `report.shard` for a cause of the campaign.
-void AddRoots(const live::Campaign& campaign, const live::Cause& cause,
-              reports::CauseReport& report);
+void AddRoots(const Search& campaign, const Cause& cause, reports::CauseReport& report);
 
 // Turns the result of a campaign into that of the shard `options.shard`, which never has the
 // verdict "passed". Does nothing without that option.
-void MarkShard(const TryOptions& options, const Environment& environment,
-               const live::Campaign& campaign, reports::Result& result);
+void MarkShard(const TryOptions& options, const Environment& environment, const Search& campaign,
+               reports::Result& result);
 
-}  // namespace cli
+}  // namespace try_
 
-#endif  // CLI_TRY_SHARD_H_
+#endif  // TRY_RESULTS_SHARD_H_

@@ -1,27 +1,27 @@
-#include "cli/project/shards.h"
+#include "try/results/shards.h"
 
 #include <map>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "base/command.h"
 #include "base/files.h"
 #include "base/status_macros.h"
-#include "cli/common/colour.h"
-#include "cli/common/command.h"
-#include "cli/common/outputs.h"
-#include "cli/project/yaml.h"
-#include "cli/try/merge.h"
+#include "reports/render/colour.h"
 #include "reports/render/json.h"
+#include "reports/render/outputs.h"
 #include "reports/result.h"
+#include "try/config/yaml.h"
+#include "try/results/merge.h"
 
-namespace cli {
+namespace try_ {
 namespace {
 
-Json ReadJsonFile(const std::string& file) {
-  return Json::parse(base::ReadFile(file).value_or(""), nullptr, /*allow_exceptions=*/false);
+Yaml ReadJsonFile(const std::string& file) {
+  return Yaml::parse(base::ReadFile(file).value_or(""), nullptr, /*allow_exceptions=*/false);
 }
 
-std::vector<std::string> KeysOf(const Json& object) {
+std::vector<std::string> KeysOf(const Yaml& object) {
   std::vector<std::string> keys;
   for (const auto& [key, value] : object.items()) keys.push_back(key);
   return keys;
@@ -32,17 +32,17 @@ absl::StatusOr<std::vector<WorkloadResult>> MergeWorkloads(const std::vector<std
   std::vector<std::string> names;
   std::map<std::string, std::vector<ShardFile>> shards;
   for (const std::string& file : files) {
-    const Json workloads = At(ReadJsonFile(file), {"workloads"});
+    const Yaml workloads = At(ReadJsonFile(file), {"workloads"});
     if (!workloads.is_object() || workloads.empty())
-      return UsageError(file, ": expected a shard of several workloads, like ", files[0]);
+      return base::UsageError(file, ": expected a shard of several workloads, like ", files[0]);
     if (names.empty()) names = KeysOf(workloads);
     if (names != KeysOf(workloads))
-      return UsageError(file, ": differs from ", files[0], " in its workloads");
+      return base::UsageError(file, ": differs from ", files[0], " in its workloads");
     for (const auto& [name, value] : workloads.items()) {
       const std::string place = absl::StrCat(file, ": workload ", name);
-      if (value.is_string()) return UsageError(place, ": ", value.get<std::string>());
+      if (value.is_string()) return base::UsageError(place, ": ", value.get<std::string>());
       absl::StatusOr<reports::Result> result = reports::ParseResult(CompactJson(value));
-      if (!result.ok()) return UsageError(place, ": ", result.status().message());
+      if (!result.ok()) return base::UsageError(place, ": ", result.status().message());
       shards[name].push_back({place, *std::move(result)});
     }
   }
@@ -74,11 +74,11 @@ std::string WorkloadShardFile(const std::string& directory, const std::string& w
 
 std::string JoinWorkloadShards(const std::string& directory,
                                const std::vector<WorkloadResult>& workloads) {
-  Json all;
+  Yaml all;
   for (const WorkloadResult& workload : workloads) {
-    Json result = ReadJsonFile(WorkloadShardFile(directory, workload.name));
+    Yaml result = ReadJsonFile(WorkloadShardFile(directory, workload.name));
     all["workloads"][workload.name] =
-        result.is_object() ? std::move(result) : Json(workload.result.headline());
+        result.is_object() ? std::move(result) : Yaml(workload.result.headline());
   }
   return CompactJson(all) + "\n";
 }
@@ -88,17 +88,18 @@ bool IsProjectShard(const std::string& file) {
 }
 
 absl::StatusOr<int> RunProjectMerge(const MergeOptions& options) {
-  RETURN_IF_ERROR(CheckOutputs(options.outputs, options.files));
+  RETURN_IF_ERROR(reports::CheckOutputs(options.outputs, options.files));
   RETURN_IF_ERROR(base::CheckWritableDirectory(options.schedule_dir));
   ASSIGN_OR_RETURN(std::vector<WorkloadResult> workloads, MergeWorkloads(options.files));
   for (WorkloadResult& workload : workloads) {
-    Print(WorkloadHeading(workload.name, &workload == &workloads[0]));
+    reports::Print(WorkloadHeading(workload.name, &workload == &workloads[0]));
     workload.exit_code = ReportMerged(options.schedule_dir, workload.result);
   }
   reports::Result all = CombineWorkloads(workloads);
   AddUpKnown(workloads, all);
-  Print(SummaryText(workloads, all));
-  return FinalExitCode(CombinedExitCode(workloads), WriteOutputs(options.outputs, all));
+  reports::Print(SummaryText(workloads, all));
+  return base::FinalExitCode(CombinedExitCode(workloads),
+                             reports::WriteOutputs(options.outputs, all));
 }
 
-}  // namespace cli
+}  // namespace try_

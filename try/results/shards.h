@@ -3,17 +3,17 @@
 // A shard's --json file is {"workloads": {NAME: RESULT, ...}}. RESULT is what a shard of only that
 // workload would write, or a string that says why the workload was not tested.
 
-#ifndef CLI_PROJECT_SHARDS_H_
-#define CLI_PROJECT_SHARDS_H_
+#ifndef TRY_RESULTS_SHARDS_H_
+#define TRY_RESULTS_SHARDS_H_
 
 #include <string>
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "cli/common/options.h"
-#include "cli/project/summary.h"
+#include "try/options.h"
+#include "try/results/summary.h"
 
-namespace cli {
+namespace try_ {
 
 // Returns the file in `directory` to which a shard of one workload is to write its JSON.
 std::string WorkloadShardFile(const std::string& directory, const std::string& workload);
@@ -29,6 +29,6 @@ bool IsProjectShard(const std::string& file);
 // workloads, or if one lacks the result of a workload.
 absl::StatusOr<int> RunProjectMerge(const MergeOptions& options);
 
-}  // namespace cli
+}  // namespace try_
 
-#endif  // CLI_PROJECT_SHARDS_H_
+#endif  // TRY_RESULTS_SHARDS_H_

@@ -1,4 +1,4 @@
-#include "cli/project/summary.h"
+#include "try/results/summary.h"
 
 #include <algorithm>
 #include <set>
@@ -6,11 +6,11 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
-#include "cli/common/command.h"
+#include "base/command.h"
 #include "reports/render/details.h"
 #include "reports/result.h"
 
-namespace cli {
+namespace try_ {
 namespace {
 
 using google::protobuf::RepeatedPtrField;
@@ -33,7 +33,7 @@ void AddUp(RepeatedPtrField<reports::Figure>& figures) {
 reports::Result Labelled(const WorkloadResult& workload, const reports::Result& all) {
   reports::Result result = workload.result;
   const std::string prefix = workload.name + ": ";
-  if (workload.exit_code == kExitUsage || result.verdict().empty())
+  if (workload.exit_code == base::kExitUsage || result.verdict().empty())
     result.add_incomplete(result.headline());
   reports::CampaignReport& campaign = *result.mutable_campaign();
   for (auto* lines :
@@ -58,7 +58,7 @@ reports::Result Labelled(const WorkloadResult& workload, const reports::Result& 
     for (uint32_t& number : *check.mutable_warning()) number += all.warnings_size();
     if (!check.write().empty()) check.mutable_write()->insert(0, prefix);
   }
-  if (workload.exit_code == kExitUsage || result.verdict().empty()) {
+  if (workload.exit_code == base::kExitUsage || result.verdict().empty()) {
     reports::Check& check = *result.add_checks();
     check.set_group(workload.name);
     check.set_name("the workload is tested");
@@ -72,11 +72,11 @@ reports::Result Labelled(const WorkloadResult& workload, const reports::Result& 
 }  // namespace
 
 int CombinedExitCode(const std::vector<WorkloadResult>& workloads) {
-  for (const int code : {kExitFailed, kExitUsage, kExitIncomplete}) {
+  for (const int code : {base::kExitFailed, base::kExitUsage, base::kExitIncomplete}) {
     if (absl::c_any_of(workloads, [&](const auto& one) { return one.exit_code == code; }))
       return code;
   }
-  return kExitOk;
+  return base::kExitOk;
 }
 
 reports::Result CombineWorkloads(const std::vector<WorkloadResult>& workloads) {
@@ -85,8 +85,9 @@ reports::Result CombineWorkloads(const std::vector<WorkloadResult>& workloads) {
   for (const WorkloadResult& workload : workloads) {
     all.MergeFrom(Labelled(workload, all));
     failed += workload.result.causes().empty() ? 0 : 1;
-    undecided += workload.result.causes().empty() && workload.exit_code != kExitOk ? 1 : 0;
-    qualified += workload.exit_code == kExitOk && workload.result.headline() != "no bugs" ? 1 : 0;
+    undecided += workload.result.causes().empty() && workload.exit_code != base::kExitOk ? 1 : 0;
+    qualified +=
+        workload.exit_code == base::kExitOk && workload.result.headline() != "no bugs" ? 1 : 0;
   }
   AddUp(*all.mutable_figures());
   AddUp(*all.mutable_campaign()->mutable_faults());
@@ -136,4 +137,4 @@ std::string SummaryText(const std::vector<WorkloadResult>& workloads,
   return absl::StrCat(text, "\nverdict: ", combined.headline(), "\n");
 }
 
-}  // namespace cli
+}  // namespace try_

@@ -1,14 +1,14 @@
 // Combines the results of a project's workloads.
 
-#ifndef CLI_PROJECT_SUMMARY_H_
-#define CLI_PROJECT_SUMMARY_H_
+#ifndef TRY_RESULTS_SUMMARY_H_
+#define TRY_RESULTS_SUMMARY_H_
 
 #include <string>
 #include <vector>
 
 #include "reports/result.pb.h"
 
-namespace cli {
+namespace try_ {
 
 struct WorkloadResult {
   std::string name;
@@ -32,6 +32,6 @@ std::string WorkloadHeading(const std::string& name, bool is_first);
 std::string SummaryText(const std::vector<WorkloadResult>& workloads,
                         const reports::Result& combined);
 
-}  // namespace cli
+}  // namespace try_
 
-#endif  // CLI_PROJECT_SUMMARY_H_
+#endif  // TRY_RESULTS_SUMMARY_H_

@@ -1,4 +1,4 @@
-#include "live/sandbox_client.h"
+#include "try/sandbox/client.h"
 
 #include <fcntl.h>
 #include <poll.h>
@@ -13,7 +13,7 @@
 #include "base/subprocess.h"
 #include "google/protobuf/util/json_util.h"
 
-namespace live {
+namespace try_ {
 namespace {
 
 // Time that a sandbox gets to clean up before it is killed.
@@ -124,4 +124,4 @@ std::string SandboxClient::LastLogLine() const {
   return last;
 }
 
-}  // namespace live
+}  // namespace try_

@@ -1,10 +1,10 @@
-// Starts a sandbox process and exchanges the messages of live/sandbox.proto with it.
+// Starts a sandbox process and exchanges the messages of try/sandbox/sandbox.proto with it.
 //
 // A sandbox hosts a Kubernetes control plane and runs one controller at a time against it. It is a
 // separate process because the API server is a Go library.
 
-#ifndef LIVE_SANDBOX_CLIENT_H_
-#define LIVE_SANDBOX_CLIENT_H_
+#ifndef TRY_SANDBOX_CLIENT_H_
+#define TRY_SANDBOX_CLIENT_H_
 
 #include <sys/types.h>
 
@@ -12,9 +12,9 @@
 #include <string>
 #include <vector>
 
-#include "live/sandbox.pb.h"
+#include "try/sandbox/sandbox.pb.h"
 
-namespace live {
+namespace try_ {
 
 class SandboxClient {
  public:
@@ -57,6 +57,6 @@ class SandboxClient {
   std::string not_started_;
 };
 
-}  // namespace live
+}  // namespace try_
 
-#endif  // LIVE_SANDBOX_CLIENT_H_
+#endif  // TRY_SANDBOX_CLIENT_H_

@@ -1,4 +1,4 @@
-// A fake sandbox for tests. It implements live/sandbox.proto without a control plane.
+// A fake sandbox for tests. It implements try/sandbox/sandbox.proto without a control plane.
 //
 // Its scripted controller creates a Job for a Task, then records the Job's name in the Task's
 // status. The controller's command selects a variant:
@@ -52,10 +52,10 @@
 #include "base/check.h"
 #include "base/sha256.h"
 #include "google/protobuf/util/json_util.h"
-#include "live/sandbox.pb.h"
 #include "nlohmann/json.hpp"
+#include "try/sandbox/sandbox.pb.h"
 
-namespace live::protocol {
+namespace try_::protocol {
 namespace {
 
 using Json = nlohmann::json;
@@ -411,10 +411,10 @@ void Serve() {
 }
 
 }  // namespace
-}  // namespace live::protocol
+}  // namespace try_::protocol
 
 int main(int argc, char** argv) {
   STOPGAP_CHECK(argc == 3, "usage: fake_sandbox --directory DIR");
   std::filesystem::current_path(argv[2]);
-  live::protocol::Serve();
+  try_::protocol::Serve();
 }

@@ -1,4 +1,4 @@
-#include "live/faults/fault.h"
+#include "try/sandbox/fault.h"
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
@@ -6,7 +6,7 @@
 #include "absl/time/time.h"
 #include "base/check.h"
 
-namespace live {
+namespace try_ {
 namespace {
 
 using Kind = Fault::Kind;
@@ -127,4 +127,4 @@ protocol::Fault ToProto(const Fault& fault) {
   return message;
 }
 
-}  // namespace live
+}  // namespace try_

@@ -1,10 +1,11 @@
 // The faults that `stopgap try` injects into a run.
 //
 // Each kind has one FaultDefinition, with its names, description and protocol value.
-// live/sandbox.proto specifies its effect, and live/planner.h chooses where to inject it.
+// try/sandbox/sandbox.proto specifies its effect, and try/search/planner.h chooses where to inject
+// it.
 
-#ifndef LIVE_FAULTS_FAULT_H_
-#define LIVE_FAULTS_FAULT_H_
+#ifndef TRY_SANDBOX_FAULT_H_
+#define TRY_SANDBOX_FAULT_H_
 
 #include <compare>
 #include <cstdint>
@@ -12,9 +13,9 @@
 #include <vector>
 
 #include "absl/types/span.h"
-#include "live/sandbox.pb.h"
+#include "try/sandbox/sandbox.pb.h"
 
-namespace live {
+namespace try_ {
 
 // Identifies a write independently of the order of unrelated writes. The fields are those of
 // protocol::WriteTarget, extended to writers other than the controller.
@@ -79,6 +80,6 @@ std::string LabelOf(const WriteTarget& write);
 // Returns the message that makes a sandbox inject `fault`.
 protocol::Fault ToProto(const Fault& fault);
 
-}  // namespace live
+}  // namespace try_
 
-#endif  // LIVE_FAULTS_FAULT_H_
+#endif  // TRY_SANDBOX_FAULT_H_

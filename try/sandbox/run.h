@@ -1,7 +1,7 @@
 // The input and output of a run: one execution of the controller, starting from a snapshot.
 
-#ifndef LIVE_RUN_H_
-#define LIVE_RUN_H_
+#ifndef TRY_SANDBOX_RUN_H_
+#define TRY_SANDBOX_RUN_H_
 
 #include <compare>
 #include <cstddef>
@@ -9,10 +9,10 @@
 #include <string>
 #include <vector>
 
-#include "live/faults/fault.h"
-#include "live/sandbox.pb.h"
+#include "try/sandbox/fault.h"
+#include "try/sandbox/sandbox.pb.h"
 
-namespace live {
+namespace try_ {
 
 // Identifies a run. Equal requests share one cached result.
 struct RunRequest {
@@ -83,6 +83,6 @@ inline Segment WholeRun(const RunRequest& request, const RunRecord& record) {
 // from the exact snapshot at which the previous one ended, so UIDs and random values carry over.
 using History = std::vector<Segment>;
 
-}  // namespace live
+}  // namespace try_
 
-#endif  // LIVE_RUN_H_
+#endif  // TRY_SANDBOX_RUN_H_

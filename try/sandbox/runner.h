@@ -1,13 +1,13 @@
 // The interface through which the search and the oracle execute runs. WorkerPool implements it.
 
-#ifndef LIVE_RUNNER_H_
-#define LIVE_RUNNER_H_
+#ifndef TRY_SANDBOX_RUNNER_H_
+#define TRY_SANDBOX_RUNNER_H_
 
 #include <cstdint>
 
-#include "live/run.h"
+#include "try/sandbox/run.h"
 
-namespace live {
+namespace try_ {
 
 class Runner {
  public:
@@ -21,6 +21,6 @@ class Runner {
   virtual const RunRecord* Run(const RunRequest& request) = 0;
 };
 
-}  // namespace live
+}  // namespace try_
 
-#endif  // LIVE_RUNNER_H_
+#endif  // TRY_SANDBOX_RUNNER_H_

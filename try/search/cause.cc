@@ -1,4 +1,4 @@
-#include "live/cause.h"
+#include "try/search/cause.h"
 
 #include <algorithm>
 #include <map>
@@ -7,10 +7,10 @@
 #include <utility>
 
 #include "absl/algorithm/container.h"
-#include "live/oracles/text.h"
-#include "live/oracles/trace.h"
+#include "try/oracles/text.h"
+#include "try/oracles/trace.h"
 
-namespace live {
+namespace try_ {
 namespace {
 
 // Turns "Order a-7" into "Order a-*", and likewise a suffix that looks random: hexadecimal, or in
@@ -173,4 +173,4 @@ std::vector<Cause> GroupByCause(const std::vector<RunResult>& results) {
   return causes;
 }
 
-}  // namespace live
+}  // namespace try_

@@ -1,7 +1,7 @@
 // Groups failing runs by root cause, so that each bug is reported once.
 
-#ifndef LIVE_CAUSE_H_
-#define LIVE_CAUSE_H_
+#ifndef TRY_SEARCH_CAUSE_H_
+#define TRY_SEARCH_CAUSE_H_
 
 #include <array>
 #include <cstddef>
@@ -9,10 +9,10 @@
 #include <set>
 #include <vector>
 
-#include "live/oracles/difference.h"
-#include "live/run.h"
+#include "try/oracles/difference.h"
+#include "try/sandbox/run.h"
 
-namespace live {
+namespace try_ {
 
 // A history and the oracle's findings about it.
 struct RunResult {
@@ -56,6 +56,6 @@ bool Shows(const Differences& differences, const Cause& cause);
 // other than crashes, then fewest runs, then earliest crash.
 std::vector<Cause> GroupByCause(const std::vector<RunResult>& results);
 
-}  // namespace live
+}  // namespace try_
 
-#endif  // LIVE_CAUSE_H_
+#endif  // TRY_SEARCH_CAUSE_H_

@@ -1,11 +1,11 @@
-#include "live/cause.h"
+#include "try/search/cause.h"
 
 #include <gtest/gtest.h>
 
 #include <string>
 #include <vector>
 
-namespace live {
+namespace try_ {
 namespace {
 
 using Kind = Difference::Kind;
@@ -105,4 +105,4 @@ TEST(CauseTest, IsNotABugIfItAlsoOccursWithoutFaults) {
 }
 
 }  // namespace
-}  // namespace live
+}  // namespace try_

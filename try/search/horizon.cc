@@ -1,11 +1,11 @@
-#include "live/horizon.h"
+#include "try/search/horizon.h"
 
 #include <algorithm>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 
-namespace live {
+namespace try_ {
 namespace {
 
 constexpr int64_t kLookAheadHorizons = 100;
@@ -43,4 +43,4 @@ std::optional<LateWrite> FindLateWrite(const RunRecord& reference, const std::st
   return std::nullopt;
 }
 
-}  // namespace live
+}  // namespace try_

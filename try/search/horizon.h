@@ -1,16 +1,16 @@
 // Detects work that the search cannot test because it waits for a timer beyond the horizon.
 
-#ifndef LIVE_HORIZON_H_
-#define LIVE_HORIZON_H_
+#ifndef TRY_SEARCH_HORIZON_H_
+#define TRY_SEARCH_HORIZON_H_
 
 #include <cstdint>
 #include <optional>
 #include <string>
 
-#include "live/oracles/snapshot.h"
-#include "live/runner.h"
+#include "try/oracles/snapshot.h"
+#include "try/sandbox/runner.h"
 
-namespace live {
+namespace try_ {
 
 struct LateWrite {
   std::string label;     // Such as "update Secret default/tls".
@@ -26,6 +26,6 @@ std::optional<LateWrite> FindLateWrite(const RunRecord& reference, const std::st
                                        int64_t horizon_ms, Runner& runner,
                                        SnapshotStore& snapshots);
 
-}  // namespace live
+}  // namespace try_
 
-#endif  // LIVE_HORIZON_H_
+#endif  // TRY_SEARCH_HORIZON_H_

@@ -1,4 +1,4 @@
-#include "live/known.h"
+#include "try/search/known.h"
 
 #include <algorithm>
 #include <array>
@@ -12,11 +12,11 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "base/sha256.h"
-#include "live/oracles/text.h"
-#include "live/oracles/trace.h"
-#include "live/targets.h"
+#include "try/oracles/text.h"
+#include "try/oracles/trace.h"
+#include "try/search/targets.h"
 
-namespace live {
+namespace try_ {
 namespace {
 
 constexpr char kThen[] = "; then ";
@@ -322,4 +322,4 @@ KnownFindings NewFindings(KnownFindings known, const std::vector<Cause>& causes,
   return known;
 }
 
-}  // namespace live
+}  // namespace try_

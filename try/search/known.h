@@ -4,17 +4,17 @@
 // is matched by itself: all its symptoms must be accepted, together with the fault that caused
 // them. See: docs/try/project.md#known-findings
 
-#ifndef LIVE_KNOWN_H_
-#define LIVE_KNOWN_H_
+#ifndef TRY_SEARCH_KNOWN_H_
+#define TRY_SEARCH_KNOWN_H_
 
 #include <set>
 #include <string>
 #include <vector>
 
-#include "live/cause.h"
-#include "live/oracles/snapshot.h"
+#include "try/oracles/snapshot.h"
+#include "try/search/cause.h"
 
-namespace live {
+namespace try_ {
 
 struct KnownFinding {
   std::string id;
@@ -51,6 +51,6 @@ KnownFindings NewFindings(KnownFindings known, const std::vector<Cause>& causes,
                           const std::vector<RunResult>& results, const std::string& workload,
                           SnapshotStore& snapshots);
 
-}  // namespace live
+}  // namespace try_
 
-#endif  // LIVE_KNOWN_H_
+#endif  // TRY_SEARCH_KNOWN_H_

@@ -1,4 +1,4 @@
-#include "live/known.h"
+#include "try/search/known.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -8,9 +8,9 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
-#include "live/campaign.h"
+#include "try/search/search.h"
 
-namespace live {
+namespace try_ {
 namespace {
 
 using ::testing::ElementsAre;
@@ -24,22 +24,22 @@ class KnownTest : public testing::Test {
   // Runs a campaign against a controller of fake_sandbox.cc, and returns its new findings.
   KnownFindings Find(const std::string& controller, const KnownFindings& known = {}) {
     campaign_.reset();
-    CampaignOptions options;
-    options.pool.sandbox = {"live/fake_sandbox"};
+    SearchOptions options;
+    options.pool.sandbox = {"try/sandbox/fake"};
     options.pool.directory = absl::StrCat(testing::TempDir(), "/known");
     std::filesystem::remove_all(options.pool.directory);
     std::filesystem::create_directories(options.pool.directory);
     options.pool.command = {controller};
     options.pool.parallel = 1;
     options.known = known;
-    campaign_ = std::make_unique<Campaign>(options);
+    campaign_ = std::make_unique<Search>(options);
     EXPECT_TRUE(campaign_->Begin().ok());
     campaign_->Explore();
     return NewFindings(known, campaign_->causes(), campaign_->results(), "w",
                        campaign_->snapshots());
   }
 
-  std::unique_ptr<Campaign> campaign_;
+  std::unique_ptr<Search> campaign_;
 };
 
 TEST_F(KnownTest, AnAcceptedFindingFormsNoCause) {
@@ -163,4 +163,4 @@ TEST(SymptomsTest, KeepWordsButNotNumbersOrConsequences) {
 }
 
 }  // namespace
-}  // namespace live
+}  // namespace try_

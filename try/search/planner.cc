@@ -1,4 +1,4 @@
-#include "live/planner.h"
+#include "try/search/planner.h"
 
 #include <algorithm>
 #include <map>
@@ -7,9 +7,9 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "live/targets.h"
+#include "try/search/targets.h"
 
-namespace live {
+namespace try_ {
 namespace {
 
 // Sample sizes without --thorough.
@@ -260,4 +260,4 @@ void Planner::AddSteps(Fault fault, size_t first, std::vector<Fault>& faults) co
   faults.push_back(std::move(fault));
 }
 
-}  // namespace live
+}  // namespace try_

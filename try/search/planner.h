@@ -3,18 +3,18 @@
 // See: Sun et al., "Automatic Reliability Testing for Cluster Management Controllers" (OSDI 2022),
 // for intermediate, stale and unobserved states.
 
-#ifndef LIVE_PLANNER_H_
-#define LIVE_PLANNER_H_
+#ifndef TRY_SEARCH_PLANNER_H_
+#define TRY_SEARCH_PLANNER_H_
 
 #include <cstddef>
 #include <string>
 #include <utility>
 #include <vector>
 
-#include "live/oracles/snapshot.h"
-#include "live/run.h"
+#include "try/oracles/snapshot.h"
+#include "try/sandbox/run.h"
 
-namespace live {
+namespace try_ {
 
 struct PlannerOptions {
   std::string start;                       // ID of the initial snapshot.
@@ -64,6 +64,6 @@ std::vector<std::string> FaultsIn(const History& history);
 // Returns up to `most` evenly spaced elements, including the first and the last. Requires most > 1.
 std::vector<size_t> Spread(const std::vector<size_t>& all, size_t most);
 
-}  // namespace live
+}  // namespace try_
 
-#endif  // LIVE_PLANNER_H_
+#endif  // TRY_SEARCH_PLANNER_H_

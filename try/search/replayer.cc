@@ -1,12 +1,12 @@
-#include "live/replayer.h"
+#include "try/search/replayer.h"
 
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "base/status_macros.h"
-#include "live/targets.h"
+#include "try/search/targets.h"
 
-namespace live {
+namespace try_ {
 namespace {
 
 // Above the attempt numbers of the search and the oracle, whose cached runs must not be reused.
@@ -33,10 +33,10 @@ absl::StatusOr<Segment> FindCrash(const Segment& run, const std::string& label,
 
 }  // namespace
 
-model::Path PathOf(const History& history) {
-  model::Path path;
+engine::Path PathOf(const History& history) {
+  engine::Path path;
   for (const Segment& segment : history) {
-    model::PathEntry& entry = path.entries.emplace_back();
+    engine::PathEntry& entry = path.entries.emplace_back();
     entry.step = LabelOf(segment.request);
     if (!segment.crashed) continue;
     entry.crash_point = {static_cast<uint32_t>(segment.writes + segment.converged),
@@ -50,10 +50,10 @@ Replayer::Replayer(Runner& runner, SnapshotStore& snapshots, PlannerOptions opti
       snapshots_(snapshots),
       planner_(snapshots, WithoutSampling(std::move(options))) {}
 
-absl::StatusOr<History> Replayer::Execute(const model::Path& path, uint32_t attempt) {
+absl::StatusOr<History> Replayer::Execute(const engine::Path& path, uint32_t attempt) {
   History history;
   bool is_down = true;
-  for (const model::PathEntry& entry : path.entries) {
+  for (const engine::PathEntry& entry : path.entries) {
     if (!is_down) return DidNotOccur(entry.step);
     ASSIGN_OR_RETURN(RunRequest request, FindRun(history, entry.step, attempt));
     request.attempt = kFirstReplayAttempt + attempt;
@@ -94,4 +94,4 @@ absl::StatusOr<Segment> Replayer::Run(const RunRequest& request) {
   return DescribedRun(request, *record);
 }
 
-}  // namespace live
+}  // namespace try_

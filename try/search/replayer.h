@@ -1,23 +1,23 @@
 // Executes a schedule again from the initial snapshot.
 //
-// A schedule names faults and crash points by the labels of their writes (live/targets.h), so it
-// does not depend on the order of unrelated writes, on generated names or on state hashes.
+// A schedule names faults and crash points by the labels of their writes (try/search/targets.h), so
+// it does not depend on the order of unrelated writes, on generated names or on state hashes.
 
-#ifndef LIVE_REPLAYER_H_
-#define LIVE_REPLAYER_H_
+#ifndef TRY_SEARCH_REPLAYER_H_
+#define TRY_SEARCH_REPLAYER_H_
 
 #include <cstdint>
 #include <string>
 
 #include "absl/status/statusor.h"
-#include "live/planner.h"
-#include "live/runner.h"
-#include "model/engine/path.h"
+#include "engine/path.h"
+#include "try/sandbox/runner.h"
+#include "try/search/planner.h"
 
-namespace live {
+namespace try_ {
 
 // Returns the schedule of `history`, with one entry per segment.
-model::Path PathOf(const History& history);
+engine::Path PathOf(const History& history);
 
 class Replayer {
  public:
@@ -27,7 +27,7 @@ class Replayer {
   // Executes `path` once. Calls with the same `attempt` share the runs that they have in common.
   // Errors: FailedPrecondition if a write did not occur or a fault did not fire, in which case
   // another attempt may succeed; Unavailable if a sandbox failed; Cancelled if interrupted.
-  absl::StatusOr<History> Execute(const model::Path& path, uint32_t attempt);
+  absl::StatusOr<History> Execute(const engine::Path& path, uint32_t attempt);
 
  private:
   absl::StatusOr<RunRequest> FindRun(const History& history, const std::string& label,
@@ -39,6 +39,6 @@ class Replayer {
   const Planner planner_;
 };
 
-}  // namespace live
+}  // namespace try_
 
-#endif  // LIVE_REPLAYER_H_
+#endif  // TRY_SEARCH_REPLAYER_H_

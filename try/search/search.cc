@@ -1,4 +1,4 @@
-#include "live/campaign.h"
+#include "try/search/search.h"
 
 #include <algorithm>
 #include <functional>
@@ -9,12 +9,12 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "base/status_macros.h"
-#include "live/oracles/state.h"
-#include "live/replayer.h"
-#include "live/targets.h"
-#include "model/engine/explorer.h"
+#include "engine/explorer.h"
+#include "try/oracles/state.h"
+#include "try/search/replayer.h"
+#include "try/search/targets.h"
 
-namespace live {
+namespace try_ {
 namespace {
 
 // The default fault bound: two crashes, or one fault of cost 2. See system.h.
@@ -171,10 +171,10 @@ bool VariesWithoutFaults(const Cause& cause, const std::string& start, Runner& r
 
 }  // namespace
 
-Campaign::Campaign(CampaignOptions options)
+Search::Search(SearchOptions options)
     : options_(std::move(options)), snapshots_(options_.pool.directory), pool_(options_.pool) {}
 
-absl::Status Campaign::Begin() {
+absl::Status Search::Begin() {
   ASSIGN_OR_RETURN(opened_, pool_.Open());
   OracleOptions oracle;
   oracle.start = opened_.snapshot();
@@ -213,7 +213,7 @@ absl::Status Campaign::Begin() {
   return absl::OkStatus();
 }
 
-PlannerOptions Campaign::Plan() const {
+PlannerOptions Search::Plan() const {
   return {.start = opened_.snapshot(),
           .workload = options_.workload,
           .thorough = options_.thorough,
@@ -221,7 +221,7 @@ PlannerOptions Campaign::Plan() const {
           .upgrade = !options_.pool.old_command.empty()};
 }
 
-absl::Status Campaign::CheckOldVersion() {
+absl::Status Search::CheckOldVersion() {
   const RunRecord* record = pool_.Run({.snapshot = opened_.snapshot(), .old_version = true});
   if (record == nullptr) return absl::CancelledError("interrupted");
   absl::Status status =
@@ -231,21 +231,21 @@ absl::Status Campaign::CheckOldVersion() {
   return absl::Status(status.code(), absl::StrCat("--upgrade-from: ", status.message()));
 }
 
-void Campaign::Explore() {
-  model::ExploreOptions options;
-  options.faults_max = options_.thorough ? model::kNoLimit : kFaultsMax;
+void Search::Explore() {
+  engine::ExploreOptions options;
+  options.faults_max = options_.thorough ? engine::kNoLimit : kFaultsMax;
   options.states_max = options_.states_max;
   options.ask_every_states = 1;
-  options.keep_going = [this](const model::Statistics&) { return !was_interrupted(); };
+  options.keep_going = [this](const engine::Statistics&) { return !was_interrupted(); };
   // Oracle::Learn has executed this run.
   const RunRecord& second = *pool_.Run({.snapshot = opened_.snapshot(), .attempt = 1});
   shard_ = Shard(options_.shard, Planner(snapshots_, Plan()), second, snapshots_);
   System system(pool_, snapshots_, *oracle_, *reference_, Plan(), shard_, options_.is_out_of_time,
                 results_);
-  const model::Exploration exploration = model::Explorer<System>(system, options).Explore();
+  const engine::Exploration exploration = engine::Explorer<System>(system, options).Explore();
   pool_.DropQueued();
   states_ = exploration.statistics.states;
-  if (exploration.ended == model::Ended::kStates) {
+  if (exploration.ended == engine::Ended::kStates) {
     results_.incomplete.push_back(
         absl::StrCat("the search reached its limit of ", states_, " states; raise --states-max"));
   }
@@ -270,7 +270,7 @@ void Campaign::Explore() {
   }
 }
 
-void Campaign::Confirm(Cause& cause) {
+void Search::Confirm(Cause& cause) {
   const std::vector<size_t> candidates = Spread(cause.results, kCandidatesMax);
   size_t best = candidates[0];
   uint32_t best_count = 0;
@@ -292,13 +292,13 @@ void Campaign::Confirm(Cause& cause) {
   std::rotate(cause.results.begin(), position, position + 1);
 }
 
-bool Campaign::Reproduces(const Cause& cause, size_t result, uint32_t attempt) {
+bool Search::Reproduces(const Cause& cause, size_t result, uint32_t attempt) {
   const absl::StatusOr<History> history =
       Replayer(pool_, snapshots_, Plan()).Execute(PathOf(results()[result].history), attempt);
   return history.ok() && Shows(oracle_->Check(*history), cause);
 }
 
-absl::Status Campaign::Replay(const model::Path& path) {
+absl::Status Search::Replay(const engine::Path& path) {
   const auto check = [this](const History& history) {
     return RunResult{
         .history = history, .faults = FaultCostOf(history), .differences = oracle_->Check(history)};
@@ -320,14 +320,14 @@ absl::Status Campaign::Replay(const model::Path& path) {
   return results().empty() && !was_interrupted() ? error : absl::OkStatus();
 }
 
-std::string Campaign::Progress() const {
+std::string Search::Progress() const {
   if (!has_begun()) return "executing the reference runs";
   if (!causes_.empty()) return "reproducing the findings";
   return absl::StrCat(pool_.runs_done(), " runs done, ", pool_.runs_pending(), " pending");
 }
 
-bool Campaign::was_interrupted() const {
+bool Search::was_interrupted() const {
   return options_.pool.interrupted != nullptr && *options_.pool.interrupted != 0;
 }
 
-}  // namespace live
+}  // namespace try_

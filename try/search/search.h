@@ -2,8 +2,8 @@
 //
 // Call Begin, then Explore or Replay, then read the results through the accessors.
 
-#ifndef LIVE_CAMPAIGN_H_
-#define LIVE_CAMPAIGN_H_
+#ifndef TRY_SEARCH_SEARCH_H_
+#define TRY_SEARCH_SEARCH_H_
 
 #include <csignal>
 #include <cstdint>
@@ -14,17 +14,17 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "live/cause.h"
-#include "live/horizon.h"
-#include "live/known.h"
-#include "live/oracles/oracle.h"
-#include "live/system.h"
-#include "live/worker_pool.h"
-#include "model/engine/path.h"
+#include "engine/path.h"
+#include "try/oracles/oracle.h"
+#include "try/search/cause.h"
+#include "try/search/horizon.h"
+#include "try/search/known.h"
+#include "try/search/system.h"
+#include "try/search/worker_pool.h"
 
-namespace live {
+namespace try_ {
 
-struct CampaignOptions {
+struct SearchOptions {
   WorkerPoolOptions pool;
   std::vector<std::string> workload;         // A label for each step: "--then-apply changed.yaml".
   std::vector<std::string> at_most_once;     // Substrings of Pod commands that must not repeat.
@@ -40,9 +40,9 @@ struct CampaignOptions {
   std::function<bool()> is_out_of_time = [] { return false; };
 };
 
-class Campaign {
+class Search {
  public:
-  explicit Campaign(CampaignOptions options);
+  explicit Search(SearchOptions options);
 
   // Opens a sandbox and executes the reference runs. Errors: InvalidArgument if the input is
   // invalid or the controller fails without faults; Unavailable if the sandbox cannot execute a
@@ -55,7 +55,7 @@ class Campaign {
 
   // Executes a recorded schedule, several times unless it fails at once. The last result is the
   // execution to show. Returns FailedPrecondition if the controller always diverges from it.
-  absl::Status Replay(const model::Path& path);
+  absl::Status Replay(const engine::Path& path);
 
   // See WorkerPool::Pause.
   absl::StatusOr<std::string> Pause(const std::string& snapshot) { return pool_.Pause(snapshot); }
@@ -69,7 +69,7 @@ class Campaign {
   // Whether Begin has succeeded.
   bool has_begun() const { return reference_ != nullptr; }
 
-  const CampaignOptions& options() const { return options_; }
+  const SearchOptions& options() const { return options_; }
   const Shard& shard() const { return shard_; }
 
   // These accessors require a successful Begin.
@@ -99,7 +99,7 @@ class Campaign {
   void Confirm(Cause& cause);
   bool Reproduces(const Cause& cause, size_t result, uint32_t attempt);
 
-  CampaignOptions options_;
+  SearchOptions options_;
   SnapshotStore snapshots_;
   WorkerPool pool_;
   protocol::Opened opened_;
@@ -115,6 +115,6 @@ class Campaign {
   protocol::Health health_;
 };
 
-}  // namespace live
+}  // namespace try_
 
-#endif  // LIVE_CAMPAIGN_H_
+#endif  // TRY_SEARCH_SEARCH_H_

@@ -1,5 +1,5 @@
 // Tests whole campaigns against the scripted controllers of fake_sandbox.cc.
-#include "live/campaign.h"
+#include "try/search/search.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -10,10 +10,10 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "live/replayer.h"
-#include "live/timeline.h"
+#include "try/search/replayer.h"
+#include "try/search/timeline.h"
 
-namespace live {
+namespace try_ {
 namespace {
 
 using ::testing::Contains;
@@ -21,7 +21,7 @@ using ::testing::ElementsAre;
 using ::testing::HasSubstr;
 using ::testing::IsEmpty;
 
-constexpr char kSandbox[] = "live/fake_sandbox";
+constexpr char kSandbox[] = "try/sandbox/fake";
 
 class CampaignTest : public testing::Test {
  protected:
@@ -35,8 +35,8 @@ class CampaignTest : public testing::Test {
     std::filesystem::remove_all(directory_);
   }
 
-  CampaignOptions Options(const std::string& controller, int steps = 0) const {
-    CampaignOptions options;
+  SearchOptions Options(const std::string& controller, int steps = 0) const {
+    SearchOptions options;
     options.pool.parallel = 1;
     for (int i = 0; i < steps; ++i) {
       options.pool.open.add_workload();
@@ -48,8 +48,8 @@ class CampaignTest : public testing::Test {
     return options;
   }
 
-  Campaign& Explore(const CampaignOptions& options) {
-    campaign_ = std::make_unique<Campaign>(options);
+  Search& Explore(const SearchOptions& options) {
+    campaign_ = std::make_unique<Search>(options);
     const absl::Status status = campaign_->Begin();
     EXPECT_TRUE(status.ok()) << status;
     if (status.ok()) campaign_->Explore();
@@ -76,11 +76,11 @@ class CampaignTest : public testing::Test {
   }
 
   std::string directory_;
-  std::unique_ptr<Campaign> campaign_;
+  std::unique_ptr<Search> campaign_;
 };
 
 TEST_F(CampaignTest, FindsNothingInAGoodController) {
-  Campaign campaign(Options("good"));
+  Search campaign(Options("good"));
   ASSERT_TRUE(campaign.Begin().ok());
   campaign.Explore();
   EXPECT_TRUE(campaign.causes().empty());
@@ -92,29 +92,29 @@ TEST_F(CampaignTest, FindsNothingInAGoodController) {
 
 TEST_F(CampaignTest, SearchesAfterAnErrorButNotAfterAPanic) {
   for (const bool panics : {false, true}) {
-    CampaignOptions options = Options("random-name");
+    SearchOptions options = Options("random-name");
     options.pool.command.push_back(panics ? "the controller panicked: nil map" : "an error");
-    Campaign campaign(options);
+    Search campaign(options);
     EXPECT_EQ(campaign.Begin().ok(), !panics);
     EXPECT_TRUE(campaign.is_inconclusive());
   }
 }
 
 TEST_F(CampaignTest, FindsAndReplaysAnObjectLeakedByACrash) {
-  Campaign campaign(Options("random-name"));
+  Search campaign(Options("random-name"));
   ASSERT_TRUE(campaign.Begin().ok());
   campaign.Explore();
   ASSERT_EQ(campaign.causes().size(), 1u);
   const Cause& cause = campaign.causes()[0];
   EXPECT_TRUE(cause.IsBug());
   EXPECT_EQ(cause.differences[0].kind, Difference::Kind::kExtra);
-  const model::Path path = PathOf(campaign.results()[cause.results[0]].history);
+  const engine::Path path = PathOf(campaign.results()[cause.results[0]].history);
 
-  Campaign again(Options("random-name"));
+  Search again(Options("random-name"));
   ASSERT_TRUE(again.Begin().ok());
   ASSERT_TRUE(again.Replay(path).ok());
   EXPECT_EQ(again.causes().size(), 1u);
-  const model::Timeline timeline = TimelineOf(again.results().back(), again.snapshots());
+  const engine::Timeline timeline = TimelineOf(again.results().back(), again.snapshots());
   ASSERT_GE(timeline.steps_size(), 4);
   EXPECT_EQ(timeline.steps(0).step(), "starts");
   EXPECT_EQ(timeline.steps(1).who(), "controller");
@@ -128,7 +128,7 @@ TEST_F(CampaignTest, FindsAndReplaysAnObjectLeakedByACrash) {
 }
 
 TEST_F(CampaignTest, FindsAControllerThatNeverBecomesIdleAfterACrash) {
-  Campaign campaign(Options("stuck"));
+  Search campaign(Options("stuck"));
   ASSERT_TRUE(campaign.Begin().ok());
   campaign.Explore();
   ASSERT_EQ(campaign.causes().size(), 1u);
@@ -148,7 +148,7 @@ TEST_F(CampaignTest, DoesNotExtendAFailedHistory) {
 }
 
 TEST_F(CampaignTest, SamplesSecondCrashesAndKeepsHistoriesContinuous) {
-  const Campaign& campaign = Explore(Options("counter"));
+  const Search& campaign = Explore(Options("counter"));
   size_t second_crashes = 0;
   for (const RunResult& result : campaign.results()) {
     if (result.history.size() == 3) ++second_crashes;
@@ -163,13 +163,13 @@ TEST_F(CampaignTest, SamplesSecondCrashesAndKeepsHistoriesContinuous) {
 }
 
 TEST_F(CampaignTest, KeepsAFailureThatDoesNotReproduce) {
-  const Campaign& campaign = Explore(Options("flaky"));
+  const Search& campaign = Explore(Options("flaky"));
   ASSERT_EQ(campaign.causes().size(), 1u);
   EXPECT_EQ(campaign.causes()[0].reproduced, Cause::Reproduced::kNo);
 }
 
 TEST_F(CampaignTest, AChoiceThatTheFirstReferenceRunsMissIsNotABug) {
-  const Campaign& campaign = Explore(Options("random-choice"));
+  const Search& campaign = Explore(Options("random-choice"));
   ASSERT_EQ(campaign.causes().size(), 1u);
   EXPECT_EQ(campaign.causes()[0].reproduced, Cause::Reproduced::kWithoutFaults);
 }
@@ -177,22 +177,22 @@ TEST_F(CampaignTest, AChoiceThatTheFirstReferenceRunsMissIsNotABug) {
 TEST_F(CampaignTest, ReplayRetriesARaceAndPassesOnceItIsFixed) {
   Explore(Options("racy"));
   ASSERT_EQ(Bugs().size(), 1u);
-  const model::Path path = PathOf(Bugs()[0]);
+  const engine::Path path = PathOf(Bugs()[0]);
   for (const std::string controller : {"racy", "racy", "good"}) {
-    Campaign again(Options(controller));
+    Search again(Options(controller));
     ASSERT_TRUE(again.Begin().ok());
     ASSERT_TRUE(again.Replay(path).ok());
     EXPECT_EQ(again.causes().empty(), controller == "good");
   }
-  Campaign other(Options("renamed"));
+  Search other(Options("renamed"));
   ASSERT_TRUE(other.Begin().ok());
   EXPECT_EQ(other.Replay(path).code(), absl::StatusCode::kFailedPrecondition);
 }
 
 TEST_F(CampaignTest, EveryScheduleReplaysWithTheSameFaults) {
-  CampaignOptions options = Options("cached", 2);
+  SearchOptions options = Options("cached", 2);
   options.pool.old_command = {"good"};
-  Campaign& campaign = Explore(options);
+  Search& campaign = Explore(options);
   WorkerPool pool(options.pool);
   Replayer replayer(
       pool, campaign.snapshots(),
@@ -207,7 +207,7 @@ TEST_F(CampaignTest, EveryScheduleReplaysWithTheSameFaults) {
 
 TEST_F(CampaignTest, AnUntestedFaultIsRequiredOnlyIfItsWriteRecurs) {
   for (const bool recurs : {false, true}) {
-    const Campaign& campaign = Explore(Options(recurs ? "misses" : "optional"));
+    const Search& campaign = Explore(Options(recurs ? "misses" : "optional"));
     EXPECT_FALSE(campaign.untested().empty());
     for (const UntestedFault& fault : campaign.untested()) {
       EXPECT_EQ(fault.required, recurs) << fault.text;
@@ -219,7 +219,7 @@ TEST_F(CampaignTest, AnUntestedFaultIsRequiredOnlyIfItsWriteRecurs) {
 TEST_F(CampaignTest, SandboxErrorsAndLimitsMakeTheSearchIncomplete) {
   EXPECT_THAT(Explore(Options("broken-sandbox")).incomplete(),
               ElementsAre(HasSubstr("the disk is full")));
-  CampaignOptions options = Options("good");
+  SearchOptions options = Options("good");
   EXPECT_THAT(Explore(options).incomplete(), IsEmpty());
   options.states_max = 2;
   EXPECT_THAT(Explore(options).incomplete(), ElementsAre(HasSubstr("--states-max")));
@@ -254,7 +254,7 @@ TEST_F(CampaignTest, HidesTheStateBetweenConsecutiveSteps) {
 }
 
 TEST_F(CampaignTest, UpgradesAfterEachWriteOfTheOldVersion) {
-  CampaignOptions options = Options("good");
+  SearchOptions options = Options("good");
   options.pool.old_command = {"good"};
   EXPECT_TRUE(Explore(options).causes().empty());
   options.pool.old_command = {"renamed"};
@@ -262,7 +262,7 @@ TEST_F(CampaignTest, UpgradesAfterEachWriteOfTheOldVersion) {
   ASSERT_EQ(Bugs().size(), 1u);
   EXPECT_THAT(Bugs()[0][0].crash_text, HasSubstr("create Job default/b"));
   options.pool.old_command = {"exits"};
-  EXPECT_TRUE(absl::StartsWith(Campaign(options).Begin().message(), "--upgrade-from: "));
+  EXPECT_TRUE(absl::StartsWith(Search(options).Begin().message(), "--upgrade-from: "));
 }
 
 TEST_F(CampaignTest, AcceptsADifferentEndStateAfterAnEarlyStep) {
@@ -285,9 +285,9 @@ TEST_F(CampaignTest, ExplainsAFailedReferenceRun) {
         std::pair("never-idle", "did not converge"), std::pair("idle", "made no writes"),
         std::pair("invalid-job", "could not create Job default/a: no image"),
         std::pair("misnamed", "there is no Task default/b to delete")}) {
-    CampaignOptions options = Options(controller);
+    SearchOptions options = Options(controller);
     options.pool.open.add_workload();
-    Campaign campaign(std::move(options));
+    Search campaign(std::move(options));
     const absl::Status status = campaign.Begin();
     EXPECT_EQ(status.code(), absl::StatusCode::kInvalidArgument);
     EXPECT_TRUE(absl::StrContains(status.message(), message)) << status;
@@ -295,16 +295,16 @@ TEST_F(CampaignTest, ExplainsAFailedReferenceRun) {
 }
 
 TEST_F(CampaignTest, ReportsSandboxStartupFailure) {
-  CampaignOptions options = Options("good");
+  SearchOptions options = Options("good");
   options.pool.sandbox = {"/no/such/program"};
-  EXPECT_TRUE(absl::StrContains(Campaign(options).Begin().message(), "cannot start"));
+  EXPECT_TRUE(absl::StrContains(Search(options).Begin().message(), "cannot start"));
   options.pool.sandbox = {"sleep"};  // Exits immediately because of the unknown flag.
-  EXPECT_EQ(Campaign(options).Begin().code(), absl::StatusCode::kUnavailable);
+  EXPECT_EQ(Search(options).Begin().code(), absl::StatusCode::kUnavailable);
 }
 
 TEST_F(CampaignTest, AddsASandboxOnlyIfIsolatedAndBusy) {
   const auto grows = [&](const char* controller, int64_t backlog_min_ms) {
-    CampaignOptions options = Options(controller);
+    SearchOptions options = Options(controller);
     options.pool.parallel = 2;
     options.pool.backlog_min_ms = backlog_min_ms;
     Explore(options);
@@ -318,9 +318,9 @@ TEST_F(CampaignTest, AddsASandboxOnlyIfIsolatedAndBusy) {
 
 TEST_F(CampaignTest, StopsWhenInterrupted) {
   volatile std::sig_atomic_t interrupted = 0;
-  CampaignOptions options = Options("random-name");
+  SearchOptions options = Options("random-name");
   options.pool.interrupted = &interrupted;
-  Campaign campaign(options);
+  Search campaign(options);
   ASSERT_TRUE(campaign.Begin().ok());
   interrupted = 1;
   campaign.Explore();
@@ -328,4 +328,4 @@ TEST_F(CampaignTest, StopsWhenInterrupted) {
 }
 
 }  // namespace
-}  // namespace live
+}  // namespace try_

@@ -1,9 +1,9 @@
-#include "live/shard.h"
+#include "try/search/shard.h"
 
 #include "base/hash.h"
-#include "live/targets.h"
+#include "try/search/targets.h"
 
-namespace live {
+namespace try_ {
 
 Shard::Shard(ShardOptions options, const Planner& planner, const RunRecord& second,
              SnapshotStore& snapshots)
@@ -33,4 +33,4 @@ bool Shard::Takes(const History& before, const RunRequest& request) {
   return takes;
 }
 
-}  // namespace live
+}  // namespace try_

@@ -4,17 +4,17 @@
 // therefore assigned by a hash of its label, not by its position, and `stopgap merge` checks that
 // the shards together took a whole plan. See: docs/internals/try-search.md#shards
 
-#ifndef LIVE_SHARD_H_
-#define LIVE_SHARD_H_
+#ifndef TRY_SEARCH_SHARD_H_
+#define TRY_SEARCH_SHARD_H_
 
 #include <cstdint>
 #include <set>
 #include <string>
 
-#include "live/planner.h"
-#include "live/run.h"
+#include "try/sandbox/run.h"
+#include "try/search/planner.h"
 
-namespace live {
+namespace try_ {
 
 struct ShardOptions {
   uint32_t number = 1;  // From 1 to `count`.
@@ -42,6 +42,6 @@ class Shard {
   std::set<std::string> recurring_, taken_, left_;
 };
 
-}  // namespace live
+}  // namespace try_
 
-#endif  // LIVE_SHARD_H_
+#endif  // TRY_SEARCH_SHARD_H_

@@ -1,4 +1,4 @@
-#include "live/system.h"
+#include "try/search/system.h"
 
 #include <utility>
 
@@ -6,9 +6,9 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "base/hash.h"
-#include "live/targets.h"
+#include "try/search/targets.h"
 
-namespace live {
+namespace try_ {
 namespace {
 
 constexpr uint32_t kCrashCost = 1;
@@ -51,7 +51,7 @@ System::System(Runner& runner, SnapshotStore& snapshots, Oracle& oracle, const R
 
 // The key also covers the properties of a history that change the planner's choice of faults.
 System::State System::StateOf(History history) {
-  const model::Key128 key = oracle_.KeyOf(history);
+  const engine::Key128 key = oracle_.KeyOf(history);
   const base::Hash128 hash = base::Hasher()
                                  .Hash({key.hi, key.lo})
                                  .Bool(history.empty())
@@ -76,7 +76,7 @@ void System::Expect(const State& state, uint32_t faults, uint32_t faults_left) {
 }
 
 std::optional<System::State> System::Execute(const State& state, const Step& step,
-                                             model::StepRun<State>& run) {
+                                             engine::StepRun<State>& run) {
   const bool is_reference = state.history.empty() && run.faults() == 0 && !step.request.old_version;
   if (!is_reference && is_out_of_time_()) {
     Skip(state.history, step.request);
@@ -156,14 +156,14 @@ std::optional<Segment> System::RunUntilFired(const History& before, RunRequest r
 }
 
 // Offers the crash that ends `history`, and returns whether it leads to a new state.
-bool System::Offer(const History& history, model::StepRun<State>& run) {
+bool System::Offer(const History& history, engine::StepRun<State>& run) {
   const State state = StateOf(history);
   run.CrashPoint(
       {.faults = kCrashCost}, [&] { return state; }, [&] { return history.back().crash_text; });
   return offered_.insert(state.key).second;
 }
 
-void System::OfferCrashes(History history, model::StepRun<State>& run) {
+void System::OfferCrashes(History history, engine::StepRun<State>& run) {
   const Segment whole = history.back();
   // The oracle does not compare states after this fault, so a restart would check nothing.
   if (whole.request.fault.kind == Fault::Kind::kPausedLeader) return;
@@ -179,7 +179,7 @@ void System::OfferCrashes(History history, model::StepRun<State>& run) {
 
 // Crashes the controller again while it recovers. Concurrent writes and restart counters make most
 // of these states distinct, so each write is sampled to keep the number of runs linear.
-void System::OfferSecondCrashes(History history, model::StepRun<State>& run) {
+void System::OfferSecondCrashes(History history, engine::StepRun<State>& run) {
   const Segment whole = history.back();
   const std::vector<WriteTarget> targets = TargetsOf(*whole.record, snapshots_);
   for (const Segment& crash : CrashesOf(whole, snapshots_)) {
@@ -194,4 +194,4 @@ void System::OfferSecondCrashes(History history, model::StepRun<State>& run) {
   }
 }
 
-}  // namespace live
+}  // namespace try_

@@ -1,4 +1,4 @@
-// Presents a real controller to the model checker (model/engine) as a transition system.
+// Presents a real controller to the model checker (engine) as a transition system.
 //
 // A state is a history that ends in a crash. Histories with the same Oracle::KeyOf are merged. A
 // step runs the controller from the history's last snapshot, with at most one injected fault, and
@@ -7,8 +7,8 @@
 // Each fault has a cost that counts towards the search's fault bound. Crashes, SIGTERM and faults
 // at startup cost 1. The others cost 2, so the default bound does not combine them with a crash.
 
-#ifndef LIVE_SYSTEM_H_
-#define LIVE_SYSTEM_H_
+#ifndef TRY_SEARCH_SYSTEM_H_
+#define TRY_SEARCH_SYSTEM_H_
 
 #include <cstddef>
 #include <cstdint>
@@ -18,15 +18,15 @@
 #include <string>
 #include <vector>
 
-#include "live/cause.h"
-#include "live/oracles/oracle.h"
-#include "live/oracles/snapshot.h"
-#include "live/planner.h"
-#include "live/runner.h"
-#include "live/shard.h"
-#include "model/engine/system.h"
+#include "engine/system.h"
+#include "try/oracles/oracle.h"
+#include "try/oracles/snapshot.h"
+#include "try/sandbox/runner.h"
+#include "try/search/cause.h"
+#include "try/search/planner.h"
+#include "try/search/shard.h"
 
-namespace live {
+namespace try_ {
 
 // A planned fault that did not fire in any attempt, or did not fit in the time budget.
 struct UntestedFault {
@@ -44,16 +44,17 @@ struct SearchResults {
   std::vector<std::string> incomplete;  // The reasons why parts of the search were not executed.
 };
 
-// Implements the system interface documented in model/engine/system.h. Execute records results and
-// samples crash points, so each step may be executed only once; live/replayer.h repeats histories.
+// Implements the system interface documented in engine/system.h. Execute records results and
+// samples crash points, so each step may be executed only once; try/search/replayer.h repeats
+// histories.
 class System {
  public:
   struct State {
     History history;
-    model::Key128 key;
+    engine::Key128 key;
   };
   struct Step {
-    model::StepTraits traits;
+    engine::StepTraits traits;
     RunRequest request;
   };
 
@@ -64,11 +65,11 @@ class System {
          SearchResults& results);
 
   std::vector<State> Initial() { return {StateOf({})}; }
-  model::Key128 Key(const State& state) { return state.key; }
+  engine::Key128 Key(const State& state) { return state.key; }
   void Steps(const State& state, std::vector<Step>& steps);
   std::string Label(const State&, const Step& step) { return LabelOf(step.request); }
-  std::optional<State> Execute(const State& state, const Step& step, model::StepRun<State>& run);
-  model::StateStatus Check(const State&, model::Visit&) { return model::StateStatus::kOpen; }
+  std::optional<State> Execute(const State& state, const Step& step, engine::StepRun<State>& run);
+  engine::StateStatus Check(const State&, engine::Visit&) { return engine::StateStatus::kOpen; }
   void Expect(const State& state, uint32_t faults, uint32_t faults_left);
   size_t PropertyCount() { return 0; }
   size_t GoalCount() { return 0; }
@@ -77,9 +78,9 @@ class System {
   State StateOf(History history);
   std::optional<Segment> RunUntilFired(const History& before, RunRequest request);
   void Skip(const History& before, const RunRequest& request);
-  void OfferCrashes(History history, model::StepRun<State>& run);
-  void OfferSecondCrashes(History history, model::StepRun<State>& run);
-  bool Offer(const History& history, model::StepRun<State>& run);
+  void OfferCrashes(History history, engine::StepRun<State>& run);
+  void OfferSecondCrashes(History history, engine::StepRun<State>& run);
+  bool Offer(const History& history, engine::StepRun<State>& run);
 
   Runner& runner_;
   SnapshotStore& snapshots_;
@@ -90,13 +91,13 @@ class System {
   Shard& shard_;
   const std::function<bool()> is_out_of_time_;
   SearchResults& results_;
-  std::set<model::Key128> offered_;
+  std::set<engine::Key128> offered_;
   std::multiset<WriteTarget> second_crashes_;  // The write before each second crash so far.
 };
 
 // Returns the total cost of the faults and crashes in `history`.
 uint32_t FaultCostOf(const History& history);
 
-}  // namespace live
+}  // namespace try_
 
-#endif  // LIVE_SYSTEM_H_
+#endif  // TRY_SEARCH_SYSTEM_H_

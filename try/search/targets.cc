@@ -1,4 +1,4 @@
-#include "live/targets.h"
+#include "try/search/targets.h"
 
 #include <fnmatch.h>
 
@@ -7,7 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 
-namespace live {
+namespace try_ {
 namespace {
 
 // Returns the target without its step and occurrence.
@@ -141,4 +141,4 @@ bool EndsConverged(const Segment& segment) {
          segment.record->converged[segment.converged - 1].writes() == segment.writes;
 }
 
-}  // namespace live
+}  // namespace try_

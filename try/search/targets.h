@@ -1,17 +1,17 @@
 // Names the writes of a run in a way that is stable across executions, so that faults and schedules
 // can refer to them even if the controller reorders unrelated writes or generates names.
 
-#ifndef LIVE_TARGETS_H_
-#define LIVE_TARGETS_H_
+#ifndef TRY_SEARCH_TARGETS_H_
+#define TRY_SEARCH_TARGETS_H_
 
 #include <map>
 #include <string>
 #include <vector>
 
-#include "live/oracles/snapshot.h"
-#include "live/run.h"
+#include "try/oracles/snapshot.h"
+#include "try/sandbox/run.h"
 
-namespace live {
+namespace try_ {
 
 // Returns whether a fault or crash at `write` is worth testing: it changed the state, and is
 // neither periodic nor part of leader election.
@@ -45,6 +45,6 @@ std::vector<Segment> CrashesOf(const Segment& run, SnapshotStore& snapshots);
 // Returns whether `segment` ends at a convergence point.
 bool EndsConverged(const Segment& segment);
 
-}  // namespace live
+}  // namespace try_
 
-#endif  // LIVE_TARGETS_H_
+#endif  // TRY_SEARCH_TARGETS_H_

@@ -1,4 +1,4 @@
-#include "live/timeline.h"
+#include "try/search/timeline.h"
 
 #include <algorithm>
 #include <limits>
@@ -10,13 +10,13 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/string_view.h"
 #include "absl/strings/strip.h"
-#include "live/targets.h"
+#include "try/search/targets.h"
 
-namespace live {
+namespace try_ {
 namespace {
 
-using model::Event;
-using model::TimelineStep;
+using engine::Event;
+using engine::TimelineStep;
 
 constexpr size_t kOutputLinesMax = 8;
 
@@ -142,8 +142,8 @@ std::vector<HistoryStep> StepsOf(const History& history, SnapshotStore& snapshot
   return steps;
 }
 
-model::Timeline TimelineOf(const RunResult& result, SnapshotStore& snapshots) {
-  model::Timeline timeline;
+engine::Timeline TimelineOf(const RunResult& result, SnapshotStore& snapshots) {
+  engine::Timeline timeline;
   for (const HistoryStep& step : StepsOf(result.history, snapshots)) {
     TimelineStep& added = *timeline.add_steps();
     added.set_who(step.actor);
@@ -158,7 +158,7 @@ model::Timeline TimelineOf(const RunResult& result, SnapshotStore& snapshots) {
   if (timeline.steps().empty()) return timeline;
   TimelineStep& last = *timeline.mutable_steps(timeline.steps_size() - 1);
   for (const Difference& difference : result.differences) {
-    model::PropertyViolation* violation = last.add_violations();
+    engine::PropertyViolation* violation = last.add_violations();
     violation->set_text(absl::StrCat(difference.object, " ", Describe(difference)));
     violation->set_event(-1);
   }
@@ -171,4 +171,4 @@ std::vector<std::string> LastOutput(const RunResult& result) {
   return {lines.begin() + static_cast<std::ptrdiff_t>(from), lines.end()};
 }
 
-}  // namespace live
+}  // namespace try_

@@ -1,16 +1,16 @@
 // Converts a history of `stopgap try` into the timeline format that reports render.
 
-#ifndef LIVE_TIMELINE_H_
-#define LIVE_TIMELINE_H_
+#ifndef TRY_SEARCH_TIMELINE_H_
+#define TRY_SEARCH_TIMELINE_H_
 
 #include <string>
 #include <vector>
 
-#include "live/cause.h"
-#include "live/oracles/snapshot.h"
-#include "model/engine/timeline.pb.h"
+#include "engine/timeline.pb.h"
+#include "try/oracles/snapshot.h"
+#include "try/search/cause.h"
 
-namespace live {
+namespace try_ {
 
 // A start of the controller, one of its writes, consecutive writes of another actor, a convergence
 // point, or the end of a run that did not converge. Periodic writes are not steps.
@@ -29,11 +29,11 @@ struct HistoryStep {
 std::vector<HistoryStep> StepsOf(const History& history, SnapshotStore& snapshots);
 
 // Returns the steps of the result's history. Its differences are attached to the last one.
-model::Timeline TimelineOf(const RunResult& result, SnapshotStore& snapshots);
+engine::Timeline TimelineOf(const RunResult& result, SnapshotStore& snapshots);
 
 // Returns up to eight final lines of the controller's output in the history's last run.
 std::vector<std::string> LastOutput(const RunResult& result);
 
-}  // namespace live
+}  // namespace try_
 
-#endif  // LIVE_TIMELINE_H_
+#endif  // TRY_SEARCH_TIMELINE_H_

@@ -1,4 +1,4 @@
-#include "live/worker_pool.h"
+#include "try/search/worker_pool.h"
 
 #include <poll.h>
 
@@ -8,7 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/status_macros.h"
 
-namespace live {
+namespace try_ {
 namespace {
 
 // Time allowed beyond a run's timeout, for restoring a snapshot on a loaded machine.
@@ -297,4 +297,4 @@ void WorkerPool::Replace(Worker& worker, const std::string& reason) {
   if (opened_ && ++lost_in_a_row_ < kLostMax) Start(worker);
 }
 
-}  // namespace live
+}  // namespace try_

@@ -3,8 +3,8 @@
 // The search requests one run at a time and blocks on it, while the other workers execute
 // prefetched runs. The pool has no threads: it services all sandboxes from inside Open and Run.
 
-#ifndef LIVE_WORKER_POOL_H_
-#define LIVE_WORKER_POOL_H_
+#ifndef TRY_SEARCH_WORKER_POOL_H_
+#define TRY_SEARCH_WORKER_POOL_H_
 
 #include <csignal>
 #include <cstdint>
@@ -17,10 +17,10 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "live/runner.h"
-#include "live/sandbox_client.h"
+#include "try/sandbox/client.h"
+#include "try/sandbox/runner.h"
 
-namespace live {
+namespace try_ {
 
 struct WorkerPoolOptions {
   std::vector<std::string> sandbox;      // Program and arguments; the pool appends --directory.
@@ -108,6 +108,6 @@ class WorkerPool final : public Runner {
   uint32_t lost_in_a_row_ = 0;               // Sandboxes lost since one last opened.
 };
 
-}  // namespace live
+}  // namespace try_
 
-#endif  // LIVE_WORKER_POOL_H_
+#endif  // TRY_SEARCH_WORKER_POOL_H_

@@ -84,7 +84,7 @@ func (c *client) send(t *testing.T, message proto.Message) {
 	if q, ok := message.(*protocol.OpenRequest); ok {
 		if q.Assets = apiservertest.Assets(); q.RealHorizonMs == 0 {
 			if q.Clock = os.Getenv("STOPGAP_CLOCK"); q.Clock == "" {
-				t.Fatal("set STOPGAP_CLOCK to the output of //live/clock")
+				t.Fatal("set STOPGAP_CLOCK to the output of //try/clock")
 			}
 		}
 	}

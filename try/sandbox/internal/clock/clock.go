@@ -1,4 +1,4 @@
-// Package clock runs unmodified programs on a virtual clock. It is the client of live/clock, whose
+// Package clock runs unmodified programs on a virtual clock. It is the client of try/clock, whose
 // main.cc describes the protocol.
 //
 // Virtual time stands still between calls of Advance, so a slow machine cannot make a timer fire.

@@ -45,7 +45,7 @@ type fixture struct {
 func newFixture(t testing.TB) *fixture {
 	c, err := clock.Open(os.Getenv("STOPGAP_CLOCK"))
 	if err != nil {
-		t.Fatalf("STOPGAP_CLOCK must name a build of //live/clock that works here: %v", err)
+		t.Fatalf("STOPGAP_CLOCK must name a build of //try/clock that works here: %v", err)
 	}
 	c.Set(epoch)
 	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)

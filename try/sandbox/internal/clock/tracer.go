@@ -24,7 +24,7 @@ import (
 // longestJump keeps times in nanoseconds far from overflow.
 const longestJump = 10 * 365 * 24 * time.Hour
 
-// page has the layout of Page in live/clock/page.h. It stays mapped until this process exits.
+// page has the layout of Page in try/clock/page.h. It stays mapped until this process exits.
 type page struct {
 	monotonic, wallOffset, nextDeadline atomic.Int64
 }

@@ -111,7 +111,7 @@ func (e *Errors) Logged(line string) bool {
 	defer e.mu.Unlock()
 	switch {
 	case panicLine.MatchString(line):
-		e.keep("panic", "the controller panicked: "+line) // live/campaign.cc matches this prefix
+		e.keep("panic", "the controller panicked: "+line) // try/search/search.cc matches this prefix
 	case strings.Contains(line, "if kind is a CRD, it should be installed"): // a watch of controller-runtime
 		e.keep("watch", unservedReason(line))
 	case isError(line):

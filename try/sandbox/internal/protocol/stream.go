@@ -1,4 +1,4 @@
-// Package protocol holds the messages generated from live/sandbox.proto, and reads and writes them
+// Package protocol holds the messages generated from try/sandbox/sandbox.proto, and reads and writes them
 // as JSON lines.
 package protocol
 

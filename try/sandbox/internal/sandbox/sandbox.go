@@ -1,4 +1,4 @@
-// Package sandbox implements the server side of live/sandbox.proto. It sets up the control plane
+// Package sandbox implements the server side of try/sandbox/sandbox.proto. It sets up the control plane
 // and the initial objects, and then executes runs (see run.go): it restores a snapshot, starts the
 // controller, and applies each workload step once the system has converged.
 package sandbox

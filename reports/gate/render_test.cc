@@ -7,14 +7,15 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "reports/causes.h"
+#include "reports/gate/causes.h"
+#include "reports/gate/result.h"
+#include "reports/gate/summarize.h"
 #include "reports/render/ci.h"
 #include "reports/render/json.h"
 #include "reports/render/page.h"
 #include "reports/render/terminal.h"
 #include "reports/render/timeline.h"
 #include "reports/result.h"
-#include "reports/summarize.h"
 #include "reports/tables/coverage.h"
 #include "reports/test_util.h"
 
