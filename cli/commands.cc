@@ -57,7 +57,7 @@ struct Dispatcher {
     return options.config.empty() ? try_::RunTry(options) : try_::RunProject(options);
   }
   ExitCode operator()(const gate::GateOptions& options) const { return gate::RunGate(options); }
-  ExitCode operator()(const gate::MergeOptions& options) const {
+  ExitCode operator()(const reports::MergeOptions& options) const {
     if (try_::IsProjectShard(options.files[0])) return try_::RunProjectMerge(options);
     return try_::IsTryResult(options.files[0]) ? try_::RunTryMerge(options)
                                                : gate::RunMerge(options);

@@ -178,7 +178,7 @@ TEST(CoverageTest, ListsWritesAndRulesOfTheScenariosAskedFor) {
 }
 
 TEST(CoverageTest, TheExemptionsOfTheTreeCanBeRead) {
-  const auto exemptions = ReadExemptions();
+  const auto exemptions = gate::ReadExemptions();
   ASSERT_TRUE(exemptions.ok()) << exemptions.status();
   EXPECT_GT(exemptions->count({"record-before-acting", "schema"}), 0u);
 }
@@ -204,7 +204,7 @@ TEST(SafetyStateTest, PrintsTheTableThatIsCheckedIn) {
   const std::string printed = Printed([] {
     EXPECT_EQ(SafetyState({"--scenario", "migration-always", "--quiet"}), base::kExitOk);
   });
-  EXPECT_EQ(DriftFrom("gate/safety-state.md", printed, "safety-state"), "");
+  EXPECT_EQ(gate::DriftFrom("gate/safety-state.md", printed, "safety-state"), "");
 }
 
 TEST(GuaranteesTest, NamesTheScenariosThatProveAPromise) {

@@ -407,7 +407,7 @@ void AddMerge(CLI::App& root, Invocation& parsed) {
       root, "merge", "Combine the shards of gate or try into one report",
       {"All shards must come from the same binary and flags. Exit codes: as for `stopgap gate` "
        "or `stopgap try`."});
-  auto& options = Bind<gate::MergeOptions>(app, parsed);
+  auto& options = Bind<reports::MergeOptions>(app, parsed);
   app.add_option("FILE", options.files, "Output of gate or try with `--shard K/N --json FILE`")
       ->required();
   AddOutputs(app, options.outputs, options.schedule_dir);

@@ -82,7 +82,7 @@ absl::StatusOr<reports::GateReport> ReadCompatibleGateReport(const std::string& 
   return base::UsageError(file, ": was written by a build that checks different properties");
 }
 
-absl::StatusOr<int> RunMerge(const MergeOptions& options) {
+absl::StatusOr<int> RunMerge(const reports::MergeOptions& options) {
   RETURN_IF_ERROR(reports::CheckOutputs(options.outputs, options.files));
   std::map<uint32_t, reports::GateReport> shards;
   for (const std::string& file : options.files) RETURN_IF_ERROR(AddShard(file, shards));

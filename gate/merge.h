@@ -14,7 +14,7 @@ namespace gate {
 
 // Reports the shards as one gate run and returns its exit code. Missing shards make the result
 // incomplete. Returns an error for unreadable, duplicate or incompatible shards.
-absl::StatusOr<int> RunMerge(const MergeOptions& options);
+absl::StatusOr<int> RunMerge(const reports::MergeOptions& options);
 
 // Reads a file written by `gate --json`. Errors: as base::ReadFile, and InvalidArgument if it is
 // not a gate result of the current version.

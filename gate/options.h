@@ -45,12 +45,6 @@ struct GateOptions {
   bool no_journal = false;
 };
 
-struct MergeOptions {
-  std::vector<std::string> files;
-  std::string schedule_dir = reports::kDefaultScheduleDir;
-  reports::OutputFiles outputs;
-};
-
 struct ReplayOptions {
   std::string file;
   std::string design;  // Overrides the schedule's design.

@@ -699,9 +699,9 @@ absl::StatusOr<ReplayResult> ReplaySchedule(const LoadedScenario& scenario,
       other && !followed.divergence && *other < replayed.steps.size()) {
     result.warnings.push_back(
         At(file, file.entry_lines[*other],
-           absl::StrCat(
-               "entry ", *other, " leads to a different state than recorded: ",
-               replay_diff::PartsDiffer(schedule.parts[*other], replayed.steps[*other].parts))));
+           absl::StrCat("entry ", *other, " leads to a different state than recorded: ",
+                        engine::replay_diff::PartsDiffer(schedule.parts[*other],
+                                                         replayed.steps[*other].parts))));
   }
   if (request.step && replayed.last() != nullptr) result.view = DescribeView(*replayed.last());
   return result;

@@ -18,6 +18,12 @@ struct OutputFiles {
   std::string json, junit, sarif, summary, html;
 };
 
+struct MergeOptions {
+  std::vector<std::string> files;
+  std::string schedule_dir = kDefaultScheduleDir;
+  OutputFiles outputs;
+};
+
 // Checks the output paths, so that a command can fail before a long search. Returns an error if
 // one is not writable, is named twice or is among `other_files`, or if --json would overwrite a
 // file that is not JSON.

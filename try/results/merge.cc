@@ -28,7 +28,7 @@ namespace {
 
 using reports::CauseReport;
 using Findings = google::protobuf::RepeatedPtrField<CauseReport>;
-using Lines = google::protobuf::RepeatedPtrField<std::string>;
+using Texts = google::protobuf::RepeatedPtrField<std::string>;
 using Shards = std::vector<ShardFile>;
 
 const reports::CampaignShard& ShardOf(const ShardFile& file) {
@@ -39,7 +39,7 @@ std::string ShardPrefix(const ShardFile& file) {
   return absl::StrCat("shard ", ShardOf(file).number(), "/", ShardOf(file).count(), ": ");
 }
 
-void AddLine(const std::string& line, Lines& lines) {
+void AddLine(const std::string& line, Texts& lines) {
   if (!absl::c_linear_search(lines, line)) *lines.Add() = line;
 }
 
@@ -85,7 +85,7 @@ bool IsSimpler(const CauseReport& a, const CauseReport& b) {
 
 // Adds the schedules of `other` to those that show `finding`.
 void Absorb(const CauseReport& other, CauseReport& finding) {
-  Lines triggers = finding.other_triggers();
+  Texts triggers = finding.other_triggers();
   triggers.MergeFrom(other.other_triggers());
   if (other.injected_faults_size() == 1 && other.seen_in(0) != finding.seen_in(0))
     *triggers.Add() = other.injected_faults(0);
@@ -366,7 +366,7 @@ bool IsTryResult(const std::string& file) {
   return result.ok() && result->command() == "stopgap try";
 }
 
-absl::StatusOr<int> RunTryMerge(const MergeOptions& options) {
+absl::StatusOr<int> RunTryMerge(const reports::MergeOptions& options) {
   RETURN_IF_ERROR(reports::CheckOutputs(options.outputs, options.files));
   RETURN_IF_ERROR(base::CheckWritableDirectory(options.schedule_dir));
   Shards shards;

@@ -32,7 +32,7 @@ bool IsTryResult(const std::string& file);
 
 // Merges the files, saves the schedules, prints and writes the reports, and returns the exit code
 // of `try`. Errors: those of MergeShards; unusable paths.
-absl::StatusOr<int> RunTryMerge(const MergeOptions& options);
+absl::StatusOr<int> RunTryMerge(const reports::MergeOptions& options);
 
 }  // namespace try_
 

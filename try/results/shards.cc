@@ -87,7 +87,7 @@ bool IsProjectShard(const std::string& file) {
   return At(ReadJsonFile(file), {"workloads"}).is_object();
 }
 
-absl::StatusOr<int> RunProjectMerge(const MergeOptions& options) {
+absl::StatusOr<int> RunProjectMerge(const reports::MergeOptions& options) {
   RETURN_IF_ERROR(reports::CheckOutputs(options.outputs, options.files));
   RETURN_IF_ERROR(base::CheckWritableDirectory(options.schedule_dir));
   ASSIGN_OR_RETURN(std::vector<WorkloadResult> workloads, MergeWorkloads(options.files));

@@ -27,7 +27,7 @@ bool IsProjectShard(const std::string& file);
 
 // Like RunTryMerge, for such files. Errors: also InvalidArgument if the files differ in their
 // workloads, or if one lacks the result of a workload.
-absl::StatusOr<int> RunProjectMerge(const MergeOptions& options);
+absl::StatusOr<int> RunProjectMerge(const reports::MergeOptions& options);
 
 }  // namespace try_
 
