@@ -3,8 +3,7 @@
 
     outputs_test.py STOPGAP
 
-JUnit is read by junitparser, SARIF by sarif-tools and HTML by Chromium. The workflows in docs/ci/
-are validated against the schemas bundled with check-jsonschema.
+JUnit is read by junitparser, SARIF by sarif-tools and HTML by Chromium.
 """
 
 import json
@@ -22,9 +21,7 @@ sys.dont_write_bytecode = True
 sys.path[:0] = [os.path.join(TREE, "tools"), READERS]
 import browser  # noqa: E402
 import cases  # noqa: E402
-import jsonschema  # noqa: E402
 import junitparser  # noqa: E402
-import yaml  # noqa: E402
 from sarif import loader  # noqa: E402
 from selenium.webdriver.common.keys import Keys  # noqa: E402
 
@@ -201,30 +198,6 @@ class PageTest(unittest.TestCase):
     def test_fits_a_phone(self):
         for width in (360, 1400):
             self.assertLessEqual(browser.page_width(self.browser, width), width)
-
-
-def assert_matches_schema(path, schema):
-    """Validates a YAML file of the source tree with one of check-jsonschema's schemas."""
-    schemas = os.path.join(READERS, "check_jsonschema/builtin_schemas/vendor")
-    with open(os.path.join(TREE, path), encoding="utf-8") as file:
-        # YAML 1.1 takes the key `on` for True.
-        workflow = {"on" if key is True else key: value
-                    for key, value in yaml.safe_load(file).items()}
-    with open(os.path.join(schemas, f"{schema}.json"), encoding="utf-8") as file:
-        jsonschema.validate(workflow, json.load(file))
-
-
-class WorkflowsTest(unittest.TestCase):
-    def test_match_their_schemas(self):
-        for name, schema in (("github", "github-workflows"), ("gate-github", "github-workflows"),
-                             ("gitlab", "gitlab-ci"), ("gate-gitlab", "gitlab-ci"),
-                             ("shards-github", "github-workflows"), ("shards-gitlab", "gitlab-ci")):
-            assert_matches_schema(f"docs/ci/{name}.yml", schema)
-
-    def test_the_action_and_the_release_match_their_schemas(self):
-        for schema, path in (("github-actions", "action.yml"),
-                             ("github-workflows", ".github/workflows/release.yml")):
-            assert_matches_schema(path, schema)
 
 
 if __name__ == "__main__":

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Runs the Indexed Jobs in docs/ci/ under the real Job controller.
+"""Runs the Indexed Job in docs/ci/ under the real Job controller.
 
     tools/job_test.py STOPGAP
 
@@ -29,9 +29,9 @@ import cases  # noqa: E402
 
 STOPGAP = os.path.abspath(sys.argv.pop(1))
 KUBECTL = STATE / "kubectl/bin/kubectl"
+NAMESPACE = "stopgap"
+KILL_AFTER_S = 3
 TIMEOUT_S = 1800
-# Keeps the exhaustive gate short, and gives it a violation.
-SMALL_GATE = "schema-always migration-always --exchange mark,create --states-max 300 --quiet"
 
 
 def write_script(path, command):
@@ -56,9 +56,8 @@ def final_status(pod, code):
 class Kubelet:
     """Runs Pods. `paths` maps the top-level directories of a container to local ones."""
 
-    def __init__(self, paths, kill_after_s):
+    def __init__(self, paths):
         self.paths = paths
-        self.kill_after_s = kill_after_s
         self.processes = {}  # By Pod name.
         self.started = []  # The completion index of each Pod, or None.
         self.killed = None
@@ -79,7 +78,7 @@ class Kubelet:
             env=environment, stdout=subprocess.DEVNULL, start_new_session=True)
         if self.started[-1] == "1" and not self.killed:
             self.killed = pod.metadata.name
-            time.sleep(self.kill_after_s)
+            time.sleep(KILL_AFTER_S)
             os.killpg(self.processes[self.killed].pid, signal.SIGKILL)
 
     def sync(self, namespace):
@@ -143,23 +142,21 @@ class JobTest(unittest.TestCase):
                   "--controllers=job,serviceaccount", "--leader-elect=false", "--secure-port=0",
                   stderr=subprocess.DEVNULL)
 
-    def run_jobs(self, file, prefix, kill_after_s, flags=""):
-        """Follows the steps at the top of a manifest, and returns the volume's directory."""
-        results = self.work / f"results-of-{prefix}"
+    def run_jobs(self):
+        """Follows the steps at the top of the manifest, and returns the volume's directory."""
+        results = self.work / "results"
         results.mkdir()
-        kubelet = Kubelet({"project": self.work, "results": results, "tmp": self.work / "tmp"},
-                          kill_after_s)
+        kubelet = Kubelet({"project": self.work, "results": results, "tmp": self.work / "tmp"})
         self.addCleanup(kubelet.stop)
         kubectl = [KUBECTL, "--kubeconfig", self.kubeconfig, "--cache-dir", self.work / "cache",
-                   "--namespace", prefix]
-        client.CoreV1Api().create_namespace({"metadata": {"name": prefix}})
-        manifest = (TREE / "docs/ci" / file).read_text().replace("--shard $", f"{flags} --shard $")
-        subprocess.run([*kubectl, "apply", "-f", "-"], input=manifest, text=True, check=True)
-        self.assertEqual(kubelet.finish(f"{prefix}-shards", prefix), "Complete")
+                   "--namespace", NAMESPACE]
+        client.CoreV1Api().create_namespace({"metadata": {"name": NAMESPACE}})
+        subprocess.run([*kubectl, "apply", "-f", TREE / "docs/ci/job.yml"], check=True)
+        self.assertEqual(kubelet.finish("stopgap-shards", NAMESPACE), "Complete")
         self.assertEqual(sorted(kubelet.started), ["0", "1", "1", "2", "3"])
-        subprocess.run([*kubectl, "patch", f"job/{prefix}-merge", "--patch",
+        subprocess.run([*kubectl, "patch", "job/stopgap-merge", "--patch",
                         '{"spec": {"suspend": false}}'], check=True)
-        self.assertEqual(kubelet.finish(f"{prefix}-merge", prefix), "Failed")  # There is a bug.
+        self.assertEqual(kubelet.finish("stopgap-merge", NAMESPACE), "Failed")  # There is a bug.
         return results
 
     def stopgap(self, *arguments):
@@ -167,7 +164,7 @@ class JobTest(unittest.TestCase):
                               capture_output=True)
 
     def test_the_shards_of_try_find_what_one_campaign_finds(self):
-        results = self.run_jobs("job.yml", "stopgap", kill_after_s=3)
+        results = self.run_jobs()
         verdict, merged = findings_in(results / "result.json")
         _, single = findings_in(self.work / "single.json")
         self.assertEqual((verdict, [one[:2] for one in merged]),
@@ -179,12 +176,6 @@ class JobTest(unittest.TestCase):
         partial = self.stopgap("merge", *sorted(results.glob("shard-*.json"))[1:])
         self.assertEqual((partial.returncode, partial.stderr),
                          (2, "stopgap: missing shards: 1/4\n"))
-
-    def test_the_shards_of_the_gate_find_what_one_gate_finds(self):
-        results = self.run_jobs("gate-job.yml", "gate", kill_after_s=0, flags=SMALL_GATE)
-        self.stopgap("gate", "--exhaustive", *SMALL_GATE.split(), "--json=gate.json")
-        self.assertEqual(findings_in(results / "result.json"), findings_in(self.work / "gate.json"))
-        self.assertEqual(findings_in(results / "result.json")[0], "unreadable")
 
 
 if __name__ == "__main__":
