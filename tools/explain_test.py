@@ -4,7 +4,6 @@
 import io
 import os
 import pathlib
-import re
 import sys
 import tempfile
 import unittest

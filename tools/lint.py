@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
-"""Checks forbidden APIs, include direction, terminology, documentation links and formatting.
+"""Checks forbidden APIs, include direction, terminology, documentation links and formatting, and
+runs ShellCheck and Ruff.
 
     tools/lint.py           prints each finding as `file:line: message`; exits with 1 if any
 
@@ -12,7 +13,6 @@ import collections
 import itertools
 import os
 import re
-import shutil
 import subprocess
 import sys
 import tomllib
@@ -43,7 +43,9 @@ ALLOWED_INCLUDES = {
 # The code that the gate's results depend on, which must be deterministic and silent.
 SIMULATION = ("engine", "examples", "lifecycle", "model", "sim", "reports/gate", "reports/tables")
 DIRECTORIES = tuple(dict.fromkeys(directory.split("/")[0] for directory in ALLOWED_INCLUDES))
-RETIRED_TERMS = os.path.join(os.path.dirname(os.path.realpath(__file__)), "retired_terms.toml")
+# Bazel runs a symlink to this file; resolve it to find the source tree.
+TREE = os.path.dirname(os.path.dirname(os.path.realpath(__file__)))
+RETIRED_TERMS = os.path.join(TREE, "tools/retired_terms.toml")
 # These files have to quote retired terms.
 QUOTES_RETIRED_TERMS = ("CHANGELOG.md", "tools/retired_terms.toml")
 COLUMNS = 100
@@ -70,6 +72,10 @@ class File:
     @property
     def is_cpp(self):
         return self.name.endswith((".h", ".cc"))
+
+    @property
+    def is_shell(self):
+        return re.fullmatch(r"#!/bin/(ba)?sh", self.lines[0]) is not None
 
     @property
     def is_prose(self):
@@ -193,9 +199,9 @@ def opening_comments(files):
 
 
 def line_lengths(files):
-    """Lines fit in 100 columns, unless they are a single token."""
+    """Lines fit in 100 columns, unless they are a single token. Ruff checks Python."""
     for file in files:
-        exempt = file.is_prose or file.name.endswith(UNWRAPPED)
+        exempt = file.is_prose or file.name.endswith((".py", *UNWRAPPED))
         # Prose is exempt because of tables, diagrams and program output.
         for index, line in enumerate(() if exempt else file.lines):
             unbreakable = re.match(r"\s*(#include|#ifndef|#define|//|# )?\s*\S+$", line)
@@ -433,23 +439,39 @@ def links_resolve(files):
                     yield Finding(file.path, index + 1, f"dead link: {target}")
 
 
-def formatting(files, root):
-    """Every C++ file is formatted with clang-format."""
-    paths = [file.path for file in files if file.is_cpp]
+def _findings_of(command, paths, root):
+    """Runs a program that prints `path:line:column: message` and fails if it finds something."""
     if not paths:
-        return
-    if not shutil.which("clang-format"):
-        yield Finding(".clang-format", 1, "clang-format is missing: run tools/install test")
-        return
-    run = subprocess.run(["clang-format", "--dry-run", "--Werror", "--ferror-limit=1", *paths],
-                         cwd=root, stderr=subprocess.PIPE, text=True, check=False)
-    seen = set()
-    for path, line in re.findall(r"^(\S+?):(\d+):\d+: error:", run.stderr, re.MULTILINE):
-        if path not in seen:
-            seen.add(path)
-            yield Finding(path, int(line), f"run clang-format -i {path}")
+        return []
+    try:
+        run = subprocess.run([*command, *paths], cwd=root, stdout=subprocess.PIPE,
+                             stderr=subprocess.STDOUT, text=True, check=False)
+    except FileNotFoundError:
+        return [Finding(command[0], 1, "missing; run tools/install test")]
+    if run.returncode == 0:
+        return []
+    found = re.findall(r"^(\S+?):(\d+):\d+: (.*)", run.stdout, re.MULTILINE)
+    return ([Finding(path, int(line), message) for path, line, message in found]
+            or [Finding(command[0], 1, run.stdout)])
 
 
+def formatting(files, root):
+    return _findings_of(["clang-format", "--dry-run", "--Werror", "--ferror-limit=1"],
+                        [file.path for file in files if file.is_cpp], root)
+
+
+def shellcheck(files, root):
+    return _findings_of(["shellcheck", "--format=gcc"],
+                        [file.path for file in files if file.is_shell], root)
+
+
+def ruff(files, root):
+    return _findings_of([os.path.join(TREE, ".stopgap/ruff/bin/ruff"), "check", "--no-cache",
+                         "--output-format=concise"],
+                        [file.path for file in files if file.name.endswith(".py")], root)
+
+
+PROGRAMS = (formatting, shellcheck, ruff)
 LAYOUT = (include_guards, opening_comments, line_lengths, hash_iteration, string_pointer_members,
           include_direction, api_server_is_generic, checks_are_independent,
           retired_terms, tests_are_built,
@@ -458,11 +480,11 @@ LAYOUT = (include_guards, opening_comments, line_lengths, hash_iteration, string
 
 
 def check(files, root=None):
-    """Returns (name, findings) for every rule. Formatting needs the files on disk, under `root`."""
+    """Returns (name, findings) for every rule. PROGRAMS need the files on disk, under `root`."""
     results = [(rule.name, list(rule.check(files))) for rule in PATTERN_RULES]
     results += [(rule.__name__, list(rule(files))) for rule in LAYOUT]
     if root is not None:
-        results.append(("formatting", list(formatting(files, root))))
+        results += [(program.__name__, program(files, root)) for program in PROGRAMS]
     return results
 
 
@@ -488,13 +510,11 @@ def _is_checked(path):
     extension = os.path.splitext(path)[1]
     return extension in (".h", ".cc", ".proto", ".bazel", ".bzl", ".sh", ".py", ".md", ".toml",
                          ".textproto", *UNWRAPPED) or (
-        extension == "" and path.startswith(("tools/", ".ci/")))
+        extension == "" and path.startswith(("tools/", ".ci/", "operator/example/")))
 
 
 def main():
-    # Bazel runs a symlink to this file; resolve it to find the source tree.
-    root = os.path.dirname(os.path.dirname(os.path.realpath(__file__)))
-    results = check(read_tree(root), root)
+    results = check(read_tree(TREE), TREE)
     for _, findings in results:
         for finding in findings:
             print(f"{finding.path}:{finding.line}: {finding.message}")

@@ -2,7 +2,9 @@
 """Tests that each rule in lint.py reports violations and accepts similar valid code."""
 
 import os
+import shutil
 import sys
+import tempfile
 import unittest
 
 sys.dont_write_bytecode = True
@@ -188,6 +190,27 @@ class DependencyTest(unittest.TestCase):
         self.assertEqual(broken_rules(("sim/apiserver/admit.cc", line)),
                          ["api_server_is_generic"])
         self.assertEqual(broken_rules(("sim/watch.cc", line)), [])
+
+
+class ProgramsTest(unittest.TestCase):
+    def findings(self, program, path, text):
+        """Runs the program on one file, with this tree's configuration."""
+        root = self.enterContext(tempfile.TemporaryDirectory())
+        for name in (".clang-format", ".shellcheckrc", "ruff.toml"):
+            shutil.copy(os.path.join(lint.TREE, name), root)
+        with open(os.path.join(root, path), "w", encoding="utf-8") as file:
+            file.write(text)
+        return [(one.path, one.line) for one in program([lint.File(path, text)], root)]
+
+    def test_each_finds_a_defect_and_accepts_its_fix(self):
+        for program, path, bad, good in (
+                (lint.formatting, "a.cc", "int a;\nint  b;\n", "int a;\nint b;\n"),
+                (lint.shellcheck, "a", "#!/bin/bash\nrm $1\n", '#!/bin/bash\nrm "$1"\n'),
+                (lint.ruff, "a.py", "one = 1\nprint(two)\n", "one = 1\nprint(one)\n"),
+                (lint.ruff, "a.py", "\n#" + " a" * 50 + "\n", "\n#" + " a" * 49 + "\n")):
+            with self.subTest(bad):
+                self.assertEqual(self.findings(program, path, bad), [(path, 2)])
+                self.assertEqual(self.findings(program, path, good), [])
 
 
 class RetiredTermsTest(unittest.TestCase):
