@@ -144,8 +144,6 @@ PATTERN_RULES = (
          "addresses change with every run; key by a name or an index"),
     Rule("address-printed", r'"[^"]*%p', "addresses change with every run; print a name",
          raw=True),
-    Rule("padding", r"\bmemcmp\s*\(\s*&",
-         "padding changes with every run; compare field by field"),
     Rule("proto-bytes", r"\b\w*DebugString\s*\(|\bSerialize(?:Partial)?(?:As|To)\w+\s*\(",
          "output is not canonical; use the canonical encoder or printer",
          lambda file: _library(file) and _simulation(file)),
@@ -165,8 +163,6 @@ PATTERN_RULES = (
     Rule("standard-output", r"\bstd::cout\b|(?<!\w)printf\s*\(|(?<!\w)puts\s*\("
          r"|\bfprintf\s*\(\s*stdout", "libraries return values; only main prints",
          lambda file: _library(file) and _simulation(file) and file.name != "main.cc"),
-    Rule("pragma-once", r"#pragma once", "use an include guard named after the path"),
-    Rule("using-namespace", r"\busing namespace\b", "use a using-declaration or qualify the name"),
     Rule("later", r"\b(?:TODO|FIXME|XXX)\b", "fix it, or document the limitation",
          lambda file: file.name != "lint.py" and file.name != "lint_test.py", raw=True),
     Rule("codes",

@@ -8,6 +8,7 @@ pip and id on PATH.
 import gzip
 import json
 import os
+import re
 import shutil
 import stat
 import subprocess
@@ -464,17 +465,24 @@ class NightlyTest(ScriptTestCase):
         shutil.copy(os.path.join(TREE, "tools/nightly"), os.path.join(self.clone, "tools"))
         for name in ("stopgap", "tools/test", "tools/go", "tools/mutants.py",
                      "tools/mutation_score.py", "tools/same_bytes", "try/cases/cases_test.py",
-                     "tools/job_test.py", "try/project_test.py"):
+                     "tools/job_test.py", "try/project_test.py", "tools/tidy.py",
+                     "tools/tidy_test.py"):
             self.write(f"a clone/{name}", '#!/bin/bash\necho "$*" >>"$LOG/stages"\n'
                                           '[[ ! $* =~ -race|older$|exchanged ]]\n')
             os.chmod(os.path.join(self.clone, name), 0o755)
 
     def test_a_failed_stage_fails_the_run_without_stopping_the_others(self):
         run = self.run_script("tools/nightly", "--seed", "7", "--mutants", "3")
-        self.assertEqual((run.returncode, run.out.count(" passed ")), (1, 13))
+        stages = self.run_script("tools/nightly", "--list").out.split()
+        self.assertEqual((run.returncode, run.out.count(" passed ")), (1, len(stages) - 1))
         self.assertIn("race FAILED", run.out)
-        self.assertIn("RC_PARAMS=seed=7 ", self.calls("stages")[3])
-        self.assertEqual(self.calls("stages")[5], "--seed 7 --sample 3")
+        self.assertIn("RC_PARAMS=seed=7 ", "".join(self.calls("stages")))
+        self.assertIn("--seed 7 --sample 3", self.calls("stages"))
+
+    def test_the_list_has_the_stages_of_the_help(self):
+        described = self.run_script("tools/nightly", "--help").out.partition("Stages")[2]
+        self.assertEqual(self.run_script("tools/nightly", "--list").out.split(),
+                         re.findall(r"^  (\w+)", described, re.MULTILINE))
 
     def test_only_the_named_stages_run(self):
         self.assertEqual(self.run_script("tools/nightly", "pairs").returncode, 0)
