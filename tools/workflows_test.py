@@ -5,8 +5,12 @@ The schemas are those bundled with check-jsonschema. tools/job_test.py runs the 
 """
 
 import json
+import os
 import pathlib
+import re
+import subprocess
 import sys
+import tempfile
 import unittest
 
 import jsonschema
@@ -42,6 +46,17 @@ class SchemaTest(unittest.TestCase):
         workflow = load(TREE / "docs/ci/github.yml")
         workflow["jobs"]["crash-test"]["timeout"] = 15
         self.assertRaises(jsonschema.ValidationError, validate, workflow, "github-workflows")
+
+
+class NightlyTest(unittest.TestCase):
+    def test_the_matrix_has_every_stage(self):
+        step = load(WORKFLOWS / "nightly.yml")["jobs"]["list"]["steps"][-1]
+        with tempfile.NamedTemporaryFile("r") as output:
+            subprocess.run(["bash", "-ec", step["run"]], cwd=TREE, check=True,
+                           env=dict(os.environ, GITHUB_OUTPUT=output.name))
+            matrix = json.loads(output.read().removeprefix("stages="))
+        self.assertIn("race", matrix)
+        self.assertEqual(matrix, re.findall(r"stage_(\w+)", (TREE / "tools/nightly").read_text()))
 
 
 if __name__ == "__main__":

@@ -1,0 +1,42 @@
+# Runs each stage of tools/nightly on a machine of its own.
+name: nightly
+on:
+  schedule:
+    - cron: "17 2 * * *"
+  workflow_dispatch:
+permissions:
+  contents: read
+jobs:
+  list:
+    runs-on: ubuntu-latest
+    timeout-minutes: 5
+    outputs:
+      stages: ${{ steps.list.outputs.stages }}
+    steps:
+      - uses: actions/checkout@v4
+      - id: list
+        run: |
+          stages=$(tools/nightly --list | sed 's/.*/"&"/' | paste --serial --delimiters=,)
+          echo "stages=[$stages]" >>"$GITHUB_OUTPUT"
+  stage:
+    needs: list
+    strategy:
+      fail-fast: false
+      matrix:
+        stage: ${{ fromJSON(needs.list.outputs.stages) }}
+    runs-on: ubuntu-latest
+    container:
+      image: debian:12
+      options: --privileged --init  # The tests create namespaces, and trace and orphan processes.
+    timeout-minutes: 360
+    steps:
+      - run: apt-get update && apt-get install --yes git ca-certificates python3
+      - uses: actions/checkout@v4
+      - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - run: tools/nightly ${{ matrix.stage }}
+      - uses: actions/upload-artifact@v4
+        if: failure()
+        with:
+          name: schedules-${{ matrix.stage }}
+          path: schedules/
+          if-no-files-found: ignore
