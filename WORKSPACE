@@ -1,6 +1,52 @@
-# The build downloads nothing: all libraries are Debian 12 packages (see tools/install). Bazel 4.2
-# itself requires the three repositories below.
+# The build downloads nothing: all libraries are system packages (see tools/install).
 workspace(name = "stopgap")
+
+load("//third_party:pkg_config.bzl", "pkg_config")
+
+pkg_config(
+    name = "absl",
+    modules = [
+        "absl_cord",
+        "absl_flat_hash_map",
+        "absl_flat_hash_set",
+        "absl_statusor",
+        "absl_str_format",
+        "absl_strings",
+        "absl_time",
+    ],
+)
+
+# Linked statically, because reflection calls are frequent and slower through the PLT.
+pkg_config(
+    name = "protobuf",
+    archives = ["protobuf"],
+    modules = ["protobuf"],
+)
+
+pkg_config(
+    name = "gtest",
+    modules = [
+        "gtest_main",
+        "gmock",
+    ],
+)
+
+[
+    pkg_config(
+        name = name,
+        modules = [module],
+    )
+    for name, module in (
+        ("crypto", "libcrypto"),
+        ("curl", "libcurl"),
+        ("httplib", "cpp-httplib"),
+        ("libpq", "libpq"),
+        ("prometheus", "prometheus-cpp-core"),
+        ("yaml_cpp", "yaml-cpp"),
+    )
+]
+
+# Bazel 4.2 itself requires the three repositories below.
 
 # Debian's bazel-rules-cc does not load under Debian's Bazel. This shim re-exports the built-in
 # rules under the name that newer Bazel versions require.
