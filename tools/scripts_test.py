@@ -375,10 +375,10 @@ class InstallTest(ScriptTestCase):
 
 
 class TestScriptTest(ScriptTestCase):
-    def run_tests(self, *arguments, events=(), exit_code=0):
+    def run_tests(self, *arguments, events=(), exit_code=0, config=""):
         self.write("events", "".join(json.dumps(event) + "\n" for event in events))
         self.write("exit_code", str(exit_code))
-        return self.run_script("tools/test", *arguments)
+        return self.run_script("tools/test", *arguments, config=config)
 
     def result(self):
         self.write("test.xml", textwrap.dedent("""\
@@ -405,6 +405,10 @@ class TestScriptTest(ScriptTestCase):
     def test_flags_reach_bazel_and_every_test_is_the_default(self):
         self.run_tests("--config=asan", "--test_filter=A*")
         self.assertTrue(self.calls("bazel")[-1].endswith(" --config=asan --test_filter=A* //..."))
+
+    def test_uses_the_configuration_of_the_launcher(self):
+        self.run_tests(config="ci")
+        self.assertIn(" --config=ci ", self.calls("bazel")[-1])
 
     def test_targets_can_be_named(self):
         self.run_tests("//sim/...")
