@@ -52,7 +52,7 @@ def units_of(actions, outputs):
         file = arguments[arguments.index("-c") + 1]
         sources = [file]
         if file.startswith("bazel-out/"):
-            if not re.search(r"_unit_\d+\.cc$", file):
+            if not re.search(r"_unit\.cc$", file):
                 continue
             file = outputs + file.removeprefix("bazel-out")
             sources = re.findall(r'#include "(.*)"', pathlib.Path(file).read_text())

@@ -30,9 +30,9 @@ class TidyTest(unittest.TestCase):
         """Checks a unity unit whose only source has the given code."""
         outputs = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
         (outputs / "a.cc").write_text(PREAMBLE + code)
-        (outputs / "a_unit_1.cc").write_text('#include "a.cc"\n')
+        (outputs / "a_unit.cc").write_text('#include "a.cc"\n')
         action = {"arguments": ["gcc", "-std=c++20", "-fno-canonical-system-headers",
-                                "-c", "bazel-out/a_unit_1.cc"]}
+                                "-c", "bazel-out/a_unit.cc"]}
         unit, = compile_commands.units_of([action], str(outputs))
         return tidy.findings_in(unit)
 

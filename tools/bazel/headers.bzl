@@ -5,7 +5,7 @@ load("@bazel_tools//tools/cpp:toolchain_utils.bzl", "find_cpp_toolchain")
 def _precompiled_headers_impl(ctx):
     header = ctx.actions.declare_file(ctx.label.name + ".h")
     compiled = ctx.actions.declare_file(ctx.label.name + ".h.gch")
-    ctx.actions.write(header, "".join(["#include %s\n" % name for name in ctx.attr.headers]))
+    ctx.actions.write(header, "".join(["#include \"%s\"\n" % name for name in ctx.attr.headers]))
 
     toolchain = find_cpp_toolchain(ctx)
     features = cc_common.configure_features(
@@ -59,8 +59,8 @@ def _precompiled_headers_impl(ctx):
     ctx.actions.run_shell(
         mnemonic = "DigestHeaders",
         command = "printf '// %s\\n' $(cat \"${@:2}\" | sha256sum | head -c 64) > \"$1\"",
-        arguments = [ctx.actions.args().add(contents).add_all(context.headers)],
-        inputs = context.headers,
+        arguments = [ctx.actions.args().add(contents).add(header).add_all(context.headers)],
+        inputs = depset([header], transitive = [context.headers]),
         outputs = [contents],
     )
     own = cc_common.create_compilation_context(headers = depset([header, compiled, contents]))
@@ -73,10 +73,7 @@ precompiled_headers = rule(
     implementation = _precompiled_headers_impl,
     doc = "Precompiles `headers` into NAME.h.gch, for use with `-include NAME.h`.",
     attrs = {
-        "headers": attr.string_list(
-            doc = "Headers to include, with their quotes or angle brackets.",
-            mandatory = True,
-        ),
+        "headers": attr.string_list(doc = "Paths to include.", mandatory = True),
         "copts": attr.string_list(doc = "Must match the options of the including sources."),
         "deps": attr.label_list(providers = [CcInfo]),
         "_cc_toolchain": attr.label(default = "@bazel_tools//tools/cpp:current_cc_toolchain"),

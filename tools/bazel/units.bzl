@@ -1,87 +1,66 @@
-"""Unity-build wrappers for cc_library and cc_test.
+"""Wrappers for the C++ rules that shorten the build.
 
 Parsing headers and instantiating templates takes two thirds of a source's compile time. These
-macros share that work by compiling generated units that each include several sources. Rebuilding a
-unit takes about as long as one standalone source, and errors point to the original file and line.
+macros share that work: they compile the sources of a target as one generated unit, with a
+precompiled header. Errors point to the original file and line.
 
 Names in unnamed namespaces must be unique across the sources of a target.
 """
 
-load("@rules_cc//cc:defs.bzl", _cc_library = "cc_library", _cc_test = "cc_test")
+load("@rules_cc//cc:defs.bzl", _cc_binary = "cc_binary", _cc_library = "cc_library", _cc_test = "cc_test")
 
-# Trades full build time against incremental build time.
-_SOURCES_PER_UNIT = 12
+# The packages whose precompiled header has the lifecycle's protos. A change to those protos
+# rebuilds all of these packages.
+_LIFECYCLE_USERS = ["examples", "gate", "lifecycle", "model", "operator", "reports/gate", "reports/tables", "sim"]
 
-# Test code runs once, so further optimization costs more time than it saves.
-TEST_OPTIONS = ["-O1"]
+# The gate spends its time in these packages. Elsewhere, -O2 costs more time than it saves.
+_HOT = ["base", "engine", "lifecycle", "model", "sim"]
 
-def _units(name, srcs, sources_per_unit):
-    """Returns (files to compile, sources included by the generated units)."""
-    joined = [src for src in srcs if src.endswith(".cc")]
-    if len(joined) < 2 or sources_per_unit == 1:
-        return srcs, []
-    count = (len(joined) + sources_per_unit - 1) // sources_per_unit
-    units = []
-    for unit in range(count):
-        # Sources with adjacent names tend to share the most headers.
-        first = unit * len(joined) // count
-        after = (unit + 1) * len(joined) // count
-        file = "%s_unit_%d.cc" % (name, unit + 1)
+# Test code runs once. -Og compiles as fast as -O0, and a third faster than -O1.
+TEST_OPTIONS = ["-Og"]
+
+def _package_is_in(directories):
+    return any([(native.package_name() + "/").startswith(name + "/") for name in directories])
+
+def _compile(rule, name, srcs, deps, is_test, **kwargs):
+    # GCC treats included sources as headers and warns about their unnamed-namespace types.
+    copts = ["-Wno-subobject-linkage"]
+    if is_test:
+        copts += TEST_OPTIONS
+    elif not _package_is_in(_HOT):
+        copts.append("-O1")
+
+    header = ("lifecycle" if _package_is_in(_LIFECYCLE_USERS) else "common") + ("_test" if is_test else "")
+    copts += ["-include", "tools/bazel/%s.h" % header, "-include", "tools/bazel/%s_contents.h" % header]
+    deps = deps + ["//tools/bazel:" + header]
+
+    # Generated protos define the same static names, so they cannot share a unit.
+    joined = [src for src in srcs if src.endswith(".cc") and not src.endswith(".pb.cc")]
+    if len(joined) > 1:
         native.genrule(
-            name = file[:-3],
-            outs = [file],
-            cmd = "printf '#include \"%s\"\\n' " + " ".join([
-                native.package_name() + "/" + src
-                for src in joined[first:after]
-            ]) + " > $@",
+            name = name + "_unit",
+            outs = [name + "_unit.cc"],
+            cmd = "printf '#include \"%s/%%s\"\\n' %s > $@" % (native.package_name(), " ".join(joined)),
             visibility = ["//visibility:private"],
         )
-        units.append(file)
-    return units + [src for src in srcs if src not in joined], joined
+        _cc_library(name = name + "_sources", textual_hdrs = joined, visibility = ["//visibility:private"])
+        deps.append(":%s_sources" % name)
+        unit = [name + "_unit.cc"] + [src for src in srcs if src not in joined]
+        srcs = select({
+            "//tools/bazel:mutants": srcs if _package_is_in(["lifecycle"]) and not is_test else unit,
+            "//conditions:default": unit,
+        })
+    rule(name = name, srcs = srcs, deps = deps, copts = copts, **kwargs)
 
-def _options(precompiled):
-    """Returns the compiler options for a unit. `precompiled` is a label or None."""
-    # GCC treats included sources as headers and warns about their unnamed-namespace types.
-    options = ["-Wno-subobject-linkage"]
-    if not precompiled:
-        return options
-    header = precompiled.replace("//", "").replace(":", "/")
-    return options + ["-include", header + ".h", "-include", header + "_contents.h"]
-
-def cc_library(
-        name,
-        srcs = [],
-        deps = [],
-        precompiled = "//tools/bazel:common_headers",
-        sources_per_unit = _SOURCES_PER_UNIT,
-        **kwargs):
-    """A unity-build cc_library. `precompiled` is a precompiled_headers label or None."""
-    if not srcs:
+def cc_library(name, srcs = [], deps = [], **kwargs):
+    if srcs:
+        _compile(_cc_library, name, srcs, deps, is_test = False, **kwargs)
+    else:
         _cc_library(name = name, deps = deps, **kwargs)
-        return
-    units, joined = _units(name, srcs, sources_per_unit)
-    if native.package_name().startswith("lifecycle/"):
-        units = select({"//tools/bazel:mutants": srcs, "//conditions:default": units})
-    _cc_library(
-        name = name,
-        srcs = units,
-        textual_hdrs = joined,
-        copts = _options(precompiled),
-        deps = deps + ([precompiled] if precompiled else []),
-        **kwargs
-    )
 
-def cc_test(name, srcs, deps = [], precompiled = "//tools/bazel:test_headers", **kwargs):
-    """A unity-build cc_test. Prefer one per directory, because each takes a second to link."""
-    units, joined = _units(name, srcs, _SOURCES_PER_UNIT)
-    if joined:
-        # A cc_test takes no textual_hdrs.
-        _cc_library(name = name + "_sources", testonly = True, textual_hdrs = joined)
-        deps = deps + [":%s_sources" % name]
-    _cc_test(
-        name = name,
-        srcs = units,
-        copts = TEST_OPTIONS + _options(precompiled),
-        deps = deps + [precompiled],
-        **kwargs
-    )
+def cc_binary(name, srcs = [], deps = [], **kwargs):
+    _compile(_cc_binary, name, srcs, deps, is_test = False, **kwargs)
+
+def cc_test(name, srcs, deps = [], **kwargs):
+    """Prefer one per directory, because each parses GoogleTest's templates and is linked."""
+    _compile(_cc_test, name, srcs, deps, is_test = True, **kwargs)
