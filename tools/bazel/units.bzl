@@ -7,11 +7,25 @@ precompiled header. Errors point to the original file and line.
 Names in unnamed namespaces must be unique across the sources of a target.
 """
 
-load("@rules_cc//cc:defs.bzl", _cc_binary = "cc_binary", _cc_library = "cc_library", _cc_test = "cc_test")
+load(
+    "@rules_cc//cc:defs.bzl",
+    _cc_binary = "cc_binary",
+    _cc_library = "cc_library",
+    _cc_test = "cc_test",
+)
 
 # The packages whose precompiled header has the lifecycle's protos. A change to those protos
 # rebuilds all of these packages.
-_LIFECYCLE_USERS = ["examples", "gate", "lifecycle", "model", "operator", "reports/gate", "reports/tables", "sim"]
+_LIFECYCLE_USERS = [
+    "examples",
+    "gate",
+    "lifecycle",
+    "model",
+    "operator",
+    "reports/gate",
+    "reports/tables",
+    "sim",
+]
 
 # The gate spends its time in these packages. Elsewhere, -O2 costs more time than it saves.
 _HOT = ["base", "engine", "lifecycle", "model", "sim"]
@@ -30,24 +44,29 @@ def _compile(rule, name, srcs, deps, is_test, **kwargs):
     elif not _package_is_in(_HOT):
         copts.append("-O1")
 
-    header = ("lifecycle" if _package_is_in(_LIFECYCLE_USERS) else "common") + ("_test" if is_test else "")
-    copts += ["-include", "tools/bazel/%s.h" % header, "-include", "tools/bazel/%s_contents.h" % header]
+    header = "lifecycle" if _package_is_in(_LIFECYCLE_USERS) else "common"
+    header += "_test" if is_test else ""
+    for suffix in (".h", "_contents.h"):
+        copts += ["-include", "tools/bazel/" + header + suffix]
     deps = deps + ["//tools/bazel:" + header]
 
     # Generated protos define the same static names, so they cannot share a unit.
     joined = [src for src in srcs if src.endswith(".cc") and not src.endswith(".pb.cc")]
     if len(joined) > 1:
+        private = ["//visibility:private"]
+        paths = " ".join([native.package_name() + "/" + src for src in joined])
         native.genrule(
             name = name + "_unit",
             outs = [name + "_unit.cc"],
-            cmd = "printf '#include \"%s/%%s\"\\n' %s > $@" % (native.package_name(), " ".join(joined)),
-            visibility = ["//visibility:private"],
+            cmd = "printf '#include \"%s\"\\n' " + paths + " > $@",
+            visibility = private,
         )
-        _cc_library(name = name + "_sources", textual_hdrs = joined, visibility = ["//visibility:private"])
+        _cc_library(name = name + "_sources", textual_hdrs = joined, visibility = private)
         deps.append(":%s_sources" % name)
         unit = [name + "_unit.cc"] + [src for src in srcs if src not in joined]
+        is_mutated = _package_is_in(["lifecycle"]) and not is_test
         srcs = select({
-            "//tools/bazel:mutants": srcs if _package_is_in(["lifecycle"]) and not is_test else unit,
+            "//tools/bazel:mutants": srcs if is_mutated else unit,
             "//conditions:default": unit,
         })
     rule(name = name, srcs = srcs, deps = deps, copts = copts, **kwargs)
