@@ -463,6 +463,38 @@ class ActionTest(ScriptTestCase):
         self.assertEqual(self.calls("elsewhere/into/stopgap"), [])
 
 
+class FreshDebianTest(ScriptTestCase):
+    """Covers the set-up. Only tools/nightly enters a real system."""
+
+    def setUp(self):
+        super().setUp()
+        shutil.copy(os.path.join(TREE, "tools/fresh_debian"), os.path.join(self.clone, "tools"))
+        self.add_fake("git", "")
+        self.add_fake("debootstrap", 'echo "$*" >>"$LOG/debootstrap"\nmkdir -p "$3/usr/sbin"\n')
+        self.add_fake("apt-get", "echo file:/mirror\n")
+        self.add_fake("unshare", '[[ $2 == debootstrap ]] && exec "${@:2}"\n'
+                                 'printf "%s\\n" "${@:8:2}" >"$LOG/entered"\nexit 7\n')
+
+    def test_runs_the_readme_commands_and_removes_the_system(self):
+        self.assertEqual(self.run_script("tools/fresh_debian", "trixie").returncode, 7)
+        system, command = self.calls("entered")
+        self.assertEqual(self.calls("debootstrap"),
+                         [f"--variant=minbase trixie {system} file:/mirror"])
+        self.assertEqual(command, "./stopgap gate && ./tools/test")
+        self.assertFalse(os.path.exists(system))
+
+    def test_a_named_directory_is_reused(self):
+        for _ in range(2):
+            self.run_script("tools/fresh_debian", "bookworm", "kept", "true")
+        self.assertEqual(self.calls("entered"), ["kept", "true"])
+        self.assertEqual(len(self.calls("debootstrap")), 1)
+
+    def test_a_failed_bootstrap_runs_nothing(self):
+        self.add_fake("debootstrap", "exit 1\n")
+        self.assertEqual(self.run_script("tools/fresh_debian", "trixie").returncode, 2)
+        self.assertEqual(self.calls("entered"), [])
+
+
 class NightlyTest(ScriptTestCase):
     def setUp(self):
         super().setUp()
@@ -470,7 +502,7 @@ class NightlyTest(ScriptTestCase):
         for name in ("stopgap", "tools/test", "tools/go", "tools/mutants.py",
                      "tools/mutation_score.py", "tools/same_bytes", "try/cases/cases_test.py",
                      "tools/job_test.py", "try/project_test.py", "tools/tidy.py",
-                     "tools/tidy_test.py"):
+                     "tools/tidy_test.py", "tools/fresh_debian"):
             self.write(f"a clone/{name}", '#!/bin/bash\necho "$*" >>"$LOG/stages"\n'
                                           '[[ ! $* =~ -race|older$|exchanged ]]\n')
             os.chmod(os.path.join(self.clone, name), 0o755)
