@@ -359,7 +359,7 @@ class InstallTest(ScriptTestCase):
         self.assertEqual(self.calls("apt-get") + self.calls("bazel"), [])
 
     def test_lists_missing_packages_on_unsupported_systems(self):
-        for release in ("ID=fedora\nVERSION_ID=40\n", 'ID=ubuntu\nVERSION_ID="24.04"\n',
+        for release in ("ID=fedora\nVERSION_ID=40\n", 'ID=ubuntu\nVERSION_ID="22.04"\n',
                         'ID=debian\nVERSION_ID="11"\n'):
             with self.subTest(release):
                 self.write("os-release", release)
@@ -367,7 +367,18 @@ class InstallTest(ScriptTestCase):
                 run = self.run_script("stopgap")
                 self.assertEqual((run.returncode, run.out), (2, ""))
                 self.assertIn("missing here: g++", run.err)
+                self.assertIn("docs/install.md#the-archive", run.err)
         self.assertEqual(self.calls("apt-get") + self.calls("bazel"), [])
+
+    def test_installs_on_later_debians_and_with_a_warning_on_ubuntu(self):
+        for release in ('ID=debian\nVERSION_ID="13"\n', "ID=debian\n",
+                        'ID=ubuntu\nVERSION_ID="24.04"\n'):
+            with self.subTest(release):
+                self.write("os-release", release)
+                self.write("missing", "g++\n")
+                run = self.run_script("tools/install", "build")
+                self.assertEqual((run.returncode, self.calls("missing")), (0, []))
+                self.assertEqual("not tested" in run.err, "ubuntu" in release)
 
     def test_runs_without_root_if_nothing_is_missing(self):
         self.add_fake("id", "echo 1000\n")
