@@ -421,6 +421,11 @@ class TestScriptTest(ScriptTestCase):
         self.run_tests(config="ci")
         self.assertIn(" --config=ci ", self.calls("bazel")[-1])
 
+    def test_short_neither_builds_nor_runs_large_tests(self):
+        self.run_tests("--short")
+        self.assertTrue(self.calls("bazel")[-1].endswith(
+            " --test_size_filters=small,medium --build_tests_only //..."))
+
     def test_targets_can_be_named(self):
         self.run_tests("//sim/...")
         self.assertTrue(self.calls("bazel")[-1].endswith(" //sim/..."))
