@@ -452,6 +452,19 @@ class TestScriptTest(ScriptTestCase):
         self.assertTrue(self.calls("apt-get")[-1].endswith(" libgtest-dev"))
 
 
+class BuildGoTest(ScriptTestCase):
+    def test_hides_downloads_but_not_errors(self):
+        shutil.copy(os.path.join(TREE, "tools/build_go"), os.path.join(self.clone, "tools"))
+        self.write("a clone/try/sandbox/go.mod", "")
+        self.write("a clone/tools/go", "#!/bin/bash\necho 'go: downloading a v1' >&2\n"
+                                       "echo 'go: no network' >&2\nexit 1\n")
+        os.chmod(os.path.join(self.clone, "tools/go"), 0o755)
+        run = self.run_script("tools/build_go", "sandbox")
+        self.assertEqual(run.returncode, 2)
+        self.assertIn("go: no network", run.err)
+        self.assertNotIn("downloading", run.err)
+
+
 class ActionTest(ScriptTestCase):
     """Runs the script behind action.yml against a release in a directory."""
 
