@@ -42,7 +42,8 @@ def main():
     where = {"cwd": os.path.join(TREE, module), "text": True, "check": False}
     vet = subprocess.run(go + ["vet", "./..."], stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
                          **where)
-    test = subprocess.run(go + ["test", "-json", "-timeout=30m", "./..."],
+    # `go test` would analyze every dependency again, for a subset of the same checks.
+    test = subprocess.run(go + ["test", "-json", "-vet=off", "-timeout=30m", "./..."],
                           stdout=subprocess.PIPE, **where)
     layout = subprocess.run([FORMATTER, "-d", "."], stdout=subprocess.PIPE, **where)
     results = [("vet", None if vet.returncode == 0 else vet.stdout),
