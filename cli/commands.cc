@@ -66,9 +66,6 @@ struct Dispatcher {
     return gate::RunWitness(options);
   }
   ExitCode operator()(const gate::ReportOptions& options) const { return gate::RunReport(options); }
-  ExitCode operator()(const gate::CompareOptions& options) const {
-    return gate::RunCompare(options);
-  }
   ExitCode operator()(const gate::ReplayOptions& options) const {
     RETURN_IF_ERROR(reports::CheckOutputs(options.outputs, {options.file}));
     absl::StatusOr<engine::ScheduleFile> file = engine::LoadSchedule(options.file);

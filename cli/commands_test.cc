@@ -40,7 +40,6 @@ const auto Merge = Command({"merge"});
 const auto Replay = Command({"replay"});
 const auto Witness = Command({"witness"});
 const auto Table = Command({"table"});
-const auto Compare = Command({"report", "compare"});
 const auto Coverage = Command({"report", "coverage"});
 const auto SafetyState = Command({"report", "safety-state"});
 const auto Guarantees = Command({"report", "guarantees"});
@@ -245,17 +244,21 @@ std::string FoundWith(const std::string& name, std::vector<std::string> options)
 }
 
 TEST(MergeTest, ShardsGiveTheSameCausesAsOneRun) {
-  const std::string whole = FoundWith("whole.json", {"--exchange=mark,create", "--quick"});
+  const auto causes = [](const std::string& printed) {
+    const size_t begin = printed.find("VIOLATION 1");
+    return printed.substr(begin, printed.find("  replay ", begin) - begin);
+  };
+  const std::string whole = Printed([] {
+    Gate({"schema-always", "--exchange=mark,create", "--quick", "--quiet", "--schedule-dir",
+          Temporary("found")});
+  });
   const std::string one = FoundWith("1.json", {"--exchange=mark,create", "--quick", "--shard=1/2"});
   const std::string two = FoundWith("2.json", {"--exchange=mark,create", "--quick", "--shard=2/2"});
-  const std::string merged = Temporary("merged.json");
-  const std::string printed = Printed([&] {
-    EXPECT_EQ(Merge({one, two, "--json", merged, "--schedule-dir", Temporary("found")}),
-              base::kExitFailed);
-    EXPECT_EQ(Compare({whole, merged}), base::kExitOk);
+  const std::string merged = Printed([&] {
+    EXPECT_EQ(Merge({one, two, "--schedule-dir", Temporary("found")}), base::kExitFailed);
   });
-  EXPECT_TRUE(absl::StrContains(printed, "VIOLATION 1")) << printed;
-  EXPECT_TRUE(absl::StrContains(printed, "No window changed.")) << printed;
+  ASSERT_TRUE(absl::StrContains(merged, "VIOLATION 1")) << merged;
+  EXPECT_EQ(causes(merged), causes(whole));
   EXPECT_TRUE(absl::StrContains(ErrorOf([&] { return Merge({one, one}); }), "duplicate"));
 }
 

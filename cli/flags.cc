@@ -356,8 +356,6 @@ void AddGate(CLI::App& root, Invocation& parsed) {
   AddWorkerFlags(app, options.explore);
   AddText(app, "--shard", "K/N", options.shard,
           "Run only shard K of N; combine the --json files with `stopgap merge`");
-  AddText(app, "--cache-dir", "DIR", options.cache_dir,
-          "Cache results here and reuse them for the same binary, scenario and flags");
   AddAgainst(app, options.against);
 
   StartGroup(app, "Search");
@@ -535,16 +533,6 @@ void AddReports(CLI::App& root, Invocation& parsed) {
        "./tools/test to run the tests.",
        kExitCodes});
   AddReportFlags(guarantees, Kind::kGuarantees, parsed);
-
-  CLI::App& compare =
-      AddCommand(app, "compare", "Show how crash recovery changed between two gate results",
-                 {"Prints Markdown. Exit codes: 0 nothing got worse; 1 there is a new violation, "
-                  "or a crash newly leads to an unknown or partial outcome; 2 invalid input."});
-  auto& options = Bind<gate::CompareOptions>(compare, parsed);
-  compare.add_option("OLD", options.old_file, "Output of `stopgap gate --json` before the change")
-      ->required();
-  compare.add_option("NEW", options.new_file, "Output of `stopgap gate --json` after the change")
-      ->required();
 }
 
 // Rejects leftover arguments, suggesting a similar name, and a missing subcommand.

@@ -52,7 +52,6 @@ reports::ScenarioReport Failed(const model::LoadedScenario& scenario, const std:
 std::string ExploreOne(const ExploreRequest& request, size_t index, std::optional<Instant> deadline,
                        const std::shared_ptr<model::Caches>& caches) {
   const model::LoadedScenario& scenario = request.scenarios[index];
-  if (std::optional<std::string> known = request.cache.Find(scenario)) return *std::move(known);
   const Position position = {.number = index + 1, .count = request.scenarios.size()};
   model::CheckOptions options = request.options;
   Instant shown = std::chrono::steady_clock::now();
@@ -69,7 +68,6 @@ std::string ExploreOne(const ExploreRequest& request, size_t index, std::optiona
   const reports::ScenarioReport report =
       result.ok() ? reports::Summarize(*result)
                   : Failed(scenario, std::string(result.status().message()));
-  request.cache.Store(scenario, report);
   return report.SerializeAsString();
 }
 

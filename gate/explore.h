@@ -13,7 +13,6 @@
 
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
-#include "gate/result_cache.h"
 #include "model/check.h"
 #include "model/scenarios/scenario.h"
 #include "reports/report.pb.h"
@@ -27,7 +26,6 @@ struct ExploreRequest {
   absl::Duration timeout = absl::InfiniteDuration();        // For all scenarios together.
   bool quiet = false;                                       // No progress on standard error.
   const volatile std::sig_atomic_t* interrupted = nullptr;  // If set, nonzero cancels the search.
-  ResultCache cache;
   // Called with each scenario's report, in the order of `scenarios`.
   std::function<void(reports::ScenarioReport&)> on_report;
 };

@@ -9,6 +9,7 @@
 #include "base/command.h"
 #include "base/files.h"
 #include "base/interruption.h"
+#include "base/sha256.h"
 #include "base/status_macros.h"
 #include "gate/baseline.h"
 #include "gate/documents.h"
@@ -169,13 +170,9 @@ absl::StatusOr<ExploreRequest> PlanSearch(const GateOptions& options, reports::G
     report.mutable_shard()->set_whole(report.whole());
     report.mutable_shard()->set_filtered(IsFiltered(options));
     report.set_whole(false);
-    report.set_program(ProgramDigest());
+    report.set_program(base::Sha256Hex(base::ReadFile("/proc/self/exe").value_or("")));
     // Shards can be merged only if they split the same selection.
     report.set_options(absl::StrCat(flags, names.empty() ? "" : " of ", absl::StrJoin(names, " ")));
-  }
-  if (!options.cache_dir.empty()) {
-    RETURN_IF_ERROR(base::CheckWritableDirectory(options.cache_dir));
-    request.cache = ResultCache(options.cache_dir, flags);
   }
   return request;
 }

@@ -36,7 +36,6 @@ struct GateOptions {
   std::string against;   // The path of a baseline build.
   std::string shard;     // "K/N".
   std::string drop_assumption;
-  std::string cache_dir;
   std::string schedule_dir = reports::kDefaultScheduleDir;
   reports::OutputFiles outputs;
   bool exact = false;
@@ -78,10 +77,6 @@ struct ReportOptions {
   bool check = false;
   std::string format = "markdown";
   std::string json;
-};
-
-struct CompareOptions {
-  std::string old_file, new_file;
 };
 
 }  // namespace gate

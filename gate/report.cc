@@ -6,7 +6,6 @@
 #include "base/files.h"
 #include "base/status_macros.h"
 #include "gate/documents.h"
-#include "gate/merge.h"
 #include "gate/report_input.h"
 #include "reports/gate/summarize.h"
 #include "reports/render/json.h"
@@ -16,7 +15,6 @@
 #include "reports/tables/durable_writes.h"
 #include "reports/tables/guarantees.h"
 #include "reports/tables/properties.h"
-#include "reports/tables/revisions.h"
 #include "reports/tables/safety_state.h"
 
 namespace gate {
@@ -99,13 +97,6 @@ absl::StatusOr<int> ReportGuarantees(const ReportOptions& options) {
   return ExitCodeFor(input, unproved || input.violated);
 }
 
-absl::StatusOr<reports::GateReport> ReadFinishedGate(const std::string& file) {
-  ASSIGN_OR_RETURN(reports::GateReport report, ReadGateReport(file));
-  if (report.has_shard()) return base::UsageError(file, ": is a shard; run `stopgap merge` first");
-  if (report.interrupted()) return base::UsageError(file, ": the gate run was interrupted");
-  return report;
-}
-
 }  // namespace
 
 absl::StatusOr<int> RunReport(const ReportOptions& options) {
@@ -120,18 +111,6 @@ absl::StatusOr<int> RunReport(const ReportOptions& options) {
       break;
   }
   return ReportDurableWrites(options);
-}
-
-absl::StatusOr<int> RunCompare(const CompareOptions& options) {
-  ASSIGN_OR_RETURN(const reports::GateReport old, ReadFinishedGate(options.old_file));
-  ASSIGN_OR_RETURN(const reports::GateReport now, ReadFinishedGate(options.new_file));
-  if (old.options() != now.options()) {
-    base::Warn(absl::StrCat("the runs used different flags: \"", old.options(), "\" and \"",
-                            now.options(), "\""));
-  }
-  const reports::Revisions revisions = reports::CompareRevisions(old, now);
-  std::fputs(revisions.text.c_str(), stdout);
-  return revisions.is_worse ? base::kExitFailed : base::kExitOk;
 }
 
 }  // namespace gate

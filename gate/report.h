@@ -12,10 +12,6 @@ namespace gate {
 // an error if an input is invalid or an output cannot be written.
 absl::StatusOr<int> RunReport(const ReportOptions& options);
 
-// Prints the changes between two gate results as Markdown. Returns kExitFailed if the new one is
-// worse, or an error if either is unreadable, a shard or from an interrupted run.
-absl::StatusOr<int> RunCompare(const CompareOptions& options);
-
 }  // namespace gate
 
 #endif  // GATE_REPORT_H_

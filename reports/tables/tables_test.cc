@@ -11,13 +11,11 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "model/scenarios/rules.h"
-#include "reports/gate/causes.h"
 #include "reports/gate/summarize.h"
 #include "reports/tables/coverage.h"
 #include "reports/tables/durable_writes.h"
 #include "reports/tables/guarantees.h"
 #include "reports/tables/properties.h"
-#include "reports/tables/revisions.h"
 #include "reports/tables/safety_state.h"
 #include "reports/test_util.h"
 
@@ -128,26 +126,6 @@ TEST(WritesPageTest, HandlesUnexploredWindows) {
   for (WindowReport& window : *report.mutable_scenarios(0)->mutable_windows()) window.clear_next();
   const auto page = ParseWritesPage(kPage);
   EXPECT_GT(CheckWritesPage(*page, report).size(), 0u);
-  EXPECT_FALSE(CompareRevisions(report, report).is_changed);
-}
-
-TEST(RevisionsTest, ReportsViolationsAndChangedVerdicts) {
-  const GateReport old = StoppedAfterTheMark({"adopt"});
-  EXPECT_FALSE(CompareRevisions(old, old).is_changed);
-  const Revisions worse = CompareRevisions(old, StoppedAfterTheMark({"adopt", "unaccounted"}));
-  EXPECT_TRUE(worse.is_worse);
-  EXPECT_TRUE(absl::StrContains(worse.text, "`dispatch-mark`")) << worse.text;
-  EXPECT_TRUE(absl::StrContains(worse.text, "was adopt; is adopt, unaccounted")) << worse.text;
-
-  GateReport broken = old;
-  AddViolation("withdrawal-is-narrow", "a.cc:5", 0, *broken.mutable_scenarios(0));
-  GatherCauses({}, broken);
-  const Revisions opened = CompareRevisions(old, broken);
-  EXPECT_TRUE(opened.is_worse);
-  EXPECT_TRUE(absl::StrContains(opened.text, "New violations")) << opened.text;
-  const Revisions closed = CompareRevisions(broken, old);
-  EXPECT_FALSE(closed.is_worse);
-  EXPECT_TRUE(absl::StrContains(closed.text, "Fixed violations")) << closed.text;
 }
 
 TEST(WritesPageTest, FiguresAndRevisionMakeNoPageStale) {
