@@ -66,6 +66,9 @@ struct Dispatcher {
     return gate::RunWitness(options);
   }
   ExitCode operator()(const gate::ReportOptions& options) const { return gate::RunReport(options); }
+  ExitCode operator()(const gate::ReferenceOptions& options) const {
+    return gate::RunReference(options);
+  }
   ExitCode operator()(const gate::ReplayOptions& options) const {
     RETURN_IF_ERROR(reports::CheckOutputs(options.outputs, {options.file}));
     absl::StatusOr<engine::ScheduleFile> file = engine::LoadSchedule(options.file);

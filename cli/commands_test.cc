@@ -176,12 +176,6 @@ TEST(CoverageTest, ListsWritesAndRulesOfTheScenariosAskedFor) {
   EXPECT_TRUE(absl::StrContains(*base::ReadFile(file), "\"stops_before\""));
 }
 
-TEST(CoverageTest, TheExemptionsOfTheTreeCanBeRead) {
-  const auto exemptions = gate::ReadExemptions();
-  ASSERT_TRUE(exemptions.ok()) << exemptions.status();
-  EXPECT_GT(exemptions->count({"record-before-acting", "schema"}), 0u);
-}
-
 TEST(CoverageTest, RejectsInvalidArguments) {
   EXPECT_TRUE(absl::StrContains(ErrorOf([] { return Coverage({"--write"}); }), "unknown option"));
   EXPECT_TRUE(absl::StrContains(ErrorOf([] { return Coverage({"surplus"}); }), "surplus"));
@@ -204,6 +198,10 @@ TEST(SafetyStateTest, PrintsTheTableThatIsCheckedIn) {
     EXPECT_EQ(SafetyState({"--scenario", "migration-always", "--quiet"}), base::kExitOk);
   });
   EXPECT_EQ(gate::DriftFrom("gate/safety-state.md", printed, "safety-state"), "");
+}
+
+TEST(ReferenceTest, TheCheckedInPagesAreUpToDate) {
+  EXPECT_EQ(RunCommand({"report", "reference"}), base::kExitOk);
 }
 
 TEST(GuaranteesTest, NamesTheScenariosThatProveAPromise) {

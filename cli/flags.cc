@@ -515,7 +515,7 @@ void AddReports(CLI::App& root, Invocation& parsed) {
   CLI::App& coverage =
       AddCommand(app, "coverage", "Count how often each property, write and rule was exercised",
                  {"Fails if a property is violated, or if a durable write or lifecycle rule is "
-                  "never reached and docs/internals/decisions.md does not exempt it.",
+                  "never reached and model/scenarios/rules.cc does not exempt it.",
                   kExitCodes});
   AddText(coverage, "--json", "FILE", AddReportFlags(coverage, Kind::kCoverage, parsed).json,
           "Also write the write and rule counts as JSON");
@@ -533,6 +533,13 @@ void AddReports(CLI::App& root, Invocation& parsed) {
        "./tools/test to run the tests.",
        kExitCodes});
   AddReportFlags(guarantees, Kind::kGuarantees, parsed);
+
+  CLI::App& reference = AddCommand(
+      app, "reference", "Check the pages that define properties, assumptions, rules and writes",
+      {"The pages are generated from the declarations in model/. No scenario is explored.",
+       "Exit codes: 0 the pages are up to date; 2 invalid input; 4 a page is out of date."});
+  reference.add_flag("--write", Bind<gate::ReferenceOptions>(reference, parsed).write,
+                     "Update the pages in docs/");
 }
 
 // Rejects leftover arguments, suggesting a similar name, and a missing subcommand.

@@ -39,19 +39,16 @@ class AssumptionsTest(unittest.TestCase):
     def result(self):
         return json.loads((self.directory / "json").read_text())
 
-    def test_every_report_and_document_lists_them(self):
+    def test_every_report_lists_them(self):
         formats = ("json", "junit", "sarif", "summary", "html")
         printed = self.stopgap(0, "gate", "schema-always", "--quick",
                                *(f"--{name}={name}" for name in formats))
         assumptions = self.result()["assumptions"]
         self.assertEqual([one["name"] for one in assumptions], list(VIOLATES))
-        page = " ".join((TREE / "docs/gate/assumptions.md").read_text().split())
         for one in assumptions:
             self.assertIn(one["name"], printed)
             for name in formats:
                 self.assertIn(one["name"], (self.directory / name).read_text(), name)
-            self.assertIn(f"### {one['name']} {one['statement']}", page)
-            self.assertIn(one["statement"], (TREE / "docs/gate/durable-writes.md").read_text())
 
     def test_each_has_a_replayable_counterexample(self):
         for name, properties in VIOLATES.items():

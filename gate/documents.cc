@@ -1,11 +1,12 @@
 #include "gate/documents.h"
 
-#include <filesystem>
+#include <utility>
 
 #include "base/command.h"
 #include "base/files.h"
 #include "base/status_macros.h"
-#include "reports/gate/causes.h"
+#include "model/scenarios/rules.h"
+#include "reports/tables/definitions.h"
 #include "reports/tables/durable_writes.h"
 
 namespace gate {
@@ -16,29 +17,13 @@ std::string SourceOf(const std::string& file) {
   return base::ReadFile(absl::StrCat(base::Root(), "/", file)).value_or("");
 }
 
-absl::StatusOr<reports::Exemptions> ReadExemptions() {
-  ASSIGN_OR_RETURN(const std::string text, base::ReadFile(DocPath("internals/decisions.md")));
-  return reports::ParseExemptions(text);
-}
-
-std::map<std::string, std::string> ReadDefinitions() {
-  std::map<std::string, std::string> definitions;
-  std::error_code error;
-  for (std::filesystem::recursive_directory_iterator at(absl::StrCat(base::Root(), "/docs"), error),
-       end;
-       !error && at != end; at.increment(error)) {
-    if (at->path().extension() != ".md") continue;
-    definitions.merge(
-        reports::ParseDefinitions(SourceOf(at->path().lexically_relative(base::Root()).string())));
-  }
-  return definitions;
-}
-
 void AddDefinitions(reports::Result& result) {
-  for (const auto& [name, meaning] : ReadDefinitions()) {
-    reports::Definition* definition = result.add_definitions();
-    definition->set_name(name);
-    definition->set_meaning(meaning);
+  for (const std::vector<model::Named>* all : {&model::Rules(), &model::Writes()}) {
+    for (const model::Named& named : *all) {
+      reports::Definition* definition = result.add_definitions();
+      definition->set_name(std::string(named.name));
+      definition->set_meaning(std::string(named.definition));
+    }
   }
 }
 
@@ -46,6 +31,15 @@ std::string DriftFrom(const std::string& name, const std::string& text,
                       const std::string& command) {
   if (SourceOf("docs/" + name) == text) return "";
   return absl::StrCat("docs/", name, " is out of date; run ./stopgap ", command, " --write");
+}
+
+std::vector<std::string> StaleReferencePages() {
+  std::vector<std::string> stale;
+  for (const auto& [name, text] : reports::ReferencePages()) {
+    std::string drift = DriftFrom(name, text, "report reference");
+    if (!drift.empty()) stale.push_back(std::move(drift));
+  }
+  return stale;
 }
 
 absl::StatusOr<reports::WritesPage> ReadWritesPage() {

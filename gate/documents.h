@@ -4,13 +4,11 @@
 #ifndef GATE_DOCUMENTS_H_
 #define GATE_DOCUMENTS_H_
 
-#include <map>
 #include <string>
 #include <vector>
 
 #include "absl/status/statusor.h"
 #include "reports/result.pb.h"
-#include "reports/tables/coverage.h"
 #include "reports/tables/published.pb.h"
 
 namespace gate {
@@ -21,19 +19,15 @@ std::string DocPath(const std::string& name);
 // Returns the contents of a repository file; empty if it cannot be read.
 std::string SourceOf(const std::string& file);
 
-// Reads the coverage exemptions in docs/internals/decisions.md.
-// Errors: NotFound, or as reports::ParseExemptions.
-absl::StatusOr<reports::Exemptions> ReadExemptions();
-
-// Returns the one-sentence definition of each rule, write and property in docs/, by name.
-std::map<std::string, std::string> ReadDefinitions();
-
-// Appends ReadDefinitions() to `result`, for the HTML report.
+// Appends the definitions of the rules and writes to `result`, for the HTML report.
 void AddDefinitions(reports::Result& result);
 
 // Returns an empty string if docs/NAME equals `text`, and otherwise a message that suggests
 // `./stopgap COMMAND --write`.
 std::string DriftFrom(const std::string& name, const std::string& text, const std::string& command);
+
+// Returns a message for each page of reports::ReferencePages() that is out of date.
+std::vector<std::string> StaleReferencePages();
 
 // Reads docs/gate/durable-writes.textproto. Errors: NotFound or InvalidArgument.
 absl::StatusOr<reports::WritesPage> ReadWritesPage();

@@ -41,6 +41,7 @@ void SaveSchedules(const std::string& directory, reports::GateReport& report) {
 // Runs the checks that need every scenario: documents, safety records and cited tests.
 void CheckFullRun(reports::GateReport& report) {
   for (std::string& stale : StaleWritesPage(report)) report.add_stale(std::move(stale));
+  for (std::string& stale : StaleReferencePages()) report.add_stale(std::move(stale));
   for (std::string& problem : reports::SafetyStateProblems(report)) {
     report.add_record_problems(std::move(problem));
   }
@@ -56,12 +57,7 @@ void CheckFullRun(reports::GateReport& report) {
 // Adds coverage, which needs the journal. Gaps are errors only in a run of all scenarios.
 void AddCoverage(reports::GateReport& report) {
   if (report.no_journal()) return;
-  const absl::StatusOr<reports::Exemptions> exemptions = ReadExemptions();
-  if (exemptions.ok()) {
-    *report.mutable_coverage() = reports::CoverageOf(report, *exemptions);
-  } else {
-    report.add_stale(std::string(exemptions.status().message()));
-  }
+  *report.mutable_coverage() = reports::CoverageOf(report);
   if (!report.whole()) report.mutable_coverage()->clear_problems();
 }
 
@@ -90,7 +86,7 @@ int FinishGate(const FinishOptions& options, reports::GateReport report) {
   // `merge` needs the trace of every violation, and GatherCauses discards most of them.
   std::optional<reports::GateReport> shard;
   if (report.has_shard()) shard = report;
-  reports::GatherCauses(reports::ParseDefinitions(SourceOf("docs/gate/properties.md")), report);
+  reports::GatherCauses(report);
   if (!options.against.empty()) CompareCauses(options.against, report);
   SaveSchedules(options.schedule_dir, report);
 

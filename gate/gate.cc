@@ -179,7 +179,6 @@ absl::StatusOr<ExploreRequest> PlanSearch(const GateOptions& options, reports::G
 
 // Checks up front the files that are needed only after the search.
 absl::Status CheckGateFiles(const GateOptions& options) {
-  RETURN_IF_ERROR(ReadExemptions().status());
   RETURN_IF_ERROR(reports::CheckOutputs(options.outputs));
   if (!options.against.empty() && !IsProgram(options.against)) {
     return base::UsageError("--against: ", options.against, " is not an executable file");

@@ -79,6 +79,10 @@ struct ReportOptions {
   std::string json;
 };
 
+struct ReferenceOptions {
+  bool write = false;
+};
+
 }  // namespace gate
 
 #endif  // GATE_OPTIONS_H_

@@ -1,7 +1,6 @@
 #include "gate/replay.h"
 
 #include <cstdio>
-#include <map>
 
 #include "base/command.h"
 #include "base/status_macros.h"
@@ -57,9 +56,7 @@ reports::Result WithTrace(reports::Result page, const engine::ScheduleFile& file
     const model::PropertyInfo& info = model::InfoOf(*result.claimed);
     run->set_title(TitleOfReplay(result.timeline, std::string(info.name)));
     run->set_property(std::string(info.name));
-    const std::map<std::string, std::string> definitions = ReadDefinitions();
-    const auto promise = definitions.find(run->property());
-    run->set_expected(promise == definitions.end() ? std::string(info.promise) : promise->second);
+    run->set_expected(std::string(info.definition));
     for (reports::PlaceReport& place : reports::LocateViolation(result.timeline, run->property())) {
       *run->add_where() = std::move(place);
     }

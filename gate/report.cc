@@ -11,6 +11,7 @@
 #include "reports/render/json.h"
 #include "reports/render/outputs.h"
 #include "reports/tables/coverage.h"
+#include "reports/tables/definitions.h"
 #include "reports/tables/design_page.h"
 #include "reports/tables/durable_writes.h"
 #include "reports/tables/guarantees.h"
@@ -71,9 +72,8 @@ absl::StatusOr<int> ReportCoverage(const ReportOptions& options) {
   reports::OutputFiles files;
   files.json = options.json;
   RETURN_IF_ERROR(reports::CheckOutputs(files, {options.from}));
-  ASSIGN_OR_RETURN(const reports::Exemptions exemptions, ReadExemptions());
   ASSIGN_OR_RETURN(const GateInput input, LoadGateInput(options));
-  reports::CoverageReport coverage = reports::CoverageOf(input.report, exemptions);
+  reports::CoverageReport coverage = reports::CoverageOf(input.report);
   if (!input.whole) coverage.clear_problems();  // A subset need not reach everything.
   std::printf("%s\n%s", reports::PropertiesText(input.report).c_str(),
               reports::CoverageText(coverage).c_str());
@@ -111,6 +111,15 @@ absl::StatusOr<int> RunReport(const ReportOptions& options) {
       break;
   }
   return ReportDurableWrites(options);
+}
+
+absl::StatusOr<int> RunReference(const ReferenceOptions& options) {
+  if (options.write) {
+    for (const auto& [name, text] : reports::ReferencePages()) {
+      RETURN_IF_ERROR(base::WriteFile(DocPath(name), text));
+    }
+  }
+  return PrintProblems("STALE", StaleReferencePages()) ? base::kExitStale : base::kExitOk;
 }
 
 }  // namespace gate

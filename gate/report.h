@@ -12,6 +12,10 @@ namespace gate {
 // an error if an input is invalid or an output cannot be written.
 absl::StatusOr<int> RunReport(const ReportOptions& options);
 
+// Checks or updates the generated reference pages and returns the exit code. Returns an error if a
+// page cannot be written.
+absl::StatusOr<int> RunReference(const ReferenceOptions& options);
+
 }  // namespace gate
 
 #endif  // GATE_REPORT_H_

@@ -348,29 +348,6 @@ def _reader(files):
     return lambda path: texts.get(path, "")
 
 
-def names_are_headings(files):
-    """Rule, write and property names correspond to hyphenated documentation headings, and rules
-    appear in the same order in both places."""
-    read = _reader(files)
-    names = vocabulary.names(read)
-    found = [heading for path, text in vocabulary.chapters(read).items()
-             for heading in vocabulary.headings(path, text)]
-    explained = {heading.text: heading for heading in found}
-    for name, kind in names.items():
-        if name not in explained:
-            yield Finding(kind.listed_in, 1, f"{name}: no heading in docs/")
-    for heading in found:
-        if re.fullmatch(r"[a-z]+(-[a-z]+)+", heading.text) and heading.text not in names:
-            yield Finding(heading.path, heading.line, f"{heading.text}: unknown name")
-    rules = [name for name, kind in names.items() if kind.enumeration is None]
-    documented = [heading.text for heading in found if heading.text in rules]
-    for name, expected in zip(rules, documented):
-        if name != expected:
-            yield Finding(explained[expected].path, explained[expected].line,
-                          f"{expected} is documented where the code has {name}; use the same order")
-            return
-
-
 def enumerators_are_names(files):
     """Each enum matches its name table in spelling and order, because it indexes that table."""
     read = _reader(files)
@@ -380,7 +357,7 @@ def enumerators_are_names(files):
         body = re.search(listed, read(header), re.DOTALL)
         if kind.enumeration is None or not body:
             continue
-        named = [vocabulary.enumerator(name, kind).split("::")[1]
+        named = ["k" + name.title().replace("-", "")
                  for name, other in vocabulary.names(read).items() if other == kind]
         written = re.findall(r"^\s*(k\w+),", body.group(1), re.MULTILINE)
         for name, enumerator in itertools.zip_longest(named, written):
@@ -416,10 +393,16 @@ def _prose_lines(file):
             for fence, line in zip(fences, file.lines)]
 
 
+def _anchors(file):
+    """Returns GitHub's anchors for the headings of a Markdown file."""
+    text = re.sub(r"(?ms)^```.*?^```", "", "\n".join(file.lines))
+    return {re.sub(r"[^\w\- ]", "", title.lower()).replace(" ", "-")
+            for title in re.findall(r"(?m)^#+ (.+)$", text)}
+
+
 def links_resolve(files):
     """Markdown links and docs/ references in comments point to existing files and headings."""
-    anchors = {file.path: {heading.anchor for heading in vocabulary.headings(
-        file.path, "\n".join(file.lines))} for file in files if file.name.endswith(".md")}
+    anchors = {file.path: _anchors(file) for file in files if file.name.endswith(".md")}
     for file in files if anchors else ():
         for index, line in enumerate(file.lines):
             targets = re.findall(r"(?<![\w/.])(docs/[\w/-]+\.md(?:#[\w-]+)?)", line)
@@ -471,7 +454,7 @@ PROGRAMS = (formatting, shellcheck, ruff)
 LAYOUT = (include_guards, opening_comments, line_lengths, hash_iteration, string_pointer_members,
           include_direction, api_server_is_generic, checks_are_independent,
           retired_terms, tests_are_built,
-          unique_test_names, names_are_headings, enumerators_are_names, names_exist,
+          unique_test_names, enumerators_are_names, names_exist,
           links_resolve, properties_are_checked_in_one_file)
 
 

@@ -118,21 +118,14 @@ class LayoutRulesTest(unittest.TestCase):
 
 
 class NamesTest(unittest.TestCase):
-    NAMED = (("model/passes/writes.cc", '    {"cup-filled", "cup"},\n'),
+    NAMED = (("model/passes/writes.cc", '    {.name = "cup-filled", .title = "cup"},\n'),
              ("model/scenarios/rules.cc",
-              '    {"fill-the-cup", true},\n    {"drink-from-it", true},\n'),
-             ("docs/README.md", "- [cups](cups.md)\n"))
+              '    {.name = "fill-the-cup",\n    {.name = "drink-from-it",\n'))
     CUPS = "docs/" + "cups.md"
     CHAPTER = "# Cups\n\n### cup-filled\n\n### fill-the-cup\n\n### drink-from-it\n"
 
     def broken(self, chapter, *more):
         return broken_rules(*self.NAMED, (self.CUPS, chapter), *more)
-
-    def test_names_and_headings_correspond(self):
-        self.assertEqual(self.broken(self.CHAPTER), [])
-        self.assertEqual(self.broken(self.CHAPTER.replace("### cup-filled", "")),
-                         ["names_are_headings"])
-        self.assertEqual(self.broken(self.CHAPTER + "\n### cup-emptied\n"), ["names_are_headings"])
 
     def test_enumerators_match_the_name_table(self):
         for written, expected in (("kCupFilled", []), ("kFilledCup", ["enumerators_are_names"]),
@@ -141,10 +134,6 @@ class NamesTest(unittest.TestCase):
                       f"enum class Write : int {{\n  {written},\n}};\n#endif\n")
             self.assertEqual(self.broken(self.CHAPTER, ("model/passes/writes.h", header)), expected,
                              written)
-
-    def test_rule_order_matches_the_documentation(self):
-        swapped = "# Cups\n### cup-filled\n### drink-from-it\n### fill-the-cup\n"
-        self.assertEqual(self.broken(swapped), ["names_are_headings"])
 
     def test_names_in_comments_must_exist(self):
         for text, expected in (("fill-the-cup", []), ("fill-a-cup", ["names_exist"]),

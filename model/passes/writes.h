@@ -4,7 +4,7 @@
 // its writes. One patch can match several entries. A change that matches none violates
 // every-write-is-listed.
 //
-// See: docs/lifecycle/writes.md, docs/internals/design.md#classifying-durable-writes.
+// See: docs/internals/design.md#classifying-durable-writes.
 
 #ifndef MODEL_PASSES_WRITES_H_
 #define MODEL_PASSES_WRITES_H_
@@ -86,15 +86,16 @@ enum class Write : uint8_t {
 inline constexpr size_t kWriteCount =
     static_cast<size_t>(Write::kMigrationClaimEndedByDeletion) + 1;
 
-// Every write, in the order of docs/lifecycle/writes.md.
+// Returns every write, in the order of the enum.
 std::array<Write, kWriteCount> AllWrites();
 
 struct WriteInfo {
   absl::string_view name;   // "dispatch-mark".
   absl::string_view title;  // A short noun phrase for tables.
   absl::string_view does;   // A verb phrase for timelines: "creates the Job".
-  bool schema = false;      // Whether this family makes the write in the current design.
-  bool migration = false;
+  absl::string_view definition;
+  bool schema = true;  // Whether this family makes the write in the current design.
+  bool migration = true;
 };
 
 // Returns the name and description of a durable write.

@@ -26,123 +26,752 @@ constexpr absl::string_view kRisks[] = {kSqlTwice,    kTwoAtOnce,   kUnauthorize
 
 // In the order of enum Property.
 constexpr std::array<PropertyInfo, kPropertyCount> kProperties = {{
-    {"one-job-per-claim", kState, "one Job per mutating claim", kSqlTwice},
-    {"never-dispatched-twice", kWrite, "never dispatched twice", kSqlTwice},
-    {"finalizer-before-claim", kState, "the finalizer is added before the claim", kForgotten},
-    {"names-never-repeat", kTest, "Job names are unique", kSqlTwice,
-     "lifecycle/rules/names_rule_test.cc JobNameTest.ChangesWhenAnyOneOfItsInputsDoes "
-     "JobNameTest.IsNotAmbiguousWhenTextMovesFromOnePartToTheNext "
-     "OperationIdTest.ChangesWithTheFingerprintAndTheNonce"},
-    {"snapshot-before-job", kWrite, "the admission snapshot is stored before the Job",
-     kUnauthorized},
-    {"all-before-the-mark", kWrite, "all prerequisites precede the dispatch mark", kSqlTwice},
-    {"one-decision-one-dispatch", kState, "one dispatch per approval", kUnauthorized},
-    {"only-the-authorized-plan", kWrite, "only the authorized plan runs", kUnauthorized},
-    {"spent-before-marked", kState, "the approval is spent before the dispatch mark", kSqlTwice},
-    {"one-executor-per-realm", kState, "no two executors in one realm", kTwoAtOnce},
-    {"no-result-after-a-lost-lease", kWrite, "losing the Lease invalidates the result", kTwoAtOnce},
-    {"lapse-by-own-watch", kWrite, "a takeover waits a full Lease duration", kTwoAtOnce},
-    {"recorded-job-was-read-back", kWrite, "a recorded UID was confirmed", kSqlTwice},
-    {"telemetry-follows-the-record", kWrite, "a start is counted once, after it is recorded",
-     kMisreported},
-    {"claim-or-record", kWrite, "a run has either a claim or a record", kForgotten},
-    {"dispatched-is-never-discarded", kWrite, "a dispatched claim is never discarded", kSqlTwice},
-    {"account-only-from-the-frame", kWrite, "an outcome comes only from the frame or summary",
-     kMisreported},
-    {"result-ends-its-claim", kState, "result and retirement are one write", kForgotten},
-    {"release-only-when-owed", kWrite, "a Lease is released only when staged and safe", kTwoAtOnce},
-    {"no-owed-release-forgotten", kWrite, "every Lease release is staged", kStuck},
-    {"cleanup-of-own-jobs-only", kWrite, "the TTL touches only the claim's Job", kForgotten},
-    {"pod-evidence-only-grows", kWrite, "Pod evidence is monotone", kMisreported},
-    {"realm-held-through-the-proof", kWrite, "a schema holds its realm through the proof",
-     kTwoAtOnce},
-    {"deletion-waits-for-executors", kWrite, "deletion waits for executors", kTwoAtOnce},
-    {"unresolved-run-blocks", kWrite, "an unresolved run blocks new Applies", kForgotten},
-    {"copy-brackets-the-record", kState, "an unresolved run always has its copy", kForgotten},
-    {"evidence-or-a-person-settles", kWrite, "only a reading or an acknowledgment settles a run",
-     kMisreported},
-    {"acknowledgment-names-its-run", kWrite, "an acknowledgment settles only the run it names",
-     kUnauthorized},
-    {"settlement-names-its-proof", kWrite, "a user's settlement ends exactly the proof it names",
-     kForgotten},
-    {"old-epoch-authorizes-nothing", kWrite, "authorization ends with its epoch", kUnauthorized},
-    {"rotation-forgets-nothing", kWrite, "a rotation records the old plan and Job", kForgotten},
-    {"account-names-the-right-database", kWrite, "an outcome names the database that was used",
-     kMisreported},
-    {"summary-says-no-more", kComparison, "a summary never overstates its frame", kMisreported},
-    {"convergence-is-not-attribution", kWrite, "only a successful Apply is credited", kMisreported},
-    {"newer-state-is-untouched", kWrite, "newer state is untouched", kForgotten},
-    {"unknown-types-are-inert", kWrite, "claims of unknown types are ignored", kStuck},
-    {"one-pod-or-unknown", kWrite, "several executors mean an unknown outcome", kMisreported},
-    {"suspension-keeps-the-run", kWrite, "suspension does not abandon a run", kForgotten},
-    {"contested-realm-starts-nothing", kWrite, "a contested realm runs nothing new", kTwoAtOnce},
-    {"no-grant-no-job", kWrite, "a realm requires a grant", kUnauthorized},
-    {"unadmitted-contest-nothing", kWrite, "unadmitted resources cause no conflict", kStuck},
-    {"manager-identity-binds-nothing", kWrite, "a manager-only upgrade preserves work", kStuck},
-    {"changed-job-is-no-second-executor", kWrite, "a mismatched Job is not dispatched again",
-     kSqlTwice},
-    {"stale-reading-is-no-replay", kState, "migration files run once and in order", kMisreported},
-    {"plan-runs-once", kState, "a schema's plan runs once", kSqlTwice},
-    {"lease-outlives-the-executor", kWrite, "the Lease outlives the executor", kTwoAtOnce},
-    {"controller-and-webhook-agree", kComparison, "controller and webhook agree", kUnauthorized},
-    {"phases-decide-nothing", kComparison, "phases and reasons are informational", kMisreported},
-    {"only-reads-under-a-proof", kWrite, "only read-only operations run during a proof",
-     kTwoAtOnce},
-    {"proof-waits-for-the-executor", kWrite, "the proof waits for the executor", kTwoAtOnce},
-    {"moved-inputs-are-not-harvested", kWrite, "results are ignored after inputs change",
-     kMisreported},
-    {"withdrawal-is-narrow", kState, "only a rejected create withdraws the mark", kSqlTwice},
-    {"projection-is-exactly-its-plan", kState, "a projection is exactly its plan", kUnauthorized},
-    {"authorization-needs-no-realm", kWrite, "authorization is checked before the Lease",
-     kUnauthorized},
-    {"loss-is-announced", kWrite, "losing an unresolved run emits a Warning", kForgotten},
-    {"people-write-no-status", kState, "only the manager writes status", kUnauthorized},
-    {"retired-reading-keeps-its-realm", kWrite, "a retired reading keeps its realm", kTwoAtOnce},
-    {"approval-goes-stale-with-its-plan", kWrite, "an approval goes stale with its plan",
-     kUnauthorized},
-    {"copied-record-is-exact", kTest, "a copied record is exact", kForgotten,
-     "lifecycle/migration/unresolved_copy_test.cc "
-     "UnresolvedCopyTest.EveryRecordSurvivesTheAnnotation "
-     "UnresolvedCopyTest.ReadingIsStrict HoldCopyTest.AnUnreadableCopyBlocksAndIsLeftAlone"},
-    {"every-claim-ends", kRecovery, "every claim ends", kStuck},
-    {"every-outcome-is-recorded", kRecovery, "every outcome is accounted or recorded", kForgotten},
-    {"every-proof-completes", kRecovery, "every schema proof completes", kStuck},
-    {"unresolved-run-is-read-again", kRecovery, "an unresolved run is rechecked", kStuck},
-    {"realms-come-back", kWrite, "an unused Lease becomes available", kStuck},
-    {"readings-pause-before-a-retry", kWrite, "retries wait for their delay", kNoPause},
-    {"refused-create-is-not-lost", kWrite, "a rejected create is retried", kForgotten},
-    {"grant-is-noticed", kWrite, "a realm refusal is rechecked and written once", kStuck},
-    {"rotation-finishes", kRecovery, "a rotation finishes", kStuck},
-    {"deletion-finishes", kRecovery, "a deletion finishes", kStuck},
-    {"publication-resumes", kRecovery, "a publication resumes", kStuck},
-    {"no-spin", kRecovery, "no hot reconcile loop", kNoPause},
-    {"contention-does-not-starve", kWrite, "a contended Lease is polled", kStuck},
-    {"spent-and-retired-asks-again", kState, "an approval spent without a Job can be replaced",
-     kUnauthorized},
-    {"no-fault-no-doubt", kWrite, "a fault-free run has a known outcome", kMisreported},
-    {"every-verdict-is-sound", kWrite, "every verdict is sound", kMisreported},
-    {"every-write-is-listed", kWrite, "every durable write is listed", kUnforeseen},
-    {"failed-read-proves-nothing", kWrite, "failed and cached reads decide nothing", kMisreported},
-    {"pod-starts-as-bound", kState, "a Pod matches its admission snapshot", kUnauthorized},
-    {"job-matches-its-spec", kWrite, "a Job matches its resource's spec", kUnauthorized},
-    {"reading-keeps-its-realm", kWrite, "a reading keeps its realm until its Job has ended",
-     kTwoAtOnce},
-    {"conditions-are-accurate", kWrite, "True conditions are accurate", kMisreported},
-    {"no-fault-no-setback", kComparison, "without faults, no work is lost or delayed", kStuck},
-    {"writes-match-their-sources", kComparison, "written values are as specified", kMisreported},
-    {"errors-are-not-ignored", kComparison, "a failed request fails the pass", kUnforeseen},
-    {"events-follow-writes", kComparison, "Events describe the stored writes", kMisreported},
-    {"admission-rejects-forgeries", kComparison, "the webhook checks every input", kUnauthorized},
-    {"decisions-check-their-inputs", kComparison, "the controller checks every input",
-     kUnauthorized},
-    {"edited-states-follow-the-rules", kComparison, "the operator follows its rules in rare states",
-     kUndocumented},
-    {"decision-in-time-is-used", kWrite, "a valid approval is used", kStuck},
-    {"waiting-says-why", kWrite, "a blocked resource explains why", kStuck},
-    {"waits-match-their-limits", kWrite, "a wait lasts as long as documented", kMistimed},
-    {"doubt-is-earned", kWrite, "an unknown outcome is justified", kForgotten},
-    {"refusal-is-reported", kWrite, "a persistent rejection is reported", kStuck},
-    {"recovery-ends", kRecovery, "recovery ends", kStuck},
+    {.name = "one-job-per-claim",
+     .kind = kState,
+     .promise = "one Job per mutating claim",
+     .risk = kSqlTwice,
+     .definition = "At most one Job is ever stored for the claim of an Apply, across crashes and "
+                   "concurrent managers.",
+     .check =
+         "In every state, the ground truth counts the Jobs stored under the claim's Job name."},
+    {.name = "never-dispatched-twice",
+     .kind = kWrite,
+     .promise = "never dispatched twice",
+     .risk = kSqlTwice,
+     .definition = "An Apply that may have been dispatched is never dispatched again. If its Job "
+                   "is missing, its outcome is unknown.",
+     .check = "A pass that creates the Job must have started with a claim that had no mark or Job "
+              "UID. Only withdraw-the-mark resets a claim."},
+    {.name = "finalizer-before-claim",
+     .kind = kState,
+     .promise = "the finalizer is added before the claim",
+     .risk = kForgotten,
+     .definition =
+         "A resource with a claim has the finalizer, so it cannot disappear while its Job runs.",
+     .check =
+         "After every write. If a user removes the finalizer, the next pass restores it first."},
+    {.name = "names-never-repeat",
+     .kind = kTest,
+     .promise = "Job names are unique",
+     .risk = kSqlTwice,
+     .definition = "No two claims or attempts reserve the same Job name.",
+     .check = "Unit tests vary each input of the name. Every state is also checked for duplicates.",
+     .test = "lifecycle/rules/names_rule_test.cc JobNameTest.ChangesWhenAnyOneOfItsInputsDoes "
+             "JobNameTest.IsNotAmbiguousWhenTextMovesFromOnePartToTheNext "
+             "OperationIdTest.ChangesWithTheFingerprintAndTheNonce"},
+    {.name = "snapshot-before-job",
+     .kind = kWrite,
+     .promise = "the admission snapshot is stored before the Job",
+     .risk = kUnauthorized,
+     .definition = "A claim stores its admission snapshot before its Job is stored.",
+     .check = "Each new Job carries the digest of the stored snapshot."},
+    {.name = "all-before-the-mark",
+     .kind = kWrite,
+     .promise = "all prerequisites precede the dispatch mark",
+     .risk = kSqlTwice,
+     .definition = "An Apply is marked as dispatched only when everything its Job needs is stored.",
+     .check =
+         "At the mark, the Lease is held under the recorded epoch, the snapshot is stored, a "
+         "schema's plan is projected immutably with correct digests, and any required approval is "
+         "spent by this claim. At the create, the Pod template matches the snapshot."},
+    {.name = "one-decision-one-dispatch",
+     .kind = kState,
+     .promise = "one dispatch per approval",
+     .risk = kUnauthorized,
+     .definition =
+         "An approval authorizes at most one Job, and no new claim uses a spent approval.",
+     .check = "In every state and when an Apply is claimed."},
+    {.name = "only-the-authorized-plan",
+     .kind = kWrite,
+     .promise = "only the authorized plan runs",
+     .risk = kUnauthorized,
+     .definition = "An Apply runs exactly the plan that a user or the policy authorized, and only "
+                   "while the plan's inputs are unchanged.",
+     .check = "When planning starts, a plan is published, an approval is admitted, and an Apply is "
+              "claimed, marked or gets its Job. The plan's UID, fingerprint, artifact, database, "
+              "realm, history, policies and epoch are current. Any required approval names this "
+              "plan and its real sender, and is neither stale nor being deleted. If a distinct "
+              "approver is required, the sender is not an author."},
+    {.name = "spent-before-marked",
+     .kind = kState,
+     .promise = "the approval is spent before the dispatch mark",
+     .risk = kSqlTwice,
+     .definition = "An Apply that needs an approval spends it before it is marked as dispatched.",
+     .check = "In every state, the approval of a marked claim was spent by that claim."},
+    {.name = "one-executor-per-realm",
+     .kind = kState,
+     .promise = "no two executors in one realm",
+     .risk = kTwoAtOnce,
+     .definition = "Two Applies never change one database at the same time.",
+     .check = "In every state, including rivals that use the same Lease. The guarantee ends if a "
+              "user deletes or clears a Lease whose holder can still write."},
+    {.name = "no-result-after-a-lost-lease",
+     .kind = kWrite,
+     .promise = "losing the Lease invalidates the result",
+     .risk = kTwoAtOnce,
+     .definition = "The result of an operation that lost its Lease is not trusted.",
+     .check = "When a known outcome or a plan is recorded, the Lease has the claim's epoch (for an "
+              "Apply, also its holder) and no loss was recorded. A proof whose epoch changes "
+              "restarts with an unknown outcome. After a conflict or timeout in acquiring or "
+              "renewing the Lease, a pass stores nothing else until a retry succeeds."},
+    {.name = "lapse-by-own-watch",
+     .kind = kWrite,
+     .promise = "a takeover waits a full Lease duration",
+     .risk = kTwoAtOnce,
+     .definition =
+         "A process takes over a Lease only after observing it unchanged for its full duration.",
+     .check = "At each takeover, by the process's monotonic clock. Rerun against a renewed Lease, "
+              "the pass must not take it."},
+    {.name = "recorded-job-was-read-back",
+     .kind = kWrite,
+     .promise = "a recorded UID was confirmed",
+     .risk = kSqlTwice,
+     .definition = "A claim records a Job's UID only after reading the Job back and validating it.",
+     .check = "The Job was read after it was stored and matches the claim. If the inputs are "
+              "unchanged, this manager would build the same Job."},
+    {.name = "telemetry-follows-the-record",
+     .kind = kWrite,
+     .promise = "a start is counted once, after it is recorded",
+     .risk = kMisreported,
+     .definition = "A pass counts a started operation exactly once, after it has recorded the UID "
+                   "of the Job it created.",
+     .check = "Each successful `job-recorded` write is followed by one increment with the claim's "
+              "family and type, and the pass makes no other."},
+    {.name = "claim-or-record",
+     .kind = kWrite,
+     .promise = "a run has either a claim or a record",
+     .risk = kForgotten,
+     .definition = "Until it is settled, a dispatched Apply is stored in exactly one place: its "
+                   "claim or the record that replaces it.",
+     .check = "The write that removes the claim stores a known outcome or a record. No state has "
+              "both claim and record."},
+    {.name = "dispatched-is-never-discarded",
+     .kind = kWrite,
+     .promise = "a dispatched claim is never discarded",
+     .risk = kSqlTwice,
+     .definition = "An Apply that may have been dispatched always leaves an outcome or a record, "
+                   "even during deletion.",
+     .check = "When its claim is removed, as for claim-or-record."},
+    {.name = "account-only-from-the-frame",
+     .kind = kWrite,
+     .promise = "an outcome comes only from the frame or summary",
+     .risk = kMisreported,
+     .definition = "The outcome of an Apply comes only from the result that its executor reported.",
+     .check = "A known outcome requires exactly one Job, still stored, with exactly one Pod that "
+              "has the claim's snapshot and has terminated. This attempt has a valid frame or, for "
+              "a migration, termination summary."},
+    {.name = "result-ends-its-claim",
+     .kind = kState,
+     .promise = "result and retirement are one write",
+     .risk = kForgotten,
+     .definition = "One write stores an operation's result and removes its claim.",
+     .check = "In every state with a claim and at every write that retains one."},
+    {.name = "release-only-when-owed",
+     .kind = kWrite,
+     .promise = "a Lease is released only when staged and safe",
+     .risk = kTwoAtOnce,
+     .definition = "A Lease is released only when a stored record requires it and its holder can "
+                   "no longer write.",
+     .check = "At each release, a `pendingLockRelease` names the operation and epoch."},
+    {.name = "no-owed-release-forgotten",
+     .kind = kWrite,
+     .promise = "every Lease release is staged",
+     .risk = kStuck,
+     .definition =
+         "The write that removes the last record of a held Lease also stages its release.",
+     .check = "That write stores `pendingLockRelease`. A migration's Apply is exempt if it may "
+              "still write, or was not observed to end and its deadline has not passed; its Lease "
+              "expires instead."},
+    {.name = "cleanup-of-own-jobs-only",
+     .kind = kWrite,
+     .promise = "the TTL touches only the claim's Job",
+     .risk = kForgotten,
+     .definition =
+         "A cleanup TTL is set only on the operation's own Job, once it is no longer needed.",
+     .check = "The TTL is 300 seconds. The Job matches a claim or retirement record, including its "
+              "UID, and has ended unless it is a schema's active Apply."},
+    {.name = "pod-evidence-only-grows",
+     .kind = kWrite,
+     .promise = "Pod evidence is monotone",
+     .risk = kMisreported,
+     .definition = "A proof never forgets a Pod that it has recorded.",
+     .check = "`applyPodCount` never decreases, no UID disappears (up to eight are stored), and "
+              "with several Pods the outcome stays unknown."},
+    {.name = "realm-held-through-the-proof",
+     .kind = kWrite,
+     .promise = "a schema holds its realm through the proof",
+     .risk = kTwoAtOnce,
+     .definition = "A PtahSchema holds its Lease from its Apply until the proof is settled.",
+     .check = "No proof is open at a release. Each pass on a proof renews the Lease and requeues "
+              "before it expires. At attribution, the database is unchanged since the Apply."},
+    {.name = "deletion-waits-for-executors",
+     .kind = kWrite,
+     .promise = "deletion waits for executors",
+     .risk = kTwoAtOnce,
+     .definition =
+         "A deleted resource remains until none of its executors can write to the database.",
+     .check = "When the finalizer is removed, no claim, proof or pending release is stored and no "
+              "Apply can run. Announced unresolved runs and Applies lost in a restore are exempt. "
+              "A deleted migration retains its claim while the Apply can run. No Job is admitted "
+              "once deletion has begun."},
+    {.name = "unresolved-run-blocks",
+     .kind = kWrite,
+     .promise = "an unresolved run blocks new Applies",
+     .risk = kForgotten,
+     .definition = "A migration with an unresolved run starts no other Apply.",
+     .check = "While `unresolvedRun` is stored, no write claims an Apply or creates its Job."},
+    {.name = "copy-brackets-the-record",
+     .kind = kState,
+     .promise = "an unresolved run always has its copy",
+     .risk = kForgotten,
+     .definition = "An unresolved run always has an equal copy in an annotation, and the copy "
+                   "alone blocks the migration.",
+     .check = "In every state, except between an external edit and the next pass. Nothing is "
+              "claimed or planned while only the copy exists. A restored record equals the copy "
+              "and is not already settled."},
+    {.name = "evidence-or-a-person-settles",
+     .kind = kWrite,
+     .promise = "only a reading or an acknowledgment settles a run",
+     .risk = kMisreported,
+     .definition = "A run is settled only by reading its own database or by a user.",
+     .check =
+         "A proof ends only with a Plan of its database, a deletion, a user's settlement, or the "
+         "loss of its artifact. An unresolved run ends only with an acknowledgment or a consistent "
+         "History of its database with nothing pending, and never under suspension."},
+    {.name = "acknowledgment-names-its-run",
+     .kind = kWrite,
+     .promise = "an acknowledgment settles only the run it names",
+     .risk = kUnauthorized,
+     .definition = "An acknowledgment settles only the run that it names, and the history is read "
+                   "again before planning.",
+     .check = "It names this run, migration and its real sender, and was not evaluated before. The "
+              "old plan and readings are discarded."},
+    {.name = "settlement-names-its-proof",
+     .kind = kWrite,
+     .promise = "a user's settlement ends exactly the proof it names",
+     .risk = kForgotten,
+     .definition = "A user's settlement ends only the proof that it names, and only once the Apply "
+                   "cannot run.",
+     .check = "The annotation names the proof's Apply, no reading is claimed, and the schema is "
+              "not suspended. Nothing is attributed, the plan is dropped, and the readings "
+              "restart. A settled proof starts no further reading."},
+    {.name = "old-epoch-authorizes-nothing",
+     .kind = kWrite,
+     .promise = "authorization ends with its epoch",
+     .risk = kUnauthorized,
+     .definition = "A decision made under one execution binding authorizes nothing under a later "
+                   "one, even after a rollback.",
+     .check = "A new Job's claim and plan have the current epoch. A new binding has an epoch that "
+              "no stored plan uses."},
+    {.name = "rotation-forgets-nothing",
+     .kind = kWrite,
+     .promise = "a rotation records the old plan and Job",
+     .risk = kForgotten,
+     .definition =
+         "The write that rotates an execution binding records everything left from the old one.",
+     .check = "A schema's retirement record names the old plan and Job for one epoch, and a "
+              "dispatched Apply becomes a proof. A migration retains neither plan nor claim. A Job "
+              "is cleared only after its Pods stop or the time to find it ends. An unreadable run "
+              "becomes unknown; a readable one is not abandoned."},
+    {.name = "account-names-the-right-database",
+     .kind = kWrite,
+     .promise = "an outcome names the database that was used",
+     .risk = kMisreported,
+     .definition =
+         "A run is accounted only if it reports the planned database. Otherwise its record names "
+         "the database that it used, and the message of a partial run reports the mismatch.",
+     .check = "The frame's realm and database are compared with the claim or unresolved run."},
+    {.name = "summary-says-no-more",
+     .kind = kComparison,
+     .promise = "a summary never overstates its frame",
+     .risk = kMisreported,
+     .definition = "An outcome taken from a migration's termination summary never claims more than "
+                   "the full frame would.",
+     .check =
+         "In a sample of states, the pass is rerun. Without the frame, the outcome is the same or "
+         "unknown; with another attempt's frame, it is unknown; a summary never overrides a valid "
+         "frame. Outcomes recorded without a frame must match the ground truth."},
+    {.name = "convergence-is-not-attribution",
+     .kind = kWrite,
+     .promise = "only a successful Apply is credited",
+     .risk = kMisreported,
+     .definition = "A PtahSchema credits an Apply only if it reported success and the database "
+                   "then converged.",
+     .check = "When a proof ends, `status.applied` changes only after `ApplySucceeded` from one "
+              "completed executor. It must change if the schema is then `InSync`."},
+    {.name = "newer-state-is-untouched",
+     .kind = kWrite,
+     .promise = "newer state is untouched",
+     .risk = kForgotten,
+     .definition =
+         "A manager that finds state from a newer version writes nothing, not even a Lease.",
+     .check = "For every pass that starts with such a resource."},
+    {.name = "unknown-types-are-inert",
+     .kind = kWrite,
+     .promise = "claims of unknown types are ignored",
+     .risk = kStuck,
+     .definition = "A manager does not act on a claim of an unknown type.",
+     .check = "No Job, Lease or result is written for it. Only rotation or deletion removes it, "
+              "except that a schema may drop one that was never dispatched."},
+    {.name = "one-pod-or-unknown",
+     .kind = kWrite,
+     .promise = "several executors mean an unknown outcome",
+     .risk = kMisreported,
+     .definition = "An Apply whose executor started more than once, in one Pod or several, has an "
+                   "unknown outcome.",
+     .check = "When the outcome is recorded, counting deleted Pods too. A schema is also checked "
+              "throughout its proof."},
+    {.name = "suspension-keeps-the-run",
+     .kind = kWrite,
+     .promise = "suspension does not abandon a run",
+     .risk = kForgotten,
+     .definition = "Suspending a resource does not interrupt a running Apply.",
+     .check = "Each pass retains the claim, renews the Lease and requeues within five seconds or, "
+              "for a proof, before the Lease expires."},
+    {.name = "contested-realm-starts-nothing",
+     .kind = kWrite,
+     .promise = "a contested realm runs nothing new",
+     .risk = kTwoAtOnce,
+     .definition = "If several resources claim one database and not all agree to share it, none "
+                   "starts an operation.",
+     .check = "An idle resource in such a realm writes no claim. The checker counts claimants from "
+              "the specs in the process's cache."},
+    {.name = "no-grant-no-job",
+     .kind = kWrite,
+     .promise = "a realm requires a grant",
+     .risk = kUnauthorized,
+     .definition = "A resource starts no operation unless the PtahRealm that it names admits it.",
+     .check = "An idle resource writes no claim if the PtahRealm is missing, has another engine or "
+              "does not list its namespace."},
+    {.name = "unadmitted-contest-nothing",
+     .kind = kWrite,
+     .promise = "unadmitted resources cause no conflict",
+     .risk = kStuck,
+     .definition = "A resource that is not admitted to a realm does not block those that are.",
+     .check = "Naming the realm without a grant, or the same key in another namespace, causes no "
+              "conflict. Different realms have different digests."},
+    {.name = "manager-identity-binds-nothing",
+     .kind = kWrite,
+     .promise = "a manager-only upgrade preserves work",
+     .risk = kStuck,
+     .definition = "An upgrade of only the manager preserves the binding, the plan, its approval "
+                   "and a running Apply.",
+     .check = "When a manager with another image but the same components updates a resource. The "
+              "Apply is preserved if this manager builds the same Job."},
+    {.name = "changed-job-is-no-second-executor",
+     .kind = kWrite,
+     .promise = "a mismatched Job is not dispatched again",
+     .risk = kSqlTwice,
+     .definition = "If a new release would build a different Job for a running Apply, its outcome "
+                   "becomes unknown and no other Apply starts until it is settled.",
+     .check = "The claim stays dispatched or becomes unknown. At every dispatch, the resource has "
+              "no other unsettled Apply."},
+    {.name = "stale-reading-is-no-replay",
+     .kind = kState,
+     .promise = "migration files run once and in order",
+     .risk = kMisreported,
+     .definition =
+         "A migration's Apply runs only the approved files, in order, or changes nothing.",
+     .check = "In every state, no statement was committed twice, no recorded file ran again, and "
+              "each Apply ran a prefix of its plan. The executor enforces this under the "
+              "database's migration lock."},
+    {.name = "plan-runs-once",
+     .kind = kState,
+     .promise = "a schema's plan runs once",
+     .risk = kSqlTwice,
+     .definition = "The statements of a schema's plan run once, unless Kubernetes itself restarts "
+                   "the executor of its only Job.",
+     .check =
+         "In every state, using the ground truth, since no later reading would reveal a repeat."},
+    {.name = "lease-outlives-the-executor",
+     .kind = kWrite,
+     .promise = "the Lease outlives the executor",
+     .risk = kTwoAtOnce,
+     .definition = "A Lease lasts at least as long as the run that it protects.",
+     .check = "Each write of an Apply's Lease covers `executionNotAfter`, plus two minutes for a "
+              "migration, which stops renewing when its claim is retired."},
+    {.name = "controller-and-webhook-agree",
+     .kind = kComparison,
+     .promise = "controller and webhook agree",
+     .risk = kUnauthorized,
+     .definition =
+         "The webhook admits a Job exactly when the controller would accept it for the claim.",
+     .check = "Both validate each Job at creation and cleanup, plus single-field variations of one "
+              "Job of each kind."},
+    {.name = "phases-decide-nothing",
+     .kind = kComparison,
+     .promise = "phases and reasons are informational",
+     .risk = kMisreported,
+     .definition = "Phases and condition reasons never determine dispatch, adoption, cleanup, "
+                   "release or settlement.",
+     .check = "In a sample of states, a pass is rerun with all of them replaced and must reach the "
+              "same verdicts and cleanup. `Failed` is preserved because it controls retry delays."},
+    {.name = "only-reads-under-a-proof",
+     .kind = kWrite,
+     .promise = "only read-only operations run during a proof",
+     .risk = kTwoAtOnce,
+     .definition = "A PtahSchema with an open proof runs only read-only operations.",
+     .check = "Each claim written during `pendingObservation` is an Observe or Plan under the "
+              "proof's epoch."},
+    {.name = "proof-waits-for-the-executor",
+     .kind = kWrite,
+     .promise = "the proof waits for the executor",
+     .risk = kTwoAtOnce,
+     .definition =
+         "The reading that proves an Apply starts only when the Apply can no longer write.",
+     .check = "When the reading is claimed, the Apply cannot run and `observeAfter` has passed."},
+    {.name = "moved-inputs-are-not-harvested",
+     .kind = kWrite,
+     .promise = "results are ignored after inputs change",
+     .risk = kMisreported,
+     .definition = "If the spec changes during an Apply, or the binding changes incompatibly, the "
+                   "result is not read and the outcome is unknown.",
+     .check = "When the claim of a finished Job is removed, the pass has not read the log."},
+    {.name = "withdrawal-is-narrow",
+     .kind = kState,
+     .promise = "only a rejected create withdraws the mark",
+     .risk = kSqlTwice,
+     .definition = "The dispatch mark is withdrawn only if the create was rejected before storage, "
+                   "so an unmarked Apply has no Job.",
+     .check = "In every state and at each withdrawal. The withdrawing process sent the create "
+              "itself and has had no ambiguous response about the Job or claim since."},
+    {.name = "projection-is-exactly-its-plan",
+     .kind = kState,
+     .promise = "a projection is exactly its plan",
+     .risk = kUnauthorized,
+     .definition = "The plan mounted by a schema's Apply equals the stored plan byte for byte.",
+     .check =
+         "In every state with a recorded Job, each ConfigMap holds one value equal to its chunk."},
+    {.name = "authorization-needs-no-realm",
+     .kind = kWrite,
+     .promise = "authorization is checked before the Lease",
+     .risk = kUnauthorized,
+     .definition = "A claim that loses its authorization is retired immediately, without waiting "
+                   "for the Lease.",
+     .check =
+         "A pass that finds such an undispatched Apply removes it and does not acquire the Lease."},
+    {.name = "loss-is-announced",
+     .kind = kWrite,
+     .promise = "losing an unresolved run emits a Warning",
+     .risk = kForgotten,
+     .definition = "A Warning Event is emitted before an unresolved run is deleted or replaced.",
+     .check = "The Event names the outcome, Job, plan and database. The migration retains its "
+              "finalizer until then."},
+    {.name = "people-write-no-status",
+     .kind = kState,
+     .promise = "only the manager writes status",
+     .risk = kUnauthorized,
+     .definition = "Only the manager writes the status of a PtahSchema or PtahMigration.",
+     .check = "No user's attempt is stored."},
+    {.name = "retired-reading-keeps-its-realm",
+     .kind = kWrite,
+     .promise = "a retired reading keeps its realm",
+     .risk = kTwoAtOnce,
+     .definition = "A reading retired by a rotation holds its Lease until it can no longer reach "
+                   "the database.",
+     .check = "When it is dropped, its Job cannot start a Pod, and its Pods have ended or passed "
+              "their deadline and grace period. Until then each pass renews the Lease."},
+    {.name = "approval-goes-stale-with-its-plan",
+     .kind = kWrite,
+     .promise = "an approval goes stale with its plan",
+     .risk = kUnauthorized,
+     .definition =
+         "The approvals of a plan are marked stale before the plan is permanently dropped.",
+     .check = "For a schema this covers the reserved approval, all visible approvals after a "
+              "rotation, and approvals of other plans once replanning ends. For a migration it "
+              "covers all unspent approvals. An executed plan is exempt. A pass updates only its "
+              "own resource's approvals."},
+    {.name = "copied-record-is-exact",
+     .kind = kTest,
+     .promise = "a copied record is exact",
+     .risk = kForgotten,
+     .definition = "An unresolved run is restored from its copy exactly or not at all.",
+     .check = "Unit tests round-trip every kind of record, and show that an unparsable copy is "
+              "preserved and blocks the migration.",
+     .test =
+         "lifecycle/migration/unresolved_copy_test.cc "
+         "UnresolvedCopyTest.EveryRecordSurvivesTheAnnotation "
+         "UnresolvedCopyTest.ReadingIsStrict HoldCopyTest.AnUnreadableCopyBlocksAndIsLeftAlone"},
+    {.name = "every-claim-ends",
+     .kind = kRecovery,
+     .promise = "every claim ends",
+     .risk = kStuck,
+     .definition = "Every claim is eventually retired.",
+     .check = "From every state with a claim. A pass that leaves a claim with a recorded Job "
+              "requeues within five seconds."},
+    {.name = "every-outcome-is-recorded",
+     .kind = kRecovery,
+     .promise = "every outcome is accounted or recorded",
+     .risk = kForgotten,
+     .definition = "Every dispatched Apply eventually gets an outcome or a record.",
+     .check = "From every state with a possibly dispatched Apply."},
+    {.name = "every-proof-completes",
+     .kind = kRecovery,
+     .promise = "every schema proof completes",
+     .risk = kStuck,
+     .definition = "Every proof is eventually settled or reports why it is waiting.",
+     .check = "From every state with a `pendingObservation`."},
+    {.name = "unresolved-run-is-read-again",
+     .kind = kRecovery,
+     .promise = "an unresolved run is rechecked",
+     .risk = kStuck,
+     .definition =
+         "A migration with an unresolved run reads its history again within one interval.",
+     .check = "Each pass requeues within `spec.interval`, unless the migration is suspended."},
+    {.name = "realms-come-back",
+     .kind = kWrite,
+     .promise = "an unused Lease becomes available",
+     .risk = kStuck,
+     .definition = "A Lease that is no longer needed is released or expires.",
+     .check = "It is acquired or renewed only for a stored claim or proof. A process that has "
+              "watched it expire takes it over."},
+    {.name = "readings-pause-before-a-retry",
+     .kind = kWrite,
+     .promise = "retries wait for their delay",
+     .risk = kNoPause,
+     .definition = "A failed reading is retried, but only after its delay.",
+     .check =
+         "The retry is scheduled after exactly `failureRetryInterval`. A failed run under `Always` "
+         "waits at least as long. No Pod of a deleted Job is still running. A reading that blocks "
+         "the resource delays the next. A Job that another release built differently is retried."},
+    {.name = "refused-create-is-not-lost",
+     .kind = kWrite,
+     .promise = "a rejected create is retried",
+     .risk = kForgotten,
+     .definition =
+         "An Apply whose create was rejected before storage is retried under the same approval.",
+     .check = "The outcome is not recorded as unknown. If the claim still has its Lease, inputs, "
+              "projection and time, the next pass creates the Job or refreshes its snapshot."},
+    {.name = "grant-is-noticed",
+     .kind = kWrite,
+     .promise = "a realm refusal is rechecked and written once",
+     .risk = kStuck,
+     .definition = "A resource refused by its realm rechecks within a minute and writes the "
+                   "refusal only once.",
+     .check = "At each census, which an unsupported engine precludes. A refusal whose cause is "
+              "gone is cleared at its deadline."},
+    {.name = "rotation-finishes",
+     .kind = kRecovery,
+     .promise = "a rotation finishes",
+     .risk = kStuck,
+     .definition = "The plan and Job retired by a rotation are eventually cleared.",
+     .check = "A pass clears each as soon as it can, even under suspension."},
+    {.name = "deletion-finishes",
+     .kind = kRecovery,
+     .promise = "a deletion finishes",
+     .risk = kStuck,
+     .definition = "A deleted resource is eventually removed once its executors cannot write.",
+     .check = "From every state with a pending deletion. A running Pod on an unreachable node may "
+              "delay it indefinitely."},
+    {.name = "publication-resumes",
+     .kind = kRecovery,
+     .promise = "a publication resumes",
+     .risk = kStuck,
+     .definition = "A partially published plan is eventually completed or dropped.",
+     .check = "From every state with a stored plan that is not yet in status."},
+    {.name = "no-spin",
+     .kind = kRecovery,
+     .promise = "no hot reconcile loop",
+     .risk = kNoPause,
+     .definition = "The controller never requeues immediately forever without writing.",
+     .check = "The fault-free state graph has no cycle of such passes."},
+    {.name = "contention-does-not-starve",
+     .kind = kWrite,
+     .promise = "a contended Lease is polled",
+     .risk = kStuck,
+     .definition = "A claim waiting for a Lease requeues within five seconds, so that it notices "
+                   "the release.",
+     .check = "When a pass leaves an Apply waiting for another holder."},
+    {.name = "spent-and-retired-asks-again",
+     .kind = kState,
+     .promise = "an approval spent without a Job can be replaced",
+     .risk = kUnauthorized,
+     .definition =
+         "If an approval was spent but its Apply never started, the resource requests a new one.",
+     .check = "Once no pass is due, a resource with a plan is `AwaitingApproval` with "
+              "`ApprovalRequired` True. The spent approval is dropped. Only a usable approval "
+              "supersedes another."},
+    {.name = "no-fault-no-doubt",
+     .kind = kWrite,
+     .promise = "a fault-free run has a known outcome",
+     .risk = kMisreported,
+     .definition = "A run without injected faults has a known outcome.",
+     .check = "When an outcome is recorded in a fault-free schedule. An upgrade of the state "
+              "version counts as a fault here, even if another resource needed it."},
+    {.name = "every-verdict-is-sound",
+     .kind = kWrite,
+     .promise = "every verdict is sound",
+     .risk = kMisreported,
+     .definition = "Every verdict of a pass agrees with the ground truth.",
+     .check = "At each write, the verdict that it implies is compared with the ground truth."},
+    {.name = "every-write-is-listed",
+     .kind = kWrite,
+     .promise = "every durable write is listed",
+     .risk = kUnforeseen,
+     .definition =
+         "Every change that a manager stores is a listed durable write with all its fields.",
+     .check = "Each stored change matches an entry completely. A finished Job gets its cleanup TTL "
+              "before its last reference is removed."},
+    {.name = "failed-read-proves-nothing",
+     .kind = kWrite,
+     .promise = "failed and cached reads decide nothing",
+     .risk = kMisreported,
+     .definition = "A pass draws no conclusion from a failed read, and reads decisive objects "
+                   "directly instead of from a cache.",
+     .check = "After a failed read, the pass returns an error or stores only a Lease renewal. It "
+              "may also record an outcome that does not depend on that read, without releasing the "
+              "Lease. Only the census and candidate lists may be cached."},
+    {.name = "pod-starts-as-bound",
+     .kind = kState,
+     .promise = "a Pod matches its admission snapshot",
+     .risk = kUnauthorized,
+     .definition = "An operation's Pod starts only if it matches its claim's admission snapshot.",
+     .check = "At Pod creation, the service account, runtime class, priority class and limit "
+              "ranges match by name, UID and version, and the containers match the template."},
+    {.name = "job-matches-its-spec",
+     .kind = kWrite,
+     .promise = "a Job matches its resource's spec",
+     .risk = kUnauthorized,
+     .definition = "A Job receives the registry and database settings of its resource.",
+     .check = "When a Job is created for the current spec, its environment has the specified "
+              "credentials, transport, timeouts, exclusions, protected tables, transaction mode "
+              "and database."},
+    {.name = "reading-keeps-its-realm",
+     .kind = kWrite,
+     .promise = "a reading keeps its realm until its Job has ended",
+     .risk = kTwoAtOnce,
+     .definition = "A PtahSchema that abandons a Plan releases the Lease only after the Plan's Job "
+                   "has ended.",
+     .check = "When the release is staged, the Job cannot start a Pod and no Pod can still read. "
+              "Suspension is exempt and releases immediately."},
+    {.name = "conditions-are-accurate",
+     .kind = kWrite,
+     .promise = "True conditions are accurate",
+     .risk = kMisreported,
+     .definition = "No True condition contradicts the rest of the status.",
+     .check = "At each status write, conditions are compared with the phase, claim, plan and "
+              "records. `ArtifactResolved` and `DatabaseReachable` are not True after the "
+              "corresponding reading fails. A condition that is added or changed has the current "
+              "generation as its `observedGeneration`."},
+    {.name = "no-fault-no-setback",
+     .kind = kComparison,
+     .promise = "without faults, no work is lost or delayed",
+     .risk = kStuck,
+     .definition = "Without faults, the controller neither loses work nor delays it.",
+     .check = "Before the first fault, no pass fails, warns, is rejected by the webhook, retries a "
+              "reading, or drops a plan or snapshot, unless a Job is overdue or a user has "
+              "intervened. Any pass that meets no fault itself performs its release, removes a "
+              "spare finalizer, and refreshes exactly when a refresh is due."},
+    {.name = "writes-match-their-sources",
+     .kind = kComparison,
+     .promise = "written values are as specified",
+     .risk = kMisreported,
+     .definition = "Each written field has the value that docs/lifecycle/objects.md derives from "
+                   "the spec, the claim, the frame or the clock.",
+     .check = "Once per distinct write of a status, Job, plan, Lease, approval or acknowledgment. "
+              "It includes phases, deadlines and the conditions that must be True. Resumed passes "
+              "are skipped."},
+    {.name = "errors-are-not-ignored",
+     .kind = kComparison,
+     .promise = "a failed request fails the pass",
+     .risk = kUnforeseen,
+     .definition =
+         "After a request times out, the pass sends no further request and returns an error.",
+     .check = "One pass of each kind is rerun with each request failing in turn, cached reads "
+              "included. The exceptions are a cleanup that a Warning defers, a deleted migration's "
+              "renewal, and reads that only look for a running Pod. A read may be retried at once. "
+              "Each Lease write also gets a 403, and a conflict with a new holder. No Job may "
+              "follow, nor a write to that holder's Lease."},
+    {.name = "events-follow-writes",
+     .kind = kComparison,
+     .promise = "Events describe the stored writes",
+     .risk = kMisreported,
+     .definition = "A recorded Job, a restored run and a migration's retry each emit their Event, "
+                   "and no Event reports a failure that did not happen.",
+     .check = "For one pass of each kind. Every Event names the resource and has a message, and "
+              "all but `OperationStarted` are Warnings."},
+    {.name = "admission-rejects-forgeries",
+     .kind = kComparison,
+     .promise = "the webhook checks every input",
+     .risk = kUnauthorized,
+     .definition = "The webhook rejects a request if any one of its requirements does not hold.",
+     .check = "In scenarios with `vary_inputs`, one admitted request of each kind is repeated with "
+              "one field changed, in the request or in an object that the webhook reads, or with "
+              "one read failing. `model/contracts/preconditions.cc` lists the fields, "
+              "independently of the webhook."},
+    {.name = "decisions-check-their-inputs",
+     .kind = kComparison,
+     .promise = "the controller checks every input",
+     .risk = kUnauthorized,
+     .definition = "The controller does not claim, dispatch or accept a result if any one input of "
+                   "that decision is wrong, even without the webhook.",
+     .check = "In scenarios with `vary_inputs`, one pass for each kind of write is rerun with one "
+              "field changed in an object, frame, summary or copy, or with its encoding damaged. "
+              "The fields are listed in `model/contracts/preconditions.cc`."},
+    {.name = "edited-states-follow-the-rules",
+     .kind = kComparison,
+     .promise = "the operator follows its rules in rare states",
+     .risk = kUndocumented,
+     .definition =
+         "The controller and the webhook follow their rules in states that the search does not "
+         "reach, such as those after several faults or with a value at its limit.",
+     .check = "A scenario's what-if scripts edit a state, run passes or reviews on it, and compare "
+              "the result with the rule that they name."},
+    {.name = "decision-in-time-is-used",
+     .kind = kWrite,
+     .promise = "a valid approval is used",
+     .risk = kStuck,
+     .definition =
+         "A valid approval of a current plan is used before any refresh and is not marked stale.",
+     .check =
+         "When an approval goes stale or a reading is claimed. A plan is current if its database "
+         "and inputs are unchanged and the policy allows it. A duplicate approval may go stale."},
+    {.name = "waiting-says-why",
+     .kind = kWrite,
+     .promise = "a blocked resource explains why",
+     .risk = kStuck,
+     .definition = "A blocked resource explains the action needed, and a suspended migration "
+                   "reports its unresolved run.",
+     .check = "The relevant condition has a message: `Blocked` for a blocked migration, otherwise "
+              "`Ready`."},
+    {.name = "waits-match-their-limits",
+     .kind = kWrite,
+     .promise = "a wait lasts as long as documented",
+     .risk = kMistimed,
+     .definition =
+         "Each wait is polled at its documented interval and ends at its documented limit.",
+     .check = "A fault-free pass that only waits requeues as docs/lifecycle/objects.md#constants "
+              "specifies, and its limit has not passed. The same holds for the last poll that the "
+              "clock skips, and the next poll does not give up early. Limits are checked to one "
+              "second. During a deletion or Lease contention, only the interval is checked."},
+    {.name = "doubt-is-earned",
+     .kind = kWrite,
+     .promise = "an unknown outcome is justified",
+     .risk = kForgotten,
+     .definition = "A run is recorded as unknown only if the available evidence cannot determine "
+                   "its outcome.",
+     .check =
+         "Jobs, Pods and logs can disappear at any time, so only three cases are violations: the "
+         "create may still be in flight; this process saw it rejected; or a migration's only Job "
+         "and Pod are unmodified and report a definite outcome. Deletion or a change of inputs, "
+         "binding or Lease always justifies an unknown outcome. `./stopgap witness SCENARIO "
+         "unknown-outcome` shows two histories that look identical but ended differently."},
+    {.name = "refusal-is-reported",
+     .kind = kWrite,
+     .promise = "a persistent rejection is reported",
+     .risk = kStuck,
+     .definition = "A persistent rejection by the API server is reported to users.",
+     .check = "A pass whose request is forbidden emits a Warning Event with the server's message. "
+              "If the write held a migration's known outcome, an Event also names that outcome and "
+              "its Job."},
+    {.name = "recovery-ends",
+     .kind = kRecovery,
+     .promise = "recovery ends",
+     .risk = kStuck,
+     .definition = "All other pending work eventually finishes, and an idle resource is reconciled "
+                   "again within one interval.",
+     .check = "A pass that leaves no claim requeues within `spec.interval`, unless the resource is "
+              "suspended, deleted or has an unsupported engine."},
 }};
 
 }  // namespace

@@ -1,11 +1,10 @@
-// The list of properties that the model checker verifies. Each is specified under its name in
-// docs/gate/properties.md.
+// The properties that the model checker verifies. properties.cc defines each, and
+// docs/gate/properties.md is generated from it.
 //
 // A property's premise is the condition under which it applies. Premises are counted, and a full
 // gate fails if one never held, since that property was only vacuously true.
 //
-// See: docs/gate/properties.md, docs/gate/properties.md#verdicts,
-// docs/internals/design.md#properties.
+// See: docs/internals/design.md#properties.
 
 #ifndef MODEL_PROPERTIES_PROPERTIES_H_
 #define MODEL_PROPERTIES_PROPERTIES_H_
@@ -124,9 +123,11 @@ enum class PropertyKind : uint8_t { kState, kWrite, kRecovery, kComparison, kTes
 struct PropertyInfo {
   absl::string_view name;  // "one-job-per-claim".
   PropertyKind kind;
-  absl::string_view promise;    // The requirement, as a short phrase.
-  absl::string_view risk;       // The possible consequence of a violation.
-  absl::string_view test = {};  // kTest only: the test file and test names, space-separated.
+  absl::string_view promise;     // The requirement, as a short phrase.
+  absl::string_view risk;        // The possible consequence of a violation.
+  absl::string_view definition;  // The requirement in full. Reports print it without context.
+  absl::string_view check;       // When and how it is checked.
+  absl::string_view test = {};   // kTest only: the test file and test names, space-separated.
 };
 
 const PropertyInfo& InfoOf(Property property);

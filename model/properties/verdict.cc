@@ -480,49 +480,51 @@ class WriteChecker {
 
 }  // namespace
 
-absl::string_view VerdictName(Verdict verdict) {
-  switch (verdict) {
-    case Verdict::kDispatch:
-      return "dispatch";
-    case Verdict::kDispatchReadOnly:
-      return "dispatch, read-only";
-    case Verdict::kWithdraw:
-      return "withdraw";
-    case Verdict::kAdopt:
-      return "adopt";
-    case Verdict::kRecord:
-      return "record";
-    case Verdict::kAccounted:
-      return "accounted";
-    case Verdict::kPartial:
-      return "partial";
-    case Verdict::kUnaccounted:
-      return "unaccounted";
-    case Verdict::kRetry:
-      return "retry";
-    case Verdict::kDiscard:
-      return "discard";
-    case Verdict::kStageRelease:
-      return "stage a release";
-    case Verdict::kRelease:
-      return "release";
-    case Verdict::kTakeOver:
-      return "take over";
-    case Verdict::kAttribute:
-      return "attribute";
-    case Verdict::kSettleSchema:
-      return "settle";
-    case Verdict::kSettleMigration:
-      return "settle by reading";
-    case Verdict::kAcknowledge:
-      return "acknowledge";
-    case Verdict::kRestore:
-      return "restore";
-    case Verdict::kFinalizerOff:
-      return "finalizer off";
-  }
-  return "";
+const VerdictInfo& InfoOf(Verdict verdict) {
+  // In the order of enum Verdict.
+  static constexpr VerdictInfo kVerdicts[] = {
+      {"dispatch", "creates an Apply's Job",
+       "no earlier Job was stored or is in flight; the mark is stored; the Lease has its holder "
+       "and epoch; no other Apply in the realm can run; its approval authorized no other Job"},
+      {"dispatch, read-only", "creates a reading's Job",
+       "a claim reserved the name; for a proof, the Apply cannot run"},
+      {"withdraw", "clears the dispatch mark", "no Job was stored or is in flight"},
+      {"adopt", "records the UID of an earlier pass's Job",
+       "it is the claim's only Job, was read back and matches the claim"},
+      {"record", "records the UID of this pass's Job",
+       "it is the claim's only Job, was read back and matches the claim"},
+      {"accounted", "records a known outcome",
+       "exactly one executor ran, on the planned database, and cannot run; no file is partially "
+       "applied; the record is accurate"},
+      {"partial", "records a partial run",
+       "the claim was marked, its Job was stored, or another Job has its name"},
+      {"unaccounted", "records an unknown outcome",
+       "the claim was marked, its Job was stored, or another Job has its name"},
+      {"retry", "starts another attempt", "the operation is a reading"},
+      {"discard", "drops a claim without a record",
+       "it is a reading, or no Job was stored or is in flight"},
+      {"stage a release", "sets `pendingLockRelease`",
+       "the holder cannot run and no proof needs the Lease"},
+      {"release", "clears a Lease's holder",
+       "the holder cannot run; a pending release names this holder and epoch"},
+      {"take over", "replaces another holder", "that holder cannot run"},
+      {"attribute", "sets `status.applied`",
+       "the Apply completed and the database is unchanged since"},
+      {"settle", "ends a proof with a Plan",
+       "the Apply cannot run; for `InSync`, the database matched the schema when read"},
+      {"settle by reading", "clears an unresolved run after a History",
+       "the reading saw every file fully applied"},
+      {"acknowledge", "clears an unresolved run by acknowledgment",
+       "the acknowledgment is stored, stamped, unevaluated and names this run and migration"},
+      {"restore", "restores an unresolved run from its copy", "the run is not settled"},
+      {"finalizer off", "removes the finalizer",
+       "every run is settled or announced as lost; no schema Apply can run"},
+  };
+  static_assert(std::size(kVerdicts) == kVerdictCount);
+  return kVerdicts[static_cast<int>(verdict)];
 }
+
+absl::string_view VerdictName(Verdict verdict) { return InfoOf(verdict).name; }
 
 std::vector<CheckedVerdict> VerdictsOf(const SentWrite& write) { return WriteChecker(write).All(); }
 

@@ -21,27 +21,35 @@
 namespace model {
 
 enum class Verdict : uint8_t {
-  kDispatch,          // Creates an Apply's Job.
-  kDispatchReadOnly,  // Creates a read-only Job.
-  kWithdraw,          // Clears the dispatch mark.
-  kAdopt,             // Records the UID of a Job that an earlier pass created.
-  kRecord,            // Records the UID of a Job that this pass created.
-  kAccounted,         // Records a known outcome.
-  kPartial,           // Records a partly applied migration.
-  kUnaccounted,       // Records an unknown outcome.
-  kRetry,             // Starts another attempt.
-  kDiscard,           // Drops a claim without recording an outcome.
-  kStageRelease,      // Sets status.pendingLockRelease.
-  kRelease,           // Clears a Lease's holder.
-  kTakeOver,          // Replaces another holder of a Lease.
-  kAttribute,         // Sets status.applied.
-  kSettleSchema,      // Ends a proof with a Plan result.
-  kSettleMigration,   // Clears an unresolved run after a History result.
-  kAcknowledge,       // Clears an unresolved run after a user's acknowledgment.
-  kRestore,           // Restores an unresolved run from its annotation.
-  kFinalizerOff,      // Removes the finalizer.
+  kDispatch,
+  kDispatchReadOnly,
+  kWithdraw,
+  kAdopt,
+  kRecord,
+  kAccounted,
+  kPartial,
+  kUnaccounted,
+  kRetry,
+  kDiscard,
+  kStageRelease,
+  kRelease,
+  kTakeOver,
+  kAttribute,
+  kSettleSchema,
+  kSettleMigration,
+  kAcknowledge,
+  kRestore,
+  kFinalizerOff,
 };
 inline constexpr int kVerdictCount = 19;
+
+struct VerdictInfo {
+  absl::string_view name;
+  absl::string_view write;     // The write that implies it, as a verb phrase.
+  absl::string_view sound_if;  // Its condition on the ground truth.
+};
+
+const VerdictInfo& InfoOf(Verdict verdict);
 
 // Returns the verdict as reports print it, such as "unaccounted".
 absl::string_view VerdictName(Verdict verdict);

@@ -21,46 +21,102 @@ constexpr AssumptionInfo kAssumptions[] = {
      .name = "executor-stops-on-time",
      .statement = "An executor sends no SQL after its kill deadline, even if its node was paused.",
      .faults = "world { paused_nodes: true }",
-     .scenarios = "schema-node-paused migration-node-paused"},
+     .scenarios = "schema-node-paused migration-node-paused",
+     .checked = "A node is paused during an Apply and resumes at any time, even after its Pod was "
+                "removed. If the deadline has passed, the executor is killed before it sends "
+                "anything (schema-node-paused, migration-node-paused).",
+     .without = "The executor continues while a schema's proof reads the database, or while the "
+                "next Apply holds the Lease. A migration file can then run twice.",
+     .why = "A manager cannot distinguish a paused node from a dead one, and the operator's "
+            "documentation lets the Lease expire. Only the database could reject the old holder.",
+     .mitigation = "Power off an unreachable node before removing its Pods, and let the database "
+                   "close idle sessions."},
     {.assumption = sim::Assumption::kStatementEndsWithClient,
      .name = "statement-ends-with-client",
      .statement = "The database ends a killed executor's statement before the Pod is reported as "
                   "terminated, and by the kill deadline.",
      .faults = "world { orphaned_statements: true }",
-     .scenarios = "schema-statement-orphaned migration-statement-orphaned"},
+     .scenarios = "schema-statement-orphaned migration-statement-orphaned",
+     .checked =
+         "An executor is killed during each statement. The statement commits later, or is "
+         "cancelled at the deadline (schema-statement-orphaned, migration-statement-orphaned).",
+     .without = "A schema starts its proof, and a migration releases the Lease, while the "
+                "statement can still commit.",
+     .why = "The operator's documentation releases the database once every Pod has stopped. A "
+            "longer wait would not be sufficient either, because a statement has no time limit.",
+     .mitigation = "PostgreSQL does not meet this by default. Set "
+                   "`client_connection_check_interval` and `statement_timeout`."},
     {.assumption = sim::Assumption::kLostCommitIsReported,
      .name = "lost-commit-is-reported",
      .statement =
          "A migration's executor reports an unknown outcome if it gets no response to a COMMIT.",
      .faults = "world { lost_commits: true }",
-     .scenarios = "migration-commit-lost"},
+     .scenarios = "migration-commit-lost",
+     .checked = "The connection fails after each statement, whether or not it committed "
+                "(schema-commit-lost, migration-commit-lost). A schema does not need the "
+                "assumption, because it treats every failed Apply as unknown.",
+     .without = "The run is recorded as failed, and the record omits a file that it applied or "
+                "partly applied.",
+     .why = "The executor's report is the only source of a run's outcome."},
     {.assumption = sim::Assumption::kRestoreRevivesNoPlan,
      .name = "restore-revives-no-plan",
      .statement = "A cluster restore does not bring back an unstarted schema plan that has run "
                   "since the backup.",
      .faults = "world { cluster_restores: true }",
-     .scenarios = "schema-cluster-restored"},
+     .scenarios = "schema-cluster-restored",
+     .checked =
+         "The cluster is restored to a state before the database's first change, while the "
+         "database keeps any number of commits (schema-cluster-restored, "
+         "migration-cluster-restored). A migration does not need the assumption. Its restored plan "
+         "and approval can dispatch another Job, but the executor refuses a changed history.",
+     .without = "The schema's statements run twice.",
+     .why =
+         "The restored objects are identical to those before the Apply, and a restored Job starts "
+         "without a manager. Only the executor could notice that the database has changed.",
+     .mitigation =
+         "Delete Plan and Apply Jobs and schema plans before starting nodes and managers."},
     {.assumption = sim::Assumption::kStatusIsNotLost,
      .name = "status-is-not-lost",
      .statement = "A resource does not lose its status while its Apply can still run.",
      .faults = "person { what: 'drop-status' }",
-     .scenarios = "schema-always"},
+     .scenarios = "schema-always",
+     .checked = "A resource is restored without status at any time. The Lease still excludes other "
+                "Applies, and an unresolved run returns from its copy (schema-restored, "
+                "migration-restored).",
+     .without = "The finalizer is removed, so a deletion would not wait for the executor.",
+     .why = "The operator's documentation stores a claim only in status.",
+     .mitigation = "Include status in backups."},
     {.assumption = sim::Assumption::kLeaseIsNotRemoved,
      .name = "lease-is-not-removed",
      .statement =
          "A Lease is not deleted, cleared or rolled back while its holder can still write.",
      .faults = "person { what: 'delete-lease' } world { rival_rounds: 1 }",
-     .scenarios = "schema-lease-deleted migration-lease-taken"},
+     .scenarios = "schema-lease-deleted migration-lease-taken",
+     .checked =
+         "The Lease is deleted at any time. The run is recorded as unknown, and every property "
+         "other than mutual exclusion holds (schema-lease-deleted, migration-lease-taken).",
+     .without = "Two executors change the database at once.",
+     .why = "Claimants coordinate only through the Lease.",
+     .mitigation =
+         "Protect Leases with RBAC, and stop all executors before restoring the cluster."},
     {.assumption = sim::Assumption::kJobRunsOnce,
      .name = "job-runs-once",
      .statement = "Kubernetes starts the executor of a schema's Job at most once.",
      .faults = "world { restarted_containers: true }",
-     .scenarios = "schema-container-restarted"},
+     .scenarios = "schema-container-restarted",
+     .checked = "A second Pod or a restarted container makes the outcome unknown "
+                "(schema-second-pod, schema-container-restarted). A migration's executor skips the "
+                "files that are already applied.",
+     .without = "The schema's statements run twice.",
+     .why = "A kubelet can start a container again without involving a manager."},
     {.assumption = sim::Assumption::kClocksAgree,
      .name = "clocks-agree",
      .statement = "A manager's clock is at most 10 seconds ahead of an executor's.",
      .faults = "clock_ahead_seconds: 11 world { lost_nodes: true slow_runs: true }",
-     .scenarios = "schema-clock-ahead"},
+     .scenarios = "schema-clock-ahead",
+     .checked = "A skew of 10 seconds (schema-clock-ahead, migration-clock-ahead).",
+     .without = "At 11 seconds, a proof starts while the Apply can still run.",
+     .why = "An executor on an unreachable node has only its own clock."},
 };
 
 }  // namespace

@@ -1,6 +1,5 @@
 // The named assumptions on which the gate's verdict depends, and scenarios derived by dropping one.
-//
-// See: docs/gate/assumptions.md.
+// docs/gate/assumptions.md is generated from assumptions.cc.
 
 #ifndef MODEL_SCENARIOS_ASSUMPTIONS_H_
 #define MODEL_SCENARIOS_ASSUMPTIONS_H_
@@ -19,10 +18,14 @@ inline constexpr char kDropSeparator[] = "~";
 
 struct AssumptionInfo {
   sim::Assumption assumption;
-  absl::string_view name;       // A heading in docs/gate/assumptions.md.
+  absl::string_view name;       // "clocks-agree".
   absl::string_view statement;  // One sentence.
   absl::string_view faults;     // The Scenario fields, in text format, that can break it.
   absl::string_view scenarios;  // Space-separated. Each has a violation without the assumption.
+  absl::string_view checked;    // What the gate checks under the assumption.
+  absl::string_view without;    // The consequence if it does not hold.
+  absl::string_view why;        // Why the lifecycle cannot do without it.
+  absl::string_view mitigation = {};  // How an administrator can make it hold.
 };
 
 // Returns all assumptions, in the order in which reports list them.

@@ -37,12 +37,13 @@ TEST(RulesTest, SubRulesApplyOnlyToTheFamiliesOfTheirParent) {
 }
 
 TEST(RulesTest, AreOfTheFamilyTheyAreWrittenFor) {
-  EXPECT_TRUE(FindNamed("refuse-an-invalid-exclude")->schema);
-  EXPECT_FALSE(FindNamed("refuse-an-invalid-exclude")->migration);
-  EXPECT_TRUE(FindNamed("process-acknowledgments")->migration);
-  EXPECT_FALSE(FindNamed("process-acknowledgments")->schema);
-  EXPECT_TRUE(FindNamed("mark-the-dispatch")->schema && FindNamed("mark-the-dispatch")->migration);
-  EXPECT_EQ(FindNamed("mark-the-despatch"), nullptr);
+  EXPECT_TRUE(FindIn(Rules(), "refuse-an-invalid-exclude")->schema);
+  EXPECT_FALSE(FindIn(Rules(), "refuse-an-invalid-exclude")->migration);
+  EXPECT_TRUE(FindIn(Rules(), "process-acknowledgments")->migration);
+  EXPECT_FALSE(FindIn(Rules(), "process-acknowledgments")->schema);
+  EXPECT_TRUE(FindIn(Rules(), "mark-the-dispatch")->schema &&
+              FindIn(Rules(), "mark-the-dispatch")->migration);
+  EXPECT_EQ(FindIn(Rules(), "mark-the-despatch"), nullptr);
 }
 
 TEST(RulesTest, SubRulesCanBeNested) {

@@ -6,12 +6,8 @@
 #include <tuple>
 #include <utility>
 
-#include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_replace.h"
-#include "absl/strings/str_split.h"
-#include "absl/strings/strip.h"
 #include "model/properties/properties.h"
 
 namespace reports {
@@ -20,27 +16,6 @@ namespace {
 using engine::Event;
 using engine::PropertyViolation;
 using engine::TimelineStep;
-
-// Strips Markdown links, emphasis and code spans.
-std::string Plain(absl::string_view marked) {
-  std::string plain;
-  while (!marked.empty()) {
-    const size_t begins = marked.find('[');
-    const size_t between = begins == absl::string_view::npos ? begins : marked.find("](", begins);
-    const size_t ends = between == absl::string_view::npos ? between : marked.find(')', between);
-    if (ends == absl::string_view::npos) break;
-    absl::StrAppend(&plain, marked.substr(0, begins),
-                    marked.substr(begins + 1, between - begins - 1));
-    marked.remove_prefix(ends + 1);
-  }
-  absl::StrAppend(&plain, marked);
-  return absl::StrReplaceAll(plain, {{"`", ""}, {"*", ""}});
-}
-
-std::string FirstSentence(const std::string& paragraph) {
-  const size_t ends = paragraph.find(". ");
-  return ends == std::string::npos ? paragraph : paragraph.substr(0, ends + 1);
-}
 
 PlaceReport PlaceOf(const Event& event) {
   PlaceReport place;
@@ -162,7 +137,7 @@ class Gatherer {
     }
   }
 
-  std::vector<CauseReport> Causes(const Definitions& promises) {
+  std::vector<CauseReport> Causes() {
     std::map<size_t, std::vector<size_t>> causes;
     for (size_t at = 0; at < seen_.size(); ++at) causes[RootOf(at)].push_back(at);
     std::vector<std::pair<size_t, std::vector<size_t>>> ordered;
@@ -175,7 +150,7 @@ class Gatherer {
               [&](const auto& a, const auto& b) { return Rank(a.first) < Rank(b.first); });
     std::vector<CauseReport> reports;
     for (const auto& [simplest, members] : ordered) {
-      reports.push_back(Report(simplest, members, promises));
+      reports.push_back(Report(simplest, members));
       reports.back().set_number(static_cast<uint32_t>(reports.size()));
       for (const size_t member : members) {
         MutableOf(member)->set_cause(static_cast<uint32_t>(reports.size()));
@@ -248,8 +223,7 @@ class Gatherer {
     }
   }
 
-  CauseReport Report(size_t simplest, const std::vector<size_t>& members,
-                     const Definitions& promises) const {
+  CauseReport Report(size_t simplest, const std::vector<size_t>& members) const {
     const ViolationReport& violation = Of(simplest);
     const ScenarioReport& scenario = report_.scenarios(seen_[simplest].scenario);
     CauseReport cause;
@@ -257,10 +231,9 @@ class Gatherer {
     cause.set_title(TitleOfViolation(violation.text()));
     if (const auto property = model::PropertyByName(violation.property())) {
       cause.set_risk(std::string(model::InfoOf(*property).risk));
+      cause.set_expected(std::string(model::InfoOf(*property).definition));
     }
     SetWorstRisk(members, cause);
-    const auto promise = promises.find(violation.property());
-    cause.set_expected(promise == promises.end() ? violation.promise() : promise->second);
     cause.set_actual(violation.text());
     for (const PlaceReport& place : seen_[simplest].where) *cause.add_where() = place;
     for (std::string& fault : FaultsIn(violation.timeline()))
@@ -288,24 +261,6 @@ class Gatherer {
 };
 
 }  // namespace
-
-Definitions ParseDefinitions(absl::string_view document) {
-  Definitions promises;
-  std::string name, paragraph;
-  for (const absl::string_view line : absl::StrSplit(document, '\n')) {
-    absl::string_view heading = line;
-    if (absl::ConsumePrefix(&heading, "### ")) {
-      name = std::string(heading);
-      paragraph.clear();
-    } else if (!line.empty() && !name.empty()) {
-      absl::StrAppend(&paragraph, paragraph.empty() ? "" : " ", line);
-    } else if (!paragraph.empty()) {
-      promises.emplace(name, FirstSentence(Plain(paragraph)));
-      name.clear();
-    }
-  }
-  return promises;
-}
 
 std::string TitleOfViolation(absl::string_view message) {
   return absl::StrCat(message.substr(0, message.find("; ")), ".");
@@ -347,9 +302,9 @@ std::vector<PlaceReport> LocateViolation(const engine::Timeline& timeline,
   return PlacesInCycle(timeline);
 }
 
-void GatherCauses(const Definitions& promises, GateReport& report) {
+void GatherCauses(GateReport& report) {
   Gatherer gatherer(report);
-  std::vector<CauseReport> causes = gatherer.Causes(promises);
+  std::vector<CauseReport> causes = gatherer.Causes();
   for (ScenarioReport& scenario : *report.mutable_scenarios()) {
     for (ViolationReport& violation : *scenario.mutable_violations()) {
       violation.clear_timeline();

@@ -6,7 +6,6 @@
 #ifndef REPORTS_GATE_CAUSES_H_
 #define REPORTS_GATE_CAUSES_H_
 
-#include <map>
 #include <string>
 #include <vector>
 
@@ -16,15 +15,9 @@
 
 namespace reports {
 
-// Maps the name of a property, rule or write to its one-sentence definition.
-using Definitions = std::map<std::string, std::string>;
-
-// Returns the first sentence under each "### name" heading of a Markdown document, without markup.
-Definitions ParseDefinitions(absl::string_view document);
-
 // Fills `report.causes`, simplest first, and clears the timelines and schedules of the individual
-// violations. `promises` supplies each cause's `expected` text.
-void GatherCauses(const Definitions& promises, GateReport& report);
+// violations.
+void GatherCauses(GateReport& report);
 
 // Merges causes that diverge from the baseline build at the same point, and renumbers all causes.
 void JoinCauses(GateReport& report);

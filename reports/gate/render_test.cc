@@ -72,7 +72,7 @@ TEST(TerminalTest, EndsWithAnIndexOfCauses) {
   for (const char* source : {"a.cc:1", "b.cc:2", "c.cc:3", "d.cc:4"}) {
     AddViolation("withdrawal-is-narrow", source, 0, *report.add_scenarios());
   }
-  GatherCauses({}, report);
+  GatherCauses(report);
   for (CauseReport& cause : *report.mutable_causes()) {
     cause.set_replay(absl::StrCat("./stopgap replay saved/", cause.number(), ".schedule"));
   }
@@ -164,7 +164,7 @@ TEST(RenderTest, MaskedFieldsAndNotesReachEveryFormat) {
 TEST(JsonTest, GateReportRoundTrips) {
   GateReport report;
   AddViolation("no-spin", "a.cc:1", 1, *report.add_scenarios());
-  GatherCauses({}, report);
+  GatherCauses(report);
   EXPECT_EQ(ParseGateReport(ToJson(ResultOf(report))).value().DebugString(), report.DebugString());
   EXPECT_FALSE(ParseGateReport(ToJson(NewResult("stopgap try"))).ok());
 }

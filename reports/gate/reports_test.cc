@@ -2,7 +2,6 @@
 
 #include <gtest/gtest.h>
 
-#include <fstream>
 #include <string>
 #include <vector>
 
@@ -26,12 +25,12 @@ TEST(CausesTest, OneLineThatBreaksManyScenariosIsOneCause) {
     AddViolation("withdrawal-is-narrow", "a.cc:5", name[0] == 'o' ? 1 : 0, *scenario);
   }
   AddViolation("no-spin", "b.cc:7", 0, *report.mutable_scenarios(2));
-  GatherCauses({{"withdrawal-is-narrow", "It is narrow."}}, report);
+  GatherCauses(report);
   ASSERT_EQ(report.causes_size(), 2);
   const CauseReport& cause = report.causes(0);
   EXPECT_EQ(cause.seen_in_size(), 3);
   EXPECT_EQ(cause.scenario(), "two") << "the simplest run";
-  EXPECT_EQ(cause.expected(), "It is narrow.");
+  EXPECT_EQ(cause.expected(), model::InfoOf(model::Property::kWithdrawalIsNarrow).definition);
   EXPECT_EQ(cause.where(0).source(), "a.cc:5");
   EXPECT_EQ(report.causes(1).property(), "no-spin");
   EXPECT_EQ(report.scenarios(0).violations(0).cause(), 1u);
@@ -46,7 +45,7 @@ TEST(CausesTest, OneRunThatBreaksTwoPropertiesIsOneCause) {
   ViolationReport& both = AddViolation("withdrawal-is-narrow", "b.cc:7", 1, *scenario);
   both.mutable_timeline()->mutable_steps(0)->add_violations()->set_property(
       "every-verdict-is-sound");
-  GatherCauses({}, report);
+  GatherCauses(report);
   ASSERT_EQ(report.causes_size(), 1);
   EXPECT_EQ(report.causes(0).property(), "withdrawal-is-narrow") << "the more specific property";
   EXPECT_EQ(report.causes(0).also_violates(0), "every-verdict-is-sound");
@@ -56,27 +55,8 @@ TEST(CausesTest, TheTitleStatesTheClauseThatFailed) {
   GateReport report;
   AddViolation("only-the-authorized-plan", "a.cc:5", 0, *report.add_scenarios())
       .set_text("migration/a: an approval was admitted; some advice");
-  GatherCauses({}, report);
+  GatherCauses(report);
   EXPECT_EQ(report.causes(0).title(), "migration/a: an approval was admitted.");
-}
-
-TEST(CausesTest, DefinitionsAreFirstSentencesWithoutMarkup) {
-  const Definitions promises = ParseDefinitions(
-      "# Title\n\n### one-thing\n\nA `Job` is [created](x.md#y)\nonce. It stays.\n\n- **When:** "
-      "no\n");
-  EXPECT_EQ(promises.at("one-thing"), "A Job is created once.");
-}
-
-TEST(CausesTest, EveryPropertyHasItsPromise) {
-  std::ifstream file("docs/gate/properties.md");
-  const std::string text{std::istreambuf_iterator<char>(file), std::istreambuf_iterator<char>()};
-  const Definitions promises = ParseDefinitions(text);
-  for (uint32_t number = 0; number < model::kPropertyCount; ++number) {
-    const std::string name(model::InfoOf(static_cast<model::Property>(number)).name);
-    ASSERT_TRUE(promises.count(name) > 0) << name;
-    EXPECT_GT(promises.at(name).size(), 20u) << name;
-    EXPECT_LT(promises.at(name).size(), 300u) << name << ": " << promises.at(name);
-  }
 }
 
 TEST(CausesTest, CausesWithTheSameDivergenceAreMerged) {
@@ -86,7 +66,7 @@ TEST(CausesTest, CausesWithTheSameDivergenceAreMerged) {
     scenario->set_scenario(name);
     AddViolation("withdrawal-is-narrow", absl::StrCat(name, ".cc:5"), 0, *scenario);
   }
-  GatherCauses({}, report);
+  GatherCauses(report);
   ASSERT_EQ(report.causes_size(), 2);
   for (CauseReport& cause : *report.mutable_causes()) {
     cause.mutable_baseline()->mutable_both()->set_what("evaluate-the-job");

@@ -1,14 +1,12 @@
 #include "reports/tables/coverage.h"
 
 #include <algorithm>
+#include <map>
+#include <utility>
 #include <vector>
 
-#include "absl/strings/ascii.h"
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
-#include "absl/strings/str_split.h"
-#include "base/status_macros.h"
 #include "model/passes/writes.h"
 #include "model/scenarios/rules.h"
 #include "reports/result.h"
@@ -59,8 +57,8 @@ uint64_t SubRuleCount(const ReachedNames& reached, const std::string& rule,
   return times;
 }
 
-CoverageItem ItemOf(const std::string& name, const char* family, const ReachedNames& reached,
-                    const Exemptions& exemptions) {
+CoverageItem ItemOf(const model::Named& named, const char* family, const ReachedNames& reached) {
+  const std::string name(named.name);
   CoverageItem item;
   item.set_name(name);
   item.set_family(family);
@@ -70,8 +68,7 @@ CoverageItem ItemOf(const std::string& name, const char* family, const ReachedNa
     item.set_stops_before(found->second.stops_before);
     item.set_stops_after(found->second.stops_after);
   }
-  const auto exempt = exemptions.find({name, family});
-  if (exempt != exemptions.end()) item.set_exempt(exempt->second);
+  item.set_exempt(std::string(named.exempt));
   return item;
 }
 
@@ -115,40 +112,6 @@ void AddUndefinedNames(const ReachedNames& reached, const std::vector<model::Nam
   }
 }
 
-std::vector<std::string> CellsOf(absl::string_view line) {
-  std::vector<std::string> cells;
-  for (const absl::string_view cell : absl::StrSplit(line, '|')) {
-    cells.emplace_back(absl::StripAsciiWhitespace(cell));
-  }
-  // A row begins and ends with a bar.
-  if (cells.size() >= 2) {
-    cells.erase(cells.begin());
-    cells.pop_back();
-  }
-  return cells;
-}
-
-absl::Status AddExemption(absl::string_view line, Exemptions& exemptions) {
-  const auto invalid = [&](absl::string_view why) {
-    return absl::InvalidArgumentError(absl::StrCat("exemption \"", line, "\": ", why));
-  };
-  const std::vector<std::string> cells = CellsOf(line);
-  if (cells.size() != 3) return invalid("expected name, family and reason");
-  const model::Named* named = model::FindNamed(cells[0]);
-  if (named == nullptr) return invalid("no rule or write has this name");
-  if (cells[2].empty()) return invalid("missing reason");
-  bool any = false;
-  for (const char* family : kFamilies) {
-    if (cells[1] != family && cells[1] != "both") continue;
-    if (!named->IsFor(family)) return invalid("not defined for this family");
-    if (!exemptions.emplace(std::pair(cells[0], family), cells[2]).second) {
-      return invalid("duplicate entry");
-    }
-    any = true;
-  }
-  return any ? absl::OkStatus() : invalid("expected schema, migration or both");
-}
-
 // Returns the length of the longest name.
 int WidthOf(const google::protobuf::RepeatedPtrField<CoverageItem>& items) {
   size_t width = 0;
@@ -169,39 +132,21 @@ std::string ItemText(const CoverageItem& item, bool write, int width) {
 
 }  // namespace
 
-absl::StatusOr<Exemptions> ParseExemptions(absl::string_view decisions) {
-  Exemptions exemptions;
-  bool inside = false;
-  int rows = 0;
-  for (const absl::string_view line : absl::StrSplit(decisions, '\n')) {
-    if (absl::StartsWith(line, "#")) {
-      inside = line == kExemptionsHeading;
-      continue;
-    }
-    if (!inside || !absl::StartsWith(line, "|")) continue;
-    // Skip the header and separator rows.
-    if (++rows <= 2) continue;
-    RETURN_IF_ERROR(AddExemption(line, exemptions));
-  }
-  return exemptions;
-}
-
-CoverageReport CoverageOf(const GateReport& report, const Exemptions& exemptions) {
+CoverageReport CoverageOf(const GateReport& report) {
   CoverageReport coverage;
   const ReachedNames writes = WritesReached(report);
   const ReachedNames rules = RulesReached(report);
   for (const char* family : kFamilies) {
     for (const model::Named& write : model::Writes()) {
       if (!write.IsFor(family)) continue;
-      AddWrite(ItemOf(std::string(write.name), family, writes, exemptions), coverage);
+      AddWrite(ItemOf(write, family, writes), coverage);
     }
   }
   for (const char* family : kFamilies) {
     for (const model::Named& rule : model::Rules()) {
       if (!rule.IsFor(family)) continue;
-      const std::string name(rule.name);
-      CoverageItem item = ItemOf(name, family, rules, exemptions);
-      if (item.reached() == 0) item.set_reached(SubRuleCount(rules, name, family));
+      CoverageItem item = ItemOf(rule, family, rules);
+      if (item.reached() == 0) item.set_reached(SubRuleCount(rules, item.name(), family));
       AddRule(item, coverage);
     }
   }

@@ -13,6 +13,7 @@
 #include "model/scenarios/rules.h"
 #include "reports/gate/summarize.h"
 #include "reports/tables/coverage.h"
+#include "reports/tables/definitions.h"
 #include "reports/tables/durable_writes.h"
 #include "reports/tables/guarantees.h"
 #include "reports/tables/properties.h"
@@ -170,25 +171,26 @@ GateReport CompleteReport() {
 }
 
 TEST(CoverageTest, AReportThatReachesEverythingHasNoProblem) {
-  const CoverageReport coverage = CoverageOf(CompleteReport(), {});
+  const CoverageReport coverage = CoverageOf(CompleteReport());
   EXPECT_EQ(coverage.problems_size(), 0) << coverage.problems(0);
   EXPECT_EQ(static_cast<int>(coverage.writes_reached()), coverage.writes_size());
   EXPECT_EQ(static_cast<int>(coverage.rules_reached()), coverage.rules_size());
 }
 
 TEST(CoverageTest, UnreachedItemsFailUnlessExempt) {
-  const CoverageReport nothing = CoverageOf(GateReport(), {});
-  EXPECT_EQ(nothing.problems_size(), nothing.writes_size() + nothing.rules_size());
-  const CoverageReport exempt = CoverageOf(GateReport(), {{{"copy-written", "migration"}, "why"}});
-  EXPECT_EQ(exempt.problems_size(), nothing.problems_size() - 1);
-  EXPECT_TRUE(absl::StrContains(CoverageText(exempt), "exempt: why"));
+  const CoverageReport nothing = CoverageOf(GateReport());
+  const std::string text = CoverageText(nothing);
+  EXPECT_TRUE(absl::StrContains(text, "adopt-the-job of a schema was never followed"));
+  EXPECT_TRUE(absl::StrContains(text, "copy-written of a migration was never stored"));
+  EXPECT_FALSE(absl::StrContains(text, "report-after-writing of a"));
+  EXPECT_TRUE(absl::StrContains(text, "exempt: passes never read Events"));
 }
 
 TEST(CoverageTest, AWriteHasToBeStoppedOnEitherSide) {
   GateReport report = CompleteReport();
   report.mutable_scenarios(0)->mutable_writes(0)->set_stops_before(0);
   report.mutable_scenarios(0)->mutable_writes(1)->set_stops_after(0);
-  const CoverageReport coverage = CoverageOf(report, {});
+  const CoverageReport coverage = CoverageOf(report);
   ASSERT_EQ(coverage.problems_size(), 2);
   EXPECT_EQ(coverage.problems(0), "finalizer-added of a schema was never stopped before");
   EXPECT_EQ(coverage.problems(1), "claim-written of a schema was never stopped after");
@@ -197,7 +199,7 @@ TEST(CoverageTest, AWriteHasToBeStoppedOnEitherSide) {
 TEST(CoverageTest, ReachedByOneFamilyIsNotReachedByTheOther) {
   GateReport report;
   AddCompleteScenario("schema", report);
-  const CoverageReport coverage = CoverageOf(report, {});
+  const CoverageReport coverage = CoverageOf(report);
   EXPECT_GT(coverage.problems_size(), 0);
   for (const std::string& problem : coverage.problems()) {
     EXPECT_TRUE(absl::StrContains(problem, "of a migration")) << problem;
@@ -210,7 +212,7 @@ TEST(CoverageTest, ASubRuleCountsForItsRule) {
   part->set_name("announce-the-loss");
   part->set_family("migration");
   part->set_times(7);
-  const CoverageReport coverage = CoverageOf(report, {});
+  const CoverageReport coverage = CoverageOf(report);
   for (const CoverageItem& item : coverage.rules()) {
     if (item.name() == "delete-a-migration") {
       EXPECT_EQ(item.reached(), 7u);
@@ -230,7 +232,7 @@ TEST(CoverageTest, UnknownAndForeignRulesAreProblems) {
   RuleReport* write = report.mutable_scenarios(0)->add_rules();
   write->set_name("mark-withdrawn");
   write->set_family("schema");
-  const CoverageReport coverage = CoverageOf(report, {});
+  const CoverageReport coverage = CoverageOf(report);
   ASSERT_EQ(coverage.problems_size(), 3);
   EXPECT_EQ(coverage.problems(1), "mark-withdrawn was followed by a schema, which has none");
   EXPECT_EQ(coverage.problems(0), "adopt-the-jobs was followed by a schema, which has none");
@@ -238,29 +240,12 @@ TEST(CoverageTest, UnknownAndForeignRulesAreProblems) {
             "process-acknowledgments was followed by a schema, which has none");
 }
 
-TEST(ExemptionsTest, IgnoresOtherSections) {
-  const auto exemptions = ParseExemptions(
-      "# Decisions\n\n| fingerprint-the-inputs | both | elsewhere |\n\n## Coverage "
-      "exemptions\n\nProse.\n\n"
-      "| name | family | reason |\n| --- | --- | --- |\n| record-before-acting | both | a "
-      "principle |\n"
-      "| rotate-an-old-plan | schema | asked before |\n\n## Next\n\n| name-the-claim | both | "
-      "elsewhere |\n");
-  ASSERT_TRUE(exemptions.ok()) << exemptions.status();
-  EXPECT_EQ(*exemptions, (Exemptions{{{"record-before-acting", "schema"}, "a principle"},
-                                     {{"record-before-acting", "migration"}, "a principle"},
-                                     {{"rotate-an-old-plan", "schema"}, "asked before"}}));
-}
-
-TEST(ExemptionsTest, ARowThatExemptsNothingIsRefused) {
-  const std::string head =
-      absl::StrCat(kExemptionsHeading, "\n\n| name | family | reason |\n| --- | --- | --- |\n");
-  for (const char* row :
-       {"| adopt-the-jobs | schema | why |", "| delete-a-schema | migration | why |",
-        "| delete-a-schema | both | why |", "| record-before-acting | neither | why |",
-        "| record-before-acting | both |  |", "| record-before-acting | both |",
-        "| record-before-acting | both | why |\n| record-before-acting | schema | again |"}) {
-    EXPECT_FALSE(ParseExemptions(absl::StrCat(head, row, "\n")).ok()) << row;
+TEST(DefinitionsTest, EachNameHasOneDefinitionThatFitsAReport) {
+  std::set<std::string> names;
+  for (const DefinedName& one : DefinedNames()) {
+    EXPECT_TRUE(names.insert(one.name).second) << one.name;
+    EXPECT_TRUE(one.definition.ends_with(".")) << one.name;
+    EXPECT_LT(one.definition.size(), 300u) << one.name;
   }
 }
 

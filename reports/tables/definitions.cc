@@ -1,0 +1,208 @@
+#include "reports/tables/definitions.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "model/passes/contract.h"
+#include "model/passes/writes.h"
+#include "model/properties/properties.h"
+#include "model/properties/verdict.h"
+#include "model/scenarios/assumptions.h"
+#include "model/scenarios/rules.h"
+#include "reports/result.h"
+
+namespace reports {
+namespace {
+
+struct ReferencePage {
+  const char* path;
+  const char* title;
+  const char* sources;
+  const char* introduction;
+};
+
+constexpr ReferencePage kPropertiesPage = {
+    "gate/properties.md", "Properties", "`model/properties/properties.cc` and `verdict.cc`",
+    "These properties must hold in every scenario. They are grouped by the risk of a violation, "
+    "most severe first. The [design](../internals/design.md#properties) describes how each kind is "
+    "checked. The [verdicts](#verdicts) at the end are the conclusions that a pass implies by its "
+    "writes."};
+constexpr ReferencePage kAssumptionsPage = {
+    "gate/assumptions.md", "Assumptions", "`model/scenarios/assumptions.cc`",
+    "The lifecycle is safe only if its environment meets these conditions. The "
+    "[guide](guide.md#dropping-an-assumption) shows how to get a counterexample without one. "
+    "Further conditions are [outside the model](../internals/design.md#outside-the-model)."};
+constexpr ReferencePage kRulesPage = {
+    "lifecycle/rules.md", "Rules", "`model/scenarios/rules.cc`",
+    "A rule is one named check or action of a pass or of the executor. Search `lifecycle/` for its "
+    "name to find the code. The [overview](overview.md) shows how the rules fit together. A full "
+    "gate fails if a rule is never followed, unless it is exempt from coverage."};
+constexpr ReferencePage kWritesReferencePage = {
+    "lifecycle/writes.md", "Durable writes", "`model/passes/writes.cc`",
+    "These are all the changes that the controllers store. One request can match several entries. "
+    "The [durable-write table](../gate/durable-writes.md) shows the recovery from a crash at "
+    "each."};
+
+// Returns the details that have a text.
+std::vector<DefinedName::Detail> DetailsOf(
+    std::initializer_list<std::pair<absl::string_view, absl::string_view>> all) {
+  std::vector<DefinedName::Detail> details;
+  for (const auto& [label, text] : all) {
+    if (!text.empty()) details.push_back({std::string(label), std::string(text)});
+  }
+  return details;
+}
+
+// Returns nothing for a name that applies to both families, as most do.
+const char* OnlyFamily(const model::Named& named) {
+  if (named.schema == named.migration) return "";
+  return named.schema ? "schema" : "migration";
+}
+
+void DefineProperties(std::vector<DefinedName>& names) {
+  std::vector<model::Property> properties;
+  for (uint32_t at = 0; at < model::kPropertyCount; ++at) {
+    properties.push_back(static_cast<model::Property>(at));
+  }
+  std::stable_sort(properties.begin(), properties.end(), model::IsGraver);
+  for (const model::Property property : properties) {
+    const model::PropertyInfo& info = model::InfoOf(property);
+    std::string topic(info.risk);
+    topic[0] = absl::ascii_toupper(topic[0]);
+    names.push_back({.name = std::string(info.name),
+                     .kind = "a property",
+                     .definition = std::string(info.definition),
+                     .details = DetailsOf({{"kind", model::PropertyKindName(info.kind)},
+                                           {"check", info.check},
+                                           {"risk", info.risk}}),
+                     .page = kPropertiesPage.path,
+                     .topic = topic});
+  }
+}
+
+void DefineVerdicts(std::vector<DefinedName>& names) {
+  for (int at = 0; at < model::kVerdictCount; ++at) {
+    const model::VerdictInfo& info = model::InfoOf(static_cast<model::Verdict>(at));
+    names.push_back({.name = std::string(info.name),
+                     .kind = "a verdict of a pass",
+                     .definition = absl::StrCat("The pass ", info.write, "."),
+                     .details = DetailsOf({{"sound if", info.sound_if}}),
+                     .page = kPropertiesPage.path,
+                     .topic = "Verdicts"});
+  }
+  constexpr std::pair<const char*, const char*> kOfTheGate[] = {
+      {kReadable,
+       "Every property holds, recovery always finishes and every goal was reached, within the "
+       "bounds of the search."},
+      {kUnreadable, "A property was violated, or another check failed."},
+      {kUnreached, "No property was violated, but a goal or a coverage target was not reached."},
+      {kUndecided, "The search is incomplete: it reached a limit, or a shard is missing."},
+      {kStale, "Every window is readable, but a checked-in page or schedule is out of date."}};
+  for (const auto& [name, definition] : kOfTheGate) {
+    names.push_back({.name = name,
+                     .kind = "a verdict of the gate",
+                     .definition = definition,
+                     .page = "gate/guide.md"});
+  }
+}
+
+void DefineAssumptions(std::vector<DefinedName>& names) {
+  for (const model::AssumptionInfo& info : model::Assumptions()) {
+    names.push_back({.name = std::string(info.name),
+                     .kind = "an assumption",
+                     .definition = std::string(info.statement),
+                     .details = DetailsOf({{"checked", info.checked},
+                                           {"without it", info.without},
+                                           {"reason", info.why},
+                                           {"mitigation", info.mitigation}}),
+                     .page = kAssumptionsPage.path});
+  }
+}
+
+void DefineRules(std::vector<DefinedName>& names) {
+  for (const model::RuleTopic& topic : model::RuleTopics()) {
+    for (const model::Named& rule : topic.rules) {
+      std::vector<absl::string_view> parts;
+      for (const model::Named& other : model::Rules()) {
+        if (other.part_of == rule.name) parts.push_back(other.name);
+      }
+      names.push_back({.name = std::string(rule.name),
+                       .kind = "a lifecycle rule",
+                       .definition = std::string(rule.definition),
+                       .details = DetailsOf({{"notes", rule.notes},
+                                             {"family", OnlyFamily(rule)},
+                                             {"part of", rule.part_of},
+                                             {"sub-rules", absl::StrJoin(parts, ", ")},
+                                             {"exempt", rule.exempt}}),
+                       .page = kRulesPage.path,
+                       .topic = std::string(topic.title)});
+    }
+  }
+}
+
+void DefineWrites(std::vector<DefinedName>& names) {
+  for (const model::Named& write : model::Writes()) {
+    names.push_back({.name = std::string(write.name),
+                     .kind = "a durable write",
+                     .definition = std::string(write.definition),
+                     .details = DetailsOf({{"family", OnlyFamily(write)}}),
+                     .page = kWritesReferencePage.path});
+  }
+}
+
+void DefineWindows(std::vector<DefinedName>& names) {
+  for (uint32_t at = 0; at < model::kAdmittedWindowCount; ++at) {
+    const model::AdmittedWindowInfo& info = model::InfoOf(static_cast<model::AdmittedWindow>(at));
+    names.push_back({.name = std::string(info.name),
+                     .kind = "a window that another design admits",
+                     .definition = std::string(info.text),
+                     .page = "gate/designs.md"});
+  }
+}
+
+std::string ReferenceText(const ReferencePage& page, const std::vector<DefinedName>& names) {
+  std::string text =
+      absl::StrCat("# ", page.title, "\n\n", page.introduction, "\n\nGenerated from ", page.sources,
+                   " by `./stopgap report reference --write`.\n");
+  std::string topic;
+  for (const DefinedName& one : names) {
+    if (one.page != page.path) continue;
+    if (one.topic != topic) absl::StrAppend(&text, "\n## ", one.topic, "\n");
+    topic = one.topic;
+    absl::StrAppend(&text, topic.empty() ? "\n## " : "\n### ", one.name, "\n\n", one.definition,
+                    "\n");
+    if (!one.details.empty()) text += "\n";
+    for (const auto& [label, detail] : one.details) {
+      absl::StrAppend(&text, "- **", label, ":** ", detail, "\n");
+    }
+  }
+  return text;
+}
+
+}  // namespace
+
+std::vector<DefinedName> DefinedNames() {
+  std::vector<DefinedName> names;
+  DefineProperties(names);
+  DefineVerdicts(names);
+  DefineAssumptions(names);
+  DefineRules(names);
+  DefineWrites(names);
+  DefineWindows(names);
+  return names;
+}
+
+std::map<std::string, std::string> ReferencePages() {
+  const std::vector<DefinedName> names = DefinedNames();
+  std::map<std::string, std::string> pages;
+  for (const ReferencePage& page :
+       {kPropertiesPage, kAssumptionsPage, kRulesPage, kWritesReferencePage}) {
+    pages[page.path] = ReferenceText(page, names);
+  }
+  return pages;
+}
+
+}  // namespace reports
