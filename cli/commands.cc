@@ -6,6 +6,7 @@
 #include "base/command.h"
 #include "base/status_macros.h"
 #include "cli/flags.h"
+#include "gate/explain.h"
 #include "gate/gate.h"
 #include "gate/merge.h"
 #include "gate/replay.h"
@@ -68,6 +69,9 @@ struct Dispatcher {
   ExitCode operator()(const gate::ReportOptions& options) const { return gate::RunReport(options); }
   ExitCode operator()(const gate::ReferenceOptions& options) const {
     return gate::RunReference(options);
+  }
+  ExitCode operator()(const gate::ExplainOptions& options) const {
+    return gate::RunExplain(options);
   }
   ExitCode operator()(const gate::ReplayOptions& options) const {
     RETURN_IF_ERROR(reports::CheckOutputs(options.outputs, {options.file}));

@@ -200,6 +200,19 @@ TEST(SafetyStateTest, PrintsTheTableThatIsCheckedIn) {
   EXPECT_EQ(gate::DriftFrom("gate/safety-state.md", printed, "safety-state"), "");
 }
 
+TEST(ExplainCommandTest, ConnectsScenariosWithTheirGoals) {
+  const auto explained = [](const std::vector<std::string>& words) {
+    return Printed([&] { EXPECT_EQ(Command({"explain"})(words), base::kExitOk); });
+  };
+  EXPECT_TRUE(absl::StrContains(explained({"schema-never"}), "hold-back-the-plan"));
+  EXPECT_TRUE(absl::StrContains(explained({"hold-back-the-plan"}), "schema-never"));
+  EXPECT_TRUE(absl::StrContains(explained({"take", "over"}), "a verdict"));
+  EXPECT_TRUE(absl::StrContains(ErrorOf([] {
+                                  return RunCommand({"explain", "schema-alway"});
+                                }),
+                                "schema-always"));
+}
+
 TEST(ReferenceTest, TheCheckedInPagesAreUpToDate) {
   EXPECT_EQ(RunCommand({"report", "reference"}), base::kExitOk);
 }

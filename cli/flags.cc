@@ -542,6 +542,14 @@ void AddReports(CLI::App& root, Invocation& parsed) {
                      "Update the pages in docs/");
 }
 
+void AddExplain(CLI::App& root, Invocation& parsed) {
+  CLI::App& app = AddCommand(root, "explain", "Define a name that the gate's reports use",
+                             {"Exit codes: 0 success; 2 unknown name."});
+  app.add_option("NAME", Bind<gate::ExplainOptions>(app, parsed).words,
+                 "A property, assumption, durable write, rule, verdict or scenario")
+      ->required();
+}
+
 // Rejects leftover arguments, suggesting a similar name, and a missing subcommand.
 absl::Status CheckComplete(const CLI::App& app) {
   std::vector<std::string> commands, flags;
@@ -595,12 +603,10 @@ absl::StatusOr<Invocation> ParseCommandLine(const std::vector<std::string>& argu
   app.footer("Run `stopgap COMMAND --help` for a command's flags and exit codes.");
   app.set_version_flag(
       "--version", absl::StrCat("stopgap ", base::kVersion, " (revision ", base::Revision(), ")"));
-  for (const auto add :
-       {AddInit, AddTry, AddGate, AddMerge, AddReplay, AddWitness, AddTable, AddReports})
+  for (const auto add : {AddInit, AddTry, AddGate, AddMerge, AddReplay, AddWitness, AddTable,
+                         AddReports, AddExplain})
     add(app, parsed);
-  // The ./stopgap launcher handles these two.
-  const CLI::App& explain =
-      AddCommand(app, "explain", "Define a property, rule or write named in a report", {});
+  // The ./stopgap launcher handles this one.
   const CLI::App& package =
       AddCommand(app, "package", "Build a self-contained archive for running `try` in CI", {});
 
@@ -620,7 +626,7 @@ absl::StatusOr<Invocation> ParseCommandLine(const std::vector<std::string>& argu
   } catch (const CLI::ParseError& error) {  // NOLINT(exceptions)
     return base::UsageError(error.what());
   }
-  if (explain.parsed() || package.parsed()) {
+  if (package.parsed()) {
     return base::UsageError(arguments[0],
                             " is available only through ./stopgap in a source checkout");
   }

@@ -18,9 +18,10 @@ struct HelpText {
   std::string text;
 };
 
-using Invocation = std::variant<HelpText, try_::TryOptions, gate::GateOptions,
-                                reports::MergeOptions, gate::ReplayOptions, gate::WitnessOptions,
-                                gate::ReportOptions, gate::ReferenceOptions, try_::InitOptions>;
+using Invocation =
+    std::variant<HelpText, try_::TryOptions, gate::GateOptions, reports::MergeOptions,
+                 gate::ReplayOptions, gate::WitnessOptions, gate::ReportOptions,
+                 gate::ReferenceOptions, gate::ExplainOptions, try_::InitOptions>;
 
 // Parses the arguments after the program name. Does not access the files that they name.
 // Errors: InvalidArgument for an unknown, missing, malformed or conflicting argument.

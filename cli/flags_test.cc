@@ -71,7 +71,7 @@ TEST(FlagsTest, ExplainsInvalidInput) {
       {"try --horizon 0s -- manager", "from 1s"},
       {"try --real-time --horizon 1m -- manager", "excludes"},
       {"replay file --objects", "--step"},
-      {"explain name", "source checkout"},
+      {"explain", "NAME is required"},
   };
   for (const auto& [line, message] : cases) {
     EXPECT_THAT(std::string(Parse(line).status().message()), HasSubstr(message)) << line;

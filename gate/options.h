@@ -79,6 +79,10 @@ struct ReportOptions {
   std::string json;
 };
 
+struct ExplainOptions {
+  std::vector<std::string> words;  // The name. Some verdicts have several words.
+};
+
 struct ReferenceOptions {
   bool write = false;
 };

@@ -20,7 +20,7 @@ struct DefinedName {
   std::string kind;  // "a property".
   std::string definition;
   std::vector<Detail> details = {};
-  std::string page;        // Relative to docs/.
+  std::string page = {};   // Relative to docs/.
   std::string topic = {};  // Its section of a generated page.
 };
 

@@ -1,0 +1,63 @@
+#include "gate/explain.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <string>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "model/passes/contract.h"
+#include "model/properties/properties.h"
+#include "model/properties/verdict.h"
+#include "model/scenarios/assumptions.h"
+#include "model/scenarios/rules.h"
+#include "reports/result.h"
+
+namespace gate {
+namespace {
+
+std::string ExplanationOrError(absl::string_view name) {
+  const absl::StatusOr<std::string> text = Explanation(std::string(name));
+  return text.ok() ? *text : std::string(text.status().message());
+}
+
+// This test has no scenarios/ and no docs/, so the definitions must be built in.
+TEST(ExplainTest, DefinesEveryNameThatAReportCanPrint) {
+  std::vector<absl::string_view> names = {reports::kReadable, reports::kUnreadable,
+                                          reports::kUnreached, reports::kUndecided,
+                                          reports::kStale};
+  for (uint32_t at = 0; at < model::kPropertyCount; ++at) {
+    names.push_back(model::InfoOf(static_cast<model::Property>(at)).name);
+  }
+  for (int at = 0; at < model::kVerdictCount; ++at) {
+    names.push_back(model::VerdictName(static_cast<model::Verdict>(at)));
+  }
+  for (uint32_t at = 0; at < model::kAdmittedWindowCount; ++at) {
+    names.push_back(model::InfoOf(static_cast<model::AdmittedWindow>(at)).name);
+  }
+  for (const model::AssumptionInfo& one : model::Assumptions()) names.push_back(one.name);
+  for (const model::Named& one : model::Rules()) names.push_back(one.name);
+  for (const model::Named& one : model::Writes()) names.push_back(one.name);
+  for (const absl::string_view name : names) {
+    EXPECT_THAT(ExplanationOrError(name), testing::StartsWith(absl::StrCat(name, ": a")));
+  }
+}
+
+TEST(ExplainTest, PrintsKindDefinitionAndDetails) {
+  EXPECT_EQ(ExplanationOrError("copy-written"),
+            "copy-written: a durable write\n\n"
+            "  Copies a migration's unresolved run into an annotation, before the record is stored "
+            "in status.\n\n"
+            "family      migration\n"
+            "docs        docs/lifecycle/writes.md\n");
+}
+
+TEST(ExplainTest, SuggestsSimilarNames) {
+  EXPECT_THAT(ExplanationOrError("one-job-per-clam"),
+              testing::HasSubstr("similar names: one-job-per-claim"));
+  EXPECT_THAT(ExplanationOrError("xyzzy"), testing::HasSubstr("unknown name \"xyzzy\""));
+}
+
+}  // namespace
+}  // namespace gate
