@@ -1,5 +1,5 @@
 // Checks that swapping two dispatch steps violates the property that their order protects
-// (docs/lifecycle/dispatch.md#exchanging-two-steps). Three swaps before the mark violate nothing.
+// (docs/lifecycle/overview.md#exchanging-two-steps). Three swaps before the mark violate nothing.
 
 #include <gtest/gtest.h>
 

@@ -4,7 +4,7 @@
 // stored objects. Reports can therefore flag a record that is never written, or that is written by
 // the wrong family.
 //
-// See: docs/lifecycle/objects.md#records-by-family.
+// See: docs/gate/safety-state.md.
 
 #ifndef MODEL_SAFETY_RECORDS_H_
 #define MODEL_SAFETY_RECORDS_H_
@@ -28,7 +28,7 @@ struct SafetyRecord {
 };
 
 inline constexpr size_t kSafetyRecordCount = 6;
-// Returns the records in the order of the table in docs/lifecycle/objects.md.
+// Returns the records in the order of docs/gate/safety-state.md.
 const std::array<SafetyRecord, kSafetyRecordCount>& SafetyRecords();
 
 // The families whose status type has a given record.

@@ -5,7 +5,7 @@
 // changes no authorship. Editing a spec that is already Ready resets the list. If the annotation is
 // missing because the webhook was bypassed, approvals are rejected until a tracked field is edited.
 //
-// See: docs/lifecycle/objects.md#spec-of-a-migration, docs/lifecycle/objects.md#spec-authors.
+// See: lifecycle/api/migration.proto, docs/lifecycle/objects.md#spec-authors.
 
 #ifndef LIFECYCLE_ADMISSION_AUTHOR_H_
 #define LIFECYCLE_ADMISSION_AUTHOR_H_

@@ -5,7 +5,7 @@
 // PermissionDenied.
 //
 // See: one-decision-one-dispatch, acknowledgment-names-its-run,
-// docs/lifecycle/objects.md#approvals, docs/lifecycle/objects.md#ptahmigrationrunacknowledgment.
+// docs/lifecycle/objects.md#approvals, lifecycle/api/migration.proto.
 
 #ifndef LIFECYCLE_ADMISSION_DECISIONS_H_
 #define LIFECYCLE_ADMISSION_DECISIONS_H_

@@ -2,8 +2,7 @@
 // status rejects the write and explains why.
 //
 // See: cleanup-of-own-jobs-only, controller-and-webhook-agree,
-// docs/lifecycle/objects.md#controller-write-webhook,
-// docs/lifecycle/tables.md#match-modes-by-caller.
+// docs/lifecycle/objects.md#controller-write-webhook, lifecycle/rules/job_match_policy.h.
 
 #ifndef LIFECYCLE_ADMISSION_JOB_WRITES_H_
 #define LIFECYCLE_ADMISSION_JOB_WRITES_H_

@@ -6,8 +6,7 @@
 // claim.
 //
 // See: controller-and-webhook-agree, people-write-no-status,
-// docs/lifecycle/objects.md#who-may-approve,
-// docs/lifecycle/objects.md#ptahmigrationrunacknowledgment,
+// docs/lifecycle/objects.md#who-may-approve, lifecycle/api/migration.proto,
 // docs/lifecycle/objects.md#controller-write-webhook, docs/lifecycle/objects.md#pod-intent-webhook.
 
 #ifndef LIFECYCLE_ADMISSION_OPERATOR_ADMISSION_H_

@@ -1044,8 +1044,8 @@ TEST_F(SchemaTest, APlanOfAnotherDatabaseIsNotPublished) {
   }
 }
 
-// docs/lifecycle/objects.md#ptahschemaplan, docs/lifecycle/objects.md#ptahschemaplanchunk:
-// immutability ensures that the approved SQL is the SQL that runs.
+// docs/lifecycle/objects.md#ptahschemaplan, lifecycle/api/schema.proto: immutability ensures that
+// the approved SQL is the SQL that runs.
 TEST_F(SchemaTest, APublishedPlanAndItsChunksNeverChange) {
   api::PtahSchemaPlanChunk chunk = chunks_[0];
   chunk.mutable_spec()->set_data("other statements");

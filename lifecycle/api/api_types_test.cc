@@ -61,7 +61,7 @@ const FieldDescriptor* Find(const Descriptor* descriptor, absl::string_view path
   return found;
 }
 
-// The table of docs/lifecycle/objects.md#records-by-family.
+// The records of docs/gate/safety-state.md.
 TEST(ApiTypesTest, EachFamilyHasItsDocumentedRecords) {
   struct Row {
     const char* field;

@@ -4,8 +4,7 @@
 // the absl code, because similar errors give different guarantees: a 500 that names a webhook was
 // rejected before storage, while after any other 500 the write may have been stored.
 //
-// See: docs/lifecycle/tables.md#response-to-a-create,
-// docs/internals/api-server.md#errors-by-reason.
+// See: lifecycle/rules/create_class.h, docs/internals/api-server.md#errors-by-reason.
 
 #ifndef LIFECYCLE_API_ERRORS_H_
 #define LIFECYCLE_API_ERRORS_H_

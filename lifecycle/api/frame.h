@@ -10,8 +10,7 @@
 // Other output may appear between these lines. The payload must match the header's digest, so a
 // truncated or corrupted frame is never read as a different result.
 //
-// See: parse-the-frame, let-the-summary-stand-in, docs/lifecycle/objects.md#frame,
-// docs/lifecycle/objects.md#termination-summary.
+// See: parse-the-frame, let-the-summary-stand-in, lifecycle/api/frame.proto.
 
 #ifndef LIFECYCLE_API_FRAME_H_
 #define LIFECYCLE_API_FRAME_H_
@@ -39,7 +38,7 @@ inline constexpr char kProtocolMismatchCode[] = "ProtocolMismatch";
 
 // The values that a frame or summary must contain to be accepted. Does not own the strings.
 struct FrameExpectation {
-  absl::string_view operation = "";  // The runner operation (docs/lifecycle/tables.md#operations).
+  absl::string_view operation = "";  // The runner operation (lifecycle/rules/operation.h).
   absl::string_view operation_id = "";
   int64_t protocol_version = 1;
 };

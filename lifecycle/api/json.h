@@ -3,8 +3,8 @@
 // The output feeds digests, so it is canonical: fields in field-number order, map entries in key
 // order, and one spelling per value.
 //
-// See: docs/lifecycle/objects.md#copy-of-an-unresolved-run, docs/lifecycle/objects.md#frame,
-// docs/lifecycle/objects.md#termination-summary.
+// See: docs/lifecycle/objects.md#copy-of-an-unresolved-run, lifecycle/api/frame.h,
+// lifecycle/api/frame.proto.
 
 #ifndef LIFECYCLE_API_JSON_H_
 #define LIFECYCLE_API_JSON_H_

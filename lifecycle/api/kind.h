@@ -2,7 +2,7 @@
 //
 // Used by code that handles objects of any kind, such as the store, the client and the reports.
 //
-// See: docs/lifecycle/objects.md#ptahschema, docs/lifecycle/objects.md#pod-evidence.
+// See: lifecycle/api/schema.proto, lifecycle/dispatch/evidence.h.
 
 #ifndef LIFECYCLE_API_KIND_H_
 #define LIFECYCLE_API_KIND_H_

@@ -3,8 +3,7 @@
 // Reconcilers have no other mutable state, so the simulator models a crash by discarding this
 // value.
 //
-// See: read-the-log, give-the-create-time, docs/lifecycle/tables.md#expiry-of-a-foreign-lease,
-// docs/internals/design.md.
+// See: read-the-log, give-the-create-time, lifecycle/rules/lease_rule.h, docs/internals/design.md.
 
 #ifndef LIFECYCLE_API_MEMORY_H_
 #define LIFECYCLE_API_MEMORY_H_

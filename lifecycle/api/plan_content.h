@@ -38,7 +38,7 @@ std::string RenderPlanContent(const PlanContent& content);
 absl::StatusOr<PlanContent> ParsePlanContent(absl::string_view bytes);
 
 // Maps an engine name or alias, ignoring case, to "postgres" or "mysql". Returns an empty string
-// for an unsupported engine (docs/lifecycle/objects.md#ptahrealm).
+// for an unsupported engine.
 std::string DialectOfEngine(absl::string_view engine);
 
 }  // namespace lifecycle::api

@@ -1,8 +1,8 @@
 // The environment variables and error codes shared by the Job builder and the runner in the Pod.
 //
 // The Pod has no API access: its only inputs are its spec, its mounts and the database
-// (docs/lifecycle/executor.md). The runner does not start a mutating operation if a required
-// variable is missing (configure-executor-limits).
+// (docs/lifecycle/overview.md#executor). The runner does not start a mutating operation if a
+// required variable is missing (configure-executor-limits).
 
 #ifndef LIFECYCLE_API_RUNNER_CONTRACT_H_
 #define LIFECYCLE_API_RUNNER_CONTRACT_H_
@@ -12,7 +12,7 @@ namespace lifecycle::api {
 inline constexpr char kExecutorContainer[] = "ptah";
 
 inline constexpr char kEnvOperation[] =
-    "PTAH_OPERATION";  // The runner operation of docs/lifecycle/tables.md#operations.
+    "PTAH_OPERATION";  // The runner operation of lifecycle/rules/operation.h.
 inline constexpr char kEnvOperationId[] = "PTAH_OPERATION_ID";
 inline constexpr char kEnvProtocolVersion[] = "PTAH_PROTOCOL_VERSION";
 inline constexpr char kEnvCoordinationDigest[] = "PTAH_COORDINATION_DIGEST";

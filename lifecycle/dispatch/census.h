@@ -8,7 +8,7 @@
 //
 // See: take-the-census-late, count-the-claimants, refuse-a-contested-realm,
 // show-the-realms-refusal, follow-a-grant, take-the-census-from-the-cache, wait-in-a-refused-realm,
-// leave-the-census-when-suspended, docs/lifecycle/tables.md#census-of-a-realm.
+// leave-the-census-when-suspended, lifecycle/rules/realm_census.h.
 
 #ifndef LIFECYCLE_DISPATCH_CENSUS_H_
 #define LIFECYCLE_DISPATCH_CENSUS_H_

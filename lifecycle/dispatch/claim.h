@@ -5,7 +5,7 @@
 // the claim.
 //
 // See: name-the-claim, write-the-claim, expect-an-epoch, set-the-apply-deadlines,
-// retry-the-reading, docs/lifecycle/objects.md#claim.
+// retry-the-reading, lifecycle/api/operation.proto.
 
 #ifndef LIFECYCLE_DISPATCH_CLAIM_H_
 #define LIFECYCLE_DISPATCH_CLAIM_H_
@@ -54,7 +54,7 @@ void MakeNextAttempt(rules::Family family, const api::ObjectMeta& resource,
                      api::ActiveOperation& claim);
 
 // Returns whether the claim has a dispatch mark or Job UID, so that a Job may have been created
-// (docs/lifecycle/tables.md#possible-dispatch).
+// (lifecycle/rules/dispatched.h).
 bool MayHaveDispatched(const api::ActiveOperation& claim);
 
 // Reads the Job with the claim's reserved name, uncached. Returns nullopt if it does not exist, or

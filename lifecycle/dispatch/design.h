@@ -4,7 +4,7 @@
 // documentation. Swapping two steps gives a deliberately wrong design; the property violation that
 // the model checker then finds shows why the order matters.
 //
-// See: docs/gate/designs.md, docs/lifecycle/dispatch.md#exchanging-two-steps.
+// See: docs/gate/designs.md, docs/lifecycle/overview.md#exchanging-two-steps.
 
 #ifndef LIFECYCLE_DISPATCH_DESIGN_H_
 #define LIFECYCLE_DISPATCH_DESIGN_H_

@@ -8,7 +8,7 @@
 // Confirm uses the UID from the create response, Confirm before Create fails with NotFound, and
 // Create before Mark creates a Job for an unmarked claim.
 //
-// See: docs/lifecycle/dispatch.md, docs/lifecycle/dispatch.md#exchanging-two-steps.
+// See: docs/lifecycle/overview.md#dispatch, docs/lifecycle/overview.md#exchanging-two-steps.
 
 #ifndef LIFECYCLE_DISPATCH_DRIVER_H_
 #define LIFECYCLE_DISPATCH_DRIVER_H_
@@ -45,7 +45,7 @@ class FamilyDispatch : public ClaimHolder {
   virtual absl::StatusOr<api::AdmissionSnapshot> ResolveSnapshot(const api::Job& job) = 0;
 
   // Handles a claim without a usable admission snapshot (take-the-snapshot,
-  // docs/lifecycle/tables.md#refused-snapshot).
+  // lifecycle/rules/dispatch_failure.h).
   virtual api::PassResult Refuse(rules::JobRefusal refusal, const absl::Status& why) = 0;
 
   // Marks the claim's approval as consumed (spend-the-approval). Called for mutating claims only.

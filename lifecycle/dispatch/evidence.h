@@ -5,11 +5,8 @@
 // parameters are wall-clock times in Unix milliseconds.
 //
 // See: gather-pod-evidence, wait-for-a-pod, trust-only-ended-pods, read-the-log, parse-the-frame,
-// let-the-summary-stand-in, docs/lifecycle/objects.md#pod-evidence,
-// docs/lifecycle/objects.md#frame-and-summary,
-// docs/lifecycle/tables.md#may-a-migration-still-write,
-// docs/lifecycle/tables.md#merging-pod-evidence, docs/lifecycle/tables.md#waiting-for-a-frame,
-// docs/lifecycle/tables.md#summary-fallback.
+// let-the-summary-stand-in, lifecycle/api/frame.proto, lifecycle/rules/may_still_write.h,
+// lifecycle/rules/frame_wait.h, lifecycle/rules/summary_rule.h.
 
 #ifndef LIFECYCLE_DISPATCH_EVIDENCE_H_
 #define LIFECYCLE_DISPATCH_EVIDENCE_H_
@@ -104,7 +101,7 @@ absl::StatusOr<PodEvidence> CollectPodEvidence(api::Client& client, const JobIde
 
 // Merges `seen` into `record` and returns whether it changed. Retains the first eight UIDs of the
 // sorted union and never lowers the count. A count above one permanently sets OutcomeUnknown
-// (docs/lifecycle/tables.md#merging-pod-evidence).
+// (lifecycle/rules/may_still_write.h).
 bool MergePodEvidence(const PodEvidence& seen, api::PendingObservation& record);
 
 // The result of reading the executor's log (read-the-log).

@@ -5,8 +5,7 @@
 // All stored objects are also checked at startup and before CRD updates, so that an incompatible
 // rollout fails while the current release is still running.
 //
-// See: refuse-newer-state, fence-first, newer-state-is-untouched,
-// docs/lifecycle/tables.md#version-fence.
+// See: refuse-newer-state, fence-first, newer-state-is-untouched, lifecycle/rules/version_fence.h.
 
 #ifndef LIFECYCLE_DISPATCH_FENCE_H_
 #define LIFECYCLE_DISPATCH_FENCE_H_

@@ -1,7 +1,6 @@
 // Helpers for the finalizer that blocks a resource's deletion while it has unfinished work.
 //
-// See: finalizer-added, finalizer-removed, docs/lifecycle/objects.md#finalizer,
-// docs/lifecycle/objects.md#copy-of-an-unresolved-run.
+// See: finalizer-added, finalizer-removed, docs/lifecycle/objects.md#copy-of-an-unresolved-run.
 
 #ifndef LIFECYCLE_DISPATCH_FINALIZER_H_
 #define LIFECYCLE_DISPATCH_FINALIZER_H_

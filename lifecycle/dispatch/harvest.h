@@ -8,8 +8,7 @@
 // See: leave-results-of-moved-inputs-unread, gather-pod-evidence, wait-for-a-pod,
 // trust-only-ended-pods, read-the-log, parse-the-frame, refuse-a-foreign-frame,
 // account-only-from-the-frame, account-names-the-right-database, one-pod-or-unknown,
-// moved-inputs-are-not-harvested, docs/lifecycle/tables.md#failed-harvest,
-// docs/lifecycle/tables.md#waiting-for-a-frame.
+// moved-inputs-are-not-harvested, lifecycle/rules/dispatch_failure.h, lifecycle/rules/frame_wait.h.
 
 #ifndef LIFECYCLE_DISPATCH_HARVEST_H_
 #define LIFECYCLE_DISPATCH_HARVEST_H_

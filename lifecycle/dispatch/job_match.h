@@ -5,7 +5,7 @@
 // it checks only the envelope: the labels, annotations and template digest fixed by the claim. The
 // `caller` argument identifies the caller and selects its checks (rules/job_match_policy.h).
 //
-// See: confirm-the-job, hold-the-job-to-its-claim, docs/lifecycle/tables.md#match-modes-by-caller.
+// See: confirm-the-job, hold-the-job-to-its-claim, lifecycle/rules/job_match_policy.h.
 
 #ifndef LIFECYCLE_DISPATCH_JOB_MATCH_H_
 #define LIFECYCLE_DISPATCH_JOB_MATCH_H_

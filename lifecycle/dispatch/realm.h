@@ -4,7 +4,7 @@
 // simply replaces it. After dispatch, a new epoch means that the lock was lost and the Job's result
 // cannot be trusted.
 //
-// See: take-the-realm, renew-the-lease, docs/lifecycle/tables.md#using-the-lease.
+// See: take-the-realm, renew-the-lease, lifecycle/rules/lease_rule.h.
 
 #ifndef LIFECYCLE_DISPATCH_REALM_H_
 #define LIFECYCLE_DISPATCH_REALM_H_

@@ -32,7 +32,7 @@ api::PendingLockRelease ReleaseOfClaim(const api::ActiveOperation& claim) {
   return release;
 }
 
-// A release is valid only with all four fields (docs/lifecycle/objects.md#pending-release).
+// A release is valid only with all four fields (lifecycle/api/operation.proto).
 std::optional<api::PendingLockRelease> IfComplete(api::PendingLockRelease release) {
   const bool complete = !release.coordination_digest().empty() && !release.operation_id().empty() &&
                         release.lease_duration_seconds() > 0 && !release.lease_epoch().empty();

@@ -6,7 +6,7 @@
 //
 // See: retire-claims-in-one-place, stage-the-release-with-the-claim, hand-back-after-the-proof,
 // hand-back-after-the-run, account-before-cleanup, release-the-realm, write-before-releasing,
-// lease-released, release-cleared, docs/lifecycle/tables.md#release-on-retirement.
+// lease-released, release-cleared, lifecycle/rules/retirement.h.
 
 #ifndef LIFECYCLE_DISPATCH_RETIRE_H_
 #define LIFECYCLE_DISPATCH_RETIRE_H_

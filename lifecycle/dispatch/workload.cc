@@ -127,7 +127,7 @@ void AddRegistryAuth(Container* container, const api::RegistryAuthSource& source
 }
 
 // Labels and annotations are the same on the Job and on its template (check 16 of
-// docs/lifecycle/tables.md#matching-a-job-to-its-claim).
+// lifecycle/rules/job_claim.h).
 void SetLabels(const Parts& parts, api::ObjectMeta* meta) {
   auto& labels = *meta->mutable_labels();
   for (const auto& [key, value] : parts.execution.pod_metadata().labels()) labels[key] = value;

@@ -6,7 +6,7 @@
 // irrelevant (lapse-by-own-watch). That observation is stored in api::Memory, so a restart begins
 // the wait again.
 //
-// See: docs/lifecycle/tables.md#taking-a-lease, docs/lifecycle/objects.md#lease.
+// See: lifecycle/rules/lease_rule.h, docs/lifecycle/objects.md#lease.
 
 #ifndef LIFECYCLE_LEASE_TARGET_LOCK_H_
 #define LIFECYCLE_LEASE_TARGET_LOCK_H_

@@ -250,7 +250,7 @@ TEST_F(TargetLockTest, AReleaseWithoutAnEpochIsAnError) {
   EXPECT_FALSE(GiveBack("op", "").ok());
 }
 
-// docs/lifecycle/tables.md#taking-a-lease: acquireTime is enough without renewTime.
+// acquireTime is enough without renewTime.
 TEST_F(TargetLockTest, AForeignLeaseThatWasNeverRenewedLapsesAsWell) {
   StoreForeign("other");
   env_.Edit<api::Lease>(kNamespace, rules::LeaseName(digest_), [](api::Lease& lease) {

@@ -5,7 +5,7 @@
 // recorded. The migration then restarts from Resolve.
 //
 // See: process-acknowledgments, read-acknowledgments-early, run-acknowledged, copy-removed,
-// acknowledgment-evaluated, docs/lifecycle/tables.md#evaluating-an-acknowledgment.
+// acknowledgment-evaluated, lifecycle/rules/acknowledgment_rule.h.
 
 #ifndef LIFECYCLE_MIGRATION_ACKNOWLEDGMENT_H_
 #define LIFECYCLE_MIGRATION_ACKNOWLEDGMENT_H_

@@ -4,8 +4,7 @@
 // that consumed it, but is never selected again.
 //
 // See: decide-on-a-migration-plan, retire-approvals-with-their-plan, authorize-the-claim,
-// spend-the-approval, approval-marked-stale, approval-spent,
-// docs/lifecycle/tables.md#choosing-an-approval.
+// spend-the-approval, approval-marked-stale, approval-spent, lifecycle/rules/approval_selection.h.
 
 #ifndef LIFECYCLE_MIGRATION_APPROVALS_H_
 #define LIFECYCLE_MIGRATION_APPROVALS_H_

@@ -231,8 +231,7 @@ TEST_F(DeletionTest, JobUnderAnUnmarkedClaimLeavesARecord) {
   EXPECT_TRUE(fixture_.status().has_unresolved_run());
 }
 
-// docs/lifecycle/objects.md#status-of-a-migration, loss-is-announced: if the claim recorded no Job,
-// the record names the Job that was found.
+// loss-is-announced: if the claim recorded no Job, the record names the Job that was found.
 TEST_F(DeletionTest, TheRecordNamesAJobThatItsClaimHadNotRecorded) {
   fixture_.PassUntilRecorded();
   const std::string uid = fixture_.claim().job_uid();

@@ -2,7 +2,7 @@
 // methods are documented in lifecycle/dispatch/driver.h and lifecycle/dispatch/claim_holder.h.
 //
 // See: authorize-the-claim, take-the-snapshot, spend-the-approval, set-the-apply-deadlines,
-// docs/lifecycle/tables.md#refused-snapshot, docs/lifecycle/tables.md#choosing-an-approval.
+// lifecycle/rules/dispatch_failure.h, lifecycle/rules/approval_selection.h.
 
 #ifndef LIFECYCLE_MIGRATION_DISPATCH_H_
 #define LIFECYCLE_MIGRATION_DISPATCH_H_

@@ -6,9 +6,8 @@
 // See: hold-before-harvesting, leave-results-of-moved-inputs-unread, gather-pod-evidence,
 // wait-for-a-pod, trust-only-ended-pods, read-the-log, parse-the-frame, refuse-a-foreign-frame,
 // read-a-schema-run, read-a-migration-run, let-the-summary-stand-in, check-a-reading,
-// record-a-reading, docs/lifecycle/tables.md#failed-harvest,
-// docs/lifecycle/tables.md#waiting-for-a-frame, docs/lifecycle/tables.md#summary-fallback,
-// docs/lifecycle/tables.md#settling-a-migrations-run.
+// record-a-reading, lifecycle/rules/dispatch_failure.h, lifecycle/rules/frame_wait.h,
+// lifecycle/rules/summary_rule.h, lifecycle/rules/settle_rule.h.
 
 #ifndef LIFECYCLE_MIGRATION_HARVEST_H_
 #define LIFECYCLE_MIGRATION_HARVEST_H_

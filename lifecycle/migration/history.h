@@ -6,7 +6,7 @@
 //
 // See: read-history-without-the-realm, classify-the-history, record-the-history,
 // read-again-at-the-interval, history-recorded, copy-removed, migration-plan-created,
-// migration-plan-recorded, docs/lifecycle/tables.md#verdicts-on-a-history.
+// migration-plan-recorded, lifecycle/rules/history_verdict.h.
 
 #ifndef LIFECYCLE_MIGRATION_HISTORY_H_
 #define LIFECYCLE_MIGRATION_HISTORY_H_

@@ -1,7 +1,7 @@
 // Computes fingerprints of a PtahMigration's inputs, to detect outdated claims and plans.
 //
 // See: fingerprint-the-inputs, docs/lifecycle/objects.md#ptahmigrationplan,
-// docs/lifecycle/objects.md#ptahrealm, docs/lifecycle/objects.md#verification-policy.
+// lifecycle/api/realm.proto, docs/lifecycle/objects.md#verification-policy.
 
 #ifndef LIFECYCLE_MIGRATION_INPUTS_H_
 #define LIFECYCLE_MIGRATION_INPUTS_H_

@@ -851,8 +851,7 @@ TEST_F(MigrationApplyTest, HistoryThatDoesNotMatchTheClaimIsRetried) {
   }
 }
 
-// docs/lifecycle/objects.md#status-of-a-migration and docs/lifecycle/objects.md#ptahmigrationplan:
-// what the API server would refuse is never written.
+// docs/lifecycle/objects.md#ptahmigrationplan: what the API server would refuse is never written.
 TEST_F(MigrationApplyTest, AHistoryIsStoredWithinItsBounds) {
   for (const int files : {256, 257}) {
     MigrationFixture& fixture = GivenAReadingAfter("failed", "OnApproval");
@@ -875,7 +874,7 @@ TEST_F(MigrationApplyTest, AHistoryIsStoredWithinItsBounds) {
   EXPECT_EQ(fixture.status().history().modified_versions_size(), 64);
 }
 
-// docs/lifecycle/objects.md#status-of-a-migration.
+// lifecycle/api/migration.proto.
 TEST_F(MigrationApplyTest, LongErrorIsTruncatedInStatus) {
   MigrationFixture& fixture = Given("Always");
   fixture.PassUntilRecorded();
@@ -902,7 +901,7 @@ TEST_F(MigrationApplyTest, ACorrectionDoesNotWaitForTheRetry) {
   EXPECT_NE(fixture.claim().id(), id);
 }
 
-// docs/lifecycle/tables.md#choosing-an-approval.
+// lifecycle/rules/approval_selection.h.
 TEST_F(MigrationApplyTest, TheOldestApprovalIsSpent) {
   MigrationFixture& fixture = Given("OnApproval");
   api::PtahMigrationApproval later = fixture.approval();

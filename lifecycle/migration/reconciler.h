@@ -3,7 +3,7 @@
 // Each Reconcile call handles, in priority order: a pending Lease release, deletion, the unresolved
 // run's annotation, a binding rotation, the active claim, acknowledgments, and new work.
 //
-// See: docs/lifecycle/passes.md.
+// See: docs/lifecycle/overview.md#passes.
 
 #ifndef LIFECYCLE_MIGRATION_RECONCILER_H_
 #define LIFECYCLE_MIGRATION_RECONCILER_H_

@@ -7,7 +7,7 @@
 //
 // See: follow-the-binding, notice-a-new-binding, rebind-the-migration,
 // retire-approvals-with-their-plan, first-binding-recorded, migration-binding-rotated,
-// docs/lifecycle/tables.md#rotation-of-a-migration.
+// lifecycle/rules/binding_rule.h.
 
 #ifndef LIFECYCLE_MIGRATION_ROTATION_H_
 #define LIFECYCLE_MIGRATION_ROTATION_H_

@@ -159,8 +159,7 @@ TEST_F(MigrationRotationTest, AMalformedEpochIsReplaced) {
   EXPECT_FALSE(fixture_.status().has_plan());
 }
 
-// docs/lifecycle/objects.md#status-of-a-migration: if the claim recorded no Job, the record names
-// the Job that was found.
+// If the claim recorded no Job, the record names the Job that was found.
 TEST_F(MigrationRotationTest, TheRecordNamesAJobThatItsClaimHadNotRecorded) {
   fixture_.PassUntilRecorded();
   const std::string uid = fixture_.claim().job_uid();

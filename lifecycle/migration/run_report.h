@@ -4,8 +4,7 @@
 // more than the frame would.
 //
 // See: read-a-migration-run, let-the-summary-stand-in, account-names-the-right-database,
-// summary-says-no-more, docs/lifecycle/objects.md#termination-summary,
-// docs/lifecycle/objects.md#run-report, docs/lifecycle/tables.md#settling-a-migrations-run.
+// summary-says-no-more, lifecycle/api/frame.proto, lifecycle/rules/settle_rule.h.
 
 #ifndef LIFECYCLE_MIGRATION_RUN_REPORT_H_
 #define LIFECYCLE_MIGRATION_RUN_REPORT_H_

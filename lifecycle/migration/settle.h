@@ -4,7 +4,7 @@
 // crash. A Partial or Unknown outcome also sets status.unresolvedRun, which blocks further Applies.
 //
 // See: account-for-a-migration-run, leave-a-migration-run-unresolved, write-the-unresolved-record,
-// job-cleanup-set, copy-written, run-accounted, docs/lifecycle/tables.md#settling-a-migrations-run.
+// job-cleanup-set, copy-written, run-accounted, lifecycle/rules/settle_rule.h.
 
 #ifndef LIFECYCLE_MIGRATION_SETTLE_H_
 #define LIFECYCLE_MIGRATION_SETTLE_H_

@@ -4,7 +4,7 @@
 // The phase selects the next operation and controls whether admission accepts approvals. It is
 // never used for safety decisions (decide-without-phases).
 //
-// See: decide-without-phases, docs/lifecycle/objects.md#status-of-a-migration.
+// See: decide-without-phases, lifecycle/api/migration.proto.
 
 #ifndef LIFECYCLE_MIGRATION_STATUS_H_
 #define LIFECYCLE_MIGRATION_STATUS_H_

@@ -6,7 +6,7 @@
 //
 // See: hold-copy-and-record-together, remove-the-copy, copy-written, copy-rewritten,
 // record-restored, copy-removed, docs/lifecycle/objects.md#copy-of-an-unresolved-run,
-// docs/lifecycle/tables.md#copy-of-an-unresolved-run.
+// lifecycle/rules/copy_rule.h.
 
 #ifndef LIFECYCLE_MIGRATION_UNRESOLVED_COPY_H_
 #define LIFECYCLE_MIGRATION_UNRESOLVED_COPY_H_

@@ -4,7 +4,7 @@
 // is suspended. It skips those that are being deleted or are already marked Consumed or Stale; both
 // marks are final. The first candidate settles the run and the others wait for the next pass.
 //
-// See: process-acknowledgments, docs/lifecycle/tables.md#evaluating-an-acknowledgment.
+// See: process-acknowledgments.
 
 #ifndef LIFECYCLE_RULES_ACKNOWLEDGMENT_RULE_H_
 #define LIFECYCLE_RULES_ACKNOWLEDGMENT_RULE_H_

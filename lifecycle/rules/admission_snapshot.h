@@ -5,8 +5,7 @@
 // digest excludes server-generated labels and the annotation that holds the snapshot's own digest.
 // Timestamps are relative to the claim's start, so the digest does not depend on absolute time.
 //
-// See: docs/lifecycle/objects.md#admission-snapshot,
-// docs/lifecycle/tables.md#matching-a-job-to-its-claim.
+// See: docs/lifecycle/objects.md#admission-snapshot, lifecycle/rules/job_claim.h.
 
 #ifndef LIFECYCLE_RULES_ADMISSION_SNAPSHOT_H_
 #define LIFECYCLE_RULES_ADMISSION_SNAPSHOT_H_

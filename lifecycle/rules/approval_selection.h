@@ -4,8 +4,7 @@
 // stays valid for the claim that consumed it, but cannot authorize a new claim.
 //
 // See: decide-on-a-schema-plan, decide-on-a-migration-plan, authorize-the-claim,
-// spend-the-approval, docs/lifecycle/tables.md#choosing-an-approval,
-// docs/lifecycle/tables.md#approval-requirements.
+// spend-the-approval.
 
 #ifndef LIFECYCLE_RULES_APPROVAL_SELECTION_H_
 #define LIFECYCLE_RULES_APPROVAL_SELECTION_H_

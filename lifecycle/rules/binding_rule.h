@@ -7,8 +7,7 @@
 //
 // See: notice-a-new-binding, finish-one-rotation-first, record-the-first-binding,
 // keep-a-run-through-a-rotation, rebind-the-schema, record-the-run-and-rotate,
-// rebind-the-migration, docs/lifecycle/tables.md#rotation-of-a-schema,
-// docs/lifecycle/tables.md#rotation-of-a-migration.
+// rebind-the-migration.
 
 #ifndef LIFECYCLE_RULES_BINDING_RULE_H_
 #define LIFECYCLE_RULES_BINDING_RULE_H_

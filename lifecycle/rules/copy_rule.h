@@ -5,7 +5,7 @@
 // interrupted removal, and a copy for the active claim was written just before an incomplete status
 // write.
 //
-// See: hold-copy-and-record-together, docs/lifecycle/tables.md#copy-of-an-unresolved-run.
+// See: hold-copy-and-record-together.
 
 #ifndef LIFECYCLE_RULES_COPY_RULE_H_
 #define LIFECYCLE_RULES_COPY_RULE_H_

@@ -1,8 +1,8 @@
-// Test helper that checks a decision function against a table from docs/lifecycle/tables.md.
+// Test helper that checks a decision function against the table that specifies it.
 //
 // For every combination of inputs, it finds the first matching row and compares the function's
-// result with that row's remaining cells. Expected values thus come from the specification instead
-// of a second implementation. Unreachable rows and uncovered combinations also fail the test.
+// result with that row's remaining cells. Expected values thus come from a specification instead of
+// a second implementation. Unreachable rows and uncovered combinations also fail the test.
 
 #ifndef LIFECYCLE_RULES_DECISION_TABLE_H_
 #define LIFECYCLE_RULES_DECISION_TABLE_H_

@@ -3,9 +3,6 @@
 // If the outcome is unknown, a read-only claim is retried and a mutating claim is recorded as
 // unknown (retry-readings-record-runs). Once its dispatch mark is set, a mutating claim can
 // dispatch again only if the create was refused before storage.
-//
-// See: docs/lifecycle/tables.md#failed-dispatch, docs/lifecycle/tables.md#failed-harvest,
-// docs/lifecycle/tables.md#refused-snapshot.
 
 #ifndef LIFECYCLE_RULES_DISPATCH_FAILURE_H_
 #define LIFECYCLE_RULES_DISPATCH_FAILURE_H_

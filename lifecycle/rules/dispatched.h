@@ -2,8 +2,6 @@
 //
 // The dispatch mark is written before the create and the Job's UID after it, so either one means
 // that a Job may have existed. For a mutating claim, a missing Job then means an unknown outcome.
-//
-// See: docs/lifecycle/tables.md#possible-dispatch.
 
 #ifndef LIFECYCLE_RULES_DISPATCHED_H_
 #define LIFECYCLE_RULES_DISPATCHED_H_

@@ -8,7 +8,7 @@
 // a time relative to another.
 //
 // See: fingerprint-the-inputs, name-the-claim, docs/lifecycle/objects.md#ptahschemaplan,
-// docs/lifecycle/objects.md#ptahmigrationplan, docs/lifecycle/objects.md#ptahrealm.
+// docs/lifecycle/objects.md#ptahmigrationplan, lifecycle/api/realm.proto.
 
 #ifndef LIFECYCLE_RULES_FINGERPRINT_H_
 #define LIFECYCLE_RULES_FINGERPRINT_H_

@@ -3,7 +3,7 @@
 // The wait is measured from the Job's terminal condition, so a controller restart does not extend
 // it.
 //
-// See: parse-the-frame, docs/lifecycle/tables.md#waiting-for-a-frame.
+// See: parse-the-frame.
 
 #ifndef LIFECYCLE_RULES_FRAME_WAIT_H_
 #define LIFECYCLE_RULES_FRAME_WAIT_H_

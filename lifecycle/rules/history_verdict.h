@@ -4,7 +4,7 @@
 // reading does not settle, a database that is ahead of the artifact, and finally pending files.
 // Moving a tag back to an artifact with fewer files therefore blocks instead of settling a run.
 //
-// See: classify-the-history, docs/lifecycle/tables.md#verdicts-on-a-history.
+// See: classify-the-history.
 
 #ifndef LIFECYCLE_RULES_HISTORY_VERDICT_H_
 #define LIFECYCLE_RULES_HISTORY_VERDICT_H_

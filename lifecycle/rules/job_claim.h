@@ -7,7 +7,7 @@
 // that cannot rebuild it because the inputs have changed; it checks only the fields that the claim
 // determines. All modes check the Pod template against the admission snapshot.
 //
-// See: docs/lifecycle/tables.md#matching-a-job-to-its-claim, docs/lifecycle/objects.md#job.
+// See: docs/lifecycle/objects.md#job.
 
 #ifndef LIFECYCLE_RULES_JOB_CLAIM_H_
 #define LIFECYCLE_RULES_JOB_CLAIM_H_
@@ -76,8 +76,8 @@ struct MatchInputs {
   const api::ExecutionBinding* binding = nullptr;  // The current binding; null skips its checks.
 };
 
-// The first failed check. `check` is its number in
-// docs/lifecycle/tables.md#matching-a-job-to-its-claim, or 0 if the claim itself is invalid.
+// The first failed check. `check` is its number in job_claim.cc, or 0 if the claim itself is
+// invalid.
 struct Mismatch {
   int check = 0;
   std::string why;

@@ -2,8 +2,6 @@
 //
 // The specification also adjusts for a Plan's seal key. That is omitted because this implementation
 // does not seal payloads (docs/internals/decisions.md).
-//
-// See: docs/lifecycle/tables.md#match-modes-by-caller.
 
 #ifndef LIFECYCLE_RULES_JOB_MATCH_POLICY_H_
 #define LIFECYCLE_RULES_JOB_MATCH_POLICY_H_

@@ -5,7 +5,7 @@
 // gets an unknown outcome (retry-readings-record-runs). Must not be used for claims of an unknown
 // type (leave-unknown-operations-alone).
 //
-// See: evaluate-the-job, docs/lifecycle/tables.md#verdict-on-a-job.
+// See: evaluate-the-job.
 
 #ifndef LIFECYCLE_RULES_JOB_VERDICT_H_
 #define LIFECYCLE_RULES_JOB_VERDICT_H_

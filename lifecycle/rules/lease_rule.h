@@ -5,8 +5,7 @@
 // timestamps are never compared with a local clock, and a restarted process waits the full duration
 // again.
 //
-// See: take-the-realm, release-the-realm, docs/lifecycle/tables.md#taking-a-lease,
-// docs/lifecycle/objects.md#lease.
+// See: take-the-realm, release-the-realm, docs/lifecycle/objects.md#lease.
 
 #ifndef LIFECYCLE_RULES_LEASE_RULE_H_
 #define LIFECYCLE_RULES_LEASE_RULE_H_

@@ -8,10 +8,7 @@
 // These functions do no I/O. When a result requests a read, the caller performs it, updates the
 // facts and calls again.
 //
-// See: leave-a-migration-run-unresolved, delete-a-migration, watch-the-applys-pods,
-// docs/lifecycle/tables.md#may-a-migration-still-write,
-// docs/lifecycle/tables.md#may-an-applys-pod-still-run,
-// docs/lifecycle/tables.md#merging-pod-evidence.
+// See: leave-a-migration-run-unresolved, delete-a-migration, watch-the-applys-pods.
 
 #ifndef LIFECYCLE_RULES_MAY_STILL_WRITE_H_
 #define LIFECYCLE_RULES_MAY_STILL_WRITE_H_

@@ -4,8 +4,8 @@
 // changes whenever one of its inputs does, so two claims never share a Job name.
 //
 // See: name-the-claim, expect-an-epoch, docs/lifecycle/objects.md#ptahschemaplan,
-// docs/lifecycle/objects.md#ptahschemaplanchunk, docs/lifecycle/objects.md#ptahrealm,
-// docs/lifecycle/objects.md#lease, docs/lifecycle/objects.md#job.
+// lifecycle/api/schema.proto, lifecycle/api/realm.proto, docs/lifecycle/objects.md#lease,
+// docs/lifecycle/objects.md#job.
 
 #ifndef LIFECYCLE_RULES_NAMES_RULE_H_
 #define LIFECYCLE_RULES_NAMES_RULE_H_

@@ -4,7 +4,7 @@
 // `read_only`. Callers must test `read_only` instead of `!mutating`, because it is not safe to
 // retry an unknown operation.
 //
-// See: leave-unknown-operations-alone, docs/lifecycle/tables.md#operations.
+// See: leave-unknown-operations-alone.
 
 #ifndef LIFECYCLE_RULES_OPERATION_H_
 #define LIFECYCLE_RULES_OPERATION_H_

@@ -3,7 +3,7 @@
 // This runs on every poll of a Job, so the encoder lists the fields by hand instead of using proto
 // reflection. A test varies every field to check that none is missing.
 //
-// See: docs/lifecycle/tables.md#matching-a-job-to-its-claim.
+// See: lifecycle/rules/job_claim.h.
 
 #ifndef LIFECYCLE_RULES_POD_TEMPLATE_BYTES_H_
 #define LIFECYCLE_RULES_POD_TEMPLATE_BYTES_H_

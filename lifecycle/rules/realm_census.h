@@ -3,7 +3,7 @@
 // The verdict is symmetric: a conflict refuses every claimant, regardless of which came first.
 //
 // See: take-the-census-late, count-the-claimants, refuse-a-contested-realm,
-// show-the-realms-refusal, follow-a-grant, docs/lifecycle/tables.md#census-of-a-realm.
+// show-the-realms-refusal, follow-a-grant.
 
 #ifndef LIFECYCLE_RULES_REALM_CENSUS_H_
 #define LIFECYCLE_RULES_REALM_CENSUS_H_

@@ -2,8 +2,6 @@
 //
 // A claim that serves a proof only copies the proof's epoch. Retiring that claim must not release
 // the Lease while the proof still needs it.
-//
-// See: docs/lifecycle/tables.md#who-holds-the-realm.
 
 #ifndef LIFECYCLE_RULES_REALM_HOLDER_H_
 #define LIFECYCLE_RULES_REALM_HOLDER_H_

@@ -3,8 +3,7 @@
 // The Job's result is ignored. The realm and the retirement record must both be retained while its
 // Pods can reach the database.
 //
-// See: work-off-the-retired-job, docs/lifecycle/tables.md#retired-reading,
-// docs/lifecycle/tables.md#retired-apply.
+// See: work-off-the-retired-job.
 
 #ifndef LIFECYCLE_RULES_RETIRED_JOB_RULE_H_
 #define LIFECYCLE_RULES_RETIRED_JOB_RULE_H_

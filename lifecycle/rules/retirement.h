@@ -5,7 +5,7 @@
 // needs it and nothing can still write.
 //
 // See: retire-claims-in-one-place, stage-the-release-with-the-claim, hand-back-after-the-proof,
-// hand-back-after-the-run, docs/lifecycle/tables.md#release-on-retirement.
+// hand-back-after-the-run.
 
 #ifndef LIFECYCLE_RULES_RETIREMENT_H_
 #define LIFECYCLE_RULES_RETIREMENT_H_

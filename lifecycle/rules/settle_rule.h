@@ -3,8 +3,7 @@
 // A report for the wrong database yields Unknown. A Partial or Unknown report blocks the migration
 // in any case, so it is accepted for any database.
 //
-// See: read-a-migration-run, account-for-a-migration-run,
-// docs/lifecycle/tables.md#settling-a-migrations-run, docs/lifecycle/objects.md#run-report.
+// See: read-a-migration-run, account-for-a-migration-run, lifecycle/api/frame.proto.
 
 #ifndef LIFECYCLE_RULES_SETTLE_RULE_H_
 #define LIFECYCLE_RULES_SETTLE_RULE_H_

@@ -3,7 +3,7 @@
 // If the Pod template changes before dispatch while the inputs do not, the manager itself must have
 // changed. The snapshot is then refreshed once. A second change is refused.
 //
-// See: take-the-snapshot, docs/lifecycle/tables.md#snapshot-step.
+// See: take-the-snapshot.
 
 #ifndef LIFECYCLE_RULES_SNAPSHOT_STEP_H_
 #define LIFECYCLE_RULES_SNAPSHOT_STEP_H_

@@ -3,7 +3,7 @@
 // One unsupported version fails the whole pass before it writes a finalizer, Lease, binding or
 // claim.
 //
-// See: refuse-newer-state, fence-first, docs/lifecycle/tables.md#version-fence.
+// See: refuse-newer-state, fence-first.
 
 #ifndef LIFECYCLE_RULES_VERSION_FENCE_H_
 #define LIFECYCLE_RULES_VERSION_FENCE_H_

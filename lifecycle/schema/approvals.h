@@ -6,7 +6,7 @@
 //
 // See: refuse-an-unsupported-engine, select-an-approval, check-the-approval-again,
 // spend-the-approval, sweep-the-retired-plan, sweep-after-the-proof, approval-reserved,
-// approval-marked-stale, approval-spent, docs/lifecycle/tables.md#choosing-an-approval.
+// approval-marked-stale, approval-spent, lifecycle/rules/approval_selection.h.
 
 #ifndef LIFECYCLE_SCHEMA_APPROVALS_H_
 #define LIFECYCLE_SCHEMA_APPROVALS_H_
@@ -24,7 +24,7 @@ namespace lifecycle::schema {
 using StoredApproval = api::Stored<api::PtahSchemaApproval>;
 
 // Returns true if status.plan is set and needs an approval under spec.policy
-// (docs/lifecycle/tables.md#approval-requirements).
+// (lifecycle/rules/approval_selection.h).
 bool ApprovalIsRequired(const Pass& pass);
 
 struct ApprovalChoice {
@@ -42,7 +42,7 @@ absl::StatusOr<ApprovalChoice> SelectApproval(Pass& pass, api::Freshness freshne
 enum class ApprovalCaller { kBeforeClaim, kHoldingClaim };
 
 // Re-reads the approval recorded in status.plan. Returns nullopt if it is missing or no longer
-// valid (docs/lifecycle/tables.md#choosing-an-approval).
+// valid (lifecycle/rules/approval_selection.h).
 absl::StatusOr<std::optional<StoredApproval>> ReadRecordedApproval(Pass& pass,
                                                                    ApprovalCaller caller);
 

@@ -2,7 +2,7 @@
 // documented in lifecycle/dispatch/driver.h and lifecycle/dispatch/claim_holder.h.
 //
 // See: authorize-the-claim, stage-the-plan, build-the-job, spend-the-approval,
-// docs/lifecycle/tables.md#refused-snapshot, docs/lifecycle/tables.md#choosing-an-approval.
+// lifecycle/rules/dispatch_failure.h, lifecycle/rules/approval_selection.h.
 
 #ifndef LIFECYCLE_SCHEMA_CLAIM_WORK_H_
 #define LIFECYCLE_SCHEMA_CLAIM_WORK_H_

@@ -6,7 +6,7 @@
 //
 // See: set-the-apply-deadlines, discard-the-plan, follow-the-new-policy, ask-for-another-approval,
 // discard-the-reading, retry-the-reading, take-the-snapshot, approval-marked-stale,
-// claim-discarded, reading-retried, failure-shown, docs/lifecycle/tables.md#refused-snapshot.
+// claim-discarded, reading-retried, failure-shown, lifecycle/rules/dispatch_failure.h.
 
 #ifndef LIFECYCLE_SCHEMA_DISCARD_H_
 #define LIFECYCLE_SCHEMA_DISCARD_H_

@@ -5,8 +5,8 @@
 // terminated. Otherwise a read-only claim is retried and an Apply gets an unknown outcome.
 //
 // See: account-only-from-the-frame, account-names-the-right-database, one-pod-or-unknown,
-// moved-inputs-are-not-harvested, docs/lifecycle/outcomes.md,
-// docs/lifecycle/tables.md#failed-harvest, docs/lifecycle/tables.md#waiting-for-a-frame.
+// moved-inputs-are-not-harvested, docs/lifecycle/overview.md#outcomes,
+// lifecycle/rules/dispatch_failure.h, lifecycle/rules/frame_wait.h.
 
 #ifndef LIFECYCLE_SCHEMA_HARVEST_H_
 #define LIFECYCLE_SCHEMA_HARVEST_H_

@@ -33,10 +33,10 @@ bool InputsHold(const api::PtahSchema& schema, const api::ActiveOperation& claim
 api::OciAccess SourceAccess(const api::PtahSchema& schema);
 // Returns the database engine and URL reference from the spec.
 api::TargetBinding TargetOf(const api::PtahSchema& schema);
-// Returns the digest that identifies the schema's realm (docs/lifecycle/objects.md#ptahrealm).
+// Returns the digest that identifies the schema's realm
+// (docs/lifecycle/overview.md#naming-a-realm).
 std::string CoordinationDigest(const api::PtahSchema& schema);
-// Returns a digest of spec.policy, the engine and the connect timeout
-// (docs/lifecycle/objects.md#spec-of-a-schema).
+// Returns a digest of spec.policy, the engine and the connect timeout.
 std::string PolicyFingerprint(const api::PtahSchema& schema);
 
 }  // namespace lifecycle::schema

@@ -4,8 +4,8 @@
 // and digest, so a plan recreated under the same name counts as a different plan.
 //
 // See: drop-an-outdated-plan, drop-a-plan-of-another-policy, authorize-the-claim,
-// only-the-authorized-plan, docs/lifecycle/objects.md#plan-record,
-// docs/lifecycle/objects.md#ptahschemaplan, docs/lifecycle/objects.md#verification-policy.
+// only-the-authorized-plan, lifecycle/api/schema.proto, docs/lifecycle/objects.md#ptahschemaplan,
+// docs/lifecycle/objects.md#verification-policy.
 
 #ifndef LIFECYCLE_SCHEMA_PLAN_OBJECT_H_
 #define LIFECYCLE_SCHEMA_PLAN_OBJECT_H_

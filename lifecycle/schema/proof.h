@@ -5,8 +5,7 @@
 //
 // See: renew-for-the-proof, pause-a-suspended-proof, watch-the-applys-pods, wait-out-the-apply,
 // claim-the-proof, pod-evidence-merged, proof-lease-lost, only-reads-under-a-proof,
-// proof-waits-for-the-executor, docs/lifecycle/tables.md#using-the-lease,
-// docs/lifecycle/tables.md#may-an-applys-pod-still-run.
+// proof-waits-for-the-executor, lifecycle/rules/lease_rule.h, lifecycle/rules/may_still_write.h.
 
 #ifndef LIFECYCLE_SCHEMA_PROOF_H_
 #define LIFECYCLE_SCHEMA_PROOF_H_

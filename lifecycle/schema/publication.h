@@ -5,7 +5,7 @@
 //
 // See: record-a-reading, settle-the-proof, schema-plan-created, plan-chunk-created,
 // plan-made-ready, publication-resumes, docs/lifecycle/objects.md#ptahschemaplan,
-// docs/lifecycle/objects.md#ptahschemaplanchunk.
+// lifecycle/api/schema.proto.
 
 #ifndef LIFECYCLE_SCHEMA_PUBLICATION_H_
 #define LIFECYCLE_SCHEMA_PUBLICATION_H_

@@ -2,7 +2,7 @@
 // the result and clears the claim.
 //
 // See: check-a-reading, record-a-reading, schema-reading-recorded, schema-plan-recorded,
-// docs/lifecycle/passes.md.
+// docs/lifecycle/overview.md#passes.
 
 #ifndef LIFECYCLE_SCHEMA_RESULTS_H_
 #define LIFECYCLE_SCHEMA_RESULTS_H_

@@ -9,8 +9,7 @@
 // See: finish-one-rotation-first, sweep-the-retired-plan, work-off-the-retired-job,
 // prove-during-a-retirement, sweep-after-the-proof, retired-plan-cleared, retired-reading-found,
 // retired-reading-ended, retired-apply-found, retired-apply-ended, stray-retirement-dropped,
-// no-owed-release-forgotten, rotation-forgets-nothing, docs/lifecycle/tables.md#retired-reading,
-// docs/lifecycle/tables.md#retired-apply.
+// no-owed-release-forgotten, rotation-forgets-nothing, lifecycle/rules/retired_job_rule.h.
 
 #ifndef LIFECYCLE_SCHEMA_RETIRED_H_
 #define LIFECYCLE_SCHEMA_RETIRED_H_

@@ -9,8 +9,7 @@
 // record-the-first-binding, keep-a-run-through-a-rotation, rebind-the-schema,
 // record-the-run-and-rotate, prove-during-a-retirement, first-binding-recorded,
 // schema-binding-rotated, old-epoch-authorizes-nothing, rotation-forgets-nothing,
-// changed-job-is-no-second-executor, docs/lifecycle/tables.md#rotation-of-a-schema,
-// docs/lifecycle/tables.md#effects-of-a-rotation.
+// changed-job-is-no-second-executor, lifecycle/rules/binding_rule.h.
 
 #ifndef LIFECYCLE_SCHEMA_ROTATION_H_
 #define LIFECYCLE_SCHEMA_ROTATION_H_

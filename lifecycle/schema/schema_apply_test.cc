@@ -601,8 +601,7 @@ TEST(SchemaApplyTest, APublicationThatStoppedIsFinishedByTheNextPass) {
   EXPECT_EQ(fixture.status().phase(), api::phase::kAwaitingApproval);
 }
 
-// docs/lifecycle/objects.md#status-of-a-schema (driftFindings): what the API server would refuse is
-// never written.
+// What the API server would refuse is never written.
 TEST(SchemaApplyTest, AnObservationIsStoredWithinItsBounds) {
   SchemaFixture fixture;
   BeginAt(api::phase::kObserving, fixture);
@@ -690,7 +689,7 @@ TEST(SchemaApplyTest, PlanIdentityDependsOnObservedState) {
   EXPECT_NE(names[0], names[1]);
 }
 
-// docs/lifecycle/tables.md#choosing-an-approval: a later approval does not displace an earlier one.
+// A later approval does not displace an earlier one.
 TEST(SchemaApplyTest, TheOlderOfTwoApprovalsIsTaken) {
   SchemaFixture fixture;
   fixture.Approve("z-first");
@@ -730,8 +729,7 @@ TEST(SchemaApplyTest, IdleSchemaIsRefreshedAtItsDeadline) {
   }
 }
 
-// docs/lifecycle/objects.md#status-of-a-schema: observedGeneration stays at the applied generation
-// until the proof is settled.
+// observedGeneration stays at the applied generation until the proof is settled.
 TEST(SchemaApplyTest, EditDuringProofDoesNotAdvanceObservedGeneration) {
   SchemaFixture fixture;
   fixture.Approve();
@@ -827,7 +825,7 @@ TEST(SchemaApplyTest, VerificationUnderADifferentPolicyIsIgnored) {
   EXPECT_EQ(fixture.JobsMade(api::runner_operation::kObserve), 0);
 }
 
-// docs/lifecycle/objects.md#status-of-a-schema: status.applied refers to one artifact.
+// status.applied refers to one artifact.
 TEST(SchemaApplyTest, NewArtifactClearsTheAppliedRecord) {
   SchemaFixture fixture;
   fixture.Approve();

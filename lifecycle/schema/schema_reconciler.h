@@ -4,7 +4,7 @@
 // rotation, the active claim, an outstanding proof, and new work. New work therefore cannot start
 // before the previous Apply is settled.
 //
-// See: docs/lifecycle/passes.md.
+// See: docs/lifecycle/overview.md#passes.
 
 #ifndef LIFECYCLE_SCHEMA_SCHEMA_RECONCILER_H_
 #define LIFECYCLE_SCHEMA_SCHEMA_RECONCILER_H_

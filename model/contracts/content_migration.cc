@@ -1,4 +1,4 @@
-// See: docs/lifecycle/objects.md#status-of-a-migration.
+// See: lifecycle/api/migration.proto.
 
 #include <cstdint>
 #include <optional>

@@ -1,4 +1,4 @@
-// See: docs/lifecycle/objects.md#status-of-a-schema.
+// See: lifecycle/api/schema.proto.
 
 #include <algorithm>
 #include <cstdint>

@@ -36,7 +36,7 @@ std::string PhaseOfClaim(const ResourceView& view) {
   return type == api::operation::kPlan ? api::phase::kPlanning : api::phase::kApplying;
 }
 
-// docs/lifecycle/objects.md#claim, docs/lifecycle/objects.md#constants.
+// lifecycle/api/operation.proto, docs/lifecycle/objects.md#constants.
 void CheckNewClaim(const CheckContext& context, Fields& fields) {
   const ResourceView& view = context.after;
   const api::ActiveOperation& claim = *view.claim;

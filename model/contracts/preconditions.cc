@@ -18,7 +18,7 @@ using enum Input;
 
 constexpr char kLiveObject[] = "gone,metadata{uid|deletion_timestamp_ms}";
 constexpr char kSamePolicy[] = "gone,metadata.uid,data[policy.yaml],binary_data[policy.yaml]";
-// docs/lifecycle/tables.md#matching-a-job-to-its-claim.
+// hold-the-job-to-its-claim.
 constexpr char kWholeJob[] =
     "metadata{name|namespace|labels|annotations|owner_references},spec,"
     "-spec.selector disappears,-spec.selector.match_labels,spec.selector.match_labels grows,"
@@ -61,7 +61,7 @@ constexpr char kInputsOfMigrationPlan[] =
 constexpr char kValidApproval[] =
     "gone,metadata.deletion_timestamp_ms,spec{schema_ref|migration_ref.uid|plan_ref.uid|"
     "plan_fingerprint|approver.username cleared|mutation_request_uid cleared}";
-// docs/lifecycle/objects.md#frame, docs/lifecycle/objects.md#pod-evidence.
+// parse-the-frame, let-the-summary-stand-in.
 constexpr char kFrameOfReading[] =
     "protocol_version,operation,operation_id,mutation_started,uncertain,error appears,"
     "migration_run appears,plan_outcome,truncation.stdout";

@@ -48,7 +48,7 @@ std::string DecisionIn(const Message& object) {
   return key.kind == api::Kind::kPtahSchemaPlan ? api::KindName(key.kind) : api::ShortName(key);
 }
 
-// docs/lifecycle/objects.md#frame.
+// lifecycle/api/frame.h.
 std::string Framed(const std::string& json) {
   const std::string digest = api::DigestOf(json);
   return absl::StrCat("ptah-result-begin ", json.size(), " ", digest, "\n", json,

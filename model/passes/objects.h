@@ -47,7 +47,7 @@ struct ResourceView {
 // Returns a view of `object`; an empty view if it is null or of another kind.
 ResourceView ViewOf(sim::Handle object);
 
-// Whether the claim may have dispatched (docs/lifecycle/tables.md#possible-dispatch).
+// Whether the claim may have dispatched.
 inline bool MayHaveDispatched(const lifecycle::api::ActiveOperation& claim) {
   return claim.dispatch_started() || !claim.job_uid().empty();
 }

@@ -115,8 +115,7 @@ void PassRecorder::AddList(const api::ListCall& call, const api::Response& respo
 }
 
 // The first read of the Job, and of its Pods if it exists, is evidence for the outcome. Later ones
-// only check whether the executor may still write
-// (docs/lifecycle/tables.md#may-a-migration-still-write).
+// only check whether the executor may still write.
 void PassRecorder::AddFailedRead(api::Kind kind) {
   trace_.faulted = true;
   trace_.read_failed = true;

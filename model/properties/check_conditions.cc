@@ -1,7 +1,7 @@
 // Checks that status conditions are accurate and explain why a resource is waiting.
 //
 // See: conditions-are-accurate, waiting-says-why, phases-decide-nothing,
-// docs/lifecycle/objects.md#status-of-a-schema, docs/lifecycle/objects.md#status-of-a-migration.
+// lifecycle/api/schema.proto, lifecycle/api/migration.proto.
 
 #include <algorithm>
 #include <initializer_list>

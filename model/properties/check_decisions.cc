@@ -305,8 +305,7 @@ bool CanBeProjected(const sim::World& world, const ResourceView& view) {
                      });
 }
 
-// A pass updates only the approvals of its own resource
-// (docs/lifecycle/tables.md#choosing-an-approval).
+// A pass updates only the approvals of its own resource.
 void CheckDecisionsStored(const CheckContext& context, Findings& findings) {
   const api::ObjectRef* resource = ApprovedResource(context.write.after);
   if (resource == nullptr) return;

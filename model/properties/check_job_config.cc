@@ -1,8 +1,7 @@
 // Checks job-matches-its-spec: a Job's environment carries the registry and database settings of
 // its resource. Expected values are derived here, independently of the Job builder.
 //
-// See: docs/lifecycle/objects.md#spec-of-a-schema, docs/lifecycle/objects.md#claim,
-// docs/lifecycle/objects.md#spec-of-a-migration.
+// See: lifecycle/api/operation.proto, lifecycle/api/migration.proto.
 
 #include <map>
 #include <string>

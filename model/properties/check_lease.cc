@@ -194,8 +194,7 @@ std::optional<OwedRelease> ReleaseOwedBy(const CheckContext& context) {
   }
   if (operation->family == sim::Family::kMigration && operation->mutating) {
     if (MayStillWrite(context.world, *operation)) return std::nullopt;
-    // After a failed read, the controller must assume that the executor is running
-    // (docs/lifecycle/tables.md#may-a-migration-still-write).
+    // After a failed read, the controller must assume that the executor is running.
     if (context.trace.read_failed) return std::nullopt;
     // Until its deadline, a run counts as active unless it was observed to end.
     // A pass that paused before a failed create read its clock before that pause.

@@ -112,7 +112,7 @@ void ConvergenceIsNotAttribution(const CheckContext& context, Findings& findings
                         ": attributed convergence to an Apply not known to have succeeded");
   });
   // Conversely, an Apply that converged must replace the previous status.applied
-  // (docs/lifecycle/objects.md#ptahschema).
+  // (lifecycle/api/schema.proto).
   const bool converged = context.before.proof->outcome() == api::proof_outcome::kApplySucceeded &&
                          *context.after.phase == api::phase::kInSync;
   findings.Expect(Property::kConvergenceIsNotAttribution, !converged || attributed, [&] {

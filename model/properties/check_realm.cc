@@ -32,7 +32,7 @@ const char* ReasonOf(Census census) {
                                      : api::reason::kRealmNotAuthorized;
 }
 
-// A reference without a name counts as none (docs/lifecycle/realms.md#naming-a-realm).
+// A reference without a name counts as none (docs/lifecycle/overview.md#naming-a-realm).
 bool NamesARealm(const ResourceView& view) { return !TargetOf(view).realm_ref().name().empty(); }
 
 // Returns a key for the resource's realm, normalizing engine aliases.

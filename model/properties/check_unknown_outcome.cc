@@ -77,8 +77,7 @@ std::string EndReported(const CheckContext& context) {
 std::string WhyUnjustified(const CheckContext& context) {
   const OperationTruth& operation = *context.operation;
   if (operation.created == Count::kNone && operation.creates_in_flight == Count::kNone) {
-    // The effects of a foreign Job with this name cannot be known
-    // (docs/lifecycle/tables.md#verdict-on-a-job).
+    // The effects of a foreign Job with this name cannot be known.
     if (JobUnderTheName(context) != nullptr) return "";
     if (operation.refused_to == context.process().name) {
       return "this process saw its Job create rejected";

@@ -175,8 +175,7 @@ void CheckReads(const PassContext& context, VerdictSet verdicts, Findings& findi
   }
   if (!context.trace.read_failed) return;
   // An outcome may still be stored if all its evidence was read. The controller must then assume
-  // that the executor can still write, and must not release the Lease
-  // (docs/lifecycle/tables.md#may-a-migration-still-write).
+  // that the executor can still write, and must not release the Lease.
   const bool accounts = verdicts.Has(Verdict::kAccounted) || verdicts.Has(Verdict::kPartial) ||
                         verdicts.Has(Verdict::kUnaccounted);
   // An unreadable run is recorded as unknown, which needs no evidence from Pods.

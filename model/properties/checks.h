@@ -47,7 +47,7 @@ std::string HistoryRefused(const sim::World& world, const sim::Reading& reading)
 void CheckDecisionsStored(const CheckContext& context, Findings& findings);
 void CheckDecisionsChanged(const CheckContext& context, Findings& findings);
 // Expects each approval or acknowledgment created by `act` to name the user who sent it, whatever
-// the request claimed (docs/lifecycle/objects.md#ptahschemaapproval).
+// the request claimed (lifecycle/api/schema.proto).
 void ExpectAuthenticAuthor(Property property, const sim::World& before, const sim::World& after,
                            const sim::WorldStep& act, Findings& findings);
 

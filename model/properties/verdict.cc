@@ -245,8 +245,7 @@ class WriteChecker {
     if (operation != nullptr && (operation->marked || operation->created != Count::kNone)) {
       return std::nullopt;
     }
-    // The effects of a foreign Job with this name cannot be known
-    // (docs/lifecycle/tables.md#verdict-on-a-job).
+    // The effects of a foreign Job with this name cannot be known.
     if (operation != nullptr && JobExistsFor(*operation)) return std::nullopt;
     return "nothing was ever marked or created";
   }

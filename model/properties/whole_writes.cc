@@ -57,7 +57,7 @@ void Attempt(const ResourceView& old, const ResourceView& now, Fields& fields) {
   }
 }
 
-// docs/lifecycle/tables.md#effects-of-a-rotation.
+// rotation-forgets-nothing.
 void Rotation(const api::PtahSchemaStatus& before, const ResourceView& old, const ResourceView& now,
               Fields& fields) {
   const api::PtahSchemaStatus& after = now.schema->status();

@@ -5,7 +5,7 @@
 // distinguishing field; this file requires the other fields, except those that have a property of
 // their own.
 //
-// See: docs/lifecycle/writes.md, docs/lifecycle/tables.md#effects-of-a-rotation.
+// See: docs/lifecycle/writes.md.
 
 #ifndef MODEL_PROPERTIES_WHOLE_WRITES_H_
 #define MODEL_PROPERTIES_WHOLE_WRITES_H_

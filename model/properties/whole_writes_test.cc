@@ -263,7 +263,7 @@ TEST_F(WholeWritesTest, AProofThatIsSettled) {
                        }}});
 }
 
-// docs/lifecycle/tables.md#effects-of-a-rotation, row by row.
+// The effect of a rotation on each kind of claim.
 TEST_F(WholeWritesTest, ARotationLeavesWhatItsRowSays) {
   PtahSchema planned;
   planned.mutable_status()->mutable_plan()->set_fingerprint("f");

@@ -219,7 +219,7 @@ class Validator {
           InRange(world, "rival_rounds", scenario_.world().rival_rounds(), 8)}) {
       RETURN_IF_ERROR(status);
     }
-    // The API server rejects a shorter deadline (docs/lifecycle/objects.md#spec-of-a-schema).
+    // The API server rejects a shorter deadline (lifecycle/api/operation.proto).
     if (scenario_.window_seconds() != 0 && scenario_.window_seconds() < kWindowSecondsMin) {
       return Expected(whole_.LineOf("window_seconds"),
                       absl::StrCat("window_seconds of ", kWindowSecondsMin, " or more, got ",

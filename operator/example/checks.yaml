@@ -29,7 +29,7 @@ expect:
   # Two migrations, their history table, and the schema's table.
   - external.findAll("ledger.changes VALUES").size() == 4
 
-# A marked claim without its Job has an unknown outcome (docs/lifecycle/outcomes.md).
+# A marked claim without its Job has an unknown outcome (docs/lifecycle/overview.md#outcomes).
 allow-outcome:
   - 'PtahMigration: object.status.lastRun.outcome == "Unknown"'
   - >-

@@ -3,7 +3,7 @@
 // The lifecycle concludes from a rejected create that no Job exists. That would be wrong if the
 // rejection belonged to a second attempt.
 //
-// See: docs/lifecycle/tables.md#response-to-a-create.
+// See: lifecycle/rules/create_class.h.
 
 #ifndef OPERATOR_KUBE_HTTP_CLIENT_H_
 #define OPERATOR_KUBE_HTTP_CLIENT_H_

@@ -1,6 +1,6 @@
 // Performs the operation of one Job.
 //
-// See: docs/lifecycle/tables.md#operations.
+// See: lifecycle/rules/operation.h.
 
 #ifndef OPERATOR_RUNNER_OPERATIONS_H_
 #define OPERATOR_RUNNER_OPERATIONS_H_

@@ -1,6 +1,6 @@
 // Builds the runner's result frame and termination summary.
 //
-// See: name-the-opened-database, docs/lifecycle/objects.md#frame.
+// See: name-the-opened-database, lifecycle/api/frame.h.
 
 #ifndef OPERATOR_RUNNER_REPORT_H_
 #define OPERATOR_RUNNER_REPORT_H_

@@ -1,7 +1,7 @@
 // Renders the table of safety-critical status records in each family's API type, and checks that
 // each family's passes wrote all of its own records and none of the other's.
 //
-// See: docs/lifecycle/objects.md#records-by-family.
+// See: docs/gate/safety-state.md.
 
 #ifndef REPORTS_TABLES_SAFETY_STATE_H_
 #define REPORTS_TABLES_SAFETY_STATE_H_

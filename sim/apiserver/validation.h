@@ -1,7 +1,7 @@
 // Validation of object metadata and of the built-in kinds, such as their immutable fields.
 //
-// See: docs/lifecycle/objects.md#plans-of-a-schema,
-// docs/lifecycle/objects.md#ptahmigrationrunacknowledgment, docs/internals/api-server.md#admission.
+// See: docs/lifecycle/objects.md#plans-of-a-schema, lifecycle/api/migration.proto,
+// docs/internals/api-server.md#admission.
 
 #ifndef SIM_APISERVER_VALIDATION_H_
 #define SIM_APISERVER_VALIDATION_H_

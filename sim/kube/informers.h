@@ -5,7 +5,7 @@
 // because a controller may reconcile at any time.
 //
 // See: take-the-census-from-the-cache, docs/lifecycle/objects.md#reading-and-writing,
-// docs/lifecycle/objects.md#ptahschema, docs/internals/design.md.
+// lifecycle/api/schema.proto, docs/internals/design.md.
 
 #ifndef SIM_KUBE_INFORMERS_H_
 #define SIM_KUBE_INFORMERS_H_

@@ -4,8 +4,7 @@
 // its log and termination message are written. No status is reported from an unreachable node
 // (sim/kube/node.h).
 //
-// See: end-the-run-in-time, leave-time-for-the-frame, docs/lifecycle/objects.md#pod-evidence,
-// docs/lifecycle/objects.md#frame-and-summary.
+// See: end-the-run-in-time, leave-time-for-the-frame, lifecycle/api/frame.proto.
 
 #ifndef SIM_KUBE_KUBELET_H_
 #define SIM_KUBE_KUBELET_H_

@@ -4,7 +4,7 @@
 // The runner and scenario setup share these pure functions, so a plan that a scenario starts with
 // is byte for byte the one that the runner would produce.
 //
-// See: expect-the-approved-sequence, docs/lifecycle/objects.md#frame-and-summary.
+// See: expect-the-approved-sequence, lifecycle/api/frame.proto.
 
 #ifndef SIM_PTAH_DATABASE_H_
 #define SIM_PTAH_DATABASE_H_

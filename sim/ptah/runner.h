@@ -1,5 +1,5 @@
 // A model of the runner, the program in a Job's executor container that runs Ptah as a child
-// process (docs/lifecycle/executor.md).
+// process (docs/lifecycle/overview.md#executor).
 //
 // The runner sees its Pod spec and its database, and has no API access. It advances one SQL
 // statement at a time. A schema Apply has one statement per planned change. A migration Apply has

@@ -18,7 +18,7 @@
 namespace sim {
 
 // A user action. Its name in scenarios is the enumerator in lower case with hyphens: kEditSpec is
-// "edit-spec". `stopgap explain` relies on that and prints the comments below.
+// "edit-spec".
 enum class Act : uint8_t {
   // ---- Approvals, acknowledgments and plans (sim/users/users.h) ----
 

@@ -8,8 +8,8 @@
 //
 // See: refuse-newer-state, old-epoch-authorizes-nothing, newer-state-is-untouched,
 // manager-identity-binds-nothing, changed-job-is-no-second-executor,
-// docs/lifecycle/objects.md#reading-and-writing, docs/lifecycle/objects.md#ptahrealm,
-// docs/lifecycle/rotation.md, docs/gate/properties.md.
+// docs/lifecycle/objects.md#reading-and-writing, lifecycle/api/realm.proto,
+// docs/lifecycle/overview.md#rotation, docs/gate/properties.md.
 
 #ifndef SIM_USERS_ADMINISTRATOR_H_
 #define SIM_USERS_ADMINISTRATOR_H_

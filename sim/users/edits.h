@@ -5,8 +5,8 @@
 // others are faults.
 //
 // See: notice-a-moved-policy, stage-the-plan, hold-copy-and-record-together, follow-a-grant,
-// projection-is-exactly-its-plan, people-write-no-status, docs/lifecycle/deletion.md,
-// docs/gate/properties.md.
+// projection-is-exactly-its-plan, people-write-no-status,
+// docs/lifecycle/overview.md#deletion-and-suspension, docs/gate/properties.md.
 
 #ifndef SIM_USERS_EDITS_H_
 #define SIM_USERS_EDITS_H_

@@ -5,8 +5,7 @@
 // resource is waiting for, such as an approval, have cost 0, so recovery may rely on them. All
 // others are faults. Requests carry the acting user's name for admission.
 //
-// See: docs/lifecycle/objects.md#who-may-approve,
-// docs/lifecycle/objects.md#ptahmigrationrunacknowledgment.
+// See: docs/lifecycle/objects.md#who-may-approve, lifecycle/api/migration.proto.
 
 #ifndef SIM_USERS_USERS_H_
 #define SIM_USERS_USERS_H_
