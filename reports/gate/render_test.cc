@@ -85,7 +85,7 @@ TEST(TerminalTest, EndsWithAnIndexOfCauses) {
 
 TEST(TerminalTest, ShowsCoverageGaps) {
   GateReport report;
-  *report.mutable_coverage() = CoverageOf(report, {});
+  *report.mutable_coverage() = CoverageOf(report);
   report.add_record_problems("status.resolvedRun is never written");
   const std::string summary = RenderTerminal(ResultOf(report));
   EXPECT_TRUE(absl::StrContains(summary, "reached: 0 of "));
