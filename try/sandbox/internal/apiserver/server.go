@@ -32,8 +32,8 @@ const Prefix = "/registry/"
 // URL is the base URL for Server.Client.
 const URL = "http://inside"
 
-// startTimeouts has one limit per attempt. A start takes two CPU seconds, but on a loaded machine
-// a server occasionally never becomes ready. The cause is not known.
+// startTimeouts has one limit per attempt. A start takes two CPU seconds, but a server may never
+// become ready. The only known cause is a list of admission plugins of which none watches Namespaces.
 var startTimeouts = []time.Duration{40 * time.Second, 90 * time.Second}
 
 var errNotReady = errors.New("was not ready")

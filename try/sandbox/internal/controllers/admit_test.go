@@ -25,7 +25,10 @@ import (
 var validator *apiserver.Server
 
 func TestMain(m *testing.M) {
-	server, stop, err := apiservertest.Launch(apiserver.Options{Flags: []string{"--admission-control=AlwaysAdmit"}})
+	// Without webhooks this plugin admits everything. Unlike AlwaysAdmit, it registers the Namespace
+	// informer. Otherwise kube-apiserver registers that in a hook which races with the start of all
+	// informers, and if the hook loses, the system namespaces are never created.
+	server, stop, err := apiservertest.Launch(apiserver.Options{Flags: []string{"--admission-control=ValidatingAdmissionWebhook"}})
 	if err != nil {
 		log.Fatal(err)
 	}
