@@ -4,6 +4,7 @@
 #include <google/protobuf/message.h>
 
 #include <algorithm>
+#include <charconv>
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
@@ -94,7 +95,15 @@ bool IsPinnedImage(absl::string_view text) {
 
 std::string DigestBytes(absl::string_view digest) {
   STOPGAP_CHECK(IsDigest(digest), digest);
-  return absl::HexStringToBytes(absl::StripPrefix(digest, kDigestPrefix));
+  // Debian 12's Abseil has only the HexStringToBytes that later versions deprecate.
+  const absl::string_view hex = absl::StripPrefix(digest, kDigestPrefix);
+  std::string bytes;
+  for (size_t i = 0; i < hex.size(); i += 2) {
+    uint8_t byte = 0;
+    std::from_chars(hex.data() + i, hex.data() + i + 2, byte, 16);
+    bytes.push_back(static_cast<char>(byte));
+  }
+  return bytes;
 }
 
 std::string EpochOf(absl::string_view sixteen_bytes) {
