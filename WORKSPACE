@@ -23,6 +23,15 @@ pkg_config(
     modules = ["protobuf"],
 )
 
+# The archive's program is linked statically.
+pkg_config(
+    name = "crypto",
+    modules = [
+        "--static",
+        "libcrypto",
+    ],
+)
+
 pkg_config(
     name = "gtest",
     modules = [
@@ -37,7 +46,6 @@ pkg_config(
         modules = [module],
     )
     for name, module in (
-        ("crypto", "libcrypto"),
         ("curl", "libcurl"),
         ("httplib", "cpp-httplib"),
         ("libpq", "libpq"),
