@@ -2,26 +2,12 @@
 
 #include <cstdio>
 #include <cstdlib>
-#include <vector>
 
 #include "absl/strings/escaping.h"
-#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
-#include "absl/strings/str_split.h"
 
 namespace base {
-
-absl::StatusOr<ShardNumber> ParseShard(const std::string& text) {
-  constexpr uint32_t kShardsMax = 1000;
-  const std::vector<std::string> parts = absl::StrSplit(text, '/');
-  uint32_t number = 0, count = 0;
-  if (parts.size() != 2 || !absl::SimpleAtoi(parts[0], &number) ||
-      !absl::SimpleAtoi(parts[1], &count) || number < 1 || number > count || count > kShardsMax) {
-    return UsageError("--shard: expected K/N with 1 <= K <= N <= ", kShardsMax, ", got ", text);
-  }
-  return ShardNumber{number, count};
-}
 
 void Warn(absl::string_view message) {
   std::string line;

@@ -31,13 +31,6 @@ absl::Status UsageError(const Parts&... parts) {
   return absl::InvalidArgumentError(absl::StrCat(parts...));
 }
 
-struct ShardNumber {
-  uint32_t number = 1, count = 1;
-};
-
-// Parses the K/N of --shard. Returns InvalidArgument unless 1 <= K <= N <= 1000.
-absl::StatusOr<ShardNumber> ParseShard(const std::string& text);
-
 // Prints "stopgap: MESSAGE" to standard error as one line, escaping control characters.
 void Warn(absl::string_view message);
 

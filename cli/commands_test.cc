@@ -1,6 +1,7 @@
 // End-to-end tests of the commands, run in-process through RunCommand.
 #include "cli/commands.h"
 
+#include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include <algorithm>
@@ -20,6 +21,8 @@
 #include "base/command.h"
 #include "base/files.h"
 #include "gate/documents.h"
+#include "reports/render/json.h"
+#include "reports/result.h"
 
 namespace cli {
 namespace {
@@ -273,17 +276,57 @@ TEST(MergeTest, ShardsGiveTheSameCausesAsOneRun) {
   EXPECT_TRUE(absl::StrContains(ErrorOf([&] { return Merge({one, one}); }), "duplicate"));
 }
 
-TEST(MergeTest, OrdersScenariosByFileNameRegardlessOfDirectory) {
-  const std::string shard = Temporary("moved.json"), merged = Temporary("ordered.json");
-  Printed([&] {
-    Gate({"migration-always", "schema-always", "--states-max=5", "--shard=1/1", "--json", shard});
-  });
-  std::string json = base::ReadFile(shard).value();
-  json.insert(json.find("migration/migration-always"), "user-");
-  ASSERT_TRUE(base::WriteFile(shard, json).ok());
-  Printed([&] { Merge({shard, "--json", merged}); });
-  json = base::ReadFile(merged).value();
-  EXPECT_LT(json.find("migration-always.textproto"), json.find("schema-always.textproto"));
+class MergeShardsTest : public testing::Test {
+ protected:
+  static reports::Result Shard(const std::string& shard, std::vector<std::string> scenarios) {
+    scenarios.insert(scenarios.end(), {"--quick", "--quiet", "--states-max=5", "--shard=" + shard,
+                                       "--json", Temporary("shard.json")});
+    Printed([&] { EXPECT_EQ(Gate(scenarios), base::kExitOk); });
+    return reports::ReadResult(Temporary("shard.json")).value();
+  }
+
+  // Writes the shards to files, and returns the arguments of `merge`.
+  static std::vector<std::string> Files(const std::vector<reports::Result>& shards) {
+    std::vector<std::string> files;
+    for (const reports::Result& shard : shards) {
+      files.push_back(Temporary(absl::StrCat("part-", files.size() + 1, ".json")));
+      EXPECT_TRUE(base::WriteFile(files.back(), reports::ToJson(shard)).ok());
+    }
+    return files;
+  }
+
+  static std::string Rejection(const std::vector<reports::Result>& shards) {
+    return ErrorOf([&] { return Merge(Files(shards)); });
+  }
+
+  const std::vector<std::string> names_ = {"migration-always", "schema-always", "schema-never"};
+  reports::Result one_ = Shard("1/2", names_), two_ = Shard("2/2", names_);
+};
+
+TEST_F(MergeShardsTest, RestoresTheOrderOfTheScenarios) {
+  std::vector<std::string> arguments = Files({two_, one_}), merged;
+  arguments.insert(arguments.end(), {"--json", Temporary("merged.json")});
+  Printed([&] { EXPECT_EQ(Merge(arguments), base::kExitOk); });
+  const reports::Result result = reports::ReadResult(arguments.back()).value();
+  for (const auto& scenario : result.gate().scenarios()) merged.push_back(scenario.scenario());
+  EXPECT_EQ(merged, names_);
+}
+
+TEST_F(MergeShardsTest, RejectsAMissingShardOrScenario) {
+  using testing::HasSubstr;
+  EXPECT_THAT(Rejection({one_}), HasSubstr("missing shards: 2/2"));
+  reports::Result without_result = one_;
+  without_result.mutable_gate()->mutable_scenarios()->RemoveLast();
+  EXPECT_THAT(Rejection({without_result, two_}),
+              HasSubstr("no result for the scenario schema-never"));
+  // The second machine lacked the scenario's file.
+  reports::Result without_file = two_;
+  without_file.mutable_shard()->mutable_inputs()->RemoveLast();
+  EXPECT_THAT(Rejection({one_, without_file}), HasSubstr("in its scenario schema-never"));
+  EXPECT_THAT(Rejection({without_file, one_}), HasSubstr("in its scenario schema-never"));
+  // Both machines were to run all scenarios, but had only these.
+  for (reports::Result* shard : {&one_, &two_}) shard->mutable_shard()->set_whole(true);
+  EXPECT_THAT(Rejection({one_, two_}), HasSubstr("no result for the scenario migration-"));
 }
 
 TEST(GateInputTest, RejectsAnExchangedDesign) {

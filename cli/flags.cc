@@ -9,14 +9,14 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "absl/strings/str_split.h"
+#include "absl/strings/strip.h"
 #include "base/command.h"
 #include "base/nearest.h"
 #include "base/status_macros.h"
 #include "base/version.h"
 #include "engine/text_errors.h"
 #include "reports/render/timeline.h"
-#include "try/oracles/ignore.h"
+#include "try/config/file.h"
 
 namespace cli {
 namespace {
@@ -164,38 +164,34 @@ Options& Bind(CLI::App& app, Invocation& parsed) {
   return *options;
 }
 
-std::string CheckVariable(const std::string& text) {
-  const std::string name = text.substr(0, text.find('='));
-  if (name.empty() || name[0] == '-') return "expected NAME or NAME=VALUE";
-  if (name == "KUBECONFIG" || absl::StartsWith(name, "KUBERNETES_SERVICE_")) {
-    return name + " is reserved, because it points the controller at the sandbox";
-  }
-  return "";
-}
-
 void AddAllowHostNetwork(CLI::App& app, bool& value) {
   app.add_flag("--allow-host-network", value,
                "Run the controller even if this machine cannot isolate it from the network");
 }
 
-std::string CheckServiceAccount(const std::string& text) {
-  const std::vector<std::string> parts = absl::StrSplit(text, '/');
-  if (text == "none" || (parts.size() == 2 && !parts[0].empty() && !parts[1].empty())) return "";
-  return "expected NAMESPACE/NAME or none, got " + text;
-}
-
-void AddTimeFlags(CLI::App& app, try_::TryOptions& options) {
-  StartGroup(app, "Time");
-  AddDuration(app, "--horizon", options.horizon, absl::Seconds(1), absl::Hours(24 * 30),
-              "Virtual time without a change after which the cluster has converged");
-  app.add_flag("--real-time", options.real_time,
-               "Do not use the virtual clock, as on a machine that denies ptrace; timers beyond "
-               "--real-horizon are then not tested")
-      ->excludes("--horizon");
-  AddDuration(app, "--real-horizon", options.real_horizon, absl::Milliseconds(100), absl::Hours(1),
-              "Replaces --horizon when runs use real time");
-  AddDuration(app, "--timeout", options.timeout, absl::Seconds(1), absl::Hours(1),
-              "Real time allowed for the cluster to converge after each workload step");
+// Adds the fields of the Campaign that are also flags.
+void AddSettings(CLI::App& app, try_::config::Campaign& campaign) {
+  namespace config = try_::config;
+  for (const config::Field* field : config::FieldsOf(*campaign.GetDescriptor())) {
+    if (!config::SettingOf(*field).has_flag()) continue;
+    const std::string name = "--" + config::KeyOf(*field);
+    const std::string help = absl::StrCat(absl::StripSuffix(config::SummaryOf(*field), "."),
+                                          field->is_repeated() ? " (repeatable)" : "");
+    const auto set = [=, &campaign](const std::string& text) {
+      const absl::Status status = config::SetFromFlag(*field, text, campaign);
+      // NOLINT(exceptions): caught in ParseCommandLine.
+      if (!status.ok()) throw CLI::ValidationError(name, std::string(status.message()));
+    };
+    if (field->type() == config::Field::TYPE_BOOL) {
+      app.add_flag_function(
+          name, [set](int64_t count) { set(count > 0 ? "true" : "false"); }, help);
+      continue;
+    }
+    app.add_option_function<std::string>(name, set, help)
+        ->option_text(config::SettingOf(*field).flag())
+        ->default_str(config::DefaultOf(*field))
+        ->trigger_on_parse(field->is_repeated());
+  }
 }
 
 void AddTry(CLI::App& root, Invocation& parsed) {
@@ -217,10 +213,6 @@ void AddTry(CLI::App& root, Invocation& parsed) {
       ->expected(0, 1)
       ->default_str("buggy")
       ->check(CLI::IsMember({"buggy", "fixed", "ptah", "ptah-exchanged"}));
-  AddNumber(app, "--parallel", options.parallel, 1, 64,
-            "Maximum number of control planes to run at once (default: one per core, up to 4)");
-
-  StartGroup(app, "Project");
   AddText(app, "--config", "FILE", options.config,
           "Read this project file (default: stopgap.yaml, unless a command is given)")
       ->excludes("--example");
@@ -228,99 +220,17 @@ void AddTry(CLI::App& root, Invocation& parsed) {
   AddText(app, "--accept", "REASON", options.accept,
           "Add the bugs that are found to the file's known findings");
 
-  StartGroup(app, "Workload");
-  AddList(app, "--crds", "PATH", options.crds, "YAML file or directory of CRDs to install");
-  AddList(app, "--apply", "PATH", options.apply, "YAML file or directory of initial objects");
-  const auto add_step = [&](const char* name, const char* type, bool is_delete, const char* help) {
-    const auto append = [&options, is_delete](const std::string& target) {
-      options.workload.push_back({is_delete, target});
-    };
-    app.add_option_function<std::string>(name, append, help)
-        ->option_text(type)
-        ->check(CheckValue)
-        ->trigger_on_parse();
-  };
-  add_step("--then-apply", "FILE", false,
-           "Apply FILE once the cluster has converged (repeatable; --then-* steps run in "
-           "command-line order)");
-  add_step("--then-delete", "OBJECT", true,
-           "Delete KIND/NAME or KIND/NAMESPACE/NAME once the cluster has converged (repeatable)");
+  StartGroup(app, "Settings (`stopgap init --reference` lists the file's other keys)");
+  AddSettings(app, options.flags);
 
-  StartGroup(app, "Faults and checks");
-  app.add_flag("--thorough", options.thorough,
-               "Also inject any number of crashes per run, persistent API rejections, concurrent "
-               "controllers, a busy cluster and long downtime; much slower");
-  AddList(app, "--cluster-fault", "NAME", options.cluster_faults,
-          "Inject pod-fails, pod-evicted or job-lost once per run, including the reference run; "
-          "busy adds a run in which built-in controllers act between your controller's writes; "
-          "jobs-pruned deletes finished Jobs during a delayed restart")
-      ->check(CLI::IsMember({"pod-fails", "pod-evicted", "job-lost", "jobs-pruned", "busy"}));
-  AddList(app, "--focus", "CEL", options.focus,
-          "Inject faults only at writes to an object for which this expression holds");
-  AddList(app, "--invariant", "CEL", options.invariants,
-          "CEL expression that must hold after every write");
-  AddList(app, "--converged-invariant", "CEL", options.converged_invariants,
-          "CEL expression that must hold whenever the cluster has converged");
-  AddList(app, "--expect", "CEL", options.expectations,
-          "CEL expression that the reference run must satisfy before any final deletions; "
-          "otherwise the result is inconclusive");
-  AddList(app, "--allow-outcome", "CEL", options.allowed_outcomes,
-          "After a fault, also accept a converged state that satisfies this expression");
-  AddList(app, "--allow-unready", "OBJECT", options.allow_unready,
-          "Accept that KIND, KIND/NAME or KIND/NAMESPACE/NAME does not become ready");
-  AddList(app, "--allow-error", "TEXT", options.allow_errors,
-          "Accept errors that contain TEXT in the reference run");
-  AddList(app, "--at-most-once", "TEXT", options.at_most_once,
-          "Report a bug if an exec command or a call containing TEXT, such as 'POST /backups', is "
-          "repeated");
-  AddList(app, "--may-repeat", "TEXT", options.may_repeat,
-          "Accept that a Job whose name contains TEXT runs more often after a fault");
-  AddList(app, "--ignore", "KIND:PATH", options.ignore,
-          "Do not compare this field, such as App:status.attempts")
-      ->check([](const std::string& text) {
-        return std::string(try_::ParseIgnoreRule(text).status().message());
-      });
-  AddText(app, "--upgrade-from", "COMMAND", options.upgrade_from,
-          "Also run this older version, and replace it with the controller after each write");
-  AddNumber(app, "--states-max", options.states_max, 1, 1'000'000,
-            "Restart the controller from at most N distinct states");
-
-  AddDuration(app, "--time-budget", options.time_budget, absl::Seconds(1), absl::Hours(300),
-              "Inject no more faults after this much real time, and list those left untested");
+  StartGroup(app, "Execution");
+  AddNumber(app, "--parallel", options.parallel, 1, 64,
+            "Maximum number of control planes to run at once (default: one per core, up to 4)");
   AddText(app, "--shard", "K/N", options.shard,
           "Run only shard K of N; combine the --json files with `stopgap merge`");
-
-  AddTimeFlags(app, options);
-
-  StartGroup(app, "Cluster");
-  AddText(app, "--service-account", "ACCOUNT", options.service_account,
-          "Apply the RBAC rules of NAMESPACE/NAME to the controller, or none (default: inferred "
-          "from the role bindings in --apply)")
-      ->check(CheckServiceAccount);
-  AddList(app, "--disable-controller", "NAME", options.disabled_controllers,
-          "Turn off a built-in controller, such as job");
-
-  StartGroup(app, "Isolation");
-  AddList(app, "--env", "NAME[=VALUE]", options.environment,
-          "Set a variable for the controller, stubs and dependency; without VALUE, inherit it and "
-          "keep it out of schedules and reports")
-      ->check(CheckVariable);
+  AddDuration(app, "--time-budget", options.time_budget, absl::Seconds(1), absl::Hours(300),
+              "Inject no more faults after this much real time, and list those left untested");
   AddAllowHostNetwork(app, options.allow_host_network);
-
-  StartGroup(app, "Pods and external dependencies");
-  AddText(app, "--pod-stub", "COMMAND", options.pod_stub,
-          "Run in place of a Pod's containers; reads the Pod as JSON and prints its log");
-  AddText(app, "--exec-stub", "COMMAND", options.exec_stub,
-          "Run in place of a command executed in a Pod");
-  AddText(app, "--app-stub", "COMMAND", options.app_stub,
-          "Serve the controller's calls to Services and Pods; listens on 127.0.0.1 at the "
-          "containers' ports and keeps its state in files in $STUB_DIR");
-  AddText(app, "--dependency", "COMMAND", options.dependency,
-          "Start this service, such as a database, before the controller");
-  AddText(app, "--dependency-dump", "COMMAND", options.dependency_dump,
-          "Print the dependency's state to standard output");
-  AddText(app, "--dependency-restore", "COMMAND", options.dependency_restore,
-          "Restore the dependency's state from standard input");
 
   AddOutputs(app, options.outputs, options.schedule_dir);
   AddText(app, "--table", "FILE", options.table,
@@ -333,9 +243,11 @@ void AddInit(CLI::App& root, Invocation& parsed) {
       {"Looks for a kustomize directory, Helm chart or rendered bundle, the controller's source "
        "and a sample. Then run `stopgap try`.",
        "Exit codes: 0 the file was written; 2 it exists, or no operator was found."});
-  auto& options = Bind<try_::InitOptions>(app, parsed);
+  auto& options = Bind<try_::config::InitOptions>(app, parsed);
   app.add_flag("--force", options.force, "Replace an existing file");
   app.add_flag("--schema", options.schema, "Only print the file's JSON Schema");
+  app.add_flag("--reference", options.reference, "Only print the description of all keys")
+      ->excludes("--schema");
 }
 
 void AddGate(CLI::App& root, Invocation& parsed) {
@@ -403,8 +315,8 @@ void AddGate(CLI::App& root, Invocation& parsed) {
 void AddMerge(CLI::App& root, Invocation& parsed) {
   CLI::App& app = AddCommand(
       root, "merge", "Combine the shards of gate or try into one report",
-      {"All shards must come from the same binary and flags. Exit codes: as for `stopgap gate` "
-       "or `stopgap try`."});
+      {"All shards are required, and must come from the same binary, flags and input files. Exit "
+       "codes: 2 if they do not; otherwise as for `stopgap gate` or `stopgap try`."});
   auto& options = Bind<reports::MergeOptions>(app, parsed);
   app.add_option("FILE", options.files, "Output of gate or try with `--shard K/N --json FILE`")
       ->required();
@@ -606,9 +518,6 @@ absl::StatusOr<Invocation> ParseCommandLine(const std::vector<std::string>& argu
   for (const auto add : {AddInit, AddTry, AddGate, AddMerge, AddReplay, AddWitness, AddTable,
                          AddReports, AddExplain})
     add(app, parsed);
-  // The ./stopgap launcher handles this one.
-  const CLI::App& package =
-      AddCommand(app, "package", "Build a self-contained archive for running `try` in CI", {});
 
   RETURN_IF_ERROR(CheckValuesPresent(app, arguments));
   // The controller's own flags follow "--" and must not be parsed.
@@ -626,27 +535,13 @@ absl::StatusOr<Invocation> ParseCommandLine(const std::vector<std::string>& argu
   } catch (const CLI::ParseError& error) {  // NOLINT(exceptions)
     return base::UsageError(error.what());
   }
-  if (package.parsed()) {
-    return base::UsageError(arguments[0],
-                            " is available only through ./stopgap in a source checkout");
-  }
   RETURN_IF_ERROR(CheckComplete(app));
   if (auto* options = std::get_if<try_::TryOptions>(&parsed)) {
-    options->arguments.assign(arguments.begin() + 1, arguments.end());
     if (end != arguments.end()) options->command.assign(end + 1, arguments.end());
-    // The launcher expands these examples into other options.
-    if (options->example.starts_with("ptah")) {
-      return base::UsageError(
-          "--example ptah needs the ./stopgap of a source checkout, and no controller");
-    }
     if (!options->command.empty() && !options->example.empty()) {
       return base::UsageError(
           "expected either --example or a controller: stopgap try [OPTIONS] -- bin/manager");
     }
-    if (options->config.empty() && options->command.empty() && options->example.empty())
-      options->config = try_::kDefaultConfig;
-    if (options->config.empty() && (!options->workloads.empty() || !options->accept.empty()))
-      return base::UsageError("--workload and --accept need a project file; pass --config");
   }
   return parsed;
 }

@@ -9,6 +9,7 @@
 
 #include "absl/status/statusor.h"
 #include "gate/options.h"
+#include "try/config/init.h"
 #include "try/options.h"
 
 namespace cli {
@@ -21,7 +22,7 @@ struct HelpText {
 using Invocation =
     std::variant<HelpText, try_::TryOptions, gate::GateOptions, reports::MergeOptions,
                  gate::ReplayOptions, gate::WitnessOptions, gate::ReportOptions,
-                 gate::ReferenceOptions, gate::ExplainOptions, try_::InitOptions>;
+                 gate::ReferenceOptions, gate::ExplainOptions, try_::config::InitOptions>;
 
 // Parses the arguments after the program name. Does not access the files that they name.
 // Errors: InvalidArgument for an unknown, missing, malformed or conflicting argument.

@@ -25,17 +25,12 @@ Options ParseAs(const std::string& line) {
   return std::get<Options>(Parse(line).value());
 }
 
-TEST(FlagsTest, TryPreservesWorkloadOrderAndControllerFlags) {
+TEST(FlagsTest, TryFillsTheCampaignAndLeavesTheControllersFlags) {
   const auto options = ParseAs<try_::TryOptions>(
-      "try --then-apply a --then-delete b --then-apply=c --invariant [1,2]==[x] --invariant y "
-      "--timeout 1m30s -- manager --help --");
-  std::vector<std::string> steps;
-  for (const auto& step : options.workload)
-    steps.push_back((step.is_delete ? "-" : "+") + step.target);
-  EXPECT_THAT(steps, ElementsAre("+a", "-b", "+c"));
-  EXPECT_THAT(options.invariants, ElementsAre("[1,2]==[x]", "y"));
+      "try --focus [1,2]==[x] --apply=a --focus y --horizon 1m30s --thorough -- manager --help --");
+  EXPECT_EQ(options.flags.ShortDebugString(),
+            R"(apply: "a" thorough: true focus: "[1,2]==[x]" focus: "y" horizon: "1m30s")");
   EXPECT_THAT(options.command, ElementsAre("manager", "--help", "--"));
-  EXPECT_EQ(options.timeout, absl::Seconds(90));
 }
 
 TEST(FlagsTest, ExampleTakesAnOptionalValue) {
@@ -59,17 +54,13 @@ TEST(FlagsTest, ExplainsInvalidInput) {
       {"gate --parallel 1 --parallel 2", "--parallel"},
       {"gate --timeout 30", "such as 30s"},
       {"gate --json --quiet", "expected a value"},
-      {"try --accept later -- manager", "--config"},
       {"try manager", "after --"},
       {"try --example -- manager", "either"},
-      {"try --example ptah", "source checkout"},
-      {"try --cluster-fault typo -- manager", "pod-evicted"},
       {"try --env =x -- manager", "NAME=VALUE"},
       {"try --env KUBECONFIG -- manager", "reserved"},
-      {"try --ignore status.phase -- manager", "KIND:PATH"},
-      {"try --service-account manager -- manager", "NAMESPACE/NAME"},
+      {"try --horizon 1m --horizon 2m -- manager", "--horizon"},
+      {"package", "unknown command"},
       {"try --horizon 0s -- manager", "from 1s"},
-      {"try --real-time --horizon 1m -- manager", "excludes"},
       {"replay file --objects", "--step"},
       {"explain", "NAME is required"},
   };
@@ -79,11 +70,11 @@ TEST(FlagsTest, ExplainsInvalidInput) {
 }
 
 TEST(FlagsTest, AMissingValueDoesNotConsumeTheNextArgument) {
-  for (const char* line : {"gate --junit= a b", "merge --junit= 1.json 2.json",
-                           "try --at-most-once --invariant=false -- manager"}) {
+  for (const char* line :
+       {"gate --junit= a b", "merge --junit= 1.json 2.json", "try --focus --apply=a -- manager"}) {
     EXPECT_THAT(std::string(Parse(line).status().message()), HasSubstr("expected a value")) << line;
   }
-  EXPECT_THAT(ParseAs<try_::TryOptions>("try --at-most-once=--id= -- manager --name=").at_most_once,
+  EXPECT_THAT(ParseAs<try_::TryOptions>("try --focus=--id= -- manager --name=").flags.focus(),
               ElementsAre("--id="));
 }
 

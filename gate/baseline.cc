@@ -15,7 +15,7 @@
 #include "model/check.h"
 #include "reports/gate/causes.h"
 #include "reports/gate/difference.h"
-#include "reports/render/json.h"
+#include "reports/result.h"
 
 namespace gate {
 namespace {

@@ -5,9 +5,11 @@
 
 #include "absl/strings/str_cat.h"
 #include "base/command.h"
+#include "base/status_macros.h"
 #include "gate/baseline.h"
 #include "gate/documents.h"
 #include "gate/regressions.h"
+#include "gate/report_input.h"
 #include "gate/verdict.h"
 #include "reports/gate/causes.h"
 #include "reports/gate/result.h"
@@ -81,11 +83,11 @@ int FinishGate(const FinishOptions& options, reports::GateReport report) {
     report.clear_vacuous();
   }
   AddCoverage(report);
-  if (!report.has_shard() && !options.filtered && !report.interrupted()) ReplayRegressions(report);
+  if (!options.shard && !report.filtered() && !report.interrupted()) ReplayRegressions(report);
   const int code = Conclude(report);
   // `merge` needs the trace of every violation, and GatherCauses discards most of them.
   std::optional<reports::GateReport> shard;
-  if (report.has_shard()) shard = report;
+  if (options.shard) shard = report;
   reports::GatherCauses(report);
   if (!options.against.empty()) CompareCauses(options.against, report);
   SaveSchedules(options.schedule_dir, report);
@@ -95,12 +97,22 @@ int FinishGate(const FinishOptions& options, reports::GateReport report) {
   reports::Print(reports::RenderTerminal(result));
   if (shard) {
     *result.mutable_gate() = *std::move(shard);
+    (*result.mutable_shard() = *options.shard).set_interrupted(report.interrupted());
   } else {
     reports::PrintAnnotations(result);
   }
   const reports::Result page =
       options.outputs.html.empty() ? reports::Result() : WithHtmlDetails(result);
   return base::FinalExitCode(code, reports::WriteOutputs(options.outputs, result, &page));
+}
+
+absl::StatusOr<int> FinishMerged(const reports::MergeOptions& options, reports::GateReport merged) {
+  if (!reports::HasThisBuildsProperties(merged))
+    return base::UsageError("the shards were written by a build that checks different properties");
+  if (merged.whole()) RETURN_IF_ERROR(CheckHasEveryScenario(merged));
+  merged.clear_coverage();
+  return FinishGate({.schedule_dir = options.schedule_dir, .outputs = options.outputs},
+                    std::move(merged));
 }
 
 }  // namespace gate

@@ -3,10 +3,12 @@
 #ifndef GATE_FINISH_H_
 #define GATE_FINISH_H_
 
+#include <optional>
 #include <string>
 
+#include "absl/status/statusor.h"
 #include "gate/options.h"
-#include "reports/report.pb.h"
+#include "reports/result.pb.h"
 
 namespace gate {
 
@@ -14,12 +16,16 @@ struct FinishOptions {
   std::string schedule_dir;
   std::string against = {};  // A baseline build to compare violations with; empty for none.
   reports::OutputFiles outputs;
-  bool filtered = false;  // The run selected or altered scenarios: skip the regression schedules.
+  std::optional<reports::Shard> shard = {};
 };
 
 // Runs the gate-wide checks (coverage, documents, regressions), groups violations by cause, saves
 // their schedules, prints the report and writes the output files. Returns the exit code.
 int FinishGate(const FinishOptions& options, reports::GateReport report);
+
+// The same for the result of reports::MergeShards. Errors: InvalidArgument if the shards come from
+// a build with other properties, or were to cover all scenarios but lack one of this checkout.
+absl::StatusOr<int> FinishMerged(const reports::MergeOptions& options, reports::GateReport merged);
 
 }  // namespace gate
 

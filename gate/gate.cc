@@ -9,7 +9,6 @@
 #include "base/command.h"
 #include "base/files.h"
 #include "base/interruption.h"
-#include "base/sha256.h"
 #include "base/status_macros.h"
 #include "gate/baseline.h"
 #include "gate/documents.h"
@@ -18,6 +17,7 @@
 #include "gate/random_pairs.h"
 #include "model/scenarios/assumptions.h"
 #include "reports/gate/summarize.h"
+#include "reports/merge.h"
 #include "reports/render/colour.h"
 #include "reports/render/outputs.h"
 #include "reports/render/terminal.h"
@@ -46,21 +46,18 @@ constexpr uint64_t kExhaustiveStates = 40'000;
 constexpr uint32_t kMergeChecks = 2;
 constexpr uint32_t kExhaustiveMergeChecks = 16;
 
-// Removes the scenarios outside shard "K/N". Assignment is round-robin because scenarios with
-// similar names tend to have similar costs.
-absl::StatusOr<reports::ShardReport> SelectShard(const std::string& text,
-                                                 std::vector<model::LoadedScenario>& scenarios) {
-  ASSIGN_OR_RETURN(const base::ShardNumber parsed, base::ParseShard(text));
-  const auto [number, count] = parsed;
+// Records the selection in `shard`, and removes the scenarios of the other shards. Assignment is
+// round-robin because scenarios with similar names tend to have similar costs.
+void SelectShard(std::vector<model::LoadedScenario>& scenarios, reports::Shard& shard) {
   std::vector<model::LoadedScenario> selected;
-  for (size_t at = number - 1; at < scenarios.size(); at += count) {
+  for (size_t at = 0; at < scenarios.size(); ++at) {
+    reports::AddInput("scenario " + scenarios[at].name, scenarios[at].sha256, shard);
+    shard.add_planned(scenarios[at].name);
+    if (at % shard.count() + 1 != shard.number()) continue;
+    shard.add_taken(scenarios[at].name);
     selected.push_back(std::move(scenarios[at]));
   }
   scenarios = std::move(selected);
-  reports::ShardReport shard;
-  shard.set_number(number);
-  shard.set_count(count);
-  return shard;
 }
 
 bool HasOtherDesign(const GateOptions& options) {
@@ -143,8 +140,9 @@ absl::StatusOr<std::vector<model::LoadedScenario>> SelectScenarios(const GateOpt
   return scenarios;
 }
 
-// Selects the scenarios and limits, and records the selection in `report`.
-absl::StatusOr<ExploreRequest> PlanSearch(const GateOptions& options, reports::GateReport& report) {
+// Selects the scenarios and limits, and records the selection in `report` and `shard`.
+absl::StatusOr<ExploreRequest> PlanSearch(const GateOptions& options, reports::GateReport& report,
+                                          std::optional<reports::Shard>& shard) {
   const std::vector<std::string>& names = options.explore.scenarios;
   ExploreRequest request;
   ASSIGN_OR_RETURN(request.scenarios, SelectScenarios(options));
@@ -162,17 +160,15 @@ absl::StatusOr<ExploreRequest> PlanSearch(const GateOptions& options, reports::G
   report.set_quick(options.quick);
   report.set_exhaustive(options.exhaustive);
   report.set_no_journal(options.no_journal);
-  report.set_options(flags);
+  report.set_filtered(IsFiltered(options));
   report.set_whole(names.empty() && options.timeout == absl::InfiniteDuration() &&
                    (flags.empty() || flags == "--no-memo" || flags == "--no-journal"));
   if (!options.shard.empty()) {
-    ASSIGN_OR_RETURN(*report.mutable_shard(), SelectShard(options.shard, request.scenarios));
-    report.mutable_shard()->set_whole(report.whole());
-    report.mutable_shard()->set_filtered(IsFiltered(options));
+    ASSIGN_OR_RETURN(shard, reports::NewShard(options.shard));
+    reports::AddInput("flags", absl::StrCat(flags, " ", absl::StrJoin(names, " ")), *shard);
+    SelectShard(request.scenarios, *shard);
+    shard->set_whole(report.whole());
     report.set_whole(false);
-    report.set_program(base::Sha256Hex(base::ReadFile("/proc/self/exe").value_or("")));
-    // Shards can be merged only if they split the same selection.
-    report.set_options(absl::StrCat(flags, names.empty() ? "" : " of ", absl::StrJoin(names, " ")));
   }
   return request;
 }
@@ -220,7 +216,8 @@ reports::CanaryReport RunCanary() {
 
 absl::StatusOr<int> RunGate(const GateOptions& options) {
   reports::GateReport report;
-  ASSIGN_OR_RETURN(ExploreRequest request, PlanSearch(options, report));
+  std::optional<reports::Shard> shard;
+  ASSIGN_OR_RETURN(ExploreRequest request, PlanSearch(options, report, shard));
   RETURN_IF_ERROR(CheckGateFiles(options));
 
   request.interrupted = base::InstallInterruptHandler();
@@ -241,7 +238,7 @@ absl::StatusOr<int> RunGate(const GateOptions& options) {
   return FinishGate({.schedule_dir = options.schedule_dir,
                      .against = options.against,
                      .outputs = options.outputs,
-                     .filtered = IsFiltered(options)},
+                     .shard = shard},
                     std::move(report));
 }
 

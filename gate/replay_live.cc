@@ -8,6 +8,7 @@
 
 #include "absl/strings/str_split.h"
 #include "base/command.h"
+#include "base/component.h"
 #include "base/interruption.h"
 #include "base/status_macros.h"
 #include "base/temp_directory.h"
@@ -37,19 +38,19 @@ void PrintEnd(const conformance::LiveResult& result) {
 
 absl::StatusOr<int> RunLiveReplay(const model::LoadedScenario& scenario,
                                   const engine::ScheduleFile& file, int simulated_code) {
-  if (base::GetEnv("STOPGAP_PTAH").empty()) {
-    return base::UsageError("--live builds the Ptah operator; run ./stopgap in a source checkout");
-  }
   const base::TempDirectory temporary;
   if (temporary.name().empty()) return base::UsageError("cannot create a temporary directory");
-  const conformance::Installation installation = {
-      .sandbox = base::GetEnv("STOPGAP_SANDBOX"),
-      .clock = base::GetEnv("STOPGAP_CLOCK"),
-      .assets = base::GetEnv("KUBEBUILDER_ASSETS", base::GetEnv("STOPGAP_KUBERNETES")),
-      .source = std::filesystem::absolute(base::Root()),
-      .ptah = base::GetEnv("STOPGAP_PTAH"),
-      .temporary = temporary.name()};
+  conformance::Installation installation;
+  installation.source = std::filesystem::absolute(base::Root());
+  installation.temporary = temporary.name();
+  installation.assets = base::GetEnv("KUBEBUILDER_ASSETS");
   std::fflush(stdout);
+  ASSIGN_OR_RETURN(installation.ptah, base::Component("ptah"));
+  ASSIGN_OR_RETURN(installation.sandbox, base::Component("sandbox"));
+  ASSIGN_OR_RETURN(installation.clock, base::Component("clock"));
+  if (installation.assets.empty()) {
+    ASSIGN_OR_RETURN(installation.assets, base::Component("kubernetes"));
+  }
   base::Warn("repeating the run with the manager, kube-apiserver and PostgreSQL");
   const volatile std::sig_atomic_t* interrupted = base::InstallInterruptHandler();
   const absl::StatusOr<conformance::LiveResult> result =

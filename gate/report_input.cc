@@ -1,14 +1,15 @@
 #include "gate/report_input.h"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "absl/strings/match.h"
 #include "base/command.h"
 #include "base/status_macros.h"
 #include "gate/explore.h"
-#include "gate/merge.h"
 #include "reports/gate/summarize.h"
+#include "reports/result.h"
 
 namespace gate {
 namespace {
@@ -23,21 +24,17 @@ bool IsWrittenAfter(const fs::directory_entry& entry, fs::file_time_type than) {
   return error || time > than;
 }
 
-// Returns whether the report has exactly the scenarios in scenarios/.
-bool HasEveryScenario(const reports::GateReport& report) {
-  const absl::StatusOr<std::vector<model::LoadedScenario>> scenarios = ScenariosNamed({});
-  return scenarios.ok() && std::equal(scenarios->begin(), scenarios->end(),
-                                      report.scenarios().begin(), report.scenarios().end(),
-                                      [](const model::LoadedScenario& scenario,
-                                         const reports::ScenarioReport& found) {
-                                        return scenario.name == found.scenario();
-                                      });
-}
-
 absl::StatusOr<GateInput> ReadInput(const ReportOptions& options) {
   const std::string& file = options.from;
   GateInput input;
-  ASSIGN_OR_RETURN(input.report, ReadCompatibleGateReport(file));
+  ASSIGN_OR_RETURN(reports::Result result, reports::ReadResult(file));
+  input.report = std::move(*result.mutable_gate());
+  input.report.mutable_causes()->Swap(result.mutable_causes());
+  if (input.report.scenarios().empty())
+    return base::UsageError(file,
+                            ": expected the output of `gate --json`, but it has no scenarios");
+  if (!reports::HasThisBuildsProperties(input.report))
+    return base::UsageError(file, ": was written by a build that checks different properties");
   if (input.report.interrupted()) return base::UsageError(file, ": the gate run was interrupted");
   for (const reports::ScenarioReport& scenario : input.report.scenarios()) {
     if (scenario.error().empty() && scenario.design() != options.explore.design) {
@@ -52,7 +49,7 @@ absl::StatusOr<GateInput> ReadInput(const ReportOptions& options) {
     if (options.write) return absl::FailedPreconditionError(message);
     base::Warn(message);
   }
-  input.whole = input.report.whole() && HasEveryScenario(input.report);
+  input.whole = input.report.whole() && CheckHasEveryScenario(input.report).ok();
   return input;
 }
 
@@ -72,6 +69,18 @@ absl::StatusOr<GateInput> ExploreInput(const ExploreOptions& options) {
 }
 
 }  // namespace
+
+absl::Status CheckHasEveryScenario(const reports::GateReport& report) {
+  ASSIGN_OR_RETURN(const std::vector<model::LoadedScenario> scenarios, ScenariosNamed({}));
+  std::set<std::string> names;
+  for (const reports::ScenarioReport& found : report.scenarios()) names.insert(found.scenario());
+  for (const model::LoadedScenario& scenario : scenarios) {
+    if (names.erase(scenario.name) == 0)
+      return base::UsageError("there is no result for the scenario ", scenario.name);
+  }
+  if (!names.empty()) return base::UsageError(*names.begin(), " is not in scenarios/");
+  return absl::OkStatus();
+}
 
 absl::StatusOr<GateInput> LoadGateInput(const ReportOptions& options) {
   ASSIGN_OR_RETURN(GateInput input,

@@ -30,6 +30,9 @@ absl::StatusOr<GateInput> LoadGateInput(const ReportOptions& options);
 bool IsNewerThan(const std::string& root, const std::vector<std::string>& directories,
                  std::filesystem::file_time_type than);
 
+// Returns InvalidArgument unless `report` has exactly the scenarios in scenarios/.
+absl::Status CheckHasEveryScenario(const reports::GateReport& report);
+
 }  // namespace gate
 
 #endif  // GATE_REPORT_INPUT_H_

@@ -5,13 +5,15 @@
 
 #include <cstdint>
 #include <string>
+#include <vector>
 
+#include "absl/status/statusor.h"
 #include "reports/result.pb.h"
 
 namespace reports {
 
 // The format version of Result. Increment it when a field is renamed, removed or changes meaning.
-inline constexpr uint32_t kResultVersion = 3;
+inline constexpr uint32_t kResultVersion = 4;
 
 // The gate's verdicts: all checks passed; a check failed; the search is incomplete.
 inline constexpr char kReadable[] = "readable";
@@ -27,8 +29,19 @@ inline constexpr char kHolds[] = "holds";
 inline constexpr char kViolated[] = "violated";
 inline constexpr char kDiverged[] = "diverged";  // The code no longer offers the recorded steps.
 
+// Starts the line of Result.incomplete for each of Result.flaky.
+inline constexpr char kFlakyPrefix[] = "an error did not reproduce: ";
+
 // Returns an empty result of the current version for a command such as "stopgap try".
 Result NewResult(const std::string& command);
+
+// Parses the output of --json. Errors: InvalidArgument if it is malformed or of another version.
+absl::StatusOr<Result> ParseResult(const std::string& json);
+// The same for a file. Errors: also those of base::ReadFile. All name the file.
+absl::StatusOr<Result> ReadResult(const std::string& file);
+
+// Returns the bugs, warnings and flaky findings of `result`.
+std::vector<CauseReport*> FindingsOf(Result& result);
 
 // Appends a named count to `result.figures`.
 void AddFigure(const std::string& name, uint64_t value, Result& result);

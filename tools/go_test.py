@@ -48,7 +48,7 @@ def main():
     layout = subprocess.run([FORMATTER, "-d", "."], stdout=subprocess.PIPE, **where)
     results = [("vet", None if vet.returncode == 0 else vet.stdout),
                ("gofmt", layout.stdout or None)]
-    generated = subprocess.run([os.path.join(TREE, "tools/generate_go"), "--check"],
+    generated = subprocess.run([os.path.join(TREE, "tools/generate"), "--check"],
                                stdout=subprocess.PIPE, stderr=subprocess.STDOUT, **where)
     results.append(("generated", None if generated.returncode == 0 else generated.stdout))
     results += outcomes(json.loads(line) for line in test.stdout.splitlines() if line[:1] == "{")

@@ -90,7 +90,7 @@ class ScriptTestCase(unittest.TestCase):
         self.addCleanup(tmp.cleanup)
         self.tmp = os.path.realpath(tmp.name)
         self.clone = os.path.join(self.tmp, "a clone")
-        for name in ("stopgap", "tools/install", "tools/test", "tools/progress",
+        for name in ("stopgap", "tools/install", "tools/test", "tools/progress", "tools/component",
                      "tools/count_tests.py", "tools/api_recording", "tools/install_kubernetes.py"):
             os.makedirs(os.path.dirname(os.path.join(self.clone, name)), exist_ok=True)
             shutil.copy(os.path.join(TREE, name), os.path.join(self.clone, name))
@@ -145,40 +145,31 @@ class ScriptTestCase(unittest.TestCase):
         return process
 
 
-class KubernetesTest(ScriptTestCase):
+class ComponentTest(ScriptTestCase):
     def setUp(self):
         super().setUp()
-        self.write("a clone/tools/build_go", "#!/bin/bash\n")
-        os.chmod(os.path.join(self.clone, "tools/build_go"), 0o755)
         self.server = os.path.join(self.clone, ".stopgap/kubernetes/bin/kube-apiserver")
 
-    def test_try_installs_it_once(self):
+    def test_kubernetes_is_installed_once(self):
         for _ in range(2):
-            self.assertEqual(self.run_script("stopgap", "try", "--example").returncode, 7)
+            self.assertEqual(self.run_script("tools/component", "kubernetes").out,
+                             os.path.dirname(self.server))
         self.assertTrue(os.path.exists(self.server))
         self.assertEqual(len(self.calls("conda")), 1)
 
-    def test_only_the_ptah_example_installs_postgresql(self):
+    def test_the_ptah_example_installs_postgresql(self):
         self.write("missing", "postgresql\n")
         script = os.path.join(self.clone, "operator/example/example.py")
         os.makedirs(os.path.dirname(script))
         os.symlink("/bin/echo", script)
-        for words in ("gate", "try -- x --example ptah", "try --example ptah --help"):
-            self.assertEqual(self.run_script("stopgap", *words.split()).returncode, 7)
-        self.assertEqual(self.calls("apt-get"), [])
-        for words in ("try -a --example ptah -b", "try --example=ptah -a -b"):
-            self.assertEqual(self.run_script("stopgap", *words.split()).out, "ptah -a -b\n")
+        self.assertEqual(self.run_script("tools/component", "ptah").out,
+                         os.path.join(self.clone, ".stopgap/ptah"))
         self.assertIn("postgresql", self.calls("apt-get")[-1])
-
-    def test_kubebuilder_assets_overrides_it(self):
-        self.assets = self.tmp
-        self.assertEqual(self.run_script("stopgap", "try", "--example").returncode, 7)
-        self.assertEqual(self.calls("conda"), [])
 
     def test_a_wrong_checksum_installs_nothing(self):
         self.write("checksum", "00")
-        run = self.run_script("stopgap", "try", "--example")
-        self.assertEqual(run.returncode, 2)
+        run = self.run_script("tools/component", "kubernetes")
+        self.assertEqual((run.returncode, run.out), (2, ""))
         self.assertIn("expected SHA-256", run.err)
         self.assertFalse(os.path.exists(self.server))
 
@@ -219,29 +210,12 @@ class StopgapTest(ScriptTestCase):
         self.assertEqual(len(self.calls("bazel")), 1)
         self.assertEqual(run.err, "")
 
-    def test_go_programs_are_built_only_when_needed(self):
-        self.write("a clone/tools/build_go", '#!/bin/bash\necho "$1" >>"$LOG/build_go"\n')
-        os.chmod(os.path.join(self.clone, "tools/build_go"), 0o755)
-        self.write("elsewhere/own.schedule", 'design: "current"\n')
-        self.write("elsewhere/try.schedule", 'design: "live"\n')
-        for arguments in (["gate"], ["try", "--help"], ["replay", "own.schedule"]):
-            self.run_script("stopgap", *arguments)
-        self.assertEqual(self.calls("build_go"), [])
-        for arguments in (["try", "--", "x", "--example"], ["replay", "try.schedule"]):
-            self.run_script("stopgap", *arguments)
-        self.assertEqual(self.calls("build_go"), ["sandbox", "sandbox"])
-        self.run_script("stopgap", "try", "--example", "fixed")
-        self.run_script("stopgap", "try", "--example=fixed")
-        self.assertEqual(self.calls("build_go")[2:], ["sandbox", "example-controllers"] * 2)
-
-    def test_a_live_replay_builds_the_sandbox_and_the_operator(self):
-        for script in ("tools/build_go", "operator/example/example.py"):
-            self.write(f"a clone/{script}", '#!/bin/bash\necho "$1" >>"$LOG/built"\n')
-            os.chmod(os.path.join(self.clone, script), 0o755)
-        self.run_script("stopgap", "replay", "--live", "--help")
-        self.assertEqual(self.calls("built"), [])
-        self.run_script("stopgap", "replay", "own.schedule", "--live")
-        self.assertEqual(self.calls("built"), ["sandbox", "build"])
+    def test_rebuilds_after_a_change_to_the_build_rules_but_not_to_a_script(self):
+        self.run_script("stopgap")
+        for name, builds in (("lint.py", 1), ("bazel/units.bzl", 2)):
+            self.write(f"a clone/tools/{name}", "")
+            self.run_script("stopgap")
+            self.assertEqual(len(self.calls("bazel")), builds)
 
     def test_rebuilds_after_an_edit(self):
         self.run_script("stopgap")

@@ -1,5 +1,6 @@
 """Does the set-up of ./stopgap for tests that run Bazel's binary directly."""
 
+import json
 import os
 import pathlib
 import subprocess
@@ -18,3 +19,14 @@ def prepare(clock, *programs):
     os.environ.update(STOPGAP_CLOCK=os.path.abspath(clock),
                       STOPGAP_SANDBOX=str(TREE / ".stopgap/sandbox"),
                       STOPGAP_KUBERNETES=str(TREE / ".stopgap/kubernetes/bin"))
+
+
+def write_config(directory, *settings):
+    """Writes a project file with the given dictionaries, whose lists add up. Returns its flag."""
+    merged = {}
+    for one in settings:
+        for key, value in one.items():
+            merged[key] = merged.get(key, []) + value if isinstance(value, list) else value
+    file = pathlib.Path(directory, "stopgap.yaml")
+    file.write_text(json.dumps(merged, indent=2), "utf-8")
+    return f"--config={file}"

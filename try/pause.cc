@@ -14,13 +14,13 @@
 
 namespace try_ {
 
-absl::Status PauseAt(uint32_t step, const Environment& environment, Search& campaign) {
-  if (campaign.was_interrupted()) return absl::OkStatus();
+absl::Status PauseAt(uint32_t step, const Environment& environment, Search& search) {
+  if (search.was_interrupted()) return absl::OkStatus();
   const std::vector<HistoryStep> steps =
-      StepsOf(campaign.results().back().history, campaign.snapshots());
+      StepsOf(search.results().back().history, search.snapshots());
   if (step >= steps.size())
     return base::UsageError("--pause-at: expected 0 to ", steps.size() - 1, ", got ", step);
-  ASSIGN_OR_RETURN(const std::string kubeconfig, campaign.Pause(steps[step].snapshot));
+  ASSIGN_OR_RETURN(const std::string kubeconfig, search.Pause(steps[step].snapshot));
   const base::TempDirectory directory;  // Only this user can read it.
   if (directory.name().empty())
     return base::UsageError("cannot create a directory in /dev/shm or /tmp");
@@ -31,7 +31,7 @@ absl::Status PauseAt(uint32_t step, const Environment& environment, Search& camp
       "    export KUBECONFIG=%s\n    kubectl get all --all-namespaces\n\nPress Ctrl-C to stop.\n",
       step, steps[step].actor.c_str(), environment.Redact(steps[step].label).c_str(), file.c_str());
   std::fflush(stdout);
-  while (!campaign.was_interrupted()) poll(nullptr, 0, /*timeout=*/200);
+  while (!search.was_interrupted()) poll(nullptr, 0, /*timeout=*/200);
   return absl::OkStatus();
 }
 

@@ -14,7 +14,7 @@ namespace try_ {
 // Restores the state after `step` of the campaign's last result, prints the path of a kubeconfig
 // and blocks until SIGINT or SIGTERM. Errors: InvalidArgument if there is no such step; those of
 // WorkerPool::Pause.
-absl::Status PauseAt(uint32_t step, const Environment& environment, Search& campaign);
+absl::Status PauseAt(uint32_t step, const Environment& environment, Search& search);
 
 }  // namespace try_
 

@@ -1,24 +1,56 @@
-// `stopgap try` with a project file: one campaign for each of its workloads.
+// The operator under test: its file, its build, its bundle and its selected workloads.
 // See: docs/try/project.md
 
 #ifndef TRY_PROJECT_H_
 #define TRY_PROJECT_H_
 
-#include "absl/functional/function_ref.h"
+#include <string>
+#include <vector>
+
 #include "absl/status/statusor.h"
+#include "reports/result.pb.h"
+#include "try/config/bundle.h"
+#include "try/config/workloads.h"
 #include "try/options.h"
+#include "try/results/environment.h"
+#include "try/search/search.h"
 
 namespace try_ {
 
-// Builds the operator, tests the selected workloads of `flags.config`, prints and writes the
-// reports, and returns the exit code. Errors: InvalidArgument for an invalid file, a failed build
-// or unusable paths.
-absl::StatusOr<int> RunProject(const TryOptions& flags);
+// Returns the project file or the example that `options` name, or an empty campaign if they have
+// only a command. Errors: InvalidArgument if it is missing or invalid.
+absl::StatusOr<config::File> LoadFile(const TryOptions& options);
 
-// Builds the operator and returns the result of `replay` for the first of `flags.workloads`. Known
-// findings do not apply. Errors: as above.
-absl::StatusOr<int> ReplayProject(const TryOptions& flags,
-                                  absl::FunctionRef<absl::StatusOr<int>(const TryOptions&)> replay);
+class Project {
+ public:
+  // Runs the file's `build`, selects the workloads and renders the bundle into `directory`. Errors:
+  // InvalidArgument, with the place in the file.
+  static absl::StatusOr<Project> Prepare(config::File file, const TryOptions& options,
+                                         const std::string& directory);
+
+  const config::File& file() const { return file_; }
+  const config::Bundle& bundle() const { return bundle_; }
+  const std::vector<config::Workload>& workloads() const { return workloads_; }
+
+  // Returns the file's known findings, for SearchOptions::known.
+  KnownFindings Known(const Environment& environment) const;
+
+  // Adds the known findings that occurred to `result`, and remembers the new ones for Accept.
+  void ReportKnown(Search& search, const Environment& environment, reports::Result& result);
+
+  // Returns the known findings that are not in `results`, if these come from a complete test.
+  std::vector<reports::KnownReport> Gone(const std::vector<reports::Result>& results) const;
+
+  // Adds the new findings to the file or, if `reason` is empty, prints how to.
+  absl::Status Accept(const std::string& reason) const;
+
+ private:
+  config::File file_;
+  config::Bundle bundle_;
+  std::vector<config::Workload> workloads_;
+  bool tests_all_ = false;  // Whether no flag narrows the search.
+  KnownFindings found_;
+};
 
 }  // namespace try_
 

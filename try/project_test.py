@@ -29,7 +29,7 @@ import try_setup  # noqa: E402
 NIGHTLY = sys.argv[3] == "--nightly"
 STOPGAP, CLOCK, FAKE_SANDBOX = [os.path.abspath(sys.argv.pop(1)) for _ in range(3)]
 CONTROLLERS = str(TREE / ".stopgap/example-controllers")
-SCHEMA = json.loads((TREE / "try/config/stopgap.schema.json").read_text("utf-8"))
+SCHEMA = json.loads(subprocess.check_output([STOPGAP, "init", "--schema"]))
 CRD = (TREE / "examples/controllers/crds.yaml").read_text("utf-8")
 TASK = "{apiVersion: example.dev/v1, kind: Task, metadata: {name: backup}, spec: {command: save}}"
 GOOD = "processes: [{command: [good]}]\n"
@@ -121,10 +121,11 @@ class ProjectTestCase(unittest.TestCase):
         return run.stdout
 
     def opened(self, config, *arguments):
-        """Returns the OpenRequest of each workload. The controller exits, which saves the runs."""
+        """Returns the Campaign of each workload. The controller exits, which saves the runs."""
         self.write({"stopgap.yaml": config, ".opened": ""})
         self.stopgap(2, "try", "--config=stopgap.yaml", *arguments, "--", "exits")
-        return [json.loads(line)["open"] for line in self.read(".opened").splitlines()]
+        return [json.loads(line)["open"]["campaign"]
+                for line in self.read(".opened").splitlines()]
 
     def init(self, files):
         self.write(files)
@@ -137,17 +138,25 @@ class ProjectTestCase(unittest.TestCase):
 class FileTest(ProjectTestCase):
     def test_schema_errors_have_a_line_and_a_remedy(self):
         for text, message in (
-                ("build: make", "1: the key processes is missing. The operator's processes"),
+                ("[]", "1: expected a mapping, got a list"),
+                ("processes: [{}]", "1: processes[0]: the key command is missing. The program"),
                 (GOOD + "invariants: []", "2: invariants: unknown key; did you mean invariant?"),
                 (GOOD + "allow-host-network: true", "2: allow-host-network: unknown key"),
                 ("processes:\n- command: a", "2: processes[0].command: expected a list, got a str"),
-                ("processes: []", "1: processes: must not be empty"),
+                ("processes: [{command: []}]", "1: processes[0].command: must not be empty"),
+                (GOOD + "env: [KUBECONFIG]", '2: env[0]: "KUBECONFIG" is not allowed.'),
+                (GOOD + "states-max: 0", "2: states-max: expected an integer from 1 to 1000000"),
+                (GOOD + "thorough: 1", "2: thorough: expected a boolean, got an integer"),
+                (GOOD + "cluster-fault: [typo]", "2: cluster-fault[0]: expected one of pod-fails"),
+                (GOOD + "service-account: a", '2: service-account: "a" is malformed'),
+                (GOOD + "install: {}", "2: install: expected exactly one of kustomize, helm"),
+                (GOOD + "workloads: {a: {build: b}}", "2: workloads.a.build: is allowed only at"),
                 (GOOD + "env:\n- A\n- 1", "4: env[1]: expected a string, got an integer (put it"),
-                (GOOD + "workloads:\n  A: {}", '3: workloads.A: "A" is malformed. A name consists'),
+                (GOOD + "workloads:\n  A: {}", '3: workloads.A: "A" is malformed. A workload'),
                 (GOOD + "workloads:\n  a:\n    sampel: b", "4: workloads.a.sampel: unknown key"),
                 (GOOD + "workloads: {a: {generate: [b]}}", "2: workloads.a.generate[0]: expected"),
                 (GOOD + "workloads: {a: {steps: [{delete: a/b, advance: 1h}]}}",
-                 "2: workloads.a.steps[0]: has too many keys. A step has exactly one"),
+                 "2: workloads.a.steps[0]: expected exactly one of apply, patch"),
                 (GOOD + "known:\n- id: a", "3: known[0]: the key reason is missing")):
             with self.subTest(text):
                 self.write({"stopgap.yaml": text})
@@ -157,20 +166,22 @@ class FileTest(ProjectTestCase):
 
     def test_other_errors_have_a_line(self):
         self.assertIn("stopgap init", self.stopgap(2, "try"))
+        self.assertIn("--config", self.stopgap(2, "try", "--accept=later", "--", "good"))
+        self.write({"stopgap.yaml": "build: make"})
+        self.assertIn("stopgap.yaml:1: no controller is named", self.stopgap(2, "try"))
         self.write({"task.yaml": TASK, "bad/kustomization.yaml": "resources: [absent.yaml]"})
         for text, message in (
                 ("a: b: c", "2: invalid YAML"),
                 ("processes: []", "2: invalid YAML: repeated key processes"),
                 ("a: &a [*a]", "2: invalid YAML"),
                 ("build: exit 1", "2: build: the command failed"),
-                ("ignore:\n- 'A:b'\n- status", "4: ignore[1]: --ignore: "),
+                ("ignore:\n- 'A:b'\n- status", "4: status: expected KIND:PATH"),
                 ("apply: [absent]", "2: apply[0]: absent does not exist"),
-                ("install: {}", "2: install: expected exactly one of"),
                 ("install:\n  kustomize: bad", "3: install.kustomize: kustomize failed: .*absent"),
-                ("install:\n  kustomize: bad\n  set: []", "4: install.set: applies only to helm"),
+                ("install:\n  kustomize: bad\n  set: [a]", "4: install.set: applies only to helm"),
                 ("workloads:\n  a:\n    steps:\n    - advance: a", "5: .* expected a duration"),
                 ("workloads:\n  a: {scale: spec.a}", "3: .* needs the key sample"),
-                ("workloads:\n  a: {sample: task.yaml, steps: []}", "3: .* generates its steps"),
+                ("workloads:\n  a: {sample: task.yaml, steps: [apply: bad]}", "3: .* generates"),
                 ("workloads:\n  a: {sample: task.yaml, generate: [scale]}", "3: .* no field"),
                 ("workloads:\n  a: {sample: task.yaml, scale: spec.command}", "3: .* no integer"),
                 ("workloads:\n  a: {sample: task.yaml, toggle: spec.command.a}", "3: .* cannot"),
@@ -180,20 +191,38 @@ class FileTest(ProjectTestCase):
                 self.assertRegex(self.stopgap(2, "try"),
                                  "stopgap.yaml:" + message.replace("[", r"\["))
 
-    def test_the_checker_implements_the_whole_schema(self):
+    def test_the_schema_and_the_reference_page_have_every_key(self):
         jsonschema.Draft202012Validator.check_schema(SCHEMA)
-        self.assertEqual(json.loads(self.stopgap(0, "init", "--schema")), SCHEMA)
-        source = (TREE / "try/config/file.cc").read_text("utf-8")
-        schemas = [SCHEMA]
-        for schema in schemas:
-            for keyword, value in schema.items():
-                if keyword not in ("$schema", "$defs", "$comment", "title"):
-                    self.assertIn(f'"{keyword}"', source)
-                if isinstance(value, dict):
-                    schemas += value.values() if keyword in ("$defs", "properties") else [value]
+        page = self.stopgap(0, "init", "--reference")
+        self.assertEqual(page, (TREE / "docs/try/reference.md").read_text("utf-8"),
+                         "run tools/generate")
         flags = self.stopgap(0, "try", "--help")
-        for key in SCHEMA["$defs"]["flags"]["properties"]:
-            self.assertIn(f"  --{key} ", flags)
+        for key, schema in SCHEMA["properties"].items():
+            self.assertTrue(schema["description"], key)
+            self.assertIn(f"| `{key}` |", page)
+            self.assertEqual(f"  --{key} " in flags, f"Flag: `--{key}`" in page, key)
+
+    def test_a_schedule_holds_the_whole_campaign(self):
+        self.write({"task.yaml": TASK, "stopgap.yaml": """
+            build: echo built >>log
+            processes: [{command: [random-name], args: [], extra-args: ['', "\\u00e4\\n\\""]}]
+            install: {manifests: [task.yaml]}
+            thorough: true
+            workloads:
+              a:
+                thorough: false
+                states-max: 99
+                steps: [patch: {object: Task/a, merge: {spec: {a: null, b: [1.5]}}}, expect: a]"""})
+        self.stopgap(1, "try", "--focus=b")
+        (self.root / "stopgap.yaml").unlink()
+        self.assertIn("BUG 1", self.stopgap(1, "replay", "schedules/1/1.schedule"))
+        first, *_, last = [json.loads(line)["open"]["campaign"]
+                           for line in self.read(".opened").splitlines()]
+        self.assertEqual({**last, "name": "a"}, first)
+        self.assertEqual((last["thorough"], last["processes"][0]["args"]), (False, {}))
+        self.assertEqual(self.read("log"), "built\nbuilt\n")
+        self.write({"bad": self.read("schedules/1/1.schedule").replace('"99"', '"0"')})
+        self.assertRegex(self.stopgap(2, "replay", "bad"), r"bad:\d+: states-max: expected an int")
 
     def test_the_documented_file_reaches_the_sandbox(self):
         text = "".join(re.findall(r"```yaml\n(.*?)```", (TREE / "docs/try/project.md").read_text(),
@@ -201,22 +230,21 @@ class FileTest(ProjectTestCase):
         jsonschema.validate(yaml.safe_load(text), SCHEMA)
         self.write({**KUBEBUILDER, "config/samples/database.yaml": TASK, "test/restore.yaml": TASK})
         request, = self.opened(text.replace("go build", "echo"), "--workload=backup")
-        self.assertEqual(request["workload"], [
-            {"patchObject": "Database/shop", "patch": '{"spec":{"backup":{"every":"1h"}}}'},
-            {"advanceMs": "5400000"}, {"applyPath": "test/restore.yaml"},
-            {"deleteObject": "Database/shop"}])
-        self.assertEqual([one["step"] for one in request["stepExpectations"]], [2])
-        self.assertEqual(len(request["invariants"]), 1)
+        self.assertEqual(request["steps"], [
+            {"patch": {"object": "Database/shop", "merge": '{"spec":{"backup":{"every":"1h"}}}'}},
+            {"advance": "90m"}, {"expect": "Database: has(object.status.lastBackup)"},
+            {"apply": "test/restore.yaml"}, {"delete": "Database/shop"}])
+        self.assertEqual(len(request["invariant"]), 1)
         self.assertEqual(request["appStub"], "python3 test/grafana.py")
         self.assertIn("name: task-operator", self.read(".bundle"))
 
     def test_lists_add_up_and_the_nearest_value_counts(self):
         config = GOOD + "focus: [a]\nhorizon: 1s\nworkloads: {a: {focus: [b], horizon: 2s}, b: {}}"
-        for flags, expected in (([], [(["a", "b"], "2000"), (["a"], "1000")]),
+        for flags, expected in (([], [(["a", "b"], "2s"), (["a"], "1s")]),
                                 (["--focus=c", "--horizon", "3s", "--workload=a"],
-                                 [(["a", "b", "c"], "3000")])):
+                                 [(["a", "b", "c"], "3s")])):
             requests = self.opened(config, *flags)
-            self.assertEqual([(one["focus"], one["horizonMs"]) for one in requests], expected)
+            self.assertEqual([(one["focus"], one["horizon"]) for one in requests], expected)
         self.assertIn("are a, b", self.stopgap(2, "try", "--workload=c"))
 
     def test_helm_gets_the_release_namespace_and_values(self):
@@ -245,14 +273,14 @@ class GenerateTest(ProjectTestCase):
         self.write({"s.yaml": "{apiVersion: v1, kind: Secret, metadata: {name: a}}\n---\n" +
                     TASK.replace("{command: save}", spec)})
         requests = self.opened(GOOD + f"workloads: {{a: {{sample: s.yaml, {keys}}}}}")
-        return [[json.loads(step["patch"])["spec"] if "patch" in step else step
-                 for step in request.get("workload", [])] for request in requests]
+        return [[json.loads(step["patch"]["merge"])["spec"] if "patch" in step else step
+                 for step in request.get("steps", [])] for request in requests]
 
     def test_all_five(self):
-        delete = {"deleteObject": "Task.example.dev/backup"}
+        delete = {"delete": "Task.example.dev/backup"}
         self.assertEqual(
             self.steps("{a: {replicas: 7, enabled: true}, size: 3, paused: false}"),
-            [[], [delete], [delete, {"applyPath": "s.yaml"}], [{"size": 2}, {"size": 3}],
+            [[], [delete], [delete, {"apply": "s.yaml"}], [{"size": 2}, {"size": 3}],
              [{"a": {"enabled": False}}, {"a": {"enabled": True}}]])
         self.assertEqual(len(self.steps("{size: 1Gi}")), 3)
 
@@ -385,8 +413,6 @@ class KnownTest(ProjectTestCase):
         self.assertEqual(findings("merged.json"), findings("single.json"))
         self.assertIn("missing shards: 2/2", self.stopgap(2, "merge", "1.json"))
         shard(2, "--workload=a")
-        self.assertIn("expected a shard of several", self.stopgap(2, "merge", "1.json", "2.json"))
-        shard(2, "--workload=b", "--workload=a")
         self.assertIn("in its workloads", self.stopgap(2, "merge", "1.json", "2.json"))
         shard(2, "--config=stopgap.yaml", "--", "exits")
         self.assertIn("2.json: workload a: ", self.stopgap(2, "merge", "1.json", "2.json"))
@@ -423,7 +449,7 @@ class KustomizeTest(RealTestCase):
         self.assertIn("verdict: no new bugs; 1 skipped sample; 1 known finding", output)
         self.edit("workloads:", "invariant:\n- 'size(\"a\") +'\nworkloads:")
         line = self.read().splitlines().index("invariant:") + 2
-        self.assertIn(f"stopgap.yaml:{line}: invalid --invariant",
+        self.assertIn(f"stopgap.yaml:{line}: invalid invariant",
                       self.stopgap(2, "try", "--workload=task-create"))
 
 

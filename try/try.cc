@@ -11,49 +11,34 @@
 
 #include "absl/functional/function_ref.h"
 #include "base/command.h"
+#include "base/component.h"
 #include "base/files.h"
 #include "base/interruption.h"
 #include "base/sha256.h"
 #include "base/status_macros.h"
 #include "base/temp_directory.h"
-#include "engine/schedule.h"
+#include "reports/merge.h"
 #include "reports/render/colour.h"
-#include "reports/render/outputs.h"
-#include "reports/render/schedule_directory.h"
 #include "reports/render/terminal.h"
 #include "reports/render/timeline.h"
 #include "reports/result.h"
-#include "try/extension.h"
+#include "try/config/campaign.h"
 #include "try/pause.h"
-#include "try/results/environment.h"
+#include "try/project.h"
 #include "try/results/evidence.h"
 #include "try/results/result.h"
 #include "try/results/shard.h"
+#include "try/results/verdict.h"
 #include "try/search/replayer.h"
-#include "try/search/search.h"
 #include "try/search/timeline.h"
 
 namespace try_ {
 namespace {
 
-// Returns the path of a bundled file: from `variable` if the launcher set it, and otherwise `name`
-// in the executable's directory.
-std::string BundledPath(const char* variable, const std::string& name) {
-  std::error_code error;
-  return base::GetEnv(variable,
-                      std::filesystem::read_symlink("/proc/self/exe", error).parent_path() / name);
-}
+using reports::Result;
 
-// Expands --example into the bundled controller and its manifests.
-void ExpandExample(TryOptions& options) {
-  if (options.example.empty()) return;
-  options.command = {BundledPath("STOPGAP_EXAMPLE_CONTROLLERS", "example-controllers"),
-                     "random-name"};
-  if (options.example != "fixed") options.command.push_back("--with-bug");
-  const std::string directory = BundledPath("STOPGAP_ROOT", "") + "/examples/controllers/";
-  options.crds.push_back(directory + "crds.yaml");
-  options.apply.push_back(directory + "task.yaml");
-}
+// The `design` field of the schedules that `try` saves.
+constexpr char kTryDesign[] = "try";
 
 // Each sandbox keeps a core busy and needs several hundred megabytes.
 uint32_t DefaultParallelism() {
@@ -62,78 +47,11 @@ uint32_t DefaultParallelism() {
   return static_cast<uint32_t>(std::clamp(CPU_COUNT(&cores), 1, 4));
 }
 
-SearchOptions SearchOptionsFor(const TryOptions& options, const Environment& environment) {
-  SearchOptions campaign;
-  campaign.at_most_once = options.at_most_once;
-  campaign.may_repeat = options.may_repeat;
-  campaign.states_max = options.states_max;
-  for (const std::string& rule : options.ignore) {
-    campaign.ignore.push_back(ParseIgnoreRule(rule).value());  // Validated with the flags.
-  }
-  campaign.thorough = options.thorough;
-  campaign.pool.sandbox = {BundledPath("STOPGAP_SANDBOX", "sandbox")};
-  campaign.pool.command = options.command;
-  if (!options.upgrade_from.empty()) {
-    // `env` accepts leading assignments, and `exec` lets the program receive signals.
-    campaign.pool.old_command = {"sh", "-c", "exec env " + options.upgrade_from};
-  }
-  campaign.pool.parallel = options.parallel.value_or(DefaultParallelism());
-  campaign.pool.timeout_ms = absl::ToInt64Milliseconds(options.timeout);
-
-  protocol::OpenRequest& open = campaign.pool.open;
-  open.mutable_crds()->Assign(options.crds.begin(), options.crds.end());
-  open.mutable_apply()->Assign(options.apply.begin(), options.apply.end());
-  open.mutable_invariants()->Assign(options.invariants.begin(), options.invariants.end());
-  open.mutable_expectations()->Assign(options.expectations.begin(), options.expectations.end());
-  open.mutable_allow_unready()->Assign(options.allow_unready.begin(), options.allow_unready.end());
-  open.mutable_allow_errors()->Assign(options.allow_errors.begin(), options.allow_errors.end());
-  open.mutable_converged_invariants()->Assign(options.converged_invariants.begin(),
-                                              options.converged_invariants.end());
-  open.mutable_disabled_controllers()->Assign(options.disabled_controllers.begin(),
-                                              options.disabled_controllers.end());
-  open.mutable_allowed_outcomes()->Assign(options.allowed_outcomes.begin(),
-                                          options.allowed_outcomes.end());
-  open.mutable_focus()->Assign(options.focus.begin(), options.focus.end());
-  open.set_service_account(options.service_account);
-  open.set_horizon_ms(absl::ToInt64Milliseconds(options.horizon));
-  open.set_real_horizon_ms(absl::ToInt64Milliseconds(options.real_horizon));
-  if (!options.real_time) open.set_clock(BundledPath("STOPGAP_CLOCK", "clock"));
-  open.set_dependency(options.dependency);
-  open.set_dependency_dump(options.dependency_dump);
-  open.set_dependency_restore(options.dependency_restore);
-  open.set_pod_stub(options.pod_stub);
-  open.set_exec_stub(options.exec_stub);
-  open.set_app_stub(options.app_stub);
-  open.set_assets(base::GetEnv("KUBEBUILDER_ASSETS", base::GetEnv("STOPGAP_KUBERNETES")));
-  open.mutable_environment()->insert(environment.variables().begin(),
-                                     environment.variables().end());
-  open.set_allow_host_network(options.allow_host_network);
-  open.set_thorough(options.thorough);
-  for (const TryOptions::WorkloadStep& step : options.workload) {
-    if (step.is_delete) {
-      open.add_workload()->set_delete_object(step.target);
-    } else {
-      open.add_workload()->set_apply_path(step.target);
-    }
-    campaign.workload.push_back((step.is_delete ? "--then-delete " : "--then-apply ") +
-                                step.target);
-  }
-  for (const std::string& fault : options.cluster_faults) {
-    if (fault == "busy") {
-      campaign.busy = true;  // An additional run, not a fault in every run.
-    } else {
-      open.add_cluster_faults(fault);
-    }
-  }
-  if (options.extension != nullptr) options.extension->Configure(environment, campaign);
-  return campaign;
-}
-
 // Updates one line on a terminal; otherwise logs a line every 15 seconds.
-void ShowProgress(const Search& campaign) {
+void ShowProgress(const Search& search) {
   static const bool is_terminal = isatty(STDERR_FILENO) == 1;
   if (is_terminal) {
-    std::fprintf(stderr, "\r\033[K%s", campaign.Progress().c_str());
+    std::fprintf(stderr, "\r\033[K%s", search.Progress().c_str());
     return;
   }
   constexpr std::chrono::seconds kEvery(15);
@@ -141,178 +59,285 @@ void ShowProgress(const Search& campaign) {
   const auto now = std::chrono::steady_clock::now();
   if (now - last < kEvery) return;
   last = now;
-  std::fprintf(stderr, "stopgap: %s\n", campaign.Progress().c_str());
+  std::fprintf(stderr, "stopgap: %s\n", search.Progress().c_str());
 }
 
 void ClearProgress() {
   if (isatty(STDERR_FILENO) == 1) std::fputs("\r\033[K", stderr);
 }
 
-engine::Schedule ScheduleOf(const TryOptions& options, const Environment& environment,
-                            const Search& campaign, const Cause& cause) {
+std::string ScheduleOf(const Search& search, const Cause& cause, const Environment& environment) {
   engine::Schedule schedule;
-  schedule.scenario = options.command[0];
-  schedule.scenario_sha256 = base::Sha256Hex(base::ReadFile(options.command[0]).value_or(""));
+  schedule.scenario = config::CommandOf(search.campaign())[0];
+  schedule.scenario_sha256 = base::Sha256Hex(base::ReadFile(schedule.scenario).value_or(""));
   schedule.design = kTryDesign;
-  for (const std::string& word : options.arguments) schedule.options.emplace_back("word", word);
+  config::Campaign campaign = search.campaign();
+  campaign.clear_known();
+  schedule.options = config::SettingsOf(campaign);
   schedule.violates = environment.Redact(TitleOf(cause));
-  schedule.path = PathOf(campaign.results()[cause.results[0]].history);
+  schedule.path = PathOf(search.results()[cause.results[0]].history);
   for (engine::PathEntry& entry : schedule.path.entries) {
     entry.step = environment.Redact(entry.step);
     entry.crash_point.label = environment.Redact(entry.crash_point.label);
   }
-  return schedule;
-}
-
-// Saves the first schedule of each cause and returns the paths in order. The path is empty for a
-// cause that also occurs without faults.
-std::vector<std::string> SaveSchedules(const TryOptions& options, const Environment& environment,
-                                       const Search& campaign) {
-  reports::ScheduleDirectory directory(options.schedule_dir);
-  std::vector<std::string> files;
-  size_t bugs = 0, warnings = 0, flaky = 0;
-  for (const Cause& cause : campaign.causes()) {
-    if (cause.reproduced == Cause::Reproduced::kWithoutFaults) {
-      files.emplace_back();
-      continue;
-    }
-    const std::string name = cause.IsBug()       ? absl::StrCat(++bugs)
-                             : cause.IsWarning() ? absl::StrCat("warning-", ++warnings)
-                                                 : absl::StrCat("flaky-", ++flaky);
-    files.push_back(
-        directory.Save(name + ".schedule",
-                       engine::FormatSchedule(ScheduleOf(options, environment, campaign, cause))));
-  }
-  return files;
+  return engine::FormatSchedule(schedule);
 }
 
 // Returns the file that CI annotates, since the controller's source is unknown.
-std::string InputFile(const TryOptions& options) {
-  if (!options.config.empty()) return options.config;
-  if (!options.apply.empty()) return options.apply[0];
-  return options.crds.empty() ? options.command[0] : options.crds[0];
+std::string InputFile(const config::File& file, const config::Campaign& campaign) {
+  if (!file.name.empty()) return file.name;
+  if (!campaign.apply().empty()) return campaign.apply(0);
+  return campaign.crds().empty() ? config::CommandOf(campaign)[0] : campaign.crds(0);
 }
 
-// Adds the real time that all executed runs spent in each phase.
-void AddTimingFigures(const WorkerPool& pool, reports::Result& result) {
-  const auto add = [&](const char* name, int64_t us) {
-    reports::AddFigure(name, static_cast<uint64_t>(std::max<int64_t>(us, 0) / 1000), result);
-  };
-  reports::AddFigure("executions", pool.runs_done(), result);
-  add("restore_ms", pool.timing().restore_us());
-  add("start_ms", pool.timing().start_us());
-  add("controller_ms", pool.timing().controller_us());
-  add("overhead_ms", pool.timing().overhead_us());
+// Returns how to start sandboxes on this machine, after installing and building them if necessary.
+absl::StatusOr<WorkerPoolOptions> PoolOptionsFor(const TryOptions& options,
+                                                 const Project& project) {
+  WorkerPoolOptions pool;
+  std::string assets = base::GetEnv("KUBEBUILDER_ASSETS");
+  if (assets.empty()) {
+    ASSIGN_OR_RETURN(assets, base::Component("kubernetes", "./kubernetes/bin"));
+  }
+  pool.open.set_assets(assets);
+  ASSIGN_OR_RETURN(pool.sandbox.emplace_back(), base::Component("sandbox", "./sandbox"));
+  ASSIGN_OR_RETURN(*pool.open.mutable_clock(), base::Component("clock", "./clock"));
+  pool.open.mutable_bundle()->Assign(project.bundle().paths.begin(), project.bundle().paths.end());
+  pool.open.set_bundle_title(project.bundle().title);
+  pool.open.set_allow_host_network(options.allow_host_network);
+  pool.parallel = options.parallel.value_or(DefaultParallelism());
+  pool.interrupted = base::InstallInterruptHandler();
+  return pool;
 }
 
-// Prints and writes the reports, and returns the exit code.
-int Report(const TryOptions& options, const Environment& environment, Search& campaign,
-           const std::vector<std::string>& schedules) {
-  const Environment redactor = WithSecretsOf(campaign, environment);
-  reports::Result result = CampaignResult(campaign, schedules, InputFile(options), redactor);
-  redactor.RedactFields(result);
-  MarkShard(options, environment, campaign, result);
-  SaveEvidence(result);
-  for (auto* causes :
-       {result.mutable_causes(), result.mutable_warnings(), result.mutable_flaky()}) {
-    for (reports::CauseReport& cause : *causes) {
-      if (options.allow_host_network && !cause.replay().empty())
-        cause.mutable_replay()->append(" --allow-host-network");
+// Tests the workloads of one invocation, one at a time.
+class Tester {
+ public:
+  // Executes a search that has begun, or only its reference run if that is inconclusive.
+  using Body = absl::FunctionRef<absl::StatusOr<Result>(Search&, const Environment&)>;
+
+  explicit Tester(const TryOptions& options) : options_(options) {}
+
+  absl::Status Prepare(config::File file) {
+    RETURN_IF_ERROR(reports::CheckOutputs(options_.outputs, {options_.table, file.name}));
+    if (!options_.shard.empty()) {
+      ASSIGN_OR_RETURN(shard_, reports::NewShard(options_.shard));
+      if (options_.outputs.json.empty())
+        return base::UsageError("--shard needs --json FILE, for `stopgap merge`");
     }
+    if (scratch_.name().empty()) return NoDirectory();
+    ASSIGN_OR_RETURN(project_, Project::Prepare(std::move(file), options_, scratch_.name()));
+    ASSIGN_OR_RETURN(pool_, PoolOptionsFor(options_, project_));
+    return absl::OkStatus();
   }
-  if (options.extension != nullptr) options.extension->Amend(environment, campaign, result);
+
+  Project& project() { return project_; }
+  const std::optional<reports::Shard>& shard() const { return shard_; }
+
+  // Executes the reference runs, and returns the result of `body`. If they fail because of invalid
+  // input or an interruption, prints that and returns a result without checks.
+  absl::StatusOr<Result> Test(const config::Workload& workload, Body body) {
+    const base::TempDirectory directory;
+    if (directory.name().empty()) return NoDirectory();
+    const auto& entries = workload.campaign.env();
+    const Environment environment({entries.begin(), entries.end()});
+    SearchOptions settings = SearchOptionsFor(workload.campaign, environment);
+    settings.pool.directory = directory.name();
+    const Search* running = nullptr;
+    settings.pool.on_progress = [&running] { ShowProgress(*running); };
+    Search search(std::move(settings));
+    running = &search;
+    const absl::Status status =
+        search.was_interrupted() ? absl::CancelledError("interrupted") : search.Begin();
+    ClearProgress();
+    Result untested = reports::NewResult("stopgap try");
+    untested.set_workload(workload.campaign.name());
+    if (absl::IsCancelled(status)) {
+      untested.set_verdict("undecided");
+      untested.set_headline("interrupted; nothing was checked");
+      untested.mutable_campaign()->set_interrupted(true);
+      base::Warn(untested.headline());
+      return untested;
+    }
+    for (const auto& skipped : search.opened().skipped()) {
+      if (skipped.unusable() && status.ok()) continue;  // The report lists it.
+      base::Warn(absl::StrCat("skipped ", skipped.file(), ": ", skipped.reason()));
+    }
+    if (!status.ok()) {
+      const std::string message =
+          WithSecretsOf(search, environment).Redact(std::string(status.message()));
+      // Not Warn: the message may include several lines of the controller's output.
+      std::fprintf(stderr, "stopgap: %s\n",
+                   project_.file().Locate(workload.entry, message).c_str());
+      untested.set_headline(message.substr(0, message.find('\n')));
+      if (!search.is_inconclusive()) return untested;
+    } else {
+      for (const std::string& limit : search.opened().limits()) base::Warn(limit);
+    }
+    return body(search, environment);
+  }
+
+  // Returns the redacted result of a search, not yet concluded.
+  Result Collect(Search& search, const Environment& environment,
+                 const std::vector<std::string>& schedules) const {
+    const Environment redactor = WithSecretsOf(search, environment);
+    Result result =
+        ResultOf(search, schedules, InputFile(project_.file(), search.campaign()), redactor);
+    redactor.RedactFields(result);
+    result.set_workload(search.campaign().name());
+    if (shard_) DescribeShard(search, environment, *result.mutable_shard() = *shard_);
+    return result;
+  }
+
+ private:
+  static absl::Status NoDirectory() {
+    return base::UsageError("cannot create a directory in /dev/shm or /tmp");
+  }
+
+  SearchOptions SearchOptionsFor(const config::Campaign& campaign,
+                                 const Environment& environment) const {
+    SearchOptions settings = {.pool = pool_, .known = project_.Known(environment)};
+    *settings.pool.open.mutable_campaign() = campaign;
+    settings.pool.open.mutable_environment()->insert(environment.variables().begin(),
+                                                     environment.variables().end());
+    if (shard_) settings.shard = {shard_->number(), shard_->count()};
+    settings.is_out_of_time = [start = std::chrono::steady_clock::now(),
+                               budget = options_.time_budget] {
+      return absl::FromChrono(std::chrono::steady_clock::now() - start) >= budget;
+    };
+    return settings;
+  }
+
+  const TryOptions& options_;
+  const base::TempDirectory scratch_;
+  std::optional<reports::Shard> shard_;
+  Project project_;
+  WorkerPoolOptions pool_;
+};
+
+// Concludes a workload's result, saves its schedules and prints its report.
+void Publish(const std::string& schedule_dir, Result& result) {
+  Conclude(result);
+  SaveFindings(schedule_dir, result);
   reports::Print(reports::RenderTerminal(result));
-  if (options.shard.empty()) reports::PrintAnnotations(result);
-  AddTimingFigures(campaign.pool(), result);
-  int code = result.incomplete().empty() && result.inconclusive().empty() ? base::kExitOk
-                                                                          : base::kExitIncomplete;
-  if (!result.causes().empty() && !campaign.was_interrupted()) code = base::kExitFailed;
-  return base::FinalExitCode(code, reports::WriteOutputs(options.outputs, result));
+  if (!result.has_shard()) reports::PrintAnnotations(result);
 }
 
-// Starts a campaign and, if the reference run succeeds, returns the result of `body`.
-absl::StatusOr<int> WithCampaign(const TryOptions& options, const Environment& environment,
-                                 absl::FunctionRef<absl::StatusOr<int>(Search&)> body) {
-  const base::TempDirectory directory;
-  if (directory.name().empty())
-    return base::UsageError("cannot create a directory in /dev/shm or /tmp");
-  SearchOptions settings = SearchOptionsFor(options, environment);
-  RETURN_IF_ERROR(SetShardAndBudget(options, settings));
-  settings.pool.directory = directory.name();
-  settings.pool.interrupted = base::InstallInterruptHandler();
-  const Search* running = nullptr;
-  settings.pool.on_progress = [&running] { ShowProgress(*running); };
-  Search campaign(std::move(settings));
-  running = &campaign;
-  const absl::Status status = campaign.Begin();
-  ClearProgress();
-  if (absl::IsCancelled(status)) {
-    base::Warn("interrupted during the reference run; nothing was checked");
-    return base::kExitIncomplete;
+// Prints the summary of several published workloads, writes the files and returns the exit code.
+int Finish(const std::vector<Result>& results, const reports::OutputFiles& outputs,
+           const std::vector<reports::KnownReport>& gone = {},
+           const std::optional<reports::Shard>& shard = std::nullopt) {
+  const int code = ExitCodeOf(results);
+  if (results.size() == 1) {
+    return base::FinalExitCode(
+        code, results[0].checks().empty() || reports::WriteOutputs(outputs, results[0]));
   }
-  for (const auto& skipped : campaign.opened().skipped()) {
-    if (skipped.unusable() && status.ok()) continue;  // The report lists it.
-    base::Warn(absl::StrCat("skipped ", skipped.file(), ": ", skipped.reason()));
+  Result all = CombineWorkloads(results, gone);
+  reports::Print(SummaryText(results, all));
+  if (shard) {
+    (*all.mutable_shard() = *shard).set_interrupted(all.campaign().interrupted());
+    all.mutable_workloads()->Assign(results.begin(), results.end());
   }
-  if (!status.ok()) {
-    std::string message =
-        WithSecretsOf(campaign, environment).Redact(std::string(status.message()));
-    if (options.extension != nullptr) message = options.extension->Locate(message);
-    // Not Warn: the message may include several lines of the controller's output.
-    std::fprintf(stderr, "stopgap: %s\n", message.c_str());
-    return campaign.is_inconclusive() ? Report(options, environment, campaign, {})
-                                      : base::kExitUsage;
-  }
-  for (const std::string& limit : campaign.opened().limits()) base::Warn(limit);
-  return body(campaign);
+  return base::FinalExitCode(code, reports::WriteOutputs(outputs, all));
 }
 
 }  // namespace
 
-absl::StatusOr<int> RunTry(TryOptions options) {
-  ExpandExample(options);
-  RETURN_IF_ERROR(reports::CheckOutputs(options.outputs, {options.table}));
+absl::StatusOr<int> RunTry(const TryOptions& options) {
   if (!options.table.empty()) RETURN_IF_ERROR(base::CheckWritableFile(options.table));
   RETURN_IF_ERROR(base::CheckWritableDirectory(options.schedule_dir));
-  const Environment environment(options.environment);
-  return WithCampaign(options, environment, [&](Search& campaign) -> absl::StatusOr<int> {
-    campaign.Explore();
+  ASSIGN_OR_RETURN(config::File file, LoadFile(options));
+  const bool can_accept = !file.name.empty() && options.example.empty();
+  if (!can_accept && !options.accept.empty())
+    return base::UsageError("--accept needs a project file; pass --config");
+  Tester tester(options);
+  RETURN_IF_ERROR(tester.Prepare(std::move(file)));
+  Project& project = tester.project();
+  const bool is_single = project.workloads().size() == 1;
+  bool has_tables = true;
+
+  const auto explore = [&](Search& search, const Environment& environment) {
+    std::vector<std::string> schedules;
+    if (search.has_begun()) search.Explore();
     ClearProgress();
-    const int code =
-        Report(options, environment, campaign, SaveSchedules(options, environment, campaign));
-    return base::FinalExitCode(
-        code, options.table.empty() ||
-                  reports::WriteOrWarn(options.table, environment.Redact(WriteTable(campaign))));
-  });
+    for (const Cause& cause : search.causes())
+      schedules.push_back(ScheduleOf(search, cause, environment));
+    Result result = tester.Collect(search, environment, schedules);
+    project.ReportKnown(search, environment, result);
+    if (is_single) {
+      for (const reports::KnownReport& gone : project.Gone({result})) *result.add_known() = gone;
+    }
+    Publish(options.schedule_dir, result);
+    if (std::filesystem::path table = options.table; !table.empty() && search.has_begun()) {
+      if (!is_single) table.replace_extension(result.workload() + table.extension().string());
+      has_tables &= reports::WriteOrWarn(table, environment.Redact(WriteTable(search)));
+    }
+    return result;
+  };
+  std::vector<Result> results;
+  for (const config::Workload& workload : project.workloads()) {
+    if (!is_single) reports::Print(WorkloadHeading(workload.campaign.name(), results.empty()));
+    std::fflush(stdout);
+    ASSIGN_OR_RETURN(Result result, tester.Test(workload, explore));
+    results.push_back(std::move(result));
+  }
+  const int code = Finish(results, options.outputs, project.Gone(results), tester.shard());
+  if (can_accept) RETURN_IF_ERROR(project.Accept(options.accept));
+  return base::FinalExitCode(code, has_tables);
 }
 
-absl::StatusOr<int> ReplayTry(TryOptions options, engine::Path path) {
-  ExpandExample(options);
-  const Environment environment(options.environment);
-  for (engine::PathEntry& entry : path.entries) {
-    entry.step = environment.Expand(entry.step);
-    entry.crash_point.label = environment.Expand(entry.crash_point.label);
-  }
-  return WithCampaign(options, environment, [&](Search& campaign) -> absl::StatusOr<int> {
-    const absl::Status replayed = campaign.Replay(path);
-    ClearProgress();
-    if (!replayed.ok()) {
-      return absl::Status(replayed.code(), environment.Redact(std::string(replayed.message())));
+bool IsTrySchedule(const engine::Schedule& schedule) { return schedule.design == kTryDesign; }
+
+absl::StatusOr<int> ReplayTry(const engine::ScheduleFile& file, const TryOptions& options,
+                              std::optional<uint32_t> pause_at) {
+  if (file.schedule.path.entries.empty()) return base::UsageError(file.file, ": has no steps");
+  ASSIGN_OR_RETURN(config::File settings,
+                   config::ParseSettings(file.schedule.options, file.file, file.option_lines));
+  settings.campaign.clear_known();
+  Tester tester(options);
+  RETURN_IF_ERROR(tester.Prepare(std::move(settings)));
+  std::optional<int> code;
+
+  const auto replay = [&](Search& search,
+                          const Environment& environment) -> absl::StatusOr<Result> {
+    engine::Path path = file.schedule.path;
+    for (engine::PathEntry& entry : path.entries) {
+      entry.step = environment.Expand(entry.step);
+      entry.crash_point.label = environment.Expand(entry.crash_point.label);
     }
-    if (!campaign.results().empty()) {
-      const RunResult& run = campaign.results().back();
-      engine::Timeline timeline = TimelineOf(run, campaign.snapshots());
-      const Environment redactor = WithSecretsOf(campaign, environment);
+    const absl::Status replayed = search.has_begun() ? search.Replay(path) : absl::OkStatus();
+    ClearProgress();
+    if (!replayed.ok())
+      return absl::Status(replayed.code(), environment.Redact(std::string(replayed.message())));
+    if (!search.results().empty()) {
+      const RunResult& run = search.results().back();
+      engine::Timeline timeline = TimelineOf(run, search.snapshots());
+      const Environment redactor = WithSecretsOf(search, environment);
       redactor.RedactFields(timeline);
       reports::Print(reports::TimelineText(timeline));
       for (const std::string& line : LastOutput(run))
         std::printf("     | %s\n", redactor.Redact(line).c_str());
       std::puts("");
     }
-    const int code = Report(options, environment, campaign, {});
-    if (options.pause_at) RETURN_IF_ERROR(PauseAt(*options.pause_at, environment, campaign));
-    return code;
-  });
+    Result result = tester.Collect(search, environment, /*schedules=*/{});
+    Publish(options.schedule_dir, result);
+    code = Finish({result}, options.outputs);  // Before a pause, which lasts until Ctrl-C.
+    if (pause_at && search.has_begun()) RETURN_IF_ERROR(PauseAt(*pause_at, environment, search));
+    return result;
+  };
+  ASSIGN_OR_RETURN(const Result result, tester.Test(tester.project().workloads()[0], replay));
+  return code.value_or(ExitCodeOf({result}));
+}
+
+int FinishMerged(const reports::MergeOptions& options, Result merged) {
+  std::vector<Result> results(merged.workloads().begin(), merged.workloads().end());
+  if (results.empty()) results.push_back(std::move(merged));
+  for (Result& result : results) {
+    if (results.size() > 1)
+      reports::Print(WorkloadHeading(result.workload(), &result == &results[0]));
+    RegroupFindings(result);
+    Publish(options.schedule_dir, result);
+  }
+  return Finish(results, options.outputs);
 }
 
 }  // namespace try_

@@ -1,24 +1,33 @@
-// `stopgap try`: crash-tests a user's controller against a real API server.
+// `stopgap try`: crash-tests a user's controller against a real API server. Each function prints
+// the report, writes the requested files and returns the exit code (see docs/try/guide.md).
 
 #ifndef TRY_TRY_H_
 #define TRY_TRY_H_
 
+#include <optional>
+
 #include "absl/status/statusor.h"
-#include "engine/path.h"
+#include "engine/schedule.h"
+#include "reports/result.pb.h"
 #include "try/options.h"
 
 namespace try_ {
 
-// The `design` field of the schedules that `try` saves. The ./stopgap launcher also matches it.
-inline constexpr char kTryDesign[] = "live";
+// Builds the operator and tests the selected workloads. Errors: InvalidArgument for an invalid
+// file, a failed build or unusable paths.
+absl::StatusOr<int> RunTry(const TryOptions& options);
 
-// Runs a fault-injection campaign, prints the report, writes the requested files and returns the
-// exit code (see docs/try/guide.md). Returns an error for unusable paths.
-absl::StatusOr<int> RunTry(TryOptions options);
+// Returns whether `try` saved the schedule.
+bool IsTrySchedule(const engine::Schedule& schedule);
 
-// As RunTry, but injects only the faults in `path` and prints the timeline. Returns an error if the
-// controller diverges from `path`.
-absl::StatusOr<int> ReplayTry(TryOptions options, engine::Path path);
+// Tests the campaign in `file` with only its faults, and prints the timeline. Known findings do not
+// apply. With `pause_at`, then serves the cluster as it was after that step. Of `options`, only
+// `allow_host_network` and `outputs` are used. Errors: as above, or if the controller diverges.
+absl::StatusOr<int> ReplayTry(const engine::ScheduleFile& file, const TryOptions& options,
+                              std::optional<uint32_t> pause_at);
+
+// Concludes the result of reports::MergeShards, and saves its schedules.
+int FinishMerged(const reports::MergeOptions& options, reports::Result merged);
 
 }  // namespace try_
 

@@ -31,30 +31,30 @@ NIGHTLY = sys.argv[1:] == ["--nightly"]
 PRESUBMIT = ("retried-create", "stale-start", "exists-is-enough", "noted-too-early",
              "missed-events")
 
-CHANGED = ["--then-apply", "task-changed.yaml"]
-DELETED = ["--then-delete", "Task/default/backup"]
+CHANGED = {"steps": [{"apply": "task-changed.yaml"}]}
+DELETED = {"steps": [{"delete": "Task/default/backup"}]}
 CRASH = "crashes after"
 
-# Controller, workload flags, expected bug title and the fault that exposes it.
+# Controller, settings, expected bug title and the fault that exposes it.
 IN_GO = (
-    ("random-name", [], "Extra Job default/backup-*", CRASH),
-    ("forgotten-error", [], "Missing ConfigMap default/backup", "the request"),
-    ("retried-create", [], "Extra Job default/backup-*", "the response to"),
-    ("stale-cache", [], "Task default/backup: status.phase differs", "are delayed"),
-    ("stale-start", ["--env=KUBE_FEATURE_WatchListClient=false"], "Extra Job default/backup-*",
-     "restarts with stale state"),
+    ("random-name", {}, "Extra Job default/backup-*", CRASH),
+    ("forgotten-error", {}, "Missing ConfigMap default/backup", "the request"),
+    ("retried-create", {}, "Extra Job default/backup-*", "the response to"),
+    ("stale-cache", {}, "Task default/backup: status.phase differs", "are delayed"),
+    ("stale-start", {"env": ["KUBE_FEATURE_WatchListClient=false"]},
+     "Extra Job default/backup-*", "restarts with stale state"),
     ("exists-is-enough", CHANGED, "ConfigMap default/backup: data.command differs",
      "while the controller is down"),
     ("unreported", CHANGED, "Task default/backup: status", CRASH),
     ("early-release", DELETED, "Extra ConfigMap scripts/backup", CRASH),
-    ("noted-too-early", [], "sh -c save --all", CRASH),
-    ("left-to-others", [], "Task default/backup: status.phase differs", "; then "),
+    ("noted-too-early", {}, "sh -c save --all", CRASH),
+    ("left-to-others", {}, "Task default/backup: status.phase differs", "; then "),
 )
 # The same, plus the command and the environment variable that enables the bug.
 OTHERS = (
     ("left-behind", DELETED, "Extra ConfigMap scripts/backup", CRASH,
      ["/usr/bin/python3", "left_behind.py"], "NO_FINALIZER"),
-    ("missed-events", [], "Task default/backup: status", "watch on Job is disconnected",
+    ("missed-events", {}, "Task default/backup: status", "watch on Job is disconnected",
      ["/usr/bin/node", "missed_events.js"], "LISTS_ONCE"),
 )
 
@@ -66,7 +66,8 @@ def try_controller(command, workload, **variables):
         report = os.path.join(directory, "report.json")
         run = subprocess.run(
             [STOPGAP, "try", "--crds", "crds.yaml", "--apply", "scripts.yaml",
-             "--apply", "task.yaml", *workload, *[f"--env={name}" for name in variables],
+             "--apply", "task.yaml", *[f"--env={name}" for name in variables],
+             try_setup.write_config(directory, workload),
              "--schedule-dir", directory, "--json", report, "--", *command],
             cwd=EXAMPLES, env=environment, text=True, check=False,
             stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
@@ -94,14 +95,14 @@ class ExamplesTest(unittest.TestCase):
 class ClusterFaultTest(unittest.TestCase):
     def test_recovers_from_a_failed_pod(self):
         code, _, output = try_controller([CONTROLLERS, "random-name"],
-                                         ["--cluster-fault=pod-fails", "--cluster-fault=busy"])
+                                         {"cluster-fault": ["pod-fails", "busy"]})
         self.assertEqual(code, 0, output)
         self.assertIn("changes the end state: Job default/backup status.failed is 1", output)
         self.assertIn("1 busy cluster", output)
 
     def test_recreating_a_lost_job_is_a_bug(self):
         code, report, output = try_controller([CONTROLLERS, "random-name"],
-                                              ["--cluster-fault", "job-lost"])
+                                              {"cluster-fault": ["job-lost"]})
         self.assertEqual(code, 1, output)
         self.assertEqual([bug["title"] for bug in report["causes"]],
                          ["Extra Job default/backup"])
@@ -111,24 +112,25 @@ class InconclusiveTest(unittest.TestCase):
     def test_expectations_apply_before_a_final_deletion(self):
         code, report, output = try_controller(
             [CONTROLLERS, "early-release"],
-            [*DELETED, "--expect=Task: object.metadata.name == 'backup'", "--expect=Job: true",
-             "--expect=objects.all(o, o.kind != 'Task')"])
+            {**DELETED, "expect": ["Task: object.metadata.name == 'backup'", "Job: true",
+                                   "objects.all(o, o.kind != 'Task')"]})
         self.assertEqual(code, 3, output)
         self.assertEqual(report["inconclusive"],
-                         ["--expect 'Job: true' does not hold: there is no Job",
-                          "--expect 'objects.all(o, o.kind != 'Task')' does not hold"])
+                         ["expect 'Job: true' does not hold: there is no Job",
+                          "expect 'objects.all(o, o.kind != 'Task')' does not hold"])
 
     def test_random_binary_state_cannot_be_compared(self):
-        stub = """--pod-stub=(printf '\\0'; head -c 9 /dev/urandom) >"$STUB_DIR/state.db" """
-        for flags, expected in (([], 3), (["--ignore=external:pod/state.db"], 0)):
-            code, _, output = try_controller([CONTROLLERS, "random-name"],
-                                             [stub, "--focus=Job: oldObject == null", *flags])
+        stub = """(printf '\\0'; head -c 9 /dev/urandom) >"$STUB_DIR/state.db" """
+        for ignore, expected in (([], 3), (["external:pod/state.db"], 0)):
+            code, _, output = try_controller(
+                [CONTROLLERS, "random-name"],
+                {"pod-stub": stub, "focus": ["Job: oldObject == null"], "ignore": ignore})
             self.assertEqual(code, expected, output)
-            self.assertEqual("binary file pod/state.db differs" in output, not flags, output)
+            self.assertEqual("binary file pod/state.db differs" in output, not ignore, output)
 
     def test_fatal_panic_differs_from_invalid_input(self):
         for line, expected in (("panic: nil map", (3, "inconclusive")), ("usage", (2, None))):
-            code, report, output = try_controller(["sh", "-c", f"echo {line}; exit 2"], [])
+            code, report, output = try_controller(["sh", "-c", f"echo {line}; exit 2"], {})
             self.assertEqual((code, report.get("verdict")), expected, output)
 
 

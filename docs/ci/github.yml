@@ -1,5 +1,7 @@
 # Crash-tests the controller of this repository in each pull request.
 #
+# It builds and tests what stopgap.yaml describes; `stopgap init` writes that file. If it has
+# `install`, the job also needs kustomize or Helm on PATH.
 # Replace OWNER with the owner of the repository that publishes Stopgap's releases.
 name: crash-test
 on: pull_request
@@ -15,14 +17,11 @@ jobs:
       - uses: actions/setup-go@v5  # Caches Go build outputs.
         with:
           go-version-file: go.mod
-      - run: go build -o bin/manager ./cmd
       - uses: OWNER/stopgap@v0.1.0
       - run: >
           stopgap try
-          --crds config/crd/bases --apply config/samples --env ENABLE_WEBHOOKS=false
-          --then-apply test/changed.yaml --then-delete Example/default/example-sample
           --json crash-test.json --sarif crash-test.sarif --html crash-test.html
-          --summary "$GITHUB_STEP_SUMMARY" -- bin/manager
+          --summary "$GITHUB_STEP_SUMMARY"
       - uses: github/codeql-action/upload-sarif@v3
         if: always()
         with:

@@ -1,6 +1,8 @@
 # Crash-tests the controller of this repository in each merge request.
 #
-# Set the project variable STOPGAP_ARCHIVE to the URL of an archive from `./stopgap package`.
+# It builds and tests what stopgap.yaml describes; `stopgap init` writes that file. If it has
+# `install`, the job also needs kustomize or Helm on PATH.
+# Set the project variable STOPGAP_ARCHIVE to the URL of an archive from `tools/package`.
 crash-test:
   image: golang:1.26
   timeout: 15 minutes
@@ -13,17 +15,13 @@ crash-test:
     paths:
       - .cache/go
   script:
-    - go build -o bin/manager ./cmd
     - mkdir /opt/stopgap
     - curl --fail --location "$STOPGAP_ARCHIVE" | tar -xz --strip-components=1 -C /opt/stopgap
     # Unprivileged containers cannot isolate the network. On a runner that can reach real clusters
     # or cloud services, allow user namespaces instead of passing --allow-host-network.
     - >-
-      /opt/stopgap/stopgap try
-      --crds config/crd/bases --apply config/samples
-      --env ENABLE_WEBHOOKS=false --allow-host-network
-      --then-apply test/changed.yaml --then-delete Example/default/example-sample
-      --json crash-test.json --junit crash-test.xml --html crash-test.html -- bin/manager
+      /opt/stopgap/stopgap try --allow-host-network
+      --json crash-test.json --junit crash-test.xml --html crash-test.html
   artifacts:
     when: always
     reports:

@@ -55,17 +55,18 @@ absl::Status Cluster::Control(const protocol::ControlRequest& action) {
 absl::Status Cluster::Open() {
   protocol::Request request;
   protocol::OpenRequest& open = *request.mutable_open();
+  try_::config::Campaign& campaign = *open.mutable_campaign();
   const std::string config = installation_.source + "/operator/config/";
-  open.add_crds(config + "crd/crds.yaml");
-  open.add_apply(config + "rbac/rbac.yaml");
-  open.add_apply(config + "webhook/webhooks.yaml");
-  open.set_service_account("ptah-system/ptah-operator");
+  campaign.add_crds(config + "crd/crds.yaml");
+  campaign.add_apply(config + "rbac/rbac.yaml");
+  campaign.add_apply(config + "webhook/webhooks.yaml");
+  campaign.set_service_account("ptah-system/ptah-operator");
   open.set_assets(installation_.assets);
   open.set_clock(installation_.clock);
   const std::string database = ShellWord(installation_.source + "/operator/example/database");
-  open.set_dependency(
+  campaign.set_dependency(
       absl::StrCat("exec ", database, " serve ", ShellWord(installation_.ptah + "/database")));
-  open.set_dependency_dump(database + " sql --command SELECT");  // Succeeds once it is ready.
+  campaign.set_dependency_dump(database + " sql --command SELECT");  // Succeeds once it is ready.
   RETURN_IF_ERROR(Exchange(request).status());
   return Control({});
 }

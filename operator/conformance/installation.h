@@ -13,7 +13,7 @@ struct Installation {
   std::string clock;
   std::string assets;     // The directory of kube-apiserver.
   std::string source;     // The source tree, with operator/config and operator/example.
-  std::string ptah;       // The directory that `operator/example/example.py build` fills.
+  std::string ptah;       // The directory that operator/example/example.py fills.
   std::string temporary;  // An empty directory for this replay.
 };
 

@@ -41,7 +41,7 @@ def run_steps(directory, clock, manager, runner):
     writes = []
     try_setup.prepare(clock)
     subprocess.run([example.TREE / "tools/install", "kubectl"], check=True)
-    options = example.try_options(runner, directory)
+    settings = example.campaign(manager, runner, directory)
     command = [sys.executable, "-B", example.HERE / "acceptance_steps.py",
                example.TREE / ".stopgap/kubectl/bin/kubectl", directory / "seen",
                *example.manager_command(manager)]
@@ -49,12 +49,12 @@ def run_steps(directory, clock, manager, runner):
                           stdin=subprocess.PIPE, stdout=subprocess.PIPE) as sandbox:
         opened = ask(sandbox, {"open": {
             "assets": os.environ.get("KUBEBUILDER_ASSETS", os.environ["STOPGAP_KUBERNETES"]),
-            "clock": clock, "crds": options["crds"], "invariants": options["invariant"],
-            "apply": [example.CONFIG / "rbac", example.CONFIG / "webhook",
-                      example.HERE / "namespace.yaml"],
-            "dependency": f"echo ~ >{directory}/home; {options['dependency'][0]}",
-            "horizon_ms": 120_000,
-            "dependency_dump": options["dependency-dump"][0], "pod_stub": options["pod-stub"][0],
+            "clock": clock, "campaign": {
+                "crds": settings["crds"], "invariant": settings["invariant"], "horizon": "2m",
+                "apply": [example.CONFIG / "rbac", example.CONFIG / "webhook",
+                          example.HERE / "namespace.yaml"],
+                "dependency": f"echo ~ >{directory}/home; {settings['dependency']}",
+                "dependency_dump": settings["dependency-dump"], "pod_stub": settings["pod-stub"]},
         }}, "opened", writes)
         ended = ask(sandbox, {"run": {"snapshot": opened["snapshot"], "command": command,
                                       "timeout_ms": 600_000}}, "ended", writes)

@@ -1,4 +1,8 @@
-# The example's checks, as options of `stopgap try`.
+# The example's settings for `stopgap try`. example.py adds the commands and manifests.
+
+horizon: 6m  # Longer than the Leases and the Jobs' TTL.
+timeout: 15m
+cluster-fault: [jobs-pruned]
 
 invariant:
   # Never both: an Apply's claim and the record of its outcome.

@@ -1,15 +1,10 @@
 #!/usr/bin/python3
-"""Crash-tests the Ptah operator on PostgreSQL. `./stopgap try --example ptah` runs this script.
-
-    example.py ptah|ptah-exchanged [OPTIONS OF TRY]
-    example.py build
-
-It builds the manager and the runner, and calls `stopgap try` with public options only. `build` only
-puts the programs and a database into .stopgap/ptah, for `./stopgap replay --live`.
+"""Builds the Ptah operator and a PostgreSQL database into .stopgap/ptah, and writes the project
+files of `./stopgap try --example ptah` and `ptah-exchanged` there. `./stopgap replay --live` uses
+the same programs.
 """
 
 import fcntl
-import os
 import pathlib
 import shlex
 import shutil
@@ -49,7 +44,7 @@ def install(state, *programs):
 
 
 def database_commands(runner, state):
-    """Returns the options for PostgreSQL and the Pods. Creates a database in directory `state`."""
+    """Returns the settings for PostgreSQL and the Pods. Creates a database in directory `state`."""
     template = create_database(state)
     database, pod, template, runner = (
         shlex.quote(str(path)) for path in (HERE / "database", HERE / "pod", template, runner))
@@ -70,23 +65,18 @@ def write_webhooks(file):
     return file
 
 
-def try_options(runner, state):
-    """Returns the values of each option of `stopgap try`. Writes files to directory `state`."""
+def campaign(manager, runner, state):
+    """Returns the contents of a project file. Writes files to directory `state`."""
     return {
-        "crds": [CONFIG / "crd/crds.yaml"],
-        "apply": [CONFIG / "rbac/rbac.yaml", write_webhooks(state / "webhooks.yaml"),
-                  HERE / "namespace.yaml", HERE / "resources.yaml"],
-        "then-apply": [HERE / "approvals.yaml"],
-        "horizon": ["6m"],  # Longer than the Leases and the Jobs' TTL.
-        "timeout": ["15m"],
-        "cluster-fault": ["jobs-pruned"],
-        **{name: [command] for name, command in database_commands(runner, state).items()},
+        "build": f"{shlex.quote(str(TREE / 'tools/component'))} ptah >/dev/null",
+        "processes": [{"command": manager_command(manager)}],
+        "crds": [str(CONFIG / "crd/crds.yaml")],
+        "apply": [str(CONFIG / "rbac/rbac.yaml"), str(write_webhooks(state / "webhooks.yaml")),
+                  str(HERE / "namespace.yaml"), str(HERE / "resources.yaml")],
+        "steps": [{"apply": str(HERE / "approvals.yaml")}],
+        **database_commands(runner, state),
         **yaml.safe_load((HERE / "checks.yaml").read_text()),
     }
-
-
-def as_arguments(options):
-    return [f"--{name}={value}" for name, values in options.items() for value in values]
 
 
 def build(state, *programs):
@@ -101,7 +91,7 @@ def build(state, *programs):
 
 
 def main():
-    if sys.argv[1:2] not in (["ptah"], ["ptah-exchanged"], ["build"]) or "--" in sys.argv:
+    if sys.argv[1:]:
         print(__doc__, file=sys.stderr)
         return 2
     state = TREE / ".stopgap/ptah"
@@ -109,23 +99,16 @@ def main():
     try:
         with open(state / "lock", "w", encoding="utf-8") as lock:
             fcntl.flock(lock, fcntl.LOCK_EX)
-            if sys.argv[1] == "build":
-                install(state, *build(state, "manager/ptah-manager", "runner/ptah-runner",
-                                      "manager/ptah-manager-exchanged"))
-                return 0
-            manager, runner = build(
-                state, sys.argv[1].replace("ptah", "manager/ptah-manager"), "runner/ptah-runner")
-            options = try_options(runner, state)
+            runner, *managers = build(state, "runner/ptah-runner", "manager/ptah-manager",
+                                      "manager/ptah-manager-exchanged")
+            install(state, runner, *managers)
+            for name, manager in zip(("ptah", "ptah-exchanged"), managers, strict=True):
+                text = yaml.safe_dump(campaign(manager, runner, state), sort_keys=False)
+                (state / f"{name}.yaml").write_text(text)
     except subprocess.CalledProcessError:
         print("stopgap: could not set up the example", file=sys.stderr)
         return 2
-    for name in ("--focus", "--horizon", "--timeout"):  # The user's value replaces the example's.
-        if any(word.split("=")[0] == name for word in sys.argv):
-            del options[name[2:]]
-    arguments = as_arguments(options)
-    launcher = TREE / "stopgap"
-    return os.execv(
-        launcher, [launcher, "try", *arguments, *sys.argv[2:], "--", *manager_command(manager)])
+    return 0
 
 
 if __name__ == "__main__":

@@ -39,11 +39,11 @@ TEST(TerminalTest, SummarizesALongListOfMaskedFields) {
     MaskedField* masked = result.add_masked_fields();
     masked->set_object(absl::StrCat(i < 100 ? "Job" : "Pod", " default/a"));
     masked->set_field(absl::StrCat("field", i));
-    masked->set_reason(i == 0 ? "--ignore" : "generated");
+    masked->set_reason(i == 0 ? "ignore" : "generated");
   }
   EXPECT_EQ(
       RenderTerminal(result),
-      "masked: Job default/a field0 (--ignore)\n"
+      "masked: Job default/a field0 (ignore)\n"
       "masked: 139 fields (generated): 99 in Job, 40 in Pod; --json and --html list them all\n"
       "\nverdict: \n");
   for (const std::string& whole : {ToJson(result), RenderHtml(result)}) {
@@ -165,8 +165,8 @@ TEST(JsonTest, GateReportRoundTrips) {
   GateReport report;
   AddViolation("no-spin", "a.cc:1", 1, *report.add_scenarios());
   GatherCauses(report);
-  EXPECT_EQ(ParseGateReport(ToJson(ResultOf(report))).value().DebugString(), report.DebugString());
-  EXPECT_FALSE(ParseGateReport(ToJson(NewResult("stopgap try"))).ok());
+  const Result result = ResultOf(report);
+  EXPECT_EQ(ParseResult(ToJson(result)).value().DebugString(), result.DebugString());
 }
 
 }  // namespace

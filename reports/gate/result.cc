@@ -115,11 +115,6 @@ Result ResultOf(const GateReport& report) {
   for (const AdmittedWindowReport& window : report.admitted()) {
     result.add_notes(absl::StrCat("admitted window ", window.name(), ": ", window.text()));
   }
-  for (const std::string& shard : report.missing_shards()) {
-    const std::string name = absl::StrCat("shard ", shard);
-    AddCheck(kGateGroup, name, "incomplete", result).set_message("its report is missing");
-    result.add_incomplete(name);
-  }
   AddFigure("scenarios", static_cast<uint64_t>(report.scenarios_size()), result);
   AddFigure("stops tried", stops, result);
   AddFigure("write faults", write_faults, result);

@@ -91,9 +91,6 @@ std::string GateVerdict(const GateReport& report) {
                     report.interrupted() ? " not explored because the run was interrupted"
                                          : " could not be run");
   }
-  if (!report.missing_shards().empty()) {
-    absl::StrAppend(&line, "; missing shards: ", absl::StrJoin(report.missing_shards(), ", "));
-  }
   if (limited > 0) {
     absl::StrAppend(&line, "; ", limited, of_all, " only partly checked because of ",
                     report.quick() ? "--quick" : "a limit");

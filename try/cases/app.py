@@ -1,4 +1,4 @@
-"""An application for --app-stub. Its state is the files in $STUB_DIR.
+"""An application for app-stub. Its state is the files in $STUB_DIR.
 
 Port 3000 speaks HTTP. POST /folders adds a folder and GET lists them; PUT /NAME replaces a file;
 other calls change nothing. Port 6379 greets its client, adds each line but "LIST" to the members of

@@ -53,7 +53,8 @@ def run_case(case, command, directory):
     result = directory / f"{case.name}.json"
     result.unlink(missing_ok=True)
     run = subprocess.run(
-        [*command, "--json", result, "--schedule-dir", directory / case.name, *case.arguments],
+        [*command, "--json", result, "--schedule-dir", directory / case.name,
+         try_setup.write_config(directory, *case.settings)],
         cwd=HERE, text=True, check=False, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
         preexec_fn=deny_ptrace if case.deny_ptrace else None)
     (directory / f"{case.name}.txt").write_text(run.stdout, "utf-8")

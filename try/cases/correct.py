@@ -102,7 +102,7 @@ def fine_expiry(app):
 
 @case()
 def records_origin(app):
-    """Records whether it created or adopted its ConfigMap. Passing requires --ignore."""
+    """Records whether it created or adopted its ConfigMap. Passing requires ignore."""
     if "origin" not in memory:
         memory["origin"] = "Adopted" if get("ConfigMap", "settings") else "Created"
     ensure("ConfigMap", "settings")

@@ -1,8 +1,8 @@
-"""The arguments of `stopgap try` for each case, and the expected result.
+"""The settings of `stopgap try` for each case, and the expected result.
 
-Options supply inputs such as the workload, a Role or external state. They must not describe the
+Settings supply inputs such as the workload, a Role or external state. They must not describe the
 bug. The exceptions are two-down, whose availability requirement only a user can state, and the
-cases that test an option.
+cases that test a setting.
 """
 
 import dataclasses
@@ -13,7 +13,7 @@ class Case:
     """One campaign. Patterns are regular expressions, and paths are relative to this directory."""
 
     name: str
-    arguments: tuple
+    settings: tuple  # Dictionaries with the keys of stopgap.yaml.
     finding: str = ""  # Pattern for every bug's title or differences. If empty, the case passes.
     trigger: str = ""  # Pattern for a fault sequence that exposes a bug.
     output: str = ""  # Pattern for the printed report.
@@ -22,118 +22,120 @@ class Case:
 
 PYTHON = "/usr/bin/python3 -SB"
 CURL = "curl -sf --noproxy '*' http://127.0.0.1:18099/"
-CHANGE = ("--then-apply", "objects/changed.yaml")
-DELETE = ("--then-delete", "App/shop/main")
-RECREATE = (*DELETE, "--then-apply", "objects/app.yaml")
+CHANGE = {"steps": [{"apply": "objects/changed.yaml"}]}
+DELETE = {"steps": [{"delete": "App/shop/main"}]}
+RECREATE = {"steps": [{"delete": "App/shop/main"}, {"apply": "objects/app.yaml"}]}
 ONE_POD_DOWN = 'objects.filter(o, o.kind == "Pod" && has(o.metadata.deletionTimestamp)).size() < 2'
 CLAIM_DELETED = "PersistentVolumeClaim shop/data is (deleted needlessly|stuck in deletion)"
 CLAIM_LEAKED = "WARNING.*Extra PersistentVolumeClaim shop/data"  # See oracles/stale_leaks.h.
-PRUNED = ("--cluster-fault=jobs-pruned", "--focus=Job: oldObject == null")
-UNKNOWN = '--allow-outcome=App: object.status.phase == "Unknown"'
+PRUNED = {"cluster-fault": ["jobs-pruned"], "focus": ["Job: oldObject == null"]}
+UNKNOWN = {"allow-outcome": ['App: object.status.phase == "Unknown"']}
 EXTRA_BACKUP = ("Extra ConfigMap shop/backup-", 'crashes after "create ConfigMap shop/backup-')
-APP = ("--app-stub", f"exec {PYTHON} app.py", "--apply", "objects/service.yaml")
+APP = {"app-stub": f"exec {PYTHON} app.py", "apply": ["objects/service.yaml"]}
 
 
 def cloud(ids):
-    return ("--dependency", f"{PYTHON} cloud.py {ids}", "--dependency-dump", CURL,
-            "--dependency-restore", f"{CURL} -X PUT --data-binary @-")
+    return {"dependency": f"{PYTHON} cloud.py {ids}", "dependency-dump": CURL,
+            "dependency-restore": f"{CURL} -X PUT --data-binary @-"}
 
 
-def arguments(controller, *options, variant="faulty"):
-    return ("--crds", "objects/crd.yaml", "--apply", "objects/app.yaml", *options,
-            "--", *PYTHON.split(), "controller.py", controller, variant)
+def campaign(controller, *options, variant="faulty"):
+    return ({"processes": [{"command": [*PYTHON.split(), "controller.py", controller, variant]}],
+             "crds": ["objects/crd.yaml"], "apply": ["objects/app.yaml"]}, *options)
 
 
 def bug(name, finding, trigger, *options, controller=None, **fields):
     """Returns the cases NAME, which must fail, and NAME-fixed, which must pass."""
     controller = controller or name
-    return (Case(name, arguments(controller, *options), finding, trigger, **fields),
-            Case(f"{name}-fixed", arguments(controller, *options, variant="fixed"), **fields))
+    return (Case(name, campaign(controller, *options), finding, trigger, **fields),
+            Case(f"{name}-fixed", campaign(controller, *options, variant="fixed"), **fields))
 
 
 def fine(name):
-    return Case(name, arguments(name))
+    return Case(name, campaign(name))
 
 
 # A campaign takes 10 to 50 s, so the presubmit tests have a sample.
 PRESUBMIT = (
     *bug("password-emptied", "Secret shop/login.*password", 'crashes after "create Secret'),
     *bug("job-twice", "Job shop/step", "App are delayed|stale state"),
-    *bug("cloud-leak", "(?i)external", "crashes", *cloud("sequential")),
+    *bug("cloud-leak", "(?i)external", "crashes", cloud("sequential")),
     *bug("folder-twice", "external.*folders", 'crashes after "POST Service shop/web /folders',
-         *APP, output="(?s)^(?!.*wrote no file)"),
+         APP, output="(?s)^(?!.*wrote no file)"),
     *bug("crash-loop", "crash loop", 'crashes after "create ConfigMap shop/request'),
     *bug("deposed-leader", "ConfigMap shop/main-", "paused"),
     *bug("marks-late", "Job shop/step.*more than once", 'crashes after "create Job',
-         *PRUNED, UNKNOWN, output="focused on 1 of"),
+         PRUNED, UNKNOWN, output="focused on 1 of"),
     fine("fine-version"),
     fine("fine-order"),
 )
 
 NIGHTLY = (
     *bug("rolls-deployment", "Deployment shop/db.*rolled needlessly", "crashes"),
-    *bug("claim-mounted", CLAIM_DELETED, "stale state", *RECREATE, output=CLAIM_LEAKED),
-    *bug("claim-idle", CLAIM_DELETED, "stale state", *RECREATE, output=CLAIM_LEAKED),
+    *bug("claim-mounted", CLAIM_DELETED, "stale state", RECREATE, output=CLAIM_LEAKED),
+    *bug("claim-idle", CLAIM_DELETED, "stale state", RECREATE, output=CLAIM_LEAKED),
     *bug("namespace-stuck", "shop(/main)? is stuck in deletion", "controller is down",
-         "--then-delete", "Namespace/shop"),
+         {"steps": [{"delete": "Namespace/shop"}]}),
     *bug("two-down", "deletionTimestamp.*size", 'crashes after "delete Pod shop/db-0',
-         *CHANGE, "--invariant", ONE_POD_DOWN),
-    *bug("half-scaled", "App shop/main.*status.step", 'crashes after "patch StatefulSet', *CHANGE),
-    *bug("missing-verb", "(?i)update.*configmap", "crashes", "--apply", "objects/role.yaml"),
+         CHANGE, {"invariant": [ONE_POD_DOWN]}),
+    *bug("half-scaled", "App shop/main.*status.step", 'crashes after "patch StatefulSet', CHANGE),
+    *bug("missing-verb", "(?i)update.*configmap", "crashes", {"apply": ["objects/role.yaml"]}),
     *bug("upgrade-renames", "Job shop/(main-)?exit", 'old version.*"create Job shop/exit',
-         "--upgrade-from", f"RELEASE=old {PYTHON} controller.py upgrade-renames"),
+         {"upgrade-from": f"RELEASE=old {PYTHON} controller.py upgrade-renames"}),
     *bug("address-twice", "App shop/another.*status", "crashes",
-         "--then-apply", "objects/another.yaml"),
+         {"steps": [{"apply": "objects/another.yaml"}]}),
     fine("fine-counter"),
     fine("fine-holder"),
     fine("fine-time"),
     fine("fine-history"),
     fine("fine-backoff"),
     *bug("volume-recreated", CLAIM_DELETED, "crashes"),
-    *bug("hidden-by-delete", *EXTRA_BACKUP, *DELETE),
-    *bug("pods-not-rolled", "(StatefulSet|Pod) shop/db", 'crashes after "patch ConfigMap', *CHANGE),
+    *bug("hidden-by-delete", *EXTRA_BACKUP, DELETE),
+    *bug("pods-not-rolled", "(StatefulSet|Pod) shop/db", 'crashes after "patch ConfigMap', CHANGE),
     *bug("copies-diverge", "Secret shop/.*password", 'crashes after "create Secret shop/server'),
     *bug("digest-diverges", "Secret shop/login.*ConfigMap shop/users", "crashes"),
     *bug("version-copied", "ConfigMap shop/reload.*data.source",
-         'crashes after "patch ConfigMap shop/settings', *CHANGE),
+         'crashes after "patch ConfigMap shop/settings', CHANGE),
     *bug("read-error", "Secret shop/login.*password", "reads of Secret"),
     *bug("default-password", "Secret shop/login.*password", 'crashes after "create ServiceAccount'),
-    *bug("random-ids", "(?i)external", "crashes", *cloud("random"), controller="cloud-leak"),
-    *bug("pod-effect", "Job shop/step", "App are delayed|stale state", *cloud("sequential"),
-         "--pod-stub", f"{CURL}ran -X POST -o /dev/null", controller="job-twice"),
-    *bug("folder-retried", "external.*folders", 'response.*"POST Service shop/web /folders', *APP),
-    *bug("joins-twice", "external.*db-0", "crashes after.*external state", *APP,
+    *bug("random-ids", "(?i)external", "crashes", cloud("random"), controller="cloud-leak"),
+    *bug("pod-effect", "Job shop/step", "App are delayed|stale state", cloud("sequential"),
+         {"pod-stub": f"{CURL}ran -X POST -o /dev/null"}, controller="job-twice"),
+    *bug("folder-retried", "external.*folders", 'response.*"POST Service shop/web /folders', APP),
+    *bug("joins-twice", "external.*db-0", "crashes after.*external state", APP,
          output="(?s)^(?!.*heals late)"),
-    *bug("joins-at-start", "external", "crashes after.*external state", *APP,
-         "--apply", "objects/webhook.yaml"),
-    *bug("reload-skipped", "POST Service shop/web /reload was never run", "crashes", *APP,
-         output="--app-stub wrote no file"),
-    Case("call-at-most-once", arguments(
-        "reload-skipped", *APP, "--at-most-once=POST /reload", variant="fixed"),
+    *bug("joins-at-start", "external", "crashes after.*external state", APP,
+         {"apply": ["objects/webhook.yaml"]}),
+    *bug("reload-skipped", "POST Service shop/web /reload was never run", "crashes", APP,
+         output="app-stub wrote no file"),
+    Case("call-at-most-once", campaign(
+        "reload-skipped", APP, {"at-most-once": ["POST /reload"]}, variant="fixed"),
          "POST Service shop/web /reload was run more than once", 'crashes after "POST'),
     *bug("requeue-after", *EXTRA_BACKUP),
-    Case("beyond-horizon", arguments("hourly-timer"),
+    Case("beyond-horizon", campaign("hourly-timer"),
          output="(?s)--horizon 2h.*verdict: .*beyond the horizon"),
-    *bug("hourly-timer", *EXTRA_BACKUP, "--horizon=2h", output="(?s)^(?!.*beyond the horizon)"),
+    *bug("hourly-timer", *EXTRA_BACKUP, {"horizon": "2h"},
+         output="(?s)^(?!.*beyond the horizon)"),
     *bug("slow-start", *EXTRA_BACKUP),
     *bug("heartbeat", *EXTRA_BACKUP),
-    Case("heals-late", arguments("heals-late"),
+    Case("heals-late", campaign("heals-late"),
          output="ConfigMap shop/settings heals late: after 600 s"),
-    Case("heals-late-fixed", arguments("heals-late", variant="fixed"),
+    Case("heals-late-fixed", campaign("heals-late", variant="fixed"),
          output="(?s)^(?!.*heals late)"),
     *bug("configmap-lock", *EXTRA_BACKUP),
-    *bug("real-time", *EXTRA_BACKUP, "--real-horizon=1s", controller="hidden-by-delete",
+    *bug("real-time", *EXTRA_BACKUP, {"real-horizon": "1s"}, controller="hidden-by-delete",
          output="verdict: .*real time", deny_ptrace=True),
     fine("fine-exit"),
     fine("fine-expiry"),
-    Case("outcome-not-allowed", arguments("marks-late", *PRUNED, variant="fixed"),
+    Case("outcome-not-allowed", campaign("marks-late", PRUNED, variant="fixed"),
          "Job shop/step|status.phase"),
-    Case("may-repeat", arguments("marks-late", *PRUNED, "--may-repeat=step")),
-    Case("without-ignore", arguments("records-origin"), "status.origin", "crashes"),
-    Case("with-ignore", arguments("records-origin", "--ignore=App:status.origin")),
-    Case("cronjob", (
-        "--apply", "objects/cronjob.yaml",
-        "--expect=CronJob: has(object.status.lastSuccessfulTime)",
-        "--", "sh", "-c", "exec ../../.stopgap/kubernetes/bin/kube-controller-manager "
-        '--kubeconfig="$KUBECONFIG" --controllers=cronjob --leader-elect=false --secure-port=0')),
+    Case("may-repeat", campaign("marks-late", PRUNED, {"may-repeat": ["step"]})),
+    Case("without-ignore", campaign("records-origin"), "status.origin", "crashes"),
+    Case("with-ignore", campaign("records-origin", {"ignore": ["App:status.origin"]})),
+    Case("cronjob", ({
+        "apply": ["objects/cronjob.yaml"],
+        "expect": ["CronJob: has(object.status.lastSuccessfulTime)"],
+        "processes": [{"command": [
+            "sh", "-c", "exec ../../.stopgap/kubernetes/bin/kube-controller-manager --secure-port=0"
+            ' --kubeconfig="$KUBECONFIG" --controllers=cronjob --leader-elect=false']}]},)),
 )

@@ -12,11 +12,13 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "base/command.h"
+#include "base/component.h"
 #include "base/files.h"
 #include "base/status_macros.h"
 #include "base/subprocess.h"
+#include "try/config/yaml.h"
 
-namespace try_ {
+namespace try_::config {
 namespace {
 
 namespace fs = std::filesystem;
@@ -24,23 +26,10 @@ namespace fs = std::filesystem;
 // That of the kube-apiserver in tools/install. Charts check it.
 constexpr char kKubernetesVersion[] = "1.34.3";
 
-bool RunVisibly(const std::string& script, const std::string& argument) {
-  const absl::StatusOr<pid_t> pid =
-      base::Spawn({"sh", "-c", "exec 2>&1\n" + script, argument}, {.stdout_fd = STDERR_FILENO});
-  return pid.ok() && base::Wait(*pid).code == 0;
-}
-
-std::string ToolPath(const std::string& name) {
-  const std::string root = base::GetEnv("STOPGAP_ROOT");
-  const bool is_pinned = !root.empty() && access((root + "/tools/install").c_str(), X_OK) == 0 &&
-                         RunVisibly("\"$0\" " + name, root + "/tools/install");
-  return is_pinned ? absl::StrCat(root, "/.stopgap/", name, "/bin/", name) : name;
-}
-
 // Runs a tool, which writes to the file `output`. Returns its error messages if it fails.
 absl::Status RunTool(std::vector<std::string> command, const std::string& output) {
   const std::string tool = command[0], log = output + ".log";
-  command[0] = ToolPath(tool);
+  ASSIGN_OR_RETURN(command[0], base::Component(tool, /*archived=*/tool));
   unlink(log.c_str());
   const int fd = open(output.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
   if (fd < 0) return base::UsageError("cannot write ", output);
@@ -104,60 +93,53 @@ absl::StatusOr<std::string> WithoutMissingSubcharts(const fs::path& chart,
   return copies[0].second.string();
 }
 
-absl::StatusOr<std::vector<std::string>> HelmCommand(const ProjectFile& file, std::string chart) {
-  const Yaml& install = file.root["install"];
-  std::vector<std::string> command = {
-      "helm", "template",       install.value("release", "operator"),
-      chart,  "--include-crds", "--skip-tests"};
-  command.push_back("--namespace=" + file.root.value("namespace", "default"));
+std::vector<std::string> HelmCommand(const Campaign& campaign, const std::string& chart) {
+  const Install& install = campaign.install();
+  std::vector<std::string> command = {"helm", "template",       install.release(),
+                                      chart,  "--include-crds", "--skip-tests"};
+  command.push_back("--namespace=" + campaign.namespace_());
   command.push_back(absl::StrCat("--kube-version=", kKubernetesVersion));
-  const std::vector<std::string> values = TextsAt(install, {"values"});
-  for (size_t i = 0; i < values.size(); ++i) {
-    RETURN_IF_ERROR(file.CheckExists(ItemPath("install.values", i), values[i]));
-    command.push_back("--values=" + values[i]);
-  }
-  for (const std::string& pair : TextsAt(install, {"set"})) command.push_back("--set=" + pair);
+  for (const std::string& values : install.values()) command.push_back("--values=" + values);
+  for (const std::string& pair : install.set()) command.push_back("--set=" + pair);
   return command;
 }
 
 }  // namespace
 
-bool RunShell(const std::string& command) { return RunVisibly(command, "sh"); }
+bool RunShell(const std::string& command) {
+  const absl::StatusOr<pid_t> pid =
+      base::Spawn({"sh", "-c", "exec 2>&1\n" + command}, {.stdout_fd = STDERR_FILENO});
+  return pid.ok() && base::Wait(*pid).code == 0;
+}
 
-absl::StatusOr<protocol::Bundle> RenderBundle(const ProjectFile& file,
-                                              const std::string& directory) {
-  protocol::Bundle bundle;
-  const Yaml& install = At(file.root, {"install"});
-  if (install.is_null()) return bundle;
-  if (install.count("kustomize") + install.count("helm") + install.count("manifests") != 1)
-    return file.Error("install", "expected exactly one of kustomize, helm and manifests");
-  for (const char* key : {"release", "values", "set"}) {
-    if (install.contains(key) && !install.contains("helm"))
-      return file.Error(KeyPath("install", key), "applies only to helm; remove it");
+absl::StatusOr<Bundle> RenderBundle(const File& file, const std::string& directory) {
+  const Install& install = file.campaign.install();
+  const char* helm_key = install.has_release()       ? "release"
+                         : install.values_size() > 0 ? "values"
+                         : install.set_size() > 0    ? "set"
+                                                     : nullptr;
+  if (helm_key != nullptr && !install.has_helm())
+    return file.Error(KeyPath("install", helm_key), "applies only to helm; remove it");
+  if (!install.has_helm() && !install.has_kustomize()) {
+    const auto& paths = install.manifests().paths();
+    return Bundle{.paths = {paths.begin(), paths.end()}, .title = ""};
   }
-  for (const std::string& name : TextsAt(install, {"skip"})) bundle.add_skip(name);
-  for (const std::string& path : TextsAt(install, {"manifests"})) {
-    RETURN_IF_ERROR(file.CheckExists(ItemPath("install.manifests", bundle.paths_size()), path));
-    bundle.add_paths(path);
-  }
-  if (install.contains("manifests")) return bundle;
-
-  const std::string tool = install.contains("helm") ? "helm" : "kustomize";
-  const std::string source = install[tool], place = KeyPath("install", tool);
-  RETURN_IF_ERROR(file.CheckExists(place, source));
+  const std::string tool = install.has_helm() ? "helm" : "kustomize";
+  const std::string& source = install.has_helm() ? install.helm() : install.kustomize();
+  const auto fail = [&](const absl::Status& status) {
+    return file.Error(KeyPath("install", tool), std::string(status.message()));
+  };
   // Without "./", the tools could take the path for a remote repository or a flag.
   const std::string local = fs::path(".") / source;
   std::vector<std::string> command = {tool, "build", local};
-  if (tool == "helm") {
+  if (install.has_helm()) {
     const absl::StatusOr<std::string> chart = WithoutMissingSubcharts(local, directory);
-    if (!chart.ok()) return file.Error(place, std::string(chart.status().message()));
-    ASSIGN_OR_RETURN(command, HelmCommand(file, *chart));
+    if (!chart.ok()) return fail(chart.status());
+    command = HelmCommand(file.campaign, *chart);
   }
-  bundle.add_paths(directory + "/bundle.yaml");
-  bundle.set_title(absl::StrCat("output of ", tool, " for ", source));
-  if (const absl::Status status = RunTool(command, bundle.paths(0)); !status.ok())
-    return file.Error(place, std::string(status.message()));
-  return bundle;
+  const std::string output = directory + "/bundle.yaml";
+  if (const absl::Status status = RunTool(command, output); !status.ok()) return fail(status);
+  return Bundle{.paths = {output}, .title = absl::StrCat("output of ", tool, " for ", source)};
 }
 
-}  // namespace try_
+}  // namespace try_::config

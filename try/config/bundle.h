@@ -4,22 +4,26 @@
 #define TRY_CONFIG_BUNDLE_H_
 
 #include <string>
+#include <vector>
 
 #include "absl/status/statusor.h"
 #include "try/config/file.h"
-#include "try/sandbox/sandbox.pb.h"
 
-namespace try_ {
+namespace try_::config {
 
 // Runs a shell command with its output on standard error, and returns whether it succeeded.
 bool RunShell(const std::string& command);
 
+struct Bundle {
+  std::vector<std::string> paths;  // Files or directories.
+  std::string title;               // If set, replaces the files' names in messages.
+};
+
 // Returns the bundle of the key `install`; empty if there is none. Rendered manifests are written
 // into `directory`. In a source checkout, the pinned tool is installed on first use; otherwise it
 // must be on PATH. Errors: InvalidArgument with the place in `file` and the tool's message.
-absl::StatusOr<protocol::Bundle> RenderBundle(const ProjectFile& file,
-                                              const std::string& directory);
+absl::StatusOr<Bundle> RenderBundle(const File& file, const std::string& directory);
 
-}  // namespace try_
+}  // namespace try_::config
 
 #endif  // TRY_CONFIG_BUNDLE_H_

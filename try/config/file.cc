@@ -3,29 +3,42 @@
 #include <regex.h>
 
 #include <filesystem>
-#include <vector>
 
 #include "absl/algorithm/container.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "base/check.h"
 #include "base/command.h"
-#include "base/files.h"
 #include "base/nearest.h"
 #include "base/status_macros.h"
-#include "try/config/schema_json.h"
+#include "engine/text_errors.h"
+#include "try/config/campaign.h"
+#include "try/config/yaml.h"
 
-namespace try_ {
+namespace try_::config {
 namespace {
 
-std::string TypeOf(const Yaml& value) {
-  return value.is_number_integer() ? "integer" : value.type_name();
+using google::protobuf::Message;
+
+constexpr char kString[] = "a string", kList[] = "a list", kMapping[] = "a mapping",
+               kInteger[] = "an integer", kBoolean[] = "a boolean";
+
+std::string NounOf(const Yaml& value) {
+  if (value.is_null()) return "nothing";
+  if (value.is_number()) return value.is_number_integer() ? kInteger : "a number";
+  if (value.is_structured()) return value.is_array() ? kList : kMapping;
+  return value.is_string() ? kString : kBoolean;
 }
 
-std::string TypeNoun(const std::string& type) {
-  if (type == "null") return "nothing";
-  if (type == "integer") return "an integer";
-  return type == "array" ? "a list" : type == "object" ? "a mapping" : "a " + type;
+// Returns why `value` is not of the `expected` type, or "".
+std::string TypeProblem(const Yaml& value, const std::string& expected) {
+  if (NounOf(value) == expected) return "";
+  const bool needs_quotes = expected == kString && !value.is_null() && !value.is_array();
+  const bool needs_brackets = expected == kList && value.is_string();
+  return absl::StrCat("expected ", expected, ", got ", NounOf(value),
+                      needs_quotes ? " (put it in quotes)" : "",
+                      needs_brackets ? " (put it in brackets)" : "");
 }
 
 bool MatchesPattern(const std::string& pattern, const std::string& text) {
@@ -36,127 +49,274 @@ bool MatchesPattern(const std::string& pattern, const std::string& text) {
   return matches;
 }
 
-class SchemaChecker {
- public:
-  explicit SchemaChecker(const ProjectFile& file) : file_(file) {}
+std::string TextProblem(const std::string& text, const Setting& setting) {
+  if (text.empty()) return setting.may_be_empty() ? "" : "must not be empty";
+  if (engine::FirstNotUtf8(text) || absl::StrContains(text, '\0'))
+    return "expected UTF-8 text without NUL characters";
+  if (!setting.choices().empty() && !absl::c_linear_search(setting.choices(), text))
+    return "expected one of " + absl::StrJoin(setting.choices(), ", ");
+  if (setting.has_pattern() && !MatchesPattern(setting.pattern(), text))
+    return CompactJson(text) + " is malformed";
+  if (setting.has_not_pattern() && MatchesPattern(setting.not_pattern(), text))
+    return CompactJson(text) + " is not allowed";
+  if (setting.has_min() && (Milliseconds(text) < Milliseconds(setting.min()) ||
+                            Milliseconds(text) > Milliseconds(setting.max()))) {
+    return absl::StrCat("expected a duration such as 1m30s, from ", setting.min(), " to ",
+                        setting.max(), ", got ", text);
+  }
+  return "";
+}
 
-  absl::Status Check() const { return Check(file_.root, root_, ""); }
+// Returns why `value` does not fit a field that is not a message, or one item of it, or "".
+std::string ScalarProblem(const Yaml& value, const Field& field) {
+  const Setting& setting = SettingOf(field);
+  if (field.type() == Field::TYPE_BOOL) return TypeProblem(value, kBoolean);
+  if (field.type() == Field::TYPE_UINT32) {
+    const bool fits = value.is_number_integer() && value >= Yaml::parse(setting.min()) &&
+                      value <= Yaml::parse(setting.max());
+    return fits ? ""
+                : absl::StrCat("expected an integer from ", setting.min(), " to ", setting.max(),
+                               ", got ", CompactJson(value));
+  }
+  if (setting.json()) return value.empty() ? "must not be empty" : TypeProblem(value, kMapping);
+  return value.is_string() ? TextProblem(value, setting) : TypeProblem(value, kString);
+}
+
+// Sets or appends a valid value.
+void StoreScalar(const Yaml& value, const Field& field, Message& message) {
+  const auto& access = *message.GetReflection();
+  if (field.type() == Field::TYPE_BOOL) return access.SetBool(&message, &field, value);
+  if (field.type() == Field::TYPE_UINT32) return access.SetUInt32(&message, &field, value);
+  const std::string text = value.is_string() ? value.get<std::string>() : CompactJson(value);
+  field.is_repeated() ? access.AddString(&message, &field, text)
+                      : access.SetString(&message, &field, text);
+}
+
+// Fills a File from a document. Each function reads `value`, which is at `path`.
+class Reader {
+ public:
+  explicit Reader(File& file) : file_(file) {}
+
+  absl::Status ReadMessage(const Yaml& value, const std::string& path, Message& message) {
+    const std::vector<const Field*> fields = FieldsOf(*message.GetDescriptor());
+    std::vector<std::string> keys, exclusive;
+    for (const Field* field : fields) {
+      keys.push_back(KeyOf(*field));
+      if (field->containing_oneof() != nullptr) exclusive.push_back(keys.back());
+    }
+    for (const auto& [key, member] : value.items()) {
+      const auto found = absl::c_find(keys, key);
+      if (found == keys.end()) return file_.Error(KeyPath(path, key), UnknownKey(key, keys));
+      const Field& field = *fields[found - keys.begin()];
+      if (SettingOf(field).top_level() && !path.empty())
+        return file_.Error(KeyPath(path, key), "is allowed only at the top level");
+      RETURN_IF_ERROR(ReadField(member, KeyPath(path, key), field, message));
+    }
+    for (const Field* field : fields) {
+      if (SettingOf(*field).required() && !value.contains(KeyOf(*field)))
+        return Check("the key " + KeyOf(*field) + " is missing", path, *field);
+    }
+    const auto is_present = [&](const std::string& key) { return value.contains(key); };
+    if (exclusive.empty() || absl::c_count_if(exclusive, is_present) == 1) return absl::OkStatus();
+    return file_.Error(path, "expected exactly one of " + absl::StrJoin(exclusive, ", "));
+  }
 
  private:
-  // Merges `schema` into the definition that it refers to.
-  Yaml Resolve(const Yaml& schema) const {
-    const std::string reference = TextAt(schema, {"$ref"});
-    if (reference.empty()) return schema;
-    Yaml merged = Resolve(root_[Yaml::json_pointer(reference.substr(1))]);
-    merged.merge_patch(schema);
-    return merged;
+  static std::string UnknownKey(const std::string& key, std::vector<std::string> keys) {
+    if (base::NearestTo(key, keys).empty())
+      return "unknown key; expected one of " + absl::StrJoin(keys, ", ");
+    // Of several keys that contain the mistyped one, the shortest is the closest.
+    absl::c_stable_sort(keys, [](const auto& a, const auto& b) { return a.size() < b.size(); });
+    return "unknown key" + base::DidYouMean(key, keys);
   }
 
-  // Returns what is wrong with `value` itself, or "".
-  static std::string ProblemOf(const Yaml& value, const Yaml& schema) {
-    const std::vector<std::string> types = TextsAt(schema, {"type"});
-    if (!types.empty() && !absl::c_linear_search(types, TypeOf(value))) {
-      const char* remedy = types[0] == "string" && !value.is_null() && !value.is_array()
-                               ? " (put it in quotes)"
-                           : types[0] == "array" && value.is_string() ? " (put it in brackets)"
-                                                                      : "";
-      return absl::StrCat("expected ", TypeNoun(types[0]), ", got ", TypeNoun(TypeOf(value)),
-                          remedy);
-    }
-    if (schema.contains("enum") && !absl::c_linear_search(schema["enum"], value)) {
-      return absl::StrCat("expected one of ", absl::StrJoin(TextsAt(schema, {"enum"}), ", "));
-    }
-    const size_t size = value.is_string() ? TextAt(value, {}).size() : value.size();
-    for (const char* keyword : {"minItems", "minProperties", "minLength"}) {
-      if (size < schema.value(keyword, size)) return "must not be empty";
-    }
-    if (size > schema.value("maxProperties", size)) return "has too many keys";
-    if (schema.contains("pattern") && !MatchesPattern(schema["pattern"], value))
-      return absl::StrCat(CompactJson(value), " is malformed");
-    return "";
+  absl::Status Check(const std::string& problem, const std::string& path, const Field& field) {
+    if (problem.empty()) return absl::OkStatus();
+    return file_.Error(path, absl::StrCat(problem, ". ", SummaryOf(field)));
   }
 
-  absl::Status Check(const Yaml& value, const Yaml& unresolved, const std::string& path) const {
-    const Yaml schema = Resolve(unresolved);
-    const auto fail = [&](const std::string& problem, const Yaml& about) {
-      const std::string description = TextAt(about, {"description"});
-      return file_.Error(path, problem + (description.empty() ? "" : ". " + description));
-    };
-    if (const std::string problem = ProblemOf(value, schema); !problem.empty())
-      return fail(problem, schema);
-    for (size_t i = 0; value.is_array() && i < value.size(); ++i)
-      RETURN_IF_ERROR(Check(value[i], schema["items"], ItemPath(path, i)));
-    if (!value.is_object()) return absl::OkStatus();
-    for (const auto& [key, member] : value.items())
-      RETURN_IF_ERROR(CheckMember(key, member, schema, KeyPath(path, key)));
-    for (const std::string& key : TextsAt(schema, {"required"})) {
-      if (value.contains(key)) continue;
-      return fail("the key " + key + " is missing",
-                  path.empty() ? schema["properties"][key] : schema);
+  absl::Status ReadField(const Yaml& value, const std::string& path, const Field& field,
+                         Message& message) {
+    const auto& access = *message.GetReflection();
+    if (const Field* wrapped = WrappedBy(field))
+      return ReadField(value, path, *wrapped, *access.MutableMessage(&message, &field));
+    if (!field.is_repeated()) return ReadItem(value, path, field, message);
+    const Field* key = MappingKeyOf(field);
+    if (value.empty() && (key != nullptr || SettingOf(field).required()))
+      return Check("must not be empty", path, field);
+    if (value.is_null()) return absl::OkStatus();
+    RETURN_IF_ERROR(Check(TypeProblem(value, key != nullptr ? kMapping : kList), path, field));
+    int at = 0;
+    for (const auto& [name, item] : value.items()) {
+      const std::string place = key != nullptr ? KeyPath(path, name) : ItemPath(path, at);
+      RETURN_IF_ERROR(ReadItem(item, place, field, message));
+      if (key != nullptr) {
+        RETURN_IF_ERROR(Check(ScalarProblem(name, *key), place, *key));
+        StoreScalar(name, *key, *access.MutableRepeatedMessage(&message, &field, at));
+      }
+      ++at;
     }
     return absl::OkStatus();
   }
 
-  absl::Status CheckMember(const std::string& key, const Yaml& value, const Yaml& schema,
-                           const std::string& path) const {
-    if (schema.contains("propertyNames"))
-      RETURN_IF_ERROR(Check(key, schema["propertyNames"], path));
-    const Yaml& properties = At(schema, {"properties"});
-    if (properties.contains(key)) return Check(value, properties[key], path);
-    const Yaml& others = At(schema, {"additionalProperties"});
-    if (others.is_object()) return Check(value, others, path);
-    if (others != false && At(schema, {"unevaluatedProperties"}) != false) return absl::OkStatus();
-    std::vector<std::string> keys;
-    for (const auto& property : properties.items()) keys.push_back(property.key());
-    absl::c_sort(keys);
-    if (key.ends_with('s') && properties.contains(key.substr(0, key.size() - 1)))
-      keys = {key.substr(0, key.size() - 1)};
-    return file_.Error(path, base::NearestTo(key, keys).empty()
-                                 ? "unknown key; expected one of " + absl::StrJoin(keys, ", ")
-                                 : "unknown key" + base::DidYouMean(key, keys));
+  // Sets a single field, or appends to a list.
+  absl::Status ReadItem(const Yaml& value, const std::string& path, const Field& field,
+                        Message& message) {
+    const auto& access = *message.GetReflection();
+    if (field.message_type() != nullptr) {
+      RETURN_IF_ERROR(Check(TypeProblem(value, kMapping), path, field));
+      return ReadMessage(value, path,
+                         field.is_repeated() ? *access.AddMessage(&message, &field)
+                                             : *access.MutableMessage(&message, &field));
+    }
+    RETURN_IF_ERROR(Check(ScalarProblem(value, field), path, field));
+    StoreScalar(value, field, message);
+    if (value.is_string() && SettingOf(field).choices().empty())
+      file_.values.push_back({path, value, SettingOf(field).path()});
+    return absl::OkStatus();
   }
 
-  const ProjectFile& file_;
-  const Yaml root_ = Yaml::parse(kSchemaJson);
+  File& file_;
 };
 
-}  // namespace
-
-const char* ProjectSchema() { return kSchemaJson; }
-
-std::string ProjectFile::Place(std::string path) const {
-  while (!path.empty() && !lines.contains(path)) {
-    const size_t end = path.find_last_of(".[");
-    path.resize(end == std::string::npos ? 0 : end);
-  }
-  return absl::StrCat(name, ":", path.empty() ? 1 : lines.at(path));
-}
-
-absl::Status ProjectFile::Error(const std::string& path, const std::string& message) const {
-  return base::UsageError(Place(path), ": ", path, path.empty() ? "" : ": ", message);
-}
-
-absl::Status ProjectFile::CheckExists(const std::string& path, const std::string& named) const {
-  if (std::error_code error; std::filesystem::exists(named, error)) return absl::OkStatus();
-  return Error(path, named + " does not exist; paths are relative to the working directory");
-}
-
-absl::StatusOr<ProjectFile> ParseProject(const std::string& text, const std::string& name) {
-  ProjectFile file;
-  file.name = name;
-  ASSIGN_OR_RETURN(std::vector<Yaml> documents, ParseYaml(text, name, &file.lines));
-  if (documents.size() != 1)
-    return base::UsageError(name, ":1: expected exactly one YAML document");
-  file.root = std::move(documents[0]);
-  RETURN_IF_ERROR(SchemaChecker(file).Check());
+absl::StatusOr<File> Read(const Yaml& document, File file) {
+  if (!document.is_object()) return file.Error("", TypeProblem(document, kMapping));
+  RETURN_IF_ERROR(Reader(file).ReadMessage(document, "", file.campaign));
   return file;
 }
 
-absl::StatusOr<ProjectFile> LoadProject(const std::string& name) {
-  const absl::StatusOr<std::string> text = base::ReadFile(name);
-  if (text.ok()) return ParseProject(*text, name);
-  return base::UsageError(text.status().message(), "; write it with `stopgap init`, or name a ",
-                          "controller: stopgap try [OPTIONS] -- bin/manager");
+// The inverse of Reader, for a campaign without `workloads`. Collects the `paths` that it names.
+struct Writer {
+  Yaml Write(const Message& message) {
+    Yaml object = Yaml::object();
+    const auto& access = *message.GetReflection();
+    for (const Field* field : FieldsOf(*message.GetDescriptor())) {
+      if (field->is_repeated() ? access.FieldSize(message, field) > 0
+                               : access.HasField(message, field)) {
+        object[KeyOf(*field)] = Write(message, *field);
+      }
+    }
+    return object;
+  }
+
+  Yaml Write(const Message& message, const Field& field) {
+    const auto& access = *message.GetReflection();
+    if (field.is_repeated()) {
+      Yaml list = Yaml::array();
+      for (int at = 0; at < access.FieldSize(message, &field); ++at) {
+        list.push_back(field.message_type() != nullptr
+                           ? Write(access.GetRepeatedMessage(message, &field, at))
+                           : Text(access.GetRepeatedString(message, &field, at), field));
+      }
+      return list;
+    }
+    if (const Field* wrapped = WrappedBy(field))
+      return Write(access.GetMessage(message, &field), *wrapped);
+    if (field.message_type() != nullptr) return Write(access.GetMessage(message, &field));
+    if (field.type() == Field::TYPE_BOOL) return access.GetBool(message, &field);
+    if (field.type() == Field::TYPE_UINT32) return access.GetUInt32(message, &field);
+    return Text(access.GetString(message, &field), field);
+  }
+
+  Yaml Text(const std::string& text, const Field& field) {
+    if (SettingOf(field).path()) paths.push_back(text);
+    return SettingOf(field).json() ? Yaml::parse(text) : Yaml(text);
+  }
+
+  std::vector<std::string> paths;
+};
+
+// Returns "FILE:LINE: ", or "" if there is no file.
+std::string PlaceOf(const File& file, std::string path) {
+  while (!path.empty() && !file.lines.contains(path)) {
+    const size_t end = path.find_last_of(".[");
+    path.resize(end == std::string::npos ? 0 : end);
+  }
+  if (file.name.empty()) return "";
+  return absl::StrCat(file.name, ":", path.empty() ? 1 : file.lines.at(path), ": ");
 }
 
-}  // namespace try_
+}  // namespace
+
+std::string KeyPath(const std::string& path, const std::string& key) {
+  return path.empty() ? key : absl::StrCat(path, ".", key);
+}
+
+std::string ItemPath(const std::string& path, size_t index) {
+  return absl::StrCat(path, "[", index, "]");
+}
+
+absl::Status File::Error(const std::string& path, const std::string& message) const {
+  return base::UsageError(PlaceOf(*this, path), path, path.empty() ? "" : ": ", message);
+}
+
+absl::Status File::CheckPaths() const {
+  for (const Value& value : values) {
+    if (std::error_code error; !value.names_file || std::filesystem::exists(value.text, error))
+      continue;
+    return Error(value.path,
+                 value.text + " does not exist; paths are relative to the working directory");
+  }
+  return absl::OkStatus();
+}
+
+std::string File::Locate(const std::string& workload, const std::string& message) const {
+  const std::string line = absl::StrCat(" ", message.substr(0, message.find('\n')), " ");
+  const Value* longest = nullptr;
+  for (const Value& value : values) {
+    const bool is_elsewhere = value.path.starts_with("workloads.") &&
+                              !value.path.starts_with(KeyPath("workloads", workload) + ".");
+    // Messages about any object mention these.
+    if (is_elsewhere || value.path == "namespace" || value.path.starts_with("known")) continue;
+    const bool is_quoted = absl::StrContains(line, " " + value.text + " ") ||
+                           absl::StrContains(line, " " + value.text + ": ") ||
+                           absl::StrContains(line, CompactJson(value.text));
+    if (is_quoted && (longest == nullptr || value.text.size() > longest->text.size()))
+      longest = &value;
+  }
+  return longest == nullptr ? message : PlaceOf(*this, longest->path) + message;
+}
+
+absl::StatusOr<File> ParseFile(const std::string& text, const std::string& name) {
+  File file = {.name = name};
+  ASSIGN_OR_RETURN(const std::vector<Yaml> documents, ParseYaml(text, name, &file.lines));
+  if (documents.size() != 1) return file.Error("", "expected exactly one YAML document");
+  return Read(documents[0], std::move(file));
+}
+
+absl::Status SetFromFlag(const Field& field, const std::string& text, Campaign& campaign) {
+  const Yaml value = field.type() == Field::TYPE_STRING ? Yaml(text) : PlainScalar(text);
+  if (const std::string problem = ScalarProblem(value, field); !problem.empty())
+    return base::UsageError(problem, ". ", SummaryOf(field));
+  StoreScalar(value, field, campaign);
+  return absl::OkStatus();
+}
+
+Settings SettingsOf(const Campaign& campaign) {
+  Settings settings;
+  const Yaml document = Writer().Write(campaign);
+  for (const auto& [key, value] : document.items()) settings.emplace_back(key, CompactJson(value));
+  return settings;
+}
+
+absl::StatusOr<File> ParseSettings(const Settings& settings, const std::string& name,
+                                   const std::vector<size_t>& lines) {
+  File file = {.name = name};
+  Yaml document = Yaml::object();
+  for (size_t at = 0; at < settings.size(); ++at) {
+    const auto& [key, json] = settings[at];
+    file.lines[key] = static_cast<int>(lines[at]);
+    if (document.contains(key)) return file.Error(key, "repeated key");
+    document[key] = Yaml::parse(json, nullptr, /*allow_exceptions=*/false);
+    if (document[key].is_discarded()) return file.Error(key, "expected a value in JSON");
+  }
+  return Read(document, std::move(file));
+}
+
+std::vector<std::string> PathsIn(const Campaign& campaign) {
+  Writer writer;
+  writer.Write(campaign);
+  return writer.paths;
+}
+
+}  // namespace try_::config

@@ -1,40 +1,71 @@
-// Loads stopgap.yaml and checks it against stopgap.schema.json.
-//
-// The check implements only the keywords that this schema uses. General validators do not know the
-// line of a value or suggest a correction.
+// Reads a Campaign from stopgap.yaml, from flags or from saved settings, and validates it by the
+// options in campaign.proto. A general validator would not know the line of a value or suggest a
+// correction.
 // See: docs/try/project.md
 
 #ifndef TRY_CONFIG_FILE_H_
 #define TRY_CONFIG_FILE_H_
 
+#include <map>
 #include <string>
+#include <utility>
+#include <vector>
 
 #include "absl/status/statusor.h"
-#include "try/config/yaml.h"
+#include "try/config/keys.h"
 
-namespace try_ {
+namespace try_::config {
 
-// Returns the text of stopgap.schema.json.
-const char* ProjectSchema();
+// Lines from 1, by a path such as "workloads.basic.steps[0]". The root's path is empty.
+using Lines = std::map<std::string, int>;
 
-// A project file that conforms to the schema.
-struct ProjectFile {
-  std::string name;
-  Yaml root;
-  Lines lines;
+// These extend a path of Lines.
+std::string KeyPath(const std::string& path, const std::string& key);
+std::string ItemPath(const std::string& path, size_t index);
 
-  // Returns "FILE:LINE" for a path of Lines, or for its nearest ancestor in the file.
-  std::string Place(std::string path) const;
-  // Returns an InvalidArgument error: "FILE:LINE: PATH: MESSAGE".
+// A valid campaign, and where its values came from.
+struct File {
+  struct Value {
+    std::string path, text;
+    bool names_file = false;
+  };
+
+  std::string name;  // Empty if the campaign has no file.
+  Campaign campaign = {};
+  Lines lines = {};
+  std::vector<Value> values = {};  // The strings that are not drawn from a fixed list.
+
+  // Returns an InvalidArgument error: "FILE:LINE: PATH: MESSAGE". The line is that of `path`, or of
+  // its nearest ancestor in the file.
   absl::Status Error(const std::string& path, const std::string& message) const;
-  // Returns an error unless the file or directory `named` at `path` exists.
-  absl::Status CheckExists(const std::string& path, const std::string& named) const;
+  // Returns an error for the first file or directory that is named but does not exist.
+  absl::Status CheckPaths() const;
+  // Puts "FILE:LINE: " before a message whose first line quotes a value of the top level or of the
+  // entry `workload`, as the sandbox's errors do. Returns other messages unchanged.
+  std::string Locate(const std::string& workload, const std::string& message) const;
 };
 
 // Errors: InvalidArgument with the file, line and remedy of the first problem.
-absl::StatusOr<ProjectFile> ParseProject(const std::string& text, const std::string& name);
-absl::StatusOr<ProjectFile> LoadProject(const std::string& name);
+absl::StatusOr<File> ParseFile(const std::string& text, const std::string& name);
 
-}  // namespace try_
+// Sets a field of Campaign to a flag's value, or appends the value if the field is a list. `text`
+// is "true" for a boolean. Errors: InvalidArgument, with the problem but not the flag's name.
+absl::Status SetFromFlag(const Field& field, const std::string& text, Campaign& campaign);
+
+// Keys of stopgap.yaml with their values in JSON, which is how schedules and shards hold a
+// campaign.
+using Settings = std::vector<std::pair<std::string, std::string>>;
+
+// Returns the fields of `campaign` that are set, other than its name.
+Settings SettingsOf(const Campaign& campaign);
+
+// The inverse. `lines` has the line of each setting in the file `name`. Errors: as ParseFile.
+absl::StatusOr<File> ParseSettings(const Settings& settings, const std::string& name,
+                                   const std::vector<size_t>& lines);
+
+// Returns the files and directories that the campaign names.
+std::vector<std::string> PathsIn(const Campaign& campaign);
+
+}  // namespace try_::config
 
 #endif  // TRY_CONFIG_FILE_H_

@@ -14,7 +14,7 @@
 #include "base/files.h"
 #include "base/status_macros.h"
 
-namespace try_ {
+namespace try_::config {
 namespace {
 
 // Searches the spec breadth first. `fits` receives a key in lowercase.
@@ -55,17 +55,18 @@ class SampleField {
   }
 
   // Returns a step for each value. Null removes the field. A merge patch replaces whole lists.
-  Yaml Steps(const std::string& object, const std::vector<Yaml>& values) const {
-    Yaml steps = Yaml::array();
+  std::vector<Step> Steps(const std::string& object, const std::vector<Yaml>& values) const {
+    std::vector<Step> steps;
     for (const Yaml& value : values) {
-      Yaml changed = sample_, step;
+      Yaml changed = sample_, merge;
       changed[pointer_] = value;
       Yaml& parent = changed[pointer_.parent_pointer()];
       if (value.is_null() && outer_ != pointer_ && parent.is_object())
         parent.erase(pointer_.back());
-      step["patch"]["object"] = object;
-      step["patch"]["merge"][outer_] = changed[outer_];
-      steps.push_back(step);
+      merge[outer_] = changed[outer_];
+      Patch& patch = *steps.emplace_back().mutable_patch();
+      patch.set_object(object);
+      patch.set_merge(CompactJson(merge));
     }
     return steps;
   }
@@ -147,21 +148,22 @@ std::string ToggleFieldOf(const Yaml& sample) {
   });
 }
 
-absl::StatusOr<Yaml> GenerateSteps(const ProjectFile& file, const std::string& workload) {
-  const Yaml& entry = file.root["workloads"][workload];
-  const std::string path = KeyPath("workloads", workload), source = entry["sample"];
-  RETURN_IF_ERROR(file.CheckExists(KeyPath(path, "sample"), source));
+absl::StatusOr<std::vector<Generated>> GenerateSteps(const File& file, const std::string& path,
+                                                     const Campaign& workload) {
+  const std::string& source = workload.sample();
   const absl::StatusOr<Yaml> sample = ReadSample(source);
   if (!sample.ok())
     return file.Error(KeyPath(path, "sample"), std::string(sample.status().message()));
   const std::string object = ReferenceTo(*sample);
-  const Yaml deletion = {{"delete", object}}, creation = {{"apply", source}};
-  Yaml all = {{"create", Yaml::array()},
-              {"delete", Yaml::array({deletion})},
-              {"recreate", Yaml::array({deletion, creation})}};
+  Step deletion, creation;
+  deletion.set_delete_(object);
+  creation.set_apply(source);
+  std::vector<Generated> all = {
+      {"create", {}}, {"delete", {deletion}}, {"recreate", {deletion, creation}}};
   for (const std::string shape : {"scale", "toggle"}) {
     const bool scales = shape == "scale";
-    const std::string name = entry.value(shape, (scales ? ScaleFieldOf : ToggleFieldOf)(*sample));
+    std::string name = scales ? workload.scale() : workload.toggle();
+    if (name.empty()) name = (scales ? ScaleFieldOf : ToggleFieldOf)(*sample);
     if (name.empty()) continue;
     const SampleField field(*sample, name);
     const std::vector<Yaml> values = (scales ? ScaleValues : ToggleValues)(field.value());
@@ -170,19 +172,19 @@ absl::StatusOr<Yaml> GenerateSteps(const ProjectFile& file, const std::string& w
                         absl::StrCat(source, " cannot have the field ", name));
     if (values.empty())
       return file.Error(KeyPath(path, shape), absl::StrCat(name, " is no integer in ", source));
-    all[shape] = field.Steps(object, values);
+    all.push_back({shape, field.Steps(object, values)});
   }
-  if (!entry.contains("generate")) return all;
-  Yaml selected;
-  for (const std::string& shape : TextsAt(entry, {"generate"})) {
-    if (!all.contains(shape)) {
-      return file.Error(KeyPath(path, "generate"),
-                        absl::StrCat("found no field to ", shape, " in ", source,
-                                     "; name one with `", shape, ": spec.FIELD`"));
-    }
-    selected[shape] = all[shape];
+  if (workload.generate().empty()) return all;
+  for (const std::string& shape : workload.generate()) {
+    if (absl::c_any_of(all, [&](const Generated& one) { return one.shape == shape; })) continue;
+    return file.Error(KeyPath(path, "generate"),
+                      absl::StrCat("found no field to ", shape, " in ", source, "; name one with `",
+                                   shape, ": spec.FIELD`"));
   }
-  return selected;
+  std::erase_if(all, [&](const Generated& one) {
+    return !absl::c_linear_search(workload.generate(), one.shape);
+  });
+  return all;
 }
 
-}  // namespace try_
+}  // namespace try_::config

@@ -7,11 +7,12 @@
 #define TRY_CONFIG_GENERATE_H_
 
 #include <string>
+#include <vector>
 
 #include "absl/status/statusor.h"
-#include "try/config/file.h"
+#include "try/config/yaml.h"
 
-namespace try_ {
+namespace try_::config {
 
 // Returns whether an object's group is not one of Kubernetes' own.
 bool IsCustomResource(const Yaml& object);
@@ -21,12 +22,17 @@ bool IsCustomResource(const Yaml& object);
 std::string ScaleFieldOf(const Yaml& sample);
 std::string ToggleFieldOf(const Yaml& sample);
 
-// Returns the steps of each generated workload, such as {"delete": [{"delete": "App/shop"}]}, for
-// the entry of `workloads` that has a `sample`. They change the sample's first custom resource, or
-// else its first object. Errors: InvalidArgument if the sample is unreadable or a requested
-// workload does not fit it.
-absl::StatusOr<Yaml> GenerateSteps(const ProjectFile& file, const std::string& workload);
+struct Generated {
+  std::string shape;  // A value of the key `generate`.
+  std::vector<Step> steps;
+};
 
-}  // namespace try_
+// Returns the workloads for the `sample` of `workload`, which is at `path` in `file`. They change
+// the sample's first custom resource, or else its first object. Errors: InvalidArgument if the
+// sample is unreadable or a requested workload does not fit it.
+absl::StatusOr<std::vector<Generated>> GenerateSteps(const File& file, const std::string& path,
+                                                     const Campaign& workload);
+
+}  // namespace try_::config
 
 #endif  // TRY_CONFIG_GENERATE_H_

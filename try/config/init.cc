@@ -11,9 +11,10 @@
 #include "base/status_macros.h"
 #include "base/temp_directory.h"
 #include "try/config/file.h"
+#include "try/config/keys.h"
 #include "try/config/survey.h"
 
-namespace try_ {
+namespace try_::config {
 namespace {
 
 std::string ProcessesText(const Survey& survey) {
@@ -61,12 +62,12 @@ std::string WorkloadsText(const Survey& survey) {
 }  // namespace
 
 absl::StatusOr<int> RunInit(const InitOptions& options) {
-  if (options.schema) {
-    std::fputs(ProjectSchema(), stdout);
+  if (options.schema || options.reference) {
+    std::fputs((options.schema ? JsonSchema() : ReferencePage()).c_str(), stdout);
     return base::kExitOk;
   }
-  if (std::error_code error; !options.force && std::filesystem::exists(kDefaultConfig, error))
-    return base::UsageError(kDefaultConfig, " exists; pass --force to replace it");
+  if (std::error_code error; !options.force && std::filesystem::exists(kDefaultFile, error))
+    return base::UsageError(kDefaultFile, " exists; pass --force to replace it");
   const base::TempDirectory scratch;
   if (scratch.name().empty())
     return base::UsageError("cannot create a directory in /dev/shm or /tmp");
@@ -77,11 +78,11 @@ absl::StatusOr<int> RunInit(const InitOptions& options) {
                             "operator's repository, after generating its manifests");
   }
   const std::string text =
-      absl::StrCat("# Read by `stopgap try`. `stopgap init --schema` describes all keys.\n",
+      absl::StrCat("# Read by `stopgap try`. `stopgap init --reference` describes all keys.\n",
                    ProcessesText(survey), InstallText(survey), "\n", WorkloadsText(survey));
-  RETURN_IF_ERROR(ParseProject(text, kDefaultConfig).status());
-  RETURN_IF_ERROR(base::WriteFile(kDefaultConfig, text));
-  std::printf("%s\nWrote %s.\n", text.c_str(), kDefaultConfig);
+  RETURN_IF_ERROR(ParseFile(text, kDefaultFile).status());
+  RETURN_IF_ERROR(base::WriteFile(kDefaultFile, text));
+  std::printf("%s\nWrote %s.\n", text.c_str(), kDefaultFile);
   if (survey.go_package.empty())
     std::puts("No Go program was found: set `command` to the one that starts the controller.");
   if (survey.samples.empty()) std::puts("No usable sample was found: write one to sample.yaml.");
@@ -89,4 +90,4 @@ absl::StatusOr<int> RunInit(const InitOptions& options) {
   return base::kExitOk;
 }
 
-}  // namespace try_
+}  // namespace try_::config

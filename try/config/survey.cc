@@ -17,7 +17,7 @@
 #include "try/config/bundle.h"
 #include "try/config/generate.h"
 
-namespace try_ {
+namespace try_::config {
 namespace {
 
 namespace fs = std::filesystem;
@@ -97,10 +97,11 @@ absl::StatusOr<std::vector<Yaml>> RenderCandidate(const std::string& tool,
     }
     return objects;
   }
-  ProjectFile file;
-  file.root["install"][tool] = source;
-  const absl::StatusOr<protocol::Bundle> bundle = RenderBundle(file, scratch);
-  if (bundle.ok()) return ObjectsIn(base::ReadFile(bundle->paths(0)).value_or(""));
+  File file;
+  Install& install = *file.campaign.mutable_install();
+  tool == "helm" ? install.set_helm(source) : install.set_kustomize(source);
+  const absl::StatusOr<Bundle> bundle = RenderBundle(file, scratch);
+  if (bundle.ok()) return ObjectsIn(base::ReadFile(bundle->paths[0]).value_or(""));
   const absl::string_view message = bundle.status().message();
   return base::UsageError(
       message.substr(file.Error(KeyPath("install", tool), "").message().size()));
@@ -332,4 +333,4 @@ Survey SurveyRepository(const std::string& scratch) {
   return survey;
 }
 
-}  // namespace try_
+}  // namespace try_::config

@@ -9,7 +9,7 @@
 
 #include "try/config/yaml.h"
 
-namespace try_ {
+namespace try_::config {
 
 struct Sample {
   std::string file;
@@ -34,6 +34,6 @@ Survey SurveyRepository(const std::string& scratch);
 // of the OpenAPI `schema` show, or "".
 std::string SchemaProblem(const Yaml& value, const Yaml& schema, const std::string& path = "");
 
-}  // namespace try_
+}  // namespace try_::config
 
 #endif  // TRY_CONFIG_SURVEY_H_

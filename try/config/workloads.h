@@ -1,4 +1,4 @@
-// Turns the workloads of a project file into the options of campaigns.
+// Turns a file and the flags into one complete Campaign for each workload.
 
 #ifndef TRY_CONFIG_WORKLOADS_H_
 #define TRY_CONFIG_WORKLOADS_H_
@@ -8,26 +8,24 @@
 
 #include "absl/status/statusor.h"
 #include "try/config/file.h"
-#include "try/options.h"
-#include "try/sandbox/sandbox.pb.h"
 
-namespace try_ {
+namespace try_::config {
 
 struct Workload {
-  std::string name;   // "basic", or "basic-delete" if it is generated.
-  std::string entry;  // Its key in the file: "basic".
-  // The file's flags, followed by the user's. `arguments` selects this workload again.
-  TryOptions options;
-  // Only the processes, namespace, steps and step expectations.
-  protocol::OpenRequest open;
-  std::vector<std::string> labels;  // Of the steps.
+  std::string entry;  // Its key in the file, such as "basic"; empty if the file has no workloads.
+  // Has no `workloads` and no `sample`. Its name is "basic", or "basic-delete" if it is generated.
+  Campaign campaign;
 };
 
-// Returns all workloads in the file's order; a file without any has one named "default". The lists
-// of `flags`, the user's command line, add to the file's, and its other values replace the file's.
-// Errors: InvalidArgument, with the place in the file.
-absl::StatusOr<std::vector<Workload>> WorkloadsOf(const ProjectFile& file, const TryOptions& flags);
+// Returns all workloads in the file's order. The top level, the workload and `flags` are merged in
+// this order: lists add up, and for other values the last one counts. Reads the samples. Errors:
+// InvalidArgument, with the place in the file.
+absl::StatusOr<std::vector<Workload>> WorkloadsOf(const File& file, const Campaign& flags);
 
-}  // namespace try_
+// Keeps the workloads whose name or entry is among `names`, or all if that is empty. Errors:
+// InvalidArgument if a name selects none.
+absl::Status Select(const std::vector<std::string>& names, std::vector<Workload>& workloads);
+
+}  // namespace try_::config
 
 #endif  // TRY_CONFIG_WORKLOADS_H_

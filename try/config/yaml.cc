@@ -10,18 +10,8 @@
 #include "absl/strings/str_replace.h"
 #include "base/command.h"
 
-namespace try_ {
+namespace try_::config {
 namespace {
-
-// Types an unquoted scalar. As in Kubernetes, a leading zero makes an integer octal.
-Yaml PlainScalar(const std::string& text) {
-  if (text == "true" || text == "True") return true;
-  if (text == "false" || text == "False") return false;
-  if (text.starts_with('0') && text.find_first_not_of("01234567") == std::string::npos)
-    return std::strtoll(text.c_str(), nullptr, 8);
-  const Yaml number = Yaml::parse(text, nullptr, /*allow_exceptions=*/false);
-  return number.is_number() ? number : Yaml(text);
-}
 
 class YamlConverter {
  public:
@@ -67,6 +57,15 @@ class YamlConverter {
 
 }  // namespace
 
+Yaml PlainScalar(const std::string& text) {
+  if (text == "true" || text == "True") return true;
+  if (text == "false" || text == "False") return false;
+  if (text.starts_with('0') && text.find_first_not_of("01234567") == std::string::npos)
+    return std::strtoll(text.c_str(), nullptr, 8);
+  const Yaml number = Yaml::parse(text, nullptr, /*allow_exceptions=*/false);
+  return number.is_number() ? number : Yaml(text);
+}
+
 absl::StatusOr<std::vector<Yaml>> ParseYaml(const std::string& text, const std::string& file,
                                             Lines* lines) {
   std::vector<Yaml> documents;
@@ -78,14 +77,6 @@ absl::StatusOr<std::vector<Yaml>> ParseYaml(const std::string& text, const std::
     return base::UsageError(file, ":", error.mark.line + 1, ": invalid YAML: ", error.msg);
   }
   return documents;
-}
-
-std::string KeyPath(const std::string& path, const std::string& key) {
-  return path.empty() ? key : absl::StrCat(path, ".", key);
-}
-
-std::string ItemPath(const std::string& path, size_t index) {
-  return absl::StrCat(path, "[", index, "]");
 }
 
 const Yaml& At(const Yaml& value, std::initializer_list<const char*> keys) {
@@ -123,4 +114,4 @@ std::string YamlScalar(const std::string& text) {
   return absl::StrCat("'", absl::StrReplaceAll(text, {{"'", "''"}}), "'");
 }
 
-}  // namespace try_
+}  // namespace try_::config

@@ -4,28 +4,24 @@
 #define TRY_CONFIG_YAML_H_
 
 #include <initializer_list>
-#include <map>
 #include <string>
 #include <vector>
 
 #include "absl/status/statusor.h"
 #include "nlohmann/json.hpp"
+#include "try/config/file.h"
 
-namespace try_ {
+namespace try_::config {
 
 using Yaml = nlohmann::ordered_json;
-
-// Lines from 1, by a path such as "workloads.basic.steps[0]". The root's path is empty.
-using Lines = std::map<std::string, int>;
 
 // Returns the non-empty documents of `text`, and fills `lines` unless it is null. Errors:
 // InvalidArgument, starting with "FILE:LINE:", for invalid YAML or, with `lines`, a repeated key.
 absl::StatusOr<std::vector<Yaml>> ParseYaml(const std::string& text, const std::string& file,
                                             Lines* lines = nullptr);
 
-// These extend a path of Lines.
-std::string KeyPath(const std::string& path, const std::string& key);
-std::string ItemPath(const std::string& path, size_t index);
+// Types an unquoted scalar. As in Kubernetes, a leading zero makes an integer octal.
+Yaml PlainScalar(const std::string& text);
 
 // Returns a nested member, or null if there is none.
 const Yaml& At(const Yaml& value, std::initializer_list<const char*> keys);
@@ -39,6 +35,6 @@ std::string CompactJson(const Yaml& value);
 // Returns `text` as a YAML scalar for use in a block or flow, quoted if necessary.
 std::string YamlScalar(const std::string& text);
 
-}  // namespace try_
+}  // namespace try_::config
 
 #endif  // TRY_CONFIG_YAML_H_

@@ -28,7 +28,7 @@ struct Difference {
     kStuckDeleting,  // An object still has a deletionTimestamp.
     kMissing,        // An expected object does not exist.
     kExtra,          // An unexpected object exists.
-    kRunTwice,       // A Job, one-off Pod or --at-most-once command is repeated.
+    kRunTwice,       // A Job, one-off Pod or at-most-once command is repeated.
     kValueLost,      // A stored random value is replaced or removed.
     kField,          // A field has a different value.
     kValueMismatch,  // Random values that should be equal are not.

@@ -32,7 +32,7 @@ std::string WithoutTarget(const std::string& call) {
   return call.substr(0, call.find(' ')) + call.substr(std::min(call.rfind(' '), call.size()));
 }
 
-// Returns how many commands and calls contain an --at-most-once text.
+// Returns how many commands and calls contain an at-most-once text.
 int64_t RunsWith(const std::string& text, const Stage& stage) {
   int64_t runs = 0;
   for (const auto& [effect, tally] : stage.effects) {

@@ -1,4 +1,4 @@
-// The user's exemptions from the comparison: --ignore KIND:PATH.
+// The user's exemptions from the comparison: the setting `ignore`.
 
 #ifndef TRY_ORACLES_IGNORE_H_
 #define TRY_ORACLES_IGNORE_H_

@@ -291,7 +291,7 @@ std::map<std::pair<std::string, std::string>, std::string> Oracle::Exemptions() 
   for (const Difference& one : nondeterministic_) {
     reasons[{one.object, one.field}] = "differs between reference runs: " + Describe(one);
   }
-  for (const IgnoreRule& rule : options_.ignore) reasons[{rule.kind, rule.path}] = "--ignore";
+  for (const IgnoreRule& rule : options_.ignore) reasons[{rule.kind, rule.path}] = "ignore";
   return reasons;
 }
 

@@ -24,7 +24,7 @@
 
 namespace try_ {
 
-// The title of the object that represents the output of --dependency-dump. Its kind is "external".
+// The title of the object that represents the output of dependency-dump. Its kind is "external".
 // Output other than a JSON object or array is the list field "lines".
 inline constexpr char kExternalState[] = "external state";
 

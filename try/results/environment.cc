@@ -66,7 +66,7 @@ Environment::Environment(const std::vector<std::string>& entries) {
       variables_[entry] = inherited_["${" + entry + "}"] = value;
       Hide(value, "${" + entry + "}");
     } else {
-      base::Warn("--env " + entry + ": the variable is not set");
+      base::Warn("env: cannot inherit " + entry + ", because it is not set");
     }
   }
 }
@@ -107,7 +107,7 @@ void Environment::RedactFields(google::protobuf::Message& message) const {
     const std::string& name = field->name();
     const bool is_word = IsOneOf(
         name, {"verdict", "status", "severity", "group", "actor", "change", "fault", "property"});
-    if (is_word || name == "replay" || name == "files" || name.ends_with("_file")) continue;
+    if (is_word || name == "schedule" || name == "files" || name.ends_with("_file")) continue;
     const bool is_text = field->cpp_type() == Field::CPPTYPE_STRING;
     const bool is_message = field->cpp_type() == Field::CPPTYPE_MESSAGE;
     if (!field->is_repeated()) {

@@ -1,4 +1,4 @@
-// The variables of `try --env`, and the removal of inherited values from all output.
+// The variables of the setting `env`, and the removal of inherited values from all output.
 
 #ifndef TRY_RESULTS_ENVIRONMENT_H_
 #define TRY_RESULTS_ENVIRONMENT_H_

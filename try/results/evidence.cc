@@ -9,7 +9,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
+#include "base/command.h"
 #include "reports/render/outputs.h"
+#include "reports/render/schedule_directory.h"
 #include "try/oracles/state.h"
 #include "try/search/timeline.h"
 
@@ -195,31 +197,31 @@ std::string ObjectsFile(std::vector<Json> objects, const Environment& redactor) 
 
 }  // namespace
 
-Environment WithSecretsOf(Search& campaign, Environment environment) {
-  if (campaign.opened().snapshot().empty()) return environment;
+Environment WithSecretsOf(Search& search, Environment environment) {
+  if (search.opened().snapshot().empty()) return environment;
   std::vector<const RunRecord*> runs;
-  if (campaign.has_begun()) runs.push_back(&campaign.reference());
-  for (const RunResult& run : campaign.results()) {
-    if (run.differences.empty() && &run != &campaign.results().back()) continue;
+  if (search.has_begun()) runs.push_back(&search.reference());
+  for (const RunResult& run : search.results()) {
+    if (run.differences.empty() && &run != &search.results().back()) continue;
     for (const Segment& segment : run.history) runs.push_back(segment.record);
   }
-  std::set<std::string> ids = {campaign.opened().snapshot()}, values;
+  std::set<std::string> ids = {search.opened().snapshot()}, values;
   for (const RunRecord* run : runs) {
     for (const WriteRecord& write : run->writes) {
       if (write.kind() == "Secret" && !write.snapshot().empty()) ids.insert(write.snapshot());
     }
   }
-  for (const std::string& id : ids) values.merge(campaign.snapshots().SecretValues(id));
+  for (const std::string& id : ids) values.merge(search.snapshots().SecretValues(id));
   for (const std::string& value : values) environment.Hide(value, "<redacted>");
   return environment;
 }
 
-void AddEvidence(Search& campaign, const Cause& cause, const Environment& redactor,
+void AddEvidence(Search& search, const Cause& cause, const Environment& redactor,
                  reports::CauseReport& report) {
-  SnapshotStore& snapshots = campaign.snapshots();
-  const RunResult& failing = campaign.results()[cause.results[0]];
+  SnapshotStore& snapshots = search.snapshots();
+  const RunResult& failing = search.results()[cause.results[0]];
   const History reference = {
-      WholeRun({.snapshot = campaign.opened().snapshot()}, campaign.reference())};
+      WholeRun({.snapshot = search.opened().snapshot()}, search.reference())};
   reports::Comparison& comparison = *report.mutable_comparison();
   Differ differ;
   const auto add = [&](const std::string& name, const History& history, RunSteps& steps) {
@@ -243,25 +245,31 @@ void AddEvidence(Search& campaign, const Cause& cause, const Environment& redact
                   snapshots.Get(StateAfterStep(failing.history, step)), Differ::Match::kByTitle);
 }
 
-std::vector<reports::CauseReport*> FindingsOf(reports::Result& result) {
-  std::vector<reports::CauseReport*> findings;
-  for (auto* list : {result.mutable_causes(), result.mutable_warnings(), result.mutable_flaky()}) {
-    for (reports::CauseReport& finding : *list) findings.push_back(&finding);
-  }
-  return findings;
-}
-
-void SaveEvidence(reports::Result& result) {
-  for (reports::CauseReport* finding : FindingsOf(result)) {
-    for (const reports::CauseReport::File& file : finding->files()) {
-      if (finding->schedule_file().empty()) break;
-      const std::string path =
-          std::filesystem::path(finding->schedule_file()).replace_extension(file.suffix());
-      if (reports::WriteOrWarn(path, file.content())) finding->add_saved_file(path);
+void SaveFindings(const std::string& schedule_dir, reports::Result& result) {
+  reports::ScheduleDirectory directory(schedule_dir);
+  for (const auto& [prefix, findings] :
+       {std::pair("", result.mutable_causes()), std::pair("warning-", result.mutable_warnings()),
+        std::pair("flaky-", result.mutable_flaky())}) {
+    for (reports::CauseReport& finding : *findings) {
+      const std::string name = absl::StrCat(prefix, finding.number(), ".schedule");
+      const std::string saved =
+          finding.schedule().empty() ? "" : directory.Save(name, finding.schedule());
+      finding.set_schedule_file(saved);
+      finding.set_replay(base::ReplayCommand(saved));
+      finding.clear_saved_file();
+      if (!saved.empty()) {
+        if (result.campaign().host_network())
+          finding.mutable_replay()->append(" --allow-host-network");
+        for (const reports::CauseReport::File& file : finding.files()) {
+          const std::string path = std::filesystem::path(saved).replace_extension(file.suffix());
+          if (reports::WriteOrWarn(path, file.content())) finding.add_saved_file(path);
+        }
+      }
+      if (result.has_shard()) continue;
+      if (!saved.empty()) finding.clear_schedule();
+      finding.clear_files();
+      finding.clear_shard();
     }
-    if (result.campaign().has_shard()) continue;
-    finding->clear_files();
-    finding->clear_shard();
   }
 }
 

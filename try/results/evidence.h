@@ -14,20 +14,17 @@ namespace try_ {
 
 // Returns `environment`, extended to redact the Secret values of the reference run and of every run
 // with a difference. A replay's last run counts too. If Begin failed, only the initial objects do.
-Environment WithSecretsOf(Search& campaign, Environment environment);
+Environment WithSecretsOf(Search& search, Environment environment);
 
 // Fills the `comparison` and `files` of the cause's report. `redactor` is applied to the files; the
 // caller must apply it to the other fields.
-void AddEvidence(Search& campaign, const Cause& cause, const Environment& redactor,
+void AddEvidence(Search& search, const Cause& cause, const Environment& redactor,
                  reports::CauseReport& report);
 
-// Returns the bugs, warnings and flaky findings of `result`.
-std::vector<reports::CauseReport*> FindingsOf(reports::Result& result);
-
-// Writes the `files` of each finding next to its `schedule_file`, if it has one, and lists them in
-// `saved_file`. Prints a warning for a file that cannot be written. Clears `files` and `shard`
-// unless the result is a shard's.
-void SaveEvidence(reports::Result& result);
+// Saves each finding's `schedule` and `files` in a new directory under `schedule_dir`, and sets
+// their paths and the replay command. Prints a warning for a file that cannot be written. Only a
+// shard's result keeps the contents.
+void SaveFindings(const std::string& schedule_dir, reports::Result& result);
 
 }  // namespace try_
 

@@ -15,18 +15,18 @@ std::string NameOfFault(Fault::Kind kind) {
   return "";
 }
 
-std::string RowOfCrash(Search& campaign, const Segment& crash) {
+std::string RowOfCrash(Search& search, const Segment& crash) {
   if (EndsConverged(crash)) {
     const int32_t step = crash.record->converged[crash.converged - 1].step();
     return step == 0 ? "while idle" : absl::StrCat("while idle after step ", step);
   }
-  if (crash.record == &campaign.reference()) return campaign.labels()[crash.writes - 1];
-  return LabelsOf(*crash.record, campaign.snapshots())[crash.writes - 1];
+  if (crash.record == &search.reference()) return search.labels()[crash.writes - 1];
+  return LabelsOf(*crash.record, search.snapshots())[crash.writes - 1];
 }
 
 }  // namespace
 
-void SetPosition(Search& campaign, const History& before, const RunRequest& request,
+void SetPosition(Search& search, const History& before, const RunRequest& request,
                  reports::Check& check) {
   using Kind = Fault::Kind;
   const RunRequest& first = before.empty() ? request : before[0].request;
@@ -40,7 +40,7 @@ void SetPosition(Search& campaign, const History& before, const RunRequest& requ
       check.set_fault(NameOfFault(first.fault.kind));
     return;
   }
-  check.set_write(RowOfCrash(campaign, before[0]));
+  check.set_write(RowOfCrash(search, before[0]));
   if (first.old_version) {
     check.set_fault("upgrade");
   } else if (before.size() == 1) {

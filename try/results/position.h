@@ -10,7 +10,7 @@ namespace try_ {
 
 // Sets `check.write` and `check.fault` for the run `request` after `before`. The row is that of the
 // first fault. Both stay empty for the reference run.
-void SetPosition(Search& campaign, const History& before, const RunRequest& request,
+void SetPosition(Search& search, const History& before, const RunRequest& request,
                  reports::Check& check);
 
 }  // namespace try_

@@ -35,11 +35,11 @@ std::string DescribeHistory(const History& history) {
 }
 
 // Summarizes all histories of a cause except the simplest, with one line per kind of fault.
-void AddOtherTriggers(const Search& campaign, const Cause& cause, reports::CauseReport& report) {
+void AddOtherTriggers(const Search& search, const Cause& cause, reports::CauseReport& report) {
   std::map<Fault, std::vector<std::string>> groups;
   size_t combined = 0;
   for (size_t i = 1; i < cause.results.size(); ++i) {
-    const History& history = campaign.results()[cause.results[i]].history;
+    const History& history = search.results()[cause.results[i]].history;
     const Segment& first = history[0];
     if (FaultsIn(history).size() != 1 || first.request.old_version) {
       ++combined;
@@ -47,8 +47,8 @@ void AddOtherTriggers(const Search& campaign, const Cause& cause, reports::Cause
       Fault fault = first.request.fault;
       const WriteTarget write = std::exchange(fault.write, {});
       groups[fault].push_back(LabelOf(write));
-    } else if (first.record == &campaign.reference() && !EndsConverged(first)) {
-      groups[Fault()].push_back(campaign.labels()[first.writes - 1]);
+    } else if (first.record == &search.reference() && !EndsConverged(first)) {
+      groups[Fault()].push_back(search.labels()[first.writes - 1]);
     } else {
       report.add_other_triggers(first.crash_text);
     }
@@ -68,18 +68,18 @@ void AddOtherTriggers(const Search& campaign, const Cause& cause, reports::Cause
 
 // Returns the differences of the cause's simplest history, its own first, and then the additional
 // roots of its other histories that no cause reports.
-Differences DifferencesOf(const Search& campaign, const Cause& cause) {
-  Differences all = campaign.results()[cause.results[0]].differences;
+Differences DifferencesOf(const Search& search, const Cause& cause) {
+  Differences all = search.results()[cause.results[0]].differences;
   const auto is_among = [](const Difference& difference, const Differences& roots) {
     return FindAlike(roots, Roots({difference})[0]) != nullptr;
   };
   std::stable_partition(all.begin(), all.end(),
                         [&](const auto& one) { return is_among(one, cause.differences); });
   Differences reported;
-  for (const Cause& other : campaign.causes()) Append(other.differences, reported);
+  for (const Cause& other : search.causes()) Append(other.differences, reported);
   for (const size_t run : cause.results) {
-    const Differences roots = Roots(campaign.results()[run].differences);
-    for (const Difference& one : campaign.results()[run].differences) {
+    const Differences roots = Roots(search.results()[run].differences);
+    for (const Difference& one : search.results()[run].differences) {
       if (is_among(one, roots) && !is_among(one, reported) && FindAlike(all, one) == nullptr)
         all.push_back(one);
     }
@@ -87,8 +87,8 @@ Differences DifferencesOf(const Search& campaign, const Cause& cause) {
   return all;
 }
 
-reports::CauseReport CauseOf(Search& campaign, const Cause& cause) {
-  const RunResult& simplest = campaign.results()[cause.results[0]];
+reports::CauseReport CauseOf(Search& search, const Cause& cause) {
+  const RunResult& simplest = search.results()[cause.results[0]];
   reports::CauseReport report;
   report.set_title(TitleOf(cause));
   report.set_id(IdOf(cause));
@@ -96,7 +96,7 @@ reports::CauseReport CauseOf(Search& campaign, const Cause& cause) {
   const Requirement requirement = RequirementOf(cause.differences[0].kind);
   report.set_property(requirement.name);
   report.set_expected(requirement.text);
-  for (const Difference& difference : DifferencesOf(campaign, cause)) {
+  for (const Difference& difference : DifferencesOf(search, cause)) {
     reports::StateDifference* added = report.add_differences();
     added->set_object(difference.object);
     added->set_field(difference.field);
@@ -107,35 +107,27 @@ reports::CauseReport CauseOf(Search& campaign, const Cause& cause) {
   }
   for (const std::string& fault : FaultsIn(simplest.history)) report.add_injected_faults(fault);
   report.set_faults(simplest.faults);
-  AddOtherTriggers(campaign, cause, report);
+  AddOtherTriggers(search, cause, report);
   for (const size_t run : cause.results)
-    report.add_seen_in(DescribeHistory(campaign.results()[run].history));
-  *report.mutable_timeline() = TimelineOf(simplest, campaign.snapshots());
+    report.add_seen_in(DescribeHistory(search.results()[run].history));
+  *report.mutable_timeline() = TimelineOf(simplest, search.snapshots());
   report.set_steps(static_cast<uint32_t>(report.timeline().steps_size()));
   return report;
 }
 
-// Adds one check per distinct fault sequence, which fails if one of `result.causes` lists it.
-void AddChecks(Search& campaign, reports::Result& result) {
+// Adds one check per distinct fault sequence. Conclude fails those that show a bug.
+void AddChecks(Search& search, reports::Result& result) {
   std::set<std::string> names;
-  for (const RunResult& run : campaign.results()) {
+  for (const RunResult& run : search.results()) {
     const std::string name = DescribeHistory(run.history);
     if (!names.insert(name).second) continue;
     reports::Check* check = result.add_checks();
     check->set_group("controller");
     check->set_name(name);
-    for (const reports::CauseReport& cause : result.causes()) {
-      if (std::count(cause.seen_in().begin(), cause.seen_in().end(), name) > 0)
-        check->add_cause(cause.number());
-    }
-    for (const reports::CauseReport& warning : result.warnings()) {
-      if (std::count(warning.seen_in().begin(), warning.seen_in().end(), name) > 0)
-        check->add_warning(warning.number());
-    }
-    SetPosition(campaign, {run.history.begin(), run.history.end() - 1}, run.history.back().request,
+    SetPosition(search, {run.history.begin(), run.history.end() - 1}, run.history.back().request,
                 *check);
-    check->set_status(check->cause().empty() ? "passed" : "failed");
-    if (check->cause().empty() && HasError(run.differences)) {
+    check->set_status("passed");
+    if (HasError(run.differences)) {
       check->set_status("skipped");
       check->set_message((run.known.empty() ? "not confirmed: " : "known: ") +
                          DifferenceLine(run.differences[0]));
@@ -143,8 +135,8 @@ void AddChecks(Search& campaign, reports::Result& result) {
   }
 }
 
-void AddUntested(Search& campaign, reports::Result& result) {
-  for (const UntestedFault& fault : campaign.untested()) {
+void AddUntested(Search& search, reports::Result& result) {
+  for (const UntestedFault& fault : search.untested()) {
     result.mutable_campaign()->add_untested(fault.text);
     if (fault.required) result.add_incomplete("a fault never fired: " + fault.text);
     reports::Check* check = result.add_checks();
@@ -154,18 +146,18 @@ void AddUntested(Search& campaign, reports::Result& result) {
     check->set_message(
         absl::StrCat(reports::kUntestedPrefix, ", because the ",
                      fault.out_of_time ? "time budget ran out" : "fault never fired"));
-    SetPosition(campaign, fault.before, fault.request, *check);
+    SetPosition(search, fault.before, fault.request, *check);
   }
 }
 
-void AddCounts(const Search& campaign, reports::Result& result) {
+void AddCounts(const Search& search, reports::Result& result) {
   reports::CampaignReport& report = *result.mutable_campaign();
-  for (const std::string& label : campaign.labels()) report.add_writes(label);
-  report.set_virtual_clock(campaign.opened().virtual_clock());
-  report.set_service_account(campaign.opened().service_account());
+  for (const std::string& label : search.labels()) report.add_writes(label);
+  report.set_virtual_clock(search.opened().virtual_clock());
+  report.set_service_account(search.opened().service_account());
   std::map<Fault::Kind, size_t> counts;
   size_t upgrades = 0;
-  for (const RunResult& run : campaign.results()) {
+  for (const RunResult& run : search.results()) {
     const Fault::Kind kind = run.history.back().request.fault.kind;
     if (kind != Fault::Kind::kNone) ++counts[kind];
     if (kind != Fault::Kind::kNone || run.history.size() < 2) continue;
@@ -178,7 +170,8 @@ void AddCounts(const Search& campaign, reports::Result& result) {
   const auto add = [&](size_t count, const char* name, const char* plural) {
     if (count == 0) return;
     reports::Figure* figure = report.add_faults();
-    figure->set_name(count == 1 ? name : plural);
+    figure->set_name(plural);
+    figure->set_singular(name);
     figure->set_value(count);
   };
   for (const FaultDefinition& definition : FaultDefinitions()) {
@@ -186,30 +179,39 @@ void AddCounts(const Search& campaign, reports::Result& result) {
   }
   add(upgrades, "upgrade", "upgrades");
   reports::AddFigure("writes", report.writes_size(), result);
-  reports::AddFigure("runs", campaign.results().size(), result);
-  reports::AddFigure("states", campaign.states(), result);
+  reports::AddFigure("runs", search.results().size(), result);
+  reports::AddFigure("states", search.states(), result);
+  // The real time that all executed runs spent in each phase.
+  const protocol::Timing& timing = search.pool().timing();
+  reports::AddFigure("executions", search.pool().runs_done(), result);
+  for (const auto& [name, us] :
+       {std::pair("restore_ms", timing.restore_us()), std::pair("start_ms", timing.start_us()),
+        std::pair("controller_ms", timing.controller_us()),
+        std::pair("overhead_ms", timing.overhead_us())}) {
+    reports::AddFigure(name, static_cast<uint64_t>(std::max<int64_t>(us, 0) / 1000), result);
+  }
 }
 
-void AddNotes(Search& campaign, reports::Result& result) {
-  if (campaign.reference().stale_readable.empty()) {
+void AddNotes(Search& search, reports::Result& result) {
+  if (search.reference().stale_readable.empty()) {
     result.add_notes(
         "restarts with stale state were not tested, because no read permits a stale response; with "
         "client-go, pass --env KUBE_FEATURE_WatchListClient=false to test them");
   }
-  for (const auto& [label, write] : RejectedWrites(campaign.reference(), campaign.snapshots())) {
+  for (const auto& [label, write] : RejectedWrites(search.reference(), search.snapshots())) {
     result.add_notes(absl::StrCat("always rejected, even without faults: ", label, " (",
                                   write->code(), " ", write->message(), ")"));
   }
-  for (const Difference& difference : campaign.cluster_fault_effects()) {
-    result.add_notes("--cluster-fault changes the end state: " + DifferenceLine(difference));
+  for (const Difference& difference : search.cluster_fault_effects()) {
+    result.add_notes("cluster-fault changes the end state: " + DifferenceLine(difference));
   }
-  for (const auto& [command, times] : campaign.oracle().repeated()) {
+  for (const auto& [command, times] : search.oracle().repeated()) {
     result.add_notes(absl::StrCat("command ran up to ", times, " times: ", command));
   }
 }
 
-void AddMaskedFields(Search& campaign, reports::Result& result) {
-  for (const auto& [field, reason] : campaign.oracle().Exemptions()) {
+void AddMaskedFields(Search& search, reports::Result& result) {
+  for (const auto& [field, reason] : search.oracle().Exemptions()) {
     reports::MaskedField* masked = result.add_masked_fields();
     masked->set_object(field.first);
     masked->set_field(field.second);
@@ -217,46 +219,17 @@ void AddMaskedFields(Search& campaign, reports::Result& result) {
   }
 }
 
-// Adds the reference run's conditions, and sets the verdict if that run is inconclusive.
-void AddHealth(const Search& campaign, reports::Result& result) {
-  *result.mutable_campaign()->mutable_conditions() = campaign.health().conditions();
-  if (!campaign.is_inconclusive()) return;
-  *result.mutable_inconclusive() = campaign.health().errors();
-  result.mutable_inconclusive()->MergeFrom(campaign.health().unmet());
+// Adds the reference run's conditions, and a failed check if that run is inconclusive.
+void AddHealth(const Search& search, reports::Result& result) {
+  *result.mutable_campaign()->mutable_conditions() = search.health().conditions();
+  if (!search.is_inconclusive()) return;
+  *result.mutable_inconclusive() = search.health().errors();
+  result.mutable_inconclusive()->MergeFrom(search.health().unmet());
   reports::Check* check = result.add_checks();
   check->set_group("controller");
   check->set_name("the reference run does its work");
   check->set_status("failed");
   check->set_message("inconclusive: " + absl::StrJoin(result.inconclusive(), "\n"));
-  if (!result.causes().empty()) return;  // A bug is still a bug.
-  result.set_verdict("inconclusive");
-  result.set_headline("inconclusive; in the reference run, " + result.inconclusive(0));
-}
-
-void SetVerdict(const Search& campaign, reports::Result& result) {
-  if (campaign.was_interrupted()) {
-    result.add_incomplete("interrupted; the results are partial");
-  }
-  for (const std::string& reason : campaign.incomplete()) result.add_incomplete(reason);
-  for (const reports::CauseReport& cause : result.flaky()) {
-    result.add_incomplete(kFlakyPrefix + cause.title());
-  }
-  if (!result.causes().empty()) {
-    result.set_verdict("failed");
-    result.set_headline(Plural(result.causes_size(), "bug") +
-                        (campaign.was_interrupted() ? " before the run was interrupted" : ""));
-  } else if (!result.incomplete().empty()) {
-    result.set_verdict("undecided");
-    result.set_headline(result.incomplete(0));
-  } else {
-    result.set_verdict("passed");
-    result.set_headline("no bugs");
-  }
-}
-
-void AddLimit(const std::string& limit, reports::Result& result) {
-  absl::StrAppend(result.mutable_headline(), "; ", limit);
-  result.mutable_campaign()->add_limits(limit);
 }
 
 // Names a write that no tested run reaches, and a horizon that would include it.
@@ -266,13 +239,13 @@ void AddLateWrite(const LateWrite& write, reports::Result& result) {
   result.add_notes(
       absl::StrCat("\"", write.label, "\" waits for a timer beyond the horizon; pass --horizon ",
                    absl::FormatDuration(absl::Ceil(delay * 1.1, unit)), " to test it"));
-  AddLimit("writes beyond the horizon were not tested", result);
+  result.mutable_campaign()->add_limits("writes beyond the horizon were not tested");
 }
 
-// Reports how far --allow-outcome and --focus have narrowed the checks.
-void AddRestrictions(const Search& campaign, reports::Result& result) {
+// Reports how far `allow-outcome` and `focus` have narrowed the checks.
+void AddRestrictions(const Search& search, reports::Result& result) {
   std::map<std::string, size_t> runs;
-  for (const RunResult& run : campaign.results()) {
+  for (const RunResult& run : search.results()) {
     std::set<std::string> outcomes;
     for (const auto& point : run.history.back().record->converged)
       outcomes.insert(point.allowed_outcome());
@@ -280,38 +253,31 @@ void AddRestrictions(const Search& campaign, reports::Result& result) {
   }
   runs.erase("");
   for (const auto& [outcome, count] : runs) {
-    result.add_notes(absl::StrCat(Plural(count, "run"), " reached the allowed outcome ", outcome));
+    const ShardOptions& shard = search.options().shard;
+    result.add_notes(absl::StrCat(Plural(count, "run"),
+                                  shard.count > 1 ? absl::StrCat(" of shard ", shard.number) : "",
+                                  " reached the allowed outcome ", outcome));
   }
-  const auto& writes = campaign.reference().writes;
+  const auto& writes = search.reference().writes;
   const auto all = std::count_if(writes.begin(), writes.end(), IsSignificant);
   const auto targets = std::count_if(writes.begin(), writes.end(), IsFaultTarget);
   if (targets == all) return;
-  AddLimit(absl::StrCat("focused on ", targets, " of ", all, " changes"), result);
+  result.mutable_campaign()->add_limits(
+      absl::StrCat("focused on ", targets, " of ", all, " changes"));
 }
 
 // Reports the unusable samples, which the verdict does not cover.
-void AddSkipped(const Search& campaign, reports::Result& result) {
+void AddSkipped(const Search& search, reports::Result& result) {
   size_t count = 0;
-  for (const auto& skipped : campaign.opened().skipped()) {
+  for (const auto& skipped : search.opened().skipped()) {
     if (!skipped.unusable()) continue;
     result.add_notes(absl::StrCat("skipped ", skipped.file(), ": ", skipped.reason()));
     ++count;
   }
-  if (count > 0) AddLimit(Plural(count, "skipped sample"), result);
+  if (count > 0) result.mutable_campaign()->add_limits(Plural(count, "skipped sample"));
 }
 
 }  // namespace
-
-void QualifyHeadline(reports::Result& result) {
-  std::string* headline = result.mutable_headline();
-  const reports::CampaignReport& campaign = result.campaign();
-  if (!result.warnings().empty())
-    absl::StrAppend(headline, "; ", Plural(result.warnings_size(), "warning"));
-  if (!campaign.untested().empty())
-    absl::StrAppend(headline, "; ", Plural(campaign.untested_size(), "untested fault"));
-  if (!campaign.virtual_clock())
-    absl::StrAppend(headline, "; in real time, so long timers were not tested");
-}
 
 std::string TitleOf(const Cause& cause) {
   using Kind = Difference::Kind;
@@ -325,20 +291,22 @@ std::string TitleOf(const Cause& cause) {
   return DifferenceLine(first);
 }
 
-reports::Result CampaignResult(Search& campaign, const std::vector<std::string>& schedules,
-                               const std::string& input_file, const Environment& redactor) {
+reports::Result ResultOf(Search& search, const std::vector<std::string>& schedules,
+                         const std::string& input_file, const Environment& redactor) {
   reports::Result result = reports::NewResult("stopgap try");
   result.set_revision(base::Revision());
-  if (!campaign.has_begun()) {
+  result.mutable_campaign()->set_interrupted(search.was_interrupted());
+  result.mutable_campaign()->set_host_network(search.options().pool.open.allow_host_network());
+  if (!search.has_begun()) {
     result.add_incomplete("no faults were injected, because the reference run failed");
-    AddHealth(campaign, result);
+    AddHealth(search, result);
     return result;
   }
-  AddCounts(campaign, result);
-  AddMaskedFields(campaign, result);
-  AddNotes(campaign, result);
-  for (size_t at = 0; at < campaign.causes().size(); ++at) {
-    const Cause& cause = campaign.causes()[at];
+  AddCounts(search, result);
+  AddMaskedFields(search, result);
+  AddNotes(search, result);
+  for (size_t at = 0; at < search.causes().size(); ++at) {
+    const Cause& cause = search.causes()[at];
     if (cause.reproduced == Cause::Reproduced::kWithoutFaults) {
       auto& lines = cause.IsWarning() ? *result.mutable_notes() : *result.mutable_incomplete();
       lines.Add("also occurs without faults: " + TitleOf(cause));
@@ -347,41 +315,40 @@ reports::Result CampaignResult(Search& campaign, const std::vector<std::string>&
     auto& list = cause.IsWarning() ? *result.mutable_warnings()
                  : cause.IsBug()   ? *result.mutable_causes()
                                    : *result.mutable_flaky();
-    reports::CauseReport report = CauseOf(campaign, cause);
+    reports::CauseReport report = CauseOf(search, cause);
     report.set_number(static_cast<uint32_t>(list.size() + 1));
     report.set_input_file(input_file);
-    AddEvidence(campaign, cause, redactor, report);
-    AddRoots(campaign, cause, report);
-    if (at < schedules.size()) report.set_schedule_file(schedules[at]);
-    report.set_replay(base::ReplayCommand(report.schedule_file()));
+    AddEvidence(search, cause, redactor, report);
+    AddRoots(search, cause, report);
+    if (at < schedules.size()) report.set_schedule(schedules[at]);
     list.Add(std::move(report));
   }
-  AddChecks(campaign, result);
-  AddUntested(campaign, result);
-  SetVerdict(campaign, result);
-  AddHealth(campaign, result);
-  AddRestrictions(campaign, result);
-  AddSkipped(campaign, result);
-  QualifyHeadline(result);
-  if (campaign.late_write()) AddLateWrite(*campaign.late_write(), result);
+  AddChecks(search, result);
+  AddUntested(search, result);
+  if (search.was_interrupted()) result.add_incomplete("interrupted; the results are partial");
+  for (const std::string& reason : search.incomplete()) result.add_incomplete(reason);
+  AddHealth(search, result);
+  AddRestrictions(search, result);
+  AddSkipped(search, result);
+  if (search.late_write()) AddLateWrite(*search.late_write(), result);
   return result;
 }
 
-std::string WriteTable(Search& campaign) {
+std::string WriteTable(Search& search) {
   // By snapshot: the result of a plain restart there, and the bugs that need an additional fault.
   std::map<engine::Key128, std::string> outcomes;
   std::map<engine::Key128, std::set<std::string>> with_fault;
-  for (size_t i = 0; i < campaign.results().size(); ++i) {
-    const RunResult& run = campaign.results()[i];
+  for (size_t i = 0; i < search.results().size(); ++i) {
+    const RunResult& run = search.results()[i];
     std::vector<std::string> bugs;
-    for (const Cause& cause : campaign.causes()) {
+    for (const Cause& cause : search.causes()) {
       if (cause.IsBug() && std::count(cause.results.begin(), cause.results.end(), i) > 0)
         bugs.push_back(TitleOf(cause));
     }
-    for (const size_t at : run.known) bugs.push_back("known finding " + campaign.known()[at].id);
+    for (const size_t at : run.known) bugs.push_back("known finding " + search.known()[at].id);
     if (run.history[0].request.old_version) continue;
     const Segment& last = run.history.back();
-    const engine::Key128 key = campaign.snapshots().KeyOf(last.request.snapshot);
+    const engine::Key128 key = search.snapshots().KeyOf(last.request.snapshot);
     if (last.request.fault.kind == Fault::Kind::kNone) {
       outcomes.emplace(key, "recovers");
       if (!bugs.empty()) outcomes[key] = absl::StrJoin(bugs, "; ");
@@ -391,13 +358,13 @@ std::string WriteTable(Search& campaign) {
       with_fault[key].insert(absl::StrCat(bug, " if ", last.fault_text));
   }
   std::string text = "| write | result of a crash after it |\n| --- | --- |\n";
-  const auto& writes = campaign.reference().writes;
-  engine::Key128 last = campaign.snapshots().KeyOf(campaign.opened().snapshot());
+  const auto& writes = search.reference().writes;
+  engine::Key128 last = search.snapshots().KeyOf(search.opened().snapshot());
   std::string outcome = "not tested";
   size_t no_ops = 0;
   for (size_t i = 0; i < writes.size(); ++i) {
     const std::string& snapshot = writes[i].snapshot();
-    const engine::Key128 key = snapshot.empty() ? last : campaign.snapshots().KeyOf(snapshot);
+    const engine::Key128 key = snapshot.empty() ? last : search.snapshots().KeyOf(snapshot);
     if (key == last) {
       ++no_ops;
       continue;
@@ -408,7 +375,7 @@ std::string WriteTable(Search& campaign) {
     if (const auto known = outcomes.find(key); known != outcomes.end()) outcome = known->second;
     std::string cell = outcome;
     for (const std::string& bug : with_fault[key]) absl::StrAppend(&cell, "; ", bug);
-    absl::StrAppend(&text, "| ", absl::StrReplaceAll(campaign.labels()[i], {{"|", "\\|"}}), " | ",
+    absl::StrAppend(&text, "| ", absl::StrReplaceAll(search.labels()[i], {{"|", "\\|"}}), " | ",
                     absl::StrReplaceAll(cell, {{"|", "\\|"}}), " |\n");
   }
   if (no_ops > 0) absl::StrAppend(&text, "\nOmitted: ", Plural(no_ops, "no-op write"), ".\n");

@@ -12,26 +12,22 @@
 
 namespace try_ {
 
-// These start a line of Result.incomplete, and one of CauseReport.other_triggers.
-inline constexpr char kFlakyPrefix[] = "an error did not reproduce: ";
+// Starts a line of CauseReport.other_triggers.
 inline constexpr char kCombinedPrefix[] = "several faults are combined";
 
-// Returns the result of a campaign that has begun or is inconclusive. `schedules` has the saved
-// file of each of `campaign.causes()`, or is empty. `input_file` is the file that CI systems should
-// annotate. For `redactor`, see AddEvidence.
-reports::Result CampaignResult(Search& campaign, const std::vector<std::string>& schedules = {},
-                               const std::string& input_file = "",
-                               const Environment& redactor = Environment({}));
-
-// Adds the verdict's limits to the headline, because many users read only that line.
-void QualifyHeadline(reports::Result& result);
+// Returns the result of a search that has begun or is inconclusive, for Conclude. `schedules` has
+// the schedule's text for each of `search.causes()`, or is empty. `input_file` is the file that CI
+// systems should annotate. For `redactor`, see AddEvidence.
+reports::Result ResultOf(Search& search, const std::vector<std::string>& schedules = {},
+                         const std::string& input_file = "",
+                         const Environment& redactor = Environment({}));
 
 // Returns a one-line title, such as "Extra Job default/backup-*".
 std::string TitleOf(const Cause& cause);
 
 // Returns the Markdown for --table: each write of the reference run and the bugs that a crash after
 // it exposes. Writes that change nothing are omitted.
-std::string WriteTable(Search& campaign);
+std::string WriteTable(Search& search);
 
 }  // namespace try_
 

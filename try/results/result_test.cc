@@ -15,31 +15,31 @@
 #include "reports/render/ci.h"
 #include "reports/render/terminal.h"
 #include "try/results/evidence.h"
+#include "try/results/verdict.h"
+#include "try/search/test_util.h"
 
 namespace try_ {
 namespace {
 
 using ::testing::HasSubstr;
 
-class CampaignResultTest : public testing::Test {
+class SearchResultTest : public testing::Test {
  protected:
   void Run(const std::string& controller, bool interrupt = false) {
     const base::TempDirectory directory({testing::TempDir()});
     volatile std::sig_atomic_t interrupted = 0;
-    SearchOptions options = options_;
-    options.pool.sandbox = {"try/sandbox/fake"};
-    options.pool.directory = directory.name();
-    options.pool.command.insert(options.pool.command.begin(), controller);
+    SearchOptions options = WithFake({controller, error_}, directory.name(), options_);
     options.pool.interrupted = &interrupted;
-    Search campaign(options);
-    ASSERT_TRUE(campaign.Begin().ok());
+    Search search(options);
+    ASSERT_TRUE(search.Begin().ok());
     interrupted = interrupt;
-    campaign.Explore();
-    const Environment redactor = WithSecretsOf(campaign, Environment({}));
-    result_ = CampaignResult(campaign, {}, "", redactor);
+    search.Explore();
+    const Environment redactor = WithSecretsOf(search, Environment({}));
+    result_ = ResultOf(search, {}, "", redactor);
     redactor.RedactFields(result_);
+    Conclude(result_);
     text_ = reports::RenderTerminal(result_);
-    table_ = WriteTable(campaign);
+    table_ = WriteTable(search);
   }
 
   std::string Outcome(const std::string& write, const std::string& fault) const {
@@ -54,15 +54,16 @@ class CampaignResultTest : public testing::Test {
 
   SearchOptions options_;
   reports::Result result_;
+  std::string error_;  // That the controller logs.
   std::string text_, table_;
 };
 
-TEST_F(CampaignResultTest, StaleReadsNeedNoNote) {
+TEST_F(SearchResultTest, StaleReadsNeedNoNote) {
   Run("cached");
   EXPECT_TRUE(result_.notes().empty());
 }
 
-TEST_F(CampaignResultTest, CorrectControllerPasses) {
+TEST_F(SearchResultTest, CorrectControllerPasses) {
   Run("good");
   EXPECT_EQ(result_.verdict(), "passed");
   EXPECT_THAT(result_.notes(), ::testing::ElementsAre(HasSubstr("stale state were not tested")));
@@ -70,12 +71,12 @@ TEST_F(CampaignResultTest, CorrectControllerPasses) {
   EXPECT_THAT(text_, HasSubstr("verdict: no bugs"));
 }
 
-TEST_F(CampaignResultTest, CountsOnlyRunsThatFollowACrash) {
+TEST_F(SearchResultTest, CountsOnlyRunsThatFollowACrash) {
   Run("good");
   EXPECT_THAT(text_, HasSubstr("Faults injected: 3 crashes, "));  // At each write, and when idle.
 }
 
-TEST_F(CampaignResultTest, ReportsABugWithItsFault) {
+TEST_F(SearchResultTest, ReportsABugWithItsFault) {
   Run("random-name");
   ASSERT_EQ(result_.causes_size(), 1);
   EXPECT_EQ(result_.verdict(), "failed");
@@ -87,7 +88,7 @@ TEST_F(CampaignResultTest, ReportsABugWithItsFault) {
   EXPECT_THAT(table_, HasSubstr("| create Job default/a-* | Extra Job default/a-*; "));
 }
 
-TEST_F(CampaignResultTest, AlignsTheFailingRunWithTheReferenceRun) {
+TEST_F(SearchResultTest, AlignsTheFailingRunWithTheReferenceRun) {
   Run("random-name");
   const reports::Comparison& runs = result_.causes(0).comparison();
   std::vector<std::string> rows;
@@ -109,7 +110,7 @@ TEST_F(CampaignResultTest, AlignsTheFailingRunWithTheReferenceRun) {
   EXPECT_EQ(runs.state(0).object() + " " + runs.state(0).change(), "Job default/a-*2 added");
 }
 
-TEST_F(CampaignResultTest, RedactsSecretValuesEverywhere) {
+TEST_F(SearchResultTest, RedactsSecretValuesEverywhere) {
   Run("secret");
   const std::string all = result_.DebugString();
   for (const char* shown : {"data.key is <redacted>; it should be <another redacted value>",
@@ -121,7 +122,7 @@ TEST_F(CampaignResultTest, RedactsSecretValuesEverywhere) {
   }
 }
 
-TEST_F(CampaignResultTest, MatrixHasTheOutcomeOfEachFault) {
+TEST_F(SearchResultTest, MatrixHasTheOutcomeOfEachFault) {
   const std::string create = "create Job default/a", update = "update Task default/a (status)";
   Run("random-name");
   EXPECT_EQ(Outcome(create + "-*", "crash"), "failed");
@@ -140,8 +141,8 @@ TEST_F(CampaignResultTest, MatrixHasTheOutcomeOfEachFault) {
   EXPECT_THAT(reports::MatrixOf(result_).DebugString(), HasSubstr("outcome: \"unknown\""));
 }
 
-TEST_F(CampaignResultTest, EveryFormatExplainsAnInconclusiveResult) {
-  options_.pool.command = {"it panicked"};
+TEST_F(SearchResultTest, EveryFormatExplainsAnInconclusiveResult) {
+  error_ = "it panicked";
   Run("good");
   EXPECT_EQ(result_.verdict(), "inconclusive");
   for (const std::string& text :
@@ -153,56 +154,55 @@ TEST_F(CampaignResultTest, EveryFormatExplainsAnInconclusiveResult) {
   }
 }
 
-TEST_F(CampaignResultTest, BugOutranksAnInconclusiveReferenceRun) {
-  options_.pool.command = {"it panicked"};
+TEST_F(SearchResultTest, BugOutranksAnInconclusiveReferenceRun) {
+  error_ = "it panicked";
   Run("random-name");
   EXPECT_EQ(result_.verdict(), "failed");
   EXPECT_THAT(text_, HasSubstr("INCONCLUSIVE  it panicked"));
 }
 
-TEST_F(CampaignResultTest, WarningDoesNotFail) {
+TEST_F(SearchResultTest, WarningDoesNotFail) {
   Run("counter");
   EXPECT_EQ(result_.verdict(), "passed") << text_;
   EXPECT_THAT(text_, HasSubstr("WARNING 1  Task default/a"));
 }
 
-TEST_F(CampaignResultTest, VerdictMentionsRealTime) {
+TEST_F(SearchResultTest, VerdictMentionsRealTime) {
   Run("real-time");
   EXPECT_THAT(result_.headline(), HasSubstr("in real time"));
 }
 
-TEST_F(CampaignResultTest, ReportsMaskedFields) {
+TEST_F(SearchResultTest, ReportsMaskedFields) {
   Run("random-field");
   ASSERT_EQ(result_.masked_fields_size(), 1) << text_;
   EXPECT_THAT(result_.masked_fields(0).field(), HasSubstr("token"));
   EXPECT_EQ(result_.verdict(), "passed");
 }
 
-TEST_F(CampaignResultTest, FaultThatNeverFiresPreventsAPass) {
+TEST_F(SearchResultTest, FaultThatNeverFiresPreventsAPass) {
   Run("misses");
   EXPECT_EQ(result_.verdict(), "undecided");
   EXPECT_THAT(text_, HasSubstr("untested: "));
 }
 
-TEST_F(CampaignResultTest, ReportsRejectedWrites) {
+TEST_F(SearchResultTest, ReportsRejectedWrites) {
   Run("status-rejected");
   EXPECT_THAT(text_, HasSubstr("update Status default/a (status) (404"));
 }
 
-TEST_F(CampaignResultTest, WriteTableListsOtherFaults) {
-  options_.pool.open.add_workload();
-  options_.workload = {"--then-apply changed.yaml"};
+TEST_F(SearchResultTest, WriteTableListsOtherFaults) {
+  AddStep(options_);
   Run("random-name");
-  EXPECT_THAT(table_, HasSubstr("if the user applies step 1 (--then-apply changed.yaml)"));
+  EXPECT_THAT(table_, HasSubstr("if the user applies step 1 (apply edit)"));
 }
 
-TEST_F(CampaignResultTest, FlakyDifferenceIsNotABug) {
+TEST_F(SearchResultTest, FlakyDifferenceIsNotABug) {
   Run("flaky");
   EXPECT_THAT(text_, HasSubstr("FLAKY  Task default/a"));
   EXPECT_EQ(result_.verdict(), "undecided");
 }
 
-TEST_F(CampaignResultTest, InterruptedCampaignIsIncomplete) {
+TEST_F(SearchResultTest, InterruptedCampaignIsIncomplete) {
   Run("random-name", /*interrupt=*/true);
   EXPECT_FALSE(result_.incomplete().empty());
   EXPECT_THAT(text_, HasSubstr("interrupted"));

@@ -1,11 +1,11 @@
 #include "try/results/shard.h"
 
-#include <chrono>
 #include <filesystem>
 #include <set>
 #include <string>
 #include <vector>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
@@ -13,13 +13,17 @@
 #include "base/command.h"
 #include "base/files.h"
 #include "base/sha256.h"
-#include "base/status_macros.h"
+#include "reports/merge.h"
+#include "reports/result.h"
+#include "try/config/file.h"
 #include "try/oracles/text.h"
-#include "try/results/evidence.h"
 #include "try/results/result.h"
 
 namespace try_ {
 namespace {
+
+using reports::CauseReport;
+using Findings = google::protobuf::RepeatedPtrField<CauseReport>;
 
 // Returns the digest of a regular file, or else `word` itself.
 std::string FileDigestOr(const std::string& word) {
@@ -57,66 +61,76 @@ std::string ManifestIdentity(const std::string& path) {
   return digests;
 }
 
-void AddInputs(const TryOptions& options, const Search& campaign, reports::CampaignShard& shard) {
-  const auto add = [&](const char* name, const std::string& text) {
-    reports::CampaignShard::Input& input = *shard.add_inputs();
-    input.set_name(name);
-    input.set_digest(base::Sha256Hex(text));
-  };
-  const SearchOptions& settings = campaign.options();
-  add("Stopgap binary", FileDigestOr("/proc/self/exe"));
-  add("controller", CommandIdentity(settings.pool.command));
+void AddLine(const std::string& line, google::protobuf::RepeatedPtrField<std::string>& lines) {
+  if (!absl::c_linear_search(lines, line)) *lines.Add() = line;
+}
 
-  protocol::OpenRequest open = settings.pool.open;
-  std::string manifests;
-  for (auto* paths :
-       {open.mutable_crds(), open.mutable_apply(), open.mutable_bundle()->mutable_paths()}) {
-    for (const std::string& path : *paths) manifests += ManifestIdentity(path) + "\n";
-    paths->Clear();
-  }
-  for (protocol::WorkloadStep& step : *open.mutable_workload()) {
-    manifests += ManifestIdentity(step.apply_path()) + "\n";
-    step.clear_apply_path();
-  }
-  add("manifests", manifests);
-  std::string processes;
-  for (const protocol::Process& process : open.processes())
-    processes += CommandIdentity({process.command().begin(), process.command().end()}) + "\n";
-  add("processes", processes);
-  add("project file", FileDigestOr(options.config));
+std::set<std::string> RootKeys(const CauseReport& finding) {
+  std::set<std::string> keys;
+  for (const auto& root : finding.shard().roots()) keys.insert(root.key());
+  return keys;
+}
 
-  // These may differ between machines. Inherited values must not be derivable from a digest.
-  open.clear_assets();
-  open.clear_clock();
-  open.clear_allow_host_network();
-  open.clear_environment();
-  std::string flags = absl::StrCat(open.DebugString(), settings.busy, " ", settings.states_max);
-  for (const auto* list : {&options.environment, &options.ignore, &settings.at_most_once,
-                           &settings.may_repeat, &settings.workload, &settings.pool.old_command}) {
-    absl::StrAppend(&flags, "\n", absl::StrJoin(*list, "\t"));
+bool IsSimpler(const CauseReport& a, const CauseReport& b) {
+  return absl::c_lexicographical_compare(a.shard().complexity(), b.shard().complexity());
+}
+
+// Adds the schedules of `other` to those that show `finding`.
+void Absorb(const CauseReport& other, CauseReport& finding) {
+  google::protobuf::RepeatedPtrField<std::string> triggers = finding.other_triggers();
+  triggers.MergeFrom(other.other_triggers());
+  if (other.injected_faults_size() == 1 && other.seen_in(0) != finding.seen_in(0))
+    *triggers.Add() = other.injected_faults(0);
+  for (const std::string& history : other.seen_in()) AddLine(history, *finding.mutable_seen_in());
+  finding.clear_other_triggers();
+  for (const std::string& trigger : triggers) {
+    if (!trigger.starts_with(kCombinedPrefix)) AddLine(trigger, *finding.mutable_other_triggers());
   }
-  add("flags", flags);
-  add("workload name", settings.workload_name);
-  add("API server version", campaign.opened().version());
-  add("clock (virtual or real)", campaign.opened().virtual_clock() ? "virtual" : "real");
+  const auto combined =
+      std::count_if(finding.seen_in().begin() + 1, finding.seen_in().end(),
+                    [](const std::string& text) { return absl::StrContains(text, "; then "); });
+  if (combined > 0) {
+    finding.add_other_triggers(
+        absl::StrCat(kCombinedPrefix, " (", reports::Plural(combined, "schedule"), ")"));
+  }
+}
+
+// Roots that no smaller finding has form a new finding.
+void Regroup(Findings& findings) {
+  std::vector<CauseReport> all(findings.begin(), findings.end()), groups;
+  absl::c_stable_sort(all, IsSimpler);
+  absl::c_stable_sort(all, [](const CauseReport& a, const CauseReport& b) {
+    return a.shard().roots_size() < b.shard().roots_size();
+  });
+  for (CauseReport& finding : all) {
+    const std::set<std::string> keys = RootKeys(finding);
+    auto& roots = *finding.mutable_shard()->mutable_roots();
+    for (CauseReport& group : groups) {
+      const std::set<std::string> known = RootKeys(group);
+      if (!absl::c_includes(keys, known)) continue;
+      Absorb(finding, group);
+      roots.erase(std::remove_if(roots.begin(), roots.end(),
+                                 [&](const auto& root) { return known.contains(root.key()); }),
+                  roots.end());
+    }
+    if (roots.empty()) continue;
+    finding.set_title(roots[0].title());
+    finding.set_id(roots[0].id());
+    finding.set_property(roots[0].property());
+    finding.set_expected(roots[0].expected());
+    groups.push_back(std::move(finding));
+  }
+  absl::c_stable_sort(groups, IsSimpler);
+  findings.Clear();
+  for (CauseReport& group : groups) {
+    group.set_number(static_cast<uint32_t>(findings.size() + 1));
+    findings.Add(std::move(group));
+  }
 }
 
 }  // namespace
 
-absl::Status SetShardAndBudget(const TryOptions& options, SearchOptions& campaign) {
-  campaign.is_out_of_time = [start = std::chrono::steady_clock::now(),
-                             budget = options.time_budget] {
-    return absl::FromChrono(std::chrono::steady_clock::now() - start) >= budget;
-  };
-  if (options.shard.empty()) return absl::OkStatus();
-  ASSIGN_OR_RETURN(const base::ShardNumber shard, base::ParseShard(options.shard));
-  if (options.outputs.json.empty())
-    return base::UsageError("--shard needs --json FILE, for `stopgap merge`");
-  campaign.shard = {shard.number, shard.count};
-  return absl::OkStatus();
-}
-
-void AddRoots(const Search& campaign, const Cause& cause, reports::CauseReport& report) {
+void AddRoots(const Search& search, const Cause& cause, reports::CauseReport& report) {
   reports::ShardFinding& finding = *report.mutable_shard();
   for (const Difference& difference : cause.differences) {
     reports::ShardFinding::Root& root = *finding.add_roots();
@@ -127,42 +141,47 @@ void AddRoots(const Search& campaign, const Cause& cause, reports::CauseReport& 
     root.set_property(RequirementOf(difference.kind).name);
     root.set_expected(RequirementOf(difference.kind).text);
   }
-  for (const size_t part : ComplexityOf(campaign.results()[cause.results[0]].history))
+  for (const size_t part : ComplexityOf(search.results()[cause.results[0]].history))
     finding.add_complexity(static_cast<uint32_t>(part));
 }
 
-void MarkShard(const TryOptions& options, const Environment& environment, const Search& campaign,
-               reports::Result& result) {
-  if (options.shard.empty()) return;
-  reports::CampaignShard& shard = *result.mutable_campaign()->mutable_shard();
-  shard.set_number(campaign.options().shard.number);
-  shard.set_count(campaign.options().shard.count);
-  shard.set_interrupted(campaign.was_interrupted());
-  AddInputs(options, campaign, shard);
-  for (const std::string& label : campaign.shard().taken())
-    shard.add_taken(environment.Redact(label));
-  for (const std::string& label : campaign.shard().left())
-    shard.add_left(environment.Redact(label));
-  for (const std::string& line : result.incomplete()) {
-    if (!line.starts_with(kFlakyPrefix)) shard.add_incomplete(line);
-  }
-  for (reports::CauseReport* finding : FindingsOf(result))
-    finding->set_schedule(base::ReadFile(finding->schedule_file()).value_or(""));
+void DescribeShard(const Search& search, const Environment& environment, reports::Shard& shard) {
+  const config::Campaign& campaign = search.campaign();
+  reports::AddInput("workloads", campaign.name(), shard);
+  for (const auto& [key, value] : config::SettingsOf(campaign))
+    reports::AddInput("setting " + key, value, shard);
+  std::string programs, manifests;
+  for (const config::Process& process : campaign.processes())
+    programs += CommandIdentity({process.command().begin(), process.command().end()}) + "\n";
+  config::Campaign uninstalled = campaign;
+  uninstalled.clear_install();  // The rendered bundle counts instead.
+  for (const std::string& path : config::PathsIn(uninstalled))
+    manifests += ManifestIdentity(path) + "\n";
+  for (const std::string& path : search.options().pool.open.bundle())
+    manifests += ManifestIdentity(path) + "\n";
+  reports::AddInput("controller", base::Sha256Hex(programs), shard);
+  reports::AddInput("manifests", base::Sha256Hex(manifests), shard);
+  reports::AddInput("API server version", search.opened().version(), shard);
+  reports::AddInput("clock", search.opened().virtual_clock() ? "virtual" : "real", shard);
 
-  const std::string line =
-      absl::StrCat("this is only shard ", options.shard, "; pass all shards to `stopgap merge`");
-  result.add_incomplete(line);
-  reports::Check& check = *result.add_checks();
-  check.set_group("controller");
-  check.set_name(kOtherShardsCheck);
-  check.set_status("incomplete");
-  check.set_message(line);
-  if (result.verdict() == "passed") {
-    result.set_verdict("undecided");
-    result.set_headline(absl::StrCat("undecided; ", line));
-  } else {
-    absl::StrAppend(result.mutable_headline(), "; ", line);
-  }
+  shard.set_interrupted(search.was_interrupted());
+  for (const std::string& label : search.shard().taken())
+    shard.add_taken(environment.Redact(label));
+  *shard.mutable_planned() = shard.taken();
+  for (const std::string& label : search.shard().left())
+    shard.add_planned(environment.Redact(label));
+}
+
+void RegroupFindings(reports::Result& merged) {
+  std::set<std::string> confirmed;
+  for (const CauseReport& bug : merged.causes()) confirmed.merge(RootKeys(bug));
+  Findings& flaky = *merged.mutable_flaky();
+  flaky.erase(
+      std::remove_if(flaky.begin(), flaky.end(),
+                     [&](const auto& one) { return absl::c_includes(confirmed, RootKeys(one)); }),
+      flaky.end());
+  for (Findings* list : {merged.mutable_causes(), merged.mutable_warnings(), &flaky})
+    Regroup(*list);
 }
 
 }  // namespace try_

@@ -1,30 +1,23 @@
-// The result of `try --shard`, which has all that try/results/merge.h needs.
+// What `try` adds to the merge of shards (reports/merge.h): its inputs and its grouping of
+// findings.
 
 #ifndef TRY_RESULTS_SHARD_H_
 #define TRY_RESULTS_SHARD_H_
 
-#include "absl/status/status.h"
 #include "reports/result.pb.h"
-#include "try/options.h"
 #include "try/results/environment.h"
 #include "try/search/search.h"
 
 namespace try_ {
 
-// The name of the check that keeps a shard's own reports from passing.
-inline constexpr char kOtherShardsCheck[] = "the other shards";
+// Fills `report.shard` for a cause of the search.
+void AddRoots(const Search& search, const Cause& cause, reports::CauseReport& report);
 
-// Applies --shard, and starts the time of --time-budget. Returns InvalidArgument if --shard is
-// malformed or lacks --json.
-absl::Status SetShardAndBudget(const TryOptions& options, SearchOptions& campaign);
+// Adds the search's campaign, the digests of the files that it names, and its first faults.
+void DescribeShard(const Search& search, const Environment& environment, reports::Shard& shard);
 
-// Fills `report.shard` for a cause of the campaign.
-void AddRoots(const Search& campaign, const Cause& cause, reports::CauseReport& report);
-
-// Turns the result of a campaign into that of the shard `options.shard`, which never has the
-// verdict "passed". Does nothing without that option.
-void MarkShard(const TryOptions& options, const Environment& environment, const Search& campaign,
-               reports::Result& result);
+// Joins and renumbers the findings of merged shards, as GroupByCause groups the runs of one search.
+void RegroupFindings(reports::Result& merged);
 
 }  // namespace try_
 

@@ -390,8 +390,10 @@ void Open(const OpenRequest& request) {
   std::filesystem::create_directory("objects");
   std::filesystem::create_directory("snapshots");
   Response response;
-  response.mutable_opened()->set_isolated(request.command(0) != "host-network");
-  response.mutable_opened()->set_virtual_clock(request.command(0) != "real-time");
+  response.mutable_opened()->set_isolated(request.campaign().processes(0).command(0) !=
+                                          "host-network");
+  response.mutable_opened()->set_virtual_clock(request.campaign().processes(0).command(0) !=
+                                               "real-time");
   response.mutable_opened()->set_snapshot(
       Save({{kTask, NewObject("Task", "a", {{"command", "true"}})}}, 0));
   Respond(response);
@@ -403,10 +405,16 @@ void Serve() {
     Request request;
     STOPGAP_CHECK(google::protobuf::util::JsonStringToMessage(line, &request).ok(), line);
     if (request.has_open()) {
-      steps = request.open().workload_size();
+      for (const config::Step& step : request.open().campaign().steps())
+        steps += !step.has_expect();
       Open(request.open());
     }
-    if (request.has_run()) FakeRun(request.run(), steps).Execute();
+    if (!request.has_run()) continue;
+    if (auto& command = *request.mutable_run()->mutable_command(); command[0] == "sh") {
+      command[0] = command[2].substr(command[2].rfind(' ') + 1);  // An old version.
+      command.DeleteSubrange(1, 2);
+    }
+    FakeRun(request.run(), steps).Execute();
   }
 }
 

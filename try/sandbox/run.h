@@ -20,7 +20,7 @@ struct RunRequest {
   Fault fault = {};
   // Distinguishes repetitions, since a real controller is not deterministic.
   uint32_t attempt = 0;
-  bool old_version = false;  // Run the --upgrade-from command instead of the controller.
+  bool old_version = false;  // Run the upgrade-from command instead of the controller.
   friend auto operator<=>(const RunRequest&, const RunRequest&) = default;
 };
 

@@ -9,6 +9,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "try/search/search.h"
+#include "try/search/test_util.h"
 
 namespace try_ {
 namespace {
@@ -23,23 +24,19 @@ class KnownTest : public testing::Test {
  protected:
   // Runs a campaign against a controller of fake_sandbox.cc, and returns its new findings.
   KnownFindings Find(const std::string& controller, const KnownFindings& known = {}) {
-    campaign_.reset();
-    SearchOptions options;
-    options.pool.sandbox = {"try/sandbox/fake"};
-    options.pool.directory = absl::StrCat(testing::TempDir(), "/known");
+    search_.reset();
+    SearchOptions options = WithFake({controller}, absl::StrCat(testing::TempDir(), "/known"));
     std::filesystem::remove_all(options.pool.directory);
     std::filesystem::create_directories(options.pool.directory);
-    options.pool.command = {controller};
     options.pool.parallel = 1;
     options.known = known;
-    campaign_ = std::make_unique<Search>(options);
-    EXPECT_TRUE(campaign_->Begin().ok());
-    campaign_->Explore();
-    return NewFindings(known, campaign_->causes(), campaign_->results(), "w",
-                       campaign_->snapshots());
+    search_ = std::make_unique<Search>(options);
+    EXPECT_TRUE(search_->Begin().ok());
+    search_->Explore();
+    return NewFindings(known, search_->causes(), search_->results(), "w", search_->snapshots());
   }
 
-  std::unique_ptr<Search> campaign_;
+  std::unique_ptr<Search> search_;
 };
 
 TEST_F(KnownTest, AnAcceptedFindingFormsNoCause) {
@@ -50,7 +47,7 @@ TEST_F(KnownTest, AnAcceptedFindingFormsNoCause) {
   EXPECT_THAT(found[0].symptoms, testing::Contains("extra Job default/a-*"));
   EXPECT_THAT(found[0].faults, testing::IsSupersetOf({kCrashAfterCreation, kLostCreation}));
   EXPECT_THAT(Find("random-name", found), IsEmpty());
-  EXPECT_THAT(campaign_->causes(), IsEmpty());
+  EXPECT_THAT(search_->causes(), IsEmpty());
 }
 
 TEST_F(KnownTest, TheSameSymptomAfterAnotherFaultIsABug) {
@@ -59,9 +56,9 @@ TEST_F(KnownTest, TheSameSymptomAfterAnotherFaultIsABug) {
   const KnownFindings found = Find("random-name", known);
   ASSERT_EQ(found.size(), 1u);
   EXPECT_THAT(found[0].faults, ElementsAre(kLostCreation));
-  const Cause& cause = campaign_->causes()[0];
+  const Cause& cause = search_->causes()[0];
   EXPECT_TRUE(cause.IsBug());
-  EXPECT_EQ(campaign_->results()[cause.results[0]].history[0].fault_text, kLostCreation);
+  EXPECT_EQ(search_->results()[cause.results[0]].history[0].fault_text, kLostCreation);
 
   known[0].faults = {kAnyFault};
   EXPECT_THAT(Find("random-name", known), IsEmpty());
@@ -112,21 +109,21 @@ TEST(SymptomsTest, AnExtraItemDiffersFromALostOne) {
 
 TEST_F(KnownTest, AllSymptomsOfAHistoryMustBeKnown) {
   const KnownFindings known = Find("random-name");
-  RunResult run = campaign_->results()[campaign_->causes()[0].results[0]];
-  EXPECT_THAT(MatchKnown(known, run, "w", campaign_->snapshots()), ElementsAre(0));
+  RunResult run = search_->results()[search_->causes()[0].results[0]];
+  EXPECT_THAT(MatchKnown(known, run, "w", search_->snapshots()), ElementsAre(0));
   for (const Difference& other :
        {Difference{.kind = Difference::Kind::kExtra, .object = "Job default/b"},
         Difference{.object = "Task default/a", .field = "status.phase"}}) {
     run.differences.push_back(other);
-    EXPECT_THAT(MatchKnown(known, run, "w", campaign_->snapshots()), IsEmpty());
+    EXPECT_THAT(MatchKnown(known, run, "w", search_->snapshots()), IsEmpty());
     run.differences.pop_back();
   }
 }
 
 TEST_F(KnownTest, ASymptomThatNeedsAStepIsKnownOnlyInItsWorkload) {
   Find("random-name");
-  RunResult run = campaign_->results()[campaign_->causes()[0].results[0]];
-  SnapshotStore& snapshots = campaign_->snapshots();
+  RunResult run = search_->results()[search_->causes()[0].results[0]];
+  SnapshotStore& snapshots = search_->snapshots();
   EXPECT_EQ(TriggerOf(run, "scale", snapshots), kCrashAfterCreation);
   run.differences[0].step = 1;
   const KnownFindings known = {
@@ -137,10 +134,10 @@ TEST_F(KnownTest, ASymptomThatNeedsAStepIsKnownOnlyInItsWorkload) {
 
 TEST_F(KnownTest, AnErrorWithoutAFaultIsNeverKnown) {
   Find("good");
-  RunResult run = campaign_->results()[0];
+  RunResult run = search_->results()[0];
   run.differences = {{.kind = Difference::Kind::kExtra, .object = "Job b"}};
   EXPECT_THAT(
-      MatchKnown({{"id", {"extra Job b"}, {kAnyFault, ""}}}, run, "w", campaign_->snapshots()),
+      MatchKnown({{"id", {"extra Job b"}, {kAnyFault, ""}}}, run, "w", search_->snapshots()),
       IsEmpty());
 }
 

@@ -18,7 +18,7 @@ namespace try_ {
 
 struct PlannerOptions {
   std::string start;                       // ID of the initial snapshot.
-  std::vector<std::string> workload = {};  // A label for each step: "--then-apply changed.yaml".
+  std::vector<std::string> workload = {};  // A label for each step: "apply changed.yaml".
   bool thorough = false;                   // Inject all fault kinds, without sampling.
   bool busy = false;                       // Inject kBusyCluster even if not thorough.
   bool upgrade = false;                    // An old version of the controller is available.

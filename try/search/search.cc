@@ -5,11 +5,13 @@
 #include <set>
 #include <utility>
 
+#include "absl/algorithm/container.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "base/status_macros.h"
 #include "engine/explorer.h"
+#include "try/config/campaign.h"
 #include "try/oracles/state.h"
 #include "try/search/replayer.h"
 #include "try/search/targets.h"
@@ -25,6 +27,9 @@ constexpr uint32_t kConfirmations = 3;
 constexpr size_t kCandidatesMax = 6;
 // A schedule that reproduces every other time is missed in 1 of 4096 replays.
 constexpr uint32_t kReplaysMax = 12;
+
+// The value of `cluster-fault` that adds a run, instead of a fault in every run.
+constexpr char kBusy[] = "busy";
 
 // Returns the error for a reference run that did not converge.
 absl::Status RunError(const RunRecord& record) {
@@ -82,20 +87,21 @@ absl::Status CheckInputs(const RunRecord& record, SnapshotStore& snapshots) {
     if (!point.violations().empty()) return InvariantError(point.violations(0), "");
     if (point.allowed_outcome().empty()) continue;
     return absl::InvalidArgumentError(absl::StrCat(
-        "--allow-outcome '", point.allowed_outcome(),
-        "' also holds without faults, so states would not be compared; make it more specific"));
+        "allow-outcome ", point.allowed_outcome(),
+        " also holds without faults, so states would not be compared; make it more specific"));
   }
   if (std::any_of(record.writes.begin(), record.writes.end(),
                   std::mem_fn(&WriteRecord::out_of_focus)) &&
       std::none_of(record.writes.begin(), record.writes.end(), IsFaultTarget)) {
-    return absl::InvalidArgumentError("--focus selects no write of the reference run");
+    return absl::InvalidArgumentError("focus selects no write of the reference run");
   }
   for (const WriteRecord& write : record.writes) {
     if (write.violations().empty()) continue;
     return InvariantError(
         write.violations(0),
-        absl::StrCat("\n  It does not hold after \"", write.verb(), " ", snapshots.TitleOf(write),
-                     "\". If it must hold only after convergence, use --converged-invariant."));
+        absl::StrCat(
+            "\n  It does not hold after \"", write.verb(), " ", snapshots.TitleOf(write),
+            "\". If it must hold only after convergence, move it to converged-invariant."));
   }
   return absl::OkStatus();
 }
@@ -120,7 +126,7 @@ absl::Status CheckNoPanic(const protocol::Health& health) {
     if (!error.starts_with("the controller panicked")) continue;
     return absl::InvalidArgumentError(
         "the controller panicked without any fault; if a webhook normally sets defaults, apply its "
-        "configuration, or accept the panic with --allow-error");
+        "configuration, or add a part of the panic to allow-error in stopgap.yaml");
   }
   return absl::OkStatus();
 }
@@ -144,7 +150,8 @@ void AddOpaqueFiles(const RunRecord& reference, const std::vector<IgnoreRule>& r
     if (std::any_of(rules.begin(), rules.end(), ignores)) continue;
     health.add_unmet(absl::StrCat(
         "the stub's binary file ", path,
-        " differs in every run; keep its state as JSON or text, or pass --ignore external:", path));
+        " differs in every run; keep its state as JSON or text, or add external:", path,
+        " to ignore in stopgap.yaml"));
   }
 }
 
@@ -175,14 +182,17 @@ Search::Search(SearchOptions options)
     : options_(std::move(options)), snapshots_(options_.pool.directory), pool_(options_.pool) {}
 
 absl::Status Search::Begin() {
-  ASSIGN_OR_RETURN(opened_, pool_.Open());
   OracleOptions oracle;
+  oracle.at_most_once = {campaign().at_most_once().begin(), campaign().at_most_once().end()};
+  oracle.may_repeat = {campaign().may_repeat().begin(), campaign().may_repeat().end()};
+  for (const std::string& rule : campaign().ignore()) {
+    ASSIGN_OR_RETURN(oracle.ignore.emplace_back(), ParseIgnoreRule(rule));
+  }
+  ASSIGN_OR_RETURN(opened_, pool_.Open());
   oracle.start = opened_.snapshot();
-  oracle.at_most_once = options_.at_most_once;
-  oracle.may_repeat = options_.may_repeat;
-  oracle.ignore = options_.ignore;
-  oracle_ = std::make_unique<Oracle>(pool_, snapshots_, std::move(oracle));
-  const bool has_cluster_faults = !options_.pool.open.cluster_faults().empty();
+  oracle_ = std::make_unique<Oracle>(pool_, snapshots_, oracle);
+  const bool has_cluster_faults = absl::c_any_of(
+      campaign().cluster_fault(), [](const std::string& fault) { return fault != kBusy; });
   const RunRequest without_faults = {.snapshot = opened_.snapshot(),
                                      .fault = {.kind = Fault::Kind::kNoClusterFaults}};
   if (has_cluster_faults) pool_.Prefetch(without_faults, 1);
@@ -206,7 +216,7 @@ absl::Status Search::Begin() {
     // A cluster fault may rightly leave a resource unready.
     *health_.mutable_unmet() = baseline->health.unmet();
   }
-  AddOpaqueFiles(*reference, options_.ignore, snapshots_, health_);
+  AddOpaqueFiles(*reference, oracle.ignore, snapshots_, health_);
   if (Plan().upgrade) RETURN_IF_ERROR(CheckOldVersion());
   reference_ = reference;
   labels_ = LabelsOf(*reference, snapshots_);
@@ -214,11 +224,13 @@ absl::Status Search::Begin() {
 }
 
 PlannerOptions Search::Plan() const {
-  return {.start = opened_.snapshot(),
-          .workload = options_.workload,
-          .thorough = options_.thorough,
-          .busy = options_.busy,
-          .upgrade = !options_.pool.old_command.empty()};
+  PlannerOptions plan = {.start = opened_.snapshot(),
+                         .thorough = campaign().thorough(),
+                         .busy = absl::c_linear_search(campaign().cluster_fault(), kBusy),
+                         .upgrade = campaign().has_upgrade_from()};
+  for (const config::Step& step : config::ChangesOf(campaign()))
+    plan.workload.push_back(config::LabelOf(step));
+  return plan;
 }
 
 absl::Status Search::CheckOldVersion() {
@@ -228,13 +240,13 @@ absl::Status Search::CheckOldVersion() {
       record->end == RunRecord::End::kConverged ? CheckControllerWrote(*record) : RunError(*record);
   status.Update(CheckInputs(*record, snapshots_));
   if (status.ok()) return status;
-  return absl::Status(status.code(), absl::StrCat("--upgrade-from: ", status.message()));
+  return absl::Status(status.code(), absl::StrCat("upgrade-from: ", status.message()));
 }
 
 void Search::Explore() {
   engine::ExploreOptions options;
-  options.faults_max = options_.thorough ? engine::kNoLimit : kFaultsMax;
-  options.states_max = options_.states_max;
+  options.faults_max = campaign().thorough() ? engine::kNoLimit : kFaultsMax;
+  options.states_max = campaign().states_max();
   options.ask_every_states = 1;
   options.keep_going = [this](const engine::Statistics&) { return !was_interrupted(); };
   // Oracle::Learn has executed this run.
@@ -246,22 +258,23 @@ void Search::Explore() {
   pool_.DropQueued();
   states_ = exploration.statistics.states;
   if (exploration.ended == engine::Ended::kStates) {
-    results_.incomplete.push_back(
-        absl::StrCat("the search reached its limit of ", states_, " states; raise --states-max"));
+    results_.incomplete.push_back(absl::StrCat("the search reached its limit of ", states_,
+                                               " states; raise states-max in stopgap.yaml"));
   }
   const bool skipped =
       std::any_of(untested().begin(), untested().end(), std::mem_fn(&UntestedFault::out_of_time));
   if (skipped) {
     results_.incomplete.push_back("the time budget ran out; raise --time-budget or use --shard");
   } else if (opened_.virtual_clock()) {
-    late_write_ = FindLateWrite(*reference_, opened_.snapshot(), options_.pool.open.horizon_ms(),
-                                pool_, snapshots_);
+    late_write_ = FindLateWrite(*reference_, opened_.snapshot(),
+                                config::Milliseconds(campaign().horizon()), pool_, snapshots_);
   }
-  const auto& steps = options_.pool.open.workload();
-  if (late_write_ && !steps.empty() && steps[0].advance_ms() >= late_write_->delay_ms)
+  const std::vector<config::Step> steps = config::ChangesOf(campaign());
+  if (late_write_ && !steps.empty() &&
+      config::Milliseconds(steps[0].advance()) >= late_write_->delay_ms)
     late_write_.reset();
   for (RunResult& run : results_.checked)
-    run.known = MatchKnown(options_.known, run, options_.workload_name, snapshots_);
+    run.known = MatchKnown(options_.known, run, campaign().name(), snapshots_);
   causes_ = GroupByCause(results());
   for (Cause& cause : causes_) {
     if (cause.IsBug() && VariesWithoutFaults(cause, opened_.snapshot(), pool_, *oracle_))

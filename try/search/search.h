@@ -1,4 +1,4 @@
-// A fault-injection campaign against one controller: the entry point of `stopgap try`.
+// The search for bugs in one workload: injects faults, and groups the failing runs by cause.
 //
 // Call Begin, then Explore or Replay, then read the results through the accessors.
 
@@ -25,16 +25,8 @@
 namespace try_ {
 
 struct SearchOptions {
-  WorkerPoolOptions pool;
-  std::vector<std::string> workload;         // A label for each step: "--then-apply changed.yaml".
-  std::vector<std::string> at_most_once;     // Substrings of Pod commands that must not repeat.
-  std::vector<std::string> may_repeat = {};  // Substrings of the names of idempotent Jobs.
-  KnownFindings known = {};                  // Explore forms no causes from their histories.
-  std::string workload_name = {};            // For matching `known`.
-  bool thorough = false;                     // Inject all fault kinds, with no fault bound.
-  bool busy = false;                         // Inject kBusyCluster even if not thorough.
-  uint64_t states_max = 2000;                // Limit on the number of distinct states.
-  std::vector<IgnoreRule> ignore;
+  WorkerPoolOptions pool;    // Its OpenRequest has the campaign.
+  KnownFindings known = {};  // Explore forms no causes from their histories.
   ShardOptions shard = {};
   // Called before each run of the search. Once it returns true, the remaining runs are untested.
   std::function<bool()> is_out_of_time = [] { return false; };
@@ -70,6 +62,7 @@ class Search {
   bool has_begun() const { return reference_ != nullptr; }
 
   const SearchOptions& options() const { return options_; }
+  const config::Campaign& campaign() const { return options_.pool.open.campaign(); }
   const Shard& shard() const { return shard_; }
 
   // These accessors require a successful Begin.

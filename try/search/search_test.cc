@@ -11,6 +11,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "try/search/replayer.h"
+#include "try/search/test_util.h"
 #include "try/search/timeline.h"
 
 namespace try_ {
@@ -21,9 +22,7 @@ using ::testing::ElementsAre;
 using ::testing::HasSubstr;
 using ::testing::IsEmpty;
 
-constexpr char kSandbox[] = "try/sandbox/fake";
-
-class CampaignTest : public testing::Test {
+class SearchTest : public testing::Test {
  protected:
   void SetUp() override {
     const std::string name = testing::UnitTest::GetInstance()->current_test_info()->name();
@@ -31,7 +30,7 @@ class CampaignTest : public testing::Test {
     std::filesystem::create_directories(directory_);
   }
   void TearDown() override {
-    campaign_.reset();
+    search_.reset();
     std::filesystem::remove_all(directory_);
   }
 
@@ -39,28 +38,24 @@ class CampaignTest : public testing::Test {
     SearchOptions options;
     options.pool.parallel = 1;
     for (int i = 0; i < steps; ++i) {
-      options.pool.open.add_workload();
-      options.workload.push_back("edit");
+      AddStep(options);
     }
-    options.pool.sandbox = {kSandbox};
-    options.pool.directory = directory_;
-    options.pool.command = {controller};
-    return options;
+    return WithFake({controller}, directory_, options);
   }
 
   Search& Explore(const SearchOptions& options) {
-    campaign_ = std::make_unique<Search>(options);
-    const absl::Status status = campaign_->Begin();
+    search_ = std::make_unique<Search>(options);
+    const absl::Status status = search_->Begin();
     EXPECT_TRUE(status.ok()) << status;
-    if (status.ok()) campaign_->Explore();
-    return *campaign_;
+    if (status.ok()) search_->Explore();
+    return *search_;
   }
 
   // Returns the representative history of each bug.
   std::vector<History> Bugs() const {
     std::vector<History> bugs;
-    for (const Cause& cause : campaign_->causes()) {
-      if (cause.IsBug()) bugs.push_back(campaign_->results()[cause.results[0]].history);
+    for (const Cause& cause : search_->causes()) {
+      if (cause.IsBug()) bugs.push_back(search_->results()[cause.results[0]].history);
     }
     return bugs;
   }
@@ -68,7 +63,7 @@ class CampaignTest : public testing::Test {
   // Describes each injected fault of this kind, after the crash that preceded it.
   std::vector<std::string> Injected(Fault::Kind kind) const {
     std::vector<std::string> texts;
-    for (const RunResult& result : campaign_->results()) {
+    for (const RunResult& result : search_->results()) {
       if (result.history.back().request.fault.kind != kind) continue;
       texts.push_back(result.history[0].crash_text + "; " + result.history.back().fault_text);
     }
@@ -76,39 +71,40 @@ class CampaignTest : public testing::Test {
   }
 
   std::string directory_;
-  std::unique_ptr<Search> campaign_;
+  std::unique_ptr<Search> search_;
 };
 
-TEST_F(CampaignTest, FindsNothingInAGoodController) {
-  Search campaign(Options("good"));
-  ASSERT_TRUE(campaign.Begin().ok());
-  campaign.Explore();
-  EXPECT_TRUE(campaign.causes().empty());
-  EXPECT_GE(campaign.results().size(), 8u);
-  EXPECT_TRUE(campaign.untested().empty());
-  EXPECT_EQ(campaign.pool().timing().restore_us(),
-            1000 * static_cast<int64_t>(campaign.pool().runs_done()));
+TEST_F(SearchTest, FindsNothingInAGoodController) {
+  Search search(Options("good"));
+  ASSERT_TRUE(search.Begin().ok());
+  search.Explore();
+  EXPECT_TRUE(search.causes().empty());
+  EXPECT_GE(search.results().size(), 8u);
+  EXPECT_TRUE(search.untested().empty());
+  EXPECT_EQ(search.pool().timing().restore_us(),
+            1000 * static_cast<int64_t>(search.pool().runs_done()));
 }
 
-TEST_F(CampaignTest, SearchesAfterAnErrorButNotAfterAPanic) {
+TEST_F(SearchTest, SearchesAfterAnErrorButNotAfterAPanic) {
   for (const bool panics : {false, true}) {
     SearchOptions options = Options("random-name");
-    options.pool.command.push_back(panics ? "the controller panicked: nil map" : "an error");
-    Search campaign(options);
-    EXPECT_EQ(campaign.Begin().ok(), !panics);
-    EXPECT_TRUE(campaign.is_inconclusive());
+    CampaignIn(options).mutable_processes(0)->add_command(
+        panics ? "the controller panicked: nil map" : "an error");
+    Search search(options);
+    EXPECT_EQ(search.Begin().ok(), !panics);
+    EXPECT_TRUE(search.is_inconclusive());
   }
 }
 
-TEST_F(CampaignTest, FindsAndReplaysAnObjectLeakedByACrash) {
-  Search campaign(Options("random-name"));
-  ASSERT_TRUE(campaign.Begin().ok());
-  campaign.Explore();
-  ASSERT_EQ(campaign.causes().size(), 1u);
-  const Cause& cause = campaign.causes()[0];
+TEST_F(SearchTest, FindsAndReplaysAnObjectLeakedByACrash) {
+  Search search(Options("random-name"));
+  ASSERT_TRUE(search.Begin().ok());
+  search.Explore();
+  ASSERT_EQ(search.causes().size(), 1u);
+  const Cause& cause = search.causes()[0];
   EXPECT_TRUE(cause.IsBug());
   EXPECT_EQ(cause.differences[0].kind, Difference::Kind::kExtra);
-  const engine::Path path = PathOf(campaign.results()[cause.results[0]].history);
+  const engine::Path path = PathOf(search.results()[cause.results[0]].history);
 
   Search again(Options("random-name"));
   ASSERT_TRUE(again.Begin().ok());
@@ -127,54 +123,54 @@ TEST_F(CampaignTest, FindsAndReplaysAnObjectLeakedByACrash) {
   EXPECT_TRUE(absl::StrContains(timeline.steps().rbegin()->violations(0).text(), "is extra"));
 }
 
-TEST_F(CampaignTest, FindsAControllerThatNeverBecomesIdleAfterACrash) {
-  Search campaign(Options("stuck"));
-  ASSERT_TRUE(campaign.Begin().ok());
-  campaign.Explore();
-  ASSERT_EQ(campaign.causes().size(), 1u);
-  EXPECT_EQ(campaign.causes()[0].differences[0].kind, Difference::Kind::kNeverIdle);
+TEST_F(SearchTest, FindsAControllerThatNeverBecomesIdleAfterACrash) {
+  Search search(Options("stuck"));
+  ASSERT_TRUE(search.Begin().ok());
+  search.Explore();
+  ASSERT_EQ(search.causes().size(), 1u);
+  EXPECT_EQ(search.causes()[0].differences[0].kind, Difference::Kind::kNeverIdle);
 }
 
-TEST_F(CampaignTest, FindsABugThatNeedsACrashDuringRecovery) {
+TEST_F(SearchTest, FindsABugThatNeedsACrashDuringRecovery) {
   Explore(Options("second-crash"));
   ASSERT_EQ(Bugs().size(), 1u);
   EXPECT_EQ(Bugs()[0].size(), 3u);
 }
 
-TEST_F(CampaignTest, DoesNotExtendAFailedHistory) {
+TEST_F(SearchTest, DoesNotExtendAFailedHistory) {
   for (const RunResult& result : Explore(Options("random-name")).results()) {
     EXPECT_LE(result.history.size(), 2u);
   }
 }
 
-TEST_F(CampaignTest, SamplesSecondCrashesAndKeepsHistoriesContinuous) {
-  const Search& campaign = Explore(Options("counter"));
+TEST_F(SearchTest, SamplesSecondCrashesAndKeepsHistoriesContinuous) {
+  const Search& search = Explore(Options("counter"));
   size_t second_crashes = 0;
-  for (const RunResult& result : campaign.results()) {
+  for (const RunResult& result : search.results()) {
     if (result.history.size() == 3) ++second_crashes;
-    std::string snapshot = campaign.opened().snapshot();
+    std::string snapshot = search.opened().snapshot();
     for (const Segment& segment : result.history) {
       EXPECT_EQ(segment.request.snapshot, snapshot);
       snapshot = segment.snapshot;
     }
   }
-  EXPECT_LE(second_crashes, campaign.reference().writes.size());
+  EXPECT_LE(second_crashes, search.reference().writes.size());
   EXPECT_TRUE(Bugs().empty());
 }
 
-TEST_F(CampaignTest, KeepsAFailureThatDoesNotReproduce) {
-  const Search& campaign = Explore(Options("flaky"));
-  ASSERT_EQ(campaign.causes().size(), 1u);
-  EXPECT_EQ(campaign.causes()[0].reproduced, Cause::Reproduced::kNo);
+TEST_F(SearchTest, KeepsAFailureThatDoesNotReproduce) {
+  const Search& search = Explore(Options("flaky"));
+  ASSERT_EQ(search.causes().size(), 1u);
+  EXPECT_EQ(search.causes()[0].reproduced, Cause::Reproduced::kNo);
 }
 
-TEST_F(CampaignTest, AChoiceThatTheFirstReferenceRunsMissIsNotABug) {
-  const Search& campaign = Explore(Options("random-choice"));
-  ASSERT_EQ(campaign.causes().size(), 1u);
-  EXPECT_EQ(campaign.causes()[0].reproduced, Cause::Reproduced::kWithoutFaults);
+TEST_F(SearchTest, AChoiceThatTheFirstReferenceRunsMissIsNotABug) {
+  const Search& search = Explore(Options("random-choice"));
+  ASSERT_EQ(search.causes().size(), 1u);
+  EXPECT_EQ(search.causes()[0].reproduced, Cause::Reproduced::kWithoutFaults);
 }
 
-TEST_F(CampaignTest, ReplayRetriesARaceAndPassesOnceItIsFixed) {
+TEST_F(SearchTest, ReplayRetriesARaceAndPassesOnceItIsFixed) {
   Explore(Options("racy"));
   ASSERT_EQ(Bugs().size(), 1u);
   const engine::Path path = PathOf(Bugs()[0]);
@@ -189,15 +185,16 @@ TEST_F(CampaignTest, ReplayRetriesARaceAndPassesOnceItIsFixed) {
   EXPECT_EQ(other.Replay(path).code(), absl::StatusCode::kFailedPrecondition);
 }
 
-TEST_F(CampaignTest, EveryScheduleReplaysWithTheSameFaults) {
+TEST_F(SearchTest, EveryScheduleReplaysWithTheSameFaults) {
   SearchOptions options = Options("cached", 2);
-  options.pool.old_command = {"good"};
-  Search& campaign = Explore(options);
+  CampaignIn(options).set_upgrade_from("good");
+  Search& search = Explore(options);
   WorkerPool pool(options.pool);
-  Replayer replayer(
-      pool, campaign.snapshots(),
-      {.start = pool.Open().value().snapshot(), .workload = options.workload, .upgrade = true});
-  for (const RunResult& result : campaign.results()) {
+  Replayer replayer(pool, search.snapshots(),
+                    {.start = pool.Open().value().snapshot(),
+                     .workload = {"apply edit", "apply edit"},
+                     .upgrade = true});
+  for (const RunResult& result : search.results()) {
     const absl::StatusOr<History> again = replayer.Execute(PathOf(result.history), 0);
     ASSERT_TRUE(again.ok()) << again.status();
     EXPECT_EQ(PathOf(*again), PathOf(result.history));
@@ -205,32 +202,32 @@ TEST_F(CampaignTest, EveryScheduleReplaysWithTheSameFaults) {
   }
 }
 
-TEST_F(CampaignTest, AnUntestedFaultIsRequiredOnlyIfItsWriteRecurs) {
+TEST_F(SearchTest, AnUntestedFaultIsRequiredOnlyIfItsWriteRecurs) {
   for (const bool recurs : {false, true}) {
-    const Search& campaign = Explore(Options(recurs ? "misses" : "optional"));
-    EXPECT_FALSE(campaign.untested().empty());
-    for (const UntestedFault& fault : campaign.untested()) {
+    const Search& search = Explore(Options(recurs ? "misses" : "optional"));
+    EXPECT_FALSE(search.untested().empty());
+    for (const UntestedFault& fault : search.untested()) {
       EXPECT_EQ(fault.required, recurs) << fault.text;
     }
   }
   EXPECT_THAT(Injected(Fault::Kind::kLostRequest), IsEmpty());
 }
 
-TEST_F(CampaignTest, SandboxErrorsAndLimitsMakeTheSearchIncomplete) {
+TEST_F(SearchTest, SandboxErrorsAndLimitsMakeTheSearchIncomplete) {
   EXPECT_THAT(Explore(Options("broken-sandbox")).incomplete(),
               ElementsAre(HasSubstr("the disk is full")));
   SearchOptions options = Options("good");
   EXPECT_THAT(Explore(options).incomplete(), IsEmpty());
-  options.states_max = 2;
-  EXPECT_THAT(Explore(options).incomplete(), ElementsAre(HasSubstr("--states-max")));
+  CampaignIn(options).set_states_max(2);
+  EXPECT_THAT(Explore(options).incomplete(), ElementsAre(HasSubstr("states-max")));
 }
 
-TEST_F(CampaignTest, DelaysTheRestartOnlyIfTheClusterHasWork) {
+TEST_F(SearchTest, DelaysTheRestartOnlyIfTheClusterHasWork) {
   Explore(Options("good"));
   EXPECT_THAT(Injected(Fault::Kind::kDowntime), ElementsAre(HasSubstr("create Job")));
 }
 
-TEST_F(CampaignTest, ServesStaleStatesAroundADeletionFromEachConvergencePoint) {
+TEST_F(SearchTest, ServesStaleStatesAroundADeletionFromEachConvergencePoint) {
   Explore(Options("cached", 1));
   const std::vector<std::string> stale = Injected(Fault::Kind::kStaleState);
   for (const char* point : {"idle", "idle after step 1"}) {
@@ -245,56 +242,56 @@ TEST_F(CampaignTest, ServesStaleStatesAroundADeletionFromEachConvergencePoint) {
   EXPECT_THAT(Injected(Fault::Kind::kStaleState), IsEmpty());
 }
 
-TEST_F(CampaignTest, HidesTheStateBetweenConsecutiveSteps) {
+TEST_F(SearchTest, HidesTheStateBetweenConsecutiveSteps) {
   Explore(Options("good", 2));
-  const auto both = HasSubstr("step 1 (edit) and step 2 (edit)");
+  const auto both = HasSubstr("step 1 (apply edit) and step 2 (apply edit)");
   EXPECT_THAT(Injected(Fault::Kind::kMissedSteps), ElementsAre(both));
   EXPECT_THAT(Injected(Fault::Kind::kEarlyStep), Contains(both));
-  EXPECT_TRUE(campaign_->causes().empty());
+  EXPECT_TRUE(search_->causes().empty());
 }
 
-TEST_F(CampaignTest, UpgradesAfterEachWriteOfTheOldVersion) {
+TEST_F(SearchTest, UpgradesAfterEachWriteOfTheOldVersion) {
   SearchOptions options = Options("good");
-  options.pool.old_command = {"good"};
+  CampaignIn(options).set_upgrade_from("good");
   EXPECT_TRUE(Explore(options).causes().empty());
-  options.pool.old_command = {"renamed"};
+  CampaignIn(options).set_upgrade_from("renamed");
   Explore(options);
   ASSERT_EQ(Bugs().size(), 1u);
   EXPECT_THAT(Bugs()[0][0].crash_text, HasSubstr("create Job default/b"));
-  options.pool.old_command = {"exits"};
-  EXPECT_TRUE(absl::StartsWith(Search(options).Begin().message(), "--upgrade-from: "));
+  CampaignIn(options).set_upgrade_from("exits");
+  EXPECT_TRUE(absl::StartsWith(Search(options).Begin().message(), "upgrade-from: "));
 }
 
-TEST_F(CampaignTest, AcceptsADifferentEndStateAfterAnEarlyStep) {
+TEST_F(SearchTest, AcceptsADifferentEndStateAfterAnEarlyStep) {
   Explore(Options("restarting", 1));
   EXPECT_FALSE(Injected(Fault::Kind::kEarlyStep).empty());
   EXPECT_TRUE(Bugs().empty());
 }
 
-TEST_F(CampaignTest, InjectsNoFaultsIntoNoOpPeriodicOrElectionWrites) {
+TEST_F(SearchTest, InjectsNoFaultsIntoNoOpPeriodicOrElectionWrites) {
   const size_t runs = Explore(Options("good")).results().size();
   EXPECT_EQ(Explore(Options("repetitive")).results().size(), runs);
   EXPECT_EQ(Explore(Options("heartbeat")).results().size(), runs + 1);
   EXPECT_EQ(Injected(Fault::Kind::kPausedLeader).size(), 1u);
-  EXPECT_TRUE(campaign_->untested().empty());
+  EXPECT_TRUE(search_->untested().empty());
 }
 
-TEST_F(CampaignTest, ExplainsAFailedReferenceRun) {
+TEST_F(SearchTest, ExplainsAFailedReferenceRun) {
   for (const auto& [controller, message] :
        {std::pair("exits", "exited with code 7: look at its flags\n  no such flag"),
         std::pair("never-idle", "did not converge"), std::pair("idle", "made no writes"),
         std::pair("invalid-job", "could not create Job default/a: no image"),
         std::pair("misnamed", "there is no Task default/b to delete")}) {
     SearchOptions options = Options(controller);
-    options.pool.open.add_workload();
-    Search campaign(std::move(options));
-    const absl::Status status = campaign.Begin();
+    AddStep(options);
+    Search search(std::move(options));
+    const absl::Status status = search.Begin();
     EXPECT_EQ(status.code(), absl::StatusCode::kInvalidArgument);
     EXPECT_TRUE(absl::StrContains(status.message(), message)) << status;
   }
 }
 
-TEST_F(CampaignTest, ReportsSandboxStartupFailure) {
+TEST_F(SearchTest, ReportsSandboxStartupFailure) {
   SearchOptions options = Options("good");
   options.pool.sandbox = {"/no/such/program"};
   EXPECT_TRUE(absl::StrContains(Search(options).Begin().message(), "cannot start"));
@@ -302,13 +299,13 @@ TEST_F(CampaignTest, ReportsSandboxStartupFailure) {
   EXPECT_EQ(Search(options).Begin().code(), absl::StatusCode::kUnavailable);
 }
 
-TEST_F(CampaignTest, AddsASandboxOnlyIfIsolatedAndBusy) {
+TEST_F(SearchTest, AddsASandboxOnlyIfIsolatedAndBusy) {
   const auto grows = [&](const char* controller, int64_t backlog_min_ms) {
     SearchOptions options = Options(controller);
     options.pool.parallel = 2;
     options.pool.backlog_min_ms = backlog_min_ms;
     Explore(options);
-    campaign_.reset();
+    search_.reset();
     return std::filesystem::exists(directory_ + "/sandbox-1.log");
   };
   EXPECT_FALSE(grows("host-network", 0));
@@ -316,15 +313,15 @@ TEST_F(CampaignTest, AddsASandboxOnlyIfIsolatedAndBusy) {
   EXPECT_TRUE(grows("good", 0));
 }
 
-TEST_F(CampaignTest, StopsWhenInterrupted) {
+TEST_F(SearchTest, StopsWhenInterrupted) {
   volatile std::sig_atomic_t interrupted = 0;
   SearchOptions options = Options("random-name");
   options.pool.interrupted = &interrupted;
-  Search campaign(options);
-  ASSERT_TRUE(campaign.Begin().ok());
+  Search search(options);
+  ASSERT_TRUE(search.Begin().ok());
   interrupted = 1;
-  campaign.Explore();
-  EXPECT_TRUE(campaign.was_interrupted());
+  search.Explore();
+  EXPECT_TRUE(search.was_interrupted());
 }
 
 }  // namespace

@@ -7,6 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "base/status_macros.h"
+#include "try/config/campaign.h"
 
 namespace try_ {
 namespace {
@@ -59,10 +60,7 @@ void AddTiming(const protocol::Timing& run, protocol::Timing& sum) {
 
 }  // namespace
 
-WorkerPool::WorkerPool(WorkerPoolOptions options) : options_(std::move(options)) {
-  // The initial objects may need the controller's webhooks.
-  options_.open.mutable_command()->Assign(options_.command.begin(), options_.command.end());
-}
+WorkerPool::WorkerPool(WorkerPoolOptions options) : options_(std::move(options)) {}
 
 bool WorkerPool::IsInterrupted() const {
   return options_.interrupted != nullptr && *options_.interrupted != 0;
@@ -194,17 +192,22 @@ void WorkerPool::Begin(Worker& worker, Job& job) {
   protocol::Request request;
   protocol::RunRequest& run = *request.mutable_run();
   run.set_snapshot(job.request.snapshot);
-  const auto& command = job.request.old_version ? options_.old_command : options_.command;
+  const config::Campaign& campaign = options_.open.campaign();
+  std::vector<std::string> command = config::CommandOf(campaign);
+  // `env` accepts leading assignments, and `exec` lets the program receive signals.
+  if (job.request.old_version) command = {"sh", "-c", "exec env " + campaign.upgrade_from()};
   run.mutable_command()->Assign(command.begin(), command.end());
   *run.mutable_environment() = options_.open.environment();
   *run.mutable_fault() = ToProto(job.request.fault);
-  run.set_timeout_ms(options_.timeout_ms);
+  run.set_timeout_ms(config::Milliseconds(campaign.timeout()));
   Send(worker, request, ConvergenceTimeoutMs());
 }
 
 // Returns how long a sandbox may be silent. In real time, it also waits for the horizon.
 int64_t WorkerPool::ConvergenceTimeoutMs() const {
-  return 2 * options_.timeout_ms + (opened_->virtual_clock() ? 0 : options_.open.real_horizon_ms());
+  const config::Campaign& campaign = options_.open.campaign();
+  return 2 * config::Milliseconds(campaign.timeout()) +
+         (opened_->virtual_clock() ? 0 : config::Milliseconds(campaign.real_horizon()));
 }
 
 void WorkerPool::Send(Worker& worker, const protocol::Request& request, int64_t timeout_ms) {

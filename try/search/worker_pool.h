@@ -23,13 +23,10 @@
 namespace try_ {
 
 struct WorkerPoolOptions {
-  std::vector<std::string> sandbox;      // Program and arguments; the pool appends --directory.
-  std::string directory;                 // Existing directory for snapshots and logs.
-  protocol::OpenRequest open;            // Sent to each sandbox; the pool fills in its command.
-  std::vector<std::string> command;      // The controller's program and arguments.
-  std::vector<std::string> old_command;  // The same for RunRequest::old_version.
-  uint32_t parallel = 2;                 // The maximum number of sandboxes.
-  int64_t timeout_ms = 60000;            // Real time allowed for reaching each convergence point.
+  std::vector<std::string> sandbox;  // Program and arguments; the pool appends --directory.
+  std::string directory;             // Existing directory for snapshots and logs.
+  protocol::OpenRequest open;        // Sent to each sandbox. Its campaign must have a process.
+  uint32_t parallel = 2;             // The maximum number of sandboxes.
   // Another sandbox starts only if the queued runs would take longer than this in real time.
   int64_t backlog_min_ms = 8000;
   // Called after each poll of the sandboxes.

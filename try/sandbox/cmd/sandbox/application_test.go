@@ -66,11 +66,12 @@ func calling(ctx context.Context, _ *rest.Config, client clients.Interface) erro
 func TestApplicationStub(t *testing.T) {
 	c := launch(t)
 	defer c.close()
-	c.open(t, &protocol.OpenRequest{
-		Apply: []string{write(t, "app.yaml", application)}, AppStub: appStub(), Environment: map[string]string{"CREATE": create},
-		ExecStub: `curl -s -X POST web/by-exec >> $STUB_DIR/seen`,
-		PodStub:  `touch $STUB_DIR/ran; sh -c "$CREATE" sh by-pod`,
-	})
+	c.open(t, &protocol.OpenRequest{Environment: map[string]string{"CREATE": create}, Campaign: &protocol.Campaign{
+		Apply:    []string{write(t, "app.yaml", application)},
+		AppStub:  new(appStub()),
+		ExecStub: new(`curl -s -X POST web/by-exec >> $STUB_DIR/seen`),
+		PodStub:  new(`touch $STUB_DIR/ran; sh -c "$CREATE" sh by-pod`),
+	}})
 	script := func(t *testing.T, id string, fault *protocol.Fault, text string) *transcript {
 		const post = `post() { curl -s -o /dev/null -w '%{http_code}\n' -X POST web/$1; }; `
 		const api = `api() { curl -sf -o /dev/null -H 'Content-Type: application/json' "${@:2}" 127.0.0.1:16080/api/v1/namespaces/default/$1; }; `
@@ -156,11 +157,14 @@ func expectInputError(t *testing.T, s *transcript, texts ...string) {
 func TestApplicationAndDependency(t *testing.T) {
 	c := launch(t)
 	defer c.close()
-	c.open(t, &protocol.OpenRequest{
-		Apply: []string{write(t, "app.yaml", application)}, AppStub: appStub(), Environment: map[string]string{"CREATE": create}, Thorough: true,
-		Dependency:     `echo 1 > $STUB_DIR/state; sleep 60; sh -c "$CREATE" sh by-dependency; sleep infinity`,
-		DependencyDump: "cat $STUB_DIR/state", DependencyRestore: "cat > $STUB_DIR/state",
-	})
+	c.open(t, &protocol.OpenRequest{Environment: map[string]string{"CREATE": create}, Campaign: &protocol.Campaign{
+		Apply:             []string{write(t, "app.yaml", application)},
+		AppStub:           new(appStub()),
+		Thorough:          new(true),
+		Dependency:        new(`echo 1 > $STUB_DIR/state; sleep 60; sh -c "$CREATE" sh by-dependency; sleep infinity`),
+		DependencyDump:    new("cat $STUB_DIR/state"),
+		DependencyRestore: new("cat > $STUB_DIR/state"),
+	}})
 	s := c.run(t, c.start, nil, "bash", "-c", hello+"curl -s -X POST web/a; sleep infinity")
 	if len(s.writes) != 2 || s.writes[0].Verb != "POST" || s.writes[1].By != protocol.WriteRecord_EXTERNAL || !s.writes[1].Changed {
 		t.Fatalf("%+v", s)
@@ -181,7 +185,7 @@ func TestUnusableApplicationStubs(t *testing.T) {
 		{nil, "echo started >> $STUB_DIR/log; " + appStub(), "changed app/log when it was started again"},
 	} {
 		c, s := launch(t, test.by...), &transcript{}
-		c.send(t, &protocol.OpenRequest{AppStub: test.stub, AllowHostNetwork: true})
+		c.send(t, &protocol.OpenRequest{AllowHostNetwork: true, Campaign: &protocol.Campaign{AppStub: new(test.stub)}})
 		if c.receive(t, s, "opened") == "opened" {
 			s = c.run(t, s.opened.Snapshot, nil, "true")
 		}

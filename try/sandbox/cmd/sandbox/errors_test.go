@@ -78,7 +78,7 @@ func TestWorksWithoutNamespacesInRealTime(t *testing.T) {
 	defer os.RemoveAll(c.dir)
 	defer c.process.Wait()
 	defer c.input.Close()
-	about := c.open(t, &protocol.OpenRequest{AllowHostNetwork: true, RealHorizonMs: 500, Apply: []string{write(t, "task.yaml", task)}})
+	about := c.open(t, &protocol.OpenRequest{AllowHostNetwork: true, Campaign: &protocol.Campaign{RealTime: new(true), RealHorizon: new("500ms"), Apply: []string{write(t, "task.yaml", task)}}})
 	if about.Isolated || about.VirtualClock || len(about.Limits) != 2 || !strings.Contains(about.Limits[0], "allow user namespaces") || !strings.Contains(about.Limits[1], "KUBECONFIG") {
 		t.Errorf("opened: %+v", about)
 	}
@@ -104,7 +104,7 @@ func TestValidationErrorsIncludeTheLine(t *testing.T) {
 		"apiVersion: example.dev/v1\nkind: Task\nmetadata: {name: a}\n":                                                                                                   "wrong.yaml:1: kind Task of example.dev/v1 is not served",
 	} {
 		s := &transcript{}
-		c.send(t, &protocol.OpenRequest{Apply: []string{write(t, "wrong.yaml", text)}})
+		c.send(t, &protocol.OpenRequest{Campaign: &protocol.Campaign{Apply: []string{write(t, "wrong.yaml", text)}}})
 		if c.receive(t, s, "opened"); !strings.Contains(s.failed.GetMessage(), want) || s.failed.GetSource() != protocol.Failure_INPUT {
 			t.Errorf("%s\nfailed with %+v", text, s.failed)
 		}
@@ -125,7 +125,7 @@ func TestBuiltInControllersRetryInEachRun(t *testing.T) {
 func TestExitCodeShowsAFatalSignal(t *testing.T) {
 	for signal, want := range map[string]int{"KILL": 137, "TERM": 0} { // SIGTERM is an orderly shutdown
 		c := launch(t, withoutNamespaces...)
-		c.send(t, &protocol.OpenRequest{AllowHostNetwork: true, Dependency: fmt.Sprintf("kill -%s $PPID; sleep 100", signal)})
+		c.send(t, &protocol.OpenRequest{AllowHostNetwork: true, Campaign: &protocol.Campaign{Dependency: new(fmt.Sprintf("kill -%s $PPID; sleep 100", signal))}})
 		c.process.Wait()
 		os.RemoveAll(c.dir)
 		if got := c.process.ProcessState.ExitCode(); got != want {

@@ -49,7 +49,7 @@ test -S $1/agent && echo socket`} {
 	} {
 		c := launch(t, append(outer, test.by...)...)
 		defer c.close()
-		c.open(t, &protocol.OpenRequest{AllowHostNetwork: true, Environment: map[string]string{"GIVEN": "yes"}, DependencyDump: `test "$CLOUD_KEY$GIVEN" = yes`})
+		c.open(t, &protocol.OpenRequest{AllowHostNetwork: true, Environment: map[string]string{"GIVEN": "yes"}, Campaign: &protocol.Campaign{DependencyDump: new(`test "$CLOUD_KEY$GIVEN" = yes`)}})
 		for range 2 {
 			expect(t, c.run(t, c.start, nil, "operator", home).ended.GetOutput(), test.want)
 		}
@@ -70,7 +70,7 @@ func TestHostNetworkRejectsOtherUsers(t *testing.T) {
 	const count = 4 // two for the proxy, kube-apiserver, and the webhook tunnel
 	c := launch(t, withoutNamespaces...)
 	defer c.close()
-	c.open(t, &protocol.OpenRequest{AllowHostNetwork: true, Apply: []string{write(t, "task.yaml", task)}})
+	c.open(t, &protocol.OpenRequest{AllowHostNetwork: true, Campaign: &protocol.Campaign{Apply: []string{write(t, "task.yaml", task)}}})
 	expect(t, writes(c.run(t, c.start, nil, "command")), []string{"exec Pod 200", "exec Pod 200"})
 	c.send(t, &protocol.RunRequest{Snapshot: c.start, Command: []string{os.Args[0]}, Environment: map[string]string{controllerVariable: "follow"}, TimeoutMs: 60000})
 	c.receive(t, &transcript{}, "ended")

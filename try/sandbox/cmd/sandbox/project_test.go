@@ -56,14 +56,16 @@ func (c *client) refuses(t *testing.T, q *protocol.OpenRequest, want string) {
 func TestABundleInstallsTheOperator(t *testing.T) {
 	c := launchAlone(t)
 	bundle := write(t, "bundle.yaml", strings.Join([]string{versioned, hooks, permissions, operatorDeployment}, "\n---\n"))
-	q := &protocol.OpenRequest{
-		Command: []string{os.Args[0]}, Processes: []*protocol.Process{{Deployment: "other"}}, DefaultNamespace: "shop",
-		Bundle: &protocol.Bundle{Paths: []string{bundle}, Skip: []string{"Secret"}}, Apply: []string{write(t, "task.yaml", task)},
-	}
+	q := &protocol.OpenRequest{Bundle: []string{bundle}, Campaign: &protocol.Campaign{
+		Processes: []*protocol.Process{{Command: []string{os.Args[0]}, Deployment: new("other")}},
+		Namespace: new("shop"),
+		Install:   &protocol.Install{Skip: []string{"Secret"}},
+		Apply:     []string{write(t, "task.yaml", task)},
+	}}
 	c.refuses(t, q, "cannot skip Secret")
-	q.Bundle.Skip = []string{"ConfigMap/unwanted"}
+	q.Campaign.Install.Skip = []string{"ConfigMap/unwanted"}
 	c.refuses(t, q, "no Deployment other (found: operator)")
-	q.Processes = []*protocol.Process{{Args: []string{"--extra"}}}
+	q.Campaign.Processes = []*protocol.Process{{Command: []string{os.Args[0]}, ExtraArgs: []string{"--extra"}}}
 	opened := c.open(t, q)
 	if opened.ServiceAccount != "system/operator" || len(opened.Skipped) != 2 || opened.Skipped[0].File != "Job/hook" || opened.Skipped[1].File != "Certificate/serving" {
 		t.Error(opened)
@@ -83,26 +85,31 @@ func TestABundleInstallsTheOperator(t *testing.T) {
 	expect(t, c.run(t, c.start, nil, script, "own").ended.GetOutput(), []string{"own --namespace=system --extra system"})
 }
 
+func expectStep(expression string) *protocol.Step {
+	return &protocol.Step{Action: &protocol.Step_Expect{Expect: expression}}
+}
+
 func TestSamplesStepsAndSeveralProcesses(t *testing.T) {
 	c := launchAlone(t)
 	samples := filepath.Dir(write(t, "a.yaml", "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: a}\ndta: {}\n---\n"+plan+"\n---\na: b: c"))
-	c.refuses(t, &protocol.OpenRequest{Apply: []string{samples}}, "none of the initial objects is usable")
+	c.refuses(t, &protocol.OpenRequest{Campaign: &protocol.Campaign{Apply: []string{samples}}}, "none of the initial objects is usable")
 	os.WriteFile(filepath.Join(samples, "b.yaml"), []byte(task+`---
 {apiVersion: v1, kind: Namespace, metadata: {name: empty}, status: {}}
 ---
 {apiVersion: v1, kind: ResourceQuota, metadata: {name: used, namespace: empty}, status: {used: {pods: "7"}}}`), 0o644)
 	const hour = 3600_000
 	isPatched := `objects.exists(o, o.metadata.name == "task" && has(o.data))`
-	opened := c.open(t, &protocol.OpenRequest{
+	opened := c.open(t, &protocol.OpenRequest{Campaign: &protocol.Campaign{
 		Apply: []string{samples},
 		Processes: []*protocol.Process{
-			{}, {Command: []string{os.Args[0]}, Environment: map[string]string{controllerVariable: "follow"}},
+			{}, {Command: []string{os.Args[0]}, Env: []string{controllerVariable + "=follow"}},
 		},
-		Workload: []*protocol.WorkloadStep{{AdvanceMs: 3 * hour}, {PatchObject: "ConfigMap/task", Patch: `{"data":{"a":"b"}}`}},
-		StepExpectations: []*protocol.StepExpectation{
-			{Step: 0, Expression: "!" + isPatched}, {Step: 1, Expression: isPatched}, {Step: 2, Expression: "true && " + isPatched},
+		Steps: []*protocol.Step{
+			expectStep("!" + isPatched), {Action: &protocol.Step_Advance{Advance: "3h"}}, expectStep(isPatched),
+			{Action: &protocol.Step_Patch{Patch: &protocol.Patch{Object: new("ConfigMap/task"), Merge: new(`{"data":{"a":"b"}}`)}}},
+			expectStep("true && " + isPatched),
 		},
-	})
+	}})
 	var skipped []string
 	for _, one := range opened.Skipped {
 		skipped = append(skipped, fmt.Sprint(filepath.Base(one.File), " ", one.Unusable))
@@ -122,7 +129,7 @@ func TestSamplesStepsAndSeveralProcesses(t *testing.T) {
 	}
 	s := c.run(t, c.start, nil, "sleep", "infinity")
 	expect(t, writes(s), []string{"create Secret 201", "update ConfigMap 200"})
-	expect(t, s.ended.GetHealth().GetUnmet(), []string{"--expect '" + isPatched + "' does not hold"})
+	expect(t, s.ended.GetHealth().GetUnmet(), []string{"expect '" + isPatched + "' does not hold"})
 	// A restart, and steps while the controller is down, wait just as long.
 	for _, run := range []*transcript{s, c.run(t, s.converged[1].Snapshot, nil, "sleep", "infinity"),
 		c.run(t, c.start, &protocol.Fault{Kind: protocol.Fault_EARLY_STEP, Steps: 2}, "sleep", "infinity")} {

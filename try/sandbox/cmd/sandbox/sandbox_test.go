@@ -78,11 +78,11 @@ func launch(t *testing.T, by ...string) *client {
 	return c
 }
 
-// send completes an OpenRequest with the programs. Setting its real horizon selects real time.
+// send completes an OpenRequest with the programs.
 func (c *client) send(t *testing.T, message proto.Message) {
 	t.Helper()
 	if q, ok := message.(*protocol.OpenRequest); ok {
-		if q.Assets = apiservertest.Assets(); q.RealHorizonMs == 0 {
+		if q.Assets = apiservertest.Assets(); !q.Campaign.GetRealTime() {
 			if q.Clock = os.Getenv("STOPGAP_CLOCK"); q.Clock == "" {
 				t.Fatal("set STOPGAP_CLOCK to the output of //try/clock")
 			}
@@ -198,14 +198,16 @@ func given(t *testing.T) *client {
 		wanted := write(t, "wanted.yaml", "{apiVersion: v1, kind: ConfigMap, metadata: {name: wanted}}\n---\n{apiVersion: v1, kind: ConfigMap, metadata: {name: wanted-too}}")
 		dependency := filepath.Join(c.dir, "outside")
 		os.WriteFile(dependency, []byte("first"), 0o644)
-		c.open(t, &protocol.OpenRequest{
-			Apply:    []string{write(t, "task.yaml", task)},
-			Workload: []*protocol.WorkloadStep{{ApplyPath: wanted}, {DeleteObject: "ConfigMap/wanted"}},
-			ExecStub: `read line; echo "$line $EXEC"; exit 3`, DependencyDump: "cat " + dependency, DependencyRestore: "cat > " + dependency,
-			Invariants:          []string{"Secrets: object.metadata.name == 'other'", "size(objects) > 0"},
-			ConvergedInvariants: []string{"Configmap: object.metadata.name != 'wanted'"}, // kinds resolve as in kubectl
-			PodStub:             "echo ran >> " + dependency,
-		})
+		c.open(t, &protocol.OpenRequest{Campaign: &protocol.Campaign{
+			Apply:              []string{write(t, "task.yaml", task)},
+			Steps:              []*protocol.Step{{Action: &protocol.Step_Apply{Apply: wanted}}, {Action: &protocol.Step_Delete{Delete: "ConfigMap/wanted"}}},
+			ExecStub:           new(`read line; echo "$line $EXEC"; exit 3`),
+			DependencyDump:     new("cat " + dependency),
+			DependencyRestore:  new("cat > " + dependency),
+			Invariant:          []string{"Secrets: object.metadata.name == 'other'", "size(objects) > 0"},
+			ConvergedInvariant: []string{"Configmap: object.metadata.name != 'wanted'"}, // kinds resolve as in kubectl
+			PodStub:            new("echo ran >> " + dependency),
+		}})
 		shared = c
 	}
 	return shared
@@ -258,7 +260,7 @@ func TestRestorePreservesMetadata(t *testing.T) {
 	other := launch(t, "sh", "-c", `exec "$0" --directory `+c.dir) // as in a campaign
 	defer other.process.Wait()
 	defer other.input.Close()
-	other.open(t, &protocol.OpenRequest{Apply: []string{write(t, "task.yaml", task)}})
+	other.open(t, &protocol.OpenRequest{Campaign: &protocol.Campaign{Apply: []string{write(t, "task.yaml", task)}}})
 	for id, want := range before {
 		expect(t, other.run(t, id, nil, "show").ended.GetOutput(), want)
 	}
@@ -423,10 +425,12 @@ func TestSnapshotBetweenDependencyRequests(t *testing.T) {
 	defer c.input.Close()
 	notes := filepath.Join(c.dir, "notes")
 	os.WriteFile(notes, nil, 0o644)
-	c.open(t, &protocol.OpenRequest{
-		Thorough: true, Dependency: "BE_LEDGER=" + notes + " exec " + os.Args[0],
-		DependencyDump: "echo >> " + notes + ".dumps; cat " + notes, DependencyRestore: "cat > " + notes,
-	})
+	c.open(t, &protocol.OpenRequest{Campaign: &protocol.Campaign{
+		Thorough:          new(true),
+		Dependency:        new("BE_LEDGER=" + notes + " exec " + os.Args[0]),
+		DependencyDump:    new("echo >> " + notes + ".dumps; cat " + notes),
+		DependencyRestore: new("cat > " + notes),
+	}})
 	script := "exec 4<>/dev/tcp/127.0.0.1/5433; for what in begun ended; do echo $what >&4; read reply <&4; done; sleep infinity"
 	s := c.run(t, c.start, nil, "bash", "-c", hello+script)
 	if len(s.writes) != 2 || s.writes[0].By != protocol.WriteRecord_EXTERNAL || s.writes[1].By != protocol.WriteRecord_EXTERNAL {
@@ -531,7 +535,7 @@ func TestCleansUpOnEveryExit(t *testing.T) {
 			c := launch(t, test.by...)
 			defer os.RemoveAll(c.dir)
 			os.WriteFile(filepath.Join(c.dir, "made-by-stopgap-try"), nil, 0o644)
-			c.open(t, &protocol.OpenRequest{AllowHostNetwork: true, Dependency: "sleep infinity"})
+			c.open(t, &protocol.OpenRequest{AllowHostNetwork: true, Campaign: &protocol.Campaign{Dependency: new("sleep infinity")}})
 			mark := "MARK=" + filepath.Base(c.dir)
 			c.send(t, &protocol.RunRequest{Snapshot: c.start, Command: []string{"sh", "-c", "trap '' TERM; sleep 1001 & setsid sleep 1002 & while :; do :; done"}, TimeoutMs: 60000,
 				Environment: map[string]string{"MARK": filepath.Base(c.dir)}})

@@ -196,7 +196,7 @@ func TestMissedStepsHaveNoConvergencePointBetweenThem(t *testing.T) {
 func TestRecreationWaitsForFinalizers(t *testing.T) {
 	c, file := launch(t), write(t, "task.yaml", task)
 	defer c.close()
-	c.open(t, &protocol.OpenRequest{Apply: []string{file}, Workload: []*protocol.WorkloadStep{{DeleteObject: "ConfigMap/task"}, {ApplyPath: file}}})
+	c.open(t, &protocol.OpenRequest{Campaign: &protocol.Campaign{Apply: []string{file}, Steps: []*protocol.Step{{Action: &protocol.Step_Delete{Delete: "ConfigMap/task"}}, {Action: &protocol.Step_Apply{Apply: file}}}}})
 	stuck := c.run(t, c.start, nil, "timed", "never-finalizes")
 	if len(stuck.converged) != 2 || !strings.Contains(fmt.Sprint(stuck.ended.GetHealth().GetUnmet()), "still terminating") {
 		t.Fatal(stuck.converged, stuck.ended, stuck.failed)

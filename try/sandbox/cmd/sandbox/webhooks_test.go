@@ -141,9 +141,9 @@ metadata: {name: plan}
 // openHooked opens a sandbox with objects that need webhooks, and returns the stored objects.
 func openHooked(t *testing.T, c *client, given ...string) []*unstructured.Unstructured {
 	t.Helper()
-	q := &protocol.OpenRequest{Command: []string{os.Args[0]}, Environment: map[string]string{controllerVariable: "hooked", "FIRST_SECRET": "webhook-token"}}
+	q := &protocol.OpenRequest{Environment: map[string]string{controllerVariable: "hooked", "FIRST_SECRET": "webhook-token"}, Campaign: &protocol.Campaign{Processes: []*protocol.Process{{Command: []string{os.Args[0]}}}}}
 	for i, text := range given {
-		q.Apply = append(q.Apply, write(t, fmt.Sprint(i, ".yaml"), text))
+		q.Campaign.Apply = append(q.Campaign.Apply, write(t, fmt.Sprint(i, ".yaml"), text))
 	}
 	if account := c.open(t, q).ServiceAccount; account != "system/operator" {
 		t.Errorf("the controller runs as %q", account)
@@ -218,11 +218,11 @@ spec:
 
 func TestAControllerMayIssueItsOwnCertificate(t *testing.T) {
 	c := launchAlone(t)
-	c.open(t, &protocol.OpenRequest{
-		Command: []string{os.Args[0]}, Environment: map[string]string{controllerVariable: "issuing"}, ServiceAccount: "none",
-		Processes: []*protocol.Process{{}}, Apply: []string{write(t, "task.yaml", task)},
-		Bundle: &protocol.Bundle{Paths: []string{write(t, "bundle.yaml", hooks+"---"+issuingBundle)}},
-	})
+	c.open(t, &protocol.OpenRequest{Environment: map[string]string{controllerVariable: "issuing"}, Bundle: []string{write(t, "bundle.yaml", hooks+"---"+issuingBundle)}, Campaign: &protocol.Campaign{
+		Processes:      []*protocol.Process{{Command: []string{os.Args[0]}}},
+		ServiceAccount: new("none"),
+		Apply:          []string{write(t, "task.yaml", task)},
+	}})
 	objects, _ := c.store(t).ObjectsOf(c.start)
 	if find(objects, "/task").GetLabels()["hooked"] != "yes" || find(objects, "/made").GetName() != "" {
 		t.Errorf("set-up left %v and %v", find(objects, "/task"), find(objects, "/made"))
@@ -236,9 +236,9 @@ func TestAControllerMayIssueItsOwnCertificate(t *testing.T) {
 
 func TestAControllerThatExitsDuringSetUpIsExplained(t *testing.T) {
 	bundle := strings.Replace(issuingBundle, "containers:", "initContainers: [{name: fetch}]\n      containers:", 1)
-	launchAlone(t).refuses(t, &protocol.OpenRequest{
-		Command: []string{"sh", "-c", "echo no package; exit 4"}, ServiceAccount: "none",
-		Processes: []*protocol.Process{{}}, Apply: []string{write(t, "task.yaml", task)},
-		Bundle: &protocol.Bundle{Paths: []string{write(t, "bundle.yaml", hooks+"---"+bundle)}},
-	}, "exited with code 4: it may need the init container fetch, which does not run\n  no package")
+	launchAlone(t).refuses(t, &protocol.OpenRequest{Bundle: []string{write(t, "bundle.yaml", hooks+"---"+bundle)}, Campaign: &protocol.Campaign{
+		Processes:      []*protocol.Process{{Command: []string{"sh", "-c", "echo no package; exit 4"}}},
+		ServiceAccount: new("none"),
+		Apply:          []string{write(t, "task.yaml", task)},
+	}}, "exited with code 4: it may need the init container fetch, which does not run\n  no package")
 }

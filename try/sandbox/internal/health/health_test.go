@@ -149,6 +149,6 @@ func TestDeletionMustFinish(t *testing.T) {
 		}
 	}
 	if NewReadiness([]string{"App"}).Observe(terminating, true) {
-		t.Error("--allow-unready has no effect")
+		t.Error("allow-unready has no effect")
 	}
 }

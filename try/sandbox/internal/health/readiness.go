@@ -37,7 +37,7 @@ func (c condition) String() string {
 	return c.kind + "=" + c.status
 }
 
-// NewReadiness returns a tracker. allowed holds the values of --allow-unready.
+// NewReadiness returns a tracker. allowed holds the values of allow-unready.
 func NewReadiness(allowed []string) *Readiness {
 	return &Readiness{allowed: allowed, resources: map[types.UID]*resource{}}
 }
@@ -61,7 +61,7 @@ func (r *Readiness) Observe(objects []*unstructured.Unstructured, afterDeletion 
 		if o.GetDeletionTimestamp() != nil {
 			if !r.isAllowed(o) {
 				anyUnready = true
-				r.terminating = append(r.terminating, fmt.Sprintf("%s is still terminating, with finalizers %v; if that is intended, pass --allow-unready %[1]s", now.name, o.GetFinalizers()))
+				r.terminating = append(r.terminating, fmt.Sprintf("%s is still terminating, with finalizers %v; if that is intended, add %[1]s to allow-unready in stopgap.yaml", now.name, o.GetFinalizers()))
 			}
 			continue
 		}
@@ -151,7 +151,7 @@ func (r *Readiness) Report() (conditions, unready []string) {
 			conditions = append(conditions, oneLine(name+" "+c.String()))
 		}
 		if one.unready != nil {
-			unready = append(unready, fmt.Sprintf("%s did not become ready: %s; if that is intended, pass --allow-unready %s", name, oneLine(one.unready.String()), one.name))
+			unready = append(unready, fmt.Sprintf("%s did not become ready: %s; if that is intended, add %s to allow-unready in stopgap.yaml", name, oneLine(one.unready.String()), one.name))
 		}
 	}
 	unready = append(unready, r.terminating...)

@@ -16,7 +16,7 @@ import (
 	"stopgap.dev/sandbox/internal/protocol"
 )
 
-// Invariant is a compiled --invariant. "KIND: EXPRESSION" must hold for each `object` of that kind.
+// Invariant is a compiled invariant. "KIND: EXPRESSION" must hold for each `object` of that kind.
 // A bare expression is evaluated once, on the list `objects`.
 type Invariant struct {
 	Text    string
@@ -57,8 +57,8 @@ func (s State) bind(o *unstructured.Unstructured, variables map[string]any) map[
 
 var kindPrefix = regexp.MustCompile(`(?s)^([A-Z]\w*):\s(.+)$`)
 
-// Compile compiles the values of flag. It returns an input error for invalid or non-boolean CEL.
-func Compile(flag string, texts []string) ([]*Invariant, error) {
+// Compile compiles the values of key. It returns an input error for invalid or non-boolean CEL.
+func Compile(key string, texts []string) ([]*Invariant, error) {
 	invariants := []*Invariant{}
 	for _, Text := range texts {
 		r := &Invariant{Text: Text}
@@ -67,7 +67,7 @@ func Compile(flag string, texts []string) ([]*Invariant, error) {
 			r.Kind, expression = parts[1], parts[2]
 		}
 		if err := r.compile(expression, cel.BoolType, "boolean"); err != nil {
-			return nil, protocol.InputErrorf("invalid %s %q: %v", flag, Text, err)
+			return nil, protocol.InputErrorf("invalid %s %q: %v", key, Text, err)
 		}
 		invariants = append(invariants, r)
 	}

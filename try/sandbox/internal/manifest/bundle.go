@@ -7,25 +7,26 @@ import (
 	"stopgap.dev/sandbox/internal/protocol"
 )
 
-// readBundle adds the CRDs and objects of an operator's bundle, which may be nil. It leaves out all
+// readBundle adds the CRDs and objects of an operator's bundle. It leaves out all
 // that needs a running container.
-func (in *Input) readBundle(bundle *protocol.Bundle) error {
-	unused := slices.Clone(bundle.GetSkip())
-	for _, path := range bundle.GetPaths() {
+func (in *Input) readBundle(q *protocol.OpenRequest) error {
+	skipped := q.Campaign.GetInstall().GetSkip()
+	unused := slices.Clone(skipped)
+	for _, path := range q.Bundle {
 		found, err := in.read(path)
 		if err != nil {
 			return err
 		}
 		for _, m := range found {
-			if m.Source = InBundle; bundle.Title != "" {
-				m.file = bundle.Title
+			if m.Source = InBundle; q.BundleTitle != "" {
+				m.file = q.BundleTitle
 			}
 			kind := m.Object.GetKind()
 			names := func(text string) bool {
 				return strings.EqualFold(text, kind) || strings.EqualFold(text, m.Title())
 			}
 			switch unused = slices.DeleteFunc(unused, names); {
-			case slices.ContainsFunc(bundle.Skip, names):
+			case slices.ContainsFunc(skipped, names):
 			case isDefinition(m):
 				in.CRDs = append(in.CRDs, m)
 			case m.Object.GroupVersionKind().Group == "apps" && (kind == "Deployment" || kind == "StatefulSet"):

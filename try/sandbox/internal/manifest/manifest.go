@@ -12,6 +12,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/yaml"
@@ -53,20 +54,21 @@ type Input struct {
 	readsSamples bool   // whether an invalid document in a directory is skipped
 }
 
-// Step is a workload step and the objects that it applies.
+// Step is a workload step other than an expectation.
 type Step struct {
-	*protocol.WorkloadStep
-	Apply []*Manifest
+	*protocol.Step
+	Apply   []*Manifest // the objects that it applies
+	Advance time.Duration
 }
 
 // ReadInput loads the files named in q. Unreadable or invalid files yield an input error.
 // Templates, kustomize files and other non-objects are listed in Input.Skipped.
 func ReadInput(q *protocol.OpenRequest) (*Input, error) {
-	in := &Input{namespace: cmp.Or(q.DefaultNamespace, "default")}
-	if err := in.readBundle(q.Bundle); err != nil {
+	in := &Input{namespace: q.Campaign.GetNamespace()}
+	if err := in.readBundle(q); err != nil {
 		return nil, err
 	}
-	for _, path := range q.Crds {
+	for _, path := range q.Campaign.GetCrds() {
 		found, err := in.read(path)
 		if err != nil {
 			return nil, err
@@ -79,7 +81,7 @@ func ReadInput(q *protocol.OpenRequest) (*Input, error) {
 			}
 		}
 	}
-	for _, path := range q.Apply {
+	for _, path := range q.Campaign.GetApply() {
 		in.readsSamples = true
 		found, err := in.read(path)
 		if in.readsSamples = false; err != nil {
@@ -93,16 +95,21 @@ func ReadInput(q *protocol.OpenRequest) (*Input, error) {
 			}
 		}
 	}
-	for _, w := range q.Workload {
-		step := Step{WorkloadStep: w}
-		if w.ApplyPath != "" {
-			var err error
-			if step.Apply, err = in.read(w.ApplyPath); err != nil {
-				return nil, err
+	for _, w := range q.Campaign.GetSteps() {
+		step := Step{Step: w}
+		var err error
+		switch action := w.Action.(type) {
+		case *protocol.Step_Expect:
+			continue
+		case *protocol.Step_Advance:
+			step.Advance, err = time.ParseDuration(action.Advance)
+		case *protocol.Step_Apply:
+			if step.Apply, err = in.read(action.Apply); err == nil && len(step.Apply) == 0 {
+				err = protocol.InputErrorf("%s contains no objects", action.Apply)
 			}
-			if len(step.Apply) == 0 {
-				return nil, protocol.InputErrorf("%s contains no objects", w.ApplyPath)
-			}
+		}
+		if err != nil {
+			return nil, err
 		}
 		in.Workload = append(in.Workload, step)
 	}

@@ -39,7 +39,7 @@ func TestSkipsPatchesAndTemplatesInADirectory(t *testing.T) {
 		"service.yaml":         "apiVersion: v1\nkind: Service\nmetadata: {name: a}",
 		"README.md":            "# none",
 	})
-	in, err := ReadInput(&protocol.OpenRequest{Crds: []string{root}})
+	in, err := ReadInput(&protocol.OpenRequest{Campaign: &protocol.Campaign{Crds: []string{root}}})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -54,7 +54,7 @@ func TestSkipsPatchesAndTemplatesInADirectory(t *testing.T) {
 func TestSplitsListsAndDocuments(t *testing.T) {
 	root := writeFiles(t, map[string]string{"all.yaml": "# first\n---\napiVersion: v1\nkind: List\nitems:\n- {apiVersion: v1, kind: Secret, metadata: {name: a}}\n" +
 		"- {apiVersion: v1, kind: Secret, metadata: {name: b}}\n---\n\napiVersion: v1\nkind: Secret\nmetadata: {name: c}\n---\n"})
-	in, err := ReadInput(&protocol.OpenRequest{Apply: []string{root}})
+	in, err := ReadInput(&protocol.OpenRequest{Campaign: &protocol.Campaign{Apply: []string{root}}})
 	if err != nil || len(in.Objects) != 3 {
 		t.Fatalf("%v: %+v", err, in)
 	}
@@ -69,7 +69,7 @@ func TestLaterDuplicateWins(t *testing.T) {
 		"b.yaml": "apiVersion: v1\nkind: Secret\nmetadata: {name: a, namespace: default}\nstringData: {key: second}",
 		"c.yaml": "apiVersion: v1\nkind: Secret\nmetadata: {name: a, namespace: other}",
 	})
-	in, err := ReadInput(&protocol.OpenRequest{Apply: []string{root}})
+	in, err := ReadInput(&protocol.OpenRequest{Campaign: &protocol.Campaign{Apply: []string{root}}})
 	if err != nil || len(in.Objects) != 2 || !strings.HasSuffix(in.Objects[0].file, "b.yaml") {
 		t.Fatalf("%v: %+v", err, in.Objects)
 	}
@@ -84,17 +84,17 @@ func TestErrorsIncludeTheLine(t *testing.T) {
 		"apiVersion: v1\nkind: Secret\nmetadata: {}\n": "bad.yaml:1: this Secret has no metadata.name",
 	} {
 		root := writeFiles(t, map[string]string{"bad.yaml": text})
-		for _, q := range []*protocol.OpenRequest{{Apply: []string{root + "/bad.yaml"}}, {Crds: []string{root}}} {
+		for _, q := range []*protocol.OpenRequest{{Campaign: &protocol.Campaign{Apply: []string{root + "/bad.yaml"}}}, {Campaign: &protocol.Campaign{Crds: []string{root}}}} {
 			if _, err := ReadInput(q); err == nil || !strings.Contains(err.Error(), want) {
 				t.Errorf("%q: %v", text, err)
 			}
 		}
-		in, err := ReadInput(&protocol.OpenRequest{Apply: []string{root}})
+		in, err := ReadInput(&protocol.OpenRequest{Campaign: &protocol.Campaign{Apply: []string{root}}})
 		if err != nil || !in.Skipped[0].Unusable || !strings.Contains(in.Skipped[0].File+": "+in.Skipped[0].Reason, want) {
 			t.Errorf("%q as a sample: %v, %v", text, in, err)
 		}
 	}
-	if _, err := ReadInput(&protocol.OpenRequest{Apply: []string{"not-there.yaml"}}); err == nil || !strings.Contains(err.Error(), "no such file") {
+	if _, err := ReadInput(&protocol.OpenRequest{Campaign: &protocol.Campaign{Apply: []string{"not-there.yaml"}}}); err == nil || !strings.Contains(err.Error(), "no such file") {
 		t.Errorf("%v", err)
 	}
 }

@@ -22,7 +22,7 @@ type account struct {
 	warning string // set if the inputs have RBAC that is not applied
 }
 
-// chooseAccount sets the controller's identity from OpenRequest.service_account and the objects.
+// chooseAccount sets the controller's identity from Campaign.service_account and the objects.
 func (s *sandbox) chooseAccount(requested string) error {
 	if err := s.aggregateRoles(); err != nil {
 		return err
@@ -33,12 +33,12 @@ func (s *sandbox) chooseAccount(requested string) error {
 	case requested == "none":
 	case requested == "":
 		if s.account.name = rbac.Infer(s.snapshots.Objects(), s.customResources()); s.account.name == "" && len(bound) > 0 {
-			s.account.warning = "RBAC is not tested, because the controller's account is unclear; pass --service-account with none or one of " + strings.Join(bound, ", ")
+			s.account.warning = "RBAC is not tested, because the controller's account is unclear; set service-account in stopgap.yaml to none or one of " + strings.Join(bound, ", ")
 		}
 	case slices.Contains(bound, requested):
 		s.account.name = requested
 	default:
-		return protocol.InputErrorf("the ServiceAccount %s has no role binding in the inputs; pass --service-account with none or the NAMESPACE/NAME of one that has (found: %s)",
+		return protocol.InputErrorf("the ServiceAccount %s has no role binding in the inputs; set service-account in stopgap.yaml to none or the NAMESPACE/NAME of one that has (found: %s)",
 			requested, cmp.Or(strings.Join(bound, ", "), "none"))
 	}
 	namespace, name, _ := strings.Cut(s.account.name, "/")

@@ -20,7 +20,7 @@ import (
 	"stopgap.dev/sandbox/internal/protocol"
 )
 
-// appStub is the server of --app-stub. See docs/internals/stubs.md.
+// appStub is the server of app-stub. See docs/internals/stubs.md.
 type appStub struct {
 	command string
 	router  *application.Router
@@ -39,10 +39,10 @@ func (s *sandbox) openApplication(command string) error {
 	}
 	s.app = &appStub{command: command, router: application.NewRouter(s.identifyCaller)}
 	if err := isolate.UseResolver(filepath.Join(s.private, resolvConf)); err != nil {
-		return protocol.InputErrorf("--app-stub cannot replace the resolver's configuration: %v", err)
+		return protocol.InputErrorf("app-stub cannot replace the resolver's configuration: %v", err)
 	}
 	if err := s.app.router.AddNetwork(process.DefaultThread); err != nil {
-		return fmt.Errorf("setting up the network for --app-stub: %w", err)
+		return fmt.Errorf("setting up the network for app-stub: %w", err)
 	}
 	// Without TIME_WAIT, even a stub that does not set SO_REUSEADDR can start again at once.
 	os.WriteFile("/proc/sys/net/ipv4/tcp_max_tw_buckets", []byte("0"), 0)
@@ -77,7 +77,7 @@ func (s *sandbox) startApplication() error {
 	var addresses []netip.AddrPort
 	for began := s.clock.Now(); ; {
 		if _, err := s.detector.Await(ctx, nil); err != nil {
-			return protocol.InputErrorf("--app-stub did not become idle within a minute")
+			return protocol.InputErrorf("app-stub did not become idle within a minute")
 		}
 		if err := s.checkApplication(); err != nil {
 			return err
@@ -87,7 +87,7 @@ func (s *sandbox) startApplication() error {
 		}
 		waited := s.clock.Now().Sub(began)
 		if waited > 30*time.Second {
-			return protocol.InputErrorf("--app-stub listens at no TCP port; it must listen on 127.0.0.1 at the ports of the application's containers")
+			return protocol.InputErrorf("app-stub listens at no TCP port; it must listen on 127.0.0.1 at the ports of the application's containers")
 		}
 		if err := s.clock.Advance(20*time.Millisecond + waited/10); err != nil {
 			return err
@@ -96,7 +96,7 @@ func (s *sandbox) startApplication() error {
 	var ports []uint16
 	for _, address := range addresses {
 		if address.Addr().Unmap() != netip.AddrFrom4([4]byte{127, 0, 0, 1}) {
-			return protocol.InputErrorf("--app-stub listens on %s; it must listen on 127.0.0.1:%d, because Stopgap serves the other addresses", address, address.Port())
+			return protocol.InputErrorf("app-stub listens on %s; it must listen on 127.0.0.1:%d, because Stopgap serves the other addresses", address, address.Port())
 		}
 		ports = append(ports, address.Port())
 	}
@@ -107,7 +107,7 @@ func (s *sandbox) startApplication() error {
 // checkApplication fails if the stub has exited, which would look like a bug of the controller.
 func (s *sandbox) checkApplication() error {
 	if p := s.app.process(); p != nil && p.Exited() {
-		return protocol.InputErrorf("--app-stub exited with code %d: %s", p.ExitCode(), p.lastOutput())
+		return protocol.InputErrorf("app-stub exited with code %d: %s", p.ExitCode(), p.lastOutput())
 	}
 	return nil
 }
@@ -128,7 +128,7 @@ func (s *sandbox) updateRoutes() error {
 		return err
 	}
 	if err := s.app.router.Update(s.snapshots.Objects, s.app.process().ports); err != nil {
-		return protocol.InputErrorf("--app-stub: %v", err)
+		return protocol.InputErrorf("app-stub: %v", err)
 	}
 	return nil
 }
@@ -176,7 +176,7 @@ func (s *sandbox) identifyCaller(client net.Conn, network int) application.Calle
 		ctx, cancel := context.WithTimeout(context.Background(), time.Second)
 		defer cancel()
 		s.detector.Await(ctx, nil) // the stub may still be printing the reason
-		session.Host().(*run).stop(protocol.InputErrorf("--app-stub did not respond to %v; its output: %s", err, s.app.process().lastOutput()))
+		session.Host().(*run).stop(protocol.InputErrorf("app-stub did not respond to %v; its output: %s", err, s.app.process().lastOutput()))
 	}
 	return caller
 }
@@ -209,5 +209,5 @@ func (r *run) statelessNote() []string {
 	if r.hasAppFiles || !slices.ContainsFunc(r.state.Execs, isCall) {
 		return nil
 	}
-	return []string{"--app-stub wrote no file in $" + directoryVariable + ", so its state is not compared"}
+	return []string{"app-stub wrote no file in $" + directoryVariable + ", so its state is not compared"}
 }

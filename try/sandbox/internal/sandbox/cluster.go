@@ -13,7 +13,7 @@ import (
 // cluster configures the built-in controllers, which act while the controller under test is idle.
 type cluster struct {
 	options   controllers.Options
-	pod       string            // the --pod-stub command
+	pod       string            // the pod-stub command
 	logs      map[string]string // Pod logs produced by the current action, by UID
 	failed    map[string]int
 	faults    []string // the requested cluster faults

@@ -1,18 +1,16 @@
 package sandbox
 
 import (
-	"maps"
 	"slices"
-	"strings"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"stopgap.dev/sandbox/internal/controllers"
-	"stopgap.dev/sandbox/internal/protocol"
 )
 
-// clusterFaults defines the values of --cluster-fault. Each hits the first eligible object once.
+// clusterFaults defines the values of cluster-fault. Each hits the first eligible object once.
 // The snapshot records that, so a restart does not repeat the fault. Only jobs-pruned recurs.
+// The value "busy" is a fault of single runs, which the search requests.
 var clusterFaults = map[string]func(s *cluster, o *controllers.Options, now func() bool){
 	"pod-fails": func(s *cluster, o *controllers.Options, now func() bool) {
 		o.PodEnd = func(pod *unstructured.Unstructured) (string, int, string) {
@@ -31,21 +29,11 @@ var clusterFaults = map[string]func(s *cluster, o *controllers.Options, now func
 	},
 }
 
-// checkClusterFaults rejects unknown fault names.
-func checkClusterFaults(faults []string) error {
-	for _, what := range faults {
-		if clusterFaults[what] == nil {
-			return protocol.InputErrorf("--cluster-fault %s: expected one of busy, %s", what, strings.Join(slices.Sorted(maps.Keys(clusterFaults)), ", "))
-		}
-	}
-	return nil
-}
-
 // with returns options that enable the cluster faults that are not yet injected.
 func (s *cluster) with(injected []string) controllers.Options {
 	options := s.options
 	for _, what := range s.faults {
-		if slices.Contains(injected, what) {
+		if clusterFaults[what] == nil || slices.Contains(injected, what) {
 			continue
 		}
 		clusterFaults[what](s, &options, func() bool {

@@ -1,7 +1,6 @@
 package sandbox
 
 import (
-	"cmp"
 	"fmt"
 	"time"
 
@@ -10,12 +9,6 @@ import (
 	"stopgap.dev/sandbox/internal/idle"
 	"stopgap.dev/sandbox/internal/invariant"
 	"stopgap.dev/sandbox/internal/protocol"
-)
-
-// The horizons of an OpenRequest that states none.
-const (
-	defaultHorizon     = 15 * time.Minute
-	defaultRealHorizon = 10 * time.Second
 )
 
 // runConfig holds the clock and the checks that all runs share.
@@ -35,11 +28,11 @@ type runConfig struct {
 	allowErrors         []string
 }
 
-// openClock starts the virtual clock's program. If that is "" or fails, runs use real time.
-func (s *sandbox) openClock(program string) {
+// openClock starts the virtual clock's program. If that fails, runs use real time.
+func (s *sandbox) openClock(q *protocol.OpenRequest) {
 	s.clock = clock.Real()
-	if program != "" {
-		if virtual, err := clock.Open(program); err == nil {
+	if !q.Campaign.GetRealTime() {
+		if virtual, err := clock.Open(q.Clock); err == nil {
 			s.clock = virtual
 		} else {
 			s.clockWarning = fmt.Sprintf("runs use real time, so long timers are not tested: %v", err)
@@ -50,46 +43,54 @@ func (s *sandbox) openClock(program string) {
 }
 
 // configureRuns reads the horizon and the checks. The CRDs must be defined.
-func (s *sandbox) configureRuns(q *protocol.OpenRequest) (err error) {
-	s.horizon = cmp.Or(time.Duration(q.HorizonMs)*time.Millisecond, defaultHorizon)
+func (s *sandbox) configureRuns(c *protocol.Campaign) (err error) {
+	horizon := c.GetHorizon()
 	if !s.clock.Virtual() {
-		s.horizon = cmp.Or(time.Duration(q.RealHorizonMs)*time.Millisecond, defaultRealHorizon)
+		horizon = c.GetRealHorizon()
 	}
-	s.allowUnready, s.allowErrors = q.AllowUnready, q.AllowErrors
-	if s.invariants, err = s.compile("--invariant", q.Invariants); err != nil {
+	if s.horizon, err = time.ParseDuration(horizon); err != nil {
 		return err
 	}
-	if s.convergedInvariants, err = s.compile("--converged-invariant", q.ConvergedInvariants); err != nil {
+	s.allowUnready, s.allowErrors = c.GetAllowUnready(), c.GetAllowError()
+	if s.invariants, err = s.compile("invariant", c.GetInvariant()); err != nil {
 		return err
 	}
-	if s.allowedOutcomes, err = s.compile("--allow-outcome", q.AllowedOutcomes); err != nil {
+	if s.convergedInvariants, err = s.compile("converged-invariant", c.GetConvergedInvariant()); err != nil {
 		return err
 	}
-	if s.focus, err = s.compile("--focus", q.Focus); err != nil {
+	if s.allowedOutcomes, err = s.compile("allow-outcome", c.GetAllowOutcome()); err != nil {
+		return err
+	}
+	if s.focus, err = s.compile("focus", c.GetFocus()); err != nil {
 		return err
 	}
 	s.stepExpectations = map[int][]*invariant.Invariant{}
-	for _, e := range q.StepExpectations {
-		compiled, err := s.compile("--expect", []string{e.Expression})
+	done := 0
+	for _, step := range c.GetSteps() {
+		if step.GetExpect() == "" {
+			done++
+			continue
+		}
+		compiled, err := s.compile("expect", []string{step.GetExpect()})
 		if err != nil {
 			return err
 		}
-		s.stepExpectations[int(e.Step)] = append(s.stepExpectations[int(e.Step)], compiled...)
+		s.stepExpectations[done] = append(s.stepExpectations[done], compiled...)
 	}
-	s.expectations, err = s.compile("--expect", q.Expectations)
+	s.expectations, err = s.compile("expect", c.GetExpect())
 	return err
 }
 
-// compile compiles the CEL values of a flag and resolves their kinds.
-func (s *sandbox) compile(flag string, texts []string) ([]*invariant.Invariant, error) {
-	all, err := invariant.Compile(flag, texts)
+// compile compiles the CEL values of a key and resolves their kinds.
+func (s *sandbox) compile(key string, texts []string) ([]*invariant.Invariant, error) {
+	all, err := invariant.Compile(key, texts)
 	for _, r := range all {
 		if r.Kind == "" {
 			continue
 		}
 		mapping, err := s.kinds.Named(r.Kind)
 		if err != nil {
-			return nil, protocol.InputErrorf("invalid %s %q: %v", flag, r.Text, err)
+			return nil, protocol.InputErrorf("invalid %s %q: %v", key, r.Text, err)
 		}
 		r.Kind = mapping.GroupVersionKind.Kind
 	}

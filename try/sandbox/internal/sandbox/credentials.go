@@ -58,7 +58,7 @@ contexts: [{name: sandbox, context: {cluster: sandbox, user: controller, namespa
 current-context: sandbox
 `
 
-// resolvConf is in the private directory. It is mounted only for --app-stub.
+// resolvConf is in the private directory. It is mounted only for app-stub.
 const resolvConf = "resolv.conf"
 
 // writeCredentials writes the kubeconfig and the in-cluster files of a controller in a namespace.

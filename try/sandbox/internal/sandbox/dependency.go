@@ -20,7 +20,7 @@ import (
 )
 
 // dependency manages state outside the cluster, such as a database, through the commands of
-// --dependency, --dependency-dump and --dependency-restore.
+// dependency, dependency-dump and dependency-restore.
 type dependency struct {
 	snapshots                   *snapshot.Store
 	process                     *process.Process
@@ -70,17 +70,17 @@ func (o *dependency) start(command string, c *clock.Clock, detector *idle.Detect
 	defer cancel()
 	for began := c.Now(); ; {
 		if _, err := detector.Await(ctx, nil); err != nil {
-			return protocol.InputErrorf("--dependency did not become idle within a minute")
+			return protocol.InputErrorf("dependency did not become idle within a minute")
 		}
 		if o.process != nil && o.process.Exited() {
-			return protocol.InputErrorf("--dependency exited during startup with code %d: %s", o.process.ExitCode(), o.process.Output.LastLine())
+			return protocol.InputErrorf("dependency exited during startup with code %d: %s", o.process.ExitCode(), o.process.Output.LastLine())
 		}
 		_, err := o.save()
 		waited := c.Now().Sub(began)
 		if err == nil {
 			return nil
 		} else if waited > 30*time.Second {
-			return protocol.InputErrorf("--dependency-dump failed: %v", err)
+			return protocol.InputErrorf("dependency-dump failed: %v", err)
 		}
 		if err := c.Advance(20*time.Millisecond + waited/10); err != nil {
 			return err
@@ -118,7 +118,7 @@ func (o *dependency) load(digest string) error {
 	command := o.shell(o.restoreCommand)
 	command.Stdin = bytes.NewReader(state)
 	if output, err := command.CombinedOutput(); err != nil {
-		return protocol.InputErrorf("--dependency-restore failed: %v: %s", err, bytes.TrimSpace(output))
+		return protocol.InputErrorf("dependency-restore failed: %v: %s", err, bytes.TrimSpace(output))
 	}
 	return o.verifyRestored(digest, state)
 }
@@ -133,7 +133,7 @@ func (o *dependency) verifyRestored(digest string, state []byte) error {
 	if err != nil {
 		return err
 	}
-	return protocol.InputErrorf("--dependency-restore did not restore the output of --dependency-dump: %s", firstDifference(string(state), string(found)))
+	return protocol.InputErrorf("dependency-restore did not restore the output of dependency-dump: %s", firstDifference(string(state), string(found)))
 }
 
 func firstDifference(expected, found string) string {

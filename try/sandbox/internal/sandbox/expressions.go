@@ -28,7 +28,7 @@ func violations(invariants []*invariant.Invariant, state invariant.State) (all [
 	return all
 }
 
-// evaluateWrite applies --invariant and --focus to the write in progress.
+// evaluateWrite applies invariant and focus to the write in progress.
 func (r *run) evaluateWrite(w *protocol.WriteRecord) {
 	s := r.sandbox
 	if len(s.invariants)+len(s.focus) == 0 {
@@ -40,7 +40,7 @@ func (r *run) evaluateWrite(w *protocol.WriteRecord) {
 		!slices.ContainsFunc(s.focus, func(e *invariant.Invariant) bool { return e.Selects(state) })
 }
 
-// evaluateConverged applies both kinds of invariant and --allow-outcome to a convergence point.
+// evaluateConverged applies both kinds of invariant and allow-outcome to a convergence point.
 func (r *run) evaluateConverged(point *protocol.Converged) {
 	s, state := r.sandbox, r.expressionState()
 	point.Violations = violations(slices.Concat(s.invariants, s.convergedInvariants), state)

@@ -43,7 +43,7 @@ func unmetExpectations(expected []*invariant.Invariant, state invariant.State) (
 		if result.Holds {
 			continue
 		}
-		reason := "--expect '" + e.Text + "' does not hold"
+		reason := "expect '" + e.Text + "' does not hold"
 		for _, detail := range []string{result.Object, result.Error} {
 			if detail != "" {
 				reason += ": " + detail

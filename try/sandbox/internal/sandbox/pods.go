@@ -20,7 +20,7 @@ type pods struct {
 	processes   []*protocol.Process
 	containers  []podfiles.Container // one for each process; empty containers without a Deployment
 	namespace   string               // of the first container
-	account     string               // in the syntax of OpenRequest.service_account
+	account     string               // in the syntax of Campaign.service_account
 	warning     string               // why the bundle's RBAC is not applied
 	notRun      []string             // the names of init containers
 	certificate map[string][]byte    // of the webhooks, by file name
@@ -31,7 +31,7 @@ func (s *sandbox) choosePods(processes []*protocol.Process) error {
 	s.pods = pods{processes: processes, containers: make([]podfiles.Container, len(processes))}
 	idle, accounts := slices.Clone(s.input.Deployments), map[string]bool{}
 	for i, p := range processes {
-		if len(s.input.Deployments) == 0 && p.Deployment == "" && p.Container == "" {
+		if len(s.input.Deployments) == 0 && p.GetDeployment() == "" && p.GetContainer() == "" {
 			continue
 		}
 		m, err := deploymentOf(p, s.input.Deployments)
@@ -68,24 +68,24 @@ func (s *sandbox) choosePods(processes []*protocol.Process) error {
 func deploymentOf(p *protocol.Process, all []*manifest.Manifest) (*manifest.Manifest, error) {
 	var names []string
 	for _, m := range all {
-		if name := m.Object.GetName(); name == p.Deployment || p.Deployment == "" && len(all) == 1 {
+		if name := m.Object.GetName(); name == p.GetDeployment() || p.GetDeployment() == "" && len(all) == 1 {
 			return m, nil
 		}
 		names = append(names, m.Object.GetName())
 	}
-	if p.Deployment == "" {
+	if p.GetDeployment() == "" {
 		return nil, protocol.InputErrorf("%s: the bundle has several Deployments; set the process's deployment to one of %s", p.Command[0], strings.Join(names, ", "))
 	}
-	return nil, protocol.InputErrorf("the bundle has no Deployment %s (found: %s)", p.Deployment, cmp.Or(strings.Join(names, ", "), "none"))
+	return nil, protocol.InputErrorf("the bundle has no Deployment %s (found: %s)", p.GetDeployment(), cmp.Or(strings.Join(names, ", "), "none"))
 }
 
 // containerOf returns the named container, or else kubectl's default one, "manager", or the first
 // that is not a proxy.
 func containerOf(p *protocol.Process, pod core.PodTemplateSpec) (core.Container, error) {
-	wanted := cmp.Or(p.Container, pod.Annotations["kubectl.kubernetes.io/default-container"], "manager")
+	wanted := cmp.Or(p.GetContainer(), pod.Annotations["kubectl.kubernetes.io/default-container"], "manager")
 	all := pod.Spec.Containers
 	at := slices.IndexFunc(all, func(c core.Container) bool { return c.Name == wanted })
-	if at < 0 && p.Container == "" {
+	if at < 0 && p.GetContainer() == "" {
 		at = slices.IndexFunc(all, func(c core.Container) bool { return len(all) == 1 || !strings.HasSuffix(c.Name, "proxy") })
 	}
 	if at < 0 {
@@ -111,18 +111,21 @@ func (s *sandbox) commandLine(q *protocol.RunRequest, replica int) ([]string, ma
 		} else {
 			c.Spec.Command = c.Spec.Command[1:]
 		}
-		if p.ReplacesArgs {
+		if p.Args != nil {
 			c.Spec.Args = nil
 		}
 		c.Pod.Name = fmt.Sprint(c.Pod.Name, "-", replica)
 		c.Overrides = map[string]string{}
-		maps.Copy(c.Overrides, p.Environment)
+		for _, pair := range p.Env {
+			name, value, _ := strings.Cut(pair, "=")
+			c.Overrides[name] = value
+		}
 		maps.Copy(c.Overrides, q.Environment)
 		arguments, variables, err := c.Prepare(s.snapshots.Objects(), s.volumeRoot(replica, i))
 		if err != nil {
 			return nil, nil, protocol.InputErrorf("container %s: %v", c.Spec.Name, err)
 		}
-		command := slices.Concat(own, arguments, p.Args)
+		command := slices.Concat(own, arguments, p.Args.GetWords(), p.ExtraArgs)
 		if len(s.pods.processes) == 1 {
 			return command, variables, nil
 		}

@@ -32,7 +32,7 @@ func (s *sandbox) populate(q *protocol.OpenRequest) (string, error) {
 	if err := s.mountVolumes(); err != nil {
 		return "", err
 	}
-	requested := cmp.Or(q.ServiceAccount, s.pods.account)
+	requested := cmp.Or(q.Campaign.GetServiceAccount(), s.pods.account)
 	if err := s.chooseAccount(requested); err != nil {
 		return "", err
 	}

@@ -26,7 +26,7 @@ func (s *sandbox) openNetwork() error {
 		s.detector.AddNetwork(s.network.Thread)
 		if s.app != nil {
 			if err := s.app.router.AddNetwork(s.network.Thread); err != nil {
-				return fmt.Errorf("setting up the second network for --app-stub: %w", err)
+				return fmt.Errorf("setting up the second network for app-stub: %w", err)
 			}
 		}
 	}

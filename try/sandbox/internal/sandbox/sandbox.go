@@ -53,7 +53,7 @@ type sandbox struct {
 	snapshots        *snapshot.Store
 	dependency       *dependency
 	stubs            *stubFiles
-	app              *appStub // nil without --app-stub
+	app              *appStub // nil without app-stub
 	cluster          *cluster
 	execStub         string
 	webhookPorts     []int64
@@ -93,13 +93,13 @@ func Serve(ctx context.Context, dir string, in io.Reader, out *protocol.Writer) 
 	for q := range protocol.ReadRequests(in, out, isolate.Exit) {
 		var err error
 		switch {
-		case q.GetOpen().GetAppStub() != "" && !s.isolated:
-			err = protocol.InputErrorf("--app-stub needs a private network, so it does not work with --allow-host-network; %s", namespacesRemedy)
+		case q.GetOpen().GetCampaign().GetAppStub() != "" && !s.isolated:
+			err = protocol.InputErrorf("app-stub needs a private network, so it does not work with --allow-host-network; %s", namespacesRemedy)
 		case q.GetOpen() != nil && !s.isolated && !q.GetOpen().AllowHostNetwork:
 			err = protocol.InputErrorf("cannot isolate the network, so the controller could reach real clusters and services; %s, or pass --allow-host-network", namespacesRemedy)
 		case q.GetOpen() != nil:
 			if s.server == nil {
-				s.openClock(q.GetOpen().Clock)
+				s.openClock(q.GetOpen())
 				if err := s.startServer(ctx, q.GetOpen().Assets); err != nil {
 					return err
 				}
@@ -146,6 +146,7 @@ func (s *sandbox) startHelper(command, environment []string) (<-chan struct{}, f
 
 // prepare validates the input and creates the initial snapshot.
 func (s *sandbox) prepare(q *protocol.OpenRequest) error {
+	c := q.Campaign
 	for name, value := range q.Environment {
 		os.Setenv(name, value)
 	}
@@ -160,8 +161,8 @@ func (s *sandbox) prepare(q *protocol.OpenRequest) error {
 	if err != nil {
 		return err
 	}
-	s.input, s.created, s.namespace = input, map[*manifest.Manifest]bool{}, cmp.Or(q.DefaultNamespace, "default")
-	if err := s.choosePods(q.Processes); err != nil {
+	s.input, s.created, s.namespace = input, map[*manifest.Manifest]bool{}, c.GetNamespace()
+	if err := s.choosePods(c.GetProcesses()); err != nil {
 		return err
 	}
 	if err := s.trustWebhooks(input); err != nil {
@@ -170,29 +171,26 @@ func (s *sandbox) prepare(q *protocol.OpenRequest) error {
 	if err := s.define(input.CRDs); err != nil {
 		return err
 	}
-	if err := s.configureRuns(q); err != nil {
+	if err := s.configureRuns(c); err != nil {
 		return err
 	}
-	if err := checkClusterFaults(q.ClusterFaults); err != nil {
+	if err := s.openStubs(c); err != nil {
 		return err
 	}
-	if err := s.openStubs(q); err != nil {
-		return err
-	}
-	s.execStub = q.ExecStub
-	s.cluster = &cluster{pod: q.PodStub, environment: s.stubs.environment(podKind), clock: s.clock, objects: s.snapshots.Objects, failed: map[string]int{}, options: controllers.Options{
+	s.execStub = c.GetExecStub()
+	s.cluster = &cluster{pod: c.GetPodStub(), environment: s.stubs.environment(podKind), clock: s.clock, objects: s.snapshots.Objects, failed: map[string]int{}, options: controllers.Options{
 		Kinds: controllers.KindsOf(input.CRDObjects()), RootCertificate: string(s.authority.Certificate),
 	}}
 	s.cluster.options.PodEnd, s.cluster.options.Hidden = s.cluster.podEnd, s.snapshots.Hidden
-	if s.cluster.options.Disabled, err = controllers.Select(q.DisabledControllers...); err != nil {
-		return protocol.InputErrorf("--disable-controller: %v", err)
+	if s.cluster.options.Disabled, err = controllers.Select(c.GetDisableController()...); err != nil {
+		return protocol.InputErrorf("disable-controller: %v", err)
 	}
-	s.dependency = &dependency{snapshots: s.snapshots, environment: s.stubs.environment(dependencyKind), dumpCommand: q.DependencyDump, restoreCommand: q.DependencyRestore}
-	s.interceptDependency = q.Thorough && q.Dependency != "" && q.DependencyDump != "" && len(s.webhookPorts) == 0 // the API server cannot reach webhooks in the second namespace
-	if err := s.dependency.start(q.Dependency, s.clock, s.detector); err != nil {
+	s.dependency = &dependency{snapshots: s.snapshots, environment: s.stubs.environment(dependencyKind), dumpCommand: c.GetDependencyDump(), restoreCommand: c.GetDependencyRestore()}
+	s.interceptDependency = c.GetThorough() && c.GetDependency() != "" && c.GetDependencyDump() != "" && len(s.webhookPorts) == 0 // the API server cannot reach webhooks in the second namespace
+	if err := s.dependency.start(c.GetDependency(), s.clock, s.detector); err != nil {
 		return err
 	}
-	if err := s.openApplication(q.AppStub); err != nil {
+	if err := s.openApplication(c.GetAppStub()); err != nil {
 		return err
 	}
 	if s.workload, err = s.plan(input.Workload); err != nil {
@@ -202,7 +200,7 @@ func (s *sandbox) prepare(q *protocol.OpenRequest) error {
 	if err != nil {
 		return err
 	}
-	s.start, s.cluster.faults = name, q.ClusterFaults // no cluster faults during setup
+	s.start, s.cluster.faults = name, c.GetClusterFault() // no cluster faults during setup
 	s.out.Send(&protocol.Opened{
 		Snapshot: name, Isolated: s.isolated, Version: s.kinds.ServerVersion(),
 		Skipped: input.Skipped, Limits: s.limits(), ServiceAccount: s.account.name, VirtualClock: s.clock.Virtual(),

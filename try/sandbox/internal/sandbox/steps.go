@@ -77,7 +77,7 @@ func (r *run) applyDueStep() (hasActed bool) {
 // beginAdvance starts the next step if it lets time pass. In real time it lasts at most a horizon.
 func (r *run) beginAdvance() {
 	s := r.sandbox
-	d := time.Duration(s.input.Workload[r.state.StepsDone].AdvanceMs) * time.Millisecond
+	d := s.input.Workload[r.state.StepsDone].Advance
 	if !s.clock.Virtual() {
 		d = min(d, s.horizon)
 	}

@@ -52,7 +52,7 @@ type externalState struct {
 }
 
 // openStubs gives each kind of stub a directory and an administrator's kubeconfig.
-func (s *sandbox) openStubs(q *protocol.OpenRequest) error {
+func (s *sandbox) openStubs(c *protocol.Campaign) error {
 	s.stubs = &stubFiles{root: filepath.Join(s.private, "stubs"), settle: func() bool {
 		p := s.app.process()
 		if p != nil {
@@ -60,7 +60,7 @@ func (s *sandbox) openStubs(q *protocol.OpenRequest) error {
 		}
 		return p != nil
 	}}
-	if q.AppStub+q.ExecStub+q.PodStub != "" {
+	if c.GetAppStub()+c.GetExecStub()+c.GetPodStub() != "" {
 		s.stubs.saved = []string{appKind, execKind, podKind}
 	}
 	for _, kind := range []string{appKind, execKind, podKind, dependencyKind} {
@@ -193,7 +193,7 @@ func viewOf(data []byte) any {
 func (s *sandbox) saveExternal(state *protocol.Snapshot) error {
 	dump, err := s.dependency.save()
 	if err != nil {
-		return protocol.InputErrorf("--dependency-dump failed: %v", err)
+		return protocol.InputErrorf("dependency-dump failed: %v", err)
 	}
 	found, err := s.stubs.read()
 	if err != nil {
@@ -255,7 +255,7 @@ func (s *sandbox) loadExternal(state *protocol.Snapshot) error {
 	s.stubs.last.Store(&found)
 	for _, path := range slices.Concat(slices.Sorted(maps.Keys(found)), slices.Sorted(maps.Keys(saved.Files))) {
 		if a, b := found[path], saved.Files[path]; err == nil && (a.Mode.Type() != b.Mode.Type() || !bytes.Equal(a.Data, b.Data)) {
-			return protocol.InputErrorf("--app-stub changed %s when it was started again; it must continue from the files in $%s, and keep logs elsewhere", path, directoryVariable)
+			return protocol.InputErrorf("app-stub changed %s when it was started again; it must continue from the files in $%s, and keep logs elsewhere", path, directoryVariable)
 		}
 	}
 	return err

@@ -32,7 +32,7 @@ func (r *run) Exec(ctx context.Context, pod, container string, command []string,
 	return err
 }
 
-// execute runs --exec-stub in place of a command in a Pod, passing the pod, container and command
+// execute runs exec-stub in place of a command in a Pod, passing the pod, container and command
 // as JSON in $EXEC. Without a stub, every command succeeds with no output.
 func (s *sandbox) execute(ctx context.Context, pod, container string, command []string, in io.Reader, out, errs io.Writer) error {
 	if s.execStub == "" {
@@ -64,7 +64,7 @@ func orDiscard(out io.Writer) io.Writer {
 	return out
 }
 
-// PodLog implements proxy.Host. A Pod's log is the output of --pod-stub.
+// PodLog implements proxy.Host. A Pod's log is the output of pod-stub.
 func (r *run) PodLog(namespace, name string) (log []byte, found bool) {
 	for _, o := range r.sandbox.snapshots.Objects() {
 		if o.GetKind() != "Pod" || o.GetNamespace() != namespace || o.GetName() != name {
@@ -81,7 +81,7 @@ func (r *run) PodLog(namespace, name string) (log []byte, found bool) {
 	return nil, false
 }
 
-// podEnd runs --pod-stub with the Pod as JSON on standard input. The stub's output is the log, its
+// podEnd runs pod-stub with the Pod as JSON on standard input. The stub's output is the log, its
 // exit code is the Pod's, and it may write a termination message to the file $TERMINATION_LOG.
 // $POD_ENV and $POD_ROOT hold the inputs of the first container; see package podfiles.
 func (s *cluster) podEnd(pod *unstructured.Unstructured) (log string, exitCode int, message string) {

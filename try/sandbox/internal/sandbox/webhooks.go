@@ -23,7 +23,7 @@ func isWebhookUnavailable(code int, response []byte) bool {
 // Changes to the external state cannot be blocked, so they are undone: the first run must make them
 // again, where faults can hit them.
 func (s *sandbox) populateWithWebhooks(q *protocol.OpenRequest, requests []*userRequest, state *protocol.Snapshot) error {
-	if len(q.Command) == 0 {
+	if len(s.pods.processes) == 0 {
 		return protocol.InputErrorf("%s needs a webhook, but no controller command was given", requests[0].origin)
 	}
 	if err := s.saveExternal(state); err != nil {
@@ -50,7 +50,7 @@ func (s *sandbox) populateWithWebhooks(q *protocol.OpenRequest, requests []*user
 func (s *sandbox) admitInitial(q *protocol.OpenRequest, name string, requests []*userRequest, mayCertify bool) error {
 	s.mayCertify.Store(mayCertify)
 	r, err := s.begin(&protocol.RunRequest{
-		Snapshot: name, Command: q.Command, Environment: q.Environment, TimeoutMs: 60000,
+		Snapshot: name, Command: s.pods.processes[0].Command, Environment: q.Environment, TimeoutMs: 60000,
 		Fault: &protocol.Fault{Kind: protocol.Fault_BLACKHOLE_WRITES},
 	})
 	if err != nil {

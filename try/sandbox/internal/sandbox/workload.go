@@ -64,10 +64,10 @@ func (s *sandbox) plan(workload []manifest.Step) ([][]*userRequest, error) {
 		var requests []*userRequest
 		var err error
 		switch {
-		case w.DeleteObject != "":
-			requests, err = s.planNamed("delete", w.DeleteObject, nil)
-		case w.PatchObject != "":
-			requests, err = s.planNamed("patch", w.PatchObject, []byte(w.Patch))
+		case w.GetDelete() != "":
+			requests, err = s.planNamed("delete", w.GetDelete(), nil)
+		case w.GetPatch() != nil:
+			requests, err = s.planNamed("patch", w.GetPatch().GetObject(), []byte(w.GetPatch().GetMerge()))
 		default:
 			requests, err = s.planApply(w.Apply)
 		}

@@ -1,6 +1,6 @@
 // Tests sharded and time-limited campaigns against the controllers in try/sandbox/fake.cc.
 
-#include "try/results/merge.h"
+#include "try/results/shard.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -12,38 +12,44 @@
 #include "absl/strings/str_cat.h"
 #include "base/temp_directory.h"
 #include "reports/matrix.h"
+#include "reports/merge.h"
 #include "reports/render/ci.h"
 #include "try/results/result.h"
-#include "try/results/shard.h"
+#include "try/results/verdict.h"
+#include "try/search/test_util.h"
 
 namespace try_ {
 namespace {
 
+using reports::ShardFile;
+
 class TryShardsTest : public testing::Test {
  protected:
-  TryShardsTest() {
-    options_.pool.open.add_workload();
-    options_.workload = {"edit"};
-  }
+  TryShardsTest() { AddStep(options_); }
 
   // A `count` of 0 runs the whole campaign.
   reports::Result Run(const std::string& controller, uint32_t number = 0, uint32_t count = 0) {
     const base::TempDirectory directory({testing::TempDir()});
-    SearchOptions options = options_;
-    options.pool.sandbox = {"try/sandbox/fake"};
-    options.pool.directory = directory.name();
-    options.pool.command.insert(options.pool.command.begin(), controller);
-    TryOptions flags;
+    SearchOptions options = WithFake({controller}, directory.name(), options_);
+    if (count > 0) options.shard = {number, count};
+    Search search(options);
+    EXPECT_TRUE(search.Begin().ok());
+    search.Explore();
+    reports::Result result = ResultOf(search);
     if (count > 0) {
-      options.shard = {number, count};
-      flags.shard = absl::StrCat(number, "/", count);
+      *result.mutable_shard() = reports::NewShard(absl::StrCat(number, "/", count)).value();
+      DescribeShard(search, Environment({}), *result.mutable_shard());
     }
-    Search campaign(options);
-    EXPECT_TRUE(campaign.Begin().ok());
-    campaign.Explore();
-    reports::Result result = CampaignResult(campaign);
-    MarkShard(flags, Environment({}), campaign, result);
+    Conclude(result);
     return result;
+  }
+
+  static absl::StatusOr<reports::Result> MergeShards(const std::vector<ShardFile>& shards) {
+    absl::StatusOr<reports::Result> merged = reports::MergeShards(shards);
+    if (!merged.ok()) return merged;
+    RegroupFindings(*merged);
+    Conclude(*merged);
+    return merged;
   }
 
   std::vector<ShardFile> RunShards(const std::string& controller, uint32_t count = 3) {
@@ -90,7 +96,7 @@ TEST_F(TryShardsTest, MergedFindingsAndChecksAreThoseOfOneCampaign) {
 }
 
 TEST_F(TryShardsTest, ShardsDivideUpgradesToo) {
-  options_.pool.old_command = {"renamed"};
+  CampaignIn(options_).set_upgrade_from("renamed");
   EXPECT_THAT(Outcomes(*MergeShards(RunShards("good"))),
               testing::IsSupersetOf(Outcomes(Run("good"))));
 }
@@ -114,29 +120,27 @@ TEST_F(TryShardsTest, RejectsMissingAndMismatchedShards) {
   EXPECT_EQ(ErrorOf({good[1], good[0]}), "");
   EXPECT_EQ(ErrorOf({good[0]}), "missing shards: 2/2");
   EXPECT_THAT(with(good[0].result), HasSubstr("duplicate shard 1"));
-  EXPECT_THAT(with(Run("good")), HasSubstr("not written by `try --shard`"));
+  EXPECT_THAT(with(Run("good")), HasSubstr("not written with --shard"));
   EXPECT_THAT(with(Run("good", 2, 3)), HasSubstr("in its shard count"));
-  EXPECT_THAT(with(Run("renamed", 2, 2)), HasSubstr("in its controller"));
+  EXPECT_THAT(with(Run("renamed", 2, 2)), HasSubstr("in its setting processes"));
   reports::Result interrupted = good[1].result;
-  interrupted.mutable_campaign()->mutable_shard()->set_interrupted(true);
+  interrupted.mutable_shard()->set_interrupted(true);
   EXPECT_THAT(with(interrupted), HasSubstr("was interrupted"));
-  options_.pool.open.add_invariants("true");
-  EXPECT_THAT(with(Run("good", 2, 2)), HasSubstr("in its flags"));
-  options_.pool.open.add_apply("more.yaml");
-  EXPECT_THAT(with(Run("good", 2, 2)), HasSubstr("in its manifests"));
+  CampaignIn(options_).add_invariant("true");
+  EXPECT_THAT(with(Run("good", 2, 2)), HasSubstr("in its setting invariant"));
 }
 
 TEST_F(TryShardsTest, PassesOnlyIfOnePlanIsCoveredCompletely) {
   std::vector<ShardFile> shards = RunShards("good", 2);
-  shards[0].result.mutable_campaign()->mutable_shard()->add_left("a racy write");
+  shards[0].result.mutable_shard()->add_planned("a racy write");
   EXPECT_EQ(MergeShards(shards)->headline(), "no bugs; 1 untested fault");
-  shards[1].result.mutable_campaign()->mutable_shard()->add_left("another racy write");
+  shards[1].result.mutable_shard()->add_planned("another racy write");
   EXPECT_EQ(MergeShards(shards)->verdict(), "undecided");
 }
 
 TEST_F(TryShardsTest, EachShardTakesTheWritesThatItKnowsToBeRacy) {
   for (const ShardFile& shard : RunShards("optional")) {
-    EXPECT_THAT(shard.result.campaign().shard().taken(),
+    EXPECT_THAT(shard.result.shard().taken(),
                 testing::Contains(testing::HasSubstr("(status), 3rd time\" is lost")).Times(2));
   }
 }

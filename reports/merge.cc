@@ -1,0 +1,263 @@
+#include "reports/merge.h"
+
+#include <map>
+#include <set>
+#include <utility>
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/match.h"
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "absl/strings/str_split.h"
+#include "base/command.h"
+#include "base/files.h"
+#include "base/sha256.h"
+#include "base/status_macros.h"
+#include "reports/result.h"
+
+namespace reports {
+namespace {
+
+using google::protobuf::RepeatedPtrField;
+using Shards = std::vector<ShardFile>;
+
+constexpr uint32_t kShardsMax = 1000;
+
+bool IsValid(const Shard& shard) {
+  return shard.number() >= 1 && shard.number() <= shard.count() && shard.count() <= kShardsMax;
+}
+
+// Keeps the first of the items with the same key, and calls `add(item, first)` for the others.
+template <class Item>
+void Fold(RepeatedPtrField<Item>& items, const auto& key, const auto& add) {
+  RepeatedPtrField<Item> all;
+  all.Swap(&items);
+  std::map<std::string, Item*> firsts;
+  for (Item& item : all) {
+    Item*& first = firsts[key(item)];
+    if (first != nullptr) {
+      add(item, *first);
+    } else {
+      *(first = items.Add()) = std::move(item);
+    }
+  }
+}
+
+// Returns the name of an input that `a` has, and that `b` lacks or has with another value, or "".
+std::string FirstDifference(const Shard& a, const Shard& b) {
+  std::map<std::string, std::string> values;
+  for (const Shard::Input& input : b.inputs()) values[input.name()] = input.value();
+  for (const Shard::Input& input : a.inputs()) {
+    if (!values.contains(input.name()) || values[input.name()] != input.value())
+      return input.name();
+  }
+  return "";
+}
+
+// Rejects the findings that `try` would drop, or save outside its directory.
+bool HasMalformedFinding(Result& result) {
+  return result.has_campaign() && result.workloads().empty() &&
+         absl::c_any_of(FindingsOf(result), [](const CauseReport* finding) {
+           const auto is_path = [](const auto& one) {
+             return absl::StrContains(one.suffix(), '/');
+           };
+           return finding->shard().roots().empty() || finding->seen_in().empty() ||
+                  absl::c_any_of(finding->files(), is_path);
+         });
+}
+
+absl::Status CheckShards(Shards& shards) {
+  const Result& first = shards[0].result;
+  std::set<uint32_t> numbers;
+  for (auto& [name, result] : shards) {
+    const Shard& shard = result.shard();
+    if (result.verdict().empty()) return base::UsageError(name, ": ", result.headline());
+    if (shard.interrupted()) return base::UsageError(name, ": was interrupted; run it again");
+    if (!IsValid(shard)) return base::UsageError(name, ": was not written with --shard");
+    std::string differs = FirstDifference(first.shard(), shard);
+    if (differs.empty()) differs = FirstDifference(shard, first.shard());
+    if (result.workloads_size() != first.workloads_size()) differs = "workloads";
+    if (shard.count() != first.shard().count()) differs = "shard count";
+    if (result.command() != first.command()) differs = "command";
+    if (!differs.empty()) {
+      return base::UsageError(name, ": differs from ", shards[0].name, " in its ", differs,
+                              "; run all shards with the same inputs");
+    }
+    if (HasMalformedFinding(result)) return base::UsageError(name, ": has a malformed finding");
+    if (!numbers.insert(shard.number()).second)
+      return base::UsageError(name, ": duplicate shard ", shard.number());
+  }
+  std::vector<std::string> missing;
+  for (uint32_t number = 1; number <= first.shard().count(); ++number) {
+    if (!numbers.contains(number))
+      missing.push_back(absl::StrCat(number, "/", first.shard().count()));
+  }
+  if (missing.empty()) return absl::OkStatus();
+  return base::UsageError("missing shards: ", absl::StrJoin(missing, ", "));
+}
+
+// Puts the scenarios in the order of the plan, which is the same in all shards of the gate.
+absl::Status OrderScenarios(const Shards& shards, GateReport& merged) {
+  std::multimap<std::string, ScenarioReport> reports;
+  for (ScenarioReport& report : *merged.mutable_scenarios()) {
+    const std::string name = report.scenario();
+    reports.emplace(name, std::move(report));
+  }
+  merged.clear_scenarios();
+  for (const std::string& name : shards[0].result.shard().planned()) {
+    auto report = reports.extract(name);
+    if (report.empty()) return base::UsageError("there is no result for the scenario ", name);
+    *merged.add_scenarios() = std::move(report.mapped());
+  }
+  if (reports.empty()) return absl::OkStatus();
+  return base::UsageError("the shards have an extra result for the scenario ",
+                          reports.begin()->first);
+}
+
+// Lists the first faults of `try` that no shard took. They depend on a race, as a single campaign's
+// reference run does, so the result is complete if the whole plan of one shard was taken.
+void AddMissedFaults(const Shards& shards, Result& merged) {
+  const std::set<std::string> taken(merged.shard().taken().begin(), merged.shard().taken().end());
+  const auto is_taken = [&](const std::string& label) { return taken.contains(label); };
+  const bool is_covered = absl::c_any_of(shards, [&](const ShardFile& file) {
+    return absl::c_all_of(file.result.shard().planned(), is_taken);
+  });
+  for (const std::string& label : merged.shard().planned()) {
+    if (is_taken(label)) continue;
+    merged.mutable_campaign()->add_untested(label);
+    Check& check = *merged.add_checks();
+    check.set_group("controller");
+    check.set_name(label);
+    check.set_status(is_covered ? "skipped" : "incomplete");
+    check.set_message("the reference run of the responsible shard lacks this write");
+  }
+  if (is_covered) return;
+  merged.add_incomplete(
+      "the shards' reference runs differ, and none was tested completely; run the shards again, or "
+      "use fewer");
+}
+
+// Keeps one of what several shards of `try` report. A check passes only if it does in all.
+void RemoveRepetitions(Result& merged) {
+  const auto drop = [](const auto&, const auto&) {};
+  CampaignReport& campaign = *merged.mutable_campaign();
+  for (auto* lines : {merged.mutable_inconclusive(), merged.mutable_notes(),
+                      campaign.mutable_untested(), campaign.mutable_limits()}) {
+    Fold(
+        *lines, [](const std::string& line) { return line; }, drop);
+  }
+  Fold(
+      *merged.mutable_masked_fields(),
+      [](const MaskedField& one) { return one.object() + " " + one.field(); }, drop);
+  Fold(
+      *merged.mutable_checks(), [](const Check& check) { return check.name(); },
+      [](const Check& check, Check& first) {
+        if (first.status() == "passed") first = check;
+      });
+  AddUp(merged);
+}
+
+// Returns the part of a shard's result that adds to the others'. The reference run is that of the
+// first shard.
+Result PartOf(Result part) {
+  const Shard& shard = part.shard();
+  const auto erase = [](auto& list, const auto& predicate) {
+    list.erase(std::remove_if(list.begin(), list.end(), predicate), list.end());
+  };
+  erase(*part.mutable_checks(), [](const Check& check) { return check.name() == kOnlyAShard; });
+  // Whether an error is flaky depends on the other shards too.
+  erase(*part.mutable_incomplete(), [](const std::string& line) {
+    return line == kOnlyAShard || line.starts_with(kFlakyPrefix);
+  });
+  for (std::string& line : *part.mutable_incomplete())
+    line = absl::StrCat("shard ", shard.number(), "/", shard.count(), ": ", line);
+  if (shard.number() > 1 && part.has_campaign()) {
+    part.mutable_campaign()->clear_writes();
+    part.mutable_campaign()->clear_conditions();
+    erase(*part.mutable_figures(), [](const Figure& one) { return one.name() == "writes"; });
+  }
+  part.clear_verdict();
+  part.clear_headline();
+  return part;
+}
+
+}  // namespace
+
+absl::StatusOr<Shard> NewShard(const std::string& text) {
+  const std::vector<std::string> parts = absl::StrSplit(text, '/');
+  Shard shard;
+  if (uint32_t number = 0, count = 0; parts.size() == 2 && absl::SimpleAtoi(parts[0], &number) &&
+                                      absl::SimpleAtoi(parts[1], &count)) {
+    shard.set_number(number);
+    shard.set_count(count);
+  }
+  if (!IsValid(shard)) {
+    return base::UsageError("--shard: expected K/N with 1 <= K <= N <= ", kShardsMax, ", got ",
+                            text);
+  }
+  AddInput("Stopgap binary", base::Sha256Hex(base::ReadFile("/proc/self/exe").value_or("")), shard);
+  return shard;
+}
+
+void AddInput(const std::string& name, const std::string& value, Shard& shard) {
+  Shard::Input& input = *shard.add_inputs();
+  input.set_name(name);
+  input.set_value(value);
+}
+
+absl::StatusOr<Result> MergeShards(std::vector<ShardFile> shards) {
+  RETURN_IF_ERROR(CheckShards(shards));
+  absl::c_sort(shards, [](const ShardFile& a, const ShardFile& b) {
+    return a.result.shard().number() < b.result.shard().number();
+  });
+  Result merged = NewResult(shards[0].result.command());
+  for (int at = 0; at < shards[0].result.workloads_size(); ++at) {
+    Shards parts;
+    for (const auto& [name, result] : shards) {
+      const Result& part = result.workloads(at);
+      parts.push_back({absl::StrCat(name, ": workload ", part.workload()), part});
+    }
+    ASSIGN_OR_RETURN(*merged.add_workloads(), MergeShards(std::move(parts)));
+  }
+  if (!merged.workloads().empty()) return merged;
+
+  for (const ShardFile& file : shards) merged.MergeFrom(PartOf(file.result));
+  if (merged.has_gate()) {
+    RETURN_IF_ERROR(OrderScenarios(shards, *merged.mutable_gate()));
+    merged.mutable_gate()->set_whole(merged.shard().whole());
+    for (const ShardFile& file : shards) {
+      const CanaryReport& canary = file.result.gate().canary();
+      if (!canary.caught()) *merged.mutable_gate()->mutable_canary() = canary;
+    }
+  } else {
+    AddMissedFaults(shards, merged);
+    RemoveRepetitions(merged);
+  }
+  merged.clear_shard();
+  return merged;
+}
+
+absl::StatusOr<Result> MergeFiles(const std::vector<std::string>& files) {
+  Shards shards;
+  for (const std::string& file : files) {
+    ASSIGN_OR_RETURN(Result result, ReadResult(file));
+    shards.push_back({file, std::move(result)});
+  }
+  return MergeShards(std::move(shards));
+}
+
+void AddUp(Result& result) {
+  for (auto* figures : {result.mutable_figures(), result.mutable_campaign()->mutable_faults()}) {
+    Fold(
+        *figures, [](const Figure& one) { return one.name(); },
+        [](const Figure& one, Figure& sum) { sum.set_value(sum.value() + one.value()); });
+  }
+  Fold(
+      *result.mutable_known(), [](const KnownReport& one) { return one.id(); },
+      [](const KnownReport& one, KnownReport& sum) {
+        sum.set_schedules(sum.schedules() + one.schedules());
+      });
+}
+
+}  // namespace reports

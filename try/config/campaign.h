@@ -1,0 +1,28 @@
+// Values that are derived from a Campaign (campaign.proto).
+
+#ifndef TRY_CONFIG_CAMPAIGN_H_
+#define TRY_CONFIG_CAMPAIGN_H_
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "try/config/campaign.pb.h"
+
+namespace try_::config {
+
+// Converts the value of a duration field, such as "1m30s". Returns 0 for an unset one.
+int64_t Milliseconds(const std::string& duration);
+
+// Returns the controller's program and arguments; empty if there is no process.
+std::vector<std::string> CommandOf(const Campaign& campaign);
+
+// Returns the steps other than `expect`. The sandbox and the reports number these from 1.
+std::vector<Step> ChangesOf(const Campaign& campaign);
+
+// Returns a text such as "apply changed.yaml".
+std::string LabelOf(const Step& step);
+
+}  // namespace try_::config
+
+#endif  // TRY_CONFIG_CAMPAIGN_H_

@@ -1,0 +1,186 @@
+#include "try/results/verdict.h"
+
+#include <algorithm>
+#include <set>
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_format.h"
+#include "base/command.h"
+#include "reports/merge.h"
+#include "reports/render/details.h"
+#include "reports/result.h"
+
+namespace try_ {
+namespace {
+
+using reports::Plural;
+using reports::Result;
+
+void LinkChecks(Result& result) {
+  for (reports::Check& check : *result.mutable_checks()) {
+    check.clear_cause();
+    check.clear_warning();
+    for (const reports::CauseReport& bug : result.causes()) {
+      if (absl::c_linear_search(bug.seen_in(), check.name())) check.add_cause(bug.number());
+    }
+    for (const reports::CauseReport& warning : result.warnings()) {
+      if (absl::c_linear_search(warning.seen_in(), check.name()))
+        check.add_warning(warning.number());
+    }
+    if (check.cause().empty()) continue;
+    check.set_status("failed");
+    check.clear_message();
+  }
+}
+
+// Adds the numbers of present and gone entries of `result.known` to its headline.
+void CountKnown(Result& result) {
+  const size_t gone =
+      absl::c_count_if(result.known(), [](const auto& one) { return one.schedules() == 0; });
+  const size_t present = result.known_size() - gone;
+  std::string* headline = result.mutable_headline();
+  if (present > 0 && headline->starts_with("no bugs")) headline->insert(2, " new");
+  if (present > 0) absl::StrAppend(headline, "; ", Plural(present, "known finding"));
+  if (gone > 0) absl::StrAppend(headline, "; ", Plural(gone, "known finding"), " gone");
+}
+
+// Returns a workload's result with its name in all texts, and numbers that follow those of `all`.
+Result Labelled(Result result, const Result& all) {
+  const std::string name = result.workload(), prefix = name + ": ";
+  if (result.checks().empty()) {
+    result.add_incomplete(result.headline());
+    reports::Check& check = *result.add_checks();
+    check.set_name("the workload is tested");
+    check.set_status("incomplete");
+    check.set_message(result.headline());
+  }
+  reports::CampaignReport& campaign = *result.mutable_campaign();
+  for (auto* lines :
+       {result.mutable_incomplete(), result.mutable_inconclusive(), result.mutable_notes(),
+        campaign.mutable_writes(), campaign.mutable_conditions(), campaign.mutable_untested()}) {
+    for (std::string& line : *lines) line.insert(0, prefix);
+  }
+  for (const auto& [findings, earlier] : {std::pair(result.mutable_causes(), all.causes_size()),
+                                          std::pair(result.mutable_warnings(), all.warnings_size()),
+                                          std::pair(result.mutable_flaky(), all.flaky_size())}) {
+    for (reports::CauseReport& finding : *findings) {
+      finding.set_number(finding.number() + earlier);
+      finding.mutable_title()->insert(0, prefix);
+      finding.clear_files();
+    }
+  }
+  for (reports::MaskedField& masked : *result.mutable_masked_fields())
+    masked.mutable_object()->insert(0, prefix);
+  for (reports::Check& check : *result.mutable_checks()) {
+    check.set_group(name);
+    for (uint32_t& number : *check.mutable_cause()) number += all.causes_size();
+    for (uint32_t& number : *check.mutable_warning()) number += all.warnings_size();
+    if (!check.write().empty()) check.mutable_write()->insert(0, prefix);
+  }
+  result.clear_workload();
+  result.clear_shard();
+  return result;
+}
+
+}  // namespace
+
+void Conclude(Result& result) {
+  LinkChecks(result);
+  for (const reports::CauseReport& flaky : result.flaky())
+    result.add_incomplete(reports::kFlakyPrefix + flaky.title());
+  if (result.has_shard()) {  // Its reports must not look like a pass.
+    result.add_incomplete(reports::kOnlyAShard);
+    reports::Check& check = *result.add_checks();
+    check.set_group("controller");
+    check.set_name(reports::kOnlyAShard);
+    check.set_status("incomplete");
+  }
+  const reports::CampaignReport& campaign = result.campaign();
+  const auto set = [&](const char* verdict, const std::string& headline) {
+    result.set_verdict(verdict);
+    result.set_headline(headline);
+  };
+  if (!result.causes().empty()) {
+    set("failed", Plural(result.causes_size(), "bug") +
+                      (campaign.interrupted() ? " before the run was interrupted" : ""));
+  } else if (!result.inconclusive().empty()) {
+    set("inconclusive", "inconclusive; in the reference run, " + result.inconclusive(0));
+  } else if (!result.incomplete().empty()) {
+    set("undecided", result.incomplete(0));
+  } else {
+    set("passed", "no bugs");
+  }
+  const auto qualify = [&](const std::string& text) {
+    absl::StrAppend(result.mutable_headline(), "; ", text);
+  };
+  for (const std::string& limit : campaign.limits()) qualify(limit);
+  if (!result.warnings().empty()) qualify(Plural(result.warnings_size(), "warning"));
+  if (!campaign.untested().empty()) qualify(Plural(campaign.untested_size(), "untested fault"));
+  if (!campaign.virtual_clock() && !campaign.writes().empty())
+    qualify("in real time, so long timers were not tested");
+  CountKnown(result);
+  if (result.has_shard() && !result.headline().starts_with(reports::kOnlyAShard))
+    qualify(reports::kOnlyAShard);
+}
+
+Result CombineWorkloads(const std::vector<Result>& workloads,
+                        const std::vector<reports::KnownReport>& gone) {
+  Result all = reports::NewResult("stopgap try");
+  size_t failed = 0, undecided = 0, qualified = 0;
+  for (const Result& workload : workloads) {
+    all.MergeFrom(Labelled(workload, all));
+    const bool passed = workload.verdict() == "passed";
+    failed += workload.causes().empty() ? 0 : 1;
+    undecided += workload.causes().empty() && !passed ? 1 : 0;
+    qualified += passed && workload.headline() != "no bugs" ? 1 : 0;
+  }
+  all.mutable_known()->Add(gone.begin(), gone.end());
+  reports::AddUp(all);
+  std::set<std::string> bugs;
+  for (const reports::CauseReport& cause : all.causes()) bugs.insert(cause.id());
+  const std::string total = Plural(workloads.size(), "workload");
+  std::string headline = absl::StrCat("no bugs in ", total);
+  all.set_verdict("passed");
+  if (failed > 0) {
+    all.set_verdict("failed");
+    headline = absl::StrCat(Plural(bugs.size(), "bug"), " in ", failed, " of ", total);
+    if (undecided > 0) absl::StrAppend(&headline, "; ", undecided, " without a verdict");
+  } else if (undecided > 0) {
+    all.set_verdict(all.inconclusive().empty() ? "undecided" : "inconclusive");
+    headline = absl::StrCat(all.verdict(), " in ", undecided, " of ", total);
+  } else if (qualified > 0) {
+    absl::StrAppend(&headline, "; ", qualified, " with remarks");
+  }
+  all.set_headline(headline);
+  CountKnown(all);
+  return all;
+}
+
+int ExitCodeOf(const std::vector<Result>& workloads) {
+  const auto any = [&](const auto& predicate) { return absl::c_any_of(workloads, predicate); };
+  if (any([](const Result& one) { return !one.causes().empty() && !one.campaign().interrupted(); }))
+    return base::kExitFailed;
+  if (any([](const Result& one) { return one.verdict().empty(); })) return base::kExitUsage;
+  if (any([](const Result& one) { return one.verdict() != "passed"; }))
+    return base::kExitIncomplete;
+  return base::kExitOk;
+}
+
+std::string WorkloadHeading(const std::string& name, bool is_first) {
+  return absl::StrCat(is_first ? "" : "\n", "== Workload ", name, "\n");
+}
+
+std::string SummaryText(const std::vector<Result>& workloads, const Result& combined) {
+  int width = 0;
+  for (const Result& one : workloads) width = std::max<int>(width, one.workload().size());
+  std::string text = "\n== Summary\n";
+  for (const Result& one : workloads)
+    absl::StrAppendFormat(&text, "%-*s  %s\n", width, one.workload(), one.headline());
+  Result known;
+  *known.mutable_known() = combined.known();
+  for (const std::string& line : reports::NoticesOf(known)) absl::StrAppend(&text, line, "\n");
+  return absl::StrCat(text, "\nverdict: ", combined.headline(), "\n");
+}
+
+}  // namespace try_

@@ -1,0 +1,36 @@
+// Draws the conclusion of `try` from the result of a search, of merged shards or of several
+// workloads. A result without a verdict is that of a workload with invalid input, and its headline
+// is the error.
+
+#ifndef TRY_RESULTS_VERDICT_H_
+#define TRY_RESULTS_VERDICT_H_
+
+#include <string>
+#include <vector>
+
+#include "reports/result.pb.h"
+
+namespace try_ {
+
+// Fails the checks that show a bug, and sets the verdict and the headline. The headline includes
+// the verdict's limits, because many users read only that line. Call it once.
+void Conclude(reports::Result& result);
+
+// Returns one concluded result for several, in which each finding and line names its workload.
+// `gone` lists further known findings, which did not occur.
+reports::Result CombineWorkloads(const std::vector<reports::Result>& workloads,
+                                 const std::vector<reports::KnownReport>& gone = {});
+
+// Returns the exit code that matters most: a bug, then invalid input, then an incomplete search.
+int ExitCodeOf(const std::vector<reports::Result>& workloads);
+
+// Returns the line that precedes a workload's report.
+std::string WorkloadHeading(const std::string& name, bool is_first);
+
+// Returns a line for each workload and each known finding, and the verdict of `combined`.
+std::string SummaryText(const std::vector<reports::Result>& workloads,
+                        const reports::Result& combined);
+
+}  // namespace try_
+
+#endif  // TRY_RESULTS_VERDICT_H_

@@ -1,0 +1,30 @@
+// Sets up searches against the scripted controllers of try/sandbox/fake.cc.
+
+#ifndef TRY_SEARCH_TEST_UTIL_H_
+#define TRY_SEARCH_TEST_UTIL_H_
+
+#include <string>
+#include <vector>
+
+#include "try/search/search.h"
+
+namespace try_ {
+
+inline config::Campaign& CampaignIn(SearchOptions& options) {
+  return *options.pool.open.mutable_campaign();
+}
+
+inline void AddStep(SearchOptions& options) { CampaignIn(options).add_steps()->set_apply("edit"); }
+
+// Returns `options` with the fake sandbox and one process. `directory` must exist.
+inline SearchOptions WithFake(const std::vector<std::string>& command, const std::string& directory,
+                              SearchOptions options = {}) {
+  options.pool.sandbox = {"try/sandbox/fake"};
+  options.pool.directory = directory;
+  CampaignIn(options).add_processes()->mutable_command()->Assign(command.begin(), command.end());
+  return options;
+}
+
+}  // namespace try_
+
+#endif  // TRY_SEARCH_TEST_UTIL_H_
