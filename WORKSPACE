@@ -32,6 +32,15 @@ pkg_config(
     ],
 )
 
+# Its header calls OpenSSL.
+pkg_config(
+    name = "httplib",
+    modules = [
+        "cpp-httplib",
+        "openssl",
+    ],
+)
+
 pkg_config(
     name = "gtest",
     modules = [
@@ -47,7 +56,6 @@ pkg_config(
     )
     for name, module in (
         ("curl", "libcurl"),
-        ("httplib", "cpp-httplib"),
         ("libpq", "libpq"),
         ("prometheus", "prometheus-cpp-core"),
         ("yaml_cpp", "yaml-cpp"),
