@@ -16,9 +16,10 @@
 namespace try_ {
 
 struct TryOptions {
-  std::string config = {};      // The project file. Empty selects the default, unless there is a
-  std::string example = {};     // `command` or an `example`.
-  config::Campaign flags = {};  // Merged into each workload.
+  // The project file. Empty selects the default, unless there is a `command` or an `example`.
+  std::string config = {};
+  std::string example = {};
+  config::Campaign flags = {};              // Merged into each workload.
   std::vector<std::string> command = {};    // Replaces that of the first process.
   std::vector<std::string> workloads = {};  // Names in the file. Empty selects all.
   std::string accept = {};                  // The reason for adding new findings to the file.
