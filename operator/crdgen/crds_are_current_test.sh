@@ -2,6 +2,11 @@
 # Fails if the checked-in CRDs differ from the protos. The API server would prune a missing field.
 set -euo pipefail
 
+# Versions of yaml-cpp quote different strings.
+normalize() {
+  /usr/bin/python3 -c 'import sys, yaml; yaml.dump_all(yaml.safe_load_all(sys.stdin), sys.stdout)'
+}
+
 cd operator
-crdgen/crdgen crdgen/additions.yaml | diff -u config/crd/crds.yaml - ||
+crdgen/crdgen crdgen/additions.yaml | normalize | diff -u <(normalize <config/crd/crds.yaml) - ||
   { echo "the CRDs are out of date; run tools/generate_crds"; exit 1; }
