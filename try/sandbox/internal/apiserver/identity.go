@@ -94,6 +94,7 @@ func (s *Server) Authorize(info *request.RequestInfo) error {
 	if review.Status.Allowed {
 		return nil
 	}
+	//lint:ignore ST1005 The text is that of kube-apiserver.
 	return apierrors.NewForbidden(schema.GroupResource{Group: info.APIGroup, Resource: info.Resource}, info.Name,
 		fmt.Errorf("User %q cannot %s resource %q in API group %q in the namespace %q",
 			*user, info.Verb, path.Join(info.Resource, info.Subresource), info.APIGroup, info.Namespace))

@@ -44,16 +44,16 @@ func blocked(w *state, owner *object) bool {
 
 // orphanDependents removes the owner's reference from each dependent before the owner is deleted.
 func orphanDependents(w *state, owner *object) *Act {
-	for _, o := range w.children[owner.uid] {
-		rest := []any{}
-		for _, reference := range o.owners() {
-			if text(reference, "uid") != owner.uid {
-				rest = append(rest, reference)
-			}
-		}
-		return w.patch(o, fields{"metadata": fields{"ownerReferences": rest}})
+	if len(w.children[owner.uid]) == 0 {
+		return w.removeFinalizer(owner, metav1.FinalizerOrphanDependents)
 	}
-	return w.removeFinalizer(owner, metav1.FinalizerOrphanDependents)
+	o, rest := w.children[owner.uid][0], []any{}
+	for _, reference := range o.owners() {
+		if text(reference, "uid") != owner.uid {
+			rest = append(rest, reference)
+		}
+	}
+	return w.patch(o, fields{"metadata": fields{"ownerReferences": rest}})
 }
 
 // collect deletes an object that has no live owner. Otherwise it removes the dangling owner
