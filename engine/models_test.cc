@@ -101,7 +101,7 @@ class Missionaries : public NumberModel {
 
  private:
   static State Pack(int missionaries, int cannibals, int boat) {
-    return static_cast<State>(missionaries * 20 + cannibals * 2 + boat);
+    return static_cast<State>(missionaries) * 20 + cannibals * 2 + boat;
   }
   static bool IsSafe(int m, int c) {
     if (m < 0 || m > 3 || c < 0 || c > 3) return false;

@@ -324,7 +324,7 @@ constexpr std::array<WriteInfo, kWriteCount> kWrites = {{
      .schema = false},
 }};
 
-using namespace lifecycle::api;  // Used on almost every line. NOLINT(using-namespace)
+using namespace lifecycle::api;  // Used on almost every line. NOLINT(*-using-namespace)
 
 // Classifies an update to an existing claim.
 template <class Status>

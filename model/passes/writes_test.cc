@@ -19,7 +19,7 @@
 namespace model {
 namespace {
 
-using namespace lifecycle::api;  // Used on almost every line. NOLINT(using-namespace)
+using namespace lifecycle::api;  // Used on almost every line. NOLINT(*-using-namespace)
 
 // A status, a decision or a Job as it was stored before; a test changes a copy of it.
 class WritesTest : public testing::Test {
