@@ -12,6 +12,7 @@
 #include "gate/gate.h"
 #include "gate/replay.h"
 #include "gate/report.h"
+#include "gate/table.h"
 #include "gate/witness.h"
 #include "reports/merge.h"
 #include "reports/render/outputs.h"
@@ -55,6 +56,7 @@ struct Dispatcher {
   ExitCode operator()(const gate::WitnessOptions& options) const {
     return gate::RunWitness(options);
   }
+  ExitCode operator()(const gate::TableOptions& options) const { return gate::RunTable(options); }
   ExitCode operator()(const gate::ReportOptions& options) const { return gate::RunReport(options); }
   ExitCode operator()(const gate::ReferenceOptions& options) const {
     return gate::RunReference(options);

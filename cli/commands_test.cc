@@ -42,7 +42,6 @@ const auto Gate = Command({"gate"});
 const auto Merge = Command({"merge"});
 const auto Replay = Command({"replay"});
 const auto Witness = Command({"witness"});
-const auto Table = Command({"table"});
 const auto Coverage = Command({"report", "coverage"});
 const auto SafetyState = Command({"report", "safety-state"});
 const auto Guarantees = Command({"report", "guarantees"});
@@ -231,7 +230,7 @@ TEST(GuaranteesTest, NamesTheScenariosThatProveAPromise) {
 TEST(GateInputTest, SavedResultsMatchExploration) {
   const std::string file = Temporary("found.json");
   Printed([&] { EXPECT_EQ(Gate({"migration-always", "--quiet", "--json", file}), base::kExitOk); });
-  for (const auto& command : {Table, Coverage, SafetyState, Guarantees}) {
+  for (const auto& command : {Coverage, SafetyState, Guarantees}) {
     const std::string read = Printed([&] { EXPECT_EQ(command({"--from", file}), base::kExitOk); });
     const std::string explored = Printed([&] {
       EXPECT_EQ(command({"--scenario", "migration-always", "--quiet"}), base::kExitOk);
@@ -239,11 +238,11 @@ TEST(GateInputTest, SavedResultsMatchExploration) {
     EXPECT_EQ(read, explored);
   }
   EXPECT_TRUE(absl::StrContains(ErrorOf([&] {
-                                  return Table({"--from", file, "--write"});
+                                  return SafetyState({"--from", file, "--write"});
                                 }),
                                 "all current scenarios"));
   EXPECT_TRUE(absl::StrContains(ErrorOf([&] {
-                                  return Table({"--from", file, "--parallel", "1"});
+                                  return Coverage({"--from", file, "--parallel", "1"});
                                 }),
                                 "--parallel"));
 }
@@ -340,7 +339,7 @@ TEST(GateInputTest, RejectsAnExchangedDesign) {
 TEST(GateInputTest, WarnsAboutLimits) {
   const std::string file = FoundWith("limited.json", {"--states-max", "5"});
   testing::internal::CaptureStderr();
-  Printed([&] { EXPECT_EQ(Table({"--from", file}), base::kExitIncomplete); });
+  Printed([&] { EXPECT_EQ(Coverage({"--from", file}), base::kExitIncomplete); });
   EXPECT_TRUE(absl::StrContains(testing::internal::GetCapturedStderr(), "a limit was reached"));
 }
 
@@ -354,29 +353,27 @@ TEST(GateInputTest, DoesNotOverwriteItsInput) {
 TEST(GateInputTest, RejectsInvalidFiles) {
   const std::string file = Temporary("other.json");
   ASSERT_TRUE(base::WriteFile(file, "{\"scenarios\": 5}").ok());
-  EXPECT_TRUE(absl::StrContains(ErrorOf([&] { return Table({"--from", file}); }), file));
+  EXPECT_TRUE(absl::StrContains(ErrorOf([&] { return Coverage({"--from", file}); }), file));
   ASSERT_TRUE(base::WriteFile(file, "{\"scenarios\": [\x01").ok());
-  EXPECT_TRUE(absl::StrContains(ErrorOf([&] { return Table({"--from", file}); }), "expected"));
+  EXPECT_TRUE(absl::StrContains(ErrorOf([&] { return Coverage({"--from", file}); }), "expected"));
   EXPECT_TRUE(absl::StrContains(ErrorOf([] {
-                                  return Table({"--from", testing::TempDir()});
+                                  return Coverage({"--from", testing::TempDir()});
                                 }),
                                 "a directory"));
   ASSERT_TRUE(base::WriteFile(file, "{}").ok());
-  EXPECT_TRUE(absl::StrContains(ErrorOf([&] { return Table({"--from", file}); }), "no version"));
+  EXPECT_TRUE(absl::StrContains(ErrorOf([&] { return Coverage({"--from", file}); }), "no version"));
   ASSERT_TRUE(base::WriteFile(file, "{\"version\": 99, \"new\": true}").ok());
   EXPECT_TRUE(absl::StrContains(ErrorOf([&] {
-                                  return Table({"--from", file});
+                                  return Coverage({"--from", file});
                                 }),
                                 "the report has version 99, but this build reads version"));
 }
 
-TEST(TableTest, WriteExcludesScenario) {
-  for (const auto& command : {Table, SafetyState}) {
-    const std::string message = ErrorOf([&] {
-      return command({"--write", "--scenario", "schema-always"});
-    });
-    EXPECT_TRUE(absl::StrContains(message, "excludes")) << message;
-  }
+TEST(SafetyStateTest, WriteExcludesScenario) {
+  const std::string message = ErrorOf([] {
+    return SafetyState({"--write", "--scenario", "schema-always"});
+  });
+  EXPECT_TRUE(absl::StrContains(message, "excludes")) << message;
 }
 
 TEST(GateTest, ChecksOutputPathsFirst) {

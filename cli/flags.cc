@@ -403,18 +403,28 @@ CLI::Option* AddWrite(CLI::App& app, gate::ReportOptions& options, const std::st
 void AddTable(CLI::App& root, Invocation& parsed) {
   CLI::App& app = AddCommand(
       root, "table", "Print how the lifecycle recovers from a crash at each write",
-      {"The observations are generated from the gate's results. The commentary comes from "
-       "docs/gate/durable-writes.textproto, and only its verdict tags are checked.",
-       "Exit codes: 0 success; 2 invalid input; 3 a limit was reached; 4 a description contradicts "
-       "the results or, with --check, the checked-in table is out of date."});
-  gate::ReportOptions& options =
-      AddReportFlags(app, gate::ReportOptions::Kind::kDurableWrites, parsed);
-  app.add_flag("--check", options.check, "Only verify that the checked-in table is up to date")
-      ->excludes("--scenario");
+      {"Explores a few scenarios and derives every cell from their runs.",
+       "Exit codes: 0 success; 1 an explored run violates a property; 2 invalid input; 3 a limit "
+       "was reached; 4 with --check, a checked-in table is out of date."});
+  auto& options = Bind<gate::TableOptions>(app, parsed);
+  app.add_flag("--all", options.all, "Add readings, every other write, user actions and counts");
   AddText(app, "--format", "FORMAT", options.format, "markdown, html or json")
       ->check(CLI::IsMember({"markdown", "html", "json"}));
-  AddWrite(app, options, "docs/gate/durable-writes.md")->excludes("--check")->excludes("--format");
-  AddDesign(app, options.explore.design)->excludes("--write")->excludes("--check");
+  AddText(app, "--example", "ROW", options.example,
+          "Replay and save one run for each alternative in this row")
+      ->excludes("--format")
+      ->excludes("--all");
+  AddDesign(app, options.design);
+  AddScheduleDir(app, options.schedule_dir);
+  CLI::Option* check =
+      app.add_flag("--check", options.check, "Only verify that the tables in docs/ are up to date");
+  CLI::Option* write =
+      app.add_flag("--write", options.write, "Update the tables in docs/ instead of printing");
+  write->excludes(check);
+  for (const char* flag : {"--all", "--format", "--example", "--design"}) {
+    check->excludes(flag);
+    write->excludes(flag);
+  }
 }
 
 void AddReports(CLI::App& root, Invocation& parsed) {

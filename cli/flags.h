@@ -21,7 +21,7 @@ struct HelpText {
 
 using Invocation =
     std::variant<HelpText, try_::TryOptions, gate::GateOptions, reports::MergeOptions,
-                 gate::ReplayOptions, gate::WitnessOptions, gate::ReportOptions,
+                 gate::ReplayOptions, gate::WitnessOptions, gate::TableOptions, gate::ReportOptions,
                  gate::ReferenceOptions, gate::ExplainOptions, try_::config::InitOptions>;
 
 // Parses the arguments after the program name. Does not access the files that they name.

@@ -39,8 +39,9 @@ TEST(FlagsTest, ExampleTakesAnOptionalValue) {
 }
 
 TEST(FlagsTest, ScenariosAreRepeatable) {
-  EXPECT_THAT(ParseAs<gate::ReportOptions>("table --scenario c --scenario=a").explore.scenarios,
-              ElementsAre("c", "a"));
+  EXPECT_THAT(
+      ParseAs<gate::ReportOptions>("report coverage --scenario c --scenario=a").explore.scenarios,
+      ElementsAre("c", "a"));
   EXPECT_THAT(ParseAs<gate::GateOptions>("gate a --quiet table").explore.scenarios,
               ElementsAre("a", "table"));
 }

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Tests --design in gate, replay, witness and table on a few scenarios.
+"""Tests --design in gate, replay and witness on a few scenarios.
 
     designs_test.py STOPGAP
 
@@ -47,9 +47,7 @@ class DesignFlagTest(unittest.TestCase):
         for design, windows in [("newer", NEWER), ("guarantees", GUARANTEES), ("older", OLDER)]:
             report = self.gate(design, "schema-always", "migration-always", "migration-pod-killed")
             self.assertEqual({one["name"] for one in report["admitted"]}, windows)
-            table = self.stopgap(["table", "--design", design, "--from", "gate.json"])
             for window in windows:
-                self.assertIn(f"Admitted window `{window}`", table)
                 replayed = self.stopgap(["replay", f"schedules/latest/{window}.schedule"])
                 self.assertIn(f"admitted by the {design} design: {window}", replayed)
             stored = {write["name"] for one in report["scenarios"] for write in one["writes"]}
@@ -78,9 +76,6 @@ class DesignFlagTest(unittest.TestCase):
     def test_a_window_that_the_page_does_not_admit_fails(self):
         report = self.gate("older", "migration-job-annotated", code=1)
         self.assertTrue(report["admitted"])
-        table = self.stopgap(["table", "--design", "older", "--from", "gate.json"])
-        self.assertIn("Not admitted: `recorded-job-was-read-back`", table)
-        self.assertNotIn("matched the ground truth", table)
         report = self.gate("older", "migration-elsewhere-killed", code=1)
         self.assertEqual([one["property"] for one in report["scenarios"][0]["violations"]],
                          ["unresolved-run-is-read-again"])
@@ -89,13 +84,11 @@ class DesignFlagTest(unittest.TestCase):
     def test_a_release_that_fails_to_read_the_lease_is_recorded(self):
         self.gate("older", "migration-reads-fail")
 
-    def test_witness_and_table_explore_the_design(self):
+    def test_witness_explores_the_design(self):
         witness = ["witness", "migration-always", "window refused-create-is-unknown",
                    "--faults-max", "1"]
         self.stopgap([*witness, "--design", "older"])
         self.stopgap(witness, code=1)
-        table = self.stopgap(["table", "--design", "older", "--scenario", "migration-always"])
-        self.assertIn("[failed-release-recorded]", table)
 
     def test_invalid_uses_of_the_flag_are_refused(self):
         self.assertIn("guarantees", self.stopgap(["gate", "--design", "oldest"], code=2))

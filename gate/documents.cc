@@ -7,7 +7,6 @@
 #include "base/status_macros.h"
 #include "model/scenarios/rules.h"
 #include "reports/tables/definitions.h"
-#include "reports/tables/durable_writes.h"
 
 namespace gate {
 
@@ -40,27 +39,6 @@ std::vector<std::string> StaleReferencePages() {
     if (!drift.empty()) stale.push_back(std::move(drift));
   }
   return stale;
-}
-
-absl::StatusOr<reports::WritesPage> ReadWritesPage() {
-  const std::string file = DocPath("gate/durable-writes.textproto");
-  ASSIGN_OR_RETURN(const std::string text, base::ReadFile(file));
-  absl::StatusOr<reports::WritesPage> page = reports::ParseWritesPage(text);
-  if (page.ok()) return page;
-  return base::UsageError(file, ": ", page.status().message());
-}
-
-std::vector<std::string> StaleWritesPage(const reports::GateReport& report) {
-  const absl::StatusOr<reports::WritesPage> page = ReadWritesPage();
-  if (!page.ok()) return {std::string(page.status().message())};
-  std::vector<std::string> wrong = reports::CheckWritesPage(*page, report);
-  if (!wrong.empty()) return wrong;
-  const std::string now = reports::MarkdownOf(reports::Published(*page, report, ""));
-  if (reports::WithoutCounts(SourceOf("docs/gate/durable-writes.md")) ==
-      reports::WithoutCounts(now)) {
-    return {};
-  }
-  return {"docs/gate/durable-writes.md is out of date; run ./stopgap table --write"};
 }
 
 }  // namespace gate

@@ -9,7 +9,6 @@
 
 #include "absl/status/statusor.h"
 #include "reports/result.pb.h"
-#include "reports/tables/published.pb.h"
 
 namespace gate {
 
@@ -28,13 +27,6 @@ std::string DriftFrom(const std::string& name, const std::string& text, const st
 
 // Returns a message for each page of reports::ReferencePages() that is out of date.
 std::vector<std::string> StaleReferencePages();
-
-// Reads docs/gate/durable-writes.textproto. Errors: NotFound or InvalidArgument.
-absl::StatusOr<reports::WritesPage> ReadWritesPage();
-
-// Returns a message for each durable-write description that `report` contradicts, or one message
-// if the generated Markdown is out of date (ignoring counts). Empty if both are current.
-std::vector<std::string> StaleWritesPage(const reports::GateReport& report);
 
 }  // namespace gate
 

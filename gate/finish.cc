@@ -10,6 +10,7 @@
 #include "gate/documents.h"
 #include "gate/regressions.h"
 #include "gate/report_input.h"
+#include "gate/table.h"
 #include "gate/verdict.h"
 #include "reports/gate/causes.h"
 #include "reports/gate/result.h"
@@ -42,7 +43,7 @@ void SaveSchedules(const std::string& directory, reports::GateReport& report) {
 
 // Runs the checks that need every scenario: documents, safety records and cited tests.
 void CheckFullRun(reports::GateReport& report) {
-  for (std::string& stale : StaleWritesPage(report)) report.add_stale(std::move(stale));
+  for (std::string& stale : StaleTableRows()) report.add_stale(std::move(stale));
   for (std::string& stale : StaleReferencePages()) report.add_stale(std::move(stale));
   for (std::string& problem : reports::SafetyStateProblems(report)) {
     report.add_record_problems(std::move(problem));

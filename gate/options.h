@@ -67,15 +67,23 @@ struct WitnessOptions {
   std::string schedule_dir = reports::kDefaultScheduleDir;
 };
 
-// Options of `table` and of the `report` commands that are generated from one gate run.
+struct TableOptions {
+  std::string design = "current";
+  bool all = false;
+  std::string example;  // The id of a row.
+  std::string format = "markdown";
+  bool write = false;
+  bool check = false;
+  std::string schedule_dir = reports::kDefaultScheduleDir;
+};
+
+// Options of the `report` commands that are generated from one gate run.
 struct ReportOptions {
-  enum class Kind { kDurableWrites, kCoverage, kSafetyState, kGuarantees };
-  Kind kind = Kind::kDurableWrites;
+  enum class Kind { kCoverage, kSafetyState, kGuarantees };
+  Kind kind = Kind::kCoverage;
   ExploreOptions explore;
   std::string from;  // The output of `gate --json`, to read instead of exploring.
   bool write = false;
-  bool check = false;
-  std::string format = "markdown";
   std::string json;
 };
 

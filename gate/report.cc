@@ -12,8 +12,6 @@
 #include "reports/render/outputs.h"
 #include "reports/tables/coverage.h"
 #include "reports/tables/definitions.h"
-#include "reports/tables/design_page.h"
-#include "reports/tables/durable_writes.h"
 #include "reports/tables/guarantees.h"
 #include "reports/tables/properties.h"
 #include "reports/tables/safety_state.h"
@@ -39,33 +37,6 @@ bool PrintProblems(const char* tag, const std::vector<std::string>& problems) {
 int ExitCodeFor(const GateInput& input, bool failed) {
   if (failed) return base::kExitFailed;
   return input.complete ? base::kExitOk : base::kExitIncomplete;
-}
-
-absl::StatusOr<int> ReportDurableWrites(const ReportOptions& options) {
-  ASSIGN_OR_RETURN(reports::WritesPage page, ReadWritesPage());
-  ASSIGN_OR_RETURN(const GateInput input, LoadGateInput(options));
-  if (input.whole && input.complete &&
-      PrintProblems("STALE", reports::CheckWritesPage(page, input.report))) {
-    base::Warn(
-        "docs/gate/durable-writes.textproto contradicts the results; fix it or the lifecycle");
-    return base::kExitStale;
-  }
-  if (options.check) {
-    if (!input.complete) return base::kExitIncomplete;
-    if (!input.whole)
-      return base::UsageError(
-          "--check needs a complete run of all current scenarios; rerun `gate --json`");
-    return PrintProblems("STALE", StaleWritesPage(input.report)) ? base::kExitStale : base::kExitOk;
-  }
-  if (options.explore.design != reports::kCurrentDesign) {
-    page = reports::PageOfDesign(options.explore.design, page, input.report);
-  }
-  const reports::WritesPage published = reports::Published(page, input.report, base::Revision());
-  std::string text = reports::MarkdownOf(published);
-  if (options.format == "html") text = reports::HtmlOf(published);
-  if (options.format == "json") text = reports::ToJson(published);
-  RETURN_IF_ERROR(PrintOrWrite(options, "gate/durable-writes.md", text));
-  return ExitCodeFor(input, /*failed=*/false);
 }
 
 absl::StatusOr<int> ReportCoverage(const ReportOptions& options) {
@@ -106,11 +77,9 @@ absl::StatusOr<int> RunReport(const ReportOptions& options) {
     case ReportOptions::Kind::kSafetyState:
       return ReportSafetyState(options);
     case ReportOptions::Kind::kGuarantees:
-      return ReportGuarantees(options);
-    case ReportOptions::Kind::kDurableWrites:
       break;
   }
-  return ReportDurableWrites(options);
+  return ReportGuarantees(options);
 }
 
 absl::StatusOr<int> RunReference(const ReferenceOptions& options) {

@@ -1,4 +1,4 @@
-// `stopgap table` and `stopgap report`: tables generated from the gate's results.
+// `stopgap report`: tables generated from the gate's results.
 
 #ifndef GATE_REPORT_H_
 #define GATE_REPORT_H_

@@ -1,4 +1,4 @@
-// Obtains the gate results that `table` and `report` are generated from.
+// Obtains the gate results that the `report` commands are generated from.
 
 #ifndef GATE_REPORT_INPUT_H_
 #define GATE_REPORT_INPUT_H_

@@ -23,120 +23,39 @@
 namespace reports {
 namespace {
 
-constexpr char kPage[] = R"(
-title: "Writes"
-section {
-  heading: "All"
-  row {
-    write: "dispatch-mark"
-    name: "The mark"
-    after { of: "change" text: "It {adopt|takes the Job up} or {unaccounted|gives up}." }
-    after { text: "It goes on." }
-  }
-}
-)";
-
-// Returns a report with one stop after dispatch-mark for each verdict in `conclusions`.
-GateReport StoppedAfterTheMark(const std::vector<std::string>& conclusions) {
-  GateReport report;
-  ScenarioReport* scenario = report.add_scenarios();
-  scenario->set_scenario("one");
-  for (const char* claim : {"change", "reading"}) {
-    WindowReport* window = scenario->add_windows();
-    window->set_write("dispatch-mark");
-    window->set_claim(claim);
-    window->set_after(true);
-    window->set_stops(conclusions.size());
-    window->set_faults(1);
-    for (const std::string& conclusion : conclusions) {
-      Counted* next = window->add_next();
-      next->set_text(claim[0] == 'c' ? conclusion : "go on");
-      next->set_states(1);
-    }
-  }
-  return report;
+model::WriteTable TableWithOneRow() {
+  model::WriteTable table;
+  table.set_design("older");
+  model::WriteTable::Row& row = *table.add_sections()->add_rows();
+  row.set_id("mark");
+  row.set_write("`dispatchStarted`");
+  row.set_next("Next.");
+  row.add_if_stopped()->set_text("Stored.");
+  row.add_if_stopped()->set_text("Recovers.");
+  row.mutable_if_stopped(1)->add_examples()->set_timeline("a <step>");
+  return table;
 }
 
-// Returns the problems with the dispatch-mark row.
-std::vector<std::string> WrongWith(const std::vector<std::string>& conclusions) {
-  const auto page = ParseWritesPage(kPage);
-  EXPECT_TRUE(page.ok()) << page.status();
-  std::vector<std::string> wrong;
-  for (const std::string& line : CheckWritesPage(*page, StoppedAfterTheMark(conclusions))) {
-    if (absl::StartsWith(line, "row ")) wrong.push_back(line);
-  }
-  return wrong;
+TEST(DurableWritesTest, ARowHasThreeCellsAndItsCommand) {
+  EXPECT_TRUE(absl::StrContains(ApplyTableMarkdown(TableWithOneRow()),
+                                "| `dispatchStarted`<br><sub>`stopgap table --design older "
+                                "--example mark`</sub> | Next. | Stored. Recovers. |\n"));
 }
 
-TEST(WritesPageTest, NamesContradictedDescriptions) {
-  EXPECT_EQ(WrongWith({"adopt", "unaccounted", "go on"}), std::vector<std::string>{});
-  EXPECT_EQ(WrongWith({"unaccounted"}),
-            std::vector<std::string>{"row dispatch-mark, a stop after it (change): \"takes the Job "
-                                     "up\" does not hold: no stop there led to \"adopt\""});
+TEST(DurableWritesTest, HtmlEscapesTheExamples) {
+  EXPECT_TRUE(absl::StrContains(TableHtml(TableWithOneRow()), "<pre>a &lt;step&gt;</pre>"));
 }
 
-TEST(WritesPageTest, ReportsWorseVerdicts) {
-  const std::vector<std::string> wrong = WrongWith({"adopt", "unaccounted", "partial"});
-  ASSERT_EQ(wrong.size(), 1u);
-  EXPECT_TRUE(absl::StrContains(wrong[0], "omits the verdict \"partial\"")) << wrong[0];
-  EXPECT_TRUE(absl::StrContains(wrong[0], "worse")) << wrong[0];
+TEST(DurableWritesTest, EveryFormatReportsAViolation) {
+  model::WriteTable table = TableWithOneRow();
+  table.add_violated("one-job-per-claim");
+  EXPECT_TRUE(absl::StrContains(ApplyTableMarkdown(table), "violate `one-job-per-claim`"));
+  EXPECT_TRUE(absl::StrContains(TableHtml(table), "violate <code>one-job-per-claim"));
 }
 
-TEST(WritesPageTest, EveryWriteHasARow) {
-  std::ifstream file("docs/gate/durable-writes.textproto");
-  const std::string text{std::istreambuf_iterator<char>(file), std::istreambuf_iterator<char>()};
-  const auto page = ParseWritesPage(text);
-  ASSERT_TRUE(page.ok()) << page.status();
-  for (const std::string& line : CheckWritesPage(*page, GateReport())) {
-    EXPECT_FALSE(absl::StrContains(line, "has no row")) << line;
-    EXPECT_FALSE(absl::StrContains(line, "no such write")) << line;
-  }
-  EXPECT_FALSE(absl::StrContains(MarkdownOf(Published(*page, GateReport(), "x")), "{"));
-  EXPECT_FALSE(ParseWritesPage("title: 5").ok());
-}
-
-TEST(WritesPageTest, HtmlIncludesTheUserAction) {
-  WritesPage page = *ParseWritesPage(kPage);
-  page.mutable_section(0)->mutable_row(0)->set_person("Approve again.");
-  EXPECT_TRUE(absl::StrContains(HtmlOf(page), "> Approve again.</p>"));
-}
-
-TEST(WritesPageTest, HandWrittenTextCannotReachTheObservedCells) {
-  WritesPage page = *ParseWritesPage(kPage);
-  WriteRow& row = *page.mutable_section(0)->mutable_row(0);
-  row.mutable_after(0)->set_text("It {adopt|deletes the database}.");
-  row.add_observed_after("It deletes the database.");
-  const WritesPage published = Published(page, StoppedAfterTheMark({"adopt"}), "x");
-  const std::string markdown = MarkdownOf(published);
-  EXPECT_TRUE(absl::StrContains(markdown, "| Apply: adopts the Job.<br>Reading: continues. |"))
-      << markdown;
-  const std::string html = HtmlOf(published);
-  EXPECT_LT(html.find("<td data-of=\"Commentary"), html.find("deletes the database"));
-}
-
-TEST(WritesPageTest, ShowsUnknownOutcomesThatNeedMoreFaults) {
-  GateReport report = StoppedAfterTheMark({"adopt"});
-  report.MergeFrom(StoppedAfterTheMark({"unaccounted"}));
-  report.mutable_scenarios(1)->mutable_windows(0)->set_faults(2);
-  EXPECT_EQ(Published(*ParseWritesPage(kPage), report, "x").section(0).row(0).observed_after(0),
-            "Apply: adopts the Job. With more faults, it may record an unknown outcome.");
-}
-
-TEST(WritesPageTest, HandlesUnexploredWindows) {
-  GateReport report = StoppedAfterTheMark({"adopt", "unaccounted"});
-  for (WindowReport& window : *report.mutable_scenarios(0)->mutable_windows()) window.clear_next();
-  const auto page = ParseWritesPage(kPage);
-  EXPECT_GT(CheckWritesPage(*page, report).size(), 0u);
-}
-
-TEST(WritesPageTest, FiguresAndRevisionMakeNoPageStale) {
-  const auto page = ParseWritesPage(kPage);
-  const std::string some =
-      MarkdownOf(Published(*page, StoppedAfterTheMark({"adopt", "unaccounted"}), "one"));
-  const std::string more =
-      MarkdownOf(Published(*page, StoppedAfterTheMark({"adopt", "adopt", "unaccounted"}), "two"));
-  EXPECT_NE(some, more);
-  EXPECT_EQ(WithoutCounts(some), WithoutCounts(more));
+TEST(DurableWritesTest, NamesTheChangedLines) {
+  EXPECT_EQ(ChangedLines("a\nb\n", "a\nc\n"), std::vector<std::string>{"now: c"});
+  EXPECT_EQ(ChangedLines("a\nb\n", "a\n"), std::vector<std::string>{"no longer: b"});
 }
 
 constexpr const char* kFamilies[] = {"schema", "migration"};

@@ -1,0 +1,34 @@
+// Writes the text of one row of the durable-write table.
+//
+// See: docs/internals/table.md.
+
+#ifndef MODEL_TABLE_CELLS_H_
+#define MODEL_TABLE_CELLS_H_
+
+#include <optional>
+#include <vector>
+
+#include "model/table/recovery.h"
+#include "model/table/rows.h"
+#include "model/table/table.pb.h"
+
+namespace model::table {
+
+// The runs that a row describes. Nothing is owned.
+struct RowScope {
+  std::vector<Recoveries*> graphs = {};         // For the next action and the recovery.
+  std::vector<Recoveries*> hazard_graphs = {};  // For "No run ...".
+  // The rows whose writes end this row's window. If null, every write does.
+  const std::vector<RowSpec>* boundaries = nullptr;
+  // Only the stops with the fewest faults in each family, and no fault while the process is down.
+  bool simplest = false;
+
+  bool examples = false;
+};
+
+// Returns the row, or nullopt if no explored run stops at a write that `spec` matches.
+std::optional<WriteTable::Row> DescribeRow(const RowSpec& spec, const RowScope& scope);
+
+}  // namespace model::table
+
+#endif  // MODEL_TABLE_CELLS_H_

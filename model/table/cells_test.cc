@@ -1,0 +1,127 @@
+#include "model/table/cells.h"
+
+#include <gtest/gtest.h>
+
+#include "absl/strings/str_cat.h"
+
+namespace model::table {
+namespace {
+
+// A hand-made graph. The pass from node 0 makes the row's write, and a stop after it leaves node 1.
+class CellsTest : public testing::Test {
+ protected:
+  CellsTest() {
+    graph_.nodes.resize(8);
+    for (Node& node : graph_.nodes) node.facts.Set(Fact::kSchema, true);
+    StoredWrite& write = Pass(0, 7, "marks the claim", Action::Role::kRoutine).writes[0];
+    write.writes = Write::kDispatchMark;
+    write.after = {.ordinal = 2, .node = 1};
+  }
+
+  Edge& Step(uint32_t from, uint32_t to, Edge::Kind kind = Edge::Kind::kPass) {
+    Edge& edge = graph_.nodes[from].edges.emplace_back();
+    edge.kind = kind;
+    edge.from = from;
+    edge.to = to;
+    edge.fault_free = true;
+    edge.unprompted = kind != Edge::Kind::kUser;
+    return edge;
+  }
+  Edge& Pass(uint32_t from, uint32_t to, const char* does,
+             Action::Role role = Action::Role::kDecisive) {
+    Edge& edge = Step(from, to);
+    edge.writes.emplace_back().action = {role, does};
+    return edge;
+  }
+  void Wait(uint32_t from, uint32_t to, int64_t ms) {
+    Step(from, to, Edge::Kind::kEnvironment).elapsed_ms = ms;
+  }
+  static Edge& AsFault(Edge& edge) {
+    edge.fault_free = edge.unprompted = false;
+    return edge;
+  }
+
+  std::string Cell() {
+    spec_.matches = [](const StoredWrite& write) { return write.writes == Write::kDispatchMark; };
+    Recoveries recoveries(graph_);
+    row_ = *DescribeRow(spec_, {.graphs = {&recoveries}, .hazard_graphs = {&recoveries}});
+    std::string text;
+    for (const auto& sentence : row_.if_stopped())
+      absl::StrAppend(&text, text.empty() ? "" : " ", sentence.text());
+    return text;
+  }
+
+  Graph graph_;
+  RowSpec spec_;
+  WriteTable::Row row_;
+};
+
+TEST_F(CellsTest, AWaitCoversEveryInterleaving) {
+  Step(1, 2);
+  Wait(2, 3, 10'000);
+  Pass(3, 7, "gives up");
+  EXPECT_EQ(Cell(), "Recovery waits 10 s and gives up.");
+  Wait(2, 3, 25'000);
+  EXPECT_EQ(Cell(), "Recovery waits 10 to 25 s and gives up.");
+}
+
+TEST_F(CellsTest, AnActionAfterAWaitDoesNotAppearBeforeIt) {
+  Step(1, 2);
+  Wait(2, 3, 10'000);
+  Pass(3, 4, "withdraws", Action::Role::kNotable);
+  Pass(4, 7, "creates");
+  EXPECT_EQ(Cell(), "Recovery waits 10 s and creates (on the way it withdraws).");
+}
+
+TEST_F(CellsTest, FirstMeansBeforeAnyOtherWrite) {
+  Edge& pass = Pass(1, 7, "releases");
+  EXPECT_EQ(Cell(), "The next pass first releases.");
+  pass.writes.emplace(pass.writes.begin())->action = {Action::Role::kRenewal, "renews"};
+  EXPECT_EQ(Cell(), "The next pass releases.");
+}
+
+TEST_F(CellsTest, ARecoveryThatCanGetStuckSaysSo) {
+  Step(1, 2);
+  Pass(2, 7, "adopts");
+  Step(2, 3, Edge::Kind::kEnvironment);
+  Step(3, 3);
+  EXPECT_EQ(Cell(), "Recovery adopts, or makes no further decision.");
+  graph_.nodes[7].ended = true;
+  Step(3, 4, Edge::Kind::kUser).act = "repair";
+  Pass(4, 7, "settles");
+  EXPECT_EQ(Cell(), "Recovery adopts, or settles after a user's \"repair\".");
+  EXPECT_EQ(row_.user_actions(0), "repair");
+}
+
+TEST_F(CellsTest, AFaultWhileTheProcessIsDownBecomesACondition) {
+  Pass(1, 7, "adopts");
+  AsFault(Step(1, 2, Edge::Kind::kUser));
+  graph_.nodes[2].facts.Set(Fact::kJobAltered, true);
+  Pass(2, 7, "gives up");
+  EXPECT_EQ(Cell(),
+            "If the Job was altered, the next pass first gives up. "
+            "Otherwise the next pass first adopts.");
+}
+
+TEST_F(CellsTest, NeverIncludesLaterFaultsAndStops) {
+  spec_.afterwards = {Hazard::kCreate};
+  Pass(1, 7, "adopts");
+  Pass(4, 7, "creates").writes[0].hazards = 1u << static_cast<int>(Hazard::kCreate);
+  EXPECT_EQ(Cell(), "The next pass first adopts. No run creates this claim's Job afterwards.");
+  AsFault(Pass(1, 7, "adopts")).writes[0].before = {.ordinal = 1, .node = 4};
+  EXPECT_EQ(Cell(), "The next pass first adopts. Some run creates this claim's Job afterwards.");
+}
+
+TEST_F(CellsTest, AStoredFactMustHoldAtEveryStop) {
+  spec_.stored = {Fact::kMarked};
+  Pass(1, 7, "adopts");
+  graph_.nodes[1].facts.Set(Fact::kMarked, true);
+  EXPECT_EQ(Cell(), "The claim is marked. The next pass first adopts.");
+  graph_.nodes[0].edges.push_back(graph_.nodes[0].edges[0]);
+  graph_.nodes[0].edges[1].writes[0].after.node = 2;
+  Pass(2, 7, "adopts");
+  EXPECT_EQ(Cell(), "The next pass first adopts.");
+}
+
+}  // namespace
+}  // namespace model::table

@@ -1,0 +1,332 @@
+#include "model/table/phrases.h"
+
+#include "absl/strings/str_cat.h"
+#include "base/check.h"
+#include "lifecycle/api/names.h"
+#include "model/passes/check_context.h"
+#include "model/passes/objects.h"
+
+namespace model::table {
+namespace {
+
+namespace api = lifecycle::api;
+
+struct FactPhrases {
+  absl::string_view yes, no;
+};
+
+FactPhrases PhrasesOf(Fact fact) {
+  switch (fact) {
+    case Fact::kSchema:
+      return {"the resource is a schema", "the resource is a migration"};
+    case Fact::kDeleting:
+      return {"the resource is being deleted", "the resource is not being deleted"};
+    case Fact::kSuspended:
+      return {"the resource is suspended", "the resource is not suspended"};
+    case Fact::kSpecEdited:
+      return {"the spec changed", "the spec is unchanged"};
+    case Fact::kBindingChanged:
+      return {"the execution binding changed", "the execution binding is unchanged"};
+    case Fact::kTemplateChanged:
+      return {"the Job template changed", "the Job template is unchanged"};
+    case Fact::kJobExists:
+      return {"the Job exists", "no Job exists"};
+    case Fact::kJobAltered:
+      return {"the Job was altered", "the Job is unaltered"};
+    case Fact::kJobFailed:
+      return {"the Job failed", "the Job has not failed"};
+    case Fact::kJobFinished:
+      return {"the Job has finished", "the Job has not finished"};
+    case Fact::kMarked:
+      return {"the claim is marked", "the claim is unmarked"};
+    case Fact::kLeaseHeld:
+      return {"the Lease is held", "the Lease is free"};
+    case Fact::kReleaseMatches:
+      return {"a pending release names the held Lease's epoch",
+              "the pending release names no held Lease"};
+    case Fact::kLeaseLost:
+      return {"the claim records a lost Lease", "the claim records no lost Lease"};
+    case Fact::kEpochRecorded:
+      return {"the claim names the Lease's epoch", "the claim lacks the Lease's epoch"};
+    case Fact::kDeadlinePassed:
+      return {"the dispatch deadline has passed", "the dispatch deadline has not passed"};
+    case Fact::kReleasePending:
+      return {"`pendingLockRelease` is set", "no release is pending"};
+    case Fact::kProofPending:
+      return {"`pendingObservation` is set", "no proof is pending"};
+    case Fact::kUnresolved:
+      return {"`unresolvedRun` is set", "no run is unresolved"};
+    case Fact::kOutcomeRecorded:
+      return {"the outcome is recorded", "no outcome is recorded"};
+    case Fact::kOutcomeUnknown:
+      return {"the outcome is unknown", "the outcome is known"};
+    case Fact::kRetirement:
+      return {"the retirement record is stored", "no retirement record is stored"};
+    case Fact::kRetiredJob:
+      return {"the record names a Job", "the record names no Job"};
+    case Fact::kUidRecorded:
+      return {"the Job's UID is recorded", "no Job UID is recorded"};
+    case Fact::kTtlSet:
+      return {"the Job has a TTL", "the Job has no TTL"};
+    case Fact::kSnapshot:
+      return {"the snapshot is stored", "no snapshot is stored"};
+    case Fact::kProjected:
+      return {"a projection exists", "no projection exists"};
+    case Fact::kApprovalSpent:
+      return {"the approval is spent", "the approval is unspent"};
+    case Fact::kClaim:
+      return {"the claim is stored", "there is no claim"};
+    case Fact::kFinalizer:
+      return {"the finalizer is set", "there is no finalizer"};
+  }
+  return {};
+}
+
+ResourceView ViewIn(const sim::World& world, const api::Key& resource) {
+  const sim::Entry* entry = world.Find(resource);
+  return ViewOf(entry == nullptr ? nullptr : entry->object);
+}
+
+const api::Configuration& RunningConfiguration(const sim::World& world) {
+  for (const sim::Process& process : world.processes) {
+    if (process.running) return *process.configuration;
+  }
+  STOPGAP_UNREACHABLE("no manager is running");
+}
+
+bool HasApplyClaim(const ResourceView& view) {
+  return view.claim != nullptr && IsApply(*view.claim);
+}
+
+bool HasRetirement(const ResourceView& view) {
+  return view.schema != nullptr && view.schema->status().has_pending_binding_retirement();
+}
+
+// The table's scenarios have one Apply, so any last run is its outcome.
+bool HasOutcome(const ResourceView& view) {
+  return view.proof != nullptr || view.unresolved != nullptr ||
+         (view.migration != nullptr && view.migration->status().has_last_run());
+}
+
+bool HasUnknownOutcome(const ResourceView& view) {
+  if (view.proof != nullptr) return view.proof->outcome() != api::proof_outcome::kApplySucceeded;
+  return view.migration != nullptr &&
+         IsUnknownOutcome(view.migration->status().last_run().outcome());
+}
+
+template <class Resource>
+void SetSharedFacts(const Resource& resource, const sim::World& world, Facts& facts) {
+  const api::ExecutionBinding& binding = resource.status().execution_binding();
+  const api::Configuration& running = RunningConfiguration(world);
+  facts.Set(Fact::kSuspended, resource.spec().suspend());
+  if (!resource.status().has_execution_binding()) return;
+  facts.Set(Fact::kSpecEdited,
+            resource.metadata().generation() != resource.status().observed_generation());
+  facts.Set(Fact::kBindingChanged,
+            binding.controller_state_version() != running.controller_state_version ||
+                binding.ptah_version() != running.ptah_version ||
+                binding.executor_image() != running.executor_image ||
+                binding.runner_protocol_version() != running.runner_protocol_version);
+}
+
+void SetJobFacts(const sim::World& world, const api::Key& resource, const std::string& name,
+                 Facts& facts) {
+  const sim::Entry* entry = world.Find({api::Kind::kJob, resource.namespace_, name});
+  facts.Set(Fact::kJobExists, entry != nullptr);
+  if (entry == nullptr) return;
+  const auto& job = entry->object->As<api::Job>();
+  facts.Set(Fact::kJobFinished, IsTerminal(job));
+  facts.Set(Fact::kJobFailed, IsTrue(job.status().conditions(), "Failed"));
+  facts.Set(Fact::kTtlSet, job.spec().has_ttl_seconds_after_finished());
+  if (const auto* operation = sim::OperationOfJobName(world, resource.namespace_, name))
+    facts.Set(Fact::kJobAltered, !WhyNotAsMade(*operation, job).empty());
+}
+
+void SetClaimFacts(const sim::World& world, const ResourceView& view, Facts& facts) {
+  const api::ActiveOperation& claim = *view.claim;
+  facts.Set(Fact::kMarked, claim.dispatch_started());
+  facts.Set(Fact::kUidRecorded, !claim.job_uid().empty());
+  facts.Set(Fact::kSnapshot, claim.has_admission_snapshot());
+  facts.Set(Fact::kLeaseLost, claim.lease_continuity_lost());
+  if (claim.dispatch_not_after_ms() != 0)
+    facts.Set(Fact::kDeadlinePassed, claim.dispatch_not_after_ms() <= world.now_ms);
+  if (const api::Lease* lease = LeaseOf(world, claim.coordination_digest()))
+    facts.Set(Fact::kEpochRecorded, EpochOf(*lease) == claim.lease_epoch());
+  SetJobFacts(world, *view.key, claim.job_name(), facts);
+}
+
+// Returns whether `object` is an approval with the condition Consumed.
+bool IsSpentApproval(sim::Handle object) {
+  if (object == nullptr) return false;
+  const auto spent = [](const auto& approval) {
+    return IsTrue(approval.status().conditions(), api::condition::kConsumed);
+  };
+  if (object->key.kind == api::Kind::kPtahSchemaApproval)
+    return spent(object->As<api::PtahSchemaApproval>());
+  return object->key.kind == api::Kind::kPtahMigrationApproval &&
+         spent(object->As<api::PtahMigrationApproval>());
+}
+
+void SetObjectFacts(const sim::World& world, const ResourceView& view, Facts& facts) {
+  const sim::OperationTruth* operation =
+      view.claim == nullptr ? nullptr : world.truth.operations.Get(view.claim->id());
+  facts.Set(Fact::kLeaseHeld, false);
+  if (view.schema != nullptr) facts.Set(Fact::kProjected, false);
+  for (const sim::Entry& entry : world.objects) {
+    const api::Kind kind = entry.object->key.kind;
+    const api::ObjectMeta& meta = api::MetaOf(*entry.object->message);
+    if (kind == api::Kind::kLease &&
+        !entry.object->As<api::Lease>().spec().holder_identity().empty()) {
+      facts.Set(Fact::kLeaseHeld, true);
+    }
+    if (kind == api::Kind::kConfigMap && view.schema != nullptr && !meta.owner_references().empty())
+      facts.Set(Fact::kProjected, true);
+    if (operation != nullptr && !meta.uid().empty() && meta.uid() == operation->approval_uid)
+      facts.Set(Fact::kApprovalSpent, IsSpentApproval(entry.object));
+  }
+}
+
+Action ActionOfOutcome(const ResourceView& after) {
+  constexpr auto kDecisive = Action::Role::kDecisive;
+  if (HasUnknownOutcome(after)) return {kDecisive, "records an unknown outcome", true};
+  return {kDecisive, "records the Job's result"};
+}
+
+}  // namespace
+
+absl::string_view PhraseOf(Literal literal) {
+  const FactPhrases phrases = PhrasesOf(literal.fact);
+  return literal.value ? phrases.yes : phrases.no;
+}
+
+Facts FactsOf(const sim::World& world, const api::Key& resource) {
+  Facts facts;
+  facts.Set(Fact::kSchema, resource.kind == api::Kind::kPtahSchema);
+  const ResourceView view = ViewIn(world, resource);
+  if (view.key == nullptr) return facts;
+  facts.Set(Fact::kDeleting, view.meta->deletion_timestamp_ms() != 0);
+  facts.Set(Fact::kFinalizer, !view.meta->finalizers().empty());
+  facts.Set(Fact::kClaim, view.claim != nullptr);
+  facts.Set(Fact::kReleasePending, view.release != nullptr);
+  facts.Set(Fact::kOutcomeRecorded, HasOutcome(view));
+  if (HasOutcome(view)) facts.Set(Fact::kOutcomeUnknown, HasUnknownOutcome(view));
+  if (view.schema != nullptr) {
+    SetSharedFacts(*view.schema, world, facts);
+    facts.Set(Fact::kProofPending, view.proof != nullptr);
+    facts.Set(Fact::kRetirement, HasRetirement(view));
+  } else {
+    SetSharedFacts(*view.migration, world, facts);
+    facts.Set(Fact::kUnresolved, view.unresolved != nullptr);
+  }
+  if (HasRetirement(view)) {
+    const api::PendingBindingRetirement& record =
+        view.schema->status().pending_binding_retirement();
+    facts.Set(Fact::kRetiredJob, record.has_job());
+    if (view.claim == nullptr) SetJobFacts(world, resource, record.job().name(), facts);
+  }
+  if (view.release != nullptr) {
+    const api::Lease* lease = LeaseOf(world, view.release->coordination_digest());
+    facts.Set(Fact::kReleaseMatches, lease != nullptr && !lease->spec().holder_identity().empty() &&
+                                         EpochOf(*lease) == view.release->lease_epoch());
+  }
+  if (view.claim != nullptr) SetClaimFacts(world, view, facts);
+  SetObjectFacts(world, view, facts);
+  return facts;
+}
+
+int64_t TemplateOf(const sim::World& world) { return RunningConfiguration(world).builder_revision; }
+
+Action ActionOf(const SentWrite& sent) {
+  using enum Write;
+  using enum Action::Role;
+  const WriteSet writes = sent.writes;
+  const ResourceView before = ViewOf(sent.before), after = ViewOf(sent.after);
+  const auto any_of = [&](WriteSet set) { return (writes.bits() & set.bits()) != 0; };
+  std::string phrase = DescribeWrite(writes, sent.before, sent.after);
+  if (any_of(WriteSet(kApplySucceeded) | kApplyUnknown | kRunAccounted) &&
+      !writes.Has(kSchemaBindingRotated)) {
+    return ActionOfOutcome(after);
+  }
+  if (HasRetirement(before) && !HasRetirement(after))
+    return {kDecisive, "clears the retirement record"};
+  if (writes == kLeaseHeld && sent.before != nullptr &&
+      sent.before->As<api::Lease>().spec().holder_identity() ==
+          sent.after->As<api::Lease>().spec().holder_identity()) {
+    return {kRenewal, phrase};
+  }
+  if (writes == kJobCleanupSet) {
+    const int64_t seconds = sent.after->As<api::Job>().spec().ttl_seconds_after_finished();
+    return {kRoutine, absl::StrCat("gives the Job a TTL of ", seconds, " s")};
+  }
+  if (writes == kClaimWritten && !IsApply(*after.claim)) {
+    return {kDecisive,
+            absl::StrCat(after.proof != nullptr ? "claims the proof's " : "claims the next ",
+                         after.claim->type())};
+  }
+  if (writes == kFinalizerRemoved) return {kDecisive, "removes the finalizer"};
+  if (writes == kSchemaClaimEndedByDeletion) return {kDecisive, "drops the claim"};
+  if (writes == kJobAdopted) return {kDecisive, "adopts the Job"};
+  if (writes == kDispatchMark) return {kRoutine, "marks the claim"};
+  if (writes == kLeaseEpochRecorded) return {kRoutine, "records the epoch"};
+  if (writes == kSnapshotStored) return {kRoutine, "stores the snapshot"};
+  if (writes == kSnapshotDropped) return {kNotable, "clears the snapshot"};
+  if (writes == kPlanProjected) return {kRoutine, "projects the plan"};
+  if (writes == kReleaseCleared) return {kDecisive, "clears `pendingLockRelease`"};
+  if (any_of(WriteSet(kLeaseLossRecorded) | kProofLeaseLost | kMarkWithdrawn | kRecordRestored))
+    return {kNotable, phrase};
+  // Every write that starts or ends a claim, a proof or an unresolved run decides something.
+  const bool decides =
+      writes.empty() || (before.claim == nullptr) != (after.claim == nullptr) ||
+      (before.proof == nullptr) != (after.proof == nullptr) ||
+      any_of(WriteSet(kJobCreated) | kLeaseReleased | kReadingRetried | kRunAcknowledged |
+             kSchemaBindingRotated | kMigrationBindingRotated | kFailureShown);
+  return {decides ? kDecisive : kRoutine, phrase, writes.Has(kApplyUnknown)};
+}
+
+absl::string_view PhraseOf(Hazard hazard) {
+  switch (hazard) {
+    case Hazard::kCreate:
+      return "creates this claim's Job afterwards";
+    case Hazard::kSecondApproval:
+      return "spends another approval on this claim";
+    case Hazard::kApprovalRevived:
+      return "clears `Consumed`";
+    case Hazard::kBothOrNeither:
+      return "leaves both a marked claim and its outcome, or neither";
+    case Hazard::kReleaseDuringProof:
+      return "releases the Lease while a proof is pending";
+    case Hazard::kSecondRotation:
+      return "rotates again before the record is cleared";
+    case Hazard::kRelease:
+      return "releases the Lease afterwards";
+  }
+  return "";
+}
+
+uint32_t HazardsOf(const SentWrite& sent) {
+  const ResourceView before = ViewIn(*sent.world_before, sent.trace.resource);
+  const ResourceView after = ViewIn(*sent.world_after, sent.trace.resource);
+  uint32_t hazards = 0;
+  const auto add = [&](Hazard hazard, bool present) {
+    hazards |= uint32_t{present} << static_cast<int>(hazard);
+  };
+  const bool reading = before.claim != nullptr && !IsApply(*before.claim);
+  add(Hazard::kCreate, sent.writes.Has(Write::kJobCreated) && !reading);
+  add(Hazard::kSecondApproval, sent.writes.Has(Write::kApprovalSpent));
+  add(Hazard::kApprovalRevived,
+      IsSpentApproval(sent.before) && sent.after != nullptr && !IsSpentApproval(sent.after));
+  add(Hazard::kBothOrNeither, HasApplyClaim(before) && MayHaveDispatched(*before.claim) &&
+                                  HasApplyClaim(after) == HasOutcome(after));
+  add(Hazard::kRelease, sent.writes.Has(Write::kLeaseReleased));
+  add(Hazard::kReleaseDuringProof,
+      sent.writes.Has(Write::kLeaseReleased) && before.proof != nullptr);
+  add(Hazard::kSecondRotation,
+      sent.writes.Has(Write::kSchemaBindingRotated) && HasRetirement(before));
+  return hazards;
+}
+
+bool StagesRelease(const SentWrite& sent) {
+  return ViewOf(sent.before).release == nullptr && ViewOf(sent.after).release != nullptr;
+}
+
+}  // namespace model::table

@@ -1,0 +1,132 @@
+// The vocabulary of the durable-write table: facts about a state, actions of a pass, and hazards.
+//
+// Each phrase is written once, next to the code that recognizes it. None says how the lifecycle
+// behaves: the exploration decides where a phrase appears.
+//
+// See: docs/internals/table.md.
+
+#ifndef MODEL_TABLE_PHRASES_H_
+#define MODEL_TABLE_PHRASES_H_
+
+#include <compare>
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "absl/strings/string_view.h"
+#include "lifecycle/api/kind.h"
+#include "model/passes/pass_record.h"
+#include "sim/state/world.h"
+
+namespace model::table {
+
+// Among equally good conditions, the table prefers the earlier fact, so causes come first.
+enum class Fact : uint8_t {
+  kSchema,
+  kDeleting,
+  kSuspended,
+  kSpecEdited,
+  kBindingChanged,
+  kTemplateChanged,
+  kMarked,
+  kJobExists,
+  kJobAltered,
+  kJobFailed,
+  kJobFinished,
+  kLeaseHeld,
+  kReleaseMatches,
+  kLeaseLost,
+  kEpochRecorded,
+  kDeadlinePassed,
+  kReleasePending,
+  kProofPending,
+  kUnresolved,
+  kOutcomeRecorded,
+  kOutcomeUnknown,
+  kRetirement,
+  kRetiredJob,
+  kUidRecorded,
+  kTtlSet,
+  kSnapshot,
+  kProjected,
+  kApprovalSpent,
+  kClaim,
+  kFinalizer,
+};
+inline constexpr int kFactCount = static_cast<int>(Fact::kFinalizer) + 1;
+
+// A fact or its negation.
+struct Literal {
+  Fact fact = Fact::kSchema;
+  bool value = true;
+  friend auto operator<=>(const Literal&, const Literal&) = default;
+};
+
+// Returns a clause in lower case, such as "the Job exists".
+absl::string_view PhraseOf(Literal literal);
+
+// The value of each fact. A fact about something absent, such as a missing Job, has none.
+class Facts {
+ public:
+  void Set(Fact fact, bool value) {
+    known_ |= Bit(fact);
+    true_ = value ? true_ | Bit(fact) : true_ & ~Bit(fact);
+  }
+  bool Has(Literal literal) const {
+    return (known_ & Bit(literal.fact)) != 0 && ((true_ & Bit(literal.fact)) != 0) == literal.value;
+  }
+  friend auto operator<=>(const Facts&, const Facts&) = default;
+
+ private:
+  static uint32_t Bit(Fact fact) { return uint32_t{1} << static_cast<int>(fact); }
+  static_assert(kFactCount <= 32);
+  uint32_t known_ = 0;
+  uint32_t true_ = 0;
+};
+
+// Returns the facts about `resource`, except kTemplateChanged, which compares two states.
+Facts FactsOf(const sim::World& world, const lifecycle::api::Key& resource);
+
+// Returns a number that identifies the Job template of the running manager.
+int64_t TemplateOf(const sim::World& world);
+
+// The effect of one stored write.
+struct Action {
+  enum class Role : uint8_t {
+    kRenewal,   // Never named.
+    kRoutine,   // Named if every recovery begins with it.
+    kNotable,   // Distinguishes one recovery from another.
+    kDecisive,  // Ends the description of a recovery.
+  };
+  Role role = Role::kRoutine;
+  std::string phrase;  // "adopts the Job".
+  bool records_unknown = false;
+  friend auto operator<=>(const Action&, const Action&) = default;
+};
+
+// Requires `sent.stored`.
+Action ActionOf(const SentWrite& sent);
+
+// Something that a reader of a row wants ruled out.
+enum class Hazard : uint8_t {
+  kCreate,
+  kSecondApproval,
+  kApprovalRevived,
+  kBothOrNeither,
+  kReleaseDuringProof,
+  kSecondRotation,
+  kRelease,
+};
+
+// Returns a verb phrase that follows "No run" or "Some run".
+absl::string_view PhraseOf(Hazard hazard);
+
+// Returns the hazards of a stored write, as bits indexed by Hazard.
+uint32_t HazardsOf(const SentWrite& sent);
+
+// Returns whether a stored write sets status.pendingLockRelease.
+bool StagesRelease(const SentWrite& sent);
+
+}  // namespace model::table
+
+#endif  // MODEL_TABLE_PHRASES_H_

@@ -1,0 +1,156 @@
+#include "model/table/rows.h"
+
+#include "absl/strings/str_cat.h"
+
+namespace model::table {
+namespace {
+
+std::function<bool(const StoredWrite&)> OfApply(WriteSet writes) {
+  return [writes](const StoredWrite& write) {
+    return write.claim == ClaimKind::kChange && (write.writes.bits() & writes.bits()) != 0;
+  };
+}
+
+std::vector<std::string> BothFamilies(absl::string_view name) {
+  return {absl::StrCat("schema-", name), absl::StrCat("migration-", name)};
+}
+
+}  // namespace
+
+std::vector<RowSpec> ApplyRows() {
+  using enum Fact;
+  return {
+      {.id = "finalizer",
+       .title = "The finalizer",
+       .matches = OfApply(Write::kFinalizerAdded),
+       .stored = {kFinalizer, kClaim}},
+      {.id = "claim",
+       .title = "`activeOperation`, with the Job's name",
+       .matches = OfApply(Write::kClaimWritten),
+       .stored = {kMarked, kJobExists}},
+      {.id = "epoch",
+       .title = "`leaseEpoch`, after the Lease was taken",
+       .matches = OfApply(WriteSet(Write::kLeaseEpochRecorded) | Write::kLeaseLossRecorded),
+       .before = true,
+       .after = false,
+       .stored = {kLeaseHeld, kEpochRecorded},
+       .scenarios = BothFamilies("lease-deleted")},
+      {.id = "snapshot",
+       .title = "`admissionSnapshot`",
+       .matches = OfApply(Write::kSnapshotStored),
+       .stored = {kJobExists},
+       .scenarios = BothFamilies("rebuilt")},
+      {.id = "projection",
+       .title = "A schema plan's projection ConfigMaps",
+       .matches = OfApply(Write::kPlanProjected),
+       .stored = {kProjected, kJobExists}},
+      {.id = "approval",
+       .title = "The approval's `Consumed` condition",
+       .matches = OfApply(Write::kApprovalSpent),
+       .stored = {kApprovalSpent, kMarked},
+       .afterwards = {Hazard::kSecondApproval, Hazard::kApprovalRevived},
+       .scenarios = BothFamilies("edited")},
+      {.id = "mark",
+       .title = "`dispatchStarted`",
+       .matches = OfApply(Write::kDispatchMark),
+       .stored = {kMarked, kApprovalSpent},
+       .afterwards = {Hazard::kCreate}},
+      {.id = "uid",
+       .title = "`jobUID`",
+       .matches = OfApply(WriteSet(Write::kJobRecorded) | Write::kJobAdopted),
+       .before = true,
+       .stored = {kJobExists, kUidRecorded},
+       .scenarios = BothFamilies("job-annotated")},
+      {.id = "ttl",
+       .title = "The Job's cleanup TTL",
+       .matches = OfApply(Write::kJobCleanupSet),
+       .stored = {kTtlSet, kClaim},
+       .scenarios = BothFamilies("late")},
+      {.id = "outcome",
+       .title = "The outcome patch",
+       .matches =
+           OfApply(WriteSet(Write::kApplySucceeded) | Write::kApplyUnknown | Write::kRunAccounted),
+       .stored = {kOutcomeRecorded, kClaim},
+       .anywhere = {Hazard::kBothOrNeither, Hazard::kReleaseDuringProof}},
+      {.id = "release",
+       .title = "`pendingLockRelease`",
+       .matches = [](const StoredWrite& write) { return write.stages_release; },
+       .until = Write::kReleaseCleared,
+       .stored = {kReleasePending}},
+      {.id = "retirement",
+       .title = "A schema's `pendingBindingRetirement`",
+       .matches =
+           [](const StoredWrite& write) {
+             return write.claim == ClaimKind::kChange &&
+                    write.writes.Has(Write::kSchemaBindingRotated);
+           },
+       .until = WriteSet(Write::kLeaseReleased) | Write::kReleaseCleared,
+       .lists_steps = true,
+       .stored = {kRetirement, kClaim},
+       .afterwards = {Hazard::kSecondRotation},
+       .scenarios = {"schema-upgraded"},
+       .hazard_scenarios = {"schema-rolled-back"}},
+  };
+}
+
+RowSpec RowOf(AdmittedWindow window) {
+  const AdmittedWindowInfo& info = InfoOf(window);
+  RowSpec row = {.id = std::string(info.name),
+                 .title = absl::StrCat("Admitted window: ", info.text),
+                 .matches = [window](const StoredWrite& write) { return write.opens == window; },
+                 .stored = {Fact::kOutcomeUnknown, Fact::kLeaseHeld, Fact::kReleasePending}};
+  if (info.needs_stop) row.afterwards = {Hazard::kRelease};
+  for (const absl::string_view scenario : info.scenarios) {
+    if (!scenario.empty()) row.scenarios.emplace_back(scenario);
+  }
+  return row;
+}
+
+RowSpec RowOf(Write write, ClaimKind claim) {
+  const char* of = claim == ClaimKind::kChange    ? "apply"
+                   : claim == ClaimKind::kReading ? "reading"
+                                                  : "no-claim";
+  return {.id = absl::StrCat(of, "/", InfoOf(write).name),
+          .title = absl::StrCat("`", InfoOf(write).name, "`: ", InfoOf(write).title),
+          .matches =
+              [=](const StoredWrite& one) { return one.claim == claim && one.writes.Has(write); },
+          .stored = {Fact::kClaim, Fact::kMarked, Fact::kJobExists, Fact::kLeaseHeld}};
+}
+
+std::vector<std::string> PlainScenarios() {
+  return {"schema-always", "migration-always", "schema-approved", "migration-approved"};
+}
+
+std::vector<std::string> FurtherScenarios() {
+  return {"migration-account-deleted",
+          "migration-acknowledged-half-done",
+          "migration-copy-returns",
+          "migration-copy-tampered",
+          "migration-deleted",
+          "migration-from-start",
+          "migration-pod-killed",
+          "migration-policy-moved",
+          "migration-suspended-for-good",
+          "migration-upgraded",
+          "schema-account-deleted",
+          "schema-create-late",
+          "schema-deleted",
+          "schema-from-start",
+          "schema-planning-name-taken",
+          "schema-planning-node-lost",
+          "schema-pod-killed",
+          "schema-proof-settled",
+          "schema-second-pod",
+          "schema-stray-retirement",
+          "schema-suspended-for-good"};
+}
+
+// Two faults are needed for a second rotation, a rewritten copy, and a retired Apply whose Job is
+// missing or late.
+uint32_t FaultsMaxOf(const std::string& scenario) {
+  const bool two = scenario == "schema-upgraded" || scenario == "schema-rolled-back" ||
+                   scenario == "migration-copy-tampered" || scenario == "schema-create-late";
+  return two ? 2 : 1;
+}
+
+}  // namespace model::table

@@ -1,0 +1,55 @@
+// The rows of the durable-write table, and the scenarios that are explored for them.
+//
+// A row selects writes, facts and hazards. It contains no result, so no entry here needs to change
+// when the lifecycle recovers differently.
+
+#ifndef MODEL_TABLE_ROWS_H_
+#define MODEL_TABLE_ROWS_H_
+
+#include <cstdint>
+#include <functional>
+#include <string>
+#include <vector>
+
+#include "model/table/graph.h"
+
+namespace model::table {
+
+struct RowSpec {
+  std::string id;
+  std::string title;  // The first column.
+  std::function<bool(const StoredWrite&)> matches;
+  // The stops to describe. Those after the write extend to the next write that has a row.
+  bool before = false;
+  bool after = true;
+  WriteSet until = {};            // These end the window too.
+  bool lists_steps = false;       // Also name the actions before the decisive one.
+  std::vector<Fact> stored = {};  // Stated if they are the same at all of those stops.
+  // Looked for in every run that continues from the stops, and in every run, respectively.
+  std::vector<Hazard> afterwards = {};
+  std::vector<Hazard> anywhere = {};
+  std::vector<std::string> scenarios = {};         // In addition to PlainScenarios().
+  std::vector<std::string> hazard_scenarios = {};  // Needed only for its hazards.
+};
+
+// Returns the rows of the page "Mutation lifecycle", in its order.
+std::vector<RowSpec> ApplyRows();
+
+// Returns the row of a window that a design admits.
+RowSpec RowOf(AdmittedWindow window);
+
+// Returns the row of --all for one write of one kind of claim.
+RowSpec RowOf(Write write, ClaimKind claim);
+
+// Returns the scenarios of every row: both families, with and without an approval.
+std::vector<std::string> PlainScenarios();
+
+// Returns the scenarios that --all adds, to reach every write.
+std::vector<std::string> FurtherScenarios();
+
+// Returns the number of faults, besides one stop, with which the table explores `scenario`.
+uint32_t FaultsMaxOf(const std::string& scenario);
+
+}  // namespace model::table
+
+#endif  // MODEL_TABLE_ROWS_H_

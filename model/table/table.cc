@@ -1,0 +1,245 @@
+#include "model/table/table.h"
+
+#include <deque>
+#include <map>
+#include <memory>
+#include <set>
+#include <utility>
+#include <vector>
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "base/status_macros.h"
+#include "model/table/cells.h"
+
+namespace model {
+namespace table {
+namespace {
+
+// Explores each scenario once, when it is first needed.
+class Explored {
+ public:
+  explicit Explored(const TableRequest& request)
+      : directory_(request.scenario_directory), options_(request.options) {
+    options_.caches = MakeCaches();
+    options_.journal = false;
+    options_.vary_jobs = false;
+    options_.states_max = options_.states_max.value_or(kStatesMax);
+  }
+
+  absl::StatusOr<std::vector<Recoveries*>> Of(const std::vector<std::string>& scenarios) {
+    std::vector<Recoveries*> graphs;
+    for (const std::string& name : scenarios) {
+      if (!known_.contains(name)) {
+        ASSIGN_OR_RETURN(const LoadedScenario scenario, LoadNamedScenario(directory_, name));
+        ASSIGN_OR_RETURN(Graph graph, ExploreGraph(scenario, options_, FaultsMaxOf(name)));
+        const Graph& kept = graphs_.emplace_back(std::move(graph));
+        all_.push_back(&known_.try_emplace(name, kept).first->second);
+      }
+      if (!absl::c_linear_search(graphs, &known_.at(name))) graphs.push_back(&known_.at(name));
+    }
+    return graphs;
+  }
+
+  // Returns every graph so far, in the order of exploration.
+  const std::vector<Recoveries*>& all() const { return all_; }
+
+ private:
+  static constexpr uint64_t kStatesMax = 100'000;
+  const std::string directory_;
+  CheckOptions options_;
+  std::deque<Graph> graphs_;
+  std::map<std::string, Recoveries> known_;
+  std::vector<Recoveries*> all_;
+};
+
+std::vector<std::string> ScenariosOf(const RowSpec& row) {
+  std::vector<std::string> names = PlainScenarios();
+  names.insert(names.end(), row.scenarios.begin(), row.scenarios.end());
+  return names;
+}
+
+// Returns "16 scenarios with a stop and up to 1 more fault (2 in X)".
+std::string BoundText(const std::vector<Recoveries*>& graphs) {
+  const uint32_t usual = FaultsMaxOf(PlainScenarios()[0]);
+  std::map<uint32_t, std::vector<std::string>> others;
+  for (const Recoveries* one : graphs) {
+    const std::string& name = one->graph().scenario;
+    if (FaultsMaxOf(name) != usual) others[FaultsMaxOf(name)].push_back(name);
+  }
+  std::string text =
+      absl::StrCat(graphs.size(), " scenarios with a stop and up to ", usual, " more fault");
+  for (const auto& [faults, names] : others)
+    absl::StrAppend(&text, " (", faults, " in ", absl::StrJoin(names, ", "), ")");
+  return text;
+}
+
+// Returns the first of `rows` that matches a write which opens `window`, or null.
+const RowSpec* OpeningRow(AdmittedWindow window, const std::vector<RowSpec>& rows,
+                          const std::vector<Recoveries*>& graphs) {
+  for (const RowSpec& row : rows) {
+    for (const Recoveries* one : graphs) {
+      for (const Node& node : one->graph().nodes) {
+        for (const Edge& edge : node.edges) {
+          if (absl::c_any_of(edge.writes, [&](const StoredWrite& write) {
+                return write.opens == window && row.matches(write);
+              })) {
+            return &row;
+          }
+        }
+      }
+    }
+  }
+  return nullptr;
+}
+
+// Returns the writes of a shortest fault-free run that have a row, and the decisive
+// ones within a row's window.
+WriteTable::Sequence SequenceOf(const Graph& graph, const std::vector<RowSpec>& rows) {
+  WriteTable::Sequence sequence;
+  sequence.set_family(graph.nodes[0].facts.Has({Fact::kSchema}) ? "schema" : "migration");
+  std::map<uint32_t, const Edge*> reached_by = {{0, nullptr}};
+  std::vector<uint32_t> open = {0};
+  size_t last = 0;
+  for (; last < open.size() && !graph.nodes[open[last]].ended; ++last) {
+    for (const Edge& edge : graph.nodes[open[last]].edges) {
+      if (edge.fault_free && reached_by.try_emplace(edge.to, &edge).second) open.push_back(edge.to);
+    }
+  }
+  if (last == open.size()) return sequence;
+  std::vector<const Edge*> run;
+  for (const Edge* edge = reached_by[open[last]]; edge != nullptr; edge = reached_by[edge->from])
+    run.insert(run.begin(), edge);
+  for (const Edge* edge : run) {
+    const RowSpec* window = nullptr;
+    for (const StoredWrite& write : edge->writes) {
+      if (window != nullptr && (write.writes.bits() & window->until.bits()) != 0) window = nullptr;
+      const auto row =
+          absl::c_find_if(rows, [&](const RowSpec& one) { return one.matches(write); });
+      if (row == rows.end() && (window == nullptr || write.action.role != Action::Role::kDecisive))
+        continue;
+      WriteTable::Sequence::Write& shown = *sequence.add_writes();
+      shown.set_title(write.action.phrase);
+      shown.set_row(row == rows.end() ? window->id : row->id);
+      for (const RowSpec& one : rows) {
+        if (one.matches(write)) window = &one;
+      }
+    }
+  }
+  return sequence;
+}
+
+class TableBuilder {
+ public:
+  explicit TableBuilder(const TableRequest& request) : request_(request), explored_(request) {}
+
+  absl::StatusOr<WriteTable> Build() {
+    table_.set_design(request_.options.design.name);
+    RETURN_IF_ERROR(AddApplySection());
+    if (request_.all) {
+      RETURN_IF_ERROR(explored_.Of(FurtherScenarios()).status());
+
+      AddSectionsOfEveryWrite();
+    }
+    std::set<std::string> violated;
+    for (const Recoveries* one : explored_.all())
+      violated.insert(one->graph().violated.begin(), one->graph().violated.end());
+    for (const std::string& property : violated) table_.add_violated(property);
+    return std::move(table_);
+  }
+
+ private:
+  WriteTable::Section& AddSection(std::string heading, std::string scope) {
+    WriteTable::Section& section = *table_.add_sections();
+    section.set_heading(std::move(heading));
+    section.set_scope(std::move(scope));
+    return section;
+  }
+
+  std::optional<WriteTable::Row> Describe(const RowSpec& spec, RowScope scope) {
+    scope.hazard_graphs = explored_.all();
+    scope.examples = request_.wants_examples && request_.wants_examples(spec.id);
+    return DescribeRow(spec, scope);
+  }
+
+  // Adds the row of `spec`. It says so if the write was never made, instead of disappearing.
+  WriteTable::Row& AddRow(const RowSpec& spec, RowScope scope, WriteTable::Section& section) {
+    WriteTable::Row& row = *section.add_rows();
+    row.set_id(spec.id);
+    row.set_write(spec.title);
+    row.add_if_stopped()->set_text("No explored run makes this write.");
+    if (auto described = Describe(spec, std::move(scope))) row = *std::move(described);
+    return row;
+  }
+
+  absl::Status AddApplySection() {
+    const std::vector<AdmittedWindow>& windows = ContractOf(table_.design()).windows;
+    for (const RowSpec& row : rows_) {
+      RETURN_IF_ERROR(explored_.Of(ScenariosOf(row)).status());
+      RETURN_IF_ERROR(explored_.Of(row.hazard_scenarios).status());
+    }
+    for (const AdmittedWindow window : windows)
+      RETURN_IF_ERROR(explored_.Of(ScenariosOf(RowOf(window))).status());
+    WriteTable::Section& section = AddSection(
+        "An Apply",
+        absl::StrCat(
+            "\"No run\" covers ", BoundText(explored_.all()),
+            ". Other sentences assume that nothing else fails or changes "
+            "unless they name it. Times assume the default settings and an immediate restart."));
+    std::multimap<const RowSpec*, AdmittedWindow> opened;
+    for (const AdmittedWindow window : windows) {
+      const RowSpec* row = OpeningRow(window, rows_, explored_.all());
+      opened.emplace(row == nullptr ? &rows_.back() : row, window);
+    }
+    for (const RowSpec& row : rows_) {
+      AddRow(row, {.graphs = *explored_.Of(ScenariosOf(row)), .boundaries = &rows_}, section);
+      for (auto [at, end] = opened.equal_range(&row); at != end; ++at) {
+        const RowSpec spec = RowOf(at->second);
+        AddRow(spec, {.graphs = *explored_.Of(ScenariosOf(spec))}, section).set_admitted(true);
+      }
+    }
+    for (const char* scenario : {"schema-approved", "migration-approved"}) {
+      ASSIGN_OR_RETURN(const std::vector<Recoveries*> graphs, explored_.Of({scenario}));
+      *table_.add_sequences() = SequenceOf(graphs[0]->graph(), rows_);
+    }
+    return absl::OkStatus();
+  }
+
+  void AddSectionsOfEveryWrite() {
+    WriteSet reached;
+    for (const auto& [claim, heading] : {std::pair{ClaimKind::kChange, "Every write of an Apply"},
+                                         {ClaimKind::kReading, "Every write of a reading"},
+                                         {ClaimKind::kNone, "Every write without a claim"}}) {
+      WriteTable::Section& section = AddSection(
+          heading,
+          absl::StrCat(
+              "A stop just after the write, in the runs of each family that reach it with the "
+              "fewest faults among ",
+              BoundText(explored_.all()), ". No fault follows the stop."));
+      for (const Write write : AllWrites()) {
+        auto row = Describe(RowOf(write, claim), {.graphs = explored_.all(), .simplest = true});
+        if (!row) continue;
+        *section.add_rows() = *std::move(row);
+        reached |= write;
+      }
+    }
+    for (const Write write : AllWrites()) {
+      if (!reached.Has(write)) table_.add_unreached(std::string(InfoOf(write).name));
+    }
+  }
+
+  const TableRequest& request_;
+  const std::vector<RowSpec> rows_ = ApplyRows();
+  Explored explored_;
+  WriteTable table_;
+};
+
+}  // namespace
+}  // namespace table
+
+absl::StatusOr<WriteTable> DeriveTable(const TableRequest& request) {
+  return table::TableBuilder(request).Build();
+}
+
+}  // namespace model
