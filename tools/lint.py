@@ -372,6 +372,8 @@ def names_exist(files):
     if not ours:
         return
     known = ours.union(PLAIN_WORDS, (os.path.splitext(file.name)[0] for file in files))
+    # The names of user actions.
+    known.update(re.findall(r'"([a-z-]+)"', _reader(files)("sim/state/act.cc")))
     token = re.compile(r"(?<![\w./#-])[a-z]+(?:-[a-z]+){2,}(?![\w/-]|\.\w)")
     for file in files:
         for index, line in enumerate(_prose_lines(file)):
