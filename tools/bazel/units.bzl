@@ -27,25 +27,28 @@ _LIFECYCLE_USERS = [
     "sim",
 ]
 
-# The gate spends its time in these packages. Elsewhere, -O2 costs more time than it saves.
+# The gate spends its time in these packages.
 _HOT = ["base", "engine", "lifecycle", "model", "sim"]
 
-# Test code runs once. -Og compiles as fast as -O0, and a third faster than -O1.
-TEST_OPTIONS = ["-Og"]
+# The options for each kind of code. Each kind has its own precompiled headers, because GCC 14
+# ignores a header that was compiled at another optimization level.
+OPTIONS = {
+    "hot": [],
+    "cold": ["-O1"],
+    # Compiles as fast as -O0, and a third faster than -O1.
+    "test": ["-Og"],
+}
 
 def _package_is_in(directories):
     return any([(native.package_name() + "/").startswith(name + "/") for name in directories])
 
 def _compile(rule, name, srcs, deps, is_test, **kwargs):
-    # GCC treats included sources as headers and warns about their unnamed-namespace types.
-    copts = ["-Wno-subobject-linkage"]
-    if is_test:
-        copts += TEST_OPTIONS
-    elif not _package_is_in(_HOT):
-        copts.append("-O1")
+    kind = "test" if is_test else "hot" if _package_is_in(_HOT) else "cold"
 
-    header = "lifecycle" if _package_is_in(_LIFECYCLE_USERS) else "common"
-    header += "_test" if is_test else ""
+    # GCC treats included sources as headers and warns about their unnamed-namespace types.
+    copts = ["-Wno-subobject-linkage"] + OPTIONS[kind]
+
+    header = ("lifecycle_" if _package_is_in(_LIFECYCLE_USERS) else "common_") + kind
     for suffix in (".h", "_contents.h"):
         copts += ["-include", "tools/bazel/" + header + suffix]
     deps = deps + ["//tools/bazel:" + header]
