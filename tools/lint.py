@@ -437,7 +437,7 @@ def _findings_of(command, paths, root):
 
 
 def formatting(files, root):
-    return _findings_of(["clang-format", "--dry-run", "--Werror", "--ferror-limit=1"],
+    return _findings_of(["clang-format-19", "--dry-run", "--Werror", "--ferror-limit=1"],
                         [file.path for file in files if file.is_cpp], root)
 
 
