@@ -74,14 +74,10 @@ std::string SavedSchedule() {
 
 TEST(GateTest, RejectsInvalidArguments) {
   EXPECT_TRUE(absl::StrContains(ErrorOf([] { return Gate({"nope"}); }), "nope"));
-  EXPECT_TRUE(absl::StrContains(ErrorOf([] {
-                                  return Gate({"--exchange", "mark"});
-                                }),
-                                "mark,create"));
-  EXPECT_TRUE(absl::StrContains(ErrorOf([] {
-                                  return Gate({"--exchange", "mark,mark"});
-                                }),
-                                "steps"));
+  EXPECT_TRUE(
+      absl::StrContains(ErrorOf([] { return Gate({"--exchange", "mark"}); }), "mark,create"));
+  EXPECT_TRUE(
+      absl::StrContains(ErrorOf([] { return Gate({"--exchange", "mark,mark"}); }), "steps"));
   EXPECT_TRUE(absl::StrContains(ErrorOf([] { return Gate({"--faults-max", "-1"}); }), "integer"));
   EXPECT_TRUE(absl::StrContains(ErrorOf([] { return Gate({"--colour"}); }), "unknown option"));
   EXPECT_TRUE(absl::StrContains(ErrorOf([] { return Gate({"--json"}); }), "--json"));
@@ -89,10 +85,8 @@ TEST(GateTest, RejectsInvalidArguments) {
 }
 
 TEST(GateTest, QuickExcludesFaultsMax) {
-  EXPECT_TRUE(absl::StrContains(ErrorOf([] {
-                                  return Gate({"--quick", "--faults-max", "3"});
-                                }),
-                                "--quick"));
+  EXPECT_TRUE(
+      absl::StrContains(ErrorOf([] { return Gate({"--quick", "--faults-max", "3"}); }), "--quick"));
 }
 
 // Removes the coverage line, which depends on the journal.
@@ -126,9 +120,8 @@ TEST(GateTest, AddsACrashToTheScenariosOwnBound) {
 }
 
 TEST(GateTest, QuickInjectsOneFault) {
-  const std::string printed = Printed([] {
-    EXPECT_EQ(Gate({"migration-always", "--quiet", "--quick"}), base::kExitOk);
-  });
+  const std::string printed =
+      Printed([] { EXPECT_EQ(Gate({"migration-always", "--quiet", "--quick"}), base::kExitOk); });
   EXPECT_TRUE(absl::StrContains(printed, "up to 1 fault")) << printed;
   EXPECT_TRUE(absl::StrContains(printed, "\nquick: ")) << printed;
 }
@@ -146,16 +139,13 @@ TEST(GateTest, RandomPairsDependOnTheSeedAndTolerateLimits) {
   EXPECT_TRUE(absl::StrContains(printed, "\n2 scenarios: ")) << printed;
   EXPECT_EQ(printed_of("1"), printed);
   EXPECT_NE(printed_of("2"), printed);
-  EXPECT_TRUE(absl::StrContains(ErrorOf([] {
-                                  return Gate({"--seed", "3"});
-                                }),
-                                "requires --random-pairs"));
+  EXPECT_TRUE(
+      absl::StrContains(ErrorOf([] { return Gate({"--seed", "3"}); }), "requires --random-pairs"));
 }
 
 TEST(GateTest, ExhaustiveListsGrowingScenarios) {
-  const std::string exhaustive = Printed([] {
-    EXPECT_EQ(Gate({"migration-always", "--quiet", "--exhaustive"}), base::kExitOk);
-  });
+  const std::string exhaustive = Printed(
+      [] { EXPECT_EQ(Gate({"migration-always", "--quiet", "--exhaustive"}), base::kExitOk); });
   EXPECT_TRUE(absl::StrContains(exhaustive, "\nexhaustive: 1 of 1 hold for any number of faults\n"))
       << exhaustive;
   const std::string limited = Printed([] {
@@ -187,18 +177,15 @@ TEST(ParallelTest, MustBeFrom1To64) {
   for (const auto& command : {Gate, Coverage}) {
     for (const char* jobs : {"0", "65", "5000"}) {
       EXPECT_EQ(
-          ErrorOf([&] {
-            return command({"--parallel", jobs});
-          }),
+          ErrorOf([&] { return command({"--parallel", jobs}); }),
           absl::StrCat("stopgap: --parallel: expected an integer from 1 to 64, got ", jobs, "\n"));
     }
   }
 }
 
 TEST(SafetyStateTest, PrintsTheTableThatIsCheckedIn) {
-  const std::string printed = Printed([] {
-    EXPECT_EQ(SafetyState({"--scenario", "migration-always", "--quiet"}), base::kExitOk);
-  });
+  const std::string printed = Printed(
+      [] { EXPECT_EQ(SafetyState({"--scenario", "migration-always", "--quiet"}), base::kExitOk); });
   EXPECT_EQ(gate::DriftFrom("gate/safety-state.md", printed, "safety-state"), "");
 }
 
@@ -209,9 +196,7 @@ TEST(ExplainCommandTest, ConnectsScenariosWithTheirGoals) {
   EXPECT_TRUE(absl::StrContains(explained({"schema-never"}), "hold-back-the-plan"));
   EXPECT_TRUE(absl::StrContains(explained({"hold-back-the-plan"}), "schema-never"));
   EXPECT_TRUE(absl::StrContains(explained({"take", "over"}), "a verdict"));
-  EXPECT_TRUE(absl::StrContains(ErrorOf([] {
-                                  return RunCommand({"explain", "schema-alway"});
-                                }),
+  EXPECT_TRUE(absl::StrContains(ErrorOf([] { return RunCommand({"explain", "schema-alway"}); }),
                                 "schema-always"));
 }
 
@@ -220,9 +205,8 @@ TEST(ReferenceTest, TheCheckedInPagesAreUpToDate) {
 }
 
 TEST(GuaranteesTest, NamesTheScenariosThatProveAPromise) {
-  const std::string printed = Printed([] {
-    EXPECT_EQ(Guarantees({"--scenario", "migration-always", "--quiet"}), base::kExitOk);
-  });
+  const std::string printed = Printed(
+      [] { EXPECT_EQ(Guarantees({"--scenario", "migration-always", "--quiet"}), base::kExitOk); });
   EXPECT_TRUE(absl::StrContains(printed, "one-job-per-claim in every scenario of the family"))
       << printed;
 }
@@ -232,19 +216,14 @@ TEST(GateInputTest, SavedResultsMatchExploration) {
   Printed([&] { EXPECT_EQ(Gate({"migration-always", "--quiet", "--json", file}), base::kExitOk); });
   for (const auto& command : {Coverage, SafetyState, Guarantees}) {
     const std::string read = Printed([&] { EXPECT_EQ(command({"--from", file}), base::kExitOk); });
-    const std::string explored = Printed([&] {
-      EXPECT_EQ(command({"--scenario", "migration-always", "--quiet"}), base::kExitOk);
-    });
+    const std::string explored = Printed(
+        [&] { EXPECT_EQ(command({"--scenario", "migration-always", "--quiet"}), base::kExitOk); });
     EXPECT_EQ(read, explored);
   }
-  EXPECT_TRUE(absl::StrContains(ErrorOf([&] {
-                                  return SafetyState({"--from", file, "--write"});
-                                }),
+  EXPECT_TRUE(absl::StrContains(ErrorOf([&] { return SafetyState({"--from", file, "--write"}); }),
                                 "all current scenarios"));
-  EXPECT_TRUE(absl::StrContains(ErrorOf([&] {
-                                  return Coverage({"--from", file, "--parallel", "1"});
-                                }),
-                                "--parallel"));
+  EXPECT_TRUE(absl::StrContains(
+      ErrorOf([&] { return Coverage({"--from", file, "--parallel", "1"}); }), "--parallel"));
 }
 
 // Runs the gate on schema-always and returns the path of its JSON result.
@@ -330,9 +309,7 @@ TEST_F(MergeShardsTest, RejectsAMissingShardOrScenario) {
 
 TEST(GateInputTest, RejectsAnExchangedDesign) {
   const std::string file = FoundWith("exchanged.json", {"--exchange", "mark,create"});
-  EXPECT_TRUE(absl::StrContains(ErrorOf([&] {
-                                  return Coverage({"--from", file});
-                                }),
+  EXPECT_TRUE(absl::StrContains(ErrorOf([&] { return Coverage({"--from", file}); }),
                                 "exchange mark,create"));
 }
 
@@ -344,10 +321,9 @@ TEST(GateInputTest, WarnsAboutLimits) {
 }
 
 TEST(GateInputTest, DoesNotOverwriteItsInput) {
-  EXPECT_TRUE(absl::StrContains(ErrorOf([] {
-                                  return Coverage({"--from", "one.json", "--json", "one.json"});
-                                }),
-                                "overwritten"));
+  EXPECT_TRUE(absl::StrContains(
+      ErrorOf([] { return Coverage({"--from", "one.json", "--json", "one.json"}); }),
+      "overwritten"));
 }
 
 TEST(GateInputTest, RejectsInvalidFiles) {
@@ -356,35 +332,27 @@ TEST(GateInputTest, RejectsInvalidFiles) {
   EXPECT_TRUE(absl::StrContains(ErrorOf([&] { return Coverage({"--from", file}); }), file));
   ASSERT_TRUE(base::WriteFile(file, "{\"scenarios\": [\x01").ok());
   EXPECT_TRUE(absl::StrContains(ErrorOf([&] { return Coverage({"--from", file}); }), "expected"));
-  EXPECT_TRUE(absl::StrContains(ErrorOf([] {
-                                  return Coverage({"--from", testing::TempDir()});
-                                }),
+  EXPECT_TRUE(absl::StrContains(ErrorOf([] { return Coverage({"--from", testing::TempDir()}); }),
                                 "a directory"));
   ASSERT_TRUE(base::WriteFile(file, "{}").ok());
   EXPECT_TRUE(absl::StrContains(ErrorOf([&] { return Coverage({"--from", file}); }), "no version"));
   ASSERT_TRUE(base::WriteFile(file, "{\"version\": 99, \"new\": true}").ok());
-  EXPECT_TRUE(absl::StrContains(ErrorOf([&] {
-                                  return Coverage({"--from", file});
-                                }),
+  EXPECT_TRUE(absl::StrContains(ErrorOf([&] { return Coverage({"--from", file}); }),
                                 "the report has version 99, but this build reads version"));
 }
 
 TEST(SafetyStateTest, WriteExcludesScenario) {
-  const std::string message = ErrorOf([] {
-    return SafetyState({"--write", "--scenario", "schema-always"});
-  });
+  const std::string message =
+      ErrorOf([] { return SafetyState({"--write", "--scenario", "schema-always"}); });
   EXPECT_TRUE(absl::StrContains(message, "excludes")) << message;
 }
 
 TEST(GateTest, ChecksOutputPathsFirst) {
   EXPECT_TRUE(absl::StrContains(ErrorOf([] { return Gate({"--json", "-"}); }), "expected a file"));
-  EXPECT_TRUE(absl::StrContains(ErrorOf([] {
-                                  return Gate({"--json", "no/such/directory/report.json"});
-                                }),
-                                "there is no directory no/such/directory"));
-  EXPECT_TRUE(absl::StrContains(ErrorOf([] {
-                                  return Gate({"--json", testing::TempDir()});
-                                }),
+  EXPECT_TRUE(
+      absl::StrContains(ErrorOf([] { return Gate({"--json", "no/such/directory/report.json"}); }),
+                        "there is no directory no/such/directory"));
+  EXPECT_TRUE(absl::StrContains(ErrorOf([] { return Gate({"--json", testing::TempDir()}); }),
                                 "is a directory"));
 }
 
@@ -454,14 +422,10 @@ TEST(ReplayTest, ShowsOneStepInDetail) {
     EXPECT_TRUE(absl::StrContains(shown, heading)) << heading << shown;
   }
   EXPECT_FALSE(absl::StrContains(shown, "\nobjects\n"));
-  EXPECT_TRUE(absl::StrContains(Printed([&] {
-                                  Replay({file, "--step", "1", "--objects"});
-                                }),
+  EXPECT_TRUE(absl::StrContains(Printed([&] { Replay({file, "--step", "1", "--objects"}); }),
                                 "\nobjects\n"));
-  EXPECT_TRUE(absl::StrContains(ErrorOf([&] {
-                                  return Replay({file, "--step", "99999"});
-                                }),
-                                "--step"));
+  EXPECT_TRUE(
+      absl::StrContains(ErrorOf([&] { return Replay({file, "--step", "99999"}); }), "--step"));
 }
 
 TEST(WitnessTest, ShowsAndSavesTheShortestTrace) {
@@ -522,19 +486,14 @@ TEST(WitnessTest, ReportsUnreachableGoals) {
 }
 
 TEST(WitnessTest, RejectsInvalidArguments) {
-  EXPECT_TRUE(absl::StrContains(ErrorOf([] {
-                                  return Witness({"schema-always", "outcome Partial"});
-                                }),
-                                "outcome"));
-  EXPECT_TRUE(absl::StrContains(ErrorOf([] {
-                                  return Witness({"schema-*", "step kill"});
-                                }),
+  EXPECT_TRUE(absl::StrContains(
+      ErrorOf([] { return Witness({"schema-always", "outcome Partial"}); }), "outcome"));
+  EXPECT_TRUE(absl::StrContains(ErrorOf([] { return Witness({"schema-*", "step kill"}); }),
                                 "one scenario"));
   EXPECT_TRUE(absl::StrContains(ErrorOf([] { return Witness({"schema-always"}); }), "GOAL"));
   EXPECT_TRUE(absl::StrContains(
-      ErrorOf([] {
-        return Witness({"schema-always", "step kill", "--schedule-dir", "/dev/null/x"});
-      }),
+      ErrorOf(
+          [] { return Witness({"schema-always", "step kill", "--schedule-dir", "/dev/null/x"}); }),
       "/dev/null"));
 }
 

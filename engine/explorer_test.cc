@@ -50,8 +50,7 @@ uint32_t ChooseNamed(DrawnRun& run, const std::string& label, uint32_t options,
 }
 
 void CrashTo(DrawnRun& run, const std::string& state, CrashTraits traits = {}) {
-  run.CrashPoint(
-      traits, [&] { return state; }, [&] { return "crash to " + state; });
+  run.CrashPoint(traits, [&] { return state; }, [&] { return "crash to " + state; });
 }
 
 TEST(ExplorerTest, VisitsAStateOnceHoweverManyPathsMergeInIt) {
@@ -288,8 +287,7 @@ TEST(ExplorerTest, BuildsNoStateForACrashBeyondTheFaultBound) {
   int made = 0;
   DrawnGraph graph;
   graph.Scripted("start", "pass", {}, [&](DrawnRun& run) {
-    run.CrashPoint(
-        {}, [&] { return ++made, State("crash"); }, [] { return std::string("crash"); });
+    run.CrashPoint({}, [&] { return ++made, State("crash"); }, [] { return std::string("crash"); });
     return std::optional<State>("end");
   });
   Explored explored(graph, {.faults_max = 0});

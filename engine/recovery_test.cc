@@ -117,9 +117,8 @@ TEST(RecoveryTest, DoesNotRelyOnFaultsOrResyncs) {
 TEST(RecoveryTest, DoesNotCountAPickThatIsAFaultAsRecovery) {
   DrawnGraph graph;
   graph.Scripted("start", "pass", kDuePass, [](StepRun<std::string>& run) {
-    const uint32_t write_fault = run.Choose(2, 1, [](uint32_t) {
-      return ChoiceText{"write", "lost"};
-    });
+    const uint32_t write_fault =
+        run.Choose(2, 1, [](uint32_t) { return ChoiceText{"write", "lost"}; });
     return std::optional<std::string>(write_fault == 0 ? "stuck" : "done");
   });
   graph.Settle("done");

@@ -45,8 +45,7 @@ DrawnGraph Draw(const Wording& w = {}) {
     });
     if (write_fault == 2) run.Violate(1, [] { return std::string("in the pass"); });
     if (w.has_crash)
-      run.CrashPoint(
-          {}, [] { return State("stopped"); }, [&] { return w.crash_point; });
+      run.CrashPoint({}, [] { return State("stopped"); }, [&] { return w.crash_point; });
     run.Note([] { return NoteEvent("put status"); });
     run.Violate(2, [] { return std::string("after the crash point"); });
     return std::optional<State>(absl::StrCat(w.end, write_fault));
@@ -198,8 +197,7 @@ struct Adder {
   std::string Label(const State&, const Step& step) { return absl::StrCat("add ", step.add); }
   std::optional<State> Execute(const State& state, const Step& step, StepRun<State>& run) {
     const uint64_t twice = run.Choose(2, 1, [](uint32_t) { return ChoiceText{"once", "twice"}; });
-    run.CrashPoint(
-        {}, [&] { return state; }, [] { return std::string("stop"); });
+    run.CrashPoint({}, [&] { return state; }, [] { return std::string("stop"); });
     return state + step.add * (1 + twice);
   }
   StateStatus Check(const State& state, Visit& visit) {

@@ -53,19 +53,20 @@ struct StepTraits {
 };
 
 template <class S>
-concept Explorable = std::copyable<typename S::State> && std::copyable<typename S::Step> &&
+concept Explorable =
+    std::copyable<typename S::State> && std::copyable<typename S::Step> &&
     requires(S& system, const typename S::State& state, const typename S::Step& step,
              std::vector<typename S::Step>& steps, StepRun<typename S::State>& run, Visit& visit) {
-  { system.Initial() } -> std::convertible_to<std::vector<typename S::State>>;
-  { system.Key(state) } -> std::same_as<Key128>;
-  {system.Steps(state, steps)};
-  { step.traits } -> std::convertible_to<StepTraits>;
-  { system.Label(state, step) } -> std::convertible_to<std::string>;
-  { system.Execute(state, step, run) } -> std::convertible_to<std::optional<typename S::State>>;
-  { system.Check(state, visit) } -> std::same_as<StateStatus>;
-  { system.PropertyCount() } -> std::convertible_to<size_t>;
-  { system.GoalCount() } -> std::convertible_to<size_t>;
-};
+      { system.Initial() } -> std::convertible_to<std::vector<typename S::State>>;
+      { system.Key(state) } -> std::same_as<Key128>;
+      { system.Steps(state, steps) };
+      { step.traits } -> std::convertible_to<StepTraits>;
+      { system.Label(state, step) } -> std::convertible_to<std::string>;
+      { system.Execute(state, step, run) } -> std::convertible_to<std::optional<typename S::State>>;
+      { system.Check(state, visit) } -> std::same_as<StateStatus>;
+      { system.PropertyCount() } -> std::convertible_to<size_t>;
+      { system.GoalCount() } -> std::convertible_to<size_t>;
+    };
 
 }  // namespace engine
 

@@ -16,7 +16,7 @@ using lifecycle::api::Timing;
 
 struct WrongWait {
   const char* name;
-  int64_t Timing::*field;
+  int64_t Timing::* field;
   int64_t change;  // Added to the field.
   const char* scenario;
   const char* message;  // Part of the expected violation.

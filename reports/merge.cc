@@ -144,8 +144,7 @@ void RemoveRepetitions(Result& merged) {
   CampaignReport& campaign = *merged.mutable_campaign();
   for (auto* lines : {merged.mutable_inconclusive(), merged.mutable_notes(),
                       campaign.mutable_untested(), campaign.mutable_limits()}) {
-    Fold(
-        *lines, [](const std::string& line) { return line; }, drop);
+    Fold(*lines, [](const std::string& line) { return line; }, drop);
   }
   Fold(
       *merged.mutable_masked_fields(),

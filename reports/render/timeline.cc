@@ -116,9 +116,11 @@ bool IsOfNextPass(const Timeline& timeline, const PropertyViolation& violation) 
     return other.property() == violation.property() && other.text() == violation.text();
   };
   return violation.event() < 0 &&
-         std::any_of(timeline.next().begin(), timeline.next().end(), [&](const NextPass& pass) {
-           return std::any_of(pass.violations().begin(), pass.violations().end(), is_it);
-         });
+         std::any_of(
+             timeline.next().begin(), timeline.next().end(),
+             [&](const NextPass& pass) {
+               return std::any_of(pass.violations().begin(), pass.violations().end(), is_it);
+             });
 }
 
 Row RowOf(const Timeline& timeline, const TimelineStep& step, int at) {

@@ -16,7 +16,7 @@ namespace api = lifecycle::api;
 constexpr WorldRules kNoFaults{
     .kills = false, .lose_logs = false, .late_clock = false, .slow_runs = false};
 
-WorldRules With(bool WorldRules::*rule) {
+WorldRules With(bool WorldRules::* rule) {
   WorldRules rules = kNoFaults;
   rules.*rule = true;
   return rules;

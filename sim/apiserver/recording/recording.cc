@@ -39,9 +39,9 @@ constexpr int64_t kStartMs = 1'700'000'000'000;
 
 struct Column {
   absl::string_view name;
-  std::string RecordedWrite::*text = nullptr;
+  std::string RecordedWrite::* text = nullptr;
   // Set instead for a column of the sent or the resulting object.
-  std::string RecordedObject::*field = nullptr;
+  std::string RecordedObject::* field = nullptr;
   bool is_after = false;
   // The allowed values. Empty: any.
   std::vector<absl::string_view> words;
