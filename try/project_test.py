@@ -224,6 +224,16 @@ class FileTest(ProjectTestCase):
         self.write({"bad": self.read("schedules/1/1.schedule").replace('"99"', '"0"')})
         self.assertRegex(self.stopgap(2, "replay", "bad"), r"bad:\d+: states-max: expected an int")
 
+    def test_saved_settings_hide_inherited_values(self):
+        self.environment["TOKEN"] = token = 'a "secret" value'
+        self.stopgap(1, "try", "--env=TOKEN", f"--env=DSN=u:{token}", "--shard=1/1",
+                     "--json=1.json", "--", "random-name", "", f"--token={token}")
+        for name in ("1.json", "schedules/1/1.schedule"):
+            self.assertNotIn("secret", self.read(name))
+        self.stopgap(1, "replay", "schedules/1/1.schedule")
+        first, *_, last = [json.loads(line)["open"] for line in self.read(".opened").splitlines()]
+        self.assertEqual(last, first)
+
     def test_the_documented_file_reaches_the_sandbox(self):
         text = "".join(re.findall(r"```yaml\n(.*?)```", (TREE / "docs/try/project.md").read_text(),
                                   re.DOTALL))

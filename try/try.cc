@@ -70,10 +70,12 @@ std::string ScheduleOf(const Search& search, const Cause& cause, const Environme
   engine::Schedule schedule;
   schedule.scenario = config::CommandOf(search.campaign())[0];
   schedule.scenario_sha256 = base::Sha256Hex(base::ReadFile(schedule.scenario).value_or(""));
+  schedule.scenario = environment.Redact(schedule.scenario);
   schedule.design = kTryDesign;
   config::Campaign campaign = search.campaign();
   campaign.clear_known();
-  schedule.options = config::SettingsOf(campaign);
+  for (const auto& [key, value] : config::SettingsOf(campaign))
+    schedule.options.emplace_back(key, environment.Redact(value));
   schedule.violates = environment.Redact(TitleOf(cause));
   schedule.path = PathOf(search.results()[cause.results[0]].history);
   for (engine::PathEntry& entry : schedule.path.entries) {
@@ -81,6 +83,18 @@ std::string ScheduleOf(const Search& search, const Cause& cause, const Environme
     entry.crash_point.label = environment.Redact(entry.crash_point.label);
   }
   return engine::FormatSchedule(schedule);
+}
+
+// Returns the campaign of a schedule, with the values that it inherits from this process.
+absl::StatusOr<config::File> CampaignIn(const engine::ScheduleFile& file) {
+  config::Settings settings = file.schedule.options;
+  ASSIGN_OR_RETURN(config::File saved,
+                   config::ParseSettings(settings, file.file, file.option_lines));
+  const Environment environment({saved.campaign.env().begin(), saved.campaign.env().end()});
+  for (auto& [key, value] : settings) value = environment.ExpandJson(value);
+  ASSIGN_OR_RETURN(saved, config::ParseSettings(settings, file.file, file.option_lines));
+  saved.campaign.clear_known();
+  return saved;
 }
 
 // Returns the file that CI annotates, since the controller's source is unknown.
@@ -140,6 +154,10 @@ class Tester {
     if (directory.name().empty()) return NoDirectory();
     const auto& entries = workload.campaign.env();
     const Environment environment({entries.begin(), entries.end()});
+    for (const std::string& entry : entries) {
+      if (!environment.variables().contains(entry.substr(0, entry.find('='))))
+        base::Warn("env: cannot inherit " + entry + ", because it is not set");
+    }
     SearchOptions settings = SearchOptionsFor(workload.campaign, environment);
     settings.pool.directory = directory.name();
     const Search* running = nullptr;
@@ -290,9 +308,7 @@ bool IsTrySchedule(const engine::Schedule& schedule) { return schedule.design ==
 absl::StatusOr<int> ReplayTry(const engine::ScheduleFile& file, const TryOptions& options,
                               std::optional<uint32_t> pause_at) {
   if (file.schedule.path.entries.empty()) return base::UsageError(file.file, ": has no steps");
-  ASSIGN_OR_RETURN(config::File settings,
-                   config::ParseSettings(file.schedule.options, file.file, file.option_lines));
-  settings.campaign.clear_known();
+  ASSIGN_OR_RETURN(config::File settings, CampaignIn(file));
   Tester tester(options);
   RETURN_IF_ERROR(tester.Prepare(std::move(settings)));
   std::optional<int> code;

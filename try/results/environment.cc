@@ -9,7 +9,6 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
-#include "base/command.h"
 #include "try/oracles/text.h"
 
 namespace try_ {
@@ -17,14 +16,18 @@ namespace {
 
 constexpr size_t kRedactedBytesMin = 8;
 
+std::string JsonEscaped(const std::string& value) {
+  return absl::StrReplaceAll(
+      value, {{"\\", "\\\\"}, {"\"", "\\\""}, {"\n", "\\n"}, {"\r", "\\r"}, {"\t", "\\t"}});
+}
+
 // Returns the forms in which `value` may appear in a log or an object.
 std::vector<std::string> FormsOf(const std::string& value) {
   if (value.size() < kRedactedBytesMin) return {};
   std::vector<std::string> forms = absl::StrSplit(value, '\n');
   for (std::string& line : forms) absl::StripAsciiWhitespace(&line);
   forms.push_back(value);
-  forms.push_back(absl::StrReplaceAll(
-      value, {{"\\", "\\\\"}, {"\"", "\\\""}, {"\n", "\\n"}, {"\r", "\\r"}, {"\t", "\\t"}}));
+  forms.push_back(JsonEscaped(value));
   // Go's JSON encoder also escapes HTML.
   forms.push_back(
       absl::StrReplaceAll(forms.back(), {{"&", "\\u0026"}, {"<", "\\u003c"}, {">", "\\u003e"}}));
@@ -65,8 +68,6 @@ Environment::Environment(const std::vector<std::string>& entries) {
     } else if (const char* value = std::getenv(entry.c_str())) {
       variables_[entry] = inherited_["${" + entry + "}"] = value;
       Hide(value, "${" + entry + "}");
-    } else {
-      base::Warn("env: cannot inherit " + entry + ", because it is not set");
     }
   }
 }
@@ -126,6 +127,12 @@ void Environment::RedactFields(google::protobuf::Message& message) const {
 
 std::string Environment::Expand(const std::string& text) const {
   return absl::StrReplaceAll(text, inherited_);
+}
+
+std::string Environment::ExpandJson(const std::string& json) const {
+  std::map<std::string, std::string> escaped = inherited_;
+  for (auto& [placeholder, value] : escaped) value = JsonEscaped(value);
+  return absl::StrReplaceAll(json, escaped);
 }
 
 }  // namespace try_

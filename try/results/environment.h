@@ -13,7 +13,7 @@ namespace try_ {
 
 class Environment {
  public:
-  // Each entry is NAME=VALUE, or NAME to inherit this process's value. Warns if there is none.
+  // Each entry is NAME=VALUE, or NAME to inherit this process's value, if it has one.
   explicit Environment(const std::vector<std::string>& entries);
 
   const std::map<std::string, std::string>& variables() const { return variables_; }
@@ -28,6 +28,8 @@ class Environment {
   void RedactFields(google::protobuf::Message& message) const;
   // Replaces each "${NAME}" by its inherited value.
   std::string Expand(const std::string& text) const;
+  // The same inside the strings of a JSON text.
+  std::string ExpandJson(const std::string& json) const;
 
  private:
   std::map<std::string, std::string> variables_;

@@ -149,7 +149,7 @@ void DescribeShard(const Search& search, const Environment& environment, reports
   const config::Campaign& campaign = search.campaign();
   reports::AddInput("workloads", campaign.name(), shard);
   for (const auto& [key, value] : config::SettingsOf(campaign))
-    reports::AddInput("setting " + key, value, shard);
+    reports::AddInput("setting " + key, environment.Redact(value), shard);
   std::string programs, manifests;
   for (const config::Process& process : campaign.processes())
     programs += CommandIdentity({process.command().begin(), process.command().end()}) + "\n";
