@@ -297,6 +297,10 @@ TEST_F(MergeShardsTest, RejectsAMissingShardOrScenario) {
   without_result.mutable_gate()->mutable_scenarios()->RemoveLast();
   EXPECT_THAT(Rejection({without_result, two_}),
               HasSubstr("no result for the scenario schema-never"));
+  without_result.mutable_shard()->mutable_planned()->RemoveLast();
+  EXPECT_THAT(Rejection({without_result, two_}), HasSubstr("in its list of scenarios"));
+  without_result.clear_gate();
+  EXPECT_THAT(Rejection({without_result, two_}), HasSubstr("malformed"));
   // The second machine lacked the scenario's file.
   reports::Result without_file = two_;
   without_file.mutable_shard()->mutable_inputs()->RemoveLast();

@@ -55,9 +55,13 @@ std::string FirstDifference(const Shard& a, const Shard& b) {
   return "";
 }
 
-// Rejects the findings that `try` would drop, or save outside its directory.
-bool HasMalformedFinding(Result& result) {
-  return result.has_campaign() && result.workloads().empty() &&
+// Returns whether the shard lacks a part that its verdict rests on, or has a finding that `try`
+// would drop, or save outside its directory.
+bool IsMalformed(Result& result) {
+  if (result.command() == kGateCommand) return !result.has_gate() || !result.workloads().empty();
+  if (!result.has_campaign() || (result.verdict() == "failed") == result.causes().empty())
+    return true;
+  return result.workloads().empty() &&
          absl::c_any_of(FindingsOf(result), [](const CauseReport* finding) {
            const auto is_path = [](const auto& one) {
              return absl::StrContains(one.suffix(), '/');
@@ -77,6 +81,9 @@ absl::Status CheckShards(Shards& shards) {
     if (!IsValid(shard)) return base::UsageError(name, ": was not written with --shard");
     std::string differs = FirstDifference(first.shard(), shard);
     if (differs.empty()) differs = FirstDifference(shard, first.shard());
+    if (differs.empty() && result.has_gate() &&
+        !absl::c_equal(shard.planned(), first.shard().planned()))
+      differs = "list of scenarios";
     if (result.workloads_size() != first.workloads_size()) differs = "workloads";
     if (shard.count() != first.shard().count()) differs = "shard count";
     if (result.command() != first.command()) differs = "command";
@@ -84,7 +91,7 @@ absl::Status CheckShards(Shards& shards) {
       return base::UsageError(name, ": differs from ", shards[0].name, " in its ", differs,
                               "; run all shards with the same inputs");
     }
-    if (HasMalformedFinding(result)) return base::UsageError(name, ": has a malformed finding");
+    if (IsMalformed(result)) return base::UsageError(name, ": its result is malformed");
     if (!numbers.insert(shard.number()).second)
       return base::UsageError(name, ": duplicate shard ", shard.number());
   }

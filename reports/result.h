@@ -32,6 +32,10 @@ inline constexpr char kDiverged[] = "diverged";  // The code no longer offers th
 // Starts the line of Result.incomplete for each of Result.flaky.
 inline constexpr char kFlakyPrefix[] = "an error did not reproduce: ";
 
+// Values of Result.command.
+inline constexpr char kGateCommand[] = "stopgap gate";
+inline constexpr char kTryCommand[] = "stopgap try";
+
 // Returns an empty result of the current version for a command such as "stopgap try".
 Result NewResult(const std::string& command);
 

@@ -167,7 +167,7 @@ class Tester {
     const absl::Status status =
         search.was_interrupted() ? absl::CancelledError("interrupted") : search.Begin();
     ClearProgress();
-    Result untested = reports::NewResult("stopgap try");
+    Result untested = reports::NewResult(reports::kTryCommand);
     untested.set_workload(workload.campaign.name());
     if (absl::IsCancelled(status)) {
       untested.set_verdict("undecided");

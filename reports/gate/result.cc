@@ -101,7 +101,7 @@ std::string HeadlineOf(const GateReport& report) {
 }  // namespace
 
 Result ResultOf(const GateReport& report) {
-  Result result = NewResult("stopgap gate");
+  Result result = NewResult(kGateCommand);
   result.set_verdict(report.verdict());
   result.set_headline(HeadlineOf(report));
   AddAssumptions(report, result);

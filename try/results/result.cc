@@ -293,7 +293,7 @@ std::string TitleOf(const Cause& cause) {
 
 reports::Result ResultOf(Search& search, const std::vector<std::string>& schedules,
                          const std::string& input_file, const Environment& redactor) {
-  reports::Result result = reports::NewResult("stopgap try");
+  reports::Result result = reports::NewResult(reports::kTryCommand);
   result.set_revision(base::Revision());
   result.mutable_campaign()->set_interrupted(search.was_interrupted());
   result.mutable_campaign()->set_host_network(search.options().pool.open.allow_host_network());

@@ -130,6 +130,14 @@ TEST_F(TryShardsTest, RejectsMissingAndMismatchedShards) {
   EXPECT_THAT(with(Run("good", 2, 2)), HasSubstr("in its setting invariant"));
 }
 
+TEST_F(TryShardsTest, RejectsAFailedShardWithoutItsEvidence) {
+  std::vector<ShardFile> cut(3, RunShards("random-name", 1)[0]);
+  cut[0].result.clear_causes();
+  cut[1].result.clear_campaign();
+  cut[2].result.mutable_causes(0)->clear_shard();
+  for (const ShardFile& file : cut) EXPECT_THAT(ErrorOf({file}), testing::HasSubstr("malformed"));
+}
+
 TEST_F(TryShardsTest, PassesOnlyIfOnePlanIsCoveredCompletely) {
   std::vector<ShardFile> shards = RunShards("good", 2);
   shards[0].result.mutable_shard()->add_planned("a racy write");

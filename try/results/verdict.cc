@@ -126,7 +126,7 @@ void Conclude(Result& result) {
 
 Result CombineWorkloads(const std::vector<Result>& workloads,
                         const std::vector<reports::KnownReport>& gone) {
-  Result all = reports::NewResult("stopgap try");
+  Result all = reports::NewResult(reports::kTryCommand);
   size_t failed = 0, undecided = 0, qualified = 0;
   for (const Result& workload : workloads) {
     all.MergeFrom(Labelled(workload, all));
