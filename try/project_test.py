@@ -406,6 +406,17 @@ class KnownTest(ProjectTestCase):
         self.stopgap(3, "try", "--workload=a", "--shard=2/2", "--json=2.json")
         self.assertIn("in its manifests", self.stopgap(2, "merge", "1.json", "2.json"))
 
+    def test_shards_compare_files_by_content(self):
+        top = self.root
+        for k, script, code in ((1, "a", None), (2, "a", 0), (2, "b", 2)):
+            self.root = top / str(k)
+            self.write({"stopgap.yaml": "processes: [{command: [good], args: [script]}]",
+                        "script": script, "task.yaml": TASK})
+            self.stopgap(3, "try", f"--apply={self.root}/task.yaml", f"--shard={k}/2",
+                         f"--json=../{k}.json")
+            if code is not None:
+                self.stopgap(code, "merge", "../1.json", "../2.json")
+
     def test_shards_of_several_workloads_equal_a_single_run(self):
         def findings(file):
             return [(bug["title"], bug["id"]) for bug in json.loads(self.read(file))["causes"]]

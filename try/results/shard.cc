@@ -9,6 +9,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "base/command.h"
 #include "base/files.h"
@@ -148,11 +149,20 @@ void AddRoots(const Search& search, const Cause& cause, reports::CauseReport& re
 void DescribeShard(const Search& search, const Environment& environment, reports::Shard& shard) {
   const config::Campaign& campaign = search.campaign();
   reports::AddInput("workloads", campaign.name(), shard);
-  for (const auto& [key, value] : config::SettingsOf(campaign))
-    reports::AddInput("setting " + key, environment.Redact(value), shard);
+  // Each machine may have its checkout in another directory.
+  std::error_code error;
+  const std::string directory = std::filesystem::current_path(error).string() + "/";
+  for (const auto& [key, value] : config::SettingsOf(campaign)) {
+    reports::AddInput("setting " + key,
+                      absl::StrReplaceAll(environment.Redact(value), {{directory, ""}}), shard);
+  }
   std::string programs, manifests;
-  for (const config::Process& process : campaign.processes())
-    programs += CommandIdentity({process.command().begin(), process.command().end()}) + "\n";
+  for (const config::Process& process : campaign.processes()) {
+    std::vector<std::string> words;
+    for (const auto* part : {&process.command(), &process.args().words(), &process.extra_args()})
+      words.insert(words.end(), part->begin(), part->end());
+    programs += CommandIdentity(words) + "\n";
+  }
   config::Campaign uninstalled = campaign;
   uninstalled.clear_install();  // The rendered bundle counts instead.
   for (const std::string& path : config::PathsIn(uninstalled))
