@@ -197,8 +197,8 @@ void AddSettings(CLI::App& app, try_::config::Campaign& campaign) {
 void AddTry(CLI::App& root, Invocation& parsed) {
   CLI::App& app = AddCommand(
       root, "try", "Crash-test your own controller, unmodified",
-      {"Without a command, this tests the workloads of stopgap.yaml, which `stopgap init` writes. "
-       "Otherwise put the controller's command after --, for example:",
+      {"This tests the workloads of stopgap.yaml, which `stopgap init` writes. Flags add to that "
+       "file. With the controller's command after --, the file is optional:",
        "  stopgap try --crds config/crd/bases --apply config/samples -- bin/manager",
        "Stopgap runs the controller against a real API server, crashes it after each write and "
        "restarts it. It also injects API faults such as lost responses. It reports a bug if the "
@@ -214,7 +214,7 @@ void AddTry(CLI::App& root, Invocation& parsed) {
       ->default_str("buggy")
       ->check(CLI::IsMember({"buggy", "fixed", "ptah", "ptah-exchanged"}));
   AddText(app, "--config", "FILE", options.config,
-          "Read this project file (default: stopgap.yaml, unless a command is given)")
+          "Read this project file (default: stopgap.yaml, if it exists)")
       ->excludes("--example");
   AddList(app, "--workload", "NAME", options.workloads, "Test only this workload of the file");
   AddText(app, "--accept", "REASON", options.accept,

@@ -16,8 +16,7 @@
 namespace try_ {
 
 struct TryOptions {
-  // The project file. Empty selects the default, unless there is a `command` or an `example`.
-  std::string config = {};
+  std::string config = {};  // The project file. Empty selects stopgap.yaml.
   std::string example = {};
   config::Campaign flags = {};              // Merged into each workload.
   std::vector<std::string> command = {};    // Replaces that of the first process.

@@ -1,6 +1,7 @@
 #include "try/project.h"
 
 #include <cstdio>
+#include <filesystem>
 #include <map>
 #include <set>
 #include <utility>
@@ -55,8 +56,9 @@ absl::StatusOr<config::File> LoadFile(const TryOptions& options) {
   } else if (!options.example.empty()) {
     return BackupExample(options.example != "fixed");
   } else if (name.empty()) {
-    if (!options.command.empty()) return config::File();
     name = config::kDefaultFile;
+    if (std::error_code error; !options.command.empty() && !std::filesystem::exists(name, error))
+      return config::File();
   }
   const absl::StatusOr<std::string> text = base::ReadFile(name);
   if (text.ok()) return config::ParseFile(*text, name);

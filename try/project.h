@@ -17,8 +17,8 @@
 
 namespace try_ {
 
-// Returns the project file or the example that `options` name, or an empty campaign if they have
-// only a command. Errors: InvalidArgument if it is missing or invalid.
+// Returns the project file or the example that `options` name, or else stopgap.yaml. With a
+// command, that file is optional. Errors: InvalidArgument if it is missing or invalid.
 absl::StatusOr<config::File> LoadFile(const TryOptions& options);
 
 class Project {

@@ -123,7 +123,7 @@ class ProjectTestCase(unittest.TestCase):
     def opened(self, config, *arguments):
         """Returns the Campaign of each workload. The controller exits, which saves the runs."""
         self.write({"stopgap.yaml": config, ".opened": ""})
-        self.stopgap(2, "try", "--config=stopgap.yaml", *arguments, "--", "exits")
+        self.stopgap(2, "try", *arguments, "--", "exits")
         return [json.loads(line)["open"]["campaign"]
                 for line in self.read(".opened").splitlines()]
 
@@ -166,7 +166,7 @@ class FileTest(ProjectTestCase):
 
     def test_other_errors_have_a_line(self):
         self.assertIn("stopgap init", self.stopgap(2, "try"))
-        self.assertIn("--config", self.stopgap(2, "try", "--accept=later", "--", "good"))
+        self.assertIn("project file", self.stopgap(2, "try", "--accept=later", "--", "good"))
         self.write({"stopgap.yaml": "build: make"})
         self.assertIn("stopgap.yaml:1: no controller is named", self.stopgap(2, "try"))
         self.write({"task.yaml": TASK, "bad/kustomization.yaml": "resources: [absent.yaml]"})
@@ -272,7 +272,7 @@ class FileTest(ProjectTestCase):
                     "near/Chart.yaml": "{apiVersion: v2, name: near, version: 1.0.0}",
                     "stopgap.yaml": GOOD + "install: {helm: chart}"})
         self.assertIn("skipped the subchart remote",
-                      self.stopgap(2, "try", "--config=stopgap.yaml", "--", "exits"))
+                      self.stopgap(2, "try", "--", "exits"))
         for part in ("kind: Deployment", TASK):
             self.assertIn(part, self.read(".bundle"))
         self.assertEqual(self.read("chart/Chart.yaml"), chart)
@@ -435,7 +435,7 @@ class KnownTest(ProjectTestCase):
         self.assertIn("missing shards: 2/2", self.stopgap(2, "merge", "1.json"))
         shard(2, "--workload=a")
         self.assertIn("in its workloads", self.stopgap(2, "merge", "1.json", "2.json"))
-        shard(2, "--config=stopgap.yaml", "--", "exits")
+        shard(2, "--", "exits")
         self.assertIn("2.json: workload a: ", self.stopgap(2, "merge", "1.json", "2.json"))
         self.stopgap(1, "try", "--accept=later")
         shard(1)

@@ -266,7 +266,7 @@ absl::StatusOr<int> RunTry(const TryOptions& options) {
   ASSIGN_OR_RETURN(config::File file, LoadFile(options));
   const bool can_accept = !file.name.empty() && options.example.empty();
   if (!can_accept && !options.accept.empty())
-    return base::UsageError("--accept needs a project file; pass --config");
+    return base::UsageError("--accept needs a project file; write one with `stopgap init`");
   Tester tester(options);
   RETURN_IF_ERROR(tester.Prepare(std::move(file)));
   Project& project = tester.project();
