@@ -146,6 +146,7 @@ class FileTest(ProjectTestCase):
                 ("processes: [{command: []}]", "1: processes[0].command: must not be empty"),
                 (GOOD + "env: [KUBECONFIG]", '2: env[0]: "KUBECONFIG" is not allowed.'),
                 (GOOD + "states-max: 0", "2: states-max: expected an integer from 1 to 1000000"),
+                (GOOD + "horizon: 1d", "2: horizon: expected a duration such as 1m30s, from 1s"),
                 (GOOD + "thorough: 1", "2: thorough: expected a boolean, got an integer"),
                 (GOOD + "cluster-fault: [typo]", "2: cluster-fault[0]: expected one of pod-fails"),
                 (GOOD + "service-account: a", '2: service-account: "a" is malformed'),
@@ -256,6 +257,16 @@ class FileTest(ProjectTestCase):
             requests = self.opened(config, *flags)
             self.assertEqual([(one["focus"], one["horizon"]) for one in requests], expected)
         self.assertIn("are a, b", self.stopgap(2, "try", "--workload=c"))
+
+    def test_an_unused_horizon_is_reported(self):
+        self.assertIn("horizon has no effect", self.stopgap(0, "try", "--horizon=2h", "--",
+                                                            "real-time"))
+
+    def test_no_output_replaces_the_file(self):
+        self.write({"stopgap.yaml": GOOD})
+        for flag in ("--table", "--html"):
+            self.assertIn("overwritten", self.stopgap(2, "try", flag, "./stopgap.yaml"))
+        self.assertEqual(self.read(), GOOD)
 
     def test_helm_gets_the_release_namespace_and_values(self):
         self.write({**CHART, "values.yaml": "args: [a, b]"})

@@ -133,6 +133,9 @@ class Tester {
 
   absl::Status Prepare(config::File file) {
     RETURN_IF_ERROR(reports::CheckOutputs(options_.outputs, {options_.table, file.name}));
+    if (!options_.table.empty() && !file.name.empty() &&
+        base::IsSameFile(options_.table, file.name))
+      return base::UsageError(file.name, ": is named twice and would be overwritten");
     if (!options_.shard.empty()) {
       ASSIGN_OR_RETURN(shard_, reports::NewShard(options_.shard));
       if (options_.outputs.json.empty())
@@ -190,6 +193,10 @@ class Tester {
       if (!search.is_inconclusive()) return untested;
     } else {
       for (const std::string& limit : search.opened().limits()) base::Warn(limit);
+      if (workload.campaign.has_horizon() && !search.opened().virtual_clock()) {
+        base::Warn("horizon has no effect in real time; real-horizon is " +
+                   workload.campaign.real_horizon());
+      }
     }
     return body(search, environment);
   }
@@ -335,6 +342,7 @@ absl::StatusOr<int> ReplayTry(const engine::ScheduleFile& file, const TryOptions
       std::puts("");
     }
     Result result = tester.Collect(search, environment, /*schedules=*/{});
+    result.clear_workload();  // The schedule does not record its name.
     Publish(options.schedule_dir, result);
     code = Finish({result}, options.outputs);  // Before a pause, which lasts until Ctrl-C.
     if (pause_at && search.has_begun()) RETURN_IF_ERROR(PauseAt(*pause_at, environment, search));

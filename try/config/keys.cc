@@ -67,6 +67,7 @@ Yaml ValueSchema(const Field& field) {
   Yaml schema = {{"type", "string"}};
   if (!setting.may_be_empty()) schema["minLength"] = 1;
   if (setting.has_pattern()) schema["pattern"] = setting.pattern();
+  if (setting.has_min()) schema["pattern"] = "^([0-9.]+(ns|us|ms|s|m|h))+$";
   if (setting.has_not_pattern()) schema["not"]["pattern"] = setting.not_pattern();
   for (const std::string& choice : setting.choices()) schema["enum"].push_back(choice);
   return schema;
