@@ -166,6 +166,12 @@ class ComponentTest(ScriptTestCase):
                          os.path.join(self.clone, ".stopgap/ptah"))
         self.assertIn("postgresql", self.calls("apt-get")[-1])
 
+    def test_a_tool_that_cannot_be_installed_is_taken_from_the_path(self):
+        self.write("checksum", "00")
+        self.add_fake("helm", "")
+        self.assertEqual(self.run_script("tools/component", "helm").out,
+                         os.path.join(self.tmp, "bin/helm"))
+
     def test_a_wrong_checksum_installs_nothing(self):
         self.write("checksum", "00")
         run = self.run_script("tools/component", "kubernetes")
