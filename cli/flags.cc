@@ -227,7 +227,8 @@ void AddTry(CLI::App& root, Invocation& parsed) {
   AddNumber(app, "--parallel", options.parallel, 1, 64,
             "Maximum number of control planes to run at once (default: one per core, up to 4)");
   AddText(app, "--shard", "K/N", options.shard,
-          "Run only shard K of N; combine the --json files with `stopgap merge`");
+          "Run only shard K of N; combine the --json files with `stopgap merge`")
+      ->excludes("--accept");
   AddDuration(app, "--time-budget", options.time_budget, absl::Seconds(1), absl::Hours(300),
               "Inject no more faults after this much real time, and list those left untested");
   AddAllowHostNetwork(app, options.allow_host_network);
@@ -479,6 +480,11 @@ absl::Status CheckComplete(const CLI::App& app) {
   for (const CLI::Option* option : app.get_options()) flags.push_back(option->get_name());
   for (const std::string& extra : app.remaining()) {
     if (extra == "--") continue;
+    for (const auto* field : try_::config::FieldsOf(*try_::config::Campaign::descriptor())) {
+      const std::string key = try_::config::KeyOf(*field);
+      if (app.get_name() == "try" && extra.substr(0, extra.find('=')) == "--" + key)
+        return base::UsageError(key, " is a key of stopgap.yaml, and not a flag");
+    }
     if (absl::StartsWith(extra, "-"))
       return base::UsageError("unknown option ", extra, base::DidYouMean(extra, flags));
     if (!commands.empty())

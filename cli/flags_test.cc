@@ -60,6 +60,8 @@ TEST(FlagsTest, ExplainsInvalidInput) {
       {"try --env =x -- manager", "NAME=VALUE"},
       {"try --env KUBECONFIG -- manager", "reserved"},
       {"try --horizon 1m --horizon 2m -- manager", "--horizon"},
+      {"try --app-stub=x -- manager", "app-stub is a key of stopgap.yaml"},
+      {"try --shard 1/2 --accept later", "excludes"},
       {"package", "unknown command"},
       {"try --horizon 0s -- manager", "from 1s"},
       {"replay file --objects", "--step"},

@@ -81,6 +81,10 @@ absl::StatusOr<Project> Project::Prepare(config::File file, const TryOptions& op
     if (!config::RunShell(file.campaign.build())) return file.Error("build", "the command failed");
   }
   RETURN_IF_ERROR(file.CheckPaths());
+  for (const std::string& path : config::PathsIn(options.flags)) {
+    if (std::error_code error; !std::filesystem::exists(path, error))
+      return base::UsageError(path, " does not exist");
+  }
   Project project;
   ASSIGN_OR_RETURN(project.workloads_, config::WorkloadsOf(file, options.flags));
   const size_t all = project.workloads_.size();

@@ -147,6 +147,8 @@ class FileTest(ProjectTestCase):
                 (GOOD + "env: [KUBECONFIG]", '2: env[0]: "KUBECONFIG" is not allowed.'),
                 (GOOD + "states-max: 0", "2: states-max: expected an integer from 1 to 1000000"),
                 (GOOD + "horizon: 1d", "2: horizon: expected a duration such as 1m30s, from 1s"),
+                (GOOD + "horizon: 10", "2: horizon: expected a duration such as 1m30s"),
+                (GOOD + "app_stub: a", "2: app_stub: unknown key; did you mean app-stub?"),
                 (GOOD + "thorough: 1", "2: thorough: expected a boolean, got an integer"),
                 (GOOD + "cluster-fault: [typo]", "2: cluster-fault[0]: expected one of pod-fails"),
                 (GOOD + "service-account: a", '2: service-account: "a" is malformed'),
@@ -168,6 +170,7 @@ class FileTest(ProjectTestCase):
     def test_other_errors_have_a_line(self):
         self.assertIn("stopgap init", self.stopgap(2, "try"))
         self.assertIn("project file", self.stopgap(2, "try", "--accept=later", "--", "good"))
+        self.assertIn("a does not exist", self.stopgap(2, "try", "--crds=a", "--", "good"))
         self.write({"stopgap.yaml": "build: make"})
         self.assertIn("stopgap.yaml:1: no controller is named", self.stopgap(2, "try"))
         self.write({"task.yaml": TASK, "bad/kustomization.yaml": "resources: [absent.yaml]"})

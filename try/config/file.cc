@@ -79,6 +79,7 @@ std::string ScalarProblem(const Yaml& value, const Field& field) {
                                ", got ", CompactJson(value));
   }
   if (setting.json()) return value.empty() ? "must not be empty" : TypeProblem(value, kMapping);
+  if (setting.has_min() && value.is_number()) return TextProblem(CompactJson(value), setting);
   return value.is_string() ? TextProblem(value, setting) : TypeProblem(value, kString);
 }
 
@@ -122,7 +123,8 @@ class Reader {
   }
 
  private:
-  static std::string UnknownKey(const std::string& key, std::vector<std::string> keys) {
+  static std::string UnknownKey(std::string key, std::vector<std::string> keys) {
+    absl::c_replace(key, '_', '-');
     if (base::NearestTo(key, keys).empty())
       return "unknown key; expected one of " + absl::StrJoin(keys, ", ");
     // Of several keys that contain the mistyped one, the shortest is the closest.
