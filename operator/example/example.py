@@ -5,6 +5,7 @@ the same programs.
 """
 
 import fcntl
+import os
 import pathlib
 import shlex
 import shutil
@@ -81,10 +82,11 @@ def campaign(manager, runner, state):
 
 def build(state, *programs):
     """Builds programs such as "runner/ptah-runner" in operator/, and returns their paths."""
+    config = os.environ.get("STOPGAP_CONFIG")
     subprocess.run(
         ["bash", "-o", "pipefail", "-c", '"$@" 2>&1 | tools/progress "stopgap: building"', "-",
          "bazel", "build", "--config=release", "--curses=no", "--color=no",
-         f"--symlink_prefix={state}/bazel-",
+         *([f"--config={config}"] if config else []), f"--symlink_prefix={state}/bazel-",
          *("//operator/" + program.replace("/", ":") for program in programs)],
         cwd=TREE, check=True)
     return [state / "bazel-bin/operator" / program for program in programs]
