@@ -127,7 +127,7 @@ class ConformanceTest(unittest.TestCase):
     def test_a_manager_that_may_not_read_logs_diverges(self):
         source = self.live.directory / "source"
         shutil.copytree(TREE / "operator/config", source / "operator/config")
-        for name in ("examples", "scenarios"):
+        for name in ("operator/example", "scenarios"):
             (source / name).symlink_to(TREE / name)
         rbac = source / "operator/config/rbac/rbac.yaml"
         rbac.write_text(rbac.read_text().replace("pods/log", "pods/other"))

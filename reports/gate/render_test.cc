@@ -43,8 +43,8 @@ TEST(TerminalTest, SummarizesALongListOfMaskedFields) {
   }
   EXPECT_EQ(
       RenderTerminal(result),
-      "masked: Job default/a field0 (ignore)\n"
       "masked: 139 fields (generated): 99 in Job, 40 in Pod; --json and --html list them all\n"
+      "masked: Job default/a field0 (ignore)\n"
       "\nverdict: \n");
   for (const std::string& whole : {ToJson(result), RenderHtml(result)}) {
     for (int i = 0; i < 140; ++i)
