@@ -42,7 +42,7 @@ type Setting struct {
 	Path       *bool `protobuf:"varint,5,opt,name=path" json:"path,omitempty"`                                 // A file or directory that must exist after `build`.
 	Json       *bool `protobuf:"varint,6,opt,name=json" json:"json,omitempty"`                                 // Written as a mapping, and stored as compact JSON.
 	MayBeEmpty *bool `protobuf:"varint,7,opt,name=may_be_empty,json=mayBeEmpty" json:"may_be_empty,omitempty"` // Other strings must not be.
-	// Expressions that a string must and must not match, in the syntax common to POSIX and ECMAScript.
+	// Expressions that a string must and must not match, valid in both POSIX and ECMAScript.
 	Pattern    *string  `protobuf:"bytes,8,opt,name=pattern" json:"pattern,omitempty"`
 	NotPattern *string  `protobuf:"bytes,9,opt,name=not_pattern,json=notPattern" json:"not_pattern,omitempty"`
 	Choices    []string `protobuf:"bytes,10,rep,name=choices" json:"choices,omitempty"`
