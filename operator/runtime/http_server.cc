@@ -65,6 +65,9 @@ class LibraryServer final : public HttpServer {
     std::string* directory = &*options_.certificate_directory;
     server_ = std::make_unique<httplib::SSLServer>([directory](SSL_CTX& context) {
       SSL_CTX_set_min_proto_version(&context, TLS1_2_VERSION);
+      // Otherwise httplib 0.18 keeps a thread for 100 ms while it waits for the peer to close, and
+      // a burst of requests exhausts the pool. Responses have a length, so truncation is noticed.
+      SSL_CTX_set_quiet_shutdown(&context, 1);
       SSL_CTX_set_cert_cb(&context, LoadCertificate, directory);
       const std::unique_ptr<SSL, void (*)(SSL*)> probe(SSL_new(&context), SSL_free);
       return LoadCertificate(probe.get(), directory) == 1;
