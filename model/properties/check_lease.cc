@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "lifecycle/api/identity.h"
 #include "lifecycle/api/kind.h"
 #include "lifecycle/api/names.h"
 #include "model/properties/admitted.h"
@@ -85,6 +86,17 @@ void LapseByOwnWatch(const CheckContext& context, Findings& findings) {
   findings.Expect(Property::kLapseByOwnWatch, watched, [&] {
     return absl::StrCat(context.Name(), ": took the Lease from ", foreign,
                         " without having watched it lapse");
+  });
+}
+
+// The epoch is all that shows a previous holder that it did not hold the Lease continuously.
+void NewHolderHasNewEpoch(const CheckContext& context, Findings& findings) {
+  if (!context.write.writes.Has(Write::kLeaseHeld) || context.write.before == nullptr) return;
+  const api::Lease& before = context.write.before->As<api::Lease>();
+  const api::Lease& after = context.write.after->As<api::Lease>();
+  if (before.spec().holder_identity() == after.spec().holder_identity()) return;
+  findings.Expect(Property::kNoResultAfterALostLease, EpochOf(before) != EpochOf(after), [&] {
+    return absl::StrCat(context.Name(), ": took the Lease but kept the previous holder's epoch");
   });
 }
 
@@ -237,6 +249,20 @@ void NoOwedReleaseForgotten(const CheckContext& context, Findings& findings) {
   });
 }
 
+// The pending release is the last record of its acquisition, so it must outlast the acquisition.
+void ReleasePrecedesItsRemoval(const CheckContext& context, Findings& findings) {
+  const api::PendingLockRelease* release = context.before.release;
+  const api::PendingLockRelease* kept = context.after.release;
+  if (release == nullptr || (kept != nullptr && SameMessage(*release, *kept))) return;
+  const api::Lease* lease = LeaseOf(context.world, release->coordination_digest());
+  const bool held = lease != nullptr && EpochOf(*lease) == release->lease_epoch() &&
+                    lease->spec().holder_identity() ==
+                        api::HolderIdentity(context.before.meta->uid(), release->operation_id());
+  findings.Expect(Property::kNoOwedReleaseForgotten, !held, [&] {
+    return absl::StrCat(context.Name(), ": removed pendingLockRelease without releasing the Lease");
+  });
+}
+
 // A read-only claim releases its Lease only after its Job ends (account-for-a-lost-lease,
 // wait-for-a-deleted-schemas-job), except on suspension (suspend-a-schema).
 void ReaderHasEnded(const CheckContext& context, Findings& findings) {
@@ -359,7 +385,9 @@ bool MayStillRead(const CheckContext& context, const std::string& job_name,
 
 void CheckLeaseStored(const CheckContext& context, Findings& findings) {
   LapseByOwnWatch(context, findings);
+  NewHolderHasNewEpoch(context, findings);
   ReleaseOnlyWhenOwed(context, findings);
+  ReleasePrecedesItsRemoval(context, findings);
   RealmHeldThroughTheProof(context, findings);
   LeaseOutlivesTheExecutor(context, findings);
 }

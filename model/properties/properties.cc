@@ -113,7 +113,8 @@ constexpr std::array<PropertyInfo, kPropertyCount> kProperties = {{
      .check = "When a known outcome or a plan is recorded, the Lease has the claim's epoch (for an "
               "Apply, also its holder) and no loss was recorded. A proof whose epoch changes "
               "restarts with an unknown outcome. After a conflict or timeout in acquiring or "
-              "renewing the Lease, a pass stores nothing else until a retry succeeds."},
+              "renewing the Lease, a pass stores nothing else until a retry succeeds. A pass that "
+              "takes the Lease changes its epoch."},
     {.name = "lapse-by-own-watch",
      .kind = kWrite,
      .promise = "a takeover waits a full Lease duration",
@@ -177,11 +178,12 @@ constexpr std::array<PropertyInfo, kPropertyCount> kProperties = {{
      .kind = kWrite,
      .promise = "every Lease release is staged",
      .risk = kStuck,
-     .definition =
-         "The write that removes the last record of a held Lease also stages its release.",
+     .definition = "The write that removes the last record of a held Lease also stages its "
+                   "release, which stays pending until the Lease is released.",
      .check = "That write stores `pendingLockRelease`. A migration's Apply is exempt if it may "
               "still write, or was not observed to end and its deadline has not passed; its Lease "
-              "expires instead."},
+              "expires instead. When `pendingLockRelease` is removed or replaced, the Lease no "
+              "longer has its holder and epoch."},
     {.name = "cleanup-of-own-jobs-only",
      .kind = kWrite,
      .promise = "the TTL touches only the claim's Job",
