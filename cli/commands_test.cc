@@ -84,9 +84,9 @@ TEST(GateTest, RejectsInvalidArguments) {
   EXPECT_TRUE(absl::StrContains(ErrorOf([] { return Gate({"surplus"}); }), "surplus"));
 }
 
-TEST(GateTest, QuickExcludesFaultsMax) {
-  EXPECT_TRUE(
-      absl::StrContains(ErrorOf([] { return Gate({"--quick", "--faults-max", "3"}); }), "--quick"));
+TEST(GateTest, ExhaustiveExcludesFaultsMax) {
+  EXPECT_TRUE(absl::StrContains(ErrorOf([] { return Gate({"--exhaustive", "--faults-max", "3"}); }),
+                                "--exhaustive"));
 }
 
 // Removes the coverage line, which depends on the journal.
@@ -117,13 +117,6 @@ TEST(GateTest, AddsACrashToTheScenariosOwnBound) {
   EXPECT_TRUE(shows("--quiet", "up to 1 fault + 1 crash\n"));
   EXPECT_TRUE(shows("--no-extra-crash", "up to 1 fault\n"));
   EXPECT_TRUE(shows("--faults-max=1", "up to 1 fault\n"));
-}
-
-TEST(GateTest, QuickInjectsOneFault) {
-  const std::string printed =
-      Printed([] { EXPECT_EQ(Gate({"migration-always", "--quiet", "--quick"}), base::kExitOk); });
-  EXPECT_TRUE(absl::StrContains(printed, "up to 1 fault")) << printed;
-  EXPECT_TRUE(absl::StrContains(printed, "\nquick: ")) << printed;
 }
 
 TEST(GateTest, RandomPairsDependOnTheSeedAndTolerateLimits) {
@@ -241,11 +234,13 @@ TEST(MergeTest, ShardsGiveTheSameCausesAsOneRun) {
     return printed.substr(begin, printed.find("  replay ", begin) - begin);
   };
   const std::string whole = Printed([] {
-    Gate({"schema-always", "--exchange=mark,create", "--quick", "--quiet", "--schedule-dir",
+    Gate({"schema-always", "--exchange=mark,create", "--faults-max=1", "--quiet", "--schedule-dir",
           Temporary("found")});
   });
-  const std::string one = FoundWith("1.json", {"--exchange=mark,create", "--quick", "--shard=1/2"});
-  const std::string two = FoundWith("2.json", {"--exchange=mark,create", "--quick", "--shard=2/2"});
+  const std::string one =
+      FoundWith("1.json", {"--exchange=mark,create", "--faults-max=1", "--shard=1/2"});
+  const std::string two =
+      FoundWith("2.json", {"--exchange=mark,create", "--faults-max=1", "--shard=2/2"});
   const std::string merged = Printed([&] {
     EXPECT_EQ(Merge({one, two, "--schedule-dir", Temporary("found")}), base::kExitFailed);
   });
@@ -257,8 +252,8 @@ TEST(MergeTest, ShardsGiveTheSameCausesAsOneRun) {
 class MergeShardsTest : public testing::Test {
  protected:
   static reports::Result Shard(const std::string& shard, std::vector<std::string> scenarios) {
-    scenarios.insert(scenarios.end(), {"--quick", "--quiet", "--states-max=5", "--shard=" + shard,
-                                       "--json", Temporary("shard.json")});
+    scenarios.insert(scenarios.end(), {"--exhaustive", "--quiet", "--states-max=5",
+                                       "--shard=" + shard, "--json", Temporary("shard.json")});
     Printed([&] { EXPECT_EQ(Gate(scenarios), base::kExitOk); });
     return reports::ReadResult(Temporary("shard.json")).value();
   }

@@ -261,7 +261,7 @@ void AddGate(CLI::App& root, Invocation& parsed) {
                   "Reconcile call) draws the right conclusion from the stored state.",
                   "Exit codes: 0 every window is readable; 1 a check failed; 2 invalid input; 3 "
                   "incomplete (a limit was reached or a scenario could not run); 4 a checked-in "
-                  "document or regression schedule is out of date. With --quick, --exhaustive or "
+                  "document or regression schedule is out of date. With --exhaustive or "
                   "--random-pairs, reaching a limit is not an error."});
   auto& options = Bind<gate::GateOptions>(app, parsed);
   app.add_option("SCENARIO", options.explore.scenarios,
@@ -272,14 +272,10 @@ void AddGate(CLI::App& root, Invocation& parsed) {
   AddAgainst(app, options.against);
 
   StartGroup(app, "Search");
-  CLI::Option* quick =
-      app.add_flag("--quick", options.quick,
-                   "Smoke test: one fault per run, 500 states per scenario, no coverage checks");
   CLI::Option* exhaustive = app.add_flag("--exhaustive", options.exhaustive,
                                          "Allow any number of faults per run, and list scenarios "
-                                         "whose state space keeps growing")
-                                ->excludes(quick);
-  AddFaultsMax(app, options.faults_max)->excludes(quick)->excludes(exhaustive);
+                                         "whose state space keeps growing");
+  AddFaultsMax(app, options.faults_max)->excludes(exhaustive);
   app.add_flag("--no-extra-crash", options.no_extra_crash,
                "Do not allow one crash in addition to each scenario's fault bound");
   AddNumber(app, "--states-max", options.states_max, 0, 1'000'000'000,

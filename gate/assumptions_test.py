@@ -41,7 +41,7 @@ class AssumptionsTest(unittest.TestCase):
 
     def test_every_report_lists_them(self):
         formats = ("json", "junit", "sarif", "summary", "html")
-        printed = self.stopgap(0, "gate", "schema-always", "--quick",
+        printed = self.stopgap(0, "gate", "schema-always", "--faults-max=1",
                                *(f"--{name}={name}" for name in formats))
         assumptions = self.result()["assumptions"]
         self.assertEqual([one["name"] for one in assumptions], list(VIOLATES))

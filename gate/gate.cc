@@ -32,10 +32,6 @@ constexpr char kCanaryProperty[] = "withdrawal-is-narrow";
 // Far more than it needs; bounds the search if the lifecycle never converges.
 constexpr uint64_t kCanaryStatesMax = 20'000;
 
-// Most bugs need only one fault. The state limit keeps a quick gate under 20 seconds.
-constexpr uint32_t kQuickFaults = 1;
-constexpr uint64_t kQuickStates = 500;
-
 // Low, to check many pairs briefly instead of a few in depth.
 constexpr uint64_t kRandomPairStates = 1500;
 
@@ -71,7 +67,6 @@ std::string SearchFlags(const GateOptions& options) {
   if (options.no_memo) flags.push_back("--no-memo");
   if (options.all_probes) flags.push_back("--all-probes");
   if (options.no_journal) flags.push_back("--no-journal");
-  if (options.quick) flags.push_back("--quick");
   if (options.exhaustive) flags.push_back("--exhaustive");
   if (options.random_pairs) {
     flags.push_back(
@@ -107,13 +102,6 @@ absl::StatusOr<model::CheckOptions> CheckOptionsFor(const GateOptions& options) 
     check.states_max = kExhaustiveStates;
     check.merge_checks_max = kExhaustiveMergeChecks;
     check.watch_growth = true;
-  }
-  if (options.quick) {
-    check.merge_checks_max = 0;
-    check.vary_jobs = false;
-    check.faults_max = kQuickFaults;
-    check.states_max = kQuickStates;
-    check.hold_to_goals = false;
   }
   if (options.random_pairs) check.states_max = kRandomPairStates;
   if (options.states_max) check.states_max = options.states_max;
@@ -157,7 +145,6 @@ absl::StatusOr<ExploreRequest> PlanSearch(const GateOptions& options, reports::G
     report.set_random_pairs(static_cast<uint32_t>(request.scenarios.size()));
   }
   const std::string flags = SearchFlags(options);
-  report.set_quick(options.quick);
   report.set_exhaustive(options.exhaustive);
   report.set_no_journal(options.no_journal);
   report.set_filtered(IsFiltered(options));

@@ -24,7 +24,6 @@ struct ExploreOptions {
 
 struct GateOptions {
   ExploreOptions explore;
-  bool quick = false;
   bool exhaustive = false;
   std::optional<uint32_t> random_pairs;
   uint64_t seed = 1;

@@ -65,13 +65,13 @@ TEST(GateVerdictTest, AbsentCanaryFails) {
 }
 
 TEST(GateVerdictTest, ScenarioErrorIsUndecided) {
-  for (const bool quick : {false, true}) {
-    const auto fails = [quick](reports::GateReport& report) {
-      report.set_quick(quick);
+  for (const bool exhaustive : {false, true}) {
+    const auto fails = [exhaustive](reports::GateReport& report) {
+      report.set_exhaustive(exhaustive);
       report.mutable_scenarios(0)->set_verdict(reports::kUndecided);
       report.mutable_scenarios(0)->set_error("its process ended before it was done");
     };
-    EXPECT_EQ(CodeWith(fails, reports::kUndecided), base::kExitIncomplete) << quick;
+    EXPECT_EQ(CodeWith(fails, reports::kUndecided), base::kExitIncomplete) << exhaustive;
   }
 }
 
@@ -147,7 +147,7 @@ TEST(GateVerdictTest, CoverageGapAfterALimitIsUndecided) {
             base::kExitFailed);
 }
 
-TEST(GateVerdictTest, LimitIsUndecidedUnlessQuick) {
+TEST(GateVerdictTest, LimitIsUndecidedUnlessExhaustive) {
   const auto limited = [](reports::GateReport& report) {
     report.add_scenarios()->set_verdict(reports::kUndecided);
   };
@@ -155,11 +155,11 @@ TEST(GateVerdictTest, LimitIsUndecidedUnlessQuick) {
   EXPECT_EQ(CodeWith(
                 [&](reports::GateReport& report) {
                   limited(report);
-                  report.set_quick(true);
+                  report.set_exhaustive(true);
                 },
                 reports::kReadable),
             base::kExitOk)
-      << "a quick gate tolerates limits";
+      << "--exhaustive tolerates limits";
 }
 
 }  // namespace

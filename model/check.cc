@@ -480,9 +480,7 @@ class Collector {
   }
 
   // A scenario's goals describe the current design. Another design's goals are its windows.
-  bool HoldsToGoals() const {
-    return options_.hold_to_goals && bench_.runner().contract().windows.empty();
-  }
+  bool HoldsToGoals() const { return bench_.runner().contract().windows.empty(); }
 
   void AddAdmittedWindows(engine::Explorer<OperatorSystem>& explorer,
                           const engine::Exploration& exploration) {
@@ -496,7 +494,7 @@ class Collector {
         result_.admitted.push_back(
             {window, replayed.steps.back().faults,
              Recorded(scenario_, options_, path, replayed, /*violates=*/"")});
-      } else if (options_.hold_to_goals && absl::c_linear_search(info.scenarios, scenario_.name)) {
+      } else if (absl::c_linear_search(info.scenarios, scenario_.name)) {
         result_.unreached.push_back(bench_.goals().NameOf(GoalOf(window)));
       }
     }

@@ -52,7 +52,6 @@ struct CheckOptions {
   bool journal = true;              // Record the rules that passes log.
   // Also check that the controller and the webhook agree on Jobs with one field changed.
   bool vary_jobs = true;
-  bool hold_to_goals = true;  // Fail if a goal of the scenario is not reached.
   bool stop_at_first = false;
   // Target number of merged states to verify (engine/merge_check.h). A mismatch aborts.
   uint32_t merge_checks_max = 0;

@@ -23,11 +23,9 @@ namespace reports {
 namespace {
 
 // Returns the verdict line of a gate whose scenarios have the given verdicts.
-std::string LastLine(const std::string& verdict, const std::vector<std::string>& scenarios,
-                     bool quick = false) {
+std::string LastLine(const std::string& verdict, const std::vector<std::string>& scenarios) {
   GateReport report;
   report.set_verdict(verdict);
-  report.set_quick(quick);
   for (const std::string& one : scenarios) report.add_scenarios()->set_verdict(one);
   const std::string summary = RenderTerminal(ResultOf(report));
   return summary.substr(summary.rfind('\n', summary.size() - 2) + 1);
@@ -94,16 +92,10 @@ TEST(TerminalTest, ShowsCoverageGaps) {
   EXPECT_TRUE(absl::StrContains(summary, "RECORD: status.resolvedRun is never written"));
 }
 
-TEST(TerminalTest, MarksAQuickGate) {
-  GateReport report;
-  report.set_quick(true);
-  EXPECT_TRUE(absl::StrContains(RenderTerminal(ResultOf(report)), "quick: "));
-}
-
 TEST(TerminalTest, VerdictCountsPartlyCheckedScenarios) {
   EXPECT_EQ(LastLine(kReadable, {kReadable}), "verdict: readable\n");
-  EXPECT_EQ(LastLine(kReadable, {kReadable, kUndecided, kUndecided}, true),
-            "verdict: readable; 2 of 3 scenarios only partly checked because of --quick\n");
+  EXPECT_EQ(LastLine(kReadable, {kReadable, kUndecided, kUndecided}),
+            "verdict: readable; 2 of 3 scenarios only partly checked because of a limit\n");
   EXPECT_EQ(LastLine(kUndecided, {kUndecided}),
             "verdict: undecided; 1 of 1 scenario only partly checked because of a limit\n");
   EXPECT_EQ(LastLine(kUnreadable, {kUnreadable}), "verdict: unreadable in 1 of 1 scenario\n");

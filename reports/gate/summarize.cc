@@ -238,7 +238,7 @@ bool HasThisBuildsProperties(const GateReport& report) {
 }
 
 bool ToleratesLimits(const GateReport& report) {
-  return report.quick() || report.exhaustive() || report.random_pairs() > 0;
+  return report.exhaustive() || report.random_pairs() > 0;
 }
 
 }  // namespace reports

@@ -31,7 +31,7 @@ inline constexpr char kStateLimitReached[] = "state limit reached";
 inline constexpr char kCurrentDesign[] = "current";
 
 // Returns whether the gate may pass although a scenario reached a limit. That is expected with
-// --quick, --exhaustive and --random-pairs.
+// --exhaustive and --random-pairs.
 bool ToleratesLimits(const GateReport& report);
 
 }  // namespace reports

@@ -92,8 +92,7 @@ std::string GateVerdict(const GateReport& report) {
                                          : " could not be run");
   }
   if (limited > 0) {
-    absl::StrAppend(&line, "; ", limited, of_all, " only partly checked because of ",
-                    report.quick() ? "--quick" : "a limit");
+    absl::StrAppend(&line, "; ", limited, of_all, " only partly checked because of a limit");
   }
   return line;
 }
@@ -172,10 +171,6 @@ std::string GateTotals(const GateReport& report) {
                     " saved schedules pass\n");
   }
   for (const std::string& stale : report.stale()) absl::StrAppend(&text, "STALE: ", stale, "\n");
-  if (report.quick()) {
-    absl::StrAppend(&text,
-                    "quick: at most one fault per run; coverage and documents were not checked\n");
-  }
   if (report.exhaustive()) absl::StrAppend(&text, ExhaustiveSummary(report));
   text += AdmittedIndex(report);
 
