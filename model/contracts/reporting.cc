@@ -87,9 +87,9 @@ std::vector<std::string> IgnoredErrors(const OriginalPass& pass) {
     const Rerun rerun = pass.With({.failing = at});
     const bool stops = !rerun.result.status.ok() && rerun.requests.size() == at + 1;
     if (stops || MayContinue(pass, rerun, at)) continue;
-    wrong.push_back(absl::StrCat("a timeout of request ", at + 1, ", a ",
-                                 failed.write ? "write" : "read", " of a ",
-                                 api::KindName(failed.kind)));
+    wrong.push_back(absl::StrCat("a timeout of the ", api::KindName(failed.kind),
+                                 failed.write ? " write" : " read", " at ", failed.site.file, ":",
+                                 failed.site.line));
   }
   const Rerun gone = pass.With({.key = pass.record.trace.resource});
   if (!gone.result.status.ok() || gone.result.requeue_after_ms)

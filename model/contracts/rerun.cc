@@ -31,6 +31,7 @@ class RerunEnv final : public api::Env {
   }
 
   api::Response Execute(const api::Call& call) override {
+    site_ = call.site;
     if (const auto* read = std::get_if<api::ReadCall>(&call.body)) return Get(read->key);
     if (const auto* list = std::get_if<api::ListCall>(&call.body)) return List(*list);
     if (const auto* write = std::get_if<api::Request>(&call.body)) return Store(*write);
@@ -52,6 +53,7 @@ class RerunEnv final : public api::Env {
  private:
   // Records the request and returns whether it fails.
   bool Send(Request request) {
+    request.site = site_;
     rerun_.requests.push_back(request);
     return change_.failing == rerun_.requests.size() - 1;
   }
@@ -127,6 +129,7 @@ class RerunEnv final : public api::Env {
   const Change& change_;
   Rerun& rerun_;
   Overlay store_;
+  api::Site site_;  // Of the current call.
   std::optional<api::Key> failed_read_;
   int retries_ = 0;
 };

@@ -68,6 +68,7 @@ struct Request {
   bool write = false;
   api::MessagePtr stored = nullptr;  // The result of a successful write.
   bool create = false;
+  api::Site site = {};
 };
 
 struct Rerun {

@@ -100,10 +100,10 @@ class PassEnv final : public api::Env {
   bool IsReplaying() const { return calls_ < pause_.history.responses.size(); }
 
   // Cached reads may be stale, but never fail.
-  api::Response Handle(const api::ReadCall& call, api::Site) {
+  api::Response Handle(const api::ReadCall& call, api::Site site) {
     const bool direct = call.freshness == api::Freshness::kDirect;
     if (direct && faults_.ChooseReadFailure([&] { return "read " + api::ShortName(call.key); })) {
-      recorder_.AddFailedRead(call.key.kind);
+      recorder_.AddFailedRead(call.key.kind, site);
       return TimeoutResponse();
     }
     api::Response response = direct || process().cache == nullptr
@@ -113,20 +113,20 @@ class PassEnv final : public api::Env {
       sim::ObserveJobRead(world_, *world_.Find(call.key));
       snapshot_ = nullptr;
     }
-    recorder_.AddRead(call, response);
+    recorder_.AddRead(call, response, site);
     return response;
   }
-  api::Response Handle(const api::ListCall& call, api::Site) {
+  api::Response Handle(const api::ListCall& call, api::Site site) {
     const bool direct = call.freshness == api::Freshness::kDirect;
     const auto label = [&] { return absl::StrCat("list ", api::KindName(call.kind)); };
     if (direct && faults_.ChooseReadFailure(label)) {
-      recorder_.AddFailedRead(call.kind);
+      recorder_.AddFailedRead(call.kind, site);
       return TimeoutResponse();
     }
     api::Response response = direct || process().cache == nullptr
                                  ? server_.List(world_, call)
                                  : server_.List(sim::ShownBy(world_, process()), call);
-    recorder_.AddList(call, response);
+    recorder_.AddList(call, response, site);
     return response;
   }
   api::Response Handle(const api::LogCall& call, api::Site) {

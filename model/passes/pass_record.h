@@ -61,12 +61,16 @@ struct PassTrace {
   bool create_ambiguous = false;  // The response did not show whether the Job was stored.
   std::string forbidden;          // The server's message for the last kForbidden rejection, if any.
 
-  bool read_log = false;              // It read a Pod log.
-  bool cached = false;                // It read from an informer cache.
-  bool cached_wrongly = false;        // It used the cache for an object that needs a direct read.
-  bool read_failed = false;           // A get or list timed out. Log reads do not count.
-  bool evidence_read_failed = false;  // The same, ignoring checks for a still-running executor.
+  bool read_log = false;                 // It read a Pod log.
+  bool cached = false;                   // It read from an informer cache.
+  bool read_failed = false;              // A get or list timed out. Log reads do not count.
+  bool evidence_read_failed = false;     // The same, ignoring checks for a still-running executor.
   bool wrote_after_failed_read = false;  // Lease renewals do not count.
+
+  // The number of timeline events up to and including its first cached read of an object that needs
+  // a direct read, if any, and up to its last failed read.
+  std::optional<size_t> cached_wrongly_at;
+  size_t read_failed_at = 0;
 
   std::vector<std::string> decisions;  // UIDs of approvals and acknowledgments read directly.
   std::vector<std::string> warnings;   // Messages of the Warning Events emitted.

@@ -95,12 +95,12 @@ void PassRecorder::AddEvent(const api::EventCall& call, api::Site site) {
   });
 }
 
-void PassRecorder::AddRead(const api::ReadCall& call, const api::Response& response) {
+void PassRecorder::AddRead(const api::ReadCall& call, const api::Response& response,
+                           api::Site site) {
   const api::Kind kind = call.key.kind;
   if (call.freshness == api::Freshness::kCached) {
     // Approvals and acknowledgments may be listed from the cache, but must be fetched directly.
-    trace_.cached_wrongly |= api::CreationOrderMatters(kind);
-    return AddCachedRead(kind);
+    return AddCachedRead(kind, sim::MayBeCached(kind) && !api::CreationOrderMatters(kind), site);
   }
   read_job_ |= kind == api::Kind::kJob;
   if (!response.status.ok()) return;
@@ -108,15 +108,18 @@ void PassRecorder::AddRead(const api::ReadCall& call, const api::Response& respo
   AddDecision(kind, response.stored);
 }
 
-void PassRecorder::AddList(const api::ListCall& call, const api::Response& response) {
-  if (call.freshness == api::Freshness::kCached) return AddCachedRead(call.kind);
+void PassRecorder::AddList(const api::ListCall& call, const api::Response& response,
+                           api::Site site) {
+  if (call.freshness == api::Freshness::kCached)
+    return AddCachedRead(call.kind, sim::MayBeCached(call.kind), site);
   listed_pods_ |= call.kind == api::Kind::kPod;
   for (const api::AnyStored& one : response.list) AddDecision(call.kind, one);
 }
 
 // The first read of the Job, and of its Pods if it exists, is evidence for the outcome. Later ones
 // only check whether the executor may still write.
-void PassRecorder::AddFailedRead(api::Kind kind) {
+void PassRecorder::AddFailedRead(api::Kind kind, api::Site site) {
+  trace_.read_failed_at = NoteRead(kind, "fails to read", site);
   trace_.faulted = true;
   trace_.read_failed = true;
   const bool checks_executor = (kind == api::Kind::kJob && read_job_) ||
@@ -178,9 +181,22 @@ void PassRecorder::SetResult(api::PassResult result) {
   record_.result = std::move(result);
 }
 
-void PassRecorder::AddCachedRead(api::Kind kind) {
+void PassRecorder::AddCachedRead(api::Kind kind, bool allowed, api::Site site) {
   trace_.cached = true;
-  trace_.cached_wrongly |= !sim::MayBeCached(kind);
+  if (!allowed && !trace_.cached_wrongly_at) {
+    trace_.cached_wrongly_at = NoteRead(kind, "uses the cache to read", site);
+  }
+}
+
+size_t PassRecorder::NoteRead(api::Kind kind, absl::string_view how, api::Site site) {
+  Note([&] {
+    engine::Event event;
+    event.set_kind(engine::Event::READ);
+    event.set_text(absl::StrCat(how, " ", "a ", api::KindName(kind)));
+    SetSource(site, event);
+    return event;
+  });
+  return run_ == nullptr ? 0 : run_->position().events;
 }
 
 void PassRecorder::AddDecision(api::Kind kind, const api::AnyStored& stored) {

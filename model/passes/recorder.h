@@ -19,9 +19,11 @@ class PassRecorder {
   void AddRule(const lifecycle::api::JournalCall& call, lifecycle::api::Site site);
   void AddCount(const lifecycle::api::CountCall& call);
   void AddEvent(const lifecycle::api::EventCall& call, lifecycle::api::Site site);
-  void AddRead(const lifecycle::api::ReadCall& call, const lifecycle::api::Response& response);
-  void AddList(const lifecycle::api::ListCall& call, const lifecycle::api::Response& response);
-  void AddFailedRead(lifecycle::api::Kind kind);
+  void AddRead(const lifecycle::api::ReadCall& call, const lifecycle::api::Response& response,
+               lifecycle::api::Site site);
+  void AddList(const lifecycle::api::ListCall& call, const lifecycle::api::Response& response,
+               lifecycle::api::Site site);
+  void AddFailedRead(lifecycle::api::Kind kind, lifecycle::api::Site site);
   void AddLogRead(bool failed);
   // Fills in `writes`, `trace` and `position`. The reference is valid until the next AddWrite.
   SentWrite& AddWrite(SentWrite sent, lifecycle::api::Site site);
@@ -35,7 +37,9 @@ class PassRecorder {
   void Detach() { run_ = nullptr; }
 
  private:
-  void AddCachedRead(lifecycle::api::Kind kind);
+  void AddCachedRead(lifecycle::api::Kind kind, bool allowed, lifecycle::api::Site site);
+  // Adds a read to the timeline, and returns the number of events so far.
+  size_t NoteRead(lifecycle::api::Kind kind, absl::string_view how, lifecycle::api::Site site);
   void AddDecision(lifecycle::api::Kind kind, const lifecycle::api::AnyStored& stored);
   void Note(engine::EventFn event);
 

@@ -168,7 +168,8 @@ bool ClaimedJobDrifted(const PassContext& context) {
 
 void CheckReads(const PassContext& context, VerdictSet verdicts, Findings& findings) {
   if (context.trace.cached) {
-    findings.Expect(Property::kFailedReadProvesNothing, !context.trace.cached_wrongly, [&] {
+    const std::optional<size_t> wrong = context.trace.cached_wrongly_at;
+    findings.Blaming(wrong.value_or(0)).Expect(Property::kFailedReadProvesNothing, !wrong, [&] {
       return absl::StrCat(context.Name(),
                           ": used the cache for an object that requires a direct read");
     });
@@ -189,9 +190,10 @@ void CheckReads(const PassContext& context, VerdictSet verdicts, Findings& findi
   const bool lapses = accounts && !lacks_evidence && !verdicts.Has(Verdict::kRelease);
   const bool holds =
       !context.result.status.ok() || !context.trace.wrote_after_failed_read || lapses;
-  findings.Expect(Property::kFailedReadProvesNothing, holds, [&] {
-    return absl::StrCat(context.Name(), ": ignored a failed read and continued to write");
-  });
+  findings.Blaming(context.trace.read_failed_at)
+      .Expect(Property::kFailedReadProvesNothing, holds, [&] {
+        return absl::StrCat(context.Name(), ": ignored a failed read and continued to write");
+      });
 }
 
 }  // namespace

@@ -22,6 +22,13 @@ class Findings {
     return findings;
   }
 
+  // Returns a copy whose violations blame the last of the run's first `events` timeline events.
+  Findings Blaming(size_t events) const {
+    Findings findings = *this;
+    findings.position_.events = events;
+    return findings;
+  }
+
   // Reports a violation. `text` is evaluated only if the message is needed.
   void Violate(Property property, engine::TextFn text) {
     const uint32_t number = static_cast<uint32_t>(property);

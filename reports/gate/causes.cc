@@ -21,6 +21,8 @@ PlaceReport PlaceOf(const Event& event) {
   PlaceReport place;
   if (event.kind() == Event::RULE) {
     place.set_what(absl::StrCat("follows ", event.text()));
+  } else if (event.kind() == Event::READ) {
+    place.set_what(event.text());
   } else {
     place.set_what(event.does().empty() ? absl::StrCat("requests \"", event.text(), "\"")
                                         : event.does());
@@ -47,17 +49,18 @@ bool IsSignificant(const Event& event) {
   });
 }
 
-// Returns the violating write and its rule, or the pass's last actions if no write is to blame.
+// Returns the violating call and its rule, or the pass's last actions if no call is to blame.
 std::vector<PlaceReport> PlacesOf(const Events& events, int at) {
-  const bool by_write = at >= 0 && at < events.size() && events[at].kind() == Event::REQUEST;
-  const int write = by_write ? at : LastOf(events, at, Event::REQUEST);
+  const bool by_call = at >= 0 && at < events.size() &&
+                       (events[at].kind() == Event::REQUEST || events[at].kind() == Event::READ);
+  const int call = by_call ? at : LastOf(events, at, Event::REQUEST);
   const int rule = LastOf(events, at, Event::RULE);
   std::vector<PlaceReport> places;
-  if (by_write || write > rule) places.push_back(PlaceOf(events[write]));
+  if (by_call || call > rule) places.push_back(PlaceOf(events[call]));
   if (rule >= 0) places.push_back(PlaceOf(events[rule]));
-  if (places.size() < 2 && !by_write && write >= 0) places.push_back(PlaceOf(events[write]));
+  if (places.size() < 2 && !by_call && call >= 0) places.push_back(PlaceOf(events[call]));
   // Add the previous significant write of the same pass.
-  for (int before = write - 1; before >= 0; --before) {
+  for (int before = call - 1; before >= 0; --before) {
     if (!IsSignificant(events[before]) || events[before].source().empty()) continue;
     places.push_back(PlaceOf(events[before]));
     places.back().set_what(absl::StrCat("before that it ", places.back().what()));

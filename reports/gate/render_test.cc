@@ -81,6 +81,22 @@ TEST(TerminalTest, EndsWithAnIndexOfCauses) {
   EXPECT_FALSE(absl::StrContains(text, "VIOLATION 4")) << "only the first three have a timeline";
 }
 
+TEST(TerminalTest, NamesTheOffendingReadBeforeAnEarlierWrite) {
+  GateReport report;
+  engine::TimelineStep& step =
+      *AddViolation("failed-read-proves-nothing", "write.cc:1", 0, *report.add_scenarios())
+           .mutable_timeline()
+           ->mutable_steps(0);
+  engine::Event& read = *step.add_events();
+  read.set_kind(engine::Event::READ);
+  read.set_text("fails to read a Pod");
+  read.set_source("read.cc:2");
+  step.mutable_violations(0)->set_event(1);
+  GatherCauses(report);
+  EXPECT_TRUE(absl::StrContains(RenderTerminal(ResultOf(report)),
+                                "where       fails to read a Pod: read.cc:2\n"));
+}
+
 TEST(TerminalTest, ShowsCoverageGaps) {
   GateReport report;
   *report.mutable_coverage() = CoverageOf(report);
