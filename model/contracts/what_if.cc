@@ -280,7 +280,7 @@ std::optional<std::vector<std::string>> WhatIfs::Run(const SentWrite& write,
       for (const std::string& script : what_if.script()) {
         const std::string given = what_if.given().empty() ? "" : what_if.given() + "; ";
         const std::string failure = FailureOf(options_, start, given + script);
-        if (!failure.empty()) failures->push_back(absl::StrCat(what_if.rule(), " at ", failure));
+        if (!failure.empty()) failures->push_back(absl::StrCat(what_if.rule(), "; at ", failure));
       }
     }
   }
