@@ -114,16 +114,47 @@ TEST(GateTest, AddsACrashToTheScenariosOwnBound) {
   const auto shows = [](const std::string& flag, absl::string_view bound) {
     return absl::StrContains(Printed([&] { Gate({"migration-longest-window", flag}); }), bound);
   };
-  EXPECT_TRUE(shows("--quiet", "up to 1 fault + 1 crash\n"));
-  EXPECT_TRUE(shows("--no-extra-crash", "up to 1 fault\n"));
-  EXPECT_TRUE(shows("--faults-max=1", "up to 1 fault\n"));
+  EXPECT_TRUE(shows("--quiet", "up to 1 fault + 1 crash (1)\n"));
+  EXPECT_TRUE(shows("--no-extra-crash", "up to 1 fault (1)\n"));
+  EXPECT_TRUE(shows("--faults-max=1", "up to 1 fault (1)\n"));
+}
+
+TEST(GateTest, ListsOnlyIncompleteScenariosUnlessVerbose) {
+  const auto lists = [](const std::string& flag) {
+    return absl::StrContains(Printed([&] { Gate({"migration-always", "--faults-max=1", flag}); }),
+                             "migration-always");
+  };
+  EXPECT_FALSE(lists("--quiet"));
+  EXPECT_TRUE(lists("--verbose"));
+  EXPECT_TRUE(lists("--states-max=5"));
+}
+
+TEST(GateTest, StartsWithTheLastFailureWithoutChangingTheReport) {
+  // Returns standard error, and the first cause and the verdict without the numbered paths.
+  const auto run = [](std::vector<std::string> arguments) {
+    arguments.insert(arguments.end(), {"--exchange=mark,create", "--fail-fast", "--parallel=1",
+                                       "--schedule-dir", Temporary("fail-fast")});
+    testing::internal::CaptureStderr();
+    const std::string printed = Printed([&] { EXPECT_EQ(Gate(arguments), base::kExitFailed); });
+    return std::pair(
+        testing::internal::GetCapturedStderr(),
+        printed.substr(0, printed.find("  replay ")) + printed.substr(printed.find("\nverdict: ")));
+  };
+  const auto [progress, report] = run({"migration-rival", "schema-always"});
+  EXPECT_THAT(progress, testing::StartsWith("stopgap: schema-always violates "));
+  EXPECT_THAT(report,
+              testing::EndsWith("unreadable in 1 of 1 scenario; --fail-fast skipped 1 more\n"));
+  run({"migration-rival"});
+  const auto [later_progress, later_report] = run({"migration-rival", "schema-always"});
+  EXPECT_THAT(later_progress, testing::StartsWith("stopgap: migration-rival violates "));
+  EXPECT_EQ(later_report, report);
 }
 
 TEST(GateTest, RandomPairsDependOnTheSeedAndTolerateLimits) {
   const auto printed_of = [](const std::string& seed) {
     return Printed([&] {
       EXPECT_EQ(Gate({"schema-*", "--random-pairs", "2", "--seed", seed, "--states-max", "20",
-                      "--quiet"}),
+                      "--verbose"}),
                 base::kExitOk);
     });
   };
@@ -398,7 +429,7 @@ TEST(GateTest, PrintsSchedulesThatCannotBeSaved) {
 }
 
 TEST(GateTest, PrintsTheSameBytesTwice) {
-  const auto run = [] { Gate({"migration-always", "--quiet", "--faults-max", "2"}); };
+  const auto run = [] { Gate({"migration-always", "--verbose", "--faults-max", "2"}); };
   const std::string first = Printed(run);
   EXPECT_TRUE(absl::StrContains(first, "migration-always"));
   EXPECT_EQ(first, Printed(run));

@@ -269,6 +269,9 @@ void AddGate(CLI::App& root, Invocation& parsed) {
   AddWorkerFlags(app, options.explore);
   AddText(app, "--shard", "K/N", options.shard,
           "Run only shard K of N; combine the --json files with `stopgap merge`");
+  app.add_flag("--fail-fast", options.fail_fast, "Stop at the first violation")
+      ->excludes("--shard");
+  app.add_flag("--verbose", options.verbose, "List every scenario with its counts and verdict");
   AddAgainst(app, options.against);
 
   StartGroup(app, "Search");

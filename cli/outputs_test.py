@@ -107,7 +107,7 @@ class InterruptTest(unittest.TestCase):
     def test_reports_partial_results(self):
         with tempfile.TemporaryDirectory() as directory:
             with subprocess.Popen(
-                    [STOPGAP, "gate", "--junit", "gate.xml", "--quiet"], cwd=directory, text=True,
+                    [STOPGAP, "gate", "--junit", "gate.xml", "--verbose"], cwd=directory, text=True,
                     env=dict(os.environ, STOPGAP_ROOT=TREE), stdout=subprocess.PIPE) as gate:
                 for line in gate.stdout:
                     if "readable" in line:

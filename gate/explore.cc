@@ -1,10 +1,14 @@
 #include "gate/explore.h"
 
+#include <unistd.h>
+
 #include <algorithm>
 #include <chrono>  // NOLINT: used only for the timeout and progress messages.
 #include <cstdio>
 #include <filesystem>
 #include <iterator>
+#include <map>
+#include <numeric>
 #include <set>
 #include <utility>
 
@@ -20,6 +24,7 @@
 #include "model/passes/prepare.h"
 #include "model/scenarios/pairs.h"
 #include "model/scenarios/scenario.pb.h"
+#include "reports/gate/causes.h"
 #include "reports/gate/summarize.h"
 
 namespace gate {
@@ -27,7 +32,7 @@ namespace {
 
 using Instant = std::chrono::steady_clock::time_point;
 
-constexpr std::chrono::seconds kShowEvery(2);
+constexpr std::chrono::seconds kShowEvery(1);
 
 // A worker keeps its caches for the next scenario until it has used this much memory.
 constexpr size_t kWorkerBytes = size_t{640} << 20;
@@ -48,18 +53,54 @@ reports::ScenarioReport Failed(const model::LoadedScenario& scenario, const std:
   return report;
 }
 
+// Replaces the progress line, which only a terminal shows. An empty `text` erases it.
+void ShowProgress(const ExploreRequest& request, const std::string& text) {
+  if (!request.quiet && isatty(STDERR_FILENO) == 1)
+    std::fprintf(stderr, "\r\033[K%s", text.c_str());
+}
+
+// Estimates the relative size of the search from the scenario alone, so that all runs agree on it.
+uint64_t SizeOf(const model::Scenario& scenario) {
+  std::vector<const google::protobuf::FieldDescriptor*> faults;
+  model::Scenario::World::GetReflection()->ListFields(scenario.world(), &faults);
+  uint64_t size =
+      faults.size() + 2 * (scenario.others_size() + scenario.preemptions() + scenario.from_start());
+  // A field mutation stands for many actions.
+  for (const model::Scenario::Act& act : scenario.person())
+    size += act.what().starts_with("alter-") ? 10 : 1;
+  return size;
+}
+
+// Returns the indices of the scenarios, smallest first.
+std::vector<size_t> SmallestFirst(const std::vector<model::LoadedScenario>& scenarios) {
+  std::vector<size_t> order(scenarios.size());
+  std::iota(order.begin(), order.end(), 0);
+  std::stable_sort(order.begin(), order.end(), [&](size_t a, size_t b) {
+    return SizeOf(*scenarios[a].scenario) < SizeOf(*scenarios[b].scenario);
+  });
+  return order;
+}
+
+// Prints the scenario's violations, except those of the properties in `announced`.
+void AnnounceViolations(const reports::ScenarioReport& report, std::set<std::string>& announced) {
+  for (const reports::ViolationReport& violation : report.violations()) {
+    if (!announced.insert(violation.property()).second) continue;
+    std::fprintf(stderr, "stopgap: %s violates %s: %s\n", report.scenario().c_str(),
+                 violation.property().c_str(), reports::TitleOfViolation(violation.text()).c_str());
+  }
+}
+
 // Runs in the child: explores and returns the report's bytes.
-std::string ExploreOne(const ExploreRequest& request, size_t index, std::optional<Instant> deadline,
+std::string ExploreOne(const ExploreRequest& request, const model::LoadedScenario& scenario,
+                       Position position, std::optional<Instant> deadline,
                        const std::shared_ptr<model::Caches>& caches) {
-  const model::LoadedScenario& scenario = request.scenarios[index];
-  const Position position = {.number = index + 1, .count = request.scenarios.size()};
   model::CheckOptions options = request.options;
-  Instant shown = std::chrono::steady_clock::now();
+  Instant shown;
   options.keep_going = [&](const engine::Statistics& statistics) {
     const Instant now = std::chrono::steady_clock::now();
-    if (!request.quiet && now - shown >= kShowEvery) {
+    if (now - shown >= kShowEvery) {
       shown = now;
-      std::fprintf(stderr, "stopgap: %s\n", Progress(scenario.name, position, statistics).c_str());
+      ShowProgress(request, Progress(scenario.name, position, statistics));
     }
     return !deadline || now < *deadline;
   };
@@ -134,24 +175,64 @@ std::vector<reports::ScenarioReport> ExploreAll(const ExploreRequest& request) {
   }
   model::PrepareTypes();                                              // Once, before forking.
   const std::shared_ptr<model::Caches> caches = model::MakeCaches();  // Each worker fills its copy.
+  const std::vector<model::LoadedScenario>& scenarios = request.scenarios;
+  const std::vector<size_t> by_size = SmallestFirst(scenarios);
+  std::vector<size_t> by_start = by_size;
+  std::stable_partition(by_start.begin(), by_start.end(), [&](size_t index) {
+    return request.first.contains(scenarios[index].name);
+  });
   std::vector<Task> tasks;
-  for (size_t index = 0; index < request.scenarios.size(); ++index) {
-    tasks.push_back([&, index] { return ExploreOne(request, index, deadline, caches); });
+  for (const size_t index : by_start) {
+    const Position position = {.number = tasks.size() + 1, .count = scenarios.size()};
+    tasks.push_back([&, index, position] {
+      return ExploreOne(request, scenarios[index], position, deadline, caches);
+    });
   }
-  std::vector<reports::ScenarioReport> reports;
-  const auto take = [&](size_t index, const std::optional<std::string>& bytes) {
-    const bool stopped = request.interrupted != nullptr && *request.interrupted != 0;
-    reports::ScenarioReport report;
+
+  // Reports are accepted in the order of size, which depends on neither timing nor earlier runs.
+  std::map<size_t, reports::ScenarioReport> waiting, accepted;
+  std::set<std::string> announced;
+  bool stopped = false;
+  const auto take = [&](size_t task, const std::optional<std::string>& bytes) {
+    // A signal to the process group also ends the workers.
+    if (request.interrupted != nullptr && *request.interrupted != 0) return false;
+    reports::ScenarioReport& report = waiting[by_start[task]];
     if (!bytes || !report.ParseFromString(*bytes)) {
-      report = Failed(request.scenarios[index],
-                      stopped ? kNotExplored : "the worker process exited unexpectedly");
+      report = Failed(scenarios[by_start[task]], "the worker process exited unexpectedly");
     }
-    // Cancelled scenarios are counted in the summary instead.
-    if (request.on_report && report.error() != kNotExplored) request.on_report(report);
-    reports.push_back(std::move(report));
+    ShowProgress(request, "");
+    if (!request.quiet) AnnounceViolations(report, announced);
+    while (!stopped && !waiting.empty() && waiting.contains(by_size[accepted.size()])) {
+      reports::ScenarioReport& next =
+          accepted.insert(waiting.extract(by_size[accepted.size()])).position->second;
+      if (request.on_report) request.on_report(next);
+      stopped = request.options.stop_at_first && !next.violations().empty();
+    }
+    return !stopped;
   };
   RunTasks(tasks, request.parallel, take, request.interrupted, kWorkerBytes);
+  ShowProgress(request, "");
+
+  if (!stopped) {
+    accepted.merge(waiting);
+    for (size_t index = 0; index < scenarios.size(); ++index)
+      accepted.try_emplace(index, Failed(scenarios[index], kNotExplored));
+  }
+  std::vector<reports::ScenarioReport> reports;
+  for (auto& [index, report] : accepted) reports.push_back(std::move(report));
   return reports;
+}
+
+std::set<std::string> LastFailedScenarios(const std::string& schedule_dir) {
+  std::set<std::string> names;
+  std::error_code error;
+  for (std::filesystem::directory_iterator at(schedule_dir + "/latest", error), end;
+       !error && at != end; at.increment(error)) {
+    const absl::StatusOr<engine::ScheduleFile> file = engine::LoadSchedule(at->path());
+    if (file.ok() && !file->schedule.violates.empty())
+      names.insert(std::filesystem::path(file->schedule.scenario).stem());
+  }
+  return names;
 }
 
 absl::StatusOr<std::vector<model::LoadedScenario>> ScenariosNamed(

@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <functional>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -26,7 +27,9 @@ struct ExploreRequest {
   absl::Duration timeout = absl::InfiniteDuration();        // For all scenarios together.
   bool quiet = false;                                       // No progress on standard error.
   const volatile std::sig_atomic_t* interrupted = nullptr;  // If set, nonzero cancels the search.
-  // Called with each scenario's report, in the order of `scenarios`.
+  // The names of scenarios to start before all others. This affects only the progress messages.
+  std::set<std::string> first;
+  // Called with each scenario's report, smallest scenario first.
   std::function<void(reports::ScenarioReport&)> on_report;
 };
 
@@ -40,9 +43,13 @@ struct Position {
 std::string Progress(const std::string& scenario, Position position,
                      const engine::Statistics& statistics);
 
-// Explores each scenario in its own process and returns the reports in order. A scenario that
-// crashed or was cancelled has `error` set.
+// Explores the scenarios in worker processes, smallest first, and returns the reports in the order
+// of the request. A scenario that crashed or was cancelled has `error` set. With
+// `options.stop_at_first`, omits the scenarios after the smallest one with a violation.
 std::vector<reports::ScenarioReport> ExploreAll(const ExploreRequest& request);
+
+// Returns the names of the scenarios whose schedules were last saved in `schedule_dir`.
+std::set<std::string> LastFailedScenarios(const std::string& schedule_dir);
 
 // Loads the scenarios whose names match any of `globs`, or all if there are none. Other files are
 // not parsed, so an invalid one has no effect. A glob with "+", such as schema-rival+schema-job-*,

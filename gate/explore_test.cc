@@ -103,16 +103,27 @@ TEST(ExploringTest, FormatsProgress) {
             "schema-x (41 of 174): 20000 states, 153 waiting, 2 faults");
 }
 
-TEST(WorkersTest, DeliversInOrderAndIsolatesCrashes) {
+TEST(WorkersTest, DeliversEveryOutputAndIsolatesCrashes) {
   const std::vector<Task> tasks = {[] { return std::string("a"); },
                                    []() -> std::string { _exit(7); },
                                    [] { return std::string(1 << 20, 'c'); }};
-  std::vector<size_t> sizes;
+  std::vector<size_t> sizes(tasks.size());
   RunTasks(tasks, 2, [&](size_t index, const std::optional<std::string>& response) {
-    EXPECT_EQ(index, sizes.size());
-    sizes.push_back(response ? response->size() : 99);
+    sizes[index] = response ? response->size() : 99;
+    return true;
   });
   EXPECT_EQ(sizes, (std::vector<size_t>{1, 99, 1 << 20}));
+}
+
+TEST(WorkersTest, CancelsRunningTasksOnRequest) {
+  const std::vector<Task> tasks = {[] { return absl::StrCat(pause()); },
+                                   [] { return std::string("b"); }};
+  std::vector<size_t> ended;
+  RunTasks(tasks, 2, [&](size_t index, const std::optional<std::string>&) {
+    ended.push_back(index);
+    return false;
+  });
+  EXPECT_EQ(ended, std::vector<size_t>{1});
 }
 
 TEST(WorkersTest, ReusesAChildUntilItFailsOrExceedsItsMemory) {
@@ -123,6 +134,7 @@ TEST(WorkersTest, ReusesAChildUntilItFailsOrExceedsItsMemory) {
     std::string all;
     const auto add = [&](size_t, const std::optional<std::string>& one) {
       all += one.value_or("-");
+      return true;
     };
     RunTasks(tasks, 1, add, /*interrupted=*/nullptr, reuse_below_bytes);
     return all;

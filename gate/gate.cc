@@ -96,6 +96,7 @@ absl::StatusOr<model::CheckOptions> CheckOptionsFor(const GateOptions& options) 
   check.faults_max = options.faults_max;
   // A random pair needs its few states to combine the disturbances of its two scenarios.
   check.extra_crash = !options.no_extra_crash && !options.random_pairs;
+  check.stop_at_first = options.fail_fast;
   check.merge_checks_max = kMergeChecks;
   if (options.exhaustive) {
     check.faults_max = engine::kNoLimit;
@@ -138,6 +139,7 @@ absl::StatusOr<ExploreRequest> PlanSearch(const GateOptions& options, reports::G
   request.parallel = options.explore.parallel;
   request.quiet = options.explore.quiet;
   request.timeout = options.timeout;
+  request.first = LastFailedScenarios(options.schedule_dir);
   if (options.random_pairs) {
     request.scenarios = DrawRandomPairs(request.scenarios, *options.random_pairs, options.seed);
     if (request.scenarios.empty())
@@ -208,14 +210,18 @@ absl::StatusOr<int> RunGate(const GateOptions& options) {
   RETURN_IF_ERROR(CheckGateFiles(options));
 
   request.interrupted = base::InstallInterruptHandler();
-  reports::Print(reports::TerminalHeading());
-  request.on_report = [](reports::ScenarioReport& scenario) {
+  if (options.verbose) reports::Print(reports::TerminalHeading());
+  request.on_report = [&](reports::ScenarioReport& scenario) {
+    // No other part of the output names the scenarios that make the run incomplete.
+    if (!options.verbose && !reports::IsIncomplete(scenario, report)) return;
     reports::Print(reports::TerminalLine(scenario));
     std::fflush(stdout);
   };
   for (reports::ScenarioReport& scenario : ExploreAll(request)) {
     *report.add_scenarios() = std::move(scenario);
   }
+  report.set_skipped(static_cast<uint32_t>(request.scenarios.size()) - report.scenarios_size());
+  if (report.skipped() > 0) report.set_whole(false);
   report.set_interrupted(*request.interrupted != 0);
   if (report.interrupted()) {
     report.set_whole(false);

@@ -24,6 +24,8 @@ struct ExploreOptions {
 
 struct GateOptions {
   ExploreOptions explore;
+  bool verbose = false;
+  bool fail_fast = false;
   bool exhaustive = false;
   std::optional<uint32_t> random_pairs;
   uint64_t seed = 1;

@@ -20,8 +20,7 @@ int Conclude(reports::GateReport& report) {
   for (const reports::ScenarioReport& scenario : report.scenarios()) {
     unreached |= scenario.verdict() == reports::kUnreached;
     unreadable |= scenario.verdict() == reports::kUnreadable;
-    undecided |= scenario.verdict() == reports::kUndecided &&
-                 (!reports::ToleratesLimits(report) || !scenario.error().empty());
+    undecided |= reports::IsIncomplete(scenario, report);
   }
   // Coverage gaps count only if the search was complete.
   unreached |= has_coverage_gap && !undecided;

@@ -9,7 +9,6 @@
 
 #include <cerrno>
 #include <cstdio>
-#include <map>
 #include <utility>
 
 #include "base/subprocess.h"
@@ -129,28 +128,25 @@ std::vector<Worker*> AwaitWorkers(std::vector<Worker>& workers) {
 }  // namespace
 
 void RunTasks(const std::vector<Task>& tasks, int parallel,
-              const std::function<void(size_t, const std::optional<std::string>&)>& done,
+              const std::function<bool(size_t, const std::optional<std::string>&)>& done,
               const volatile std::sig_atomic_t* interrupted, size_t reuse_below_bytes) {
   std::vector<Worker> workers(static_cast<size_t>(parallel));
-  std::map<size_t, std::optional<std::string>> outputs;
   size_t next = 0;
-  size_t delivered = 0;
-  while (delivered < tasks.size() && (interrupted == nullptr || *interrupted == 0)) {
+  size_t ended = 0;
+  while (ended < tasks.size() && (interrupted == nullptr || *interrupted == 0)) {
     for (Worker& worker : workers) {
       for (; !worker.task() && next < tasks.size(); ++next) {
-        if (!worker.Begin(tasks, next)) outputs[next] = std::nullopt;
+        if (worker.Begin(tasks, next)) continue;
+        ++ended;
+        if (!done(next, std::nullopt)) return;
       }
     }
     for (Worker* worker : AwaitWorkers(workers)) {
       const size_t index = *worker->task();
-      outputs[index] = worker->Finish(reuse_below_bytes);
-    }
-    for (; outputs.contains(delivered); ++delivered) {
-      done(delivered, outputs.extract(delivered).mapped());
+      ++ended;
+      if (!done(index, worker->Finish(reuse_below_bytes))) return;
     }
   }
-  workers.clear();
-  for (; delivered < tasks.size(); ++delivered) done(delivered, outputs[delivered]);
 }
 
 }  // namespace gate

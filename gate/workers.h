@@ -1,4 +1,4 @@
-// Runs tasks in forked child processes and delivers their outputs in order.
+// Runs tasks in forked child processes.
 //
 // Children share no state and run one task at a time, so a crash affects only one task.
 
@@ -16,14 +16,14 @@ namespace gate {
 
 using Task = std::function<std::string()>;
 
-// Runs at most `parallel` tasks at once and calls `done(index, output)` for each, in index order.
-// `output` is nullopt if the child failed. If `interrupted` is not null and becomes nonzero, kills
-// the children and reports nullopt for all unfinished tasks.
+// Starts the tasks in order, at most `parallel` at once, and calls `done(index, output)` as each
+// ends. `output` is nullopt if the child failed. If `done` returns false, or `interrupted` is not
+// null and becomes nonzero, kills the children and reports no further task.
 //
 // A child whose peak resident memory is below `reuse_below_bytes` runs further tasks, which see the
 // memory of its earlier ones. By default each task has a new child.
 void RunTasks(const std::vector<Task>& tasks, int parallel,
-              const std::function<void(size_t, const std::optional<std::string>&)>& done,
+              const std::function<bool(size_t, const std::optional<std::string>&)>& done,
               const volatile std::sig_atomic_t* interrupted = nullptr,
               size_t reuse_below_bytes = 0);
 

@@ -49,7 +49,7 @@ void AddScenario(const ScenarioReport& scenario, const GateReport& report, Resul
     }
   }
   check.set_message(failed ? absl::StrJoin(messages, "\n") : scenario.covers());
-  if (scenario.verdict() == kUndecided && !ToleratesLimits(report)) {
+  if (IsIncomplete(scenario, report)) {
     check.set_status("incomplete");
     check.set_message(absl::StrCat("only partly checked: ", scenario.covers()));
     result.add_incomplete(absl::StrCat(scenario.scenario(), ": ", scenario.covers()));

@@ -177,7 +177,9 @@ ScenarioReport Summarize(const model::CheckResult& result) {
     AddViolation(violation, report);
   }
   for (const model::FoundWindow& found : result.admitted) AddAdmitted(found, report);
-  for (const std::string& goal : result.unreached) report.add_unreached(goal);
+  if (result.ended != engine::Ended::kFirstViolation) {
+    for (const std::string& goal : result.unreached) report.add_unreached(goal);
+  }
   for (const auto& [which, row] : result.writes) {
     WriteReport* write = report.add_writes();
     write->set_name(std::string(model::InfoOf(which.write).name));
@@ -237,8 +239,9 @@ bool HasThisBuildsProperties(const GateReport& report) {
       });
 }
 
-bool ToleratesLimits(const GateReport& report) {
-  return report.exhaustive() || report.random_pairs() > 0;
+bool IsIncomplete(const ScenarioReport& scenario, const GateReport& report) {
+  const bool tolerates_limits = report.exhaustive() || report.random_pairs() > 0;
+  return scenario.verdict() == kUndecided && (!tolerates_limits || !scenario.error().empty());
 }
 
 }  // namespace reports

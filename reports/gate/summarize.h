@@ -30,9 +30,9 @@ inline constexpr char kStateLimitReached[] = "state limit reached";
 // ScenarioReport.design when no steps are exchanged.
 inline constexpr char kCurrentDesign[] = "current";
 
-// Returns whether the gate may pass although a scenario reached a limit. That is expected with
+// Returns whether the scenario could not be run or reached a limit. Limits do not count with
 // --exhaustive and --random-pairs.
-bool ToleratesLimits(const GateReport& report);
+bool IsIncomplete(const ScenarioReport& scenario, const GateReport& report);
 
 }  // namespace reports
 

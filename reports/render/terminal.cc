@@ -1,5 +1,6 @@
 #include "reports/render/terminal.h"
 
+#include <map>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
@@ -11,6 +12,17 @@
 
 namespace reports {
 namespace {
+
+// Returns "label: text", wrapped with a hanging indent.
+std::string Labelled(const std::string& label, const std::string& text) {
+  constexpr size_t kLabelledColumns = 90;
+  std::string lines;
+  for (const std::string& line : Wrapped(text, kLabelledColumns)) {
+    absl::StrAppend(&lines, lines.empty() ? label + ": " : std::string(label.size() + 2, ' '), line,
+                    "\n");
+  }
+  return lines;
+}
 
 // Returns a cause's title, preceded by `tag`, and its details in two columns.
 std::string CauseText(const std::string& tag, const CauseReport& cause) {
@@ -94,7 +106,21 @@ std::string GateVerdict(const GateReport& report) {
   if (limited > 0) {
     absl::StrAppend(&line, "; ", limited, of_all, " only partly checked because of a limit");
   }
+  if (report.skipped() > 0)
+    absl::StrAppend(&line, "; --fail-fast skipped ", report.skipped(), " more");
   return line;
+}
+
+// Counts the scenarios by the number of faults that they cover.
+std::string BoundsText(const GateReport& report) {
+  std::map<std::string, int> counts;
+  for (const ScenarioReport& scenario : report.scenarios()) {
+    if (scenario.error().empty()) ++counts[scenario.covers()];
+  }
+  std::vector<std::string> parts;
+  for (const auto& [covers, count] : counts)
+    parts.push_back(absl::StrCat(covers, " (", count, ")"));
+  return Labelled("covered", absl::StrJoin(parts, ", "));
 }
 
 // Counts the fully explored scenarios and names the part of the state that grows in the others.
@@ -134,7 +160,8 @@ std::string GateTotals(const GateReport& report) {
   std::string text =
       absl::StrCat("\n", report.scenarios_size(),
                    report.scenarios_size() == 1 ? " scenario: " : " scenarios: ", stops, " stops, ",
-                   write_faults, " write faults, ", states, " states, ", passes, " passes\n");
+                   write_faults, " write faults, ", states, " states, ", passes, " passes\n",
+                   BoundsText(report));
   int held = 0;
   for (const PropertyReport& property : report.properties())
     held += property.premises() > 0 ? 1 : 0;
@@ -179,9 +206,8 @@ std::string GateTotals(const GateReport& report) {
 
 // Names the assumptions in force, and states those that were dropped.
 std::string AssumptionsText(const Result& result) {
-  constexpr size_t kNameColumns = 90;
   std::vector<std::string> names;
-  std::string text, dropped;
+  std::string dropped;
   for (const AssumptionReport& one : result.assumptions()) {
     if (one.dropped()) {
       absl::StrAppend(&dropped, "dropped: ", one.name(), ": ", one.statement(), "\n");
@@ -190,12 +216,9 @@ std::string AssumptionsText(const Result& result) {
     }
   }
   if (names.empty()) return dropped;
-  const std::string list =
-      absl::StrJoin(names, ", ") + " (see `explain NAME` and --drop-assumption)";
-  for (const std::string& line : Wrapped(list, kNameColumns)) {
-    absl::StrAppend(&text, text.empty() ? "assumes: " : "         ", line, "\n");
-  }
-  return text + dropped;
+  return Labelled("assumes",
+                  absl::StrJoin(names, ", ") + " (see `explain NAME` and --drop-assumption)") +
+         dropped;
 }
 
 }  // namespace

@@ -10,7 +10,7 @@
 
 namespace reports {
 
-// Return the heading and one row of the scenario table, which `gate` prints while it runs.
+// Return the heading and one row of the scenario table, which `gate --verbose` prints.
 std::string TerminalHeading();
 std::string TerminalLine(const ScenarioReport& scenario);
 
