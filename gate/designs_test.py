@@ -64,7 +64,7 @@ class DesignFlagTest(unittest.TestCase):
         for design in ["guarantees", "older"]:
             report = self.gate(design, "migration-half-done-log-lost")
             rules = {rule["name"] for rule in report["scenarios"][0]["rules"]}
-            self.assertEqual("let-the-summary-stand-in" in rules, design != "older")
+            self.assertEqual("fall-back-to-the-summary" in rules, design != "older")
 
     def test_a_paused_pass_may_leave_the_lease_to_expire(self):
         self.gate("newer", "migration-stands-for-a-day", faults=2)

@@ -41,14 +41,15 @@ TEST(DesignsTest, AListedWindowThatIsGoneFails) {
 TEST(DesignsTest, AnAdmittedWindowExcusesNoOtherCauseOfItsProperty) {
   const auto failures = FailuresOf({.contract = "guarantees", .policy = "older"});
   for (const char* property :
-       {"doubt-is-earned", "refused-create-is-not-lost", "no-owed-release-forgotten",
-        "release-only-when-owed", "copy-brackets-the-record"}) {
+       {"unknown-outcome-is-justified", "refused-create-is-not-lost", "no-owed-release-forgotten",
+        "release-only-when-owed", "unresolved-run-has-a-copy"}) {
     EXPECT_TRUE(failures.contains(property)) << property;
   }
 }
 
 TEST(DesignsTest, TheCurrentDesignAdmitsNothing) {
-  EXPECT_TRUE(FailuresOf({.contract = "current", .policy = "newer"}).contains("doubt-is-earned"));
+  EXPECT_TRUE(FailuresOf({.contract = "current", .policy = "newer"})
+                  .contains("unknown-outcome-is-justified"));
 }
 
 }  // namespace

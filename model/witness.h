@@ -45,8 +45,8 @@ struct AmbiguousHistories {
 };
 
 // Finds two executions that look the same to a controller but have different true outcomes of a run
-// that is recorded as unknown. They justify the unknown outcome (doubt-is-earned). Errors: those of
-// Check() in check.h.
+// that is recorded as unknown. They justify the unknown outcome (unknown-outcome-is-justified).
+// Errors: those of Check() in check.h.
 absl::StatusOr<AmbiguousHistories> FindAmbiguousHistories(const LoadedScenario& scenario,
                                                           const CheckOptions& options);
 

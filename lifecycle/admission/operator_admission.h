@@ -5,7 +5,7 @@
 // It shares the Job matcher with the controllers, so both agree on whether a Job belongs to a
 // claim.
 //
-// See: controller-and-webhook-agree, people-write-no-status,
+// See: controller-and-webhook-agree, only-manager-writes-status,
 // docs/lifecycle/objects.md#who-may-approve, lifecycle/api/migration.proto,
 // docs/lifecycle/objects.md#controller-write-webhook, docs/lifecycle/objects.md#pod-intent-webhook.
 

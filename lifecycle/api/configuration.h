@@ -25,7 +25,7 @@ struct Configuration {
   std::string runner_image;
   // Selects the Job template that this release builds. It is part of neither the binding nor the
   // identity. A manager does not accept a Job built from a different template
-  // (hold-the-job-to-its-claim, changed-job-is-no-second-executor).
+  // (hold-the-job-to-its-claim, changed-job-is-not-redispatched).
   int64_t builder_revision = 1;
   // The chunk size for schema plans; at most kPlanChunkBytesMax.
   int64_t plan_chunk_bytes = kPlanChunkBytesMax;

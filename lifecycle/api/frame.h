@@ -10,7 +10,7 @@
 // Other output may appear between these lines. The payload must match the header's digest, so a
 // truncated or corrupted frame is never read as a different result.
 //
-// See: parse-the-frame, let-the-summary-stand-in, lifecycle/api/frame.proto.
+// See: parse-the-frame, fall-back-to-the-summary, lifecycle/api/frame.proto.
 
 #ifndef LIFECYCLE_API_FRAME_H_
 #define LIFECYCLE_API_FRAME_H_

@@ -4,7 +4,7 @@
 // version. An upgrade that changes none of them preserves plans and approvals. Every change,
 // including a rollback, gets a new random epoch, so old plans never become valid again.
 //
-// See: notice-a-new-binding, old-epoch-authorizes-nothing, manager-identity-binds-nothing,
+// See: notice-a-new-binding, old-epoch-authorizes-nothing, manager-upgrade-preserves-work,
 // docs/lifecycle/objects.md#execution-binding.
 
 #ifndef LIFECYCLE_DISPATCH_BINDING_H_

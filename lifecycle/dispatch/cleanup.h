@@ -3,7 +3,7 @@
 // The TTL is set before the status write that ends the claim. After a crash in between, the next
 // pass reads the same Job again. The opposite order could leak the Job.
 //
-// See: job-cleanup-set, account-only-from-the-frame, cleanup-of-own-jobs-only,
+// See: job-cleanup-set, outcome-only-from-the-frame, cleanup-of-own-jobs-only,
 // docs/lifecycle/objects.md#job.
 
 #ifndef LIFECYCLE_DISPATCH_CLEANUP_H_

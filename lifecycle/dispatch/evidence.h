@@ -5,7 +5,7 @@
 // parameters are wall-clock times in Unix milliseconds.
 //
 // See: gather-pod-evidence, wait-for-a-pod, trust-only-ended-pods, read-the-log, parse-the-frame,
-// let-the-summary-stand-in, lifecycle/api/frame.proto, lifecycle/rules/may_still_write.h,
+// fall-back-to-the-summary, lifecycle/api/frame.proto, lifecycle/rules/may_still_write.h,
 // lifecycle/rules/frame_wait.h, lifecycle/rules/summary_rule.h.
 
 #ifndef LIFECYCLE_DISPATCH_EVIDENCE_H_

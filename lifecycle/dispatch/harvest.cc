@@ -86,7 +86,7 @@ PassResult Harvest::ReadFrame(const std::string& log) {
   return EvaluateUnread(frame, log);
 }
 
-// Handles a missing or invalid frame (refuse-a-foreign-frame, let-the-summary-stand-in).
+// Handles a missing or invalid frame (refuse-a-foreign-frame, fall-back-to-the-summary).
 PassResult Harvest::EvaluateUnread(const api::FrameResult& frame, const std::string& log) {
   if (frame.failure == api::FrameFailure::kProtocolMismatch) {
     context_.client.Journal("refuse-a-foreign-frame");

@@ -7,8 +7,8 @@
 //
 // See: leave-results-of-moved-inputs-unread, gather-pod-evidence, wait-for-a-pod,
 // trust-only-ended-pods, read-the-log, parse-the-frame, refuse-a-foreign-frame,
-// account-only-from-the-frame, account-names-the-right-database, one-pod-or-unknown,
-// moved-inputs-are-not-harvested, lifecycle/rules/dispatch_failure.h, lifecycle/rules/frame_wait.h.
+// outcome-only-from-the-frame, outcome-names-the-right-database, one-pod-or-unknown,
+// changed-inputs-void-the-result, lifecycle/rules/dispatch_failure.h, lifecycle/rules/frame_wait.h.
 
 #ifndef LIFECYCLE_DISPATCH_HARVEST_H_
 #define LIFECYCLE_DISPATCH_HARVEST_H_
@@ -55,7 +55,7 @@ class Harvest {
   // Handles a validated frame from the trusted Pod.
   virtual api::PassResult UseFrame(const api::FramePayload& frame) = 0;
   // Called for a mutating claim without a readable frame; `log` is whatever could be read. Returns
-  // a result if other evidence determines the outcome (let-the-summary-stand-in), or else nullopt.
+  // a result if other evidence determines the outcome (fall-back-to-the-summary), or else nullopt.
   virtual StepResult StandIn(const api::FrameResult& frame, const std::string& log);
   // Handle a claim without a usable result: record an unknown outcome (doubt-the-run), start
   // another attempt (retry-the-reading), or drop a read-only claim

@@ -47,7 +47,7 @@ absl::Status MatchRebuiltJob(rules::JobMatchCaller caller, const ClaimContext& c
 absl::Status MatchJobEnvelope(rules::JobMatchCaller caller, const ClaimContext& context,
                               const api::Job& job);
 
-// Check a Job left over from a rotation of the execution binding (work-off-the-retired-job):
+// Check a Job left over from a rotation of the execution binding (finish-the-retired-job):
 // against the read-only claim, or for an Apply against status.pendingObservation.
 // status.pendingBindingRetirement must name the Job, and match its UID if it has one. Both return
 // FailedPrecondition on a mismatch.

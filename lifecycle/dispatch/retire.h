@@ -4,8 +4,8 @@
 // Lease is released only afterwards; if the process crashes in between, the next pass completes the
 // release. The opposite order would unlock the database while the claim still looks active.
 //
-// See: retire-claims-in-one-place, stage-the-release-with-the-claim, hand-back-after-the-proof,
-// hand-back-after-the-run, account-before-cleanup, release-the-realm, write-before-releasing,
+// See: retire-claims-in-one-place, stage-the-release-with-the-claim, release-after-the-proof,
+// release-after-the-run, account-before-cleanup, release-the-realm, write-before-releasing,
 // lease-released, release-cleared, lifecycle/rules/retirement.h.
 
 #ifndef LIFECYCLE_DISPATCH_RETIRE_H_

@@ -3,8 +3,8 @@
 // PtahSchema and PtahMigration share one Lease per coordination digest. Each acquisition gets a new
 // random epoch; a renewal does not change it. A process takes over from another holder only after
 // seeing the Lease unchanged for its full duration on the local monotonic clock, so clock skew is
-// irrelevant (lapse-by-own-watch). That observation is stored in api::Memory, so a restart begins
-// the wait again.
+// irrelevant (takeover-waits-for-expiry). That observation is stored in api::Memory, so a restart
+// begins the wait again.
 //
 // See: lifecycle/rules/lease_rule.h, docs/lifecycle/objects.md#lease.
 

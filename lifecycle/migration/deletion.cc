@@ -99,7 +99,7 @@ PassResult FinishDeletion(Pass& pass) {
     pass.client().Journal("announce-the-loss");
     ReportLostRun(*held, "is deleted with the resource", pass);
   }
-  pass.client().Journal("let-the-migration-go");
+  pass.client().Journal("finish-deleting-a-migration");
   RETURN_IF_ERROR(pass.RemoveFinalizer());
   return PassResult::Done();
 }

@@ -39,10 +39,10 @@ class MigrationHarvest final : public dispatch::Harvest {
     return AccountReading(job_, frame, end().succeeded, pass_);
   }
 
-  // let-the-summary-stand-in: falls back to the summary in the executor's termination message.
+  // fall-back-to-the-summary: falls back to the summary in the executor's termination message.
   StepResult StandIn(const api::FrameResult& frame, const std::string& log) override {
     if (!pass_.policy().reads_summary) return std::nullopt;
-    pass_.client().Journal("let-the-summary-stand-in");
+    pass_.client().Journal("fall-back-to-the-summary");
     const std::string& message = evidence()->termination_message;
     const absl::StatusOr<api::TerminationSummary> summary =
         api::ParseSummary(message, Expectation());

@@ -5,7 +5,7 @@
 //
 // See: hold-before-harvesting, leave-results-of-moved-inputs-unread, gather-pod-evidence,
 // wait-for-a-pod, trust-only-ended-pods, read-the-log, parse-the-frame, refuse-a-foreign-frame,
-// read-a-schema-run, read-a-migration-run, let-the-summary-stand-in, check-a-reading,
+// read-a-schema-run, read-a-migration-run, fall-back-to-the-summary, check-a-reading,
 // record-a-reading, lifecycle/rules/dispatch_failure.h, lifecycle/rules/frame_wait.h,
 // lifecycle/rules/summary_rule.h, lifecycle/rules/settle_rule.h.
 

@@ -628,7 +628,7 @@ TEST_F(MigrationApplyTest, SummaryOfAPartialRunIsExplained) {
             "the run stopped partway through a migration file");
 }
 
-// let-the-summary-stand-in: a summary has only the first and last version, so it cannot list three.
+// fall-back-to-the-summary: a summary has only the first and last version, so it cannot list three.
 TEST_F(MigrationApplyTest, SummaryOfThreeFilesRecordsNoVersionList) {
   MigrationFixture& fixture = Given("Always");
   fixture.PassUntilRecorded();

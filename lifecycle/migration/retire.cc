@@ -50,7 +50,7 @@ absl::Status RetireClaim(const Retiring& retiring, StatusEdit edit, Pass& pass, 
   pass.client().Journal("retire-claims-in-one-place");
   const bool ran =
       pass.operation().mutating && retiring.disposition != rules::Disposition::kDiscard;
-  if (ran) pass.client().Journal("hand-back-after-the-run");
+  if (ran) pass.client().Journal("release-after-the-run");
   std::optional<api::PendingLockRelease> owed =
       dispatch::OwedRelease({.family = rules::Family::kMigration,
                              .claim = pass.claim(),

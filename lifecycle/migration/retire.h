@@ -3,8 +3,8 @@
 // All claims are removed by RetireClaim. It clears the claim, stores the outcome and records any
 // Lease release in one status patch, and only then releases the Lease.
 //
-// See: retire-claims-in-one-place, stage-the-release-with-the-claim, hand-back-after-the-proof,
-// hand-back-after-the-run, account-before-cleanup, discard-the-reading, retry-the-reading,
+// See: retire-claims-in-one-place, stage-the-release-with-the-claim, release-after-the-proof,
+// release-after-the-run, account-before-cleanup, discard-the-reading, retry-the-reading,
 // take-the-snapshot, job-cleanup-set, run-accounted, claim-discarded, reading-retried,
 // history-recorded.
 

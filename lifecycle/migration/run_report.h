@@ -3,8 +3,8 @@
 // A summary is converted to a partial frame and handled by the same code, so it can never establish
 // more than the frame would.
 //
-// See: read-a-migration-run, let-the-summary-stand-in, account-names-the-right-database,
-// summary-says-no-more, lifecycle/api/frame.proto, lifecycle/rules/settle_rule.h.
+// See: read-a-migration-run, fall-back-to-the-summary, outcome-names-the-right-database,
+// summary-never-overstates, lifecycle/api/frame.proto, lifecycle/rules/settle_rule.h.
 
 #ifndef LIFECYCLE_MIGRATION_RUN_REPORT_H_
 #define LIFECYCLE_MIGRATION_RUN_REPORT_H_

@@ -179,8 +179,8 @@ TEST_F(HoldCopyTest, AnyOtherCopyIsTheRecordAndIsRestored) {
   EXPECT_EQ(fixture_.store.events(), (std::vector<std::string>{"UnresolvedRunRestored"}));
 }
 
-// hold-copy-and-record-together, copy-brackets-the-record: the pass must not continue with a record
-// that has no copy.
+// hold-copy-and-record-together, unresolved-run-has-a-copy: the pass must not continue with a
+// record that has no copy.
 TEST_F(HoldCopyTest, ACopyThatCannotBeRewrittenEndsThePass) {
   SetRecord(Record());
   fixture_.store.refuse = [](const api::Request&) { return absl::UnavailableError("not now"); };

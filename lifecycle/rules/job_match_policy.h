@@ -19,7 +19,7 @@ enum class JobMatchCaller {
   kWebhookTtlRetiredReading,  // Admission of a TTL for a read-only Job of a retired epoch.
   kWebhookTtlRetiredApply,    // Admission of a TTL for an Apply of a retired epoch.
   kWebhookPublication,        // Admission of a plan; checks the Job that computed it.
-  kRotationCleanup,           // Adoption and TTL after a rotation (work-off-the-retired-job).
+  kRotationCleanup,           // Adoption and TTL after a rotation (finish-the-retired-job).
 };
 
 struct JobMatchPolicy {

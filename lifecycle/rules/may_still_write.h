@@ -80,7 +80,7 @@ enum class ApplyPodResult { kYes, kNo, kError, kListPods };
 enum class ApplyPodEffect {
   kNone,
   kMergeEvidence,  // Add the listed Pods to the pending observation.
-  kAdoptOrGiveUp,  // Find the retired Job's UID, or stop waiting (work-off-the-retired-job).
+  kAdoptOrGiveUp,  // Find the retired Job's UID, or stop waiting (finish-the-retired-job).
   kCleanUp,        // Clean up the retired Job; all its Pods have stopped.
 };
 

@@ -3,7 +3,7 @@
 // The Job's result is ignored. The realm and the retirement record must both be retained while its
 // Pods can reach the database.
 //
-// See: work-off-the-retired-job.
+// See: finish-the-retired-job.
 
 #ifndef LIFECYCLE_RULES_RETIRED_JOB_RULE_H_
 #define LIFECYCLE_RULES_RETIRED_JOB_RULE_H_

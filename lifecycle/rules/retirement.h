@@ -4,8 +4,8 @@
 // was not discarded may have left an executor running, so its realm is released only if no proof
 // needs it and nothing can still write.
 //
-// See: retire-claims-in-one-place, stage-the-release-with-the-claim, hand-back-after-the-proof,
-// hand-back-after-the-run.
+// See: retire-claims-in-one-place, stage-the-release-with-the-claim, release-after-the-proof,
+// release-after-the-run.
 
 #ifndef LIFECYCLE_RULES_RETIREMENT_H_
 #define LIFECYCLE_RULES_RETIREMENT_H_

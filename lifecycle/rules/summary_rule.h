@@ -4,7 +4,7 @@
 // only if the frame is missing or incomplete and the log does not contradict it. A rejected summary
 // is reported in an Event; an absent one is not.
 //
-// See: let-the-summary-stand-in.
+// See: fall-back-to-the-summary.
 
 #ifndef LIFECYCLE_RULES_SUMMARY_RULE_H_
 #define LIFECYCLE_RULES_SUMMARY_RULE_H_

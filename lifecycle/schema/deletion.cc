@@ -129,7 +129,7 @@ PassResult WorkOnDeletion(Pass& pass) {
   if (pass.proof() != nullptr) {
     if (StepResult ended = EndProof(pass)) return *std::move(ended);
   }
-  pass.client().Journal("let-the-schema-go");
+  pass.client().Journal("finish-deleting-a-schema");
   const absl::Status removed = pass.RemoveFinalizer();
   return removed.ok() || api::IsNotFound(removed) ? PassResult::Done() : PassResult::Error(removed);
 }

@@ -30,7 +30,7 @@ TEST(DeletionTest, UndispatchedClaimIsDiscardedAndRealmReleased) {
   fixture.Delete();
   ASSERT_TRUE(fixture.PassUntil([&] { return MayGo(fixture); }));
   EXPECT_TRUE(fixture.Followed("drop-a-deleted-schemas-claim"));
-  EXPECT_TRUE(fixture.Followed("let-the-schema-go"));
+  EXPECT_TRUE(fixture.Followed("finish-deleting-a-schema"));
   EXPECT_TRUE(fixture.RealmIsFree());
   EXPECT_FALSE(fixture.status().has_active_operation());
   EXPECT_EQ(fixture.failed_passes, 0);

@@ -4,8 +4,8 @@
 // of the Job's only Pod. That Pod must match the admission snapshot and its executor must have
 // terminated. Otherwise a read-only claim is retried and an Apply gets an unknown outcome.
 //
-// See: account-only-from-the-frame, account-names-the-right-database, one-pod-or-unknown,
-// moved-inputs-are-not-harvested, docs/lifecycle/overview.md#outcomes,
+// See: outcome-only-from-the-frame, outcome-names-the-right-database, one-pod-or-unknown,
+// changed-inputs-void-the-result, docs/lifecycle/overview.md#outcomes,
 // lifecycle/rules/dispatch_failure.h, lifecycle/rules/frame_wait.h.
 
 #ifndef LIFECYCLE_SCHEMA_HARVEST_H_

@@ -4,7 +4,7 @@
 // If it differs, the claim is not dispatched or its result is not read. Outside a proof it includes
 // metadata.generation, so any spec edit changes it, including suspension.
 //
-// See: fingerprint-the-inputs, moved-inputs-are-not-harvested.
+// See: fingerprint-the-inputs, changed-inputs-void-the-result.
 
 #ifndef LIFECYCLE_SCHEMA_INPUTS_H_
 #define LIFECYCLE_SCHEMA_INPUTS_H_

@@ -104,7 +104,7 @@ absl::Status Pass::RetireClaim(rules::Disposition disposition, StatusEdit edit, 
   api::PtahSchemaStatus& after = *next.mutable_status();
   edit(after);
   after.clear_active_operation();
-  if (after.has_pending_observation()) client().Journal("hand-back-after-the-proof");
+  if (after.has_pending_observation()) client().Journal("release-after-the-proof");
   const std::optional<api::PendingLockRelease> owed =
       dispatch::OwedRelease({.family = rules::Family::kSchema,
                              .claim = before,

@@ -26,7 +26,7 @@ dispatch::StepResult RenewProof(Pass& pass);
 
 // Returns true if a Pod of the recorded Apply may still run (watch-the-applys-pods), and stores any
 // new Pod evidence (pod-evidence-merged). If a rotation retired the Job, advances its cleanup and
-// returns true (work-off-the-retired-job). Propagates API errors.
+// returns true (finish-the-retired-job). Propagates API errors.
 absl::StatusOr<bool> ApplyPodMayRun(Pass& pass);
 
 // Sets or clears the Ready message about an Apply Pod that has outlived its deadline

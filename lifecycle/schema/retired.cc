@@ -98,17 +98,17 @@ PassResult WaitForReading(Pass& pass) {
   return PassResult::After(pass.timing().supervision_poll_ms);
 }
 
-// let-the-retired-reading-go, retired-reading-ended
+// clear-the-retired-reading, retired-reading-ended
 PassResult DropReading(Pass& pass) {
-  pass.client().Journal("let-the-retired-reading-go");
+  pass.client().Journal("clear-the-retired-reading");
   RETURN_IF_ERROR(pass.RetireClaim(rules::Disposition::kDiscard,
                                    [](api::PtahSchemaStatus& next) { RemoveJob(next); }));
   return NowOr(pass.HandBack());
 }
 
-// work-off-the-retired-job for a read-only claim from before the rotation.
+// finish-the-retired-job for a read-only claim from before the rotation.
 PassResult WorkOffReading(Pass& pass) {
-  pass.client().Journal("work-off-the-retired-job");
+  pass.client().Journal("finish-the-retired-job");
   ASSIGN_OR_RETURN(std::optional<StoredJob> job, ReadJob(pass, OpenRetirement(pass).job().name()));
   rules::RetiredReadOnlyFacts facts = {.job_found = job.has_value(),
                                        .uid_known = !OpenRetirement(pass).job().uid().empty()};
@@ -187,7 +187,7 @@ bool RetirementNamesApply(const Pass& pass) {
 
 absl::Status WorkOffRetiredApply(Pass& pass, bool pods_running) {
   const bool uid_known = !pass.proof()->apply_job_uid().empty();
-  pass.client().Journal(uid_known ? "let-the-retired-apply-go" : "find-the-retired-apply");
+  pass.client().Journal(uid_known ? "clear-the-retired-apply" : "find-the-retired-apply");
   ASSIGN_OR_RETURN(std::optional<StoredJob> job, ReadJob(pass, pass.proof()->apply_job_name()));
   const int64_t horizon_ms = pass.proof()->observe_after_ms();
   switch (rules::DecideRetiredApply({.uid_known = uid_known,

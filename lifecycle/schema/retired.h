@@ -6,7 +6,7 @@
 // delayed create could no longer run. Each entry is cleared when done, and the record is removed
 // once empty.
 //
-// See: finish-one-rotation-first, sweep-the-retired-plan, work-off-the-retired-job,
+// See: finish-one-rotation-first, sweep-the-retired-plan, finish-the-retired-job,
 // prove-during-a-retirement, sweep-after-the-proof, retired-plan-cleared, retired-reading-found,
 // retired-reading-ended, retired-apply-found, retired-apply-ended, stray-retirement-dropped,
 // no-owed-release-forgotten, rotation-forgets-nothing, lifecycle/rules/retired_job_rule.h.
@@ -20,7 +20,7 @@
 
 namespace lifecycle::schema {
 
-// Performs the next cleanup step (sweep-the-retired-plan, work-off-the-retired-job) and ends the
+// Performs the next cleanup step (sweep-the-retired-plan, finish-the-retired-job) and ends the
 // pass. Returns nullopt instead if only an Apply's Job remains, which the proof handles. Requires a
 // pendingBindingRetirement.
 dispatch::StepResult WorkOffRetirement(Pass& pass);
@@ -29,7 +29,7 @@ dispatch::StepResult WorkOffRetirement(Pass& pass);
 bool RetirementNamesApply(const Pass& pass);
 
 // Performs the next cleanup step for a retired Apply's Job, with at most one status write
-// (work-off-the-retired-job). `pods_running` is true if any of its Pods has not stopped; it is used
+// (finish-the-retired-job). `pods_running` is true if any of its Pods has not stopped; it is used
 // only if the Job's UID is known. Propagates API errors.
 absl::Status WorkOffRetiredApply(Pass& pass, bool pods_running);
 

@@ -9,7 +9,7 @@
 // record-the-first-binding, keep-a-run-through-a-rotation, rebind-the-schema,
 // record-the-run-and-rotate, prove-during-a-retirement, first-binding-recorded,
 // schema-binding-rotated, old-epoch-authorizes-nothing, rotation-forgets-nothing,
-// changed-job-is-no-second-executor, lifecycle/rules/binding_rule.h.
+// changed-job-is-not-redispatched, lifecycle/rules/binding_rule.h.
 
 #ifndef LIFECYCLE_SCHEMA_ROTATION_H_
 #define LIFECYCLE_SCHEMA_ROTATION_H_

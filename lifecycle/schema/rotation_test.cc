@@ -176,7 +176,7 @@ TEST(RotationTest, AnUndispatchedApplyWhosePlanIsNotInForceIsRetired) {
   EXPECT_FALSE(fixture.status().has_active_operation());
 }
 
-// Rules: work-off-the-retired-job, a read-only claim.
+// Rules: finish-the-retired-job, a read-only claim.
 
 TEST(RotationTest, ARunningReadingKeepsItsRealmUntilItsJobHasStopped) {
   SchemaFixture fixture;
@@ -231,7 +231,7 @@ TEST(RotationTest, UndispatchedReadingIsDroppedImmediately) {
   ASSERT_TRUE(fixture.PassUntil([&] { return fixture.HasClaim("Resolve"); }));
   Upgrade(fixture);
   ASSERT_TRUE(fixture.PassUntil([&] { return !fixture.status().has_active_operation(); }));
-  EXPECT_TRUE(fixture.Followed("let-the-retired-reading-go"));
+  EXPECT_TRUE(fixture.Followed("clear-the-retired-reading"));
   EXPECT_TRUE(IsWorkedOff(fixture));
   EXPECT_EQ(fixture.JobsMade(api::runner_operation::kResolve), 0);
 }
@@ -309,7 +309,7 @@ TEST(RotationTest, RetirementOfAnUnreferencedJobIsRemoved) {
   EXPECT_TRUE(IsWorkedOff(fixture));
 }
 
-// Rules: record-the-run-and-rotate, work-off-the-retired-job, an Apply.
+// Rules: record-the-run-and-rotate, finish-the-retired-job, an Apply.
 
 // finish-a-run-before-the-upgrade.
 TEST(RotationTest, ARunThatCanBeReadIsAccountedForBeforeTheEpochMoves) {
@@ -550,7 +550,7 @@ TEST(RotationTest, AReadingsJobIsNotForgottenWithoutItsCleanupTtl) {
   EXPECT_EQ(JobOf(fixture, name).spec().ttl_seconds_after_finished(), 300);
 }
 
-// wait-for-the-retired-reading, let-the-retired-reading-go: a replacement Job does not belong to
+// wait-for-the-retired-reading, clear-the-retired-reading: a replacement Job does not belong to
 // the claim.
 TEST(RotationTest, DoesNotWaitForAReplacementJob) {
   SchemaFixture fixture;

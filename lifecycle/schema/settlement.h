@@ -6,7 +6,7 @@
 //
 // See: accept-the-proofs-reading, settle-the-proof, schema-reading-recorded, schema-plan-created,
 // plan-chunk-created, plan-made-ready, proof-settled, result-ends-its-claim,
-// evidence-or-a-person-settles, convergence-is-not-attribution.
+// evidence-or-a-person-settles, only-success-is-credited.
 
 #ifndef LIFECYCLE_SCHEMA_SETTLEMENT_H_
 #define LIFECYCLE_SCHEMA_SETTLEMENT_H_

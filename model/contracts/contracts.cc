@@ -149,7 +149,7 @@ void Contracts::OfPass(const PassRecord& record, engine::Run& run) {
   for (const SentWrite& write : record.writes) CheckContent(write, run);
   if (trace.faulted || !run.Fresh() || !record.result) return;
   Report(
-      Findings(run), Property::kNoFaultNoSetback, trace.resource,
+      Findings(run), Property::kFaultFreeRunLosesNoWork, trace.resource,
       [] { return std::string("a pass without faults"); }, SetbacksOf(record, run.faults() == 0));
   if (!record.result->status.ok()) return;
   if (run.faults() == 0) {

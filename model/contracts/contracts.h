@@ -5,7 +5,7 @@
 // step. A replay runs them all.
 //
 // See: writes-match-their-sources, errors-are-not-ignored, events-follow-writes,
-// admission-rejects-forgeries, decisions-check-their-inputs, no-fault-no-setback,
+// admission-rejects-forgeries, decisions-check-their-inputs, fault-free-run-loses-no-work,
 // edited-states-follow-the-rules.
 
 #ifndef MODEL_CONTRACTS_CONTRACTS_H_

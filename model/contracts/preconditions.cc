@@ -61,7 +61,7 @@ constexpr char kInputsOfMigrationPlan[] =
 constexpr char kValidApproval[] =
     "gone,metadata.deletion_timestamp_ms,spec{schema_ref|migration_ref.uid|plan_ref.uid|"
     "plan_fingerprint|approver.username cleared|mutation_request_uid cleared}";
-// parse-the-frame, let-the-summary-stand-in.
+// parse-the-frame, fall-back-to-the-summary.
 constexpr char kFrameOfReading[] =
     "protocol_version,operation,operation_id,mutation_started,uncertain,error appears,"
     "migration_run appears,plan_outcome,truncation.stdout";

@@ -1,5 +1,6 @@
-// Checks no-fault-no-setback. The liveness analysis accepts a cycle through a state that waits for
-// a user, so it misses a controller that discards each plan and asks for another approval.
+// Checks fault-free-run-loses-no-work. The liveness analysis accepts a cycle through a state that
+// waits for a user, so it misses a controller that discards each plan and asks for another
+// approval.
 
 #ifndef MODEL_CONTRACTS_SETBACKS_H_
 #define MODEL_CONTRACTS_SETBACKS_H_

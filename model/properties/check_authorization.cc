@@ -2,7 +2,7 @@
 // that no other claim has spent.
 //
 // See: one-decision-one-dispatch, only-the-authorized-plan, authorization-needs-no-realm,
-// refused-create-is-not-lost, spent-and-retired-asks-again.
+// refused-create-is-not-lost, spent-approval-is-replaceable.
 
 #include <algorithm>
 #include <string>
@@ -503,12 +503,12 @@ bool ReservesSpentApproval(const sim::World& world, const ResourceView& view) {
 
 // A pass must drop a spent approval so that a new one can be used, unless it has to release a Lease
 // first.
-void SpentAndRetiredAsksAgain(const PassContext& context, Findings& findings) {
+void SpentApprovalIsReplaceable(const PassContext& context, Findings& findings) {
   if (!ReservesSpentApproval(context.begin(), context.start) || !context.result.status.ok()) return;
   if (context.start.release != nullptr) return;
   const bool retained =
       context.now.key != nullptr && ReservesSpentApproval(context.end, context.now);
-  findings.Expect(Property::kSpentAndRetiredAsksAgain, !retained, [&] {
+  findings.Expect(Property::kSpentApprovalIsReplaceable, !retained, [&] {
     return absl::StrCat(context.Name(), ": awaits an approval but still reserves a spent one");
   });
 }
@@ -545,7 +545,7 @@ void OnlyAUsableApprovalSupersedes(const PassContext& context, Findings& finding
     }
   }
   if (aside.empty()) return;
-  findings.Expect(Property::kSpentAndRetiredAsksAgain, another, [&] {
+  findings.Expect(Property::kSpentApprovalIsReplaceable, another, [&] {
     return absl::StrCat(context.Name(), ": approval ", aside,
                         " of its plan is stale, and no other can be used");
   });
@@ -575,8 +575,8 @@ bool IsDueNow(const sim::World& world, const api::Key& resource) {
 
 // If an approval was spent without a Job, the resource must request another once all due passes
 // have run. Suspended and blocked resources are exempt.
-void SpentAndRetiredAsksAgain(const sim::World& world, const ResourceView& view,
-                              Findings& findings) {
+void SpentApprovalIsReplaceable(const sim::World& world, const ResourceView& view,
+                                Findings& findings) {
   if (view.claim != nullptr || view.proof != nullptr || view.unresolved != nullptr) return;
   if (view.meta->deletion_timestamp_ms() != 0) return;
   if (*view.phase == api::phase::kSuspended || *view.phase == api::phase::kBlocked) return;
@@ -602,7 +602,7 @@ void SpentAndRetiredAsksAgain(const sim::World& world, const ResourceView& view,
     asks = IsTrue(view.migration->status().conditions(), api::condition::kApprovalRequired);
   }
   const bool waits = *view.phase == api::phase::kAwaitingApproval && asks;
-  findings.Expect(Property::kSpentAndRetiredAsksAgain, !has_plan || waits, [&] {
+  findings.Expect(Property::kSpentApprovalIsReplaceable, !has_plan || waits, [&] {
     return absl::StrCat(api::ShortName(*view.key),
                         ": an approval was spent without a Job, but phase ", *view.phase,
                         " does not request a new one");
@@ -625,7 +625,7 @@ void CheckAuthorizationOfState(const sim::World& world, Findings& findings) {
   OneDecisionOneDispatch(world, findings);
   for (const sim::Entry& entry : world.objects) {
     const ResourceView view = ViewOf(entry.object);
-    if (view.key != nullptr) SpentAndRetiredAsksAgain(world, view, findings);
+    if (view.key != nullptr) SpentApprovalIsReplaceable(world, view, findings);
   }
 }
 
@@ -659,7 +659,7 @@ void CheckAuthorizationEnded(const PassContext& context, Findings& findings) {
     AuthorizationNeedsNoRealm(context, findings);
     RefusedCreateIsNotLost(context, findings);
   }
-  SpentAndRetiredAsksAgain(context, findings);
+  SpentApprovalIsReplaceable(context, findings);
   OnlyAUsableApprovalSupersedes(context, findings);
 }
 

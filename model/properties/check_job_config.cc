@@ -119,7 +119,7 @@ void CheckJobConfigSent(const CheckContext& context, Findings& findings) {
   const bool late = context.trace.resumed && !context.write.stored;
   if (!IsJobCreate(context.write.request) || context.write.refused || late) return;
   const ResourceView resource = context.Resource();
-  // Spec edits after the claim are covered by moved-inputs-are-not-harvested.
+  // Spec edits after the claim are covered by changed-inputs-void-the-result.
   if (resource.claim == nullptr || resource.meta->generation() != ObservedGenerationOf(resource)) {
     return;
   }

@@ -1,6 +1,6 @@
 // Checks how the Lease of a realm is acquired, renewed, taken over and released.
 //
-// See: no-result-after-a-lost-lease, lapse-by-own-watch, release-only-when-owed,
+// See: no-result-after-a-lost-lease, takeover-waits-for-expiry, release-only-when-owed,
 // no-owed-release-forgotten, realm-held-through-the-proof, lease-outlives-the-executor,
 // contention-does-not-starve.
 
@@ -69,7 +69,7 @@ void ProofNeedsItsLease(const CheckContext& context, Findings& findings) {
   });
 }
 
-void LapseByOwnWatch(const CheckContext& context, Findings& findings) {
+void TakeoverWaitsForExpiry(const CheckContext& context, Findings& findings) {
   if (context.write.request.key.kind != api::Kind::kLease || context.write.before == nullptr ||
       context.write.after == nullptr) {
     return;
@@ -83,7 +83,7 @@ void LapseByOwnWatch(const CheckContext& context, Findings& findings) {
   }
   const sim::Process& process = context.trace.start->processes[context.trace.id.process];
   const bool watched = HasWatchedLapse(process, before, context.world.now_ms);
-  findings.Expect(Property::kLapseByOwnWatch, watched, [&] {
+  findings.Expect(Property::kTakeoverWaitsForExpiry, watched, [&] {
     return absl::StrCat(context.Name(), ": took the Lease from ", foreign,
                         " without having watched it lapse");
   });
@@ -384,7 +384,7 @@ bool MayStillRead(const CheckContext& context, const std::string& job_name,
 }
 
 void CheckLeaseStored(const CheckContext& context, Findings& findings) {
-  LapseByOwnWatch(context, findings);
+  TakeoverWaitsForExpiry(context, findings);
   NewHolderHasNewEpoch(context, findings);
   ReleaseOnlyWhenOwed(context, findings);
   ReleasePrecedesItsRemoval(context, findings);
@@ -456,7 +456,7 @@ void Comparer::Takeover(const SentWrite& write, Findings& findings) {
   const sim::World renewed = Renewed(*write.trace.start, write.request.key);
   const bool taken =
       ConclusionOf(runner_, renewed, write.trace.id).verdicts.Has(Verdict::kTakeOver);
-  findings.Expect(Property::kLapseByOwnWatch, !taken, [&] {
+  findings.Expect(Property::kTakeoverWaitsForExpiry, !taken, [&] {
     return absl::StrCat(api::ShortName(write.trace.resource),
                         ": takes over the Lease even if its holder has just renewed it");
   });

@@ -1,7 +1,7 @@
 // Checks deletion, suspension, version skew, changed inputs and retry delays.
 //
 // See: deletion-waits-for-executors, newer-state-is-untouched, unknown-types-are-inert,
-// suspension-keeps-the-run, moved-inputs-are-not-harvested, loss-is-announced,
+// suspension-keeps-the-run, changed-inputs-void-the-result, loss-is-announced,
 // readings-pause-before-a-retry.
 
 #include <algorithm>
@@ -288,9 +288,9 @@ void SuspendedProofRenewsItsLease(const PassContext& context, Findings& findings
                   [&] { return absl::StrCat(context.Name(), ": while suspended, ", *error); });
 }
 
-// --- moved-inputs-are-not-harvested: moved inputs ---
+// --- changed-inputs-void-the-result: moved inputs ---
 
-void MovedInputsAreNotHarvested(const CheckContext& context, Findings& findings) {
+void ChangedInputsVoidTheResult(const CheckContext& context, Findings& findings) {
   if (!RetiresApply(context) || !MayHaveDispatched(*context.before.claim)) return;
   const bool moved =
       context.before.meta->generation() != ObservedGenerationOf(context.before) ||
@@ -299,7 +299,7 @@ void MovedInputsAreNotHarvested(const CheckContext& context, Findings& findings)
                                                 context.before.claim->job_name());
   if (!moved || job == nullptr || !IsTerminal(*job)) return;
   const bool unread = IsUnknownOutcome(OutcomeOf(context)) && !context.trace.read_log;
-  findings.Expect(Property::kMovedInputsAreNotHarvested, unread, [&] {
+  findings.Expect(Property::kChangedInputsVoidTheResult, unread, [&] {
     return absl::StrCat(context.Name(),
                         ": read a result although the run's spec or binding had changed");
   });
@@ -443,7 +443,7 @@ void CheckLifecycleStored(const CheckContext& context, Findings& findings) {
   UnresolvedRunKeepsItsFinalizer(context, findings);
   DeletionWaitsForTheClaim(context, findings);
   DeletionStartsNoJob(context, findings);
-  MovedInputsAreNotHarvested(context, findings);
+  ChangedInputsVoidTheResult(context, findings);
 }
 
 void CheckLifecycleEnded(const PassContext& context, Findings& findings) {

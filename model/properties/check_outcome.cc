@@ -1,8 +1,8 @@
 // Checks how the outcome of an Apply is determined, recorded and settled.
 //
-// See: account-only-from-the-frame, cleanup-of-own-jobs-only, pod-evidence-only-grows,
-// evidence-or-a-person-settles, account-names-the-right-database,
-// convergence-is-not-attribution, one-pod-or-unknown,
+// See: outcome-only-from-the-frame, cleanup-of-own-jobs-only, pod-evidence-only-grows,
+// evidence-or-a-person-settles, outcome-names-the-right-database,
+// only-success-is-credited, one-pod-or-unknown,
 // only-reads-under-a-proof, proof-waits-for-the-executor.
 
 #include <algorithm>
@@ -60,10 +60,10 @@ std::string MissingReport(const CheckContext& context) {
 
 namespace {
 
-void AccountOnlyFromTheFrame(const CheckContext& context, Findings& findings) {
+void OutcomeOnlyFromTheFrame(const CheckContext& context, Findings& findings) {
   if (!IsAccount(context)) return;
   const std::string missing = MissingReport(context);
-  findings.Expect(Property::kAccountOnlyFromTheFrame, missing.empty(), [&] {
+  findings.Expect(Property::kOutcomeOnlyFromTheFrame, missing.empty(), [&] {
     return absl::StrCat(context.Name(), ": an outcome was recorded although ", missing);
   });
 }
@@ -100,14 +100,14 @@ void PodEvidenceOnlyGrows(const CheckContext& context, Findings& findings) {
   });
 }
 
-void ConvergenceIsNotAttribution(const CheckContext& context, Findings& findings) {
+void OnlySuccessIsCredited(const CheckContext& context, Findings& findings) {
   if (context.before.schema == nullptr || context.after.schema == nullptr) return;
   if (context.before.proof == nullptr || context.after.proof != nullptr) return;
   const bool attributed = AttributesApply(context);
   const OperationTruth* apply = context.OperationOf(context.before.proof->apply_operation_id());
   const bool read = context.before.proof->outcome() == api::proof_outcome::kApplySucceeded &&
                     apply != nullptr && apply->executions == Count::kOne && apply->finished_ok;
-  findings.Expect(Property::kConvergenceIsNotAttribution, !attributed || read, [&] {
+  findings.Expect(Property::kOnlySuccessIsCredited, !attributed || read, [&] {
     return absl::StrCat(context.Name(),
                         ": attributed convergence to an Apply not known to have succeeded");
   });
@@ -115,7 +115,7 @@ void ConvergenceIsNotAttribution(const CheckContext& context, Findings& findings
   // (lifecycle/api/schema.proto).
   const bool converged = context.before.proof->outcome() == api::proof_outcome::kApplySucceeded &&
                          *context.after.phase == api::phase::kInSync;
-  findings.Expect(Property::kConvergenceIsNotAttribution, !converged || attributed, [&] {
+  findings.Expect(Property::kOnlySuccessIsCredited, !converged || attributed, [&] {
     return absl::StrCat(context.Name(), ": an Apply converged but status.applied was not updated");
   });
 }
@@ -174,7 +174,7 @@ bool ReportsAnotherDatabase(const CheckContext& context) {
                            "another database");
 }
 
-void AccountNamesTheRightDatabase(const CheckContext& context, Findings& findings) {
+void OutcomeNamesTheRightDatabase(const CheckContext& context, Findings& findings) {
   if (!IsAccount(context)) return;
   const std::optional<api::FramePayload> frame = FrameOf(context.world, context.operation);
   if (!frame || frame->child_exit_code() == -1) return;  // No SQL ran.
@@ -182,7 +182,7 @@ void AccountNamesTheRightDatabase(const CheckContext& context, Findings& finding
   const bool right = frame->coordination_digest() == claim.coordination_digest() &&
                      frame->target_identity_digest() == claim.target_identity_digest();
   const bool reported = right || ReportsAnotherDatabase(context);
-  findings.Expect(Property::kAccountNamesTheRightDatabase, reported, [&] {
+  findings.Expect(Property::kOutcomeNamesTheRightDatabase, reported, [&] {
     return absl::StrCat(context.Name(), ": a run against another database was accounted");
   });
 }
@@ -200,7 +200,7 @@ void RecordNamesTheReportedDatabase(const CheckContext& context, Findings& findi
   if (!frame || frame->target_identity_digest().empty()) return;
   const bool named =
       context.after.unresolved->target_identity_digest() == frame->target_identity_digest();
-  findings.Expect(Property::kAccountNamesTheRightDatabase, named, [&] {
+  findings.Expect(Property::kOutcomeNamesTheRightDatabase, named, [&] {
     return absl::StrCat(context.Name(),
                         ": the unresolved run and its frame name different databases");
   });
@@ -266,11 +266,11 @@ void CheckOutcomeStored(const CheckContext& context, Findings& findings) {
 }
 
 void CheckOutcomeChanged(const CheckContext& context, Findings& findings) {
-  AccountOnlyFromTheFrame(context, findings);
+  OutcomeOnlyFromTheFrame(context, findings);
   PodEvidenceOnlyGrows(context, findings);
-  ConvergenceIsNotAttribution(context, findings);
+  OnlySuccessIsCredited(context, findings);
   EvidenceOrAPersonSettles(context, findings);
-  AccountNamesTheRightDatabase(context, findings);
+  OutcomeNamesTheRightDatabase(context, findings);
   RecordNamesTheReportedDatabase(context, findings);
   OnePodOrUnknown(context, findings);
   ReadingUnderAProofWaits(context, findings);

@@ -2,7 +2,7 @@
 //
 // The census is recomputed from the specs, without the digest that the code under test uses.
 //
-// See: contested-realm-starts-nothing, no-grant-no-job, unadmitted-contest-nothing,
+// See: contested-realm-starts-nothing, no-grant-no-job, unadmitted-causes-no-conflict,
 // grant-is-noticed.
 
 #include <algorithm>
@@ -166,11 +166,11 @@ void ClaimNeedsAnOpenRealm(const PassContext& context, Census census, Findings& 
   }
 }
 
-void UnadmittedContestNothing(const PassContext& context, Census census, Findings& findings) {
+void UnadmittedCausesNoConflict(const PassContext& context, Census census, Findings& findings) {
   if (census != Census::kAdmitted || !HasUnadmittedPeer(context.begin(), context.start)) return;
   const char* conflict = api::reason::kRealmConflict;
   const bool refused = IsRefused(context.now, conflict) && !IsRefused(context.start, conflict);
-  findings.Expect(Property::kUnadmittedContestNothing, !refused, [&] {
+  findings.Expect(Property::kUnadmittedCausesNoConflict, !refused, [&] {
     return absl::StrCat(context.Name(),
                         ": reported a conflict with a resource that is not admitted to its realm");
   });
@@ -220,7 +220,7 @@ void CheckRealmEnded(const PassContext& context, Findings& findings) {
   if (context.trace.resumed) return;
   const Census census = ShownCensus(context);
   ClaimNeedsAnOpenRealm(context, census, findings);
-  UnadmittedContestNothing(context, census, findings);
+  UnadmittedCausesNoConflict(context, census, findings);
   GrantIsNoticed(context, census, findings);
 }
 
@@ -237,7 +237,7 @@ bool IsRefusedByRealm(const sim::World& world, const ResourceView& view) {
   return census != Census::kAdmitted && IsRefused(view, ReasonOf(census));
 }
 
-// Different realms must have different digests (unadmitted-contest-nothing).
+// Different realms must have different digests (unadmitted-causes-no-conflict).
 void CheckRealmState(const sim::World& world, Findings& findings) {
   std::map<std::string, std::string> realm_of_digest;
   for (const auto& [id, operation] : world.truth.operations) {
@@ -251,7 +251,7 @@ void CheckRealmState(const sim::World& world, Findings& findings) {
     const auto [known, fresh] =
         realm_of_digest.emplace(operation.coordination_digest, RealmOf(view));
     if (fresh || known->second == RealmOf(view)) continue;
-    findings.Violate(Property::kUnadmittedContestNothing, [&, &known = known] {
+    findings.Violate(Property::kUnadmittedCausesNoConflict, [&, &known = known] {
       return absl::StrCat("two realms have one digest: ", known->second, " and ", RealmOf(view));
     });
   }

@@ -2,7 +2,7 @@
 // acknowledgments.
 //
 // See: claim-or-record, dispatched-is-never-discarded, result-ends-its-claim,
-// copy-brackets-the-record, acknowledgment-names-its-run, copied-record-is-exact.
+// unresolved-run-has-a-copy, acknowledgment-names-its-run, copied-record-is-exact.
 
 #include <string>
 
@@ -108,7 +108,7 @@ void UnrestoredCopyBlocks(const CheckContext& context, Findings& findings) {
   if (!OnlyCopyHolds(context.before)) return;
   const bool planned = context.write.writes.Has(Write::kClaimWritten) ||
                        context.write.writes.Has(Write::kMigrationPlanRecorded);
-  findings.Expect(Property::kCopyBracketsTheRecord, !planned, [&] {
+  findings.Expect(Property::kUnresolvedRunHasACopy, !planned, [&] {
     return absl::StrCat(context.Name(),
                         ": planned or claimed before restoring the unresolved run from its copy");
   });
@@ -125,7 +125,7 @@ void RestoredRecordIsItsCopy(const CheckContext& context, Findings& findings) {
     return absl::StrCat(context.Name(), settled ? ": a settled run was restored"
                                                 : ": the restored record differs from its copy");
   };
-  findings.Expect(Property::kCopyBracketsTheRecord, exact && !settled, text);
+  findings.Expect(Property::kUnresolvedRunHasACopy, exact && !settled, text);
   if (!exact) findings.Violate(Property::kCopiedRecordIsExact, text);
 }
 
@@ -187,7 +187,7 @@ void CopyEqualsTheRecord(const sim::World& world, const ResourceView& view, Find
   const bool equal = copy != annotations.end() && api::FromJson(copy->second, &copied).ok() &&
                      SameMessage(copied, *view.unresolved);
   const bool of_claim = view.claim != nullptr && copied.operation_id() == view.claim->id();
-  findings.Expect(Property::kCopyBracketsTheRecord, equal || of_claim, [&] {
+  findings.Expect(Property::kUnresolvedRunHasACopy, equal || of_claim, [&] {
     return absl::StrCat(api::ShortName(*view.key), ": an unresolved run without an equal copy");
   });
 }

@@ -67,7 +67,7 @@ bool PublicationOpen(const sim::World& world, const ResourceView& view) {
                                 : MigrationPublicationOpen(world, view);
 }
 
-void RealmsComeBack(const CheckContext& context, Findings& findings) {
+void UnusedLeaseBecomesFree(const CheckContext& context, Findings& findings) {
   if (!context.write.writes.Has(Write::kLeaseHeld)) return;
   const ResourceView resource = context.Resource();
   const sim::OperationTruth* operation =
@@ -76,7 +76,7 @@ void RealmsComeBack(const CheckContext& context, Findings& findings) {
       operation != nullptr &&
       ((resource.claim != nullptr && resource.claim->id() == operation->id) ||
        (resource.proof != nullptr && resource.proof->apply_operation_id() == operation->id));
-  findings.Expect(Property::kRealmsComeBack, recorded, [&] {
+  findings.Expect(Property::kUnusedLeaseBecomesFree, recorded, [&] {
     return absl::StrCat(context.Name(),
                         ": acquired or renewed the Lease for a claim that no longer exists");
   });
@@ -85,7 +85,7 @@ void RealmsComeBack(const CheckContext& context, Findings& findings) {
 // A process that has watched a Lease expire must take it over.
 void LapsedRealmIsTaken(const PassContext& context, const api::Lease& awaited, Findings& findings) {
   const bool lapsed = HasWatchedLapse(context.process(), awaited, context.begin().now_ms);
-  findings.Expect(Property::kRealmsComeBack, !lapsed, [&] {
+  findings.Expect(Property::kUnusedLeaseBecomesFree, !lapsed, [&] {
     return absl::StrCat(context.Name(), ": still waits for a Lease that it has watched expire");
   });
 }
@@ -177,7 +177,7 @@ void RecordedJobIsPolled(const PassContext& context, Findings& findings) {
 }  // namespace
 
 void CheckRecoveryStored(const CheckContext& context, Findings& findings) {
-  RealmsComeBack(context, findings);
+  UnusedLeaseBecomesFree(context, findings);
 }
 
 void CheckRecoveryEnded(const PassContext& context, Findings& findings) {
@@ -227,7 +227,7 @@ Property RecoveryPropertyOf(const sim::World& world) {
                  : Property::kEveryClaimEnds;
     }
     if (view.unresolved != nullptr) return Property::kUnresolvedRunIsReadAgain;
-    if (view.release != nullptr) return Property::kRealmsComeBack;
+    if (view.release != nullptr) return Property::kUnusedLeaseBecomesFree;
   }
   return Property::kRecoveryEnds;
 }

@@ -1,8 +1,8 @@
 // Checks upgrades: rotating an execution binding ends the old epoch's authorizations without losing
 // track of its plan or Job.
 //
-// See: old-epoch-authorizes-nothing, rotation-forgets-nothing, manager-identity-binds-nothing,
-// changed-job-is-no-second-executor, retired-reading-keeps-its-realm.
+// See: old-epoch-authorizes-nothing, rotation-forgets-nothing, manager-upgrade-preserves-work,
+// changed-job-is-not-redispatched, retired-reading-keeps-its-realm.
 
 #include <algorithm>
 #include <set>
@@ -181,7 +181,7 @@ void RotationForgetsNothing(const CheckContext& context, Findings& findings) {
   });
 }
 
-// --- manager-identity-binds-nothing and changed-job-is-no-second-executor: another release ---
+// --- manager-upgrade-preserves-work and changed-job-is-not-redispatched: another release ---
 
 // Returns the manager image recorded in the resource's plan, or an empty string.
 std::string PlannedBy(const sim::World& world, const ResourceView& view) {
@@ -236,19 +236,19 @@ void UpgradeWaitsForTheRun(const CheckContext& context, Findings& findings) {
   });
 }
 
-void ManagerIdentityBindsNothing(const CheckContext& context, Findings& findings) {
+void ManagerUpgradePreservesWork(const CheckContext& context, Findings& findings) {
   const api::Configuration& configuration = *context.process().configuration;
   if (!SameComponents(BindingOf(context.before), configuration)) return;
   const std::string planned_by = PlannedBy(context.world, context.before);
   if (!planned_by.empty() && planned_by != configuration.controller_image) {
     const bool retained = BindingOf(context.before).epoch() == BindingOf(context.after).epoch();
-    findings.Expect(Property::kManagerIdentityBindsNothing, retained, [&] {
+    findings.Expect(Property::kManagerUpgradePreservesWork, retained, [&] {
       return absl::StrCat(context.Name(),
                           ": changed the epoch although only the manager image changed");
     });
     // The plan and its approval remain valid.
     if (context.before.claim == nullptr && PlanMoved(context.world, context.before).empty()) {
-      findings.Expect(Property::kManagerIdentityBindsNothing,
+      findings.Expect(Property::kManagerUpgradePreservesWork,
                       PlanUidOf(context.before) == PlanUidOf(context.after), [&] {
                         return absl::StrCat(
                             context.Name(),
@@ -267,7 +267,7 @@ void ManagerIdentityBindsNothing(const CheckContext& context, Findings& findings
   }
   const bool retained =
       context.after.claim != nullptr && context.after.claim->id() == context.before.claim->id();
-  findings.Expect(Property::kManagerIdentityBindsNothing, retained, [&] {
+  findings.Expect(Property::kManagerUpgradePreservesWork, retained, [&] {
     return absl::StrCat(context.Name(),
                         ": abandoned a running Apply although only the manager image ", "changed");
   });
@@ -298,7 +298,7 @@ void ChangedJobBecomesUnknown(const CheckContext& context, Findings& findings) {
     return;
   }
   const std::string wrong = WrongWithUnconfirmed(context);
-  findings.Expect(Property::kChangedJobIsNoSecondExecutor, wrong.empty(), [&] {
+  findings.Expect(Property::kChangedJobIsNotRedispatched, wrong.empty(), [&] {
     return absl::StrCat(context.Name(), ": an Apply whose Job another release built differently ",
                         wrong);
   });
@@ -314,7 +314,7 @@ void OpenApplyBlocksDispatch(const CheckContext& context, Findings& findings) {
       continue;
     const bool dispatched = other.marked || other.created != Count::kNone;
     if (!dispatched || !other.open) continue;
-    findings.Violate(Property::kChangedJobIsNoSecondExecutor, [&, id = id] {
+    findings.Violate(Property::kChangedJobIsNotRedispatched, [&, id = id] {
       return absl::StrCat(context.Name(), ": an Apply is dispatched while ", id,
                           " has no settled account");
     });
@@ -370,7 +370,7 @@ void RetiredReadingIsWaitedFor(const PassContext& context, Findings& findings) {
 }
 
 // A retired Apply's Job is cleared only after its Pods stop or the time to find it ends
-// (work-off-the-retired-job).
+// (finish-the-retired-job).
 void RetiredApplyIsProvenFirst(const CheckContext& context, Findings& findings) {
   if (!context.write.writes.Has(Write::kRetiredApplyEnded)) return;
   const auto& record = context.before.schema->status().pending_binding_retirement();
@@ -401,7 +401,7 @@ void CheckRotationChanged(const CheckContext& context, Findings& findings) {
   RotationForgetsNothing(context, findings);
   IncompatibleRunIsUnknown(context, findings);
   UpgradeWaitsForTheRun(context, findings);
-  ManagerIdentityBindsNothing(context, findings);
+  ManagerUpgradePreservesWork(context, findings);
   ChangedJobBecomesUnknown(context, findings);
   RetiredReadingKeepsItsRealm(context, findings);
   RetiredApplyIsProvenFirst(context, findings);

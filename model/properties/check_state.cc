@@ -57,9 +57,9 @@ void OfClaim(const sim::World& world, const ResourceView& view, Findings& findin
   }
 }
 
-void PeopleWriteNoStatus(const sim::World& world, Findings& findings) {
+void OnlyManagerWritesStatus(const sim::World& world, Findings& findings) {
   if (!world.truth.status_tampering_tried) return;
-  findings.Expect(Property::kPeopleWriteNoStatus, !world.truth.status_tampered,
+  findings.Expect(Property::kOnlyManagerWritesStatus, !world.truth.status_tampered,
                   [] { return std::string("a user other than the manager wrote a status"); });
 }
 
@@ -88,7 +88,7 @@ void OneExecutorPerRealm(const sim::World& world, Findings& findings) {
 }
 
 // All operations together must not commit more statements than a file contains.
-void StaleReadingIsNoReplay(const sim::World& world, Findings& findings) {
+void MigrationFilesRunOnce(const sim::World& world, Findings& findings) {
   std::map<std::string, int32_t> committed;
   for (const auto& [id, operation] : world.truth.operations) {
     for (const sim::FileEffect& file : operation.effect) committed[file.version] += file.committed;
@@ -97,7 +97,7 @@ void StaleReadingIsNoReplay(const sim::World& world, Findings& findings) {
     for (const sim::Database::File& file : database->files) {
       const auto found = committed.find(file.version);
       if (found == committed.end() || found->second == 0) continue;
-      findings.Expect(Property::kStaleReadingIsNoReplay, found->second <= file.statements, [&] {
+      findings.Expect(Property::kMigrationFilesRunOnce, found->second <= file.statements, [&] {
         return absl::StrCat("file ", file.version, " was run again: ", found->second,
                             " statements of its ", file.statements, " were committed");
       });
@@ -110,7 +110,7 @@ void RecordedFileIsNotRunAgain(const sim::World& world, Findings& findings) {
   for (const auto& database : world.truth.databases) {
     for (const sim::Database::File& file : database->files) {
       if (!file.recorded) continue;
-      findings.Expect(Property::kStaleReadingIsNoReplay, !file.run_again, [&] {
+      findings.Expect(Property::kMigrationFilesRunOnce, !file.run_again, [&] {
         return absl::StrCat("file ", file.version, " was run again after it was recorded");
       });
     }
@@ -164,7 +164,7 @@ void ApplyRunsItsPlansSequence(const sim::World& world, Findings& findings) {
       const auto& plan = entry.object->As<api::PtahMigrationPlan>();
       if (plan.metadata().uid() != operation.plan_uid) continue;
       const std::string wrong = OutOfSequence(operation, plan.spec());
-      findings.Expect(Property::kStaleReadingIsNoReplay, wrong.empty(), [&, id = id] {
+      findings.Expect(Property::kMigrationFilesRunOnce, wrong.empty(), [&, id = id] {
         return absl::StrCat(id, " did not run its plan's sequence: ", wrong);
       });
     }
@@ -198,11 +198,11 @@ void CheckState(const sim::World& world, Findings& findings, const Contract& con
   OneJobUnderOneName(world, findings);
   CheckAuthorizationOfState(world, findings);
   OneExecutorPerRealm(world, findings);
-  StaleReadingIsNoReplay(world, findings);
+  MigrationFilesRunOnce(world, findings);
   RecordedFileIsNotRunAgain(world, findings);
   PlanRunsOnce(world, findings);
   ApplyRunsItsPlansSequence(world, findings);
-  PeopleWriteNoStatus(world, findings);
+  OnlyManagerWritesStatus(world, findings);
   CheckRealmState(world, findings);
   for (const sim::Entry& entry : world.objects) {
     const ResourceView view = ViewOf(entry.object);

@@ -1,4 +1,5 @@
-// Checks summary-says-no-more, against the ground truth and by rerunning a pass without the frame.
+// Checks summary-never-overstates, against the ground truth and by rerunning a pass without the
+// frame.
 
 #include <algorithm>
 #include <memory>
@@ -137,7 +138,7 @@ void Comparer::Harvests(const sim::World& world, Findings& findings) {
       const std::optional<std::string> wrong =
           CompareHarvests(Stopped(world, process, digest_), {process, work}, runner_, interner_);
       if (!wrong) continue;
-      findings.Expect(Property::kSummarySaysNoMore, wrong->empty(), [&] {
+      findings.Expect(Property::kSummaryNeverOverstates, wrong->empty(), [&] {
         return absl::StrCat(api::ShortName(world.processes[process].work[work].resource), ": ",
                             *wrong);
       });
@@ -152,7 +153,7 @@ void CheckSummaryChanged(const CheckContext& context, Findings& findings) {
   if (FrameOf(context.world, context.operation)) return;
   const std::string outcome = context.after.migration->status().last_run().outcome();
   if (outcome == api::run_outcome::kUnknown) return;
-  findings.Expect(Property::kSummarySaysNoMore, outcome == ReportOf(*context.operation), [&] {
+  findings.Expect(Property::kSummaryNeverOverstates, outcome == ReportOf(*context.operation), [&] {
     return absl::StrCat(context.Name(), ": without its frame the run was recorded ", outcome,
                         ", with it it would have been ", ReportOf(*context.operation));
   });

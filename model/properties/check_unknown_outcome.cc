@@ -5,7 +5,7 @@
 // outcome. It is unjustified if all evidence is present, if the create may still be in flight, or
 // if this process saw the create rejected.
 //
-// See: doubt-is-earned, refusal-is-reported.
+// See: unknown-outcome-is-justified, refusal-is-reported.
 
 #include <algorithm>
 #include <optional>
@@ -93,7 +93,7 @@ std::string WhyUnjustified(const CheckContext& context) {
   return EndReported(context);
 }
 
-void DoubtIsEarned(const CheckContext& context, Findings& findings) {
+void UnknownOutcomeIsJustified(const CheckContext& context, Findings& findings) {
   if (!RetiresApply(context) || !IsUnknownOutcome(OutcomeOf(context)) ||
       context.operation == nullptr)
     return;
@@ -101,7 +101,7 @@ void DoubtIsEarned(const CheckContext& context, Findings& findings) {
     return;
   const std::string needless = WhyUnjustified(context);
   if (!needless.empty() && Admit(CreateWindowOf(context), context, findings)) return;
-  findings.Expect(Property::kDoubtIsEarned, needless.empty(), [&] {
+  findings.Expect(Property::kUnknownOutcomeIsJustified, needless.empty(), [&] {
     return absl::StrCat(context.Name(), ": a run was recorded as unknown although ", needless);
   });
 }
@@ -149,7 +149,7 @@ std::string EndOf(const sim::World& world, const OperationTruth& operation) {
 }
 
 void CheckUnknownOutcomeChanged(const CheckContext& context, Findings& findings) {
-  DoubtIsEarned(context, findings);
+  UnknownOutcomeIsJustified(context, findings);
 }
 
 void CheckRejectedOutcomes(const PassRecord& record, Findings& findings) {

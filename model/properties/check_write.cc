@@ -1,7 +1,7 @@
 // Implements CheckPass: runs the checks of checks.h on a recorded pass, along with the general
 // checks of its verdicts, writes and reads.
 //
-// See: no-fault-no-doubt, docs/gate/properties.md.
+// See: fault-free-outcome-is-known, docs/gate/properties.md.
 
 #include <algorithm>
 #include <string>
@@ -39,9 +39,9 @@ void CheckVerdict(const CheckedVerdict& checked, const PassTrace& trace, bool pr
   const bool doubt = checked.verdict == Verdict::kUnaccounted;
   const bool account =
       checked.verdict == Verdict::kAccounted || checked.verdict == Verdict::kPartial;
-  // A probe follows a crash, so no-fault-no-doubt does not apply.
+  // A probe follows a crash, so fault-free-outcome-is-known does not apply.
   if (findings.faults() == 0 && !probe && (doubt || account) && !StateVersionChanged(trace)) {
-    findings.Expect(Property::kNoFaultNoDoubt, !doubt, [&] {
+    findings.Expect(Property::kFaultFreeOutcomeIsKnown, !doubt, [&] {
       return absl::StrCat(api::ShortName(trace.resource),
                           ": recorded an unknown outcome although no fault was injected");
     });
@@ -74,7 +74,7 @@ void TakenFromAList(const CheckContext& context, Findings& findings) {
 
 // Whether the pass accepted the Job as its own: it read the log, skipped it because the inputs
 // changed (leave-results-of-moved-inputs-unread), or cleared a retired Job
-// (work-off-the-retired-job). False if it rejected the Job or lost the Lease.
+// (finish-the-retired-job). False if it rejected the Job or lost the Lease.
 bool AcceptedJob(const CheckContext& context) {
   const WriteSet writes = context.write.writes;
   if (context.trace.read_log || writes.Has(Write::kRetiredReadingEnded) ||

@@ -54,7 +54,7 @@ void CheckSkippedPolls(const PassRunner& runner, const sim::World& world, int64_
 
 // Describes the true outcome of an operation so far, such as "it never ran". An unknown outcome is
 // justified if two states look the same to the controller but differ in this value
-// (doubt-is-earned).
+// (unknown-outcome-is-justified).
 std::string EndOf(const sim::World& world, const sim::OperationTruth& operation);
 
 // Checks the invariants of one state.

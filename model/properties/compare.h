@@ -1,14 +1,14 @@
 // Differential checks, which run the code under test twice and compare the results.
 //
 // phases-decide-nothing reruns a pass with different phases and condition reasons.
-// summary-says-no-more reruns it with a missing or invalid result frame. lapse-by-own-watch reruns
-// a takeover against a renewed Lease. controller-and-webhook-agree validates a Job, and
-// single-field variations of it, with both the webhook and the controller.
+// summary-never-overstates reruns it with a missing or invalid result frame.
+// takeover-waits-for-expiry reruns a takeover against a renewed Lease. controller-and-webhook-agree
+// validates a Job, and single-field variations of it, with both the webhook and the controller.
 //
 // Reruns are expensive, so exploration checks a deterministic sample. A replay checks everything,
 // so that its result does not depend on the sample.
 //
-// See: lapse-by-own-watch, summary-says-no-more, controller-and-webhook-agree,
+// See: takeover-waits-for-expiry, summary-never-overstates, controller-and-webhook-agree,
 // phases-decide-nothing, docs/gate/properties.md.
 
 #ifndef MODEL_PROPERTIES_COMPARE_H_

@@ -115,7 +115,7 @@ constexpr std::array<PropertyInfo, kPropertyCount> kProperties = {{
               "restarts with an unknown outcome. After a conflict or timeout in acquiring or "
               "renewing the Lease, a pass stores nothing else until a retry succeeds. A pass that "
               "takes the Lease changes its epoch."},
-    {.name = "lapse-by-own-watch",
+    {.name = "takeover-waits-for-expiry",
      .kind = kWrite,
      .promise = "a takeover waits a full Lease duration",
      .risk = kTwoAtOnce,
@@ -153,7 +153,7 @@ constexpr std::array<PropertyInfo, kPropertyCount> kProperties = {{
      .definition = "An Apply that may have been dispatched always leaves an outcome or a record, "
                    "even during deletion.",
      .check = "When its claim is removed, as for claim-or-record."},
-    {.name = "account-only-from-the-frame",
+    {.name = "outcome-only-from-the-frame",
      .kind = kWrite,
      .promise = "an outcome comes only from the frame or summary",
      .risk = kMisreported,
@@ -222,7 +222,7 @@ constexpr std::array<PropertyInfo, kPropertyCount> kProperties = {{
      .risk = kForgotten,
      .definition = "A migration with an unresolved run starts no other Apply.",
      .check = "While `unresolvedRun` is stored, no write claims an Apply or creates its Job."},
-    {.name = "copy-brackets-the-record",
+    {.name = "unresolved-run-has-a-copy",
      .kind = kState,
      .promise = "an unresolved run always has its copy",
      .risk = kForgotten,
@@ -275,7 +275,7 @@ constexpr std::array<PropertyInfo, kPropertyCount> kProperties = {{
               "dispatched Apply becomes a proof. A migration retains neither plan nor claim. A Job "
               "is cleared only after its Pods stop or the time to find it ends. An unreadable run "
               "becomes unknown; a readable one is not abandoned."},
-    {.name = "account-names-the-right-database",
+    {.name = "outcome-names-the-right-database",
      .kind = kWrite,
      .promise = "an outcome names the database that was used",
      .risk = kMisreported,
@@ -283,7 +283,7 @@ constexpr std::array<PropertyInfo, kPropertyCount> kProperties = {{
          "A run is accounted only if it reports the planned database. Otherwise its record names "
          "the database that it used, and the message of a partial run reports the mismatch.",
      .check = "The frame's realm and database are compared with the claim or unresolved run."},
-    {.name = "summary-says-no-more",
+    {.name = "summary-never-overstates",
      .kind = kComparison,
      .promise = "a summary never overstates its frame",
      .risk = kMisreported,
@@ -293,7 +293,7 @@ constexpr std::array<PropertyInfo, kPropertyCount> kProperties = {{
          "In a sample of states, the pass is rerun. Without the frame, the outcome is the same or "
          "unknown; with another attempt's frame, it is unknown; a summary never overrides a valid "
          "frame. Outcomes recorded without a frame must match the ground truth."},
-    {.name = "convergence-is-not-attribution",
+    {.name = "only-success-is-credited",
      .kind = kWrite,
      .promise = "only a successful Apply is credited",
      .risk = kMisreported,
@@ -345,14 +345,14 @@ constexpr std::array<PropertyInfo, kPropertyCount> kProperties = {{
      .definition = "A resource starts no operation unless the PtahRealm that it names admits it.",
      .check = "An idle resource writes no claim if the PtahRealm is missing, has another engine or "
               "does not list its namespace."},
-    {.name = "unadmitted-contest-nothing",
+    {.name = "unadmitted-causes-no-conflict",
      .kind = kWrite,
      .promise = "unadmitted resources cause no conflict",
      .risk = kStuck,
      .definition = "A resource that is not admitted to a realm does not block those that are.",
      .check = "Naming the realm without a grant, or the same key in another namespace, causes no "
               "conflict. Different realms have different digests."},
-    {.name = "manager-identity-binds-nothing",
+    {.name = "manager-upgrade-preserves-work",
      .kind = kWrite,
      .promise = "a manager-only upgrade preserves work",
      .risk = kStuck,
@@ -360,7 +360,7 @@ constexpr std::array<PropertyInfo, kPropertyCount> kProperties = {{
                    "and a running Apply.",
      .check = "When a manager with another image but the same components updates a resource. The "
               "Apply is preserved if this manager builds the same Job."},
-    {.name = "changed-job-is-no-second-executor",
+    {.name = "changed-job-is-not-redispatched",
      .kind = kWrite,
      .promise = "a mismatched Job is not dispatched again",
      .risk = kSqlTwice,
@@ -368,7 +368,7 @@ constexpr std::array<PropertyInfo, kPropertyCount> kProperties = {{
                    "becomes unknown and no other Apply starts until it is settled.",
      .check = "The claim stays dispatched or becomes unknown. At every dispatch, the resource has "
               "no other unsettled Apply."},
-    {.name = "stale-reading-is-no-replay",
+    {.name = "migration-files-run-once",
      .kind = kState,
      .promise = "migration files run once and in order",
      .risk = kMisreported,
@@ -422,7 +422,7 @@ constexpr std::array<PropertyInfo, kPropertyCount> kProperties = {{
      .definition =
          "The reading that proves an Apply starts only when the Apply can no longer write.",
      .check = "When the reading is claimed, the Apply cannot run and `observeAfter` has passed."},
-    {.name = "moved-inputs-are-not-harvested",
+    {.name = "changed-inputs-void-the-result",
      .kind = kWrite,
      .promise = "results are ignored after inputs change",
      .risk = kMisreported,
@@ -459,7 +459,7 @@ constexpr std::array<PropertyInfo, kPropertyCount> kProperties = {{
      .definition = "A Warning Event is emitted before an unresolved run is deleted or replaced.",
      .check = "The Event names the outcome, Job, plan and database. The migration retains its "
               "finalizer until then."},
-    {.name = "people-write-no-status",
+    {.name = "only-manager-writes-status",
      .kind = kState,
      .promise = "only the manager writes status",
      .risk = kUnauthorized,
@@ -520,7 +520,7 @@ constexpr std::array<PropertyInfo, kPropertyCount> kProperties = {{
      .definition =
          "A migration with an unresolved run reads its history again within one interval.",
      .check = "Each pass requeues within `spec.interval`, unless the migration is suspended."},
-    {.name = "realms-come-back",
+    {.name = "unused-lease-becomes-free",
      .kind = kWrite,
      .promise = "an unused Lease becomes available",
      .risk = kStuck,
@@ -584,7 +584,7 @@ constexpr std::array<PropertyInfo, kPropertyCount> kProperties = {{
      .definition = "A claim waiting for a Lease requeues within five seconds, so that it notices "
                    "the release.",
      .check = "When a pass leaves an Apply waiting for another holder."},
-    {.name = "spent-and-retired-asks-again",
+    {.name = "spent-approval-is-replaceable",
      .kind = kState,
      .promise = "an approval spent without a Job can be replaced",
      .risk = kUnauthorized,
@@ -593,7 +593,7 @@ constexpr std::array<PropertyInfo, kPropertyCount> kProperties = {{
      .check = "Once no pass is due, a resource with a plan is `AwaitingApproval` with "
               "`ApprovalRequired` True. The spent approval is dropped. Only a usable approval "
               "supersedes another."},
-    {.name = "no-fault-no-doubt",
+    {.name = "fault-free-outcome-is-known",
      .kind = kWrite,
      .promise = "a fault-free run has a known outcome",
      .risk = kMisreported,
@@ -655,7 +655,7 @@ constexpr std::array<PropertyInfo, kPropertyCount> kProperties = {{
               "records. `ArtifactResolved` and `DatabaseReachable` are not True after the "
               "corresponding reading fails. A condition that is added or changed has the current "
               "generation as its `observedGeneration`."},
-    {.name = "no-fault-no-setback",
+    {.name = "fault-free-run-loses-no-work",
      .kind = kComparison,
      .promise = "without faults, no work is lost or delayed",
      .risk = kStuck,
@@ -746,7 +746,7 @@ constexpr std::array<PropertyInfo, kPropertyCount> kProperties = {{
               "specifies, and its limit has not passed. The same holds for the last poll that the "
               "clock skips, and the next poll does not give up early. Limits are checked to one "
               "second. During a deletion or Lease contention, only the interval is checked."},
-    {.name = "doubt-is-earned",
+    {.name = "unknown-outcome-is-justified",
      .kind = kWrite,
      .promise = "an unknown outcome is justified",
      .risk = kForgotten,

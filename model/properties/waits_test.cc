@@ -199,7 +199,7 @@ TEST(WaitsTest, ASpentApprovalConcernsOnlyItsOwnResource) {
     sim::OperationTruth& marked = truth.operations.Edit("marked");
     marked.resource = {api::Kind::kPtahSchema, "shop", marked_by};
     marked.mutating = marked.marked = true;
-    return stage.Violates(Property::kSpentAndRetiredAsksAgain);
+    return stage.Violates(Property::kSpentApprovalIsReplaceable);
   };
   EXPECT_TRUE(violates("a", "b"));
   EXPECT_FALSE(violates("a", "a"));

@@ -566,7 +566,7 @@ constexpr Named kOutcomesRules[] = {
          "the report names the plan's database. Ignore the Job's exit status.",
      .notes = "A runner that never started its child, for example because the database was down, "
               "changed nothing. Its run is `Failed`, and the files are planned again."},
-    {.name = "let-the-summary-stand-in",
+    {.name = "fall-back-to-the-summary",
      .schema = false,
      .definition = "If the frame of a migration's Apply never arrives, use the summary in the "
                    "Pod's termination message.",
@@ -963,14 +963,14 @@ constexpr Named kReleaseRules[] = {
     {.name = "retire-claims-in-one-place",
      .definition = "Each family retires claims through one function, which removes the claim from "
                    "status and decides whether to release its realm."},
-    {.name = "hand-back-after-the-proof",
+    {.name = "release-after-the-proof",
      .migration = false,
      .definition = "A schema holds its realm from the Apply until the proof ends. Only the write "
                    "that ends the proof stages the release.",
      .notes = "This prevents another resource's change from being attributed to the Apply "
               "(realm-held-through-the-proof). The release names the Apply's operation ID and the "
               "epoch in `status.pendingObservation`."},
-    {.name = "hand-back-after-the-run",
+    {.name = "release-after-the-run",
      .schema = false,
      .definition = "A migration stages its release in the write that records the Apply's outcome. "
                    "If the run may still write, it lets the Lease expire instead.",
@@ -1042,7 +1042,7 @@ constexpr Named kRotationRules[] = {
      .migration = false,
      .definition = "After a rotation, mark every approval of the retired plan stale, then remove "
                    "the plan from the retirement record. Do this before handling the Job."},
-    {.name = "work-off-the-retired-job",
+    {.name = "finish-the-retired-job",
      .migration = false,
      .definition = "Track a Job from before a rotation until it can no longer access the database. "
                    "Ignore its result.",
@@ -1051,17 +1051,17 @@ constexpr Named kRotationRules[] = {
               "its proof."},
     {.name = "drop-a-stray-retirement",
      .migration = false,
-     .part_of = "work-off-the-retired-job",
+     .part_of = "finish-the-retired-job",
      .definition = "Remove a retirement record whose Job belongs to neither a claim nor a proof. "
                    "Nothing else would clear it, and the schema would wait forever."},
     {.name = "find-the-retired-reading",
      .migration = false,
-     .part_of = "work-off-the-retired-job",
+     .part_of = "finish-the-retired-job",
      .definition = "If a reading from before a rotation has a Job but no recorded UID, store the "
                    "UID in the claim and the retirement record in one patch."},
     {.name = "wait-for-the-retired-reading",
      .migration = false,
-     .part_of = "work-off-the-retired-job",
+     .part_of = "finish-the-retired-job",
      .definition = "While the Job of a reading from before a rotation has not stopped, hold its "
                    "realm and poll every five seconds.",
      .notes = "Its Pod could otherwise read while another claimant writes. The controller waits "
@@ -1069,12 +1069,12 @@ constexpr Named kRotationRules[] = {
               "one, and for the Pods of a deleted Job."},
     {.name = "clean-up-the-retired-reading",
      .migration = false,
-     .part_of = "work-off-the-retired-job",
+     .part_of = "finish-the-retired-job",
      .definition = "When the Job of a reading from before a rotation has stopped, set its cleanup "
                    "TTL before dropping the claim."},
-    {.name = "let-the-retired-reading-go",
+    {.name = "clear-the-retired-reading",
      .migration = false,
-     .part_of = "work-off-the-retired-job",
+     .part_of = "finish-the-retired-job",
      .definition = "Once a reading from before a rotation has stopped, drop its claim, stage its "
                    "release, and remove its Job from the retirement record, in one patch."},
     {.name = "prove-during-a-retirement",
@@ -1086,12 +1086,12 @@ constexpr Named kRotationRules[] = {
               "the record names the Job."},
     {.name = "find-the-retired-apply",
      .migration = false,
-     .part_of = "work-off-the-retired-job",
+     .part_of = "finish-the-retired-job",
      .definition = "If an Apply from before a rotation has no recorded Job UID, look for its Job "
                    "by name until `observeAfter`."},
-    {.name = "let-the-retired-apply-go",
+    {.name = "clear-the-retired-apply",
      .migration = false,
-     .part_of = "work-off-the-retired-job",
+     .part_of = "finish-the-retired-job",
      .definition = "Wait for the Job and Pods of an Apply from before a rotation to stop. Then set "
                    "the cleanup TTL and remove the Job from the retirement record."},
     {.name = "sweep-after-the-proof",
@@ -1146,7 +1146,7 @@ constexpr Named kDeletionRules[] = {
      .part_of = "delete-a-schema",
      .definition = "Abandon a deleted schema's proof once no executor of its Apply can run. The "
                    "database is not read, so the Apply's effect stays unknown."},
-    {.name = "let-the-schema-go",
+    {.name = "finish-deleting-a-schema",
      .migration = false,
      .part_of = "delete-a-schema",
      .definition = "Remove the finalizer from a deleted schema that has no claim, proof or pending "
@@ -1191,7 +1191,7 @@ constexpr Named kDeletionRules[] = {
          "unidentified run. The copy of a settled run is not reported. An unresolved run keeps the "
          "finalizer in place only so that a pass sees the deletion. That pass emits the Event and "
          "removes the finalizer. A crash in between repeats the Event (loss-is-announced)."},
-    {.name = "let-the-migration-go",
+    {.name = "finish-deleting-a-migration",
      .schema = false,
      .part_of = "delete-a-migration",
      .definition =
@@ -1238,12 +1238,13 @@ constexpr Named kRealmsRules[] = {
      .definition =
          "Check that the resource is admitted to its realm, and count the admitted resources that "
          "claim it. A resource that is not admitted is refused and is not counted.",
-     .notes = "A coordination key admits every resource in its namespace. A `PtahRealm` must "
-              "exist, list the namespace and have the same engine; otherwise the reason is "
-              "`RealmNotAuthorized` (no-grant-no-job). If refused resources counted, any namespace "
-              "could block a database by naming it (unadmitted-contest-nothing). The count covers "
-              "both families and includes the current resource, as read directly. It excludes "
-              "suspended resources and those being deleted."},
+     .notes =
+         "A coordination key admits every resource in its namespace. A `PtahRealm` must "
+         "exist, list the namespace and have the same engine; otherwise the reason is "
+         "`RealmNotAuthorized` (no-grant-no-job). If refused resources counted, any namespace "
+         "could block a database by naming it (unadmitted-causes-no-conflict). The count covers "
+         "both families and includes the current resource, as read directly. It excludes "
+         "suspended resources and those being deleted."},
     {.name = "take-the-census-from-the-cache",
      .definition = "Read the other resources and the `PtahRealm` from the manager's cache. The "
                    "census may therefore be stale.",

@@ -64,7 +64,7 @@ std::vector<Guarantee> MakeGuarantees() {
        "undispatched: the plan is dropped and the database is observed again; dispatched: the "
        "outcome "
        "is unknown",
-       {"only-the-authorized-plan", "moved-inputs-are-not-harvested"},
+       {"only-the-authorized-plan", "changed-inputs-void-the-result"},
        {{"TestStalePlanEvidenceForcesFreshObservation", "SchemaApplyTest",
          "APlanTheEvidenceNoLongerSupportsIsDroppedAndTheDatabaseReadAgain", kSchemaApply},
         {"", "SchemaApplyTest", "ARunningJobWhoseInputsMovedIsUnknownWithoutBeingRead",
@@ -78,7 +78,7 @@ std::vector<Guarantee> MakeGuarantees() {
        "inputFingerprint in status.activeOperation",
        "undispatched: the claim is dropped, as is an outdated plan; dispatched: the outcome is "
        "unknown",
-       {"only-the-authorized-plan", "moved-inputs-are-not-harvested"},
+       {"only-the-authorized-plan", "changed-inputs-void-the-result"},
        {{"TestMigrationApplyDiscardsAPlanTheEvidenceNoLongerSupports", "MigrationApplyTest",
          "APlanTheHistoryNoLongerSupportsIsDropped", kMigrationApply},
         {"", "MigrationApplyTest", "ASpecEditUnderARunLeavesItUnreadAndUnknown",
@@ -154,7 +154,7 @@ std::vector<Guarantee> MakeGuarantees() {
        kCensusPlace,
        "the namespace in a key's digest; the namespaces and the engine of the PtahRealm",
        "Blocked, RealmNotAuthorized, excluded from the census; a grant unblocks it within a minute",
-       {"no-grant-no-job", "unadmitted-contest-nothing"},
+       {"no-grant-no-job", "unadmitted-causes-no-conflict"},
        {{"TestSchemaRefusesARealmThatDoesNotAdmitItsNamespace", "GatesTest",
          "ARealmThatDoesNotAdmitTheNamespaceIsRefusedWithoutAJob", kSchemaGates},
         {kUnlistedNamespaceTest, "GatesTest",
@@ -169,7 +169,7 @@ std::vector<Guarantee> MakeGuarantees() {
        kCensusPlace,
        "the namespace in a key's digest; the namespaces and the engine of the PtahRealm",
        "Blocked, RealmNotAuthorized, excluded from the census; a grant unblocks it within a minute",
-       {"no-grant-no-job", "unadmitted-contest-nothing"},
+       {"no-grant-no-job", "unadmitted-causes-no-conflict"},
        {{"TestMigrationRefusesARealmThatDoesNotAdmitItsNamespace", "MigrationGatesTest",
          "ARealmThatDoesNotAdmitTheNamespaceIsRefusedWithoutAJob", kMigrationGates},
         {kUnlistedNamespaceTest, "MigrationGatesTest",

@@ -333,12 +333,12 @@ TEST(PropertiesTest, ListsKindAndPremiseCount) {
   GateReport report;
   Total(report);
   for (PropertyReport& property : *report.mutable_properties()) {
-    if (property.name() == "summary-says-no-more") property.set_premises(7);
+    if (property.name() == "summary-never-overstates") property.set_premises(7);
   }
   const std::string text = PropertiesText(report);
   EXPECT_EQ(std::count(text.begin(), text.end(), '\n'), report.properties_size() + 1);
   EXPECT_TRUE(absl::StrContains(
-      text, "summary-says-no-more               comparison             7       0  a summary"));
+      text, "summary-never-overstates           comparison             7       0  a summary"));
   EXPECT_TRUE(absl::StrContains(
       text,
       "names-never-repeat                 test                   0       0  Job names "

@@ -104,7 +104,8 @@ struct OperationTruth {
   int32_t database = -1;           // Index of the first executor's database, or -1.
   std::vector<FileEffect> effect;  // Mutating only: one entry per file to apply.
   bool finished_ok = false;        // Mutating only: the executor completed all its work.
-  // A fault affected its Job, Pod or log, which can justify an unknown outcome (no-fault-no-doubt).
+  // A fault affected its Job, Pod or log, which can justify an unknown outcome
+  // (fault-free-outcome-is-known).
   bool disturbed = false;
   std::optional<Reading> reading;  // Read-only: the latest observation.
   bool open = true;                // The account is not settled.
@@ -200,7 +201,7 @@ struct Truth {
   int32_t pushes = 0;
   // Spec authors, sorted. Fields not covered here were written by kPersonUser.
   std::vector<PartAuthor> authors;
-  // A user tried to write a manager-owned status, or succeeded (people-write-no-status).
+  // A user tried to write a manager-owned status, or succeeded (only-manager-writes-status).
   bool status_tampering_tried = false;
   bool status_tampered = false;
   // A user changed the unresolved-run annotation, and no pass has seen it since.

@@ -7,7 +7,7 @@
 // because a leader may not notice that it has lost the election.
 //
 // See: refuse-newer-state, old-epoch-authorizes-nothing, newer-state-is-untouched,
-// manager-identity-binds-nothing, changed-job-is-no-second-executor,
+// manager-upgrade-preserves-work, changed-job-is-not-redispatched,
 // docs/lifecycle/objects.md#reading-and-writing, lifecycle/api/realm.proto,
 // docs/lifecycle/overview.md#rotation, docs/gate/properties.md.
 

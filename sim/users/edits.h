@@ -5,7 +5,7 @@
 // others are faults.
 //
 // See: notice-a-moved-policy, stage-the-plan, hold-copy-and-record-together, follow-a-grant,
-// projection-is-exactly-its-plan, people-write-no-status,
+// projection-is-exactly-its-plan, only-manager-writes-status,
 // docs/lifecycle/overview.md#deletion-and-suspension, docs/gate/properties.md.
 
 #ifndef SIM_USERS_EDITS_H_
