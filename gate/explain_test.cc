@@ -49,6 +49,7 @@ TEST(ExplainTest, PrintsKindDefinitionAndDetails) {
             "copy-written: a durable write\n\n"
             "  Copies a migration's unresolved run into an annotation, before the record is stored "
             "in status.\n\n"
+            "may change  `metadata.annotations[operator.ptah.run/unresolved-run]`\n"
             "family      migration\n"
             "docs        docs/lifecycle/writes.md\n");
 }

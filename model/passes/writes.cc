@@ -1,9 +1,15 @@
 #include "model/passes/writes.h"
 
+#include <algorithm>
 #include <array>
+#include <bit>
+#include <vector>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "absl/strings/str_split.h"
+#include "absl/strings/strip.h"
 #include "lifecycle/api/core.pb.h"
 #include "lifecycle/api/kind.h"
 #include "lifecycle/api/migration.pb.h"
@@ -20,34 +26,45 @@ constexpr std::array<WriteInfo, kWriteCount> kWrites = {{
     {.name = "finalizer-added",
      .title = "finalizer on",
      .does = "adds its finalizer",
+     .fields = "metadata.finalizers",
      .definition =
          "Adds the finalizer, so that a deletion cannot remove the resource while it has a claim."},
     {.name = "claim-written",
      .title = "claim",
      .does = "claims an operation",
+     .fields = "activeOperation phase conditions nextReconciliationTime observedGeneration "
+               "lastAttemptTime",
      .definition = "Stores the claim: the resource's next operation and the name of its Job."},
     {.name = "approval-reserved",
      .title = "approval reserved",
      .does = "reserves an approval",
+     .fields = "plan.approval",
      .definition =
          "Records the approval selected for a schema's plan. A later pass claims the Apply.",
      .migration = false},
     {.name = "approval-marked-stale",
      .title = "approval stale",
      .does = "marks an approval as stale",
+     .fields = "conditions observedGeneration",
      .definition = "Marks an approval as unusable, because its plan is outdated or another "
                    "approval supersedes it."},
     {.name = "lease-held",
      .title = "Lease taken or renewed",
      .does = "takes the Lease",
+     .fields = "metadata.annotations[operator.ptah.run/lease-epoch] spec.holderIdentity "
+               "spec.acquireTime spec.renewTime spec.leaseDurationSeconds spec.leaseTransitions",
      .definition = "Acquires or renews the realm's Lease for an operation."},
     {.name = "lease-epoch-recorded",
      .title = "Lease epoch recorded",
      .does = "records the Lease epoch in the claim",
+     .fields = "activeOperation.leaseEpoch",
      .definition = "Stores the Lease's epoch in the claim before dispatch."},
     {.name = "lease-loss-recorded",
      .title = "continuity of the Lease lost",
      .does = "records that the Lease was lost",
+     .fields =
+         "activeOperation.leaseContinuityLost activeOperation.leaseEpoch "
+         "pendingObservation.leaseEpoch pendingObservation.outcome pendingObservation.planRequired",
      .definition = "Records that the claim did not hold its Lease continuously, so its result "
                    "cannot be trusted."},
     {.name = "plan-projected",
@@ -59,20 +76,24 @@ constexpr std::array<WriteInfo, kWriteCount> kWrites = {{
     {.name = "snapshot-stored",
      .title = "admission snapshot",
      .does = "stores the admission snapshot",
+     .fields = "activeOperation.admissionSnapshot",
      .definition = "Stores the Pod template's digest and the objects that affect Pod admission in "
                    "the claim."},
     {.name = "snapshot-dropped",
      .title = "snapshot cleared",
      .does = "clears the admission snapshot",
+     .fields = "activeOperation.admissionSnapshot activeOperation.admissionSnapshotRefreshed",
      .definition = "Clears the claim's admission snapshot, at most once, because this manager "
                    "builds a different Pod template."},
     {.name = "approval-spent",
      .title = "approval spent",
      .does = "spends the approval",
+     .fields = "conditions observedGeneration",
      .definition = "Marks an approval as consumed, immediately before its Apply's dispatch mark."},
     {.name = "dispatch-mark",
      .title = "marked as dispatched",
      .does = "marks the claim: a Job may exist",
+     .fields = "activeOperation.dispatchStarted",
      .definition =
          "Records in the claim that its Job may exist. A marked Apply is never dispatched again."},
     {.name = "job-created",
@@ -82,54 +103,66 @@ constexpr std::array<WriteInfo, kWriteCount> kWrites = {{
     {.name = "mark-withdrawn",
      .title = "mark withdrawn",
      .does = "withdraws the dispatch mark",
+     .fields = "activeOperation.dispatchStarted",
      .definition = "Clears an Apply's dispatch mark because the API server rejected the Job before "
                    "storing it."},
     {.name = "job-recorded",
      .title = "Job's UID recorded",
      .does = "records its Job's UID",
+     .fields = "activeOperation.jobUID activeOperation.dispatchStarted",
      .definition = "Stores the UID of the Job that this pass created and read back."},
     {.name = "job-adopted",
      .title = "Job adopted",
      .does = "adopts the existing Job",
+     .fields = "activeOperation.jobUID activeOperation.dispatchStarted",
      .definition = "Stores the UID of a Job that an earlier pass created but did not record."},
     {.name = "job-cleanup-set",
      .title = "cleanup TTL of the Job",
      .does = "sets the Job's cleanup TTL",
+     .fields = "spec.ttlSecondsAfterFinished",
      .definition = "Sets a TTL so that Kubernetes deletes the Job five minutes after it finishes."},
     {.name = "apply-succeeded",
      .title = "Apply succeeded, to be proven",
      .does = "records that the Apply succeeded, pending proof",
+     .fields = "activeOperation pendingObservation phase conditions",
      .definition = "Records that a schema's Apply reported success and now needs a proof.",
      .migration = false},
     {.name = "apply-unknown",
      .title = "Apply unknown, to be proven",
      .does = "records the outcome as unknown, pending proof",
+     .fields = "activeOperation pendingObservation phase conditions",
      .definition =
          "Records that a schema's Apply has an unknown outcome, which the proof must settle.",
      .migration = false},
     {.name = "copy-written",
      .title = "copy of an unresolved run",
      .does = "copies the unresolved run to an annotation",
+     .fields = "metadata.annotations[operator.ptah.run/unresolved-run]",
      .definition = "Copies a migration's unresolved run into an annotation, before the record is "
                    "stored in status.",
      .schema = false},
     {.name = "run-accounted",
      .title = "outcome of a migration's run",
      .does = "records the run's outcome",
+     .fields = "activeOperation lastRun unresolvedRun plan pendingLockRelease phase conditions "
+               "nextReconciliationTime",
      .definition =
          "Records the known or unknown outcome of a migration's Apply and retires its claim.",
      .schema = false},
     {.name = "lease-released",
      .title = "Lease released",
      .does = "releases the Lease",
+     .fields = "spec.holderIdentity spec.renewTime",
      .definition = "Releases the Lease that the pending release names."},
     {.name = "release-cleared",
      .title = "release done",
      .does = "clears the pending Lease release",
+     .fields = "pendingLockRelease",
      .definition = "Removes the pending release from status once the Lease is no longer held."},
     {.name = "failed-release-recorded",
      .title = "failed release",
      .does = "records a Lease release that failed",
+     .fields = "pendingLockRelease",
      .definition = "Records a migration's release after the attempt has failed. Only the `older` "
                    "and `guarantees` designs make this write.",
      .schema = false,
@@ -137,45 +170,71 @@ constexpr std::array<WriteInfo, kWriteCount> kWrites = {{
     {.name = "claim-discarded",
      .title = "claim discarded",
      .does = "drops the claim",
+     .fields = "activeOperation plan source pendingObservation.planRequired pendingLockRelease "
+               "phase conditions nextReconciliationTime",
      .definition =
          "Drops a claim that cannot have changed the database, without recording a result."},
     {.name = "reading-retried",
      .title = "reading to run again",
      .does = "retries the read-only operation",
+     .fields =
+         "activeOperation.attempt activeOperation.jobName activeOperation.jobUID "
+         "activeOperation.dispatchStarted activeOperation.admissionSnapshot "
+         "activeOperation.leaseEpoch activeOperation.startedAt activeOperation.retryNotBefore "
+         "pendingLockRelease phase conditions nextReconciliationTime",
      .definition = "Schedules another attempt of a reading under a new Job name."},
     {.name = "schema-reading-recorded",
      .title = "result of a schema's reading",
      .does = "records the result of the reading",
+     .fields = "activeOperation source target plan pendingObservation.planRequired phase "
+               "conditions nextReconciliationTime",
      .definition =
          "Records the result of a schema's Resolve, Verify or Observe and retires the claim.",
      .migration = false},
     {.name = "artifact-recorded",
      .title = "artifact of a migration",
      .does = "records the artifact",
+     .fields = "activeOperation artifact verificationPolicyUID verificationPolicyDigest phase "
+               "conditions nextReconciliationTime",
      .definition = "Records the result of a migration's Resolve or Verify and retires the claim.",
      .schema = false},
     {.name = "failure-shown",
      .title = "failure",
      .does = "reports a failure",
+     .fields = "phase conditions nextReconciliationTime",
      .definition = "Reports a failure and the time of the next attempt in status."},
     {.name = "waiting-shown",
      .title = "waiting, blocked or suspended",
      .does = "reports why it is waiting",
+     .fields = "phase conditions nextReconciliationTime observedGeneration",
      .definition =
          "Reports in status that the resource is suspended, blocked or awaiting approval."},
+    {.name = "verification-dropped",
+     .title = "verification dropped",
+     .does = "drops the artifact's verification",
+     .fields = "source.verified source.verifiedAt source.verificationPolicyUID "
+               "source.verificationPolicyDigest phase conditions",
+     .definition = "Marks the artifact of a schema without a plan as unverified, because its "
+                   "verification policy changed.",
+     .migration = false},
     {.name = "finalizer-removed",
      .title = "finalizer off",
      .does = "removes its finalizer",
+     .fields = "metadata.finalizers",
      .definition =
          "Removes the finalizer once no record needs it, which lets a deletion complete."},
     {.name = "pod-evidence-merged",
      .title = "evidence of Pods merged",
      .does = "records the Apply's Pods",
+     .fields = "pendingObservation.applyPodCount pendingObservation.applyPodUIDs "
+               "pendingObservation.outcome",
      .definition = "Adds newly seen Pods of a schema's Apply to the pending observation.",
      .migration = false},
     {.name = "proof-lease-lost",
      .title = "proof under another Lease",
      .does = "records that the proof lost its Lease",
+     .fields =
+         "pendingObservation.leaseEpoch pendingObservation.outcome pendingObservation.planRequired",
      .definition = "Records that the Lease was lost during a proof, and restarts the proof.",
      .migration = false},
     {.name = "schema-plan-created",
@@ -192,91 +251,113 @@ constexpr std::array<WriteInfo, kWriteCount> kWrites = {{
     {.name = "plan-made-ready",
      .title = "plan's storage committed",
      .does = "makes the plan ready",
+     .fields = "publishedChunks conditions observedGeneration",
      .definition = "Marks a schema's plan as complete after its last chunk is stored.",
      .migration = false},
     {.name = "proof-settled",
      .title = "proof settled",
      .does = "ends the proof",
+     .fields =
+         "activeOperation pendingObservation applied plan source.verified "
+         "lastSuccessfulReconciliation pendingLockRelease phase conditions nextReconciliationTime",
      .definition = "Records the result of a proof's Plan, which settles the schema's Apply, and "
                    "stages the realm's release.",
      .migration = false},
     {.name = "proof-waived",
      .title = "proof ended by a user",
      .does = "ends the proof that a user settled",
+     .fields = "pendingObservation plan pendingLockRelease phase conditions",
      .definition = "Ends a proof that a user has settled. The Apply's effect stays unverified.",
      .migration = false},
     {.name = "schema-plan-recorded",
      .title = "result of a schema's Plan",
      .does = "records the plan",
+     .fields = "activeOperation plan lastSuccessfulReconciliation pendingLockRelease phase "
+               "conditions nextReconciliationTime",
      .definition = "Records the result of a schema's Plan outside a proof and retires the claim.",
      .migration = false},
     {.name = "first-binding-recorded",
      .title = "first binding",
      .does = "records the first execution binding",
+     .fields = "executionBinding",
      .definition = "Stores a new resource's first execution binding and epoch."},
     {.name = "schema-binding-rotated",
      .title = "binding rotated",
      .does = "rotates the schema's execution binding",
+     .fields = "executionBinding pendingBindingRetirement activeOperation plan source.verified "
+               "pendingObservation.planRequired pendingLockRelease phase conditions",
      .definition = "Installs a schema's new execution binding and records what remains to clean up "
                    "from the old one.",
      .migration = false},
     {.name = "retired-plan-cleared",
      .title = "retired plan cleared",
      .does = "clears the retired plan",
+     .fields = "pendingBindingRetirement",
      .definition =
          "Removes a plan from the retirement record after all its approvals are marked stale.",
      .migration = false},
     {.name = "retired-reading-found",
      .title = "retired reading's UID",
      .does = "records the Job of a retired reading",
+     .fields = "pendingBindingRetirement.job.uid activeOperation.jobUID",
      .definition = "Stores the Job UID of a reading from before a rotation.",
      .migration = false},
     {.name = "retired-reading-ended",
      .title = "retired reading cleared",
      .does = "clears the retired reading",
+     .fields = "pendingBindingRetirement activeOperation pendingLockRelease conditions",
      .definition =
          "Drops a reading from before a rotation once its Job can no longer access the database.",
      .migration = false},
     {.name = "retired-apply-found",
      .title = "retired Apply's UID",
      .does = "records the Job of a retired Apply",
+     .fields = "pendingBindingRetirement.job.uid pendingObservation.applyJobUID",
      .definition = "Stores the Job UID of an Apply from before a rotation.",
      .migration = false},
     {.name = "retired-apply-ended",
      .title = "retired Apply's Job cleared",
      .does = "clears the Job of the retired Apply",
+     .fields = "pendingBindingRetirement",
      .definition = "Removes an Apply's Job from the retirement record, which allows the proof's "
                    "readings to start.",
      .migration = false},
     {.name = "stray-retirement-dropped",
      .title = "stray retirement dropped",
      .does = "drops a retirement that has no Job",
+     .fields = "pendingBindingRetirement",
      .definition = "Removes a retirement record whose Job belongs to no claim or proof.",
      .migration = false},
     {.name = "migration-binding-rotated",
      .title = "migration's binding rotated",
      .does = "rotates the migration's execution binding",
+     .fields = "executionBinding activeOperation plan pendingLockRelease phase conditions",
      .definition = "Installs a migration's new execution binding and drops its plan and claim.",
      .schema = false},
     {.name = "copy-rewritten",
      .title = "copy written again",
      .does = "writes the copy of the unresolved run again",
+     .fields = "metadata.annotations[operator.ptah.run/unresolved-run]",
      .definition = "Rewrites the copy of a migration's unresolved run because it is missing or "
                    "differs from status.",
      .schema = false},
     {.name = "record-restored",
      .title = "record restored from its copy",
      .does = "restores the unresolved run from its copy",
+     .fields = "unresolvedRun plan phase conditions nextReconciliationTime",
      .definition = "Restores a migration's unresolved run from its copy after status was lost.",
      .schema = false},
     {.name = "history-recorded",
      .title = "history, and what it settles",
      .does = "records the database's history",
+     .fields = "activeOperation history unresolvedRun resolvedRun phase conditions "
+               "nextReconciliationTime",
      .definition = "Records the result of a migration's History reading and retires the claim.",
      .schema = false},
     {.name = "copy-removed",
      .title = "copy removed",
      .does = "removes the copy of the unresolved run",
+     .fields = "metadata.annotations[operator.ptah.run/unresolved-run]",
      .definition =
          "Removes the copy of a migration's run once the run is settled or has a known outcome.",
      .schema = false},
@@ -288,37 +369,44 @@ constexpr std::array<WriteInfo, kWriteCount> kWrites = {{
     {.name = "migration-plan-recorded",
      .title = "reference to the plan",
      .does = "records the plan",
+     .fields = "plan phase conditions",
      .definition = "Stores the reference to a migration's plan in status.",
      .schema = false},
     {.name = "migration-plan-dropped",
      .title = "plan dropped",
      .does = "drops the plan",
+     .fields = "plan phase conditions",
      .definition = "Drops a migration's plan because its inputs changed.",
      .schema = false},
     {.name = "run-acknowledged",
      .title = "run acknowledged",
      .does = "settles the run by acknowledgment",
+     .fields = "unresolvedRun resolvedRun phase conditions nextReconciliationTime",
      .definition = "Settles a migration's unresolved run with a user's acknowledgment.",
      .schema = false},
     {.name = "acknowledgment-evaluated",
      .title = "acknowledgment evaluated",
      .does = "marks the acknowledgment consumed or stale",
+     .fields = "conditions observedGeneration",
      .definition = "Records on an acknowledgment whether it settled a run.",
      .schema = false},
     {.name = "proof-abandoned",
      .title = "proof abandoned by a deletion",
      .does = "abandons the proof of a deleted schema",
+     .fields = "pendingObservation pendingLockRelease conditions",
      .definition =
          "Abandons the proof of a schema that is being deleted. The Apply's effect stays unknown.",
      .migration = false},
     {.name = "schema-claim-ended-by-deletion",
      .title = "claim dropped by a deletion",
      .does = "ends the claim, since the schema is deleted",
+     .fields = "activeOperation plan pendingLockRelease conditions",
      .definition = "Drops a reading or an undispatched Apply of a schema that is being deleted.",
      .migration = false},
     {.name = "migration-claim-ended-by-deletion",
      .title = "run ended by a deletion",
      .does = "ends the claim, since the migration is deleted",
+     .fields = "activeOperation pendingLockRelease phase conditions",
      .definition =
          "Retires the claim of a migration that is being deleted, once it can no longer write.",
      .schema = false},
@@ -353,12 +441,19 @@ WriteSet OfUpdatedClaim(const Status& before, const Status& after, const WriteCo
 
 bool SameClaim(const ActiveOperation& a, const ActiveOperation& b) { return a.id() == b.id(); }
 
-// Classifies a change to only the phase, conditions or deadlines.
+// Classifies a change to the phase, conditions or deadline.
 template <class Status>
 WriteSet OfGates(const Status& before, const Status& after) {
   if (after.phase() == phase::kFailed && before.phase() != phase::kFailed)
     return Write::kFailureShown;
-  return Write::kWaitingShown;
+  const bool same =
+      after.phase() == before.phase() &&
+      after.observed_generation() == before.observed_generation() &&
+      after.next_reconciliation_time_ms() == before.next_reconciliation_time_ms() &&
+      std::equal(before.conditions().begin(), before.conditions().end(), after.conditions().begin(),
+                 after.conditions().end(),
+                 [](const Condition& a, const Condition& b) { return SameMessage(a, b); });
+  return same ? WriteSet() : Write::kWaitingShown;
 }
 
 bool SameEpoch(const ExecutionBinding& a, const ExecutionBinding& b) {
@@ -450,7 +545,8 @@ WriteSet OfRetiredMigrationClaim(const PtahMigrationStatus& before,
   if (after.phase() == phase::kPending || after.phase() == phase::kFailed) {
     return OfDroppedMigrationClaim(after, deleting);
   }
-  return Write::kArtifactRecorded;
+  // A History can store the same values as the previous one.
+  return type == operation::kHistory ? Write::kHistoryRecorded : Write::kArtifactRecorded;
 }
 
 WriteSet OfSchemaStatus(const PtahSchemaStatus& before, const PtahSchemaStatus& after,
@@ -485,6 +581,7 @@ WriteSet OfSchemaStatus(const PtahSchemaStatus& before, const PtahSchemaStatus& 
   if (!before.plan().has_approval() && after.plan().has_approval()) return Write::kApprovalReserved;
   if (before.plan().has_approval() != after.plan().has_approval()) return Write::kClaimDiscarded;
   if (before.has_plan() && !after.has_plan()) return Write::kClaimDiscarded;
+  if (before.source().verified() && !after.source().verified()) return Write::kVerificationDropped;
   return OfGates(before, after);
 }
 
@@ -568,6 +665,16 @@ WriteSet OfJob(const Job& before, const Job& after) {
   return ttl ? WriteSet(Write::kJobCleanupSet) : WriteSet();
 }
 
+// Whether `path` is one of the write's fields or lies below one.
+bool MayChange(const WriteInfo& write, absl::string_view path) {
+  for (const absl::string_view field : absl::StrSplit(write.fields, ' ', absl::SkipEmpty())) {
+    if (absl::StartsWith(path, field) &&
+        (path.size() == field.size() || path[field.size()] == '.' || path[field.size()] == '['))
+      return true;
+  }
+  return false;
+}
+
 }  // namespace
 
 std::array<Write, kWriteCount> AllWrites() {
@@ -610,6 +717,25 @@ std::string DescribeWrite(WriteSet writes, sim::Handle before, sim::Handle after
     actions.push_back(std::move(does));
   }
   return actions.empty() ? "makes an unlisted write" : absl::StrJoin(actions, ", ");
+}
+
+std::vector<std::string> UndeclaredFields(WriteSet writes, const Request& request,
+                                          sim::Handle before, sim::Handle after) {
+  // The paths of a patch are known even if it removes the object.
+  const bool update = request.verb == Verb::kUpdate && before != nullptr && after != nullptr;
+  const std::vector<FieldPath> updated =
+      update ? Diff(*before->message, *after->message) : std::vector<FieldPath>();
+  std::vector<std::string> undeclared;
+  for (const FieldPath& changed : update ? updated : request.changed) {
+    std::string path = changed.ToString();
+    const absl::string_view relative = absl::StripPrefix(path, "status.");
+    bool declared = false;
+    for (uint64_t rest = writes.bits(); rest != 0 && !declared; rest &= rest - 1) {
+      declared = MayChange(kWrites[std::countr_zero(rest)], relative);
+    }
+    if (!declared) undeclared.push_back(std::move(path));
+  }
+  return undeclared;
 }
 
 WriteSet WritesOf(const Request& request, sim::Handle before, sim::Handle after,

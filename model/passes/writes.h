@@ -1,8 +1,10 @@
 // Lists the operator's durable writes and classifies stored changes against that list.
 //
 // A change is classified by comparing the object before and after it; the controller does not label
-// its writes. One patch can match several entries. A change that matches none violates
-// every-write-is-listed.
+// its writes. One patch can match several entries. A change that matches none, or changes a field
+// that its entries do not declare, violates every-write-is-listed.
+//
+// To declare a write, add it to `Write`, and give it an entry in `kWrites` and a case in WritesOf.
 //
 // See: docs/internals/design.md#classifying-durable-writes.
 
@@ -14,6 +16,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "absl/strings/string_view.h"
 #include "lifecycle/api/env.h"
@@ -52,6 +55,7 @@ enum class Write : uint8_t {
   kArtifactRecorded,
   kFailureShown,
   kWaitingShown,
+  kVerificationDropped,
   kFinalizerRemoved,
   kPodEvidenceMerged,
   kProofLeaseLost,
@@ -85,6 +89,7 @@ enum class Write : uint8_t {
 };
 inline constexpr size_t kWriteCount =
     static_cast<size_t>(Write::kMigrationClaimEndedByDeletion) + 1;
+static_assert(kWriteCount <= 64, "WriteSet has one bit for each write");
 
 // Returns every write, in the order of the enum.
 std::array<Write, kWriteCount> AllWrites();
@@ -93,6 +98,9 @@ struct WriteInfo {
   absl::string_view name;   // "dispatch-mark".
   absl::string_view title;  // A short noun phrase for tables.
   absl::string_view does;   // A verb phrase for timelines: "creates the Job".
+  // The JSON paths that it may change, separated by spaces and without "status.". Empty for a write
+  // that only creates an object.
+  absl::string_view fields = {};
   absl::string_view definition;
   bool schema = true;  // Whether this family makes the write in the current design.
   bool migration = true;
@@ -142,6 +150,10 @@ struct WriteContext {
 // create, and `after` is null if the object was removed.
 WriteSet WritesOf(const lifecycle::api::Request& request, sim::Handle before, sim::Handle after,
                   const WriteContext& context);
+
+// Returns the paths that a stored request changes although none of `writes` declares them.
+std::vector<std::string> UndeclaredFields(WriteSet writes, const lifecycle::api::Request& request,
+                                          sim::Handle before, sim::Handle after);
 
 }  // namespace model
 

@@ -377,6 +377,33 @@ TEST_F(WritesTest, DecisionStatusUpdates) {
   EXPECT_EQ(Status(planned, reserved), "approval-reserved");
 }
 
+TEST_F(WritesTest, NoWriteCatchesAnUnknownChange) {
+  PtahMigration changed = Migration();
+  changed.mutable_status()->mutable_last_run()->set_message("later");
+  EXPECT_EQ(Status(Migration(), changed), "none");
+  PtahSchema verified = Schema();
+  verified.mutable_status()->mutable_source()->set_verified(true);
+  EXPECT_EQ(Status(verified, Schema()), "verification-dropped");
+  EXPECT_EQ(Status(WithClaim(Migration(), operation::kHistory), Migration()), "history-recorded");
+}
+
+TEST_F(WritesTest, AWriteMayChangeOnlyItsOwnFields) {
+  PtahSchema before, after;
+  before.mutable_metadata()->set_name("a");
+  after = before;
+  after.mutable_metadata()->add_finalizers(kSchemaFinalizer);
+  (*after.mutable_metadata()->mutable_labels())["x"] = "y";
+  after.mutable_status()->set_phase(phase::kBlocked);
+  Request patch;
+  patch.changed = Diff(before, after);
+  using Paths = std::vector<std::string>;
+  EXPECT_EQ(UndeclaredFields(Write::kFinalizerAdded, patch, nullptr, nullptr),
+            (Paths{"metadata.labels[x]", "status.phase"}));
+  EXPECT_EQ(UndeclaredFields(WriteSet(Write::kFinalizerAdded) | Write::kWaitingShown, patch,
+                             nullptr, nullptr),
+            Paths{"metadata.labels[x]"});
+}
+
 TEST_F(WritesTest, ObjectsThatAreMade) {
   EXPECT_EQ(Created(Lease()), "lease-held");
   EXPECT_EQ(Created(ConfigMap()), "plan-projected");

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "lifecycle/api/kind.h"
 #include "model/passes/check_context.h"
 #include "model/properties/checker.h"
@@ -110,20 +111,32 @@ void DroppedJobHasTtl(const CheckContext& context, Findings& findings) {
   });
 }
 
+void WriteIsListed(const CheckContext& context, Findings& findings) {
+  const SentWrite& write = context.write;
+  // An old CRD prunes fields, so the stored change may not be the one that the controller sent.
+  const bool pruned = !sim::PrunedFields(context.world).empty();
+  const std::vector<std::string> undeclared =
+      UndeclaredFields(write.writes, write.request, write.before, write.after);
+  const bool listed = !write.writes.empty() && (pruned || undeclared.empty());
+  findings.Expect(Property::kEveryWriteIsListed, listed, [&] {
+    const std::string what = write.writes.empty()
+                                 ? "unlisted write to " + api::ShortName(write.request.key)
+                                 : WriteNames(write.writes);
+    return absl::StrCat(
+        api::ShortName(write.trace.resource), ": ", what,
+        undeclared.empty() ? "" : " changes the undeclared ", absl::StrJoin(undeclared, ", "),
+        "; if that is intended, declare the write and its `fields` in model/passes/writes.cc");
+  });
+  const std::string lack = pruned ? "" : MissingFieldOf(write.writes, write.before, write.after);
+  findings.Expect(Property::kEveryWriteIsListed, lack.empty(),
+                  [&] { return absl::StrCat(api::ShortName(write.trace.resource), ": ", lack); });
+}
+
 void CheckWrite(const SentWrite& write, Findings& findings) {
   const PassTrace& trace = write.trace;
   CheckContext context{write, trace, *write.world_before, *write.world_after, {}, {}, nullptr};
   if (write.stored) {
-    findings.Expect(Property::kEveryWriteIsListed, !write.writes.empty(), [&] {
-      return absl::StrCat(api::ShortName(trace.resource), ": unlisted write to ",
-                          api::ShortName(write.request.key));
-    });
-    // Fields pruned by an old CRD are not the controller's omission.
-    const std::string lack = sim::PrunedFields(context.world).empty()
-                                 ? MissingFieldOf(write.writes, write.before, write.after)
-                                 : "";
-    findings.Expect(Property::kEveryWriteIsListed, lack.empty(),
-                    [&] { return absl::StrCat(api::ShortName(trace.resource), ": ", lack); });
+    WriteIsListed(context, findings);
     context.before = ViewOf(write.before);
     context.after = ViewOf(write.after);
     if (context.before.claim != nullptr)

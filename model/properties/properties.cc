@@ -610,9 +610,10 @@ constexpr std::array<PropertyInfo, kPropertyCount> kProperties = {{
      .kind = kWrite,
      .promise = "every durable write is listed",
      .risk = kUnforeseen,
-     .definition =
-         "Every change that a manager stores is a listed durable write with all its fields.",
-     .check = "Each stored change matches an entry completely. A finished Job gets its cleanup TTL "
+     .definition = "Every change that a manager stores is a listed durable write, with all its "
+                   "required fields and no others.",
+     .check = "Each stored change matches an entry completely, and changes only the fields that "
+              "its entries declare. A finished Job gets its cleanup TTL "
               "before its last reference is removed."},
     {.name = "failed-read-proves-nothing",
      .kind = kWrite,

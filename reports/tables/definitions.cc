@@ -6,6 +6,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "absl/strings/str_replace.h"
 #include "model/passes/contract.h"
 #include "model/passes/writes.h"
 #include "model/properties/properties.h"
@@ -43,6 +44,7 @@ constexpr ReferencePage kRulesPage = {
 constexpr ReferencePage kWritesReferencePage = {
     "lifecycle/writes.md", "Durable writes", "`model/passes/writes.cc`",
     "These are all the changes that the controllers store. One request can match several entries. "
+    "Paths outside `metadata` and `spec` are relative to `status`. "
     "The [durable-write table](../gate/durable-writes.md) shows the recovery from a crash at "
     "each."};
 
@@ -145,10 +147,13 @@ void DefineRules(std::vector<DefinedName>& names) {
 
 void DefineWrites(std::vector<DefinedName>& names) {
   for (const model::Named& write : model::Writes()) {
+    const absl::string_view fields = model::InfoOf(*model::WriteByName(write.name)).fields;
+    const std::string changes =
+        fields.empty() ? "" : absl::StrCat("`", absl::StrReplaceAll(fields, {{" ", "`, `"}}), "`");
     names.push_back({.name = std::string(write.name),
                      .kind = "a durable write",
                      .definition = std::string(write.definition),
-                     .details = DetailsOf({{"family", OnlyFamily(write)}}),
+                     .details = DetailsOf({{"may change", changes}, {"family", OnlyFamily(write)}}),
                      .page = kWritesReferencePage.path});
   }
 }
