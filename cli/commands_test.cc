@@ -114,9 +114,9 @@ TEST(GateTest, AddsACrashToTheScenariosOwnBound) {
   const auto shows = [](const std::string& flag, absl::string_view bound) {
     return absl::StrContains(Printed([&] { Gate({"migration-longest-window", flag}); }), bound);
   };
-  EXPECT_TRUE(shows("--quiet", "up to 1 fault + 1 crash (1)\n"));
-  EXPECT_TRUE(shows("--no-extra-crash", "up to 1 fault (1)\n"));
-  EXPECT_TRUE(shows("--faults-max=1", "up to 1 fault (1)\n"));
+  EXPECT_TRUE(shows("--quiet", "up to 1 fault + 1 crash (1 in readings): 1\n"));
+  EXPECT_TRUE(shows("--no-extra-crash", "up to 1 fault (1 in readings): 1\n"));
+  EXPECT_TRUE(shows("--faults-max=1", "up to 1 fault: 1\n"));
 }
 
 TEST(GateTest, ListsOnlyIncompleteScenariosUnlessVerbose) {

@@ -37,6 +37,9 @@ struct ExploreOptions {
   // Allows one crash in addition to `faults_max`, anywhere on a path: a path that contains a crash
   // may have `faults_max + 1` faults. Crashes that cost no fault do not qualify.
   bool extra_crash = false;
+  // Injects a fault in a minor step only if it is the first on its path, or if it is a crash whose
+  // tag has had no crash yet. The others count as beyond the bound.
+  bool limit_minor_steps = false;
   // Maximum number of fault-injecting choices in one execution of a step.
   uint32_t picks_per_step_max = 1;
   uint64_t states_max = UINT64_MAX;

@@ -23,6 +23,7 @@
 #include <deque>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -98,11 +99,16 @@ class Explorer final : private CrashSink<typename System::State> {
     Rank rank;
     bool crashed = false;  // See Priority.
     Hop hop;
+    bool minor = false;  // The step is minor, and ExploreOptions::limit_minor_steps is set.
   };
 
   // Whether a path within a finite bound may have one more crash.
   bool HasExtraCrash() const { return options_.extra_crash && options_.faults_max != kNoLimit; }
   uint32_t FaultsMax(bool crashed) const { return options_.faults_max + (crashed ? 1 : 0); }
+  // Whether the current step may inject `cost` faults on a path that has `faults`.
+  bool MayInject(uint32_t cost, uint32_t faults) const {
+    return cost == 0 || (cost <= FaultsMax(here_.crashed) - faults && !(here_.minor && faults > 0));
+  }
 
   void Search();
   bool IsOver();
@@ -136,6 +142,7 @@ class Explorer final : private CrashSink<typename System::State> {
   std::vector<uint64_t> fingerprints_;  // By node.
   uint64_t arrivals_ = 0;               // Merges since the last sample.
   uint64_t arrivals_per_check_ = 1;     // Sampling interval, in merges.
+  std::set<uint32_t> crashed_tags_;     // Only with limit_minor_steps.
   bool explored_ = false;
   bool interrupted_ = false;
 
@@ -228,7 +235,8 @@ void Explorer<System>::Check(const State& state) {
 template <Explorable System>
 void Explorer<System>::TakeStep(const State& state, uint32_t position) {
   const Step step = steps_[position];
-  if (step.traits.faults > FaultsMax(here_.crashed) - here_.rank.faults) {
+  here_.minor = options_.limit_minor_steps && step.traits.minor;
+  if (!MayInject(step.traits.faults, here_.rank.faults)) {
     ++result_.statistics.beyond_bound;
     return;
   }
@@ -275,7 +283,7 @@ void Explorer<System>::PlanFurtherRuns(const Planned& done) {
   for (uint32_t point = done.fresh_from; point < points.size(); ++point) {
     const uint32_t cost = points[point].faults;
     const uint32_t others = points[point].options - 1;
-    if (cost > FaultsMax(here_.crashed) - run_.faults()) {
+    if (!MayInject(cost, run_.faults())) {
       result_.statistics.beyond_bound += others;
     } else if (cost > 0 && done.paid_picks == options_.picks_per_step_max) {
       result_.statistics.beyond_picks += others;
@@ -295,10 +303,12 @@ void Explorer<System>::PlanFurtherRuns(const Planned& done) {
 template <Explorable System>
 bool Explorer<System>::Take(const CrashOffer<State>& offer) {
   const bool crashed = here_.crashed || (HasExtraCrash() && offer.faults > run_.faults());
-  if (offer.faults > FaultsMax(crashed)) {
+  const bool repeats = here_.minor && offer.faults > 1 && crashed_tags_.contains(offer.tag);
+  if (offer.faults > FaultsMax(crashed) || repeats) {
     ++result_.statistics.beyond_bound;
     return false;
   }
+  if (options_.limit_minor_steps) crashed_tags_.insert(offer.tag);
   ++result_.statistics.crash_points;
   Hop hop = here_.hop;
   hop.crash_point = offer.ordinal;

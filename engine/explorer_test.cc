@@ -2,6 +2,7 @@
 #include "engine/explorer.h"
 
 #include <algorithm>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -453,6 +454,29 @@ TEST(ExplorerTest, ExpandsTheStateFromTheBestPath) {
   const Exploration result = explorer.Explore();
   EXPECT_EQ(result.properties[0].first->text, ">1>9>10");
   EXPECT_EQ(PathText(explorer.PathTo(*result.properties[0].first)), "to 1, to 9, to 10");
+}
+
+TEST(ExplorerTest, AMinorStepGetsOnlyAFirstFaultOrANewCrash) {
+  DrawnGraph graph;
+  graph.Edge("start", "faulted", {.faults = 1, .minor = true});
+  graph.Edge("faulted", "major", {.faults = 1})
+      .Edge("faulted", "minor", {.faults = 1, .minor = true});
+  graph.Scripted("faulted", "pass", {.minor = true}, [](DrawnRun& run) {
+    for (const char* name : {"new crash", "repeated crash"}) {
+      run.CrashPoint({.tag = 7}, [&] { return State(name); }, [&] { return std::string(name); });
+    }
+    return std::optional<State>(ChooseNamed(run, "write", 2) == 0 ? "end" : "failed write");
+  });
+  const auto reached = [&](bool limit) {
+    Explorer explorer(graph, {.limit_minor_steps = limit});
+    EXPECT_EQ(explorer.Explore().ended, limit ? Ended::kFaultBound : Ended::kExhaustive);
+    std::set<State> states;
+    for (uint32_t node = 0; node < explorer.nodes().size(); ++node)
+      states.insert(explorer.StateOf(node));
+    return states;
+  };
+  EXPECT_EQ(reached(true), (std::set<State>{"start", "faulted", "major", "new crash", "end"}));
+  EXPECT_EQ(reached(false).size(), 8u);
 }
 
 // Records calls to Expect().

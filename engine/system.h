@@ -50,6 +50,7 @@ struct StepTraits {
   bool recovers = false;  // Happens unprompted, so recovery may rely on it.
   bool pass = false;      // Is a controller pass (one Reconcile call).
   bool due_now = false;   // Was requeued immediately; see spins in recovery.h.
+  bool minor = false;     // See ExploreOptions::limit_minor_steps.
 };
 
 template <class S>

@@ -175,6 +175,7 @@ absl::StatusOr<std::unique_ptr<Workbench>> Workbench::Make(const LoadedScenario&
       parts->initial, parts->runner, parts->actors, parts->goals,
       OperatorSystem::Options{.operations = OperationsOf(*parts->scenario),
                               .readings = ReadingsOf(*parts->scenario),
+                              .all_minor = parts->scenario->combine() == Scenario::NOWHERE,
                               .digest = parts->digest,
                               .resync = options.resync,
                               .comparer = &parts->comparer,
@@ -417,6 +418,8 @@ class Collector {
     engine::ExploreOptions engine = BoundsOf(scenario_, options_);
     if (engine.faults_max != engine::kNoLimit) result_.faults_max = engine.faults_max;
     result_.extra_crash = engine.extra_crash;
+    if (!options_.faults_max && result_.faults_max) result_.combine = scenario_.scenario->combine();
+    engine.limit_minor_steps = result_.combine != Scenario::EVERYWHERE;
     engine.check_after_steps = true;
     engine.stop_at_first = options_.stop_at_first;
     engine.merge_checks_max = options_.merge_checks_max;

@@ -26,6 +26,7 @@
 #include "model/coverage.h"
 #include "model/properties/properties.h"
 #include "model/scenarios/scenario.h"
+#include "model/scenarios/scenario.pb.h"
 #include "model/system.h"
 
 namespace model {
@@ -57,7 +58,7 @@ struct CheckOptions {
   uint32_t merge_checks_max = 0;
   // Allow one crash in addition to the scenario's own fault bound.
   bool extra_crash = true;
-  std::optional<uint32_t> faults_max;  // Replaces that bound and the extra crash.
+  std::optional<uint32_t> faults_max;  // Replaces that bound, `combine` and the extra crash.
   std::optional<uint64_t> states_max;  // Overrides the scenario's state limit.
   bool watch_growth = false;           // Fill CheckResult::grows if a limit is reached.
   // Shared with other checks of the same `design` and `journal`. If null, the check has its own.
@@ -110,6 +111,7 @@ struct CheckResult {
   engine::Ended ended = engine::Ended::kExhaustive;
   std::optional<uint32_t> faults_max;
   bool extra_crash = false;  // One crash was allowed in addition to `faults_max`.
+  Scenario::Combine combine = Scenario::EVERYWHERE;
   engine::Statistics statistics;
   uint64_t merge_checks = 0;  // Merged states verified.
   std::string grows;          // The result of Growth::Describe(); see watch_growth.

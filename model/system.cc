@@ -54,6 +54,17 @@ bool HasNothingToLose(const sim::World& world, const sim::Process& process) {
                      [](const sim::Work& work) { return work.paused == nullptr; });
 }
 
+// Whether a resource has a read-only claim and none has the claim of an Apply.
+bool IsInReading(const sim::World& world) {
+  bool reading = false;
+  for (const sim::Entry& entry : world.objects) {
+    const api::ActiveOperation* claim = ViewOf(entry.object).claim;
+    if (claim != nullptr && IsApply(*claim)) return false;
+    reading |= claim != nullptr;
+  }
+  return reading;
+}
+
 bool StoredAWrite(const PassRecord& record) {
   return std::any_of(record.writes.begin(), record.writes.end(),
                      [](const SentWrite& write) { return write.stored; });
@@ -172,6 +183,7 @@ engine::PartDigests OperatorSystem::Parts(const State& state) const {
 void OperatorSystem::Steps(const State& state, std::vector<Step>& steps) {
   first_passes_.clear();
   if (HasEnded(state, options_.operations, options_.readings)) return;
+  const bool minor = options_.all_minor || IsInReading(state);
   for (size_t process = 0; process < state.processes.size(); ++process) {
     const sim::Process& one = state.processes[process];
     if (!one.running) continue;
@@ -185,7 +197,8 @@ void OperatorSystem::Steps(const State& state, std::vector<Step>& steps) {
       step.traits = {.faults = 0,
                      .recovers = due,
                      .pass = true,
-                     .due_now = due && one.work[work].due.when == sim::Due::When::kNow};
+                     .due_now = due && one.work[work].due.when == sim::Due::When::kNow,
+                     .minor = minor};
       steps.push_back(std::move(step));
     }
   }
@@ -194,7 +207,8 @@ void OperatorSystem::Steps(const State& state, std::vector<Step>& steps) {
     if (release && !MayStart(*release, sim::ClusterReader(state)).ok()) sim::RefuseRelease(offered);
     Step step;
     step.traits = {.faults = static_cast<uint32_t>(offered.cost),
-                   .recovers = offered.cost == 0 && !offered.Is(sim::Act::kLift)};
+                   .recovers = offered.cost == 0 && !offered.Is(sim::Act::kLift),
+                   .minor = minor};
     step.world = std::make_shared<const sim::WorldStep>(std::move(offered));
     steps.push_back(std::move(step));
   }

@@ -84,6 +84,8 @@ class OperatorSystem {
     // Number of Applies to explore; see HasEnded().
     int operations = 1;
     Readings readings = Readings::kOfRuns;
+    // Mark all steps as minor (engine::StepTraits), not only those during a reading.
+    bool all_minor = false;
     sim::DigestOptions digest;
     bool resync = true;            // Also run passes that are not due.
     bool probe = true;             // Probe every state.

@@ -144,6 +144,7 @@ absl::StatusOr<LoadedScenario> WithoutAssumption(const LoadedScenario& base,
   scenario->clear_rules();
   scenario->clear_writes();
   scenario->clear_reaches();
+  scenario->set_combine(Scenario::EVERYWHERE);
   // The new faults could make an exhaustive search infinite.
   if (scenario->faults_max() == 0) scenario->set_faults_max(2);
   const std::string derived = absl::StrCat(base.name, kDropSeparator, name);

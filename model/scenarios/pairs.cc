@@ -145,6 +145,7 @@ absl::StatusOr<LoadedScenario> CombineScenarios(const LoadedScenario& first,
   scenario.clear_what_if();
   scenario.clear_shorthand();
   scenario.set_faults_max(kFaults);
+  scenario.set_combine(Scenario::EVERYWHERE);
   scenario.set_states_max(kStatesMax);
   const std::string text = FormatScenario(scenario);
   // Parse the text again to validate it like a file.

@@ -121,6 +121,14 @@ void AddRecords(const model::CheckResult& result, ScenarioReport& report) {
   }
 }
 
+std::string BoundText(const model::CheckResult& result) {
+  if (result.combine == model::Scenario::NOWHERE) return "up to 1 fault";
+  const uint32_t faults = result.faults_max.value_or(0);
+  return absl::StrCat(
+      "up to ", faults, faults == 1 ? " fault" : " faults", result.extra_crash ? " + 1 crash" : "",
+      result.combine == model::Scenario::OUTSIDE_READINGS ? " (1 in readings)" : "");
+}
+
 const char* VerdictOf(const model::CheckResult& result) {
   if (!result.violations.empty()) return kUnreadable;
   // An unreached goal may lie beyond the limit.
@@ -135,9 +143,7 @@ std::string CoverageText(const model::CheckResult& result) {
     case engine::Ended::kExhaustive:
       return "any number of faults";
     case engine::Ended::kFaultBound:
-      return absl::StrCat("up to ", result.faults_max.value_or(0),
-                          result.faults_max == 1 ? " fault" : " faults",
-                          result.extra_crash ? " + 1 crash" : "");
+      return BoundText(result);
     case engine::Ended::kStates:
       return kStateLimitReached;
     case engine::Ended::kMemory:

@@ -118,9 +118,8 @@ std::string BoundsText(const GateReport& report) {
     if (scenario.error().empty()) ++counts[scenario.covers()];
   }
   std::vector<std::string> parts;
-  for (const auto& [covers, count] : counts)
-    parts.push_back(absl::StrCat(covers, " (", count, ")"));
-  return Labelled("covered", absl::StrJoin(parts, ", "));
+  for (const auto& [covers, count] : counts) parts.push_back(absl::StrCat(covers, ": ", count));
+  return Labelled("bounds", absl::StrJoin(parts, "; "));
 }
 
 // Counts the fully explored scenarios and names the part of the state that grows in the others.
