@@ -73,8 +73,12 @@ struct Workbench::Tools {
                options.write_log),
         runner(server, design, timing, digest),
         varied(server, design, timing, digest),
-        comparer(interner, webhook, varied,
-                 {digest, options.vary_jobs, options.memo ? &caches->agreed : nullptr}),
+        comparer(
+            interner, webhook, varied,
+            {.digest = digest,
+             .vary_jobs = options.vary_jobs,
+             .vary_in_search = scenario->vary_inputs() || options.faults_max == engine::kNoLimit,
+             .agreed = options.memo ? &caches->agreed : nullptr}),
         actors(server, RulesOf(*scenario)),
         goals(AskedGoals(loaded)),
         growth(digest) {}

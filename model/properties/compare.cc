@@ -21,6 +21,7 @@ Comparer::Comparer(sim::Interner& interner, const api::Admission& webhook, const
       runner_(runner),
       digest_(options.digest),
       vary_jobs_(options.vary_jobs),
+      vary_in_search_(options.vary_in_search),
       agreed_(options.agreed),
       bare_(interner, {}, sim::WorldHooks()) {}
 

@@ -37,6 +37,8 @@ struct CompareOptions {
   sim::DigestOptions digest;
   // Whether to also compare the controller and the webhook on single-field variations of Jobs.
   bool vary_jobs = true;
+  // Whether to do so during a search as well as in replays.
+  bool vary_in_search = true;
   // Results to reuse and extend. Optional; not owned.
   AgreedVariations* agreed = nullptr;
 };
@@ -82,6 +84,7 @@ class Comparer {
   const PassRunner& runner_;
   const sim::DigestOptions digest_;
   const bool vary_jobs_;
+  const bool vary_in_search_;
   AgreedVariations* const agreed_;
   const sim::ApiServer bare_;  // An API server without webhooks.
   bool all_ = false;

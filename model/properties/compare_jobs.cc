@@ -183,7 +183,7 @@ bool IsNamed(const ResourceView& view, const api::Job& job) {
 }  // namespace
 
 bool Comparer::MayVary(const std::string& shape) {
-  return vary_jobs_ && (all_ || varied_.insert(shape).second);
+  return vary_jobs_ && (all_ || (vary_in_search_ && varied_.insert(shape).second));
 }
 
 // Calling only the webhook is much cheaper than full admission. On a disagreement, built-in

@@ -398,7 +398,8 @@ constexpr std::array<PropertyInfo, kPropertyCount> kProperties = {{
      .risk = kUnauthorized,
      .definition =
          "The webhook admits a Job exactly when the controller would accept it for the claim.",
-     .check = "Both validate each Job at creation and cleanup, plus single-field variations of one "
+     .check = "Both validate each Job at creation and cleanup. In scenarios with `vary_inputs`, "
+              "and in all with `--exhaustive`, they also validate single-field variations of one "
               "Job of each kind."},
     {.name = "phases-decide-nothing",
      .kind = kComparison,
