@@ -33,6 +33,8 @@ FIRST_SCENARIOS = "*-from-start"
 START_PASSES = 300
 # Gate failures that are not kills, by the fact that run_mutant prints.
 OTHER_FAILURES = {"crash": "crash", "setup": "set-up failure", "unreached": "missed goal"}
+# The property that a failing what-if script violates.
+WHAT_IF_PROPERTY = "edited-states-follow-the-rules"
 
 Reference = collections.namedtuple("Reference", "states passes")
 
@@ -51,12 +53,15 @@ class Case:
     tried_shapes: collections.Counter = dataclasses.field(default_factory=collections.Counter)
     tried: int = 0
     passes: int = 0
-    killed_by: str = ""
+    killed_by: str = ""  # Without the what-if scripts.
+    fails_a_script: bool = False
     failures: set = dataclasses.field(default_factory=set)
 
     def outcome(self):
         if self.killed_by:
             return "killed"
+        if self.fails_a_script:
+            return "killed only by a script"
         if self.failures:
             return min(self.failures)
         if any(self.pending.values()):
@@ -150,6 +155,9 @@ class Campaign:
             # A mutant's state space may be unbounded.
             states_max = 2 * self.references[scenario].states + 500
             facts = self.run(scenario, "enable", case.number, states_max)
+            if facts.get("violated") == [WHAT_IF_PROPERTY]:
+                case.fails_a_script = True
+                facts = self.run(scenario, "enable", case.number, states_max, "--no-what-if")
             case.tried += 1
             case.tried_shapes.update(case.pending.pop(scenario))
             case.passes += START_PASSES + int(facts.get("passes", [10 * START_PASSES])[0])
@@ -178,12 +186,15 @@ def report(cases, equivalent):
     """Returns (score in percent, Markdown). `equivalent` holds IDs; a kill overrides it."""
     groups = collections.defaultdict(list)
     for case in cases:
-        excused = case.mutant.id in equivalent and not case.killed_by
+        excused = case.mutant.id in equivalent and not (case.killed_by or case.fails_a_script)
         groups["equivalent" if excused else case.outcome()].append(case.mutant)
-    killed = len(groups.pop("killed", []))
+    unscripted = len(groups.pop("killed", []))
+    killed = unscripted + sum(case.fails_a_script and not case.killed_by for case in cases)
     counted = len(cases) - len(groups.get("equivalent", []))
     score = 100 * killed / counted if counted else 100
-    lines = [f"Killed {killed} of {counted} non-equivalent mutants: {score:.1f} %."]
+    lines = [f"Killed {killed} of {counted} non-equivalent mutants: {score:.1f} %.",
+             f"Without the what-if scripts: {unscripted}, "
+             f"{100 * unscripted / counted if counted else 100:.1f} %."]
     for outcome, group in sorted(groups.items()):
         lines += ["", f"### {outcome.capitalize()} ({len(group)})", ""]
         lines += sorted(f"- {describe(mutant)}" for mutant in group)

@@ -117,6 +117,20 @@ class CampaignTest(unittest.TestCase):
                               ("setup", "set-up failure"), ("unreached", "missed goal")):
             self.assertEqual(self.measure(self.EFFECT, {fact: ["x"]}).outcome(), outcome)
 
+    def test_a_kill_by_a_script_is_tried_again_without_scripts(self):
+        for without, count in (({}, 0), (self.KILL, 1)):
+            def run(_, mode, *rest, without=without):
+                scripted = {"violated": [mutation_score.WHAT_IF_PROPERTY]}
+                facts = (self.EFFECT if mode == "observe" else
+                         without if "--no-what-if" in rest else scripted)
+                return {"states": ["1"], "passes": ["1"], **facts}
+
+            case = mutation_score.Case(1, found_in(SOURCE)[0])
+            mutation_score.Campaign(run, 10**6).measure([pathlib.Path("a")], [case], jobs=1)
+            score, text = mutation_score.report([case], {})
+            self.assertEqual(score, 100)
+            self.assertIn(f"Without the what-if scripts: {count},", text)
+
     def test_the_effort_limit_is_reported(self):
         self.assertEqual(self.measure(self.EFFECT, self.KILL, effort=1).outcome(), "effort limit")
 

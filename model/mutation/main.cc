@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include <iostream>
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -15,12 +16,13 @@
 #include "model/passes/prepare.h"
 #include "model/properties/properties.h"
 #include "model/scenarios/scenario.h"
+#include "model/scenarios/scenario.pb.h"
 
 namespace {
 
 constexpr char kUsage[] =
     "usage: run_mutant SCENARIO_FILE observe [MUTANT...] [--extra-crash]\n"
-    "       run_mutant SCENARIO_FILE enable MUTANT STATES_MAX [--extra-crash]\n";
+    "       run_mutant SCENARIO_FILE enable MUTANT STATES_MAX [--no-what-if] [--extra-crash]\n";
 
 // Ends a mutant that loops or allocates forever.
 void LimitResources(rlim_t cpu_seconds) {
@@ -67,16 +69,23 @@ void PrintEffects(int mutant) {
 int main(int argc, char** argv) {
   const bool extra_crash = std::string(argv[argc - 1]) == "--extra-crash";
   if (extra_crash) --argc;
+  const bool no_what_if = std::string(argv[argc - 1]) == "--no-what-if";
+  if (no_what_if) --argc;
   const std::string mode = argc > 2 ? argv[2] : "";
   bool valid = mode == "observe" || (mode == "enable" && argc == 5);
   std::vector<int> numbers;
   for (int at = 3; at < argc; ++at) {
     valid &= absl::SimpleAtoi(argv[at], &numbers.emplace_back()) && numbers.back() > 0;
   }
-  const auto scenario = valid ? model::LoadScenario(argv[1]) : absl::InvalidArgumentError(kUsage);
+  auto scenario = valid ? model::LoadScenario(argv[1]) : absl::InvalidArgumentError(kUsage);
   if (!scenario.ok()) {
     std::cerr << scenario.status().message() << "\n";
     return 2;
+  }
+  if (no_what_if) {
+    const auto plain = std::make_shared<model::Scenario>(*scenario->scenario);
+    plain->clear_what_if();
+    scenario->scenario = plain;
   }
   model::PrepareTypes();
   model::CheckOptions options;
