@@ -277,7 +277,8 @@ ReplayDescription DescribeReplay(OperatorSystem& system,
     add(step.state_findings);
   }
   const bool in_last_state =
-      !replayed.steps.empty() && !replayed.steps.back().state_findings.empty();
+      !(replayed.steps.empty() ? replayed.start_findings : replayed.steps.back().state_findings)
+           .empty();
   if (in_last_state && replayed.last() != nullptr) {
     for (engine::NextPass& pass : system.DescribeProbe(*replayed.last())) {
       *description.timeline.add_next() = std::move(pass);

@@ -280,25 +280,29 @@ std::vector<std::string> FaultsIn(const engine::Timeline& timeline) {
 std::vector<PlaceReport> LocateViolation(const engine::Timeline& timeline,
                                          const std::string& property) {
   const auto matches = [&](const PropertyViolation& found) { return found.property() == property; };
+  // A violation in a state may come from the pass that would follow a restart.
+  const auto after_restart = [&]() -> std::optional<std::vector<PlaceReport>> {
+    for (const engine::NextPass& pass : timeline.next()) {
+      const auto there = std::find_if(pass.violations().begin(), pass.violations().end(), matches);
+      if (there != pass.violations().end()) return PlacesOf(pass.events(), there->event());
+    }
+    return std::nullopt;
+  };
+  if (std::any_of(timeline.violations().begin(), timeline.violations().end(), matches)) {
+    return after_restart().value_or(std::vector<PlaceReport>());
+  }
   for (int at = 0; at < timeline.steps_size(); ++at) {
     const TimelineStep& step = timeline.steps(at);
     const auto violation =
         std::find_if(step.violations().begin(), step.violations().end(), matches);
     if (violation == step.violations().end()) continue;
-    std::vector<PlaceReport> places;
-    if (violation->event() >= 0) {
-      places = PlacesOf(step.events(), violation->event());
-    } else {
-      for (const engine::NextPass& pass : timeline.next()) {
-        const auto there =
-            std::find_if(pass.violations().begin(), pass.violations().end(), matches);
-        if (!places.empty() || there == pass.violations().end()) continue;
-        places = PlacesOf(pass.events(), there->event());
-        AddPrecedingWrite(timeline, at + 1, places);
-        return places;
-      }
-      if (places.empty()) places = PlacesOf(step.events(), step.events_size());
+    const bool in_state = violation->event() < 0;
+    if (auto places = in_state ? after_restart() : std::nullopt) {
+      AddPrecedingWrite(timeline, at + 1, *places);
+      return *places;
     }
+    std::vector<PlaceReport> places =
+        PlacesOf(step.events(), in_state ? step.events_size() : violation->event());
     AddPrecedingWrite(timeline, at, places);
     return places;
   }

@@ -97,6 +97,20 @@ TEST(TerminalTest, NamesTheOffendingReadBeforeAnEarlierWrite) {
                                 "where       fails to read a Pod: read.cc:2\n"));
 }
 
+TEST(CausesTest, LocatesAViolationInTheInitialState) {
+  ScenarioReport scenario;
+  const engine::TimelineStep step =
+      AddViolation("no-spin", "a.cc:1", 0, scenario).timeline().steps(0);
+  engine::Timeline timeline;
+  *timeline.mutable_violations() = step.violations();
+  engine::NextPass& pass = *timeline.add_next();
+  *pass.mutable_events() = step.events();
+  *pass.mutable_violations() = step.violations();
+  const std::vector<PlaceReport> places = LocateViolation(timeline, "no-spin");
+  ASSERT_EQ(places.size(), 1u);
+  EXPECT_EQ(places[0].source(), "a.cc:1");
+}
+
 TEST(TerminalTest, ShowsCoverageGaps) {
   GateReport report;
   *report.mutable_coverage() = CoverageOf(report);
