@@ -66,6 +66,18 @@ class DesignFlagTest(unittest.TestCase):
             rules = {rule["name"] for rule in report["scenarios"][0]["rules"]}
             self.assertEqual("fall-back-to-the-summary" in rules, design != "older")
 
+    def rules_of(self, design, scenario):
+        return {rule["name"] for rule in self.gate(design, scenario)["scenarios"][0]["rules"]}
+
+    def test_only_the_current_design_finishes_a_run_across_a_new_binding(self):
+        for scenario in ["schema-upgraded-meanwhile", "migration-upgraded-meanwhile"]:
+            rules = self.rules_of("newer", scenario)
+            self.assertIn("doubt-a-rotated-run", rules)
+            self.assertNotIn("finish-a-run-before-the-upgrade", rules)
+
+    def test_only_the_current_design_pauses_a_suspended_proof(self):
+        self.assertNotIn("pause-a-suspended-proof", self.rules_of("newer", "schema-suspended"))
+
     def test_a_paused_pass_may_leave_the_lease_to_expire(self):
         self.gate("newer", "migration-stands-for-a-day", faults=2)
 

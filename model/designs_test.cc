@@ -17,15 +17,15 @@ struct MixedDesign {
   const char* policy;
 };
 
-// Returns the violated properties and unreached goals of migration-always with one fault.
-std::set<std::string> FailuresOf(MixedDesign mixed) {
+// Returns the violated properties and unreached goals of the scenario with one fault.
+std::set<std::string> FailuresOf(MixedDesign mixed, const char* scenario = "migration-always") {
   CheckOptions options;
   options.design = lifecycle::dispatch::DesignByName(mixed.policy).value();
   options.design.name = mixed.contract;
   options.faults_max = 1;
   options.vary_jobs = false;
   const CheckResult result =
-      Check(LoadNamedScenario("scenarios", "migration-always").value(), options).value();
+      Check(LoadNamedScenario("scenarios", scenario).value(), options).value();
   std::set<std::string> failures(result.unreached.begin(), result.unreached.end());
   for (const Violation& one : result.violations) failures.emplace(InfoOf(one.property).name);
   return failures;
@@ -44,6 +44,14 @@ TEST(DesignsTest, AnAdmittedWindowExcusesNoOtherCauseOfItsProperty) {
        {"unknown-outcome-is-justified", "refused-create-is-not-lost", "no-owed-release-forgotten",
         "release-only-when-owed", "unresolved-run-has-a-copy"}) {
     EXPECT_TRUE(failures.contains(property)) << property;
+  }
+}
+
+TEST(DesignsTest, TheNewerPageForbidsAKnownOutcomeAcrossANewBinding) {
+  for (const char* scenario : {"schema-upgraded-meanwhile", "migration-upgraded-meanwhile"}) {
+    EXPECT_TRUE(FailuresOf({.contract = "newer", .policy = "current"}, scenario)
+                    .contains("rotation-forgets-nothing"))
+        << scenario;
   }
 }
 

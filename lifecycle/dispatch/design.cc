@@ -51,6 +51,8 @@ std::vector<Design> NamedDesigns() {
   Design newer{.name = "newer"};
   newer.policy.looks_after_unclear_create = false;
   newer.policy.waits_for_create = false;
+  newer.policy.finishes_run_before_rotation = false;
+  newer.policy.pauses_suspended_proof = false;
 
   Design guarantees{.name = "guarantees", .policy = newer.policy};
   guarantees.policy.stages_uncertain_release = false;

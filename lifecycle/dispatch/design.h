@@ -43,6 +43,11 @@ struct Policy {
   bool looks_after_unclear_create = true;
   // A marked Apply without a Job waits for a delayed create before its outcome is unknown.
   bool waits_for_create = true;
+  // A running Apply finishes under its binding if the new manager can read its report. Otherwise a
+  // new binding makes its outcome unknown.
+  bool finishes_run_before_rotation = true;
+  // Suspending a schema pauses its proof. Otherwise the proof completes first.
+  bool pauses_suspended_proof = true;
   // A migration stages its release in the write that retires an uncertain run, or any other claim.
   // Otherwise it releases after that write, and records only a release that failed.
   bool stages_uncertain_release = true;

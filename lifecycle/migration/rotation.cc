@@ -57,7 +57,7 @@ PassResult Rotate(bool drop_claim, Pass& pass) {
 StepResult ReconcileBinding(Pass& pass) {
   const bool mutating_and_dispatched =
       pass.has_claim() && pass.operation().mutating && dispatch::MayHaveDispatched(pass.claim());
-  if (mutating_and_dispatched &&
+  if (mutating_and_dispatched && pass.policy().finishes_run_before_rotation &&
       !dispatch::IsInForce(pass.binding(), pass.context().configuration) &&
       pass.claim().execution_binding_id() == pass.binding().epoch() &&
       dispatch::CanFollow(pass.binding(), pass.context().configuration)) {

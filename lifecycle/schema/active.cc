@@ -58,7 +58,8 @@ StepResult GuardProof(Pass& pass, ClaimWork& work) {
 // pause-after-a-failure: waits for the retry deadline, polling during a proof to renew its Lease.
 // An Apply that is no longer authorized is dropped without waiting.
 StepResult WaitForRetry(Pass& pass, ClaimWork& work) {
-  if (pass.spec().suspend() || pass.status().phase() != api::phase::kFailed) return std::nullopt;
+  if (IsPausedBySuspension(pass) || pass.status().phase() != api::phase::kFailed)
+    return std::nullopt;
   const int64_t left_ms = pass.status().next_reconciliation_time_ms() - pass.NowMs();
   if (left_ms <= 0) return std::nullopt;
   if (work.operation().mutating && !dispatch::MayHaveDispatched(work.claim())) {

@@ -67,7 +67,7 @@ absl::Status ClaimWork::ReadChunksOnce() {
 StepResult ClaimWork::Authorize() {
   const bool apply = operation().mutating;
   if (apply && pass_.NowMs() >= claim().dispatch_not_after_ms()) return DropLateApply(pass_);
-  if (pass_.spec().suspend()) return SuspendClaim(pass_);
+  if (IsPausedBySuspension(pass_)) return SuspendClaim(pass_);
   if (!InputsHold(pass_.schema(), claim())) {
     constexpr char kWhy[] = "the claim's inputs changed before dispatch";
     return apply ? DropUndecidedPlan(pass_, kWhy) : DiscardReading(pass_, kWhy);

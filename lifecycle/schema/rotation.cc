@@ -37,6 +37,7 @@ rules::ClaimEpoch EpochOfClaim(const Pass& pass) {
 
 // finish-a-run-before-the-upgrade.
 bool RunsUnderItsBinding(const Pass& pass) {
+  if (!pass.context().design.policy.finishes_run_before_rotation) return false;
   return !pass.status().has_pending_binding_retirement() && MayHaveDispatchedApply(pass) &&
          EpochOfClaim(pass) == rules::ClaimEpoch::kSame &&
          dispatch::CanFollow(pass.status().execution_binding(), pass.context().configuration);

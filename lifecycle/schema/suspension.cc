@@ -2,6 +2,7 @@
 
 #include "base/status_macros.h"
 #include "lifecycle/api/names.h"
+#include "lifecycle/schema/settlement.h"
 
 namespace lifecycle::schema {
 namespace {
@@ -17,6 +18,11 @@ void ShowSuspended(Pass& pass, api::PtahSchemaStatus& next) {
 }
 
 }  // namespace
+
+bool IsPausedBySuspension(const Pass& pass) {
+  return pass.spec().suspend() &&
+         (pass.proof() == nullptr || pass.context().design.policy.pauses_suspended_proof);
+}
 
 StepResult SuspendIfIdle(Pass& pass) {
   if (!pass.spec().suspend()) return std::nullopt;
@@ -37,7 +43,9 @@ PassResult SuspendClaim(Pass& pass) {
 }
 
 StepResult SuspendProof(Pass& pass) {
-  if (!pass.spec().suspend()) return std::nullopt;
+  // In every design, a user's settlement waits for the end of the suspension.
+  if (!IsPausedBySuspension(pass) && !(pass.spec().suspend() && UserSettledProof(pass)))
+    return std::nullopt;
   pass.client().Journal("pause-a-suspended-proof");
   RETURN_IF_ERROR(
       pass.WriteStatus([&](api::PtahSchemaStatus& next) { ShowSuspended(pass, next); }));

@@ -16,6 +16,9 @@
 
 namespace lifecycle::schema {
 
+// Whether spec.suspend stops the schema's readings. In some designs a proof continues.
+bool IsPausedBySuspension(const Pass& pass);
+
 // If spec.suspend is set, sets phase Suspended and ends the pass; otherwise returns nullopt
 // (stay-idle-when-suspended). Requires that there is no claim or proof.
 dispatch::StepResult SuspendIfIdle(Pass& pass);
@@ -24,7 +27,7 @@ dispatch::StepResult SuspendIfIdle(Pass& pass);
 // must be undispatched, or read-only and outside a proof.
 PassResult SuspendClaim(Pass& pass);
 
-// If spec.suspend is set, sets phase Suspended and requeues for the next Lease renewal; otherwise
+// If the proof is paused, sets phase Suspended and requeues for the next Lease renewal; otherwise
 // returns nullopt (pause-a-suspended-proof). Call after renewing the proof's Lease.
 dispatch::StepResult SuspendProof(Pass& pass);
 

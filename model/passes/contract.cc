@@ -36,16 +36,22 @@ bool Contract::Admits(AdmittedWindow window) const {
 const Contract& ContractOf(absl::string_view design) {
   using enum AdmittedWindow;
   static const Contract& current = *new Contract;
-  static const Contract& newer = *new Contract{.windows = {kMissingJob, kUnclearCreate}};
-  static const Contract& guarantees = *new Contract{
-      .windows = {kMissingJob, kUnclearCreate, kUncertainRelease}, .has_proof_settlement = false};
+  static const Contract& newer =
+      *new Contract{.windows = {kMissingJob, kUnclearCreate}, .keeps_run_across_rotation = false};
+  static const Contract& guarantees =
+      *new Contract{.windows = {kMissingJob, kUnclearCreate, kUncertainRelease},
+                    .has_proof_settlement = false,
+                    .keeps_run_across_rotation = false};
   static const Contract& older = *new Contract{
       .windows = {kMissingJob, kUnclearCreate, kRefusedCreate, kUncertainRelease, kOrdinaryRelease},
       .has_copy = false,
       .has_acknowledgment = false,
-      .has_proof_settlement = false};
-  static const Contract& patched =
-      *new Contract{.windows = older.windows, .has_copy = false, .has_proof_settlement = false};
+      .has_proof_settlement = false,
+      .keeps_run_across_rotation = false};
+  static const Contract& patched = *new Contract{.windows = older.windows,
+                                                 .has_copy = false,
+                                                 .has_proof_settlement = false,
+                                                 .keeps_run_across_rotation = false};
   if (design == "older-patched") return patched;
   if (design == "newer") return newer;
   if (design == "guarantees") return guarantees;

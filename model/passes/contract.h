@@ -40,9 +40,10 @@ const AdmittedWindowInfo& InfoOf(AdmittedWindow window);
 // The default is the contract of the current design, which admits nothing.
 struct Contract {
   std::vector<AdmittedWindow> windows = {};
-  bool has_copy = true;              // An annotation copies the unresolved run.
-  bool has_acknowledgment = true;    // A user can settle a migration's run.
-  bool has_proof_settlement = true;  // A user can settle a schema's proof.
+  bool has_copy = true;                   // An annotation copies the unresolved run.
+  bool has_acknowledgment = true;         // A user can settle a migration's run.
+  bool has_proof_settlement = true;       // A user can settle a schema's proof.
+  bool keeps_run_across_rotation = true;  // A new binding waits for a run with a readable report.
 
   bool Admits(AdmittedWindow window) const;
 };

@@ -217,6 +217,15 @@ bool CanBeRebuilt(const CheckContext& context, const api::Job& job) {
          WhyNotJobOfClaim(context.world, context.trace.resource, job.metadata().uid()).empty();
 }
 
+// In a design that does not wait, a run has no known outcome once the components have changed.
+void UpgradeEndsTheRun(const CheckContext& context, Findings& findings) {
+  if (!IsAccount(context)) return;
+  const bool same = SameComponents(BindingOf(context.before), *context.process().configuration);
+  findings.Expect(Property::kRotationForgetsNothing, same, [&] {
+    return absl::StrCat(context.Name(), ": recorded a known outcome although the binding changed");
+  });
+}
+
 // An upgrade must wait for a run whose result it can read, to avoid a needless unknown outcome.
 void UpgradeWaitsForTheRun(const CheckContext& context, Findings& findings) {
   const api::Configuration& configuration = *context.process().configuration;
@@ -400,7 +409,11 @@ void CheckRotationChanged(const CheckContext& context, Findings& findings) {
   InstalledBindingIsFresh(context, findings);
   RotationForgetsNothing(context, findings);
   IncompatibleRunIsUnknown(context, findings);
-  UpgradeWaitsForTheRun(context, findings);
+  if (context.trace.contract->keeps_run_across_rotation) {
+    UpgradeWaitsForTheRun(context, findings);
+  } else {
+    UpgradeEndsTheRun(context, findings);
+  }
   ManagerUpgradePreservesWork(context, findings);
   ChangedJobBecomesUnknown(context, findings);
   RetiredReadingKeepsItsRealm(context, findings);
