@@ -9,6 +9,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 #include "base/command.h"
 #include "base/nearest.h"
@@ -187,7 +188,11 @@ void AddSettings(CLI::App& app, try_::config::Campaign& campaign) {
           name, [set](int64_t count) { set(count > 0 ? "true" : "false"); }, help);
       continue;
     }
-    app.add_option_function<std::string>(name, set, help)
+    const auto set_each = [=](const std::string& text) {
+      if (!field->is_repeated() || config::SettingOf(*field).choices().empty()) return set(text);
+      for (const absl::string_view one : absl::StrSplit(text, ',')) set(std::string(one));
+    };
+    app.add_option_function<std::string>(name, set_each, help)
         ->option_text(config::SettingOf(*field).flag())
         ->default_str(config::DefaultOf(*field))
         ->trigger_on_parse(field->is_repeated());
@@ -209,10 +214,10 @@ void AddTry(CLI::App& root, Invocation& parsed) {
   auto& options = Bind<try_::TryOptions>(app, parsed);
   AddText(app, "--example", "[NAME]", options.example,
           "Test a bundled controller instead of your own: buggy or fixed; or the Ptah operator on "
-          "PostgreSQL, ptah or ptah-exchanged")
+          "PostgreSQL: ptah, ptah-exchanged or ptah-table")
       ->expected(0, 1)
       ->default_str("buggy")
-      ->check(CLI::IsMember({"buggy", "fixed", "ptah", "ptah-exchanged"}));
+      ->check(CLI::IsMember({"buggy", "fixed", "ptah", "ptah-exchanged", "ptah-table"}));
   AddText(app, "--config", "FILE", options.config,
           "Read this project file (default: stopgap.yaml, if it exists)")
       ->excludes("--example");
@@ -229,6 +234,8 @@ void AddTry(CLI::App& root, Invocation& parsed) {
   AddText(app, "--shard", "K/N", options.shard,
           "Run only shard K of N; combine the --json files with `stopgap merge`")
       ->excludes("--accept");
+  AddNumber(app, "--sample", options.sample, 1, 1'000'000,
+            "Execute only this many of the planned runs, chosen by --seed; no finding is a pass");
   AddDuration(app, "--time-budget", options.time_budget, absl::Seconds(1), absl::Hours(300),
               "Inject no more faults after this much real time, and list those left untested");
   AddAllowHostNetwork(app, options.allow_host_network);

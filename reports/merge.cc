@@ -122,27 +122,21 @@ absl::Status OrderScenarios(const Shards& shards, GateReport& merged) {
                           reports.begin()->first);
 }
 
-// Lists the first faults of `try` that no shard took. They depend on a race, as a single campaign's
-// reference run does, so the result is complete if the whole plan of one shard was taken.
-void AddMissedFaults(const Shards& shards, Result& merged) {
-  const std::set<std::string> taken(merged.shard().taken().begin(), merged.shard().taken().end());
-  const auto is_taken = [&](const std::string& label) { return taken.contains(label); };
-  const bool is_covered = absl::c_any_of(shards, [&](const ShardFile& file) {
-    return absl::c_all_of(file.result.shard().planned(), is_taken);
-  });
+// Lists the first faults of `try` that no shard took. That happens only if their plans differ.
+void AddMissedFaults(Result& merged) {
+  std::set<std::string> listed(merged.shard().taken().begin(), merged.shard().taken().end());
+  const size_t taken = listed.size();
   for (const std::string& label : merged.shard().planned()) {
-    if (is_taken(label)) continue;
+    if (!listed.insert(label).second) continue;
     merged.mutable_campaign()->add_untested(label);
     Check& check = *merged.add_checks();
     check.set_group("controller");
     check.set_name(label);
-    check.set_status(is_covered ? "skipped" : "incomplete");
-    check.set_message("the reference run of the responsible shard lacks this write");
+    check.set_status("incomplete");
+    check.set_message("the plan of the responsible shard lacks this run");
   }
-  if (is_covered) return;
-  merged.add_incomplete(
-      "the shards' reference runs differ, and none was tested completely; run the shards again, or "
-      "use fewer");
+  if (listed.size() > taken)
+    merged.add_incomplete("the shards' plans differ, so some runs were executed by none");
 }
 
 // Keeps one of what several shards of `try` report. A check passes only if it does in all.
@@ -172,10 +166,7 @@ Result PartOf(Result part) {
     list.erase(std::remove_if(list.begin(), list.end(), predicate), list.end());
   };
   erase(*part.mutable_checks(), [](const Check& check) { return check.name() == kOnlyAShard; });
-  // Whether an error is flaky depends on the other shards too.
-  erase(*part.mutable_incomplete(), [](const std::string& line) {
-    return line == kOnlyAShard || line.starts_with(kFlakyPrefix);
-  });
+  erase(*part.mutable_incomplete(), [](const std::string& line) { return line == kOnlyAShard; });
   for (std::string& line : *part.mutable_incomplete())
     line = absl::StrCat("shard ", shard.number(), "/", shard.count(), ": ", line);
   if (shard.number() > 1 && part.has_campaign()) {
@@ -237,7 +228,7 @@ absl::StatusOr<Result> MergeShards(std::vector<ShardFile> shards) {
       if (!canary.caught()) *merged.mutable_gate()->mutable_canary() = canary;
     }
   } else {
-    AddMissedFaults(shards, merged);
+    AddMissedFaults(merged);
     RemoveRepetitions(merged);
   }
   merged.clear_shard();

@@ -53,7 +53,7 @@ absl::StatusOr<Result> ReadResult(const std::string& file) {
 
 std::vector<CauseReport*> FindingsOf(Result& result) {
   std::vector<CauseReport*> findings;
-  for (auto* list : {result.mutable_causes(), result.mutable_warnings(), result.mutable_flaky()}) {
+  for (auto* list : {result.mutable_causes(), result.mutable_warnings()}) {
     for (CauseReport& finding : *list) findings.push_back(&finding);
   }
   return findings;

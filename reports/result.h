@@ -29,9 +29,6 @@ inline constexpr char kHolds[] = "holds";
 inline constexpr char kViolated[] = "violated";
 inline constexpr char kDiverged[] = "diverged";  // The code no longer offers the recorded steps.
 
-// Starts the line of Result.incomplete for each of Result.flaky.
-inline constexpr char kFlakyPrefix[] = "an error did not reproduce: ";
-
 // Values of Result.command.
 inline constexpr char kGateCommand[] = "stopgap gate";
 inline constexpr char kTryCommand[] = "stopgap try";
@@ -44,7 +41,7 @@ absl::StatusOr<Result> ParseResult(const std::string& json);
 // The same for a file. Errors: also those of base::ReadFile. All name the file.
 absl::StatusOr<Result> ReadResult(const std::string& file);
 
-// Returns the bugs, warnings and flaky findings of `result`.
+// Returns the bugs and warnings of `result`.
 std::vector<CauseReport*> FindingsOf(Result& result);
 
 // Appends a named count to `result.figures`.

@@ -42,7 +42,7 @@ def write_script(path, command):
 def findings_in(file):
     result = json.loads(file.read_text())
     return result["verdict"], [(one["title"], one["injected_faults"], sorted(one["seen_in"]))
-                               for one in result["causes"] + result["warnings"] + result["flaky"]]
+                               for one in result["causes"] + result["warnings"]]
 
 
 def final_status(pod, code):

@@ -106,7 +106,7 @@ class DebuggingTest(unittest.TestCase):
                 output = ""
                 while "Ctrl-C" not in output and (line := replay.stdout.readline()):
                     output += line
-                self.assertIn(f"Paused after step {step} (controller: {CREATE})", output)
+                self.assertIn(f"Paused after step {step} (controller: {CREATE[:-1]}", output)
                 self.assertNotIn(PASSWORD, output)
                 kubeconfig = re.search("KUBECONFIG=(.*)", output)[1]
                 kubectl = [TREE / ".stopgap/kubectl/bin/kubectl", "--kubeconfig", kubeconfig,

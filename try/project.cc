@@ -89,8 +89,8 @@ absl::StatusOr<Project> Project::Prepare(config::File file, const TryOptions& op
   ASSIGN_OR_RETURN(project.workloads_, config::WorkloadsOf(file, options.flags));
   const size_t all = project.workloads_.size();
   RETURN_IF_ERROR(config::Select(options.workloads, project.workloads_));
-  project.tests_all_ =
-      project.workloads_.size() == all && options.flags.focus().empty() && options.shard.empty();
+  project.tests_all_ = project.workloads_.size() == all && options.flags.focus().empty() &&
+                       options.flags.faults().empty() && options.shard.empty() && !options.sample;
   ASSIGN_OR_RETURN(project.bundle_, config::RenderBundle(file, directory));
   project.file_ = std::move(file);
   return project;
@@ -139,7 +139,7 @@ std::vector<reports::KnownReport> Project::Gone(const std::vector<reports::Resul
   std::set<std::string> listed;
   for (const reports::Result& result : results) {
     if (!tests_all_ || result.checks().empty() || !result.incomplete().empty() ||
-        !result.inconclusive().empty() || !result.flaky().empty()) {
+        !result.inconclusive().empty()) {
       return {};
     }
     for (const reports::KnownReport& known : result.known()) listed.insert(known.id());

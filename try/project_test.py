@@ -204,7 +204,8 @@ class FileTest(ProjectTestCase):
         for key, schema in SCHEMA["properties"].items():
             self.assertTrue(schema["description"], key)
             self.assertIn(f"| `{key}` |", page)
-            self.assertEqual(f"  --{key} " in flags, f"Flag: `--{key}`" in page, key)
+            if key != "sample":  # The flag of that name is a number of runs.
+                self.assertEqual(f"  --{key} " in flags, f"Flag: `--{key}`" in page, key)
 
     def test_a_schedule_holds_the_whole_campaign(self):
         self.write({"task.yaml": TASK, "stopgap.yaml": """

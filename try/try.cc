@@ -17,6 +17,7 @@
 #include "base/sha256.h"
 #include "base/status_macros.h"
 #include "base/temp_directory.h"
+#include "google/protobuf/text_format.h"
 #include "reports/merge.h"
 #include "reports/render/colour.h"
 #include "reports/render/terminal.h"
@@ -29,6 +30,7 @@
 #include "try/results/result.h"
 #include "try/results/shard.h"
 #include "try/results/verdict.h"
+#include "try/search/recording.h"
 #include "try/search/replayer.h"
 #include "try/search/timeline.h"
 
@@ -66,7 +68,32 @@ void ClearProgress() {
   if (isatty(STDERR_FILENO) == 1) std::fputs("\r\033[K", stderr);
 }
 
-std::string ScheduleOf(const Search& search, const Cause& cause, const Environment& environment) {
+// A recording is valid only for the settings and the steps with which it was made.
+std::string ContextOf(const engine::Schedule& schedule) {
+  std::string text;
+  for (const auto& [key, value] : schedule.options) absl::StrAppend(&text, key, "=", value, "\n");
+  for (const engine::PathEntry& entry : schedule.path.entries)
+    absl::StrAppend(&text, entry.step, "\n", entry.crash_point.label, "\n");
+  return base::Sha256Hex(text);
+}
+
+// Returns the recording of a cause's simplest history, together with the finding.
+std::string RecordingText(Search& search, const Cause& cause, const engine::Schedule& schedule,
+                          const Environment& environment) {
+  Json recording =
+      RecordingOf(search.results()[cause.results[0]].history, search.pool(), search.snapshots());
+  reports::CauseReport finding = SummaryOf(search, cause);
+  WithSecretsOf(search, environment).RedactFields(finding);
+  std::string text;
+  google::protobuf::TextFormat::PrintToString(finding, &text);
+  recording["finding"] = text;
+  recording["context"] = ContextOf(schedule);
+  text = environment.Redact(PrintJson(recording));
+  // Escaping may double its size. Without a recording, a replay follows the labels.
+  return text.size() < engine::kScheduleBytesMax / 3 ? text : "";
+}
+
+std::string ScheduleOf(Search& search, const Cause& cause, const Environment& environment) {
   engine::Schedule schedule;
   schedule.scenario = config::CommandOf(search.campaign())[0];
   schedule.scenario_sha256 = base::Sha256Hex(base::ReadFile(schedule.scenario).value_or(""));
@@ -82,6 +109,7 @@ std::string ScheduleOf(const Search& search, const Cause& cause, const Environme
     entry.step = environment.Redact(entry.step);
     entry.crash_point.label = environment.Redact(entry.crash_point.label);
   }
+  schedule.recording = RecordingText(search, cause, schedule, environment);
   return engine::FormatSchedule(schedule);
 }
 
@@ -129,7 +157,11 @@ class Tester {
   // Executes a search that has begun, or only its reference run if that is inconclusive.
   using Body = absl::FunctionRef<absl::StatusOr<Result>(Search&, const Environment&)>;
 
-  explicit Tester(const TryOptions& options) : options_(options) {}
+  using Shortcut =
+      std::function<std::optional<absl::StatusOr<Result>>(Search&, const Environment&)>;
+
+  explicit Tester(const TryOptions& options)
+      : options_(options), sample_left_(options.sample.value_or(0)) {}
 
   absl::Status Prepare(config::File file) {
     RETURN_IF_ERROR(reports::CheckOutputs(options_.outputs, {options_.table, file.name}));
@@ -143,6 +175,8 @@ class Tester {
     }
     if (scratch_.name().empty()) return NoDirectory();
     ASSIGN_OR_RETURN(project_, Project::Prepare(std::move(file), options_, scratch_.name()));
+    if (options_.sample && *options_.sample < project_.workloads().size())
+      return base::UsageError("--sample: expected at least one run for each workload");
     ASSIGN_OR_RETURN(pool_, PoolOptionsFor(options_, project_));
     return absl::OkStatus();
   }
@@ -152,7 +186,9 @@ class Tester {
 
   // Executes the reference runs, and returns the result of `body`. If they fail because of invalid
   // input or an interruption, prints that and returns a result without checks.
-  absl::StatusOr<Result> Test(const config::Workload& workload, Body body) {
+  // If `shortcut` returns a result for the opened search, there are no reference runs.
+  absl::StatusOr<Result> Test(const config::Workload& workload, Body body,
+                              const Shortcut& shortcut = nullptr) {
     const base::TempDirectory directory;
     if (directory.name().empty()) return NoDirectory();
     const auto& entries = workload.campaign.env();
@@ -163,12 +199,24 @@ class Tester {
     }
     SearchOptions settings = SearchOptionsFor(workload.campaign, environment);
     settings.pool.directory = directory.name();
-    const Search* running = nullptr;
+    Search* running = nullptr;
+    settings.announce = [&](const std::string& line) {
+      ClearProgress();
+      base::Warn(WithSecretsOf(*running, environment).Redact(line));
+    };
+    if (options_.sample) {  // An equal part of what the earlier workloads have left.
+      const size_t left = project_.workloads().size() - tested_++;
+      settings.sample = (sample_left_ + left - 1) / left;
+    }
     settings.pool.on_progress = [&running] { ShowProgress(*running); };
     Search search(std::move(settings));
     running = &search;
-    const absl::Status status =
-        search.was_interrupted() ? absl::CancelledError("interrupted") : search.Begin();
+    absl::Status status =
+        search.was_interrupted() ? absl::CancelledError("interrupted") : search.Open();
+    if (status.ok() && shortcut) {
+      if (auto result = shortcut(search, environment)) return *std::move(result);
+    }
+    if (status.ok()) status = search.Begin();
     ClearProgress();
     Result untested = reports::NewResult(reports::kTryCommand);
     untested.set_workload(workload.campaign.name());
@@ -198,7 +246,9 @@ class Tester {
                    workload.campaign.real_horizon());
       }
     }
-    return body(search, environment);
+    absl::StatusOr<Result> result = body(search, environment);
+    sample_left_ -= std::min(sample_left_, search.planned().size());
+    return result;
   }
 
   // Returns the redacted result of a search, not yet concluded.
@@ -237,6 +287,8 @@ class Tester {
   std::optional<reports::Shard> shard_;
   Project project_;
   WorkerPoolOptions pool_;
+  size_t sample_left_;
+  size_t tested_ = 0;  // Workloads.
 };
 
 // Concludes a workload's result, saves its schedules and prints its report.
@@ -263,6 +315,48 @@ int Finish(const std::vector<Result>& results, const reports::OutputFiles& outpu
     all.mutable_workloads()->Assign(results.begin(), results.end());
   }
   return base::FinalExitCode(code, reports::WriteOutputs(outputs, all));
+}
+
+// Prints the timeline and the last output of the search's last result.
+void PrintHistory(Search& search, const Environment& environment) {
+  const RunResult& run = search.results().back();
+  engine::Timeline timeline = TimelineOf(run, search.snapshots());
+  const Environment redactor = WithSecretsOf(search, environment);
+  redactor.RedactFields(timeline);
+  reports::Print(reports::TimelineText(timeline));
+  for (const std::string& line : LastOutput(run))
+    std::printf("     | %s\n", redactor.Redact(line).c_str());
+  std::puts("");
+}
+
+// Executes a schedule's recording. If every request and response is the same, so is the finding.
+// Errors: as Search::Repeat.
+absl::StatusOr<Result> RepeatExactly(const engine::Schedule& schedule, Search& search,
+                                     const Environment& environment) {
+  const Json recording = ParseJson(environment.ExpandJson(schedule.recording)).value_or(Json());
+  reports::CauseReport finding;
+  if (StringField(recording, "context") != ContextOf(schedule) ||
+      !google::protobuf::TextFormat::ParseFromString(StringField(recording, "finding"), &finding)) {
+    return absl::FailedPreconditionError("the schedule has no recording of its settings and steps");
+  }
+  if (!search.opened().virtual_clock())
+    return absl::FailedPreconditionError("a replay in real time cannot be exact");
+  RETURN_IF_ERROR(search.Repeat(recording));
+  const RunResult& run = search.results()[0];
+  Result result = reports::NewResult(reports::kTryCommand);
+  result.set_revision(base::Revision());
+  result.mutable_campaign()->set_virtual_clock(true);
+  result.mutable_campaign()->add_limits("reproduced exactly");
+  reports::Check& check = *result.add_checks();
+  check.set_group("controller");
+  check.set_name(Describe(run.history));
+  check.set_status("passed");
+  finding.set_number(1);
+  finding.add_seen_in(check.name());
+  *finding.mutable_timeline() = TimelineOf(run, search.snapshots());
+  *(finding.severity() == "warning" ? result.add_warnings() : result.add_causes()) = finding;
+  WithSecretsOf(search, environment).RedactFields(result);
+  return result;
 }
 
 }  // namespace
@@ -319,36 +413,47 @@ absl::StatusOr<int> ReplayTry(const engine::ScheduleFile& file, const TryOptions
   Tester tester(options);
   RETURN_IF_ERROR(tester.Prepare(std::move(settings)));
   std::optional<int> code;
-
-  const auto replay = [&](Search& search,
+  const auto publish = [&](Result result, Search& search,
+                           const Environment& environment) -> absl::StatusOr<Result> {
+    if (!search.results().empty()) PrintHistory(search, environment);
+    result.clear_workload();  // The schedule does not record its name.
+    Publish(options.schedule_dir, result);
+    code = Finish({result}, options.outputs);  // Before a pause, which lasts until Ctrl-C.
+    if (pause_at && !search.results().empty())
+      RETURN_IF_ERROR(PauseAt(*pause_at, environment, search));
+    return result;
+  };
+  const auto repeat = [&](Search& search,
+                          const Environment& environment) -> std::optional<absl::StatusOr<Result>> {
+    absl::StatusOr<Result> result = RepeatExactly(file.schedule, search, environment);
+    ClearProgress();
+    if (!result.ok()) base::Warn(environment.Redact(std::string(result.status().message())));
+    // A page compares the run with the reference run.
+    if (!result.ok() || !options.outputs.html.empty()) return std::nullopt;
+    return publish(*std::move(result), search, environment);
+  };
+  const auto follow = [&](Search& search,
                           const Environment& environment) -> absl::StatusOr<Result> {
     engine::Path path = file.schedule.path;
     for (engine::PathEntry& entry : path.entries) {
       entry.step = environment.Expand(entry.step);
       entry.crash_point.label = environment.Expand(entry.crash_point.label);
     }
-    const absl::Status replayed = search.has_begun() ? search.Replay(path) : absl::OkStatus();
+    const absl::StatusOr<uint32_t> seeds = search.has_begun() ? search.Replay(path) : 0;
     ClearProgress();
-    if (!replayed.ok())
-      return absl::Status(replayed.code(), environment.Redact(std::string(replayed.message())));
-    if (!search.results().empty()) {
-      const RunResult& run = search.results().back();
-      engine::Timeline timeline = TimelineOf(run, search.snapshots());
-      const Environment redactor = WithSecretsOf(search, environment);
-      redactor.RedactFields(timeline);
-      reports::Print(reports::TimelineText(timeline));
-      for (const std::string& line : LastOutput(run))
-        std::printf("     | %s\n", redactor.Redact(line).c_str());
-      std::puts("");
+    if (!seeds.ok()) {
+      return absl::Status(seeds.status().code(),
+                          environment.Redact(std::string(seeds.status().message())));
     }
     Result result = tester.Collect(search, environment, /*schedules=*/{});
-    result.clear_workload();  // The schedule does not record its name.
-    Publish(options.schedule_dir, result);
-    code = Finish({result}, options.outputs);  // Before a pause, which lasts until Ctrl-C.
-    if (pause_at && search.has_begun()) RETURN_IF_ERROR(PauseAt(*pause_at, environment, search));
-    return result;
+    if (*seeds > 0 && search.causes().empty()) {
+      result.mutable_campaign()->add_limits(
+          absl::StrCat("the finding is gone with ", reports::Plural(*seeds, "seed")));
+    }
+    return publish(std::move(result), search, environment);
   };
-  ASSIGN_OR_RETURN(const Result result, tester.Test(tester.project().workloads()[0], replay));
+  ASSIGN_OR_RETURN(const Result result,
+                   tester.Test(tester.project().workloads()[0], follow, repeat));
   return code.value_or(ExitCodeOf({result}));
 }
 

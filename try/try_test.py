@@ -1,9 +1,7 @@
 #!/usr/bin/env python3
 """Runs `stopgap try` on the example controllers, with and without their bugs.
 
-    try_test.py STOPGAP STOPGAP_ANYWHERE CLOCK [--nightly]
-
---nightly tests the controllers that PRESUBMIT omits.
+    try_test.py STOPGAP STOPGAP_ANYWHERE CLOCK
 
 With the bug, the report must have the title below and list the expected fault among its triggers.
 Without the bug, the controller must pass.
@@ -27,9 +25,6 @@ import cases  # noqa: E402
 import try_setup  # noqa: E402
 
 STOPGAP, STOPGAP_ANYWHERE, CLOCK = [os.path.abspath(sys.argv.pop(1)) for _ in range(3)]
-NIGHTLY = sys.argv[1:] == ["--nightly"]
-PRESUBMIT = ("retried-create", "stale-start", "exists-is-enough", "noted-too-early",
-             "missed-events")
 
 CHANGED = {"steps": [{"apply": "task-changed.yaml"}]}
 DELETED = {"steps": [{"delete": "Task/default/backup"}]}
@@ -41,8 +36,7 @@ IN_GO = (
     ("forgotten-error", {}, "Missing ConfigMap default/backup", "the request"),
     ("retried-create", {}, "Extra Job default/backup-*", "the response to"),
     ("stale-cache", {}, "Task default/backup: status.phase differs", "are delayed"),
-    ("stale-start", {"env": ["KUBE_FEATURE_WatchListClient=false"]},
-     "Extra Job default/backup-*", "restarts with stale state"),
+    ("stale-start", {}, "Extra Job default/backup-*", "on a cluster without streaming lists"),
     ("exists-is-enough", CHANGED, "ConfigMap default/backup: data.command differs",
      "while the controller is down"),
     ("unreported", CHANGED, "Task default/backup: status", CRASH),
@@ -197,8 +191,6 @@ def add_tests():
 
 
 def add(name, workload, fixed, buggy, title, trigger, **variables):
-    if (name in PRESUBMIT) == NIGHTLY:
-        return
     name = name.replace("-", "_")
     setattr(ExamplesTest, f"test_{name}_is_found",
             lambda self: self.is_found(buggy, workload, title, trigger, **variables))

@@ -172,12 +172,11 @@ TEST(RenderTest, MaskedFieldsAndNotesReachEveryFormat) {
   result.mutable_campaign()->add_writes("create");
   result.mutable_campaign()->add_untested("some fault");
   result.mutable_campaign()->set_service_account("shop/operator");
-  result.add_flaky()->set_title("some flake");
   for (const std::string& text :
        {RenderTerminal(result), ToJson(result), RenderJunit(result), RenderSarif(result),
         RenderMarkdown(result), RenderGitHubAnnotations(result), RenderHtml(result)}) {
-    for (const char* expected : {"Secret default/db", "data.password", "some note", "some flake",
-                                 "some warning", "some fault", "shop/operator"}) {
+    for (const char* expected : {"Secret default/db", "data.password", "some note", "some warning",
+                                 "some fault", "shop/operator"}) {
       EXPECT_TRUE(absl::StrContains(text, expected)) << expected << " is missing from " << text;
     }
   }

@@ -113,7 +113,6 @@ std::vector<std::string> NoticesOf(const Result& result) {
                                        known.reason()));
   }
   for (const std::string& note : result.notes()) lines.push_back("note: " + note);
-  for (const CauseReport& cause : result.flaky()) lines.push_back("flaky: " + cause.title());
   for (const AssumptionReport& one : result.assumptions()) {
     lines.push_back(absl::StrCat("assumption ", one.name(), one.dropped() ? " (DROPPED): " : ": ",
                                  one.statement()));

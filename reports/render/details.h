@@ -21,7 +21,7 @@ struct Detail {
 std::vector<Detail> DetailsOf(const CauseReport& cause);
 
 // Returns the lines that qualify a verdict. Each starts with "sandbox: ", "condition: ",
-// "masked: ", "untested: ", "warning: ", "note: " or "flaky: ".
+// "masked: ", "untested: ", "warning: " or "note: ".
 std::vector<std::string> NoticesOf(const Result& result);
 
 // Returns the figures as a list: "7 crashes, 2 lost responses".

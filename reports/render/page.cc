@@ -32,7 +32,7 @@ Result Slim(const Result& result) {
   Result slim = result;
   *slim.mutable_matrix() = MatrixOf(result);
   if (!slim.has_campaign()) slim.clear_details();
-  for (auto* findings : {slim.mutable_causes(), slim.mutable_warnings(), slim.mutable_flaky()}) {
+  for (auto* findings : {slim.mutable_causes(), slim.mutable_warnings()}) {
     for (CauseReport& finding : *findings) {
       finding.clear_files();
       if (finding.has_comparison()) finding.clear_timeline();

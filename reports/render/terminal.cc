@@ -263,7 +263,6 @@ std::string RenderTerminal(const Result& result) {
                       TimelineText(cause.timeline()));
     }
   }
-  for (const CauseReport& cause : result.flaky()) text += CauseText("FLAKY", cause);
   for (const std::string& reason : result.inconclusive()) {
     absl::StrAppend(&text, "\nINCONCLUSIVE  ", reason, "\n");
   }

@@ -13,7 +13,7 @@ GROUPS = {
 }
 NAMESPACE = "shop"
 with open(os.environ["KUBECONFIG"]) as config:
-    SERVER = re.search(r"http://([\d.:]+)", config.read())[1]
+    SERVER = re.search(r"https://([\d.:]+)", config.read())[1]
 
 cache = {}  # Kind -> name -> object.
 wake = threading.Event()

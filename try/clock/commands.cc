@@ -1,125 +1,209 @@
 #include "try/clock/commands.h"
 
+#include <fcntl.h>
+#include <linux/seccomp.h>
 #include <poll.h>
+#include <sched.h>
+#include <sys/ioctl.h>
+#include <sys/mount.h>
+#include <sys/personality.h>
 #include <sys/prctl.h>
+#include <sys/ptrace.h>
 #include <sys/shm.h>
-#include <sys/signalfd.h>
+#include <sys/socket.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include <csignal>
 #include <cstring>
-#include <new>
+#include <deque>
+#include <functional>
+#include <iostream>
 
 #include "base/status_macros.h"
 #include "try/clock/filter.h"
-#include "try/clock/tracer.h"
+#include "try/clock/protocol.h"
+#include "try/clock/scheduler.h"
 
 namespace try_::clock {
 namespace {
 
-constexpr Nanos kCpuSamplingPeriod = 100 * kMillisecond;
+constexpr int kCannotExecute = 126;
 
-absl::Status SystemError(const std::string& problem, int number = errno) {
-  return absl::UnavailableError(problem + ": " + std::strerror(number));
+absl::Status SystemError(const std::string& problem) {
+  return absl::UnavailableError(problem + ": " + std::strerror(errno));
 }
 
-sigset_t SignalSet(std::initializer_list<int> signals) {
-  sigset_t set;
-  sigemptyset(&set);
-  for (int signal : signals) sigaddset(&set, signal);
-  return set;
-}
-
-bool Send(int64_t value) { return write(STDOUT_FILENO, &value, sizeof value) == sizeof value; }
-
-// Sends SIGRTMIN to the tracer, which responds in kind with the result of Tracer::Attach.
-absl::Status RequestTracing(pid_t tracer) {
-  prctl(PR_SET_PTRACER, tracer, 0, 0, 0);  // Yama otherwise permits only ancestors.
-  const sigset_t awaited = SignalSet({SIGRTMIN});
-  sigset_t original;
-  sigprocmask(SIG_BLOCK, &awaited, &original);
-  if (sigqueue(tracer, SIGRTMIN, {}) != 0) return SystemError("cannot reach the tracer");
-  siginfo_t response;
-  const timespec limit = {60, 0};
-  while (sigtimedwait(&awaited, &response, &limit) < 0) {
-    if (errno != EINTR) return SystemError("the tracer did not respond");
+// Returns a traced child in a ptrace stop. When resumed, it calls `execute`, which may only fail.
+absl::StatusOr<pid_t> ForkTraced(long options, const std::function<absl::Status()>& execute) {
+  int gate[2];
+  if (pipe2(gate, O_CLOEXEC) != 0) return SystemError("cannot create a pipe");
+  const pid_t child = fork();
+  if (char byte; child == 0) {
+    prctl(PR_SET_PDEATHSIG, SIGKILL);
+    close(gate[1]);
+    while (read(gate[0], &byte, 1) < 0) continue;
+    std::cerr << execute().message() << "\n";
+    std::_Exit(kCannotExecute);
   }
-  sigprocmask(SIG_SETMASK, &original, nullptr);
-  return response.si_int == 0 ? absl::OkStatus() : SystemError("ptrace is denied", response.si_int);
+  absl::Status status;
+  if (child < 0) {
+    status = SystemError("cannot start a process");
+  } else if (ptrace(PTRACE_SEIZE, child, nullptr, options) != 0) {
+    status = SystemError("ptrace is denied");
+    kill(child, SIGKILL);
+  } else {
+    ptrace(PTRACE_INTERRUPT, child, nullptr, nullptr);
+    NextEvent(child);
+  }
+  close(gate[0]);
+  close(gate[1]);
+  RETURN_IF_ERROR(status);
+  return child;
 }
 
-void HandleSignals(int signals, Tracer& tracer) {
-  signalfd_siginfo received[8];
-  const ssize_t count = read(signals, received, sizeof received) / ssize_t{sizeof received[0]};
-  for (ssize_t i = 0; i < count; ++i) {
-    if (received[i].ssi_signo == SIGCHLD) continue;
-    sigqueue(received[i].ssi_pid, SIGRTMIN, {.sival_int = tracer.Attach(received[i].ssi_pid)});
-  }
-  // Collect the stops before resuming any thread, so that a busy one cannot starve the others.
-  std::vector<std::pair<pid_t, int>> stops;
-  int status;
-  for (pid_t id; (id = waitpid(-1, &status, __WALL | WNOHANG)) > 0;) stops.emplace_back(id, status);
-  for (const auto& [id, stop] : stops) tracer.Handle(id, stop);
+// `files` and `text` are as in Request::Type::kStart.
+absl::Status Execute(const std::vector<int>& files, std::string& text) {
+  for (int i = 0; i <= STDERR_FILENO; ++i) dup2(files[i], i);
+  if (files.size() > 3 && setns(files[3], CLONE_NEWNET) != 0) return SystemError("setns");
+  std::vector<char*> words;
+  for (size_t at = text.find('\0') + 1; at < text.size(); at = text.find('\0', at) + 1)
+    words.push_back(&text[at]);
+  const int count = std::stoi(text);
+  words.insert(words.begin() + count, nullptr);
+  words.push_back(nullptr);
+  setsid();
+  for (int signal = 1; signal < NSIG; ++signal) std::signal(signal, SIG_DFL);
+  personality(ADDR_NO_RANDOMIZE);  // Addresses decide the order of some hash tables.
+  RETURN_IF_ERROR(InstallFilter());
+  prctl(PR_SET_TSC, PR_TSC_SIGSEGV);  // See EmulateInstruction.
+  execve(words[0], words.data(), words.data() + count + 1);
+  return SystemError(words[0]);
 }
 
-void ServeRequests(int signals, Tracer& tracer, const Page& page) {
-  for (Nanos sampled = 0;;) {
-    pollfd sources[] = {{signals, POLLIN, 0}, {STDIN_FILENO, POLLIN, 0}};
-    poll(sources, std::size(sources), kCpuSamplingPeriod / kMillisecond);
-    if (sources[0].revents != 0) HandleSignals(signals, tracer);
-    if (sources[1].revents != 0) {
-      Nanos length;
-      if (read(STDIN_FILENO, &length, sizeof length) != sizeof length) return;
-      tracer.Jump(length);
-      if (!Send(page.Now())) return;
-    }
-    if (const Nanos now = ReadClock(CLOCK_MONOTONIC); now - sampled >= kCpuSamplingPeriod) {
-      sampled = now;
-      tracer.ChargeCpuTime();
-    }
-    tracer.FireDue();
+// Returns false at the end of the input.
+bool Receive(Request& request, std::vector<int>& files, std::string& text) {
+  alignas(cmsghdr) char control[CMSG_SPACE(4 * sizeof(int))];
+  iovec part = {&request, sizeof request};
+  msghdr message = {};
+  message.msg_iov = &part;
+  message.msg_iovlen = 1;
+  message.msg_control = control;
+  message.msg_controllen = sizeof control;
+  if (recvmsg(STDIN_FILENO, &message, MSG_WAITALL | MSG_CMSG_CLOEXEC) != sizeof request)
+    return false;
+  if (const cmsghdr* rights = CMSG_FIRSTHDR(&message)) {
+    files.resize((rights->cmsg_len - CMSG_LEN(0)) / sizeof(int));
+    std::memcpy(files.data(), CMSG_DATA(rights), files.size() * sizeof(int));
   }
+  text.resize(request.size);
+  return text.empty() ||
+         recv(STDIN_FILENO, text.data(), text.size(), MSG_WAITALL) == std::ssize(text);
+}
+
+// As the first process of a PID namespace, gives the programs a /proc with their own ids.
+absl::Status MountProc() {
+  if (getpid() != 1) return absl::OkStatus();
+  if (unshare(CLONE_NEWNS) != 0 ||
+      mount("proc", "/proc", "proc", MS_NOSUID | MS_NODEV | MS_NOEXEC, nullptr) != 0) {
+    return SystemError("cannot mount /proc");
+  }
+  return absl::OkStatus();
+}
+
+absl::StatusOr<Page*> Attach(int segment) {
+  void* memory = shmat(segment, nullptr, 0);
+  if (memory == reinterpret_cast<void*>(-1)) return SystemError("cannot attach shared memory");
+  return static_cast<Page*>(memory);
+}
+
+// Responds to the calls of InterceptRandom with Page::Uuid, until `process` exits.
+void ServeUuids(int listener, pid_t process, const Page& page) {
+  pollfd waits[] = {{listener, POLLIN, 0},
+                    {static_cast<int>(syscall(SYS_pidfd_open, process, 0)), POLLIN, 0}};
+  while (poll(waits, std::size(waits), -1) < 0 || waits[1].revents == 0) {
+    seccomp_notif call = {};
+    if (ioctl(listener, SECCOMP_IOCTL_NOTIF_RECV, &call) != 0) continue;
+    const auto uuid = page.Uuid();
+    seccomp_notif_resp response = {call.id, sizeof uuid, 0, 0};
+    if (uuid[0] == 0 || !Tracee(call.pid).Write(call.data.args[0], uuid.data(), sizeof uuid))
+      response = {call.id, 0, 0, SECCOMP_USER_NOTIF_FLAG_CONTINUE};
+    ioctl(listener, SECCOMP_IOCTL_NOTIF_SEND, &response);
+  }
+}
+
+Nanos ReadMonotonic() {
+  timespec time = {};
+  clock_gettime(CLOCK_MONOTONIC, &time);  // This program implements a clock. NOLINT(clock)
+  return time.tv_sec * kSecond + time.tv_nsec;
 }
 
 }  // namespace
 
-absl::Status Serve() {
-  // Processes that root starts may switch to another user.
-  const int segment = shmget(IPC_PRIVATE, sizeof(Page), geteuid() == 0 ? 0666 : 0600);
-  if (segment < 0) return SystemError("cannot create shared memory");
-  void* memory = shmat(segment, nullptr, 0);
-  shmctl(segment, IPC_RMID, nullptr);  // Linux lets processes attach it until the last one exits.
-  if (memory == reinterpret_cast<void*>(-1)) return SystemError("cannot attach shared memory");
-  Page& page = *new (memory) Page;
-  page.Advance(ReadClock(CLOCK_MONOTONIC));
-  ASSIGN_OR_RETURN(VdsoPatch patch, VdsoPatch::Prepare(segment));
-  Tracer tracer(page, std::move(patch));
-
-  std::signal(SIGPIPE, SIG_IGN);
-  const sigset_t handled = SignalSet({SIGCHLD, SIGRTMIN});
-  sigprocmask(SIG_BLOCK, &handled, nullptr);
-  const int signals = signalfd(-1, &handled, SFD_NONBLOCK);
-  if (signals < 0) return SystemError("cannot create a signalfd");
-  if (Send(segment)) ServeRequests(signals, tracer, page);
-  return absl::OkStatus();
+absl::Status Serve(int segment, uint64_t order) {
+  ASSIGN_OR_RETURN(Page* const page, Attach(segment));
+  RETURN_IF_ERROR(MountProc());
+  ASSIGN_OR_RETURN(const VdsoPatch patch, VdsoPatch::Prepare(segment));
+  std::deque<Scheduler> programs;
+  for (Request request;;) {
+    std::vector<int> files;
+    std::string text;
+    if (!Receive(request, files, text)) {
+      for (Scheduler& program : programs) program.Kill();
+      return absl::OkStatus();
+    }
+    if (request.type == Request::Type::kStart) {
+      ASSIGN_OR_RETURN(const pid_t process,
+                       ForkTraced(Scheduler::kOptions, [&] { return Execute(files, text); }));
+      for (const int file : files) close(file);
+      programs.emplace_back(*page, patch, process,
+                            Scheduler::Seeds{.entropy = request.value, .order = order});
+    }
+    Scheduler& program = programs.at(request.program);
+    Response response;
+    if (request.type == Request::Type::kTurn) program.Turn(response);
+    if (request.type == Request::Type::kHasInput) response.has_input = program.HasInput();
+    if (request.type == Request::Type::kSignal) program.Signal(request.value);
+    if (request.type == Request::Type::kKill) program.Kill();
+    response.next_timer = program.NextTimer();
+    response.exit_code = program.exit_code();
+    send(STDIN_FILENO, &response, sizeof response, MSG_NOSIGNAL);
+  }
 }
 
-absl::Status Run(pid_t tracer, Scope scope, char** command) {
-  RETURN_IF_ERROR(RequestTracing(tracer));
-  if (scope == Scope::kClocksAndTimeouts) RETURN_IF_ERROR(InstallFilter());
-  execvp(command[0], command);
-  return SystemError(command[0]);
+absl::Status RunWall(int segment, char** command) {
+  ASSIGN_OR_RETURN(const Page* const page, Attach(segment));
+  ASSIGN_OR_RETURN(const VdsoPatch patch, VdsoPatch::Prepare(segment));
+  const int listener = InterceptRandom(sizeof page->Uuid());
+  ASSIGN_OR_RETURN(const pid_t process, ForkTraced(PTRACE_O_TRACEEXEC, [&] {
+                     execvp(command[0], command);
+                     return SystemError(command[0]);
+                   }));
+  ptrace(PTRACE_CONT, process, nullptr, nullptr);
+  int status = NextEvent(process);
+  if (WIFSTOPPED(status)) {
+    // A process with real timers reads the clock at arbitrary moments, so it must not advance it.
+    RETURN_IF_ERROR(patch.Apply(process, {.clocks = kWallClocks, .reading_cost = 0}));
+    ptrace(PTRACE_DETACH, process, nullptr, nullptr);
+    if (listener >= 0) ServeUuids(listener, process, *page);
+    status = NextEvent(process);
+  }
+  std::_Exit(ExitCodeOf(status));
 }
 
 absl::Status Check() {
-  const Nanos before = ReadClock(CLOCK_MONOTONIC);
+  const Nanos before = ReadMonotonic();
   timespec unused;
   if (syscall(SYS_clock_gettime, CLOCK_MONOTONIC, &unused) != 0) {
     return SystemError("the tracer cannot access a process's memory");
   }
-  if (ReadClock(CLOCK_MONOTONIC) == before + 2 * kReadingCost) return absl::OkStatus();
-  return absl::UnavailableError("patching the vDSO had no effect");
+  if (ReadMonotonic() != before + 2 * kReadingCost) {
+    return absl::UnavailableError("patching the vDSO had no effect");
+  }
+  if (syscall(SYS_pidfd_getfd, syscall(SYS_pidfd_open, getpid(), 0), STDIN_FILENO, 0) < 0) {
+    return SystemError("pidfd_getfd is unavailable");
+  }
+  return absl::OkStatus();
 }
 
 }  // namespace try_::clock

@@ -4,22 +4,21 @@
 #ifndef TRY_CLOCK_COMMANDS_H_
 #define TRY_CLOCK_COMMANDS_H_
 
-#include <sys/types.h>
+#include <cstdint>
 
 #include "absl/status/status.h"
 
 namespace try_::clock {
 
-// Runs the tracer until standard input is closed.
-absl::Status Serve();
+// Serves requests until standard input is closed.
+absl::Status Serve(int segment, uint64_t order);
 
-enum class Scope { kClocksAndTimeouts, kWallClock };
+// Runs the null-terminated `command`, and exits with its code. Returns only on error.
+// Where seccomp permits a listener, the UUIDs that it draws are Page::Uuid.
+absl::Status RunWall(int segment, char** command);
 
-// Puts this process on the clock of the process `tracer`, and replaces it with the null-terminated
-// `command`. Returns only on error.
-absl::Status Run(pid_t tracer, Scope scope, char** command);
-
-// Succeeds if this process's vDSO and system calls both read the virtual clock.
+// Succeeds if this process's vDSO and system calls both read the virtual clock, and its tracer can
+// inspect its descriptors.
 absl::Status Check();
 
 }  // namespace try_::clock

@@ -1,16 +1,17 @@
 #include "try/clock/filter.h"
 
+#include <fcntl.h>
 #include <linux/filter.h>
-#include <linux/futex.h>
 #include <linux/seccomp.h>
 #include <sys/prctl.h>
 #include <unistd.h>
 
 #include <cstddef>
 #include <cstring>
+#include <span>
 #include <vector>
 
-#include "try/clock/waits.h"
+#include "try/clock/scheduler.h"
 
 namespace try_::clock {
 namespace {
@@ -19,10 +20,10 @@ using Program = std::vector<sock_filter>;
 
 constexpr sock_filter kAllow = BPF_STMT(BPF_RET, SECCOMP_RET_ALLOW);
 constexpr sock_filter kTrace = BPF_STMT(BPF_RET, SECCOMP_RET_TRACE);
+constexpr sock_filter kDeny = BPF_STMT(BPF_RET, SECCOMP_RET_ERRNO | ENOSYS);
 
 sock_filter Load(uint32_t offset) { return BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offset); }
-sock_filter LoadLow(int argument) { return Load(offsetof(seccomp_data, args) + 8 * argument); }
-sock_filter LoadHigh(int argument) { return Load(offsetof(seccomp_data, args) + 8 * argument + 4); }
+sock_filter LoadArgument(int index) { return Load(offsetof(seccomp_data, args) + 8 * index); }
 sock_filter SkipIf(uint32_t value, uint8_t count) {
   return BPF_JUMP(BPF_JMP | BPF_JEQ, value, count, 0);
 }
@@ -30,66 +31,54 @@ sock_filter SkipUnless(uint32_t value, uint8_t count) {
   return BPF_JUMP(BPF_JMP | BPF_JEQ, value, 0, count);
 }
 
-Program Join(Program first, const Program& second) {
-  first.insert(first.end(), second.begin(), second.end());
-  return first;
-}
-
-Program TraceUnlessNull(int argument) {
-  return {LoadLow(argument), SkipUnless(0, 2), LoadHigh(argument), SkipIf(0, 1), kTrace, kAllow};
-}
-
-Program RuleFor(const TimedCall& call) {
-  if (call.unit == kMillisecond) {
-    return {LoadLow(call.timeout), SkipIf(0, 2), SkipIf(UINT32_MAX, 1), kTrace, kAllow};
-  }
-  if (call.number == SYS_futex) {
-    const sock_filter mask = BPF_STMT(BPF_ALU | BPF_AND, static_cast<uint32_t>(FUTEX_CMD_MASK));
-    return Join({LoadLow(1), mask, SkipIf(FUTEX_WAIT, 2), SkipIf(FUTEX_WAIT_BITSET, 1), kAllow},
-                TraceUnlessNull(call.timeout));
-  }
-  if (call.number == SYS_nanosleep) {
-    // The Go runtime sleeps thousands of times per second (see kLongestRuntimeSleep). A filter
-    // cannot read the duration, so it exempts calls without a remainder from code below 4 GiB.
-    // glibc never makes this call; a position-dependent musl program can, and sleeps in real time.
-    return Join({Load(offsetof(seccomp_data, instruction_pointer) + 4), SkipIf(0, 1), kTrace},
-                TraceUnlessNull(call.remainder));
-  }
-  return TraceUnlessNull(call.timeout);
-}
-
+// The first rule for a call applies.
 Program BuildFilter() {
   Program program = {Load(offsetof(seccomp_data, nr))};
   const auto add = [&](int number, const Program& rule) {
     program.push_back(SkipUnless(number, rule.size()));
-    program = Join(program, rule);
+    program.insert(program.end(), rule.begin(), rule.end());
   };
-  for (const TimedCall& call : kTimedCalls) add(call.number, RuleFor(call));
-  for (int number : {SYS_gettimeofday, SYS_time, SYS_timerfd_create, SYS_timerfd_settime,
-                     SYS_timerfd_gettime, SYS_alarm, SYS_setitimer, SYS_getitimer}) {
-    add(number, {kTrace});
+  // A poll without a timeout must yield, or Node.js spins. Go, whose code is below 4 GiB, makes one
+  // before each wait and needs no such help.
+  add(SYS_epoll_pwait, {Load(offsetof(seccomp_data, instruction_pointer) + 4), SkipUnless(0, 2),
+                        LoadArgument(3), SkipIf(0, 1), kTrace, kAllow});
+  add(SYS_fcntl, {LoadArgument(1), SkipIf(F_SETLKW, 2), SkipIf(F_OFD_SETLKW, 1), kAllow, kTrace});
+  for (const TimedCall& call : kTimedCalls) add(call.number, {kTrace});
+  for (const std::span<const int> calls : std::initializer_list<std::span<const int>>{
+           kReadingCalls, kSignalledCalls, kLockingCalls, kEmulatedCalls, kTimerCalls,
+           kSignallingCalls, kObservedCalls}) {
+    for (const int number : calls) add(number, {kTrace});
   }
-  add(SYS_clock_gettime, {LoadLow(0), SkipIf(CLOCK_PROCESS_CPUTIME_ID, 2),
-                          SkipIf(CLOCK_THREAD_CPUTIME_ID, 1), kTrace, kAllow});
-  // io_uring hides timeouts from the tracer. Container runtimes deny it too, so programs use epoll.
-  add(SYS_io_uring_setup, {BPF_STMT(BPF_RET, SECCOMP_RET_ERRNO | ENOSYS)});
-  return Join(program, {kAllow});
+  // These would wait in real time. Programs fall back on epoll, futex and setitimer.
+  constexpr int kFutexWaitv = 449;
+  for (const int number : {SYS_io_uring_setup, kFutexWaitv, SYS_timer_create}) add(number, {kDeny});
+  program.push_back(kAllow);
+  return program;
+}
+
+// Returns the result of seccomp(2).
+int Install(Program program, int flags) {
+  const sock_fprog filter = {static_cast<uint16_t>(program.size()), program.data()};
+  const auto install = [&] {
+    return syscall(SYS_seccomp, SECCOMP_SET_MODE_FILTER, flags | SECCOMP_FILTER_FLAG_SPEC_ALLOW,
+                   &filter);
+  };
+  // Only a process without CAP_SYS_ADMIN has to give up set-user-ID programs.
+  const int result = install();
+  return result >= 0 || prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) != 0 ? result : install();
 }
 
 }  // namespace
 
 absl::Status InstallFilter() {
-  Program program = BuildFilter();
-  const sock_fprog filter = {static_cast<uint16_t>(program.size()), program.data()};
-  const auto install = [&] {
-    return syscall(SYS_seccomp, SECCOMP_SET_MODE_FILTER, SECCOMP_FILTER_FLAG_SPEC_ALLOW, &filter) ==
-           0;
-  };
-  // Only a process without CAP_SYS_ADMIN has to give up set-user-ID programs.
-  if (install() || (prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) == 0 && install())) {
-    return absl::OkStatus();
-  }
+  if (Install(BuildFilter(), 0) == 0) return absl::OkStatus();
   return absl::PermissionDeniedError(std::string("seccomp is denied: ") + std::strerror(errno));
+}
+
+int InterceptRandom(uint32_t size) {
+  return Install({Load(offsetof(seccomp_data, nr)), SkipUnless(SYS_getrandom, 3), LoadArgument(1),
+                  SkipUnless(size, 1), BPF_STMT(BPF_RET, SECCOMP_RET_USER_NOTIF), kAllow},
+                 SECCOMP_FILTER_FLAG_NEW_LISTENER);
 }
 
 }  // namespace try_::clock

@@ -1,5 +1,5 @@
-// The seccomp filter that stops a process at system calls that involve time. All other calls, and
-// waits without a timeout, run at full speed.
+// The seccomp filter that stops a process at the system calls that the Scheduler must see: those
+// that may block, and those whose results vary. All others run at full speed.
 //
 // See: seccomp(2), SECCOMP_RET_TRACE.
 
@@ -13,6 +13,10 @@ namespace try_::clock {
 // Applies the filter to this process, which must be traced, and to its future descendants.
 // Errors: PermissionDenied if the kernel refuses it.
 absl::Status InstallFilter();
+
+// Makes this process and its future descendants wait in each getrandom call for `size` bytes.
+// Returns the descriptor of seccomp_unotify(2) that receives those calls, or -1 if that is denied.
+int InterceptRandom(uint32_t size);
 
 }  // namespace try_::clock
 

@@ -1,17 +1,17 @@
-// A virtual clock for unmodified Linux programs. It needs no privileges. The sandbox uses it
-// through the Go package internal/clock, which also holds its tests.
+// Runs unmodified Linux programs deterministically: on a virtual clock, one thread at a time, and
+// with seeded random numbers. It needs no privileges. The sandbox uses it through the Go package
+// internal/lockstep, which also holds its tests. See: docs/internals/lockstep.md
 //
-//   clock serve
-//     Creates a clock and writes the System V shared memory id of its Page. Then, for each duration
-//     that it reads, it advances the clock, wakes the threads that are due and writes the new time.
-//     Values are native 64-bit integers; times are in nanoseconds. At the end of the input it
-//     exits, which kills the processes on the clock.
-//   clock run PID COMMAND...
-//     Becomes COMMAND, on the clock that the process PID serves.
-//   clock run-wall PID COMMAND...
-//     The same, but monotonic clocks and timeouts stay real.
+// PAGE is the System V shared memory id of a Page, which the client creates.
+//
+//   clock serve PAGE ORDER
+//     Serves the requests of protocol.h on standard input, a Unix stream socket. ORDER seeds the
+//     order of threads; 0 is first in, first out. At the end of the input it exits, which kills
+//     all programs.
+//   clock run-wall PAGE COMMAND...
+//     Runs COMMAND untraced, with only its wall clock virtual, and exits as it does.
 //   clock check
-//     Succeeds if it is the only process on a working virtual clock.
+//     Succeeds if it was started by `clock serve`, and the clock works.
 //
 // On failure it prints the reason and exits with 126, like a shell that cannot execute a command.
 
@@ -27,13 +27,12 @@ namespace {
 absl::Status Dispatch([[maybe_unused]] int count, [[maybe_unused]] char** arguments) {
 #ifdef __x86_64__
   const std::string_view name = count > 1 ? arguments[1] : "";
-  if (name == "serve") return Serve();
   if (name == "check") return Check();
-  if (const pid_t tracer = count > 3 ? std::atoi(arguments[2]) : 0; tracer > 0) {
-    if (name == "run") return Run(tracer, Scope::kClocksAndTimeouts, arguments + 3);
-    if (name == "run-wall") return Run(tracer, Scope::kWallClock, arguments + 3);
-  }
-  return absl::InvalidArgumentError("usage: clock serve | check | run[-wall] PID COMMAND...");
+  if (name == "serve" && count == 4)
+    return Serve(std::atoi(arguments[2]), std::strtoull(arguments[3], nullptr, 10));
+  if (name == "run-wall" && count > 3) return RunWall(std::atoi(arguments[2]), arguments + 3);
+  return absl::InvalidArgumentError(
+      "usage: clock serve PAGE ORDER | run-wall PAGE COMMAND... | check");
 #else
   return absl::UnimplementedError("the virtual clock supports only x86-64");
 #endif

@@ -3,6 +3,7 @@
 #ifndef TRY_CLOCK_PAGE_H_
 #define TRY_CLOCK_PAGE_H_
 
+#include <array>
 #include <cstdint>
 #include <ctime>
 
@@ -17,7 +18,7 @@ inline constexpr Nanos kNever = INT64_MAX;
 // Each reading advances the clock by this much, so that timestamps differ and spin loops end.
 inline constexpr Nanos kReadingCost = 100;
 
-// Sets of clock ids. CPU-time clocks are in neither, and stay real.
+// Sets of clock ids. CPU-time clocks are in neither.
 inline constexpr uint32_t kWallClocks =
     1 << CLOCK_REALTIME | 1 << CLOCK_REALTIME_COARSE | 1 << CLOCK_REALTIME_ALARM | 1 << CLOCK_TAI;
 inline constexpr uint32_t kAllClocks = kWallClocks | 1 << CLOCK_MONOTONIC |
@@ -26,7 +27,7 @@ inline constexpr uint32_t kAllClocks = kWallClocks | 1 << CLOCK_MONOTONIC |
 
 constexpr bool Contains(uint32_t clocks, uint32_t id) { return id < 32 && (clocks >> id & 1) != 0; }
 
-// vdso.cc and the Go package internal/clock depend on the layout.
+// vdso.cc and the Go package internal/lockstep depend on the layout.
 class Page {
  public:
   // The monotonic time. All deadlines are on this scale.
@@ -43,12 +44,17 @@ class Page {
   // Reads the clock `id` on behalf of a traced process.
   Nanos Read(clockid_t id) { return Advance(kReadingCost) + OffsetOf(id); }
 
-  void SetNextDeadline(Nanos time) { __atomic_store_n(&next_deadline_, time, __ATOMIC_SEQ_CST); }
+  // The bytes of each UUID that a process with only the wall clock draws; zero for random ones.
+  std::array<uint64_t, 2> Uuid() const {
+    return {__atomic_load_n(&uuid_[0], __ATOMIC_SEQ_CST),
+            __atomic_load_n(&uuid_[1], __ATOMIC_SEQ_CST)};
+  }
 
  private:
   Nanos monotonic_ = 0;
-  Nanos wall_offset_ = 0;  // Written by the client.
-  Nanos next_deadline_ = kNever;
+  // Written by the client.
+  Nanos wall_offset_ = 0;
+  uint64_t uuid_[2] = {};
 };
 
 }  // namespace try_::clock

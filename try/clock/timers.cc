@@ -108,8 +108,14 @@ int64_t Timers::Set(Tracee& tracee, Key key, int index, Nanos origin) {
   return result;
 }
 
-Nanos Timers::Fire(Nanos now) {
+Nanos Timers::Next() const {
   Nanos next = kNever;
+  for (const auto& [key, timer] : armed_) next = std::min(next, timer.deadline);
+  return next;
+}
+
+bool Timers::Fire(Nanos now) {
+  const bool is_due = Next() <= now;
   for (auto entry = armed_.begin(); entry != armed_.end();) {
     const auto [process, descriptor] = entry->first;
     Timer& timer = entry->second;
@@ -123,10 +129,9 @@ Nanos Timers::Fire(Nanos now) {
       }
       timer.deadline += count * timer.interval;
     }
-    next = std::min(next, timer.deadline);
     ++entry;
   }
-  return next;
+  return is_due;
 }
 
 void Timers::Forget(pid_t process) {

@@ -1,10 +1,12 @@
 // Emulates timerfd, alarm and setitimer(ITIMER_REAL) on the virtual clock.
 //
 // A timerfd is identified by the process and descriptor that armed it, so it stops if only a
-// duplicate stays open. Timers made with timer_create stay in real time.
+// duplicate stays open.
 
 #ifndef TRY_CLOCK_TIMERS_H_
 #define TRY_CLOCK_TIMERS_H_
+
+#include <sys/syscall.h>
 
 #include <map>
 #include <optional>
@@ -14,6 +16,9 @@
 
 namespace try_::clock {
 
+inline constexpr int kTimerCalls[] = {SYS_timerfd_create, SYS_timerfd_settime, SYS_timerfd_gettime,
+                                      SYS_alarm,          SYS_setitimer,       SYS_getitimer};
+
 class Timers {
  public:
   explicit Timers(const Page& page) : page_(page) {}
@@ -22,8 +27,11 @@ class Timers {
   // it.
   std::optional<int64_t> Emulate(Tracee& tracee);
 
-  // Signals the timers that are due. Returns the earliest remaining deadline, or kNever.
-  Nanos Fire(Nanos now);
+  // Signals the timers that are due, and returns whether there were any.
+  bool Fire(Nanos now);
+
+  // Returns the earliest deadline, or kNever.
+  Nanos Next() const;
 
   // Drops the timers of a process that has exited.
   void Forget(pid_t process);

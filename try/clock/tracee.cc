@@ -2,12 +2,53 @@
 
 #include <sys/ptrace.h>
 #include <sys/uio.h>
+#include <sys/wait.h>
 
 #include <algorithm>
+#include <cerrno>
+#include <csignal>
 #include <cstdlib>
 #include <fstream>
+#include <map>
 
 namespace try_::clock {
+
+namespace {
+
+// The events that waitpid has reported and no caller has taken. Like waitpid, it is process-wide.
+std::map<pid_t, int>& Unclaimed() {
+  static auto& events = *new std::map<pid_t, int>;
+  return events;
+}
+
+}  // namespace
+
+// It waits for any thread, because the end of a main thread is reported after those of all others.
+std::optional<int> NextEventUnlessInterrupted(pid_t id) {
+  while (!Unclaimed().contains(id)) {
+    int status = 0;
+    const pid_t found = waitpid(-1, &status, __WALL);
+    if (found < 0) return errno == EINTR ? std::nullopt : std::optional(SIGKILL);
+    Unclaimed()[status >> 16 == PTRACE_EVENT_EXEC ? id : found] = status;
+  }
+  return Unclaimed().extract(id).mapped();
+}
+
+int NextEvent(pid_t id) {
+  for (;;) {
+    if (const std::optional<int> status = NextEventUnlessInterrupted(id)) return *status;
+  }
+}
+
+bool AwaitStop(pid_t id) {
+  const int status = NextEvent(id);
+  if (!WIFSTOPPED(status)) Unclaimed()[id] = status;
+  return WIFSTOPPED(status);
+}
+
+int ExitCodeOf(int status) {
+  return WIFSIGNALED(status) ? 128 + WTERMSIG(status) : WEXITSTATUS(status);
+}
 
 Tracee::Tracee(pid_t id) : id_(id) { ptrace(PTRACE_GETREGS, id_, nullptr, &registers_); }
 

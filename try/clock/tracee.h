@@ -45,6 +45,19 @@ class Tracee {
   user_regs_struct registers_ = {};
 };
 
+// Returns the next status that waitpid reports for a traced thread, and keeps those of others for
+// later calls. For the running thread, that may be an exec under its process's id.
+int NextEvent(pid_t id);
+
+// The same, but returns nullopt if a signal handler has run.
+std::optional<int> NextEventUnlessInterrupted(pid_t id);
+
+// Waits for the next stop of a thread. Returns false if it ends, which NextEvent then reports.
+bool AwaitStop(pid_t id);
+
+// Returns the exit code in a status, or 128 plus the number of the fatal signal.
+int ExitCodeOf(int status);
+
 // Returns "/proc/ID/FILE".
 std::string ProcPath(pid_t id, const std::string& file);
 

@@ -2,19 +2,23 @@
 
 #include <elf.h>
 #include <fcntl.h>
+#include <sys/ptrace.h>
 #include <unistd.h>
 
 #include <algorithm>
+#include <csignal>
 #include <cstring>
 #include <fstream>
 #include <span>
 #include <utility>
 
+#include "base/status_macros.h"
+
 extern "C" const char patch_begin[], patch_gettimeofday[], patch_time[], patch_attach[],
     patch_settings[], patch_end[];
 
-// Position-independent code that is only ever copied. The numbers are SYS_clock_gettime (228),
-// SYS_time (201) and SYS_shmat (30). The data at the end is a `Settings`.
+// Position-independent code that is only ever copied. The numbers are SYS_clock_gettime (228)
+// and SYS_shmat (30). The data at the end is a `Settings`.
 asm(R"(
   .pushsection .rodata
 patch_begin:
@@ -75,9 +79,6 @@ patch_time:
   ret
 
 patch_attach:
-  xor %edi, %edi
-  mov $201, %eax
-  syscall
   mov %ebx, %edi
   xor %esi, %esi
   xor %edx, %edx
@@ -176,32 +177,43 @@ absl::StatusOr<VdsoPatch> VdsoPatch::Prepare(int segment) {
     patch.image_[entry] = '\xe9';  // jmp rel32
     std::memcpy(&patch.image_[entry + 1], &distance, sizeof distance);
   }
+  if (const size_t entry = FindSymbol(patch.image_, "__vdso_getrandom"); entry != SIZE_MAX) {
+    std::memcpy(&patch.image_[entry], "\x6a\xda\x58\xc3", 4);  // push $-ENOSYS; pop %rax; ret
+  }
   return patch;
 }
 
-absl::Status VdsoPatch::Begin(Tracee& tracee) const {
+absl::Status VdsoPatch::Apply(pid_t process, Scope scope) const {
   constexpr uint64_t k64BitCodeSegment = 0x33;
-  if (tracee.registers().cs != k64BitCodeSegment) {
+  Tracee entry(process), attaching = entry;
+  if (entry.registers().cs != k64BitCodeSegment) {
     return absl::FailedPreconditionError("32-bit programs are not supported");
   }
-  const uint64_t vdso = FindVdso(tracee.id()).begin;
-  tracee.registers().rip = vdso + code_offset_ + (patch_attach - patch_begin);
-  tracee.registers().rbx = segment_;
-  tracee.StoreRegisters();
-  return WriteCode(tracee.id(), vdso, image_.data(), image_.size());
-}
-
-absl::Status VdsoPatch::Finish(Tracee& tracee, uint32_t clocks) const {
-  if (static_cast<int64_t>(tracee.registers().rax) < 0) {
+  const uint64_t vdso = FindVdso(process).begin;
+  RETURN_IF_ERROR(WriteCode(process, vdso, image_.data(), image_.size()));
+  attaching.registers().rip = vdso + code_offset_ + (patch_attach - patch_begin);
+  attaching.registers().rbx = segment_;
+  attaching.StoreRegisters();
+  // A signal that is pending from before exec has to wait for the program.
+  uint64_t mask = 0;
+  const uint64_t all_but_trap = ~(uint64_t{1} << (SIGTRAP - 1));
+  ptrace(PTRACE_GETSIGMASK, process, sizeof mask, &mask);
+  ptrace(PTRACE_SETSIGMASK, process, sizeof mask, &all_but_trap);
+  ptrace(PTRACE_CONT, process, nullptr, nullptr);
+  const bool has_stopped = AwaitStop(process);
+  ptrace(PTRACE_SETSIGMASK, process, sizeof mask, &mask);
+  const user_regs_struct after = Tracee(process).registers();
+  if (!has_stopped || static_cast<int64_t>(after.rax) < 0) {
     return absl::PermissionDeniedError("cannot attach shared memory");
   }
-  // A process with real timers reads the clock at arbitrary moments, so it must not advance it.
-  const Settings settings = {.page = tracee.registers().rax,
-                             .reading_cost = clocks == kAllClocks ? kReadingCost : 0,
-                             .virtual_clocks = clocks,
+  entry.registers().rax = 0;  // The result of exec.
+  entry.StoreRegisters();
+  const Settings settings = {.page = after.rax,
+                             .reading_cost = scope.reading_cost,
+                             .virtual_clocks = scope.clocks,
                              .wall_clocks = kWallClocks};
   // The settings directly follow the instruction that trapped.
-  return WriteCode(tracee.id(), tracee.registers().rip, &settings, sizeof settings);
+  return WriteCode(process, after.rip, &settings, sizeof settings);
 }
 
 }  // namespace try_::clock

@@ -1,4 +1,5 @@
 // Redirects the vDSO's clock_gettime, gettimeofday and time to code that reads the shared Page.
+// Its getrandom fails, so that programs make the system call.
 //
 // The code goes into the padding after the vDSO's ELF image. The patch is private to a process and
 // is inherited by fork.
@@ -21,14 +22,15 @@ class VdsoPatch {
   // Errors: FailedPrecondition if there is no vDSO, or it lacks a function or free space.
   static absl::StatusOr<VdsoPatch> Prepare(int segment);
 
-  // Patches a process that is stopped at exec. When resumed, it makes the `time` system call (which
-  // shows whether it has the seccomp filter), attaches the Page and stops with SIGTRAP.
-  // Errors: FailedPrecondition for a 32-bit program; PermissionDenied if the write fails.
-  absl::Status Begin(Tracee& tracee) const;
+  struct Scope {
+    uint32_t clocks;     // kAllClocks or kWallClocks.
+    Nanos reading_cost;  // Added to the time by each reading.
+  };
 
-  // Completes the patch at that SIGTRAP. The caller then restores the registers from before Begin.
-  // `clocks` is kAllClocks or kWallClocks. Errors: PermissionDenied if attaching or writing failed.
-  absl::Status Finish(Tracee& tracee, uint32_t clocks) const;
+  // Patches a process that is stopped at exec, and leaves it stopped before its first instruction.
+  // Errors: FailedPrecondition for a 32-bit program; PermissionDenied if the patch cannot be
+  // written or the Page cannot be attached.
+  absl::Status Apply(pid_t process, Scope scope) const;
 
  private:
   int segment_ = -1;

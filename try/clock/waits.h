@@ -1,15 +1,15 @@
-// Moves the timeouts of blocking system calls to the virtual clock.
-//
-// On entry the timeout is removed, so real time cannot end the call. The tracer interrupts the call
-// at its virtual deadline, and on exit the interruption is turned into the result of a timeout.
+// Describes what a system call waits for, so that the scheduler can do the waiting in its place.
 
 #ifndef TRY_CLOCK_WAITS_H_
 #define TRY_CLOCK_WAITS_H_
 
+#include <poll.h>
 #include <sys/syscall.h>
 
 #include <cerrno>
 #include <optional>
+#include <utility>
+#include <vector>
 
 #include "try/clock/tracee.h"
 
@@ -39,21 +39,55 @@ inline constexpr TimedCall kTimedCalls[] = {
     {.number = SYS_semtimedop, .timeout = 3, .result = -EAGAIN},
 };
 
-// A call in progress whose timeout was removed.
-struct Wait {
-  const TimedCall* call;
-  uint64_t timeout;  // The original argument.
-  bool absolute;
-  Nanos deadline;
+// Calls that wait for input on the descriptor in their first argument.
+inline constexpr int kReadingCalls[] = {SYS_read,     SYS_readv,  SYS_recvfrom, SYS_recvmsg,
+                                        SYS_recvmmsg, SYS_accept, SYS_accept4};
+// Calls that a signal or the end of a child process completes.
+inline constexpr int kSignalledCalls[] = {SYS_wait4, SYS_waitid, SYS_pause, SYS_rt_sigsuspend};
+// Calls that wait for a lock. The kernel does not announce its release, so they are polled.
+inline constexpr int kLockingCalls[] = {SYS_flock, SYS_fcntl, SYS_semop, SYS_semtimedop};
+
+// Duplicates of another process's descriptors, each with the events that it waits for.
+class Descriptors {
+ public:
+  Descriptors() = default;
+  Descriptors(Descriptors&& other) noexcept { *this = std::move(other); }
+  Descriptors& operator=(Descriptors&& other) noexcept;
+  ~Descriptors();
+
+  // Returns the duplicate, or -1. `process` is a pidfd. An invalid descriptor counts as ready.
+  int Add(int process, int descriptor, short events);
+
+  bool IsReady();
+
+ private:
+  std::vector<pollfd> all_;
+  bool has_invalid_ = false;
 };
 
-// Removes the timeout of the call that `tracee` is entering. Returns nullopt and changes nothing if
-// the call has no valid timeout on a virtual clock.
-std::optional<Wait> BeginWait(Tracee& tracee, const Page& page);
+struct Wait {
+  Descriptors descriptors;
+  Nanos deadline = kNever;
+  bool needs_kernel = false;   // Only the kernel can say whether the call blocks; see TryCall.
+  bool polls = false;          // It is one of kLockingCalls.
+  bool reads_entropy = false;  // It reads /dev/random or /dev/urandom, and so does not block.
+};
 
-// Restores the arguments and sets the result as `tracee` leaves the call. Returns true if it was
-// interrupted before its deadline; the kernel then restarts it unless a signal handler runs.
-bool EndWait(Tracee& tracee, const Wait& wait, Nanos now);
+// Returns what the call that `tracee` is entering waits for, or nullopt if it cannot block.
+// `process` is a pidfd. The condition of a futex is left to the caller.
+std::optional<Wait> WaitOf(Tracee& tracee, int process, const Page& page);
+
+// Returns the result of the call that `tracee` is entering as if it had timed out, and writes the
+// call's outputs.
+int64_t TimeOut(Tracee& tracee);
+
+// Lets the kernel execute the call that `tracee` is entering, but not block in it. Returns true if
+// it would have blocked: when resumed, the thread then handles any pending signal, and enters the
+// call again unless a handler makes it fail. `left` is the time until the call's deadline.
+bool TryCall(Tracee tracee, Nanos left);
+
+// Returns the descriptor that a running thread is blocked in writing to, if any.
+std::optional<Wait> BlockedWrite(pid_t id, int process);
 
 }  // namespace try_::clock
 

@@ -75,10 +75,11 @@ Outcomes OutcomesOf(const std::vector<std::pair<Origin, Trace>>& traces, const S
 
 const RunRecord* Oracle::Learn() {
   const std::vector<RunRequest> requests = {{.snapshot = options_.start},
-                                            {.snapshot = options_.start, .attempt = 1}};
+                                            RunWithoutShortcuts(options_.start)};
   const RunRequest later = {
       .snapshot = options_.start,
-      .fault = {.kind = Fault::Kind::kDowntime, .seconds = kLaterStartSeconds}};
+      .fault = {.kind = Fault::Kind::kDowntime, .seconds = kLaterStartSeconds},
+      .seed = 2};
   for (const RunRequest& request : requests) runner_.Prefetch(request, 0);
   runner_.Prefetch(later, 0);
   std::vector<const RunRecord*> runs;

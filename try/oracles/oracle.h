@@ -26,6 +26,11 @@ struct OracleOptions {
   std::vector<std::string> may_repeat = {};  // Substrings of the names of idempotent Jobs.
 };
 
+// Returns the second reference run, which has other random values and takes no shortcuts.
+inline RunRequest RunWithoutShortcuts(const std::string& start) {
+  return {.snapshot = start, .seed = 1, .avoids_shortcuts = true};
+}
+
 class Oracle {
  public:
   // `runner` and `snapshots` must outlive the oracle.

@@ -214,16 +214,25 @@ std::set<std::string> SnapshotStore::SecretValues(const std::string& id) {
   return values;
 }
 
-std::vector<std::string> SnapshotStore::LogOf(const RunRecord& run) const {
+std::vector<std::string> SnapshotStore::ReadLog(const std::string& name) const {
   std::vector<std::string> lines;
-  if (run.log.empty()) return lines;
-  std::ifstream file(absl::StrCat(directory_, "/logs/", run.log), std::ios::binary);
+  std::ifstream file(absl::StrCat(directory_, "/logs/", name), std::ios::binary);
   for (std::string line; std::getline(file, line);) lines.push_back(line);
   return lines;
 }
 
+std::vector<std::string> SnapshotStore::LogOf(const RunRecord& run) const {
+  return run.log.empty() ? std::vector<std::string>() : ReadLog(run.log);
+}
+
+std::vector<std::string> SnapshotStore::TraceOf(const RunRecord& run) const {
+  return ReadLog(run.log + ".trace");
+}
+
 void SnapshotStore::DiscardLog(const RunRecord& run) const {
-  if (!run.log.empty()) std::remove(absl::StrCat(directory_, "/logs/", run.log).c_str());
+  if (run.log.empty()) return;
+  for (const char* suffix : {"", ".trace"})
+    std::remove(absl::StrCat(directory_, "/logs/", run.log, suffix).c_str());
 }
 
 Snapshot SnapshotStore::Load(const std::string& id) {

@@ -79,6 +79,8 @@ class SnapshotStore {
 
   // Returns the lines of the controller's output in a run, or none if they were discarded.
   std::vector<std::string> LogOf(const RunRecord& run) const;
+  // Returns the lines of the run's trace, as protocol::Ended::log describes them.
+  std::vector<std::string> TraceOf(const RunRecord& run) const;
   void DiscardLog(const RunRecord& run) const;
 
   // Replaces the mask and discards all cached snapshots.
@@ -98,6 +100,7 @@ class SnapshotStore {
   protocol::Snapshot ReadSnapshot(const std::string& id) const;
   Snapshot Load(const std::string& id);
   const StoredObject& Read(const std::string& digest);
+  std::vector<std::string> ReadLog(const std::string& name) const;
   std::string ReadBlob(const std::string& digest) const;
   bool IsCompared(const StoredObject& object, const ByUid& all) const;
   const Object& Convert(const std::string& digest, const ByUid& all, const Renamer& renamer);

@@ -248,8 +248,7 @@ void AddEvidence(Search& search, const Cause& cause, const Environment& redactor
 void SaveFindings(const std::string& schedule_dir, reports::Result& result) {
   reports::ScheduleDirectory directory(schedule_dir);
   for (const auto& [prefix, findings] :
-       {std::pair("", result.mutable_causes()), std::pair("warning-", result.mutable_warnings()),
-        std::pair("flaky-", result.mutable_flaky())}) {
+       {std::pair("", result.mutable_causes()), std::pair("warning-", result.mutable_warnings())}) {
     for (reports::CauseReport& finding : *findings) {
       const std::string name = absl::StrCat(prefix, finding.number(), ".schedule");
       const std::string saved =

@@ -23,49 +23,6 @@ namespace {
 
 using reports::Plural;
 
-std::string DifferenceLine(const Difference& difference) {
-  return absl::StrCat(
-      difference.object, " ", Describe(difference),
-      difference.step == 0 ? "" : absl::StrCat(" (after step ", difference.step, ")"));
-}
-
-std::string DescribeHistory(const History& history) {
-  const std::vector<std::string> faults = FaultsIn(history);
-  return faults.empty() ? "no faults" : absl::StrJoin(faults, "; then ");
-}
-
-// Summarizes all histories of a cause except the simplest, with one line per kind of fault.
-void AddOtherTriggers(const Search& search, const Cause& cause, reports::CauseReport& report) {
-  std::map<Fault, std::vector<std::string>> groups;
-  size_t combined = 0;
-  for (size_t i = 1; i < cause.results.size(); ++i) {
-    const History& history = search.results()[cause.results[i]].history;
-    const Segment& first = history[0];
-    if (FaultsIn(history).size() != 1 || first.request.old_version) {
-      ++combined;
-    } else if (!first.crashed) {
-      Fault fault = first.request.fault;
-      const WriteTarget write = std::exchange(fault.write, {});
-      groups[fault].push_back(LabelOf(write));
-    } else if (first.record == &search.reference() && !EndsConverged(first)) {
-      groups[Fault()].push_back(search.labels()[first.writes - 1]);
-    } else {
-      report.add_other_triggers(first.crash_text);
-    }
-  }
-  for (auto& [fault, writes] : groups) {
-    constexpr size_t kWritesMax = 4;
-    const size_t more = writes.size() - std::min(writes.size(), kWritesMax);
-    writes.resize(writes.size() - more);
-    report.add_other_triggers(absl::StrCat(Describe(fault, writes),
-                                           more == 0 ? "" : absl::StrCat(", or ", more, " more")));
-  }
-  if (combined > 0) {
-    report.add_other_triggers(
-        absl::StrCat(kCombinedPrefix, " (", Plural(combined, "schedule"), ")"));
-  }
-}
-
 // Returns the differences of the cause's simplest history, its own first, and then the additional
 // roots of its other histories that no cause reports.
 Differences DifferencesOf(const Search& search, const Cause& cause) {
@@ -88,29 +45,10 @@ Differences DifferencesOf(const Search& search, const Cause& cause) {
 }
 
 reports::CauseReport CauseOf(Search& search, const Cause& cause) {
-  const RunResult& simplest = search.results()[cause.results[0]];
-  reports::CauseReport report;
-  report.set_title(TitleOf(cause));
-  report.set_id(IdOf(cause));
-  report.set_severity(cause.IsWarning() ? "warning" : "error");
-  const Requirement requirement = RequirementOf(cause.differences[0].kind);
-  report.set_property(requirement.name);
-  report.set_expected(requirement.text);
-  for (const Difference& difference : DifferencesOf(search, cause)) {
-    reports::StateDifference* added = report.add_differences();
-    added->set_object(difference.object);
-    added->set_field(difference.field);
-    added->set_expected(Redacted(difference).expected);
-    added->set_actual(Redacted(difference).found);
-    const bool elsewhere = FindAlike(simplest.differences, difference) == nullptr;
-    added->set_text((elsewhere ? "in another schedule, " : "") + DifferenceLine(difference));
-  }
-  for (const std::string& fault : FaultsIn(simplest.history)) report.add_injected_faults(fault);
-  report.set_faults(simplest.faults);
-  AddOtherTriggers(search, cause, report);
+  reports::CauseReport report = SummaryOf(search, cause);
   for (const size_t run : cause.results)
-    report.add_seen_in(DescribeHistory(search.results()[run].history));
-  *report.mutable_timeline() = TimelineOf(simplest, search.snapshots());
+    report.add_seen_in(Describe(search.results()[run].history));
+  *report.mutable_timeline() = TimelineOf(search.results()[cause.results[0]], search.snapshots());
   report.set_steps(static_cast<uint32_t>(report.timeline().steps_size()));
   return report;
 }
@@ -119,34 +57,40 @@ reports::CauseReport CauseOf(Search& search, const Cause& cause) {
 void AddChecks(Search& search, reports::Result& result) {
   std::set<std::string> names;
   for (const RunResult& run : search.results()) {
-    const std::string name = DescribeHistory(run.history);
+    const std::string name = Describe(run.history);
     if (!names.insert(name).second) continue;
     reports::Check* check = result.add_checks();
     check->set_group("controller");
     check->set_name(name);
     SetPosition(search, {run.history.begin(), run.history.end() - 1}, run.history.back().request,
                 *check);
+    check->mutable_position()->Assign(run.position.begin(), run.position.end());
+    for (const size_t part : ComplexityOf(run.history)) check->add_complexity(part);
     check->set_status("passed");
     if (HasError(run.differences)) {
       check->set_status("skipped");
-      check->set_message((run.known.empty() ? "not confirmed: " : "known: ") +
-                         DifferenceLine(run.differences[0]));
+      check->set_message((run.known.empty() ? "also without faults: " : "known: ") +
+                         LineOf(run.differences[0]));
     }
   }
 }
 
 void AddUntested(Search& search, reports::Result& result) {
+  using enum UntestedFault::Reason;
   for (const UntestedFault& fault : search.untested()) {
-    result.mutable_campaign()->add_untested(fault.text);
-    if (fault.required) result.add_incomplete("a fault never fired: " + fault.text);
+    const std::string text = Describe(fault.run);
+    if (fault.reason != kImpossible) result.mutable_campaign()->add_untested(text);
+    if (fault.reason == kNeverFired) result.add_incomplete("a fault never fired: " + text);
     reports::Check* check = result.add_checks();
     check->set_group("controller");
-    check->set_name(fault.text);
-    check->set_status(fault.out_of_time ? "incomplete" : "skipped");
-    check->set_message(
-        absl::StrCat(reports::kUntestedPrefix, ", because the ",
-                     fault.out_of_time ? "time budget ran out" : "fault never fired"));
-    SetPosition(search, fault.before, fault.request, *check);
+    check->set_name(text);
+    check->set_status(fault.reason == kImpossible ? "skipped" : "incomplete");
+    check->set_message(absl::StrCat(reports::kUntestedPrefix, ", because ",
+                                    fault.reason == kOutOfTime    ? "the time budget ran out"
+                                    : fault.reason == kNeverFired ? "the fault never fired"
+                                                                  : "the situation cannot arise"));
+    check->mutable_position()->Assign(fault.position.begin(), fault.position.end());
+    SetPosition(search, fault.run.before, fault.run.request, *check);
   }
 }
 
@@ -179,31 +123,20 @@ void AddCounts(const Search& search, reports::Result& result) {
   }
   add(upgrades, "upgrade", "upgrades");
   reports::AddFigure("writes", report.writes_size(), result);
-  reports::AddFigure("runs", search.results().size(), result);
-  reports::AddFigure("states", search.states(), result);
-  // The real time that all executed runs spent in each phase.
-  const protocol::Timing& timing = search.pool().timing();
-  reports::AddFigure("executions", search.pool().runs_done(), result);
-  for (const auto& [name, us] :
-       {std::pair("restore_ms", timing.restore_us()), std::pair("start_ms", timing.start_us()),
-        std::pair("controller_ms", timing.controller_us()),
-        std::pair("overhead_ms", timing.overhead_us())}) {
-    reports::AddFigure(name, static_cast<uint64_t>(std::max<int64_t>(us, 0) / 1000), result);
-  }
+  reports::AddFigure("runs", search.results().size() - 1, result);  // Those with a fault.
 }
 
 void AddNotes(Search& search, reports::Result& result) {
   if (search.reference().stale_readable.empty()) {
     result.add_notes(
-        "restarts with stale state were not tested, because no read permits a stale response; with "
-        "client-go, pass --env KUBE_FEATURE_WatchListClient=false to test them");
+        "restarts with stale state were not tested, because no read permits a stale response");
   }
   for (const auto& [label, write] : RejectedWrites(search.reference(), search.snapshots())) {
     result.add_notes(absl::StrCat("always rejected, even without faults: ", label, " (",
                                   write->code(), " ", write->message(), ")"));
   }
   for (const Difference& difference : search.cluster_fault_effects()) {
-    result.add_notes("cluster-fault changes the end state: " + DifferenceLine(difference));
+    result.add_notes("cluster-fault changes the end state: " + LineOf(difference));
   }
   for (const auto& [command, times] : search.oracle().repeated()) {
     result.add_notes(absl::StrCat("command ran up to ", times, " times: ", command));
@@ -242,7 +175,7 @@ void AddLateWrite(const LateWrite& write, reports::Result& result) {
   result.mutable_campaign()->add_limits("writes beyond the horizon were not tested");
 }
 
-// Reports how far `allow-outcome` and `focus` have narrowed the checks.
+// Reports how far the settings and the machine have narrowed the checks.
 void AddRestrictions(const Search& search, reports::Result& result) {
   std::map<std::string, size_t> runs;
   for (const RunResult& run : search.results()) {
@@ -257,6 +190,19 @@ void AddRestrictions(const Search& search, reports::Result& result) {
     result.add_notes(absl::StrCat(Plural(count, "run"),
                                   shard.count > 1 ? absl::StrCat(" of shard ", shard.number) : "",
                                   " reached the allowed outcome ", outcome));
+  }
+  reports::CampaignReport& campaign = *result.mutable_campaign();
+  if (search.options().sample) {
+    campaign.set_sampled_runs(search.planned().size());
+    campaign.set_planned_runs(search.plan_size());
+  }
+  if (const auto& kinds = search.campaign().faults(); !kinds.empty())
+    campaign.add_limits("only the faults " + absl::StrJoin(kinds, ", "));
+  if (!search.opened().isolated() && WorksAsLeader(search.reference()))
+    campaign.add_limits("a paused leader cannot be tested on the host's network");
+  if (search.opened().virtual_clock() && !search.nondeterminism().empty()) {
+    result.add_notes("runs are not reproducible: " + search.nondeterminism());
+    campaign.add_limits("the controller is not deterministic");
   }
   const auto& writes = search.reference().writes;
   const auto all = std::count_if(writes.begin(), writes.end(), IsSignificant);
@@ -279,16 +225,27 @@ void AddSkipped(const Search& search, reports::Result& result) {
 
 }  // namespace
 
-std::string TitleOf(const Cause& cause) {
-  using Kind = Difference::Kind;
-  const Difference& first = cause.differences.front();
-  if (first.kind == Kind::kExtra) return "Extra " + first.object;
-  if (first.kind == Kind::kMissing) return "Missing " + first.object;
-  if (first.kind == Kind::kField) {
-    if (first.object == kExternalState) return "The external state differs";
-    return absl::StrCat(first.object, ": ", first.field, " differs");
+reports::CauseReport SummaryOf(const Search& search, const Cause& cause) {
+  const RunResult& simplest = search.results()[cause.results[0]];
+  reports::CauseReport report;
+  report.set_title(TitleOf(cause));
+  report.set_id(IdOf(cause));
+  report.set_severity(cause.IsWarning() ? "warning" : "error");
+  const Requirement requirement = RequirementOf(cause.differences[0].kind);
+  report.set_property(requirement.name);
+  report.set_expected(requirement.text);
+  for (const Difference& difference : DifferencesOf(search, cause)) {
+    reports::StateDifference* added = report.add_differences();
+    added->set_object(difference.object);
+    added->set_field(difference.field);
+    added->set_expected(Redacted(difference).expected);
+    added->set_actual(Redacted(difference).found);
+    const bool elsewhere = FindAlike(simplest.differences, difference) == nullptr;
+    added->set_text((elsewhere ? "in another schedule, " : "") + LineOf(difference));
   }
-  return DifferenceLine(first);
+  for (const std::string& fault : FaultsIn(simplest.history)) report.add_injected_faults(fault);
+  report.set_faults(report.injected_faults_size());
+  return report;
 }
 
 reports::Result ResultOf(Search& search, const std::vector<std::string>& schedules,
@@ -307,14 +264,12 @@ reports::Result ResultOf(Search& search, const std::vector<std::string>& schedul
   AddNotes(search, result);
   for (size_t at = 0; at < search.causes().size(); ++at) {
     const Cause& cause = search.causes()[at];
-    if (cause.reproduced == Cause::Reproduced::kWithoutFaults) {
+    if (cause.occurs_without_faults) {
       auto& lines = cause.IsWarning() ? *result.mutable_notes() : *result.mutable_incomplete();
       lines.Add("also occurs without faults: " + TitleOf(cause));
       continue;
     }
-    auto& list = cause.IsWarning() ? *result.mutable_warnings()
-                 : cause.IsBug()   ? *result.mutable_causes()
-                                   : *result.mutable_flaky();
+    auto& list = cause.IsWarning() ? *result.mutable_warnings() : *result.mutable_causes();
     reports::CauseReport report = CauseOf(search, cause);
     report.set_number(static_cast<uint32_t>(list.size() + 1));
     report.set_input_file(input_file);

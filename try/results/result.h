@@ -12,9 +12,6 @@
 
 namespace try_ {
 
-// Starts a line of CauseReport.other_triggers.
-inline constexpr char kCombinedPrefix[] = "several faults are combined";
-
 // Returns the result of a search that has begun or is inconclusive, for Conclude. `schedules` has
 // the schedule's text for each of `search.causes()`, or is empty. `input_file` is the file that CI
 // systems should annotate. For `redactor`, see AddEvidence.
@@ -22,8 +19,8 @@ reports::Result ResultOf(Search& search, const std::vector<std::string>& schedul
                          const std::string& input_file = "",
                          const Environment& redactor = Environment({}));
 
-// Returns a one-line title, such as "Extra Job default/backup-*".
-std::string TitleOf(const Cause& cause);
+// Returns the description of a cause, without its timeline, triggers and evidence.
+reports::CauseReport SummaryOf(const Search& search, const Cause& cause);
 
 // Returns the Markdown for --table: each write of the reference run and the bugs that a crash after
 // it exposes. Writes that change nothing are omitted.

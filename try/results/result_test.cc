@@ -31,7 +31,7 @@ class SearchResultTest : public testing::Test {
     SearchOptions options = WithFake({controller, error_}, directory.name(), options_);
     options.pool.interrupted = &interrupted;
     Search search(options);
-    ASSERT_TRUE(search.Begin().ok());
+    ASSERT_TRUE(Begin(search).ok());
     interrupted = interrupt;
     search.Explore();
     const Environment redactor = WithSecretsOf(search, Environment({}));
@@ -137,8 +137,6 @@ TEST_F(SearchResultTest, MatrixHasTheOutcomeOfEachFault) {
   EXPECT_EQ(Outcome(create, "crash"), "warning");
   Run("misses");
   EXPECT_EQ(Outcome(create, "lost request"), "untested");
-  Run("flaky");
-  EXPECT_THAT(reports::MatrixOf(result_).DebugString(), HasSubstr("outcome: \"unknown\""));
 }
 
 TEST_F(SearchResultTest, EveryFormatExplainsAnInconclusiveResult) {
@@ -196,10 +194,13 @@ TEST_F(SearchResultTest, WriteTableListsOtherFaults) {
   EXPECT_THAT(table_, HasSubstr("if the user applies step 1 (apply edit)"));
 }
 
-TEST_F(SearchResultTest, FlakyDifferenceIsNotABug) {
-  Run("flaky");
-  EXPECT_THAT(text_, HasSubstr("FLAKY  Task default/a"));
-  EXPECT_EQ(result_.verdict(), "undecided");
+TEST_F(SearchResultTest, VerdictStatesASampleAndNondeterminism) {
+  Run("noisy");
+  EXPECT_EQ(result_.headline(), "no bugs; the controller is not deterministic");
+  options_.sample = 5;
+  Run("good");
+  EXPECT_EQ(result_.verdict(), "passed");
+  EXPECT_THAT(result_.headline(), testing::MatchesRegex("no bugs; a sample of 5 of [0-9]+ runs"));
 }
 
 TEST_F(SearchResultTest, InterruptedCampaignIsIncomplete) {

@@ -78,22 +78,7 @@ bool IsSimpler(const CauseReport& a, const CauseReport& b) {
 
 // Adds the schedules of `other` to those that show `finding`.
 void Absorb(const CauseReport& other, CauseReport& finding) {
-  google::protobuf::RepeatedPtrField<std::string> triggers = finding.other_triggers();
-  triggers.MergeFrom(other.other_triggers());
-  if (other.injected_faults_size() == 1 && other.seen_in(0) != finding.seen_in(0))
-    *triggers.Add() = other.injected_faults(0);
   for (const std::string& history : other.seen_in()) AddLine(history, *finding.mutable_seen_in());
-  finding.clear_other_triggers();
-  for (const std::string& trigger : triggers) {
-    if (!trigger.starts_with(kCombinedPrefix)) AddLine(trigger, *finding.mutable_other_triggers());
-  }
-  const auto combined =
-      std::count_if(finding.seen_in().begin() + 1, finding.seen_in().end(),
-                    [](const std::string& text) { return absl::StrContains(text, "; then "); });
-  if (combined > 0) {
-    finding.add_other_triggers(
-        absl::StrCat(kCombinedPrefix, " (", reports::Plural(combined, "schedule"), ")"));
-  }
 }
 
 // Roots that no smaller finding has form a new finding.
@@ -137,13 +122,15 @@ void AddRoots(const Search& search, const Cause& cause, reports::CauseReport& re
     reports::ShardFinding::Root& root = *finding.add_roots();
     root.set_key(absl::StrCat(static_cast<int>(difference.kind), " ", difference.object, " ",
                               difference.field));
-    root.set_title(TitleOf({.differences = {difference}, .results = {}}));
+    root.set_title(TitleOf(difference));
     root.set_id(IdOf({.differences = {difference}, .results = {}}));
     root.set_property(RequirementOf(difference.kind).name);
     root.set_expected(RequirementOf(difference.kind).text);
   }
-  for (const size_t part : ComplexityOf(search.results()[cause.results[0]].history))
-    finding.add_complexity(static_cast<uint32_t>(part));
+  const RunResult& simplest = search.results()[cause.results[0]];
+  for (const size_t part : ComplexityOf(simplest.history)) finding.add_complexity(part);
+  finding.add_complexity(simplest.position.size());
+  for (const uint32_t part : simplest.position) finding.add_complexity(part);
 }
 
 void DescribeShard(const Search& search, const Environment& environment, reports::Shard& shard) {
@@ -175,23 +162,13 @@ void DescribeShard(const Search& search, const Environment& environment, reports
   reports::AddInput("clock", search.opened().virtual_clock() ? "virtual" : "real", shard);
 
   shard.set_interrupted(search.was_interrupted());
-  for (const std::string& label : search.shard().taken())
-    shard.add_taken(environment.Redact(label));
-  *shard.mutable_planned() = shard.taken();
-  for (const std::string& label : search.shard().left())
-    shard.add_planned(environment.Redact(label));
+  reports::AddInput("sample", absl::StrCat(search.options().sample.value_or(0)), shard);
+  for (const std::string& label : search.taken()) shard.add_taken(environment.Redact(label));
+  for (const std::string& label : search.planned()) shard.add_planned(environment.Redact(label));
 }
 
 void RegroupFindings(reports::Result& merged) {
-  std::set<std::string> confirmed;
-  for (const CauseReport& bug : merged.causes()) confirmed.merge(RootKeys(bug));
-  Findings& flaky = *merged.mutable_flaky();
-  flaky.erase(
-      std::remove_if(flaky.begin(), flaky.end(),
-                     [&](const auto& one) { return absl::c_includes(confirmed, RootKeys(one)); }),
-      flaky.end());
-  for (Findings* list : {merged.mutable_causes(), merged.mutable_warnings(), &flaky})
-    Regroup(*list);
+  for (Findings* list : {merged.mutable_causes(), merged.mutable_warnings()}) Regroup(*list);
 }
 
 }  // namespace try_

@@ -14,6 +14,7 @@
 #include "reports/matrix.h"
 #include "reports/merge.h"
 #include "reports/render/ci.h"
+#include "reports/render/terminal.h"
 #include "try/results/result.h"
 #include "try/results/verdict.h"
 #include "try/search/test_util.h"
@@ -33,7 +34,7 @@ class TryShardsTest : public testing::Test {
     SearchOptions options = WithFake({controller}, directory.name(), options_);
     if (count > 0) options.shard = {number, count};
     Search search(options);
-    EXPECT_TRUE(search.Begin().ok());
+    EXPECT_TRUE(Begin(search).ok());
     search.Explore();
     reports::Result result = ResultOf(search);
     if (count > 0) {
@@ -63,15 +64,6 @@ class TryShardsTest : public testing::Test {
     return std::string(MergeShards(shards).status().message());
   }
 
-  static std::vector<std::string> Findings(const reports::Result& result) {
-    std::vector<std::string> lines;
-    for (const auto* list : {&result.causes(), &result.warnings(), &result.flaky()}) {
-      for (const reports::CauseReport& one : *list)
-        lines.push_back(absl::StrCat(one.severity(), one.number(), one.title(), one.seen_in(0)));
-    }
-    return lines;
-  }
-
   static std::set<std::string> Outcomes(const reports::Result& result) {
     std::set<std::string> lines;
     for (const reports::Check& check : result.checks())
@@ -82,23 +74,25 @@ class TryShardsTest : public testing::Test {
   SearchOptions options_;
 };
 
-TEST_F(TryShardsTest, MergedFindingsAndChecksAreThoseOfOneCampaign) {
+TEST_F(TryShardsTest, MergedReportsAreThoseOfOneCampaign) {
   for (const char* controller :
-       {"good", "random-name", "second-crash", "counter", "misses", "secret", "stuck", "cached"}) {
+       {"good", "random-name", "second-crash", "counter", "secret", "stuck", "cached", "racy"}) {
     SCOPED_TRACE(controller);
     const reports::Result whole = Run(controller);
     const absl::StatusOr<reports::Result> merged = MergeShards(RunShards(controller));
     ASSERT_TRUE(merged.ok()) << merged.status();
-    EXPECT_EQ(merged->verdict(), whole.verdict());
-    EXPECT_EQ(Findings(*merged), Findings(whole));
-    EXPECT_THAT(Outcomes(*merged), testing::IsSupersetOf(Outcomes(whole)));
+    for (const auto render : {reports::RenderTerminal, reports::RenderJunit})
+      EXPECT_EQ(render(*merged), render(whole));
   }
+}
+
+TEST_F(TryShardsTest, AFaultThatNeverFiresInAShardPreventsAPass) {
+  EXPECT_EQ(MergeShards(RunShards("misses"))->verdict(), "undecided");
 }
 
 TEST_F(TryShardsTest, ShardsDivideUpgradesToo) {
   CampaignIn(options_).set_upgrade_from("renamed");
-  EXPECT_THAT(Outcomes(*MergeShards(RunShards("good"))),
-              testing::IsSupersetOf(Outcomes(Run("good"))));
+  EXPECT_EQ(Outcomes(*MergeShards(RunShards("good"))), Outcomes(Run("good")));
 }
 
 TEST_F(TryShardsTest, OneShardDoesLessWorkAndNeverPasses) {
@@ -138,19 +132,19 @@ TEST_F(TryShardsTest, RejectsAFailedShardWithoutItsEvidence) {
   for (const ShardFile& file : cut) EXPECT_THAT(ErrorOf({file}), testing::HasSubstr("malformed"));
 }
 
-TEST_F(TryShardsTest, PassesOnlyIfOnePlanIsCoveredCompletely) {
-  std::vector<ShardFile> shards = RunShards("good", 2);
-  shards[0].result.mutable_shard()->add_planned("a racy write");
-  EXPECT_EQ(MergeShards(shards)->headline(), "no bugs; 1 untested fault");
-  shards[1].result.mutable_shard()->add_planned("another racy write");
-  EXPECT_EQ(MergeShards(shards)->verdict(), "undecided");
+TEST_F(TryShardsTest, ShardsAreEqualPartsOfThePlan) {
+  for (const uint32_t count : {4u, 50u}) {
+    for (const uint32_t number : {1u, count}) {
+      const reports::Shard shard = Run("many", number, count).shard();
+      EXPECT_EQ(shard.taken_size(), (shard.planned_size() + count - number) / count);
+    }
+  }
 }
 
-TEST_F(TryShardsTest, EachShardTakesTheWritesThatItKnowsToBeRacy) {
-  for (const ShardFile& shard : RunShards("optional")) {
-    EXPECT_THAT(shard.result.shard().taken(),
-                testing::Contains(testing::HasSubstr("(status), 3rd time\" is lost")).Times(2));
-  }
+TEST_F(TryShardsTest, DoesNotPassIfARunOfThePlanIsInNoShard) {
+  std::vector<ShardFile> shards = RunShards("good", 2);
+  shards[1].result.mutable_shard()->add_planned("a run of a nondeterministic controller");
+  EXPECT_EQ(MergeShards(shards)->verdict(), "undecided");
 }
 
 TEST_F(TryShardsTest, AnInconclusiveShardMakesTheMergeInconclusive) {

@@ -1,21 +1,91 @@
 #include "try/results/verdict.h"
 
 #include <algorithm>
+#include <map>
 #include <set>
 
 #include "absl/algorithm/container.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
+#include "absl/strings/str_join.h"
 #include "base/command.h"
 #include "reports/merge.h"
 #include "reports/render/details.h"
 #include "reports/result.h"
+#include "try/sandbox/fault.h"
 
 namespace try_ {
 namespace {
 
 using reports::Plural;
 using reports::Result;
+
+auto OrderOf(const reports::Check& check) {
+  return std::pair(check.position_size(),
+                   std::vector<uint32_t>(check.position().begin(), check.position().end()));
+}
+
+// Restores the order of one search in the result of several shards.
+void Sort(Result& result) {
+  std::stable_sort(result.mutable_checks()->pointer_begin(), result.mutable_checks()->pointer_end(),
+                   [](const auto* a, const auto* b) { return OrderOf(*a) < OrderOf(*b); });
+  const absl::Span<const FaultDefinition> kinds = FaultDefinitions();
+  const auto rank = [&](const reports::Figure* figure) {
+    return absl::c_find_if(kinds, [&](const auto& kind) { return figure->name() == kind.plural; });
+  };
+  auto& faults = *result.mutable_campaign()->mutable_faults();
+  std::stable_sort(faults.pointer_begin(), faults.pointer_end(),
+                   [&](const auto* a, const auto* b) { return rank(a) < rank(b); });
+}
+
+// Sorts a finding's histories, and summarizes all but the first with one line per kind of fault.
+void SummarizeTriggers(const Result& result, reports::CauseReport& finding) {
+  if (finding.seen_in().empty()) return;
+  std::multimap<std::vector<uint32_t>, std::string> others;
+  for (const reports::Check& check : result.checks()) {
+    if (check.name() != finding.seen_in(0) &&
+        absl::c_linear_search(finding.seen_in(), check.name()))
+      others.emplace(std::vector(check.complexity().begin(), check.complexity().end()),
+                     check.name());
+  }
+  finding.mutable_seen_in()->DeleteSubrange(1, finding.seen_in_size() - 1);
+  // A text may quote a write, or end with an order.
+  using Form = std::pair<std::string, std::string>;
+  std::vector<std::pair<Form, std::vector<std::string>>> groups;
+  size_t combined = 0;
+  for (const auto& [complexity, text] : others) {
+    finding.add_seen_in(text);
+    if (absl::StrContains(text, "; then ")) {
+      ++combined;
+      continue;
+    }
+    const bool is_order = text.find('"') == text.npos && text.ends_with(')');
+    const size_t begin = std::min(is_order ? text.rfind(' ') + 1 : text.find('"'), text.size());
+    const size_t end = std::max(begin, is_order ? text.size() - 1 : text.rfind('"') + 1);
+    const Form form(text.substr(0, begin), text.substr(end));
+    auto group = absl::c_find_if(groups, [&](const auto& one) { return one.first == form; });
+    if (group == groups.end()) group = groups.insert(group, {form, {}});
+    group->second.push_back(text.substr(begin, end - begin));
+  }
+  finding.clear_other_triggers();
+  for (auto& [form, parts] : groups) {
+    constexpr size_t kPartsMax = 4;
+    const size_t more = parts.size() - std::min(parts.size(), kPartsMax);
+    parts.resize(parts.size() - more);
+    finding.add_other_triggers(absl::StrCat(form.first, absl::StrJoin(parts, ", or "), form.second,
+                                            more == 0 ? "" : absl::StrCat(", or ", more, " more")));
+  }
+  if (combined > 0) {
+    finding.add_other_triggers(
+        absl::StrCat("several faults are combined (", Plural(combined, "schedule"), ")"));
+  }
+}
+
+std::string SampleText(const reports::CampaignReport& campaign) {
+  return absl::StrCat("a sample of ", campaign.sampled_runs(), " of ",
+                      Plural(campaign.planned_runs(), "run"));
+}
 
 void LinkChecks(Result& result) {
   for (reports::Check& check : *result.mutable_checks()) {
@@ -61,9 +131,9 @@ Result Labelled(Result result, const Result& all) {
         campaign.mutable_writes(), campaign.mutable_conditions(), campaign.mutable_untested()}) {
     for (std::string& line : *lines) line.insert(0, prefix);
   }
-  for (const auto& [findings, earlier] : {std::pair(result.mutable_causes(), all.causes_size()),
-                                          std::pair(result.mutable_warnings(), all.warnings_size()),
-                                          std::pair(result.mutable_flaky(), all.flaky_size())}) {
+  for (const auto& [findings, earlier] :
+       {std::pair(result.mutable_causes(), all.causes_size()),
+        std::pair(result.mutable_warnings(), all.warnings_size())}) {
     for (reports::CauseReport& finding : *findings) {
       finding.set_number(finding.number() + earlier);
       finding.mutable_title()->insert(0, prefix);
@@ -86,9 +156,10 @@ Result Labelled(Result result, const Result& all) {
 }  // namespace
 
 void Conclude(Result& result) {
+  Sort(result);
   LinkChecks(result);
-  for (const reports::CauseReport& flaky : result.flaky())
-    result.add_incomplete(reports::kFlakyPrefix + flaky.title());
+  for (reports::CauseReport* finding : reports::FindingsOf(result))
+    SummarizeTriggers(result, *finding);
   if (result.has_shard()) {  // Its reports must not look like a pass.
     result.add_incomplete(reports::kOnlyAShard);
     reports::Check& check = *result.add_checks();
@@ -114,6 +185,7 @@ void Conclude(Result& result) {
   const auto qualify = [&](const std::string& text) {
     absl::StrAppend(result.mutable_headline(), "; ", text);
   };
+  if (campaign.planned_runs() > 0) qualify(SampleText(campaign));
   for (const std::string& limit : campaign.limits()) qualify(limit);
   if (!result.warnings().empty()) qualify(Plural(result.warnings_size(), "warning"));
   if (!campaign.untested().empty()) qualify(Plural(campaign.untested_size(), "untested fault"));
@@ -127,8 +199,10 @@ void Conclude(Result& result) {
 Result CombineWorkloads(const std::vector<Result>& workloads,
                         const std::vector<reports::KnownReport>& gone) {
   Result all = reports::NewResult(reports::kTryCommand);
-  size_t failed = 0, undecided = 0, qualified = 0;
+  size_t failed = 0, undecided = 0, qualified = 0, sampled = 0, planned = 0;
   for (const Result& workload : workloads) {
+    sampled += workload.campaign().sampled_runs();
+    planned += workload.campaign().planned_runs();
     all.MergeFrom(Labelled(workload, all));
     const bool passed = workload.verdict() == "passed";
     failed += workload.causes().empty() ? 0 : 1;
@@ -152,6 +226,9 @@ Result CombineWorkloads(const std::vector<Result>& workloads,
   } else if (qualified > 0) {
     absl::StrAppend(&headline, "; ", qualified, " with remarks");
   }
+  all.mutable_campaign()->set_sampled_runs(sampled);
+  all.mutable_campaign()->set_planned_runs(planned);
+  if (planned > 0) absl::StrAppend(&headline, "; ", SampleText(all.campaign()));
   all.set_headline(headline);
   CountKnown(all);
   return all;

@@ -7,10 +7,12 @@
 //   random-name      generates the Job's name, so a crash leaks a Job
 //   secret           the same, and first stores and logs a password that a crash changes
 //   random-field     writes a random token into the Job
-//   random-choice    gives every fourth Job another zone
+//   random-choice    gives the Job another zone with every fourth seed, and after a lost request
 //   slow-status      after a crash, corrects the status only after five minutes
-//   flaky            after a crash, writes a wrong status, but only once in a campaign
-//   racy             the same, but every third time
+//   unlucky          after a crash, writes a wrong status with an odd seed
+//   racy             writes a wrong status if events are reordered
+//   noisy            is correct but not deterministic, and its first fault misses
+//   many             is correct, and first creates five numbered ConfigMaps
 //   second-crash     after a crash, makes an extra write after which it cannot recover
 //   phases           omits a ConfigMap after a crash in its first phase
 //   phases-worse     also deletes it after a crash in its second phase
@@ -18,7 +20,6 @@
 //   any-order-back   the same, but its sequence of orders differs
 //   counter          counts its starts in the Task's status
 //   heartbeat        is correct, takes a Lease and writes periodically
-//   optional         makes an extra write, but only in the first run of a campaign
 //   misses           is correct, but the sandbox fails to inject faults into its writes
 //   cached           creates and deletes a Pod, and permits stale reads of Tasks and Pods
 //   renamed          is correct, but gives the Job another name
@@ -98,6 +99,15 @@ Json NewObject(const std::string& kind, const std::string& name, const Json& spe
           {"spec", spec}};
 }
 
+// Returns an object's name and the fields of its status.
+std::string ShapeOf(const Json& object) {
+  const Json& metadata = object["metadata"];
+  std::string shape = metadata.value("generateName", metadata.value("name", ""));
+  const Json status = object.value("status", Json::object());
+  for (const auto& field : status.items()) shape += " " + field.key();
+  return shape;
+}
+
 void Respond(const Response& response) {
   std::string line;
   STOPGAP_CHECK(google::protobuf::util::MessageToJsonString(response, &line).ok(), "cannot print");
@@ -110,6 +120,7 @@ class FakeRun {
       : variant_(request.command(0)),
         error_(request.command_size() > 1 ? request.command(1) : ""),
         fault_(request.fault()),
+        seed_(request.seed()),
         steps_(steps),
         snapshot_(request.snapshot()) {
     Snapshot snapshot;
@@ -156,6 +167,10 @@ class FakeRun {
     std::ofstream log("logs/" + ended.log());
     for (const std::string& line : log_) log << line << '\n';
     log.close();
+    std::ofstream trace("logs/" + ended.log() + ".trace");
+    for (const std::string& line : log_)
+      trace << base::Sha256Hex(line).substr(0, 8) << " 0 " << line << '\n';
+    trace.close();
     Health& health = *ended.mutable_health();
     health.add_conditions("Task/default/a Known=True");
     if (!error_.empty()) health.add_errors(error_);
@@ -164,7 +179,7 @@ class FakeRun {
     if (variant_ == "cached") {
       for (const char* kind : {"/Pod", "/Task"}) ended.add_stale_readable(kind);
     }
-    ended.mutable_timing()->set_restore_us(1000);
+    ended.add_notified("/Job");
     if (reason == Ended::EXITED) {
       ended.set_code(7);
       ended.add_output("no such flag");
@@ -206,8 +221,11 @@ class FakeRun {
     if (variant_ == "counter") {
       SetStatus("starts", objects_[kTask].value("/status/starts"_json_pointer, 0) + 1);
     }
-    if (variant_ == "optional" && CountCall() == 0) SetStatus("phase", "Starting");
-    if (variant_ == "optional" && HasStatus("phase")) SetStatus("phase", nullptr);
+    if (variant_ == "racy" && fault_.order() == 2) SetStatus("phase", "Waiting");
+    if (variant_ == "noisy") log_.push_back("read " + UniqueId());
+    for (char n = '1'; variant_ == "many" && n <= '5'; ++n) {
+      if (!objects_.contains({'/', n})) Store("create", {'/', n}, NewObject("ConfigMap", {n}, {}));
+    }
     if (variant_ == "heartbeat") {
       WriteRecord write = NewWrite("update", "Lease", NewObject("Lease", "leader", {}));
       write.set_election(true);
@@ -222,7 +240,7 @@ class FakeRun {
 
   void CreateInAnyOrder() {
     std::string names = variant_ == "any-order" ? "abc" : "cba";
-    std::rotate(names.begin(), names.begin() + static_cast<int>(CountCall() % 3), names.end());
+    std::rotate(names.begin(), names.begin() + static_cast<int>(seed_ % 3), names.end());
     if (objects_.contains("/a") || objects_.contains("/b") || objects_.contains("/c")) return;
     for (const char name : names) Store("create", {'/', name}, NewObject("ConfigMap", {name}, {}));
   }
@@ -241,10 +259,8 @@ class FakeRun {
   }
 
   void Recover() {
-    if (variant_ == "slow-status" || (variant_ == "flaky" && CountCall() == 0) ||
-        (variant_ == "racy" && CountCall() % 3 == 0)) {
+    if (variant_ == "slow-status" || (variant_ == "unlucky" && seed_ % 2 == 1))
       SetStatus("phase", "Waiting");
-    }
     if (variant_ == "second-crash" && !HasStatus("phase")) {
       SetStatus("phase", "Adopting");
       SetStatus("phase", nullptr);
@@ -260,7 +276,8 @@ class FakeRun {
       Json job = NewObject("Job", name, task["spec"]);
       if (is_random) job["metadata"]["generateName"] = "a-";
       if (variant_ == "random-field") job["spec"]["token"] = UniqueId();
-      if (variant_ == "random-choice") job["spec"]["zone"] = CountCall() % 4 == 3 ? "b" : "a";
+      if (variant_ == "random-choice")
+        job["spec"]["zone"] = seed_ % 4 == 3 || fault_.kind() == Fault::LOST_REQUEST ? "b" : "a";
       if (variant_ == "elsewhere") job["metadata"]["namespace"] = "shop";
       if (!Write("create", "Job", "/job/" + name, job) || IsTerminated()) return;
     }
@@ -302,7 +319,7 @@ class FakeRun {
     return variant_ != "misses" && write.changed() && write.verb() == target.verb() &&
            write.kind() == target.kind() && write.step() == target.step() &&
            fnmatch(target.name().c_str(), write.name().c_str(), 0) == 0 &&
-           ++matches_ == target.occurrence();
+           ++matches_ == target.occurrence() && (variant_ != "noisy" || CountCall() > 0);
   }
 
   // Returns whether the controller receives a response.
@@ -334,6 +351,7 @@ class FakeRun {
     write.set_name(object["metadata"].value("name", ""));
     write.set_generate_name(object["metadata"].value("generateName", ""));
     if (verb == "update") write.set_subresource("status");
+    write.set_shape(variant_ == "many" ? "*" : ShapeOf(object));
     write.set_code(200);
     write.set_changed(true);
     write.set_step(steps_done_);
@@ -375,6 +393,7 @@ class FakeRun {
 
   const std::string variant_, error_;
   const Fault fault_;
+  const uint64_t seed_;
   const int steps_;
   std::string snapshot_;
   Objects objects_;

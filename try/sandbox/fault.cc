@@ -15,46 +15,42 @@ using Kind = Fault::Kind;
 constexpr uint32_t kRejectionsMax = 1000;
 
 constexpr FaultDefinition kDefinitions[] = {
-    {Kind::kNone, protocol::Fault::NONE, "crash", "crashes",
+    {Kind::kNone, protocol::Fault::NONE, "crash", "crash", "crashes",
      "the controller crashes after $writes"},
-    {Kind::kTermination, protocol::Fault::TERMINATION, "graceful shutdown", "graceful shutdowns",
-     "the controller receives SIGTERM after $writes"},
-    {Kind::kStaleState, protocol::Fault::STALE_STATE, "restart with stale state",
+    {Kind::kStaleState, protocol::Fault::STALE_STATE, "stale-state", "restart with stale state",
      "restarts with stale state", "the controller restarts with stale $state from before $writes"},
-    {Kind::kLostResponse, protocol::Fault::LOST_RESPONSE, "lost response", "lost responses",
-     "the response to $writes is lost"},
-    {Kind::kLostRequest, protocol::Fault::LOST_REQUEST, "lost request", "lost requests",
-     "the request $writes is lost"},
-    {Kind::kRejectedWrite, protocol::Fault::REJECTED_WRITE, "rejected write", "rejected writes",
-     "$writes is temporarily rejected with HTTP $code"},
-    {Kind::kFailedRead, protocol::Fault::FAILED_READ, "failed read", "failed reads",
-     "reads of $kind objects time out once"},
-    {Kind::kDelayedWatch, protocol::Fault::DELAYED_WATCH, "delayed watch", "delayed watches",
-     "watch events for $kind are delayed by up to $duration"},
-    {Kind::kDisconnectedWatch, protocol::Fault::DISCONNECTED_WATCH, "disconnected watch",
-     "disconnected watches", "the watch on $kind is disconnected before $writes and misses events"},
-    {Kind::kEarlyStep, protocol::Fault::EARLY_STEP, "workload step during downtime",
+    {Kind::kLostResponse, protocol::Fault::LOST_RESPONSE, "lost-response", "lost response",
+     "lost responses", "the response to $writes is lost"},
+    {Kind::kLostRequest, protocol::Fault::LOST_REQUEST, "lost-request", "lost request",
+     "lost requests", "the request $writes is lost"},
+    {Kind::kEarlyStep, protocol::Fault::EARLY_STEP, "early-step", "workload step during downtime",
      "workload steps during downtime", "the user applies $target while the controller is down"},
-    {Kind::kDowntime, protocol::Fault::DOWNTIME, "delayed restart", "delayed restarts",
+    {Kind::kDowntime, protocol::Fault::DOWNTIME, "downtime", "delayed restart", "delayed restarts",
      "the cluster proceeds while the controller is down for $duration"},
-    {Kind::kMissedSteps, protocol::Fault::MISSED_STEPS, "missed intermediate state",
+    {Kind::kRace, protocol::Fault::RACE, "race", "race", "races",
+     "requests, events and threads are reordered"},
+    {Kind::kFailedRead, protocol::Fault::FAILED_READ, "failed-read", "failed read", "failed reads",
+     "reads of $kind objects time out once"},
+    {Kind::kDelayedWatch, protocol::Fault::DELAYED_WATCH, "delayed-watch", "delayed watch",
+     "delayed watches", "watch events for $kind are delayed by up to $duration"},
+    {Kind::kDisconnectedWatch, protocol::Fault::DISCONNECTED_WATCH, "disconnected-watch",
+     "disconnected watch", "disconnected watches",
+     "the watch on $kind is disconnected before $writes and misses events"},
+    {Kind::kMissedSteps, protocol::Fault::MISSED_STEPS, "missed-steps", "missed intermediate state",
      "missed intermediate states", "the watches are disconnected during $target"},
-    {Kind::kPausedLeader, protocol::Fault::PAUSED_LEADER, "paused leader", "paused leaders",
-     "the leader is paused until it has lost its lock"},
-    {Kind::kSecondProcess, protocol::Fault::SECOND_PROCESS, "run with two processes",
-     "runs with two processes", "two controller processes run at once"},
-    {Kind::kBusyCluster, protocol::Fault::BUSY_CLUSTER, "busy cluster", "busy clusters",
-     "the built-in controllers act between the controller's writes"},
-    {Kind::kNoClusterFaults, protocol::Fault::NO_CLUSTER_FAULTS, "run without cluster faults",
+    {Kind::kTermination, protocol::Fault::TERMINATION, "shutdown", "graceful shutdown",
+     "graceful shutdowns", "the controller receives SIGTERM after $writes"},
+    {Kind::kPausedLeader, protocol::Fault::PAUSED_LEADER, "paused-leader", "paused leader",
+     "paused leaders", "the leader is paused until it has lost its lock"},
+    {Kind::kRejectedWrite, protocol::Fault::REJECTED_WRITE, "rejected-write", "rejected write",
+     "rejected writes", "$writes is temporarily rejected with HTTP $code"},
+    {Kind::kSecondProcess, protocol::Fault::SECOND_PROCESS, "second-process",
+     "run with two processes", "runs with two processes", "two controller processes run at once"},
+    {Kind::kBusyCluster, protocol::Fault::BUSY_CLUSTER, "busy-cluster", "busy cluster",
+     "busy clusters", "the built-in controllers act between the controller's writes"},
+    {Kind::kNoClusterFaults, protocol::Fault::NO_CLUSTER_FAULTS, "", "run without cluster faults",
      "runs without cluster faults", "cluster faults are disabled"},
 };
-
-const FaultDefinition& DefinitionOf(Kind kind) {
-  for (const FaultDefinition& definition : kDefinitions) {
-    if (definition.kind == kind) return definition;
-  }
-  STOPGAP_UNREACHABLE("a fault kind has no definition");
-}
 
 std::string Ordinal(uint32_t number) {
   constexpr const char* kSuffixes[] = {"th", "st", "nd", "rd"};
@@ -89,16 +85,25 @@ std::string LabelOf(const WriteTarget& write) {
 
 absl::Span<const FaultDefinition> FaultDefinitions() { return kDefinitions; }
 
+const FaultDefinition& DefinitionOf(Kind kind) {
+  for (const FaultDefinition& definition : kDefinitions) {
+    if (definition.kind == kind) return definition;
+  }
+  STOPGAP_UNREACHABLE("a fault kind has no definition");
+}
+
 std::string Describe(const Fault& fault, const std::vector<std::string>& writes) {
   const std::string kind = fault.target.substr(fault.target.find('/') + 1);
+  std::string text = DefinitionOf(fault.kind).description;
+  if (fault.refuses_streaming) text += " (on a cluster without streaming lists)";
+  if (fault.order != 0) absl::StrAppend(&text, " (order ", fault.order, ")");
   return absl::StrReplaceAll(
-      DefinitionOf(fault.kind).description,
-      {{"$writes", absl::StrCat("\"", absl::StrJoin(writes, "\", or \""), "\"")},
-       {"$target", fault.target},
-       {"$kind", kind},
-       {"$state", kind.empty() ? "state" : kind + " objects"},
-       {"$code", absl::StrCat(fault.code)},
-       {"$duration", absl::FormatDuration(absl::Seconds(fault.seconds))}});
+      text, {{"$writes", absl::StrCat("\"", absl::StrJoin(writes, "\", or \""), "\"")},
+             {"$target", fault.target},
+             {"$kind", kind},
+             {"$state", kind.empty() ? "state" : kind + " objects"},
+             {"$code", absl::StrCat(fault.code)},
+             {"$duration", absl::FormatDuration(absl::Seconds(fault.seconds))}});
 }
 
 protocol::Fault ToProto(const Fault& fault) {
@@ -123,6 +128,7 @@ protocol::Fault ToProto(const Fault& fault) {
   message.set_snapshot(fault.snapshot);
   message.set_code(static_cast<int32_t>(fault.code));
   if (fault.kind == Kind::kRejectedWrite) message.set_max_rejections(kRejectionsMax);
+  message.set_order(fault.order);
   message.set_seconds(fault.seconds);
   return message;
 }

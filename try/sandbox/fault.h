@@ -47,6 +47,7 @@ struct Fault {
     kPausedLeader,
     kMissedSteps,
     kFailedRead,
+    kRace,
   };
   Kind kind = Kind::kNone;
   WriteTarget write = {};     // For kStaleState, the first write that the stale state lacks.
@@ -55,19 +56,25 @@ struct Fault {
   uint32_t code = 0;          // The HTTP status of kRejectedWrite.
   uint32_t seconds = 0;       // The duration of kDowntime, or the bound of kDelayedWatch.
   uint32_t steps = 1;         // The number of workload steps in kEarlyStep and kMissedSteps.
+  uint32_t order = 0;  // With any kind, seeds the order of inputs and threads. kRace needs it.
+  bool refuses_streaming = false;  // Whether kStaleState makes the client give up streaming lists.
   friend auto operator<=>(const Fault&, const Fault&) = default;
 };
 
 struct FaultDefinition {
   Fault::Kind kind;
   protocol::Fault::Kind protocol_kind;
+  const char* key;   // In the setting `faults`.
   const char* name;  // For summaries: "1 lost response".
   const char* plural;
   const char* description;  // A template for Describe.
 };
 
-// Returns the definition of every kind, in the order in which summaries list them.
+// Returns the definition of every kind, in the order in which the search starts them: the most
+// productive and cheapest first.
 absl::Span<const FaultDefinition> FaultDefinitions();
+
+const FaultDefinition& DefinitionOf(Fault::Kind kind);
 
 // Returns a clause for reports and schedules, such as `the request "create Job default/a" is
 // lost`. `writes` are the labels of the targeted writes. kNone is described as a crash.

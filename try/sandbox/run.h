@@ -18,9 +18,12 @@ namespace try_ {
 struct RunRequest {
   std::string snapshot;  // ID of the snapshot to start from.
   Fault fault = {};
-  // Distinguishes repetitions, since a real controller is not deterministic.
-  uint32_t attempt = 0;
-  bool old_version = false;  // Run the upgrade-from command instead of the controller.
+  // Selects the random values, together with the campaign's seed. Faults are injected with 0, so
+  // that a run repeats the reference run up to its fault.
+  uint32_t seed = 0;
+  uint32_t repetition = 0;        // Distinguishes executions that should be equal.
+  bool avoids_shortcuts = false;  // See protocol::RunRequest::longest_wait_ms.
+  bool old_version = false;       // Run the upgrade-from command instead of the controller.
   friend auto operator<=>(const RunRequest&, const RunRequest&) = default;
 };
 
@@ -45,8 +48,12 @@ struct RunRecord {
   std::vector<std::string> watched = {};            // Watched kinds, formatted as by KindOf.
   std::vector<std::string> stale_readable = {};     // Kinds whose reads permitted a stale response.
   std::vector<std::string> read_directly = {};      // Kinds read other than by an informer.
-  bool fault_fired = false;                         // Whether the requested fault was injected.
-  uint32_t restarts = 0;                            // Exits after which the controller restarted.
+  std::vector<std::string> notified = {};           // Watched kinds that had an event.
+  bool streams_lists = false;
+  bool was_preempted = false;
+  int64_t longest_wait_ms = 0;  // See protocol::Ended.
+  bool fault_fired = false;     // Whether the requested fault was injected.
+  uint32_t restarts = 0;        // Exits after which the controller restarted.
 
   std::string snapshot = {};             // ID of the last snapshot.
   int64_t code = 0;                      // The controller's exit code.

@@ -7,6 +7,8 @@
 #include <utility>
 
 #include "absl/algorithm/container.h"
+#include "absl/strings/str_cat.h"
+#include "try/oracles/snapshot.h"
 #include "try/oracles/text.h"
 #include "try/oracles/trace.h"
 
@@ -119,6 +121,21 @@ void Attribute(Cause& group, const std::vector<RunResult>& results, std::vector<
 
 }  // namespace
 
+std::string LineOf(const Difference& difference) {
+  return absl::StrCat(
+      difference.object, " ", Describe(difference),
+      difference.step == 0 ? "" : absl::StrCat(" (after step ", difference.step, ")"));
+}
+
+std::string TitleOf(const Difference& root) {
+  using Kind = Difference::Kind;
+  if (root.kind == Kind::kExtra) return "Extra " + root.object;
+  if (root.kind == Kind::kMissing) return "Missing " + root.object;
+  if (root.kind != Kind::kField) return LineOf(root);
+  if (root.object == kExternalState) return "The external state differs";
+  return absl::StrCat(root.object, ": ", root.field, " differs");
+}
+
 std::array<size_t, 3> ComplexityOf(const History& history) {
   const auto faults = absl::c_count_if(history, [](const Segment& segment) {
     return segment.request.fault.kind != Fault::Kind::kNone;
@@ -163,7 +180,7 @@ std::vector<Cause> GroupByCause(const std::vector<RunResult>& results) {
     });
     const History& simplest = results[cause.results[0]].history;
     if (simplest.size() == 1 && simplest[0].request.fault.kind == Fault::Kind::kNone) {
-      cause.reproduced = Cause::Reproduced::kWithoutFaults;
+      cause.occurs_without_faults = true;
     }
   }
   absl::c_stable_sort(causes, [&](const Cause& a, const Cause& b) {

@@ -17,10 +17,11 @@ namespace try_ {
 // A history and the oracle's findings about it.
 struct RunResult {
   History history;
-  uint32_t faults = 0;      // Total fault cost.
   Differences differences;  // The history passed unless there is an error.
   // The indexes of the known findings that account for all errors, if there are such. See known.h.
   std::set<size_t> known = {};
+  // The index of its first fault in the whole plan, and then among the runs that followed each run.
+  std::vector<uint32_t> position = {};
 };
 
 // A set of root differences of one severity, and the runs that produced them.
@@ -28,16 +29,18 @@ struct Cause {
   Differences differences;      // Common to all of `results`.
   std::vector<size_t> results;  // Indexes into the run results, simplest history first.
   Severity severity = Severity::kError;
-  // Whether a rerun produced the same differences. kWithoutFaults: so did a run without faults.
-  enum class Reproduced : uint8_t { kNotTried, kNo, kYes, kWithoutFaults };
-  Reproduced reproduced = Reproduced::kNotTried;
+  bool occurs_without_faults = false;
 
-  // Returns false for a warning, and if the cause is flaky or also occurs without faults.
-  bool IsBug() const {
-    return !IsWarning() && (reproduced == Reproduced::kNotTried || reproduced == Reproduced::kYes);
-  }
+  bool IsBug() const { return !IsWarning() && !occurs_without_faults; }
   bool IsWarning() const { return severity == Severity::kWarning; }
 };
+
+// Returns the object and the description of a difference, with its step.
+std::string LineOf(const Difference& difference);
+
+// Returns a one-line title, such as "Extra Job default/backup-*".
+std::string TitleOf(const Difference& root);
+inline std::string TitleOf(const Cause& cause) { return TitleOf(cause.differences.front()); }
 
 // Returns a sort key that puts the histories that are easiest to follow first.
 std::array<size_t, 3> ComplexityOf(const History& history);
@@ -47,8 +50,7 @@ std::array<size_t, 3> ComplexityOf(const History& history);
 // something else. Roots are sorted and lack values, steps and the numbers of generated names.
 Differences Roots(const Differences& differences);
 
-// Returns whether the differences of a history include one of those of `cause`. The others may
-// depend on a race.
+// Returns whether the differences of a history include one of those of `cause`.
 bool Shows(const Differences& differences, const Cause& cause);
 
 // Groups the results that have differences and are not known. Roots that no smaller cause has form

@@ -16,7 +16,7 @@ RunResult After(uint32_t position, Differences differences,
                       .writes = position,
                       .crashed = position > 0}};
   if (position > 0) history.emplace_back();
-  return {.history = history, .faults = 1, .differences = std::move(differences)};
+  return {.history = history, .differences = std::move(differences)};
 }
 
 const Difference kSet = {.kind = Kind::kMissing, .object = "StatefulSet a"};

@@ -84,9 +84,10 @@ std::string PhaseSuffix(const Segment& segment, size_t at, SnapshotStore& snapsh
 std::string FaultSite(const Segment& segment, SnapshotStore& snapshots) {
   const Fault& fault = segment.request.fault;
   const std::string text = Describe(fault, {WithoutOccurrence(fault.write)});
-  // The planner samples these faults' writes, or takes whichever came first.
+  // These faults' writes and orders change with the controller.
   if (fault.kind == Fault::Kind::kStaleState) return text.substr(0, text.find(" from before "));
   if (fault.kind == Fault::Kind::kDisconnectedWatch) return text.substr(0, text.find(" before "));
+  if (fault.kind == Fault::Kind::kRace) return DefinitionOf(fault.kind).description;
   if (fault.write.verb.empty()) return text;
   const std::vector<WriteRecord>& writes = segment.record->writes;
   for (size_t i = 0; i < writes.size(); ++i) {
@@ -160,16 +161,13 @@ std::set<std::string> UnknownSymptoms(const KnownFindings& known, const RunResul
 // included.
 using Peers = std::map<std::string, std::set<std::string>>;
 
-// Returns the title of each object at its first write in a step, up to the run's fault.
+// Returns the title of each object at its first write in a step, if no write fails.
 std::vector<std::pair<int32_t, std::string>> WriteOrder(const Segment& run,
                                                         SnapshotStore& snapshots) {
   std::vector<std::pair<int32_t, std::string>> order;
-  if (!absl::c_linear_search(
-          std::array{Fault::Kind::kNone, Fault::Kind::kLostRequest, Fault::Kind::kLostResponse},
-          run.request.fault.kind))
-    return order;
+  const Fault::Kind kind = run.request.fault.kind;
+  if (kind != Fault::Kind::kNone && kind != Fault::Kind::kRace) return order;
   for (const WriteRecord& write : run.record->writes) {
-    if (write.faulted()) break;
     if (write.by() != WriteRecord::CONTROLLER || !IsSignificant(write)) continue;
     const std::pair entry(write.step(), snapshots.TitleOf(write));
     if (!absl::c_linear_search(order, entry)) order.push_back(entry);
@@ -299,7 +297,7 @@ KnownFindings NewFindings(KnownFindings known, const std::vector<Cause>& causes,
   // The simplest histories come first, because their entries often cover the others.
   std::set<std::tuple<size_t, size_t, size_t, size_t>> order;
   for (const Cause& cause : causes) {
-    if (cause.IsWarning() || cause.reproduced == Cause::Reproduced::kWithoutFaults) continue;
+    if (!cause.IsBug()) continue;
     for (const size_t run : cause.results) {
       order.emplace(SitesOf(results[run].history, snapshots).size(),
                     SymptomsOf(results[run].differences).size(), known.size(), run);

@@ -22,7 +22,7 @@ constexpr char kLostCreation[] = "the response to \"create Job default/a-*\" is 
 
 class KnownTest : public testing::Test {
  protected:
-  // Runs a campaign against a controller of fake_sandbox.cc, and returns its new findings.
+  // Runs a campaign against a controller of try/sandbox/fake.cc, and returns its new findings.
   KnownFindings Find(const std::string& controller, const KnownFindings& known = {}) {
     search_.reset();
     SearchOptions options = WithFake({controller}, absl::StrCat(testing::TempDir(), "/known"));
@@ -31,7 +31,7 @@ class KnownTest : public testing::Test {
     options.pool.parallel = 1;
     options.known = known;
     search_ = std::make_unique<Search>(options);
-    EXPECT_TRUE(search_->Begin().ok());
+    EXPECT_TRUE(Begin(*search_).ok());
     search_->Explore();
     return NewFindings(known, search_->causes(), search_->results(), "w", search_->snapshots());
   }

@@ -7,6 +7,7 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "base/hash.h"
 #include "try/search/targets.h"
 
 namespace try_ {
@@ -16,9 +17,21 @@ namespace {
 constexpr size_t kTerminationsMax = 4;
 constexpr size_t kStaleSamplesAtEnd = 10;
 constexpr size_t kStaleSamplesEarlier = 3;
+
+// Six orders miss a race that half of all orders show once in 64 campaigns.
+constexpr uint32_t kOrders = 6;
+constexpr uint32_t kThoroughOrders = 32;
 // Longer than a Pod's default grace period.
 constexpr uint32_t kDowntimeSeconds = 60;
 constexpr uint32_t kWatchDelaySeconds = 5;
+
+// Returns up to `most` evenly spaced elements, including the first and the last. Requires most > 1.
+std::vector<size_t> Spread(const std::vector<size_t>& all, size_t most) {
+  if (all.size() <= most) return all;
+  std::vector<size_t> some;
+  for (size_t i = 0; i < most; ++i) some.push_back(all[i * (all.size() - 1) / (most - 1)]);
+  return some;
+}
 
 // Returns the indexes of the controller's significant writes among the first `count` writes.
 std::vector<size_t> ControllerChanges(const RunRecord& record, size_t count) {
@@ -85,13 +98,6 @@ std::string FaultTextOf(const Fault& fault) {
 
 }  // namespace
 
-std::vector<size_t> Spread(const std::vector<size_t>& all, size_t most) {
-  if (all.size() <= most) return all;
-  std::vector<size_t> some;
-  for (size_t i = 0; i < most; ++i) some.push_back(all[i * (all.size() - 1) / (most - 1)]);
-  return some;
-}
-
 bool IsReferencePrefix(const History& history) {
   return history.size() == 1 && history[0].request.fault.kind == Fault::Kind::kNone &&
          !history[0].request.old_version;
@@ -118,9 +124,52 @@ Segment DescribedRun(const RunRequest& request, const RunRecord& record) {
   return segment;
 }
 
+std::string Describe(const History& history) {
+  const std::vector<std::string> faults = FaultsIn(history);
+  return faults.empty() ? "no faults" : absl::StrJoin(faults, "; then ");
+}
+
+std::string Describe(const PlannedRun& run) {
+  const RunRecord none;
+  History history = run.before;
+  history.push_back(DescribedRun(run.request, none));
+  return Describe(history);
+}
+
+Fault::Kind KindOf(const PlannedRun& run) {
+  const bool follows_shutdown = !run.before.empty() && !run.before.back().crashed;
+  const Fault::Kind kind = run.request.fault.kind;
+  return kind == Fault::Kind::kNone && follows_shutdown ? Fault::Kind::kTermination : kind;
+}
+
+std::vector<PlannedRun> Interleave(std::vector<PlannedRun> runs, std::optional<uint64_t> seed) {
+  const auto draw = [&](const PlannedRun& run) {
+    return base::Hasher().Int(*seed).Text(Describe(run)).Finish().lo;
+  };
+  std::multimap<uint64_t, PlannedRun> shuffled;
+  for (PlannedRun& run : runs) shuffled.emplace(seed ? draw(run) : 0, std::move(run));
+  std::map<Fault::Kind, size_t> counts;
+  std::map<std::pair<size_t, const FaultDefinition*>, PlannedRun> ordered;  // An array's elements.
+  for (auto& [unused, run] : shuffled) {
+    const Fault::Kind kind = KindOf(run);
+    ordered[{counts[kind]++, &DefinitionOf(kind)}] = std::move(run);
+  }
+  runs.clear();
+  for (auto& [position, run] : ordered) runs.push_back(std::move(run));
+  return runs;
+}
+
+bool Planner::Selects(Fault::Kind kind) const {
+  using enum Fault::Kind;
+  if (!options_.faults.empty()) return options_.faults.contains(DefinitionOf(kind).key);
+  if (kind == kBusyCluster && options_.busy) return true;
+  return options_.thorough ||
+         (kind != kRejectedWrite && kind != kSecondProcess && kind != kBusyCluster);
+}
+
 std::vector<RunRequest> Planner::RunsAfter(const History& history,
                                            const RunRecord& reference) const {
-  std::vector<Fault> faults = {Fault{}};
+  std::vector<Fault> faults;
   if (history.empty()) {
     AddWriteFaults(reference, faults);
     AddFailedReads(reference, faults);
@@ -132,20 +181,39 @@ std::vector<RunRequest> Planner::RunsAfter(const History& history,
   }
   const std::string& snapshot = history.empty() ? options_.start : history.back().snapshot;
   std::vector<RunRequest> runs;
-  for (const Fault& fault : faults) runs.push_back({.snapshot = snapshot, .fault = fault});
-  if (history.empty() && options_.upgrade) {
-    runs.push_back({.snapshot = snapshot, .old_version = true});
+  if (!history.empty() && (!history.back().crashed || Selects(Fault::Kind::kNone)))
+    runs.push_back({.snapshot = snapshot});
+  for (const Fault& fault : faults) {
+    // Each order has other random numbers too, which decide the order of a loop over a map.
+    if (Selects(fault.kind))
+      runs.push_back({.snapshot = snapshot, .fault = fault, .seed = fault.order});
   }
   return runs;
 }
 
+// Returns the indexes of the writes at which to inject faults other than a crash.
+std::vector<size_t> Planner::TargetsIn(const RunRecord& record) const {
+  std::map<std::string, std::vector<size_t>> groups;
+  for (size_t i = 0; i < record.writes.size(); ++i) {
+    const WriteRecord& write = record.writes[i];
+    if (IsFaultTarget(write) || write.by() == WriteRecord::USER)
+      groups[absl::StrCat(write.step(), " ", GroupOf(write))].push_back(i);
+  }
+  std::set<size_t> targets;
+  for (const auto& [name, members] : groups) {
+    if (options_.thorough) targets.insert(members.begin(), members.end());
+    targets.insert({members.front(), members.back()});
+  }
+  return {targets.begin(), targets.end()};
+}
+
 void Planner::AddWriteFaults(const RunRecord& reference, std::vector<Fault>& faults) const {
   const std::vector<WriteTarget> targets = TargetsOf(reference, snapshots_);
-  const std::vector<size_t> changes = ControllerChanges(reference, targets.size());
+  std::vector<size_t> changes = TargetsIn(reference);
+  std::erase_if(changes, [&](size_t i) { return targets[i].by != WriteRecord::CONTROLLER; });
   for (const size_t i : changes) {
     faults.push_back({.kind = Fault::Kind::kLostResponse, .write = targets[i]});
     faults.push_back({.kind = Fault::Kind::kLostRequest, .write = targets[i]});
-    if (!options_.thorough) continue;
     for (const uint32_t code : {409u, 403u, 429u, 500u}) {
       faults.push_back({.kind = Fault::Kind::kRejectedWrite, .write = targets[i], .code = code});
     }
@@ -168,7 +236,7 @@ void Planner::AddWatchFaults(const RunRecord& reference, std::vector<Fault>& fau
     if (!IsSignificant(write)) continue;
     if (write.by() == WriteRecord::CONTROLLER) first.emplace(write.step(), targets[i]);
     const std::string kind = KindOf(write);
-    if (!absl::c_linear_search(reference.watched, kind)) continue;
+    if (!absl::c_linear_search(reference.notified, kind)) continue;
     found.insert(
         {.kind = Fault::Kind::kDelayedWatch, .target = kind, .seconds = kWatchDelaySeconds});
     if (write.by() == WriteRecord::USER || !first.contains(write.step())) continue;
@@ -186,16 +254,29 @@ void Planner::AddWatchFaults(const RunRecord& reference, std::vector<Fault>& fau
 }
 
 void Planner::AddConcurrencyFaults(const RunRecord& reference, std::vector<Fault>& faults) const {
-  if (absl::c_any_of(reference.writes, [](const auto& write) { return write.election(); })) {
-    faults.push_back({.kind = Fault::Kind::kPausedLeader});
+  for (uint32_t order = 1; order <= (options_.thorough ? kThoroughOrders : kOrders); ++order) {
+    if (!IsFocused(reference)) faults.push_back({.kind = Fault::Kind::kRace, .order = order});
   }
-  if (options_.thorough) faults.push_back({.kind = Fault::Kind::kSecondProcess});
-  if (options_.thorough || options_.busy) faults.push_back({.kind = Fault::Kind::kBusyCluster});
+  if (options_.can_run_twice && WorksAsLeader(reference)) {
+    faults.push_back({.kind = Fault::Kind::kPausedLeader});
+    faults.push_back({.kind = Fault::Kind::kSecondProcess});
+  }
+  if (absl::c_any_of(reference.writes, [](const WriteRecord& write) {
+        return write.by() == WriteRecord::CONTROLLER && IsSignificant(write) &&
+               write.cluster_pending();
+      })) {
+    faults.push_back({.kind = Fault::Kind::kBusyCluster});
+  }
 }
 
 void Planner::AddRestartFaults(const History& history, std::vector<Fault>& faults) const {
   const Segment& last = history.back();
   const bool converged = EndsConverged(last);
+  if (!options_.thorough && (history.size() > 1 || !last.crashed)) return;
+  if (!options_.thorough && !converged &&
+      !absl::c_binary_search(TargetsIn(*last.record), last.writes - 1)) {
+    return;
+  }
   if (!converged && last.writes > 0) {
     // After one of its own writes, the cluster would reach the same state as after the write that
     // started its work.
@@ -209,7 +290,10 @@ void Planner::AddRestartFaults(const History& history, std::vector<Fault>& fault
   // At a convergence point, one early step is the same as a crash after the user's write.
   AddSteps({.kind = Fault::Kind::kEarlyStep, .steps = converged ? 2u : 1u},
            static_cast<size_t>(snapshots_.Get(last.snapshot).steps_done), faults);
-  if (!converged || !IsReferencePrefix(history)) return;
+  if (!IsReferencePrefix(history)) return;
+  if ((converged || options_.thorough) && !IsFocused(*last.record))
+    faults.push_back({.kind = Fault::Kind::kRace, .order = 1});
+  if (!converged) return;
   if (!IsFocused(*last.record)) AddStaleStates(last, faults);
   if (last.converged == 1 || options_.thorough) AddFailedReads(*last.record, faults);
   if (!options_.thorough) return;
@@ -227,7 +311,8 @@ void Planner::AddStaleStates(const Segment& past, std::vector<Fault>& faults) co
       faults.push_back({.kind = Fault::Kind::kStaleState,
                         .write = targets[i],
                         .target = kind,
-                        .snapshot = StateBefore(past, i)});
+                        .snapshot = StateBefore(past, i),
+                        .refuses_streaming = record.streams_lists});
     }
   };
   std::set<size_t> critical = CriticalStaleStates(past, snapshots_);

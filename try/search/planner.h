@@ -7,6 +7,8 @@
 #define TRY_SEARCH_PLANNER_H_
 
 #include <cstddef>
+#include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -19,9 +21,18 @@ namespace try_ {
 struct PlannerOptions {
   std::string start;                       // ID of the initial snapshot.
   std::vector<std::string> workload = {};  // A label for each step: "apply changed.yaml".
-  bool thorough = false;                   // Inject all fault kinds, without sampling.
-  bool busy = false;                       // Inject kBusyCluster even if not thorough.
-  bool upgrade = false;                    // An old version of the controller is available.
+  bool thorough = false;                   // Inject all fault kinds, at every target.
+  // The keys of the only kinds to inject, even if they are not default ones. Empty selects all.
+  std::set<std::string> faults = {};
+  bool busy = false;          // Inject kBusyCluster even if not thorough.
+  bool can_run_twice = true;  // A second process can have its own ports.
+  bool upgrade = false;       // An old version of the controller is available.
+};
+
+// A run, and the history that it continues.
+struct PlannedRun {
+  History before;  // Empty, or ends in a crash or a shutdown.
+  RunRequest request;
 };
 
 class Planner {
@@ -30,13 +41,16 @@ class Planner {
   Planner(SnapshotStore& snapshots, PlannerOptions options)
       : snapshots_(snapshots), options_(std::move(options)) {}
 
-  // Returns the runs that can follow `history`, which is empty or ends in a crash or a shutdown.
-  // The first has no fault. Runs from the initial snapshot target the writes of `reference`.
+  // Returns the runs with a selected fault that can follow `history`, which is empty or ends in a
+  // crash or a shutdown. Runs from the initial snapshot target the writes of `reference`. A plain
+  // restart counts as the fault that precedes it.
   std::vector<RunRequest> RunsAfter(const History& history, const RunRecord& reference) const;
 
   const PlannerOptions& options() const { return options_; }
 
  private:
+  bool Selects(Fault::Kind kind) const;
+  std::vector<size_t> TargetsIn(const RunRecord& record) const;
   void AddWriteFaults(const RunRecord& reference, std::vector<Fault>& faults) const;
   void AddWatchFaults(const RunRecord& reference, std::vector<Fault>& faults) const;
   void AddConcurrencyFaults(const RunRecord& reference, std::vector<Fault>& faults) const;
@@ -47,6 +61,18 @@ class Planner {
   SnapshotStore& snapshots_;
   const PlannerOptions options_;
 };
+
+// Returns the runs in the order in which to execute them: one of each kind of fault in turn, so
+// that any prefix covers all kinds. If `seed` is set, it shuffles the runs of each kind.
+std::vector<PlannedRun> Interleave(std::vector<PlannedRun> runs, std::optional<uint64_t> seed);
+
+// Returns the kind of fault that a run tests. That of a plain restart is kNone after a crash, and
+// kTermination after a shutdown.
+Fault::Kind KindOf(const PlannedRun& run);
+
+// Returns the faults of a history in one line, or "no faults".
+std::string Describe(const History& history);
+std::string Describe(const PlannedRun& run);
 
 // Returns whether `history` is a prefix of a run of the current version without faults.
 bool IsReferencePrefix(const History& history);
@@ -60,9 +86,6 @@ Segment DescribedRun(const RunRequest& request, const RunRecord& record);
 
 // Returns the descriptions of the faults and crashes in `history`, in order.
 std::vector<std::string> FaultsIn(const History& history);
-
-// Returns up to `most` evenly spaced elements, including the first and the last. Requires most > 1.
-std::vector<size_t> Spread(const std::vector<size_t>& all, size_t most);
 
 }  // namespace try_
 

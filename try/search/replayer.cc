@@ -9,12 +9,10 @@
 namespace try_ {
 namespace {
 
-// Above the attempt numbers of the search and the oracle, whose cached runs must not be reused.
-constexpr uint32_t kFirstReplayAttempt = 100;
-
 // A sample taken from another execution might omit the recorded fault.
 PlannerOptions WithoutSampling(PlannerOptions options) {
   options.thorough = true;
+  options.faults.clear();
   return options;
 }
 
@@ -50,14 +48,14 @@ Replayer::Replayer(Runner& runner, SnapshotStore& snapshots, PlannerOptions opti
       snapshots_(snapshots),
       planner_(snapshots, WithoutSampling(std::move(options))) {}
 
-absl::StatusOr<History> Replayer::Execute(const engine::Path& path, uint32_t attempt) {
+absl::StatusOr<History> Replayer::Follow(const engine::Path& path, uint32_t seed) {
   History history;
   bool is_down = true;
   for (const engine::PathEntry& entry : path.entries) {
     if (!is_down) return DidNotOccur(entry.step);
-    ASSIGN_OR_RETURN(RunRequest request, FindRun(history, entry.step, attempt));
-    request.attempt = kFirstReplayAttempt + attempt;
-    ASSIGN_OR_RETURN(Segment segment, Run(request));
+    ASSIGN_OR_RETURN(RunRequest request, FindRun(history, entry.step, seed));
+    request.seed += seed;
+    ASSIGN_OR_RETURN(Segment segment, Execute(request, runner_));
     if (request.fault.kind != Fault::Kind::kNone && !segment.record->fault_fired) {
       return DidNotOccur(segment.fault_text);
     }
@@ -71,13 +69,16 @@ absl::StatusOr<History> Replayer::Execute(const engine::Path& path, uint32_t att
   return history;
 }
 
-// A write that depends on a race may be missing from a reference run, so each attempt may consult
-// one more of them.
+// A write that depends on a random choice may be missing from the first reference run.
 absl::StatusOr<RunRequest> Replayer::FindRun(const History& history, const std::string& label,
-                                             uint32_t attempt) {
-  for (uint32_t i = 0; i <= (history.empty() ? attempt : 0); ++i) {
-    ASSIGN_OR_RETURN(const Segment reference,
-                     Run({.snapshot = planner_.options().start, .attempt = i}));
+                                             uint32_t seed) {
+  const std::string& start = planner_.options().start;
+  for (const bool old_version : {false, planner_.options().upgrade}) {
+    const RunRequest plain = {.snapshot = start, .old_version = old_version};
+    if (history.empty() && LabelOf(plain) == label) return plain;
+  }
+  for (const uint32_t one : {0u, history.empty() ? seed : 0u}) {
+    ASSIGN_OR_RETURN(const Segment reference, Execute({.snapshot = start, .seed = one}, runner_));
     for (const RunRequest& request : planner_.RunsAfter(history, *reference.record)) {
       if (LabelOf(request) == label) return request;
     }
@@ -85,8 +86,8 @@ absl::StatusOr<RunRequest> Replayer::FindRun(const History& history, const std::
   return DidNotOccur(label);
 }
 
-absl::StatusOr<Segment> Replayer::Run(const RunRequest& request) {
-  const RunRecord* record = runner_.Run(request);
+absl::StatusOr<Segment> Execute(const RunRequest& request, Runner& runner) {
+  const RunRecord* record = runner.Run(request);
   if (record == nullptr) return absl::CancelledError("interrupted");
   if (record->end == RunRecord::End::kError) {
     return absl::UnavailableError("a run could not be executed: " + record->hint);

@@ -1,4 +1,4 @@
-// Executes a schedule again from the initial snapshot.
+// Executes a schedule by its labels, for a controller that may have changed since the recording.
 //
 // A schedule names faults and crash points by the labels of their writes (try/search/targets.h), so
 // it does not depend on the order of unrelated writes, on generated names or on state hashes.
@@ -19,20 +19,23 @@ namespace try_ {
 // Returns the schedule of `history`, with one entry per segment.
 engine::Path PathOf(const History& history);
 
+// Returns DescribedRun of the run's result. Errors: Unavailable if a sandbox failed; Cancelled if
+// interrupted.
+absl::StatusOr<Segment> Execute(const RunRequest& request, Runner& runner);
+
 class Replayer {
  public:
   // `runner` and `snapshots` must outlive the replayer.
   Replayer(Runner& runner, SnapshotStore& snapshots, PlannerOptions options);
 
-  // Executes `path` once. Calls with the same `attempt` share the runs that they have in common.
+  // Executes `path` with the random values of `seed`.
   // Errors: FailedPrecondition if a write did not occur or a fault did not fire, in which case
-  // another attempt may succeed; Unavailable if a sandbox failed; Cancelled if interrupted.
-  absl::StatusOr<History> Execute(const engine::Path& path, uint32_t attempt);
+  // another seed may succeed; Unavailable if a sandbox failed; Cancelled if interrupted.
+  absl::StatusOr<History> Follow(const engine::Path& path, uint32_t seed);
 
  private:
   absl::StatusOr<RunRequest> FindRun(const History& history, const std::string& label,
-                                     uint32_t attempt);
-  absl::StatusOr<Segment> Run(const RunRequest& request);
+                                     uint32_t seed);
 
   Runner& runner_;
   SnapshotStore& snapshots_;

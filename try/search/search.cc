@@ -9,24 +9,21 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "absl/time/time.h"
 #include "base/status_macros.h"
-#include "engine/explorer.h"
 #include "try/config/campaign.h"
 #include "try/oracles/state.h"
+#include "try/search/recording.h"
 #include "try/search/replayer.h"
 #include "try/search/targets.h"
 
 namespace try_ {
 namespace {
 
-// The default fault bound: two crashes, or one fault of cost 2. See system.h.
-constexpr uint32_t kFaultsMax = 2;
-// A schedule is reliable if it reproduces this many times in a row.
-constexpr uint32_t kConfirmations = 3;
-// The number of a cause's schedules among which a reliable one is sought.
-constexpr size_t kCandidatesMax = 6;
-// A schedule that reproduces every other time is missed in 1 of 4096 replays.
-constexpr uint32_t kReplaysMax = 12;
+// Only for a controller that is not deterministic: how often a fault is injected until it fires.
+constexpr uint32_t kInjectionAttempts = 3;
+// A bug that half of the seeds show is missed in 1 of 256 replays.
+constexpr uint32_t kReplaySeeds = 8;
 
 // The value of `cluster-fault` that adds a run, instead of a fault in every run.
 constexpr char kBusy[] = "busy";
@@ -163,8 +160,8 @@ bool VariesWithoutFaults(const Cause& cause, const std::string& start, Runner& r
   for (const Difference& difference : cause.differences) {
     if (difference.kind != Difference::Kind::kField) return false;
   }
-  for (RunRequest request = {.snapshot = start, .attempt = 2}; request.attempt < kReferenceRunsMax;
-       ++request.attempt) {
+  for (RunRequest request = {.snapshot = start, .seed = 1}; request.seed <= kReferenceRunsMax;
+       ++request.seed) {
     const RunRecord* run = runner.Run(request);
     if (run == nullptr || run->end != RunRecord::End::kConverged) return false;
     const Differences found = oracle.Check({WholeRun(request, *run)});
@@ -176,10 +173,22 @@ bool VariesWithoutFaults(const Cause& cause, const std::string& start, Runner& r
   return false;
 }
 
+std::string Approximately(int64_t ms) {
+  const absl::Duration unit = ms > 120'000 ? absl::Minutes(1) : absl::Seconds(1);
+  return absl::FormatDuration(absl::Ceil(absl::Milliseconds(std::max<int64_t>(ms, 1)), unit));
+}
+
 }  // namespace
 
 Search::Search(SearchOptions options)
     : options_(std::move(options)), snapshots_(options_.pool.directory), pool_(options_.pool) {}
+
+absl::Status Search::Open() {
+  for (const std::string& rule : campaign().ignore())
+    RETURN_IF_ERROR(ParseIgnoreRule(rule).status());
+  ASSIGN_OR_RETURN(opened_, pool_.Open());
+  return absl::OkStatus();
+}
 
 absl::Status Search::Begin() {
   OracleOptions oracle;
@@ -188,15 +197,19 @@ absl::Status Search::Begin() {
   for (const std::string& rule : campaign().ignore()) {
     ASSIGN_OR_RETURN(oracle.ignore.emplace_back(), ParseIgnoreRule(rule));
   }
-  ASSIGN_OR_RETURN(opened_, pool_.Open());
+  results_.clear();
   oracle.start = opened_.snapshot();
   oracle_ = std::make_unique<Oracle>(pool_, snapshots_, oracle);
   const bool has_cluster_faults = absl::c_any_of(
       campaign().cluster_fault(), [](const std::string& fault) { return fault != kBusy; });
   const RunRequest without_faults = {.snapshot = opened_.snapshot(),
                                      .fault = {.kind = Fault::Kind::kNoClusterFaults}};
-  if (has_cluster_faults) pool_.Prefetch(without_faults, 1);
-  const RunRecord* reference = oracle_->Learn();
+  const RunRecord* reference = pool_.Run(RunWithoutShortcuts(opened_.snapshot()));
+  if (reference != nullptr && reference->end == RunRecord::End::kConverged) {
+    pool_.set_longest_wait_ms(reference->longest_wait_ms);
+    if (has_cluster_faults) pool_.Prefetch(without_faults, 1);
+    reference = oracle_->Learn();
+  }
   if (reference == nullptr) return absl::CancelledError("interrupted");
   health_ = reference->health;
   if (reference->end != RunRecord::End::kConverged) return RunError(*reference);
@@ -217,16 +230,18 @@ absl::Status Search::Begin() {
     *health_.mutable_unmet() = baseline->health.unmet();
   }
   AddOpaqueFiles(*reference, oracle.ignore, snapshots_, health_);
-  if (Plan().upgrade) RETURN_IF_ERROR(CheckOldVersion());
+  if (campaign().has_upgrade_from()) RETURN_IF_ERROR(CheckOldVersion());
   reference_ = reference;
   labels_ = LabelsOf(*reference, snapshots_);
   return absl::OkStatus();
 }
 
-PlannerOptions Search::Plan() const {
+PlannerOptions Search::PlannerOptionsOf() const {
   PlannerOptions plan = {.start = opened_.snapshot(),
                          .thorough = campaign().thorough(),
+                         .faults = {campaign().faults().begin(), campaign().faults().end()},
                          .busy = absl::c_linear_search(campaign().cluster_fault(), kBusy),
+                         .can_run_twice = opened_.isolated(),
                          .upgrade = campaign().has_upgrade_from()};
   for (const config::Step& step : config::ChangesOf(campaign()))
     plan.workload.push_back(config::LabelOf(step));
@@ -239,104 +254,201 @@ absl::Status Search::CheckOldVersion() {
   absl::Status status =
       record->end == RunRecord::End::kConverged ? CheckControllerWrote(*record) : RunError(*record);
   status.Update(CheckInputs(*record, snapshots_));
+  old_version_ = record;
   if (status.ok()) return status;
   return absl::Status(status.code(), absl::StrCat("upgrade-from: ", status.message()));
 }
 
+void Search::CheckDeterminism() {
+  if (!opened_.virtual_clock()) {
+    nondeterminism_ = "they use real time";
+    return;
+  }
+  const RunRecord* again = pool_.Run({.snapshot = opened_.snapshot(), .repetition = 1});
+  if (again == nullptr) return;
+  if (const std::optional<std::string> line = FirstDifference(*reference_, *again, snapshots_)) {
+    nondeterminism_ = "two executions of the reference run differ at " + *line;
+    if (reference_->was_preempted || again->was_preempted)
+      nondeterminism_ += ", and a thread that computed for ten seconds was preempted";
+  }
+}
+
+// Queues this shard's part of the plan or of its sample.
+void Search::Select(const Plan& plan) {
+  plan_size_ = plan.first().size();
+  std::vector<PlannedRun> runs =
+      Interleave(plan.first(), options_.sample ? std::optional(campaign().seed()) : std::nullopt);
+  runs.resize(std::min(runs.size(), options_.sample.value_or(runs.size())));
+  // Dealing the runs out by kind gives each shard its part of the slow and the fast ones.
+  std::vector<uint32_t> by_kind(runs.size()), shards(runs.size());
+  absl::c_iota(by_kind, 0);
+  absl::c_stable_sort(by_kind,
+                      [&](size_t a, size_t b) { return KindOf(runs[a]) < KindOf(runs[b]); });
+  for (size_t i = 0; i < runs.size(); ++i) shards[by_kind[i]] = i % options_.shard.count + 1;
+  std::map<Fault::Kind, size_t> counts;
+  for (uint32_t i = 0; i < runs.size(); ++i) {
+    planned_.push_back(Describe(runs[i]));
+    if (shards[i] != options_.shard.number) continue;
+    taken_.push_back(planned_.back());
+    ++counts[KindOf(runs[i])];
+    Enqueue(std::move(runs[i]), {i});
+  }
+  std::vector<std::string> parts;
+  for (const FaultDefinition& kind : FaultDefinitions()) {
+    if (const size_t count = counts[kind.kind]; count > 0)
+      parts.push_back(absl::StrCat(count, " ", count == 1 ? kind.name : kind.plural));
+  }
+  options_.announce(absl::StrCat("plan: ", pending_.size(), pending_.size() == 1 ? " run" : " runs",
+                                 ", about ", Approximately(pool_.EstimateMs(pending_.size())), ": ",
+                                 absl::StrJoin(parts, ", ")));
+}
+
+void Search::Enqueue(PlannedRun run, std::vector<uint32_t> position) {
+  pool_.Prefetch(run.request, 1);
+  pending_.push_back({std::move(run), std::move(position)});
+}
+
 void Search::Explore() {
-  engine::ExploreOptions options;
-  options.faults_max = campaign().thorough() ? engine::kNoLimit : kFaultsMax;
-  options.states_max = campaign().states_max();
-  options.ask_every_states = 1;
-  options.keep_going = [this](const engine::Statistics&) { return !was_interrupted(); };
-  // Oracle::Learn has executed this run.
-  const RunRecord& second = *pool_.Run({.snapshot = opened_.snapshot(), .attempt = 1});
-  shard_ = Shard(options_.shard, Planner(snapshots_, Plan()), second, snapshots_);
-  System system(pool_, snapshots_, *oracle_, *reference_, Plan(), shard_, options_.is_out_of_time,
-                results_);
-  const engine::Exploration exploration = engine::Explorer<System>(system, options).Explore();
+  CheckDeterminism();
+  const Planner planner(snapshots_, PlannerOptionsOf());
+  Plan plan(planner, *oracle_, snapshots_, *reference_, old_version_);
+  Check({WholeRun({.snapshot = opened_.snapshot()}, *reference_)}, {});
+  Select(plan);
+  for (; !pending_.empty() && !was_interrupted(); pending_.pop_front(), ++done_) {
+    const Pending& next = pending_.front();
+    if (plan.states() > campaign().states_max()) {
+      incomplete_.push_back(absl::StrCat("the search reached its limit of ",
+                                         campaign().states_max(),
+                                         " states; raise states-max in stopgap.yaml"));
+      break;
+    }
+    const std::optional<History> history = RunUntilFired(next);
+    if (!history) continue;
+    const RunRecord& record = *history->back().record;
+    const bool is_shut_down = record.end == RunRecord::End::kTerminated;
+    const bool differs = !is_shut_down && Check(*history, next.position);
+    // Further faults in a failed history would only find the same bug again.
+    const bool goes_on =
+        is_shut_down || (!options_.sample && !HasError(results_.back().differences));
+    std::vector<uint32_t> position = next.position;
+    position.push_back(0);
+    for (PlannedRun& run : goes_on ? plan.After(*history) : std::vector<PlannedRun>()) {
+      Enqueue(std::move(run), position);
+      ++position.back();
+    }
+    // No report will show this run. A plain restart from a snapshot may serve another history too.
+    if (!differs && position.back() == 0 && next.run.request.fault.kind != Fault::Kind::kNone)
+      snapshots_.DiscardLog(record);
+  }
+  pending_.clear();
   pool_.DropQueued();
-  states_ = exploration.statistics.states;
-  if (exploration.ended == engine::Ended::kStates) {
-    results_.incomplete.push_back(absl::StrCat("the search reached its limit of ", states_,
-                                               " states; raise states-max in stopgap.yaml"));
-  }
-  const bool skipped =
-      std::any_of(untested().begin(), untested().end(), std::mem_fn(&UntestedFault::out_of_time));
-  if (skipped) {
-    results_.incomplete.push_back("the time budget ran out; raise --time-budget or use --shard");
+  if (absl::c_any_of(untested_, [](const UntestedFault& one) {
+        return one.reason == UntestedFault::Reason::kOutOfTime;
+      })) {
+    incomplete_.push_back(
+        "the time budget ran out; raise --time-budget, or use --sample or --shard");
   } else if (opened_.virtual_clock()) {
-    late_write_ = FindLateWrite(*reference_, opened_.snapshot(),
-                                config::Milliseconds(campaign().horizon()), pool_, snapshots_);
+    LookBeyondHorizon();
   }
+  causes_ = GroupByCause(results_);
+  for (Cause& cause : causes_) {
+    cause.occurs_without_faults |=
+        cause.IsBug() && VariesWithoutFaults(cause, opened_.snapshot(), pool_, *oracle_);
+  }
+}
+
+// Returns a history whose last fault has fired. Otherwise records the reason, unless interrupted.
+std::optional<History> Search::RunUntilFired(const Pending& next) {
+  using enum Fault::Kind;
+  RunRequest request = next.run.request;
+  const Fault::Kind kind = request.fault.kind;
+  const auto skip = [&](UntestedFault::Reason reason) {
+    untested_.push_back({reason, next.run, next.position});
+    return std::nullopt;
+  };
+  if (options_.is_out_of_time()) return skip(UntestedFault::Reason::kOutOfTime);
+  for (; request.repetition < (nondeterminism_.empty() ? 1 : kInjectionAttempts);
+       ++request.repetition) {
+    const absl::StatusOr<Segment> segment = Execute(request, pool_);
+    if (!segment.ok()) {
+      const std::string reason(segment.status().message());
+      if (!absl::IsCancelled(segment.status()) && !absl::c_linear_search(incomplete_, reason))
+        incomplete_.push_back(reason);
+      return std::nullopt;
+    }
+    // A run that failed before its fault is no evidence that the fault is impossible.
+    if (kind == kNone || segment->record->fault_fired ||
+        segment->record->end != RunRecord::End::kConverged) {
+      History history = next.run.before;
+      history.push_back(*segment);
+      return history;
+    }
+    if (kind == kEarlyStep || kind == kMissedSteps ||
+        (kind == kFailedRead && !next.run.before.empty())) {
+      return skip(UntestedFault::Reason::kImpossible);
+    }
+  }
+  return skip(UntestedFault::Reason::kNeverFired);
+}
+
+// Adds the result of a history, and returns whether it has any difference.
+bool Search::Check(const History& history, const std::vector<uint32_t>& position) {
+  RunResult& run = results_.emplace_back(
+      RunResult{.history = history, .differences = oracle_->Check(history), .position = position});
+  run.known = MatchKnown(options_.known, run, campaign().name(), snapshots_);
+  if (!HasError(run.differences) || !run.known.empty() || position.empty())
+    return !run.differences.empty();
+  const Differences roots = Roots(run.differences);
+  if (absl::c_none_of(announced_, [&](const auto& one) { return absl::c_includes(roots, one); })) {
+    announced_.push_back(roots);
+    options_.announce(absl::StrCat("found: ", TitleOf(roots[0]), ", when ", Describe(history)));
+  }
+  return true;
+}
+
+void Search::LookBeyondHorizon() {
+  late_write_ = FindLateWrite(*reference_, opened_.snapshot(),
+                              config::Milliseconds(campaign().horizon()), pool_, snapshots_);
   const std::vector<config::Step> steps = config::ChangesOf(campaign());
   if (late_write_ && !steps.empty() &&
       config::Milliseconds(steps[0].advance()) >= late_write_->delay_ms)
     late_write_.reset();
-  for (RunResult& run : results_.checked)
-    run.known = MatchKnown(options_.known, run, campaign().name(), snapshots_);
-  causes_ = GroupByCause(results());
-  for (Cause& cause : causes_) {
-    if (cause.IsBug() && VariesWithoutFaults(cause, opened_.snapshot(), pool_, *oracle_))
-      cause.reproduced = Cause::Reproduced::kWithoutFaults;
-    if (cause.IsBug()) Confirm(cause);
-  }
 }
 
-void Search::Confirm(Cause& cause) {
-  const std::vector<size_t> candidates = Spread(cause.results, kCandidatesMax);
-  size_t best = candidates[0];
-  uint32_t best_count = 0;
-  // Further rounds are needed only while nothing has reproduced.
-  for (uint32_t first = 0; best_count == 0 && first * candidates.size() < kReplaysMax;
-       first += kConfirmations) {
-    for (size_t i = 0; i < candidates.size() && best_count < kConfirmations; ++i) {
-      uint32_t count = 0;
-      for (uint32_t attempt = first; attempt < first + kConfirmations; ++attempt) {
-        if (Reproduces(cause, candidates[i], attempt)) ++count;
-      }
-      if (was_interrupted()) return;
-      if (count > best_count) best = candidates[i];
-      best_count = std::max(best_count, count);
-    }
-  }
-  cause.reproduced = best_count > 0 ? Cause::Reproduced::kYes : Cause::Reproduced::kNo;
-  const auto position = std::find(cause.results.begin(), cause.results.end(), best);
-  std::rotate(cause.results.begin(), position, position + 1);
+absl::Status Search::Repeat(const Json& recording) {
+  ASSIGN_OR_RETURN(History history, try_::Repeat(recording, opened_.snapshot(), pool_, snapshots_));
+  results_ = {{.history = std::move(history), .differences = {}}};
+  return absl::OkStatus();
 }
 
-bool Search::Reproduces(const Cause& cause, size_t result, uint32_t attempt) {
-  const absl::StatusOr<History> history =
-      Replayer(pool_, snapshots_, Plan()).Execute(PathOf(results()[result].history), attempt);
-  return history.ok() && Shows(oracle_->Check(*history), cause);
-}
-
-absl::Status Search::Replay(const engine::Path& path) {
+absl::StatusOr<uint32_t> Search::Replay(const engine::Path& path) {
   const auto check = [this](const History& history) {
-    return RunResult{
-        .history = history, .faults = FaultCostOf(history), .differences = oracle_->Check(history)};
+    return RunResult{.history = history, .differences = oracle_->Check(history)};
   };
   // As in the search, a difference that also occurs without faults is not a bug.
   const RunResult baseline = check({WholeRun({.snapshot = opened_.snapshot()}, *reference_)});
-  Replayer replayer(pool_, snapshots_, Plan());
+  Replayer replayer(pool_, snapshots_, PlannerOptionsOf());
   absl::Status error;
-  for (uint32_t attempt = 0; attempt < kReplaysMax && !was_interrupted(); ++attempt) {
-    const absl::StatusOr<History> history = replayer.Execute(path, attempt);
+  uint32_t executions = 0;
+  for (uint32_t seed = 0; seed < kReplaySeeds && !was_interrupted(); ++seed) {
+    const absl::StatusOr<History> history = replayer.Follow(path, seed);
     error.Update(history.status());
     if (!history.ok()) continue;
     const RunResult result = check(*history);
-    if (!results().empty() && result.differences.empty()) continue;
-    results_.checked = {baseline, result};
-    causes_ = GroupByCause(results());
-    if (std::any_of(causes_.begin(), causes_.end(), std::mem_fn(&Cause::IsBug))) break;
+    if (++executions > 1 && result.differences.empty()) continue;
+    results_ = {baseline, result};
+    causes_ = GroupByCause(results_);
+    if (absl::c_any_of(causes_, std::mem_fn(&Cause::IsBug))) break;
   }
-  return results().empty() && !was_interrupted() ? error : absl::OkStatus();
+  if (executions == 0 && !was_interrupted()) return error;
+  return executions;
 }
 
 std::string Search::Progress() const {
-  if (!has_begun()) return "executing the reference runs";
-  if (!causes_.empty()) return "reproducing the findings";
-  return absl::StrCat(pool_.runs_done(), " runs done, ", pool_.runs_pending(), " pending");
+  if (plan_size_ == 0) return "executing the reference runs";
+  if (pending_.empty()) return "checking the findings";
+  return absl::StrCat(done_, " of ", done_ + pending_.size(), " runs, about ",
+                      Approximately(pool_.EstimateMs(pending_.size())), " left");
 }
 
 bool Search::was_interrupted() const {

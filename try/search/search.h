@@ -1,12 +1,13 @@
 // The search for bugs in one workload: injects faults, and groups the failing runs by cause.
 //
-// Call Begin, then Explore or Replay, then read the results through the accessors.
+// Call Open and Begin, then Explore or Replay, then read the results through the accessors.
 
 #ifndef TRY_SEARCH_SEARCH_H_
 #define TRY_SEARCH_SEARCH_H_
 
 #include <csignal>
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -15,39 +16,68 @@
 
 #include "absl/status/status.h"
 #include "engine/path.h"
+#include "try/oracles/json.h"
 #include "try/oracles/oracle.h"
 #include "try/search/cause.h"
 #include "try/search/horizon.h"
 #include "try/search/known.h"
-#include "try/search/system.h"
+#include "try/search/plan.h"
 #include "try/search/worker_pool.h"
 
 namespace try_ {
+
+struct ShardOptions {
+  uint32_t number = 1;  // From 1 to `count`.
+  uint32_t count = 1;
+};
 
 struct SearchOptions {
   WorkerPoolOptions pool;    // Its OpenRequest has the campaign.
   KnownFindings known = {};  // Explore forms no causes from their histories.
   ShardOptions shard = {};
+  std::optional<size_t> sample = {};  // The number of planned runs to execute, at most.
+  // Receives a line with the plan, and one for each new bug.
+  std::function<void(const std::string&)> announce = [](const std::string&) {};
   // Called before each run of the search. Once it returns true, the remaining runs are untested.
   std::function<bool()> is_out_of_time = [] { return false; };
+};
+
+// A planned run that tested nothing.
+struct UntestedFault {
+  enum class Reason : uint8_t {
+    kNeverFired,
+    kOutOfTime,
+    // The situation does not arise: a workload step has to wait for the controller, or a restarted
+    // controller does not read the kind.
+    kImpossible,
+  };
+  Reason reason;
+  PlannedRun run;
+  std::vector<uint32_t> position;  // As in RunResult.
 };
 
 class Search {
  public:
   explicit Search(SearchOptions options);
 
-  // Opens a sandbox and executes the reference runs. Errors: InvalidArgument if the input is
-  // invalid or the controller fails without faults; Unavailable if the sandbox cannot execute a
-  // run; Cancelled if interrupted.
+  // Opens a sandbox. Errors: as WorkerPool::Open.
+  absl::Status Open();
+
+  // Executes the reference runs. Errors: InvalidArgument if the input is invalid or the controller
+  // fails without faults; Unavailable if the sandbox cannot execute a run; Cancelled if
+  // interrupted.
   absl::Status Begin();
 
-  // Injects faults, groups the failing runs by cause, and executes their schedules again. The
-  // first result of each cause is then the one that reproduced most often.
+  // Injects faults, and groups the failing runs by cause.
   void Explore();
 
-  // Executes a recorded schedule, several times unless it fails at once. The last result is the
-  // execution to show. Returns FailedPrecondition if the controller always diverges from it.
-  absl::Status Replay(const engine::Path& path);
+  // See try_::Repeat. It needs only Open. On success, the history is the only result, unchecked.
+  absl::Status Repeat(const Json& recording);
+
+  // Follows a schedule with several seeds, until it shows a bug. The last result is the execution
+  // to show. Returns the number of executions, or FailedPrecondition if the controller always
+  // diverges.
+  absl::StatusOr<uint32_t> Replay(const engine::Path& path);
 
   // See WorkerPool::Pause.
   absl::StatusOr<std::string> Pause(const std::string& snapshot) { return pool_.Pause(snapshot); }
@@ -63,7 +93,6 @@ class Search {
 
   const SearchOptions& options() const { return options_; }
   const config::Campaign& campaign() const { return options_.pool.open.campaign(); }
-  const Shard& shard() const { return shard_; }
 
   // These accessors require a successful Begin.
   const protocol::Opened& opened() const { return opened_; }
@@ -74,23 +103,37 @@ class Search {
   const WorkerPool& pool() const { return pool_; }
   const Oracle& oracle() const { return *oracle_; }
   SnapshotStore& snapshots() { return snapshots_; }
-  const std::vector<RunResult>& results() const { return results_.checked; }
-  const std::vector<UntestedFault>& untested() const { return results_.untested; }
+  const std::vector<RunResult>& results() const { return results_; }
+  const std::vector<UntestedFault>& untested() const { return untested_; }
   // Sandbox errors and limits that left part of the search unexecuted.
-  const std::vector<std::string>& incomplete() const { return results_.incomplete; }
+  const std::vector<std::string>& incomplete() const { return incomplete_; }
   const std::vector<Cause>& causes() const { return causes_; }
   // How the requested cluster faults change the reference run's end state.
   const Differences& cluster_fault_effects() const { return cluster_fault_effects_; }
   // A write that Explore found only beyond the horizon.
   const std::optional<LateWrite>& late_write() const { return late_write_; }
-  uint64_t states() const { return states_; }
+  // Why equal requests may give different runs; empty if they do not.
+  const std::string& nondeterminism() const { return nondeterminism_; }
+  // The size of the whole plan, the first faults of all shards, and those of this one.
+  size_t plan_size() const { return plan_size_; }
+  const std::vector<std::string>& planned() const { return planned_; }
+  const std::vector<std::string>& taken() const { return taken_; }
   bool was_interrupted() const;
 
  private:
-  PlannerOptions Plan() const;
+  struct Pending {
+    PlannedRun run;
+    std::vector<uint32_t> position;
+  };
+
+  PlannerOptions PlannerOptionsOf() const;
   absl::Status CheckOldVersion();
-  void Confirm(Cause& cause);
-  bool Reproduces(const Cause& cause, size_t result, uint32_t attempt);
+  void CheckDeterminism();
+  void Select(const Plan& plan);
+  void Enqueue(PlannedRun run, std::vector<uint32_t> position);
+  std::optional<History> RunUntilFired(const Pending& next);
+  bool Check(const History& history, const std::vector<uint32_t>& position);
+  void LookBeyondHorizon();
 
   SearchOptions options_;
   SnapshotStore snapshots_;
@@ -99,9 +142,16 @@ class Search {
   std::unique_ptr<Oracle> oracle_;
   const RunRecord* reference_ = nullptr;
   std::vector<std::string> labels_;
-  Shard shard_;
-  SearchResults results_;
-  uint64_t states_ = 0;
+  const RunRecord* old_version_ = nullptr;
+  std::string nondeterminism_;
+  size_t plan_size_ = 0;
+  std::vector<std::string> planned_, taken_;
+  std::deque<Pending> pending_;
+  size_t done_ = 0;
+  std::vector<RunResult> results_;  // By the length of the position, and then by position.
+  std::vector<UntestedFault> untested_;
+  std::vector<std::string> incomplete_;
+  std::vector<Differences> announced_;  // The roots of the bugs so far.
   std::vector<Cause> causes_;
   Differences cluster_fault_effects_;
   std::optional<LateWrite> late_write_;

@@ -1,4 +1,4 @@
-// Tests whole campaigns against the scripted controllers of fake_sandbox.cc.
+// Tests whole campaigns against the scripted controllers of try/sandbox/fake.cc.
 #include "try/search/search.h"
 
 #include <gmock/gmock.h>
@@ -8,8 +8,10 @@
 #include <memory>
 #include <string>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "try/search/recording.h"
 #include "try/search/replayer.h"
 #include "try/search/test_util.h"
 #include "try/search/timeline.h"
@@ -45,10 +47,15 @@ class SearchTest : public testing::Test {
 
   Search& Explore(const SearchOptions& options) {
     search_ = std::make_unique<Search>(options);
-    const absl::Status status = search_->Begin();
+    const absl::Status status = Begin(*search_);
     EXPECT_TRUE(status.ok()) << status;
     if (status.ok()) search_->Explore();
     return *search_;
+  }
+
+  static absl::Status BeginOnce(const SearchOptions& options) {
+    Search search(options);
+    return Begin(search);
   }
 
   // Returns the representative history of each bug.
@@ -76,13 +83,12 @@ class SearchTest : public testing::Test {
 
 TEST_F(SearchTest, FindsNothingInAGoodController) {
   Search search(Options("good"));
-  ASSERT_TRUE(search.Begin().ok());
+  ASSERT_TRUE(Begin(search).ok());
   search.Explore();
   EXPECT_TRUE(search.causes().empty());
   EXPECT_GE(search.results().size(), 8u);
   EXPECT_TRUE(search.untested().empty());
-  EXPECT_EQ(search.pool().timing().restore_us(),
-            1000 * static_cast<int64_t>(search.pool().runs_done()));
+  EXPECT_EQ(search.nondeterminism(), "");
 }
 
 TEST_F(SearchTest, SearchesAfterAnErrorButNotAfterAPanic) {
@@ -91,14 +97,14 @@ TEST_F(SearchTest, SearchesAfterAnErrorButNotAfterAPanic) {
     CampaignIn(options).mutable_processes(0)->add_command(
         panics ? "the controller panicked: nil map" : "an error");
     Search search(options);
-    EXPECT_EQ(search.Begin().ok(), !panics);
+    EXPECT_EQ(Begin(search).ok(), !panics);
     EXPECT_TRUE(search.is_inconclusive());
   }
 }
 
 TEST_F(SearchTest, FindsAndReplaysAnObjectLeakedByACrash) {
   Search search(Options("random-name"));
-  ASSERT_TRUE(search.Begin().ok());
+  ASSERT_TRUE(Begin(search).ok());
   search.Explore();
   ASSERT_EQ(search.causes().size(), 1u);
   const Cause& cause = search.causes()[0];
@@ -107,7 +113,7 @@ TEST_F(SearchTest, FindsAndReplaysAnObjectLeakedByACrash) {
   const engine::Path path = PathOf(search.results()[cause.results[0]].history);
 
   Search again(Options("random-name"));
-  ASSERT_TRUE(again.Begin().ok());
+  ASSERT_TRUE(Begin(again).ok());
   ASSERT_TRUE(again.Replay(path).ok());
   EXPECT_EQ(again.causes().size(), 1u);
   const engine::Timeline timeline = TimelineOf(again.results().back(), again.snapshots());
@@ -125,7 +131,7 @@ TEST_F(SearchTest, FindsAndReplaysAnObjectLeakedByACrash) {
 
 TEST_F(SearchTest, FindsAControllerThatNeverBecomesIdleAfterACrash) {
   Search search(Options("stuck"));
-  ASSERT_TRUE(search.Begin().ok());
+  ASSERT_TRUE(Begin(search).ok());
   search.Explore();
   ASSERT_EQ(search.causes().size(), 1u);
   EXPECT_EQ(search.causes()[0].differences[0].kind, Difference::Kind::kNeverIdle);
@@ -143,46 +149,129 @@ TEST_F(SearchTest, DoesNotExtendAFailedHistory) {
   }
 }
 
-TEST_F(SearchTest, SamplesSecondCrashesAndKeepsHistoriesContinuous) {
-  const Search& search = Explore(Options("counter"));
-  size_t second_crashes = 0;
+TEST_F(SearchTest, KeepsHistoriesContinuous) {
+  const Search& search = Explore(Options("second-crash", 1));
   for (const RunResult& result : search.results()) {
-    if (result.history.size() == 3) ++second_crashes;
     std::string snapshot = search.opened().snapshot();
     for (const Segment& segment : result.history) {
       EXPECT_EQ(segment.request.snapshot, snapshot);
       snapshot = segment.snapshot;
     }
   }
-  EXPECT_LE(second_crashes, search.reference().writes.size());
-  EXPECT_TRUE(Bugs().empty());
 }
 
-TEST_F(SearchTest, KeepsAFailureThatDoesNotReproduce) {
-  const Search& search = Explore(Options("flaky"));
-  ASSERT_EQ(search.causes().size(), 1u);
-  EXPECT_EQ(search.causes()[0].reproduced, Cause::Reproduced::kNo);
+TEST_F(SearchTest, CrashesAgainOnlyAtWritesOfTheRecovery) {
+  for (const RunResult& result : Explore(Options("counter")).results()) {
+    EXPECT_LE(result.history.size(), 2u);
+  }
+}
+
+TEST_F(SearchTest, CrashesAtEachWriteOfAGroupButLosesOnlyItsFirstAndLast) {
+  const auto count = [&](Fault::Kind kind) {
+    return absl::c_count_if(Injected(kind),
+                            [](const auto& text) { return absl::StrContains(text, "ConfigMap"); });
+  };
+  SearchOptions options = Options("many");
+  Explore(options);
+  EXPECT_EQ(count(Fault::Kind::kNone), 5);
+  EXPECT_THAT(Injected(Fault::Kind::kLostRequest),
+              ElementsAre(HasSubstr("default/1"), HasSubstr("default/5"), HasSubstr("Job"),
+                          HasSubstr("Task")));
+  CampaignIn(options).set_thorough(true);
+  Explore(options);
+  EXPECT_EQ(count(Fault::Kind::kLostRequest), 5);
+}
+
+TEST_F(SearchTest, TakesTheKindsOfFaultInTurnsAndAnnouncesABugAtOnce) {
+  SearchOptions options = Options("cached", 1);
+  const std::vector<std::string> plan = Explore(options).planned();
+  EXPECT_THAT(std::vector(plan.begin(), plan.begin() + 3),
+              ElementsAre(HasSubstr("crashes"), HasSubstr("stale"), HasSubstr("response")));
+  std::vector<std::string> lines;
+  options = Options("random-name");
+  options.announce = [&](const std::string& line) {
+    lines.push_back(absl::StrCat(search_->results().size(), " ", line));
+  };
+  Explore(options);
+  EXPECT_THAT(lines, ElementsAre(HasSubstr("1 plan: "), HasSubstr("2 found: Extra Job")));
+}
+
+TEST_F(SearchTest, InjectsOnlyTheSelectedFaults) {
+  SearchOptions options = Options("good");
+  CampaignIn(options).add_faults("rejected-write");
+  EXPECT_THAT(Explore(options).planned(),
+              testing::AllOf(testing::SizeIs(8), testing::Each(HasSubstr("rejected"))));
+}
+
+TEST_F(SearchTest, RestartsAfterAShutdownEvenIfNoCrashIsSelected) {
+  SearchOptions options = Options("random-name");
+  CampaignIn(options).add_faults("shutdown");
+  Explore(options);
+  EXPECT_EQ(Bugs().size(), 1u);
+}
+
+TEST_F(SearchTest, ASampleDependsOnlyOnItsSeed) {
+  const auto sample = [&](uint32_t seed) {
+    SearchOptions options = Options("many", 1);
+    options.sample = 4;
+    CampaignIn(options).set_seed(seed);
+    EXPECT_EQ(Explore(options).results().size(), 1u + 4u);
+    return search_->planned();
+  };
+  EXPECT_EQ(sample(1), sample(1));
+  EXPECT_NE(sample(1), sample(2));
+}
+
+TEST_F(SearchTest, FindsARaceWithoutAnotherFault) {
+  Explore(Options("racy"));
+  ASSERT_EQ(Bugs().size(), 1u);
+  EXPECT_EQ(Describe(Bugs()[0]), "requests, events and threads are reordered (order 2)");
+}
+
+TEST_F(SearchTest, InjectsAFaultAgainOnlyIfTheControllerIsNotDeterministic) {
+  EXPECT_THAT(Explore(Options("noisy")).nondeterminism(), HasSubstr("differ at request 1, read"));
+  EXPECT_THAT(search_->untested(), IsEmpty());
+  EXPECT_THAT(Explore(Options("misses")).untested(), testing::SizeIs(6));
+  EXPECT_THAT(Injected(Fault::Kind::kLostRequest), IsEmpty());
+}
+
+TEST_F(SearchTest, RepeatsARecordingWithoutReferenceRunsAndNamesTheFirstDifference) {
+  Search& search = Explore(Options("second-crash"));
+  const Json recording = RecordingOf(Bugs().at(0), search.pool(), search.snapshots());
+  const auto repeat = [&](const std::string& controller, const Json& json) {
+    Search again(Options(controller));
+    EXPECT_TRUE(again.Open().ok());
+    return std::string(again.Repeat(json).message());
+  };
+  const auto logs = [&] {
+    return std::distance(std::filesystem::directory_iterator(directory_ + "/logs"), {});
+  };
+  const auto before = logs();
+  EXPECT_EQ(repeat("second-crash", recording), "");
+  EXPECT_EQ(logs() - before, 2 * 3);  // The log and the trace of each run.
+  EXPECT_THAT(repeat("good", recording), HasSubstr("at request 2, idle, in run 2"));
+  EXPECT_THAT(repeat("second-crash", {{"runs", 1}}), HasSubstr("no valid recording"));
 }
 
 TEST_F(SearchTest, AChoiceThatTheFirstReferenceRunsMissIsNotABug) {
   const Search& search = Explore(Options("random-choice"));
   ASSERT_EQ(search.causes().size(), 1u);
-  EXPECT_EQ(search.causes()[0].reproduced, Cause::Reproduced::kWithoutFaults);
+  EXPECT_TRUE(search.causes()[0].occurs_without_faults);
 }
 
-TEST_F(SearchTest, ReplayRetriesARaceAndPassesOnceItIsFixed) {
-  Explore(Options("racy"));
-  ASSERT_EQ(Bugs().size(), 1u);
-  const engine::Path path = PathOf(Bugs()[0]);
-  for (const std::string controller : {"racy", "racy", "good"}) {
+TEST_F(SearchTest, ReplayTriesSeveralSeedsBeforeItPasses) {
+  Explore(Options("random-name"));
+  engine::Path path = PathOf(Bugs().at(0));
+  path.entries[0].crash_point.label = "the controller crashes after \"create Job default/a\"";
+  for (const auto& [controller, seeds] : {std::pair("unlucky", 2u), std::pair("good", 8u)}) {
     Search again(Options(controller));
-    ASSERT_TRUE(again.Begin().ok());
-    ASSERT_TRUE(again.Replay(path).ok());
-    EXPECT_EQ(again.causes().empty(), controller == "good");
+    ASSERT_TRUE(Begin(again).ok());
+    EXPECT_EQ(again.Replay(path).value_or(0), seeds);
+    EXPECT_EQ(again.causes().empty(), seeds == 8);
   }
   Search other(Options("renamed"));
-  ASSERT_TRUE(other.Begin().ok());
-  EXPECT_EQ(other.Replay(path).code(), absl::StatusCode::kFailedPrecondition);
+  ASSERT_TRUE(Begin(other).ok());
+  EXPECT_EQ(other.Replay(path).status().code(), absl::StatusCode::kFailedPrecondition);
 }
 
 TEST_F(SearchTest, EveryScheduleReplaysWithTheSameFaults) {
@@ -195,22 +284,11 @@ TEST_F(SearchTest, EveryScheduleReplaysWithTheSameFaults) {
                      .workload = {"apply edit", "apply edit"},
                      .upgrade = true});
   for (const RunResult& result : search.results()) {
-    const absl::StatusOr<History> again = replayer.Execute(PathOf(result.history), 0);
+    const absl::StatusOr<History> again = replayer.Follow(PathOf(result.history), 0);
     ASSERT_TRUE(again.ok()) << again.status();
     EXPECT_EQ(PathOf(*again), PathOf(result.history));
     EXPECT_EQ(again->back().request.fault.write, result.history.back().request.fault.write);
   }
-}
-
-TEST_F(SearchTest, AnUntestedFaultIsRequiredOnlyIfItsWriteRecurs) {
-  for (const bool recurs : {false, true}) {
-    const Search& search = Explore(Options(recurs ? "misses" : "optional"));
-    EXPECT_FALSE(search.untested().empty());
-    for (const UntestedFault& fault : search.untested()) {
-      EXPECT_EQ(fault.required, recurs) << fault.text;
-    }
-  }
-  EXPECT_THAT(Injected(Fault::Kind::kLostRequest), IsEmpty());
 }
 
 TEST_F(SearchTest, SandboxErrorsAndLimitsMakeTheSearchIncomplete) {
@@ -259,7 +337,7 @@ TEST_F(SearchTest, UpgradesAfterEachWriteOfTheOldVersion) {
   ASSERT_EQ(Bugs().size(), 1u);
   EXPECT_THAT(Bugs()[0][0].crash_text, HasSubstr("create Job default/b"));
   CampaignIn(options).set_upgrade_from("exits");
-  EXPECT_TRUE(absl::StartsWith(Search(options).Begin().message(), "upgrade-from: "));
+  EXPECT_TRUE(absl::StartsWith(BeginOnce(options).message(), "upgrade-from: "));
 }
 
 TEST_F(SearchTest, AcceptsADifferentEndStateAfterAnEarlyStep) {
@@ -285,7 +363,7 @@ TEST_F(SearchTest, ExplainsAFailedReferenceRun) {
     SearchOptions options = Options(controller);
     AddStep(options);
     Search search(std::move(options));
-    const absl::Status status = search.Begin();
+    const absl::Status status = Begin(search);
     EXPECT_EQ(status.code(), absl::StatusCode::kInvalidArgument);
     EXPECT_TRUE(absl::StrContains(status.message(), message)) << status;
   }
@@ -294,9 +372,9 @@ TEST_F(SearchTest, ExplainsAFailedReferenceRun) {
 TEST_F(SearchTest, ReportsSandboxStartupFailure) {
   SearchOptions options = Options("good");
   options.pool.sandbox = {"/no/such/program"};
-  EXPECT_TRUE(absl::StrContains(Search(options).Begin().message(), "cannot start"));
+  EXPECT_TRUE(absl::StrContains(BeginOnce(options).message(), "cannot start"));
   options.pool.sandbox = {"sleep"};  // Exits immediately because of the unknown flag.
-  EXPECT_EQ(Search(options).Begin().code(), absl::StatusCode::kUnavailable);
+  EXPECT_EQ(BeginOnce(options).code(), absl::StatusCode::kUnavailable);
 }
 
 TEST_F(SearchTest, AddsASandboxOnlyIfIsolatedAndBusy) {
@@ -318,7 +396,7 @@ TEST_F(SearchTest, StopsWhenInterrupted) {
   SearchOptions options = Options("random-name");
   options.pool.interrupted = &interrupted;
   Search search(options);
-  ASSERT_TRUE(search.Begin().ok());
+  ASSERT_TRUE(Begin(search).ok());
   interrupted = 1;
   search.Explore();
   EXPECT_TRUE(search.was_interrupted());

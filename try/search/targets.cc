@@ -3,6 +3,7 @@
 #include <fnmatch.h>
 
 #include <algorithm>
+#include <functional>
 #include <set>
 
 #include "absl/strings/str_cat.h"
@@ -68,6 +69,19 @@ bool IsFaultTarget(const WriteRecord& write) {
   return IsSignificant(write) && !write.out_of_focus();
 }
 
+std::string GroupOf(const WriteRecord& write) {
+  return absl::StrCat(write.by(), " ", write.verb(), " ", KindOf(write), "/", write.subresource(),
+                      " ", write.namespace_(), "/", write.shape());
+}
+
+bool WorksAsLeader(const RunRecord& record) {
+  const auto elected =
+      std::find_if(record.writes.begin(), record.writes.end(), std::mem_fn(&WriteRecord::election));
+  return std::any_of(elected, record.writes.end(), [](const WriteRecord& write) {
+    return write.by() == WriteRecord::CONTROLLER && IsSignificant(write);
+  });
+}
+
 std::vector<WriteTarget> TargetsOf(const RunRecord& record, SnapshotStore& snapshots) {
   std::vector<WriteTarget> targets;
   for (const WriteRecord& write : record.writes) {
@@ -97,15 +111,6 @@ std::map<std::string, const WriteRecord*> RejectedWrites(const RunRecord& record
     return write.second->code() < kFirstError || write.second->code() == kConflict;
   });
   return last;
-}
-
-bool Recurs(const WriteTarget& target, const RunRecord& reference, const RunRecord& record) {
-  if (CountMatches(target, record.writes) >= target.occurrence) return true;
-  if (target.verb != "create" || target.occurrence > 1) return false;
-  // As many objects were created, so this one has a random name that was not recognized.
-  WriteTarget any = target;
-  any.name_space = any.name = "*";
-  return CountMatches(any, record.writes) >= CountMatches(any, reference.writes);
 }
 
 std::vector<Segment> CrashesOf(const Segment& run, SnapshotStore& snapshots) {

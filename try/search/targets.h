@@ -20,6 +20,13 @@ bool IsSignificant(const WriteRecord& write);
 // Returns whether the write is significant and --focus does not exclude it.
 bool IsFaultTarget(const WriteRecord& write);
 
+// Returns text that is equal for writes that do the same to similar objects: their writer, verb,
+// kind, name pattern and changed fields.
+std::string GroupOf(const WriteRecord& write);
+
+// Returns whether the controller makes a significant write after it has acquired a lock.
+bool WorksAsLeader(const RunRecord& record);
+
 // Returns the target of each write, as protocol::WriteTarget defines it. The occurrence is 0 for a
 // write that changed nothing.
 std::vector<WriteTarget> TargetsOf(const RunRecord& record, SnapshotStore& snapshots);
@@ -32,10 +39,6 @@ std::vector<std::string> LabelsOf(const RunRecord& record, SnapshotStore& snapsh
 // conflict. The pointers refer to `record`.
 std::map<std::string, const WriteRecord*> RejectedWrites(const RunRecord& record,
                                                          SnapshotStore& snapshots);
-
-// Returns whether `record` contains the write that `target` identifies in `reference`, possibly
-// under another name. If not, the write depends on a race.
-bool Recurs(const WriteTarget& target, const RunRecord& reference, const RunRecord& record);
 
 // Returns the prefixes of the whole run `run` that end in a crash: one after each significant write
 // that the controller could observe, and one at each convergence point. Each has a unique

@@ -25,6 +25,12 @@ inline SearchOptions WithFake(const std::vector<std::string>& command, const std
   return options;
 }
 
+// Opens the search and executes its reference runs.
+inline absl::Status Begin(Search& search) {
+  const absl::Status status = search.Open();
+  return status.ok() ? search.Begin() : status;
+}
+
 }  // namespace try_
 
 #endif  // TRY_SEARCH_TEST_UTIL_H_

@@ -47,15 +47,12 @@ void RecordEnd(const protocol::Ended& ended, RunRecord& record) {
   record.watched.assign(ended.watched().begin(), ended.watched().end());
   record.stale_readable.assign(ended.stale_readable().begin(), ended.stale_readable().end());
   record.read_directly.assign(ended.read_directly().begin(), ended.read_directly().end());
+  record.notified.assign(ended.notified().begin(), ended.notified().end());
+  record.streams_lists = ended.streams_lists();
+  record.was_preempted = ended.was_preempted();
+  record.longest_wait_ms = ended.longest_wait_ms();
   record.fault_fired = ended.fault_fired();
   record.restarts = ended.restarts();
-}
-
-void AddTiming(const protocol::Timing& run, protocol::Timing& sum) {
-  sum.set_restore_us(sum.restore_us() + run.restore_us());
-  sum.set_start_us(sum.start_us() + run.start_us());
-  sum.set_controller_us(sum.controller_us() + run.controller_us());
-  sum.set_overhead_us(sum.overhead_us() + run.overhead_us());
 }
 
 }  // namespace
@@ -156,6 +153,14 @@ absl::StatusOr<protocol::Paused> WorkerPool::AwaitPaused(SandboxClient& sandbox)
   return absl::CancelledError("interrupted");
 }
 
+int64_t WorkerPool::EstimateMs(size_t runs) const {
+  // The first runs are slow, because they take no shortcuts and the sandbox's caches are empty.
+  constexpr uint64_t kSettledRuns = 20;
+  const int64_t run_ms =
+      runs_done_ < kSettledRuns ? last_run_ms_ : busy_ms_ / static_cast<int64_t>(runs_done_);
+  return run_ms * static_cast<int64_t>(runs) / (opened_->isolated() ? options_.parallel : 1);
+}
+
 // Adds a sandbox if the queued runs justify the cost of starting another API server. Only one
 // starts at a time, because startup uses a whole core.
 void WorkerPool::Grow() {
@@ -199,6 +204,8 @@ void WorkerPool::Begin(Worker& worker, Job& job) {
   run.mutable_command()->Assign(command.begin(), command.end());
   *run.mutable_environment() = options_.open.environment();
   *run.mutable_fault() = ToProto(job.request.fault);
+  run.set_seed(uint64_t{campaign.seed()} << 8 | job.request.seed);
+  run.set_longest_wait_ms(job.request.avoids_shortcuts ? 0 : longest_wait_ms_);
   run.set_timeout_ms(config::Milliseconds(campaign.timeout()));
   Send(worker, request, ConvergenceTimeoutMs());
 }
@@ -256,7 +263,6 @@ void WorkerPool::Handle(Worker& worker, const protocol::Response& response) {
     record.snapshot = response.converged().snapshot();
   } else if (response.has_ended()) {
     RecordEnd(response.ended(), record);
-    AddTiming(response.ended().timing(), timing_);
     Finish(worker);
   }
 }
@@ -277,7 +283,7 @@ void WorkerPool::HandleFailure(Worker& worker, const protocol::Failure& failed) 
 void WorkerPool::Finish(Worker& worker) {
   worker.job->done = true;
   worker.job = nullptr;
-  busy_ms_ += NowMs() - worker.started_ms;
+  busy_ms_ += last_run_ms_ = NowMs() - worker.started_ms;
   ++runs_done_;
 }
 

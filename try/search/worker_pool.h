@@ -52,10 +52,13 @@ class WorkerPool final : public Runner {
   // text of a kubeconfig. No run may follow. Errors: Unavailable; Cancelled if interrupted.
   absl::StatusOr<std::string> Pause(const std::string& snapshot);
 
-  uint64_t runs_done() const { return runs_done_; }
-  uint64_t runs_pending() const { return jobs_.size() - runs_done_; }
-  // The sum over all completed runs.
-  const protocol::Timing& timing() const { return timing_; }
+  // Sets protocol::RunRequest::longest_wait_ms for the runs that start later and are not marked
+  // `avoids_shortcuts`.
+  void set_longest_wait_ms(int64_t longest_wait_ms) { longest_wait_ms_ = longest_wait_ms; }
+  int64_t longest_wait_ms() const { return longest_wait_ms_; }
+
+  // Estimates the real time that further runs take. At least one must have ended.
+  int64_t EstimateMs(size_t runs) const;
 
  private:
   using Position = std::pair<uint32_t, uint64_t>;  // Priority, then sequence number.
@@ -99,7 +102,8 @@ class WorkerPool final : public Runner {
   uint64_t sequence_ = 0;
   uint64_t runs_done_ = 0;
   int64_t busy_ms_ = 0;  // The real duration of the completed runs.
-  protocol::Timing timing_;
+  int64_t last_run_ms_ = 0;
+  int64_t longest_wait_ms_ = 0;
   std::optional<protocol::Opened> opened_;
   std::optional<protocol::Failure> failed_;  // Why a sandbox failed to open.
   uint32_t lost_in_a_row_ = 0;               // Sandboxes lost since one last opened.

@@ -11,6 +11,8 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
+	"net"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -35,6 +37,7 @@ const (
 
 var (
 	server      *apiserver.Server
+	managerAPI  http.Handler // serves the API with the manager's permissions
 	authority   *pki.Authority
 	webhookPort atomic.Int64
 )
@@ -45,14 +48,29 @@ func TestMain(m *testing.M) {
 	authority = must(pki.Open(dir))
 	server = must(apiserver.Start(context.Background(), apiserver.Options{
 		Dir: dir, Assets: apiservertest.Assets(), Authority: authority,
-		Flags:       []string{"--enable-admission-plugins=OwnerReferencesPermissionEnforcement"},
-		WebhookPort: func(string, string, int64) int64 { return webhookPort.Load() },
+		Flags:  []string{"--enable-admission-plugins=OwnerReferencesPermissionEnforcement"},
+		Tunnel: tunnel,
 	}))
 	defer server.Stop()
 	install("../../../operator/config")
-	server.SetAccount("ptah-system", "ptah-operator")
+	managerAPI = apiservertest.Handler(server, "system:serviceaccount:ptah-system:ptah-operator")
 	check(server.Sync())
 	m.Run()
+}
+
+// tunnel leads every webhook Service to webhookPort.
+func tunnel(client net.Conn, _ apiserver.Service) {
+	webhook, err := net.Dial("tcp", fmt.Sprint("127.0.0.1:", webhookPort.Load()))
+	if err != nil {
+		fmt.Fprintf(client, "HTTP/1.1 502 %v\r\n\r\n", err)
+		return
+	}
+	io.WriteString(client, "HTTP/1.1 200 OK\r\n\r\n")
+	go func() {
+		io.Copy(webhook, client)
+		webhook.Close()
+	}()
+	io.Copy(client, webhook)
 }
 
 func check(err error) {
@@ -148,7 +166,7 @@ func asAdmin(method, path string, body object) (object, error) {
 func asManager(method, path string, body object) (object, error) {
 	q, w := httptest.NewRequest(method, path, bytes.NewReader(must(json.Marshal(body)))), httptest.NewRecorder()
 	q.Header.Set("Content-Type", contentType(method))
-	server.Handler.ServeHTTP(w, q)
+	managerAPI.ServeHTTP(w, q)
 	return decode(w.Code, w.Body.Bytes(), nil)
 }
 

@@ -66,7 +66,7 @@ func TestWriteIsNotResentOnAClosedConnection(t *testing.T) {
 		if !drops {
 			return false
 		}
-		server.Handler.ServeHTTP(httptest.NewRecorder(), q)
+		managerAPI.ServeHTTP(httptest.NewRecorder(), q)
 		mu.Lock()
 		defer mu.Unlock()
 		previous = q

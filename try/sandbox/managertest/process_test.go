@@ -55,7 +55,7 @@ func (m *manager) ServeHTTP(w http.ResponseWriter, q *http.Request) {
 	if q.Header.Get("Authorization") != "Bearer "+m.read("token") {
 		http.Error(w, "Unauthorized", http.StatusUnauthorized)
 	} else if hook, _ := m.hook.Load().(interceptor); hook == nil || !hook(w, q) {
-		server.Handler.ServeHTTP(w, q)
+		managerAPI.ServeHTTP(w, q)
 	}
 }
 

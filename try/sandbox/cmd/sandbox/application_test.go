@@ -74,7 +74,7 @@ func TestApplicationStub(t *testing.T) {
 	}})
 	script := func(t *testing.T, id string, fault *protocol.Fault, text string) *transcript {
 		const post = `post() { curl -s -o /dev/null -w '%{http_code}\n' -X POST web/$1; }; `
-		const api = `api() { curl -sf -o /dev/null -H 'Content-Type: application/json' "${@:2}" 127.0.0.1:16080/api/v1/namespaces/default/$1; }; `
+		const api = `api() { curl -sf -o /dev/null -H 'Content-Type: application/json' "${@:2}" 127.0.0.1:16443/api/v1/namespaces/default/$1; }; `
 		return c.run(t, id, fault, "bash", "-c", hello+post+api+text+"; sleep infinity")
 	}
 	external := func(s *transcript) string {

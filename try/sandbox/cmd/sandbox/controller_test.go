@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"bytes"
 	"context"
+	"crypto/rand"
 	"fmt"
 	"net"
 	"os"
@@ -41,6 +42,7 @@ var testControllers = map[string]func(context.Context, *rest.Config, clients.Int
 	"podless":  podless,
 	"timed":    timed,
 	"calling":  calling,
+	"curious":  curious,
 }
 
 const controllerVariable = "BE_CONTROLLER"
@@ -211,7 +213,7 @@ func electing(ctx context.Context, config *rest.Config, client clients.Interface
 	if _, err := client.CoreV1().ConfigMaps("default").Create(ctx, about, metav1.CreateOptions{}); err != nil {
 		return err
 	}
-	lock, err := resourcelock.New("leases", "default", "toy", client.CoreV1(), client.CoordinationV1(), resourcelock.ResourceLockConfig{Identity: fmt.Sprint(os.Getpid())})
+	lock, err := resourcelock.New("leases", "default", "toy", client.CoreV1(), client.CoordinationV1(), resourcelock.ResourceLockConfig{Identity: rand.Text()})
 	if err != nil {
 		return err
 	}

@@ -12,7 +12,7 @@ import (
 )
 
 // hello sends one request, which shows that the process has started.
-const hello = "exec 3<>/dev/tcp/127.0.0.1/16080; printf 'GET /api/v1/namespaces/default HTTP/1.0\\r\\n\\r\\n' >&3; cat <&3 >/dev/null; "
+const hello = "exec 3<>/dev/tcp/127.0.0.1/16443; printf 'GET /api/v1/namespaces/default HTTP/1.0\\r\\n\\r\\n' >&3; cat <&3 >/dev/null; "
 
 func TestStartupErrorsHaveHints(t *testing.T) {
 	c := given(t)
@@ -125,7 +125,7 @@ func TestBuiltInControllersRetryInEachRun(t *testing.T) {
 func TestExitCodeShowsAFatalSignal(t *testing.T) {
 	for signal, want := range map[string]int{"KILL": 137, "TERM": 0} { // SIGTERM is an orderly shutdown
 		c := launch(t, withoutNamespaces...)
-		c.send(t, &protocol.OpenRequest{AllowHostNetwork: true, Campaign: &protocol.Campaign{Dependency: new(fmt.Sprintf("kill -%s $PPID; sleep 100", signal))}})
+		c.send(t, &protocol.OpenRequest{AllowHostNetwork: true, Campaign: &protocol.Campaign{RealTime: new(true), Dependency: new(fmt.Sprintf("kill -%s $PPID; sleep 100", signal))}})
 		c.process.Wait()
 		os.RemoveAll(c.dir)
 		if got := c.process.ProcessState.ExitCode(); got != want {

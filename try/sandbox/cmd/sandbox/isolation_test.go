@@ -67,13 +67,13 @@ func TestHostNetworkIsRefusedByDefault(t *testing.T) {
 
 // A sandbox on the host's network serves only its controller.
 func TestHostNetworkRejectsOtherUsers(t *testing.T) {
-	const count = 4 // two for the proxy, kube-apiserver, and the webhook tunnel
+	const count = 3 // the proxy, kube-apiserver, and the webhook tunnel
 	c := launch(t, withoutNamespaces...)
 	defer c.close()
-	c.open(t, &protocol.OpenRequest{AllowHostNetwork: true, Campaign: &protocol.Campaign{Apply: []string{write(t, "task.yaml", task)}}})
-	expect(t, writes(c.run(t, c.start, nil, "command")), []string{"exec Pod 200", "exec Pod 200"})
+	c.open(t, &protocol.OpenRequest{AllowHostNetwork: true, Campaign: &protocol.Campaign{
+		Apply: []string{write(t, "task.yaml", task)}, RealTime: new(true), RealHorizon: new("1h"), // the proxy responds only during a run
+	}})
 	c.send(t, &protocol.RunRequest{Snapshot: c.start, Command: []string{os.Args[0]}, Environment: map[string]string{controllerVariable: "follow"}, TimeoutMs: 60000})
-	c.receive(t, &transcript{}, "ended")
 	ports := c.listeningPorts()
 	if len(ports) != count {
 		t.Errorf("it listens on %v, want %d ports", ports, count)
@@ -85,6 +85,9 @@ func TestHostNetworkRejectsOtherUsers(t *testing.T) {
 				q, _ := http.NewRequest(http.MethodGet, fmt.Sprint(scheme, "://127.0.0.1:", port, "/api/v1/secrets"), nil)
 				q.Header.Set("Authorization", header)
 				response, err := otherUser.Do(q)
+				if os.IsTimeout(err) {
+					t.Error(err)
+				}
 				if err != nil {
 					continue
 				}

@@ -3,6 +3,10 @@
 //
 // `stopgap try` drives it over standard input and output; see try/sandbox/sandbox.proto. It is written in
 // Go because it uses Kubernetes' client libraries.
+//
+// With this setting, the proxy's TLS handshakes use the random numbers that it provides.
+//
+//go:debug cryptocustomrand=1
 package main
 
 import (
@@ -11,6 +15,7 @@ import (
 	"fmt"
 	"os"
 	"os/signal"
+	"runtime"
 	"runtime/debug"
 	"syscall"
 
@@ -44,6 +49,7 @@ func main() {
 		os.Exit(isolate.Reexec(*dir))
 	}
 	go isolate.ExitWithLauncher()
+	runtime.GOMAXPROCS(1) // All work is sequential, so further threads would only spin.
 	if os.Getenv("GOGC") == "" {
 		debug.SetGCPercent(400) // The heap is small, so the default would collect very often.
 	}

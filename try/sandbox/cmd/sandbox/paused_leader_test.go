@@ -2,7 +2,7 @@ package main
 
 import (
 	"context"
-	"fmt"
+	"crypto/rand"
 	"os"
 	"slices"
 	"strings"
@@ -20,7 +20,7 @@ import (
 // leading retries a write every ten seconds as the leader. Its argument is its reaction to losing
 // the lock: "exits", "stops" or "continues".
 func leading(ctx context.Context, _ *rest.Config, client clients.Interface) error {
-	lock, err := resourcelock.New("leases", "default", "leader", client.CoreV1(), client.CoordinationV1(), resourcelock.ResourceLockConfig{Identity: fmt.Sprint(os.Getpid())})
+	lock, err := resourcelock.New("leases", "default", "leader", client.CoreV1(), client.CoordinationV1(), resourcelock.ResourceLockConfig{Identity: rand.Text()})
 	if err != nil {
 		return err
 	}

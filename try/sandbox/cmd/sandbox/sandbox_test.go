@@ -56,6 +56,10 @@ type client struct {
 	output  *bufio.Reader
 	dir     string
 	start   string // ID of the initial snapshot
+
+	// For the following runs.
+	seed          uint64
+	longestWaitMs int64
 }
 
 // launch starts a sandbox, optionally through a wrapper command.
@@ -151,12 +155,9 @@ func (c *client) open(t *testing.T, q *protocol.OpenRequest) *protocol.Opened {
 // run executes a whole run of a test controller or another command.
 func (c *client) run(t *testing.T, id string, fault *protocol.Fault, command ...string) *transcript {
 	t.Helper()
-	q := &protocol.RunRequest{Snapshot: id, Command: command, Fault: fault, TimeoutMs: 60000}
+	q := &protocol.RunRequest{Snapshot: id, Command: command, Fault: fault, TimeoutMs: 60000, Seed: c.seed, LongestWaitMs: c.longestWaitMs}
 	if _, ok := testControllers[command[0]]; ok {
 		q.Environment = map[string]string{controllerVariable: command[0]}
-		if fault.GetKind() == protocol.Fault_STALE_STATE { // client-go's streaming lists are never stale
-			q.Environment["KUBE_FEATURE_WatchListClient"] = "false"
-		}
 		q.Command = append([]string{os.Args[0]}, command[1:]...)
 	}
 	s := &transcript{}
@@ -297,11 +298,7 @@ func TestFaults(t *testing.T) {
 	} {
 		t.Run(test.fault, func(t *testing.T) {
 			s := c.run(t, test.id, parseFault(t, test.fault), "follow")
-			got := writes(s)
-			if len(got) > len(test.want) && strings.Contains(test.fault, "TERMINATION") {
-				got = got[:len(test.want)] // later writes depend on how fast it exits
-			}
-			expect(t, got, test.want)
+			expect(t, writes(s), test.want)
 			if isTerminated := strings.Contains(test.fault, "TERMINATION"); isTerminated != (s.ended.GetReason() == protocol.Ended_TERMINATED) {
 				t.Errorf("it ended because of %q: %v", s.ended.GetReason(), s.failed.GetMessage())
 			}
@@ -447,6 +444,7 @@ func TestSnapshotBetweenDependencyRequests(t *testing.T) {
 		}
 		twice := func(change string) string { return "for i in 1 2; do sleep 5; " + change + "; done" }
 		const connect, send = "exec 4<>/dev/tcp/127.0.0.1/5433; ", "echo $i >&4; read reply <&4"
+		c.longestWaitMs = 10000
 		os.Remove(notes + ".dumps")
 		changes("true")
 		if dumps, _ := os.ReadFile(notes + ".dumps"); len(dumps) > 10 {
@@ -455,10 +453,23 @@ func TestSnapshotBetweenDependencyRequests(t *testing.T) {
 		if changes(connect+twice(send)) != 2 {
 			t.Error("a change over TCP was missed")
 		}
-		if changes("sleep 5; echo 0 >> "+notes) != 1 || changes(twice("echo $i >> "+notes)) != 2 {
+		if changes("sleep 5; echo 0 >> "+notes) != 1 {
 			t.Error("a change through a file was missed")
 		}
+		c.longestWaitMs = 0
+		if s := c.run(t, c.start, nil, "bash", "-c", hello+twice("echo $i >> "+notes)+"; sleep infinity"); len(s.writes) != 2 || s.ended.LongestWaitMs != 0 {
+			t.Error("changes through a file must prevent the shortcut:", s.writes, s.ended)
+		}
 	})
+}
+
+func TestEachRunGivesTheDependencyEmptyDirectories(t *testing.T) {
+	c := launch(t)
+	defer c.close()
+	c.open(t, &protocol.OpenRequest{Campaign: &protocol.Campaign{Dependency: new(`mkdir ~/a "$STUB_DIR/a" "$TMPDIR/a" && exec sleep infinity`)}})
+	for range 2 {
+		finished(t, c.run(t, c.start, nil, "follow"))
+	}
 }
 
 func TestInvariants(t *testing.T) {
@@ -485,7 +496,7 @@ func TestPollingControllerSeesTheLastClusterWrite(t *testing.T) {
 // The handshake must complete even if the watch is delayed.
 func TestAWatchMayBeAWebSocket(t *testing.T) {
 	c := given(t)
-	const script = `exec 3<>/dev/tcp/127.0.0.1/16080
+	const script = `exec 3<>/dev/tcp/127.0.0.1/16443
 printf '%s\r\n' 'GET /api/v1/namespaces/default/configmaps?watch=true HTTP/1.1' 'Host: 127.0.0.1' 'Origin: http://127.0.0.1' \
   'Upgrade: websocket' 'Connection: Upgrade' 'Sec-WebSocket-Version: 13' 'Sec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==' '' >&3
 head -c 12 <&3; echo; grep --text --only-matching --max-count=1 '"name":"task"' <&3; sleep infinity`

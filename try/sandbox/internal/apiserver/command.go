@@ -2,6 +2,7 @@ package apiserver
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"net"
 	"os"
@@ -13,10 +14,6 @@ import (
 	"syscall"
 )
 
-// Runner starts a child process that dies with this one. It returns a channel that is closed on
-// exit, and a function that returns the last line of output.
-type Runner func(command, environment []string) (ended <-chan struct{}, lastLine func() string, err error)
-
 func (s *Server) path(name string) string { return filepath.Join(s.options.Dir, name) }
 
 func (s *Server) writeCredentials() error {
@@ -24,7 +21,7 @@ func (s *Server) writeCredentials() error {
 	return errors.Join(err,
 		os.WriteFile(s.path("apiserver.crt"), certificate, 0o600),
 		os.WriteFile(s.path("apiserver.key"), key, 0o600),
-		os.WriteFile(s.path("accounts.key"), s.options.Authority.Key, 0o600),
+		os.WriteFile(s.path("accounts.key"), cmp.Or(s.options.Accounts, s.options.Authority).Key, 0o600),
 		os.WriteFile(s.path("tokens.csv"), []byte(s.token+",admin,admin,system:masters\n"), 0o600))
 }
 
@@ -65,13 +62,17 @@ func withLoader(program string) []string {
 	return []string{program}
 }
 
-// runChild is the default Runner. It writes the output to apiserver.log.
+// runChild starts a process that dies with this one, and writes its output to apiserver.log. It returns
+// a channel that is closed on exit, and a function that returns the last line of output.
 func (s *Server) runChild(command, environment []string) (<-chan struct{}, func() string, error) {
 	log, err := os.Create(s.path("apiserver.log"))
 	if err != nil {
 		return nil, nil, err
 	}
 	defer log.Close()
+	if s.options.Wrap != nil {
+		command = s.options.Wrap(command)
+	}
 	child := exec.Command(command[0], command[1:]...)
 	child.Env, child.Stderr = append(os.Environ(), environment...), log
 	child.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
@@ -85,6 +86,7 @@ func (s *Server) runChild(command, environment []string) (<-chan struct{}, func(
 	if err := <-started; err != nil {
 		return nil, nil, err
 	}
+	s.child = child.Process.Pid
 	s.closers = append(s.closers, func() { child.Process.Kill(); <-ended })
 	return ended, func() string {
 		text, _ := os.ReadFile(log.Name())

@@ -8,6 +8,8 @@ import (
 	"strings"
 
 	"go.etcd.io/etcd/api/v3/mvccpb"
+
+	"stopgap.dev/sandbox/internal/storage"
 )
 
 // Placeholders for evictOwnWrites. The CRD has no accepted names, so the naming controller reads it.
@@ -26,7 +28,7 @@ func (s *Server) evictOwnWrites() error {
 	before, revision := s.Storage.Contents()
 	scratch := maps.Clone(before)
 	put := func(key, format string, values ...any) {
-		scratch[key] = &mvccpb.KeyValue{Key: []byte(key), Value: fmt.Appendf(nil, format, values...), ModRevision: unusedRevision}
+		scratch[key] = &mvccpb.KeyValue{Key: []byte(key), Value: fmt.Appendf(nil, format, values...), ModRevision: storage.FirstInternalRevision}
 	}
 	var namespaces []string
 	written, _ := s.Storage.ChangesAfter(0)

@@ -10,9 +10,6 @@ import (
 	"stopgap.dev/sandbox/internal/storage"
 )
 
-// unusedRevision is higher than any revision that writes reach.
-const unusedRevision = 1 << 40
-
 // IsAllocator reports whether a key holds the bitmap of allocated node ports or Service addresses.
 // Restoring does not preserve its revision, which no client can see.
 func IsAllocator(key string) bool { return ResourceOfKey(key) == "ranges" }
@@ -41,10 +38,10 @@ func (s *Server) replace(contents storage.Contents, write func(storage.Contents)
 	defer s.Storage.SetReadOnly(false)
 	before, _ := s.Storage.Contents()
 	contents = maps.Clone(contents)
-	s.restores++
+	s.synced.Store(0)
 	for key, entry := range contents {
 		if IsAllocator(key) { // it is reloaded only if its revision differs from the last one seen
-			contents[key] = &mvccpb.KeyValue{Key: entry.Key, Value: entry.Value, ModRevision: unusedRevision + s.restores}
+			contents[key] = &mvccpb.KeyValue{Key: entry.Key, Value: entry.Value, ModRevision: s.Storage.InternalRevision()}
 		}
 	}
 	if err := write(contents); err != nil {

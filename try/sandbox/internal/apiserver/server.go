@@ -42,16 +42,21 @@ var errNotReady = errors.New("was not ready")
 type Options struct {
 	Dir       string         // an existing directory that only this user can access
 	Assets    string         // contains kube-apiserver; by default kubernetes/bin next to this program
-	Authority *pki.Authority // signs the server's certificate and ServiceAccount tokens
-	Run       Runner         // by default, the server runs until Stop or the end of this process
+	Authority *pki.Authority // signs the server's certificate
+	Accounts  *pki.Authority // signs ServiceAccount tokens; by default, Authority
+	Address   string         // HOST:PORT; by default, a free port on loopback
 	Flags     []string       // additional flags for kube-apiserver
-	// WebhookPort returns the loopback port that serves a webhook Service's port.
-	WebhookPort func(namespace, name string, port int64) int64
+	// Wrap returns the command line with which to run that of kube-apiserver.
+	Wrap func(command []string) []string
+	// Rewrite changes what kube-apiserver writes to the storage.
+	Rewrite storage.Rewrite
+	// Tunnel serves kube-apiserver's connection to a webhook Service. It must first send the response
+	// to the CONNECT request.
+	Tunnel func(client net.Conn, to Service)
 }
 
 // Server is a running control plane.
 type Server struct {
-	Handler http.Handler // serves the API with the controller's permissions; see SetAccount
 	Client  *http.Client // an administrator's client; request URLs must start with URL
 	Config  *rest.Config // an administrator's configuration
 	Storage *storage.Store
@@ -60,12 +65,11 @@ type Server struct {
 	address  string
 	token    string       // the administrator's
 	pid      atomic.Int32 // of kube-apiserver
-	user     atomic.Pointer[string]
+	child    int          // the process that Options.Wrap has put around it, or itself
 	closers  []func()
 	ended    <-chan struct{}
 	lastLine func() string
-
-	restores int64 // the number of calls to Restore and Advance
+	synced   atomic.Int64 // the storage's revision at the last SyncKeys
 }
 
 // Start starts kube-apiserver and waits until it is ready. A missing program is an input error.
@@ -87,7 +91,7 @@ func Start(ctx context.Context, options Options) (s *Server, err error) {
 	return nil, err
 }
 
-// Stop closes the storage, and kills kube-apiserver unless Options.Run started it.
+// Stop kills kube-apiserver and closes the storage.
 func (s *Server) Stop() {
 	for _, stop := range slices.Backward(s.closers) {
 		stop()
@@ -118,9 +122,6 @@ func (s *Server) start(ctx context.Context, timeout time.Duration) error {
 			return err
 		}
 	}
-	if s.options.Run == nil {
-		s.options.Run = s.runChild
-	}
 	if err := s.writeCredentials(); err != nil {
 		return err
 	}
@@ -132,11 +133,13 @@ func (s *Server) start(ctx context.Context, timeout time.Duration) error {
 	if err != nil {
 		return err
 	}
-	if s.address, err = freeAddress(); err != nil {
-		return err
+	if s.address = s.options.Address; s.address == "" {
+		if s.address, err = freeAddress(); err != nil {
+			return err
+		}
 	}
 	s.connect()
-	s.ended, s.lastLine, err = s.options.Run(s.command(program, socket), environment(tunnel))
+	s.ended, s.lastLine, err = s.runChild(s.command(program, socket), environment(tunnel))
 	if err != nil {
 		return err
 	}

@@ -9,6 +9,8 @@ import (
 	"sync/atomic"
 	"syscall"
 
+	"go.etcd.io/etcd/api/v3/mvccpb"
+
 	"stopgap.dev/sandbox/internal/storage"
 )
 
@@ -32,13 +34,18 @@ func (s *Server) serveStorage() (string, error) {
 		return "", err
 	}
 	s.Storage.Skip(firstRevision)
-	server := storage.NewServer(s.Storage, backdateEstablished)
+	server := storage.NewServer(s.Storage, func(key, value, previous []byte, revision int64) ([]byte, []byte) {
+		if s.options.Rewrite != nil {
+			key, value = s.options.Rewrite(key, value, previous, revision)
+		}
+		return key, backdateEstablished(key, value)
+	})
 	s.closers = append(s.closers, server.Stop)
 	go server.Serve(peerListener{listener, &s.pid})
 	return path, nil
 }
 
-// peerListener records its client's process ID. A Runner may start the server through a wrapper.
+// peerListener records its client's process ID. Options.Wrap may start the server as a grandchild.
 type peerListener struct {
 	*net.UnixListener
 	pid *atomic.Int32
@@ -58,6 +65,22 @@ func (l peerListener) Accept() (net.Conn, error) {
 			l.pid.CompareAndSwap(0, peer.Pid)
 		}
 	})
+}
+
+// IsInternal reports whether an entry is one of the records that kube-apiserver keeps for itself, and
+// may rewrite at any time.
+func IsInternal(entry *mvccpb.KeyValue) bool {
+	marker, ok := internalMarkers[ResourceOfKey(string(entry.Key))]
+	return ok && bytes.Contains(entry.Value, []byte(marker))
+}
+
+var internalMarkers = map[string]string{
+	"ranges":                      "",
+	"servicecidrs":                `"name":"kubernetes"`,
+	"ipaddresses":                 `"ipaddress.kubernetes.io/managed-by":"ipallocator.k8s.io"`,
+	"apiregistration.k8s.io":      `"kube-aggregator.kubernetes.io/automanaged":`,
+	"flowschemas":                 `"apf.kubernetes.io/autoupdate-spec":"true"`,
+	"prioritylevelconfigurations": `"apf.kubernetes.io/autoupdate-spec":"true"`,
 }
 
 const crdPrefix = Prefix + "apiextensions.k8s.io/customresourcedefinitions/"

@@ -5,11 +5,17 @@ import (
 	"fmt"
 	"os"
 	"runtime"
+	"runtime/metrics"
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"syscall"
 	"time"
+
+	"golang.org/x/sys/unix"
+
+	"stopgap.dev/sandbox/internal/process"
 )
 
 // Resources, as in ResourceOfKey, that kube-apiserver reads from informers to serve requests.
@@ -34,6 +40,13 @@ func ResourceOfKey(key string) string {
 	return resource
 }
 
+// AffectsRequests reports whether the object at a storage key takes part in admission, authorization
+// or discovery.
+func AffectsRequests(key string) bool { return slices.Contains(cachedResources, ResourceOfKey(key)) }
+
+// IsPolicy reports whether a storage key holds an admission policy, whose parameters may be any object.
+func IsPolicy(key string) bool { return slices.Contains(policyResources, ResourceOfKey(key)) }
+
 func anyOf(resources, keys []string) bool {
 	return slices.ContainsFunc(keys, func(key string) bool { return slices.Contains(resources, ResourceOfKey(key)) })
 }
@@ -45,36 +58,56 @@ func (s *Server) Sync() error { return s.awaitIdle(time.Minute) }
 // SyncKeys lets writes to storage keys take effect on admission, authorization and discovery, so
 // that the next request does not race with them. It gives up if clients keep the server busy.
 func (s *Server) SyncKeys(keys []string) {
+	if s.synced.Load() == s.Storage.Revision() || !anyOf(cachedResources, keys) {
+		return
+	}
 	if anyOf(policyResources, keys) {
 		time.Sleep(policyRefresh)
 	}
-	if anyOf(cachedResources, keys) {
-		s.awaitIdle(time.Second)
-	}
+	s.awaitIdle(10 * time.Second)
+	s.synced.Store(s.Storage.Revision())
 }
 
 // awaitIdle waits for a moment at which no thread of kube-apiserver or of this process has work.
 // The server does not expose its informers' progress, but no timer lies between a storage change
 // and their handlers, so an undelivered event keeps some thread runnable.
 func (s *Server) awaitIdle(timeout time.Duration) error {
-	previous := ""
 	for began := time.Now(); time.Since(began) < timeout; {
-		usage, asleep := threadsOf(s.PID())
-		if usage == "" && asleep {
+		before, asleep := threadsOf(s.PID())
+		if before == "" && asleep {
 			return fmt.Errorf("kube-apiserver has exited")
 		}
-		if asleep && usage == previous {
-			return nil
+		if _, isWrapperAsleep := threadsOf(s.child); asleep && isWrapperAsleep && isSelfIdle() {
+			if after, _ := threadsOf(s.PID()); after == before {
+				return nil
+			}
 		}
 		// Sleeping lets this process's goroutines run, even if it has only one CPU.
 		time.Sleep(min(100*time.Microsecond+time.Since(began)/8, 10*time.Millisecond))
-		if previous = ""; asleep {
-			if _, asleep = threadsOf(os.Getpid()); asleep {
-				previous = usage
-			}
-		}
 	}
 	return fmt.Errorf("kube-apiserver was still busy after %v", timeout)
+}
+
+// pollers returns the descriptors of this process's network poller.
+var pollers = sync.OnceValue(func() (all []unix.PollFd) {
+	for fd, name := range process.OpenFiles(os.Getpid()) {
+		if name == "anon_inode:[eventpoll]" {
+			all = append(all, unix.PollFd{Fd: int32(fd), Events: unix.POLLIN})
+		}
+	}
+	return all
+})
+
+// isSelfIdle reports whether only the calling goroutine has work. Work moves from the network poller
+// through a thread to a goroutine, so it checks in that order.
+func isSelfIdle() bool {
+	if ready, _ := unix.Poll(slices.Clone(pollers()), 0); ready != 0 {
+		return false
+	}
+	_, asleep := threadsOf(os.Getpid())
+	goroutines := []metrics.Sample{{Name: "/sched/goroutines/runnable:goroutines"}, {Name: "/sched/goroutines/running:goroutines"}}
+	metrics.Read(goroutines)
+	return asleep && goroutines[0].Value.Uint64() == 0 && goroutines[1].Value.Uint64() <= 1
 }
 
 // threadsOf reports whether all threads of a process, except the calling one, are asleep. If so,

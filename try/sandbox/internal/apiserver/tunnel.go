@@ -1,8 +1,6 @@
 package apiserver
 
 import (
-	"fmt"
-	"io"
 	"net"
 	"net/http"
 	"regexp"
@@ -10,7 +8,7 @@ import (
 )
 
 // serveTunnel starts the HTTPS proxy through which kube-apiserver calls webhooks, and returns its
-// address. It takes the place of the Service network, and connects only to loopback.
+// address. It takes the place of the Service network.
 func (s *Server) serveTunnel() (string, error) {
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -21,11 +19,17 @@ func (s *Server) serveTunnel() (string, error) {
 	return listener.Addr().String(), nil
 }
 
+// Service names a port of a Service.
+type Service struct {
+	Namespace, Name string
+	Port            int64
+}
+
 var serviceAddress = regexp.MustCompile(`^([^.]+)\.([^.]+)\.svc(?:\.cluster\.local)?:(\d{1,5})$`)
 
 func (s *Server) tunnel(w http.ResponseWriter, q *http.Request) {
 	service := serviceAddress.FindStringSubmatch(q.Host)
-	if q.Method != http.MethodConnect || service == nil || s.options.WebhookPort == nil {
+	if q.Method != http.MethodConnect || service == nil || s.options.Tunnel == nil {
 		w.WriteHeader(http.StatusBadRequest)
 		return
 	}
@@ -35,15 +39,5 @@ func (s *Server) tunnel(w http.ResponseWriter, q *http.Request) {
 		return
 	}
 	defer client.Close()
-	webhook, err := net.Dial("tcp", fmt.Sprint("127.0.0.1:", s.options.WebhookPort(service[2], service[1], port)))
-	if err != nil {
-		fmt.Fprintf(client, "HTTP/1.1 502 %v\r\n\r\n", err) // the API error quotes the reason phrase
-		return
-	}
-	io.WriteString(client, "HTTP/1.1 200 OK\r\n\r\n")
-	go func() {
-		io.Copy(webhook, client)
-		webhook.Close()
-	}()
-	io.Copy(client, webhook)
+	s.options.Tunnel(client, Service{service[2], service[1], port})
 }

@@ -1,13 +1,10 @@
 package application
 
 import (
-	"bufio"
 	"fmt"
-	"io"
 	"net/netip"
 	"strings"
 	"testing"
-	"testing/iotest"
 
 	"golang.org/x/net/dns/dnsmessage"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -112,11 +109,13 @@ func TestHTTPIsRecognizedInAnyNumberOfSegments(t *testing.T) {
 		"POST /a?b=c HTTP/1.1\r\n": true, "DELETE / HTTP/1.0\n": true,
 		"GET key\r\n": false, "GET /key\r\n": false, "PING\r\n": false, "*1\r\n": false, "ruok": false, "PRI * HTTP/2.0\r\n": false,
 	} {
-		for _, from := range []io.Reader{strings.NewReader(text), iotest.OneByteReader(strings.NewReader(text))} {
-			c := &connection{reader: bufio.NewReader(from)}
-			if start, err := c.start(); err != nil || requestLine.Match(start) != want {
-				t.Errorf("%q: read %q, %v", text, start, err)
+		for length := range len(text) {
+			if start := []byte(text[:length]); want && !startOfLine.Match(start) && !strings.Contains(text[:length], "\n") {
+				t.Errorf("%q is taken for another protocol", start)
 			}
+		}
+		if startOfLine.MatchString(text) || requestLine.MatchString(text) != want {
+			t.Errorf("%q is undecided or not recognized", text)
 		}
 	}
 }

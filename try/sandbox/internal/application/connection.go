@@ -2,132 +2,127 @@ package application
 
 import (
 	"bufio"
-	"context"
-	"errors"
 	"fmt"
 	"io"
-	"log"
-	"net"
 	"net/http"
-	"net/http/httputil"
-	"os"
 	"regexp"
-	"sync"
 	"time"
+
+	"stopgap.dev/sandbox/internal/lockstep"
 )
 
 // TargetHeader names the Service or Pod that an HTTP request addressed.
 const TargetHeader = "Stopgap-Target"
 
-// greetingDelay is the real time after which a silent caller that blocks idleness is connected.
-const greetingDelay = 200 * time.Millisecond
-
 var (
 	// The inline commands of Redis, such as "GET key", lack the version.
 	requestLine = regexp.MustCompile(`^[A-Z]+ \S+ HTTP/1\.[01]\r?\n`)
 	// startOfLine matches text that more bytes may turn into a request line.
-	startOfLine = regexp.MustCompile(`^([A-Z]{1,7}|[A-Z]{3,7} (/\S*( [HTP/1.0]*\r?)?)?)$`)
-	discardLog  = log.New(io.Discard, "", 0)
+	startOfLine = regexp.MustCompile(`^([A-Z]{0,7}|[A-Z]{3,7} (/\S*( [HTP/1.0]*\r?)?)?)$`)
 )
 
-// ConnectSilent connects the clients whose protocol is still unknown to the stub, which may speak
-// first. Call it when the system is idle. It reports whether there were any.
-//
-// Connecting them at once would let a spare connection of an HTTP client block a simple stub.
-func (r *Router) ConnectSilent() (found bool) {
-	for client := range r.silent.Range {
-		if _, ok := r.silent.LoadAndDelete(client); ok {
-			client.(net.Conn).SetReadDeadline(time.Now())
-			found = true
-		}
-	}
-	return found
+// Handler serves the connections of a Router.
+type Handler interface {
+	// Call serves an HTTP request; see lockstep.ServeHTTP.
+	Call(x *lockstep.Exchange, stub Stub) *lockstep.Response
+	// Relay copies the bytes of another protocol in both directions, until the server is done.
+	Relay(client, server *lockstep.Conn)
+	// Failed receives the reason why the stub did not respond.
+	Failed(error)
+}
+
+// Stub is the way to the stub for one connection. It gets a new connection for each HTTP request, so it
+// needs to serve only one at a time.
+type Stub struct {
+	listenerKey
+	router *Router
 }
 
 // serve returns when the connection is over.
-func (r *Router) serve(socket net.Conn, key listenerKey) {
-	caller := r.identify(socket, key.network)
-	client := &connection{Conn: socket, reader: bufio.NewReaderSize(socket, 64<<10), closed: make(chan struct{})}
-	if _, isHTTP := r.isHTTP.Load(key.port); !isHTTP && caller.BlocksIdle {
-		socket.SetReadDeadline(time.Now().Add(greetingDelay))
-	} else if !isHTTP {
-		r.silent.Store(socket, nil)
+func (r *Router) serve(client *lockstep.Conn, key listenerKey) {
+	// A client that stays silent may expect the stub to speak first. Connecting it at once would let a
+	// spare connection of an HTTP client block a simple stub.
+	if len(client.Buffered()) == 0 && !r.isHTTP[key.port] {
+		r.world.Wait(lockstep.Last, lockstep.Always)
 	}
-	start, err := client.start()
-	r.silent.Delete(socket)
-	if socket.SetReadDeadline(time.Time{}); err != nil && !errors.Is(err, os.ErrDeadlineExceeded) {
+	if len(client.Buffered()) > 0 || r.isHTTP[key.port] {
+		r.world.Wait(lockstep.Immediate, func() bool { return client.Ended() || !startOfLine.Match(client.Buffered()) })
+	}
+	stub := Stub{key, r}
+	if requestLine.Match(client.Buffered()) {
+		r.isHTTP[key.port] = true
+		lockstep.ServeHTTP(client, nil, func(x *lockstep.Exchange) *lockstep.Response { return r.handler.Call(x, stub) })
+	} else if client.Ended() && len(client.Buffered()) == 0 {
 		return
+	} else if server, err := stub.dial(); err == nil {
+		r.handler.Relay(client, server)
+	} else {
+		r.handler.Failed(err)
 	}
-	if requestLine.Match(start) {
-		r.isHTTP.Store(key.port, nil)
-		(&http.Server{Handler: caller.Intercept(key.Target, key.forwarder(caller.Failed)), ErrorLog: discardLog}).Serve(client)
-		return
-	}
-	server, err := key.dial(context.Background(), "", "")
-	if err != nil {
-		caller.Failed(err)
-		return
-	}
-	defer server.Close()
-	caller.Relay(client, server)
 }
 
 // dial connects to the stub from the address that the client has called.
-func (k listenerKey) dial(ctx context.Context, _, _ string) (net.Conn, error) {
-	dialer := net.Dialer{LocalAddr: &net.TCPAddr{IP: k.address.Addr().AsSlice()}}
-	return dialer.DialContext(ctx, "tcp4", fmt.Sprint("127.0.0.1:", k.port))
+func (s Stub) dial() (*lockstep.Conn, error) {
+	return s.router.world.Dial(nil, s.address.Addr(), lockstep.Loopback(s.port))
 }
 
-// forwarder uses a new connection for each request, so the stub needs to serve only one at a time.
-func (k listenerKey) forwarder(failed func(error)) http.Handler {
-	return &httputil.ReverseProxy{
-		Rewrite: func(q *httputil.ProxyRequest) {
-			q.Out.URL.Scheme, q.Out.URL.Host, q.Out.URL.RawQuery = "http", "stub", q.In.URL.RawQuery
-			q.Out.Header.Set(TargetHeader, k.Target.String())
-		},
-		Transport: &http.Transport{DialContext: k.dial, DisableKeepAlives: true, DisableCompression: true},
-		ErrorLog:  discardLog,
-		ErrorHandler: func(w http.ResponseWriter, q *http.Request, err error) {
-			if q.Context().Err() == nil {
-				failed(fmt.Errorf("%s %s %s: %w", q.Method, k.Target, q.URL.Path, err))
-			}
-			w.WriteHeader(http.StatusBadGateway)
-		},
+func (s Stub) send(x *lockstep.Exchange) (*lockstep.Conn, error) {
+	server, err := s.dial()
+	if err == nil {
+		x.Header.Set(TargetHeader, s.Target.String())
+		x.Forward(server)
 	}
+	return server, err
 }
 
-// connection is a client's connection, and a net.Listener that accepts only that.
-type connection struct {
-	net.Conn
-	reader     *bufio.Reader
-	isAccepted bool
-	closing    sync.Once
-	closed     chan struct{}
+func (s Stub) fail(x *lockstep.Exchange, err error) *lockstep.Response {
+	s.router.handler.Failed(fmt.Errorf("%s %s %s: %w", x.Method, s.Target, x.URL.Path, err))
+	return &lockstep.Response{Code: http.StatusBadGateway}
 }
 
-// start returns the first bytes without consuming them.
-func (c *connection) start() (start []byte, err error) {
-	for err == nil && (len(start) == 0 || startOfLine.Match(start)) {
-		_, err = c.reader.Peek(len(start) + 1)
-		start, _ = c.reader.Peek(c.reader.Buffered())
+// callLimit is the virtual time that the stub may take for a mutating call.
+const callLimit = time.Hour
+
+// Await sends a request, and runs the system until the whole response has arrived.
+func (s Stub) Await(x *lockstep.Exchange) *lockstep.Response {
+	server, err := s.send(x)
+	if err != nil {
+		return s.fail(x, err)
 	}
-	return start, err
-}
-
-func (c *connection) Read(b []byte) (int, error) { return c.reader.Read(b) }
-
-func (c *connection) Close() error {
-	c.closing.Do(func() { close(c.closed) })
-	return c.Conn.Close()
-}
-
-func (c *connection) Addr() net.Addr { return c.LocalAddr() }
-
-func (c *connection) Accept() (net.Conn, error) {
-	if !c.isAccepted {
-		c.isAccepted = true
-		return c, nil
+	defer server.Close()
+	server.ReadTimeout = callLimit
+	response, err := lockstep.ReadResponse(server, x.Request)
+	if err != nil {
+		return s.fail(x, err)
 	}
-	<-c.closed
-	return nil, net.ErrClosed
+	return response
+}
+
+// Stream sends a request, and passes on the response as it arrives, which may be never. It returns nil
+// unless the stub fails.
+func (s Stub) Stream(x *lockstep.Exchange) *lockstep.Response {
+	server, err := s.send(x)
+	if err != nil {
+		return s.fail(x, err)
+	}
+	defer server.Close()
+	w := s.router.world
+	if w.Wait(lockstep.Reply, func() bool { return server.Readable() || x.Conn.Ended() }); !server.Readable() {
+		return nil
+	}
+	reader := bufio.NewReader(server)
+	response, err := http.ReadResponse(reader, x.Request)
+	if err != nil {
+		return s.fail(x, err)
+	}
+	if response.StatusCode != http.StatusSwitchingProtocols {
+		response.Close = true
+		response.Write(x.Stream)
+		return nil
+	}
+	response.Body = nil
+	response.Write(x.Stream)
+	io.CopyN(x.Stream, reader, int64(reader.Buffered()))
+	s.router.handler.Relay(x.Conn, server)
+	return nil
 }

@@ -4,17 +4,19 @@ import (
 	"encoding/binary"
 	"fmt"
 	"io"
-	"net"
+	"net/netip"
 	"slices"
 	"strings"
 
 	"golang.org/x/net/dns/dnsmessage"
+
+	"stopgap.dev/sandbox/internal/isolate"
+	"stopgap.dev/sandbox/internal/lockstep"
 )
 
 const nameserver = "127.0.0.53"
 
-// ResolvConf returns the /etc/resolv.conf of a Pod in a namespace. It asks for TCP, because the idle
-// detector cannot see datagrams in transit.
+// ResolvConf returns the /etc/resolv.conf of a Pod in a namespace. It asks for TCP, because responses are never truncated.
 func ResolvConf(namespace string) string {
 	return fmt.Sprintf("nameserver %s\nsearch %s.svc.cluster.local svc.cluster.local cluster.local\noptions ndots:5 use-vc\n", nameserver, namespace)
 }
@@ -52,35 +54,20 @@ func (t table) respond(query []byte) []byte {
 	return response
 }
 
-// serveDNS listens in the calling thread's network namespace.
-func (r *Router) serveDNS() error {
-	packets, err := net.ListenPacket("udp", nameserver+":53")
-	if err != nil {
+func (r *Router) serveDNS(network *isolate.Network) error {
+	address := netip.MustParseAddrPort(nameserver + ":53")
+	if _, err := r.world.ListenUDP(network, address, func(query []byte) []byte { return r.table.respond(query) }); err != nil {
 		return err
 	}
-	listener, err := net.Listen("tcp", nameserver+":53")
-	if err != nil {
-		return err
-	}
-	go func() {
-		for query := make([]byte, 4096); ; {
-			n, from, err := packets.ReadFrom(query)
-			if err != nil {
-				return
-			}
-			packets.WriteTo(r.current().respond(query[:n]), from)
-		}
-	}()
-	go acceptAll(listener, func(client net.Conn) {
-		defer client.Close()
+	_, err := r.world.Listen(network, address, func(client *lockstep.Conn) {
 		for size := uint16(0); binary.Read(client, binary.BigEndian, &size) == nil; {
 			query := make([]byte, size)
 			if _, err := io.ReadFull(client, query); err != nil {
 				return
 			}
-			response := r.current().respond(query)
+			response := r.table.respond(query)
 			client.Write(append(binary.BigEndian.AppendUint16(nil, uint16(len(response))), response...))
 		}
 	})
-	return nil
+	return err
 }

@@ -1,88 +1,68 @@
 package application
 
 import (
-	"context"
 	"fmt"
 	"maps"
-	"net"
-	"net/http"
 	"net/netip"
 	"slices"
-	"sync"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"stopgap.dev/sandbox/internal/isolate"
+	"stopgap.dev/sandbox/internal/lockstep"
 )
 
 // Addresses contains the addresses of all Services and Pods.
 var Addresses = netip.MustParsePrefix("10.0.0.0/8")
 
-// Caller describes how to serve one connection.
-type Caller struct {
-	// Intercept wraps the handler that forwards HTTP requests to the stub.
-	Intercept func(Target, http.Handler) http.Handler
-	// Relay copies the bytes of another protocol in both directions, until the server is done.
-	Relay func(client, server net.Conn)
-	// BlocksIdle means that the system cannot become idle while this caller waits.
-	BlocksIdle bool
-	// Failed receives the reason why the stub did not respond.
-	Failed func(error)
-}
-
-// Router accepts connections at the addresses that have a route. It is safe for concurrent use.
+// Router accepts connections at the addresses that have a route.
 type Router struct {
-	identify func(client net.Conn, network int) Caller
-	isHTTP   sync.Map // the stub's ports that have received an HTTP request
-	silent   sync.Map // the connections whose protocol is still unknown
+	world   *lockstep.World
+	handler Handler
+	isHTTP  map[uint16]bool // the stub's ports that have received an HTTP request in this run
 
-	mu        sync.Mutex
-	networks  []chan<- func()
+	networks  []*isolate.Network
 	objects   []*unstructured.Unstructured // the source of table
 	ports     []uint16
 	table     table
-	listeners map[listenerKey]func() // each function closes a listener and its connections
+	listeners map[listenerKey]*lockstep.Listener
 }
 
 type listenerKey struct {
-	network int
+	network *isolate.Network
 	address netip.AddrPort
 	route
 }
 
-// NewRouter returns a router without networks. It calls identify for each connection, with the
-// index of its network.
-func NewRouter(identify func(client net.Conn, network int) Caller) *Router {
-	return &Router{identify: identify, listeners: map[listenerKey]func(){}}
+// NewRouter returns a router without networks.
+func NewRouter(world *lockstep.World, handler Handler) *Router {
+	return &Router{world: world, handler: handler, isHTTP: map[uint16]bool{}, listeners: map[listenerKey]*lockstep.Listener{}}
 }
 
-// AddNetwork serves DNS and the routes in the network namespace in which thread runs functions. The
-// stub must be in the namespace of this process. It needs CAP_NET_ADMIN.
-func (r *Router) AddNetwork(thread chan<- func()) error {
-	for _, f := range []func() error{func() error { return isolate.AddLocalRoute(Addresses) }, r.serveDNS} {
-		if err := on(thread, f); err != nil {
-			return err
-		}
+// AddNetwork serves DNS and the routes in a network namespace. The stub must be in that of this
+// process. It needs CAP_NET_ADMIN.
+func (r *Router) AddNetwork(network *isolate.Network) error {
+	if err := network.Do(func() error { return isolate.AddLocalRoute(Addresses) }); err != nil {
+		return err
 	}
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	r.networks = append(r.networks, thread)
+	if err := r.serveDNS(network); err != nil {
+		return err
+	}
+	r.networks = append(r.networks, network)
 	return r.listen()
 }
 
-func on(thread chan<- func(), f func() error) error {
-	done := make(chan error)
-	thread <- func() { done <- f() }
-	return <-done
+// Reset removes all names and routes, and forgets the protocols.
+func (r *Router) Reset() {
+	clear(r.isHTTP)
+	r.Update(nil, nil)
 }
 
-// Update makes the names and routes those of the result of objects, for a stub that listens at
-// ports. Unchanged objects must keep their addresses. It closes the connections of a route that is
-// gone, and fails if another process occupies the port of a new one.
-func (r *Router) Update(objects func() []*unstructured.Unstructured, ports []uint16) error {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	relevant := slices.DeleteFunc(objects(), func(o *unstructured.Unstructured) bool { return !isCore(o, "Pod") && !isCore(o, "Service") })
+// Update makes the names and routes those of objects, for a stub that listens at ports. Unchanged
+// objects must keep their addresses. It closes the connections of a route that is gone, and fails if
+// another process occupies the port of a new one.
+func (r *Router) Update(objects []*unstructured.Unstructured, ports []uint16) error {
+	relevant := slices.DeleteFunc(objects, func(o *unstructured.Unstructured) bool { return !isCore(o, "Pod") && !isCore(o, "Service") })
 	if slices.Equal(relevant, r.objects) && slices.Equal(ports, r.ports) {
 		return nil
 	}
@@ -90,49 +70,27 @@ func (r *Router) Update(objects func() []*unstructured.Unstructured, ports []uin
 	return r.listen()
 }
 
-func (r *Router) current() table {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	return r.table
-}
-
 // listen makes the listeners match the table.
-func (r *Router) listen() error {
-	maps.DeleteFunc(r.listeners, func(key listenerKey, stop func()) bool {
+func (r *Router) listen() (err error) {
+	maps.DeleteFunc(r.listeners, func(key listenerKey, l *lockstep.Listener) bool {
 		isGone := r.table.routes[key.address] != key.route
 		if isGone {
-			stop()
+			l.Close()
 		}
 		return isGone
 	})
-	for network, thread := range r.networks {
-		for address, route := range r.table.routes {
-			key := listenerKey{network, address, route}
+	for _, network := range r.networks {
+		for _, address := range slices.SortedFunc(maps.Keys(r.table.routes), netip.AddrPort.Compare) {
+			key := listenerKey{network, address, r.table.routes[address]}
 			if r.listeners[key] != nil {
 				continue
 			}
-			var listener net.Listener
-			if err := on(thread, func() (err error) { listener, err = net.Listen("tcp4", address.String()); return err }); err != nil {
-				return fmt.Errorf("cannot serve port %d of %s; if the controller listens at that port, give it another one: %w", address.Port(), route.Target, err)
+			l, err := r.world.Listen(network, address, func(client *lockstep.Conn) { r.serve(client, key) })
+			if err != nil {
+				return fmt.Errorf("cannot serve port %d of %s; if the controller listens at that port, give it another one: %w", address.Port(), key.Target, err)
 			}
-			ctx, cancel := context.WithCancel(context.Background())
-			r.listeners[key] = func() { listener.Close(); cancel() }
-			go acceptAll(listener, func(client net.Conn) {
-				defer client.Close()
-				defer context.AfterFunc(ctx, func() { client.Close() })()
-				r.serve(client, key)
-			})
+			r.listeners[key] = l
 		}
 	}
 	return nil
-}
-
-func acceptAll(listener net.Listener, serve func(net.Conn)) {
-	for {
-		client, err := listener.Accept()
-		if err != nil {
-			return
-		}
-		go serve(client)
-	}
 }

@@ -35,7 +35,7 @@ func simulate(t *testing.T, next func(time.Time) time.Time, limit int, write wri
 			return o
 		}
 		o.now = o.now.Add(min(left, o.Jump(o.now, 500*time.Millisecond)))
-		o.Jumped()
+		o.Jumped(0)
 	}
 	t.Fatal("no convergence")
 	return o
@@ -99,7 +99,7 @@ func TestALateReturnToAnEarlierValueIsNotPeriodic(t *testing.T) {
 	tracker, now := NewTracker(horizon, start), start
 	for n, gap := range []time.Duration{0, time.Second, time.Second, time.Second, 10 * time.Minute} {
 		now = now.Add(gap)
-		tracker.Jumped()
+		tracker.Jumped(0)
 		tracker.Observe(now, set("status.ready", n%2))
 	}
 	if end := tracker.Deadline(now); len(tracker.Periodic(end)) > 0 || !tracker.LastChange(end).Equal(now) {

@@ -14,11 +14,10 @@ const (
 	cronMargin = 500 * time.Millisecond
 )
 
-// StartTime returns the first 13:01:05 UTC after now. A fixed time of day makes cron schedules
-// repeat, and this one is far from the next hourly or nightly tick.
-func StartTime(now time.Time) time.Time {
-	const day, phase = 24 * time.Hour, 13*time.Hour + 65*time.Second
-	return now.UTC().Add(-phase).Truncate(day).Add(day + phase)
+// StartTime returns 13:01:05 UTC on a day. A fixed time makes cron schedules repeat, and this one is
+// far from the next hourly or nightly tick.
+func StartTime(day time.Time) time.Time {
+	return day.UTC().Truncate(24 * time.Hour).Add(13*time.Hour + 65*time.Second)
 }
 
 // Jump returns how far to advance an idle system whose next timer is due in nextTimer. Timers fire
@@ -32,6 +31,18 @@ func (t *Tracker) Jump(now time.Time, nextTimer time.Duration) time.Duration {
 	tick := now.Add(-cronMargin).Truncate(grid).Add(grid + cronMargin)
 	return max(nextTimer, min(max(quiet/4, ShortTimer), tick.Sub(now)))
 }
+
+// LongJump returns a longer jump than Jump once nothing relevant has changed for longestWait, and otherwise
+// 0. Each is less than three times as long as any before it, so that a series stays regular.
+func (t *Tracker) LongJump(now time.Time, longestWait time.Duration) time.Duration {
+	if quiet := now.Sub(t.origin); longestWait > 0 && quiet > longestWait && !t.createsPeriodically(now) {
+		return min(2*quiet, t.lastJump*5/2)
+	}
+	return 0
+}
+
+// LongestWait returns the longest time without a relevant change that was followed by one.
+func (t *Tracker) LongestWait() time.Duration { return t.longestWait }
 
 func (t *Tracker) createsPeriodically(now time.Time) bool {
 	for k, s := range t.series {

@@ -6,6 +6,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"k8s.io/utils/lru"
 )
 
 var (
@@ -19,8 +21,16 @@ var (
 
 // Pattern replaces the numbered and random parts of a name or command with "*".
 func Pattern(text string) string {
-	return wildcards.ReplaceAllString(variableWord.ReplaceAllString(text, "*"), "*")
+	if known, ok := patterns.Get(text); ok {
+		return known.(string)
+	}
+	pattern := wildcards.ReplaceAllString(variableWord.ReplaceAllString(text, "*"), "*")
+	patterns.Add(text, pattern)
+	return pattern
 }
+
+// patterns caches results, because every run repeats the same names and commands.
+var patterns = lru.New(4096)
 
 // withoutTimes removes the parts of a value that differ merely because time has passed.
 func withoutTimes(value string, now time.Time) string {

@@ -25,6 +25,8 @@ type Tracker struct {
 	round    int
 	relevant time.Time // the start of the horizon
 	origin   time.Time // jumps grow with the time since this point
+
+	lastJump, longestWait time.Duration
 }
 
 // NewTracker returns a tracker whose first horizon starts now.
@@ -42,7 +44,7 @@ func (t *Tracker) NextStep(now time.Time) {
 }
 
 // Jumped records a clock jump. Changes repeat on a timer only if a jump separates them.
-func (t *Tracker) Jumped() { t.round++ }
+func (t *Tracker) Jumped(length time.Duration) { t.round, t.lastJump = t.round+1, length }
 
 // Write remembers the changes of one write, to classify it later.
 type Write struct {
@@ -63,7 +65,7 @@ func (t *Tracker) Observe(now time.Time, changes []Change) (w Write) {
 		s := t.add(now, c)
 		w.series, w.isEarly = append(w.series, s), w.isEarly || s.rounds <= roundsTested
 		if !s.isPeriodic {
-			w.Relevant, t.relevant = true, now
+			w.Relevant, t.relevant, t.longestWait = true, now, max(t.longestWait, now.Sub(t.origin))
 			t.origin = later(t.origin, now.Add(-s.minGap)) // keep jumps well below the period
 		}
 	}

@@ -36,7 +36,7 @@ type level struct {
 // levels returns the isolation levels to try, strongest first. Root avoids a user namespace if
 // possible, because in one it cannot switch to another user, as many databases require.
 func levels() []level {
-	const network = syscall.CLONE_NEWNET | syscall.CLONE_NEWNS | syscall.CLONE_NEWIPC
+	const network = syscall.CLONE_NEWNET | syscall.CLONE_NEWNS | syscall.CLONE_NEWIPC | syscall.CLONE_NEWUTS
 	const all = network | syscall.CLONE_NEWPID
 	tries := []level{{"processes", all | syscall.CLONE_NEWUSER}, {"network", network | syscall.CLONE_NEWUSER}, {"none", 0}}
 	if os.Geteuid() == 0 {
@@ -145,15 +145,25 @@ func SetUp() bool {
 		err = unix.Mount("proc", "/proc", "proc", unix.MS_NOSUID|unix.MS_NODEV|unix.MS_NOEXEC, "")
 	}
 	if err == nil {
-		err = raiseLoopback()
+		err = setUpLoopback()
+	}
+	if err == nil {
+		err = unix.Sethostname([]byte("localhost")) // it is part of a leader's identity
 	}
 	if err != nil {
 		os.Exit(setUpFailed)
 	}
+	os.WriteFile("/proc/sys/kernel/shm_rmid_forced", []byte("1"), 0) // killed programs would use up the segments
 	return true
 }
 
-func raiseLoopback() error {
+func setUpLoopback() error {
+	// Buffers do not grow with the measured speed, so a message arrives in the same pieces every time.
+	// Without TIME_WAIT, even a server that does not set SO_REUSEADDR can start again at once.
+	const buffers = "4096 4194304 4194304"
+	for name, value := range map[string]string{"tcp_rmem": buffers, "tcp_wmem": buffers, "tcp_max_tw_buckets": "0", "tcp_congestion_control": "reno"} {
+		os.WriteFile("/proc/sys/net/ipv4/"+name, []byte(value), 0)
+	}
 	socket, err := unix.Socket(unix.AF_INET, unix.SOCK_DGRAM|unix.SOCK_CLOEXEC, 0)
 	if err != nil {
 		return err

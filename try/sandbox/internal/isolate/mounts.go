@@ -13,18 +13,20 @@ import (
 // ServiceAccountDir is where in-cluster clients look for their credentials.
 const ServiceAccountDir = "/var/run/secrets/kubernetes.io/serviceaccount"
 
-// MountServiceAccount mounts dir at ServiceAccountDir in this mount namespace. If the mount point
-// is missing, it first covers /var/run with a mirror under private, leaving the host unchanged.
-func MountServiceAccount(dir, private string) error {
-	if _, err := os.Stat(ServiceAccountDir); err != nil {
-		if err := cover("/var/run", "secrets", private); err != nil {
-			return err
-		}
-		if err := os.MkdirAll(ServiceAccountDir, 0o755); err != nil {
-			return err
+// MountPrivate mounts the directory private at a fixed path in this mount namespace, and its
+// subdirectory account at ServiceAccountDir. It returns that path, which is the same in every sandbox
+// and so may appear in a controller's environment and output. The host remains unchanged.
+func MountPrivate(private, account string) (string, error) {
+	const fixed = "/var/run/secrets/stopgap"
+	if err := cover("/var/run", "secrets", private); err != nil {
+		return "", err
+	}
+	for _, mount := range [][2]string{{private, fixed}, {filepath.Join(private, account), ServiceAccountDir}} {
+		if err := errors.Join(os.MkdirAll(mount[0], 0o755), os.MkdirAll(mount[1], 0o755), unix.Mount(mount[0], mount[1], "", unix.MS_BIND, "")); err != nil {
+			return "", err
 		}
 	}
-	return unix.Mount(dir, ServiceAccountDir, "", unix.MS_BIND, "")
+	return fixed, os.Chmod(private, 0o755) // for programs that switch their user; its parent keeps others out
 }
 
 // Link makes the clean, absolute path a symbolic link to target in this mount namespace, and leaves

@@ -2,33 +2,47 @@ package isolate
 
 import (
 	"encoding/binary"
+	"errors"
 	"net/netip"
+	"os"
 	"runtime"
 
 	"golang.org/x/sys/unix"
 )
 
-// Network is an additional network namespace with only a loopback interface.
+// Network is an additional network namespace with only a loopback interface. A nil *Network is the
+// namespace of this process.
 type Network struct {
-	Thread chan func() // functions sent here run on a thread inside the namespace
+	Namespace *os.File // for setns(2)
+	thread    chan func()
 }
 
 // NewNetwork creates a namespace that lasts until this process exits. It needs CAP_SYS_ADMIN.
 func NewNetwork() (*Network, error) {
-	n := &Network{Thread: make(chan func())}
-	ready := make(chan error)
+	n := &Network{thread: make(chan func())}
 	go func() {
 		runtime.LockOSThread() // never unlocked: no other goroutine may run in this namespace
-		err := unix.Unshare(unix.CLONE_NEWNET)
-		if err == nil {
-			err = raiseLoopback()
-		}
-		ready <- err
-		for f := range n.Thread {
+		for f := range n.thread {
 			f()
 		}
 	}()
-	return n, <-ready
+	return n, n.Do(func() (err error) {
+		if err := unix.Unshare(unix.CLONE_NEWNET); err != nil {
+			return err
+		}
+		n.Namespace, err = os.Open("/proc/thread-self/ns/net")
+		return errors.Join(err, setUpLoopback())
+	})
+}
+
+// Do calls f on a thread inside the namespace.
+func (n *Network) Do(f func() error) error {
+	if n == nil {
+		return f()
+	}
+	done := make(chan error)
+	n.thread <- func() { done <- f() }
+	return <-done
 }
 
 // AddLocalRoute makes all addresses of an IPv4 prefix local to the calling thread's network

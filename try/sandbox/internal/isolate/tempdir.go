@@ -7,7 +7,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// TempDir is the controller's TMPDIR. As in a new container, each run finds it empty, except for
+// TempDir is a program's TMPDIR. As in a new container, each run finds it empty, except for
 // the webhook certificate that controller-runtime needs in order to start.
 type TempDir struct {
 	dir              string
@@ -18,7 +18,7 @@ type TempDir struct {
 const WebhookCertDir = "k8s-webhook-server/serving-certs"
 
 // NewTempDir creates dir, as a tmpfs if possible. It returns nil and no error if dir is mounted
-// noexec, because some controllers execute files from TMPDIR. The certificate and key are PEM.
+// noexec, because some controllers execute files from TMPDIR. The certificate and key are PEM or nil.
 func NewTempDir(dir string, canMount bool, certificate, key []byte) (*TempDir, error) {
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return nil, err
@@ -48,6 +48,9 @@ func (t *TempDir) Reset() error {
 		if err := os.RemoveAll(filepath.Join(t.dir, entry.Name())); err != nil {
 			return err
 		}
+	}
+	if t.certificate == nil {
+		return nil
 	}
 	certificates := filepath.Join(t.dir, WebhookCertDir)
 	if err := os.MkdirAll(certificates, 0o755); err != nil {

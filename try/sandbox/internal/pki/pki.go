@@ -1,8 +1,9 @@
-// Package pki provides the cluster's certificate authority. All sandboxes of a campaign share it,
-// so that certificates and tokens in a snapshot are valid in each of them.
+// Package pki provides the cluster's certificate authority. Its keys and certificates derive from a
+// secret, so that they are the same in all sandboxes of a campaign, and in a replay.
 package pki
 
 import (
+	"crypto"
 	"crypto/ecdsa"
 	"crypto/elliptic"
 	"crypto/rand"
@@ -13,7 +14,11 @@ import (
 	"encoding/hex"
 	"encoding/pem"
 	"errors"
+	"fmt"
+	"io"
 	"io/fs"
+	"math/big"
+	mathrand "math/rand/v2"
 	"net"
 	"os"
 	"path/filepath"
@@ -24,51 +29,54 @@ import (
 // Authority is a certificate authority.
 type Authority struct {
 	Certificate, Key []byte // PEM
-	parsed           tls.Certificate
+	secret           string
+	parsed           *x509.Certificate
+	signer           signer
 }
 
-// Open returns the authority stored in dir. The first of any concurrent callers creates it, in a
-// file that only this user can read.
-func Open(dir string) (*Authority, error) {
-	path := filepath.Join(dir, "authority.pem")
-	if err := create(path); err != nil && !errors.Is(err, fs.ErrExist) {
-		return nil, err
-	}
-	text, err := os.ReadFile(path)
-	if err != nil {
-		return nil, err
-	}
-	parsed, err := tls.X509KeyPair(text, text)
-	if err != nil {
-		return nil, err
-	}
-	certificate, key := pem.Decode(text)
-	return &Authority{pem.EncodeToMemory(certificate), key, parsed}, nil
-}
-
-func create(path string) error {
-	certificate, key, err := issue(&x509.Certificate{
+// Derive returns the authority that follows from secret. The secret reveals its keys.
+func Derive(secret string) (a *Authority, err error) {
+	a = &Authority{secret: secret, parsed: &x509.Certificate{
 		Subject: pkix.Name{CommonName: "sandbox"}, IsCA: true, BasicConstraintsValid: true,
 		KeyUsage: x509.KeyUsageCertSign | x509.KeyUsageDigitalSignature,
-	}, nil)
-	if err != nil {
-		return err
+	}}
+	if a.signer, err = a.keyFor(a.parsed); err != nil {
+		return nil, err
 	}
+	if a.Certificate, a.Key, err = a.issue(a.parsed); err != nil {
+		return nil, err
+	}
+	block, _ := pem.Decode(a.Certificate)
+	a.parsed, err = x509.ParseCertificate(block.Bytes)
+	return a, err
+}
+
+// Open returns an authority whose random secret is stored in dir. The first of any concurrent callers
+// creates it, in a file that only this user can read.
+func Open(dir string) (*Authority, error) {
+	path := filepath.Join(dir, "authority")
 	temporary := path + "." + rand.Text()
 	defer os.Remove(temporary)
-	if err := os.WriteFile(temporary, append(certificate, key...), 0o600); err != nil {
-		return err
+	if err := os.WriteFile(temporary, []byte(rand.Text()), 0o600); err != nil {
+		return nil, err
 	}
-	return os.Link(temporary, path)
+	if err := os.Link(temporary, path); err != nil && !errors.Is(err, fs.ErrExist) {
+		return nil, err
+	}
+	secret, err := os.ReadFile(path)
+	if err != nil {
+		return nil, err
+	}
+	return Derive(string(secret))
 }
 
 // Certify returns a PEM server certificate and key for loopback and for one or more DNS names.
 func (a *Authority) Certify(names ...string) (certificate, key []byte, err error) {
-	return issue(&x509.Certificate{
+	return a.issue(&x509.Certificate{
 		Subject:  pkix.Name{CommonName: names[0]},
 		KeyUsage: x509.KeyUsageDigitalSignature, ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth},
 		DNSNames: append(slices.Clone(names), "localhost"), IPAddresses: []net.IP{net.IPv4(127, 0, 0, 1), net.IPv6loopback},
-	}, &a.parsed)
+	})
 }
 
 // Token returns a secret that depends only on the authority's key.
@@ -77,20 +85,65 @@ func (a *Authority) Token() string {
 	return hex.EncodeToString(sum[:])
 }
 
-// issue signs a certificate for a new key, with that key if signer is nil. It is valid for years in
-// both directions, because its users run on virtual time.
-func issue(template *x509.Certificate, signer *tls.Certificate) (certificate, key []byte, err error) {
-	private, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
+// ServerConfig returns a function that makes a TLS configuration for one connection. Equal client
+// messages get equal responses, provided that the program sets GODEBUG=cryptocustomrand=1.
+func (a *Authority) ServerConfig(names ...string) (func() *tls.Config, error) {
+	certificate, key, err := a.Certify(names...)
+	if err != nil {
+		return nil, err
+	}
+	pair, err := tls.X509KeyPair(certificate, key)
+	if err != nil {
+		return nil, err
+	}
+	pair.PrivateKey = signer{pair.PrivateKey.(*ecdsa.PrivateKey)}
+	return func() *tls.Config {
+		return &tls.Config{
+			Certificates: []tls.Certificate{pair}, NextProtos: []string{"http/1.1"},
+			Rand:             steadyReader{mathrand.NewChaCha8(sha256.Sum256(key))},
+			CurvePreferences: []tls.CurveID{tls.X25519, tls.CurveP256}, // ML-KEM ignores Rand
+			// Tickets contain the real time, and small records only cost system calls.
+			SessionTicketsDisabled: true, DynamicRecordSizingDisabled: true,
+		}
+	}, nil
+}
+
+// steadyReader ignores the single byte that Go's cryptography reads at random.
+type steadyReader struct{ io.Reader }
+
+func (r steadyReader) Read(b []byte) (int, error) {
+	if len(b) == 1 {
+		return 1, nil
+	}
+	return r.Reader.Read(b)
+}
+
+// signer makes the deterministic signatures of RFC 6979.
+type signer struct{ *ecdsa.PrivateKey }
+
+func (s signer) Sign(_ io.Reader, digest []byte, options crypto.SignerOpts) ([]byte, error) {
+	return s.PrivateKey.Sign(nil, digest, options)
+}
+
+func (a *Authority) keyFor(template *x509.Certificate) (signer, error) {
+	sum := sha256.Sum256(fmt.Append(nil, a.secret, template.Subject.CommonName, template.DNSNames))
+	sum[0] >>= 1 // below the order of the curve
+	private, err := ecdsa.ParseRawPrivateKey(elliptic.P256(), sum[:])
+	return signer{private}, err
+}
+
+// issue signs a certificate. It is valid for decades, because its users run on virtual time.
+func (a *Authority) issue(template *x509.Certificate) (certificate, key []byte, err error) {
+	private, err := a.keyFor(template)
 	if err != nil {
 		return nil, nil, err
 	}
-	template.NotBefore, template.NotAfter = time.Now().AddDate(-10, 0, 0), time.Now().AddDate(10, 0, 0)
-	if signer == nil {
-		signer = &tls.Certificate{Leaf: template, PrivateKey: private}
-	}
-	if certificate, err = x509.CreateCertificate(rand.Reader, template, signer.Leaf, private.Public(), signer.PrivateKey); err != nil {
+	if key, err = x509.MarshalECPrivateKey(private.PrivateKey); err != nil {
 		return nil, nil, err
 	}
-	key, err = x509.MarshalECPrivateKey(private)
+	serial := sha256.Sum256(key)
+	template.SerialNumber = new(big.Int).SetBytes(serial[:16])
+	template.NotBefore, template.NotAfter = time.Unix(0, 0), time.Date(2200, 1, 1, 0, 0, 0, 0, time.UTC)
+	certificate, err = x509.CreateCertificate(nil, template, a.parsed, private.Public(), a.signer)
 	return pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: certificate}), pem.EncodeToMemory(&pem.Block{Type: "EC PRIVATE KEY", Bytes: key}), err
 }

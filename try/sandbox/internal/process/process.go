@@ -1,229 +1,142 @@
-// Package process starts and kills child processes, and inspects them through /proc.
+// Package process inspects and kills processes through /proc.
 package process
 
 import (
 	"bytes"
-	"io"
+	"fmt"
 	"os"
-	"os/exec"
-	"runtime"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"syscall"
 	"time"
 )
 
-// Process is a child process that leads its own process group.
-type Process struct {
-	command *exec.Cmd
-	Output  *Tail
-	Done    chan struct{} // closed when the process has exited
-}
-
-// DefaultThread runs functions on an OS thread that never exits. The parent-death signal is tied to
-// the thread that started a child, so children started here live no longer than this process.
-var DefaultThread = func() chan<- func() {
-	work := make(chan func())
-	go func() {
-		runtime.LockOSThread()
-		for f := range work {
-			f()
-		}
-	}()
-	return work
-}()
-
-// Start runs command with additional environment variables and captures the end of its output.
-// If onLine is not nil, it receives each line of the output.
-func Start(command []string, environment []string, onLine func(string)) (*Process, error) {
-	return StartOn(DefaultThread, command, environment, onLine)
-}
-
-// StartOn is like Start, but forks from the thread behind spawn and inherits its namespaces.
-func StartOn(spawn chan<- func(), command []string, environment []string, onLine func(string)) (*Process, error) {
-	p := &Process{command: exec.Command(command[0], command[1:]...), Output: &Tail{onLine: onLine}, Done: make(chan struct{})}
-	p.command.Env = append(os.Environ(), environment...)
-	reader, writer, err := os.Pipe()
-	if err != nil {
-		return nil, err
+// ExitCode returns the exit code of a process, or 128 plus the number of a fatal signal.
+func ExitCode(state *os.ProcessState) int {
+	if status := state.Sys().(syscall.WaitStatus); status.Signaled() {
+		return 128 + int(status.Signal())
 	}
-	defer writer.Close()
-	p.command.Stdout, p.command.Stderr = writer, writer
-	p.command.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL}
-	failed := make(chan error)
-	spawn <- func() { failed <- p.command.Start() }
-	if err := <-failed; err != nil {
-		reader.Close()
-		return nil, err
-	}
-	awaited.Store(p.PID(), p)
-	go p.wait(reader)
-	return p, nil
+	return state.ExitCode()
 }
 
-// awaited maps PIDs to the Processes that have yet to collect their exit status.
-var awaited sync.Map
-
-// wait copies the output until the process exits. Descendants may hold the pipe open for longer.
-func (p *Process) wait(output *os.File) {
-	var copying sync.WaitGroup
-	copying.Go(func() { io.Copy(p.Output, output) })
-	p.command.Wait()
-	awaited.CompareAndDelete(p.PID(), p)
-	output.SetReadDeadline(time.Now())
-	copying.Wait()
-	if raw, err := output.SyscallConn(); err == nil {
-		raw.Control(func(fd uintptr) {
-			rest := make([]byte, 64<<10) // a pipe's capacity
-			n, _ := syscall.Read(int(fd), rest)
-			p.Output.Write(rest[:max(n, 0)])
-		})
-	}
-	output.Close()
-	close(p.Done)
+// HasExited reports whether a process is gone or a zombie.
+func HasExited(pid int) bool {
+	fields := statOf(fmt.Sprint("/proc/", pid))
+	return len(fields) == 0 || fields[0] == "Z" && len(Threads(pid)) <= 1
 }
 
-// PID returns the process ID.
-func (p *Process) PID() int { return p.command.Process.Pid }
-
-// Exited reports whether the process has exited.
-func (p *Process) Exited() bool {
-	select {
-	case <-p.Done:
-		return true
-	default:
-		return false
-	}
-}
-
-// ExitCode returns the exit code, 128 plus the number of a fatal signal, or -1 if unknown.
-func (p *Process) ExitCode() int {
-	if state := p.command.ProcessState; state != nil {
-		if status, ok := state.Sys().(syscall.WaitStatus); ok && status.Signaled() {
-			return 128 + int(status.Signal())
-		}
-		return state.ExitCode()
-	}
-	return -1
-}
-
-// Signal sends s to the process group.
-func (p *Process) Signal(s syscall.Signal) { syscall.Kill(-p.PID(), s) }
-
-// Pause stops the process and its descendants. A paused process is idle and has no timers.
-func (p *Process) Pause() { p.signalAll(syscall.SIGSTOP) }
-
-// Resume undoes Pause. Timers that became due in the meantime fire at once.
-func (p *Process) Resume() { p.signalAll(syscall.SIGCONT) }
-
-// AwaitSleep waits for up to a second until no thread of the process or its descendants has work.
-func (p *Process) AwaitSleep() {
-	for began := time.Now(); !p.Exited() && time.Since(began) < time.Second; time.Sleep(100*time.Microsecond + time.Since(began)/8) {
-		if !slices.ContainsFunc(WithDescendants(p.PID()), hasWork) {
-			return
+// AwaitSleep waits for up to ten seconds until no thread of a process or its descendants has work.
+func AwaitSleep(pid int) {
+	for began, looks := time.Now(), 0; looks < 2 && time.Since(began) < 10*time.Second; looks++ {
+		if slices.ContainsFunc(WithDescendants(pid), hasWork) {
+			looks = -1
+			time.Sleep(100*time.Microsecond + time.Since(began)/8)
 		}
 	}
 }
 
-// signalAll sends s to the process group and to descendants that have left it.
-func (p *Process) signalAll(s syscall.Signal) {
-	var descendants []int
-	if !p.Exited() {
-		descendants = WithDescendants(p.PID())[1:]
-	}
-	p.Signal(s)
-	for _, pid := range descendants {
-		if group, err := syscall.Getpgid(pid); err == nil && group != p.PID() {
-			syscall.Kill(pid, s)
-		}
+// SignalAll sends s to the process group that pid leads, and to descendants that have left it.
+func SignalAll(pid int, s syscall.Signal) {
+	descendants := WithDescendants(pid)[1:]
+	syscall.Kill(-pid, s)
+	for _, one := range descendants {
+		syscall.Kill(one, s)
 	}
 }
 
-// KillGroup kills the process, its group and its descendants, and waits for the process.
-func (p *Process) KillGroup() {
-	p.signalAll(syscall.SIGKILL)
-	<-p.Done
-}
-
-// Kill kills the process group and all other controller processes in t, and waits for them.
-func (p *Process) Kill(t *Tree) {
-	p.Signal(syscall.SIGKILL)
-	<-p.Done
-	killAll(t.controller)
-}
-
-// killAll kills the listed processes until two consecutive scans are empty. One scan can miss a
-// process whose parent has just died.
-func killAll(list func() []int) {
+// KillChildren kills the selected children of this process, with their descendants, until two
+// consecutive scans find none. One scan can miss a process whose parent has just died.
+func KillChildren(selects func(pid int) bool) {
 	for looks, empty := 0, 0; looks < 1000 && empty < 2; looks++ {
-		left := list()
-		if empty++; len(left) > 0 {
+		empty++
+		for _, child := range Children(os.Getpid()) {
+			if !selects(child) {
+				continue
+			}
+			for _, stray := range WithDescendants(child) {
+				syscall.Kill(stray, syscall.SIGKILL)
+			}
+			syscall.Wait4(child, nil, syscall.WNOHANG, nil) // it may be an orphan adopted as a subreaper
 			empty = 0
 		}
-		for _, stray := range left {
-			syscall.Kill(stray, syscall.SIGKILL)
-			if _, ok := awaited.Load(stray); !ok { // it may be an orphan adopted as a subreaper
-				syscall.Wait4(stray, nil, syscall.WNOHANG, nil)
-			}
-		}
-		if len(left) > 0 {
+		if empty == 0 {
 			time.Sleep(time.Millisecond)
 		}
 	}
 }
 
-// Tail is a writer that retains at least the last 16 KiB. It is safe for concurrent use.
-type Tail struct {
-	mu   sync.Mutex
-	text []byte
+// KillDescendants kills every process that descends from this one.
+func KillDescendants() { KillChildren(func(int) bool { return true }) }
 
-	onLine func(string) // may be nil
-	line   []byte       // the start of the current line
+// WithDescendants returns pid followed by its descendants, including zombies.
+func WithDescendants(pid int) []int {
+	found := []int{pid}
+	for i := 0; i < len(found); i++ {
+		found = append(found, Children(found[i])...)
+	}
+	return found
 }
 
-const tailBytes = 16 << 10
+// listsChildren reports whether the kernel was built with CONFIG_PROC_CHILDREN.
+var listsChildren = sync.OnceValue(func() bool {
+	_, err := os.Stat("/proc/thread-self/children")
+	return err == nil
+})
 
-func (t *Tail) Write(b []byte) (int, error) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	if t.onLine != nil {
-		for part := range bytes.Lines(b) {
-			t.line = append(t.line, part[:min(len(part), tailBytes-len(t.line))]...)
-			if part[len(part)-1] == '\n' {
-				t.onLine(strings.TrimRight(string(t.line), "\r\n"))
-				t.line = t.line[:0]
-			}
+// Children returns the children of a process, including zombies.
+func Children(pid int) (children []int) {
+	if !listsChildren() {
+		return slices.DeleteFunc(numbersIn("/proc"), func(other int) bool { return parentOf(other) != pid })
+	}
+	for _, thread := range Threads(pid) {
+		text, _ := os.ReadFile("/proc/" + strconv.Itoa(pid) + "/task/" + strconv.Itoa(thread) + "/children")
+		children = append(children, numbers(strings.Fields(string(text)))...)
+	}
+	return children
+}
+
+// Threads returns the thread IDs of a process in order of creation, or nothing if it is gone.
+func Threads(pid int) []int { return numbersIn("/proc/" + strconv.Itoa(pid) + "/task") }
+
+// statOf returns the fields of a stat file after the name, which may contain any character: the state,
+// the parent and so on. It returns nothing if the process or thread is gone.
+func statOf(dir string) []string {
+	text, _ := os.ReadFile(dir + "/stat")
+	return strings.Fields(string(text[bytes.LastIndexByte(text, ')')+1:]))
+}
+
+// hasWork reports whether a thread of a process is running, or waits for the disk.
+func hasWork(pid int) bool {
+	return slices.ContainsFunc(Threads(pid), func(thread int) bool {
+		fields := statOf(fmt.Sprintf("/proc/%d/task/%d", pid, thread))
+		return len(fields) > 0 && strings.Contains("RD", fields[0])
+	})
+}
+
+func parentOf(pid int) (parent int) {
+	if fields := statOf(fmt.Sprint("/proc/", pid)); len(fields) > 1 {
+		parent, _ = strconv.Atoi(fields[1])
+	}
+	return parent
+}
+
+func numbersIn(path string) []int {
+	dir, err := os.Open(path)
+	if err != nil {
+		return nil
+	}
+	defer dir.Close()
+	names, _ := dir.Readdirnames(0)
+	return numbers(names)
+}
+
+func numbers(words []string) (found []int) {
+	for _, word := range words {
+		if number, err := strconv.Atoi(word); err == nil {
+			found = append(found, number)
 		}
 	}
-	t.text = append(t.text, b...)
-	if extra := len(t.text) - tailBytes; extra > tailBytes {
-		t.text = bytes.Clone(t.text[extra:])
-	}
-	return len(b), nil
-}
-
-// LastLine returns the last line, or a placeholder if there is no output.
-func (t *Tail) LastLine() string {
-	if lines := t.Lines(1); len(lines) > 0 {
-		return lines[0]
-	}
-	return "(no output)"
-}
-
-// Lines returns up to most final lines.
-func (t *Tail) Lines(most int) []string {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	text := strings.TrimSpace(string(t.text))
-	if text == "" {
-		return []string{}
-	}
-	lines := strings.Split(text, "\n")
-	return lines[max(0, len(lines)-most):]
-}
-
-// KillDescendants kills every process that descends from this one.
-func KillDescendants() {
-	killAll(func() []int { return WithDescendants(os.Getpid())[1:] })
+	return found
 }

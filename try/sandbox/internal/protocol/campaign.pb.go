@@ -205,9 +205,15 @@ type Campaign struct {
 	Scale *string `protobuf:"bytes,15,opt,name=scale" json:"scale,omitempty"`
 	// The field of `sample` to switch off and on, such as `spec.tls.enabled`.
 	Toggle *string `protobuf:"bytes,16,opt,name=toggle" json:"toggle,omitempty"`
-	// Also inject any number of crashes per run, persistent API rejections, concurrent controllers, a
-	// busy cluster and long downtime. This is much slower.
+	// Inject each fault at every write instead of the first and last of its group. Also inject any
+	// number of crashes per run, persistent API rejections, concurrent controllers, a busy cluster,
+	// long downtime and more races. This is much slower.
 	Thorough *bool `protobuf:"varint,20,opt,name=thorough" json:"thorough,omitempty"`
+	// The kinds of fault to inject. By default, all that `thorough` selects.
+	Faults []string `protobuf:"bytes,25,rep,name=faults" json:"faults,omitempty"`
+	// Decides all random choices: those of the controller, the stubs and the API server, the orders
+	// in races, and a sample. The same seed gives the same runs.
+	Seed *uint32 `protobuf:"varint,27,opt,name=seed,def=1" json:"seed,omitempty"`
 	// CEL expressions. Faults are injected only at writes to an object for which one of them holds.
 	Focus []string `protobuf:"bytes,21,rep,name=focus" json:"focus,omitempty"`
 	// Failures of Pods and Jobs to inject.
@@ -241,8 +247,11 @@ type Campaign struct {
 	MayRepeat []string `protobuf:"bytes,38,rep,name=may_repeat,json=mayRepeat" json:"may_repeat,omitempty"`
 	// The virtual time without a change after which the cluster has converged.
 	Horizon *string `protobuf:"bytes,40,opt,name=horizon,def=15m" json:"horizon,omitempty"`
-	// Do not use the virtual clock, for example to attach a debugger. Timers beyond `real-horizon`
-	// are then not tested.
+	// The day on which the virtual clock starts, at 13:01:05 UTC. Certificates among the inputs must
+	// be valid then.
+	Date *string `protobuf:"bytes,44,opt,name=date,def=2027-01-04" json:"date,omitempty"`
+	// Do not use the virtual clock, for example to attach a debugger. Runs are then not reproducible,
+	// and timers beyond `real-horizon` are not tested.
 	RealTime *bool `protobuf:"varint,41,opt,name=real_time,json=realTime" json:"real_time,omitempty"`
 	// Replaces `horizon` when runs use real time.
 	RealHorizon *string `protobuf:"bytes,42,opt,name=real_horizon,json=realHorizon,def=10s" json:"real_horizon,omitempty"`
@@ -266,7 +275,8 @@ type Campaign struct {
 	// A shell command that serves the controller's calls to Services and Pods. It listens on
 	// 127.0.0.1 at the containers' ports, and keeps its state in files in `$STUB_DIR`.
 	AppStub *string `protobuf:"bytes,62,opt,name=app_stub,json=appStub" json:"app_stub,omitempty"`
-	// A shell command that runs a service, such as a database. It starts before the controller.
+	// A shell command that runs a service, such as a database. It starts again for each run, before
+	// `dependency-restore` and the controller.
 	Dependency *string `protobuf:"bytes,63,opt,name=dependency" json:"dependency,omitempty"`
 	// A shell command that prints the dependency's state, which becomes part of each snapshot.
 	DependencyDump *string `protobuf:"bytes,64,opt,name=dependency_dump,json=dependencyDump" json:"dependency_dump,omitempty"`
@@ -280,8 +290,10 @@ type Campaign struct {
 const (
 	Default_Campaign_Namespace   = string("default")
 	Default_Campaign_Name        = string("default")
+	Default_Campaign_Seed        = uint32(1)
 	Default_Campaign_StatesMax   = uint32(2000)
 	Default_Campaign_Horizon     = string("15m")
+	Default_Campaign_Date        = string("2027-01-04")
 	Default_Campaign_RealHorizon = string("10s")
 	Default_Campaign_Timeout     = string("1m")
 )
@@ -421,6 +433,20 @@ func (x *Campaign) GetThorough() bool {
 	return false
 }
 
+func (x *Campaign) GetFaults() []string {
+	if x != nil {
+		return x.Faults
+	}
+	return nil
+}
+
+func (x *Campaign) GetSeed() uint32 {
+	if x != nil && x.Seed != nil {
+		return *x.Seed
+	}
+	return Default_Campaign_Seed
+}
+
 func (x *Campaign) GetFocus() []string {
 	if x != nil {
 		return x.Focus
@@ -517,6 +543,13 @@ func (x *Campaign) GetHorizon() string {
 		return *x.Horizon
 	}
 	return Default_Campaign_Horizon
+}
+
+func (x *Campaign) GetDate() string {
+	if x != nil && x.Date != nil {
+		return *x.Date
+	}
+	return Default_Campaign_Date
 }
 
 func (x *Campaign) GetRealTime() bool {
@@ -1237,7 +1270,7 @@ const file_try_config_campaign_proto_rawDesc = "" +
 	"\achoices\x18\n" +
 	" \x03(\tR\achoices\x12\x10\n" +
 	"\x03min\x18\v \x01(\tR\x03min\x12\x10\n" +
-	"\x03max\x18\f \x01(\tR\x03max\"\x91\x0f\n" +
+	"\x03max\x18\f \x01(\tR\x03max\"\x8d\x12\n" +
 	"\bCampaign\x12\x1c\n" +
 	"\x05build\x18\x01 \x01(\tB\x06\x82\xb5\x18\x02\x10\x01R\x05build\x12:\n" +
 	"\tprocesses\x18\x02 \x03(\v2\x14.try_.config.ProcessB\x06\x82\xb5\x18\x02\x10\x01R\tprocesses\x126\n" +
@@ -1257,7 +1290,13 @@ const file_try_config_campaign_proto_rawDesc = "" +
 	"\x05scale\x18\x0f \x01(\tB<\x82\xb5\x188B6^[A-Za-z0-9_-]+(\\.[A-Za-z0-9_-]+|\\[(0|[1-9][0-9]?)])+$R\x05scale\x12T\n" +
 	"\x06toggle\x18\x10 \x01(\tB<\x82\xb5\x188B6^[A-Za-z0-9_-]+(\\.[A-Za-z0-9_-]+|\\[(0|[1-9][0-9]?)])+$R\x06toggle\x12\"\n" +
 	"\bthorough\x18\x14 \x01(\bB\x06\x82\xb5\x18\x02\n" +
-	"\x00R\bthorough\x12\x1f\n" +
+	"\x00R\bthorough\x12\xfa\x01\n" +
+	"\x06faults\x18\x19 \x03(\tB\xe1\x01\x82\xb5\x18\xdc\x01\n" +
+	"\bKIND,...R\x05crashR\vstale-stateR\rlost-responseR\flost-requestR\n" +
+	"early-stepR\bdowntimeR\x04raceR\vfailed-readR\rdelayed-watchR\x12disconnected-watchR\fmissed-stepsR\bshutdownR\rpaused-leaderR\x0erejected-writeR\x0esecond-processR\fbusy-clusterR\x06faults\x12-\n" +
+	"\x04seed\x18\x1b \x01(\r:\x011B\x16\x82\xb5\x18\x12\n" +
+	"\x01NZ\x010b\n" +
+	"1000000000R\x04seed\x12\x1f\n" +
 	"\x05focus\x18\x15 \x03(\tB\t\x82\xb5\x18\x05\n" +
 	"\x03CELR\x05focus\x12^\n" +
 	"\rcluster_fault\x18\x16 \x03(\tB9\x82\xb5\x185R\tpod-failsR\vpod-evictedR\bjob-lostR\vjobs-prunedR\x04busyR\fclusterFault\x12!\n" +
@@ -1277,7 +1316,9 @@ const file_try_config_campaign_proto_rawDesc = "" +
 	"\n" +
 	"may_repeat\x18& \x03(\tR\tmayRepeat\x127\n" +
 	"\ahorizon\x18( \x01(\t:\x0315mB\x18\x82\xb5\x18\x14\n" +
-	"\bDURATIONZ\x021sb\x04720hR\ahorizon\x12#\n" +
+	"\bDURATIONZ\x021sb\x04720hR\ahorizon\x12N\n" +
+	"\x04date\x18, \x01(\t:\n" +
+	"2027-01-04B.\x82\xb5\x18*B(^20(2[0-9]|3[0-2])-[01][0-9]-[0-3][0-9]$R\x04date\x12#\n" +
 	"\treal_time\x18) \x01(\bB\x06\x82\xb5\x18\x02\n" +
 	"\x00R\brealTime\x127\n" +
 	"\freal_horizon\x18* \x01(\t:\x0310sB\x0f\x82\xb5\x18\vZ\x05100msb\x021hR\vrealHorizon\x12*\n" +

@@ -53,7 +53,8 @@ const (
 	// Disconnect watches of `group_kind` before `write`. Once the controller is idle, respond to
 	// reconnection attempts with 410 Gone.
 	Fault_DISCONNECTED_WATCH Fault_Kind = 6
-	// Serve initial reads that permit a stale response from the older `snapshot`.
+	// Serve initial reads that permit a stale response from the older `snapshot`, and refuse
+	// streaming lists.
 	Fault_STALE_STATE Fault_Kind = 7
 	// Apply the next `steps` workload steps before starting the controller. The built-in
 	// controllers act between them. Stops early at a step that must wait for a finalizer.
@@ -77,6 +78,8 @@ const (
 	// In each workload step, respond with 504 Timeout to the first three distinct gets or lists of
 	// `group_kind` that would succeed. Informers' lists are exempt.
 	Fault_FAILED_READ Fault_Kind = 16
+	// Only `order`.
+	Fault_RACE Fault_Kind = 17
 )
 
 // Enum value maps for Fault_Kind.
@@ -99,6 +102,7 @@ var (
 		14: "PAUSED_LEADER",
 		15: "MISSED_STEPS",
 		16: "FAILED_READ",
+		17: "RACE",
 	}
 	Fault_Kind_value = map[string]int32{
 		"NONE":               0,
@@ -118,6 +122,7 @@ var (
 		"PAUSED_LEADER":      14,
 		"MISSED_STEPS":       15,
 		"FAILED_READ":        16,
+		"RACE":               17,
 	}
 )
 
@@ -301,7 +306,7 @@ func (x Failure_Source) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Failure_Source.Descriptor instead.
 func (Failure_Source) EnumDescriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{20, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{19, 0}
 }
 
 type Request struct {
@@ -680,12 +685,18 @@ func (x *OpenRequest) GetAllowHostNetwork() bool {
 // Restores a snapshot, starts the controller, and applies each remaining workload step once the
 // system has converged. A controller that exits is restarted with a kubelet's back-off.
 type RunRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Snapshot      string                 `protobuf:"bytes,1,opt,name=snapshot,proto3" json:"snapshot,omitempty"`
-	Command       []string               `protobuf:"bytes,2,rep,name=command,proto3" json:"command,omitempty"`
-	Environment   map[string]string      `protobuf:"bytes,3,rep,name=environment,proto3" json:"environment,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"` // Added to the environment that `open` set up.
-	Fault         *Fault                 `protobuf:"bytes,4,opt,name=fault,proto3" json:"fault,omitempty"`
-	TimeoutMs     int64                  `protobuf:"varint,5,opt,name=timeout_ms,json=timeoutMs,proto3" json:"timeout_ms,omitempty"` // Real time allowed for reaching each convergence point.
+	state       protoimpl.MessageState `protogen:"open.v1"`
+	Snapshot    string                 `protobuf:"bytes,1,opt,name=snapshot,proto3" json:"snapshot,omitempty"`
+	Command     []string               `protobuf:"bytes,2,rep,name=command,proto3" json:"command,omitempty"`
+	Environment map[string]string      `protobuf:"bytes,3,rep,name=environment,proto3" json:"environment,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"` // Added to the environment that `open` set up.
+	Fault       *Fault                 `protobuf:"bytes,4,opt,name=fault,proto3" json:"fault,omitempty"`
+	TimeoutMs   int64                  `protobuf:"varint,5,opt,name=timeout_ms,json=timeoutMs,proto3" json:"timeout_ms,omitempty"` // Real time allowed for reaching each convergence point.
+	// Decides the random numbers of all programs, and the API server's generated values. On the
+	// virtual clock, equal requests give equal runs.
+	Seed uint64 `protobuf:"varint,6,opt,name=seed,proto3" json:"seed,omitempty"`
+	// If positive, the run takes two shortcuts. Jumps grow quickly once nothing relevant has changed
+	// for this long, and the dependency is dumped only if it has run.
+	LongestWaitMs int64 `protobuf:"varint,7,opt,name=longest_wait_ms,json=longestWaitMs,proto3" json:"longest_wait_ms,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -751,6 +762,20 @@ func (x *RunRequest) GetFault() *Fault {
 func (x *RunRequest) GetTimeoutMs() int64 {
 	if x != nil {
 		return x.TimeoutMs
+	}
+	return 0
+}
+
+func (x *RunRequest) GetSeed() uint64 {
+	if x != nil {
+		return x.Seed
+	}
+	return 0
+}
+
+func (x *RunRequest) GetLongestWaitMs() int64 {
+	if x != nil {
+		return x.LongestWaitMs
 	}
 	return 0
 }
@@ -974,6 +999,9 @@ type Fault struct {
 	MaxRejections uint32                 `protobuf:"varint,6,opt,name=max_rejections,json=maxRejections,proto3" json:"max_rejections,omitempty"`
 	Seconds       uint32                 `protobuf:"varint,7,opt,name=seconds,proto3" json:"seconds,omitempty"`
 	Steps         uint32                 `protobuf:"varint,8,opt,name=steps,proto3" json:"steps,omitempty"` // 0 means 1.
+	// With any kind, seeds the order of requests, responses, watch events and threads. With 0, events
+	// precede responses, and responses precede requests.
+	Order         uint32 `protobuf:"varint,9,opt,name=order,proto3" json:"order,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1060,6 +1088,13 @@ func (x *Fault) GetSeconds() uint32 {
 func (x *Fault) GetSteps() uint32 {
 	if x != nil {
 		return x.Steps
+	}
+	return 0
+}
+
+func (x *Fault) GetOrder() uint32 {
+	if x != nil {
+		return x.Order
 	}
 	return 0
 }
@@ -1247,8 +1282,11 @@ type WriteRecord struct {
 	ClusterPending bool               `protobuf:"varint,21,opt,name=cluster_pending,json=clusterPending,proto3" json:"cluster_pending,omitempty"` // Whether the built-in controllers have work left.
 	Violations     []*InvariantResult `protobuf:"bytes,22,rep,name=violations,proto3" json:"violations,omitempty"`                                // Of Campaign.invariant, in `snapshot`.
 	// Whether Campaign.focus is set and the write changed only objects that it does not select.
-	OutOfFocus    bool   `protobuf:"varint,85,opt,name=out_of_focus,json=outOfFocus,proto3" json:"out_of_focus,omitempty"`
-	LogLines      uint32 `protobuf:"varint,120,opt,name=log_lines,json=logLines,proto3" json:"log_lines,omitempty"` // The lines of Ended.log that precede it.
+	OutOfFocus bool   `protobuf:"varint,85,opt,name=out_of_focus,json=outOfFocus,proto3" json:"out_of_focus,omitempty"`
+	LogLines   uint32 `protobuf:"varint,120,opt,name=log_lines,json=logLines,proto3" json:"log_lines,omitempty"` // The lines of Ended.log that precede it.
+	// The object's name and the changed fields or the command, with "*" for numbered and random
+	// parts.
+	Shape         string `protobuf:"bytes,23,opt,name=shape,proto3" json:"shape,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1449,6 +1487,13 @@ func (x *WriteRecord) GetLogLines() uint32 {
 		return x.LogLines
 	}
 	return 0
+}
+
+func (x *WriteRecord) GetShape() string {
+	if x != nil {
+		return x.Shape
+	}
+	return ""
 }
 
 // A convergence point: nothing relevant has changed for the horizon.
@@ -1701,9 +1746,17 @@ type Ended struct {
 	Restarts   uint32                 `protobuf:"varint,10,opt,name=restarts,proto3" json:"restarts,omitempty"`                      // How often the controller exited and was restarted.
 	// Kinds that the controller read with a request that permits a stale response.
 	StaleReadable []string `protobuf:"bytes,11,rep,name=stale_readable,json=staleReadable,proto3" json:"stale_readable,omitempty"`
-	Timing        *Timing  `protobuf:"bytes,12,opt,name=timing,proto3" json:"timing,omitempty"`
-	ReadDirectly  []string `protobuf:"bytes,13,rep,name=read_directly,json=readDirectly,proto3" json:"read_directly,omitempty"` // Kinds that were read other than by an informer.
+	ReadDirectly  []string `protobuf:"bytes,13,rep,name=read_directly,json=readDirectly,proto3" json:"read_directly,omitempty"`  // Kinds that were read other than by an informer.
+	Notified      []string `protobuf:"bytes,14,rep,name=notified,proto3" json:"notified,omitempty"`                              // Kinds for which a watch had an event after its initial ones.
+	StreamsLists  bool     `protobuf:"varint,15,opt,name=streams_lists,json=streamsLists,proto3" json:"streams_lists,omitempty"` // Whether the controller asked for a streaming list.
+	// A RunRequest.longest_wait_ms with which this run would make the same changes; 0 if there is
+	// none.
+	LongestWaitMs int64 `protobuf:"varint,16,opt,name=longest_wait_ms,json=longestWaitMs,proto3" json:"longest_wait_ms,omitempty"`
+	WasPreempted  bool  `protobuf:"varint,17,opt,name=was_preempted,json=wasPreempted,proto3" json:"was_preempted,omitempty"` // A thread computed for so long that the run is not reproducible.
 	// The name of a file in logs/ with the output of all the controller's processes, up to 16 MiB.
+	// The file with the suffix .trace has a line "DIGEST NANOSECONDS TEXT" for each of its requests
+	// and watch events, and for each change of the external state. The digest covers the text and all
+	// data, but not the time.
 	Log           string `protobuf:"bytes,120,opt,name=log,proto3" json:"log,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1816,13 +1869,6 @@ func (x *Ended) GetStaleReadable() []string {
 	return nil
 }
 
-func (x *Ended) GetTiming() *Timing {
-	if x != nil {
-		return x.Timing
-	}
-	return nil
-}
-
 func (x *Ended) GetReadDirectly() []string {
 	if x != nil {
 		return x.ReadDirectly
@@ -1830,80 +1876,39 @@ func (x *Ended) GetReadDirectly() []string {
 	return nil
 }
 
+func (x *Ended) GetNotified() []string {
+	if x != nil {
+		return x.Notified
+	}
+	return nil
+}
+
+func (x *Ended) GetStreamsLists() bool {
+	if x != nil {
+		return x.StreamsLists
+	}
+	return false
+}
+
+func (x *Ended) GetLongestWaitMs() int64 {
+	if x != nil {
+		return x.LongestWaitMs
+	}
+	return 0
+}
+
+func (x *Ended) GetWasPreempted() bool {
+	if x != nil {
+		return x.WasPreempted
+	}
+	return false
+}
+
 func (x *Ended) GetLog() string {
 	if x != nil {
 		return x.Log
 	}
 	return ""
-}
-
-// The real duration of a run by phase, in microseconds.
-type Timing struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	RestoreUs     int64                  `protobuf:"varint,1,opt,name=restore_us,json=restoreUs,proto3" json:"restore_us,omitempty"`          // Restoring the snapshot.
-	StartUs       int64                  `protobuf:"varint,2,opt,name=start_us,json=startUs,proto3" json:"start_us,omitempty"`                // From starting the controller to its first request.
-	ControllerUs  int64                  `protobuf:"varint,3,opt,name=controller_us,json=controllerUs,proto3" json:"controller_us,omitempty"` // The controller was running, or waiting for the API server.
-	OverheadUs    int64                  `protobuf:"varint,4,opt,name=overhead_us,json=overheadUs,proto3" json:"overhead_us,omitempty"`       // Snapshots, built-in controllers, idle detection and clock jumps.
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *Timing) Reset() {
-	*x = Timing{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[15]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *Timing) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*Timing) ProtoMessage() {}
-
-func (x *Timing) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[15]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use Timing.ProtoReflect.Descriptor instead.
-func (*Timing) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{15}
-}
-
-func (x *Timing) GetRestoreUs() int64 {
-	if x != nil {
-		return x.RestoreUs
-	}
-	return 0
-}
-
-func (x *Timing) GetStartUs() int64 {
-	if x != nil {
-		return x.StartUs
-	}
-	return 0
-}
-
-func (x *Timing) GetControllerUs() int64 {
-	if x != nil {
-		return x.ControllerUs
-	}
-	return 0
-}
-
-func (x *Timing) GetOverheadUs() int64 {
-	if x != nil {
-		return x.OverheadUs
-	}
-	return 0
 }
 
 type InvariantResult struct {
@@ -1918,7 +1923,7 @@ type InvariantResult struct {
 
 func (x *InvariantResult) Reset() {
 	*x = InvariantResult{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[16]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1930,7 +1935,7 @@ func (x *InvariantResult) String() string {
 func (*InvariantResult) ProtoMessage() {}
 
 func (x *InvariantResult) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[16]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1943,7 +1948,7 @@ func (x *InvariantResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InvariantResult.ProtoReflect.Descriptor instead.
 func (*InvariantResult) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{16}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *InvariantResult) GetInvariant() string {
@@ -1995,7 +2000,7 @@ type ControlRequest struct {
 
 func (x *ControlRequest) Reset() {
 	*x = ControlRequest{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[17]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2007,7 +2012,7 @@ func (x *ControlRequest) String() string {
 func (*ControlRequest) ProtoMessage() {}
 
 func (x *ControlRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[17]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2020,7 +2025,7 @@ func (x *ControlRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ControlRequest.ProtoReflect.Descriptor instead.
 func (*ControlRequest) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{17}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *ControlRequest) GetAction() isControlRequest_Action {
@@ -2157,7 +2162,7 @@ type HttpMessage struct {
 
 func (x *HttpMessage) Reset() {
 	*x = HttpMessage{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[18]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2169,7 +2174,7 @@ func (x *HttpMessage) String() string {
 func (*HttpMessage) ProtoMessage() {}
 
 func (x *HttpMessage) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[18]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2182,7 +2187,7 @@ func (x *HttpMessage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HttpMessage.ProtoReflect.Descriptor instead.
 func (*HttpMessage) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{18}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *HttpMessage) GetId() uint64 {
@@ -2256,7 +2261,7 @@ type Controlled struct {
 
 func (x *Controlled) Reset() {
 	*x = Controlled{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[19]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2268,7 +2273,7 @@ func (x *Controlled) String() string {
 func (*Controlled) ProtoMessage() {}
 
 func (x *Controlled) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[19]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2281,7 +2286,7 @@ func (x *Controlled) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Controlled.ProtoReflect.Descriptor instead.
 func (*Controlled) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{19}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *Controlled) GetResponse() *HttpMessage {
@@ -2337,7 +2342,7 @@ type Failure struct {
 
 func (x *Failure) Reset() {
 	*x = Failure{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[20]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2349,7 +2354,7 @@ func (x *Failure) String() string {
 func (*Failure) ProtoMessage() {}
 
 func (x *Failure) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[20]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2362,7 +2367,7 @@ func (x *Failure) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Failure.ProtoReflect.Descriptor instead.
 func (*Failure) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{20}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *Failure) GetSource() Failure_Source {
@@ -2407,7 +2412,7 @@ type Snapshot struct {
 
 func (x *Snapshot) Reset() {
 	*x = Snapshot{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[21]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2419,7 +2424,7 @@ func (x *Snapshot) String() string {
 func (*Snapshot) ProtoMessage() {}
 
 func (x *Snapshot) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[21]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2432,7 +2437,7 @@ func (x *Snapshot) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Snapshot.ProtoReflect.Descriptor instead.
 func (*Snapshot) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{21}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *Snapshot) GetObjects() map[string]string {
@@ -2538,7 +2543,7 @@ type ExecRecord struct {
 
 func (x *ExecRecord) Reset() {
 	*x = ExecRecord{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[22]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2550,7 +2555,7 @@ func (x *ExecRecord) String() string {
 func (*ExecRecord) ProtoMessage() {}
 
 func (x *ExecRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[22]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2563,7 +2568,7 @@ func (x *ExecRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExecRecord.ProtoReflect.Descriptor instead.
 func (*ExecRecord) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{22}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *ExecRecord) GetPod() string {
@@ -2599,7 +2604,7 @@ type ControlRequest_Start struct {
 
 func (x *ControlRequest_Start) Reset() {
 	*x = ControlRequest_Start{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[25]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2611,7 +2616,7 @@ func (x *ControlRequest_Start) String() string {
 func (*ControlRequest_Start) ProtoMessage() {}
 
 func (x *ControlRequest_Start) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[25]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2624,7 +2629,7 @@ func (x *ControlRequest_Start) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ControlRequest_Start.ProtoReflect.Descriptor instead.
 func (*ControlRequest_Start) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{17, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{16, 0}
 }
 
 func (x *ControlRequest_Start) GetCommand() []string {
@@ -2653,7 +2658,7 @@ type ControlRequest_Cluster struct {
 
 func (x *ControlRequest_Cluster) Reset() {
 	*x = ControlRequest_Cluster{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[26]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2665,7 +2670,7 @@ func (x *ControlRequest_Cluster) String() string {
 func (*ControlRequest_Cluster) ProtoMessage() {}
 
 func (x *ControlRequest_Cluster) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[26]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2678,7 +2683,7 @@ func (x *ControlRequest_Cluster) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ControlRequest_Cluster.ProtoReflect.Descriptor instead.
 func (*ControlRequest_Cluster) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{17, 1}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{16, 1}
 }
 
 func (x *ControlRequest_Cluster) GetControllers() []string {
@@ -2735,7 +2740,7 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\x12allow_host_network\x18\a \x01(\bR\x10allowHostNetwork\x1a>\n" +
 	"\x10EnvironmentEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x9b\x02\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xd7\x02\n" +
 	"\n" +
 	"RunRequest\x12\x1a\n" +
 	"\bsnapshot\x18\x01 \x01(\tR\bsnapshot\x12\x18\n" +
@@ -2743,7 +2748,9 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\venvironment\x18\x03 \x03(\v2*.try_.protocol.RunRequest.EnvironmentEntryR\venvironment\x12*\n" +
 	"\x05fault\x18\x04 \x01(\v2\x14.try_.protocol.FaultR\x05fault\x12\x1d\n" +
 	"\n" +
-	"timeout_ms\x18\x05 \x01(\x03R\ttimeoutMs\x1a>\n" +
+	"timeout_ms\x18\x05 \x01(\x03R\ttimeoutMs\x12\x12\n" +
+	"\x04seed\x18\x06 \x01(\x04R\x04seed\x12&\n" +
+	"\x0flongest_wait_ms\x18\a \x01(\x03R\rlongestWaitMs\x1a>\n" +
 	"\x10EnvironmentEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"D\n" +
@@ -2765,7 +2772,7 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\x04step\x18\a \x01(\x05R\x04step\x12\x1e\n" +
 	"\n" +
 	"occurrence\x18\b \x01(\rR\n" +
-	"occurrence\"\xce\x04\n" +
+	"occurrence\"\xee\x04\n" +
 	"\x05Fault\x12-\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x19.try_.protocol.Fault.KindR\x04kind\x120\n" +
 	"\x05write\x18\x02 \x01(\v2\x1a.try_.protocol.WriteTargetR\x05write\x12\x1d\n" +
@@ -2775,7 +2782,8 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\x04code\x18\x05 \x01(\x05R\x04code\x12%\n" +
 	"\x0emax_rejections\x18\x06 \x01(\rR\rmaxRejections\x12\x18\n" +
 	"\aseconds\x18\a \x01(\rR\aseconds\x12\x14\n" +
-	"\x05steps\x18\b \x01(\rR\x05steps\"\xbd\x02\n" +
+	"\x05steps\x18\b \x01(\rR\x05steps\x12\x14\n" +
+	"\x05order\x18\t \x01(\rR\x05order\"\xc7\x02\n" +
 	"\x04Kind\x12\b\n" +
 	"\x04NONE\x10\x00\x12\x11\n" +
 	"\rLOST_RESPONSE\x10\x01\x12\x10\n" +
@@ -2795,7 +2803,8 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\x10BLACKHOLE_WRITES\x10\r\x12\x11\n" +
 	"\rPAUSED_LEADER\x10\x0e\x12\x10\n" +
 	"\fMISSED_STEPS\x10\x0f\x12\x0f\n" +
-	"\vFAILED_READ\x10\x10\"\xf7\x01\n" +
+	"\vFAILED_READ\x10\x10\x12\b\n" +
+	"\x04RACE\x10\x11\"\xf7\x01\n" +
 	"\x06Opened\x12\x1a\n" +
 	"\bsnapshot\x18\x01 \x01(\tR\bsnapshot\x12\x1a\n" +
 	"\bisolated\x18\x02 \x01(\bR\bisolated\x12\x18\n" +
@@ -2807,7 +2816,7 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\fSkippedInput\x12\x12\n" +
 	"\x04file\x18\x01 \x01(\tR\x04file\x12\x16\n" +
 	"\x06reason\x18\x02 \x01(\tR\x06reason\x12\x1a\n" +
-	"\bunusable\x18d \x01(\bR\bunusable\"\x80\x06\n" +
+	"\bunusable\x18d \x01(\bR\bunusable\"\x96\x06\n" +
 	"\vWriteRecord\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\rR\x06number\x121\n" +
 	"\x02by\x18\x02 \x01(\x0e2!.try_.protocol.WriteRecord.WriterR\x02by\x12\x14\n" +
@@ -2836,7 +2845,8 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"violations\x12 \n" +
 	"\fout_of_focus\x18U \x01(\bR\n" +
 	"outOfFocus\x12\x1b\n" +
-	"\tlog_lines\x18x \x01(\rR\blogLines\"=\n" +
+	"\tlog_lines\x18x \x01(\rR\blogLines\x12\x14\n" +
+	"\x05shape\x18\x17 \x01(\tR\x05shape\"=\n" +
 	"\x06Writer\x12\x0e\n" +
 	"\n" +
 	"CONTROLLER\x10\x00\x12\v\n" +
@@ -2865,7 +2875,7 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"conditions\x18\x01 \x03(\tR\n" +
 	"conditions\x12\x16\n" +
 	"\x06errors\x18\x02 \x03(\tR\x06errors\x12\x14\n" +
-	"\x05unmet\x18\x03 \x03(\tR\x05unmet\"\x8d\x04\n" +
+	"\x05unmet\x18\x03 \x03(\tR\x05unmet\"\xec\x04\n" +
 	"\x05Ended\x123\n" +
 	"\x06reason\x18\x01 \x01(\x0e2\x1b.try_.protocol.Ended.ReasonR\x06reason\x12\x12\n" +
 	"\x04code\x18\x02 \x01(\x05R\x04code\x12\x1a\n" +
@@ -2879,9 +2889,12 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"faultFired\x12\x1a\n" +
 	"\brestarts\x18\n" +
 	" \x01(\rR\brestarts\x12%\n" +
-	"\x0estale_readable\x18\v \x03(\tR\rstaleReadable\x12-\n" +
-	"\x06timing\x18\f \x01(\v2\x15.try_.protocol.TimingR\x06timing\x12#\n" +
-	"\rread_directly\x18\r \x03(\tR\freadDirectly\x12\x10\n" +
+	"\x0estale_readable\x18\v \x03(\tR\rstaleReadable\x12#\n" +
+	"\rread_directly\x18\r \x03(\tR\freadDirectly\x12\x1a\n" +
+	"\bnotified\x18\x0e \x03(\tR\bnotified\x12#\n" +
+	"\rstreams_lists\x18\x0f \x01(\bR\fstreamsLists\x12&\n" +
+	"\x0flongest_wait_ms\x18\x10 \x01(\x03R\rlongestWaitMs\x12#\n" +
+	"\rwas_preempted\x18\x11 \x01(\bR\fwasPreempted\x12\x10\n" +
 	"\x03log\x18x \x01(\tR\x03log\"P\n" +
 	"\x06Reason\x12\x0f\n" +
 	"\vUNSPECIFIED\x10\x00\x12\f\n" +
@@ -2890,14 +2903,7 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"TERMINATED\x10\x02\x12\n" +
 	"\n" +
 	"\x06EXITED\x10\x03\x12\v\n" +
-	"\aTIMEOUT\x10\x04\"\x88\x01\n" +
-	"\x06Timing\x12\x1d\n" +
-	"\n" +
-	"restore_us\x18\x01 \x01(\x03R\trestoreUs\x12\x19\n" +
-	"\bstart_us\x18\x02 \x01(\x03R\astartUs\x12#\n" +
-	"\rcontroller_us\x18\x03 \x01(\x03R\fcontrollerUs\x12\x1f\n" +
-	"\voverhead_us\x18\x04 \x01(\x03R\n" +
-	"overheadUs\"s\n" +
+	"\aTIMEOUT\x10\x04\"s\n" +
 	"\x0fInvariantResult\x12\x1c\n" +
 	"\tinvariant\x18\x01 \x01(\tR\tinvariant\x12\x14\n" +
 	"\x05holds\x18\x02 \x01(\bR\x05holds\x12\x16\n" +
@@ -2997,7 +3003,7 @@ func file_try_sandbox_sandbox_proto_rawDescGZIP() []byte {
 }
 
 var file_try_sandbox_sandbox_proto_enumTypes = make([]protoimpl.EnumInfo, 4)
-var file_try_sandbox_sandbox_proto_msgTypes = make([]protoimpl.MessageInfo, 32)
+var file_try_sandbox_sandbox_proto_msgTypes = make([]protoimpl.MessageInfo, 31)
 var file_try_sandbox_sandbox_proto_goTypes = []any{
 	(Fault_Kind)(0),                // 0: try_.protocol.Fault.Kind
 	(WriteRecord_Writer)(0),        // 1: try_.protocol.WriteRecord.Writer
@@ -3018,69 +3024,67 @@ var file_try_sandbox_sandbox_proto_goTypes = []any{
 	(*PeriodicChange)(nil),         // 16: try_.protocol.PeriodicChange
 	(*Health)(nil),                 // 17: try_.protocol.Health
 	(*Ended)(nil),                  // 18: try_.protocol.Ended
-	(*Timing)(nil),                 // 19: try_.protocol.Timing
-	(*InvariantResult)(nil),        // 20: try_.protocol.InvariantResult
-	(*ControlRequest)(nil),         // 21: try_.protocol.ControlRequest
-	(*HttpMessage)(nil),            // 22: try_.protocol.HttpMessage
-	(*Controlled)(nil),             // 23: try_.protocol.Controlled
-	(*Failure)(nil),                // 24: try_.protocol.Failure
-	(*Snapshot)(nil),               // 25: try_.protocol.Snapshot
-	(*ExecRecord)(nil),             // 26: try_.protocol.ExecRecord
-	nil,                            // 27: try_.protocol.OpenRequest.EnvironmentEntry
-	nil,                            // 28: try_.protocol.RunRequest.EnvironmentEntry
-	(*ControlRequest_Start)(nil),   // 29: try_.protocol.ControlRequest.Start
-	(*ControlRequest_Cluster)(nil), // 30: try_.protocol.ControlRequest.Cluster
-	nil,                            // 31: try_.protocol.Controlled.ChangedEntry
-	nil,                            // 32: try_.protocol.Controlled.PodLogsEntry
-	nil,                            // 33: try_.protocol.Snapshot.ObjectsEntry
-	nil,                            // 34: try_.protocol.Snapshot.VersionsEntry
-	nil,                            // 35: try_.protocol.Snapshot.LogsEntry
-	(*Campaign)(nil),               // 36: try_.config.Campaign
+	(*InvariantResult)(nil),        // 19: try_.protocol.InvariantResult
+	(*ControlRequest)(nil),         // 20: try_.protocol.ControlRequest
+	(*HttpMessage)(nil),            // 21: try_.protocol.HttpMessage
+	(*Controlled)(nil),             // 22: try_.protocol.Controlled
+	(*Failure)(nil),                // 23: try_.protocol.Failure
+	(*Snapshot)(nil),               // 24: try_.protocol.Snapshot
+	(*ExecRecord)(nil),             // 25: try_.protocol.ExecRecord
+	nil,                            // 26: try_.protocol.OpenRequest.EnvironmentEntry
+	nil,                            // 27: try_.protocol.RunRequest.EnvironmentEntry
+	(*ControlRequest_Start)(nil),   // 28: try_.protocol.ControlRequest.Start
+	(*ControlRequest_Cluster)(nil), // 29: try_.protocol.ControlRequest.Cluster
+	nil,                            // 30: try_.protocol.Controlled.ChangedEntry
+	nil,                            // 31: try_.protocol.Controlled.PodLogsEntry
+	nil,                            // 32: try_.protocol.Snapshot.ObjectsEntry
+	nil,                            // 33: try_.protocol.Snapshot.VersionsEntry
+	nil,                            // 34: try_.protocol.Snapshot.LogsEntry
+	(*Campaign)(nil),               // 35: try_.config.Campaign
 }
 var file_try_sandbox_sandbox_proto_depIdxs = []int32{
 	6,  // 0: try_.protocol.Request.open:type_name -> try_.protocol.OpenRequest
 	7,  // 1: try_.protocol.Request.run:type_name -> try_.protocol.RunRequest
-	21, // 2: try_.protocol.Request.control:type_name -> try_.protocol.ControlRequest
+	20, // 2: try_.protocol.Request.control:type_name -> try_.protocol.ControlRequest
 	8,  // 3: try_.protocol.Request.pause:type_name -> try_.protocol.PauseRequest
 	12, // 4: try_.protocol.Response.opened:type_name -> try_.protocol.Opened
 	14, // 5: try_.protocol.Response.write:type_name -> try_.protocol.WriteRecord
 	15, // 6: try_.protocol.Response.converged:type_name -> try_.protocol.Converged
 	18, // 7: try_.protocol.Response.ended:type_name -> try_.protocol.Ended
-	24, // 8: try_.protocol.Response.failed:type_name -> try_.protocol.Failure
-	23, // 9: try_.protocol.Response.controlled:type_name -> try_.protocol.Controlled
+	23, // 8: try_.protocol.Response.failed:type_name -> try_.protocol.Failure
+	22, // 9: try_.protocol.Response.controlled:type_name -> try_.protocol.Controlled
 	9,  // 10: try_.protocol.Response.paused:type_name -> try_.protocol.Paused
-	36, // 11: try_.protocol.OpenRequest.campaign:type_name -> try_.config.Campaign
-	27, // 12: try_.protocol.OpenRequest.environment:type_name -> try_.protocol.OpenRequest.EnvironmentEntry
-	28, // 13: try_.protocol.RunRequest.environment:type_name -> try_.protocol.RunRequest.EnvironmentEntry
+	35, // 11: try_.protocol.OpenRequest.campaign:type_name -> try_.config.Campaign
+	26, // 12: try_.protocol.OpenRequest.environment:type_name -> try_.protocol.OpenRequest.EnvironmentEntry
+	27, // 13: try_.protocol.RunRequest.environment:type_name -> try_.protocol.RunRequest.EnvironmentEntry
 	11, // 14: try_.protocol.RunRequest.fault:type_name -> try_.protocol.Fault
 	0,  // 15: try_.protocol.Fault.kind:type_name -> try_.protocol.Fault.Kind
 	10, // 16: try_.protocol.Fault.write:type_name -> try_.protocol.WriteTarget
 	13, // 17: try_.protocol.Opened.skipped:type_name -> try_.protocol.SkippedInput
 	1,  // 18: try_.protocol.WriteRecord.by:type_name -> try_.protocol.WriteRecord.Writer
-	20, // 19: try_.protocol.WriteRecord.violations:type_name -> try_.protocol.InvariantResult
-	20, // 20: try_.protocol.Converged.violations:type_name -> try_.protocol.InvariantResult
+	19, // 19: try_.protocol.WriteRecord.violations:type_name -> try_.protocol.InvariantResult
+	19, // 20: try_.protocol.Converged.violations:type_name -> try_.protocol.InvariantResult
 	16, // 21: try_.protocol.Converged.periodic:type_name -> try_.protocol.PeriodicChange
 	2,  // 22: try_.protocol.Ended.reason:type_name -> try_.protocol.Ended.Reason
 	17, // 23: try_.protocol.Ended.health:type_name -> try_.protocol.Health
-	19, // 24: try_.protocol.Ended.timing:type_name -> try_.protocol.Timing
-	29, // 25: try_.protocol.ControlRequest.start:type_name -> try_.protocol.ControlRequest.Start
-	22, // 26: try_.protocol.ControlRequest.send:type_name -> try_.protocol.HttpMessage
-	22, // 27: try_.protocol.ControlRequest.respond:type_name -> try_.protocol.HttpMessage
-	30, // 28: try_.protocol.ControlRequest.cluster:type_name -> try_.protocol.ControlRequest.Cluster
-	22, // 29: try_.protocol.Controlled.response:type_name -> try_.protocol.HttpMessage
-	22, // 30: try_.protocol.Controlled.held:type_name -> try_.protocol.HttpMessage
-	31, // 31: try_.protocol.Controlled.changed:type_name -> try_.protocol.Controlled.ChangedEntry
-	32, // 32: try_.protocol.Controlled.pod_logs:type_name -> try_.protocol.Controlled.PodLogsEntry
-	3,  // 33: try_.protocol.Failure.source:type_name -> try_.protocol.Failure.Source
-	33, // 34: try_.protocol.Snapshot.objects:type_name -> try_.protocol.Snapshot.ObjectsEntry
-	34, // 35: try_.protocol.Snapshot.versions:type_name -> try_.protocol.Snapshot.VersionsEntry
-	26, // 36: try_.protocol.Snapshot.execs:type_name -> try_.protocol.ExecRecord
-	35, // 37: try_.protocol.Snapshot.logs:type_name -> try_.protocol.Snapshot.LogsEntry
-	38, // [38:38] is the sub-list for method output_type
-	38, // [38:38] is the sub-list for method input_type
-	38, // [38:38] is the sub-list for extension type_name
-	38, // [38:38] is the sub-list for extension extendee
-	0,  // [0:38] is the sub-list for field type_name
+	28, // 24: try_.protocol.ControlRequest.start:type_name -> try_.protocol.ControlRequest.Start
+	21, // 25: try_.protocol.ControlRequest.send:type_name -> try_.protocol.HttpMessage
+	21, // 26: try_.protocol.ControlRequest.respond:type_name -> try_.protocol.HttpMessage
+	29, // 27: try_.protocol.ControlRequest.cluster:type_name -> try_.protocol.ControlRequest.Cluster
+	21, // 28: try_.protocol.Controlled.response:type_name -> try_.protocol.HttpMessage
+	21, // 29: try_.protocol.Controlled.held:type_name -> try_.protocol.HttpMessage
+	30, // 30: try_.protocol.Controlled.changed:type_name -> try_.protocol.Controlled.ChangedEntry
+	31, // 31: try_.protocol.Controlled.pod_logs:type_name -> try_.protocol.Controlled.PodLogsEntry
+	3,  // 32: try_.protocol.Failure.source:type_name -> try_.protocol.Failure.Source
+	32, // 33: try_.protocol.Snapshot.objects:type_name -> try_.protocol.Snapshot.ObjectsEntry
+	33, // 34: try_.protocol.Snapshot.versions:type_name -> try_.protocol.Snapshot.VersionsEntry
+	25, // 35: try_.protocol.Snapshot.execs:type_name -> try_.protocol.ExecRecord
+	34, // 36: try_.protocol.Snapshot.logs:type_name -> try_.protocol.Snapshot.LogsEntry
+	37, // [37:37] is the sub-list for method output_type
+	37, // [37:37] is the sub-list for method input_type
+	37, // [37:37] is the sub-list for extension type_name
+	37, // [37:37] is the sub-list for extension extendee
+	0,  // [0:37] is the sub-list for field type_name
 }
 
 func init() { file_try_sandbox_sandbox_proto_init() }
@@ -3104,7 +3108,7 @@ func file_try_sandbox_sandbox_proto_init() {
 		(*Response_Controlled)(nil),
 		(*Response_Paused)(nil),
 	}
-	file_try_sandbox_sandbox_proto_msgTypes[17].OneofWrappers = []any{
+	file_try_sandbox_sandbox_proto_msgTypes[16].OneofWrappers = []any{
 		(*ControlRequest_Start_)(nil),
 		(*ControlRequest_KillAll)(nil),
 		(*ControlRequest_Send)(nil),
@@ -3119,7 +3123,7 @@ func file_try_sandbox_sandbox_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_try_sandbox_sandbox_proto_rawDesc), len(file_try_sandbox_sandbox_proto_rawDesc)),
 			NumEnums:      4,
-			NumMessages:   32,
+			NumMessages:   31,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

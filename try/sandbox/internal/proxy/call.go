@@ -1,18 +1,15 @@
 package proxy
 
 import (
-	"bytes"
-	"context"
 	"fmt"
-	"io"
 	"net/http"
-	"net/http/httptest"
 	"regexp"
 	"slices"
 	"strings"
 
 	"stopgap.dev/sandbox/internal/application"
 	"stopgap.dev/sandbox/internal/convergence"
+	"stopgap.dev/sandbox/internal/lockstep"
 	"stopgap.dev/sandbox/internal/protocol"
 )
 
@@ -21,48 +18,38 @@ const callGroup = "application"
 
 var mutatingMethods = []string{http.MethodPost, http.MethodPut, http.MethodPatch, http.MethodDelete}
 
-// Call serves an HTTP request of the controller to its application, which stub handles. A mutating
-// request counts as a write, so write faults apply. The clock does not jump during a request.
-func (s *Session) Call(w http.ResponseWriter, q *http.Request, to application.Target, stub http.Handler) {
-	s.abortIfOver()
-	if !slices.Contains(mutatingMethods, q.Method) {
-		s.host.Read(callGroup+"/"+to.Kind, to.Namespace, to.Name+q.URL.Path)
-		if !wantsSocket(q) {
-			defer s.Busy()()
-		}
-		stub.ServeHTTP(w, q)
-		return
-	}
-	body, err := io.ReadAll(q.Body)
-	if err != nil || s.injects(protocol.Fault_BLACKHOLE_WRITES) {
-		<-q.Context().Done()
-		panic(http.ErrAbortHandler)
-	}
-	defer s.Busy()()
-	// The body is complete, and simple servers cannot read chunks.
-	q.Header.Del("Expect")
-	q.Body, q.ContentLength, q.TransferEncoding = io.NopCloser(bytes.NewReader(body)), int64(len(body)), nil
-	s.mutate(q, to, stub).send(w)
+// IsMutating reports whether a call to the application counts as a write.
+func IsMutating(x *lockstep.Exchange) bool { return slices.Contains(mutatingMethods, x.Method) }
+
+// Reading notes a call of the controller to its application that is not mutating.
+func (s *Session) Reading(x *lockstep.Exchange, to application.Target) {
+	s.host.Read(callGroup+"/"+to.Kind, to.Namespace, to.Name+x.URL.Path)
+	s.Note(x.Method+" "+to.String()+" "+x.URL.RequestURI(), x.Payload)
 }
 
-func (s *Session) mutate(q *http.Request, to application.Target, stub http.Handler) response {
-	s.host.Lock()
-	defer s.host.Unlock()
-	a := &attempt{request: q, resource: to.Kind, wouldChange: func() bool { return true }, WriteRecord: &protocol.WriteRecord{
-		By: protocol.WriteRecord_CONTROLLER, Verb: q.Method, Group: callGroup, Kind: to.Kind,
-		Namespace: to.Namespace, Name: to.Name, Subresource: pathPattern(q.URL.Path),
+// Call serves a mutating call of the controller to its application, which forward sends to the stub.
+// It counts as a write, so write faults apply. The controller does not run meanwhile.
+func (s *Session) Call(x *lockstep.Exchange, to application.Target, forward func() *response) (result *response) {
+	if s.injects(protocol.Fault_BLACKHOLE_WRITES) {
+		return s.blackhole(x)
+	}
+	defer func() {
+		if result != nil {
+			s.Note(x.Method+" "+to.String()+" "+x.URL.RequestURI(), x.Payload, result.Body)
+		}
+	}()
+	a := &attempt{exchange: x, resource: to.Kind, wouldChange: func() bool { return true }, WriteRecord: &protocol.WriteRecord{
+		By: protocol.WriteRecord_CONTROLLER, Verb: x.Method, Group: callGroup, Kind: to.Kind,
+		Namespace: to.Namespace, Name: to.Name, Subresource: pathPattern(x.URL.Path),
 	}}
 	if failure := s.admit(a); failure != nil {
 		return errorResponse(failure)
 	}
-	result := response{httptest.NewRecorder()}
-	s.host.Call(a.WriteRecord, q.URL.RequestURI(), func(run context.Context) {
-		// A call that has arrived is completed even if the client disconnects.
-		stub.ServeHTTP(result, q.WithContext(run))
-		if a.Code = int32(result.Code); a.Code >= http.StatusBadRequest {
-			a.Message = fmt.Sprintf("%.200s", strings.Join(strings.Fields(result.Body.String()), " "))
-		}
-	})
+	s.World.Aside(func() { result = forward() })
+	if a.Code = int32(result.Code); a.Code >= http.StatusBadRequest {
+		a.Message = fmt.Sprintf("%.200s", strings.Join(strings.Fields(string(result.Body)), " "))
+	}
+	s.host.Called(a.WriteRecord, x.URL.RequestURI())
 	if failure := s.complete(a); failure != nil {
 		return errorResponse(failure)
 	}

@@ -1,28 +1,24 @@
 package proxy
 
 import (
-	"bytes"
-	"context"
 	"encoding/json"
-	"io"
 	"net/http"
 	"reflect"
 	"slices"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	apirequest "k8s.io/apiserver/pkg/endpoints/request"
 	"k8s.io/client-go/kubernetes/scheme"
 )
 
 // wouldChange predicts with a server-side dry run whether a write would change the stored state.
-// The host must be locked, so that no other write intervenes.
-func (s *Session) wouldChange(q *http.Request, info *apirequest.RequestInfo, body []byte) bool {
-	dry, err := asDryRun(q, body)
+func (s *Session) wouldChange(q *request) bool {
+	info := q.info
+	dry, err := asDryRun(q)
 	if err != nil {
 		return false
 	}
-	response := s.forward(dry)
+	response := s.Upstream.Do(dry.upstream())
 	if response.Code >= http.StatusMultipleChoices {
 		return false
 	}
@@ -31,13 +27,13 @@ func (s *Session) wouldChange(q *http.Request, info *apirequest.RequestInfo, bod
 	}
 	if info.Verb == "deletecollection" {
 		var list metav1.PartialObjectMetadataList
-		return json.Unmarshal(response.Body.Bytes(), &list) == nil &&
+		return json.Unmarshal(response.Body, &list) == nil &&
 			slices.ContainsFunc(list.Items, func(o metav1.PartialObjectMetadata) bool { return o.DeletionTimestamp == nil })
 	}
 	// The controller may lack the permission to get the object.
-	_, stored, err := s.proxy.Server.Request(http.MethodGet, q.URL.Path, "", nil)
+	_, stored, err := s.Upstream.Admin(http.MethodGet, q.URL.Path, "", nil)
 	var before, after unstructured.Unstructured
-	if err != nil || before.UnmarshalJSON(stored) != nil || after.UnmarshalJSON(response.Body.Bytes()) != nil {
+	if err != nil || before.UnmarshalJSON(stored) != nil || after.UnmarshalJSON(response.Body) != nil {
 		return false
 	}
 	if info.Verb == "delete" && before.GetDeletionTimestamp() == nil {
@@ -47,22 +43,19 @@ func (s *Session) wouldChange(q *http.Request, info *apirequest.RequestInfo, bod
 	return !reflect.DeepEqual(before, after)
 }
 
-// asDryRun returns a copy of a write that stores nothing and asks for uncompressed JSON.
-func asDryRun(q *http.Request, body []byte) (*http.Request, error) {
-	dry := withQuery(q.WithContext(context.WithoutCancel(q.Context())), map[string]string{"dryRun": metav1.DryRunAll})
-	accept(dry, "application/json")
-	if q.Method == http.MethodDelete && len(body) > 0 { // the API server then ignores options in the query
-		options, err := deleteOptionsIn(body)
+// asDryRun returns a copy of a write that stores nothing and asks for JSON.
+func asDryRun(q *request) (*request, error) {
+	dry := q.withQuery(map[string]string{"dryRun": metav1.DryRunAll})
+	dry.Header.Set("Accept", "application/json")
+	if q.Method == http.MethodDelete && len(q.Payload) > 0 { // the API server then ignores options in the query
+		options, err := deleteOptionsIn(q.Payload)
 		if err != nil {
 			return nil, err
 		}
 		options.TypeMeta, options.DryRun = metav1.TypeMeta{}, []string{metav1.DryRunAll}
-		if body, err = json.Marshal(options); err != nil {
-			return nil, err
-		}
+		dry.Payload = jsonOf(options)
 		dry.Header.Set("Content-Type", "application/json")
 	}
-	dry.Body, dry.ContentLength = io.NopCloser(bytes.NewReader(body)), int64(len(body))
 	return dry, nil
 }
 

@@ -5,8 +5,6 @@ import (
 	"net/http"
 	"slices"
 
-	apirequest "k8s.io/apiserver/pkg/endpoints/request"
-
 	"stopgap.dev/sandbox/internal/protocol"
 )
 
@@ -22,40 +20,32 @@ type directReads struct {
 
 // failsRead reports whether a FAILED_READ fault replaces a response that has the given status.
 // Failing a read of a missing object would not expose a controller that takes errors for NotFound.
-func (s *Session) failsRead(q *http.Request, info *apirequest.RequestInfo, code int) bool {
-	if q.URL.Query().Get("resourceVersion") != "" || info.Resource == "leases" {
+func (s *Session) failsRead(q *request, code int) bool {
+	if q.URL.Query().Get("resourceVersion") != "" || q.info.Resource == "leases" || code != http.StatusOK {
 		return false
 	}
-	kind, url := s.kindIn(info), q.URL.String()
-	s.mu.Lock()
-	defer s.mu.Unlock()
+	kind, url := q.kind, q.URL.String()
 	s.reads.kinds[kind] = true
-	if !s.injects(protocol.Fault_FAILED_READ) || kind != s.fault.GroupKind || code != http.StatusOK ||
+	if !s.injects(protocol.Fault_FAILED_READ) || kind != s.fault.GroupKind ||
 		s.reads.failed[url] || len(s.reads.failed) == maxFailedReads {
 		return false
 	}
 	s.reads.failed[url] = true
-	s.fired.Store(true)
+	s.fired = true
 	return true
 }
 
 // NextStep lets a FAILED_READ fault affect the same reads again.
 func (s *Session) NextStep() {
-	s.mu.Lock()
-	defer s.mu.Unlock()
 	clear(s.reads.failed)
 }
 
-// ReadDirectly returns every GROUP/KIND that was read other than by an informer, sorted.
+// ReadDirectly returns every GROUP/KIND that was read successfully, other than by an informer, sorted.
 func (s *Session) ReadDirectly() []string {
-	s.mu.Lock()
-	defer s.mu.Unlock()
 	return slices.Sorted(maps.Keys(s.reads.kinds))
 }
 
 // FailedReads returns the number of reads that the fault has failed in this workload step.
 func (s *Session) FailedReads() int {
-	s.mu.Lock()
-	defer s.mu.Unlock()
 	return len(s.reads.failed)
 }

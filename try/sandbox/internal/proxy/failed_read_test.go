@@ -17,7 +17,7 @@ func TestReadOfExistingObjectFailsOncePerStep(t *testing.T) {
 		return err
 	}
 	must(f.proxied.List(t.Context(), metav1.ListOptions{ResourceVersion: "0"}))
-	if err := get(); !errors.IsNotFound(err) || f.session.Fired() {
+	if err := get(); !errors.IsNotFound(err) || f.fired() {
 		t.Fatalf("the read of a missing object returned %v", err)
 	}
 	f.create("a")

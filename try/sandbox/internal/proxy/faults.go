@@ -14,7 +14,7 @@ func (s *Session) injects(kind protocol.Fault_Kind) bool { return s.fault.GetKin
 // hit records that the fault was injected at a write.
 func (s *Session) hit(a *attempt) {
 	a.Faulted = true
-	s.fired.Store(true)
+	s.fired = true
 }
 
 // isTarget reports whether a write that has not been performed is the fault's target, and counts it
@@ -74,8 +74,7 @@ func (s *Session) rejects(a *attempt) bool {
 	return true
 }
 
-// EndRejection ends a REJECTED_WRITE fault and reports whether one was in progress. The host must
-// be locked.
+// EndRejection ends a REJECTED_WRITE fault and reports whether one was in progress.
 func (s *Session) EndRejection() bool {
 	wasActive := s.rejection.left > 0
 	s.rejection.left = 0

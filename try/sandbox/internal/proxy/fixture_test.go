@@ -1,9 +1,9 @@
 package proxy
 
 import (
+	"io"
 	"log"
 	"sync"
-	"sync/atomic"
 	"testing"
 	"time"
 
@@ -16,23 +16,48 @@ import (
 	"stopgap.dev/sandbox/internal/apiserver"
 	"stopgap.dev/sandbox/internal/apiserver/apiservertest"
 	"stopgap.dev/sandbox/internal/health"
-	"stopgap.dev/sandbox/internal/idle"
+	"stopgap.dev/sandbox/internal/lockstep"
 	"stopgap.dev/sandbox/internal/protocol"
+	"stopgap.dev/sandbox/internal/upstream"
 )
 
 var (
-	server *apiserver.Server
-	kinds  *apiserver.Kinds
+	server  *apiserver.Server
+	shared  *Proxy
+	address string
+	turns   sync.Mutex // held while the world runs
 )
 
+// TestMain serves the test's own clients with a world in real time.
 func TestMain(m *testing.M) {
-	started, stop, err := apiservertest.Launch(apiserver.Options{})
+	world, options := lockstep.Real(), apiserver.Options{}
+	client := &upstream.Client{World: world}
+	client.Hook(&options)
+	started, stop, err := apiservertest.Launch(options)
 	if err != nil {
 		log.Fatal(err)
 	}
 	defer stop()
-	server, kinds = started, must(apiserver.NewKinds(started.Config))
+	server, client.Server = started, started
+	client.Begin(0)
+	shared = &Proxy{World: world, Upstream: client, Kinds: must(apiserver.NewKinds(server.Config))}
+	world.Reset(time.Time{}, 0)
+	must(world.Start(lockstep.Program{Command: []string{"sleep", "infinity"}, Stdout: io.Discard})) // sockets are read after its turns
+	address = must(world.Listen(nil, lockstep.Loopback(0), func(c *lockstep.Conn) { lockstep.ServeHTTP(c, nil, shared.Handle) })).Address.String()
+	go func() {
+		for ; ; time.Sleep(time.Millisecond) {
+			inTurn(func() any { world.Settle(lockstep.Always); return nil })
+		}
+	}()
 	m.Run()
+	turns.Lock()
+	world.Close()
+}
+
+func inTurn[T any](f func() T) T {
+	turns.Lock()
+	defer turns.Unlock()
+	return f()
 }
 
 func must[T any](value T, err error) T {
@@ -42,30 +67,27 @@ func must[T any](value T, err error) T {
 	return value
 }
 
-// fixture is a Host with a manual clock and its own namespace.
+// fixture is a Host with its own namespace.
 type fixture struct {
-	Host // the methods that these tests do not reach
-	sync.Mutex
+	Host      // the methods that these tests do not reach
 	t         *testing.T
 	namespace string
 	session   *Session
 	direct    typed.ConfigMapInterface
 	proxied   typed.ConfigMapInterface
-	elapsed   atomic.Int64
+	client    *kubernetes.Clientset // through the proxy
 	isStandby bool
 	revision  int64
-	faulted   atomic.Int32
+	faulted   int
 }
 
-func (f *fixture) Lock()                      { f.Mutex.Lock() }
-func (f *fixture) Unlock()                    { f.Mutex.Unlock() }
-func (f *fixture) Now() time.Time             { return time.Unix(0, f.elapsed.Load()) }
-func (f *fixture) Step() int32                { return 0 }
-func (f *fixture) IsLock(_, _, _ string) bool { return false }
-func (f *fixture) AwaitsElection() bool       { return f.isStandby }
-func (f *fixture) Read(_, _, _ string)        {}
-func (f *fixture) Accessed(health.Access)     {}
-func (f *fixture) RecordExternal()            { f.revision = server.Storage.Revision() }
+func (f *fixture) Step() int32                   { return 0 }
+func (f *fixture) IsLock(kind, _, _ string) bool { return kind == "coordination.k8s.io/Lease" }
+func (f *fixture) AwaitsElection() bool          { return f.isStandby }
+func (f *fixture) Read(_, _, _ string)           {}
+func (f *fixture) Accessed(health.Access)        {}
+func (f *fixture) BeforeEvent(string)            {}
+func (f *fixture) RecordExternal()               { f.revision = server.Storage.Revision() }
 
 func (f *fixture) Observe(w *protocol.WriteRecord) bool {
 	w.Changed = server.Storage.Revision() != f.revision
@@ -74,38 +96,41 @@ func (f *fixture) Observe(w *protocol.WriteRecord) bool {
 
 func (f *fixture) Record(w *protocol.WriteRecord) {
 	if w.Faulted {
-		f.faulted.Add(1)
+		f.faulted++
 	}
 }
 
 func newFixture(t *testing.T) *fixture {
 	admin := kubernetes.NewForConfigOrDie(server.Config).CoreV1()
 	name := must(admin.Namespaces().Create(t.Context(), &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{GenerateName: "test-"}}, metav1.CreateOptions{})).Name
-	return &fixture{t: t, namespace: name, direct: admin.ConfigMaps(name)}
+	client := kubernetes.NewForConfigOrDie(&rest.Config{Host: address, QPS: -1})
+	return &fixture{t: t, namespace: name, direct: admin.ConfigMaps(name), client: client, proxied: client.CoreV1().ConfigMaps(name)}
 }
 
 // inject starts a session, whose stale state is the current one.
 func (f *fixture) inject(fault *protocol.Fault) {
-	p := &Proxy{Server: server}
-	f.session = p.NewSession(Config{
-		Host: f, Kinds: kinds, Requests: idle.NewRequests(), Fault: fault, StaleVersion: uint64(server.Storage.Revision()), MaxHold: time.Hour,
+	f.session = inTurn(func() *Session {
+		shared.Session = shared.NewSession(Config{Host: f, Fault: fault, StaleVersion: server.Storage.Revision(), MaxHold: time.Hour})
+		return shared.Session
 	})
-	p.SetSession(f.session)
-	listener, web, err := p.Listen("127.0.0.1:0")
-	go must(web, err).Serve(listener)
-	f.t.Cleanup(func() { web.Close() })
-	f.proxied = kubernetes.NewForConfigOrDie(&rest.Config{Host: listener.Addr().String(), QPS: -1}).CoreV1().ConfigMaps(f.namespace)
 }
+
+func (f *fixture) fired() bool { return inTurn(f.session.Fired) }
 
 func (f *fixture) create(name string, finalizers ...string) *corev1.ConfigMap {
 	o := &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Name: name, Finalizers: finalizers}}
 	return must(f.direct.Create(f.t.Context(), o, metav1.CreateOptions{}))
 }
 
-// advance lets time pass, and checks whether that releases events.
+// advance lets time pass for a hold, and checks whether that releases events.
 func (f *fixture) advance(d time.Duration, releases bool) {
 	f.t.Helper()
-	if f.elapsed.Add(int64(d)); f.session.Advance() != releases {
+	turns.Lock()
+	defer turns.Unlock()
+	if until, isHeld := f.session.Deadline(); isHeld {
+		f.session.hold.until = until.Add(-d)
+	}
+	if f.session.Advance() != releases {
 		f.t.Fatalf("after %v, Advance must return %v", d, releases)
 	}
 }

@@ -18,52 +18,49 @@ type hold struct {
 	until    time.Time      // zero if nothing is withheld
 	repeats  map[string]int // requests during this period
 	released time.Time      // the end of the previous period
+	revision int64          // at that time
 }
 
 func (s *Session) faultDuration() time.Duration {
 	return time.Duration(s.fault.GetSeconds()) * time.Second
 }
 
-// holdFor starts a hold or moves its end. Session.mu must be held.
-func (s *Session) holdFor(d time.Duration) { s.hold.until = s.host.Now().Add(min(d, s.maxHold)) }
+// holdFor starts a hold or moves its end.
+func (s *Session) holdFor(d time.Duration) { s.hold.until = s.World.Now().Add(min(d, s.maxHold)) }
 
-// holds reports whether to withhold an event that has just arrived.
-func (s *Session) holds(one *watch) bool {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if s.injects(protocol.Fault_DELAYED_WATCH) && s.fault.GroupKind == one.kind {
-		s.fired.Store(true)
-		if s.hold.until.IsZero() {
-			s.holdFor(s.faultDuration())
-		}
-		return true
+func (s *Session) isDelayed(kind string, revision int64) bool {
+	return s.injects(protocol.Fault_DELAYED_WATCH) && s.fault.GroupKind == kind && revision > s.hold.revision
+}
+
+// arrived notes an event that is about to be held or sent.
+func (s *Session) arrived(kind string, revision int64) {
+	s.host.BeforeEvent(kind)
+	if s.notified[kind] = true; !s.isDelayed(kind, revision) {
+		return
 	}
-	return one.isDisconnected || s.disconnection.affects(one.kind) || one.isStale && s.stale.affects(one.kind)
+	if s.fired = true; s.hold.until.IsZero() {
+		s.holdFor(s.faultDuration())
+	}
+}
+
+// holds reports whether to withhold the event of a revision.
+func (s *Session) holds(w *watch, revision int64) bool {
+	return s.isDelayed(w.GroupKind, revision) || s.disconnection.affects(w.GroupKind) || w.isStale && s.stale.affects(w.GroupKind)
 }
 
 // Deadline returns the virtual time at which Advance will next release events, if any are held.
-func (s *Session) Deadline() (time.Time, bool) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return s.hold.until, !s.hold.until.IsZero()
-}
+func (s *Session) Deadline() (time.Time, bool) { return s.hold.until, !s.hold.until.IsZero() }
 
 // LastRelease returns the virtual time at which events were last released, or the zero time.
-func (s *Session) LastRelease() time.Time {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return s.hold.released
-}
+func (s *Session) LastRelease() time.Time { return s.hold.released }
 
-// Advance releases held events if they are due, and reports whether they were. Call it, without
-// the host's lock, whenever the controller and the built-in controllers are idle.
+// Advance releases held events if they are due, and reports whether they were. Call it whenever the
+// controller and the built-in controllers are idle.
 func (s *Session) Advance() bool {
-	s.host.Lock()
-	defer s.host.Unlock()
 	if s.host.AwaitsElection() {
 		s.extendStaleness()
 	}
-	if until, ok := s.Deadline(); !ok || s.host.Now().Before(until) {
+	if until, ok := s.Deadline(); !ok || s.World.Now().Before(until) {
 		return false
 	}
 	s.release()
@@ -72,33 +69,17 @@ func (s *Session) Advance() bool {
 
 // limitRetries counts a request during a hold, and ends the hold at the limit.
 func (s *Session) limitRetries(request string, limit int) {
-	s.mu.Lock()
-	if !s.hold.until.IsZero() {
-		s.hold.repeats[request]++
+	if s.hold.until.IsZero() {
+		return
 	}
-	isStuck := s.hold.repeats[request] == limit
-	s.mu.Unlock()
-	if isStuck {
+	if s.hold.repeats[request]++; s.hold.repeats[request] == limit {
 		s.release()
 	}
 }
 
 // release ends the current hold.
 func (s *Session) release() {
-	var actions []func() // they lock a stream, which must not happen under Session.mu
-	s.mu.Lock()
-	s.hold = hold{repeats: map[string]int{}, released: s.host.Now()}
+	s.hold = hold{repeats: map[string]int{}, released: s.World.Now(), revision: s.Upstream.Server.Storage.Revision()}
 	s.endDisconnection()
 	s.endStaleStage()
-	for one := range s.watches {
-		if one.isDisconnected {
-			actions = append(actions, one.close, one.cancel)
-		} else if !one.isStale || !s.stale.affects(one.kind) {
-			actions = append(actions, one.deliver)
-		}
-	}
-	s.mu.Unlock()
-	for _, action := range actions {
-		action()
-	}
 }

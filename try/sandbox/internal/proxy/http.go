@@ -1,42 +1,39 @@
 package proxy
 
 import (
+	"bufio"
 	"encoding/json"
-	"maps"
+	"net"
 	"net/http"
 	"net/http/httptest"
 	"strings"
 
+	"github.com/gorilla/websocket"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"stopgap.dev/sandbox/internal/lockstep"
 )
 
-// response is a complete HTTP response in memory.
-type response struct{ *httptest.ResponseRecorder }
+type response = lockstep.Response
 
-func (r response) send(w http.ResponseWriter) {
-	maps.Copy(w.Header(), r.Header())
-	w.WriteHeader(r.Code)
-	w.Write(r.Body.Bytes())
+func textResponse(code int, text string) *response {
+	return &response{Code: code, Header: http.Header{"Content-Type": {"text/plain"}}, Body: []byte(text)}
 }
 
-// forward sends a request to the API server with the controller's permissions.
-func (s *Session) forward(q *http.Request) response {
-	r := response{httptest.NewRecorder()}
-	s.proxy.Server.Handler.ServeHTTP(r, q)
-	return r
+func jsonResponse(code int, body []byte) *response {
+	return &response{Code: code, Header: http.Header{"Content-Type": {"application/json"}}, Body: body}
 }
 
-func jsonResponse(code int, body any) response {
-	r := response{httptest.NewRecorder()}
-	r.Header().Set("Content-Type", "application/json")
-	r.WriteHeader(code)
-	json.NewEncoder(r).Encode(body)
-	return r
+func jsonOf(value any) []byte {
+	text, _ := json.Marshal(value)
+	return text
 }
 
 // errorResponse omits Retry-After, with which client libraries would retry without the controller
 // seeing the error.
-func errorResponse(status *metav1.Status) response { return jsonResponse(int(status.Code), status) }
+func errorResponse(status *metav1.Status) *response {
+	return jsonResponse(int(status.Code), jsonOf(status))
+}
 
 func apiError(code int32, reason metav1.StatusReason, message string) *metav1.Status {
 	return &metav1.Status{
@@ -46,8 +43,9 @@ func apiError(code int32, reason metav1.StatusReason, message string) *metav1.St
 }
 
 // withQuery returns a copy of a request with changed parameters. An empty value removes one.
-func withQuery(q *http.Request, changes map[string]string) *http.Request {
-	q = q.Clone(q.Context())
+func (q *request) withQuery(changes map[string]string) *request {
+	other, exchange := *q, *q.Exchange
+	other.Exchange, exchange.Request = &exchange, q.Clone(q.Context())
 	query := q.URL.Query()
 	for name, value := range changes {
 		query.Del(name)
@@ -55,22 +53,29 @@ func withQuery(q *http.Request, changes map[string]string) *http.Request {
 			query.Set(name, value)
 		}
 	}
-	q.URL.RawQuery = query.Encode()
-	return q
-}
-
-// accept makes a request ask for an uncompressed response of one media type.
-func accept(q *http.Request, mediaType string) {
-	q.Header.Set("Accept", mediaType)
-	q.Header.Del("Accept-Encoding")
+	other.URL.RawQuery = query.Encode()
+	return &other
 }
 
 // isSet parses a Boolean parameter. Python clients send "True".
-func isSet(q *http.Request, name string) bool {
+func (q *request) isSet(name string) bool {
 	value := q.URL.Query().Get(name)
 	return strings.EqualFold(value, "true") || value == "1"
 }
 
-func wantsSocket(q *http.Request) bool {
-	return strings.EqualFold(q.Header.Get("Upgrade"), "websocket")
+func (q *request) wantsSocket() bool { return strings.EqualFold(q.Header.Get("Upgrade"), "websocket") }
+
+// openSocket completes a WebSocket handshake with the first of protocols that the client offers.
+func (q *request) openSocket(protocols ...string) (*websocket.Conn, error) {
+	upgrader := websocket.Upgrader{Subprotocols: protocols, CheckOrigin: func(*http.Request) bool { return true }}
+	return upgrader.Upgrade(hijacker{httptest.NewRecorder(), q.Exchange}, q.Request, nil)
+}
+
+type hijacker struct {
+	http.ResponseWriter
+	exchange *lockstep.Exchange
+}
+
+func (h hijacker) Hijack() (net.Conn, *bufio.ReadWriter, error) {
+	return h.exchange.Stream, bufio.NewReadWriter(h.exchange.Reader, bufio.NewWriter(h.exchange.Stream)), nil
 }

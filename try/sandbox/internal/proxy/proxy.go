@@ -1,113 +1,103 @@
-// Package proxy sits between the controller and the API server. It forwards reads, serializes and
-// records writes, and injects faults into writes and watches.
+// Package proxy sits between the controller and the API server. It forwards reads, records writes,
+// serves watches and commands in Pods, and injects faults into them. Its code runs in the tasks of a
+// lockstep.World, one at a time.
 package proxy
 
 import (
-	"context"
 	"crypto/subtle"
-	"net"
 	"net/http"
 	"strings"
-	"sync"
-	"time"
 
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/util/sets"
+	"k8s.io/apiserver/pkg/endpoints/handlers/responsewriters"
 	apirequest "k8s.io/apiserver/pkg/endpoints/request"
 
 	"stopgap.dev/sandbox/internal/apiserver"
+	"stopgap.dev/sandbox/internal/lockstep"
 	"stopgap.dev/sandbox/internal/protocol"
+	"stopgap.dev/sandbox/internal/upstream"
 )
 
-// Proxy is the API endpoint that the controller connects to. Set its fields before serving.
+// Proxy is the API endpoint of the controller and the stubs. Set its fields before serving.
 type Proxy struct {
-	Server  *apiserver.Server
-	Address string // the proxy's own plain HTTP address
-	Token   string // if not empty, every request must carry it
+	World    *lockstep.World
+	Upstream *upstream.Client
+	Kinds    *apiserver.Kinds
+	Token    string // if not empty, every request must carry it
+	User     string // whose permissions the controller has; empty for an administrator
+	// Session serves the controller's requests. If it is nil, they are only forwarded.
+	Session *Session
+}
 
-	mu      sync.Mutex
-	session *Session // nil between runs
+// request is one request that is being served.
+type request struct {
+	*lockstep.Exchange
+	info *apirequest.RequestInfo
+	kind string // GROUP/KIND, with the resource in place of an unknown kind
+	user string
 }
 
 var resolver = &apirequest.RequestInfoFactory{APIPrefixes: sets.NewString("api", "apis"), GrouplessAPIPrefixes: sets.NewString("api")}
 
-// SetSession assigns new connections to r and aborts further requests of earlier sessions. With
-// nil, all requests are aborted.
-func (p *Proxy) SetSession(r *Session) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	p.session = r
-}
-
-// Session returns the current session, or nil between runs.
-func (p *Proxy) Session() *Session {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	return p.session
-}
-
-type sessionKey struct{}
-
-// connected binds a connection to the current session, so that a killed process cannot affect the
-// next run.
-func (p *Proxy) connected(ctx context.Context, _ net.Conn) context.Context {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	return context.WithValue(ctx, sessionKey{}, p.session)
-}
-
-// isAuthenticated accepts the token as a bearer token or, for Session.translate, as a password.
-func (p *Proxy) isAuthenticated(r *http.Request) bool {
-	_, token, isBasic := r.BasicAuth()
-	if !isBasic {
-		_, token, _ = strings.Cut(r.Header.Get("Authorization"), " ")
+// Handle serves one request; see lockstep.ServeHTTP. Those of stubs have an administrator's permissions.
+func (p *Proxy) Handle(x *lockstep.Exchange) *response {
+	_, token, _ := strings.Cut(x.Header.Get("Authorization"), " ")
+	if p.Token != "" && subtle.ConstantTimeCompare([]byte(token), []byte(p.Token)) != 1 {
+		return textResponse(http.StatusUnauthorized, "the token in KUBECONFIG is required")
 	}
-	return p.Token == "" || subtle.ConstantTimeCompare([]byte(token), []byte(p.Token)) == 1
-}
-
-// ServeHTTP routes one request of the controller.
-func (p *Proxy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	if !p.isAuthenticated(r) {
-		http.Error(w, "the token in KUBECONFIG is required", http.StatusUnauthorized)
-		return
-	}
-	session, _ := r.Context().Value(sessionKey{}).(*Session)
-	if session == nil || session.over() {
-		panic(http.ErrAbortHandler)
-	}
-	info, err := resolver.NewRequestInfo(r)
+	info, err := resolver.NewRequestInfo(x.Request)
 	if err != nil {
-		http.Error(w, err.Error(), http.StatusBadRequest)
-		return
+		return textResponse(http.StatusBadRequest, err.Error())
 	}
-	switch {
-	case info.Verb == "watch":
-		session.watch(w, r, info)
-	case info.Resource == "events": // not part of a snapshot
-		session.requests.AddInFlight(1)
-		defer session.requests.AddInFlight(-1)
-		p.Server.Handler.ServeHTTP(w, r)
-	case session.injects(protocol.Fault_BLACKHOLE_WRITES) && info.Resource != "leases" && (isWrite(r, info) && !session.isExempt(r, info) || info.Subresource == "exec"):
-		<-r.Context().Done()
-		panic(http.ErrAbortHandler)
-	default:
-		defer session.requests.Begin()()
-		switch {
-		case info.Resource == "pods" && info.Subresource == "exec":
-			session.exec(w, r, info)
-		case info.Resource == "pods" && info.Subresource == "log":
-			session.log(w, info)
-		case isWrite(r, info):
-			session.write(w, r, info)
-		default:
-			session.read(w, r, info)
+	q := &request{Exchange: x, info: info, user: p.User}
+	if info.IsResourceRequest {
+		q.kind = info.APIGroup + "/" + p.Kinds.KindOf(q.resource())
+	}
+	if owner := x.Conn.Owner; owner != nil && owner.Role != lockstep.Controller {
+		q.user = ""
+	} else if s := p.Session; s != nil {
+		result := s.serve(q)
+		if result != nil {
+			s.trace(q, result.Code, result.Body)
 		}
+		return result
 	}
+	if info.Verb == "watch" {
+		return p.watch(q, nil)
+	}
+	return p.Upstream.Do(q.upstream())
+}
+
+func (s *Session) serve(q *request) *response {
+	s.hasRequests = true
+	switch info := q.info; {
+	case info.Verb == "watch":
+		return s.watch(q)
+	case info.Resource == "events":
+		return s.event(q)
+	case s.injects(protocol.Fault_BLACKHOLE_WRITES) && info.Resource != "leases" && (q.isWrite() && !s.isExempt(q) || info.Subresource == "exec"):
+		return s.blackhole(q.Exchange)
+	case info.Resource == "pods" && info.Subresource == "exec":
+		return s.exec(q)
+	case info.Resource == "pods" && info.Subresource == "log":
+		return s.log(q)
+	case q.isWrite():
+		return s.write(q)
+	}
+	return s.read(q)
+}
+
+// blackhole never responds.
+func (s *Session) blackhole(x *lockstep.Exchange) *response {
+	s.World.Wait(lockstep.Immediate, x.Conn.Ended)
+	return nil
 }
 
 // isWrite reports whether a request may change stored state.
-func isWrite(r *http.Request, info *apirequest.RequestInfo) bool {
-	if !info.IsResourceRequest || r.URL.Query().Get("dryRun") != "" || info.APIGroup == "authorization.k8s.io" || info.APIGroup == "authentication.k8s.io" {
+func (q *request) isWrite() bool {
+	info := q.info
+	if !info.IsResourceRequest || q.URL.Query().Get("dryRun") != "" || info.APIGroup == "authorization.k8s.io" || info.APIGroup == "authentication.k8s.io" {
 		return false
 	}
 	switch info.Verb {
@@ -117,26 +107,56 @@ func isWrite(r *http.Request, info *apirequest.RequestInfo) bool {
 	return false
 }
 
-func resourceIn(info *apirequest.RequestInfo) schema.GroupVersionResource {
-	return schema.GroupVersionResource{Group: info.APIGroup, Version: info.APIVersion, Resource: info.Resource}
+func (q *request) resource() schema.GroupVersionResource {
+	return schema.GroupVersionResource{Group: q.info.APIGroup, Version: q.info.APIVersion, Resource: q.info.Resource}
 }
 
-// verbOf is create, update, patch, apply or delete.
-func verbOf(r *http.Request, info *apirequest.RequestInfo) string {
+// isKnown reports whether discovery lists the requested resource.
+func (q *request) isKnown() bool { return q.kind != q.info.APIGroup+"/"+q.info.Resource }
+
+// verb is create, update, patch, apply or delete.
+func (q *request) verb() string {
 	switch {
-	case info.Verb == "patch" && strings.HasPrefix(r.Header.Get("Content-Type"), "application/apply-patch"):
+	case q.info.Verb == "patch" && strings.HasPrefix(q.Header.Get("Content-Type"), "application/apply-patch"):
 		return "apply"
-	case info.Verb == "deletecollection":
+	case q.info.Verb == "deletecollection":
 		return "delete"
 	}
-	return info.Verb
+	return q.info.Verb
 }
 
-// Listen binds a loopback address and returns the listener and an HTTP server to serve it with.
-func (p *Proxy) Listen(address string) (net.Listener, *http.Server, error) {
-	listener, err := net.Listen("tcp", address)
-	if err != nil {
-		return nil, nil, err
+func (q *request) upstream() *upstream.Request {
+	out, info := &upstream.Request{Method: q.Method, URI: q.URL.RequestURI(), Header: q.Header, Body: q.Payload, User: q.user}, q.info
+	isSimple := info.Subresource == "" || info.Subresource == "status" || info.Subresource == "scale"
+	if q.kind == "" || !isSimple || q.Method != http.MethodGet && !q.isWrite() || info.Verb == "deletecollection" {
+		return out
 	}
-	return listener, &http.Server{Handler: p, ConnContext: p.connected, ReadHeaderTimeout: time.Minute}, nil
+	name := info.Name
+	if info.Verb == "create" {
+		if name, _ = upstream.NameIn(q.Payload); name == "" {
+			return out
+		}
+	}
+	if out.Subject = q.kind; info.Resource == "namespaces" && info.Verb != "list" { // RequestInfo puts a Namespace into itself
+		out.Name = "/" + name
+	} else if info.Verb != "list" {
+		out.Name = info.Namespace + "/" + name
+	}
+	return out
+}
+
+// forward sends a request to the API server with the controller's permissions.
+func (s *Session) forward(q *request) *response {
+	if s.host.IsLock(q.kind, q.info.Namespace, q.info.Name) && q.info.Subresource == "" && q.URL.Query().Get("dryRun") == "" {
+		return s.Upstream.DoLock(q.upstream())
+	}
+	return s.Upstream.Do(q.upstream())
+}
+
+// authorize returns nil if RBAC permits a request that the proxy serves itself.
+func (p *Proxy) authorize(q *request) *response {
+	if err := p.Upstream.Authorize(q.user, q.info); err != nil {
+		return errorResponse(responsewriters.ErrorToAPIStatus(err))
+	}
+	return nil
 }

@@ -9,8 +9,9 @@ import (
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	apirequest "k8s.io/apiserver/pkg/endpoints/request"
 	"k8s.io/client-go/kubernetes/scheme"
+
+	"stopgap.dev/sandbox/internal/protocol"
 )
 
 // stage is the progress of a STALE_STATE fault. Informers may catch up in any order. Custom kinds
@@ -31,9 +32,10 @@ var stageDurations = map[stage]time.Duration{allKindsStale: 45 * time.Second, cu
 type staleness struct {
 	stage    stage
 	only     string          // if not empty, no other GROUP/KIND is stale
-	version  uint64          // the resourceVersion of the older state
+	version  int64           // the resourceVersion of the older state
 	readable map[string]bool // kinds that were read at any resourceVersion
 	served   map[string]bool // kinds that were served from the older state
+	streams  bool
 }
 
 func (s *staleness) affects(kind string) bool {
@@ -47,9 +49,9 @@ func (s *staleness) affects(kind string) bool {
 // oldestPermitted returns the oldest resourceVersion of the state that a read may return. It
 // returns false if the server has no choice, or the read returns no state. The rules are from
 // https://kubernetes.io/docs/reference/using-api/api-concepts/#resource-versions.
-func oldestPermitted(q *http.Request, verb string) (uint64, bool) {
-	query := q.URL.Query()
-	version, err := strconv.ParseUint(query.Get("resourceVersion"), 10, 64)
+func oldestPermitted(q *request) (int64, bool) {
+	query, verb := q.URL.Query(), q.info.Verb
+	version, err := strconv.ParseInt(query.Get("resourceVersion"), 10, 64)
 	if err != nil { // "most recent"
 		return 0, false
 	}
@@ -60,35 +62,47 @@ func oldestPermitted(q *http.Request, verb string) (uint64, bool) {
 		isExact := match == metav1.ResourceVersionMatchExact || match == "" && version > 0 && limit > 0
 		return version, !isExact && query.Get("continue") == ""
 	case "watch":
-		return version, isSet(q, "sendInitialEvents") || version == 0 && !query.Has("sendInitialEvents")
+		return version, q.hasInitialEvents()
 	}
 	return version, verb == "get"
 }
 
-// staleVersionFor returns the resourceVersion at which to serve a read, or "" for the current state.
-func (s *Session) staleVersionFor(q *http.Request, info *apirequest.RequestInfo) string {
-	oldest, ok := oldestPermitted(q, info.Verb)
-	if !ok || info.Subresource != "" || wantsSocket(q) {
-		return ""
+// staleVersionFor returns the resourceVersion at which to serve a read, or 0 for the current state.
+func (s *Session) staleVersionFor(q *request) int64 {
+	oldest, ok := oldestPermitted(q)
+	if !ok || q.info.Subresource != "" {
+		return 0
 	}
-	kind := s.kindIn(info)
-	s.mu.Lock()
-	defer s.mu.Unlock()
 	if oldest == 0 { // a new process knows no other version
-		s.stale.readable[kind] = true
+		s.stale.readable[q.kind] = true
 	}
-	if !s.stale.affects(kind) || oldest > s.stale.version {
-		return ""
+	if !s.stale.affects(q.kind) || oldest > s.stale.version {
+		return 0
 	}
-	return strconv.FormatUint(s.stale.version, 10)
+	return s.stale.version
 }
 
+// refuseStreamingList returns the response of a cluster without that feature during a STALE_STATE
+// fault, and otherwise nil. A streaming list is consistent, but client-go then falls back on a list
+// that may be stale.
+func (s *Session) refuseStreamingList(q *request) *response {
+	if !q.isSet("sendInitialEvents") || q.URL.Query().Get("resourceVersion") != "" {
+		return nil
+	}
+	if s.stale.readable[q.kind], s.stale.streams = true, true; !s.injects(protocol.Fault_STALE_STATE) {
+		return nil
+	}
+	return errorResponse(apiError(http.StatusUnprocessableEntity, metav1.StatusReasonInvalid,
+		`ListOptions.meta.k8s.io "" is invalid: sendInitialEvents: Forbidden: sendInitialEvents is forbidden for watch unless the WatchList feature gate is enabled`))
+}
+
+// StreamsLists reports whether the controller has asked for a consistent streaming list.
+func (s *Session) StreamsLists() bool { return s.stale.streams }
+
 // servedStale notes a response from the older state. The first for each kind restarts the stage.
-func (s *Session) servedStale(info *apirequest.RequestInfo) {
-	s.fired.Store(true)
-	kind := s.kindIn(info)
-	s.mu.Lock()
-	defer s.mu.Unlock()
+func (s *Session) servedStale(q *request) {
+	kind := q.kind
+	s.fired = true
 	if !s.stale.served[kind] {
 		s.stale.served[kind] = true
 		s.holdFor(stageDurations[s.stale.stage])
@@ -97,15 +111,13 @@ func (s *Session) servedStale(info *apirequest.RequestInfo) {
 
 // extendStaleness restarts the first stage, because the controller could not act on it so far.
 func (s *Session) extendStaleness() {
-	s.mu.Lock()
-	defer s.mu.Unlock()
 	// An election that reads its lock stale could otherwise never end.
 	if s.stale.stage == allKindsStale && len(s.stale.served) > 0 && !s.stale.served["coordination.k8s.io/Lease"] {
 		s.holdFor(stageDurations[allKindsStale])
 	}
 }
 
-// endStaleStage lets the next group of kinds catch up. Session.mu must be held.
+// endStaleStage lets the next group of kinds catch up.
 func (s *Session) endStaleStage() {
 	s.stale.stage = max(nothingStale, s.stale.stage-1)
 	if s.stale.stage != nothingStale {
@@ -115,7 +127,5 @@ func (s *Session) endStaleStage() {
 
 // StaleReadable returns every GROUP/KIND that a STALE_STATE fault could have affected, sorted.
 func (s *Session) StaleReadable() []string {
-	s.mu.Lock()
-	defer s.mu.Unlock()
 	return slices.Sorted(maps.Keys(s.stale.readable))
 }

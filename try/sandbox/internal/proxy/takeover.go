@@ -1,6 +1,6 @@
 package proxy
 
-import "net/http"
+import "stopgap.dev/sandbox/internal/lockstep"
 
 // Phase is the progress of a PAUSED_LEADER fault.
 type Phase int
@@ -20,11 +20,10 @@ const (
 )
 
 // Takeover controls the writes of two processes during a PAUSED_LEADER fault. Writes to locks
-// always proceed. The host's lock guards it.
+// always proceed.
 type Takeover struct {
-	// IsSecond reports whether a request's remote address belongs to the second process. The fault
-	// does not start while it is nil.
-	IsSecond func(address string) bool
+	// IsSecond reports whether a process is the one that takes over. Set it before the first write.
+	IsSecond func(*lockstep.Process) bool
 
 	session       *Session
 	phase         Phase
@@ -32,7 +31,7 @@ type Takeover struct {
 	secondElected bool
 	unguarded     map[string]bool // what the second process wrote without being the leader
 	waiting       int
-	wake          chan struct{}
+	wakes         int
 }
 
 // Phase returns the current phase. Only the changes to Interrupted and Over happen by themselves.
@@ -42,47 +41,38 @@ func (t *Takeover) Phase() Phase { return t.phase }
 func (t *Takeover) Enter(phase Phase) { t.phase = phase }
 
 // MarkFired records that the paused leader has lost its locks.
-func (t *Takeover) MarkFired() { t.session.fired.Store(true) }
+func (t *Takeover) MarkFired() { t.session.fired = true }
 
 // Wake fails the first process's held writes, which limits the rate of its retries, and performs
 // the second one's if the phase permits. It reports whether any write was held.
 func (t *Takeover) Wake() bool {
 	waiting := t.waiting
-	t.session.requests.AddInFlight(int64(waiting))
-	close(t.wake)
-	t.waiting, t.wake = 0, make(chan struct{})
+	t.waiting, t.wakes = 0, t.wakes+1
 	return waiting > 0
 }
 
-// wait unlocks the host until the next Wake. It aborts the request if the client has gone.
-func (t *Takeover) wait(q *http.Request) {
-	s, wake := t.session, t.wake
+// wait holds a write until the next Wake. It returns false if the client has gone before that.
+func (t *Takeover) wait(a *attempt) bool {
+	wakes := t.wakes
 	t.waiting++
-	s.requests.AddInFlight(-1)
-	s.host.Unlock()
-	select {
-	case <-wake:
-	case <-q.Context().Done():
-	}
-	s.host.Lock()
-	if wake == t.wake {
-		t.waiting--
-		s.requests.AddInFlight(1)
-		panic(http.ErrAbortHandler)
-	}
-	s.abortIfOver()
+	t.session.World.Wait(lockstep.Execution, func() bool { return t.wakes > wakes || a.exchange.Conn.Ended() })
+	return t.wakes > wakes
 }
 
-// admit reports whether to perform a write. It may unlock the host while it holds the write.
+func (t *Takeover) isSecond(a *attempt) bool { return t.IsSecond(a.exchange.Conn.Owner) }
+
+// admit reports whether to perform a write. It may first hold it.
 func (t *Takeover) admit(a *attempt) bool {
-	if t.IsSecond == nil || a.isLock || a.Group == "coordination.k8s.io" {
+	if a.isLock || a.Group == "coordination.k8s.io" {
 		return true
 	}
 	what := a.groupKind() + "/" + a.Subresource + " " + a.Namespace + "/" + a.Name
-	if t.IsSecond(a.request.RemoteAddr) {
+	if t.isSecond(a) {
 		t.unguarded[what] = t.unguarded[what] || !t.secondElected
 		for t.secondElected && (t.phase == Interrupted || t.phase == Probing) {
-			t.wait(a.request)
+			if !t.wait(a) {
+				return false
+			}
 		}
 		return true
 	}
@@ -92,7 +82,7 @@ func (t *Takeover) admit(a *attempt) bool {
 		s.host.Record(a.WriteRecord)
 	}
 	if t.phase == Interrupted {
-		t.wait(a.request)
+		t.wait(a)
 		return false
 	}
 	a.Deposed = (t.phase == Probing || t.phase == Deposed) && !t.unguarded[what]
@@ -102,8 +92,8 @@ func (t *Takeover) admit(a *attempt) bool {
 // observe follows the election through a write that was performed.
 func (t *Takeover) observe(a *attempt) {
 	switch {
-	case t.IsSecond == nil || !a.Election || !a.Changed:
-	case t.IsSecond(a.request.RemoteAddr):
+	case !a.Election || !a.Changed:
+	case t.isSecond(a):
 		t.secondElected = true
 	case t.phase == Probing || t.phase == Deposed:
 		t.phase, a.Deposed = Over, false

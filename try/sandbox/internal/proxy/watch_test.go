@@ -7,6 +7,7 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	events "k8s.io/apimachinery/pkg/watch"
 
@@ -56,12 +57,12 @@ func TestOnlyPermittedReadsAreStale(t *testing.T) {
 		list := must(f.proxied.List(t.Context(), metav1.ListOptions{ResourceVersion: version}))
 		must(f.proxied.Get(t.Context(), "old", metav1.GetOptions{ResourceVersion: version}))
 		_, err := f.proxied.Get(t.Context(), "new", metav1.GetOptions{ResourceVersion: version})
-		if signs := []bool{len(list.Items) == 1, err != nil, f.session.Fired(), len(f.session.StaleReadable()) == 1}; slices.Contains(signs, version != "0") {
+		if signs := []bool{len(list.Items) == 1, err != nil, f.fired(), len(f.session.StaleReadable()) == 1}; slices.Contains(signs, version != "0") {
 			t.Errorf("resourceVersion %q: signs of staleness: %v", version, signs)
 		}
 	}
 	f = staleFixture(t, "/Secret")
-	if list := must(f.proxied.List(t.Context(), metav1.ListOptions{ResourceVersion: "0"})); len(list.Items) != 2 || f.session.Fired() {
+	if list := must(f.proxied.List(t.Context(), metav1.ListOptions{ResourceVersion: "0"})); len(list.Items) != 2 || f.fired() {
 		t.Error("another kind is stale")
 	}
 }
@@ -88,7 +89,9 @@ func TestAStaleCacheCatchesUpAfterTheElection(t *testing.T) {
 func TestInitialEventsAreStaleOnlyAtAnyVersion(t *testing.T) {
 	f := staleFixture(t, "")
 	streaming := metav1.ListOptions{SendInitialEvents: new(true), AllowWatchBookmarks: true, ResourceVersionMatch: metav1.ResourceVersionMatchNotOlderThan}
-	expectEvents(t, must(f.proxied.Watch(t.Context(), streaming)), "ADDED new", "ADDED old", "BOOKMARK true")
+	if _, err := f.proxied.Watch(t.Context(), streaming); !apierrors.IsInvalid(err) || !inTurn(f.session.StreamsLists) {
+		t.Error("a consistent streaming list must be refused:", err)
+	}
 	streaming.ResourceVersion = "0"
 	list, plain := must(f.proxied.Watch(t.Context(), streaming)), must(f.proxied.Watch(t.Context(), metav1.ListOptions{ResourceVersion: "0"}))
 	expectEvents(t, list, "ADDED old", "BOOKMARK true")
@@ -102,17 +105,17 @@ func TestInitialEventsAreStaleOnlyAtAnyVersion(t *testing.T) {
 
 func TestADelayIsBounded(t *testing.T) {
 	f := newFixture(t)
-	f.inject(&protocol.Fault{Kind: protocol.Fault_DELAYED_WATCH, GroupKind: "/ConfigMap", Seconds: 5})
+	f.inject(&protocol.Fault{Kind: protocol.Fault_DELAYED_WATCH, GroupKind: "/ConfigMap", Seconds: 500})
 	w := must(f.proxied.Watch(t.Context(), metav1.ListOptions{}))
-	if f.advance(time.Hour, false); f.session.Fired() {
+	if f.advance(time.Hour, false); f.fired() {
 		t.Fatal("it fired without an event")
 	}
-	for f.create("a"); !f.session.Fired(); {
+	for f.create("a"); !f.fired(); {
 		expectEvents(t, w)
 	}
-	f.advance(4*time.Second, false)
+	f.advance(400*time.Second, false)
 	expectEvents(t, w)
-	f.advance(time.Second, true)
+	f.advance(100*time.Second, true)
 	expectEvents(t, w, "ADDED a")
 }
 
@@ -123,8 +126,8 @@ func TestADisconnectedWatchMustListAgain(t *testing.T) {
 		f.inject(&protocol.Fault{Kind: protocol.Fault_DISCONNECTED_WATCH, GroupKind: kind, Write: &protocol.WriteTarget{Verb: "create", Kind: "ConfigMap", Namespace: "*", Name: "b"}})
 		w := must(f.proxied.Watch(t.Context(), from))
 		f.do("create b")
-		if f.advance(0, true); f.session.Fired() != (kind == "/ConfigMap") {
-			t.Fatal(kind, "fired:", f.session.Fired())
+		if f.advance(0, true); f.fired() != (kind == "/ConfigMap") {
+			t.Fatal(kind, "fired:", f.fired())
 		}
 		if kind == "/Secret" {
 			expectEvents(t, w, "ADDED b")

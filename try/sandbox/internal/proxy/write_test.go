@@ -51,19 +51,19 @@ func TestFaultsHitTheSecondChangingWrite(t *testing.T) {
 				f.create("held", "example.dev/hold")
 				f.inject(&protocol.Fault{Kind: kind, Code: 403, Write: &protocol.WriteTarget{Verb: test.verb, Kind: "ConfigMap", Namespace: "test-*", Name: test.name, Occurrence: 2}})
 				for write := range strings.SplitSeq(test.before, ",") {
-					if f.do(write); f.session.Fired() {
+					if f.do(write); f.fired() {
 						t.Fatal("it fired at", write)
 					}
 				}
 				before := server.Storage.Revision()
-				if err := f.do(test.target); !f.session.Fired() || !apierrors.IsTimeout(err) && !apierrors.IsForbidden(err) {
-					t.Fatalf("fired: %v, error: %v", f.session.Fired(), err)
+				if err := f.do(test.target); !f.fired() || !apierrors.IsTimeout(err) && !apierrors.IsForbidden(err) {
+					t.Fatalf("fired: %v, error: %v", f.fired(), err)
 				}
 				if isStored := server.Storage.Revision() > before; isStored != (kind == protocol.Fault_LOST_RESPONSE) {
 					t.Error("stored:", isStored)
 				}
-				if f.do(test.target); f.faulted.Load() != 1 {
-					t.Error("faulted writes:", f.faulted.Load())
+				if f.do(test.target); f.faulted != 1 {
+					t.Error("faulted writes:", f.faulted)
 				}
 			})
 		}

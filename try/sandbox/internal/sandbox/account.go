@@ -42,7 +42,9 @@ func (s *sandbox) chooseAccount(requested string) error {
 			requested, cmp.Or(strings.Join(bound, ", "), "none"))
 	}
 	namespace, name, _ := strings.Cut(s.account.name, "/")
-	s.server.SetAccount(namespace, name)
+	if s.proxy.User = ""; name != "" {
+		s.proxy.User = "system:serviceaccount:" + namespace + ":" + name
+	}
 	return s.writeCredentials(cmp.Or(s.pods.namespace, namespace, s.namespace))
 }
 
@@ -66,7 +68,7 @@ func (s *sandbox) aggregateRoles() error {
 		if err != nil {
 			return err
 		}
-		code, response, err := s.server.Request(http.MethodPut, "/apis/rbac.authorization.k8s.io/v1/clusterroles/"+role.Name, "application/json", body)
+		code, response, err := s.upstream.Admin(http.MethodPut, "/apis/rbac.authorization.k8s.io/v1/clusterroles/"+role.Name, "application/json", body)
 		if err != nil {
 			return err
 		}

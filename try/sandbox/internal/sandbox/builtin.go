@@ -15,6 +15,9 @@ import (
 type builtIn struct {
 	deadline  time.Time // their next timer, or zero
 	isBlocked bool      // their next action keeps failing, and nothing has changed since
+	// The result of isClusterPending, which holds for this version of the objects until the deadline.
+	isPending bool
+	version   uint64
 }
 
 // clusterActs runs the built-in controllers up to the first write to a watched kind, and reports
@@ -36,11 +39,11 @@ func (r *run) drainCluster() {
 
 // passDowntime runs the built-in controllers alone for d, or for at most a horizon of real time.
 func (r *run) passDowntime(d time.Duration) {
-	if !r.sandbox.clock.Virtual() {
+	if !r.sandbox.world.Virtual() {
 		d = min(d, r.sandbox.horizon)
 	}
-	r.sandbox.cluster.isDowntime = true
-	defer func() { r.sandbox.cluster.isDowntime = false }()
+	r.sandbox.cluster.isDowntime, r.builtIn.version = true, 0
+	defer func() { r.sandbox.cluster.isDowntime, r.builtIn.version = false, 0 }()
 	r.drainCluster()
 	for end := r.Now().Add(d); r.Now().Before(end) && r.ctx.Err() == nil; r.drainCluster() {
 		next := end
@@ -105,7 +108,11 @@ func (r *run) stepCluster() *controllers.Act {
 // timer. It runs no stubs.
 func (r *run) isClusterPending() bool {
 	c := r.sandbox.cluster
-	c.injecting, r.builtIn.deadline = "", time.Time{}
+	b, version := &r.builtIn, r.sandbox.snapshots.Version()
+	if b.version == version && (b.deadline.IsZero() || r.Now().Before(b.deadline)) {
+		return b.isPending
+	}
+	c.injecting, b.deadline, b.version = "", time.Time{}, version
 	options := c.with(r.state.ClusterFaults)
 	options.Now, options.PodEnd = r.Now(), nil
 	options.OnDeadline = func(at time.Time) {
@@ -114,5 +121,6 @@ func (r *run) isClusterPending() bool {
 		}
 	}
 	act, err := controllers.Next(r.sandbox.snapshots.Objects(), options)
-	return r.check(err) && act != nil
+	b.isPending = r.check(err) && act != nil
+	return b.isPending
 }

@@ -1,12 +1,13 @@
 package sandbox
 
 import (
+	"cmp"
 	"fmt"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
-	"stopgap.dev/sandbox/internal/clock"
 	"stopgap.dev/sandbox/internal/controllers"
+	"stopgap.dev/sandbox/internal/lockstep"
 	"stopgap.dev/sandbox/internal/protocol"
 )
 
@@ -21,7 +22,8 @@ type cluster struct {
 
 	isDowntime  bool     // whether the controller's restart is being delayed
 	environment []string // of the Pod stub
-	clock       *clock.Clock
+	shell       func(string, lockstep.Program) ([]byte, int, error)
+	failure     error // why the Pod stub could not be run in the current action
 	objects     func() []*unstructured.Unstructured
 }
 
@@ -34,8 +36,8 @@ func (s *cluster) mayRetry(act *controllers.Act) bool {
 
 // nextAct returns the built-in controllers' next action and adds any new Pod logs to state.
 func (s *sandbox) nextAct(state *protocol.Snapshot) (*controllers.Act, error) {
-	s.cluster.options.Now = s.clock.Now()
-	s.cluster.logs, s.cluster.injecting = map[string]string{}, ""
+	s.cluster.options.Now = s.world.Now()
+	s.cluster.logs, s.cluster.injecting, s.cluster.failure = map[string]string{}, "", nil
 	act, err := controllers.Next(s.snapshots.Objects(), s.cluster.with(state.ClusterFaults))
 	for uid, log := range s.cluster.logs {
 		digest, err := s.snapshots.SaveBlob([]byte(log))
@@ -44,10 +46,10 @@ func (s *sandbox) nextAct(state *protocol.Snapshot) (*controllers.Act, error) {
 		}
 		state.Logs[uid] = digest
 	}
-	return act, err
+	return act, cmp.Or(err, s.cluster.failure)
 }
 
 func (s *sandbox) perform(act *controllers.Act) (int, []byte, error) {
 	method, path, contentType := act.HTTP()
-	return s.server.Request(method, path, contentType, act.Body)
+	return s.upstream.Admin(method, path, contentType, act.Body)
 }

@@ -4,18 +4,15 @@ import (
 	"fmt"
 	"time"
 
-	"stopgap.dev/sandbox/internal/clock"
 	"stopgap.dev/sandbox/internal/convergence"
-	"stopgap.dev/sandbox/internal/idle"
 	"stopgap.dev/sandbox/internal/invariant"
+	"stopgap.dev/sandbox/internal/lockstep"
 	"stopgap.dev/sandbox/internal/protocol"
 )
 
-// runConfig holds the clock and the checks that all runs share.
+// runConfig holds the checks that all runs share.
 type runConfig struct {
-	clock        *clock.Clock
 	clockWarning string // why the requested virtual clock is unavailable
-	detector     *idle.Detector
 	horizon      time.Duration
 
 	invariants          []*invariant.Invariant
@@ -28,24 +25,28 @@ type runConfig struct {
 	allowErrors         []string
 }
 
-// openClock starts the virtual clock's program. If that fails, runs use real time.
-func (s *sandbox) openClock(q *protocol.OpenRequest) {
-	s.clock = clock.Real()
+// openWorld checks the virtual clock's program. If that fails, runs use real time.
+func (s *sandbox) openWorld(q *protocol.OpenRequest) error {
+	day, err := time.Parse(time.DateOnly, q.Campaign.GetDate())
+	if err != nil {
+		return protocol.InputErrorf("date: %v", err)
+	}
+	s.world = lockstep.Real()
 	if !q.Campaign.GetRealTime() {
-		if virtual, err := clock.Open(q.Clock); err == nil {
-			s.clock = virtual
+		if virtual, err := lockstep.Open(q.Clock, s.isolated); err == nil {
+			s.world = virtual
 		} else {
-			s.clockWarning = fmt.Sprintf("runs use real time, so long timers are not tested: %v", err)
+			s.clockWarning = fmt.Sprintf("runs use real time, so they are not reproducible and long timers are not tested: %v", err)
 		}
 	}
-	s.clock.Set(convergence.StartTime(time.Now()))
-	s.detector = idle.NewDetector(s.clock)
+	s.world.Set(convergence.StartTime(day))
+	return nil
 }
 
 // configureRuns reads the horizon and the checks. The CRDs must be defined.
 func (s *sandbox) configureRuns(c *protocol.Campaign) (err error) {
 	horizon := c.GetHorizon()
-	if !s.clock.Virtual() {
+	if !s.world.Virtual() {
 		horizon = c.GetRealHorizon()
 	}
 	if s.horizon, err = time.ParseDuration(horizon); err != nil {

@@ -1,62 +1,57 @@
 package sandbox
 
 import (
-	"crypto/tls"
+	"encoding/base64"
 	"fmt"
 	"net"
+	"net/netip"
 	"os"
 	"path/filepath"
 
 	"stopgap.dev/sandbox/internal/application"
-	"stopgap.dev/sandbox/internal/isolate"
+	"stopgap.dev/sandbox/internal/lockstep"
+	"stopgap.dev/sandbox/internal/proxy"
 )
 
-// open starts the proxy on two ports: HTTP for KUBECONFIG, and HTTPS for in-cluster configuration.
-// On the host's network, other users can reach both, so they require the token.
-func (s *sandbox) open() error {
-	plain, secure := "127.0.0.1:0", "127.0.0.1:0"
-	if s.isolated { // fixed ports keep snapshots comparable if a controller stores the address
-		plain, secure = "127.0.0.1:16080", "127.0.0.1:16443"
-	} else {
-		s.proxy.Token = s.token
-	}
-	listener, web, err := s.proxy.Listen(plain)
-	if err != nil {
-		return err
-	}
-	s.address = listener.Addr().String()
-	s.proxy.Address = s.address
-	go web.Serve(listener)
+// Fixed ports keep snapshots and traces comparable if a controller stores the address.
+const proxyPort, serverPort = 16443, 16444
 
-	certificate, key, err := s.authority.Certify("kubernetes.default.svc", "kubernetes.default", "kubernetes")
+// openProxy starts to listen. On the host's network, other users can connect, so it requires the token.
+func (s *sandbox) openProxy() (err error) {
+	s.proxy = &proxy.Proxy{World: s.world, Upstream: s.upstream}
+	if s.address = lockstep.Loopback(proxyPort); !s.isolated {
+		s.address, s.proxy.Token = lockstep.Loopback(0), s.token
+	}
+	if s.tls, err = s.authority.ServerConfig("kubernetes.default.svc", "kubernetes.default", "kubernetes"); err != nil {
+		return err
+	}
+	listener, err := s.world.Listen(nil, s.address, s.serveAPI)
 	if err != nil {
 		return err
 	}
-	pair, err := tls.X509KeyPair(certificate, key)
-	if err != nil {
-		return err
-	}
-	listener, web, err = s.proxy.Listen(secure)
-	if err != nil {
-		return err
-	}
-	web.TLSConfig = &tls.Config{Certificates: []tls.Certificate{pair}}
-	go web.ServeTLS(listener, "", "")
-	s.secureAddress = listener.Addr().String()
-	if err := s.writeCredentials("default"); err != nil {
-		return err
-	}
-	s.hasAccount = s.isolated && isolate.MountServiceAccount(filepath.Join(s.private, "account"), s.private) == nil
-	return nil
+	s.address = listener.Address
+	return s.writeCredentials("default")
 }
+
+func (s *sandbox) serveAPI(c *lockstep.Conn) { lockstep.ServeHTTP(c, s.tls, s.proxy.Handle) }
 
 const kubeconfig = `apiVersion: v1
 kind: Config
-clusters: [{name: sandbox, cluster: {%s}}]
+clusters: [{name: sandbox, cluster: {server: "https://%s", certificate-authority-data: %q}}]
 users: [{name: controller, user: {token: "%s"}}]
 contexts: [{name: sandbox, context: {cluster: sandbox, user: controller, namespace: %q}}]
 current-context: sandbox
 `
+
+// kubeconfigFor returns the kubeconfig of any program. Its permissions depend on its role.
+func (s *sandbox) kubeconfigFor(namespace string) []byte { return s.kubeconfigAt(s.address, namespace) }
+
+func (s *sandbox) kubeconfigAt(address netip.AddrPort, namespace string) []byte {
+	return fmt.Appendf(nil, kubeconfig, address, base64.StdEncoding.EncodeToString(s.authority.Certificate), s.token, namespace)
+}
+
+// accountDir is in the private directory, and holds the files of the in-cluster configuration.
+const accountDir = "account"
 
 // resolvConf is in the private directory. It is mounted only for app-stub.
 const resolvConf = "resolv.conf"
@@ -64,16 +59,12 @@ const resolvConf = "resolv.conf"
 // writeCredentials writes the kubeconfig and the in-cluster files of a controller in a namespace.
 func (s *sandbox) writeCredentials(namespace string) error {
 	s.kubeconfig = filepath.Join(s.private, "kubeconfig")
-	account := filepath.Join(s.private, "account")
+	account := filepath.Join(s.private, accountDir)
 	if err := os.MkdirAll(account, 0o755); err != nil {
 		return err
 	}
-	server := fmt.Sprintf(`server: "http://%s"`, s.address)
-	if !s.isolated { // client-go sends a token only over TLS
-		server = fmt.Sprintf(`server: "https://%s", certificate-authority: %q`, s.secureAddress, filepath.Join(account, "ca.crt"))
-	}
 	for path, text := range map[string]string{
-		s.kubeconfig:                         fmt.Sprintf(kubeconfig, server, s.token, namespace),
+		s.kubeconfig:                         string(s.kubeconfigFor(namespace)),
 		filepath.Join(s.private, resolvConf): application.ResolvConf(namespace),
 		filepath.Join(account, "token"):      s.token,
 		filepath.Join(account, "namespace"):  namespace,
@@ -91,12 +82,12 @@ func (s *sandbox) home() string { return filepath.Join(s.private, "home") }
 
 // environment returns the variables to add to the controller's environment, including given.
 func (s *sandbox) environment(given map[string]string) []string {
-	all := []string{"KUBECONFIG=" + s.kubeconfig, "HOME=" + s.home()}
+	all := []string{"KUBECONFIG=" + s.kubeconfig, "HOME=" + s.home(), "GOGC=400"} // a short-lived Go program then collects less often
 	if s.temporary != nil {
 		all = append(all, "TMPDIR="+s.temporary.Path())
 	}
 	if s.hasAccount {
-		host, port, _ := net.SplitHostPort(s.secureAddress)
+		host, port, _ := net.SplitHostPort(s.address.String())
 		all = append(all, "KUBERNETES_SERVICE_HOST="+host, "KUBERNETES_SERVICE_PORT="+port, "KUBERNETES_SERVICE_PORT_HTTPS="+port)
 	}
 	for name, value := range given {

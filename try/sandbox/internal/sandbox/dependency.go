@@ -1,91 +1,47 @@
 package sandbox
 
 import (
-	"bytes"
-	"context"
 	"fmt"
 	"maps"
 	"net/http"
-	"os"
-	"os/exec"
+	"net/netip"
 	"strings"
 	"time"
 
-	"stopgap.dev/sandbox/internal/clock"
 	"stopgap.dev/sandbox/internal/convergence"
-	"stopgap.dev/sandbox/internal/idle"
+	"stopgap.dev/sandbox/internal/lockstep"
 	"stopgap.dev/sandbox/internal/process"
 	"stopgap.dev/sandbox/internal/protocol"
-	"stopgap.dev/sandbox/internal/snapshot"
 )
 
 // dependency manages state outside the cluster, such as a database, through the commands of
 // dependency, dependency-dump and dependency-restore.
 type dependency struct {
-	snapshots                   *snapshot.Store
-	process                     *process.Process
+	server
+	sandbox                     *sandbox
 	dumpCommand, restoreCommand string
-	environment                 []string
-
-	isProfiled      bool // whether a whole run has dumped the state at every idle point
-	changesSilently bool // whether the state has ever changed without TCP traffic
 }
 
-func (o *dependency) processes() []int {
-	if o.process == nil {
-		return nil
-	}
-	return []int{o.process.PID()}
-}
-
-// lastingPIDs returns the child processes that outlast a run.
-func (s *sandbox) lastingPIDs() []int { return append(s.dependency.processes(), s.helpers...) }
-
-// auxiliaryPIDs returns the child processes that do not belong to the controller.
-func (s *sandbox) auxiliaryPIDs() []int {
-	pids := s.lastingPIDs()
-	if p := s.app.process(); p != nil {
-		pids = append(pids, p.PID())
-	}
-	return pids
-}
-
-func (o *dependency) shell(text string) *exec.Cmd {
-	command := exec.Command("sh", "-c", text)
-	command.Env = append(os.Environ(), o.environment...)
-	return command
-}
-
-// start launches the dependency on the clock, and waits until it is idle and can be dumped.
-func (o *dependency) start(command string, c *clock.Clock, detector *idle.Detector) error {
-	if command != "" {
-		p, err := c.Start(process.DefaultThread, []string{"sh", "-c", command}, o.environment, nil)
-		if err != nil {
-			return err
-		}
-		o.process = p
-		detector.SetDependency(p.PID())
-	}
-	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
-	defer cancel()
-	for began := c.Now(); ; {
-		if _, err := detector.Await(ctx, nil); err != nil {
-			return protocol.InputErrorf("dependency did not become idle within a minute")
-		}
-		if o.process != nil && o.process.Exited() {
-			return protocol.InputErrorf("dependency exited during startup with code %d: %s", o.process.ExitCode(), o.process.Output.LastLine())
-		}
-		_, err := o.save()
-		waited := c.Now().Sub(began)
-		if err == nil {
-			return nil
-		} else if waited > 30*time.Second {
+// start launches the dependency, and waits until it is idle and can be dumped. It returns the digest of
+// the dump.
+func (o *dependency) start() (digest string, err error) {
+	err = o.sandbox.startServer(&o.server, func([]netip.AddrPort) (err error) {
+		if digest, err = o.save(); err != nil {
 			return protocol.InputErrorf("dependency-dump failed: %v", err)
 		}
-		if err := c.Advance(20*time.Millisecond + waited/10); err != nil {
-			return err
-		}
+		return nil
+	})
+	return digest, err
+}
+
+// shell returns the standard output of a command that must succeed.
+func (o *dependency) shell(command string, stdin []byte) ([]byte, error) {
+	stderr := &process.Tail{}
+	output, code, err := o.sandbox.shell(command, lockstep.Program{Environment: o.sandbox.stubs.environment(dependencyKind), Stdin: stdin, Stderr: stderr})
+	if err == nil && code != 0 {
+		err = fmt.Errorf("exit status %d: %s", code, stderr.LastLine())
 	}
+	return output, err
 }
 
 // save stores a dump and returns its digest, or "" if there is no dump command.
@@ -93,32 +49,31 @@ func (o *dependency) save() (string, error) {
 	if o.dumpCommand == "" {
 		return "", nil
 	}
-	command := o.shell(o.dumpCommand)
-	stderr := &process.Tail{}
-	command.Stderr = stderr
-	state, err := command.Output()
+	state, err := o.shell(o.dumpCommand, nil)
 	if err != nil {
-		return "", fmt.Errorf("%v: %s", err, stderr.LastLine())
+		return "", err
 	}
-	return o.snapshots.SaveBlob(state)
+	return o.sandbox.snapshots.SaveBlob(state)
 }
 
-// load restores the dump with the given digest.
+// load starts the dependency, and restores the dump with the given digest, if that is not empty.
 func (o *dependency) load(digest string) error {
-	if o.restoreCommand == "" || digest == "" {
+	var now string
+	if o.command != "" { // without one, the state is whatever the previous run has left
+		var err error
+		if now, err = o.start(); err != nil {
+			return err
+		}
+	}
+	if o.restoreCommand == "" || digest == "" || now == digest {
 		return nil
 	}
-	if now, err := o.save(); err == nil && now == digest {
-		return nil
-	}
-	state, err := o.snapshots.Blob(digest)
+	state, err := o.sandbox.snapshots.Blob(digest)
 	if err != nil {
 		return err
 	}
-	command := o.shell(o.restoreCommand)
-	command.Stdin = bytes.NewReader(state)
-	if output, err := command.CombinedOutput(); err != nil {
-		return protocol.InputErrorf("dependency-restore failed: %v: %s", err, bytes.TrimSpace(output))
+	if _, err := o.shell(o.restoreCommand, state); err != nil {
+		return protocol.InputErrorf("dependency-restore failed: %v", err)
 	}
 	return o.verifyRestored(digest, state)
 }
@@ -129,7 +84,7 @@ func (o *dependency) verifyRestored(digest string, state []byte) error {
 	if err != nil || now == digest {
 		return err
 	}
-	found, err := o.snapshots.Blob(now)
+	found, err := o.sandbox.snapshots.Blob(now)
 	if err != nil {
 		return err
 	}
@@ -151,42 +106,45 @@ func firstDifference(expected, found string) string {
 	return ""
 }
 
-// RecordExternal implements proxy.Host. It pauses the controller during the dump, so that the
-// external state is consistent with the cluster's.
-func (r *run) RecordExternal() {
-	if len(r.journal.changes) > 0 { // Exec has just dumped it
-		return
-	}
-	if r.sandbox.dependency.dumpCommand != "" {
-		for _, one := range r.active() {
-			one.process.Pause()
-			defer one.process.Resume()
-		}
-	}
-	r.recordExternal()
+// dumps holds the dependency's counters at the last dump.
+type dumps struct {
+	turns, inputs int
+	areNeeded     bool // the state has changed although the dependency did not run
 }
 
-// pollExternal is recordExternal for an idle system. Unless isRequired, it skips the dump of an
-// unused dependency. See docs/internals/run-loop.md.
-func (r *run) pollExternal(isRequired bool) {
-	o, detector := r.sandbox.dependency, r.sandbox.detector
+func (d *dumps) note(p *lockstep.Process) {
+	if p != nil {
+		d.turns, d.inputs = p.Turns, p.Inputs
+	}
+}
+
+// RecordExternal implements proxy.Host.
+func (r *run) RecordExternal() {
+	if len(r.journal.changes) == 0 { // otherwise Exec has just dumped it
+		r.recordExternal()
+	}
+}
+
+// pollExternal is recordExternal for an idle system, and reports whether there was a change. Unless
+// isRequired, it skips the dump of a dependency that has had only timers.
+func (r *run) pollExternal(isRequired bool) bool {
+	o, before := r.sandbox.dependency, r.state.External
 	if o.dumpCommand == "" { // superviseStubs has recorded any other change
-		return
+		return false
 	}
-	isUnused := r.traffic != "" && r.traffic == detector.DependencyTraffic()
-	if isUnused && !isRequired && o.isProfiled && !o.changesSilently {
-		return
+	if isRequired {
+		r.dumps.turns = -1
 	}
-	before := r.state.External
-	r.recordExternal()
-	r.traffic = detector.DependencyTraffic()
-	o.changesSilently = o.changesSilently || isUnused && r.state.External != before
+	if isRequired || o.process == nil || o.process.Inputs > r.dumps.inputs || r.request.LongestWaitMs == 0 {
+		r.recordExternal()
+	}
+	return r.state.External != before
 }
 
 // superviseStubs attends to the stubs in an idle system, and reports whether it has acted.
 func (r *run) superviseStubs() bool {
 	s := r.sandbox
-	if !r.check(s.checkApplication()) || s.app != nil && s.app.router.ConnectSilent() {
+	if s.app != nil && !r.check(s.app.check()) {
 		return true
 	}
 	if r.stubWroteObject() || s.app != nil && s.stubs.haveChanged() {
@@ -215,15 +173,19 @@ func (r *run) recordExternal() {
 
 // observeExternal adds a change of the external state, if there is one, to the write in progress.
 func (r *run) observeExternal() bool {
-	defer r.stopwatch.recorded(time.Now())
 	defer r.watchdog.exclude(time.Now())
-	before := r.state.External
-	if !r.check(r.sandbox.saveExternal(r.state)) {
+	s, before, dump := r.sandbox, r.state.External, r.sandbox.dump
+	p := s.dependency.process
+	hasRested := p != nil && p.Turns == r.dumps.turns
+	if !r.check(s.saveExternal(r.state, !hasRested || r.request.LongestWaitMs == 0)) {
 		return false
 	}
-	if r.hasAppFiles = r.hasAppFiles || r.sandbox.stubs.last.Load().has(appKind); r.state.External == before {
+	r.dumps.note(p)
+	r.dumps.areNeeded = r.dumps.areNeeded || hasRested && s.dump != dump
+	if r.hasAppFiles = r.hasAppFiles || r.sandbox.stubs.last.has(appKind); r.state.External == before {
 		return false
 	}
+	r.session.Note("a change of the external state", []byte(r.state.External))
 	r.journal.changes = append(r.journal.changes, convergence.Change{
 		Object: convergence.Object{GroupKind: "external"}, Path: "dump", Value: r.expressionState().External,
 	})

@@ -1,10 +1,12 @@
 package sandbox
 
 import (
+	"cmp"
 	"maps"
 	"net/http"
 	"path"
 	"slices"
+	"strings"
 	"time"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -50,7 +52,6 @@ func (r *run) Step() int32 { return r.state.StepsDone }
 
 // Observe implements proxy.Host.
 func (r *run) Observe(w *protocol.WriteRecord) bool {
-	defer r.stopwatch.recorded(time.Now())
 	j := &r.journal
 	j.observed, j.isRenewal, w.Step = w, false, r.state.StepsDone
 	if w.By == protocol.WriteRecord_CONTROLLER {
@@ -118,8 +119,12 @@ func (r *run) Record(w *protocol.WriteRecord) {
 	if j.isRenewal {
 		return
 	}
-	began, now := time.Now(), r.Now()
+	now := r.Now()
+	w.Shape = shapeOf(w, j.changes)
 	effect := r.classify(w, now)
+	if effect.Relevant && r.stage.overshoot.length > 0 {
+		r.stage.waits, r.stage.overshoot = append(r.stage.waits, r.stage.overshoot), wait{}
+	}
 	if w.Changed || w.By == protocol.WriteRecord_USER {
 		r.save()
 		r.builtIn.isBlocked = r.builtIn.isBlocked && !effect.Relevant
@@ -133,11 +138,21 @@ func (r *run) Record(w *protocol.WriteRecord) {
 	w.ClusterPending, w.LogLines = r.isClusterPending(), r.log.count()
 	r.evaluateWrite(w)
 	j.held = append(j.held, heldWrite{w, effect})
-	r.stopwatch.recorded(began)
 	if w.By == protocol.WriteRecord_CONTROLLER {
 		r.followRetries(w, effect)
 		r.countOwn(w)
 	}
+}
+
+// shapeOf returns the value of WriteRecord.shape.
+func shapeOf(w *protocol.WriteRecord, changes []convergence.Change) string {
+	var paths []string
+	for _, c := range changes {
+		paths = append(paths, convergence.Pattern(c.Path))
+	}
+	name := cmp.Or(w.GenerateName, w.Name)
+	slices.Sort(paths)
+	return strings.Join(append([]string{convergence.Pattern(name)}, slices.Compact(paths)...), " ")
 }
 
 // classify consumes the changes of the write in progress.
@@ -166,11 +181,11 @@ func operationOf(w *protocol.WriteRecord) string {
 func (r *run) followRetries(w *protocol.WriteRecord, effect convergence.Write) {
 	isRoutine := w.Code < http.StatusBadRequest || w.Code == http.StatusConflict || w.Code == http.StatusNotFound
 	if w.Faulted || !isRoutine {
-		r.activity.failed(operationOf(w), r.Now())
+		r.activity.retries.Failed(operationOf(w), r.Now())
 		return
 	}
-	if r.activity.succeeded(operationOf(w)); effect.Relevant {
-		r.activity.succeeded(loggedError)
+	if r.activity.retries.Succeeded(operationOf(w)); effect.Relevant {
+		r.activity.retries.Succeeded(loggedError)
 	}
 }
 

@@ -14,12 +14,11 @@ import (
 // that no other process acts first. A leader that gives up instead has its run repeated with jumps
 // that are shorter than the lease.
 type leadership struct {
-	isCautious bool     // no jump may overrun a lease
-	isElected  bool     // a process has written a lock since the controller started
-	leader     *replica // nil if unknown
-	overran    bool
-	renewed    time.Time
-	standbys   []*replica // paused until the leader has renewed
+	isElected bool     // a process has written a lock since the controller started
+	leader    *replica // nil if unknown
+	overran   bool
+	renewed   time.Time
+	standbys  []*replica // paused until the leader has renewed
 }
 
 var errLeaseOverrun = errors.New("the leader gave up its lock after a clock jump")
@@ -46,7 +45,7 @@ func (r *run) followLock(event election.Event) {
 
 // active returns the replicas that are running and not paused.
 func (r *run) active() []*replica {
-	return slices.DeleteFunc(r.running(), func(one *replica) bool { return one.paused })
+	return slices.DeleteFunc(r.running(), func(one *replica) bool { return one.process.Paused() })
 }
 
 // protectLeader prepares for a jump and returns its permitted length.
@@ -56,15 +55,14 @@ func (r *run) protectLeader(jump, nextTimer time.Duration) time.Duration {
 	if safe = max(safe, nextTimer); !isHeld || !l.isElected || jump <= safe {
 		return jump
 	}
-	if l.isCautious || !slices.Contains(r.active(), l.leader) {
+	if r.isCautious || !slices.Contains(r.active(), l.leader) {
 		return safe
 	}
 	l.overran = true
 	for _, one := range r.active() {
 		if one != l.leader {
-			one.process.Pause()
-			one.paused, l.standbys = true, append(l.standbys, one)
-			r.awaitIdle()
+			one.process.SetPaused(true)
+			l.standbys = append(l.standbys, one)
 		}
 	}
 	return jump
@@ -74,8 +72,7 @@ func (r *run) protectLeader(jump, nextTimer time.Duration) time.Duration {
 func (r *run) resumeStandbys() bool {
 	standbys := r.leadership.standbys
 	for _, one := range standbys {
-		one.process.Resume()
-		one.paused = false
+		one.process.SetPaused(false)
 	}
 	r.leadership.standbys = nil
 	return len(standbys) > 0

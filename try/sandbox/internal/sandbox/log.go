@@ -5,22 +5,17 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
-	"sync"
 )
 
 const logBytesMax = 16 << 20
 
-// runLog collects the output of all the controller's processes in a run. It is safe for concurrent
-// use.
+// runLog collects the output of all the controller's processes in a run.
 type runLog struct {
-	mu    sync.Mutex
 	text  []byte
 	lines uint32
 }
 
 func (l *runLog) add(line string) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
 	if len(l.text) >= logBytesMax {
 		return
 	}
@@ -36,18 +31,14 @@ func (l *runLog) append(line string) {
 
 // count returns the number of lines so far.
 func (l *runLog) count() uint32 {
-	l.mu.Lock()
-	defer l.mu.Unlock()
 	return l.lines
 }
 
-// save writes a new file in dir/logs and returns its name, or "" if that fails. A log does not
-// affect the verdict.
-func (l *runLog) save(dir string) string {
-	l.mu.Lock()
-	defer l.mu.Unlock()
+// save writes the log and the trace to new files in dir/logs. It returns the log's name, or "" if that
+// fails.
+func (l *runLog) save(dir string, trace []byte) string {
 	logs, name := filepath.Join(dir, "logs"), rand.Text()
-	if os.MkdirAll(logs, 0o700) != nil || os.WriteFile(filepath.Join(logs, name), l.text, 0o600) != nil {
+	if os.MkdirAll(logs, 0o700) != nil || os.WriteFile(filepath.Join(logs, name), l.text, 0o600) != nil || os.WriteFile(filepath.Join(logs, name+".trace"), trace, 0o600) != nil {
 		return ""
 	}
 	return name

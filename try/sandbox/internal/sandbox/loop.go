@@ -4,13 +4,12 @@ import (
 	"time"
 
 	"stopgap.dev/sandbox/internal/convergence"
-	"stopgap.dev/sandbox/internal/idle"
 	"stopgap.dev/sandbox/internal/protocol"
 )
 
 const (
-	realJump = 100 * time.Millisecond // the longest sleep in real time
-	hookJump = time.Second            // the longest jump while a hook is pending
+	realJump     = 100 * time.Millisecond // the longest sleep in real time
+	takeoverJump = time.Second            // the longest jump while a paused leader is replaced
 )
 
 // stage is the period from the start of a run, or from a workload step, to a convergence point.
@@ -18,6 +17,9 @@ type stage struct {
 	began time.Time
 	waits []wait
 	exits int
+	// overshoot is the part of the last jump by which a long one exceeded the usual one. If a change
+	// follows, it may have been due that much earlier.
+	overshoot wait
 }
 
 // wait is a jump during which the controller was down or waiting for a lock.
@@ -28,50 +30,28 @@ type wait struct {
 
 // loop drives the run until it is over. See docs/internals/run-loop.md.
 func (r *run) loop() {
-	r.Lock()
-	defer r.Unlock()
-	for {
-		state, ok := r.awaitIdle()
-		if !ok {
-			return
-		}
-		if !r.act(state) && r.ctx.Err() == nil {
-			r.jumpOrConverge(state)
+	for r.settle() {
+		if !r.act() && r.ctx.Err() == nil {
+			r.jumpOrConverge()
 		}
 	}
 }
 
-// unlocked calls f without the run's lock.
-func (r *run) unlocked(f func() bool) bool {
-	r.Unlock()
-	defer r.Lock()
-	return f()
-}
-
-// awaitIdle returns false if the run is over.
-func (r *run) awaitIdle() (state idle.State, ok bool) {
-	began := time.Now()
-	before, _ := r.activity.requestsSoFar()
-	r.stopwatch.recording = 0
-	ok = r.unlocked(func() bool {
-		var err error
-		state, err = r.sandbox.detector.Await(r.ctx, r.requests)
-		return err == nil
-	})
-	if after, first := r.activity.requestsSoFar(); after > before {
-		r.stopwatch.worked(began, first)
-	}
-	return state, ok
+// settle runs the system until it is idle. It returns false if the run is over.
+func (r *run) settle() bool {
+	goesOn := func() bool { return r.ctx.Err() == nil }
+	r.sandbox.world.Settle(goesOn)
+	return r.check(r.sandbox.world.Err()) && goesOn()
 }
 
 // act takes the most urgent action in an idle system, and reports whether there was one.
-func (r *run) act(state idle.State) bool {
-	if r.superviseStubs() || r.hook != nil && r.unlocked(r.hook.atIdle) || r.superviseReplicas() || r.applyDueStep() {
+func (r *run) act() bool {
+	if r.superviseStubs() || r.paused != nil && r.paused.atIdle() || r.superviseReplicas() || r.applyDueStep() {
 		return true
 	}
 	r.followStartup()
-	if jump := r.activity.shortJump(state.NextTimer); jump > 0 {
-		r.advance(min(jump, state.MaxJump))
+	if jump := r.activity.timers.Jump(r.sandbox.world.NextTimer()); jump > 0 {
+		r.advance(jump)
 		return true
 	}
 	clear(r.journal.repeats)
@@ -84,7 +64,7 @@ func (r *run) act(state idle.State) bool {
 	if !r.holdsCluster() && r.clusterActs() {
 		return true
 	}
-	if r.unlocked(r.session.Advance) {
+	if r.session.Advance() {
 		// A delayed watch of a periodically written kind releases events forever.
 		if r.activity.changed(false); !r.injects(protocol.Fault_DELAYED_WATCH) {
 			r.disturb()
@@ -92,8 +72,7 @@ func (r *run) act(state idle.State) bool {
 		return true
 	}
 	mayConverge := !r.Now().Before(r.tracker.Deadline(r.Now()).Add(-time.Second)) // the clock may still move
-	r.pollExternal(mayConverge)
-	return false
+	return r.pollExternal(mayConverge)
 }
 
 // disturb restarts the horizon after an event other than a write.
@@ -102,13 +81,17 @@ func (r *run) disturb() {
 	r.activity.changed(true)
 }
 
-func (r *run) jumpOrConverge(state idle.State) {
-	now := r.Now()
+func (r *run) jumpOrConverge() {
+	now, nextTimer := r.Now(), r.sandbox.world.NextTimer()
 	deadline := r.tracker.Deadline(now)
-	jump := min(r.tracker.Jump(now, state.NextTimer), state.MaxJump, r.sandbox.horizon)
-	if !r.sandbox.clock.Virtual() {
+	usual := min(r.tracker.Jump(now, nextTimer), r.sandbox.horizon)
+	jump := usual
+	if !r.AwaitsElection() {
+		jump = max(jump, r.tracker.LongJump(now, time.Duration(r.request.LongestWaitMs)*time.Millisecond))
+	}
+	if !r.sandbox.world.Virtual() {
 		jump = min(jump, realJump)
-	} else if retry := r.activity.retryDeadline(); retry.After(deadline) {
+	} else if retry := r.activity.retries.Deadline(); retry.After(deadline) {
 		deadline = retry
 	}
 	for _, earliest := range []time.Time{r.earliestConvergence(), r.advanceEnd()} {
@@ -116,8 +99,8 @@ func (r *run) jumpOrConverge(state idle.State) {
 			deadline = earliest
 		}
 	}
-	if r.hook != nil && r.unlocked(r.hook.pending) {
-		jump = min(jump, hookJump)
+	if r.paused != nil && r.paused.pending() {
+		jump = min(jump, takeoverJump)
 		r.tracker.Restart(now)
 	} else if !now.Before(deadline) && r.isRunning() {
 		r.converge()
@@ -129,25 +112,26 @@ func (r *run) jumpOrConverge(state idle.State) {
 			jump = min(jump, at.Sub(now))
 		}
 	}
-	r.tracker.Jumped()
-	r.journal.attempts.Jumped()
-	r.advance(r.protectLeader(jump, state.NextTimer))
+	r.tracker.Jumped(jump)
+	r.journal.attempts.Jumped(jump)
+	r.advance(r.protectLeader(jump, nextTimer))
+	r.stage.overshoot = wait{now, max(0, r.Now().Sub(now)-usual)}
 }
 
 // earliestConvergence lets a run without faults stay in one step for as long as a faulty run did.
 func (r *run) earliestConvergence() time.Time {
-	if !r.injects(protocol.Fault_NONE) || r.fault.GetWrite().GetStep() != r.state.StepsDone || !r.sandbox.clock.Virtual() {
+	if !r.injects(protocol.Fault_NONE) || r.fault.GetWrite().GetStep() != r.state.StepsDone || !r.sandbox.world.Virtual() {
 		return time.Time{}
 	}
 	return r.began.Add(time.Duration(r.fault.GetSeconds()) * time.Second)
 }
 
 func (r *run) advance(jump time.Duration) {
-	if len(r.running()) == 0 || r.AwaitsElection() {
-		r.stage.waits = append(r.stage.waits, wait{r.Now(), jump})
+	began, isWaiting := r.Now(), len(r.running()) == 0 || r.AwaitsElection()
+	if jump = r.sandbox.world.Advance(jump); isWaiting {
+		r.stage.waits = append(r.stage.waits, wait{began, jump})
 	}
 	r.errors.Advance(jump)
-	r.unlocked(func() bool { return r.check(r.sandbox.clock.Advance(jump)) })
 }
 
 func (r *run) beginStage() {

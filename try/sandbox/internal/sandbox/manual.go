@@ -2,19 +2,15 @@ package sandbox
 
 import (
 	"bytes"
-	"context"
+	"cmp"
 	"errors"
 	"fmt"
-	"io"
-	"net"
 	"net/http"
-	"net/http/httptest"
+	"net/netip"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -22,8 +18,10 @@ import (
 
 	"stopgap.dev/sandbox/internal/apiserver"
 	"stopgap.dev/sandbox/internal/controllers"
+	"stopgap.dev/sandbox/internal/lockstep"
 	"stopgap.dev/sandbox/internal/process"
 	"stopgap.dev/sandbox/internal/protocol"
+	"stopgap.dev/sandbox/internal/upstream"
 )
 
 // idleTimeout is the real time that processes get to become idle after an action.
@@ -31,19 +29,18 @@ const idleTimeout = 2 * time.Minute
 
 // manual is the state of a sandbox whose client chooses every action; see protocol.ControlRequest.
 type manual struct {
-	direct, holding string // kubeconfig files
-	programs        []*process.Process
-	now             time.Time         // as last set
-	versions        map[string]string // the reported resourceVersions, by UID
+	holding  string // a kubeconfig file
+	programs []*lockstep.Process
+	outputs  []*process.Tail
+	now      time.Time         // as last set
+	versions map[string]string // the reported resourceVersions, by UID
 
-	mu     sync.Mutex
 	lastID uint64
 	held   []*heldRequest
 }
 
 type heldRequest struct {
-	request  *protocol.HttpMessage
-	response chan *protocol.HttpMessage
+	request, response *protocol.HttpMessage
 }
 
 // control performs one action and sends the response, unless it returns an error.
@@ -53,15 +50,16 @@ func (s *sandbox) control(q *protocol.ControlRequest) (err error) {
 			return err
 		}
 	}
+	defer time.AfterFunc(idleTimeout, s.world.Abort).Stop()
 	m, reply := s.manual, &protocol.Controlled{}
 	switch action := q.Action.(type) {
 	case *protocol.ControlRequest_Start_:
 		err = s.startProgram(action.Start)
 	case *protocol.ControlRequest_KillAll:
 		for _, p := range m.programs {
-			p.KillGroup()
+			p.Kill()
 		}
-		m.programs = nil
+		m.programs, m.outputs = nil, nil
 	case *protocol.ControlRequest_Send:
 		reply.Response, err = s.sendMessage(action.Send)
 	case *protocol.ControlRequest_Respond:
@@ -70,17 +68,23 @@ func (s *sandbox) control(q *protocol.ControlRequest) (err error) {
 		reply.PodLogs, err = s.runControllers(action.Cluster)
 	case *protocol.ControlRequest_UnixMs:
 		target := time.UnixMilli(action.UnixMs)
-		err = s.clock.Advance(target.Sub(m.now))
-		s.clock.Set(target)
+		for left := target.Sub(m.now); left > 0 && s.world.Err() == nil; {
+			if left -= s.world.Advance(left); left > 0 {
+				s.world.Settle(lockstep.Always)
+			}
+		}
+		s.world.Set(target)
 		m.now = target
 	case *protocol.ControlRequest_Shell:
 		reply.Response = &protocol.HttpMessage{}
-		if reply.Response.Body, err = exec.Command("sh", "-c", action.Shell).CombinedOutput(); err != nil {
-			err = fmt.Errorf("%s: %w: %s", action.Shell, err, bytes.TrimSpace(reply.Response.Body))
+		var code int
+		if reply.Response.Body, code, err = s.shell(action.Shell, lockstep.Program{}); err == nil && code != 0 {
+			err = fmt.Errorf("%s: exit status %d: %s", action.Shell, code, bytes.TrimSpace(reply.Response.Body))
 		}
 	}
 	if err == nil && q.GetSend().GetMethod() != http.MethodGet { // a read starts no work
-		err = s.awaitIdle()
+		s.world.Settle(lockstep.Always)
+		err = s.world.Err()
 	}
 	if err == nil {
 		err = s.describe(reply)
@@ -92,76 +96,57 @@ func (s *sandbox) control(q *protocol.ControlRequest) (err error) {
 }
 
 func (s *sandbox) newManual() (m *manual, err error) {
-	if !s.isolated || !s.clock.Virtual() {
+	if !s.isolated || !s.world.Virtual() {
 		return nil, protocol.InputErrorf("a network namespace and the virtual clock are required: %s", strings.Join(s.limits(), "; "))
 	}
-	s.detector.AllowStalls() // held requests block everything until the client acts
-	m = &manual{now: s.clock.Now(), versions: map[string]string{}}
-	var directErr, holdingErr error
-	m.direct, directErr = s.serveAPI("direct", s.server.Handler)
-	m.holding, holdingErr = s.serveAPI("holding", http.HandlerFunc(func(w http.ResponseWriter, q *http.Request) {
-		if q.URL.Query().Get("watch") == "true" {
-			s.server.Handler.ServeHTTP(w, q)
-		} else {
-			m.hold(w, q)
-		}
-	}))
-	return m, errors.Join(directErr, holdingErr, s.temporary.Reset(), os.MkdirAll(s.home(), 0o700))
-}
-
-// serveAPI serves handler on a new port, and returns a kubeconfig file for it.
-func (s *sandbox) serveAPI(name string, handler http.Handler) (string, error) {
-	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	m = &manual{holding: filepath.Join(s.private, "holding.kubeconfig"), now: s.world.Now(), versions: map[string]string{}}
+	listener, err := s.world.Listen(nil, lockstep.Loopback(0), func(c *lockstep.Conn) {
+		lockstep.ServeHTTP(c, s.tls, func(x *lockstep.Exchange) *lockstep.Response {
+			if x.URL.Query().Get("watch") == "true" {
+				return s.proxy.Handle(x)
+			}
+			return m.hold(s.world, x)
+		})
+	})
 	if err != nil {
-		return "", err
+		return nil, err
 	}
-	go http.Serve(listener, handler)
-	file, server := filepath.Join(s.private, name+".kubeconfig"), fmt.Sprintf(`server: "http://%s"`, listener.Addr())
-	return file, os.WriteFile(file, fmt.Appendf(nil, kubeconfig, server, s.token, "default"), 0o600)
+	return m, errors.Join(os.WriteFile(m.holding, s.kubeconfigAt(listener.Address, "default"), 0o600), s.temporary.Reset(), os.MkdirAll(s.home(), 0o700))
 }
 
 func (s *sandbox) startProgram(q *protocol.ControlRequest_Start) error {
 	if len(q.Command) == 0 {
 		return protocol.InputErrorf("the command is empty")
 	}
-	file := s.manual.direct
+	file := s.kubeconfig
 	if q.HoldRequests {
 		file = s.manual.holding
 	}
-	p, err := s.clock.Start(process.DefaultThread, q.Command, s.environment(map[string]string{"KUBECONFIG": file}), nil)
+	output := &process.Tail{}
+	p, err := s.world.Start(lockstep.Program{Command: q.Command, Environment: s.environment(map[string]string{"KUBECONFIG": file}), Seed: s.entropy.Uint64(), Stdout: output})
 	if err != nil {
 		return notStarted(q.Command[0], err)
 	}
-	s.manual.programs = append(s.manual.programs, p)
+	s.manual.programs, s.manual.outputs = append(s.manual.programs, p), append(s.manual.outputs, output)
 	return nil
 }
 
 // hold keeps a request waiting until the client responds to it or its sender disconnects.
-func (m *manual) hold(w http.ResponseWriter, q *http.Request) {
-	body, err := io.ReadAll(q.Body)
-	if err != nil {
-		return
-	}
-	m.mu.Lock()
+func (m *manual) hold(w *lockstep.World, x *lockstep.Exchange) *lockstep.Response {
 	m.lastID++
-	one := &heldRequest{response: make(chan *protocol.HttpMessage, 1), request: &protocol.HttpMessage{
-		Id: m.lastID, Method: q.Method, Path: q.URL.RequestURI(), ContentType: q.Header.Get("Content-Type"), Accept: q.Header.Get("Accept"), Body: body,
+	one := &heldRequest{request: &protocol.HttpMessage{
+		Id: m.lastID, Method: x.Method, Path: x.URL.RequestURI(), ContentType: x.Header.Get("Content-Type"), Accept: x.Header.Get("Accept"), Body: x.Payload,
 	}}
 	m.held = append(m.held, one)
-	m.mu.Unlock()
-	select {
-	case response := <-one.response:
-		w.WriteHeader(int(response.Code))
-		w.Write(response.Body)
-	case <-q.Context().Done():
+	if w.Wait(lockstep.Immediate, func() bool { return one.response != nil || x.Conn.Ended() }); one.response == nil {
 		m.take(one.request.Id)
+		return nil
 	}
+	return &lockstep.Response{Code: int(one.response.Code), Body: one.response.Body}
 }
 
 // take removes a held request. It returns nil if there is none with that ID.
 func (m *manual) take(id uint64) *heldRequest {
-	m.mu.Lock()
-	defer m.mu.Unlock()
 	i := slices.IndexFunc(m.held, func(one *heldRequest) bool { return one.request.Id == id })
 	if i < 0 {
 		return nil
@@ -176,7 +161,7 @@ func (m *manual) respond(response *protocol.HttpMessage) error {
 	if one == nil {
 		return protocol.InputErrorf("request %d is not held", response.Id)
 	}
-	one.response <- response
+	one.response = response
 	return nil
 }
 
@@ -187,23 +172,34 @@ func (s *sandbox) sendMessage(message *protocol.HttpMessage) (*protocol.HttpMess
 	}
 	q.Header.Set("Content-Type", message.ContentType)
 	q.Header.Set("Accept", message.Accept)
-	if q.URL.IsAbs() { // only loopback exists in the namespace
-		q.Close = true
-		response, err := new(http.Transport).RoundTrip(q)
-		if err != nil {
-			return nil, err
-		}
-		defer response.Body.Close()
-		body, err := io.ReadAll(response.Body)
-		return &protocol.HttpMessage{Code: int32(response.StatusCode), Body: body}, err
+	if q.URL.IsAbs() {
+		return s.sendToProgram(q)
 	}
 	if message.User != "" {
 		q.Header.Set(transport.ImpersonateUserHeader, message.User)
 		q.Header.Set(transport.ImpersonateGroupHeader, "system:masters")
 	}
-	response := httptest.NewRecorder()
-	s.server.Handler.ServeHTTP(response, q)
-	return &protocol.HttpMessage{Code: int32(response.Code), Body: response.Body.Bytes()}, s.server.Err()
+	response := s.upstream.Do(&upstream.Request{Method: q.Method, URI: message.Path, Header: q.Header, Body: message.Body, User: s.proxy.User})
+	return &protocol.HttpMessage{Code: int32(response.Code), Body: response.Body}, s.server.Err()
+}
+
+func (s *sandbox) sendToProgram(q *http.Request) (*protocol.HttpMessage, error) {
+	address, err := netip.ParseAddrPort(q.URL.Host)
+	if err != nil {
+		return nil, err
+	}
+	c, err := s.world.Dial(nil, netip.Addr{}, address)
+	if err != nil {
+		return nil, err
+	}
+	defer c.Close()
+	q.Close, c.ReadTimeout = true, time.Minute
+	q.Write(c)
+	response, err := lockstep.ReadResponse(c, q)
+	if err != nil {
+		return nil, err
+	}
+	return &protocol.HttpMessage{Code: int32(response.Code), Body: response.Body}, nil
 }
 
 // runControllers returns the logs of the Pods that ended, by UID.
@@ -226,9 +222,9 @@ func (s *sandbox) runControllers(q *protocol.ControlRequest_Cluster) (logs map[s
 				visible = append(visible, o)
 			}
 		}
-		options.Now, options.Hidden = s.clock.Now(), func() []*unstructured.Unstructured { return owners }
+		options.Now, options.Hidden = s.world.Now(), func() []*unstructured.Unstructured { return owners }
 		act, err := controllers.Next(visible, options)
-		if err != nil {
+		if err = cmp.Or(err, s.cluster.failure); err != nil {
 			return nil, err
 		} else if act == nil {
 			break
@@ -246,22 +242,13 @@ func (s *sandbox) runControllers(q *protocol.ControlRequest_Cluster) (logs map[s
 	return logs, nil
 }
 
-func (s *sandbox) awaitIdle() error {
-	ctx, cancel := context.WithTimeout(context.Background(), idleTimeout)
-	defer cancel()
-	if _, err := s.detector.Await(ctx, nil); err != nil {
-		return fmt.Errorf("the processes are still busy after %v", idleTimeout)
-	}
-	return nil
-}
-
 // read returns an object as clients see it. kube-apiserver adds some defaults only when it reads.
 func (s *sandbox) read(o *unstructured.Unstructured) ([]byte, error) {
 	mapping, err := s.kinds.ResourceOf(o.GroupVersionKind())
 	if err != nil {
 		return nil, err
 	}
-	code, body, err := s.server.Request(http.MethodGet, apiserver.PathOf(mapping.Resource, o.GetNamespace(), o.GetName(), ""), "", nil)
+	code, body, err := s.upstream.Admin(http.MethodGet, apiserver.PathOf(mapping.Resource, o.GetNamespace(), o.GetName(), ""), "", nil)
 	if err == nil && code != http.StatusOK {
 		err = fmt.Errorf("reading %s %s: %s", o.GetKind(), o.GetName(), apiserver.ErrorMessage(body))
 	}
@@ -271,15 +258,15 @@ func (s *sandbox) read(o *unstructured.Unstructured) ([]byte, error) {
 // describe adds the sandbox's state to reply. It fails if a started program has exited.
 func (s *sandbox) describe(reply *protocol.Controlled) (err error) {
 	m := s.manual
-	for _, p := range m.programs {
-		if reply.Output = p.Output.Lines(30); p.Exited() {
-			return fmt.Errorf("a program exited with code %d: %s", p.ExitCode(), p.Output.LastLine())
+	for i, p := range m.programs {
+		if reply.Output = m.outputs[i].Lines(30); p.Exited() {
+			return fmt.Errorf("a program exited with code %d: %s", p.ExitCode(), m.outputs[i].LastLine())
 		}
 	}
 	if _, err := s.snapshots.Refresh(); err != nil {
 		return err
 	}
-	reply.UnixMs, reply.Changed = s.clock.Now().UnixMilli(), map[string][]byte{}
+	reply.UnixMs, reply.Changed = s.world.Now().UnixMilli(), map[string][]byte{}
 	versions := map[string]string{}
 	for _, o := range s.snapshots.Objects() {
 		uid := string(o.GetUID())
@@ -295,8 +282,6 @@ func (s *sandbox) describe(reply *protocol.Controlled) (err error) {
 		}
 	}
 	m.versions = versions
-	m.mu.Lock()
-	defer m.mu.Unlock()
 	for _, one := range m.held {
 		reply.Held = append(reply.Held, one.request)
 	}

@@ -19,7 +19,9 @@ func (s *sandbox) pause(q *protocol.PauseRequest) error {
 	if err != nil {
 		return err
 	}
-	s.clock.Set(time.UnixMilli(state.TimeMs))
+	s.endWorld()
+	s.upstream.Share()
+	s.world.Set(time.UnixMilli(state.TimeMs))
 	if err := s.snapshots.Restore(state); err != nil {
 		return err
 	}

@@ -1,18 +1,17 @@
 package sandbox
 
 import (
-	"strings"
 	"time"
 
 	"stopgap.dev/sandbox/internal/election"
-	"stopgap.dev/sandbox/internal/process"
+	"stopgap.dev/sandbox/internal/lockstep"
 	"stopgap.dev/sandbox/internal/proxy"
 )
 
 // maxTakeover bounds the pause. It exceeds OpenShift's recommended lease duration of 137 s.
 const maxTakeover = 5 * time.Minute
 
-// pausedLeader is the hook that times the phases of a PAUSED_LEADER fault; see proxy.Phase.
+// pausedLeader times the phases of a PAUSED_LEADER fault; see proxy.Phase.
 //
 // Leader election does not fence: a correct leader keeps working until its renew deadline, which is
 // shorter than the lease, and may then shut down gracefully. So a resumed leader gets the duration
@@ -20,36 +19,22 @@ const maxTakeover = 5 * time.Minute
 type pausedLeader struct {
 	*run
 	takeover *proxy.Takeover
-	former   *process.Process        // nil before the pause
+	former   *lockstep.Process       // nil before the pause
 	holders  map[election.Key]string // at the pause
 	since    time.Time               // the start of the current period
 	length   time.Duration
 	woken    time.Time
 }
 
-// newPausedLeader returns nil without a second network namespace, which distinguishes the requests
-// of the two processes. The fault then does not fire.
-func newPausedLeader(r *run) hook {
-	if r.sandbox.network == nil {
-		return nil
-	}
-	r.session.Takeover.IsSecond = func(address string) bool {
-		return strings.HasPrefix(address, relaySource+":") != r.sandbox.interceptDependency
-	}
-	return &pausedLeader{run: r, takeover: r.session.Takeover}
-}
-
+// pending reports whether the fault is in progress, which prevents convergence and long jumps.
 func (p *pausedLeader) pending() bool {
-	p.Lock()
-	defer p.Unlock()
 	return p.takeover.Phase() == proxy.Interrupted || p.takeover.Phase() == proxy.Probing
 }
 
+// atIdle reports whether it has acted, after which the system may be busy again.
 func (p *pausedLeader) atIdle() bool {
-	p.Lock()
-	defer p.Unlock()
 	phase, elapsed := p.takeover.Phase(), p.Now().Sub(p.since)
-	isPaused := phase == proxy.Interrupted && p.replicas[0].paused
+	isPaused := phase == proxy.Interrupted && p.replicas[0].process.Paused()
 	switch {
 	case phase == proxy.Leading || phase == proxy.Over:
 		return p.takeover.Wake()
@@ -59,10 +44,10 @@ func (p *pausedLeader) atIdle() bool {
 		p.enter(proxy.Over, 0)
 	case isPaused && p.hasLostLocks():
 		p.takeover.MarkFired()
-		p.resume()
+		p.former.SetPaused(false)
 		p.enter(proxy.Interrupted, elapsed+p.scaled(gracePeriod))
 	case isPaused && elapsed >= p.length:
-		p.resume()
+		p.former.SetPaused(false)
 		p.enter(proxy.Over, 0)
 	case isPaused || phase == proxy.Deposed:
 		return false
@@ -78,7 +63,7 @@ func (p *pausedLeader) atIdle() bool {
 
 // scaled shortens a period in real time.
 func (p *pausedLeader) scaled(d time.Duration) time.Duration {
-	if p.sandbox.clock.Virtual() {
+	if p.sandbox.world.Virtual() {
 		return d
 	}
 	return d / 10
@@ -96,15 +81,9 @@ func (p *pausedLeader) pause() {
 	first := p.replicas[0]
 	p.former, p.holders = first.process, p.locks.Holders()
 	p.since, p.length = p.Now(), p.scaled(maxTakeover)
-	p.former.Pause()
-	first.paused = true
+	p.former.SetPaused(true)
 	p.leadership.overran = false // the coming takeover is not the result of a clock jump
 	p.check(p.addReplica())
-}
-
-func (p *pausedLeader) resume() {
-	p.former.Resume()
-	p.replicas[0].paused = false
 }
 
 // hasLostLocks reports whether every lock has a new holder.
@@ -116,6 +95,10 @@ func (p *pausedLeader) hasLostLocks() bool {
 		}
 	}
 	return len(p.holders) > 0
+}
+
+func (p *pausedLeader) isSecond(one *lockstep.Process) bool {
+	return len(p.replicas) > 1 && p.replicas[1].process == one
 }
 
 func (p *pausedLeader) wakeEverySecond() bool {

@@ -47,7 +47,7 @@ func (s *sandbox) populate(q *protocol.OpenRequest) (string, error) {
 	if err := s.checkSamples(); err != nil {
 		return "", err
 	}
-	if err := s.saveExternal(state); err != nil {
+	if err := s.saveExternal(state, true); err != nil {
 		return "", err
 	}
 	return s.saveNow(state)
@@ -88,7 +88,7 @@ func (s *sandbox) checkSamples() error {
 // saveNow stores a snapshot with the current time. Rounding up keeps the clock of a run from it
 // ahead of all stored timestamps.
 func (s *sandbox) saveNow(state *protocol.Snapshot) (string, error) {
-	state.TimeMs = s.clock.Now().UnixMilli() + 1
+	state.TimeMs = s.world.Now().UnixMilli() + 1
 	return s.snapshots.Save(state)
 }
 

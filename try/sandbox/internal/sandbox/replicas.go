@@ -10,6 +10,9 @@ import (
 	"syscall"
 	"time"
 
+	"stopgap.dev/sandbox/internal/apiserver"
+	"stopgap.dev/sandbox/internal/isolate"
+	"stopgap.dev/sandbox/internal/lockstep"
 	"stopgap.dev/sandbox/internal/process"
 	"stopgap.dev/sandbox/internal/protocol"
 )
@@ -31,9 +34,9 @@ const (
 
 // replica is one Pod of the controller.
 type replica struct {
-	process   *process.Process // the latest
-	thread    chan<- func()    // determines the network namespace
-	paused    bool
+	process   *lockstep.Process // the latest
+	output    *process.Tail     // of that
+	network   *isolate.Network
 	started   time.Time
 	restartAt time.Time // zero unless it is backing off
 	exits     int       // since the back-off was reset
@@ -43,9 +46,12 @@ type replica struct {
 
 // addReplica starts the first or the second process.
 func (r *run) addReplica() error {
-	s, one := r.sandbox, &replica{thread: process.DefaultThread}
-	if isFirst := len(r.replicas) == 0; s.network != nil && isFirst == s.interceptDependency {
-		one.thread = s.network.Thread
+	s, one := r.sandbox, &replica{}
+	if isFirst := len(r.replicas) == 0; isFirst == s.interceptDependency && s.network != nil {
+		one.network = s.network
+		if err := s.startRelays(); err != nil {
+			return err
+		}
 	}
 	if err := r.launch(one); err != nil {
 		return err
@@ -70,11 +76,14 @@ func (r *run) launch(one *replica) error {
 	if err != nil {
 		return err
 	}
-	p, err := s.clock.Start(one.thread, command, s.environment(variables), r.logged)
+	output := &process.Tail{OnLine: r.logged}
+	p, err := s.world.Start(lockstep.Program{
+		Role: lockstep.Controller, Command: command, Environment: s.environment(variables), Network: one.network, Seed: s.entropy.Uint64(), Stdout: output,
+	})
 	if err != nil {
 		return notStarted(q.Command[0], err)
 	}
-	one.process, one.started, one.restartAt, one.paused = p, r.Now(), time.Time{}, false
+	one.process, one.output, one.started, one.restartAt = p, output, r.Now(), time.Time{}
 	return nil
 }
 
@@ -120,7 +129,7 @@ func (r *run) superviseReplicas() bool {
 // backOff schedules the restart of a replica that has exited, or detects a crash loop.
 func (r *run) backOff(one *replica) {
 	now := r.Now()
-	one.process.KillGroup()
+	one.process.Kill()
 	r.checkOverrun()
 	if now.Sub(one.started) >= backOffReset {
 		one.exits, one.futile = 0, 0
@@ -128,12 +137,12 @@ func (r *run) backOff(one *replica) {
 		one.futile = 0
 	}
 	delay := min(firstBackOff<<one.exits, maxBackOff)
-	if !r.sandbox.clock.Virtual() {
+	if !r.sandbox.world.Virtual() {
 		delay /= 100
 	}
 	one.exits, one.futile, one.restartAt = one.exits+1, one.futile+1, now.Add(delay)
 	one.isLooping = one.futile >= exitsWithoutProgress || one.exits >= exitsDespiteProgress ||
-		one.futile >= exitsWithoutRequests && !r.requests.Started()
+		one.futile >= exitsWithoutRequests && !r.session.HasRequests()
 	if !slices.ContainsFunc(r.replicas, func(other *replica) bool { return !other.isLooping }) {
 		r.stop(ending(protocol.Ended_EXITED))
 	}
@@ -160,26 +169,30 @@ func (r *run) replicaDeadlines() []time.Time {
 // Terminate implements proxy.Host. Like a kubelet, it signals only the main process.
 func (r *run) Terminate() {
 	grace := gracePeriod
-	if !r.sandbox.clock.Virtual() {
+	if !r.sandbox.world.Virtual() {
 		grace = min(grace, r.sandbox.horizon)
 	}
 	r.killAt = r.Now().Add(grace)
 	for _, one := range r.running() {
-		syscall.Kill(one.process.PID(), syscall.SIGTERM)
+		one.process.Terminate()
 	}
 }
 
-func (r *run) killReplicas() {
-	for _, one := range r.running() {
-		one.process.Signal(syscall.SIGKILL)
+// webhookRoute implements upstream.Client.Route. As through a Service, a call reaches a replica that
+// is running and not paused, if there is one. The controller may create its own Service.
+func (s *sandbox) webhookRoute(to apiserver.Service) (network *isolate.Network, port uint16) {
+	if r := s.currentRun(); r != nil && len(r.active()) > 0 {
+		network = r.active()[0].network
 	}
-	r.sandbox.proxy.SetSession(nil)
-	for _, one := range r.replicas {
-		<-one.process.Done // before Kill collects the exit codes of all children
+	return network, uint16(targetPort(append(s.snapshots.Objects(), s.inputs...), to.Namespace, to.Name, to.Port))
+}
+
+// currentRun returns nil between runs.
+func (s *sandbox) currentRun() *run {
+	if s.proxy.Session == nil {
+		return nil
 	}
-	for _, one := range r.replicas {
-		one.process.Kill(process.NewTree(r.sandbox.auxiliaryPIDs))
-	}
+	return s.proxy.Session.Host().(*run)
 }
 
 func notStarted(command string, err error) error {

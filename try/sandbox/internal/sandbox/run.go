@@ -2,10 +2,9 @@ package sandbox
 
 import (
 	"context"
-	"errors"
+	"math/rand/v2"
 	"os"
 	"slices"
-	"sync"
 	"time"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -13,33 +12,31 @@ import (
 	"stopgap.dev/sandbox/internal/convergence"
 	"stopgap.dev/sandbox/internal/election"
 	"stopgap.dev/sandbox/internal/health"
-	"stopgap.dev/sandbox/internal/idle"
 	"stopgap.dev/sandbox/internal/protocol"
 	"stopgap.dev/sandbox/internal/proxy"
 )
 
 // run is one execution of the controller from a snapshot. It implements proxy.Host.
 type run struct {
-	sandbox  *sandbox
-	request  *protocol.RunRequest
-	fault    *protocol.Fault
-	hook     hook // may be nil
-	began    time.Time
-	requests *idle.Requests
-	session  *proxy.Session
-	errors   *health.Errors
-	activity activity
-	log      runLog
+	sandbox    *sandbox
+	request    *protocol.RunRequest
+	fault      *protocol.Fault
+	paused     *pausedLeader // nil unless that is the fault
+	isCautious bool          // no jump may overrun a lease
+	began      time.Time
+	session    *proxy.Session
+	errors     *health.Errors
+	activity   activity
+	log        runLog
 
 	// The run is over when ctx is done. Its cause is an ending or a failure.
 	ctx      context.Context
 	stop     context.CancelCauseFunc
 	watchdog *watchdog // enforces RunRequest.timeout_ms
 
-	sync.Mutex                    // serializes the writes of all writers, and guards the rest
 	state      *protocol.Snapshot // the part of the state that is not in etcd
 	name       string             // ID of the snapshot after the last change
-	traffic    string             // of the dependency, after the last dump at an idle point
+	dumps      dumps
 	journal    journal
 	tracker    *convergence.Tracker
 	stage      stage
@@ -54,17 +51,8 @@ type run struct {
 	readiness  *health.Readiness
 	unmet      map[int][]string // expectations, by step
 	fired      bool             // for the faults that the proxy does not inject
-	stopwatch  stopwatch
 
 	hasAppFiles bool // at any time in the run
-}
-
-// hook is a fault that needs control at idle points. Its methods are called without the run's lock.
-type hook interface {
-	// atIdle reports whether it has acted, after which the system may be busy again.
-	atIdle() bool
-	// pending reports whether the fault is in progress, which prevents convergence and long jumps.
-	pending() bool
 }
 
 // ending is the cause of a run that ends without a failure of the sandbox.
@@ -82,19 +70,16 @@ func (r *run) check(err error) bool {
 
 func (r *run) injects(kind protocol.Fault_Kind) bool { return r.fault.GetKind() == kind }
 
-// Now implements proxy.Host.
-func (r *run) Now() time.Time { return r.sandbox.clock.Now() }
+// Now returns the virtual time.
+func (r *run) Now() time.Time { return r.sandbox.world.Now() }
 
 // run executes a request and sends its responses, unless it returns an error.
 func (s *sandbox) run(q *protocol.RunRequest) error {
 	for isCautious := false; ; isCautious = true {
-		r, err := s.begin(q)
+		r, err := s.begin(q, isCautious)
 		if err != nil {
 			return err
 		}
-		r.Lock()
-		r.leadership.isCautious = isCautious
-		r.Unlock()
 		r.loop()
 		r.end()
 		if err := s.server.Err(); err != nil {
@@ -102,59 +87,78 @@ func (s *sandbox) run(q *protocol.RunRequest) error {
 		}
 		cause := context.Cause(r.ctx)
 		if reason, ok := cause.(ending); ok {
-			s.dependency.isProfiled = true
 			r.reportEnd(protocol.Ended_Reason(reason))
 			return nil
-		} else if !errors.Is(cause, errLeaseOverrun) {
+		} else if cause != errLeaseOverrun {
 			return cause
 		}
 	}
 }
 
 // begin restores the snapshot, injects any startup fault, and starts the controller.
-func (s *sandbox) begin(q *protocol.RunRequest) (*run, error) {
+func (s *sandbox) begin(q *protocol.RunRequest, isCautious bool) (*run, error) {
 	r := &run{
-		sandbox: s, request: q, fault: q.Fault, name: q.Snapshot, requests: idle.NewRequests(),
+		sandbox: s, request: q, fault: q.Fault, name: q.Snapshot, isCautious: isCautious, fired: q.Fault.GetKind() == protocol.Fault_RACE,
 		errors: health.NewErrors(s.allowErrors), readiness: health.NewReadiness(s.allowUnready), unmet: map[int][]string{},
-		activity: activity{retries: convergence.Retries{}}, stopwatch: stopwatch{began: time.Now()},
+		activity: activity{retries: convergence.Retries{}},
 	}
 	r.ctx, r.stop = context.WithCancelCause(context.Background())
-	staleVersion, err := r.restore()
-	if err != nil {
-		return nil, err
-	}
-	r.stopwatch.restore = time.Since(r.stopwatch.began)
-	r.session = s.proxy.NewSession(proxy.Config{
-		Host: r, Kinds: s.kinds, Requests: r.requests, Fault: r.fault, StaleVersion: staleVersion, MaxHold: s.horizon / 4,
-		Exempt:      s.installsCertificate,
-		BeforeEvent: r.beforeEvent,
-	})
 	if s.isolated && (r.injects(protocol.Fault_SECOND_PROCESS) || r.injects(protocol.Fault_PAUSED_LEADER) || s.interceptDependency) {
 		if err := s.openNetwork(); err != nil {
 			return nil, err
 		}
 	}
-	if r.injects(protocol.Fault_PAUSED_LEADER) {
-		r.hook = newPausedLeader(r)
+	staleVersion, err := r.restore()
+	if err != nil {
+		s.endWorld()
+		return nil, err
 	}
-	r.watchdog = newWatchdog(r.timeout(), func() { r.stop(ending(protocol.Ended_TIMEOUT)) })
-	s.proxy.SetSession(r.session)
-	r.Lock()
+	r.session = s.proxy.NewSession(proxy.Config{Host: r, Fault: r.fault, StaleVersion: staleVersion, MaxHold: s.horizon / 4, Exempt: s.installsCertificate})
+	if r.injects(protocol.Fault_PAUSED_LEADER) {
+		r.paused = &pausedLeader{run: r, takeover: r.session.Takeover}
+		r.session.Takeover.IsSecond = r.paused.isSecond
+	}
+	r.watchdog = newWatchdog(r.timeout(), func() {
+		r.stop(ending(protocol.Ended_TIMEOUT))
+		s.world.Abort()
+	})
+	s.proxy.Session = r.session
 	r.injectBeforeStart()
 	r.beginStage()
-	err = r.addReplica()
-	r.Unlock()
-	if err != nil {
+	if err := r.addReplica(); err != nil {
 		r.end()
 		return nil, err
 	}
 	return r, nil
 }
 
+// beginWorld starts the programs and the generated values of a run from state. Their random numbers
+// differ from those of the runs that led there, so a regenerated password does not look retained.
+func (s *sandbox) beginWorld(state *protocol.Snapshot, seed uint64, order uint32) error {
+	s.upstream.Begin(seed)
+	s.entropy = rand.New(rand.NewPCG(seed, state.Version<<42^uint64(state.TimeMs)))
+	var orderSeed uint64
+	if order != 0 {
+		orderSeed = seed<<32 | uint64(order)
+	}
+	return s.world.Reset(time.UnixMilli(state.TimeMs), orderSeed)
+}
+
+// endWorld kills all programs, including the stubs.
+func (s *sandbox) endWorld() {
+	s.proxy.Session = nil
+	s.world.Close()
+	s.upstream.CloseWebhooks()
+	s.stopRelays()
+	if s.app != nil {
+		s.app.router.Reset()
+	}
+}
+
 // timeout returns the real time allowed for reaching a convergence point.
 func (r *run) timeout() time.Duration {
 	timeout := time.Duration(r.request.TimeoutMs) * time.Millisecond
-	if !r.sandbox.clock.Virtual() {
+	if !r.sandbox.world.Virtual() {
 		timeout += startupHorizons * r.sandbox.horizon
 	}
 	return timeout
@@ -162,13 +166,13 @@ func (r *run) timeout() time.Duration {
 
 // restore resets the cluster, the external state and the clock. For a STALE_STATE fault, it puts
 // the older snapshot into the storage's history and returns its resourceVersion.
-func (r *run) restore() (staleVersion uint64, err error) {
+func (r *run) restore() (staleVersion int64, err error) {
 	s := r.sandbox
 	if r.state, err = s.snapshots.Load(r.name); err != nil {
 		return 0, err
 	}
-	s.stopApplication()
-	s.clock.Set(time.UnixMilli(r.state.TimeMs))
+	s.endWorld()
+	s.world.Set(time.UnixMilli(r.state.TimeMs))
 	restore := s.snapshots.Restore
 	if r.injects(protocol.Fault_STALE_STATE) {
 		older, err := s.snapshots.Load(r.fault.Snapshot)
@@ -178,16 +182,20 @@ func (r *run) restore() (staleVersion uint64, err error) {
 		if err != nil {
 			return 0, err
 		}
-		staleVersion, restore = older.Version, s.snapshots.Advance
+		staleVersion, restore = int64(older.Version), s.snapshots.Advance
 	}
 	if err := restore(r.state); err != nil {
 		return 0, err
 	}
 	objects := s.snapshots.ByKey()
+	if err := s.beginWorld(r.state, r.request.Seed, r.fault.GetOrder()); err != nil {
+		return 0, err
+	}
 	if err := s.loadExternal(r.state); err != nil {
 		return 0, err
 	}
-	s.clock.Set(time.UnixMilli(r.state.TimeMs)) // the stub may have taken time to start
+	s.world.Set(time.UnixMilli(r.state.TimeMs)) // the stub may have taken time to start
+	r.dumps.note(s.dependency.process)
 	clear(s.cluster.failed)
 	r.began = r.Now()
 	r.tracker = convergence.NewTracker(s.horizon, r.began)
@@ -216,21 +224,27 @@ func (r *run) injectBeforeStart() {
 	}
 }
 
-// end kills the controller, ends its proxy session, and waits for any write in progress.
+// end records the last changes of the external state, and kills all programs.
 func (r *run) end() {
+	if r.sandbox.world.Err() == nil {
+		r.recordExternal()
+	}
 	r.watchdog.Stop()
-	r.killReplicas()
-	r.Lock()
-	defer r.Unlock()
-	r.recordExternal()
 	r.stop(nil)
+	r.sandbox.endWorld()
+}
+
+// longestWait returns the value of Ended.longest_wait_ms.
+func (r *run) longestWait() time.Duration {
+	if r.dumps.areNeeded || !r.sandbox.world.Virtual() {
+		return 0
+	}
+	return r.tracker.LongestWait() + time.Second
 }
 
 func (r *run) reportEnd(reason protocol.Ended_Reason) {
-	r.Lock()
-	defer r.Unlock()
-	first := r.replicas[0].process
-	code, lines := first.ExitCode(), first.Output.Lines(20)
+	first, session := r.replicas[0], r.session
+	code, lines := first.process.ExitCode(), first.output.Lines(20)
 	if reason == protocol.Ended_FINISHED && r.isStuck(lines) {
 		reason = protocol.Ended_TIMEOUT
 	}
@@ -238,8 +252,10 @@ func (r *run) reportEnd(reason protocol.Ended_Reason) {
 	r.sandbox.out.Send(&protocol.Ended{
 		Reason: reason, Code: int32(code), Snapshot: r.name, Ms: r.Now().Sub(r.began).Milliseconds(),
 		Output: lines, Hint: r.hintAt(reason, code, lines), Health: r.healthAt(reason),
-		Watched: r.session.Watched(), StaleReadable: r.session.StaleReadable(), ReadDirectly: r.session.ReadDirectly(),
-		FaultFired: r.fired || r.session.Fired(), Restarts: r.restarts, Timing: r.stopwatch.timing(),
-		Log: r.log.save(r.sandbox.dir),
+		Watched: session.Watched(), Notified: session.Notified(), StaleReadable: session.StaleReadable(),
+		StreamsLists: session.StreamsLists(), ReadDirectly: session.ReadDirectly(),
+		FaultFired: r.fired || session.Fired(), Restarts: r.restarts,
+		LongestWaitMs: r.longestWait().Milliseconds(), WasPreempted: r.sandbox.world.WasPreempted,
+		Log: r.log.save(r.sandbox.dir, session.Trace),
 	})
 }

@@ -6,23 +6,28 @@ package sandbox
 import (
 	"cmp"
 	"context"
+	"crypto/tls"
+	"fmt"
 	"io"
+	"math/rand/v2"
+	"net/netip"
 	"os"
 	"path/filepath"
 	"slices"
-	"sync/atomic"
+	"time"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"stopgap.dev/sandbox/internal/apiserver"
 	"stopgap.dev/sandbox/internal/controllers"
 	"stopgap.dev/sandbox/internal/isolate"
+	"stopgap.dev/sandbox/internal/lockstep"
 	"stopgap.dev/sandbox/internal/manifest"
 	"stopgap.dev/sandbox/internal/pki"
-	"stopgap.dev/sandbox/internal/process"
 	"stopgap.dev/sandbox/internal/protocol"
 	"stopgap.dev/sandbox/internal/proxy"
 	"stopgap.dev/sandbox/internal/snapshot"
+	"stopgap.dev/sandbox/internal/upstream"
 )
 
 // sandbox holds the control plane and the configuration that all runs share.
@@ -31,23 +36,27 @@ type sandbox struct {
 	private string // this sandbox's own directory
 	out     *protocol.Writer
 
-	isolated      bool
-	hasAccount    bool // whether the service account files are mounted
-	address       string
-	secureAddress string
-	kubeconfig    string
-	token         string
-	temporary     *isolate.TempDir // nil if the controller uses the host's TMPDIR
+	isolated   bool
+	hasAccount bool           // whether the service account files are mounted
+	address    netip.AddrPort // of the proxy
+	tls        func() *tls.Config
+	kubeconfig string
+	token      string
+	temporary  *isolate.TempDir // nil if the controller uses the host's TMPDIR
 
-	network             *isolate.Network // the second network namespace, created on demand
-	relayed             map[int]bool     // ports relayed into it
-	interceptDependency bool             // whether the controller runs in it
+	network             *isolate.Network     // the second network namespace, created on demand
+	serverPorts         []uint16             // of the dependency and the application stub
+	relays              []*lockstep.Listener // of those ports, in the second namespace
+	interceptDependency bool                 // whether the controller runs in it
 
 	authority        *pki.Authority
 	account          account
 	inputs           []*unstructured.Unstructured // the objects in the user's files
 	server           *apiserver.Server
-	helpers          []int // PIDs of the control plane
+	world            *lockstep.World
+	upstream         *upstream.Client
+	entropy          *rand.Rand // seeds the programs of the current run
+	dump             string     // the digest of the dependency's last dump
 	proxy            *proxy.Proxy
 	kinds            *apiserver.Kinds
 	snapshots        *snapshot.Store
@@ -57,9 +66,9 @@ type sandbox struct {
 	cluster          *cluster
 	execStub         string
 	webhookPorts     []int64
-	mayCertify       atomic.Bool // see installsCertificate
-	needsCertificate atomic.Bool // whether the controller has attempted such a write
-	start            string      // ID of the initial snapshot
+	mayCertify       bool   // see installsCertificate
+	needsCertificate bool   // whether the controller has attempted such a write
+	start            string // ID of the initial snapshot
 	workload         [][]*userRequest
 	manual           *manual // nil before the first ControlRequest
 
@@ -80,15 +89,13 @@ func Serve(ctx context.Context, dir string, in io.Reader, out *protocol.Writer) 
 		if err := isolate.HideCredentials(); err != nil {
 			return err
 		}
+		if fixed, err := isolate.MountPrivate(s.private, accountDir); err == nil {
+			s.private, s.hasAccount = fixed, true
+		}
 	}
-	if err := isolate.RestrictEnvironment(filepath.Join(s.private, "commands-home")); err != nil {
+	if err := isolate.RestrictEnvironment(filepath.Join(s.private, commandsHome)); err != nil {
 		return err
 	}
-	var err error
-	if s.authority, err = pki.Open(dir); err != nil {
-		return err
-	}
-	s.token = s.authority.Token()
 	// Read only after SetUp. If it fails, another child starts and needs the same input.
 	for q := range protocol.ReadRequests(in, out, isolate.Exit) {
 		var err error
@@ -99,8 +106,7 @@ func Serve(ctx context.Context, dir string, in io.Reader, out *protocol.Writer) 
 			err = protocol.InputErrorf("cannot isolate the network, so the controller could reach real clusters and services; %s, or pass --allow-host-network", namespacesRemedy)
 		case q.GetOpen() != nil:
 			if s.server == nil {
-				s.openClock(q.GetOpen())
-				if err := s.startServer(ctx, q.GetOpen().Assets); err != nil {
+				if err := s.startControlPlane(ctx, q.GetOpen()); err != nil {
 					return err
 				}
 			}
@@ -121,27 +127,30 @@ func Serve(ctx context.Context, dir string, in io.Reader, out *protocol.Writer) 
 	return nil
 }
 
-// startServer starts the kube-apiserver in the directory assets, and the proxy.
-func (s *sandbox) startServer(ctx context.Context, assets string) error {
-	var err error
-	s.server, err = apiserver.Start(ctx, apiserver.Options{
-		Dir: s.private, Assets: assets, Authority: s.authority, Run: s.startHelper, WebhookPort: s.webhookPort,
-	})
+// startControlPlane starts kube-apiserver and the proxy.
+func (s *sandbox) startControlPlane(ctx context.Context, q *protocol.OpenRequest) error {
+	if err := s.openWorld(q); err != nil {
+		return err
+	}
+	secret, err := pki.Open(s.dir)
 	if err != nil {
 		return err
 	}
-	s.proxy = &proxy.Proxy{Server: s.server}
-	return s.open()
-}
-
-// startHelper starts a part of the control plane.
-func (s *sandbox) startHelper(command, environment []string) (<-chan struct{}, func() string, error) {
-	p, err := process.Start(s.clock.WallCommand(command), environment, nil)
-	if err != nil {
-		return nil, nil, err
+	options := apiserver.Options{Dir: s.private, Assets: q.Assets, Accounts: secret}
+	if s.authority = secret; s.isolated { // no other user can connect, so the keys may be predictable
+		if s.authority, err = pki.Derive(fmt.Sprint(q.Campaign.GetSeed())); err != nil {
+			return err
+		}
+		options.Address = lockstep.Loopback(serverPort).String()
 	}
-	s.helpers = append(s.helpers, p.PID())
-	return p.Done, func() string { return p.Output.LastLine() }, nil
+	options.Authority, s.token = s.authority, s.authority.Token()
+	s.upstream = &upstream.Client{World: s.world, Route: s.webhookRoute}
+	s.upstream.Hook(&options)
+	if s.server, err = apiserver.Start(ctx, options); err != nil {
+		return err
+	}
+	s.upstream.Server = s.server
+	return s.openProxy()
 }
 
 // prepare validates the input and creates the initial snapshot.
@@ -154,6 +163,7 @@ func (s *sandbox) prepare(q *protocol.OpenRequest) error {
 	if s.kinds, err = apiserver.NewKinds(s.server.Config); err != nil {
 		return err
 	}
+	s.proxy.Kinds = s.kinds
 	if s.snapshots, err = snapshot.NewStore(s.dir, s.server); err != nil {
 		return err
 	}
@@ -171,6 +181,9 @@ func (s *sandbox) prepare(q *protocol.OpenRequest) error {
 	if err := s.define(input.CRDs); err != nil {
 		return err
 	}
+	if err := s.upstream.Normalize(); err != nil {
+		return err
+	}
 	if err := s.configureRuns(c); err != nil {
 		return err
 	}
@@ -178,22 +191,24 @@ func (s *sandbox) prepare(q *protocol.OpenRequest) error {
 		return err
 	}
 	s.execStub = c.GetExecStub()
-	s.cluster = &cluster{pod: c.GetPodStub(), environment: s.stubs.environment(podKind), clock: s.clock, objects: s.snapshots.Objects, failed: map[string]int{}, options: controllers.Options{
+	s.cluster = &cluster{pod: c.GetPodStub(), environment: s.stubs.environment(podKind), shell: s.shell, objects: s.snapshots.Objects, failed: map[string]int{}, options: controllers.Options{
 		Kinds: controllers.KindsOf(input.CRDObjects()), RootCertificate: string(s.authority.Certificate),
 	}}
 	s.cluster.options.PodEnd, s.cluster.options.Hidden = s.cluster.podEnd, s.snapshots.Hidden
 	if s.cluster.options.Disabled, err = controllers.Select(c.GetDisableController()...); err != nil {
 		return protocol.InputErrorf("disable-controller: %v", err)
 	}
-	s.dependency = &dependency{snapshots: s.snapshots, environment: s.stubs.environment(dependencyKind), dumpCommand: c.GetDependencyDump(), restoreCommand: c.GetDependencyRestore()}
-	s.interceptDependency = c.GetThorough() && c.GetDependency() != "" && c.GetDependencyDump() != "" && len(s.webhookPorts) == 0 // the API server cannot reach webhooks in the second namespace
-	if err := s.dependency.start(c.GetDependency(), s.clock, s.detector); err != nil {
-		return err
+	s.dependency = &dependency{
+		server: server{key: "dependency", kind: dependencyKind, command: c.GetDependency()}, sandbox: s, dumpCommand: c.GetDependencyDump(), restoreCommand: c.GetDependencyRestore(),
 	}
+	s.interceptDependency = c.GetThorough() && c.GetDependency() != "" && c.GetDependencyDump() != ""
 	if err := s.openApplication(c.GetAppStub()); err != nil {
 		return err
 	}
 	if s.workload, err = s.plan(input.Workload); err != nil {
+		return err
+	}
+	if err := s.beginSetUp(&protocol.Snapshot{TimeMs: s.world.Now().UnixMilli()}, c); err != nil {
 		return err
 	}
 	name, err := s.populate(q)
@@ -203,9 +218,19 @@ func (s *sandbox) prepare(q *protocol.OpenRequest) error {
 	s.start, s.cluster.faults = name, c.GetClusterFault() // no cluster faults during setup
 	s.out.Send(&protocol.Opened{
 		Snapshot: name, Isolated: s.isolated, Version: s.kinds.ServerVersion(),
-		Skipped: input.Skipped, Limits: s.limits(), ServiceAccount: s.account.name, VirtualClock: s.clock.Virtual(),
+		Skipped: input.Skipped, Limits: s.limits(), ServiceAccount: s.account.name, VirtualClock: s.world.Virtual(),
 	})
 	return nil
+}
+
+// beginSetUp starts the dependency and the application stub outside a run.
+func (s *sandbox) beginSetUp(state *protocol.Snapshot, c *protocol.Campaign) error {
+	s.endWorld()
+	if err := s.beginWorld(state, uint64(c.GetSeed()), 0); err != nil {
+		return err
+	}
+	defer s.world.Set(time.UnixMilli(state.TimeMs))
+	return s.loadExternal(state)
 }
 
 const namespacesRemedy = "allow user namespaces (sysctl user.max_user_namespaces, kernel.apparmor_restrict_unprivileged_userns=0) or run as root with CAP_SYS_ADMIN"

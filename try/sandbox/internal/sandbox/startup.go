@@ -18,7 +18,6 @@ const (
 type startup struct {
 	phase      startupPhase
 	began      time.Time
-	realBegan  time.Time
 	holdsUntil time.Time
 	hasBacklog bool // whether the built-in controllers had work left at the start
 }
@@ -33,15 +32,14 @@ const (
 
 func (r *run) beginStartup() {
 	now := r.Now()
-	r.startup = startup{began: now, realBegan: time.Now(), holdsUntil: now.Add(r.sandbox.horizon), hasBacklog: r.isClusterPending()}
-	r.leadership = leadership{isCautious: r.leadership.isCautious}
+	r.startup = startup{began: now, holdsUntil: now.Add(r.sandbox.horizon), hasBacklog: r.isClusterPending()}
+	r.leadership = leadership{}
 	r.activity.restarted()
 }
 
 func (r *run) noteFirstRequest() {
-	if _, first := r.activity.requestsSoFar(); r.startup.phase == beforeFirstRequest && !first.IsZero() {
+	if r.startup.phase == beforeFirstRequest && r.activity.hasRequests {
 		r.startup.phase = beforeElection
-		r.stopwatch.start += first.Sub(r.startup.realBegan)
 		r.locks.Restarted(r.Now())
 		r.disturbByRestart()
 	}

@@ -78,7 +78,7 @@ func (r *run) applyDueStep() (hasActed bool) {
 func (r *run) beginAdvance() {
 	s := r.sandbox
 	d := s.input.Workload[r.state.StepsDone].Advance
-	if !s.clock.Virtual() {
+	if !s.world.Virtual() {
 		d = min(d, s.horizon)
 	}
 	if d > 0 {

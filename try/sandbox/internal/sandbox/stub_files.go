@@ -13,13 +13,16 @@ import (
 	"reflect"
 	"slices"
 	"strings"
-	"sync/atomic"
 	"unicode/utf8"
 
+	"stopgap.dev/sandbox/internal/isolate"
 	"stopgap.dev/sandbox/internal/protocol"
 )
 
 const directoryVariable = "STUB_DIR"
+
+// commandsHome is in the private directory, and is the HOME of all programs but the controller.
+const commandsHome = "commands-home"
 
 // The kinds of stub, which are also the names of their directories.
 const (
@@ -29,12 +32,15 @@ const (
 	dependencyKind = "dependency" // its directory is not saved, because it has a dump
 )
 
+var stubKinds = []string{appKind, execKind, podKind, dependencyKind}
+
 // stubFiles manages the stubs' directories and kubeconfigs.
 type stubFiles struct {
-	root   string
-	saved  []string    // the kinds whose directories are state
-	settle func() bool // waits until no stub is writing, and reports whether one might start again
-	last   atomic.Pointer[files]
+	root      string
+	home      string           // their HOME
+	temporary *isolate.TempDir // nil if they use the host's
+	saved     []string         // the kinds whose directories are state
+	last      files            // as of the last saveExternal or loadExternal
 }
 
 // files holds directories, regular files and symbolic links by their path below stubFiles.root.
@@ -52,20 +58,17 @@ type externalState struct {
 }
 
 // openStubs gives each kind of stub a directory and an administrator's kubeconfig.
-func (s *sandbox) openStubs(c *protocol.Campaign) error {
-	s.stubs = &stubFiles{root: filepath.Join(s.private, "stubs"), settle: func() bool {
-		p := s.app.process()
-		if p != nil {
-			p.AwaitSleep()
-		}
-		return p != nil
-	}}
+func (s *sandbox) openStubs(c *protocol.Campaign) (err error) {
+	s.stubs = &stubFiles{root: filepath.Join(s.private, "stubs"), home: filepath.Join(s.private, commandsHome)}
+	if s.stubs.temporary, err = isolate.NewTempDir(filepath.Join(s.private, "commands-tmp"), s.isolated, nil, nil); err != nil {
+		return err
+	}
 	if c.GetAppStub()+c.GetExecStub()+c.GetPodStub() != "" {
 		s.stubs.saved = []string{appKind, execKind, podKind}
 	}
-	for _, kind := range []string{appKind, execKind, podKind, dependencyKind} {
+	for _, kind := range stubKinds {
 		dir := filepath.Join(s.stubs.root, kind)
-		if err := errors.Join(os.MkdirAll(dir, 0o755), os.WriteFile(dir+".kubeconfig", []byte(s.server.KubeconfigAt(s.server.Address())), 0o600)); err != nil {
+		if err := errors.Join(os.MkdirAll(dir, 0o755), os.WriteFile(dir+".kubeconfig", s.kubeconfigFor("default"), 0o600)); err != nil {
 			return err
 		}
 	}
@@ -75,26 +78,15 @@ func (s *sandbox) openStubs(c *protocol.Campaign) error {
 // environment returns the variables to add for a kind of stub.
 func (f *stubFiles) environment(kind string) []string {
 	dir := filepath.Join(f.root, kind)
-	return []string{directoryVariable + "=" + dir, "KUBECONFIG=" + dir + ".kubeconfig"}
-}
-
-// read returns the files as they are between two requests to the application stub.
-func (f *stubFiles) read() (files, error) {
-	var previous files
-	for range 100 {
-		mayWrite := f.settle()
-		found, err := f.readOnce()
-		if !mayWrite || err == nil && reflect.DeepEqual(found, previous) {
-			return found, err
-		} else if err != nil && !errors.Is(err, fs.ErrNotExist) {
-			return nil, err
-		}
-		previous = found
+	all := []string{directoryVariable + "=" + dir, "KUBECONFIG=" + dir + ".kubeconfig"}
+	if f.temporary != nil {
+		all = append(all, "TMPDIR="+f.temporary.Path())
 	}
-	return nil, errors.New("they never stop changing")
+	return all
 }
 
-func (f *stubFiles) readOnce() (files, error) {
+// read returns the files. No stub runs meanwhile, except in real time.
+func (f *stubFiles) read() (files, error) {
 	found := files{}
 	visit := func(path string, entry fs.DirEntry, err error) error {
 		if err != nil || filepath.Dir(path) == f.root {
@@ -120,7 +112,7 @@ func (f *stubFiles) readOnce() (files, error) {
 		return err
 	}
 	for _, kind := range f.saved {
-		if err := filepath.WalkDir(filepath.Join(f.root, kind), visit); err != nil {
+		if err := filepath.WalkDir(filepath.Join(f.root, kind), visit); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return nil, err
 		}
 	}
@@ -130,12 +122,13 @@ func (f *stubFiles) readOnce() (files, error) {
 // haveChanged reports whether the files may differ from those of the last saveExternal.
 func (f *stubFiles) haveChanged() bool {
 	found, err := f.read()
-	return err != nil || !reflect.DeepEqual(&found, f.last.Load())
+	return err != nil || !reflect.DeepEqual(found, f.last)
 }
 
-// write replaces the files. No stub may be running.
+// write replaces the files, and empties the directories that are not saved. No stub may be running.
 func (f *stubFiles) write(all files) (err error) {
-	for _, kind := range f.saved {
+	err = errors.Join(os.RemoveAll(f.home), os.Mkdir(f.home, 0o700), f.temporary.Reset())
+	for _, kind := range stubKinds {
 		dir := filepath.Join(f.root, kind)
 		err = errors.Join(err, os.RemoveAll(dir), os.Mkdir(dir, 0o755))
 	}
@@ -190,16 +183,19 @@ func viewOf(data []byte) any {
 }
 
 // saveExternal stores the dependency's dump and the stubs' files, and sets their digests in state.
-func (s *sandbox) saveExternal(state *protocol.Snapshot) error {
-	dump, err := s.dependency.save()
-	if err != nil {
-		return protocol.InputErrorf("dependency-dump failed: %v", err)
+// Unless needsDump, the previous dump is still valid.
+func (s *sandbox) saveExternal(state *protocol.Snapshot, needsDump bool) (err error) {
+	if needsDump {
+		if s.dump, err = s.dependency.save(); err != nil {
+			return protocol.InputErrorf("dependency-dump failed: %v", err)
+		}
 	}
+	dump := s.dump
 	found, err := s.stubs.read()
 	if err != nil {
 		return protocol.InputErrorf("cannot save the files in $%s: %v", directoryVariable, err)
 	}
-	if s.stubs.last.Store(&found); len(found) == 0 && s.app == nil {
+	if s.stubs.last = found; len(found) == 0 && s.app == nil {
 		state.External, state.StubFiles = dump, ""
 		return nil
 	}
@@ -228,8 +224,8 @@ func (s *sandbox) saveJSON(value any) (digest string, err error) {
 	return s.snapshots.SaveBlob(text.Bytes())
 }
 
-// loadExternal restores the result of saveExternal, and starts the application stub again. The
-// stub must be stopped.
+// loadExternal restores the result of saveExternal, and starts the dependency and the application
+// stub in a new World.
 func (s *sandbox) loadExternal(state *protocol.Snapshot) error {
 	saved := externalState{Dump: state.External}
 	if state.StubFiles != "" {
@@ -241,7 +237,7 @@ func (s *sandbox) loadExternal(state *protocol.Snapshot) error {
 			return err
 		}
 	}
-	s.stubs.last.Store(nil)
+	s.stubs.last, s.dump, s.serverPorts = nil, saved.Dump, nil
 	if err := s.stubs.write(saved.Files); err != nil {
 		return err
 	}
@@ -252,9 +248,9 @@ func (s *sandbox) loadExternal(state *protocol.Snapshot) error {
 		return err
 	}
 	found, err := s.stubs.read()
-	s.stubs.last.Store(&found)
+	s.stubs.last = found
 	for _, path := range slices.Concat(slices.Sorted(maps.Keys(found)), slices.Sorted(maps.Keys(saved.Files))) {
-		if a, b := found[path], saved.Files[path]; err == nil && (a.Mode.Type() != b.Mode.Type() || !bytes.Equal(a.Data, b.Data)) {
+		if a, b := found[path], saved.Files[path]; err == nil && state.StubFiles != "" && (a.Mode.Type() != b.Mode.Type() || !bytes.Equal(a.Data, b.Data)) {
 			return protocol.InputErrorf("app-stub changed %s when it was started again; it must continue from the files in $%s, and keep logs elsewhere", path, directoryVariable)
 		}
 	}

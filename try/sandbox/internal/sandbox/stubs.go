@@ -2,66 +2,49 @@ package sandbox
 
 import (
 	"bytes"
-	"context"
 	"encoding/json"
 	"errors"
-	"io"
 	"os"
-	"os/exec"
+	"path/filepath"
 	"slices"
 	"strings"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	utilexec "k8s.io/utils/exec"
 
 	"stopgap.dev/sandbox/internal/convergence"
+	"stopgap.dev/sandbox/internal/lockstep"
 	"stopgap.dev/sandbox/internal/podfiles"
 	"stopgap.dev/sandbox/internal/protocol"
+	"stopgap.dev/sandbox/internal/proxy"
 )
 
 // Exec implements proxy.Host.
-func (r *run) Exec(ctx context.Context, pod, container string, command []string, in io.Reader, out, errs io.Writer) error {
-	err := r.sandbox.execute(ctx, pod, container, command, in, out, errs)
-	text := strings.Join(command, " ")
-	r.state.Execs = append(r.state.Execs, &protocol.ExecRecord{Pod: pod, Command: text})
+func (r *run) Exec(pod, container string, command []string, stdin []byte) proxy.Result {
+	result, err := r.sandbox.execute(pod, container, command, stdin)
+	r.check(err)
+	text := strings.ToValidUTF8(strings.Join(command, " "), "\uFFFD")
+	r.state.Execs = append(r.state.Execs, &protocol.ExecRecord{Pod: strings.ToValidUTF8(pod, "\uFFFD"), Command: text})
 	namespace, name, _ := strings.Cut(pod, "/")
 	r.journal.changes = append(r.journal.changes, convergence.Change{
 		Object: convergence.Object{GroupKind: "/Pod", Namespace: namespace, Name: name}, Path: "exec:" + convergence.Pattern(text), Value: text,
 	})
 	r.observeExternal()
-	return err
+	return result
 }
 
 // execute runs exec-stub in place of a command in a Pod, passing the pod, container and command
 // as JSON in $EXEC. Without a stub, every command succeeds with no output.
-func (s *sandbox) execute(ctx context.Context, pod, container string, command []string, in io.Reader, out, errs io.Writer) error {
+func (s *sandbox) execute(pod, container string, command []string, stdin []byte) (proxy.Result, error) {
 	if s.execStub == "" {
-		return nil
+		return proxy.Result{}, nil
 	}
 	query, _ := json.Marshal(map[string]any{"pod": pod, "container": container, "command": command})
-	c := exec.CommandContext(ctx, "sh", "-c", s.execStub)
-	c.Env = append(slices.Concat(os.Environ(), s.stubs.environment(execKind)), "EXEC="+string(query))
-	c.Stdin, c.Stdout, c.Stderr = orEmpty(in), orDiscard(out), orDiscard(errs)
-	err := c.Run()
-	var exit *exec.ExitError
-	if errors.As(err, &exit) {
-		return utilexec.CodeExitError{Err: err, Code: exit.ExitCode()}
+	var stderr bytes.Buffer
+	stdout, code, err := s.shell(s.execStub, lockstep.Program{Environment: append(s.stubs.environment(execKind), "EXEC="+string(query)), Stdin: stdin, Stderr: &stderr})
+	if err != nil {
+		err = protocol.InputErrorf("exec-stub failed: %v", err)
 	}
-	return err
-}
-
-func orEmpty(in io.Reader) io.Reader {
-	if in == nil {
-		return bytes.NewReader(nil)
-	}
-	return in
-}
-
-func orDiscard(out io.Writer) io.Writer {
-	if out == nil {
-		return io.Discard
-	}
-	return out
+	return proxy.Result{Stdout: stdout, Stderr: stderr.Bytes(), ExitCode: code}, err
 }
 
 // PodLog implements proxy.Host. A Pod's log is the output of pod-stub.
@@ -70,9 +53,7 @@ func (r *run) PodLog(namespace, name string) (log []byte, found bool) {
 		if o.GetKind() != "Pod" || o.GetNamespace() != namespace || o.GetName() != name {
 			continue
 		}
-		r.Lock()
 		digest := r.state.Logs[string(o.GetUID())]
-		r.Unlock()
 		if digest != "" {
 			log, _ = r.sandbox.snapshots.Blob(digest)
 		}
@@ -88,8 +69,8 @@ func (s *cluster) podEnd(pod *unstructured.Unstructured) (log string, exitCode i
 	if s.pod == "" {
 		return "", 0, ""
 	}
-	dir, err := os.MkdirTemp(os.Getenv("HOME"), "pod")
-	if err != nil {
+	dir := filepath.Join(os.Getenv("HOME"), "pod")
+	if err := os.Mkdir(dir, 0o700); err != nil {
 		return err.Error(), 1, ""
 	}
 	defer os.RemoveAll(dir)
@@ -98,12 +79,12 @@ func (s *cluster) podEnd(pod *unstructured.Unstructured) (log string, exitCode i
 		return err.Error(), 1, err.Error()
 	}
 	text, _ := json.Marshal(pod.Object)
-	line := s.clock.WallCommand([]string{"/bin/sh", "-c", s.pod})
-	command := exec.Command(line[0], line[1:]...)
-	command.Env = append(slices.Concat(os.Environ(), s.environment), "TERMINATION_LOG="+termination, "POD_ENV="+env, "POD_ROOT="+root)
-	command.Stdin = bytes.NewReader(text)
-	output, _ := command.CombinedOutput()
+	environment := append(slices.Clone(s.environment), "TERMINATION_LOG="+termination, "POD_ENV="+env, "POD_ROOT="+root)
+	output, exitCode, err := s.shell(s.pod, lockstep.Program{Environment: environment, Stdin: text})
+	if err != nil {
+		s.failure = protocol.InputErrorf("pod-stub failed: %v", err)
+	}
 	written, _ := os.ReadFile(termination)
 	s.logs[string(pod.GetUID())] = string(output)
-	return string(output), command.ProcessState.ExitCode(), string(written)
+	return string(output), exitCode, string(written)
 }

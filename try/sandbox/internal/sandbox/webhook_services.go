@@ -69,11 +69,6 @@ func serviceConfigs(o *unstructured.Unstructured) (configs []map[string]any) {
 	return configs
 }
 
-// webhookPort implements apiserver.Options.WebhookPort. The controller may create its own Service.
-func (s *sandbox) webhookPort(namespace, name string, port int64) int64 {
-	return targetPort(append(s.snapshots.Objects(), s.inputs...), namespace, name, port)
-}
-
 // targetPort returns the container port behind a Service's port, or the default if it is unknown.
 func targetPort(objects []*unstructured.Unstructured, namespace, name string, port int64) int64 {
 	for _, o := range objects {

@@ -3,6 +3,7 @@ package sandbox
 import (
 	"fmt"
 	"net/http"
+	"net/netip"
 	"slices"
 	"strings"
 	"time"
@@ -26,33 +27,33 @@ func (s *sandbox) populateWithWebhooks(q *protocol.OpenRequest, requests []*user
 	if len(s.pods.processes) == 0 {
 		return protocol.InputErrorf("%s needs a webhook, but no controller command was given", requests[0].origin)
 	}
-	if err := s.saveExternal(state); err != nil {
+	if err := s.saveExternal(state, true); err != nil {
 		return err
 	}
 	name, err := s.saveNow(state)
 	if err != nil {
 		return err
 	}
-	s.needsCertificate.Store(false)
+	s.needsCertificate = false
 	err = s.admitInitial(q, name, requests, false)
-	if err != nil && s.needsCertificate.Load() {
+	if err != nil && s.needsCertificate {
 		err = s.admitInitial(q, name, requests, true)
 	}
 	if err != nil {
 		return err
 	}
-	s.stopApplication()
-	return s.loadExternal(state)
+	state.TimeMs = s.world.Now().UnixMilli() + 1
+	return s.beginSetUp(state, q.Campaign)
 }
 
 // admitInitial is one attempt of populateWithWebhooks, from the snapshot with the given name. It
 // leaves the built-in controllers' work to the first run, because a Pod's effects must not be undone.
 func (s *sandbox) admitInitial(q *protocol.OpenRequest, name string, requests []*userRequest, mayCertify bool) error {
-	s.mayCertify.Store(mayCertify)
+	s.mayCertify = mayCertify
 	r, err := s.begin(&protocol.RunRequest{
 		Snapshot: name, Command: s.pods.processes[0].Command, Environment: q.Environment, TimeoutMs: 60000,
-		Fault: &protocol.Fault{Kind: protocol.Fault_BLACKHOLE_WRITES},
-	})
+		Fault: &protocol.Fault{Kind: protocol.Fault_BLACKHOLE_WRITES}, Seed: uint64(q.Campaign.GetSeed()),
+	}, false)
 	if err != nil {
 		return err
 	}
@@ -78,22 +79,21 @@ func (s *sandbox) installsCertificate(resource, namespace, name string) bool {
 	if !(resource == "secrets" && isCertificate || resource == "customresourcedefinitions" || strings.HasSuffix(resource, "webhookconfigurations")) {
 		return false
 	}
-	s.needsCertificate.Store(true)
-	return s.mayCertify.Load()
+	s.needsCertificate = true
+	return s.mayCertify
 }
 
 // applyWhenServed sends an initial object. The first one may wait for the controller to get ready.
 func (r *run) applyWhenServed(a *userRequest) error {
 	s := r.sandbox
 	for wait := 100 * time.Millisecond; ; wait *= 2 {
-		isFirst := s.mayCertify.Swap(false)
+		isFirst := s.mayCertify
+		s.mayCertify = false
 		if err := s.applyInitial(a); err != errNoWebhook || !isFirst || wait > s.horizon/8 || len(s.webhookPorts) == 0 {
 			return err
 		}
-		s.mayCertify.Store(true)
-		r.Lock()
+		s.mayCertify = true
 		r.advance(wait)
-		r.Unlock()
 		if err := r.awaitPort(s.webhookPorts[0]); err != nil {
 			return err
 		}
@@ -102,20 +102,16 @@ func (r *run) applyWhenServed(a *userRequest) error {
 
 // awaitPort lets time pass until the controller listens on a port and has no short timers left.
 func (r *run) awaitPort(port int64) error {
-	r.Lock()
-	defer r.Unlock()
 	one, restarted := r.replicas[0], false
-	for state, ok := r.awaitIdle(); ok && !(one.process.Exited() && restarted); state, ok = r.awaitIdle() {
+	for r.settle() && !(one.process.Exited() && restarted) {
 		waited := r.Now().Sub(r.began)
 		if one.process.Exited() { // some controllers exit after issuing their certificate
 			restarted = true
-			one.process.KillGroup()
+			one.process.Kill()
 			r.check(r.launch(one))
-		} else if app := r.sandbox.app; app != nil && app.router.ConnectSilent() {
-			continue
-		} else if jump := r.activity.shortJump(state.NextTimer); jump > 0 {
+		} else if jump := r.activity.timers.Jump(r.sandbox.world.NextTimer()); jump > 0 {
 			r.advance(jump)
-		} else if slices.Contains(process.ListeningPorts(), int(port)) {
+		} else if one.listensAt(port) {
 			return nil
 		} else if waited < startupHorizons*r.sandbox.horizon {
 			r.advance(100*time.Millisecond + waited/4)
@@ -125,8 +121,16 @@ func (r *run) awaitPort(port int64) error {
 	}
 	reason := "if it listens on another port, set that as targetPort in the webhook's Service; to test without webhooks, leave out their configurations"
 	if p := one.process; p.Exited() {
-		reason = fmt.Sprintf("it exited with code %d: %s", p.ExitCode(), r.hintAt(protocol.Ended_EXITED, p.ExitCode(), p.Output.Lines(20)))
+		reason = fmt.Sprintf("it exited with code %d: %s", p.ExitCode(), r.hintAt(protocol.Ended_EXITED, p.ExitCode(), one.output.Lines(20)))
 	}
-	lines := append([]string{reason}, one.process.Output.Lines(10)...)
+	lines := append([]string{reason}, one.output.Lines(10)...)
 	return protocol.InputErrorf("the controller serves no webhook at port %d: %s", port, strings.Join(lines, "\n  "))
+}
+
+func (one *replica) listensAt(port int64) (isListening bool) {
+	one.network.Do(func() error {
+		isListening = slices.ContainsFunc(process.ListeningAddresses(), func(a netip.AddrPort) bool { return int64(a.Port()) == port })
+		return nil
+	})
+	return isListening
 }

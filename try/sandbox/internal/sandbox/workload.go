@@ -42,19 +42,21 @@ func (a *userRequest) rejection(response []byte) error {
 }
 
 // send makes the request as kubectl would, with server-side apply and background deletion.
-func (s *sandbox) send(a *userRequest) (int, []byte, error) {
+func (s *sandbox) send(a *userRequest) (int, []byte, error) { return a.sendWith(s.upstream.Admin) }
+
+func (a *userRequest) sendWith(request func(method, path, contentType string, body []byte) (int, []byte, error)) (int, []byte, error) {
 	path := apiserver.PathOf(a.resource, a.namespace, a.name, a.subresource)
 	switch a.verb {
 	case "delete":
-		return s.server.Request(http.MethodDelete, path, "application/json", []byte(`{"propagationPolicy":"Background"}`))
+		return request(http.MethodDelete, path, "application/json", []byte(`{"propagationPolicy":"Background"}`))
 	case "create":
-		return s.server.Request(http.MethodPost, path+"?fieldValidation=Strict", "application/json", a.body)
+		return request(http.MethodPost, path+"?fieldValidation=Strict", "application/json", a.body)
 	}
 	path += "?fieldManager=kubectl&fieldValidation=Strict"
 	if a.verb == "patch" || a.subresource != "" {
-		return s.server.Request(http.MethodPatch, path, string(types.MergePatchType), a.body)
+		return request(http.MethodPatch, path, string(types.MergePatchType), a.body)
 	}
-	return s.server.Request(http.MethodPatch, path+"&force=true", string(types.ApplyYAMLPatchType), a.body)
+	return request(http.MethodPatch, path+"&force=true", string(types.ApplyYAMLPatchType), a.body)
 }
 
 // plan converts the workload into requests, so that invalid steps are reported before any run.
@@ -161,7 +163,7 @@ func (s *sandbox) define(definitions []*manifest.Manifest) error {
 		if err != nil {
 			return err
 		}
-		code, response, err := s.send(&userRequest{verb: "apply", resource: resource, name: m.Object.GetName(), body: body})
+		code, response, err := (&userRequest{verb: "apply", resource: resource, name: m.Object.GetName(), body: body}).sendWith(s.server.Request)
 		if err != nil {
 			return err
 		}

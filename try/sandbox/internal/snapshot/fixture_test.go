@@ -40,7 +40,7 @@ func (c cluster) check(err error) {
 	}
 }
 
-// call sends YAML with the controller's permissions, and expects a status code.
+// call sends YAML, and expects a status code.
 func (c cluster) call(code int, method, path, body string) *unstructured.Unstructured {
 	c.Helper()
 	q, response := httptest.NewRequest(method, path, strings.NewReader(body)), httptest.NewRecorder()
@@ -48,7 +48,7 @@ func (c cluster) call(code int, method, path, body string) *unstructured.Unstruc
 	if method == http.MethodPatch {
 		q.Header.Set("Content-Type", "application/merge-patch+json")
 	}
-	c.server.Handler.ServeHTTP(response, q)
+	apiservertest.Handler(c.server, "").ServeHTTP(response, q)
 	if response.Code != code {
 		c.Fatalf("%s %s: got %d, want %d: %s", method, path, response.Code, code, response.Body)
 	}

@@ -35,7 +35,7 @@ func (w *Store) install(saved *protocol.Snapshot, write func(storage.Contents, i
 	if err := write(contents, int64(saved.Version)); err != nil {
 		return err
 	}
-	w.objects, w.hidden, w.hiddenID = objects, hidden, saved.Hidden
+	w.objects, w.hidden, w.hiddenID, w.encoded = objects, hidden, saved.Hidden, nil
 	w.version, w.revision = saved.Version, int64(saved.Version)
 	return nil
 }

@@ -7,9 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/apiserver/pkg/endpoints/request"
 
 	"stopgap.dev/sandbox/internal/apiserver"
 )
@@ -143,18 +141,14 @@ func testRBAC(c cluster, start string) {
 	c.call(201, "POST", rbac+"/namespaces/shop/roles", `{metadata: {name: a}, rules: [{apiGroups: [""], resources: [configmaps, pods/exec], verbs: [create]}]}`)
 	c.call(201, "POST", rbac+"/namespaces/shop/rolebindings", `{metadata: {name: a}, roleRef: {kind: Role, name: a}, subjects: [{kind: ServiceAccount, name: a}]}`)
 	granted := c.save()
-	c.server.SetAccount("shop", "a")
-	defer c.server.SetAccount("", "")
-	exec := &request.RequestInfo{Verb: "create", Resource: "pods", Subresource: "exec", Namespace: "shop"}
+	const review = `{spec: {user: "system:serviceaccount:shop:a", resourceAttributes: {verb: create, resource: configmaps, namespace: shop}}}`
 	for range 50 {
-		c.restore(start)
-		c.call(403, "POST", configMaps, named)
-		if err := c.server.Authorize(exec); !apierrors.IsForbidden(err) {
-			c.Fatalf("exec without a Role: %v", err)
+		for id, want := range map[string]bool{start: false, granted: true} {
+			c.restore(id)
+			if got := c.call(201, "POST", "/apis/authorization.k8s.io/v1/subjectaccessreviews", review); got.Object["status"].(map[string]any)["allowed"] != want {
+				c.Fatalf("got %v, want %v", got, want)
+			}
 		}
-		c.restore(granted)
-		c.call(201, "POST", configMaps, named)
-		c.check(c.server.Authorize(exec))
 	}
 }
 

@@ -19,6 +19,7 @@ import (
 
 	"stopgap.dev/sandbox/internal/apiserver"
 	"stopgap.dev/sandbox/internal/protocol"
+	"stopgap.dev/sandbox/internal/storage"
 )
 
 // Store saves and restores the state of one control plane. It is safe for concurrent use.
@@ -32,22 +33,23 @@ type Store struct {
 	hiddenID string          // the file that lists hidden; empty if it is not saved yet
 	revision int64           // the storage revision that objects and hidden reflect
 	version  uint64          // the revision at which objects last changed
+	encoded  []byte          // objects in the form of a Snapshot; nil if they have changed
 	saved    map[string]bool // files known to exist
 }
 
-// Object is the value of one storage key. It is immutable.
+// Object is the value of one storage key. It does not change.
 type Object struct {
-	Key    string
-	Parsed *unstructured.Unstructured
-	entry  *mvccpb.KeyValue
-	digest string
+	Key     string
+	Parsed  *unstructured.Unstructured
+	entry   *mvccpb.KeyValue
+	digest  string
+	encoded []byte // set on demand
 }
 
 // objectSet holds objects by storage key.
 type objectSet map[string]*Object
 
-// NewStore returns a store in dir, which other sandboxes may share. s must not have been restored
-// yet, and may be nil if the store only reads snapshots.
+// NewStore returns a store in dir, which other sandboxes may share. s may be nil if the store only reads snapshots.
 func NewStore(dir string, s *apiserver.Server) (*Store, error) {
 	for _, name := range []string{"snapshots", "objects"} {
 		if err := os.MkdirAll(filepath.Join(dir, name), 0o755); err != nil {
@@ -69,7 +71,7 @@ func (w *Store) HideExisting() error {
 	defer w.mu.Unlock()
 	for key, o := range w.objects {
 		if apiserver.ResourceOfKey(key) != "namespaces" {
-			w.hidden[key], w.hiddenID = o, ""
+			w.hidden[key], w.hiddenID, w.encoded = o, "", nil
 			delete(w.objects, key)
 		}
 	}
@@ -84,6 +86,9 @@ func (w *Store) Refresh() (changed []*Object, err error) {
 	entries, _ := w.server.Storage.ChangesAfter(w.revision)
 	w.server.SyncKeys(slices.Collect(maps.Keys(entries)))
 	entries, revision := w.server.Storage.ChangesAfter(w.revision)
+	if w.revision == 0 {
+		entries, revision = w.server.Storage.Contents()
+	}
 	for _, key := range slices.Sorted(maps.Keys(entries)) {
 		if apiserver.ResourceOfKey(key) == "events" {
 			continue
@@ -105,6 +110,7 @@ func (w *Store) Refresh() (changed []*Object, err error) {
 // update records a key's new entry, which is nil after a deletion.
 func (w *Store) update(key string, entry *mvccpb.KeyValue) error {
 	delete(w.objects, key)
+	w.encoded = nil
 	if w.hidden[key] != nil {
 		delete(w.hidden, key)
 		w.hiddenID = ""
@@ -139,18 +145,7 @@ func parse(entry *mvccpb.KeyValue, digest string) (*Object, error) {
 
 // isInternal reports whether kube-apiserver maintains the object itself.
 func (o *Object) isInternal() bool {
-	switch apiserver.ResourceOfKey(o.Key) {
-	case "ranges":
-		return true
-	case "ipaddresses":
-		return o.Parsed.GetLabels()["ipaddress.kubernetes.io/managed-by"] == "ipallocator.k8s.io"
-	case "apiregistration.k8s.io":
-		return o.Parsed.GetLabels()["kube-aggregator.kubernetes.io/automanaged"] != ""
-	case "flowschemas", "prioritylevelconfigurations":
-		return o.Parsed.GetAnnotations()["apf.kubernetes.io/autoupdate-spec"] == "true"
-	}
-	return slices.Contains([]string{
-		apiserver.Prefix + "servicecidrs/kubernetes",
+	return apiserver.IsInternal(o.entry) || slices.Contains([]string{
 		apiserver.Prefix + "configmaps/kube-system/extension-apiserver-authentication",
 		apiserver.Prefix + "configmaps/kube-system/kube-apiserver-legacy-service-account-token-tracking",
 	}, o.Key)
@@ -200,20 +195,30 @@ func (set objectSet) sorted() []*unstructured.Unstructured {
 // Save stores a snapshot and returns its ID. It takes objects and versions from the last Refresh,
 // and all other fields from state.
 func (w *Store) Save(state *protocol.Snapshot) (id string, err error) {
-	state = proto.CloneOf(state)
-	protocol.Sanitize(state)
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if w.hiddenID == "" {
-		if w.hiddenID, err = w.saveSet(&protocol.Snapshot{}, w.hidden); err != nil {
+		if w.hiddenID, err = w.put("snapshots", w.hidden.encode()); err != nil {
 			return "", err
 		}
 	}
-	state.Hidden, state.Version = w.hiddenID, w.version
-	for _, o := range w.hidden {
-		state.Version = max(state.Version, o.version())
+	state = &protocol.Snapshot{
+		Execs: state.Execs, Logs: state.Logs, External: state.External, StepsDone: state.StepsDone, ClusterFaults: state.ClusterFaults,
+		TimeMs: state.TimeMs, Locks: state.Locks, AdvanceUntilMs: state.AdvanceUntilMs, StubFiles: state.StubFiles, Hidden: w.hiddenID, Version: w.version,
 	}
-	return w.saveSet(state, w.objects)
+	for _, o := range w.hidden {
+		if version := uint64(o.entry.ModRevision); version < storage.FirstInternalRevision {
+			state.Version = max(state.Version, version)
+		}
+	}
+	if w.encoded == nil {
+		w.encoded = w.objects.encode()
+	}
+	text, err := proto.MarshalOptions{Deterministic: true}.MarshalAppend(slices.Clip(w.encoded), state)
+	if err != nil {
+		return "", err
+	}
+	return w.put("snapshots", text)
 }
 
 func (o *Object) version() uint64 {
@@ -223,14 +228,14 @@ func (o *Object) version() uint64 {
 	return uint64(o.entry.ModRevision)
 }
 
-func (w *Store) saveSet(state *protocol.Snapshot, set objectSet) (string, error) {
-	state.Objects, state.Versions = make(map[string]string, len(set)), make(map[string]uint64, len(set))
-	for key, o := range set {
-		state.Objects[key], state.Versions[key] = o.digest, o.version()
+// encode returns a Snapshot with only objects and versions, to which other fields can be appended.
+func (set objectSet) encode() (text []byte) {
+	for _, key := range slices.Sorted(maps.Keys(set)) {
+		o := set[key]
+		if o.encoded == nil {
+			o.encoded, _ = proto.Marshal(&protocol.Snapshot{Objects: map[string]string{key: o.digest}, Versions: map[string]uint64{key: o.version()}})
+		}
+		text = append(text, o.encoded...)
 	}
-	text, err := proto.MarshalOptions{Deterministic: true}.Marshal(state)
-	if err != nil {
-		return "", err
-	}
-	return w.put("snapshots", text)
+	return text
 }

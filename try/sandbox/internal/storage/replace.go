@@ -63,7 +63,7 @@ func (s *Store) replace(contents Contents, revision int64) {
 		if old := s.contents[string(entry.Key)]; old != nil && !isUpdate(old, entry) {
 			s.remove(old, clamp(entry.ModRevision-1))
 		}
-		first = clamp(entry.ModRevision)
+		first = clamp(entry.ModRevision) // internal entries come last
 		s.put(*entry, first)
 	}
 	for _, entry := range removed {

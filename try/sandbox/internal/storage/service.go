@@ -28,17 +28,20 @@ type service struct {
 	pb.UnimplementedLeaseServer
 	pb.UnimplementedMaintenanceServer
 	*Store
-	rewrite func(key, value []byte) []byte
+	rewrite Rewrite
 }
+
+// Rewrite returns the key and the value to store in place of those that a client writes. A nil key discards the write. previous is nil for a new key. It must not
+// call the Store.
+type Rewrite func(key, value, previous []byte, revision int64) (newKey, newValue []byte)
 
 // connectionAge is how long a connection takes new requests. gRPC clients time keepalive pings by
 // the wall clock. When that stands still or goes back, kube-apiserver closes a connection after 40
 // real seconds, and a write in progress fails with "transport is closing".
 var connectionAge = 25 * time.Second
 
-// NewServer returns a gRPC server for s. For each value that a client writes, it stores the result
-// of rewrite. Requests that kube-apiserver does not make fail with Unimplemented.
-func NewServer(s *Store, rewrite func(key, value []byte) []byte) *grpc.Server {
+// NewServer returns a gRPC server for s. Requests that kube-apiserver does not make fail with Unimplemented.
+func NewServer(s *Store, rewrite Rewrite) *grpc.Server {
 	// kube-apiserver opens a connection per resource, so buffers are small. Fixed windows turn off
 	// the pings that estimate bandwidth.
 	server := grpc.NewServer(grpc.ReadBufferSize(4<<10), grpc.SharedWriteBuffer(true),
@@ -119,7 +122,9 @@ func (s *service) Txn(_ context.Context, q *pb.TxnRequest) (*pb.TxnResponse, err
 		}
 		r.Responses = append(r.Responses, response)
 	}
-	r.Header = s.header()
+	if r.Header = s.header(); len(r.Responses) > 0 && r.Responses[0].GetResponsePut() != nil {
+		r.Header = r.Responses[0].GetResponsePut().Header // the object's resourceVersion
+	}
 	return r, nil
 }
 
@@ -129,15 +134,21 @@ func (s *service) perform(operation *pb.RequestOp) (*pb.ResponseOp, error) {
 		return &pb.ResponseOp{Response: &pb.ResponseOp_ResponseRange{ResponseRange: r}}, err
 	}
 	if q := operation.GetRequestPut(); q != nil && !q.PrevKv && !q.IgnoreValue {
-		s.revision++
-		s.put(mvccpb.KeyValue{Key: q.Key, Value: s.rewrite(q.Key, q.Value), ModRevision: s.revision, Lease: q.Lease}, s.revision)
-		return &pb.ResponseOp{Response: &pb.ResponseOp_ResponsePut{ResponsePut: &pb.PutResponse{Header: s.header()}}}, nil
+		var previous []byte
+		if entry := s.contents[string(q.Key)]; entry != nil {
+			previous = entry.Value
+		}
+		key, value := s.rewrite(q.Key, q.Value, previous, s.revision+1)
+		header := s.header()
+		if key != nil {
+			header.Revision = s.write(mvccpb.KeyValue{Key: key, Value: append([]byte{}, value...), Lease: q.Lease})
+		}
+		return &pb.ResponseOp{Response: &pb.ResponseOp_ResponsePut{ResponsePut: &pb.PutResponse{Header: header}}}, nil
 	}
 	if q := operation.GetRequestDeleteRange(); q != nil && !q.PrevKv && len(q.RangeEnd) == 0 {
 		r := &pb.DeleteRangeResponse{}
 		if entry := s.contents[string(q.Key)]; entry != nil {
-			s.revision++
-			s.remove(entry, s.revision)
+			s.write(mvccpb.KeyValue{Key: q.Key})
 			r.Deleted = 1
 		}
 		r.Header = s.header()

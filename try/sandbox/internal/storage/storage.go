@@ -21,20 +21,26 @@ type Contents map[string]*mvccpb.KeyValue
 
 // Store holds the keys and their history since the last Reset. It is safe for concurrent use.
 type Store struct {
-	mu       sync.Mutex
-	contents Contents
-	revision int64
-	oldest   int64    // the earliest revision that can be read
-	history  []change // the changes after oldest, in order
-	watchers map[*watcher]bool
-	readOnly bool
-	leases   int64 // the number granted
+	mu         sync.Mutex
+	contents   Contents
+	revision   int64
+	oldest     int64    // the earliest revision that can be read
+	history    []Change // the changes after oldest, in order
+	watchers   map[*watcher]bool
+	readOnly   bool
+	leases     int64                       // the number granted
+	isInternal func(*mvccpb.KeyValue) bool // may be nil
+	internal   int64                       // the number of revisions given to internal entries
 }
 
-type change struct {
-	revision int64
-	event    *mvccpb.Event
+// Change is one event in the history. That of an internal entry has the revision of the next write.
+type Change struct {
+	Revision int64
+	Event    *mvccpb.Event
 }
+
+// FirstInternalRevision is higher than any revision that the store reaches.
+const FirstInternalRevision = 1 << 40
 
 // New returns an empty store.
 func New() *Store {
@@ -62,10 +68,74 @@ func (s *Store) ChangesAfter(revision int64) (Contents, int64) {
 	defer s.mu.Unlock()
 	changed := Contents{}
 	for _, c := range s.after(revision) {
-		key := string(c.event.Kv.Key)
+		key := string(c.Event.Kv.Key)
 		changed[key] = s.contents[key]
 	}
 	return changed, s.revision
+}
+
+// History returns the changes since the last Reset, and the revision of that. Later calls return an
+// extension of the same sequence.
+func (s *Store) History() (changes []Change, oldest int64) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return slices.Clip(s.history), s.oldest
+}
+
+// Get returns a key's entry, or nil.
+func (s *Store) Get(key string) *mvccpb.KeyValue {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.contents[key]
+}
+
+// Write stores a value, or deletes the key if value is nil, as a client would. It returns the
+// revision of the change.
+func (s *Store) Write(key string, value []byte) int64 {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.write(mvccpb.KeyValue{Key: []byte(key), Value: value})
+}
+
+func (s *Store) write(entry mvccpb.KeyValue) int64 {
+	subject := &entry
+	if entry.Value == nil {
+		if subject = s.contents[string(entry.Key)]; subject == nil {
+			return s.revision
+		}
+	}
+	position := s.revision + 1
+	if s.isInternal != nil && s.isInternal(subject) {
+		entry.ModRevision = s.nextInternal()
+	} else {
+		s.revision, entry.ModRevision = position, position
+	}
+	if entry.Value == nil {
+		s.remove(subject, position)
+	} else {
+		s.put(entry, position)
+	}
+	return entry.ModRevision
+}
+
+// SetInternal selects the entries whose changes do not use up a revision. A server that writes them in
+// the background then cannot shift the resourceVersions of other objects.
+func (s *Store) SetInternal(isInternal func(*mvccpb.KeyValue) bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.isInternal = isInternal
+}
+
+// InternalRevision returns a revision for an internal entry that no other has had.
+func (s *Store) InternalRevision() int64 {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.nextInternal()
+}
+
+func (s *Store) nextInternal() int64 {
+	s.internal++
+	return FirstInternalRevision + s.internal
 }
 
 // SetReadOnly makes clients' writes fail, or permits them again.
@@ -75,9 +145,9 @@ func (s *Store) SetReadOnly(readOnly bool) {
 	s.readOnly = readOnly
 }
 
-func (s *Store) after(revision int64) []change {
+func (s *Store) after(revision int64) []Change {
 	first := len(s.history)
-	for first > 0 && s.history[first-1].revision > revision {
+	for first > 0 && s.history[first-1].Revision > revision {
 		first--
 	}
 	return s.history[first:]
@@ -90,10 +160,10 @@ func (s *Store) contentsAt(revision int64) Contents {
 	}
 	contents := maps.Clone(s.contents)
 	for _, c := range slices.Backward(s.after(revision)) {
-		if key := string(c.event.Kv.Key); c.event.PrevKv == nil {
+		if key := string(c.Event.Kv.Key); c.Event.PrevKv == nil {
 			delete(contents, key)
 		} else {
-			contents[key] = c.event.PrevKv
+			contents[key] = c.Event.PrevKv
 		}
 	}
 	return contents
@@ -109,20 +179,20 @@ func (s *Store) put(entry mvccpb.KeyValue, revision int64) {
 		entry.Version = previous.Version + 1
 	}
 	s.contents[string(entry.Key)] = &entry
-	s.publish(change{revision, &mvccpb.Event{Type: mvccpb.PUT, Kv: &entry, PrevKv: previous}})
+	s.publish(Change{revision, &mvccpb.Event{Type: mvccpb.PUT, Kv: &entry, PrevKv: previous}})
 }
 
 func (s *Store) remove(entry *mvccpb.KeyValue, revision int64) {
 	delete(s.contents, string(entry.Key))
 	tombstone := &mvccpb.KeyValue{Key: entry.Key, ModRevision: revision}
-	s.publish(change{revision, &mvccpb.Event{Type: mvccpb.DELETE, Kv: tombstone, PrevKv: entry}})
+	s.publish(Change{revision, &mvccpb.Event{Type: mvccpb.DELETE, Kv: tombstone, PrevKv: entry}})
 }
 
-func (s *Store) publish(c change) {
+func (s *Store) publish(c Change) {
 	s.history = append(s.history, c)
 	for w := range s.watchers {
-		if c.revision >= w.start {
-			s.deliver(w, c.event)
+		if c.Revision >= w.start {
+			s.deliver(w, c.Event)
 		}
 	}
 }

@@ -24,7 +24,7 @@ func serve(t *testing.T, s *Store) *clientv3.Client {
 	if err != nil {
 		t.Fatal(err)
 	}
-	server := NewServer(s, func(_, value []byte) []byte { return value })
+	server := NewServer(s, func(key, value, _ []byte, _ int64) ([]byte, []byte) { return key, value })
 	t.Cleanup(server.Stop)
 	go server.Serve(listener)
 	return connect(t, listener.Addr())

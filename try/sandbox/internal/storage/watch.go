@@ -127,7 +127,7 @@ func (s *Store) openWatcher(t *stream, q *pb.WatchCreateRequest) {
 	}
 	s.watchers[w] = true
 	for _, c := range s.after(w.position) {
-		s.deliver(w, c.event)
+		s.deliver(w, c.Event)
 	}
 }
 

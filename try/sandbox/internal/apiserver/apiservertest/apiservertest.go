@@ -3,9 +3,15 @@ package apiservertest
 
 import (
 	"context"
+	"io"
+	"log"
+	"net/http"
+	"net/http/httputil"
 	"os"
 	"path/filepath"
 	"testing"
+
+	"k8s.io/client-go/transport"
 
 	"stopgap.dev/sandbox/internal/apiserver"
 )
@@ -47,4 +53,18 @@ func Start(t testing.TB) *apiserver.Server {
 	}
 	t.Cleanup(stop)
 	return server
+}
+
+// Handler serves the API with the permissions of a user or, if that is empty, of an administrator.
+func Handler(server *apiserver.Server, user string) http.Handler {
+	return &httputil.ReverseProxy{
+		Rewrite: func(r *httputil.ProxyRequest) {
+			if r.Out.Header.Del("Accept-Encoding"); user != "" {
+				r.Out.Header.Set(transport.ImpersonateUserHeader, user)
+			}
+		},
+		Transport:    server.Client.Transport,
+		ErrorLog:     log.New(io.Discard, "", 0),
+		ErrorHandler: func(http.ResponseWriter, *http.Request, error) { panic(http.ErrAbortHandler) },
+	}
 }

@@ -1,0 +1,43 @@
+// Emulates the system calls and instructions whose results would differ between executions: clocks,
+// random numbers and the number of processors.
+
+#ifndef TRY_CLOCK_EMULATION_H_
+#define TRY_CLOCK_EMULATION_H_
+
+#include <sys/syscall.h>
+
+#include <optional>
+
+#include "try/clock/tracee.h"
+
+namespace try_::clock {
+
+// See: Steele et al., "Fast Splittable Pseudorandom Number Generators" (2014), SplitMix64.
+class Random {
+ public:
+  explicit Random(uint64_t seed) : state_(seed) {}
+  uint64_t Next();
+
+ private:
+  uint64_t state_;
+};
+
+inline constexpr int kEmulatedCalls[] = {SYS_clock_gettime, SYS_gettimeofday, SYS_time,
+                                         SYS_getrandom, SYS_sched_getaffinity};
+
+// Returns the result of the call that `tracee` is entering, if it is one of kEmulatedCalls.
+std::optional<int64_t> EmulateCall(Tracee& tracee, Page& page, Random& entropy);
+
+// Fills a buffer of `tracee` as getrandom does, and returns the size or -errno.
+int64_t WriteEntropy(const Tracee& tracee, uint64_t address, size_t size, Random& entropy);
+
+// Overwrites AT_RANDOM of a process that is stopped at exec. It seeds Go's maps and `select`.
+void SeedAuxiliaryVector(Tracee tracee, Random& entropy);
+
+// Executes the rdtsc or rdtscp at which `tracee` has received SIGSEGV. Returns false if it is at
+// another instruction. Before version 1.22, Go seeds each thread from this counter.
+bool EmulateInstruction(Tracee tracee, Page& page);
+
+}  // namespace try_::clock
+
+#endif  // TRY_CLOCK_EMULATION_H_

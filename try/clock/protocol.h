@@ -1,0 +1,43 @@
+// The messages between `clock serve` and its client, in native byte order. Each Request gets one
+// Response. No program runs at any other time. The Go package internal/lockstep has the same
+// structures.
+
+#ifndef TRY_CLOCK_PROTOCOL_H_
+#define TRY_CLOCK_PROTOCOL_H_
+
+#include <cstdint>
+
+#include "try/clock/page.h"
+
+namespace try_::clock {
+
+struct Request {
+  enum class Type : int32_t {
+    // Creates the next program, which first runs in a kTurn. `value` seeds its random numbers. The
+    // request carries its standard input, output and error, and optionally a network namespace, as
+    // SCM_RIGHTS. `size` bytes follow: the number of arguments, the arguments and the environment,
+    // each terminated by a zero byte.
+    kStart,
+    kTurn,      // Runs the program's threads until all are blocked.
+    kHasInput,  // Only sets Response::has_input.
+    kSignal,    // Sends the signal `value` to the program's first process.
+    kKill,      // Kills all its processes.
+  };
+  Type type;
+  int32_t program;  // Counts the kStart requests, from 0.
+  uint64_t value;
+  uint64_t size;
+};
+
+struct Response {
+  Nanos next_timer = kNever;  // The program's earliest deadline.
+  int32_t exit_code = -1;     // Of its first process, as a shell reports it; -1 while it exists.
+  bool has_run = false;
+  bool has_input = false;      // A descriptor that a thread waited for was ready.
+  bool was_preempted = false;  // A thread computed for too long, so the turn is not reproducible.
+  bool unused = false;
+};
+
+}  // namespace try_::clock
+
+#endif  // TRY_CLOCK_PROTOCOL_H_

@@ -1,0 +1,421 @@
+#include "try/clock/scheduler.h"
+
+#include <linux/futex.h>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+#include <sys/time.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <csignal>
+#include <fstream>
+#include <vector>
+
+namespace try_::clock {
+namespace {
+
+// The real time between two checks of a thread that has not stopped.
+constexpr suseconds_t kCheckPeriodUs = 4000;
+// A thread that uses this much CPU time without a stop may be spinning, and is preempted.
+constexpr Nanos kLongestSlice = 10 * kSecond;
+// A wait up to this long only lets the other threads run, and passes within the turn. A thread that
+// keeps doing so is spinning for input, and sleeps instead.
+constexpr Nanos kShortWait = 100 * kMicrosecond;
+constexpr int kShortWaitsMax = 1000;
+constexpr Nanos kSpinnerSleep = kMillisecond;
+constexpr Nanos kLockPollPeriod = 10 * kMillisecond;
+
+void SetChecks(suseconds_t period_us) {
+  const itimerval timer = {{0, period_us}, {0, period_us}};
+  setitimer(ITIMER_REAL, &timer, nullptr);
+}
+
+Nanos CpuTimeOf(pid_t process) {
+  clockid_t id = CLOCK_MONOTONIC;
+  timespec time = {};
+  clock_getcpuclockid(process, &id);
+  clock_gettime(id, &time);  // NOLINT(clock)
+  return time.tv_sec * kSecond + time.tv_nsec;
+}
+
+uint64_t SignalsOf(pid_t id, const char* field) {
+  return ProcField(id, "status", field, 16).value_or(0);
+}
+
+bool IsFutexWait(Tracee& call) {
+  const int command = call.argument(1) & FUTEX_CMD_MASK;
+  return call.call() == SYS_futex && (command == FUTEX_WAIT || command == FUTEX_WAIT_BITSET);
+}
+
+bool HasExpectedValue(Tracee& futex) {
+  uint32_t value = 0;
+  return futex.Read(futex.argument(0), &value, sizeof value) &&
+         value == static_cast<uint32_t>(futex.argument(2));
+}
+
+uint32_t BitsOf(Tracee& futex) {
+  const int command = futex.argument(1) & FUTEX_CMD_MASK;
+  return command == FUTEX_WAIT_BITSET || command == FUTEX_WAKE_BITSET ? futex.argument(5) : ~0u;
+}
+
+// A process that is being killed has left its ptrace stop.
+bool IsDying(pid_t id) {
+  unsigned long unused;
+  return ptrace(PTRACE_GETEVENTMSG, id, nullptr, &unused) != 0;
+}
+
+}  // namespace
+
+Scheduler::Scheduler(Page& page, const VdsoPatch& patch, pid_t first, Seeds seeds)
+    : page_(page), patch_(patch), first_(first), entropy_(seeds.entropy), timers_(page) {
+  if (seeds.order != 0) order_.emplace(seeds.order ^ seeds.entropy);
+  struct sigaction action = {};
+  action.sa_handler = [](int) {};  // Without SA_RESTART, so that it interrupts waitpid.
+  sigaction(SIGALRM, &action, nullptr);
+  Add(first, first);
+}
+
+void Scheduler::Add(pid_t id, pid_t process) {
+  if (id == process) processes_[id].handle = syscall(SYS_pidfd_open, id, 0);
+  threads_.push_back({.id = id, .process = process});
+}
+
+bool Scheduler::CanRun(const Thread& thread) {
+  return thread.id != 0 && (thread.state == State::kRunnable || thread.state == State::kReady ||
+                            thread.state == State::kSignalled);
+}
+
+void Scheduler::Turn(Response& response) {
+  flags_ = {};
+  for (Thread& thread : threads_) thread.short_waits = 0;
+  for (;;) {
+    const auto next = Choose();
+    if (next == threads_.end() && Wake()) continue;
+    if (next == threads_.end()) break;
+    if (!std::exchange(flags_.has_run, true)) SetChecks(kCheckPeriodUs);
+    threads_.splice(threads_.end(), threads_, next);
+    Run(*next);
+    threads_.remove_if([](const Thread& thread) { return thread.id == 0; });
+  }
+  if (flags_.has_run) SetChecks(0);
+  response = flags_;
+}
+
+Scheduler::Threads::iterator Scheduler::Choose() {
+  const auto count = order_ ? std::ranges::count_if(threads_, CanRun) : 0;
+  auto skipped = count > 1 ? order_->Next() % count : 0;
+  return std::ranges::find_if(
+      threads_, [&](const Thread& thread) { return CanRun(thread) && skipped-- == 0; });
+}
+
+// Wakes the threads whose wait is over, and returns whether there were any. Signals come first,
+// because polling another process's signalfd discards its event.
+bool Scheduler::Wake() {
+  const bool checks_signals = timers_.Fire(page_.Now()) | std::exchange(may_have_signals_, false);
+  for (Thread& thread : threads_) {
+    if (thread.state != State::kWaiting) continue;
+    const bool may_await_child = thread.wait->needs_kernel;
+    if (checks_signals && (may_await_child || SignalsOf(thread.id, "ShdPnd:") != 0 ||
+                           SignalsOf(thread.id, "SigPnd:") != 0)) {
+      thread.state = State::kSignalled;
+    } else if (thread.wait->descriptors.IsReady()) {
+      thread.state = State::kReady;
+      flags_.has_input = true;
+    } else if (thread.wait->deadline <= page_.Now()) {
+      thread.state = State::kReady;
+    }
+  }
+  return std::ranges::any_of(threads_, CanRun);
+}
+
+bool Scheduler::HasInput() {
+  return std::ranges::any_of(threads_, [](Thread& thread) {
+    return thread.state == State::kWaiting && thread.wait->descriptors.IsReady();
+  });
+}
+
+Nanos Scheduler::NextTimer() const {
+  Nanos next = timers_.Next();
+  for (const Thread& thread : threads_) {
+    if (thread.state == State::kWaiting) next = std::min(next, thread.wait->deadline);
+  }
+  return next;
+}
+
+void Scheduler::Signal(int signal) {
+  if (exit_code_ < 0) kill(first_, signal);
+  may_have_signals_ = true;
+}
+
+void Scheduler::Kill() {
+  for (const auto& [id, process] : processes_) kill(id, SIGKILL);
+  while (!processes_.empty()) {
+    const pid_t process = processes_.begin()->first;
+    EndProcess(process, NextEvent(process));
+  }
+  threads_.clear();
+}
+
+// Runs a thread until it blocks, yields or ends. An ended thread gets the id 0.
+void Scheduler::Run(Thread& thread) {
+  if (!Resume(thread)) return;
+  for (long deliver = 0; thread.id != 0;) {
+    thread.call.reset();
+    thread.wait.reset();
+    ptrace(PTRACE_CONT, thread.id, nullptr, std::exchange(deliver, 0));
+    const int status = AwaitEvent(thread);
+    const int event = status >> 16, signal = WSTOPSIG(status);
+    if (!WIFSTOPPED(status)) {
+      // The main thread's status is reported last.
+      return EndProcess(thread.process,
+                        thread.id == thread.process ? status : NextEvent(thread.process));
+    } else if (event == PTRACE_EVENT_SECCOMP) {
+      if (!Enter(thread)) return;
+      if (order_ && order_->Next() % 4 == 0) return;
+    } else if (event == PTRACE_EVENT_EXEC) {
+      Exec(thread);
+    } else if (event == PTRACE_EVENT_STOP) {  // From AwaitEvent. SIGSTOP has no effect.
+      if (thread.wait) return WakeMonitor(thread.process);
+    } else if (event != 0) {
+      Spawn(thread, event);
+      if (thread.state == State::kVfork) return;
+    } else if (signal != SIGSEGV || !EmulateInstruction(Tracee(thread.id), page_)) {
+      deliver = signal;
+      thread.is_known_to_block = false;
+      if (thread.deadline && (SignalsOf(thread.id, "SigCgt:") >> (signal - 1) & 1) != 0)
+        thread.deadline.reset();
+    }
+  }
+}
+
+// Prepares the call of a thread that has been woken. Returns false if it has to wait again.
+bool Scheduler::Resume(Thread& thread) {
+  const State state = std::exchange(thread.state, State::kRunnable);
+  if (state == State::kRunnable || !thread.call) return true;
+  Wait& wait = *thread.wait;
+  const bool is_ready = wait.descriptors.IsReady();
+  if (wait.polls && thread.deadline.value() > page_.Now()) {
+    Try(thread, *thread.deadline);
+  } else if (state == State::kSignalled || (is_ready && wait.needs_kernel)) {
+    Try(thread, wait.deadline);
+  } else if (!is_ready && wait.deadline > page_.Now()) {  // Another thread has taken the input.
+    thread.state = State::kWaiting;
+    return false;
+  } else if (thread.deadline.reset(); !is_ready) {
+    thread.call->SkipCall(TimeOut(*thread.call));
+  }
+  return true;
+}
+
+// Waits for the running thread's next event. Interrupts it, and sets its `wait`, if it is blocked
+// in a write or seems to be spinning.
+int Scheduler::AwaitEvent(Thread& thread) {
+  for (std::optional<Nanos> began;;) {
+    if (const std::optional<int> status = NextEventUnlessInterrupted(thread.id)) return *status;
+    if (thread.wait) continue;
+    if (!began) began = CpuTimeOf(thread.process);
+    thread.wait = BlockedWrite(thread.id, processes_[thread.process].handle);
+    if (!thread.wait && CpuTimeOf(thread.process) - *began > kLongestSlice) {
+      flags_.was_preempted = true;
+      thread.wait.emplace().deadline = page_.Advance(kLongestSlice);
+    }
+    if (!thread.wait) continue;
+    thread.state = State::kWaiting;
+    ptrace(PTRACE_INTERRUPT, thread.id, nullptr, nullptr);
+  }
+}
+
+// Handles the entry of a system call. Returns whether the thread goes on.
+bool Scheduler::Enter(Thread& thread) {
+  thread.state = State::kRunnable;
+  Tracee& call = thread.call.emplace(thread.id);
+  const std::optional<Nanos> deadline = std::exchange(thread.deadline, {});
+  const bool is_known_to_block = std::exchange(thread.is_known_to_block, false);
+  std::optional<int64_t> result = EmulateCall(call, page_, entropy_);
+  if (!result) result = timers_.Emulate(call);
+  if (!result) result = EmulateFutex(thread);
+  if (!result && IsMonitorSleep(thread)) {
+    result = 0;
+    if (--monitor_rounds_ < 0) thread.state = State::kMonitor;
+  }
+  const Process& process = processes_[thread.process];
+  std::optional<Wait> wait = result ? std::nullopt : WaitOf(call, process.handle, page_);
+  if (wait && wait->reads_entropy)
+    result = WriteEntropy(call, call.argument(1), call.argument(2), entropy_);
+  if (result) {
+    call.SkipCall(*result);
+    return thread.state == State::kRunnable;
+  }
+  if (!wait) {
+    Observe(thread);
+    return thread.id != 0;
+  }
+  wait->deadline = deadline.value_or(wait->deadline);
+  wait->needs_kernel |= process.reads_signals && call.call() != SYS_sched_yield;
+  if (wait->needs_kernel && !is_known_to_block) {
+    Try(thread, wait->deadline);
+    return true;
+  }
+  // Even if its input is ready: an event loop may keep waking itself until another thread is done.
+  return Block(thread, *std::move(wait));
+}
+
+// Returns false.
+bool Scheduler::Block(Thread& thread, Wait wait) {
+  const Nanos now = page_.Now();
+  if (wait.polls) thread.deadline = std::exchange(wait.deadline, now + kLockPollPeriod);
+  if (wait.deadline <= now + kShortWait) {
+    if (++thread.short_waits > kShortWaitsMax) {
+      wait.deadline = now + kSpinnerSleep;
+    } else {
+      page_.Advance(std::max(wait.deadline - now, kReadingCost));
+    }
+  }
+  thread.state = State::kWaiting;
+  thread.wait = std::move(wait);
+  const int number = thread.call->call();
+  if (number != SYS_futex && number != SYS_epoll_pwait && number != SYS_epoll_wait &&
+      number != SYS_nanosleep && number != SYS_sched_yield) {
+    WakeMonitor(thread.process);
+  }
+  return false;
+}
+
+void Scheduler::Try(Thread& thread, Nanos deadline) {
+  thread.is_known_to_block = TryCall(*thread.call, deadline - page_.Now());
+  thread.deadline = thread.is_known_to_block ? std::optional(deadline) : std::nullopt;
+}
+
+// Go's monitor thread (sysmon) polls with sleeps that start at 20 microseconds. It would cause a
+// timer for each of them and a garbage collection every two minutes, so it runs only when a
+// goroutine blocks its thread or spins, and another has to take over the processor.
+bool Scheduler::IsMonitorSleep(Thread& thread) {
+  Tracee& call = *thread.call;
+  if (call.call() != SYS_nanosleep || call.argument(1) != 0) return false;
+  if (!thread.is_monitor)
+    thread.is_monitor = call.ReadTime(call.argument(0), 1) == 20 * kMicrosecond;
+  return *thread.is_monitor;
+}
+
+void Scheduler::WakeMonitor(pid_t process) {
+  for (Thread& thread : threads_) {
+    if (thread.process != process || thread.state != State::kMonitor) continue;
+    thread.state = State::kRunnable;
+    monitor_rounds_ = 2;  // It acts on what it has seen twice.
+  }
+}
+
+// Returns the result of a futex call, unless it has to wait. See: futex(2).
+std::optional<int64_t> Scheduler::EmulateFutex(Thread& thread) {
+  Tracee& call = *thread.call;
+  if (call.call() != SYS_futex) return std::nullopt;
+  if (IsFutexWait(call)) return HasExpectedValue(call) ? std::nullopt : std::optional(-EAGAIN);
+  const int command = call.argument(1) & FUTEX_CMD_MASK;
+  const bool is_shared = (call.argument(1) & FUTEX_PRIVATE_FLAG) == 0;
+  const bool requeues = command == FUTEX_REQUEUE || command == FUTEX_CMP_REQUEUE;
+  if (command != FUTEX_WAKE && command != FUTEX_WAKE_BITSET && !requeues) return -ENOSYS;
+  // Spurious wakeups are permitted. They replace requeuing, and finding out which addresses of two
+  // processes are the same memory.
+  constexpr uint64_t kPageSize = 4096;
+  const int most = call.argument(2);
+  int count = 0;
+  for (Thread& other : threads_) {
+    if (other.state != State::kWaiting || !other.call || !IsFutexWait(*other.call)) continue;
+    const uint64_t distance = other.call->argument(0) - call.argument(0);
+    const bool may_match =
+        is_shared ? distance % kPageSize == 0 : distance == 0 && other.process == thread.process;
+    if (!may_match || (BitsOf(*other.call) & BitsOf(call)) == 0) continue;
+    other.call->SkipCall(0);
+    other.state = State::kRunnable;
+    if (++count >= most && !requeues && !is_shared) break;
+  }
+  return std::min(count, most);
+}
+
+// Handles a call that the kernel executes without blocking.
+void Scheduler::Observe(Thread& thread) {
+  Tracee& call = *thread.call;
+  const int number = call.call();
+  Process& process = processes_[thread.process];
+  if (number == SYS_exit) {
+    EndThread(thread);
+  } else if (number == SYS_signalfd || number == SYS_signalfd4) {
+    process.reads_signals = true;
+  } else if (number == SYS_connect || number == SYS_listen) {
+    // Nagle's algorithm would hold small writes for a real time.
+    const int on = 1;
+    Descriptors socket;
+    setsockopt(socket.Add(process.handle, call.argument(0), 0), IPPROTO_TCP, TCP_NODELAY, &on,
+               sizeof on);
+  } else if (std::ranges::count(kSignallingCalls, number) > 0) {
+    may_have_signals_ = true;
+    ptrace(PTRACE_SYSCALL, thread.id, nullptr, nullptr);
+    AwaitStop(thread.id);
+    for (Thread& other : threads_) {  // SIGKILL needs no turn.
+      if (other.id != 0 && IsDying(other.id)) EndProcess(other.process, NextEvent(other.process));
+    }
+  }
+}
+
+void Scheduler::Spawn(Thread& thread, int event) {
+  unsigned long child = 0;
+  ptrace(PTRACE_GETEVENTMSG, thread.id, nullptr, &child);
+  NextEvent(child);
+  const bool is_thread = syscall(SYS_tgkill, thread.process, child, 0) == 0;
+  Add(child, is_thread ? thread.process : child);
+  if (!is_thread) processes_[child].reads_signals = processes_[thread.process].reads_signals;
+  if (event != PTRACE_EVENT_VFORK) return;
+  thread.state = State::kVfork;
+  thread.child = child;
+}
+
+// The thread has taken its process's id, and all others are gone.
+void Scheduler::Exec(Thread& thread) {
+  const pid_t id = thread.process;
+  for (Thread& other : threads_) {
+    if (other.process == id) other = {};
+    if (other.state == State::kVfork && other.child == id) other.state = State::kRunnable;
+  }
+  thread = {.id = id, .process = id};
+  processes_[id].reads_signals = false;
+  SeedAuxiliaryVector(Tracee(id), entropy_);
+  const absl::Status status =
+      patch_.Apply(id, {.clocks = kAllClocks, .reading_cost = kReadingCost});
+  if (status.ok()) return;
+  // A process that silently ran in real time would appear to have no timers.
+  std::ofstream(ProcPath(id, "fd/2"), std::ios::app) << "clock: " << status.message() << "\n";
+  kill(id, SIGKILL);
+}
+
+// Executes the `exit` call that the thread is entering.
+void Scheduler::EndThread(Thread& thread) {
+  const pid_t id = std::exchange(thread.id, 0), process = thread.process;
+  ptrace(PTRACE_CONT, id, nullptr, nullptr);
+  const auto remains = [&](const Thread& other) {
+    return other.id != 0 && other.process == process;
+  };
+  if (std::ranges::none_of(threads_, remains)) return EndProcess(process, NextEvent(process));
+  if (id != process) NextEvent(id);  // The main thread's status is reported last.
+  for (Thread& other : threads_) {   // The kernel has cleared the futex that pthread_join awaits.
+    if (remains(other) && other.state == State::kWaiting && other.call &&
+        IsFutexWait(*other.call) && !HasExpectedValue(*other.call)) {
+      other.call->SkipCall(0);
+      other.state = State::kRunnable;
+    }
+  }
+}
+
+void Scheduler::EndProcess(pid_t process, int status) {
+  for (Thread& thread : threads_) {
+    if (thread.process == process) thread = {};
+    if (thread.state == State::kVfork && thread.child == process) thread.state = State::kRunnable;
+  }
+  close(processes_[process].handle);
+  processes_.erase(process);
+  timers_.Forget(process);
+  may_have_signals_ = true;
+  if (process == first_) exit_code_ = ExitCodeOf(status);
+}
+
+}  // namespace try_::clock

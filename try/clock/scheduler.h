@@ -1,0 +1,132 @@
+// Runs the threads of one program and its descendants one at a time, and only during a turn.
+//
+// A thread runs until it enters a system call that would block. It then stays in its ptrace stop,
+// and the scheduler waits in its place: it emulates futexes and timeouts, and polls duplicates of
+// the descriptors. If no input arrives during a turn, the order of threads is reproducible.
+//
+// See: ptrace(2); Navarro Leija et al., "Reproducible Containers" (ASPLOS 2020).
+
+#ifndef TRY_CLOCK_SCHEDULER_H_
+#define TRY_CLOCK_SCHEDULER_H_
+
+#include <sys/ptrace.h>
+
+#include <list>
+#include <map>
+#include <optional>
+
+#include "try/clock/emulation.h"
+#include "try/clock/protocol.h"
+#include "try/clock/timers.h"
+#include "try/clock/vdso.h"
+#include "try/clock/waits.h"
+
+namespace try_::clock {
+
+// Calls that the scheduler must see, apart from those that may block and those that it emulates.
+inline constexpr int kSignallingCalls[] = {SYS_kill,
+                                           SYS_tkill,
+                                           SYS_tgkill,
+                                           SYS_rt_sigqueueinfo,
+                                           SYS_rt_tgsigqueueinfo,
+                                           SYS_pidfd_send_signal};
+inline constexpr int kObservedCalls[] = {SYS_exit,      SYS_sched_yield, SYS_signalfd,
+                                         SYS_signalfd4, SYS_connect,     SYS_listen};
+
+class Scheduler {
+ public:
+  static constexpr long kOptions = PTRACE_O_EXITKILL | PTRACE_O_TRACECLONE | PTRACE_O_TRACEFORK |
+                                   PTRACE_O_TRACEVFORK | PTRACE_O_TRACEEXEC |
+                                   PTRACE_O_TRACESECCOMP | PTRACE_O_TRACESYSGOOD;
+
+  struct Seeds {
+    uint64_t entropy;
+    uint64_t order;  // 0 runs threads first in, first out, and never switches before they block.
+  };
+
+  // `first` is a process in a ptrace stop, seized with kOptions, that will install the filter and
+  // execute the program. `page` and `patch` must outlive the scheduler.
+  Scheduler(Page& page, const VdsoPatch& patch, pid_t first, Seeds seeds);
+
+  // Runs threads until all are blocked, and sets the flags of `response`.
+  void Turn(Response& response);
+
+  // Returns whether a descriptor that a thread waits for is ready.
+  bool HasInput();
+
+  // Sends a signal to the first process, which handles it in the next turn.
+  void Signal(int signal);
+
+  // Kills all processes and waits for them.
+  void Kill();
+
+  Nanos NextTimer() const;
+  int exit_code() const { return exit_code_; }
+
+ private:
+  struct Process {
+    int handle = -1;  // A pidfd.
+    // It has a signalfd, which only the process itself can poll.
+    bool reads_signals = false;
+  };
+
+  enum class State {
+    kRunnable,  // It continues as the kernel would.
+    kWaiting,   // For `wait`.
+    kReady,     // Its descriptors were, or its lock may be free.
+    kSignalled,
+    kMonitor,  // Go's monitor thread; see IsMonitorSleep.
+    kVfork,    // Until `child` executes a program or exits.
+  };
+
+  struct Thread {
+    pid_t id = 0;
+    pid_t process = 0;
+    State state = State::kRunnable;
+    std::optional<Tracee> call = {};  // The call at whose entry it is stopped.
+    std::optional<Wait> wait = {};
+    std::optional<Nanos> deadline = {};  // Of an interrupted call that it will enter again.
+    bool is_known_to_block = false;      // In that call.
+    int short_waits = 0;                 // In this turn.
+    std::optional<bool> is_monitor = {};
+    pid_t child = 0;
+  };
+  using Threads = std::list<Thread>;
+
+  static bool CanRun(const Thread& thread);
+  void Add(pid_t id, pid_t process);
+  Threads::iterator Choose();
+  bool Wake();
+  void WakeMonitor(pid_t process);
+
+  void Run(Thread& thread);
+  bool Resume(Thread& thread);
+  int AwaitEvent(Thread& thread);
+  bool Enter(Thread& thread);
+  bool Block(Thread& thread, Wait wait);
+  void Try(Thread& thread, Nanos deadline);
+  bool IsMonitorSleep(Thread& thread);
+  std::optional<int64_t> EmulateFutex(Thread& thread);
+  void Observe(Thread& thread);
+  void Spawn(Thread& thread, int event);
+  void Exec(Thread& thread);
+  void EndThread(Thread& thread);
+  void EndProcess(pid_t process, int status);
+
+  Page& page_;
+  const VdsoPatch& patch_;
+  const pid_t first_;
+  Random entropy_;
+  std::optional<Random> order_;
+  Timers timers_;
+  std::map<pid_t, Process> processes_;
+  Threads threads_;  // A thread moves to the end when it blocks or wakes.
+  int exit_code_ = -1;
+  bool may_have_signals_ = false;
+  int monitor_rounds_ = 0;
+  Response flags_;  // Of the current turn.
+};
+
+}  // namespace try_::clock
+
+#endif  // TRY_CLOCK_SCHEDULER_H_

@@ -1,0 +1,95 @@
+package main
+
+import (
+	"context"
+	"crypto/rand"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	clients "k8s.io/client-go/kubernetes"
+	"k8s.io/client-go/rest"
+
+	"stopgap.dev/sandbox/internal/protocol"
+)
+
+// curious prints one line for each kind of value that a real cluster chooses at random, and then runs
+// electing.
+func curious(ctx context.Context, config *rest.Config, client clients.Interface) error {
+	core, about := client.CoreV1(), metav1.ObjectMeta{GenerateName: "curious-"}
+	service, err := core.Services("default").Create(ctx, &corev1.Service{ObjectMeta: about, Spec: corev1.ServiceSpec{
+		Type: corev1.ServiceTypeNodePort, Ports: []corev1.ServicePort{{Port: 80}},
+	}}, metav1.CreateOptions{})
+	if err != nil {
+		return err
+	}
+	pod, err := core.Pods("default").Create(ctx, &corev1.Pod{ObjectMeta: about, Spec: corev1.PodSpec{Containers: []corev1.Container{{Name: "a", Image: "b"}}}}, metav1.CreateOptions{})
+	if err != nil {
+		return err
+	}
+	for _, value := range []any{rand.Text(), service.Name, service.UID, service.Spec.ClusterIP, service.Spec.Ports[0].NodePort, pod.Spec.Volumes[0].Name} {
+		fmt.Println("random", value)
+	}
+	fmt.Printf("fixed %d %d %x\n", os.Getpid(), time.Now().UnixNano(), config.CAData[len(config.CAData)-60:])
+	return electing(ctx, config, client)
+}
+
+// record returns the output, the trace and the last snapshot of a run of curious.
+func (c *client) record(t *testing.T, id string, fault *protocol.Fault) (random []string, all string) {
+	ended := finished(t, c.run(t, id, fault, "curious")).ended
+	for _, suffix := range []string{"", ".trace"} {
+		text, err := os.ReadFile(filepath.Join(c.dir, "logs", ended.Log+suffix))
+		if all += string(text); err != nil {
+			t.Fatal(err)
+		}
+	}
+	return slices.DeleteFunc(strings.Split(all, "\n"), func(line string) bool { return !strings.HasPrefix(line, "random") }), all + fmt.Sprint(c.load(t, ended.Snapshot).Objects)
+}
+
+func TestARunDependsOnlyOnItsRequest(t *testing.T) {
+	used, fresh := launch(t), launch(t)
+	defer used.close()
+	defer fresh.close()
+	for _, c := range []*client{used, fresh} {
+		c.open(t, &protocol.OpenRequest{Campaign: &protocol.Campaign{Apply: []string{write(t, "task.yaml", task)}}})
+	}
+	first, _ := used.record(t, used.start, nil)
+	for _, text := range []string{
+		`kind: LOST_RESPONSE write {verb: "create" kind: "Secret" namespace: "default" name: "made" occurrence: 1}`,
+		"kind: RACE order: 3", "kind: PAUSED_LEADER", "kind: SECOND_PROCESS", "",
+	} {
+		fault := parseFault(t, text)
+		used.record(t, used.start, fault) // the second run finds its responses in the memo
+		_, got := used.record(t, used.start, fault)
+		if _, want := fresh.record(t, fresh.start, fault); got != want {
+			t.Errorf("%s:\ngot %s\nwant %s", text, got, want)
+		}
+	}
+	restarted, _ := used.record(t, used.run(t, used.start, nil, "follow").writes[0].Snapshot, nil)
+	used.seed++
+	reseeded, _ := used.record(t, used.start, nil)
+	for i := range 6 {
+		if first[i] == restarted[i] || first[i] == reseeded[i] {
+			t.Errorf("%q is the same after a restart or with another seed", first[i])
+		}
+	}
+}
+
+func TestShortcutsKeepTheChangesOfARun(t *testing.T) {
+	c := given(t)
+	defer func() { c.longestWaitMs = 0 }()
+	for _, command := range [][]string{{"timed", "late"}, {"electing"}} {
+		c.longestWaitMs = 0
+		whole := finished(t, c.run(t, c.start, nil, command...))
+		c.longestWaitMs = whole.ended.LongestWaitMs
+		expect(t, writes(finished(t, c.run(t, c.start, nil, command...))), writes(whole))
+	}
+	c.longestWaitMs = 1000 // a recovery may wait for longer than the reference run
+	expect(t, writes(finished(t, c.run(t, c.start, nil, "timed", "late"))), []string{"apply ConfigMap 201", "apply ConfigMap 200"})
+}

@@ -1,0 +1,153 @@
+package lockstep
+
+import (
+	"bufio"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+)
+
+// python is not found through PATH, where a version manager's scripts would only add time.
+const python = "/usr/bin/python3"
+
+func TestProgramsWaitInVirtualTime(t *testing.T) {
+	for name, command := range map[string][]string{
+		"go":     {os.Args[0], "sleep"},
+		"shell":  {"sh", "-c", "sleep 700 & sleep 500; wait; (env -i setsid sleep 800); exec date +%s"},
+		"python": {python, "testdata/waits.py"},
+		"node":   {"node", "-e", "setTimeout(() => console.log(Math.floor(Date.now() / 1000)), 1500e3)"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			f := newFixture(t)
+			p := f.start(command...)
+			f.finish(p)
+			f.expectTime(p, 1500, 1502)
+		})
+	}
+}
+
+// java returns the command that runs a program of testdata.
+func (f *fixture) java(file string) []string {
+	if modules, _ := exec.Command("java", "--list-modules").Output(); !strings.Contains(string(modules), "jdk.compiler") {
+		f.Skip("no Java installation with a compiler")
+	}
+	return []string{"java", "-XX:TieredStopAtLevel=1", "testdata/" + file}
+}
+
+func TestJavaWaitsInVirtualTime(t *testing.T) {
+	f := newFixture(t)
+	p := f.start(f.java("Sleep.java")...)
+	for f.Settle(Always); !p.Exited() && f.Err() == nil; f.Settle(Always) {
+		f.Advance(max(f.NextTimer(), 10*time.Second)) // its own threads tick 20 times a second
+	}
+	f.expectTime(p, 1500, 1800)
+}
+
+func TestRealTimeEndsNoWait(t *testing.T) {
+	f := newFixture(t)
+	p := f.start("sleep", "0.01")
+	for began := time.Now(); time.Since(began) < 200*time.Millisecond; {
+		f.Settle(Always)
+	}
+	if passed := f.Now().Sub(epoch); p.Exited() || passed > time.Millisecond {
+		t.Fatalf("exited: %v, after %v", p.Exited(), passed)
+	}
+}
+
+func TestWallCommandFollowsTheClockBackwardsWithRealTimers(t *testing.T) {
+	f := newFixture(t)
+	f.Set(epoch.Add(time.Hour))
+	words := f.WallCommand([]string{os.Args[0], "tick"})
+	command := exec.Command(words[0], words[1:]...)
+	output, _ := command.StdoutPipe()
+	f.check(command.Start())
+	defer command.Wait()
+	defer command.Process.Kill()
+	lines := bufio.NewScanner(output)
+	for _, want := range []int64{3600, 0} {
+		if lines.Scan(); lines.Text() != fmt.Sprint(epoch.Unix()+want) {
+			t.Errorf("got %q, want %d s after the epoch", lines.Text(), want)
+		}
+		f.Set(epoch)
+	}
+}
+
+func TestSignalsAndExitCodesAreTheProgramsOwn(t *testing.T) {
+	f := newFixture(t)
+	for signal, want := range map[syscall.Signal]int{syscall.SIGTERM: 7, syscall.SIGUSR1: 138, syscall.SIGKILL: 137} {
+		p := f.start("sh", "-c", fmt.Sprintf("trap 'exit 7' TERM; (sleep 5; kill -%d $$) & sleep 1000 & wait", signal))
+		if f.finish(p); p.ExitCode() != want {
+			t.Errorf("%v: got exit code %d, want %d", signal, p.ExitCode(), want)
+		}
+	}
+}
+
+func TestPausedProcessMissesTime(t *testing.T) {
+	f := newFixture(t)
+	paused, other := f.start("sh", "-c", "sleep 100; date +%s"), f.start(os.Args[0], "sleep")
+	f.Settle(Always)
+	paused.SetPaused(true)
+	if f.finish(other); f.NextTimer() != Never || paused.Exited() {
+		t.Fatal("the paused process ran or has a timer")
+	}
+	paused.SetPaused(false)
+	f.Settle(Always)
+	f.expectTime(paused, 1500, 1502)
+}
+
+func TestJumpsDoNotSkipAServersResponse(t *testing.T) {
+	f := newFixture(t)
+	server := f.startAs(Program{Role: Server, Command: []string{python, "-uc", `
+import socket, time
+listener = socket.create_server(("127.0.0.1", 0))
+print(listener.getsockname()[1])
+client, _ = listener.accept()
+client.recv(1), time.sleep(1), time.sleep(1), client.send(b"x")`}})
+	f.Settle(Always)
+	client := f.start(python, "-c", `
+import socket, sys, time
+server = socket.create_connection(("127.0.0.1", sys.argv[1]), timeout=5)
+server.send(b"x"), server.recv(1), print(int(time.time()))`, outputOf(server))
+	f.finish(client)
+	f.expectTime(client, 2, 4)
+}
+
+func TestOpenStatesWhyItFails(t *testing.T) {
+	f := newFixture(t)
+	p := f.start(os.Args[0], "open") // it is already on a clock
+	if f.finish(p); !strings.Contains(outputOf(p), "no room for a patch") {
+		t.Errorf("got %q", outputOf(p))
+	}
+}
+
+func TestStartRejectsAFileThatIsNotAProgram(t *testing.T) {
+	f, path := newFixture(t), filepath.Join(t.TempDir(), "text")
+	os.WriteFile(path, []byte("text"), 0o755)
+	if _, err := f.Start(Program{Command: []string{path}}); !errors.Is(err, syscall.ENOEXEC) {
+		t.Fatalf("got %v", err)
+	}
+}
+
+func TestEveryJumpIsFollowedByItsTick(t *testing.T) { followTicks(t, 200) }
+
+func BenchmarkJump(b *testing.B) { followTicks(b, b.N) }
+
+func followTicks(t testing.TB, count int) {
+	f := newFixture(t)
+	p := f.start(os.Args[0], "tick")
+	f.Settle(Always)
+	for range count {
+		f.Advance(2 * time.Second)
+		f.Settle(Always)
+		now := f.Now().Unix() - epoch.Unix()
+		if f.expectTime(p, now-1, now); f.NextTimer() == Never {
+			t.Fatal("idle before the next timer was set")
+		}
+	}
+}

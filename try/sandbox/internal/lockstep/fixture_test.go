@@ -1,0 +1,117 @@
+package lockstep
+
+import (
+	"crypto/rand"
+	"fmt"
+	"net/http"
+	"os"
+	"os/exec"
+	"strconv"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"stopgap.dev/sandbox/internal/process"
+)
+
+// epoch is in the past, where the kernel would end any wait for an absolute time at once.
+var epoch = time.Unix(1_000_000_000, 0)
+
+// TestMain also serves as the Go programs that the tests run.
+func TestMain(m *testing.M) {
+	switch os.Args[len(os.Args)-1] {
+	case "sleep":
+		time.Sleep(1500 * time.Second)
+		fmt.Println(time.Now().Unix())
+	case "tick":
+		for range time.Tick(time.Second) {
+			fmt.Println(time.Now().Unix())
+		}
+	case "open":
+		_, err := Open(os.Getenv("STOPGAP_CLOCK"), false)
+		fmt.Println(err)
+	case "noise":
+		fmt.Println(rand.Text(), time.Now().UnixNano())
+		for key := range map[int]bool{1: true, 2: true, 3: true, 4: true, 5: true} {
+			fmt.Println(key)
+		}
+		fallthrough
+	case "requests":
+		var all sync.WaitGroup
+		for i := range 4 {
+			all.Go(func() { http.Get(fmt.Sprint(os.Getenv("URL"), "/", i)) })
+		}
+		all.Wait()
+	default:
+		m.Run()
+	}
+}
+
+type fixture struct {
+	testing.TB
+	*World
+}
+
+func newFixture(t testing.TB) *fixture {
+	w, err := Open(os.Getenv("STOPGAP_CLOCK"), false)
+	if err != nil {
+		t.Fatalf("STOPGAP_CLOCK must name a build of //try/clock that works here: %v", err)
+	}
+	watchdog := time.AfterFunc(3*time.Minute, w.Abort)
+	t.Cleanup(func() {
+		watchdog.Stop()
+		w.Close()
+	})
+	f := &fixture{t, w}
+	f.check(w.Reset(epoch, 0))
+	return f
+}
+
+func (f *fixture) check(err error) {
+	if f.Helper(); err != nil {
+		f.Fatal(err)
+	}
+}
+
+func (f *fixture) start(command ...string) *Process { return f.startAs(Program{Command: command}) }
+
+func (f *fixture) startAs(program Program) *Process {
+	if _, err := exec.LookPath(program.Command[0]); err != nil {
+		f.Skip(err)
+	}
+	program.Stdout, program.Environment = &process.Tail{}, append(program.Environment, "GORACE=atexit_sleep_ms=0")
+	p, err := f.Start(program)
+	f.check(err)
+	return p
+}
+
+func (f *fixture) finish(p *Process) {
+	if f.Helper(); !f.Await(time.Hour, p.Exited) {
+		f.Fatalf("it did not end (%v): %s", f.Err(), outputOf(p))
+	}
+}
+
+func outputOf(p *Process) string { return strings.Join(p.Stdout.(*process.Tail).Lines(200), "\n") }
+
+// expectTime checks that p's last line is a Unix time between from and to seconds after epoch.
+func (f *fixture) expectTime(p *Process, from, to int64) {
+	f.Helper()
+	printed, _ := strconv.ParseInt(p.Stdout.(*process.Tail).LastLine(), 10, 64)
+	if seconds := printed - epoch.Unix(); seconds < from || seconds > to {
+		f.Fatalf("got %q, want %d to %d seconds after %d", outputOf(p), from, to, epoch.Unix())
+	}
+}
+
+// serve starts an HTTP server that notes each path, and returns its URL as an environment.
+func (f *fixture) serve(paths *string) []string {
+	l, err := f.Listen(nil, Loopback(0), func(c *Conn) {
+		ServeHTTP(c, nil, func(x *Exchange) *Response {
+			*paths += x.URL.Path
+			return &Response{Code: http.StatusOK, Body: x.Payload}
+		})
+	})
+	f.check(err)
+	f.Cleanup(l.Close)
+	return []string{"URL=http://" + l.Address.String(), "no_proxy=*"}
+}

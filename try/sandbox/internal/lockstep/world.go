@@ -1,0 +1,425 @@
+// Package lockstep makes runs reproducible. Programs and the sandbox take turns: try/clock runs one
+// program until all its threads are blocked, and the sandbox then gives it one input. So the system
+// is idle exactly when no program can run and no task is ready.
+//
+// The sandbox serves connections with tasks, which are coroutines. All its logic thus runs in one
+// thread of control and needs no locks. See docs/internals/lockstep.md.
+package lockstep
+
+import (
+	"errors"
+	"fmt"
+	"iter"
+	"math/rand/v2"
+	"path/filepath"
+	"slices"
+	"sync"
+	"time"
+
+	"stopgap.dev/sandbox/internal/process"
+)
+
+// World holds the programs, connections and tasks of the current run. Only Abort is safe for
+// concurrent use.
+type World struct {
+	Clock
+	// WasPreempted reports whether a thread of this run computed for so long that it was interrupted
+	// at an arbitrary point.
+	WasPreempted bool
+
+	isolated  bool
+	processes []*Process
+	listeners []*Listener // sorted; they outlast runs
+	conns     []*Conn
+	buffer    []byte
+
+	tasks   []*task
+	current *task // nil in the caller of Step
+	order   *rand.Rand
+	waits   int // counts the calls of Wait
+	mark    int // its value at the innermost Await
+	focus   focus
+
+	serverInput time.Duration // when a Server last received data
+
+	mu      sync.Mutex // guards writes of machine, and err
+	machine machine
+	err     error
+}
+
+// focus restricts which programs run, and whose tasks.
+type focus int
+
+const (
+	everything focus = iota
+	noControllers
+	onlyServers
+)
+
+// ErrAborted is the error of a World after Abort.
+var ErrAborted = errors.New("the real time limit was reached")
+
+// Real returns a World in real time. Call Reset before starting programs.
+func Real() *World { return &World{buffer: make([]byte, 256<<10)} }
+
+// Open returns a World on a virtual clock, implemented by the executable at program. If isolated,
+// it may create PID namespaces. The error states why this machine cannot have one, for example
+// because it denies ptrace. Call Reset before starting programs.
+func Open(program string, isolated bool) (w *World, err error) {
+	if program == "" {
+		return nil, errors.New("no clock program was given")
+	}
+	if program, err = filepath.Abs(program); err != nil {
+		return nil, err
+	}
+	w = Real()
+	if w.Clock, err = newVirtualClock(program); err != nil {
+		return nil, err
+	}
+	if w.isolated = isolated; isolated && w.check() == nil {
+		return w, nil
+	}
+	w.isolated = false
+	return w, w.check()
+}
+
+// check runs the clock program's test of itself.
+func (w *World) check() error {
+	defer w.Close()
+	if err := w.Reset(time.Unix(0, 0), 0); err != nil {
+		return err
+	}
+	stderr := &process.Tail{}
+	_, code, err := w.Run(Program{Command: []string{w.program, "check"}, Stderr: stderr})
+	if err == nil && code != 0 {
+		err = errors.New(stderr.LastLine())
+	}
+	return err
+}
+
+// Reset ends the current run and begins one at the time now. order seeds the order of threads and of
+// ready tasks. With 0, threads run first in, first out, and tasks by Rank.
+func (w *World) Reset(now time.Time, order uint64) (err error) {
+	w.Close()
+	w.order, w.focus, w.WasPreempted, w.serverInput = nil, everything, false, uptime
+	if order != 0 {
+		w.order = rand.New(rand.NewPCG(order, 0))
+	}
+	var m machine
+	if w.Virtual() {
+		w.page.monotonic.Store(int64(uptime))
+		w.Set(now)
+		if m, err = startTracer(w.Clock, order, w.isolated); err != nil {
+			return fmt.Errorf("starting %s: %w", w.program, err)
+		}
+	} else {
+		m = newFreeRunning()
+	}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.machine, w.err = m, nil
+	return nil
+}
+
+// Close kills all programs, and ends all tasks and connections.
+func (w *World) Close() {
+	w.fail(errors.New("no run is in progress"))
+	w.mu.Lock()
+	m := w.machine
+	w.machine = nil
+	w.mu.Unlock()
+	if m != nil {
+		m.stop()
+	}
+	for _, p := range w.processes {
+		p.closeOutputs()
+	}
+	w.processes = nil
+	w.collect(nil) // for the connections that are not yet accepted
+	for len(w.tasks) > 0 {
+		t := w.tasks[0]
+		w.tasks = w.tasks[1:]
+		t.stop()
+	}
+	for len(w.conns) > 0 {
+		w.conns[0].Close()
+	}
+}
+
+// Abort makes the current call and all later ones return soon, until the next Reset.
+func (w *World) Abort() {
+	w.fail(ErrAborted)
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if w.machine != nil {
+		w.machine.abort()
+	}
+}
+
+func (w *World) fail(err error) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if w.err == nil {
+		w.err = err
+	}
+}
+
+// Err returns why nothing runs any more, or nil.
+func (w *World) Err() error {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return w.err
+}
+
+// Rank orders the tasks that are ready. The order without a seed models informers without lag.
+type Rank int
+
+const (
+	// Immediate work, such as parsing a request or relaying bytes, is not a choice.
+	Immediate Rank = iota
+	// WatchEvent delivers one event.
+	WatchEvent
+	// Reply delivers a response.
+	Reply
+	// Execution performs a request.
+	Execution
+	// Last is chosen only if nothing else is ready.
+	Last
+)
+
+type task struct {
+	owner  *Process // may be nil
+	resume func() (struct{}, bool)
+	stop   func()
+	yield  func(struct{}) bool
+	weight int
+
+	ready func() bool // nil while it runs
+	rank  Rank
+	since int
+}
+
+// errStopped unwinds a task at the end of a run.
+var errStopped = errors.New("stopped")
+
+// Always is the condition of a task that only waits to be chosen.
+func Always() bool { return true }
+
+// Go creates a task that serves owner, which may be nil.
+func (w *World) Go(owner *Process, f func()) {
+	t := &task{owner: owner, ready: Always, weight: 1}
+	// Some connections are much slower than others, so that they can lag by many steps. See:
+	// Burckhardt et al., "A Randomized Scheduler with Probabilistic Guarantees" (ASPLOS 2010).
+	if w.order != nil && w.order.IntN(2) == 0 {
+		t.weight = 16
+	}
+	t.resume, t.stop = iter.Pull(func(yield func(struct{}) bool) {
+		defer func() {
+			if cause := recover(); cause != nil && cause != errStopped {
+				panic(cause)
+			}
+		}()
+		t.yield = yield
+		f()
+	})
+	w.tasks = append(w.tasks, t)
+}
+
+// Wait suspends the calling task until ready holds and it is chosen. If the run ends first, the task
+// runs its deferred calls and ends. ready must have no side effects.
+func (w *World) Wait(rank Rank, ready func() bool) {
+	t := w.current
+	w.waits++
+	if t.ready, t.rank, t.since = ready, rank, w.waits; !t.yield(struct{}{}) {
+		panic(errStopped)
+	}
+}
+
+func (w *World) resume(t *task) {
+	outer := w.current
+	w.current, t.ready = t, nil
+	if _, isAlive := t.resume(); !isAlive {
+		w.tasks = slices.DeleteFunc(w.tasks, func(other *task) bool { return other == t })
+	}
+	w.current = outer
+}
+
+func (w *World) isInFocus(p *Process) bool {
+	return w.focus == everything || p == nil || p.Role == Server || p.Role == Command && w.focus == noControllers
+}
+
+func (w *World) isReady(t *task) bool { return t.ready != nil && w.isInFocus(t.owner) && t.ready() }
+
+// choose returns the next task to resume, or nil. Within Await, it prefers the work that has arisen
+// since, such as the requests that a webhook makes.
+func (w *World) choose() (chosen *task) {
+	class := func(t *task) (n int) {
+		if t.rank == Last {
+			n += 2
+		}
+		if t.since <= w.mark {
+			n++
+		}
+		return n
+	}
+	total := 0
+	for _, t := range w.tasks {
+		switch {
+		case !w.isReady(t):
+		case chosen == nil || class(t) < class(chosen):
+			chosen, total = t, t.weight
+		case class(t) > class(chosen):
+		case w.order != nil:
+			if total += t.weight; w.order.IntN(total) < t.weight {
+				chosen = t
+			}
+		case t.rank < chosen.rank || t.rank == chosen.rank && t.since < chosen.since:
+			chosen = t
+		}
+	}
+	return chosen
+}
+
+// settle runs programs and Immediate tasks until all are blocked.
+func (w *World) settle() {
+	for w.Err() == nil {
+		if i := slices.IndexFunc(w.tasks, func(t *task) bool { return t.rank == Immediate && w.isReady(t) }); i >= 0 {
+			w.resume(w.tasks[i])
+		} else if i := slices.IndexFunc(w.processes, func(p *Process) bool { return p.mayRun && w.isActive(p) }); i >= 0 {
+			w.turn(w.processes[i])
+		} else {
+			return
+		}
+	}
+}
+
+func (w *World) isActive(p *Process) bool { return !p.isPaused && w.isInFocus(p) }
+
+func (w *World) turn(p *Process) {
+	s := p.do(turnRequest, 0)
+	if s.hasRun {
+		w.wakeAll()
+	}
+	p.mayRun, w.WasPreempted = false, w.WasPreempted || s.wasPreempted
+	if s.hasInput || !w.Virtual() {
+		if p.Inputs++; p.Role == Server {
+			w.serverInput = w.elapsed()
+		}
+	}
+	if s.hasRun || !w.Virtual() {
+		p.Turns++
+		w.collect(p)
+	}
+}
+
+func (w *World) wakeAll() {
+	for _, p := range w.processes {
+		p.mayRun = true
+	}
+}
+
+// Step lets the programs run, and then resumes one task. It returns false if none is ready, which
+// means that the system is idle, and after an error.
+func (w *World) Step() bool {
+	w.settle()
+	t := w.choose()
+	if t == nil || w.Err() != nil {
+		return false
+	}
+	w.resume(t)
+	return true
+}
+
+// Settle calls Step until it returns false or goesOn does. It first lets all programs notice changes
+// to their files.
+func (w *World) Settle(goesOn func() bool) {
+	for w.wakeAll(); goesOn() && w.Step(); {
+	}
+}
+
+// Await runs the system until done holds, and reports whether it does. When idle, it lets up to limit
+// pass. A task may call it.
+func (w *World) Await(limit time.Duration, done func() bool) bool {
+	outer := w.mark
+	defer func() { w.mark = outer }()
+	w.mark = w.waits
+	for end := w.elapsed() + limit; ; {
+		if w.settle(); done() {
+			return true
+		}
+		if w.Step() {
+			continue
+		}
+		if w.Err() != nil || w.elapsed() >= end {
+			return false
+		}
+		w.advance(min(w.NextTimer(), end-w.elapsed()), done)
+	}
+}
+
+// Aside calls f while no Controller runs and none of their requests is served.
+func (w *World) Aside(f func()) { w.with(max(w.focus, noControllers), f) }
+
+// Together undoes Aside during f.
+func (w *World) Together(f func()) { w.with(everything, f) }
+
+func (w *World) with(inner focus, f func()) {
+	outer := w.focus
+	defer func() { w.focus = outer }()
+	w.focus = inner
+	f()
+}
+
+// NextTimer returns how far to advance to fire the earliest timer of a Controller or Command, or
+// Never. The result is positive.
+func (w *World) NextTimer() time.Duration {
+	if !w.Virtual() {
+		return realTick
+	}
+	return w.nextTimerOf(func(p *Process) bool { return p.Role != Server && w.isActive(p) })
+}
+
+func (w *World) nextTimerOf(selects func(*Process) bool) time.Duration {
+	next := Never
+	for _, p := range w.processes {
+		if selects(p) {
+			next = min(next, p.status.nextTimer)
+		}
+	}
+	if next == Never {
+		return Never
+	}
+	return max(0, next-w.elapsed()) + timerSlack
+}
+
+// Advance lets d pass in an idle system, or less if a Server gives another program work meanwhile.
+// It returns the time that has passed. Timers that are due fire in the next Step.
+func (w *World) Advance(d time.Duration) time.Duration {
+	began := w.elapsed()
+	w.advance(d, func() bool { return false })
+	return w.elapsed() - began
+}
+
+// advance fires the servers' timers late by up to a quarter of the time since their last input. A
+// slow response thus arrives before its client's timeout, and a ticker costs few turns.
+func (w *World) advance(d time.Duration, done func() bool) {
+	defer w.wakeAll()
+	if !w.Virtual() {
+		w.poll(d)
+		return
+	}
+	isServer := func(p *Process) bool { return p.Role == Server }
+	hasInput := func(p *Process) bool { return !isServer(p) && w.isActive(p) && p.do(hasInputRequest, 0).hasInput }
+	for end := w.elapsed() + d; w.Err() == nil; {
+		step := max(w.nextTimerOf(isServer), (w.elapsed()-w.serverInput)/4)
+		if left := end - w.elapsed(); step >= left {
+			w.page.monotonic.Add(int64(max(left, 0)))
+			return
+		}
+		w.page.monotonic.Add(int64(step))
+		w.with(onlyServers, func() { w.Settle(Always) })
+		if done() || slices.ContainsFunc(w.tasks, w.isReady) || slices.ContainsFunc(w.processes, hasInput) {
+			return
+		}
+	}
+}

@@ -1,0 +1,137 @@
+package lockstep
+
+import (
+	"os"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+)
+
+// Each program prints random numbers and the time, and makes four requests at once.
+func TestEqualSeedsGiveEqualRuns(t *testing.T) {
+	for name, command := range map[string][]string{
+		"go":    {os.Args[0], "noise"},
+		"shell": {"sh", "-c", `od -An -N16 /dev/urandom; date +%N; for i in 0 1 2 3; do curl -s $URL/$i & done; wait`},
+		"python": {python, "-c", `
+import os, random, threading, time, urllib.request, uuid
+print(uuid.uuid4(), random.random(), time.time_ns(), set("abcdef"), id(object()))
+for i in range(4): threading.Thread(target=urllib.request.urlopen, args=[f"{os.environ['URL']}/{i}"]).start()`},
+		"node": {"node", "-e", `
+console.log(Math.random(), require("crypto").randomUUID(), process.hrtime.bigint());
+for (const i of [0, 1, 2, 3]) require("http").get(process.env.URL + "/" + i, response => response.resume())`},
+		"java": nil,
+	} {
+		t.Run(name, func(t *testing.T) {
+			f, paths := newFixture(t), ""
+			environment := f.serve(&paths)
+			if command == nil {
+				command = f.java("Noise.java")
+			}
+			run := func(seed uint64) string {
+				paths = ""
+				f.check(f.Reset(epoch, 7))
+				p := f.startAs(Program{Command: command, Environment: environment, Seed: seed})
+				if f.finish(p); len(paths) != 8 {
+					t.Fatalf("got the requests %q and the output %q", paths, outputOf(p))
+				}
+				return outputOf(p) + paths + f.Now().String()
+			}
+			first, other, again := run(1), run(2), run(1)
+			if first != again || first[:12] == other[:12] {
+				t.Errorf("seed 1 gave %q and %q, and seed 2 gave %q", first, again, other)
+			}
+		})
+	}
+}
+
+func TestOrderSeedsVaryRequestsAndThreads(t *testing.T) {
+	f, paths := newFixture(t), ""
+	environment := f.serve(&paths)
+	for _, command := range [][]string{{os.Args[0], "requests"}, {"sh", "-c", "for i in 0 1 2 3; do echo $i & done; wait"}} {
+		var orders []string
+		for order := range uint64(6) {
+			paths = ""
+			f.check(f.Reset(epoch, order))
+			p := f.startAs(Program{Command: command, Environment: environment})
+			f.finish(p)
+			orders = append(orders, paths+outputOf(p))
+		}
+		if slices.Sort(orders); len(slices.Compact(orders)) < 3 {
+			t.Errorf("%s: got only the orders %q", command[0], orders)
+		}
+	}
+}
+
+func TestDataLargerThanAnyBufferGetsThrough(t *testing.T) {
+	f, paths := newFixture(t), ""
+	const size = 24 << 20
+	output, code, err := f.Run(Program{
+		Command: []string{"sh", "-c", "cat | curl -s --data-binary @- $URL | cat"}, Environment: f.serve(&paths), Stdin: []byte(strings.Repeat("a", size)),
+	})
+	if len(output) != size || code != 0 || err != nil || f.WasPreempted {
+		t.Errorf("got %d bytes, code %d, error %v", len(output), code, err)
+	}
+}
+
+func TestAControllerDoesNotRunDuringACommand(t *testing.T) {
+	f := newFixture(t)
+	controller := f.start("sh", "-c", "sleep 1; date +%s")
+	f.Settle(Always)
+	if _, _, err := f.Run(Program{Command: []string{"sleep", "10"}}); err != nil || controller.Exited() {
+		t.Fatal("error:", err)
+	}
+	f.finish(controller)
+	f.expectTime(controller, 10, 10)
+}
+
+func TestKillEndsDescendantsAndTheirConnections(t *testing.T) {
+	f, isOpen := newFixture(t), false
+	l, err := f.Listen(nil, Loopback(0), func(c *Conn) {
+		isOpen = true
+		f.Wait(Immediate, c.Ended)
+		isOpen = false
+	})
+	f.check(err)
+	defer l.Close()
+	p := f.start("bash", "-c", "setsid sleep 1000 <>/dev/tcp/"+strings.Replace(l.Address.String(), ":", "/", 1)+" &")
+	f.Settle(Always)
+	wasOpen := isOpen
+	p.Kill()
+	if f.Settle(Always); !wasOpen || isOpen {
+		t.Errorf("open before: %v, and after: %v", wasOpen, isOpen)
+	}
+}
+
+func TestAnEventLoopThatWakesItselfLetsOtherThreadsRun(t *testing.T) {
+	f := newFixture(t)
+	f.finish(f.start(python, "-c", `
+import os, select, threading
+ready, writer = os.pipe()
+os.write(writer, b"x")
+go = threading.Event()
+loop, other = select.epoll(), threading.Thread(target=go.wait)
+loop.register(ready)
+other.start(), go.set()
+while other.is_alive(): loop.poll()`))
+}
+
+func TestAbortEndsATurn(t *testing.T) {
+	f := newFixture(t)
+	f.start("sh", "-c", "while :; do :; done")
+	time.AfterFunc(100*time.Millisecond, f.Abort)
+	if f.Settle(Always); f.Err() != ErrAborted {
+		t.Error(f.Err())
+	}
+	f.check(f.Reset(epoch, 0))
+	f.finish(f.start("true"))
+}
+
+func TestRealTimeServesRequests(t *testing.T) {
+	f, paths := &fixture{t, Real()}, ""
+	defer f.Close()
+	f.check(f.Reset(epoch, 0))
+	if f.finish(f.startAs(Program{Command: []string{os.Args[0], "requests"}, Environment: f.serve(&paths)})); len(paths) != 8 {
+		t.Errorf("got %q", paths)
+	}
+}

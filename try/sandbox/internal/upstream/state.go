@@ -1,0 +1,148 @@
+package upstream
+
+import (
+	"crypto/sha256"
+	"encoding/json"
+	"fmt"
+	"strings"
+
+	"go.etcd.io/etcd/api/v3/mvccpb"
+
+	"stopgap.dev/sandbox/internal/apiserver"
+	"stopgap.dev/sandbox/internal/storage"
+)
+
+// digest identifies data. That of a set is the exclusive or of its members'.
+type digest [16]byte
+
+func digestOf(data []byte, values ...any) (d digest) {
+	sum := sha256.New()
+	fmt.Fprintln(sum, values...)
+	sum.Write(data)
+	return digest(sum.Sum(nil))
+}
+
+func (d digest) toggled(member digest) digest {
+	for i := range d {
+		d[i] ^= member[i]
+	}
+	return d
+}
+
+// Object is one version of a stored object.
+type Object struct {
+	GroupKind, Namespace, Name string
+
+	entry  *mvccpb.KeyValue
+	digest digest
+}
+
+// Change is a write to an object. Before or After is nil for a creation or deletion.
+type Change struct {
+	Revision      int64
+	Before, After *Object
+}
+
+// Subject returns the version that exists, preferably the later one.
+func (c Change) Subject() *Object {
+	if c.After != nil {
+		return c.After
+	}
+	return c.Before
+}
+
+// state follows the storage, apart from its internal entries.
+type state struct {
+	store   *storage.Store
+	parsed  map[*mvccpb.KeyValue]*Object
+	seen    int // the length of the history
+	oldest  int64
+	changes []Change
+
+	// Digests of the whole history, of the objects that affect requests, and by GROUP/KIND.
+	all, admission digest
+	kinds          map[string]digest
+	objects        map[string]*Object // by GROUP/KIND NAMESPACE/NAME
+	policies       int                // the number of admission policies
+}
+
+func (s *state) reset(store *storage.Store) {
+	known := s.parsed
+	*s = state{store: store, parsed: map[*mvccpb.KeyValue]*Object{}, kinds: map[string]digest{}, objects: map[string]*Object{}}
+	contents, _ := store.Contents()
+	for _, entry := range contents {
+		if o := known[entry]; o != nil {
+			s.parsed[entry] = o
+		}
+		if !apiserver.IsInternal(entry) {
+			s.toggle(s.parse(entry), 1)
+			s.all = s.all.toggled(s.parse(entry).digest)
+		}
+	}
+	history, _ := store.History()
+	s.follow(history, false)
+}
+
+func (s *state) parse(entry *mvccpb.KeyValue) *Object {
+	if entry == nil || s.parsed[entry] != nil {
+		return s.parsed[entry]
+	}
+	var head struct {
+		APIVersion, Kind string
+		Metadata         struct{ Namespace, Name string }
+	}
+	json.Unmarshal(entry.Value, &head)
+	group := head.APIVersion[:max(0, strings.Index(head.APIVersion, "/"))]
+	s.parsed[entry] = &Object{group + "/" + head.Kind, head.Metadata.Namespace, head.Metadata.Name, entry, digestOf(entry.Value, entry.ModRevision)}
+	return s.parsed[entry]
+}
+
+// toggle adds (1) or removes (-1) an object, which may be nil.
+func (s *state) toggle(o *Object, sign int) {
+	if o == nil {
+		return
+	}
+	s.kinds[o.GroupKind] = s.kinds[o.GroupKind].toggled(o.digest)
+	key, name := string(o.entry.Key), o.GroupKind+" "+o.Namespace+"/"+o.Name
+	if apiserver.AffectsRequests(key) {
+		s.admission = s.admission.toggled(o.digest)
+	}
+	if apiserver.IsPolicy(key) {
+		s.policies += sign
+	}
+	if s.objects[name] = o; sign < 0 {
+		delete(s.objects, name)
+	}
+}
+
+func (s *state) update() {
+	var history []storage.Change
+	history, s.oldest = s.store.History()
+	s.follow(history, true)
+}
+
+func (s *state) follow(history []storage.Change, areNew bool) {
+	for _, one := range history[s.seen:] {
+		before, after := one.Event.PrevKv, one.Event.Kv
+		if one.Event.Type == mvccpb.DELETE {
+			after = nil
+		}
+		change := Change{one.Revision, s.parse(before), s.parse(after)}
+		if apiserver.IsInternal(change.Subject().entry) {
+			continue
+		}
+		s.all = digestOf(s.all[:], change.Revision, change.After == nil, change.Subject().digest)
+		if s.changes = append(s.changes, change); areNew {
+			s.toggle(change.Before, -1)
+			s.toggle(change.After, 1)
+		}
+	}
+	s.seen = len(history)
+}
+
+// History returns the changes that follow the revision oldest, in order. Later calls in the same run
+// return an extension of the same sequence.
+func (c *Client) History() (changes []Change, oldest int64) {
+	c.state.update()
+	return c.state.changes, c.state.oldest
+}

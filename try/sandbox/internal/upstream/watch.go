@@ -1,0 +1,164 @@
+package upstream
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"net/http"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+
+	"stopgap.dev/sandbox/internal/apiserver"
+)
+
+// Watch yields the events of a watch, in JSON. The server's own watches deliver them at some later
+// real time, so a Watch follows the storage's history instead. It gets each version of an object from
+// the server, with a list at that revision, which applies the same conversion, defaults and selectors.
+type Watch struct {
+	Resource        schema.GroupVersionResource
+	GroupKind       string
+	Namespace, Name string // empty for all
+	Query           url.Values
+	Accept          string
+
+	client *Client
+	next   int // the index of the next change in the history
+}
+
+// List is a list in JSON. Each item has its kind and apiVersion.
+type List struct {
+	metav1.TypeMeta `json:",inline"`
+	Metadata        metav1.ListMeta
+	Items           []json.RawMessage
+}
+
+// List returns the objects that w selects at a revision, or the server's error.
+func (c *Client) List(w *Watch, revision int64) (*List, *Response) {
+	return c.list(w, w.Namespace, w.Name, revision)
+}
+
+func (w *Watch) mediaType() string {
+	if strings.Contains(w.Accept, "as=PartialObjectMetadata") {
+		return "application/json;g=meta.k8s.io;v=v1;as=PartialObjectMetadataList"
+	}
+	return "application/json"
+}
+
+func (c *Client) list(w *Watch, namespace, name string, revision int64) (*List, *Response) {
+	query := url.Values{"resourceVersion": {fmt.Sprint(revision)}, "resourceVersionMatch": {"Exact"}}
+	fields := slices.DeleteFunc([]string{w.Query.Get("fieldSelector")}, func(s string) bool { return s == "" })
+	if name != "" {
+		fields = append(fields, "metadata.name="+name)
+	}
+	query.Set("fieldSelector", strings.Join(fields, ","))
+	query.Set("labelSelector", w.Query.Get("labelSelector"))
+	response := c.Do(&Request{
+		Method: http.MethodGet, URI: apiserver.PathOf(w.Resource, namespace, "", "") + "?" + query.Encode(), Header: http.Header{"Accept": {w.mediaType()}},
+	})
+	list := &List{}
+	if response.Code != http.StatusOK || json.Unmarshal(response.Body, list) != nil {
+		return nil, response
+	}
+	list.Kind = strings.TrimSuffix(list.Kind, "List")
+	for i, item := range list.Items {
+		if bytes.HasPrefix(item, []byte(`{"metadata":`)) { // the items of built-in kinds have no type
+			list.Items[i] = fmt.Appendf(nil, `{"kind":%q,"apiVersion":%q,%s`, list.Kind, list.APIVersion, item[1:])
+		}
+	}
+	return list, nil
+}
+
+// Follow makes w yield the changes after a revision. It returns false if those are not known.
+func (c *Client) Follow(w *Watch, revision int64) bool {
+	changes, oldest := c.History()
+	w.client = c
+	for w.next = len(changes); w.next > 0 && changes[w.next-1].Revision > revision; {
+		w.next--
+	}
+	// A client may watch an object from its own resourceVersion.
+	o := c.state.objects[w.GroupKind+" "+w.Namespace+"/"+w.Name]
+	return revision >= oldest || o != nil && o.entry.ModRevision == revision
+}
+
+// Pending reports whether a change may yield an event.
+func (w *Watch) Pending() bool {
+	for changes, _ := w.client.History(); w.next < len(changes); w.next++ {
+		o := changes[w.next].Subject()
+		if o.GroupKind == w.GroupKind && (w.Namespace == "" || w.Namespace == o.Namespace) && (w.Name == "" || w.Name == o.Name) {
+			return true
+		}
+	}
+	return false
+}
+
+// Event returns a line of a watch's response.
+func Event(kind string, object []byte) []byte {
+	return fmt.Appendf(nil, `{"type":%q,"object":%s}`+"\n", kind, bytes.TrimSpace(object))
+}
+
+// Next consumes the pending change, and returns its event, or nil if the selectors exclude it. After an
+// error, the watch must end.
+func (w *Watch) Next() (event []byte, revision int64, isError bool) {
+	changes, _ := w.client.History()
+	change := changes[w.next]
+	w.next++
+	event, isError = w.eventOf(change)
+	return event, change.Revision, isError
+}
+
+func (w *Watch) eventOf(change Change) (event []byte, isError bool) {
+	hasSelector := w.Query.Get("labelSelector")+w.Query.Get("fieldSelector") != ""
+	after, failure := w.versionOf(change.After, change.Revision)
+	var before []byte
+	if failure == nil && (after == nil || hasSelector) {
+		before, failure = w.versionOf(change.Before, change.Revision-1)
+	}
+	switch {
+	case failure != nil:
+		return Event("ERROR", failure.Body), true
+	case after != nil && (before != nil || !hasSelector && change.Before != nil):
+		return Event("MODIFIED", after), false
+	case after != nil:
+		return Event("ADDED", after), false
+	case before != nil:
+		version := func(revision int64) []byte {
+			return []byte(`"resourceVersion":"` + strconv.FormatInt(revision, 10) + `"`)
+		}
+		return Event("DELETED", bytes.Replace(before, version(change.Before.entry.ModRevision), version(change.Revision), 1)), false
+	}
+	return nil, false
+}
+
+// versionOf returns an object, which is current at the revision, as the watch shows it. It returns
+// nil if o is nil or not selected.
+func (w *Watch) versionOf(o *Object, revision int64) ([]byte, *Response) {
+	if o == nil {
+		return nil, nil
+	}
+	c := w.client
+	selectors := maps.Clone(w.Query)
+	maps.DeleteFunc(selectors, func(name string, _ []string) bool { return !strings.HasSuffix(name, "Selector") })
+	key := digestOf(nil, o.digest, w.Resource, w.mediaType(), selectors.Encode(), c.state.kinds["apiextensions.k8s.io/CustomResourceDefinition"])
+	if known, ok := c.memo.results[key]; ok {
+		return known.response.Body, nil
+	}
+	calls := c.webhookCalls
+	list, failure := c.list(w, o.Namespace, o.Name, revision)
+	if failure != nil {
+		return nil, failure
+	}
+	item := &Response{}
+	if len(list.Items) > 0 {
+		item.Body = list.Items[0]
+	}
+	if c.webhookCalls == calls {
+		c.remember(memoKeys{narrow: key}, item, nil)
+	}
+	return item.Body, nil
+}

@@ -1,0 +1,81 @@
+#include "try/search/plan.h"
+
+#include <utility>
+
+#include "absl/algorithm/container.h"
+#include "base/hash.h"
+#include "try/search/targets.h"
+
+namespace try_ {
+
+Plan::Plan(const Planner& planner, Oracle& oracle, SnapshotStore& snapshots,
+           const RunRecord& reference, const RunRecord* old_version)
+    : planner_(planner), oracle_(oracle), snapshots_(snapshots), reference_(reference) {
+  for (const WriteRecord& write : reference.writes) usual_.insert(GroupOf(write));
+  const std::string& start = planner.options().start;
+  Continue({}, first_);
+  AddCrashes({DescribedRun({.snapshot = start}, reference)}, first_);
+  if (old_version != nullptr)
+    AddCrashes({DescribedRun({.snapshot = start, .old_version = true}, *old_version)}, first_);
+}
+
+// The key also covers the properties of a history that change the planner's choice of faults.
+engine::Key128 Plan::KeyOf(const History& history) {
+  const engine::Key128 key = oracle_.KeyOf(history);
+  const base::Hash128 hash = base::Hasher()
+                                 .Hash({key.hi, key.lo})
+                                 .Bool(history[0].request.old_version)
+                                 .Bool(EndsConverged(history.back()))
+                                 .Finish();
+  return {hash.hi, hash.lo};
+}
+
+void Plan::Continue(const History& history, std::vector<PlannedRun>& runs) const {
+  for (RunRequest& request : planner_.RunsAfter(history, reference_))
+    runs.push_back({history, std::move(request)});
+}
+
+std::vector<PlannedRun> Plan::After(const History& history) {
+  std::vector<PlannedRun> runs;
+  if (history.back().record->end == RunRecord::End::kTerminated) {
+    Continue(history, runs);  // A crash may lead to the same state, but need not be selected.
+  } else if (planner_.options().thorough) {
+    AddCrashes(history, runs);
+  } else if (history.size() == 2 && history[0].crashed &&
+             history[1].request.fault.kind == Fault::Kind::kNone) {
+    AddSecondCrashes(history, runs);
+  }
+  return runs;
+}
+
+void Plan::AddCrashes(History history, std::vector<PlannedRun>& runs) {
+  const Segment whole = history.back();
+  // The oracle does not compare states after this fault, so a restart would check nothing.
+  if (whole.request.fault.kind == Fault::Kind::kPausedLeader) return;
+  const std::vector<WriteRecord>& writes = whole.record->writes;
+  const auto hit =
+      absl::c_find_if(writes, [](const WriteRecord& write) { return write.faulted(); });
+  const size_t before_fault = hit == writes.end() ? 0 : static_cast<size_t>(hit - writes.begin());
+  for (const Segment& crash : CrashesOf(whole, snapshots_)) {
+    history.back() = crash;
+    if (crash.writes >= before_fault && states_.insert(KeyOf(history)).second)
+      Continue(history, runs);
+  }
+}
+
+// Crashes the controller again at each kind of write that only its recovery makes. After the
+// others, it is at a point where a first crash has already been tested.
+void Plan::AddSecondCrashes(History history, std::vector<PlannedRun>& runs) {
+  const Segment whole = history.back();
+  std::set<std::string> groups = usual_;
+  for (const Segment& crash : CrashesOf(whole, snapshots_)) {
+    if (EndsConverged(crash)) break;
+    const WriteRecord& write = whole.record->writes[crash.writes - 1];
+    if (write.by() == WriteRecord::CLUSTER || write.by() == WriteRecord::USER) continue;
+    history.back() = crash;
+    if (groups.insert(GroupOf(write)).second && !states_.contains(KeyOf(history)))
+      Continue(history, runs);
+  }
+}
+
+}  // namespace try_

@@ -1,0 +1,49 @@
+// The runs of a campaign. The plan follows from the reference run alone, and the runs that follow
+// one of them depend only on its result, so shards and samples can divide the plan exactly.
+
+#ifndef TRY_SEARCH_PLAN_H_
+#define TRY_SEARCH_PLAN_H_
+
+#include <set>
+#include <vector>
+
+#include "try/oracles/oracle.h"
+#include "try/search/planner.h"
+
+namespace try_ {
+
+class Plan {
+ public:
+  // The arguments must outlive the plan. `reference` is the result of Oracle::Learn, and
+  // `old_version` is the run of `upgrade-from`, or null.
+  Plan(const Planner& planner, Oracle& oracle, SnapshotStore& snapshots, const RunRecord& reference,
+       const RunRecord* old_version);
+
+  // The runs with a first fault, in the order of their writes.
+  const std::vector<PlannedRun>& first() const { return first_; }
+
+  // Returns the runs that continue a history that has passed or ends in a shutdown. Only a thorough
+  // plan remembers them, to reach each state once.
+  std::vector<PlannedRun> After(const History& history);
+
+  // The number of distinct states from which the controller is restarted.
+  size_t states() const { return states_.size(); }
+
+ private:
+  engine::Key128 KeyOf(const History& history);
+  void Continue(const History& history, std::vector<PlannedRun>& runs) const;
+  void AddCrashes(History history, std::vector<PlannedRun>& runs);
+  void AddSecondCrashes(History history, std::vector<PlannedRun>& runs);
+
+  const Planner& planner_;
+  Oracle& oracle_;
+  SnapshotStore& snapshots_;
+  const RunRecord& reference_;
+  std::set<std::string> usual_;  // The groups of the reference run's writes.
+  std::set<engine::Key128> states_;
+  std::vector<PlannedRun> first_;
+};
+
+}  // namespace try_
+
+#endif  // TRY_SEARCH_PLAN_H_
