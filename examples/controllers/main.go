@@ -5,6 +5,7 @@
 //	example-controllers NAME --with-bug   runs the variant with the bug that it is named after
 //
 // All are ordinary controller-runtime reconcilers for the Task resource, with no test hooks.
+// With PRODUCTION=1, they also use leader election and serve webhook.yaml.
 package main
 
 import (
@@ -78,12 +79,20 @@ func run(ctx context.Context, chosen example, withBug bool) error {
 	if err != nil {
 		return err
 	}
+	isProduction := os.Getenv("PRODUCTION") != ""
 	mgr, err := ctrl.NewManager(config, ctrl.Options{
 		Scheme:  scheme,
 		Metrics: server.Options{BindAddress: "0"}, // Disabled, so that no port is needed.
+
+		LeaderElection:          isProduction,
+		LeaderElectionID:        "example-leader",
+		LeaderElectionNamespace: "default",
 	})
 	if err != nil {
 		return err
+	}
+	if isProduction {
+		addWebhook(mgr)
 	}
 	// Status updates do not trigger a reconcile.
 	changed := builder.WithPredicates(predicate.GenerationChangedPredicate{})
