@@ -1,9 +1,9 @@
 #!/usr/bin/env python3
 """Runs `stopgap try` on the cases in table.py and checks each verdict and its cause.
 
-    cases_test.py STOPGAP [--nightly] [--keep DIRECTORY] [CASE...] [-- OPTIONS OF TRY]
+    cases_test.py STOPGAP [--keep DIRECTORY] [CASE...] [-- OPTIONS OF TRY]
 
-Without names, it runs the presubmit cases. With names, it also prints their reports.
+Without names, it runs all cases. With names, it also prints their reports.
 Exit codes: 0 all results are as expected; 1 one is not; 2 bad input.
 """
 
@@ -70,11 +70,10 @@ def run_case(case, command, directory):
 
 
 def parse_arguments():
-    by_name = {case.name: case for case in table.PRESUBMIT + table.NIGHTLY}
+    by_name = {case.name: case for case in table.CASES}
     parser = argparse.ArgumentParser(usage=__doc__, epilog="Cases: " + ", ".join(by_name))
     parser.add_argument("stopgap", type=pathlib.Path)
     parser.add_argument("names", nargs="*")
-    parser.add_argument("--nightly", action="store_true", help="run the nightly cases")
     parser.add_argument("--keep", help="directory for reports and schedules")
     parser.add_argument("--clock", help="path of //try/clock, if STOPGAP is Bazel's binary")
     end = [*sys.argv, "--"].index("--")
@@ -82,8 +81,7 @@ def parse_arguments():
     if unknown := set(options.names) - set(by_name):
         parser.error(f"unknown case {min(unknown)}; --help lists the cases")
     options.command = [options.stopgap.absolute(), "try", *sys.argv[end + 1:]]
-    options.cases = [by_name[name] for name in options.names] or (
-        table.NIGHTLY if options.nightly else table.PRESUBMIT)
+    options.cases = [by_name[name] for name in options.names] or table.CASES
     return options
 
 

@@ -55,8 +55,7 @@ def fine(name):
     return Case(name, campaign(name))
 
 
-# A campaign takes 10 to 50 s, so the presubmit tests have a sample.
-PRESUBMIT = (
+CASES = (
     *bug("password-emptied", "Secret shop/login.*password", 'crashes after "create Secret'),
     *bug("job-twice", "Job shop/step", "App are delayed|stale state"),
     *bug("cloud-leak", "(?i)external", "crashes", cloud("sequential")),
@@ -68,9 +67,6 @@ PRESUBMIT = (
          PRUNED, UNKNOWN, output="focused on 1 of"),
     fine("fine-version"),
     fine("fine-order"),
-)
-
-NIGHTLY = (
     *bug("rolls-deployment", "Deployment shop/db.*rolled needlessly", "crashes"),
     *bug("claim-mounted", CLAIM_DELETED, "stale state", RECREATE, output=CLAIM_LEAKED),
     *bug("claim-idle", CLAIM_DELETED, "stale state", RECREATE, output=CLAIM_LEAKED),
