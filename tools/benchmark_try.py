@@ -1,12 +1,12 @@
 #!/usr/bin/env python3
 """Measures a `stopgap try` command and prints the median and range of each figure.
 
-    tools/benchmark_try.py [--repeat N] [--warmup N] [STOPGAP try ARGUMENTS...]
+    tools/benchmark_try.py [--repeat N] [--warmup N] [--baseline STOPGAP] [STOPGAP try ARGUMENTS...]
 
 The default command is `./stopgap try --example`. Warm-up campaigns, which may include a build, are
-not measured. Memory is the proportional set size of the process tree, sampled twice per second, so
-shared pages count once. The four phases (Timing in sandbox.proto) are summed over all runs.
-They exclude starting the control plane, and can exceed the wall time because runs are parallel.
+not measured. With --baseline, that other version runs the same arguments in turns, and the last
+column is the ratio of the medians. Memory is the proportional set size of the process tree, sampled
+twice per second, so shared pages count once.
 
 Exit codes: 0 measured; 1 a campaign had no verdict, or the verdicts differed; 2 bad input.
 """
@@ -16,6 +16,7 @@ import contextlib
 import json
 import pathlib
 import re
+import resource
 import statistics
 import subprocess
 import sys
@@ -24,7 +25,6 @@ import threading
 import time
 
 TREE = pathlib.Path(__file__).resolve().parent.parent
-PHASES = ("restore", "start", "controller", "overhead")
 SAMPLE_SECONDS = 0.5
 
 
@@ -59,9 +59,14 @@ def run_sampled(command, log):
     return process.returncode, time.monotonic() - started, peak
 
 
+def children_cpu_seconds():
+    usage = resource.getrusage(resource.RUSAGE_CHILDREN)
+    return usage.ru_utime + usage.ru_stime
+
+
 def measure(command):
     """Runs one campaign. Returns its verdict, and its figures by label."""
-    position = command.index("try") + 1
+    position, before = command.index("try") + 1, children_cpu_seconds()
     with tempfile.TemporaryDirectory() as directory, tempfile.TemporaryFile("w+") as log:
         path = pathlib.Path(directory, "result.json")
         options = ["--json", path, "--schedule-dir", directory]
@@ -70,12 +75,12 @@ def measure(command):
             log.seek(0)
             sys.exit(f"{log.read()}benchmark: the campaign has no verdict (exit code {code})")
         result = json.loads(path.read_text("utf-8"))
-    figures = {figure["name"]: int(figure.get("value", 0)) for figure in result["figures"]}
     return result["verdict"], {
+        "CPU time (s)": children_cpu_seconds() - before,
         "wall time (s)": seconds,
         "peak memory (MiB)": peak / 1024,
-        "runs": figures["executions"],
-        **{f"{phase} (s)": figures[f"{phase}_ms"] / 1000 for phase in PHASES},
+        "histories": len(result["checks"]),
+        "bugs": len(result["causes"]),
     }
 
 
@@ -83,18 +88,25 @@ def main():
     parser = argparse.ArgumentParser(usage=__doc__)
     parser.add_argument("--repeat", type=int, default=3, help="measured campaigns (default: 3)")
     parser.add_argument("--warmup", type=int, default=1, help="warm-up campaigns (default: 1)")
+    parser.add_argument("--baseline", help="another version of STOPGAP")
     parser.add_argument("command", nargs=argparse.REMAINDER)
     options = parser.parse_args()
     command = options.command or [TREE / "stopgap", "try", "--example"]
     if "try" not in command[1:] or options.repeat < 1:
         parser.error("expected a `stopgap try` command and a positive --repeat")
-    for _ in range(options.warmup):
-        measure(command)
-    verdicts, samples = zip(*(measure(command) for _ in range(options.repeat)))
-    print(f"{'':18}{'median':>9}{'min':>9}{'max':>9}")
-    for label in samples[0]:
-        values = [sample[label] for sample in samples]
-        print(f"{label:18}{statistics.median(values):9.1f}{min(values):9.1f}{max(values):9.1f}")
+    commands = [command, *([[options.baseline, *command[1:]]] if options.baseline else [])]
+    rounds = [[measure(one) for one in commands] for _ in range(options.warmup + options.repeat)]
+    del rounds[:options.warmup]
+    heads = ("median", "min", "max", *(("baseline", "ratio") if options.baseline else ()))
+    print(" " * 18 + "".join(f"{head:>9}" for head in heads))
+    for label in rounds[0][0][1]:
+        own, *others = ([figures[label] for _, figures in one] for one in zip(*rounds, strict=True))
+        median = statistics.median(own)
+        cells = [f"{value:9.1f}" for value in (median, min(own), max(own))]
+        for base in map(statistics.median, others):
+            cells += [f"{base:9.1f}", f"{median / base:9.2f}" if base else ""]
+        print(f"{label:18}{''.join(cells)}")
+    verdicts = [verdict for one in rounds for verdict, _ in one]
     print("verdicts:", ", ".join(verdicts))
     return 0 if len(set(verdicts)) == 1 else 1
 

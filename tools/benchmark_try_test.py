@@ -11,32 +11,34 @@ sys.dont_write_bytecode = True
 import benchmark_try  # noqa: E402
 import cases  # noqa: E402
 
-# The Nth call takes its exit code and restore time from the Nth CODE:MILLISECONDS argument.
+# The Nth call takes its exit code and number of bugs from the Nth CODE:BUGS argument.
 FAKE = """
 import json, os, sys
 call = len(os.listdir())
 os.mkdir(str(call))
-code, restore = sys.argv[6 + call].split(":")
-figures = dict(executions=7, restore_ms=restore, start_ms=0, controller_ms=0, overhead_ms=0)
+code, bugs = sys.argv[6 + call].split(":")
 with open(sys.argv[3], "w") as file:
-    json.dump({"verdict": code,
-               "figures": [dict(name=n, value=v) for n, v in figures.items()]}, file)
+    json.dump({"verdict": code, "checks": [], "causes": [{}] * int(bugs)}, file)
 sys.exit(int(code))
 """
 
 
-def benchmark(*calls):
+def benchmark(*calls, flags=()):
     script = pathlib.Path(benchmark_try.__file__).resolve()
     with tempfile.TemporaryDirectory() as directory:
-        return subprocess.run([script, sys.executable, "-Sc", FAKE, "try", *calls], cwd=directory,
-                              text=True, check=False, capture_output=True)
+        return subprocess.run([script, *flags, sys.executable, "-Sc", FAKE, "try", *calls],
+                              cwd=directory, text=True, check=False, capture_output=True)
 
 
 class BenchmarkTest(unittest.TestCase):
     def test_reports_the_median_and_range_without_the_warmup(self):
-        run = benchmark("1:50000", "1:9000", "1:1000", "1:2000")
+        run = benchmark("1:50", "1:9", "1:1", "1:2")
         self.assertEqual(run.returncode, 0, run.stderr)
-        self.assertRegex(run.stdout, r"restore \(s\) +2.0 +1.0 +9.0\n")
+        self.assertRegex(run.stdout, r"bugs +2.0 +1.0 +9.0\n")
+
+    def test_reports_the_ratio_to_a_baseline(self):
+        run = benchmark("1:1", "1:4", flags=["--repeat=1", "--warmup=0", "--baseline=python3"])
+        self.assertRegex(run.stdout, r"bugs +1.0 +1.0 +1.0 +4.0 +0.25\n")
 
     def test_fails_if_the_verdicts_differ(self):
         run = benchmark("0:1", "0:1", "1:1", "0:1")
