@@ -9,6 +9,7 @@ One run of a sandbox (try/sandbox/sandbox.proto) executes acceptance_steps.py.
 import json
 import os
 import pathlib
+import re
 import subprocess
 import sys
 import tempfile
@@ -101,6 +102,10 @@ class AcceptanceTest(unittest.TestCase):
         self.assertEqual(own, set())
         checks = example.yaml.safe_load((example.HERE / "checks.yaml").read_text())
         self.assertEqual(planted, set(checks["invariant"]))
+
+    def test_every_row_of_the_table_has_a_workload(self):
+        table = (example.TREE / "docs/gate/durable-writes.md").read_text()
+        self.assertEqual(re.findall(r"--example (\w+)", table), list(example.ROWS))
 
 
 if __name__ == "__main__":

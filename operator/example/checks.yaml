@@ -54,7 +54,3 @@ converged-invariant:
 
 # Only an Apply changes the database.
 may-repeat: [-resolve-, -verify-, -observe-, -plan-, -history-]
-
-# A run has over 200 writes. The create of an Apply's Job is the one that must never be repeated.
-focus:
-  - 'Job: oldObject == null && object.metadata.name.contains("-apply-")'

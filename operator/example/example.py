@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """Builds the Ptah operator and a PostgreSQL database into .stopgap/ptah, and writes the project
-files of `./stopgap try --example ptah` and `ptah-exchanged` there. `./stopgap replay --live` uses
-the same programs.
+files of `./stopgap try --example ptah`, `ptah-exchanged` and `ptah-table` there.
+`./stopgap replay --live` uses the same programs.
 """
 
 import fcntl
@@ -14,14 +14,21 @@ import sys
 
 import yaml
 
+sys.dont_write_bytecode = True
+from rows import ROWS  # noqa: E402
+
 HERE = pathlib.Path(__file__).resolve().parent
 TREE = HERE.parent.parent
 CONFIG = TREE / "operator/config"
 
 
-def manager_command(manager):
+def image(name, digit):
     """No image is pulled, so any digest will do."""
-    return [str(manager), *(f"--{name}-image=registry.example/{name}@sha256:{'0' * 64}"
+    return f"registry.example/{name}@sha256:{digit * 64}"
+
+
+def manager_command(manager, digit="0"):
+    return [str(manager), *(f"--{name}-image={image(name, digit)}"
                             for name in ("executor", "runner", "controller"))]
 
 
@@ -80,6 +87,20 @@ def campaign(manager, runner, state):
     }
 
 
+def row_workloads(manager):
+    """Returns a workload for each row of the durable-write table."""
+    workloads = {name: {"focus": focus} for name, focus in ROWS.items()}
+    old = image("executor", "1")
+    workloads["retirement"].update({
+        "upgrade-from": shlex.join(manager_command(manager, "1")),
+        "faults": ["crash"],
+        # The old version's plans remain, and their approvals are stale.
+        "allow-outcome": [
+            f'PtahSchema: object.status.executionBinding.executorImage != "{old}" && '
+            f'objects.exists(o, o.?spec.executorImage.orValue("") == "{old}")']})
+    return workloads
+
+
 def build(state, *programs):
     """Builds programs such as "runner/ptah-runner" in operator/, and returns their paths."""
     config = os.environ.get("STOPGAP_CONFIG")
@@ -104,8 +125,11 @@ def main():
             runner, *managers = build(state, "runner/ptah-runner", "manager/ptah-manager",
                                       "manager/ptah-manager-exchanged")
             install(state, runner, *managers)
-            for name, manager in zip(("ptah", "ptah-exchanged"), managers, strict=True):
-                text = yaml.safe_dump(campaign(manager, runner, state), sort_keys=False)
+            central = {"focus": ROWS["mark"] + ROWS["outcome"]}
+            for name, manager, settings in (
+                    ("ptah", managers[0], central), ("ptah-exchanged", managers[1], central),
+                    ("ptah-table", managers[0], {"workloads": row_workloads(managers[0])})):
+                text = yaml.safe_dump(campaign(manager, runner, state) | settings, sort_keys=False)
                 (state / f"{name}.yaml").write_text(text)
     except subprocess.CalledProcessError:
         print("stopgap: could not set up the example", file=sys.stderr)
