@@ -7,9 +7,11 @@ spec:
     name: orders
     uid: '${cel: objects.filter(o, o.kind == "PtahMigration")[0].metadata.uid}'
   planRef:
-    name: '${cel: objects.filter(o, o.kind == "PtahMigrationPlan")[0].metadata.name}'
-    uid: '${cel: objects.filter(o, o.kind == "PtahMigrationPlan")[0].metadata.uid}'
-  planFingerprint: '${cel: objects.filter(o, o.kind == "PtahMigrationPlan")[0].spec.fingerprint}'
+    name: '${cel: objects.filter(o, o.kind == "PtahMigration")[0].status.plan.name}'
+    uid: '${cel: objects.filter(o, o.kind == "PtahMigration")[0].status.plan.uid}'
+  planFingerprint: >-
+    ${cel: objects.filter(o, o.metadata.uid ==
+    objects.filter(o, o.kind == "PtahMigration")[0].status.plan.uid)[0].spec.fingerprint}
 ---
 apiVersion: operator.ptah.run/v1alpha1
 kind: PtahSchemaApproval
@@ -19,6 +21,8 @@ spec:
     name: customers
     uid: '${cel: objects.filter(o, o.kind == "PtahSchema")[0].metadata.uid}'
   planRef:
-    name: '${cel: objects.filter(o, o.kind == "PtahSchemaPlan")[0].metadata.name}'
-    uid: '${cel: objects.filter(o, o.kind == "PtahSchemaPlan")[0].metadata.uid}'
-  planFingerprint: '${cel: objects.filter(o, o.kind == "PtahSchemaPlan")[0].spec.fingerprint}'
+    name: '${cel: objects.filter(o, o.kind == "PtahSchema")[0].status.plan.name}'
+    uid: '${cel: objects.filter(o, o.kind == "PtahSchema")[0].status.plan.uid}'
+  planFingerprint: >-
+    ${cel: objects.filter(o, o.metadata.uid ==
+    objects.filter(o, o.kind == "PtahSchema")[0].status.plan.uid)[0].spec.fingerprint}

@@ -31,6 +31,7 @@ CLAIM_LEAKED = "WARNING.*Extra PersistentVolumeClaim shop/data"  # See oracles/s
 PRUNED = {"cluster-fault": ["jobs-pruned"], "focus": ["Job: oldObject == null"]}
 UNKNOWN = {"allow-outcome": ['App: object.status.phase == "Unknown"']}
 EXTRA_BACKUP = ("Extra ConfigMap shop/backup-", 'crashes after "create ConfigMap shop/backup-')
+UPGRADE = {"upgrade-from": f"RELEASE=old {PYTHON} controller.py upgrade-renames"}
 APP = {"app-stub": f"exec {PYTHON} app.py", "apply": ["objects/service.yaml"]}
 
 
@@ -76,8 +77,10 @@ CASES = (
          CHANGE, {"invariant": [ONE_POD_DOWN]}),
     *bug("half-scaled", "App shop/main.*status.step", 'crashes after "patch StatefulSet', CHANGE),
     *bug("missing-verb", "(?i)update.*configmap", "crashes", {"apply": ["objects/role.yaml"]}),
-    *bug("upgrade-renames", "Job shop/(main-)?exit", 'old version.*"create Job shop/exit',
-         {"upgrade-from": f"RELEASE=old {PYTHON} controller.py upgrade-renames"}),
+    *bug("upgrade-renames", "Job shop/(main-)?exit", 'old version.*"create Job shop/exit', UPGRADE),
+    Case("upgrade-may-repeat", campaign("upgrade-renames", UPGRADE, {
+        "may-repeat": ["exit"], "faults": ["crash"],
+        "allow-outcome": ['objects.filter(o, o.kind == "Job").size() == 2']})),
     *bug("address-twice", "App shop/another.*status", "crashes",
          {"steps": [{"apply": "objects/another.yaml"}]}),
     fine("fine-counter"),

@@ -219,13 +219,11 @@ bool Oracle::IsExempt(const Difference& difference) const {
     return known.step == difference.step && FindAlike({known}, difference) != nullptr &&
            VariesFreely(known) && VariesFreely(difference);
   };
-  const auto may_repeat = [&](const std::string& text) {
-    const std::string& title = difference.object;
-    return difference.kind == Difference::Kind::kRunTwice && KindInTitle(title) == "Job" &&
-           title.find(text, title.find('/')) != std::string::npos;
-  };
-  return absl::c_any_of(options_.may_repeat, may_repeat) ||
-         absl::c_any_of(options_.ignore, ignores) || absl::c_any_of(nondeterministic_, varies);
+  const bool may_repeat = difference.kind == Difference::Kind::kRunTwice &&
+                          KindInTitle(difference.object) == "Job" &&
+                          NameContains(difference.object, options_.may_repeat);
+  return may_repeat || absl::c_any_of(options_.ignore, ignores) ||
+         absl::c_any_of(nondeterministic_, varies);
 }
 
 // Returns the count from which further occurrences of `effect` cannot change a verdict.

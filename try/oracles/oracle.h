@@ -38,7 +38,7 @@ class Oracle {
       : runner_(runner),
         snapshots_(snapshots),
         options_(std::move(options)),
-        tracer_(snapshots, options_.start) {}
+        tracer_(snapshots, options_.start, options_.may_repeat) {}
 
   // Executes the reference runs and sets the store's mask. Call it once, first. Returns the first
   // reference run, or one that did not converge, or null if interrupted.

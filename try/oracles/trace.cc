@@ -31,9 +31,10 @@ void AddLosses(const Object& object, const Snapshot& after, Tracer::Changes& cha
 }
 
 // A Job for a deleted owner is collected at once. Any controller with a cache can create one.
-void AddCreation(const Object& object, Tracer::Changes& changes) {
+void AddCreation(const Object& object, bool may_repeat, Tracer::Changes& changes) {
   if (!IsOneOff(object) || object.is_garbage || KindInTitle(object.owner) == "Job") return;
   changes.push_back({{Effect::Type::kJob, object.family}, object.uid});
+  if (may_repeat) return;
   Effect spec = {Effect::Type::kJobSpec, object.kind + " with image"};
   for (const auto& [path, value] : object.fields) {
     if (!absl::StrContains(path, "spec.containers[")) continue;
@@ -43,14 +44,15 @@ void AddCreation(const Object& object, Tracer::Changes& changes) {
   changes.push_back({spec, object.uid});
 }
 
-Tracer::Changes ChangesBetween(const Snapshot& before, const Snapshot& after) {
+Tracer::Changes ChangesBetween(const Snapshot& before, const Snapshot& after,
+                               const std::vector<std::string>& may_repeat) {
   Tracer::Changes changes;
   for (const auto& [title, object] : before.objects) {
     if (after.Find(title) != object) AddLosses(*object, after, changes);
   }
   for (const auto& [title, object] : after.objects) {
     if (before.Find(title) != object && before.FindUid(object->uid) == nullptr)
-      AddCreation(*object, changes);
+      AddCreation(*object, NameContains(object->family, may_repeat), changes);
   }
   for (size_t i = before.execs.size(); i < after.execs.size(); ++i) {
     changes.push_back({{Effect::Type::kExec, after.execs[i]}, ""});
@@ -106,6 +108,12 @@ Tally Stage::Count(const Effect& effect) const {
   return tally == effects.end() ? Tally() : tally->second;
 }
 
+bool NameContains(const std::string& title, const std::vector<std::string>& texts) {
+  return absl::c_any_of(texts, [&](const std::string& text) {
+    return title.find(text, title.find('/')) != std::string::npos;
+  });
+}
+
 bool IsOneOff(const Object& object) {
   return object.kind == "Job" || (object.kind == "Pod" && IsOneOf(object.Text("spec.restartPolicy"),
                                                                   {"Never", "OnFailure"}));
@@ -119,7 +127,7 @@ void Tracer::Advance(const std::string& snapshot, Trace& trace) {
   const Snapshot& after = snapshots_.Get(snapshot);
   Stage& stage = OpenStage(after.steps_done, trace);
   const auto [changes, is_new] = changes_.try_emplace({stage.state, &after});
-  if (is_new) changes->second = ChangesBetween(*stage.state, after);
+  if (is_new) changes->second = ChangesBetween(*stage.state, after, may_repeat_);
   const Snapshot& established = trace.size() > 1 ? *trace[trace.size() - 2].state : *stage.before;
   for (const auto& [effect, id] : changes->second) CountEffect(effect, id, established, stage);
   stage.state = &after;

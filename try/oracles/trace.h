@@ -64,11 +64,15 @@ bool IsOneOff(const Object& object);
 // Returns whether a built-in controller creates and replaces the Pods of objects of this kind.
 bool ManagesPods(const std::string& kind);
 
+// Returns whether the name in an object's title contains one of `texts`.
+bool NameContains(const std::string& title, const std::vector<std::string>& texts);
+
 class Tracer {
  public:
   // `start` is the ID of the initial snapshot. The store's mask must not change after a TraceOf.
-  Tracer(SnapshotStore& snapshots, std::string start)
-      : snapshots_(snapshots), start_(std::move(start)) {}
+  // Jobs whose name contains a text of `may_repeat` have no kJobSpec effect.
+  Tracer(SnapshotStore& snapshots, std::string start, std::vector<std::string> may_repeat)
+      : snapshots_(snapshots), start_(std::move(start)), may_repeat_(std::move(may_repeat)) {}
 
   // Returns at least one stage.
   Trace TraceOf(const History& history);
@@ -81,6 +85,7 @@ class Tracer {
 
   SnapshotStore& snapshots_;
   const std::string start_;
+  const std::vector<std::string> may_repeat_;
   std::map<std::pair<const Snapshot*, const Snapshot*>, Changes> changes_;  // A cache.
 };
 
