@@ -80,8 +80,8 @@ std::string ContextOf(const engine::Schedule& schedule) {
 // Returns the recording of a cause's simplest history, together with the finding.
 std::string RecordingText(Search& search, const Cause& cause, const engine::Schedule& schedule,
                           const Environment& environment) {
-  Json recording =
-      RecordingOf(search.results()[cause.results[0]].history, search.pool(), search.snapshots());
+  Json recording = RecordingOf(search.results()[cause.results[0]].history, search.reference(),
+                               search.pool(), search.snapshots());
   reports::CauseReport finding = SummaryOf(search, cause);
   WithSecretsOf(search, environment).RedactFields(finding);
   std::string text;

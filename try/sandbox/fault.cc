@@ -1,5 +1,7 @@
 #include "try/sandbox/fault.h"
 
+#include <cstdlib>
+
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
@@ -81,6 +83,18 @@ std::string LabelOf(const WriteTarget& write) {
   if (write.occurrence > 1) absl::StrAppend(&label, ", ", Ordinal(write.occurrence), " time");
   if (write.step > 0) absl::StrAppend(&label, ", after step ", write.step);
   return label;
+}
+
+std::string WithoutOccurrences(std::string text) {
+  for (size_t at = 0; (at = text.find(", ", at)) != std::string::npos;) {
+    const std::string part = absl::StrCat(", ", Ordinal(std::atoi(&text[at + 2])), " time");
+    if (text.compare(at, part.size(), part) == 0) {
+      text.erase(at, part.size());
+    } else {
+      ++at;
+    }
+  }
+  return text;
 }
 
 absl::Span<const FaultDefinition> FaultDefinitions() { return kDefinitions; }

@@ -84,6 +84,9 @@ std::string Describe(const Fault& fault, const std::vector<std::string>& writes)
 // no target.
 std::string LabelOf(const WriteTarget& write);
 
+// Removes the parts such as ", 2nd time" from a text that contains labels.
+std::string WithoutOccurrences(std::string text);
+
 // Returns the message that makes a sandbox inject `fault`.
 protocol::Fault ToProto(const Fault& fault);
 

@@ -77,8 +77,11 @@ absl::StatusOr<Segment> RepeatRun(const Json& run, const History& before, RunReq
 
 }  // namespace
 
-Json RecordingOf(const History& history, const WorkerPool& pool, const SnapshotStore& snapshots) {
+Json RecordingOf(const History& history, const RunRecord& reference, const WorkerPool& pool,
+                 const SnapshotStore& snapshots) {
   Json recording = {{"longest_wait_ms", pool.longest_wait_ms()}};
+  if (history[0].record != &reference)
+    recording["reference"] = DigestsOf(snapshots.TraceOf(reference));
   for (const Segment& segment : history) {
     const RunRequest& request = segment.request;
     Json run = {{"fault", request.fault},
@@ -109,6 +112,14 @@ absl::StatusOr<History> Repeat(const Json& recording, const std::string& start, 
                                   .repetition = UINT32_MAX};
       ASSIGN_OR_RETURN(Segment segment, RepeatRun(run, history, request, pool, snapshots));
       history.push_back(std::move(segment));
+    }
+    if (recording.contains("reference")) {  // The finding is a difference from it.
+      ASSIGN_OR_RETURN(const Segment reference,
+                       Execute({.snapshot = start, .repetition = UINT32_MAX}, pool));
+      if (const auto difference = FirstDifferenceFrom(recording["reference"].get<std::string>(),
+                                                      snapshots.TraceOf(*reference.record))) {
+        return Differs(*difference + ", in the run without faults");
+      }
     }
   } catch (const std::exception&) {  // NOLINT(exceptions)
     history.clear();

@@ -1,4 +1,4 @@
-// Executes a history again exactly, without the reference runs, and compares the traces.
+// Executes a history again exactly, without the oracles, and compares the traces.
 //
 // A recording is JSON with each run's fault, crash point and a short digest of each line of its
 // trace.
@@ -18,11 +18,12 @@
 namespace try_ {
 
 // Returns the recording of a history, whose logs must not have been discarded.
-Json RecordingOf(const History& history, const WorkerPool& pool, const SnapshotStore& snapshots);
+Json RecordingOf(const History& history, const RunRecord& reference, const WorkerPool& pool,
+                 const SnapshotStore& snapshots);
 
-// Executes a recording once, from the initial snapshot `start`. Errors: FailedPrecondition, with
-// the first request that differs, or if the recording is malformed; Unavailable if a sandbox
-// failed; Cancelled if interrupted.
+// Executes a recording once, and the run without faults unless it begins with that. Both start from
+// the initial snapshot `start`. Errors: FailedPrecondition, with the first request that differs, or
+// if the recording is malformed; Unavailable if a sandbox failed; Cancelled if interrupted.
 absl::StatusOr<History> Repeat(const Json& recording, const std::string& start, WorkerPool& pool,
                                SnapshotStore& snapshots);
 

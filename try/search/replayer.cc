@@ -1,7 +1,9 @@
 #include "try/search/replayer.h"
 
+#include <functional>
 #include <utility>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "base/status_macros.h"
 #include "try/search/targets.h"
@@ -21,12 +23,22 @@ absl::Status DidNotOccur(const std::string& label) {
       absl::StrCat("the controller diverges from the schedule; this did not occur: ", label));
 }
 
-absl::StatusOr<Segment> FindCrash(const Segment& run, const std::string& label,
-                                  SnapshotStore& snapshots) {
-  for (const Segment& crash : CrashesOf(run, snapshots)) {
-    if (crash.crash_text == label) return crash;
-  }
-  return DidNotOccur(label);
+bool IsDown(const History& history) {
+  return history.empty() || history.back().crashed ||
+         history.back().record->end == RunRecord::End::kTerminated;
+}
+
+// Returns the items whose label is `wanted`, and then those that differ only in the occurrence.
+template <typename T>
+std::vector<T> Matching(std::vector<T> items, const auto& label_of, const std::string& wanted,
+                        bool any_occurrence) {
+  const auto is_exact = [&](const T& item) { return label_of(item) == wanted; };
+  std::erase_if(items, [&](const T& item) {
+    return !is_exact(item) &&
+           !(any_occurrence && WithoutOccurrences(label_of(item)) == WithoutOccurrences(wanted));
+  });
+  absl::c_stable_partition(items, is_exact);
+  return items;
 }
 
 }  // namespace
@@ -48,42 +60,46 @@ Replayer::Replayer(Runner& runner, SnapshotStore& snapshots, PlannerOptions opti
       snapshots_(snapshots),
       planner_(snapshots, WithoutSampling(std::move(options))) {}
 
-absl::StatusOr<History> Replayer::Follow(const engine::Path& path, uint32_t seed) {
-  History history;
-  bool is_down = true;
+absl::StatusOr<std::vector<History>> Replayer::Follow(const engine::Path& path, uint32_t seed,
+                                                      bool any_occurrence) {
+  const auto label_of = [](const RunRequest& request) { return LabelOf(request); };
+  std::vector<History> histories = {{}};
   for (const engine::PathEntry& entry : path.entries) {
-    if (!is_down) return DidNotOccur(entry.step);
-    ASSIGN_OR_RETURN(RunRequest request, FindRun(history, entry.step, seed));
-    request.seed += seed;
-    ASSIGN_OR_RETURN(Segment segment, Execute(request, runner_));
-    if (request.fault.kind != Fault::Kind::kNone && !segment.record->fault_fired) {
-      return DidNotOccur(segment.fault_text);
+    std::string missing = entry.step;
+    for (const History& history : std::exchange(histories, {})) {
+      if (!IsDown(history)) continue;
+      ASSIGN_OR_RETURN(const std::vector<RunRequest> runs, RunsAfter(history, seed));
+      for (RunRequest request : Matching(runs, label_of, entry.step, any_occurrence)) {
+        request.seed += seed;
+        ASSIGN_OR_RETURN(const Segment whole, Execute(request, runner_));
+        if (request.fault.kind != Fault::Kind::kNone && !whole.record->fault_fired) continue;
+        std::vector<Segment> ends = {whole};
+        if (entry.crash_point.ordinal != 0) {
+          missing = entry.crash_point.label;
+          ends = Matching(CrashesOf(whole, snapshots_), std::mem_fn(&Segment::crash_text), missing,
+                          any_occurrence);
+        }
+        for (const Segment& end : ends) histories.emplace_back(history).push_back(end);
+      }
     }
-    if (entry.crash_point.ordinal != 0) {
-      ASSIGN_OR_RETURN(segment, FindCrash(segment, entry.crash_point.label, snapshots_));
-    }
-    is_down = segment.crashed || segment.record->end == RunRecord::End::kTerminated;
-    history.push_back(std::move(segment));
+    if (histories.empty()) return DidNotOccur(missing);
   }
-  if (is_down) return absl::FailedPreconditionError("the schedule ends without a restart");
-  return history;
+  std::erase_if(histories, IsDown);
+  if (histories.empty())
+    return absl::FailedPreconditionError("the schedule ends without a restart");
+  return histories;
 }
 
-// A write that depends on a random choice may be missing from the first reference run.
-absl::StatusOr<RunRequest> Replayer::FindRun(const History& history, const std::string& label,
-                                             uint32_t seed) {
+absl::StatusOr<std::vector<RunRequest>> Replayer::RunsAfter(const History& history, uint32_t seed) {
   const std::string& start = planner_.options().start;
-  for (const bool old_version : {false, planner_.options().upgrade}) {
-    const RunRequest plain = {.snapshot = start, .old_version = old_version};
-    if (history.empty() && LabelOf(plain) == label) return plain;
-  }
-  for (const uint32_t one : {0u, history.empty() ? seed : 0u}) {
-    ASSIGN_OR_RETURN(const Segment reference, Execute({.snapshot = start, .seed = one}, runner_));
-    for (const RunRequest& request : planner_.RunsAfter(history, *reference.record)) {
-      if (LabelOf(request) == label) return request;
-    }
-  }
-  return DidNotOccur(label);
+  // The writes to inject a fault into may depend on a random choice.
+  ASSIGN_OR_RETURN(const Segment reference,
+                   Execute({.snapshot = start, .seed = history.empty() ? seed : 0}, runner_));
+  std::vector<RunRequest> runs = planner_.RunsAfter(history, *reference.record);
+  if (!history.empty()) return runs;
+  runs.push_back({.snapshot = start});
+  if (planner_.options().upgrade) runs.push_back({.snapshot = start, .old_version = true});
+  return runs;
 }
 
 absl::StatusOr<Segment> Execute(const RunRequest& request, Runner& runner) {

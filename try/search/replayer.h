@@ -28,14 +28,16 @@ class Replayer {
   // `runner` and `snapshots` must outlive the replayer.
   Replayer(Runner& runner, SnapshotStore& snapshots, PlannerOptions options);
 
-  // Executes `path` with the random values of `seed`.
+  // Executes `path` with the random values of `seed`. A changed controller may make more or fewer
+  // writes with the same label, so `any_occurrence` also injects each fault at all of those.
+  // Returns at least one history, and that with the recorded labels first.
   // Errors: FailedPrecondition if a write did not occur or a fault did not fire, in which case
   // another seed may succeed; Unavailable if a sandbox failed; Cancelled if interrupted.
-  absl::StatusOr<History> Follow(const engine::Path& path, uint32_t seed);
+  absl::StatusOr<std::vector<History>> Follow(const engine::Path& path, uint32_t seed,
+                                              bool any_occurrence);
 
  private:
-  absl::StatusOr<RunRequest> FindRun(const History& history, const std::string& label,
-                                     uint32_t seed);
+  absl::StatusOr<std::vector<RunRequest>> RunsAfter(const History& history, uint32_t seed);
 
   Runner& runner_;
   SnapshotStore& snapshots_;

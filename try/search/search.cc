@@ -314,6 +314,8 @@ void Search::Explore() {
   Plan plan(planner, *oracle_, snapshots_, *reference_, old_version_);
   Check({WholeRun({.snapshot = opened_.snapshot()}, *reference_)}, {});
   Select(plan);
+  if (plan_size_ == 0)
+    incomplete_.push_back("none of the selected faults applies to this workload");
   for (; !pending_.empty() && !was_interrupted(); pending_.pop_front(), ++done_) {
     const Pending& next = pending_.front();
     if (plan.states() > campaign().states_max()) {
@@ -325,11 +327,13 @@ void Search::Explore() {
     const std::optional<History> history = RunUntilFired(next);
     if (!history) continue;
     const RunRecord& record = *history->back().record;
+    if (record.was_preempted && nondeterminism_.empty())
+      nondeterminism_ = "a thread that computed for ten seconds was preempted";
     const bool is_shut_down = record.end == RunRecord::End::kTerminated;
     const bool differs = !is_shut_down && Check(*history, next.position);
     // Further faults in a failed history would only find the same bug again.
     const bool goes_on =
-        is_shut_down || (!options_.sample && !HasError(results_.back().differences));
+        is_shut_down || (planned_.size() == plan_size_ && !HasError(results_.back().differences));
     std::vector<uint32_t> position = next.position;
     position.push_back(0);
     for (PlannedRun& run : goes_on ? plan.After(*history) : std::vector<PlannedRun>()) {
@@ -430,15 +434,19 @@ absl::StatusOr<uint32_t> Search::Replay(const engine::Path& path) {
   Replayer replayer(pool_, snapshots_, PlannerOptionsOf());
   absl::Status error;
   uint32_t executions = 0;
-  for (uint32_t seed = 0; seed < kReplaySeeds && !was_interrupted(); ++seed) {
-    const absl::StatusOr<History> history = replayer.Follow(path, seed);
-    error.Update(history.status());
-    if (!history.ok()) continue;
-    const RunResult result = check(*history);
-    if (++executions > 1 && result.differences.empty()) continue;
-    results_ = {baseline, result};
-    causes_ = GroupByCause(results_);
-    if (absl::c_any_of(causes_, std::mem_fn(&Cause::IsBug))) break;
+  bool has_bug = false;
+  for (uint32_t seed = 0; seed < kReplaySeeds && !has_bug && !was_interrupted(); ++seed) {
+    const auto histories = replayer.Follow(path, seed, /*any_occurrence=*/seed == 0);
+    error.Update(histories.status());
+    if (!histories.ok()) continue;
+    ++executions;
+    for (size_t i = 0; i < histories->size() && !has_bug; ++i) {
+      const RunResult result = check((*histories)[i]);
+      if (!results_.empty() && result.differences.empty()) continue;
+      results_ = {baseline, result};
+      causes_ = GroupByCause(results_);
+      has_bug = absl::c_any_of(causes_, std::mem_fn(&Cause::IsBug));
+    }
   }
   if (executions == 0 && !was_interrupted()) return error;
   return executions;

@@ -75,7 +75,7 @@ class Search {
   absl::Status Repeat(const Json& recording);
 
   // Follows a schedule with several seeds, until it shows a bug. The last result is the execution
-  // to show. Returns the number of executions, or FailedPrecondition if the controller always
+  // to show. Returns the number of seeds, or FailedPrecondition if the controller always
   // diverges.
   absl::StatusOr<uint32_t> Replay(const engine::Path& path);
 

@@ -237,7 +237,8 @@ TEST_F(SearchTest, InjectsAFaultAgainOnlyIfTheControllerIsNotDeterministic) {
 
 TEST_F(SearchTest, RepeatsARecordingWithoutReferenceRunsAndNamesTheFirstDifference) {
   Search& search = Explore(Options("second-crash"));
-  const Json recording = RecordingOf(Bugs().at(0), search.pool(), search.snapshots());
+  const Json recording =
+      RecordingOf(Bugs().at(0), search.reference(), search.pool(), search.snapshots());
   const auto repeat = [&](const std::string& controller, const Json& json) {
     Search again(Options(controller));
     EXPECT_TRUE(again.Open().ok());
@@ -274,6 +275,43 @@ TEST_F(SearchTest, ReplayTriesSeveralSeedsBeforeItPasses) {
   EXPECT_EQ(other.Replay(path).status().code(), absl::StatusCode::kFailedPrecondition);
 }
 
+TEST_F(SearchTest, ReplayFindsABugWhoseWriteHasAnotherNumber) {
+  Explore(Options("phases"));
+  engine::Path path = PathOf(Bugs().at(0));
+  std::string& label = path.entries[0].crash_point.label;
+  label.insert(label.size() - 1, ", 2nd time");
+  Search again(Options("phases"));
+  ASSERT_TRUE(Begin(again).ok());
+  ASSERT_TRUE(again.Replay(path).ok());
+  EXPECT_EQ(again.causes().size(), 1u);
+}
+
+TEST_F(SearchTest, ARecordingIsNotExactIfTheRunWithoutFaultsDiffers) {
+  SearchOptions options = Options("random-name");
+  CampaignIn(options).add_faults("lost-response");
+  Search& search = Explore(options);
+  Json recording = RecordingOf(Bugs().at(0), search.reference(), search.pool(), search.snapshots());
+  for (const bool is_same : {true, false}) {
+    Search again(options);
+    ASSERT_TRUE(again.Open().ok());
+    EXPECT_EQ(again.Repeat(recording).ok(), is_same);
+    recording["reference"] = "0000";
+  }
+}
+
+TEST_F(SearchTest, AnEmptyPlanIsIncomplete) {
+  SearchOptions options = Options("good");
+  CampaignIn(options).add_faults("paused-leader");
+  EXPECT_THAT(Explore(options).incomplete(), ElementsAre(HasSubstr("none of the selected")));
+}
+
+TEST_F(SearchTest, ASampleOfTheWholePlanIncludesSecondCrashes) {
+  SearchOptions options = Options("second-crash");
+  options.sample = 1000;
+  Explore(options);
+  EXPECT_EQ(Bugs().size(), 1u);
+}
+
 TEST_F(SearchTest, EveryScheduleReplaysWithTheSameFaults) {
   SearchOptions options = Options("cached", 2);
   CampaignIn(options).set_upgrade_from("good");
@@ -284,10 +322,10 @@ TEST_F(SearchTest, EveryScheduleReplaysWithTheSameFaults) {
                      .workload = {"apply edit", "apply edit"},
                      .upgrade = true});
   for (const RunResult& result : search.results()) {
-    const absl::StatusOr<History> again = replayer.Follow(PathOf(result.history), 0);
+    const auto again = replayer.Follow(PathOf(result.history), 0, /*any_occurrence=*/true);
     ASSERT_TRUE(again.ok()) << again.status();
-    EXPECT_EQ(PathOf(*again), PathOf(result.history));
-    EXPECT_EQ(again->back().request.fault.write, result.history.back().request.fault.write);
+    EXPECT_EQ(PathOf(again->front()), PathOf(result.history));
+    EXPECT_EQ(again->front().back().request.fault.write, result.history.back().request.fault.write);
   }
 }
 
