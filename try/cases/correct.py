@@ -2,12 +2,13 @@
 
 import calendar
 import hashlib
+import json
 import sys
 import time
 
 import kube
 from common import PROCESS_ID, case, memory, timestamp
-from kube import Retry, ensure, get, name_of, set_status
+from kube import Retry, call, create, delete, ensure, get, name_of, path, send, set_status, uid_of
 
 
 @case()
@@ -107,3 +108,17 @@ def records_origin(app):
         memory["origin"] = "Adopted" if get("ConfigMap", "settings") else "Created"
     ensure("ConfigMap", "settings")
     set_status(app, phase="Ready", origin=memory["origin"])
+
+
+@case()
+def fine_list_watch(app):
+    """Expects the watch that follows a list to show only later events."""
+    if app["status"]:
+        return
+    for _ in range(2):
+        delete(get("ConfigMap", "scratch"))
+        version = call("GET", path("ConfigMap"))["metadata"]["resourceVersion"]
+        made = create("ConfigMap", "scratch")
+        with send("GET", f"{path('ConfigMap')}?watch=true&resourceVersion={version}") as events:
+            assert uid_of(json.loads(events.readline())["object"]) == uid_of(made)
+    set_status(app, phase="Ready")

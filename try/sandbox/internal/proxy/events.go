@@ -3,32 +3,30 @@ package proxy
 import (
 	"net/http"
 
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-
 	"stopgap.dev/sandbox/internal/upstream"
 )
 
 // event serves a request for Events, other than a watch. They are not part of a snapshot, and are not
-// even stored until the controller reads or watches one.
+// even stored until the controller does more than to create named ones and patch them.
 func (s *Session) event(q *request) *response {
-	if q.Method == http.MethodGet {
+	name, info := q.info.Name, *q.info
+	if q.Method == http.MethodPost {
+		name, _ = upstream.NameIn(q.Payload)
+	}
+	isNew, isUpdate := q.Method == http.MethodPost && name != "" && s.events[name] == nil, q.Method == http.MethodPatch && s.events[name] != nil
+	if !isNew && !isUpdate {
 		s.storeEvents()
 	}
 	if s.readsEvents {
 		return s.Upstream.Do(q.upstream())
 	}
-	name, info := q.info.Name, *q.info
 	info.Name = "" // so that one review serves all
 	if denial := s.authorize(&request{info: &info, user: q.user}); denial != nil {
 		return denial
 	}
-	if s.deferred = append(s.deferred, q.upstream()); q.Method == http.MethodPost {
-		name, _ = upstream.NameIn(q.Payload)
+	if s.deferred = append(s.deferred, q.upstream()); isNew {
 		s.events[name] = &response{Code: http.StatusOK, Header: http.Header{"Content-Type": q.Header["Content-Type"]}, Body: q.Payload}
 		return &response{Code: http.StatusCreated, Header: s.events[name].Header, Body: q.Payload}
-	}
-	if s.events[name] == nil {
-		return errorResponse(apiError(http.StatusNotFound, metav1.StatusReasonNotFound, `events "`+name+`" not found`))
 	}
 	return s.events[name]
 }

@@ -83,3 +83,27 @@ func TestDerivedAllocationsAreStillExclusive(t *testing.T) {
 		t.Error("requested values were replaced:", again)
 	}
 }
+
+func TestEventsAreStoredWhenThatMatters(t *testing.T) {
+	f := newFixture(t)
+	events := f.client.CoreV1().Events(f.namespace)
+	create := func(about metav1.ObjectMeta) (*corev1.Event, error) {
+		return events.Create(t.Context(), &corev1.Event{ObjectMeta: about, InvolvedObject: corev1.ObjectReference{Namespace: f.namespace}}, metav1.CreateOptions{})
+	}
+	for name, isServed := range map[string]func() bool{
+		"list": func() bool {
+			return len(must(events.List(t.Context(), metav1.ListOptions{FieldSelector: "metadata.name=list"})).Items) == 1
+		},
+		"generate": func() bool { return must(create(metav1.ObjectMeta{GenerateName: "a-"})).Name != "" },
+		"duplicate": func() bool {
+			_, err := create(metav1.ObjectMeta{Name: "duplicate"})
+			return apierrors.IsAlreadyExists(err)
+		},
+	} {
+		f.inject(nil)
+		before := server.Storage.Revision()
+		if must(create(metav1.ObjectMeta{Name: name})); server.Storage.Revision() != before || !isServed() {
+			t.Error(name)
+		}
+	}
+}

@@ -61,7 +61,7 @@ func (c *Client) keysOf(q *Request) (keys memoKeys) {
 		keys.narrow = digestOf(nil, asked, s.admission)
 	case q.Subject == "" || q.Method != http.MethodGet && (s.policies > 0 || strings.Contains(q.URI, "dryRun") || bytes.Contains(q.Body, []byte("dryRun"))):
 	case q.Name == "": // a list also reports the revision at which it was first made
-		keys.narrow = digestOf(nil, asked, s.admission, s.kinds[q.Subject], c.memo.runs)
+		keys.narrow = digestOf(nil, asked, s.admission, s.changed[q.Subject], c.memo.runs)
 	case s.objects[q.Subject+" "+q.Name] != nil:
 		keys.narrow = digestOf(nil, asked, s.admission, s.objects[q.Subject+" "+q.Name].digest)
 	case q.Method == http.MethodGet || q.Name == "/" || q.Method == http.MethodDelete:

@@ -59,16 +59,17 @@ type state struct {
 	oldest  int64
 	changes []Change
 
-	// Digests of the whole history, of the objects that affect requests, and by GROUP/KIND.
+	// Digests of the whole history, and of the objects that affect requests.
 	all, admission digest
-	kinds          map[string]digest
+	definitions    digest             // of the CRDs
+	changed        map[string]int64   // the revision of the last change in this run, by GROUP/KIND
 	objects        map[string]*Object // by GROUP/KIND NAMESPACE/NAME
 	policies       int                // the number of admission policies
 }
 
 func (s *state) reset(store *storage.Store) {
 	known := s.parsed
-	*s = state{store: store, parsed: map[*mvccpb.KeyValue]*Object{}, kinds: map[string]digest{}, objects: map[string]*Object{}}
+	*s = state{store: store, parsed: map[*mvccpb.KeyValue]*Object{}, changed: map[string]int64{}, objects: map[string]*Object{}}
 	contents, _ := store.Contents()
 	for _, entry := range contents {
 		if o := known[entry]; o != nil {
@@ -102,7 +103,9 @@ func (s *state) toggle(o *Object, sign int) {
 	if o == nil {
 		return
 	}
-	s.kinds[o.GroupKind] = s.kinds[o.GroupKind].toggled(o.digest)
+	if o.GroupKind == "apiextensions.k8s.io/CustomResourceDefinition" {
+		s.definitions = s.definitions.toggled(o.digest)
+	}
 	key, name := string(o.entry.Key), o.GroupKind+" "+o.Namespace+"/"+o.Name
 	if apiserver.AffectsRequests(key) {
 		s.admission = s.admission.toggled(o.digest)
@@ -132,6 +135,7 @@ func (s *state) follow(history []storage.Change, areNew bool) {
 			continue
 		}
 		s.all = digestOf(s.all[:], change.Revision, change.After == nil, change.Subject().digest)
+		s.changed[change.Subject().GroupKind] = change.Revision
 		if s.changes = append(s.changes, change); areNew {
 			s.toggle(change.Before, -1)
 			s.toggle(change.After, 1)

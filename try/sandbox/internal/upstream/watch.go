@@ -144,7 +144,7 @@ func (w *Watch) versionOf(o *Object, revision int64) ([]byte, *Response) {
 	c := w.client
 	selectors := maps.Clone(w.Query)
 	maps.DeleteFunc(selectors, func(name string, _ []string) bool { return !strings.HasSuffix(name, "Selector") })
-	key := digestOf(nil, o.digest, w.Resource, w.mediaType(), selectors.Encode(), c.state.kinds["apiextensions.k8s.io/CustomResourceDefinition"])
+	key := digestOf(nil, o.digest, w.Resource, w.mediaType(), selectors.Encode(), c.state.definitions)
 	if known, ok := c.memo.results[key]; ok {
 		return known.response.Body, nil
 	}
