@@ -10,6 +10,7 @@ import common
 import correct  # noqa: F401
 import history_bugs  # noqa: F401
 import kube
+import phase_bugs  # noqa: F401
 import reported_bugs  # noqa: F401
 import timer_bugs  # noqa: F401
 

@@ -6,8 +6,8 @@ import threading
 import time
 
 import kube
-from common import FIXED, PROCESS_ID, back_up_once, case, memory, timestamp
-from kube import ensure, patch, set_status
+from common import CLAIM, FIXED, PROCESS_ID, back_up_once, case, memory, timestamp
+from kube import ensure, get, name_of, patch, set_status
 
 LEADER_ANNOTATION = "control-plane.alpha.kubernetes.io/leader"
 LOCK_SECONDS = 60
@@ -89,3 +89,19 @@ def hourly_timer(app):
     """Makes its unsafe write after an hour, which is beyond the default horizon."""
     set_status(app, phase="Ready")
     return remaining("backup", 3600) or back_up_once(app)
+
+
+@case()
+def gives_up(app):
+    """Polls every ten seconds. Unless FIXED, 15 polls without its lost session delete the data."""
+    app = get("App", name_of(app))
+    if not app.setdefault("status", {}):
+        ensure("PersistentVolumeClaim", "data", spec=CLAIM)
+        memory["session"] = True
+        set_status(app, phase="Ready")
+    if not remaining("poll", 10):
+        del memory["poll"]
+        memory["failed"] = 0 if FIXED or "session" in memory else memory.get("failed", 0) + 1
+        if memory["failed"] == 15:
+            kube.delete(get("PersistentVolumeClaim", "data"))
+    return remaining("poll", 10)

@@ -63,8 +63,8 @@ void Plan::AddCrashes(History history, std::vector<PlannedRun>& runs) {
   }
 }
 
-// Crashes the controller again at each kind of write that only its recovery makes. After the
-// others, it is at a point where a first crash has already been tested.
+// Crashes the controller again at each kind of write that only its recovery makes. Doing so after
+// the others too would take a number of runs that is quadratic in the writes.
 void Plan::AddSecondCrashes(History history, std::vector<PlannedRun>& runs) {
   const Segment whole = history.back();
   std::set<std::string> groups = usual_;

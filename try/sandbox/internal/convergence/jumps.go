@@ -32,11 +32,12 @@ func (t *Tracker) Jump(now time.Time, nextTimer time.Duration) time.Duration {
 	return max(nextTimer, min(max(quiet/4, ShortTimer), tick.Sub(now)))
 }
 
-// LongJump returns a longer jump than Jump once nothing relevant has changed for longestWait, and otherwise
-// 0. Each is less than three times as long as any before it, so that a series stays regular.
-func (t *Tracker) LongJump(now time.Time, longestWait time.Duration) time.Duration {
-	if quiet := now.Sub(t.origin); longestWait > 0 && quiet > longestWait && !t.createsPeriodically(now) {
-		return min(2*quiet, t.lastJump*5/2)
+// LongJump returns a longer jump than Jump once nothing relevant has changed for longestWait, and
+// otherwise 0. Each is less than three times as long as any before it, so that a series stays regular.
+// A controller that has been active since then gets none, because it may be counting its polls.
+func (t *Tracker) LongJump(now, lastActive time.Time, longestWait time.Duration) time.Duration {
+	if from := t.origin.Add(longestWait); longestWait > 0 && now.After(from) && !lastActive.After(from) && !t.createsPeriodically(now) {
+		return min(2*now.Sub(t.origin), t.lastJump*5/2)
 	}
 	return 0
 }

@@ -694,8 +694,8 @@ type RunRequest struct {
 	// Decides the random numbers of all programs, and the API server's generated values. On the
 	// virtual clock, equal requests give equal runs.
 	Seed uint64 `protobuf:"varint,6,opt,name=seed,proto3" json:"seed,omitempty"`
-	// If positive, the run takes two shortcuts. Jumps grow quickly once nothing relevant has changed
-	// for this long, and the dependency is dumped only if it has run.
+	// If positive, the run takes two shortcuts. Jumps grow quickly if the controller is silent once
+	// nothing relevant has changed for this long, and the dependency is dumped only if it has run.
 	LongestWaitMs int64 `protobuf:"varint,7,opt,name=longest_wait_ms,json=longestWaitMs,proto3" json:"longest_wait_ms,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1284,8 +1284,8 @@ type WriteRecord struct {
 	// Whether Campaign.focus is set and the write changed only objects that it does not select.
 	OutOfFocus bool   `protobuf:"varint,85,opt,name=out_of_focus,json=outOfFocus,proto3" json:"out_of_focus,omitempty"`
 	LogLines   uint32 `protobuf:"varint,120,opt,name=log_lines,json=logLines,proto3" json:"log_lines,omitempty"` // The lines of Ended.log that precede it.
-	// The object's name and the changed fields or the command, with "*" for numbered and random
-	// parts.
+	// A digest of the object's name and of the changed fields with their values, or of the command.
+	// It ignores their numbered and random parts.
 	Shape         string `protobuf:"bytes,23,opt,name=shape,proto3" json:"shape,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

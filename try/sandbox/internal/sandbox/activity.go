@@ -1,12 +1,17 @@
 package sandbox
 
-import "stopgap.dev/sandbox/internal/convergence"
+import (
+	"time"
+
+	"stopgap.dev/sandbox/internal/convergence"
+)
 
 // activity follows the controller's requests and errors.
 type activity struct {
 	timers      convergence.ShortTimers
 	retries     convergence.Retries
-	hasRequests bool // since the last start
+	hasRequests bool      // since the last start
+	last        time.Time // of its output or a request, other than for a lock
 }
 
 // loggedError is the operation under which errors in the controller's output await a retry.
@@ -14,11 +19,15 @@ const loggedError = "log"
 
 // Read implements proxy.Host.
 func (r *run) Read(groupKind, namespace, name string) {
+	if !r.IsLock(groupKind, namespace, name) {
+		r.activity.last = r.Now()
+	}
 	r.activity.requested(groupKind + " " + namespace + "/" + name)
 }
 
 func (r *run) logged(line string) {
 	r.log.add(line)
+	r.activity.last = r.Now()
 	if r.errors.Logged(line) {
 		r.activity.retries.Failed(loggedError, r.Now())
 	}

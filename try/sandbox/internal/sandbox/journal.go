@@ -2,11 +2,12 @@ package sandbox
 
 import (
 	"cmp"
+	"crypto/sha256"
+	"fmt"
 	"maps"
 	"net/http"
 	"path"
 	"slices"
-	"strings"
 	"time"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -139,6 +140,7 @@ func (r *run) Record(w *protocol.WriteRecord) {
 	r.evaluateWrite(w)
 	j.held = append(j.held, heldWrite{w, effect})
 	if w.By == protocol.WriteRecord_CONTROLLER {
+		r.activity.last = now
 		r.followRetries(w, effect)
 		r.countOwn(w)
 	}
@@ -148,11 +150,11 @@ func (r *run) Record(w *protocol.WriteRecord) {
 func shapeOf(w *protocol.WriteRecord, changes []convergence.Change) string {
 	var paths []string
 	for _, c := range changes {
-		paths = append(paths, convergence.Pattern(c.Path))
+		paths = append(paths, convergence.Pattern(c.Path)+"="+convergence.Pattern(c.Value))
 	}
 	name := cmp.Or(w.GenerateName, w.Name)
 	slices.Sort(paths)
-	return strings.Join(append([]string{convergence.Pattern(name)}, slices.Compact(paths)...), " ")
+	return fmt.Sprintf("%x", sha256.Sum224(fmt.Append(nil, convergence.Pattern(name), slices.Compact(paths))))
 }
 
 // classify consumes the changes of the write in progress.

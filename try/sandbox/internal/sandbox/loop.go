@@ -87,7 +87,7 @@ func (r *run) jumpOrConverge() {
 	usual := min(r.tracker.Jump(now, nextTimer), r.sandbox.horizon)
 	jump := usual
 	if !r.AwaitsElection() {
-		jump = max(jump, r.tracker.LongJump(now, time.Duration(r.request.LongestWaitMs)*time.Millisecond))
+		jump = max(jump, r.tracker.LongJump(now, r.activity.last, time.Duration(r.request.LongestWaitMs)*time.Millisecond))
 	}
 	if !r.sandbox.world.Virtual() {
 		jump = min(jump, realJump)

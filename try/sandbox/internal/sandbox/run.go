@@ -2,6 +2,8 @@ package sandbox
 
 import (
 	"context"
+	"crypto/sha256"
+	"fmt"
 	"math/rand/v2"
 	"os"
 	"slices"
@@ -136,7 +138,7 @@ func (s *sandbox) begin(q *protocol.RunRequest, isCautious bool) (*run, error) {
 // differ from those of the runs that led there, so a regenerated password does not look retained.
 func (s *sandbox) beginWorld(state *protocol.Snapshot, seed uint64, order uint32) error {
 	s.upstream.Begin(seed)
-	s.entropy = rand.New(rand.NewPCG(seed, state.Version<<42^uint64(state.TimeMs)))
+	s.entropy = rand.New(rand.NewChaCha8(sha256.Sum256(fmt.Appendln(nil, seed, state.Version, state.TimeMs, state.External, len(state.Execs)))))
 	var orderSeed uint64
 	if order != 0 {
 		orderSeed = seed<<32 | uint64(order)

@@ -1,0 +1,40 @@
+"""Controllers whose writes differ only in their values."""
+
+import kube
+from common import FIXED, case, memory
+from kube import ensure, get, name_of, set_status
+
+
+def current(app):
+    app = {"status": {}, **get("App", name_of(app))}
+    return app, app["status"].get("phase")
+
+
+@case()
+def stuck_recovering(app):
+    """Unless FIXED, only the process that has set the phase Recovering goes on from it."""
+    app, phase = current(app)
+    if phase is None or phase == "Creating" and not memory:
+        memory["is_mine"] = True
+        set_status(app, phase="Recovering" if phase else "Creating")
+    if memory or FIXED:
+        ensure("ConfigMap", "settings")
+        set_status(app, phase="Ready")
+
+
+@case()
+def middle_phase(app):
+    """Unless FIXED, it skips the migration after an error at the second of three phases."""
+    app, phase = current(app)
+    if phase is None:
+        set_status(app, phase="Pending")
+    elif phase == "Pending":
+        try:
+            set_status(app, phase="Migrating")
+        except kube.Retry:
+            memory["skips"] = not FIXED
+            raise
+    elif phase == "Migrating":
+        if not memory.get("skips"):
+            ensure("ConfigMap", "migrated")
+        set_status(app, phase="Ready")
