@@ -360,10 +360,6 @@ void Explorer<System>::SampleMergedState(uint32_t node, absl::FunctionRef<State(
 
 template <Explorable System>
 void Explorer<System>::Enqueue(uint32_t node, Priority priority, State state) {
-  if constexpr (requires { system_.Expect(state, 0u, 0u); }) {
-    const uint32_t faults = priority.rank.faults;
-    system_.Expect(state, faults, FaultsMax(priority.crashed) - faults);
-  }
   if constexpr (requires { system_.ExactFingerprint(state); }) {
     if (options_.merge_checks_max > 0) {
       fingerprints_.resize(nodes_.size());

@@ -479,23 +479,6 @@ TEST(ExplorerTest, AMinorStepGetsOnlyAFirstFaultOrANewCrash) {
   EXPECT_EQ(reached(false).size(), 8u);
 }
 
-// Records calls to Expect().
-struct WorksAhead : DrawnGraph {
-  void Expect(const State& state, uint32_t faults, uint32_t faults_left) {
-    expected.push_back(absl::StrCat(state, " ", faults, " of ", faults + faults_left));
-  }
-  std::vector<std::string> expected;
-};
-
-TEST(ExplorerTest, CallsExpectForEachQueuedState) {
-  WorksAhead graph;
-  graph.Edge("start", "middle").Edge("start", "faulted", {.faults = 1}).Edge("middle", "end");
-  Explorer explorer(graph, {.faults_max = 2});
-  explorer.Explore();
-  EXPECT_EQ(graph.expected, (std::vector<std::string>{"start 0 of 2", "middle 0 of 2",
-                                                      "faulted 1 of 2", "end 0 of 2"}));
-}
-
 TEST(ExplorerDeathTest, AbortsOnNondeterministicChoices) {
   int runs = 0;
   DrawnGraph graph;

@@ -22,13 +22,6 @@
 //
 // Every member must be deterministic (caching is fine, reading a clock is not), and states with
 // equal keys must behave the same.
-//
-// A system that runs real processes meets this requirement by caching each step's result. It may
-// also define:
-//
-//   void Expect(const State&, uint32_t faults, uint32_t faults_left);
-//       Called when a state is queued. Its steps that cost at most `faults_left` will be executed,
-//       so slow ones can be started now.
 #ifndef ENGINE_SYSTEM_H_
 #define ENGINE_SYSTEM_H_
 
