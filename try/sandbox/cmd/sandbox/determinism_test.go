@@ -5,6 +5,7 @@ import (
 	"crypto/rand"
 	"fmt"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -92,4 +93,13 @@ func TestShortcutsKeepTheChangesOfARun(t *testing.T) {
 	}
 	c.longestWaitMs = 1000 // a recovery may wait for longer than the reference run
 	expect(t, writes(finished(t, c.run(t, c.start, nil, "timed", "late"))), []string{"apply ConfigMap 201", "apply ConfigMap 200"})
+}
+
+func TestAJVMSharesNoFileWithOtherSandboxes(t *testing.T) {
+	if _, err := exec.LookPath("java"); err != nil {
+		t.Skip(err)
+	}
+	c := given(t)
+	s := c.run(t, c.start, nil, "sh", "-c", "java -XX:+PrintFlagsFinal -version 2>&1 | grep -o 'UsePerfData *= [a-z]*' | tr -d ' '")
+	expect(t, s.ended.GetOutput(), []string{"UsePerfData=false"})
 }

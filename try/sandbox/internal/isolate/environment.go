@@ -52,5 +52,7 @@ func RestrictEnvironment(home string) error {
 		}
 	}
 	os.Setenv("HOME", home)
+	// A JVM would lock /tmp/hsperfdata_USER/PID, whatever TMPDIR is, and all sandboxes have the same PIDs.
+	os.Setenv("_JAVA_OPTIONS", "-XX:-UsePerfData")
 	return os.Mkdir(home, 0o700)
 }
