@@ -18,6 +18,7 @@
 #include "base/status_macros.h"
 #include "base/temp_directory.h"
 #include "google/protobuf/text_format.h"
+#include "google/protobuf/util/field_mask_util.h"
 #include "reports/merge.h"
 #include "reports/render/colour.h"
 #include "reports/render/terminal.h"
@@ -77,22 +78,12 @@ std::string ContextOf(const engine::Schedule& schedule) {
   return base::Sha256Hex(text);
 }
 
-// Returns the recording of a cause's simplest history, together with the finding.
-std::string RecordingText(Search& search, const Cause& cause, const engine::Schedule& schedule,
-                          const Environment& environment) {
-  Json recording = RecordingOf(search.results()[cause.results[0]].history, search.reference(),
-                               search.pool(), search.snapshots());
-  reports::CauseReport finding = SummaryOf(search, cause);
-  WithSecretsOf(search, environment).RedactFields(finding);
-  std::string text;
-  google::protobuf::TextFormat::PrintToString(finding, &text);
-  recording["finding"] = text;
-  recording["context"] = ContextOf(schedule);
-  text = environment.Redact(PrintJson(recording));
-  // Escaping may double its size. Without a recording, a replay follows the labels.
-  return text.size() < engine::kScheduleBytesMax / 3 ? text : "";
+// Escaping may double its size. Without a recording, a replay follows the labels.
+void SetRecording(const std::string& text, engine::Schedule& schedule) {
+  schedule.recording = text.size() < engine::kScheduleBytesMax / 3 ? text : "";
 }
 
+// Returns the schedule of a cause's history. AddFinding completes it.
 std::string ScheduleOf(Search& search, const Cause& cause, const Environment& environment) {
   engine::Schedule schedule;
   schedule.scenario = config::CommandOf(search.campaign())[0];
@@ -103,14 +94,36 @@ std::string ScheduleOf(Search& search, const Cause& cause, const Environment& en
   campaign.clear_known();
   for (const auto& [key, value] : config::SettingsOf(campaign))
     schedule.options.emplace_back(key, environment.Redact(value));
-  schedule.violates = environment.Redact(TitleOf(cause));
-  schedule.path = PathOf(search.results()[cause.results[0]].history);
+  const History& history = search.results()[cause.results[0]].history;
+  schedule.path = PathOf(history);
   for (engine::PathEntry& entry : schedule.path.entries) {
     entry.step = environment.Redact(entry.step);
     entry.crash_point.label = environment.Redact(entry.crash_point.label);
   }
-  schedule.recording = RecordingText(search, cause, schedule, environment);
+  Json recording = RecordingOf(history, search.reference(), search.pool(), search.snapshots());
+  recording["context"] = ContextOf(schedule);
+  SetRecording(environment.Redact(PrintJson(recording)), schedule);
   return engine::FormatSchedule(schedule);
+}
+
+// Adds a finding's description to its schedule. That of a shard is final only after `merge`.
+void AddFinding(reports::CauseReport& finding) {
+  absl::StatusOr<engine::ScheduleFile> file = engine::ParseSchedule(finding.schedule(), "");
+  if (!file.ok()) return;
+  engine::Schedule& schedule = file->schedule;
+  schedule.violates = finding.title();
+  if (Json recording = ParseJson(schedule.recording).value_or(Json()); recording.is_object()) {
+    google::protobuf::FieldMask fields;
+    google::protobuf::util::FieldMaskUtil::FromString(
+        "title,id,severity,property,expected,differences,injected_faults,faults", &fields);
+    reports::CauseReport summary;
+    google::protobuf::util::FieldMaskUtil::MergeMessageTo(finding, fields, {}, &summary);
+    std::string text;
+    google::protobuf::TextFormat::PrintToString(summary, &text);
+    recording["finding"] = text;
+    SetRecording(PrintJson(recording), schedule);
+  }
+  finding.set_schedule(engine::FormatSchedule(schedule));
 }
 
 // Returns the campaign of a schedule, with the values that it inherits from this process.
@@ -294,6 +307,7 @@ class Tester {
 // Concludes a workload's result, saves its schedules and prints its report.
 void Publish(const std::string& schedule_dir, Result& result) {
   Conclude(result);
+  for (reports::CauseReport* finding : reports::FindingsOf(result)) AddFinding(*finding);
   SaveFindings(schedule_dir, result);
   reports::Print(reports::RenderTerminal(result));
   if (!result.has_shard()) reports::PrintAnnotations(result);

@@ -6,6 +6,7 @@
 #include <set>
 #include <utility>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
 #include "absl/time/time.h"
@@ -23,25 +24,38 @@ namespace {
 
 using reports::Plural;
 
-// Returns the differences of the cause's simplest history, its own first, and then the additional
-// roots of its other histories that no cause reports.
+// Returns the differences of the cause's history: its own roots, other roots, and then the rest.
 Differences DifferencesOf(const Search& search, const Cause& cause) {
   Differences all = search.results()[cause.results[0]].differences;
-  const auto is_among = [](const Difference& difference, const Differences& roots) {
-    return FindAlike(roots, Roots({difference})[0]) != nullptr;
-  };
-  std::stable_partition(all.begin(), all.end(),
-                        [&](const auto& one) { return is_among(one, cause.differences); });
-  Differences reported;
-  for (const Cause& other : search.causes()) Append(other.differences, reported);
-  for (const size_t run : cause.results) {
-    const Differences roots = Roots(search.results()[run].differences);
-    for (const Difference& one : search.results()[run].differences) {
-      if (is_among(one, roots) && !is_among(one, reported) && FindAlike(all, one) == nullptr)
-        all.push_back(one);
-    }
+  for (const Differences& roots : {Roots(all), cause.differences}) {
+    absl::c_stable_partition(
+        all, [&](const Difference& one) { return absl::c_linear_search(roots, Roots({one})[0]); });
   }
   return all;
+}
+
+reports::CauseReport SummaryOf(const Search& search, const Cause& cause) {
+  reports::CauseReport report;
+  report.set_title(TitleOf(cause));
+  report.set_id(IdOf(cause));
+  report.set_severity(cause.IsWarning() ? "warning" : "error");
+  const Requirement requirement = RequirementOf(cause.differences[0].kind);
+  report.set_property(requirement.name);
+  report.set_expected(requirement.text);
+  const Differences differences = DifferencesOf(search, cause);
+  for (const Difference& difference : differences) {
+    reports::StateDifference* added = report.add_differences();
+    added->set_object(difference.object);
+    added->set_field(difference.field);
+    added->set_expected(Redacted(difference).expected);
+    added->set_actual(Redacted(difference).found);
+    added->set_text(LineOf(difference));
+  }
+  for (const std::string& fault : FaultsIn(search.results()[cause.results[0]].history))
+    report.add_injected_faults(fault);
+  report.set_faults(report.injected_faults_size());
+  AddRoots(search, cause, differences, report);
+  return report;
 }
 
 reports::CauseReport CauseOf(Search& search, const Cause& cause) {
@@ -65,7 +79,7 @@ void AddChecks(Search& search, reports::Result& result) {
     SetPosition(search, {run.history.begin(), run.history.end() - 1}, run.history.back().request,
                 *check);
     check->mutable_position()->Assign(run.position.begin(), run.position.end());
-    for (const size_t part : ComplexityOf(run.history)) check->add_complexity(part);
+    for (const uint32_t part : ComplexityOf(run)) check->add_complexity(part);
     check->set_status("passed");
     if (HasError(run.differences)) {
       check->set_status("skipped");
@@ -127,7 +141,9 @@ void AddCounts(const Search& search, reports::Result& result) {
 }
 
 void AddNotes(Search& search, reports::Result& result) {
-  if (search.reference().stale_readable.empty()) {
+  const auto& kinds = search.campaign().faults();
+  if (search.reference().stale_readable.empty() && search.plan_size() > 0 &&
+      (kinds.empty() || absl::c_linear_search(kinds, DefinitionOf(Fault::Kind::kStaleState).key))) {
     result.add_notes(
         "restarts with stale state were not tested, because no read permits a stale response");
   }
@@ -225,29 +241,6 @@ void AddSkipped(const Search& search, reports::Result& result) {
 
 }  // namespace
 
-reports::CauseReport SummaryOf(const Search& search, const Cause& cause) {
-  const RunResult& simplest = search.results()[cause.results[0]];
-  reports::CauseReport report;
-  report.set_title(TitleOf(cause));
-  report.set_id(IdOf(cause));
-  report.set_severity(cause.IsWarning() ? "warning" : "error");
-  const Requirement requirement = RequirementOf(cause.differences[0].kind);
-  report.set_property(requirement.name);
-  report.set_expected(requirement.text);
-  for (const Difference& difference : DifferencesOf(search, cause)) {
-    reports::StateDifference* added = report.add_differences();
-    added->set_object(difference.object);
-    added->set_field(difference.field);
-    added->set_expected(Redacted(difference).expected);
-    added->set_actual(Redacted(difference).found);
-    const bool elsewhere = FindAlike(simplest.differences, difference) == nullptr;
-    added->set_text((elsewhere ? "in another schedule, " : "") + LineOf(difference));
-  }
-  for (const std::string& fault : FaultsIn(simplest.history)) report.add_injected_faults(fault);
-  report.set_faults(report.injected_faults_size());
-  return report;
-}
-
 reports::Result ResultOf(Search& search, const std::vector<std::string>& schedules,
                          const std::string& input_file, const Environment& redactor) {
   reports::Result result = reports::NewResult(reports::kTryCommand);
@@ -274,7 +267,6 @@ reports::Result ResultOf(Search& search, const std::vector<std::string>& schedul
     report.set_number(static_cast<uint32_t>(list.size() + 1));
     report.set_input_file(input_file);
     AddEvidence(search, cause, redactor, report);
-    AddRoots(search, cause, report);
     if (at < schedules.size()) report.set_schedule(schedules[at]);
     list.Add(std::move(report));
   }

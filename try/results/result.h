@@ -19,9 +19,6 @@ reports::Result ResultOf(Search& search, const std::vector<std::string>& schedul
                          const std::string& input_file = "",
                          const Environment& redactor = Environment({}));
 
-// Returns the description of a cause, without its timeline, triggers and evidence.
-reports::CauseReport SummaryOf(const Search& search, const Cause& cause);
-
 // Returns the Markdown for --table: each write of the reference run and the bugs that a crash after
 // it exposes. Writes that change nothing are omitted.
 std::string WriteTable(Search& search);

@@ -3,6 +3,7 @@
 #include <filesystem>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/algorithm/container.h"
@@ -62,75 +63,70 @@ std::string ManifestIdentity(const std::string& path) {
   return digests;
 }
 
-void AddLine(const std::string& line, google::protobuf::RepeatedPtrField<std::string>& lines) {
-  if (!absl::c_linear_search(lines, line)) *lines.Add() = line;
+RootSet RootSetIn(const reports::ShardFinding& finding) {
+  RootSet set = {{},
+                 {finding.triggers().begin(), finding.triggers().end()},
+                 {finding.complexity().begin(), finding.complexity().end()}};
+  for (const auto& root : finding.roots())
+    set.roots.push_back({root.key(), root.object(), root.is_indirect()});
+  return set;
 }
 
-std::set<std::string> RootKeys(const CauseReport& finding) {
-  std::set<std::string> keys;
-  for (const auto& root : finding.shard().roots()) keys.insert(root.key());
-  return keys;
-}
-
-bool IsSimpler(const CauseReport& a, const CauseReport& b) {
-  return absl::c_lexicographical_compare(a.shard().complexity(), b.shard().complexity());
-}
-
-// Adds the schedules of `other` to those that show `finding`.
-void Absorb(const CauseReport& other, CauseReport& finding) {
-  for (const std::string& history : other.seen_in()) AddLine(history, *finding.mutable_seen_in());
-}
-
-// Roots that no smaller finding has form a new finding.
-void Regroup(Findings& findings) {
-  std::vector<CauseReport> all(findings.begin(), findings.end()), groups;
-  absl::c_stable_sort(all, IsSimpler);
-  absl::c_stable_sort(all, [](const CauseReport& a, const CauseReport& b) {
-    return a.shard().roots_size() < b.shard().roots_size();
-  });
-  for (CauseReport& finding : all) {
-    const std::set<std::string> keys = RootKeys(finding);
-    auto& roots = *finding.mutable_shard()->mutable_roots();
-    for (CauseReport& group : groups) {
-      const std::set<std::string> known = RootKeys(group);
-      if (!absl::c_includes(keys, known)) continue;
-      Absorb(finding, group);
-      roots.erase(std::remove_if(roots.begin(), roots.end(),
-                                 [&](const auto& root) { return known.contains(root.key()); }),
-                  roots.end());
-    }
-    if (roots.empty()) continue;
-    finding.set_title(roots[0].title());
-    finding.set_id(roots[0].id());
-    finding.set_property(roots[0].property());
-    finding.set_expected(roots[0].expected());
-    groups.push_back(std::move(finding));
+// Makes a finding stand for only some of its roots.
+void Narrow(const std::vector<size_t>& roots, CauseReport& finding) {
+  const auto& first = finding.shard().roots(roots[0]);
+  finding.set_title(first.title());
+  finding.set_id(first.id());
+  finding.set_property(first.property());
+  finding.set_expected(first.expected());
+  std::set<int> own;
+  for (const size_t root : roots) {
+    const auto& indexes = finding.shard().roots(root).differences();
+    own.insert(indexes.begin(), indexes.end());
   }
-  absl::c_stable_sort(groups, IsSimpler);
-  findings.Clear();
-  for (CauseReport& group : groups) {
-    group.set_number(static_cast<uint32_t>(findings.size() + 1));
-    findings.Add(std::move(group));
+  const auto all = std::exchange(*finding.mutable_differences(), {});
+  for (const bool is_own : {true, false}) {
+    for (int i = 0; i < all.size(); ++i) {
+      if (own.contains(i) == is_own) *finding.add_differences() = all[i];
+    }
+  }
+}
+
+void Regroup(Findings& findings) {
+  const Findings all = std::exchange(findings, {});
+  std::vector<RootSet> sets;
+  for (const CauseReport& finding : all) sets.push_back(RootSetIn(finding.shard()));
+  for (const Attribution& cause : Attribute(sets)) {
+    CauseReport& finding = *findings.Add() = all[cause.sets[0]];
+    finding.set_number(static_cast<uint32_t>(findings.size()));
+    finding.clear_seen_in();
+    for (const size_t i : cause.sets) finding.mutable_seen_in()->MergeFrom(all[i].seen_in());
+    Narrow(cause.roots, finding);
   }
 }
 
 }  // namespace
 
-void AddRoots(const Search& search, const Cause& cause, reports::CauseReport& report) {
+void AddRoots(const Search& search, const Cause& cause, const Differences& differences,
+              reports::CauseReport& report) {
   reports::ShardFinding& finding = *report.mutable_shard();
-  for (const Difference& difference : cause.differences) {
+  const RootSet set = RootSetOf(cause, search.results());
+  for (size_t i = 0; i < set.roots.size(); ++i) {
+    const Difference& difference = cause.differences[i];
     reports::ShardFinding::Root& root = *finding.add_roots();
-    root.set_key(absl::StrCat(static_cast<int>(difference.kind), " ", difference.object, " ",
-                              difference.field));
+    root.set_key(set.roots[i].key);
+    root.set_object(set.roots[i].object);
+    root.set_is_indirect(set.roots[i].is_indirect);
+    for (uint32_t at = 0; at < differences.size(); ++at) {
+      if (Roots({differences[at]})[0] == difference) root.add_differences(at);
+    }
     root.set_title(TitleOf(difference));
     root.set_id(IdOf({.differences = {difference}, .results = {}}));
     root.set_property(RequirementOf(difference.kind).name);
     root.set_expected(RequirementOf(difference.kind).text);
   }
-  const RunResult& simplest = search.results()[cause.results[0]];
-  for (const size_t part : ComplexityOf(simplest.history)) finding.add_complexity(part);
-  finding.add_complexity(simplest.position.size());
-  for (const uint32_t part : simplest.position) finding.add_complexity(part);
+  finding.mutable_triggers()->Assign(set.triggers.begin(), set.triggers.end());
+  finding.mutable_complexity()->Assign(set.complexity.begin(), set.complexity.end());
 }
 
 void DescribeShard(const Search& search, const Environment& environment, reports::Shard& shard) {

@@ -10,8 +10,9 @@
 
 namespace try_ {
 
-// Fills `report.shard` for a cause of the search.
-void AddRoots(const Search& search, const Cause& cause, reports::CauseReport& report);
+// Fills `report.shard` for a cause of the search. `differences` are those of `report`.
+void AddRoots(const Search& search, const Cause& cause, const Differences& differences,
+              reports::CauseReport& report);
 
 // Adds the search's campaign, the digests of the files that it names, and its first faults.
 void DescribeShard(const Search& search, const Environment& environment, reports::Shard& shard);

@@ -75,8 +75,8 @@ class TryShardsTest : public testing::Test {
 };
 
 TEST_F(TryShardsTest, MergedReportsAreThoseOfOneCampaign) {
-  for (const char* controller :
-       {"good", "random-name", "second-crash", "counter", "secret", "stuck", "cached", "racy"}) {
+  for (const char* controller : {"good", "random-name", "second-crash", "counter", "secret",
+                                 "stuck", "cached", "racy", "two-leaks"}) {
     SCOPED_TRACE(controller);
     const reports::Result whole = Run(controller);
     const absl::StatusOr<reports::Result> merged = MergeShards(RunShards(controller));

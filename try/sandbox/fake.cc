@@ -10,6 +10,7 @@
 //   random-choice    gives the Job another zone with every fourth seed, and after a lost request
 //   slow-status      after a crash, corrects the status only after five minutes
 //   unlucky          after a crash, writes a wrong status with an odd seed
+//   two-leaks        leaks one ConfigMap after a lost response, and two after a crash
 //   racy             writes a wrong status if events are reordered
 //   noisy            is correct but not deterministic, and its first fault misses
 //   many             is correct, and first creates five numbered ConfigMaps
@@ -145,6 +146,8 @@ class FakeRun {
     if (recovering) Recover();
     for (;;) {
       while (variant_ != "idle" && !HasStatus("job") && !IsTerminated()) Reconcile();
+      if (variant_ == "two-leaks" && fired_ && fault_.kind() == Fault::LOST_RESPONSE)
+        CreateAll("a");
       RestartJob();
       if (variant_ == "never-idle" || (variant_ == "stuck" && recovering))
         return End(Ended::TIMEOUT);
@@ -242,7 +245,7 @@ class FakeRun {
     std::string names = variant_ == "any-order" ? "abc" : "cba";
     std::rotate(names.begin(), names.begin() + static_cast<int>(seed_ % 3), names.end());
     if (objects_.contains("/a") || objects_.contains("/b") || objects_.contains("/c")) return;
-    for (const char name : names) Store("create", {'/', name}, NewObject("ConfigMap", {name}, {}));
+    CreateAll(names);
   }
 
   void GoThroughPhases() {
@@ -258,9 +261,14 @@ class FakeRun {
     SetStatus("phase", "Ready");
   }
 
+  void CreateAll(const std::string& names) {
+    for (const char name : names) Store("create", {'/', name}, NewObject("ConfigMap", {name}, {}));
+  }
+
   void Recover() {
     if (variant_ == "slow-status" || (variant_ == "unlucky" && seed_ % 2 == 1))
       SetStatus("phase", "Waiting");
+    if (variant_ == "two-leaks") CreateAll("ab");
     if (variant_ == "second-crash" && !HasStatus("phase")) {
       SetStatus("phase", "Adopting");
       SetStatus("phase", nullptr);

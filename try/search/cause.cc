@@ -81,10 +81,6 @@ bool Explains(const Difference& cause, const Difference& effect) {
          (ManagesPods(KindInTitle(object)) || (cause.kind == effect.kind && cause.field.empty()));
 }
 
-auto Complexity(const std::vector<RunResult>& results, size_t number) {
-  return std::pair(ComplexityOf(results[number].history), number);
-}
-
 // Returns the faults of each result, without the steps and occurrences of their writes.
 std::set<std::string> TriggersOf(const std::vector<size_t>& numbers,
                                  const std::vector<RunResult>& results) {
@@ -99,24 +95,6 @@ std::set<std::string> TriggersOf(const std::vector<size_t>& numbers,
     triggers.insert(trigger);
   }
   return triggers;
-}
-
-// Adds the results of `group` to each known cause that they show, and removes the roots that those
-// account for. The same fault at the same write may affect more fields of a status in another step.
-void Attribute(Cause& group, const std::vector<RunResult>& results, std::vector<Cause>& causes) {
-  const Differences roots = group.differences;
-  const std::set<std::string> triggers = TriggersOf(group.results, results);
-  for (Cause& cause : causes) {
-    if (!absl::c_includes(roots, cause.differences)) continue;
-    const bool same_trigger =
-        absl::c_any_of(TriggersOf(cause.results, results),
-                       [&](const std::string& trigger) { return triggers.contains(trigger); });
-    std::erase_if(group.differences, [&](const Difference& root) {
-      return absl::c_linear_search(cause.differences, root) ||
-             (same_trigger && Indirection(root) > 0 && root.object == cause.differences[0].object);
-    });
-    cause.results.insert(cause.results.end(), group.results.begin(), group.results.end());
-  }
 }
 
 }  // namespace
@@ -136,11 +114,18 @@ std::string TitleOf(const Difference& root) {
   return absl::StrCat(root.object, ": ", root.field, " differs");
 }
 
-std::array<size_t, 3> ComplexityOf(const History& history) {
-  const auto faults = absl::c_count_if(history, [](const Segment& segment) {
+std::vector<uint32_t> ComplexityOf(const RunResult& result) {
+  const History& history = result.history;
+  const size_t faults = absl::c_count_if(history, [](const Segment& segment) {
     return segment.request.fault.kind != Fault::Kind::kNone;
   });
-  return {static_cast<size_t>(faults), history.size(), history[0].crashed ? history[0].writes : 0};
+  std::vector<uint32_t> key;
+  for (const size_t part : {faults, history.size(), history[0].crashed ? history[0].writes : 0,
+                            result.position.size()}) {
+    key.push_back(static_cast<uint32_t>(part));
+  }
+  key.insert(key.end(), result.position.begin(), result.position.end());
+  return key;
 }
 
 Differences Roots(const Differences& differences) {
@@ -160,33 +145,102 @@ bool Shows(const Differences& differences, const Cause& cause) {
   });
 }
 
-std::vector<Cause> GroupByCause(const std::vector<RunResult>& results) {
-  std::map<std::pair<size_t, Differences>, std::vector<size_t>> smallest_first;
+std::vector<Cause> GroupByRoots(const std::vector<RunResult>& results) {
+  std::map<Differences, std::vector<size_t>> by_roots;
   for (size_t i = 0; i < results.size(); ++i) {
     const Differences roots = Roots(results[i].differences);
-    if (!roots.empty() && results[i].known.empty())
-      smallest_first[{roots.size(), roots}].push_back(i);
+    if (!roots.empty() && results[i].known.empty()) by_roots[roots].push_back(i);
   }
   std::vector<Cause> causes;
-  for (const auto& [key, numbers] : smallest_first) {
-    Cause group = {
-        .differences = key.second, .results = numbers, .severity = key.second[0].severity};
-    Attribute(group, results, causes);
-    if (!group.differences.empty()) causes.push_back(std::move(group));
-  }
-  for (Cause& cause : causes) {
-    absl::c_sort(cause.results, [&](size_t a, size_t b) {
-      return Complexity(results, a) < Complexity(results, b);
+  for (auto& [roots, numbers] : by_roots) {
+    absl::c_stable_sort(numbers, [&](size_t a, size_t b) {
+      return ComplexityOf(results[a]) < ComplexityOf(results[b]);
     });
-    const History& simplest = results[cause.results[0]].history;
-    if (simplest.size() == 1 && simplest[0].request.fault.kind == Fault::Kind::kNone) {
-      cause.occurs_without_faults = true;
+    const History& simplest = results[numbers[0]].history;
+    causes.push_back(
+        {.differences = roots,
+         .results = numbers,
+         .severity = roots[0].severity,
+         .occurs_without_faults =
+             simplest.size() == 1 && simplest[0].request.fault.kind == Fault::Kind::kNone});
+  }
+  return causes;
+}
+
+RootSet RootSetOf(const Cause& cause, const std::vector<RunResult>& results) {
+  RootSet set = {{}, TriggersOf(cause.results, results), ComplexityOf(results[cause.results[0]])};
+  for (const Difference& root : cause.differences) {
+    set.roots.push_back(
+        {absl::StrCat(static_cast<int>(root.severity), " ", static_cast<int>(root.kind), " ",
+                      root.object, " ", root.field),
+         root.object, Indirection(root) > 0});
+  }
+  return set;
+}
+
+std::vector<Attribution> Attribute(const std::vector<RootSet>& sets) {
+  std::vector<size_t> order(sets.size());
+  absl::c_iota(order, 0);
+  absl::c_stable_sort(order, [&](size_t a, size_t b) {
+    return std::pair(sets[a].roots.size(), sets[a].complexity) <
+           std::pair(sets[b].roots.size(), sets[b].complexity);
+  });
+  // Several shards may report the same roots.
+  std::map<std::set<std::string>, std::vector<size_t>> equal;
+  std::vector<std::set<std::string>> keys(sets.size());
+  for (const size_t i : order) {
+    for (const RootSet::Root& root : sets[i].roots) keys[i].insert(root.key);
+    equal[keys[i]].push_back(i);
+  }
+  const auto triggers_of = [&](const std::vector<size_t>& numbers) {
+    std::set<std::string> all;
+    for (const size_t i : numbers) all.insert(sets[i].triggers.begin(), sets[i].triggers.end());
+    return all;
+  };
+  std::vector<Attribution> causes;
+  for (const size_t i : order) {
+    Attribution group = {equal[keys[i]], std::vector<size_t>(sets[i].roots.size())};
+    if (group.sets[0] != i) continue;
+    absl::c_iota(group.roots, 0);
+    const std::set<std::string> triggers = triggers_of(group.sets);
+    for (Attribution& cause : causes) {
+      const std::vector<RootSet::Root>& roots = sets[cause.sets[0]].roots;
+      std::set<std::string> known;
+      for (const size_t root : cause.roots) known.insert(roots[root].key);
+      if (!absl::c_includes(keys[i], known)) continue;
+      // The same fault at the same write may affect more fields of a status in another step.
+      const bool same_trigger = absl::c_any_of(
+          triggers_of(cause.sets), [&](const std::string& one) { return triggers.contains(one); });
+      std::erase_if(group.roots, [&](size_t at) {
+        const RootSet::Root& root = sets[i].roots[at];
+        return known.contains(root.key) ||
+               (same_trigger && root.is_indirect && root.object == roots[cause.roots[0]].object);
+      });
+      cause.sets.insert(cause.sets.end(), group.sets.begin(), group.sets.end());
+    }
+    if (!group.roots.empty()) causes.push_back(std::move(group));
+  }
+  absl::c_stable_sort(causes, [&](const Attribution& a, const Attribution& b) {
+    return sets[a.sets[0]].complexity < sets[b.sets[0]].complexity;
+  });
+  return causes;
+}
+
+std::vector<Cause> GroupByCause(const std::vector<RunResult>& results) {
+  const std::vector<Cause> parts = GroupByRoots(results);
+  std::vector<RootSet> sets;
+  for (const Cause& part : parts) sets.push_back(RootSetOf(part, results));
+  std::vector<Cause> causes;
+  for (const Attribution& one : Attribute(sets)) {
+    const Cause& first = parts[one.sets[0]];
+    Cause& cause = causes.emplace_back(Cause{{}, {}, first.severity});
+    for (const size_t root : one.roots) cause.differences.push_back(first.differences[root]);
+    for (const size_t i : one.sets) {
+      cause.results.insert(cause.results.end(), parts[i].results.begin(), parts[i].results.end());
+      cause.occurs_without_faults |= parts[i].occurs_without_faults;
     }
   }
-  absl::c_stable_sort(causes, [&](const Cause& a, const Cause& b) {
-    return std::pair(a.severity, Complexity(results, a.results[0])) <
-           std::pair(b.severity, Complexity(results, b.results[0]));
-  });
+  absl::c_stable_partition(causes, [](const Cause& cause) { return !cause.IsWarning(); });
   return causes;
 }
 

@@ -3,10 +3,10 @@
 #ifndef TRY_SEARCH_CAUSE_H_
 #define TRY_SEARCH_CAUSE_H_
 
-#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <set>
+#include <string>
 #include <vector>
 
 #include "try/oracles/difference.h"
@@ -27,7 +27,7 @@ struct RunResult {
 // A set of root differences of one severity, and the runs that produced them.
 struct Cause {
   Differences differences;      // Common to all of `results`.
-  std::vector<size_t> results;  // Indexes into the run results, simplest history first.
+  std::vector<size_t> results;  // Indexes into the run results. The first is the one to show.
   Severity severity = Severity::kError;
   bool occurs_without_faults = false;
 
@@ -42,8 +42,9 @@ std::string LineOf(const Difference& difference);
 std::string TitleOf(const Difference& root);
 inline std::string TitleOf(const Cause& cause) { return TitleOf(cause.differences.front()); }
 
-// Returns a sort key that puts the histories that are easiest to follow first.
-std::array<size_t, 3> ComplexityOf(const History& history);
+// Returns a sort key that puts the histories that are easiest to follow first: fewest faults other
+// than crashes, then fewest runs, then earliest crash, then the order of the plan.
+std::vector<uint32_t> ComplexityOf(const RunResult& result);
 
 // Returns the errors that do not follow from other errors or, if there are none, such warnings.
 // Consequences include the Pods of a missing StatefulSet, and a status that differs together with
@@ -53,9 +54,33 @@ Differences Roots(const Differences& differences);
 // Returns whether the differences of a history include one of those of `cause`.
 bool Shows(const Differences& differences, const Cause& cause);
 
-// Groups the results that have differences and are not known. Roots that no smaller cause has form
-// a new cause. Errors come first. Causes are then ordered by their simplest history: fewest faults
-// other than crashes, then fewest runs, then earliest crash.
+// Returns one cause for each set of roots, among the results that have differences and are not
+// known. Shards report these, because only all of them together decide the grouping.
+std::vector<Cause> GroupByRoots(const std::vector<RunResult>& results);
+
+// What the grouping needs to know about an element of GroupByRoots.
+struct RootSet {
+  struct Root {
+    std::string key, object;
+    bool is_indirect;  // It may be the consequence of another root, as a status is.
+  };
+  std::vector<Root> roots;
+  std::set<std::string> triggers;    // The faults, without steps and occurrences.
+  std::vector<uint32_t> complexity;  // Of the simplest history.
+};
+RootSet RootSetOf(const Cause& cause, const std::vector<RunResult>& results);
+
+// A cause, as indexes.
+struct Attribution {
+  std::vector<size_t> sets;   // Those that show it. The first one stands for it.
+  std::vector<size_t> roots;  // Of that set.
+};
+
+// Groups sets of roots. Those roots that no smaller cause has form a new cause. Causes are ordered
+// by the complexity of their first set.
+std::vector<Attribution> Attribute(const std::vector<RootSet>& sets);
+
+// Applies Attribute to GroupByRoots. Errors come first.
 std::vector<Cause> GroupByCause(const std::vector<RunResult>& results);
 
 }  // namespace try_

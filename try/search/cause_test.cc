@@ -51,7 +51,7 @@ TEST(CauseTest, GroupsTracesWithTheSameRoots) {
   };
   const std::vector<Cause> causes = GroupByCause(results);
   ASSERT_EQ(causes.size(), 2u);
-  EXPECT_EQ(causes[0].results, (std::vector<size_t>{3, 2, 5, 1}));
+  EXPECT_EQ(causes[0].results, (std::vector<size_t>{3, 2, 1, 5}));
   EXPECT_EQ(causes[1].results, (std::vector<size_t>{4, 5}));
 }
 
@@ -62,7 +62,7 @@ TEST(CauseTest, SmallerFindingDoesNotHideAnother) {
     const std::vector<Cause> causes =
         GroupByCause({After(2, {smaller}), After(1, {kLeft, smaller})});
     ASSERT_EQ(causes.size(), 2u);
-    const Cause& hidden = causes[smaller == warning ? 0 : 1];
+    const Cause& hidden = causes[0];
     EXPECT_TRUE(hidden.IsBug());
     EXPECT_TRUE(Shows({kLeftToo}, hidden));
     EXPECT_FALSE(Shows({smaller}, hidden));

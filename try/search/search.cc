@@ -298,6 +298,7 @@ void Search::Select(const Plan& plan) {
     if (const size_t count = counts[kind.kind]; count > 0)
       parts.push_back(absl::StrCat(count, " ", count == 1 ? kind.name : kind.plural));
   }
+  if (parts.empty()) return;
   options_.announce(absl::StrCat("plan: ", pending_.size(), pending_.size() == 1 ? " run" : " runs",
                                  ", about ", Approximately(pool_.EstimateMs(pending_.size())), ": ",
                                  absl::StrJoin(parts, ", ")));
@@ -358,6 +359,22 @@ void Search::Explore() {
   for (Cause& cause : causes_) {
     cause.occurs_without_faults |=
         cause.IsBug() && VariesWithoutFaults(cause, opened_.snapshot(), pool_, *oracle_);
+  }
+  if (options_.shard.count > 1) SplitByRoots();
+}
+
+// Replaces the causes that need a fault with the sets of roots that `merge` will group.
+void Search::SplitByRoots() {
+  std::erase_if(causes_, [](const Cause& cause) { return !cause.occurs_without_faults; });
+  const std::vector<Cause> without_faults = causes_;
+  for (Cause& part : GroupByRoots(results_)) {
+    for (const Cause& other : without_faults) {
+      if (!absl::c_linear_search(other.results, part.results[0])) continue;
+      std::erase_if(part.differences, [&](const Difference& root) {
+        return absl::c_linear_search(other.differences, root);
+      });
+    }
+    if (!part.differences.empty()) causes_.push_back(std::move(part));
   }
 }
 

@@ -134,6 +134,7 @@ class Search {
   std::optional<History> RunUntilFired(const Pending& next);
   bool Check(const History& history, const std::vector<uint32_t>& position);
   void LookBeyondHorizon();
+  void SplitByRoots();
 
   SearchOptions options_;
   SnapshotStore snapshots_;

@@ -209,7 +209,8 @@ type Campaign struct {
 	// number of crashes per run, persistent API rejections, concurrent controllers, a busy cluster,
 	// long downtime and more races. This is much slower.
 	Thorough *bool `protobuf:"varint,20,opt,name=thorough" json:"thorough,omitempty"`
-	// The kinds of fault to inject. By default, all that `thorough` selects.
+	// The kinds of fault to inject. By default, all but `rejected-write`, `second-process` and
+	// `busy-cluster`, which `thorough` adds.
 	Faults []string `protobuf:"bytes,25,rep,name=faults" json:"faults,omitempty"`
 	// Decides all random choices: those of the controller, the stubs and the API server, the orders
 	// in races, and a sample. The same seed gives the same runs.
