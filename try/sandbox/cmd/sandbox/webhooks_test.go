@@ -79,7 +79,7 @@ func serveWebhooks(dir string) {
 		json.NewDecoder(r.Body).Decode(&review)
 		patch := admissionv1.PatchTypeJSONPatch
 		review.Response = &admissionv1.AdmissionResponse{
-			UID: review.Request.UID, Allowed: true, PatchType: &patch, Patch: []byte(`[{"op": "add", "path": "/metadata/labels", "value": {"hooked": "yes"}}]`),
+			UID: review.Request.UID, Allowed: true, PatchType: &patch, Patch: fmt.Appendf(nil, `[{"op": "add", "path": "/metadata/labels", "value": {"hooked": "yes", "review": %q}}]`, review.Request.UID),
 		}
 		json.NewEncoder(w).Encode(review)
 	})
@@ -186,6 +186,9 @@ func TestWebhooksAndRBAC(t *testing.T) {
 	objects := openHooked(t, c, versioned, plan, hooks, task, permissions)
 	if got := find(objects, "/task").GetLabels()["hooked"]; got != "yes" {
 		t.Errorf("the task is %+v", find(objects, "/task"))
+	}
+	if task := find(objects, "/task"); task.GetLabels()["review"] == string(task.GetUID()) {
+		t.Errorf("the task and its admission review have the same UID %s", task.GetUID())
 	}
 	if version := find(objects, "/plan").GetAPIVersion(); version != "example.dev/v2" {
 		t.Errorf("it is stored as %q", version)

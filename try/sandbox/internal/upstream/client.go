@@ -66,7 +66,7 @@ type Client struct {
 type call struct {
 	*Request
 	seed        uint64
-	uid         digest       // of the object that it creates, and of its admission reviews
+	uids        []digest     // the server's UUIDs: the last one is current, see nextUID
 	allocations *allocations // nil unless it may write a Service
 	replaced    []string     // pairs of the server's choice and its replacement
 }
@@ -101,7 +101,7 @@ func (c *Client) Do(q *Request) *Response {
 	if q.Method != http.MethodGet && strings.HasPrefix(q.URI, "/api/v1/") && strings.Contains(q.URI, "/services") {
 		one.allocations = c.state.allocations()
 	}
-	one.uid = digestOf(q.Body, q.URI, c.seed, c.Server.Storage.Revision(), c.World.Now().Unix())
+	one.uids = []digest{digestOf(q.Body, q.URI, c.seed, c.Server.Storage.Revision(), c.World.Now().Unix())}
 	outer := c.current.Load()
 	c.setCurrent(one)
 	response := c.send(one)
@@ -122,7 +122,21 @@ func (c *Client) Do(q *Request) *Response {
 
 func (c *Client) setCurrent(one *call) {
 	c.current.Store(one)
-	c.World.SetUUID(cmp.Or(one, &call{}).uid)
+	if one == nil {
+		c.World.SetUUID(digest{})
+	} else {
+		c.World.SetUUID(one.uids[len(one.uids)-1])
+	}
+}
+
+// nextUID changes the UUID that the server draws. It precedes each output of a webhook, so a mutating
+// review does not share its UID with the object or with a later review. Counting the draws instead
+// would not be reproducible, because the server also draws in the background.
+func (c *Client) nextUID() {
+	if one := c.current.Load(); one != nil {
+		one.uids = append(one.uids, digestOf(one.uids[0][:], len(one.uids)))
+		c.setCurrent(one)
+	}
 }
 
 // syncAfter lets the server react to writes.

@@ -68,7 +68,7 @@ func (c *Client) rewrite(key, value, previous []byte, revision int64) ([]byte, [
 	if previous == nil {
 		var created metav1.PartialObjectMetadata
 		json.Unmarshal(value, &created)
-		one.replaced = append(one.replaced, string(created.UID), uidFrom(one.uid))
+		one.replaceUID(string(created.UID))
 		if created.GenerateName != "" && one.isChosen(created.Name) {
 			one.replaceSuffix(created.Name, d)
 		}
@@ -81,6 +81,12 @@ func (c *Client) rewrite(key, value, previous []byte, revision int64) ([]byte, [
 		value = one.allocations.choose(value, d)
 	}
 	return key, value
+}
+
+// replaceUID keeps a UID that is derived already, since a validating webhook may have seen it.
+func (c *call) replaceUID(uid string) {
+	derived := c.uids[max(0, slices.IndexFunc(c.uids, func(d digest) bool { return uidFrom(d) == uid }))]
+	c.replaced = append(c.replaced, uid, uidFrom(derived))
 }
 
 func (c *call) replaceSuffix(name string, d digest) {
@@ -103,7 +109,7 @@ func (c *Client) normalize(one *call, response *Response) *Response {
 			}
 		}
 		if uid := string(anyUID.Find(response.Body)); response.Code == http.StatusCreated && uid != "" && one.isChosen(uid) {
-			one.replaced = append(one.replaced, uid, uidFrom(one.uid))
+			one.replaceUID(uid)
 		}
 	}
 	response.Body = one.replace(response.Body)

@@ -114,6 +114,9 @@ func (c *Client) send(one *call) *Response {
 				hasTimedOut = !c.World.Await(webhookTimeout, hasOutput)
 			}
 		})
+		if hasOutput() {
+			c.nextUID()
+		}
 		c.returnOutput(isMine)
 		for _, t := range c.tunnels.list() {
 			if hasTimedOut && isMine(t) {
